@@ -77,6 +77,7 @@ static inline void list_splice_init(struct list_head *from, struct list_head *to
 }
 
 #define list_first_entry(head, type, member)	container_of((head)->next, type, member)
+#define list_last_entry(head, type, member)	container_of((head)->prev, type, member)
 #define list_next_entry(at, member)	container_of((at)->member.next, typeof(*(at)), member)
 #define list_first_entry_or_null(head, type, member) \
 	(list_empty(head) ? NULL : list_first_entry(head, type, member))

@@ -183,10 +183,19 @@ static s64 timeout_of(const struct dmring_ioc_enter *args)
 	return max((s64)min_t(u64, until, KTIME_MAX) - ktime_get(), 0LL);
 }
 
+static __poll_t events_of(u32 flags)
+{
+	__poll_t events = flags & DMRING_ENTER_WRITE ? EPOLLOUT : 0;
+
+	if (flags & DMRING_ENTER_READ)
+		return events | EPOLLIN;
+	return flags & DMRING_ENTER_PRIVATE ? events | EPOLLPRI : events;
+}
+
 static long ioc_enter(struct dmring_member *m, void __user *arg)
 {
 	struct dmring_ioc_enter args;
-	__poll_t events = 0;
+	__poll_t events;
 	u32 room;
 	int err = 0;
 
@@ -202,18 +211,18 @@ static long ioc_enter(struct dmring_member *m, void __user *arg)
 		dmring_wait_end(m);
 		return 0;
 	}
-	if (args.flags & DMRING_ENTER_READ)
-		events |= EPOLLIN | EPOLLPRI;
-	if (args.flags & DMRING_ENTER_WRITE)
-		events |= EPOLLOUT;
-	if (args.flags & DMRING_ENTER_UNTIL && !events)
+	events = events_of(args.flags);
+	if (args.flags & (DMRING_ENTER_UNTIL | DMRING_ENTER_ALONE) && !events)
+		return -EINVAL;
+	if (args.flags & DMRING_ENTER_PRIVATE && !(m->flags & DMRING_ATTACH_CALLS) &&
+	    !dmring_member_reassembles(m))
 		return -EINVAL;
 	if (args.flags & DMRING_ENTER_SUBMIT)
 		err = dmring_pump_submit(m);
 	if (err || !events)
 		return err;
 	room = args.room ?: m->slot.in_size / 4;
-	err = dmring_wait(m, events, room, timeout_of(&args), args.flags & DMRING_ENTER_SPIN);
+	err = dmring_wait(m, events, room, timeout_of(&args), args.flags);
 	return err == -EINTR ? -ERESTARTNOHAND : err;
 }
 
@@ -299,6 +308,17 @@ static long ioc_reply(struct dmring_member *m, void __user *arg)
 	if (args.reserved)
 		return -EINVAL;
 	return dmring_send_reply(m, &args);
+}
+
+static long ioc_request(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_request args;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (args.reserved)
+		return -EINVAL;
+	return dmring_send_request(m, &args);
 }
 
 static long ioc_ballot(struct dmring_member *m, void __user *arg)
@@ -478,6 +498,7 @@ static const struct {
 	{ DMRING_IOC_ATTACH_OPENER, false, ioc_attach_opener },
 	{ DMRING_IOC_SUBSCRIBE, true, ioc_subscribe },
 	{ DMRING_IOC_PUBLISH, true, ioc_publish },
+	{ DMRING_IOC_REQUEST, true, ioc_request },
 };
 
 /* No ioctl may overtake the messages for which this or another member has rung no doorbell. */

@@ -8,6 +8,7 @@
 #include <linux/fs.h>
 
 struct dmring_ioc_reply;
+struct dmring_ioc_request;
 struct dmring_member;
 
 int dmring_chardev_init(void);
@@ -40,5 +41,7 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
  * pending, or -EOPNOTSUPP if the member was attached without DMRING_ATTACH_CALLS.
  */
 int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args);
+/* Perform DMRING_IOC_REQUEST. Returns 0 or -errno. */
+int dmring_send_request(struct dmring_member *m, const struct dmring_ioc_request *args);
 
 #endif /* _DMRING_CHARDEV_H */

@@ -154,7 +154,7 @@ static ssize_t read_wait(struct dmring_member *m, struct iov_iter *to, bool nowa
 			return -ENOTCONN;
 		if (nowait)
 			return ret;
-		err = dmring_wait(m, EPOLLIN, 0, -1, true);
+		err = dmring_wait(m, EPOLLIN, 0, -1, DMRING_ENTER_SPIN);
 		if (err && err != -ENOTCONN)
 			return err == -EINTR ? -ERESTARTSYS : err;
 		/*
@@ -211,6 +211,7 @@ static struct dmring_big *big_alloc(u16 type, u32 len)
 		return NULL;
 	big->type = type;
 	big->len = len;
+	big->is_stored = false;
 	return big;
 }
 
@@ -263,7 +264,7 @@ static bool was_accepted(struct dmring_member *m, u64 tail)
 	return ok;
 }
 
-/* Keep a message that cannot enter the log now in a buffer of its own. */
+/* Keep a record in a buffer of its own, until the pump takes it. */
 static int queue_large(struct dmring_member *m, const struct dmring_large *l)
 {
 	struct dmring_big *big = big_alloc(l->type, l->head_len + l->len);
@@ -300,26 +301,37 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 	return dmring_pump_large(m, &l) ? 0 : queue_large(m, &l);
 }
 
-int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args)
+static int queue_rpc(struct dmring_member *m, const struct dmring_large *l, u32 max, bool is_full)
 {
-	const struct dmring_in_reply *head = &args->reply;
-	struct dmring_big *reply;
-
 	if (!(m->flags & DMRING_ATTACH_CALLS))
 		return -EOPNOTSUPP;
-	if (args->len > DMRING_DIRECT_MAX)
+	if (l->len > max)
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
-	reply = big_alloc(DMRING_REC_REPLY, sizeof(*head) + args->len);
-	if (!reply)
-		return -ENOMEM;
-	memcpy(reply->data, head, sizeof(*head));
-	if (copy_from_user(reply->data + sizeof(*head), u64_to_user_ptr(args->data), args->len)) {
-		kvfree(reply);
-		return -EFAULT;
-	}
-	return big_put(m, reply);
+
+	return is_full ? -EAGAIN : queue_large(m, l);
+}
+
+int dmring_send_request(struct dmring_member *m, const struct dmring_ioc_request *args)
+{
+	struct dmring_large l = {
+		.type = DMRING_REC_REQUEST, .data = u64_to_user_ptr(args->data), .len = args->len,
+		.head = (const u8 *)&args->request, .head_len = sizeof(args->request),
+	};
+
+	return queue_rpc(m, &l, DMRING_MSG_MAX, READ_ONCE(m->in.big));
+}
+
+int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args)
+{
+	u32 max = dmring_member_reassembles(m) ? DMRING_MSG_MAX : DMRING_DIRECT_MAX;
+	struct dmring_large l = {
+		.type = DMRING_REC_REPLY, .data = u64_to_user_ptr(args->data), .len = args->len,
+		.head = (const u8 *)&args->reply, .head_len = sizeof(args->reply),
+	};
+
+	return queue_rpc(m, &l, max, READ_ONCE(m->in.replies_full));
 }
 
 /*
@@ -364,7 +376,7 @@ static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 static int wait_space(struct dmring_member *m, u32 wanted, bool nowait)
 {
 	for (;;) {
-		int err = dmring_wait(m, EPOLLOUT, wanted, nowait ? 0 : -1, false);
+		int err = dmring_wait(m, EPOLLOUT, wanted, nowait ? 0 : -1, 0);
 
 		if (err == -ETIMEDOUT)
 			return -EAGAIN;

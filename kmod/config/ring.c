@@ -14,7 +14,7 @@
 #include "compat/tls.h"
 #include "config.h"
 #include "lifetime/lifetime.h"
-#include "rpc/rpc.h"
+#include "rpc/queue.h"
 #include "socket/device.h"
 #include "thread/thread.h"
 #include "util/report.h"
@@ -278,6 +278,7 @@ static void drop_leaving(struct dmring_ring *ring)
 	ring->pump.fill.active = false;
 	list_for_each_entry(m, &leaving, node) {
 		dmring_rpc_forget(m);
+		dmring_stored_disown_all(m);
 		if (ring->rpc)
 			dmring_exchange_dropped(&m->rpc.party);
 		list_del_init(&m->send.stall_node);

@@ -30,21 +30,41 @@ enum dmring_unicast_kind {
 
 #define DMRING_STATUS_GONE	1	/* the member has left */
 
+/* The first protocol version in which an offer has these flags and a capacity */
+#define DMRING_CAPACITY_VERSION	8
+#define DMRING_SERVERS_LARGE	1	/* a server takes requests in fragments */
+#define DMRING_SERVERS_IDLE	2	/* a server has nothing to do */
+
+/*
+ * The subtype of a reply is in this byte of its unused name, which older hosts forward unchecked.
+ * From DMRING_SUB_DATA on, the record is a "control": the client's host sends it about a request.
+ */
+#define DMRING_SUB_AT		1
+
+enum dmring_unicast_sub {
+	DMRING_SUB_FRAGMENT = 1,	/* this reply part continues in the next one */
+	DMRING_SUB_DATA,		/* bytes that precede the request's payload */
+	DMRING_SUB_CANCEL,		/* end the request if it still waits */
+	DMRING_SUB_PUSH,		/* deliver or reject the request now, if it still waits */
+};
+
 /**
  * struct dmring_unicast - header of a unicast
  * @kind: enum dmring_unicast_kind
  * @flags: request: DMRING_REQUEST_*; reply: DMRING_REPLY_*; status: 0, or DMRING_STATUS_GONE
- *         without a payload; offer: 0
+ *         without a payload; offer: DMRING_SERVERS_*
  * @error: reply: errno or 0
  * @dest: destination host; 0 for all
  * @from: source host
- * @no: request and reply: call number on the client's host; 0 with DMRING_REQUEST_EACH
+ * @no: request and reply: call number on the client's host; 0 with DMRING_REQUEST_EACH;
+ *      offer: the sum of the servers' call limits, or 0 if one of them has none
  * @arg: request: time left (ns), 0 for no deadline; request with EACH, and its reply: the cookie;
  *       reply part: call number on the server's host; credit sent to that number: bytes consumed;
- *       status: state, with progress in the upper half; offer: requests being served
+ *       status: state, with progress in the upper half; offer: requests being served;
+ *       control: the length of the whole request plus 1
  * @member: request with EACH, and its reply: the sender's ID on its host; status: the member's ID;
  *          offer: number of servers
- * @name: request and offer: the service; else all NUL
+ * @name: request and offer: the service; else NUL, but see DMRING_SUB_AT
  * @len: payload length; not part of the header, so the decoder sets 0 and the caller fills it in
  */
 struct dmring_unicast {
@@ -59,6 +79,12 @@ struct dmring_unicast {
 	char name[DMRING_NAME_SIZE];
 	u64 len;
 };
+
+/* Is this reply a control? */
+static inline bool dmring_unicast_is_control(const struct dmring_unicast *p)
+{
+	return (u8)p->name[DMRING_SUB_AT] >= DMRING_SUB_DATA;
+}
 
 /* Encode the header. Returns DMRING_WIRE_UNICAST, the size of @buf. */
 u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p);

@@ -103,6 +103,7 @@ struct dmring_member *dmring_member_open(struct address_space *mapping)
 	}
 	kref_init(&m->ref);
 	init_waitqueue_head(&m->wait.wq);
+	init_waitqueue_head(&m->wait.private_wq);
 	mutex_init(&m->lock);
 	mutex_init(&m->read_lock);
 	mutex_init(&m->map.lock);
@@ -111,9 +112,7 @@ struct dmring_member *dmring_member_open(struct address_space *mapping)
 	INIT_LIST_HEAD(&m->send.poll_node);
 	INIT_LIST_HEAD(&m->joined_node);
 	INIT_LIST_HEAD(&m->departed_node);
-	INIT_LIST_HEAD(&m->rpc.offers);
-	INIT_LIST_HEAD(&m->rpc.wait_node);
-	INIT_LIST_HEAD(&m->rpc.reply_node);
+	dmring_rpc_init_member(m);
 	m->in.replies_end = &m->in.replies;
 	m->out.buffered_tail = &m->out.buffered;
 	INIT_LIST_HEAD(&m->send.stall_node);
@@ -322,7 +321,8 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kern->max_msg = dmring_core_max_msg(&ring->core);
 	kern->boottime_offset = m->proc.boottime_offset;
 	kern->state = DMRING_STATE_ATTACHED;
-	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP | DMRING_MARK_CONFIRMS;
+	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP | DMRING_MARK_CONFIRMS |
+		      DMRING_MARK_QUEUES;
 	/* Set this before others can find @m. Pairs with dmring_member_attached(). */
 	smp_store_release(&m->ring, ring);
 	list_add_tail(&m->node, &ring->members.all);
@@ -628,6 +628,7 @@ static void notify_join(struct dmring_ring *ring, struct dmring_member *m)
 static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
 {
 	wake_up_interruptible_poll(&m->wait.wq, EPOLLHUP | EPOLLERR | EPOLLIN | EPOLLPRI);
+	wake_up_interruptible(&m->wait.private_wq);
 	dmring_ring_notify(ring, &(struct dmring_ntf_info){
 		.what = DMRING_NTF_MEMBER_LEAVE, .has_member = true,
 		.member = m->id, .pid = m->proc.pid, .reason = m->reason,

@@ -15,7 +15,7 @@
 
 #include "lifetime.h"
 #include "ring/user.h"
-#include "rpc/rpc.h"
+#include "rpc/queue.h"
 #include "topic/topics.h"
 #include "util/report.h"
 
@@ -148,6 +148,7 @@ static void ring_free_work(struct work_struct *work)
 	/* An item of this workqueue may have dropped the last reference. Wait for it to end. */
 	if (ring->members.zap_wq)
 		destroy_workqueue(ring->members.zap_wq);
+	dmring_queue_destroy(ring);
 	dmring_ring_free_spent(ring->pump.spent);
 	dmring_rpc_free(ring);
 	dmring_topics_free(ring);

@@ -7,7 +7,7 @@
 #define _DMRING_MSG_APPEND_H
 
 #include "flow.h"
-#include "rpc/requests.h"
+#include "rpc/queue.h"
 #include "socket/conn.h"
 
 /* Records delivered in one batch when many become deliverable at once */
@@ -75,6 +75,9 @@ static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_s
  */
 int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
 			  struct dmring_outgoing *o, struct dmring_pump_batch *batch);
+
+/* Deliver or send some of the requests in the ring's queue. No record may be partly copied. */
+void dmring_append_queued(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
 /*
  * The kernel's own events and unicasts. No record may be partly copied.

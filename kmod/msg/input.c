@@ -180,6 +180,9 @@ static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dm
 
 	if (ret == -EMSGSIZE && o->p.kind == DMRING_UNICAST_REQUEST)
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
+	if ((ret == -EAGAIN || ret == DMRING_TAKEN_LATER) && o->p.kind == DMRING_UNICAST_REQUEST &&
+	    o->mode & DMRING_REQUEST_QUEUE)
+		return dmring_requests_queue(ring, m, o, NULL);
 	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
 		/* The log is full. Retry at the request's deadline, to fail it in time. */
 		dmring_rpc_wait_until(m, o->req.deadline ?: U64_MAX);
@@ -187,14 +190,14 @@ static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dm
 }
 
 /*
- * Consume a request or reply. Returns 1 if it is done or the batch's budget is used up, -EAGAIN if
- * the log is full, or -EBUSY if something else blocks it.
+ * Do the next step of dmring_requests_take(). Returns 1 if that is done or the batch's budget is
+ * used up, -EAGAIN if the log is full, or -EBUSY if something else blocks it.
  */
 static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 		    const struct dmring_input *in, struct dmring_pump_batch *batch)
 {
 	struct dmring_outgoing *o = &ring->rpc->out;
-	int ret = dmring_requests_take(ring, m, in->type, &in->src, in->len, o);
+	int ret = dmring_requests_take(ring, m, in, o);
 
 	batch->urgent = true;
 	if (ret == DMRING_TAKEN_OUT)
@@ -206,9 +209,11 @@ static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 	if (ret == DMRING_TAKEN_LATER)
 		return -EBUSY;
 	dmring_batch_spend(batch, o->len);
+	if (in->type == DMRING_REC_REPLY)
+		m->rpc.reply_done = o->is_partial && ret >= 0 ? m->rpc.reply_done + o->len : 0;
 	if (ret < 0)
 		reject(m, in, ret);
-	else
+	else if (!o->is_partial)
 		dmring_input_done(m, in);
 	return 1;
 }
@@ -252,8 +257,11 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		dmring_input_done(m, in);
 		return 1;
 	}
-	if (!in->err && !dmring_is_message(in->type))
-		return take_rpc(ring, m, in, batch);
+	if (!in->err && (!dmring_is_message(in->type) || m->rpc.has_ordered)) {
+		ret = take_rpc(ring, m, in, batch);
+		if (!dmring_is_message(in->type) || m->rpc.has_ordered)
+			return ret;
+	}
 	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
 	/* The core would grant it the room that is meant for a topic. */
@@ -295,7 +303,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	 * the direct links to the log. A rejected message has not done that.
 	 */
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
-	    is_write_only(m, DMRING_REC_DATA))
+	    m->rpc.has_ordered || is_write_only(m, DMRING_REC_DATA))
 		return 0;
 	dmring_burst_init(b, quota, batch->left);
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
@@ -332,7 +340,10 @@ static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64
 {
 	struct dmring_input *in = &ring->pump.fill.in;
 
-	return dmring_input_next(m, tail, in) > 0 && in->type == DMRING_REC_REQUEST;
+	if (dmring_input_next(m, tail, in) <= 0)
+		return false;
+	return in->type == DMRING_REC_REQUEST ||
+	       (dmring_is_message(in->type) && !list_empty(&m->rpc.unsent));
 }
 
 int dmring_input_take(struct dmring_member *m, u64 tail, struct dmring_pump_batch *batch)
@@ -365,7 +376,8 @@ static bool make_room(struct dmring_member *m, const struct dmring_large *l,
 	struct dmring_ring *ring = m->ring;
 
 	if (!m->attached || ring->pump.fill.active || !list_empty(&ring->pump.stalled) ||
-	    dmring_member_in_tail(m) != m->in.head || m->in.big || m->in.replies)
+	    dmring_member_in_tail(m) != m->in.head || m->in.big || m->in.replies ||
+	    m->rpc.has_ordered)
 		return false;
 	/* As in the pump, the kernel's pending events and announcements come first. */
 	if (dmring_append_own_due(ring))

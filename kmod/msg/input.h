@@ -7,10 +7,10 @@
 
 #include "flow.h"
 
-/* A message that is still in its sender's memory. Only the sender's task uses this. */
+/* A record that is still in its sender's memory. Only the sender's task uses this. */
 struct dmring_large {
-	u16 type;			/* DMRING_REC_DATA or DMRING_REC_TOPIC */
-	const u8 *head;			/* the topic header, in kernel memory */
+	u16 type;			/* DMRING_REC_* */
+	const u8 *head;			/* the header of that type, in kernel memory */
 	u32 head_len;
 	const u8 __user *data;
 	u32 len;			/* of @data */

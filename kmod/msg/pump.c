@@ -87,8 +87,10 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	int ret = -EPROTO;
 
 	reclaim_if_requested(ring, m, batch);
-	if (ring->rpc)
+	if (ring->rpc) {
 		dmring_replies_turn(ring, m);
+		dmring_delivery_turn(ring, m);
+	}
 	if (tail != U64_MAX)
 		ret = dmring_input_take(m, tail, batch);
 	mark_space(m, tail);
@@ -149,7 +151,7 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
 	dmring_streams_note(m, sent, batch);
-	if (ring->rpc)
+	if (m->rpc.woken_for_table)
 		dmring_rpc_end_turn(m);
 	return ret;
 }
@@ -234,6 +236,8 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 	}
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
+	if (dmring_queue_has_work(ring))
+		dmring_append_queued(ring, batch);
 	/* The kernel's own records may have used up the budget. */
 	if (batch->left <= DMRING_BATCH_MIN)
 		return true;
@@ -252,7 +256,7 @@ static bool take_and_charge(struct dmring_ring *ring, struct dmring_pump_batch *
 
 	if (ring->pump.cost != before)
 		dmring_batch_spend(batch, ring->pump.cost - before);
-	return next;
+	return next || (dmring_queue_has_work(ring) && !ring->pump.fill.active);
 }
 
 static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch)
@@ -260,12 +264,15 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	bool more = index_backlog(ring, batch);
 	bool next = true;
 
+	ring->pump.is_running = true;
+	dmring_queue_begin_batch(ring);
 	dmring_rpc_resume_departed(ring);
 	if (ring->mesh)
 		dmring_mesh_check_awaited(ring->mesh);
 	/* A turn costs DMRING_BATCH_MIN before it moves anything, so it needs more than that. */
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);
+	ring->pump.is_running = false;
 	WRITE_ONCE(ring->pump.full, batch->full || !list_empty(&ring->pump.stalled));
 	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);

@@ -19,10 +19,13 @@
 #define SPIN_MIN_NS	(20 * NSEC_PER_USEC)
 #define SPIN_MAX_NS	(200 * NSEC_PER_USEC)
 
+/* A wait for reading has one of these events. EPOLLPRI is for the output space alone. */
+#define READING		(EPOLLIN | EPOLLPRI)
+
 /* A wait ends when an event is ready. Another thread may also end a wait for reading. */
 static bool is_ready(struct dmring_member *m, __poll_t events)
 {
-	return dmring_ready(m, events) & events || (events & EPOLLIN && READ_ONCE(m->wait.woken));
+	return dmring_ready(m, events) & events || (events & READING && READ_ONCE(m->wait.woken));
 }
 
 /*
@@ -69,11 +72,12 @@ static bool spin_for(struct dmring_member *m, __poll_t events, u64 end)
 static int sleep_for(struct dmring_member *m, __poll_t events, s64 timeout)
 {
 	ktime_t expires = timeout < 0 ? 0 : ktime_add_safe(ktime_get(), timeout);
+	wait_queue_head_t *wq = events & EPOLLPRI ? &m->wait.private_wq : &m->wait.wq;
 	DEFINE_WAIT(wait);
 	int err = 0;
 
 	for (;;) {
-		prepare_to_wait(&m->wait.wq, &wait, TASK_INTERRUPTIBLE);
+		prepare_to_wait(wq, &wait, TASK_INTERRUPTIBLE);
 		dmring_arm(m, events);
 		if (is_ready(m, events))
 			break;
@@ -90,7 +94,7 @@ static int sleep_for(struct dmring_member *m, __poll_t events, s64 timeout)
 		if (is_ready(m, events))
 			break;
 	}
-	finish_wait(&m->wait.wq, &wait);
+	finish_wait(wq, &wait);
 	return err;
 }
 
@@ -137,11 +141,11 @@ static int try_later(struct dmring_member *m, __poll_t events)
  * A single-threaded member that blocks until it can send cannot read meanwhile. Note that, so that
  * slow.c skips it at once if it has never read, instead of giving it time to start.
  */
-static void note_cannot_read(struct dmring_member *m, s64 timeout)
+static void note_cannot_read(struct dmring_member *m, s64 timeout, bool is_alone)
 {
 	s64 limit = dmring_slow_ns(m->ring);
 
-	if ((timeout >= 0 && timeout < limit) || !thread_group_empty(current))
+	if ((timeout >= 0 && timeout < limit) || !(is_alone || thread_group_empty(current)))
 		return;
 	WRITE_ONCE(m->reader.may_read_since, 0);
 	/* Its own unread records may be what fills the log, so make the pump check it again. */
@@ -159,7 +163,7 @@ static void end_stream(struct dmring_member *m)
 		dmring_ring_kick(m->ring, DMRING_WORK_WAKE);
 }
 
-int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, bool spin)
+int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, u32 flags)
 {
 	struct dmring_ring *ring = m->ring;
 	bool ready;
@@ -168,19 +172,19 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 	events |= EPOLLHUP;
 	if (events & EPOLLOUT)
 		WRITE_ONCE(m->wait.space_wanted, space);
-	if (!(events & EPOLLIN))
-		note_cannot_read(m, timeout);
+	if (!(events & EPOLLIN) && (events & EPOLLOUT || flags & DMRING_ENTER_ALONE))
+		note_cannot_read(m, timeout, flags & DMRING_ENTER_ALONE);
 	ready = is_ready(m, events);
 	if (!ready && dmring_idset_any(&ring->active)) {
 		dmring_pump(ring, DMRING_BY_MEMBER);
 		ready = is_ready(m, events);
 	}
-	if (events & EPOLLIN && READ_ONCE(m->send.streamed))
+	if (events & READING && READ_ONCE(m->send.streamed))
 		end_stream(m);
 	if (!ready) {
 		if (!timeout)
 			err = try_later(m, events);
-		else if (spin && num_online_cpus() > 1)
+		else if (flags & DMRING_ENTER_SPIN && num_online_cpus() > 1)
 			err = spin_or_sleep(m, events, timeout);
 		else
 			err = sleep_for(m, events, timeout);
@@ -188,7 +192,7 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 	/* A non-blocking caller that found no space keeps its request, for a later poll(). */
 	if (events & EPOLLOUT && (!err || timeout))
 		WRITE_ONCE(m->wait.space_wanted, 0);
-	if (!err && events & EPOLLIN && READ_ONCE(m->wait.woken))
+	if (!err && events & READING && READ_ONCE(m->wait.woken))
 		xchg(&m->wait.woken, false);
 	return dmring_member_attached(m) ? err : -ENOTCONN;
 }
@@ -198,4 +202,5 @@ void dmring_wait_end(struct dmring_member *m)
 	/* Set the flag before looking for sleepers. Pairs with their prepare_to_wait(). */
 	smp_store_mb(m->wait.woken, true);
 	wake_up_interruptible(&m->wait.wq);
+	wake_up_interruptible(&m->wait.private_wq);
 }

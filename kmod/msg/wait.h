@@ -15,8 +15,9 @@ __poll_t dmring_poll(struct dmring_member *m);
 /*
  * Wait for any of @events. @space: input space wanted (bytes) for EPOLLOUT. @timeout: relative, in
  * ns; negative for none. Runs the pump before sleeping. Returns 0, -ETIMEDOUT, -EINTR or -ENOTCONN.
+ * @events must not have both EPOLLIN and EPOLLPRI. Of @flags, DMRING_ENTER_SPIN and _ALONE count.
  */
-int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, bool spin);
+int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, u32 flags);
 
 /* End the member's current wait for reading. If it is not waiting, its next wait ends at once. */
 void dmring_wait_end(struct dmring_member *m);

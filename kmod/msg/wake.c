@@ -28,7 +28,7 @@
 #include "wait.h"
 
 /* The events that can be armed; each fires once and must be armed again */
-#define KINDS		(EPOLLIN | EPOLLOUT)
+#define KINDS		(EPOLLIN | EPOLLPRI | EPOLLOUT)
 
 static bool can_read(const struct dmring_member *m)
 {
@@ -77,8 +77,11 @@ static bool can_write(const struct dmring_member *m)
 
 	if (at)
 		return READ_ONCE(kern->stable) + READ_ONCE(kern->discarded) >= at;
-	return !dmring_ring_has_quorum(m->ring) ||
-	       dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4);
+	if (!dmring_ring_has_quorum(m->ring))
+		return true;
+	if (READ_ONCE(m->in.replies_full) && dmring_member_reassembles(m))
+		return false;
+	return dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4);
 }
 
 __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
@@ -111,16 +114,13 @@ static __always_inline __poll_t ready_for(struct dmring_member *m)
 
 	if (mask & EPOLLHUP)
 		return mask;
-	return (armed & EPOLLIN ? mask & (EPOLLIN | EPOLLRDNORM | EPOLLPRI) : 0) |
+	return (armed & EPOLLIN ? mask & (EPOLLIN | EPOLLRDNORM) : 0) | (armed & mask & EPOLLPRI) |
 	       (armed & EPOLLOUT ? mask & (EPOLLOUT | EPOLLWRNORM) : 0);
 }
 
-static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
+static __always_inline void wake_sleepers(struct dmring_member *m, wait_queue_head_t *wq)
 {
-	atomic_andnot((__force int)(mask & KINDS), &m->wait.armed);
-	if (mask & EPOLLIN)
-		dmring_member_mark(m, DMRING_MARK_LOG, 0);
-	if (!wq_has_sleeper(&m->wait.wq))
+	if (!wq_has_sleeper(wq))
 		return;
 	if (num_online_cpus() > 1)
 		WRITE_ONCE(m->wait.woken_at, ktime_get_ns());
@@ -129,8 +129,20 @@ static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
 	 * does not call poll() again. It would then report data that was read meanwhile, and the
 	 * member would not be armed for the next data.
 	 */
-	wake_up_interruptible(&m->wait.wq);
+	wake_up_interruptible(wq);
 	dmring_stat_add(&m->ring->stats.wakes, 1);
+}
+
+static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
+{
+	atomic_andnot((__force int)(mask & KINDS), &m->wait.armed);
+	if (mask & EPOLLIN)
+		dmring_member_mark(m, DMRING_MARK_LOG, 0);
+
+	if (mask != EPOLLPRI)
+		wake_sleepers(m, &m->wait.wq);
+	if (mask & (EPOLLPRI | EPOLLOUT | EPOLLHUP))
+		wake_sleepers(m, &m->wait.private_wq);
 }
 
 static bool is_armed(struct dmring_ring *ring, u32 id)

@@ -137,7 +137,7 @@ static void copy_calls(const struct dmring_exchange *x, u64 *stat)
 	stat[DMRING_A_STAT_CALLS] = x->begun;
 	stat[DMRING_A_STAT_CALLS_REPLIED] = x->replied;
 	stat[DMRING_A_STAT_CALLS_FAILED] = x->failed;
-	stat[DMRING_A_STAT_CALLS_OPEN] = x->calls.used;
+	stat[DMRING_A_STAT_CALLS_OPEN] = x->calls.used - x->own_waiting;
 	stat[DMRING_A_STAT_SERVED] = x->served;
 	stat[DMRING_A_STAT_STALE] = x->stale;
 	stat[DMRING_A_STAT_EVENTS_LOST] += x->dropped;

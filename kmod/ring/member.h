@@ -13,9 +13,8 @@
  *
  * list				the member waits for		it is removed by
  * ring->pump.stalled		space in the log		the pump, oldest first
- * ring->rpc->timed		log space, with a deadline	the pump or the thread
+ * ring->rpc->timed		log space, or a queued request	the pump or the thread
  * ring->rpc->table_waiters	an entry of the call table	a retry, if among the first
- * service->waiting[]		a server that has space		a retry, if among the first
  * ring->rpc->waiting		anything else, for a request	a retry
  * ring->rpc->replying		space for its next reply	a retry
  * ring->members.leaving	the pump, after it has left	the pump, once it is drained
@@ -175,6 +174,12 @@ static inline void dmring_member_touch(struct dmring_member *m)
 static inline bool dmring_out_fits(const struct dmring_member *m, u32 need)
 {
 	return need <= m->slot.out_size;
+}
+
+/* Does @m send and receive requests and replies of up to DMRING_MSG_MAX bytes? Any context. */
+static inline bool dmring_member_reassembles(const struct dmring_member *m)
+{
+	return READ_ONCE(m->slot.user->reassembles);
 }
 
 /* Is @m attached? If so, its ring and slot may be used. */

@@ -64,7 +64,8 @@ struct dmring_member_reader {
 /* m->wait: sleeping and waking. No lock protects it; msg/wake.c describes the ordering. */
 struct dmring_member_wait {
 	wait_queue_head_t wq;
-	atomic_t armed;			/* the events that it waits for: EPOLLIN, EPOLLOUT */
+	wait_queue_head_t private_wq;	/* waits with DMRING_ENTER_PRIVATE */
+	atomic_t armed;			/* what it waits for: EPOLLIN, EPOLLPRI, EPOLLOUT */
 	u32 space_wanted;		/* input space that it waits for (bytes); 0: a quarter */
 	u32 woken_at;			/* low half of the time of its wake-up (ns), or 0 */
 	bool was_long;			/* its last wait was long, so the next one does not spin */
@@ -91,6 +92,7 @@ struct dmring_fill {
 /* ring->pump: see msg/pump.c. Protected by ring->lock. */
 struct dmring_pump {
 	u32 next_slot;			/* where the round robin over the members continues */
+	bool is_running;		/* the holder of the lock is the pump */
 	bool leaver_was_last;		/* the last member served was one that has left */
 	bool full;			/* a record waits for log space; also read locklessly */
 	struct list_head stalled;	/* members that wait for log space, oldest first */

@@ -21,11 +21,29 @@ struct dmring_member_rpc {
 	u32 next_offer;			/* handle of the next service that it offers */
 	bool has_offered;		/* since its last unicast; set without the lock */
 
+	/* as a server */
+	u32 call_limit;			/* from the user page, at its last turn or refusal */
+	bool is_full;			/* a request has found that flag in the user page */
+	u64 call_claim;			/* the last pass in which a request waited for its limit */
+	u64 space_claim;		/* the last pass in which one waited for its space */
+	struct dmring_stored *incoming;	/* the request that it is getting in fragments, or NULL */
+	struct list_head unseen;	/* copies of one-way requests that it may not have seen */
+	u32 reply_done;			/* bytes of its next reply that were sent as fragments */
+
+	/* the stored requests that it pays for, oldest first; see rpc/fifo.c */
+	struct list_head unsent;	/* ordered ones that wait on this host */
+	struct list_head unpushed;	/* ordered ones that may wait on another host */
+	struct list_head stored;	/* the others */
+	u32 stored_bytes;		/* the cost of all of them, and of @unseen */
+	bool has_ordered;		/* @unsent or @unpushed may have entries */
+	bool has_unpushed_call;		/* @unpushed may have a request that wants a reply */
+	bool head_is_stored;		/* the next input record is the last one of @unsent */
+
 	/* its next request or reply is blocked; member.h lists the wait lists */
 	bool waits_turn;		/* until its earlier broadcasts are delivered */
 	struct list_head wait_node;	/* in the wait list of the blocked request */
-	const struct list_head *waits_in;	/* that list, if it is woken one by one */
-	const struct list_head *woken_from;	/* the list that has just woken the member */
+	bool waits_for_table;		/* that list is ring->rpc->table_waiters */
+	bool woken_for_table;		/* that list has just woken the member */
 	u64 wait_until;			/* when to retry the request at the latest */
 	struct list_head reply_node;	/* in ring->rpc->replying */
 	u64 reply_until;		/* when to retry the reply at the latest */
@@ -37,6 +55,7 @@ struct dmring_member_rpc {
 	u32 congested_need;		/* bytes that the last reply needed */
 	u64 idle_since;			/* since when it has neither read nor sent */
 	u64 idle_at;			/* sum of its out_head and in_tail at that time */
+	u64 kept_until;			/* the latest deadline of its buffered replies, or 0 */
 };
 
 #endif /* _DMRING_RING_RPC_STATE_H */

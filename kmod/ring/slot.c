@@ -12,6 +12,7 @@
 #include <linux/log2.h>
 #include <linux/minmax.h>
 #include <linux/mm.h>
+#include <linux/slab.h>
 #include <linux/vmalloc.h>
 
 #include "compat/area.h"
@@ -20,18 +21,46 @@
 void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,
 			     u32 n)
 {
-	u64 from = src->off + done;
+	u64 from = src->off + done, mask = src->mask ?: DMRING_PIECE - 1;
+	const u8 *const *piece = (const void *)src->base;
 
 	while (n) {
+		const u8 *base = src->mask ? src->base : piece[from / DMRING_PIECE];
 		u64 to_end = size - (pos & (size - 1));
-		u64 src_end = src->mask - (from & src->mask) + 1;
+		u64 src_end = mask - (from & mask) + 1;
 		u32 chunk = min3((u64)n, to_end, src_end ? src_end : U64_MAX);
 
-		memcpy(to + (pos & (size - 1)), src->base + (from & src->mask), chunk);
+		memcpy(to + (pos & (size - 1)), base + (from & mask), chunk);
 		pos += chunk;
 		from += chunk;
 		n -= chunk;
 	}
+}
+
+bool dmring_pieces_write(u8 **piece, u32 len, u32 at, struct dmring_source src, u32 n,
+			 struct mem_cgroup *payer)
+{
+	while (n) {
+		u32 i = at / DMRING_PIECE, chunk = min(n, DMRING_PIECE - at % DMRING_PIECE);
+		u32 size = min(len - i * DMRING_PIECE, DMRING_PIECE);
+
+		piece[i] = piece[i] ?: dmring_alloc_charged(payer, size);
+		if (!piece[i])
+			return false;
+
+		dmring_source_take(&src, piece[i] + at % DMRING_PIECE, chunk);
+		at += chunk;
+		n -= chunk;
+	}
+	return true;
+}
+
+void dmring_pieces_free(u8 **piece, u32 len)
+{
+	u32 i;
+
+	for (i = 0; i < DIV_ROUND_UP(len, DMRING_PIECE); i++)
+		kfree(piece[i]);
 }
 
 bool dmring_space_ok(u32 size)

@@ -7,6 +7,7 @@
 
 #include <linux/bits.h>
 #include <linux/compiler.h>
+#include <linux/kernel.h>
 #include <linux/prefetch.h>
 #include <linux/string.h>
 #include <linux/types.h>
@@ -36,8 +37,8 @@ struct dmring_slot {
 };
 
 /*
- * The source of a copy: a linear buffer (@mask all ones) or a ring buffer. Both are at kernel
- * addresses, but user processes may change the bytes during the copy.
+ * The source of a copy: a linear buffer (@mask all ones), a ring buffer, or an array of pieces
+ * (@mask 0). All are at kernel addresses, but user processes may change the bytes during the copy.
  */
 struct dmring_source {
 	const u8 *base;
@@ -80,7 +81,7 @@ static __always_inline void dmring_space_copy(u8 *to, u64 size, u64 pos,
 {
 	u64 to_at = pos & (size - 1), from_at = (src->off + done) & src->mask;
 
-	if (likely(n && n <= size - to_at && n - 1 <= src->mask - from_at))
+	if (likely(n && n <= size - to_at && n <= src->mask - from_at))
 		dmring_copy(to + to_at, src->base + from_at, n);
 	else
 		dmring_space_copy_split(to, size, pos, src, done, n);
@@ -98,6 +99,23 @@ static __always_inline void dmring_source_take(struct dmring_source *src, void *
 	/* Keep the compiler from reading the source again after the check. */
 	barrier();
 	src->off += n;
+}
+
+/* A payload that is stored under a spinlock is in pieces: a large atomic allocation may fail. */
+#define DMRING_PIECE		4096U
+
+/*
+ * Copy @n bytes of @src to offset @at of a payload of @len bytes. Pieces that are NULL are
+ * allocated at the cost of @payer. Returns false if there is no memory.
+ */
+bool dmring_pieces_write(u8 **piece, u32 len, u32 at, struct dmring_source src, u32 n,
+			 struct mem_cgroup *payer);
+void dmring_pieces_free(u8 **piece, u32 len);
+
+/* The most that kmalloc() takes for @len bytes in pieces */
+static inline long dmring_pieces_size(u32 len)
+{
+	return len < DMRING_PIECE ? 2 * len : ALIGN(len, DMRING_PIECE);
 }
 
 /* Both sizes must have passed dmring_space_ok(). Returns 0, -ENOBUFS or -ENOMEM. */

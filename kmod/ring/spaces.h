@@ -13,31 +13,34 @@ struct dmring_member;
 
 /*
  * Input: what the member has submitted and the pump has not consumed. That is its input space, one
- * large message, and the replies from DMRING_IOC_REPLY.
+ * large message or request, and the replies from DMRING_IOC_REPLY.
  *
  * Messages and requests are consumed in order, and so are replies. A reply keeps its position among
  * the others, but overtakes a blocked request. Otherwise members that call each other would
  * deadlock, each with its replies stuck behind its requests.
  */
 
-/* A message too large for the input space, or a reply that was sent while that space was full */
+/* A record that was sent with an ioctl, because the input space was too small or full */
 struct dmring_big {
 	struct dmring_big *next;	/* in m->in.replies or ring->pump.spent */
 	u64 at;				/* it is consumed when m->in.head reaches this position */
 	u32 len;
 	u16 type;			/* DMRING_REC_* */
+	bool is_stored;			/* a stored request owns it once it is consumed */
 	u8 data[];
 };
 
-/* m->in. Written under ring->lock. @head and @big are also read without it. */
+/* m->in. Written under ring->lock. @head, @big and @replies_full are also read without it. */
 struct dmring_input_space {
 	u64 head;			/* position of the first record that is not consumed */
 	u64 end;			/* once the member has left: end of its accepted input */
 	u64 reply_at;			/* the replies before this position are consumed */
-	struct dmring_big *big;		/* the pending large message, or NULL */
+	struct dmring_big *big;		/* the pending large message or request, or NULL */
 	struct dmring_big *replies;	/* queue of replies from DMRING_IOC_REPLY, oldest first */
 	struct dmring_big **replies_end;	/* tail of that queue */
 	u32 reply_count;		/* length of that queue */
+	u32 reply_bytes;		/* size of the replies in that queue */
+	bool replies_full;		/* that queue takes no more */
 };
 
 /* One input record. Its header was copied once, so the member cannot change these fields. */
@@ -87,6 +90,7 @@ struct dmring_output_space {
 	struct dmring_buffered_reply **buffered_tail;	/* tail of that list */
 	u64 buffered_bytes;		/* what those replies count against the buffer limit */
 	u32 buffered_finals;		/* how many of those replies end a call */
+	u32 kept_bytes;			/* size of those that are exempt from the limit */
 };
 
 /*
@@ -115,15 +119,18 @@ bool dmring_out_has_space(struct dmring_member *m, u32 need);
 /* Write a record, for which there must be space. Returns its position. */
 u64 dmring_out_put(struct dmring_member *m, const struct dmring_out *out);
 /*
- * Buffer a reply that does not fit. The output space counts as full until the reply is written.
- * Returns false if memory or the buffer limit is exhausted.
+ * Buffer a reply to call @no. The output space counts as full until the reply is written.
+ * Returns false if memory or a limit is exhausted. With @is_kept, only the user's limit applies.
  */
-bool dmring_out_buffer(struct dmring_member *m, const struct dmring_ident *ident,
-		       const struct dmring_reply *reply, const struct dmring_source *body, u32 len);
+bool dmring_out_buffer(struct dmring_member *m, const struct dmring_out *reply, u64 no,
+		       bool is_kept);
 /* Write the buffered replies that fit now. Returns true if none is left. */
 bool dmring_out_flush(struct dmring_member *m);
-/* The member is not reading: drop its partial replies, and turn the final ones into ENOBUFS. */
-void dmring_out_shorten(struct dmring_member *m);
+/*
+ * The member is not reading: drop its partial replies, and turn the final ones into ENOBUFS. @lost
+ * gets the call number of each dropped part.
+ */
+void dmring_out_shorten(struct dmring_member *m, void (*lost)(struct dmring_member *m, u64 no));
 /* The member has left: free its buffered replies. */
 void dmring_out_drop(struct dmring_member *m);
 

@@ -24,6 +24,13 @@ static bool follow_offer(struct dmring_ring *ring, struct dmring_member *m)
 	return true;
 }
 
+/* The queue could keep a link full for ever, so it leaves room for the records of members. */
+static bool leaves_room(const struct dmring_mesh_peer *peer, u32 len)
+{
+	return peer->state != DMRING_MESH_UP ||
+	       dmring_channel_has_space(&peer->ch, len + DMRING_CHANNEL_FRAME_MAX);
+}
+
 enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_member *m,
 				    const struct dmring_outgoing *o,
 				    struct dmring_mesh_peer **peer)
@@ -31,12 +38,17 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 	enum dmring_path path;
 
 	lockdep_assert_held(&ring->lock);
+	/* The sender has left. Its departure has moved its earlier records to the ring. */
+	if (!m && o->stored)
+		return DMRING_PATH_RING;
 	if (m && !follow_offer(ring, m))
 		return DMRING_PATH_RING;
 	if (m)
 		m->rpc.order.message = max(m->rpc.order.message, m->send.last_no);
 	path = dmring_mesh_route(ring->mesh, dmring_path_sender(ring, m), &o->p, o->len, peer);
-	if (path != DMRING_PATH_WAIT)
+	if (path == DMRING_PATH_DIRECT && o->stored && !leaves_room(*peer, o->len))
+		return DMRING_PATH_WAIT;
+	if (path != DMRING_PATH_WAIT || o->stored)
 		return path;
 	/*
 	 * The kernel's own replies to all hosts share one queue. Send this one around the ring, so
@@ -46,17 +58,19 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 		return DMRING_PATH_RING;
 	if (o->p.kind == DMRING_UNICAST_REQUEST)
 		dmring_rpc_wait_any(m, o->req.deadline ?: U64_MAX);
+	else if (dmring_unicast_is_control(&o->p))
+		dmring_rpc_wait_any(m, U64_MAX);
 	else
 		dmring_rpc_reply_waits(m, U64_MAX);
 	return path;
 }
 
 void dmring_path_direct(struct dmring_ring *ring, struct dmring_member *m,
-			struct dmring_mesh_peer *peer, const struct dmring_outgoing *o)
+			struct dmring_mesh_peer *peer, const struct dmring_outgoing *o,
+			const struct dmring_ident *ident)
 {
-	struct dmring_ident ident = dmring_sender_ident(ring, m);
 	u64 at = dmring_mesh_append(ring->mesh, dmring_path_sender(ring, m), peer, &o->p,
-				    dmring_ring_ident(ring, &ident), o->len);
+				    dmring_ring_ident(ring, ident), o->len);
 
 	lockdep_assert_held(&ring->lock);
 	dmring_space_copy(peer->ch.queue, peer->ch.size, at, &o->body, 0, o->len);

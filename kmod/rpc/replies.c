@@ -2,9 +2,10 @@
 /*
  * Delivery of replies, and of errors that end a request, into the client's output space.
  *
- * If that space is full, a local reply waits in the server's input space, and a remote reply is
- * buffered up to a limit. An error waits in the call's entry (core/rpc/calls.h) until the client
- * has read something.
+ * If that space is full, the reply is "kept": it is buffered until its call's deadline, and the
+ * server notices nothing. A reply that cannot be kept slows its server down instead, for one
+ * slow-reader timeout. A local one waits in the server's input, and a remote one is buffered but
+ * earns no credit. An error waits in the call's entry (core/rpc/calls.h) until the client has read.
  *
  * Locking: ring->lock. Headers are copied out of the input space once, then checked.
  */
@@ -14,6 +15,11 @@
 
 /* At most this many input records of a departed member are searched for replies. */
 #define DEPARTED_SCAN_MAX	512
+
+/* Replies are kept while the client has less than this. A stream of parts may have no end. */
+#define KEPT_BYTES		(128U << 20)
+#define KEPT_STREAM_BYTES	(4U << 20)
+#define KEPT_PERCENT		75	/* of the limit of its user's buffers */
 
 /*
  * Ending requests
@@ -55,10 +61,17 @@ void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m
 /* Write the member's buffered replies that fit now. */
 static void flush_buffered(struct dmring_ring *ring, struct dmring_member *m)
 {
-	if (dmring_out_flush(m))
+	bool was_backed_up = dmring_replies_backed_up(m);
+
+	if (dmring_out_flush(m)) {
+		m->rpc.kept_until = 0;
 		dmring_exchange_consumed(&ring->rpc->exchange, &m->rpc.party);
-	else
+	} else {
 		dmring_replies_want_space(ring, m);
+	}
+
+	if (was_backed_up && !dmring_replies_backed_up(m))
+		dmring_rpc_retry(ring);
 }
 
 void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
@@ -70,25 +83,44 @@ void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
 	}
 	if (m->out.buffered)
 		flush_buffered(ring, m);
-	dmring_exchange_flush(&ring->rpc->exchange, &m->rpc.party);
+	if (m->rpc.party.ended.head)
+		dmring_exchange_flush(&ring->rpc->exchange, &m->rpc.party);
 }
 
 /*
  * Replies
  */
 
-int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c, u32 error,
-			   u32 flags, const struct dmring_payload *payload, u32 spare)
-{
-	struct dmring_reply reply = { .cookie = c->cookie, .error = error, .flags = flags };
-	struct dmring_out out = {
-		.type = DMRING_REC_REPLY, .ident = payload->ident, .head = &reply,
-		.head_len = sizeof(reply), .body = payload->body, .len = payload->len,
-	};
-	u32 need = dmring_out_need(&out);
+/* A reply or reply part, as a record for its client */
+struct record {
+	struct dmring_reply head;
+	struct dmring_out out;
+	bool is_stream;		/* a part that the server itself has made */
+};
 
-	if (!m)
-		return 0;
+static __always_inline void record_init(struct record *r, const struct dmring_call *c, u32 error,
+					u32 flags, const struct dmring_payload *payload)
+{
+	r->head = (struct dmring_reply){ .cookie = c->cookie, .error = error, .flags = flags };
+	r->out = (struct dmring_out){
+		.type = DMRING_REC_REPLY, .ident = payload->ident, .head = &r->head,
+		.head_len = sizeof(r->head), .body = payload->body, .len = payload->len,
+	};
+	r->is_stream = flags & DMRING_REPLY_MORE && !payload->is_fragment;
+
+	if (flags & DMRING_REPLY_MORE && payload->is_fragment &&
+	    dmring_member_reassembles(dmring_call_client(c)))
+		r->head.flags = DMRING_FRAGMENT;
+}
+
+/*
+ * Write a reply to @m. Keep @spare more bytes free, if the output space is large enough. Returns 0,
+ * -EMSGSIZE if the reply can never fit, or -ENOBUFS if the space is full.
+ */
+static __always_inline int deliver(struct dmring_member *m, const struct record *r, u32 spare)
+{
+	u32 need = dmring_out_need(&r->out);
+
 	if (!dmring_out_fits(m, need))
 		return -EMSGSIZE;
 	need = min(need + spare, m->slot.out_size);
@@ -96,7 +128,7 @@ int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c,
 		m->rpc.congested_need = need;
 		return -ENOBUFS;
 	}
-	dmring_out_put(m, &out);
+	dmring_out_put(m, &r->out);
 	dmring_replies_congested(m);
 	return 0;
 }
@@ -128,31 +160,121 @@ static bool is_idle(const struct dmring_ring *ring, struct dmring_member *m, u64
 	return now - m->rpc.idle_since >= dmring_slow_ns(ring);
 }
 
-/* Schedule the expiry of the buffered replies, in case the member stays idle. */
-static void schedule_expiry(struct dmring_ring *ring, const struct dmring_member *m)
+/* Check the buffered replies again one slow-reader timeout after @since. */
+static void schedule_expiry(struct dmring_ring *ring, u64 since)
 {
-	u64 until = m->rpc.idle_since + dmring_slow_ns(ring);
+	u64 until = since + dmring_slow_ns(ring);
 
 	ring->rpc->buffered_until = min(ring->rpc->buffered_until, until);
 	dmring_rpc_schedule(ring, until);
 }
 
-int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
-			  const struct dmring_call *c, u32 error, u32 flags,
-			  const struct dmring_payload *payload)
+/*
+ * Until when is the reply worth keeping for a client that does not read (ns)? Without a deadline,
+ * older programs rely on ENOBUFS for a stream, and for an output space that they have made small.
+ */
+static u64 worth_until(const struct dmring_call *c, const struct record *r)
 {
-	struct dmring_reply reply = { .cookie = c->cookie, .error = error, .flags = flags };
-	u64 now = ktime_get_ns();
+	const struct dmring_member *m = dmring_call_client(c);
 
-	lockdep_assert_held(&ring->lock);
-	if (is_idle(ring, m, now) ||
-	    !dmring_out_buffer(m, payload->ident, &reply, &payload->body, payload->len))
+	if (c->deadline)
+		return c->deadline;
+	if (dmring_member_reassembles(m))
+		return U64_MAX;
+	return !r->is_stream && dmring_out_fits(m, DMRING_DIRECT_MAX) ? U64_MAX : 0;
+}
+
+static bool may_keep(const struct dmring_call *c, const struct record *r)
+{
+	const struct dmring_member *m = dmring_call_client(c);
+
+	return worth_until(c, r) && dmring_buffers_below(&m->slot.charge, KEPT_PERCENT) &&
+	       m->out.kept_bytes < (r->is_stream ? KEPT_STREAM_BYTES : KEPT_BYTES);
+}
+
+/* Buffer a reply for which the client has no space. Returns 0 or -ENOBUFS. */
+static int buffer(struct dmring_ring *ring, const struct dmring_call *c, const struct record *r,
+		  bool is_kept)
+{
+	struct dmring_member *m = dmring_call_client(c);
+	u64 now = ktime_get_ns(), until = worth_until(c, r);
+	bool idle = is_idle(ring, m, now);
+
+	/* A part that is not kept would make its server wait for an idle client. */
+	if (idle && !is_kept && (!until || r->head.flags))
 		return -ENOBUFS;
+	if (!dmring_out_buffer(m, &r->out, c->no, is_kept))
+		return -ENOBUFS;
+	m->rpc.kept_until = max(m->rpc.kept_until, until);
+
 	/* The client may have made room since the reply failed to fit. */
 	flush_buffered(ring, m);
 	if (m->out.buffered)
-		schedule_expiry(ring, m);
-	return !!m->out.buffered;
+		schedule_expiry(ring, idle ? now : m->rpc.idle_since);
+	return 0;
+}
+
+int dmring_replies_arrived(struct dmring_ring *ring, const struct dmring_call *c, u32 error,
+			   u32 flags, const struct dmring_payload *payload)
+{
+	struct dmring_member *m = dmring_call_client(c);
+	struct record r;
+	bool is_kept;
+	int err;
+
+	lockdep_assert_held(&ring->lock);
+	record_init(&r, c, error, flags, payload);
+	err = deliver(m, &r, DMRING_END_SIZE);
+	if (err != -ENOBUFS)
+		return err;
+
+	is_kept = may_keep(c, &r);
+	err = buffer(ring, c, &r, is_kept);
+	if (err)
+		return err;
+	return !is_kept && m->out.buffered;
+}
+
+/*
+ * Does @m wait in dmring_call() behind records that it will read only afterwards? Then it needs
+ * ENOBUFS to go on. If the next record is a reply part, the member is merely paused.
+ */
+static bool blocks_itself(struct dmring_member *m)
+{
+	struct dmring_source src = { m->slot.out, dmring_out_head(m), m->slot.out_size - 1 };
+	struct dmring_reply reply;
+	struct dmring_rec rec;
+
+	if (READ_ONCE(m->slot.user->doing) != DMRING_DOES_CALL || dmring_member_reassembles(m))
+		return false;
+
+	dmring_source_take(&src, &rec, sizeof(rec));
+	if (rec.flags & DMRING_REC_IDENT)
+		src.off += sizeof(struct dmring_ident);
+	dmring_source_take(&src, &reply, sizeof(reply));
+	return rec.type != DMRING_REC_REPLY || !(reply.flags & DMRING_REPLY_MORE);
+}
+
+static void part_lost(struct dmring_member *m, u64 no)
+{
+	struct dmring_exchange *x = &m->ring->rpc->exchange;
+	struct dmring_call *c = dmring_calls_find(&x->calls, no);
+
+	if (c && c->state == DMRING_CALL_OPEN && dmring_call_client(c) == m)
+		dmring_exchange_end(x, c, ENOBUFS, DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN);
+}
+
+static void expire_idle(struct dmring_ring *ring, struct dmring_member *m, u64 now)
+{
+	dmring_exchange_lost_parts(&ring->rpc->exchange, &m->rpc.party);
+	if (now < m->rpc.kept_until && !blocks_itself(m)) {
+		schedule_expiry(ring, now);
+		return;
+	}
+
+	m->rpc.kept_until = 0;
+	dmring_out_shorten(m, part_lost);
+	dmring_replies_turn(ring, m);
 }
 
 void dmring_replies_expire(struct dmring_ring *ring, u64 now)
@@ -164,13 +286,11 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now)
 	list_for_each_entry(m, &ring->members.all, node) {
 		if (!m->out.buffered)
 			continue;
-		if (!is_idle(ring, m, now)) {
-			schedule_expiry(ring, m);
-			continue;
-		}
-		dmring_out_shorten(m);
-		dmring_exchange_lost_parts(&ring->rpc->exchange, &m->rpc.party);
-		flush_buffered(ring, m);
+
+		if (is_idle(ring, m, now))
+			expire_idle(ring, m, now);
+		else
+			schedule_expiry(ring, m->rpc.idle_since);
 	}
 }
 
@@ -186,7 +306,7 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 		return false;
 	now = ktime_get_ns();
 	if (m->out.buffered)
-		return !is_idle(ring, m, now);
+		return !is_idle(ring, m, now) || m->rpc.kept_until;
 	return now - m->rpc.congested_at < dmring_slow_ns(ring);
 }
 
@@ -235,40 +355,110 @@ static int reply_later(struct dmring_member *m, u64 until)
 	return DMRING_TAKEN_LATER;
 }
 
-static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct dmring_call *c,
-		      const struct dmring_in_reply *reply, const struct dmring_payload *payload)
+/* The client of @c has no space for @r. Returns 0 or -ENOBUFS. */
+static noinline int deliver_to_full(struct dmring_ring *ring, const struct dmring_call *c,
+				    const struct record *r)
 {
 	struct dmring_member *client = dmring_call_client(c);
-	int err = dmring_replies_deliver(client, c, reply->error, reply->flags, payload, 0);
-	u64 until;
+
+	if (may_keep(c, r) && !buffer(ring, c, r, true))
+		return 0;
 
 	/* Try again if the client read just before it was asked to ring the doorbell. */
-	if (err == -ENOBUFS && dmring_out_request_kick(client))
-		err = dmring_replies_deliver(client, c, reply->error, reply->flags, payload, 0);
+	return dmring_out_request_kick(client) ? deliver(client, r, 0) : -ENOBUFS;
+}
+
+static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct dmring_call *c,
+		      const struct dmring_in_reply *reply, struct dmring_outgoing *o)
+{
+	struct dmring_member *client = dmring_call_client(c);
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_payload payload = {
+		dmring_ring_ident(ring, &ident), o->body, o->len, o->is_partial,
+	};
+	struct record r;
+	int err = 0;
+	u64 until;
+
+	if (client) {
+		record_init(&r, c, reply->error, reply->flags, &payload);
+		err = deliver(client, &r, 0);
+	}
+	if (err == -ENOBUFS)
+		err = deliver_to_full(ring, c, &r);
 	if (err == -ENOBUFS && waits_for_client(ring, m, client, &until))
 		return reply_later(m, until);
+
 	return dmring_exchange_replied(&ring->rpc->exchange, c, reply->flags, err);
 }
 
-int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
-			const struct dmring_source *src, u32 len, struct dmring_outgoing *o)
+static int reply_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_call *c,
+		     const struct dmring_in_reply *reply, struct dmring_outgoing *o)
 {
-	struct dmring_ident ident = dmring_member_ident(m);
-	struct dmring_in_reply reply;
-	struct dmring_payload payload;
-	struct dmring_call *c;
 	u64 until;
 
-	lockdep_assert_held(&ring->lock);
-	if (len < sizeof(reply))
+	if (reply->flags & DMRING_REPLY_MORE && waits_for_credit(ring, m, c, o->len, &until))
+		return reply_later(m, until);
+
+	o->call = c;
+	dmring_exchange_reply_unicast(&ring->rpc->exchange, c, reply->error, reply->flags, &o->p);
+	if (o->is_partial)
+		o->p.name[DMRING_SUB_AT] = DMRING_SUB_FRAGMENT;
+	return DMRING_TAKEN_OUT;
+}
+
+/* If the reply @o cannot reach its client in one record, narrow it to its next fragment. */
+static noinline void split(struct dmring_member *m, const struct dmring_call *c,
+			   struct dmring_in_reply *reply, struct dmring_outgoing *o)
+{
+	const struct dmring_member *client = dmring_call_client(c);
+	u32 whole = dmring_unicast_max(m->ring), most = dmring_fragment_for_host(m->ring);
+	u32 done = min(m->rpc.reply_done, o->len);
+
+	if (dmring_call_is_ours(c)) {
+		if (!client)
+			return;
+		whole = client->slot.out_size - DMRING_FRAGMENT_HEADS;
+		most = dmring_fragment_for(client);
+	}
+	if (!done && o->len <= min(whole, DMRING_DIRECT_MAX))
+		return;
+
+	/* An error has no parts, so its message is truncated. */
+	o->is_partial = o->len - done > most && !reply->error;
+	o->len = min(o->len - done, most);
+	o->body.off += done;
+	if (o->is_partial)
+		reply->flags = DMRING_REPLY_MORE;
+}
+
+/* Copy the header of @in to @reply, and check it. Returns 0 or -errno. */
+static int parse_reply(const struct dmring_input *in, struct dmring_in_reply *reply,
+		       struct dmring_outgoing *o)
+{
+	if (in->len < sizeof(*reply))
 		return -EINVAL;
-	o->body = *src;
-	dmring_source_take(&o->body, &reply, sizeof(reply));
-	if (reply.flags & ~DMRING_REPLY_MORE || reply.error >= 4096 ||
-	    (reply.error && reply.flags))
+
+	o->body = in->src;
+	dmring_source_take(&o->body, reply, sizeof(*reply));
+	if (reply->flags & ~DMRING_REPLY_MORE || reply->error >= 4096 ||
+	    (reply->error && reply->flags))
 		return -EINVAL;
-	if (len - sizeof(reply) > DMRING_DIRECT_MAX)
-		return -EMSGSIZE;
+
+	o->len = in->len - sizeof(*reply);
+	return o->len > DMRING_DIRECT_MAX && !in->big ? -EMSGSIZE : 0;
+}
+
+static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
+		      const struct dmring_input *in, struct dmring_outgoing *o)
+{
+	struct dmring_in_reply reply;
+	int err = parse_reply(in, &reply, o);
+	struct dmring_call *c;
+
+	if (err)
+		return err;
+
 	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 	if (!c)
 		return -ESTALE;
@@ -277,18 +467,28 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 		m->rpc.waits_turn = true;
 		return reply_later(m, U64_MAX);
 	}
-	o->len = len - sizeof(reply);
-	if (dmring_call_is_ours(c)) {
-		payload.ident = dmring_ring_ident(ring, &ident);
-		payload.body = o->body;
-		payload.len = o->len;
-		return reply_here(ring, m, c, &reply, &payload);
-	}
-	if (reply.flags & DMRING_REPLY_MORE && waits_for_credit(ring, m, c, o->len, &until))
-		return reply_later(m, until);
-	o->call = c;
-	dmring_exchange_reply_unicast(&ring->rpc->exchange, c, reply.error, reply.flags, &o->p);
-	return DMRING_TAKEN_OUT;
+
+	/* Every ring and every output space takes DMRING_STATUS_SIZE bytes. */
+	if (o->len > (dmring_member_reassembles(m) ? DMRING_STATUS_SIZE : DMRING_DIRECT_MAX))
+		split(m, c, &reply, o);
+	if (dmring_call_is_ours(c))
+		return reply_here(ring, m, c, &reply, o);
+	return reply_out(ring, m, c, &reply, o);
+}
+
+int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
+			const struct dmring_input *in, struct dmring_outgoing *o)
+{
+	int ret = take_reply(ring, m, in, o);
+
+	lockdep_assert_held(&ring->lock);
+	if (ret == DMRING_TAKEN_LATER)
+		return ret;
+
+	m->rpc.reply_since = 0;
+	if (!list_empty(&m->rpc.reply_node))
+		dmring_rpc_unblock_reply(m);
+	return ret;
 }
 
 /*

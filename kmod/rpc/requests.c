@@ -3,180 +3,23 @@
  * Routing of requests: from the client's input space straight into a local server's output space,
  * or as unicasts to another host.
  *
- * A request that cannot be delivered now stays at the head of the client's input space. It blocks
- * the client's later input, except replies, which overtake it. A delivered request has a call entry
- * (core/rpc/calls.h) until it ends.
- *
- * When a server leaves, the requests it was serving end at once, except those whose replies are
- * still in its input. Unread requests are still in its output space. After the server is drained,
- * these go to another server if the client marked them idempotent.
+ * A request that no server takes now moves to the ring's queue (queue.h). If that has no room for
+ * it, it fails or stays at the head of the client's input. There it blocks the client's later
+ * input, except replies, which overtake it.
  *
  * Locking: ring->lock. Headers are copied out of the input space once, then checked.
  */
 #include <linux/ktime.h>
 
-#include "requests.h"
+#include "queue.h"
 #include "ring/user.h"
 
-/* A request to all servers may copy at most this many bytes in total. */
-#define EACH_BYTES	(2U << 20)
-#define OFFER_COST	64U			/* cost of checking one offer, as bytes copied */
-#define CANDIDATES	16U			/* servers whose loads are compared at most */
+/* A member's share of one lane, as the cost of requests with and without DMRING_REQUEST_QUEUE */
+#define QUEUED_BYTES	(8U << 20)
+#define ORDERED_BYTES	(512U << 10)
 
-/*
- * Delivering a request to a local server
- */
-
-void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
-			  const struct dmring_ident *ident, const struct dmring_source *body,
-			  u32 len)
-{
-	*d = (struct dmring_delivery){
-		.deadline = deadline,
-		.req = { .flags = flags },
-		.out = {
-			.type = DMRING_REC_REQUEST, .ident = ident, .head_len = sizeof(d->req),
-			.body = *body, .len = len,
-		},
-	};
-	d->out.head = &d->req;
-}
-
-/*
- * May the server take another call for this service? A member holds at most DMRING_CALLS_MAX calls.
- * If it offers several services, each gets only a share, so that one cannot starve the others.
- */
-static bool may_hold(const struct dmring_offer *offer)
-{
-	const struct dmring_member *m = offer->member;
-	u32 free = DMRING_CALLS_MAX - m->rpc.party.calls[DMRING_CALL_SERVER].count;
-
-	if (list_is_singular(&m->rpc.offers))
-		return free;
-	return dmring_share_allows(offer->load.calls, free);
-}
-
-/*
- * Can the server take a request of @need bytes now? Not while replies to its own calls wait for its
- * output space, because new requests would starve those replies.
- */
-static bool accepts(const struct dmring_offer *offer, u32 need, bool one_way)
-{
-	return !dmring_replies_congested(offer->member) &&
-	       dmring_out_has_space(offer->member, need) && (one_way || may_hold(offer));
-}
-
-/*
- * Ask a full server to ring the doorbell when it has read. Then check it again, in case it read
- * just before it saw that request.
- */
-static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool one_way)
-{
-	return dmring_out_request_kick(offer->member) && accepts(offer, need, one_way);
-}
-
-/* The clock is read only for a server that has failed. */
-static u64 now_for(const struct dmring_offer *offer)
-{
-	return unlikely(offer->load.avoid_until) ? ktime_get_ns() : 0;
-}
-
-/* @kicks: ask full servers to ring. @probes: the number of servers that were passed over */
-struct search {
-	const struct dmring_member *except;
-	u32 need;
-	bool one_way;
-	bool kicks;
-	u32 probes;
-	struct dmring_pick best;
-};
-
-/* Make @offer the best server if it is. Returns true if it is healthy and has space. */
-static __always_inline bool consider(struct search *s, struct dmring_offer *offer)
-{
-	u32 rank = dmring_load_rank(&offer->load, 1, now_for(offer));
-
-	if (!dmring_out_fits(offer->member, s->need)) {
-		s->best.err = s->best.err == ESRCH ? EMSGSIZE : s->best.err;
-		return false;
-	}
-	s->best.err = EAGAIN;
-	if (!accepts(offer, s->need, s->one_way) &&
-	    !(s->kicks && accepts_after_kick(offer, s->need, s->one_way))) {
-		rank = rank < DMRING_RANK_FULL ? DMRING_RANK_FULL : DMRING_RANK_NONE;
-		offer = NULL;
-	}
-	if (rank < s->best.rank) {
-		s->best.offer = offer;
-		s->best.rank = rank;
-	}
-	return rank < DMRING_RANK_FULL;
-}
-
-/*
- * A service may have thousands of servers, so only the first CANDIDATES usable ones are compared.
- * The next search begins after them.
- */
-static __always_inline void search(struct search *s, struct dmring_service *service)
-{
-	struct dmring_offer *offer;
-	u32 candidates = 0;
-
-	list_for_each_entry(offer, &service->offers, node) {
-		if (candidates == CANDIDATES) {
-			list_rotate_to_front(&offer->node, &service->offers);
-			return;
-		}
-		if (offer->member != s->except && consider(s, offer))
-			candidates++;
-		else
-			s->probes++;
-		if (!s->best.rank)
-			return;
-	}
-}
-
-struct dmring_pick dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
-					  const struct dmring_member *except, u32 need,
-					  bool one_way)
-{
-	struct search s = {
-		except, need, one_way, .best = { .rank = DMRING_RANK_NONE, .err = ESRCH },
-	};
-
-	lockdep_assert_held(&ring->lock);
-	if (!service)
-		return s.best;
-	search(&s, service);
-	s.kicks = !s.best.offer && s.best.err == EAGAIN;
-	if (s.kicks)
-		search(&s, service);
-	ring->pump.cost += s.probes * OFFER_COST;
-	ring->rpc->probes += s.probes;
-	return s.best;
-}
-
-void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
-			 struct dmring_delivery *d, struct dmring_call *c)
-{
-	struct dmring_rpc *rpc = ring->rpc;
-	struct dmring_member *m = offer->member;
-	u64 at;
-
-	lockdep_assert_held(&ring->lock);
-	d->req.service = offer->handle;
-	d->req.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead);
-	d->req.cap = c ? c->no : 0;
-	at = dmring_out_put(m, &d->out);
-	rpc->exchange.served++;
-	/* Servers with equal loads take turns. */
-	list_move_tail(&offer->node, &offer->service->offers);
-	if (!c)
-		return;
-	dmring_exchange_assign(c, &m->rpc.party, at);
-	dmring_call_count_in(c, &offer->load, now_for(offer));
-	dmring_services_busy(ring);
-}
+#define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | DMRING_REQUEST_CANCEL)
+#define SCAN_COST	16U		/* cost of checking one call, as bytes copied */
 
 /*
  * May @m have another entry of the call table?
@@ -201,7 +44,8 @@ static bool has_share(const struct dmring_ring *ring, const struct dmring_member
 	return m->attached && m->rpc.party.calls[DMRING_CALL_CLIENT].count < share;
 }
 
-struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
+/* Allocate a call entry for @m. Returns NULL if there are too many, or without memory. */
+static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_member *m,
 				    const struct dmring_in_request *req)
 {
 	struct dmring_call *c;
@@ -263,43 +107,50 @@ static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
 	return ktime_get_ns() < until ? until : 0;
 }
 
-/* All local servers are full. Make the request wait for one, or fail it if it may not wait. */
-static int all_full(struct dmring_ring *ring, struct dmring_member *m,
-		    struct dmring_service *service, const struct dmring_in_request *req)
-{
-	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
-	u64 until = wait_limit(ring, m, req);
-
-	if (!until)
-		return dmring_requests_fail(ring, m, req, EAGAIN);
-	dmring_rpc_wait_for(m, service, one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL, until);
-	return DMRING_TAKEN_LATER;
-}
-
-int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
-			     const struct dmring_in_request *req)
-{
-	u64 until = wait_limit(ring, m, req);
-
-	lockdep_assert_held(&ring->lock);
-	if (!until)
-		return dmring_requests_fail(ring, m, req, EAGAIN);
-	dmring_rpc_wait(m, &ring->rpc->table_waiters, until);
-	return DMRING_TAKEN_LATER;
-}
-
 static bool reserved_zero(const struct dmring_in_request *req)
 {
 	return !req->reserved[0] && !req->reserved[1] && !req->reserved[2];
 }
 
-static int check_request(const struct dmring_in_request *req, u32 len)
+/* Copy the header of @in to @o, and check it. Returns 0 or -errno. */
+static int parse_request(const struct dmring_member *m, const struct dmring_input *in,
+			 struct dmring_outgoing *o)
 {
+	struct dmring_in_request *req = &o->req;
+
+	if (in->len < sizeof(*req))
+		return -EINVAL;
+
+	o->body = in->src;
+	o->big = in->big;
+	dmring_source_take(&o->body, req, sizeof(*req));
+	req->deadline = dmring_deadline_by(req->deadline, -m->proc.clock_ahead);
+	o->mode = req->flags & MODES;
+	req->flags &= ~MODES;
+
 	if (req->flags & ~DMRING_REQUEST_FLAGS || !reserved_zero(req))
 		return -EINVAL;
-	if (req->flags & DMRING_REQUEST_EACH && !(req->flags & DMRING_REQUEST_ONE_WAY))
+	if (o->mode == DMRING_REQUEST_QUEUE)
 		return -EINVAL;
-	return len - sizeof(*req) > DMRING_DIRECT_MAX ? -EMSGSIZE : 0;
+	if (req->flags & DMRING_REQUEST_EACH) {
+		o->mode &= DMRING_REQUEST_CANCEL;
+		if (!(req->flags & DMRING_REQUEST_ONE_WAY))
+			return -EINVAL;
+	}
+
+	o->len = in->len - sizeof(*req);
+	return dmring_is_large(o->len) && !in->big ? -EMSGSIZE : 0;
+}
+
+static __always_inline struct dmring_delivery delivery_of(const struct dmring_member *m,
+							  const struct dmring_outgoing *o,
+							  const struct dmring_ident *ident)
+{
+	return (struct dmring_delivery){
+		.name = o->req.service, .sender = m, .flags = o->req.flags,
+		.deadline = o->req.deadline,
+		.payload = { dmring_ring_ident(m->ring, ident), o->body, o->len },
+	};
 }
 
 static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
@@ -310,224 +161,326 @@ static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
 }
 
-/*
- * Choose a host that is better than the @local server. Returns false if there is none. If hosts
- * serve the name, but each has too many of our requests in flight, @local->err becomes EBUSY,
- * unless it is EAGAIN.
- */
-static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
-			struct dmring_outgoing *o, struct dmring_pick *local)
-{
-	struct dmring_caller *limited = dmring_user_is_limited(ring, m) ? &m->user->caller : NULL;
-	struct dmring_choice choice = { .now = ktime_get_ns(), .rank = local->rank };
-	u32 node = dmring_exchange_choose(&ring->rpc->exchange, o->req.service, limited, &choice);
-
-	if (!node) {
-		local->err = choice.served && local->err != EAGAIN ? EBUSY : local->err;
-		return false;
-	}
-	request_out(ring, o);
-	o->p.dest = node;
-	o->spares_local = local->offer;
-	return true;
-}
-
-/* No local or remote server can take the request, for reason @err. */
-static int no_server(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_service *service, const struct dmring_in_request *req, int err)
-{
-	if (err == EAGAIN)
-		return all_full(ring, m, service, req);
-	if (err == EBUSY)
-		return dmring_requests_too_many(ring, m, req);
-	return dmring_requests_fail(ring, m, req, err);
-}
-
-/* May a local service get another entry of the call table? */
-static bool service_has_share(const struct dmring_ring *ring, const struct dmring_service *service)
+/* May a service get another entry of the call table? @service and @lane may be NULL. */
+static bool service_has_share(const struct dmring_ring *ring, const struct dmring_service *service,
+			      const struct dmring_lane *lane)
 {
 	const struct dmring_exchange *x = &ring->rpc->exchange;
 
 	return !dmring_exchange_is_crowded(x) ||
-	       dmring_exchange_service_fits(x, dmring_rpc_busy(service));
+	       dmring_exchange_service_fits(x, (service ? dmring_rpc_busy(service) : 0) +
+					       (lane ? lane->count : 0));
+}
+
+/* The call table or the queue has no room for the request. */
+static int no_room(struct dmring_ring *ring, struct dmring_member *m,
+		   const struct dmring_outgoing *o)
+{
+	u64 until = wait_limit(ring, m, &o->req);
+
+	if (o->mode & DMRING_REQUEST_RETURN || !until)
+		return dmring_requests_fail(ring, m, &o->req, EAGAIN);
+
+	dmring_rpc_wait(m, until);
+	return DMRING_TAKEN_LATER;
+}
+
+/* A member's requests are not counted for each lane, so the smaller sum serves as a bound. */
+static bool lane_has_room(struct dmring_ring *ring, const struct dmring_member *m,
+			  const struct dmring_delivery *d, u32 mode)
+{
+	const struct dmring_lane *lane = dmring_queue_lane(ring, d, false);
+	u32 share = mode & DMRING_REQUEST_QUEUE ? QUEUED_BYTES : ORDERED_BYTES;
+
+	if (lane && min_t(u64, lane->bytes, m->rpc.stored_bytes) >= share)
+		return false;
+	return service_has_share(ring, dmring_services_find(ring, d->name), lane);
+}
+
+/* Begin the call of @s, a copy of @o. Returns false, and frees @s, if there is no entry. */
+static bool begin_stored(struct dmring_ring *ring, const struct dmring_outgoing *o,
+			 struct dmring_stored *s)
+{
+	struct dmring_call *c = new_call(ring, s->owner, &o->req);
+
+	if (!c) {
+		dmring_stored_free(ring, s);
+		return false;
+	}
+
+	s->flags |= o->mode;
+	dmring_stored_attach(s, c);
+	dmring_fifo_add(s);
+	return true;
+}
+
+/*
+ * A stored request can also stay in the input until it leaves the queue. Its sender thus notices
+ * that the servers are full, and a flush tells it that a one-way request has not failed here.
+ */
+static int await_head(struct dmring_member *m)
+{
+	m->rpc.head_is_stored = m->attached && !list_empty(&m->rpc.unsent);
+	if (!m->rpc.head_is_stored)
+		return DMRING_TAKEN;
+
+	dmring_rpc_wait_until(m, U64_MAX);
+	return DMRING_TAKEN_LATER;
+}
+
+int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
+			  const struct dmring_outgoing *o, const struct dmring_pick *pick)
+{
+	struct dmring_big *big = dmring_is_large(o->len) ? o->big : NULL;
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_delivery d = delivery_of(m, o, &ident);
+	struct dmring_stored *s;
+
+	s = lane_has_room(ring, m, &d, o->mode) ? dmring_stored_new(ring, m, &d, big) : NULL;
+	if (!s || !begin_stored(ring, o, s))
+		return no_room(ring, m, o);
+
+	if (!dmring_queue_add(ring, s)) {
+		dmring_exchange_return(&ring->rpc->exchange, s->call);
+		return DMRING_TAKEN;
+	}
+
+	s->lane->is_limited |= pick && pick->is_limited;
+	if (big)
+		big->is_stored = true;
+	if (big || o->mode || (s->lane->is_limited && !s->lane->key.one_way))
+		return DMRING_TAKEN;
+	return await_head(m);
+}
+
+/* No local or remote server can take the request now. */
+static int no_server(struct dmring_ring *ring, struct dmring_member *m,
+		     const struct dmring_outgoing *o, const struct dmring_pick *pick)
+{
+	if (pick->err != EAGAIN && pick->err != EBUSY)
+		return dmring_requests_fail(ring, m, &o->req, pick->err);
+	if (o->mode & DMRING_REQUEST_QUEUE || pick->is_busy || (!o->mode && pick->err == EAGAIN))
+		return dmring_requests_queue(ring, m, o, pick);
+	return no_room(ring, m, o);
+}
+
+/* Must the request go through the queue, even if a server is free? */
+static bool must_queue(struct dmring_ring *ring, const struct dmring_delivery *d, u32 mode)
+{
+	if (dmring_is_large(d->payload.len))
+		return true;
+	if (mode & DMRING_REQUEST_QUEUE && dmring_replies_backed_up(d->sender))
+		return true;
+	return ring->rpc->queue.users && dmring_queue_lane(ring, d, false);
 }
 
 /* Send to one server. Returns an enum dmring_taken. */
 static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 		  struct dmring_service *service, struct dmring_outgoing *o,
-		  struct dmring_delivery *d)
+		  const struct dmring_delivery *d)
 {
-	bool one_way = o->req.flags & DMRING_REQUEST_ONE_WAY;
 	struct dmring_call *c = NULL;
-	struct dmring_pick local;
+	struct dmring_pick pick;
 
-	local = dmring_delivery_choose(ring, service, m, dmring_out_need(&d->out), one_way);
-	if (local.rank && ring->rpc->exchange.offers.oldest && choose_host(ring, m, o, &local))
+	if (must_queue(ring, d, o->mode))
+		return dmring_requests_queue(ring, m, o, NULL);
+
+	dmring_delivery_choose(ring, service, d, &pick);
+	if (pick.rank && ring->rpc->exchange.offers.oldest)
+		dmring_delivery_choose_host(ring, d, &pick);
+	if (pick.node) {
+		request_out(ring, o);
+		o->p.dest = pick.node;
+		o->spares_local = pick.offer;
 		return DMRING_TAKEN_OUT;
-	if (!local.offer)
-		return no_server(ring, m, service, &o->req, local.err);
-	if (!one_way) {
-		c = service_has_share(ring, service) ? dmring_call_new(ring, m, &o->req) : NULL;
+	}
+	if (!pick.offer)
+		return no_server(ring, m, o, &pick);
+
+	if (!(d->flags & DMRING_REQUEST_ONE_WAY)) {
+		if (service_has_share(ring, service, NULL))
+			c = new_call(ring, m, &o->req);
 		if (!c)
-			return dmring_requests_too_many(ring, m, &o->req);
+			return no_room(ring, m, o);
 	}
-	dmring_delivery_put(ring, local.offer, d, c);
+
+	dmring_delivery_put(ring, pick.offer, d, c);
 	return DMRING_TAKEN;
-}
-
-/* Does every local server that can ever fit the request have space now? */
-static bool each_has_space(struct dmring_service *service, const struct dmring_member *m, u32 need)
-{
-	struct dmring_offer *offer;
-
-	if (!service)
-		return true;
-	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member == m || !dmring_out_fits(offer->member, need))
-			continue;
-		if (!accepts(offer, need, true) &&
-		    !accepts_after_kick(offer, need, true))
-			return false;
-	}
-	return true;
-}
-
-/*
- * Would a copy for each server be too much work? All copies are made without releasing ring->lock,
- * so their total size is limited.
- */
-static bool each_is_too_much(const struct dmring_service *service, u32 need)
-{
-	return service && (u64)need * service->members > EACH_BYTES;
-}
-
-u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
-			 const struct dmring_member *except, struct dmring_delivery *d)
-{
-	u32 need = dmring_out_need(&d->out), left = service ? service->members : 0, missed = 0;
-	struct dmring_offer *offer, *next;
-
-	lockdep_assert_held(&ring->lock);
-	if (!service)
-		return 0;
-	if (each_is_too_much(service, need))
-		return service->members;
-	/* Delivery moves a server to the end of the list, so stop after one round. */
-	list_for_each_entry_safe(offer, next, &service->offers, node) {
-		if (!left--)
-			break;
-		if (offer->member == except)
-			continue;
-		if (dmring_out_fits(offer->member, need) && accepts(offer, need, true))
-			dmring_delivery_put(ring, offer, d, NULL);
-		else
-			missed++;
-	}
-	ring->pump.cost += missed * OFFER_COST;
-	return missed;
 }
 
 static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 		   struct dmring_service *service, struct dmring_outgoing *o,
-		   struct dmring_delivery *d)
+		   const struct dmring_delivery *d)
 {
-	bool has_local = service && service->members;
+	int err = dmring_delivery_check_each(ring, service, d);
+	u64 until = wait_limit(ring, m, &o->req);
 
-	if (each_is_too_much(service, dmring_out_need(&d->out)))
-		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
-	/* Charge the pump's budget for checking each server. */
-	ring->pump.cost += has_local ? service->members * OFFER_COST : 0;
-	if (!each_has_space(service, m, dmring_out_need(&d->out)))
-		return all_full(ring, m, service, &o->req);
+	if (err == EAGAIN && until)
+		return request_later(m, until);
+	if (err)
+		return dmring_requests_fail(ring, m, &o->req, err);
+
 	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
 		request_out(ring, o);
 		o->p.arg = o->req.cookie;
 		o->p.member = m->sender;
 		return DMRING_TAKEN_OUT;
 	}
-	if (!has_local)
+
+	if (!service || !service->members)
 		return dmring_requests_fail(ring, m, &o->req, ESRCH);
-	if (dmring_delivery_each(ring, service, m, d))
+	if (dmring_delivery_each(ring, service, d))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	return DMRING_TAKEN;
+}
+
+static struct dmring_stored *find_stored(struct dmring_ring *ring, struct dmring_member *m,
+					 const struct dmring_in_request *req)
+{
+	struct dmring_call *c = m->rpc.party.calls[DMRING_CALL_CLIENT].head;
+
+	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
+		ring->pump.cost += SCAN_COST;
+		if (c->cookie == req->cookie && c->stored &&
+		    !memcmp(c->stored->name, req->service, DMRING_NAME_SIZE))
+			return c->stored;
+	}
+	return NULL;
+}
+
+static noinline int cancel(struct dmring_ring *ring, struct dmring_member *m,
+			   struct dmring_outgoing *o)
+{
+	struct dmring_stored *s = find_stored(ring, m, &o->req);
+	struct dmring_exchange *x = &ring->rpc->exchange;
+
+	if (!s)
+		return DMRING_TAKEN;
+
+	s->is_cancelled = true;
+	if (s->lane || s->is_transfer) {
+		dmring_exchange_end(x, s->call, ECANCELED, DMRING_REPLY_RING);
+		return DMRING_TAKEN;
+	}
+	if (!s->call->node)
+		return DMRING_TAKEN;
+
+	o->call = s->call;
+	dmring_exchange_control(x, s->call, DMRING_SUB_CANCEL, &o->p);
+	return DMRING_TAKEN_OUT;
 }
 
 /*
  * Must @m read before it may send this request? It must if its replies or errors no longer fit in
  * its output space. Otherwise a client that keeps sending would lose replies, or fill the call
- * table with unread errors.
+ * table with unread errors. With DMRING_REQUEST_QUEUE, the queue holds the request back instead.
  */
 static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
-			  const struct dmring_in_request *req)
+			  const struct dmring_outgoing *o)
 {
 	return m->rpc.party.ended.count >= DMRING_CALLS_MAX ||
-	       (m->rpc.congested_at && !(req->flags & DMRING_REQUEST_ONE_WAY) &&
-		dmring_replies_wait(ring, m));
+	       (m->rpc.congested_at && !(o->req.flags & DMRING_REQUEST_ONE_WAY) &&
+		!(o->mode & DMRING_REQUEST_QUEUE) && dmring_replies_wait(ring, m));
+}
+
+static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmring_service *service,
+		 struct dmring_outgoing *o)
+{
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_delivery d = delivery_of(m, o, &ident);
+	int ret = DMRING_TAKEN;
+
+	if (m->rpc.has_ordered && !o->mode)
+		ret = dmring_fifo_check(ring, m, &d, o);
+	if (ret != DMRING_TAKEN)
+		return ret;
+
+	if (d.flags & DMRING_REQUEST_EACH)
+		return to_each(ring, m, service, o, &d);
+	return to_one(ring, m, service, o, &d);
 }
 
 static int take_request(struct dmring_ring *ring, struct dmring_member *m,
-			const struct dmring_source *src, u32 len, struct dmring_outgoing *o)
+			const struct dmring_input *in, struct dmring_outgoing *o)
 {
-	struct dmring_ident ident = dmring_member_ident(m);
+	int err = parse_request(m, in, o);
 	struct dmring_service *service;
-	struct dmring_delivery d;
-	bool fail_fast;
 	u64 until;
-	int err;
 
-	if (len < sizeof(o->req))
-		return -EINVAL;
-	o->body = *src;
-	dmring_source_take(&o->body, &o->req, sizeof(o->req));
-	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->proc.clock_ahead);
-	/* DMRING_REQUEST_RETURN means to fail instead of waiting. The server does not see it. */
-	fail_fast = o->req.flags & DMRING_REQUEST_RETURN;
-	o->req.flags &= ~DMRING_REQUEST_RETURN;
-	err = check_request(&o->req, len);
 	if (err)
 		return err;
+
 	/* The name needs validating only if it is not that of a local service. */
 	service = dmring_services_find(ring, o->req.service);
 	if (!service && !dmring_service_name_ok(o->req.service))
 		return -EINVAL;
+	if (o->mode & DMRING_REQUEST_CANCEL)
+		return o->len ? -EINVAL : cancel(ring, m, o);
+
 	until = o->req.deadline ?: U64_MAX;
 	if (o->req.deadline && ktime_get_ns() >= o->req.deadline)
 		return dmring_requests_fail(ring, m, &o->req, ETIMEDOUT);
 	if (!dmring_rpc_is_its_turn(m))
 		return not_its_turn(m, until);
-	if (m->attached && is_over_limit(ring, m, &o->req))
-		return fail_fast ? dmring_requests_fail(ring, m, &o->req, EAGAIN) :
-				   request_later(m, until);
-	o->len = len - sizeof(o->req);
-	dmring_delivery_init(&d, o->req.flags, o->req.deadline,
-			     dmring_ring_ident(ring, &ident), &o->body, o->len);
-	if (o->req.flags & DMRING_REQUEST_EACH)
-		return to_each(ring, m, service, o, &d);
-	err = to_one(ring, m, service, o, &d);
-	if (err == DMRING_TAKEN_LATER && fail_fast)
-		return dmring_requests_fail(ring, m, &o->req, EAGAIN);
-	return err;
+	if (m->attached && is_over_limit(ring, m, o))
+		return o->mode ? no_room(ring, m, o) : request_later(m, until);
+
+	return route(ring, m, service, o);
 }
 
-int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,
-			 const struct dmring_source *src, u32 len, struct dmring_outgoing *o)
+int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_input *in, struct dmring_outgoing *o)
 {
 	int ret;
 
 	lockdep_assert_held(&ring->lock);
 	o->len = 0;
-	if (type == DMRING_REC_REQUEST) {
+	o->stored = NULL;
+	o->is_partial = false;
+	if (in->type == DMRING_REC_REPLY)
+		return dmring_replies_take(ring, m, in, o);
+
+	if (in->type != DMRING_REC_REQUEST) {
+		o->is_partial = true;
+		ret = dmring_fifo_check(ring, m, NULL, o);
+	} else if (m->rpc.head_is_stored) {
+		ret = await_head(m);
+	} else {
 		ring->rpc->payer = m->proc.memcg;
-		ret = take_request(ring, m, src, len, o);
+		ret = take_request(ring, m, in, o);
 		ring->rpc->payer = NULL;
-		if (ret != DMRING_TAKEN_LATER)
-			dmring_rpc_unblock(m);
-		return ret;
 	}
-	ret = dmring_replies_take(ring, m, src, len, o);
-	if (ret != DMRING_TAKEN_LATER) {
-		m->rpc.reply_since = 0;
-		dmring_rpc_unblock_reply(m);
-	}
+
+	if (ret != DMRING_TAKEN_LATER && !list_empty(&m->rpc.wait_node))
+		dmring_rpc_unblock(m);
 	return ret;
+}
+
+int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_outgoing *o)
+{
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_delivery d = delivery_of(m, o, &ident);
+	struct dmring_stored *s;
+
+	if (!o->p.dest) {
+		dmring_delivery_each(ring, dmring_services_find(ring, d.name), &d);
+		return DMRING_TAKEN_OUT;
+	}
+
+	/* Without a copy of its payload, the request can still be pushed or cancelled. */
+	s = dmring_stored_new(ring, m, &d, NULL);
+	if (!s) {
+		d.payload.len = 0;
+		s = dmring_stored_new(ring, m, &d, NULL);
+	}
+	if (!s || !begin_stored(ring, o, s))
+		return no_room(ring, m, o);
+
+	/* The choice of the host has just checked its quota. */
+	s->call->spared_local = o->spares_local;
+	dmring_call_describe(s->call, o->len, s->len == o->len, o->mode & DMRING_REQUEST_QUEUE);
+	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
+	dmring_fifo_sent(s);
+	return DMRING_TAKEN_OUT;
 }

@@ -13,6 +13,10 @@
 
 #include "rpc.h"
 
+/* A fragment takes at most SPACE bytes of an output space, of which HEADS are not payload. */
+#define DMRING_FRAGMENT_SPACE	(32U << 10)
+#define DMRING_FRAGMENT_HEADS	128U
+
 /*
  * services.c: offers and statuses, both of local members and as announced by other hosts
  */
@@ -31,9 +35,6 @@ bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmr
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name);
 /* The oldest service whose serial number is at least @serial, or NULL */
 struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial);
-
-/* The service that departed member @m had offered as @handle, or NULL */
-struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle);
 
 /* @m has left: withdraw its offers and status. Once it is drained, free the offers. */
 void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m);
@@ -57,9 +58,12 @@ void dmring_services_view(struct dmring_ring *ring);
 void dmring_services_busy(struct dmring_ring *ring);
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
 
-/* Get the next service that must be announced, or NULL. Then mark it as announced. */
+/* Get the next service that must be announced, or NULL. Then build its offer, and mark it sent. */
 struct dmring_service *dmring_services_due(struct dmring_ring *ring);
-void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy);
+void dmring_services_describe(struct dmring_ring *ring, const struct dmring_service *service,
+			      struct dmring_unicast *p);
+void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service,
+			       const struct dmring_unicast *p);
 /*
  * The ID of a member whose status was removed but not announced yet, or -1. Removals are announced
  * before updates.
@@ -69,7 +73,7 @@ void dmring_services_gone_announced(struct dmring_ring *ring, u32 member);
 struct dmring_status *dmring_services_status_due(struct dmring_ring *ring);
 
 /*
- * requests.c: requests from and to local members
+ * requests.c: requests from local members
  */
 
 enum dmring_taken {
@@ -79,15 +83,25 @@ enum dmring_taken {
 };
 
 /*
- * Process the next request or reply of @m, with @len bytes of payload at @src. Returns an enum
- * dmring_taken, or -errno to reject the record. With DMRING_TAKEN_OUT, @o has the unicast.
+ * Process the next record of @m: a request, a reply, or a message while m->rpc.has_ordered is set.
+ * Returns an enum dmring_taken, or -errno to reject the record. With DMRING_TAKEN_OUT, @o has the
+ * unicast. With o->is_partial, the record stays in the input for the next step.
  */
-int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,
-			 const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
+int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_input *in, struct dmring_outgoing *o);
 
-/* Too many requests are in flight. Make this one wait, or fail it. Returns an enum dmring_taken. */
-int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
-			     const struct dmring_in_request *req);
+struct dmring_pick;
+
+/*
+ * Move the request @o to the ring's queue. @pick is why no server takes it, or NULL if none was
+ * asked. Returns an enum dmring_taken.
+ */
+int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
+			  const struct dmring_outgoing *o, const struct dmring_pick *pick);
+
+/* dmring_unicasts_sending() for a request from the input of @m */
+int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_outgoing *o);
 /*
  * Fail a request that has no call entry. Returns DMRING_TAKEN, or DMRING_TAKEN_LATER if the error
  * does not fit in the client's output space yet.
@@ -96,43 +110,89 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req, u32 error);
 
 /*
- * Helpers for unicasts.c
+ * delivery.c: choosing the server of a request, and writing to its output space
  */
 
-/* A request being delivered to a local server */
-struct dmring_delivery {
-	u64 deadline;			/* ns, by the host's clock */
-	struct dmring_request req;
-	struct dmring_out out;
+/* The payload of a request or reply, after its header */
+struct dmring_payload {
+	const struct dmring_ident *ident;
+	struct dmring_source body;
+	u32 len;
+	bool is_fragment;		/* a reply part that the server did not end here */
 };
 
-void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
-			  const struct dmring_ident *ident, const struct dmring_source *body,
-			  u32 len);
+/* A request on its way to a server */
+struct dmring_delivery {
+	const char *name;		/* the service */
+	const struct dmring_member *sender;	/* never gets it; NULL if remote or gone */
+	u32 flags;			/* DMRING_REQUEST_FLAGS */
+	bool is_pushed;			/* it ignores call limits and claims */
+	bool in_pass;			/* it is from the queue: only claims of this pass count */
+	bool claims;			/* it waits, so it claims the servers that are not free */
+	bool is_moved;			/* another host has returned it */
+	u64 deadline;			/* ns, by the host's clock */
+	struct dmring_payload payload;
+};
 
 /**
- * struct dmring_pick - the best local server for a request
- * @offer: the server, or NULL
+ * struct dmring_pick - the best destination for a request
+ * @offer: the best local server that is free, or NULL
  * @rank: its rank (core/rpc/balance.h); without @offer, DMRING_RANK_FULL or DMRING_RANK_NONE
- * @err: without @offer: ESRCH if the service has no server, EMSGSIZE if the request is too large
- *       for all servers, or EAGAIN if they are full
+ * @node: a host that is better than that, or 0
+ * @err: without either: ESRCH if the service has no server, EMSGSIZE if the request is too large
+ *       for all servers, EAGAIN if none is free, or EBUSY if only quotas are in the way
+ * @is_busy: a server is not free, but not full either, so that even DMRING_REQUEST_RETURN waits
+ * @is_limited: a server is not free because of its own call_limit or is_full
  */
 struct dmring_pick {
 	struct dmring_offer *offer;
 	u32 rank;
+	u32 node;
 	int err;
+	bool is_busy;
+	bool is_limited;
 };
 
-/* Choose among the servers that have space, but never @except. Full servers are asked to ring. */
-struct dmring_pick dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
-					  const struct dmring_member *except, u32 need,
-					  bool one_way);
+/* Choose a local server of @service, which may be NULL. Full servers are asked to ring. */
+void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
+			    const struct dmring_delivery *d, struct dmring_pick *pick);
+/* Look for a host that is better than the local choice in @pick. */
+void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_delivery *d,
+				 struct dmring_pick *pick);
 /* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
-			 struct dmring_delivery *d, struct dmring_call *c);
-/* Deliver to every local server but @except. Returns how many had no space. */
+			 const struct dmring_delivery *d, struct dmring_call *c);
+/* Begin to deliver the large request @s in fragments. It is in no lane. */
+void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
+			   struct dmring_stored *s);
+/* Can every local server take the request now? Returns 0, EAGAIN or EMSGSIZE. */
+int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *service,
+			       const struct dmring_delivery *d);
+/* Deliver to every local server. Returns how many had no space. */
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
-			 const struct dmring_member *except, struct dmring_delivery *d);
+			 const struct dmring_delivery *d);
+/* The pump is serving @m: note its limits, and continue its large request. */
+void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
+
+/* The payload of one fragment for @m (bytes). Two fit, so it reads while the kernel writes. */
+static inline u32 dmring_fragment_for(const struct dmring_member *m)
+{
+	return min(m->slot.out_size / 2, DMRING_FRAGMENT_SPACE) - DMRING_FRAGMENT_HEADS;
+}
+
+/* The largest payload of a unicast (bytes) */
+static inline u32 dmring_unicast_max(const struct dmring_ring *ring)
+{
+	u32 most = dmring_core_max_msg(&ring->core);
+
+	return most - min(most, DMRING_WIRE_UNICAST);
+}
+
+/* The payload of one fragment for another host (bytes) */
+static inline u32 dmring_fragment_for_host(const struct dmring_ring *ring)
+{
+	return clamp(dmring_unicast_max(ring), 1U, DMRING_FRAGMENT_SPACE - DMRING_FRAGMENT_HEADS);
+}
 
 /* The client, if it is a local member */
 static inline struct dmring_member *dmring_call_client(const struct dmring_call *c)
@@ -150,17 +210,13 @@ static inline u64 dmring_call_random(void)
 	return (u64)get_random_u32() << 24;
 }
 
-/* Allocate a call entry for @m. Returns NULL if there are too many, or without memory. */
-struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
-				    const struct dmring_in_request *req);
-
 /*
  * replies.c: replies, and errors that end a request, for local clients
  */
 
 /* Process the next reply of @m. Returns as dmring_requests_take() does. */
 int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
-			const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
+			const struct dmring_input *in, struct dmring_outgoing *o);
 
 /* The pump is serving @m: deliver the replies and errors that did not fit earlier. */
 void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m);
@@ -176,30 +232,18 @@ static inline bool dmring_replies_congested(struct dmring_member *m)
 	return m->rpc.congested_at;
 }
 
+/* Has @m left so many replies unread that its queued requests must wait? */
+static inline bool dmring_replies_backed_up(const struct dmring_member *m)
+{
+	return m->out.buffered_bytes + m->out.kept_bytes > 2 * DMRING_MSG_MAX;
+}
+
 /* Are replies still waiting for space? If so, the member is asked to ring when it reads. */
 bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m);
 
-/* The payload of a request or reply, after its header */
-struct dmring_payload {
-	const struct dmring_ident *ident;
-	struct dmring_source body;
-	u32 len;
-};
-
-/*
- * Deliver a reply or partial reply to @m, which is NULL if the client has left. Keep @spare more
- * bytes free, if the output space is large enough. Returns 0, -EMSGSIZE if the reply can never fit,
- * or -ENOBUFS if the space is full.
- */
-int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c, u32 error,
-			   u32 flags, const struct dmring_payload *payload, u32 spare);
-/*
- * Buffer a reply for which dmring_replies_deliver() had no space. Returns 1 if it is buffered, 0 if
- * it fitted after all, or -ENOBUFS if @m has stopped reading or has reached its buffer limit.
- */
-int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
-			  const struct dmring_call *c, u32 error, u32 flags,
-			  const struct dmring_payload *payload);
+/* Pass on a reply from another host. Returns as the callback dmring_exchange_ops.reply does. */
+int dmring_replies_arrived(struct dmring_ring *ring, const struct dmring_call *c, u32 error,
+			   u32 flags, const struct dmring_payload *payload);
 /* Fail the buffered replies of idle members with ENOBUFS. Call after rpc->buffered_until. */
 void dmring_replies_expire(struct dmring_ring *ring, u64 now);
 

@@ -10,7 +10,7 @@
 
 #include "rpc.h"
 
-/* A retry wakes this many members of each list, as what was freed may not suit the first one. */
+/* A retry wakes this many table waiters, as what was freed may not suit the first one. */
 #define WAKE_BATCH	4
 /* In case a wake-up was missed, all waiters also retry together at this interval (134 ms). */
 #define RETRY_INTERVAL	BIT_ULL(27)
@@ -26,17 +26,28 @@ static void schedule_direct_links(void *ring)
 	dmring_ring_kick(ring, DMRING_WORK_DIRECT);
 }
 
+static void init_queue(struct dmring_call_queue *q)
+{
+	INIT_LIST_HEAD(&q->ready);
+	INIT_LIST_HEAD(&q->blocked);
+	INIT_LIST_HEAD(&q->sending);
+	INIT_LIST_HEAD(&q->stalled);
+	q->pass = 1;
+	q->done = 1;
+	q->check_at = U64_MAX;
+}
+
 static void init(struct dmring_rpc *rpc)
 {
 	INIT_LIST_HEAD(&rpc->services);
 	INIT_LIST_HEAD(&rpc->dirty_services);
 	INIT_LIST_HEAD(&rpc->withheld);
-	INIT_LIST_HEAD(&rpc->awaited);
 	INIT_LIST_HEAD(&rpc->waiting);
 	INIT_LIST_HEAD(&rpc->table_waiters);
 	INIT_LIST_HEAD(&rpc->timed);
 	INIT_LIST_HEAD(&rpc->replying);
 	INIT_LIST_HEAD(&rpc->dirty);
+	init_queue(&rpc->queue);
 	rpc->statuses = RB_ROOT;
 	rpc->waiting_until = U64_MAX;
 	rpc->buffered_until = U64_MAX;
@@ -45,6 +56,17 @@ static void init(struct dmring_rpc *rpc)
 	rpc->starved_until = U64_MAX;
 	rpc->trim_at = U64_MAX;
 	rpc->announcer.version = DMRING_WIRE_NEWEST;
+}
+
+void dmring_rpc_init_member(struct dmring_member *m)
+{
+	INIT_LIST_HEAD(&m->rpc.offers);
+	INIT_LIST_HEAD(&m->rpc.unseen);
+	INIT_LIST_HEAD(&m->rpc.unsent);
+	INIT_LIST_HEAD(&m->rpc.unpushed);
+	INIT_LIST_HEAD(&m->rpc.stored);
+	INIT_LIST_HEAD(&m->rpc.wait_node);
+	INIT_LIST_HEAD(&m->rpc.reply_node);
 }
 
 int dmring_rpc_fits(struct dmring_ring *ring, char *why)
@@ -126,7 +148,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 		return 0;
 	return struct_size(rpc, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
 	       rpc->exchange.mem.bytes + rpc->announcer.names * sizeof(struct dmring_service) +
-	       rpc->status_count * sizeof(struct dmring_status);
+	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }
 
 /* A member pays when its request makes a table grow. For other hosts, the ring's creator pays. */
@@ -218,27 +240,19 @@ static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
 	set_until(m, until);
 }
 
-void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until)
+void dmring_rpc_wait(struct dmring_member *m, u64 until)
 {
 	until = min(until, next_retry(ktime_get_ns()));
 	/*
 	 * After a periodic retry, @m is still in the list and keeps its place. A member that was
 	 * woken from the list but could not proceed goes to the end.
 	 */
-	if (in == m->rpc.waits_in) {
+	if (m->rpc.waits_for_table) {
 		set_until(m, until);
 		return;
 	}
-	wait_in(m, in, until);
-	m->rpc.waits_in = in;
-}
-
-void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
-			 enum dmring_wait_kind kind, u64 until)
-{
-	if (list_empty(&service->awaited_node))
-		list_add_tail(&service->awaited_node, &m->ring->rpc->awaited);
-	dmring_rpc_wait(m, &service->waiting[kind], until);
+	wait_in(m, &m->ring->rpc->table_waiters, until);
+	m->rpc.waits_for_table = true;
 }
 
 void dmring_rpc_wait_any(struct dmring_member *m, u64 until)
@@ -257,7 +271,7 @@ void dmring_rpc_unblock(struct dmring_member *m)
 	if (list_empty(&m->rpc.wait_node))
 		return;
 	list_del_init(&m->rpc.wait_node);
-	m->rpc.waits_in = NULL;
+	m->rpc.waits_for_table = false;
 	m->ring->rpc->waiters--;
 }
 
@@ -305,9 +319,16 @@ static void give_turn(struct dmring_member *m)
 
 static void another_turn(struct dmring_member *m)
 {
-	m->rpc.woken_from = m->rpc.waits_in ?: m->rpc.woken_from;
+	m->rpc.woken_for_table |= m->rpc.waits_for_table;
 	dmring_rpc_unblock(m);
 	give_turn(m);
+}
+
+void dmring_rpc_wake(struct dmring_member *m)
+{
+	lockdep_assert_held(&m->ring->lock);
+	if (!list_empty(&m->rpc.wait_node))
+		another_turn(m);
 }
 
 void dmring_rpc_resume_departed(struct dmring_ring *ring)
@@ -337,52 +358,15 @@ static void retry(struct list_head *list, u32 n)
 	}
 }
 
-static bool has_waiters(const struct dmring_service *service)
-{
-	return !list_empty(&service->waiting[DMRING_WAIT_CALL]) ||
-	       !list_empty(&service->waiting[DMRING_WAIT_ONE_WAY]);
-}
-
-/*
- * Retry the first @n members of the wait list @only. If @only is NULL, do so for each list that is
- * woken one by one: rpc->table_waiters and the lists of the services.
- */
-static void retry_turns(struct dmring_rpc *rpc, const struct list_head *only, u32 n)
-{
-	struct dmring_service *service, *next;
-	int kind;
-
-	if (!only || only == &rpc->table_waiters)
-		retry(&rpc->table_waiters, n);
-	list_for_each_entry_safe(service, next, &rpc->awaited, awaited_node) {
-		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
-			if (!only || only == &service->waiting[kind])
-				retry(&service->waiting[kind], n);
-		if (!has_waiters(service))
-			list_del_init(&service->awaited_node);
-	}
-}
-
 void dmring_rpc_end_turn(struct dmring_member *m)
 {
-	const struct list_head *in = m->rpc.woken_from;
-
 	lockdep_assert_held(&m->ring->lock);
 	/* If @m now waits for log space, it still needs what it was woken for. Wake nobody else. */
 	if (!list_empty(&m->send.stall_node))
 		return;
-	m->rpc.woken_from = NULL;
-	/* The service that owned the list may be freed by now, so only compare the pointer. */
-	if (in && in != m->rpc.waits_in)
-		retry_turns(m->ring->rpc, in, 1);
-}
-
-void dmring_rpc_retry_service(struct dmring_service *service)
-{
-	int kind;
-
-	for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
-		retry(&service->waiting[kind], U32_MAX);
+	m->rpc.woken_for_table = false;
+	if (!m->rpc.waits_for_table)
+		retry(&m->ring->rpc->table_waiters, 1);
 }
 
 /* Retry the blocked replies that are due by @now. Returns the next due time of the others. */
@@ -402,22 +386,33 @@ static u64 retry_replies(struct dmring_rpc *rpc, u64 now)
 	return until;
 }
 
+void dmring_rpc_retry_queue(struct dmring_ring *ring)
+{
+	lockdep_assert_held(&ring->lock);
+	ring->rpc->queue.is_due = true;
+	ring->rpc->queue.has_work = true;
+	if (!ring->pump.is_running)
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
+}
+
 void dmring_rpc_retry(struct dmring_ring *ring)
 {
 	struct dmring_rpc *rpc = ring->rpc;
 
 	lockdep_assert_held(&ring->lock);
+	if (rpc->queue.users)
+		dmring_rpc_retry_queue(ring);
 	if (!rpc->waiters)
 		return;
 	retry_replies(rpc, U64_MAX);
 	retry(&rpc->waiting, U32_MAX);
-	retry_turns(rpc, NULL, WAKE_BATCH);
+	retry(&rpc->table_waiters, WAKE_BATCH);
 }
 
-/* Let @m try its request again. In a list that is woken one by one, it keeps its place. */
+/* Let @m try its request again. Among the table waiters, it keeps its place. */
 static void retry_periodic(struct dmring_member *m, u64 now)
 {
-	if (!m->attached || !m->rpc.waits_in) {
+	if (!m->attached || !m->rpc.waits_for_table) {
 		another_turn(m);
 		return;
 	}
@@ -443,16 +438,10 @@ static u64 retry_late(struct list_head *list, u64 now)
 void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now)
 {
 	struct dmring_rpc *rpc = ring->rpc;
-	struct dmring_service *service;
 	u64 until;
-	int kind;
 
 	lockdep_assert_held(&ring->lock);
 	until = min3(retry_late(&rpc->waiting, now), retry_late(&rpc->table_waiters, now),
 		     retry_late(&rpc->timed, now));
-	until = min(until, retry_replies(rpc, now));
-	list_for_each_entry(service, &rpc->awaited, awaited_node)
-		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
-			until = min(until, retry_late(&service->waiting[kind], now));
-	rpc->waiting_until = until;
+	rpc->waiting_until = min(until, retry_replies(rpc, now));
 }

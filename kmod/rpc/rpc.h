@@ -15,28 +15,21 @@
 
 #define DMRING_STATUS_MAX	4096	/* remote statuses; divided among the hosts */
 #define DMRING_SERVICE_BUCKETS	512U
-
-/* Separate wait lists, so that one kind of request does not block the other */
-enum dmring_wait_kind {
-	DMRING_WAIT_CALL,	/* also needs a server below DMRING_CALLS_MAX */
-	DMRING_WAIT_ONE_WAY,
-	DMRING_WAIT_KINDS
-};
+#define DMRING_LANE_BUCKETS	64U
 
 /* A service that local members offer. Protected by ring->lock. */
 struct dmring_service {
 	struct list_head node;		/* rpc->services */
 	struct hlist_node hash_node;	/* rpc->by_name */
 	struct list_head dirty_node;	/* in rpc->dirty_services or rpc->withheld */
-	struct list_head awaited_node;	/* rpc->awaited */
 	struct list_head offers;	/* its servers, in round-robin order */
-	/* members whose next request finds all servers full, by kind of request */
-	struct list_head waiting[DMRING_WAIT_KINDS];
 	char name[DMRING_NAME_SIZE];
 	u64 serial;			/* rises along rpc->services */
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
+	u32 capacity_announced;		/* the sum of the call limits, likewise */
+	u8 flags_announced;		/* DMRING_SERVERS_*, likewise */
 	bool exposed;			/* a host of protocol version 5 may know it */
 	bool withheld;			/* it is in rpc->withheld */
 	bool listed;			/* a reservation names it, not just a prefix */
@@ -76,10 +69,32 @@ struct dmring_outgoing {
 	struct dmring_source body;
 	u32 len;			/* of the body */
 	bool spares_local;		/* a local server could take this request too */
+	bool is_partial;		/* the input record needs further steps after this one */
+	u32 mode;			/* of a request: DMRING_REQUEST_RETURN and _QUEUE */
+	struct dmring_big *big;		/* of a request: the buffer of @body, or NULL */
+	struct dmring_stored *stored;	/* the request, if this comes from the queue; else NULL */
 	struct dmring_in_request req;	/* of a request */
 	struct dmring_call *call;	/* of a reply */
 	struct dmring_service *service;	/* of an offer */
 	struct dmring_status *status;	/* of a status */
+};
+
+/* The requests that wait for a server; see queue.h. Protected by ring->lock. */
+struct dmring_call_queue {
+	bool is_due;			/* something has changed since the last pass began */
+	bool has_work;			/* a pass is due or in progress */
+	bool needs_log;			/* a request found no log space */
+	u32 users;			/* lanes and transfers */
+	u32 unowned_bytes;		/* the cost of the stored requests without an owner */
+	u64 serial;			/* of the newest stored request */
+	u64 pass;			/* number of the last pass that has begun */
+	u64 done;			/* number of the last pass that has ended */
+	u64 check_at;			/* ns: next dmring_dispatch_check(); U64_MAX if unused */
+	struct list_head ready;		/* lanes that this pass will try, oldest request first */
+	struct list_head blocked;	/* the other lanes, in the same order */
+	struct list_head sending;	/* transfers that this pass will try */
+	struct list_head stalled;	/* the other transfers */
+	struct hlist_head by_name[DMRING_LANE_BUCKETS];	/* the lanes */
 };
 
 /* Protected by ring->lock */
@@ -90,13 +105,11 @@ struct dmring_rpc {
 	struct dmring_announcer announcer;	/* also counts the services */
 	struct list_head dirty_services;	/* changed since their last announcement */
 	struct list_head withheld;	/* changed, but too many for a version 5 host */
-	struct list_head awaited;	/* services that may have waiters */
 	struct list_head waiting;	/* members whose request waits for something else */
 	struct list_head table_waiters;	/* members that wait for a call entry or a quota */
-	struct list_head timed;		/* members whose request waits for log space */
+	struct list_head timed;		/* members that wait for log space, or for the queue */
 	struct list_head replying;	/* members whose next reply is blocked */
-	u32 waiters;			/* members in these four lists and in those of services */
-	u32 probes;			/* full servers tried while re-routing requests */
+	u32 waiters;			/* members in these four lists */
 	u64 waiting_until;		/* ns: no waiter is due before this */
 	u64 buffered_until;		/* ns: no buffered reply expires before this */
 	u64 check_at;			/* ns: the thread's next deadline check */
@@ -111,6 +124,7 @@ struct dmring_rpc {
 	u32 announced_count;		/* local statuses that other hosts learn of */
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
+	struct dmring_call_queue queue;
 	struct dmring_exchange exchange;
 	struct dmring_mesh mesh[];	/* one element with scope network, else none */
 };
@@ -123,6 +137,8 @@ struct dmring_rpc {
 int dmring_rpc_fits(struct dmring_ring *ring, char *why);
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
 void dmring_rpc_free(struct dmring_ring *ring);
+/* Initialize m->rpc, which is zeroed. Any context. */
+void dmring_rpc_init_member(struct dmring_member *m);
 /* Current memory use (bytes) */
 size_t dmring_rpc_bytes(const struct dmring_ring *ring);
 
@@ -167,35 +183,29 @@ u32 dmring_rpc_busy(const struct dmring_service *service);
 void dmring_rpc_schedule(struct dmring_ring *ring, u64 when);
 
 /*
- * Block the next request of @m, until time @until (ns) at the latest. @in is a service's wait list
- * or rpc->table_waiters. A change wakes only the first few members of such a list, and each one
- * that proceeds wakes the next. This avoids a thundering herd for the one entry that a finished
- * request frees. Waiters may need different things, so each also retries about seven times a
- * second.
+ * Block the next request of @m in rpc->table_waiters, until time @until (ns) at the latest. A
+ * change wakes only the first few members of that list, and each one that proceeds wakes the next.
+ * This avoids a thundering herd for the one entry that a finished request frees. Waiters may need
+ * different things, so each also retries about seven times a second.
  */
-void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until);
-/* Like dmring_rpc_wait(), in the list that @service has for requests of this @kind */
-void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
-			 enum dmring_wait_kind kind, u64 until);
+void dmring_rpc_wait(struct dmring_member *m, u64 until);
 /* Block the next request until anything changes, at most @until. */
 void dmring_rpc_wait_any(struct dmring_member *m, u64 until);
-/* Block the next request until the log has space, at most @until. */
+/* Block the next request until the log has space or dmring_rpc_wake() is called, at most @until. */
 void dmring_rpc_wait_until(struct dmring_member *m, u64 until);
+void dmring_rpc_wake(struct dmring_member *m);
 void dmring_rpc_unblock(struct dmring_member *m);
 /* Block the next reply until anything changes, at most @until (ns). */
 void dmring_rpc_reply_waits(struct dmring_member *m, u64 until);
 void dmring_rpc_unblock_reply(struct dmring_member *m);
 /* Remove the member from all wait lists. */
 void dmring_rpc_forget(struct dmring_member *m);
-/* Something has changed: retry the waiters. */
+/* Something has changed: retry the waiters and the queue. */
 void dmring_rpc_retry(struct dmring_ring *ring);
-/*
- * The pump has finished with @m for now. If a list had woken @m, and @m does not wait in that list
- * again, wake the next member of the list.
- */
+/* Make the pump begin another pass over the queue. */
+void dmring_rpc_retry_queue(struct dmring_ring *ring);
+/* The pump has finished with @m, which rpc->table_waiters had woken. Pass the turn on. */
 void dmring_rpc_end_turn(struct dmring_member *m);
-/* Retry all members that wait for @service. */
-void dmring_rpc_retry_service(struct dmring_service *service);
 /* Retry the waiters that are due. */
 void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now);
 

@@ -11,7 +11,7 @@
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
-#include "requests.h"
+#include "queue.h"
 #include "ring/user.h"
 
 /*
@@ -73,10 +73,7 @@ static struct dmring_service *new_service(const char *name)
 	if (!service)
 		return NULL;
 	INIT_LIST_HEAD(&service->dirty_node);
-	INIT_LIST_HEAD(&service->awaited_node);
 	INIT_LIST_HEAD(&service->offers);
-	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_CALL]);
-	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_ONE_WAY]);
 	memcpy(service->name, name, sizeof(service->name));
 	return service;
 }
@@ -104,7 +101,6 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 		return;
 	list_del(&service->node);
 	hlist_del(&service->hash_node);
-	list_del(&service->awaited_node);
 	ring->rpc->announcer.names--;
 	kfree(service);
 	/*
@@ -118,18 +114,13 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 	}
 }
 
-/*
- * Remove one server. After the last one, wake the waiting clients, so that their requests fail or
- * go to another host.
- */
+/* The caller then retries the waiting requests, which may have to fail or go to another host. */
 static void remove_server(struct dmring_ring *ring, const struct dmring_offer *offer)
 {
 	struct dmring_service *service = offer->service;
 
 	service->members--;
 	service->last_user = offer->member->user->uid;
-	if (!service->members)
-		dmring_rpc_retry_service(service);
 	service_changed(ring, service);
 }
 
@@ -194,6 +185,7 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 
 	list_del(&offer->node);
 	list_del(&offer->member_node);
+	dmring_unseen_withdrawn(ring, offer);
 	dmring_exchange_uncount(&offer->member->rpc.party, &offer->load);
 	remove_server(ring, offer);
 	kfree(offer);
@@ -212,7 +204,6 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 		err = -ENOTCONN;
 	} else if (offer) {
 		end_offer(m->ring, offer);
-		/* A request to all servers may have been waiting only for this one. */
 		dmring_rpc_retry(m->ring);
 	} else {
 		err = dmring_why(args->why, -ENOENT, "this member does not serve \"%s\"",
@@ -424,17 +415,6 @@ void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
 	}
 }
 
-struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle)
-{
-	struct dmring_offer *offer;
-
-	lockdep_assert_held(&m->ring->lock);
-	list_for_each_entry(offer, &m->rpc.offers, member_node)
-		if (offer->handle == handle)
-			return offer->service;
-	return NULL;
-}
-
 void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_offer *offer, *next;
@@ -528,12 +508,62 @@ void dmring_services_busy(struct dmring_ring *ring)
 	dmring_rpc_schedule(ring, rpc->busy_at);
 }
 
-/* Announce only a change between idle and busy, or a large change of load. */
-static bool is_significant(u32 busy, u32 announced)
+static bool is_idle(struct dmring_member *m)
 {
+	return !m->rpc.party.calls[DMRING_CALL_SERVER].count && !READ_ONCE(m->slot.user->is_full) &&
+	       dmring_out_head(m) == m->out.tail;
+}
+
+static void describe_servers(const struct dmring_service *service, struct dmring_unicast *p)
+{
+	const struct dmring_offer *offer;
+	bool all_limited = true;
+	u32 capacity = 0;
+
+	list_for_each_entry(offer, &service->offers, node) {
+		u32 limit = READ_ONCE(offer->member->slot.user->call_limit);
+
+		all_limited &= limit > 0;
+		capacity += min_t(u32, limit, DMRING_CALLS_MAX);
+		if (dmring_member_reassembles(offer->member))
+			p->flags |= DMRING_SERVERS_LARGE;
+		if (is_idle(offer->member))
+			p->flags |= DMRING_SERVERS_IDLE;
+	}
+
+	p->no = all_limited ? capacity : 0;
+}
+
+void dmring_services_describe(struct dmring_ring *ring, const struct dmring_service *service,
+			      struct dmring_unicast *p)
+{
+	lockdep_assert_held(&ring->lock);
+	*p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node, .member = service->members,
+		.arg = dmring_rpc_busy(service),
+	};
+	memcpy(p->name, service->name, sizeof(p->name));
+
+	if (dmring_core_version(&ring->core) >= DMRING_CAPACITY_VERSION)
+		describe_servers(service, p);
+}
+
+/* Of the load, announce only a change between idle and busy, or a large change. */
+static bool is_significant(const struct dmring_service *service, const struct dmring_unicast *p)
+{
+	u32 busy = p->arg, announced = service->busy_announced;
 	u32 more = busy > announced ? busy - announced : announced - busy;
 
+	if (p->flags != service->flags_announced || p->no != service->capacity_announced)
+		return true;
 	return !busy != !announced || more > announced / 4 + 3;
+}
+
+/* Can the service that @p describes become idle without the kernel's noticing? */
+static bool needs_watching(const struct dmring_ring *ring, const struct dmring_unicast *p)
+{
+	return p->arg || (p->member && !(p->flags & DMRING_SERVERS_IDLE) &&
+			  dmring_core_version(&ring->core) >= DMRING_CAPACITY_VERSION);
 }
 
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
@@ -546,10 +576,11 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 	if (now < rpc->busy_at)
 		return rpc->busy_at;
 	list_for_each_entry(service, &rpc->services, node) {
-		u32 n = dmring_rpc_busy(service);
+		struct dmring_unicast p;
 
-		busy |= n;
-		if (!service->withheld && is_significant(n, service->busy_announced))
+		dmring_services_describe(ring, service, &p);
+		busy |= needs_watching(ring, &p);
+		if (!service->withheld && is_significant(service, &p))
 			service_changed(ring, service);
 	}
 	rpc->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
@@ -573,13 +604,18 @@ struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 	return NULL;
 }
 
-void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy)
+void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service,
+			       const struct dmring_unicast *p)
 {
 	lockdep_assert_held(&ring->lock);
 	list_del_init(&service->dirty_node);
 	service->exposed = dmring_offers_announced(&ring->rpc->announcer, service->exposed,
 						   service->members);
-	service->busy_announced = busy;
+	service->busy_announced = p->arg;
+	service->capacity_announced = p->no;
+	service->flags_announced = p->flags;
+	if (needs_watching(ring, p))
+		dmring_services_busy(ring);
 	put_service(ring, service);
 }
 

@@ -12,55 +12,45 @@
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
-#include "requests.h"
+#include "queue.h"
 
 #define EXPIRE_BUDGET	512			/* calls ended without releasing the lock */
-#define REROUTE_PROBES	65536			/* full servers tried per departed server */
+#define REMOTE_LANE_BYTES	(64U << 20)	/* one stuck service must leave room for others */
 #define CHECK_INTERVAL_NS	NSEC_PER_MSEC
 
 /*
  * Sending
  */
 
-static int request_sending(struct dmring_ring *ring, struct dmring_member *m,
-			   struct dmring_outgoing *o)
+static void reply_sending(struct dmring_ring *ring, const struct dmring_outgoing *o)
 {
-	struct dmring_exchange *x = &ring->rpc->exchange;
-	struct dmring_call *c;
-
-	if (!o->p.dest) {
-		struct dmring_ident ident = dmring_member_ident(m);
-		struct dmring_delivery d;
-
-		dmring_delivery_init(&d, o->req.flags, o->req.deadline,
-				     dmring_ring_ident(ring, &ident), &o->body,
-				     o->len);
-		dmring_delivery_each(ring, dmring_services_find(ring, o->req.service), m, &d);
-		return DMRING_TAKEN_OUT;
+	if (dmring_unicast_is_control(&o->p)) {
+		dmring_stored_unorder(o->call->stored);
+		return;
 	}
-	/* choose_host() has just checked the quota for the destination host. */
-	c = dmring_call_new(ring, m, &o->req);
-	if (!c)
-		return dmring_requests_too_many(ring, m, &o->req);
-	c->spared_local = o->spares_local;
-	dmring_exchange_send(x, c, &o->p, ktime_get_ns());
-	return DMRING_TAKEN_OUT;
+
+	if (o->p.flags & DMRING_REPLY_MORE && !dmring_call_is_ours(o->call))
+		dmring_exchange_part_sent(o->call, o->len);
+	dmring_exchange_sent(&ring->rpc->exchange, o->call, o->p.flags);
 }
 
 int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_outgoing *o)
 {
 	lockdep_assert_held(&ring->lock);
+	if (o->stored) {
+		dmring_dispatch_sending(ring, o);
+		return DMRING_TAKEN_OUT;
+	}
+
 	switch (o->p.kind) {
 	case DMRING_UNICAST_REQUEST:
-		return request_sending(ring, m, o);
+		return dmring_requests_sending(ring, m, o);
 	case DMRING_UNICAST_REPLY:
-		if (o->p.flags & DMRING_REPLY_MORE && !dmring_call_is_ours(o->call))
-			dmring_exchange_part_sent(o->call, o->len);
-		dmring_exchange_sent(&ring->rpc->exchange, o->call, o->p.flags);
+		reply_sending(ring, o);
 		break;
 	case DMRING_UNICAST_OFFER:
-		dmring_services_announced(ring, o->service, o->p.arg);
+		dmring_services_announced(ring, o->service, &o->p);
 		break;
 	default:
 		if (o->status)
@@ -69,17 +59,6 @@ int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 			dmring_services_gone_announced(ring, o->p.member);
 	}
 	return DMRING_TAKEN_OUT;
-}
-
-static void offer_due(struct dmring_ring *ring, struct dmring_outgoing *o,
-		      struct dmring_service *service)
-{
-	o->service = service;
-	o->p = (struct dmring_unicast){
-		.kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node, .member = service->members,
-		.arg = dmring_rpc_busy(service),
-	};
-	memcpy(o->p.name, service->name, sizeof(o->p.name));
 }
 
 static void gone_due(struct dmring_ring *ring, struct dmring_outgoing *o, u32 member)
@@ -116,7 +95,8 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 		return true;
 	service = dmring_services_due(ring);
 	if (service) {
-		offer_due(ring, o, service);
+		o->service = service;
+		dmring_services_describe(ring, service, &o->p);
 		return true;
 	}
 	gone = dmring_services_gone_due(ring);
@@ -134,65 +114,114 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
  * The callbacks of struct dmring_exchange_ops, which core/rpc/exchange.h describes
  */
 
-static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const void *payload,
+/*
+ * Is a request to wait for the servers of @pick? An older host does not push its requests, so
+ * waiting can change their order. Only a server's own limit justifies that.
+ */
+static bool should_wait(struct dmring_ring *ring, const struct dmring_unicast *p,
+			const struct dmring_pick *pick)
+{
+	if (p->no & DMRING_NO_QUEUES && dmring_call_no_is_paced(p->no))
+		return true;
+	if (dmring_rpc_version(ring) < DMRING_CAPACITY_VERSION)
+		return pick->is_limited;
+	return pick->is_busy;
+}
+
+static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const void *payload,
 		 struct dmring_call *c)
 {
+	struct dmring_ring *ring = of;
 	struct dmring_service *service = dmring_services_find(ring, p->name);
-	const struct dmring_payload *with = payload;
-	struct dmring_delivery d;
+	struct dmring_delivery d = {
+		.name = p->name, .flags = p->flags, .deadline = deadline,
+		.payload = *(const struct dmring_payload *)payload,
+	};
 	struct dmring_pick pick;
 
 	/* The request arrived without its payload, and carries the error to fail it with. */
 	if (p->error)
 		return p->error;
-	dmring_delivery_init(&d, p->flags, deadline, with->ident, &with->body, with->len);
 	if (!p->dest)
-		return dmring_delivery_each(ring, service, NULL, &d) ? EAGAIN : 0;
-	pick = dmring_delivery_choose(ring, service, NULL, dmring_out_need(&d.out), !c);
-	if (!pick.offer)
-		return pick.err;
-	dmring_delivery_put(ring, pick.offer, &d, c);
-	return 0;
+		return dmring_delivery_each(ring, service, &d) ? EAGAIN : 0;
+	if (ring->rpc->queue.users && dmring_queue_lane(ring, &d, true))
+		return EINPROGRESS;
+
+	dmring_delivery_choose(ring, service, &d, &pick);
+	if (pick.offer) {
+		dmring_delivery_put(ring, pick.offer, &d, c);
+		return 0;
+	}
+
+	if (pick.err == ESRCH && c)
+		return dmring_exchange_unserved(&ring->rpc->exchange, c, p->name);
+	return pick.err == EAGAIN && should_wait(ring, p, &pick) ? EINPROGRESS : pick.err;
 }
 
-/*
- * Re-route a request that is still unread in a departed server's output space. After REROUTE_PROBES
- * full servers, the remaining requests fail as if all servers were full.
- */
-static bool reassign(void *of, struct dmring_call *c)
+/* The request @p has completed c->stored. */
+static int queue_remote(struct dmring_ring *ring, struct dmring_call *c,
+			const struct dmring_unicast *p, const struct dmring_payload *payload)
 {
-	struct dmring_ring *ring = of;
-	struct dmring_member *m = container_of(c->server, struct dmring_member, rpc.party);
-	struct dmring_source src = { m->slot.out, c->out_at, m->slot.out_size - 1 };
-	struct dmring_ident ident;
-	struct dmring_request req;
-	struct dmring_delivery d;
-	struct dmring_offer *offer;
-	struct dmring_rec rec;
-	bool identified;
+	struct dmring_delivery d = {
+		.name = p->name, .flags = p->flags, .deadline = c->deadline, .payload = *payload,
+	};
+	const struct dmring_lane *lane;
 
-	if (c->out_at < dmring_out_head(m) || ring->rpc->probes >= REROUTE_PROBES)
-		return false;
-	dmring_source_take(&src, &rec, sizeof(rec));
-	identified = rec.flags & DMRING_REC_IDENT;
-	if (identified)
-		dmring_source_take(&src, &ident, sizeof(ident));
-	dmring_source_take(&src, &req, sizeof(req));
-	dmring_delivery_init(&d, req.flags, dmring_deadline_by(req.deadline, -m->proc.clock_ahead),
-			     identified ? &ident : NULL, &src, rec.len - sizeof(req));
-	offer = dmring_delivery_choose(ring, dmring_services_at(m, req.service),
-				       dmring_call_client(c), dmring_out_need(&d.out), false).offer;
-	if (offer)
-		dmring_delivery_put(ring, offer, &d, c);
-	return offer;
+	if (c->stored->done != c->stored->len)
+		return EPROTO;
+
+	d.payload.len = c->stored->len;
+	lane = dmring_queue_lane(ring, &d, true);
+	if (lane && lane->bytes >= REMOTE_LANE_BYTES)
+		return EAGAIN;
+
+	dmring_stored_set_header(ring, c->stored, &d);
+	return dmring_queue_add(ring, c->stored) ? 0 : EAGAIN;
+}
+
+static int store(void *ring, struct dmring_call *c, const struct dmring_unicast *p,
+		 const void *payload)
+{
+	bool is_last = p->kind == DMRING_UNICAST_REQUEST;
+	u64 len = is_last ? p->len : p->arg - 1;
+	struct dmring_stored *s;
+
+	if (len > DMRING_MSG_MAX)
+		return EPROTO;
+
+	s = c->stored ?: dmring_stored_alloc(ring, NULL, len);
+	if (!s)
+		return EAGAIN;
+
+	dmring_stored_attach(s, c);
+	if (!dmring_stored_append(ring, s, payload))
+		return EAGAIN;
+	return is_last ? queue_remote(ring, c, p, payload) : 0;
+}
+
+static void push(void *ring, struct dmring_call *c)
+{
+	dmring_dispatch_push(ring, c->stored);
+}
+
+static void requeue(void *ring, struct dmring_call *c)
+{
+	dmring_queue_again(ring, c->stored);
+}
+
+static void release_stored(void *ring, struct dmring_call *c)
+{
+	dmring_queue_release(ring, c->stored);
+}
+
+static bool reassign(void *ring, struct dmring_call *c)
+{
+	return dmring_unseen_reassign(ring, c);
 }
 
 static int reply(void *ring, const struct dmring_call *c, u32 error, u32 flags, const void *payload)
 {
-	struct dmring_member *m = dmring_call_client(c);
-	int err = dmring_replies_deliver(m, c, error, flags, payload, DMRING_END_SIZE);
-
-	return err == -ENOBUFS ? dmring_replies_buffer(ring, m, c, error, flags, payload) : err;
+	return dmring_replies_arrived(ring, c, error, flags, payload);
 }
 
 static bool notify(void *ring, const struct dmring_call *c, u32 error, u32 flags)
@@ -249,6 +278,10 @@ static void release(void *p)
 
 const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.serve = serve,
+	.store = store,
+	.push = push,
+	.requeue = requeue,
+	.release = release_stored,
 	.reassign = reassign,
 	.reply = reply,
 	.notify = notify,
@@ -279,7 +312,10 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast
 void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
 			     const struct dmring_ident *ident, const struct dmring_source *body)
 {
-	struct dmring_payload payload = { .ident = ident, .body = *body, .len = p->len };
+	struct dmring_payload payload = {
+		.ident = ident, .body = *body, .len = p->len,
+		.is_fragment = p->name[DMRING_SUB_AT] == DMRING_SUB_FRAGMENT,
+	};
 	struct dmring_exchange *x = &ring->rpc->exchange;
 
 	lockdep_assert_held(&ring->lock);
@@ -297,28 +333,31 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 
 void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 {
-	bool held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
+	bool held = m->rpc.party.calls[DMRING_CALL_SERVER].count, is_marked;
 
 	lockdep_assert_held(&ring->lock);
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
 	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
 	dmring_out_drop(m);
+
+	is_marked = held && dmring_replies_mark_pending(ring, m);
+	dmring_unseen_left(ring, m);
 	/*
 	 * Consuming the remaining input of @m may take long. So the calls that have no reply in
 	 * that input end now.
 	 */
-	if (held && dmring_replies_mark_pending(ring, m))
+	if (is_marked)
 		dmring_exchange_unanswered(&ring->rpc->exchange, &m->rpc.party);
 }
 
 void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	lockdep_assert_held(&ring->lock);
-	ring->rpc->probes = 0;
 	dmring_exchange_drained(&ring->rpc->exchange, &m->rpc.party);
 	dmring_services_drained(ring, m);
 	dmring_rpc_forget(m);
+	dmring_queue_drained(ring, m);
 }
 
 void dmring_unicasts_view(struct dmring_ring *ring)
@@ -350,6 +389,7 @@ u64 dmring_unicasts_expire(struct dmring_ring *ring)
 		dmring_replies_expire(ring, now);
 	at = min3(t->next_deadline, rpc->waiting_until, dmring_services_check_load(ring, now));
 	at = min3(at, rpc->buffered_until, dmring_rpc_check_memory(ring, now));
+	at = min(at, dmring_dispatch_check(ring, now));
 	if (at != U64_MAX)
 		at = max(at, now + CHECK_INTERVAL_NS);
 	rpc->check_at = at;

@@ -221,6 +221,17 @@ bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes)
 	return true;
 }
 
+bool dmring_buffers_below(const struct dmring_charge *charge, u32 percent)
+{
+	u64 pages;
+
+	if (!charge->account)
+		return true;
+
+	pages = atomic64_read(&charge->account->buffers[charge->pool]) >> PAGE_SHIFT;
+	return pages * 100 < (u64)charge->limit * BUFFERS_PER_LIMIT * percent;
+}
+
 void *dmring_alloc_charged(struct mem_cgroup *payer, size_t size)
 {
 	struct mem_cgroup *old = set_active_memcg(payer);

@@ -32,6 +32,8 @@ void dmring_charge_put(struct dmring_charge *charge);
  * buffers would exceed their limit. Negative @bytes give some back. Any context.
  */
 bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes);
+/* Do those buffers take less than @percent of their limit? Any context. */
+bool dmring_buffers_below(const struct dmring_charge *charge, u32 percent);
 
 struct mem_cgroup;
 

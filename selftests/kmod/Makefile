@@ -4,7 +4,7 @@
 #   selftests/vm/run --load kmod/dmring.ko -- selftests/kmod/basic
 # traffic-self tests their message checker, and needs no module.
 
-PROGS := $(filter-out bystanders crash-scenes step,$(basename $(wildcard *.c))) traffic-self
+PROGS := $(filter-out bystanders call-peer crash-scenes step,$(basename $(wildcard *.c))) traffic-self
 include ../lib/programs.mk
 vpath traffic-self.c ../lib
 
@@ -13,4 +13,5 @@ crash-points: crash-scenes.o step.o
 crash-points: override LDFLAGS += -Wl,-z,now -Wl,--wrap=memcpy
 
 racers fuzz-mmap: bystanders.o
+call-queue: call-peer.o
 old-host: $(call objects,selftests/net/fixtures/fake.c $(addprefix kmod/core/,wire.c unicast.c text.c))

@@ -189,7 +189,7 @@ static int usage(void)
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
-	       "  -o  use the previous protocol version\n"
+	       "  -o  use protocol version 6\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
@@ -226,7 +226,7 @@ int main(int argc, char **argv)
 		else if (opt == 'u')
 			upgrade = true;
 		else if (opt == 'o')
-			version = DMRING_WIRE_NEWEST - 1;
+			version = DMRING_TOPIC_PROTOCOL;
 		else if (opt == 'h')
 			hosts = atoi(optarg);
 		else

@@ -86,4 +86,49 @@ static inline void dmring_load_rejected(struct dmring_call_load *l, u64 now)
 		l->avoid_until = now + DMRING_AVOID_REJECTED;
 }
 
+#define DMRING_PERIOD_SHIFT	28	/* a period of 268 ms */
+
+/**
+ * struct dmring_call_window - the limit of calls to a host whose servers have call limits
+ * @capacity: the sum of those limits; 0 if there is no limit
+ * @period: number of the period of the last reply
+ * @replies: the host's replies in that period, and in the one before
+ *
+ * The host gets as many calls as its servers take, and as many more as it answers in a period. A
+ * backlog of slow jobs thus stays with its client, from where it can go to any host. For fast jobs,
+ * the window doubles with each round trip.
+ */
+struct dmring_call_window {
+	u32 capacity;
+	u32 period;
+	u32 replies[2];
+};
+
+static inline void dmring_call_window_age(struct dmring_call_window *w, u64 now)
+{
+	u32 period = now >> DMRING_PERIOD_SHIFT;
+
+	if (period == w->period)
+		return;
+
+	w->replies[1] = period == w->period + 1 ? w->replies[0] : 0;
+	w->replies[0] = 0;
+	w->period = period;
+}
+
+static inline void dmring_call_window_replied(struct dmring_call_window *w, u64 now)
+{
+	dmring_call_window_age(w, now);
+	w->replies[0]++;
+}
+
+static inline bool dmring_call_window_is_full(struct dmring_call_window *w, u32 calls, u64 now)
+{
+	if (!w->capacity || calls < w->capacity)
+		return false;
+
+	dmring_call_window_age(w, now);
+	return calls - w->capacity >= max(w->replies[0], w->replies[1]);
+}
+
 #endif /* DMRING_CORE_RPC_BALANCE_H */

@@ -122,9 +122,9 @@ struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd)
 	c = &chunk->call[slot];
 	/*
 	 * Bit 62 keeps the number non-zero for any random value. Bits 60 and 61 stay clear, because
-	 * they mark the relayed records of direct links; see DMRING_RELAYED.
+	 * they mark the relayed records of direct links; see DMRING_RELAYED. So do DMRING_NO_*.
 	 */
-	rnd = (rnd & ((1ULL << 60) - 1) & ~INDEX_MASK) | 1ULL << 62;
+	rnd = (rnd & (DMRING_NO_MOVABLE - 1) & ~INDEX_MASK) | 1ULL << 62;
 	*c = (struct dmring_call){
 		.no = rnd | (chunk->number * SLOTS + slot), .state = DMRING_CALL_OPEN,
 	};

@@ -15,7 +15,7 @@
  *
  * The table grows and shrinks by chunks of one page, and an entry never moves:
  *
- *	table --> up to 600 groups --> 256 chunks each --> 30 entries each
+ *	table --> up to 640 groups --> 256 chunks each --> 28 entries each
  *
  * The ring lock protects all state.
  */
@@ -26,11 +26,16 @@
 #include "memory.h"
 #include "fair-share.h"
 
-#define DMRING_CALLS_CHUNK	30U	/* entries in a chunk */
+#define DMRING_CALLS_CHUNK	28U	/* entries in a chunk */
 #define DMRING_CALLS_GROUP	256U	/* chunks in a group */
-#define DMRING_CALLS_GROUPS	600U
+#define DMRING_CALLS_GROUPS	640U
 #define DMRING_CALLS_TABLE	(DMRING_CALLS_GROUPS * DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
 #define DMRING_CALLS_KEPT	4U	/* chunks that dmring_calls_trim() leaves */
+
+/* With these bits of a call number, the client's host says how the request may be treated. */
+#define DMRING_NO_MOVABLE	(1ULL << 57)	/* it may be returned for an idle host's sake */
+#define DMRING_NO_COPIED	(1ULL << 58)	/* the client's host can send it elsewhere */
+#define DMRING_NO_QUEUES	(1ULL << 59)	/* it has DMRING_REQUEST_QUEUE */
 
 enum dmring_call_state {
 	DMRING_CALL_FREE,
@@ -42,7 +47,7 @@ enum dmring_call_state {
 
 /* The lists that an entry may be in */
 enum dmring_call_side {
-	DMRING_CALL_CLIENT,
+	DMRING_CALL_CLIENT,	/* also used for dmring_exchange.waiting */
 	DMRING_CALL_SERVER,	/* also used for the lists in struct dmring_calls */
 	DMRING_CALL_DUE,	/* the client's @ended or @parts */
 	DMRING_CALL_SIDES
@@ -68,6 +73,8 @@ struct dmring_party {
  * @deadline: ns, 0 for none
  * @out_at: local server: position of the request in the server's output space
  * @server_no: remote server: call number on its host; set once a flow-controlled reply part arrives
+ * @sent_len: remote server, until then: length of the request (bytes)
+ * @stored: the caller's copy of the request, or NULL
  * @node: the remote host, or 0
  * @client: the requesting member; NULL if it is remote or has left
  * @server: the serving member; NULL if it is remote or not yet chosen. A server that has left
@@ -85,6 +92,11 @@ struct dmring_party {
  * @unpaced: the client's host has turned off flow control for reply parts
  * @buffered: the call is in its client's @parts
  * @spared_local: remote server: a local server could have taken the call too
+ * @waits: the request is on this host, and has no server yet
+ * @partial: remote client: more of the request is to come. @error is why it will be rejected.
+ * @fragmented: local server: the request takes several records of the output space
+ * @started: a part of the reply was passed on, so no other server may get the request
+ * @moves: how often other hosts have returned the request
  * @ahead: bytes of reply parts. Remote client: sent, but not yet credited. Local client: received,
  *         but not yet reported to the server's host.
  * @next: list links
@@ -98,7 +110,9 @@ struct dmring_call {
 	union {
 		u64 out_at;
 		u64 server_no;
+		u64 sent_len;
 	};
+	struct dmring_stored *stored;
 	struct dmring_party *client;
 	struct dmring_party *server;
 	struct dmring_caller *caller;
@@ -117,6 +131,11 @@ struct dmring_call {
 	bool unpaced : 1;
 	bool buffered : 1;
 	bool spared_local : 1;
+	bool waits : 1;
+	bool partial : 1;
+	bool fragmented : 1;
+	bool started : 1;
+	u8 moves : 3;
 	u32 ahead;
 	struct dmring_call *next[DMRING_CALL_SIDES];
 	struct dmring_call *prev[DMRING_CALL_SIDES];
@@ -188,6 +207,12 @@ void dmring_calls_del(struct dmring_calls *t, struct dmring_call *c);
 static inline bool dmring_call_no_is_paced(u64 no)
 {
 	return !(no >> 63);
+}
+
+/* Has the remote client's host set @bit, one of DMRING_NO_*? The oldest hosts set any at random. */
+static inline bool dmring_call_peer_says(const struct dmring_call *c, u64 bit)
+{
+	return c->peer_no & bit && dmring_call_no_is_paced(c->peer_no);
 }
 
 /* Look up a call by number. Returns NULL if it does not exist. */

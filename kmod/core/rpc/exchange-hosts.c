@@ -60,6 +60,7 @@ void dmring_exchange_sent(struct dmring_exchange *x, struct dmring_call *c, u32 
 	}
 	dequeue_result(x, c);
 	c->flags &= ~DMRING_REQUEST_IDEMPOTENT;
+	c->started = true;
 	if (!(flags & DMRING_REPLY_MORE))
 		dmring_exchange_finish(x, c);
 }
@@ -206,9 +207,15 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 {
 	u64 deadline = p->dest ? deadline_of(p->arg, now) : 0;
 	bool wants_reply = p->dest && !(p->flags & DMRING_REQUEST_ONE_WAY);
-	struct dmring_call *c = wants_reply ? remote_call(x, p, rnd) : NULL;
+	struct dmring_call *c = dmring_exchange_find_waiting(x, p);
 	u32 err;
 
+	if (c && c->partial) {
+		dmring_exchange_store(x, c, p, load, deadline);
+		return;
+	}
+
+	c = wants_reply ? remote_call(x, p, rnd) : NULL;
 	if (wants_reply && !c)
 		return;
 	if (wants_reply && c->extra)
@@ -219,11 +226,34 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 		dmring_exchange_set_deadline(x, c, deadline);
 		return;
 	}
+
 	/* Report the outcome of a one-way request, and the failure of a request to each server. */
 	if (!wants_reply && (p->dest || err))
 		c = remote_call(x, p, rnd);
-	if (c)
+	if (c && err == EINPROGRESS)
+		dmring_exchange_store(x, c, p, load, deadline);
+	else if (c)
 		dmring_exchange_end(x, c, err, err ? DMRING_REPLY_RING : 0);
+}
+
+static void control_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
+			    const void *load, u64 rnd)
+{
+	struct dmring_call *c = dmring_exchange_find_waiting(x, p);
+
+	/* The first piece of a large request begins its call. The flags come with the last. */
+	if (!c && p->name[DMRING_SUB_AT] == DMRING_SUB_DATA) {
+		c = remote_call(x, p, rnd);
+		if (!c)
+			return;
+
+		c->flags = 0;
+		c->partial = true;
+		dmring_exchange_set_waiting(x, c, true);
+	}
+
+	if (c)
+		dmring_exchange_obey(x, c, p, load);
 }
 
 /*
@@ -249,10 +279,13 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
 {
 	struct dmring_call_load *load = &c->offer->load;
 
-	if (p->flags == DMRING_REPLY_RING)
-		dmring_load_rejected(load, now);
-	else if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
+	if (c->offer->window.capacity && !p->flags && !(c->flags & DMRING_REQUEST_ONE_WAY))
+		dmring_call_window_replied(&c->offer->window, now);
+
+	if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
 		dmring_load_timed_out(load, now);
+	else if (p->flags == DMRING_REPLY_RING && p->error != ECANCELED)
+		dmring_load_rejected(load, now);
 	else if (!(p->flags & (DMRING_REPLY_RING | DMRING_REPLY_MORE)) &&
 		 !(c->flags & DMRING_REQUEST_ONE_WAY))
 		dmring_load_replied(load, p->error, now);
@@ -264,6 +297,8 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
  */
 static u32 error_of(const struct dmring_call *c, const struct dmring_unicast *p)
 {
+	if (p->error == ETIMEDOUT || p->error == ECANCELED)
+		return p->error;
 	return c->spared_local && p->flags == DMRING_REPLY_RING ? EAGAIN : p->error;
 }
 
@@ -289,6 +324,8 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast
 		return;
 	if (c->offer && c->state == DMRING_CALL_OPEN)
 		judge_host(c, p, now);
+	if (p->flags == DMRING_REPLY_RING && dmring_exchange_take_back(x, c, p->error, now))
+		return;
 	if (!(p->flags & DMRING_REPLY_MORE))
 		dmring_exchange_detach(x, c);
 	if (c->state != DMRING_CALL_OPEN) {
@@ -308,6 +345,22 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast
 		part_arrived(x, c, p, err > 0);
 }
 
+static void offer_arrived(struct dmring_exchange *x, const struct dmring_unicast *p)
+{
+	struct dmring_host_offer *h;
+
+	dmring_offers_set(&x->offers, p->from, p->name, p->member, p->arg);
+	h = dmring_offers_find(&x->offers, p->from, p->name);
+	if (h) {
+		h->flags = p->flags;
+		h->window.capacity = p->no;
+		h->refused_until = 0;
+	}
+
+	/* A request may be waiting for this service, which has appeared or disappeared. */
+	x->ops->retry(x->ring);
+}
+
 void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			     const void *load, u64 now, u64 rnd)
 {
@@ -316,13 +369,14 @@ void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unic
 	if (p->kind == DMRING_UNICAST_REQUEST) {
 		request_arrived(x, p, load, now, rnd);
 	} else if (p->kind == DMRING_UNICAST_REPLY && p->no) {
-		reply_arrived(x, p, load, now);
+		if (dmring_unicast_is_control(p))
+			control_arrived(x, p, load, rnd);
+		else
+			reply_arrived(x, p, load, now);
 	} else if (p->kind == DMRING_UNICAST_REPLY) {
 		x->ops->missed(x->ring, p);
 	} else if (p->kind == DMRING_UNICAST_OFFER) {
-		dmring_offers_set(&x->offers, p->from, p->name, p->member, p->arg);
-		/* A request may be waiting for this service, which has appeared or disappeared. */
-		x->ops->retry(x->ring);
+		offer_arrived(x, p);
 	}
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Declarations shared by exchange.c and exchange-hosts.c. */
+/* Declarations shared by the files exchange*.c. */
 #ifndef DMRING_CORE_RPC_EXCHANGE_INTERNAL_H
 #define DMRING_CORE_RPC_EXCHANGE_INTERNAL_H
 
@@ -20,5 +20,23 @@ void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call
 /* No client waits for the remaining reply parts: turn off flow control on the server's host. */
 void dmring_exchange_unpace(struct dmring_exchange *x, struct dmring_call *c);
 void dmring_exchange_set_deadline(struct dmring_exchange *x, struct dmring_call *c, u64 deadline);
+
+static inline struct dmring_call_list *dmring_exchange_bucket(struct dmring_exchange *x, u64 no)
+{
+	return &x->waiting[no % DMRING_EXCHANGE_BUCKETS];
+}
+
+/* The waiting call that the request or control @p is about, or NULL */
+struct dmring_call *dmring_exchange_find_waiting(struct dmring_exchange *x,
+						 const struct dmring_unicast *p);
+/* Let the remote call @c wait with its complete request @p, or reject it. */
+void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
+			   const struct dmring_unicast *p, const void *load, u64 deadline);
+/* Apply the control @p to the waiting call @c. */
+void dmring_exchange_obey(struct dmring_exchange *x, struct dmring_call *c,
+			  const struct dmring_unicast *p, const void *load);
+/* The server's host has rejected @c with @error. Returns true if the request waits here again. */
+bool dmring_exchange_take_back(struct dmring_exchange *x, struct dmring_call *c, u32 error,
+			       u64 now);
 
 #endif /* DMRING_CORE_RPC_EXCHANGE_INTERNAL_H */

@@ -80,6 +80,31 @@ static void drop_server(struct dmring_call *c)
 	c->server = NULL;
 }
 
+void dmring_exchange_set_waiting(struct dmring_exchange *x, struct dmring_call *c, bool waits)
+{
+	if (c->waits == waits)
+		return;
+
+	c->waits = waits;
+	drop_server(c);
+
+	if (dmring_call_is_ours(c))
+		x->own_waiting += waits ? 1 : -1;
+	else if (waits)
+		dmring_calls_link(dmring_exchange_bucket(x, c->peer_no), c, DMRING_CALL_CLIENT);
+	else
+		dmring_calls_unlink(dmring_exchange_bucket(x, c->peer_no), c, DMRING_CALL_CLIENT);
+}
+
+/* No further server will get the request. */
+static inline void drop_request(struct dmring_exchange *x, struct dmring_call *c)
+{
+	if (c->waits)
+		dmring_exchange_set_waiting(x, c, false);
+	if (c->stored)
+		x->ops->release(x->ring, c);
+}
+
 /*
  * Credit for reply parts
  */
@@ -151,6 +176,7 @@ static void free_call(struct dmring_exchange *x, struct dmring_call *c)
 /* Free the call, and retry the blocked requests, which may wait for its entry or its server. */
 void dmring_exchange_finish(struct dmring_exchange *x, struct dmring_call *c)
 {
+	drop_request(x, c);
 	drop_server(c);
 	drop_client(c);
 	free_call(x, c);
@@ -200,6 +226,7 @@ static void result_delivered(struct dmring_exchange *x, struct dmring_call *c)
 /* Report the result to a local client, now or when it has space. */
 static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
+	drop_request(x, c);
 	dmring_exchange_unpace(x, c);
 	if (error || !(c->flags & DMRING_REQUEST_ONE_WAY))
 		count_end(x, flags);
@@ -218,6 +245,7 @@ static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 erro
 /* Queue the result for the client's host. */
 static void end_remote(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
+	drop_request(x, c);
 	drop_server(c);
 	set_result(c, DMRING_CALL_NOTIFY, error, flags);
 	dmring_calls_link(&x->calls.notify, c, DMRING_CALL_SERVER);
@@ -310,23 +338,53 @@ static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer 
 	return dmring_share_allows(min(held, sent), dmring_share_left(held, left));
 }
 
+/* Can the host of @h ever take the request? The answer is also noted in @choice. */
+static bool can_take(const struct dmring_host_offer *h, struct dmring_choice *choice)
+{
+	if (choice->now < h->refused_until && choice->len >= h->refused_len) {
+		choice->too_large |= h->refused_len > 0;
+		return false;
+	}
+	if (choice->len > DMRING_DIRECT_MAX && !(h->flags & DMRING_SERVERS_LARGE)) {
+		choice->too_large = true;
+		return false;
+	}
+
+	choice->served = true;
+	return true;
+}
+
+/* A host whose window is full ranks like a local server without space. */
+static u32 rank_of(struct dmring_host_offer *h, struct dmring_choice *choice)
+{
+	u32 rank = dmring_load_rank(&h->load, h->members, choice->now);
+
+	if (choice->one_way || !dmring_call_window_is_full(&h->window, h->load.calls, choice->now))
+		return rank + (choice->moved && !(h->flags & DMRING_SERVERS_IDLE));
+
+	choice->limited = true;
+	return rank < DMRING_RANK_FULL ? DMRING_RANK_FULL : DMRING_RANK_NONE;
+}
+
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
 			   const struct dmring_caller *limited, struct dmring_choice *choice)
 {
 	struct dmring_host_offer *h = dmring_offers_first(&x->offers, name), *best = NULL;
 	u32 rank, to_beat = choice->rank;
 
-	choice->served = h;
 	if (dmring_exchange_is_crowded(x) &&
 	    !dmring_exchange_service_fits(x, dmring_offers_sent(&x->offers, name)))
-		return 0;
-	for (; h && to_beat; h = dmring_offers_next(h)) {
-		rank = dmring_load_rank(&h->load, h->members, choice->now);
+		to_beat = 0;
+
+	choice->served = false;
+	for (; h && (to_beat || !choice->served); h = dmring_offers_next(h)) {
+		rank = can_take(h, choice) ? rank_of(h, choice) : DMRING_RANK_NONE;
 		if (rank < to_beat && has_share(x, h, limited)) {
-			best = h;
+			best = rank == DMRING_RANK_FULL ? NULL : h;
 			to_beat = rank;
 		}
 	}
+
 	if (!best)
 		return 0;
 	dmring_offers_chosen(&x->offers, best);
@@ -345,10 +403,7 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);
 	if (c->offer)
 		dmring_load_add(&c->offer->load, !(c->flags & DMRING_REQUEST_ONE_WAY), now);
-	p->no = c->no;
-	p->arg = 0;
-	if (c->deadline)
-		p->arg = c->deadline > now ? c->deadline - now : 1;
+	dmring_call_stamp(c, p, now);
 }
 
 void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at)
@@ -391,8 +446,11 @@ int dmring_exchange_replied(struct dmring_exchange *x, struct dmring_call *c, u3
 		return err;
 	/* Once the client has seen a reply part, no other server may restart the call. */
 	c->flags &= ~DMRING_REQUEST_IDEMPOTENT;
-	if (flags & DMRING_REPLY_MORE)
+	if (flags & DMRING_REPLY_MORE) {
+		c->started = true;
+		drop_request(x, c);
 		return 0;
+	}
 	count_end(x, flags);
 	dmring_exchange_finish(x, c);
 	return 0;
@@ -409,7 +467,7 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m)
 	/*
 	 * No client waits for these calls any more, but local or remote servers still hold them.
 	 * Local calls are cancelled if more than half of the allowed calls are in flight, so that
-	 * departed clients cannot fill the table.
+	 * departed clients cannot fill the table. The caller limits the stored ones.
 	 */
 	while ((c = m->calls[DMRING_CALL_CLIENT].head)) {
 		drop_client(c);
@@ -418,7 +476,7 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m)
 			c->state = DMRING_CALL_OVER;
 		else if (c->state == DMRING_CALL_ENDED)
 			free_call(x, c);
-		else if (!c->node && x->own > DMRING_EXCHANGE_OWN / 2)
+		else if (!c->node && !c->stored && x->own > DMRING_EXCHANGE_OWN / 2)
 			end_local(x, c, ECANCELED, DMRING_REPLY_RING);
 	}
 	x->ops->retry(x->ring);
@@ -486,6 +544,11 @@ void dmring_exchange_expire(struct dmring_exchange *x, u64 now, u32 budget)
 	u32 at = 0;
 
 	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at))) {
+		if (c->waits) {
+			dmring_exchange_end(x, c, ETIMEDOUT, DMRING_REPLY_RING);
+			continue;
+		}
+
 		if (c->server && c->load)
 			dmring_load_timed_out(c->load, now);
 		else if (!c->server && c->offer)

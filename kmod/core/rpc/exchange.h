@@ -21,6 +21,10 @@
  * A reply may have any number of parts. The client's host must buffer unread parts, so the server's
  * host sends at most DMRING_EXCHANGE_AHEAD bytes beyond those reported as consumed.
  *
+ * A request that finds no free server waits, on either host. The caller stores it meanwhile. The
+ * client's host keeps that copy until the reply begins, and sends the request elsewhere if the
+ * server's host returns it.
+ *
  * The caller manages services, member spaces and sleeping, through the ops. Time (ns) and random
  * numbers are arguments. @load, the payload, is opaque and passed through. The ring lock protects
  * all state.
@@ -41,6 +45,9 @@
 #define DMRING_EXCHANGE_QUOTA_V5	558U
 /* Entries that only report a failure to another host */
 #define DMRING_EXCHANGE_EXTRA	1024U
+
+/* Size of the hash table of waiting requests from other hosts */
+#define DMRING_EXCHANGE_BUCKETS	256U
 
 /* Accounted overhead of a reply part: roughly the memory needed to buffer it */
 #define DMRING_EXCHANGE_PART	256U
@@ -70,10 +77,22 @@ struct dmring_exchange_ops {
 	/*
 	 * Deliver a remote request to one server, or to each server if requested. If @c is not
 	 * NULL, report the chosen server with dmring_exchange_assign(). Returns 0 or a positive
-	 * errno.
+	 * errno. EINPROGRESS means that the request is to wait, and is followed by @store.
 	 */
 	int (*serve)(void *ring, const struct dmring_unicast *p, u64 deadline, const void *load,
 		     struct dmring_call *c);
+	/*
+	 * Add the payload of @p to c->stored. @p is a control with DMRING_SUB_DATA, or the request,
+	 * which then waits for a server. Returns 0 or a positive errno.
+	 */
+	int (*store)(void *ring, struct dmring_call *c, const struct dmring_unicast *p,
+		     const void *load);
+	/* Deliver a waiting request even beyond a server's call limit, or else end it. */
+	void (*push)(void *ring, struct dmring_call *c);
+	/* Another host has returned the request. Let c->stored wait for a server again. */
+	void (*requeue)(void *ring, struct dmring_call *c);
+	/* The call no longer needs c->stored. Set that to NULL. */
+	void (*release)(void *ring, struct dmring_call *c);
 	/* Give a request that its departed server had not read to another one; false on failure. */
 	bool (*reassign)(void *ring, struct dmring_call *c);
 	/*
@@ -112,6 +131,7 @@ struct dmring_exchange_ops {
  * @node: this host's node ID (invariant)
  * @view: the current view, owned by the caller (the pointer is invariant)
  * @own: calls in flight from local members
+ * @own_waiting: how many of those wait on this host
  * @extra: remote calls beyond their hosts' quotas
  * @use: usage per remote host
  * @view_due: a view is installed, but its record is not yet delivered
@@ -124,6 +144,7 @@ struct dmring_exchange_ops {
  * @served: total requests delivered to local members
  * @stale: replies that no client waited for, or from a member that did not hold the request
  * @dropped: remote requests dropped for lack of an entry
+ * @waiting: the remote calls that wait, hashed by their number on the client's host
  * @calls: the call table
  * @offers: services of other hosts
  */
@@ -134,6 +155,7 @@ struct dmring_exchange {
 	u32 node;
 	const struct dmring_view *view;
 	u32 own;
+	u32 own_waiting;
 	u32 extra;
 	struct dmring_host_usage use[DMRING_HOSTS_MAX];
 	bool view_due;
@@ -145,6 +167,7 @@ struct dmring_exchange {
 	u64 served;
 	u64 stale;
 	u64 dropped;
+	struct dmring_call_list waiting[DMRING_EXCHANGE_BUCKETS];
 	struct dmring_calls calls;
 	struct dmring_offers offers;
 };
@@ -224,12 +247,22 @@ bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node);
  * struct dmring_choice - the choice of a destination for one request; see balance.h
  * @now: the time (ns)
  * @rank: the rank of the best destination so far, or DMRING_RANK_NONE
- * @served: set if any other host serves the name
+ * @len: length of the request (bytes)
+ * @one_way: the request is not subject to call limits
+ * @moved: a host has returned the request, so hosts with an idle server are preferred
+ * @served: set if another host serves the name, and can take a request of this length
+ * @too_large: set if another host serves the name, but cannot
+ * @limited: set if a host was passed over because of its servers' call limits
  */
 struct dmring_choice {
 	u64 now;
 	u32 rank;
+	u32 len;
+	bool one_way;
+	bool moved;
 	bool served;
+	bool too_large;
+	bool limited;
 };
 
 /*
@@ -242,6 +275,15 @@ u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
 /* Account a call to host @p->dest, which must have quota left, and complete the header @p. */
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 			  struct dmring_unicast *p, u64 now);
+/* Put the call's number and remaining time into the header @p of its request. */
+static inline void dmring_call_stamp(const struct dmring_call *c, struct dmring_unicast *p, u64 now)
+{
+	p->no = c->no;
+	p->arg = 0;
+	if (c->deadline)
+		p->arg = c->deadline > now ? c->deadline - now : 1;
+}
+
 /* Assign the call to server @m. The request is at @out_at in the server's output space. */
 void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at);
 
@@ -279,6 +321,28 @@ void dmring_exchange_flush(struct dmring_exchange *x, struct dmring_party *m);
 void dmring_exchange_consumed(struct dmring_exchange *x, struct dmring_party *m);
 /* @m is not reading and its buffered reply parts were dropped: fail their calls. */
 void dmring_exchange_lost_parts(struct dmring_exchange *x, struct dmring_party *m);
+
+/*
+ * Waiting requests
+ */
+
+/* The request begins to wait on this host, and loses its server if it has one. Or it stops. */
+void dmring_exchange_set_waiting(struct dmring_exchange *x, struct dmring_call *c, bool waits);
+/*
+ * Describe a request of @len bytes before dmring_exchange_send(). @is_copied: c->stored has its
+ * payload. @queues: it has DMRING_REQUEST_QUEUE.
+ */
+void dmring_call_describe(struct dmring_call *c, u32 len, bool is_copied, bool queues);
+/* Build a control about @c, which was sent to another host and has no reply yet. */
+void dmring_exchange_control(const struct dmring_exchange *x, const struct dmring_call *c,
+			     enum dmring_unicast_sub sub, struct dmring_unicast *p);
+/* End a request that no server has seen, so that its client or that client's host tries again. */
+void dmring_exchange_return(struct dmring_exchange *x, struct dmring_call *c);
+/* Has another host announced an idle server of @name for a request of @len bytes? */
+bool dmring_exchange_idle_elsewhere(const struct dmring_exchange *x, const char *name, u32 len);
+/* The errno with which to reject the remote call @c, because this host does not serve @name */
+u32 dmring_exchange_unserved(const struct dmring_exchange *x, const struct dmring_call *c,
+			     const char *name);
 
 /*
  * Member exit, in this order:

@@ -37,6 +37,10 @@ enum dmring_offer_list {
  * @node: the host
  * @members: servers on that host. With 0 the offer is withdrawn, and is kept until its calls end.
  * @busy: requests being served at the time of the announcement
+ * @flags: DMRING_SERVERS_*
+ * @refused_len: the host has rejected a request of this length; 0 if it had no server at all
+ * @refused_until: until then (ns), or until its next announcement, it gets no such request
+ * @window: how many calls it may have from this host
  * @load: the calls of this host to it
  */
 struct dmring_host_offer {
@@ -47,6 +51,10 @@ struct dmring_host_offer {
 	u32 node;
 	u32 members;
 	u32 busy;
+	u32 flags;
+	u32 refused_len;
+	u64 refused_until;
+	struct dmring_call_window window;
 	struct dmring_call_load load;
 };
 

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Requests that wait on the server's host, and their way back to the client's host.
+ *
+ *	client's host				server's host
+ *	describe, send	-- DATA ... REQUEST -->	store: wait for a server
+ *	control		-- CANCEL or PUSH -->	obey
+ *	take_back	<-- ESRCH, EMSGSIZE or EBUSY --
+ *
+ * A request is sent again only after such a rejection, which says that no server has seen it. So it
+ * never runs twice.
+ */
+#include "exchange-internal.h"
+
+/* Announcements can be out of date. These limits keep a request from moving for ever. */
+#define MOVES_FOR_IDLE	3
+#define MOVES_MAX	7
+
+/* A rejection overrules the host's last announcement for this long. */
+#define REFUSED_NS	(100 * DMRING_NS_PER_MS)
+
+/*
+ * On the client's host
+ */
+
+void dmring_call_describe(struct dmring_call *c, u32 len, bool is_copied, bool queues)
+{
+	c->sent_len = len;
+	c->no &= ~(DMRING_NO_COPIED | DMRING_NO_MOVABLE);
+
+	if (queues)
+		c->no |= DMRING_NO_QUEUES;
+	if (is_copied && c->moves < MOVES_MAX)
+		c->no |= DMRING_NO_COPIED;
+	if (is_copied && c->moves < MOVES_FOR_IDLE)
+		c->no |= DMRING_NO_MOVABLE;
+}
+
+/* To an older host, a control looks like credit for a call that has ended, which it ignores. */
+void dmring_exchange_control(const struct dmring_exchange *x, const struct dmring_call *c,
+			     enum dmring_unicast_sub sub, struct dmring_unicast *p)
+{
+	*p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE, .dest = c->node,
+		.from = x->node, .no = c->no, .arg = c->sent_len + 1, .name[DMRING_SUB_AT] = sub,
+	};
+}
+
+static void note_rejection(struct dmring_host_offer *h, u32 error, u32 len, u64 now)
+{
+	if (error == EBUSY) {
+		memset(h->window.replies, 0, sizeof(h->window.replies));
+		h->flags &= ~DMRING_SERVERS_IDLE;
+		return;
+	}
+
+	h->refused_len = error == EMSGSIZE ? len : 0;
+	h->refused_until = now + REFUSED_NS;
+}
+
+bool dmring_exchange_take_back(struct dmring_exchange *x, struct dmring_call *c, u32 error, u64 now)
+{
+	if (!c->stored || !(c->no & DMRING_NO_COPIED))
+		return false;
+	if (error != ESRCH && error != EMSGSIZE && error != EBUSY)
+		return false;
+
+	if (c->offer)
+		note_rejection(c->offer, error, c->sent_len, now);
+	dmring_exchange_detach(x, c);
+	c->moves++;
+
+	x->ops->requeue(x->ring, c);
+	x->ops->retry(x->ring);
+	return true;
+}
+
+/*
+ * On the server's host
+ */
+
+struct dmring_call *dmring_exchange_find_waiting(struct dmring_exchange *x,
+						 const struct dmring_unicast *p)
+{
+	struct dmring_call *c = dmring_exchange_bucket(x, p->no)->head;
+
+	while (c && (c->peer_no != p->no || c->node != p->from))
+		c = c->next[DMRING_CALL_CLIENT];
+	return c;
+}
+
+/* After one piece is lost, the later ones must not be stored. */
+static void add_payload(struct dmring_exchange *x, struct dmring_call *c,
+			const struct dmring_unicast *p, const void *load)
+{
+	if (c->extra)
+		c->error = EAGAIN;
+	if (!c->error)
+		c->error = p->error ?: x->ops->store(x->ring, c, p, load);
+}
+
+void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
+			   const struct dmring_unicast *p, const void *load, u64 deadline)
+{
+	c->partial = false;
+	c->flags = p->flags;
+	dmring_exchange_set_waiting(x, c, true);
+	dmring_exchange_set_deadline(x, c, deadline);
+
+	add_payload(x, c, p, load);
+	if (c->error)
+		dmring_exchange_end(x, c, c->error, DMRING_REPLY_RING);
+}
+
+void dmring_exchange_obey(struct dmring_exchange *x, struct dmring_call *c,
+			  const struct dmring_unicast *p, const void *load)
+{
+	u8 sub = p->name[DMRING_SUB_AT];
+
+	if (sub == DMRING_SUB_CANCEL)
+		dmring_exchange_end(x, c, ECANCELED, DMRING_REPLY_RING);
+	else if (sub == DMRING_SUB_DATA && c->partial)
+		add_payload(x, c, p, load);
+	else if (sub == DMRING_SUB_PUSH && !c->partial)
+		x->ops->push(x->ring, c);
+}
+
+void dmring_exchange_return(struct dmring_exchange *x, struct dmring_call *c)
+{
+	u32 error = dmring_call_peer_says(c, DMRING_NO_COPIED) ? EBUSY : EAGAIN;
+
+	dmring_exchange_end(x, c, error, DMRING_REPLY_RING);
+}
+
+bool dmring_exchange_idle_elsewhere(const struct dmring_exchange *x, const char *name, u32 len)
+{
+	u32 wanted = DMRING_SERVERS_IDLE | (len > DMRING_DIRECT_MAX ? DMRING_SERVERS_LARGE : 0);
+	const struct dmring_host_offer *h = dmring_offers_first(&x->offers, name);
+
+	while (h && (h->flags & wanted) != wanted)
+		h = dmring_offers_next(h);
+	return h;
+}
+
+/* A host without a copy cannot try another server, but its client does so after EAGAIN. */
+u32 dmring_exchange_unserved(const struct dmring_exchange *x, const struct dmring_call *c,
+			     const char *name)
+{
+	if (dmring_call_peer_says(c, DMRING_NO_COPIED))
+		return ESRCH;
+	return dmring_offers_first(&x->offers, name) ? EAGAIN : ESRCH;
+}

@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Choosing the server of a request, and writing the request to a local server's output space.
+ * queue.h explains claims.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/ktime.h>
+
+#include "queue.h"
+#include "ring/user.h"
+
+/* A request to all servers may copy at most this many bytes in total. */
+#define EACH_BYTES	(2U << 20)
+#define OFFER_COST	64U			/* cost of checking one offer, as bytes copied */
+#define CANDIDATES	16U			/* servers whose loads are compared at most */
+#define TURN_FRAGMENTS	2			/* written in one turn of their server */
+
+/*
+ * A server without space for a request of this length is full. A longer request must wait for its
+ * turn instead of being repeated, or shorter ones would always take the space first.
+ */
+#define SHORT_MAX	1024U
+
+/*
+ * The state of one server
+ */
+
+enum verdict {
+	FREE,
+	NO_SHARE,	/* it has too many calls for this service */
+	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
+	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
+	CLOSED,		/* it has set is_full */
+	BEHIND,		/* it has a call_limit, and has not read the requests that have expired */
+	CLAIMED,	/* an older request gets its space */
+	NO_SPACE,
+};
+
+/* The output space that @d needs. For a large request, that is the least for one fragment. */
+static u32 need_of(const struct dmring_delivery *d)
+{
+	u32 heads = sizeof(struct dmring_rec) + sizeof(struct dmring_request);
+
+	if (dmring_is_large(d->payload.len))
+		return DMRING_SPACE_MIN / 2;
+	if (d->payload.ident)
+		heads += sizeof(struct dmring_ident);
+	return ALIGN(heads + d->payload.len, DMRING_ALIGN);
+}
+
+/*
+ * @since: claims count from this pass on. @marks: ask servers to ring, and claim them. @probes: the
+ * number of servers that were passed over
+ */
+struct search {
+	const struct dmring_delivery *d;
+	struct dmring_pick *best;
+	u64 since;
+	u32 need;
+	u32 probes;
+	bool marks;
+};
+
+/*
+ * May the server take another call for this service? A member holds at most DMRING_CALLS_MAX calls.
+ * If it offers several services, each gets only a share, so that one cannot starve the others.
+ */
+static __always_inline enum verdict judge_calls(const struct search *s,
+						const struct dmring_offer *offer)
+{
+	struct dmring_member *m = offer->member;
+	u32 held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
+	u32 limit = READ_ONCE(m->slot.user->call_limit);
+
+	if (held >= DMRING_CALLS_MAX)
+		return NO_CALLS;
+	if (!list_is_singular(&m->rpc.offers) &&
+	    !dmring_share_allows(offer->load.calls, DMRING_CALLS_MAX - held))
+		return NO_SHARE;
+	if (m->rpc.call_claim >= s->since)
+		return AT_LIMIT;
+
+	if (!limit || s->d->is_pushed)
+		return FREE;
+	if (held >= limit) {
+		m->rpc.call_limit = limit;
+		return AT_LIMIT;
+	}
+	return offer->load.failures && dmring_out_head(m) != m->out.tail ? BEHIND : FREE;
+}
+
+/* While replies to a server's own calls wait for its space, new requests would starve them. */
+static __always_inline enum verdict judge(const struct search *s, const struct dmring_offer *offer)
+{
+	enum verdict verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? FREE : judge_calls(s, offer);
+	struct dmring_member *m = offer->member;
+
+	if (verdict != FREE)
+		return verdict;
+
+	if (unlikely(READ_ONCE(m->slot.user->is_full))) {
+		m->rpc.is_full = true;
+		return CLOSED;
+	}
+
+	if (m->rpc.incoming || m->rpc.space_claim >= s->since)
+		return CLAIMED;
+	return !dmring_replies_congested(m) && dmring_out_has_space(m, s->need) ? FREE : NO_SPACE;
+}
+
+/*
+ * Ask a server that must read to ring the doorbell when it has. Then check it again, in case it
+ * read just before it saw that request.
+ */
+static enum verdict judge_and_ask(const struct search *s, const struct dmring_offer *offer)
+{
+	enum verdict verdict = judge(s, offer);
+
+	if (verdict != NO_SPACE && verdict != BEHIND)
+		return verdict;
+	return dmring_out_request_kick(offer->member) ? judge(s, offer) : verdict;
+}
+
+/* Like judge_and_ask(), and note what the request would wait for. */
+static noinline enum verdict mark(const struct search *s, const struct dmring_offer *offer)
+{
+	enum verdict verdict = judge_and_ask(s, offer);
+	struct dmring_member *m = offer->member;
+
+	s->best->is_limited |= verdict == AT_LIMIT || verdict == CLOSED || verdict == BEHIND;
+	s->best->is_busy |= s->best->is_limited || verdict == CLAIMED;
+	s->best->is_busy |= verdict == NO_SPACE && s->d->payload.len > SHORT_MAX;
+
+	if (!s->d->claims || verdict == FREE || verdict == NO_SHARE)
+		return verdict;
+
+	if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND)
+		m->rpc.call_claim = m->ring->rpc->queue.pass;
+	else
+		m->rpc.space_claim = m->ring->rpc->queue.pass;
+	return verdict;
+}
+
+/*
+ * Choosing
+ */
+
+/* The clock is read only for a server that has failed. */
+static u64 now_for(const struct dmring_offer *offer)
+{
+	return unlikely(offer->load.avoid_until) ? ktime_get_ns() : 0;
+}
+
+static bool can_ever_take(const struct search *s, const struct dmring_member *m)
+{
+	if (dmring_is_large(s->d->payload.len))
+		return dmring_member_reassembles(m);
+	return dmring_out_fits(m, s->need);
+}
+
+/* Make @offer the best server if it is. Returns true if it is healthy and has space. */
+static __always_inline bool consider(struct search *s, struct dmring_offer *offer)
+{
+	u32 rank = dmring_load_rank(&offer->load, 1, now_for(offer));
+
+	if (!can_ever_take(s, offer->member)) {
+		s->best->err = s->best->err == ESRCH ? EMSGSIZE : s->best->err;
+		return false;
+	}
+	s->best->err = EAGAIN;
+	if ((s->marks ? mark(s, offer) : judge(s, offer)) != FREE) {
+		rank = rank < DMRING_RANK_FULL ? DMRING_RANK_FULL : DMRING_RANK_NONE;
+		offer = NULL;
+	}
+	if (rank < s->best->rank) {
+		s->best->offer = offer;
+		s->best->rank = rank;
+	}
+	return rank < DMRING_RANK_FULL;
+}
+
+/*
+ * A service may have thousands of servers, so only the first CANDIDATES usable ones are compared.
+ * The next search begins after them.
+ */
+static __always_inline void search(struct search *s, struct dmring_service *service)
+{
+	struct dmring_offer *offer;
+	u32 candidates = 0;
+
+	list_for_each_entry(offer, &service->offers, node) {
+		if (candidates == CANDIDATES) {
+			list_rotate_to_front(&offer->node, &service->offers);
+			return;
+		}
+		if (offer->member != s->d->sender && consider(s, offer))
+			candidates++;
+		else
+			s->probes++;
+		if (!s->best->rank)
+			return;
+	}
+}
+
+void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
+			    const struct dmring_delivery *d, struct dmring_pick *pick)
+{
+	const struct dmring_call_queue *q = &ring->rpc->queue;
+	struct search s = { d, pick, d->in_pass ? q->pass : q->done, need_of(d) };
+
+	lockdep_assert_held(&ring->lock);
+	*pick = (struct dmring_pick){ .rank = DMRING_RANK_NONE, .err = ESRCH };
+	if (!service)
+		return;
+	if (d->is_pushed)
+		s.since = U64_MAX;
+
+	search(&s, service);
+	s.marks = !pick->offer && pick->err == EAGAIN;
+	if (s.marks)
+		search(&s, service);
+	ring->pump.cost += s.probes * OFFER_COST;
+}
+
+void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_delivery *d,
+				 struct dmring_pick *pick)
+{
+	const struct dmring_caller *limited = NULL;
+	struct dmring_choice choice = {
+		.now = ktime_get_ns(), .rank = pick->rank, .len = d->payload.len,
+		.one_way = d->flags & DMRING_REQUEST_ONE_WAY, .moved = d->is_moved,
+	};
+
+	if (d->sender && dmring_user_is_limited(ring, d->sender))
+		limited = &d->sender->user->caller;
+	pick->node = dmring_exchange_choose(&ring->rpc->exchange, d->name, limited, &choice);
+	if (pick->node)
+		return;
+
+	pick->is_limited |= choice.limited;
+	pick->is_busy |= choice.limited;
+	if (choice.limited)
+		pick->err = EAGAIN;
+	else if (choice.served && pick->err != EAGAIN)
+		pick->err = EBUSY;
+	else if (choice.too_large && pick->err == ESRCH)
+		pick->err = EMSGSIZE;
+}
+
+/*
+ * Writing
+ */
+
+/* Write one record, for which there is space. Returns its position. */
+static __always_inline u64 put_record(struct dmring_member *m, const struct dmring_delivery *d,
+				      u32 handle, u64 cap)
+{
+	struct dmring_request req = {
+		.cap = cap, .service = handle, .flags = d->flags,
+		.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead),
+	};
+	struct dmring_out out = {
+		.type = DMRING_REC_REQUEST, .ident = d->payload.ident, .head = &req,
+		.head_len = sizeof(req), .body = d->payload.body, .len = d->payload.len,
+	};
+
+	return dmring_out_put(m, &out);
+}
+
+static __always_inline void assign(struct dmring_ring *ring, struct dmring_offer *offer,
+				   struct dmring_call *c, u64 out_at)
+{
+	ring->rpc->exchange.served++;
+	/* Servers with equal loads take turns. */
+	list_move_tail(&offer->node, &offer->service->offers);
+	if (!c)
+		return;
+
+	dmring_exchange_assign(c, &offer->member->rpc.party, out_at);
+	dmring_call_count_in(c, &offer->load, now_for(offer));
+	dmring_services_busy(ring);
+}
+
+void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
+			 const struct dmring_delivery *d, struct dmring_call *c)
+{
+	u64 at = put_record(offer->member, d, offer->handle, c ? c->no : 0);
+
+	assign(ring, offer, c, at);
+	if (!c && !(d->flags & DMRING_REQUEST_EACH))
+		dmring_unseen_copy(offer->member, d, at);
+}
+
+/* Write the next @len bytes of @s to its server. Returns the record's position. */
+static u64 put_fragment(struct dmring_ring *ring, struct dmring_stored *s, u32 len)
+{
+	struct dmring_delivery d;
+
+	dmring_stored_describe(ring, s, &d);
+	d.payload.body.off += s->done;
+	d.payload.len = len;
+
+	s->done += len;
+	if (s->done < s->len)
+		d.flags |= DMRING_FRAGMENT;
+	return put_record(s->server, &d, s->handle, s->no);
+}
+
+void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
+			   struct dmring_stored *s)
+{
+	struct dmring_call *c = s->flags & DMRING_REQUEST_ONE_WAY ? NULL : s->call;
+
+	lockdep_assert_held(&ring->lock);
+	s->call->fragmented = true;
+	s->no = c ? c->no : 0;
+	s->handle = offer->handle;
+	s->server = offer->member;
+	s->server->rpc.incoming = s;
+	assign(ring, offer, c, U64_MAX);
+
+	/* The first fragment must be there before the server can withdraw its offer. */
+	put_fragment(ring, s, DMRING_SPACE_MIN / 2 - DMRING_FRAGMENT_HEADS);
+	dmring_idset_set(&ring->active, s->server->id);
+}
+
+/* The last fragment of @s is at @out_at. */
+static void end_incoming(struct dmring_ring *ring, struct dmring_stored *s, u64 out_at)
+{
+	struct dmring_member *m = s->server;
+	struct dmring_call *c = s->call;
+	bool one_way = !s->no;
+
+	if (c && one_way)
+		dmring_exchange_end(&ring->rpc->exchange, c, 0, 0);
+	else if (c)
+		c->out_at = out_at;
+
+	s->server = NULL;
+	m->rpc.incoming = NULL;
+	dmring_stored_unorder(s);
+	dmring_rpc_retry(ring);
+
+	/* In case the server never sees the request, a copy stays unless the client has one. */
+	if (c && one_way)
+		dmring_unseen_keep(m, s, out_at);
+	else if (!c || !s->owner || s->flags & DMRING_REQUEST_QUEUE)
+		dmring_stored_free(ring, s);
+}
+
+static noinline void continue_incoming(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_stored *s = m->rpc.incoming;
+	int i;
+
+	for (i = 0; i < TURN_FRAGMENTS; i++) {
+		u32 len = min(s->len - s->done, dmring_fragment_for(m));
+		u64 at;
+
+		if (!dmring_out_has_space(m, len + DMRING_FRAGMENT_HEADS)) {
+			dmring_replies_want_space(ring, m);
+			return;
+		}
+
+		at = put_fragment(ring, s, len);
+		if (s->done == s->len) {
+			end_incoming(ring, s, at);
+			return;
+		}
+	}
+
+	dmring_idset_set(&ring->active, m->id);
+}
+
+void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
+{
+	u32 limit = READ_ONCE(m->slot.user->call_limit);
+
+	lockdep_assert_held(&ring->lock);
+	if (limit != m->rpc.call_limit || (m->rpc.is_full && !READ_ONCE(m->slot.user->is_full))) {
+		m->rpc.call_limit = limit;
+		m->rpc.is_full = false;
+		dmring_rpc_retry(ring);
+		dmring_services_busy(ring);
+	}
+
+	if (m->rpc.incoming)
+		continue_incoming(ring, m);
+	if (!list_empty(&m->rpc.unseen))
+		dmring_unseen_prune(m);
+}
+
+/*
+ * Requests to each server. They are never stored, and ignore claims.
+ */
+
+/*
+ * Would a copy for each server be too much work? All copies are made without releasing ring->lock,
+ * so their total size is limited.
+ */
+static bool each_is_too_much(const struct dmring_service *service, u32 need)
+{
+	return service && (u64)need * service->members > EACH_BYTES;
+}
+
+int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *service,
+			       const struct dmring_delivery *d)
+{
+	const struct search s = { d, .since = U64_MAX, .need = need_of(d) };
+	struct dmring_offer *offer;
+
+	if (dmring_is_large(d->payload.len) || each_is_too_much(service, s.need))
+		return EMSGSIZE;
+	if (!service)
+		return 0;
+
+	ring->pump.cost += service->members * OFFER_COST;
+	list_for_each_entry(offer, &service->offers, node) {
+		if (offer->member == d->sender || !can_ever_take(&s, offer->member))
+			continue;
+		if (judge_and_ask(&s, offer) != FREE)
+			return EAGAIN;
+	}
+	return 0;
+}
+
+u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
+			 const struct dmring_delivery *d)
+{
+	const struct search s = { d, .since = U64_MAX, .need = need_of(d) };
+	u32 left = service ? service->members : 0, missed = 0;
+	struct dmring_offer *offer, *next;
+
+	lockdep_assert_held(&ring->lock);
+	if (!service)
+		return 0;
+	if (each_is_too_much(service, s.need))
+		return service->members;
+	/* Delivery moves a server to the end of the list, so stop after one round. */
+	list_for_each_entry_safe(offer, next, &service->offers, node) {
+		if (!left--)
+			break;
+		if (offer->member == d->sender)
+			continue;
+		if (judge_and_ask(&s, offer) == FREE)
+			dmring_delivery_put(ring, offer, d, NULL);
+		else
+			missed++;
+	}
+	ring->pump.cost += missed * OFFER_COST;
+	return missed;
+}

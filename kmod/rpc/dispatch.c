@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Passes over the queue, which move waiting requests to servers and to other hosts; see queue.h.
+ *
+ * Sending can deliver other unicasts and evict members, which changes the queue. So a pass consists
+ * of steps that keep no pointers. A step marks its lane or transfer as blocked before it tries it.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/ktime.h>
+
+#include "queue.h"
+
+/* One check returns requests of at most this cost from a lane, since they must be sent again. */
+#define RETURN_BYTES	(2U << 20)
+
+static void fail(struct dmring_ring *ring, struct dmring_stored *s, u32 error)
+{
+	struct dmring_exchange *x = &ring->rpc->exchange;
+
+	if (error == ESRCH && !dmring_call_is_ours(s->call))
+		error = dmring_exchange_unserved(x, s->call, s->name);
+	dmring_exchange_end(x, s->call, error, DMRING_REPLY_RING);
+}
+
+static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_offer *offer,
+		    const struct dmring_delivery *d)
+{
+	dmring_queue_remove(ring, s);
+
+	if (dmring_is_large(s->len)) {
+		dmring_delivery_begin(ring, offer, s);
+	} else if (s->flags & DMRING_REQUEST_ONE_WAY) {
+		dmring_delivery_put(ring, offer, d, NULL);
+		dmring_exchange_end(&ring->rpc->exchange, s->call, 0, 0);
+	} else {
+		dmring_delivery_put(ring, offer, d, s->call);
+		dmring_stored_free(ring, s);
+		dmring_rpc_retry(ring);
+	}
+}
+
+/*
+ * To other hosts
+ */
+
+/* Fill @o with the next bytes of @s. dmring_dispatch_sending() completes the header. */
+static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 node,
+			 struct dmring_outgoing *o)
+{
+	struct dmring_delivery d;
+
+	dmring_stored_describe(ring, s, &d);
+	o->stored = s;
+	o->body = d.payload.body;
+	o->body.off += s->done;
+	o->len = s->len - s->done;
+	if (dmring_is_large(s->len))
+		o->len = min(o->len, dmring_fragment_for_host(ring));
+
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REQUEST, .flags = d.flags, .dest = node,
+		.from = ring->cfg.node,
+	};
+	memcpy(o->p.name, s->name, sizeof(o->p.name));
+}
+
+static void begin_transfer(struct dmring_ring *ring, struct dmring_stored *s,
+			   struct dmring_outgoing *o)
+{
+	dmring_queue_remove(ring, s);
+	dmring_call_describe(s->call, s->len, true, s->flags & DMRING_REQUEST_QUEUE);
+	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
+
+	s->no = s->call->no;
+	s->is_transfer = true;
+	list_add(&s->node, &ring->rpc->queue.sending);
+	ring->rpc->queue.users++;
+}
+
+static void drop_transfer(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	dmring_queue_remove(ring, s);
+	dmring_stored_free(ring, s);
+}
+
+void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o)
+{
+	struct dmring_stored *s = o->stored;
+
+	lockdep_assert_held(&ring->lock);
+	if (!s->call) {
+		drop_transfer(ring, s);
+		return;
+	}
+
+	if (s->lane)
+		begin_transfer(ring, s, o);
+	s->done += o->len;
+
+	if (s->done < s->len) {
+		dmring_exchange_control(&ring->rpc->exchange, s->call, DMRING_SUB_DATA, &o->p);
+		list_move(&s->node, &ring->rpc->queue.sending);
+		return;
+	}
+
+	dmring_call_stamp(s->call, &o->p, ktime_get_ns());
+	dmring_queue_remove(ring, s);
+	dmring_fifo_sent(s);
+}
+
+/* A call that has ended keeps its entry until the other host has ended it too, or is lost. */
+static bool try_transfer(struct dmring_ring *ring, struct dmring_stored *s,
+			 struct dmring_outgoing *o)
+{
+	struct dmring_exchange *x = &ring->rpc->exchange;
+	struct dmring_call *c = dmring_calls_find(&x->calls, s->no);
+
+	if (!c || !c->node) {
+		drop_transfer(ring, s);
+		return false;
+	}
+
+	list_move_tail(&s->node, &ring->rpc->queue.stalled);
+	next_unicast(ring, s, c->node, o);
+	if (!s->call) {
+		dmring_exchange_control(x, c, DMRING_SUB_CANCEL, &o->p);
+		o->len = 0;
+	}
+	return !x->view_due;
+}
+
+/*
+ * Passes
+ */
+
+static bool fits_unicasts(const struct dmring_ring *ring, u32 len)
+{
+	return (dmring_is_large(len) ? 1 : len) <= dmring_unicast_max(ring);
+}
+
+static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
+{
+	struct dmring_delivery d;
+	struct dmring_pick pick;
+
+	dmring_stored_describe(ring, s, &d);
+	d.in_pass = true;
+	d.claims = true;
+	dmring_delivery_choose(ring, dmring_services_find(ring, s->name), &d, &pick);
+	if (pick.rank && !s->lane->key.stays)
+		dmring_delivery_choose_host(ring, &d, &pick);
+	s->lane->is_limited |= pick.is_limited;
+
+	if (pick.node && fits_unicasts(ring, s->len)) {
+		next_unicast(ring, s, pick.node, o);
+		return true;
+	}
+
+	if (pick.offer)
+		deliver(ring, s, pick.offer, &d);
+	else if (pick.node && pick.err != EAGAIN)
+		fail(ring, s, EMSGSIZE);
+	else if (pick.err == ESRCH || pick.err == EMSGSIZE)
+		fail(ring, s, pick.err);
+	return false;
+}
+
+static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct dmring_outgoing *o)
+{
+	struct dmring_stored *s = dmring_lane_first(lane);
+
+	dmring_queue_sort_in(lane, &ring->rpc->queue.blocked);
+
+	if (s->deadline && ktime_get_ns() >= s->deadline)
+		fail(ring, s, ETIMEDOUT);
+	else if (!dmring_stored_is_held(s))
+		return route(ring, s, o);
+	else if (!lane->key.is_held)
+		dmring_queue_again(ring, s);
+	return false;
+}
+
+static void next_pass(struct dmring_call_queue *q)
+{
+	q->done = q->pass;
+	q->has_work = q->is_due;
+	if (!q->is_due)
+		return;
+
+	q->is_due = false;
+	q->pass++;
+	list_splice_init(&q->blocked, &q->ready);
+	list_splice_init(&q->stalled, &q->sending);
+}
+
+bool dmring_dispatch_step(struct dmring_ring *ring, struct dmring_outgoing *o)
+{
+	struct dmring_call_queue *q = &ring->rpc->queue;
+	struct dmring_stored *s = list_first_entry_or_null(&q->sending, typeof(*s), node);
+	struct dmring_lane *lane = list_first_entry_or_null(&q->ready, typeof(*lane), node);
+
+	lockdep_assert_held(&ring->lock);
+	if (s)
+		return try_transfer(ring, s, o);
+	if (lane)
+		return try_lane(ring, lane, o);
+
+	next_pass(q);
+	return false;
+}
+
+/*
+ * Requests from other hosts
+ */
+
+void dmring_dispatch_push(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	struct dmring_delivery d;
+	struct dmring_pick pick;
+
+	dmring_stored_describe(ring, s, &d);
+	d.is_pushed = true;
+	dmring_delivery_choose(ring, dmring_services_find(ring, s->name), &d, &pick);
+
+	if (pick.offer)
+		deliver(ring, s, pick.offer, &d);
+	else
+		fail(ring, s, pick.err);
+}
+
+/* Return the requests that have waited here for long while a server on another host is idle. */
+static void share_lane(struct dmring_ring *ring, struct dmring_lane *lane, u64 now)
+{
+	struct dmring_exchange *x = &ring->rpc->exchange;
+	struct dmring_stored *s = dmring_lane_first(lane), *next;
+	u32 left = lane->count, bytes = 0;
+
+	if (!lane->key.stays || !dmring_exchange_idle_elsewhere(x, s->name, s->len))
+		return;
+
+	/* The last request takes the lane with it. */
+	for (; left-- && bytes < RETURN_BYTES; s = next) {
+		if (s->since + DMRING_QUEUE_CHECK_NS > now)
+			return;
+
+		next = list_next_entry(s, node);
+		if (!dmring_call_peer_says(s->call, DMRING_NO_MOVABLE))
+			continue;
+
+		bytes += dmring_stored_cost(s->len);
+		dmring_exchange_return(x, s->call);
+	}
+}
+
+u64 dmring_dispatch_check(struct dmring_ring *ring, u64 now)
+{
+	struct dmring_call_queue *q = &ring->rpc->queue;
+	struct dmring_lane *lane, *next;
+
+	lockdep_assert_held(&ring->lock);
+	if (now < q->check_at)
+		return q->check_at;
+
+	list_for_each_entry_safe(lane, next, &q->blocked, node)
+		share_lane(ring, lane, now);
+
+	/* No event marks the time at which a server or host is no longer avoided. */
+	dmring_rpc_retry_queue(ring);
+	q->check_at = q->users ? now + DMRING_QUEUE_CHECK_NS : U64_MAX;
+	return q->check_at;
+}

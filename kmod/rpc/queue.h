@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The ring's queue: requests that wait for a server.
+ *
+ *	input space --+-- a server is free ---------+--> output space of a local server
+ *	              |                             |
+ *	other host ---+--> lane --> dispatch.c -----+--> other host
+ *	                    ^                                 |
+ *	                    '---- returned, or never seen ----'
+ *
+ * A waiting request is "stored" in kernel memory, and has a call entry. Requests that can use the
+ * same servers form a "lane", so only the first of each lane needs to be tried. After any change,
+ * the pump makes a "pass" over the lanes, oldest request first. A request that still has to wait
+ * "claims" its servers until the next pass ends, so that no later request takes what it waits for.
+ *
+ * A request of more than DMRING_DIRECT_MAX bytes is "large". It is always stored, and moves in
+ * fragments. While those go to another host, it is a "transfer".
+ *
+ * Locking: ring->lock.
+ */
+#ifndef _DMRING_RPC_QUEUE_H
+#define _DMRING_RPC_QUEUE_H
+
+#include "requests.h"
+
+/* What the requests of one lane have in common */
+struct dmring_lane_key {
+	char name[DMRING_NAME_SIZE];
+	u32 sender;			/* tag of the only sender, or 0 if the lane is shared */
+	bool one_way;
+	bool is_large;
+	bool stays;			/* they cannot go to another host */
+	bool is_held;			/* they wait until the sender has read its replies */
+};
+
+/* It exists while it has requests. */
+struct dmring_lane {
+	struct list_head node;		/* queue->ready or ->blocked */
+	struct hlist_node hash_node;	/* queue->by_name */
+	struct list_head requests;	/* oldest first */
+	struct dmring_lane_key key;
+	u32 count;			/* of @requests */
+	u64 bytes;			/* their cost */
+	bool is_limited;		/* they have waited for a call limit */
+};
+
+/* A copy of a request. At most one of @lane, @server and @is_transfer is set. */
+struct dmring_stored {
+	struct list_head node;		/* lane->requests, or queue->sending or ->stalled */
+	struct list_head owner_node;	/* one of the lists in owner->rpc */
+	struct dmring_member *owner;	/* pays for it; NULL if the ring does */
+	struct dmring_call *call;	/* NULL once that has ended */
+	struct dmring_lane *lane;	/* where it waits */
+	struct dmring_member *server;	/* who is getting its fragments */
+	struct dmring_big *big;		/* the buffer of the payload, if that is not in @data */
+	u64 serial;			/* its place in the queue */
+	u64 deadline;			/* ns, by the host's clock; 0 for none */
+	union {
+		u64 since;		/* with @lane: when it entered that (ns) */
+		u64 no;			/* with @server or @is_transfer: the call's number */
+		u64 out_at;		/* in m->rpc.unseen: position of its last record */
+	};
+	struct dmring_ident ident;	/* the sender */
+	char name[DMRING_NAME_SIZE];
+	u32 flags;			/* DMRING_REQUEST_*, with _RETURN and _QUEUE */
+	u32 len;			/* of the payload */
+	u32 done;			/* bytes that were received, sent or delivered */
+	u32 handle;			/* with @server: of its offer */
+	bool is_transfer;
+	bool is_ordered;		/* it is in owner->rpc.unsent or ->unpushed */
+	bool is_cancelled;
+	u8 *data[];			/* a short payload, or the pieces of a longer one */
+};
+
+static inline bool dmring_is_large(u32 len)
+{
+	return len > DMRING_DIRECT_MAX;
+}
+
+/*
+ * stored.c: the memory of stored requests
+ */
+
+/*
+ * Copy the request @d at the cost of @owner, or of the ring if that is NULL. If the payload is in
+ * @big, that buffer is used instead. Returns NULL beyond a limit, or without memory.
+ */
+struct dmring_stored *dmring_stored_new(struct dmring_ring *ring, struct dmring_member *owner,
+					const struct dmring_delivery *d, struct dmring_big *big);
+/* Allocate a request of @len bytes. The caller then appends the payload, and sets the header. */
+struct dmring_stored *dmring_stored_alloc(struct dmring_ring *ring, struct dmring_member *owner,
+					  u32 len);
+/* Returns false if the payload becomes too long, or if there is no memory. */
+bool dmring_stored_append(struct dmring_ring *ring, struct dmring_stored *s,
+			  const struct dmring_payload *more);
+void dmring_stored_set_header(struct dmring_ring *ring, struct dmring_stored *s,
+			      const struct dmring_delivery *d);
+/* The opposite of dmring_stored_new(). @d is valid as long as @s. */
+void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored *s,
+			    struct dmring_delivery *d);
+/* Free @s, which neither waits nor is being sent or delivered. Its call goes on. */
+void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s);
+/* What a request of @len bytes counts against the limits (bytes) */
+u32 dmring_stored_cost(u32 len);
+/* Let @owner, or the ring if that is NULL, pay for @s. False: @owner cannot, so the ring does. */
+bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
+			struct dmring_member *owner);
+/* Let the ring pay for all requests of the departed member @m. */
+void dmring_stored_disown_all(struct dmring_member *m);
+/* The owner's later records no longer depend on @s. */
+void dmring_stored_unorder(struct dmring_stored *s);
+
+static inline void dmring_stored_attach(struct dmring_stored *s, struct dmring_call *c)
+{
+	s->call = c;
+	c->stored = s;
+}
+
+/*
+ * queue.c: lanes
+ */
+
+/* The lane in which @d would wait, if it exists. @stays: the request is from another host. */
+struct dmring_lane *dmring_queue_lane(struct dmring_ring *ring, const struct dmring_delivery *d,
+				      bool stays);
+/* Let @s, which has a call, wait in its lane. Returns false if there is no memory. */
+bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s);
+/* The same for a request that has left its lane before. If it cannot wait, its call ends. */
+void dmring_queue_again(struct dmring_ring *ring, struct dmring_stored *s);
+/* Take @s out of its lane, or end its transfer. */
+void dmring_queue_remove(struct dmring_ring *ring, struct dmring_stored *s);
+/* Move @lane to its place in @list, which is queue->ready or ->blocked. */
+void dmring_queue_sort_in(struct dmring_lane *lane, struct list_head *list);
+/* The call of @s no longer needs it. */
+void dmring_queue_release(struct dmring_ring *ring, struct dmring_stored *s);
+/* The input of the departed member @m is consumed: end or disown its stored requests. */
+void dmring_queue_drained(struct dmring_ring *ring, struct dmring_member *m);
+/* Free all lanes and requests, after the ring's last reference is gone. Needs no lock. */
+void dmring_queue_destroy(struct dmring_ring *ring);
+
+static inline struct dmring_stored *dmring_lane_first(const struct dmring_lane *lane)
+{
+	return list_first_entry(&lane->requests, struct dmring_stored, node);
+}
+
+/* Must @s wait until its sender has read more replies? */
+static inline bool dmring_stored_is_held(const struct dmring_stored *s)
+{
+	return s->owner && s->flags & DMRING_REQUEST_QUEUE && dmring_replies_backed_up(s->owner);
+}
+
+/* These two also accept a ring without ring->rpc. */
+static inline bool dmring_queue_has_work(const struct dmring_ring *ring)
+{
+	return ring->rpc && unlikely(ring->rpc->queue.has_work);
+}
+
+static inline void dmring_queue_begin_batch(struct dmring_ring *ring)
+{
+	if (ring->rpc && unlikely(ring->rpc->queue.needs_log)) {
+		ring->rpc->queue.needs_log = false;
+		dmring_rpc_retry_queue(ring);
+	}
+}
+
+/*
+ * dispatch.c: from lanes to servers and hosts
+ */
+
+/* Try one lane or transfer. Returns true if the caller must try to send @o. */
+bool dmring_dispatch_step(struct dmring_ring *ring, struct dmring_outgoing *o);
+/* There is space for that unicast, and it will be sent. */
+void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o);
+/* Deliver the waiting request @s now, or reject it. */
+void dmring_dispatch_push(struct dmring_ring *ring, struct dmring_stored *s);
+/* Do the periodic work, if it is due. Returns the next time for this function (ns). */
+u64 dmring_dispatch_check(struct dmring_ring *ring, u64 now);
+
+#define DMRING_QUEUE_CHECK_NS	(100 * NSEC_PER_MSEC)
+
+/*
+ * fifo.c: the order of what one member sends
+ */
+
+/* The owner has just sent the request @s. */
+void dmring_fifo_add(struct dmring_stored *s);
+/* All of @s has left for another host. */
+void dmring_fifo_sent(struct dmring_stored *s);
+/*
+ * May the next record of @m proceed? @d describes it if it is a request, and is NULL for a message.
+ * Returns DMRING_TAKEN if so. After DMRING_TAKEN_OUT, the caller sends @o and asks again.
+ */
+int dmring_fifo_check(struct dmring_ring *ring, struct dmring_member *m,
+		      const struct dmring_delivery *d, struct dmring_outgoing *o);
+
+/*
+ * unseen.c: requests that were delivered to a server which leaves without having seen them
+ */
+
+/* The one-way request @d, or @s, is now at @out_at in the output space of @m. @s is consumed. */
+void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at);
+void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at);
+/* Free the copies of the one-way requests that @m has seen. */
+void dmring_unseen_prune(struct dmring_member *m);
+/* @offer is about to be freed, although its member stays. */
+void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offer);
+/* @m has just left: queue the requests that it has not seen. */
+void dmring_unseen_left(struct dmring_ring *ring, struct dmring_member *m);
+/* Queue an idempotent request that its departed server has not read. Returns false on failure. */
+bool dmring_unseen_reassign(struct dmring_ring *ring, struct dmring_call *c);
+
+#endif /* _DMRING_RPC_QUEUE_H */

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The memory of stored requests. A member pays for its own requests. The ring pays for those from
+ * other hosts, and for those that outlive their sender.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/slab.h>
+
+#include "queue.h"
+
+#define MEMBER_BYTES	(32U << 20)
+#define RING_BYTES	(128U << 20)
+#define USER_PERCENT	50		/* of a user's buffers; the rest is left for replies */
+#define HEAD_COST	512U		/* a request without payload, with its call entry */
+#define INLINE_MAX	3072U		/* a longer payload is in pieces */
+
+u32 dmring_stored_cost(u32 len)
+{
+	return HEAD_COST + dmring_pieces_size(len);
+}
+
+/* Only the call table limits a member's requests without payload. */
+static bool charge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
+{
+	u32 *bytes = owner ? &owner->rpc.stored_bytes : &ring->rpc->queue.unowned_bytes;
+
+	if (!owner && *bytes >= RING_BYTES)
+		return false;
+
+	if (owner && len) {
+		const struct dmring_charge *user = &owner->slot.charge;
+
+		if (*bytes >= MEMBER_BYTES || !dmring_buffers_below(user, USER_PERCENT))
+			return false;
+		if (!dmring_charge_buffers(user, dmring_pieces_size(len)))
+			return false;
+	}
+
+	*bytes += dmring_stored_cost(len);
+	return true;
+}
+
+static void uncharge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
+{
+	if (!owner) {
+		ring->rpc->queue.unowned_bytes -= dmring_stored_cost(len);
+		return;
+	}
+
+	owner->rpc.stored_bytes -= dmring_stored_cost(len);
+	dmring_charge_buffers(&owner->slot.charge, -dmring_pieces_size(len));
+}
+
+static struct mem_cgroup *payer_of(const struct dmring_ring *ring, const struct dmring_member *m)
+{
+	return m ? m->proc.memcg : ring->memcg;
+}
+
+struct dmring_stored *dmring_stored_alloc(struct dmring_ring *ring, struct dmring_member *owner,
+					  u32 len)
+{
+	u32 table = len > INLINE_MAX ? DIV_ROUND_UP(len, DMRING_PIECE) * sizeof(u8 *) : 0;
+	struct dmring_stored *s;
+
+	lockdep_assert_held(&ring->lock);
+	if (!charge(ring, owner, len))
+		return NULL;
+
+	s = dmring_alloc_charged(payer_of(ring, owner), sizeof(*s) + (table ?: len));
+	if (!s) {
+		uncharge(ring, owner, len);
+		return NULL;
+	}
+
+	*s = (struct dmring_stored){ .owner = owner, .len = len };
+	if (table)
+		memset(s->data, 0, table);
+	if (owner)
+		list_add_tail(&s->owner_node, &owner->rpc.stored);
+	return s;
+}
+
+bool dmring_stored_append(struct dmring_ring *ring, struct dmring_stored *s,
+			  const struct dmring_payload *more)
+{
+	struct dmring_source from = more->body;
+	u32 at = s->done, n = more->len;
+
+	if (n > s->len - at)
+		return false;
+
+	s->done += n;
+	ring->pump.cost += n;
+	if (s->len > INLINE_MAX)
+		return dmring_pieces_write(s->data, s->len, at, from, n, payer_of(ring, s->owner));
+
+	dmring_source_take(&from, (u8 *)s->data + at, n);
+	return true;
+}
+
+void dmring_stored_set_header(struct dmring_ring *ring, struct dmring_stored *s,
+			      const struct dmring_delivery *d)
+{
+	s->serial = ++ring->rpc->queue.serial;
+	s->deadline = d->deadline;
+	s->flags = d->flags;
+	memcpy(s->name, d->name, sizeof(s->name));
+	if (d->payload.ident)
+		s->ident = *d->payload.ident;
+}
+
+struct dmring_stored *dmring_stored_new(struct dmring_ring *ring, struct dmring_member *owner,
+					const struct dmring_delivery *d, struct dmring_big *big)
+{
+	struct dmring_stored *s = dmring_stored_alloc(ring, owner, d->payload.len);
+
+	if (!s)
+		return NULL;
+
+	dmring_stored_set_header(ring, s, d);
+	s->big = big;
+	if (big || dmring_stored_append(ring, s, &d->payload))
+		return s;
+
+	dmring_stored_free(ring, s);
+	return NULL;
+}
+
+static struct dmring_source body_of(const struct dmring_stored *s)
+{
+	if (s->big)
+		return (struct dmring_source){ s->big->data, s->big->len - s->len, U64_MAX };
+	return (struct dmring_source){ (const u8 *)s->data, 0, s->len > INLINE_MAX ? 0 : U64_MAX };
+}
+
+void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored *s,
+			    struct dmring_delivery *d)
+{
+	*d = (struct dmring_delivery){
+		.name = s->name, .sender = s->owner, .flags = s->flags & DMRING_REQUEST_FLAGS,
+		.deadline = s->deadline, .is_moved = s->call && s->call->moves,
+		.payload = { dmring_ring_ident(ring, &s->ident), body_of(s), s->len },
+	};
+}
+
+void dmring_stored_unorder(struct dmring_stored *s)
+{
+	if (!s->is_ordered)
+		return;
+
+	s->is_ordered = false;
+	list_move_tail(&s->owner_node, &s->owner->rpc.stored);
+	dmring_rpc_wake(s->owner);
+}
+
+static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	uncharge(ring, s->owner, s->len);
+	if (!s->owner)
+		return;
+
+	list_del(&s->owner_node);
+	if (s->is_ordered)
+		dmring_rpc_wake(s->owner);
+	s->is_ordered = false;
+	s->owner = NULL;
+}
+
+void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	drop_owner(ring, s);
+	if (s->call)
+		s->call->stored = NULL;
+
+	/* The next batch of the pump frees the buffer, because vfree() may sleep. */
+	if (s->big && s->big->is_stored) {
+		s->big->next = ring->pump.spent;
+		ring->pump.spent = s->big;
+	}
+
+	if (!s->big && s->len > INLINE_MAX)
+		dmring_pieces_free(s->data, s->len);
+	kfree(s);
+}
+
+bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
+			struct dmring_member *owner)
+{
+	drop_owner(ring, s);
+	if (!owner || !charge(ring, owner, s->len)) {
+		ring->rpc->queue.unowned_bytes += dmring_stored_cost(s->len);
+		return !owner;
+	}
+
+	s->owner = owner;
+	list_add_tail(&s->owner_node, &owner->rpc.stored);
+	return true;
+}
+
+void dmring_stored_disown_all(struct dmring_member *m)
+{
+	struct dmring_stored *s, *next;
+
+	lockdep_assert_held(&m->ring->lock);
+	list_splice_init(&m->rpc.unsent, &m->rpc.stored);
+	list_splice_init(&m->rpc.unpushed, &m->rpc.stored);
+	list_for_each_entry_safe(s, next, &m->rpc.stored, owner_node)
+		dmring_stored_give(m->ring, s, NULL);
+}
