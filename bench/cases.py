@@ -44,6 +44,8 @@ TABLES = {
                    OURS | {"bare TCP": "tcp", "TIPC": "tipc-call"} | PEERS),
     "encrypted": Table("instructions", on("encrypted3", STREAMS | REQUESTS),
                        {name: (OURS | PEERS)[name] for name in ("dmring", "Redis", "NATS")}),
+    "connections": Table("instructions", {"one host": "rt/64", "between hosts": "hosts3/rt/64"},
+                         {"attached": "dmring-attach", "connected": "dmring-connect"}, 100),
     "counts": Table("counts", MAIN | {"three hosts, single message": "hosts3/single/64"},
                     {"dmring": OURS["dmring"]} | PEERS, 60),
     "members": Table("instructions", {

@@ -136,7 +136,7 @@ struct bench_transport {
 #define BENCH_PEER	__attribute((weak))
 
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
-	bench_dmring_call, bench_seqpacket, bench_tcp;
+	bench_dmring_call, bench_dmring_attach, bench_dmring_connect, bench_seqpacket, bench_tcp;
 extern const struct bench_transport BENCH_PEER bench_iceoryx, bench_nats,
 	bench_nats_call, bench_redis, bench_tipc_call, bench_zeromq, bench_zeromq_call;
 

@@ -5,6 +5,8 @@
  *   dmring-call   A round trip uses dmring_call(), which submits and waits in one system call.
  *                 Many requests in flight use dmring_call_start(). The server waits, answers
  *                 each pending request with dmring_reply(), and waits again.
+ *   dmring-attach, dmring-connect
+ *                 A round trip as the manual shows it, with dmring_call() and dmring_next().
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -92,7 +94,10 @@ static int call_open(struct bench_end *e)
 	if (!c)
 		return bench_fail(ENOMEM, "buffer");
 	e->priv = c;
-	err = dmring_attach(&c->r, e->c->ring, &opts);
+	if (e->c->t == &bench_dmring_connect)
+		err = dmring_connect(&c->r, e->c->ring, &opts, 0);
+	else
+		err = dmring_attach(&c->r, e->c->ring, &opts);
 	if (!err && serves(e))
 		err = dmring_offer(c->r, SERVICE, NULL);
 	if (!err && e->c->hosts > 1)
@@ -188,6 +193,33 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 		err = drain(c, max, sink, arg);
 	return err ? bench_fail(-err, "receive: %s", dmring_why()) : 0;
 }
+
+static int recv_next(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	struct caller *c = e->priv;
+	const struct dmring_msg *m;
+	int err;
+
+	if (!serves(e))
+		return call_recv(e, max, sink, arg);
+
+	err = dmring_next(c->r, &m, -1) ?: hand_over(c, m, sink, arg);
+	return err ? bench_fail(-err, "receive: %s", dmring_why()) : 0;
+}
+
+#define PLAIN_CALLS(title) {				\
+	.name = title,					\
+	.shapes = _BITUL(BENCH_ROUNDTRIP),		\
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,	\
+	.most = DMRING_DIRECT_MAX,			\
+	.open = call_open,				\
+	.close = call_close,				\
+	.send = call_send,				\
+	.recv = recv_next,				\
+}
+
+const struct bench_transport bench_dmring_attach = PLAIN_CALLS("dmring-attach");
+const struct bench_transport bench_dmring_connect = PLAIN_CALLS("dmring-connect");
 
 const struct bench_transport bench_dmring_call = {
 	.name = "dmring-call",

@@ -23,6 +23,7 @@ HISTORY = TMP / "history"
 HOSTS = 5
 TABLES = ("data", "locks", "idle")  # nothing but faults.audit() writes to the last one
 ORDER = os.environ.get("ORDER", "safe")  # of the tables' rings
+DAEMON = "^[^ ]*dmring-host serve"
 LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/table/client"
@@ -102,7 +103,8 @@ class Host:
     """`lock` protects `is_on` and `services`. `node` is 0 while the host is not in the ring.
 
     `vital` has the IDs of the processes that keep the host in the ring. `sickness` has the periods
-    in which the host may be excluded. `moves` counts its changes of address.
+    in which the host may be excluded. `moves` counts its changes of address. `programs` has those
+    of programs.py, by name.
     """
 
     def __init__(self, number, is_old):
@@ -111,6 +113,7 @@ class Host:
         self.lock = threading.RLock()
         self.is_old, self.name, self.moves = is_old, f"host-{number}", 0
         self.vital, self.sickness, self.downtime = {}, [], contextlib.ExitStack()
+        self.programs = {}
 
         self.disk.mkdir(parents=True)
         sh(f"mount -t tmpfs -o size=32m,mode=700 disk {self.disk}")
@@ -178,6 +181,11 @@ class Host:
     def find(self, pattern):
         return sorted(set(fleet.pids(f"-f '{pattern}'")) & set(self.pids()))
 
+    def start_daemon(self):
+        if ON_DAEMON and not self.find(DAEMON):
+            sh(f"{self.enter} {ROOT}/selftests/native/daemon")
+            self.vital["daemon"], = self.find(DAEMON)
+
     def power_on(self):
         with self.lock:
             if self.is_on or not self.node:
@@ -188,9 +196,7 @@ class Host:
                     address 2:0:0:0:0:{n}
                 printf 'link set lo up\naddr add {self.address}/16 dev eth0\nlink set eth0 up\n' |
                 ip -n h{n} -batch -""")
-            if ON_DAEMON:
-                sh(f"{self.enter} {ROOT}/selftests/native/daemon")
-                self.vital["daemon"], = self.find("^[^ ]*dmring-host serve")
+            self.start_daemon()
             self.is_on = True
             self.downtime.close()
 
@@ -222,6 +228,8 @@ class Host:
                              f">{HISTORY}/member.{serial}")
             for lock in LOCKS:
                 yield lock, f"client locks hold {lock} >{HISTORY}/lock.{lock}.{serial}"
+            for name, program in self.programs.items():
+                yield name, program.command(serial)
 
     def start(self, name, command):
         process = subprocess.Popen(
@@ -259,6 +267,8 @@ class Host:
                     status = self.services[name].poll() if name in self.services else 0
                     if status is not None and status < 0 and -status not in (9, 15):
                         crashes.append(f"{self}: {name} ended with signal {-status}")
+                    if status is not None and name in self.programs.keys() & self.services:
+                        self.programs[name].has_exited(self.services[name].pid, status)
                     if status is not None:
                         self.start(name, command)
 
@@ -313,7 +323,8 @@ def stop_load():
     has_load.clear()
     for host in hosts:
         with host.lock:
-            for process in filter(None, (host.services.pop(name, None) for name in LOAD)):
+            names = (*LOAD, *host.programs)
+            for process in filter(None, (host.services.pop(name, None) for name in names)):
                 send_signal([process.pid], signal.SIGKILL)
                 process.wait()
 

@@ -11,6 +11,7 @@ from functools import partial
 from random import Random
 
 import cluster
+import ktap
 import network
 import worklog
 from cluster import event, now, send_signal
@@ -34,6 +35,18 @@ def power_cut(host, detail):
     host.power_off()
     yield
     host.power_on()
+
+
+@contextmanager
+def daemon_restart(host, detail):
+    """The module has no daemon, so nothing happens there."""
+    with host.lock:
+        send_signal(host.find(cluster.DAEMON), signal.SIGKILL)
+        ktap.until(lambda: not host.find(cluster.DAEMON), f"the daemon of {host} to end")
+    yield
+    with host.lock:
+        if host.is_on:
+            host.start_daemon()
 
 
 @contextmanager
@@ -142,7 +155,7 @@ def clock_step(host, detail):
 FAULTS = [
     (power_cut, [""]), (kill, list(PROGRAMS)), (pause, ["", *PROGRAMS]), (cut, [""]),
     (one_way_loss, range(1, 6)), (full_disk, [""]), (slow_disk, [100, 1000]),
-    (clock_step, [-18000, 0, 18000]), (new_address, [0, 3]),
+    (clock_step, [-18000, 0, 18000]), (new_address, [0, 3]), *[(daemon_restart, [""])] * 2,
 ]
 LASTING_FAULTS = [(bad_link, LOSSES), (bad_link, SLOW_LINKS), (freezes, [0.1, 0.4])]
 

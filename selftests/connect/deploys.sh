@@ -1,0 +1,107 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# Ordinary programs through deploys and a recreated ring, with default options
+#
+#   deploys.sh [CASE…]
+#
+#   RESTARTS   the number of rolling restarts (10)
+
+set -u
+. "$(dirname "$0")/../lib/netns.sh"
+export PYTHONPATH=$root/ulib/python LD_LIBRARY_PATH=$root/ulib
+! on_daemon || link_delay=0.5
+KINDS='c blocking asyncio'
+
+# The rings have the default log.
+small_log() { echo "$*"; }
+
+# peer HOST NAME KIND ROLE ARGUMENT…
+peer() {
+	local program=("$here/peer")
+
+	[ "$3" = c ] || program=("$here/peer.py" "$3")
+	member "$1" "$2" "${program[@]}" r "${@:4}"
+	expect_output "$2" ^started 120
+}
+
+# expect_work NAME…: each of them succeeds three more times
+expect_work() {
+	local name
+	for name; do
+		eventually 120 has_lines $(($(grep -c ^ok "$tmp/$name") + 3)) "$name" ^ok
+	done
+}
+
+expect_servers() {
+	local h server
+	for h in 1 2 3; do
+		for server in 2 3; do
+			eventually 60 output_has "^r +s +$server +1 " on $h ringctl service show r
+		done
+	done
+}
+
+# ids FILE…: prints those of the successful requests
+ids() { awk '$1 == "ok" { print $3 }' "$@" | sort; }
+
+# roll KIND…: restarts the servers on hosts 2 and 3 in turn, as programs of these kinds
+roll() {
+	local i kinds=("$@") last=$((${RESTARTS:-10} + 1))
+
+	for ((i = 2; i <= last; i++)); do
+		[ -z "$test_bad" ] || return
+		stops "server$((i - 2))"
+		peer $((2 + i % 2)) "server$i" "${kinds[i % $#]}" server s
+		expect_servers
+		expect_work "server$i"
+	done
+
+	stops client{1..4}
+	stops "server$((last - 1))" "server$last"
+}
+
+about[rolling]='rolling restarts of two servers fail no call of up to 1 MiB, and repeat none'
+t_rolling() {
+	local i hosts=(0 1 1 2 3)
+	must hosts_start 3
+	must ring_up r 3
+
+	peer 2 server0 c server s
+	peer 3 server1 c server s
+	expect_servers
+	for i in 1 2 3 4; do
+		peer "${hosts[i]}" "client$i" c client s 5 1048576
+	done
+
+	# shellcheck disable=SC2086 # a list of words
+	roll $KINDS
+	equal 'failures' '' "$(grep -h ^failed "$tmp"/{client,server}* | sort | uniq -c)"
+	equal 'requests that did not run exactly once' '' "$(comm -3 <(ids "$tmp"/client*) <(ids "$tmp"/server*) | head)"
+	note "$(ids "$tmp"/client* | wc -l) calls"
+}
+
+about[recreated]='subscribers, publishers, servers and clients survive a recreated ring'
+t_recreated() {
+	local kind role all=()
+	must hosts_start 1
+	must on 1 ringctl ring add r
+
+	for kind in $KINDS; do
+		for role in subscriber publisher server client; do
+			peer 1 "$kind-$role" "$kind" $role "$kind"
+			all+=("$kind-$role")
+		done
+	done
+	expect_work "${all[@]}"
+
+	must on 1 ringctl ring del r
+	must on 1 ringctl ring add r
+	expect_work "${all[@]}"
+	for kind in $KINDS; do
+		equal "gaps of the subscriber in $kind" 1 "$(grep -c ^gap "$tmp/$kind-subscriber")"
+	done
+	stops "${all[@]}"
+}
+
+run_cases "$@"
