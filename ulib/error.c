@@ -144,6 +144,7 @@ static const struct {
 	{ ENOBUFS, "the reply was dropped: the client's output space is full" },
 	{ ECONNRESET, "this member lost its ring before the reply arrived" },
 	{ ENOTCONN, "this member is no longer attached to the ring" },
+	{ ETIME, "the drain has timed out" },
 	{ ECANCELED, "it was cancelled" },
 	{ ENOLINK, NO_QUORUM_TEXT },
 };

@@ -102,7 +102,8 @@ int dmring_until(struct dmring *r)
 
 int dmring_wake(struct dmring *r)
 {
-	int ret = dmring_api_enter(r);
+	/* A signal handler must not clear the error message of the code that it interrupts. */
+	int ret = r && r->flags & IS_CONNECTION ? dmring_check_handle(r) : dmring_api_enter(r);
 
 	if (ret)
 		return ret;

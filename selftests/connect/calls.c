@@ -109,6 +109,7 @@ TEST(a_signal_does_not_lose_a_call)
 TEST(each_result_has_its_own_error_text)
 {
 	struct dmring_result *unserved, *refused, *invalid;
+	const struct dmring_msg *m;
 	struct dmring *r, *server;
 
 	add_ring();
@@ -117,13 +118,28 @@ TEST(each_result_has_its_own_error_text)
 	unserved = begin(r, "nobody", "");
 	refused = begin(r, "s", "question");
 	invalid = begin(r, "", "");
-	ASSERT_OK(dmring_refuse_why(server, expect_next(server, DMRING_REC_REQUEST, "question")->ref,
-				    EDOM, "not today"));
+	m = expect_next(server, DMRING_REC_REQUEST, "question");
+	ASSERT_OK(dmring_refuse_why(server, m->ref, EDOM, "not today"));
 
 	expect_result(refused, -EDOM, "not today");
 	expect_result(invalid, -EINVAL, "name is empty");
 	expect_result(unserved, -ESRCH, "nobody serves");
 	expect_result(begin(attach(DMRING_CALLS), "s", ""), -EOPNOTSUPP, "dmring_connect()");
+}
+
+TEST(a_call_is_announced_unless_it_was_ended)
+{
+	struct dmring_result *ended, *kept;
+	struct dmring *r;
+
+	add_ring();
+	r = connection();
+	ended = dmring_call_begin(r, "nobody", "", 0, 1, 0, -1);
+	kept = dmring_call_begin(r, "nobody", "", 0, 2, 0, -1);
+	expect_result(ended, -ESRCH, "nobody serves");
+
+	EXPECT_EQ(2, expect_next(r, DMRING_REC_REPLY, "")->ref);
+	expect_result(kept, -ESRCH, "nobody serves");
 }
 
 TEST(cancelled_calls_never_start)

@@ -70,6 +70,22 @@ TEST(it_ends_without_a_ring)
 	ASSERT_OK(dmring_detach(r));
 }
 
+TEST(its_deadline_ends_sends_and_calls)
+{
+	struct dmring *r;
+
+	add_ring();
+	r = connection();
+	ASSERT_EQ(0, rig_ring_del(ring));
+	EXPECT_EQ(-ETIMEDOUT, dmring_call(r, "s", "", 0, NULL, 0, 10));
+	EXPECT_CONTAINS(dmring_why(), "was not sent");
+
+	ASSERT_OK(dmring_drain(r, 100));
+	EXPECT_EQ(-ETIME, dmring_send_wait(r, "", 0, -1));
+	EXPECT_EQ(-ETIME, dmring_call(r, "s", "", 0, NULL, 0, -1));
+	expect_result(begin(r, "s", ""), -ETIME, "drain");
+}
+
 static void handle(struct dmring *r, const struct dmring_msg *m, void *has_ended)
 {
 	if (m)

@@ -6,6 +6,8 @@
 
 static int publish_and_stay(void *r)
 {
+	if (dmring_reply(r, 1, "", 0) != -EPERM)
+		return 2;
 	if (dmring_publish_wait(r, "t", 1, "child", 5, WAIT_MS))
 		return 1;
 	return pause();

@@ -124,11 +124,9 @@ void expect_result(struct dmring_result *call, int error, const char *text)
 	ASSERT_OK(dmring_call_wait(call, WAIT_MS));
 	ASSERT_EQ(error, call->error) TH_LOG("%s", call->why);
 
-	if (error) {
-		EXPECT_CONTAINS(call->why, text);
-	} else {
-		EXPECT_STREQ(text, strndupa(call->data, call->len));
-	}
+	EXPECT_CONTAINS(call->why, error ? text : "");
+	if (!error)
+		ASSERT_STREQ(text, strndupa(call->data, call->len));
 	dmring_call_end(call);
 }
 

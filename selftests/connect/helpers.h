@@ -12,7 +12,7 @@
 
 #define WAIT_MS		60000
 
-#define ASSERT_OK(call)	ASSERT_EQ(0, (call)) TH_LOG("%s", dmring_why())
+#define ASSERT_OK(call)	({ ASSERT_EQ(0, (call)) TH_LOG("%s", dmring_why()); })
 
 extern char ring[DMRING_NAME_SIZE];
 

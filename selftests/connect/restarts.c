@@ -63,6 +63,30 @@ TEST(an_unconfirmed_message_is_reported_once)
 	EXPECT_EQ(0, dmring_confirm(sends, 2, 2, 0));
 }
 
+static void *flush_in_thread(void *r)
+{
+	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);
+	return NULL;
+}
+
+TEST(another_threads_flush_does_not_hide_a_loss)
+{
+	pthread_t other;
+	struct dmring *r;
+
+	name_daemon();
+	start_daemon();
+	r = connection();
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(dmring_send(r, "lost", 4));
+	restart_daemon();
+
+	ASSERT_EQ(0, pthread_create(&other, NULL, flush_in_thread, r));
+	ASSERT_EQ(0, pthread_join(other, NULL));
+	EXPECT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS));
+	EXPECT_EQ(0, dmring_flush(r, WAIT_MS));
+}
+
 /* @rounds and @is_over are atomic. */
 static struct worker {
 	pthread_t thread;

@@ -208,10 +208,10 @@ void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 	dmring_conn_close_descriptor(c);
 	dmring_conn_wake(c, &b->waiter);
 
-	/* Without a member there is nothing to wait for, and an accepted record is worth any wait. */
+	/* An attempt to attach is not worth a wait, but an accepted record is worth any. */
 	if (!c->member)
 		w.deadline = deadline_in(FIRST_USE_MS / 4);
-	else if (c->kernel && c->kernel->late_send)
+	else if (c->kernel && c->kernel->late_send && !load_relaxed(&c->drain_until))
 		w.deadline = 0;
 
 	b->is_orphan = b->is_running && dmring_conn_wait(c, &w);

@@ -91,6 +91,17 @@ static bool has_result(struct connection *c, const struct waiter *w)
 	return w->call->is_done;
 }
 
+/* Returns the error of the failed call, with its message. */
+static int error_of(const struct connection *c, const struct own_call *call)
+{
+	const char *service = call->queued.head.service;
+
+	if (call->response->error == -ETIMEDOUT && !call->queued.is_sent && !c->member)
+		return dmring_fail(-ETIMEDOUT, "request to service \"%s\" was not sent in time: %s",
+				   service, c->why);
+	return dmring_call_error(service, call->response);
+}
+
 /*
  * dmring_call()
  */
@@ -113,7 +124,7 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 	struct own_call call;
 	struct waiter w = {
 		.is_done = has_result, .needs.what = NEED_REPLY, .deadline = response->expires,
-		.call = &call,
+		.call = &call, .ends_with_drain = true,
 	};
 	int ret;
 
@@ -123,12 +134,12 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 	if (ret)
 		return unlock_with(c, ret);
 
-	dmring_conn_wait(c, &w);
+	ret = dmring_conn_wait(c, &w);
 	if (!call.is_done)
-		dmring_conn_fail_call(c, &call.queued, -ETIMEDOUT);
+		dmring_conn_fail_call(c, &call.queued, ret);
 	if (c->drain_step != DRAIN_NONE)
 		dmring_conn_notify(c);
-	return unlock_with(c, 0);
+	return unlock_with(c, response->error ? error_of(c, &call) : 0);
 }
 
 /*
@@ -304,12 +315,14 @@ int dmring_call_wait(struct dmring_result *result, int timeout_ms)
 	w = waiter_for(lock_connection(&b->c->r), has_result, NEED_REPLY, timeout_ms);
 	w.call = &b->call;
 	ret = b->call.is_done ? 0 : dmring_conn_wait(b->c, &w);
+	if (ret == -ETIME && !b->call.is_done)
+		dmring_conn_fail_call(b->c, &b->call.queued, ret);
+	if (!b->call.is_done)
+		return unlock_with(b->c, ret == -ETIMEDOUT ? -EAGAIN : ret);
 
-	if (!ret && !result->why)
-		set_result(b, response->error ?
-			   dmring_call_error(b->call.queued.head.service, response) : 0,
-			   response->flags);
-	return unlock_with(b->c, ret == -ETIMEDOUT ? -EAGAIN : ret);
+	if (!result->why)
+		set_result(b, response->error ? error_of(b->c, &b->call) : 0, response->flags);
+	return unlock_with(b->c, 0);
 }
 
 /* If the input space is full, the ring is not told. The result says that the outcome is unknown. */
@@ -345,9 +358,13 @@ void dmring_call_end(struct dmring_result *result)
 
 	if (b->c) {
 		struct connection *c = lock_connection(&b->c->r);
+		struct item *notice = b->call.notice;
 
-		dmring_conn_free_item(c, b->call.notice);
+		if (notice && b->call.is_done)
+			dmring_conn_remove(c, notice);
+		dmring_conn_free_item(c, notice);
 		b->call.notice = NULL;
+
 		cancel(c, &b->call);
 		dmring_conn_free_item(c, b->call.reply);
 		pthread_mutex_unlock(&c->lock);

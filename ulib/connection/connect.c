@@ -20,6 +20,7 @@ static void destroy(struct connection *c)
 	dmring_conn_empty_inbox(c);
 
 	free(c->queue.timers.heap);
+	free(c->senders.all);
 	free(c->serving.all);
 	free(c->reserved);
 	free((char *)c->opts.device);

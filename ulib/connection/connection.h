@@ -69,6 +69,7 @@ static inline void add_needs(struct needs *to, const struct needs *more)
  * @needs: what may make the condition true. Other causes wake the thread explicitly
  * @deadline: in ns, 0 for never
  * @call: the call whose result it waits for, or NULL
+ * @ends_with_drain: the deadline of a drain ends the wait too
  * @is_interruptible: a signal handler ends the wait
  * @is_asleep: it has released the lock
  * @is_woken: its futex; atomic
@@ -79,6 +80,7 @@ struct waiter {
 	struct needs needs;
 	__u64 deadline;
 	const struct own_call *call;
+	bool ends_with_drain;
 	bool is_interruptible;
 	bool is_asleep;
 	__u32 is_woken;
@@ -165,6 +167,7 @@ extern const struct scope dmring_conn_kernel_scope, dmring_conn_process_scope;
  * @m: points into the item
  * @deadline: as in struct record
  * @is_claimed: it no longer depends on the member. A request then has the program's service number
+ * @owner: a pointer to it that is cleared when it leaves the inbox, or NULL
  * @capacity: size of @data, which starts with the topic's header if there is one
  */
 struct item {
@@ -173,6 +176,7 @@ struct item {
 	struct place place;
 	__u64 deadline;
 	bool is_claimed;
+	struct item **owner;
 	size_t capacity;
 	struct dmring_ident ident;
 
@@ -206,6 +210,16 @@ struct serving {
 	unsigned int count;
 	unsigned int capacity;
 	unsigned int limit;
+	bool is_inherited;	/* this child of fork() has not read a request yet */
+};
+
+/* The threads that have sent. One thread's flush must not hide a loss from another thread. */
+struct senders {
+	struct sender {
+		pthread_t thread;
+		__u64 first;	/* its first message whose outcome it has not learned, or 0 */
+	} *all;			/* the latest sender comes first */
+	size_t count;
 };
 
 /* Where the result of a call goes */
@@ -223,7 +237,7 @@ enum call_kind {
  * @response: the result, except with CALL_STREAM. With CALL_BEGUN, @reply has its data
  * @reply: the reply so far, or NULL
  * @notice: the item that tells dmring_next() of the end, or NULL. It exists in advance, so that
- *          ending a call cannot fail
+ *          ending a call cannot fail. After @is_done, it is in the inbox
  */
 struct own_call {
 	struct dmring_queued queued;
@@ -382,6 +396,7 @@ struct connection {
 	enum drain_step drain_step;
 	int drained;
 
+	struct senders senders;
 	struct serving serving;
 	struct settings settings;
 	struct descriptor descriptor;
@@ -469,7 +484,7 @@ static inline struct waiter waiter_for(const struct connection *c, condition_fn 
 	return (struct waiter){
 		.is_done = is_done, .needs.what = what,
 		.deadline = timeout_ms ? deadline_in(timeout_ms) : 1,
-		.is_interruptible = c->r.flags & DMRING_INTERRUPT,
+		.ends_with_drain = true, .is_interruptible = c->r.flags & DMRING_INTERRUPT,
 	};
 }
 
@@ -516,7 +531,9 @@ void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int er
 void dmring_conn_break_calls(struct connection *c, bool all);
 void dmring_conn_run_queue(struct connection *c);
 
-/* settings.c. These need settings_lock instead of the lock. @member may be NULL in the first two. */
+/* settings.c. These need settings_lock instead of the lock. In the first three, @member may
+ * be NULL.
+ */
 int dmring_conn_add_setting(struct connection *c, struct dmring *member, enum setting_kind kind,
 			    const void *name, size_t len, __u32 *number);
 int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum setting_kind kind,
@@ -564,7 +581,7 @@ static inline bool is_readable(struct connection *c)
 	return dmring_conn_fetch(c) || c->is_final;
 }
 
-/* wait.c. Returns 0 when @w is done, -ETIMEDOUT or -EINTR. It releases the lock meanwhile. */
+/* wait.c. Returns 0 when @w is done, -ETIMEDOUT, -ETIME or -EINTR. It releases the lock. */
 int dmring_conn_wait(struct connection *c, struct waiter *w);
 /* The state has changed outside a wait: wake those whom that concerns. */
 void dmring_conn_notify(struct connection *c);

@@ -210,20 +210,47 @@ static int reason(struct dmring *r)
 }
 
 /* The counters are those of the present member. */
-#define COUNTER(type, name, otherwise)					\
-static type name(struct dmring *r)					\
-{									\
-	struct dmring *m = pin_member(connection_of(r));		\
-									\
-	return answer(r, m && m->ops->name ? m->ops->name(m) : (otherwise));	\
+static __u64 sent(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->sent(m) : 0);
 }
 
-COUNTER(__u64, sent, 0)
-COUNTER(__u64, stable, 0)
-COUNTER(__u64, dropped, 0)
-COUNTER(__u64, rejected, 0)
-COUNTER(__u32, max_msg, DMRING_MSG_MAX)
-COUNTER(__u32, topic_room, DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX))
+static __u64 stable(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->stable(m) : 0);
+}
+
+static __u64 dropped(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->dropped(m) : 0);
+}
+
+static __u64 rejected(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->rejected(m) : 0);
+}
+
+static __u32 max_msg(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->max_msg(m) : DMRING_MSG_MAX);
+}
+
+static __u32 topic_room(struct dmring *r)
+{
+	struct dmring *m = pin_member(connection_of(r));
+
+	return answer(r, m ? m->ops->topic_room(m) : DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX));
+}
 
 static int in_office(struct dmring *r)
 {

@@ -27,9 +27,10 @@ static bool has_requests(struct connection *c)
 /* Without memory, the next call tries again. */
 static void mark_end(struct connection *c)
 {
+	struct dmring_msg m = { .type = REC_END, .data = "" };
 	struct item *end = NULL;
 
-	if (!dmring_conn_copy(c, &end, &(struct dmring_msg){ .type = REC_END, .data = "" }))
+	if (!dmring_conn_copy(c, &end, &m))
 		return;
 
 	end->is_claimed = !c->is_restored;
@@ -69,7 +70,8 @@ int dmring_conn_drain_error(const struct connection *c)
 	};
 
 	if (c->drained == -ETIME)
-		return dmring_fail(-ETIME, "the drain has timed out: %s", unfinished[c->drain_step]);
+		return dmring_fail(-ETIME, "the drain has timed out: %s",
+				   unfinished[c->drain_step]);
 	return dmring_fail(c->drained, "the connection is drained%s",
 			   c->drained == -ECONNRESET ? ", but sent messages may be lost" : "");
 }

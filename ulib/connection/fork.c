@@ -53,7 +53,9 @@ static void leave_member_to_parent(struct connection *c)
 		member->ops->free(member, true);
 
 	c->tally = (struct dmring_tally){ };
+	c->senders.count = 0;
 	c->serving.count = 0;
+	c->serving.is_inherited = true;
 	dmring_conn_break_calls(c, true);
 	dmring_conn_empty_inbox(c);
 }

@@ -78,6 +78,7 @@ bool dmring_conn_copy(struct connection *c, struct item **to, const struct dmrin
 	}
 	item->place.is_due = true;
 	item->is_claimed = false;
+	item->owner = NULL;
 
 	memcpy(item->data, (const __u8 *)m->data - head, head + m->len);
 	*to = item;
@@ -110,6 +111,10 @@ void dmring_conn_push(struct connection *c, struct item *item, bool at_front)
 void dmring_conn_remove(struct connection *c, struct item *item)
 {
 	struct inbox *inbox = &c->inbox;
+
+	if (item->owner)
+		*item->owner = NULL;
+	item->owner = NULL;
 
 	cds_list_del(&item->node);
 	inbox->bytes -= sizeof(*item) + item->capacity;

@@ -10,6 +10,8 @@
 
 /* Replies wait in the ring too when the program leaves so much unread. */
 #define INBOX_MAX	(64U << 20)
+/* A program that never reads keeps only the last events. */
+#define EVENTS_MAX	(256U << 10)
 
 static int no_memory(void)
 {
@@ -37,6 +39,12 @@ static inline int copy_record(struct connection *c, const struct record *record,
 	return 0;
 }
 
+static bool is_surplus_event(const struct connection *c, const struct item *item)
+{
+	return item->m.type == DMRING_REC_EVENT && c->inbox.bytes > EVENTS_MAX &&
+	       !is_event(item, DMRING_EV_NO_QUORUM) && !is_event(item, DMRING_EV_QUORUM);
+}
+
 static int keep_private(struct connection *c, const struct record *record)
 {
 	struct item *item;
@@ -44,6 +52,9 @@ static int keep_private(struct connection *c, const struct record *record)
 	int ret = c->scope->free(c->member, record) ?: copied;
 
 	if (ret) {
+		dmring_conn_free_item(c, item);
+	} else if (item && is_surplus_event(c, item)) {
+		queue_event(&c->events, item->m.data);
 		dmring_conn_free_item(c, item);
 	} else if (item) {
 		item->place = record->place;
@@ -82,11 +93,12 @@ static int report_overwrite(struct connection *c)
 
 static int keep_in_turn(struct connection *c, struct record *record)
 {
+	bool is_request = record->m.type == DMRING_REC_REQUEST;
 	struct item *item;
 	int ret;
 
 	record->place = (struct place){ .is_due = true };
-	record->deadline = record->m.type == DMRING_REC_REQUEST ? deadline_in(record->m.left_ms) : 0;
+	record->deadline = deadline_in(is_request ? record->m.left_ms : -1);
 	ret = copy_record(c, record, &item) ?: c->member->ops->release(c->member);
 
 	if (ret)
@@ -96,7 +108,7 @@ static int keep_in_turn(struct connection *c, struct record *record)
 	return ret == -EOVERFLOW ? report_overwrite(c) : ret;
 }
 
-/* Get one step closer to a due item. @first is the first of the inbox, which is not due, or NULL. */
+/* Get one step closer to a due item. @first: the inbox's first, which is not due, or NULL */
 static inline int advance(struct connection *c, struct item *first)
 {
 	struct record record;

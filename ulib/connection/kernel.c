@@ -54,8 +54,11 @@ static __attribute((noinline)) int take_record(struct dmring_member *k, struct r
 	to->place.end = found.after.out;
 	to->place.is_due = found.due;
 	to->deadline = 0;
-	if (found.m.type == DMRING_REC_REQUEST)
-		to->deadline = load_relaxed(&((const struct dmring_request *)found.m.data)[-1].deadline);
+	if (found.m.type == DMRING_REC_REQUEST) {
+		const struct dmring_request *head = (const struct dmring_request *)found.m.data - 1;
+
+		to->deadline = load_relaxed(&head->deadline);
+	}
 	return 0;
 }
 

@@ -254,6 +254,8 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 
 	ret = dmring_conn_wait(c, &w);
 	dmring_conn_submit(c);
+	if (ret == -ETIMEDOUT && !c->member)
+		dmring_fail(ret, "timed out without a ring: %s", c->why);
 	return unlock_with(c, ret);
 }
 

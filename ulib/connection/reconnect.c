@@ -45,19 +45,27 @@ static bool is_absent(int error)
 	       error == -ECONNRESET || error == -EPIPE;
 }
 
+static bool is_shortage(int error)
+{
+	return error == -ENOMEM || error == -ENOBUFS || error == -EMFILE || error == -ENFILE ||
+	       error == -EUSERS || error == -ENOSPC || error == -EAGAIN;
+}
+
 static bool is_hopeless(struct connection *c, int error)
 {
 	struct background *b = &c->background;
 
 	if (c->members && c->r.flags & DMRING_NO_RECONNECT)
 		return true;
-	if (is_absent(error)) {
+	if (!c->members && !b->attempts)
+		return !is_absent(error);
+	if (is_absent(error) || is_shortage(error)) {
 		b->denied_since = 0;
 		return false;
 	}
 
 	b->denied_since = b->denied_since ?: now_ns();
-	return !b->attempts || now_ns() - b->denied_since >= DENIED_MS * 1000000ULL;
+	return now_ns() - b->denied_since >= DENIED_MS * 1000000ULL;
 }
 
 /* The jitter keeps the members of a restarted daemon from coming all at once. */

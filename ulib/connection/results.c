@@ -19,7 +19,10 @@ static void announce(struct connection *c, const struct own_call *call, struct i
 	(*item)->place = reply->place;
 
 	dmring_conn_push(c, *item, false);
-	*item = NULL;
+	if (call->kind == CALL_BEGUN)
+		(*item)->owner = item;
+	else
+		*item = NULL;
 }
 
 static void finish(struct connection *c, struct own_call *call, const struct record *last)

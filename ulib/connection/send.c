@@ -27,12 +27,47 @@ int dmring_conn_failed_send(struct connection *c, int ret, size_t len)
 	return ret;
 }
 
+/* Move the calling thread to the front of the senders. Returns 0 or -ENOMEM. */
+static __attribute((noinline)) int find_sender(struct senders *s)
+{
+	struct sender self = { .thread = pthread_self() };
+	size_t i = 0;
+
+	while (i < s->count && !pthread_equal(s->all[i].thread, self.thread))
+		i++;
+
+	if (i == s->count) {
+		struct sender *more = reallocarray(s->all, s->count + 1, sizeof(*more));
+
+		if (!more)
+			return dmring_fail(-ENOMEM, "cannot send or flush: out of memory");
+		s->all = more;
+		s->all[s->count++] = self;
+	}
+
+	self = s->all[i];
+	s->all[i] = s->all[0];
+	s->all[0] = self;
+	return 0;
+}
+
+static inline int become_sender(struct connection *c)
+{
+	struct senders *s = &c->senders;
+
+	return s->count && pthread_equal(s->all->thread, pthread_self()) ? 0 : find_sender(s);
+}
+
 /* If the member is lost now, the next send or flush reports that. */
 static int after_message(struct connection *c, int ret, size_t len, bool rings)
 {
+	if (ret == -ECONNRESET)
+		c->senders.all->first = 0;
 	if (ret < 0)
 		return dmring_conn_failed_send(c, ret, len);
 
+	if (!c->senders.all->first)
+		c->senders.all->first = tally_of(c)->accepted;
 	if (!rings)
 		store_relaxed(&c->is_unsubmitted, true);
 	else if (!ret && dmring_message_doorbell(c->member))
@@ -43,7 +78,8 @@ static int after_message(struct connection *c, int ret, size_t len, bool rings)
 static int put_message(struct dmring *r, const void *data, size_t len, bool rings)
 {
 	struct connection *c = lock_connection(r);
-	int ret = require_member(c) ?: c->member->ops->send(c->member, data, len);
+	int ret = require_member(c) ?: become_sender(c) ?:
+		  c->member->ops->send(c->member, data, len);
 
 	return unlock_with(c, after_message(c, ret, len, rings));
 }
@@ -57,7 +93,7 @@ static int publish(struct dmring *r, const void *topic, size_t topic_len, const 
 		   size_t len)
 {
 	struct connection *c = lock_connection(r);
-	int ret = require_member(c) ?:
+	int ret = require_member(c) ?: become_sender(c) ?:
 		  c->member->ops->publish(c->member, topic, topic_len, data, len);
 
 	return unlock_with(c, after_message(c, ret, 0, !(r->flags & DMRING_BATCH)));
@@ -98,7 +134,7 @@ static int reserve(struct dmring *r, size_t len, void **buf)
 	discard(r);
 	c->reserved = malloc(len ?: 1);
 	*buf = c->reserved;
-	return *buf ? 0 : dmring_fail(-ENOMEM, "cannot reserve a message: out of memory");
+	return *buf ? 0 : dmring_fail(-ENOMEM, "the reservation has failed: out of memory");
 }
 
 static int commit(struct dmring *r, size_t len)
@@ -107,16 +143,28 @@ static int commit(struct dmring *r, size_t len)
 }
 
 /* The client of a lost member's request has its error already, so that reply is simply late. */
+static inline int put_reply(struct connection *c, const struct dmring_in_reply *p, const void *data,
+			    size_t len)
+{
+	if (c->serving.is_inherited)
+		return dmring_fail(-EPERM,
+				   "cannot reply: the request belongs to the parent process; reply there");
+
+	if (c->member) {
+		int ret = c->member->ops->reply(c->member, p, data, len);
+
+		if (ret != -ENOTCONN)
+			return ret;
+		dmring_conn_lose(c);
+	}
+	return c->is_final ? dmring_conn_missing_member(c) : 0;
+}
+
 static int reply(struct dmring *r, const struct dmring_in_reply *p, const void *data, size_t len)
 {
 	struct connection *c = lock_connection(r);
-	int ret = c->member ? c->member->ops->reply(c->member, p, data, len) : -ENOTCONN;
+	int ret = put_reply(c, p, data, len);
 
-	if (ret == -ENOTCONN) {
-		if (c->member)
-			dmring_conn_lose(c);
-		ret = c->is_final ? dmring_conn_missing_member(c) : 0;
-	}
 	if (ret && ret != -ESTALE)
 		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
 
@@ -154,23 +202,37 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 
 	if (!timeout_ms)
 		show_blocked(c, &w.needs);
-	return waited == -EINTR ? waited : dmring_fail(-ETIMEDOUT, UNCONFIRMED_TEXT);
+	return waited && waited != -ETIMEDOUT ? waited :
+	       dmring_fail(-ETIMEDOUT, UNCONFIRMED_TEXT);
+}
+
+static int flush(struct connection *c, __u64 last, int timeout_ms)
+{
+	int ret = become_sender(c);
+
+	if (ret)
+		return ret;
+	ret = await_outcome(c, earlier(c->senders.all->first, dmring_conn_unflushed(c)), last,
+			    timeout_ms);
+	if (ret && ret != -ECONNRESET)
+		return ret;
+
+	/* The thread is among the senders by now, so this cannot fail. */
+	become_sender(c);
+	c->senders.all->first = 0;
+	if (tally_of(c)->flushed < last)
+		tally_of(c)->flushed = last;
+	return ret;
 }
 
 static int confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
-	struct dmring_tally *tally;
-	int ret;
 
 	check_member(c);
 	dmring_conn_submit(c);
-	ret = await_outcome(c, first ?: dmring_conn_unflushed(c), last, timeout_ms);
-
-	tally = tally_of(c);
-	if (!first && (!ret || ret == -ECONNRESET) && tally->flushed < last)
-		tally->flushed = last;
-	return unlock_with(c, ret);
+	return unlock_with(c, first ? await_outcome(c, first, last, timeout_ms) :
+				      flush(c, last, timeout_ms));
 }
 
 static __u64 accepted(struct dmring *r)

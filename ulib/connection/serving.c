@@ -67,6 +67,7 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 	if (!request->m.left_ms)
 		return -ETIMEDOUT;
 
+	s->is_inherited = false;
 	request->is_claimed = true;
 	request->m.service = dmring_conn_service_number(c, request->m.service);
 	if (request->m.ref)

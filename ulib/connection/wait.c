@@ -69,12 +69,19 @@ static bool sleeper_covers_all(struct connection *c)
 	       earlier(c->sleep->until, next_timer(c)) == c->sleep->until;
 }
 
+static inline bool is_cut_short(struct connection *c, const struct waiter *w)
+{
+	return !left_ms(load_relaxed(&c->drain_until)) && w->ends_with_drain;
+}
+
 static inline void wake_those_done(struct connection *c, const struct waiter *self)
 {
 	struct waiter *w;
 
 	cds_list_for_each_entry(w, &c->waiters, node) {
-		if (w != self && w->needs.what && !load_relaxed(&w->is_woken) && w->is_done(c, w))
+		if (w == self || !w->needs.what || load_relaxed(&w->is_woken))
+			continue;
+		if (w->is_done(c, w) || is_cut_short(c, w))
 			dmring_conn_wake(c, w);
 	}
 }
@@ -174,7 +181,8 @@ static inline int sleep_once(struct connection *c, struct waiter *w, bool is_clo
 {
 	/* The background thread may be blocked, and then cannot pass on a dmring_wake(). */
 	if (!c->member)
-		return doze(c, w, earlier(earlier(w->deadline, next_timer(c)), deadline_in(LOOK_MS)));
+		return doze(c, w, earlier(w->deadline,
+					  earlier(next_timer(c), deadline_in(LOOK_MS))));
 	if (c->sleeper || !w->needs.what) {
 		find_sleeper(c);
 		return doze(c, w, w->deadline);
@@ -222,6 +230,8 @@ static inline int wait_in_list(struct connection *c, struct waiter *w)
 			return ret;
 		if (w->deadline && w->deadline <= now_ns())
 			return -ETIMEDOUT;
+		if (is_cut_short(c, w))
+			return dmring_fail(-ETIME, "%s", dmring_end_str(ETIME));
 
 		if (c->needy > !!w->needs.what)
 			wake_those_done(c, w);

@@ -16,7 +16,7 @@
 
 #define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
 #define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
-#define BRIEF_MS		100	/* a call that must not block waits so long for the daemon */
+#define BRIEF_MS		100	/* a call that must not block waits so long */
 #define LATE_NS			20000000	/* for the daemon to report a timeout */
 #define DETACH_MS		2000	/* after that, closing the connection ends the membership */
 
