@@ -375,7 +375,8 @@ static long ioc_offer(struct dmring_member *m, void __user *arg)
 
 	if (copy_argument(&args, arg, sizeof(args), args.why))
 		return -EFAULT;
-	if (args.flags & ~DMRING_OFFER_FLAGS || args.reserved)
+	if (args.flags & ~DMRING_OFFER_FLAGS || args.reserved ||
+	    (args.flags & DMRING_OFFER_IF_SPARE && !(args.flags & DMRING_OFFER_END)))
 		err = dmring_why(args.why, -EINVAL, BAD_FLAGS);
 	else
 		err = offer(m, &args, arg);

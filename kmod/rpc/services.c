@@ -192,6 +192,20 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 	put_service(ring, service);
 }
 
+/* Other hosts hold requests back while the server is at its limit. */
+static bool is_needed(const struct dmring_offer *offer)
+{
+	const struct dmring_member *m = offer->member;
+	u32 limit = READ_ONCE(m->slot.user->call_limit);
+	struct dmring_rpc *rpc = m->ring->rpc;
+
+	if (offer->service->members > 1 ||
+	    dmring_offers_first(&rpc->exchange.offers, offer->service->name))
+		return false;
+	return rpc->queue.users || (dmring_ring_is_network(m->ring) && limit &&
+				    m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit);
+}
+
 static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 {
 	struct dmring_offer *offer;
@@ -202,6 +216,9 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 	offer = m->attached ? find_offer(m, args->service) : NULL;
 	if (!m->attached) {
 		err = -ENOTCONN;
+	} else if (offer && args->flags & DMRING_OFFER_IF_SPARE && is_needed(offer)) {
+		err = dmring_why(args->why, -EBUSY, "requests wait for the last server of \"%s\"",
+				 args->service);
 	} else if (offer) {
 		end_offer(m->ring, offer);
 		dmring_rpc_retry(m->ring);

@@ -81,6 +81,35 @@ t_rolling() {
 	note "$(ids "$tmp"/client* | wc -l) calls"
 }
 
+about[last]='the last server finishes the backlog of another host before it ends'
+t_last() {
+	must hosts_start 2
+	must ring_up r 2
+	member 2 server ringctl serve r parallel 1 service s flock "$tmp/gate" cat
+	eventually 60 output_has '^r +s +2 ' on 1 ringctl service show r
+
+	spawn gate flock -F "$tmp/gate" sh -c 'echo closed; exec sleep 999'
+	expect_output gate closed
+	member 1 client python3 -uc 'if True:
+		import asyncio, dmring.aio
+		async def main():
+			ring = dmring.aio.connect("r", messages=False)
+			await ring.send("connected", confirm=True)
+			calls = asyncio.gather(*(ring.call("s", "x") for _ in range(30)))
+			await asyncio.sleep(0)
+			await ring.send("the ring has the requests", confirm=True)
+			print("sent")
+			print((await calls).count(b"x"))
+		asyncio.run(main())'
+	expect_output client ^sent
+
+	kill_member TERM server
+	eventually 60 fails output_has '^r +s +2 ' on 1 ringctl service show r
+	kill_member KILL gate
+	ended client server
+	equal 'replies' 30 "$(result client)"
+}
+
 about[recreated]='subscribers, publishers, servers and clients survive a recreated ring'
 t_recreated() {
 	local kind role all=()

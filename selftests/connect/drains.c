@@ -42,6 +42,29 @@ TEST(it_finishes_what_has_arrived)
 	}
 }
 
+TEST(the_last_server_finishes_the_backlog_within_its_limit)
+{
+	struct dmring_result *calls[20];
+	struct dmring *r, *client;
+
+	add_ring();
+	r = connection(SERVES("s"), .max_requests = 1);
+	client = connection();
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++)
+		calls[i] = begin(client, "s", "job");
+	publish(client, "t", "the ring has the requests");
+
+	ASSERT_OK(dmring_drain(r, WAIT_MS));
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
+		__u64 cap = expect_next(r, DMRING_REC_REQUEST, "job")->ref;
+
+		EXPECT_EQ(-ETIMEDOUT, next_within(r, 50));
+		ASSERT_OK(dmring_reply(r, cap, "done", 4));
+		expect_result(calls[i], 0, "done");
+	}
+	EXPECT_EQ(-ESHUTDOWN, next_within(r, WAIT_MS));
+}
+
 TEST(an_unanswered_request_makes_it_time_out)
 {
 	struct dmring *r;

@@ -9,21 +9,30 @@
 #include "connection.h"
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
+#define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
 #define STOP_MS		3000	/* dmring_detach() waits so long for a stopped dmring-host */
 
 typedef void job_fn(struct connection *c);
 
 static void withdraw_services(struct connection *c)
 {
+	bool only_spare = c->kernel && c->drain_step == DRAIN_NONE, has_none;
 	struct dmring *member = c->member;
 
 	pthread_mutex_unlock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
-	dmring_conn_withdraw_all(c, member);
+	has_none = dmring_conn_withdraw_all(c, member, only_spare);
 	pthread_mutex_unlock(&c->settings_lock);
 	pthread_mutex_lock(&c->lock);
 
-	c->drain_step = DRAIN_SERVING;
+	c->drain_step = has_none ? DRAIN_SERVING : DRAIN_FETCHING;
+	if (!has_none) {
+		int half = left_ms(load_relaxed(&c->drain_until)) / 2;
+
+		c->background.fetch_until = deadline_in(half < FETCH_MS ? half : FETCH_MS);
+		dmring_conn_set_limit(c, DMRING_CALLS_MAX);
+		dmring_conn_set_full(c, false);
+	}
 	dmring_conn_wake_all(c);
 }
 
@@ -32,6 +41,8 @@ static job_fn *next_job(struct connection *c)
 	if (c->lost_member)
 		return dmring_conn_free_lost_member;
 	if (load_relaxed(&c->drain_until) && c->drain_step == DRAIN_NONE)
+		return withdraw_services;
+	if (c->drain_step == DRAIN_FETCHING && c->background.fetch_until <= now_ns())
 		return withdraw_services;
 	if (c->member)
 		return c->is_restored || c->is_dormant ? NULL : dmring_conn_resume;
@@ -45,7 +56,7 @@ static struct needs own_needs(struct connection *c)
 
 	if (d->ours >= 0 && !d->is_readable)
 		needs.what |= NEED_READ;
-	if (!cds_list_empty(&c->queue.waiting))
+	if (!cds_list_empty(&c->queue.waiting) || c->drain_step == DRAIN_FETCHING)
 		needs.what |= NEED_REPLY;
 	return c->is_final ? (struct needs){ } : needs;
 }
@@ -81,6 +92,8 @@ static void watch(struct connection *c)
 	w->is_done = has_work;
 	w->needs = own_needs(c);
 	w->deadline = c->member || c->is_final ? deadline_in(LOOK_MS) : c->background.retry_at;
+	if (c->drain_step == DRAIN_FETCHING)
+		w->deadline = earlier(w->deadline, c->background.fetch_until);
 
 	dmring_conn_wait(c, w);
 	check_member(c);

@@ -300,7 +300,8 @@ struct descriptor {
  * @has_stopped: the thread no longer uses the member
  * @is_orphan: dmring_detach() has returned, so the thread frees the connection with @free
  * @attempts: number of finished attempts to attach or to restore
- * @retry_at: the time of the next one (ns)
+ * @fetch_until: the end (ns) of DRAIN_FETCHING
+ * @retry_at: the time of the next attempt (ns)
  * @denied_since: when the attempts began to fail for a cause that needs an administrator, or 0
  */
 struct background {
@@ -313,12 +314,13 @@ struct background {
 	void (*free)(struct connection *c);
 
 	__u64 attempts;
+	__u64 fetch_until;
 	__u64 retry_at;
 	unsigned int backoff_ms;
 	__u64 denied_since;
 };
 
-enum drain_step { DRAIN_NONE, DRAIN_SERVING, DRAIN_READING, DRAIN_FLUSHING };
+enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAIN_FLUSHING };
 
 /**
  * struct connection - the handle of dmring_connect()
@@ -491,7 +493,12 @@ static inline struct waiter waiter_for(const struct connection *c, condition_fn 
 /* Whether the program gets nothing but replies */
 static inline bool reads_only_replies(const struct connection *c)
 {
-	return c->is_paused || c->drain_step == DRAIN_FLUSHING;
+	if (c->is_paused || c->drain_step == DRAIN_NONE)
+		return c->is_paused;
+
+	/* The ring no longer keeps the limit. */
+	return c->drain_step == DRAIN_FLUSHING ||
+	       (c->opts.max_requests && c->serving.count >= c->opts.max_requests);
 }
 
 /* wake.c. Sleep without the lock until @w is woken, or until @until (ns). Returns 0 or -EINTR. */
@@ -512,6 +519,7 @@ void dmring_conn_show_hangup(struct connection *c);
 /* inbox.c. Copy @m, or append its data to *@item if that is not NULL. False: out of memory. */
 bool dmring_conn_copy(struct connection *c, struct item **item, const struct dmring_msg *m);
 void dmring_conn_free_item(struct connection *c, struct item *item);
+void dmring_conn_set_full(struct connection *c, bool is_full);
 void dmring_conn_push(struct connection *c, struct item *item, bool at_front);
 void dmring_conn_remove(struct connection *c, struct item *item);
 void dmring_conn_discard(struct connection *c, struct item *item);
@@ -521,6 +529,7 @@ void dmring_conn_empty_inbox(struct connection *c);
 /* serving.c. Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
 int dmring_conn_begin_serving(struct connection *c, struct item *request);
 void dmring_conn_end_serving(struct connection *c, __u64 cap);
+void dmring_conn_set_limit(struct connection *c, unsigned int limit);
 /* Whether a request that has not expired is in progress */
 bool dmring_conn_is_serving(struct connection *c);
 
@@ -538,7 +547,8 @@ int dmring_conn_add_setting(struct connection *c, struct dmring *member, enum se
 			    const void *name, size_t len, __u32 *number);
 int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum setting_kind kind,
 			       const void *name, size_t len);
-void dmring_conn_withdraw_all(struct connection *c, struct dmring *member);
+/* Returns false if @only_spare, for a kernel ring, has kept a service that has a backlog. */
+bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare);
 /* Give a new @member the status and the ballot. */
 int dmring_conn_begin_member(struct connection *c, struct dmring *member);
 /* Give it the subscriptions that it lacks, and maybe the services. */

@@ -4,6 +4,7 @@
  *
  *   DRAIN_NONE       the background thread withdraws the services. The ring then passes the
  *                    requests that are on their way to other servers
+ *   DRAIN_FETCHING   only if there is no other server: the member takes the whole backlog first
  *   DRAIN_SERVING    the program answers the requests that have arrived
  *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
  *   DRAIN_FLUSHING   its own calls end, and its messages are confirmed
@@ -14,7 +15,7 @@ static bool has_requests(struct connection *c)
 {
 	struct item *item;
 
-	if (!dmring_conn_collect(c) || c->inbox.partial || dmring_conn_is_serving(c))
+	if (dmring_conn_is_serving(c) || !dmring_conn_collect(c) || c->inbox.partial)
 		return true;
 
 	cds_list_for_each_entry(item, &c->inbox.items, node) {
@@ -64,6 +65,7 @@ int dmring_conn_drain_error(const struct connection *c)
 {
 	static const char *const unfinished[] = {
 		[DRAIN_NONE] = "the services are not withdrawn yet",
+		[DRAIN_FETCHING] = "requests are still arriving",
 		[DRAIN_SERVING] = "requests are still unanswered",
 		[DRAIN_READING] = "messages are still unread",
 		[DRAIN_FLUSHING] = "calls are still in flight, or messages are unconfirmed",

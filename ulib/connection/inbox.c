@@ -85,7 +85,7 @@ bool dmring_conn_copy(struct connection *c, struct item **to, const struct dmrin
 	return true;
 }
 
-static void set_full(struct connection *c, bool is_full)
+void dmring_conn_set_full(struct connection *c, bool is_full)
 {
 	c->inbox.is_full = is_full;
 	if (!c->kernel)
@@ -104,8 +104,8 @@ void dmring_conn_push(struct connection *c, struct item *item, bool at_front)
 	inbox->bytes += sizeof(*item) + item->capacity;
 	inbox->replies += item->m.type == DMRING_REC_REPLY;
 
-	if (inbox->bytes > FULL_BYTES)
-		set_full(c, true);
+	if (inbox->bytes > FULL_BYTES && c->drain_step == DRAIN_NONE)
+		dmring_conn_set_full(c, true);
 }
 
 void dmring_conn_remove(struct connection *c, struct item *item)
@@ -121,7 +121,7 @@ void dmring_conn_remove(struct connection *c, struct item *item)
 	inbox->replies -= item->m.type == DMRING_REC_REPLY;
 
 	if (inbox->is_full && inbox->bytes < FULL_BYTES / 2)
-		set_full(c, false);
+		dmring_conn_set_full(c, false);
 }
 
 void dmring_conn_discard(struct connection *c, struct item *item)

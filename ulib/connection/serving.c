@@ -37,19 +37,27 @@ static bool make_room(struct serving *s)
 	return true;
 }
 
+void dmring_conn_set_limit(struct connection *c, unsigned int limit)
+{
+	c->serving.limit = limit;
+	if (!c->kernel)
+		return;
+
+	store_relaxed(&c->kernel->s.user->call_limit, limit);
+	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
+}
+
 static void raise_limit(struct connection *c)
 {
 	struct serving *s = &c->serving;
 
-	if (c->opts.max_requests || s->limit >= DMRING_CALLS_MAX || !c->kernel)
+	if (c->opts.max_requests || s->limit >= DMRING_CALLS_MAX)
 		return;
 	forget_expired(s);
 	if (2 * s->count <= s->limit)
 		return;
 
-	s->limit *= 2;
-	store_relaxed(&c->kernel->s.user->call_limit, s->limit);
-	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
+	dmring_conn_set_limit(c, 2 * s->limit);
 }
 
 int dmring_conn_begin_serving(struct connection *c, struct item *request)

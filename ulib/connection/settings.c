@@ -193,14 +193,23 @@ int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum
 }
 
 /* Withdrawing an offer fails only if the member is lost, and then it has none. */
-void dmring_conn_withdraw_all(struct connection *c, struct dmring *member)
+bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare)
 {
 	struct setting *s, *next;
+	bool has_none = true;
 
 	cds_list_for_each_entry_safe(s, next, &c->settings.all, node) {
-		if (s->key.kind == SET_SERVICE)
+		if (s->key.kind != SET_SERVICE)
+			continue;
+
+		if (!only_spare || !s->is_applied)
 			remove_setting(c, member, s);
+		else if (dmring_member_withdraw_spare(member, s->name))
+			destroy(c, s);
+		else
+			has_none = false;
 	}
+	return has_none;
 }
 
 void dmring_conn_free_settings(struct connection *c)

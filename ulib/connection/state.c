@@ -10,7 +10,7 @@
 static bool is_outdated(const struct item *item)
 {
 	if (item->m.type == DMRING_REC_REQUEST)
-		return item->m.ref && !item->is_claimed;	/* it goes to another server */
+		return !item->is_claimed;	/* it goes to another server */
 	return is_event(item, DMRING_EV_GAP) || is_event(item, DMRING_EV_DISCONNECTED);
 }
 
@@ -24,8 +24,6 @@ static void detach_inbox(struct connection *c)
 			continue;
 		}
 
-		if (item->m.type == DMRING_REC_REQUEST && !item->is_claimed)
-			item->m.service = dmring_conn_service_number(c, item->m.service);
 		item->is_claimed = true;
 		item->place.is_due = true;
 	}
