@@ -31,6 +31,7 @@ struct init_host {
  * @name: the ring
  * @dir: the directory of the files
  * @group: the group that may use the ring, or NULL
+ * @has_tls: the ring gets "encrypt tls"
  * @hosts: in the order of their node IDs
  * @count: number of @hosts
  * @shares_address: two hosts differ only in their ports
@@ -42,6 +43,7 @@ struct init {
 	const char *name;
 	const char *dir;
 	const char *group;
+	bool has_tls;
 	struct init_host hosts[DMRING_HOSTS_MAX];
 	unsigned int count;
 	bool shares_address;
@@ -50,12 +52,18 @@ struct init {
 	char state[PATH_MAX];
 };
 
-/* parse.c. init_parse() fills a zeroed @in, except for the paths. It resolves no host name. */
+/*
+ * parse.c. init_parse() fills @in, except for the paths. @in starts as zeros, with the default in
+ * @has_tls. It resolves no host name.
+ */
 extern const struct arg_spec init_options[];
 int init_parse(struct args *w, struct init *in);
 
 /* Checks that @text, which messages call @what, can be one word of a configuration file. */
 int init_check_word(const struct args *w, const char *what, const char *text);
+
+/* platform.c: would this user run the ring on the kernel module of this machine? */
+bool init_is_for_module(void);
 
 /* text.c */
 void init_print_conf(FILE *to, const struct init *in);

@@ -52,12 +52,29 @@ static int set_group(struct args *w, const struct arg_spec *d, void *to)
 	return init_check_word(w, "group", in->group);
 }
 
+static int set_encrypt(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct init *in = to;
+	const char *word;
+
+	if (args_require(w, &word, "\"%s\" needs a value: tls or wireguard", d->name))
+		return STATUS_USAGE;
+
+	in->has_tls = !strcasecmp(word, "tls");
+	if (in->has_tls || !strcasecmp(word, "wireguard"))
+		return STATUS_OK;
+	return args_invalid(w, word, "\"%s\": \"%s\" is neither tls nor wireguard", d->name, word);
+}
+
 const struct arg_spec init_options[] = {
 	ARG("dir", args_set_text, offsetof(struct init, dir), .value = "DIR",
 	    .help = "where to write the files (default: the current directory); the systemd\n"
 		    "units read /etc"),
 	ARG("group", set_group, 0, .value = "GROUP",
 	    .help = "let the users in this group send and receive"),
+	ARG("encrypt", set_encrypt, 0, .value = "tls|wireguard",
+	    .help = "tls needs dmring-host, and wireguard needs root (default: wireguard\n"
+		    "if root would use the kernel module here)"),
 	{ }
 };
 

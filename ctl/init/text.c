@@ -8,6 +8,13 @@
 #include "common/conf/recommended.h"
 #include "init.h"
 
+static void begin_ring_line(FILE *to, const struct init *in)
+{
+	conf_print_recommended(to, in->name, in->key);
+	if (in->has_tls)
+		fputs(" encrypt tls", to);
+}
+
 static void end_ring_line(FILE *to, const struct init *in)
 {
 	if (in->group)
@@ -26,7 +33,7 @@ static void print_optional_layers(FILE *to, const struct init *in)
 
 	fputs("\n# For \"ringctl run\", use this line instead of the first \"ring\" line.\n"
 	      "# Anyone who has the key can then run commands as root on every host.\n#", to);
-	conf_print_recommended(to, in->name, in->key);
+	begin_ring_line(to, in);
 	fputs(" functions", to);
 	end_ring_line(to, in);
 }
@@ -42,11 +49,13 @@ void init_print_conf(FILE *to, const struct init *in)
 	      "# auth required      Each link must prove that it knows the key.\n"
 	      "# quorum majority    The ring runs while more than half of its hosts do.\n"
 	      "# slow-host exclude  The ring runs without a host that stays far slower.\n", to);
+	if (in->has_tls)
+		fputs("# encrypt tls        Use TLS, not WireGuard. This needs dmring-host.\n", to);
 	if (in->group)
 		fputs("# group, mode        The users in this group may send and receive.\n", to);
 	else
 		fputs("#\n# To let other users use the ring, add \"group GROUP mode 0660\".\n", to);
-	conf_print_recommended(to, in->name, in->key);
+	begin_ring_line(to, in);
 	end_ring_line(to, in);
 
 	fputs("\n# The hosts. Each host finds itself here by its address.\n", to);
@@ -85,17 +94,29 @@ static void print_quorum(unsigned int hosts)
 		puts("A ring needs three hosts to survive the failure of one.");
 }
 
-static void print_start_units(void)
+static void print_encryption(const struct init *in)
 {
-	puts("3. Start ringd on every host, as root:\n"
-	     "     systemctl enable --now ringd\n"
-	     "   On a host without the kernel module, run these commands first:\n"
-	     "     export DMRING_HOST=/run/dmring-host/socket\n"
-	     "     echo DMRING_HOST=$DMRING_HOST >>/etc/default/dmring\n"
-	     "     systemctl enable --now dmring-host");
+	if (in->has_tls)
+		puts("\nTLS encrypts the links, so all hosts must run dmring-host. If a host uses the\n"
+		     "kernel module, first remove \"encrypt tls\" from the \"ring\" line.");
+	else
+		puts("\nWireGuard encrypts the links, which needs root. If all hosts run dmring-host,\n"
+		     "\"encrypt tls\" on the \"ring\" line needs neither WireGuard nor root.");
 }
 
-/* A ringd that runs as root rejects the files of another user, so only root can use the module. */
+static void print_start_units(const struct init *in)
+{
+	puts("3. Start ringd on every host, as root:");
+	if (!in->has_tls)
+		puts("     systemctl enable --now ringd\n"
+		     "   On a host without the kernel module, run these commands instead:");
+
+	puts("     export DMRING_HOST=/run/dmring-host/socket\n"
+	     "     echo DMRING_HOST=$DMRING_HOST >>/etc/default/dmring\n"
+	     "     systemctl enable --now dmring-host\n"
+	     "     systemctl enable --now ringd");
+}
+
 static void print_start_in_shell(const struct init *in)
 {
 	puts("3. On every host, open a shell that needs no kernel module, and start ringd:\n"
@@ -103,7 +124,7 @@ static void print_start_in_shell(const struct init *in)
 	print_command("     ringd -c ", in->conf, "");
 	print_command(" -d ", in->state, " &\n");
 
-	if (!geteuid())
+	if (!in->has_tls && !geteuid())
 		puts("   To use the module, replace the first command with \"modprobe dmring\".");
 	puts("   For a system service, repeat \"ringctl init\" as root with \"dir /etc\".");
 }
@@ -113,10 +134,9 @@ void init_print_steps(const struct init *in)
 	printf("Wrote %s and %s.\n", in->key, in->conf);
 	printf("The ring's name is \"%s\".\n", in->name);
 	print_quorum(in->count);
+	print_encryption(in);
 
-	puts("\nEncryption needs root and a kernel with WireGuard. Without them, first add\n"
-	     "\"insecure\" to the \"ring\" line. The key then only authenticates the links.\n\n"
-	     "Next steps:\n"
+	puts("\nNext steps:\n"
 	     "1. Copy both files to the same paths on every host. Keep the key's mode 0600.");
 	if (in->shares_address)
 		puts("   Hosts that share a machine need their own state directory, and their\n"
@@ -126,7 +146,7 @@ void init_print_steps(const struct init *in)
 	print_command("     ringctl ports ", in->conf, "\n");
 
 	if (!strcmp(in->conf, CONF_DEFAULT))
-		print_start_units();
+		print_start_units(in);
 	else
 		print_start_in_shell(in);
 

@@ -30,7 +30,7 @@ CLIENT = ROOT / "selftests/table/client"
 # On the module, the hosts start with the last release, whose programs cannot use dmring-host.
 RELEASED = ROOT / "build/compat-3ca6985f"
 NEW_OPTIONS = r" slow-host \w+"  # which that release rejects
-INSECURE = "insecure" if ON_DAEMON else ""  # The machine's kernel may lack WireGuard.
+ENCRYPT = "encrypt tls" if ON_DAEMON else ""  # The module uses WireGuard.
 KEY = TMP / "dmring.key"
 DEFAULT_DEAD = int(re.findall(r"define DMRING_DEFAULT_DEAD_MS\s+(\d+)",
                               (ROOT / "include/uapi/linux/dmring_netlink.h").read_text())[0])
@@ -165,7 +165,7 @@ class Host:
 
         nodes[self.node] = self
         (self.dir / "new").write_text(
-            f"{line} {INSECURE} functions {settings['options']}\n" +
+            f"{line} functions {settings['options']}\n" +
             "".join(f"ring {table} like fleet order {ORDER}\n" for table in TABLES) +
             "".join(f"peer fleet node {h.node} addr {h.name}:7700\n" for h in members()))
         (self.dir / "new").rename(self.dir / "conf")
@@ -307,7 +307,7 @@ def create():
 
     switch = network.create()
     hosts.extend(Host(number, is_old=not ON_DAEMON) for number in range(1, HOSTS + 1))
-    sh(f"ringctl init fleet {' '.join(host.name for host in hosts)} dir {TMP}")
+    sh(f"ringctl init fleet {' '.join(host.name for host in hosts)} dir {TMP} {ENCRYPT}")
     for host in hosts:
         host.install()
     return switch

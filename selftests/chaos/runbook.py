@@ -156,7 +156,7 @@ class Operator:
         actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
                    self.change_dead, self.rotate_key, self.add_or_remove_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
-        deck = []
+        deck = [self.rotate_key]  # Even the shortest run rotates the key.
         # The upgrade comes first, because the last release fails some of the other procedures.
         while not cluster.is_upgraded():
             time.sleep(self.random.uniform(0, max(end - now(), 0) / 10))

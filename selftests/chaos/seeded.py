@@ -11,7 +11,7 @@ import time
 import cluster
 import fleet
 import network
-from cluster import HISTORY, INSECURE, TMP, event, now
+from cluster import ENCRYPT, HISTORY, TMP, event, now
 from ktap import sh
 
 LOCK = "seeded"
@@ -23,7 +23,7 @@ failures = []
 
 class Host(cluster.Host):
     def configure(self):
-        (self.dir / "conf").write_text(f"ring seeded scope network key {TMP}/seeded.key {INSECURE} "
+        (self.dir / "conf").write_text(f"ring seeded scope network key {TMP}/seeded.key {ENCRYPT} "
                                        f"order safe join {hosts[0].name}\n")
 
     def commands(self):

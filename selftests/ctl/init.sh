@@ -15,7 +15,7 @@ about[files]='the files have the recommended options, each form of host, and saf
 t_files() {
 	mkdir "$dir"
 	(umask 0 && env -C "$dir" ringctl init r a.invalid 192.0.2.1:9 2001:DB8:0::1 '[::1]:8' group root) >"$tmp/out"
-	equal settings "ring r scope network key $key auth required quorum majority slow-host exclude group root mode 0660
+	equal settings "ring r scope network key $key auth required quorum majority slow-host exclude encrypt tls group root mode 0660
 peer r node 1 addr a.invalid:7700
 peer r node 2 addr 192.0.2.1:9
 peer r node 3 addr [2001:db8::1]:7700
@@ -32,6 +32,31 @@ peer r node 4 addr [::1]:8" "$(settings)"
 
 	mkdir -m 777 "$tmp/open"
 	refused 0 'warning.*chmod go-w' ringctl init r a dir "$tmp/open"
+}
+
+# chosen DEVICE MODULE COMMAND…: prints the encryption that COMMAND chooses on a machine with this
+# device and this installed module
+chosen() {
+	rm -rf "$dir"
+	mkdir -p "$tmp/$2/modules/$(uname -r)"
+	echo "updates/dkms/$2.ko.xz:" >"$tmp/$2/modules/$(uname -r)/modules.dep"
+
+	unshare --mount sh -c "mount -t overlay -o lowerdir=$tmp/$2:/lib lib /lib &&
+		mount -t tmpfs dev /dev && : >/dev/$1 && env -u DMRING_HOST ${*:3} dir $dir" >"$tmp/out" || return
+	settings | grep -ow tls || echo wireguard
+}
+
+about[encryption]='the ring gets TLS, unless root would use the module'
+t_encryption() {
+	equal 'no module' tls "$(chosen other other ringctl init r a)"
+	equal loaded wireguard "$(chosen dmring other ringctl init r a)"
+	equal installed wireguard "$(chosen other dmring ringctl init r a)"
+	equal 'a daemon' tls "$(chosen dmring dmring DMRING_HOST=@none ringctl init r a)"
+	equal 'a user' tls "$(chosen dmring dmring unshare --map-user=1000 ringctl init r a)"
+
+	equal 'on request' tls "$(chosen dmring dmring ringctl init r a encrypt tls)"
+	equal 'on request' wireguard "$(chosen other other ringctl init r a encrypt wireguard)"
+	refused 2 'neither tls nor wireguard' init r a encrypt none
 }
 
 about[layers]='the lines for a table and for functions are valid when uncommented'
@@ -124,10 +149,6 @@ t_steps() {
 	must hosts_start 3
 	init fleet "$(address 1)" "$(address 2)" "$(address 3)" >"$tmp/steps"
 	succeeds sh -c "$(step ports)"
-	if ! unshare -n ip link add probe type wireguard 2>/dev/null; then
-		note 'this kernel has no WireGuard, so the ring gets "insecure", as the steps say'
-		sed -i '/^ring/s/$/ insecure/' "$conf"
-	fi
 
 	follow_steps 1 "$(step send)"
 	follow_steps 2 "$(step recv) timeout 2"

@@ -237,7 +237,7 @@ about[recommended]="the README's \"ringctl init\" writes the lines that the guid
 t_recommended() {
 	local command page=README.md
 	command=$(documented 'ringctl init')
-	succeeds env PATH="$root/ctl:$PATH" sh -c "${command/\/etc/$tmp}"
+	succeeds env PATH="$root/ctl:$PATH" sh -c "${command/\/etc/$tmp} encrypt wireguard"
 
 	equal 'the lines of clusters.rst' "$(sed -En "s|$tmp|/etc|; /^[^#]/p" "$tmp/dmring.conf")" \
 		"$(sed -En 's/^    ((ring|peer) fleet )/\1/p' "$root/Documentation/user/clusters.rst")"

@@ -98,7 +98,6 @@ init_conf() {	# HOST…
 	rm -rf "$tmp/init"
 	succeeds ringctl init v "$@" dir "$tmp/init"
 	cp "$tmp/init/dmring.conf" "$tmp/conf"
-	! on_daemon || sed -i '/^ring/s/$/ insecure/' "$tmp/conf"
 	echo 'ring t like v order safe' >>"$tmp/conf"
 }
 

@@ -60,7 +60,7 @@ conf() {
 	command=$(sed -n "/^   ringctl init /s/host-1 host-2 host-3/$(seq -s ' ' -f host-%g "$1")/p" "$page")
 	rm -f /etc/dmring.{conf,key}
 
-	$command >/dev/null && sed -i '/^ring fleet /s/$/ insecure/' /etc/dmring.conf
+	$command encrypt wireguard >/dev/null && sed -i '/^ring fleet /s/$/ insecure/' /etc/dmring.conf
 }
 
 # all_run N COMMAND…: runs it on hosts 1 to N, then waits until all links are up
