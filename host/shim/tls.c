@@ -16,7 +16,7 @@
 /* The last record of a batch must fit, and a KeyUpdate that the configuration may have padded. */
 #define OUTPUT_SIZE	(BATCH_SIZE + 2 * (size_t)SSL3_RT_MAX_PACKET_SIZE)
 /* RFC 8446, 5.5 limits AES-GCM to 2^24.5 records for each key. OpenSSL does not count them. */
-#define RECORDS_PER_KEY	(1U << 16)
+#define RECORDS_PER_KEY	4096
 
 struct tls {
 	int fd;

@@ -14,13 +14,16 @@ set_keys() { (umask 077; printf '%s\n' "$@" >"$tmp/key"); }
 
 # conf N OPTIONS…: writes the file for hosts 1 to N. The option "keyed" encrypts the ring with
 # $tmp/key, which is created if it does not exist. $port_step gives each host its own port.
-# The machine's own kernel may lack WireGuard, so on dmring-host the key only authenticates.
+# The machine's own kernel may lack WireGuard, so on dmring-host the key only authenticates, unless
+# the options have "encrypt tls".
 conf() {
 	local h options
 	options="insecure $(small_log "${@:2}")"
 	if [[ $options = *keyed* ]]; then
 		[ -e "$tmp/key" ] || set_keys "$(ringctl key)"
-		on_daemon || options=${options#insecure }
+		if ! on_daemon || [[ $options = *encrypt* ]]; then
+			options=${options#insecure }
+		fi
 	fi
 	echo "ring v scope network order $order ${options/keyed/key $tmp/key}"
 	for ((h = 1; h <= $1; h++)); do

@@ -177,6 +177,7 @@ t_plain() {
 		refused 1 '"dum0" does not encrypt [(]type dummy' on 1 $add dev dum0
 		refused 1 'device "eth0" does not encrypt [(]type veth[)]' on 1 $add dev eth0
 		refused 1 'device "lo" does not encrypt [(]type none[)]' on 1 $add dev lo
+		refused 1 '"encrypt tls": the kernel module has no TLS' on 1 $add encrypt tls
 		refused 1 'set "dev" to a WireGuard device' on 1 $add
 		refused 1 'at most 15 bytes' on 1 $add dev a123456789b12345
 		refused 1 'no slash' on 1 $add dev a/b
