@@ -55,6 +55,10 @@ TABLES = {
     }, {"batches": "dmring-batch"}, 60),
     "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
                     {"dmring": OURS["dmring"]} | PEERS),
+    "tls": Table("time", on("encrypted3", {
+        "to the other two, 64 bytes": "1:2/64", "to the other two, 64 KiB": "1:2/64K",
+        "to all three, 64 bytes": "1:3/64", "to all three, 64 KiB": "1:3/64K", "request": "rt/64",
+    }), {"dmring": OURS["dmring"], "NATS": PEERS["NATS"]}),
 }
 # These need no server on the real hosts.
 REAL = Table("time", on("hosts3", STREAMS | REQUESTS),
