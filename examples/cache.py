@@ -19,24 +19,13 @@ class Cache:
     """Caches the files of the current directory"""
 
     def __init__(self, name: str) -> None:
-        self.name = name
         self.values: dict[str, str] = {}
         self.lock = threading.RLock()
-        self.ring = self.subscribe()
-
-    def subscribe(self) -> dmring.Ring:
-        """Subscribe before anything is loaded"""
-        while True:
-            try:
-                ring = dmring.Ring(self.name, echo=False)
-                ring.subscribe(TOPIC)
-                return ring
-            except OSError as error:
-                print(error, file=sys.stderr)
-                time.sleep(1)
+        self.ring = dmring.connect(name, echo=False)
+        self.ring.subscribe(TOPIC)      # before anything is loaded
 
     def apply_invalidations(self) -> None:
-        """Drop the entries that others have changed. After an error, that may be all of them."""
+        """Drop the entries that others have changed. After a gap, that may be all of them."""
         with self.lock:
             while True:
                 try:
@@ -45,18 +34,14 @@ class Cache:
                         return
                     self.values.pop(message.data.rstrip(b"\0").decode(errors="replace"), None)
                 except OSError as error:
+                    if error.errno != errno.EOVERFLOW:
+                        raise
                     self.values.clear()
-                    if error.errno != errno.EOVERFLOW:      # no gap: this member was evicted
-                        self.ring.close()
-                        self.ring = self.subscribe()
 
     def get(self, key: str) -> str:
         """Bypass the cache without a quorum. With one, the stream already has any earlier gap."""
         with self.lock:
-            try:
-                has_quorum = self.ring.has_quorum()
-            except OSError:
-                has_quorum = False
+            has_quorum = self.ring.has_quorum()
             self.apply_invalidations()
             if not has_quorum or key not in self.values:
                 self.values[key] = Path(key).read_text("utf-8") if Path(key).exists() else ""
@@ -71,7 +56,7 @@ class Cache:
         while True:
             try:
                 return self.ring.publish(TOPIC, key + "\0", timeout=1, confirm=True)
-            except OSError:
+            except (TimeoutError, ConnectionResetError):
                 time.sleep(0.1)
 
     def keep_reading(self) -> None:

@@ -6,6 +6,7 @@ count.py RING          serve word counts, and print the results that clients pub
 count.py RING FILE…    count the words of all files concurrently, on the ring's servers"""
 import asyncio
 import errno
+import signal
 import sys
 
 from dmring import aio
@@ -17,13 +18,17 @@ async def count(text: bytes) -> bytes:
 
 
 async def serve(name: str) -> None:
-    """Serve until the ring is deleted"""
-    with aio.Ring(name) as ring:
+    """Serve until SIGTERM, and finish the requests that have arrived"""
+    async with aio.connect(name) as ring:
+        loop = asyncio.get_running_loop()
+        loop.add_signal_handler(signal.SIGTERM, lambda: loop.create_task(ring.drain()))
         ring.serve("count", count)
+
         while True:
             try:
                 async for message in ring:
                     print(message.data.decode(), flush=True)
+                return
             except OSError as gap:
                 if gap.errno != errno.EOVERFLOW:
                     raise
@@ -54,10 +59,10 @@ async def words(ring: aio.Ring, path: str) -> None:
 async def main(name: str, paths: list[str]) -> None:
     """Run as a server if no files are given"""
     if not paths:
-        await serve(name)
-    with aio.Ring(name, messages=False) as ring:
+        return await serve(name)
+
+    async with aio.connect(name, messages=False) as ring:
         await asyncio.gather(*(words(ring, path) for path in paths))
-        await ring.flush()
 
 
 if __name__ == "__main__":

@@ -108,7 +108,7 @@ static const char *const gaps[] = {
 	[DMRING_GAP_VIEW] = "messages may be missing because this host was not in the ring",
 	[DMRING_GAP_MISSED] = "messages of another host may be missing because it was cut off",
 	[DMRING_GAP_NO_QUORUM] = "messages may be missing because this host has no quorum",
-	[DMRING_GAP_RECONNECTED] = "messages may be missing because this member was not attached",
+	[DMRING_GAP_RECONNECTED] = "messages may have been missed while the member was detached",
 };
 
 const char *dmring_gap_str(int reason)

@@ -246,14 +246,14 @@ to_full_disk() { on 1 "$examples/$1" "${@:2}" >/dev/full; }
 
 about[errors]='each example names a ring that is deleted or missing, and exits with status 1'
 t_errors() {
-	local name command names=(hello echo workqueue loadavg count.py)
+	local name command names=(hello echo workqueue loadavg)
 	ring
 	for name in "${names[@]}"; do
 		member 1 "$name" "$examples/$name" r
 	done
 	fed_member 1 chat "$examples/chat" r alice
 	expect_topic 1 chat.lobby
-	for name in echo primes count; do
+	for name in echo primes; do
 		eventually 60 output_has " $name " on 1 ringctl service show r
 	done
 	for name in hello loadavg; do

@@ -22,7 +22,7 @@ verdict 'pip builds a wheel from a git URL, and installs it'
 cat >"$tmp/shop.py" <<'T'
 import dmring
 
-ring = dmring.Ring("shop", messages=False)
+ring = dmring.connect("shop", messages=False)
 table = dmring.Table("shop", create=True)
 
 def application(request, start):

@@ -74,7 +74,7 @@ def test_calls_delay_no_other_thread():
             for request in requests:
                 server.reply(request, request.data * 2)
             equal([call.result() for call in calls], [b"00", b"11", b"22", b"33"])
-        has(sh(f"{TOP}/ctl/ringctl -j ring show news"), f'"members":{2 + THREADS},')
+        has(sh(f"{TOP}/ctl/ringctl -j ring show news"), '"members":2,')
         call = pool.submit(ring.call, "late")
         server.refuse(server.next(TIMEOUT), errno.EPERM, "not\nyou")
         with raises(PermissionError, "not you"):

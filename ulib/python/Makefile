@@ -25,7 +25,7 @@ build/_lib.c: build_lib.py
 	@mkdir -p build
 	$(QUIET_GEN)$(PYTHON) build_lib.py $@ >/dev/null
 
-dmring/_lib.abi3.so: build/_lib.c queue.h $(wildcard $(ULIB)/include/*.h) $(ULIB)/libdmring.so
+dmring/_lib.abi3.so: build/_lib.c queue.h ring.h $(wildcard $(ULIB)/include/*.h) $(ULIB)/libdmring.so
 	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring -lurcu-bp
 
 $(ULIB)/libdmring.so:

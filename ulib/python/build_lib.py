@@ -8,34 +8,33 @@ from cffi import FFI
 DECLARATIONS = """
 #define DMRING_NO_ECHO ...
 #define DMRING_SEND_ONLY ...
-#define DMRING_UNWILLING ...
-#define DMRING_CALLS ...
+#define DMRING_LAZY ...
+#define DMRING_NO_RECONNECT ...
+#define DMRING_INTERRUPT ...
+#define DMRING_CALLS_MAX ...
+#define DMRING_DIRECT_MAX ...
+#define DMRING_STATE_ATTACHED ...
+#define DMRING_STATE_CONNECTING ...
 #define DMRING_EVENTS ...
 #define DMRING_PROCESS ...
 #define DMRING_PREFIX ...
+#define DMRING_WAIT_READ ...
 #define DMRING_WAIT_WRITE ...
 #define DMRING_WHY_SIZE ...
 #define DMRING_REC_DATA ...
 #define DMRING_REC_EVENT ...
 #define DMRING_REC_REQUEST ...
 #define DMRING_REC_REPLY ...
-#define DMRING_REPLY_MORE ...
-#define DMRING_REPLY_RING ...
-#define DMRING_REPLY_UNKNOWN ...
 #define DMRING_REQUEST_IDEMPOTENT ...
 struct dmring_opts {
     size_t size;
     uint32_t flags;
     uint32_t scope;
-    uint32_t in_size;
-    uint32_t out_size;
+    size_t max_requests;
     ...;
 };
 struct dmring_msg {
-    const void *data;
-    size_t len;
     uint16_t type;
-    uint16_t own;
     uint64_t ref;
     uint32_t service;
     uint32_t flags;
@@ -50,42 +49,57 @@ struct dmring_ev {
     uint64_t arg;
     uint64_t arg2;
 };
+struct dmring_result {
+    int error;
+    const void *data;
+    size_t len;
+    const char *why;
+    ...;
+};
 struct dmring;
-int dmring_attach(struct dmring **r, const char *name, const struct dmring_opts *opts);
+int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts *opts,
+                   int timeout_ms);
+int dmring_state(struct dmring *r);
+uint64_t dmring_reconnects(struct dmring *r);
+int dmring_drain(struct dmring *r, int timeout_ms);
 int dmring_detach(struct dmring *r);
 struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
 const char *dmring_why(void);
-void dmring_why_clear(void);
 const char *dmring_event_str(int what);
-const char *dmring_end_str(int err);
-int dmring_send(struct dmring *r, const void *data, size_t len);
-int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms);
 uint64_t dmring_accepted(struct dmring *r);
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
 int dmring_flush(struct dmring *r, int timeout_ms);
-int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-                   size_t len);
-int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-                        size_t len, int timeout_ms);
 int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 int dmring_unsubscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
-const char *dmring_topic(const struct dmring_msg *m, size_t *len);
-int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms);
-int dmring_release(struct dmring *r);
+int dmring_pause(struct dmring *r, int is_paused);
 int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
 int dmring_wake(struct dmring *r);
 int dmring_offer(struct dmring *r, const char *service, uint32_t *handle);
-ssize_t dmring_call(struct dmring *r, const char *service, const void *data, size_t len,
-                    void *buf, size_t size, int timeout_ms);
+int dmring_withdraw(struct dmring *r, const char *service);
 int dmring_until(struct dmring *r);
-int dmring_call_queue(struct dmring *r, const char *service, const void *data, size_t len,
-                      uint64_t cookie, unsigned int flags, int timeout_ms);
-int dmring_reply(struct dmring *r, uint64_t cap, const void *data, size_t len);
+struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, const void *data,
+                                        size_t len, uint64_t cookie, unsigned int flags,
+                                        int timeout_ms);
+int dmring_call_wait(struct dmring_result *call, int timeout_ms);
+void dmring_call_end(struct dmring_result *call);
 int dmring_reply_wait(struct dmring *r, uint64_t cap, const void *data, size_t len,
                       int timeout_ms);
 int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why);
+
+#define RING_NOT_PLAIN ...
+struct received {
+    const struct dmring_msg *m;
+    const char *data;
+    size_t len;
+    const char *topic;
+    bool is_held;
+};
+int ring_receive(struct dmring *r, struct received *to, int timeout_ms);
+int64_t ring_epoch(struct dmring *r);
+int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
+                  size_t len, int timeout_ms);
 """
 
 TABLE_DECLARATIONS = """
@@ -168,6 +182,7 @@ void queue_wake(struct queue *q);
 void queue_free(struct queue *q);
 
 void free(void *memory);
+int pthread_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void));
 void urcu_bp_before_fork(void);
 void urcu_bp_after_fork_parent(void);
 void urcu_bp_after_fork_child(void);
@@ -175,5 +190,5 @@ void urcu_bp_after_fork_child(void);
 
 ffi = FFI()
 ffi.cdef(DECLARATIONS + TABLE_DECLARATIONS)
-ffi.set_source("dmring._lib", '#include <urcu/urcu-bp.h>\n#include "queue.h"')
+ffi.set_source("dmring._lib", '#include <urcu/urcu-bp.h>\n#include "queue.h"\n#include "ring.h"')
 ffi.emit_c_code(sys.argv[1])

@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """Pub/sub, RPC, tables and locks over a cluster message ring: a wrapper of libdmring(3).
 
-Ring and Table are the blocking interface. Threads may share them, and a child process may use
-those of its parent. aio.Ring and aio.Table are for asyncio.
+connect() returns a Ring. Ring and Table are the blocking interface. Threads may share them, and a
+child process may use those of its parent. aio.connect() and aio.Table are for asyncio.
 Payloads and topics are bytes; a str is encoded as UTF-8. Timeouts are in seconds, and None
 waits forever. Failures raise OSError with the library's error message; timeouts raise TimeoutError.
 """
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from dmring.ring import Event, Kind, Message, Ring
+from dmring.ring import Event, Kind, Message, Ring, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
-           "TableError", "Transaction", "Unavailable", "Watch"]
+           "TableError", "Transaction", "Unavailable", "Watch", "connect"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 
 if TYPE_CHECKING:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The asyncio interface: async for message in ring, await ring.call(…), ring.serve(…).
+"""The asyncio interface: connect(…), async for message in ring, await ring.call(…), ring.serve(…).
 
 Table, Watch and Lock are the asyncio versions of the classes in dmring.
 """
@@ -8,18 +8,21 @@ from __future__ import annotations
 import asyncio
 import errno
 import itertools
-import logging
-import os
-from collections import deque
+import weakref
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
+from time import monotonic
+from typing import TYPE_CHECKING, Any, AsyncIterator, Optional
 
-from dmring._lib import ffi, lib
-from dmring.base import (CONFIRM_SLICE, Data, Kind, Message, Topic, check, failure, milliseconds,
-                         refusal_text, sized_buffer)
-from dmring.member import Handle, Member
+from dmring._lib import lib
+from dmring.aio_inbox import Inbox
+from dmring.aio_server import Handler, Server
+from dmring.aio_writer import Writer
+from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
+from dmring.connection import (DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY, REQUEST,
+                               TIMED_OUT, error_of, post, reply_of)
+from dmring.member import Member
 
-__all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
+__all__ = ["Handler", "Kind", "Lock", "Message", "Ring", "Table", "Watch", "connect"]
 
 if TYPE_CHECKING:
     from dmring.aio_table import Lock, Table, Watch
@@ -33,311 +36,343 @@ else:
     def __dir__() -> list[str]:
         return sorted({*globals(), *__all__})
 
-Handler = Callable[[bytes], Awaitable[Optional[Data]]]
-LOG = logging.getLogger("dmring")
-INBOX_MAX = 1000    # messages buffered for "async for"; further ones stay in the ring
-UNREAD_MAX = 16 << 20   # bytes of messages kept if "async for" may never come
-MESSAGE_COST = 256  # bytes that one of those takes besides its data
-READ_BATCH = 64     # messages read before yielding to the event loop
-QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
-
-
-class _Call:
-    """A request in flight, and the reply parts received so far"""
-
-    def __init__(self) -> None:
-        self.end: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self.parts: list[bytes] = []
-
-
-def _reply_error(end: Message) -> OSError:
-    """Convert an error reply to an exception"""
-    if not end.flags & lib.DMRING_REPLY_RING:
-        text = end.data.decode(errors="replace")
-        return OSError(end.error,
-                       text or "the server refused the request: " + os.strerror(end.error))
-    text = ffi.string(lib.dmring_end_str(end.error)).decode()
-    if end.flags & lib.DMRING_REPLY_UNKNOWN:
-        return OSError(end.error, text + "; the outcome is unknown")
-    return OSError(end.error, text)
-
-
-def _cost(item: object) -> int:
-    return MESSAGE_COST + (len(item.data) if isinstance(item, Message) else 0)
-
-
-def _refusal_for(error: BaseException) -> tuple[int, str]:
-    """The errno and the text that a client gets for a handler's exception"""
-    if isinstance(error, asyncio.CancelledError):
-        return errno.ECANCELED, "the request handler was cancelled"
-    if isinstance(error, OSError) and error.errno in errno.errorcode:
-        return error.errno, str(error.strerror)
-    return errno.EIO, f"{type(error).__name__}: {error}"
+READ_BATCH = 64         # messages read before yielding to the event loop
+TURN_SECONDS = 0.001    # a task that never has to wait for the ring yields this often
+TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 
 
 class Ring(Member):
-    """A ring member for asyncio. Create, use and close it in one event loop.
+    """A ring member for asyncio, from connect(). Create, use and close it in one event loop.
+    Leaving "async with" drains and closes it.
 
     Pass messages=False if the program does not read broadcasts. Messages that "async for"
     has not consumed cause backpressure on the ring. Before the first "async for", that holds
     only for a subscriber that serves nothing. Others keep the last 16 MiB, and report the gap."""
 
-    def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
-                 echo: bool = True, events: bool = False, process: bool = False) -> None:
-        super().__init__(name, services=services, messages=messages, echo=echo, events=events,
-                         process=process)
+    def _start(self) -> None:
+        self._connection.follows_fork = False
         self._loop = asyncio.get_running_loop()
-        self._cookies = itertools.count(1)
-        self._calls: dict[int, _Call] = {}
-        self._handlers: dict[int, Handler] = {}
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._inbox: deque[Union[Message, OSError, None]] = deque()
-        self._arrived = asyncio.Event()
-        self._writable: Optional[asyncio.Future[None]] = None
-        self._confirming = asyncio.Lock()
         self._fd = self.fileno()
-        self._reading = False
-        self._iterating = False     # "async for" has started
-        self._unread = 0            # bytes in the inbox before "async for" has started
-        self._has_dropped = False   # "async for" has yet to report that
+        self._inbox = Inbox()
+        self._writer = Writer(self._connection, self._fd)
+        self._server = Server(self._connection, self._writer)
+
+        self._cookies = itertools.count(1)
+        self._calls: dict[int, tuple[Any, asyncio.Future[None]]] = {}   # with their announcements
+        # The task of each "async for"
+        self._loops: weakref.WeakKeyDictionary[Any, Any] = weakref.WeakKeyDictionary()
+        self._has_iterated = False
+        self._subscriptions = 0
+        self._drainers: set[Any] = set()    # the tasks that wait in drain()
+
+        self._is_paused = False
+        self._yield_at = 0.0
         self._timer: Optional[asyncio.TimerHandle] = None
-        self._update_reader()
+        self._loop.add_reader(self._fd, self._read)
+
+    async def __aenter__(self) -> Ring:
+        return self
+
+    async def __aexit__(self, kind: object, *_: object) -> None:
+        try:
+            await self.drain()
+        except OSError as error:
+            if kind is None:
+                raise
+            LOG.warning('cannot drain ring "%s": %s', self._connection.name, error)
+        finally:
+            self.close()
+
+    async def wait_connected(self, timeout: Optional[float] = None) -> None:
+        """Wait until this member is in its ring. A TimeoutError says what is missing."""
+        end = deadline(timeout)
+        while not self._connection.is_ready(end):
+            await asyncio.sleep(POLL_SECONDS)
+
+    async def drain(self, timeout: Optional[float] = DRAIN_SECONDS) -> None:
+        """Shut down gracefully: take no new requests, finish those that have arrived, and flush.
+
+        This waits for the handlers, for own calls, and for "async for" in other tasks, which ends
+        after what has arrived. In a handler, it returns at once."""
+        connection, task = self._connection, asyncio.current_task()
+        if connection.closed:
+            return
+        end = connection.begin_drain(timeout)
+        self._set_timer()
+        if task in self._server.tasks:
+            return
+
+        self._drainers.add(task)
+        try:
+            await self._await_idle(end)
+        finally:
+            self._drainers.discard(task)
+
+        connection.check_end()
+        if not connection.closed:
+            await self.flush(end - monotonic())
 
     def close(self) -> None:
-        """Leave the ring. "async for" ends, and pending calls fail."""
-        if not self._handle.closed:
-            self._loop.remove_reader(self._fd)
-            self._on_writable()
-            if self._timer:
-                self._timer.cancel()
-            self._end(OSError(errno.ENOTCONN, "the ring handle was closed"), None)
-            for task in self._tasks:
+        """Leave the ring at once. "async for" ends, calls fail, and handlers are cancelled."""
+        if not self._connection.closed:
+            self._stop_reading()
+            self._writer.wake()
+            while self._calls:
+                lib.dmring_call_end(self._calls.popitem()[1][0])
+
+            if self._server.tasks:
+                LOG.warning('closing ring "%s" cancels %d request handlers; drain() waits for them',
+                            self._connection.name, len(self._server.tasks))
+            for task in self._server.tasks:
                 task.cancel()
-        super().close()
+        self._connection.close()
+
+    def offer(self, service: str) -> int:
+        number = super().offer(service)
+        self._server.handlers.pop(number, None)     # of a withdrawn service
+        return number
+
+    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+        super().subscribe(topic, prefix=prefix)
+        self._subscriptions += 1
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._update_reader()
+        self._subscriptions -= 1
+        self._pause(False)
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False) -> None:
-        """Broadcast to all members, waiting for buffer space if necessary.
+        """Broadcast to all members, waiting for buffer space or the connection if necessary.
 
         confirm=True also waits until the message can no longer be lost, like flush()."""
-        await asyncio.wait_for(self._post(
-            confirm, lambda: lib.dmring_send(self._r, *sized_buffer(data))), timeout)
+        data = as_buffer(data)
+        result = TIMED_OUT if confirm else post(self._connection.pointer or NULL, NULL, 0,
+                                                data, len(data), 0)
+        if result < 0 or monotonic() > self._yield_at:
+            await self._finish_post(result, NULL, data, timeout, confirm)
 
     async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
                       confirm: bool = False) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
-        await asyncio.wait_for(self._post(
-            confirm, lambda: lib.dmring_publish(self._r, *sized_buffer(topic),
-                                                *sized_buffer(data))), timeout)
+        topic, data = as_buffer(topic), as_buffer(data)
+        result = TIMED_OUT if confirm else post(self._connection.pointer or NULL, topic, len(topic),
+                                                data, len(data), 0)
+        if result < 0 or monotonic() > self._yield_at:
+            await self._finish_post(result, topic, data, timeout, confirm)
 
     async def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
         once, here or by the next send. Tasks that share a Ring pass confirm=True instead."""
-        last = lib.dmring_accepted(self._r)
-
-        def attempt() -> Any:
-            """Other tasks may keep sending, so a flush of everything might never end."""
-            result = lib.dmring_flush(self._r, 0)
-            if result != -errno.ETIMEDOUT:
-                return result
-            return lib.dmring_confirm(self._r, max(last, 1), last, 0)
-
-        await asyncio.wait_for(self._confirm(attempt), timeout)
+        connection = self._connection
+        await self._writer.write(deadline(timeout), connection.flush, connection.accepted())
+        await self._take_turns()
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
                    idempotent: bool = False) -> bytes:
         """Send a request to one server of the service, and return the reply (RPC).
 
-        While all servers are full, the request is retried on any host and blocks nothing else.
-        An idempotent request may be passed to another server if its server dies."""
-        cookie, call = next(self._cookies), _Call()
-        flags = lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0
-        check(lib.dmring_call_queue(self._r, service.encode(), *sized_buffer(data), cookie, flags,
-                                    milliseconds(timeout)))
-        self._calls[cookie] = call
-        self._update_reader()
+        While all servers are full, the request waits and blocks nothing else. If the call is
+        cancelled meanwhile, the request never runs. An idempotent request is repeated if its
+        server dies or the connection is lost."""
+        cookie, announced = next(self._cookies), self._loop.create_future()
+        call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
+        self._calls[cookie] = call, announced
         try:
-            await call.end
+            if not self._connection.end:
+                self._set_timer()
+                await announced
+            # After the end of the stream, the library announces nothing.
+            while not self._connection.closed and lib.dmring_call_wait(call, 0):
+                await asyncio.sleep(TURN_SECONDS)
+
+            if self._connection.closed:
+                raise self._connection.failure(-errno.ENOTCONN)
+            if call.error:
+                raise error_of(call, reply_of(call))
+            return reply_of(call)
         finally:
-            del self._calls[cookie]
-        return b"".join(call.parts)
+            if self._calls.pop(cookie, None) and not self._connection.closed:
+                lib.dmring_call_end(call)
 
     def serve(self, service: str, handler: Handler) -> None:
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
 
         Any failure rejects the request. The client gets the exception's text, and the errno of an
-        OSError or else EIO. A reply over 60 KiB gives it EMSGSIZE."""
-        self._handlers[self.offer(service)] = handler
-        self._update_reader()
+        OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
+        self._server.handlers[self._offer(service)] = handler
+        self._pause(False)
 
     async def reply(self, request: Message, data: Data) -> None:
         """Reply to a request that "async for" has returned, once"""
-        await self._answer(lambda: lib.dmring_reply(self._r, request.ref, *sized_buffer(data)))
+        await self._writer.answer(self._connection.reply, request, data)
 
     async def refuse(self, request: Message, error: int, why: str = "") -> None:
         """Reject such a request. The client gets the errno, and up to 127 bytes of why."""
-        await self._answer(
-            lambda: lib.dmring_refuse_why(self._r, request.ref, error, refusal_text(why)))
+        await self._writer.answer(self._connection.refuse, request, error, why)
 
-    async def __aiter__(self) -> AsyncIterator[Message]:
-        self._iterating = True
-        if self._has_dropped:
-            self._has_dropped = False
-            raise OSError(errno.EOVERFLOW, "messages were dropped before the first was read")
-        while True:
-            while not self._inbox:
-                self._arrived.clear()
-                await self._arrived.wait()
-            message = self._inbox.popleft()
-            if message is None:
-                return
-            self._update_reader()
-            if isinstance(message, OSError):
-                raise message
-            yield message
+    def __aiter__(self) -> AsyncIterator[Message]:
+        """Iterate over incoming messages until close() or the end of a drain.
 
-    def _attached(self) -> Handle:
-        if self._handle.inherited:
-            raise OSError(errno.ENOTCONN, "an aio.Ring belongs to the event loop of the parent "
-                          "process; create it after fork()")
-        return self._handle
+        Raises OSError with EOVERFLOW where messages may be missing. A new loop may then go on."""
+        messages = self._messages()
+        self._loops[messages] = asyncio.current_task(self._loop)
+        return messages
 
-    async def _answer(self, attempt: Callable[[], Any]) -> None:
-        """The client may still be waiting when the quorum returns."""
-        while True:
-            try:
-                return await self._retry_when_full(attempt)
-            except OSError as error:
-                if error.errno != errno.ENOLINK:
-                    raise
-            await asyncio.sleep(QUORUM_PAUSE)
+    async def _messages(self) -> AsyncIterator[Message]:
+        connection, inbox = self._connection, self._inbox
+        self._has_iterated = True
+        while inbox.items or not (connection.end or connection.closed):
+            if self._is_paused:
+                self._pause(False)
 
-    async def _post(self, confirm: bool, send: Callable[[], Any]) -> None:
-        await self._retry_when_full(send)
+            if not inbox.items:
+                await inbox.wait()
+            elif message := inbox.get():
+                yield message
+                if inbox.items and monotonic() > self._yield_at:
+                    await self._take_turns()
+
+        if connection.inherited:
+            raise connection.failure(-errno.ENOTCONN)
+        connection.check_end()
+
+    async def _take_turns(self) -> None:
+        """Let other tasks run, or cancel this one. The ring also sees a slow reader's progress."""
+        if monotonic() > self._yield_at:
+            await asyncio.sleep(0)
+            self._yield_at = monotonic() + TURN_SECONDS
+
+    async def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
+                           confirm: bool) -> None:
+        connection, end = self._connection, deadline(timeout)
+        numbers: list[int] = []
+        if result in PENDING:
+            await self._writer.write(end, connection.post, topic, data, numbers)
+        else:
+            connection.check(result)
+
         if confirm:
-            number = lib.dmring_accepted(self._r)
-            await self._confirm(lambda: lib.dmring_confirm(self._r, number, number, 0))
+            await self._writer.write(end, connection.confirm, *numbers)
+        await self._take_turns()
 
-    async def _confirm(self, attempt: Callable[[], Any]) -> None:
-        """The descriptor reports one confirmation at a time, so tasks wait in their order."""
-        async with self._confirming:
-            await self._retry_when_full(attempt, errno.ETIMEDOUT)
+    async def _await_idle(self, end: float) -> None:
+        """If nothing reads the requests of offer(), close() passes them to other servers."""
+        connection, pause = self._connection, TURN_SECONDS
+        while not connection.closed and (self._server.tasks or self._calls or self._has_reader()
+                                         or not (connection.end or self._has_offered)):
+            if monotonic() > end:
+                connection.check_end()
+                raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
+                                   "reader is still busy, or messages are unconfirmed")
+            self._pause(False)
+            await asyncio.sleep(pause)
+            pause = min(2 * pause, POLL_SECONDS)
 
-    async def _retry_when_full(self, attempt: Callable[[], Any], busy: int = errno.EAGAIN) -> None:
-        """Repeat attempt whenever the descriptor is writable, while it fails with busy"""
-        while (result := attempt()) == -busy:
-            if self._process:
-                await asyncio.sleep(0.001)      # process scope does not signal POLLOUT
-                continue
-            if self._writable is None or self._writable.done():
-                self._writable = self._loop.create_future()
-                self._loop.add_writer(self._fd, self._on_writable)
-            # Another task's failed send makes the descriptor wait for space instead.
-            await asyncio.wait([self._writable],
-                               timeout=None if busy == errno.EAGAIN else CONFIRM_SLICE)
-        check(result)
-
-    def _on_writable(self) -> None:
-        self._loop.remove_writer(self._fd)
-        if self._writable and not self._writable.done():
-            self._writable.set_result(None)
+    def _has_reader(self) -> bool:
+        """Is a task in "async for", and not waiting for the drain?"""
+        return any(messages.ag_frame and task and not task.done() and task not in self._drainers
+                   for messages, task in self._loops.items())
 
     def _expects_reader(self) -> bool:
         """Otherwise "async for" may never come, and backpressure would stop the ring for good."""
-        return (self._iterating or len(self._services) > len(self._handlers)
-                or bool(self._subscriptions) and not self._handlers)
+        if self._has_offered:
+            return True
+        if self._drainers:
+            return self._has_reader()
+        return self._has_iterated or bool(self._subscriptions) and not self._server.handlers
 
-    def _update_reader(self) -> None:
-        """Pause reading while the inbox is full, unless a call is waiting for its reply"""
-        if self._handle.closed:
-            return
-        wanted = len(self._inbox) < INBOX_MAX or bool(self._calls) or not self._expects_reader()
-        if wanted and not self._reading:
-            self._loop.add_reader(self._fd, self._read)
-        elif self._reading and not wanted:
-            self._loop.remove_reader(self._fd)
-        self._reading = wanted
-        self._set_timer(lib.dmring_until(self._r))
+    def _is_full(self) -> bool:
+        """A request that is taken before a reader wants it cannot go to another server."""
+        inbox = self._inbox
+        if self._has_offered and self._connection.is_lasting and not self._server.handlers:
+            if inbox.deadlines or not inbox.waiting:
+                return True
+        return inbox.is_full() and self._expects_reader()
 
-    def _set_timer(self, until_ms: int) -> None:
-        """Read again within until_ms; a negative value needs no timer"""
-        when = self._loop.time() + until_ms / 1000
-        if until_ms < 0 or (self._timer and self._timer.when() <= when):
+    def _pause(self, is_paused: bool) -> None:
+        """Resuming is always safe, because each read decides again."""
+        if is_paused != self._is_paused:
+            self._is_paused = is_paused
+            lib.dmring_pause(self._r, is_paused)
+
+    def _set_timer(self) -> None:
+        """Read again when the library has a deadline, or to see whether handlers have ended"""
+        is_overloaded = len(self._server.tasks) >= TASKS_MAX
+        seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
+        if seconds < 0 or self._connection.end:
             return
+
+        when = self._loop.time() + seconds
         if self._timer:
+            if self._timer.when() <= when:
+                return
             self._timer.cancel()
         self._timer = self._loop.call_at(when, self._on_timer)
 
     def _on_timer(self) -> None:
-        """Drive retries and deadlines, even if nothing has arrived"""
         self._timer = None
         self._read()
 
     def _read(self) -> None:
+        self._pause(self._is_full() or len(self._server.tasks) >= TASKS_MAX)
+        self._read_batch()
+        self._connection.observe()
+        self._set_timer()
+
+    def _read_batch(self) -> None:
+        """Handlers that never wait get one request at a time, so other servers get the rest."""
+        take, tasks = self._connection.take, self._server.tasks
+        most_tasks = 2 * len(tasks)
         for _ in range(READ_BATCH):
-            result, message = self._take(0)
-            if message is None:
-                if result == -errno.EOVERFLOW:
-                    self._put(failure(result))
-                elif result != -errno.ETIMEDOUT:
-                    self._loop.remove_reader(self._fd)
-                    self._end(failure(result), failure(result))
-                    return
-                break
-            if message.kind == Kind.REPLY:
-                self._replied(message)
-            elif message.kind == Kind.REQUEST and message.service in self._handlers:
-                task = self._loop.create_task(self._serve(message))
-                self._tasks.add(task)
-                task.add_done_callback(self._tasks.discard)
+            result = take(0)
+            if type(result) is int:
+                return self._on_error(result)
+            if result.kind is REPLY:
+                self._announce(result.ref)
+                continue
+
+            if result.kind is REQUEST:
+                self._on_request(result)
             else:
-                self._put(message)
-        self._update_reader()
+                self._inbox.put(result)
+            if len(tasks) > most_tasks or self._is_full():
+                return
 
-    def _put(self, item: Union[Message, OSError, None]) -> None:
-        self._inbox.append(item)
-        self._arrived.set()
-        if self._iterating:
-            return
-        self._unread += _cost(item)
-        while self._unread > UNREAD_MAX and len(self._inbox) > 1:
-            if not self._has_dropped:
-                LOG.warning("dropping the oldest messages because nothing reads this ring; "
-                            "read with \"async for\", or pass messages=False")
-            self._has_dropped = True
-            self._unread -= _cost(self._inbox.popleft())
+    def _on_request(self, request: Message) -> None:
+        end = self._connection.request_deadline()
+        if request.service in self._server.handlers:
+            self._server.start(request, end)
+        else:
+            self._inbox.deadlines.append(end)
+            self._inbox.put(request)
 
-    def _end(self, error: OSError, last: Optional[OSError]) -> None:
-        for call in self._calls.values():
-            if not call.end.done():
-                call.end.set_exception(error)
-        self._put(last)
+    def _on_error(self, result: int) -> None:
+        connection = self._connection
+        if result == -errno.EOVERFLOW:
+            self._inbox.put(connection.failure(result))
+        elif result not in PENDING:
+            connection.end = connection.failure(result)
+            self._stop_reading()
+            if result != DRAINED:
+                LOG.error('no longer reading or serving ring "%s": %s', connection.name,
+                          connection.end.strerror)
 
-    def _replied(self, message: Message) -> None:
-        call = self._calls.get(message.ref)
-        if call is None or call.end.done():
-            return      # the caller is no longer waiting
-        call.parts.append(message.data)
-        if message.error:
-            call.end.set_exception(_reply_error(message))
-        elif not message.flags & lib.DMRING_REPLY_MORE:
-            call.end.set_result(None)
+    def _announce(self, cookie: int) -> None:
+        """The call may have been cancelled."""
+        if cookie in self._calls and not self._calls[cookie][1].done():
+            self._calls[cookie][1].set_result(None)
 
-    async def _serve(self, request: Message) -> None:
-        try:
-            data = await self._handlers[request.service](request.data)
-            if request.ref:
-                await self.reply(request, b"" if data is None else data)
-        except (Exception, asyncio.CancelledError) as error:
-            if self._handle.closed:
-                return      # the ring tells the client
-            if not isinstance(error, OSError) or error.errno == errno.EMSGSIZE:
-                LOG.exception("a request handler failed")
-            if request.ref:
-                await self.refuse(request, *_refusal_for(error))
+    def _stop_reading(self) -> None:
+        self._loop.remove_reader(self._fd)
+        if self._timer:
+            self._timer.cancel()
+
+        self._inbox.wake()
+        for cookie in self._calls:
+            self._announce(cookie)
+
+
+connect = Ring.connect

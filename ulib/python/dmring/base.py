@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import enum
 import errno
+import logging
+import math
 import os
+import time
 from typing import Any, NamedTuple, Optional, Union
 
 from dmring._lib import ffi, lib
@@ -12,7 +15,7 @@ from dmring._lib import ffi, lib
 Data = Union[str, bytes, bytearray, memoryview]
 Topic = Data
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
-CONFIRM_SLICE = 0.05    # seconds after which a wait for a confirmation is renewed
+LOG = logging.getLogger("dmring")
 
 
 class Kind(enum.IntEnum):
@@ -71,7 +74,8 @@ def failure(err: int, text: str = "") -> OSError:
     """Convert a negative result of the library to an exception"""
     if not text and -err not in NO_MESSAGE:
         text = ffi.string(lib.dmring_why()).decode(errors="replace")
-    return OSError(-err, text or os.strerror(-err))
+    kind = TimeoutError if err == -errno.ETIME else OSError
+    return kind(-err, text or os.strerror(-err))
 
 
 def check(result: int) -> int:
@@ -86,10 +90,21 @@ def milliseconds(seconds: Optional[float]) -> int:
     return -1 if seconds is None else max(0, -int(-seconds * 1000 // 1))
 
 
-def sized_buffer(data: Data) -> tuple[Any, int]:
-    """Convert a topic or a payload to the library's two arguments; a str becomes UTF-8"""
-    buffer = ffi.from_buffer(data.encode() if isinstance(data, str) else data)
-    return buffer, len(buffer)
+def time_limit(seconds: Optional[float]) -> int:
+    """Like milliseconds(), but a time that does not fit an int is no limit"""
+    return -1 if seconds is None or seconds >= 2**31 // 1000 else milliseconds(seconds)
+
+
+def deadline(seconds: Optional[float]) -> float:
+    """Convert a timeout to a time of time.monotonic()"""
+    return math.inf if seconds is None else time.monotonic() + seconds
+
+
+def as_buffer(data: Data) -> Any:
+    """Convert a topic or a payload for the library; len() then counts bytes"""
+    if type(data) is bytes:
+        return data
+    return data.encode() if isinstance(data, str) else ffi.from_buffer(data)
 
 
 def refusal_text(why: str) -> bytes:

@@ -9,6 +9,7 @@ import weakref
 from typing import Any, Callable, Optional, TypeVar
 
 from dmring._lib import ffi, lib
+from dmring.base import check
 
 _roots: weakref.WeakSet[Resource] = weakref.WeakSet()
 
@@ -115,11 +116,12 @@ class Resource:
 
 
 def _after_fork() -> None:
-    lib.urcu_bp_after_fork_child()
     for root in list(_roots):
         root.leave_to_parent()
 
 
-# Without liburcu's hooks, a child could wait forever for a reader that was not forked.
-os.register_at_fork(before=lib.urcu_bp_before_fork, after_in_parent=lib.urcu_bp_after_fork_parent,
-                    after_in_child=_after_fork)
+# Without liburcu's hooks, a child could wait forever for a reader that was not forked. They are
+# registered before those of libdmring, so that fork() takes the locks of the connections first.
+check(-lib.pthread_atfork(*(ffi.addressof(lib, f"urcu_bp_{hook}")
+                            for hook in ("before_fork", "after_fork_parent", "after_fork_child"))))
+os.register_at_fork(after_in_child=_after_fork)

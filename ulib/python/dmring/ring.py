@@ -3,206 +3,275 @@
 from __future__ import annotations
 
 import errno
-import math
-import threading
+import itertools
 import time
-from contextlib import contextmanager, suppress
+import weakref
+from functools import partial
 from typing import Any, Callable, Iterator, Optional
 
-from dmring._lib import ffi, lib
-from dmring.base import (CONFIRM_SLICE, Data, Event, Kind, Message, Topic, check, failure,
-                         milliseconds, refusal_text, sized_buffer)
-from dmring.member import Handle, Member
-from dmring.threads import is_only_thread
+from dmring import green
+from dmring._lib import lib
+from dmring.base import LOG, Data, Event, Kind, Message, Topic, as_buffer, deadline, milliseconds
+from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, NULL, PENDING, POLL_SECONDS, REPLY,
+                               TIMED_OUT, error_of, post, reply_of)
+from dmring.green import READ, WRITE
+from dmring.member import Member
+from dmring.threads import in_signal_handler
 
-__all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic"]
+__all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic", "connect"]
 
-
-def _in_turn(side: threading.RLock, timeout: Optional[float], attempt: Callable[[int], Any]) -> int:
-    """Call attempt with the milliseconds that are left, while no other thread uses that side.
-
-    It is repeated after a signal, when Python's handler has run."""
-    end = None if timeout is None or timeout > threading.TIMEOUT_MAX else time.monotonic() + timeout
-    if not side.acquire(timeout=-1 if end is None else max(0, end - time.monotonic())):
-        lib.dmring_why_clear()
-        return -errno.ETIMEDOUT
-    try:
-        while True:
-            result: int = attempt(-1 if end is None else milliseconds(end - time.monotonic()))
-            if result != -errno.EINTR:
-                return result
-    finally:
-        side.release()
+# A wait returns to Python this often. It then logs a lost connection, and runs the handler of a
+# signal that came just before the sleep.
+LOOK_SECONDS = 0.5
 
 
 class Ring(Member):
-    """A blocking ring member. Threads may share it; each message goes to one of its readers.
+    """A blocking ring member, from connect(). Threads and gevent's greenlets may share it; each
+    message goes to one of its readers.
 
-    After fork(), the child attaches again when it first uses the Ring, with the same services and
-    subscriptions. If the parent has subscribed or read, the child's first read reports a gap."""
+    After fork(), the child attaches again when it first uses the Ring. It serves only once it
+    reads. If the parent has subscribed or read, the child's first read reports a gap."""
 
-    _reader: Optional[int] = None       # the thread that called next() last
-    _has_gap = False
+    def _start(self) -> None:
+        self._cookies = itertools.count(1)
+        self._green: Optional[green.Waiters] = None
+        # drain() waits for the threads of the "for" loops, and for those that serve with next().
+        self._loops: weakref.WeakKeyDictionary[object, Any] = weakref.WeakKeyDictionary()
+        self._servers: weakref.WeakKeyDictionary[Any, None] = weakref.WeakKeyDictionary()
+        self._has_awaited_drain = False
+
+    def wait_connected(self, timeout: Optional[float] = None) -> None:
+        """Wait until this member is in its ring. A TimeoutError says what is missing."""
+        end = deadline(timeout)
+        while not self._connection.is_ready(end):
+            time.sleep(POLL_SECONDS)
 
     def send(self, data: Data, timeout: Optional[float] = None, *, confirm: bool = False) -> None:
-        """Broadcast to all members, waiting for buffer space if necessary.
+        """Broadcast to all members, waiting for buffer space or the connection if necessary.
 
         confirm=True also waits until the message can no longer be lost, like flush()."""
-        self._post(timeout, confirm,
-                   lambda ms: lib.dmring_send_wait(self._r, *sized_buffer(data), ms))
+        connection, data = self._connection, as_buffer(data)
+        result = TIMED_OUT if confirm else post(connection.pointer or NULL, NULL, 0,
+                                                data, len(data), 0)
+        if result != connection.epoch:
+            self._finish_post(result, NULL, data, timeout, confirm)
 
     def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
                 confirm: bool = False) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
-        self._post(timeout, confirm, lambda ms: lib.dmring_publish_wait(
-            self._r, *sized_buffer(topic), *sized_buffer(data), ms))
+        connection, topic, data = self._connection, as_buffer(topic), as_buffer(data)
+        result = TIMED_OUT if confirm else post(connection.pointer or NULL, topic, len(topic),
+                                                data, len(data), 0)
+        if result != connection.epoch:
+            self._finish_post(result, topic, data, timeout, confirm)
 
     def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
         once, here or by the next send. Threads that share a Ring pass confirm=True instead."""
-        self._confirm(timeout, lambda ms: lib.dmring_flush(self._r, ms))
+        self._write(deadline(timeout), self._connection.flush, self._connection.accepted())
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
-        """Return the next message of any kind; None if a timeout, wake() or close() ends the wait.
+        """Return the next message of any kind; None after a timeout, wake(), drain() or close().
 
         Raises OSError with EOVERFLOW where messages may be missing. Reading may then go on."""
-        return self._read(timeout, ends_on_close=not self._attached().closed)
+        connection = self._connection
+        if connection.pointer is None:
+            raise connection.failure(-errno.EINVAL)
+        if connection.end and timeout:      # another None would look like a timeout
+            raise type(connection.end)(*connection.end.args)
+
+        if self._has_offered:
+            self._servers[green.current_task()] = None
+        return self._read(timeout)
 
     def __iter__(self) -> Iterator[Message]:
-        """Iterate over incoming messages until wake() or close() is called"""
-        return iter(lambda: self._read(None, ends_on_close=True), None)
+        """Iterate over incoming messages until wake(), close() or the end of a drain"""
+        read = partial(self._read, None)    # lives as long as the loop
+        self._loops[read] = green.current_task()
+        return iter(read, None)
 
     def wake(self) -> None:
         """Cancel the current or the next call of next()"""
-        check(lib.dmring_wake(self._r))
+        self._connection.check(lib.dmring_wake(self._r))
+        if self._green:
+            self._green.wake(READ)
 
     def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
-             size: int = 1 << 16) -> bytes:
-        """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE."""
-        buf = ffi.new("char[]", size)
-        with self._handle_for_call() as handle:
-            # A request that a signal has interrupted stays in flight, and must not be repeated.
-            n = check(_in_turn(handle.sending, timeout, lambda ms: check(lib.dmring_call(
-                handle.pointer or ffi.NULL, service.encode(), *sized_buffer(data), buf, size, ms))))
-        if n > size:
-            raise OSError(errno.EMSGSIZE, f"the reply has {n} bytes, which exceeds size={size}")
-        return bytes(ffi.buffer(buf, n))
+             size: Optional[int] = None, *, idempotent: bool = False) -> bytes:
+        """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
+
+        An idempotent request is repeated if its server dies or the connection is lost.
+        An exception from a signal handler, such as KeyboardInterrupt, cancels the call."""
+        cookie = next(self._cookies) if green.is_active() else 0
+        ring, call = self._r, None      # ring outlasts the call if another thread closes it
+        try:
+            call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
+            while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
+                if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
+                    raise self._connection.failure(-errno.ENOTCONN)
+            return self._result(call, size)
+        finally:
+            if call:
+                lib.dmring_call_end(call)
+            del ring
 
     def reply(self, request: Message, data: Data, timeout: Optional[float] = None) -> None:
         """Reply to a request, once, waiting for buffer space if necessary"""
-        self._send(timeout, lambda ms: lib.dmring_reply_wait(self._r, request.ref,
-                                                             *sized_buffer(data), ms))
+        self._write(deadline(timeout), self._connection.reply, request, data)
 
     def refuse(self, request: Message, error: int, why: str = "") -> None:
         """Reject a request. The client gets the errno, and up to 127 bytes of why."""
-        def attempt(timeout_ms: int) -> int:
-            while True:
-                result = lib.dmring_refuse_why(self._r, request.ref, error, refusal_text(why))
-                if result != -errno.EAGAIN:
-                    return int(result)
-                if result := lib.dmring_wait(self._r, lib.DMRING_WAIT_WRITE, 0, timeout_ms):
-                    return int(result)
+        self._write(deadline(None), self._connection.refuse, request, error, why)
 
-        self._send(None, attempt)
+    def drain(self, timeout: Optional[float] = DRAIN_SECONDS) -> None:
+        """Shut down gracefully: take no new requests, finish those that have arrived, and flush.
 
-    def _read(self, timeout: Optional[float], ends_on_close: bool) -> Optional[Message]:
-        message = None
+        In a signal handler or in the reading loop, this returns at once, and the loop ends after
+        the last request. Elsewhere it waits for that. If nothing reads, close() passes the unread
+        requests to other servers. Whatever waits raises TimeoutError after the timeout."""
+        if not self._connection.closed:
+            self._await_drain(self._connection.begin_drain(timeout))
 
-        def read(timeout_ms: int) -> int:
-            nonlocal message
-            self._reader = threading.get_ident()
-            if self._has_gap:
-                self._has_gap = False
-                raise failure(-errno.EOVERFLOW, "messages may have been missed since fork()")
-            result, message = self._take(timeout_ms)
-            return result
+    def close(self) -> None:
+        """Leave the ring after the calls in flight, and after a drain that has begun.
 
-        result = _in_turn(self._attached().reading, timeout, read)
-        has_ended = ends_on_close and self._handle.closed
-        if has_ended or result in (0, -errno.ETIMEDOUT, -errno.ECANCELED):
-            return message
-        raise failure(result)
-
-    def _send(self, timeout: Optional[float], attempt: Callable[[int], Any]) -> None:
-        check(_in_turn(self._attached().sending, timeout, attempt))
-
-    def _post(self, timeout: Optional[float], confirm: bool, send: Callable[[int], Any]) -> None:
-        number, start = 0, time.monotonic()
-
-        def send_and_count(timeout_ms: int) -> int:
-            nonlocal number
-            result: int = send(timeout_ms)
-            if not result:
-                number = lib.dmring_accepted(self._r)
-            return result
-
-        self._send(timeout, send_and_count if confirm else send)
-        if confirm:
-            self._confirm(None if timeout is None else timeout - (time.monotonic() - start),
-                          lambda ms: lib.dmring_confirm(self._r, number, number, ms))
-
-    def _confirm(self, timeout: Optional[float], wait: Callable[[int], Any]) -> None:
-        """Wait in slices, so that other threads can send during an outage"""
-        end = time.monotonic() + (math.inf if timeout is None else timeout)
-        while True:
-            left = end - time.monotonic()
-            result = _in_turn(self._attached().sending, min(left, CONFIRM_SLICE), wait)
-            if result != -errno.ETIMEDOUT or left <= CONFIRM_SLICE:
-                check(result)
-                return
-            time.sleep(CONFIRM_SLICE / 10)      # a lock is not fair
-
-    def _attached(self) -> Handle:
-        handle = self._handle
-        if handle.is_renewable:
-            with handle.lock:
-                if self._handle is handle:
-                    self._handle = self._attach_again()
-        return self._handle
-
-    def _attach_again(self) -> Handle:
-        handle = Handle(self._name, self._flags, self._process)
-        for topic, flags in list(self._subscriptions):
-            check(lib.dmring_subscribe(handle.get(), topic, len(topic), flags))
-        for service in self._services:
-            check(lib.dmring_offer(handle.get(), service.encode(), ffi.NULL))
-        self._has_gap = self._reader is not None or bool(self._subscriptions)
-        return handle
-
-    def _needs_no_spare(self) -> bool:
-        """The reader of a server must not use a spare: its request could go to itself."""
-        return (is_only_thread() or self._handle.closed
-                or bool(self._services) and self._reader in (None, threading.get_ident()))
-
-    def _take_spare(self, own: Handle) -> Handle:
-        with suppress(IndexError):
-            return own.spares.pop()
-        spare = Handle(self._name, lib.DMRING_SEND_ONLY | lib.DMRING_UNWILLING, self._process)
-        own.add(spare)
-        return spare
-
-    def _borrow(self, own: Handle) -> Handle:
-        """Return a spare handle, or else the own one with its receive side locked"""
-        if self._needs_no_spare() and own.reading.acquire(blocking=False):
-            return own
+        Sent messages are delivered."""
+        connection = self._connection
         try:
-            return self._take_spare(own)
-        except OSError:     # the program may have dropped its privileges
-            if own.reading.acquire(blocking=False):
-                return own
-            raise
-
-    @contextmanager
-    def _handle_for_call(self) -> Iterator[Handle]:
-        """A call occupies a whole handle. With spare ones, the other threads can go on."""
-        own = self._attached()
-        handle = self._borrow(own)
-        try:
-            yield handle
+            if connection.drain_by and not (connection.end or connection.closed
+                                            or self._has_awaited_drain):
+                self._await_drain(connection.drain_by, is_closing=True)
+        except OSError as error:
+            LOG.warning('cannot drain ring "%s": %s', connection.name, error)
         finally:
-            if handle is own:
-                own.reading.release()
-            else:
-                own.spares.append(handle)
+            connection.close()
+            if self._green:
+                self._green.wake(READ)
+
+    def _wait(self, need: int, end: float, attempt: Callable[..., Any], *args: Any) -> Any:
+        """Repeat an attempt of the Connection until the deadline, and return its last result"""
+        yields = green.is_active()
+        if yields and not self._green:
+            self._green = green.Waiters(self._connection)
+
+        while True:
+            seconds = min(end - time.monotonic(), LOOK_SECONDS)
+            result = attempt(*args, 0 if yields else milliseconds(seconds))
+            if result not in PENDING:
+                return result
+            if seconds <= 0:
+                return TIMED_OUT
+
+            if yields and self._green:
+                self._green.wait(need, seconds)
+            self._connection.observe()
+
+    def _write(self, end: float, attempt: Callable[..., int], *args: Any) -> None:
+        self._connection.check(self._wait(WRITE, end, attempt, *args))
+        self._connection.observe()
+
+    def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
+                     confirm: bool) -> None:
+        if result not in PENDING:
+            self._connection.check(result)
+            self._connection.observe()
+            return
+
+        end = deadline(timeout)
+        numbers: list[int] = []
+        self._write(end, self._connection.post, topic, data, numbers)
+        if confirm:
+            self._write(end, self._connection.confirm, *numbers)
+
+    def _result(self, call: Any, size: Optional[int]) -> bytes:
+        self._connection.observe()
+        if call.error:
+            raise error_of(call)
+        if size is not None and call.len > size:
+            raise OSError(errno.EMSGSIZE,
+                          f"the reply has {call.len} bytes, which exceeds size={size}")
+        return reply_of(call)
+
+    def _take(self, timeout_ms: int) -> Any:
+        connection = self._connection
+        reading = connection.reading
+        is_locked = True    # before the call, because KeyboardInterrupt can follow it at once
+        try:
+            if not reading.acquire(False):
+                is_locked, began = False, time.monotonic()
+                is_locked = reading.acquire(timeout=timeout_ms / 1000)
+                if not is_locked:
+                    return TIMED_OUT
+                timeout_ms = milliseconds(began + timeout_ms / 1000 - time.monotonic())
+
+            if self._green:
+                self._green.resume()
+            result = connection.take(timeout_ms)
+            while self._green and type(result) is Message and result.kind is REPLY:
+                self._green.wake(result.ref)
+                result = connection.take(0)
+            return result
+        finally:
+            if is_locked:
+                reading.release()
+
+    def _read(self, timeout: Optional[float]) -> Optional[Message]:
+        result: Message | int = self._take(0)
+        if not isinstance(result, int):
+            return result
+
+        if result in PENDING and timeout != 0:
+            result = self._wait(READ, deadline(timeout), self._take)
+        if not isinstance(result, int):
+            return result
+        self._check_empty_read(result)
+        return None
+
+    def _check_empty_read(self, result: int) -> None:
+        connection = self._connection
+        if result in (TIMED_OUT, -errno.ECANCELED) or connection.closed:
+            connection.observe()
+        elif result in DRAIN_RESULTS:
+            connection.end = connection.failure(result)
+            connection.check_end()
+        else:
+            raise connection.failure(result)
+
+    def _readers(self) -> set[Any]:
+        """Other threads may change the dictionaries, and keyrefs() is atomic."""
+        tasks = {self._loops.get(loop() or self) for loop in self._loops.keyrefs()}
+        tasks.update(server() for server in self._servers.keyrefs())
+        return {task for task in tasks if task is not None and green.is_alive(task)}
+
+    def _await_drain(self, end: float, is_closing: bool = False) -> None:
+        connection, caller = self._connection, green.current_task()
+        if in_signal_handler() or (caller in self._readers() and not is_closing):
+            return
+
+        self._has_awaited_drain = True
+        while self._readers() - {caller} and not (connection.end or connection.closed):
+            if time.monotonic() > end:
+                raise TimeoutError(errno.ETIME, "the drain has timed out: a reader is still busy")
+            time.sleep(POLL_SECONDS)
+
+        connection.check_end()
+        if connection.end or connection.closed:
+            return
+        if self._has_offered and not is_closing:
+            self._await_replies(end)
+        self.flush(end - time.monotonic())
+
+    def _await_replies(self, end: float) -> None:
+        """Nothing reads. The end of the stream becomes readable when all requests are answered."""
+        result = -errno.ECANCELED
+        while result == -errno.ECANCELED:
+            result = self._wait(READ, end, self._connection.wait, lib.DMRING_WAIT_READ)
+
+        if time.monotonic() >= end:
+            raise TimeoutError(errno.ETIME, "the drain has timed out: requests are unanswered")
+        self._connection.check(result)
+
+
+connect = Ring.connect

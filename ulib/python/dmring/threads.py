@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The package's own threads, as distinct from those of the program."""
+"""The package's own threads, and the program's signal handlers."""
 import signal
+import sys
 import threading
 from typing import Callable
-
-NAME = "dmring"
 
 
 def start_thread(work: Callable[[], None]) -> None:
@@ -12,12 +11,20 @@ def start_thread(work: Callable[[], None]) -> None:
     mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
     try:
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
-        threading.Thread(target=work, name=NAME, daemon=True).start()
+        threading.Thread(target=work, name="dmring", daemon=True).start()
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
 
-def is_only_thread() -> bool:
-    """Has the program no thread besides the calling one?"""
-    caller = threading.current_thread()
-    return all(thread is caller or thread.name == NAME for thread in threading.enumerate())
+def in_signal_handler() -> bool:
+    """Python has no flag for this, but it passes a handler the frame that it has interrupted."""
+    frame = sys._getframe(1)
+    while interrupted := frame.f_back:
+        code = frame.f_code
+        for name in code.co_varnames[:code.co_argcount + code.co_kwonlyargcount + 1]:
+            value = frame.f_locals.get(name)
+            last = value[-1] if type(value) is tuple and value else value      # of *args
+            if last is interrupted:
+                return True
+        frame = interrupted
+    return False

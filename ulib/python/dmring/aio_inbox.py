@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""What an aio.Ring has taken from the library, and "async for" has yet to return."""
+from __future__ import annotations
+
+import asyncio
+import errno
+import time
+from collections import deque
+from contextlib import suppress
+from typing import Optional, Union
+
+from dmring.base import LOG, Message
+from dmring.connection import REQUEST
+
+FULL_COUNT = 1000       # with so many messages or bytes, further ones should stay in the ring
+FULL_BYTES = 4 << 20
+UNREAD_MAX = 16 << 20   # bytes that are kept if "async for" may never come
+MESSAGE_COST = 256      # bytes that a message takes besides its data
+
+
+class Inbox:
+    """A queue of messages, requests and gaps, which drops the oldest beyond UNREAD_MAX"""
+
+    def __init__(self) -> None:
+        self.items: deque[Union[Message, OSError]] = deque()
+        self.deadlines: deque[float] = deque()      # of the requests among the items
+        self.waiting = 0                            # readers in wait()
+        self._bytes = 0
+        self._has_dropped = False                   # get() has yet to report that
+        self._changed = asyncio.Event()
+
+    def is_full(self) -> bool:
+        """Should the senders wait?"""
+        return len(self.items) >= FULL_COUNT or self._bytes >= FULL_BYTES
+
+    def put(self, item: Union[Message, OSError]) -> None:
+        """Append the item. The deadline of a request must have been appended."""
+        if not self.items:
+            self.wake()
+        self.items.append(item)
+        self._bytes += MESSAGE_COST + (len(item.data) if isinstance(item, Message) else 0)
+
+        while self._bytes > UNREAD_MAX:
+            if not self._has_dropped:
+                LOG.warning("dropping the oldest messages because nothing reads this ring; "
+                            "read with \"async for\", or pass messages=False")
+            self._has_dropped = False
+            with suppress(OSError):     # an older gap becomes part of this one
+                self.get()
+            self._has_dropped = True
+
+    def get(self) -> Optional[Message]:
+        """Remove the first item. Raises a gap, and returns None for an expired request."""
+        if self._has_dropped:
+            self._has_dropped = False
+            raise OSError(errno.EOVERFLOW, "messages were dropped while nothing read them")
+
+        item = self.items.popleft()
+        if not isinstance(item, Message):
+            self._bytes -= MESSAGE_COST
+            raise item
+
+        self._bytes -= MESSAGE_COST + len(item.data)
+        if item.kind is REQUEST and self.deadlines.popleft() <= time.monotonic():
+            return None
+        return item
+
+    async def wait(self) -> None:
+        """Wait for the first item, or for wake()"""
+        self._changed.clear()
+        self.waiting += 1
+        try:
+            await self._changed.wait()
+        finally:
+            self.waiting -= 1
+
+    def wake(self) -> None:
+        """End all waits"""
+        self._changed.set()

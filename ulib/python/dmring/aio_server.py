@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The request handlers of an aio.Ring."""
+from __future__ import annotations
+
+import asyncio
+import errno
+import time
+from contextlib import nullcontext
+from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
+
+from dmring.aio_writer import Writer
+from dmring.base import LOG, Data, Message
+from dmring.connection import Connection
+
+Handler = Callable[[bytes], Awaitable[Optional[Data]]]
+
+
+def _refusal_for(error: BaseException) -> tuple[int, str]:
+    """The errno and the text that a client gets for a handler's exception"""
+    if isinstance(error, asyncio.CancelledError):
+        return errno.ECANCELED, "the request handler was cancelled"
+    if isinstance(error, OSError) and error.errno in errno.errorcode:
+        return error.errno, str(error.strerror)
+    return errno.EIO, f"{type(error).__name__}: {error}"
+
+
+class Server:
+    """Runs a task for each request, and answers with its outcome"""
+
+    def __init__(self, connection: Connection, writer: Writer) -> None:
+        self.handlers: dict[int, Handler] = {}      # by service number, also after withdraw()
+        self.tasks: set[Any] = set()
+        self._connection, self._writer = connection, writer
+
+        # The ring counts neither one-way requests nor those that have expired in their handler.
+        self._limit: AsyncContextManager[None] = nullcontext()
+        if connection.is_lasting and connection.max_requests:
+            self._limit = asyncio.Semaphore(connection.max_requests)
+
+    def start(self, request: Message, deadline: float) -> None:
+        """Start the handler of the request's service"""
+        task = asyncio.create_task(self._run(self.handlers[request.service], request, deadline))
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
+
+    async def _run(self, handler: Handler, request: Message, deadline: float) -> None:
+        task = asyncio.current_task()
+        try:
+            async with self._limit:
+                if time.monotonic() < deadline:
+                    await self._serve(handler, request)
+        except OSError as error:
+            LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
+        finally:
+            self.tasks.discard(task)    # before the next read, which the callback would follow
+
+    async def _serve(self, handler: Handler, request: Message) -> None:
+        connection = self._connection
+        try:
+            data = await handler(request.data)
+            if request.ref:
+                await self._writer.answer(connection.reply, request, b"" if data is None else data)
+        except (Exception, asyncio.CancelledError) as error:
+            if connection.closed:
+                return      # the ring tells the client
+            if not request.ref or not isinstance(error, OSError) or error.errno == errno.EMSGSIZE:
+                LOG.exception("a request handler failed")
+            if request.ref:
+                await self._writer.answer(connection.refuse, request, *_refusal_for(error))

@@ -1,0 +1,236 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The library's connection, as the blocking and the asyncio class use it.
+
+A method whose last argument is timeout_ms makes one attempt. It returns a result of the library,
+which is in PENDING if the attempt has to be repeated.
+"""
+from __future__ import annotations
+
+import _thread
+import errno
+import threading
+from typing import Any, Optional
+
+from dmring._lib import ffi, lib
+from dmring.base import (LOG, Data, Kind, Message, TopicMessage, as_buffer, check, deadline,
+                         failure, refusal_text, time_limit)
+from dmring.resource import Resource
+
+TIMED_OUT = -errno.ETIMEDOUT
+PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
+DRAINED = -errno.ESHUTDOWN
+DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
+DRAIN_SECONDS = 30
+POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
+# The descriptor can miss a waiting sender's turn when another one fails right then.
+RETRY_SECONDS = 0.1
+
+# These save lookups for each message.
+NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
+post, _receive, _unpack = lib.ring_post, lib.ring_receive, ffi.unpack
+_new: Any = tuple.__new__
+_KINDS = {kind.value: kind for kind in Kind}
+_NOT_PLAIN, _BUSY = lib.RING_NOT_PLAIN, -errno.EBUSY
+
+
+def reply_of(call: Any) -> bytes:
+    """Copy the data of a struct dmring_result"""
+    data: bytes = ffi.buffer(call.data, call.len)[:]
+    return data
+
+
+def error_of(call: Any, text: bytes = b"") -> OSError:
+    """Convert a failed struct dmring_result to an exception"""
+    return OSError(-call.error, (text or ffi.string(call.why)).decode(errors="replace"))
+
+
+class Connection(Resource):
+    """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
+
+    def __init__(self, name: str, flags: int, process: bool, max_requests: int) -> None:
+        opts = ffi.new("struct dmring_opts *", {
+            "size": ffi.sizeof("struct dmring_opts"), "flags": flags | lib.DMRING_INTERRUPT,
+            "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests})
+
+        def connect() -> Any:
+            handle = ffi.new("struct dmring **")
+            check(lib.dmring_connect(handle, name.encode(), opts, 0))
+            return handle[0]
+
+        self.name = name
+        self.max_requests = max_requests
+        self.is_lasting = not flags & lib.DMRING_NO_RECONNECT
+        self.follows_fork = True
+        self._start_in_process()
+        super().__init__("ring", connect, lib.dmring_detach, wake=lib.dmring_wake)
+        self.observe()
+
+    def _start_in_process(self) -> None:
+        # gevent does not replace this lock. A greenlet never yields while it holds it.
+        self.reading: threading.RLock = getattr(_thread, "RLock")()
+        self._received = ffi.new("struct received *")
+        self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
+        self._is_lost = False                   # the log says so
+        self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
+        self.end: Optional[OSError] = None      # why nothing more can be read
+
+    def leave_to_parent(self) -> None:
+        """The library gives the child a member of its own."""
+        if self.follows_fork:
+            self.lock = threading.RLock()
+            self._start_in_process()
+        else:
+            super().leave_to_parent()
+
+    def failure(self, result: int) -> OSError:
+        """Convert the result of this thread's last call to an exception"""
+        if self.inherited:
+            return OSError(errno.ENOTCONN, "an aio.Ring belongs to the event loop of the parent "
+                           "process; create it after fork()")
+        if self.pointer is None:
+            return failure(result, f'ring "{self.name}" is closed')
+
+        error = failure(result)
+        self.observe()
+        return error
+
+    def check(self, result: int) -> int:
+        """Return the result, or raise OSError if it is negative"""
+        if result < 0:
+            raise self.failure(result)
+        return result
+
+    def state(self) -> int:
+        """Return DMRING_STATE_*. Unless it is attached, this thread's error message says why."""
+        return int(lib.dmring_state(self.pointer or NULL))
+
+    def observe(self) -> None:
+        """Log a loss or a recovery since the last call. A final loss raises exceptions instead."""
+        if lib.ring_epoch(self.pointer or NULL) == self.epoch:
+            return
+
+        state = self.state()
+        if state == lib.DMRING_STATE_ATTACHED:
+            self._note_attached(lib.dmring_reconnects(self.pointer or NULL))
+        elif state == lib.DMRING_STATE_CONNECTING and not self._is_lost:
+            self._is_lost, self.epoch = True, None
+            LOG.warning('not connected to ring "%s", and trying again: %s', self.name,
+                        failure(-errno.ENOTCONN).strerror)
+
+    def _note_attached(self, epoch: int) -> None:
+        was_lost, self._is_lost = self._is_lost, False
+        last, self.epoch = self.epoch, epoch
+
+        if was_lost:
+            LOG.warning('now connected to ring "%s"', self.name)
+        elif last not in (None, epoch):
+            LOG.warning('now connected to ring "%s", after a loss of the connection', self.name)
+
+    def is_ready(self, end: float) -> bool:
+        """Is it attached? Raises OSError if it never will be, or if the deadline has passed."""
+        self.observe()
+        state = self.state()
+        if state == lib.DMRING_STATE_ATTACHED:
+            return True
+        if state == lib.DMRING_STATE_CONNECTING and deadline(0) < end:
+            return False
+        raise self.failure(TIMED_OUT if state == lib.DMRING_STATE_CONNECTING else -errno.ENOTCONN)
+
+    def take(self, timeout_ms: int) -> Any:
+        """Return the next Message, or a negative int. Only one thread at a time may do so."""
+        ring = self.pointer or NULL     # keeps the message valid if another thread closes the ring
+        got, result = self._received, 0
+        try:
+            result = _receive(ring, got, timeout_ms)
+            if result < 0:
+                return result
+
+            data = _unpack(got.data, got.len)
+            if not result:
+                return _new(Message, (DATA, data, 0, 0, 0, 0, False))
+            if result == _NOT_PLAIN:
+                m = got.m
+                return _new(Message,
+                            (_KINDS[m.type], data, m.ref, m.service, m.flags, -m.error, False))
+
+            message = _new(TopicMessage, (DATA, data, 0, 0, 0, 0, False))
+            message._topic = _unpack(got.topic, result)
+            return message
+        finally:
+            got.is_held = result == _BUSY
+            del ring
+
+    def request_deadline(self) -> float:
+        """Return the deadline of the request that take() has just returned"""
+        left_ms = self._received.m.left_ms
+        return deadline(None if left_ms < 0 else left_ms / 1000)
+
+    def post(self, topic: Any, data: Any, numbers: list[int], timeout_ms: int) -> int:
+        """Send, and set numbers for confirm(). They may include messages of other threads."""
+        first = self.accepted() + 1
+        result: int = post(self.pointer or NULL, topic, 0 if topic is NULL else len(topic),
+                           data, len(data), timeout_ms)
+        if result >= 0:
+            numbers[:] = first, self.accepted()
+        return result
+
+    def accepted(self) -> int:
+        """Return the number of the last message"""
+        return int(lib.dmring_accepted(self.pointer or NULL))
+
+    def confirm(self, first: int, last: int, timeout_ms: int) -> int:
+        """Wait until these messages cannot be lost"""
+        return int(lib.dmring_confirm(self.pointer or NULL, first, last, timeout_ms))
+
+    def flush(self, last: int, timeout_ms: int) -> int:
+        """Flush at least up to message last. Others may keep sending between the attempts."""
+        result: int = lib.dmring_flush(self.pointer or NULL, timeout_ms)
+        return self.confirm(max(last, 1), last, 0) if result == TIMED_OUT else result
+
+    def _payload(self, data: Data) -> tuple[Any, int]:
+        buffer = as_buffer(data)
+        if not self.is_lasting and len(buffer) > lib.DMRING_DIRECT_MAX:
+            raise OSError(errno.EMSGSIZE, "the request or reply is too large (at most "
+                          f"{lib.DMRING_DIRECT_MAX} bytes); connect() allows 1 MiB")
+        return buffer, len(buffer)
+
+    def reply(self, request: Message, data: Data, timeout_ms: int) -> int:
+        """Reply to the request"""
+        return int(lib.dmring_reply_wait(self.pointer or NULL, request.ref, *self._payload(data),
+                                         timeout_ms))
+
+    def refuse(self, request: Message, error: int, why: str, timeout_ms: int) -> int:
+        """Reject the request"""
+        result = lib.dmring_refuse_why(self.pointer or NULL, request.ref, error, refusal_text(why))
+        if result == -errno.EAGAIN:
+            return self.wait(lib.DMRING_WAIT_WRITE, timeout_ms) or -errno.EAGAIN
+        return int(result)
+
+    def wait(self, what: int, timeout_ms: int) -> int:
+        """Wait for DMRING_WAIT_*"""
+        return int(lib.dmring_wait(self.pointer or NULL, what, 0, timeout_ms))
+
+    def begin_call(self, service: str, data: Data, timeout: Optional[float], idempotent: bool,
+                   cookie: int) -> Any:
+        """Return a struct dmring_result. End it before the connection is freed."""
+        if self.pointer is None:
+            raise self.failure(-errno.EINVAL)
+
+        call = lib.dmring_call_begin(
+            self.pointer or NULL, service.encode(), *self._payload(data), cookie,
+            lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0, time_limit(timeout))
+        if not call:
+            raise OSError(errno.ENOMEM, "cannot send the request: out of memory")
+        return call
+
+    def begin_drain(self, timeout: Optional[float]) -> float:
+        """Return the deadline, which is that of the first call"""
+        if self.drain_by is None:
+            self.drain_by = deadline(timeout)
+            lib.dmring_drain(self.pointer or NULL, time_limit(timeout))
+        return self.drain_by
+
+    def check_end(self) -> None:
+        """Raise the error that has ended the stream, if any"""
+        if self.end and self.end.errno != -DRAINED:
+            raise type(self.end)(*self.end.args)
