@@ -87,7 +87,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	int ret = -EPROTO;
 
 	reclaim_if_requested(ring, m, batch);
-	if (ring->rpc) {
+	if (ring->rpc && unlikely(dmring_replies_need_turn(m) || dmring_delivery_needs_turn(m))) {
 		dmring_replies_turn(ring, m);
 		dmring_delivery_turn(ring, m);
 	}

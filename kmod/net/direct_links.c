@@ -11,6 +11,7 @@
 
 #include "core/text.h"
 #include "neighbours.h"
+#include "rpc/queue.h"
 
 /*
  * Is @link still wanted? It is if the core uses it for its peer, or if it was accepted and its peer
@@ -151,8 +152,10 @@ static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 	dmring_ring_lock(ring);
 	had_failed = peer->failed;
 	act = dmring_mesh_tick(ring->mesh, peer, nb->now, nb->act.why);
-	if (act == DMRING_MESH_FREE)
+	if (act == DMRING_MESH_FREE) {
+		dmring_sent_save_before(ring, peer, U64_MAX);
 		unused = dmring_mesh_set_queue(ring->mesh, peer, NULL);
+	}
 	dmring_ring_unlock(ring);
 	free_queue(ring, unused);
 	if (act == DMRING_MESH_TIMED_OUT)

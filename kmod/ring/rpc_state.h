@@ -35,8 +35,8 @@ struct dmring_member_rpc {
 	struct list_head unpushed;	/* ordered ones that may wait on another host */
 	struct list_head stored;	/* the others */
 	u32 stored_bytes;		/* the cost of all of them, and of @unseen */
-	bool has_ordered;		/* @unsent or @unpushed may have entries */
-	bool has_unpushed_call;		/* @unpushed may have a request that wants a reply */
+	bool has_ordered;		/* an ordered request may be waiting on any host */
+	bool has_unpushed_call;		/* one that wants a reply may wait on another host */
 	bool head_is_stored;		/* the next input record is the last one of @unsent */
 
 	/* its next request or reply is blocked; member.h lists the wait lists */

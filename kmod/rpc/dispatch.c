@@ -69,7 +69,8 @@ static void begin_transfer(struct dmring_ring *ring, struct dmring_stored *s,
 			   struct dmring_outgoing *o)
 {
 	dmring_queue_remove(ring, s);
-	dmring_call_describe(s->call, s->len, true, s->flags & DMRING_REQUEST_QUEUE);
+	s->call->is_copied = true;
+	dmring_call_describe(s->call, s->len, s->flags & DMRING_REQUEST_QUEUE);
 	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
 
 	s->no = s->call->no;
@@ -106,6 +107,8 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 
 	dmring_call_stamp(s->call, &o->p, ktime_get_ns());
 	dmring_queue_remove(ring, s);
+	if (s->is_ordered)
+		dmring_sent_save_ordered(s->owner);
 	dmring_fifo_sent(s);
 }
 

@@ -32,7 +32,7 @@ void dmring_fifo_sent(struct dmring_stored *s)
 	if (!s->is_ordered)
 		return;
 
-	/* Fragments cannot be delivered at once. A one-way call ends when they are, so await that. */
+	/* Fragments cannot be pushed. A one-way call ends once they are delivered: await that. */
 	if (dmring_is_large(s->len)) {
 		if (!one_way)
 			dmring_stored_unorder(s);
@@ -111,8 +111,12 @@ int dmring_fifo_check(struct dmring_ring *ring, struct dmring_member *m,
 			return DMRING_TAKEN_LATER;
 	}
 
+	if (!can_overtake(m, d))
+		return DMRING_TAKEN;
+
+	dmring_sent_save_ordered(m);
 	if (!list_empty(&m->rpc.unpushed))
-		return can_overtake(m, d) ? push_next(ring, m, o) : DMRING_TAKEN;
+		return push_next(ring, m, o);
 
 	m->rpc.has_ordered = false;
 	m->rpc.has_unpushed_call = false;

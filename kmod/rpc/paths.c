@@ -6,7 +6,7 @@
  * Locking: ring->lock.
  */
 #include "direct_link.h"
-#include "requests.h"
+#include "queue.h"
 
 /*
  * A server may tell its client about a service that it has just offered. The client's host must
@@ -66,12 +66,16 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 }
 
 void dmring_path_direct(struct dmring_ring *ring, struct dmring_member *m,
-			struct dmring_mesh_peer *peer, const struct dmring_outgoing *o,
-			const struct dmring_ident *ident)
+			const struct dmring_outgoing *o, const struct dmring_ident *ident)
 {
-	u64 at = dmring_mesh_append(ring->mesh, dmring_path_sender(ring, m), peer, &o->p,
-				    dmring_ring_ident(ring, ident), o->len);
+	struct dmring_mesh_peer *peer = o->peer;
+	u64 at, end = peer->ch.tail.at + DMRING_CHANNEL_HEAD_MAX + o->len;
 
 	lockdep_assert_held(&ring->lock);
+	if (unlikely(end - peer->needed_from > peer->ch.size))
+		dmring_sent_save_before(ring, peer, end - peer->ch.size);
+
+	at = dmring_mesh_append(ring->mesh, dmring_path_sender(ring, m), peer, &o->p,
+				dmring_ring_ident(ring, ident), o->len);
 	dmring_space_copy(peer->ch.queue, peer->ch.size, at, &o->body, 0, o->len);
 }

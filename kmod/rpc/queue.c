@@ -217,9 +217,9 @@ void dmring_queue_release(struct dmring_ring *ring, struct dmring_stored *s)
 }
 
 /* Nobody waits for the reply to a queued call of a departed member. */
-static bool outlives_sender(const struct dmring_ring *ring, const struct dmring_stored *s)
+bool dmring_queue_takes_orphan(const struct dmring_ring *ring, u32 flags)
 {
-	if ((s->flags & (DMRING_REQUEST_QUEUE | DMRING_REQUEST_ONE_WAY)) == DMRING_REQUEST_QUEUE)
+	if ((flags & (DMRING_REQUEST_QUEUE | DMRING_REQUEST_ONE_WAY)) == DMRING_REQUEST_QUEUE)
 		return false;
 	return ring->rpc->queue.unowned_bytes < ORPHAN_BYTES;
 }
@@ -231,7 +231,7 @@ static void orphan_all(struct dmring_ring *ring, struct list_head *list)
 
 	list_for_each_entry_safe(s, next, list, owner_node) {
 		dmring_stored_give(ring, s, NULL);
-		if (!s->call || s->server || outlives_sender(ring, s))
+		if (!s->call || s->server || dmring_queue_takes_orphan(ring, s->flags))
 			continue;
 
 		if (s->lane || s->is_transfer)

@@ -133,6 +133,8 @@ void dmring_queue_remove(struct dmring_ring *ring, struct dmring_stored *s);
 void dmring_queue_sort_in(struct dmring_lane *lane, struct list_head *list);
 /* The call of @s no longer needs it. */
 void dmring_queue_release(struct dmring_ring *ring, struct dmring_stored *s);
+/* May a request with these @flags stay stored although its sender has left? */
+bool dmring_queue_takes_orphan(const struct dmring_ring *ring, u32 flags);
 /* The input of the departed member @m is consumed: end or disown its stored requests. */
 void dmring_queue_drained(struct dmring_ring *ring, struct dmring_member *m);
 /* Free all lanes and requests, after the ring's last reference is gone. Needs no lock. */
@@ -177,6 +179,20 @@ void dmring_dispatch_push(struct dmring_ring *ring, struct dmring_stored *s);
 u64 dmring_dispatch_check(struct dmring_ring *ring, u64 now);
 
 #define DMRING_QUEUE_CHECK_NS	(100 * NSEC_PER_MSEC)
+
+/*
+ * sent.c: copies of the requests that have gone to other hosts
+ */
+
+/* Store @d as the request of @c, as far as the limits allow. @mode: DMRING_REQUEST_QUEUE or 0 */
+void dmring_sent_store(struct dmring_ring *ring, struct dmring_member *owner, struct dmring_call *c,
+		       struct dmring_delivery *d, u32 mode);
+/* Store the request of @c, which has c->in_channel. */
+void dmring_sent_save(struct dmring_ring *ring, struct dmring_call *c);
+/* The same for all requests before position @end of the queue to @peer */
+void dmring_sent_save_before(struct dmring_ring *ring, struct dmring_mesh_peer *peer, u64 end);
+/* The same for all ordered requests of @m */
+void dmring_sent_save_ordered(struct dmring_member *m);
 
 /*
  * fifo.c: the order of what one member sends

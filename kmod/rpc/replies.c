@@ -83,8 +83,7 @@ void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
 	}
 	if (m->out.buffered)
 		flush_buffered(ring, m);
-	if (m->rpc.party.ended.head)
-		dmring_exchange_flush(&ring->rpc->exchange, &m->rpc.party);
+	dmring_exchange_flush(&ring->rpc->exchange, &m->rpc.party);
 }
 
 /*

@@ -341,8 +341,12 @@ static struct dmring_stored *find_stored(struct dmring_ring *ring, struct dmring
 
 	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
 		ring->pump.cost += SCAN_COST;
-		if (c->cookie == req->cookie && c->stored &&
-		    !memcmp(c->stored->name, req->service, DMRING_NAME_SIZE))
+		if (c->cookie != req->cookie)
+			continue;
+
+		if (c->in_channel)
+			dmring_sent_save(ring, c);
+		if (c->stored && !memcmp(c->stored->name, req->service, DMRING_NAME_SIZE))
 			return c->stored;
 	}
 	return NULL;
@@ -390,7 +394,8 @@ static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	struct dmring_delivery d = delivery_of(m, o, &ident);
 	int ret = DMRING_TAKEN;
 
-	if (m->rpc.has_ordered && !o->mode)
+	if (m->rpc.has_ordered && !o->mode &&
+	    (d.flags & DMRING_REQUEST_ONE_WAY || !list_empty(&m->rpc.unsent)))
 		ret = dmring_fifo_check(ring, m, &d, o);
 	if (ret != DMRING_TAKEN)
 		return ret;
@@ -456,31 +461,53 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m,
 	return ret;
 }
 
-int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
-			    struct dmring_outgoing *o)
+/*
+ * Sending a request from the input to other hosts
+ */
+
+/* No direct link has the request @o. Store it for @c, or deliver it here if it is for each. */
+static noinline void use_payload(struct dmring_ring *ring, struct dmring_member *m,
+				 const struct dmring_outgoing *o, struct dmring_call *c)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_delivery d = delivery_of(m, o, &ident);
-	struct dmring_stored *s;
+
+	if (!c) {
+		dmring_delivery_each(ring, dmring_services_find(ring, d.name), &d);
+		return;
+	}
+
+	dmring_sent_save_ordered(m);
+	dmring_sent_store(ring, m, c, &d, o->mode & DMRING_REQUEST_QUEUE);
+}
+
+int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_outgoing *o)
+{
+	bool queues = o->mode & DMRING_REQUEST_QUEUE;
+	struct dmring_call *c;
 
 	if (!o->p.dest) {
-		dmring_delivery_each(ring, dmring_services_find(ring, d.name), &d);
+		use_payload(ring, m, o, NULL);
 		return DMRING_TAKEN_OUT;
 	}
 
-	/* Without a copy of its payload, the request can still be pushed or cancelled. */
-	s = dmring_stored_new(ring, m, &d, NULL);
-	if (!s) {
-		d.payload.len = 0;
-		s = dmring_stored_new(ring, m, &d, NULL);
-	}
-	if (!s || !begin_stored(ring, o, s))
+	/* The choice of the host has just checked its quota. */
+	c = new_call(ring, m, &o->req);
+	if (!c)
 		return no_room(ring, m, o);
 
-	/* The choice of the host has just checked its quota. */
-	s->call->spared_local = o->spares_local;
-	dmring_call_describe(s->call, o->len, s->len == o->len, o->mode & DMRING_REQUEST_QUEUE);
-	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
-	dmring_fifo_sent(s);
+	if (o->peer && m->attached) {
+		c->in_channel = true;
+		c->sent_at = o->peer->ch.tail.at;
+		m->rpc.has_ordered |= !queues;
+		m->rpc.has_unpushed_call |= !queues && !(c->flags & DMRING_REQUEST_ONE_WAY);
+	} else {
+		use_payload(ring, m, o, c);
+	}
+
+	c->spared_local = o->spares_local;
+	dmring_call_describe(c, o->len, queues);
+	dmring_exchange_send(&ring->rpc->exchange, c, &o->p, ktime_get_ns());
 	return DMRING_TAKEN_OUT;
 }

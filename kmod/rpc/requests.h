@@ -174,6 +174,12 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 /* The pump is serving @m: note its limits, and continue its large request. */
 void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
 
+static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
+{
+	return m->rpc.call_limit != READ_ONCE(m->slot.user->call_limit) || m->rpc.is_full ||
+	       m->rpc.incoming || !list_empty(&m->rpc.unseen);
+}
+
 /* The payload of one fragment for @m (bytes). Two fit, so it reads while the kernel writes. */
 static inline u32 dmring_fragment_for(const struct dmring_member *m)
 {
@@ -220,6 +226,11 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 
 /* The pump is serving @m: deliver the replies and errors that did not fit earlier. */
 void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m);
+
+static inline bool dmring_replies_need_turn(const struct dmring_member *m)
+{
+	return m->slot.kern->out_kick != U64_MAX || m->out.buffered || m->rpc.party.ended.head;
+}
 
 /*
  * Is @m congested? That begins when a reply does not fit in its output space. It ends when the

@@ -72,6 +72,7 @@ struct dmring_outgoing {
 	bool is_partial;		/* the input record needs further steps after this one */
 	u32 mode;			/* of a request: DMRING_REQUEST_RETURN and _QUEUE */
 	struct dmring_big *big;		/* of a request: the buffer of @body, or NULL */
+	struct dmring_mesh_peer *peer;	/* whose direct link it takes, or NULL for the ring */
 	struct dmring_stored *stored;	/* the request, if this comes from the queue; else NULL */
 	struct dmring_in_request req;	/* of a request */
 	struct dmring_call *call;	/* of a reply */

@@ -309,6 +309,15 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast
 	dmring_services_remote_status(ring, p, text);
 }
 
+/* The other host may be returning a request, which must then be stored. */
+static noinline void rejection_arrives(struct dmring_ring *ring, const struct dmring_unicast *p)
+{
+	struct dmring_call *c = dmring_calls_find(&ring->rpc->exchange.calls, p->no);
+
+	if (c && c->in_channel && p->flags == DMRING_REPLY_RING)
+		dmring_sent_save(ring, c);
+}
+
 void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
 			     const struct dmring_ident *ident, const struct dmring_source *body)
 {
@@ -325,6 +334,8 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 	 */
 	if (!dmring_exchange_concerns(x, p))
 		return;
+	if (unlikely(p->error))
+		rejection_arrives(ring, p);
 	if (p->kind == DMRING_UNICAST_STATUS)
 		status_arrived(ring, p, &payload);
 	else
@@ -338,6 +349,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	lockdep_assert_held(&ring->lock);
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
+	dmring_sent_save_ordered(m);
 	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
 	dmring_out_drop(m);
 

@@ -130,6 +130,15 @@ u64 dmring_channel_append(struct dmring_channel *ch, const struct dmring_unicast
 	return ch->tail.at - len;
 }
 
+void dmring_channel_peek(const struct dmring_channel *ch, u64 at, bool identify,
+			 struct dmring_channel_frame *f)
+{
+	u8 buf[DMRING_CHANNEL_HEAD_MAX];
+
+	queue_read(ch, at, buf, head_len(identify));
+	dmring_channel_decode(buf, dmring_get32(buf), identify, f, NULL);
+}
+
 int dmring_channel_ack(struct dmring_channel *ch, u32 seq, char *why)
 {
 	int count = (int)(seq - ch->acked.seq);
@@ -222,10 +231,8 @@ u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u3
 			      struct dmring_channel_frame *f)
 {
 	struct dmring_unicast *p = &f->p;
-	u8 buf[DMRING_CHANNEL_HEAD_MAX];
 
-	queue_read(ch, ch->relayed.at, buf, head_len(identify));
-	dmring_channel_decode(buf, dmring_get32(buf), identify, f, NULL);
+	dmring_channel_peek(ch, ch->relayed.at, identify, f);
 	if (p->kind == DMRING_UNICAST_REQUEST)
 		p->arg = ms_left(p->arg) | (u64)f->seq << 32;
 	else

@@ -74,6 +74,7 @@ struct dmring_party {
  * @out_at: local server: position of the request in the server's output space
  * @server_no: remote server: call number on its host; set once a flow-controlled reply part arrives
  * @sent_len: remote server, until then: length of the request (bytes)
+ * @sent_at: with @in_channel: low half of the position of the request's frame
  * @stored: the caller's copy of the request, or NULL
  * @node: the remote host, or 0
  * @client: the requesting member; NULL if it is remote or has left
@@ -96,6 +97,9 @@ struct dmring_party {
  * @partial: remote client: more of the request is to come. @error is why it will be rejected.
  * @fragmented: local server: the request takes several records of the output space
  * @started: a part of the reply was passed on, so no other server may get the request
+ * @in_channel: remote server: the only copy of the request is in the queue of the direct link
+ * @is_copied: remote server: @stored has the whole request
+ * @is_visited: none of its client's calls up to this one has @in_channel and is ordered
  * @moves: how often other hosts have returned the request
  * @ahead: bytes of reply parts. Remote client: sent, but not yet credited. Local client: received,
  *         but not yet reported to the server's host.
@@ -110,7 +114,10 @@ struct dmring_call {
 	union {
 		u64 out_at;
 		u64 server_no;
-		u64 sent_len;
+		struct {
+			u32 sent_len;
+			u32 sent_at;
+		};
 	};
 	struct dmring_stored *stored;
 	struct dmring_party *client;
@@ -135,6 +142,9 @@ struct dmring_call {
 	bool partial : 1;
 	bool fragmented : 1;
 	bool started : 1;
+	bool in_channel : 1;
+	bool is_copied : 1;
+	bool is_visited : 1;
 	u8 moves : 3;
 	u32 ahead;
 	struct dmring_call *next[DMRING_CALL_SIDES];

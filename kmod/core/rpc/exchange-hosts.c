@@ -196,6 +196,16 @@ static struct dmring_call *remote_call(struct dmring_exchange *x, const struct d
 	return c;
 }
 
+/* The waiting call that the request or control @p is about, or NULL */
+static struct dmring_call *find_waiting(struct dmring_exchange *x, const struct dmring_unicast *p)
+{
+	struct dmring_call *c = dmring_exchange_bucket(x, p->no)->head;
+
+	while (c && (c->peer_no != p->no || c->node != p->from))
+		c = c->next[DMRING_CALL_CLIENT];
+	return c;
+}
+
 /* Returns the time @left after @now, or 0 for no deadline. A sum that overflows counts as none. */
 static u64 deadline_of(u64 left, u64 now)
 {
@@ -207,7 +217,7 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 {
 	u64 deadline = p->dest ? deadline_of(p->arg, now) : 0;
 	bool wants_reply = p->dest && !(p->flags & DMRING_REQUEST_ONE_WAY);
-	struct dmring_call *c = dmring_exchange_find_waiting(x, p);
+	struct dmring_call *c = find_waiting(x, p);
 	u32 err;
 
 	if (c && c->partial) {
@@ -239,7 +249,7 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 static void control_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			    const void *load, u64 rnd)
 {
-	struct dmring_call *c = dmring_exchange_find_waiting(x, p);
+	struct dmring_call *c = find_waiting(x, p);
 
 	/* The first piece of a large request begins its call. The flags come with the last. */
 	if (!c && p->name[DMRING_SUB_AT] == DMRING_SUB_DATA) {
@@ -297,9 +307,13 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
  */
 static u32 error_of(const struct dmring_call *c, const struct dmring_unicast *p)
 {
-	if (p->error == ETIMEDOUT || p->error == ECANCELED)
+	if (p->flags != DMRING_REPLY_RING || p->error == ETIMEDOUT || p->error == ECANCELED)
 		return p->error;
-	return c->spared_local && p->flags == DMRING_REPLY_RING ? EAGAIN : p->error;
+
+	/* The other host has relied on a copy of the request for which there was no memory. */
+	if (c->no & DMRING_NO_COPIED && (p->error == EBUSY || p->error == ESRCH))
+		return EAGAIN;
+	return c->spared_local ? EAGAIN : p->error;
 }
 
 static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,

@@ -26,9 +26,6 @@ static inline struct dmring_call_list *dmring_exchange_bucket(struct dmring_exch
 	return &x->waiting[no % DMRING_EXCHANGE_BUCKETS];
 }
 
-/* The waiting call that the request or control @p is about, or NULL */
-struct dmring_call *dmring_exchange_find_waiting(struct dmring_exchange *x,
-						 const struct dmring_unicast *p);
 /* Let the remote call @c wait with its complete request @p, or reject it. */
 void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
 			   const struct dmring_unicast *p, const void *load, u64 deadline);

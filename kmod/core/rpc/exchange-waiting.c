@@ -12,29 +12,12 @@
  */
 #include "exchange-internal.h"
 
-/* Announcements can be out of date. These limits keep a request from moving for ever. */
-#define MOVES_FOR_IDLE	3
-#define MOVES_MAX	7
-
 /* A rejection overrules the host's last announcement for this long. */
 #define REFUSED_NS	(100 * DMRING_NS_PER_MS)
 
 /*
  * On the client's host
  */
-
-void dmring_call_describe(struct dmring_call *c, u32 len, bool is_copied, bool queues)
-{
-	c->sent_len = len;
-	c->no &= ~(DMRING_NO_COPIED | DMRING_NO_MOVABLE);
-
-	if (queues)
-		c->no |= DMRING_NO_QUEUES;
-	if (is_copied && c->moves < MOVES_MAX)
-		c->no |= DMRING_NO_COPIED;
-	if (is_copied && c->moves < MOVES_FOR_IDLE)
-		c->no |= DMRING_NO_MOVABLE;
-}
 
 /* To an older host, a control looks like credit for a call that has ended, which it ignores. */
 void dmring_exchange_control(const struct dmring_exchange *x, const struct dmring_call *c,
@@ -60,7 +43,7 @@ static void note_rejection(struct dmring_host_offer *h, u32 error, u32 len, u64 
 
 bool dmring_exchange_take_back(struct dmring_exchange *x, struct dmring_call *c, u32 error, u64 now)
 {
-	if (!c->stored || !(c->no & DMRING_NO_COPIED))
+	if (!c->stored || !c->is_copied || !(c->no & DMRING_NO_COPIED))
 		return false;
 	if (error != ESRCH && error != EMSGSIZE && error != EBUSY)
 		return false;
@@ -78,16 +61,6 @@ bool dmring_exchange_take_back(struct dmring_exchange *x, struct dmring_call *c,
 /*
  * On the server's host
  */
-
-struct dmring_call *dmring_exchange_find_waiting(struct dmring_exchange *x,
-						 const struct dmring_unicast *p)
-{
-	struct dmring_call *c = dmring_exchange_bucket(x, p->no)->head;
-
-	while (c && (c->peer_no != p->no || c->node != p->from))
-		c = c->next[DMRING_CALL_CLIENT];
-	return c;
-}
 
 /* After one piece is lost, the later ones must not be stored. */
 static void add_payload(struct dmring_exchange *x, struct dmring_call *c,

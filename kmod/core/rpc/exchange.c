@@ -96,11 +96,24 @@ void dmring_exchange_set_waiting(struct dmring_exchange *x, struct dmring_call *
 		dmring_calls_unlink(dmring_exchange_bucket(x, c->peer_no), c, DMRING_CALL_CLIENT);
 }
 
+static void leave_channel(struct dmring_host_usage *use, struct dmring_call *c)
+{
+	c->in_channel = false;
+	dmring_calls_unlink(&use->in_channel, c, DMRING_CALL_SERVER);
+}
+
+void dmring_exchange_leave_channel(struct dmring_exchange *x, struct dmring_call *c)
+{
+	leave_channel(dmring_exchange_use(x, c->node), c);
+}
+
 /* No further server will get the request. */
 static inline void drop_request(struct dmring_exchange *x, struct dmring_call *c)
 {
 	if (c->waits)
 		dmring_exchange_set_waiting(x, c, false);
+	if (c->in_channel)
+		dmring_exchange_leave_channel(x, c);
 	if (c->stored)
 		x->ops->release(x->ring, c);
 }
@@ -149,6 +162,8 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 	dmring_exchange_cancel_credit(x, c);
 	if (use && dmring_call_is_ours(c)) {
 		use->sent--;
+		if (c->in_channel)
+			leave_channel(use, c);
 		if (c->caller)
 			c->caller->sent[use - x->use]--;
 	} else if (use && c->extra) {
@@ -398,6 +413,8 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 
 	c->node = p->dest;
 	use->sent++;
+	if (c->in_channel)
+		dmring_calls_link(&use->in_channel, c, DMRING_CALL_SERVER);
 	if (c->caller)
 		c->caller->sent[use - x->use]++;
 	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);

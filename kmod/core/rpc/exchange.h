@@ -46,6 +46,9 @@
 /* Entries that only report a failure to another host */
 #define DMRING_EXCHANGE_EXTRA	1024U
 
+/* Announcements can be out of date. These limits keep a request from moving for ever. */
+#define DMRING_MOVES_FOR_IDLE	3
+#define DMRING_MOVES_MAX	7
 /* Size of the hash table of waiting requests from other hosts */
 #define DMRING_EXCHANGE_BUCKETS	256U
 
@@ -63,6 +66,7 @@
  * @open: calls from that host
  * @extra: calls from that host that exceed its quota and will be rejected
  * @statuses: status entries of its members; maintained by the caller
+ * @in_channel: the calls to that host with that flag, linked through their server side
  */
 struct dmring_host_usage {
 	u32 node;
@@ -70,6 +74,7 @@ struct dmring_host_usage {
 	u32 open;
 	u32 extra;
 	u32 statuses;
+	struct dmring_call_list in_channel;
 };
 
 /* Callbacks. @ring is the pointer given to dmring_exchange_init(). */
@@ -328,11 +333,28 @@ void dmring_exchange_lost_parts(struct dmring_exchange *x, struct dmring_party *
 
 /* The request begins to wait on this host, and loses its server if it has one. Or it stops. */
 void dmring_exchange_set_waiting(struct dmring_exchange *x, struct dmring_call *c, bool waits);
+
 /*
- * Describe a request of @len bytes before dmring_exchange_send(). @is_copied: c->stored has its
- * payload. @queues: it has DMRING_REQUEST_QUEUE.
+ * Describe a request of @len bytes before dmring_exchange_send(). Set c->is_copied or c->in_channel
+ * first. @queues: it has DMRING_REQUEST_QUEUE.
  */
-void dmring_call_describe(struct dmring_call *c, u32 len, bool is_copied, bool queues);
+static inline void dmring_call_describe(struct dmring_call *c, u32 len, bool queues)
+{
+	c->sent_len = len;
+	c->no &= ~(DMRING_NO_COPIED | DMRING_NO_MOVABLE);
+	if (queues)
+		c->no |= DMRING_NO_QUEUES;
+	if (!c->is_copied && !c->in_channel)
+		return;
+
+	if (c->moves < DMRING_MOVES_MAX)
+		c->no |= DMRING_NO_COPIED;
+	if (c->moves < DMRING_MOVES_FOR_IDLE)
+		c->no |= DMRING_NO_MOVABLE;
+}
+
+/* Clear c->in_channel, which is set. */
+void dmring_exchange_leave_channel(struct dmring_exchange *x, struct dmring_call *c);
 /* Build a control about @c, which was sent to another host and has no reply yet. */
 void dmring_exchange_control(const struct dmring_exchange *x, const struct dmring_call *c,
 			     enum dmring_unicast_sub sub, struct dmring_unicast *p);
