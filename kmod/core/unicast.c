@@ -5,6 +5,7 @@
 /* Returns true if @text has no control character, and is padded with NUL to @size bytes. */
 static bool is_text(const char *text, u32 size)
 {
+	static const char zeros[DMRING_STATUS_SIZE];
 	u32 i, len = strnlen(text, size);
 
 	if (len == size)
@@ -12,10 +13,7 @@ static bool is_text(const char *text, u32 size)
 	for (i = 0; i < len; i++)
 		if ((u8)text[i] < 0x20 || text[i] == 0x7f)
 			return false;
-	for (; i < size; i++)
-		if (text[i])
-			return false;
-	return true;
+	return !memcmp(text + len, zeros, size - len);
 }
 
 bool dmring_status_text_ok(const char *text)

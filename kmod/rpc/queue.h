@@ -123,6 +123,8 @@ static inline void dmring_stored_attach(struct dmring_stored *s, struct dmring_c
 /* The lane in which @d would wait, if it exists. @stays: the request is from another host. */
 struct dmring_lane *dmring_queue_lane(struct dmring_ring *ring, const struct dmring_delivery *d,
 				      bool stays);
+/* Does any request wait for the service @name? */
+bool dmring_queue_has(struct dmring_ring *ring, const char *name);
 /* Let @s, which has a call, wait in its lane. Returns false if there is no memory. */
 bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s);
 /* The same for a request that has left its lane before. If it cannot wait, its call ends. */

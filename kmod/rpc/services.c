@@ -202,8 +202,10 @@ static bool is_needed(const struct dmring_offer *offer)
 	if (offer->service->members > 1 ||
 	    dmring_offers_first(&rpc->exchange.offers, offer->service->name))
 		return false;
-	return rpc->queue.users || (dmring_ring_is_network(m->ring) && limit &&
-				    m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit);
+	if (dmring_queue_has(m->ring, offer->service->name))
+		return true;
+	return dmring_ring_is_network(m->ring) && limit &&
+	       m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit;
 }
 
 static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)

@@ -177,6 +177,8 @@ void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s)
 	if (s->big && s->big->is_stored) {
 		s->big->next = ring->pump.spent;
 		ring->pump.spent = s->big;
+		if (!ring->pump.is_running)
+			dmring_ring_kick(ring, DMRING_WORK_PUMP);
 	}
 
 	if (!s->big && s->len > INLINE_MAX)

@@ -10,7 +10,7 @@
  * At least one side sees the other's store, so no request runs twice.
  *
  * A call's request is read back from the output space, which the server cannot write. No entry
- * records the position of a one-way request, so the server pays for a copy until it has seen that.
+ * records the position of a one-way request, so a connection pays for a copy until it has seen it.
  *
  * Locking: ring->lock.
  */
@@ -42,6 +42,9 @@ void dmring_unseen_prune(struct dmring_member *m)
 
 static bool wants_copy(struct dmring_member *m)
 {
+	if (!dmring_member_reassembles(m))
+		return false;
+
 	dmring_unseen_prune(m);
 	return unseen_from(m) != U64_MAX && m->rpc.stored_bytes < COPIES_BYTES;
 }
@@ -150,6 +153,36 @@ void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offe
 			restore(ring, c);
 }
 
+/* Does anybody still offer the service of @c, whose server has left? */
+static bool is_served(struct dmring_ring *ring, const struct dmring_call *c)
+{
+	const struct dmring_service *service;
+	const char *name;
+
+	if (c->stored)
+		name = c->stored->name;
+	else if (c->load)
+		name = container_of(c->load, struct dmring_offer, load)->service->name;
+	else
+		return false;
+
+	service = dmring_services_find(ring, name);
+	if (service && service->members)
+		return true;
+	return dmring_offers_first(&ring->rpc->exchange.offers, name);
+}
+
+/*
+ * Older programs expect EOWNERDEAD from the last server, and from one that detaches without
+ * withdrawing its offer. A withdrawal clears c->load.
+ */
+static bool may_move(const struct dmring_member *m, const struct dmring_call *c)
+{
+	if (dmring_member_reassembles(m))
+		return true;
+	return (m->reason != DMRING_REASON_DETACHED || !c->load) && is_served(m->ring, c);
+}
+
 static void requeue_calls(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_call *c, *next;
@@ -157,7 +190,7 @@ static void requeue_calls(struct dmring_ring *ring, struct dmring_member *m)
 
 	for (c = m->rpc.party.calls[DMRING_CALL_SERVER].head; c; c = next) {
 		next = c->next[DMRING_CALL_SERVER];
-		if (!is_unseen(c, from))
+		if (!is_unseen(c, from) || !may_move(m, c))
 			continue;
 
 		if (restore(ring, c))
@@ -201,14 +234,8 @@ void dmring_unseen_left(struct dmring_ring *ring, struct dmring_member *m)
 bool dmring_unseen_reassign(struct dmring_ring *ring, struct dmring_call *c)
 {
 	struct dmring_member *m = container_of(c->server, struct dmring_member, rpc.party);
-	const struct dmring_service *service;
 
-	if (c->out_at < dmring_out_head(m) || !restore(ring, c))
-		return false;
-
-	service = dmring_services_find(ring, c->stored->name);
-	if (!(service && service->members) &&
-	    !dmring_offers_first(&ring->rpc->exchange.offers, c->stored->name))
+	if (c->out_at < dmring_out_head(m) || !is_served(ring, c) || !restore(ring, c))
 		return false;
 
 	dmring_queue_again(ring, c->stored);

@@ -29,8 +29,6 @@ static inline bool dmring_mesh_may_link(const struct dmring_mesh *m)
 	       dmring_core_version(m->core) >= DMRING_MESH_VERSION;
 }
 
-/* Find or add host @node. Returns NULL if the table is full. */
-struct dmring_mesh_peer *dmring_mesh_peer(struct dmring_mesh *m, u32 node);
 /* Does every host have this ring record, and know its position? */
 bool dmring_mesh_is_settled(const struct dmring_mesh *m, u64 no);
 
