@@ -26,6 +26,7 @@ static struct {
 	struct dmring_caller user;	/* of member 0; the others have no limits */
 	u64 now, rnd;
 	u32 steps;
+	u32 stored;		/* calls that have a stored request */
 	u8 mood;		/* the flags below decide what the callbacks answer */
 	bool ended[STEPS + 1];	/* by cookie: the client has its result */
 } ring;
@@ -36,6 +37,8 @@ static struct {
 #define TOO_LARGE	0x08
 #define NO_MEMORY	0x10
 #define OLD_HOST	0x20
+#define QUEUES		0x40
+#define IN_CHANNEL	0x80
 
 /*
  * Callbacks
@@ -47,9 +50,53 @@ static int serve(void *unused, const struct dmring_unicast *p, u64 deadline, con
 	FUZZ_ASSERT(dmring_service_name_ok(p->name) && (!deadline || deadline > ring.now));
 	if (ring.mood & NO_SERVER)
 		return ESRCH;
+	if (ring.mood & QUEUES && p->dest)
+		return EINPROGRESS;
 	if (c)
 		dmring_exchange_assign(c, &ring.member[(u8)p->name[0] % MEMBERS], 0);
 	return 0;
+}
+
+static void add_copy(struct dmring_call *c)
+{
+	ring.stored += !c->stored;
+	c->stored = (struct dmring_stored *)&ring;
+}
+
+static int store(void *unused, struct dmring_call *c, const struct dmring_unicast *p,
+		 const void *load)
+{
+	FUZZ_ASSERT(c->waits && !dmring_call_is_ours(c) && !c->error);
+	if (ring.mood & NO_SPACE)
+		return EAGAIN;
+
+	add_copy(c);
+	return 0;
+}
+
+static void release(void *unused, struct dmring_call *c)
+{
+	FUZZ_ASSERT(c->stored && !c->waits);
+	ring.stored--;
+	c->stored = NULL;
+}
+
+static void push(void *unused, struct dmring_call *c)
+{
+	FUZZ_ASSERT(c->stored && c->waits && !c->partial);
+	if (ring.mood & NO_SERVER || c->flags & DMRING_REQUEST_ONE_WAY) {
+		dmring_exchange_return(&x, c);
+		return;
+	}
+
+	dmring_exchange_set_waiting(&x, c, false);
+	dmring_exchange_assign(c, ring.member, 0);
+}
+
+static void requeue(void *unused, struct dmring_call *c)
+{
+	FUZZ_ASSERT(c->stored && c->state == DMRING_CALL_OPEN && !c->started && !c->node);
+	dmring_exchange_set_waiting(&x, c, true);
 }
 
 static bool reassign(void *unused, struct dmring_call *c)
@@ -116,6 +163,7 @@ static void *alloc(void *unused, size_t size)
 
 static const struct dmring_exchange_ops exchange_ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
+	.store = store, .release = release, .push = push, .requeue = requeue,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .due = nothing, .version = version, .alloc = alloc, .free = free,
 };
@@ -156,6 +204,25 @@ static void check_lists(void)
 			    c->deadline >= x.calls.next_deadline);
 	}
 	FUZZ_ASSERT(!clients && !servers && !due);
+}
+
+static void check_waiting(void)
+{
+	u32 waiting = x.own_waiting, stored = ring.stored, in_channel = 0, at = 0;
+	struct dmring_call *c;
+
+	for (u32 i = 0; i < DMRING_EXCHANGE_BUCKETS; i++)
+		waiting += length(&x.waiting[i], DMRING_CALL_CLIENT);
+	for (u32 i = 0; i < DMRING_HOSTS_MAX; i++)
+		in_channel += length(&x.use[i].in_channel, DMRING_CALL_SERVER);
+
+	while ((c = dmring_calls_each(&x.calls, &at))) {
+		FUZZ_ASSERT(c->state == DMRING_CALL_OPEN || !(c->waits || c->stored));
+		waiting -= c->waits;
+		stored -= !!c->stored;
+		in_channel -= c->in_channel;
+	}
+	FUZZ_ASSERT(!waiting && !stored && !in_channel);
 }
 
 /* The counters agree with the table, and no host exceeds its share of it. */
@@ -266,6 +333,20 @@ static void op_unicast(struct fuzz_input *in)
 	arrive(buf, dmring_unicast_put(buf, &p) + fuzz_byte(in) * 256);
 }
 
+/* Arguments: the subtype, the source, and the call number there */
+static void op_control(struct fuzz_input *in)
+{
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE, .dest = HERE, .arg = 1,
+	};
+	u8 buf[DMRING_WIRE_UNICAST];
+
+	p.name[DMRING_SUB_AT] = fuzz_byte(in) % 8;
+	p.from = fuzz_byte(in) % 8;
+	p.no = call_number(in);
+	arrive(buf, dmring_unicast_put(buf, &p));
+}
+
 /* Argument: a block of bytes */
 static void op_bytes(struct fuzz_input *in)
 {
@@ -329,6 +410,12 @@ static void op_call(struct fuzz_input *in)
 	if (c && local) {
 		dmring_exchange_assign(c, &ring.member[p.name[0] % MEMBERS], 0);
 	} else if (c) {
+		c->in_channel = ring.mood & IN_CHANNEL;
+		c->is_copied = ring.mood & QUEUES && !c->in_channel;
+		if (c->is_copied)
+			add_copy(c);
+
+		dmring_call_describe(c, 1, c->is_copied);
 		dmring_exchange_send(&x, c, &p, ring.now);
 		check_outgoing(&p);
 	}
@@ -418,6 +505,7 @@ static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('d')] = op_send_due,
 	[FUZZ_OP('g')] = op_read,
 	[FUZZ_OP('i')] = op_install,
+	[FUZZ_OP('k')] = op_control,
 	[FUZZ_OP('l')] = op_leave,
 	[FUZZ_OP('m')] = op_mood,
 	[FUZZ_OP('o')] = op_overflow,
@@ -456,6 +544,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	while (in.size)
 		run_operation(&in);
 	check_lists();
+	check_waiting();
 	check_usage();
 	check_offers();
 	for (struct dmring_party *m = ring.member; m < ring.member + MEMBERS; m++) {

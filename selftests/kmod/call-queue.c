@@ -6,7 +6,8 @@
  *	host 1: clients ---+--- host 2: a server	each a network namespace
  *	                   '--- host 3: another server
  *
- * DMRING_RESTARTS  restarts in the test of a rolling deploy (100)
+ * DMRING_RESTARTS    restarts in the test of a rolling deploy (100)
+ * DMRING_OLD_DAEMON  dmring-host of version 1.2, for the tests of mixed rings
  */
 #include <fcntl.h>
 #include <sched.h>
@@ -71,18 +72,23 @@ static void connect_hosts(void)
 			       rig_ring_get("r", DMRING_A_RING_STATE) == DMRING_RING_CLOSED));
 }
 
+static void add_host(int node, uint32_t ring_flags)
+{
+	const struct rig_conf conf = {
+		.slow_ms = SLOW_MS, .flags = ring_flags, .node = hosts > 1 ? node : 0,
+		.port = hosts > 1 ? PORT : 0,
+	};
+
+	ASSERT_EQ(0, rig_new_network());
+	net[node] = open("/proc/self/ns/net", O_RDONLY);
+	ASSERT_EQ(0, rig_ring_add("r", &conf));
+}
+
 FIXTURE_SETUP(queue)
 {
-	struct rig_conf conf = { .slow_ms = SLOW_MS, .flags = variant->ring_flags };
-
 	hosts = variant->hosts;
-	for (int node = 1; node <= hosts; node++) {
-		ASSERT_EQ(0, rig_new_network());
-		net[node] = open("/proc/self/ns/net", O_RDONLY);
-		conf.node = hosts > 1 ? node : 0;
-		conf.port = hosts > 1 ? PORT : 0;
-		ASSERT_EQ(0, rig_ring_add("r", &conf));
-	}
+	for (int node = 1; node <= hosts; node++)
+		add_host(node, variant->ring_flags);
 	if (hosts > 1)
 		connect_hosts();
 
@@ -446,6 +452,27 @@ TEST_F(queue, unseen_requests_move_to_another_host)
 	EXPECT_EQ(DMRING_REPLY_RING, expect_end(self->released, 2, ESRCH).flags);
 }
 
+TEST_F(queue, request_moves_after_much_other_traffic)
+{
+	struct peer *c = self->client, *next;
+	struct record held;
+	struct peer *s = busy_server(&held);
+
+	/* More than the queue of the direct link holds follows the request. */
+	for (int i = 0; i < 10; i++) {
+		if (i == 2) {
+			await_stat(1, DMRING_A_STAT_CALLS_OPEN, hosts == 1);
+			peer_ask(c, 100, 5000, QUEUED);
+		}
+		peer_ask(c, i, 50000, QUEUED | DMRING_REQUEST_ONE_WAY);
+		take(s, i);
+	}
+
+	next = server_on(3, 0);
+	peer_leave(s);
+	finish(next, take(next, 100), c);
+}
+
 TEST_F(queue, jobs_outlive_their_sender)
 {
 	struct peer *s = server_on(2, 0);
@@ -595,6 +622,71 @@ TEST_F(queue, paused_client_is_held_back)
 	for (int i = 0; i < 3; i++)
 		expect_end(c, i, 0);
 	finish(s, take(s, 3), c);
+}
+
+/*
+ * Rings with a host of protocol version 7
+ */
+
+static bool start_mixed_ring(int old_node)
+{
+	const char *old = getenv("DMRING_OLD_DAEMON");
+
+	if (!old)
+		return false;
+
+	hosts = HOSTS;
+	add_host(old_node % HOSTS + 1, 0);
+	add_host((old_node + 1) % HOSTS + 1, 0);
+	setenv("DMRING_HOST_PROGRAM", old, 1);
+	add_host(old_node, 0);
+	connect_hosts();
+	return true;
+}
+
+TEST(mixed_ring_with_an_old_client)
+{
+	struct peer *c, *s;
+	struct record r;
+
+	if (!start_mixed_ring(1))
+		SKIP(return, "DMRING_OLD_DAEMON is not set");
+
+	c = peer_released("r");
+	s = server_on(2, 2);
+	for (int i = 0; i < 20; i++)
+		peer_ask(c, i, 100, 0);
+	await_stat(2, DMRING_A_STAT_CALLS_OPEN, 20);
+	await_stat(2, DMRING_A_STAT_SERVED, 2);
+
+	for (int i = 0; i < 20; i++) {
+		r = take(s, i);
+		r.len = sizes[i % ARRAY_SIZE(sizes)];
+		finish(s, r, c);
+	}
+}
+
+TEST(mixed_ring_with_an_old_server)
+{
+	struct peer *c, *s;
+
+	if (!start_mixed_ring(2))
+		SKIP(return, "DMRING_OLD_DAEMON is not set");
+
+	c = peer_connected("r", 0);
+	s = server_on(2, RELEASED);
+	peer_ask(c, 1, DMRING_MSG_MAX, QUEUED);
+	expect_end(c, 1, EMSGSIZE);
+
+	/* The old host ignores a push and a cancellation. */
+	peer_ask(c, 2, 10, 0);
+	sync_with(c, 3);
+	peer_ask(c, 2, 0, DMRING_REQUEST_CANCEL);
+	finish(s, take(s, 2), c);
+	await_stat(2, DMRING_A_STAT_STALE, 0);
+
+	peer_leave(s);
+	roll(c, RELEASED);
 }
 
 TEST(private_wait)

@@ -60,7 +60,7 @@ static u32 rank_of(const struct host *h, const struct member *m, u32 service)
 }
 
 /* Choose the best server among those that offer the service and have space. */
-static struct member *choose(struct host *h, u32 service, u32 not, u32 units, u32 *err)
+struct member *calls_choose(struct host *h, u32 service, u32 not, u32 units, u32 *err)
 {
 	struct calls *k = &h->calls;
 	struct member *best = NULL;
@@ -86,8 +86,8 @@ static struct member *choose(struct host *h, u32 service, u32 not, u32 units, u3
 	return best;
 }
 
-static void put_request(struct host *h, struct member *m, const struct load *load, u32 flags,
-			u64 deadline, struct dmring_call *c, bool moved)
+void calls_put_request(struct host *h, struct member *m, const struct load *load, u32 flags,
+		       u64 deadline, struct dmring_call *c, bool moved)
 {
 	struct space_rec l = {
 		.type = REC_REQUEST, .flags = flags, .deadline = deadline,
@@ -114,7 +114,7 @@ static bool put_to_each(struct host *h, const struct load *load, u32 flags, u32 
 		if (!m->attached || !(m->serves & 1U << load->service) || m->tag == not)
 			continue;
 		if (has_space(m, load->units))
-			put_request(h, m, load, flags, 0, NULL, false);
+			calls_put_request(h, m, load, flags, 0, NULL, false);
 		else
 			all = false;
 	}
@@ -140,9 +140,11 @@ static int serve(void *host, const struct dmring_unicast *p, u64 deadline, const
 		ledger_entry(h->w, load->call)->missed |= HOST_BIT(h->no);
 		return EAGAIN;
 	}
-	m = choose(h, load->service, 0, load->units, &err);
+	if (p->no & DMRING_NO_QUEUES)
+		return EINPROGRESS;
+	m = calls_choose(h, load->service, 0, load->units, &err);
 	if (m)
-		put_request(h, m, load, p->flags, deadline, c, false);
+		calls_put_request(h, m, load, p->flags, deadline, c, false);
 	else
 		ledger_rejected(h->w, load->call, err);
 	return m ? 0 : err;
@@ -159,9 +161,9 @@ static bool reassign(void *host, struct dmring_call *c)
 		return false;
 	if (l->cap != c->no)
 		sim_fail(h->w, "request not at its recorded position", h->no + 1, "");
-	m = choose(h, l->load.service, client ? client->tag : 0, l->load.units, &err);
+	m = calls_choose(h, l->load.service, client ? client->tag : 0, l->load.units, &err);
 	if (m)
-		put_request(h, m, &l->load, l->flags, l->deadline, c, true);
+		calls_put_request(h, m, &l->load, l->flags, l->deadline, c, true);
 	return m;
 }
 
@@ -266,6 +268,7 @@ static void *alloc(void *ring, size_t size)
 
 const struct dmring_exchange_ops calls_ops = {
 	.version = version, .alloc = alloc, .free = free,
+	.store = queue_store, .push = queue_push, .requeue = queue_again, .release = queue_release,
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space,
 	.missed = missed, .retry = retry, .arm_timer = arm_timer, .due = due,
@@ -320,15 +323,9 @@ static bool ring_is_ready(struct host *h, struct dmring_sender *s, u32 dest, u32
 	return relay(h) && ring_has_space(h, len);
 }
 
-/* The way of one unicast: the channel of @peer, or the ring if that is NULL */
-struct way {
-	struct dmring_sender *sender;
-	struct dmring_mesh_peer *peer;
-};
-
 /* Can the unicast of @m, or of the host (NULL), be sent now? */
-static bool find_way(struct host *h, struct member *m, const struct dmring_unicast *p,
-		     struct way *way)
+bool calls_find_way(struct host *h, struct member *m, const struct dmring_unicast *p,
+		    struct way *way)
 {
 	struct dmring_mesh *mesh = &h->direct.mesh;
 	enum dmring_path path;
@@ -344,8 +341,8 @@ static bool find_way(struct host *h, struct member *m, const struct dmring_unica
 	return false;
 }
 
-static void send_unicast(struct host *h, const struct way *way, const struct dmring_unicast *p,
-			 const struct load *load)
+void calls_send_unicast(struct host *h, const struct way *way, const struct dmring_unicast *p,
+			const struct load *load)
 {
 	u64 at, i;
 
@@ -382,7 +379,8 @@ void calls_arrived(struct host *h, const struct dmring_unicast *p, const u8 *dat
 	memcpy(&load, data, sizeof(load));
 	/* A confirmation of the end is not a late reply: the entry was kept for it. */
 	late = p->kind == DMRING_UNICAST_REPLY && p->no && p->dest == h->no + 1U &&
-	       !is_waited_for(h, p, &alone) && !(p->flags & DMRING_REPLY_RING);
+	       !dmring_unicast_is_control(p) && !is_waited_for(h, p, &alone) &&
+	       !(p->flags & DMRING_REPLY_RING);
 	dmring_exchange_arrived(&k->x, p, &load, h->w->now, any_number(h->w));
 	if (!alone && k->x.stale - stale != late)
 		sim_fail(h->w, "wrong count of stale replies", h->no + 1, "");
@@ -430,6 +428,8 @@ static void announce(struct host *h)
 	name_of(service, p.name);
 	for (i = 0; i < SIM_MEMBERS; i++)
 		p.member += k->member[i].attached && k->member[i].serves & 1U << service;
+	if (version(h) >= DMRING_CAPACITY_VERSION)
+		p.no = p.member;
 	k->dirty &= k->dirty - 1;
 	put_unicast(h, &p, NULL);
 }
@@ -442,12 +442,13 @@ void calls_flush(struct host *h)
 	struct dmring_call *c;
 	struct way way;
 
+	queue_run(h);
 	while (x->calls.notify.count) {
 		c = dmring_exchange_due(x, &p);
-		if (!c || !find_way(h, NULL, &p, &way))
+		if (!c || !calls_find_way(h, NULL, &p, &way))
 			break;
 		dmring_exchange_sent(x, c, p.flags);
-		send_unicast(h, &way, &p, NULL);
+		calls_send_unicast(h, &way, &p, NULL);
 	}
 	relay(h);
 	while (h->calls.dirty && ring_has_space(h, UNICAST_LEN))
@@ -515,7 +516,7 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 	struct dmring_call *c;
 	struct way way;
 
-	if (!find_way(h, m, &p, &way))
+	if (!calls_find_way(h, m, &p, &way))
 		return false;
 	name_of(l->load.service, p.name);
 	if (!dest) {
@@ -532,7 +533,7 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 		e->dest = dest;
 		h->calls.call_of[c->no % SIM_CALL_INDEXES] = l->load.call;
 	}
-	send_unicast(h, &way, &p, &l->load);
+	calls_send_unicast(h, &way, &p, &l->load);
 	return true;
 }
 
@@ -556,7 +557,7 @@ static bool deliver_here(struct host *h, struct member *m, const struct space_re
 		if (!c)
 			return waits(h, m, l->deadline);
 	}
-	put_request(h, server, &l->load, l->flags, l->deadline, c, false);
+	calls_put_request(h, server, &l->load, l->flags, l->deadline, c, false);
 	if (!c && m->attached)
 		ledger_entry(h->w, l->load.call)->ended = true;
 	return true;
@@ -565,7 +566,8 @@ static bool deliver_here(struct host *h, struct member *m, const struct space_re
 static bool take_request(struct host *h, struct member *m, const struct space_rec *l)
 {
 	struct dmring_exchange *x = &h->calls.x;
-	struct dmring_choice choice = { .now = h->w->now };
+	/* Ignore the window: a request that waits for it would block the replies behind it. */
+	struct dmring_choice choice = { .now = h->w->now, .one_way = true };
 	struct member *server;
 	char name[DMRING_NAME_SIZE];
 	u32 node, err = ESRCH;
@@ -579,7 +581,9 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 	remote = dmring_offers_first(&x->offers, name);
 	if (l->flags & DMRING_REQUEST_EACH)
 		return take_each(h, m, l, remote);
-	server = choose(h, l->load.service, m->tag, l->load.units, &err);
+	if (queue_takes(h, m, l))
+		return true;
+	server = calls_choose(h, l->load.service, m->tag, l->load.units, &err);
 	/* Half of the requests ignore the local servers, so that enough take the longer path. */
 	choice.rank = rank_of(h, remote && below(h->w, 2) ? NULL : server, l->load.service);
 	node = dmring_exchange_choose(x, name, NULL, &choice);
@@ -587,6 +591,8 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 		return send_request(h, m, l, node);
 	if (server)
 		return deliver_here(h, m, l, server);
+	if (remote && !choice.served)
+		return waits(h, m, h->w->now + 10 * MS);
 	if (remote)
 		return waits(h, m, l->deadline);
 	if (err == EAGAIN && m->attached)
@@ -644,11 +650,11 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 	if (dmring_call_is_ours(c))
 		return reply_here(h, m, l, c);
 	dmring_exchange_reply_unicast(x, c, l->error, l->flags, &p);
-	if (!find_way(h, m, &p, &way))
+	if (!calls_find_way(h, m, &p, &way))
 		return false;
 	dmring_exchange_sent(x, c, l->flags);
 	ledger_entry(h->w, l->load.call)->parts_sent += !!(l->flags & DMRING_REPLY_MORE);
-	send_unicast(h, &way, &p, &l->load);
+	calls_send_unicast(h, &way, &p, &l->load);
 	return true;
 }
 

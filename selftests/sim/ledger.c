@@ -72,10 +72,12 @@ void ledger_assigned(struct host *h, const struct load *load, u32 actor, bool mo
 	} else if (!(e->flags & DMRING_REQUEST_IDEMPOTENT) || e->parts) {
 		sim_fail(h->w, "a request is reassigned illegally", h->no + 1, "");
 	}
+	if (e->known && e->end == DMRING_REPLY_RING)
+		sim_fail(h->w, "a request is executed after its rejection", h->no + 1, "");
 	e->reached = true;
 	e->holder = actor;
 	e->views = h->calls.views;
-	if (!moved && !(e->flags & DMRING_REQUEST_EACH))
+	if (!moved && !e->queued && !(e->flags & DMRING_REQUEST_EACH))
 		ledger_received(h, load->actor, load->number);
 }
 
@@ -128,7 +130,14 @@ static bool may_end(const struct host *h, const struct entry *e, u32 error, u32 
 		return e->flags & DMRING_REQUEST_ONE_WAY && e->reached;
 	}
 	*outcome = DMRING_REPLY_RING;
+	if (e->queued && !e->reached)
+		return error == ESRCH || error == EMSGSIZE || error == EAGAIN || error == ECANCELED;
 	return e->refused == error && !e->reached;
+}
+
+static bool expired_in_queue(const struct entry *e, u32 error, u32 flags)
+{
+	return e->queued && !e->reached && error == ETIMEDOUT && flags == DMRING_REPLY_RING;
 }
 
 static void check_result(const struct host *h, const struct entry *e, u32 error, u32 flags)
@@ -141,7 +150,7 @@ static void check_result(const struct host *h, const struct entry *e, u32 error,
 		sim_fail(h->w, "a request ends twice", h->no + 1, text);
 	else if (!may_end(h, e, error, &outcome))
 		sim_fail(h->w, "a request fails without cause", h->no + 1, text);
-	else if (outcome != flags)
+	else if (outcome != flags && !expired_in_queue(e, error, flags))
 		sim_fail(h->w, "wrong reply flags", h->no + 1, text);
 }
 

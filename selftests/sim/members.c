@@ -293,6 +293,8 @@ void members_boot(struct host *h)
 	dmring_exchange_init(&k->x, &calls_ops, h, h->no + 1, &h->core.view);
 	direct_boot(h);
 	memset(k->member, 0, sizeof(k->member));
+	memset(k->stored, 0, sizeof(k->stored));
+	memset(&k->queue, 0, sizeof(k->queue));
 	memset(k->call_of, 0, sizeof(k->call_of));
 	memset(k->heard, 0, sizeof(k->heard));
 	memset(k->lost, 0, sizeof(k->lost));
@@ -390,7 +392,7 @@ static bool is_used(const struct dmring_exchange *x)
 	for (i = 0; i < DMRING_HOSTS_MAX; i++)
 		if (x->use[i].sent || x->use[i].open || x->use[i].extra)
 			return true;
-	return x->own || x->calls.used || x->calls.notify.count;
+	return x->own || x->own_waiting || x->calls.used || x->calls.notify.count;
 }
 
 bool members_done(const struct host *h)

@@ -20,6 +20,16 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 	return ring.serve;
 }
 
+static void requeue(void *of, struct dmring_call *c)
+{
+	dmring_exchange_set_waiting(&x, c, true);
+}
+
+static void release(void *of, struct dmring_call *c)
+{
+	c->stored = NULL;
+}
+
 static bool reassign(void *of, struct dmring_call *c)
 {
 	if (ring.moves)
@@ -75,7 +85,7 @@ static void *alloc(void *of, size_t size)
 static const struct dmring_exchange_ops ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
-	.arm_timer = arm_timer,
+	.arm_timer = arm_timer, .requeue = requeue, .release = release,
 	.due = nothing, .version = version, .alloc = alloc, .free = free,
 };
 

@@ -30,6 +30,7 @@ union argument {
 	struct dmring_ioc_status status;
 	struct dmring_ioc_statuses statuses;
 	struct dmring_ioc_reply reply;
+	struct dmring_ioc_request request;
 	struct dmring_ioc_subscribe subscribe;
 	struct dmring_ioc_publish publish;
 	struct dmring_position position;
@@ -192,6 +193,11 @@ static void set_fields(const struct step *s, union argument *arg)
 							     ARG(s, FLAGS) };
 		arg->reply.len = step_size(s);
 		break;
+	case DMRING_IOC_REQUEST:
+		arg->request.request.flags = ARG(s, FLAGS);
+		step_copy_name(arg->request.request.service, ARG(s, NAME), DMRING_NAME_SIZE);
+		arg->request.len = step_size(s);
+		break;
 	case DMRING_IOC_SUBSCRIBE:
 		arg->subscribe.flags = ARG(s, FLAGS);
 		arg->subscribe.len = set_topic(s, arg->subscribe.topic);
@@ -214,6 +220,8 @@ static void set_pointers(const struct step *s, union argument *arg)
 		arg->send.data = payload;
 	} else if (ARG(s, CALL) == DMRING_IOC_REPLY) {
 		arg->reply.data = payload;
+	} else if (ARG(s, CALL) == DMRING_IOC_REQUEST) {
+		arg->request.data = payload;
 	} else if (ARG(s, CALL) == DMRING_IOC_PUBLISH) {
 		arg->publish.data = payload;
 	} else if (ARG(s, CALL) == DMRING_IOC_STATUSES) {
