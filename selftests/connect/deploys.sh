@@ -63,15 +63,15 @@ roll() {
 
 about[rolling]='rolling restarts of two servers fail no call of up to 1 MiB, and repeat none'
 t_rolling() {
-	local i hosts=(0 1 1 2 3)
+	local i places=(0 1 1 2 3)
 	must hosts_start 3
-	must ring_up r 3
+	succeeds ring_up r 3
 
 	peer 2 server0 c server s
 	peer 3 server1 c server s
 	expect_servers
 	for i in 1 2 3 4; do
-		peer "${hosts[i]}" "client$i" c client s 5 1048576
+		peer "${places[i]}" "client$i" c client s 5 1048576
 	done
 
 	# shellcheck disable=SC2086 # a list of words
@@ -84,7 +84,7 @@ t_rolling() {
 about[last]='the last server finishes the backlog of another host before it ends'
 t_last() {
 	must hosts_start 2
-	must ring_up r 2
+	succeeds ring_up r 2
 	member 2 server ringctl serve r parallel 1 service s flock "$tmp/gate" cat
 	eventually 60 output_has '^r +s +2 ' on 1 ringctl service show r
 
