@@ -14,11 +14,13 @@ static struct persistent_state disk;
 static struct coordinator *c;
 static bool is_closed, is_fresh;
 static u64 probe_timeout;
+static u32 lost_successor;
 
 static int get_view(void *host, struct kernel_view *k)
 {
 	*k = (struct kernel_view){
 		.view = disk.view, .inc = 11, .closed = is_closed, .fresh = is_fresh,
+		.down[1] = lost_successor,
 	};
 	return 0;
 }
@@ -102,6 +104,39 @@ TEST(an_exclusion_needs_a_second_observer_that_is_not_lossy)
 
 	impair(4, IMPAIRMENT_HEAVY_LOSS, 0);
 	CHECK(!next_view());
+}
+
+/* Both links of host 2 are reset, and it is silent. Returns the time until it is missing. */
+static u64 time_to_verdict(bool reloads)
+{
+	u64 begin;
+
+	free(c);
+	lost_successor = 0;
+	start(HOSTS, false);
+	c->linked = true;
+	host(2)->r.reloads = reloads;
+	lost_successor = 2;
+
+	for (begin = c->now; !host(2)->missing_since && c->now < begin + 5 * SECOND;) {
+		for (u32 node = 3; node <= HOSTS; node++)
+			hear(node);
+		host(3)->r.down[0] = 2;
+
+		c->retry_at = NEVER;
+		coordinator_kernel_changed(c);
+		coordinator_run(c, c->now + SECOND / 200);
+		CHECK(!host(1)->r.down[1] == (reloads && c->now < begin + c->cfg.dead));
+	}
+	return c->now - begin;
+}
+
+TEST(links_that_a_reload_has_reset_are_no_sign_of_a_crash)
+{
+	u64 crash = time_to_verdict(false), reload = time_to_verdict(true);
+
+	CHECK(crash < SECOND / 10);
+	CHECK(reload >= c->cfg.dead && reload < SECOND);
 }
 
 TEST(of_two_hosts_that_miss_each_other_the_impaired_one_goes)

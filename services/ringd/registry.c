@@ -7,6 +7,7 @@
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
 #include "common/util/log.h"
+#include "core/coordinator.h"
 #include "registry.h"
 #include "state/state.h"
 
@@ -424,6 +425,8 @@ int registry_load(struct registry *reg)
 	conf_free(&reg->file);
 	reg->file = file;
 	for (e = reg->first; e; e = e->next) {
+		if (e->managed)
+			coordinator_announce_reload(e->managed->c, loop_now());
 		e->wanted = false;
 		e->created = false;
 		e->retry_at = 0;

@@ -5,6 +5,7 @@
 
 #define MS		DMRING_NS_PER_MS
 #define LAG_STEP	(50 * MS)
+#define RELOAD_TIME	(500 * MS)	/* until a reload has reset the links, on a busy host */
 #define POLL_INTERVAL	(500 * MS)	/* for polling the kernel when it sends no event */
 
 static struct report *own_report(struct coordinator *c)
@@ -52,6 +53,19 @@ void coordinator_resend(struct coordinator *c, u32 node)
 
 	if (i < c->count)
 		c->known[i].sent_at = 0;
+}
+
+void coordinator_announce_reload(struct coordinator *c, u64 now)
+{
+	u16 i;
+
+	c->now = now;
+	c->reloads_until = now + RELOAD_TIME;
+	own_report(c)->reloads = true;
+
+	for (i = 0; i < c->count; i++)
+		if (i != c->self && !c->known[i].missing_since)
+			gossip_reply(c, c->known[i].node);
 }
 
 void coordinator_leave(struct coordinator *c)
@@ -134,6 +148,8 @@ static void update_report(struct coordinator *c)
 	note_view_change(c, r);
 	votes_report(&c->votes, r);
 	r->leaves = c->leaves;
+	r->reloads = c->now < c->reloads_until;
+	detector_excuse_links(c, r);
 	r->options = c->cfg.options;
 	r->auth = auth_policy_get(c);
 	r->wants = quorum_wanted(c);

@@ -220,6 +220,7 @@ struct plan {
  * @poll_at: until then the kernel is polled only after an event
  * @round: time allowed for an all-to-all exchange of reports
  * @request_at: when the last request from another leader arrived
+ * @reloads_until: until when its reports say that it reloads
  * @disk_test_at: the disk is not tested again before this time
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
@@ -256,6 +257,7 @@ struct coordinator {
 	u64 poll_at;
 	u64 round;
 	u64 request_at;
+	u64 reloads_until;
 	u64 disk_test_at;
 	bool poll_ok;
 	bool leaves;
@@ -340,6 +342,9 @@ void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result res
 
 /* Does the work that is due. Returns the latest time for the next call (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);
+
+/* Call before a reload, so that the other hosts do not take the reset of its links for a crash. */
+void coordinator_announce_reload(struct coordinator *c, u64 now);
 
 /* Announces that this host is leaving the ring. */
 void coordinator_leave(struct coordinator *c);
@@ -450,6 +455,9 @@ bool detector_is_reachable(const struct coordinator *c, u16 i);
 
 /* Host @i is missing. Does another participant of @p agree, if there is one? */
 bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u16 i);
+
+/* Removes the links that a reload may have reset from this host's report @r. */
+void detector_excuse_links(const struct coordinator *c, struct report *r);
 
 /* Lists the missing hosts in this host's report @r. Returns true if the list changed. */
 bool detector_list_missing(const struct coordinator *c, struct report *r);

@@ -90,6 +90,25 @@ static bool is_witness(const struct coordinator *c, u16 i)
 	       (!r->down[0] || !r->down[1] || r->down[0] == r->down[1]);
 }
 
+/* A host that dies during its reload is found by its silence. */
+static bool is_reloading(const struct coordinator *c, u32 node)
+{
+	u16 i = roster_index(c, node);
+
+	return i < c->count && c->known[i].r.reloads &&
+	       c->now - c->known[i].heard_at < c->cfg.dead;
+}
+
+/* The leader may have lost the announcement, so the witnesses hold their evidence back. */
+void detector_excuse_links(const struct coordinator *c, struct report *r)
+{
+	u16 side;
+
+	for (side = 0; side < ARRAY_SIZE(r->down); side++)
+		if (r->down[side] && (r->reloads || is_reloading(c, r->down[side])))
+			r->down[side] = 0;
+}
+
 /* How many of the two links to @node do its neighbours report as down? */
 static u32 links_lost(const struct coordinator *c, u32 node)
 {
@@ -98,6 +117,9 @@ static u32 links_lost(const struct coordinator *c, u32 node)
 
 	if (!c->linked && c->now - c->entered_at <= max(LINK_TIME, c->cfg.dead))
 		return 0;
+	if (is_reloading(c, node))
+		return 0;
+
 	for (i = 0; i < c->count; i++) {
 		const struct report *r = &c->known[i].r;
 

@@ -209,6 +209,7 @@ static void report(struct codec *w, struct report *r)
 		r->silents = 0;
 	else
 		node_list(w, &r->silents, r->silent);
+	optional(w, &r->reloads);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

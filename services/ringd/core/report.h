@@ -112,6 +112,7 @@ struct probe_report {
  * @probe: sorted by node ID
  * @silents: entries in @silent
  * @silent: node IDs of the hosts that it has just stopped hearing; they move to @miss if that lasts
+ * @reloads: not 0 if it has just begun a reload, which may reset its links and delay its reports
  */
 struct report {
 	u32 node;
@@ -144,6 +145,7 @@ struct report {
 	struct probe_report probe[DMRING_HOSTS_MAX];
 	u16 silents;
 	u32 silent[DMRING_HOSTS_MAX];
+	u8 reloads;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
