@@ -10,6 +10,8 @@ CXX_TEST(cxx_c_header, the_c_header_works)
 CXX_TEST(cxx_messages, messages_need_no_allocation)
 CXX_TEST(cxx_topics, topics)
 CXX_TEST(cxx_requests, requests_and_wake)
+CXX_TEST(cxx_pending_calls, calls_have_a_result_and_can_be_cancelled)
+CXX_TEST(cxx_drain, a_drain_finishes_the_requests_that_have_arrived)
 CXX_TEST(cxx_errors, errors_are_thrown_with_their_message)
 
 TEST_HARNESS_MAIN

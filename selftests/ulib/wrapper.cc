@@ -32,17 +32,23 @@ static dmring_opts opts(unsigned int flags, const char *const *services = nullpt
 	return o;
 }
 
-/* Call with a 3-byte reply buffer; returns the errno that is thrown, or 0 */
-static int fails(dmr::ring &r, const char *service, const char *text)
+/* Returns the errno that @action throws, or 0 */
+template <typename Action> static int thrown_by(Action action)
 {
-	char buf[3];
-
 	try {
-		(void)r.call(service, text, buf, sizeof(buf));
+		action();
 	} catch (const dmr::error &e) {
 		return e.code().value();
 	}
 	return 0;
+}
+
+/* Call with a 3-byte reply buffer */
+static int fails(dmr::ring &r, const char *service, const char *text)
+{
+	char buf[3];
+
+	return thrown_by([&] { return r.call(service, text, buf, sizeof(buf)); });
 }
 
 extern "C" void cxx_messages()
@@ -119,6 +125,50 @@ extern "C" void cxx_requests()
 	CHECK(m.is_reply() && m->ref == 7 && m.text() == "xx");
 	server.wake();
 	thread.join();
+}
+
+extern "C" void cxx_pending_calls()
+{
+	dmr::ring server = dmr::connect("calls", opts(0)), client = dmr::connect("calls", opts(0));
+	const std::string large(DMRING_MSG_MAX, 'x');
+
+	server.offer("other");
+	std::uint32_t number = server.offer("s");
+	dmr::pending_call call = client.call_begin("s", large);
+	dmr::message m = server.next();
+	CHECK(m->service == number && !call.wait(dmr::milliseconds(0)));
+	server.reply(m, m.text());
+	CHECK(call.get() == large);
+
+	call = client.call_begin("s", "");
+	CHECK(!dmring_refuse_why(server.get(), server.next()->ref, EPERM, "not today"));
+	CHECK(thrown_by([&] { return call.get(); }) == EPERM);
+	CHECK(std::string_view(call->why).find("not today") != std::string_view::npos);
+
+	call = client.call_begin("s", "");
+	std::thread canceller([&] { call.cancel(); });
+	CHECK(thrown_by([&] { return call.get(); }) == ECANCELED);
+	canceller.join();
+
+	server.withdraw("s");
+	CHECK(thrown_by([&] { return client.call("s", ""); }) == ESRCH);
+}
+
+extern "C" void cxx_drain()
+{
+	dmr::ring server = dmr::connect("drain", opts(0)), client = dmr::connect("drain", opts(0));
+
+	server.offer("s");
+	CHECK(!server.next(dmr::milliseconds(0)) && !server.is_drained());
+	dmr::pending_call one = client.call_begin("s", "1"), two = client.call_begin("s", "2");
+
+	server.drain();
+	while (dmr::message m = server.next())
+		server.reply(m, m.text());
+	CHECK(server.is_drained() && one.get() == "1" && two.get() == "2");
+
+	CHECK(thrown_by([] { dmr::ring("drain", opts(0)).drain(); }) == EOPNOTSUPP);
+	CHECK(thrown_by([] { return dmr::connect("a/b", opts(0)); }) == EINVAL);
 }
 
 extern "C" void cxx_errors()

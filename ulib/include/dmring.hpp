@@ -2,29 +2,32 @@
 /*
  * libdmring for C++17: a thin wrapper of dmring.h, which has the full documentation
  *
- *	dmr::ring ring("news");
+ *	dmr::ring ring = dmr::connect("news");
  *	ring.send("hello");
  *	while (dmr::message m = ring.next())
  *		std::cout << m.text() << '\n';
  *
- * Destroying a handle leaves the ring. Handles are movable but not copyable. Receiving a message
- * allocates nothing. Expected outcomes (a receive timeout, a full buffer) are return values. All
- * other failures throw dmr::error: code() is the errno and what() the error message.
+ * Destroying a handle leaves the ring. Handles are movable but not copyable. Expected outcomes (a
+ * receive timeout, a full buffer) are return values. All other failures throw dmr::error: code() is
+ * the errno and what() the error message.
  *
- * Threads: one sender and one receiver per handle, as in dmring.h. Any thread may call wake(),
- * subscribe() and unsubscribe().
+ * Threads: one thread at a time may receive, and any number may send and call meanwhile. The
+ * constructors of dmr::ring use dmring_attach() instead. Such a handle allows one sender, does not
+ * attach again, and allocates nothing for a received message.
  */
 #ifndef DMRING_HPP
 #define DMRING_HPP
 
 #include <cerrno>
 #include <chrono>
+#include <climits>
 #include <cstdint>
 #include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 #include <dmring.h>
 
@@ -33,13 +36,19 @@ namespace dmr {
 using milliseconds = std::chrono::milliseconds;
 inline constexpr milliseconds for_ever{-1};
 
+/* A timeout for dmring.h. One that does not fit an int counts as for_ever. */
+inline int to_ms(milliseconds t)
+{
+	return t.count() < 0 || t.count() > INT_MAX ? -1 : static_cast<int>(t.count());
+}
+
 struct error : std::system_error {
 	explicit error(int err) : error(err, dmring_why()) {}
 	error(int err, const char *why) :
 		std::system_error(err < 0 ? -err : err, std::generic_category(), why) {}
 };
 
-/* A zero-copy view of a received message; valid until the next call of ring::next() */
+/* A view of a received message; valid until the next call of ring::next() */
 class message {
 public:
 	message() = default;
@@ -69,6 +78,42 @@ private:
 	const dmring_msg *m_ = nullptr;
 };
 
+/* A call of ring::call_begin(). Destroying it cancels the call. It must not outlive its ring. */
+class pending_call {
+public:
+	explicit pending_call(dmring_result *call) : call_(call) {}
+
+	/* Returns true if the call has a result, even an error; otherwise the call goes on */
+	[[nodiscard]] bool wait(milliseconds timeout = for_ever)
+	{
+		return !dmring_call_wait(call_.get(), to_ms(timeout));
+	}
+
+	/* Waits for the reply, and returns a copy. Throws the call's error */
+	[[nodiscard]] std::string get()
+	{
+		while (!wait())
+			;
+
+		if (call_->error)
+			throw error(call_->error, call_->why);
+		return {static_cast<const char *>(call_->data), call_->len};
+	}
+
+	/* Ends the call with ECANCELED, unless it has a result. Another thread may be waiting */
+	void cancel() { dmring_call_cancel(call_.get()); }
+
+	/* All fields of struct dmring_result; valid after get() or a successful wait() */
+	const dmring_result *operator->() const { return call_.get(); }
+
+private:
+	struct end {
+		void operator()(dmring_result *call) const { dmring_call_end(call); }
+	};
+
+	std::unique_ptr<dmring_result, end> call_;
+};
+
 class ring {
 public:
 	/* @flags: as in struct dmring_opts. @services implies DMRING_CALLS */
@@ -81,7 +126,7 @@ public:
 		opts.flags = flags | (services.size() ? DMRING_CALLS : 0);
 		attach(name, opts);
 		for (const char *service : services)
-			check(dmring_offer(get(), service, nullptr));
+			offer(service);
 	}
 
 	ring(const std::string &name, const dmring_opts &opts) { attach(name, opts); }
@@ -103,7 +148,7 @@ public:
 	/* Waits for buffer space; throws after @timeout */
 	void send(std::string_view data, milliseconds timeout = for_ever)
 	{
-		check(dmring_send_wait(get(), data.data(), data.size(), ms(timeout)));
+		check(dmring_send_wait(get(), data.data(), data.size(), to_ms(timeout)));
 	}
 
 	/* Returns false if the send buffer is full */
@@ -116,7 +161,7 @@ public:
 	void publish(std::string_view topic, std::string_view data, milliseconds timeout = for_ever)
 	{
 		check(dmring_publish_wait(get(), topic.data(), topic.size(), data.data(),
-					  data.size(), ms(timeout)));
+					  data.size(), to_ms(timeout)));
 	}
 
 	/* Returns false if the send buffer is full */
@@ -127,7 +172,7 @@ public:
 	}
 
 	/* Waits until no failure can lose the messages sent so far; throws if that is unknown */
-	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), ms(timeout))); }
+	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), to_ms(timeout))); }
 
 	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */
 	void subscribe(std::string_view topic, unsigned int flags = 0)
@@ -142,27 +187,69 @@ public:
 	}
 
 	/*
-	 * Returns the next message of any type; an empty one after a timeout, wake() or a signal.
-	 * Throws EOVERFLOW at a gap, after which reading may go on.
+	 * Returns the next message of any type; an empty one after a timeout, wake(), a finished
+	 * drain() or an interrupting signal. Throws EOVERFLOW at a gap; reading may then go on.
 	 */
 	[[nodiscard]] message next(milliseconds timeout = for_ever)
 	{
 		const dmring_msg *m;
-		int ret = dmring_next(get(), &m, ms(timeout));
+		int ret = dmring_next(get(), &m, to_ms(timeout));
 
-		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR)
+		is_drained_ = ret == -ESHUTDOWN;
+		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
 		return message(m);
 	}
 
 	void wake() { check(dmring_wake(get())); }
 
+	/*
+	 * Starts a graceful shutdown of a connection; a signal handler may call it. next() throws
+	 * ETIME if that takes longer than @timeout, and ECONNRESET if messages may be lost.
+	 */
+	void drain(milliseconds timeout = for_ever) { check(dmring_drain(get(), to_ms(timeout))); }
+
+	/* For the receiver: whether next() was empty because the drain has finished */
+	[[nodiscard]] bool is_drained() const { return is_drained_; }
+
+	/* Starts serving. Returns the number that the requests have in their field "service" */
+	std::uint32_t offer(const char *service)
+	{
+		__u32 number;
+
+		check(dmring_offer(get(), service, &number));
+		return number;
+	}
+
+	/* Stops serving. Requests that have arrived still need a reply */
+	void withdraw(const char *service) { check(dmring_withdraw(get(), service)); }
+
+	/* Begins a call on a connection. @flags and @cookie: as for dmring_call_begin() */
+	[[nodiscard]] pending_call call_begin(const char *service, std::string_view data,
+					      milliseconds timeout = for_ever,
+					      unsigned int flags = 0, std::uint64_t cookie = 0)
+	{
+		dmring_result *call = dmring_call_begin(get(), service, data.data(), data.size(),
+							cookie, flags, to_ms(timeout));
+
+		if (!call)
+			throw error(ENOMEM, "cannot begin the call");
+		return pending_call(call);
+	}
+
+	/* Synchronous RPC on a connection, for a reply of any length */
+	[[nodiscard]] std::string call(const char *service, std::string_view data,
+				       milliseconds timeout = for_ever)
+	{
+		return call_begin(service, data, timeout).get();
+	}
+
 	/* Synchronous RPC. The reply is stored in @buf; throws EMSGSIZE if it does not fit */
 	[[nodiscard]] std::string_view call(const char *service, std::string_view data, char *buf,
 					    std::size_t size, milliseconds timeout = for_ever)
 	{
 		ssize_t n = dmring_call(get(), service, data.data(), data.size(), buf, size,
-					ms(timeout));
+					to_ms(timeout));
 
 		if (n < 0)
 			check(static_cast<int>(n));
@@ -177,14 +264,14 @@ public:
 				      milliseconds timeout = for_ever)
 	{
 		return done(dmring_call_start(get(), service, data.data(), data.size(), cookie,
-					      flags, ms(timeout)));
+					      flags, to_ms(timeout)));
 	}
 
 	/* Replies to @request; @data may be request.text() */
 	void reply(message request, std::string_view data, milliseconds timeout = for_ever)
 	{
 		check(dmring_reply_wait(get(), request->ref, data.data(), data.size(),
-					ms(timeout)));
+					to_ms(timeout)));
 	}
 
 	/* Rejects @request with errno @err. Returns false if the send buffer is full */
@@ -198,6 +285,10 @@ private:
 		void operator()(dmring *r) const { dmring_detach(r); }
 	};
 
+	friend ring connect(const std::string &name, const dmring_opts &opts, milliseconds timeout);
+
+	explicit ring(std::unique_ptr<dmring, leave> r) : r_(std::move(r)) {}
+
 	void attach(const std::string &name, const dmring_opts &opts)
 	{
 		dmring *r;
@@ -206,8 +297,6 @@ private:
 		r_.reset(r);
 		check(ret);
 	}
-
-	static int ms(milliseconds t) { return t.count() < 0 ? -1 : static_cast<int>(t.count()); }
 
 	static void check(int ret)
 	{
@@ -223,7 +312,29 @@ private:
 	}
 
 	std::unique_ptr<dmring, leave> r_;
+	bool is_drained_ = false;
 };
+
+/* Joins a ring and stays in it, see dmring_connect(). Waits up to @timeout for the ring */
+[[nodiscard]] inline ring connect(const std::string &name, const dmring_opts &opts,
+				  milliseconds timeout = {})
+{
+	dmring *r;
+
+	ring::check(dmring_connect(&r, name.c_str(), &opts, to_ms(timeout)));
+	return ring(std::unique_ptr<dmring, ring::leave>(r));
+}
+
+/* @flags: as in struct dmring_opts */
+[[nodiscard]] inline ring connect(const std::string &name, unsigned int flags = 0,
+				  milliseconds timeout = {})
+{
+	dmring_opts opts = {};
+
+	opts.size = sizeof(opts);
+	opts.flags = flags;
+	return connect(name, opts, timeout);
+}
 
 } // namespace dmr
 
