@@ -15,22 +15,61 @@
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
 
-int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 deadline)
+static struct dmring_opts opts_for(__u32 flags)
 {
-	const struct dmring_opts opts = {
-		.size = sizeof(opts),
+	return (struct dmring_opts){
+		.size = sizeof(struct dmring_opts),
 		.flags = flags,
 		.in_size = flags & DMRING_SEND_ONLY ? CLIENT_IN_SIZE : 0,
 		.out_size = flags & DMRING_CALLS ? OUT_SIZE : 0,
 	};
+}
+
+static int join_until(typeof(dmring_attach) *join, struct dmring **r, const char *name,
+		      const struct dmring_opts *opts, __s64 deadline)
+{
 	struct retry retry = retry_until(deadline);
 	int ret;
 
 	do {
-		ret = dmring_attach(r, name, &opts);
-	} while (client_ring_is_missing(ret) && retry_pause(&retry, dmring_why()));
+		ret = join(r, name, opts);
+	} while ((client_ring_is_missing(ret) || ret == -ETIMEDOUT) &&
+		 retry_pause(&retry, dmring_why()));
+
 	stall_notice_begin(name);
 	return ret ? client_rejected("attaching to the ring", ret) : STATUS_OK;
+}
+
+int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 deadline)
+{
+	const struct dmring_opts opts = opts_for(flags);
+
+	return join_until(dmring_attach, r, name, &opts, deadline);
+}
+
+/* The library's own wait would neither print a notice nor see a stop signal. */
+static int connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
+{
+	return dmring_connect(r, name, opts, 0);
+}
+
+int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
+		   __s64 deadline)
+{
+	struct dmring_opts opts = opts_for(flags | DMRING_SEND_ONLY | DMRING_CALLS);
+	int fd;
+
+	opts.max_requests = max_requests;
+	if (join_until(connect_once, r, name, &opts, deadline))
+		return STATUS_FAILED;
+
+	fd = dmring_fd(*r);
+	if (fd >= 0)
+		return STATUS_OK;
+
+	client_rejected("attaching to the ring", fd);
+	dmring_detach(*r);
+	return STATUS_FAILED;
 }
 
 int client_failed(struct dmring *r, const char *what, int ret)

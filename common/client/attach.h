@@ -34,6 +34,13 @@ static inline int client_attach(struct dmring **r, const char *name, __u32 flags
 	return client_attach_until(r, name, flags, -1);
 }
 
+/*
+ * Like client_attach_until(), for a connection that only calls or serves. @max_requests is as in
+ * struct dmring_opts. dmring_fd() cannot fail afterwards.
+ */
+int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
+		   __s64 deadline);
+
 /* Logs that @what failed with @ret. Returns STATUS_FAILED, or STATUS_OK for a closed stdout. */
 int client_failed(struct dmring *r, const char *what, int ret);
 

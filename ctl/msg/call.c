@@ -2,12 +2,8 @@
 /*
  * ringctl call: sequential RPC; each request finishes before the next one is sent
  */
-#include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #include <dmring.h>
 
@@ -18,7 +14,6 @@
 #include "msg.h"
 
 #define TIMEOUT_NS	10000000000LL	/* default */
-#define RETRY_NS	5000000		/* delay before a retry */
 
 /**
  * struct caller - options and state of "call"
@@ -26,178 +21,98 @@
  * @service: destination
  * @timeout: per request, in ns
  * @failed: at least one request has failed
- * @buf: the parts of the reply received so far
- * @len: bytes used in @buf
- * @size: capacity of @buf
  */
 struct caller {
 	struct dmring *r;
 	const char *service;
 	__s64 timeout;
 	bool failed;
-	char *buf;
-	size_t len, size;
 };
 
-static int add_part(struct caller *c, const struct dmring_msg *m)
+/* Needs no timeout: the library ends the call by its deadline. Returns as stop_poll(). */
+static int await(struct dmring_result *call)
 {
-	size_t need = c->len + m->len;
-	char *bigger;
+	for (;;) {
+		int stop = stop_poll(-1, 0, 0);
 
-	if (need > c->size) {
-		bigger = realloc(c->buf, 2 * need);
-		if (!bigger)
-			return -ENOMEM;
-		c->buf = bigger;
-		c->size = 2 * need;
+		if (stop)
+			return stop;
+		if (!dmring_call_wait(call, stall_notice_ms(CLIENT_SLICE_MS)))
+			return 0;
+		stall_notice_check(false);
 	}
-	if (m->len)
-		memcpy(c->buf + c->len, m->data, m->len);
-	c->len = need;
-	return 0;
 }
 
-/* Queues the request in the input space, waiting for space until @deadline. */
-static int enqueue(struct caller *c, const char *line, size_t len, __u64 number, __s64 deadline)
+static int print(const struct dmring_result *reply)
 {
-	int ret, err = 0;
+	const char *text = reply->data;
 
-	do {
-		ret = dmring_call_start(c->r, c->service, line, len, number, 0,
-					stop_ms_left(deadline));
-		if (ret == -EAGAIN && !stop_ms_left(deadline))
-			return -ETIMEDOUT;
-		if (ret == -EAGAIN)
-			err = client_wait_space(c->r, sizeof(struct dmring_in_request) + len);
-	} while (ret == -EAGAIN && !err);
-	return err ? err : ret;
-}
-
-/* Reads one record. Returns 1 after the reply's last part, otherwise 0 or a negative errno. */
-static int read_part(struct caller *c, __u64 number, struct outcome *o)
-{
-	struct dmring_msg m;
-	int ret = dmring_peek(c->r, &m);
-
-	if (!ret && m.type == DMRING_REC_REPLY && m.ref == number) {
-		o->error = -m.error;
-		o->flags = m.flags;
-		if (m.error)
-			c->len = 0;	/* discard the partial reply */
-		ret = add_part(c, &m);
-		if (!ret)
-			ret = m.error || !(m.flags & DMRING_REPLY_MORE);
-	}
-	dmring_release(c->r);	/* also releases skipped events */
-	return ret;
-}
-
-/* Needs no timeout: the ring always completes the request by its deadline. */
-static int await(struct caller *c, __u64 number, struct outcome *o)
-{
-	int ret;
-
-	do {
-		ret = read_part(c, number, o);
-		if (ret == -EAGAIN)
-			ret = client_wait_read(c->r, INT_MAX);
-	} while (!ret);
-	return ret < 0 ? ret : 0;
-}
-
-static int print(const struct caller *c)
-{
-	if (c->len)
-		fwrite(c->buf, 1, c->len, stdout);
-	if (!c->len || c->buf[c->len - 1] != '\n')
+	fwrite(text, 1, reply->len, stdout);
+	if (!reply->len || text[reply->len - 1] != '\n')
 		putchar('\n');
 	return output_commit();
 }
 
-/* True for errors that affect only this request, so that the next one may succeed */
-static bool is_request_error(int ret)
+/* Returns STATUS_OK if the error affects only this request, so that the next one may succeed. */
+static int report_error(struct caller *c, const struct dmring_result *call, __u64 number)
 {
-	return ret == -ETIMEDOUT || ret == -ENOLINK || ret == -EMSGSIZE;
-}
+	const struct outcome o = {
+		.unit = "line", .number = number, .service = c->service,
+		.error = -call->error, .flags = call->flags, .why = call->data, .len = call->len,
+	};
+	int ring_error = call->flags & DMRING_REPLY_RING ? call->error : 0;
 
-static int call_failed(struct caller *c, int ret)
-{
-	if (ret == -EINVAL || ret == -ENAMETOOLONG)
-		return client_rejected("calling", ret);
-	return client_failed(c->r, "calling", ret);
-}
+	if (ring_error == -EINVAL || ring_error == -ENAMETOOLONG)
+		return log_err("%s", call->why);
+	if (ring_error == -ENOTCONN)
+		return client_failed(c->r, "calling", ring_error);
 
-static int attempt(struct caller *c, const char *line, size_t len, struct outcome *o,
-		   __s64 deadline)
-{
-	int ret = enqueue(c, line, len, o->number, deadline);
-
-	if (is_request_error(ret)) {
-		o->error = -ret;
-		o->flags = DMRING_REPLY_RING;
-		return 0;
-	}
-	return ret ? ret : await(c, o->number, o);
-}
-
-/* A remote host fails a request if all its servers are full. Pauses if there is time to retry. */
-static bool should_retry(const struct outcome *o, __s64 deadline)
-{
-	const struct timespec pause = { .tv_nsec = RETRY_NS };
-
-	if (o->error != EAGAIN || !(o->flags & DMRING_REPLY_RING) ||
-	    o->flags & DMRING_REPLY_UNKNOWN || !stop_ms_left(deadline))
-		return false;
-	nanosleep(&pause, NULL);
-	return true;
-}
-
-static int call(struct caller *c, const char *line, size_t len, struct outcome *o)
-{
-	__s64 deadline = stop_deadline(c->timeout);
-	int ret;
-
-	do {
-		ret = attempt(c, line, len, o, deadline);
-	} while (!ret && should_retry(o, deadline));
-	if (ret)
-		return call_failed(c, ret);
-	if (!o->error) {
-		stall_notice_reset();
-		return print(c);
-	}
-	o->why = c->buf;
-	o->len = c->len;
-	client_log_outcome(o);
+	client_log_outcome(&o);
 	c->failed = true;
 	return STATUS_OK;
+}
+
+static int finish(struct caller *c, struct dmring_result *call, __u64 number)
+{
+	int ret = await(call);
+
+	if (ret)
+		return client_failed(c->r, "calling", ret);
+	if (call->error)
+		return report_error(c, call, number);
+
+	stall_notice_reset();
+	return print(call);
 }
 
 static int call_line(void *arg, const char *line, size_t len, __u64 number)
 {
 	struct caller *c = arg;
-	struct outcome o = { .unit = "line", .number = number, .service = c->service };
+	__s64 deadline = stop_deadline(c->timeout);
+	struct dmring_result *call;
+	int status;
 
-	c->len = 0;
-	if (len <= DMRING_DIRECT_MAX)
-		return call(c, line, len, &o);
-	c->failed = true;
-	log_err("line %llu exceeds the maximum request size of %u bytes", number,
-		DMRING_DIRECT_MAX);
-	return len > DMRING_MSG_MAX ? STATUS_FAILED : STATUS_OK;
+	if (len > DMRING_MSG_MAX)
+		return log_err("line %llu exceeds the maximum request size of %u bytes", number,
+			       DMRING_MSG_MAX);
+
+	call = dmring_call_begin(c->r, c->service, line, len, 0, 0, stop_ms_left(deadline));
+	if (!call)
+		return client_failed(c->r, "calling", -ENOMEM);
+
+	status = finish(c, call, number);
+	dmring_call_end(call);
+	return status;
 }
 
-/* No request is in flight, so this only detects that the member was detached. */
+/* Only events can arrive, so this merely detects that the member was detached. */
 static int call_idle(void *arg)
 {
-	struct outcome unused;
+	const struct dmring_msg *unused;
 	struct caller *c = arg;
-	int ret;
+	int ret = dmring_next(c->r, &unused, 0);
 
-	do {
-		ret = read_part(c, 0, &unused);
-	} while (!ret);
-	return ret == -EAGAIN ? STATUS_OK : call_failed(c, ret);
+	return !ret || ret == -ETIMEDOUT ? STATUS_OK : client_failed(c->r, "calling", ret);
 }
 
 static int call_ring(struct caller *c, const char *name, __s64 attach_by)
@@ -207,12 +122,11 @@ static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 
 	stop_catch();
 	stop_with_reader();
-	if (client_attach_until(&c->r, name, DMRING_SEND_ONLY | DMRING_CALLS, attach_by))
+	if (client_connect(&c->r, name, DMRING_NO_RECONNECT, 0, attach_by))
 		return STATUS_FAILED;
 	l.fd = dmring_fd(c->r);
 	status = lines_read(&l, c);
 	dmring_detach(c->r);
-	free(c->buf);
 	return !status && c->failed ? STATUS_FAILED : status;
 }
 

@@ -43,7 +43,7 @@ struct job *job_new(const void *request, size_t len)
 	return job;
 }
 
-void job_refuse(struct job *job, int error)
+static void job_refuse(struct job *job, int error)
 {
 	job->exited = true;
 	job->error = error;

@@ -3,8 +3,8 @@
  * ringctl serve: an RPC server that runs a command for each request
  *
  * A single thread polls the ring, the commands' pipes, SIGCHLD and the stop signals. It dequeues a
- * request only when it may start another command. The other requests stay in the output space,
- * where the ring counts them.
+ * request only when it may start another command. The member takes one more request for each
+ * command, and a longer backlog waits in the ring for whichever server is free.
  */
 #include <limits.h>
 #include <poll.h>
@@ -24,8 +24,9 @@
 #include "msg.h"
 
 #define NS_PER_MS	1000000LL
-#define GRACE_NS	(2000 * NS_PER_MS)	/* grace period for commands without a deadline */
-#define RETRY_MS	250	/* for replies, which a host without quorum rejects */
+#define GRACE_NS	(30000 * NS_PER_MS)	/* in a drain, for a command without a deadline */
+#define PATIENCE_NS	(10000 * NS_PER_MS)	/* for dmring-host to return, or to end a drain */
+#define RETRY_MS	250	/* for whatever no descriptor reports */
 
 /* Indexes in the poll set. From AT_JOBS on, each job has two entries: @in and @out. */
 enum { AT_STOP, AT_RING = STOP_FDS, AT_CHILD, AT_JOBS };
@@ -40,7 +41,10 @@ enum { AT_STOP, AT_RING = STOP_FDS, AT_CHILD, AT_JOBS };
  * @running: length of @jobs
  * @child: signalfd for SIGCHLD
  * @blocked: why a reply could not be sent: -EAGAIN (no space) or -ENOLINK (no quorum); else 0
- * @stopping: a stop signal has arrived
+ * @is_draining: a stop signal has arrived
+ * @is_drained: no further command starts
+ * @is_away: the connection has lost its ring
+ * @give_up_at: when the wait for dmring-host ends, or 0 if there is no such wait
  * @at: the poll set
  */
 struct server {
@@ -52,11 +56,23 @@ struct server {
 	unsigned int running;
 	int child;
 	int blocked;
-	bool stopping;
+	bool is_draining;
+	bool is_drained;
+	bool is_away;
+	__s64 give_up_at;
 	struct pollfd *at;
 };
 
 /* ---- requests ---- */
+
+static void limit_to_grace(struct job *job)
+{
+	if (job->deadline >= 0)
+		return;
+
+	job->deadline = stop_deadline(GRACE_NS);
+	job->timeout_error = EINTR;
+}
 
 static int start_job(struct server *s, const struct dmring_msg *m)
 {
@@ -64,13 +80,14 @@ static int start_job(struct server *s, const struct dmring_msg *m)
 
 	if (!job)
 		return -ENOMEM;
+
 	job->cap = m->ref;
 	job->deadline = stop_deadline(m->left_ms < 0 ? -1 : m->left_ms * NS_PER_MS);
 	job->timeout_error = ETIMEDOUT;
-	if (m->left_ms)
-		job_start(job, s->argv);
-	else
-		job_refuse(job, ETIMEDOUT);
+	if (s->is_draining)
+		limit_to_grace(job);
+	job_start(job, s->argv);
+
 	while (*link)
 		link = &(*link)->next;
 	*link = job;
@@ -80,7 +97,7 @@ static int start_job(struct server *s, const struct dmring_msg *m)
 
 static bool may_start(const struct server *s)
 {
-	return !s->stopping && s->running < s->parallel;
+	return !s->is_drained && s->running < s->parallel;
 }
 
 static int read_requests(struct server *s)
@@ -92,9 +109,11 @@ static int read_requests(struct server *s)
 		ret = dmring_peek(s->r, &m);
 		if (!ret && m.type == DMRING_REC_REQUEST)
 			ret = start_job(s, &m);
-		dmring_release(s->r);	/* also releases skipped events */
+		dmring_release(s->r);
 	}
-	return ret == -EAGAIN ? 0 : ret;
+
+	s->is_drained |= ret == -ESHUTDOWN;
+	return ret == -EAGAIN || ret == -ESHUTDOWN ? 0 : ret;
 }
 
 /* ---- replies ---- */
@@ -196,7 +215,7 @@ static int job_timeout_ms(const struct server *s, const struct job *job, int ms)
 static void wait_all(struct server *s)
 {
 	short events = (may_start(s) ? POLLIN : 0) | (s->blocked == -EAGAIN ? POLLOUT : 0);
-	int ms = s->blocked == -ENOLINK ? RETRY_MS : INT_MAX;
+	int ms = s->blocked == -ENOLINK || s->give_up_at || !may_start(s) ? RETRY_MS : INT_MAX;
 	unsigned int n = AT_JOBS;
 	const struct job *job;
 
@@ -229,23 +248,51 @@ static void reap(const struct server *s)
 				job_ended(job, status);
 }
 
-/* The first signal lets commands finish, a second one kills them. */
-static void shut_down(struct server *s)
+/* The first signal lets all requests finish that have arrived. A second one kills the commands. */
+static int shut_down(struct server *s)
 {
 	struct job *job;
 
 	stop_consume();
 	for (job = s->jobs; job; job = job->next) {
-		if (s->stopping) {
+		if (s->is_draining)
 			job_kill(job, EINTR);
-		} else if (job->deadline < 0) {
-			job->deadline = stop_deadline(GRACE_NS);
-			job->timeout_error = EINTR;
-		}
+		else
+			limit_to_grace(job);
 	}
-	if (!s->stopping)
-		dmring_withdraw(s->r, s->service);
-	s->stopping = true;
+
+	s->is_drained = s->is_draining;
+	s->is_draining = true;
+	return dmring_drain(s->r, -1);
+}
+
+/* Only the end of dmring-host is worth a wait. Any other detach is an administrator's decision. */
+static int follow_state(struct server *s)
+{
+	int reason = dmring_reason(s->r);
+
+	if (reason && (reason != DMRING_REASON_NETNS || !dmring_host()))
+		return -ENOTCONN;
+
+	if (reason && !s->is_away)
+		log_info("%s; waiting for it to restart", dmring_reason_str(reason));
+	if (!reason && s->is_away)
+		log_info("serving \"%s\" again", s->service);
+	s->is_away = reason;
+	return 0;
+}
+
+static int limit_wait(struct server *s)
+{
+	if (!s->is_away && (!s->is_draining || s->jobs)) {
+		s->give_up_at = 0;
+		return 0;
+	}
+
+	s->give_up_at = s->give_up_at ?: stop_deadline(PATIENCE_NS);
+	if (stop_ms_left(s->give_up_at))
+		return 0;
+	return s->is_away ? -ENOTCONN : -EINTR;
 }
 
 /* ---- main loop ---- */
@@ -254,27 +301,34 @@ static int serve(struct server *s)
 {
 	int ret = 0;
 
-	while (!ret && (s->jobs || !s->stopping)) {
+	while (!ret && (s->jobs || !s->is_drained)) {
 		wait_all(s);
 		if (s->at[AT_RING].revents & (POLLHUP | POLLERR))
 			return -ENOTCONN;
 		if (s->at[AT_STOP].revents)
-			shut_down(s);
+			ret = shut_down(s);
 		if (s->at[AT_CHILD].revents)
 			reap(s);
-		ret = step_all(s);
+
+		if (!ret)
+			ret = step_all(s);
 		if (!ret)
 			ret = read_requests(s);
+		if (!ret)
+			ret = follow_state(s);
+		if (!ret)
+			ret = limit_wait(s);
 	}
 	return ret;
 }
 
 static int serve_ring(struct server *s, const char *name)
 {
+	size_t limit = 2 * s->parallel < DMRING_CALLS_MAX ? 2 * s->parallel : DMRING_CALLS_MAX;
 	struct job *job;
 	int ret, status;
 
-	if (client_attach(&s->r, name, DMRING_SEND_ONLY | DMRING_CALLS))
+	if (client_connect(&s->r, name, 0, limit, -1))
 		return STATUS_FAILED;
 	ret = dmring_offer(s->r, s->service, NULL);
 	if (ret) {

@@ -110,6 +110,42 @@ t_last() {
 	equal 'replies' 30 "$(result client)"
 }
 
+# Each host calls with unique lines until the file "enough" exists.
+start_callers() {
+	local h
+	for h in 1 2 3; do
+		# shellcheck disable=SC2016 # for the inner shell
+		member $h caller$h bash -c 'until [ -e "$0" ]; do
+			printf "%s\n" "$1-$((++i))-"{1..5} | ringctl call r service s timeout 60 || exit
+		done' "$tmp/enough" $h
+	done
+}
+
+about[ringctl]='rolling restarts of "ringctl serve" fail no call, and repeat none'
+t_ringctl() {
+	local i last=$((${RESTARTS:-10} + 1))
+	must hosts_start 3
+	must ring_up r 3
+
+	for ((i = 0; i <= last; i++)); do
+		[ $i -lt 2 ] || stops "tool$((i - 2))"
+		: >"$tmp/ran$i"
+		# shellcheck disable=SC2016 # for the inner shell
+		member $((2 + i % 2)) "tool$i" ringctl serve r parallel 1 service s \
+			sh -c 'read -r n; sleep 0.02; echo "$n" >>"$0"; echo "$n"' "$tmp/ran$i"
+		[ $i -gt 0 ] || continue
+
+		expect_servers
+		[ $i -gt 1 ] || start_callers
+		eventually 60 has_lines 2 "ran$i"
+	done
+
+	: >"$tmp/enough"
+	ended caller{1..3}
+	equal 'requests that did not run exactly once' '' "$(comm -3 <(sort "$tmp"/caller?) <(sort "$tmp"/ran*) | head)"
+	note "$(cat "$tmp"/caller? | wc -l) calls"
+}
+
 about[recreated]='subscribers, publishers, servers and clients survive a recreated ring'
 t_recreated() {
 	local kind role all=()

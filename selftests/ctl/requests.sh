@@ -45,7 +45,7 @@ t_unserved() {
 	reports 1 '"max" of at least 128' serve small service s cat
 }
 
-about[call]='call prints one reply a line, up to the largest request; the service is shown while it is offered'
+about[call]='call prints one reply a line; the service is shown while it is offered'
 t_call() {
 	local largest upper=(r service 'to upper')
 	new_ring
@@ -64,12 +64,22 @@ t_call() {
 	unprivileged run 1 call "${upper[@]}"
 	largest=$(head -c 61440 /dev/zero | tr '\0' x)
 	answers 0 "$largest" "${largest^^}\n" call "${upper[@]}"
-	answers 1 "${largest}x\nshort\n" 'SHORT\n' call "${upper[@]}"
-	errors_are last 'line 1 exceeds.*request.* 61440 bytes'
 	reports 1 'line 1 exceeds.*request.* 61440 bytes' send "${upper[@]}" <<<"${largest}x"$'\nshort'
 	reports 1 '"size" exceeds.*request.* 61440 bytes' send "${upper[@]}" count 1 size 61441
 	stops server
 	holds 'a == []' service show r
+}
+
+about[large_call]='call and serve carry a request of 1 MiB, and no more'
+t_large_call() {
+	new_ring
+	serve same cat
+	{ seq -s ' ' 200000 | head -c 1048576; echo; } >"$tmp/large"
+	run 0 call r service same timeout 60 <"$tmp/large"
+	succeeds cmp "$tmp/large" "$tmp/last.out"
+
+	reports 1 'line 1 exceeds.*request.* 1048576 bytes' call r service same < <(printf x; cat "$tmp/large")
+	stops server
 }
 
 about[refusals]='serve refuses a request whose command fails, also after a part of its output'
@@ -139,6 +149,78 @@ t_interrupted() {
 	stops server
 	ended call
 	printed call 'in time\n'
+}
+
+# serve_gated: serves "gate" with one command at a time, which waits for the file gate.open
+serve_gated() {
+	rm -f "$tmp"/gate{,.open}
+	parallel=1 serve gate sh -c 'echo + >>"$0"; until [ -e "$0.open" ]; do sleep 0.1; done; echo done | tee -a "$0"' "$tmp/gate"
+}
+
+# hold_calls NAME…: each sends a request to "gate", and the first command is running
+hold_calls() {
+	start_callers gate "$@"
+	eventually 60 [ -s "$tmp/gate" ]
+	eventually 60 output_has "(\"calls\":1,.*){$#}" ringctl -j member show r
+}
+
+start_drain() {
+	kill_member TERM server
+	eventually 60 fails output_has '"gate"' ringctl -j member show r
+}
+
+about[drain]='after SIGTERM, serve finishes the requests that have arrived; a second signal kills'
+t_drain() {
+	new_ring
+	serve_gated
+	hold_calls call{1,2}
+	start_drain
+	: >"$tmp/gate.open"
+	ended call{1,2} server
+	equal 'the replies' 'done done' "$(cat "$tmp"/call{1,2}.out | xargs)"
+
+	# One-way requests have no deadline. Their commands get more than a moment.
+	serve_gated
+	run 0 send r service gate count 3 size 1
+	start_drain
+	sleep 2.5
+	: >"$tmp/gate.open"
+	ended server
+	equal 'finished commands' 3 "$(grep -c 'done' "$tmp/gate")"
+
+	serve_gated
+	hold_calls call{1,2}
+	start_drain
+	stops server
+	exits 1 call1
+	exits 1 call2
+	equal 'commands' + "$(<"$tmp/gate")"
+}
+
+about[backlog]='a new server takes over the backlog of a busy one'
+t_backlog() {
+	new_ring
+	serve_gated
+	hold_calls call{1..5}
+	start second serve r service gate sh -c 'echo + >>"$0"; echo new' "$tmp/taken"
+	eventually 60 output_is '3' grep -sc + "$tmp/taken"
+
+	: >"$tmp/gate.open"
+	ended call{1..5}
+	equal 'the replies' 'done done new new new' "$(sort "$tmp"/call{1..5}.out | xargs)"
+	stops server second
+}
+
+about[serve_deleted]='serve and call fail when their ring is deleted, also while a command runs'
+t_serve_deleted() {
+	new_ring
+	serve_gated
+	hold_calls call
+	run 0 ring del r
+	exits 1 server
+	exits 1 call
+	errors_are server 'ring was deleted'
+	errors_are call 'ring was deleted'
 }
 
 # start_workers OPTION…: two receivers of the service "work"

@@ -145,7 +145,7 @@ t_full() {
 	part 1 call call -O 0 r upper
 	expect_more 1 r calls 200
 	member 1 ask sh -c "echo line | ringctl call r service upper timeout $((60 * slower))"
-	expect_more 1 r calls 5
+	eventually 60 output_has '"comm":"ringctl"[^}]*"calls":1' on 1 ringctl -j member show r
 	kill_member CONT serve
 	ended ask call
 	equal reply LINE "$(cat "$tmp/ask")"
