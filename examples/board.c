@@ -69,7 +69,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: board RING NAME");
 	setvbuf(stdout, NULL, _IONBF, 0);
 
-	check(dmring_attach(&ring, argv[1], &opts));
+	check(dmring_connect(&ring, argv[1], &opts, 0));
 	check(dmring_status_set(ring, STARTING, 0, argv[2]));
 	copy(ring, argv[2]);
 	check(dmring_status_set(ring, DONE, 100, argv[2]));

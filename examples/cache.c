@@ -24,7 +24,6 @@
 
 static struct { char key[32], value[96]; } cache[1024];
 static struct dmring *ring;
-static const char *ring_name;
 static int epoll;
 
 static unsigned int hash(const char *key, size_t len)
@@ -36,27 +35,15 @@ static unsigned int hash(const char *key, size_t len)
 	return h % 1024;
 }
 
-static int try_subscribe(void)
+static void subscribe(const char *name)
 {
 	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_NO_ECHO };
-	int ret = dmring_attach(&ring, ring_name, &opts);
-
-	if (ret)
-		return ret;
-
-	return dmring_subscribe(ring, TOPIC, strlen(TOPIC), 0);
-}
-
-static void subscribe(void)
-{
 	struct epoll_event ev = { .events = EPOLLIN };
 
-	while (try_subscribe()) {
-		warnx("%s; retrying", dmring_why());
-		if (ring)
-			dmring_detach(ring);
-		sleep(1);
-	}
+	if (dmring_connect(&ring, name, &opts, -1))
+		errx(1, "%s", dmring_why());
+	if (dmring_subscribe(ring, TOPIC, strlen(TOPIC), 0))
+		errx(1, "%s", dmring_why());
 
 	if (epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_fd(ring), &ev))
 		err(1, "cannot watch the ring");
@@ -98,7 +85,7 @@ static void write_value(const char *key, const char *value)
 		err(1, "cannot replace %s", key);
 }
 
-/* Drop the entries that other caches have changed. After any error, that may be all of them. */
+/* Drop the entries that other caches have changed. After a gap, that may be all of them. */
 static void apply_invalidations(void)
 {
 	const struct dmring_msg *m;
@@ -106,15 +93,12 @@ static void apply_invalidations(void)
 	int ret;
 
 	while ((ret = dmring_next(ring, &m, 0)) != -ETIMEDOUT) {
-		if (ret)
+		if (ret == -EOVERFLOW)
 			memset(cache, 0, sizeof(cache));
+		else if (ret)
+			errx(1, "%s", dmring_why());
 		else if (dmring_topic(m, &len))	/* messages without a topic arrive too */
 			cache[hash(m->data, m->len)].key[0] = '\0';
-
-		if (ret && ret != -EOVERFLOW) {	/* no gap: this member was evicted */
-			dmring_detach(ring);
-			subscribe();
-		}
 	}
 }
 
@@ -194,9 +178,8 @@ int main(int argc, char **argv)
 	if (chdir(argv[2]))
 		err(1, "cannot enter %s", argv[2]);
 
-	ring_name = argv[1];
 	watch_stdin();
-	subscribe();
+	subscribe(argv[1]);
 
 	while (!feof(stdin)) {
 		/* Read the ring even if nobody asks, because unread messages delay the senders. */

@@ -14,19 +14,31 @@
 	std::quick_exit(1);
 }
 
-// Runs in a second thread: one thread may send while another one reads
+static void send_line(dmr::ring &ring, const std::string &topic, const std::string &line)
+{
+	try {
+		ring.publish(topic, line);
+	} catch (const dmr::error &e) {
+		if (e.code().value() != ECONNRESET)
+			throw;
+		std::cerr << e.what() << '\n';	// earlier lines may be lost; this one was not sent
+		ring.publish(topic, line);
+	}
+}
+
+// Runs in a second thread: any thread may send while one reads
 static void send_input(dmr::ring &ring, const std::string &topic, const std::string &name)
 {
 	try {
 		for (std::string line; std::getline(std::cin, line);)
-			ring.publish(topic, name + ": " + line);
-		ring.wake();
+			send_line(ring, topic, name + ": " + line);
+		ring.drain(std::chrono::seconds(10));
 	} catch (const dmr::error &e) {
 		fail(e.what());
 	}
 }
 
-// Returns false when the input has ended
+// Returns false when the input has ended, and every host has its lines
 static bool print_next(dmr::ring &ring)
 {
 	try {
@@ -55,7 +67,7 @@ int main(int argc, char **argv)
 
 	try {
 		std::string topic = std::string("chat.") + (argc == 4 ? argv[3] : "lobby");
-		dmr::ring ring(argv[1], DMRING_NO_ECHO);
+		dmr::ring ring = dmr::connect(argv[1], DMRING_NO_ECHO);
 
 		ring.subscribe(topic);
 		std::thread input(send_input, std::ref(ring), topic, argv[2]);

@@ -2,13 +2,17 @@
 /*
  * A minimal RPC server and client
  *
- *   echo RING        serve "echo": reply with the request's data
+ *   echo RING        serve "echo": reply with the request's data, until SIGTERM
  *   echo RING TEXT   send TEXT as a request and print the reply
  */
 #include <err.h>
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <dmring.h>
+
+static struct dmring *ring;
 
 /* Exit if a call has failed. Some errors have no message beyond their errno. */
 static void check(long long ret)
@@ -17,9 +21,9 @@ static void check(long long ret)
 		errx(1, "%s", *dmring_why() ? dmring_why() : dmring_strerror(ret));
 }
 
-static void call(struct dmring *ring, const char *text)
+static void call(const char *text)
 {
-	static char buf[DMRING_DIRECT_MAX];	/* fits any single-part reply */
+	static char buf[DMRING_MSG_MAX];	/* fits any single-part reply */
 	ssize_t n = dmring_call(ring, "echo", text, strlen(text), buf, sizeof(buf), 5000);
 
 	check(n);
@@ -31,14 +35,22 @@ static void call(struct dmring *ring, const char *text)
 		err(1, "cannot write to stdout");
 }
 
-static void serve(struct dmring *ring)
+static void drain(int signo)
+{
+	(void)signo;
+	dmring_drain(ring, 30000);
+}
+
+static void serve(void)
 {
 	const struct dmring_msg *m;
+	int ret;
 
 	check(dmring_offer(ring, "echo", NULL));
+	signal(SIGTERM, drain);
 
-	for (;;) {
-		check(dmring_next(ring, &m, -1));
+	while ((ret = dmring_next(ring, &m, -1)) != -ESHUTDOWN) {
+		check(ret);
 
 		/* A one-way request has no "ref", and gets no reply. */
 		if (m->type != DMRING_REC_REQUEST || !m->ref)
@@ -46,26 +58,24 @@ static void serve(struct dmring *ring)
 		if (dmring_reply_wait(ring, m->ref, m->data, m->len, -1))
 			warnx("cannot reply: %s", dmring_why());
 	}
+
+	signal(SIGTERM, SIG_IGN);	/* the handler must not outlive the handle */
 }
 
 int main(int argc, char **argv)
 {
 	/* A send-only member gets no broadcasts, but still gets requests and replies. */
-	const struct dmring_opts opts = {
-		.size = sizeof(opts),
-		.flags = DMRING_CALLS | DMRING_SEND_ONLY,
-		.in_size = 65536,	/* fits the largest request or reply */
-	};
-	struct dmring *ring;
+	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
 
 	if (argc < 2 || argc > 3)
 		errx(2, "usage: echo RING [TEXT]");
 
-	check(dmring_attach(&ring, argv[1], &opts));
+	/* This waits up to 2 s for the ring to appear. */
+	check(dmring_connect(&ring, argv[1], &opts, 2000));
 	if (argc == 3)
-		call(ring, argv[2]);
+		call(argv[2]);
 	else
-		serve(ring);
+		serve();
 
 	check(dmring_detach(ring));
 	return 0;

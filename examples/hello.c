@@ -33,7 +33,8 @@ int main(int argc, char **argv)
 {
 	struct dmring *ring;
 
-	check(dmring_attach(&ring, argc > 1 ? argv[1] : "hello", NULL));
+	/* With a timeout other than 0, this would wait for a ring that does not exist yet. */
+	check(dmring_connect(&ring, argc > 1 ? argv[1] : "hello", NULL, 0));
 	check(dmring_send_wait(ring, "hello", 5, -1));
 
 	if (dmring_wait(ring, DMRING_WAIT_READ, 1, 2000) == -ETIMEDOUT)

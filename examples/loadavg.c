@@ -9,7 +9,7 @@
  * another copy. The copies need no lock file and no master process.
  *
  * Any member can be the proxy, and a new member does not displace it. So give this program a ring
- * of its own, or let the ring's other programs attach with DMRING_UNWILLING.
+ * of its own, or let the ring's other programs connect with DMRING_UNWILLING.
  */
 #include <err.h>
 #include <errno.h>
@@ -65,7 +65,7 @@ static void print_next(struct dmring *ring, int timeout_ms)
 	int ret = dmring_next(ring, &m, timeout_ms);
 
 	/* A gap needs no action either, because newer reports follow. */
-	if (ret == -ETIMEDOUT || ret == -EINTR || ret == -EOVERFLOW)
+	if (ret == -ETIMEDOUT || ret == -EOVERFLOW)
 		return;
 	check(ret);
 
@@ -81,7 +81,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: loadavg RING");
 
 	/* The highest weight wins elections against observers, such as "ringctl recv". */
-	check(dmring_attach(&ring, argv[1], NULL));
+	check(dmring_connect(&ring, argv[1], NULL, 0));
 	check(dmring_ballot(ring, 1, DMRING_WEIGHT_MAX));
 
 	for (;;) {

@@ -110,8 +110,7 @@ int main(int argc, char **argv)
 	const char *const services[] = { "primes", NULL };
 	const struct dmring_opts opts = {
 		.size = sizeof(opts),
-		.flags = DMRING_CALLS | DMRING_SEND_ONLY,
-		.out_size = argc > 2 ? 0 : DMRING_SPACE_MIN,	/* keep a worker's queue short */
+		.flags = DMRING_SEND_ONLY,
 		.services = argc > 2 ? NULL : services,
 	};
 	struct dmring *ring;
@@ -119,7 +118,7 @@ int main(int argc, char **argv)
 	if (argc < 2 || argc > 3 || (argc == 3 && atoi(argv[2]) < 1))
 		errx(2, "usage: workqueue RING [JOBS]");
 
-	check(dmring_attach(&ring, argv[1], &opts));
+	check(dmring_connect(&ring, argv[1], &opts, 0));
 	if (argc == 3)
 		run_jobs(ring, atoi(argv[2]));
 	else

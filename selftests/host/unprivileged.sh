@@ -126,12 +126,41 @@ t_libraries() {
 	succeeds ctl send r topic chat.lobby <<<'bob: hi'
 	expect_output c++ '^bob: hi$'
 	kill_member KILL host1
-	report_end upper asyncio python recv monitor c++
+	report_end upper asyncio python recv monitor
+	exits 1 upper
 	expect_output status "$ENDED|$NOT_RUNNING"
-	eventually 60 has_exited "${pid[c]}"
 	refused 1 "$NOT_RUNNING" as_user hello r
 	refused 1 "$NOT_RUNNING" ctl recv r
 	refused 2 '^unavailable: cannot read the rings from dmring-host' ctl health
+
+	host_start 1
+	succeeds ctl ring add r
+	expect_output c 'was detached'
+	expect_output c++ 'was detached'
+	succeeds ctl send r <<<again
+	expect_output c '^again$'
+	expect_output c++ '^again$'
+}
+
+about[serve]='ringctl serve outlives restarts of the daemon, and can be stopped without one'
+t_serve() {
+	local signal
+	host_start 1
+	succeeds ctl ring add r
+	serve_upper
+
+	for signal in KILL TERM; do
+		kill_member $signal host1
+		eventually 60 has_exited "${pid[host1]}"
+		host_start 1
+		succeeds ctl ring add r
+		eventually 60 output_has upper ctl service show r
+		equal "the reply after SIG$signal" HELLO "$(ctl call r service upper <<<hello 2>&1)"
+	done
+
+	kill_member KILL host1
+	eventually 60 has_lines 3 upper "$ENDED"
+	stops upper
 }
 
 about[tables]='a table keeps its entries across the death of the daemon, which ends locks and watches'

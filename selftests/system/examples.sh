@@ -240,18 +240,13 @@ t_echo() {
 	refused 1 'cannot write to stdout' to_full_disk echo r text
 	refused 1 'cannot write to stdout' to_full_disk board r backup <<<copied
 	refused 1 'cannot write to stdout' to_full_disk hello r
+	stops server
 }
 
 to_full_disk() { on 1 "$examples/$1" "${@:2}" >/dev/full; }
 
-about[errors]='each example names a ring that is deleted or missing, and exits with status 1'
-t_errors() {
-	local name command names=(hello echo workqueue loadavg)
-	ring
-	for name in "${names[@]}"; do
-		member 1 "$name" "$examples/$name" r
-	done
-	fed_member 1 chat "$examples/chat" r alice
+expect_examples() {
+	local name
 	expect_topic 1 chat.lobby
 	for name in echo primes; do
 		eventually 60 output_has " $name " on 1 ringctl service show r
@@ -259,13 +254,31 @@ t_errors() {
 	for name in hello loadavg; do
 		eventually 60 output_has "comm $name " on 1 ringctl member show r
 	done
+}
+
+about[errors]='each example outlives its ring; after an eviction or without a ring, it exits with status 1'
+t_errors() {
+	local name command id names=(hello echo workqueue loadavg)
+	ring
+	for name in "${names[@]}"; do
+		member 1 "$name" "$examples/$name" r
+	done
+	fed_member 1 chat "$examples/chat" r alice
+	expect_examples
 
 	succeeds on 1 ringctl ring del r
+	succeeds on 1 ringctl ring add r scope network insecure node 1 listen 127.0.0.1:5000
+	expect_examples
+
+	for id in $(on 1 ringctl -j member show r | grep -oP '"id":\K\d+'); do
+		succeeds on 1 ringctl member evict r "$id"
+	done
 	for name in "${names[@]}" chat; do
 		exits 1 "$name"
-		matches "$name" "^$name: .*deleted" "$(<"$tmp/$name")"
+		matches "$name" "^$name: .*administrator" "$(<"$tmp/$name")"
 	done
 
+	succeeds on 1 ringctl ring del r
 	for command in "${names[@]/%/ r}" 'chat r alice' 'board r backup' 'lock r' 'ratelimit r 1 1'; do
 		# shellcheck disable=SC2086 # a list of words
 		refused 1 "^${command%% *}: .*no ring" on 1 "$examples"/$command
