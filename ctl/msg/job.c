@@ -161,8 +161,8 @@ void job_read(struct job *job)
 static int exit_error(struct job *job, int status)
 {
 	if (job->killed) {
-		set_message(job, job->killed == EINTR ? "the server was stopped" :
-							"the command timed out");
+		if (job->killed == EINTR)
+			set_message(job, "the server was stopped");
 		return job->killed;
 	}
 	if (WIFEXITED(status))

@@ -120,7 +120,8 @@ static int read_requests(struct server *s)
 
 static int send_reply(struct server *s, const struct job *job)
 {
-	if (!job->cap)
+	/* The ring reports a passed deadline itself, and adds that the outcome is unknown. */
+	if (!job->cap || job->killed == ETIMEDOUT)
 		return 0;
 	if (!job_done(job))
 		return dmring_reply_part(s->r, job->cap, job->reply, job->got);
