@@ -213,7 +213,7 @@ bool container_confines_peer(int fd)
 	/* A seccomp filter may deny pidfd_open(). */
 	pidfd = container_peer_pidfd(fd, peer.pid);
 	if (pidfd < 0)
-		return (errno != ENOSYS && errno != EPERM) || is_confined(fd, peer.pid, peer.uid);
+		return errno == ESRCH || is_confined(fd, peer.pid, peer.uid);
 
 	/* What was read counts only if the peer has kept its ID until the end. */
 	confined = is_confined(fd, id_in_proc(pidfd), peer.uid) || id_in_proc(pidfd) <= 0;

@@ -72,5 +72,5 @@ int platform_check(void)
 	if (ok)
 		return STATUS_OK;
 
-	return log_err("allow that in the sandbox, or use a runtime with a Linux kernel, such as runc");
+	return log_err("allow that in the sandbox, or use a runtime such as runc");
 }

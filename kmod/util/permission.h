@@ -18,7 +18,7 @@ struct dmring_permission {
 	kuid_t uid;
 	kgid_t gid;
 	u32 mode;
-	const struct user_namespace *control_ns;	/* of a control ring; NULL for other rings */
+	const struct user_namespace *control_ns;	/* of a control ring, or else NULL */
 };
 
 /* Is this a control ring whose mode grants nothing to @cred, whatever that mode is? */

@@ -132,7 +132,7 @@ TEST_F(control, root_needs_net_admin)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(containers); i++) {
-		EXPECT_EQ(0, run_ctl(containers[i], "send </dev/null", PUBLIC)) TH_LOG("%s", output);
+		EXPECT_EQ(0, run_ctl(containers[i], "send </dev/null", PUBLIC));
 		EXPECT_EQ(1, run_ctl(containers[i], "send </dev/null", CONTROL));
 		EXPECT_CONTAINS(output, "closed to applications and containers");
 		EXPECT_EQ(1, run_ctl(containers[i], "status", CONTROL));
