@@ -216,7 +216,7 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	bench/compare $(if $(HOSTS),-H $(HOSTS) real,local single hosts encrypted counts members native tls)
+	bench/compare $(if $(HOSTS),-H $(HOSTS) real,local single connections hosts encrypted counts members native tls)
 
 bench-redis:
 	$(call prepare,bench)

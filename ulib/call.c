@@ -125,10 +125,10 @@ void dmring_init_request(struct dmring_in_request *q, const char *service, __u64
 	memcpy(q->service, service, strlen(service));
 }
 
-/* With DMRING_BATCH, the program submits. */
+/* With DMRING_BATCH, the program submits. A connection has done so already. */
 static int submit_unless_batching(struct dmring *r)
 {
-	return r->flags & DMRING_BATCH ? 0 : dmring_doorbell(r);
+	return r->flags & (DMRING_BATCH | IS_CONNECTION) ? 0 : dmring_doorbell(r);
 }
 
 static int put_request(struct dmring *r, const struct dmring_in_request *q, const void *data,

@@ -19,11 +19,11 @@ static void withdraw_services(struct connection *c)
 	bool only_spare = c->kernel && c->drain_step == DRAIN_NONE, has_none;
 	struct dmring *member = c->member;
 
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	has_none = dmring_conn_withdraw_all(c, member, only_spare);
 	pthread_mutex_unlock(&c->settings_lock);
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 
 	c->drain_step = has_none ? DRAIN_SERVING : DRAIN_FETCHING;
 	if (!has_none) {
@@ -214,7 +214,7 @@ void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 	struct waiter w = { .is_done = has_stopped, .deadline = deadline_in(STOP_MS) };
 	struct background *b = &c->background;
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	b->is_stopping = true;
 	b->free = free;
 	dmring_conn_break_calls(c, true);

@@ -349,7 +349,7 @@ void dmring_call_cancel(struct dmring_result *result)
 		return;
 
 	cancel(lock_connection(&b->c->r), &b->call);
-	pthread_mutex_unlock(&b->c->lock);
+	drop_lock(&b->c->lock);
 }
 
 void dmring_call_end(struct dmring_result *result)
@@ -367,7 +367,7 @@ void dmring_call_end(struct dmring_result *result)
 
 		cancel(c, &b->call);
 		dmring_conn_free_item(c, b->call.reply);
-		pthread_mutex_unlock(&c->lock);
+		drop_lock(&c->lock);
 	}
 	free(b);
 }

@@ -27,7 +27,6 @@ static void destroy(struct connection *c)
 	free(c->host);
 	free(c->name);
 
-	pthread_mutex_destroy(&c->lock);
 	pthread_mutex_destroy(&c->settings_lock);
 	free(c);
 }
@@ -57,7 +56,7 @@ static void finish_drain(struct dmring *r)
 		w.needs = (struct needs){ .what = NEED_CONFIRM, .last = tally_of(c)->accepted };
 	if (w.deadline)
 		dmring_conn_wait(c, &w);
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 }
 
 static void make_ops(void)
@@ -85,7 +84,6 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->descriptor.ours = -1;
 	c->serving.limit = opts->max_requests ?: FIRST_LIMIT;
 
-	pthread_mutex_init(&c->lock, NULL);
 	pthread_mutex_init(&c->settings_lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
 	CDS_INIT_LIST_HEAD(&c->inbox.items);

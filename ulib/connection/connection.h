@@ -6,6 +6,7 @@
  * that member under one lock, and replaces it after a forced detach. Received records are copied,
  * so a program never holds memory of a member.
  *
+ *   futex             sleeping, and the lock
  *   kernel, process   what differs between the scopes
  *   wake              waking the waiting threads
  *   descriptor        what dmring_fd() shows
@@ -31,6 +32,7 @@
 #include "../call-queue.h"
 #include "../clock.h"
 #include "../stream.h"
+#include "futex.h"
 
 #define WHY_SIZE	256
 #define LOOK_MS		500	/* an idle connection notices a forced detach within this time */
@@ -368,7 +370,7 @@ struct connection {
 	unsigned int users;
 	pthread_mutex_t settings_lock;
 
-	pthread_mutex_t lock;
+	struct lock lock;
 	struct dmring *member;
 	struct dmring_member *kernel;
 	struct dmring *lost_member;
@@ -413,14 +415,14 @@ static inline struct connection *connection_of(struct dmring *r)
 
 static inline struct connection *lock_connection(struct dmring *r)
 {
-	pthread_mutex_lock(&connection_of(r)->lock);
+	take_lock(&connection_of(r)->lock);
 	return connection_of(r);
 }
 
 /* Returns @result. */
 static inline int unlock_with(struct connection *c, int result)
 {
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	return result;
 }
 
@@ -501,8 +503,7 @@ static inline bool reads_only_replies(const struct connection *c)
 	       (c->opts.max_requests && c->serving.count >= c->opts.max_requests);
 }
 
-/* wake.c. Sleep without the lock until @w is woken, or until @until (ns). Returns 0 or -EINTR. */
-int dmring_conn_doze(struct waiter *w, __u64 until);
+/* wake.c */
 void dmring_conn_wake(struct connection *c, struct waiter *w);
 void dmring_conn_wake_all(struct connection *c);
 /* Make all waiters test their conditions. It needs no lock, and is async-signal-safe. */
@@ -577,6 +578,16 @@ static inline void check_member(struct connection *c)
 bool dmring_conn_collect(struct connection *c);
 /* The next item for the program, which stays in the inbox; or NULL */
 struct item *dmring_conn_fetch(struct connection *c);
+
+/* The same, right after a wait that has probably fetched it */
+static inline struct item *fetch_again(struct connection *c)
+{
+	struct item *first = first_item(&c->inbox.items);
+
+	if (first && first->place.is_due && c->is_restored && !reads_only_replies(c))
+		return first;
+	return dmring_conn_fetch(c);
+}
 
 /* drain.c. Go on with a drain. Returns its result, or 0 while it lasts. */
 int dmring_conn_drain_result(struct connection *c);

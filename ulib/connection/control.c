@@ -88,7 +88,7 @@ static int set_status(struct dmring *r, __u32 state, __u32 progress, const char 
 		lock_connection(r);
 		c->settings.has_status = true;
 		c->settings.status = status;
-		pthread_mutex_unlock(&c->lock);
+		drop_lock(&c->lock);
 	}
 	return end_change(c, ret);
 }
@@ -108,7 +108,7 @@ static int set_ballot(struct dmring *r, bool is_willing, unsigned int weight)
 		c->settings.has_ballot = true;
 		c->settings.is_willing = is_willing;
 		c->settings.weight = weight;
-		pthread_mutex_unlock(&c->lock);
+		drop_lock(&c->lock);
 	}
 	return end_change(c, ret);
 }
@@ -125,7 +125,7 @@ static struct dmring *ask(struct dmring *r)
 	c->checked_at = 0;
 	if (!c->is_final)
 		require_member(c);
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	return pin_member(c);
 }
 
@@ -179,7 +179,7 @@ uint64_t dmring_reconnects(struct dmring *r)
 
 	c = lock_connection(r);
 	members = c->members;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	return members ? members - 1 : 0;
 }
 
@@ -265,7 +265,7 @@ static void update_weight(struct dmring *r)
 
 	if (c->member)
 		dmring_update_weight(c->member);
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 }
 
 void dmring_conn_control_ops(struct dmring_ops *ops)

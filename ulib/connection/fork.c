@@ -18,7 +18,7 @@ static void lock_all(void)
 
 	pthread_mutex_lock(&connections_lock);
 	cds_list_for_each_entry(c, &connections, node)
-		pthread_mutex_lock(&c->lock);
+		take_lock(&c->lock);
 }
 
 static void unlock_all(void)
@@ -26,7 +26,7 @@ static void unlock_all(void)
 	struct connection *c;
 
 	cds_list_for_each_entry(c, &connections, node)
-		pthread_mutex_unlock(&c->lock);
+		drop_lock(&c->lock);
 	pthread_mutex_unlock(&connections_lock);
 }
 

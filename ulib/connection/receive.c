@@ -86,10 +86,10 @@ static inline struct item *next_item(struct connection *c)
 {
 	if (load_relaxed(&c->drain_until) && dmring_conn_drain_result(c))
 		return NULL;
-	return dmring_conn_fetch(c);
+	return fetch_again(c);
 }
 
-static bool can_read(struct connection *c, const struct waiter *w)
+static inline bool can_read(struct connection *c, const struct waiter *w)
 {
 	if (w->needs.what & NEED_SPACE && dmring_conn_is_writable(c, &w->needs))
 		return true;
@@ -193,7 +193,7 @@ static void unpeek(struct dmring *r)
 	r->held = 0;
 	item->place.is_due = true;
 	dmring_conn_push(c, item, true);
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 }
 
 /* A copy cannot be overwritten. */

@@ -27,15 +27,15 @@ void dmring_conn_free_lost_member(struct connection *c)
 
 	/* Pairs with pin_member(): whoever is not counted yet will not find this member. */
 	while (c->sleeper || __atomic_load_n(&c->users, __ATOMIC_SEQ_CST)) {
-		pthread_mutex_unlock(&c->lock);
+		drop_lock(&c->lock);
 		usleep(1000);
-		pthread_mutex_lock(&c->lock);
+		take_lock(&c->lock);
 	}
 	c->lost_member = NULL;
 
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	free_member(member);
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 }
 
 /* Is the ring, the daemon or the module missing, or did one of them end during the attempt? */
@@ -161,7 +161,7 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 	unsigned int call_limit = c->serving.limit;
 	int ret;
 
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	ret = attach_member(c, member, call_limit);
 	if (!ret && (*member)->ops->queue_flags)
 		*queue_flags = (*member)->ops->queue_flags(*member);
@@ -172,7 +172,7 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 	if (!ret && (!is_dormant || c->r.flags & DMRING_NO_RECONNECT))
 		ret = dmring_conn_restore(c, *member, !is_dormant);
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	return ret;
 }
 
@@ -213,10 +213,10 @@ void dmring_conn_resume(struct connection *c)
 	int ret;
 
 	why_clear();
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	ret = dmring_conn_restore(c, member, true);
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 
 	if (!ret && c->member)
 		ret = begin_reading(c);

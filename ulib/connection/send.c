@@ -129,7 +129,7 @@ static int reserve(struct dmring *r, size_t len, void **buf)
 	if (ret)
 		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
 	c->member->ops->discard(c->member);
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
 	discard(r);
 	c->reserved = malloc(len ?: 1);
@@ -240,7 +240,7 @@ static __u64 accepted(struct dmring *r)
 	struct connection *c = lock_connection(r);
 	__u64 count = c->member ? c->member->ops->accepted(c->member) : c->tally.accepted;
 
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	return count;
 }
 

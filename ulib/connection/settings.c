@@ -54,7 +54,7 @@ static struct setting *create(struct connection *c, const struct key *key)
 		memcpy(s->name, key->name, key->len);
 	s->key = (struct key){ key->kind, s->name, key->len };
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	if (tsearch(s, &c->settings.tree, compare)) {
 		cds_list_add_tail(&s->node, &c->settings.all);
 		c->settings.subscriptions += key->kind != SET_SERVICE;
@@ -62,17 +62,17 @@ static struct setting *create(struct connection *c, const struct key *key)
 		free(s);
 		s = NULL;
 	}
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 	return s;
 }
 
 static void destroy(struct connection *c, struct setting *s)
 {
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	tdelete(s, &c->settings.tree, compare);
 	cds_list_del(&s->node);
 	c->settings.subscriptions -= s->key.kind != SET_SERVICE;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
 	free(s);
 }
@@ -113,11 +113,11 @@ static void assign_number(struct connection *c, struct setting *s, __u32 handle)
 {
 	struct settings *all = &c->settings;
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	s->number = s->is_applied ? dmring_conn_service_number(c, handle) : all->next_number;
 	if (s->number >= all->next_number)
 		all->next_number = s->number + 1;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 }
 
 static int keep_number(struct connection *c, __u32 handle, __u32 number)
@@ -125,13 +125,13 @@ static int keep_number(struct connection *c, __u32 handle, __u32 number)
 	struct settings *all = &c->settings;
 	struct renumbered *more;
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	more = reallocarray(all->restored, all->restored_count + 1, sizeof(*more));
 	if (more) {
 		more[all->restored_count++] = (struct renumbered){ handle, number };
 		all->restored = more;
 	}
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
 	return more ? 0 : dmring_fail(-ENOMEM, "cannot restore the services: out of memory");
 }
@@ -234,10 +234,10 @@ int dmring_conn_begin_member(struct connection *c, struct dmring *member)
 	cds_list_for_each_entry(s, &all->all, node)
 		s->is_applied = false;
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	all->number_base = all->next_number;
 	all->restored_count = 0;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
 	if (all->has_ballot)
 		ret = dmring_ballot(member, all->is_willing, all->weight);

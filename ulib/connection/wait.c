@@ -129,18 +129,20 @@ static int doze(struct connection *c, struct waiter *w, __u64 until)
 
 	dmring_conn_submit(c);
 	w->is_asleep = true;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
-	ret = dmring_conn_doze(w, until);
+	ret = dmring_futex_wait(&w->is_woken, 0, until);
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	w->is_asleep = false;
 	return ret;
 }
 
 static inline void plan_sleep(struct connection *c, struct waiter *w, struct sleep *s)
 {
-	s->needs = needs_of_all(c);
+	bool is_narrowed = reads_only_replies(c) || !c->is_restored;
+
+	s->needs = c->needy > 1 || is_narrowed ? needs_of_all(c) : w->needs;
 	s->until = earlier(w->deadline, next_timer(c));
 	s->is_woken = &w->is_woken;
 	s->may_spin = w != &c->background.waiter;
@@ -165,11 +167,11 @@ static inline int sleep_for_all(struct connection *c, struct waiter *w)
 	c->sleeper = w;
 	c->sleep = &s;
 	w->is_asleep = true;
-	pthread_mutex_unlock(&c->lock);
+	drop_lock(&c->lock);
 
 	ret = c->scope->sleep(member, &s);
 
-	pthread_mutex_lock(&c->lock);
+	take_lock(&c->lock);
 	w->is_asleep = false;
 	c->sleeper = NULL;
 	c->sleep = NULL;
