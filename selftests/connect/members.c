@@ -37,7 +37,7 @@ TEST(a_recreated_ring_gets_the_settings_and_one_gap)
 	EXPECT_EQ(7, dmring_status_each(other, find_status, "ready"));
 
 	ASSERT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
-	EXPECT_CONTAINS(dmring_why(), "not attached");
+	EXPECT_CONTAINS(dmring_why(), "was detached");
 	expect_next(r, DMRING_REC_DATA, "wanted");
 	m = expect_next(r, DMRING_REC_REQUEST, "question");
 	EXPECT_EQ(number, m->service);
