@@ -19,7 +19,7 @@ from dmring.aio_server import Handler, Server
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
 from dmring.connection import (DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY, REQUEST,
-                               TIMED_OUT, error_of, post, reply_of)
+                               TIMED_OUT, TURN_SECONDS, error_of, post, reply_of)
 from dmring.member import Member
 
 __all__ = ["Handler", "Kind", "Lock", "Message", "Ring", "Table", "Watch", "connect"]
@@ -37,7 +37,6 @@ else:
         return sorted({*globals(), *__all__})
 
 READ_BATCH = 64         # messages read before yielding to the event loop
-TURN_SECONDS = 0.001    # a task that never has to wait for the ring yields this often
 TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 
 

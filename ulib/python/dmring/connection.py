@@ -21,6 +21,7 @@ PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
 DRAINED = -errno.ESHUTDOWN
 DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
 DRAIN_SECONDS = 30
+TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
 # The descriptor can miss a waiting sender's turn when another one fails right then.
 RETRY_SECONDS = 0.1

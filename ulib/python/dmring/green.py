@@ -6,11 +6,12 @@ import errno
 import os
 import sys
 import threading
+import time
 from importlib import import_module
 from typing import Any
 
 from dmring._lib import lib
-from dmring.connection import NULL, POLL_SECONDS, RETRY_SECONDS, TIMED_OUT, Connection
+from dmring.connection import NULL, POLL_SECONDS, RETRY_SECONDS, TIMED_OUT, TURN_SECONDS, Connection
 
 READ, WRITE = -1, -2    # what a greenlet waits for, unless that is the cookie of its call
 
@@ -45,6 +46,7 @@ class Waiters:
         self._events: dict[int, list[Any]] = {}     # by what they wait for; no list is empty
         self._watchers: dict[bool, Any] = {}        # by whether they are for writing
         self._is_paused = False
+        self._yield_at = 0.0
         self._has_ended = False     # the descriptor stays readable, and announces no replies
 
     def wait(self, need: int, seconds: float) -> None:
@@ -59,7 +61,15 @@ class Waiters:
             if not self._events[need]:
                 del self._events[need]
             self._update_watchers()
+            self._yield_at = time.monotonic() + TURN_SECONDS
             del ring
+
+    def take_turns(self) -> None:
+        """Let other greenlets run, although the caller may always have something to read"""
+        if time.monotonic() > self._yield_at and is_active():
+            if self._gevent.getcurrent() is not self._gevent.get_hub():
+                self._gevent.sleep(0)
+            self._yield_at = time.monotonic() + TURN_SECONDS
 
     def wake(self, need: int) -> None:
         """End the waits for that; any thread may do so"""

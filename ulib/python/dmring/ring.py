@@ -84,10 +84,13 @@ class Ring(Member):
 
         if self._has_offered:
             self._servers[green.current_task()] = None
+        if not self._green:
+            self._detect_gevent()
         return self._read(timeout)
 
     def __iter__(self) -> Iterator[Message]:
         """Iterate over incoming messages until wake(), close() or the end of a drain"""
+        self._detect_gevent()
         read = partial(self._read, None)    # lives as long as the loop
         self._loops[read] = green.current_task()
         return iter(read, None)
@@ -150,12 +153,15 @@ class Ring(Member):
             if self._green:
                 self._green.wake(READ)
 
+    def _detect_gevent(self) -> bool:
+        if not green.is_active():
+            return False
+        self._green = self._green or green.Waiters(self._connection)
+        return True
+
     def _wait(self, need: int, end: float, attempt: Callable[..., Any], *args: Any) -> Any:
         """Repeat an attempt of the Connection until the deadline, and return its last result"""
-        yields = green.is_active()
-        if yields and not self._green:
-            self._green = green.Waiters(self._connection)
-
+        yields = self._detect_gevent()
         while True:
             seconds = min(end - time.monotonic(), LOOK_SECONDS)
             result = attempt(*args, 0 if yields else milliseconds(seconds))
@@ -218,6 +224,9 @@ class Ring(Member):
                 reading.release()
 
     def _read(self, timeout: Optional[float]) -> Optional[Message]:
+        if self._green:
+            self._green.take_turns()
+
         result: Message | int = self._take(0)
         if not isinstance(result, int):
             return result
