@@ -322,9 +322,8 @@ class Ring(Member):
         self._set_timer()
 
     def _read_batch(self) -> None:
-        """Handlers that never wait get one request at a time, so other servers get the rest."""
         take, tasks = self._connection.take, self._server.tasks
-        most_tasks = 2 * len(tasks)
+        most_tasks = len(tasks) + self._server.batch_size()
         for _ in range(READ_BATCH):
             result = take(0)
             if type(result) is int:
@@ -337,7 +336,7 @@ class Ring(Member):
                 self._on_request(result)
             else:
                 self._inbox.put(result)
-            if len(tasks) > most_tasks or self._is_full():
+            if len(tasks) >= most_tasks or self._is_full():
                 return
 
     def _on_request(self, request: Message) -> None:

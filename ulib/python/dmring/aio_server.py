@@ -10,9 +10,10 @@ from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
 
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Message
-from dmring.connection import Connection
+from dmring.connection import TURN_SECONDS, Connection
 
 Handler = Callable[[bytes], Awaitable[Optional[Data]]]
+QUICK_BATCH = 16
 
 
 def _refusal_for(error: BaseException) -> tuple[int, str]:
@@ -31,11 +32,18 @@ class Server:
         self.handlers: dict[int, Handler] = {}      # by service number, also after withdraw()
         self.tasks: set[Any] = set()
         self._connection, self._writer = connection, writer
+        self._quick = 0     # requests in a row that took less than TURN_SECONDS
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
         self._limit: AsyncContextManager[None] = nullcontext()
         if connection.is_lasting and connection.max_requests:
             self._limit = asyncio.Semaphore(connection.max_requests)
+
+    def batch_size(self) -> int:
+        """Return how many requests to take at once.
+
+        A handler that blocks the event loop gets one, so that other servers get the rest."""
+        return max(len(self.tasks) + 1, min(self._quick, QUICK_BATCH))
 
     def start(self, request: Message, deadline: float) -> None:
         """Start the handler of the request's service"""
@@ -47,8 +55,10 @@ class Server:
         task = asyncio.current_task()
         try:
             async with self._limit:
-                if time.monotonic() < deadline:
+                began = time.monotonic()
+                if began < deadline:
                     await self._serve(handler, request)
+                    self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
