@@ -63,6 +63,29 @@ TEST(an_unconfirmed_message_is_reported_once)
 	EXPECT_EQ(0, dmring_confirm(sends, 2, 2, 0));
 }
 
+TEST(an_evicted_cache_never_looks_up_to_date)
+{
+	static char bulk[16000];
+	struct dmring *r, *sender;
+
+	name_daemon();
+	start_daemon();
+	r = connection();
+	sender = attach(DMRING_SEND_ONLY);
+	ASSERT_OK(dmring_subscribe(r, "t", 1, 0));
+	for (int i = 0; i < 1500; i++)
+		ASSERT_OK(dmring_publish_wait(sender, "t", 1, bulk, sizeof(bulk), WAIT_MS));
+	await_reconnects(r, 1);
+
+	signal_daemon(SIGSTOP);
+	EXPECT_EQ(-EOVERFLOW, next_within(r, 0));
+	EXPECT_EQ(-ENOLINK, dmring_quorum_get(r, NULL));
+
+	signal_daemon(SIGCONT);
+	EXPECT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
+	EXPECT_EQ(0, dmring_quorum_get(r, NULL));
+}
+
 static void *flush_in_thread(void *r)
 {
 	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);

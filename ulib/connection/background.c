@@ -191,8 +191,11 @@ int dmring_conn_missing_member(struct connection *c)
 void dmring_conn_rouse(struct connection *c)
 {
 	c->is_dormant = false;
-	if (c->member)
-		dmring_conn_await_attempt(c, deadline_in(FIRST_USE_MS));
+	if (!c->member)
+		return;
+
+	dmring_conn_await_attempt(c, deadline_in(FIRST_USE_MS));
+	c->is_gap_late = c->member && !c->is_restored && c->owes_gap;
 }
 
 void dmring_conn_review(struct connection *c)

@@ -344,6 +344,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @is_dormant: it was forked, or evicted for not reading. The program has not read since
  * @is_restored: @member has all settings, and may be read
  * @owes_gap: the next restored member begins with a gap
+ * @is_gap_late: restoring takes longer than a read that must not block can wait
  * @has_read: the program has tried to read
  * @is_final: it will not attach again
  * @reason: DMRING_REASON_* of the last member
@@ -379,6 +380,7 @@ struct connection {
 	bool is_dormant;
 	bool is_restored;
 	bool owes_gap;
+	bool is_gap_late;
 	bool has_read;
 	bool is_final;
 	int reason;

@@ -183,11 +183,19 @@ uint64_t dmring_reconnects(struct dmring *r)
 	return members ? members - 1 : 0;
 }
 
+/* Its reader misses messages, and learns that only afterwards. */
+static bool is_being_restored(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	return unlock_with(c, !c->is_restored && !c->is_dormant);
+}
+
 /* A new member has lost all that the last one held, and a new ring counts from the start. */
 static int quorum(struct dmring *r, struct dmring_quorum *q)
 {
 	struct dmring *m = ask(r);
-	int ret = m ? dmring_quorum_get(m, q) : -ENOTCONN;
+	int ret = m && !is_being_restored(r) ? dmring_quorum_get(m, q) : -ENOTCONN;
 
 	q->generation += dmring_reconnects(r) << 20;
 	return answer_or(r, ret, -ENOLINK);

@@ -124,6 +124,14 @@ static int found_nothing(struct connection *c)
 			return -EAGAIN;
 	}
 
+	/* The dormant member has shown a quorum, so the program would think it is up to date. */
+	if (c->is_gap_late && !c->is_restored &&
+	    dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_RECONNECTED, true)) {
+		first_item(&c->inbox.items)->is_claimed = true;
+		c->is_gap_late = false;
+		return -EAGAIN;
+	}
+
 	if (c->descriptor.is_readable) {
 		dmring_conn_show_readable(c, false);
 		dmring_conn_review(c);

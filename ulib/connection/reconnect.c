@@ -120,6 +120,7 @@ static int begin_reading(struct connection *c)
 	}
 
 	c->owes_gap = false;
+	c->is_gap_late = false;
 	c->is_restored = true;
 	return 0;
 }
