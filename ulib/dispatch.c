@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include <urcu-bp.h>
 
+#include "clock.h"
 #include "internal.h"
 
 #define BATCH_MESSAGES	64		/* released together */
@@ -85,8 +86,10 @@ static ssize_t handle_one(struct dmring_dispatch *d)
 	return ret == -ENOTCONN ? ret : (ssize_t)m.len;
 }
 
+/* A batch also ends with the clock's tick, so that senders do not wait for many slow handlers. */
 static ssize_t handle_batch(struct dmring_dispatch *d)
 {
+	__u64 tick = clock_ns(CLOCK_MONOTONIC_COARSE);
 	size_t bytes = 0;
 	ssize_t ret = 0;
 	int i;
@@ -95,7 +98,7 @@ static ssize_t handle_batch(struct dmring_dispatch *d)
 		if (stopping(d))
 			break;
 		ret = handle_one(d);
-		if (ret < 0)
+		if (ret < 0 || clock_ns(CLOCK_MONOTONIC_COARSE) != tick)
 			break;
 		bytes += ret;
 	}

@@ -21,8 +21,10 @@ static inline void hold(struct dmring_member *k, __u64 pos)
 	k->r.held++;
 	k->last = pos;
 	if (pos != NONE) {
-		if (k->first != NONE)
+		if (k->first != NONE) {
+			store_relaxed(&k->s.user->log_peek, pos);
 			return;
+		}
 		k->first = k->last;
 	} else {
 		k->last_topic = NONE;
@@ -39,6 +41,8 @@ static void hold_record(struct dmring_member *k, const struct dmring_record *fou
 	k->last_topic = found->after.topic - 1;
 	if (!k->held_topics++)
 		k->first_topic = k->last_topic;
+	else
+		store_relaxed(&k->s.user->topic_peek, k->last_topic);
 }
 
 static void make_gap_event(struct dmring_member *k)

@@ -84,16 +84,18 @@ bool dmring_flow_request_kick(struct dmring_ring *ring);
 void dmring_flow_extend_timeouts(struct dmring_ring *ring, u64 ns);
 
 /*
- * Evict the readers that have not read all records of past views. Members that never read, or are
- * busy with requests, are skipped ahead instead. Returns false if some readers remain: the queue of
- * departure events limits how many can be evicted at once.
+ * Make space for a view event of @len bytes. This evicts or skips the readers that are furthest
+ * behind in past views, and no more than necessary. One call may not be enough.
  */
-bool dmring_flow_evict_past(struct dmring_ring *ring);
+void dmring_flow_evict_past(struct dmring_ring *ring, u32 len);
+
+/* The reader that pins the oldest record, unless it has sent that record itself; or NULL */
+struct dmring_member *dmring_flow_awaited(struct dmring_ring *ring);
 
 /* If @m only sends and never reads, move it to index position @target and return true. */
 bool dmring_flow_skip(struct dmring_member *m, u64 target);
 
-/* If a reader blocks senders, name it in @why. */
+/* If a reader blocks senders, or has slowed them down for long, name it in @why. */
 void dmring_flow_describe(struct dmring_ring *ring, char *why);
 
 #endif /* _DMRING_MSG_FLOW_H */

@@ -68,11 +68,11 @@ static void mark_space(struct dmring_member *m, u64 tail)
 	dmring_member_mark(m, space ? DMRING_MARK_IN : 0, space ? 0 : DMRING_MARK_IN);
 }
 
-/* Queue @m to wait for log space, keeping its place if it is queued already. */
-static int stall(struct dmring_ring *ring, struct dmring_member *m)
+/* Queue @m to wait for log space. It keeps its place until it has moved some input. */
+static int stall(struct dmring_ring *ring, struct dmring_member *m, bool has_moved)
 {
-	if (list_empty(&m->send.stall_node))
-		list_add_tail(&m->send.stall_node, &ring->pump.stalled);
+	if (has_moved || list_empty(&m->send.stall_node))
+		list_move_tail(&m->send.stall_node, &ring->pump.stalled);
 	return -EAGAIN;
 }
 
@@ -83,7 +83,7 @@ static int stall(struct dmring_ring *ring, struct dmring_member *m)
 static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
 {
-	u64 tail = dmring_member_in_tail(m);
+	u64 tail = dmring_member_in_tail(m), log_tail = ring->log.tail;
 	int ret = -EPROTO;
 
 	reclaim_if_requested(ring, m, batch);
@@ -95,7 +95,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		ret = dmring_input_take(m, tail, batch);
 	mark_space(m, tail);
 	if (ret == -EAGAIN)
-		return stall(ring, m);
+		return stall(ring, m, ring->log.tail != log_tail);
 	list_del_init(&m->send.stall_node);
 	if (ret == -EPROTO)
 		dmring_member_leave_locked(m, DMRING_REASON_BADINPUT);
@@ -110,6 +110,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
  */
 static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
+	u64 log_tail = ring->log.tail;
 	int ret = dmring_input_take(m, m->in.end, batch);
 
 	if (ret > 0) {
@@ -125,7 +126,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	if (ret == -EAGAIN || ret == -EBUSY)
 		list_move_tail(&m->node, &ring->members.lingering);
 	if (ret == -EAGAIN)
-		return stall(ring, m);
+		return stall(ring, m, ring->log.tail != log_tail);
 	list_del_init(&m->send.stall_node);
 	if (ret == -EBUSY)
 		return 0;
@@ -154,6 +155,15 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	if (m->rpc.woken_for_table)
 		dmring_rpc_end_turn(m);
 	return ret;
+}
+
+/* The reader for which senders wait goes first, because it may not read on until it has sent. */
+static void prefer_reader(struct dmring_ring *ring)
+{
+	struct dmring_member *m = dmring_flow_awaited(ring);
+
+	if (m && (m->in.big || dmring_member_in_tail(m) != m->in.head))
+		list_move(&m->send.stall_node, &ring->pump.stalled);
 }
 
 /* Serve the longest-stalled member. Returns false if there is none or it is still stalled. */
@@ -269,6 +279,8 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	dmring_rpc_resume_departed(ring);
 	if (ring->mesh)
 		dmring_mesh_check_awaited(ring->mesh);
+	if (ring->pump.full)
+		prefer_reader(ring);
 	/* A turn costs DMRING_BATCH_MIN before it moves anything, so it needs more than that. */
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);

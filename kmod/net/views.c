@@ -4,9 +4,9 @@
  * the numbered list of the ring's hosts. A coordinator, such as ringd, requests each step of a
  * change by netlink: prepare, fill and install.
  *
- * The event of a new view needs log space, and a reader must not block a view change. So at install
- * time, readers with unread records from before the ending view are evicted, once the "dead"
- * timeout has passed since the prepare step.
+ * The event of a new view needs log space, and a reader must not block a view change. So if unread
+ * events of earlier views fill that space, the readers that are furthest behind are evicted, once
+ * the "dead" timeout has passed since the prepare step.
  *
  * Locking: only the ring's thread runs this code. It takes ring->lock where core.h requires it.
  */
@@ -62,10 +62,8 @@ static int reclaim_space(struct dmring_neighbours *nb, u32 len, char *why)
 	dmring_flow_reclaim(ring);
 	if (!dmring_core_view_space(&ring->core, len))
 		return 0;
-	if (ktime_get_ns() >= late) {
-		dmring_flow_evict_past(ring);
-		dmring_flow_reclaim(ring);
-	}
+	if (ktime_get_ns() >= late)
+		dmring_flow_evict_past(ring, len);
 	if (!dmring_core_view_space(&ring->core, len))
 		return 0;
 	strscpy(why,

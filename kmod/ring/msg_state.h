@@ -52,7 +52,10 @@ struct dmring_member_reader {
 	u64 dropped;			/* records that it has missed */
 	u64 dropped_told;		/* how many of those read(2) has reported */
 	struct dmring_index_counts start;	/* when it attached; invariant */
-	bool spared;			/* was skipped instead of evicted, being busy with calls */
+	u64 progress;			/* when last sampled; see msg/slow.c for these three */
+	u64 out_head;			/* its position in the output space at that time */
+	u64 out_end;			/* reading the output space is progress up to here */
+	bool spared;			/* was skipped for being busy, and has not read since */
 	bool is_reading;		/* has asked for messages; set from any context */
 	/*
 	 * Since when the member could have read (ns). The member stores 0 without the lock when it
@@ -121,9 +124,12 @@ struct dmring_stream {
 struct dmring_slow_state {
 	struct dmring_member *reader;	/* the slowest reader, if known */
 	bool watched;			/* the thread polls the readers; also read locklessly */
-	u64 since;			/* start of the "slow evict" timeout (ns), or 0 */
-	u64 target;			/* index position that readers must reach in time */
-	u64 topic_target;		/* topic position that subscribers must reach in time */
+	bool was_reading;		/* the timeout has restarted because of progress */
+	u64 held_since;			/* since when readers have held senders back (ns) */
+	u64 held_at;			/* when that was last seen (ns), or 0 */
+	u64 since;			/* start of the timeout (ns), or 0 */
+	u64 target;			/* the timeout concerns readers below this index position */
+	u64 topic_target;		/* and subscribers below this topic position */
 };
 
 /* ring->wake: whom to wake. No lock protects it; msg/wake.c describes the ordering. */

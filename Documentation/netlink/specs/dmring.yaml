@@ -272,7 +272,7 @@ attribute-sets:
       -
         name: slow-ms
         type: u32
-        doc: How long a member may keep the log full; only with slow evict.
+        doc: How long a reader may stop while the log is full; only with slow evict.
         checks:
           min: 1
           max: 3600000
