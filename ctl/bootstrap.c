@@ -78,6 +78,7 @@ int bootstrap_run(struct args *w)
 		return STATUS_USAGE;
 
 	stop_catch();
+	overdue_watch(stop_deadline(timeout), STATUS_FAILED);
 	if (send_order(ring, &p))
 		return STATUS_FAILED;
 	if (!p.exists)

@@ -199,6 +199,7 @@ static int ring_wait(struct args *w)
 		return STATUS_USAGE;
 	stop_catch();
 	wait.deadline = stop_deadline(wait.timeout);
+	overdue_watch(wait.deadline, STATUS_FAILED);
 	do {
 		status = wait_created(&wait) ?: watch_ring(&wait);
 	} while (status == STATUS_DELETED);

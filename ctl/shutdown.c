@@ -188,6 +188,7 @@ static int leave_rings(struct args *w)
 		return STATUS_USAGE;
 	stop_catch();
 	deadline = stop_deadline(timeout);
+	overdue_watch(deadline, STATUS_FAILED);
 	rings = shutdown_list_rings();
 	if (!rings)
 		return STATUS_FAILED;

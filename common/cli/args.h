@@ -176,6 +176,13 @@ bool retry_pause(struct retry *r, const char *why);
 int retry_exchange_ms(__s64 deadline, int otherwise);
 
 /*
+ * From @deadline on, exit with @status, which is not 0, if dmring-host does not answer. A negative
+ * @deadline has no effect. Flush the output first.
+ */
+void overdue_watch(__s64 deadline, int status);
+void overdue_cancel(void);
+
+/*
  * Parsing and resolution of ADDR:PORT values
  */
 

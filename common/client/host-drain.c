@@ -158,6 +158,7 @@ int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain
 		return STATUS_USAGE;
 	stop_catch();
 	d.deadline = stop_deadline(d.timeout);
+	overdue_watch(d.deadline, STATUS_FAILED);
 	if (check_member(control_name(d.ring, control), &d, &functions) ||
 	    (functions && move_instances(&d)))
 		return STATUS_FAILED;

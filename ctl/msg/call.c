@@ -81,6 +81,7 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 	if (call->error)
 		return report_error(c, call, number);
 
+	overdue_cancel();
 	stall_notice_reset();
 	return print(call);
 }
@@ -100,7 +101,9 @@ static int call_line(void *arg, const char *line, size_t len, __u64 number)
 	if (!call)
 		return client_failed(c->r, "calling", -ENOMEM);
 
+	overdue_watch(deadline, STATUS_FAILED);
 	status = finish(c, call, number);
+	overdue_cancel();
 	dmring_call_end(call);
 	return status;
 }
@@ -117,14 +120,18 @@ static int call_idle(void *arg)
 
 static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 {
-	struct lines l = { .what = "calling", .line = call_line, .idle = call_idle };
+	struct lines l = {
+		.what = "calling", .line = call_line, .idle = call_idle, .is_quiet = true,
+	};
 	int status;
 
 	stop_catch();
 	stop_with_reader();
+	overdue_watch(stop_deadline(c->timeout), STATUS_FAILED);
 	if (client_connect(&c->r, name, DMRING_NO_RECONNECT, 0, attach_by))
 		return STATUS_FAILED;
 	l.fd = dmring_fd(c->r);
+	overdue_cancel();
 	status = lines_read(&l, c);
 	dmring_detach(c->r);
 	return !status && c->failed ? STATUS_FAILED : status;

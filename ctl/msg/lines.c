@@ -60,10 +60,13 @@ static int wait_input(struct reader *rd)
 	int status = STATUS_OK;
 
 	while (!status && !output_closed() && !at[STOP_FDS].revents) {
-		if (stop_poll_all(at, STOP_FDS + 2, stall_notice_ms(INT_MAX)) == -EINTR)
+		int ms = rd->l->is_quiet ? INT_MAX : stall_notice_ms(INT_MAX);
+
+		if (stop_poll_all(at, STOP_FDS + 2, ms) == -EINTR)
 			return log_err("%s was interrupted by a signal and is incomplete",
 				       rd->l->what);
-		stall_notice_check(false);
+		if (!rd->l->is_quiet)
+			stall_notice_check(false);
 		if (at[STOP_FDS + 1].revents)
 			status = rd->l->idle(rd->arg);
 	}

@@ -107,6 +107,7 @@ static int run_wait(struct args *w)
 	if (args_parse(w, wait_options, &timeout))
 		return STATUS_USAGE;
 	session.deadline = stop_deadline(timeout);
+	overdue_watch(session.deadline, STATUS_FAILED);
 	return session_open(&session) ?: wait_until_steady(&session);
 }
 
@@ -198,6 +199,7 @@ static int run_shutdown(struct args *w)
 	if (args_parse(w, shutdown_options, &timeout))
 		return STATUS_USAGE;
 	stop_catch();
+	overdue_watch(stop_deadline(timeout), STATUS_FAILED);
 	return shutdown_move_instances(stop_deadline(timeout));
 }
 
