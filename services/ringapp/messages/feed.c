@@ -14,9 +14,11 @@
 
 #define TRIM_S		5
 #define SUBSCRIBE_S	1	/* retry interval; topics fail while a host has an old version */
+#define RESTART_S	30	/* streams wait this long for dmring-host to restart */
 #define UNCOUNTED	"{\"count\":null}"
 
 struct feed feed_state;
+static struct ev_timer restart;
 
 static void trim(void)
 {
@@ -57,7 +59,7 @@ static int add(struct backlog_entry e, const char *type, const char *data, size_
 		add_topic_field(text, &e);
 	event_id_write(id, &e.id);
 	sse_format(text, type, id, data, len);
-	err = dmring_intact(feed_state.member.r);
+	err = feed_state.member.r ? dmring_intact(feed_state.member.r) : 0;
 	if (err) {
 		g_free(e.topic);
 		return err;
@@ -221,18 +223,35 @@ static int on_attached(struct member *m)
 	feed_state.counts_topics = false;
 	if (wants_topics && subscribe())
 		timer_set(&feed_state.subscribe, SUBSCRIBE_S);
+	ev_timer_stop(EV_DEFAULT, &restart);
 	learn_topics();
 	reset();
 	return 0;
 }
 
+static void on_no_restart(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	feed_state.ops->end(dmring_reason_str(DMRING_REASON_NETNS));
+}
+
+/* Keep the streams open: an EventSource gives up for good if it reconnects and gets an error. */
+static void await_restart(struct member *m)
+{
+	add_event(FOR_ALL, "missed", UNCOUNTED);
+	timer_set(&restart, RESTART_S);
+	if (!m->ring)
+		member_auto_attach(m, ringapp_opts.ring);
+}
+
 static void on_lost(struct member *m, const char *reason)
 {
-	if (member_attach(m, ringapp_opts.ring))
-		feed_state.ops->end(reason);
-	else
+	if (!member_attach(m, ringapp_opts.ring))
 		log_err("may have missed messages of ring %s: %s; notifying clients",
 			ringapp_opts.ring, reason);
+	else if (dmring_host() && !strcmp(reason, dmring_reason_str(DMRING_REASON_NETNS)))
+		await_restart(m);
+	else
+		feed_state.ops->end(reason);
 }
 
 void feed_init(const struct feed_ops *readers)
@@ -244,6 +263,7 @@ void feed_init(const struct feed_ops *readers)
 	feed_state.member.ops = &ops;
 	feed_state.ops = readers;
 	ev_init(&feed_state.subscribe, on_subscribe);
+	ev_init(&restart, on_no_restart);
 	ev_init(&feed_state.trim, on_trim);
 	ev_init(&feed_state.changed, on_changed);
 	/* Attach now, as clients of other gateways may resume here. A private gateway has none. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Status snapshots of the ring, read over netlink */
+#include <unistd.h>
+
+#include <dmring.h>
 #include <libmnl/libmnl.h>
 
 #include "monitor/monitor.h"
@@ -7,11 +10,13 @@
 #include "status.h"
 
 #define EVENTS_KEPT	100
+#define RESUBSCRIBE_S	0.25
 #define ACCESS_AGE_S	1	/* cached permissions expire, even those from a failed query */
 
 static struct nl *subscription;
 static struct json_object *recent;
 static struct ev_io readable;
+static struct ev_timer resubscribe;
 static status_review_fn review;
 
 /* This cache maps a ring's name to its struct ring_access. */
@@ -40,8 +45,37 @@ static void record_event(const struct nlattr *nest, void *arg)
 
 static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 {
-	if (nl_events(subscription, record_event, NULL))
-		ev_io_stop(loop, w);
+	if (!nl_events(subscription, record_event, NULL))
+		return;
+
+	ev_io_stop(loop, w);
+	timer_set(&resubscribe, RESUBSCRIBE_S);
+}
+
+static int subscribe(void)
+{
+	nl_close(subscription);
+	subscription = nl_open();
+	if (!subscription || nl_subscribe(subscription))
+		return STATUS_FAILED;
+
+	ev_io_init(&readable, on_readable, nl_fd(subscription), EV_READ);
+	ev_io_start(EV_DEFAULT, &readable);
+	return STATUS_OK;
+}
+
+/* dmring-host has ended. Look for the next one first, because subscribe() logs each failure. */
+static void on_resubscribe(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	int fd = dmring_netlink_open();
+
+	if (fd >= 0)
+		close(fd);
+
+	if (fd < 0 || subscribe())
+		timer_set(w, RESUBSCRIBE_S);
+	else
+		record_event(NULL, NULL);
 }
 
 int status_init(void)
@@ -50,12 +84,8 @@ int status_init(void)
 	/* A manager's private gateway takes no events. Each would wake hundreds of managers. */
 	if (ringapp_opts.private_gateway)
 		return STATUS_OK;
-	subscription = nl_open();
-	if (!subscription || nl_subscribe(subscription))
-		return STATUS_FAILED;
-	ev_io_init(&readable, on_readable, nl_fd(subscription), EV_READ);
-	ev_io_start(EV_DEFAULT, &readable);
-	return STATUS_OK;
+	ev_init(&resubscribe, on_resubscribe);
+	return subscribe();
 }
 
 static void add_public(const struct nlattr *nest, void *arg)

@@ -129,10 +129,14 @@ int replica_check_quorum(struct replica *r)
 	static const struct member_ops ops = {
 		.flags = DMRING_SEND_ONLY, .space = DMRING_SPACE_MIN,
 	};
+	int err;
 
 	r->member.ops = &ops;
+	err = member_attach(&r->member, r->name);
+	if (err == -ENOENT)
+		return dmring_fail(-ENOLINK, "%s", r->member.reason);
 	/* Go on without the member. A request on a cut-off host then fails after its timeout. */
-	if (member_attach(&r->member, r->name))
+	if (err)
 		return 0;
 	return dmring_quorum_get(r->member.r, NULL) == -ENOLINK ? -ENOLINK : 0;
 }
