@@ -28,6 +28,7 @@ static void ask_daemon(union sigval unused)
 
 	(void)unused;
 	if (atomic_exchange(&is_asking, true)) {
+		log_set_hook(NULL);
 		log_err("timed out: dmring-host does not answer; is it stopped?");
 		_exit(exit_status);
 	}

@@ -43,7 +43,8 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	ring->net = net;
 	ring->user_ns = net->user_ns;
 	ring->cfg = *cfg;
-	ring->role.since = ktime_get_ns();
+	ring->created = ktime_get_ns();
+	ring->role.since = ring->created;
 	ring->role.stopped = DMRING_NEVER;
 	ring->stream.view_no = U64_MAX;
 }

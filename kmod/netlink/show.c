@@ -62,6 +62,7 @@ struct ring_snapshot {
 	u64 incarnation;
 	u64 term;
 	u64 term_since;
+	u32 age_ms;
 	u32 members;
 	u32 hosts;
 	u32 view;
@@ -163,6 +164,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->mem = dmring_ring_bytes(ring);
 	snap->direct_mem = READ_ONCE(ring->links.direct_bytes);
 	snap->incarnation = ring->core.cfg.inc;
+	snap->age_ms = min_t(u64, div_u64(ktime_get_ns() - ring->created, NSEC_PER_MSEC), U32_MAX);
 	snap->members = ring->members.count;
 	snap->hosts = ring->core.view.count;
 	snap->view = ring->core.view.number;
@@ -286,6 +288,7 @@ static int put_state(const struct dmring_show *s, const struct ring_snapshot *sn
 		     dmring_slot_bytes(DMRING_IN_DEFAULT, DMRING_OUT_DEFAULT);
 
 	return nla_put_u8(skb, DMRING_A_RING_STATE, snap->state) ||
+	       nla_put_u32(skb, DMRING_A_RING_AGE_MS, snap->age_ms) ||
 	       nla_put_u32(skb, DMRING_A_RING_MEMBERS, snap->members) ||
 	       nla_put_u32(skb, DMRING_A_RING_HOSTS, snap->hosts) ||
 	       nla_put_u32(skb, DMRING_A_RING_VIEW, snap->view) ||

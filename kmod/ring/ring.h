@@ -155,6 +155,7 @@ struct dmring_ring {
 	struct dmring_ring_config cfg;
 
 	/* invariant */
+	u64 created;			/* ns */
 	struct net *net;		/* valid while the ring is not dead */
 	const struct user_namespace *user_ns;	/* the owner of @net; only compared */
 	struct mem_cgroup *memcg;	/* the creator's, or NULL */

@@ -163,7 +163,7 @@ t_serve() {
 	stops upper
 }
 
-about[tables]='a table keeps its entries across the death of the daemon, which ends locks and watches'
+about[tables]='a keeper and a watch outlive the daemon, whose death ends locks'
 t_tables() {
 	host_start 1
 	succeeds ctl ring add t order total
@@ -177,10 +177,12 @@ t_tables() {
 	succeeds fails ctl table lock t job timeout 0.2 -- true
 	succeeds ctl health
 	kill_member KILL host1
-	report_end keeper watch lock
+	report_end lock
+	expect_output watch stale
 	host_start 1
 	succeeds ctl ring add t order total
-	start keeper ringctl table keep t "$tmp/1/t.db"
+	succeeds ctl table put t back again
+	expect_output watch 'again'
 	eventually 60 output_is hello ctl table lock t job -- ringctl table get t motd
 }
 
@@ -238,16 +240,30 @@ gateway_outlives_daemon() {
 	spawn sidecar "$@" ringapp r offer shop at http://127.0.0.1:8000 -- "${python[@]}" application 8000
 	expect_output gateway 'is at redis'
 	check_gateway before
+	start lasting curl -sN -H 'Accept: text/event-stream' $url/r
+	start changes curl -sN -H 'Accept: text/event-stream' "$url/t/?table"
+	start told stdbuf -oL redis-cli subscribe news
+	expect_output lasting .
+	expect_output changes before
+	expect_output told '^1$'
 	kill_member KILL host1
 	expect_output gateway "$ENDED"
 	expect_output sidecar "$ENDED"
 	eventually 60 output_has "$NOT_RUNNING" as_user curl -sS -d lost $url/r
 	equal 'the status' 503 "$(as_user curl -so /dev/null -w '%{http_code}' -d lost $url/r)"
+	equal 'the status of a table' 503 "$(as_user curl -so /dev/null -m 20 -w '%{http_code}' "$url/t/?table")"
+	expect_output lasting '^event: ?missed'
+	eventually 60 has_exited "${pid[told]}"
 	eventually 1 are_idle gateway sidecar
 	host_start 1
 	add_rings owner 1002
 	expect_output gateway 'attached to ring r'
+	equal 'the table in memory' before "$(ctl table get t motd)"
+	eventually 60 has_lines 2 lasting '^event: ?missed'
 	check_gateway after
+	expect_output lasting '^data: ?after'
+	expect_output changes after
+	eventually 60 output_has events-lost as_user curl -fsS "$url/r/?status"
 	stops gateway sidecar
 }
 

@@ -275,7 +275,8 @@ TEST(a_keeper_receives_nothing_and_sends_its_arena_only_after_a_proof)
 	/* A stranger has the name of a client that died, but cannot send the second JOIN. */
 	CHECK(!bind(c.fd, &at, dmt_server_address(&at, 7)));
 	CHECK(!setsockopt(c.fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof(int)));
-	CHECK(!dmt_link_open(&dead, "t", &(struct dmring_table_opts){ .scope = DMRING_PROCESS }));
+	CHECK(!dmt_link_init(&dead, "t", &(struct dmring_table_opts){ .scope = DMRING_PROCESS }));
+	CHECK(!dmt_link_open(&dead));
 	CHECK(!dmt_link_send_join(&dead, &join_7, NULL));
 	c.keeper = id;
 	EVENTUALLY(!dmt_client_check(&c, &mute) && !c.keeper);
@@ -298,6 +299,20 @@ static int64_t take_lock(struct dmring_table *t, int64_t promised)
 	return until;
 }
 
+static void count_leases(const struct dmt_presence *p, void *count)
+{
+	*(int *)count += p->leases;
+}
+
+/* The number of handles whose status shows leases */
+static int with_leases(struct dmring_table *t)
+{
+	int count = 0;
+
+	CHECK(!dmt_status_survey(&t->link, count_leases, &count));
+	return count;
+}
+
 TEST(no_lock_passes_on_within_the_time_that_its_holder_was_promised)
 {
 	struct dmt_msg new_session = { .type = DMT_JOIN, .session = 7, .join.flags = DMT_NO_COPY };
@@ -309,8 +324,8 @@ TEST(no_lock_passes_on_within_the_time_that_its_holder_was_promised)
 	leave(keeper, NULL);
 	keeper = keep();
 	take_lock(keeper, until);
-	CHECK(dmt_status_lease_session(&keeper->link) && dmring_table_del(keeper, S("lock"), LONG) > 0);
-	EVENTUALLY(!dmt_status_lease_session(&keeper->link) && !dmt_status_lease_session(&second->link));
+	CHECK(with_leases(keeper) && dmring_table_del(keeper, S("lock"), LONG) > 0);
+	EVENTUALLY(!with_leases(keeper));
 	leave(first, second);
 	leave(keeper, NULL);
 }

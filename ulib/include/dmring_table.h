@@ -19,12 +19,16 @@
  * Threads: any number of threads may share a handle. Only one thread at a time may use a
  * transaction. Signals do not interrupt waits. After fork(), the child can only close the handle.
  *
+ * Recovery: a handle is stale while dmring-host restarts, and then returns by itself. So it does if
+ * its ring is deleted and created again within 5 s. Its leases and locks are lost.
+ *
  * Errors common to all functions:
  *
  * -EINVAL        the key is empty, or a flag is unknown
  * -ENAMETOOLONG  the key is too long
  * -ENOMEM        out of memory
- * -ENOTCONN      the ring was deleted, or the handle belongs to the parent process
+ * -ENOTCONN      the ring stayed deleted, an administrator has evicted the handle, or the handle
+ *                belongs to the parent process
  * -ESTALE        reads only: the host has no quorum, or the handle has missed changes;
  *                dmring_table_sync() waits until it has the table again
  * -EDEADLK       blocking functions only: called from a watch callback
@@ -50,6 +54,8 @@ extern "C" {
 #define DMRING_TABLE_NOSYNC	0x10U	/* keeper: commits need not wait for the disks */
 #define DMRING_TABLE_DAMAGED	0x20U	/* keeper: do not read the file, and set it aside */
 #define DMRING_TABLE_GUARDED	0x40U	/* work outlives the handle: fence the locks it leaves */
+#define DMRING_TABLE_NO_RECONNECT 0x80U	/* the handle ends with its ring or its daemon */
+#define DMRING_TABLE_MERGE	0x100U	/* watches may get DMRING_TABLE_EV_MERGED */
 
 /* Flag of a put: delete the entry when this handle is closed, dies or becomes stale */
 #define DMRING_TABLE_LEASE	0x1U
@@ -242,6 +248,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
  * token. To unlock, pass that to dmring_table_del_if(), or close the handle. If the last holder was
  * cut off, the call returns only when that holder has had time to stop. Contenders get the lock in
  * the order of their calls. A put through @t updates the value, and the lock and its token stay.
+ * The commit that takes a free lock gets at least 0.5 s, or 10 s with a timeout of 0.
  *
  * -EAGAIN       somebody else still holds the lock
  * -EINPROGRESS  the handle may hold the lock; close it
@@ -272,7 +279,12 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 #define DMRING_TABLE_EV_DEL	2	/* deleted, or the lease ended */
 #define DMRING_TABLE_EV_LOADED	3	/* any key may have changed; read them again */
 #define DMRING_TABLE_EV_STALE	4	/* the replica is stale, and the handle lost its leases */
-#define DMRING_TABLE_EV_ENDED	5	/* the ring was deleted; this is the last event */
+#define DMRING_TABLE_EV_ENDED	5	/* as -ENOTCONN; this is the last event */
+/*
+ * Replaces LOADED after an eviction or the loss of the ring. The last change of each key in that
+ * time follows, as one transaction. The STALE before it has more == 1 if that cause is known.
+ */
+#define DMRING_TABLE_EV_MERGED	6
 
 /**
  * struct dmring_table_event - a watch notification; later versions may add fields

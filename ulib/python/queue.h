@@ -30,6 +30,8 @@ struct record {
 /**
  * struct batch - records; its owner frees @data
  * @stopped: the watch has dropped all events after these
+ * @stale: after these, the handle has become stale for a cause that the reader must learn
+ * @merged: some of these are the last change of their key during an interruption
  * @reached: if not 0, it has dropped none up to this version
  */
 struct batch {
@@ -37,6 +39,8 @@ struct batch {
 	size_t len;
 	size_t size;
 	bool stopped;
+	bool stale;
+	bool merged;
 	__u64 reached;
 };
 
@@ -113,7 +117,12 @@ static void queue_add_locked(struct queue *q, const struct dmring_table_event *e
 
 	if (!b->len)
 		queue_wake(q);
-	if (ev->what != DMRING_TABLE_EV_PUT && ev->what != DMRING_TABLE_EV_DEL) {
+	if (ev->what == DMRING_TABLE_EV_STALE) {
+		b->stale = !ev->more;
+	} else if (ev->what == DMRING_TABLE_EV_MERGED) {
+		b->stale = false;
+		b->merged = true;
+	} else if (ev->what != DMRING_TABLE_EV_PUT && ev->what != DMRING_TABLE_EV_DEL) {
 		b->stopped = true;
 	} else if ((!q->inside && b->len >= q->limit) ||
 		   batch_add(b, &ev->entry, ev->version, ev->more)) {
@@ -141,7 +150,7 @@ static void queue_take(struct queue *q, struct batch *to)
 	pthread_mutex_lock(&q->lock);
 	eventfd_read(q->fd, &count);
 	*to = q->batch;
-	q->batch = (struct batch){ .stopped = to->stopped };
+	q->batch = (struct batch){ .stopped = to->stopped, .stale = to->stale };
 	pthread_mutex_unlock(&q->lock);
 }
 
@@ -159,6 +168,7 @@ static int queue_start(struct queue *q, const void *prefix, size_t len, uint64_t
 
 	queue_unwatch(q);
 	q->batch.stopped = false;
+	q->batch.stale = false;
 	q->inside = false;
 	ret = dmring_table_watch_from(q->table, prefix, len, version, queue_event, q);
 	if (ret < 0) {

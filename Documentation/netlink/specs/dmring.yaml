@@ -402,6 +402,10 @@ attribute-sets:
         doc: Network device that shared links are bound to; empty for that of dev. Network only.
         checks:
           max-len: 15
+      -
+        name: age-ms
+        type: u32
+        doc: Time since the ring was created on this host; it saturates. Replies only.
   -
     name: proxy
     name-prefix: dmring-a-proxy-

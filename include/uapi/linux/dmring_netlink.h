@@ -287,6 +287,7 @@ enum dmring_attr_ring {
 	/* string, the base ring, whose listener also accepts this ring's links; "" for none */
 	DMRING_A_RING_LIKE,
 	DMRING_A_RING_LIKE_DEV,		/* string, device of shared links; "" for DEV */
+	DMRING_A_RING_AGE_MS,		/* u32, replies only: since its creation; saturates */
 
 	__DMRING_A_RING_MAX
 };

@@ -136,7 +136,8 @@ static int lock_out_other_agents(const char *dir)
 static int open_table(void)
 {
 	struct dmring_table_opts opts = {
-		.size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT | DMRING_TABLE_UNFENCED,
+		.size = sizeof(opts),
+		.flags = DMRING_TABLE_NOWAIT | DMRING_TABLE_UNFENCED | DMRING_TABLE_NO_RECONNECT,
 	};
 	int ret, logged = 0;
 

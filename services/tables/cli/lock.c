@@ -210,9 +210,7 @@ static int run_owner(struct lock *l)
 	sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
 	status = table_open(l->cmd, DMRING_TABLE_GUARDED) ?: acquire(l) ?:
 		 unlock(l, run_command(l));
-	if (l->cmd->table)
-		dmring_table_close(l->cmd->table);
-	return status;
+	return table_close(l->cmd, status);
 }
 
 /*

@@ -52,6 +52,11 @@ int table_status(const struct table_cmd *c, enum table_status status)
 	return c->exitcodes ? (int)status : STATUS_FAILED;
 }
 
+void table_watch_overdue(const struct table_cmd *c)
+{
+	overdue_watch(stop_deadline(c->timeout), table_status(c, TABLE_UNAVAILABLE));
+}
+
 static int status_of(const struct table_cmd *c, int ret)
 {
 	switch (-ret) {
@@ -111,7 +116,7 @@ static void *give_notice(void *notice)
  */
 static int open_once(struct table_cmd *c, __u32 flags, int timeout_ms)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags | c->open_flags };
 	struct notice notice = { .name = c->name };
 	pthread_t thread;
 	bool started = !sem_init(&notice.done, 0, 0) &&
@@ -132,10 +137,12 @@ static int try_open(struct table_cmd *c, __u32 flags, bool needs_replica)
 	struct retry retry = retry_until(c->patient ? deadline : -1);
 	int ret;
 
+	table_watch_overdue(c);
 	do {
 		ret = open_once(c, flags, stop_ms_left(deadline));
 	} while ((client_ring_is_missing(ret) || (ret == -ESRCH && needs_replica)) &&
 		 retry_pause(&retry, dmring_why()));
+	overdue_cancel();
 	return ret;
 }
 
@@ -144,6 +151,20 @@ int table_open(struct table_cmd *c, __u32 flags)
 	int ret = try_open(c, flags, true);
 
 	return ret ? table_failed(c, ret) : STATUS_OK;
+}
+
+int table_close(struct table_cmd *c, int status)
+{
+	if (!c->table)
+		return status;
+
+	if (status) {
+		output_flush();
+		overdue_watch(stop_deadline(0), status);
+	}
+	dmring_table_close(c->table);
+	overdue_cancel();
+	return status;
 }
 
 static bool should_be_kept(const char *name)
@@ -159,10 +180,20 @@ static bool should_be_kept(const char *name)
 	return kept;
 }
 
+static int read_rings(const struct table_cmd *c, struct rings *rings)
+{
+	int status;
+
+	table_watch_overdue(c);
+	status = rings_read(rings);
+	overdue_cancel();
+	return status;
+}
+
 int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
 {
 	struct rings rings = { 0 };
-	int status = rings_read(&rings);
+	int status = read_rings(c, &rings);
 	const struct ring *ring = status ? NULL : rings_find(&rings, c->name);
 	const struct nlattr *in_view = ring ? attr_find(ring->nest, DMRING_A_RING_HOSTS) : NULL;
 	const struct nlattr *scope = ring ? attr_find(ring->nest, DMRING_A_RING_SCOPE) : NULL;
@@ -281,6 +312,7 @@ int table_hold(struct table_cmd *c)
 	pid_t other;
 	int fd;
 
+	c->open_flags = DMRING_TABLE_NO_RECONNECT;
 	if (open_or_create(c, false))
 		return STATUS_FAILED;
 	stop_catch();

@@ -114,7 +114,7 @@ static int open_keeper(struct table_cmd *c)
 	};
 	int ret, status = table_file_is_sqlite(c->file) ? prepare_migration(c, &old, &opts) : 0;
 
-	ret = status ? 0 : dmring_table_open(&c->table, c->name, &opts, 0);
+	ret = status ? 0 : dmring_table_open(&c->table, c->name, &opts, -1);
 	status = ret ? table_failed(c, ret) : status;
 	table_file_close(&old);
 	return status;

@@ -108,6 +108,7 @@ int table_show(struct table_cmd *c)
 	struct table_census census;
 	int status;
 
+	table_watch_overdue(c);
 	take_census(c->name, &census);
 	if (table_census_awaits_keepers(&census) && !c->patient)
 		c->timeout = TABLE_EXPLAIN_MS * 1000000LL;

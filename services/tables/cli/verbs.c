@@ -163,11 +163,7 @@ static int parse_key(struct args *w, struct table_cmd *c)
 static int run(struct args *w, const struct arg_spec *words, struct table_cmd *c,
 	       int (*verb)(struct table_cmd *c))
 {
-	int status = args_parse(w, words, c) ?: verb(c);
-
-	if (c->table)
-		dmring_table_close(c->table);
-	return status;
+	return table_close(c, args_parse(w, words, c) ?: verb(c));
 }
 
 static int run_named(struct args *w, const struct arg_spec *words, int (*verb)(struct table_cmd *c))

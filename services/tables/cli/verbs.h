@@ -32,6 +32,7 @@ enum table_status {
  * @prefix: selects keys; "" for all
  * @has_prefix: the command has that option
  * @timeout: per wait, in ns. For "keep": the wait for other keepers, negative for no limit.
+ * @open_flags: further flags for every dmring_table_open()
  * @patient: the command has the option "timeout", so it waits for a missing ring or table
  * @version: condition of a write
  * @ttl: option of put, in ns; 0 for none
@@ -55,6 +56,7 @@ struct table_cmd {
 	const char *prefix;
 	bool has_prefix;
 	__s64 timeout;
+	__u32 open_flags;
 	bool patient;
 	__u64 version;
 	__s64 ttl;
@@ -90,6 +92,10 @@ int table_failed(const struct table_cmd *c, int ret);
 /* Logs that a command is waiting because this host has no quorum, if that is so. */
 void table_notice_no_quorum(const char *name);
 int table_open(struct table_cmd *c, __u32 flags);
+/* Calls overdue_watch() with the command's timeout. table_open() ends that. */
+void table_watch_overdue(const struct table_cmd *c);
+/* Closes the table if it is open, and returns @status. */
+int table_close(struct table_cmd *c, int status);
 /* Creates the table if necessary, and ensures that a replica outlives this process. */
 int table_open_to_write(struct table_cmd *c);
 int table_hold(struct table_cmd *c);

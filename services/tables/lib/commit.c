@@ -164,7 +164,7 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 	 * Announce the lease after enlist(): review_leases() withdraws it while no commit is
 	 * listed.
 	 */
-	ret = (req->leases ? dmt_status_set_leases(&t->link, session) : 0) ?:
+	ret = (req->leases ? dmt_wait_leases_shown(t, session, deadline) : 0) ?:
 	      send_by(t, msg, session, deadline);
 	if (!ret) {
 		flush_if_first(t, &c);
@@ -175,10 +175,10 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 
 static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
 {
-	__u64 sent = dmring_sent(t->link.ring);
+	__u64 sent = dmt_link_count(&t->link, dmring_sent);
 	long ns = 0;
 
-	while (dmring_stable(t->link.ring) < sent) {
+	while (dmt_link_count(&t->link, dmring_stable) < sent) {
 		if (!in_session(t, session) || !dmt_back_off(&ns, deadline))
 			return false;
 	}

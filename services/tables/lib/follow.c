@@ -61,21 +61,37 @@ static void replace_arena(struct dmring_table *t, struct dmt_arena *arena, bool 
 	dmt_arena_put(old);
 }
 
-void dmt_follow_into(struct dmring_table *t, struct dmt_arena *arena, __u64 seq, bool continues)
+static void switch_watches(struct dmring_table *t, struct dmt_arena *arena, bool continues)
 {
 	struct dmt_session *s = &t->session;
+	struct dmt_snapshot old = { 0 };
 
+	if (dmt_watches_will_merge(t)) {
+		dmt_watches_follow(t);
+		dmt_snapshot_set(&old, t->arena, s->shown);
+	}
+
+	replace_arena(t, arena, !continues);
+	s->seen = dmt_load(&arena->header->first);
+	s->shown = s->seen;
+	s->is_interrupted = false;
+
+	if (old.rev)
+		dmt_watches_merge(t, old.rev);
+	else if (!continues)
+		dmt_watches_report(t);
+	dmt_watches_follow(t);
+	dmt_arena_put(old.arena);
+}
+
+void dmt_follow_into(struct dmring_table *t, struct dmt_arena *arena, __u64 seq, bool continues)
+{
 	if (arena->header->complete_from > seq) {
 		dmt_set_why(t, "this process has fallen behind the table");
 		dmt_abandon_commits(t);
 	}
 	pthread_mutex_lock(&t->watch_lock);
-	replace_arena(t, arena, !continues);
-	s->seen = dmt_load(&arena->header->first);
-	s->shown = s->seen;
-	if (!continues)
-		dmt_watches_report(t);
-	dmt_watches_follow(t);
+	switch_watches(t, arena, continues);
 	pthread_mutex_unlock(&t->watch_lock);
 	pthread_cond_broadcast(&t->changed);
 	dmt_follow(t);

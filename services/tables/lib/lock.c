@@ -11,7 +11,9 @@
 
 #include "table.h"
 
-#define COMMIT_MS	30000	/* the least time that the commit of the lock gets */
+#define COMMIT_MS	500	/* the least time that the commit of the lock gets */
+#define TRY_MS		10000	/* the same with a timeout of 0, which may have to outlast a fence */
+#define CANCEL_MAX_MS	30000	/* the time for that commit if the wait can only be cancelled */
 #define TICKET_MS	1000	/* the most time that the commit of a ticket gets */
 #define WITHDRAW_MS	100
 #define PATIENCE_MS	2000	/* a contender that does not take its turn in this time is passed */
@@ -22,6 +24,7 @@
 
 /**
  * struct contender - one call that waits for a lock; only its thread uses it
+ * @is_try: the timeout is 0
  * @cancelled: the caller's flag that ends the wait, or NULL
  * @ticket: the key of its ticket. Without the last HEX_DIGITS, it is the prefix of the lock's queue
  * @has_ticket: the table may have that ticket
@@ -33,6 +36,7 @@ struct contender {
 	struct dmt_bytes key;
 	struct dmt_bytes value;
 	__u64 deadline;
+	bool is_try;
 	const int *cancelled;
 	char ticket[TICKET_LEN + 1];
 	bool has_ticket;
@@ -57,6 +61,13 @@ static const struct dmt_entry *next_ticket(const struct contender *c, const stru
 	return next;
 }
 
+static int commit_ms(const struct contender *c)
+{
+	if (!c->deadline)
+		return c->cancelled ? CANCEL_MAX_MS : -1;
+	return c->is_try ? TRY_MS : MAX(left_ms(c->deadline), COMMIT_MS);
+}
+
 /* Commits and frees @txn. Returns the token, or -EAGAIN if somebody else was faster. */
 static int64_t take(struct contender *c, struct dmring_txn *txn)
 {
@@ -70,8 +81,7 @@ static int64_t take(struct contender *c, struct dmring_txn *txn)
 		       DMRING_TABLE_LEASE);
 	if (c->has_ticket)
 		dmring_txn_del(txn, c->ticket, TICKET_LEN);
-	token = dmring_table_commit(txn, c->deadline || c->cancelled ?
-				    MAX(left_ms(c->deadline), COMMIT_MS) : -1);
+	token = dmring_table_commit(txn, commit_ms(c));
 	c->has_ticket &= token < 0;
 	return token < 0 ? token : dmt_held_add(c->table, c->key, token) ?: token;
 }
@@ -189,7 +199,7 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
 {
 	struct contender c = {
 		t, DMT_BYTES(key, key_len), DMT_BYTES(value, len), deadline_in(timeout_ms),
-		.cancelled = cancelled,
+		.is_try = !timeout_ms, .cancelled = cancelled,
 	};
 	__s64 ret = dmt_may_wait(t) ?: dmt_check_key(key_len);
 
@@ -224,15 +234,17 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 				uint64_t token)
 {
 	struct dmring_quorum quorum = { 0 };
-	int ret = dmt_usable(t) ?: dmt_check_key(key_len) ?:
-		  dmring_quorum_get(t->link.ring, &quorum);
+	int ret = dmt_usable(t) ?: dmt_check_key(key_len) ?: dmt_link_quorum(&t->link, &quorum);
+	char why[DMT_WHY_SIZE];
 
-	if (ret && ret != -ENOLINK && ret != -ENOTCONN)
-		return ret;
+	if (ret == -ENOLINK || ret == -ENOTCONN) {
+		snprintf(why, sizeof(why), "%s",
+			 ret == -ENOLINK ? dmring_end_str(ret) : dmring_why());
+		return dmring_fail(-ENOLCK, "the lock is lost: %s", why);
+	}
 	if (ret)
-		return dmring_fail(-ENOLCK, "the lock is lost: %s",
-				   ret == -ENOLINK ? dmring_end_str(ret) :
-				   dmring_reason_str(dmring_reason(t->link.ring)));
+		return ret;
+
 	return check_owner(t, DMT_BYTES(key, key_len), token) ?:
 	       quorum.confirmed_ns + quorum.lease_ms * 1000000LL;
 }

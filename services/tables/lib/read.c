@@ -223,7 +223,7 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 	/*
 	 * Read the quorum before the session: a session that is live later was live at that time.
 	 */
-	dmring_quorum_get(t->link.ring, &quorum);
+	dmt_link_quorum(&t->link, &quorum);
 	dmring_why_clear();
 	pthread_mutex_lock(&t->lock);
 	take(t, t->arena, &snap);

@@ -54,16 +54,24 @@ static bool is_kept(struct dmt_arena *arena)
 static bool needs_rescue(const struct dmring_table *t, const struct dmt_revision *live)
 {
 	const struct dmt_revision *old = dmt_published(t->arena);
+	const struct dmring_table_origin *now = dmt_origin(live);
 
-	return dmt_origin(old)->id != dmt_origin(live)->id && !is_kept(t->arena) &&
-	       dmt_loses_data(t->link.name, old, live, 0);
+	if (is_kept(t->arena))
+		return false;
+	if (dmt_origin(old)->id != now->id)
+		return (t->link.network || t->link.rejoined_at) &&
+		       dmt_loses_data(t->link.name, old, live, 0);
+
+	/* This handle has returned too late, and others have restored an older state. */
+	return t->link.rejoined_at && now->began != dmt_origin(old)->began &&
+	       now->resumed < old->version && dmt_loses_data(t->link.name, old, live, now->resumed);
 }
 
 int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live)
 {
 	struct dmt_rescue *r;
 
-	if (!t->link.network || !t->arena || !needs_rescue(t, live))
+	if (!t->arena || !needs_rescue(t, live))
 		return 0;
 
 	r = calloc(1, sizeof(*r));

@@ -61,19 +61,6 @@ static void lose_source(struct dmring_table *t, const char *why)
 
 /* ---- the ring ---- */
 
-static void check_member(struct dmring_table *t)
-{
-	struct dmring_ev ev;
-	int ret;
-
-	while (!(ret = dmring_event(t->link.ring, &ev))) {
-		if (ev.what == DMRING_EV_REJECTED)
-			dmt_session_end(t, 0, "the ring rejected a message from this handle");
-	}
-	if (ret == -ENOTCONN)
-		dmt_session_end(t, ret, dmring_reason_str(dmring_reason(t->link.ring)));
-}
-
 /* If the ring cannot report its quorum (-EOPNOTSUPP), the host is assumed to have one for ever. */
 static void check_quorum(struct dmring_table *t)
 {
@@ -81,6 +68,8 @@ static void check_quorum(struct dmring_table *t)
 	struct dmring_quorum quorum = { .generation = s->generation };
 	int ret = t->link.network ? dmring_quorum_get(t->link.ring, &quorum) : -EOPNOTSUPP;
 
+	if (ret == -ENOTCONN)
+		return;		/* see dmt_check_ring() */
 	if (!ret)
 		s->lease_end = quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
 	else
@@ -114,6 +103,18 @@ static void drop_replica(struct dmt_session *s)
 	if (s->replica)
 		dmt_replica_destroy(s->replica);
 	s->replica = NULL;
+}
+
+void dmt_session_drop(struct dmring_table *t, const char *why)
+{
+	struct dmt_session *s = &t->session;
+
+	lose_source(t, why);
+	if (t->keeps)
+		dmt_replica_reset(s->replica, DMT_INTACT, 0, why);
+	else
+		drop_replica(s);
+	dmt_session_end(t, 0, why);
 }
 
 static int announce_client(struct dmring_table *t)
@@ -223,9 +224,6 @@ int dmt_session_prepare(struct dmring_table *t)
 	struct dmt_session *s = &t->session;
 	__u64 now;
 
-	check_member(t);
-	if (t->error)
-		return 0;
 	if (s->lost_at && has_passed(s->lost_at, LAG_MAX_MS))
 		dmt_session_end(t, 0, t->why);
 	find_source(t);
@@ -285,6 +283,22 @@ static bool owns_lease(struct dmt_session *s, const struct dmt_arena *arena)
 	return dmt_tree_each_lease(dmt_root(dmt_load(&arena->header->head)), is_own, &s->id);
 }
 
+/* A commit that takes a lease waits for this. Its own thread could not limit the time. */
+static void announce_leases(struct dmring_table *t)
+{
+	__u64 session = t->session.id;
+
+	if (load_relaxed(&t->leases_wanted) != session || t->leases_shown == session)
+		return;
+	if (dmt_status_set_leases(&t->link, session))
+		return;
+
+	pthread_mutex_lock(&t->lock);
+	t->leases_shown = session;
+	pthread_mutex_unlock(&t->lock);
+	pthread_cond_broadcast(&t->changed);
+}
+
 /*
  * Removes "leases" from the handle's status once the session owns none. A restore of the table
  * waits for every process with that status, even for a stopped one.
@@ -292,14 +306,22 @@ static bool owns_lease(struct dmt_session *s, const struct dmt_arena *arena)
 static void review_leases(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
+	bool has_none;
 
-	if (!s->source || now_ns() < s->review_at || !dmt_status_lease_session(&t->link))
+	if (!s->source || now_ns() < s->review_at || !t->link.lease_session)
 		return;
 	s->review_at = deadline_in(IDLE_MS);
+
 	pthread_mutex_lock(&t->lock);
-	if (cds_list_empty(&t->commits) && !t->unsure && !owns_lease(s, t->arena))
-		dmt_status_set_leases(&t->link, 0);
+	has_none = cds_list_empty(&t->commits) && !t->unsure && !owns_lease(s, t->arena);
+	if (has_none) {
+		store_relaxed(&t->leases_wanted, 0);
+		t->leases_shown = 0;
+	}
 	pthread_mutex_unlock(&t->lock);
+
+	if (has_none)
+		dmt_status_set_leases(&t->link, 0);
 }
 
 /*
@@ -311,7 +333,7 @@ static void adopt(struct dmring_table *t, const struct source *src)
 {
 	struct dmt_session *s = &t->session;
 
-	if (t->live && !s->source && dmt_status_lease_session(&t->link) == s->id &&
+	if (t->live && !s->source && t->link.lease_session == s->id &&
 	    !owns_lease(s, src->arena) && owns_lease(s, t->arena)) {
 		dmt_session_end(t, 0, "the other replicas declared this handle dead");
 		return;
@@ -347,10 +369,11 @@ static void check_replica(struct dmring_table *t)
 	enum dmt_break broken = r->broken;
 
 	r->broken = DMT_INTACT;
+	s->is_interrupted |= broken == DMT_GAP;
 	if (broken)
 		lose_source(t, r->why);
 	if (broken == DMT_LOST || r->error ||
-	    (broken && dmt_status_lease_session(&t->link) != s->id))
+	    (broken && t->link.lease_session != s->id))
 		dmt_session_end(t, r->error, r->why);
 	else if (r->listed)
 		use(t, &(struct source){
@@ -410,6 +433,7 @@ void dmt_session_update(struct dmring_table *t)
 	if (s->client.fd >= 0)
 		check_keeper(t);
 	review_leases(t);
+	announce_leases(t);
 	dmt_rescue_update(t);
 	if (!s->lease_end && !t->error)
 		dmt_set_why(t, dmring_end_str(ENOLINK));

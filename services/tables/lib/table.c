@@ -9,7 +9,12 @@
 
 #define KEEPER_FLAGS	(DMRING_TABLE_NOSYNC | DMRING_TABLE_DAMAGED)
 #define FLAGS		(DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT | DMRING_TABLE_STALE_OK | \
-			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | KEEPER_FLAGS)
+			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | DMRING_TABLE_MERGE | \
+			 DMRING_TABLE_NO_RECONNECT | KEEPER_FLAGS)
+
+/* The least times that dmring-host gets to attach or detach a handle */
+#define DAEMON_MS		250
+#define DAEMON_NOWAIT_MS	5000
 
 /*
  * A program built with a newer header may pass a larger structure, if the unknown fields are zero.
@@ -58,7 +63,7 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 }
 
 /* Calls @undo and returns @error. It preserves the error message, which @undo would overwrite. */
-static int keep_why(int error, int (*undo)(struct dmring_table *t), struct dmring_table *t)
+static int keep_why(int error, int (*undo)(void *table), struct dmring_table *t)
 {
 	char why[DMT_WHY_SIZE];
 
@@ -67,8 +72,9 @@ static int keep_why(int error, int (*undo)(struct dmring_table *t), struct dmrin
 	return dmring_fail(error, "%s", why);
 }
 
-static int release(struct dmring_table *t)
+static int release(void *table)
 {
+	struct dmring_table *t = table;
 	int ret = dmt_link_close(&t->link);
 
 	dmt_held_free(t);
@@ -79,26 +85,77 @@ static int release(struct dmring_table *t)
 	return ret;
 }
 
-/* Frees @t. Its thread has ended or was never started. */
-static int destroy(struct dmring_table *t)
+/* Frees @table. Its thread has ended or was never started. */
+static int destroy(void *table)
 {
+	struct dmring_table *t = table;
 	int ret = t->session.replica ? dmt_replica_destroy(t->session.replica) : 0;
 
 	return ret ? keep_why(ret, release, t) : release(t);
 }
 
-static int start(struct dmring_table *t, const char *name, const struct dmring_table_opts *o)
+static int stop_and_destroy(void *table)
 {
-	int ret = dmt_link_open(&t->link, name, o);
+	dmt_thread_stop(table);
+	return destroy(table);
+}
+
+/*
+ * A stopped dmring-host blocks the table's thread, so the handle may have to be freed later. That
+ * is impossible for a keeper, which has locked its file and calls the program.
+ */
+static int close_within(struct dmring_table *t, int ms)
+{
+	bool may_abandon = t->link.daemon && !t->keeps;
+	int ret = dmt_run_until(stop_and_destroy, NULL, t, may_abandon ? deadline_in(ms) : 0);
+
+	return MIN(ret, 0);
+}
+
+static int close_unused(void *table)
+{
+	return close_within(table, DAEMON_MS);
+}
+
+static int attach(void *table)
+{
+	struct dmring_table *t = table;
+
+	return dmt_link_open(&t->link);
+}
+
+static __u64 attach_deadline(const struct dmring_table *t, int timeout_ms)
+{
+	if (timeout_ms < 0 || !t->link.daemon)
+		return 0;
+	if (!timeout_ms && t->opts.flags & DMRING_TABLE_NOWAIT)
+		return deadline_in(DAEMON_NOWAIT_MS);
+	return deadline_in(MAX(timeout_ms, DAEMON_MS));
+}
+
+/* On failure, this frees @t. */
+static int start(struct dmring_table *t, const char *name, const struct dmring_table_opts *o,
+		 int timeout_ms)
+{
+	int ret = dmt_link_init(&t->link, name, o);
+
+	if (!ret)
+		ret = dmt_run_until(attach, release, t, attach_deadline(t, timeout_ms));
+	if (ret == DMT_ABANDONED)
+		return dmring_fail(-ETIMEDOUT,
+				   "cannot open the table: dmring-host does not answer; is it stopped?");
 
 	if (!ret && t->keeps)
 		ret = dmt_replica_create(&t->session.replica, &t->link, o);
-	return ret ?: dmt_thread_start(t);
+	if (!ret)
+		ret = dmt_thread_start(t);
+	return ret ? keep_why(ret, destroy, t) : 0;
 }
 
 int dmring_table_open(struct dmring_table **t, const char *name,
 		      const struct dmring_table_opts *opts, int timeout_ms)
 {
+	__u64 deadline = deadline_in(timeout_ms);
 	struct dmring_table_opts o = { 0 };
 	struct dmring_table *new;
 	__s64 ret;
@@ -112,12 +169,12 @@ int dmring_table_open(struct dmring_table **t, const char *name,
 	new = create(&o);
 	if (!new)
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
-	ret = start(new, name, &o);
+	ret = start(new, name, &o, timeout_ms);
 	if (ret)
-		return keep_why(ret, destroy, new);
-	ret = o.flags & DMRING_TABLE_NOWAIT ? 0 : dmring_table_wait(new, 0, timeout_ms);
+		return ret;
+	ret = o.flags & DMRING_TABLE_NOWAIT ? 0 : dmring_table_wait(new, 0, left_ms(deadline));
 	if (ret < 0)
-		return keep_why(ret, dmring_table_close, new);
+		return keep_why(ret, close_unused, new);
 	*t = new;
 	return 0;
 }
@@ -134,8 +191,7 @@ int dmring_table_close(struct dmring_table *t)
 	if (ret)
 		return ret;
 	dmt_watches_free(t);
-	dmt_thread_stop(t);
-	return destroy(t);
+	return close_within(t, DMT_LINGER_MS + DAEMON_MS);
 }
 
 int64_t dmring_table_wait(struct dmring_table *t, uint64_t version, int timeout_ms)

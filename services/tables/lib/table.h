@@ -16,8 +16,9 @@
  *   5 read       snapshots for readers       wait                      blocking calls
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
- *   8 thread     the event loop              txn                       transactions
- *   9 table      open and close              lock, backup, keepers     built on transactions
+ *   8 rejoin     attaching again
+ *   9 thread     the event loop              txn                       transactions
+ *  10 table      open and close              lock, backup, keepers     built on transactions
  *
  * Lock order: watch_lock, lock, link.lock.
  */
@@ -33,6 +34,8 @@
 #define DMT_NO_SESSION		1
 /* 32 bits each; beyond 1,024 commits, some wake spuriously */
 #define DMT_COMMIT_FUTEXES	32
+/* the longest wait at close for copies and commits in flight */
+#define DMT_LINGER_MS		5000
 
 /**
  * struct dmt_session - the fields that only the table's thread uses; times are in ns
@@ -50,6 +53,9 @@
  * @lease_end: when the host's quorum ends unless it is renewed, by CLOCK_BOOTTIME; 0 if it has none
  * @review_at: when to check next whether the session still owns a lease
  * @listen_until: until this time, every new revision wakes the thread
+ * @is_away: the handle has lost its ring, and tries to attach again
+ * @give_up_at: when it stops trying; 0 for never
+ * @is_interrupted: it has lost its ring or was evicted since it last had the table; see watch.c
  * @rescues: the list of superseded tables that this handle keeps as backups
  */
 struct dmt_session {
@@ -67,6 +73,9 @@ struct dmt_session {
 	__u64 lease_end;
 	__u64 review_at;
 	__u64 listen_until;
+	bool is_away;
+	__u64 give_up_at;
+	bool is_interrupted;
 	struct dmt_rescue *rescues;
 };
 
@@ -93,6 +102,8 @@ struct dmt_session {
  * @commits: the list of struct dmt_commit that wait for their outcome
  * @last_commit: the number of the latest commit
  * @unsure: the number of the latest commit whose outcome is still unknown, or 0
+ * @leases_wanted: the session in which a commit takes a lease, or 0; also read without the lock
+ * @leases_shown: the session for which the handle's status shows that, or 0
  * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
  * @held: a hash table of the locks that the handle has taken; see held.c
  * @has_locked: @held has had an entry; also read without the lock
@@ -124,6 +135,8 @@ struct dmring_table {
 	struct cds_list_head commits;
 	__u64 last_commit;
 	__u64 unsure;
+	__u64 leases_wanted;
+	__u64 leases_shown;
 	bool flush_due;
 	struct cds_hlist_head held[256];
 	bool has_locked;
@@ -217,6 +230,8 @@ void dmt_kick(struct dmring_table *t);
 bool dmt_back_off(long *ns, __u64 deadline);
 /* Waits until commits can be sent, and sets *@session. A failure sets the error message. */
 int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session);
+/* Waits until the status shows that @session may own leases. -ESTALE: it is not connected. */
+int dmt_wait_leases_shown(struct dmring_table *t, __u64 session, __u64 deadline);
 /* Implements dmring_table_wait(), with a deadline in place of the timeout. */
 int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline);
 /* Returns 0 if commits can become durable. Otherwise returns -errno, and explains it in @why. */
@@ -263,6 +278,10 @@ void dmt_flush_commits(struct dmring_table *t);
 /* watch.c, with watch_lock held: report the newly published changes, or the handle's state. */
 void dmt_watches_follow(struct dmring_table *t);
 void dmt_watches_report(struct dmring_table *t);
+/* Will the watches get the changes since the interruption, instead of LOADED? */
+bool dmt_watches_will_merge(const struct dmring_table *t);
+/* Reports how the handle's new arena differs from @old, which the watches have seen. */
+void dmt_watches_merge(struct dmring_table *t, const struct dmt_revision *old);
 void dmt_watches_free(struct dmring_table *t);
 
 /*
@@ -282,10 +301,15 @@ void dmt_set_why(struct dmring_table *t, const char *why);
 
 /* session.c, for the table's thread: starts a new session, or ends the handle with @error. */
 void dmt_session_end(struct dmring_table *t, int error, const char *why);
-/* Checks the ring, and connects to a keeper or starts a replica. Returns how long to sleep (ms). */
+/* Ends the session and its source, because the ring is gone. */
+void dmt_session_drop(struct dmring_table *t, const char *why);
+/* Connects to a keeper or starts a replica. Returns how long to sleep (ms). */
 int dmt_session_prepare(struct dmring_table *t);
 /* Checks the quorum, and passes the progress of the keeper or the replica on to the handle. */
 void dmt_session_update(struct dmring_table *t);
+
+/* rejoin.c: returns true if the handle is on its ring. Otherwise it may sleep; call it again. */
+bool dmt_check_ring(struct dmring_table *t);
 
 /* backup-write.c: writes @rev of the table @name. Returns 0, or -errno with an error message. */
 int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path);

@@ -13,7 +13,6 @@
 #include "table.h"
 
 #define RETRY_MS	10
-#define LINGER_MS	5000	/* the longest wait at close for copies and commits in flight */
 /* a closing keeper gives its clients this long to stop committing */
 #define NOTICE_MS	50
 /* stay on futex 0 after the last waiter, which may soon wait again */
@@ -108,7 +107,7 @@ static bool may_leave(struct dmring_table *t)
 	if (!left || !r)
 		return true;
 	r->leaving = true;
-	return dmt_replica_may_leave(r) && (!r->server.count || left < LINGER_MS - NOTICE_MS);
+	return dmt_replica_may_leave(r) && (!r->server.count || left < DMT_LINGER_MS - NOTICE_MS);
 }
 
 /*
@@ -117,7 +116,7 @@ static bool may_leave(struct dmring_table *t)
  */
 static void announce_departure(struct dmring_table *t, bool failed)
 {
-	__u64 session = t->session.id, deadline = deadline_in(LINGER_MS);
+	__u64 session = t->session.id, deadline = deadline_in(DMT_LINGER_MS);
 	long ns = 0;
 
 	if (failed)
@@ -135,8 +134,10 @@ static void *run(void *table)
 	struct dmt_session *s = &t->session;
 	bool failed;
 
-	while (!t->error && !may_leave(t))
-		run_once(t);
+	while (!t->error && !may_leave(t)) {
+		if (dmt_check_ring(t))
+			run_once(t);
+	}
 	failed = t->error;
 	if (!failed)
 		dmt_session_end(t, -ENOTCONN, "the table is closed");
@@ -157,7 +158,7 @@ int dmt_thread_start(struct dmring_table *t)
 void dmt_thread_stop(struct dmring_table *t)
 {
 	/* Store this after the caller's last read of the table; pairs with dmt_set_readable(). */
-	store_release(&t->close_by, deadline_in(LINGER_MS));
+	store_release(&t->close_by, deadline_in(DMT_LINGER_MS));
 	dmt_link_wake(&t->link);
 	dmt_kick(t);
 	pthread_join(t->thread, NULL);

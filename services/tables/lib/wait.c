@@ -65,6 +65,30 @@ int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session)
 	return ret;
 }
 
+int dmt_wait_leases_shown(struct dmring_table *t, __u64 session, __u64 deadline)
+{
+	int ret = 0;
+
+	pthread_mutex_lock(&t->lock);
+	if (t->live == session && t->leases_wanted != session) {
+		store_relaxed(&t->leases_wanted, session);
+		pthread_mutex_unlock(&t->lock);
+		dmt_link_wake(&t->link);
+		dmt_kick(t);
+		pthread_mutex_lock(&t->lock);
+	}
+
+	while (!ret && t->leases_shown != session) {
+		if (t->live != session || !t->connected || t->leases_wanted != session)
+			ret = -ESTALE;
+		else if (!sleep_locked(t, deadline))
+			ret = dmring_fail(-ETIMEDOUT,
+					  "the transaction was not sent: timed out waiting for the ring");
+	}
+	pthread_mutex_unlock(&t->lock);
+	return ret;
+}
+
 /* Returns the table's version if the handle is live and that differs from @version; otherwise 0. */
 static __u64 news_locked(const struct dmring_table *t, __u64 version)
 {

@@ -4,16 +4,22 @@
  *
  * A watch follows the published revisions in the handle's arena. It remembers its position as a
  * version, so it can continue in any other arena whose revisions reach back that far.
+ * With DMRING_TABLE_MERGE, it bridges an interruption by comparing the states before and after.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "table.h"
 
-/* The watch has reported all changes up to @version. watch_lock protects @version and @list. */
+/*
+ * The watch has reported all changes up to @version. With @needs_load, it began on a stale handle,
+ * so its owner lacks that state. watch_lock protects these two and @list.
+ */
 struct watch {
 	struct cds_list_head list;
 	__u64 version;
+	bool needs_load;
 	int number;
 	dmring_watch_fn *fn;
 	void *arg;
@@ -43,7 +49,18 @@ static void report_state(struct dmring_table *t, struct watch *w)
 	else
 		ev.what = t->live ? DMRING_TABLE_EV_LOADED : DMRING_TABLE_EV_STALE;
 	w->version = ev.version;
+	w->needs_load = !t->live;
 	call(t, w, rev, &ev);
+}
+
+/* The watch keeps its position, because its changes may yet be merged. */
+static void report_stale(struct dmring_table *t, struct watch *w)
+{
+	const struct dmt_revision *rev = dmt_published(t->arena);
+
+	call(t, w, rev, &(struct dmring_table_event){
+		.what = DMRING_TABLE_EV_STALE, .version = rev->version,
+		.more = dmt_watches_will_merge(t) });
 }
 
 /* Each event is delivered only when the next match is found, so that the last can have more = 0. */
@@ -74,8 +91,89 @@ void dmt_watches_report(struct dmring_table *t)
 {
 	struct watch *w;
 
-	cds_list_for_each_entry(w, &t->watches, list)
-		report_state(t, w);
+	cds_list_for_each_entry(w, &t->watches, list) {
+		if (t->live || t->error)
+			report_state(t, w);
+		else
+			report_stale(t, w);
+	}
+}
+
+bool dmt_watches_will_merge(const struct dmring_table *t)
+{
+	return t->opts.flags & DMRING_TABLE_MERGE && t->session.is_interrupted && t->arena;
+}
+
+/* @events is an array of struct dmring_table_event. A deletion gets the table's @version. */
+struct difference {
+	const struct watch *watch;
+	__u64 version;
+	struct dmt_buf events;
+};
+
+static bool starts_with(const struct dmring_entry *e, struct dmt_bytes prefix)
+{
+	return e->key_len >= prefix.len && !memcmp(e->key, prefix.data, prefix.len);
+}
+
+static int add_difference(const struct dmring_entry *e, void *difference)
+{
+	struct difference *d = difference;
+	struct dmring_table_event ev = {
+		.what = e->value ? DMRING_TABLE_EV_PUT : DMRING_TABLE_EV_DEL,
+		.version = e->value ? e->version : d->version, .entry = *e,
+	};
+
+	if (starts_with(e, DMT_BYTES(d->watch->prefix, d->watch->prefix_len)) &&
+	    !starts_with(e, DMT_TICKETS))
+		dmt_buf_add(&d->events, &ev, sizeof(ev));
+	return d->events.failed;
+}
+
+static int compare_versions(const void *a, const void *b)
+{
+	const struct dmring_table_event *x = a, *y = b;
+
+	return (x->version > y->version) - (x->version < y->version);
+}
+
+static void report_merged(struct dmring_table *t, struct watch *w, const struct dmt_revision *rev,
+			  const struct dmt_buf *events)
+{
+	struct dmring_table_event *ev = (void *)events->data;
+	size_t i, count = events->len / sizeof(*ev);
+
+	if (count)
+		qsort(ev, count, sizeof(*ev), compare_versions);
+
+	w->version = rev->version;
+	call(t, w, rev, &(struct dmring_table_event){
+		.what = DMRING_TABLE_EV_MERGED, .version = rev->version, .more = !!count });
+	for (i = 0; i < count; i++) {
+		ev[i].more = i + 1 < count;
+		call(t, w, rev, &ev[i]);
+	}
+}
+
+/* Merges only up to the earliest revision that can follow @old. Later ones are reported singly. */
+void dmt_watches_merge(struct dmring_table *t, const struct dmt_revision *old)
+{
+	const struct dmt_revision *rev = t->session.shown, *last = dmt_published(t->arena);
+	struct watch *w;
+
+	while (rev != last && rev->version < MAX(old->version, dmt_origin(last)->began))
+		rev = dmt_load(&rev->next);
+
+	cds_list_for_each_entry(w, &t->watches, list) {
+		struct difference d = { .watch = w, .version = rev->version };
+
+		if (w->needs_load ||
+		    dmt_tree_diff(dmt_root(old), dmt_root(rev), add_difference, &d))
+			report_state(t, w);
+		else
+			report_merged(t, w, rev, &d.events);
+		dmt_buf_free(&d.events);
+	}
 }
 
 void dmt_watches_follow(struct dmring_table *t)

@@ -122,12 +122,14 @@ class Table(TableBase):
     @asynccontextmanager
     async def transaction(self) -> AsyncIterator[Transaction]:
         """As dmring.Table.transaction()"""
+        await self._run(self._catch_up())
         with closing(Transaction(self._table)) as txn:
             yield txn
             await self._run(self._commit(txn))
 
     async def transact(self, function: Callable[[Transaction], Union[Awaitable[T], T]]) -> T:
         """As dmring.Table.transact(); function may be a coroutine function"""
+        await self._run(self._catch_up())
         pauses = self._pauses()
         while True:
             await asyncio.sleep(next(pauses))

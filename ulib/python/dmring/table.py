@@ -45,7 +45,8 @@ class TableBase(Reader):
         self.timeout = timeout
         self._opts = ffi.new("struct dmring_table_opts *", {
             "size": ffi.sizeof("struct dmring_table_opts"),
-            "flags": create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK,
+            "flags": (create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK |
+                      lib.DMRING_TABLE_MERGE),
             "scope": lib.DMRING_PROCESS if process else 0})
         self._opened: Optional[Resource] = None
         self._workers = Workers()
@@ -139,6 +140,16 @@ class TableBase(Reader):
             raise ValueError("the prefix is empty; pass everything=True to delete every key")
         return self._job(lib.dmring_table_del_prefix, *sized(prefix))
 
+    def _catch_up(self) -> Job:
+        """A transaction must see all earlier commits, even if it only reads or raises an exception.
+        With stale_ok, a stale handle serves its last contents instead."""
+        if self._opts.flags & lib.DMRING_TABLE_STALE_OK:
+            info = ffi.new("struct dmring_table_info *")
+            lib.dmring_table_stat(self._table.get(), info, ffi.sizeof(info[0]))
+            if not info.session:
+                return lambda: 0
+        return self._job(lib.dmring_table_sync)
+
     def _commit(self, txn: Transaction) -> Job:
         """A transaction that was rolled back is left at that, unless the table was closed."""
         if txn.closed and not self._table.closed:
@@ -198,6 +209,7 @@ class Table(TableBase, Closing):
     def transaction(self) -> Iterator[Transaction]:
         """Commit at the end of the block, unless it raises an exception. A block that writes
         raises ConditionFailed if anything that it has read has changed by then."""
+        self._workers.run(self._catch_up())
         with closing(Transaction(self._table)) as txn:
             yield txn
             self._workers.run(self._commit(txn))
@@ -205,6 +217,7 @@ class Table(TableBase, Closing):
     def transact(self, function: Callable[[Transaction], T]) -> T:
         """Call function in a new transaction until that commits, and return its result.
         Only conflicts are retried, until the timeout. Any other exception is passed on."""
+        self._workers.run(self._catch_up())
         pauses = self._pauses()
         while True:
             time.sleep(next(pauses))

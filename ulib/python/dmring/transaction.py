@@ -151,7 +151,7 @@ class Transaction(Reader):
     def _commit(self, timeout_ms: int) -> int:
         held = self._table.get()
         try:
-            # The reads come from one snapshot, so without a write nothing can conflict.
+            # The snapshot follows a sync, so without a write nothing can conflict.
             if self._writes:
                 self.version = check(lib.dmring_table_commit(self._txn.disown(), timeout_ms))
             return self.version

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import logging
 import os
 import select
 import time
@@ -10,11 +11,12 @@ from contextlib import contextmanager
 from typing import Any, Iterator, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
-from dmring.errors import HistoryLost, check
+from dmring.errors import HistoryLost, Unavailable, check
 from dmring.resource import Closing, Resource
 from dmring.base import milliseconds
 from dmring.transaction import Text, encode, new_batch, records
 
+LOG = logging.getLogger("dmring")
 UNREAD_MAX = 4 << 20    # bytes
 
 
@@ -66,16 +68,28 @@ class WatchBase(Closing):
             raise HistoryLost(errno.ERANGE, "the watch has missed changes after version "
                               f"{self.version}: {why}") from None
 
+    def _refill(self) -> bool:
+        """Fetch the next batch. Returns False if there is nothing new."""
+        self._batch = new_batch()
+        lib.queue_take(self._queue.get(), self._batch)
+        self._unread = records(self._batch)
+        if self._batch.merged:
+            LOG.warning("the watch of %r was interrupted; for that time, it reports only the last "
+                        "change of each key", self._prefix)
+
+        if self._batch.len or self._batch.stopped:
+            return True
+        if self._batch.stale:
+            raise Unavailable(errno.ESTALE, "cannot resume the watch: this handle is stale")
+        return False
+
     def _take(self) -> Optional[Change]:
         """Return the next change, or None if there is none yet"""
         self._queue.get()
         while (record := next(self._unread, None)) is None:
             if self._batch.stopped:
                 self._resume()
-            self._batch = new_batch()
-            lib.queue_take(self._queue.get(), self._batch)
-            self._unread = records(self._batch)
-            if not self._batch.len and not self._batch.stopped:
+            if not self._refill():
                 return None
         entry, deleted, more = record
         self.version = self.version if more else entry.version

@@ -17,6 +17,7 @@
 #include "ulib/libc.h"
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
+#define DMT_WHY_SIZE	256
 
 /* Returns a random number other than 0. */
 __u64 dmt_random(void);
@@ -26,6 +27,15 @@ void dmt_cond_init(pthread_cond_t *cond);
 
 /* Starts a thread with all signals blocked. Returns 0, or -errno and sets the error message. */
 int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
+
+#define DMT_ABANDONED	1
+
+/*
+ * Calls @fn, and returns its result of 0 or -errno with its error message. If @deadline passes
+ * first, the result is DMT_ABANDONED. Another thread then owns @arg: it completes @fn, and calls
+ * @undo unless that is NULL. There is no limit if @deadline is 0, or if no thread can be started.
+ */
+int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, __u64 deadline);
 
 /*
  * Allocates @size zeroed bytes, which the kernel zeroes again in each child process. A value stored

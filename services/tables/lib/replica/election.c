@@ -20,6 +20,8 @@
 #define SETTLE_MS	250
 /* how long a durable table waits for members that it does not need */
 #define GRACE_MS	2000
+/* how long a table in memory waits for its other handles after the loss of its ring */
+#define RETURN_MS	1000
 
 /**
  * struct census - the members that have the table open, by their statuses and bids
@@ -277,6 +279,17 @@ static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 	return ret;
 }
 
+/* A handle has no status while it has no ring, and may yet return with the newest state. */
+static bool has_all_statuses(const struct dmt_replica *r)
+{
+	const struct dmt_link *l = r->link;
+
+	if (now_ns() < l->new_until || (l->network && !has_waited(r, SETTLE_MS)))
+		return false;
+	return !l->rejoined_at || dmt_is_durable(&r->bid) ||
+	       now_ns() - l->rejoined_at >= RETURN_MS * 1000000ULL;
+}
+
 /*
  * Bids, and decides once all bids are in. A restored table has no leases, so a holder of leases
  * ends its session instead of bidding. @stable: all hosts have received this member's messages.
@@ -287,9 +300,9 @@ static int bid_and_decide(struct dmt_replica *r, const struct census *c, bool st
 
 	/* No replica can give a copy, so another JOIN would only restart the election. */
 	dmt_attempt_extend(r);
-	if (r->round.claimed || (r->link->network && !has_waited(r, SETTLE_MS)))
+	if (r->round.claimed || !has_all_statuses(r))
 		return 0;
-	if (dmt_status_lease_session(r->link) == r->session) {
+	if (r->link->lease_session == r->session) {
 		dmt_replica_explain(r, "no replica of the table is left");
 		r->broken = DMT_LOST;
 		return 0;

@@ -99,18 +99,16 @@ void dmt_replica_set_session(struct dmt_replica *r, __u64 session)
 
 /* ---- receiving ---- */
 
+/* If the whole ring is gone, the handle notices that itself, and attaches both members again. */
 static void reattach(struct dmt_replica *r)
 {
-	int reason = dmring_reason(r->link->reader), ret;
-	bool final = reason == DMRING_REASON_RINGDEL || reason == DMRING_REASON_NETNS;
+	int reason = dmring_reason(r->link->reader);
 
-	dmt_replica_reset(r, DMT_GAP, final ? -ENOTCONN : 0, dmring_reason_str(reason));
-	if (final)
+	dmt_replica_reset(r, DMT_GAP, 0, dmring_reason_str(reason));
+	if (reason == DMRING_REASON_RINGDEL || reason == DMRING_REASON_NETNS)
 		return;
-	ret = dmt_link_attach_reader(r->link);
-	if (ret == -ENOENT) {
-		dmt_replica_reset(r, DMT_LOST, -ENOTCONN, dmring_why());
-	} else if (ret) {
+
+	if (dmt_link_attach_reader(r->link)) {
 		dmt_replica_explain(r, "this replica was evicted and cannot rejoin: %s",
 				    dmring_why());
 		r->join_at = deadline_in(2 * POLL_MS);

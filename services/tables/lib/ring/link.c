@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The connection of a table handle to its ring: attaching, and sending the table's messages */
+#include <stdio.h>
 #include <stdlib.h>
 #include <linux/dmring_netlink.h>
 
 #include "link.h"
+
+#define NEW_RING_MS	(5 * DMT_REJOIN_MS)
 
 /*
  * A table needs a total order, but a ring of process scope orders only the messages of each sender.
@@ -48,7 +51,7 @@ void dmt_link_detach_reader(struct dmt_link *l)
 
 static int check_ring(struct dmt_link *l)
 {
-	struct dmt_ring_info info = { 0 };
+	struct dmt_ring_info info = { .age_ms = NEW_RING_MS };
 	int ret = dmt_ring_info(l->name, &info);
 
 	if (ret)
@@ -60,33 +63,71 @@ static int check_ring(struct dmt_link *l)
 	l->node = info.node;
 	l->network = info.scope == DMRING_SCOPE_NETWORK;
 	l->tentative = l->network && info.order != DMRING_ORDER_SAFE;
+	l->new_until = info.age_ms < NEW_RING_MS ? deadline_in(NEW_RING_MS - info.age_ms) : 0;
 	return 0;
 }
 
-int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o)
+int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_table_opts *o)
 {
-	int ret;
+	const char *daemon = o->scope == DMRING_PROCESS || o->device ? NULL : dmring_host();
 
 	pthread_mutex_init(&l->lock, NULL);
+	pthread_mutex_init(&l->ring_lock, NULL);
 	l->scope = o->scope;
 	l->flags = DMT_MODERN | (o->flags & DMRING_TABLE_GUARDED ? DMT_GUARDED : 0);
 	l->name = strdup(name ?: "");
 	l->device = o->device ? strdup(o->device) : NULL;
-	if (!l->name || (o->device && !l->device))
+	l->daemon = daemon ? strdup(daemon) : NULL;
+	if (!l->name || (o->device && !l->device) || (daemon && !l->daemon))
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+
+	l->awaits_keeper = l->scope != DMRING_PROCESS && o->flags & DMRING_TABLE_CREATE &&
+			   !o->kept && !o->file && dmt_conf_keeps(l->name);
+	return 0;
+}
+
+static void replace_ring(struct dmt_link *l, struct dmring *ring)
+{
+	struct dmring *old = l->ring;
+
+	pthread_mutex_lock(&l->lock);
+	pthread_mutex_lock(&l->ring_lock);
+	l->ring = ring;
+	pthread_mutex_unlock(&l->ring_lock);
+	pthread_mutex_unlock(&l->lock);
+
+	if (old) {
+		dmring_detach(old);
+		l->rejoined_at = now_ns();
+	}
+}
+
+int dmt_link_open(struct dmt_link *l)
+{
+	char why[DMT_WHY_SIZE];
+	struct dmring *ring;
 	/* A commit succeeds only when its message has come back, so no loss is silent. */
-	ret = dmt_link_attach(l, &l->ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
-	if (ret || l->scope == DMRING_PROCESS)
+	int ret = dmt_link_attach(l, &ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
+
+	if (ret)
 		return ret;
-	l->awaits_keeper = o->flags & DMRING_TABLE_CREATE && !o->kept && !o->file &&
-			   dmt_conf_keeps(l->name);
-	return check_ring(l);
+
+	ret = l->scope == DMRING_PROCESS ? 0 : check_ring(l);
+	if (ret) {
+		snprintf(why, sizeof(why), "%s", dmring_why());
+		dmring_detach(ring);
+		return dmring_fail(ret, "%s", why);
+	}
+
+	replace_ring(l, ring);
+	return 0;
 }
 
 int dmt_link_close(struct dmt_link *l)
 {
 	free(l->name);
 	free(l->device);
+	free(l->daemon);
 	if (l->reader)
 		dmring_detach(l->reader);
 	return l->ring ? dmring_detach(l->ring) : 0;
@@ -165,6 +206,26 @@ int dmt_link_send_join(struct dmt_link *l, const struct dmt_msg *m, const struct
 	if (bid)
 		dmt_write_bid(&msg, bid);
 	return send_and_free(l, &msg);
+}
+
+int dmt_link_quorum(struct dmt_link *l, struct dmring_quorum *quorum)
+{
+	int ret;
+
+	pthread_mutex_lock(&l->ring_lock);
+	ret = dmring_quorum_get(l->ring, quorum);
+	pthread_mutex_unlock(&l->ring_lock);
+	return ret;
+}
+
+__u64 dmt_link_count(struct dmt_link *l, uint64_t (*get)(struct dmring *r))
+{
+	__u64 count;
+
+	pthread_mutex_lock(&l->ring_lock);
+	count = get(l->ring);
+	pthread_mutex_unlock(&l->ring_lock);
+	return count;
 }
 
 bool dmt_link_is_stable(struct dmt_link *l)

@@ -15,12 +15,14 @@
 #include "wire.h"
 
 #define DMT_CONF	"/etc/dmring.conf"
-#define DMT_WHY_SIZE	256
+/* A handle that has lost its ring tries to attach this often. */
+#define DMT_REJOIN_MS	50
 
 /* What the kernel reports about a ring. @hosts is the number of hosts in the current view. */
 struct dmt_ring_info {
 	__u32 node;
 	__u32 hosts;
+	__u32 age_ms;
 	__u8 scope;
 	__u8 order;
 };
@@ -51,13 +53,17 @@ struct dmt_presence {
 };
 
 /**
- * struct dmt_link - invariant after dmt_link_open(), except for what @lock protects
- * @lock: protects the sending side of @ring, @status, @lease_session, and changes of @reader
+ * struct dmt_link - only the table's thread changes it after dmt_link_open()
+ * @lock: protects the sending side of @ring, and changes of @ring and @reader
+ * @ring_lock: also protects changes of @ring. It is taken inside @lock, and is never held for long
  * @ring: the member that carries the session; only the table's thread receives from it
  * @reader: the member that the replica reads, or NULL; belongs to the table's thread
  * @status: the status that @ring has published last
  * @unshared: for the next @status; belongs to the table's thread
  * @lease_session: the session for which @status shows leases, or 0
+ * @new_until: until then (ns), handles of an earlier ring with this name may not have returned
+ * @rejoined_at: when @ring was last replaced (ns), or 0
+ * @daemon: the socket of dmring-host if the ring is one of its, or else NULL
  * @flags: the flags that every JOIN and BID gets: DMT_MODERN, and perhaps DMT_GUARDED
  * @network: the ring has scope network
  * @tentative: the ring has order total, so a delivered message may still be lost with this host
@@ -65,18 +71,22 @@ struct dmt_presence {
  */
 struct dmt_link {
 	pthread_mutex_t lock;
+	pthread_mutex_t ring_lock;
 	struct dmring *ring;
 	struct dmring *reader;
 	struct dmt_presence status;
 	int unshared;
 	__u64 lease_session;
+	__u64 new_until;
+	__u64 rejoined_at;
 	char *name;
 	char *device;
+	char *daemon;
 	__u32 scope;
-	__u32 node;
+	_Atomic __u32 node;
 	__u32 flags;
-	bool network;
-	bool tentative;
+	_Atomic bool network;
+	_Atomic bool tentative;
 	bool awaits_keeper;
 };
 
@@ -88,8 +98,10 @@ int dmt_ring_info(const char *name, struct dmt_ring_info *info);
 /* Returns the number of other hosts that are configured for the ring, or -errno. */
 int dmt_ring_peers(const char *name);
 
-/* Call dmt_link_close() even if dmt_link_open() fails. */
-int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
+/* Call dmt_link_close() even if dmt_link_init() fails. */
+int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
+/* Attaches the session's member. On success, that replaces a member that has lost its ring. */
+int dmt_link_open(struct dmt_link *l);
 int dmt_link_close(struct dmt_link *l);
 /* Attaches a further member to the ring, like dmring_attach(). The caller detaches it. */
 int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags);
@@ -103,6 +115,9 @@ void dmt_link_flush(struct dmt_link *l);
 int dmt_link_send_head(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref);
 /* Sends @m, a JOIN or BID, with this link's node ID, member ID and flags. @bid may be NULL. */
 int dmt_link_send_join(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid);
+/* For any thread: dmring_quorum_get(), and a getter such as dmring_sent() */
+int dmt_link_quorum(struct dmt_link *l, struct dmring_quorum *quorum);
+__u64 dmt_link_count(struct dmt_link *l, uint64_t (*get)(struct dmring *r));
 /* Has every host received all that this member has sent? */
 bool dmt_link_is_stable(struct dmt_link *l);
 /* Wakes the table's thread if it is waiting for a message from @reader. */
@@ -112,11 +127,12 @@ void dmt_link_wake(struct dmt_link *l);
 int dmt_link_attach_reader(struct dmt_link *l);
 void dmt_link_detach_reader(struct dmt_link *l);
 
-/* status.c, for any thread: publishes @p as the status if that has changed. */
+/* status.c, for the table's thread: publishes @p as the status if that has changed. */
 int dmt_status_announce(struct dmt_link *l, struct dmt_presence p);
 /* Publishes that @session may own leases. Call it before taking a lease. 0 withdraws that. */
 int dmt_status_set_leases(struct dmt_link *l, __u64 session);
-__u64 dmt_status_lease_session(struct dmt_link *l);
+/* Makes the next status show leases of the ended @session, so that a restore fences all locks. */
+void dmt_status_assume_leases(struct dmt_link *l, __u64 session);
 /* Calls @fn for each handle on the ring that has published a status. Returns 0 or -errno. */
 int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
 		      void *arg);

@@ -64,6 +64,8 @@ static int take_field(const struct nlattr *attr, void *arg)
 		info->node = mnl_attr_get_u32(attr);
 	else if (mnl_attr_get_type(attr) == DMRING_A_RING_HOSTS)
 		info->hosts = mnl_attr_get_u32(attr);
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_AGE_MS)
+		info->age_ms = mnl_attr_get_u32(attr);
 	else if (mnl_attr_get_type(attr) == DMRING_A_RING_SCOPE)
 		info->scope = mnl_attr_get_u8(attr);
 	else if (mnl_attr_get_type(attr) == DMRING_A_RING_ORDER)

@@ -18,7 +18,7 @@ static const char *const role_words[] = {
 	[DMT_ROLE_KEEPER] = DMT_STATUS_KEEPER,
 };
 
-static int publish_locked(struct dmt_link *l, struct dmt_presence p)
+static int publish(struct dmt_link *l, struct dmt_presence p)
 {
 	char text[DMRING_STATUS_SIZE], socket[18] = "", unshared[24] = "";
 	int ret;
@@ -39,43 +39,31 @@ static int publish_locked(struct dmt_link *l, struct dmt_presence p)
 int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
 {
 	const struct dmt_presence *old = &l->status;
-	int ret = 0;
 
-	pthread_mutex_lock(&l->lock);
 	p.leases = old->leases;
 	p.unshared = p.role == DMT_ROLE_REPLICA ? l->unshared : 0;
 	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded ||
 	    p.unshared != old->unshared)
-		ret = publish_locked(l, p);
-	pthread_mutex_unlock(&l->lock);
-	return ret;
+		return publish(l, p);
+	return 0;
 }
 
 int dmt_status_set_leases(struct dmt_link *l, __u64 session)
 {
-	struct dmt_presence p;
-	int ret = 0;
+	struct dmt_presence p = l->status;
+	int ret;
 
-	pthread_mutex_lock(&l->lock);
-	p = l->status;
 	p.leases = session;
-	/* An ended session needs no status: the replicas reject its attempt to take a lease. */
-	if (!session || session == p.session) {
-		ret = p.leases == l->status.leases ? 0 : publish_locked(l, p);
-		l->lease_session = ret ? l->lease_session : session;
-	}
-	pthread_mutex_unlock(&l->lock);
+	ret = p.leases == l->status.leases ? 0 : publish(l, p);
+	if (!ret)
+		l->lease_session = session;
 	return ret;
 }
 
-__u64 dmt_status_lease_session(struct dmt_link *l)
+void dmt_status_assume_leases(struct dmt_link *l, __u64 session)
 {
-	__u64 session;
-
-	pthread_mutex_lock(&l->lock);
-	session = l->lease_session;
-	pthread_mutex_unlock(&l->lock);
-	return session;
+	l->status.leases = true;
+	l->lease_session = session;
 }
 
 /* If *@text starts with @word, advances *@text past that word and returns true. */

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* A deadline for calls that have none, such as attaching through a dmring-host that is stopped */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base.h"
+
+/* @lock protects the fields after it. The thread frees the job if it is abandoned. */
+struct job {
+	int (*fn)(void *arg);
+	int (*undo)(void *arg);
+	void *arg;
+	pthread_mutex_t lock;
+	pthread_cond_t done;
+	bool is_done;
+	bool is_abandoned;
+	int result;
+	char why[DMT_WHY_SIZE];
+};
+
+static void *run(void *job)
+{
+	struct job *j = job;
+	int result = j->fn(j->arg);
+	bool is_abandoned;
+
+	pthread_mutex_lock(&j->lock);
+	snprintf(j->why, sizeof(j->why), "%s", dmring_why());
+	j->result = result;
+	j->is_done = true;
+	is_abandoned = j->is_abandoned;
+	pthread_cond_signal(&j->done);
+	pthread_mutex_unlock(&j->lock);
+	if (!is_abandoned)
+		return NULL;
+
+	if (j->undo)
+		j->undo(j->arg);
+	free(j);
+	return NULL;
+}
+
+/* Returns true if @j is done, and abandons it otherwise. */
+static bool await(struct job *j, __u64 deadline)
+{
+	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
+	bool is_done;
+
+	pthread_mutex_lock(&j->lock);
+	while (!j->is_done && !pthread_cond_timedwait(&j->done, &j->lock, &at))
+		;
+	is_done = j->is_done;
+	j->is_abandoned = !is_done;
+	pthread_mutex_unlock(&j->lock);
+	return is_done;
+}
+
+int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, __u64 deadline)
+{
+	struct job *j = deadline ? malloc(sizeof(*j)) : NULL;
+	pthread_t thread;
+	int ret;
+
+	if (!j)
+		return fn(arg);
+
+	*j = (struct job){ fn, undo, arg, .lock = PTHREAD_MUTEX_INITIALIZER };
+	dmt_cond_init(&j->done);
+	if (dmt_start_thread(&thread, run, j)) {
+		free(j);
+		return fn(arg);
+	}
+
+	if (!await(j, deadline)) {
+		pthread_detach(thread);
+		return DMT_ABANDONED;
+	}
+
+	pthread_join(thread, NULL);
+	ret = dmring_fail(j->result, "%s", j->why);
+	free(j);
+	return ret;
+}
