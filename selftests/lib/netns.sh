@@ -79,11 +79,18 @@ hosts_start() {	# hosts_start N
 	done
 }
 
-# daemon_start HOST: the namespace must be new. A daemon in its deleted predecessor ends.
+# daemon_start HOST: an earlier daemon of that host ends, also one in a deleted namespace.
 daemon_start() {
 	on_daemon || return 0
 	daemon_stop "$1"
-	on "$1" "$root/selftests/native/daemon" && daemon_of[$1]=$(ip netns pids "h$1")
+	on "$1" "$root/selftests/native/daemon" && daemon_of[$1]=$(daemon_in "h$1")
+}
+
+daemon_in() {	# NAMESPACE
+	local p
+	for p in $(ip netns pids "$1"); do
+		[ ! -e "/run/native/logs/$p" ] || echo "$p"
+	done
 }
 
 # daemon_stop HOST…: a daemon must not have ended by itself, and must end now

@@ -194,3 +194,31 @@ t_nosync() {
 	keeper_on 3 nosync
 	expect_value 1 k alone
 }
+
+restart_daemons() {	# HOST…
+	local h
+	ringd_kill "$@"
+	daemon_stop "$@"
+	for h; do
+		must daemon_start "$h"
+	done
+	ringd_start "$@"
+}
+
+about[daemons]='keepers and a watch outlive the daemon of one host, and those of all hosts'
+t_daemons() {
+	on_daemon || { about[daemons]+=' # SKIP it restarts dmring-host'; return; }
+	must hosts_start 3
+	three_keepers 1000
+	member 3 watch ringctl table watch v
+	succeeds put_on 3 a first
+	expect_output watch first
+	restart_daemons 3
+	eventually 60 put_on 1 b second
+	expect_output watch second
+	restart_daemons 1 2 3
+	eventually 60 put_on 2 c third
+	expect_output watch third
+	equal 'the earlier commit' second "$(on 3 ringctl table get v b)"
+	eventually 60 stored "$tmp/db3" third
+}
