@@ -2,12 +2,14 @@
 """aio.connect()"""
 import asyncio
 import errno
+import time
 from asyncio import create_task, gather
 
 import dmring
 from dmring import aio
 from ktap import equal, raises
-from rig import daemon, eventually, fails, in_loop, is_served, logged, program, ringctl, times_out
+from rig import (MIB, daemon, eventually, fails, in_loop, is_served, logged, program, ringctl,
+                 times_out)
 
 
 def connect(handler=None, **options):
@@ -156,6 +158,37 @@ async def test_close_ends_all_readers_and_writers():
     for writer in writers:
         with raises(OSError, "closed"):
             await writer
+
+
+@in_loop
+async def test_a_reader_that_calls_holds_the_sender_back():
+    async def stream():
+        nonlocal sent
+        for sent in range(1000):
+            await sender.send(b"%-100000d" % sent)
+
+    async def slow(data):
+        await asyncio.sleep(0.002)
+        return data
+
+    with connect(slow), connect() as sender, aio.Ring("news") as ring:
+        sent, messages, task = 0, aiter(ring), create_task(stream())
+        for read in range(300):
+            equal(int(await ring.call("s", (await anext(messages)).data[:9])), read)
+            assert (sent - read) * 100000 < 32 * MIB
+        task.cancel()
+
+
+@in_loop
+async def test_a_reader_that_never_waits_is_not_evicted():
+    with aio.Ring("news") as ring:
+        program('import dmring\nring = dmring.Ring("news", messages=False)\n'
+                'for i in range(2000): ring.send(b"%-10000d" % i)')
+        messages = aiter(ring)
+        for i in range(2000):
+            equal(int((await anext(messages)).data), i)
+            if i < 100:
+                time.sleep(0.025)
 
 
 @in_loop
