@@ -183,11 +183,11 @@ t_plants() {
 	storm_finds lost ' open 1 '
 }
 
-# stormy OPTIONS…: a short run kills more often. Retries if all servers were idle at their death.
+# stormy OPTIONS…: a short run kills more often. Retries if no server died within a request.
 stormy() {
 	local try
 	calls_start
-	for try in 0 1 2; do
+	for try in {0..19}; do
 		storm $((seed + try)) -c $((requests / 8)) -n $((requests < 8000 ? 20 : 100)) \
 			-R "${CALLS_PACE:-0}" "$@" || bad "the stress test failed with status $?"
 		note "$(<"$tmp/storm")"
