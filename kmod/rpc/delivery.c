@@ -411,7 +411,7 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 	struct dmring_offer *offer;
 
 	if (dmring_is_large(d->payload.len) || each_is_too_much(service, s.need))
-		return EMSGSIZE;
+		return -EMSGSIZE;
 	if (!service)
 		return 0;
 
@@ -420,7 +420,7 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 		if (offer->member == d->sender || !can_ever_take(&s, offer->member))
 			continue;
 		if (judge_and_ask(&s, offer) != FREE)
-			return EAGAIN;
+			return -EAGAIN;
 	}
 	return 0;
 }

@@ -315,10 +315,10 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 	int err = dmring_delivery_check_each(ring, service, d);
 	u64 until = wait_limit(ring, m, &o->req);
 
-	if (err == EAGAIN && until)
+	if (err == -EAGAIN && until)
 		return request_later(m, until);
 	if (err)
-		return dmring_requests_fail(ring, m, &o->req, err);
+		return dmring_requests_fail(ring, m, &o->req, -err);
 
 	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
 		request_out(ring, o);

@@ -165,7 +165,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 /* Begin to deliver the large request @s in fragments. It is in no lane. */
 void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
 			   struct dmring_stored *s);
-/* Can every local server take the request now? Returns 0, EAGAIN or EMSGSIZE. */
+/* Can every local server take the request now? Returns 0, -EAGAIN or -EMSGSIZE. */
 int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *service,
 			       const struct dmring_delivery *d);
 /* Deliver to every local server. Returns how many had no space. */

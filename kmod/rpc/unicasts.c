@@ -145,7 +145,7 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 	if (!p->dest)
 		return dmring_delivery_each(ring, service, &d) ? EAGAIN : 0;
 	if (ring->rpc->queue.users && dmring_queue_lane(ring, &d, true))
-		return EINPROGRESS;
+		return DMRING_SERVE_LATER;
 
 	dmring_delivery_choose(ring, service, &d, &pick);
 	if (pick.offer) {
@@ -155,7 +155,7 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 
 	if (pick.err == ESRCH && c)
 		return dmring_exchange_unserved(&ring->rpc->exchange, c, p->name);
-	return pick.err == EAGAIN && should_wait(ring, p, &pick) ? EINPROGRESS : pick.err;
+	return pick.err == EAGAIN && should_wait(ring, p, &pick) ? DMRING_SERVE_LATER : pick.err;
 }
 
 /* The request @p has completed c->stored. */
@@ -168,15 +168,15 @@ static int queue_remote(struct dmring_ring *ring, struct dmring_call *c,
 	const struct dmring_lane *lane;
 
 	if (c->stored->done != c->stored->len)
-		return EPROTO;
+		return -EPROTO;
 
 	d.payload.len = c->stored->len;
 	lane = dmring_queue_lane(ring, &d, true);
 	if (lane && lane->bytes >= REMOTE_LANE_BYTES)
-		return EAGAIN;
+		return -EAGAIN;
 
 	dmring_stored_set_header(ring, c->stored, &d);
-	return dmring_queue_add(ring, c->stored) ? 0 : EAGAIN;
+	return dmring_queue_add(ring, c->stored) ? 0 : -EAGAIN;
 }
 
 static int store(void *ring, struct dmring_call *c, const struct dmring_unicast *p,
@@ -187,15 +187,15 @@ static int store(void *ring, struct dmring_call *c, const struct dmring_unicast 
 	struct dmring_stored *s;
 
 	if (len > DMRING_MSG_MAX)
-		return EPROTO;
+		return -EPROTO;
 
 	s = c->stored ?: dmring_stored_alloc(ring, NULL, len);
 	if (!s)
-		return EAGAIN;
+		return -EAGAIN;
 
 	dmring_stored_attach(s, c);
 	if (!dmring_stored_append(ring, s, payload))
-		return EAGAIN;
+		return -EAGAIN;
 	return is_last ? queue_remote(ring, c, p, payload) : 0;
 }
 

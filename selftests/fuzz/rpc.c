@@ -51,7 +51,7 @@ static int serve(void *unused, const struct dmring_unicast *p, u64 deadline, con
 	if (ring.mood & NO_SERVER)
 		return ESRCH;
 	if (ring.mood & QUEUES && p->dest)
-		return EINPROGRESS;
+		return DMRING_SERVE_LATER;
 	if (c)
 		dmring_exchange_assign(c, &ring.member[(u8)p->name[0] % MEMBERS], 0);
 	return 0;
@@ -68,7 +68,7 @@ static int store(void *unused, struct dmring_call *c, const struct dmring_unicas
 {
 	FUZZ_ASSERT(c->waits && !dmring_call_is_ours(c) && !c->error);
 	if (ring.mood & NO_SPACE)
-		return EAGAIN;
+		return -EAGAIN;
 
 	add_copy(c);
 	return 0;

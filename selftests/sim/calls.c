@@ -141,7 +141,7 @@ static int serve(void *host, const struct dmring_unicast *p, u64 deadline, const
 		return EAGAIN;
 	}
 	if (p->no & DMRING_NO_QUEUES)
-		return EINPROGRESS;
+		return DMRING_SERVE_LATER;
 	m = calls_choose(h, load->service, 0, load->units, &err);
 	if (m)
 		calls_put_request(h, m, load, p->flags, deadline, c, false);

@@ -51,7 +51,7 @@ int queue_store(void *host, struct dmring_call *c, const struct dmring_unicast *
 	struct dmring_stored *s = c->stored ?: free_entry(h);
 
 	if (!s || !below(h->w, 16))
-		return EAGAIN;
+		return -EAGAIN;
 
 	if (!c->stored)
 		attach(h, s, c, load);

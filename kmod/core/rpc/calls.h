@@ -33,9 +33,9 @@
 #define DMRING_CALLS_KEPT	4U	/* chunks that dmring_calls_trim() leaves */
 
 /* With these bits of a call number, the client's host says how the request may be treated. */
-#define DMRING_NO_MOVABLE	(1ULL << 57)	/* it may be returned for an idle host's sake */
-#define DMRING_NO_COPIED	(1ULL << 58)	/* the client's host can send it elsewhere */
-#define DMRING_NO_QUEUES	(1ULL << 59)	/* it has DMRING_REQUEST_QUEUE */
+#define DMRING_NO_MOVABLE	0x0200000000000000ULL	/* it may be returned for an idle host */
+#define DMRING_NO_COPIED	0x0400000000000000ULL	/* its host can send it elsewhere */
+#define DMRING_NO_QUEUES	0x0800000000000000ULL	/* it has DMRING_REQUEST_QUEUE */
 
 enum dmring_call_state {
 	DMRING_CALL_FREE,

@@ -240,7 +240,7 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 	/* Report the outcome of a one-way request, and the failure of a request to each server. */
 	if (!wants_reply && (p->dest || err))
 		c = remote_call(x, p, rnd);
-	if (c && err == EINPROGRESS)
+	if (c && err == DMRING_SERVE_LATER)
 		dmring_exchange_store(x, c, p, load, deadline);
 	else if (c)
 		dmring_exchange_end(x, c, err, err ? DMRING_REPLY_RING : 0);
@@ -307,13 +307,13 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
  */
 static u32 error_of(const struct dmring_call *c, const struct dmring_unicast *p)
 {
+	/* The other host has relied on a copy of the request for which there was no memory. */
+	bool lacks_copy = c->no & DMRING_NO_COPIED && (p->error == EBUSY || p->error == ESRCH);
+
 	if (p->flags != DMRING_REPLY_RING || p->error == ETIMEDOUT || p->error == ECANCELED)
 		return p->error;
 
-	/* The other host has relied on a copy of the request for which there was no memory. */
-	if (c->no & DMRING_NO_COPIED && (p->error == EBUSY || p->error == ESRCH))
-		return EAGAIN;
-	return c->spared_local ? EAGAIN : p->error;
+	return c->spared_local || lacks_copy ? EAGAIN : p->error;
 }
 
 static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,

@@ -69,7 +69,7 @@ static void add_payload(struct dmring_exchange *x, struct dmring_call *c,
 	if (c->extra)
 		c->error = EAGAIN;
 	if (!c->error)
-		c->error = p->error ?: x->ops->store(x->ring, c, p, load);
+		c->error = p->error ?: -x->ops->store(x->ring, c, p, load);
 }
 
 void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
@@ -119,7 +119,7 @@ bool dmring_exchange_idle_elsewhere(const struct dmring_exchange *x, const char 
 u32 dmring_exchange_unserved(const struct dmring_exchange *x, const struct dmring_call *c,
 			     const char *name)
 {
-	if (dmring_call_peer_says(c, DMRING_NO_COPIED))
-		return ESRCH;
-	return dmring_offers_first(&x->offers, name) ? EAGAIN : ESRCH;
+	bool has_copy = dmring_call_peer_says(c, DMRING_NO_COPIED);
+
+	return !has_copy && dmring_offers_first(&x->offers, name) ? EAGAIN : ESRCH;
 }

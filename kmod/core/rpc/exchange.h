@@ -77,18 +77,20 @@ struct dmring_host_usage {
 	struct dmring_call_list in_channel;
 };
 
+#define DMRING_SERVE_LATER	4096	/* a result of the callback "serve" that is no errno */
+
 /* Callbacks. @ring is the pointer given to dmring_exchange_init(). */
 struct dmring_exchange_ops {
 	/*
 	 * Deliver a remote request to one server, or to each server if requested. If @c is not
 	 * NULL, report the chosen server with dmring_exchange_assign(). Returns 0 or a positive
-	 * errno. EINPROGRESS means that the request is to wait, and is followed by @store.
+	 * errno, or DMRING_SERVE_LATER if the request is to wait. @store is then called.
 	 */
 	int (*serve)(void *ring, const struct dmring_unicast *p, u64 deadline, const void *load,
 		     struct dmring_call *c);
 	/*
 	 * Add the payload of @p to c->stored. @p is a control with DMRING_SUB_DATA, or the request,
-	 * which then waits for a server. Returns 0 or a positive errno.
+	 * which then waits for a server. Returns 0 or -errno.
 	 */
 	int (*store)(void *ring, struct dmring_call *c, const struct dmring_unicast *p,
 		     const void *load);
