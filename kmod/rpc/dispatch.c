@@ -109,7 +109,7 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 	dmring_queue_remove(ring, s);
 	if (s->is_ordered)
 		dmring_sent_save_ordered(s->owner);
-	dmring_fifo_sent(s);
+	dmring_stored_sent(s);
 }
 
 /* A call that has ended keeps its entry until the other host has ended it too, or is lost. */

@@ -15,35 +15,6 @@
 
 #include "queue.h"
 
-void dmring_fifo_add(struct dmring_stored *s)
-{
-	if (s->flags & DMRING_REQUEST_QUEUE)
-		return;
-
-	s->is_ordered = true;
-	s->owner->rpc.has_ordered = true;
-	list_move_tail(&s->owner_node, &s->owner->rpc.unsent);
-}
-
-void dmring_fifo_sent(struct dmring_stored *s)
-{
-	bool one_way = s->flags & DMRING_REQUEST_ONE_WAY;
-
-	if (!s->is_ordered)
-		return;
-
-	/* Fragments cannot be pushed. A one-way call ends once they are delivered: await that. */
-	if (dmring_is_large(s->len)) {
-		if (!one_way)
-			dmring_stored_unorder(s);
-		return;
-	}
-
-	list_move_tail(&s->owner_node, &s->owner->rpc.unpushed);
-	s->owner->rpc.has_unpushed_call |= !one_way;
-	dmring_rpc_wake(s->owner);
-}
-
 static bool joins_lane(struct dmring_ring *ring, struct dmring_member *m,
 		       const struct dmring_delivery *d)
 {

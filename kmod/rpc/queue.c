@@ -36,27 +36,11 @@ static void key_of(const struct dmring_delivery *d, bool stays, bool is_held,
 		key->sender = d->sender->sender;
 }
 
-static struct hlist_head *bucket_of(struct dmring_ring *ring, const char *name)
-{
-	return &ring->rpc->queue.by_name[dmring_name_hash(name) % DMRING_LANE_BUCKETS];
-}
-
-bool dmring_queue_has(struct dmring_ring *ring, const char *name)
-{
-	const struct dmring_lane *lane;
-
-	lockdep_assert_held(&ring->lock);
-	hlist_for_each_entry(lane, bucket_of(ring, name), hash_node)
-		if (!memcmp(lane->key.name, name, DMRING_NAME_SIZE))
-			return true;
-	return false;
-}
-
 static struct dmring_lane *find_lane(struct dmring_ring *ring, const struct dmring_lane_key *key)
 {
 	struct dmring_lane *lane;
 
-	hlist_for_each_entry(lane, bucket_of(ring, key->name), hash_node)
+	hlist_for_each_entry(lane, dmring_queue_bucket(ring, key->name), hash_node)
 		if (!memcmp(&lane->key, key, sizeof(*key)))
 			return lane;
 	return NULL;
@@ -83,7 +67,7 @@ static struct dmring_lane *new_lane(struct dmring_ring *ring, const struct dmrin
 	*lane = (struct dmring_lane){ .key = *key };
 	INIT_LIST_HEAD(&lane->node);
 	INIT_LIST_HEAD(&lane->requests);
-	hlist_add_head(&lane->hash_node, bucket_of(ring, key->name));
+	hlist_add_head(&lane->hash_node, dmring_queue_bucket(ring, key->name));
 	q->users++;
 
 	if (q->check_at == U64_MAX) {

@@ -107,6 +107,10 @@ bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
 			struct dmring_member *owner);
 /* Let the ring pay for all requests of the departed member @m. */
 void dmring_stored_disown_all(struct dmring_member *m);
+/* The owner has just sent the request @s; see fifo.c. */
+void dmring_stored_order(struct dmring_stored *s);
+/* All of @s has left for another host. */
+void dmring_stored_sent(struct dmring_stored *s);
 /* The owner's later records no longer depend on @s. */
 void dmring_stored_unorder(struct dmring_stored *s);
 
@@ -123,8 +127,6 @@ static inline void dmring_stored_attach(struct dmring_stored *s, struct dmring_c
 /* The lane in which @d would wait, if it exists. @stays: the request is from another host. */
 struct dmring_lane *dmring_queue_lane(struct dmring_ring *ring, const struct dmring_delivery *d,
 				      bool stays);
-/* Does any request wait for the service @name? */
-bool dmring_queue_has(struct dmring_ring *ring, const char *name);
 /* Let @s, which has a call, wait in its lane. Returns false if there is no memory. */
 bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s);
 /* The same for a request that has left its lane before. If it cannot wait, its call ends. */
@@ -141,6 +143,23 @@ bool dmring_queue_takes_orphan(const struct dmring_ring *ring, u32 flags);
 void dmring_queue_drained(struct dmring_ring *ring, struct dmring_member *m);
 /* Free all lanes and requests, after the ring's last reference is gone. Needs no lock. */
 void dmring_queue_destroy(struct dmring_ring *ring);
+
+static inline struct hlist_head *dmring_queue_bucket(struct dmring_ring *ring, const char *name)
+{
+	return &ring->rpc->queue.by_name[dmring_name_hash(name) % DMRING_LANE_BUCKETS];
+}
+
+/* Does any request wait for the service @name? */
+static inline bool dmring_queue_has(struct dmring_ring *ring, const char *name)
+{
+	const struct dmring_lane *lane;
+
+	lockdep_assert_held(&ring->lock);
+	hlist_for_each_entry(lane, dmring_queue_bucket(ring, name), hash_node)
+		if (!memcmp(lane->key.name, name, DMRING_NAME_SIZE))
+			return true;
+	return false;
+}
 
 static inline struct dmring_stored *dmring_lane_first(const struct dmring_lane *lane)
 {
@@ -200,10 +219,6 @@ void dmring_sent_save_ordered(struct dmring_member *m);
  * fifo.c: the order of what one member sends
  */
 
-/* The owner has just sent the request @s. */
-void dmring_fifo_add(struct dmring_stored *s);
-/* All of @s has left for another host. */
-void dmring_fifo_sent(struct dmring_stored *s);
 /*
  * May the next record of @m proceed? @d describes it if it is a request, and is NULL for a message.
  * Returns DMRING_TAKEN if so. After DMRING_TAKEN_OUT, the caller sends @o and asks again.
@@ -212,9 +227,22 @@ int dmring_fifo_check(struct dmring_ring *ring, struct dmring_member *m,
 		      const struct dmring_delivery *d, struct dmring_outgoing *o);
 
 /*
- * unseen.c: requests that were delivered to a server which leaves without having seen them
+ * unseen.c: copies of the requests that a server has not seen yet
  */
 
+/* The position from which @m has seen nothing; U64_MAX if it does not report that */
+static inline u64 dmring_unseen_from(const struct dmring_member *m)
+{
+	return READ_ONCE(m->slot.user->out_seen) - 1;
+}
+
+static inline bool dmring_call_is_unseen(const struct dmring_call *c, u64 from)
+{
+	return c->out_at >= from && !c->answered && !c->started;
+}
+
+/* Make sure that @c has a stored request. Returns false if that is impossible. */
+bool dmring_unseen_restore(struct dmring_ring *ring, struct dmring_call *c);
 /* The one-way request @d, or @s, is now at @out_at in the output space of @m. @s is consumed. */
 void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at);
 void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at);
@@ -222,9 +250,14 @@ void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 ou
 void dmring_unseen_prune(struct dmring_member *m);
 /* @offer is about to be freed, although its member stays. */
 void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offer);
+
+/*
+ * reroute.c: the requests of a server that has left
+ */
+
 /* @m has just left: queue the requests that it has not seen. */
-void dmring_unseen_left(struct dmring_ring *ring, struct dmring_member *m);
+void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m);
 /* Queue an idempotent request that its departed server has not read. Returns false on failure. */
-bool dmring_unseen_reassign(struct dmring_ring *ring, struct dmring_call *c);
+bool dmring_reroute_idempotent(struct dmring_ring *ring, struct dmring_call *c);
 
 #endif /* _DMRING_RPC_QUEUE_H */

@@ -210,7 +210,7 @@ static bool begin_stored(struct dmring_ring *ring, const struct dmring_outgoing 
 
 	s->flags |= o->mode;
 	dmring_stored_attach(s, c);
-	dmring_fifo_add(s);
+	dmring_stored_order(s);
 	return true;
 }
 

@@ -26,8 +26,8 @@ void dmring_sent_store(struct dmring_ring *ring, struct dmring_member *owner, st
 	s->flags |= mode;
 	dmring_stored_attach(s, c);
 	if (owner) {
-		dmring_fifo_add(s);
-		dmring_fifo_sent(s);
+		dmring_stored_order(s);
+		dmring_stored_sent(s);
 	}
 }
 

@@ -154,6 +154,35 @@ void dmring_stored_unorder(struct dmring_stored *s)
 	dmring_rpc_wake(s->owner);
 }
 
+void dmring_stored_order(struct dmring_stored *s)
+{
+	if (s->flags & DMRING_REQUEST_QUEUE)
+		return;
+
+	s->is_ordered = true;
+	s->owner->rpc.has_ordered = true;
+	list_move_tail(&s->owner_node, &s->owner->rpc.unsent);
+}
+
+void dmring_stored_sent(struct dmring_stored *s)
+{
+	bool one_way = s->flags & DMRING_REQUEST_ONE_WAY;
+
+	if (!s->is_ordered)
+		return;
+
+	/* Fragments cannot be pushed. A one-way call ends once they are delivered: await that. */
+	if (dmring_is_large(s->len)) {
+		if (!one_way)
+			dmring_stored_unorder(s);
+		return;
+	}
+
+	list_move_tail(&s->owner_node, &s->owner->rpc.unpushed);
+	s->owner->rpc.has_unpushed_call |= !one_way;
+	dmring_rpc_wake(s->owner);
+}
+
 static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
 {
 	uncharge(ring, s->owner, s->len);

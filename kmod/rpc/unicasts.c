@@ -216,7 +216,7 @@ static void release_stored(void *ring, struct dmring_call *c)
 
 static bool reassign(void *ring, struct dmring_call *c)
 {
-	return dmring_unseen_reassign(ring, c);
+	return dmring_reroute_idempotent(ring, c);
 }
 
 static int reply(void *ring, const struct dmring_call *c, u32 error, u32 flags, const void *payload)
@@ -362,7 +362,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_out_drop(m);
 
 	is_marked = held && dmring_replies_mark_pending(ring, m);
-	dmring_unseen_left(ring, m);
+	dmring_reroute_unseen(ring, m);
 	/*
 	 * Consuming the remaining input of @m may take long. So the calls that have no reply in
 	 * that input end now.

@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Requests that a server has not seen when it leaves. They go back to the front of the queue.
- *
- *	server				kernel
- *	store out_seen			store the state "detached"
- *	full barrier			full barrier
- *	still attached? then execute	load out_seen; requeue what is beyond it
- *
- * At least one side sees the other's store, so no request runs twice.
+ * Copies of the requests that a server has not seen yet, for reroute.c.
  *
  * A call's request is read back from the output space, which the server cannot write. No entry
  * records the position of a one-way request, so a connection pays for a copy until it has seen it.
@@ -18,12 +11,6 @@
 
 #define COPIES_BYTES	(4U << 20)	/* a server that pays for more keeps no further copy */
 
-/* The position from which @m has seen nothing; U64_MAX if it does not report that */
-static u64 unseen_from(const struct dmring_member *m)
-{
-	return READ_ONCE(m->slot.user->out_seen) - 1;
-}
-
 /*
  * One-way requests
  */
@@ -31,7 +18,7 @@ static u64 unseen_from(const struct dmring_member *m)
 void dmring_unseen_prune(struct dmring_member *m)
 {
 	struct dmring_stored *s, *next;
-	u64 from = unseen_from(m);
+	u64 from = dmring_unseen_from(m);
 
 	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node) {
 		if (s->out_at >= from)
@@ -46,7 +33,7 @@ static bool wants_copy(struct dmring_member *m)
 		return false;
 
 	dmring_unseen_prune(m);
-	return unseen_from(m) != U64_MAX && m->rpc.stored_bytes < COPIES_BYTES;
+	return dmring_unseen_from(m) != U64_MAX && m->rpc.stored_bytes < COPIES_BYTES;
 }
 
 static void add_copy(struct dmring_member *m, struct dmring_stored *s, u64 out_at)
@@ -69,25 +56,6 @@ void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 ou
 		add_copy(m, s, out_at);
 	else
 		dmring_stored_free(m->ring, s);
-}
-
-/* The sender's call has ended with the delivery, so the request gets a call without a client. */
-static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
-{
-	struct dmring_call *c;
-
-	s->flags &= DMRING_REQUEST_FLAGS;
-	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
-				  dmring_call_random());
-	if (!c) {
-		ring->rpc->exchange.dropped++;
-		dmring_stored_free(ring, s);
-		return;
-	}
-
-	list_move_tail(&s->owner_node, &s->owner->rpc.stored);
-	dmring_stored_attach(s, c);
-	dmring_queue_again(ring, s);
 }
 
 /*
@@ -120,8 +88,7 @@ static struct dmring_stored *read_back(struct dmring_ring *ring, const struct dm
 	return dmring_stored_new(ring, dmring_call_client(c), &d, NULL);
 }
 
-/* Make sure that @c has a stored request. Returns false if that is impossible. */
-static bool restore(struct dmring_ring *ring, struct dmring_call *c)
+bool dmring_unseen_restore(struct dmring_ring *ring, struct dmring_call *c)
 {
 	struct dmring_stored *s;
 
@@ -137,107 +104,13 @@ static bool restore(struct dmring_ring *ring, struct dmring_call *c)
 	return true;
 }
 
-static bool is_unseen(const struct dmring_call *c, u64 from)
-{
-	return c->out_at >= from && !c->answered && !c->started;
-}
-
 /* Only the offer knows which service its calls are for, so they are copied now. */
 void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offer)
 {
 	struct dmring_call *c = offer->member->rpc.party.calls[DMRING_CALL_SERVER].head;
-	u64 from = unseen_from(offer->member);
+	u64 from = dmring_unseen_from(offer->member);
 
 	for (; c; c = c->next[DMRING_CALL_SERVER])
-		if (c->load == &offer->load && is_unseen(c, from))
-			restore(ring, c);
-}
-
-/* Does anybody still offer the service of @c, whose server has left? */
-static bool is_served(struct dmring_ring *ring, const struct dmring_call *c)
-{
-	const struct dmring_service *service;
-	const char *name;
-
-	if (c->stored)
-		name = c->stored->name;
-	else if (c->load)
-		name = container_of(c->load, struct dmring_offer, load)->service->name;
-	else
-		return false;
-
-	service = dmring_services_find(ring, name);
-	if (service && service->members)
-		return true;
-	return dmring_offers_first(&ring->rpc->exchange.offers, name);
-}
-
-/*
- * Older programs expect EOWNERDEAD from the last server, and from one that detaches without
- * withdrawing its offer. A withdrawal clears c->load.
- */
-static bool may_move(const struct dmring_member *m, const struct dmring_call *c)
-{
-	if (dmring_member_reassembles(m))
-		return true;
-	return (m->reason != DMRING_REASON_DETACHED || !c->load) && is_served(m->ring, c);
-}
-
-static void requeue_calls(struct dmring_ring *ring, struct dmring_member *m)
-{
-	struct dmring_call *c, *next;
-	u64 from = unseen_from(m);
-
-	for (c = m->rpc.party.calls[DMRING_CALL_SERVER].head; c; c = next) {
-		next = c->next[DMRING_CALL_SERVER];
-		if (!is_unseen(c, from) || !may_move(m, c))
-			continue;
-
-		if (restore(ring, c))
-			dmring_queue_again(ring, c->stored);
-		else
-			dmring_exchange_return(&ring->rpc->exchange, c);
-	}
-}
-
-static void requeue_incoming(struct dmring_ring *ring, struct dmring_member *m)
-{
-	struct dmring_stored *s = m->rpc.incoming;
-
-	m->rpc.incoming = NULL;
-	s->server = NULL;
-
-	if (s->call && !s->call->started)
-		dmring_queue_again(ring, s);
-	else
-		dmring_stored_free(ring, s);
-}
-
-void dmring_unseen_left(struct dmring_ring *ring, struct dmring_member *m)
-{
-	struct dmring_stored *s, *next;
-
-	lockdep_assert_held(&ring->lock);
-	/* Store the state before loading out_seen. Pairs with the server's barrier; see the top. */
-	smp_mb();
-
-	if (m->rpc.incoming)
-		requeue_incoming(ring, m);
-	requeue_calls(ring, m);
-
-	dmring_unseen_prune(m);
-	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node)
-		requeue_one_way(ring, s);
-}
-
-/* Without another server, the call must end with EOWNERDEAD: the request may have run. */
-bool dmring_unseen_reassign(struct dmring_ring *ring, struct dmring_call *c)
-{
-	struct dmring_member *m = container_of(c->server, struct dmring_member, rpc.party);
-
-	if (c->out_at < dmring_out_head(m) || !is_served(ring, c) || !restore(ring, c))
-		return false;
-
-	dmring_queue_again(ring, c->stored);
-	return true;
+		if (c->load == &offer->load && dmring_call_is_unseen(c, from))
+			dmring_unseen_restore(ring, c);
 }
