@@ -51,6 +51,16 @@ def test_the_readme_loop_survives_a_pause():
     equal(reader.wait(), 0)
 
 
+def test_a_thread_calls_the_service_of_its_own_ring():
+    with dmring.Ring("news", services=["echo"]) as ring, connect() as client:
+        with fails(errno.ESRCH):
+            ring.call("echo")
+
+        in_thread(echo, ring)
+        equal(client.call("echo", "the thread reads"), b"the thread reads")
+        equal(ring.call("echo", "own"), b"own")
+
+
 def test_a_restart_is_survived_and_logged():
     with connect("echo") as server, connect() as client, dmring.connect("news") as reader:
         reader.subscribe("topic")

@@ -59,6 +59,7 @@ class Connection(Resource):
             return handle[0]
 
         self.name = name
+        self.is_process = process
         self.max_requests = max_requests
         self.is_lasting = not flags & lib.DMRING_NO_RECONNECT
         self.follows_fork = True

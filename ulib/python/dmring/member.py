@@ -59,6 +59,7 @@ class Member(Closing):
 
     def _open(self, connection: Connection, services: Iterable[str]) -> None:
         self._connection = connection
+        self._services: set[str] = set()
         try:
             for service in services:
                 self._offer(service)
@@ -94,6 +95,7 @@ class Member(Closing):
 
         Requests that have arrived are still delivered, and need a reply."""
         self._connection.check(lib.dmring_withdraw(self._r, service.encode()))
+        self._services.discard(service)
 
     def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         """Receive the topic from now on; with prefix=True, all topics that start with it.
@@ -121,6 +123,7 @@ class Member(Closing):
     def _offer(self, service: str) -> int:
         number = ffi.new("uint32_t *")
         self._connection.check(lib.dmring_offer(self._r, service.encode(), number))
+        self._services.add(service)
         return int(number[0])
 
     @property

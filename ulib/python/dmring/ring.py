@@ -114,11 +114,17 @@ class Ring(Member):
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
                 if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
                     raise self._connection.failure(-errno.ENOTCONN)
-            return self._result(call, size)
+            if not self._is_only_served_here(service, call):
+                return self._result(call, size)
         finally:
             if call:
                 lib.dmring_call_end(call)
             del ring
+
+        # A member never gets its own requests.
+        with Ring.connect(self._connection.name, messages=False,
+                          process=self._connection.is_process) as other:
+            return other.call(service, data, timeout, size, idempotent=idempotent)
 
     def reply(self, request: Message, data: Data, timeout: Optional[float] = None) -> None:
         """Reply to a request, once, waiting for buffer space if necessary"""
@@ -190,6 +196,12 @@ class Ring(Member):
         self._write(end, self._connection.post, topic, data, numbers)
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
+
+    def _is_only_served_here(self, service: str, call: Any) -> bool:
+        """Has the call found no server, although another thread serves it on this Ring?"""
+        if call.error != -errno.ESRCH or not call.flags & lib.DMRING_REPLY_RING:
+            return False
+        return service in self._services and bool(self._readers() - {green.current_task()})
 
     def _result(self, call: Any, size: Optional[int]) -> bytes:
         self._connection.observe()
