@@ -97,11 +97,11 @@ static void print_quorum(unsigned int hosts)
 static void print_encryption(const struct init *in)
 {
 	if (in->has_tls)
-		puts("\nTLS encrypts the links, so all hosts must run dmring-host. If a host uses the\n"
-		     "kernel module, first remove \"encrypt tls\" from the \"ring\" line.");
+		puts("\nTLS encrypts the links, so all hosts must run dmring-host. If a host\n"
+		     "uses the kernel module, first remove \"encrypt tls\" from the file.");
 	else
-		puts("\nWireGuard encrypts the links, which needs root. If all hosts run dmring-host,\n"
-		     "\"encrypt tls\" on the \"ring\" line needs neither WireGuard nor root.");
+		puts("\nWireGuard encrypts the links, which needs root. If all hosts run\n"
+		     "dmring-host, you can add \"encrypt tls\" to the \"ring\" line instead.");
 }
 
 static void print_start_units(const struct init *in)

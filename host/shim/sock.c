@@ -291,7 +291,7 @@ const char *sock_tls_error(const struct socket *sock)
 }
 
 void sockets_set_keys(struct dmring_tls_keyring *keyring, const char *ring,
-		      const u8 (*keys)[DMRING_KEY_SIZE], unsigned int count)
+		      const u8 keys[][DMRING_KEY_SIZE], unsigned int count)
 {
 	OPENSSL_SECTION();
 	struct sock *sk;

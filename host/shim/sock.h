@@ -100,7 +100,7 @@ void tcp_abort(struct sock *sk, int err);
 #define dmring_tls_is_on(sock)	(!!(sock)->sk->tls)
 #define dmring_tls_error	sock_tls_error
 void sockets_set_keys(struct dmring_tls_keyring *keyring, const char *ring,
-		      const u8 (*keys)[DMRING_KEY_SIZE], unsigned int count);
+		      const u8 keys[][DMRING_KEY_SIZE], unsigned int count);
 int sock_start_tls(struct socket *sock, const char *ring, bool accepted);
 const char *sock_tls_error(const struct socket *sock);
 

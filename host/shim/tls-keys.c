@@ -25,7 +25,7 @@ static void derive(struct tls_key *key, const u8 *link_key)
 }
 
 void tls_keys_set(struct dmring_tls_keyring *keyring, const char *ring,
-		  const u8 (*link_keys)[DMRING_KEY_SIZE], unsigned int count)
+		  const u8 link_keys[][DMRING_KEY_SIZE], unsigned int count)
 {
 	unsigned int i;
 

@@ -24,7 +24,7 @@ struct dmring_tls_keyring {
 
 /* Derives the keys from @count link keys. @keyring and @ring are in use until @count is 0. */
 void tls_keys_set(struct dmring_tls_keyring *keyring, const char *ring,
-		  const u8 (*link_keys)[DMRING_KEY_SIZE], unsigned int count);
+		  const u8 link_keys[][DMRING_KEY_SIZE], unsigned int count);
 
 /* These return NULL if there is no such key. A key is valid until the next tls_keys_set(). */
 const struct tls_key *tls_keys_first(const char *ring);

@@ -15,10 +15,10 @@
 static SSL_CTX *context;
 
 /* OpenSSL takes a pre-shared key in the form of a session. Returns NULL on failure. */
-static SSL_SESSION *use_key(SSL *ssl, const struct tls_key *key)
+static struct ssl_session_st *use_key(struct ssl_st *ssl, const struct tls_key *key)
 {
 	struct tls_key_choice *choice = SSL_get_app_data(ssl);
-	SSL_SESSION *session;
+	struct ssl_session_st *session;
 
 	choice->is_missing = !key;
 	if (!key)
@@ -36,8 +36,8 @@ static SSL_SESSION *use_key(SSL *ssl, const struct tls_key *key)
 	return session;
 }
 
-static int offer_key(SSL *ssl, const EVP_MD *digest, const u8 **identity, size_t *len,
-		     SSL_SESSION **session)
+static int offer_key(struct ssl_st *ssl, const EVP_MD *digest, const u8 **identity, size_t *len,
+		     struct ssl_session_st **session)
 {
 	const struct tls_key_choice *choice = SSL_get_app_data(ssl);
 
@@ -48,7 +48,8 @@ static int offer_key(SSL *ssl, const EVP_MD *digest, const u8 **identity, size_t
 }
 
 /* Without a session, OpenSSL finds no certificate either, and sends "handshake failure". */
-static int accept_key(SSL *ssl, const u8 *identity, size_t len, SSL_SESSION **session)
+static int accept_key(struct ssl_st *ssl, const u8 *identity, size_t len,
+		      struct ssl_session_st **session)
 {
 	const struct tls_key_choice *choice = SSL_get_app_data(ssl);
 
@@ -85,12 +86,12 @@ const char *tls_session_obstacle(void)
 	log_err("cannot set up TLS: %s", openssl_take_error());
 	SSL_CTX_free(context);
 	context = NULL;
-	return "OpenSSL provides no TLS 1.3 with AES-GCM; check the providers and FIPS mode in openssl.cnf";
+	return "OpenSSL provides no TLS 1.3; check the providers and FIPS mode in openssl.cnf";
 }
 
-SSL *tls_session_new(struct tls_key_choice *choice, bool accepted)
+struct ssl_st *tls_session_new(struct tls_key_choice *choice, bool accepted)
 {
-	SSL *ssl = SSL_new(context);
+	struct ssl_st *ssl = SSL_new(context);
 
 	if (!ssl || !SSL_set_app_data(ssl, choice)) {
 		SSL_free(ssl);

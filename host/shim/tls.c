@@ -135,11 +135,11 @@ static const char *explain_handshake(const struct tls *tls, int reason)
 	if (tls->key.is_missing && !tls_keys_first(tls->key.ring))
 		return "this host has no key for TLS; check its ringd, and \"key\" in dmring.conf";
 	if (tls->key.is_missing)
-		return "it has a different TLS key; use the same ring name and key on all hosts";
+		return "it has a different TLS key; use the same key on all hosts";
 	if (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE)
-		return "it rejects this host's TLS key; use the same ring name and key on all hosts";
+		return "it rejects this host's TLS key; use the same key on all hosts";
 	if (reason == SSL_R_WRONG_VERSION_NUMBER)
-		return "it does not use TLS; all hosts need \"encrypt tls\" and dmring-host 1.3 or later";
+		return "it does not use TLS; all hosts need \"encrypt tls\" and dmring-host 1.3";
 	return NULL;
 }
 
