@@ -557,7 +557,7 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 int dmring_intact(struct dmring *r) { return 0; }
 int dmring_submit(struct dmring *r) { return 0; }
 int dmring_wake(struct dmring *r) { return 0; }
-int dmring_event(struct dmring *r, struct dmring_ev *ev) { return -EAGAIN; }
+int dmring_event(struct dmring *r, struct dmring_ev *ev) { return mock.reason ? -ENOTCONN : -EAGAIN; }
 int dmring_detach(struct dmring *r) { return 0; }
 int dmring_reserve(struct dmring *r, size_t len, void **buf) { abort(); }
 int dmring_commit(struct dmring *r, size_t len) { abort(); }
@@ -600,6 +600,9 @@ static int open_table(void)
 		kept.origin.began = version(&mock.in);
 		kept.origin.keeper[0] = fuzz_byte(&mock.in) % 4;
 	}
+
+	/* The end of the input deletes the ring, which must end the handle. */
+	opts.flags |= DMRING_TABLE_NO_RECONNECT;
 	return dmring_table_open(&mock.table, TABLE_NAME, &opts, 0);
 }
 

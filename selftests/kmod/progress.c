@@ -165,11 +165,8 @@ TEST_F(progress, system_call)
 	struct numbered n;
 
 	leave(&self->reader);
-	if (!dmring_host())
-		ASSERT_EQ(0, rig_attach(&m, self->name, 0));
+	ASSERT_EQ(0, rig_attach(&m, self->name, 0));
 	start(self);
-	if (dmring_host())
-		SKIP(return, "dmring-host has no read(2)");
 
 	while (self->got < COUNT) {
 		ASSERT_TRUE(rig_readable(m.fd, WAIT_MS));

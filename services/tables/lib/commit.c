@@ -282,7 +282,8 @@ static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __
 {
 	__s64 ret = round_trip(t, req, session, deadline);
 
-	if (t->link.tentative && (ret > 0 || ret == -EAGAIN) && !confirm(t, session, deadline))
+	if (load_relaxed(&t->link.tentative) && (ret > 0 || ret == -EAGAIN) &&
+	    !confirm(t, session, deadline))
 		ret = -EINPROGRESS;
 	if (ret > 0 && !outlasts_fence(t, req, session, deadline))
 		ret = -EINPROGRESS;

@@ -12,7 +12,7 @@
 #include "table.h"
 
 #define COMMIT_MS	500	/* the least time that the commit of the lock gets */
-#define TRY_MS		10000	/* the same with a timeout of 0, which may have to outlast a fence */
+#define TRY_MS		10000	/* the same with a timeout of 0, which may meet a fence */
 #define CANCEL_MAX_MS	30000	/* the time for that commit if the wait can only be cancelled */
 #define TICKET_MS	1000	/* the most time that the commit of a ticket gets */
 #define WITHDRAW_MS	100

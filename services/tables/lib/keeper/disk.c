@@ -69,7 +69,8 @@ static int report_locked(struct dmt_disk *d)
 
 static void log_result(struct dmt_disk *d, bool changed)
 {
-	const struct dmt_voter *self = dmt_voters_find(&d->taken.voters, d->link->node);
+	__u32 node = load_relaxed(&d->link->node);
+	const struct dmt_voter *self = dmt_voters_find(&d->taken.voters, node);
 
 	if (d->error)
 		dmt_disk_log(d, "cannot write %s: %s; retrying", d->file.path, d->file.why);

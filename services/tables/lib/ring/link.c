@@ -60,9 +60,9 @@ static int check_ring(struct dmt_link *l)
 		return dmring_fail(-EPROTOTYPE,
 				   "ring \"%s\" has order fifo, but a table needs total order; create a separate ring with \"order safe\"",
 				   l->name);
-	l->node = info.node;
-	l->network = info.scope == DMRING_SCOPE_NETWORK;
-	l->tentative = l->network && info.order != DMRING_ORDER_SAFE;
+	store_relaxed(&l->node, info.node);
+	store_relaxed(&l->network, info.scope == DMRING_SCOPE_NETWORK);
+	store_relaxed(&l->tentative, l->network && info.order != DMRING_ORDER_SAFE);
 	l->new_until = info.age_ms < NEW_RING_MS ? deadline_in(NEW_RING_MS - info.age_ms) : 0;
 	return 0;
 }
@@ -155,7 +155,7 @@ int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
 	void *to;
 	int ret;
 
-	if (msg->failed || !l->network)
+	if (msg->failed || !load_relaxed(&l->network))
 		return dmt_link_send(l, msg);
 	pthread_mutex_lock(&l->lock);
 	ret = dmring_reserve(l->ring, msg->len, &to);
@@ -170,7 +170,7 @@ int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
 /* Submitting fails only if the member is detached. The table's thread detects that by itself. */
 void dmt_link_flush(struct dmt_link *l)
 {
-	if (!l->network)
+	if (!load_relaxed(&l->network))
 		return;
 	pthread_mutex_lock(&l->lock);
 	dmring_submit(l->ring);

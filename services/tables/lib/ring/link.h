@@ -65,7 +65,7 @@ struct dmt_presence {
  * @rejoined_at: when @ring was last replaced (ns), or 0
  * @daemon: the socket of dmring-host if the ring is one of its, or else NULL
  * @flags: the flags that every JOIN and BID gets: DMT_MODERN, and perhaps DMT_GUARDED
- * @network: the ring has scope network
+ * @network: the ring has scope network; atomic, like @node and @tentative
  * @tentative: the ring has order total, so a delivered message may still be lost with this host
  * @awaits_keeper: the caller asked to create the table, but DMT_CONF names a keeper that will
  */
@@ -83,10 +83,10 @@ struct dmt_link {
 	char *device;
 	char *daemon;
 	__u32 scope;
-	_Atomic __u32 node;
+	__u32 node;
 	__u32 flags;
-	_Atomic bool network;
-	_Atomic bool tentative;
+	bool network;
+	bool tentative;
 	bool awaits_keeper;
 };
 
