@@ -7,6 +7,7 @@
  *
  * Covers: services/ringapp/auth/[jt]*.c services/ringapp/messages/page-command.c
  * Links: services/ringapp/messages/topic-query.c services/ringapp/util/topic-map.c
+ * Links: services/ringapp/protocol/param.c
  * Links: services/ringapp/protocol/service-name.c common/proto/json-parse.c common/util/[a-z]*.c
  * Links: common/text/[a-z]*.c
  */

@@ -2,6 +2,7 @@
 """/RING/?table, through a gateway on each host"""
 
 import json
+from urllib.parse import quote, urlencode
 
 import ktap
 import rig
@@ -93,6 +94,21 @@ def test_time_to_live(w):
     seen = []
     ktap.until(lambda: seen.extend(contents(events.json("change"))) or len(seen) == 6)
     equal([key for key, value in seen if value is None], ["ttl/a", "ttl/b"])
+
+
+def test_parameters_as_libraries_encode_them(w):
+    def keys(prefix):
+        listing = json.loads(w.one.get(f"{TABLE}&{urlencode({'prefix': prefix})}"))
+        return [key for key, _ in contents(listing)]
+
+    for key in ("form/a b/c", "form/a+b", "form/a%20b", "form/a&b=é"):
+        put(w.one, quote(key), "v")
+        equal(keys(key), [key])
+    w.one.ask("DELETE", f"{TABLE}&{urlencode({'prefix': 'form/a b'})}", status=204)
+    equal(keys("form/"), ["form/a%20b", "form/a&b=é", "form/a+b"])
+    equal(w.one.get(TABLE + "/form/a+b"), b"v")
+    put(w.one, "form/ttl&%74tl=900%2E5", "v")
+    put(w.one, "form/ttl&ttl=9%00", "v", status=400)
 
 
 def test_a_stream_resumes(w):

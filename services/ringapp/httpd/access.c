@@ -113,13 +113,17 @@ static bool is_token(const char *text)
 	return text && rights_is_token(text, strlen(text));
 }
 
+/* A token has no spaces, so one that was pasted into a URL may keep its "+". */
 static bool is_token_param(const char *param, const char *end)
 {
 	g_autofree char *value = NULL;
 
-	if (g_str_has_prefix(param, "token="))
-		value = g_uri_unescape_segment(param + strlen("token="), end, NULL);
-	return is_token(value);
+	if (!g_str_has_prefix(param, "token="))
+		return false;
+
+	param += strlen("token=");
+	value = param_decode_text(param, end - param);
+	return is_token(g_strdelimit(value, " ", '+'));
 }
 
 /* Accepts ?token=, as an EventSource cannot set headers. Removes it, so no application logs it. */

@@ -49,18 +49,6 @@ const char *request_header(const struct request *req, const char *name)
 	return req->head ? message_get(req->head, name) : NULL;
 }
 
-/* Decodes a name or value of the query. Text with an invalid percent escape stays undecoded. */
-static char *decode(const char *text, const char *end)
-{
-	char *raw = g_strdelimit(g_strndup(text, end - text), "+", ' ');
-	char *decoded = g_uri_unescape_string(raw, NULL);
-
-	if (!decoded)
-		return raw;
-	g_free(raw);
-	return decoded;
-}
-
 const char *request_param(struct request *req, const char *name)
 {
 	g_autofree char *key = NULL;
@@ -70,10 +58,12 @@ const char *request_param(struct request *req, const char *name)
 		end = strchrnul(at, '&');
 		mark = memchr(at, '=', end - at) ?: end;
 		g_free(key);
-		key = decode(at, mark);
+		key = param_decode_text(at, mark - at);
 		if (g_ascii_strcasecmp(key, name))
 			continue;
-		req->params = g_slist_prepend(req->params, decode(mark + (mark < end), end));
+
+		mark += mark < end;
+		req->params = g_slist_prepend(req->params, param_decode_text(mark, end - mark));
 		return req->params->data;
 	}
 	return NULL;

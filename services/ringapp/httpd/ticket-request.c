@@ -15,7 +15,8 @@ static char *take_from_query(struct request *req)
 		len = strlen(param);
 		if (g_str_has_prefix(param, TICKET_PARAM)) {
 			g_free(ticket);
-			ticket = g_strdup(param + strlen(TICKET_PARAM));
+			param += strlen(TICKET_PARAM);
+			ticket = param_decode_text(param, strlen(param));
 		} else {
 			memmove(to, param, len);
 			to += len;

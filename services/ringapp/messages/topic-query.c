@@ -2,16 +2,16 @@
 /* The parameters "topic" and "prefix" of a query string. Their values may have any bytes. */
 #include "messages.h"
 
-/* Decodes @value, where "+" is a space, and adds it to @keys. Returns an error message or NULL. */
-static const char *add(GPtrArray *keys, char *value, unsigned int kind)
+/* Decodes @value, and adds it to @keys. Returns an error message or NULL. */
+static const char *add(GPtrArray *keys, const char *value, unsigned int kind)
 {
-	g_autoptr(GBytes) name = NULL;
-	struct topic_key key = { .kind = kind };
+	g_autoptr(GString) name = param_decode(value, strlen(value));
+	struct topic_key key;
 
-	name = g_uri_unescape_bytes(g_strdelimit(value, "+", ' '), -1, NULL, NULL);
 	if (!name)
 		return "invalid topic: \"%\" needs two hexadecimal digits; write it as %25";
-	key.name = g_bytes_get_data(name, &key.len) ?: "";
+
+	key = (struct topic_key){ name->str, name->len, kind };
 	if (key.len > DMRING_TOPIC_MAX)
 		return "the topic is too long: it may have 255 bytes";
 	if (!key.len && kind != DMRING_PREFIX)
@@ -24,15 +24,16 @@ GPtrArray *topic_query_parse(const char *query, size_t len, const char **error)
 {
 	g_autoptr(GPtrArray) keys = g_ptr_array_new_with_free_func(g_free);
 	g_autofree char *copy = query ? g_strndup(query, strnlen(query, len)) : NULL;
-	char *rest = copy, *name, *value, none[] = "";
+	char *rest = copy;
 
 	for (*error = NULL; rest && !*error;) {
-		value = strsep(&rest, "&");
-		name = strsep(&value, "=");
+		char *value = strsep(&rest, "&"), *encoded = strsep(&value, "=");
+		g_autofree char *name = param_decode_text(encoded, strlen(encoded));
+
 		if (!strcmp(name, "topic"))
-			*error = add(keys, value ?: none, 0);
+			*error = add(keys, value ?: "", 0);
 		else if (!strcmp(name, "prefix"))
-			*error = add(keys, value ?: none, DMRING_PREFIX);
+			*error = add(keys, value ?: "", DMRING_PREFIX);
 	}
 	return *error ? NULL : g_steal_pointer(&keys);
 }

@@ -183,4 +183,12 @@ size_t body_take(struct body *b, const char *data, size_t len, GString *to, size
 /* Appends @data as a chunk, unless it is empty. */
 void body_add_chunk(GString *to, const char *data, size_t len);
 
+/* param.c: Decoding of the name or the value of a query parameter. The caller frees the result. */
+
+/* The result may have any bytes. Returns NULL if a "%" lacks its two hexadecimal digits. */
+GString *param_decode(const char *text, size_t len);
+
+/* For words and numbers. If @text is invalid or encodes a NUL, it is returned undecoded. */
+char *param_decode_text(const char *text, size_t len);
+
 #endif /* RINGAPP_PROTOCOL_HTTP_H */

@@ -10,7 +10,7 @@
 #define ENCODED		"percent-encoded; write \"%\" as %25"
 #define FENCING_TOKEN	"the lock's fencing token"
 
-/* Appends the percent-decoded @text to the key. Unlike in a form, "+" does not mean a space. */
+/* The KEY of "?table/KEY" is written like a path, so its "+" is not a space. */
 static bool take_key(struct query *q, const char *text)
 {
 	g_autoptr(GBytes) bytes = g_uri_unescape_bytes(text, -1, NULL, NULL);
@@ -20,19 +20,25 @@ static bool take_key(struct query *q, const char *text)
 	return bytes;
 }
 
-static bool take_version(struct query *q, const char *text)
+static bool take_prefix(struct query *q, const GString *value)
 {
-	q->version = head_length(text);
+	g_string_append_len(q->key, value->str, value->len);
+	return true;
+}
+
+static bool take_version(struct query *q, const GString *value)
+{
+	q->version = strlen(value->str) == value->len ? head_length(value->str) : -1;
 	return (__s64)q->version >= 0;
 }
 
-/* Returns -1 if @text is not a decimal number. */
-static double seconds_of(const char *text)
+/* Returns -1 if @value is not a decimal number. */
+static double seconds_of(const GString *value)
 {
 	char *end;
-	double seconds = g_ascii_strtod(text, &end);
+	double seconds = g_ascii_strtod(value->str, &end);
 
-	return !text[0] || *end || text[strspn(text, "0123456789.")] ? -1 : seconds;
+	return !value->len || *end || strspn(value->str, "0123456789.") < value->len ? -1 : seconds;
 }
 
 __u64 query_ttl_ms(double seconds)
@@ -41,33 +47,33 @@ __u64 query_ttl_ms(double seconds)
 	       llround(seconds * 1000) : 0;
 }
 
-static bool take_ttl(struct query *q, const char *text)
+static bool take_ttl(struct query *q, const GString *value)
 {
-	q->ttl_ms = query_ttl_ms(seconds_of(text));
+	q->ttl_ms = query_ttl_ms(seconds_of(value));
 	return q->ttl_ms;
 }
 
-static bool take_wait(struct query *q, const char *text)
+static bool take_wait(struct query *q, const GString *value)
 {
-	q->wait = seconds_of(text);
+	q->wait = seconds_of(value);
 	return q->wait >= 0;
 }
 
-static bool take_nothing(struct query *q, const char *text)
+static bool take_nothing(struct query *q, const GString *value)
 {
-	return !text[0];
+	return !value->len;
 }
 
 /* These are the known parameters. One without a @take function ignores its value. */
 static const struct param {
 	const char *name;
 	unsigned int bit;
-	bool (*take)(struct query *q, const char *text);
+	bool (*take)(struct query *q, const GString *value);
 	const char *expected;
 } params[] = {
 	{ "token", QUERY_TOKEN, NULL, NULL },
 	{ "sync", QUERY_SYNC, NULL, NULL },
-	{ "prefix", QUERY_PREFIX, take_key, ENCODED },
+	{ "prefix", QUERY_PREFIX, take_prefix, ENCODED },
 	{ "after", QUERY_AFTER, take_version, "a version" },
 	{ "ttl", QUERY_TTL, take_ttl, QUERY_TTL_RANGE },
 	{ "wait", QUERY_WAIT, take_wait, "a number of seconds" },
@@ -88,18 +94,22 @@ const char *query_name(unsigned int set)
 
 static char *take_param(struct query *q, char *text)
 {
-	const char *name = strsep(&text, "=");
+	g_autoptr(GString) value = NULL;
+	const char *encoded = strsep(&text, "=");
+	g_autofree char *name = param_decode_text(encoded, strlen(encoded));
 	const struct param *p = params;
 
 	while (p->name && strcmp(p->name, name))
 		p++;
 	if (!p->name)
 		return g_strdup_printf("unknown parameter \"%s\"; in a key, write \"&\" as %%26",
-				       name);
+				       encoded);
 	if (q->given & p->bit)
 		return g_strdup_printf("the parameter \"%s\" is given twice", name);
 	q->given |= p->bit;
-	if (p->take && !p->take(q, text ?: ""))
+
+	value = param_decode(text ?: "", text ? strlen(text) : 0);
+	if (p->take && (!value || !p->take(q, value)))
 		return g_strdup_printf("the parameter \"%s\" must be %s", name, p->expected);
 	return NULL;
 }
