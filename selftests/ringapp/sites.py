@@ -143,7 +143,8 @@ def test_proxies_and_via(w):
                                 f"{path} trusted-proxies 2001:db8::/32,10.77.0.128/25,192.0.2.1")
     process.prints("is at http")
     chains = {"": rig.HERE, "192.0.2.7": "192.0.2.7", "::2, 2001:db8::1": "::2",
-              "192.0.2.6, 192.0.2.7, 192.0.2.1": "192.0.2.7", "192.0.2.7, junk": rig.HERE}
+              "192.0.2.6, 192.0.2.7, 192.0.2.1": "192.0.2.7", "192.0.2.7, junk": rig.HERE,
+              "192.0.2.8:4711, 192.0.2.1:80": "192.0.2.8", "[::3]:4711, [2001:db8::1]": "::3"}
     for chain in chains:
         headers = seen(rig.Client(w.one.addr, port), "GET", "/", {
             "Host": "a", "X-Forwarded-Proto": "https", "X-Forwarded-For": chain})[1]
@@ -152,6 +153,16 @@ def test_proxies_and_via(w):
     equal([line.split()[0] for line in path.read_text().splitlines()], list(chains.values()))
     for wrong in ("proxy.example", "10.0.0.0/33", "10.0.0.1,"):
         assert "trusted-proxies" in w.guests[0].run(f"ringapp fleet trusted-proxies {wrong}", 2)
+
+
+def test_only_a_proxy_may_name_the_client(w):
+    claims = {"Forwarded": "for=192.0.2.7", "X-Real-IP": "192.0.2.7", "Client_IP": "192.0.2.7",
+              "Forwarded-Mail": "kept"}
+    trusting = w.guests[0].gateway(f"fleet open trusted-proxies {rig.HERE}")
+    for gateway, kept in ((w.one, set()), (trusting, {"Forwarded", "X-Real-IP"})):
+        headers = seen(gateway, "GET", "/fleet/shop/", claims)[1]
+        equal(set(claims) & set(headers), kept | {"Forwarded-Mail"})
+    trusting.process.stop()
 
 
 def test_host_of_the_health_check(w):

@@ -11,15 +11,31 @@ struct copy {
 	bool trusted;		/* the client may be a reverse proxy, so its X-Forwarded-* stay */
 };
 
-/* Does @name start with "X-Forwarded-"? "_" counts as "-", since CGI servers treat them alike. */
+/* Returns what follows @start in @name, or NULL. "_" counts as "-", as it does in CGI servers. */
+static const char *skip_start(const char *name, const char *start)
+{
+	for (; *start; start++, name++)
+		if (g_ascii_tolower(*name == '_' ? '-' : *name) != g_ascii_tolower(*start))
+			return NULL;
+	return name;
+}
+
+/* Is this a header with which a reverse proxy describes its client? Frameworks believe those. */
 static bool is_forwarded(const char *name)
 {
-	const char *at;
+	static const char *const others[] = {
+		"Forwarded", "Forwarded-For", "X-Forwarded", "X-Real-IP", "X-Client-IP",
+		"Client-IP", NULL
+	};
+	const char *const *other, *rest;
 
-	for (at = FORWARDED; *at; at++, name++)
-		if (g_ascii_tolower(*name == '_' ? '-' : *name) != g_ascii_tolower(*at))
-			return false;
-	return true;
+	for (other = others; *other; other++) {
+		rest = skip_start(name, *other);
+		if (rest && !*rest)
+			return true;
+	}
+
+	return skip_start(name, FORWARDED);
 }
 
 static bool is_ours(const struct copy *c, const struct message_field *f)

@@ -76,6 +76,18 @@ bool proxies_include(const GArray *networks, const struct addr *a)
 	return addr_is_loopback(a);
 }
 
+/* Some proxies, such as IIS, write "ADDR:PORT" or "[ADDR]:PORT". Returns ADDR, within @text. */
+static char *without_port(char *text)
+{
+	char *end = strchr(text, *text == '[' ? ']' : ':');
+
+	if (!end || (*end == ':' && strchr(end + 1, ':')))
+		return text;
+
+	*end = '\0';
+	return text + (*text == '[');
+}
+
 /* Each proxy appends its client. Whatever precedes the first untrusted one may be forged. */
 struct addr proxies_find_client(const GArray *networks, struct addr client, char *chain)
 {
@@ -83,7 +95,7 @@ struct addr proxies_find_client(const GArray *networks, struct addr client, char
 
 	while (comma && proxies_include(networks, &client)) {
 		comma = strrchr(chain, ',');
-		if (!read_address(&client, g_strstrip(comma ? comma + 1 : chain)))
+		if (!read_address(&client, without_port(g_strstrip(comma ? comma + 1 : chain))))
 			break;
 		if (comma)
 			*comma = '\0';
