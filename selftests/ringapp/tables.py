@@ -111,6 +111,33 @@ def test_parameters_as_libraries_encode_them(w):
     put(w.one, "form/ttl&ttl=9%00", "v", status=400)
 
 
+def test_a_quiet_stream_resumes(w):
+    def watch(gateway, name, last=None):
+        return gateway.events(f"{TABLE}&sync&prefix=quiet/{name}", last)
+
+    w.two.get(TABLE + "&sync&prefix=quiet/")
+    for name in ("same", "written", "deleted"):
+        put(w.one, f"quiet/{name}", "v")
+    connected = watch(w.one, "same")
+    start = str(connected.json("table")["version"])
+    put(w.one, "quiet/written", "w", status=204)
+    w.one.ask("DELETE", TABLE + "/quiet/deleted", status=204)
+    for _ in range(200):
+        put(w.one, "noise", "v" * 100000, status=None)
+    w.one.ask("DELETE", TABLE + "/noise", status=204)
+
+    for name in ("written", "deleted"):
+        watch(w.one, name, start).json("missed")
+    resumed = [watch(gateway, "same", start) for gateway in (w.one, w.two)]
+    for events in resumed:
+        events.json("resumed")
+    line = next(line for line in connected.response if line.startswith(b"id: "))
+    assert int(line.split()[1]) > int(start)
+    put(w.one, "quiet/same", "w", status=204)
+    for events in (connected, *resumed):
+        equal(contents(events.json("change")), [("quiet/same", "w")])
+
+
 def test_a_stream_resumes(w):
     """Without a keeper, a gateway knows only the changes since it opened the table."""
     watch = TABLE + "&prefix=r/"

@@ -108,6 +108,7 @@ void replica_flush(struct replica *r)
 
 	while (left--) {
 		c = g_async_queue_pop(r->changes);
+		quiet_note_change(&r->deletions, c);
 		notify_watchers(r, c);
 		ended = c->what == DMRING_TABLE_EV_ENDED;
 		free_change(c);
@@ -149,6 +150,7 @@ static void release(void *arg)
 	dmring_table_close(r->table);
 	ev_async_stop(EV_DEFAULT, &r->changed);
 	g_async_queue_unref(r->changes);
+	quiet_forget(&r->deletions);
 	g_free(r->name);
 }
 

@@ -9,6 +9,7 @@
 #include "table.h"
 
 #define UNREAD_MAX	(1024 * 1024)	/* bytes of unread changes per client */
+#define SKIPPED_MAX	(64 * 1024)	/* bytes of other prefixes' changes between two IDs */
 
 struct table_stream {
 	struct sse sse;
@@ -19,6 +20,7 @@ struct table_stream {
 	GString *prefix;
 	__u64 version;		/* the client's version; 0 if it needs a snapshot */
 	size_t listed;
+	size_t skipped;		/* bytes of other prefixes' changes since the last ID */
 };
 
 /* Sends @data as an event with the stream's version, and frees @data. */
@@ -28,6 +30,21 @@ static void send_version(struct table_stream *s, const char *type, struct json_o
 
 	field_set_number(data, "version", s->version);
 	sse_send(&s->sse, type, id, data);
+	s->skipped = 0;
+}
+
+/* Keeps the ID of a client with a quiet prefix recent. An ID without data is not an event. */
+static void skip_change(struct table_stream *s, const struct change *c)
+{
+	size_t i;
+
+	for (i = 0; i < c->entries.count; i++)
+		s->skipped += c->entries.at[i].key_len + c->entries.at[i].len;
+	if (s->skipped < SKIPPED_MAX || s->sse.queued || s->sse.closing)
+		return;
+
+	g_string_append_printf(sse_queue(&s->sse), "id: %llu\n\n", s->version);
+	s->skipped = 0;
 }
 
 /* Tells the client that it may miss changes. It gets a snapshot once the replica can be read. */
@@ -80,6 +97,8 @@ static bool send_change(struct table_stream *s, const struct change *c)
 	json_object_object_add(data, "entries", list);
 	if (json_object_array_length(list))
 		send_version(s, "change", json_object_get(data));
+	else
+		skip_change(s, c);
 	json_object_put(data);
 	return !s->sse.queued || s->sse.queued->len <= UNREAD_MAX;
 }
@@ -105,10 +124,12 @@ static void on_change(struct replica_watcher *w, const struct change *c)
 static void resume(struct table_stream *s)
 {
 	int err = replica_replay(s->t.replica, s->prefix, s->version, UNREAD_MAX, &s->watcher);
+	g_autofree char *why = err ? g_strdup(member_strerror(err)) : NULL;
 
-	if (err) {
-		send_gap(s, "missed", err == -E2BIG ? "cannot resume the watch: too many changes" :
-			 member_strerror(err));
+	if (err == -E2BIG) {
+		send_gap(s, "missed", "cannot resume the watch: too many changes");
+	} else if (err && !quiet_since(s->t.replica, s->prefix, s->version)) {
+		send_gap(s, "missed", why);
 	} else if (s->version) {
 		s->version = MAX(s->version, s->t.version);
 		send_version(s, "resumed", json_object_new_object());

@@ -21,11 +21,20 @@ struct change {
 	char *why;		/* the error message of DMRING_TABLE_EV_STALE */
 };
 
+/* The keys that were deleted after version @since and up to version @until, oldest first */
+struct deletions {
+	GQueue list;
+	size_t bytes;
+	__u64 since;
+	__u64 until;
+};
+
 struct replica {
 	char *name;
 	struct dmring_table *table;	/* invariant; usable by any thread */
 	struct member member;	/* attached only to learn whether the host has a quorum */
 	GQueue watchers;
+	struct deletions deletions;
 	struct change *pending;	/* the incomplete change; the table's thread owns it */
 	GAsyncQueue *changes;		/* carries changes from the table's thread to the loop */
 	struct ev_async changed;
@@ -58,10 +67,19 @@ void replica_flush(struct replica *r);
 /*
  * Passes the changes of @prefix after @version to @w alone. @w may later get some of them again as
  * a watcher. Passes none, and returns -E2BIG, if they exceed @max bytes. Other errors are the
- * library's.
+ * library's. With a @max of 0, @w may be NULL.
  */
 int replica_replay(struct replica *r, const GString *prefix, __u64 version, size_t max,
 		   struct replica_watcher *w);
+
+/* quiet.c: The proof that a prefix has not changed since a version */
+
+/* Call this for each change of the replica, in order. */
+void quiet_note_change(struct deletions *all, const struct change *c);
+void quiet_forget(struct deletions *all);
+
+/* Returns true if it is certain that no key with @prefix has changed after @version. */
+bool quiet_since(struct replica *r, const GString *prefix, __u64 version);
 
 /* transaction.c: Transactions for clients. Whatever may block runs in a worker thread. */
 
