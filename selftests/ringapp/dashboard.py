@@ -87,6 +87,31 @@ def test_services(w):
 
 
 @in_browser
+def test_equal_names_long_events_and_earlier_rates(w):
+    name = "a-host-from-the-same-image"
+    rig.ring("twins", w.guests)
+    named = f"unshare --uts sh -c 'hostname {name}; exec \"$@\"' sh"
+    gateway = w.guests[0].gateway("twins open", before=named)
+    shop = w.guests[1].start(f"{named} ringapp twins offer shop at {w.app.url}")
+    gateway.sees("shop")
+    gateway.get("/twins/shop/")
+
+    page = Page(gateway.url)
+    says(page, "#plots", "requests/s\npeak 1")
+    says(page, "#hosts", f"1\t{name} #1 (this host)\tup", f"2\t{name} #2\tup")
+    says(page, "#services", f"shop\tserving\t{name} #2")
+    w.guests[1].run("ringctl ring del twins")
+    says(page, "#events", f"A link to {name} #2 went down")
+    for width in (1280, 1000):
+        page.screenshot(rig.OUT / f"twins-{width}.png", width)
+        equal(page.run("""return [...document.querySelectorAll("section")]
+            .filter(s => s.scrollWidth > s.clientWidth).map(s => s.innerText)"""), [])
+    page.close()
+    rig.together(rig.Process.stop, [shop, gateway.process])
+    w.guests[0].run("ringctl ring del twins")
+
+
+@in_browser
 def test_sites(w):
     """A wildcard has no name to link to."""
     gateway = w.guests[0].gateway("fleet open site '*.example.com=shop' site shop.example.org=shop "

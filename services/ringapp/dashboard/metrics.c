@@ -258,7 +258,7 @@ static void add_messages(GString *to)
 {
 	single(to, "ringapp_messages_total", counters_all.messages, "Messages read");
 	single(to, "ringapp_bytes_total", counters_all.bytes, "Payload bytes read");
-	single(to, "ringapp_message_rate", counters_message_rate(),
+	single(to, "ringapp_message_rate", counters_of_second(1).messages,
 	       "Messages read in the last second");
 	single(to, "ringapp_posted_total", counters_all.posted, "Messages sent for clients");
 	single(to, "ringapp_missed_total", counters_all.missed, "Gaps reported to clients");

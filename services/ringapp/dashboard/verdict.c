@@ -17,6 +17,36 @@ static const struct facts *facts;	/* the argument of the running verdict_of() */
  * Hosts
  */
 
+static unsigned int count_named(struct json_object *o, const char *name)
+{
+	struct json_object *host;
+	unsigned int count = 0;
+
+	report_for_each(host, o, "hosts")
+		count += !strcmp(field_text(host, "name"), name);
+	return count;
+}
+
+/* Hosts from one image often have the same name. Their node IDs then tell them apart. */
+static void number_twins(struct json_object *o)
+{
+	g_autoptr(GPtrArray) twins = g_ptr_array_new();
+	struct json_object *host;
+	char *name;
+
+	report_for_each(host, o, "hosts")
+		if (*field_text(host, "name") && count_named(o, field_text(host, "name")) > 1)
+			g_ptr_array_add(twins, host);
+
+	while (twins->len) {
+		host = g_ptr_array_steal_index_fast(twins, 0);
+		name = g_strdup_printf("%s #%llu", field_text(host, "name"),
+				       field_number(host, "node"));
+		field_set_text(host, "name", name);
+		g_free(name);
+	}
+}
+
 /* Gives each host without a name from dmring.conf the name that the host has reported itself. */
 static void add_names(struct json_object *o)
 {
@@ -28,6 +58,7 @@ static void add_names(struct json_object *o)
 		if (json_object_is_type(host, json_type_object) && !*field_text(host, "name"))
 			field_set_text(host, "name", field_text(facts->names, node));
 	}
+	number_twins(o);
 }
 
 static int recall_ringd(const char *ring, struct json_object **response, char **why)

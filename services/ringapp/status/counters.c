@@ -5,11 +5,17 @@
 struct counters counters_all;
 const double counters_wait_bounds[WAIT_BUCKETS] = { 0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 30 };
 
-static struct {
-	__u64 second;
-	__u64 current;
-	__u64 last;
-} rate;
+static struct counters_second recent[COUNTERS_SECONDS + 1];
+
+static struct counters_second *second_at(unsigned int ago)
+{
+	__u64 time = (__u64)ev_now(EV_DEFAULT) - ago;
+	struct counters_second *s = &recent[time % G_N_ELEMENTS(recent)];
+
+	if (s->time != time)
+		*s = (struct counters_second){ .time = time };
+	return s;
+}
 
 void counters_add_wait(double seconds)
 {
@@ -19,29 +25,20 @@ void counters_add_wait(double seconds)
 		counters_all.waits[i] += seconds <= counters_wait_bounds[i];
 	counters_all.waits_count++;
 	counters_all.waits_sum += seconds;
-}
-
-static void advance_second(void)
-{
-	__u64 second = ev_now(EV_DEFAULT);
-
-	if (second == rate.second)
-		return;
-	rate.last = second == rate.second + 1 ? rate.current : 0;
-	rate.current = 0;
-	rate.second = second;
+	second_at(0)->requests++;
 }
 
 void counters_add_message(size_t len)
 {
-	advance_second();
-	rate.current++;
+	struct counters_second *s = second_at(0);
+
+	s->messages++;
+	s->bytes += len;
 	counters_all.messages++;
 	counters_all.bytes += len;
 }
 
-__u64 counters_message_rate(void)
+struct counters_second counters_of_second(unsigned int ago)
 {
-	advance_second();
-	return rate.last;
+	return *second_at(ago);
 }

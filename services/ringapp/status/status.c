@@ -213,6 +213,31 @@ static struct json_object *sites(void)
 	return list;
 }
 
+/* Lists the counter at @offset of struct counters_second for each recent second, oldest first. */
+static void add_rate(struct json_object *to, const char *name, size_t offset)
+{
+	struct json_object *list = json_object_new_array();
+	unsigned int ago;
+
+	for (ago = COUNTERS_SECONDS; ago; ago--) {
+		struct counters_second second = counters_of_second(ago);
+		__u64 count = G_STRUCT_MEMBER(__u64, &second, offset);
+
+		json_object_array_add(list, json_object_new_uint64(count));
+	}
+	json_object_object_add(to, name, list);
+}
+
+static struct json_object *rates(void)
+{
+	struct json_object *o = json_object_new_object();
+
+	add_rate(o, "requests", offsetof(struct counters_second, requests));
+	add_rate(o, "messages", offsetof(struct counters_second, messages));
+	add_rate(o, "bytes", offsetof(struct counters_second, bytes));
+	return o;
+}
+
 static struct json_object *gateway(void)
 {
 	struct json_object *o = json_object_new_object();
@@ -223,6 +248,7 @@ static struct json_object *gateway(void)
 	field_set_number(o, "requests", counters_all.waits_count);
 	field_set_number(o, "streams", counters_all.streams);
 	json_object_object_add(o, "sites", sites());
+	json_object_object_add(o, "rates", rates());
 	return o;
 }
 

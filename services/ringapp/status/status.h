@@ -81,8 +81,18 @@ extern const double counters_wait_bounds[WAIT_BUCKETS];
 void counters_add_wait(double seconds);
 void counters_add_message(size_t len);
 
-/* Returns the number of messages that were read in the last full second. */
-__u64 counters_message_rate(void);
+#define COUNTERS_SECONDS	120
+
+/* What was counted in the second that began at @time, a Unix time */
+struct counters_second {
+	__u64 time;
+	__u64 requests;
+	__u64 messages;
+	__u64 bytes;
+};
+
+/* @ago is 1 for the last full second, and at most COUNTERS_SECONDS. */
+struct counters_second counters_of_second(unsigned int ago);
 
 /* history.c: What this gateway remembers about the services that it has called */
 

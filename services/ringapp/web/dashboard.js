@@ -5,12 +5,10 @@
 
 const PERIOD_MS = 1000;
 const TIMEOUT_MS = 10000;
-const PLOT_S = 120;
 const ROWS_MAX = 200;
 const LOOP_RESTARTS = 3;
 const RADIUS = 96;
 const OUTSIDE_X = 190;
-const RATES = ["requests", "messages", "bytes"];
 /** The states in a manager's status, by their numbers */
 const MANAGER_STATES = ["", "starting", "serving", "down", "restarting", "stopping"];
 /** The colours of the states of the ring, hosts, services and instances. Others are a warning. */
@@ -22,10 +20,6 @@ const TONES = {
 };
 
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
-/** @type {Row[]} Rate samples with their times */
-let rates = [];
-/** @type {Map<number, Row>} The last counters by gateway pid; gateways may share an address */
-const counters = new Map();
 /** @type {Map<number, Row>} Reports from the other hosts, by node ID */
 const reports = new Map();
 /** @type {Map<number, Row>} The names and states of the hosts, by node ID */
@@ -70,6 +64,18 @@ function badge(state) {
  */
 function count(n, noun) {
 	return `${n} ${noun}${n === 1 ? "" : "s"}`;
+}
+
+/**
+ * The first label of the host's name, or the node ID if another host has that label too
+ * @param {Row} host
+ */
+function shortName({ node, name }) {
+	/** @type {(text: string) => string} */
+	const label = text => text.split(/\.| #/)[0];
+
+	return [...known.values()].some(other => other.node !== node && label(other.name) === label(name)) ?
+		`#${node}` : label(name);
 }
 
 /** @param {number} node */
@@ -144,7 +150,7 @@ function drawLink(from, to) {
  */
 function drawHost(host, at, r) {
 	const note = r < 30 || host.state === "up" ? "" : host.state;
-	const short = r < 30 ? `${host.node}` : host.name.split(".")[0];
+	const short = r < 30 ? `${host.node}` : shortName(host);
 	/** @type {(text: string, most: number) => number} */
 	const fit = (text, most) => Math.min(most, 2.7 * r / text.length);
 
@@ -232,6 +238,7 @@ function showHosts(ring, peers, services) {
 	drawRing(ring, hosts.map(withProblem));
 	showLinks(ring, hosts.filter(host => host.in_view));
 	showTable("hosts", hosts.map(host => ({
+		ID: host.node,
 		host: html("span", {}, host.name, html("span", { class: "dim" }, host.self ? " (this host)" : "")),
 		state: badge(withProblem(host).state),
 		services: services.filter(service => service.hosts.includes(host.node)).length,
@@ -297,27 +304,15 @@ function statusRow({ node, member, state, progress, text }) {
 	};
 }
 
-/** @param {Row} gateway */
-function recordRates(gateway) {
-	const time = performance.now() / 1000, last = counters.get(gateway.pid);
-
-	counters.set(gateway.pid, { ...gateway, time });
-	rates = rates.filter(point => point.time > time - PLOT_S);
-	if (last)
-		rates.push({ time, ...Object.fromEntries(RATES.map(name =>
-			[name, Math.max(gateway[name] - last[name], 0) / (time - last.time)])) });
-}
-
-/** @param {string} name */
-function plot(name) {
-	const last = rates[rates.length - 1];
-	const peak = Math.max(0, ...rates.map(point => point[name]));
-	const points = rates.map(point => `${point.time - last.time},${-point[name] / (peak || 1)}`);
+/** @param {[string, number[]]} rate - its name, and its value in each second */
+function plot([name, values]) {
+	const last = values.length - 1, peak = Math.max(...values);
+	const points = values.map((value, i) => `${i},${-value / (peak || 1)}`);
 
 	return html("figure", {},
-		html("figcaption", {}, `${compact.format(last?.[name] ?? 0)} ${name}/s`,
+		html("figcaption", {}, `${compact.format(values[last])} ${name}/s`,
 			html("span", { class: "dim" }, `peak ${compact.format(peak)}`)),
-		svg("svg", { viewBox: `${-PLOT_S} -1.05 ${PLOT_S} 1.07`, preserveAspectRatio: "none" },
+		svg("svg", { viewBox: `0 -1.05 ${last} 1.07`, preserveAspectRatio: "none" },
 			svg("polyline", { points: points.join(" ") })));
 }
 
@@ -407,8 +402,7 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health }
 	showHealth(health);
 	showServices(ring.name, health.services, gateway.sites ?? []);
 	showHosts(ring, hosts, health.services);
-	recordRates(gateway);
-	byId("plots").replaceChildren(...RATES.map(plot));
+	byId("plots").replaceChildren(...Object.entries(gateway.rates ?? {}).map(plot));
 	showTable("status", status.map(statusRow));
 	showTable("events", eventRows(events));
 	showTable("members", members.map((/** @type {Row} */ m) =>
