@@ -137,7 +137,7 @@ def test_other_commands(w):
                     ["client", "setname", "n"]):
         equal(client.call(*command), "OK")
     assert b"\r\nloading:0\r\n" in client.call("INFO")
-    for command in (["GET", "k"], ["CLIENT", "KILL"], ["PUBSUB", "X"], [b"\r\n+OK\xff"]):
+    for command in (["GET", "k"], ["CLIENT", "PAUSE"], ["PUBSUB", "X"], [b"\r\n+OK\xff"]):
         client.fails("only publish/subscribe is supported", *command)
     for command in (["PUBLISH", "a"], ["SUBSCRIBE"], ["PUBSUB", "NUMPAT", "x"], ["PING", 1, 2]):
         client.fails("wrong number of arguments", *command)
@@ -265,3 +265,26 @@ def test_command_line(w):
     gateway = guest.gateway("redis open")
     assert "ring redis is at http" in gateway.process.output()
     gateway.process.stop()
+
+
+def test_client_list_and_kill(w):
+    def listed(*words):
+        return [dict(field.split("=") for field in line.split())
+                for line in admin.call("CLIENT", *words).decode().splitlines()]
+
+    server = w.guests[0].redis()
+    reader, other, admin = server.subscriber("a", "b"), server.subscriber("c"), server.connect()
+    first, second = listed("LIST", "TYPE", "pubsub")
+    equal([first[name] for name in ("addr", "cmd", "sub", "flags")],
+          ["%s:%d" % reader.sock.getsockname(), "subscribe", "2", "P"])
+    equal(int(listed("INFO")[0]["id"]), admin.call("CLIENT", "ID"))
+    equal([len(listed("LIST", *words)) for words in ([], ["ID", first["id"], 99])], [3, 1])
+    for wrong in (["ID", "x"], ["TYPE", "x"], ["USER", "x"], ["TYPE", "pubsub", "ID"]):
+        admin.fails("syntax error", "CLIENT", "KILL", *wrong)
+
+    equal((admin.call("CLIENT", "KILL", "ID", first["id"]), reader.read()), (1, CLOSED))
+    admin.fails("No such client", "CLIENT", "KILL", first["addr"])
+    equal((admin.call("CLIENT", "KILL", second["addr"]), other.read()), ("OK", CLOSED))
+    equal(admin.call("CLIENT", "KILL", "TYPE", "normal"), 0)
+    equal((admin.call("CLIENT", "KILL", "SKIPME", "no"), admin.read()), (1, CLOSED))
+    server.process.stop()

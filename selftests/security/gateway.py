@@ -465,6 +465,17 @@ def test_redis_follows_the_mode():
     assert "every local user" in redis_gateway(ring, "", ("127.0.0.1", 6379)).process.output()
 
 
+def test_redis_users_manage_only_their_connections():
+    server = redis_gateway(new_ring("0666"), "check-clients", ("127.0.0.1", next(numbers)))
+    with acting_as(MEMBER):
+        member = server.subscriber("a")
+    with acting_as(STRANGER):
+        stranger = server.connect()
+    equal([stranger.call("CLIENT", verb, "TYPE", "pubsub") for verb in ("LIST", "KILL")], [b"", 0])
+    equal(server.connect().call("CLIENT", "KILL", "TYPE", "pubsub"), 1)
+    equal(member.read(), resp.CLOSED)
+
+
 def test_redis_of_a_manager_admits_only_its_user():
     server = redis_gateway(new_ring("0666"), "-- sleep 1000", ("127.0.0.1", next(numbers)))
     equal(set(redis_rights(server, STRANGER).split()), {"NOAUTH"})

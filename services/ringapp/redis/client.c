@@ -263,6 +263,7 @@ struct client *client_new(int fd, const struct client_ops *ops)
 	connection_open(&c->conn, fd, &conn_ops);
 	c->ops = ops;
 	c->id = ++ids;
+	c->connected = now();
 	c->error_code = "ERR";
 	c->user.at_open_port = ringapp_opts.redis.is_open;
 	c->authorized = rights_need_no_token(&c->user, fd);

@@ -138,6 +138,8 @@ struct client {
 	const struct client_ops *ops;
 	__u64 id;
 	char *name;			/* or NULL */
+	double connected;
+	const char *last_command;	/* its name; or NULL */
 	bool resp3;
 	bool authorized;		/* the client has sent the gateway's token, or needs none */
 	struct peer_user user;

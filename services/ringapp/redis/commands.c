@@ -33,6 +33,9 @@ static const struct command client_commands[] = {
 	{ "setname", 1, 1, .run = session_set_name },
 	{ "setinfo", 2, 2, .run = session_set_info },
 	{ "reply", 1, 1, AT_ONCE, .run = session_set_reply },
+	{ "list", 0, MANY, .run = client_list_show },
+	{ "info", 0, 0, .run = client_list_show_self },
+	{ "kill", 1, MANY, .run = client_list_kill },
 	{ }
 };
 
@@ -126,6 +129,8 @@ static const struct command *accept_command(struct client *c, struct resp_words 
 
 	if (!cmd || !is_allowed(c, cmd))
 		return NULL;
+
+	c->last_command = cmd->name;
 	return cmd->subcommands ? look_up(c, cmd->subcommands, words) : cmd;
 }
 

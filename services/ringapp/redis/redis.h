@@ -109,6 +109,12 @@ void session_set_name(struct client *c, struct resp_words args);
 void session_set_info(struct client *c, struct resp_words args);
 void session_set_reply(struct client *c, struct resp_words args);
 
+/* client-list.c: CLIENT LIST, CLIENT INFO and CLIENT KILL */
+
+void client_list_show(struct client *c, struct resp_words args);
+void client_list_show_self(struct client *c, struct resp_words args);
+void client_list_kill(struct client *c, struct resp_words args);
+
 /*
  * channels.c: The subscriptions of Redis clients
  *

@@ -217,7 +217,7 @@ void session_set_name(struct client *c, struct resp_words args)
 		reply_ok(c);
 }
 
-/* Redis shows the library's name only in CLIENT LIST and CLIENT INFO, which do not exist here. */
+/* Libraries announce their name and version when they connect. The gateway keeps neither. */
 void session_set_info(struct client *c, struct resp_words args)
 {
 	reply_ok(c);
