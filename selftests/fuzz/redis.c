@@ -12,6 +12,7 @@
  * Covers: services/ringapp/redis/[a-r]*.c services/ringapp/redis/session.c
  * Covers: services/ringapp/redis/subscribe.c services/ringapp/redis/transaction.c
  * Links: services/ringapp/util/topic-map.c services/ringapp/util/random.c
+ * Links: services/ringapp/util/journal.c
  * Links: services/ringapp/status/counters.c services/ringapp/protocol/service-name.c
  * Links: services/ringapp/auth/rights.c common/util/[a-z]*.c common/text/[a-z]*.c
  */

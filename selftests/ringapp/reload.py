@@ -7,6 +7,7 @@ import subprocess
 import threading
 
 import mock
+import resp
 import rig
 from ktap import TIMEOUT, equal, has, note, until
 
@@ -90,6 +91,36 @@ def test_reloads_of_a_sidecar(w):
     for path, status in (("/job", 0), ("/raw/", 1), ("/job", 0)):
         reload(f"{words} {path}", status)
         equal(visit(), cookie)
+    gateway.process.stop()
+
+
+def test_publish_counts_across_reloads(w):
+    def counts():
+        return [publisher.call("PUBLISH", "news", "m") for publisher in publishers]
+
+    server = resp.Server((w.guests[0].addr, next(rig.numbers)))
+    words = "redis %s:%d" % server.address
+    gateway, reload = start_master(w.guests[0], words)
+    gateway.process.prints("is at redis")
+    publishers, subscribers = [], []
+    for name, verb in (("news", "subscribe"), ("n*s", "psubscribe"), ("news", "subscribe")):
+        publishers.append(server.connect())
+        subscribers.append(server.subscriber(name, "n*x", verb=verb))
+        equal(counts(), [len(subscribers)] * len(publishers))
+        reload(words)
+        until(lambda: w.guests[0].run(f"ss -Hltnp sport {server.address[1]}").count("pid=") == 2,
+              "the old worker to close the port")
+
+    # These make the first worker rewrite its journal several times.
+    for n in range(100):
+        for verb in ("SUBSCRIBE", "UNSUBSCRIBE"):
+            publishers[0].call(verb, f"{n:1000}")
+        equal(counts(), [3] * 3)
+    subscribers.pop().close()
+    until(lambda: counts() == [2] * 3)
+    w.guests[0].run(f"kill -KILL $(pgrep -oP {gateway.process.pid})")
+    del publishers[0]
+    until(lambda: counts() == [1] * 2)
     gateway.process.stop()
 
 

@@ -20,9 +20,10 @@
 #include "common/util/linger.h"
 #include "monitor/monitor.h"
 #include "socket/listen.h"
+#include "util/util.h"
 #include "master.h"
 
-#define WORKERS_MAX	64		/* each holds locked memory */
+#define WORKERS_MAX	JOURNALS_MAX	/* each holds locked memory */
 #define OPTIONS_MAX	(128 << 10)	/* bytes */
 #define READ_TIMEOUT_S	5
 #define START_TIMEOUT_S	30
@@ -30,6 +31,7 @@
 struct worker {
 	pid_t pid;
 	int channel;
+	unsigned int journal;
 };
 
 static struct {
@@ -119,6 +121,19 @@ static int await_worker(const struct worker *w)
 	return exit_status_of(status) ?: STATUS_FAILED;
 }
 
+static unsigned int find_free_journal(void)
+{
+	bool is_used[WORKERS_MAX] = { };
+	unsigned int i;
+
+	for (i = 0; i < master.count; i++)
+		is_used[master.workers[i].journal] = true;
+
+	for (i = 0; is_used[i]; i++)
+		;
+	return i;
+}
+
 static int start_worker(struct worker *w)
 {
 	int pair[2];
@@ -127,7 +142,10 @@ static int start_worker(struct worker *w)
 		return log_err("cannot create a channel to a worker process: %m");
 	ringapp_opts.is_reload = master.current;
 	ringapp_opts.instance = master.instance;
-	*w = (struct worker){ fork(), pair[0] };
+	*w = (struct worker){ .channel = pair[0], .journal = find_free_journal() };
+	journal_assign(w->journal);
+
+	w->pid = fork();
 	if (!w->pid) {
 		close(pair[0]);
 		run_worker(pair[1]);
@@ -278,6 +296,7 @@ static void forget(pid_t pid)
 	for (w = master.workers; w < master.workers + master.count; w++) {
 		if (w->pid == pid) {
 			close(w->channel);
+			journal_clear(w->journal);
 			*w = master.workers[--master.count];
 			return;
 		}
@@ -352,7 +371,7 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 	master.work = work;
 	master.instance = arc4random();
 	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
-		 open_control(path) ?: apply(g_strdupv(argv));
+		 open_control(path) ?: journal_setup() ?: apply(g_strdupv(argv));
 	if (status)
 		return status;
 	sd_notify_send("READY=1");

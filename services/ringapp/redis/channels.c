@@ -147,6 +147,7 @@ static void link_subscription(struct client *c, struct channel *ch)
 	c->weight += weight_of(&ch->key);
 	total += weight_of(&ch->key);
 	g_tree_insert(c->subscriptions, ch, s);
+	other_workers_note(ch);
 }
 
 /* The client's tree calls this for each subscription that it loses. */
@@ -160,6 +161,7 @@ static void free_subscription(void *subscription)
 	c->counts[ch->key.kind]--;
 	c->weight -= weight_of(&ch->key);
 	total -= weight_of(&ch->key);
+	other_workers_note(ch);
 	if (!ch->subscriptions.length)
 		retire(ch);
 	g_free(s);
@@ -190,6 +192,7 @@ void channels_remove(struct client *c, const struct topic_key *key)
 void channels_remove_all(struct client *c)
 {
 	g_clear_pointer(&c->subscriptions, g_tree_unref);
+	other_workers_flush();
 }
 
 unsigned int channels_in_use(enum channel_kind kind)
@@ -224,13 +227,8 @@ const struct channel *channels_after(const struct topic_key *key)
 static const struct channel *matching(struct topic_link *link, const struct delivery *d)
 {
 	const struct channel *ch = container_of(link, struct channel, link);
-	const struct topic_key *want = &ch->key, *got = &d->channel;
 
-	if (want->kind == CHANNEL_PATTERN)
-		return got->kind == CHANNEL_EXACT &&
-		       glob_matches(want->name, want->len, got->name, got->len) ? ch : NULL;
-	return want->kind == got->kind && want->len == got->len &&
-	       !memcmp(want->name, got->name, got->len) ? ch : NULL;
+	return name_matches(&ch->key, &d->channel) ? ch : NULL;
 }
 
 static void count_channel(struct topic_link *link, void *delivery)
@@ -248,7 +246,7 @@ unsigned int channels_count_receivers(const struct topic_key *channel)
 	struct topic_key topic = name_to_topic(channel, buf);
 
 	topic_map_each(&by_topic, topic.name, topic.len, count_channel, &d);
-	return d.receivers;
+	return d.receivers + other_workers_count(channel, &topic);
 }
 
 /* Returns the message in RESP, in a buffer that the next call reuses. */

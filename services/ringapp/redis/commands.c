@@ -159,6 +159,12 @@ static void execute(struct client *c, struct resp_words words)
 		cmd->run_kind(c, args, cmd->kind);
 }
 
+static void done(struct client *c)
+{
+	other_workers_flush();
+	publish_submit(c);
+}
+
 static void closed(struct client *c)
 {
 	publish_forget(c);
@@ -166,5 +172,5 @@ static void closed(struct client *c)
 }
 
 const struct client_ops commands_ops = {
-	.execute = execute, .done = publish_submit, .closed = closed,
+	.execute = execute, .done = done, .closed = closed,
 };

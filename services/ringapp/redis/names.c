@@ -87,3 +87,13 @@ struct topic_key name_from_topic(const char *topic, size_t len, struct resp_stri
 	payload->len -= whole - head;
 	return (struct topic_key){ name, whole, t.kind };
 }
+
+bool name_matches(const struct topic_key *want, const struct topic_key *got)
+{
+	if (want->kind == CHANNEL_PATTERN)
+		return got->kind == CHANNEL_EXACT &&
+		       glob_matches(want->name, want->len, got->name, got->len);
+
+	return want->kind == got->kind && want->len == got->len &&
+	       !memcmp(want->name, got->name, got->len);
+}

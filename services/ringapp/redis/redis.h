@@ -49,6 +49,9 @@ size_t name_head_len(const struct topic_key *key);
 /* Returns a message's channel, valid until the next call, and removes its rest from @payload. */
 struct topic_key name_from_topic(const char *topic, size_t len, struct resp_string *payload);
 
+/* Does a subscription to the channel or pattern @want receive the messages of the channel @got? */
+bool name_matches(const struct topic_key *want, const struct topic_key *got);
+
 /* transaction.c: MULTI, EXEC and DISCARD */
 
 void transaction_begin(struct client *c, struct resp_words args);
@@ -165,6 +168,15 @@ unsigned int channels_count_receivers(const struct topic_key *channel);
 
 /* Returns the number of channels or patterns that have a subscriber in this gateway. */
 unsigned int channels_in_use(enum channel_kind kind);
+
+/* other-workers.c: The subscribers of the gateway's other worker processes, after a reload */
+
+/* The number of subscribers of @ch has changed. The other workers see that after the flush. */
+void other_workers_note(const struct channel *ch);
+void other_workers_flush(void);
+
+/* Returns how often they would deliver a message on @channel, which travels as @topic. */
+unsigned int other_workers_count(const struct topic_key *channel, const struct topic_key *topic);
 
 /*
  * census-query.c: The queries with which gateways count each other's subscriptions. No I/O.

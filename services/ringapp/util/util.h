@@ -13,6 +13,30 @@
 /* Extends @crc, which is 0 at the start, with @data. Only the main thread may call this. */
 __u32 crc32_update(__u32 crc, const void *data, size_t len);
 
+/* journal.c: The state that the worker processes of one master show to each other */
+
+#define JOURNALS_MAX	64
+
+/* For the master: creates the journals, and returns an exit status. */
+int journal_setup(void);
+
+/* For the master: gives a journal to the next child, and empties it after that child's exit. */
+void journal_assign(unsigned int number);
+void journal_clear(unsigned int number);
+
+/* Returns the number of journals. It is 0 without a master; call nothing below then. */
+unsigned int journal_count(void);
+
+/* These write this worker's journal, which must stay below 2 GiB. The first returns its size. */
+size_t journal_append(const GString *data);
+void journal_replace(const GString *data);
+
+/*
+ * Returns what another worker has written after *@position, for the caller to free, or NULL.
+ * Advances *@position, which starts at 0. With *@is_replaced, all earlier data is void.
+ */
+GString *journal_read(unsigned int number, __u64 *position, bool *is_replaced);
+
 /* random.c: Random IDs */
 
 /* Returns an unpredictable number other than 0. Only ringapp's main thread may call this. */
