@@ -2,6 +2,7 @@
 """Reloads and restarts under load. "make check-install" has them under the real systemd."""
 
 import contextlib
+import fcntl
 import socket
 import subprocess
 import threading
@@ -152,28 +153,34 @@ def test_signals_reopen_the_log(w):
 
 
 class Supervisor:
-    """What the unit makes systemd do: it keeps the master's socket for the next master."""
+    """What the unit makes systemd do: it keeps the master's sockets for the next master."""
 
-    def __init__(self, guest):
+    def __init__(self, guest, more=""):
         self.guest, self.port = guest, next(rig.numbers)
         self.inbox = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        self.inbox.bind(f"{rig.OUT}/notify")
+        self.inbox.bind(f"{rig.OUT}/notify-{self.port}")
         self.inbox.settimeout(TIMEOUT)
-        self.start([])
+        self.start([], more)
 
     def receive(self, word):
         """Returns the descriptors of the next message that has the word."""
         messages = (socket.recv_fds(self.inbox, 1000, 1) for _ in range(100))
         return next(fds for text, fds, *_ in messages if word in text)
 
-    def start(self, fds):
+    def start(self, fds, more):
+        high = [fcntl.fcntl(fd, fcntl.F_DUPFD, 100) for fd in fds]
         self.master = subprocess.Popen(self.guest.command(
-            f"NOTIFY_SOCKET={rig.OUT}/notify LISTEN_PID=$$ LISTEN_FDS={len(fds)} exec ringapp "
-            f"--master {MASTER} fleet open listen {self.guest.addr}:{self.port} grace 1 "
-            f">>{rig.OUT}/master.log 2>&1 " + "".join(f"3<&{fd}" for fd in fds)), pass_fds=fds)
-        for fd in fds:
+            f"NOTIFY_SOCKET={self.inbox.getsockname()} LISTEN_PID=$$ LISTEN_FDS={len(fds)} "
+            f"exec ringapp --master {MASTER} fleet open listen {self.guest.addr}:{self.port} "
+            f"grace 1 {more} >>{rig.OUT}/master.log 2>&1 " +
+            " ".join(f"{n}<&{fd}" for n, fd in enumerate(high, 3))), pass_fds=high)
+        for fd in fds + high:
             socket.close(fd)
         self.receive(b"READY=1")
+
+    def restart(self, more="", sockets=1):
+        self.stop("WINCH", "TERM")
+        self.start([self.receive(b"FDSTORE=1")[0] for _ in range(sockets)], more)
 
     def stop(self, *signals):
         self.guest.run("; ".join(f"kill -{name} {self.master.pid}" for name in signals))
@@ -192,8 +199,31 @@ def test_restarts(w):
     unit = Supervisor(w.guests[0])
     with under_load(rig.Client(unit.guest.addr, unit.port)):
         for _ in range(10):
-            unit.stop("WINCH", "TERM")
-            unit.start(unit.receive(b"FDSTORE=1"))
+            unit.restart()
         outlast_grace(unit.guest)
     unit.stop("TERM")
     until(lambda: not unit.guest.run(f"ss -Hltn sport {unit.port}"), "the port to close")
+
+
+def test_a_port_moves_to_and_from_a_wildcard(w):
+    def forward(addr):
+        return f"forward {addr}:{port} to raw"
+
+    def move_with(change):
+        for addr, shown in (("0.0.0.0",) * 2, (guest.addr,) * 2, ("[::]", "*"), ("0.0.0.0",) * 2):
+            change(forward(addr))
+            until(lambda: guest.run(f"ss -Hltn sport {port}").split()[3::5] == [f"{shown}:{port}"])
+            rig.Client(guest.addr, port).get("/port", text=str(w.app.port))
+        has(guest.run(f"ringapp fleet open {forward(addr)}", 1), "already in use")
+
+    guest, port = w.guests[0], next(rig.numbers)
+    sidecar = w.guests[1].start(f"ringapp fleet offer raw at tcp://{rig.HERE}:{w.app.port}")
+    w.one.sees("raw")
+    gateway, reload = start_master(guest, forward("127.0.0.1"))
+    reload(f"{forward('0.0.0.0')} {forward('127.0.0.1')}", 1)
+    move_with(reload)
+    gateway.process.stop()
+    unit = Supervisor(guest, forward("127.0.0.1"))
+    move_with(lambda words: unit.restart(words, 2))
+    unit.stop("TERM")
+    sidecar.stop()

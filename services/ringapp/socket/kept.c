@@ -13,11 +13,11 @@
 #define FIRST_INHERITED	3	/* see sd_listen_fds(3) */
 #define STORE_NAME	"listener"
 
-/* @is_used: by the current worker. @is_wanted: by the options that are being applied */
 struct kept {
 	int fd;
-	bool is_used;
-	bool is_wanted;
+	bool is_used;		/* by the current worker */
+	bool is_wanted;		/* by the options that are being applied */
+	bool overlaps;		/* it has SO_REUSEPORT only until kept_settle() */
 };
 
 static struct kept all[2 * (FORWARDS_MAX + 2)];
@@ -71,25 +71,89 @@ int kept_inherit(void)
 	return fd - 1;
 }
 
+static void set_reuse_port(const struct kept *k, int on)
+{
+	if (setsockopt(k->fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)))
+		log_err("cannot set SO_REUSEPORT on a listening socket: %m");
+}
+
+static bool reuses_port(const struct kept *k)
+{
+	socklen_t len = sizeof(int);
+	int on;
+
+	return !getsockopt(k->fd, SOL_SOCKET, SO_REUSEPORT, &on, &len) && on;
+}
+
+static bool has_port_of(const struct kept *k, const struct endpoint *at)
+{
+	struct addr bound = { .len = sizeof(bound.v6) };
+
+	return at->addr.len && !getsockname(k->fd, &bound.any, &bound.len) &&
+	       bound.any.sa_family != AF_UNIX && addr_port(&bound) == addr_port(&at->addr);
+}
+
+static bool is_forwarded(const struct kept *k)
+{
+	unsigned int i;
+
+	for (i = 0; i < ringapp_opts.forward_count; i++)
+		if (is_bound_to(k->fd, &ringapp_opts.forwards[i].at))
+			return true;
+	return false;
+}
+
+/*
+ * A wildcard address conflicts with every other address on its port. A socket that is about to be
+ * given up must stay open until its successor listens, so both share the port for that time.
+ * Returns true if @at has such a predecessor.
+ */
+static bool overlap_predecessors(const struct endpoint *at)
+{
+	bool found = false;
+	struct kept *k;
+
+	for (k = all; k < end; k++) {
+		if (k->is_wanted || !has_port_of(k, at) || is_forwarded(k))
+			continue;
+
+		k->overlaps |= !reuses_port(k);
+		set_reuse_port(k, true);
+		found = true;
+	}
+	return found;
+}
+
+static int add_socket(const struct endpoint *at, bool exclusive)
+{
+	bool overlaps = overlap_predecessors(at);
+	int fd = bind_endpoint(at, exclusive && !overlaps);
+
+	if (fd < 0)
+		return STATUS_FAILED;
+
+	*end++ = (struct kept){ .fd = fd, .is_wanted = true, .overlaps = exclusive && overlaps };
+	return STATUS_OK;
+}
+
 static int want(const struct endpoint *at, bool exclusive)
 {
 	struct kept *k;
-	int fd;
 
 	if (!at->name || bind_is_ephemeral(at))
 		return STATUS_OK;
 	/* The file of a Unix socket may be gone, as in systemd's private /tmp after a restart. */
 	if (!at->addr.len && find(at) && access(at->name, F_OK))
 		close(kept_take(at));
+
 	k = find(at);
-	if (k && k->is_wanted)
+	if (!k)
+		return add_socket(at, exclusive);
+	if (k->is_wanted)
 		return log_err("cannot listen on %s: it is given twice", at->name);
-	fd = k ? k->fd : bind_endpoint(at, exclusive);
-	if (k)
-		k->is_wanted = true;
-	else if (fd >= 0)
-		*end++ = (struct kept){ .fd = fd, .is_wanted = true };
-	return fd < 0 ? STATUS_FAILED : STATUS_OK;
+
+	k->is_wanted = true;
+	return STATUS_OK;
 }
 
 int kept_want_all(void)
@@ -116,6 +180,8 @@ void kept_settle(bool applied)
 	struct kept *k, *to = all;
 
 	for (k = all; k < end; k++) {
+		if (k->overlaps)
+			set_reuse_port(k, false);
 		if (applied ? k->is_wanted : k->is_used)
 			*to++ = (struct kept){ .fd = k->fd, .is_used = true };
 		else
