@@ -10,7 +10,8 @@ static void record_change(const char *key, const struct entry *old, const struct
 {
 	const char *value = new ? json_text(new->value) : "deleted";
 
-	if (!g_str_has_prefix(key, KEY_STATE) && !g_str_has_prefix(key, KEY_ALERT))
+	if (!g_str_has_prefix(key, KEY_STATE) && !g_str_has_prefix(key, KEY_ALERT) &&
+	    !g_str_has_prefix(key, KEY_PREVIOUS))
 		g_queue_push_tail(&changes, g_strjoin(" ", key, value, NULL));
 }
 

@@ -161,6 +161,96 @@ TEST(rolling_update)
 	ASSERT_EQ(load(1), 4);
 }
 
+/* Rolls back, and returns the "dir" of the definition that then applies, or "none". */
+static const char *roll_back(const char *name)
+{
+	struct definition *d = definition_previous(&mock.model, name);
+	struct batch *b;
+
+	if (!d)
+		return "none";
+
+	b = mock_begin();
+	definition_store(d, b);
+	mock_commit(b);
+	definition_free(d);
+	return model_revision(&mock.model, name, model_function(&mock.model, name)->revision)->dir;
+}
+
+TEST(rollback_restores_the_whole_definition)
+{
+	struct batch *b;
+
+	mock_reset(3);
+	mock_define("a count 3 dir /1 -- x");
+	mock_settle();
+	ASSERT_STREQ("none", roll_back("a"));
+	mock_define("a count 2 hosts 1,2 dir /2 -- x");
+	mock_settle();
+
+	/* Neither a repetition nor a restart is a new definition. */
+	mock_define("a count 2 hosts 1,2 dir /2 -- x");
+	b = mock_begin();
+	definition_restart("a", 7, b);
+	mock_commit(b);
+	mock_settle();
+
+	ASSERT_STREQ("/1", roll_back("a"));
+	mock_settle();
+	ASSERT_EQ(load(3), 1);
+	ASSERT_STREQ("/2", roll_back("a"));
+
+	mock_put(KEY_FUNCTION "a", NULL);
+	mock_settle();
+	ASSERT_EQ(count_entries(KEY_PREVIOUS, 0), 0);
+}
+
+TEST(rollback_skips_what_never_worked)
+{
+	mock_reset(3);
+	mock_define("a count 3 dir /1 -- x");
+	mock_settle();
+	mock_define("a count 3 dir /2 version 1 -- x");
+	mock_settle();
+	mock_define("a count 3 dir /3 -- x");
+	ASSERT_EQ(mock_supervise(), 1);
+
+	ASSERT_STREQ("/1", roll_back("a"));
+	ASSERT_EQ(mock_settle(), 1);
+	ASSERT_STREQ("", mock_alert("a"));
+	ASSERT_STREQ("none", roll_back("a"));
+}
+
+TEST(rollback_after_a_change_by_an_older_release)
+{
+	mock_reset(1);
+	mock_define("a dir /1 -- x");
+	mock_define("a dir /2 -- x");
+	mock_put(KEY_REVISION "a/0", "{'command':['x'],'dir':'/3'}");
+	mock_put(KEY_FUNCTION "a", "{'count':1,'revision':'0'}");
+	ASSERT_STREQ("none", roll_back("a"));
+}
+
+TEST(rollback_of_files_that_exceed_a_batch)
+{
+	char text[3 * REVISION_MAX];
+	int n;
+
+	mock_reset(1);
+	for (n = 1; n <= 2; n++) {
+		g_snprintf(text, sizeof(text),
+			   "run r a dir /%d -- x%08000d\nrun r b dir /%d -- x%08000d", n, 0, n, 0);
+		ASSERT_NULL(mock_write_file("a.conf", text));
+		mock_set_host(1, true);
+		mock_settle();
+	}
+
+	ASSERT_STREQ("/1", roll_back("a"));
+	ASSERT_STREQ("/1", roll_back("b"));
+	ASSERT_EQ(mock_settle(), 2);
+	mock_write_file("a.conf", NULL);
+}
+
 TEST(stopped_stays_stopped)
 {
 	struct batch *b;
@@ -435,7 +525,8 @@ TEST(verbs_are_reserved)
 
 	for (v = verbs_run; v->name; v++) {
 		g_snprintf(line, sizeof(line), "run r %s -- x", v->name);
-		assert_contains(mock_write_file("a.conf", line), "it is a verb");
+		if (strcmp(v->name, "rollback"))
+			assert_contains(mock_write_file("a.conf", line), "it is a verb");
 	}
 	mock_write_file("a.conf", NULL);
 }

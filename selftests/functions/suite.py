@@ -86,6 +86,22 @@ def test_rolling_update_under_load():
     remove("shop")
 
 
+def test_rollback_verb():
+    """The function has the name of the verb, and nearly the largest definition."""
+    def define(word):
+        one.run(f"rollback count 2 hosts 1,{'x' * 1000} alert /{'x' * 1000} {QUICK} "
+                f"env PAD={'x' * 8000} -- sleep {word}")
+        one.wait()
+
+    define(7007)
+    has(two.run("rollback rollback", 1), "no previous definition")
+    define(7008)
+    two.run("rollback rollback")
+    two.wait()
+    equal([len(pids(f"-fx 'sleep {word}'")) for word in (7007, 7008)], [2, 0])
+    remove("rollback")
+
+
 def test_options_of_offers():
     """The worker speaks HTTP, which a forwarded port passes on like any other protocol."""
     at = f"{QUICK} env ANSWER=yes at %s://127.0.0.1:{{port}} {WORKER}"

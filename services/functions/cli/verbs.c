@@ -2,7 +2,7 @@
 /*
  * The commands of ringctl-run. Dispatch, help and completion come from the tables at the end.
  *
- * The name of a new "run" verb must also be added to reserved_names in model/definition.c.
+ * A function may already have the name of a new "run" verb; see run_rollback().
  */
 #include "common/cli/verb.h"
 #include "common/client/shutdown.h"
@@ -133,6 +133,38 @@ static int run_restart(struct args *w)
 	return parse_function(w) ?: args_end(w) ?: session_commit(&session, write_restart, NULL);
 }
 
+static int write_rollback(struct session *s, struct batch *b, void *arg)
+{
+	struct definition *d = definition_previous(b->model, s->function);
+	int status;
+
+	if (!d)
+		return log_err("cannot roll back function \"%s\": %s", s->function,
+			       "no previous definition is stored; define the function again");
+
+	status = write_definition(s, b, d);
+	definition_free(d);
+	return status;
+}
+
+/* With "-- COMMAND", this defines a function named "rollback", as earlier releases did. */
+static int run_rollback(struct args *w)
+{
+	int i;
+
+	for (i = 1; i < w->argc; i++) {
+		if (strcmp(w->argv[i], "--"))
+			continue;
+
+		/* verb_run() has copied the ring's name over the verb. */
+		*w->argv-- = (char *)"rollback";
+		w->argc++;
+		return run_define(w);
+	}
+
+	return parse_function(w) ?: args_end(w) ?: session_commit(&session, write_rollback, NULL);
+}
+
 static int write_del(struct session *s, struct batch *b, void *arg)
 {
 	if (*model_function(b->model, s->function)->file)
@@ -228,6 +260,9 @@ const struct verb verbs_run[] = {
 	VERB("restart", "FUNCTION", run_restart,
 	     .help = "Replace the instances one at a time, or start a stopped function.",
 	     .example = "ringctl run fleet restart worker"),
+	VERB("rollback", "FUNCTION", run_rollback,
+	     .help = "Return to the previous definition, with a rolling update.",
+	     .example = "ringctl run fleet rollback worker"),
 	VERB("del", "FUNCTION", run_del,
 	     .help = "Stop the instances, and delete the definition.",
 	     .example = "ringctl run fleet del worker"),

@@ -4,8 +4,9 @@
 
 #include "model.h"
 
-#define BATCH_FULL	14000	/* bytes; the last write may exceed this by REVISION_MAX */
+#define BATCH_FULL	14000	/* bytes; the last write may exceed this by one definition */
 #define WRITE_OVERHEAD	20	/* bytes for a write and its condition, without the key */
+#define ROOM_MARGIN	1000	/* bytes for the keys and the overhead of a few writes */
 
 int batch_begin(struct batch *b, struct model *m)
 {
@@ -26,6 +27,11 @@ static int stop_at_first(const struct dmring_entry *e, void *arg)
 void batch_depend(struct batch *b, const char *prefix)
 {
 	dmring_txn_each(b->txn, prefix, strlen(prefix), stop_at_first, NULL);
+}
+
+bool batch_has_room(const struct batch *b, size_t bytes)
+{
+	return b->bytes + bytes + ROOM_MARGIN < BATCH_FULL;
 }
 
 static void write_entry(struct batch *b, enum write_mode mode, const char *key,

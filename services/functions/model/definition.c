@@ -9,7 +9,7 @@
 #define DURATION_MAX_MS	86400000
 #define URL_PATTERN	"^((https?://|unix:).|tcp://[^/?#@]+:([0-9]+|\\{port\\})/?$)"
 
-/* The verbs of "ringctl run", which cannot be function names */
+/* The verbs of "ringctl run", which cannot be function names. "rollback" was a name first. */
 static const char *const reserved_names[] = {
 	"show", "hosts", "wait", "stop", "restart", "del", "rebalance", "help", NULL
 };
@@ -257,6 +257,16 @@ struct definition *definition_parse(struct args *w)
 	return d;
 }
 
+struct definition *definition_previous(const struct model *m, const char *name)
+{
+	struct definition *d = g_new0(struct definition, 1);
+
+	d->name = g_strdup(name);
+	if (!previous_load(d, m))
+		g_clear_pointer(&d, definition_free);
+	return d;
+}
+
 void definition_free(void *definition)
 {
 	struct definition *d = definition;
@@ -279,23 +289,6 @@ char *definition_check_agents(const struct definition *d, const struct model *m)
 	return NULL;
 }
 
-/* Repeating a definition after "restart" must not start another rolling update. */
-static bool equal_but_for_generation(const struct revision *stored, const struct revision *new)
-{
-	struct json_object *json;
-	struct revision plain;
-	bool equal;
-
-	if (!stored)
-		return false;
-	plain = *stored;
-	plain.generation = 0;
-	json = record_encode(schema_revision, &plain);
-	equal = json_object_equal(json, new->json);
-	json_object_put(json);
-	return equal;
-}
-
 /* A rollback must neither revive a stopped revision, nor give one address to several instances. */
 static bool may_roll_back(const struct definition *d, const struct function_spec *old,
 			  const struct model *m)
@@ -310,10 +303,14 @@ void definition_store(const struct definition *d, struct batch *b)
 	const struct function_spec *old = model_function(b->model, d->name);
 	struct function_spec spec = d->function;
 
+	/* These writes belong together. An empty batch has room for them. */
+	if (!batch_has_room(b, strlen(json_text(d->revision.json)) + strlen(json_text(spec.json))))
+		return;
+
 	if (revision_format(&d->revision) > FORMAT_BASE)
 		batch_require_format(b, revision_format(&d->revision));
-	if (old && equal_but_for_generation(model_revision(b->model, d->name, old->revision),
-					    &d->revision))
+	/* Repeating a definition after "restart" must not start another rolling update. */
+	if (old && revision_is_same(model_revision(b->model, d->name, old->revision), &d->revision))
 		spec.revision = old->revision;
 	else
 		batch_put(b, json_object_get(d->revision.json), KEY_REVISION "%s/%s", d->name,
@@ -323,6 +320,7 @@ void definition_store(const struct definition *d, struct batch *b)
 	if (old && !*spec.file)
 		spec.file = old->file;
 	batch_swap_function(b, d->name, &spec);
+	previous_store(d, b);
 }
 
 void definition_stop(const char *name, struct batch *b)

@@ -29,6 +29,7 @@ struct entry {
 		struct table_format format;
 		struct function_spec function;
 		struct revision revision;
+		struct previous previous;
 		struct placement placement;
 		struct host_info host;
 		struct instance_status status;
@@ -107,6 +108,9 @@ int batch_begin(struct batch *b, struct model *m);
 
 /* Makes the commit fail if an entry with @prefix has changed since batch_begin(). */
 void batch_depend(struct batch *b, const char *prefix);
+
+/* Whether a further write is accepted after a few others whose values have @bytes in all */
+bool batch_has_room(const struct batch *b, size_t bytes);
 
 enum write_mode { WRITE_PUT, WRITE_LEASE, WRITE_SWAP };
 

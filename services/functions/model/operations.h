@@ -29,6 +29,9 @@ const struct arg_spec *definition_options(void);
 struct definition *definition_parse(struct args *w);
 void definition_free(void *definition);
 
+/* The previous definition of the existing function @name, for definition_free(); or NULL */
+struct definition *definition_previous(const struct model *m, const char *name);
+
 /* The format of a message, with a node ID and a host name */
 #define AGENT_TOO_OLD \
 	"the agent of host %u (%s) is too old; upgrade dmring there, and restart ringd-functions"
@@ -47,6 +50,16 @@ void definition_stop(const char *name, struct batch *b);
  * @generation must be new and not 0: it gives the copy its own hash.
  */
 void definition_restart(const char *name, __u64 generation, struct batch *b);
+
+/*
+ * previous.c: The previous definition of a function, to which "ringctl run RING rollback" returns
+ */
+
+/* Keeps the definition that @d replaces in this batch. */
+void previous_store(const struct definition *d, struct batch *b);
+
+/* Completes @d, which has only its name. Returns false if there is no previous definition. */
+bool previous_load(struct definition *d, const struct model *m);
 
 /*
  * addresses.c: The rules for floating addresses that concern more than one definition

@@ -71,6 +71,12 @@ const struct record_field schema_revision[] = {
 	{ }
 };
 
+const struct record_field schema_previous[] = {
+	RECORD_FIELD(previous, definition),
+	RECORD_FIELD(previous, successor),
+	{ }
+};
+
 const struct record_field schema_format[] = {
 	RECORD_FIELD(table_format, version),
 	{ }
@@ -135,6 +141,7 @@ const struct record_field *schema_of_key(const char *key)
 		{ KEY_FORMAT, schema_format },
 		{ KEY_FUNCTION, schema_function },
 		{ KEY_REVISION, schema_revision },
+		{ KEY_PREVIOUS, schema_previous },
 		{ KEY_INSTANCE, schema_placement },
 		{ KEY_HOST, schema_host },
 		{ KEY_STATE, schema_status },
@@ -148,4 +155,28 @@ const struct record_field *schema_of_key(const char *key)
 		if (g_str_has_prefix(key, kinds[i].prefix))
 			return kinds[i].fields;
 	return NULL;
+}
+
+struct json_object *revision_without_generation(const struct revision *r)
+{
+	struct revision plain = *r;
+
+	plain.generation = 0;
+	return record_encode(schema_revision, &plain);
+}
+
+bool revision_is_same(const struct revision *a, const struct revision *b)
+{
+	struct json_object *left, *right;
+	bool same;
+
+	if (!a || !b)
+		return false;
+
+	left = revision_without_generation(a);
+	right = revision_without_generation(b);
+	same = json_object_equal(left, right);
+	json_object_put(left);
+	json_object_put(right);
+	return same;
 }

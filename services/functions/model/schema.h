@@ -100,6 +100,7 @@ void record_refresh(const struct record_field *fields, void *record);
 #define KEY_FORMAT	"format"	/*			struct table_format */
 #define KEY_FUNCTION	"function/"	/* NAME			struct function_spec */
 #define KEY_REVISION	"revision/"	/* NAME/HASH		struct revision */
+#define KEY_PREVIOUS	"previous/"	/* NAME			struct previous */
 #define KEY_INSTANCE	"instance/"	/* NAME/NUMBER		struct placement */
 #define KEY_HOST	"host/"		/* NODE			struct host_info */
 #define KEY_STATE	"state/"	/* NODE/NAME/NUMBER	struct instance_status */
@@ -177,6 +178,19 @@ struct revision {
 	__u64 grace;
 	struct json_object *env;
 	__u64 generation;
+};
+
+/**
+ * struct previous - the definition that "rollback" returns to
+ * @definition: array of a function_spec and its revision. Older supervisors would delete a
+ *              KEY_REVISION entry, and it would keep the table's format high
+ * @successor: hash of the revision that has replaced it, without "generation". An older release
+ *             changes a function without updating this entry, which then does not apply
+ */
+struct previous {
+	struct json_object *json;
+	struct json_object *definition;
+	const char *successor;
 };
 
 /**
@@ -258,7 +272,7 @@ struct rebalance {
 
 extern const struct record_field schema_format[], schema_function[], schema_revision[],
 	schema_placement[], schema_host[], schema_status[], schema_lock[], schema_alert[],
-	schema_rebalance[];
+	schema_rebalance[], schema_previous[];
 
 /* The descriptors for the value of @key, or NULL if it has no known fields */
 const struct record_field *schema_of_key(const char *key);
@@ -274,6 +288,12 @@ static inline const char *function_target(const struct function_spec *spec)
 {
 	return *spec->halted ? spec->stable : spec->revision;
 }
+
+/* A new JSON object with the revision as it was defined, before any "restart" */
+struct json_object *revision_without_generation(const struct revision *r);
+
+/* Whether both revisions exist, and differ at most by a "restart" */
+bool revision_is_same(const struct revision *a, const struct revision *b);
 
 /* The program's URL if its port is fixed, so that it fits only once on a host; otherwise NULL */
 static inline const char *revision_endpoint(const struct revision *r)

@@ -72,6 +72,7 @@ static bool has_instance(const struct function *f, const char *number)
 	return strtoul(number, NULL, 10) <= f->count;
 }
 
+/* Without @in_use, an entry stays as long as its function. */
 static void prune(const struct layout *l, struct batch *b, const char *prefix,
 		  bool (*in_use)(const struct function *f, const char *suffix))
 {
@@ -83,7 +84,7 @@ static void prune(const struct layout *l, struct batch *b, const char *prefix,
 	while ((e = model_next(l->model, prefix, e))) {
 		suffix = model_split_key(e->key, name);
 		f = layout_find(l, name);
-		if (!f || !in_use(f, suffix))
+		if (!f || (in_use && !in_use(f, suffix)))
 			batch_put(b, NULL, "%s", e->key);
 	}
 }
@@ -132,6 +133,7 @@ static void schedule(struct layout *l, struct batch *b, bool all_agents)
 		write_rebalance(rebalance, b, balanced);
 	prune(l, b, KEY_INSTANCE, has_instance);
 	prune(l, b, KEY_REVISION, uses_revision);
+	prune(l, b, KEY_PREVIOUS, NULL);
 }
 
 /*
