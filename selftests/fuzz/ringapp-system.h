@@ -185,19 +185,20 @@ int __wrap_kill(pid_t pid, int signo)
 		SIGTERM, SIGINT, SIGQUIT, SIGKILL, SIGHUP, SIGUSR1, SIGUSR2,
 	};
 
-	FUZZ_ASSERT(mock.running && pid == (signo == SIGKILL ? -PROGRAM_PID : PROGRAM_PID));
+	FUZZ_ASSERT(mock.running && abs(pid) == PROGRAM_PID);
 	FUZZ_ASSERT(signo > 0 && signo < NSIG && memchr(allowed, signo, sizeof(allowed)));
 	return 0;
 }
 
 pid_t __wrap_waitpid(pid_t pid, int *status, int options)
 {
-	pid = mock.exited && mock.running ? PROGRAM_PID : 0;
+	pid = mock.exited && mock.running ? PROGRAM_PID : -1;
 	mock.exited = false;
 	*status = SIGKILL;
 	return pid;
 }
 
+pid_t __wrap_getpgid(pid_t pid) { return pid; }
 bool __wrap_spawn_reset_priority(void) { return !fails(); }
 int __wrap_prctl(int option) { return 0; }
 int __wrap_signalfd(int fd, const sigset_t *set, int flags) { return world.device; }
@@ -288,6 +289,11 @@ gboolean __wrap_g_file_get_contents(const char *path, char **text, gsize *len, G
 	else
 		*text = process_stat(atoi(path + strlen("/proc/")));
 	return true;
+}
+
+char *__wrap_g_file_read_link(const char *path, GError **error)
+{
+	return g_strdup(G_STRINGIFY(MONITOR_PID));
 }
 
 GDir *__wrap_g_dir_open(const char *path, guint flags, GError **error)

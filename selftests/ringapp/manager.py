@@ -84,3 +84,21 @@ def test_program_that_never_answers(w):
     manager.prints("killed by signal 9", 2)
     assert "serving" not in manager.output()
     manager.stop()
+
+
+def test_children_of_a_wrapper_get_the_signal_and_time(w):
+    """The wrapper dies at once. The server cleans up until the test lets it finish."""
+    gate, server = rig.OUT / "gate", rig.OUT / "server"
+    server.write_text(f"""
+        trap 'echo got TERM; until rm {gate} 2>/dev/null; do sleep 0.1; done; echo saved; exit' TERM
+        echo server of $PPID
+        for second in $(seq 999); do sleep 1; done""")
+    for wrapper, signal in (("sh %s; :", "TERM"), ("setsid sh %s; :", "TERM"),
+                            ("sh %s & wait", "INT")):
+        manager = w.guests[1].start(f"ringapp fleet grace 100 -- sh -c '{wrapper % server}'")
+        manager.prints("server of")
+        manager.signal(signal)
+        manager.prints("got TERM")
+        is_gone(w.guests[1], re.search(r"server of (\d+)", manager.output())[1])
+        gate.touch()
+        equal((manager.number("status"), manager.output().count("saved")), (0, 1))

@@ -69,10 +69,13 @@ void program_raise_file_limit(void);
 /* Starts the command in a new session, with $DMRING_URL set to @url. It dies with the monitor. */
 int program_start(const char *url);
 
-/* Accepts only the signals that ringapp(1) lists. SIGKILL goes to the whole process group. */
+/* Accepts only the signals that ringapp(1) lists. Those that stop go to all its processes. */
 int program_signal(int signo);
 
-/* Reaps all children that have exited. Returns true, with *@status, if the program was one. */
+/*
+ * Reaps all children that have exited. Returns true, with *@status, if the program has ended.
+ * After a signal to stop, it ends with its last process.
+ */
 bool program_reap(int *status);
 
 /* Fails unless @uid is the effective user of one of the monitor's descendants. */

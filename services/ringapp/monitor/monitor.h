@@ -57,7 +57,7 @@ int monitor_connect(void);
 /* Starts the managed program. When it exits, the event loop passes its wait status to @exited. */
 int monitor_start_program(void (*exited)(int status));
 
-/* Signals the managed program. SIGKILL goes to the program's whole process group. */
+/* Signals the managed program. A signal that stops it goes to all its processes. */
 void monitor_signal_program(int signo);
 
 /* Is @uid the effective user of the program or of one of its descendants? */

@@ -14,6 +14,9 @@
 
 static struct rlimit files;
 static pid_t program;	/* 0 while it is not running */
+static int stop_signal;	/* the signal that has asked it to stop; or 0 */
+static bool is_reaped;	/* its first process has exited with @first_status; others may remain */
+static int first_status;
 
 void program_raise_file_limit(void)
 {
@@ -47,35 +50,9 @@ int program_start(const char *url)
 		.new_session = true, .reset_signals = true, .nofile = &files,
 	});
 	program = MAX(pid, 0);
+	stop_signal = 0;
+	is_reaped = false;
 	return program ? 0 : -errno;
-}
-
-int program_signal(int signo)
-{
-	if (signo != SIGTERM && signo != SIGINT && signo != SIGQUIT && signo != SIGKILL &&
-	    signo != SIGHUP && signo != SIGUSR1 && signo != SIGUSR2)
-		return -EPERM;
-	if (!program)
-		return -ESRCH;
-	return kill(signo == SIGKILL ? -program : program, signo) ? -errno : 0;
-}
-
-bool program_reap(int *status)
-{
-	bool exited = false;
-	int any_status;
-	pid_t pid;
-
-	while ((pid = waitpid(-1, &any_status, WNOHANG)) > 0) {
-		if (pid != program)
-			continue;
-		/* Kill the program's remaining processes, which would keep its port open. */
-		program_signal(SIGKILL);
-		program = 0;
-		*status = any_status;
-		exited = true;
-	}
-	return exited;
 }
 
 /* Returns 0 on failure. The file starts with "PID (NAME) STATE PARENT", and NAME may have ")". */
@@ -119,4 +96,80 @@ int program_runs_as(uid_t uid)
 		if (has_user(atoi(name), uid) && is_descendant(atoi(name)))
 			return 0;
 	return -ESRCH;
+}
+
+/* Returns NULL if /proc belongs to another PID namespace, whose IDs mean other processes here. */
+static GDir *open_own_proc(void)
+{
+	g_autofree char *self = g_file_read_link("/proc/self", NULL);
+
+	return self && atoi(self) == getpid() ? g_dir_open("/proc", 0, NULL) : NULL;
+}
+
+/*
+ * Signals each process of the program once. Wrappers such as "npm start" pass no signal on, and
+ * some put their child into a group of its own. The ID of an empty group may have been reused.
+ */
+static int signal_all(int signo)
+{
+	g_autoptr(GDir) dir = open_own_proc();
+	bool has_group = !is_reaped;
+	const char *name;
+
+	while (dir && (name = g_dir_read_name(dir))) {
+		if (!is_descendant(atoi(name)))
+			continue;
+
+		if (getpgid(atoi(name)) == program)
+			has_group = true;
+		else
+			kill(atoi(name), signo);
+	}
+
+	return has_group && kill(-program, signo) ? -errno : 0;
+}
+
+int program_signal(int signo)
+{
+	bool stops = signo == SIGTERM || signo == SIGINT || signo == SIGQUIT || signo == SIGKILL;
+
+	if (!stops && signo != SIGHUP && signo != SIGUSR1 && signo != SIGUSR2)
+		return -EPERM;
+	if (!program || (is_reaped && !stops))
+		return -ESRCH;
+	if (!stops)
+		return kill(program, signo) ? -errno : 0;
+
+	stop_signal = signo == SIGKILL ? 0 : signo;
+	return signal_all(signo);
+}
+
+/*
+ * After a crash, the remaining processes would keep the port open. After a stop signal they get
+ * their time, but a shell has made its background jobs ignore SIGINT and SIGQUIT.
+ */
+static void note_first_exit(int status)
+{
+	if (stop_signal != SIGTERM)
+		signal_all(stop_signal ? SIGTERM : SIGKILL);
+
+	is_reaped = true;
+	first_status = status;
+}
+
+bool program_reap(int *status)
+{
+	pid_t pid;
+
+	while ((pid = waitpid(-1, status, WNOHANG)) > 0)
+		if (pid == program && !is_reaped)
+			note_first_exit(*status);
+
+	/* waitpid() has returned 0 if a process remains. */
+	if (!program || !is_reaped || (stop_signal && !pid))
+		return false;
+
+	program = 0;
+	*status = first_status;
+	return true;
 }

@@ -174,7 +174,7 @@ void manager_start(void);
 /* Withdraws the service and disables restarts. This is the first step of a shutdown. */
 void manager_withdraw(void);
 
-/* Signals the program if it is running. SIGKILL goes to its whole process group. */
+/* Signals the program if it is running. A signal that stops it goes to all its processes. */
 void manager_signal(int signo);
 
 /* Returns 1 while the program is running. */
