@@ -7,6 +7,7 @@
  *
  * Covers: services/ringapp/relay/bypass.c services/ringapp/relay/pipe.c
  * Covers: services/ringapp/socket/splice.c
+ * Links: services/ringapp/protocol/http2.c
  * Links: services/ringapp/socket/[mtw]*.c services/ringapp/util/worker.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <signal.h>

@@ -246,27 +246,6 @@ def test_one_service_cannot_take_all_connections(w):
     gateway.process.stop()
 
 
-def shut_down_with(w, open_stream, has_ended):
-    """Waiting for "grace" would end with status 1."""
-    for stops_sidecar in (True, False):
-        sidecar = w.guests[1].start(f"ringapp fleet offer live at {w.app.url} grace 100")
-        gateway = w.guests[0].gateway("fleet open grace 100")
-        gateway.sees("live")
-        stream = open_stream(gateway, "live")
-        first, second = (sidecar, gateway.process)[::1 if stops_sidecar else -1]
-        first.stop()
-        assert has_ended(stream)
-        second.stop()
-
-
-def test_shutdown_with_an_event_stream(w):
-    shut_down_with(w, event_stream, lambda events: not is_cut_off(events))
-
-
-def test_shutdown_with_a_websocket(w):
-    shut_down_with(w, websocket, lambda stream: is_reset(stream[0]))
-
-
 def test_shutdown_with_unread_requests(w):
     sidecar = w.guests[1].start(f"ringapp fleet offer burst at {w.app.url} grace 100")
     w.one.sees("burst")
@@ -302,11 +281,11 @@ def test_host_is_cut_off(w):
 def test_many_applications_on_one_host(w):
     names = [f"app{i}" for i in range(200 if w.full else 25)]
     pids = w.guests[1].run(f"for name in {' '.join(names)}; do ringapp fleet offer $name "
-                           f"at {w.app.url} >/dev/null 2>&1 & echo $!; done").split()
+                           f"at {w.app.url} grace 0.2 >/dev/null 2>&1 & echo $!; done").split()
     until(lambda: set(names) <= {s["service"] for s in w.one.status()["services"]}, seconds=600)
     for name in names:
         equal(w.one.get(f"/fleet/{name}/big/200000"), b"".join(blocks(200000)))
     streams = [event_stream(w.one, name) for name in names]
     w.guests[1].run(f"kill {' '.join(pids)}")
-    assert not any(map(is_cut_off, streams))
+    assert all(map(is_cut_off, streams))
     until(lambda: not set(names) & {s["service"] for s in w.one.status()["services"]})

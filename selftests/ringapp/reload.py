@@ -11,6 +11,7 @@ import mock
 import resp
 import rig
 from ktap import TIMEOUT, equal, has, note, until
+from services import CHUNKED, is_cut_off, raw
 
 MASTER = "/run/master"
 SIZE = 30 << 20
@@ -55,7 +56,7 @@ def start_master(guest, more=""):
 
 
 def test_reloads(w):
-    gateway, reload = start_master(w.guests[0])
+    gateway, reload = start_master(w.guests[0], "idle 1000")
     with under_load(gateway), gateway.send(UPGRADE) as sock, sock.makefile("rb") as websocket:
         has(b"".join(iter(websocket.readline, b"\r\n")), b" 101 ")
         for n in range(100):
@@ -203,6 +204,18 @@ def test_restarts(w):
         outlast_grace(unit.guest)
     unit.stop("TERM")
     until(lambda: not unit.guest.run(f"ss -Hltn sport {unit.port}"), "the port to close")
+
+
+def test_stop_ends_the_workers_of_earlier_masters(w):
+    unit = Supervisor(w.guests[0])
+    downloads, workers = [], []
+    for _ in range(2):
+        downloads.append(rig.Client(unit.guest.addr, unit.port).open("GET", raw(CHUNKED, "never")))
+        workers.append(int(unit.guest.run(f"pgrep -P {unit.master.pid}")))
+        unit.restart()
+    unit.stop("TERM")
+    equal([unit.guest.run(f"cat /proc/{pid}/cmdline 2>/dev/null; :") for pid in workers], ["", ""])
+    equal([is_cut_off(download) for download in downloads], [True, True])
 
 
 def test_a_port_moves_to_and_from_a_wildcard(w):

@@ -24,6 +24,7 @@ import relays
 import rig
 import services
 import sites
+import stopping
 import syntax
 import tables
 import tickets
@@ -50,7 +51,7 @@ def test_graceful_shutdown(w):
 
 
 modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
-           tickets, metrics, dashboard]
+           tickets, metrics, dashboard, stopping]
 ktap.skip_all_without_users()
 tests = {name: test for name, test in ktap.select(*modules).items() if browser.is_wanted(test)}
 sys.exit(ktap.run(tests | ktap.find(), set_up()))

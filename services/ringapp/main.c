@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Start-up and graceful shutdown of ringapp, the gateway and sidecar */
+/* Start-up of ringapp, the gateway and sidecar */
 #include <malloc.h>
 #include <stdio.h>
 
@@ -19,125 +19,13 @@
 #include "status/status.h"
 #include "master.h"
 #include "routes.h"
+#include "stopping.h"
 
-#define SHUTDOWN_POLL_S	0.02
-#define HAND_OVER_S	3600	/* replaces a shorter "grace" once another master serves */
-#define EXIT_MARGIN_S	5
 #define HEAP_SPARE	(1024 << 10)
 
-static bool is_sidecar(void)
-{
-	return ringapp_opts.service || ringapp_opts.command;
-}
-
-static void withdraw(void)
-{
-	if (is_sidecar())
-		manager_withdraw();
-}
-
-static void retire(void)
-{
-	withdraw();
-	httpd_drain(false);
-	ports_stop();
-	redis_retire();
-}
-
-static unsigned int count_clients(void)
-{
-	return exchange_busy() + httpd_busy() + ports_busy() + tunnel_count() + redis_count();
-}
-
-static int stop_signal = SIGTERM;
-
-static void stop_program(void)
-{
-	manager_signal(stop_signal);
-}
-
-static void stop_gateway(void)
-{
-	manager_signal(SIGKILL);
-	httpd_drain(true);
-	ports_stop();
-	redis_stop();
-}
-
-/* Returns the number of busy clients. It ends new event streams, which keep-alive allows. */
-static unsigned int gateway_busy(void)
-{
-	sse_end_all("the gateway is shutting down");
-	forward_end_events();
-	return httpd_busy() + ports_busy() + tunnel_drain() + hub_is_sending(&call_hub);
-}
-
-/*
- * Shutdown runs these steps in order, and waits in each until busy() returns 0. The gateway stops
- * last, because the managed program may call other services while it shuts down. Only a worker that
- * a reload has replaced begins with the first step, which has no time limit.
- */
-static const struct step {
-	void (*begin)(void);
-	unsigned int (*busy)(void);
-	const char *what;
-} steps[] = {
-	{ retire, count_clients, NULL },
-	{ withdraw, exchange_drain, "requests to the application" },
-	{ stop_program, manager_busy, "the program to exit" },
-	{ stop_gateway, gateway_busy, "client requests" },
-	{ }
-};
-
-static struct {
-	const struct step *step;	/* NULL until shutdown begins */
-	double deadline;
-	int status;
-	struct ev_timer poll;
-} shutdown_state;
-
-static void begin_step(const struct step *step)
-{
-	shutdown_state.step = step;
-	shutdown_state.deadline = step == steps ? G_MAXDOUBLE : now() + ringapp_opts.grace;
-	/* Tell systemd to wait, because "grace" may be longer than the unit's stop timeout. */
-	sd_notify_send("EXTEND_TIMEOUT_USEC=%.0f", (ringapp_opts.grace + EXIT_MARGIN_S) * 1e6);
-	if (step->begin)
-		step->begin();
-	else
-		ev_break(EV_DEFAULT, EVBREAK_ALL);
-}
-
-static void on_shutdown_poll(struct ev_loop *loop, struct ev_timer *w, int events)
-{
-	bool busy = shutdown_state.step->busy();
-
-	if (busy && now() < shutdown_state.deadline)
-		return;
-	if (busy && shutdown_state.step->what)
-		shutdown_state.status = log_err("shutdown: stopped waiting for %s",
-						shutdown_state.step->what);
-	begin_step(shutdown_state.step + 1);
-}
-
-static void begin_shutdown(const struct step *step)
-{
-	sd_notify_send("STOPPING=1");
-	begin_step(step);
-	ev_timer_init(&shutdown_state.poll, on_shutdown_poll, SHUTDOWN_POLL_S, SHUTDOWN_POLL_S);
-	/* Poll only after reading the requests that arrived before the service was withdrawn. */
-	ev_set_priority(&shutdown_state.poll, EV_MINPRI);
-	ev_timer_start(EV_DEFAULT, &shutdown_state.poll);
-}
-
-/* The first signal starts the shutdown. Each further signal skips the rest of a step. */
 static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events)
 {
-	shutdown_state.deadline = 0;
-	if (shutdown_state.step)
-		return;
-	stop_signal = w->signum;
-	begin_shutdown(steps + 1);
+	stopping_take_signal(w->signum);
 }
 
 /* Without its master, a worker would be out of reach of the unit. */
@@ -149,12 +37,7 @@ static void on_order(struct ev_loop *loop, struct ev_io *w, int events)
 		order = 0;
 	if (order != ORDER_RETIRE)
 		ev_io_stop(loop, w);
-	if (order == ORDER_HAND_OVER)
-		ringapp_opts.grace = MAX(ringapp_opts.grace, HAND_OVER_S);
-	if (!shutdown_state.step)
-		begin_shutdown(order == ORDER_RETIRE ? steps : steps + 1);
-	else if (shutdown_state.step == steps && order != ORDER_RETIRE)
-		shutdown_state.deadline = 0;
+	stopping_take_order(order);
 }
 
 /* If the log cannot be reopened, the old file stays in use. */
@@ -246,7 +129,7 @@ static int start_roles(void)
 	}
 	start_gateways();
 	host_serve();
-	if (is_sidecar())
+	if (manager_is_wanted())
 		manager_start();
 	return STATUS_OK;
 }
@@ -285,7 +168,7 @@ static int run(int channel)
 		return STATUS_FAILED;
 	ev_run(EV_DEFAULT, 0);
 	access_log_flush();
-	return shutdown_state.status;
+	return stopping_status();
 }
 
 /* Returns --help or --version if one precedes the command, and otherwise the first argument. */

@@ -8,9 +8,14 @@
  * A reload forks a new worker, which inherits the sockets. Only when that one serves does the
  * previous one retire. For a restart, systemd keeps the sockets for the next master, and this
  * master exits without waiting for its workers. The master reads nothing from clients.
+ *
+ * The workers of all masters hold a shared lock on the file SOCKET.workers. The last master removes
+ * that file, which tells the workers of its predecessors to stop, and waits for the lock.
  */
+#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -27,6 +32,9 @@
 #define OPTIONS_MAX	(128 << 10)	/* bytes */
 #define READ_TIMEOUT_S	5
 #define START_TIMEOUT_S	30
+#define STOP_GRACES	4		/* a worker's shutdown takes less than so many "grace" */
+#define STOP_EXTRA_S	5
+#define STOP_POLL_US	20000
 
 struct worker {
 	pid_t pid;
@@ -39,6 +47,10 @@ static struct {
 	int control;		/* the socket for reloads; -1 during the shutdown */
 	int request;		/* the connection of the reload in progress; or -1 */
 	int signals;
+	char *lock_path;
+	int lock;		/* that file with its shared lock, which the workers inherit */
+	int last_lock;		/* the same file without the lock, once it is removed; or -1 */
+	double stop_deadline;
 	sigset_t old_mask;
 	char **argv;		/* the options of the current worker */
 	bool has_command;	/* they have a managed program */
@@ -48,7 +60,7 @@ static struct {
 	unsigned int count;
 	__u32 instance;		/* sticky sessions outlast reloads */
 	int status;
-} master = { .request = -1 };
+} master = { .request = -1, .last_lock = -1 };
 
 static int new_socket(struct sockaddr_un *at, const char *path)
 {
@@ -271,17 +283,61 @@ static bool is_restarting(void)
 	return !sigpending(&pending) && sigismember(&pending, SIGWINCH);
 }
 
+static int open_lock(const char *path)
+{
+	master.lock_path = g_strconcat(path, ".workers", NULL);
+	master.lock = open(master.lock_path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (master.lock < 0 || flock(master.lock, LOCK_SH | LOCK_NB))
+		return log_err("cannot lock %s: %m", master.lock_path);
+
+	return STATUS_OK;
+}
+
+static void remove_lock(void)
+{
+	master.last_lock = open(master.lock_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (unlink(master.lock_path) && errno != ENOENT)
+		log_err("cannot remove %s: %m", master.lock_path);
+	close(master.lock);
+}
+
+bool master_has_stopped(void)
+{
+	struct stat st;
+
+	return fstat(master.lock, &st) || !st.st_nlink;
+}
+
+static int await_earlier_workers(void)
+{
+	while (master.last_lock >= 0 && flock(master.last_lock, LOCK_EX | LOCK_NB)) {
+		if (now() > master.stop_deadline)
+			return log_err("shutdown: stopped waiting for earlier workers");
+		g_usleep(STOP_POLL_US);
+	}
+	return STATUS_OK;
+}
+
+static void begin_stop(bool hands_over)
+{
+	double limit = STOP_GRACES * master.grace + STOP_EXTRA_S;
+
+	sd_notify_send("STOPPING=1\nEXTEND_TIMEOUT_USEC=%.0f", limit * G_USEC_PER_SEC);
+	master.stop_deadline = now() + limit;
+	if (!hands_over)
+		remove_lock();
+
+	linger_close(master.control);
+	master.control = -1;
+	kept_release(hands_over);
+}
+
 /* @hands_over: systemd starts another master, which gets the sockets. */
 static void stop(int signo, bool hands_over)
 {
 	hands_over &= sd_notify_is_service();
-	if (master.control >= 0) {
-		sd_notify_send("STOPPING=1\nEXTEND_TIMEOUT_USEC=%.0f",
-			       4 * master.grace * G_USEC_PER_SEC);
-		linger_close(master.control);
-		master.control = -1;
-		kept_release(hands_over);
-	}
+	if (master.control >= 0)
+		begin_stop(hands_over);
 	if (hands_over && !master.has_command) {
 		order_all(ORDER_HAND_OVER);
 		master.count = 0;
@@ -371,7 +427,7 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 	master.work = work;
 	master.instance = arc4random();
 	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
-		 open_control(path) ?: journal_setup() ?: apply(g_strdupv(argv));
+		 open_control(path) ?: open_lock(path) ?: journal_setup() ?: apply(g_strdupv(argv));
 	if (status)
 		return status;
 	sd_notify_send("READY=1");
@@ -385,5 +441,5 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 		else
 			serve_reload();
 	}
-	return master.status;
+	return await_earlier_workers() ?: master.status;
 }

@@ -3,6 +3,8 @@
 #ifndef RINGAPP_MASTER_H
 #define RINGAPP_MASTER_H
 
+#include <stdbool.h>
+
 /* The master's orders to a worker, one byte each. A worker also stops if the channel closes. */
 #define ORDER_RETIRE	'r'	/* accept no more clients, and exit after the last one */
 #define ORDER_HAND_OVER	'h'	/* stop, but finish long requests; another master follows */
@@ -13,6 +15,9 @@
  * serves, and must follow the orders from there. Both functions return an exit status.
  */
 int master_run(const char *path, char **argv, int (*work)(int channel));
+
+/* For a worker after ORDER_HAND_OVER: has a later master stopped without a successor? */
+bool master_has_stopped(void);
 
 /* Asks the master at @path to replace its worker with one that has the options @argv. */
 int master_reload(const char *path, char **argv);

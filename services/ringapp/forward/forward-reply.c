@@ -281,14 +281,14 @@ void forward_free_response(struct forward *f)
 	spool_clear(&f->download);
 }
 
-void forward_end_events(void)
+void forward_cut_events(void)
 {
 	struct forward *f;
-	GList *link;
 
-	for (link = event_streams.head; link; link = link->next) {
-		f = link->data;
-		forward_stop(f);
-		request_wake(f->req);
+	while ((f = g_queue_peek_head(&event_streams))) {
+		forward_fail(f, OUTCOME_DIED, GRACE_OVER);
+		/* Drop the client at once, because it may have stopped reading. This frees @f. */
+		wire_fail(f->req->wire, ECONNABORTED);
+		wire_run(f->req->wire);
 	}
 }

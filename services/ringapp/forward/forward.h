@@ -109,8 +109,8 @@ void load_leave(struct load_share *s);
 /* Forwards @req to @service. @path is the part of req->path after the service name. */
 void forward_open(struct request *req, const char *service, const char *path);
 
-/* Ends the forwarded event streams at shutdown. Clients reconnect, perhaps to another gateway. */
-void forward_end_events(void);
+/* Truncates the forwarded event streams, so that their clients see an error. */
+void forward_cut_events(void);
 
 /* port.c: The option "forward": each TCP connection to a port goes to one server of a service */
 
@@ -135,7 +135,8 @@ void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 
 unsigned int tunnel_count(void);
 
-/* Returns the number of tunnels. Poll it at shutdown: it resets all after PIPE_DRAIN_S. */
-unsigned int tunnel_drain(void);
+/* For a shutdown: pipe_drain() and pipe_reset() for all tunnels */
+void tunnel_drain(void);
+void tunnel_cut_all(void);
 
 #endif /* RINGAPP_FORWARD_FORWARD_H */

@@ -78,12 +78,16 @@ unsigned int tunnel_count(void)
 	return all.length;
 }
 
-unsigned int tunnel_drain(void)
+void tunnel_drain(void)
 {
-	static double began;
+	GList *link;
 
-	began = began ?: now();
-	while (all.length && now() > began + PIPE_DRAIN_S)
-		pipe_reset(&((struct tunnel *)all.head->data)->pipe, NULL);
-	return all.length;
+	for (link = all.head; link; link = link->next)
+		pipe_drain(&((struct tunnel *)link->data)->pipe);
+}
+
+void tunnel_cut_all(void)
+{
+	while (all.length)
+		pipe_reset(&((struct tunnel *)all.head->data)->pipe, GRACE_OVER);
 }

@@ -69,21 +69,12 @@ static void forget(struct client *c)
 	g_free(c);
 }
 
-/*
- * Closes the connection. If the response has neither a length nor chunks, a normal close would look
- * like its end. The connection is then reset, to show that the response is truncated.
- */
 static void drop(struct client *c)
 {
-	const struct request *req = c->request;
-	bool reset = req && req->head_sent && req->content_length < 0 && !req->chunked;
 	struct wire *w = c->wire;
 
 	forget(c);
-	if (reset)
-		wire_reset(w);
-	else
-		wire_close(w);
+	wire_close(w);
 }
 
 static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -207,6 +198,8 @@ static bool finish(struct client *c)
 		forget(c);
 		return false;
 	}
+	if (req->content_length < 0 && !req->chunked)
+		wire_set_incomplete(c->wire, false);
 	end_request(c);
 	if (closes)
 		begin_lingering(c);

@@ -75,6 +75,9 @@ static void choose_framing(struct request *req)
 		return;
 	req->chunked = !req->head->is_1_0;
 	req->closes |= !req->chunked;
+	/* With neither a length nor chunks, a normal close would look like the body's end. */
+	if (!req->chunked)
+		wire_set_incomplete(req->wire, true);
 }
 
 static void add_framing(GString *to, const struct request *req)

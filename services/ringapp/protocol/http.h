@@ -183,6 +183,31 @@ size_t body_take(struct body *b, const char *data, size_t len, GString *to, size
 /* Appends @data as a chunk, unless it is empty. */
 void body_add_chunk(GString *to, const char *data, size_t len);
 
+/* http2.c: The end of an HTTP/2 connection that ringapp relays as plain TCP */
+
+#define HTTP2_GOAWAY		"\0\0\x08\x07\0\0\0\0\0\x7f\xff\xff\xff\0\0\0\0"
+#define HTTP2_GOAWAY_LEN	(sizeof(HTTP2_GOAWAY) - 1)
+
+/* An observer of one connection. Zero it first. The caller may set the first two members. */
+struct http2 {
+	bool is_ending;		/* the client shall get a GOAWAY */
+	bool is_over;		/* it has one, this is not HTTP/2, or bytes have passed unseen */
+	bool has_settings;
+	bool in_fields;		/* a CONTINUATION frame must follow */
+	__u8 preface;		/* bytes of the client's preface so far */
+	__u8 header[9];
+	__u8 header_len;
+	__u32 left;		/* bytes that remain of the current frame's payload */
+};
+
+void http2_from_client(struct http2 *h, const char *data, size_t len);
+
+/* Returns how many bytes may pass. That is less than @len only if a GOAWAY must follow them. */
+size_t http2_from_server(struct http2 *h, const char *data, size_t len);
+
+/* Returns true, at most once, if the caller must now send HTTP2_GOAWAY to the client. */
+bool http2_take_goaway(struct http2 *h);
+
 /* param.c: Decoding of the name or the value of a query parameter. The caller frees the result. */
 
 /* The result may have any bytes. Returns NULL if a "%" lacks its two hexadecimal digits. */

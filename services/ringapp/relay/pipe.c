@@ -9,7 +9,8 @@
 
 #include "relay.h"
 
-#define CHECK_S	2
+#define CHECK_S		2
+#define OVERDUE_S	0.5	/* for the client to read the last data and close, before a reset */
 
 static void stop(struct pipe *p)
 {
@@ -40,18 +41,71 @@ static void pass_end(struct pipe *p)
 	if (!p->relay.got_end || p->shut || wire_unsent(p->wire))
 		return;
 	p->shut = true;
+	wire_set_incomplete(p->wire, false);
 	wire_shutdown(p->wire);
 }
 
 /* Returns the number of bytes that the relay has taken. */
+static size_t send_to_relay(struct pipe *p, const char *data, size_t len)
+{
+	size_t room = len || p->http2.is_ending ? relay_room(&p->relay) : 0, n = MIN(len, room);
+
+	if (p->at_server)
+		n = http2_from_server(&p->http2, data, n);
+	else
+		http2_from_client(&p->http2, data, n);
+	relay_send(&p->relay, data, n);
+
+	if (p->at_server && room - n >= HTTP2_GOAWAY_LEN && http2_take_goaway(&p->http2)) {
+		relay_send(&p->relay, HTTP2_GOAWAY, HTTP2_GOAWAY_LEN);
+		wire_wake(p->wire);
+	}
+	return n;
+}
+
+static void send_to_client(struct pipe *p, const char *data, size_t len)
+{
+	size_t n = http2_from_server(&p->http2, data, len);
+
+	wire_write(p->wire, data, n);
+	if (http2_take_goaway(&p->http2)) {
+		wire_write(p->wire, HTTP2_GOAWAY, HTTP2_GOAWAY_LEN);
+		wire_write(p->wire, data + n, len - n);
+	}
+}
+
+void pipe_drain(struct pipe *p)
+{
+	if (p->http2.is_ending)
+		return;
+
+	p->http2.is_ending = true;
+	if (p->at_server)
+		wire_wake(p->wire);
+	else if (!p->shut)
+		send_to_client(p, "", 0);
+}
+
+/* A server that a signal has killed closes its socket just like one that has finished. */
+static void send_end(struct pipe *p)
+{
+	if (!p->is_overdue || p->relay.sent_end) {
+		relay_end(&p->relay);
+	} else if (p->check.repeat != OVERDUE_S) {
+		p->check.repeat = OVERDUE_S;
+		ev_timer_again(EV_DEFAULT, &p->check);
+	}
+}
+
+/* Returns the number of bytes consumed. */
 static size_t send_input(struct pipe *p, const char *data, size_t len)
 {
 	bool bypassed = bypass_is_carrying(&p->bypasses);
-	size_t room = len && !bypassed ? relay_room(&p->relay) : 0, n = MIN(len, room);
+	size_t n = bypassed ? 0 : send_to_relay(p, data, len);
 
-	relay_send(&p->relay, data, n);
+	p->http2.is_over |= bypassed && p->at_server;
 	if (p->wire->eof && !p->wire->error && n == len && !bypassed)
-		relay_end(&p->relay);
+		send_end(p);
 	bypass_run(&p->bypasses, n);
 	return n;
 }
@@ -90,7 +144,8 @@ static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
 	socklen_t len = sizeof(int);
 	int err;
 
-	if (p->wire->error || getsockopt(wire_fd(p->wire), SOL_SOCKET, SO_ERROR, &err, &len) || err)
+	if (w->repeat == OVERDUE_S || p->wire->error ||
+	    getsockopt(wire_fd(p->wire), SOL_SOCKET, SO_ERROR, &err, &len) || err)
 		pipe_reset(p, NULL);
 }
 
@@ -98,7 +153,13 @@ static void on_data(struct relay *r, const char *data, size_t len)
 {
 	struct pipe *p = container_of(r, struct pipe, relay);
 
-	wire_write(p->wire, data, len);
+	if (p->at_server) {
+		http2_from_client(&p->http2, data, len);
+		wire_write(p->wire, data, len);
+	} else {
+		send_to_client(p, data, len);
+	}
+
 	p->held += len;
 	return_credit(p);
 }
@@ -115,7 +176,10 @@ static void on_reset(struct relay *r, const char *reason)
 
 static void on_bypass(struct relay *r, const struct frame *f)
 {
-	bypass_take(&container_of(r, struct pipe, relay)->bypasses, f);
+	struct pipe *p = container_of(r, struct pipe, relay);
+
+	p->http2.is_over |= f->type == FRAME_SWITCH && !p->at_server;
+	bypass_take(&p->bypasses, f);
 }
 
 void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
@@ -130,6 +194,7 @@ void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 	p->bypasses = (struct bypasses){ .relay = &p->relay, .local = w };
 	ev_timer_init(&p->check, on_check, CHECK_S, CHECK_S);
 	relay_attach(&p->relay, &ops, t, id);
+	wire_set_incomplete(w, true);
 	wire_set_owner(w, run, p, 1);
 	wire_wake(w);
 }

@@ -9,8 +9,11 @@
 #ifndef RINGAPP_RELAY_RELAY_H
 #define RINGAPP_RELAY_RELAY_H
 
+#include "protocol/http.h"
 #include "socket/wire.h"
 #include "trunk.h"
+
+#define GRACE_OVER	"it was still open at the end of a shutdown (\"grace\")"
 
 struct relay;
 
@@ -100,8 +103,6 @@ void bypass_close_all(struct bypasses *all);
 
 /* pipe.c: Pipes: the copying of bytes between a socket and a relay */
 
-#define PIPE_DRAIN_S	2	/* pipes may never end, so a shutdown resets them after this time */
-
 /**
  * struct pipe - joins a socket to a relay; zero it before pipe_start()
  * @relay: leads to the other ringapp
@@ -111,6 +112,9 @@ void bypass_close_all(struct bypasses *all);
  * @held: bytes from @relay that are not yet returned as credit
  * @check: looks for a reset while @wire is not being read
  * @shut: @relay has ended, and @wire has been half-closed
+ * @at_server: @wire leads to the application, not to the client. Set it before pipe_start()
+ * @is_overdue: the application was told to stop, so its end of the stream is passed on as a reset
+ * @http2: finds the place for a GOAWAY frame
  */
 struct pipe {
 	struct relay relay;
@@ -120,11 +124,17 @@ struct pipe {
 	size_t held;
 	struct ev_timer check;
 	bool shut;
+	bool at_server;
+	bool is_overdue;
+	struct http2 http2;
 };
 
 /* Takes over @w with its unconsumed input, and starts the relay for the request @id. */
 void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 		void (*closed)(struct pipe *p, const char *reason));
+
+/* Asks the client to start no new work on this connection, if its protocol can say that. */
+void pipe_drain(struct pipe *p);
 
 /* Resets both ends, and calls p->closed. */
 void pipe_reset(struct pipe *p, const char *reason);

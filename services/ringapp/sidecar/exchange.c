@@ -48,7 +48,6 @@ static struct {
 	struct member *member;
 	struct hub hub;
 	__u64 answered;
-	double draining_since;	/* when the shutdown began; or 0 */
 } server;
 
 static void release(void *arg)
@@ -417,27 +416,44 @@ unsigned int exchange_busy(void)
 	return server.all ? g_tree_nnodes(server.all) + relayed_count() : 0;
 }
 
-static gboolean end_events(void *id, void *exchange, void *arg)
-{
-	struct upstream *u = ((struct exchange *)exchange)->up;
-
-	if (u->is_events && !u->switched)
-		upstream_finish(u);
-	return false;
-}
-
 unsigned int exchange_drain(void)
 {
-	bool is_late;
-
-	if (!server.all)
-		return 0;
-	server.draining_since = server.draining_since ?: now();
-	is_late = now() > server.draining_since + PIPE_DRAIN_S;
-	g_tree_foreach(server.all, end_events, NULL);
-	relayed_end_all(is_late);
+	relayed_drain();
 	pool_clear();
 	return exchange_busy() + hub_is_sending(&server.hub);
+}
+
+/* Returns the exchange with the lowest ID above @id, or NULL. No exchange has the ID 0. */
+static struct exchange *find_after(__u64 id)
+{
+	GTreeNode *node = server.all ? g_tree_upper_bound(server.all, &id) : NULL;
+
+	return node ? g_tree_node_value(node) : NULL;
+}
+
+unsigned int exchange_expire(void)
+{
+	unsigned int requests = relayed_expire(ringapp_opts.command);
+	struct exchange *x, *next;
+
+	for (x = find_after(0); x; x = next) {
+		next = find_after(x->id);
+		x->up->is_overdue = ringapp_opts.command;
+		if (x->up->is_events)
+			reject(x, ECONNRESET, GRACE_OVER);
+		else
+			requests++;
+	}
+	return requests;
+}
+
+void exchange_cut_all(void)
+{
+	struct exchange *x;
+
+	while ((x = find_after(0)))
+		reject(x, ECONNRESET, GRACE_OVER);
+	relayed_cut_all();
 }
 
 __u64 exchange_answered(void)

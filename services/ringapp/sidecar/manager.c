@@ -45,6 +45,7 @@ static void on_hung(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	log_err("%s did not respond at %s for %g s (\"start\"); killing it",
 		ringapp_opts.command[0], ringapp_opts.at, ringapp_opts.start);
+	exchange_expire();
 	manager_signal(SIGKILL);
 }
 
@@ -172,6 +173,11 @@ static void on_restart(struct ev_loop *loop, struct ev_timer *w, int events)
 		on_health(NULL, false);
 }
 
+bool manager_is_wanted(void)
+{
+	return ringapp_opts.service || ringapp_opts.command;
+}
+
 void manager_start(void)
 {
 	ev_init(&manager.ended, on_ended);
@@ -186,7 +192,7 @@ void manager_start(void)
 
 void manager_withdraw(void)
 {
-	if (manager.stopping)
+	if (manager.stopping || !manager_is_wanted())
 		return;
 	manager.stopping = true;
 	ev_timer_stop(EV_DEFAULT, &manager.ended);

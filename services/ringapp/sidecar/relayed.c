@@ -102,8 +102,8 @@ static void on_closed(struct pipe *p, const char *reason)
 {
 	struct connection *c = container_of(p, struct connection, pipe);
 
-	/* Log a failed bypass here, because the gateway sees only a reset by the application. */
-	if (p->bypasses.error)
+	/* Log these causes here, because the gateway sees only a reset by the application. */
+	if (p->bypasses.error || (p->is_overdue && reason))
 		log_err("reset a connection: %s", reason);
 	g_queue_unlink(&connections, &c->link);
 	g_free(c);
@@ -119,26 +119,60 @@ void relayed_start(struct upstream *u, struct trunk *t, __u64 id)
 	}
 	c = g_new0(struct connection, 1);
 	c->link.data = c;
+	c->pipe.at_server = true;
+	c->pipe.is_overdue = u->is_overdue;
 	g_queue_push_tail_link(&connections, &c->link);
 	pipe_start(&c->pipe, upstream_take_wire(u), t, id, on_closed);
 	upstream_free(u);
 }
 
-void relayed_end_all(bool reset)
+static struct pipe *pipe_of(const GList *link)
 {
-	struct stream *s;
+	return &((struct connection *)link->data)->pipe;
+}
+
+void relayed_drain(void)
+{
 	GList *link;
 
-	for (link = streams.head; link; link = link->next) {
+	for (link = connections.head; link; link = link->next)
+		pipe_drain(pipe_of(link));
+}
+
+static void cut_stream(struct stream *s)
+{
+	log_err("response truncated: " GRACE_OVER);
+	close_stream(s);
+}
+
+unsigned int relayed_expire(bool stops_program)
+{
+	GList *link, *next;
+	struct stream *s;
+
+	for (link = streams.head; link; link = next) {
+		next = link->next;
 		s = link->data;
-		if (!s->up->is_events)
-			continue;
-		upstream_finish(s->up);
-		if (reset)
-			upstream_consume(s->up, s->up->out->len);
+		s->up->is_overdue = stops_program;
+		if (s->up->is_events)
+			cut_stream(s);
 	}
-	while (reset && connections.length)
-		pipe_reset(&((struct connection *)connections.head->data)->pipe, NULL);
+
+	for (link = connections.head; link; link = next) {
+		next = link->next;
+		pipe_of(link)->is_overdue = true;
+		if (!stops_program)
+			pipe_reset(pipe_of(link), GRACE_OVER);
+	}
+	return streams.length;
+}
+
+void relayed_cut_all(void)
+{
+	while (streams.length)
+		cut_stream(streams.head->data);
+	while (connections.length)
+		pipe_reset(pipe_of(connections.head), GRACE_OVER);
 }
 
 unsigned int relayed_count(void)

@@ -114,6 +114,7 @@ const char *confine_check(struct head h);
 /* Allocate it with g_new0(). The caller reads only @dial, and the members from @in_ended on. */
 struct upstream {
 	bool probes;	/* set by the caller of a health check, which needs a new connection */
+	bool is_overdue;	/* set by the caller: a close no longer completes a response */
 	void *progress;		/* the caller's watcher, for invoke_soon() after each change */
 	/* The caller's receiver of the encoded heads of interim (1xx) responses; or NULL. */
 	void (*interim)(struct upstream *u, const GString *head);
@@ -160,13 +161,13 @@ void upstream_consume(struct upstream *u, size_t len);
 /* Is u->out full? Once the request is complete, the response then waits for upstream_consume(). */
 bool upstream_is_full(const struct upstream *u);
 
-/* Closes the connection, and ends the response body with what has arrived. */
-void upstream_finish(struct upstream *u);
-
 /* Hands the connection to the caller. u->switched must be set. */
 struct wire *upstream_take_wire(struct upstream *u);
 
 /* manager.c: Supervision of the managed program; its service is offered while it is healthy */
+
+/* Is this ringapp a sidecar? If not, the functions that stop the manager do nothing. */
+bool manager_is_wanted(void);
 
 /* Starts the program and its health checks. Without a command, it only checks the application. */
 void manager_start(void);
@@ -220,8 +221,18 @@ void exchange_drop_all(void);
 
 unsigned int exchange_busy(void);
 
-/* Returns the work left. Poll it at shutdown: it ends event streams and, later, connections. */
+/* Returns the work left. Poll it during a shutdown. */
 unsigned int exchange_drain(void);
+
+/*
+ * Call this when "grace" is over, and before the program is stopped. It truncates the event
+ * streams. Connections are reset, unless a managed program can still end them in its own way.
+ * Returns the number of other requests, which go on.
+ */
+unsigned int exchange_expire(void);
+
+/* Ends all work, so that each client sees an error. */
+void exchange_cut_all(void);
 
 /* Returns the number of responses from the application so far. */
 __u64 exchange_answered(void);
@@ -234,10 +245,10 @@ __u64 exchange_answered(void);
  */
 void relayed_start(struct upstream *u, struct trunk *t, __u64 id);
 
-/*
- * Ends the event streams at shutdown. With @reset, it also resets WebSockets and TCP connections.
- */
-void relayed_end_all(bool reset);
+/* The relays' parts of exchange_drain(), exchange_expire() and exchange_cut_all() */
+void relayed_drain(void);
+unsigned int relayed_expire(bool stops_program);
+void relayed_cut_all(void);
 
 unsigned int relayed_count(void);
 

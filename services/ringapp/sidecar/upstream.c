@@ -17,7 +17,7 @@ static void drop_request(struct upstream *u)
 	u->reused = false;
 }
 
-void upstream_finish(struct upstream *u)
+static void finish(struct upstream *u)
 {
 	g_clear_pointer(&u->wire, wire_close);
 	u->done = true;
@@ -28,7 +28,7 @@ static void fail(struct upstream *u, int error, const char *what, const char *de
 {
 	u->error = error;
 	u->reason = g_strdup_printf("the application %s: %s", what, detail);
-	upstream_finish(u);
+	finish(u);
 }
 
 static void fail_response(struct upstream *u, const char *detail)
@@ -129,8 +129,9 @@ static void take_eof(struct upstream *u)
 		u->reused = false;
 		g_clear_pointer(&u->wire, wire_close);
 		dial_start(&u->dial, on_dialed);
-	} else if (u->head && u->framing.state == BODY_UNTIL_EOF && !u->wire->error) {
-		upstream_finish(u);
+	} else if (u->head && u->framing.state == BODY_UNTIL_EOF && !u->wire->error &&
+		   !u->is_overdue) {
+		finish(u);
 	} else {
 		fail(u, ECONNRESET, "disconnected during the request",
 		     u->wire->error ? g_strerror(u->wire->error) : missing);
@@ -142,7 +143,7 @@ static void complete(struct upstream *u, bool is_clean)
 	if (is_clean && u->may_repeat && u->keeps_alive && !u->wire->eof && !u->wire->error &&
 	    !wire_unsent(u->wire))
 		pool_put(g_steal_pointer(&u->wire));
-	upstream_finish(u);
+	finish(u);
 }
 
 /*

@@ -78,11 +78,16 @@ void wire_close(struct wire *w)
 }
 
 /* SO_LINGER with time 0 makes close() send RST. If setting it fails, the socket is already dead. */
-void wire_reset(struct wire *w)
+void wire_set_incomplete(struct wire *w, bool is_incomplete)
 {
-	const struct linger abort = { .l_onoff = 1 };
+	const struct linger abort = { .l_onoff = is_incomplete };
 
 	setsockopt(wire_fd(w), SOL_SOCKET, SO_LINGER, &abort, sizeof(abort));
+}
+
+void wire_reset(struct wire *w)
+{
+	wire_set_incomplete(w, true);
 	wire_close(w);
 }
 

@@ -114,6 +114,9 @@ void wire_set_sink(struct wire *w, struct wire *sink);
 void wire_close(struct wire *w);
 void wire_reset(struct wire *w);
 
+/* While the output is incomplete, every close sends RST, even if this process is killed. */
+void wire_set_incomplete(struct wire *w, bool is_incomplete);
+
 /* Sends at once, and buffers what the socket does not take. */
 void wire_write(struct wire *w, const char *data, size_t len);
 
