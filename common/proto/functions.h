@@ -53,7 +53,8 @@ static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZ
  *
  * Each state change is one packet, "STATE" or "STATE: DETAIL". The states are those of ringapp's
  * member status. After reporting "failed", ringapp exits and the agent restarts it. With a "health"
- * path, every further successful probe is reported as "healthy".
+ * path, every further successful probe is reported as "healthy". "alive" means that an application
+ * that is down has answered a client.
  */
 
 #define REPORT_FD	3	/* a SOCK_SEQPACKET socket */

@@ -465,6 +465,39 @@ TEST(lease_changes)
 	ASSERT_EQ(lock_token(&h, &mock.model, "a"), token);
 }
 
+static bool has_turn(const char *function, __u32 node, unsigned int number)
+{
+	struct batch *b = mock_begin();
+	bool has = turn_take(b, function, node, number);
+
+	mock_commit(b);
+	return has;
+}
+
+static bool is_first(const char *function, unsigned int number)
+{
+	return number == 1;
+}
+
+TEST(one_instance_has_the_turn)
+{
+	struct batch late, *b;
+
+	mock_reset(2);
+	late = *mock_begin();
+	ASSERT_FALSE(turn_take(&late, "a", 2, 3));
+	ASSERT_FALSE(has_turn("a", 1, 2) || has_turn("b", 1, 1));
+	ASSERT_EQ(dmring_table_commit(late.txn, -1), -EAGAIN);
+	ASSERT_TRUE(has_turn("a", 1, 2));
+	ASSERT_FALSE(has_turn("a", 1, 1) || has_turn("a", 2, 3));
+
+	b = mock_begin();
+	turn_release(b, 1, is_first);
+	mock_commit(b);
+	ASSERT_FALSE(has_turn("a", 2, 3));
+	ASSERT_TRUE(has_turn("a", 2, 3) && has_turn("b", 1, 1));
+}
+
 TEST(invalid_files)
 {
 	static const char *const cases[][2] = {

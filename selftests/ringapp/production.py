@@ -5,6 +5,7 @@ import sys
 from types import SimpleNamespace
 
 import balance
+import health
 import ktap
 import mock
 import reload
@@ -17,4 +18,4 @@ rig.ring("fleet", world.guests)
 world.guests[1].start(f"ringapp fleet offer shop at {world.app.url}")
 world.one = world.guests[0].gateway()
 world.one.sees("shop")
-sys.exit(ktap.run(ktap.select(balance, reload, slow_clients), world))
+sys.exit(ktap.run(ktap.select(balance, health, reload, slow_clients), world))

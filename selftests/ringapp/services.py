@@ -190,7 +190,9 @@ def test_client_disconnects(w):
 
 
 def test_time_and_size_limits(w):
-    server = w.guests[1].start(f"ringapp fleet offer brisk at {w.app.url}/never idle 1")
+    ready = urllib.parse.quote(OK + b"Content-Length: 0\r\n\r\n")
+    server = w.guests[1].start(
+        f"ringapp fleet offer brisk at {w.app.url}/never idle 1 health /{ready}")
     gateway, short_idle = rig.together(w.guests[0].gateway, (
         "fleet open timeout 1 body 100K", "fleet open idle 2"))
     silent = short_idle.send(b"GET /fle")

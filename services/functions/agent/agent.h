@@ -78,6 +78,17 @@ unsigned int lock_maintain(const struct lock_holder *h, struct batch *b, double 
 double lock_expire_orphans(const struct model *m, struct batch *b, double time);
 
 /*
+ * turn.c: The turn to restart an instance that is down. Sans-IO.
+ */
+
+/* Returns true if this instance on host @node has the turn. Otherwise asks for a free turn. */
+bool turn_take(struct batch *b, const char *function, __u32 node, unsigned int number);
+
+/* Releases each turn of host @node that is no longer @needed. */
+void turn_release(struct batch *b, __u32 node,
+		  bool (*needed)(const char *function, unsigned int number));
+
+/*
  * agent.c: State and helpers shared by all parts of ringd-agent
  */
 
@@ -230,6 +241,8 @@ enum instance_state {
  * @assigned: hash of the revision that the table assigns to this host, or ""
  * @since: wall-clock time at which @state began; used for display only
  * @steady: the instance has been ready for its revision's "steady" time
+ * @was_steady: it has been steady since its process started
+ * @is_overdue: it has been down for "recover", and has not been ready or answered a client since
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
  * @relapses: agent_boottime() of the last failures that followed a recovery, latest first; or 0
@@ -245,6 +258,8 @@ struct local_instance {
 	char detail[REPORT_SIZE];
 	time_t since;
 	bool steady;
+	bool was_steady;
+	bool is_overdue;
 	unsigned int restarts;
 	unsigned int failures;
 	char failure[REPORT_SIZE];
@@ -267,6 +282,9 @@ void instance_start(struct local_instance *in, double deadline);
 
 /* Stops the process gracefully, and kills it after a timeout. */
 void instance_stop(struct local_instance *in);
+
+/* Kills the process because its state has lasted too long. That counts as a failure. */
+void instance_kill_overdue(struct local_instance *in);
 
 /* A new value for the instance's KEY_STATE entry */
 struct json_object *instance_encode_status(const struct local_instance *in);

@@ -93,6 +93,7 @@ static void mark_steady(struct local_instance *in)
 	else if (in->failures)
 		timer_set(&in->timer, RECOVERED_S);
 	in->steady = true;
+	in->was_steady = true;
 	agent_wake();
 }
 
@@ -102,14 +103,30 @@ static double recovery_time(const struct revision *r)
 	return (r->recover ?: *r->address ? MIN(r->start, RECOVER_ADDRESS_MS) : r->start) / 1e3;
 }
 
+static bool is_on_trial(const struct local_instance *in)
+{
+	const struct function_spec *spec = model_function(&agent_ctx.model, in->function);
+
+	return !in->was_steady && spec && strcmp(spec->stable, in->hash);
+}
+
 /* An instance that never becomes steady would block a rolling update forever, so it is killed. */
 static void mark_down(struct local_instance *in, const char *detail)
 {
 	g_autofree char *cause = g_strconcat("stopped responding: ", detail, NULL);
 
-	if (!in->steady)
+	if (is_on_trial(in))
 		process_kill(&in->process, cause);
 	set_state(in, INSTANCE_DOWN, detail, recovery_time(revision_of(in)));
+}
+
+static void postpone_kill(struct local_instance *in)
+{
+	if (in->state != INSTANCE_DOWN)
+		return;
+
+	in->is_overdue = false;
+	timer_set(&in->timer, recovery_time(revision_of(in)));
 }
 
 static void on_reported(struct process *p, const char *state, const char *detail)
@@ -123,7 +140,10 @@ static void on_reported(struct process *p, const char *state, const char *detail
 		if (was_ready && !in->steady && !ev_is_active(&in->timer) &&
 		    !ev_is_pending(&in->timer))
 			mark_steady(in);
+	} else if (!strcmp(state, "alive")) {
+		postpone_kill(in);
 	} else if (ready && !was_ready) {
+		in->is_overdue = false;
 		set_state(in, INSTANCE_RUNNING, "", revision_of(in)->steady / 1e3);
 	} else if (!ready && was_ready) {
 		mark_down(in, detail);
@@ -133,7 +153,7 @@ static void on_reported(struct process *p, const char *state, const char *detail
 	}
 }
 
-static void kill_after_timeout(struct local_instance *in)
+void instance_kill_overdue(struct local_instance *in)
 {
 	g_autofree char *cause = NULL;
 
@@ -143,6 +163,12 @@ static void kill_after_timeout(struct local_instance *in)
 	process_kill(&in->process, cause);
 }
 
+static void mark_overdue(struct local_instance *in)
+{
+	in->is_overdue = true;
+	agent_wake();
+}
+
 /* With a health check, the instance becomes steady only when the next probe passes. */
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
@@ -150,8 +176,10 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 
 	if (in->state == INSTANCE_FAILED)
 		set_state(in, INSTANCE_WAITING, "", 0);
+	else if (in->state == INSTANCE_DOWN)
+		mark_overdue(in);
 	else if (in->state != INSTANCE_RUNNING)
-		kill_after_timeout(in);
+		instance_kill_overdue(in);
 	else if (in->steady || !*revision_of(in)->health)
 		mark_steady(in);
 }
@@ -186,6 +214,7 @@ void instance_set_revision(struct local_instance *in, const struct revision *rev
 	in->process.launch.revision = *revision;
 	g_strlcpy(in->hash, in->assigned, sizeof(in->hash));
 	in->restarts = 0;
+	in->is_overdue = false;
 	memset(in->relapses, 0, sizeof(in->relapses));
 	reset_failures(in);
 	set_state(in, INSTANCE_WAITING, "", 0);
@@ -199,6 +228,7 @@ void instance_wait(struct local_instance *in, const char *reason)
 
 void instance_start(struct local_instance *in, double deadline)
 {
+	in->was_steady = false;
 	if (process_start(&in->process, deadline))
 		set_state(in, INSTANCE_STARTING, "", revision_of(in)->start / 1e3);
 	else

@@ -85,8 +85,27 @@ static void update_deadline(struct local_instance *in)
 	process_set_deadline(&in->process, l->token || l->address_token ? lease_end() : 0);
 }
 
-static void reconcile_started(struct local_instance *in)
+/* Without a batch, a commit in flight may be releasing the turn. */
+static void restart_in_turn(struct local_instance *in, struct batch *b)
 {
+	if (count_of(in->function) == 1 ||
+	    (b && turn_take(b, in->function, agent_ctx.holder.node, in->process.launch.number)))
+		instance_kill_overdue(in);
+}
+
+/* The turn lasts until the instance is ready again, unless it turns out to be broken. */
+static bool needs_turn(const char *function, unsigned int number)
+{
+	const struct local_instance *in = find_instance(function, number);
+
+	return in && in->is_overdue &&
+	       (in->state == INSTANCE_DOWN || in->failures < BROKEN_FAILURES);
+}
+
+static void reconcile_started(struct local_instance *in, struct batch *b)
+{
+	if (in->is_overdue && in->state == INSTANCE_DOWN)
+		restart_in_turn(in, b);
 	if (in->process.launch.token || in->process.launch.address_token)
 		update_deadline(in);
 	if (strcmp(in->hash, in->assigned) ||
@@ -214,14 +233,16 @@ unsigned int instances_reconcile(struct batch *b, bool stop_all)
 	for (in = next_instance(NULL); in; in = next) {
 		next = next_instance(in);
 		if (in->process.pid)
-			reconcile_started(in);
+			reconcile_started(in, b);
 		else if (in->assigned[0])
 			reconcile_idle(in, b);
 		else
 			g_tree_remove(instances, in->key);
 	}
-	if (b)
+	if (b) {
 		publish_status(b);
+		turn_release(b, agent_ctx.holder.node, needs_turn);
+	}
 	return g_tree_nnodes(instances);
 }
 

@@ -34,6 +34,7 @@ struct entry {
 		struct host_info host;
 		struct instance_status status;
 		struct lock_info lock;
+		struct turn turn;
 		struct alert alert;
 		struct rebalance rebalance;
 	};

@@ -121,6 +121,12 @@ const struct record_field schema_lock[] = {
 	{ }
 };
 
+const struct record_field schema_turn[] = {
+	RECORD_FIELD(turn, node),
+	RECORD_FIELD(turn, instance),
+	{ }
+};
+
 const struct record_field schema_alert[] = {
 	RECORD_FIELD(alert, text),
 	RECORD_FIELD(alert, command, .always = true),
@@ -146,6 +152,7 @@ const struct record_field *schema_of_key(const char *key)
 		{ KEY_HOST, schema_host },
 		{ KEY_STATE, schema_status },
 		{ KEY_LOCK, schema_lock },
+		{ KEY_TURN, schema_turn },
 		{ KEY_ALERT, schema_alert },
 		{ KEY_REBALANCE, schema_rebalance },
 	};

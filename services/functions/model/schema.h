@@ -105,6 +105,7 @@ void record_refresh(const struct record_field *fields, void *record);
 #define KEY_HOST	"host/"		/* NODE			struct host_info */
 #define KEY_STATE	"state/"	/* NODE/NAME/NUMBER	struct instance_status */
 #define KEY_LOCK	"lock/"		/* NAME or IP		struct lock_info */
+#define KEY_TURN	"turn/"		/* NAME			struct turn */
 #define KEY_ALERT	"alert/"	/* NAME			struct alert */
 #define KEY_DRAIN	"drain/"	/* NODE			empty object */
 #define KEY_REBALANCE	"rebalance"	/*			struct rebalance */
@@ -257,6 +258,13 @@ struct lock_info {
 	__u64 token;
 };
 
+/* The one instance of a function that may be restarted because it is down */
+struct turn {
+	struct json_object *json;
+	__u64 node;
+	__u64 instance;
+};
+
 /* @command: the alert hook, copied here because the alert may outlive its function */
 struct alert {
 	struct json_object *json;
@@ -272,7 +280,7 @@ struct rebalance {
 
 extern const struct record_field schema_format[], schema_function[], schema_revision[],
 	schema_placement[], schema_host[], schema_status[], schema_lock[], schema_alert[],
-	schema_rebalance[], schema_previous[];
+	schema_rebalance[], schema_previous[], schema_turn[];
 
 /* The descriptors for the value of @key, or NULL if it has no known fields */
 const struct record_field *schema_of_key(const char *key);

@@ -155,11 +155,17 @@ void forward_fail(struct forward *f, enum outcome how, const char *reason)
 	request_wake(f->req);
 }
 
+/* The other half of the request's time is for the application. */
 static bool may_wait(struct forward *f)
 {
+	if (!history_expects_server(f->req->service))
+		return false;
+
 	if (!f->wait_until)
-		f->wait_until = MIN(now() + ringapp_opts.wait, (now() + f->call.deadline) / 2);
-	return now() < f->wait_until && history_expects_server(f->req->service);
+		f->wait_limit = (now() + f->call.deadline) / 2;
+	if (!f->wait_until || directory_is_being_replaced(f->req->service))
+		f->wait_until = MIN(now() + ringapp_opts.wait, f->wait_limit);
+	return now() < f->wait_until;
 }
 
 static bool may_repeat(struct forward *f, const char *reason)

@@ -54,8 +54,8 @@ static void call_failed(struct opening *o, const struct dmring_msg *msg)
 	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
 	bool may_retry = how == OUTCOME_ABSENT || how == OUTCOME_DIED;
 
-	if (may_retry)
-		o->wait_until = o->wait_until ?: now() + ringapp_opts.wait;
+	if (may_retry && (!o->wait_until || directory_is_being_replaced(o->service)))
+		o->wait_until = now() + ringapp_opts.wait;
 	if (may_retry && now() < MIN(o->wait_until, o->call.deadline) &&
 	    (!no_server || history_expects_server(o->service)))
 		call_retry(&o->call);

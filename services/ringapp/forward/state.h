@@ -49,6 +49,7 @@ struct forward {
 	double started;
 	double probed;		/* start of the last probe */
 	double wait_until;	/* end of the wait for a server; 0 until none is found */
+	double wait_limit;	/* the latest such end */
 	unsigned int deaths;
 	char *died;		/* error message of the last server that died */
 	struct ev_timer slow;	/* keeps the exchange alive while the client's upload stalls */

@@ -48,6 +48,7 @@ static struct {
 	struct member *member;
 	struct hub hub;
 	__u64 answered;
+	__u64 succeeded;
 } server;
 
 static void release(void *arg)
@@ -143,6 +144,14 @@ static unsigned int flags_of(const struct upstream *u, size_t len)
 	return u->done || upstream_is_full(u) ? PART_MORE : PART_MORE | PART_RELAY;
 }
 
+static void count_answer(struct exchange *x)
+{
+	bool failed = x->up->status >= HTTP_INTERNAL_SERVER_ERROR;
+
+	server.answered++;
+	server.succeeded += !failed;
+}
+
 static void reply_data(struct exchange *x)
 {
 	size_t capacity = member_call_max(server.member) - PART_HEADER;
@@ -159,7 +168,8 @@ static void reply_data(struct exchange *x)
 	p.flags = flags_of(u, p.len);
 	if (p.len || p.head_len)
 		x->silent_since = 0;
-	server.answered += !x->head_sent;
+	if (!x->head_sent)
+		count_answer(x);
 	x->head_sent = true;
 	reply(x, &p);
 }
@@ -170,7 +180,7 @@ static void reply_plain(struct exchange *x)
 					      x->up->head->str, NULL);
 	const struct upstream *u = x->up;
 
-	server.answered++;
+	count_answer(x);
 	if (u->status / 100 != 2) {
 		reject(x, EREMOTEIO, reason);
 	} else if (!u->done || u->out->len > member_call_max(server.member)) {
@@ -459,4 +469,9 @@ void exchange_cut_all(void)
 __u64 exchange_answered(void)
 {
 	return server.answered;
+}
+
+__u64 exchange_succeeded(void)
+{
+	return server.succeeded;
 }

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Health checks of the application */
+/*
+ * Health checks of the application
+ *
+ * A probe waits in the same queue as the clients' requests. So its time limit runs only while the
+ * application sends nothing to any client.
+ */
 #include "options/options.h"
 #include "sidecar.h"
 
@@ -15,6 +20,13 @@ static struct {
 	bool notified;	/* @changed has been told that the application is down */
 	bool untrusted;				/* as last passed to @changed */
 	unsigned int failures;
+	bool is_silent;				/* the last probe has timed out */
+	bool is_closed;				/* it could not connect */
+	double started;				/* when the checks of this run began */
+	double passed;				/* when the application last counted as up */
+	double failed;				/* when a probe last failed */
+	double probed;				/* when the last probe began */
+	double timeout;				/* of the next probe */
 	double interval;
 	struct upstream *probe;			/* or NULL */
 	struct ev_idle progress;		/* never started; invoke_soon() runs it */
@@ -34,11 +46,14 @@ static void mark_down(const char *reason, bool untrusted)
 	health.notified = true;
 }
 
-static void mark_up(void)
+/* @next: the seconds until on_timer() */
+static void mark_up(double next)
 {
 	health.failures = 0;
 	health.notified = false;
-	timer_set(&health.timer, UP_INTERVAL_S);
+	health.passed = now();
+	health.timeout = ringapp_opts.health_timeout;
+	timer_set(&health.timer, next);
 	/* Report each success to ringd-agent, which needs one to call a new revision stable. */
 	if (!health.up || (ringapp_opts.supervised && ringapp_opts.health))
 		health.changed(NULL, false);
@@ -51,64 +66,123 @@ static void stop_probe(void)
 	ev_idle_stop(EV_DEFAULT, &health.progress);
 }
 
+static void probe_passed(void)
+{
+	stop_probe();
+	mark_up(UP_INTERVAL_S);
+}
+
 /* Counts a failed probe, and frees @reason. */
 static void probe_failed(char *reason)
 {
-	bool closed = health.probe->error == ECONNREFUSED, untrusted = health.probe->dial.rejected;
+	const struct upstream *u = health.probe;
+	bool is_closed = u->error == ECONNREFUSED, untrusted = u->dial.rejected;
 
+	/* A closed port must not remain the reason for a program that listens and hangs. */
+	health.notified &= is_closed == health.is_closed;
+	health.is_closed = is_closed;
+	health.is_silent = !u->error && u->status < HTTP_BAD_REQUEST;
+	health.failed = now();
 	stop_probe();
-	if (!health.up || closed || ++health.failures == FAILURES)
+
+	if (!health.up || health.is_closed || ++health.failures == FAILURES)
 		mark_down(reason, untrusted);
 	else
 		timer_set(&health.timer, UP_INTERVAL_S);
 	g_free(reason);
 }
 
+/* Without "health", any response will do. */
+static bool is_answer_enough(const struct upstream *u)
+{
+	return !ringapp_opts.health && u->head;
+}
+
 static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
 {
 	struct upstream *u = health.probe;
 
-	if (u->error) {
+	if (is_answer_enough(u) && (u->done || u->out->len))
+		probe_passed();
+	else if (u->error)
 		probe_failed(g_strdup(u->dial.error ?: u->reason));
-	} else if (u->status >= HTTP_BAD_REQUEST) {
+	else if (ringapp_opts.health && u->status >= HTTP_BAD_REQUEST)
 		probe_failed(g_strdup_printf("the health check returned status %u", u->status));
-	} else if (u->done || u->switched) {
-		stop_probe();
-		mark_up();
-	} else {
+	else if (u->done || u->switched)
+		probe_passed();
+	else
 		upstream_consume(u, u->out->len);
-	}
 }
 
+/*
+ * Servers such as gunicorn listen before they have loaded the application, so only an answer makes
+ * it ready. Without "health", that is the answer to OPTIONS, for which frameworks run no handler.
+ * Afterwards a connection is enough, which leaves no line in the application's log.
+ */
 static void start_probe(void)
 {
 	g_autoptr(GString) fields = g_string_new(NULL);
-	struct head h = { .verb = "GET", .target = ringapp_opts.health, .length = LENGTH_NONE };
+	bool asks = ringapp_opts.health || (!health.up && !ringapp_opts_at_is_tcp());
+	struct head h = {
+		.verb = ringapp_opts.health ? "GET" : "OPTIONS",
+		.target = ringapp_opts.health ?: "/", .length = LENGTH_NONE,
+	};
 
 	head_add(fields, "Accept", "*/*");
 	if (ringapp_opts.health_host)
 		head_add(fields, "Host", ringapp_opts.health_host);
 	h.fields = fields->str;
 	h.end = fields->str + fields->len;
+
 	health.probe = g_new0(struct upstream, 1);
 	health.probe->probes = true;
-	upstream_start(health.probe, ringapp_opts.health ? &h : NULL, false, &health.progress);
+	health.probed = now();
+	upstream_start(health.probe, asks ? &h : NULL, false, &health.progress);
+	timer_set(&health.timer, health.timeout);
+}
+
+static void probe_timed_out(void)
+{
+	char *reason = g_strdup_printf("the health check timed out after %g s", health.timeout);
+
+	if (upstream_last_answer() > health.failed)
+		health.failures = 0;
+	/* An application that is slow to answer anything must still become ready. */
+	if (!ringapp_opts.health && !health.up && health.timeout < ringapp_opts.app_timeout)
+		health.timeout *= 2;
+	probe_failed(reason);
 }
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	if (health.probe) {
-		probe_failed(g_strdup_printf("the health check timed out after %g s",
-					     ringapp_opts.health_timeout));
-		return;
-	}
-	start_probe();
-	timer_set(w, ringapp_opts.health_timeout);
+	double left = upstream_last_answer() + ringapp_opts.health_timeout - now();
+	bool is_busy = left > 0 && health.passed;
+
+	if (!health.probe)
+		start_probe();
+	else if (is_busy && now() < health.probed + ringapp_opts.app_timeout)
+		mark_up(left);
+	else if (is_busy || is_answer_enough(health.probe))
+		probe_passed();
+	else
+		probe_timed_out();
+}
+
+bool health_still_answers(bool has_requests)
+{
+	if (health.is_closed || !health.passed)
+		return false;
+	if (health.is_silent)
+		return has_requests && now() < health.passed + ringapp_opts.app_timeout;
+
+	return upstream_last_answer() > health.started;
 }
 
 void health_start(void (*changed)(const char *reason, bool untrusted))
 {
 	health.changed = changed;
+	health.started = now();
+	health.timeout = ringapp_opts.health_timeout;
 	ev_init(&health.progress, on_progress);
 	ev_init(&health.timer, on_timer);
 	timer_set(&health.timer, 0);
@@ -126,5 +200,6 @@ void health_failed(const char *reason)
 	if (!health.up)
 		return;
 	stop_probe();
+	health.is_closed = true;
 	mark_down(reason, false);
 }

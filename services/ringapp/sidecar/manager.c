@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "monitor/monitor.h"
+#include "status/status.h"
 #include "sidecar.h"
 
 #define BACKOFF_MIN_S		0.05
@@ -14,6 +15,7 @@
 #define STABLE_S		10	/* serving for this long resets the back-off */
 /* How long an early exit waits for the first health check. */
 #define FIRST_PROBE_S		1
+#define REVIEW_S		0.25
 
 static struct {
 	bool running;
@@ -24,14 +26,18 @@ static struct {
 	struct backoff backoff;
 	double serving_since;	/* 0 if the current run has not served */
 	__u64 answered;		/* exchange_answered() at the start of this run */
+	__u64 succeeded;	/* exchange_succeeded() at the last review */
+	double hung_since;
 	bool stopping;
 	struct ev_timer ended;
 	struct ev_timer restart;
 	struct ev_timer hung;
+	struct ev_timer review;	/* active while the application is down */
 } manager = { .backoff = { .min = BACKOFF_MIN_S, .max = BACKOFF_MAX_S } };
 
 static void publish(enum offer_state state, const char *detail)
 {
+	ev_timer_stop(EV_DEFAULT, &manager.review);
 	offer_set(state, manager.restarts, detail);
 }
 
@@ -41,8 +47,32 @@ void manager_signal(int signo)
 		monitor_signal_program(signo);
 }
 
+static void start_hung_timer(void)
+{
+	manager.hung_since = now();
+	timer_set(&manager.hung, ringapp_opts.start);
+}
+
+/*
+ * Instances that are down together restart one after the other. The wait has a limit, because
+ * another one may never recover. ringd-agent does the same for supervised instances.
+ */
+static bool must_wait_for_others(void)
+{
+	struct json_object *host = status_of_host();
+	unsigned int ahead = peers_count_ahead(offer_member(), field_number(host, "node"));
+
+	json_object_put(host);
+	return ahead && now() < manager.hung_since + (1 + ahead) * ringapp_opts.start;
+}
+
 static void on_hung(struct ev_loop *loop, struct ev_timer *w, int events)
 {
+	if (manager.serving_since && ringapp_opts.service && must_wait_for_others()) {
+		timer_set(w, REVIEW_S);
+		return;
+	}
+
 	log_err("%s did not respond at %s for %g s (\"start\"); killing it",
 		ringapp_opts.command[0], ringapp_opts.at, ringapp_opts.start);
 	exchange_expire();
@@ -56,6 +86,29 @@ static void mark_serving(void)
 	publish(OFFER_SERVING, NULL);
 }
 
+/* An application that is down but answers is not killed, and serves if no other one does. */
+static void on_review(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	offer_keep(health_still_answers(exchange_busy()) && !peers_any_serving(offer_member()));
+	timer_set(w, REVIEW_S);
+	if (manager.succeeded == exchange_succeeded())
+		return;
+
+	manager.succeeded = exchange_succeeded();
+	offer_report_alive();
+	if (ev_is_active(&manager.hung))
+		start_hung_timer();
+}
+
+/* The review must not see this instance's own status "serving", so it follows the new status. */
+static void mark_down(const char *reason)
+{
+	manager.succeeded = exchange_succeeded();
+	offer_keep(health_still_answers(exchange_busy()));
+	publish(OFFER_DOWN, reason);
+	on_review(EV_DEFAULT, &manager.review, 0);
+}
+
 /*
  * Publishes a failed health check. While the program starts, a closed port is normal, and only
  * ringd-agent is told. The status then changes only if the result @concerns_trust, which means that
@@ -64,9 +117,9 @@ static void mark_serving(void)
 static void mark_not_serving(const char *reason, bool concerns_trust)
 {
 	if (ringapp_opts.command && !ringapp_opts.supervised && !ev_is_active(&manager.hung))
-		timer_set(&manager.hung, ringapp_opts.start);
+		start_hung_timer();
 	if (manager.serving_since || !ringapp_opts.command)
-		publish(OFFER_DOWN, reason);
+		mark_down(reason);
 	else if (concerns_trust)
 		publish(OFFER_STARTING, reason);
 	else
@@ -183,6 +236,7 @@ void manager_start(void)
 	ev_init(&manager.ended, on_ended);
 	ev_init(&manager.restart, on_restart);
 	ev_init(&manager.hung, on_hung);
+	ev_init(&manager.review, on_review);
 	offer_init();
 	if (ringapp_opts.command)
 		on_restart(EV_DEFAULT, &manager.restart, 0);

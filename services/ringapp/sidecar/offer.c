@@ -22,6 +22,7 @@ static struct {
 	struct name any_origin;
 	char *cookie;		/* with "sticky": the Set-Cookie header that names @instance */
 	enum offer_state state;
+	bool keeps;		/* the service stays offered while @state is OFFER_DOWN */
 	unsigned int restarts;
 	char text[DMRING_STATUS_SIZE];
 	char detail[REPORT_SIZE];
@@ -44,7 +45,7 @@ static int set_name(struct name *n, bool wanted)
 
 static int publish(struct member *m)
 {
-	bool wanted = offer.state == OFFER_SERVING;
+	bool wanted = offer.state == OFFER_SERVING || (offer.state == OFFER_DOWN && offer.keeps);
 
 	return set_name(&offer.any_origin, true) ?: set_name(&offer.instance, wanted) ?:
 	       set_name(&offer.http, wanted) ?: set_name(&offer.bare, wanted) ?:
@@ -179,4 +180,24 @@ void offer_set(enum offer_state state, unsigned int restarts, const char *detail
 	g_strlcpy(offer.text, make_printable(text), sizeof(offer.text));
 	on_retry(EV_DEFAULT, &offer.retry, 0);
 	log_info("%s", text);
+}
+
+void offer_keep(bool keeps)
+{
+	if (keeps == offer.keeps)
+		return;
+
+	offer.keeps = keeps;
+	if (offer.state == OFFER_DOWN)
+		on_retry(EV_DEFAULT, &offer.retry, 0);
+}
+
+const struct member *offer_member(void)
+{
+	return &offer.member;
+}
+
+void offer_report_alive(void)
+{
+	offer_report("alive", offer.detail);
 }

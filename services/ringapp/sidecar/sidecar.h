@@ -9,6 +9,7 @@
 #define RINGAPP_SIDECAR_SIDECAR_H
 
 #include "protocol/http.h"
+#include "protocol/ring.h"
 #include "relay/trunk.h"
 #include "socket/spool.h"
 #include "socket/wire.h"
@@ -161,6 +162,9 @@ void upstream_consume(struct upstream *u, size_t len);
 /* Is u->out full? Once the request is complete, the response then waits for upstream_consume(). */
 bool upstream_is_full(const struct upstream *u);
 
+/* Returns when the application last sent something for a client, on the clock of now(); or 0. */
+double upstream_last_answer(void);
+
 /* Hands the connection to the caller. u->switched must be set. */
 struct wire *upstream_take_wire(struct upstream *u);
 
@@ -181,12 +185,35 @@ void manager_signal(int signo);
 /* Returns 1 while the program is running. */
 unsigned int manager_busy(void);
 
+/* peers.c: The instances of this sidecar's service, including this one */
+
+/* Returns their statuses, which end with a state of 0. The caller frees the array. */
+GArray *peers_read(const struct member *m);
+
+static inline const struct dmring_member_status *peers_first(const GArray *list)
+{
+	return &g_array_index(list, struct dmring_member_status, 0);
+}
+
+bool peers_any_serving(const struct member *m);
+
+/* Counts those that are being restarted, or are down and precede @m, which is on host @node. */
+unsigned int peers_count_ahead(const struct member *m, __u32 node);
+
 /* offer.c: The ring member that offers the application's service and publishes its status */
 
 void offer_init(void);
 
-/* Publishes and logs the state. Only OFFER_SERVING offers the service. @detail may be NULL. */
+/* Publishes and logs the state. OFFER_SERVING offers the service. @detail may be NULL. */
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail);
+
+/* Decides whether OFFER_DOWN offers the service too. */
+void offer_keep(bool keeps);
+
+const struct member *offer_member(void);
+
+/* Tells ringd-agent that the application, although it is down, has answered a client. */
+void offer_report_alive(void);
 
 /* Returns the state. It is OFFER_SERVING only once the ring has the offer. */
 enum offer_state offer_get(void);
@@ -202,6 +229,12 @@ void offer_report(const char *state, const char *detail);
  */
 void health_start(void (*changed)(const char *reason, bool untrusted));
 void health_stop(void);
+
+/*
+ * Is an application that is down still better than none? It is if it answers clients, and if it
+ * is silent but @has_requests that may just be slow.
+ */
+bool health_still_answers(bool has_requests);
 
 /* Marks the application as down after a request could not connect. */
 void health_failed(const char *reason);
@@ -234,8 +267,9 @@ unsigned int exchange_expire(void);
 /* Ends all work, so that each client sees an error. */
 void exchange_cut_all(void);
 
-/* Returns the number of responses from the application so far. */
+/* Returns the number of responses from the application so far, and of those below status 500. */
 __u64 exchange_answered(void);
+__u64 exchange_succeeded(void);
 
 /* relayed.c: The sidecar's end of relays: long responses, WebSockets and TCP connections */
 

@@ -10,6 +10,19 @@
 
 #define HEAD_MAX	DMRING_DIRECT_MAX
 
+static double last_answer;
+
+double upstream_last_answer(void)
+{
+	return last_answer;
+}
+
+static void note_answer(const struct upstream *u)
+{
+	if (!u->probes)
+		last_answer = now();
+}
+
 static void drop_request(struct upstream *u)
 {
 	if (u->unsent)
@@ -187,8 +200,10 @@ static size_t run(struct wire *w, const char *data, size_t len)
 	size_t used = 0, n = 1;
 
 	invoke_soon(u->progress);
-	if (len)
+	if (len) {
 		drop_request(u);
+		note_answer(u);
+	}
 	while (n && !u->head && !u->done) {
 		n = take_head(u, data + used, len - used);
 		used += n;
@@ -262,6 +277,7 @@ static void on_dialed(struct dial *d, struct wire *w)
 	} else {
 		u->wire = w;
 		u->switched = true;
+		note_answer(u);
 	}
 }
 

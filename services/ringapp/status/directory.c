@@ -10,33 +10,47 @@
 #define FOUND_S		1	/* the cache's lifetime for a name that it has */
 #define MISSING_S	0.1
 
-static GTree *names;
+/* The names that @add finds in a netlink dump */
+struct cache {
+	__u8 cmd;
+	__u16 object;
+	nl_fn add;
+	GTree *names;
+	double read_at;
+};
 
-static void add_name(const struct nlattr *nest, void *arg)
+static void forget_names(void *names)
+{
+	g_tree_remove_all(names);
+}
+
+static bool contains(struct cache *c, const char *name)
+{
+	c->names = c->names ?: string_tree_new(g_free);
+	if (now() > c->read_at + (g_tree_lookup(c->names, name) ? FOUND_S : MISSING_S)) {
+		forget_names(c->names);
+		if (monitor_dump(c->cmd, c->object, ringapp_opts.ring, c->add, forget_names,
+				 c->names))
+			forget_names(c->names);
+		c->read_at = now();
+	}
+	return g_tree_lookup(c->names, name);
+}
+
+static void add_offered(const struct nlattr *nest, void *names)
 {
 	char *name = g_strdup(attr_find_str(nest, DMRING_A_SERVICE_NAME) ?: "");
 
 	g_tree_replace(names, name, name);
 }
 
-static void forget_names(void *arg)
-{
-	g_tree_remove_all(names);
-}
-
 static bool is_offered(const char *name)
 {
-	static double read_at;
+	static struct cache offered = {
+		.cmd = DMRING_CMD_SERVICE_GET, .object = DMRING_A_SERVICE, .add = add_offered,
+	};
 
-	names = names ?: string_tree_new(g_free);
-	if (now() > read_at + (g_tree_lookup(names, name) ? FOUND_S : MISSING_S)) {
-		forget_names(NULL);
-		if (monitor_dump(DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, ringapp_opts.ring,
-				 add_name, forget_names, NULL))
-			forget_names(NULL);
-		read_at = now();
-	}
-	return g_tree_lookup(names, name);
+	return contains(&offered, name);
 }
 
 bool directory_is_application(const char *service)
@@ -55,4 +69,26 @@ bool directory_allows_any_origin(const char *service)
 	service_of_any_origin(name, service);
 	return service_is_plain(service) && strlen(service) <= SERVICE_ANY_ORIGIN_MAX &&
 	       is_offered(name);
+}
+
+static void add_replaced(const struct nlattr *nest, void *names)
+{
+	__u32 state = attr_find_u32(nest, DMRING_A_STATUS_STATE);
+	char *name;
+
+	if (state != OFFER_STOPPING && state != OFFER_STARTING)
+		return;
+
+	name = offer_state_subject(state, attr_find_str(nest, DMRING_A_STATUS_TEXT) ?: "");
+	if (name)
+		g_tree_replace(names, name, name);
+}
+
+bool directory_is_being_replaced(const char *service)
+{
+	static struct cache replaced = {
+		.cmd = DMRING_CMD_STATUS_GET, .object = DMRING_A_STATUS, .add = add_replaced,
+	};
+
+	return contains(&replaced, service);
 }

@@ -53,6 +53,9 @@ bool directory_is_application(const char *service);
 /* Does a server of @service have the option "any-origin"? */
 bool directory_allows_any_origin(const char *service);
 
+/* Is a manager of @service stopping or starting its program? */
+bool directory_is_being_replaced(const char *service);
+
 /* What this gateway has counted and observed while it served its clients */
 
 /* counters.c: Counters for /metrics and the dashboard */
