@@ -21,7 +21,8 @@
  * Links: services/ringapp/table/[a-z]*.c services/ringapp/status/counters.c
  * Links: services/ringapp/protocol/service-name.c services/ringapp/relay/[brt]*.c
  * Links: services/ringapp/auth/rights.c services/ringapp/socket/[amst]*.c
- * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/[dp]*.c common/proto/entries.c
+ * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/d*.c common/proto/entries.c
+ * Links: services/ringapp/sidecar/pool.c
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
  * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
@@ -549,6 +550,7 @@ bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path,
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
 void listen_close(struct listener *l) { abort(); }
+static void show_errors(const char *detail) { }
 void health_failed(const char *reason) { }
 char *listener_check(int fd, double opened) { return NULL; }
 const char *ringapp_opts_at_socket(void) { return strchr(ringapp_opts.at, '/'); }
@@ -557,6 +559,14 @@ void target_refresh(bool failed) { }
 bool directory_is_application(const char *service) { return !strcmp(service, "app"); }
 bool directory_is_being_replaced(const char *service) { return false; }
 bool directory_allows_any_origin(const char *service) { return !strcmp(service, "ext"); }
+
+/* Another instance serves without errors. */
+GArray *peers_read(const struct member *m)
+{
+	const struct dmring_member_status peer = { .state = OFFER_SERVING, .text = "app: serving" };
+
+	return g_array_append_vals(g_array_new(true, true, sizeof(peer)), &peer, 1);
+}
 
 /*
  * The sidecar and its application
@@ -880,6 +890,7 @@ static void run(const uint8_t *data, size_t size, __u64 random)
 	ringapp_opts.token = mock.flags & TOKEN ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
 	ringapp_opts.http.addr.len = mock.flags & TCP ? sizeof(struct sockaddr_in) : 0;
+	errors_reset();
 	member_attach(&sidecar, ringapp_opts.ring);
 	fuzz_run_ops(&in, ops, STEPS, settle);
 	finish();
@@ -913,6 +924,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	g_array_append_vals(ringapp_opts.sites, &(struct site){ "*.1", "app" }, 1);
 	FUZZ_ASSERT(!access_log_open());
 	exchange_init(&sidecar);
+	errors_init(&sidecar, show_errors);
 	httpd_start(&listener, routes_dispatch);
 	stream_init();
 	run((const uint8_t *)page, strlen(page), 1000);

@@ -7,10 +7,12 @@ The tests judge the instances' shares. Rates and latencies are only printed.
 import collections
 import contextlib
 import functools
+import itertools
 import json
 import select
 import socket
 import time
+from urllib.parse import quote
 
 import mock
 import rig
@@ -18,6 +20,7 @@ from ktap import ROOT, equal, note, until
 
 CLIENTS = 30
 WORK = 0.02  # seconds for a request
+ERROR = "HTTP/1.0 500 Broken\r\n\r\nbroken"
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -u -c"
 SERVER = """
 import dmring, sys, time
@@ -148,3 +151,37 @@ def test_clients_that_give_up(w):
     with instances(w, WORK, WORK) as apps, apps[0].hanging():
         until(is_avoided)
     assert not all(served)
+
+
+def test_instance_that_fails_fast(w):
+    """Local or remote, with an error or without a response, and for uploads and HTTP/1.0"""
+    def status():
+        with w.one.send(b"POST /fleet/pool/job HTTP/1.%d\r\nHost: x\r\nConnection: close\r\n"
+                        b"Content-Length: %d\r\n\r\n%s" % (minor, size, bytes(size))) as sock:
+            response = sock.makefile("rb").read()
+        assert b" 500 " not in response or b"broken" in response, response
+        return int(response.split()[1])
+
+    for index, failure, minor, size in ((0, ERROR, 1, 0), (1, ERROR, 0, 100000), (2, "", 1, 0)):
+        with instances(w, WORK, WORK, WORK) as apps:
+            apps[index].failure = failure
+            results = sum(rig.together(lambda _: [status() for _ in range(30)], range(6)), [])
+            equal(set(results), {200, 500 if failure else 502})
+            assert results.count(200) >= 0.9 * len(results), collections.Counter(results)
+            assert min(app.seen["/job"] for app in apps if app.failure is None) >= len(results) / 5
+            apps[index].failure = None
+            until(lambda: apps[index].port in {port for port, *_ in load(lambda: visit(w.one), 1)})
+
+
+def test_bad_urls_exclude_nobody(w):
+    def visit_after_errors():
+        for _ in range(4):
+            w.one.get(f"/fleet/pool/raw/{quote(ERROR)}{varies * next(numbers)}", status=500)
+        return visit(w.one)
+
+    numbers = itertools.count()
+    for varies in (False, True):
+        with instances(w, *[5 * WORK] * 3):
+            load(visit_after_errors, 2)
+            fractions = shares("beside bad URLs", load(visit_after_errors, 3))
+            assert len(fractions) == 3 and fractions[0] >= 0.15

@@ -141,6 +141,10 @@ class Handler(BaseHTTPRequestHandler):
         self.answer([text], len(text))
 
     def on_job(self):
+        if self.server.failure is not None:
+            digest(self.body())
+            self.argument = self.server.failure
+            return self.on_raw()
         self.server.turn.submit(time.sleep, self.server.work).result()
         self.on_port()
 
@@ -166,6 +170,7 @@ class Application(ThreadingHTTPServer):
         self.broken = set()
         self.scripts = {}
         self.healthy = True
+        self.failure = None  # what /job sends at once, in place of its response
         self.host = None  # the only name that /health accepts
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -79,7 +79,8 @@ static void prepare_first(struct forward *f)
 	else
 		service_of_http(f->call.service, f->req->service);
 	write_part(f, (struct part){
-		.flags = (f->upgrades ? PART_RELAY : 0) | (f->req->head->is_1_0 ? 0 : PART_INTERIM),
+		.flags = PART_AVOID | (f->upgrades ? PART_RELAY : 0) |
+			 (f->req->head->is_1_0 ? 0 : PART_INTERIM),
 		.exchange = f->peer.exchange, .head = f->head->str, .head_len = f->head->len,
 	});
 }

@@ -211,7 +211,7 @@ static const char *take_part(struct forward *f, const struct dmring_msg *msg)
 
 	if (part_read(&p, msg->data, msg->len))
 		return "malformed reply or incompatible ringapp version";
-	if (msg->flags & DMRING_REPLY_MORE && p.head_len)
+	if (msg->flags & DMRING_REPLY_MORE && p.head_len && !p.exchange)
 		return take_interim(f, &p);
 	/* The sidecar may keep the first call open, but its end tells the gateway nothing. */
 	call_stop(&f->call);

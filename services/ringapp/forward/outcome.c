@@ -22,13 +22,19 @@ static bool speaks_http(const struct dmring_msg *msg)
 	       !memcmp(msg->data, SPEAKS_HTTP, msg->len);
 }
 
+static bool keeps_failing(const struct dmring_msg *msg)
+{
+	return msg->error == -ETIMEDOUT && msg->len >= strlen(KEEPS_FAILING) &&
+	       !memcmp(msg->data, KEEPS_FAILING, strlen(KEEPS_FAILING));
+}
+
 enum outcome outcome_of(const struct dmring_msg *msg, bool http)
 {
 	if (msg->flags & DMRING_REPLY_RING)
 		return of_ring(msg);
 	if (http ? msg->error == -ECONNREFUSED : speaks_http(msg))
 		return OUTCOME_ABSENT;
-	if (http && msg->error == -ECONNRESET)
+	if (http && (msg->error == -ECONNRESET || keeps_failing(msg)))
 		return OUTCOME_DIED;
 	return msg->error == -ETIMEDOUT ? OUTCOME_TIMEOUT : OUTCOME_REJECTED;
 }

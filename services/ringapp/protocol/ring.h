@@ -81,6 +81,12 @@ char *offer_state_subject(unsigned int state, const char *text);
 #define PART_TRUNK	0x8	/* the request opens a trunk; see relay/trunk.c */
 /* In a first request, accepts partial replies, such as interim (1xx) responses. */
 #define PART_INTERIM	0x10
+/*
+ * In a first request, lets a failing instance end the call with ETIMEDOUT, so that the ring avoids
+ * it. Its response precedes that as a partial reply. Otherwise the text starts with KEEPS_FAILING.
+ */
+#define PART_AVOID	0x20
+#define KEEPS_FAILING	"it keeps failing: "
 
 /*
  * The error text for a request to an application's name without the slash. It is part of the wire

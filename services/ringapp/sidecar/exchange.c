@@ -32,6 +32,9 @@ struct exchange {
 	bool call_pending;		/* a call is waiting for its reply */
 	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
 	bool may_hold;		/* that is the first call, and it accepts partial replies */
+	bool may_avoid;		/* that is the first call, and it has PART_AVOID */
+	bool is_at_fault;	/* the ring shall avoid this instance because of this request */
+	__u16 url;		/* errors_url(); 0 for TCP */
 	__u64 held;		/* the capability of the first call while it is kept open; or 0 */
 	double began;
 	bool head_sent;
@@ -78,7 +81,8 @@ static void reject(struct exchange *x, int error, const char *reason)
 	if (x->call_pending)
 		member_refuse(server.member, x->cap, error, reason);
 	if (x->held)
-		dmring_refuse_why(server.member->r, x->held, error, "");
+		dmring_refuse_why(server.member->r, x->held, x->is_at_fault ? ETIMEDOUT : error,
+				  "");
 	end(x);
 }
 
@@ -88,18 +92,23 @@ static void reject(struct exchange *x, int error, const char *reason)
  */
 static void send_reply(struct exchange *x)
 {
+	bool holds = x->head_sent ? x->is_at_fault && x->may_avoid : x->may_hold;
 	const GString *data = server.reply;
 
-	if (x->may_hold && !x->head_sent &&
-	    !dmring_reply_part(server.member->r, x->cap, data->str, data->len))
+	if (holds && !dmring_reply_part(server.member->r, x->cap, data->str, data->len))
 		x->held = x->cap;
 	else
 		member_reply(server.member, x->cap, data->str, data->len);
 	x->may_hold = false;
-	if (x->held && x->head_sent) {
+	x->may_avoid = false;
+	if (!x->held || !x->head_sent)
+		return;
+
+	if (x->is_at_fault)
+		dmring_refuse_why(server.member->r, x->held, ETIMEDOUT, KEEPS_FAILING);
+	else
 		dmring_reply(server.member->r, x->held, "", 0);
-		x->held = 0;
-	}
+	x->held = 0;
 }
 
 static void reply(struct exchange *x, struct part *p)
@@ -150,6 +159,25 @@ static void count_answer(struct exchange *x)
 
 	server.answered++;
 	server.succeeded += !failed;
+	if (failed)
+		x->is_at_fault = errors_note_failure(x->url);
+	else
+		errors_note_success(x->url);
+}
+
+/* An application that drops its connections fails as fast as one that answers with an error. */
+static void reply_error(struct exchange *x)
+{
+	const struct upstream *u = x->up;
+	g_autofree char *marked = g_strconcat(KEEPS_FAILING, u->reason, NULL);
+
+	if (!x->head_sent && u->error != ECONNREFUSED)
+		x->is_at_fault = errors_note_failure(x->url);
+
+	if (x->is_at_fault && x->may_avoid)
+		reject(x, ETIMEDOUT, marked);
+	else
+		reject(x, u->error, u->reason);
 }
 
 static void reply_data(struct exchange *x)
@@ -215,7 +243,7 @@ static void advance(struct exchange *x)
 	if (u->error == ECONNREFUSED)
 		health_failed(u->reason);
 	if (u->error && !(x->head_sent && u->out->len))
-		reject(x, u->error, u->reason);
+		reply_error(x);
 	else if (ready && is_early)
 		reject(x, EPROTO,
 		       "the application sent more than \"buffer\" before reading the request body");
@@ -302,7 +330,8 @@ static struct exchange *exchange_new(const struct part *p, char *cookie)
 	*x = (struct exchange){
 		.id = p->exchange && !find(p->exchange) ? p->exchange : random_id(),
 		.up = g_new0(struct upstream, 1), .plain = !p->head, .cookie = cookie,
-		.may_hold = p->flags & PART_INTERIM, .began = ev_now(EV_DEFAULT),
+		.may_hold = p->flags & (PART_INTERIM | PART_AVOID),
+		.may_avoid = p->flags & PART_AVOID, .began = ev_now(EV_DEFAULT),
 	};
 	ev_init(&x->progress, on_progress);
 	ev_init(&x->due, on_due);
@@ -340,6 +369,7 @@ static void begin(const struct dmring_msg *msg, const struct head *h, const stru
 			      "the server has reached its \"connections\" limit");
 	} else {
 		x = exchange_new(p, cookie ? complete_cookie(cookie, *h) : NULL);
+		x->url = h ? errors_url(h) : 0;
 		x->up->interim = p->flags & PART_INTERIM ? on_interim : NULL;
 		upstream_start(x->up, h, p->flags & PART_RELAY, &x->progress);
 		take_call(x, msg, p);

@@ -143,6 +143,23 @@ static void choose_names(const char *service)
 		service_of_any_origin(offer.any_origin.text, service);
 }
 
+/* Publishes the state with @detail, which may be NULL. Returns the whole text, for g_free(). */
+static char *set_status(const char *detail)
+{
+	const char *name = ringapp_opts.service ?: basename(ringapp_opts.command[0]);
+	char *text = g_strjoin(": ", name, offer_state_names[offer.state], detail, NULL);
+
+	g_strlcpy(offer.text, make_printable(text), sizeof(offer.text));
+	on_retry(EV_DEFAULT, &offer.retry, 0);
+	return text;
+}
+
+static void show_errors(const char *detail)
+{
+	if (offer.state == OFFER_SERVING)
+		g_free(set_status(detail));
+}
+
 void offer_init(void)
 {
 	static const struct member_ops ops = {
@@ -153,6 +170,7 @@ void offer_init(void)
 	if (ringapp_opts.service)
 		choose_names(ringapp_opts.service);
 	exchange_init(&offer.member);
+	errors_init(&offer.member, show_errors);
 	ev_init(&offer.retry, on_retry);
 	offer.state = OFFER_STARTING;
 	offer.member.ops = &ops;
@@ -167,18 +185,17 @@ enum offer_state offer_get(void)
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail)
 {
 	g_autofree char *text = NULL;
-	const char *name = ringapp_opts.service ?: basename(ringapp_opts.command[0]);
 
 	if (state == OFFER_SERVING && offer.state == OFFER_SERVING) {
 		offer_report("healthy", "");
 		return;
 	}
-	text = g_strconcat(name, ": ", offer_state_names[state], detail ? ": " : "", detail, NULL);
+
 	offer.state = state;
 	offer.restarts = restarts;
 	g_strlcpy(offer.detail, detail ?: "", sizeof(offer.detail));
-	g_strlcpy(offer.text, make_printable(text), sizeof(offer.text));
-	on_retry(EV_DEFAULT, &offer.retry, 0);
+	errors_reset();
+	text = set_status(detail);
 	log_info("%s", text);
 }
 

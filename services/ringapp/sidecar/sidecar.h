@@ -200,6 +200,21 @@ bool peers_any_serving(const struct member *m);
 /* Counts those that are being restarted, or are down and precede @m, which is on host @node. */
 unsigned int peers_count_ahead(const struct member *m, __u32 node);
 
+/* errors.c: The decision whether errors are this instance's own fault */
+
+/* @show must put its argument, which may be NULL, into the status "serving". */
+void errors_init(const struct member *m, void (*show)(const char *detail));
+
+/* Forgets all errors, after the status was replaced. */
+void errors_reset(void);
+
+/* Returns a checksum of the request's method and URL. It is never 0. */
+__u16 errors_url(const struct head *h);
+
+/* Returns true if the ring should avoid this instance. */
+bool errors_note_failure(__u16 url);
+void errors_note_success(__u16 url);
+
 /* offer.c: The ring member that offers the application's service and publishes its status */
 
 void offer_init(void);

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The decision whether errors are this instance's own fault
+ *
+ * An instance that fails at once always looks idle, and would attract most requests. So the ring
+ * must avoid it. But a URL that fails everywhere must not cost the service any capacity.
+ *
+ * After a series of errors, a sidecar shows a mark in its status: a checksum of the failing URL, or
+ * SEVERAL. The fault is its own as long as another instance serves without that mark. If the URL
+ * fails there too, that instance soon has the mark, and the avoidance ends.
+ */
+#include <stdlib.h>
+
+#include "options/options.h"
+#include "util/util.h"
+#include "sidecar.h"
+
+#define SERIES		3	/* consecutive errors */
+#define SEVERAL		0xffff
+#define MARK_TEXT	"errors "
+#define MARK_S		10	/* a mark lasts this long after its last error */
+#define MARK_MIN_S	1	/* after a series, even if the URL succeeds: bodies may differ */
+#define PEERS_S		0.1	/* the age at which the other marks are read again */
+
+static struct {
+	const struct member *member;
+	void (*show)(const char *detail);
+	__u16 series[SERIES];	/* the URLs that failed since the last success, latest first */
+	__u16 mark;		/* or 0 */
+	__u16 marked_url;	/* its success removes the mark */
+	double last_series;
+	struct ev_timer expiry;
+	GArray *peers;		/* or NULL */
+	double peers_read;
+} errors;
+
+__u16 errors_url(const struct head *h)
+{
+	__u32 crc = crc32_update(0, h->verb, strlen(h->verb));
+
+	return 1 + crc32_update(crc, h->target, strlen(h->target)) % (SEVERAL - 1);
+}
+
+static void set_mark(__u16 mark)
+{
+	char text[sizeof(MARK_TEXT "ffff")];
+
+	if (mark == errors.mark)
+		return;
+
+	errors.mark = mark;
+	g_snprintf(text, sizeof(text), MARK_TEXT "%04x", mark);
+	errors.show(mark ? text : NULL);
+	errors.peers_read = 0;
+}
+
+static void on_expiry(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	set_mark(0);
+}
+
+static void renew_mark(__u16 mark)
+{
+	set_mark(mark);
+	errors.marked_url = errors.series[0];
+	timer_set(&errors.expiry, MARK_S);
+}
+
+static const struct dmring_member_status *first_peer(void)
+{
+	if (now() > errors.peers_read + PEERS_S) {
+		g_clear_pointer(&errors.peers, g_array_unref);
+		errors.peers = peers_read(errors.member);
+		errors.peers_read = now();
+	}
+	return peers_first(errors.peers);
+}
+
+static __u16 mark_of(const struct dmring_member_status *s)
+{
+	const char *at = strstr(s->text + strlen(ringapp_opts.service), MARK_TEXT);
+
+	return at ? strtoul(at + strlen(MARK_TEXT), NULL, 16) : 0;
+}
+
+static bool any_peer_has(__u16 mark)
+{
+	const struct dmring_member_status *s;
+
+	for (s = first_peer(); s->state; s++)
+		if (s->state == OFFER_SERVING && mark_of(s) == mark)
+			return true;
+	return false;
+}
+
+static bool any_peer_lacks(__u16 mark)
+{
+	const struct dmring_member_status *s;
+
+	for (s = first_peer(); s->state; s++)
+		if (s->state == OFFER_SERVING && mark_of(s) != mark && mark_of(s) != SEVERAL)
+			return true;
+	return false;
+}
+
+/* Adds an error. Returns the mark for the series that it completes, or 0. */
+static __u16 extend_series(__u16 url)
+{
+	__u16 mark = url;
+	int i;
+
+	for (i = SERIES - 1; i; i--) {
+		errors.series[i] = errors.series[i - 1];
+		if (errors.series[i] != url)
+			mark = SEVERAL;
+	}
+	errors.series[0] = url;
+	return errors.series[SERIES - 1] ? mark : 0;
+}
+
+bool errors_note_failure(__u16 url)
+{
+	__u16 mark = extend_series(url);
+
+	/* A single error is enough to confirm the mark of another instance. */
+	if (!mark) {
+		if (errors.mark == url || (!errors.mark && any_peer_has(url)))
+			renew_mark(url);
+		return false;
+	}
+
+	errors.last_series = now();
+	if (!errors.mark || errors.mark == mark)
+		renew_mark(mark);
+	else if (errors.mark != SEVERAL)
+		renew_mark(SEVERAL);
+	return any_peer_lacks(mark);
+}
+
+void errors_note_success(__u16 url)
+{
+	memset(errors.series, 0, sizeof(errors.series));
+	if (errors.mark && url == errors.marked_url && now() > errors.last_series + MARK_MIN_S)
+		set_mark(0);
+}
+
+void errors_reset(void)
+{
+	memset(errors.series, 0, sizeof(errors.series));
+	errors.mark = 0;
+}
+
+void errors_init(const struct member *m, void (*show)(const char *detail))
+{
+	errors.member = m;
+	errors.show = show;
+	ev_init(&errors.expiry, on_expiry);
+}
