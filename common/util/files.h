@@ -41,4 +41,9 @@ bool trusted_user(uid_t uid);
  */
 int trusted_path_check(const char *what, const char *path, char *why);
 
+bool path_is_read_only(const char *path);
+
+/* The text that must follow advice to run chmod or chown on @path. It is "" for a writable file. */
+const char *path_mount_hint(const char *path);
+
 #endif /* COMMON_UTIL_FILES_H */

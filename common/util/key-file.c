@@ -29,12 +29,23 @@ static int check_file(const struct stat *st, const char *path, char *why)
 		return errmsg_set(why, -EINVAL, "key file %s is not a regular file", path);
 	if (st->st_mode & 0007)
 		return errmsg_set(why, -EPERM,
-				  "key file %s is accessible to all users; run \"chmod %s %s\"",
-				  path, st->st_mode & 0020 ? "g-w,o=" : "o=", path);
+				  "key file %s is accessible to all users; run \"chmod %s %s\"%s",
+				  path, st->st_mode & 0020 ? "g-w,o=" : "o=", path,
+				  path_mount_hint(path));
 	if (st->st_size > FILE_MAX)
 		return errmsg_set(why, -EFBIG, "key file %s is larger than %u bytes", path,
 				  FILE_MAX);
 	return 0;
+}
+
+static int open_failed(int error, const char *path, char *why)
+{
+	if (error != EACCES)
+		return errmsg_set(why, -error, "cannot open key file %s: %s", path,
+				  strerror(error));
+
+	return errmsg_set(why, -error, "cannot open key file %s: %s; run \"chown %u %s\"%s", path,
+			  strerror(error), geteuid(), path, path_mount_hint(path));
 }
 
 /* Returns the number of bytes read, or a negative errno. */
@@ -48,7 +59,7 @@ static ssize_t read_text(char *text, const char *path, char *why)
 	ssize_t len;
 
 	if (fd < 0 || fstat(fd, &st))
-		len = unsafe ?: errmsg_set(why, -errno, "cannot open key file %s: %m", path);
+		len = unsafe ?: open_failed(errno, path, why);
 	else
 		len = check_file(&st, path, why) ?: unsafe;
 	if (!len) {
@@ -150,6 +161,15 @@ int key_file_read(struct key_file *f, const char *path, char *why)
 	len = parse_text(f, text, path, why);
 	sodium_memzero(text, sizeof(text));
 	return len;
+}
+
+int key_file_check(const char *path, char *why)
+{
+	struct key_file keys;
+	int err = key_file_read(&keys, path, why);
+
+	sodium_memzero(&keys, sizeof(keys));
+	return err;
 }
 
 void key_file_generate(char text[KEY_TEXT_SIZE])

@@ -25,6 +25,9 @@ struct key_file {
  */
 int key_file_read(struct key_file *f, const char *path, char *why);
 
+/* The same, but it discards the keys. */
+int key_file_check(const char *path, char *why);
+
 /* Generates a key in the format of a key file, without a newline. */
 void key_file_generate(char text[KEY_TEXT_SIZE]);
 

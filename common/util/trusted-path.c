@@ -14,6 +14,9 @@
 
 #define LINKS_MAX	40	/* as in the kernel */
 #define UNSAFE		"%s %s is not safe: "
+#define MOUNT_HINT \
+	" at the source of this read-only mount; in Kubernetes, set the volume's " \
+	"\"defaultMode: 0440\" and the pod's \"fsGroup\""
 
 /**
  * struct walk - the lookup of a path
@@ -46,13 +49,22 @@ static int lookup_failed(const struct walk *w, int error)
 			  strerror(error));
 }
 
-/* Container runtimes mount configuration like this, with mode 0777. */
-static bool is_read_only_volume(const char *dir, const struct statx *st)
+bool path_is_read_only(const char *path)
 {
 	struct statvfs fs;
 
-	return st->stx_attributes & STATX_ATTR_MOUNT_ROOT && !statvfs(dir, &fs) &&
-	       fs.f_flag & ST_RDONLY;
+	return !statvfs(path, &fs) && fs.f_flag & ST_RDONLY;
+}
+
+const char *path_mount_hint(const char *path)
+{
+	return path_is_read_only(path) ? MOUNT_HINT : "";
+}
+
+/* Container runtimes mount configuration like this, with mode 0777. */
+static bool is_read_only_volume(const char *dir, const struct statx *st)
+{
+	return st->stx_attributes & STATX_ATTR_MOUNT_ROOT && path_is_read_only(dir);
 }
 
 /* Are the entries of trusted users safe in @dir, although its mode lets other users write? */
@@ -69,7 +81,7 @@ static bool protects_entries(const char *dir, const struct statx *st)
 static int check(const struct walk *w, const char *at, const struct statx *st, bool last)
 {
 	const char *name = strcmp(at, w->path) ? at : "it";
-	const char *other = last ? "" : ", or use another directory";
+	const char *other = last ? path_mount_hint(at) : ", or use another directory";
 	bool link = S_ISLNK(st->stx_mode);
 
 	if (!trusted_user(st->stx_uid))

@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "common/util/files.h"
 #include "status/status.h"
 #include "auth.h"
 
@@ -137,12 +138,21 @@ static void warn(const char *who, const char *advice)
 		 ringapp_opts.ring, ringapp_opts.uid, advice);
 }
 
+static void warn_if_public(const char *who, const char *path)
+{
+	g_autofree char *advice = NULL;
+
+	if (!path || !has_mode(path, 0006))
+		return;
+
+	advice = g_strconcat("run \"chmod o=\" on that file", path_mount_hint(path), NULL);
+	warn(who, advice);
+}
+
 void rights_warn_if_wider(const struct endpoint *at)
 {
-	if (ringapp_opts.token_file && has_mode(ringapp_opts.token_file, 0006))
-		warn("every user who can open the token file", "run \"chmod o=\" on that file");
-	if (ringapp_opts.ticket_file && has_mode(ringapp_opts.ticket_file, 0006))
-		warn("every user who can open the ticket key", "run \"chmod o=\" on that file");
+	warn_if_public("every user who can open the token file", ringapp_opts.token_file);
+	warn_if_public("every user who can open the ticket key", ringapp_opts.ticket_file);
 	if (ringapp_opts.token)
 		return;
 	if (at->addr.len && !addr_is_loopback(&at->addr))
