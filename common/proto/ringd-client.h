@@ -48,6 +48,11 @@
  *		Permanently removes a host that is away, so that no quorum counts it. Response: {}.
  *		"drain" and "remove" also apply to the control ring and to the rings that are like
  *		this one. The response has the names of the latter in the list "likes", if any.
+ *	{"do":"rings","ring":""}
+ *		"rings"		the rings of the configuration file; every user may ask:
+ *			"name"	its name
+ *			"table"	the file has a keeper for it
+ *			"drained"	this host is leaving it, or has left it
  *	{"do":"failures","ring":""}
  *		"rings"		an object: for each configured ring, the cause if it does not exist
  *	{"do":"reload","ring":""}

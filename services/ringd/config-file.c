@@ -5,6 +5,7 @@
 #include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "common/util/files.h"
+#include "common/util/key-file.h"
 #include "registry.h"
 
 /* The file keeps its owner when that of its directory is corrected. */
@@ -34,4 +35,19 @@ int config_file_read(const char *path, const char *state_dir, struct conf *f)
 	if (err == -EPERM)
 		log_info("warning: %s", why);
 	return STATUS_OK;
+}
+
+bool config_file_has_unusable_key(const struct conf *f)
+{
+	const struct conf_ring *ring;
+	char why[ERRMSG_SIZE];
+
+	/* ringd.service makes all files read-only, but only for ringd. */
+	if (sd_notify_is_service())
+		return false;
+
+	for (ring = f->first; ring; ring = ring->next)
+		if (ring->key && path_is_read_only(ring->key) && key_file_check(ring->key, why))
+			return log_ring(ring->name, "%s", why);
+	return false;
 }

@@ -134,12 +134,6 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 		field_set_text(response, "unsafe_bootstrap", base->name);
 }
 
-/* With quorum majority, a host stays for as long as the other hosts are no majority. */
-static bool is_needed(const struct coordinator *c, u16 i)
-{
-	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
-}
-
 static struct json_object *waits_of(const struct managed_ring *mr)
 {
 	struct json_object *waits = json_object_new_array();
@@ -153,7 +147,7 @@ static struct json_object *waits_of(const struct managed_ring *mr)
 		json_object_array_add(waits, json_object_new_string(DRAIN_WAIT_REASON));
 	for (i = 0; i < c->count; i++) {
 		snprintf(text, sizeof(text), NEEDED, c->known[i].node);
-		if (is_needed(c, i))
+		if (drain_is_held(c, i))
 			json_object_array_add(waits, json_object_new_string(text));
 	}
 	return waits;
@@ -248,7 +242,7 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
 }
 
 /*
- * failures
+ * failures, rings
  */
 
 #define MISSING	"reload ringd; if the ring stays missing, its log has the cause"
@@ -266,6 +260,26 @@ static struct json_object *list_failures(const struct registry *reg)
 	return response;
 }
 
+static struct json_object *list_rings(const struct registry *reg)
+{
+	struct json_object *response = json_object_new_object(), *rings = json_object_new_array();
+	const struct conf_ring *conf;
+
+	for (conf = reg->file.first; conf; conf = conf->next) {
+		const struct registry_entry *e = registry_find(reg, conf->name);
+		bool drained = e && e->managed && e->managed->drain.since;
+		struct json_object *ring = json_object_new_object();
+
+		field_set_text(ring, "name", conf->name);
+		json_object_object_add(ring, "table", json_object_new_boolean(conf->has_table));
+		json_object_object_add(ring, "drained", json_object_new_boolean(drained));
+		json_object_array_add(rings, ring);
+	}
+
+	json_object_object_add(response, "rings", rings);
+	return response;
+}
+
 static const struct command {
 	const char *name;
 	bool changes;
@@ -275,6 +289,7 @@ static const struct command {
 	{ "bootstrap", true, bootstrap },
 	{ "drain", true, drain },
 	{ "remove", true, remove_host },
+	{ "rings", false, NULL },
 	{ "reload", true, NULL },
 	{ "failures", true, NULL },	/* changes nothing, but the causes name files */
 	{ }
@@ -339,6 +354,8 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return error_response(OTHER_NETNS);
 	if (cmd->changes && !trusted)
 		return denied(error_response(NOT_ADMIN, what));
+	if (!strcmp(what, "rings"))
+		return list_rings(reg);
 	if (!cmd->run)
 		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);

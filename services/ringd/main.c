@@ -44,6 +44,7 @@
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
 #define READY_TIMEOUT	(30000 * DMRING_NS_PER_MS)	/* then READY=1 is sent anyway */
+#define LEAVE_LINGER	(100 * DMRING_NS_PER_MS)	/* other hosts need the last reports */
 
 struct ringd {
 	struct daemon daemon;
@@ -52,7 +53,9 @@ struct ringd {
 	struct agents agents;
 	bool rings_only;
 	int signals;
+	bool strict;	/* the option -e */
 	bool stopping;
+	bool leaving;	/* this host leaves its rings before ringd exits */
 	bool reload_requested;	/* a reload is requested; it starts after the pending events */
 	bool failed;	/* the reload failed */
 	u64 reload_by;	/* when the reload stops waiting for addresses; 0 if none is running */
@@ -148,6 +151,7 @@ static void signal_ready(void *arg)
 		d->reload_requested = true;
 	} else if (info.ssi_signo != SIGCHLD) {
 		d->stopping = true;
+		d->leaving |= info.ssi_signo == SIGUSR1;
 		want_agents(d);
 	}
 }
@@ -160,6 +164,7 @@ static const sigset_t *block_signals(void)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGUSR1);
 	sigaddset(&set, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	return &set;
@@ -191,7 +196,14 @@ static void notify_status(struct ringd *d)
 	sd_notify_send("STATUS=%s", line);
 }
 
-static void run(struct ringd *d)
+static int check_start(const struct ringd *d)
+{
+	const char *ring = d->strict && !d->ready ? registry_find_unusable(&d->registry) : NULL;
+
+	return ring ? log_ring(ring, "cannot create the ring; exiting") : STATUS_OK;
+}
+
+static int run(struct ringd *d)
 {
 	u64 due;
 
@@ -200,6 +212,9 @@ static void run(struct ringd *d)
 	/* Agents need their rings until they have exited. */
 	while (!d->stopping || d->agents.first) {
 		registry_run(&d->registry);
+		if (check_start(d))
+			return STATUS_FAILED;
+
 		due = agents_run(&d->agents);
 		end_reload(d);
 		notify_ready(d);
@@ -208,6 +223,19 @@ static void run(struct ringd *d)
 		if (d->reload_requested || d->ctl_socket.reload_requested)
 			begin_reload(d);
 	}
+	return STATUS_OK;
+}
+
+static void leave_rings(struct ringd *d)
+{
+	u64 since = loop_now(), until = since + LEAVE_LINGER;
+
+	do {
+		registry_run(&d->registry);
+		loop_wait(d->daemon.loop, min(until, registry_due(&d->registry)));
+		if (!registry_depart(&d->registry, loop_now() - since))
+			until = loop_now() + LEAVE_LINGER;
+	} while (loop_now() < until);
 }
 
 static int set_up(struct ringd *d, const char *conf, const char *dir)
@@ -237,7 +265,7 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 		return err;
 	}
 	d->daemon.loop = loop_open();
-	if (registry_load(&d->registry))
+	if (registry_load(&d->registry) || config_file_has_unusable_key(&d->registry.file))
 		return -EINVAL;
 	if (ctl_socket_open(&d->ctl_socket, &d->registry, strcmp(dir, DIR) ? dir : RUN_DIR,
 			    errbuf)) {
@@ -273,12 +301,13 @@ static int request_reload(const char *dir)
 }
 
 static const char usage[] =
-	"Usage: ringd [-c FILE] [-d DIR] [-R | -F]\n"
+	"Usage: ringd [-c FILE] [-d DIR] [-e] [-R | -F]\n"
 	"       ringd -r [-d DIR]\n\n"
 	"Creates the rings of a configuration file, and admits and excludes their hosts.\n"
 	"\"ringctl init\" writes such a file. See also ringd(8).\n\n"
 	"  -c FILE        configuration file (default " CONF_DEFAULT ")\n"
 	"  -d DIR         state directory (default " DIR ")\n"
+	"  -e             exit if a ring cannot be created at the start\n"
 	"  -R             only manage the rings\n"
 	"  -F             only run the functions\n"
 	"  -r             make the running ringd reload its configuration\n"
@@ -295,13 +324,15 @@ int main(int argc, char **argv)
 {
 	const char *conf = CONF_DEFAULT, *dir = DIR;
 	struct ringd d = { 0 };
-	int c, mode = 0;
+	int c, status, mode = 0;
 
-	while ((c = getopt_long(argc, argv, "c:d:rRFhV", long_options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "c:d:erRFhV", long_options, NULL)) != -1) {
 		if (c == 'c') {
 			conf = optarg;
 		} else if (c == 'd') {
 			dir = optarg;
+		} else if (c == 'e') {
+			d.strict = true;
 		} else if (strchr("rRF", c) && (!mode || mode == c)) {
 			mode = c;
 		} else {
@@ -320,10 +351,14 @@ int main(int argc, char **argv)
 		return agents_main(&d.agents, block_signals());
 	if (set_up(&d, conf, dir))
 		return 1;
-	run(&d);
+
+	status = run(&d);
 	sd_notify_send("STOPPING=1");
+	if (d.leaving)
+		leave_rings(&d);
+
 	ctl_socket_close(&d.ctl_socket);
 	registry_close(&d.registry);
 	kernel_close(&d.daemon.kernel);
-	return 0;
+	return status;
 }

@@ -107,8 +107,11 @@ static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_
 		    struct persistent_state *ps, char *errbuf)
 {
 	const struct managed_ring *base = base_of(reg, own);
+	int err = ring_load_state(reg->daemon, own, ps, errbuf);
 
-	if (ring_load_state(reg->daemon, own, ps, errbuf))
+	/* An outdated name may still have the address that this host has taken over. */
+	e->transient = err == -ESTALE && own->own_peer && own->own_peer->all.count;
+	if (err)
 		return false;
 	own->self.node = ps->node;
 	if ((base && place_on_base(base, own, errbuf)) || !can_manage(reg, e, own, errbuf))
@@ -118,6 +121,7 @@ static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_
 	log_ring(e->name, "this host has a new node ID on ring \"%s\"; restarting with that ID",
 		 base->name);
 	forget_id(reg, e->name);
+	e->transient = true;
 	return false;
 }
 
@@ -505,6 +509,46 @@ bool registry_has_failed(const struct registry *reg)
 	while (e && (e->created || !e->wanted || !e->backoff))
 		e = e->next;
 	return e || reg->provision.rejected;
+}
+
+/* A name may get this host's address later. A numeric address has no list. */
+static bool has_names(const struct conf_host *h)
+{
+	while (h && h->at.len && !h->all.count)
+		h = h->next;
+	return h;
+}
+
+static bool lacks_this_host(const struct conf_ring *conf)
+{
+	return !conf->like && !is_resolved(conf) && (!conf->self.text || conf->self.at.len) &&
+	       !has_names(conf->peers) && !has_names(conf->joins);
+}
+
+const char *registry_find_unusable(const struct registry *reg)
+{
+	const struct registry_entry *e;
+	const struct conf_ring *conf;
+
+	for (e = reg->first; e; e = e->next)
+		if (e->wanted && !e->created && e->backoff && !e->transient)
+			return e->name;
+
+	for (conf = reg->file.first; conf && !reg->names_at; conf = conf->next)
+		if (lacks_this_host(conf))
+			return conf->name;
+	return NULL;
+}
+
+bool registry_depart(struct registry *reg, u64 elapsed)
+{
+	struct registry_entry *e;
+	bool ended = true;
+
+	for (e = reg->first; e; e = e->next)
+		if (e->managed)
+			ended &= departure_step(e->managed, elapsed);
+	return ended;
 }
 
 void registry_format_status(const struct registry *reg, char *line)

@@ -18,6 +18,7 @@
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
  * @backoff: the current back-off delay (ns)
+ * @transient: the last attempt has failed for a reason that can end by itself
  * @error: why the last attempt to create the ring has failed, or ""
  */
 struct registry_entry {
@@ -29,6 +30,7 @@ struct registry_entry {
 	struct managed_ring *managed;
 	u64 retry_at;
 	u64 backoff;
+	bool transient;
 	char error[ERRMSG_SIZE];
 };
 
@@ -75,6 +77,12 @@ bool registry_all_created(const struct registry *reg);
 
 /* Has any ring failed to be configured? Waiting for an address is not a failure. */
 bool registry_has_failed(const struct registry *reg);
+
+/* The name of a ring that cannot be created until an administrator acts, or NULL */
+const char *registry_find_unusable(const struct registry *reg);
+
+/* Calls departure_step() for all rings. Returns true when this host may stop. */
+bool registry_depart(struct registry *reg, u64 elapsed);
 
 /* Writes a one-line status of all rings into @line, which has the size of an error buffer. */
 void registry_format_status(const struct registry *reg, char *line);
@@ -149,6 +157,9 @@ void relocate_delete(struct provision *p, const struct conf_ring *conf);
  * error if a ring has functions, because both then decide what runs as root. Else it is a warning.
  */
 int config_file_read(const char *path, const char *state_dir, struct conf *f);
+
+/* Logs an error and returns true if a key file of @f is unusable, and cannot be corrected. */
+bool config_file_has_unusable_key(const struct conf *f);
 
 /*
  * functions-ring.c: The private control ring of a ring with functions; see also ring/share.c

@@ -42,7 +42,7 @@ static void forget_mac_address(struct managed_ring *mr, const struct addr *at)
 		err = rtnl_forget_neighbour(&n, at);
 	netlink_close(&n);
 
-	if (!err || err == mr->last_error[ERROR_NEIGHBOUR])
+	if (!err || !mr->founds_alone || err == mr->last_error[ERROR_NEIGHBOUR])
 		return;
 	mr->last_error[ERROR_NEIGHBOUR] = err;
 	log_ring(mr->name,

@@ -259,6 +259,9 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 	}
 	if (r->number != c->known[i].r.number || r->attempt != c->known[i].r.attempt)
 		detector_answered(&c->known[i]);
+	/* Probes of a drained host fail while it restarts. That says nothing about its links. */
+	if (c->known[i].r.leaves && !r->leaves)
+		probe_forget(&c->known[i].probe);
 	check_replacement(&c->known[i], r);
 	c->known[i].r = *r;
 	check_rollback(c, &c->known[i]);

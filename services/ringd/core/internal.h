@@ -112,6 +112,9 @@ bool mesh_drop_unproven(const struct mesh *m, u8 *role);
 /* Starts the probes that are due. Returns when to call it again (ns). */
 u64 probe_run(struct coordinator *c);
 
+/* Discards the results, including that of a probe in flight. */
+void probe_forget(struct probe *p);
+
 /* The probe of the host at index @i has ended. */
 void probe_done(struct coordinator *c, u16 i, enum probe_result result);
 

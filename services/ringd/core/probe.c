@@ -132,6 +132,13 @@ static bool disk_works(struct coordinator *c)
 	return true;
 }
 
+void probe_forget(struct probe *p)
+{
+	*p = (struct probe){
+		.running = p->running, .began_at = p->began_at, .duration = p->duration,
+	};
+}
+
 static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 {
 	struct known_host *k = &c->known[i];
@@ -142,9 +149,7 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 	/* A stalled ring tests all its links, because the next view may have other neighbours. */
 	if (k->missing_since || !k->r.node ||
 	    (stays(c, i) && stays(c, c->self) && !suspect && c->votes.k.closed)) {
-		*p = (struct probe){
-			.running = p->running, .began_at = p->began_at, .duration = p->duration,
-		};
+		probe_forget(p);
 		return NEVER;
 	}
 	p->needed_at = p->needed_at ?: c->now;

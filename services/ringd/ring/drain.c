@@ -15,6 +15,11 @@ bool drain_waits(const struct drain *d, const struct coordinator *c)
 	return d->since && !c->leaves;
 }
 
+bool drain_is_held(const struct coordinator *c, u16 i)
+{
+	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
+}
+
 /* A message that has reached this host's predecessor has passed through all hosts. */
 static u64 stable(const struct coordinator *c)
 {

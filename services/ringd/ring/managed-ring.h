@@ -39,6 +39,19 @@ bool drain_waits(const struct drain *d, const struct coordinator *c);
 /* May the host leave now? Call while drain_waits(), after @c has polled the kernel. */
 bool drain_is_done(struct drain *d, const struct coordinator *c);
 
+/* Must known host @i stay although it is leaving, because the other hosts are no majority? */
+bool drain_is_held(const struct coordinator *c, u16 i);
+
+/**
+ * struct departure - progress of departure_step(); initially all zeros
+ * @unblocked: when a view without this host was last possible (ns since the departure began)
+ * @ended: this host has left, or has stopped waiting
+ */
+struct departure {
+	u64 unblocked;
+	bool ended;
+};
+
 /* View-change status and logging */
 
 /**
@@ -124,6 +137,7 @@ enum error_kind {
  * @open: hosts that the configuration does not list may join
  * @in_pool: this host has one of several addresses of a name in the "join" list
  * @founds_alone: the configuration lets one host without state found the ring beside the others
+ * @departure: see departure.c
  * @has_data: the configuration has a table or functions for this ring
  * @full: the rejection of a host because of a full roster has been logged
  * @id_conflict: another host uses this host's random node ID, so this host needs a new one
@@ -170,6 +184,7 @@ struct managed_ring {
 	u64 due;
 	bool deleted;
 	struct drain drain;
+	struct departure departure;
 	int last_error[ERROR_KINDS];
 	char fault[HOST_FAULT_SIZE];
 	u64 fault_sent_at;

@@ -43,6 +43,13 @@ bool ring_has_left(const struct managed_ring *mr);
 const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node);
 
 /*
+ * departure.c: The departure of a host that stops
+ */
+
+/* Call it for all rings until all return true. @elapsed: the time since the first call (ns) */
+bool departure_step(struct managed_ring *mr, u64 elapsed);
+
+/*
  * diagnose.c: What is wrong with a ring and its hosts, and what to do about it
  */
 
@@ -212,7 +219,7 @@ bool bootstrap_may_run(struct managed_ring *mr);
 /*
  * Loads this host's state for the ring, including its node ID, which the configuration may leave
  * open. Creates the state file for a new host. Returns 0, or a negative errno with a
- * message in @errbuf.
+ * message in @errbuf. -ESTALE: the state file has another node ID.
  */
 int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 		    struct persistent_state *ps, char *errbuf);

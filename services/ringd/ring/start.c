@@ -51,7 +51,7 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 	int err = state_load(&daemon->dir, conf->name, ps, NULL, errbuf);
 
 	if (!err && node && !conf->positional && ps->node != node)
-		return errmsg_set(errbuf, -EINVAL,
+		return errmsg_set(errbuf, -ESTALE,
 				  "%s/%s.state belongs to node ID %u, but this host is configured as %u; if the configuration is correct, delete the state file",
 				  daemon->dir.path, conf->name, ps->node, node);
 	if (err != -ENOENT)
