@@ -75,5 +75,12 @@ const struct verb host_verbs[] = {
 	VERB("drain", "NAME", host_drain, .options = host_drain_options,
 	     .help = "Move a host's functions away, and take the host off the ring.",
 	     .example = "ringctl host drain fleet timeout 2min"),
+	VERB("live", "", probes_live,
+	     .help = "Exit with 0 if this host's programs respond: a liveness probe.",
+	     .example = "ringctl host live"),
+	VERB("ready", "", probes_ready, .options = probes_ready_options,
+	     .help = "Exit with 0 if programs on this host can use its rings and tables,\n"
+		     "even if other hosts are down: a readiness probe.",
+	     .example = "ringctl host ready timeout 30s"),
 	{ }
 };

@@ -25,7 +25,7 @@ const struct object objects_all[] = {
 	OBJECT(topic, "show the subscriptions"),
 	OBJECT(service, "show or reserve services"),
 	OBJECT(status, "show what members report"),
-	OBJECT(host, "show, drain or remove hosts"),
+	OBJECT(host, "show, probe or drain hosts"),
 	OBJECT(proxy, "show or elect a host's proxy"),
 	OBJECT(peer, "set other hosts' addresses"),
 	OBJECT(view, "show or change the host list"),

@@ -47,6 +47,14 @@ extern const struct arg_spec bootstrap_options[];
 int bootstrap_run(struct args *w);
 
 /*
+ * probes.c: The verbs "host live" and "host ready"
+ */
+
+extern const struct arg_spec probes_ready_options[];
+int probes_live(struct args *w);
+int probes_ready(struct args *w);
+
+/*
  * external.c: Delegation of commands to the programs of the optional layers
  */
 

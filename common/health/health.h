@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/netlink/genl.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/util/log.h"
@@ -212,6 +213,7 @@ struct table_census {
 
 /* Does not attach to the ring. Returns non-zero if the statuses cannot be read. */
 int table_census_take(const char *name, struct table_census *census);
+int table_census_take_with(request_dump_fn dump, const char *name, struct table_census *census);
 bool table_census_is_kept_on(const struct table_census *census, __u32 node);
 
 /* Keepers run, but no replica has the table. */

@@ -2,7 +2,6 @@
 /* Counting the replicas of a table by the statuses that they publish on their ring */
 #include <stdlib.h>
 #include <linux/dmring_netlink.h>
-#include <linux/netlink.h>
 
 #include "common/netlink/genl.h"
 #include "common/text/table-status.h"
@@ -64,13 +63,16 @@ static void clear_census(void *census)
 	memset(census, 0, sizeof(struct table_census));
 }
 
+int table_census_take_with(request_dump_fn dump, const char *name, struct table_census *census)
+{
+	clear_census(census);
+	return dump(DMRING_CMD_STATUS_GET, DMRING_A_STATUS, name, count_replica, clear_census,
+		    census);
+}
+
 int table_census_take(const char *name, struct table_census *census)
 {
-	char buf[NL_REQUEST_SIZE];
-
-	clear_census(census);
-	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS, name);
-	return nl_dump((void *)buf, count_replica, clear_census, census);
+	return table_census_take_with(request_dump, name, census);
 }
 
 bool table_census_is_kept_on(const struct table_census *census, __u32 node)

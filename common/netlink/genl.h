@@ -90,6 +90,14 @@ int request_table(struct args *w, __u8 cmd, __u16 object, const struct out_field
 /* Builds the query that request_show() sends. A NULL @ring means all rings. */
 void request_get(void *buf, __u8 cmd, __u16 flags, __u16 object, const char *ring);
 
+/* Like nl_dump(), for the objects of @ring, or of all rings if that is NULL */
+int request_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
+		 void *arg);
+
+/* request_dump(), or a function that lets a privileged process make the request */
+typedef int (*request_dump_fn)(__u8 cmd, __u16 object, const char *ring, nl_fn fn,
+			       void (*restart)(void *arg), void *arg);
+
 /* Logs which rings hide their details from the caller. Checks only @ring, unless it is NULL. */
 int request_report_hidden(const char *ring);
 

@@ -81,6 +81,15 @@ int request_report_hidden(const char *ring)
 	return nl_do((void *)buf, report_hidden, (void *)ring);
 }
 
+int request_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
+		 void *arg)
+{
+	char buf[NL_REQUEST_SIZE];
+
+	request_get(buf, cmd, NLM_F_DUMP, object, ring);
+	return nl_dump((void *)buf, fn, restart, arg);
+}
+
 int request_out(struct args *w, __u8 cmd, __u16 flags, __u16 object, struct out *out)
 {
 	char buf[NL_REQUEST_SIZE];

@@ -163,7 +163,7 @@ export DMRING_HOST=$tmp/none DMRING_RUN_DIR=$tmp/none
 while read -r object _; do
 	[ "$object" = run ] && words=(run list) || words=("$object")
 	equal "$object list" "$(ringctl "${words[@]}" show list 2>&1)" "$(ringctl "${words[@]}" list list 2>&1)"
-	equal "completion of $object list" list "$(offered "${words[@]}" li)"
+	equal "completion of $object list" list "$(offered "${words[@]}" lis)"
 done < <(grep '^[a-z]* show' "$tmp/synopses")
 matches "table list" 'each entry' "$(ringctl help table list)"
 refused 2 'function "list" has no command' ringctl run r list count 2

@@ -549,6 +549,7 @@ void traffic_record_truncated(const char *service, unsigned int status) { }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
+void probes_respond(struct request *req) { respond_empty(req, HTTP_OK); }
 void listen_close(struct listener *l) { abort(); }
 static void show_errors(const char *detail) { }
 void health_failed(const char *reason) { }

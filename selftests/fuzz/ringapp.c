@@ -17,7 +17,7 @@
  * Covers: common/health/crash-loop.c
  * Links: services/ringapp/options/[ps]*.c services/ringapp/util/random.c
  * Links: services/ringapp/status/[cht]*.c services/ringapp/protocol/service-name.c
- * Links: common/health/[a-z]*.c common/proto/json-parse.c common/proto/ringd-status.c
+ * Links: common/health/[cfrt]*.c common/proto/json-parse.c common/proto/ringd-status.c
  * Links: common/proto/ringd-client.c common/ev/json-util.c common/cli/[a-z]*.c
  * Links: ulib/delegate.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c

@@ -329,6 +329,18 @@ static void route_unless_site(struct request *req, const char *ticket)
 	g_free(r.service);
 }
 
+/* Orchestrators send no credentials. On a site, the path belongs to the application. */
+static bool is_probe(struct request *req)
+{
+	g_autofree char *local = NULL;
+
+	if (strcmp(req->path, "/") || !head_is_read_only(req->method))
+		return false;
+
+	local = site_of_localhost(req->host);
+	return !local && (request_param(req, "live") || request_param(req, "ready"));
+}
+
 void routes_dispatch(struct request *req)
 {
 	const char *site = site_find(ringapp_opts.sites, req->host);
@@ -337,6 +349,8 @@ void routes_dispatch(struct request *req)
 	access_begin(req);
 	if (site)
 		route_site(req, site);
+	else if (is_probe(req))
+		probes_respond(req);
 	else if (ringapp_opts.sites_only)
 		request_reject(req, HTTP_NOT_FOUND, "there is no site for this host name");
 	else

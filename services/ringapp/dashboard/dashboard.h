@@ -20,6 +20,10 @@ void assets_respond(struct request *req, unsigned int status);
 
 void metrics_respond(struct request *req);
 
+/* probes.c: GET /?live and GET /?ready */
+
+void probes_respond(struct request *req);
+
 /* host-service.c: The service "@host-NODE", which reports on this host to other hosts */
 
 /* Offers the service. In an HTTP gateway, it also calls survey_start(). */

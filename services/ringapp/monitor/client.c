@@ -104,13 +104,11 @@ int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*rest
 		 void *arg)
 {
 	struct monitor_msg msg = { .op = MONITOR_DUMP, .value = cmd };
-	char buf[NL_REQUEST_SIZE];
 	int fd;
 
-	if (!monitor.privileged) {
-		request_get(buf, cmd, NLM_F_DUMP, object, ring);
-		return nl_dump((void *)buf, fn, restart, arg);
-	}
+	if (!monitor.privileged)
+		return request_dump(cmd, object, ring, fn, restart, arg);
+
 	g_strlcpy(msg.attach.name, ring ?: "", sizeof(msg.attach.name));
 	fd = call_for_fd(&msg);
 	if (fd < 0)
