@@ -14,6 +14,7 @@
 #include "common/conf/plan.h"
 #include "common/conf/config.h"
 #include "common/netlink/genl.h"
+#include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
@@ -148,6 +149,8 @@ static const char *why_skipped(void)
 		return "it belongs to ringd";
 	if (!access(RINGD_ENABLED, F_OK))
 		return "it needs ringd, which is not running; see \"systemctl status ringd\"";
+	if (host_socket())
+		return "it needs ringd; use \"dmring-host up\" or \"systemctl enable --now ringd\"";
 	return "it needs ringd; run \"systemctl enable --now ringd\"";
 }
 

@@ -124,18 +124,20 @@ static bool is_for_main_process(const char *variable)
 	return false;
 }
 
-/* Returns an array for free() that shares the strings of @env, or NULL. */
-static char **filter_environment(char *const *env)
+/* Returns an array for free() that shares the strings of @env and @extra, or NULL. */
+static char **filter_environment(char *const *env, char *extra)
 {
 	size_t count = 0;
 	char **copy;
 
 	while (env[count])
 		count++;
-	copy = calloc(count + 1, sizeof(*copy));
+	copy = calloc(count + 2, sizeof(*copy));
 	for (count = 0; copy && *env; env++)
 		if (!is_for_main_process(*env))
 			copy[count++] = *env;
+	if (copy)
+		copy[count] = extra;
 	return copy;
 }
 
@@ -235,7 +237,7 @@ static pid_t start_and_confirm(const struct spawn_opts *opts)
 
 pid_t spawn_program(const struct spawn_opts *opts)
 {
-	char **env = filter_environment(opts->env ?: environ);
+	char **env = filter_environment(opts->env ?: environ, opts->notify);
 	struct spawn_opts filtered = *opts;
 	pid_t pid;
 

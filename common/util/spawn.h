@@ -51,6 +51,7 @@ static inline void backoff_reset(struct backoff *b)
  * @argv: the command; argv[0] is looked up in the caller's PATH
  * @program: the file to execute in place of argv[0], or NULL
  * @env: the environment, or NULL for the caller's; systemd's variables for the caller are removed
+ * @notify: "NOTIFY_SOCKET=PATH" if the caller takes the child's notifications, or NULL
  * @death_signal: sent to the child when the calling thread exits
  * @new_session: the child leads a new session and process group
  * @reset_signals: no signal is blocked or ignored; otherwise the child inherits both settings
@@ -66,6 +67,7 @@ struct spawn_opts {
 	char *const *argv;
 	const char *program;
 	char *const *env;
+	char *notify;
 	int death_signal;
 	bool new_session;
 	bool reset_signals;

@@ -126,6 +126,7 @@ static void print_start_in_shell(const struct init *in)
 
 	if (!in->has_tls && !geteuid())
 		puts("   To use the module, replace the first command with \"modprobe dmring\".");
+	puts("   \"dmring-host up\" runs all programs of a host instead; see its --help.");
 	puts("   For a system service, repeat \"ringctl init\" as root with \"dir /etc\".");
 }
 

@@ -43,6 +43,10 @@ int host_control(const char *action, unsigned int host);
 void host_end(unsigned int host);
 int host_show_log(unsigned int host);
 
+/* serve.c */
+int serve_parse(struct args *w, struct server_options *to);
+int command_serve(struct args *w);
+
 /* run.c and cluster.c */
 int exec_command(char *const *argv);
 int run_tool(char *const *argv);

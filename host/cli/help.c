@@ -6,6 +6,7 @@
 static const char overview[] =
 	"Usage: dmring-host COMMAND\n\n"
 	"Runs dmring without the kernel module and without root.\n\n"
+	"  up [OPTIONS]                     run a whole host in the foreground\n"
 	"  run [-c FILE] [--] [PROGRAM...]  run PROGRAM or a shell with a private host\n"
 	"  cluster N [-- PROGRAM...]        start N private hosts that form a ring\n"
 	"  on N PROGRAM...                  run PROGRAM on host N of that cluster\n"
@@ -23,6 +24,14 @@ static const struct help {
 	const char *command;
 	const char *text;
 } helps[] = {
+	HELP(up, "[-c FILE] [-d DIR] [OPTIONS] [--gateway RING...]",
+	     "Run the daemon, ringd and the keepers of FILE, and restart those that die.\n"
+	     "SIGHUP reloads. SIGTERM leaves the rings. OPTIONS are those of \"serve\".\n\n"
+	     "Options:\n"
+	     "  -c FILE            configuration file (default /etc/dmring.conf)\n"
+	     "  -d DIR             state directory (default /var/lib/dmring)\n"
+	     "  --gateway RING...  also run ringapp, with all remaining arguments",
+	     "-c dmring.conf -d state --gateway fleet table config"),
 	HELP(run, "[-c FILE] [--] [PROGRAM...]",
 	     "Run PROGRAM or a shell with a private host, which ends with it.\n\n"
 	     "Options:\n"

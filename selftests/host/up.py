@@ -1,0 +1,257 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-only
+""""dmring-host up" and the probes. Run it through selftests/native/run.
+
+    up 1 ... up N        on 127.0.0.1, each with its own directory
+     |- daemon, ringd    port 7000 + N
+     |- keepers
+     '- ringapp          port 8000 + N
+"""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
+import ktap  # noqa: E402
+from ktap import equal, has, sh, until  # noqa: E402
+
+RING = "ring fleet scope network key {key} insecure dead 3000"
+TABLE = "ring config like fleet order safe\ntable config keep {dir}/config.db\n"
+LOCAL = "ring fleet\nring config order safe\ntable config keep {dir}/config.db\n"
+PEERS = "".join(f"peer fleet node {n} addr 127.0.0.1:{7000 + n}\n" for n in (1, 2, 3))
+hosts = []
+
+
+class Host:
+    def __init__(self, number, conf, gateway=False):
+        self.dir = Path.cwd() / str(number)
+        self.dir.mkdir(exist_ok=True)
+        self.port = 8000 + number
+        self.env = f"DMRING_HOST={self.dir}/socket DMRING_RUN_DIR={self.dir}"
+        self.command = f"dmring-host up -c {self.dir}/conf -d {self.dir}"
+        if gateway:
+            self.command += f" --gateway fleet listen 127.0.0.1:{self.port} table config token key"
+        self.configure(conf)
+
+    def configure(self, conf):
+        (self.dir / "conf").write_text(conf.format(dir=self.dir, key=Path.cwd() / "key"))
+
+    def start(self):
+        self.process = subprocess.Popen(f"{self.env} exec {self.command} 2>>{self.dir}/log",
+                                        shell=True)
+        hosts.append(self)
+        return self
+
+    def log(self):
+        return (self.dir / "log").read_text()
+
+    def ctl(self, words, status=0):
+        return sh(f"{self.env} ringctl {words}", status)
+
+    def fails(self, options="", status=1):
+        return sh(f"{self.env} timeout {ktap.TIMEOUT} {self.command} {options}", status)
+
+    def http(self, path, method="GET", body=None):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as client:
+            token = {"X-Dmring-Token": Path("key").read_text().strip()} if body else {}
+            with contextlib.suppress(ConnectionError):
+                client.request(method, path, body, token)
+                return client.getresponse().status
+
+    def child(self, pattern):
+        return int(sh(f"pgrep -P {self.process.pid} -f '^{pattern}'", None) or 0)
+
+    def view(self, ring="fleet"):
+        shown = json.loads(self.ctl(f"-j host show {ring}"))
+        return [host["node"] for host in shown if host["state"] == "in"]
+
+
+def ready(*some):
+    for host in some:
+        host.ctl(f"host ready timeout {ktap.TIMEOUT}")
+        if "--gateway" in host.command:
+            until(lambda: host.http("/?ready") == 200, "the gateway")
+    return some
+
+
+def stop(*some):
+    for host in some:
+        host.process.terminate()
+    for host in some:
+        equal(host.process.wait(ktap.TIMEOUT), 0)
+
+
+def voters(options="quorum majority", more=TABLE, gateway=True):
+    return ready(*(Host(n, f"{RING} node {n} {options}\n{PEERS}{more}", gateway and n == 1).start()
+                   for n in (1, 2, 3)))
+
+
+def no_programs_run():
+    return not sh("pgrep -r R,S,D,T '^(dmring-host|ring)'", None)
+
+
+def test_restarts_each_program():
+    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host.ctl("table put config first kept")
+
+    for program in "ringd", "ringapp", ".*table up", "dmring-host serve":
+        old = until(lambda: host.child(program))
+        os.kill(old, signal.SIGKILL)
+        until(lambda: host.child(program) not in (0, old), f"a new {program}")
+        ready(host)
+        until(lambda: host.http("/config/?table/last", "PUT", program) in (201, 204), "a commit")
+        equal(host.ctl("table get config last").strip(), program)
+
+    equal(host.ctl("table get config first").strip(), "kept")
+    has(host.fails(), "another \"dmring-host up\"")
+    host.process.kill()
+    until(no_programs_run, "the end of all programs")
+    stop(*ready(host.start()))
+    until(no_programs_run, "the end of all programs")
+
+
+def test_reloads():
+    host, = ready(Host(1, "ring fleet\n").start())
+    host.configure("ring fleet bogus\n")
+    host.process.send_signal(signal.SIGHUP)
+    until(lambda: "the old configuration stays" in host.log())
+    host.ctl("host ready")
+
+    host.configure(LOCAL)
+    host.process.send_signal(signal.SIGHUP)
+    host.ctl(f"host ready ring config timeout {ktap.TIMEOUT}")
+    host.ctl("table put config colour magenta")
+    stop(host)
+    assert b"magenta" in (host.dir / "config.db").read_bytes()
+
+
+def test_unusable_configuration_ends_it():
+    alone = f"{RING} node 1 listen 127.0.0.1:7001\n"
+    cases = {
+        "": "defines no ring",
+        alone.replace("{key}", "/tmp/none"): "cannot open key file /tmp/none",
+        alone.replace("{key}", "{dir}/conf"): "accessible to all users",
+        alone: "in use",
+        f"{RING}\npeer fleet node 1 addr 192.0.2.1:7001\n": "no peer of ring",
+        "ring fleet log 5000\n": "power of two",
+        "ring fleet\ntable other keep {dir}/db\n": "has no \"ring\" line",
+        LOCAL.replace("{dir}", "/tmp/none"): "cannot store table",
+    }
+    with socket.create_server(("127.0.0.1", 7001)):
+        for conf, message in cases.items():
+            has(Host(1, conf).fails(), message)
+        has(Host(1, LOCAL).fails("--gateway fleet listen 127.0.0.1:7001"), "ringapp has failed")
+
+    has(Host(1, "ring fleet bogus\n").fails(status=2), "conf:1", "bogus")
+    has(Host(1, LOCAL).fails("--bogus", status=2), "--bogus")
+    has(Host(1, LOCAL).fails("-d /proc/none"), "cannot write to /proc/none")
+    until(no_programs_run, "the end of all programs")
+
+
+def test_key_on_read_only_mount():
+    host = Host(1, f"{RING} node 1 listen 127.0.0.1:7001\n".replace("{key}", "{dir}/secret/key"))
+    sh("mkdir source 1/secret && install -m 644 key source && mount --bind -o ro source 1/secret")
+    has(sh("timeout 30 dmring-host run -- ringd -c 1/conf -d 1", 1), "defaultMode: 0440")
+    has(host.fails(), "read-only mount", "defaultMode: 0440")
+
+    sh("chmod 440 source/key")
+    stop(*ready(host.start()))
+
+
+def test_hung_program_is_not_live():
+    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host.ctl("host live")
+    equal((host.http("/?live"), host.http("/?status")), (200, 401))
+    has(host.ctl("host ready ring other", 1), "does not exist")
+
+    os.kill(host.child("ringd"), signal.SIGSTOP)
+    equal((host.http("/?live"), host.http("/?ready")), (503, 200))
+    os.kill(host.child("dmring-host serve"), signal.SIGSTOP)
+    has(host.ctl("host live", 1), "does not respond")
+
+
+def test_ready_depends_on_this_host():
+    one, two, three = voters()
+    three.process.kill()
+    until(lambda: equal(one.http("/?ready"), 200) or one.view() == [1, 2], "the exclusion")
+    one.ctl("host ready")
+
+    stop(two)
+    has(two.log(), "stops without leaving the ring")
+    until(lambda: one.http("/?ready") == 503, "the end of the lease")
+    has(one.ctl("host ready", 1), "no quorum")
+    one.ctl("host live")
+    equal(one.http("/?live"), 200)
+
+    ready(two.start(), one)
+    one.ctl("host drain fleet timeout 0", None)
+    has(one.ctl("host ready", 1), "drained")
+
+
+def test_stop_is_no_failure():
+    one, two, three = voters(gateway=False)
+    for number in range(3):
+        three.ctl(f"table put config key {number}")
+        stop(three)
+        until(lambda: one.view() == one.view("config") == [1, 2], "the new views")
+        has(one.ctl("ring show fleet"), "excluded host 3 (drained)")
+        ready(three.start())
+
+    stop(one, two, three)
+    ready(two.start(), three.start())
+    equal(two.ctl("table get config key").strip(), "2")
+
+
+def test_most_hosts_stop_at_once():
+    """With dynamic quorum. On loopback, the unlisted hosts need their IDs from the file."""
+    line = f"{RING} join 127.0.0.1:7001"
+    listed = voters("join 127.0.0.1:7001", "", gateway=False)
+    others = [Host(n, f"{line} node {1000 + n} listen 127.0.0.1:{7000 + n}\n{PEERS}")
+              for n in (4, 5, 6, 7)]
+    stop(*ready(*(host.start() for host in others)))
+    until(lambda: listed[0].view() == [1, 2, 3], "a view of the listed hosts")
+    sh(f"echo hello | {listed[0].env} ringctl send fleet")
+
+    stop(*listed, *ready(*(host.start() for host in others)))
+    ready(*(host.start() for host in listed))
+
+
+def test_functions_move_before_the_stop():
+    every = voters("quorum majority functions", "", gateway=False)
+    every[0].ctl("run fleet job count 1 -- sleep 1234")
+    every[0].ctl(f"run fleet wait job timeout {ktap.TIMEOUT}")
+    old = until(lambda: sh("pgrep -xf 'sleep 1234'", None)).strip()
+    environment = Path(f"/proc/{old}/environ").read_text()
+
+    stop(next(host for host in every if f"{host.dir}/socket" in environment))
+    until(lambda: sh("pgrep -xf 'sleep 1234'", None).strip() not in ("", old), "a new instance")
+
+
+@contextlib.contextmanager
+def fresh_directory():
+    os.chdir(tempfile.mkdtemp())
+    sh("chmod 755 . && umask 077 && ringctl key >key")
+    try:
+        yield
+    except Exception:
+        ktap.note(sh("tail -n 30 */log", None))
+        raise
+    finally:
+        while hosts:
+            process = hosts.pop().process
+            process.kill()
+            process.wait()
+        until(no_programs_run, "the end of all programs")
+
+
+os.environ["PATH"] = f"{ktap.ROOT}/host:{ktap.ROOT}/ctl:{os.environ['PATH']}"
+os.umask(0o022)
+sys.exit(ktap.run(ktap.select(), around=fresh_directory))
