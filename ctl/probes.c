@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl host live" and "ringctl host ready": the probes for orchestrators */
-#include <signal.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/health/probe.h"
 #include "common/util/signals.h"
 #include "ringctl.h"
 
-#define HANG_MS		4000	/* for one attempt without the option "timeout" */
+#define ATTEMPT_NS	4000000000LL	/* then dmring-host counts as hung */
 
 /* @ring: NULL for all. @timeout: in ns, or negative for one attempt */
 struct readiness {
@@ -23,22 +21,6 @@ const struct arg_spec probes_ready_options[] = {
 	    .help = "wait this long for the host to become ready"),
 	{ }
 };
-
-static void on_hang(int signo)
-{
-	static const char text[] = "ringctl: this host does not respond\n";
-
-	(void)signo;
-	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
-	_exit(STATUS_FAILED);
-}
-
-/* Requests to dmring-host have no timeout. */
-static void exit_if_hung(__s64 deadline)
-{
-	signal(SIGALRM, on_hang);
-	alarm(retry_exchange_ms(deadline, HANG_MS) / 1000 + 1);
-}
 
 /* While the daemon starts, each attempt logs the same error. */
 static bool is_new_message(const char *line)
@@ -57,7 +39,7 @@ int probes_live(struct args *w)
 	if (args_end(w))
 		return STATUS_USAGE;
 
-	exit_if_hung(-1);
+	overdue_watch(stop_deadline(ATTEMPT_NS), STATUS_FAILED);
 	return probe_live(request_dump, why) ? log_err("not live: %s", why) : STATUS_OK;
 }
 
@@ -71,7 +53,7 @@ int probes_ready(struct args *w)
 		return STATUS_USAGE;
 
 	retry = retry_until(stop_deadline(asked.timeout));
-	exit_if_hung(retry.deadline);
+	overdue_watch(stop_deadline(asked.timeout < 0 ? ATTEMPT_NS : asked.timeout), STATUS_FAILED);
 	log_set_hook(is_new_message);
 
 	while (probe_ready(request_dump, asked.ring, why))

@@ -175,7 +175,7 @@ def test_hung_program_is_not_live():
     os.kill(host.child("ringd"), signal.SIGSTOP)
     equal((host.http("/?live"), host.http("/?ready")), (503, 200))
     os.kill(host.child("dmring-host serve"), signal.SIGSTOP)
-    has(host.ctl("host live", 1), "does not respond")
+    has(host.ctl("host live", 1), "does not answer")
 
 
 def test_ready_depends_on_this_host():
