@@ -26,6 +26,7 @@ DECLARATIONS = """
 #define DMRING_REC_REQUEST ...
 #define DMRING_REC_REPLY ...
 #define DMRING_REQUEST_IDEMPOTENT ...
+#define DMRING_REPLY_RING ...
 struct dmring_opts {
     size_t size;
     uint32_t flags;
@@ -51,6 +52,7 @@ struct dmring_ev {
 };
 struct dmring_result {
     int error;
+    uint32_t flags;
     const void *data;
     size_t len;
     const char *why;
