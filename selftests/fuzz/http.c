@@ -368,9 +368,6 @@ uint32_t dmring_max_payload(struct dmring *r, size_t topic_len) { return CALL_MA
 uint64_t dmring_accepted(struct dmring *r) { return 1; }
 void member_confirm(struct member *m, struct confirmation *c, double timeout) { c->done(c, NULL); }
 void member_cancel(struct member *m, struct confirmation *c) { }
-const char *dmring_why(void) { return "why"; }
-const char *dmring_end_str(int err) { return "end"; }
-const char *dmring_reason_str(int reason) { return "reason"; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
 void member_wait_writable(struct member *m) { abort(); }
 
