@@ -240,3 +240,46 @@ TEST(only_idempotent_calls_are_repeated_after_a_reconnect)
 	ASSERT_OK(dmring_reply(server, m->ref, "done", 4));
 	expect_result(again, 0, "done");
 }
+
+/* A new server joins, and @server leaves while it works on the request "job". */
+static struct dmring *replace_busy(struct dmring *server)
+{
+	struct dmring *next;
+
+	expect_next(server, DMRING_REC_REQUEST, "job");
+	next = connection(SERVES("s"));
+	dmring_detach(server);
+	return next;
+}
+
+static struct dmring_result *begin_idempotent(struct dmring *r)
+{
+	return dmring_call_begin(r, "s", "job", 3, 0, DMRING_REQUEST_IDEMPOTENT, -1);
+}
+
+TEST(an_idempotent_call_outlives_one_server)
+{
+	struct dmring_result *call;
+	struct dmring *r, *server;
+	const struct dmring_msg *m;
+
+	add_ring();
+	server = connection(SERVES("s"));
+	r = connection();
+	ASSERT_LE(0, dmring_fd(r));	/* its own thread now takes the replies */
+
+	call = begin_idempotent(r);
+	server = replace_busy(server);
+	m = expect_next(server, DMRING_REC_REQUEST, "job");
+	ASSERT_OK(dmring_reply(server, m->ref, "done", 4));
+	expect_result(call, 0, "done");
+
+	call = begin_idempotent(r);
+	server = replace_busy(replace_busy(server));
+	expect_result(call, -EOWNERDEAD, "outcome is unknown");
+
+	call = begin_idempotent(r);
+	expect_next(server, DMRING_REC_REQUEST, "job");
+	dmring_detach(server);
+	expect_result(call, -EOWNERDEAD, "outcome is unknown");
+}

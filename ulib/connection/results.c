@@ -71,11 +71,22 @@ static bool add_piece(struct connection *c, struct own_call *call, const struct 
 	return true;
 }
 
+/* A repeated request may have run on its first server. */
+static void add_failure(struct connection *c, struct own_call *call, struct record failure)
+{
+	if (call->first_error) {
+		failure.m.flags |= DMRING_REPLY_UNKNOWN;
+		if (failure.m.error == -ESRCH)
+			failure.m.error = call->first_error;
+	}
+	add_piece(c, call, &failure);
+}
+
 void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int error)
 {
 	struct record failure = { .m = dmring_failure_of(p, error), .place.is_due = true };
 
-	add_piece(c, call_of(p), &failure);
+	add_failure(c, call_of(p), failure);
 }
 
 static bool is_worth_a_retry(const struct connection *c, const struct own_call *call,
@@ -87,6 +98,28 @@ static bool is_worth_a_retry(const struct connection *c, const struct own_call *
 	       (m->error == -ESRCH && now_ns() < c->servers_by);
 }
 
+/* A request may crash each server that runs it, so it is repeated only once. */
+static bool outlives_server(const struct connection *c, const struct own_call *call, int error)
+{
+	if (!(call->queued.head.flags & DMRING_REQUEST_IDEMPOTENT))
+		return false;
+	if (call->first_error || call->has_parts || c->r.flags & DMRING_NO_RECONNECT)
+		return false;
+	return error == -EOWNERDEAD || error == -EHOSTDOWN;
+}
+
+/* The ring has failed the call with @m. Returns true if it will be sent again. */
+static bool retry(struct connection *c, struct own_call *call, const struct dmring_msg *m)
+{
+	if (is_worth_a_retry(c, call, m))
+		return dmring_queue_retry(&c->queue, &call->queued);
+	if (!outlives_server(c, call, m->error))
+		return false;
+
+	call->first_error = m->error;
+	return dmring_queue_retry(&c->queue, &call->queued);
+}
+
 void dmring_conn_take_reply(struct connection *c, const struct record *reply)
 {
 	struct dmring_queued *p = dmring_queue_find(&c->queue, reply->m.ref);
@@ -95,8 +128,12 @@ void dmring_conn_take_reply(struct connection *c, const struct record *reply)
 	if (!p)
 		return;
 
-	if (is_worth_a_retry(c, call_of(p), &reply->m) && dmring_queue_retry(&c->queue, p))
+	if (reply->m.flags & DMRING_REPLY_RING) {
+		if (!retry(c, call_of(p), &reply->m))
+			add_failure(c, call_of(p), *reply);
 		return;
+	}
+
 	if (!add_piece(c, call_of(p), reply))
 		dmring_conn_fail_call(c, p, -ENOMEM);
 }
