@@ -94,6 +94,7 @@ def test_children_of_a_wrapper_get_the_signal_and_time(w):
         echo server of $PPID
         for second in $(seq 999); do sleep 1; done""")
     for wrapper, signal in (("sh %s; :", "TERM"), ("setsid sh %s; :", "TERM"),
+                            ("trap exit TERM; setsid sh %s & wait", "TERM"),
                             ("sh %s & wait", "INT")):
         manager = w.guests[1].start(f"ringapp fleet grace 100 -- sh -c '{wrapper % server}'")
         manager.prints("server of")
@@ -102,3 +103,19 @@ def test_children_of_a_wrapper_get_the_signal_and_time(w):
         is_gone(w.guests[1], re.search(r"server of (\d+)", manager.output())[1])
         gate.touch()
         equal((manager.number("status"), manager.output().count("saved")), (0, 1))
+
+
+def test_a_program_that_handles_the_signal_finishes_its_jobs(w):
+    gate = rig.OUT / "job-gate"
+    job = f"echo began >&2; until rm {gate} 2>/dev/null; do sleep 0.1; done; echo finished"
+    serve = f"ringctl serve fleet service jobs sh -c '{job}'"
+    for command in (serve, f'sh -c "{serve}; :"'):
+        manager = w.guests[1].start(f"ringapp fleet grace 100 -- {command}")
+        w.one.sees("jobs")
+        reply = rig.later(w.one.ask, "POST", "/fleet/jobs", "x")
+        manager.prints("began")
+        manager.signal("TERM")
+        w.one.sees("jobs", 0)
+        gate.touch()
+        reply.result()
+        equal(manager.number("status"), 0)

@@ -17,6 +17,7 @@ static pid_t program;	/* 0 while it is not running */
 static int stop_signal;	/* the signal that has asked it to stop; or 0 */
 static bool is_reaped;	/* its first process has exited with @first_status; others may remain */
 static int first_status;
+static GSList *spared;	/* the IDs of the processes that have not got @stop_signal; see is_job() */
 
 void program_raise_file_limit(void)
 {
@@ -106,6 +107,54 @@ static GDir *open_own_proc(void)
 	return self && atoi(self) == getpid() ? g_dir_open("/proc", 0, NULL) : NULL;
 }
 
+static bool mask_has_sigterm(const char *status, const char *field)
+{
+	const char *at = strstr(status, field);
+
+	return at && strtoull(at + strlen(field), NULL, 16) & 1ULL << (SIGTERM - 1);
+}
+
+/* A process that reads its signals from a descriptor blocks them. */
+static bool handles_sigterm(pid_t pid)
+{
+	g_autofree char *path = g_strdup_printf("/proc/%d/status", pid);
+	g_autofree char *status = NULL;
+
+	if (!g_file_get_contents(path, &status, NULL, NULL))
+		return false;
+
+	return mask_has_sigterm(status, "\nSigCgt:") || mask_has_sigterm(status, "\nSigBlk:");
+}
+
+/*
+ * A server such as "ringctl serve" runs each job in a process group of its own, and lets it finish
+ * at a shutdown. A signal to the job would fail its request.
+ */
+static bool is_job(pid_t pid)
+{
+	pid_t owner = parent_of(getpgid(pid));
+
+	return is_descendant(owner) && handles_sigterm(owner);
+}
+
+static void signal_unless_job(pid_t pid, int signo)
+{
+	if (signo != SIGKILL && is_job(pid))
+		spared = g_slist_prepend(spared, GINT_TO_POINTER(pid));
+	else
+		kill(pid, signo);
+}
+
+static void signal_abandoned_jobs(void)
+{
+	GSList *jobs = g_steal_pointer(&spared), *job;
+
+	for (job = jobs; job; job = job->next)
+		if (is_descendant(GPOINTER_TO_INT(job->data)))
+			signal_unless_job(GPOINTER_TO_INT(job->data), SIGTERM);
+	g_slist_free(jobs);
+}
+
 /*
  * Signals each process of the program once. Wrappers such as "npm start" pass no signal on, and
  * some put their child into a group of its own. The ID of an empty group may have been reused.
@@ -116,6 +165,7 @@ static int signal_all(int signo)
 	bool has_group = !is_reaped;
 	const char *name;
 
+	g_clear_pointer(&spared, g_slist_free);
 	while (dir && (name = g_dir_read_name(dir))) {
 		if (!is_descendant(atoi(name)))
 			continue;
@@ -123,7 +173,7 @@ static int signal_all(int signo)
 		if (getpgid(atoi(name)) == program)
 			has_group = true;
 		else
-			kill(atoi(name), signo);
+			signal_unless_job(atoi(name), signo);
 	}
 
 	return has_group && kill(-program, signo) ? -errno : 0;
@@ -164,6 +214,7 @@ bool program_reap(int *status)
 	while ((pid = waitpid(-1, status, WNOHANG)) > 0)
 		if (pid == program && !is_reaped)
 			note_first_exit(*status);
+	signal_abandoned_jobs();
 
 	/* waitpid() has returned 0 if a process remains. */
 	if (!program || !is_reaped || (stop_signal && !pid))
