@@ -42,6 +42,27 @@ def test_ready_means_answering(w):
     rig.together(rig.Process.stop, [new, gateway.process])
 
 
+def test_a_server_that_answers_only_get_becomes_ready(w):
+    """Python's websockets drops other requests, and a hand-written server may ignore them."""
+    def answer_get():
+        probe = listener.accept()[0]
+        probes.append(probe)
+        if probe.recv(999).startswith(b"GET / "):
+            probe.sendall(b"HTTP/1.1 426 Upgrade Required\r\nContent-Length: 0\r\n\r\n")
+        elif drops:
+            probe.close()
+        return w.one.servers("picky")
+
+    for drops in (True, False):
+        with socket.create_server((rig.HERE, 0)) as listener:
+            listener.settimeout(TIMEOUT)
+            probes, url = [], "http://%s:%d" % listener.getsockname()
+            manager = w.guests[1].start(f"ringapp fleet offer picky at {url} health-timeout 0.5")
+            until(answer_get)
+            manager.stop()
+            w.one.sees("picky", 0)
+
+
 def test_busy_is_not_down(w):
     """Each probe waits behind 1.5 s of requests."""
     apps, managers = start_instances(w, "busy", "health /job health-timeout 0.5", 0.15)

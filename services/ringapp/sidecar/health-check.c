@@ -22,6 +22,7 @@ static struct {
 	unsigned int failures;
 	bool is_silent;				/* the last probe has timed out */
 	bool is_closed;				/* it could not connect */
+	bool tries_get;				/* the last OPTIONS got no answer */
 	double started;				/* when the checks of this run began */
 	double passed;				/* when the application last counted as up */
 	double failed;				/* when a probe last failed */
@@ -82,6 +83,7 @@ static void probe_failed(char *reason)
 	health.notified &= is_closed == health.is_closed;
 	health.is_closed = is_closed;
 	health.is_silent = !u->error && u->status < HTTP_BAD_REQUEST;
+	health.tries_get = !health.up && !is_closed && !health.tries_get;
 	health.failed = now();
 	stop_probe();
 
@@ -117,6 +119,7 @@ static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
 /*
  * Servers such as gunicorn listen before they have loaded the application, so only an answer makes
  * it ready. Without "health", that is the answer to OPTIONS, for which frameworks run no handler.
+ * Some servers drop or ignore every method but GET, so the two methods take turns.
  * Afterwards a connection is enough, which leaves no line in the application's log.
  */
 static void start_probe(void)
@@ -124,7 +127,7 @@ static void start_probe(void)
 	g_autoptr(GString) fields = g_string_new(NULL);
 	bool asks = ringapp_opts.health || (!health.up && !ringapp_opts_at_is_tcp());
 	struct head h = {
-		.verb = ringapp_opts.health ? "GET" : "OPTIONS",
+		.verb = ringapp_opts.health || health.tries_get ? "GET" : "OPTIONS",
 		.target = ringapp_opts.health ?: "/", .length = LENGTH_NONE,
 	};
 
