@@ -68,10 +68,10 @@ static void mark_space(struct dmring_member *m, u64 tail)
 	dmring_member_mark(m, space ? DMRING_MARK_IN : 0, space ? 0 : DMRING_MARK_IN);
 }
 
-/* Queue @m to wait for log space. It keeps its place until it has moved some input. */
-static int stall(struct dmring_ring *ring, struct dmring_member *m, bool has_moved)
+/* Queue @m to wait for log space. If it is queued, it keeps its place unless it @yields. */
+static int stall(struct dmring_ring *ring, struct dmring_member *m, bool yields)
 {
-	if (has_moved || list_empty(&m->send.stall_node))
+	if (yields || list_empty(&m->send.stall_node))
 		list_move_tail(&m->send.stall_node, &ring->pump.stalled);
 	return -EAGAIN;
 }
@@ -110,7 +110,6 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
  */
 static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
-	u64 log_tail = ring->log.tail;
 	int ret = dmring_input_take(m, m->in.end, batch);
 
 	if (ret > 0) {
@@ -125,8 +124,9 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	}
 	if (ret == -EAGAIN || ret == -EBUSY)
 		list_move_tail(&m->node, &ring->members.lingering);
+	/* Its input cannot grow, and the program's successor must not overtake it. */
 	if (ret == -EAGAIN)
-		return stall(ring, m, ring->log.tail != log_tail);
+		return stall(ring, m, false);
 	list_del_init(&m->send.stall_node);
 	if (ret == -EBUSY)
 		return 0;
