@@ -18,6 +18,12 @@
 #define QUEUED_BYTES	(8U << 20)
 #define ORDERED_BYTES	(512U << 10)
 
+/*
+ * A member with unread replies gets a lane for any name, even one that nobody serves. Each pass
+ * visits all lanes, so such a member adds no request once the ring has this many.
+ */
+#define HELD_LANES	1024
+
 #define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | DMRING_REQUEST_CANCEL)
 #define SCAN_COST	16U		/* cost of checking one call, as bytes copied */
 
@@ -192,6 +198,8 @@ static bool lane_has_room(struct dmring_ring *ring, const struct dmring_member *
 	const struct dmring_lane *lane = dmring_queue_lane(ring, d, false);
 	u32 share = mode & DMRING_REQUEST_QUEUE ? QUEUED_BYTES : ORDERED_BYTES;
 
+	if (ring->rpc->queue.users >= HELD_LANES && dmring_replies_backed_up(m))
+		return false;
 	if (lane && min_t(u64, lane->bytes, m->rpc.stored_bytes) >= share)
 		return false;
 	return service_has_share(ring, dmring_services_find(ring, d->name), lane);

@@ -19,6 +19,7 @@ struct peer *peer_released(const char *ring)
 {
 	struct peer *p = calloc(1, sizeof(*p));
 
+	snprintf(p->service, sizeof(p->service), "work");
 	p->timeout_ms = 6 * WAIT_MS;
 	p->m.at.in_size = 128 << 10;
 	p->m.at.out_size = 64 << 10;
@@ -89,11 +90,15 @@ static void put_large(struct peer *p, unsigned long cmd, const void *arg)
 void peer_ask(struct peer *p, uint64_t cookie, uint32_t len, uint32_t flags)
 {
 	struct dmring_in_request head = {
-		.cookie = cookie, .flags = flags, .service = "work",
+		.cookie = cookie, .flags = flags,
 		.deadline = p->timeout_ms < 0 ? 0 : (rig_ms() + p->timeout_ms) * 1000000ULL,
 	};
-	char *record = compose(&head, sizeof(head), cookie, len);
-	struct dmring_ioc_request large = { head, (uintptr_t)record + sizeof(head), len, 0 };
+	struct dmring_ioc_request large;
+	char *record;
+
+	memcpy(head.service, p->service, sizeof(head.service));
+	record = compose(&head, sizeof(head), cookie, len);
+	large = (struct dmring_ioc_request){ head, (uintptr_t)record + sizeof(head), len, 0 };
 
 	if (len > DMRING_DIRECT_MAX)
 		put_large(p, DMRING_IOC_REQUEST, &large);

@@ -18,6 +18,7 @@
 #define NETWORK		0x0a090000
 #define PORT		7000
 #define SLOW_MS		200
+#define HELD_LANES	1024
 #define RELEASED	(-1)	/* as a call limit: the server is a released program */
 
 static int hosts, net[HOSTS + 1];
@@ -602,9 +603,9 @@ TEST_F(queue, paused_client_loses_nothing)
 	pause_with_replies(s, self->client, DMRING_MSG_MAX);
 }
 
-TEST_F(queue, paused_client_is_held_back)
+/* Leaves @c with so many unread replies that its next requests are held back. */
+static void back_up(struct peer *s, struct peer *c)
 {
-	struct peer *s = server_on(2, 2), *c = self->client;
 	struct record r;
 
 	for (int i = 0; i < 3; i++) {
@@ -613,7 +614,34 @@ TEST_F(queue, paused_client_is_held_back)
 		peer_reply(s, &r, i ? DMRING_MSG_MAX : 100000);
 	}
 	sync_with(s, 1);
+}
 
+TEST_F(queue, paused_client_cannot_add_lanes_without_limit)
+{
+	struct peer *c = self->client;
+
+	back_up(server_on(2, 2), c);
+	for (int i = 0; i < HELD_LANES; i++) {
+		snprintf(c->service, sizeof(c->service), "nobody%d", i);
+		peer_ask(c, 3, 10, QUEUED);
+	}
+	sync_with(c, 2);
+
+	/* The next request stays in the input. */
+	peer_ask(c, 4, 10, QUEUED);
+	EXPECT_EQ(-ETIMEDOUT, rig_enter(&c->m, DMRING_ENTER_WRITE, c->m.at.in_size, SLOW_MS));
+
+	for (int i = 0; i < 3; i++)
+		expect_end(c, i, 0);
+	for (int i = 0; i <= HELD_LANES; i++)
+		ASSERT_NE(0, peer_next(c).error);
+}
+
+TEST_F(queue, paused_client_is_held_back)
+{
+	struct peer *s = server_on(2, 2), *c = self->client;
+
+	back_up(s, c);
 	peer_ask(c, 3, 10, QUEUED);
 	sync_with(c, 2);
 	peer_ask(self->released, 4, 10, 0);
