@@ -92,6 +92,27 @@ def test_program_dies_of_the_signal(w):
     gateway.process.stop()
 
 
+def test_idle_connection_gets_no_second_grace(w):
+    port, forwarded = next(rig.numbers), next(rig.numbers)
+    stubborn = f"import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN){NAIVE}"
+    gateway = w.guests[0].gateway(f"fleet open forward {w.one.addr}:{forwarded} to idle")
+    manager = w.guests[1].start(f"ringapp fleet offer idle at tcp://127.0.0.1:{port} "
+                                f"grace 1000 -- python3 -Sc '{stubborn}' {port}")
+    gateway.sees("idle")
+    client = rig.Client(w.one.addr, forwarded).send(b"GET")
+    receive(client, b"begun")
+
+    # The second signal ends the first "grace".
+    manager.signal("TERM")
+    gateway.sees("idle", 0)
+    manager.signal("TERM")
+    assert is_reset(client)
+
+    manager.signal("TERM")
+    manager.number("status")
+    gateway.process.stop()
+
+
 def frame(kind, payload=b"", flags=0):
     return len(payload).to_bytes(3, "big") + bytes([kind, flags, 0, 0, 0, 0]) + payload
 

@@ -16,7 +16,7 @@
 
 #define POLL_S		0.02
 #define HAND_OVER_S	3600	/* for plain requests, while another master serves */
-#define LAST_CHANCE_S	2	/* for a program that exits only when its clients are gone */
+#define LAST_CHANCE_S	2	/* to close connections, or to exit after that */
 #define EXIT_MARGIN_S	5
 
 /**
@@ -38,6 +38,7 @@ static struct {
 	const struct step *step;	/* NULL until the shutdown begins */
 	double deadline;
 	double extended;		/* the deadline of plain requests in a restart; or 0 */
+	double reset_at;		/* when connections that outlive the signal are reset */
 	int signo;
 	int status;
 	struct ev_timer poll;
@@ -66,12 +67,21 @@ static double withdraw(void)
 static double stop_program(void)
 {
 	manager_signal(stopping.signo);
+	stopping.reset_at = now() + LAST_CHANCE_S;
 	return manager_busy() ? ringapp_opts.grace : 0;
 }
 
 static unsigned int sidecar_busy(void)
 {
 	return manager_busy() + exchange_drain();
+}
+
+/* The connections have had their "grace". Many servers would wait for an idle one forever. */
+static unsigned int program_busy(void)
+{
+	if (now() >= stopping.reset_at)
+		relayed_reset_connections();
+	return sidecar_busy();
 }
 
 static double cut_exchanges(void)
@@ -110,7 +120,7 @@ static unsigned int expire_gateway(void)
 static const struct step steps[] = {
 	{ retire, count_clients, NULL, NULL },
 	{ withdraw, exchange_drain, exchange_expire, "requests to the application" },
-	{ stop_program, sidecar_busy, NULL, NULL },
+	{ stop_program, program_busy, NULL, NULL },
 	{ cut_exchanges, sidecar_busy, manager_busy, "the program to exit" },
 	{ stop_gateway, gateway_busy, expire_gateway, "client requests" },
 	{ }

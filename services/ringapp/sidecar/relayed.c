@@ -167,12 +167,17 @@ unsigned int relayed_expire(bool stops_program)
 	return streams.length;
 }
 
+void relayed_reset_connections(void)
+{
+	while (connections.length)
+		pipe_reset(pipe_of(connections.head), GRACE_OVER);
+}
+
 void relayed_cut_all(void)
 {
 	while (streams.length)
 		cut_stream(streams.head->data);
-	while (connections.length)
-		pipe_reset(pipe_of(connections.head), GRACE_OVER);
+	relayed_reset_connections();
 }
 
 unsigned int relayed_count(void)

@@ -299,6 +299,9 @@ void relayed_drain(void);
 unsigned int relayed_expire(bool stops_program);
 void relayed_cut_all(void);
 
+/* Resets the WebSockets and TCP connections. Responses go on. */
+void relayed_reset_connections(void);
+
 unsigned int relayed_count(void);
 
 #endif /* RINGAPP_SIDECAR_SIDECAR_H */
