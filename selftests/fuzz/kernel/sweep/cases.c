@@ -67,6 +67,8 @@ const struct sweep_case sweep_cases[] = {
 	{ "position", "ring; attach", "ioctl call=POSITION", "", 0, 2, CASE_REPEATS },
 	{ "first request", "ring;" SERVER CLIENT "request member=1 size=9 how=1",
 	  "ioctl call=SUBMIT member=1", "collect size=9" },
+	{ "request from a buffer", "ring;" SERVER CLIENT "request member=1; collect",
+	  "ioctl call=REQUEST member=1 size=100", "collect size=100", 1, 2, CASE_KVMALLOC },
 	{ "reply", REQUESTED, "ioctl call=REPLY size=100", REPLIED, 1, 2, CASE_KVMALLOC },
 	{ "write", "ring; attach", "write size=9", "read size=9;" DRAINED, 0, 1 },
 	{ "write, large", "ring; attach", "write size=10000", "read size=10000;" DRAINED, 1, 1,
