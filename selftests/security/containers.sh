@@ -220,6 +220,23 @@ t_gateway() {
 	stops gateway
 }
 
+about[redis]="a container's root neither sees nor kills the Redis connections of other users"
+t_redis() {
+	local redis=(redis-cli -s "$tmp/redis")
+	host_start
+	add_rings
+	spawn gateway ringapp public check-clients redis "$tmp/redis"
+	eventually 60 output_has PONG "${redis[@]}" ping
+	must chmod 666 "$tmp/redis"
+	spawn subscriber "${stranger[@]}" "${redis[@]}" subscribe news
+	eventually 60 output_has ' sub=1' "${redis[@]}" client list
+
+	lacks 'the list' ' sub=1' "$("${container[@]}" "${redis[@]}" client list)"
+	equal 'killed by the container' 0 "$("${container[@]}" "${redis[@]}" client kill type pubsub)"
+	equal 'killed by root' 1 "$("${redis[@]}" client kill type pubsub)"
+	stops gateway
+}
+
 about[keeper]="a program outside does not map the memory of a container's keeper"
 t_keeper() {
 	host_start

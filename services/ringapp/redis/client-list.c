@@ -42,8 +42,10 @@ static bool may_manage(const struct client *c, const struct client *other)
 		return true;
 	if (c->user.kind != PEER_LOCAL)
 		return other->user.kind == c->user.kind;
+	if (!c->user.uid && !c->user.is_confined)
+		return true;
 
-	return !c->user.uid || (other->user.kind == PEER_LOCAL && other->user.uid == c->user.uid);
+	return other->user.kind == PEER_LOCAL && other->user.uid == c->user.uid;
 }
 
 static bool has_id(struct resp_words ids, __u64 id)
