@@ -118,6 +118,7 @@ static int run_parts(const struct options *o, int notify)
 		},
 		[PART_KEEPERS] = {
 			"\"ringctl table up\"", COMMAND("ringctl", "table", "up", conf),
+			.first_argv = COMMAND("ringctl", "table", "up", conf, "strict"),
 			.stop_signal = SIGTERM, .stop_timeout = 15, .reloads = true,
 		},
 		[PART_FUNCTIONS] = {

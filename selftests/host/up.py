@@ -14,6 +14,7 @@ import json
 import os
 import signal
 import socket
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -154,6 +155,29 @@ def test_unusable_configuration_ends_it():
     has(Host(1, LOCAL).fails("--bogus", status=2), "--bogus")
     has(Host(1, LOCAL).fails("-d /proc/none"), "cannot write to /proc/none")
     until(no_programs_run, "the end of all programs")
+
+
+def test_foreign_table_file_ends_it():
+    host, = ready(Host(1, LOCAL).start())
+    host.ctl("table put config key value")
+    stop(host)
+    renamed = LOCAL.replace("config ", "other ")
+    has(Host(1, renamed).fails(), "it holds table config, not other", "conf:3")
+
+    host, file = Host(1, LOCAL), host.dir / "config.db"
+    damaged = file.read_bytes()[:20]
+    file.write_text("a shopping list")
+    has(host.fails(), "it is not a table's file")
+    equal(file.read_text(), "a shopping list")
+
+    file.unlink()
+    with contextlib.closing(sqlite3.connect(file)) as database:
+        database.execute("CREATE TABLE orders (id)")
+    has(host.fails(), "the database of another program")
+
+    file.write_bytes(damaged)
+    host.start()
+    until(lambda: "waiting for a copy from another replica" in host.log())
 
 
 def test_key_on_read_only_mount():

@@ -6,6 +6,7 @@
  * is restarted with back-off, because its ring may not exist yet or may have been re-created.
  * SIGHUP reads the file again. Keepers whose line has not changed keep running.
  */
+#include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -147,7 +148,34 @@ static void supervise(struct keepers *all, const char *path, const sigset_t *han
 	} while ((all->first || sd_notify_is_service()) && !stop_poll(-1, 0, POLL_MS));
 }
 
-int table_up(const char *path)
+/* A missing or damaged file is no error, because other replicas can supply the table. */
+static int check_file(const struct conf_table *table)
+{
+	struct table_file old = { .path = table->file, .name = table->name };
+	int ret;
+
+	if (!table_file_is_sqlite(table->file)) {
+		ret = dmring_table_read_file(table->file, table->name, NULL, NULL);
+		return ret == -EINVAL ? log_err("%s", dmring_why()) : STATUS_OK;
+	}
+
+	ret = table_file_open(&old, true);
+	table_file_close(&old);
+	return ret == -EINVAL ? log_err("cannot read %s: %s", old.path, old.why) : STATUS_OK;
+}
+
+static int check_files(const struct conf *f)
+{
+	const struct conf_table *table;
+
+	for (table = f->tables; table; table = table->next)
+		if (check_file(table))
+			return log_err("%s:%u: cannot keep table \"%s\"; choose another file",
+				       f->path, table->line, table->name);
+	return STATUS_OK;
+}
+
+int table_up(const char *path, bool strict)
 {
 	struct keepers all = { 0 };
 	sigset_t hangup;
@@ -159,6 +187,11 @@ int table_up(const char *path)
 	status = load(&all, path);
 	if (status)
 		return status;
+	if (strict && check_files(&all.conf)) {
+		apply(&all, &(struct conf){ 0 });
+		return STATUS_FAILED;
+	}
+
 	stop_catch();
 	/* systemd sends no SIGHUP before this. */
 	sd_notify_send("READY=1");

@@ -313,12 +313,19 @@ static int keep(struct args *w)
 	return run(w, keep_options, &c, table_keep);
 }
 
+static const struct arg_spec up_options[] = {
+	ARG("strict", args_set_true, 0,
+	    .help = "fail at the start if a file holds anything but its table"),
+	{ }
+};
+
 static int up(struct args *w)
 {
+	bool strict = false;
 	const char *path;
 
 	return args_require(w, &path, "the name of the configuration file is missing") ?:
-	       args_end(w) ?: table_up(path);
+	       args_parse(w, up_options, &strict) ?: table_up(path, strict);
 }
 
 const struct verb table_verbs[] = {
@@ -369,7 +376,7 @@ const struct verb table_verbs[] = {
 	VERB("keep", "NAME FILE", keep, .options = keep_options,
 	     .help = "Run a keeper, which stores the table in FILE.",
 	     .example = "ringctl table keep config saved.db"),
-	VERB("up", "CONF", up,
+	VERB("up", "CONF", up, .options = up_options,
 	     .help = "Run a keeper for each \"table\" line of the file CONF.",
 	     .example = "ringctl table up /etc/dmring.conf"),
 	{ }

@@ -145,7 +145,7 @@ int table_lock(struct table_cmd *c);
 int table_keep(struct table_cmd *c);
 
 /* up.c: runs the keepers of the file @path until it is stopped or none is left. */
-int table_up(const char *path);
+int table_up(const char *path, bool strict);
 
 /*
  * changes.c: ringctl table: lists of changes, and committing them

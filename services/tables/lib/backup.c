@@ -27,6 +27,15 @@ static int show(const struct dmt_entry *e, void *arg)
 	return walk->fn(&shown, e->expires ? e->expires - walk->now : 0, walk->arg);
 }
 
+static int check_header(const char *path, const char *name)
+{
+	struct dmt_file f;
+	int ret = dmt_file_open(&f, path, name, false) ?: dmt_file_check_header(&f);
+
+	dmt_file_close(&f);
+	return ret ? dmring_fail(ret, "cannot read %s: %s", path, f.why) : 0;
+}
+
 int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored_fn *fn, void *arg)
 {
 	struct walk walk = { fn, arg, boottime_ns() / 1000000 };
@@ -35,6 +44,9 @@ int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored
 	__s64 ret;
 
 	dmring_why_clear();
+	if (!fn)
+		return check_header(path, name);
+
 	dmt_state_init(&s);
 	ret = dmt_file_open(&f, path, name, false) ?: dmt_file_load(&f, &s);
 	if (!ret && !dmt_state_arena(&s))

@@ -100,6 +100,8 @@ int dmt_sync_before_reading(int fd, const char *path);
 
 /* read.c: an empty file leaves @s empty. -EBADMSG: damaged; -EINVAL: not a file of this table */
 int dmt_file_load(struct dmt_file *f, struct dmt_state *s);
+/* Reads only the header. The errors are the same, but an empty file counts as damaged. */
+int dmt_file_check_header(struct dmt_file *f);
 
 #define DMT_FLOOR_SUFFIX	".floor"
 

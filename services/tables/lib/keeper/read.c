@@ -120,6 +120,16 @@ static int read_header(struct dmt_file *f, const __u8 *header, size_t len)
 	return -EINVAL;
 }
 
+int dmt_file_check_header(struct dmt_file *f)
+{
+	__u8 header[HEADER_USED];
+	ssize_t len = pread(f->synced.fd, header, sizeof(header), 0);
+
+	if (len < 0)
+		return dmt_file_fail(f, -errno, NULL);
+	return len ? read_header(f, header, len) : dmt_file_fail(f, -EBADMSG, "it is empty");
+}
+
 static int find_end(struct dmt_file *f, struct scan *s)
 {
 	struct dmt_reader records;
