@@ -192,7 +192,22 @@ void channels_remove(struct client *c, const struct topic_key *key)
 void channels_remove_all(struct client *c)
 {
 	g_clear_pointer(&c->subscriptions, g_tree_unref);
-	other_workers_flush();
+	channels_announce();
+}
+
+void channels_announce(void)
+{
+	struct topic_key first = { .name = "" };
+	const struct channel *ch;
+
+	if (!other_workers_append())
+		return;
+
+	for (first.kind = 0; first.kind < CHANNEL_KINDS; first.kind++)
+		for (ch = channels_after(&first); ch; ch = channels_after(&ch->key))
+			if (ch->subscriptions.length)
+				other_workers_note(ch);
+	other_workers_replace();
 }
 
 unsigned int channels_in_use(enum channel_kind kind)

@@ -161,7 +161,7 @@ static void execute(struct client *c, struct resp_words words)
 
 static void done(struct client *c)
 {
-	other_workers_flush();
+	channels_announce();
 	publish_submit(c);
 }
 

@@ -38,46 +38,33 @@ static struct topic_map by_topic;	/* the channels of all copies */
 static GString *unwritten;		/* or NULL */
 static size_t rewritten;		/* the journal's size after the last rewrite */
 
-static void add_record(GString *to, const struct channel *ch)
+void other_workers_note(const struct channel *ch)
 {
 	const struct record r = { ch->subscriptions.length, ch->key.kind, ch->key.len };
 
-	g_string_append_len(to, (const char *)&r, sizeof(r));
-	g_string_append_len(to, ch->key.name, ch->key.len);
-}
-
-void other_workers_note(const struct channel *ch)
-{
 	if (!journal_count())
 		return;
 
 	unwritten = unwritten ?: g_string_new(NULL);
-	add_record(unwritten, ch);
+	g_string_append_len(unwritten, (const char *)&r, sizeof(r));
+	g_string_append_len(unwritten, ch->key.name, ch->key.len);
 }
 
-static void rewrite(void)
-{
-	g_autoptr(GString) all = g_string_new(NULL);
-	struct topic_key first = { .name = "" };
-	const struct channel *ch;
-
-	for (first.kind = 0; first.kind < CHANNEL_KINDS; first.kind++)
-		for (ch = channels_after(&first); ch; ch = channels_after(&ch->key))
-			if (ch->subscriptions.length)
-				add_record(all, ch);
-
-	journal_replace(all);
-	rewritten = all->len;
-}
-
-void other_workers_flush(void)
+bool other_workers_append(void)
 {
 	g_autoptr(GString) records = g_steal_pointer(&unwritten);
 
 	if (!records)
-		return;
-	if (journal_append(records) > 2 * rewritten + SLACK)
-		rewrite();
+		return false;
+	return journal_append(records) > 2 * rewritten + SLACK;
+}
+
+void other_workers_replace(void)
+{
+	g_autoptr(GString) records = g_steal_pointer(&unwritten) ?: g_string_new(NULL);
+
+	journal_replace(records);
+	rewritten = records->len;
 }
 
 static void free_copied(void *channel)

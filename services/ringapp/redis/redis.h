@@ -156,6 +156,9 @@ int channels_add(struct client *c, const struct topic_key *key, const char **rea
 void channels_remove(struct client *c, const struct topic_key *key);
 void channels_remove_all(struct client *c);
 
+/* Tells the other workers of the changed subscriptions. */
+void channels_announce(void);
+
 /* Returns one of the client's subscriptions of @kind, valid in this callback; or NULL. */
 const struct topic_key *channels_any_of(const struct client *c, enum channel_kind kind);
 
@@ -171,9 +174,14 @@ unsigned int channels_in_use(enum channel_kind kind);
 
 /* other-workers.c: The subscribers of the gateway's other worker processes, after a reload */
 
-/* The number of subscribers of @ch has changed. The other workers see that after the flush. */
+/* The number of subscribers of @ch has changed. The next two functions publish such notes. */
 void other_workers_note(const struct channel *ch);
-void other_workers_flush(void);
+
+/* Appends the notes to the journal. Returns true if most of its records are then outdated. */
+bool other_workers_append(void);
+
+/* Replaces the journal with the notes. */
+void other_workers_replace(void);
 
 /* Returns how often they would deliver a message on @channel, which travels as @topic. */
 unsigned int other_workers_count(const struct topic_key *channel, const struct topic_key *topic);
