@@ -15,7 +15,7 @@ void dmring_sent_store(struct dmring_ring *ring, struct dmring_member *owner, st
 	struct dmring_stored *s = dmring_stored_new(ring, owner, d, NULL);
 
 	/* Without its payload, the request can still be pushed or cancelled. */
-	c->is_copied = s;
+	c->is_copied = !!s;
 	d->payload.len = 0;
 	s = s ?: dmring_stored_new(ring, owner, d, NULL);
 	if (!s)
