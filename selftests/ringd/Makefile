@@ -3,7 +3,7 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
-CHECKS := key state config ctl-socket transport join quorum blame host.sh
+CHECKS := key state config ctl-socket transport join quorum blame trains host.sh
 SANITIZE ?= address,undefined
 include ../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core

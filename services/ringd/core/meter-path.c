@@ -5,6 +5,7 @@
 #define NS_PER_US	1000
 #define PATH_TIMEOUT	(3 * METER_SECOND)
 #define TRAIN_MIN	3		/* datagrams that must arrive */
+#define GAP_SHARE	12		/* datagrams for each gap that is ignored */
 #define RATE_MAX	(10 * METER_FAST)
 
 /*
@@ -120,19 +121,36 @@ bool path_on_pong(const struct meter *m, struct meter_path *p, const struct mete
 
 /*
  * Trains: datagrams that are sent back to back arrive at the rate of the path's slowest link.
+ * That link separates all of them. A busy CPU causes only a few long gaps, which do not count.
  */
 
 void path_end_train(struct meter_path *p)
 {
 	u64 count = p->train.count, duration = p->train.last_at - p->train.first_at, bits;
+	u32 i;
 
 	p->train.count = 0;
 	if (count < TRAIN_MIN)
 		return;
 
-	bits = (count - 1) * TRAIN_PACKET * 8;
+	for (i = 0; i < METER_GAPS && i < count / GAP_SHARE; i++)
+		duration -= p->train.gap[i];
+
+	bits = (count - 1 - i) * TRAIN_PACKET * 8;
 	memmove(p->rate_in + 1, p->rate_in, sizeof(p->rate_in) - sizeof(*p->rate_in));
 	p->rate_in[0] = min_t(u64, bits * DMRING_NS_PER_MS / (duration + 1) + 1, RATE_MAX);
+}
+
+static void note_gap(struct meter_path *p, u64 gap)
+{
+	u32 i;
+
+	for (i = 0; i < METER_GAPS; i++) {
+		u64 shorter = min(gap, p->train.gap[i]);
+
+		p->train.gap[i] = max(gap, p->train.gap[i]);
+		gap = shorter;
+	}
 }
 
 void path_on_train(const struct meter *m, struct meter_path *p, u32 number)
@@ -140,9 +158,11 @@ void path_on_train(const struct meter *m, struct meter_path *p, u32 number)
 	if (number != p->train.number)
 		path_end_train(p);
 
-	if (!p->train.count)
-		p->train.first_at = m->now;
-	p->train.number = number;
+	if (p->train.count)
+		note_gap(p, m->now - p->train.last_at);
+	else
+		p->train = (typeof(p->train)){ .number = number, .first_at = m->now };
+
 	p->train.count++;
 	p->train.last_at = m->now;
 }

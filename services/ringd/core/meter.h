@@ -23,6 +23,7 @@
 #define METER_SECOND	(1000 * DMRING_NS_PER_MS)
 #define METER_WINDOW	10	/* seconds of statistics */
 #define METER_TRAINS	3	/* trains from which a capacity is estimated */
+#define METER_GAPS	4	/* the most gaps in a train that are put down to scheduling */
 #define METER_SAMPLES	8	/* readings of the links that show a bottleneck */
 /* A link that carries this much is not slow. Trains could not show that others are far faster. */
 #define METER_FAST	100000
@@ -58,7 +59,8 @@ struct ping_stats {
  * @lateness: by how much the last answer was late
  * @second: the second that @stats was last updated in
  * @stats: by second, modulo METER_WINDOW
- * @train: the arriving train: its number, and the count and times of its datagrams
+ * @train: the arriving train: its number, the count and times of its datagrams, and the longest
+ *         gaps between them in descending order
  * @rate_in: the rates of the latest trains from that host, or 0
  * @rate_out: the capacity towards that host, as it reports it, or 0
  */
@@ -75,6 +77,7 @@ struct meter_path {
 	struct {
 		u32 number, count;
 		u64 first_at, last_at;
+		u64 gap[METER_GAPS];
 	} train;
 	u32 rate_in[METER_TRAINS];
 	u32 rate_out;
