@@ -168,8 +168,8 @@ static void count_answer(struct exchange *x)
 /* An application that drops its connections fails as fast as one that answers with an error. */
 static void reply_error(struct exchange *x)
 {
+	g_autofree char *marked = g_strconcat(KEEPS_FAILING, x->up->reason, NULL);
 	const struct upstream *u = x->up;
-	g_autofree char *marked = g_strconcat(KEEPS_FAILING, u->reason, NULL);
 
 	if (!x->head_sent && u->error != ECONNREFUSED)
 		x->is_at_fault = errors_note_failure(x->url);

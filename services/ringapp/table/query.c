@@ -95,10 +95,11 @@ const char *query_name(unsigned int set)
 static char *take_param(struct query *q, char *text)
 {
 	g_autoptr(GString) value = NULL;
+	g_autofree char *name = NULL;
 	const char *encoded = strsep(&text, "=");
-	g_autofree char *name = param_decode_text(encoded, strlen(encoded));
 	const struct param *p = params;
 
+	name = param_decode_text(encoded, strlen(encoded));
 	while (p->name && strcmp(p->name, name))
 		p++;
 	if (!p->name)
