@@ -400,6 +400,7 @@ typedef int dmring_stored_fn(const struct dmring_entry *e, uint64_t ttl_ms, void
 
 /* Check a keeper's file or a backup of table @name, then call @fn for each entry that has not
  * expired, in key order. Returns the file's version, or the first non-zero result of @fn.
+ * If @fn is NULL, only the header is checked.
  *
  * -EBADMSG  the file is damaged, incomplete or empty
  * -EINVAL   it is of another table, or no table's file
