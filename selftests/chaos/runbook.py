@@ -55,6 +55,10 @@ class Operator:
         pids = cluster.holders(host)
         ring = "locks" if pids else self.random.choice(["fleet", "data"])
         shown = json.loads(host.ctl(f"-j member show {ring}", 8).stdout or "[]")
+
+        # An eviction is final, and the ordinary programs must never end.
+        ordinary = host.find("selftests/connect/peer")
+        shown = [m for m in shown if m["pid"] not in ordinary]
         for member in [m for m in shown if m["pid"] in pids or not pids][:1]:
             self.attempt(f"member evict {ring} {member['id']}", host)
 
