@@ -233,7 +233,7 @@ static bool pass_credentials(int fd, int on)
 /* The credentials come first and fill the buffer, so no descriptor is ever installed. */
 bool container_has_proof(int fd)
 {
-	struct dmring_proof proof = { };
+	union dmring_proof proof = { };
 	struct msghdr msg = {
 		.msg_iov = &(struct iovec){ &(char){ 0 }, 1 }, .msg_iovlen = 1,
 		.msg_control = &proof, .msg_controllen = sizeof(proof),

@@ -13,15 +13,19 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-struct dmring_proof {
+/* glibc's header ends with a flexible array, so no member may follow it. */
+union dmring_proof {
+	struct {
+		char head_space[CMSG_LEN(0)];
+		struct ucred sender;
+	};
 	struct cmsghdr head;
-	struct ucred sender;
 };
 
 /* Like send() with MSG_NOSIGNAL. A process that cannot give the proof sends only the packet. */
 static inline ssize_t dmring_send_with_proof(int fd, const void *packet, size_t len)
 {
-	struct dmring_proof proof = { .head = {
+	union dmring_proof proof = { .head = {
 		.cmsg_len = CMSG_LEN(sizeof(proof.sender)),
 		.cmsg_level = SOL_SOCKET, .cmsg_type = SCM_CREDENTIALS,
 	} };
