@@ -38,7 +38,6 @@ int dmring_status_set(struct dmring *r, __u32 state, __u32 progress, const char 
 int dmring_submit(struct dmring *r) { return 0; }
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q) { return 0; }
 int dmring_intact(struct dmring *r) { return 0; }
-const char *dmring_strerror(int err) { return "error"; }
 void status_refresh(void) { }
 const struct ring_access *status_access(const char *ring) { return NULL; }
 void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }

@@ -50,7 +50,7 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 	return strstr(path, "/arp_ignore") ? NULL : __real_fopen(path, mode);
 }
 
-static bool replies(const struct neighbour_ops *ops, const struct neighbour *n)
+static bool replies(const struct neighbour_ops *ops, struct neighbour *n)
 {
 	mock.replied = false;
 	FUZZ_ASSERT(!ops->answer(n));

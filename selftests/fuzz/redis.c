@@ -169,8 +169,6 @@ int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 
 uint32_t dmring_max_msg(struct dmring *r) { return 1000; }
 uint32_t dmring_max_payload(struct dmring *r, size_t topic_len) { return 1000 - topic_len; }
 uint64_t dmring_accepted(struct dmring *r) { return mock.accepted; }
-const char *dmring_gap_str(int reason) { return "gap"; }
-const char *dmring_version(void) { return "0"; }
 
 /*
  * Clients
