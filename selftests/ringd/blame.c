@@ -139,6 +139,27 @@ TEST(links_that_a_reload_has_reset_are_no_sign_of_a_crash)
 	CHECK(reload >= c->cfg.dead && reload < SECOND);
 }
 
+TEST(a_link_is_not_given_up_for_the_age_of_another_fault)
+{
+	struct report r = { 0 };
+
+	start(HOSTS, true);
+	c->retry_at = NEVER;
+	coordinator_kernel_changed(c);
+	coordinator_run(c, c->now + SECOND / 10);
+
+	c->degraded_at = c->now - 20 * SECOND;
+	c->entered_at = c->degraded_at;
+	host(2)->known_since = c->degraded_at;
+	c->votes.k.down[1] = 2;
+	detector_list_missing(c, &r);
+	CHECK(!report_misses(&r, 2));
+
+	c->now += 10 * SECOND;
+	detector_list_missing(c, &r);
+	CHECK(report_misses(&r, 2));
+}
+
 TEST(of_two_hosts_that_miss_each_other_the_impaired_one_goes)
 {
 	start(HOSTS, false);

@@ -5,7 +5,7 @@
 
 #define MS		DMRING_NS_PER_MS
 #define LAG_STEP	(50 * MS)
-#define RELOAD_TIME	(500 * MS)	/* until a reload has reset the links, on a busy host */
+#define RELOAD_TIME	(2000 * MS)	/* until the links that a reload resets are up again */
 #define POLL_INTERVAL	(500 * MS)	/* for polling the kernel when it sends no event */
 
 static struct report *own_report(struct coordinator *c)
@@ -148,6 +148,8 @@ static void update_report(struct coordinator *c)
 	note_view_change(c, r);
 	votes_report(&c->votes, r);
 	r->leaves = c->leaves;
+	if (c->votes.k.closed)
+		c->closed_at = c->now;
 	r->reloads = c->now < c->reloads_until;
 	detector_excuse_links(c, r);
 	r->options = c->cfg.options;

@@ -214,6 +214,7 @@ struct plan {
  * @due: when coordinator_run() is next due
  * @lag: recent scheduling delay of this process; other hosts may be as late
  * @entered_at: when this host entered its view
+ * @closed_at: when all links of the ring were last seen to be up
  * @linked: the ring has been healthy in this view, so a link that is down has failed
  * @healed_at: when a missing host was last heard again; more hosts may be reachable now
  * @sped_up_at: when such a recovery last reset the report interval to its minimum
@@ -251,6 +252,7 @@ struct coordinator {
 	u64 due;
 	u64 lag;
 	u64 entered_at;
+	u64 closed_at;
 	bool linked;
 	u64 healed_at;
 	u64 sped_up_at;

@@ -336,10 +336,11 @@ static bool is_cut_off(const struct coordinator *c, const struct known_host *k)
 static bool is_unlinked(const struct coordinator *c, const struct known_host *o)
 {
 	const struct kernel_view *k = &c->votes.k;
+	/* Each view sets up new links. They may also have been up during another fault. */
+	u64 down_since = max(c->entered_at, c->closed_at);
 
-	/* Count from the start of this view: each view sets up new links. */
 	return c->degraded_at && votes_live(&c->votes) && k->phase == DMRING_PHASE_RUN &&
-	       c->now - max(max(c->degraded_at, c->entered_at), o->known_since) >
+	       c->now - max(max(c->degraded_at, down_since), o->known_since) >
 	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
 	       (k->down[0] == o->node || k->down[1] == o->node) &&
 	       o->r.phase == DMRING_PHASE_RUN && report_same_view(&o->r.view, &k->view);
