@@ -85,11 +85,15 @@ def test_the_last_instances_that_answer_stay(w):
     until(lambda: all(map(is_down, managers)))
     for _ in range(40):
         time.sleep(0.1)
-        w.one.get("/fleet/last/port", text=str(apps[0].port))
-    assert "killing" not in managers[0].output()
+        port = int(w.one.get("/fleet/last/port"))
 
-    apps[1].healthy = True
-    until(lambda: int(w.one.get("/fleet/last/port")) == apps[1].port, "the healthy instance")
+    # Which instances stay depends on the order in which their checks failed.
+    last = [app.port for app in apps].index(port)
+    assert "killing" not in managers[last].output()
+
+    other = apps[(last + 1) % len(apps)]
+    other.healthy = True
+    until(lambda: int(w.one.get("/fleet/last/port")) == other.port, "the healthy instance")
     rig.together(rig.Process.stop, managers)
 
 
