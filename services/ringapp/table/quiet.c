@@ -94,9 +94,5 @@ bool quiet_since(struct replica *r, const GString *prefix, __u64 version)
 		return false;
 	err = dmring_txn_each(txn, prefix->str, prefix->len, check_not_newer, &version);
 	dmring_table_abort(txn);
-	if (err < 0)
-		return false;
-
-	/* That snapshot may have been newer than the list of deletions. */
-	return !replica_replay(r, prefix, all->until, 0, NULL);
+	return err >= 0;
 }

@@ -208,3 +208,12 @@ int replica_find(struct replica **r, const char *name)
 		*r = g_hash_table_lookup(replicas, name);
 	return err;
 }
+
+bool replica_is_quiet(struct replica *r, const GString *prefix, __u64 version)
+{
+	if (!quiet_since(r, prefix, version))
+		return false;
+
+	/* The table may be newer than the list of deletions. */
+	return !replica_replay(r, prefix, r->deletions.until, 0, NULL);
+}

@@ -128,7 +128,7 @@ static void resume(struct table_stream *s)
 
 	if (err == -E2BIG) {
 		send_gap(s, "missed", "cannot resume the watch: too many changes");
-	} else if (err && !quiet_since(s->t.replica, s->prefix, s->version)) {
+	} else if (err && !replica_is_quiet(s->t.replica, s->prefix, s->version)) {
 		send_gap(s, "missed", why);
 	} else if (s->version) {
 		s->version = MAX(s->version, s->t.version);

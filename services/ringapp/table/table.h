@@ -72,13 +72,16 @@ void replica_flush(struct replica *r);
 int replica_replay(struct replica *r, const GString *prefix, __u64 version, size_t max,
 		   struct replica_watcher *w);
 
+/* Returns true if it is certain that no key with @prefix has changed after @version. */
+bool replica_is_quiet(struct replica *r, const GString *prefix, __u64 version);
+
 /* quiet.c: The proof that a prefix has not changed since a version */
 
 /* Call this for each change of the replica, in order. */
 void quiet_note_change(struct deletions *all, const struct change *c);
 void quiet_forget(struct deletions *all);
 
-/* Returns true if it is certain that no key with @prefix has changed after @version. */
+/* Like replica_is_quiet(), but it misses the deletions that have not been noted yet. */
 bool quiet_since(struct replica *r, const GString *prefix, __u64 version);
 
 /* transaction.c: Transactions for clients. Whatever may block runs in a worker thread. */
