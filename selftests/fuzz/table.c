@@ -557,7 +557,12 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 int dmring_intact(struct dmring *r) { return 0; }
 int dmring_submit(struct dmring *r) { return 0; }
 int dmring_wake(struct dmring *r) { return 0; }
-int dmring_event(struct dmring *r, struct dmring_ev *ev) { return mock.reason ? -ENOTCONN : -EAGAIN; }
+
+int dmring_event(struct dmring *r, struct dmring_ev *ev)
+{
+	return mock.reason ? -ENOTCONN : -EAGAIN;
+}
+
 int dmring_detach(struct dmring *r) { return 0; }
 int dmring_reserve(struct dmring *r, size_t len, void **buf) { abort(); }
 int dmring_commit(struct dmring *r, size_t len) { abort(); }

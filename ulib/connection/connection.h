@@ -110,7 +110,7 @@ struct sleep {
 };
 
 /**
- * struct place - where a record stands in the member's stream
+ * struct place - the position of a record in the member's stream
  * @rec: for dmring_member.barrier
  * @end: its end in the output space, or 0 if it is not from there
  * @is_due: everything before it has been taken from the member
