@@ -2,9 +2,9 @@
 /*
  * The option "timeout" while dmring-host is stopped
  *
- * Netlink requests and attaching have no timeout. So from the deadline on, a timer connects to the
- * daemon again and again. Each expiry has its own thread, and ends the process if the previous one
- * is still waiting. While the daemon answers, the command reports its timeout itself.
+ * Netlink requests and attaching have no timeout. So from the deadline on, a timer's thread checks
+ * the daemon, and ends the process if it is stopped. While the daemon answers, however slowly, the
+ * command reports its timeout itself.
  */
 #include <signal.h>
 #include <stdatomic.h>
@@ -17,25 +17,25 @@
 #include "common/util/signals.h"
 #include "args.h"
 
-#define ANSWER_NS	(500 * NS_PER_MS)
+#define REPORT_NS	(30 * NS_PER_MS)	/* for the command to report its timeout first */
+#define REPEAT_NS	(250 * NS_PER_MS)
 
+static _Atomic __s64 watched_deadline;	/* negative after overdue_cancel() */
 static atomic_int exit_status;
 static atomic_bool is_asking;
 
 static void ask_daemon(union sigval unused)
 {
-	int fd;
-
 	(void)unused;
-	if (atomic_exchange(&is_asking, true)) {
+	if (atomic_exchange(&is_asking, true))
+		return;
+
+	/* The command may make progress during the check. */
+	if (dmring_host_stopped(dmring_host()) && !stop_ms_left(watched_deadline)) {
 		log_set_hook(NULL);
 		log_err("timed out: dmring-host does not answer; is it stopped?");
 		_exit(exit_status);
 	}
-
-	fd = dmring_netlink_open();
-	if (fd >= 0)
-		close(fd);
 	is_asking = false;
 }
 
@@ -59,14 +59,15 @@ static void set_timer(const struct itimerspec *when)
 
 void overdue_watch(__s64 deadline, int status)
 {
-	struct itimerspec when = { .it_interval.tv_nsec = ANSWER_NS };
+	struct itimerspec when = { .it_interval.tv_nsec = REPEAT_NS };
 	int ms;
 
 	if (deadline < 0 || !dmring_host())
 		return;
 
-	ms = stop_ms_left(deadline) ?: 1;
+	ms = stop_ms_left(deadline + REPORT_NS) ?: 1;
 	when.it_value = (struct timespec){ ms / 1000, ms % 1000 * NS_PER_MS };
+	watched_deadline = deadline;
 	exit_status = status;
 	is_asking = false;
 	set_timer(&when);
@@ -74,6 +75,7 @@ void overdue_watch(__s64 deadline, int status)
 
 void overdue_cancel(void)
 {
+	watched_deadline = -1;
 	if (exit_status)
 		set_timer(&(struct itimerspec){ 0 });
 }

@@ -179,11 +179,12 @@ t_drain() {
 	ended call{1,2} server
 	equal 'the replies' 'done done' "$(cat "$tmp"/call{1,2}.out | xargs)"
 
-	# One-way requests have no deadline. Their commands get more than a moment.
+	# One-way requests have no deadline. The running command and the waiting ones finish.
 	serve_gated
 	run 0 send r service gate count 3 size 1
+	eventually 60 [ -s "$tmp/gate" ]
 	start_drain
-	sleep 2.5
+	equal 'commands at the start of the drain' + "$(<"$tmp/gate")"
 	: >"$tmp/gate.open"
 	ended server
 	equal 'finished commands' 3 "$(grep -c 'done' "$tmp/gate")"

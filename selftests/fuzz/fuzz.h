@@ -41,10 +41,12 @@ static inline __attribute__((noreturn)) void fuzz_fail(const char *file, int lin
 /* A target never connects to dmring-host, unless it links the real functions itself. */
 #pragma weak dmring_host
 #pragma weak dmring_host_attach_other
+#pragma weak dmring_host_stopped
 #pragma weak dmring_netlink_open
 struct dmring_ioc_attach;
 const char *dmring_host(void) { return NULL; }
 int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach *args) { abort(); }
+int dmring_host_stopped(const char *host) { return 0; }
 int dmring_netlink_open(void) { return dup(STDERR_FILENO); }
 
 /* The unread part of an input. After its end, numbers are 0 and strings are empty. */

@@ -10,6 +10,7 @@ import ctypes
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -228,6 +229,24 @@ def test_commands_time_out(host):
         for child in running:
             has(child.communicate("request\n", LATE)[0], "dmring-host does not answer")
             equal(child.returncode, 1)
+
+
+def test_slow_daemon_is_not_stopped(host):
+    """This process is the daemon. It computes or sleeps, and then closes its socket."""
+    name = f"{host.dir}/slow"
+    for is_busy in True, False:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener:
+            listener.bind(name)
+            listener.listen()
+            child = host.spawn(f"env DMRING_HOST={name} ringctl recv r timeout 0.1")
+            with listener.accept()[0]:
+                end = time.monotonic() + 1
+                while is_busy and time.monotonic() < end:
+                    os.sched_yield()
+                if not is_busy:
+                    child.wait(LATE)
+        os.unlink(name)
+        equal("does not answer" in child.communicate(timeout=LATE)[0], not is_busy)
 
 
 if __name__ == "__main__":
