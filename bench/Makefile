@@ -9,6 +9,7 @@ CLEAN := dmring-compare out
 include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11 -Wno-unused-parameter
+override LDLIBS += -lm
 
 dmring-bench: $(filter src/%,$(OBJS)) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)

@@ -110,6 +110,7 @@ const struct bench_transport bench_iceoryx = {
 	.name = "iceoryx",
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_DESTRUCTORS,
+	.servers = "iox-roudi",
 	.open = ports_open,
 	.connect = make_wait_set,
 	.close = ports_close,

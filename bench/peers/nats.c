@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Core NATS. The library's flusher batches a stream; a round trip bypasses it. Subscriptions have
- * no pending limits, because exceeding one drops messages. nats-call is request/reply: a
+ * Core NATS. The library's flusher batches a stream; single messages bypass it. Subscriptions
+ * have no pending limits, because exceeding one drops messages. nats-call is request/reply: a
  * request names the client's inbox, and the server publishes the reply there.
  */
 #include <limits.h>
@@ -13,6 +13,7 @@
 
 #define PORT		4222	/* the next one has TLS */
 #define BUFFER_BYTES	(256 << 10)
+#define UNBUFFERED_RATE_MAX 10000	/* above it, a write for each message overloads the sender */
 
 static natsConnection *connection;
 static natsSubscription *sub;
@@ -26,7 +27,8 @@ static int result(natsStatus status, const char *what)
 
 static natsStatus dial(const struct bench_case *c)
 {
-	bool one_at_a_time = c->shape == BENCH_ROUNDTRIP || c->shape == BENCH_SINGLE;
+	bool one_at_a_time = c->shape == BENCH_ROUNDTRIP || c->shape == BENCH_SINGLE ||
+			     (c->shape == BENCH_PACED && c->rate <= UNBUFFERED_RATE_MAX);
 	natsOptions *opts = NULL;
 	natsStatus status;
 	char url[64];
@@ -55,7 +57,9 @@ static int client_open(struct bench_end *e)
 {
 	int err = result(dial(e->c), "connect");
 
-	return err || !peer_receives(e) ? err : subscribe(peer_topic_in(e));
+	if (err || !peer_receives(e))
+		return err;
+	return subscribe(e->c->topics ? BENCH_PREFIX ">" : peer_topic_in(e));
 }
 
 static void client_close(struct bench_end *e)
@@ -67,7 +71,9 @@ static void client_close(struct bench_end *e)
 
 static int client_send(struct bench_end *e, const void *data, size_t len)
 {
-	return result(natsConnection_Publish(connection, peer_topic_out(e), data, len), "publish");
+	const char *subject = e->c->topics ? bench_topic(e->c, data) : peer_topic_out(e);
+
+	return result(natsConnection_Publish(connection, subject, data, len), "publish");
 }
 
 static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
@@ -84,7 +90,8 @@ static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 const struct bench_transport bench_nats = {
 	.name = "nats",
 	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_TOPICS,
+	.servers = "nats-server",
 	.open = client_open,
 	.close = client_close,
 	.send = client_send,

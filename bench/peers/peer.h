@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "../src/bench.h"
+#include "../src/topics.h"
 
 #define PEER_DIR	"/run/bench"
 #define PEER_QUEUE_BYTES	(8 << 20)
@@ -35,7 +36,7 @@ static inline int peer_other(const struct bench_end *e, int i)
 	return e->who == BENCH_SENDER ? i : e->c->receivers + i;
 }
 
-/* Topics are one letter, since brokers carry them with every message. */
+/* Brokers need a topic even if the case has none. One letter costs them the least. */
 static inline const char *peer_topic_out(const struct bench_end *e)
 {
 	return e->who == BENCH_SENDER ? "s" : "r";

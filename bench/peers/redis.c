@@ -131,6 +131,7 @@ const struct bench_transport bench_redis = {
 	.name = "redis",
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_BUFFERS,
+	.servers = "redis-server",
 	.open = redis_open,
 	.close = redis_close,
 	.send = redis_send,

@@ -3,6 +3,8 @@
  * ZeroMQ, publish and subscribe. Unlike PUB, XPUB can block at the high-water mark instead of
  * dropping, and reports subscriptions. The I/O thread batches messages. zeromq-call sends requests
  * from a DEALER to a ROUTER. On one host both use Unix sockets.
+ *
+ * A topic is the start of the message's only frame, which is cheaper than a frame of its own.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -67,7 +69,7 @@ static int subscribe(struct bench_end *e)
 
 	sub = zmq_socket(context, ZMQ_SUB);
 	if (!sub || set(sub, ZMQ_RCVHWM, peer_depth(e->c, HWM_MAX)) ||
-	    zmq_setsockopt(sub, ZMQ_SUBSCRIBE, "", 0))
+	    zmq_setsockopt(sub, ZMQ_SUBSCRIBE, BENCH_PREFIX, e->c->topics ? BENCH_PREFIX_LEN : 0))
 		return fail("subscriber");
 	for (i = 0; i < peer_others(e); i++)
 		if (zmq_connect(sub, url(e, peer_other(e, i))))
@@ -96,22 +98,42 @@ static void zeromq_close(struct bench_end *e)
 	zmq_ctx_term(context);
 }
 
+static int publish(const char *topic, const void *data, size_t len)
+{
+	zmq_msg_t frame;
+
+	if (zmq_msg_init_size(&frame, BENCH_TOPIC_LEN + len))
+		return fail("message");
+
+	memcpy(mempcpy(zmq_msg_data(&frame), topic, BENCH_TOPIC_LEN), data, len);
+	return zmq_msg_send(&frame, pub, 0) < 0 ? fail("send") : 0;
+}
+
 static int zeromq_send(struct bench_end *e, const void *data, size_t len)
 {
+	if (e->c->topics)
+		return publish(bench_topic(e->c, data), data, len);
 	return zmq_send(pub, data, len, 0) < 0 ? fail("send") : 0;
 }
 
 static int zeromq_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
 	int len = zmq_msg_recv(&msg, sub, 0);
+	const char *frame = zmq_msg_data(&msg);
 
-	return len < 0 ? fail("receive") : sink(arg, zmq_msg_data(&msg), len);
+	if (len < 0)
+		return fail("receive");
+	if (!e->c->topics)
+		return sink(arg, frame, len);
+
+	return sink(arg, frame + BENCH_TOPIC_LEN, len - BENCH_TOPIC_LEN) ?:
+	       bench_check_topic(e->c, frame + BENCH_TOPIC_LEN, frame, BENCH_TOPIC_LEN);
 }
 
 const struct bench_transport bench_zeromq = {
 	.name = "zeromq",
 	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK,
+	.traits = BENCH_NETWORK | BENCH_TOPICS,
 	.open = zeromq_open,
 	.connect = zeromq_connect,
 	.close = zeromq_close,

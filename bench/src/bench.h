@@ -2,7 +2,7 @@
 /*
  * dmring-bench: benchmark cases, and the interface of a transport
  *
- *	stream, single				round trip, requests
+ *	stream, single, paced			round trip, requests
  *
  *	sender --+--> receiver 0		sender ----> receiver 0
  *	         +--> receiver 1		sender <---- receiver 0
@@ -27,6 +27,7 @@
 #define BENCH_SENDERS_MAX	64
 #define BENCH_ENDS_MAX		4096
 #define BENCH_HOSTS_MAX		32
+#define BENCH_SECOND		1000000000LL	/* ns */
 #define BENCH_PORT		7300	/* of end 0 */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
@@ -35,9 +36,11 @@ enum bench_shape {
 	BENCH_STREAM,		/* in batches, to all receivers */
 	BENCH_REQUESTS,		/* with replies, one batch in flight */
 	BENCH_SINGLE,		/* one message at a time to all other hosts, with long pauses */
+	BENCH_PACED,		/* to all receivers at a fixed rate, however fast they are */
 };
 
-#define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE))
+#define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE) | \
+			 _BITUL(BENCH_PACED))
 #define BENCH_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
 
 struct bench_transport;
@@ -54,6 +57,9 @@ struct bench_transport;
  * @receivers: number of receivers
  * @size: message size (bytes)
  * @batch: messages between two flushes, or requests in flight
+ * @topics: number of topics, or 0 for messages without one; see topics.h
+ * @rate: with BENCH_PACED, messages per second of each sender
+ * @poisson: with BENCH_PACED, the pauses are random and not equal
  */
 struct bench_case {
 	const char *name;
@@ -66,6 +72,9 @@ struct bench_case {
 	int receivers;
 	size_t size;
 	unsigned int batch;
+	unsigned int topics;
+	unsigned int rate;
+	bool poisson;
 };
 
 /**
@@ -96,6 +105,7 @@ enum bench_trait {
 	BENCH_MANY_RECEIVERS = 8,	/* may have more than BENCH_RECEIVERS_MAX receivers */
 	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
 	BENCH_DESTRUCTORS = 32,	/* disconnects from its server in exit(), which is slow */
+	BENCH_TOPICS = 64,
 };
 
 /**
@@ -104,6 +114,7 @@ enum bench_trait {
  * @shapes: supported shapes, as bits (1 << BENCH_...)
  * @traits: flags from enum bench_trait
  * @most: largest message, 0 for no limit (bytes)
+ * @servers: the process names of its daemons or brokers, as a pattern for FNM_EXTMATCH; may be NULL
  * @prepare: called before the processes are created; may be NULL
  * @cleanup: called after the processes have exited; may be NULL
  * @open: called in each process; all are open before the first message. May be NULL
@@ -122,6 +133,7 @@ struct bench_transport {
 	unsigned int shapes;
 	unsigned int traits;
 	size_t most;
+	const char *servers;
 	int (*prepare)(const struct bench_case *c, void **shared);
 	void (*cleanup)(const struct bench_case *c, void *shared);
 	int (*open)(struct bench_end *e);
@@ -202,12 +214,16 @@ int bench_open_counters(unsigned int tracepoint);
 /* The busy time of all CPUs has a resolution of 10 ms. Both return 0 or -errno. */
 int bench_read_counters(__s64 values[BENCH_COUNTERS]);
 
+/* cpu.c: the CPU time of the processes that @t had at the first call. Returns 0 or -errno. */
+int bench_read_cpu_time(const struct bench_transport *t, __s64 *ns);
+
 /**
  * struct bench_timing - the outcome of a run
  * @messages: total of all senders
  * @begin: time of the first message (CLOCK_MONOTONIC, ns)
  * @ns: from the first message until the last receiver had the last message
- * @counted: by how much each counter has grown in that period
+ * @counted: by how much each counter has grown in that period. With BENCH_PACED, the busy time is
+ *           that of bench_read_cpu_time()
  * @delays: the number of samples in @delay (atomic)
  * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver (ns)
  */

@@ -10,13 +10,17 @@
 #include <dmring.h>
 
 #include "bench.h"
+#include "topics.h"
 
 #define BATCH		64
 #define IN_FLIGHT_MAX	1024
+#define RATE_MAX	10000000
 #define GRACE_SECONDS	2	/* until the ring stops waiting for idle members */
 /* Many receivers need a longer run, or the barriers would dominate the result. */
 #define NS_PER_RECEIVER	150000ULL
 #define SINGLE_NS	2000000000ULL	/* the length of a run that mostly pauses */
+
+char bench_topics[BENCH_TOPICS_MAX][BENCH_TOPIC_LEN + 1];
 
 static bool skip(const char **at, const char *word)
 {
@@ -72,6 +76,34 @@ static bool parse_size(struct bench_case *c, const char **at)
 	return c->size >= BENCH_SIZE_MIN && c->size <= DMRING_MSG_MAX;
 }
 
+static bool parse_topics(struct bench_case *c, const char **at)
+{
+	unsigned int i;
+
+	if (!skip(at, "/topics/"))
+		return true;
+
+	c->topics = number(at, BENCH_TOPICS_MAX);
+	for (i = 0; i < c->topics; i++)
+		snprintf(bench_topics[i], sizeof(*bench_topics), BENCH_PREFIX "%04u",
+			 i % BENCH_TOPICS_MAX);
+	return c->topics && !bench_has_replies(c);
+}
+
+static bool parse_rate(struct bench_case *c, const char **at)
+{
+	if (c->shape != BENCH_STREAM)
+		return true;
+
+	c->poisson = skip(at, "/poisson/");
+	if (!c->poisson && !skip(at, "/even/"))
+		return true;
+
+	c->shape = BENCH_PACED;
+	c->rate = number(at, RATE_MAX);
+	return c->rate;
+}
+
 static bool parse_bystanders(struct bench_cell *cell, const char **at)
 {
 	if (cell->c.hosts > 1)
@@ -87,7 +119,7 @@ static bool parse_bystanders(struct bench_cell *cell, const char **at)
 /* The name of a ring is its kind and its number of hosts. */
 static bool parse_ring(struct bench_case *c, const char **at)
 {
-	static const char *const kinds[] = { "encrypted", "hosts", "total", "safe" };
+	static const char *const kinds[] = { "encrypted", "managed", "hosts", "total", "safe" };
 	size_t i = 0;
 
 	while (i < ARRAY_SIZE(kinds) && !skip(at, kinds[i]))
@@ -108,8 +140,8 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 		.name = name, .ring = "bench", .hosts = 1, .batch = BATCH,
 	} };
 	if (!parse_ring(&cell->c, &at) || !parse_shape(&cell->c, &at) ||
-	    !parse_size(&cell->c, &at) ||
-	    !parse_bystanders(cell, &at) || *at ||
+	    !parse_size(&cell->c, &at) || !parse_topics(&cell->c, &at) ||
+	    !parse_rate(&cell->c, &at) || !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
 		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);
 	if (bench_is_remote(&cell->c) && !bench_real_hosts[cell->c.hosts - 1])
@@ -122,11 +154,13 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	const struct bench_case *c = &cell->c;
 	const struct bench_transport *t = c->t;
 	bool crowd = cell->bystanders || c->receivers > BENCH_RECEIVERS_MAX;
+	bool needs_one_clock = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED;
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
 	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
 	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
-	       (c->shape != BENCH_SINGLE || !bench_is_remote(c)) &&
+	       (!c->topics || t->traits & BENCH_TOPICS) &&
+	       (!needs_one_clock || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
 }

@@ -2,7 +2,7 @@
 /*
  * Transports for dmring messages. Members have the default sizes, and read in the log.
  *
- *   dmring        dmring_send_wait() per message
+ *   dmring        dmring_send_wait() or dmring_publish_wait() per message
  *   dmring-batch  dmring_reserve() and dmring_commit() per message, dmring_submit() per batch;
  *                 in a round trip, dmring_wait() submits and waits in one system call
  */
@@ -12,7 +12,9 @@
 #include <dmring.h>
 
 #include "bench.h"
+#include "topics.h"
 
+#define SERVERS		"@(dmring-host|dmring/*|ringd)"
 #define BATCHED_MAX	8192	/* bytes; the input space must hold several messages */
 
 static int ring_open(struct bench_end *e)
@@ -29,7 +31,10 @@ static int ring_open(struct bench_end *e)
 	if (err)
 		return bench_fail(-err, "ring %s: %s", e->c->ring, dmring_why());
 	e->priv = r;
-	return 0;
+
+	if (e->c->topics && e->who != BENCH_SENDER)
+		err = dmring_subscribe(r, BENCH_PREFIX, BENCH_PREFIX_LEN, DMRING_PREFIX);
+	return err ? bench_fail(-err, "subscribe: %s", dmring_why()) : 0;
 }
 
 static void ring_close(struct bench_end *e)
@@ -72,14 +77,29 @@ static int ring_submit(struct bench_end *e)
 
 static int ring_send(struct bench_end *e, const void *data, size_t len)
 {
-	int err = dmring_send_wait(e->priv, data, len, -1);
+	int err;
 
+	if (e->c->topics)
+		err = dmring_publish_wait(e->priv, bench_topic(e->c, data), BENCH_TOPIC_LEN, data,
+					  len, -1);
+	else
+		err = dmring_send_wait(e->priv, data, len, -1);
 	return err ? bench_fail(-err, "send: %s", dmring_why()) : 0;
 }
 
-/* Read the available messages in place, then release them. */
-static int drain(struct dmring *r, __u64 max, bench_sink sink, void *arg)
+static int check_topic(const struct bench_case *c, const struct dmring_msg *m)
 {
+	size_t len;
+	const char *topic = dmring_topic(m, &len);
+
+	return bench_check_topic(c, m->data, topic, len);
+}
+
+/* Read the available messages in place, then release them. */
+static int drain(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	bool has_topics = e->c->topics;
+	struct dmring *r = e->priv;
 	struct dmring_msg m;
 	int err = 0;
 
@@ -87,6 +107,8 @@ static int drain(struct dmring *r, __u64 max, bench_sink sink, void *arg)
 		err = dmring_peek(r, &m);
 		if (err == -EAGAIN)
 			break;
+		if (!err && has_topics)
+			err = check_topic(e->c, &m);
 		if (!err)
 			err = sink(arg, m.data, m.len);
 	}
@@ -100,14 +122,15 @@ static int ring_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 	int err = dmring_wait(e->priv, DMRING_WAIT_READ, 1, -1);
 
 	if (!err)
-		err = drain(e->priv, max, sink, arg);
+		err = drain(e, max, sink, arg);
 	return err ? bench_fail(-err, "receive: %s", dmring_why()) : 0;
 }
 
 const struct bench_transport bench_dmring = {
 	.name = "dmring",
 	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS | BENCH_TOPICS,
+	.servers = SERVERS,
 	.open = ring_open,
 	.close = ring_close,
 	.send = ring_send,
@@ -119,6 +142,7 @@ const struct bench_transport bench_dmring_batch = {
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
 	.most = BATCHED_MAX,
+	.servers = SERVERS,
 	.open = ring_open,
 	.close = ring_close,
 	.send = ring_commit,

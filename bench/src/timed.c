@@ -12,12 +12,14 @@
  * Locking: two barriers per round. Between rounds, only the first sender writes to struct run.
  */
 #include <errno.h>
+#include <math.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "bench.h"
@@ -27,6 +29,7 @@
 #define COUNT_MIN	6	/* messages in the measured round */
 #define STREAM_COUNT_MIN 256
 #define STREAM_BYTES_MIN (2 << 20)
+#define PACED_COUNT_MIN	40
 #define PAUSE_US	20000	/* before each message of BENCH_SINGLE */
 #define LOG_BYTES	(16 << 20)	/* the default of a ring with several hosts */
 /* With more, both ends of a socket pair would block in their sends. */
@@ -148,14 +151,17 @@ static int receive(struct party *p, __u64 count)
 	return err || !p->echoes ? err : flush(p->e);
 }
 
-/* Inline, because a call would add to the cost of every message in a stream. */
-static inline int send_next(struct party *p)
+/*
+ * The message's delay counts from @since, or from now if that is 0.
+ * Inline, because a call would add to the cost of every message in a stream.
+ */
+static inline int send_next(struct party *p, __u64 since)
 {
 	bool timed = !--p->untimed;
 
 	if (timed)
 		p->untimed = p->stride;
-	stamp(p, p->tag++, timed ? bench_now() : 0);
+	stamp(p, p->tag++, timed ? since ?: bench_now() : 0);
 	return p->e->c->t->send(p->e, p->data, p->size);
 }
 
@@ -167,7 +173,7 @@ static int send_all(struct party *p, __u64 count)
 	int err = 0;
 
 	for (i = 1; !err && i <= count; i++) {
-		err = send_next(p);
+		err = send_next(p, 0);
 		if (c->shape == BENCH_ROUNDTRIP) {
 			err = err ?: receive(p, 1);
 		} else if (i == flushed + batch || i == count) {
@@ -187,7 +193,7 @@ static int ask_many(struct party *p, __u64 count)
 	p->missing = count;
 	while (!err && p->missing) {
 		for (; !err && unsent && p->missing - unsent < most; unsent--)
-			err = send_next(p);
+			err = send_next(p, 0);
 		err = err ?: c->t->recv(p->e, p->missing - unsent, sink, p);
 	}
 	return err;
@@ -201,10 +207,45 @@ static int send_singles(struct party *p, __u64 count)
 	while (!err && count--) {
 		usleep(PAUSE_US);
 		p->untimed = 1;
-		err = send_next(p) ?: flush(p->e);
+		err = send_next(p, 0) ?: flush(p->e);
 	}
 	/* What follows must not delay the last message. */
 	usleep(PAUSE_US);
+	return err;
+}
+
+/* Returns the time of waking up. */
+static __u64 sleep_until(__u64 ns)
+{
+	const struct timespec until = { ns / BENCH_SECOND, ns % BENCH_SECOND };
+
+	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
+	return bench_now();
+}
+
+/*
+ * An open loop: a message's delay includes the time that it waits behind earlier sends. It excludes
+ * only the lateness of the sender's timer, which no transport can change.
+ *
+ * A given number of Poisson arrivals is distributed uniformly over the round. Each step draws the
+ * earliest of those that remain. So even a short round has exactly the case's rate.
+ */
+static int send_paced(struct party *p, __u64 count)
+{
+	const struct bench_case *c = p->e->c;
+	double left = (double)count * BENCH_SECOND / c->rate;
+	__u64 awake = bench_now(), end = awake + (__u64)left, due;
+	int err = 0;
+
+	srand48(p->e->nr);
+	for (; !err && count; count--) {
+		left *= c->poisson ? pow(drand48(), 1.0 / count) : 1 - 1.0 / count;
+		due = end - (__u64)left;
+		if (due > bench_now())
+			awake = sleep_until(due);
+
+		err = send_next(p, MAX(due, awake)) ?: flush(p->e);
+	}
 	return err;
 }
 
@@ -217,6 +258,8 @@ static int send_round(struct party *p, __u64 count)
 	p->untimed = p->stride;
 	if (c->shape == BENCH_SINGLE)
 		return send_singles(p, count);
+	if (c->shape == BENCH_PACED)
+		return send_paced(p, count);
 	return c->shape == BENCH_REQUESTS ? ask_many(p, count) : send_all(p, count);
 }
 
@@ -269,10 +312,28 @@ static void plan_next(struct run *r, const struct bench_case *c)
 	r->count = MAX(r->count * factor, least);
 }
 
+/* The rate determines the count, so one short round is enough to warm up. */
+static void plan_next_paced(struct run *r, const struct bench_case *c)
+{
+	__u64 count = MAX(r->wanted_ns * c->rate / BENCH_SECOND, PACED_COUNT_MIN);
+
+	if (r->full_length) {
+		r->count = 0;
+		return;
+	}
+
+	r->timing.delays = 0;
+	r->full_length = r->count > 1;
+	r->count = r->full_length ? count : count / GROWTH;
+}
+
 static int end_round(struct run *r, const struct bench_case *c)
 {
 	__s64 now[BENCH_COUNTERS] = { };
 	int i, err = bench_read_counters(now);
+
+	if (!err && c->shape == BENCH_PACED)
+		err = bench_read_cpu_time(c->t, &now[BENCH_BUSY_NS]);
 
 	r->timing.messages = r->count * c->senders;
 	note_interval(r, c);
@@ -280,7 +341,11 @@ static int end_round(struct run *r, const struct bench_case *c)
 		r->timing.counted[i] = MAX(now[i] - r->counted[i], 0);
 		r->counted[i] = now[i];
 	}
-	plan_next(r, c);
+
+	if (c->shape == BENCH_PACED)
+		plan_next_paced(r, c);
+	else
+		plan_next(r, c);
 	return err;
 }
 
