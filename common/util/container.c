@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Whether the peer of a Unix socket is in a container
+ * Whether the peer of a local socket is in a container
  *
  * A server without privileges cannot follow the links in /proc/PID/ns of root's processes. So this
  * file compares what every user can read.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -131,8 +132,25 @@ static bool has_net_admin(const char *dir)
 	return strtoull(effective, NULL, 16) & 1 << CAP_NET_ADMIN && has_our_user_namespace(dir);
 }
 
+static bool is_nested(const char *dir)
+{
+	return pid_depth(dir) != pid_depth(SELF);
+}
+
+static bool is_confined_process(const char *dir, uid_t uid)
+{
+	bool is_apart;
+
+	if (has_net_admin(dir))
+		return false;
+
+	/* A user's functions have their own PID namespaces, and must keep that user's rights. */
+	is_apart = !has_our_network(dir) || !has_our_root(dir);
+	return uid ? is_nested(dir) && is_apart : is_nested(dir) || is_apart;
+}
+
 /*
- * The peer
+ * The peer of a Unix socket
  */
 
 int container_peer_pidfd(int fd, int pid)
@@ -181,20 +199,13 @@ static bool comes_from_our_network(int fd)
 static bool is_confined(int fd, int id, uid_t uid)
 {
 	char dir[PATH_SIZE];
-	bool is_nested, is_apart;
 
 	/* Before Linux 6.5, the peer may have exited and left its ID to a process of the host. */
 	snprintf(dir, sizeof(dir), "/proc/%d", id);
 	if (!has_user(dir, uid) || (has_our_network(dir) && !comes_from_our_network(fd)))
 		return true;
 
-	if (has_net_admin(dir))
-		return false;
-
-	/* A user's functions have their own PID namespaces, and must keep that user's rights. */
-	is_nested = pid_depth(dir) != pid_depth(SELF);
-	is_apart = !has_our_network(dir) || !has_our_root(dir);
-	return uid ? is_nested && is_apart : is_nested || is_apart;
+	return is_confined_process(dir, uid);
 }
 
 bool container_confines_peer(int fd)
@@ -219,6 +230,103 @@ bool container_confines_peer(int fd)
 	confined = is_confined(fd, id_in_proc(pidfd), peer.uid) || id_in_proc(pidfd) <= 0;
 	close(pidfd);
 	return confined;
+}
+
+/*
+ * The owner of a TCP socket. The kernel names no process, so /proc is searched for one.
+ */
+
+/**
+ * struct search - the search for a process that has a socket open
+ * @link: what the socket's link in /proc/PID/fd reads
+ * @uid: the socket's user; only that user's processes count
+ * @is_blind: the descriptors of such a process are unreadable
+ * @has_suspect: such a process is in a container with this network
+ */
+struct search {
+	char link[PATH_SIZE];
+	uid_t uid;
+	bool is_blind;
+	bool has_suspect;
+};
+
+/* Returns 0, -EACCES, or -ENOENT if the process has no such descriptor. */
+static int find_descriptor(const char *dir, const char *link)
+{
+	char path[2 * PATH_SIZE];
+	struct dirent *entry;
+	int err = -ENOENT;
+	DIR *fds;
+
+	snprintf(path, sizeof(path), "%s/fd", dir);
+	fds = opendir(path);
+	if (!fds)
+		return errno == EACCES ? -EACCES : -ENOENT;
+
+	while (err == -ENOENT && (entry = readdir(fds))) {
+		char text[PATH_SIZE] = "";
+
+		if (readlinkat(dirfd(fds), entry->d_name, text, sizeof(text) - 1) < 0)
+			err = errno == EACCES ? -EACCES : -ENOENT;
+		else if (!strcmp(text, link))
+			err = 0;
+	}
+
+	closedir(fds);
+	return err;
+}
+
+static bool has_socket(struct search *s, const char *dir)
+{
+	int err;
+
+	if (!has_user(dir, s->uid))
+		return false;
+
+	err = find_descriptor(dir, s->link);
+	if (err == -EACCES) {
+		s->is_blind = true;
+		s->has_suspect |= is_nested(dir) && is_confined_process(dir, s->uid) &&
+				  has_our_network(dir);
+	}
+	return !err;
+}
+
+static int is_process(const struct dirent *entry)
+{
+	return atoi(entry->d_name) > 0;
+}
+
+/* Fills @dir if it returns true. Most clients are young, so the highest IDs come first. */
+static bool find_process(struct search *s, char dir[PATH_SIZE])
+{
+	struct dirent **all = NULL;
+	int i = scandir("/proc", &all, is_process, NULL);
+	bool found = false;
+
+	while (i-- > 0) {
+		if (!found) {
+			snprintf(dir, PATH_SIZE, "/proc/%d", atoi(all[i]->d_name));
+			found = has_socket(s, dir);
+		}
+		free(all[i]);
+	}
+
+	free(all);
+	return found;
+}
+
+bool container_confines_socket(unsigned int inode, unsigned int uid)
+{
+	static char dir[PATH_SIZE] = SELF;	/* the last client is likely to connect again */
+	struct search s = { .uid = uid };
+
+	snprintf(s.link, sizeof(s.link), "socket:[%u]", inode);
+	if (has_socket(&s, dir) || find_process(&s, dir))
+		return is_confined_process(dir, uid);
+
+	/* As on a Unix socket, a process that /proc does not list is confined only as root. */
+	return s.is_blind ? s.has_suspect : !uid;
 }
 
 /*

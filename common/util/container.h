@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whether the peer of a Unix socket is in a container
+ * Whether the peer of a local socket is in a container
  *
  * Most containers share the host's user IDs. Their root has the ID 0, and can switch to any other.
  * So a server that grants privileges to an ID must also ask where the peer runs.
@@ -17,6 +17,13 @@
  * is known only by its PID.
  */
 bool container_confines_peer(int fd);
+
+/*
+ * The same for the process that has the TCP socket @inode of the user @uid open. If the caller may
+ * not read that user's descriptors, any of the user's containers in this network makes it true.
+ * It may have to read all of /proc. Only one thread may call it.
+ */
+bool container_confines_socket(unsigned int inode, unsigned int uid);
 
 /*
  * Does the next packet on @fd prove that the peer has power over this process? That overrules

@@ -41,6 +41,7 @@ int dmring_intact(struct dmring *r) { return 0; }
 void status_refresh(void) { }
 const struct ring_access *status_access(const char *ring) { return NULL; }
 void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }
+bool peer_is_confined(struct peer_user *user) { return false; }
 bool peer_is_in_group(const struct peer_user *user, gid_t gid) { return false; }
 void peer_forget(struct peer_user *user) { }
 

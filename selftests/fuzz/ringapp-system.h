@@ -375,6 +375,11 @@ bool __wrap_container_confines_peer(int fd)
 	return false;
 }
 
+bool __wrap_container_confines_socket(unsigned int inode, unsigned int uid)
+{
+	return inode & 1;
+}
+
 static int give_addr(const struct addr *addr, void *to, socklen_t *len)
 {
 	memcpy(to, &addr->any, MIN(*len, addr->len));

@@ -103,7 +103,7 @@ static void check_reply(const struct monitor_msg *request)
 
 	FUZZ_ASSERT(monitor_msg_receive(world.channel[0], &reply, &fd));
 	FUZZ_ASSERT(reply.op == request->op && reply.value <= 0);
-	FUZZ_ASSERT(request->op <= MONITOR_OPEN_LOG || reply.value);
+	FUZZ_ASSERT(request->op <= MONITOR_CHECK_ROOT || reply.value);
 	FUZZ_ASSERT((fd >= 0) == (returns_fd && !reply.value));
 	if (fd >= 0 && request->op == MONITOR_DUMP)
 		check_dump(fd);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# What the root of a container can do through each of our Unix sockets.
+# What the root of a container can do through each of our sockets.
 #
 #	container --> $tmp/apps/socket --.
 #	          --> $tmp/host/socket ---+-- dmring-host, as root or as user 1000
@@ -93,6 +93,22 @@ t_app_socket() {
 	expect_output keeper 'kept in'
 	succeeds "${app[@]}" "${container[@]}" ringctl table put t from container
 	equal 'the value' container "$(ringctl table get t from)"
+}
+
+about[owner]="a container's root gets from a ring's mode what any other user would get"
+t_owner() {
+	local options=(--app-socket "$tmp/apps/socket")
+	local send=("${app[@]}" "${container[@]}" ringctl send r)
+	host_start "${service[@]}"
+	succeeds "${service[@]}" ringctl ring add r
+	refused 1 "$DENIED" "${send[@]}" <<<hello
+
+	succeeds ringctl ring set r owner 0
+	succeeds "${send[@]}" <<<hello
+
+	succeeds ringctl ring set r mode 0066
+	refused 1 "$DENIED" "${send[@]}" <<<hello
+	succeeds ringctl send r <<<hello
 }
 
 about[mount]="a read-only mount of the applications' directory outlasts a stop and a crash"
@@ -218,6 +234,31 @@ t_gateway() {
 	refused 1 'did not take the request' "${container[@]}" ringapp --reload "${words[@]}"
 	succeeds ringapp --reload "${words[@]}"
 	stops gateway
+}
+
+# check_port ERROR COMMAND…: COMMAND is a gateway. It admits root, but no container's root.
+check_port() {
+	local post=(curl -sS --fail-with-body -d hello)
+	spawn gateway "${@:2}"
+	expect_output gateway 'is at http'
+	post+=("$(grep -om 1 'http://[0-9.:]*' "$tmp/gateway")/private")
+
+	eventually 60 "${post[@]}"
+	refused 22 "$1" "${own_pids[@]}" "${no_caps[@]}" "${post[@]}"
+	refused 22 "$1" own_root "${own_pids[@]}" "${docker_caps[@]}" "${post[@]}"
+	succeeds "${own_pids[@]}" "${post[@]}"
+	succeeds "${no_caps[@]}" "${post[@]}"
+	stops gateway
+	rm "$tmp/gateway"
+}
+
+about[gateway_port]="the same on a TCP port, for a container with the host's network"
+t_gateway_port() {
+	host_start
+	add_rings
+	check_port "$DENIED.*in a container" ringapp private check-clients
+	check_port "$DENIED.*in a container" "${stranger[@]}" ringapp private check-clients
+	check_port token ringapp private -- sleep 600
 }
 
 about[redis]="a container's root neither sees nor kills the Redis connections of other users"

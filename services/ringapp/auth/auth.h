@@ -23,7 +23,8 @@ enum peer_kind {
 struct peer_user {
 	enum peer_kind kind;
 	bool at_open_port;	/* it has connected to an endpoint that is open */
-	bool is_confined;	/* its user ID would be privileged, but it is in a container */
+	bool is_confined;	/* for peer_is_confined() */
+	__u32 unchecked_inode;	/* of its TCP socket, until @is_confined is known */
 	uid_t uid;		/* valid only with PEER_LOCAL */
 	GArray *groups;		/* the user's groups (gid_t); NULL if they are unknown */
 };
@@ -34,6 +35,12 @@ struct peer_user {
  * user database if @with_groups is set.
  */
 void peer_identify(struct peer_user *user, int fd, bool with_groups);
+
+/*
+ * Is the client in a container? @user must be root or the gateway's user. For TCP the first call is
+ * slow, so ask only if the answer matters.
+ */
+bool peer_is_confined(struct peer_user *user);
 
 /* Is the user a member of @gid? @user->groups must not be NULL. */
 bool peer_is_in_group(const struct peer_user *user, gid_t gid);
@@ -87,7 +94,7 @@ bool rights_need_no_token(struct peer_user *user, int fd);
 bool rights_are_checked(void);
 
 /* Is the local @user root, or the user who runs both dmring-host and this gateway? */
-bool rights_is_admin(const struct peer_user *user);
+bool rights_is_admin(struct peer_user *user);
 
 /*
  * Returns 0 if the client may do that on @ring. Otherwise returns -EACCES or -ENOENT, and a message
@@ -97,7 +104,7 @@ int rights_check(struct peer_user *user, int fd, const char *ring, enum permissi
 		 char **reason);
 
 /* Has the ring's owner, group or mode changed to exclude @user? Call status_refresh() first. */
-bool rights_are_revoked(const struct peer_user *user, const char *ring, enum permission need);
+bool rights_are_revoked(struct peer_user *user, const char *ring, enum permission need);
 
 /* Logs a warning if @at admits users whom the ring's mode may exclude. */
 void rights_warn_if_wider(const struct endpoint *at);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/util/container.h"
+#include "monitor/monitor.h"
 #include "auth.h"
 
 #define OVERFLOW_UID	65534
@@ -87,6 +88,8 @@ static void identify_tcp(struct peer_user *user, int fd, const struct addr *loca
 	 */
 	if (sock_diag_peer_addr(fd, &remote))
 		return;
+
+	user->unchecked_inode = found.idiag_inode;
 	/* A closed socket has no inode. It shows root as its owner, which must not be believed. */
 	if (!err && found.idiag_inode)
 		set_user(user, found.idiag_uid);
@@ -107,6 +110,15 @@ void peer_identify(struct peer_user *user, int fd, bool with_groups)
 	identify_tcp(user, fd, &local);
 	if (user->kind == PEER_LOCAL && with_groups)
 		look_up_groups(user);
+}
+
+bool peer_is_confined(struct peer_user *user)
+{
+	if (user->unchecked_inode)
+		user->is_confined = monitor_confines_socket(user->unchecked_inode, user->uid);
+
+	user->unchecked_inode = 0;
+	return user->is_confined;
 }
 
 bool peer_is_in_group(const struct peer_user *user, gid_t gid)

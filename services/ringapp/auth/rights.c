@@ -34,7 +34,7 @@ bool rights_need_no_token(struct peer_user *user, int fd)
 	if (ringapp_opts_is_locked())
 		return false;
 	peer_identify(user, fd, false);
-	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid && !user->is_confined;
+	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid && !peer_is_confined(user);
 }
 
 /* With a token, the ring's mode is not checked: whoever has the token acts as the gateway. */
@@ -43,21 +43,19 @@ bool rights_are_checked(void)
 	return ringapp_opts.check_clients && !ringapp_opts.token;
 }
 
-bool rights_is_admin(const struct peer_user *user)
+bool rights_is_admin(struct peer_user *user)
 {
-	if (user->is_confined)
-		return false;
-	return !user->uid || (ringapp_opts.is_admin && user->uid == ringapp_opts.uid);
+	bool has_id = !user->uid || (ringapp_opts.is_admin && user->uid == ringapp_opts.uid);
+
+	return has_id && !peer_is_confined(user);
 }
 
 /*
- * Returns the ring's mode, shifted so that the lowest digit applies to @user. An administrator gets
- * all rights, as in the module. Unknown groups get what group and others share.
+ * Returns the ring's mode, shifted so that the lowest digit applies to @user. Unknown groups get
+ * what group and others share.
  */
 static unsigned int bits_of(const struct peer_user *user, const struct ring_access *ring)
 {
-	if (rights_is_admin(user))
-		return READ | WRITE;
 	if (user->uid == ring->owner)
 		return ring->mode >> 6;
 	if (!user->groups)
@@ -65,14 +63,20 @@ static unsigned int bits_of(const struct peer_user *user, const struct ring_acce
 	return peer_is_in_group(user, ring->group) ? ring->mode >> 3 : ring->mode;
 }
 
-static bool is_allowed(const struct peer_user *user, const struct ring_access *ring,
-		       enum permission need)
+static bool mode_allows(const struct peer_user *user, const struct ring_access *ring,
+			enum permission need)
 {
 	unsigned int bits = bits_of(user, ring) & (READ | WRITE);
 
 	if (need == MAY_INSPECT)
 		return bits;
 	return need == MAY_SEND ? bits & WRITE : bits == (READ | WRITE);
+}
+
+/* An administrator gets all rights, as in the module. */
+static bool is_allowed(struct peer_user *user, const struct ring_access *ring, enum permission need)
+{
+	return mode_allows(user, ring, need) || rights_is_admin(user);
 }
 
 static __printf(3, 4) int deny(char **reason, int err, const char *fmt, ...)
@@ -85,7 +89,7 @@ static __printf(3, 4) int deny(char **reason, int err, const char *fmt, ...)
 	return err;
 }
 
-static int check_local(const struct peer_user *user, const char *name, enum permission need,
+static int check_local(struct peer_user *user, const char *name, enum permission need,
 		       char **reason)
 {
 	const struct ring_access *ring = status_access(name);
@@ -99,8 +103,9 @@ static int check_local(const struct peer_user *user, const char *name, enum perm
 	if (is_allowed(user, ring, need))
 		return 0;
 	return deny(reason, -EACCES,
-		    "permission denied: user %u needs %s permission on ring \"%s\", which has owner %u, group %u and mode %04o",
-		    user->uid, needs[need], name, ring->owner, ring->group, ring->mode);
+		    "permission denied: user %u needs %s permission on ring \"%s\", which has owner %u, group %u and mode %04o%s",
+		    user->uid, needs[need], name, ring->owner, ring->group, ring->mode,
+		    user->is_confined ? "; the client may be in a container" : "");
 }
 
 int rights_check(struct peer_user *user, int fd, const char *ring, enum permission need,
@@ -118,7 +123,7 @@ int rights_check(struct peer_user *user, int fd, const char *ring, enum permissi
 	return check_local(user, ring, need, reason);
 }
 
-bool rights_are_revoked(const struct peer_user *user, const char *name, enum permission need)
+bool rights_are_revoked(struct peer_user *user, const char *name, enum permission need)
 {
 	const struct ring_access *ring = user->kind == PEER_LOCAL ? status_access(name) : NULL;
 

@@ -5,6 +5,7 @@
 #include <dmring.h>
 #include <libmnl/libmnl.h>
 
+#include "common/util/container.h"
 #include "internal.h"
 #include "monitor.h"
 
@@ -137,6 +138,13 @@ int monitor_connect(void)
 	if (!monitor.privileged)
 		return serve_connect_application();
 	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_CONNECT });
+}
+
+bool monitor_confines_socket(__u32 inode, uid_t uid)
+{
+	if (uid || !monitor.privileged)
+		return container_confines_socket(inode, uid);
+	return call_for_status(MONITOR_CHECK_ROOT, inode);
 }
 
 int monitor_start_program(void (*exited)(int status))

@@ -23,6 +23,7 @@ enum monitor_op {
 	MONITOR_SIGNAL,		/* send the signal @value to the program */
 	MONITOR_RUNS_AS,	/* succeeds if a process of the program has the user ID @value */
 	MONITOR_OPEN_LOG,	/* returns the file of "access-log" */
+	MONITOR_CHECK_ROOT,	/* succeeds if root has the socket @value outside of a container */
 };
 
 /**

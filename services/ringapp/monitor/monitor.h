@@ -54,6 +54,9 @@ int monitor_open_log(void);
 /* Returns a non-blocking connection to the Unix socket of the option "at". */
 int monitor_connect(void);
 
+/* container_confines_socket(), with the privileges that ringapp had. Only for the main thread. */
+bool monitor_confines_socket(__u32 inode, uid_t uid);
+
 /* Starts the managed program. When it exits, the event loop passes its wait status to @exited. */
 int monitor_start_program(void (*exited)(int status));
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/conf/config.h"
+#include "common/util/container.h"
 #include "options/options.h"
 #include "internal.h"
 
@@ -90,6 +91,8 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 		return program_runs_as(msg->value);
 	case MONITOR_OPEN_LOG:
 		return serve_open_log(false);
+	case MONITOR_CHECK_ROOT:
+		return container_confines_socket(msg->value, 0) ? -EPERM : 0;
 	}
 	return -EPERM;
 }

@@ -36,13 +36,13 @@ static void describe(GString *to, const struct client *c)
 }
 
 /* Where the gateway tells its users apart, only root reaches the connections of other users. */
-static bool may_manage(const struct client *c, const struct client *other)
+static bool may_manage(struct client *c, const struct client *other)
 {
 	if (!rights_are_checked())
 		return true;
 	if (c->user.kind != PEER_LOCAL)
 		return other->user.kind == c->user.kind;
-	if (!c->user.uid && !c->user.is_confined)
+	if (!c->user.uid && !peer_is_confined(&c->user))
 		return true;
 
 	return other->user.kind == PEER_LOCAL && other->user.uid == c->user.uid;
@@ -58,7 +58,7 @@ static bool has_id(struct resp_words ids, __u64 id)
 	return false;
 }
 
-static bool matches(const struct client *c, const struct filter *f, const struct client *other)
+static bool matches(struct client *c, const struct filter *f, const struct client *other)
 {
 	char addr[ADDR_TEXT_SIZE];
 
