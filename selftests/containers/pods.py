@@ -79,7 +79,10 @@ class Pod:
             if "configMap" in volume:
                 project(path, self.cluster.files, 0o644)
             if "secret" in volume:
-                project(path, self.cluster.secrets, volume["secret"].get("defaultMode", 0o644))
+                secret, files = volume["secret"], self.cluster.secrets
+                if "items" in secret:
+                    files = {item["path"]: files[item["key"]] for item in secret["items"]}
+                project(path, files, secret.get("defaultMode", 0o644))
             yield volume["name"], path
 
     def mount(self, spec):

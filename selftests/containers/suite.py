@@ -113,6 +113,7 @@ def test_all_pods_start_and_stop_at_once(cluster):
         pods = [*start_voters(cluster), cluster.application(0), cluster.application(1)]
         load = Load(pods)
         await_echo(pods[0].host, "hello")
+        equal(pods[-1].host.run("ls /etc/dmring").split(), ["key"])
         pods[-1].containers[1].run("ringctl ring del fleet", 1)
         pods[-1].containers[1].run(f"ringctl table put config start/{new_key()} yes")
         stored = pods[0].host.run("ringctl table list config")

@@ -66,7 +66,11 @@ spec:
             - {name: socket, mountPath: /run/dmring-apps, readOnly: true}
       volumes:
         - {name: conf, configMap: {name: dmring}}
-        - {name: secrets, secret: {secretName: dmring, defaultMode: 288}}  # 0440
+        - name: secrets
+          secret:
+            secretName: dmring
+            defaultMode: 288  # 0440
+            items: [{key: key, path: key}]  # not the gateways' token
         - {name: state, emptyDir: {}}
         - {name: run, emptyDir: {}}
         - {name: socket, emptyDir: {}}
