@@ -176,7 +176,9 @@ TEST_F(host, the_released_hello_is_accepted_and_unknown_requests_do_no_harm)
 {
 	const struct released_packet later_op = { .op = 1000 };
 	const struct released_packet token = { .op = 8, .flags = 0x8000 };
-	const struct released_packet later_ioctl = { .op = 4, .cmd = DMRING_IOC_SUBMIT | _IOC_NRMASK };
+	const struct released_packet later_ioctl = {
+		.op = 4, .cmd = DMRING_IOC_SUBMIT | _IOC_NRMASK,
+	};
 	const __u32 hello[10] = { 3 };
 	int fd = connect_silently();
 
