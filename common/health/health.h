@@ -129,6 +129,10 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 /* Call for a ring with a table or functions. Adds a notice if a second ring can be founded. */
 void health_warn_bootstrap(struct json_object *report, struct json_object *ring);
 
+/* Reports a change of the configuration that ringd could not apply. @status is from ringd. */
+void health_check_rejection(struct json_object *report, struct json_object *ring,
+			    struct json_object *status);
+
 /* Each host that is in @control needs an agent. @status is as in "ringctl-run -j health". */
 void health_check_agents(struct json_object *report, struct json_object *ring,
 			 struct json_object *control, struct json_object *status);

@@ -2,8 +2,7 @@
 /*
  * Liveness and readiness of this host
  *
- * Neither needs an answer from ringd. Messages do not pass through it, and an application's
- * container cannot reach it.
+ * Both work without ringd: local rings need none, and an application's container cannot reach it.
  */
 #include <stdlib.h>
 
@@ -14,7 +13,7 @@
 #include "health.h"
 #include "probe.h"
 
-#define RINGD_READY_MS	500	/* ringd only adds details, so it must not delay the answer */
+#define RINGD_READY_MS	1500
 #define RINGD_LIVE_MS	3000
 
 /**
@@ -157,13 +156,26 @@ static int check_ring(request_dump_fn dump, const char *ring, struct json_object
 	return err;
 }
 
-/* Returns a new list of objects with a "name": ringd's rings, or else the existing ones. */
+/* Has a ringd been started here, which now hangs or has crashed? */
+static bool is_silent(int err)
+{
+	return err == -ETIMEDOUT || err == -EAGAIN || err == -ECONNRESET || err == -ECONNREFUSED;
+}
+
+/*
+ * Returns a new list of objects with a "name": ringd's rings, or else the existing ones. Returns
+ * NULL if ringd is silent, because only ringd knows of missing rings and keepers, and of a drain.
+ */
 static struct json_object *list_rings(request_dump_fn dump)
 {
 	struct out out = { .fields = fields_ring };
 	struct json_object *status;
+	int err = ask_ringd(RINGD_READY_MS, &status);
 
-	if (!ask_ringd(RINGD_READY_MS, &status))
+	if (is_silent(err))
+		return NULL;
+
+	if (!err)
 		out.list = json_object_get(field(status, "rings", json_type_array));
 	json_object_put(status);
 
@@ -178,6 +190,9 @@ int probe_ready(request_dump_fn dump, const char *only, char *why)
 	size_t i, checked = 0;
 	const char *name;
 	int err = 0;
+
+	if (!all)
+		return errmsg_set(why, -ETIMEDOUT, "ringd does not respond");
 
 	for (i = 0; !err && (ring = json_object_array_get_idx(all, i)); i++) {
 		name = field_text(ring, "name");

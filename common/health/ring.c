@@ -69,6 +69,17 @@ void health_warn_bootstrap(struct json_object *report, struct json_object *ring)
 	report_notice(report, base, UNSAFE_BOOTSTRAP);
 }
 
+void health_check_rejection(struct json_object *report, struct json_object *ring,
+			    struct json_object *status)
+{
+	const struct subject s = { ring, "ring", field_text(ring, "name") };
+	const char *hint = field_text(status, "rejected");
+
+	if (*hint)
+		report_problem(report, &s, DEGRADED, hint,
+			       "the ring does not run as the configuration file says");
+}
+
 static void add_from_ringd(struct json_object *report, struct json_object *ring,
 			   struct json_object *status)
 {
@@ -84,6 +95,7 @@ static void add_from_ringd(struct json_object *report, struct json_object *ring,
 	report_set_text(ring, "quorum", field_text(status, "quorum"));
 	report_for_each(item, status, "problems")
 		add_ringd_problem(report, ring, item);
+	health_check_rejection(report, ring, status);
 
 	if (*field_text(status, "unsafe_bootstrap"))
 		report_set_text(ring, "unsafe_bootstrap", field_text(status, "unsafe_bootstrap"));

@@ -13,6 +13,8 @@
 #include "common/proto/ringd-client.h"
 #include "health.h"
 
+#define LOCAL_RINGS_MS	1000	/* a hung ringd must not delay the report much further */
+
 static bool is_selected(const char *name, const char *only)
 {
 	char control[DMRING_NAME_SIZE];
@@ -93,6 +95,25 @@ static void check_failures(struct json_object *report, const struct conf *conf, 
 	json_object_put(response);
 }
 
+/* health_check_ring() has asked ringd only about network rings. Local ones need no ringd. */
+static void check_local_rejections(struct json_object *report)
+{
+	struct json_object *response, *status, *ring;
+	char *why;
+
+	if (ringd_request_within("rings", "", 0, LOCAL_RINGS_MS, &response, &why)) {
+		free(why);
+		return;
+	}
+
+	report_for_each(status, response, "rings") {
+		ring = report_find_ring(report, field_text(status, "name"));
+		if (ring && !field_number(ring, "node"))
+			health_check_rejection(report, ring, status);
+	}
+	json_object_put(response);
+}
+
 static void report_no_host(struct json_object *report)
 {
 	const struct subject module = { .kind = "module", .name = "dmring" };
@@ -138,6 +159,7 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 	else
 		check_all(report, out.list, only);
 	json_object_put(out.list);
+	check_local_rejections(report);
 	check_failures(report, conf, only);
 	for (ring = conf->first; ring; ring = ring->next)
 		if (ring->nest && is_selected(ring->name, only))

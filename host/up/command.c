@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The command line of "dmring-host up", its directories, and the commands of its programs */
+#include <libgen.h>
+
 #include "common/conf/config.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/alloc.h"
@@ -87,13 +89,17 @@ static int make_directory(const char *path, mode_t mode)
 }
 
 /* The directory of the sockets is the one that ringd would choose. Returns NULL on failure. */
-static const char *prepare_directories(const char *state)
+static const char *prepare_directories(const char *state, bool has_gateway)
 {
 	const char *run = getenv("DMRING_RUN_DIR");
+	bool is_shared;
 
 	if (!run || !*run)
 		run = strcmp(state, RINGD_STATE_DIR) ? state : RINGD_RUN_DIR;
-	if (make_directory(state, 0700) || make_directory(run, 0755))
+
+	/* Root's gateway runs as another user. The state files have their own modes. */
+	is_shared = has_gateway && !geteuid() && !strcmp(state, run);
+	if (make_directory(state, is_shared ? 0711 : 0700) || make_directory(run, 0755))
 		return NULL;
 
 	if (!setenv("DMRING_RUN_DIR", run, true))
@@ -136,11 +142,24 @@ static int run_parts(const struct options *o, int notify)
 	return check_configuration(conf, parts) ?: supervisor_run(parts, conf, notify);
 }
 
+static int check_sockets(const char *run_dir)
+{
+	char *socket = strdupa(getenv("DMRING_HOST"));
+
+	if (check_gateway_reaches(run_dir))
+		return STATUS_FAILED;
+	return socket[0] == '@' ? STATUS_OK : check_gateway_reaches(dirname(socket));
+}
+
 static int run_host(struct options *o)
 {
-	const char *run_dir = prepare_directories(o->dir);
-	int status, notify = run_dir ? notify_open(run_dir) : -1;
+	const char *run_dir = prepare_directories(o->dir, o->gateway[0]);
+	int status, notify;
 
+	if (!run_dir || (o->gateway[0] && check_sockets(run_dir)))
+		return STATUS_FAILED;
+
+	notify = notify_open(run_dir);
 	if (notify < 0)
 		return STATUS_FAILED;
 

@@ -14,6 +14,8 @@
 /* In the order of their start. They stop in the reverse order. */
 enum part_id { PART_DAEMON, PART_RINGD, PART_KEEPERS, PART_FUNCTIONS, PART_GATEWAY, PARTS };
 
+#define GATEWAY_PREFIX	3	/* "ringapp --master SOCKET" precedes the user's words */
+
 /**
  * struct part - a supervised program
  * @name: for messages
@@ -46,6 +48,9 @@ struct part {
 
 /* check.c: Checks the file @path and the files that it names, and marks the parts that it needs. */
 int check_configuration(const char *path, struct part parts[PARTS]);
+
+/* Checks that ringapp can use the sockets in @dir after it has given up its privileges. */
+int check_gateway_reaches(const char *dir);
 
 /* notify.c: The receiving end of sd_notify(3) */
 

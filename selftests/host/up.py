@@ -157,6 +157,61 @@ def test_unusable_configuration_ends_it():
     until(no_programs_run, "the end of all programs")
 
 
+def test_gateway_needs_its_rings():
+    for words in "flet", "ring flet", "fleet check-clients table config,flet":
+        has(Host(1, LOCAL).fails(f"--gateway {words}"), 'defines no ring "flet"')
+
+    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host.configure("ring fleet\n")
+    host.process.send_signal(signal.SIGHUP)
+    until(lambda: "the old configuration stays" in host.log())
+    equal(host.http("/?ready"), 200)
+
+
+def test_gateway_needs_its_sockets():
+    ktap.needs_users()
+    host = Host(1, LOCAL, gateway=True)
+    sh("mkdir -p closed/open && chmod 750 closed")
+    for variable in "DMRING_HOST=closed/open/socket", "DMRING_RUN_DIR=closed/open":
+        has(sh(f"{host.env} {variable} timeout {ktap.TIMEOUT} {host.command}", 1),
+            "cannot reach a socket in closed/open")
+
+    host.env = f"DMRING_HOST={host.dir}/new/socket DMRING_RUN_DIR={host.dir}/new"
+    host.command = host.command.replace(" --gateway", "/new --gateway")
+    stop(*ready(host.start()))
+
+
+def test_tables_need_their_own_files():
+    def is_rejected(name):
+        host = Host(1, f"{LOCAL}ring other order safe\ntable other keep {{dir}}/{name}\n")
+        has(host.fails(), "conf:5", 'also the file of table "config"')
+
+    sh("mkdir 1 && ln -s . 1/here && ln -s config.db 1/soft && ln -s $PWD/1/soft 1/far")
+    for name in "/config.db", "../1/config.db", "here/config.db", "soft", "far":
+        is_rejected(name)
+
+    sh("touch 1/config.db && ln 1/config.db 1/hard")
+    is_rejected("hard")
+
+
+def test_rejected_reload_degrades_health():
+    conf = f"{RING} node 1 listen 127.0.0.1:7001\nring local\n"
+    host, = ready(Host(1, conf).start())
+
+    for old, new, hint in (("insecure", "encrypt tls", 'cannot change the option "encrypt"'),
+                           ("insecure", "insecure order safe", "ringd's log"),
+                           ("ring local", "ring local order total", "ringd's log")):
+        host.configure(conf.replace(old, new))
+        host.process.send_signal(signal.SIGHUP)
+        until(lambda: "does not run as the configuration" in host.ctl("health", None), new)
+        has(host.ctl("health", None), "DEGRADED", hint)
+        host.ctl("host ready")
+
+        host.configure(conf)
+        host.process.send_signal(signal.SIGHUP)
+        until(lambda: host.ctl("health", None).startswith("HEALTHY"), "health")
+
+
 def test_foreign_table_file_ends_it():
     host, = ready(Host(1, LOCAL).start())
     host.ctl("table put config key value")
@@ -197,9 +252,21 @@ def test_hung_program_is_not_live():
     has(host.ctl("host ready ring other", 1), "does not exist")
 
     os.kill(host.child("ringd"), signal.SIGSTOP)
-    equal((host.http("/?live"), host.http("/?ready")), (503, 200))
+    equal((host.http("/?live"), host.http("/?ready")), (503, 503))
     os.kill(host.child("dmring-host serve"), signal.SIGSTOP)
     has(host.ctl("host live", 1), "does not answer")
+
+
+def test_not_ready_while_ringd_is_silent():
+    """The ring that exists must not hide the one that still waits for its address."""
+    host = Host(1, f"ring local\n{RING}\npeer fleet node 1 addr absent.invalid:7001\n").start()
+    host.ctl(f"host ready ring local timeout {ktap.TIMEOUT}")
+    has(host.ctl("host ready", 1), '"fleet" does not exist')
+
+    host.process.send_signal(signal.SIGSTOP)
+    for number in signal.SIGSTOP, signal.SIGKILL:
+        os.kill(host.child("ringd"), number)
+        has(host.ctl("host ready", 1), "ringd does not respond")
 
 
 def test_ready_depends_on_this_host():

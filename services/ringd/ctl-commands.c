@@ -246,6 +246,7 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
  */
 
 #define MISSING	"reload ringd; if the ring stays missing, its log has the cause"
+#define SEE_RELOAD	"ringd's log has the cause; correct it, and reload ringd"
 
 /* Rings that exist are listed too. The client may have looked for them before their creation. */
 static struct json_object *list_failures(const struct registry *reg)
@@ -260,7 +261,14 @@ static struct json_object *list_failures(const struct registry *reg)
 	return response;
 }
 
-static struct json_object *list_rings(const struct registry *reg)
+/* The cause of a rejection may name files, so only a @trusted client gets it. */
+static void add_rejection(struct json_object *to, const struct registry_entry *e, bool trusted)
+{
+	if (e && e->rejected)
+		field_set_text(to, "rejected", trusted && e->error[0] ? e->error : SEE_RELOAD);
+}
+
+static struct json_object *list_rings(const struct registry *reg, bool trusted)
 {
 	struct json_object *response = json_object_new_object(), *rings = json_object_new_array();
 	const struct conf_ring *conf;
@@ -273,6 +281,7 @@ static struct json_object *list_rings(const struct registry *reg)
 		field_set_text(ring, "name", conf->name);
 		json_object_object_add(ring, "table", json_object_new_boolean(conf->has_table));
 		json_object_object_add(ring, "drained", json_object_new_boolean(drained));
+		add_rejection(ring, e, trusted);
 		json_object_array_add(rings, ring);
 	}
 
@@ -343,6 +352,7 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 	__s64 node = json_object_get_int64(json_object_object_get(request, "node"));
 	const struct command *cmd = commands;
 	const struct registry_entry *e;
+	struct json_object *response;
 
 	while (what && cmd->name && strcmp(cmd->name, what))
 		cmd++;
@@ -355,7 +365,7 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 	if (cmd->changes && !trusted)
 		return denied(error_response(NOT_ADMIN, what));
 	if (!strcmp(what, "rings"))
-		return list_rings(reg);
+		return list_rings(reg, trusted);
 	if (!cmd->run)
 		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);
@@ -363,7 +373,10 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return error_response("ring \"%s\" is not managed by ringd on this host", ring);
 	if (e->is_control && !trusted)
 		return denied(error_response(CONTROL_HIDDEN, ring));
-	return run_with_followers(cmd, e->managed, node);
+
+	response = run_with_followers(cmd, e->managed, node);
+	add_rejection(response, e, trusted);
+	return response;
 }
 
 struct json_object *ctl_commands_run(struct registry *reg, const char *text, bool trusted)

@@ -25,7 +25,6 @@ int provision_init(struct provision *p, struct kernel *kernel, const struct conf
 	p->kernel = kernel;
 	p->file = file;
 	p->dir = dir;
-	p->rejected = false;
 	/* Keep the end of a long path, which is the more distinctive part. */
 	snprintf(p->from, sizeof(p->from), ORIGIN_RINGD "%s", from + (len > most ? len - most : 0));
 	return status;

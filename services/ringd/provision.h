@@ -12,7 +12,7 @@
  * @file: the parsed configuration
  * @dir: path of the state directory
  * @from: the configuration's name, which the kernel stores with each ring
- * @rejected: a running ring cannot be changed to match the configuration
+ * @rejected: provision_ring() has left a ring's option unchanged; the caller clears it
  */
 struct provision {
 	struct kernel *kernel;

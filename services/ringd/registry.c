@@ -203,7 +203,10 @@ static void try_create(struct registry *reg, const struct conf_ring *conf)
 		relocate_delete(&reg->provision, conf);
 	}
 
+	reg->provision.rejected = false;
 	e->created = create(reg, e, conf);
+	e->rejected = !e->created || reg->provision.rejected;
+
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
 	e->retry_at = now + e->backoff;
 	if (e->created && e->managed)
@@ -435,6 +438,7 @@ int registry_load(struct registry *reg)
 		e->created = false;
 		e->retry_at = 0;
 		e->backoff = 0;
+		e->rejected = false;
 	}
 	for (conf = file.first; conf; conf = conf->next)
 		want(reg, conf);
@@ -506,9 +510,9 @@ bool registry_has_failed(const struct registry *reg)
 {
 	const struct registry_entry *e = reg->first;
 
-	while (e && (e->created || !e->wanted || !e->backoff))
+	while (e && !e->rejected)
 		e = e->next;
-	return e || reg->provision.rejected;
+	return e;
 }
 
 /* A name may get this host's address later. A numeric address has no list. */

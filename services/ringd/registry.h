@@ -19,6 +19,7 @@
  * @retry_at: when to retry after a failure (ns)
  * @backoff: the current back-off delay (ns)
  * @transient: the last attempt has failed for a reason that can end by itself
+ * @rejected: the last attempt has failed, or has not applied all options
  * @error: why the last attempt to create the ring has failed, or ""
  */
 struct registry_entry {
@@ -31,6 +32,7 @@ struct registry_entry {
 	u64 retry_at;
 	u64 backoff;
 	bool transient;
+	bool rejected;
 	char error[ERRMSG_SIZE];
 };
 
