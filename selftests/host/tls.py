@@ -11,6 +11,8 @@ import socketserver
 import struct
 import sys
 import threading
+import time
+from pathlib import Path
 
 
 def psk(ring, key):
@@ -67,6 +69,40 @@ def faulty_nat(port, to_host, to_port):
             copy(client, server, 100)
 
     serve(socketserver.ThreadingTCPServer(("127.0.0.1", int(port)), forward))
+
+
+def datagrams_sent():
+    return Path("/proc/net/snmp").read_text().split("Udp:")[2].split()[3]
+
+
+def slow_daemon(path, log, count):
+    """Forwards to the daemon. Once `log` shows a reload, it delays `count` requests. For each, it
+    prints "+" if this host has sent a datagram since the previous one, and otherwise a dot."""
+    seen = []
+
+    def delay():
+        if len(seen) < int(count) and "reloading" in Path(log).read_text():
+            seen.append(datagrams_sent())
+            print("." if seen[-1] in seen[:-1] else "+", end="end\n" * (len(seen) == int(count)),
+                  flush=True)
+            time.sleep(0.04)
+
+    def relay(source, sink, before):
+        with contextlib.suppress(OSError):
+            while packet := source.recv(1 << 16):
+                before()
+                sink.send(packet)
+
+    def forward(client, *_):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as daemon:
+            daemon.connect("\0dmring")
+            threading.Thread(target=relay, args=(daemon, client, lambda: None)).start()
+            relay(client, daemon, delay)
+
+    class Server(socketserver.ThreadingUnixStreamServer):
+        socket_type = socket.SOCK_SEQPACKET
+
+    serve(Server(path, forward))
 
 
 globals()[sys.argv[1]](*sys.argv[2:])

@@ -165,6 +165,24 @@ t_rotation() {
 	matches 'the old key' 'alert handshake failure' "$(connect "$old")"
 }
 
+about[slow_reload]='ringd keeps reporting while a slow daemon takes the keys of many rings'
+t_slow_reload() {
+	must hosts_start 2
+	conf 2 encrypt tls "${common[@]}"
+	printf 'ring t%s like v log 1M\n' 1 2 3 4 5 >>"$tmp/conf"
+	member 2 daemon "${python[@]}" slow_daemon "$tmp/socket" "$tmp/ringd2" 45
+	expect_output daemon ready
+	ringd_start 1
+	DMRING_HOST=$tmp/socket ringd_start 2
+	eventually 60 in_view 2 '1 2' t5
+
+	set_keys "$(<"$tmp/key")" "$(ringctl key)"
+	kill -HUP "${pid[ringd2]}"
+	expect_output daemon end
+	expect_log 2 't5: added a second key'
+	lacks 'the requests without a datagram between them' '[.]{16}' "$(<"$tmp/daemon")"
+}
+
 about[wrong_key]='both hosts name a wrong key, and the right key repairs the ring'
 t_wrong_key() {
 	local right

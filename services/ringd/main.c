@@ -132,6 +132,7 @@ static void end_reload(struct ringd *d)
 	d->reload_by = 0;
 	/* Run once more, so that the rings use the new configuration before the reply. */
 	registry_run(&d->registry);
+	d->registry.announce_at = 0;
 	d->failed |= registry_has_failed(&d->registry);
 	messages = log_capture_end();
 	ctl_socket_reloaded(&d->ctl_socket,

@@ -16,6 +16,7 @@
 #define SEEDS_INTERVAL	(5 * SECOND)	/* for the names of seeds that answer */
 #define LOOKUP_TIME	(SECOND / 10)	/* most lookups take less */
 #define RESOLVE_GRACE	(2 * SECOND)	/* time for name servers to reply */
+#define ANNOUNCE_INTERVAL (SECOND / 10)
 
 struct registry_entry *registry_find(const struct registry *reg, const char *name)
 {
@@ -37,6 +38,23 @@ static struct registry_entry *get(struct registry *reg, const char *name)
 	e->next = reg->first;
 	reg->first = e;
 	return e;
+}
+
+/*
+ * A reload makes several requests for each ring. On a busy dmring-host, each waits for the TLS
+ * handshakes that the earlier ones have caused. The other hosts must hear this one meanwhile.
+ */
+static void announce_reload(struct registry *reg)
+{
+	const struct registry_entry *e;
+
+	if (!reg->announce_at || loop_now() < reg->announce_at)
+		return;
+
+	for (e = reg->first; e; e = e->next)
+		if (e->managed)
+			coordinator_announce_reload(e->managed->c, loop_now());
+	reg->announce_at = loop_now() + ANNOUNCE_INTERVAL;
 }
 
 /*
@@ -211,6 +229,7 @@ static void try_create(struct registry *reg, const struct conf_ring *conf)
 	e->retry_at = now + e->backoff;
 	if (e->created && e->managed)
 		update_followers(reg, e->managed);
+	announce_reload(reg);
 }
 
 static void restart_with_new_id(struct registry *reg, struct registry_entry *e)
@@ -431,9 +450,10 @@ int registry_load(struct registry *reg)
 	}
 	conf_free(&reg->file);
 	reg->file = file;
+	reg->announce_at = reg->first ? loop_now() : 0;
+	announce_reload(reg);
+
 	for (e = reg->first; e; e = e->next) {
-		if (e->managed)
-			coordinator_announce_reload(e->managed->c, loop_now());
 		e->wanted = false;
 		e->created = false;
 		e->retry_at = 0;
@@ -474,6 +494,7 @@ void registry_run(struct registry *reg)
 			handle_deletion(reg, e);
 		else if (e->managed && e->managed->id_conflict)
 			restart_with_new_id(reg, e);
+		announce_reload(reg);
 	}
 	if (loop_now() < reg->reconcile_at)
 		return;

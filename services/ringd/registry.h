@@ -47,6 +47,7 @@ struct registry_entry {
  * @names_at: when to log unresolved names (ns), 0 once that is done
  * @refresh_at: when to resolve the names of unreachable hosts again (ns)
  * @seeds_at: when to resolve all names of the "join" lists again (ns)
+ * @announce_at: when to announce the running reload again (ns); 0 if there is none
  * @needs_prune: rings may have been removed from the configuration
  */
 struct registry {
@@ -59,6 +60,7 @@ struct registry {
 	u64 names_at;
 	u64 refresh_at;
 	u64 seeds_at;
+	u64 announce_at;
 	bool needs_prune;
 };
 
