@@ -156,10 +156,10 @@ def test_proxies_and_via(w):
 
 
 def test_only_a_proxy_may_name_the_client(w):
-    claims = {"Forwarded": "for=192.0.2.7", "X-Real-IP": "192.0.2.7", "Client_IP": "192.0.2.7",
-              "Forwarded-Mail": "kept"}
+    names = {"Forwarded", "X-Real-IP", "True-Client-IP", "CF-Connecting-IP"}
+    claims = dict.fromkeys(names | {"Client_IP", "Forwarded-Mail"}, "192.0.2.7")
     trusting = w.guests[0].gateway(f"fleet open trusted-proxies {rig.HERE}")
-    for gateway, kept in ((w.one, set()), (trusting, {"Forwarded", "X-Real-IP"})):
+    for gateway, kept in ((w.one, set()), (trusting, names)):
         headers = seen(gateway, "GET", "/fleet/shop/", claims)[1]
         equal(set(claims) & set(headers), kept | {"Forwarded-Mail"})
     trusting.process.stop()

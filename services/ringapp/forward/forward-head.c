@@ -25,7 +25,9 @@ static bool is_forwarded(const char *name)
 {
 	static const char *const others[] = {
 		"Forwarded", "Forwarded-For", "X-Forwarded", "X-Real-IP", "X-Client-IP",
-		"Client-IP", NULL
+		"Client-IP", "True-Client-IP", "CF-Connecting-IP", "CF-Connecting-IPv6",
+		"Fastly-Client-IP", "Fly-Client-IP", "X-Cluster-Client-IP",
+		"X-Original-Forwarded-For", "X-Envoy-External-Address", NULL
 	};
 	const char *const *other, *rest;
 
