@@ -205,6 +205,22 @@ TEST(rollback_restores_the_whole_definition)
 	ASSERT_EQ(count_entries(KEY_PREVIOUS, 0), 0);
 }
 
+TEST(rollback_does_not_start_a_stopped_function)
+{
+	struct batch *b;
+
+	mock_reset(1);
+	mock_define("a dir /1 -- x");
+	mock_define("a dir /2 -- x");
+	b = mock_begin();
+	definition_stop("a", b);
+	mock_commit(b);
+
+	ASSERT_STREQ("/1", roll_back("a"));
+	mock_settle();
+	ASSERT_EQ(load(0), 0);
+}
+
 TEST(rollback_skips_what_never_worked)
 {
 	mock_reset(3);

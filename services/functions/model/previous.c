@@ -103,6 +103,7 @@ bool previous_load(struct definition *d, const struct model *m)
 	record_decode(schema_function, &d->function, copy_part(p, 0));
 	record_decode(schema_revision, &d->revision, copy_part(p, 1));
 	d->function.revision = json_hash(d->revision.json, hash);
+	d->function.stopped = model_function(m, d->name)->stopped;
 	record_refresh(schema_function, &d->function);
 
 	if (*d->revision.address && prefix_parse(&d->address, d->revision.address))
