@@ -7,6 +7,7 @@ import time
 import mock
 import rig
 from ktap import TIMEOUT, equal, has, until
+from relays import EVENTS
 from services import OK
 
 
@@ -72,6 +73,24 @@ def test_busy_is_not_down(w):
     with apps[0].hanging():
         w.one.sees("busy", 2)
     rig.together(rig.Process.stop, managers)
+
+
+def test_heartbeats_are_no_answer(w):
+    def is_down():
+        script.put(b"2\r\n:\n\r\n")
+        return ": down" in manager.output().partition(": serving")[2]
+
+    app = mock.Application()
+    script = app.script("beats", EVENTS)
+    manager = w.guests[1].start(f"ringapp fleet offer beats at {app.url} health /job "
+                                "health-timeout 0.7 grace 0.1")
+    w.one.sees("beats")
+    with w.one.open("GET", "/fleet/beats/script/beats"):
+        probes = app.seen["/job"]
+        until(lambda: app.seen["/job"] > probes + 2)
+        with app.hanging():
+            until(is_down, pause=0.05)
+    manager.stop()
 
 
 def test_the_last_instances_that_answer_stay(w):

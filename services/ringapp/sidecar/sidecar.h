@@ -131,6 +131,7 @@ struct upstream {
 	__s64 in_left;		/* bytes still expected by upstream_put(), or LENGTH_UNKNOWN */
 	size_t scanned;		/* bytes of the response head that were searched for its end */
 	struct body framing;
+	double began;		/* when the response began, or 0; for a probe, the request */
 
 	bool in_ended;		/* the request body is complete */
 	unsigned int status;
@@ -162,7 +163,7 @@ void upstream_consume(struct upstream *u, size_t len);
 /* Is u->out full? Once the request is complete, the response then waits for upstream_consume(). */
 bool upstream_is_full(const struct upstream *u);
 
-/* Returns when the application last sent something for a client, on the clock of now(); or 0. */
+/* Returns when the application last showed that it serves clients, on the clock of now(); or 0. */
 double upstream_last_answer(void);
 
 /* Hands the connection to the caller. u->switched must be set. */

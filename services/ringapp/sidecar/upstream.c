@@ -11,15 +11,23 @@
 #define HEAD_MAX	DMRING_DIRECT_MAX
 
 static double last_answer;
+static double last_probe;	/* the start of the last probe that got an answer */
 
 double upstream_last_answer(void)
 {
 	return last_answer;
 }
 
-static void note_answer(const struct upstream *u)
+/*
+ * A response that a probe has overtaken does not occupy the server. It cannot excuse a later probe:
+ * one thread may go on sending heartbeats while all others hang.
+ */
+static void note_answer(struct upstream *u)
 {
-	if (!u->probes)
+	u->began = u->began ?: now();
+	if (u->probes)
+		last_probe = u->switched ? last_probe : u->began;
+	else if (u->began > last_probe)
 		last_answer = now();
 }
 
@@ -333,6 +341,7 @@ void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void
 	struct wire *w;
 
 	u->progress = progress;
+	u->began = u->probes ? now() : 0;
 	u->out = g_string_new(NULL);
 	if (h) {
 		u->upgrades = upgrade && h->length == LENGTH_NONE;
