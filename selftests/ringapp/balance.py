@@ -173,10 +173,40 @@ def test_instance_that_fails_fast(w):
             until(lambda: apps[index].port in {port for port, *_ in load(lambda: visit(w.one), 1)})
 
 
+def test_tcp_instance_that_fails_fast(w):
+    """It is on the gateway's host, so it would win each tie."""
+    def served_by():
+        with contextlib.suppress(ConnectionError):
+            return visit(client, "/job")[0]
+
+    apps, port = [mock.Application() for _ in w.guests], next(rig.numbers)
+    sidecars = [guest.start(f"ringapp fleet offer db at tcp://{rig.HERE}:{app.port} grace 0.1")
+                for guest, app in zip(w.guests, apps)]
+    gateway = w.guests[0].gateway(f"fleet open grace 0.1 forward {w.one.addr}:{port} to db")
+    gateway.sees("db", 3)
+    client = rig.Client(w.one.addr, port)
+
+    apps[0].failure = ""
+    results = [served_by() for _ in range(100)]
+    assert 0 < results.count(None) <= 10, results
+    apps[0].failure = None
+    until(lambda: [served_by() for _ in range(5)] == [apps[0].port] * 5)
+    rig.together(rig.Process.stop, [*sidecars, gateway.process])
+
+
+def test_bad_urls_with_ids_are_one_url(w):
+    """So each other instance confirms the mark with its first error."""
+    with instances(w, WORK):
+        for n in range(5):
+            w.one.get(f"/fleet/pool/raw/{quote(ERROR)}/f{n}?id={'x' * n}", status=500)
+        mark = until(lambda: w.guests[0].run("ringctl status fleet").partition("errors ")[2])
+        assert not mark.startswith("ffff"), mark
+
+
 def test_bad_urls_exclude_nobody(w):
     def visit_after_errors():
         for _ in range(4):
-            w.one.get(f"/fleet/pool/raw/{quote(ERROR)}{varies * next(numbers)}", status=500)
+            w.one.get(f"/fleet/pool/raw/{quote(ERROR)}/{varies * next(numbers) * 'x'}", status=500)
         return visit(w.one)
 
     numbers = itertools.count()

@@ -97,12 +97,23 @@ static void send_end(struct pipe *p)
 	}
 }
 
+static void note_input(struct pipe *p, size_t len)
+{
+	bool has_dropped = (p->wire->eof || p->wire->error) && !p->shut;
+
+	if (p->began && (len || has_dropped)) {
+		p->began(len);
+		p->began = NULL;
+	}
+}
+
 /* Returns the number of bytes consumed. */
 static size_t send_input(struct pipe *p, const char *data, size_t len)
 {
 	bool bypassed = bypass_is_carrying(&p->bypasses);
 	size_t n = bypassed ? 0 : send_to_relay(p, data, len);
 
+	note_input(p, len);
 	p->http2.is_over |= bypassed && p->at_server;
 	if (p->wire->eof && !p->wire->error && n == len && !bypassed)
 		send_end(p);

@@ -109,6 +109,7 @@ void bypass_close_all(struct bypasses *all);
  * @wire: the local socket
  * @bypasses: carry bulk data instead of @relay
  * @closed: called when both are closed; it may free the pipe. @reason is for the log, or NULL
+ * @began: NULL, or called once, when @wire first sends data, or ends before its peer without any
  * @held: bytes from @relay that are not yet returned as credit
  * @check: looks for a reset while @wire is not being read
  * @shut: @relay has ended, and @wire has been half-closed
@@ -121,6 +122,7 @@ struct pipe {
 	struct wire *wire;
 	struct bypasses bypasses;
 	void (*closed)(struct pipe *p, const char *reason);
+	void (*began)(bool has_data);
 	size_t held;
 	struct ev_timer check;
 	bool shut;

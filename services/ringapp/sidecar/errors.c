@@ -34,11 +34,20 @@ static struct {
 	double peers_read;
 } errors;
 
+/* The query, and segments with a digit, usually select an object for the same handler. */
 __u16 errors_url(const struct head *h)
 {
 	__u32 crc = crc32_update(0, h->verb, strlen(h->verb));
+	const char *at;
+	bool has_digit;
+	size_t len;
 
-	return 1 + crc32_update(crc, h->target, strlen(h->target)) % (SEVERAL - 1);
+	for (at = h->target; *at == '/'; at += len) {
+		len = 1 + strcspn(at + 1, "/?");
+		has_digit = 1 + strcspn(at + 1, "/?" G_CSET_DIGITS) < len;
+		crc = crc32_update(crc, at, has_digit ? 1 : len);
+	}
+	return 1 + crc % (SEVERAL - 1);
 }
 
 static void set_mark(__u16 mark)
@@ -142,6 +151,11 @@ void errors_note_success(__u16 url)
 	memset(errors.series, 0, sizeof(errors.series));
 	if (errors.mark && url == errors.marked_url && now() > errors.last_series + MARK_MIN_S)
 		set_mark(0);
+}
+
+bool errors_drops_connections(void)
+{
+	return errors.series[SERIES - 1] && any_peer_lacks(ERRORS_TCP);
 }
 
 void errors_reset(void)

@@ -32,7 +32,7 @@ struct exchange {
 	bool call_pending;		/* a call is waiting for its reply */
 	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
 	bool may_hold;		/* that is the first call, and it accepts partial replies */
-	bool may_avoid;		/* that is the first call, and it has PART_AVOID */
+	bool may_avoid;		/* that is the first call, for TCP or with PART_AVOID */
 	bool is_at_fault;	/* the ring shall avoid this instance because of this request */
 	__u16 url;		/* errors_url(); 0 for TCP */
 	__u64 held;		/* the capability of the first call while it is kept open; or 0 */
@@ -159,7 +159,9 @@ static void count_answer(struct exchange *x)
 
 	server.answered++;
 	server.succeeded += !failed;
-	if (failed)
+	if (!x->url)
+		x->is_at_fault = errors_drops_connections();
+	else if (failed)
 		x->is_at_fault = errors_note_failure(x->url);
 	else
 		errors_note_success(x->url);
@@ -370,6 +372,7 @@ static void begin(const struct dmring_msg *msg, const struct head *h, const stru
 	} else {
 		x = exchange_new(p, cookie ? complete_cookie(cookie, *h) : NULL);
 		x->url = h ? errors_url(h) : 0;
+		x->may_avoid |= !h;
 		x->up->interim = p->flags & PART_INTERIM ? on_interim : NULL;
 		upstream_start(x->up, h, p->flags & PART_RELAY, &x->progress);
 		take_call(x, msg, p);

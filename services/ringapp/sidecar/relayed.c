@@ -109,6 +109,14 @@ static void on_closed(struct pipe *p, const char *reason)
 	g_free(c);
 }
 
+static void on_began(bool has_data)
+{
+	if (has_data)
+		errors_note_success(ERRORS_TCP);
+	else
+		errors_note_failure(ERRORS_TCP);
+}
+
 void relayed_start(struct upstream *u, struct trunk *t, __u64 id)
 {
 	struct connection *c;
@@ -120,6 +128,7 @@ void relayed_start(struct upstream *u, struct trunk *t, __u64 id)
 	c = g_new0(struct connection, 1);
 	c->link.data = c;
 	c->pipe.at_server = true;
+	c->pipe.began = u->head ? NULL : on_began;
 	c->pipe.is_overdue = u->is_overdue;
 	g_queue_push_tail_link(&connections, &c->link);
 	pipe_start(&c->pipe, upstream_take_wire(u), t, id, on_closed);

@@ -203,6 +203,8 @@ unsigned int peers_count_ahead(const struct member *m, __u32 node);
 
 /* errors.c: The decision whether errors are this instance's own fault */
 
+#define ERRORS_TCP	1	/* the errors_url() of all TCP connections */
+
 /* @show must put its argument, which may be NULL, into the status "serving". */
 void errors_init(const struct member *m, void (*show)(const char *detail));
 
@@ -215,6 +217,9 @@ __u16 errors_url(const struct head *h);
 /* Returns true if the ring should avoid this instance. */
 bool errors_note_failure(__u16 url);
 void errors_note_success(__u16 url);
+
+/* Should the ring avoid this TCP server? A connection fails only after its own call has ended. */
+bool errors_drops_connections(void);
 
 /* offer.c: The ring member that offers the application's service and publishes its status */
 
