@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A shutdown lets all kinds of work finish within "grace", and then ends the rest visibly."""
 
+import select
+import socket
 import time
 
 import rig
@@ -92,7 +94,27 @@ def test_program_dies_of_the_signal(w):
     gateway.process.stop()
 
 
-def test_idle_connection_gets_no_second_grace(w):
+def test_idle_connection_does_not_delay_the_last_instance(w):
+    port, forwarded = next(rig.numbers), next(rig.numbers)
+    gateway = w.guests[0].gateway(f"fleet open forward {w.one.addr}:{forwarded} to only")
+    manager = w.guests[1].start(f"ringapp fleet offer only at tcp://127.0.0.1:{port} "
+                                f"grace 1000 -- python3 -Sc '{NAIVE}' {port}")
+    gateway.sees("only")
+    idle, waiting = (rig.Client(w.one.addr, forwarded).send(b"GET") for _ in range(2))
+    receive(idle, b"begun")
+    receive(waiting, b"begun")
+    idle.sendall(b"\x8a\x80pong")
+    waiting.sendall(b"unanswered")
+
+    manager.signal("TERM")
+    equal(select.select([idle, waiting], [], [], 3)[0], [])
+    waiting.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes([1] + [0] * 7))
+    waiting.close()
+    equal((is_reset(idle), manager.number("status")), (True, 0))
+    gateway.process.stop()
+
+
+def test_connection_gets_no_second_grace(w):
     port, forwarded = next(rig.numbers), next(rig.numbers)
     stubborn = f"import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN){NAIVE}"
     gateway = w.guests[0].gateway(f"fleet open forward {w.one.addr}:{forwarded} to idle")
@@ -101,6 +123,7 @@ def test_idle_connection_gets_no_second_grace(w):
     gateway.sees("idle")
     client = rig.Client(w.one.addr, forwarded).send(b"GET")
     receive(client, b"begun")
+    client.sendall(b"unanswered")
 
     # The second signal ends the first "grace".
     manager.signal("TERM")

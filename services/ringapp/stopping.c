@@ -39,6 +39,7 @@ static struct {
 	double deadline;
 	double extended;		/* the deadline of plain requests in a restart; or 0 */
 	double reset_at;		/* when connections that outlive the signal are reset */
+	bool is_last;			/* no other instance of the managed program serves */
 	int signo;
 	int status;
 	struct ev_timer poll;
@@ -61,13 +62,24 @@ static unsigned int count_clients(void)
 static double withdraw(void)
 {
 	manager_withdraw();
+	if (manager_busy() && relayed_count())
+		stopping.is_last = !peers_any_serving(offer_member());
 	return ringapp_opts.grace;
+}
+
+/* New clients wait until the last instance is replaced, so idle ones must not delay its signal. */
+static unsigned int work_in_flight(void)
+{
+	unsigned int work = exchange_drain();
+
+	return stopping.is_last ? work - relayed_count_idle() : work;
 }
 
 static double stop_program(void)
 {
+	relayed_note_signal();
 	manager_signal(stopping.signo);
-	stopping.reset_at = now() + LAST_CHANCE_S;
+	stopping.reset_at = MAX(stopping.deadline, now() + LAST_CHANCE_S);
 	return manager_busy() ? ringapp_opts.grace : 0;
 }
 
@@ -76,7 +88,7 @@ static unsigned int sidecar_busy(void)
 	return manager_busy() + exchange_drain();
 }
 
-/* The connections have had their "grace". Many servers would wait for an idle one forever. */
+/* The connections get only one "grace". Many servers would wait for an idle one forever. */
 static unsigned int program_busy(void)
 {
 	if (now() >= stopping.reset_at)
@@ -119,7 +131,7 @@ static unsigned int expire_gateway(void)
 /* Only a worker that another one replaces begins with the first step. */
 static const struct step steps[] = {
 	{ retire, count_clients, NULL, NULL },
-	{ withdraw, exchange_drain, exchange_expire, "requests to the application" },
+	{ withdraw, work_in_flight, exchange_expire, "requests to the application" },
 	{ stop_program, program_busy, NULL, NULL },
 	{ cut_exchanges, sidecar_busy, manager_busy, "the program to exit" },
 	{ stop_gateway, gateway_busy, expire_gateway, "client requests" },

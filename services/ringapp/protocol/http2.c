@@ -38,7 +38,7 @@ static void take_header(struct http2 *h)
 		       !(flags & END_HEADERS);
 
 	h->is_over = type == GOAWAY || (!h->has_settings && type != SETTINGS);
-	h->has_settings = true;
+	h->has_settings |= type == SETTINGS;
 }
 
 size_t http2_from_server(struct http2 *h, const char *data, size_t len)

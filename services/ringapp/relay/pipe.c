@@ -10,6 +10,7 @@
 #include "relay.h"
 
 #define CHECK_S		2
+#define IDLE_S		2
 #define OVERDUE_S	0.5	/* for the client to read the last data and close, before a reset */
 
 static void stop(struct pipe *p)
@@ -86,10 +87,19 @@ void pipe_drain(struct pipe *p)
 		send_to_client(p, "", 0);
 }
 
+/* HTTP/2 hides which side waits. But its clients leave an idle connection after the GOAWAY. */
+bool pipe_is_idle(const struct pipe *p)
+{
+	if (p->awaits_input || p->bypasses.in || p->bypasses.out || p->wire->in)
+		return false;
+
+	return !p->http2.has_settings && now() > p->last_input + IDLE_S;
+}
+
 /* A server that a signal has killed closes its socket just like one that has finished. */
 static void send_end(struct pipe *p)
 {
-	if (!p->is_overdue || p->relay.sent_end) {
+	if (!(p->is_overdue || p->was_idle) || p->relay.sent_end) {
 		relay_end(&p->relay);
 	} else if (p->check.repeat != OVERDUE_S) {
 		p->check.repeat = OVERDUE_S;
@@ -104,6 +114,12 @@ static void note_input(struct pipe *p, size_t len)
 	if (p->began && (len || has_dropped)) {
 		p->began(len);
 		p->began = NULL;
+	}
+
+	if (len) {
+		p->last_input = now();
+		p->awaits_input = false;
+		p->was_idle = false;
 	}
 }
 
@@ -160,11 +176,18 @@ static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
 		pipe_reset(p, NULL);
 }
 
+/* A WebSocket client's answer to a ping, with its 4 bytes of mask (RFC 6455, section 5.2) */
+static bool is_pong(const char *data, size_t len)
+{
+	return len >= 6 && (__u8)data[0] == 0x8a && (__u8)data[1] == 0x80 + len - 6;
+}
+
 static void on_data(struct relay *r, const char *data, size_t len)
 {
 	struct pipe *p = container_of(r, struct pipe, relay);
 
 	if (p->at_server) {
+		p->awaits_input |= !is_pong(data, len);
 		http2_from_client(&p->http2, data, len);
 		wire_write(p->wire, data, len);
 	} else {
@@ -202,6 +225,7 @@ void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 
 	p->wire = w;
 	p->closed = closed;
+	p->last_input = now();
 	p->bypasses = (struct bypasses){ .relay = &p->relay, .local = w };
 	ev_timer_init(&p->check, on_check, CHECK_S, CHECK_S);
 	relay_attach(&p->relay, &ops, t, id);

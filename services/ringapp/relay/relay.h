@@ -115,6 +115,9 @@ void bypass_close_all(struct bypasses *all);
  * @shut: @relay has ended, and @wire has been half-closed
  * @at_server: @wire leads to the application, not to the client. Set it before pipe_start()
  * @is_overdue: the application was told to stop, so its end of the stream is passed on as a reset
+ * @was_idle: like @is_overdue, but only until the application sends more
+ * @awaits_input: @wire has not answered the last data from @relay
+ * @last_input: when @wire last sent data, or the pipe started
  * @http2: finds the place for a GOAWAY frame
  */
 struct pipe {
@@ -128,6 +131,9 @@ struct pipe {
 	bool shut;
 	bool at_server;
 	bool is_overdue;
+	bool was_idle;
+	bool awaits_input;
+	double last_input;
 	struct http2 http2;
 };
 
@@ -137,6 +143,9 @@ void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 
 /* Asks the client to start no new work on this connection, if its protocol can say that. */
 void pipe_drain(struct pipe *p);
+
+/* Does the application seem to have no work on this connection? @p->at_server must be set. */
+bool pipe_is_idle(const struct pipe *p);
 
 /* Resets both ends, and calls p->closed. */
 void pipe_reset(struct pipe *p, const char *reason);

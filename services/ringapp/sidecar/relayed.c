@@ -148,6 +148,24 @@ void relayed_drain(void)
 		pipe_drain(pipe_of(link));
 }
 
+unsigned int relayed_count_idle(void)
+{
+	unsigned int count = 0;
+	GList *link;
+
+	for (link = connections.head; link; link = link->next)
+		count += pipe_is_idle(pipe_of(link));
+	return count;
+}
+
+void relayed_note_signal(void)
+{
+	GList *link;
+
+	for (link = connections.head; link; link = link->next)
+		pipe_of(link)->was_idle = true;
+}
+
 static void cut_stream(struct stream *s)
 {
 	log_err("response truncated: " GRACE_OVER);

@@ -308,6 +308,10 @@ void relayed_cut_all(void);
 /* Resets the WebSockets and TCP connections. Responses go on. */
 void relayed_reset_connections(void);
 
+/* The program gets its signal. If it then closes a connection in silence, that is a reset. */
+void relayed_note_signal(void);
+
 unsigned int relayed_count(void);
+unsigned int relayed_count_idle(void);
 
 #endif /* RINGAPP_SIDECAR_SIDECAR_H */
