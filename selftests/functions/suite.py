@@ -86,6 +86,23 @@ def test_rolling_update_under_load():
     remove("shop")
 
 
+def test_release_that_answers_500():
+    """That is a failure only if the release before it did better."""
+    def release(version, status, result=0):
+        one.run(f"errs {QUICK} version {version} start {6 if result else 120} "
+                f"at http://127.0.0.1:{{port}} -- perl {TMP}/errs.pl {status}")
+        return one.wait("errs", result)
+
+    (TMP / "errs.pl").write_text(r"""
+        use IO::Socket::INET;
+        $l = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ENV{PORT}", Listen => 9, Reuse => 1);
+        while ($c = $l->accept) { print $c "HTTP/1.0 @ARGV X\r\n\r\nx" if sysread $c, $_, 999 }""")
+    for version, status in enumerate((500, 500, 404, 501)):
+        release(version, status)
+    has(release("bad", 500, 1), "update rolled back", "returned status 500")
+    remove("errs")
+
+
 def test_rollback_verb():
     """The function has the name of the verb, and nearly the largest definition."""
     def define(word):

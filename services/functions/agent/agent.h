@@ -163,6 +163,7 @@ void cgroup_remove(char *path);
  * @token: the fencing token of its function's lock; 0 if it does not need that lock
  * @address_token: the same for the lock of its floating address
  * @is_takeover: this revision had the address until its host failed
+ * @is_on_trial: the program must answer without a server error, as the stable revision did
  * @port: the value of PORT_PLACEHOLDER; 0 if "at" does not contain it
  * @cgroup: path of its control group, or NULL
  */
@@ -173,6 +174,7 @@ struct launch {
 	__u64 token;
 	__u64 address_token;
 	bool is_takeover;
+	bool is_on_trial;
 	unsigned int port;
 	char *cgroup;
 };
@@ -243,6 +245,7 @@ enum instance_state {
  * @steady: the instance has been ready for its revision's "steady" time
  * @was_steady: it has been steady since its process started
  * @is_overdue: it has been down for "recover", and has not been ready or answered a client since
+ * @answered_well: it has become ready without "health" and without a server error
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
  * @relapses: agent_boottime() of the last failures that followed a recovery, latest first; or 0
@@ -260,6 +263,7 @@ struct local_instance {
 	bool steady;
 	bool was_steady;
 	bool is_overdue;
+	bool answered_well;
 	unsigned int restarts;
 	unsigned int failures;
 	char failure[REPORT_SIZE];

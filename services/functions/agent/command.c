@@ -99,6 +99,8 @@ char **command_env(const struct launch *l)
 		add(to, GUARD_ENV "DMRING_FENCE=%llu", l->token);
 	if (*revision_ip(&l->revision, ip))
 		add(to, GUARD_ENV "DMRING_ADDRESS=%s", ip);
+	if (l->is_on_trial)
+		add(to, GUARD_ENV "DMRING_TRIAL=1");
 	if (l->port)
 		add(to, GUARD_ENV "PORT=%u", l->port);
 	return finish(to, l->revision.env, GUARD_ENV, l->port);

@@ -137,6 +137,7 @@ static void on_reported(struct process *p, const char *state, const char *detail
 	if (in->state == INSTANCE_STOPPING)
 		return;
 	if (!strcmp(state, "healthy")) {
+		in->answered_well = !*revision_of(in)->health;
 		if (was_ready && !in->steady && !ev_is_active(&in->timer) &&
 		    !ev_is_pending(&in->timer))
 			mark_steady(in);
@@ -229,6 +230,9 @@ void instance_wait(struct local_instance *in, const char *reason)
 void instance_start(struct local_instance *in, double deadline)
 {
 	in->was_steady = false;
+	in->answered_well &= is_on_trial(in);
+	in->process.launch.is_on_trial = in->answered_well;
+
 	if (process_start(&in->process, deadline))
 		set_state(in, INSTANCE_STARTING, "", revision_of(in)->start / 1e3);
 	else

@@ -13,6 +13,7 @@
 #define UP_INTERVAL_S		1	/* the interval between probes while it is up */
 /* Failures in a row mean down; a closed port does at once. */
 #define FAILURES		3
+#define ROOT_HINT		"; if \"/\" never answers, add \"health PATH\""
 
 static struct {
 	void (*changed)(const char *reason, bool untrusted);	/* NULL while stopped */
@@ -67,8 +68,18 @@ static void stop_probe(void)
 	ev_idle_stop(EV_DEFAULT, &health.progress);
 }
 
+/* 501 only says that the server does not know the method. */
+static bool is_server_error(const struct upstream *u)
+{
+	return u->status >= HTTP_INTERNAL_SERVER_ERROR && u->status != HTTP_NOT_IMPLEMENTED;
+}
+
 static void probe_passed(void)
 {
+	/* ringd-agent then demands as much of the next release; see has_bad_status(). */
+	if (!ringapp_opts.health && health.probe->head && !is_server_error(health.probe))
+		offer_report("healthy", "");
+
 	stop_probe();
 	mark_up(UP_INTERVAL_S);
 }
@@ -94,10 +105,19 @@ static void probe_failed(char *reason)
 	g_free(reason);
 }
 
-/* Without "health", any response will do. */
+/* A working application may have no handler for "/". Only ringd-agent knows if it had one. */
+static bool has_bad_status(const struct upstream *u)
+{
+	if (ringapp_opts.health)
+		return u->status >= HTTP_BAD_REQUEST;
+
+	return !health.passed && is_server_error(u) && g_getenv("DMRING_TRIAL");
+}
+
+/* Without "health", the start of a response will do. */
 static bool is_answer_enough(const struct upstream *u)
 {
-	return !ringapp_opts.health && u->head;
+	return !ringapp_opts.health && u->head && !has_bad_status(u);
 }
 
 static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
@@ -108,7 +128,7 @@ static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
 		probe_passed();
 	else if (u->error)
 		probe_failed(g_strdup(u->dial.error ?: u->reason));
-	else if (ringapp_opts.health && u->status >= HTTP_BAD_REQUEST)
+	else if (has_bad_status(u))
 		probe_failed(g_strdup_printf("the health check returned status %u", u->status));
 	else if (u->done || u->switched)
 		probe_passed();
@@ -146,7 +166,9 @@ static void start_probe(void)
 
 static void probe_timed_out(void)
 {
-	char *reason = g_strdup_printf("the health check timed out after %g s", health.timeout);
+	bool asked_root = !ringapp_opts.health && health.probe->wire;
+	char *reason = g_strdup_printf("the health check timed out after %g s%s", health.timeout,
+				       asked_root ? ROOT_HINT : "");
 
 	if (upstream_last_answer() > health.failed)
 		health.failures = 0;
