@@ -221,6 +221,34 @@ TEST(rollback_does_not_start_a_stopped_function)
 	ASSERT_EQ(load(0), 0);
 }
 
+static void regress(unsigned int n)
+{
+	g_autofree char *key = g_strdup_printf(KEY_STATE "%u/a/%u", n, n), *status = NULL;
+
+	status = g_strdup_printf("{'revision':'%s','failure':'late','regressed':true}",
+				 model_function(&mock.model, "a")->revision);
+	mock_put(key, status);
+}
+
+TEST(rollback_when_most_instances_regress)
+{
+	const char *target;
+
+	mock_reset(3);
+	mock_define("a count 3 dir /1 -- x");
+	mock_settle();
+	mock_define("a count 3 dir /2 -- x");
+	mock_settle();
+
+	regress(1);
+	ASSERT_EQ(mock_settle(), 0);
+	regress(2);
+	ASSERT_EQ(mock_settle(), 3);
+	assert_contains(mock_alert("a"), "update rolled back: instance 2 on host 2: late");
+	target = function_target(model_function(&mock.model, "a"));
+	ASSERT_STREQ("/1", model_revision(&mock.model, "a", target)->dir);
+}
+
 TEST(rollback_skips_what_never_worked)
 {
 	mock_reset(3);

@@ -103,6 +103,20 @@ def test_release_that_answers_500():
     remove("errs")
 
 
+def test_release_that_fails_after_the_update():
+    for word in (7005, 7006):
+        one.run(f"late {QUICK} -- sleep {word}")
+        one.wait()
+    for count in range(3):
+        until(lambda: one.show("late")[0]["restarts"] == count, "a restart")
+        one.wait()
+        os.kill(pids("-fx 'sleep 7006'")[0], signal.SIGTERM)
+
+    until(lambda: pids("-fx 'sleep 7005'"), "the old release")
+    has(one.wait("late", 1), "update rolled back", "signal 15")
+    remove("late")
+
+
 def test_rollback_verb():
     """The function has the name of the verb, and nearly the largest definition."""
     def define(word):

@@ -249,6 +249,8 @@ enum instance_state {
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
  * @relapses: agent_boottime() of the last failures that followed a recovery, latest first; or 0
+ * @watched_until: agent_boottime() until which failures count against the update to @hash; or 0
+ * @late_failures: those failures, if they ended a steady run
  * @backoff: delay before a restart; grows with @failures
  * @timer: timeout of @state; while the instance is running, the time until it counts as steady
  */
@@ -268,6 +270,8 @@ struct local_instance {
 	unsigned int failures;
 	char failure[REPORT_SIZE];
 	double relapses[3];
+	double watched_until;
+	unsigned int late_failures;
 	struct backoff backoff;
 	struct process process;
 	struct ev_timer timer;

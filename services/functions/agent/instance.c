@@ -6,6 +6,7 @@
 #define BACKOFF_MAX_S	30
 #define RECOVERED_S	10	/* being steady for this long resets the failure count */
 #define FLAPPING_S	600	/* the time in which local_instance.relapses count */
+#define WATCHED_S	900	/* see local_instance.watched_until */
 #define GRACE_STEPS	3	/* a manager's shutdown has this many phases of up to "grace" */
 #define GRACE_EXTRA_S	5
 #define RECOVER_ADDRESS_MS 3000	/* the default of "recover" for a function with an address */
@@ -58,6 +59,11 @@ static bool is_flapping(const struct local_instance *in)
 	return oldest && agent_boottime() < oldest + FLAPPING_S;
 }
 
+static bool has_regressed(const struct local_instance *in)
+{
+	return in->late_failures >= BROKEN_FAILURES && agent_boottime() < in->watched_until;
+}
+
 /* Fencing is not the revision's fault, so it does not count as a failure. */
 static void schedule_restart(struct local_instance *in)
 {
@@ -69,6 +75,7 @@ static void schedule_restart(struct local_instance *in)
 		note_relapse(in);
 	in->restarts++;
 	in->failures += !fenced;
+	in->late_failures += !fenced && in->was_steady;
 	g_strlcpy(in->failure, in->process.cause, sizeof(in->failure));
 	text = g_strdup_printf("ringd: %s; restarting in %g s", in->failure, delay);
 	logbuf_add(in->function, in->process.launch.number, text);
@@ -208,13 +215,24 @@ void instance_free(void *instance)
 	g_free(in);
 }
 
+/* A "restart" brings no new release, and the previous definition may be very old by then. */
+static bool is_update(const struct local_instance *in)
+{
+	const struct function_spec *spec = model_function(&agent_ctx.model, in->function);
+
+	return *spec->stable && strcmp(spec->stable, in->hash) && !revision_of(in)->generation;
+}
+
 void instance_set_revision(struct local_instance *in, const struct revision *revision)
 {
 	json_object_get(revision->json);
 	json_object_put(revision_of(in)->json);
 	in->process.launch.revision = *revision;
 	g_strlcpy(in->hash, in->assigned, sizeof(in->hash));
+	in->watched_until = is_update(in) ? agent_boottime() + WATCHED_S : 0;
+
 	in->restarts = 0;
+	in->late_failures = 0;
 	in->is_overdue = false;
 	memset(in->relapses, 0, sizeof(in->relapses));
 	reset_failures(in);
@@ -252,13 +270,14 @@ void instance_stop(struct local_instance *in)
 /* The messages may have been truncated inside a UTF-8 character. */
 struct json_object *instance_encode_status(const struct local_instance *in)
 {
-	bool flaps = is_flapping(in);
+	bool regressed = has_regressed(in), flaps = regressed || is_flapping(in);
 	g_autofree char *detail = g_utf8_make_valid(in->detail, -1);
 	g_autofree char *failure = g_utf8_make_valid(in->failures || flaps ? in->failure : "", -1);
 	const struct instance_status status = {
 		.state = names_state[in->state], .revision = in->hash, .since = in->since,
 		.restarts = in->restarts, .steady = in->steady, .detail = detail,
 		.failures = in->failures, .failure = failure, .flaps = flaps,
+		.regressed = regressed,
 	};
 
 	return record_encode(schema_status, &status);

@@ -58,6 +58,9 @@ void definition_restart(const char *name, __u64 generation, struct batch *b);
 /* Keeps the definition that @d replaces in this batch. */
 void previous_store(const struct definition *d, struct batch *b);
 
+/* Halts the finished update of function @name for @reason, if its previous revision may run. */
+bool previous_reinstate(const char *name, const char *reason, struct batch *b);
+
 /* Completes @d, which has only its name. Returns false if there is no previous definition. */
 bool previous_load(struct definition *d, const struct model *m);
 

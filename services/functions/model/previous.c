@@ -111,3 +111,35 @@ bool previous_load(struct definition *d, const struct model *m)
 
 	return d->revision.command && !is_current(d, m);
 }
+
+/* Meanwhile, another function may have taken the address, or an older agent may have started. */
+static bool may_replace(const struct revision *old, const struct revision *current)
+{
+	return current && old->command && !revision_is_same(old, current) &&
+	       !strcmp(old->address, current->address) &&
+	       revision_format(old) <= revision_format(current);
+}
+
+bool previous_reinstate(const char *name, const char *reason, struct batch *b)
+{
+	struct function_spec spec = *model_function(b->model, name);
+	const struct previous *p = find(b->model, name);
+	char hash[JSON_HASH_SIZE];
+	struct revision old;
+
+	if (!p)
+		return false;
+
+	record_decode(schema_revision, &old, copy_part(p, 1));
+	if (!may_replace(&old, model_revision(b->model, name, spec.revision)) ||
+	    !batch_has_room(b, strlen(json_text(old.json)))) {
+		json_object_put(old.json);
+		return false;
+	}
+
+	spec.stable = json_hash(old.json, hash);
+	spec.halted = reason;
+	batch_put(b, old.json, KEY_REVISION "%s/%s", name, hash);
+	batch_swap_function(b, name, &spec);
+	return true;
+}

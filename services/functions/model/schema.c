@@ -110,6 +110,7 @@ const struct record_field schema_status[] = {
 	RECORD_FIELD(instance_status, failures),
 	RECORD_FIELD(instance_status, failure),
 	RECORD_FIELD(instance_status, flaps),
+	RECORD_FIELD(instance_status, regressed),
 	{ }
 };
 

@@ -232,6 +232,7 @@ struct host_info {
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
  * @flaps: it recovers after each failure, but keeps failing again
+ * @regressed: soon after the update to @revision, it has repeatedly become steady and then failed
  */
 struct instance_status {
 	struct json_object *json;
@@ -244,6 +245,7 @@ struct instance_status {
 	__u64 failures;
 	const char *failure;
 	bool flaps;
+	bool regressed;
 };
 
 /*

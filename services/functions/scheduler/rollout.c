@@ -26,6 +26,29 @@ static bool roll_back_if_failed(const struct function *f, struct batch *b)
 	return reason;
 }
 
+/* A release may serve for a while before it fails. A minority may be the fault of its hosts. */
+static bool roll_back_if_regressed(const struct function *f, struct batch *b)
+{
+	const struct instance *in, *example = NULL;
+	g_autofree char *reason = NULL;
+	unsigned int count = 0;
+
+	if (function_is_unproven(f) || *f->spec->halted)
+		return false;
+
+	for (in = f->instances; in < f->instances + f->count; in++) {
+		if (in->status && in->status->regressed && !instance_is_outdated(in)) {
+			example = in;
+			count++;
+		}
+	}
+	if (count <= f->count / 2)
+		return false;
+
+	reason = layout_describe_failure(example);
+	return previous_reinstate(f->name, reason, b);
+}
+
 /* The first revision becomes stable with one steady instance, a later one when all are steady. */
 static void promote_if_proven(const struct function *f, struct batch *b)
 {
@@ -97,7 +120,7 @@ void rollout_step(struct layout *l, struct function *f, struct batch *b)
 {
 	struct instance *in;
 
-	if (roll_back_if_failed(f, b))
+	if (roll_back_if_failed(f, b) || roll_back_if_regressed(f, b))
 		return;
 	promote_if_proven(f, b);
 	for (in = f->instances; in < f->instances + f->count; in++)
