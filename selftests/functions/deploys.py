@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Updates, bad releases and overload, with unmodified servers and the functions' default options
+"""Updates, bad releases and overload, with unmodified servers and default options
 
     clients --> gateway, host 1 == ring "fleet" == hosts 1 to 3: gunicorn, uvicorn, npm, gRPC
             '-> nginx --------------------------> gunicorn, for comparison
@@ -27,7 +27,7 @@ AT = f"dir {TMP}/servers at http://127.0.0.1:{{port}}"
 GUNICORN = "-- gunicorn -b 127.0.0.1:{port} shop:wsgi"
 DONE = (200, "done")
 skip_all_without_users()
-hosts = one, two, three = fleet.create(3, "dead 5000")
+hosts = one, two, three = fleet.create(3, "")
 gateway = one.start("ringapp fleet open listen 10.9.0.1:7780 forward 10.9.0.1:7781 to calls",
                     "gateway")
 client = rig.Client("10.9.0.1", 7780)
@@ -99,11 +99,12 @@ def test_updates():
     servers = {"gunicorn": f"{AT} {GUNICORN}",
                "uvicorn": f"{AT} -- uvicorn --port {{port}} shop:asgi",
                "npm": f"{AT} -- npm start",
+               "naive": f"{AT} env NAIVE=1 -- npm start",
                "calls": f"{AT.replace('http', 'tcp')} -- python3 calls.py"}
     failed = rig.together(update_under_load, servers.items())
     saved = one.ctl("logs fleet npm").count("state saved")
     remove(*servers)
-    equal((failed, saved), ([0] * 4, 3 * UPDATES))
+    equal((failed, saved), ([0] * 5, 3 * UPDATES))
 
 
 def survive_releases(kind):
@@ -128,6 +129,28 @@ def test_bad_releases():
     kinds = [(fault, count) for count in (3, 1) for fault in ("raise", "exit", "hang")]
     failed = rig.together(survive_releases, kinds)
     remove(*(f"{fault}-{count}" for fault, count in kinds))
+    equal(failed[:3], [0] * 3)
+
+
+def survive_late_crashes(kind):
+    """Gateways repeat a GET that a crash has interrupted."""
+    seconds, count = kind
+    name, words = f"late-{seconds}-{count}", f"count {count} {AT} -- node shop.mjs"
+    deploy(name, words)
+    load, began = Load(client, [("GET", f"/fleet/{name}/work/0.2")] * 2, 0.5), time.monotonic()
+    one.run(f"{name} env CRASH={seconds} {words}")
+    until(lambda: "update rolled back" in one.wait(name, None), "a rollback", seconds=400, pause=3)
+    note(f"{name} was rolled back after {time.monotonic() - began:.0f} s")
+    until(lambda: "still have" not in one.wait(name, 1), "the old release", pause=2)
+    failed = failures(name, load.stop())
+    one.run(f"del {name}")
+    return failed
+
+
+def test_releases_that_serve_and_then_crash():
+    kinds = [(seconds, count) for count in (3, 1) for seconds in (1, 14, 60)]
+    failed = rig.together(survive_late_crashes, kinds)
+    one.wait()
     equal(failed[:3], [0] * 3)
 
 

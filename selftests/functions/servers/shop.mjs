@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
-// The routes of shop.py. At SIGTERM, it takes a moment to save its state.
+// The routes of shop.py. At SIGTERM, it takes a moment to save its state, unless it is $NAIVE.
+// It exits after $CRASH seconds.
 import { createServer } from "node:http";
 import { setTimeout } from "node:timers/promises";
 
@@ -20,8 +21,13 @@ createServer(async (request, response) => {
 	response.end();
 }).listen(process.env.PORT, "127.0.0.1");
 
-process.on("SIGTERM", async () => {
+async function saveState() {
 	await setTimeout(300);
 	console.log("state saved");
 	process.exit();
-});
+}
+
+if (!process.env.NAIVE)
+	process.on("SIGTERM", saveState);
+if (process.env.CRASH)
+	setTimeout(1000 * process.env.CRASH).then(() => process.exit(3));
