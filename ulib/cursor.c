@@ -170,7 +170,7 @@ int dmring_stream_release(struct dmring *r)
 		ret = rewind_lost(k);
 	dmring_stream_consume(r);
 	/* An urgent event must not wait for the backlog. */
-	if (k->cur.log < k->tail)
+	if (k->cur.log < k->tail || k->cur.topic < k->topic_tail)
 		refresh_out(k);
 	return ret;
 }

@@ -86,6 +86,11 @@ static inline int raise_gap(struct dmring_member *k, __u16 reason)
 /* sources.c: read the record at the output space cursor, if one exists and is due */
 int dmring_peek_out(struct dmring_member *k, struct dmring_record *found);
 /*
+ * Read the next wanted message from the topic cursor on, and set *@at to its position. Returns 0,
+ * -EAGAIN if it is not due, -EOVERFLOW if the cursor is below topic_base, or -EIO if it is invalid.
+ */
+int dmring_find_topic(struct dmring_member *k, struct dmring_msg *m, __u64 *at);
+/*
  * Read the next record of the stream without advancing past it. Returns 0, -EAGAIN, -ENOTCONN,
  * -EIO, or -EOVERFLOW to be called again. k->gap then shows whether there is a gap to report first.
  */

@@ -216,7 +216,7 @@ static __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int 
 }
 
 /* Read the message at position @at of the topic index; returns false if it is invalid */
-static bool read_topic(struct dmring_member *k, __u64 at, struct dmring_record *found)
+static inline bool read_topic(struct dmring_member *k, __u64 at, struct dmring_msg *m)
 {
 	const struct dmring_topic_entry *e = &k->s.topics[at & (k->s.a.index_size - 1)];
 	struct dmring_rec rec;
@@ -224,19 +224,32 @@ static bool read_topic(struct dmring_member *k, __u64 at, struct dmring_record *
 
 	if (!from)
 		return false;
-	describe(from, &rec, index_position(k, load_relaxed(&e->after)), &found->m);
-	found->after = k->cur;
-	found->after.topic = at + 1;
-	found->from = FROM_TOPICS;
-	return dmring_take_topic(&found->m);
+	describe(from, &rec, index_position(k, load_relaxed(&e->after)), m);
+	return dmring_take_topic(m);
+}
+
+int dmring_find_topic(struct dmring_member *k, struct dmring_msg *m, __u64 *at)
+{
+	unsigned int bits = 0;
+	bool valid;
+
+	*at = next_wanted(k, k->cur.topic, &bits);
+	valid = *at < k->topic_tail && read_topic(k, *at, m);
+	/* topic_base may have passed the search, and the kernel reused what it has read */
+	if (check_topic_base(k, k->cur.topic))
+		return -EOVERFLOW;
+	if (!valid || !dmring_attached(k))
+		return -EIO;
+
+	m->own = !!(bits & DMRING_WANTED_OWN);
+	return m->pos == k->cur.log ? 0 : -EAGAIN;
 }
 
 /* Read the next message with a topic, if one exists and is due. -EOVERFLOW: try again. */
 static __attribute((noinline)) int peek_topic(struct dmring_member *k, struct dmring_record *found)
 {
 	__u64 skipped = pass_topic_base(k), at;
-	unsigned int bits = 0;
-	bool valid;
+	int ret;
 
 	if (skipped && k->r.held)
 		return -EBUSY;
@@ -246,15 +259,12 @@ static __attribute((noinline)) int peek_topic(struct dmring_member *k, struct dm
 	}
 	if (skipped || k->cur.topic >= k->topic_tail)
 		return -EOVERFLOW;
-	at = next_wanted(k, k->cur.topic, &bits);
-	valid = at < k->topic_tail && read_topic(k, at, found);
-	/* topic_base may have passed the search, and the kernel reused what it has read */
-	if (check_topic_base(k, k->cur.topic))
-		return -EOVERFLOW;
-	if (!valid || !dmring_attached(k))
-		return invalid_record(k);
-	found->m.own = !!(bits & DMRING_WANTED_OWN);
-	return found->m.pos == k->cur.log ? 0 : -EAGAIN;
+
+	ret = dmring_find_topic(k, &found->m, &at);
+	found->after = k->cur;
+	found->after.topic = at + 1;
+	found->from = FROM_TOPICS;
+	return ret == -EIO ? invalid_record(k) : ret;
 }
 
 /* Skip own messages at the cursor; returns whether it skipped any */

@@ -33,16 +33,23 @@ static inline void hold(struct dmring_member *k, __u64 pos)
 	dmring_set_activity(k, DMRING_DOES_READ);
 }
 
+/* @at: the message's position in the topic index */
+static inline void hold_topic(struct dmring_member *k, __u64 at)
+{
+	hold(k, NONE);
+	k->last_topic = at;
+	if (!k->held_topics++)
+		k->first_topic = at;
+	else
+		store_relaxed(&k->s.user->topic_peek, at);
+}
+
 static void hold_record(struct dmring_member *k, const struct dmring_record *found)
 {
-	hold(k, found->from == FROM_INDEX ? found->m.pos : NONE);
-	if (found->from != FROM_TOPICS)
-		return;
-	k->last_topic = found->after.topic - 1;
-	if (!k->held_topics++)
-		k->first_topic = k->last_topic;
+	if (found->from == FROM_TOPICS)
+		hold_topic(k, found->after.topic - 1);
 	else
-		store_relaxed(&k->s.user->topic_peek, k->last_topic);
+		hold(k, found->from == FROM_INDEX ? found->m.pos : NONE);
 }
 
 static void make_gap_event(struct dmring_member *k)
@@ -182,10 +189,28 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 	return 0;
 }
 
-/* The index position up to which the stream has only log records, and none of them is own */
+/* The fast path for a message with a topic, if no gap, event or private record can precede it */
+static __attribute((noinline)) int next_topic(struct dmring_member *k, struct dmring_msg *m,
+					      enum dmring_want want)
+{
+	__u64 at;
+
+	if (k->cur.out != k->out_tail || k->gap || k->barrier || k->deferred ||
+	    load_relaxed(&k->s.kernel->topic_dropped) != k->topic_dropped)
+		return next_any(k, m, want);
+	if (dmring_find_topic(k, m, &at))
+		return next_any(k, m, want);
+
+	k->prev = k->cur;
+	k->cur.topic = at + 1;
+	hold_topic(k, at);
+	return 0;
+}
+
+/* Without unread topics: the index position up to which all records are in the log, and not own */
 static __u64 plain_end(const struct dmring_member *k)
 {
-	if (k->cur.out != k->out_tail || k->cur.topic < k->topic_tail || k->gap || k->barrier)
+	if (k->cur.out != k->out_tail || k->gap || k->barrier)
 		return 0;
 	if (!(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)))
 		return k->tail;
@@ -199,8 +224,11 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want 
 	struct dmring_rec rec;
 	const __u8 *from;
 
-	if (at >= k->plain_end)
+	if (at >= k->plain_end) {
+		if (k->cur.topic < k->topic_tail)
+			return next_topic(k, m, want);
 		k->plain_end = plain_end(k);
+	}
 	from = at < k->plain_end ? log_record(k, at, &rec) : NULL;
 	/* The hints keep these tests as branches, which take fewer instructions. */
 	if (caa_unlikely(!from) || caa_unlikely(rec.flags > DMRING_REC_IDENT) ||

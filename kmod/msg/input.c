@@ -218,6 +218,12 @@ static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 	return 1;
 }
 
+static bool hosts_know(const struct dmring_ring *ring, u16 type)
+{
+	return type != DMRING_REC_TOPIC ||
+	       dmring_core_version(&ring->core) >= DMRING_TOPIC_PROTOCOL;
+}
+
 /*
  * Check that a message's topic is valid, and that all hosts know topics. The hosts have agreed on a
  * protocol version by now, because the ring grants no space before that.
@@ -231,7 +237,7 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 		dmring_source_take(&src, &len, 1);
 	if (!dmring_topic_head_ok(len, in->len))
 		return -EINVAL;
-	return dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL ? -EOPNOTSUPP : 0;
+	return hosts_know(ring, DMRING_REC_TOPIC) ? 0 : -EOPNOTSUPP;
 }
 
 /* Was this reply consumed already, when it overtook a blocked request? */
@@ -286,32 +292,33 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 }
 
 /*
- * Consume the next broadcasts of @m together, as one burst. It takes at most @quota of them, and
- * only as many as fit in the log. Returns their number.
+ * Consume the next broadcasts of @m together, as one burst, if they have the type of the previous
+ * one. It takes at most @quota of them, and only as many as fit in the log. Returns their number.
  */
 static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 			       int quota, struct dmring_pump_batch *batch)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_burst *b = &ring->pump.burst;
+	u16 type = ring->pump.fill.in.type;
 	struct dmring_input all;
 
-	if (dmring_member_tracks_own(m))
+	if (needs_own_run(m, type))
 		quota = min(quota, free_own_runs(m));
 	/*
 	 * A burst relies on the message before it to have moved the member's earlier unicasts from
 	 * the direct links to the log. A rejected message has not done that.
 	 */
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
-	    m->rpc.has_ordered || is_write_only(m, DMRING_REC_DATA))
+	    m->rpc.has_ordered || is_write_only(m, type) || !hosts_know(ring, type))
 		return 0;
-	dmring_burst_init(b, quota, batch->left);
+	dmring_burst_init(b, type, quota, batch->left);
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
 	dmring_input_burst(m, tail, b, &all);
 	if (!b->count)
 		return 0;
 	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), all.src.base);
-	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, DMRING_REC_DATA), b);
+	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, type), b);
 	count_sent(m, &all, b->count);
 	dmring_batch_spend(batch, b->cost);
 	dmring_append_deliver_burst(ring, m);
@@ -353,7 +360,7 @@ int dmring_input_take(struct dmring_member *m, u64 tail, struct dmring_pump_batc
 
 	while (ret > 0 && quota-- && batch->left && !ring->pump.fill.active) {
 		ret = take_one(ring, m, tail, batch);
-		if (ret > 0 && m->in.head != tail && ring->pump.fill.in.type == DMRING_REC_DATA)
+		if (ret > 0 && m->in.head != tail && dmring_is_message(ring->pump.fill.in.type))
 			quota -= take_burst(ring, m, tail, quota, batch);
 	}
 	if ((ret != -EAGAIN && ret != -EBUSY) || !request_waits(ring, m, tail))
@@ -382,7 +389,7 @@ static bool make_room(struct dmring_member *m, const struct dmring_large *l,
 	/* As in the pump, the kernel's pending events and announcements come first. */
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
-	if (l->type == DMRING_REC_TOPIC && dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL)
+	if (!hosts_know(ring, l->type))
 		return false;
 	return (!needs_own_run(m, l->type) || has_free_run(m, &(u64){ 0 })) &&
 	       !dmring_append_follow(ring, &m->rpc.order, 0, batch) &&

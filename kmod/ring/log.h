@@ -82,12 +82,6 @@ static inline bool dmring_topic_head_ok(u32 topic_len, u32 len)
 /* Does the event @rec say that messages may be missing before it? */
 bool dmring_log_follows_gap(const struct dmring_log *log, const struct dmring_rec *rec);
 
-/* Is this a member's broadcast, with or without a topic? */
-static inline bool dmring_is_message(u16 type)
-{
-	return type == DMRING_REC_DATA || type == DMRING_REC_TOPIC;
-}
-
 void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec);
 
 /* Add this record to the index. Readers see it after dmring_log_publish(). */

@@ -48,6 +48,7 @@ static struct dmring_topics *new_topics(const struct dmring_ring *ring)
 		return NULL;
 	}
 	INIT_LIST_HEAD(&t->behind);
+	INIT_LIST_HEAD(&t->offered);
 	t->scanned = U64_MAX;
 	return t;
 }
@@ -130,6 +131,7 @@ static int prepare_member(struct dmring_member *m)
 	INIT_LIST_HEAD(&s->subscriptions);
 	INIT_LIST_HEAD(&s->credits);
 	INIT_LIST_HEAD(&s->behind_node);
+	INIT_LIST_HEAD(&s->offered_node);
 	dmring_ring_lock(m->ring);
 	WRITE_ONCE(m->slot.kern->topic_kick, U64_MAX);
 	/* Initialize @s first. Pairs with find_area() and dmring_topics_forget(). */

@@ -56,7 +56,7 @@ u64 dmring_topics_backlog(struct dmring_subscriber *s)
  * message's sender. Returns false if @s does not get the message, or has already got it through
  * another subscription.
  */
-static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 sender)
+static __always_inline bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 sender)
 {
 	struct dmring_member *m = s->member;
 	u32 own = sender == m->sender ? m->flags : 0;
@@ -64,21 +64,67 @@ static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 send
 
 	if (!m->attached || own & DMRING_ATTACH_NO_ECHO || s->wanted.tail > t->next)
 		return false;
-	is_behind(s);
+
+	if (list_empty(&s->offered_node)) {
+		list_add_tail(&s->offered_node, &t->offered);
+		is_behind(s);
+	}
 	m->ring->pump.cost += sizeof(u64) * dmring_wanted_add(&s->wanted, t->next, bits);
-	show_base(s);
-	/* Pairs with the reader's load-acquire of topic_tail. */
-	smp_store_release(&m->slot.kern->topic_tail, s->wanted.tail);
-	if (list_empty(&s->behind_node))
-		list_add_tail(&s->behind_node, &t->behind);
-	dmring_member_touch(m);
 	return true;
 }
 
-/* Offer the message to each subscriber of this topic or prefix. Returns true if one gets it. */
-static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool prefix, u32 sender)
+void __dmring_topics_publish(struct dmring_topics *t)
 {
-	struct dmring_topic *topic = dmring_topics_find(ring->topics, name, len, prefix);
+	struct dmring_subscriber *s, *next;
+
+	list_for_each_entry_safe(s, next, &t->offered, offered_node) {
+		lockdep_assert_held(&s->member->ring->lock);
+		list_del_init(&s->offered_node);
+		if (list_empty(&s->behind_node))
+			list_add_tail(&s->behind_node, &t->behind);
+
+		show_base(s);
+		/* Pairs with the reader's load-acquire of topic_tail. */
+		smp_store_release(&s->member->slot.kern->topic_tail, s->wanted.tail);
+		dmring_member_touch(s->member);
+	}
+}
+
+/* A topic without subscriptions is being added or freed, so it must not be remembered. */
+static noinline struct dmring_topic *look_up(struct dmring_topics *t, const u8 *name, u32 len,
+					     bool prefix)
+{
+	struct dmring_topic *topic;
+
+	rcu_read_lock();
+	topic = dmring_topics_find(t, name, len, prefix);
+	if (topic && topic->members)
+		t->classes[prefix][len].recent = topic;
+	else
+		topic = NULL;
+	rcu_read_unlock();
+	return topic;
+}
+
+/* The subscribed topic or prefix with this name, or NULL. Most messages need no hash. */
+static __always_inline struct dmring_topic *match(struct dmring_topics *t, const u8 *name, u32 len,
+						  bool prefix)
+{
+	const struct dmring_topic_class *class = &t->classes[prefix][len];
+	struct dmring_topic *recent = class->recent;
+
+	if (recent && dmring_topic_is_named(recent, name))
+		return recent;
+	if (class->subscriptions == (recent ? recent->members : 0))
+		return NULL;
+	return look_up(t, name, len, prefix);
+}
+
+/* Offer the message to each subscriber of this topic or prefix. Returns true if one gets it. */
+static __always_inline bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len,
+				      bool prefix, u32 sender)
+{
+	struct dmring_topic *topic = match(ring->topics, name, len, prefix);
 	struct dmring_subscription *sub;
 	bool any = false;
 
@@ -90,49 +136,61 @@ static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool pr
 }
 
 /*
- * Copy the record's topic to @name, and return its length. The sender may have changed the header
- * during the copy into the log. An invalid header gives length 0. All hosts have the same bytes, so
- * all of them ignore that message.
+ * Return the length of the record's topic. The sender may have changed the header during the copy
+ * into the log. An invalid header gives length 0. All hosts have the same bytes, so all of them
+ * ignore that message.
  */
-static u32 read_topic(const struct dmring_log *log, const struct dmring_rec *rec, u8 *name)
+static u32 topic_length(const struct dmring_log *log, const struct dmring_rec *rec)
 {
-	struct dmring_source src = { log->data, dmring_log_payload(rec), log->size - 1 };
-	u8 len;
+	u8 len = log->data[dmring_log_payload(rec) & (log->size - 1)];
 
-	dmring_source_take(&src, &len, 1);
-	if (!dmring_topic_head_ok(len, rec->len))
-		return 0;
-	dmring_source_take(&src, name, len);
-	return len;
+	return dmring_topic_head_ok(len, rec->len) ? len : 0;
+}
+
+/* Members cannot write to the log, so only a name that wraps around its end needs a copy. */
+static const u8 *topic_name(struct dmring_ring *ring, const struct dmring_rec *rec, u32 len)
+{
+	const struct dmring_log *log = &ring->log;
+	u32 at = (dmring_log_payload(rec) + 1) & (log->size - 1), first = log->size - at;
+	u8 *copy = ring->topics->name;
+
+	if (likely(len <= first))
+		return log->data + at;
+
+	memcpy(copy, log->data + at, first);
+	memcpy(copy + first, log->data, len - first);
+	return copy;
 }
 
 void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
 	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, false);
+	u32 i, len = topic_length(&ring->log, rec);
 	struct dmring_topics *t = ring->topics;
-	u8 name[DMRING_TOPIC_MAX];
-	u32 n, len = read_topic(&ring->log, rec, name);
+	const u8 *name;
 	bool any;
 
 	lockdep_assert_held(&ring->lock);
 	ring->log.next_counts.topics += !!len;
 	if (!len || !t)
 		return;
+
+	name = topic_name(ring, rec, len);
+	any = offer_all(ring, name, len, false, e->sender);
+	for (i = 0; i < t->length_count && t->lengths[i] <= len; i++)
+		any |= offer_all(ring, name, t->lengths[i], true, e->sender);
+	if (!any)
+		return;
+
 	/*
 	 * This entry is free. Each unread entry pins a record, and the index has room for as many
 	 * records as the log can hold.
 	 */
-	t->index[t->next & (ring->log.entries - 1)] = (struct dmring_topic_entry){
+	t->index[t->next++ & (ring->log.entries - 1)] = (struct dmring_topic_entry){
 		.pos = rec->pos, .after = ring->log.next, .kernel = no,
 	};
-	rcu_read_lock();
-	any = offer_all(ring, name, len, false, e->sender);
-	for_each_set_bit(n, t->lengths, len + 1)
-		any |= offer_all(ring, name, n, true, e->sender);
-	rcu_read_unlock();
-	dmring_retain_set_unread(&ring->core.retain, no, any);
-	t->next += any;
+	dmring_retain_set_unread(&ring->core.retain, no, true);
 }
 
 u64 dmring_topics_position(const struct dmring_member *m, u32 view)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The subscriptions of a ring on this host. Topics and prefixes share one hash table. A message is
- * looked up once as a topic, and once for each length of prefix that is in use.
+ * looked up at most once as a topic, and once for each length of prefix that is in use.
  *
  * Locking: topics->lock. The pump only needs ring->lock, so the lists that it walks are changed
  * under both.
@@ -40,7 +40,7 @@ static int compare(struct rhashtable_compare_arg *arg, const void *data)
 	const struct topic_key *key = arg->key;
 
 	return key->len != topic->len || key->prefix != topic->prefix ||
-	       memcmp(key->name, topic->name, key->len);
+	       !dmring_topic_is_named(topic, key->name);
 }
 
 static const struct rhashtable_params params = {
@@ -175,21 +175,33 @@ static void remove_cost(struct dmring_subscriber *s, u32 len)
  * Subscriptions
  */
 
+static void list_lengths(struct dmring_topics *t)
+{
+	u32 len;
+
+	t->length_count = 0;
+	for (len = 0; len <= DMRING_TOPIC_MAX; len++)
+		if (t->classes[true][len].subscriptions)
+			t->lengths[t->length_count++] = len;
+}
+
 /* Update all counters for a subscription that was added (@change is 1) or removed (-1). */
 static void count_subscription(const struct dmring_subscription *sub, int change)
 {
 	struct dmring_member *m = sub->subscriber->member;
 	struct dmring_topics *t = m->ring->topics;
 	struct dmring_topic *topic = sub->topic;
+	struct dmring_topic_class *class = &t->classes[topic->prefix][topic->len];
 
 	lockdep_assert_held(&m->ring->lock);
 	m->user->subscriptions += change;
 	topic->members += change;
 	count_bytes(t, change * (long)sizeof(*sub));
-	if (!topic->prefix)
-		return;
-	t->prefixes[topic->len] += change;
-	__assign_bit(topic->len, t->lengths, t->prefixes[topic->len]);
+
+	class->subscriptions += change;
+	class->recent = topic->members ? topic : NULL;
+	if (topic->prefix && class->subscriptions <= 1)
+		list_lengths(t);
 }
 
 static int link_subscription(struct dmring_subscription *sub, char *why)

@@ -31,6 +31,7 @@ struct dmring_subscriber {
 	size_t credit;			/* bytes in those pages */
 	size_t cost;			/* bytes that the subscriptions use of @credit */
 	struct list_head behind_node;	/* in topics->behind */
+	struct list_head offered_node;	/* in topics->offered, or empty */
 	struct dmring_wanted wanted;
 	struct dmring_index_counts start;	/* at its first subscription; zeros before that */
 };
@@ -47,12 +48,35 @@ struct dmring_topic {
 	u8 name[];
 };
 
+/* @name has the length of @topic. The kernel's memcmp() takes short names byte by byte. */
+static __always_inline bool dmring_topic_is_named(const struct dmring_topic *topic, const u8 *name)
+{
+	u32 at, last = topic->len - sizeof(u32);
+
+	if (topic->len < sizeof(u32))
+		return !memcmp(topic->name, name, topic->len);
+
+	/* Names mostly differ at their ends. */
+	if (dmring_get32(topic->name + last) != dmring_get32(name + last))
+		return false;
+	for (at = 0; at < last; at += sizeof(u32))
+		if (dmring_get32(topic->name + at) != dmring_get32(name + at))
+			return false;
+	return true;
+}
+
 /* Invariant, except for the list nodes */
 struct dmring_subscription {
 	struct list_head topic_node;
 	struct list_head member_node;
 	struct dmring_topic *topic;
 	struct dmring_subscriber *subscriber;
+};
+
+/* The topics or the prefixes that have one length. Protected by ring->lock. */
+struct dmring_topic_class {
+	struct dmring_topic *recent;	/* the last match, or NULL; it has a subscription */
+	u32 subscriptions;
 };
 
 struct dmring_topics {
@@ -64,8 +88,11 @@ struct dmring_topics {
 	size_t bytes;			/* of topics and subscriptions; read without a lock */
 
 	/* protected by ring->lock */
-	u32 prefixes[DMRING_TOPIC_MAX + 1];	/* subscriptions to prefixes, by length */
-	DECLARE_BITMAP(lengths, DMRING_TOPIC_MAX + 1);	/* the lengths that are in use */
+	struct dmring_topic_class classes[2][DMRING_TOPIC_MAX + 1];	/* [prefix][length] */
+	u8 lengths[DMRING_TOPIC_MAX + 1];	/* of the prefixes in use, in ascending order */
+	u32 length_count;
+	u8 name[DMRING_TOPIC_MAX];	/* scratch space */
+	struct list_head offered;	/* subscribers that await dmring_topics_publish() */
 	u64 next;			/* entries written */
 	u64 least;			/* no subscriber has an unread position below this */
 	u64 unpinned;			/* the records before this position are not pinned */
@@ -120,8 +147,17 @@ struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name,
  * readers.c: delivery, and the subscribers' read positions
  */
 
-/* Deliver record @no, a message with a topic. */
+/* Deliver record @no, a message with a topic. Call dmring_topics_publish() after the last one. */
 void dmring_topics_deliver(struct dmring_ring *ring, u64 no);
+void __dmring_topics_publish(struct dmring_topics *t);
+
+/* Let the subscribers see those messages, before any other record and before the unlock. */
+static inline void dmring_topics_publish(struct dmring_ring *ring)
+{
+	if (ring->topics && !list_empty(&ring->topics->offered))
+		__dmring_topics_publish(ring->topics);
+}
+
 /* Find the slowest subscriber, and unpin at most @budget records that it has passed. */
 void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget);
 /* Has @s read as far as dmring_topics_request_kick() asked? If so, end that request. */

@@ -148,7 +148,7 @@ static void store(struct host *h, u64 no, const u8 *payload, u32 len)
 static void store_burst(struct host *h, const struct dmring_burst *b)
 {
 	u64 first = dmring_core_next_no(&h->core) - b->count;
-	bool delivered = dmring_core_index_burst(&h->core, b->count);
+	bool delivered = dmring_core_index_burst(&h->core, b);
 
 	for (u32 i = 0; i < b->count; i++) {
 		store(h, first + i, NULL, b->msg[i].len);
@@ -192,7 +192,7 @@ static void receive_burst(struct host *h, struct end *e)
 	u8 *rest = fuzz_copy(p->data + p->head, size);
 	struct dmring_burst b;
 
-	dmring_burst_init(&b, DMRING_BURST_MAX, LOG);
+	dmring_burst_init(&b, e->rx.data.type, DMRING_BURST_MAX, LOG);
 	len = dmring_core_deliver_burst(&h->core, &e->rx, rest, size, &b);
 	FUZZ_ASSERT(len <= size);
 	for (u32 i = 0; i < b.count; i++)
@@ -516,9 +516,10 @@ static void op_messages(struct host *h, struct fuzz_input *in)
 static void op_burst(struct host *h, struct fuzz_input *in)
 {
 	u32 count = fuzz_byte(in), len = fuzz_byte(in);
+	bool has_topics = len & 1 && dmring_core_version(&h->core) >= DMRING_TOPIC_PROTOCOL;
 	struct dmring_burst b;
 
-	dmring_burst_init(&b, count, LOG);
+	dmring_burst_init(&b, has_topics ? DMRING_REC_TOPIC : DMRING_REC_DATA, count, LOG);
 	dmring_core_limit_burst(&h->core, h->core.view.self, &b);
 	while (dmring_burst_add(&b, 0, len))
 		;

@@ -193,7 +193,7 @@ TEST(loan_false_ones_cannot_overflow_the_log)
 	CHECK(!head_in(3) && fill_window() < kept());
 	dmring_core_deliver(&c, &rx);
 	CHECK(c.retain.used <= c.sizes.total);
-	dmring_burst_init(&b, 1, ~0U);
+	dmring_burst_init(&b, DMRING_REC_DATA, 1, ~0U);
 	dmring_core_limit_burst(&c, c.view.self, &b);
 	CHECK(!dmring_burst_add(&b, 0, LEN));
 	CHECK(message_in(3) == -EPROTO && strstr(act.why, "the sum of all windows"));

@@ -44,7 +44,7 @@ static u32 receive_burst(u32 first, u32 end)
 {
 	u32 at = starts[first];
 
-	dmring_burst_init(&burst, ~0U, 1U << 20);
+	dmring_burst_init(&burst, rx.data.type, ~0U, 1U << 20);
 	return at + dmring_core_deliver_burst(&c, &rx, stream + at, end - at, &burst);
 }
 
@@ -109,7 +109,7 @@ TEST(burst_accepts_valid_frames_only_within_a_view)
 
 static bool may_send(u32 len)
 {
-	dmring_burst_init(&burst, 1, ~0U);
+	dmring_burst_init(&burst, DMRING_REC_DATA, 1, ~0U);
 	dmring_core_limit_burst(&c, c.view.self, &burst);
 	return dmring_burst_add(&burst, 0, len);
 }
@@ -263,6 +263,51 @@ TEST(burst_ends_at_another_record_inside_a_stream)
 	add_own(10, 0, 0);
 	CHECK(dmring_core_packable(&c, 12) == 60);
 	CHECK(dmring_core_packable(&c, add_own(64, 0, 128)) == DMRING_WIRE_BURST_MAX / 144);
+}
+
+static void pack_topics(u64 seq, u32 count)
+{
+	struct dmring_data d = pack(seq, count, 16);
+
+	d.type = DMRING_REC_TOPIC;
+	dmring_wire_put_data(stream, &d);
+}
+
+TEST(burst_of_topics_needs_version_8)
+{
+	join_newest();
+	pack_topics(1, 3);
+	CHECK(!unpack() && c.retain.table[2].flags & DMRING_ENTRY_TOPIC);
+	CHECK(!dmring_core_index_burst(&c, &burst) && dmring_core_packable(&c, 0) == 3);
+
+	c.sizes.version = 7;
+	CHECK(!dmring_core_packable(&c, 0));
+	pack_topics(4, 3);
+	CHECK(is_rejected("unexpected burst of messages with a topic"));
+}
+
+TEST(burst_never_mixes_messages_with_and_without_a_topic)
+{
+	join_newest();
+	pack(1, 40, 0);
+	CHECK(!unpack());
+	pack_topics(41, 40);
+	CHECK(!unpack() && dmring_core_packable(&c, 0) == 40);
+	pack(81, 40, 0);
+	CHECK(!unpack() && dmring_core_packable(&c, 40) == 40);
+}
+
+TEST(burst_of_topics_is_freed_only_up_to_an_unread_message)
+{
+	join_newest();
+	add_own(16, DMRING_ENTRY_TOPIC, 16);
+	index_all();
+	dmring_core_sent(&c, 15);
+	c.retain.origin[c.view.self].stable_seq = 16;
+
+	dmring_retain_set_unread(&c.retain, 5, true);
+	dmring_core_advance(&c, 100);
+	CHECK(dmring_core_first(&c) == 5);
 }
 
 /* A burst has no flag for that. Tables would take the messages for those of a user who may read. */
