@@ -305,6 +305,7 @@ extern __thread const char *dmring_pinned_host;
  * @log: NULL for a send-only member, as is @index
  * @topics: NULL before the first subscription; set once, by any thread
  * @wanted: the same, after @topics (release)
+ * @a: as returned by the kernel. The send side may replace @in, and then updates in_size (relaxed)
  */
 struct dmring_slot {
 	int fd;
@@ -318,7 +319,7 @@ struct dmring_slot {
 	const __u64 *index;
 	const struct dmring_topic_entry *topics;
 	const __u64 *wanted;
-	struct dmring_ioc_attach a;	/* as returned by the kernel */
+	struct dmring_ioc_attach a;
 };
 
 /* Like ioctl(2), on either kind of slot */
@@ -335,6 +336,8 @@ extern const struct dmring_delegate *dmring_delegation;
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
 int dmring_slot_map_topics(struct dmring_slot *s);
+/* Replace the empty input space of a member of dmring-host with the large one, if possible. */
+void dmring_slot_enlarge_input(struct dmring_slot *s);
 void dmring_slot_close(struct dmring_slot *s, bool forked);
 __u64 dmring_fork_generation(void);
 extern __u64 *dmring_fork_page __attribute((visibility("hidden")));

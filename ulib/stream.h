@@ -101,6 +101,8 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * @late_send: DMRING_REC_* of an accepted record whose ioctl dmring-host has yet to execute, or 0.
  *             The input space counts as full meanwhile, so that nothing overtakes that record
  * @ioctl_end: the kernel holds no record of an ioctl once it has taken so many messages
+ * @may_grow: the input space has its default size, and belongs to dmring-host
+ * @handoffs: how often a send has waited until dmring-host had taken all input
  *
  * Receive side:
  * @cur: end of the peeked records
@@ -151,6 +153,8 @@ struct dmring_member {
 	struct dmring_tally tally;
 	__u16 late_send;
 	__u64 ioctl_end;
+	bool may_grow;
+	unsigned int handoffs;
 
 	alignas(SIDE_ALIGN) struct dmring_cursor cur;
 	struct dmring_cursor rel;

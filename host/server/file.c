@@ -17,7 +17,8 @@
 struct open_file {
 	struct file file;
 	struct task_struct *opener;
-	struct watch watch[2];		/* by is_edge */
+	struct watch watch[WATCH_KINDS];
+	struct dmring_user_page *user;	/* NULL until it is mapped; freed with the file */
 	struct list_head callers;
 	unsigned int users;		/* other tasks that use it */
 	wait_queue_head_t unused;	/* is woken when @users falls */
@@ -75,7 +76,7 @@ static bool handle_note(struct caller *caller, const struct request *r)
 	if (r->p.op == DMRING_HOST_WAKE)
 		call_ioctl(caller->open, DMRING_IOC_ENTER, &memory);
 	if (r->p.op == DMRING_HOST_REARM)
-		watch_rearm(&caller->open->watch[false]);
+		watch_rearm(&caller->open->watch[WATCH_POLL]);
 	return !r->len;
 }
 
@@ -138,13 +139,17 @@ static long do_mmap(struct open_file *open, struct request *r)
 	};
 	struct vm_fault first_page = { .vma = &vma };
 	int err = offset_in_page(r->p.address) ? -EINVAL : device_fops->mmap(&open->file, &vma);
+	void *start;
 
 	if (err)
 		return err;
 	if (vma.vm_ops->fault(&first_page) != VM_FAULT_NOPAGE)
 		return -ENXIO;
-	r->fd = area_export((void *)(vma.first_pfn << PAGE_SHIFT), vma.vm_flags & VM_MAYWRITE,
-			    &r->p.len);
+
+	start = (void *)(vma.first_pfn << PAGE_SHIFT);
+	if (r->p.address == DMRING_MAP_USER)
+		open->user = start;
+	r->fd = area_export(start, vma.vm_flags & VM_MAYWRITE, &r->p.len);
 	return min(r->fd, 0);
 }
 
@@ -178,11 +183,12 @@ static long do_channel(struct open_file *open, struct request *r)
 	return 0;
 }
 
-static long do_watch(struct open_file *open, struct request *r)
+static long do_watch(struct open_file *open, struct request *r, enum watch_kind kind)
 {
-	bool is_edge = r->p.flags & DMRING_HOST_EDGE;
+	if (kind == WATCH_WAKEUPS && !open->user)
+		return -ENXIO;
 
-	r->fd = watch_open(&open->watch[is_edge], &open->file, is_edge);
+	r->fd = watch_open(&open->watch[kind], &open->file, kind, open->user);
 	return min(r->fd, 0);
 }
 
@@ -207,7 +213,10 @@ static long do_call(struct caller *caller, struct request *r)
 	case DMRING_HOST_CHANNEL:
 		return do_channel(caller->open, r);
 	case DMRING_HOST_WATCH:
-		return do_watch(caller->open, r);
+		return do_watch(caller->open, r,
+				r->p.flags & DMRING_HOST_EDGE ? WATCH_EDGE : WATCH_POLL);
+	case DMRING_HOST_WAKEUPS:
+		return do_watch(caller->open, r, WATCH_WAKEUPS);
 	case DMRING_HOST_TOKEN:
 		return do_token(caller->open, r);
 	default:
@@ -274,8 +283,8 @@ static void release(struct open_file *open)
 	list_del(&open->token_node);
 	order_acquire(open);
 	order_acquire(&open->unused);
-	watch_close(&open->watch[false]);
-	watch_close(&open->watch[true]);
+	for (int kind = 0; kind < WATCH_KINDS; kind++)
+		watch_close(&open->watch[kind]);
 	device_fops->release(NULL, &open->file);
 }
 

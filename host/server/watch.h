@@ -3,14 +3,23 @@
 #ifndef HOST_SERVER_WATCH_H
 #define HOST_SERVER_WATCH_H
 
+#include <linux/dmring.h>
+
 #include "shim/file.h"
 #include "shim/work.h"
+
+enum watch_kind {
+	WATCH_POLL,	/* DMRING_HOST_WATCH */
+	WATCH_EDGE,	/* the same with DMRING_HOST_EDGE */
+	WATCH_WAKEUPS,	/* DMRING_HOST_WAKEUPS */
+	WATCH_KINDS
+};
 
 /**
  * struct watch - the daemon's end of that socket; all zeros while it is closed
  * @file: NULL while it is closed
  * @account: pays for the socket
- * @is_edge: it has the meaning of DMRING_HOST_EDGE
+ * @user: for WATCH_WAKEUPS, the member's user page. The client can write to it at any time
  * @shown: the events for which the socket holds a byte
  * @may_be_plugged: the client may have written to the socket
  * @entry: in the file's wait queue
@@ -20,7 +29,8 @@ struct watch {
 	struct file *file;
 	struct mem_cgroup *account;
 	int fd;
-	bool is_edge;
+	enum watch_kind kind;
+	struct dmring_user_page *user;
 	__poll_t shown;
 	bool may_be_plugged;
 	struct wait_queue_entry entry;
@@ -28,7 +38,8 @@ struct watch {
 };
 
 /* Opens or replaces @watch. Returns the client's end, which the caller closes, or -errno. */
-int watch_open(struct watch *watch, struct file *file, bool is_edge);
+int watch_open(struct watch *watch, struct file *file, enum watch_kind kind,
+	       struct dmring_user_page *user);
 
 /* These two do nothing to a watch that is closed. */
 void watch_rearm(struct watch *watch);

@@ -4,8 +4,8 @@
  *
  * Before Linux 6.16, a client can send a descriptor with any packet. The kernel then closes it on
  * the daemon's behalf, and closing a socket with SO_LINGER blocks until a signal arrives. So the
- * daemon gets SIGALRM at short intervals. The signal is blocked during the sleep, so an idle daemon
- * does not wake up.
+ * daemon gets SIGALRM at short intervals on such a kernel. The signal is blocked during the sleep,
+ * so an idle daemon does not wake up.
  */
 #include <sched.h>
 #include <signal.h>
@@ -39,6 +39,21 @@ static void on_tick(int signal)
 {
 }
 
+bool reject_descriptors(int fd)
+{
+	return !setsockopt(fd, SOL_SOCKET, SO_PASSRIGHTS, &(int){ 0 }, sizeof(int));
+}
+
+static bool can_reject_descriptors(void)
+{
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	bool can = fd >= 0 && reject_descriptors(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return can;
+}
+
 static int start_ticks(void)
 {
 	struct itimerval ticks = { .it_interval.tv_usec = TICK_US, .it_value.tv_usec = TICK_US };
@@ -50,7 +65,7 @@ static int start_ticks(void)
 	if (sigaction(SIGALRM, &action, NULL) || sigprocmask(SIG_UNBLOCK, &alarm, &sleep_mask))
 		return -1;
 	sigaddset(&sleep_mask, SIGALRM);
-	return setitimer(ITIMER_REAL, &ticks, NULL);
+	return can_reject_descriptors() ? 0 : setitimer(ITIMER_REAL, &ticks, NULL);
 }
 
 int events_init(void)
@@ -82,11 +97,6 @@ void event_close(struct event_source *source)
 	if (source->fd >= 0)
 		close(source->fd);
 	source->fd = -1;
-}
-
-void reject_descriptors(int fd)
-{
-	setsockopt(fd, SOL_SOCKET, SO_PASSRIGHTS, &(int){ 0 }, sizeof(int));
 }
 
 /* A timer that expires too early is left alone. Most deadlines are cancelled before they come. */

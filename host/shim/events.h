@@ -27,8 +27,8 @@ int event_watch(struct event_source *source, u32 events);
 /* Stops waiting, and closes the descriptor unless it is negative. */
 void event_close(struct event_source *source);
 
-/* Makes the kernel reject descriptors that are sent to the Unix socket @fd, if it can. */
-void reject_descriptors(int fd);
+/* Makes the kernel reject descriptors that are sent to the Unix socket @fd. False: it cannot. */
+bool reject_descriptors(int fd);
 
 /* Sleeps until there are events or until @deadline, and runs the callbacks. 0 means no sleep. */
 void events_dispatch(ktime_t deadline);

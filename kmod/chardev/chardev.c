@@ -196,14 +196,14 @@ static long ioc_enter(struct dmring_member *m, void __user *arg)
 {
 	struct dmring_ioc_enter args;
 	__poll_t events;
-	u32 room;
+	u32 room = dmring_slot_large_in(&m->slot) ? DMRING_LARGE_IN : m->slot.in_size;
 	int err = 0;
 
 	if (copy_from_user(&args, arg, sizeof(args)))
 		return -EFAULT;
 	if (args.flags & ~DMRING_ENTER_FLAGS || args.reserved[0] || args.reserved[1])
 		return -EINVAL;
-	if (args.room > (args.flags & DMRING_ENTER_WRITE ? m->slot.in_size : 0))
+	if (args.room > (args.flags & DMRING_ENTER_WRITE ? room : 0))
 		return -EINVAL;
 	if (args.flags & DMRING_ENTER_WAKE) {
 		if (args.flags != DMRING_ENTER_WAKE)
@@ -221,7 +221,7 @@ static long ioc_enter(struct dmring_member *m, void __user *arg)
 		err = dmring_pump_submit(m);
 	if (err || !events)
 		return err;
-	room = args.room ?: m->slot.in_size / 4;
+	room = args.room ?: READ_ONCE(m->in.size) / 4;
 	err = dmring_wait(m, events, room, timeout_of(&args), args.flags);
 	return err == -EINTR ? -ERESTARTNOHAND : err;
 }

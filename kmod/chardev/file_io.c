@@ -220,7 +220,7 @@ static int big_put_locked(struct dmring_member *m, struct dmring_big *big)
 	bool is_reply = big->type == DMRING_REC_REPLY;
 
 	lockdep_assert_held(&m->ring->lock);
-	big->at = dmring_member_in_tail(m);
+	big->at = dmring_member_accept_input(m);
 	if (!m->attached)
 		return -ENOTCONN;
 	if (!is_reply && m->in.big)

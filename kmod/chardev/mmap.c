@@ -55,6 +55,7 @@ static bool find_area(const struct dmring_member *m, unsigned int nr, struct are
 		  .group = true },
 		{ sub ? sub->wanted.word : NULL, dmring_topics_wanted_bytes(m->ring),
 		  .group = true },
+		{ dmring_slot_large_in(s), DMRING_LARGE_IN, .writable = true, .twice = true },
 	};
 
 	if (nr >= ARRAY_SIZE(areas) || !areas[nr].mem)
@@ -147,10 +148,17 @@ static int check_vma(const struct vm_area_struct *vma, const struct area *a)
 	return 0;
 }
 
+static bool is_large_in(const struct vm_area_struct *vma)
+{
+	return vma->vm_pgoff == DMRING_MAP_LARGE_IN >> PAGE_SHIFT &&
+	       vma->vm_end - vma->vm_start == 2 * DMRING_LARGE_IN;
+}
+
 /*
  * Returns 0, -ENOTCONN if the member is not attached, -ENXIO if there is no such area, -EINVAL if
  * the mapping is not MAP_SHARED or does not cover exactly the area, -EACCES if the area does not
- * allow the protection, or -EBUSY if the user page was mapped before.
+ * allow the protection, -EBUSY if the user page was mapped before, or -ENOBUFS or -ENOMEM if there
+ * is no memory for the large input space.
  */
 int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 {
@@ -161,6 +169,11 @@ int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 	lockdep_assert_held(&m->map.lock);
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
+
+	err = is_large_in(vma) ? dmring_slot_alloc_large_in(&m->slot) : 0;
+	if (err)
+		return err;
+
 	if (!find_area(m, nr, &a))
 		return -ENXIO;
 	if (vma->vm_pgoff != (unsigned long)nr << (DMRING_MAP_SHIFT - PAGE_SHIFT))

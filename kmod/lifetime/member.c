@@ -349,6 +349,8 @@ static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *
 	int err = dmring_slot_alloc(&m->slot, args->in_size, args->out_size);
 
 	if (!err) {
+		m->in.base = m->slot.in;
+		m->in.size = m->slot.in_size;
 		m->election.candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
 		if (m->election.candidate)
 			return 0;
@@ -525,7 +527,7 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	smp_store_release(&m->attached, false);
 	m->left_at = m->left_at ?: ktime_get_ns();
 	m->reason = reason;
-	m->in.end = dmring_member_in_tail(m);
+	m->in.end = dmring_member_accept_input(m);
 	if (m->in.end == U64_MAX || reason == DMRING_REASON_BADINPUT)
 		m->in.end = m->in.head;
 	member_unlink(ring, m);

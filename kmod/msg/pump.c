@@ -63,7 +63,7 @@ static void reclaim_if_requested(struct dmring_ring *ring, struct dmring_member 
 /* Set DMRING_MARK_IN if at least a quarter of the input space is free, and clear it otherwise. */
 static void mark_space(struct dmring_member *m, u64 tail)
 {
-	bool space = tail - m->in.head <= m->slot.in_size / 4 * 3;
+	bool space = tail - m->in.head <= m->in.size / 4 * 3;
 
 	dmring_member_mark(m, space ? DMRING_MARK_IN : 0, space ? 0 : DMRING_MARK_IN);
 }
@@ -83,7 +83,7 @@ static int stall(struct dmring_ring *ring, struct dmring_member *m, bool yields)
 static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
 {
-	u64 tail = dmring_member_in_tail(m), log_tail = ring->log.tail;
+	u64 tail = dmring_member_accept_input(m), log_tail = ring->log.tail;
 	int ret = -EPROTO;
 
 	reclaim_if_requested(ring, m, batch);

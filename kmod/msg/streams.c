@@ -34,7 +34,7 @@ static bool streams(struct dmring_member *m, u64 sent_before)
  */
 static bool may_cause_gap(struct dmring_ring *ring, const struct dmring_member *m)
 {
-	u64 most = (u64)m->slot.in_size * (DMRING_COST_MIN / DMRING_ALIGN);
+	u64 most = (u64)m->in.size * (DMRING_COST_MIN / DMRING_ALIGN);
 
 	if (ring->cfg.slow != DMRING_SLOW_DROP)
 		return false;

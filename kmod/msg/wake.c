@@ -65,8 +65,9 @@ bool dmring_has_input_space(const struct dmring_member *m, u32 space)
 	 */
 	u64 head = smp_load_acquire(&m->slot.kern->in_head);
 	u64 used = READ_ONCE(m->slot.user->in_tail) - head;
+	u32 size = READ_ONCE(m->in.size);
 
-	return !READ_ONCE(m->in.big) && (used > m->slot.in_size || m->slot.in_size - used >= space);
+	return !READ_ONCE(m->in.big) && (used > size || size - used >= min(space, size));
 }
 
 /* Without a quorum a write fails at once, which also counts as ready. */
@@ -81,7 +82,8 @@ static bool can_write(const struct dmring_member *m)
 		return true;
 	if (READ_ONCE(m->in.replies_full) && dmring_member_reassembles(m))
 		return false;
-	return dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4);
+	return dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?:
+					 READ_ONCE(m->in.size) / 4);
 }
 
 __poll_t dmring_ready(struct dmring_member *m, __poll_t events)

@@ -512,7 +512,8 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 	snap->sent = m->send.count;
 	snap->dropped = m->reader.dropped;
 	snap->rejected = m->send.rejected;
-	snap->mem = DMRING_MEMBER_BYTES + m->slot.bytes;
+	snap->mem = DMRING_MEMBER_BYTES + m->slot.bytes +
+		    (dmring_slot_large_in(&m->slot) ? DMRING_LARGE_IN : 0);
 	snap->terms = m->election.terms;
 	dmring_election_totals(m, &snap->served, &snap->carried);
 	dmring_ballot_read(READ_ONCE(*m->election.candidate->ballot), &snap->ballot);

@@ -92,14 +92,35 @@ bool dmring_member_request_kick(struct dmring_member *m, u64 target)
 	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
 }
 
-u64 dmring_member_in_tail(const struct dmring_member *m)
+static u64 load_in_tail(const struct dmring_member *m)
 {
 	/* Pairs with the sender's store-release. All records before tail are complete. */
-	u64 tail = smp_load_acquire(&m->slot.user->in_tail);
+	return smp_load_acquire(&m->slot.user->in_tail);
+}
 
-	if (tail - READ_ONCE(m->in.head) > m->slot.in_size || tail % DMRING_ALIGN)
+static u64 check_in_tail(const struct dmring_member *m, u64 tail)
+{
+	if (tail - READ_ONCE(m->in.head) > READ_ONCE(m->in.size) || tail % DMRING_ALIGN)
 		return U64_MAX;
 	return tail;
+}
+
+u64 dmring_member_in_tail(const struct dmring_member *m)
+{
+	return check_in_tail(m, load_in_tail(m));
+}
+
+/* A member that switches with unconsumed input corrupts only that input. Both spaces remain. */
+u64 dmring_member_accept_input(struct dmring_member *m)
+{
+	u64 tail = load_in_tail(m);
+
+	lockdep_assert_held(&m->ring->lock);
+	if (READ_ONCE(m->slot.user->uses_large_in) && dmring_slot_large_in(&m->slot)) {
+		m->in.base = m->slot.large_in;
+		WRITE_ONCE(m->in.size, DMRING_LARGE_IN);
+	}
+	return check_in_tail(m, tail);
 }
 
 s64 dmring_clock_ahead(void)

@@ -120,6 +120,8 @@ void dmring_member_pass_own(struct dmring_member *m);
 bool dmring_member_request_kick(struct dmring_member *m, u64 target);
 /* End of the member's accepted input, or U64_MAX if in_tail is invalid */
 u64 dmring_member_in_tail(const struct dmring_member *m);
+/* The same for a caller that acts on the input. It follows a switch to the large input space. */
+u64 dmring_member_accept_input(struct dmring_member *m);
 
 /* Set or clear bits of the kernel page's marks, with release semantics. Any context. */
 static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear)

@@ -110,8 +110,36 @@ int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size)
 	return err;
 }
 
+int dmring_slot_alloc_large_in(struct dmring_slot *slot)
+{
+	u8 *space;
+	int err;
+
+	if (slot->large_in || slot->in_size >= DMRING_LARGE_IN)
+		return 0;
+
+	err = dmring_charge_get(&slot->large_charge, DMRING_LARGE_IN);
+	if (err)
+		return err;
+
+	space = __vmalloc(DMRING_LARGE_IN, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+	if (!space || dmring_area_declare(space, DMRING_LARGE_IN)) {
+		vfree(space);
+		dmring_charge_put(&slot->large_charge);
+		return -ENOMEM;
+	}
+
+	/* Pairs with dmring_slot_large_in(). */
+	smp_store_release(&slot->large_in, space);
+	return 0;
+}
+
 void dmring_slot_free(struct dmring_slot *slot)
 {
+	vfree(slot->large_in);
+	slot->large_in = NULL;
+	dmring_charge_put(&slot->large_charge);
+
 	vfree(slot->mem);
 	slot->mem = NULL;
 	dmring_charge_put(&slot->charge);

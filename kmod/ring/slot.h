@@ -22,7 +22,7 @@
 
 /*
  * The memory that a member shares with the kernel. This structure is invariant while the slot is
- * allocated. <linux/dmring.h> says who writes each page.
+ * allocated, except for the last two members. <linux/dmring.h> says who writes each page.
  */
 struct dmring_slot {
 	struct dmring_charge charge;
@@ -34,7 +34,18 @@ struct dmring_slot {
 	struct dmring_kernel_page *kern;
 	u8 *in;
 	u8 *out;
+
+	/* DMRING_MAP_LARGE_IN. Set once under member->map.lock; see dmring_slot_large_in(). */
+	struct dmring_charge large_charge;
+	u8 *large_in;
 };
+
+/* The large input space, or NULL. Any context. */
+static inline u8 *dmring_slot_large_in(const struct dmring_slot *slot)
+{
+	/* Pairs with dmring_slot_alloc_large_in(). */
+	return smp_load_acquire(&slot->large_in);
+}
 
 /*
  * The source of a copy: a linear buffer (@mask all ones), a ring buffer, or an array of pieces
@@ -120,6 +131,8 @@ static inline long dmring_pieces_size(u32 len)
 
 /* Both sizes must have passed dmring_space_ok(). Returns 0, -ENOBUFS or -ENOMEM. */
 int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size);
+/* Does nothing if the slot has so large a space already. Returns 0, -ENOBUFS or -ENOMEM. */
+int dmring_slot_alloc_large_in(struct dmring_slot *slot);
 void dmring_slot_free(struct dmring_slot *slot);
 bool dmring_space_ok(u32 size);
 /* The actual size for a requested one: whole pages, which are 16 or 64 KiB on some machines */

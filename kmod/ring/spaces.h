@@ -30,8 +30,10 @@ struct dmring_big {
 	u8 data[];
 };
 
-/* m->in. Written under ring->lock. @head, @big and @replies_full are also read without it. */
+/* m->in. Written under ring->lock. @size, @head, @big and @replies_full are read without it too. */
 struct dmring_input_space {
+	const u8 *base;			/* the space in use: slot.in, or later slot.large_in */
+	u32 size;			/* its size (bytes) */
 	u64 head;			/* position of the first record that is not consumed */
 	u64 end;			/* once the member has left: end of its accepted input */
 	u64 reply_at;			/* the replies before this position are consumed */

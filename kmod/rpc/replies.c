@@ -517,7 +517,7 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 		mark_answered(ring, m, &src);
 	}
 	for (; at != m->in.end && most; most--) {
-		struct dmring_source src = { m->slot.in, at, m->slot.in_size - 1 };
+		struct dmring_source src = { m->in.base, at, m->in.size - 1 };
 		struct dmring_in_rec rec;
 		u64 total;
 

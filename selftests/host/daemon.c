@@ -357,6 +357,79 @@ TEST_F(host, a_request_is_urgent_and_an_eviction_hangs_up)
 }
 
 /*
+ * Sleeping readers and busy senders
+ */
+
+static int echo_numbers(void *count)
+{
+	struct dmring *r = attach(DMRING_NO_ECHO);
+	const struct dmring_msg *m;
+
+	for (int i = 0; i < *(int *)count; i++)
+		if (dmring_send(r, &i, sizeof(i)) || dmring_next(r, &m, -1))
+			return 1;
+	return 0;
+}
+
+/* The pauses vary, so that the answers meet each step of falling asleep. */
+TEST_F(host, a_sleeping_reader_misses_no_wake_up)
+{
+	struct dmring *r = attach(DMRING_NO_ECHO);
+	const struct dmring_msg *m;
+	int count = 3000;
+	pid_t echo = rig_child(echo_numbers, &count);
+
+	for (int i = 0; i < count; i++) {
+		ASSERT_EQ(0, dmring_next(r, &m, WAIT_MS));
+		ASSERT_EQ(i, *(const int *)m->data);
+
+		if (i % 2)
+			usleep(i % 200);
+		ASSERT_EQ(0, dmring_send(r, "", 0));
+	}
+	EXPECT_EQ(0, rig_wait(echo));
+}
+
+/* Sends and reads 200 messages that are larger than the first input space, and small ones. */
+static void exchange_blocks(struct dmring *r)
+{
+	static char block[40 << 10];
+	const struct dmring_msg *m;
+
+	for (int i = 0; i < 200; i++) {
+		memset(block, i, sizeof(block));
+		ASSERT_EQ(0, dmring_send_wait(r, block, sizeof(block), WAIT_MS));
+		ASSERT_EQ(0, dmring_send_wait(r, "small", 5, WAIT_MS));
+
+		ASSERT_EQ(0, dmring_next(r, &m, WAIT_MS));
+		ASSERT_EQ(sizeof(block), m->len);
+		ASSERT_EQ(0, memcmp(block, m->data, m->len));
+		expect_message(r, "small");
+	}
+}
+
+static bool has_large_space(struct dmring *r)
+{
+	void *space;
+
+	return !dmring_reserve(r, 100 << 10, &space) && !dmring_discard(r);
+}
+
+TEST_F(host, only_a_busy_sender_with_the_default_size_gets_the_large_input_space)
+{
+	struct dmring *r = attach(0);
+
+	EXPECT_FALSE(has_large_space(r));
+	exchange_blocks(r);
+	EXPECT_TRUE(has_large_space(r));
+	ASSERT_EQ(0, dmring_detach(r));
+
+	ASSERT_EQ(0, try_attach(&r, 0, 32 << 10));
+	exchange_blocks(r);
+	EXPECT_FALSE(has_large_space(r));
+}
+
+/*
  * Deaths
  */
 

@@ -133,18 +133,36 @@ static void *map_repeated(int fd, size_t size, size_t len, int prot)
 	return MAP_FAILED;
 }
 
+static void note_mapping(struct dmring_host_file *f, __u64 offset, void *start)
+{
+	if (offset == DMRING_MAP_USER)
+		f->user = start;
+	else if (offset == DMRING_MAP_KERNEL)
+		f->kernel = start;
+	else if (offset == DMRING_MAP_GROUP)
+		f->group = start;
+	else if (offset == DMRING_MAP_LOG)
+		f->has_log = true;
+}
+
 void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int prot)
 {
 	struct call c = { .p = { .op = DMRING_HOST_MMAP, .address = offset, .len = len } };
 	void *start;
 
 	c.p.flags = prot & PROT_WRITE ? DMRING_HOST_WRITABLE : 0;
+	/* That area is mapped during a send, which must not block. */
+	if (offset == DMRING_MAP_LARGE_IN) {
+		c.deadline = deadline_in(BRIEF_MS);
+		c.is_brief = true;
+	}
+
 	if (set_errno(dmring_host_call(f, &c)))
 		return MAP_FAILED;
 	start = map_repeated(c.passed, c.p.len, len, prot);
 	uncancellable(close(c.passed));
-	if (start != MAP_FAILED && offset == DMRING_MAP_KERNEL)
-		f->kernel = start;
+	if (start != MAP_FAILED)
+		note_mapping(f, offset, start);
 	return start;
 }
 
@@ -191,12 +209,19 @@ static int enter(struct dmring_host_file *f, struct call *c, const struct dmring
 	int *idle = &f->channel[e->flags & DMRING_ENTER_READ && !__libc_single_threaded];
 	int err;
 
-	if (e->flags == DMRING_ENTER_WAKE && !e->room)
+	if (e->flags == DMRING_ENTER_WAKE && !e->room) {
+		/* Pairs with await_wakeup(). */
+		__atomic_store_n(&f->is_woken, true, __ATOMIC_SEQ_CST);
 		return dmring_host_note(f, DMRING_HOST_WAKE);
+	}
 	if (__libc_single_threaded)
 		c->p.flags |= DMRING_HOST_ONLY_THREAD;
 
 	c->deadline = wait_deadline(e);
+	err = uncancellable(dmring_host_sleep(f, e, c->deadline ? c->deadline - LATE_NS : 0));
+	if (err != -EAGAIN)
+		return err;
+
 	c->is_brief = !e->timeout_ns;
 	err = e->timeout_ns ? uncancellable(wait_on_channel(f, c, idle)) : dmring_host_call(f, c);
 	/*
@@ -396,6 +421,7 @@ int dmring_host_open(struct dmring_host_file **to)
 	}
 	**to = (struct dmring_host_file){
 		.fd = fd, .lock = PTHREAD_MUTEX_INITIALIZER, .channel = { -1, -1 }, .watch = -1,
+		.wakeups = -1,
 	};
 	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(*to)->buffer_size, &(socklen_t){ sizeof(int) });
 	return 0;
@@ -403,7 +429,7 @@ int dmring_host_open(struct dmring_host_file **to)
 
 void dmring_host_close(struct dmring_host_file *f)
 {
-	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->fd };
+	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->wakeups, f->fd };
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(fds); i++)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: requests to dmring-host and their replies, for file.c. All return 0 or -errno. */
+/* libdmring: requests to dmring-host and their replies, for host/. All return 0 or -errno. */
 #ifndef DMRING_HOST_PACKETS_H
 #define DMRING_HOST_PACKETS_H
 
@@ -52,5 +52,11 @@ int dmring_host_await_reply(struct dmring_host_file *f, struct call *c);
 /* Send a request on f->fd, and wait for its reply. */
 int dmring_host_call_locked(struct dmring_host_file *f, struct call *c);
 int dmring_host_call(struct dmring_host_file *f, struct call *c);
+
+/*
+ * sleep.c: do the wait @e until @deadline (ns; 0 for never) without a request. Returns -EAGAIN if it
+ * needs one. It is a cancellation point.
+ */
+int dmring_host_sleep(struct dmring_host_file *f, const struct dmring_ioc_enter *e, __u64 deadline);
 
 #endif /* DMRING_HOST_PACKETS_H */

@@ -59,6 +59,7 @@ enum dmring_host_op {
 	DMRING_HOST_CHANNEL,	/* reply: another connection to this file, for calls that block */
 	DMRING_HOST_WATCH,	/* reply: a stream socket that shows the file's poll events */
 	DMRING_HOST_TOKEN,	/* reply: @token, with which another process can attach it */
+	DMRING_HOST_WAKEUPS,	/* reply: a stream socket; see dmring_user_page.is_asleep */
 };
 
 /* dmring_host_packet.flags */
