@@ -22,6 +22,7 @@
 
 #define LAP_VERSION	6	/* the first protocol version with laps */
 #define GRANT_VERSION	7	/* the first whose laps carry wishes and grants */
+#define LAP_MS		200U	/* a little less than the default heartbeat interval */
 
 /* Lap numbers wrap around and skip 0, which means that there is no lap. */
 static u16 next_lap(u16 lap)
@@ -114,7 +115,13 @@ static void confirm(struct dmring_core *c)
  */
 static u64 lap_interval(const struct dmring_core *c)
 {
-	return max(125U, min(c->cfg.dead_ms / 16, c->lease.ms / 32)) * DMRING_NS_PER_MS;
+	return max(LAP_MS, min(c->cfg.dead_ms / 16, c->lease.ms / 32)) * DMRING_NS_PER_MS;
+}
+
+/* All rings that a host leads start their laps together, so that they share the wake-ups. */
+static u64 align_lap(u64 at)
+{
+	return div_u64(at, LAP_MS * DMRING_NS_PER_MS) * LAP_MS * DMRING_NS_PER_MS;
 }
 
 /*
@@ -129,7 +136,7 @@ static u64 next_start(const struct dmring_core *c)
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
 	    lacks_laps(c) || (l->lap.number && l->heard.number != l->lap.number))
 		return ~0ULL;
-	return l->lap.number < 2 ? 0 : l->lap_at + lap_interval(c);
+	return l->lap.number < 2 ? 0 : align_lap(l->lap_at + lap_interval(c));
 }
 
 static void lead_laps(struct dmring_core *c, u64 now)

@@ -112,9 +112,10 @@ static inline bool dmring_session_beats(const struct dmring_session *s)
 	       (s->dir == DMRING_IN && s->state == DMRING_SESSION_HANDSHAKE);
 }
 
+/* A host that is awake anyway sends a little early. On an idle ring, laps then set the pace. */
 static inline bool dmring_session_beat_due(const struct dmring_session *s, u64 now)
 {
-	return dmring_session_beats(s) && now >= s->last_tx + s->beat;
+	return dmring_session_beats(s) && now >= s->last_tx + s->beat - s->beat / 4;
 }
 
 /* Has the connect, handshake or dead timeout expired? */

@@ -71,6 +71,7 @@ struct dmring_thread {
 	unsigned long poll_pause;	/* jiffies; length of the last polling pause */
 	u64 slow_next;			/* ns; next poll of slow readers, 0 for none */
 	u64 election_next;		/* ns; next election check, DMRING_NEVER for none */
+	u64 election_early;		/* ns; any pass checks from then on, to save a wake-up */
 	u64 calls_next;			/* ns; next check of requests, DMRING_NEVER for none */
 	u64 direct_next;		/* ns; next pass over direct links, or DMRING_NEVER */
 	u64 busy_from;			/* ns; when it last woke or polled */
@@ -290,8 +291,10 @@ static void check_election(struct dmring_thread *t, unsigned long work)
 {
 	u64 now = ktime_get_ns();
 
-	if (work & BIT(DMRING_WORK_ELECTION) || now >= t->election_next)
+	if (work & BIT(DMRING_WORK_ELECTION) || now >= min(t->election_next, t->election_early)) {
 		t->election_next = dmring_election_check(t->ring);
+		t->election_early = now + DMRING_BALLOT_LOOK_MS * NSEC_PER_MSEC / 4 * 3;
+	}
 	if (work & BIT(DMRING_WORK_STATE) && dmring_election_notify(t->ring))
 		follow_proxy(t->ring);
 }
