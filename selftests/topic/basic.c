@@ -100,8 +100,9 @@ TEST_F(topics, invalid_headers_are_rejected)
 	static const struct { uint8_t topic_len, len; } bad[] = {
 		{ 1, 0 }, { 0, 16 }, { 1, 15 }, { 16, 31 }, { 255, 255 },
 	};
+	const struct dmring_in_rec valid = { .len = 16, .type = DMRING_REC_TOPIC };
 	struct rig_member m = {};
-	uint8_t data[256] = "";
+	uint8_t data[256] = " t";
 	struct dmring_ev ev;
 
 	ASSERT_EQ(0, subscribe(self->sub, "", DMRING_PREFIX));
@@ -109,12 +110,90 @@ TEST_F(topics, invalid_headers_are_rejected)
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		struct dmring_in_rec rec = { .len = bad[i].len, .type = DMRING_REC_TOPIC };
 
+		/* After a valid message, the next one is first tried as part of a burst. */
+		data[0] = 1;
+		ASSERT_EQ(0, rig_put_rec(&m, &valid, data, valid.len));
+
 		data[0] = bad[i].topic_len;
 		ASSERT_EQ(0, rig_put_rec(&m, &rec, data, rec.len) ?: rig_submit(&m));
 		ASSERT_TRUE(rig_within(WAIT_MS, !rig_private_event(&m, &ev)));
 		EXPECT_TRUE(ev.what == DMRING_EV_REJECTED && ev.reason == EINVAL);
 	}
-	EXPECT_STREQ("", arrived(self->sub));
+	EXPECT_STREQ("t: t: t: t: t:", arrived(self->sub));
+}
+
+/* Names of one length differ at the start, in the middle or at the end. The last is no topic. */
+static const char *const names[] = {
+	"a", "b", "aaa", "aaaaaaaaaaa", "baaaaaaaaaa", "aaaaabaaaaa", "aaaaaaaaaab",
+	"aaaaaaaaaaa.a.name.that.is.so.long.that.it.often.wraps.around.the.end.of.the.log", NULL,
+};
+
+#define NAMES	(ARRAY_SIZE(names) - 1)
+#define BATCH	150
+
+/* @has: the subscriptions, by name and by whether they are prefixes */
+static bool is_wanted(bool has[NAMES][2], size_t name)
+{
+	if (name == NAMES || has[name][false])
+		return true;
+
+	for (size_t i = 0; i < NAMES; i++)
+		if (has[i][true] && !strncmp(names[name], names[i], strlen(names[i])))
+			return true;
+	return false;
+}
+
+static void toggle(struct dmring *r, bool has[NAMES][2], unsigned int *seed)
+{
+	size_t name = rand_r(seed) % NAMES, prefix = rand_r(seed) % 2;
+	unsigned int flags = prefix ? DMRING_PREFIX : 0;
+
+	has[name][prefix] = !has[name][prefix];
+	ASSERT_EQ(0, (has[name][prefix] ? subscribe : unsubscribe)(r, names[name], flags));
+}
+
+/* A message without a topic ends the batch, and so rings the doorbell. */
+static void send_batch(struct dmring *r, size_t *sent, unsigned int *seed)
+{
+	for (int i = 0; i < BATCH; i++) {
+		const char *name;
+
+		sent[i] = i % 50 == 49 ? NAMES : rand_r(seed) % NAMES;
+		name = names[sent[i]];
+		ASSERT_EQ(0, name ? dmring_publish(r, name, strlen(name), &i, sizeof(i)) :
+				    dmring_send(r, &i, sizeof(i)));
+	}
+}
+
+static void expect_batch(struct dmring *r, bool has[NAMES][2], const size_t *sent)
+{
+	const struct dmring_msg *m;
+
+	for (int i = 0; i < BATCH; i++) {
+		if (!is_wanted(has, sent[i]))
+			continue;
+
+		ASSERT_EQ(0, dmring_next(r, &m, WAIT_MS));
+		ASSERT_EQ(i, *(const int *)m->data);
+	}
+}
+
+TEST(bursts_of_mixed_topics_reach_exactly_their_subscribers)
+{
+	const char *ring = add_ring(.log = 64 << 10, .slow = DMRING_SLOW_BLOCK);
+	struct dmring *pub = join(ring, .flags = DMRING_SEND_ONLY | DMRING_BATCH);
+	struct dmring *sub[2] = { join(ring), join(ring) };
+	bool has[2][NAMES][2] = { };
+	unsigned int seed = 1;
+	size_t sent[BATCH];
+
+	for (int round = 0; round < 200; round++) {
+		toggle(sub[round % 2], has[round % 2], &seed);
+		send_batch(pub, sent, &seed);
+
+		expect_batch(sub[0], has[0], sent);
+		expect_batch(sub[1], has[1], sent);
+	}
 }
 
 TEST_F(topics, areas_are_read_only_and_end_with_the_membership)
