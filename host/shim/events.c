@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include "events.h"
+#include "ulib/host/spin-budget.h"
 
 #define BATCH		256	/* events per call */
 #define TICK_US		5000
-#define SPIN_NS		(100 * NSEC_PER_USEC)
-#define SKIPS_MAX	1023
+#define POSTPONE_NS	(20 * NSEC_PER_MSEC)
 
 #ifndef SO_PASSRIGHTS
 #define SO_PASSRIGHTS	83
@@ -99,13 +99,20 @@ void event_close(struct event_source *source)
 	source->fd = -1;
 }
 
-/* A timer that expires too early is left alone. Most deadlines are cancelled before they come. */
-static void wake_by(ktime_t deadline)
+/*
+ * Most deadlines of a busy daemon are cancelled before they come, so the timer is rarely postponed.
+ * For an idle daemon, that costs less than waking up too early.
+ */
+static void wake_by(ktime_t deadline, ktime_t now)
 {
 	struct itimerspec at = { .it_value = { deadline / NSEC_PER_SEC, deadline % NSEC_PER_SEC } };
+	static ktime_t postponed_at;
 
-	if (deadline >= timer_at)
+	if (deadline == timer_at || (deadline > timer_at && now < postponed_at + POSTPONE_NS))
 		return;
+	if (deadline > timer_at)
+		postponed_at = now;
+
 	if (timerfd_settime(timer.fd, TFD_TIMER_ABSTIME, &at, NULL))
 		panic("cannot set the timer: %m");
 	timer_at = deadline;
@@ -126,25 +133,29 @@ static int get_events(struct epoll_event *ready, int timeout_ms)
 
 /*
  * Waking an idle CPU can take longer than a member needs to fill its input space. So poll for a
- * moment before sleeping. As in the library, each failure doubles the sleeps that do without that.
+ * moment before sleeping.
  */
 static int await_events(struct epoll_event *ready, ktime_t deadline)
 {
-	static unsigned int skips, backoff;
-	ktime_t until = ktime_get() + SPIN_NS;
-	bool is_late;
+	static struct spin_budget budget;
+	ktime_t start = ktime_get();
 	int count;
 
-	wake_by(deadline);
-	if (skips) {
-		skips--;
+	wake_by(deadline, start);
+	if (!spin_budget_allows(&budget))
 		return get_events(ready, -1);
-	}
-	while (!(count = get_events(ready, 0)) && ktime_get() < until)
+
+	/* An event that is already there says nothing about the worth of spinning. */
+	count = get_events(ready, 0);
+	if (count)
+		return count;
+
+	do {
 		sched_yield();
-	is_late = ktime_get() >= until;
-	skips = is_late ? backoff : 0;
-	backoff = is_late ? (2 * backoff + 1) & SKIPS_MAX : backoff / 2;
+		count = get_events(ready, 0);
+	} while (!count && ktime_get() < start + SPIN_NS);
+
+	spin_budget_charge(&budget, ktime_get() - start);
 	return count ?: get_events(ready, -1);
 }
 

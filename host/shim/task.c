@@ -95,6 +95,8 @@ int schedule_until(ktime_t deadline)
 		task->__state = TASK_RUNNING;
 	if (task->__state == TASK_RUNNING)
 		enqueue(task);
+	else
+		task->nvcsw++;
 	task->deadline = deadline;
 	if (deadline != KTIME_MAX)
 		rb_add(&task->timer_node, &timers, expires_earlier);

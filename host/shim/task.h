@@ -36,6 +36,7 @@ struct task_struct {
 	ktime_t deadline;
 	unsigned int __state;		/* TASK_* */
 	unsigned int atomic_depth;	/* spinlocks and RCU read-side sections that it holds */
+	unsigned long nvcsw;		/* how often it has slept */
 	int (*fn)(void *arg);
 	void *arg;
 	bool has_ended;
@@ -59,7 +60,7 @@ struct task_struct {
 	bool is_only_thread;
 	unsigned int flags;
 	int exit_code, exit_state;
-	unsigned long nvcsw, nivcsw;
+	unsigned long nivcsw;
 	struct { u64 sum_exec_runtime; } se;	/* always 0 */
 };
 

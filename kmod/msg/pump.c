@@ -71,6 +71,7 @@ static void mark_space(struct dmring_member *m, u64 tail)
 /* Queue @m to wait for log space. If it is queued, it keeps its place unless it @yields. */
 static int stall(struct dmring_ring *ring, struct dmring_member *m, bool yields)
 {
+	m->send.was_stalled = true;
 	if (yields || list_empty(&m->send.stall_node))
 		list_move_tail(&m->send.stall_node, &ring->pump.stalled);
 	return -EAGAIN;
@@ -508,6 +509,8 @@ int dmring_pump_submit(struct dmring_member *m)
 
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
+
+	dmring_streams_note_sender(m);
 	/* Sends that have returned come before this member's input. */
 	if (READ_ONCE(ring->log.group->uncollected) && READ_ONCE(ring->members.watched) != m &&
 	    READ_ONCE(m->slot.user->in_tail) != READ_ONCE(m->in.head))
@@ -550,6 +553,7 @@ bool dmring_pump_large(struct dmring_member *m, struct dmring_large *l)
 {
 	int err;
 
+	dmring_streams_note_sender(m);
 	do {
 		err = pump_large_once(m, l);
 		/* Other senders may have left their input to the holder of the lock. */

@@ -12,20 +12,34 @@
 
 #define STREAM_MIN	16		/* messages that count as a stream */
 
+/* Has the sender slept since its last turn, and not because the ring has held it back? */
+static bool has_paused(struct dmring_member *m)
+{
+	unsigned long sleeps = READ_ONCE(m->send.sleeps);
+	bool was_stalled = m->send.was_stalled;
+
+	if (sleeps == m->send.sleeps_seen)
+		return false;
+
+	m->send.sleeps_seen = sleeps;
+	m->send.was_stalled = false;
+	return !was_stalled;
+}
+
 /*
- * Is @m streaming: has it sent STREAM_MIN messages without reading? Such a member is not waiting
- * for an answer, so waking its readers may be deferred.
+ * Is @m streaming: has it sent STREAM_MIN messages without reading or pausing? Such a member is not
+ * waiting for an answer, and sends as fast as it can. So waking its readers may be deferred.
  */
 static bool streams(struct dmring_member *m, u64 sent_before)
 {
 	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
 		   READ_ONCE(m->slot.user->topic_head);
 
-	if (read != m->send.read_seen)
-		m->send.count_at_read = sent_before;
+	if (has_paused(m) || read != m->send.read_seen)
+		m->send.stream_start = sent_before;
 	m->send.read_seen = read;
 	return m->attached && m->send.count != sent_before &&
-	       m->send.count - m->send.count_at_read >= STREAM_MIN;
+	       m->send.count - m->send.stream_start >= STREAM_MIN;
 }
 
 /*

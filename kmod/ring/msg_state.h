@@ -25,7 +25,10 @@ struct dmring_member_send {
 	u64 lost_told;			/* losses that write(2) has reported; member->lock */
 	u64 last_no;			/* record number after its last message, or 0 */
 	u64 read_seen;			/* sum of its read positions when last pumped */
-	u64 count_at_read;		/* @count when @read_seen last changed */
+	unsigned long sleeps;		/* its task's sleeps up to its last doorbell; lockless */
+	unsigned long sleeps_seen;	/* @sleeps when last pumped */
+	bool was_stalled;		/* has waited for log space since @sleeps_seen changed */
+	u64 stream_start;		/* @count when it last read or paused */
 	u64 poll_seen;			/* in polling mode: its in_tail at the last poll */
 	struct list_head poll_node;	/* in ring->members.polling */
 	struct list_head stall_node;	/* in ring->pump.stalled */

@@ -143,6 +143,15 @@ static bool put_quietly(struct rig_member *m, unsigned int n)
 	return false;
 }
 
+/* On dmring-host, the rig sleeps at each doorbell. So each batch must be a stream by itself. */
+static bool put_batch_quietly(struct rig_member *m, unsigned int *sent)
+{
+	for (int i = 0; i < 20; i++, ++*sent)
+		ASSERT_EQ(0, rig_put(m, sent, sizeof(*sent)));
+
+	return put_quietly(m, (*sent)++);
+}
+
 /* Ends streams with a message that has no doorbell. @get must return each message to @reader. */
 static void read_quiet_streams(struct rig_member *s, int (*get)(void *reader, unsigned int *n),
 			       void *reader)
@@ -152,7 +161,7 @@ static void read_quiet_streams(struct rig_member *s, int (*get)(void *reader, un
 	int quiet = 0, i;
 
 	while (quiet < ROUNDS && rig_ms() < end) {
-		for (i = 0; i < STREAM && !put_quietly(s, sent++); i++)
+		for (i = 0; i < STREAM && !put_batch_quietly(s, &sent); i++)
 			;
 		quiet += i < STREAM;
 		while (read < sent) {
@@ -175,6 +184,21 @@ TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
 
 	ASSERT_EQ(0, rig_join(&r, self->name, 0));
 	read_quiet_streams(&self->s, by_waiting, &r);
+}
+
+/* Coalescing would only add latency to the messages of a sender that has time to sleep. */
+TEST_F(streams, a_sender_that_sleeps_between_messages_is_no_stream)
+{
+	unsigned int i, quiet = 0;
+
+	for (i = 0; i < 2 * STREAM; i++) {
+		quiet += put_quietly(&self->s, i);
+		ASSERT_EQ(0, rig_submit(&self->s));
+		quiet += self->s.group->uncollected;
+
+		ASSERT_EQ(-ETIMEDOUT, rig_enter(&self->s, DMRING_ENTER_READ, 0, 1));
+	}
+	EXPECT_EQ(0, quiet);
 }
 
 static int by_library(void *r, unsigned int *n)
@@ -309,6 +333,40 @@ TEST(a_large_message_with_a_fault_is_whole_or_absent)
 	EXPECT_EQ(-EFAULT, rig_send_big(&m, data, LARGE));
 	ASSERT_EQ(0, rig_send(&m, "next", 4));
 	EXPECT_EQ(4, rig_get_wait(&m, got, LARGE, RIG_WAIT_MS));
+}
+
+/* The input is a few times the first space, and its sender leaves before it rings. */
+TEST_F(streams, the_large_input_space_continues_the_first)
+{
+	struct rig_member r = {}, *s = &self->s;
+	int i = 0, got;
+
+	ASSERT_EQ(0, rig_join(&r, self->name, 0));
+	ASSERT_EQ(0, rig_send(s, &i, sizeof(i)));
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, s->kern->in_head == s->in_tail));
+
+	s->in = rig_mmap(s->fd, DMRING_MAP_LARGE_IN, 2 * DMRING_LARGE_IN, PROT_READ | PROT_WRITE);
+	ASSERT_NE(MAP_FAILED, s->in);
+	s->at.in_size = DMRING_LARGE_IN;
+	s->user->uses_large_in = 1;
+
+	for (i = 1; i < 5000; i++)
+		ASSERT_EQ(0, rig_put(s, &i, sizeof(i)));
+	ASSERT_EQ(0, rig_ioctl(s->fd, DMRING_IOC_DETACH, NULL));
+
+	for (i = 0; i < 5000; i++) {
+		ASSERT_EQ(sizeof(got), rig_get_wait(&r, &got, sizeof(got), RIG_WAIT_MS));
+		ASSERT_EQ(i, got);
+	}
+}
+
+TEST_F(streams, a_large_input_space_that_was_never_mapped_cannot_be_used)
+{
+	self->s.user->uses_large_in = 1;
+	self->s.user->in_tail = 2 * self->s.at.in_size;
+	rig_submit(&self->s);
+
+	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->s.kern->reason == DMRING_REASON_BADINPUT));
 }
 
 TEST_HARNESS_MAIN
