@@ -55,7 +55,7 @@ static const void *make(struct crash *c, size_t len)
 {
 	/* Polling for dmring-host's reply would give each child another path. */
 	if (len >= LARGE && dmring_host())
-		dmring_member(c->r)->s.host->spin_skips = 1;
+		dmring_member(c->r)->s.host->spin.skips = 1;
 	traffic_make(c->out, len, CRASH_CHILD, c->base + c->sh->accepted);
 	return c->out;
 }
@@ -327,7 +327,7 @@ void crash_child(void *arg)
 
 	/* Whether a spin succeeds depends on timing. */
 	if (!s->unattached && !err && dmring_member(c->r)->s.host)
-		dmring_member(c->r)->s.host->spin_skips = ~0U;
+		dmring_member(c->r)->s.host->spin.skips = UINT16_MAX;
 	if (!err && s->prepare)
 		err = s->prepare(c);
 	c->sh->error = err;

@@ -247,7 +247,7 @@ TEST(core_a_new_connection_replaces_the_old_one)
 /* Heartbeats are sent every third of the dead timeout. The link fails after the full timeout. */
 TEST(core_heartbeats_and_dead_timeout)
 {
-	u64 beat = 150 * (MS / 3);
+	u64 beat = 150 * (MS / 3), early = beat - beat / 4;
 
 	join();
 	CHECK(dmring_core_deadline(&c) == 0 && dmring_core_beat_due(&c, DMRING_OUT, 0));
@@ -259,8 +259,8 @@ TEST(core_heartbeats_and_dead_timeout)
 	CHECK(dmring_core_deadline(&c) == 100 * MS + beat);
 	CHECK(dmring_core_deadline_full(&c, true, false) == 100 * MS + beat);
 	CHECK(dmring_core_deadline_full(&c, true, true) == 250 * MS);
-	CHECK(!dmring_core_beat_due(&c, DMRING_OUT, 100 * MS + beat - 1));
-	CHECK(dmring_core_beat_due(&c, DMRING_OUT, 100 * MS + beat));
+	CHECK(!dmring_core_beat_due(&c, DMRING_OUT, 100 * MS + early - 1));
+	CHECK(dmring_core_beat_due(&c, DMRING_OUT, 100 * MS + early));
 	CHECK(dmring_core_beat_due(&c, DMRING_IN, 100 * MS + beat));
 	dmring_core_tick(&c, DMRING_IN, 250 * MS - 1, 0, &act);
 	CHECK(!act.what);
