@@ -14,6 +14,7 @@
 #include "attach.h"
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
+#define STOPPED_MS	5000		/* for a stopped daemon, unless overdue_watch() ends that */
 
 static struct dmring_opts opts_for(__u32 flags)
 {
@@ -50,7 +51,9 @@ int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 
 /* The library's own wait would neither print a notice nor see a stop signal. */
 static int connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
 {
-	return dmring_connect(r, name, opts, 0);
+	int ret = dmring_connect(r, name, opts, 0);
+
+	return ret == -ETIMEDOUT ? dmring_connect(r, name, opts, STOPPED_MS) : ret;
 }
 
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,

@@ -6,28 +6,36 @@
 #include "helpers.h"
 
 #define TIMEOUT_MS	200
-#define SLACK_MS	5000	/* for a busy machine */
+#define SLACK_MS	2500	/* for a busy machine */
 #define BACKLOG		10000
 
 static char large[200000];
 static uint64_t longest_delay;
 
-static void expect_timeout(uint64_t began, const char *what, long ret)
+static long expect_in_time(uint64_t began, const char *what, long ret)
 {
 	uint64_t took = rig_ms() - began;
 
-	EXPECT_EQ(-ETIMEDOUT, ret) TH_LOG("%s", what);
-	EXPECT_LE(TIMEOUT_MS, took) TH_LOG("%s", what);
 	EXPECT_GT(TIMEOUT_MS + SLACK_MS, took) TH_LOG("%s", what);
 	if (took > TIMEOUT_MS + longest_delay)
 		longest_delay = took - TIMEOUT_MS;
+	return ret;
 }
 
-#define EXPECT_TIMEOUT(call) ({				\
+static void expect_timeout(uint64_t began, const char *what, long ret)
+{
+	EXPECT_EQ(-ETIMEDOUT, expect_in_time(began, what, ret)) TH_LOG("%s", what);
+	EXPECT_LE(TIMEOUT_MS, rig_ms() - began) TH_LOG("%s", what);
+}
+
+#define TIMED(expect, call) ({				\
 	uint64_t began = rig_ms();			\
 							\
-	expect_timeout(began, #call, (call));		\
+	expect(began, #call, (call));			\
 })
+
+#define EXPECT_TIMEOUT(call)	TIMED(expect_timeout, call)
+#define EXPECT_IN_TIME(call)	TIMED(expect_in_time, call)
 
 FIXTURE(timeouts) {
 	struct dmring *r;
@@ -63,6 +71,24 @@ static int queued_call(struct dmring *r)
 	ASSERT_OK(dmring_next(r, &m, WAIT_MS));
 	EXPECT_EQ(BACKLOG, m->ref);
 	return m->error;
+}
+
+static void expect_calls_and_drain_to_end(struct dmring *r)
+{
+	struct dmring_result *call = dmring_call_begin(r, "s", "", 0, 0, 0, TIMEOUT_MS);
+	int ret;
+
+	ASSERT_OK(EXPECT_IN_TIME(dmring_call_wait(call, -1)));
+	expect_result(call, -ETIMEDOUT, "");
+
+	call = begin(r, "s", "");
+	EXPECT_EQ(-EAGAIN, EXPECT_IN_TIME(dmring_call_wait(call, TIMEOUT_MS)));
+	ASSERT_OK(dmring_drain(r, TIMEOUT_MS));
+	do {
+		ret = EXPECT_IN_TIME(next_within(r, -1));
+	} while (!ret);
+	EXPECT_EQ(-ETIME, ret);
+	dmring_call_end(call);
 }
 
 TEST_F(timeouts, with_the_daemon_stopped)
@@ -131,5 +157,74 @@ TEST_F(timeouts, behind_queued_calls)
 	EXPECT_TIMEOUT(queued_call(r));
 	EXPECT_TIMEOUT(next_within(r, TIMEOUT_MS));
 	EXPECT_TIMEOUT(dmring_call(r, "s", "", 0, NULL, 0, TIMEOUT_MS));
+	EXPECT_IN_TIME(dmring_wait(r, DMRING_WAIT_READ, 1, TIMEOUT_MS));
+	EXPECT_IN_TIME(dmring_send_wait(r, large, sizeof(large), TIMEOUT_MS));
+	EXPECT_IN_TIME(dmring_publish_wait(r, "t", 1, "", 0, TIMEOUT_MS));
+	EXPECT_IN_TIME(dmring_reply_wait(r, 1, "", 0, TIMEOUT_MS));
+	EXPECT_IN_TIME(dmring_flush(r, TIMEOUT_MS));
+	if (variant->connects)
+		expect_calls_and_drain_to_end(r);
 	ASSERT_OK(dmring_detach(r));
+}
+
+TEST_F(timeouts, a_connection_begins_and_ends_with_the_daemon_stopped)
+{
+	struct dmring *r = connection(SERVES("own")), *other;
+
+	EXPECT_EQ(0, dmring_host_stopped(dmring_host()));
+	signal_daemon(SIGSTOP);
+	EXPECT_EQ(1, dmring_host_stopped(dmring_host()));
+
+	EXPECT_EQ(-ETIMEDOUT, EXPECT_IN_TIME(dmring_connect(&other, ring, NULL, 0)));
+	expect_calls_and_drain_to_end(r);
+	ASSERT_OK(EXPECT_IN_TIME(dmring_detach(r)));
+}
+
+TEST_F(timeouts, a_call_ends_while_another_thread_reads)
+{
+	struct dmring *r = connection(SERVES("echo"));
+	struct echo echo = start_echo(r);
+	struct dmring_result *call;
+
+	ASSERT_OK(dmring_call(self->r, "echo", "", 0, NULL, 0, WAIT_MS));
+	signal_daemon(SIGSTOP);
+	EXPECT_TIMEOUT(dmring_call(r, "s", "", 0, NULL, 0, TIMEOUT_MS));
+	call = dmring_call_begin(r, "s", "", 0, 0, 0, TIMEOUT_MS);
+	ASSERT_OK(EXPECT_IN_TIME(dmring_call_wait(call, WAIT_MS)));
+	expect_result(call, -ETIMEDOUT, "");
+
+	signal_daemon(SIGCONT);
+	stop_echo(echo);
+}
+
+TEST_F(timeouts, a_lazy_connection_defers_its_changes)
+{
+	struct dmring *r = connection(.flags = DMRING_LAZY);
+	__u32 deferred, later;
+
+	ASSERT_OK(dmring_subscribe(r, "old", 3, 0));
+	ASSERT_OK(dmring_subscribe(r, "again", 5, 0));
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(EXPECT_IN_TIME(dmring_unsubscribe(r, "old", 3, 0)));
+	EXPECT_EQ(-ENOENT, dmring_unsubscribe(r, "old", 3, 0));
+	ASSERT_OK(dmring_unsubscribe(r, "again", 5, 0));
+	ASSERT_OK(dmring_subscribe(r, "again", 5, 0));
+	EXPECT_TIMEOUT(next_within(r, TIMEOUT_MS));
+	ASSERT_OK(dmring_offer(r, "brief", NULL));
+	ASSERT_OK(dmring_withdraw(r, "brief"));
+	ASSERT_OK(dmring_offer(r, "deferred", &deferred));
+	ASSERT_OK(dmring_status_set(r, 0, 0, "deferred"));
+
+	signal_daemon(SIGCONT);
+	EXPECT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
+	publish(self->r, "old", "unwanted");
+	publish(self->r, "again", "wanted");
+	expect_next(r, DMRING_REC_DATA, "wanted");
+
+	ASSERT_OK(dmring_offer(r, "later", &later));
+	EXPECT_NE(deferred, later);
+	EXPECT_EQ(-ESRCH, dmring_call(self->r, "brief", "", 0, NULL, 0, WAIT_MS));
+	ASSERT_OK(dmring_call_start(self->r, "deferred", "job", 3, 1, 0, WAIT_MS));
+	EXPECT_EQ(deferred, expect_next(r, DMRING_REC_REQUEST, "job")->service);
+	EXPECT_EQ(0, dmring_reconnects(r));
 }

@@ -10,9 +10,45 @@
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
-#define STOP_MS		3000	/* dmring_detach() waits so long for a stopped dmring-host */
+#define STOP_MS		3000	/* dmring_detach() waits so long for a busy dmring-host */
+#define ASK_MS		20	/* between checks whether dmring-host is stopped */
 
 typedef void job_fn(struct connection *c);
+
+/* These two release the lock. */
+static bool is_member_late(struct connection *c, bool is_repeat)
+{
+	struct dmring_host_file *file = c->kernel ? c->kernel->s.host : NULL;
+	bool is_late;
+
+	if (!file)
+		return false;
+
+	pin_member(c);
+	drop_lock(&c->lock);
+	is_late = dmring_host_is_late(file, is_repeat);
+	take_lock(&c->lock);
+	unpin_member(c);
+	return is_late;
+}
+
+static bool is_daemon_stopped(struct connection *c)
+{
+	bool is_stopped;
+
+	if (c->opts.scope != DMRING_KERNEL || c->opts.device)
+		return false;
+
+	drop_lock(&c->lock);
+	is_stopped = dmring_host_stopped(c->host);
+	take_lock(&c->lock);
+	return is_stopped;
+}
+
+bool dmring_conn_is_host_stopped(struct connection *c)
+{
+	return is_member_late(c, false) && is_daemon_stopped(c);
+}
 
 static void withdraw_services(struct connection *c)
 {
@@ -36,10 +72,19 @@ static void withdraw_services(struct connection *c)
 	dmring_conn_wake_all(c);
 }
 
+static bool is_postponed(struct connection *c)
+{
+	return c->member && left_ms(c->background.postponed_until) > 0;
+}
+
 static job_fn *next_job(struct connection *c)
 {
 	if (c->lost_member)
 		return dmring_conn_free_lost_member;
+	if (is_postponed(c))
+		return NULL;
+	if (c->member && c->settings.is_deferring)
+		return dmring_conn_catch_up;
 	if (load_relaxed(&c->drain_until) && c->drain_step == DRAIN_NONE)
 		return withdraw_services;
 	if (c->drain_step == DRAIN_FETCHING && c->background.fetch_until <= now_ns())
@@ -92,11 +137,30 @@ static void watch(struct connection *c)
 	w->is_done = has_work;
 	w->needs = own_needs(c);
 	w->deadline = c->member || c->is_final ? deadline_in(LOOK_MS) : c->background.retry_at;
-	if (c->drain_step == DRAIN_FETCHING)
+	if (is_postponed(c))
+		w->deadline = c->background.postponed_until;
+	else if (c->drain_step == DRAIN_FETCHING)
 		w->deadline = earlier(w->deadline, c->background.fetch_until);
 
 	dmring_conn_wait(c, w);
 	check_member(c);
+}
+
+/* A job that waited for a stopped daemon would hold settings_lock, and run no timers. */
+static void step(struct connection *c)
+{
+	bool has_settings = c->settings.is_deferring || !cds_list_empty(&c->settings.all);
+	__u64 *until = &c->background.postponed_until;
+	job_fn *job = next_job(c);
+
+	if (job && has_settings)
+		*until = is_member_late(c, *until) ? deadline_in(ASK_MS) : 0;
+
+	/* The lock was released, so the job may have changed. */
+	if (!job)
+		watch(c);
+	else if (job == next_job(c))
+		job(c);
 }
 
 static void leave(struct connection *c)
@@ -117,7 +181,7 @@ static void *run(void *arg)
 
 	dmring_pinned_host = c->host;
 	while (!c->background.is_stopping)
-		(next_job(c) ?: watch)(c);
+		step(c);
 	leave(c);
 
 	__atomic_sub_fetch(&dmring_conn_threads, 1, __ATOMIC_RELAXED);
@@ -147,6 +211,20 @@ int dmring_conn_start(struct connection *c)
  * Requests of the program's threads
  */
 
+/* Like dmring_conn_wait(), but a stopped dmring-host ends the wait with -ETIMEDOUT too. */
+static int wait_unless_stopped(struct connection *c, struct waiter *w)
+{
+	__u64 deadline = w->deadline;
+
+	do {
+		w->deadline = earlier(deadline, deadline_in(ASK_MS));
+		if (!dmring_conn_wait(c, w))
+			return 0;
+	} while (left_ms(deadline) && !is_daemon_stopped(c));
+
+	return w->is_done(c, w) ? 0 : -ETIMEDOUT;
+}
+
 struct attempt_waiter {
 	struct waiter waiter;
 	__u64 attempts;
@@ -161,7 +239,7 @@ static bool has_attempted(struct connection *c, const struct waiter *w)
 	return c->is_final || c->background.attempts != since->attempts;
 }
 
-void dmring_conn_await_attempt(struct connection *c, __u64 deadline)
+static int request_attempt(struct connection *c, __u64 deadline, typeof(dmring_conn_wait) *wait)
 {
 	struct attempt_waiter w = {
 		.waiter = { .is_done = has_attempted, .deadline = deadline },
@@ -170,7 +248,20 @@ void dmring_conn_await_attempt(struct connection *c, __u64 deadline)
 
 	c->background.retry_at = 0;
 	dmring_conn_wake(c, &c->background.waiter);
-	dmring_conn_wait(c, &w.waiter);
+	return wait(c, &w.waiter);
+}
+
+void dmring_conn_await_attempt(struct connection *c, __u64 deadline)
+{
+	request_attempt(c, deadline, dmring_conn_wait);
+}
+
+void dmring_conn_try_once(struct connection *c, __u64 deadline)
+{
+	if (c->error == -ETIMEDOUT)
+		return;
+	if (request_attempt(c, deadline, wait_unless_stopped) && !c->member)
+		c->error = -ETIMEDOUT;
 }
 
 int dmring_conn_missing_member(struct connection *c)
@@ -212,9 +303,20 @@ static bool has_stopped(struct connection *c, const struct waiter *w)
 	return c->background.has_stopped;
 }
 
+/* An attempt to attach is not worth a wait, but an accepted record is worth any. */
+static int await_thread(struct connection *c)
+{
+	struct waiter w = { .is_done = has_stopped };
+
+	if (c->kernel && c->kernel->late_send && !load_relaxed(&c->drain_until))
+		return dmring_conn_wait(c, &w);
+
+	w.deadline = deadline_in(c->member ? STOP_MS : FIRST_USE_MS / 4);
+	return c->member ? wait_unless_stopped(c, &w) : dmring_conn_wait(c, &w);
+}
+
 void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 {
-	struct waiter w = { .is_done = has_stopped, .deadline = deadline_in(STOP_MS) };
 	struct background *b = &c->background;
 
 	take_lock(&c->lock);
@@ -224,13 +326,7 @@ void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 	dmring_conn_close_descriptor(c);
 	dmring_conn_wake(c, &b->waiter);
 
-	/* An attempt to attach is not worth a wait, but an accepted record is worth any. */
-	if (!c->member)
-		w.deadline = deadline_in(FIRST_USE_MS / 4);
-	else if (c->kernel && c->kernel->late_send && !load_relaxed(&c->drain_until))
-		w.deadline = 0;
-
-	b->is_orphan = b->is_running && dmring_conn_wait(c, &w);
+	b->is_orphan = b->is_running && await_thread(c);
 	if (b->is_orphan)
 		pthread_detach(b->thread);
 	if (unlock_with(c, b->is_orphan))

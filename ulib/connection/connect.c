@@ -8,7 +8,7 @@
 
 #define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
-#define ONE_TRY_MS	5000	/* how long a single attempt waits for dmring-host's answers */
+#define ONE_TRY_MS	5000	/* how long a single attempt waits for a busy dmring-host */
 
 static struct dmring_ops connection_ops;	/* invariant after make_ops() */
 
@@ -144,7 +144,7 @@ static int await_ring(struct connection *c, int timeout_ms)
 	if (timeout_ms)
 		ret = dmring_conn_wait(c, &w);
 	else
-		dmring_conn_await_attempt(c, deadline_in(ONE_TRY_MS));
+		dmring_conn_try_once(c, deadline_in(ONE_TRY_MS));
 
 	if (c->members || (c->r.flags & DMRING_LAZY && !c->is_final))
 		ret = 0;

@@ -260,6 +260,7 @@ enum setting_kind { SET_TOPIC, SET_PREFIX, SET_SERVICE };
  * struct settings - what each new member gets. A writer needs both locks, a reader either
  * @tree: the subscriptions and services, for tsearch(3)
  * @all: the same, oldest first
+ * @is_deferring: dmring-host was stopped, so changes are only recorded for dmring_conn_catch_up()
  * @subscriptions: how many of them are no services
  * @next_number: above all service numbers that the program has got
  * @number_base: the program's number of a service is the member's plus this, unless it is restored
@@ -268,6 +269,7 @@ enum setting_kind { SET_TOPIC, SET_PREFIX, SET_SERVICE };
 struct settings {
 	void *tree;
 	struct cds_list_head all;
+	bool is_deferring;
 	size_t subscriptions;
 
 	__u32 next_number;
@@ -305,6 +307,7 @@ struct descriptor {
  * @is_orphan: dmring_detach() has returned, so the thread frees the connection with @free
  * @attempts: number of finished attempts to attach or to restore
  * @fetch_until: the end (ns) of DRAIN_FETCHING
+ * @postponed_until: dmring-host is late, so no job asks it about the member before this time (ns)
  * @retry_at: the time of the next attempt (ns)
  * @denied_since: when the attempts began to fail for a cause that needs an administrator, or 0
  */
@@ -319,6 +322,7 @@ struct background {
 
 	__u64 attempts;
 	__u64 fetch_until;
+	__u64 postponed_until;
 	__u64 retry_at;
 	unsigned int backoff_ms;
 	__u64 denied_since;
@@ -558,6 +562,8 @@ bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool 
 int dmring_conn_begin_member(struct connection *c, struct dmring *member);
 /* Give it the subscriptions that it lacks, and maybe the services. */
 int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_services);
+/* Give it the changes that were deferred. */
+int dmring_conn_apply_deferred(struct connection *c, struct dmring *member);
 void dmring_conn_free_settings(struct connection *c);
 /* With either lock: the program's number for the member's @handle of a service */
 __u32 dmring_conn_service_number(const struct connection *c, __u32 handle);
@@ -622,15 +628,20 @@ static inline void submit_unless_batching(struct connection *c)
 		dmring_conn_submit(c);
 }
 
-/* reconnect.c: one attempt to get a member, or to restore that of a dormant connection */
+/* reconnect.c: one attempt to get a member, to restore it, or to apply deferred changes */
 void dmring_conn_attach(struct connection *c);
 void dmring_conn_resume(struct connection *c);
+void dmring_conn_catch_up(struct connection *c);
 void dmring_conn_free_lost_member(struct connection *c);
 
 /* background.c */
 int dmring_conn_start(struct connection *c);
 /* Let the thread try now what it has to do, and wait for that until @deadline (ns; 0 for never). */
 void dmring_conn_await_attempt(struct connection *c, __u64 deadline);
+/* The same, but not while dmring-host is stopped. @error is then -ETIMEDOUT. */
+void dmring_conn_try_once(struct connection *c, __u64 deadline);
+/* Is the member's dmring-host stopped? It releases the lock. */
+bool dmring_conn_is_host_stopped(struct connection *c);
 /* There is no member. Returns -EAGAIN, -ENOTCONN, or 0 if there is one after all. */
 int dmring_conn_missing_member(struct connection *c);
 /* The program reads, so end dormancy. */

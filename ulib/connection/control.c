@@ -12,22 +12,50 @@ static int try_to_attach(struct connection *c)
 	int ret = require_member(lock_connection(&c->r));
 
 	if (ret == -EAGAIN) {
-		dmring_conn_await_attempt(c, 0);
+		if (c->r.flags & DMRING_LAZY)
+			dmring_conn_try_once(c, 0);
+		else
+			dmring_conn_await_attempt(c, 0);
 		ret = require_member(c);
 	}
 	return unlock_with(c, ret == -EAGAIN ? 0 : ret);
+}
+
+/* With DMRING_LAZY, a stopped dmring-host is like a missing one: the change applies later. */
+static bool must_defer(struct connection *c)
+{
+	if (!(c->r.flags & DMRING_LAZY))
+		return false;
+
+	take_lock(&c->lock);
+	return unlock_with(c, !c->settings.is_deferring && dmring_conn_is_host_stopped(c));
+}
+
+static void begin_deferring(struct connection *c)
+{
+	take_lock(&c->lock);
+	c->settings.is_deferring = true;
+	dmring_conn_wake(c, &c->background.waiter);
+	drop_lock(&c->lock);
 }
 
 /* Sets *@member, which may be NULL. Unless this fails, end_change() must follow. */
 static int begin_change(struct connection *c, struct dmring **member)
 {
 	int ret = try_to_attach(c);
+	bool defers;
 
 	if (ret)
 		return ret;
 
+	defers = must_defer(c);
 	pthread_mutex_lock(&c->settings_lock);
+	if (defers)
+		begin_deferring(c);
+
 	*member = pin_member(c);
+	if (c->settings.is_deferring)
+		*member = NULL;
 	return 0;
 }
 

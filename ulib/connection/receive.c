@@ -273,11 +273,11 @@ static int wake(struct dmring *r)
 	return 0;
 }
 
-/* The background thread may be blocked by a stopped daemon, and then runs no timers. */
+/* A stopped daemon cannot wake the background thread, which then misses a new timer. */
 static int until(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
-	__u64 at = c->is_restored ? 0 : dmring_queue_due(&c->queue);
+	__u64 at = dmring_queue_due(&c->queue);
 
 	return unlock_with(c, left_ms(earlier(at, c->drained ? 0 : load_relaxed(&c->drain_until))));
 }

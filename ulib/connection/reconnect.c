@@ -223,3 +223,19 @@ void dmring_conn_resume(struct connection *c)
 		ret = begin_reading(c);
 	conclude(c, ret);
 }
+
+/* If it has added anything, dmring_conn_resume() follows. */
+void dmring_conn_catch_up(struct connection *c)
+{
+	struct dmring *member = c->member;
+	int ret;
+
+	why_clear();
+	drop_lock(&c->lock);
+	pthread_mutex_lock(&c->settings_lock);
+	ret = dmring_conn_apply_deferred(c, member);
+	take_lock(&c->lock);
+
+	c->settings.is_deferring = false;
+	conclude(c, ret);
+}

@@ -18,6 +18,8 @@ struct key {
  * struct setting - a subscription or a service
  * @key: comes first, for the tree; it points to @name
  * @is_applied: the newest member has it
+ * @is_deferred: the program has added it while dmring-host was stopped
+ * @is_ended: the program has removed it. It is no longer in the tree
  * @number: the service's number for the program
  * @name: with a NUL at its end
  */
@@ -25,6 +27,8 @@ struct setting {
 	struct key key;
 	struct cds_list_head node;
 	bool is_applied;
+	bool is_deferred;
+	bool is_ended;
 	__u32 number;
 	char name[];
 };
@@ -66,12 +70,32 @@ static struct setting *create(struct connection *c, const struct key *key)
 	return s;
 }
 
-static void destroy(struct connection *c, struct setting *s)
+static void mark_ended(struct connection *c, struct setting *s)
 {
 	take_lock(&c->lock);
 	tdelete(s, &c->settings.tree, compare);
-	cds_list_del(&s->node);
 	c->settings.subscriptions -= s->key.kind != SET_SERVICE;
+	s->is_ended = true;
+	drop_lock(&c->lock);
+}
+
+/* Reading resumes when a service has its number, or a subscription has its gap. */
+static void mark_deferred(struct connection *c, struct setting *s)
+{
+	take_lock(&c->lock);
+	s->is_deferred = true;
+	c->is_restored = false;
+	c->owes_gap |= s->key.kind != SET_SERVICE;
+	drop_lock(&c->lock);
+}
+
+static void destroy(struct connection *c, struct setting *s)
+{
+	if (!s->is_ended)
+		mark_ended(c, s);
+
+	take_lock(&c->lock);
+	cds_list_del(&s->node);
 	drop_lock(&c->lock);
 
 	free(s);
@@ -162,6 +186,8 @@ int dmring_conn_add_setting(struct connection *c, struct dmring *member, enum se
 		return ret;
 	}
 
+	if (c->settings.is_deferring)
+		mark_deferred(c, s);
 	if (kind == SET_SERVICE) {
 		assign_number(c, s, handle);
 		*number = s->number;
@@ -183,6 +209,11 @@ int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum
 			       const void *name, size_t len)
 {
 	struct setting *s = find(c, &(struct key){ kind, name, len });
+
+	if (s && c->settings.is_deferring) {
+		mark_ended(c, s);
+		return 0;
+	}
 
 	if (s)
 		return remove_setting(c, member, s);
@@ -222,22 +253,12 @@ void dmring_conn_free_settings(struct connection *c)
 }
 
 /*
- * New members
+ * New members, and deferred changes
  */
 
-int dmring_conn_begin_member(struct connection *c, struct dmring *member)
+static int restore_status(const struct settings *all, struct dmring *member)
 {
-	struct settings *all = &c->settings;
-	struct setting *s;
 	int ret = 0;
-
-	cds_list_for_each_entry(s, &all->all, node)
-		s->is_applied = false;
-
-	take_lock(&c->lock);
-	all->number_base = all->next_number;
-	all->restored_count = 0;
-	drop_lock(&c->lock);
 
 	if (all->has_ballot)
 		ret = dmring_ballot(member, all->is_willing, all->weight);
@@ -247,23 +268,63 @@ int dmring_conn_begin_member(struct connection *c, struct dmring *member)
 	return ret;
 }
 
-int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_services)
+static int restore_setting(struct connection *c, struct dmring *member, struct setting *s)
 {
-	struct setting *s;
+	__u32 handle;
+	int ret;
 
-	cds_list_for_each_entry(s, &c->settings.all, node) {
-		bool is_service = s->key.kind == SET_SERVICE;
-		__u32 handle;
-		int ret;
+	if (s->is_applied)
+		return 0;
 
-		if (s->is_applied || (is_service && !with_services))
-			continue;
+	ret = apply(member, s, false, &handle);
+	return ret || s->key.kind != SET_SERVICE ? ret : keep_number(c, handle, s->number);
+}
 
-		ret = apply(member, s, false, &handle);
-		if (!ret && is_service)
-			ret = keep_number(c, handle, s->number);
+int dmring_conn_begin_member(struct connection *c, struct dmring *member)
+{
+	struct settings *all = &c->settings;
+	struct setting *s, *next;
+
+	cds_list_for_each_entry_safe(s, next, &all->all, node) {
+		s->is_applied = false;
+		s->is_deferred = false;
+		if (s->is_ended)
+			destroy(c, s);
+	}
+
+	take_lock(&c->lock);
+	all->is_deferring = false;
+	all->number_base = all->next_number;
+	all->restored_count = 0;
+	drop_lock(&c->lock);
+
+	return restore_status(all, member);
+}
+
+/* Even a service that has ended is offered first, so that no number is given out twice. */
+int dmring_conn_apply_deferred(struct connection *c, struct dmring *member)
+{
+	struct setting *s, *next;
+
+	cds_list_for_each_entry_safe(s, next, &c->settings.all, node) {
+		int ret = s->is_deferred ? restore_setting(c, member, s) : 0;
+
+		if (!ret && s->is_ended)
+			ret = remove_setting(c, member, s);
 		if (ret)
 			return ret;
 	}
-	return 0;
+	return restore_status(&c->settings, member);
+}
+
+int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_services)
+{
+	int ret = c->settings.is_deferring ? dmring_conn_apply_deferred(c, member) : 0;
+	struct setting *s;
+
+	cds_list_for_each_entry(s, &c->settings.all, node) {
+		if (!ret && (with_services || s->key.kind != SET_SERVICE))
+			ret = restore_setting(c, member, s);
+	}
+	return ret;
 }

@@ -187,7 +187,8 @@ static inline int sleep_once(struct connection *c, struct waiter *w, bool is_clo
 					  earlier(next_timer(c), deadline_in(LOOK_MS))));
 	if (c->sleeper || !w->needs.what) {
 		find_sleeper(c);
-		return doze(c, w, w->deadline);
+		/* A stopped daemon does not wake the sleeper, which then misses a new timer. */
+		return doze(c, w, earlier(w->deadline, w->needs.what ? next_timer(c) : 0));
 	}
 
 	if (!is_clogged) {

@@ -18,6 +18,7 @@
 #define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
 #define BRIEF_MS		100	/* a call that must not block waits so long */
 #define LATE_NS			20000000	/* for the daemon to report a timeout */
+#define UNKNOWN_OP		0xffff	/* every daemon answers it, and does nothing else */
 #define DETACH_MS		2000	/* after that, closing the connection ends the membership */
 
 /*
@@ -334,6 +335,21 @@ int dmring_host_send_result(struct dmring_host_file *f)
 	if (!dmring_host_lock(f, &c))
 		pthread_mutex_unlock(&f->lock);
 	return load_relaxed(&f->send_result);
+}
+
+bool dmring_host_is_late(struct dmring_host_file *f, bool is_repeat)
+{
+	struct call c = { .p.op = UNKNOWN_OP, .deadline = deadline_in(BRIEF_MS), .is_brief = true };
+	int err = dmring_host_lock(f, &c);
+
+	if (err)
+		return true;
+
+	/* A late answer counts, or a daemon that is always slow would never pass. */
+	if (!is_repeat)
+		err = dmring_host_call_locked(f, &c);
+	pthread_mutex_unlock(&f->lock);
+	return err == -ETIMEDOUT;
 }
 
 /* A reply holds a limited number of statuses, and fewer than were asked for would mean the end. */
