@@ -34,15 +34,6 @@ struct dmring_opts {
     size_t max_requests;
     ...;
 };
-struct dmring_msg {
-    uint16_t type;
-    uint64_t ref;
-    uint32_t service;
-    uint32_t flags;
-    int error;
-    int left_ms;
-    ...;
-};
 struct dmring_ev {
     uint16_t what;
     uint16_t reason;
@@ -68,6 +59,8 @@ int dmring_detach(struct dmring *r);
 struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
+const char *dmring_host(void);
+int dmring_host_stopped(const char *host);
 const char *dmring_why(void);
 const char *dmring_event_str(int what);
 uint64_t dmring_accepted(struct dmring *r);
@@ -90,15 +83,8 @@ int dmring_reply_wait(struct dmring *r, uint64_t cap, const void *data, size_t l
                       int timeout_ms);
 int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why);
 
-#define RING_NOT_PLAIN ...
-struct received {
-    const struct dmring_msg *m;
-    const char *data;
-    size_t len;
-    const char *topic;
-    bool is_held;
-};
-int ring_receive(struct dmring *r, struct received *to, int timeout_ms);
+void ring_add_functions(void);
+int ring_left_ms(void);
 int64_t ring_epoch(struct dmring *r);
 int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
                   size_t len, int timeout_ms);

@@ -3,48 +3,115 @@
  * The ring helpers of the Python package; part of dmring._lib
  *
  * A call from Python costs more than most functions of the library. With these, a message needs
- * one call.
+ * one call. Reading each field through cffi would cost as much again, so receive() is an ordinary
+ * extension function.
  */
 #ifndef DMRING_PYTHON_RING_H
 #define DMRING_PYTHON_RING_H
 
-#include <errno.h>
-#include <stdbool.h>
+#include <Python.h>
 #include <dmring.h>
 
-#define RING_NOT_PLAIN	(DMRING_TOPIC_MAX + 1)
+/* The Python objects that make a message; invariant after bind() */
+static struct {
+	PyObject *new_tuple;
+	PyObject *plain_type;
+	PyObject *topic_type;
+	PyObject *topic_attribute;
+	PyObject *kinds;	/* a tuple, indexed by DMRING_REC_* */
+} maker;
 
-/**
- * struct received - the last result of ring_receive(); protected by the readers' lock
- * @is_held: Python is copying it. A signal handler that read now would free it
- */
-struct received {
-	const struct dmring_msg *m;
-	const char *data;
-	size_t len;
-	const char *topic;
-	bool is_held;
-};
+static __thread int last_left_ms;
 
-/* Returns -errno, RING_NOT_PLAIN if more of @to->m matters, or else the length of the topic. */
-static int ring_receive(struct dmring *r, struct received *to, int timeout_ms)
+/* dmring_msg.left_ms of this thread's last message */
+static int ring_left_ms(void)
 {
-	size_t topic_len;
-	int ret;
+	return last_left_ms;
+}
 
-	if (to->is_held)
-		return dmring_fail(-EBUSY, "cannot read: a signal handler has interrupted a read");
-	ret = dmring_next(r, &to->m, timeout_ms);
+static PyObject *new_message(PyObject *type, const struct dmring_msg *m, PyObject *data)
+{
+	/* With a topic, these two are private to the library. */
+	unsigned int service = type == maker.topic_type ? 0 : m->service;
+	unsigned int flags = type == maker.topic_type ? 0 : m->flags;
+	PyObject *fields, *message;
+
+	fields = Py_BuildValue("OOKIIiO", PyTuple_GetItem(maker.kinds, m->type), data, m->ref,
+			       service, flags, -m->error, Py_False);
+	if (!fields)
+		return NULL;
+
+	message = PyObject_CallFunctionObjArgs(maker.new_tuple, type, fields, NULL);
+	Py_DECREF(fields);
+	return message;
+}
+
+/* The bytes come first. A tuple can start the garbage collector, whose finalizers may read. */
+static PyObject *copy_message(const struct dmring_msg *m)
+{
+	size_t len;
+	const char *name = dmring_topic(m, &len);
+	PyObject *topic = PyBytes_FromStringAndSize(name, len);
+	PyObject *data = topic ? PyBytes_FromStringAndSize(m->data, m->len) : NULL;
+	PyObject *message = NULL;
+
+	if (data)
+		message = new_message(name ? maker.topic_type : maker.plain_type, m, data);
+	if (message && name && PyObject_SetAttr(message, maker.topic_attribute, topic))
+		Py_CLEAR(message);
+
+	Py_XDECREF(topic);
+	Py_XDECREF(data);
+	return message;
+}
+
+/* receive(address of the handle, timeout_ms) returns a Message, or -errno. */
+static PyObject *ring_receive(PyObject *module, PyObject *args)
+{
+	const struct dmring_msg *m;
+	PyThreadState *thread;
+	unsigned long address;
+	int timeout_ms, ret;
+
+	if (!PyArg_ParseTuple(args, "ki", &address, &timeout_ms))
+		return NULL;
+
+	thread = PyEval_SaveThread();
+	ret = dmring_next((struct dmring *)address, &m, timeout_ms);
+	PyEval_RestoreThread(thread);
 	if (ret)
-		return ret;
+		return PyLong_FromLong(ret);
 
-	to->is_held = true;
-	to->data = to->m->data;
-	to->len = to->m->len;
-	to->topic = dmring_topic(to->m, &topic_len);
-	if (to->topic)
-		return topic_len;
-	return to->m->type == DMRING_REC_DATA && !to->m->flags ? 0 : RING_NOT_PLAIN;
+	last_left_ms = m->left_ms;
+	return copy_message(m);
+}
+
+/* bind() takes the members of maker, and keeps them for ever. */
+static PyObject *ring_bind(PyObject *module, PyObject *args)
+{
+	if (!PyArg_ParseTuple(args, "OOOOO", &maker.new_tuple, &maker.plain_type, &maker.topic_type,
+			      &maker.topic_attribute, &maker.kinds))
+		return NULL;
+
+	Py_INCREF(args);
+	Py_RETURN_NONE;
+}
+
+/* Add those two functions to dmring._lib. cffi calls this without the GIL. */
+static void ring_add_functions(void)
+{
+	static PyMethodDef functions[] = {
+		{ "bind", ring_bind, METH_VARARGS }, { "receive", ring_receive, METH_VARARGS },
+	};
+	PyGILState_STATE gil = PyGILState_Ensure();
+	PyObject *module = PyImport_AddModule("dmring._lib");
+	size_t i;
+
+	/* After a failure, the caller gets Python's pending exception. */
+	for (i = 0; i < Py_ARRAY_LENGTH(functions) && !PyErr_Occurred(); i++)
+		PyModule_AddObject(module, functions[i].ml_name,
+				   PyCFunction_New(functions + i, NULL));
+	PyGILState_Release(gil);
 }
 
 /* A number that changes when the connection is lost, and when it is back */

@@ -133,6 +133,13 @@ def test_timeouts_with_a_stopped_daemon():
                 ring.drain(0.1)
 
 
+def test_a_program_starts_and_ends_with_a_stopped_daemon():
+    with daemon.stopped(), times_out(), dmring.connect("news", services=["s"]) as ring:
+        ring.subscribe("t")
+        ring.wait_connected(0.1)
+    equal(logged("does not answer"), 1)
+
+
 def test_a_signal_loses_no_call_and_ctrl_c_ends_it():
     with connect("s") as server:
         client = program("""

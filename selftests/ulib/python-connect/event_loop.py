@@ -94,6 +94,31 @@ async def test_timeouts_with_a_stopped_daemon():
 
 
 @in_loop
+async def test_a_stopped_daemon_does_not_block_the_loop():
+    async def main(ring):
+        async with ring:
+            ring.subscribe("t")
+            ring.serve("s", echo)
+            ring.withdraw("s")
+            await ring.send("unconfirmed")
+            await read_all(ring)
+
+    early = aio.connect("news")
+    with daemon.stopped():
+        with times_out():
+            await asyncio.wait_for(main(early), 0.2)
+        with times_out():
+            await asyncio.wait_for(main(aio.connect("news")), 0.2)
+        with times_out():
+            late = connect(echo)
+            await late.wait_connected(0.1)
+
+    async with late, connect() as client:
+        await late.wait_connected()
+        equal(await client.call("s", "served"), b"served")
+
+
+@in_loop
 async def test_cancelled_calls_do_not_start():
     with connect(gate := Gate(), max_requests=2), connect() as client:
         calls = gather(*(client.call("s", "cancelled") for _ in range(400)), return_exceptions=True)

@@ -12,7 +12,7 @@ import sys
 import textwrap
 import time
 
-from ktap import ROOT, TIMEOUT, equal, sh, until
+from ktap import ROOT, TIMEOUT, equal, note, sh, until
 
 LATE = 5    # seconds after which a timeout of a fraction of a second has not ended on time
 MIB = 1 << 20
@@ -108,7 +108,9 @@ def times_out():
     with contextlib.suppress(TimeoutError):
         yield
         raise AssertionError("no TimeoutError")
-    assert time.monotonic() - began < LATE
+    took = time.monotonic() - began
+    note(f"timed out after {took:.2f} s")
+    assert took < LATE
 
 
 def in_loop(test):

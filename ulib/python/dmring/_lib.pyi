@@ -2,3 +2,5 @@ from typing import Any
 
 ffi: Any
 lib: Any
+bind: Any
+receive: Any

@@ -73,8 +73,10 @@ class Ring(Member):
         return self
 
     async def __aexit__(self, kind: object, *_: object) -> None:
+        # The exception may come from a timeout, which a hopeless drain would delay.
+        is_hopeless = kind is not None and self._connection.is_daemon_stopped()
         try:
-            await self.drain()
+            await self.drain(0 if is_hopeless else DRAIN_SECONDS)
         except OSError as error:
             if kind is None:
                 raise

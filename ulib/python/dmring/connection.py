@@ -11,6 +11,7 @@ import errno
 import threading
 from typing import Any, Optional
 
+from dmring import _lib
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Kind, Message, TopicMessage, as_buffer, check, deadline,
                          failure, refusal_text, time_limit)
@@ -21,17 +22,21 @@ PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
 DRAINED = -errno.ESHUTDOWN
 DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
 DRAIN_SECONDS = 30
+STOPPED_MS = 5000
 TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
 # The descriptor can miss a waiting sender's turn when another one fails right then.
 RETRY_SECONDS = 0.1
 
 # These save lookups for each message.
-NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
-post, _receive, _unpack = lib.ring_post, lib.ring_receive, ffi.unpack
-_new: Any = tuple.__new__
+NULL, REQUEST, REPLY = ffi.NULL, Kind.REQUEST, Kind.REPLY
+post = lib.ring_post
+
+lib.ring_add_functions()
 _KINDS = {kind.value: kind for kind in Kind}
-_NOT_PLAIN, _BUSY = lib.RING_NOT_PLAIN, -errno.EBUSY
+_lib.bind(tuple.__new__, Message, TopicMessage, "_topic",
+          tuple(map(_KINDS.get, range(max(Kind) + 1))))
+_receive = _lib.receive
 
 
 def reply_of(call: Any) -> bytes:
@@ -55,7 +60,10 @@ class Connection(Resource):
 
         def connect() -> Any:
             handle = ffi.new("struct dmring **")
-            check(lib.dmring_connect(handle, name.encode(), opts, 0))
+            result = lib.dmring_connect(handle, name.encode(), opts, 0)
+            while result == TIMED_OUT:      # Ring() has no timeout, so it outlasts a stopped daemon
+                result = lib.dmring_connect(handle, name.encode(), opts, STOPPED_MS)
+            check(result)
             return handle[0]
 
         self.name = name
@@ -65,12 +73,12 @@ class Connection(Resource):
         self.follows_fork = True
         self._start_in_process()
         super().__init__("ring", connect, lib.dmring_detach, wake=lib.dmring_wake)
+        self._address = int(ffi.cast("uintptr_t", self.pointer))
         self.observe()
 
     def _start_in_process(self) -> None:
         # gevent does not replace this lock. A greenlet never yields while it holds it.
         self.reading: threading.RLock = getattr(_thread, "RLock")()
-        self._received = ffi.new("struct received *")
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
         self._is_lost = False                   # the log says so
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
@@ -106,6 +114,10 @@ class Connection(Resource):
         """Return DMRING_STATE_*. Unless it is attached, this thread's error message says why."""
         return int(lib.dmring_state(self.pointer or NULL))
 
+    def is_daemon_stopped(self) -> bool:
+        """Does dmring-host fail to answer?"""
+        return not self.is_process and bool(lib.dmring_host_stopped(lib.dmring_host()))
+
     def observe(self) -> None:
         """Log a loss or a recovery since the last call. A final loss raises exceptions instead."""
         if lib.ring_epoch(self.pointer or NULL) == self.epoch:
@@ -140,31 +152,15 @@ class Connection(Resource):
 
     def take(self, timeout_ms: int) -> Any:
         """Return the next Message, or a negative int. Only one thread at a time may do so."""
-        ring = self.pointer or NULL     # keeps the message valid if another thread closes the ring
-        got, result = self._received, 0
+        ring = self.pointer     # keeps the handle valid if another thread closes the ring
         try:
-            result = _receive(ring, got, timeout_ms)
-            if result < 0:
-                return result
-
-            data = _unpack(got.data, got.len)
-            if not result:
-                return _new(Message, (DATA, data, 0, 0, 0, 0, False))
-            if result == _NOT_PLAIN:
-                m = got.m
-                return _new(Message,
-                            (_KINDS[m.type], data, m.ref, m.service, m.flags, -m.error, False))
-
-            message = _new(TopicMessage, (DATA, data, 0, 0, 0, 0, False))
-            message._topic = _unpack(got.topic, result)
-            return message
+            return _receive(0 if ring is None else self._address, timeout_ms)
         finally:
-            got.is_held = result == _BUSY
             del ring
 
     def request_deadline(self) -> float:
         """Return the deadline of the request that take() has just returned"""
-        left_ms = self._received.m.left_ms
+        left_ms = lib.ring_left_ms()
         return deadline(None if left_ms < 0 else left_ms / 1000)
 
     def post(self, topic: Any, data: Any, numbers: list[int], timeout_ms: int) -> int:

@@ -13,12 +13,13 @@ from typing import Any
 from dmring._lib import lib
 from dmring.connection import NULL, POLL_SECONDS, RETRY_SECONDS, TIMED_OUT, TURN_SECONDS, Connection
 
+MONKEY = "gevent.monkey"
 READ, WRITE = -1, -2    # what a greenlet waits for, unless that is the cookie of its call
 
 
 def is_active() -> bool:
     """A server may patch after it has loaded the program. The threads of a pool may block."""
-    monkey = sys.modules.get("gevent.monkey")
+    monkey = sys.modules.get(MONKEY)
     return (monkey is not None and monkey.is_module_patched("socket")
             and threading.get_native_id() == os.getpid())
 
@@ -125,7 +126,7 @@ class Waiters:
         self._is_paused = True
         lib.dmring_pause(connection.pointer or NULL, True)
 
-        while (result := connection.take(0)) not in (TIMED_OUT, -errno.EBUSY):
+        while (result := connection.take(0)) != TIMED_OUT:
             if result == -errno.ECANCELED:
                 was_woken = True
             elif isinstance(result, int):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import itertools
+import sys
 import time
 import weakref
 from functools import partial
@@ -23,6 +24,7 @@ __all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic", "connect"]
 # A wait returns to Python this often. It then logs a lost connection, and runs the handler of a
 # signal that came just before the sleep.
 LOOK_SECONDS = 0.5
+LOOK_MS = milliseconds(LOOK_SECONDS)
 
 
 class Ring(Member):
@@ -59,7 +61,10 @@ class Ring(Member):
     def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
                 confirm: bool = False) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
-        connection, topic, data = self._connection, as_buffer(topic), as_buffer(data)
+        connection = self._connection
+        if type(topic) is not bytes or type(data) is not bytes:     # saves two calls
+            topic, data = as_buffer(topic), as_buffer(data)
+
         result = TIMED_OUT if confirm else post(connection.pointer or NULL, topic, len(topic),
                                                 data, len(data), 0)
         if result != connection.epoch:
@@ -84,7 +89,7 @@ class Ring(Member):
 
         if self._has_offered:
             self._servers[green.current_task()] = None
-        if not self._green:
+        if not self._green and green.MONKEY in sys.modules:
             self._detect_gevent()
         return self._read(timeout)
 
@@ -224,10 +229,12 @@ class Ring(Member):
                     return TIMED_OUT
                 timeout_ms = milliseconds(began + timeout_ms / 1000 - time.monotonic())
 
-            if self._green:
-                self._green.resume()
+            if not self._green:
+                return connection.take(timeout_ms)
+
+            self._green.resume()
             result = connection.take(timeout_ms)
-            while self._green and type(result) is Message and result.kind is REPLY:
+            while type(result) is Message and result.kind is REPLY:
                 self._green.wake(result.ref)
                 result = connection.take(0)
             return result
@@ -239,11 +246,13 @@ class Ring(Member):
         if self._green:
             self._green.take_turns()
 
-        result: Message | int = self._take(0)
+        # The usual read needs no deadline, so a single call can wait for its message.
+        result: Message | int = self._take(LOOK_MS if timeout is None and not self._green else 0)
         if not isinstance(result, int):
             return result
 
         if result in PENDING and timeout != 0:
+            self._connection.observe()
             result = self._wait(READ, deadline(timeout), self._take)
         if not isinstance(result, int):
             return result
