@@ -5,7 +5,7 @@
 
 PACKAGES := libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench
-CLEAN := dmring-compare out
+CLEAN := dmring-compare build out
 include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11 -Wno-unused-parameter
@@ -14,9 +14,20 @@ override LDLIBS += -lm
 dmring-bench: $(filter src/%,$(OBJS)) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 
-# Symbols are bound once, and not in each of thousands of processes.
-dmring-compare: $(filter src/% peers/%,$(OBJS)) $(LIBDMRING)
-	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
-		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl
+# Zenoh is optional, because Debian does not have it.
+ZENOH := $(wildcard $(or $(DMRING_CACHE),/var/cache/dmring)/zenoh)
+ZENOH_LIBS := -L$(ZENOH)/lib -Wl,-rpath,$(ZENOH)/lib -lzenohc
+PEERS := $(filter-out $(if $(ZENOH),,peers/zenoh.o),$(filter peers/%,$(OBJS))) build/idl/sample.o
 
+# Symbols are bound once, and not in each of thousands of processes.
+dmring-compare: $(filter src/%,$(OBJS)) $(PEERS) $(LIBDMRING)
+	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
+		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lddsc -lnghttp2 \
+		$(if $(ZENOH),$(ZENOH_LIBS))
+
+build/idl/sample.c: peers/sample.idl
+	mkdir -p $(@D) && cd $(@D) && idlc $(abspath $<)
+
+peers/cyclone.o: build/idl/sample.c
+peers/zenoh.o: override CPPFLAGS += -isystem $(ZENOH)/include
 peers/iceoryx.o: override CPPFLAGS += $(addprefix -isystem ,$(wildcard /usr/include/iceoryx/v*))

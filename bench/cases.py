@@ -7,13 +7,29 @@ from typing import Any, NamedTuple
 PAGE = Path(__file__).resolve().parents[1] / "Documentation/user/benchmarks.rst"
 Run = dict[str, Any]    # one line that dmring-bench has printed
 
+NATIVE_UNITS = {
+    "time": "µs for each message",
+    "rate": "thousands a second",
+    "latency": "median latency / 99th percentile / CPU time for each message, in µs",
+    "cpu": "thousands of messages a second / µs of CPU time for each",
+    "percent": "% of a core",
+    "memory": "MiB",
+}
+UNITS = NATIVE_UNITS | {    # These are measured with the module, in a guest.
+    "instructions": "instructions for each message",
+    "counts": "system calls / context switches for each message",
+    "module-memory": "MiB",
+}
+
 
 class Table(NamedTuple):
     """A cell shows the best of its column's transports that support its row's case."""
-    unit: str   # "instructions", "counts" (system calls and context switches) or "time"
+    unit: str                   # a key of UNITS
     rows: dict[str, str]        # the case of each row
     columns: dict[str, str]     # the comma-separated transports of each column
     ms: int = 200               # the length of a run
+    program: str = "bench/dmring-compare"   # or a script with the same arguments and output
+    delay: str = ""             # of the network in each direction (ms)
 
 
 OURS = {"dmring": "dmring,dmring-call", "batches": "dmring-batch"}
@@ -23,13 +39,61 @@ STREAMS = {"broadcast, 64 bytes": "1:2/64", "broadcast, 8 KiB": "1:2/8K",
 REQUESTS = {"request": "rt/64", "request, 64 in flight": "rt:64/64", "request, 8 KiB": "rt/8K"}
 MAIN = {"1:1": "1:1/64", "1:8": "1:8/64", "round trip": "rt/64",
         "three hosts, broadcast": "hosts3/1:2/64", "three hosts, request": "hosts3/rt/64"}
+BROKERLESS = {"dmring": "dmring", "ZeroMQ": "zeromq", "Zenoh": "zenoh", "Cyclone DDS": "cyclone"}
+NATS = {"NATS": "nats"}
+PATHS = {"1:1": "1:1", "1:4": "1:4", "to two other hosts": "managed3/1:2"}
+SIZES = {"64 bytes": "64", "1 KiB": "1K", "64 KiB": "64K"}
+TOPICS = {"one topic": "64/topics/1", "1,000 topics": "64/topics/1000"}
+MEMBERS = {state: f"memory/{state}" for state in ("attached", "connected", "subscribed")}
 
 
 def on(ring: str, rows: dict[str, str]) -> dict[str, str]:
     return {title: f"{ring}/{case}" for title, case in rows.items()}
 
 
+def combine(first: dict[str, str], second: dict[str, str]) -> dict[str, str]:
+    return {f"{a}, {b}": f"{first[a]}/{second[b]}" for a in first for b in second}
+
+
+def rates(*numbers: int) -> dict[str, str]:
+    return {f"{rate:,} a second": str(rate) for rate in numbers}
+
+
+RATES = rates(100, 1000, 10_000, 100_000)
+PACED_HOSTS = "managed3/1:2/64/topics/1/poisson"
+PACED_LOCAL = on("1:1/64/topics/1", {"Poisson": "poisson", "even": "even"})
+
 TABLES = {
+    "topics": Table("rate", combine(PATHS, TOPICS), BROKERLESS | NATS, 100),
+    "paced-hosts": Table("latency", on(PACED_HOSTS, RATES), BROKERLESS | NATS),
+    "paced-local": Table("latency", combine(PACED_LOCAL, RATES), BROKERLESS, 150),
+    "delayed": Table("latency", on(PACED_HOSTS, rates(100, 1000, 10_000)),
+                     {"dmring": "dmring"} | NATS, delay="0.5"),
+    "streams": Table("rate", combine(PATHS, SIZES), BROKERLESS, 100),
+    "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
+                    {"dmring": OURS["dmring"]} | PEERS, 100),
+    "tls": Table("time", on("encrypted3", {
+        "to the other two, 64 bytes": "1:2/64", "to the other two, 64 KiB": "1:2/64K",
+        "to all three, 64 bytes": "1:3/64", "to all three, 64 KiB": "1:3/64K", "request": "rt/64",
+    }), {"dmring": OURS["dmring"], "NATS": PEERS["NATS"]}, 100),
+    "python": Table("cpu", {
+        "1:1, one topic": "1:1/64/topics/1", "1:1, no topic": "1:1/64",
+        "to two other hosts, one topic": "managed3/1:2/64/topics/1",
+    }, {"dmring": "dmring-python", "pyzmq": "pyzmq"}, 150),
+    "idle": Table("percent", {"not encrypted": "managed3/cpu", "TLS": "encrypted3/cpu"},
+                  {name: name for name in ("dmring-host", "ringd", "together")}, 1000,
+                  "bench/idle"),
+    "memory": Table("memory", MEMBERS, {"dmring-host": "dmring"}, program="bench/idle"),
+    "commits": Table("rate", {"1 client": "safe3/commit:1/64", "32 clients": "safe3/commit:32/64"},
+                     {"dmring": "table", "etcd": "etcd"}, 300),
+    "redis": Table("rate", {
+        "1 x 1": "1x1", "1 x 64": "1x64", "1 x 1,024": "1x1024", "50 x 16": "50x16",
+    }, {"Redis": "redis", "gateway": "gateway", "``redis-early-reply``": "early-reply"}, 250,
+        "bench/redis"),
+
+    "module-topics": Table("instructions",
+                           combine({"1:1": "1:1", "to two other hosts": "hosts3/1:2"}, TOPICS),
+                           {"dmring": "dmring", "ZeroMQ": "zeromq"}, 100),
     "local": Table("instructions", {
         "1:1, 64 bytes": "1:1/64", "1:8, 64 bytes": "1:8/64", "8:1, 64 bytes": "8:1/64",
         "1:1, 8 KiB": "1:1/8K", "1:1, 1 MiB": "1:1/1M", "round trip": "rt/64",
@@ -53,13 +117,10 @@ TABLES = {
         "1:1, and 4,094 idle members": "1:1/64/idle/4094",
         "1:64": "1:64/64", "1:1,023": "1:1023/64",
     }, {"batches": "dmring-batch"}, 60),
-    "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
-                    {"dmring": OURS["dmring"]} | PEERS),
-    "tls": Table("time", on("encrypted3", {
-        "to the other two, 64 bytes": "1:2/64", "to the other two, 64 KiB": "1:2/64K",
-        "to all three, 64 bytes": "1:3/64", "to all three, 64 KiB": "1:3/64K", "request": "rt/64",
-    }), {"dmring": OURS["dmring"], "NATS": PEERS["NATS"]}),
+    "module-memory": Table("module-memory", MEMBERS, {"module": "dmring"}, program="bench/idle"),
 }
+GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_UNITS],
+          "all-module": [name for name in TABLES if TABLES[name].unit not in NATIVE_UNITS]}
 # These need no server on the real hosts.
 REAL = Table("time", on("hosts3", STREAMS | REQUESTS),
              OURS | {"bare TCP": "tcp", "ZeroMQ": PEERS["ZeroMQ"]}, 500)

@@ -216,11 +216,11 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	bench/compare $(if $(HOSTS),-H $(HOSTS) real,local single connections hosts encrypted counts members native tls)
+	bench/compare $(if $(HOSTS),-H $(HOSTS) real,all-native all-module)
 
 bench-redis:
 	$(call prepare,bench)
-	bench/redis
+	bench/compare redis
 
 bench-tables:
 	$(call prepare,vm)

@@ -13,7 +13,7 @@
 
 #define PORT		4222	/* the next one has TLS */
 #define BUFFER_BYTES	(256 << 10)
-#define UNBUFFERED_RATE_MAX 10000	/* above it, a write for each message overloads the sender */
+#define UNBUFFERED_RATE_MAX 10000	/* above it, a write per message overloads the sender */
 
 static natsConnection *connection;
 static natsSubscription *sub;

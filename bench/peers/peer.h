@@ -59,4 +59,11 @@ static inline const char *peer_broker(const struct bench_case *c)
 	return bench_address(c, c->receivers);
 }
 
+/*
+ * callback.c: peer_await() is the recv() of a library that calls back from its own threads.
+ * The callback passes each message to peer_deliver(), which waits until the message is wanted.
+ */
+int peer_await(struct bench_end *e, __u64 max, bench_sink sink, void *arg);
+void peer_deliver(const void *data, size_t len);
+
 #endif /* BENCH_PEER_H */

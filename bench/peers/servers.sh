@@ -2,10 +2,11 @@
 # shellcheck shell=bash
 #
 # Sourced by bench/guest. start_NAME sets up an alternative on $hosts hosts; 1 means no namespace.
-# The servers are on the first host, and run until the guest shuts down.
+# Brokers are on the first host. All servers run until the guest shuts down.
 # shellcheck disable=SC2154
 
-servers=${DMRING_CACHE:-/var/cache/dmring}/peers/usr
+cache=${DMRING_CACHE:-/var/cache/dmring}
+servers=$cache/peers/usr
 dir=/run/bench
 address=10.9.1.1
 ((hosts > 1)) || address=127.0.0.1
@@ -59,6 +60,37 @@ start_nats() {
 	wait_for_log nats 'server is ready' && wait_for_log nats-tls 'server is ready'
 }
 
+# Zenoh's segments stay out of the machine's /dev/shm.
+start_zenoh() {
+	mount -t tmpfs shm /dev/shm
+}
+
+# Sets $disk to a directory for durable files. /run and /tmp are in memory.
+make_disk() {
+	[ -z "${disk:-}" ] || return 0
+	disk=$(mktemp -d "${BENCH_DISK:-/var/tmp}/dmring-bench.XXXXXX") || return
+	trap '{ jobs -p | xargs -r kill -KILL; wait; } 2>/dev/null; rm -r "$disk"' EXIT
+}
+
+# A single client is on the first host. Shorter election timeouts make that host the leader.
+start_etcd() {
+	local i cluster clients peers
+	make_disk || return
+	cluster=$(seq "$hosts" | sed 's|.*|&=http://10.9.1.&:2380|' | paste -sd,)
+
+	for i in $(seq "$hosts"); do
+		clients=http://10.9.1.$i:2379 peers=http://10.9.1.$i:2380
+		serve "$i" "etcd-$i" "$cache/etcd/usr/bin/etcd" --name "$i" --data-dir "$disk/etcd-$i" \
+			--initial-cluster "$cluster" --election-timeout $((i == 1 ? 1000 : 5000)) \
+			--initial-election-tick-advance=false \
+			--listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" \
+			--listen-client-urls "$clients" --advertise-client-urls "$clients"
+	done
+	for i in $(seq "$hosts"); do
+		wait_for_log "etcd-$i" 'ready to serve client requests' || return
+	done
+}
+
 tipc_link_is_up() {
 	ip netns exec "bench-$1" tipc link list | grep -q 'eth0: up'
 }
@@ -80,7 +112,7 @@ start_peers() {
 	mkdir -p $dir && ulimit -n 16384 || return
 	# a Unix socket rejects messages larger than its buffer
 	[[ $* != *seqpacket* ]] || sysctl -q net.core.wmem_default=$((2 << 20)) || return
-	for peer in iceoryx redis nats tipc; do
+	for peer in iceoryx redis nats tipc zenoh etcd; do
 		[[ $* != *[=,]$peer* ]] || "start_$peer" || return
 	done
 }

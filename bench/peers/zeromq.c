@@ -98,8 +98,9 @@ static void zeromq_close(struct bench_end *e)
 	zmq_ctx_term(context);
 }
 
-static int publish(const char *topic, const void *data, size_t len)
+static int zeromq_publish(struct bench_end *e, const void *data, size_t len)
 {
+	const char *topic = bench_topic(e->c, data);
 	zmq_msg_t frame;
 
 	if (zmq_msg_init_size(&frame, BENCH_TOPIC_LEN + len))
@@ -111,8 +112,6 @@ static int publish(const char *topic, const void *data, size_t len)
 
 static int zeromq_send(struct bench_end *e, const void *data, size_t len)
 {
-	if (e->c->topics)
-		return publish(bench_topic(e->c, data), data, len);
 	return zmq_send(pub, data, len, 0) < 0 ? fail("send") : 0;
 }
 
@@ -138,6 +137,7 @@ const struct bench_transport bench_zeromq = {
 	.connect = zeromq_connect,
 	.close = zeromq_close,
 	.send = zeromq_send,
+	.publish = zeromq_publish,
 	.recv = zeromq_recv,
 };
 

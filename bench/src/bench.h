@@ -28,6 +28,8 @@
 #define BENCH_ENDS_MAX		4096
 #define BENCH_HOSTS_MAX		32
 #define BENCH_SECOND		1000000000LL	/* ns */
+#define BENCH_KEY_LEN		16
+#define BENCH_DMRING_SERVERS	"@(dmring-host|dmring/*|ringd)"
 #define BENCH_PORT		7300	/* of end 0 */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
@@ -37,10 +39,11 @@ enum bench_shape {
 	BENCH_REQUESTS,		/* with replies, one batch in flight */
 	BENCH_SINGLE,		/* one message at a time to all other hosts, with long pauses */
 	BENCH_PACED,		/* to all receivers at a fixed rate, however fast they are */
+	BENCH_COMMITS,		/* no receivers; a send returns when a store has it on disk */
 };
 
-#define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE) | \
-			 _BITUL(BENCH_PACED))
+#define BENCH_ONE_WAY	(_BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE) | _BITUL(BENCH_PACED))
+#define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | BENCH_ONE_WAY)
 #define BENCH_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
 
 struct bench_transport;
@@ -106,6 +109,7 @@ enum bench_trait {
 	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
 	BENCH_DESTRUCTORS = 32,	/* disconnects from its server in exit(), which is slow */
 	BENCH_TOPICS = 64,
+	BENCH_ONE_TOPIC = 128,
 };
 
 /**
@@ -115,13 +119,15 @@ enum bench_trait {
  * @traits: flags from enum bench_trait
  * @most: largest message, 0 for no limit (bytes)
  * @servers: the process names of its daemons or brokers, as a pattern for FNM_EXTMATCH; may be NULL
+ * @exec: executes another program as the end, in place of all functions below; may be NULL
  * @prepare: called before the processes are created; may be NULL
  * @cleanup: called after the processes have exited; may be NULL
  * @open: called in each process; all are open before the first message. May be NULL
  * @connect: called in each process, once all are open; may be NULL
- * @close: called in each process
+ * @close: called in each process; may be NULL
  * @send: send one message, waiting for space. In a stream, receivers need not see it before
  *        @flush. In a round trip and after requests, @recv is called next
+ * @publish: replaces @send in a case with topics; may be NULL
  * @flush: end a batch; NULL if @send needs no flush
  * @recv: wait for a message, then pass up to @max available messages to the sink. Also flushes
  *        what this end has sent
@@ -134,12 +140,14 @@ struct bench_transport {
 	unsigned int traits;
 	size_t most;
 	const char *servers;
+	void (*exec)(const struct bench_end *e);
 	int (*prepare)(const struct bench_case *c, void **shared);
 	void (*cleanup)(const struct bench_case *c, void *shared);
 	int (*open)(struct bench_end *e);
 	int (*connect)(struct bench_end *e);
 	void (*close)(struct bench_end *e);
 	int (*send)(struct bench_end *e, const void *data, size_t len);
+	int (*publish)(struct bench_end *e, const void *data, size_t len);
 	int (*flush)(struct bench_end *e);
 	int (*recv)(struct bench_end *e, __u64 max, bench_sink sink, void *arg);
 };
@@ -148,15 +156,22 @@ struct bench_transport {
 #define BENCH_PEER	__attribute((weak))
 
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
+	bench_dmring_python, bench_pyzmq, bench_table,
 	bench_dmring_call, bench_dmring_attach, bench_dmring_connect, bench_seqpacket, bench_tcp;
-extern const struct bench_transport BENCH_PEER bench_iceoryx, bench_nats,
-	bench_nats_call, bench_redis, bench_tipc_call, bench_zeromq, bench_zeromq_call;
+extern const struct bench_transport BENCH_PEER bench_cyclone, bench_etcd, bench_iceoryx, bench_nats,
+	bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq, bench_zeromq_call;
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)
 	__printf(2, 3);
 
 __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
+
+/* commits.c: the key that this end writes. It has BENCH_KEY_LEN bytes. */
+const char *bench_key(const struct bench_end *e);
+
+/* tcp.c: connect to @port on the host of end @nr. Returns a socket, or -errno. */
+int bench_tcp_connect(const struct bench_case *c, int nr, int port);
 
 /*
  * ends.c: the processes of a run, and their places. With three hosts:
@@ -197,7 +212,10 @@ typedef int (*bench_role)(struct bench_end *e, void *arg);
 /* Run a process for each end, until all exit or one fails. Returns 0 or -errno. */
 int bench_processes(const struct bench_case *c, bench_role role, void *arg);
 
-/* Start the end on its real host, with ssh. Returns a socket to its stdin and stdout, or -errno. */
+/*
+ * Start the end as another program: with ssh on its real host, or with the transport's exec().
+ * Returns a socket to its stdin and stdout, or -errno.
+ */
 int bench_start_remote(const struct bench_end *e);
 
 /*
@@ -222,8 +240,8 @@ int bench_read_cpu_time(const struct bench_transport *t, __s64 *ns);
  * @messages: total of all senders
  * @begin: time of the first message (CLOCK_MONOTONIC, ns)
  * @ns: from the first message until the last receiver had the last message
- * @counted: by how much each counter has grown in that period. With BENCH_PACED, the busy time is
- *           that of bench_read_cpu_time()
+ * @counted: by how much each counter has grown in that period. With BENCH_PACED or the transport's
+ *           exec(), the busy time is that of bench_read_cpu_time()
  * @delays: the number of samples in @delay (atomic)
  * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver (ns)
  */

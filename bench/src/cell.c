@@ -60,6 +60,11 @@ static bool parse_shape(struct bench_case *c, const char **at)
 		c->receivers = MAX(c->hosts - 1, 1);
 		return true;
 	}
+	if (skip(at, "commit:")) {
+		c->shape = BENCH_COMMITS;
+		c->senders = number(at, BENCH_SENDERS_MAX);
+		return c->senders && c->hosts > 1 && skip(at, "/");
+	}
 	c->shape = BENCH_STREAM;
 	c->senders = number(at, BENCH_SENDERS_MAX);
 	c->receivers = skip(at, ":") ? number(at, BENCH_ENDS_MAX) : 0;
@@ -87,7 +92,7 @@ static bool parse_topics(struct bench_case *c, const char **at)
 	for (i = 0; i < c->topics; i++)
 		snprintf(bench_topics[i], sizeof(*bench_topics), BENCH_PREFIX "%04u",
 			 i % BENCH_TOPICS_MAX);
-	return c->topics && !bench_has_replies(c);
+	return c->topics && _BITUL(c->shape) & BENCH_ONE_WAY;
 }
 
 static bool parse_rate(struct bench_case *c, const char **at)
@@ -154,13 +159,14 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	const struct bench_case *c = &cell->c;
 	const struct bench_transport *t = c->t;
 	bool crowd = cell->bystanders || c->receivers > BENCH_RECEIVERS_MAX;
-	bool needs_one_clock = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED;
+	bool one_machine = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED || t->exec;
+	unsigned int topic_traits = BENCH_TOPICS | (c->topics == 1 ? BENCH_ONE_TOPIC : 0);
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
 	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
 	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
-	       (!c->topics || t->traits & BENCH_TOPICS) &&
-	       (!needs_one_clock || !bench_is_remote(c)) &&
+	       (!c->topics || t->traits & topic_traits) &&
+	       (!one_machine || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The CPU time of a transport: that of all ends, and of its daemons or brokers. Unlike the machine's
+ * The CPU time of a transport: that of its ends, daemons and brokers. Unlike the machine's
  * busy time, it has a resolution of nanoseconds, and excludes the idle servers of other transports.
  * Processes are found by name, because a guest or selftests/native/run shows only its own.
  */

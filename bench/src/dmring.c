@@ -14,7 +14,6 @@
 #include "bench.h"
 #include "topics.h"
 
-#define SERVERS		"@(dmring-host|dmring/*|ringd)"
 #define BATCHED_MAX	8192	/* bytes; the input space must hold several messages */
 
 static int ring_open(struct bench_end *e)
@@ -77,14 +76,17 @@ static int ring_submit(struct bench_end *e)
 
 static int ring_send(struct bench_end *e, const void *data, size_t len)
 {
-	int err;
+	int err = dmring_send_wait(e->priv, data, len, -1);
 
-	if (e->c->topics)
-		err = dmring_publish_wait(e->priv, bench_topic(e->c, data), BENCH_TOPIC_LEN, data,
-					  len, -1);
-	else
-		err = dmring_send_wait(e->priv, data, len, -1);
 	return err ? bench_fail(-err, "send: %s", dmring_why()) : 0;
+}
+
+static int ring_publish(struct bench_end *e, const void *data, size_t len)
+{
+	const char *topic = bench_topic(e->c, data);
+	int err = dmring_publish_wait(e->priv, topic, BENCH_TOPIC_LEN, data, len, -1);
+
+	return err ? bench_fail(-err, "publish: %s", dmring_why()) : 0;
 }
 
 static int check_topic(const struct bench_case *c, const struct dmring_msg *m)
@@ -95,10 +97,13 @@ static int check_topic(const struct bench_case *c, const struct dmring_msg *m)
 	return bench_check_topic(c, m->data, topic, len);
 }
 
-/* Read the available messages in place, then release them. */
-static int drain(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+/*
+ * Read the available messages in place, then release them.
+ * Inline with a constant @has_topics, so that plain messages do not pay for the check.
+ */
+static __always_inline int drain(struct bench_end *e, __u64 max, bench_sink sink, void *arg,
+				 bool has_topics)
 {
-	bool has_topics = e->c->topics;
 	struct dmring *r = e->priv;
 	struct dmring_msg m;
 	int err = 0;
@@ -122,7 +127,8 @@ static int ring_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 	int err = dmring_wait(e->priv, DMRING_WAIT_READ, 1, -1);
 
 	if (!err)
-		err = drain(e, max, sink, arg);
+		err = e->c->topics ? drain(e, max, sink, arg, true) :
+				     drain(e, max, sink, arg, false);
 	return err ? bench_fail(-err, "receive: %s", dmring_why()) : 0;
 }
 
@@ -130,10 +136,11 @@ const struct bench_transport bench_dmring = {
 	.name = "dmring",
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS | BENCH_TOPICS,
-	.servers = SERVERS,
+	.servers = BENCH_DMRING_SERVERS,
 	.open = ring_open,
 	.close = ring_close,
 	.send = ring_send,
+	.publish = ring_publish,
 	.recv = ring_recv,
 };
 
@@ -142,7 +149,7 @@ const struct bench_transport bench_dmring_batch = {
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
 	.most = BATCHED_MAX,
-	.servers = SERVERS,
+	.servers = BENCH_DMRING_SERVERS,
 	.open = ring_open,
 	.close = ring_close,
 	.send = ring_commit,

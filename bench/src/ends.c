@@ -74,15 +74,18 @@ static void exec_ssh(const struct bench_end *e)
 
 int bench_start_remote(const struct bench_end *e)
 {
+	void (*exec)(const struct bench_end *e) = e->c->t->exec ?: exec_ssh;
+	const char *name = e->c->t->exec ? e->c->t->name : "ssh";
 	int pair[2];
 	pid_t pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) ? -1 : fork();
 
 	if (pid < 0)
-		return bench_fail(errno, "cannot start ssh");
+		return bench_fail(errno, "cannot start %s", name);
 	if (!pid) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		if (dup2(pair[1], STDIN_FILENO) >= 0 && dup2(pair[1], STDOUT_FILENO) >= 0)
-			exec_ssh(e);
-		_exit(!!bench_fail(errno, "cannot run ssh"));
+			exec(e);
+		_exit(!!bench_fail(errno, "cannot run %s", name));
 	}
 	close(pair[1]);
 	return pair[0];

@@ -25,9 +25,10 @@
 
 static const struct bench_transport *const transports[] = {
 	&bench_dmring, &bench_dmring_batch, &bench_dmring_call,
-	&bench_dmring_attach, &bench_dmring_connect,
+	&bench_dmring_attach, &bench_dmring_connect, &bench_dmring_python, &bench_table,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
 	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call,
+	&bench_cyclone, &bench_zenoh, &bench_pyzmq, &bench_etcd,
 };
 
 static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;

@@ -24,13 +24,13 @@ static int listener, from = -1, to[BENCH_RECEIVERS_MAX], outputs;
 static __u8 out[2 * WRITE_SIZE], in[DMRING_MSG_MAX + READ_SIZE];
 static size_t out_len, in_len;
 
-static int make_socket(const struct bench_case *c, int nr, struct sockaddr_in *a)
+static int make_socket(const struct bench_case *c, int nr, int port, struct sockaddr_in *a)
 {
 	int on = 1, fd = socket(AF_INET, SOCK_STREAM, 0);
 
 	*a = (struct sockaddr_in){
 		.sin_family = AF_INET,
-		.sin_port = htons(BENCH_PORT + nr),
+		.sin_port = htons(port),
 		.sin_addr.s_addr = inet_addr(bench_address(c, nr)),
 	};
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) ||
@@ -43,19 +43,25 @@ static int relay_open(struct bench_end *e)
 {
 	struct sockaddr_in a;
 
-	listener = make_socket(e->c, e->nr, &a);
+	listener = make_socket(e->c, e->nr, BENCH_PORT + e->nr, &a);
 	if (listener < 0 || bind(listener, &a, sizeof(a)) || listen(listener, 1))
 		return bench_fail(errno, "listen");
 	return 0;
 }
 
-static int connect_to(const struct bench_case *c, int nr)
+int bench_tcp_connect(const struct bench_case *c, int nr, int port)
 {
 	struct sockaddr_in a;
+	int fd = make_socket(c, nr, port, &a);
 
-	from = make_socket(c, nr, &a);
+	return fd < 0 || connect(fd, &a, sizeof(a)) ? bench_fail(errno, "connect") : fd;
+}
+
+static int connect_to(const struct bench_case *c, int nr)
+{
+	from = bench_tcp_connect(c, nr, BENCH_PORT + nr);
 	to[outputs++] = from;
-	return from < 0 || connect(from, &a, sizeof(a)) ? bench_fail(errno, "connect") : 0;
+	return from < 0 ? from : 0;
 }
 
 static int relay_connect(struct bench_end *e)

@@ -8,6 +8,7 @@
  * at its end. Its second word is the send time, or 0.
  *
  * With real hosts, each process here only times the steps of an end that runs on another machine.
+ * The same holds for an end in another language.
  *
  * Locking: two barriers per round. Between rounds, only the first sender writes to struct run.
  */
@@ -19,6 +20,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -56,6 +58,7 @@ struct party {
 	struct run *r;
 	struct bench_end *e;
 	int remote;			/* a socket to the real end, or 0 */
+	int (*send)(struct bench_end *e, const void *data, size_t len);
 	size_t size;
 	bool echoes;
 	__u8 *data;			/* to send, or to compare with */
@@ -130,7 +133,7 @@ static int sink(void *arg, const void *data, size_t len)
 	if (err)
 		return err;
 	if (p->echoes)
-		return p->e->c->t->send(p->e, data, len);
+		return p->send(p->e, data, len);
 	if (word_at(data + WORD))
 		note_delay(p, word_at(data + WORD));
 	return 0;
@@ -162,7 +165,7 @@ static inline int send_next(struct party *p, __u64 since)
 	if (timed)
 		p->untimed = p->stride;
 	stamp(p, p->tag++, timed ? since ?: bench_now() : 0);
-	return p->e->c->t->send(p->e, p->data, p->size);
+	return p->send(p->e, p->data, p->size);
 }
 
 static int send_all(struct party *p, __u64 count)
@@ -332,7 +335,7 @@ static int end_round(struct run *r, const struct bench_case *c)
 	__s64 now[BENCH_COUNTERS] = { };
 	int i, err = bench_read_counters(now);
 
-	if (!err && c->shape == BENCH_PACED)
+	if (!err && (c->shape == BENCH_PACED || c->t->exec))
 		err = bench_read_cpu_time(c->t, &now[BENCH_BUSY_NS]);
 
 	r->timing.messages = r->count * c->senders;
@@ -358,6 +361,12 @@ static int ask_remote(struct party *p, __s64 step)
 
 	if (write(p->remote, &step, sizeof(step)) < 0 || read(p->remote, &done, 1) != 1)
 		return bench_fail(0, "the process on %s failed", bench_address(p->e->c, p->e->nr));
+
+	/* Otherwise its exit would overlap the next run. */
+	if (step == STEP_CLOSE) {
+		close(p->remote);
+		wait(NULL);
+	}
 	return 0;
 }
 
@@ -375,7 +384,8 @@ static int do_step(struct party *p, __s64 step)
 	if (step)
 		return p->e->who == BENCH_SENDER ? send_round(p, step) :
 						   receive(p, step * c->senders);
-	c->t->close(p->e);
+	if (c->t->close)
+		c->t->close(p->e);
 	return 0;
 }
 
@@ -401,6 +411,8 @@ static int party_init(struct party *p, struct bench_end *e, struct run *r)
 	*p = (struct party){ .r = r, .e = e, .size = c->size, .data = malloc(c->size) };
 	if (!p->data)
 		return bench_fail(ENOMEM, "message");
+
+	p->send = c->topics && c->t->publish ? c->t->publish : c->t->send;
 	for (i = 0; i < c->size; i++)
 		p->data[i] = i ^ i >> 8;
 	for (i = 0; i < BENCH_SENDERS_MAX; i++)
@@ -418,7 +430,7 @@ static int take_part(struct bench_end *e, void *run)
 	struct party p;
 	int err = party_init(&p, e, run);
 
-	p.remote = bench_is_remote(e->c) ? bench_start_remote(e) : 0;
+	p.remote = bench_is_remote(e->c) || e->c->t->exec ? bench_start_remote(e) : 0;
 	err = err ?: MIN(p.remote, 0) ?: do_step(&p, STEP_OPEN);
 	if (err)
 		return err;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Topics are "prices.0000", "prices.0001" and so on, and each receiver subscribes to their prefix.
- * A hash of the message's tag selects the topic. So the order is random, and receivers can check it.
+ * A hash of the message's tag selects the topic. The order is random, but receivers know it.
  */
 #ifndef BENCH_TOPICS_H
 #define BENCH_TOPICS_H
