@@ -54,8 +54,8 @@ int dmring_host_call_locked(struct dmring_host_file *f, struct call *c);
 int dmring_host_call(struct dmring_host_file *f, struct call *c);
 
 /*
- * sleep.c: do the wait @e until @deadline (ns; 0 for never) without a request. Returns -EAGAIN if it
- * needs one. It is a cancellation point.
+ * sleep.c: do the wait @e until @deadline (ns; 0 for never) without a request. Returns -EAGAIN if
+ * it needs one. It is a cancellation point.
  */
 int dmring_host_sleep(struct dmring_host_file *f, const struct dmring_ioc_enter *e, __u64 deadline);
 

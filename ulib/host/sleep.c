@@ -52,7 +52,7 @@ static bool is_plain_wait(struct dmring_host_file *f, const struct dmring_ioc_en
 	return !load_relaxed(&f->user->wake_at) && !may_end_stream(f);
 }
 
-/* Open the socket, or discard the last wake-up. Doing that only now keeps it from adding latency. */
+/* Open the socket, or discard the last wake-up. Doing that only now adds no latency. */
 static int prepare_socket(struct dmring_host_file *f, __u64 deadline)
 {
 	struct call open = { .p.op = DMRING_HOST_WAKEUPS, .deadline = deadline };

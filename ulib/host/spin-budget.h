@@ -3,8 +3,9 @@
  * When libdmring and dmring-host spin before they sleep
  *
  * A spin that succeeds saves a sleep and a wake-up. So it earns their cost, and each spin pays for
- * its own time. Streams and back-to-back calls make a profit. Messages at a steady rate do not, even
- * if each arrives during the spin. Each bankruptcy doubles the number of waits without a spin.
+ * its own time. Streams and back-to-back calls make a profit. Messages at a steady rate do not,
+ * even if each arrives during the spin. Whenever the budget is exhausted, the number of waits
+ * without a spin doubles.
  */
 #ifndef DMRING_HOST_SPIN_BUDGET_H
 #define DMRING_HOST_SPIN_BUDGET_H
@@ -20,7 +21,7 @@
  * struct spin_budget - all zeros at first. It is only a hint, so threads may overwrite each other
  * @balance: from -SPIN_NS to SPIN_SAVINGS_NS
  * @skips: so many waits do not spin
- * @backoff: what @skips becomes at the next bankruptcy
+ * @backoff: what @skips becomes when the budget is next exhausted
  */
 struct spin_budget {
 	int balance;
