@@ -97,6 +97,26 @@ static u32 pass_to_tls(struct sock *sk, u32 events)
 	return events;
 }
 
+/*
+ * Remove what read_sock() has consumed. TCP may send an ACK then, so that waits until the input has
+ * been forwarded. With MSG_TRUNC, TCP discards the bytes instead of copying them again.
+ */
+static void discard_consumed(struct sock *sk)
+{
+	static u8 unused[READ_SIZE];
+	int len = sk->consumed;
+
+	sk->consumed = 0;
+	if (len && recv(sk->source.fd, unused, len, MSG_TRUNC) != len)
+		tcp_abort(sk, sk->sk_err ?: EIO);
+}
+
+void release_sock(struct sock *sk)
+{
+	discard_consumed(sk);
+	spin_unlock(&sk->sk_lock.slock);
+}
+
 static void on_event(struct event_source *source, u32 events)
 {
 	struct sock *sk = container_of(source, struct sock, source);
@@ -210,7 +230,7 @@ int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *
 	return note_read(sock->sk, result ?: -sock->sk->sk_err, len);
 }
 
-/* What @actor does not consume stays in the socket. */
+/* What @actor does not consume stays in the socket. The caller has the socket's lock. */
 static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor)
 {
 	u8 data[READ_SIZE];
@@ -218,11 +238,10 @@ static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor
 	int len, used;
 
 	do {
+		discard_consumed(sk);
 		len = syscall_result(recv(sk->source.fd, data, sizeof(data), MSG_PEEK));
 		used = len > 0 ? actor(desc, &skb, 0, len) : 0;
-		/* With MSG_TRUNC, TCP discards the bytes instead of copying them again. */
-		if (used > 0 && recv(sk->source.fd, data, used, MSG_TRUNC) != used)
-			tcp_abort(sk, EIO);
+		sk->consumed = used;
 	} while (used == sizeof(data));
 	if (len < 0 || used == len)
 		note_read(sk, len, sizeof(data));

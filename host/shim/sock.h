@@ -32,6 +32,7 @@ struct sock {
 	struct { spinlock_t slock; } sk_lock;	/* held during callbacks, and by lock_sock() */
 	bool has_input;			/* a read or an accept may return something */
 	bool has_ended;			/* the peer has closed or reset the connection */
+	int consumed;			/* bytes read that release_sock() has to remove */
 	struct tls *tls;		/* NULL unless encrypted; it then replaces @has_input */
 
 	int sk_family, sk_state, sk_err, sk_bound_dev_if, sk_allocation;
@@ -119,7 +120,7 @@ void sock_no_linger(struct sock *sk);
 #define tcp_shorten_ack_delay(sk)	((void)0)
 
 #define lock_sock(sk)			spin_lock(&(sk)->sk_lock.slock)
-#define release_sock(sk)		spin_unlock(&(sk)->sk_lock.slock)
+void release_sock(struct sock *sk);
 #define sock_owned_by_me(sk)		lockdep_assert_held(&(sk)->sk_lock.slock)
 #define sock_owned_by_user(sk)		false
 #define sk_use_own_frag(sk)		((void)0)

@@ -156,14 +156,23 @@ static bool gather_all(struct dmring_neighbours *nb)
 static bool exchange(struct dmring_neighbours *nb, const struct sock *input)
 {
 	struct dmring_ring *ring = nb->ring;
-	bool is_done;
+	bool is_done, is_last_hop;
+	u64 received, sent;
 
 	lockdep_assert_held(&ring->links.loan_lock);
 	if (!spin_trylock(&ring->lock))
 		return false;
+
 	nb->now = ktime_get_ns();
+	received = ring->stats.received;
+	sent = ring->stats.sent;
 	is_done = (!input || (input == nb->in->sock->sk && take_input(nb))) && gather_all(nb);
+	is_last_hop = ring->stats.received != received && ring->stats.sent == sent;
 	dmring_ring_unlock(ring);
+
+	/* Readers come after forwarding, but before a mere ack. */
+	if (is_last_hop)
+		dmring_wake(ring, DMRING_SENDER_WAKES);
 	if (is_done && dmring_conn_sending(nb->out)) {
 		is_done = dmring_conn_send_atomic(nb->out);
 		dmring_core_tx_done(&ring->core, DMRING_OUT, nb->now);
