@@ -242,6 +242,10 @@ void forward_take_reply(struct call *c, const struct dmring_msg *msg)
 		problem = take_part(f, msg);
 	if (problem)
 		forward_fail(f, OUTCOME_REJECTED, problem);
+
+	/* The client need not wait until the ring is read to its end. This may free @f. */
+	if (!msg->error && f->stage == STAGE_DONE)
+		wire_run(f->req->wire);
 }
 
 /* Passing the response body to the client */

@@ -115,21 +115,40 @@ static enum response_state add_end(GString *to, struct request *req, ssize_t how
 	return RESPONSE_SENT;
 }
 
+static ssize_t read_chunk(GString *to, struct request *req, size_t size)
+{
+	static char block[WIRE_BLOCK];
+	ssize_t n = req->ops->read(req, block, size);
+
+	body_add_chunk(to, block, MAX(n, 0));
+	return n;
+}
+
+static ssize_t read_in_place(GString *to, struct request *req, size_t size)
+{
+	size_t had = to->len;
+	ssize_t n;
+
+	g_string_set_size(to, had + size);
+	n = req->ops->read(req, to->str + had, size);
+	g_string_truncate(to, had + MAX(n, 0));
+	return n;
+}
+
 /* Appends one block from the handler. Returns RESPONSE_BLOCKED if more may follow at once. */
 static enum response_state add_block(GString *to, struct request *req)
 {
-	static char block[WIRE_BLOCK];
 	__u64 left = req->content_length < 0 ? G_MAXUINT64 :
 					       req->content_length - req->content_sent;
-	ssize_t n = left ? req->ops->read(req, block, MIN(sizeof(block), left)) : READ_END;
+	size_t size = MIN(WIRE_BLOCK, left);
+	ssize_t n = READ_END;
 
+	if (size)
+		n = req->chunked ? read_chunk(to, req, size) : read_in_place(to, req, size);
 	if (n <= 0)
 		return n ? add_end(to, req, n) : RESPONSE_WAITS;
+
 	req->content_sent += n;
-	if (req->chunked)
-		body_add_chunk(to, block, n);
-	else
-		g_string_append_len(to, block, n);
 	return RESPONSE_BLOCKED;
 }
 

@@ -61,9 +61,20 @@ static void fail_response(struct upstream *u, const char *detail)
  * The response
  */
 
+/*
+ * A body that needs several parts anyway waits in the socket, and each read becomes one part.
+ * Filling the parts to the brim would split each read, and copy its rest twice more.
+ */
+static bool has_bulk_part(const struct upstream *u)
+{
+	bool is_large = u->length > DMRING_DIRECT_MAX || u->framing.total > DMRING_DIRECT_MAX;
+
+	return is_large && u->in_ended && !u->is_events && u->out->len >= WIRE_BLOCK / 2;
+}
+
 bool upstream_is_full(const struct upstream *u)
 {
-	return u->out->len >= DMRING_DIRECT_MAX;
+	return u->out->len >= DMRING_DIRECT_MAX || has_bulk_part(u);
 }
 
 static GString *encode_head(const struct message *m)
@@ -198,7 +209,7 @@ static size_t take_body(struct upstream *u, const char *data, size_t len)
 	else if (used == len && u->wire->eof)
 		take_eof(u);
 	else
-		u->wire->limit = 1;
+		u->wire->limit = has_bulk_part(u) ? 0 : 1;
 	return used;
 }
 
@@ -245,8 +256,8 @@ void upstream_consume(struct upstream *u, size_t len)
 		refill(u);
 	if (u->is_events)
 		string_shrink(&u->out);
-	if (u->wire && u->wire->in && len)
-		wire_wake(u->wire);
+	if (u->wire && len && (u->wire->in || !u->wire->limit) && !has_bulk_part(u))
+		wire_resume(u->wire);
 }
 
 struct wire *upstream_take_wire(struct upstream *u)

@@ -105,7 +105,7 @@ static bool wants_input(const struct wire *w)
 {
 	if (w->sink)
 		return !w->eof && !wire_unsent(w->sink);
-	return !w->eof && (!w->in || w->in->len < w->limit);
+	return !w->eof && (w->in ? w->in->len : 0) < w->limit;
 }
 
 /* Starts or stops reading. ev_io_stop() cancels a pending wire_wake(), which is then repeated. */
@@ -286,6 +286,11 @@ void wire_run(struct wire *w)
 void wire_wake(struct wire *w)
 {
 	invoke_soon(&w->readable);
+}
+
+void wire_resume(struct wire *w)
+{
+	ev_feed_event(EV_DEFAULT, &w->readable, w->in || w->eof ? EV_CUSTOM : EV_READ);
 }
 
 void wire_yield(struct wire *w)

@@ -131,6 +131,9 @@ void wire_run(struct wire *w);
 void wire_wake(struct wire *w);
 void wire_yield(struct wire *w);
 
+/* Like wire_wake(), but first reads once if no input waits. A paused wire then needs no epoll. */
+void wire_resume(struct wire *w);
+
 /* This wire_fn consumes nothing, so all input stays for the next owner. */
 size_t wire_hold(struct wire *w, const char *data, size_t len);
 
