@@ -137,9 +137,10 @@ def survive_late_crashes(kind):
     seconds, count = kind
     name, words = f"late-{seconds}-{count}", f"count {count} {AT} -- node shop.mjs"
     deploy(name, words)
+    equal(client.get(f"/fleet/{name}/"), b"done")
     load, began = Load(client, [("GET", f"/fleet/{name}/work/0.2")] * 2, 0.5), time.monotonic()
     one.run(f"{name} env CRASH={seconds} {words}")
-    until(lambda: "update rolled back" in one.wait(name, None), "a rollback", seconds=400, pause=3)
+    until(lambda: f"{name}: update rolled back" in one.log(), "a rollback", seconds=400)
     note(f"{name} was rolled back after {time.monotonic() - began:.0f} s")
     until(lambda: "still have" not in one.wait(name, 1), "the old release", pause=2)
     failed = failures(name, load.stop())
