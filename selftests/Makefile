@@ -218,6 +218,10 @@ bench:
 	$(call prepare,bench)
 	bench/compare $(if $(HOSTS),-H $(HOSTS) real,all-native all-module)
 
+bench-http:
+	$(call prepare,bench)
+	bench/http
+
 bench-redis:
 	$(call prepare,bench)
 	bench/compare redis
@@ -260,6 +264,7 @@ help:
 	  make soak-functions  20 power cuts with clocks days apart (RUNS=); 1,000 instances on 32 hosts
 	  make soak-tables     20 power cuts of three guests that lose unsynced writes (RUNS=, SEED=)
 	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
+	  make bench-http      ringapp against two hops of nginx, natively
 	  make bench-redis     the Redis gateway against a Redis server, natively
 	  make bench-tables    instructions of table reads and commits, by table size
 	T
@@ -267,4 +272,4 @@ help:
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
-	fuzz coverage bench bench-redis bench-tables clean help
+	fuzz coverage bench bench-http bench-redis bench-tables clean help
