@@ -378,6 +378,8 @@ void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	lockdep_assert_held(&ring->lock);
+	if (limit > m->rpc.call_limit)
+		dmring_services_limit_raised(ring);
 	if (limit != m->rpc.call_limit || (m->rpc.is_full && !READ_ONCE(m->slot.user->is_full))) {
 		m->rpc.call_limit = limit;
 		m->rpc.is_full = false;

@@ -13,6 +13,7 @@
 
 /* One check returns requests of at most this cost from a lane, since they must be sent again. */
 #define RETURN_BYTES	(2U << 20)
+#define SUCCESSOR_NS	(60ULL * NSEC_PER_SEC)
 
 static void fail(struct dmring_ring *ring, struct dmring_stored *s, u32 error)
 {
@@ -142,6 +143,20 @@ static bool fits_unicasts(const struct dmring_ring *ring, u32 len)
 	return (dmring_is_large(len) ? 1 : len) <= dmring_unicast_max(ring);
 }
 
+/* The sender of @s has been told that it was delivered, so it waits for the next server. */
+static void await_successor(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	const struct dmring_exchange *x = &ring->rpc->exchange;
+
+	/* Such requests must not use up the entries for calls. */
+	if (ktime_get_ns() - s->since < SUCCESSOR_NS && x->own < DMRING_EXCHANGE_OWN / 2)
+		return;
+
+	dmring_ring_log(ring, "dropped a one-way request: service \"%s\" has lost its last server",
+			s->name);
+	fail(ring, s, ESRCH);
+}
+
 static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
 {
 	struct dmring_delivery d;
@@ -164,6 +179,8 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 		deliver(ring, s, pick.offer, &d);
 	else if (pick.node && pick.err != EAGAIN)
 		fail(ring, s, EMSGSIZE);
+	else if (pick.err == ESRCH && s->is_left)
+		await_successor(ring, s);
 	else if (pick.err == ESRCH || pick.err == EMSGSIZE)
 		fail(ring, s, pick.err);
 	return false;

@@ -128,6 +128,7 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 	lockdep_assert_held(&ring->lock);
 	dmring_stored_describe(ring, s, &d);
 	key_of(&d, must_stay(ring, s), dmring_stored_is_held(s), &key);
+	key.is_left = s->is_left;
 	s->lane = find_lane(ring, &key) ?: new_lane(ring, &key);
 	if (!s->lane)
 		return false;

@@ -30,6 +30,8 @@ struct dmring_lane_key {
 	bool one_way;
 	bool is_large;
 	bool stays;			/* they cannot go to another host */
+	bool is_left;			/* as in struct dmring_stored */
+	bool reserved[3];		/* keys are compared as bytes */
 	bool is_held;			/* they wait until the sender has read its replies */
 };
 
@@ -69,6 +71,7 @@ struct dmring_stored {
 	bool is_transfer;
 	bool is_ordered;		/* it is in owner->rpc.unsent or ->unpushed */
 	bool is_cancelled;
+	bool is_left;			/* one-way, and its server has left without seeing it */
 	u8 *data[];			/* a short payload, or the pieces of a longer one */
 };
 

@@ -56,6 +56,7 @@ void dmring_services_view(struct dmring_ring *ring);
  * returns the time of the next check (ns).
  */
 void dmring_services_busy(struct dmring_ring *ring);
+void dmring_services_limit_raised(struct dmring_ring *ring);
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
 
 /* Get the next service that must be announced, or NULL. Then build its offer, and mark it sent. */

@@ -19,6 +19,7 @@ static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
 	struct dmring_call *c;
 
 	s->flags &= DMRING_REQUEST_FLAGS;
+	s->is_left = true;
 	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
 				  dmring_call_random());
 	if (!c) {

@@ -515,6 +515,20 @@ void dmring_services_view(struct dmring_ring *ring)
  */
 
 #define LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)
+#define LIMIT_DELAY_NS		(5 * NSEC_PER_MSEC)
+
+/* Calls on other hosts wait for a higher limit. The delay bounds the rate of announcements. */
+void dmring_services_limit_raised(struct dmring_ring *ring)
+{
+	u64 at = ktime_get_ns() + LIMIT_DELAY_NS;
+
+	lockdep_assert_held(&ring->lock);
+	if (ring->rpc->busy_at <= at || !dmring_ring_is_network(ring))
+		return;
+
+	ring->rpc->busy_at = at;
+	dmring_rpc_schedule(ring, at);
+}
 
 void dmring_services_busy(struct dmring_ring *ring)
 {

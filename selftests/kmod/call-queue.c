@@ -436,6 +436,24 @@ TEST_F(queue, unseen_requests_move)
 	EXPECT_EQ(0xe, moved);
 }
 
+TEST_F(queue, unseen_one_way_request_waits_for_the_next_server)
+{
+	for (int node = 1; node <= 2; node++) {
+		struct peer *s = server_on(node, 0), *c = self->released, *next;
+
+		peer_ask(c, 1, 10, DMRING_REQUEST_ONE_WAY);
+		ASSERT_TRUE(rig_within(WAIT_MS, peer_has_output(s)));
+		peer_leave(s);
+		peer_ask(c, 2, 10, 0);
+		expect_end(c, 2, ESRCH);
+
+		next = server_on(2, 0);
+		EXPECT_EQ(0, take(next, 1).cap);
+		peer_offer(next, DMRING_OFFER_END);
+		sync_with(next, 1);
+	}
+}
+
 TEST_F(queue, unseen_requests_move_to_another_host)
 {
 	struct peer *s = server_on(2, 0), *next;
