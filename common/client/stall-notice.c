@@ -4,6 +4,8 @@
  */
 #include <stdio.h>
 
+#include <dmring.h>
+
 #include "common/netlink/format.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
@@ -50,6 +52,11 @@ void stall_notice_check(bool sending)
 	if (!ring || stall_notice_ms(INT_MAX))
 		return;
 	wait.ring = NULL;
+	if (dmring_host_stopped(dmring_host())) {
+		log_info("dmring-host does not answer; is it stopped?");
+		return;
+	}
+
 	if (rings_get_state(NULL, ring, &now))
 		return;
 	if (now.why[0])

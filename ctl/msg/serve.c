@@ -290,6 +290,12 @@ static int limit_wait(struct server *s)
 		return 0;
 	}
 
+	/* The ring delivers the replies, and passes on unread requests, also after this exit. */
+	if (s->is_draining && !s->jobs && !s->is_drained && dmring_host_stopped(dmring_host())) {
+		log_err("cannot finish the drain: dmring-host does not answer; is it stopped?");
+		return -EINTR;
+	}
+
 	s->give_up_at = s->give_up_at ?: stop_deadline(PATIENCE_NS);
 	if (stop_ms_left(s->give_up_at))
 		return 0;

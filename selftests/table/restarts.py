@@ -28,9 +28,9 @@ ctypes.CDLL(str(TOP / "ulib/libdmring.so"))
 
 import dmring  # noqa: E402
 from dmring import aio  # noqa: E402
-from ktap import TIMEOUT, equal, has, raises, run, select, sh, until  # noqa: E402
+from ktap import TIMEOUT, equal, has, note, raises, run, select, sh, until  # noqa: E402
 
-LATE = 15   # seconds after which a timeout of at most one second has certainly been missed
+LATE = 5    # seconds after which a timeout of at most one second has certainly been missed
 
 
 class Host:
@@ -81,6 +81,15 @@ def stopped(child):
         yield
     finally:
         child.send_signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def in_time(what):
+    began = time.monotonic()
+    yield
+    took = time.monotonic() - began
+    note(f"{what}: {took:.2f} s")
+    assert took < LATE, what
 
 
 def recreate():
@@ -157,6 +166,22 @@ def test_late_handle_saves_its_commits(host):
         equal(sh("ringctl table get t old timeout 60").strip(), "1")
     backup = until(lambda: next(Path(host.dir).glob("*/t.superseded-1"), None), "the backup", 30)
     has(sh(f"ringctl table export t file {backup}"), "newest")
+    has(ahead.stdout.readline(), "has lost commits", str(backup))
+
+
+def test_handle_learns_that_its_table_was_created_again(host):
+    with dmring.Table("t", create=True) as table:
+        table.put("old", "1")
+        holder = host.python('print("ready"), input(); import time\n'
+                             'while not t.losses: time.sleep(0.01)\n'
+                             't.sync(), print(t.losses, t.get("old"))')
+    with stopped(holder):
+        host.restart()
+        new = dmring.Table("t", create=True)
+        new.put("new", "1")     # an empty table would give way
+    with new:
+        has(holder.communicate("\n", TIMEOUT)[0], "has lost commits", "t.superseded-1", "1 None")
+        equal(new.losses, 0)
 
 
 def test_evicted_watch_catches_up(host):
@@ -198,18 +223,25 @@ def test_functions_time_out(host):
             "put": lambda: table.put("k", "v"),
             "lease": lambda: table.put("k", "v", lease=True),
             "lock": table.lock("L", timeout=0.3).acquire,
+            "try": table.lock("M", timeout=0).acquire,
+            "long lock": table.lock("N", timeout=0.7).acquire,
+            "ttl": lambda: table.put("k", "v", ttl=9),
+            "delete": lambda: table.delete("k"),
+            "prefix": lambda: table.delete_prefix("k"),
             "large": lambda: table.put("k", bytes(100000)),
             "filling": lambda: table.put("k", bytes(20000)),
             "full": lambda: table.put("k", bytes(20000)),
             "sync": table.sync,
         }
-        table.timeout = 0.3
+        table.timeout, other = 0.3, dmring.Table("t")
         with stopped(host.daemon):
             for name, call in calls.items():
-                future = pool.submit(call)
-                until(future.done, name, LATE)
-                with raises(dmring.TableError):
-                    future.result()
+                with in_time(name):
+                    assert isinstance(pool.submit(call).exception(LATE), dmring.TableError)
+            with in_time("watch"):
+                equal(other.watch_prefix().next(0.3), None)
+            with in_time("close"):
+                other.close()
         table.timeout = TIMEOUT
         table.put("k", "last")
         equal(table["k"], b"last")
@@ -220,15 +252,26 @@ def test_commands_time_out(host):
     sh("ringctl ring add r")
     running = [host.spawn("ringctl recv r timeout 5"),
                host.spawn("ringctl call r service s timeout 3")]
-    until(lambda: '"members":2' in sh("ringctl -j ring show r"), "the members")
+    server = host.spawn("ringctl serve r service other cat")
+    until(lambda: '"members":3' in sh("ringctl -j ring show r"), "the members")
+    until(lambda: "other" in sh("ringctl service show r"), "the service")
+
+    def gives_up(child):
+        has(child.communicate("request\n", TIMEOUT)[0], "dmring-host does not answer")
+        equal(child.returncode, 1)
+
     with stopped(host.daemon):
-        running += [host.spawn("ringctl " + command.format("timeout 0.3")) for command in (
-            "recv r {}", "call r service s {}", "ring wait r {}", "run r wait {}",
-            "table get t k {}", "table put t k v {}", "table show t {}", "table hold t {}",
-            "table lock t L {} -- true", "shutdown rings {}")]
+        with in_time("serve"):
+            server.terminate()
+            gives_up(server)
+        for command in ("recv r {}", "call r service s {}", "ring wait r {}", "run r wait {}",
+                        "table get t k {}", "table put t k v {}", "table del t k {}",
+                        "table show t {}", "table hold t {}", "table lock t L {} -- true",
+                        "host ready {}", "shutdown rings {}"):
+            with in_time(command := command.format("timeout 0.3")):
+                gives_up(host.spawn("ringctl " + command))
         for child in running:
-            has(child.communicate("request\n", LATE)[0], "dmring-host does not answer")
-            equal(child.returncode, 1)
+            gives_up(child)
 
 
 def test_slow_daemon_is_not_stopped(host):

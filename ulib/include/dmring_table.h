@@ -78,7 +78,7 @@ struct dmring_txn;
  * @kept: the stored state of a program that persists the table; otherwise NULL. With @file, it
  *        is loaded in place of that file, which the keeper then overwrites
  * @file: makes the handle a keeper, which stores the table at this path; otherwise NULL
- * @log: receives a keeper's messages, from any thread; may be NULL
+ * @log: receives a keeper's messages and reports of lost commits, from any thread; may be NULL
  * @log_arg: passed to @log
  * @wait_ms: after this time, a keeper that waits for other keepers accepts the loss of their
  *           commits. 0 or less: it waits forever
@@ -337,6 +337,8 @@ int dmring_table_unwatch(struct dmring_table *t, int watch);
  * @keepers: number of hosts that persist the table
  * @confirmed_ns: no other replica had seen @session end at this time, by CLOCK_BOOTTIME; 0 if there
  *                is no such time. It advances with the quorum lease, see dmring_quorum_get()
+ * @losses: how often a table without keepers was replaced by one that lacks commits which this
+ *          handle had. The handle then writes a backup
  */
 struct dmring_table_info {
 	__u64 version;
@@ -347,6 +349,7 @@ struct dmring_table_info {
 	__u32 replicas;
 	__u32 keepers;
 	__s64 confirmed_ns;
+	__u64 losses;
 };
 
 /* @size: sizeof(*info) */

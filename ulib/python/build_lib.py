@@ -102,8 +102,10 @@ struct dmring_table_opts {
     size_t size;
     uint32_t flags;
     uint32_t scope;
+    void (*log)(const char *text, void *arg);
     ...;
 };
+extern "Python" void table_log(const char *text, void *arg);
 struct dmring_entry {
     const char *value;
     size_t len;
@@ -113,6 +115,7 @@ struct dmring_entry {
 };
 struct dmring_table_info {
     uint64_t session;
+    uint64_t losses;
     ...;
 };
 struct dmring_table;

@@ -58,6 +58,8 @@ static int check_function(const struct session *s)
 	return STATUS_OK;
 }
 
+#define ATTACH_MS	5000	/* for dmring-host, unless overdue_watch() ends that */
+
 static int open_table(struct session *s)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
@@ -65,8 +67,9 @@ static int open_table(struct session *s)
 	int err;
 
 	do {
-		err = dmring_table_open(&s->model.table, s->control, &opts, 0);
-	} while (client_ring_is_missing(err) && retry_pause(&retry, dmring_why()));
+		err = dmring_table_open(&s->model.table, s->control, &opts, ATTACH_MS);
+	} while ((client_ring_is_missing(err) || err == -ETIMEDOUT) &&
+		 retry_pause(&retry, dmring_why()));
 	return err;
 }
 

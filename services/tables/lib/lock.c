@@ -68,6 +68,17 @@ static int commit_ms(const struct contender *c)
 	return c->is_try ? TRY_MS : MAX(left_ms(c->deadline), COMMIT_MS);
 }
 
+/* A commit may outlast the timeout, but not to wait for a stopped daemon. */
+static int check_daemon(const struct contender *c)
+{
+	if (!c->deadline || left_ms(c->deadline) >= COMMIT_MS)
+		return 0;
+	if (!dmring_host_stopped(c->table->link.daemon))
+		return 0;
+	return dmring_fail(-ETIMEDOUT,
+			   "cannot take the lock: dmring-host does not answer; is it stopped?");
+}
+
 /* Commits and frees @txn. Returns the token, or -EAGAIN if somebody else was faster. */
 static int64_t take(struct contender *c, struct dmring_txn *txn)
 {
@@ -145,6 +156,8 @@ static int64_t try_lock(struct contender *c)
 	struct dmring_txn *txn;
 	__s64 ret = dmring_table_begin(c->table, &txn) ?: await_turn(c, txn->snap);
 
+	if (!ret)
+		ret = check_daemon(c);
 	if (ret)
 		dmring_table_abort(txn);
 	else

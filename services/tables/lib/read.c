@@ -229,6 +229,7 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 	take(t, t->arena, &snap);
 	found.session = t->live;
 	found.copies = t->copies;
+	found.losses = load_relaxed(&t->losses);
 	if (found.session && t->ring_generation == quorum.generation)
 		found.confirmed_ns = quorum.confirmed_ns;
 	ret = t->error;

@@ -67,6 +67,24 @@ static bool needs_rescue(const struct dmring_table *t, const struct dmt_revision
 	       now->resumed < old->version && dmt_loses_data(t->link.name, old, live, now->resumed);
 }
 
+static void tell_program(struct dmring_table *t, const struct dmt_rescue *r)
+{
+	char backup[sizeof(r->base) + 32] = "not written yet; see \"ringctl health\"";
+	char text[sizeof(backup) + DMT_WHY_SIZE];
+
+	store_relaxed(&t->losses, t->losses + 1);
+	if (!r->table.rev)
+		snprintf(backup, sizeof(backup), DMT_BACKUP_FORMAT, r->base, 1);
+	snprintf(text, sizeof(text),
+		 "table \"%s\" has lost commits: it had no keeper, and was replaced; the backup is %s",
+		 t->link.name, backup);
+
+	pthread_mutex_lock(&t->watch_lock);
+	if (t->log)
+		t->log(text, t->log_arg);
+	pthread_mutex_unlock(&t->watch_lock);
+}
+
 int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live)
 {
 	struct dmt_rescue *r;
@@ -82,6 +100,7 @@ int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live)
 	r->next = t->session.rescues;
 	t->session.rescues = r;
 	dmt_rescue_update(t);
+	tell_program(t, r);
 	return 0;
 }
 

@@ -12,9 +12,10 @@
 			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | DMRING_TABLE_MERGE | \
 			 DMRING_TABLE_NO_RECONNECT | KEEPER_FLAGS)
 
-/* The least times that dmring-host gets to attach or detach a handle */
+/* The least times that a running dmring-host gets to attach or detach a handle */
 #define DAEMON_MS		250
 #define DAEMON_NOWAIT_MS	5000
+#define STOPPED_MS		20	/* the same for a stopped one */
 
 /*
  * A program built with a newer header may pass a larger structure, if the unknown fields are zero.
@@ -52,6 +53,8 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 	}
 	*t->in_opener = true;
 	t->opts.flags = o->flags;
+	t->log = o->log;
+	t->log_arg = o->log_arg;
 	t->keeps = o->file || o->kept;
 	t->session.client.fd = -1;
 	pthread_mutex_init(&t->lock, NULL);
@@ -106,9 +109,16 @@ static int stop_and_destroy(void *table)
  */
 static int close_within(struct dmring_table *t, int ms)
 {
-	bool may_abandon = t->link.daemon && !t->keeps;
-	int ret = dmt_run_until(stop_and_destroy, NULL, t, may_abandon ? deadline_in(ms) : 0);
+	struct dmt_limit limit = {
+		t->keeps ? NULL : t->link.daemon, deadline_in(STOPPED_MS), deadline_in(ms),
+	};
+	int ret;
 
+	pthread_mutex_lock(&t->watch_lock);
+	t->log = NULL;
+	pthread_mutex_unlock(&t->watch_lock);
+
+	ret = dmt_run_until(stop_and_destroy, NULL, t, limit);
 	return MIN(ret, 0);
 }
 
@@ -124,13 +134,15 @@ static int attach(void *table)
 	return dmt_link_open(&t->link);
 }
 
-static __u64 attach_deadline(const struct dmring_table *t, int timeout_ms)
+static struct dmt_limit attach_limit(const struct dmring_table *t, int timeout_ms)
 {
-	if (timeout_ms < 0 || !t->link.daemon)
-		return 0;
-	if (!timeout_ms && t->opts.flags & DMRING_TABLE_NOWAIT)
-		return deadline_in(DAEMON_NOWAIT_MS);
-	return deadline_in(MAX(timeout_ms, DAEMON_MS));
+	bool is_try = !timeout_ms && t->opts.flags & DMRING_TABLE_NOWAIT;
+
+	return (struct dmt_limit){
+		.daemon = timeout_ms < 0 ? NULL : t->link.daemon,
+		.stopped = deadline_in(MAX(timeout_ms, STOPPED_MS)),
+		.busy = deadline_in(is_try ? DAEMON_NOWAIT_MS : MAX(timeout_ms, DAEMON_MS)),
+	};
 }
 
 /* On failure, this frees @t. */
@@ -140,7 +152,7 @@ static int start(struct dmring_table *t, const char *name, const struct dmring_t
 	int ret = dmt_link_init(&t->link, name, o);
 
 	if (!ret)
-		ret = dmt_run_until(attach, release, t, attach_deadline(t, timeout_ms));
+		ret = dmt_run_until(attach, release, t, attach_limit(t, timeout_ms));
 	if (ret == DMT_ABANDONED)
 		return dmring_fail(-ETIMEDOUT,
 				   "cannot open the table: dmring-host does not answer; is it stopped?");

@@ -86,10 +86,12 @@ struct dmt_session {
  *           @watch_lock
  * @in_opener: points to true, or to false after fork(); the fields down to @link are invariant
  * @opts: the caller's options; only the flags are kept
+ * @log: with @log_arg, from those options. Closing clears it, under @watch_lock
  * @keeps: the handle stores the table, and so always has its own replica
  * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
  * @sleeping: 1 plus the index of the arena's futex on which the thread sleeps, or 0; atomic
  * @kicked: the thread must check the handle again before it sleeps; atomic
+ * @losses: see struct dmring_table_info; atomic, and written only by the table's thread
  * @futex: the words on which commits wait; atomic, and written only by the table's thread
  * @lock: protects the fields down to @why
  * @changed: broadcast when one of those fields or the table's version changes
@@ -116,12 +118,15 @@ struct dmring_table {
 	const struct dmt_revision *calling;
 	bool *in_opener;
 	struct dmring_table_opts opts;
+	void (*log)(const char *text, void *arg);
+	void *log_arg;
 	bool keeps;
 	pthread_t thread;
 	struct dmt_link link;
 	__u64 close_by;
 	unsigned int sleeping;
 	bool kicked;
+	__u64 losses;
 	__u32 futex[DMT_COMMIT_FUTEXES];
 
 	pthread_mutex_t lock;

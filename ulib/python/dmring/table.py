@@ -15,7 +15,7 @@ from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.hold import Claim, Turns
 from dmring.lock import Lock
 from dmring.resource import Closing, Resource
-from dmring.base import milliseconds
+from dmring.base import LOG, milliseconds
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
 from dmring.workers import Workers
@@ -28,6 +28,13 @@ PRESENT: int = lib.DMRING_TABLE_PRESENT
 
 def _condition(version: Optional[int]) -> int:
     return int(lib.DMRING_TABLE_ANY) if version is None else version
+
+
+def _log_loss(text: Any, _: Any) -> None:
+    LOG.error("%s", ffi.string(text).decode(errors="replace"))
+
+
+ffi.def_extern("table_log")(_log_loss)
 
 
 class TableBase(Reader):
@@ -47,7 +54,7 @@ class TableBase(Reader):
             "size": ffi.sizeof("struct dmring_table_opts"),
             "flags": (create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK |
                       lib.DMRING_TABLE_MERGE),
-            "scope": lib.DMRING_PROCESS if process else 0})
+            "scope": lib.DMRING_PROCESS if process else 0, "log": lib.table_log})
         self._opened: Optional[Resource] = None
         self._workers = Workers()
         self._turns: weakref.WeakValueDictionary[bytes, Turns] = weakref.WeakValueDictionary()
@@ -58,6 +65,12 @@ class TableBase(Reader):
         """The table's version, which each change increases"""
         with closing(Transaction(self._table)) as txn:
             return txn.version
+
+    @property
+    def losses(self) -> int:
+        """How often the table, for lack of a keeper, has lost commits that this handle had.
+        The logger "dmring" names the backup."""
+        return int(self._info().losses)
 
     def __getitem__(self, key: Text) -> bytes:
         size = 256
@@ -110,6 +123,12 @@ class TableBase(Reader):
 
         return Resource("table", create, lib.dmring_table_close)
 
+    def _info(self) -> Any:
+        """The library fills this in even if the handle has ended."""
+        info = ffi.new("struct dmring_table_info *")
+        lib.dmring_table_stat(self._table.get(), info, ffi.sizeof(info[0]))
+        return info
+
     def _timed(self, call: Callable[[int], int]) -> Job:
         """The time that a job waits for a worker counts towards its timeout."""
         began, timeout = time.monotonic(), self.timeout
@@ -143,11 +162,8 @@ class TableBase(Reader):
     def _catch_up(self) -> Job:
         """A transaction must see all earlier commits, even if it only reads or raises an exception.
         With stale_ok, a stale handle serves its last contents instead."""
-        if self._opts.flags & lib.DMRING_TABLE_STALE_OK:
-            info = ffi.new("struct dmring_table_info *")
-            lib.dmring_table_stat(self._table.get(), info, ffi.sizeof(info[0]))
-            if not info.session:
-                return lambda: 0
+        if self._opts.flags & lib.DMRING_TABLE_STALE_OK and not self._info().session:
+            return lambda: 0
         return self._job(lib.dmring_table_sync)
 
     def _commit(self, txn: Transaction) -> Job:

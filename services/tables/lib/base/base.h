@@ -30,12 +30,19 @@ int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
 
 #define DMT_ABANDONED	1
 
+/* A wait for the dmring-host at @daemon ends at @busy, or from @stopped on if that is stopped. */
+struct dmt_limit {
+	const char *daemon;
+	__u64 stopped;
+	__u64 busy;
+};
+
 /*
- * Calls @fn, and returns its result of 0 or -errno with its error message. If @deadline passes
- * first, the result is DMT_ABANDONED. Another thread then owns @arg: it completes @fn, and calls
- * @undo unless that is NULL. There is no limit if @deadline is 0, or if no thread can be started.
+ * Calls @fn, and returns its result of 0 or -errno with its error message. If @limit ends the wait,
+ * the result is DMT_ABANDONED. Another thread then owns @arg: it completes @fn, and calls @undo
+ * unless that is NULL. There is no limit without a daemon, or if no thread can be started.
  */
-int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, __u64 deadline);
+int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, struct dmt_limit limit);
 
 /*
  * Allocates @size zeroed bytes, which the kernel zeroes again in each child process. A value stored

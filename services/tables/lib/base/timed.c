@@ -2,8 +2,11 @@
 /* A deadline for calls that have none, such as attaching through a dmring-host that is stopped */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base.h"
+
+#define ASK_MS	50	/* between checks whether the daemon is stopped */
 
 /* @lock protects the fields after it. The thread frees the job if it is abandoned. */
 struct job {
@@ -40,8 +43,8 @@ static void *run(void *job)
 	return NULL;
 }
 
-/* Returns true if @j is done, and abandons it otherwise. */
-static bool await(struct job *j, __u64 deadline)
+/* Returns true if @j is done. Otherwise the last wait abandons it. */
+static bool await(struct job *j, __u64 deadline, bool is_last)
 {
 	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
 	bool is_done;
@@ -50,14 +53,26 @@ static bool await(struct job *j, __u64 deadline)
 	while (!j->is_done && !pthread_cond_timedwait(&j->done, &j->lock, &at))
 		;
 	is_done = j->is_done;
-	j->is_abandoned = !is_done;
+	j->is_abandoned = !is_done && is_last;
 	pthread_mutex_unlock(&j->lock);
 	return is_done;
 }
 
-int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, __u64 deadline)
+static bool await_within(struct job *j, struct dmt_limit limit)
 {
-	struct job *j = deadline ? malloc(sizeof(*j)) : NULL;
+	__u64 next = limit.stopped;
+
+	while (!await(j, next, false)) {
+		if (!left_ms(limit.busy) || dmring_host_stopped(limit.daemon))
+			return await(j, next, true);
+		next = deadline_in(ASK_MS);
+	}
+	return true;
+}
+
+int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, struct dmt_limit limit)
+{
+	struct job *j = limit.daemon ? malloc(sizeof(*j)) : NULL;
 	pthread_t thread;
 	int ret;
 
@@ -65,13 +80,14 @@ int dmt_run_until(int (*fn)(void *arg), int (*undo)(void *arg), void *arg, __u64
 		return fn(arg);
 
 	*j = (struct job){ fn, undo, arg, .lock = PTHREAD_MUTEX_INITIALIZER };
+	limit.daemon = strdupa(limit.daemon);	/* @fn may free it */
 	dmt_cond_init(&j->done);
 	if (dmt_start_thread(&thread, run, j)) {
 		free(j);
 		return fn(arg);
 	}
 
-	if (!await(j, deadline)) {
+	if (!await_within(j, limit)) {
 		pthread_detach(thread);
 		return DMT_ABANDONED;
 	}
