@@ -82,14 +82,28 @@ static int ring_doorbell(struct dmring_host_file *f)
 	       dmring_host_ioctl(f, DMRING_IOC_ENTER, &nothing);
 }
 
+static int host_ioctl(struct dmring_host_file *f, unsigned long cmd, const void *arg)
+{
+	return rig_result(cmd == DMRING_IOC_SUBMIT ? ring_doorbell(f) :
+						     dmring_host_ioctl(f, cmd, (void *)arg));
+}
+
+/* The library gives up on a daemon that is late, but a test needs the ring's own answer. */
 int rig_ioctl(int fd, unsigned long cmd, const void *arg)
 {
 	struct dmring_host_file *f = host_file(fd);
+	int ret;
 
 	if (!f)
 		return rig_result(ioctl(fd, cmd, arg));
-	return rig_result(cmd == DMRING_IOC_SUBMIT ? ring_doorbell(f) :
-						     dmring_host_ioctl(f, cmd, (void *)arg));
+
+	ret = host_ioctl(f, cmd, arg);
+	while ((ret == -EAGAIN || ret == -ETIMEDOUT) && f->is_late)
+		ret = rig_sync(fd) ?: host_ioctl(f, cmd, arg);
+
+	if (ret == -EINPROGRESS)
+		ret = rig_sync(fd) ?: dmring_host_send_result(f);
+	return ret;
 }
 
 void *rig_mmap(int fd, uint64_t offset, size_t len, int prot)
