@@ -336,8 +336,8 @@ extern const struct dmring_delegate *dmring_delegation;
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
 int dmring_slot_map_topics(struct dmring_slot *s);
-/* Replace the empty input space of a member of dmring-host with the large one, if possible. */
-void dmring_slot_enlarge_input(struct dmring_slot *s);
+/* Replace the empty input space of a member of dmring-host with the large one. 0 or -errno. */
+int dmring_slot_enlarge_input(struct dmring_slot *s);
 void dmring_slot_close(struct dmring_slot *s, bool forked);
 __u64 dmring_fork_generation(void);
 extern __u64 *dmring_fork_page __attribute((visibility("hidden")));

@@ -258,20 +258,20 @@ int dmring_slot_map_topics(struct dmring_slot *s)
 			wanted_size(s));
 }
 
-/* An older daemon has no such area, and memory may be short. The member is then only slower. */
-void dmring_slot_enlarge_input(struct dmring_slot *s)
+int dmring_slot_enlarge_input(struct dmring_slot *s)
 {
 	void *large = dmring_host_mmap(s->host, DMRING_MAP_LARGE_IN, 2 * DMRING_LARGE_IN,
 				       PROT_READ | PROT_WRITE);
 
 	if (large == MAP_FAILED)
-		return;
+		return -errno;
 
 	unmap(s->in, 2ULL * s->a.in_size);
 	s->in = large;
 	store_relaxed(&s->a.in_size, DMRING_LARGE_IN);
 	/* The next store of in_tail releases this. Pairs with dmring_member_accept_input(). */
 	store_relaxed(&s->user->uses_large_in, 1);
+	return 0;
 }
 
 /*

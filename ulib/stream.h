@@ -103,6 +103,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * @ioctl_end: the kernel holds no record of an ioctl once it has taken so many messages
  * @may_grow: the input space has its default size, and belongs to dmring-host
  * @handoffs: how often a send has waited until dmring-host had taken all input
+ * @handoffs_until: when that count starts again (ns)
  *
  * Receive side:
  * @cur: end of the peeked records
@@ -155,6 +156,7 @@ struct dmring_member {
 	__u64 ioctl_end;
 	bool may_grow;
 	unsigned int handoffs;
+	__u64 handoffs_until;
 
 	alignas(SIDE_ALIGN) struct dmring_cursor cur;
 	struct dmring_cursor rel;

@@ -353,7 +353,7 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 		return -EFAULT;
 	memcpy(m->slot.in + (tail & (size - 1)), &rec, sizeof(rec));
 	tail += ALIGN(sizeof(rec) + len, DMRING_ALIGN);
-	/* This store accepts the message. It pairs with dmring_member_in_tail(). */
+	/* This store accepts the message. It pairs with load_in_tail(). */
 	smp_store_release(&m->slot.user->in_tail, tail);
 	return dmring_pump_submit(m) && !was_accepted(m, tail) ? -ENOTCONN : 0;
 }

@@ -154,6 +154,18 @@ static bool is_large_in(const struct vm_area_struct *vma)
 	       vma->vm_end - vma->vm_start == 2 * DMRING_LARGE_IN;
 }
 
+/* With "slow drop", only a small input space keeps a sender from overrunning fast readers. */
+static int prepare_large_in(struct dmring_member *m)
+{
+	bool drops;
+
+	dmring_ring_lock(m->ring);
+	drops = m->ring->cfg.slow == DMRING_SLOW_DROP;
+	dmring_ring_unlock(m->ring);
+
+	return drops ? -ENXIO : dmring_slot_alloc_large_in(&m->slot);
+}
+
 /*
  * Returns 0, -ENOTCONN if the member is not attached, -ENXIO if there is no such area, -EINVAL if
  * the mapping is not MAP_SHARED or does not cover exactly the area, -EACCES if the area does not
@@ -170,7 +182,7 @@ int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
 
-	err = is_large_in(vma) ? dmring_slot_alloc_large_in(&m->slot) : 0;
+	err = is_large_in(vma) ? prepare_large_in(m) : 0;
 	if (err)
 		return err;
 

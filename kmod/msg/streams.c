@@ -12,7 +12,10 @@
 
 #define STREAM_MIN	16		/* messages that count as a stream */
 
-/* Has the sender slept since its last turn, and not because the ring has held it back? */
+/*
+ * Has the sender slept since its last turn, and not because the ring has held it back? A change of
+ * the sending thread counts too. In dmring-host, the sender is the task that takes the doorbells.
+ */
 static bool has_paused(struct dmring_member *m)
 {
 	unsigned long sleeps = READ_ONCE(m->send.sleeps);

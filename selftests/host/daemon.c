@@ -420,11 +420,21 @@ TEST_F(host, only_a_busy_sender_with_the_default_size_gets_the_large_input_space
 	struct dmring *r = attach(0);
 
 	EXPECT_FALSE(has_large_space(r));
+	EXPECT_TRUE(rig_await(WAIT_MS, has_large_space(r), exchange_blocks(r)));
 	exchange_blocks(r);
-	EXPECT_TRUE(has_large_space(r));
 	ASSERT_EQ(0, dmring_detach(r));
 
 	ASSERT_EQ(0, try_attach(&r, 0, 32 << 10));
+	exchange_blocks(r);
+	EXPECT_FALSE(has_large_space(r));
+}
+
+TEST_F(host, no_input_space_grows_on_a_ring_that_drops)
+{
+	struct dmring *r;
+
+	shell("ctl/ringctl ring set r slow drop");
+	r = attach(0);
 	exchange_blocks(r);
 	EXPECT_FALSE(has_large_space(r));
 }

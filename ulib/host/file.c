@@ -445,9 +445,10 @@ int dmring_host_open(struct dmring_host_file **to)
 
 void dmring_host_close(struct dmring_host_file *f)
 {
-	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->wakeups, f->fd };
+	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->fd };
 	size_t i;
 
+	dmring_host_close_wakeups(f);
 	for (i = 0; i < ARRAY_SIZE(fds); i++)
 		if (fds[i] >= 0)
 			close(fds[i]);

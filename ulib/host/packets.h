@@ -58,5 +58,6 @@ int dmring_host_call(struct dmring_host_file *f, struct call *c);
  * it needs one. It is a cancellation point.
  */
 int dmring_host_sleep(struct dmring_host_file *f, const struct dmring_ioc_enter *e, __u64 deadline);
+void dmring_host_close_wakeups(struct dmring_host_file *f);
 
 #endif /* DMRING_HOST_PACKETS_H */

@@ -15,10 +15,15 @@
  * Threads: the receive side.
  */
 #include <poll.h>
+#include <unistd.h>
 
 #include "packets.h"
 
 #define OPTIONAL_FLAGS	(DMRING_ENTER_SPIN | DMRING_ENTER_UNTIL)
+#define STREAM_BYTES	256	/* the least input that the daemon may take for a stream */
+#define SOCKETS_MAX	16	/* a process with more members needs its descriptors for those */
+
+static unsigned int sockets;	/* the wake-up sockets of this process; a relaxed atomic */
 
 static bool has_news(const struct dmring_host_file *f)
 {
@@ -40,7 +45,7 @@ static bool may_end_stream(struct dmring_host_file *f)
 	__u64 before = f->slept_at;
 
 	f->slept_at = load_relaxed(&f->user->in_tail);
-	return f->slept_at != before && load_relaxed(&f->group->uncollected);
+	return f->slept_at - before >= STREAM_BYTES;
 }
 
 static bool is_plain_wait(struct dmring_host_file *f, const struct dmring_ioc_enter *e)
@@ -52,23 +57,44 @@ static bool is_plain_wait(struct dmring_host_file *f, const struct dmring_ioc_en
 	return !load_relaxed(&f->user->wake_at) && !may_end_stream(f);
 }
 
-/* Open the socket, or discard the last wake-up. Doing that only now adds no latency. */
-static int prepare_socket(struct dmring_host_file *f, __u64 deadline)
+/* If the daemon is too old or descriptors are short, the member does without the socket. */
+static int open_socket(struct dmring_host_file *f, __u64 deadline)
 {
 	struct call open = { .p.op = DMRING_HOST_WAKEUPS, .deadline = deadline };
-	char bytes[16];
 	int err;
 
-	if (f->wakeups >= 0) {
-		recv(f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT);
-		return 0;
-	}
+	if (load_relaxed(&sockets) >= SOCKETS_MAX)
+		return -EAGAIN;
 
 	err = dmring_host_call(f, &open);
-	if (!err)
-		f->wakeups = open.passed;
-	f->lacks_wakeups = err == -EOPNOTSUPP;
-	return f->lacks_wakeups ? -EAGAIN : err;
+	f->lacks_wakeups = err && err != -ETIMEDOUT;
+	if (err)
+		return -EAGAIN;
+
+	f->wakeups = open.passed;
+	__atomic_add_fetch(&sockets, 1, __ATOMIC_RELAXED);
+	return 0;
+}
+
+void dmring_host_close_wakeups(struct dmring_host_file *f)
+{
+	if (f->wakeups < 0)
+		return;
+
+	close(f->wakeups);
+	__atomic_sub_fetch(&sockets, 1, __ATOMIC_RELAXED);
+}
+
+/* The last wake-up is discarded only now, so that this adds no latency. */
+static int prepare_socket(struct dmring_host_file *f, __u64 deadline)
+{
+	char bytes[16];
+
+	if (f->wakeups < 0)
+		return open_socket(f, deadline);
+
+	recv(f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT);
+	return 0;
 }
 
 /* Returns 0 after a wake-up, which may be for a record that is read already. */
