@@ -148,7 +148,9 @@ def test_unusable_configuration_ends_it():
     }
     with socket.create_server(("127.0.0.1", 7001)):
         for conf, message in cases.items():
-            has(Host(1, conf).fails(), message)
+            output = Host(1, conf).fails()
+            has(output, message)
+            assert "fleet.state" not in output, output
         has(Host(1, LOCAL).fails("--gateway fleet listen 127.0.0.1:7001"), "ringapp has failed")
 
     has(Host(1, "ring fleet bogus\n").fails(status=2), "conf:1", "bogus")

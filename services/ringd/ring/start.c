@@ -57,6 +57,9 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 	if (err != -ENOENT)
 		return err;
 
+	/* A new ring has no file. That must not appear as the cause of a later failure. */
+	errbuf[0] = '\0';
+
 	hosts_apply_config(&hosts, conf, node);
 	/* All hosts need the same first view, however the names resolve for them. */
 	for (entry = conf->joins; entry && !conf->peers; entry = entry->next)
