@@ -24,6 +24,7 @@ static struct {
 	bool is_silent;				/* the last probe has timed out */
 	bool is_closed;				/* it could not connect */
 	bool tries_get;				/* the last OPTIONS got no answer */
+	bool answered_well;
 	double started;				/* when the checks of this run began */
 	double passed;				/* when the application last counted as up */
 	double failed;				/* when a probe last failed */
@@ -76,10 +77,7 @@ static bool is_server_error(const struct upstream *u)
 
 static void probe_passed(void)
 {
-	/* ringd-agent then demands as much of the next release; see has_bad_status(). */
-	if (!ringapp_opts.health && health.probe->head && !is_server_error(health.probe))
-		offer_report("healthy", "");
-
+	health.answered_well |= health.probe->head && !is_server_error(health.probe);
 	stop_probe();
 	mark_up(UP_INTERVAL_S);
 }
@@ -191,6 +189,11 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 		probe_passed();
 	else
 		probe_timed_out();
+}
+
+bool health_answered_well(void)
+{
+	return health.answered_well;
 }
 
 bool health_still_answers(bool has_requests)

@@ -84,6 +84,10 @@ static void mark_serving(void)
 	ev_timer_stop(EV_DEFAULT, &manager.hung);
 	manager.serving_since = manager.serving_since ?: now();
 	publish(OFFER_SERVING, NULL);
+
+	/* ringd-agent then demands as much of the next release, with DMRING_TRIAL. */
+	if (!ringapp_opts.health && health_answered_well())
+		offer_report("healthy", "");
 }
 
 /* An application that is down but answers is not killed, and serves if no other one does. */

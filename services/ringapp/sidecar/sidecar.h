@@ -251,6 +251,9 @@ void offer_report(const char *state, const char *detail);
 void health_start(void (*changed)(const char *reason, bool untrusted));
 void health_stop(void);
 
+/* Has a check of this run got a response that was no server error? */
+bool health_answered_well(void);
+
 /*
  * Is an application that is down still better than none? It is if it answers clients, and if it
  * is silent but @has_requests that may just be slow.
