@@ -11,22 +11,25 @@
 #include "streams.h"
 
 #define STREAM_MIN	16		/* messages that count as a stream */
+#define LONG_RUN	256		/* after so many, one sleep does not end a stream */
 
 /*
- * Has the sender slept since its last turn, and not because the ring has held it back? A change of
- * the sending thread counts too. In dmring-host, the sender is the task that takes the doorbells.
+ * Has the sender slept since its last turn, other than for log space or after a long run? A change
+ * of the sending thread counts too. In dmring-host, the sender is the task that takes doorbells.
  */
-static bool has_paused(struct dmring_member *m)
+static bool has_paused(struct dmring_member *m, u64 sent_before)
 {
 	unsigned long sleeps = READ_ONCE(m->send.sleeps);
-	bool was_stalled = m->send.was_stalled;
+	bool was_busy;
 
 	if (sleeps == m->send.sleeps_seen)
 		return false;
 
+	was_busy = m->send.was_stalled || sent_before - m->send.count_at_sleep >= LONG_RUN;
 	m->send.sleeps_seen = sleeps;
+	m->send.count_at_sleep = sent_before;
 	m->send.was_stalled = false;
-	return !was_stalled;
+	return !was_busy;
 }
 
 /*
@@ -38,7 +41,7 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
 		   READ_ONCE(m->slot.user->topic_head);
 
-	if (has_paused(m) || read != m->send.read_seen)
+	if (has_paused(m, sent_before) || read != m->send.read_seen)
 		m->send.stream_start = sent_before;
 	m->send.read_seen = read;
 	return m->attached && m->send.count != sent_before &&

@@ -27,7 +27,8 @@ struct dmring_member_send {
 	u64 read_seen;			/* sum of its read positions when last pumped */
 	unsigned long sleeps;		/* its task's sleeps up to its last doorbell; lockless */
 	unsigned long sleeps_seen;	/* @sleeps when last pumped */
-	bool was_stalled;		/* has waited for log space since @sleeps_seen changed */
+	u64 count_at_sleep;		/* @count when @sleeps_seen last changed */
+	bool was_stalled;		/* has waited for log space since then */
 	u64 stream_start;		/* @count when it last read or paused */
 	u64 poll_seen;			/* in polling mode: its in_tail at the last poll */
 	struct list_head poll_node;	/* in ring->members.polling */
