@@ -50,16 +50,17 @@ static inline int may_send(struct dmring *r, size_t len)
 /* @size includes the terminating NUL */
 static int check_text(const char *what, const char *text, size_t size)
 {
-	const char *p;
+	size_t len = 0;
+
+	while ((unsigned char)text[len] >= ' ' && text[len] != 0x7f)
+		len++;
+	if (!text[len] && len < size)
+		return 0;
 
 	if (strlen(text) >= size)
 		return dmring_fail(-ENAMETOOLONG, "the %s is too long (at most %zu bytes)", what,
 				   size - 1);
-	for (p = text; *p; p++) {
-		if ((unsigned char)*p < ' ' || *p == 0x7f)
-			return dmring_fail(-EINVAL, "the %s contains a control character", what);
-	}
-	return 0;
+	return dmring_fail(-EINVAL, "the %s contains a control character", what);
 }
 
 static int check_service(const char *service)

@@ -300,6 +300,10 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
 	bool is_empty, uncollected = false;
 	int ret;
 
+	/* A backlog of requests or replies needs no new look at the tails. */
+	if (k->cur.out != k->out_tail && k->cur.log >= k->tail && !peek_out(k, found))
+		return 0;
+
 	do {
 		if (k->cur.log >= k->tail) {
 			uncollected = load_acquire(&k->s.group->uncollected);
