@@ -103,7 +103,7 @@ static u32 pass_to_tls(struct sock *sk, u32 events)
  */
 static void discard_consumed(struct sock *sk)
 {
-	static u8 unused[READ_SIZE];
+	u8 unused[READ_SIZE];
 	int len = sk->consumed;
 
 	sk->consumed = 0;
