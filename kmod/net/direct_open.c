@@ -25,6 +25,7 @@ static struct dmring_direct_link *new_link(struct dmring_neighbours *nb)
 		return NULL;
 	link->ring = nb->ring;
 	link->waker.wake = wake_thread;
+	link->waker.is_duplex = true;
 	link->hs.link = link;
 	return link;
 }

@@ -47,8 +47,12 @@ static void ack_promptly(struct dmring_waker *waker, struct sock *sk)
 
 	now = ktime_get_ns();
 	paid_at = READ_ONCE(waker->acks_paid_at);
-	if (paid_at > now + ACK_BURST * ACK_PERIOD_NS)
+	if (paid_at > now + ACK_BURST * ACK_PERIOD_NS) {
+		/* Dense requests and replies carry their own ACKs, so only a pause earns one. */
+		if (waker->is_duplex)
+			WRITE_ONCE(waker->acks_paid_at, now + (ACK_BURST + 1) * ACK_PERIOD_NS);
 		return;
+	}
 
 	WRITE_ONCE(waker->acks_paid_at, max(paid_at, now) + ACK_PERIOD_NS);
 	tcp_ack_now(sk);

@@ -29,6 +29,7 @@ typedef void dmring_reader_fn(struct dmring_waker *waker, struct sock *sk);
  * @read: if set, it replaces @wake for input, and is called with the socket locked
  * @acks_paid_at: ns; the rate limit of prompt ACKs in conn.c. The waker's sockets update it without
  *                a common lock. A lost update allows one ACK more.
+ * @is_duplex: input is usually answered on the same socket; invariant
  *
  * A waker must outlive its sockets.
  */
@@ -36,6 +37,7 @@ struct dmring_waker {
 	void (*wake)(struct dmring_waker *waker);
 	dmring_reader_fn *read;
 	u64 acks_paid_at;
+	bool is_duplex;
 };
 
 /*
