@@ -8,6 +8,8 @@
 #include "task.h"
 
 #define TURN_NS		(250 * NSEC_PER_USEC)
+/* A client whose next packet comes sooner has not slept in between. */
+#define SLEEP_MIN_NS	(20 * NSEC_PER_USEC)
 
 struct user_namespace init_user_ns;
 
@@ -89,21 +91,24 @@ static void cancel_timer(struct task_struct *task)
 int schedule_until(ktime_t deadline)
 {
 	struct task_struct *task = running;
+	bool sleeps = task->__state != TASK_RUNNING;
+	ktime_t began = ktime_get(), now;
 
 	might_sleep();
 	if (task->__state & TASK_INTERRUPTIBLE && task->has_signal)
 		task->__state = TASK_RUNNING;
 	if (task->__state == TASK_RUNNING)
 		enqueue(task);
-	else
-		task->nvcsw++;
 	task->deadline = deadline;
 	if (deadline != KTIME_MAX)
 		rb_add(&task->timer_node, &timers, expires_earlier);
 	context_switch(&scheduler.context, false);
 	order_acquire(task);
 	cancel_timer(task);
-	return deadline != KTIME_MAX && ktime_get() >= deadline ? 0 : -EINTR;
+
+	now = ktime_get();
+	task->nvcsw += sleeps && now - began >= SLEEP_MIN_NS;
+	return now >= deadline ? 0 : -EINTR;
 }
 
 void schedule(void)
