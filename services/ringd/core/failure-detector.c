@@ -15,6 +15,7 @@
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
 #define FAST_PROBE	(250 * MS)	/* the fixed timeouts allow for such a path */
 #define RESTART_TIME	(1000 * MS)	/* of a daemon */
+#define JUST_HEARD	(150 * MS)	/* a longer time slows the reaction to most crashes */
 #define DEAF_TIMEOUTS	3		/* time for other leaders to reach the same verdict */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
@@ -197,7 +198,7 @@ static u64 link_loss_timeout(const struct coordinator *c, u16 i, u32 lost)
 	if (lost == 1)
 		return max(interval + interval / 2, c->cfg.dead / 4);
 	/* Links can also break abruptly while the host is healthy. */
-	if (c->now - c->known[i].heard_at < c->cfg.dead)
+	if (c->now - c->known[i].heard_at < (expects_stalls(c) ? c->cfg.dead : JUST_HEARD))
 		return max(2 * interval, expects_stalls(c) ? c->cfg.dead / 10 : 0);
 	return interval + interval / 4;
 }
