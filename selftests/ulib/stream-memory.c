@@ -78,6 +78,11 @@ int dmring_slot_map_topics(struct dmring_slot *s)
 	return -EOPNOTSUPP;
 }
 
+int dmring_slot_enlarge_input(struct dmring_slot *s)
+{
+	return -ENXIO;
+}
+
 void dmring_slot_close(struct dmring_slot *s, bool forked)
 {
 	munmap(s->user, 2 * 4096);
