@@ -20,7 +20,7 @@
 #define REPORT_NS	(30 * NS_PER_MS)	/* for the command to report its timeout first */
 #define REPEAT_NS	(250 * NS_PER_MS)
 
-static _Atomic __s64 watched_deadline;	/* negative after overdue_cancel() */
+static atomic_llong watched_deadline;	/* negative after overdue_cancel() */
 static atomic_int exit_status;
 static atomic_bool is_asking;
 

@@ -26,9 +26,10 @@ CHECKPATCH_IGNORES = {
     # The shim imitates the kernel's typedefs, macros and barriers.
     "host/shim/":
         "NEW_TYPEDEFS,MEMORY_BARRIER,MACRO_ARG_REUSE,MACRO_ARG_PRECEDENCE,COMPLEX_MACRO,CAMELCASE",
-    # GLib, xxHash and the benchmarks' peers have names in mixed case.
+    # GLib, xxHash, CPython and the benchmarks' peers have names in mixed case.
     "(services/ringapp|services/functions|common/ev|bench/peers)/": "CAMELCASE",
     r"services/tables/lib/(store/tree|keeper/file|keeper/read)\.c": "CAMELCASE",
+    r"ulib/python/ring\.h": "CAMELCASE",
     # Tests use the types and attributes of the C library, which has none of the kernel's macros.
     # checkpatch also misreads the macros of the kselftest harness, and strings in arrays.
     # GLib and libFuzzer have names in mixed case.
