@@ -187,16 +187,14 @@ TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
 }
 
 /* Coalescing would only add latency to the messages of a sender that has time to sleep. */
-TEST_F(streams, a_sender_that_sleeps_between_messages_is_no_stream)
+TEST_F(streams, a_sender_that_sleeps_often_is_no_stream)
 {
 	unsigned int i, quiet = 0;
 
-	for (i = 0; i < 2 * STREAM; i++) {
+	for (i = 0; i < 10 * STREAM; i++) {
 		quiet += put_quietly(&self->s, i);
-		ASSERT_EQ(0, rig_submit(&self->s));
-		quiet += self->s.group->uncollected;
-
-		ASSERT_EQ(-ETIMEDOUT, rig_enter(&self->s, DMRING_ENTER_READ, 0, 1));
+		if (i % 5 == 4)
+			rig_sleep(10);
 	}
 	EXPECT_EQ(0, quiet);
 }

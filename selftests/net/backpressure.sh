@@ -12,7 +12,7 @@ count=40000	# more than the pipe and the log hold
 
 slow_reader() {
 	local line
-	on 2 ringctl recv v count $count | {
+	on 2 ringctl recv v count $count 2>"$tmp/notices" | {
 		while [ ! -e "$tmp/v.go" ] && read -r line; do
 			echo "$line"
 			sleep 0.05
