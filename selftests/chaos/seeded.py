@@ -87,6 +87,7 @@ def replace_seed(random):
 def run(random, end):
     try:
         while now() < end:
+            await_whole()  # with another host outside, losing the seed rightly costs the quorum
             replace_seed(random)
             time.sleep(max(0, min(random.uniform(5, 30), end - now())))
     except AssertionError as timeout:
