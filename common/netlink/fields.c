@@ -77,6 +77,7 @@ static const struct out_field stat_fields[] = {
 	STAT("direct_relayed", DIRECT_RELAYED),
 	STAT("direct_failures", DIRECT_FAILURES),
 	STAT("direct_down", DIRECT_DOWN),
+	STAT("express_copies", EXPRESS_COPIES),
 	{ }
 };
 

@@ -585,6 +585,10 @@ attribute-sets:
         name: direct-down
         type: u64
         doc: Hosts whose requests go round the ring now, because their direct link has failed.
+      -
+        name: express-copies
+        type: u64
+        doc: Records that arrived first as an express copy, on a link of the sequencer.
   -
     name: peer
     name-prefix: dmring-a-peer-

@@ -349,6 +349,7 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_DIRECT_RELAYED,	/* those that were also sent round the ring */
 	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
 	DMRING_A_STAT_DIRECT_DOWN,	/* hosts whose requests now go round the ring after one */
+	DMRING_A_STAT_EXPRESS_COPIES,	/* records that arrived first as an express copy */
 
 	__DMRING_A_STAT_MAX
 };
