@@ -12,6 +12,9 @@ NATIVE_UNITS = {
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
     "cpu": "thousands of messages a second / µs of CPU time for each",
+    "hops": "link delays: the median / the first message",
+    "tail": "link delays: the median / the 99th percentile",
+    "bandwidth": "MB/s",
     "percent": "% of a core",
     "memory": "MiB",
 }
@@ -30,6 +33,7 @@ class Table(NamedTuple):
     ms: int = 200               # the length of a run
     program: str = "bench/dmring-compare"   # or a script with the same arguments and output
     delay: str = ""             # of the network in each direction (ms)
+    runs: int = 7               # for each median of a native table
 
 
 OURS = {"dmring": "dmring,dmring-call", "batches": "dmring-batch"}
@@ -63,12 +67,30 @@ RATES = rates(100, 1000, 10_000, 100_000)
 PACED_HOSTS = "managed3/1:2/64/topics/1/poisson"
 PACED_LOCAL = on("1:1/64/topics/1", {"Poisson": "poisson", "even": "even"})
 
+# Host 1 is the sequencer, so host 2 has the longest way to it round the ring.
+LINK_MS = "10"
+HOPS = {f"{hosts} hosts, {title}": f"managed{order}{hosts}/1:{hosts - 1}/64/from/2/{end}"
+        for hosts in (8, 32) for title, order, end in (
+            ("fifo", "", "lone"), ("total", "total", "lone"), ("safe", "safe", "lone"),
+            ("fifo, confirmed", "", "confirmed"), ("total, confirmed", "total", "confirmed"))}
+HEALTHY = "1:3/64/poisson/100/from/2"   # to hosts 4, 5 and 1
+LOSS = combine({"fifo": "managed5", "total": "managedtotal5"},
+               {"no loss": HEALTHY, "5 % loss": f"{HEALTHY}/lossy/3"})
+
 TABLES = {
     "topics": Table("rate", combine(PATHS, TOPICS), BROKERLESS | NATS, 100),
     "paced-hosts": Table("latency", on(PACED_HOSTS, RATES), BROKERLESS | NATS),
     "paced-local": Table("latency", combine(PACED_LOCAL, RATES), BROKERLESS, 150),
     "delayed": Table("latency", on(PACED_HOSTS, rates(100, 1000, 10_000)),
                      {"dmring": "dmring"} | NATS, delay="0.5"),
+    "hops": Table("hops", HOPS, {"dmring": "dmring"} | NATS, delay=LINK_MS, runs=1),
+    "hops-commits": Table("hops", {
+        f"{hosts} hosts": f"managedsafe{hosts}/commit:1/64/from/2/lone" for hosts in (8, 32)
+    }, {"dmring": "table"}, delay=LINK_MS, runs=1),
+    "loss": Table("tail", LOSS, {"dmring": "dmring"}, 6000, delay=LINK_MS, runs=1),
+    "window": Table("bandwidth", {
+        f"{hosts} hosts": f"managed{hosts}/1:{hosts - 1}/16K/from/2" for hosts in (8, 16)
+    }, {"dmring": "dmring"}, 4000, delay=LINK_MS, runs=1),
     "streams": Table("rate", combine(PATHS, SIZES), BROKERLESS, 100),
     "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
                     {"dmring": OURS["dmring"]} | PEERS, 100),
@@ -120,6 +142,7 @@ TABLES = {
     "module-memory": Table("module-memory", MEMBERS, {"module": "dmring"}, program="bench/idle"),
 }
 GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_UNITS],
+          "long-links": [name for name in TABLES if TABLES[name].delay == LINK_MS],
           "all-module": [name for name in TABLES if TABLES[name].unit not in NATIVE_UNITS]}
 # These need no server on the real hosts.
 REAL = Table("time", on("hosts3", STREAMS | REQUESTS),

@@ -27,7 +27,7 @@ static int result(natsStatus status, const char *what)
 
 static natsStatus dial(const struct bench_case *c)
 {
-	bool one_at_a_time = c->shape == BENCH_ROUNDTRIP || c->shape == BENCH_SINGLE ||
+	bool one_at_a_time = c->shape == BENCH_ROUNDTRIP || c->shape == BENCH_SINGLE || c->lone ||
 			     (c->shape == BENCH_PACED && c->rate <= UNBUFFERED_RATE_MAX);
 	natsOptions *opts = NULL;
 	natsStatus status;

@@ -53,10 +53,10 @@ static inline int peer_depth(const struct bench_case *c, int most)
 	return MIN(PEER_QUEUE_BYTES / (int)c->size, most);
 }
 
-/* Brokers are on the host of the first sender. */
+/* Brokers are on the first host. */
 static inline const char *peer_broker(const struct bench_case *c)
 {
-	return bench_address(c, c->receivers);
+	return bench_host_address(c, 1);
 }
 
 /*

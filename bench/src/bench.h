@@ -63,6 +63,10 @@ struct bench_transport;
  * @topics: number of topics, or 0 for messages without one; see topics.h
  * @rate: with BENCH_PACED, messages per second of each sender
  * @poisson: with BENCH_PACED, the pauses are random and not equal
+ * @lone: each message is sent after the previous one has arrived everywhere, and after a pause
+ * @confirmed: with @lone, the sender also waits for the transport's confirm()
+ * @silence: with @lone, the pause before the first measured message (seconds)
+ * @shift: all ends are so many hosts further on
  */
 struct bench_case {
 	const char *name;
@@ -78,6 +82,10 @@ struct bench_case {
 	unsigned int topics;
 	unsigned int rate;
 	bool poisson;
+	bool lone;
+	bool confirmed;
+	unsigned int silence;
+	int shift;
 };
 
 /**
@@ -129,6 +137,7 @@ enum bench_trait {
  *        @flush. In a round trip and after requests, @recv is called next
  * @publish: replaces @send in a case with topics; may be NULL
  * @flush: end a batch; NULL if @send needs no flush
+ * @confirm: wait until all hosts have the last message; may be NULL
  * @recv: wait for a message, then pass up to @max available messages to the sink. Also flushes
  *        what this end has sent
  *
@@ -149,6 +158,7 @@ struct bench_transport {
 	int (*send)(struct bench_end *e, const void *data, size_t len);
 	int (*publish)(struct bench_end *e, const void *data, size_t len);
 	int (*flush)(struct bench_end *e);
+	int (*confirm)(struct bench_end *e);
 	int (*recv)(struct bench_end *e, __u64 max, bench_sink sink, void *arg);
 };
 
@@ -205,6 +215,7 @@ static inline bool bench_is_remote(const struct bench_case *c)
 /* The host of end @nr, counted from 1, and its IPv4 address, which is valid until the next call */
 int bench_host(const struct bench_case *c, int nr);
 const char *bench_address(const struct bench_case *c, int nr);
+const char *bench_host_address(const struct bench_case *c, int host);
 
 /* The main function of an end's process. Returns 0 or -errno. */
 typedef int (*bench_role)(struct bench_end *e, void *arg);
@@ -243,7 +254,8 @@ int bench_read_cpu_time(const struct bench_transport *t, __s64 *ns);
  * @counted: by how much each counter has grown in that period. With BENCH_PACED or the transport's
  *           exec(), the busy time is that of bench_read_cpu_time()
  * @delays: the number of samples in @delay (atomic)
- * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver (ns)
+ * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver. For
+ *         a lone message, until all ends were done with it (ns)
  */
 struct bench_timing {
 	__u64 messages;

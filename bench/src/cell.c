@@ -15,6 +15,7 @@
 #define BATCH		64
 #define IN_FLIGHT_MAX	1024
 #define RATE_MAX	10000000
+#define SILENCE_MAX	3600	/* seconds */
 #define GRACE_SECONDS	2	/* until the ring stops waiting for idle members */
 /* Many receivers need a longer run, or the barriers would dominate the result. */
 #define NS_PER_RECEIVER	150000ULL
@@ -109,6 +110,32 @@ static bool parse_rate(struct bench_case *c, const char **at)
 	return c->rate;
 }
 
+static bool parse_hosts(struct bench_case *c, const char **at)
+{
+	if (skip(at, "/from/"))
+		c->shift = number(at, c->hosts) - 1;
+
+	/* bench/guest causes the loss. */
+	if (skip(at, "/lossy/") && !number(at, c->hosts))
+		return false;
+	return c->shift >= 0;
+}
+
+static bool parse_lone(struct bench_case *c, const char **at)
+{
+	c->confirmed = skip(at, "/confirmed");
+	c->lone = c->confirmed || skip(at, "/lone");
+	if (!c->lone)
+		return true;
+	if (c->senders > 1 || (c->shape != BENCH_STREAM && c->shape != BENCH_COMMITS))
+		return false;
+	if (!skip(at, "/after/"))
+		return true;
+
+	c->silence = number(at, SILENCE_MAX);
+	return c->silence;
+}
+
 static bool parse_bystanders(struct bench_cell *cell, const char **at)
 {
 	if (cell->c.hosts > 1)
@@ -124,7 +151,9 @@ static bool parse_bystanders(struct bench_cell *cell, const char **at)
 /* The name of a ring is its kind and its number of hosts. */
 static bool parse_ring(struct bench_case *c, const char **at)
 {
-	static const char *const kinds[] = { "encrypted", "managed", "hosts", "total", "safe" };
+	static const char *const kinds[] = {
+		"encrypted", "managedtotal", "managedsafe", "managed", "hosts", "total", "safe",
+	};
 	size_t i = 0;
 
 	while (i < ARRAY_SIZE(kinds) && !skip(at, kinds[i]))
@@ -146,7 +175,8 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 	} };
 	if (!parse_ring(&cell->c, &at) || !parse_shape(&cell->c, &at) ||
 	    !parse_size(&cell->c, &at) || !parse_topics(&cell->c, &at) ||
-	    !parse_rate(&cell->c, &at) || !parse_bystanders(cell, &at) || *at ||
+	    !parse_rate(&cell->c, &at) || !parse_hosts(&cell->c, &at) ||
+	    !parse_lone(&cell->c, &at) || !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
 		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);
 	if (bench_is_remote(&cell->c) && !bench_real_hosts[cell->c.hosts - 1])
@@ -159,13 +189,15 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	const struct bench_case *c = &cell->c;
 	const struct bench_transport *t = c->t;
 	bool crowd = cell->bystanders || c->receivers > BENCH_RECEIVERS_MAX;
-	bool one_machine = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED || t->exec;
+	bool one_machine = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED || c->lone ||
+			   t->exec;
 	unsigned int topic_traits = BENCH_TOPICS | (c->topics == 1 ? BENCH_ONE_TOPIC : 0);
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
 	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
 	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
 	       (!c->topics || t->traits & topic_traits) &&
+	       (!c->confirmed || t->confirm) &&
 	       (!one_machine || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
@@ -207,6 +239,7 @@ static void print_run(const struct bench_case *c, const struct bench_timing *t)
 
 	printf("{\"case\": \"%s\", \"transport\": \"%s\", \"messages\": %llu, ", c->name,
 	       c->t->name, t->messages);
+	printf("\"size\": %zu, ", c->size);
 	printf("\"begin_ns\": %llu, \"ns\": %llu, \"cpu_ns\": %lld, ", t->begin, t->ns,
 	       t->counted[BENCH_BUSY_NS]);
 	printf("\"syscalls\": %lld, \"switches\": %lld, \"delays\": [", t->counted[BENCH_SYSCALLS],

@@ -89,6 +89,14 @@ static int ring_publish(struct bench_end *e, const void *data, size_t len)
 	return err ? bench_fail(-err, "publish: %s", dmring_why()) : 0;
 }
 
+static int ring_confirm(struct bench_end *e)
+{
+	__u64 last = dmring_accepted(e->priv);
+	int err = dmring_confirm(e->priv, last, last, -1);
+
+	return err ? bench_fail(-err, "confirm: %s", dmring_why()) : 0;
+}
+
 static int check_topic(const struct bench_case *c, const struct dmring_msg *m)
 {
 	size_t len;
@@ -141,6 +149,7 @@ const struct bench_transport bench_dmring = {
 	.close = ring_close,
 	.send = ring_send,
 	.publish = ring_publish,
+	.confirm = ring_confirm,
 	.recv = ring_recv,
 };
 

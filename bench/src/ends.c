@@ -16,21 +16,31 @@
 
 const char *bench_real_hosts[BENCH_HOSTS_MAX];
 
-int bench_host(const struct bench_case *c, int nr)
+static int unshifted_host(const struct bench_case *c, int nr)
 {
 	if (nr >= c->receivers)
 		return 1 + (nr - c->receivers) % c->hosts;
 	return bench_has_replies(c) && c->hosts > 1 ? 2 : c->hosts - nr % c->hosts;
 }
 
-const char *bench_address(const struct bench_case *c, int nr)
+int bench_host(const struct bench_case *c, int nr)
+{
+	return 1 + (unshifted_host(c, nr) - 1 + c->shift) % c->hosts;
+}
+
+const char *bench_host_address(const struct bench_case *c, int host)
 {
 	static char address[24];
 
 	if (bench_is_remote(c))
-		return bench_real_hosts[bench_host(c, nr) - 1];
-	snprintf(address, sizeof(address), "10.9.1.%d", bench_host(c, nr));
+		return bench_real_hosts[host - 1];
+	snprintf(address, sizeof(address), "10.9.1.%d", host);
 	return c->hosts > 1 ? address : "127.0.0.1";
+}
+
+const char *bench_address(const struct bench_case *c, int nr)
+{
+	return bench_host_address(c, bench_host(c, nr));
 }
 
 static int enter_namespace(int host)

@@ -33,6 +33,8 @@
 #define STREAM_BYTES_MIN (2 << 20)
 #define PACED_COUNT_MIN	40
 #define PAUSE_US	20000	/* before each message of BENCH_SINGLE */
+#define LONE_COUNT	15
+#define LONE_PAUSE_US	100000
 #define LOG_BYTES	(16 << 20)	/* the default of a ring with several hosts */
 /* With more, both ends of a socket pair would block in their sends. */
 #define IN_FLIGHT_BYTES	(64U << 10)
@@ -252,9 +254,26 @@ static int send_paced(struct party *p, __u64 count)
 	return err;
 }
 
+/* The round's length is the sample, so the message carries no time. */
+static int send_lone(struct party *p)
+{
+	const struct bench_case *c = p->e->c;
+	int err;
+
+	stamp(p, p->tag++, 0);
+	err = p->send(p->e, p->data, p->size);
+	if (err)
+		return err;
+
+	return c->confirmed ? c->t->confirm(p->e) : flush(p->e);
+}
+
 static int send_round(struct party *p, __u64 count)
 {
 	const struct bench_case *c = p->e->c;
+
+	if (c->lone)
+		return send_lone(p);
 
 	/* odd, so that every position in a batch is sampled */
 	p->stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
@@ -330,6 +349,18 @@ static void plan_next_paced(struct run *r, const struct bench_case *c)
 	r->count = r->full_length ? count : count / GROWTH;
 }
 
+/* Each round has one message. The first round only warms up. */
+static void plan_next_lone(struct run *r)
+{
+	struct bench_timing *t = &r->timing;
+
+	if (r->full_length)
+		t->delay[t->delays++] = t->ns;
+
+	r->full_length = true;
+	r->count = t->delays < LONE_COUNT;
+}
+
 static int end_round(struct run *r, const struct bench_case *c)
 {
 	__s64 now[BENCH_COUNTERS] = { };
@@ -347,6 +378,8 @@ static int end_round(struct run *r, const struct bench_case *c)
 
 	if (c->shape == BENCH_PACED)
 		plan_next_paced(r, c);
+	else if (c->lone)
+		plan_next_lone(r);
 	else
 		plan_next(r, c);
 	return err;
@@ -374,7 +407,7 @@ static int do_step(struct party *p, __s64 step)
 {
 	const struct bench_case *c = p->e->c;
 
-	alarm(TIMEOUT_SECONDS + p->r->wanted_ns / 1e9);
+	alarm(TIMEOUT_SECONDS + c->silence + p->r->wanted_ns / 1e9);
 	if (p->remote)
 		return ask_remote(p, step);
 	if (step == STEP_OPEN)
@@ -389,10 +422,20 @@ static int do_step(struct party *p, __s64 step)
 	return 0;
 }
 
+static void pause_before_lone(const struct run *r, const struct bench_case *c)
+{
+	if (r->full_length && !r->timing.delays)
+		sleep(c->silence);
+	usleep(LONE_PAUSE_US);
+}
+
 static int do_round(struct party *p)
 {
 	struct run *r = p->r;
 	int err, nr = p->e->nr;
+
+	if (p->e->c->lone && p->e->who == BENCH_SENDER)
+		pause_before_lone(r, p->e->c);
 
 	r->begin[nr] = bench_now();
 	err = do_step(p, r->count);
