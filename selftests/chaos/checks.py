@@ -7,6 +7,7 @@ import math
 import time
 from collections import Counter, defaultdict
 
+import causality
 import cluster
 import seeded
 import worklog
@@ -77,6 +78,10 @@ def gaps():
             yield f"a reader silently missed messages {first} to {last} of sender {sender}"
     for sender, number in records("member.*", "repeated"):
         yield f"message {number} of sender {sender} arrived twice or late"
+
+
+def causal_order():
+    return causality.violations(list(HISTORY.glob("member.*")))
 
 
 def healthy_periods(host):

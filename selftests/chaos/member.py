@@ -4,6 +4,8 @@
     confirmed ID FIRST LAST   these messages of this sender can no longer be lost
     skipped ID FIRST LAST     this reader did not get those, and was told of no gap
     repeated ID NUMBER        this reader got a message twice, or out of order
+    sends ID NUMBER           this sender is about to send that message
+    got ID NUMBER             this reader has received that message
     did WHAT HOST TIME COUNT  so many operations of that kind succeeded at that time
 """
 
@@ -34,6 +36,7 @@ def broadcast():
         while not time.sleep(0.2):
             batch = list(itertools.islice(numbers, 10))
             for number in batch:
+                say("sends", ID, number)
                 ring.send(f"{ID} {number}", timeout=2)
             ring.flush(timeout=2)
             say("confirmed", ID, batch[0], batch[-1])
@@ -49,6 +52,7 @@ def read():
                 ring.reply(message, message.data)
                 continue
             sender, number = map(int, message.data.split())
+            say("got", sender, number)
             if number > expected.setdefault(sender, number):
                 say("skipped", sender, expected[sender], number - 1)
             elif number < expected[sender]:

@@ -70,6 +70,14 @@ uint32_t random_below(uint32_t limit)
 	return next_random(&random_state) % limit;
 }
 
+bool gate_is_open(const char *suffix)
+{
+	char path[256];
+
+	snprintf(path, sizeof(path), "%s.%s", opt.gate, suffix);
+	return !access(path, F_OK);
+}
+
 void enter_host(unsigned int host)
 {
 	char path[32];

@@ -78,14 +78,6 @@ static int send_one(struct traffic_id id)
 	return err;
 }
 
-static bool gate_is_open(const char *suffix)
-{
-	char path[256];
-
-	snprintf(path, sizeof(path), "%s.%s", opt.gate, suffix);
-	return !access(path, F_OK);
-}
-
 /* Applies -u and -k after @sent messages. */
 static void throttle(uint32_t sent)
 {

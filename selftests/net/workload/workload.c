@@ -24,6 +24,7 @@ static const struct verb {
 	{ "recv", verb_recv, 1, 4096 },			/* recv.c */
 	{ "publish", verb_publish, 2, 3000 },		/* topics.c */
 	{ "subscribe", verb_subscribe, 1, 3000 },
+	{ "converse", verb_converse, 1, 1000 },		/* converse.c */
 	{ "storm", verb_storm, 1, 4096 },		/* storm.c */
 	{ "serve", verb_serve, 2, 200 },		/* server.c */
 	{ "hold", verb_hold, 2, 200 },

@@ -78,6 +78,8 @@ uint32_t faults(void);
 int check(int ret, const char *what);
 uint64_t unix_ms(void);
 uint32_t random_below(uint32_t limit);
+/* Tests whether the file PREFIX.@suffix exists, with the prefix of -g. */
+bool gate_is_open(const char *suffix);
 void enter_host(unsigned int host);
 /* Runs @fn in a child process on @host. The child dies with its parent. */
 pid_t spawn_on(unsigned int host, void (*fn)(unsigned int arg), unsigned int arg);
@@ -115,6 +117,7 @@ int verb_send(void);
 int verb_recv(void);
 int verb_publish(void);
 int verb_subscribe(void);
+int verb_converse(void);
 int verb_storm(void);
 int verb_serve(void);
 int verb_hold(void);
