@@ -35,7 +35,7 @@ static int ring_add(struct args *w)
 
 	if (status)
 		return status;
-	ring_options_add_sizes((void *)buf);
+	ring_options_add_sizes((void *)buf, 1);
 	return nl_do((void *)buf, NULL, NULL);
 }
 

@@ -155,3 +155,15 @@ void conf_free(struct conf *f)
 	free(f->text);
 	*f = (struct conf){ 0 };
 }
+
+unsigned int conf_count_hosts(const struct conf_ring *ring)
+{
+	const struct conf_host *h;
+	unsigned int count = 1;
+
+	for (h = ring->peers ?: ring->joins; h; h = h->next)
+		count++;
+
+	/* Only an open ring has hosts that the file does not list. */
+	return ring->open && ring->seen_hosts > count ? ring->seen_hosts : count;
+}

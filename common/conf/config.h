@@ -79,6 +79,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @manual_bootstrap: has "bootstrap manual"
  * @auth: when links must be authenticated
  * @base_node: set by ringd: this host's node ID on the base ring, or 0
+ * @seen_hosts: set by ringd: the number of hosts in the last view of this ring or its base
  * @joins: the hosts to ask for admission, without this host
  * @own_joins: the entries that were taken from @joins because they named this host
  * @pooled: a name in the "join" list has several addresses, so it may stand for several hosts
@@ -114,6 +115,7 @@ struct conf_ring {
 	bool manual_bootstrap;
 	enum conf_auth auth;
 	__u32 base_node;
+	unsigned int seen_hosts;
 	struct conf_host *joins;
 	struct conf_host *own_joins;
 	bool pooled;
@@ -170,6 +172,9 @@ bool conf_is_network(const struct conf_ring *ring);
 
 /* Is @word the keyword of an option on a "ring" line? */
 bool conf_is_ring_option(const char *word);
+
+/* The number of hosts that the resolved @ring is known to have, including this one */
+unsigned int conf_count_hosts(const struct conf_ring *ring);
 
 /* Is it a network ring that does not only use the ports of its base ring? */
 bool conf_has_ports(const struct conf_ring *ring);

@@ -89,6 +89,7 @@ static void put_ring(const struct conf_ring *conf, const char *from, struct ring
 	ring->nest = attr_copy(nest);
 	ring->line = conf->line;
 	ring->found = conf->found;
+	ring->hosts = conf_count_hosts(conf);
 	reservations_copy(&ring->reserved[DMRING_RESERVED_BY_FILE], &conf->reserved);
 	ring->sources = 1U << DMRING_RESERVED_BY_FILE;
 }

@@ -259,7 +259,7 @@ static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 	}
 	put_attrs(nlh, ring->nest, which | BIT(RING(NAME)));
 	mnl_attr_nest_end(nlh, nest);
-	ring_options_add_sizes(nlh);
+	ring_options_add_sizes(nlh, ring->hosts);
 	return memcpy(must_alloc(nlh->nlmsg_len), nlh, nlh->nlmsg_len);
 }
 

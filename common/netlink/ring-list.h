@@ -38,6 +38,7 @@ struct peer {
  * @peers: list of its peers
  * @last: tail pointer of @peers
  * @reserved: its reserved service names, by source
+ * @hosts: for a desired ring, the number of hosts that its default log must suit
  * @sources: for a desired ring, one bit for each source that must match @reserved
  * @line: line in the configuration file, or 0
  * @managed: ringd manages the ring, so it is neither created nor deleted here
@@ -50,6 +51,7 @@ struct ring {
 	struct peer *peers;
 	struct peer **last;
 	struct reservations reserved[__DMRING_RESERVED_BY_MAX];
+	unsigned int hosts;
 	unsigned int sources;
 	unsigned int line;
 	bool managed;

@@ -26,6 +26,10 @@
 #define MACHINE_LOG	(4U << 20)
 #define NETWORK_LOG	(16U << 20)
 
+/* An idle host keeps room for one largest message, and can lend only the rest of its window. */
+#define LOG_PER_HOST	(2ULL * DMRING_MSG_MAX)
+#define NETWORK_LOG_MAX	(64U << 20)
+
 /* "slow evict MS" */
 static int put_slow(struct args *w, const struct arg_spec *d, void *to)
 {
@@ -258,20 +262,24 @@ const struct out_field *ring_options_fields(const struct out_field *f)
 	return first;
 }
 
-static __u64 large_log(const struct nlattr *nest)
+static bool is_network(const struct nlattr *nest)
 {
 	const struct nlattr *scope = attr_find(nest, RING(SCOPE));
 
-	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK ? NETWORK_LOG : MACHINE_LOG;
+	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
 }
 
 /* The module charges a log like mlock(2). A user namespace usually has 8 MiB for all its rings. */
-static bool has_memory_to_spare(void)
+static bool has_memory_to_spare(size_t log)
 {
-	const size_t size = 8 * NETWORK_LOG;
-	void *area = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	const size_t size = 8 * log;
 	bool is_locked;
+	void *area;
 
+	if (dmring_host())
+		return true;
+
+	area = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (area == MAP_FAILED)
 		return false;
 	is_locked = !mlock2(area, size, MLOCK_ONFAULT);
@@ -279,14 +287,23 @@ static bool has_memory_to_spare(void)
 	return is_locked;
 }
 
-void ring_options_add_sizes(struct nlmsghdr *nlh)
+static size_t network_log(unsigned int hosts)
+{
+	size_t log = NETWORK_LOG;
+
+	while (log < hosts * LOG_PER_HOST && log < NETWORK_LOG_MAX && has_memory_to_spare(2 * log))
+		log *= 2;
+	return log;
+}
+
+void ring_options_add_sizes(struct nlmsghdr *nlh, unsigned int hosts)
 {
 	struct nlattr *nest = mnl_nlmsg_get_payload_offset(nlh, GENL_HDRLEN);
-	bool needs_max = large_log(nest) == MACHINE_LOG && !attr_find(nest, RING(MAX_MSG));
+	bool needs_max = !is_network(nest) && !attr_find(nest, RING(MAX_MSG));
 
-	if (attr_find(nest, RING(LOG_SIZE)) || !(dmring_host() || has_memory_to_spare()))
+	if (attr_find(nest, RING(LOG_SIZE)) || !has_memory_to_spare(NETWORK_LOG))
 		return;
-	mnl_attr_put_u64(nlh, RING(LOG_SIZE), large_log(nest));
+	mnl_attr_put_u64(nlh, RING(LOG_SIZE), is_network(nest) ? network_log(hosts) : MACHINE_LOG);
 	if (needs_max)
 		mnl_attr_put_u32(nlh, RING(MAX_MSG), DMRING_MSG_MAX);
 	mnl_attr_nest_end(nlh, nest);
@@ -296,7 +313,11 @@ bool ring_options_has_default_log(const struct nlattr *nest)
 {
 	__u64 log = mnl_attr_get_u64(attr_find(nest, RING(LOG_SIZE)));
 
-	return log == DMRING_DEFAULT_LOG_SIZE || log == large_log(nest);
+	if (log == DMRING_DEFAULT_LOG_SIZE)
+		return true;
+
+	/* The ring may have had any number of hosts when it was created. */
+	return is_network(nest) ? log >= NETWORK_LOG && log <= NETWORK_LOG_MAX : log == MACHINE_LOG;
 }
 
 struct nlattr *ring_options_defaults(void)

@@ -97,6 +97,7 @@ static void want(const struct provision *p, const struct conf_ring *conf, const 
 	alone.peers = NULL;
 	desired_add_ring(&alone, p->from, to);
 	to->first->managed = false;
+	to->first->hosts = conf_count_hosts(conf);
 	/* A ring that was created outside ringd keeps its "coordinated" flag as it is. */
 	if (conf_is_network(conf))
 		set_flags(to->first, attr_ring_flags(to->first->nest) |

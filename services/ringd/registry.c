@@ -132,6 +132,7 @@ static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_
 	if (err)
 		return false;
 	own->self.node = ps->node;
+	own->seen_hosts = base ? base->c->votes.disk.view.count : ps->view.count;
 	if ((base && place_on_base(base, own, errbuf)) || !can_manage(reg, e, own, errbuf))
 		return false;
 	if (!base || ps->node == base->transport.node)
