@@ -200,6 +200,7 @@ const struct out_field fields_view[] = {
 	OUT("quorum", out_flag, VIEW(QUORUM)),
 	OUT("phase", out_enum, VIEW(PHASE), .names = names_phase),
 	OUT("incarnation", out_hex, VIEW(INCARNATION)),
+	OUT("sequencer", out_nullable, VIEW(SEQUENCER)),
 	OUT("base", out_nullable, VIEW(BASE)),
 	OUT("ordered", out_nullable, VIEW(ORDERED)),
 	OUT("safe", out_nullable, VIEW(SAFE)),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Whom host 1 of five excludes, in cases that the simulator's single impaired host does not cause.
- * The kernel, the meter and the other hosts are mocked.
+ * Whom host 1 of five excludes or makes the sequencer, in cases that the simulator's single
+ * impaired host does not cause. The kernel, the meter and the other hosts are mocked.
  */
 #include "idle.h"
 #include "services/ringd/core/internal.h"
@@ -20,7 +20,7 @@ static int get_view(void *host, struct kernel_view *k)
 {
 	*k = (struct kernel_view){
 		.view = disk.view, .inc = 11, .closed = is_closed, .fresh = is_fresh,
-		.down[1] = lost_successor,
+		.down[1] = lost_successor, .sequencer = 1,
 	};
 	return 0;
 }
@@ -235,6 +235,86 @@ TEST(an_impaired_host_stays_if_the_quorum_needs_it)
 
 	impair(3, IMPAIRMENT_HEAVY_LOSS, 30);
 	CHECK(!next_view() && c->plan.action == PLAN_NONE && c->plan.role[2] == ROLE_STAYS);
+}
+
+static struct dmring_view_record next_record(void)
+{
+	struct dmring_view_record rec;
+
+	CHECK(next_view() && record_build(c, &c->plan, 3, &rec));
+	return rec;
+}
+
+TEST(the_sequencer_is_a_healthy_host_if_there_is_one)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	CHECK(next_record().sequencer == 1);
+
+	for (u32 node = 1; node <= 4; node++) {
+		impair(node, IMPAIRMENT_STALLS, 0);
+		CHECK(next_record().sequencer == node % 4 + 1);
+	}
+}
+
+TEST(the_role_does_not_move_to_a_host_that_has_just_recovered)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	impair(1, IMPAIRMENT_STALLS, 30);
+
+	for (u32 node = 2; node <= HOSTS; node++) {
+		CHECK(next_view() == 12345 && next_record().sequencer == node);
+		host(node)->impaired_at = c->now - 60 * SECOND;
+	}
+	CHECK(!next_view());
+}
+
+TEST(a_lossy_sequencer_stays_in_the_ring_unless_the_handover_stalls)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	c->votes.k.sequencer = 3;
+	impair(3, IMPAIRMENT_HEAVY_LOSS, 30);
+	CHECK(next_view() == 12345);
+
+	host(2)->r.phase = DMRING_PHASE_PREPARED;
+	CHECK(next_view() == 1245);
+}
+
+TEST(a_lossy_host_gets_time_to_connect_in_a_new_view)
+{
+	start(HOSTS, false);
+	impair(3, IMPAIRMENT_HEAVY_LOSS, 5);
+	c->entered_at = c->now;
+	CHECK(!next_view());
+
+	c->entered_at -= c->cfg.dead;
+	CHECK(next_view() == 1245);
+}
+
+TEST(beside_an_old_host_the_first_host_remains_the_sequencer)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	impair(1, IMPAIRMENT_STALLS, 30);
+	host(5)->r.moves_sequencer = false;
+	CHECK(!next_view());
+
+	host(5)->r.leaves = true;
+	CHECK(next_record().sequencer == 1);
+}
+
+TEST(two_attempts_at_the_same_view_have_the_same_sequencer)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	host(3)->r.accepted = next_record();
+	impair(1, IMPAIRMENT_STALLS, 0);
+	CHECK(next_record().sequencer == 1 && !c->plan.rec.number);
+
+	host(4)->r.leaves = true;
+	CHECK(next_record().sequencer == 2);
 }
 
 TEST(the_probes_of_a_cold_start_of_32_hosts_get_seconds)

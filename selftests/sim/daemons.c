@@ -177,6 +177,7 @@ static int get_view(void *host, struct kernel_view *k)
 	u16 i;
 
 	k->view = c->view;
+	k->sequencer = c->view.node[c->retain.order.sequencer];
 	k->fresh = h->coordinated && c->view.number == DMRING_VIEW_STATIC;
 	k->closed = c->closed || c->view.count == 1;
 	k->inc = c->cfg.inc;

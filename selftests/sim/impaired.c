@@ -6,6 +6,7 @@
  *  - Every healthy host names the impaired host.
  *  - Nobody is blamed if all hosts are equally slow.
  *  - With "slow-host exclude", the host is excluded. It returns when the quorum needs it.
+ *  - A sequencer that stays impaired hands over its role, and does not get it back.
  *  - The host returns when it has recovered.
  */
 #include "coordinator.h"
@@ -14,6 +15,7 @@
 #define SECOND		(1000 * MS)
 #define NAMING_TIME	(15 * SECOND)
 #define EXCLUSION_TIME	(45 * SECOND)
+#define HANDOVER_TIME	(45 * SECOND)
 #define RETURN_TIME	(30 * SECOND)
 #define IDLE_TIME	(130 * SECOND)
 #define FAILOVER_TIME	(3 * SECOND)
@@ -155,6 +157,16 @@ static bool is_excluded(const struct trial *t)
 	return !has_host(&t->w->host[t->sender], t->victim);
 }
 
+static u16 sequencer_of(const struct host *h)
+{
+	return h->core.view.node[h->core.retain.order.sequencer] - 1;
+}
+
+static bool is_relieved(const struct trial *t)
+{
+	return sequencer_of(&t->w->host[t->sender]) != t->victim;
+}
+
 static void impair(struct trial *t, const struct ailment *a)
 {
 	struct world *w = t->w;
@@ -243,10 +255,38 @@ static void expect_exclusion(struct trial *t)
 		await(t, is_whole, IDLE_TIME, "a narrow link keeps its host out of an idle ring");
 }
 
+/* Only a loss breaks links, so the other ailments allow an exact count of the views. */
+static void expect_handover(struct trial *t)
+{
+	const struct dmring_view *view = &t->w->host[t->sender].core.view;
+	const struct lane *lane = &t->ailment->lane;
+	bool uses_copies = t->w->o.hosts > 3 || t->w->o.order != DMRING_ORDER_FIFO;
+	bool moves = uses_copies && !lane->kbit;
+	u32 expected = view->number + moves;
+
+	/* A loss of 2 % is not named all the time. */
+	if (moves && lane->loss != 2)
+		await(t, is_relieved, HANDOVER_TIME, "an impaired host remains the sequencer");
+	run_for(t, 30 * SECOND);
+	if (lane->loss)
+		return;
+
+	if (moves) {
+		repair(t);
+		run_for(t, 20 * SECOND);
+	}
+	if (view->number != expected)
+		sim_fail(t->w, "an impaired sequencer causes needless views", t->victim + 1, "");
+}
+
 /* On a nearly idle ring, a loss of 2 % in one direction can take seconds to hit any packet. */
 static u64 naming_time(const struct trial *t)
 {
 	const struct host *h = &t->w->host[t->victim];
+
+	/* The rare pings of an idle meter can miss many short stalls. */
+	if (t->ailment->stall == 100 * MS)
+		return 2 * NAMING_TIME;
 
 	return h->in.loss + h->out.loss == 2 ? 2 * NAMING_TIME : NAMING_TIME;
 }
@@ -270,6 +310,8 @@ void impaired_run(struct world *w)
 		await(&t, is_named, naming_time(&t), "an impaired host is not named");
 	if (!a->is_even && w->o.excludes_slow)
 		expect_exclusion(&t);
+	else if (!a->is_even && !is_relieved(&t))
+		expect_handover(&t);
 	else
 		run_for(&t, 20 * SECOND);
 

@@ -31,6 +31,11 @@ bool blame_is_firm(const struct known_host *k)
 	return k->impairment.kind && !k->missing_since && k->impaired_at >= k->firm_at;
 }
 
+bool blame_is_lasting(const struct coordinator *c, const struct known_host *k)
+{
+	return blame_is_firm(k) && c->now >= k->impaired_since + SLOW_PATIENCE;
+}
+
 static bool is_inside(const struct plan *p, const struct known_host *k)
 {
 	return dmring_view_index(&p->base, k->node) != DMRING_VIEW_NONE;
@@ -69,7 +74,7 @@ static u32 find_slow_inside(const struct coordinator *c, const struct plan *p)
 	u32 found = 0;
 
 	for (k = c->known; k < c->known + c->count; k++) {
-		if (!blame_is_firm(k) || c->now < k->impaired_since + SLOW_PATIENCE)
+		if (!blame_is_lasting(c, k))
 			continue;
 		if (k->impairment.kind == IMPAIRMENT_DELAY && has_second_site(c))
 			continue;
@@ -89,11 +94,19 @@ u32 blame_slow_host(const struct coordinator *c, const struct plan *p)
 	return find_slow_outside(c, p) ?: find_slow_inside(c, p);
 }
 
+/* All links are down at the start of a view. That must not undo the decision to keep host @k. */
+static bool was_just_kept(const struct coordinator *c, const struct known_host *k)
+{
+	return votes_has(&c->votes, k->node) && c->now < c->entered_at + c->cfg.dead;
+}
+
 /* A link that was only reset is up again at once. */
 bool blame_breaks_ring(const struct coordinator *c, u16 i)
 {
 	const struct known_host *k = &c->known[i];
 
+	if (was_just_kept(c, k))
+		return false;
 	if (k->impairment.kind == IMPAIRMENT_HEAVY_LOSS)
 		return true;
 

@@ -16,6 +16,7 @@
  *	mesh			which hosts can share a view
  *	probe			when to test the links to another host
  *	blame			which impaired hosts stay out of the view; meter.h finds them
+ *	sequencer		which host is the sequencer
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
  *	describe		log messages
@@ -215,6 +216,7 @@ struct plan {
  * @lag: recent scheduling delay of this process; other hosts may be as late
  * @entered_at: when this host entered its view
  * @closed_at: when all links of the ring were last seen to be up
+ * @backlog_at: when the links of any host last had a lasting backlog
  * @linked: the ring has been healthy in this view, so a link that is down has failed
  * @healed_at: when a missing host was last heard again; more hosts may be reachable now
  * @sped_up_at: when such a recovery last reset the report interval to its minimum
@@ -253,6 +255,7 @@ struct coordinator {
 	u64 lag;
 	u64 entered_at;
 	u64 closed_at;
+	u64 backlog_at;
 	bool linked;
 	u64 healed_at;
 	u64 sped_up_at;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The coordinator's log messages */
-#include "coordinator.h"
+#include "internal.h"
 
 void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...)
 {
@@ -53,6 +53,15 @@ static void add_admitted(const struct coordinator *c, char *text)
 	}
 }
 
+static void add_relieved(const struct coordinator *c, char *text)
+{
+	u16 i = sequencer_to_relieve(c, &c->plan);
+
+	if (i < c->count && c->plan.role[i] == ROLE_STAYS && !c->plan.rec.number)
+		describe_append(text, "; replacing host %u as the sequencer (%s)", c->known[i].node,
+				describe_exclusion(&c->known[i]));
+}
+
 void describe_attempt(const struct coordinator *c)
 {
 	char text[COORDINATOR_TEXT_SIZE] = "";
@@ -65,6 +74,7 @@ void describe_attempt(const struct coordinator *c)
 	else
 		add_excluded(c, text);
 	add_admitted(c, text);
+	add_relieved(c, text);
 	if (!voters_same(&c->plan.voters, &c->plan.next_voters))
 		describe_append(text, "; changing the voters");
 	c->ops->log(c->host, text);

@@ -10,9 +10,21 @@ static inline const struct report *report_of(const struct coordinator *c, u16 i)
 	return &c->known[i].r;
 }
 
+static inline u16 count_role(const struct coordinator *c, const struct plan *p, u8 role)
+{
+	u16 i, n = 0;
+
+	for (i = 0; i < c->count; i++)
+		n += p->role[i] == role;
+	return n;
+}
+
 /*
  * blame.c: Which impaired hosts stay out of the view, unless the quorum needs them
  */
+
+/* Has host @k been impaired for long enough to change the view? */
+bool blame_is_lasting(const struct coordinator *c, const struct known_host *k);
 
 /* The value for @p->slow_host. @p has the last view. */
 u32 blame_slow_host(const struct coordinator *c, const struct plan *p);
@@ -197,5 +209,16 @@ bool rules_role_outdated(const struct coordinator *c, const struct plan *p, u16 
 
 /* The reporting host only votes for the record of @p, although the record lists it. */
 bool rules_abstains(const struct plan *p, const struct report *r);
+
+/*
+ * sequencer.c: The choice of the sequencer, through which the express copies of all hosts pass
+ */
+
+/* The node ID of the sequencer for the new record @rec, which has its number and its hosts */
+u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
+		     const struct dmring_view_record *rec);
+
+/* The roster index of the current sequencer if it should hand over its role now, or @c->count */
+u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p);
 
 #endif /* RINGD_CORE_INTERNAL_H */

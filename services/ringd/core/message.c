@@ -210,6 +210,7 @@ static void report(struct codec *w, struct report *r)
 	else
 		node_list(w, &r->silents, r->silent);
 	optional(w, &r->reloads);
+	optional(w, &r->moves_sequencer);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

@@ -54,8 +54,6 @@ static void add_host(const struct report *r, u8 role, struct dmring_view_record 
 	h->node = r->node;
 	h->stays = role == ROLE_STAYS;
 	h->inc = h->stays ? r->inc : r->next_inc;
-	if (h->stays && !rec->sequencer)
-		rec->sequencer = r->node;
 }
 
 static bool is_drained(const struct coordinator *c, u32 node)
@@ -100,15 +98,16 @@ static void build_new(const struct coordinator *c, const struct plan *p,
 	for (i = 0; i < c->count; i++)
 		if (role_is_member(p->role[i]))
 			add_host(report_of(c, i), p->role[i], rec);
+	rec->sequencer = sequencer_choose(c, p, rec);
+
 	if (!c->cfg.fifo)
 		rec->base = p->base.base + 1;
-	if (rec->sequencer) {
+	if (count_role(c, p, ROLE_STAYS)) {
 		add_cuts(c, p, rec);
 		for (i = 0; i < rec->cuts && !c->cfg.fifo; i++)
 			rec->base += rec->cut[i].seq;
 		return;
 	}
-	rec->sequencer = rec->host[0].node;
 	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
 }
 

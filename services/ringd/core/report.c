@@ -40,7 +40,8 @@ bool report_same_record(const struct dmring_view_record *a, const struct dmring_
 	struct dmring_view to;
 
 	dmring_view_from_record(&to, 0, b);
-	return report_record_yields(a, &to) && a->base == b->base && same_cut(a, b);
+	return report_record_yields(a, &to) && a->base == b->base && same_cut(a, b) &&
+	       a->sequencer == b->sequencer;
 }
 
 u64 report_view_hash(const struct dmring_view *v)

@@ -14,6 +14,7 @@
 /**
  * struct kernel_view - the state of a ring in this host's kernel
  * @view: the current view; number 1 in a ring that has had no view change
+ * @sequencer: node ID of the sequencer of @view; 0 before protocol version 8
  * @fresh: the ring is coordinated, and has not entered a view yet
  * @closed: all links are up
  * @inc: this host's incarnation
@@ -32,6 +33,7 @@
  */
 struct kernel_view {
 	struct dmring_view view;
+	u32 sequencer;
 	bool fresh;
 	bool closed;
 	u64 inc;
@@ -113,6 +115,7 @@ struct probe_report {
  * @silents: entries in @silent
  * @silent: node IDs of the hosts that it has just stopped hearing; they move to @miss if that lasts
  * @reloads: not 0 if it has just begun a reload, which may reset its links and delay its reports
+ * @moves_sequencer: not 0 if its ringd and its kernel support the rules of sequencer.c
  */
 struct report {
 	u32 node;
@@ -146,6 +149,7 @@ struct report {
 	u16 silents;
 	u32 silent[DMRING_HOSTS_MAX];
 	u8 reloads;
+	u8 moves_sequencer;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */

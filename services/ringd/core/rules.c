@@ -285,15 +285,6 @@ static bool find_laggards(const struct coordinator *c, struct plan *p)
  * The plan
  */
 
-static u16 count_role(const struct coordinator *c, const struct plan *p, u8 role)
-{
-	u16 i, n = 0;
-
-	for (i = 0; i < c->count; i++)
-		n += p->role[i] == role;
-	return n;
-}
-
 static bool must_go(const struct plan *p, const struct known_host *k)
 {
 	return k->removed || k->r.leaves || k->node == p->slow_host;
@@ -374,6 +365,21 @@ static void find_leader(const struct coordinator *c, struct plan *p)
 		p->leader = first_of(c, p, order[i]);
 }
 
+/* Plans a view with the same hosts if the sequencer must change. Returns true if it has. */
+static bool plan_handover(const struct coordinator *c, struct plan *p)
+{
+	u16 i = sequencer_to_relieve(c, p);
+
+	if (i == c->count || count_role(c, p, ROLE_STAYS) + !p->role[i] != p->base.count)
+		return false;
+
+	/* Even a lossy host gets one attempt. If that stalls, the next plan leaves it out. */
+	if (host_is_lossy(c, i) && member_role(c, p, i) == ROLE_STAYS)
+		p->role[i] = ROLE_STAYS;
+
+	return p->role[i] == ROLE_STAYS;
+}
+
 /* Returns false if the last view needs no change. *@unproven: see assign_roles() */
 static bool choose_hosts(const struct coordinator *c, struct plan *p, const struct mesh *m,
 			 bool *unproven)
@@ -386,7 +392,10 @@ static bool choose_hosts(const struct coordinator *c, struct plan *p, const stru
 	*unproven = assign_roles(c, p, m, wanted);
 	if (!is_unchanged(c, p))
 		call_up_reserve(c, p, m, wanted);
-	return !is_unchanged(c, p);
+	if (!is_unchanged(c, p))
+		return true;
+
+	return plan_handover(c, p);
 }
 
 /* The node ID of a host of the last view that only this host misses, or 0 */

@@ -288,6 +288,7 @@ void votes_report(const struct votes *v, struct report *r)
 	r->inc = k->inc;
 	r->next_inc = k->next_inc;
 	r->ordered = k->ordered;
+	r->moves_sequencer = !!k->sequencer;
 	r->view = v->disk.view;
 	memcpy(r->have, k->have, k->view.count * sizeof(*k->have));
 	r->voters = v->disk.voters;

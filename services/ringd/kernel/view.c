@@ -154,6 +154,9 @@ static void parse_view(const struct nlattr *attr, struct kernel_view *v)
 	case VIEW(INCARNATION):
 		v->inc = mnl_attr_get_u64(attr);
 		break;
+	case VIEW(SEQUENCER):
+		v->sequencer = mnl_attr_get_u32(attr);
+		break;
 	case VIEW(BLOCKED):
 		v->blocked = true;
 		break;

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Which host is the sequencer of the next view, and when that alone is worth a view change */
+#include "internal.h"
+
+#define SECOND		(1000 * DMRING_NS_PER_MS)
+#define VIEW_AGE	(10 * SECOND)	/* a younger view keeps its sequencer */
+#define CALM_TIME	SECOND		/* short, because each retransmission causes a backlog */
+#define PROBATION	(600 * SECOND)	/* the role's own load may be what impairs a host */
+
+/* How well a host suits the role, best first */
+enum fitness { FIT_STAYS, FIT_JOINS, FIT_RECOVERED, FIT_IMPAIRED, FIT_NO_MEMBER };
+
+/* Could a host of an earlier release lead an attempt? It would not call find_accepted(). */
+static bool has_old_host(const struct coordinator *c, const struct plan *p)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (!report_of(c, i)->moves_sequencer &&
+		    (p->role[i] ||
+		     dmring_view_index(&p->base, c->known[i].node) != DMRING_VIEW_NONE))
+			return true;
+	return false;
+}
+
+static enum fitness fitness_by_role(u8 role)
+{
+	if (!role_is_member(role))
+		return FIT_NO_MEMBER;
+
+	return role == ROLE_STAYS ? FIT_STAYS : FIT_JOINS;
+}
+
+static enum fitness fitness_of(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	u64 impaired_at = c->known[i].impaired_at;
+
+	if (!role_is_member(p->role[i]))
+		return FIT_NO_MEMBER;
+	if (host_is_impaired(c, i))
+		return FIT_IMPAIRED;
+	if (impaired_at && c->now < impaired_at + PROBATION)
+		return FIT_RECOVERED;
+
+	return fitness_by_role(p->role[i]);
+}
+
+/* The roster index of the first of the fittest hosts */
+static u16 find_fittest(const struct coordinator *c, const struct plan *p)
+{
+	enum fitness fitness, best = FIT_NO_MEMBER;
+	bool by_role = has_old_host(c, p);
+	u16 i, found = 0;
+
+	for (i = 0; i < c->count; i++) {
+		fitness = by_role ? fitness_by_role(p->role[i]) : fitness_of(c, p, i);
+		if (fitness < best) {
+			best = fitness;
+			found = i;
+		}
+	}
+	return found;
+}
+
+/*
+ * The sequencer of a record that yields the same view as @rec, and that one of its hosts has
+ * accepted; or 0. If that host misses the rest of this attempt, it later installs its own record.
+ */
+static u32 find_accepted(const struct coordinator *c, const struct plan *p,
+			 const struct dmring_view_record *rec)
+{
+	struct dmring_view view;
+	u16 i;
+
+	dmring_view_from_record(&view, 0, rec);
+
+	for (i = 0; i < c->count; i++) {
+		const struct dmring_view_record *accepted = &report_of(c, i)->accepted;
+
+		if (role_is_member(p->role[i]) && report_record_yields(accepted, &view))
+			return accepted->sequencer;
+	}
+	return 0;
+}
+
+u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
+		     const struct dmring_view_record *rec)
+{
+	return find_accepted(c, p, rec) ?: c->known[find_fittest(c, p)].node;
+}
+
+/* In a smaller ring, express copies would save no hop. */
+static bool uses_copies(const struct coordinator *c, const struct plan *p)
+{
+	return p->base.count >= (c->cfg.fifo ? 4 : 3);
+}
+
+/* The fill step would carry a backlog over the bad link, and the leases could expire meanwhile. */
+static bool is_calm(const struct coordinator *c)
+{
+	return report_of(c, c->self)->closed && c->now >= c->entered_at + VIEW_AGE &&
+	       c->now >= c->backlog_at + CALM_TIME;
+}
+
+u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p)
+{
+	u16 i = roster_index(c, c->votes.k.sequencer);
+
+	if (i == c->count || !blame_is_lasting(c, &c->known[i]) || p->role[c->self] != ROLE_STAYS)
+		return c->count;
+	if (!uses_copies(c, p) || !is_calm(c) || has_old_host(c, p))
+		return c->count;
+
+	return fitness_of(c, p, find_fittest(c, p)) == FIT_STAYS ? i : c->count;
+}
