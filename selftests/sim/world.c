@@ -450,6 +450,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		error = gaps_check(w, is_settled(w));
 	if (error && !w->failed)
 		w->failed = error;
+	causes_check(w);
 	if (is_large(w) && history_most_senders(&w->history) < o->hosts)
 		sim_fail(w, "no view has carried messages of all hosts", 0, "");
 	close_all(w);
@@ -478,6 +479,7 @@ void world_free(struct world *w)
 	daemons_free(w);
 	for (i = 0; i < w->history.life_size; i++)
 		free(w->history.life[i].item);
+	free(w->causes);
 	gaps_free(&w->gaps);
 	free(w->history.life);
 	free(w->history.record);
