@@ -68,6 +68,17 @@ int dmring_member_report_loss(struct dmring_member *k)
 	return loss_error(k, "this message was not sent, and earlier ones");
 }
 
+void dmring_member_expect_stable(struct dmring_member *k)
+{
+	if (!load_relaxed(&k->s.user->ignores_stable))
+		return;
+
+	store_relaxed(&k->s.user->ignores_stable, 0);
+	/* The doorbell fails only for a member that has left, which its next call reports. */
+	if (load_relaxed(&k->s.group->hosts) > 1)
+		dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL);
+}
+
 int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last)
 {
 	__u64 decided;
@@ -78,6 +89,7 @@ int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last)
 	if (k->late_send)
 		dmring_member_settle(k);
 
+	dmring_member_expect_stable(k);
 	decided = dmring_member_decided(k);
 	see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
 	if (first <= k->tally.doubtful)

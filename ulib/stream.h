@@ -258,6 +258,8 @@ bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
 __u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost);
 /* Returns 0 if these messages are confirmed, -EAGAIN if they are in flight, or an error. */
 int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last);
+/* From now on, the other hosts are to acknowledge the messages of @k at once. */
+void dmring_member_expect_stable(struct dmring_member *k);
 
 /* How many of the accepted messages are confirmed or lost */
 static inline __u64 dmring_member_decided(const struct dmring_member *k)

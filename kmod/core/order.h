@@ -59,6 +59,7 @@ struct dmring_queue {
  * @have: the order is known up to this position
  * @link: sent to the successor up to this position
  * @stable: known to every host up to this position
+ * @floor: @stable when the link to the successor began to connect
  * @delivered: delivered up to this position
  * @dropped: once delivery reaches this position, older records without a position are dropped
  * @index: the next index position. "fifo" uses only this member and @delivered, which then counts
@@ -75,6 +76,7 @@ struct dmring_ordering {
 	u64 have;
 	u64 link;
 	u64 stable;
+	u64 floor;
 	u64 delivered;
 	u64 dropped;
 	u64 index;
@@ -121,6 +123,25 @@ bool dmring_order_next(struct dmring_retain *r, u64 *no);
  */
 u64 dmring_order_index(const struct dmring_retain *r, u64 no);
 bool dmring_order_is_held(const struct dmring_retain *r, u64 no);
+
+/* Returns the record at the first position that is not stable, or else the next record number. */
+u64 dmring_order_first_unstable(const struct dmring_retain *r);
+
+/*
+ * Fill the runs of @f from position @pos on, as far as their records are before record @end.
+ * Returns the position after them.
+ */
+u64 dmring_order_list(const struct dmring_retain *r, const struct dmring_view *v, u64 pos, u64 end,
+		      struct dmring_order_frame *f);
+
+/* Would dmring_order_build() return true? */
+bool dmring_order_pending(const struct dmring_retain *r);
+
+/*
+ * Returns how many of @count records of one origin, from the first unsent record @no on, may be
+ * sent before the next ORDER frame. If none may, that frame is pending. Only for "total".
+ */
+u32 dmring_order_limit(const struct dmring_retain *r, u64 no, u32 count);
 
 /*
  * Build the next ORDER frame, covering only records that the successor has. Returns false if

@@ -88,7 +88,7 @@ static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 {
 	return ring->events.local_head != ring->events.local_tail ||
 	       ring->events.left_head != ring->events.left_tail ||
-	       (dmring_ring_is_network(ring) && (ring->rpc || ring->core.notice.due));
+	       ring->log.unicasts || ring->core.notice.due;
 }
 
 /* Append the kernel's pending events and unicasts, as far as there is space. */
@@ -100,21 +100,21 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch 
 
 /*
  * deliver.c: records from the predecessor, and view events. Only the ring's thread calls these, or
- * whoever has borrowed its links.
+ * whoever has borrowed its links, or receives express copies.
  */
 
 /* Count a record that is not delivered, such as a duplicate. Takes ring->lock. */
 void dmring_deliver_discard(struct dmring_ring *ring, const struct dmring_rx *rx);
 
-/* Append a validated record with rx->data.len bytes of @payload. Takes ring->lock. */
+/* Append a validated record with its @payload, unless a copy came first. Takes ring->lock. */
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
 
-/* The same for a message of less than a batch, under ring->lock. No record may be partly copied. */
+/* Append a new record of less than a batch, under ring->lock. No record may be partly copied. */
 void dmring_deliver_short(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
 
 /*
  * Append a validated message whose payload is the next input of @conn. Returns false, and appends
- * nothing, if that input is incomplete. Takes ring->lock, and may sleep.
+ * nothing, if that input is incomplete or a copy came first. Takes ring->lock, and may sleep.
  */
 bool dmring_deliver_from(struct dmring_ring *ring, const struct dmring_rx *rx,
 			 struct dmring_conn *conn);

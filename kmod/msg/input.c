@@ -106,6 +106,8 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	/* With scope machine there are no other hosts, so a message in the log is stable. */
 	if (!dmring_ring_is_network(m->ring))
 		WRITE_ONCE(m->slot.kern->stable, m->send.count);
+	else
+		dmring_input_await_stable(m);
 	dmring_input_done(m, in);
 }
 

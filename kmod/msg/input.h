@@ -38,4 +38,14 @@ void dmring_input_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch
 int dmring_input_large(struct dmring_member *m, struct dmring_large *l,
 		       struct dmring_pump_batch *batch);
 
+/* Ask for prompt acknowledgements if @m may wait for them. Returns as dmring_core_await() does. */
+static inline bool dmring_input_await_stable(struct dmring_member *m)
+{
+	struct dmring_core *core = &m->ring->core;
+
+	if (!core->retain.express || READ_ONCE(m->slot.user->ignores_stable))
+		return false;
+	return dmring_core_await(core, m->send.last_no);
+}
+
 #endif /* _DMRING_MSG_INPUT_H */

@@ -88,6 +88,8 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	int ret = -EPROTO;
 
 	reclaim_if_requested(ring, m, batch);
+	if (dmring_input_await_stable(m))
+		batch->kick = true;
 	if (ring->rpc && unlikely(dmring_replies_need_turn(m) || dmring_delivery_needs_turn(m))) {
 		dmring_replies_turn(ring, m);
 		dmring_delivery_turn(ring, m);

@@ -12,6 +12,7 @@
 #include "core/text.h"
 #include "neighbours.h"
 #include "rpc/queue.h"
+#include "rpc/requests.h"
 
 /*
  * Is @link still wanted? It is if the core uses it for its peer, or if it was accepted and its peer
@@ -85,7 +86,12 @@ static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *li
  */
 static int transfer(struct dmring_direct_link *link)
 {
-	int err;
+	int err = 0;
+
+	if (READ_ONCE(link->needs_unicasts))
+		err = dmring_rpc_prepare(link->ring, &dmring_unicasts_ops);
+	if (err)
+		return err;
 
 	dmring_direct_receive(link);
 	dmring_ring_lock(link->ring);
@@ -217,6 +223,24 @@ u64 dmring_direct_pass(struct dmring_neighbours *nb)
 	if (peers)
 		dmring_direct_send_all(nb->ring);
 	return next_pass(nb);
+}
+
+void dmring_direct_send_copies(struct dmring_neighbours *nb)
+{
+	struct dmring_ring *ring = nb->ring;
+	bool has_output;
+
+	/* Without memory, the ring carries everything, and the next pass tries again. */
+	if (dmring_rpc_prepare_state(ring, &dmring_unicasts_ops))
+		return;
+
+	dmring_ring_lock(ring);
+	dmring_express_poll(ring->mesh, nb->now);
+	has_output = dmring_direct_has_output(ring);
+	dmring_ring_unlock(ring);
+
+	if (has_output)
+		dmring_direct_send_all(ring);
 }
 
 void dmring_direct_exit(struct dmring_neighbours *nb)

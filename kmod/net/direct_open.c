@@ -42,7 +42,7 @@ void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link
 		dmring_conn_close(link->conn);
 	}
 	if (link->frame)
-		dmring_direct_count_bytes(nb->ring, -(long)DMRING_CHANNEL_FRAME_MAX);
+		dmring_direct_count_bytes(nb->ring, -(long)dmring_direct_buffer_bytes(link->copies));
 	kvfree(link->frame);
 	kfree(link);
 }
@@ -108,8 +108,8 @@ static void limit_handshakes(struct dmring_neighbours *nb)
 void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
 	/*
-	 * Without ring->rpc, this host has no client or server, and needs no direct link. The load
-	 * pairs with dmring_rpc_prepare().
+	 * Without ring->rpc, this host has no client, server or express copies, and needs no direct
+	 * link. The load pairs with dmring_rpc_prepare_state().
 	 */
 	struct dmring_direct_link *link = smp_load_acquire(&nb->ring->rpc) ? new_link(nb) : NULL;
 
@@ -177,14 +177,20 @@ static int read_frame(struct dmring_direct_link *link)
 }
 
 /* The handshake is complete. From now on, the socket's callback reads and delivers the input. */
-static int start_receiving(struct dmring_direct_link *link)
+static int start_receiving(struct dmring_direct_link *link, bool is_express)
 {
+	u32 size = dmring_direct_buffer_bytes(is_express);
+
 	if (dmring_conn_have(link->conn))
 		return dmring_why(link->why, -EPROTO, "protocol error: data right after OPEN");
-	link->frame = kvmalloc(DMRING_CHANNEL_FRAME_MAX, BUFFER_GFP);
+
+	link->frame = kvmalloc(size, BUFFER_GFP);
 	if (!link->frame)
 		return -ENOMEM;
-	dmring_direct_count_bytes(link->ring, DMRING_CHANNEL_FRAME_MAX);
+	if (is_express)
+		link->copies = link->frame + DMRING_CHANNEL_FRAME_MAX;
+
+	dmring_direct_count_bytes(link->ring, size);
 	dmring_conn_set_reader(link->conn, dmring_direct_data_ready);
 	return 0;
 }
@@ -213,7 +219,7 @@ static int step(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 	ret = send_step(link);
 	if (ret)
 		return ret;
-	return link->up ? start_receiving(link) : 1;
+	return link->up ? start_receiving(link, link->hs.peer->is_express) : 1;
 }
 
 int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link)

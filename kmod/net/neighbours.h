@@ -230,7 +230,11 @@ bool dmring_neighbours_send(struct dmring_neighbours *nb);
  * and no other host's data, acks or heartbeats. Call this after receiving.
  */
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
-/* Fill the empty output for the successor, under ring->lock. A borrower calls this too. */
+/*
+ * Under ring->lock: the second fills the empty output for the successor, unless the first has said
+ * that it can wait. A borrower calls these too.
+ */
+bool dmring_neighbours_defers(struct dmring_neighbours *nb);
 void dmring_neighbours_gather(struct dmring_neighbours *nb);
 
 /*
@@ -242,6 +246,8 @@ void dmring_shortcut_init(struct dmring_neighbours *nb, struct dmring_ring *ring
 /* The thread calls the first before it sleeps until @until (ns), and the second afterwards. */
 void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until);
 void dmring_shortcut_reclaim(struct dmring_neighbours *nb);
+/* In the callback of the direct link's socket @sk: send what its express copies have made due. */
+void dmring_shortcut_forward(struct dmring_ring *ring, const struct sock *sk);
 
 /*
  * direct_links.c: opening, serving and closing direct links
@@ -253,6 +259,14 @@ static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long byte
 	WRITE_ONCE(ring->links.direct_bytes, ring->links.direct_bytes + bytes);
 }
 
+/* The size of link->frame, and of link->copies behind it */
+static inline u32 dmring_direct_buffer_bytes(bool is_express)
+{
+	return DMRING_CHANNEL_FRAME_MAX + (is_express ? DMRING_EXPRESS_MAX : 0);
+}
+
+/* Send the express copies that are due. Call this before sending on the ring. */
+void dmring_direct_send_copies(struct dmring_neighbours *nb);
 /* Serve all links and run their timers. Returns when the next call is due (ns), or U64_MAX. */
 u64 dmring_direct_pass(struct dmring_neighbours *nb);
 /*

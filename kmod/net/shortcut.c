@@ -2,7 +2,7 @@
 /*
  * The shortcut: a single message crosses a host without waking the ring's thread. Its sender
  * transmits it in its own system call, and each further host delivers and forwards it in the
- * socket's callback.
+ * socket's callback. Express copies travel in the same way.
  *
  * While the thread sleeps on a healthy ring, its links are on loan. A borrower has the thread's
  * role in core.h. It handles only short input and output, and only messages, acks and the order.
@@ -23,8 +23,9 @@
 #include "neighbours.h"
 
 /* More than this is a stream, which the thread moves with fewer sends and wake-ups. */
-#define SHORTCUT_BYTES	(4U << 10)
-#define SHORTCUT_FRAMES	(BIT(DMRING_FRAME_DATA) | BIT(DMRING_FRAME_ACK) | BIT(DMRING_FRAME_ORDER))
+#define SHORTCUT_BYTES	DMRING_CONN_ATOMIC
+#define SHORTCUT_FRAMES	(BIT(DMRING_FRAME_DATA) | BIT(DMRING_FRAME_ACK) | \
+			 BIT(DMRING_FRAME_ORDER) | BIT(DMRING_FRAME_RECEIPT))
 
 /*
  * The loan
@@ -99,6 +100,12 @@ static bool take_body(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	const u8 *body = dmring_conn_peek(conn);
 	u32 len = dmring_data_body(&rx->data);
 
+	if (rx->what == DMRING_RX_DISCARD && ring->core.retain.express &&
+	    dmring_conn_have(conn) >= len) {
+		dmring_conn_consume(conn, len);
+		return true;
+	}
+
 	nb->in_body = rx->what != DMRING_RX_DELIVER || !dmring_is_message(rx->data.type) ||
 		      dmring_conn_have(conn) < len;
 	if (nb->in_body)
@@ -141,19 +148,31 @@ static bool take_input(struct dmring_neighbours *nb)
  * Borrowing
  */
 
-/* Gather all pending output. Returns false if it is too much for the shortcut. */
-static bool gather_all(struct dmring_neighbours *nb)
+/* Send the express copies, and gather all pending output. Returns false if that is too much. */
+static bool gather_all(struct dmring_neighbours *nb, const struct sock *locked)
 {
 	struct dmring_ring *ring = nb->ring;
+
+	if (ring->core.retain.express && ring->mesh) {
+		dmring_express_poll(ring->mesh, nb->now);
+		dmring_direct_send_atomic(ring, locked);
+		if (dmring_neighbours_defers(nb))
+			return true;
+	}
 
 	if (ring->log.tail - ring->pump.gathered >= SHORTCUT_BYTES)
 		return false;
 	dmring_neighbours_gather(nb);
-	return ring->core.retain.sent == dmring_core_next_no(&ring->core);
+	return ring->core.retain.sent == dmring_core_next_no(&ring->core) &&
+	       !dmring_core_has_pin(&ring->core);
 }
 
-/* Receive from @input unless it is NULL, and send. Returns false if the thread has to go on. */
-static bool exchange(struct dmring_neighbours *nb, const struct sock *input)
+/*
+ * Receive from @input unless it is NULL, and send. @locked is the direct link's socket in whose
+ * callback this runs, or NULL. Returns false if the thread has to go on.
+ */
+static bool exchange(struct dmring_neighbours *nb, const struct sock *input,
+		     const struct sock *locked)
 {
 	struct dmring_ring *ring = nb->ring;
 	bool is_done, is_last_hop;
@@ -166,7 +185,9 @@ static bool exchange(struct dmring_neighbours *nb, const struct sock *input)
 	nb->now = ktime_get_ns();
 	received = ring->stats.received;
 	sent = ring->stats.sent;
-	is_done = (!input || (input == nb->in->sock->sk && take_input(nb))) && gather_all(nb);
+	is_done = !input || (input == nb->in->sock->sk && take_input(nb));
+	if (is_done)
+		is_done = gather_all(nb, locked);
 	is_last_hop = ring->stats.received != received && ring->stats.sent == sent;
 	dmring_ring_unlock(ring);
 
@@ -177,22 +198,23 @@ static bool exchange(struct dmring_neighbours *nb, const struct sock *input)
 		is_done = dmring_conn_send_atomic(nb->out);
 		dmring_core_tx_done(&ring->core, DMRING_OUT, nb->now);
 	}
-	/* An ack may have been deferred to a time for which the thread has no timer. */
+	/* Output may have been deferred to a time for which the thread has no timer. */
 	return is_done &&
-	       !(ring->core.acks_deferred && dmring_core_deadline(&ring->core) < nb->wakes_at);
+	       !(ring->core.deferred_for && dmring_core_deadline(&ring->core) < nb->wakes_at);
 }
 
 /*
  * Run exchange() if the links are on loan, and end the loan if it fails. Nothing may be exchanged
  * once the thread is frozen for hibernation, because the memory image would not know of it.
  */
-static bool borrow(struct dmring_links *links, const struct sock *input)
+static bool borrow(struct dmring_links *links, const struct sock *input, const struct sock *locked)
 {
 	bool is_done;
 
 	if (!READ_ONCE(links->lent) || !spin_trylock_bh(&links->loan_lock))
 		return false;
-	is_done = links->lent && !freezing(links->lent->thread) && exchange(links->lent, input);
+	is_done = links->lent && !freezing(links->lent->thread) &&
+		  exchange(links->lent, input, locked);
 	if (!is_done)
 		WRITE_ONCE(links->lent, NULL);
 	spin_unlock_bh(&links->loan_lock);
@@ -202,7 +224,13 @@ static bool borrow(struct dmring_links *links, const struct sock *input)
 /* Send in a member's task. Returns false if the thread has to. */
 static bool shortcut_send(struct dmring_ring *ring)
 {
-	return borrow(&ring->links, NULL);
+	return borrow(&ring->links, NULL, NULL);
+}
+
+void dmring_shortcut_forward(struct dmring_ring *ring, const struct sock *sk)
+{
+	if (!borrow(&ring->links, NULL, sk))
+		dmring_ring_kick(ring, DMRING_WORK_SEND);
 }
 
 /* The callback of all sockets of the ring. Only the predecessor's can do without the thread. */
@@ -213,7 +241,7 @@ static void shortcut_receive(struct dmring_waker *waker, struct sock *sk)
 	struct mem_cgroup *memcg = set_active_memcg(ring->memcg);
 
 	/* Waking needs a barrier that pairs with dmring_arm(). dmring_ring_unlock() has it. */
-	if (borrow(&ring->links, sk))
+	if (borrow(&ring->links, sk, NULL))
 		dmring_wake(ring, DMRING_SENDER_WAKES);
 	else
 		dmring_ring_kick(ring, DMRING_WORK_LINK);

@@ -149,12 +149,14 @@ static void copy_direct_links(const struct dmring_mesh *mesh, u64 *stat)
 	const struct dmring_mesh_peer *peer;
 
 	for (peer = mesh->peer; peer < mesh->peer + mesh->peers; peer++)
-		if (peer->failed && (peer->wanted || peer->state != DMRING_MESH_IDLE))
+		if (peer->failed &&
+		    (peer->wanted || peer->is_express || peer->state != DMRING_MESH_IDLE))
 			stat[DMRING_A_STAT_DIRECT_DOWN]++;
 	stat[DMRING_A_STAT_DIRECT_LINKS] = mesh->links;
 	stat[DMRING_A_STAT_DIRECT_SENT] = mesh->sent;
 	stat[DMRING_A_STAT_DIRECT_RELAYED] = mesh->relayed;
 	stat[DMRING_A_STAT_DIRECT_FAILURES] = mesh->failures;
+	stat[DMRING_A_STAT_EXPRESS_COPIES] = mesh->express.copies;
 }
 
 static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *snap)

@@ -80,41 +80,59 @@ int dmring_rpc_fits(struct dmring_ring *ring, char *why)
 			  least);
 }
 
-int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
+int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
 	bool network = dmring_ring_is_network(ring);
 	struct dmring_rpc *rpc;
-	u8 *unicasts = NULL;
 
 	/* Pairs with the store-release below. */
 	if (smp_load_acquire(&ring->rpc))
 		return 0;
+
 	rpc = kvzalloc(struct_size(rpc, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (rpc && network)
-		unicasts = __vmalloc(ring->log.size,
-				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!rpc || (network && !unicasts)) {
-		kvfree(rpc);
+	if (!rpc)
 		return -ENOMEM;
-	}
+
 	init(rpc);
 	dmring_exchange_init(&rpc->exchange, ops, ring, ring->cfg.node, &ring->core.view);
 	if (network)
 		dmring_mesh_init(rpc->mesh, &ring->core, &rpc->exchange, schedule_direct_links,
 				 CHANNEL_BYTES);
+
 	dmring_ring_lock(ring);
 	if (!ring->rpc) {
 		ring->mesh = network ? rpc->mesh : NULL;
-		ring->log.unicasts = unicasts;
 		/* Initialize it before publishing it. Pairs with the load-acquire above. */
 		smp_store_release(&ring->rpc, rpc);
-		unicasts = NULL;
 		rpc = NULL;
 	}
 	dmring_ring_unlock(ring);
+
 	kvfree(rpc);
-	vfree(unicasts);
 	return 0;
+}
+
+int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
+{
+	u8 *unicasts;
+	int err;
+
+	/* The space is used only under the lock, so this load needs no barrier. */
+	if (!dmring_ring_is_network(ring) || READ_ONCE(ring->log.unicasts))
+		return dmring_rpc_prepare_state(ring, ops);
+
+	unicasts = __vmalloc(ring->log.size, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+	err = unicasts ? dmring_rpc_prepare_state(ring, ops) : -ENOMEM;
+
+	dmring_ring_lock(ring);
+	if (!err && !ring->log.unicasts) {
+		WRITE_ONCE(ring->log.unicasts, unicasts);
+		unicasts = NULL;
+	}
+	dmring_ring_unlock(ring);
+
+	vfree(unicasts);
+	return err;
 }
 
 /* Called after the ring's last reference is gone. */

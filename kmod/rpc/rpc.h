@@ -137,6 +137,8 @@ struct dmring_rpc {
  */
 int dmring_rpc_fits(struct dmring_ring *ring, char *why);
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
+/* The same without the space for unicasts, which is as large as the log. Direct links need this. */
+int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
 void dmring_rpc_free(struct dmring_ring *ring);
 /* Initialize m->rpc, which is zeroed. Any context. */
 void dmring_rpc_init_member(struct dmring_member *m);

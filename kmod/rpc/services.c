@@ -301,7 +301,7 @@ bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmr
 	const struct dmring_status *s;
 	bool found;
 
-	/* Pairs with dmring_rpc_prepare(). */
+	/* Pairs with dmring_rpc_prepare_state(). */
 	if (!smp_load_acquire(&ring->rpc))
 		return false;
 	dmring_ring_lock(ring);

@@ -394,7 +394,7 @@ u64 dmring_unicasts_expire(struct dmring_ring *ring)
 	struct dmring_calls *t;
 	u64 now, at;
 
-	/* Pairs with dmring_rpc_prepare(). */
+	/* Pairs with dmring_rpc_prepare_state(). */
 	rpc = smp_load_acquire(&ring->rpc);
 	if (!rpc)
 		return U64_MAX;

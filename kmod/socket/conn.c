@@ -586,6 +586,21 @@ int dmring_conn_send(struct dmring_conn *conn)
 	return send_rest(conn, false);
 }
 
+bool dmring_conn_send_locked(struct dmring_conn *conn)
+{
+	struct sock *sk = conn->sock->sk;
+	int err;
+
+	/* Sending would consume a pending error, which the connection's owner has to report. */
+	if (sk->sk_state != TCP_ESTABLISHED || READ_ONCE(sk->sk_err))
+		return false;
+
+	sk->sk_allocation = GFP_ATOMIC;
+	err = send_rest(conn, true);
+	sk->sk_allocation = GFP_KERNEL;
+	return !err;
+}
+
 /* The kernel's espintcp and ovpn send from softirq in the same way. */
 bool dmring_conn_send_atomic(struct dmring_conn *conn)
 {
@@ -594,12 +609,9 @@ bool dmring_conn_send_atomic(struct dmring_conn *conn)
 
 	if (!spin_trylock(&sk->sk_lock.slock))
 		return false;
-	/* Sending would consume a pending error, which the connection's owner has to report. */
-	if (!sock_owned_by_user(sk) && sk->sk_state == TCP_ESTABLISHED && !READ_ONCE(sk->sk_err)) {
-		sk->sk_allocation = GFP_ATOMIC;
-		is_sent = !send_rest(conn, true);
-		sk->sk_allocation = GFP_KERNEL;
-	}
+
+	if (!sock_owned_by_user(sk))
+		is_sent = dmring_conn_send_locked(conn);
 	spin_unlock(&sk->sk_lock.slock);
 	return is_sent;
 }

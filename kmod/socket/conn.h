@@ -17,6 +17,8 @@ struct net;
 
 /* Buffer size of a connection that carries only control frames (bytes) */
 #define DMRING_CONN_SMALL	DMRING_WIRE_HEAD_MAX
+/* About the most output to send with bottom halves disabled (bytes) */
+#define DMRING_CONN_ATOMIC	(4U << 10)
 /* Segments gathered for one sendmsg */
 #define DMRING_CONN_VECS	128
 
@@ -209,6 +211,8 @@ static inline void dmring_conn_unsent(const struct dmring_conn *conn, struct iov
 int dmring_conn_send(struct dmring_conn *conn);
 /* The same with bottom halves disabled. Returns false if dmring_conn_send() must do the rest. */
 bool dmring_conn_send_atomic(struct dmring_conn *conn);
+/* The same in the callback of this connection, which has the lock of its socket */
+bool dmring_conn_send_locked(struct dmring_conn *conn);
 static inline bool dmring_conn_sending(const struct dmring_conn *conn)
 {
 	return conn->bytes;

@@ -252,7 +252,7 @@ static u32 next_frame(struct links *l, struct end *e)
 	}
 	if (dmring_core_beat_due(c, dir, *l->now))
 		return dmring_core_put_beat(c, dir, e->tx);
-	if (dir == DMRING_IN)
+	if (dir == DMRING_IN || (!e->follows && dmring_core_defers(c, *l->now)))
 		return 0;
 	if (one_in(l, 3) && e->follows)
 		len = dmring_core_acks(c, e->tx);
@@ -373,6 +373,10 @@ static void got_burst(struct links *l, struct end *e)
 
 static void got_frame(struct links *l, struct end *e)
 {
+	if (e->rx.what == DMRING_RX_DELIVER && !e->rx.data.burst &&
+	    dmring_core_is_overtaken(l->core, &e->rx))
+		e->rx.what = DMRING_RX_DISCARD;
+
 	if (e->rx.what == DMRING_RX_DELIVER && e->rx.data.burst)
 		got_burst(l, e);
 	else if (e->rx.what != DMRING_RX_NONE)

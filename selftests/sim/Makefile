@@ -23,6 +23,7 @@ check: all
 	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
+	$(OUT)/sim -l -n 24
 
 # Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
 LARGE ?= -n 3
@@ -32,6 +33,7 @@ check-large:
 	mkdir -p $(LARGE_OUT)
 	$(MAKE) OUT=$(LARGE_OUT) all
 	$(LARGE_OUT)/sim -h 128 $(LARGE)
+	$(LARGE_OUT)/sim -l -h 128 $(LARGE)
 
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/mutants.list ./sim -n 3000 -q

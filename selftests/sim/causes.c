@@ -3,8 +3,12 @@
  * The checker for causal order. The causes of a message are those that its origin had delivered in
  * the same view when it sent the message. No host may deliver a message before one of its causes.
  * history.c checks that the messages of earlier views come first.
+ *
+ * With express copies, a host whose message is stable must also have all that any host had sent
+ * before that message. The restore of a table relies on this.
  */
 #include <stdio.h>
+#include "report.h"
 #include "sim.h"
 
 /* How far one host has got in one view; both arrays are indexed by node ID */
@@ -12,6 +16,38 @@ struct progress {
 	u64 delivered[SIM_HOSTS + 1];	/* the last sequence number from that origin */
 	u32 checked[SIM_HOSTS + 1];	/* the items of its life that were checked as causes */
 };
+
+static void note_earlier(struct host *h)
+{
+	const struct dmring_view *v = &h->core.view;
+	u16 i;
+
+	h->earlier.view = v->number;
+	h->earlier.seq = dmring_core_own_seq(&h->core) + 1;
+
+	for (i = 0; i < v->count; i++) {
+		const struct dmring_core *other = &h->w->host[v->node[i] - 1].core;
+
+		h->earlier.sent[i] = report_same_view(v, &other->view) ?
+				     dmring_core_own_seq(other) : 0;
+	}
+}
+
+void causes_check_stable(struct host *h)
+{
+	const struct dmring_core *c = &h->core;
+	u16 i;
+
+	if (h->earlier.view != c->view.number || c->change.phase != DMRING_PHASE_RUN)
+		h->earlier.seq = 0;
+	if (!h->earlier.seq || dmring_core_own_stable(c) < h->earlier.seq)
+		return;
+
+	h->earlier.seq = 0;
+	for (i = 0; i < c->view.count; i++)
+		if (c->retain.origin[i].have_seq < h->earlier.sent[i])
+			sim_fail(h->w, "an acknowledgement overtakes a message", h->no + 1, "");
+}
 
 void causes_note(struct host *h, u64 id)
 {
@@ -24,6 +60,8 @@ void causes_note(struct host *h, u64 id)
 	}
 
 	w->causes[id] = (struct causes){ .life = h->life, .from = l->after_view, .to = l->items };
+	if (h->core.retain.express && !h->earlier.seq)
+		note_earlier(h);
 }
 
 /* Returns a cause of @effect that is not delivered yet, or NULL. */

@@ -13,6 +13,7 @@ static bool shipped;	/* use ringd's coordinators */
 static bool upgrade;	/* see struct sim_opts */
 static bool majority;	/* the same */
 static bool impaired;	/* the same */
+static bool counts_hops;	/* the same */
 static u16 version = DMRING_WIRE_NEWEST;	/* the same */
 
 /*
@@ -63,6 +64,15 @@ static struct sim_opts impaired_options(u64 seed, u16 hosts)
 	o.majority = next_random(&rnd) % 3;
 	o.excludes_slow = o.majority && next_random(&rnd) % 2;
 	return o;
+}
+
+static struct sim_opts hops_options(u64 seed, u16 hosts)
+{
+	return (struct sim_opts){
+		.seed = seed, .log = SIM_LARGE_LOG, .dead_ms = DMRING_DEFAULT_DEAD_MS,
+		.hosts = hosts ?: 2 + seed / 3 % 8, .order = seed % 3, .version = version,
+		.counts_hops = true,
+	};
 }
 
 /* Derive a schedule's options from its seed. */
@@ -162,7 +172,7 @@ static bool try(struct world *w, struct sim_opts *o)
 	if (!error)
 		return false;
 	printf("# %s\n", error);
-	if (o->hosts > SIM_FEW_HOSTS || o->impaired) {
+	if (o->hosts > SIM_FEW_HOSTS || o->impaired || o->counts_hops) {
 		printf("# replay with a trace: add -t %llu\n", o->seed);
 	} else if (!o->trace && !quick) {
 		shrink(w, o);
@@ -184,13 +194,14 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuoi]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuoil]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
 	       "  -o  use protocol version 6\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
+	       "  -l  no faults; count the link delays of single messages\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
 	       "  -u  with -r: hosts may be upgraded to authenticated links whenever they start\n");
@@ -206,7 +217,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuoi")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuoil")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -221,6 +232,8 @@ int main(int argc, char **argv)
 			shipped = true;
 		else if (opt == 'i')
 			impaired = true;
+		else if (opt == 'l')
+			counts_hops = true;
 		else if (opt == 'm')
 			majority = true;
 		else if (opt == 'u')
@@ -242,7 +255,8 @@ int main(int argc, char **argv)
 	}
 	printf("KTAP version 1\n1..1\n");
 	for (i = first; i < first + count && failed < most; i++) {
-		struct sim_opts o = impaired ? impaired_options(i, hosts) : options(i, hosts);
+		struct sim_opts o = impaired ? impaired_options(i, hosts) :
+				    counts_hops ? hops_options(i, hosts) : options(i, hosts);
 
 		o.trace = trace;
 		o.messages = messages_too;
@@ -258,6 +272,7 @@ int main(int argc, char **argv)
 	printf("# requests: %llu ended with a reply, %llu without\n", w->replies, w->ends);
 	printf("# channels: %llu records arrived on a direct link, %llu were relayed\n", w->direct,
 	       w->relayed);
+	printf("# %llu records arrived first as an express copy\n", w->copies);
 	printf("# subscribers read %llu messages\n", w->topic_reads);
 	printf("# readers lacked %llu messages, and were told of %llu gaps\n", w->gaps.missed,
 	       w->gaps.reported);

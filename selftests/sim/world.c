@@ -67,6 +67,8 @@ static void observe(struct world *w, const struct host *h)
 		if (!other->up || !report_same_view(&c->view, &other->core.view) ||
 		    other->core.change.phase == DMRING_PHASE_FILL)
 			continue;
+		if (c->retain.order.stable > other->core.retain.order.have)
+			sim_fail(w, "a stable position is unknown on some host", h->no + 1, "");
 		for (o = 0; o < c->view.count; o++)
 			if (c->retain.origin[o].stable_seq > other->core.retain.origin[o].have_seq)
 				sim_fail(w, "stable, but missing on some host", h->no + 1, "");
@@ -347,7 +349,7 @@ static void start(struct world *w)
 	u32 nodes[SIM_HOSTS];
 	u16 i, n = w->o.hosts > 2 ? 2 + below(w, w->o.hosts - 1) : w->o.hosts;
 
-	if (is_large(w) || (w->o.majority && below(w, 2)))
+	if (is_large(w) || w->o.counts_hops || (w->o.majority && below(w, 2)))
 		n = w->o.hosts;
 	for (i = 0; i < w->o.hosts; i++) {
 		host_boot(w, i);
@@ -429,6 +431,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		start(w);
 	if (o->impaired)
 		impaired_run(w);
+	if (o->counts_hops)
+		hops_run(w);
 	end = w->now + o->length;
 	while (!w->failed && w->now < end)
 		step(w);
@@ -472,6 +476,7 @@ void world_free(struct world *w)
 
 	for (i = 0; i < SIM_HOSTS; i++) {
 		links_free(&w->host[i].links);
+		direct_free(&w->host[i]);
 		mock_log_free(&w->host[i].log);
 		dmring_exchange_destroy(&w->host[i].calls.x);
 	}

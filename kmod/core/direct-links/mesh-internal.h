@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Declarations private to mesh*.c. */
+/* Declarations private to mesh*.c and express*.c. */
 #ifndef DMRING_CORE_MESH_INTERNAL_H
 #define DMRING_CORE_MESH_INTERNAL_H
 
@@ -44,6 +44,57 @@ static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 					  const struct dmring_mesh_peer *peer)
 {
 	return m->core->closed ? peer->avoid_until : 0;
+}
+
+/*
+ * Express copies
+ */
+
+/* Offsets in an EXPRESS frame */
+#define EXPRESS_FLAGS		5
+#define EXPRESS_RECEIVED	8
+#define EXPRESS_MARK		16
+#define EXPRESS_STABLE		24
+#define EXPRESS_ORDERED		32
+
+/* mesh-links.c: ask for the links of the sequencer. Returns false if that has to be repeated. */
+bool dmring_mesh_open_express(struct dmring_mesh *m, u64 now);
+
+static inline bool dmring_express_is_up(const struct dmring_mesh_peer *peer)
+{
+	return peer->is_express && peer->state == DMRING_MESH_UP;
+}
+
+/* Do the frames of this host have positions in the total order? */
+static inline bool dmring_express_orders(const struct dmring_mesh *m)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	return dmring_retain_is_sequencer(r) && !dmring_retain_is_fifo(r);
+}
+
+/* Move dmring_express.oldest past the records that are freed, or whose position is stable. */
+static inline void dmring_express_trim(struct dmring_mesh *m)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	u64 kept = max(r->first, r->base);
+
+	if (dmring_express_orders(m))
+		m->express.oldest = dmring_order_first_unstable(r);
+	else
+		m->express.oldest = max(m->express.oldest, kept);
+}
+
+/* The peer has the frames up to @mark. If that is all of them, it also has the skipped records. */
+static inline void dmring_express_confirm(struct dmring_express_link *x, u64 mark)
+{
+	x->confirmed = mark >= x->mark ? x->next : mark;
+}
+
+/* Returns the bytes of the frame @buf that its receiver has to acknowledge. */
+static inline u32 dmring_express_flow_bytes(const u8 *buf, u32 len)
+{
+	return len > DMRING_EXPRESS_HEAD || buf[EXPRESS_FLAGS] & DMRING_EXPRESS_URGENT ? len : 0;
 }
 
 #endif /* DMRING_CORE_MESH_INTERNAL_H */

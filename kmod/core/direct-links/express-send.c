@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Express copies: when a link sends a frame, and what that frame has. See express.h. */
+#include "mesh-internal.h"
+
+#define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds the queue of a slow path */
+#define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
+#define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
+#define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */
+#define HEADER_BYTES	192U		/* of a record that travels alone, including TCP and IP */
+
+/*
+ * The budget
+ */
+
+/*
+ * All records count, whether or not they are copied. A load above the budget thus stays on the
+ * ring, instead of alternating between the two paths.
+ */
+static void charge(struct dmring_express *e, const struct dmring_retain *r, u64 now)
+{
+	u64 bytes = (u64)(r->tail - e->charged_tail) * DMRING_ALIGN +
+		    (r->next - e->charged_no) * HEADER_BYTES;
+	u64 price = bytes * max(LINK_NS, TOTAL_NS * (r->hosts - 1));
+
+	e->charged_tail = r->tail;
+	e->charged_no = r->next;
+
+	e->paid_at = min(max(e->paid_at, now) + price, now + 2 * BURST_NS);
+	e->has_budget = e->paid_at <= now + BURST_NS;
+}
+
+/*
+ * What a peer lacks
+ */
+
+static bool fits_frame(const struct dmring_retain *r, u64 no)
+{
+	return dmring_retain_cost_from(r, no) <= DMRING_EXPRESS_COST;
+}
+
+/* Returns the last record of origin @o that all peers of this host are known to have. */
+static u64 known_seq(const struct dmring_mesh *m, u16 o)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	if (dmring_retain_is_sequencer(r))
+		return r->origin[o].stable_seq;
+	if (o == r->order.sequencer)
+		return r->origin[o].have_seq;
+	return max(r->origin[o].stable_seq, m->express.shared[o]);
+}
+
+static u16 origin_of(const struct dmring_mesh *m, u64 no)
+{
+	return dmring_retain_entry(&m->core->retain, no)->origin;
+}
+
+static bool may_be_missing(const struct dmring_mesh *m, u64 no)
+{
+	u16 o = origin_of(m, no);
+
+	return o != DMRING_ORIGIN_EVENT &&
+	       dmring_retain_seq(&m->core->retain, no) > known_seq(m, o);
+}
+
+static bool needs_copy(const struct dmring_mesh *m, const struct dmring_express_link *x, u64 no)
+{
+	return origin_of(m, no) != x->index && may_be_missing(m, no);
+}
+
+static bool needs_position(const struct dmring_mesh *m, u64 no)
+{
+	return dmring_express_orders(m) && origin_of(m, no) != DMRING_ORIGIN_EVENT;
+}
+
+/* Skip what the ring has spread. The search runs backwards, so its length is that of a frame. */
+static void find_oldest(struct dmring_mesh *m)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	u64 missing = 0, no = r->next;
+	u16 o;
+
+	dmring_express_trim(m);
+	if (dmring_express_orders(m) || fits_frame(r, m->express.oldest))
+		return;
+
+	for (o = 0; o < r->hosts; o++)
+		missing += r->origin[o].have_seq - known_seq(m, o);
+	while (missing && missing <= DMRING_EXPRESS_RECORDS && fits_frame(r, no))
+		missing -= may_be_missing(m, --no);
+
+	if (!missing)
+		m->express.oldest = no;
+}
+
+/* Advance @x to the first record that its peer needs. Returns true if a frame can be complete. */
+static bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	x->next = max(x->next, m->express.oldest);
+	if (!m->express.has_budget || !fits_frame(r, x->next) ||
+	    x->flow.sent - x->flow.acked >= IN_FLIGHT_MAX)
+		return false;
+
+	while (x->next < r->next && !needs_position(m, x->next) && !needs_copy(m, x, x->next))
+		x->next++;
+	return true;
+}
+
+/*
+ * When a frame is due
+ */
+
+static bool must_urge(const struct dmring_mesh *m, const struct dmring_express_link *x)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	u64 awaited = r->order.kind == DMRING_ORDER_SAFE ? r->next : m->core->awaited;
+
+	if (!dmring_retain_is_sequencer(r))
+		return m->core->awaited > x->urged && r->order.kind != DMRING_ORDER_SAFE;
+	return awaited > max(x->urged, x->confirmed);
+}
+
+/* With "order total", a host needs to know only that the positions of its own records are safe. */
+static bool awaits_order(const struct dmring_retain *r, const struct dmring_express_link *x)
+{
+	return r->order.stable > x->told_ordered &&
+	       (r->order.kind == DMRING_ORDER_SAFE || x->told_ordered < x->last_position);
+}
+
+static bool has_news(const struct dmring_mesh *m, const struct dmring_express_link *x)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	if (must_urge(m, x))
+		return true;
+	if (!dmring_retain_is_sequencer(r))
+		return r->origin[r->self].have_seq > known_seq(m, r->self);
+	return x->next < r->next || r->origin[x->index].stable_seq > x->told_stable ||
+	       awaits_order(r, x);
+}
+
+/* The ring's heartbeats cause enough polls for this, so an idle link needs no timer. */
+static void check_flow(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	struct dmring_express_link *x = &peer->express;
+	struct dmring_express_flow *f = &x->flow;
+	u64 dead = m->core->out.dead;
+
+	if (f->received != f->reported) {
+		f->owed_since = f->owed_since ?: now;
+		x->is_due |= f->received - f->reported >= IN_FLIGHT_MAX / 4 ||
+			     now >= f->owed_since + dead / 4;
+	}
+
+	if (f->sent == f->acked || !f->progress_at)
+		f->progress_at = now;
+	if (x->is_stalled || now < f->progress_at + 2 * max(dead, peer->dead))
+		return;
+
+	x->is_stalled = true;
+	m->schedule(m->exchange->ring);
+}
+
+/* On the sequencer: note what follows from the log alone about the peer of @x. */
+static void track_peer(const struct dmring_retain *r, struct dmring_express_link *x)
+{
+	dmring_express_confirm(x, x->confirmed);
+
+	if (x->last_seq != r->origin[x->index].have_seq)
+		x->last_position = r->order.have;
+	x->last_seq = r->origin[x->index].have_seq;
+}
+
+/* Returns true if the link spares the ring from forwarding this host's log at once. */
+static bool poll_link(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	struct dmring_express_link *x = &peer->express;
+
+	check_flow(m, peer, now);
+	if (!seek_missing(m, x))
+		return false;
+
+	if (dmring_retain_is_sequencer(r))
+		track_peer(r, x);
+	x->is_due |= has_news(m, x);
+
+	if (dmring_retain_is_sequencer(r))
+		return !x->is_behind;
+	return x->is_covered && (x->is_due || x->next == r->next);
+}
+
+static void poll_links(struct dmring_mesh *m, u64 now)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	bool is_sequencer = dmring_retain_is_sequencer(r);
+	u32 uncovered = is_sequencer ? r->hosts - 1 : 1;
+	struct dmring_mesh_peer *peer;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++)
+		if (dmring_express_is_up(peer))
+			uncovered -= poll_link(m, peer, now);
+
+	m->express.covers = is_sequencer && !uncovered;
+	m->core->covered = uncovered ? 0 : r->next + 1;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++) {
+		if (!dmring_express_is_up(peer))
+			continue;
+		/* A host that defers its output must learn at once that the cover has ended. */
+		peer->express.is_due |= is_sequencer && uncovered && peer->express.is_covered;
+		if (peer->express.is_due)
+			dmring_mesh_mark(m, &m->output, peer);
+	}
+}
+
+void dmring_express_poll(struct dmring_mesh *m, u64 now)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	struct dmring_express *e = &m->express;
+
+	m->core->covered = 0;
+	if (!r->express || !m->core->gate || !dmring_mesh_may_link(m))
+		return;
+
+	if (!e->is_started) {
+		e->is_started = dmring_mesh_open_express(m, now);
+		e->charged_no = r->next;
+		e->charged_tail = r->tail;
+	}
+
+	charge(e, r, now);
+	if (e->has_budget)
+		find_oldest(m);
+	poll_links(m, now);
+}
+
+/*
+ * Encoding
+ */
+
+/* The sequencer's log is in the total order, so its last records have the last positions. */
+static u32 put_positions(struct dmring_core *c, u32 count, u8 *buf)
+{
+	struct dmring_order_frame f = { .view = c->view.number, .inc = c->cfg.inc };
+	const struct dmring_retain *r = &c->retain;
+	u64 pos = r->order.have - count;
+	u32 len = 0;
+
+	while (pos < r->order.have) {
+		pos = dmring_order_list(r, &c->view, pos, r->next, &f);
+		len += dmring_wire_put_order(buf + len, &f);
+	}
+	return len;
+}
+
+static u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x, dmring_copy_fn *copy,
+		       u8 *buf)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	u32 len = 0, positions = 0;
+
+	for (; x->next < r->next; x->next++) {
+		positions += needs_position(m, x->next);
+		if (!needs_copy(m, x, x->next))
+			continue;
+
+		len += copy(m->exchange->ring, x->next, buf + len);
+		m->express.shared[origin_of(m, x->next)] = dmring_retain_seq(r, x->next);
+	}
+
+	return positions ? len + put_positions(m->core, positions, buf + len) : len;
+}
+
+/* Fill in the header fields that only a complete frame has. */
+static void put_progress(struct dmring_mesh *m, struct dmring_express_link *x, u8 *buf)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	buf[EXPRESS_FLAGS] = DMRING_EXPRESS_COMPLETE;
+	if (must_urge(m, x)) {
+		buf[EXPRESS_FLAGS] |= DMRING_EXPRESS_URGENT;
+		x->urged = x->next;
+	}
+
+	if (dmring_retain_is_sequencer(r)) {
+		buf[EXPRESS_FLAGS] |= m->express.covers ? DMRING_EXPRESS_COVERED : 0;
+		x->mark = x->next;
+		x->told_stable = r->origin[x->index].stable_seq;
+		x->told_ordered = r->order.stable;
+	}
+
+	dmring_put64(buf + EXPRESS_MARK, x->mark);
+	dmring_put64(buf + EXPRESS_STABLE, x->told_stable);
+	dmring_put64(buf + EXPRESS_ORDERED, x->told_ordered);
+}
+
+static void put_flow(struct dmring_express_flow *f, u8 *buf, u32 len)
+{
+	f->sent += dmring_express_flow_bytes(buf, len);
+	f->reported = f->received;
+	f->owed_since = 0;
+	dmring_put32(buf + EXPRESS_RECEIVED, f->received);
+}
+
+u32 dmring_express_put(struct dmring_mesh *m, struct dmring_mesh_peer *peer, dmring_copy_fn *copy,
+		       u8 *buf)
+{
+	struct dmring_express_link *x = &peer->express;
+	u32 len = DMRING_EXPRESS_HEAD;
+
+	if (!dmring_express_is_up(peer) || !x->is_due)
+		return 0;
+
+	memset(buf, 0, DMRING_EXPRESS_HEAD);
+	dmring_express_trim(m);
+	if (seek_missing(m, x)) {
+		len += put_content(m, x, copy, buf + len);
+		put_progress(m, x, buf);
+	}
+
+	x->is_due = false;
+	if (dmring_retain_is_sequencer(&m->core->retain))
+		x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
+
+	put_flow(&x->flow, buf, len);
+	dmring_put32(buf, len);
+	buf[4] = DMRING_CHANNEL_EXPRESS;
+	return len;
+}
