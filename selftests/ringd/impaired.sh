@@ -113,6 +113,8 @@ latency() {
 	grep "^from $to " "$tmp/steady$from" | tail -n 20 | cut -d' ' -f4 | sort -n | sed -n 10p
 }
 
+sequencer() { value_of sequencer "$(ctl 1 -j view show v)"; }
+
 expect_unharmed() {
 	local h other
 	for h in $healthy; do
@@ -228,6 +230,26 @@ t_kept() {
 	repair
 	expect_health 1 ^HEALTHY 0
 	expect_log 1 'host 3 is no longer slower'
+	expect_unharmed
+}
+
+about[sequencer]='a distant sequencer hands over its role in one view change, and does not get it back'
+t_sequencer() {
+	local victim view
+	start
+	victim=$(sequencer) view=$(of_ring 1 v view)
+	load "$victim"
+
+	succeeds wire set "$victim" both delay 50
+	eventually 180 grep -q "v: .*replacing host $victim as the sequencer (too slow)" "$tmp"/ringd?
+	eventually 60 output_is $((view + 1)) of_ring 1 v view
+	expect_views "$all"
+	matches 'the sequencer' "^(${healthy// /|})\$" "$(sequencer)"
+
+	repair
+	expect_health 1 ^HEALTHY 0
+	expect_flow
+	equal 'the view after the recovery' $((view + 1)) "$(of_ring 1 v view)"
 	expect_unharmed
 }
 
