@@ -130,7 +130,7 @@ TEST(order_invalid_frames)
 	CHECK(order_in(runs) && says(act.why, "ORDER for view 2 received in view 1"));
 	join_ordered(DMRING_ORDER_TOTAL);
 	runs.view = 0;
-	CHECK(!order_in(runs) && !act.what);
+	CHECK(!order_in(runs) && !(act.what & ~DMRING_ACT_PUMP) && !c.retain.order.have);
 	runs.view = 1;
 	runs.inc = 999;
 	CHECK(order_in(runs) && says(act.why, "host 1 was restarted"));
@@ -159,10 +159,12 @@ TEST(order_the_sequencer)
 	record_in(message(1, 1));
 	CHECK(next_msg() == 201 && next_msg() == 101 && !next_msg());
 	CHECK(!dmring_core_put_order(&c, buf));		/* records not sent yet */
-	send_all();
-	CHECK(dmring_core_put_order(&c, buf) == DMRING_WIRE_ORDER + 2 * DMRING_WIRE_RUN);
-	CHECK(!dmring_wire_get_order(buf, DMRING_WIRE_ORDER + 2 * DMRING_WIRE_RUN, &runs, why));
-	CHECK(!runs.from && runs.inc == 102 && runs.run[0].node == 2 && runs.run[1].node == 1);
+	for (u32 pos = 0; pos < 2; pos++) {
+		send_all();
+		CHECK(dmring_core_put_order(&c, buf) == DMRING_WIRE_ORDER + DMRING_WIRE_RUN);
+		CHECK(!dmring_wire_get_order(buf, DMRING_WIRE_ORDER + DMRING_WIRE_RUN, &runs, why));
+		CHECK(runs.from == pos && runs.inc == 102 && runs.run[0].node == 2 - pos);
+	}
 	CHECK(!dmring_core_put_order(&c, buf));
 	CHECK(ordered_in(3) && says(act.why, "ACK is ahead of the known order"));
 	join_ordered(DMRING_ORDER_TOTAL);
@@ -173,20 +175,20 @@ TEST(order_the_sequencer)
 	CHECK(order_in(runs) && says(act.why, "the sequencer received an ORDER"));
 }
 
-/* The order follows its messages, in as many frames as needed. */
+/* The order follows its messages, in as many frames as needed. Only "safe" lets it lag so far. */
 TEST(order_forwarded_after_its_messages)
 {
 	struct dmring_order_frame runs;
 	u64 no, i;
 
-	join_ordered(DMRING_ORDER_TOTAL);
+	join_ordered(DMRING_ORDER_SAFE);
 	for (i = 1; i <= DMRING_ORDER_RUNS; i++) {
 		record_in(message(1, i));
 		dmring_core_add(&c, 7, 0, 10);
 		CHECK(!order_in(order_of(2 * i - 2, 1, 1)));
 		CHECK(!order_in(order_of(2 * i - 1, 2, 1)));
 	}
-	CHECK(index_all() == 2 * DMRING_ORDER_RUNS && !dmring_core_put_order(&c, buf));
+	CHECK(c.retain.order.have == 2 * DMRING_ORDER_RUNS && !dmring_core_put_order(&c, buf));
 	for (i = 0; i < 3; i++) {
 		CHECK(dmring_core_next(&c, &no) && no == i);
 		dmring_core_sent(&c, no);
@@ -197,6 +199,56 @@ TEST(order_forwarded_after_its_messages)
 	CHECK(!dmring_wire_get_order(buf, DMRING_WIRE_ORDER_MAX, &runs, why) && runs.from == 3);
 	CHECK(dmring_core_put_order(&c, buf) && !dmring_core_put_order(&c, buf));
 	CHECK(c.retain.order.link == 2 * DMRING_ORDER_RUNS);
+}
+
+/* If the position were lost, a view change could order the effect first. */
+TEST(order_position_of_a_cause_precedes_its_effect)
+{
+	u64 no, effect;
+
+	join_ordered(DMRING_ORDER_TOTAL);
+	record_in(message(1, 1));
+	CHECK(!order_in(order_of(0, 1, 1)) && next_msg() == 101);
+	effect = dmring_core_add(&c, 7, 0, 10);
+
+	send_all();
+	CHECK(c.retain.sent == effect && dmring_core_put_order(&c, buf));
+	CHECK(dmring_core_next(&c, &no) && no == effect);
+}
+
+/* The cause is the successor's own record, which the link skips. */
+TEST(order_position_of_a_cause_interrupts_a_stream)
+{
+	u64 effect;
+
+	join_ordered(DMRING_ORDER_TOTAL);
+	record_in(message(1, 1));
+	record_in(message(1, 2));
+	record_in(message(3, 1));
+	effect = record_in(message(1, 3));
+	CHECK(!order_in(order_of(0, 1, 2)) && !order_in(order_of(2, 3, 1)));
+	CHECK(!order_in(order_of(3, 1, 1)));
+
+	send_all();
+	CHECK(c.retain.sent == effect && dmring_core_put_order(&c, buf));
+	send_all();
+	CHECK(c.retain.sent == effect + 1);
+}
+
+TEST(order_position_of_a_cause_splits_a_burst)
+{
+	u64 no;
+
+	join_ordered(DMRING_ORDER_TOTAL);
+	c.sizes.version = DMRING_BURST_VERSION;
+	record_in(message(3, 1));
+	for (u64 seq = 1; seq <= 4; seq++)
+		record_in(message(1, seq));
+
+	CHECK(!order_in(order_of(0, 1, 2)));
+	CHECK(dmring_core_next(&c, &no) && dmring_core_packable(&c, no) == 4);
+	CHECK(!order_in(order_of(2, 3, 1)) && !order_in(order_of(3, 1, 2)));
+	CHECK(dmring_core_packable(&c, no) == 2);
 }
 
 /* A frame covers at most DMRING_ORDER_MESSAGES messages, which bounds the lock hold time. */

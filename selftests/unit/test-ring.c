@@ -49,6 +49,7 @@ static void report(void)
 	CHECK(messages && full);
 }
 
+/* Some rings prove stability without receipts. The period of 11 is that of no other option. */
 static struct ring_opts options(u64 seed, u16 hosts)
 {
 	struct ring_opts o = { .seed = seed, .hosts = hosts, .max_msg = 2000, .pipe = 8192 };
@@ -56,6 +57,8 @@ static struct ring_opts options(u64 seed, u16 hosts)
 
 	for (i = 0; i < hosts; i++)
 		o.log[i] = 65536;
+	if (seed % 11 % 2)
+		o.newest[0] = DMRING_EXPRESS_VERSION - 1;
 	return o;
 }
 

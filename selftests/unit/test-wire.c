@@ -244,7 +244,7 @@ struct patch {
 };
 
 static const struct patch patches[] = {
-	{ 0, 4, 0, "unknown frame type" }, { 0, 4, 8, "unknown frame type" },
+	{ 0, 4, 0, "unknown frame type" }, { 0, 4, DMRING_FRAME_TYPES, "unknown frame type" },
 	{ 0, 4, 255, "unknown frame type" },
 	{ 0, 5, 1, "unknown flags" }, { 2, 5, 8, "unknown flags" }, { 2, 5, 2, "type or flags" },
 	{ 4, 6, 1, "unknown flags" },
