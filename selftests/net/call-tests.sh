@@ -20,6 +20,7 @@
 . "$here/call-hides.sh"
 . "$here/call-status.sh"
 . "$here/call-direct.sh"
+. "$here/express.sh"
 
 order=${1:-fifo}
 seed=${DMRING_SEED:-$RANDOM$RANDOM}
@@ -447,5 +448,5 @@ t_each() {
 
 variant=", order $order"
 shift
-[ $# != 0 ] || set -- call-{tests,hides,status,direct}.sh
+[ $# != 0 ] || set -- call-{tests,hides,status,direct}.sh express.sh
 run_cases "$@"
