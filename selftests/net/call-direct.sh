@@ -2,12 +2,14 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of call-tests.sh
 #
 # Tests of direct links. Host 1 calls a server on host 3, which is not its neighbour.
+# Host 2 is the sequencer, so both also have a permanent link to it; see express.sh.
 #
 #	h1 --> h2 --> h3 --> h4 --> h1
 #	 '== direct ==='
 
 direct_start() {	# OPTIONS…
 	ring_start v 4 order "$order" mode 0666 "$@"
+	view --sequencer 2 v 1,2,3,4
 	hosts_known=1 server 3 serve serve v work
 	# The server's replies follow its announcement until every host has that.
 	calls_work 20
@@ -15,7 +17,7 @@ direct_start() {	# OPTIONS…
 
 calls_work() { calls_succeed 1 v work "$1"; }	# COUNT
 links_are() { [ "$(of_ring 1 v direct_links) $(of_ring 3 v direct_links)" = "$1 $1" ]; }
-calls_directly() { calls_work 20 && busy=$(of_ring 1 v mem_ring) && links_are 1; }
+calls_directly() { calls_work 20 && busy=$(of_ring 1 v mem_ring) && links_are 2; }
 public_memory() { value_of mem_ring "$(on 3 "${as_nobody[@]}" ringctl -j ring show v)"; }
 
 about[direct]='requests need no other host, also after their idle link was closed'
@@ -31,7 +33,7 @@ t_direct() {
 	equal 'replies of host 3' $((sent + 300)) "$(of_ring 3 v direct_sent)"
 	public=$(public_memory)
 	matches 'memory that other users see' '^[0-9]+$' "$public"
-	eventually 40 links_are 0
+	eventually 40 links_are 1
 	(($(of_ring 1 v mem_ring) < busy)) || bad 'the buffers of the link are not freed'
 	equal 'memory that other users see' "$public" "$(public_memory)"
 	calls_work 300
