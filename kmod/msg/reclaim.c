@@ -39,7 +39,7 @@ static void find_slowest(struct dmring_ring *ring)
 /* Tell the local sender with this tag that @count more of its messages have reached every host. */
 static void credit_stable(struct dmring_ring *ring, u32 sender, u32 count)
 {
-	struct dmring_member *m = count ? dmring_member_of(ring, sender) : NULL;
+	struct dmring_member *m = dmring_member_of(ring, sender);
 
 	if (!m)
 		return;
@@ -48,36 +48,60 @@ static void credit_stable(struct dmring_ring *ring, u32 sender, u32 count)
 	dmring_member_touch(m);
 }
 
+/* Returns how many records from @no on, before @end, are known to have the same origin. */
+static u32 count_same_origin(struct dmring_retain *r, u64 no, u64 end)
+{
+	u32 count = min_t(u64, end - no, DMRING_BURST_MAX / 2);
+	const struct dmring_entry *first = dmring_retain_entry(r, no);
+	const struct dmring_entry *last = dmring_retain_entry(r, no + count - 1);
+
+	return last->origin == first->origin && last->seq - first->seq == count - 1 ? count : 1;
+}
+
+/* Credit those of the @count own records from @no on that have the first one's sender. */
+static u32 credit_run(struct dmring_ring *ring, u64 no, u32 count)
+{
+	struct dmring_retain *r = &ring->core.retain;
+	u32 sender = dmring_retain_entry(r, no)->sender, n = 1;
+
+	while (n < count && dmring_retain_entry(r, no + n)->sender == sender)
+		n++;
+
+	credit_stable(ring, sender, n);
+	return n;
+}
+
 /* This must run before records are freed, because it reads their table entries. */
 bool dmring_flow_report_stable(struct dmring_ring *ring)
 {
 	struct dmring_retain *r = &ring->core.retain;
-	u64 stable = dmring_core_own_stable(&ring->core), no;
-	u32 budget = FREE_BUDGET, sender = 0, count = 0;
+	u64 stable = dmring_core_own_stable(&ring->core), no, end;
 
 	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
+
 	/* Freed records were either reported already or came from other hosts. */
-	for (no = max(ring->stream.stable_next, r->first); budget && no < r->next; budget--, no++) {
+	no = max(ring->stream.stable_next, r->first);
+	end = min(no + FREE_BUDGET, r->next);
+	while (no < end) {
 		const struct dmring_entry *e = dmring_retain_entry(r, no);
+		s32 left = (u32)stable - e->seq + 1;
 
 		if (e->origin != r->self)
-			continue;
-		if ((s32)(e->seq - (u32)stable) > 0)
+			no += count_same_origin(r, no, end);
+		else if (left > 0)
+			no += credit_run(ring, no, min_t(u32, left, count_same_origin(r, no, end)));
+		else
 			break;
-		if (e->sender != sender) {
-			credit_stable(ring, sender, count);
-			sender = e->sender;
-			count = 0;
-		}
-		count++;
 	}
-	credit_stable(ring, sender, count);
+
 	ring->stream.stable_next = no;
-	if (budget)
-		ring->stream.stable_seen = stable;
-	return budget;
+	if (no == end && end != r->next)
+		return false;
+
+	ring->stream.stable_seen = stable;
+	return true;
 }
 
 void dmring_flow_reclaim(struct dmring_ring *ring)
