@@ -110,6 +110,12 @@ static inline u16 dmring_view_hosts(u32 log)
 	return min_t(u32, log / DMRING_LOG_HOST, DMRING_HOSTS_MAX);
 }
 
+/* Express copies take two hops. So does a ring of two hosts, or of three without a total order. */
+static inline bool dmring_copies_save_hops(u16 hosts, bool is_fifo)
+{
+	return hosts >= (is_fifo ? 4 : 3);
+}
+
 /*
  * Make @v the view of a static ring with this host (@self, @inc) and the hosts @nodes. @nodes may
  * be unsorted and may include this host. The incarnations of the other hosts become unknown.

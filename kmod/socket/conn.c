@@ -69,7 +69,7 @@ static void call_waker(struct sock *sk, bool input)
 	else if (waker)
 		waker->wake(waker);
 
-	if (waker && input)
+	if (waker && input && !waker->will_answer)
 		ack_promptly(waker, sk);
 	read_unlock_bh(&sk->sk_callback_lock);
 }

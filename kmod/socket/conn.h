@@ -32,6 +32,7 @@ typedef void dmring_reader_fn(struct dmring_waker *waker, struct sock *sk);
  * @acks_paid_at: ns; the rate limit of prompt ACKs in conn.c. The waker's sockets update it without
  *                a common lock. A lost update allows one ACK more.
  * @is_duplex: input is usually answered on the same socket; invariant
+ * @will_answer: @read has found input whose answer will soon carry the ACK (socket lock)
  *
  * A waker must outlive its sockets.
  */
@@ -40,6 +41,7 @@ struct dmring_waker {
 	dmring_reader_fn *read;
 	u64 acks_paid_at;
 	bool is_duplex;
+	bool will_answer;
 };
 
 /*

@@ -89,12 +89,6 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 	return find_accepted(c, p, rec) ?: c->known[find_fittest(c, p)].node;
 }
 
-/* In a smaller ring, express copies would save no hop. */
-static bool uses_copies(const struct coordinator *c, const struct plan *p)
-{
-	return p->base.count >= (c->cfg.fifo ? 4 : 3);
-}
-
 /* The fill step would carry a backlog over the bad link, and the leases could expire meanwhile. */
 static bool is_calm(const struct coordinator *c)
 {
@@ -108,7 +102,7 @@ u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p)
 
 	if (i == c->count || !blame_is_lasting(c, &c->known[i]) || p->role[c->self] != ROLE_STAYS)
 		return c->count;
-	if (!uses_copies(c, p) || !is_calm(c) || has_old_host(c, p))
+	if (!dmring_copies_save_hops(p->base.count, c->cfg.fifo) || !is_calm(c) || has_old_host(c, p))
 		return c->count;
 
 	return fitness_of(c, p, find_fittest(c, p)) == FIT_STAYS ? i : c->count;
