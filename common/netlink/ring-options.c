@@ -27,7 +27,7 @@
 #define NETWORK_LOG	(16U << 20)
 
 /* An idle host keeps room for one largest message, and can lend only the rest of its window. */
-#define LOG_PER_HOST	(2ULL * DMRING_MSG_MAX)
+#define LOG_PER_HOST	(3ULL * DMRING_MSG_MAX)
 #define NETWORK_LOG_MAX	(64U << 20)
 
 /* "slow evict MS" */

@@ -20,12 +20,12 @@ t_static() {
 	local row
 	must hosts_start 1
 
-	for row in 8:16 9:32 16:32 17:64 33:64; do
+	for row in 5:16 6:32 10:32 11:64 33:64; do
 		listed "${row%:*}"
 		succeeds ctl 1 up "$tmp/conf"
 		expect_size v "${row#*:}"
 
-		listed 12
+		listed 8
 		equal 'changes other than peers' '' "$(ctl 1 up "$tmp/conf" 2>&1 | grep -v '^peer ')"
 		expect_size v "${row#*:}"
 		succeeds ctl 1 ring del v
@@ -35,12 +35,12 @@ t_static() {
 about[managed]='ringd does the same, also for a ring with "like"'
 t_managed() {
 	must hosts_start 1
-	listed 16 'ring t like v'
+	listed 10 'ring t like v'
 	ringd_start 1
 	expect_size v 32
 	expect_size t 32
 
-	listed 17 'ring t like v' 'ring new like v' 'ring own like v log 2M'
+	listed 11 'ring t like v' 'ring new like v' 'ring own like v log 2M'
 	reload 1
 	expect_size new 64
 	expect_size own 2
