@@ -43,7 +43,7 @@
  *               caller owns or administers
  *   VIEW_GET    DMRING_A_VIEW { RING } or a dump; returns DMRING_A_VIEW { RING, NUMBER, QUORUM,
  *               BASE, HOST { NODE, INCARNATION, SEQ: its messages held here }, ORDERED, SAFE,
- *               INCARNATION, PHASE, and during a view change PREPARED, ATTEMPT, JOIN,
+ *               INCARNATION, PHASE, SEQUENCER, and during a view change PREPARED, ATTEMPT, JOIN,
  *               NEXT_INCARNATION, COMPLETE, RECORD }: up to 15 KiB with 128 hosts
  *   VIEW_PREPARE DMRING_A_VIEW { RING, NUMBER, ATTEMPT, JOIN }; returns the same as VIEW_GET
  *   VIEW_FILL   DMRING_A_VIEW { RING, NUMBER, ATTEMPT, PREV, SEQUENCER, QUORUM, ORDERED, BASE,
