@@ -42,7 +42,8 @@ void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link
 		dmring_conn_close(link->conn);
 	}
 	if (link->frame)
-		dmring_direct_count_bytes(nb->ring, -(long)dmring_direct_buffer_bytes(link->copies));
+		dmring_direct_count_bytes(nb->ring,
+					  -(long)dmring_direct_buffer_bytes(link->copies));
 	kvfree(link->frame);
 	kfree(link);
 }

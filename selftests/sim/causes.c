@@ -46,7 +46,7 @@ void causes_check_stable(struct host *h)
 	h->earlier.seq = 0;
 	for (i = 0; i < c->view.count; i++)
 		if (c->retain.origin[i].have_seq < h->earlier.sent[i])
-			sim_fail(h->w, "an acknowledgement overtakes a message", h->no + 1, "");
+			sim_fail(h->w, "an ack overtakes a message", h->no + 1, "");
 }
 
 void causes_note(struct host *h, u64 id)

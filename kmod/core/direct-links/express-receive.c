@@ -8,7 +8,8 @@
 
 static bool is_head_valid(const struct dmring_retain *r, const u8 *buf, u32 len)
 {
-	bool has_results = dmring_get64(buf + EXPRESS_STABLE) || dmring_get64(buf + EXPRESS_ORDERED);
+	bool has_results = dmring_get64(buf + EXPRESS_STABLE) ||
+			   dmring_get64(buf + EXPRESS_ORDERED);
 	u8 allowed = DMRING_EXPRESS_COMPLETE | DMRING_EXPRESS_URGENT, flags = buf[EXPRESS_FLAGS];
 
 	if (dmring_get16(buf + EXPRESS_FLAGS + 1) || dmring_get32(buf + EXPRESS_RECEIVED + 4))

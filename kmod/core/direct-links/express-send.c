@@ -2,7 +2,7 @@
 /* Express copies: when a link sends a frame, and what that frame has. See express.h. */
 #include "mesh-internal.h"
 
-#define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds the queue of a slow path */
+#define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds a slow path's queue */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
 #define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */

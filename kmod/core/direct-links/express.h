@@ -7,7 +7,7 @@
  *
  * One rule makes this safe: a frame is either "complete", or has no content. A complete frame has
  * all that its receiver may lack of the sender's log, in log order. So streams have no gaps, a
- * cause precedes its effect, and no acknowledgement overtakes a record.
+ * cause precedes its effect, and no ack overtakes a record.
  *
  * The sequencer "covers" the ring while it sends complete frames to all hosts. The ring's links may
  * then delay their output; see dmring_core_defers().

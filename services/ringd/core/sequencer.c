@@ -102,7 +102,8 @@ u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p)
 
 	if (i == c->count || !blame_is_lasting(c, &c->known[i]) || p->role[c->self] != ROLE_STAYS)
 		return c->count;
-	if (!dmring_copies_save_hops(p->base.count, c->cfg.fifo) || !is_calm(c) || has_old_host(c, p))
+	if (!dmring_copies_save_hops(p->base.count, c->cfg.fifo) || !is_calm(c) ||
+	    has_old_host(c, p))
 		return c->count;
 
 	return fitness_of(c, p, find_fittest(c, p)) == FIT_STAYS ? i : c->count;
