@@ -5,6 +5,19 @@
 
 #include "wire.h"
 
+static inline u32 receipts_recode(const u8 *head, u32 len, u8 *to)
+{
+	int count = dmring_wire_get_receipts(len, NULL);
+	u32 index;
+
+	for (int i = 0; i < count; i++) {
+		u64 value = dmring_wire_get_receipt(head, i, &index);
+
+		dmring_wire_put_receipt(to, i, index, value);
+	}
+	return count < 0 ? 0 : dmring_wire_put_receipts(to, count);
+}
+
 /* Decodes a head and encodes it again. Returns the length, or 0 if the head is invalid. */
 static inline u32 frame_recode(const u8 *head, const struct dmring_frame *f, u8 *to)
 {
@@ -30,6 +43,8 @@ static inline u32 frame_recode(const u8 *head, const struct dmring_frame *f, u8 
 		return dmring_wire_put_order(to, &order);
 	if (f->type == DMRING_FRAME_BEAT && !dmring_wire_get_beat(head, f->head, &beat, NULL))
 		return dmring_wire_put_beat(to, &beat);
+	if (f->type == DMRING_FRAME_RECEIPT)
+		return receipts_recode(head, f->head, to);
 	if (f->type != DMRING_FRAME_ACK ||
 	    dmring_wire_get_acks(head, f->head, &ordered, &count, NULL))
 		return 0;

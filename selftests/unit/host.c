@@ -156,12 +156,33 @@ void join(void)
 	CHECK(act.what == (DMRING_ACT_UP | DMRING_ACT_SIZES | DMRING_ACT_GATE | DMRING_ACT_CLOSED));
 }
 
-void join_newest(void)
+static void s_same_order(struct dmring_hello *h)
 {
-	struct dmring_beat b = { .chain = 3, .log = 65536, .version = DMRING_WIRE_NEWEST };
+	h->order = c.cfg.order;
+}
 
-	boot(&c, 2);
-	CHECK(!greet(1, NULL) && !greet(3, NULL));
+void join_cfg(const struct dmring_core_cfg *cfg, u16 version)
+{
+	struct dmring_beat b = { .chain = 3, .log = 65536, .version = version };
+
+	boot_cfg(&c, cfg, 3);
+	CHECK(!greet(1, s_same_order) && !greet(3, s_same_order));
 	b.rec = c.rec;
 	CHECK(!beat_on(DMRING_IN, b) && c.gate);
+}
+
+void join_newest(void)
+{
+	struct dmring_core_cfg cfg = config(2);
+
+	join_cfg(&cfg, DMRING_WIRE_NEWEST);
+}
+
+void join_with_copies(void)
+{
+	struct dmring_core_cfg cfg = config(2);
+
+	cfg.order = DMRING_ORDER_SAFE;
+	join_cfg(&cfg, DMRING_EXPRESS_VERSION);
+	CHECK(c.retain.express);
 }

@@ -36,6 +36,9 @@ void s_restart(struct dmring_hello *h);
 /* Bring up both links and close the ring. join() uses protocol version 5. */
 void join(void);
 void join_newest(void);
+void join_cfg(const struct dmring_core_cfg *cfg, u16 version);
+/* Three hosts have express copies only with a total order. This uses "order safe". */
+void join_with_copies(void);
 
 /* Pass the head of a frame to @core on a link. These functions return the core's result. */
 int receive_frame(struct dmring_core *core, enum dmring_dir dir, const u8 *frame);
