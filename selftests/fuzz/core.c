@@ -79,6 +79,7 @@ struct host {
 static struct {
 	u8 count, order, flags;
 	bool honest;		/* so far all hosts have followed the protocol */
+	bool has_restarted;
 	u32 steps;
 	u64 now, rnd;
 	u64 clock;		/* orders connections and proofs */
@@ -223,7 +224,11 @@ static void received(struct links *l, struct end *e)
 
 static void unpacked(struct links *l, struct end *e, const struct dmring_burst *b)
 {
-	FUZZ_ASSERT(e == &l->in && b->count && dmring_core_version(l->core) > DMRING_WIRE_VERSION);
+	FUZZ_ASSERT(e == &l->in && dmring_core_version(l->core) > DMRING_WIRE_VERSION);
+	FUZZ_ASSERT(b->count || l->core->retain.express);
+	if (!b->count)
+		return;
+
 	for (u32 i = 0; i < b->count; i++) {
 		FUZZ_ASSERT(b->msg[i].len <= dmring_core_max_msg(l->core));
 		FUZZ_ASSERT((u64)b->msg[i].at + b->msg[i].len <= e->frame.body);
@@ -360,6 +365,21 @@ static void check_act(struct links *l, const struct dmring_act *act)
 	FUZZ_ASSERT(!(act->what & DMRING_ACT_CONNECT) || dmring_core_succ(l->core));
 }
 
+/* If all hosts follow the protocol, each has what any host of the same ring calls stable. */
+static void check_stable(const struct dmring_core *c)
+{
+	if (!ring.honest || ring.has_restarted || c->view.count < 2)
+		return;
+
+	for (u16 i = 0; i < c->view.count; i++) {
+		const struct dmring_retain *r = &hosts[i].core.retain;
+
+		FUZZ_ASSERT(c->retain.order.stable <= r->order.have);
+		for (u16 o = 0; o < c->view.count; o++)
+			FUZZ_ASSERT(c->retain.origin[o].stable_seq <= r->origin[o].have_seq);
+	}
+}
+
 /* Has host @node proved a key that @c accepts, since the connection of @e was opened? */
 static bool has_proved(const struct dmring_core *c, u32 node, const struct end *e)
 {
@@ -430,6 +450,7 @@ static void shut_down(struct host *h)
 
 static void op_restart(struct host *h, struct fuzz_input *in)
 {
+	ring.has_restarted = true;
 	shut_down(h);
 	boot(h);
 }
@@ -467,6 +488,7 @@ static void op_step(struct host *h, struct fuzz_input *in)
 {
 	ring.steps++;
 	links_run(&h->links, LINKS_ALL);
+	check_stable(&h->core);
 }
 
 /* A freed record may be overwritten, so it must not be delivered later. */
@@ -595,6 +617,54 @@ static void op_cut(struct host *h, struct fuzz_input *in)
 	dmring_core_down(&h->core, DMRING_OUT, ring.now, 0, err, &act);
 	links_act(&h->links, e, &act);
 	links_close(&h->links, e);
+}
+
+/* Returns false if @h rejects a copy of record @no of @from. */
+static bool copy_record(struct host *h, struct host *from, u64 no)
+{
+	static u8 buf[DMRING_WIRE_DATA_MAX + LOG];
+	struct dmring_unicast unicast;
+	struct dmring_frame f;
+	struct dmring_rx rx;
+
+	put_record(&from->links, no, buf);
+	if (dmring_core_copy(&h->core, buf, &f, &rx, NULL))
+		return false;
+	if (rx.what != DMRING_RX_DELIVER)
+		return true;
+	if (rx.data.type == DMRING_REC_UNICAST &&
+	    dmring_core_check_unicast(&h->core, &rx, buf + f.head, &unicast, NULL))
+		return false;
+
+	store(h, dmring_core_deliver(&h->core, &rx), buf + f.head, rx.data.len);
+	pump(&h->links);
+	return true;
+}
+
+/* The host gets express copies. Arguments: from which host, and how many records of its log */
+static void op_copies(struct host *h, struct fuzz_input *in)
+{
+	struct host *from = &hosts[fuzz_byte(in) % HOSTS];
+	struct dmring_retain *r = &from->core.retain;
+	u64 no = max(r->first, r->base), end = no + fuzz_byte(in);
+
+	if (!h->core.retain.express || !h->core.gate)
+		return;
+
+	for (; no < min(end, r->next); no++) {
+		u16 origin = dmring_retain_entry(r, no)->origin;
+
+		if (origin == DMRING_ORIGIN_EVENT || origin == h->core.view.self)
+			continue;
+		FUZZ_ASSERT(copy_record(h, from, no) || !ring.honest || ring.has_restarted);
+	}
+}
+
+/* Argument: how many steps the IN link reads. It may stop between a header and its payload. */
+static void op_pull(struct host *h, struct fuzz_input *in)
+{
+	for (u8 steps = fuzz_byte(in) % 8; steps && h->links.in.conn; steps--)
+		links_pull(&h->links, &h->links.in);
 }
 
 /* Arguments: the members of struct tampering */
@@ -769,10 +839,12 @@ static void (*const ops[FUZZ_OPS])(struct host *h, struct fuzz_input *in) = {
 	[FUZZ_OP('e')] = op_event,
 	[FUZZ_OP('f')] = op_fill,
 	[FUZZ_OP('g')] = op_rounds,
+	[FUZZ_OP('h')] = op_pull,
 	[FUZZ_OP('i')] = op_inject,
 	[FUZZ_OP('k')] = op_restart,
 	[FUZZ_OP('l')] = op_departure,
 	[FUZZ_OP('m')] = op_messages,
+	[FUZZ_OP('o')] = op_copies,
 	[FUZZ_OP('p')] = op_prepare,
 	[FUZZ_OP('r')] = op_read,
 	[FUZZ_OP('s')] = op_step,

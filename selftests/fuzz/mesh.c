@@ -11,7 +11,7 @@
  *   d N       the link fails with errno N              y   the ring takes a relayed record
  *   a         the next handshake is an acceptor's      v   the peer is lost in a view change
  *
- * Covers: kmod/core/direct-links/[a-z]*.c
+ * Covers: kmod/core/direct-links/channel.c kmod/core/direct-links/mesh*.c
  * Links: kmod/core/[a-z]*.c kmod/core/rpc/[a-z]*.c selftests/lib/links.c
  */
 #include "../lib/links.h"
