@@ -20,15 +20,32 @@ bool drain_is_held(const struct coordinator *c, u16 i)
 	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
 }
 
-/* A message that has reached this host's predecessor has passed through all hosts. */
-static u64 stable(const struct coordinator *c)
+/* The last own message that the host with roster index @i reports */
+static u64 received_by(const struct coordinator *c, u16 i)
 {
 	const struct dmring_view *v = &c->votes.k.view;
-	u16 i = roster_index(c, v->node[(v->self + v->count - 1) % v->count]);
 
 	if (i == c->count || !c->known[i].r.live || !report_same_view(&c->known[i].r.view, v))
 		return 0;
 	return c->known[i].r.have[v->self];
+}
+
+/*
+ * The predecessor is the last host on the ring, but may be the first to get an express copy. So the
+ * other hosts count too, unless their ringd is silent.
+ */
+static u64 stable(const struct coordinator *c)
+{
+	const struct dmring_view *v = &c->votes.k.view;
+	u64 least = received_by(c, roster_index(c, v->node[(v->self + v->count - 1) % v->count]));
+	u16 o, i;
+
+	for (o = 0; o < v->count; o++) {
+		i = roster_index(c, v->node[o]);
+		if (o != v->self && i < c->count && detector_is_reachable(c, i))
+			least = min(least, received_by(c, i));
+	}
+	return least;
 }
 
 /* Time in which the log stands still does not use up the grace period. */
