@@ -151,15 +151,14 @@ static u32 topic_length(const struct dmring_log *log, const struct dmring_rec *r
 static const u8 *topic_name(struct dmring_ring *ring, const struct dmring_rec *rec, u32 len)
 {
 	const struct dmring_log *log = &ring->log;
-	u32 at = (dmring_log_payload(rec) + 1) & (log->size - 1), first = log->size - at;
-	u8 *copy = ring->topics->name;
+	u32 at = (dmring_log_payload(rec) + 1) & (log->size - 1);
 
-	if (likely(len <= first))
+	if (likely(at + len <= log->size))
 		return log->data + at;
 
-	memcpy(copy, log->data + at, first);
-	memcpy(copy + first, log->data, len - first);
-	return copy;
+	dmring_source_take(&(struct dmring_source){ log->data, at, log->size - 1 },
+			   ring->topics->name, len);
+	return ring->topics->name;
 }
 
 void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
