@@ -45,7 +45,7 @@ static void report(struct dmring_neighbours *nb, const struct dmring_mesh_peer *
 	if (err == -EPROTO)
 		dmring_stat_add(&nb->ring->stats.link_errors, 1);
 	if (peer->failed && !had_failed && err != -ESTALE && err != -EACCES)
-		dmring_ring_log(nb->ring, "no direct link with host %u, requests take the ring: %s",
+		dmring_ring_log(nb->ring, "no direct link with host %u, traffic takes the ring: %s",
 				peer->node, why[0] ? why : dmring_net_error(err));
 }
 

@@ -41,5 +41,6 @@ mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/gaps.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/impaired.list ./sim -i -n 300 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/hops.list ./sim -l -n 24 -q
 
 .PHONY: check-large mutants

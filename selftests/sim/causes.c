@@ -49,6 +49,29 @@ void causes_check_stable(struct host *h)
 			sim_fail(h->w, "an ack overtakes a message", h->no + 1, "");
 }
 
+/* The messages that @h has delivered in its view have consecutive positions. */
+static u64 position_after_others(const struct host *h, const struct life *l)
+{
+	u32 end = l->items;
+
+	if (h->w->o.order != DMRING_ORDER_TOTAL)
+		return 0;
+
+	while (end > l->after_view && l->item[end - 1].tag.node == l->node)
+		end--;
+	return h->core.view.base + end - l->after_view;
+}
+
+/* A view change could otherwise order the message first. Few schedules would show that itself. */
+void causes_check_arrival(struct host *h, const u8 *payload)
+{
+	struct tag tag;
+
+	memcpy(&tag, payload, sizeof(tag));
+	if (h->core.retain.order.have < h->w->causes[tag.id].ordered)
+		sim_fail(h->w, "a message overtakes the position of its cause", h->no + 1, "");
+}
+
 void causes_note(struct host *h, u64 id)
 {
 	struct world *w = h->w;
@@ -59,7 +82,10 @@ void causes_note(struct host *h, u64 id)
 		w->causes = realloc(w->causes, w->causes_size * sizeof(*w->causes));
 	}
 
-	w->causes[id] = (struct causes){ .life = h->life, .from = l->after_view, .to = l->items };
+	w->causes[id] = (struct causes){
+		.life = h->life, .from = l->after_view, .to = l->items,
+		.ordered = position_after_others(h, l),
+	};
 	if (h->core.retain.express && !h->earlier.seq)
 		note_earlier(h);
 }

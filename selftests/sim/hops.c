@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Schedules without faults that count link delays. Each message comes from a host that is not the
- * sequencer, and the first one follows a silence in which other direct links would be closed.
+ * sequencer, and the first one follows a silence in which other direct links would be closed. The
+ * last one is part of a steady load, in which the links of the sequencer have been reset.
  */
 #include <stdio.h>
 #include "sim.h"
 
 #define HOP		(4 * MS)
 #define MESSAGES	3
+#define LOAD_BYTES	3000	/* in each HOP, which is well within the budget */
+#define LOAD_HOPS	400
 
 static u32 items_of(const struct host *h)
 {
@@ -59,6 +62,36 @@ static void time_message(struct host *h)
 	expect_hops(h, "a confirmation", confirmation, 4);
 }
 
+static void send_load(struct host *h)
+{
+	struct tag tag = { };
+	u8 data[LOAD_BYTES];
+
+	if (host_has_space(h, sizeof(data)))
+		host_put(h, &tag, data, sizeof(data));
+}
+
+/* More than one frame of copies is always on its way round the ring, so links must catch up. */
+static void time_under_load(struct host *h)
+{
+	struct world *w = h->w;
+	u32 i, items = 0, hops = w->o.order == DMRING_ORDER_SAFE ? 4 : 2;
+	u64 others = items_of(h) - dmring_core_own_seq(&h->core);
+
+	for (i = 0; i < LOAD_HOPS; i++) {
+		if (i < LOAD_HOPS / 8)
+			direct_cut(&w->host[0]);
+
+		send_load(h);
+		if (i == LOAD_HOPS - hops - 1)
+			items = others + dmring_core_own_seq(&h->core);
+		world_run_until(w, w->now + HOP);
+	}
+
+	if (!have_all_delivered(w, items))
+		sim_fail(w, "copies do not resume under load", h->no + 1, "");
+}
+
 static void set_delay(struct world *w, u64 delay)
 {
 	u16 i;
@@ -82,5 +115,7 @@ void hops_run(struct world *w)
 	set_delay(w, HOP);
 	for (i = 0; i < MESSAGES; i++)
 		time_message(&w->host[1 + below(w, w->o.hosts - 1)]);
+	if (!is_large(w))
+		time_under_load(&w->host[1]);
 	set_delay(w, 0);
 }

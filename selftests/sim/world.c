@@ -455,7 +455,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	if (error && !w->failed)
 		w->failed = error;
 	causes_check(w);
-	if (is_large(w) && history_most_senders(&w->history) < o->hosts)
+	if (is_large(w) && !o->counts_hops && history_most_senders(&w->history) < o->hosts)
 		sim_fail(w, "no view has carried messages of all hosts", 0, "");
 	close_all(w);
 	return w->failed;

@@ -27,7 +27,7 @@ static const struct patch {
 } patches[] = {
 	{ 0, EXPRESS_FLAGS, DMRING_EXPRESS_COMPLETE | 8, "header" },
 	{ 1, EXPRESS_FLAGS, DMRING_EXPRESS_COMPLETE | DMRING_EXPRESS_COVERED, "header" },
-	{ 1, EXPRESS_FLAGS, 0, "header" },
+	{ 0, EXPRESS_FLAGS, 0, "header" },
 	{ 0, EXPRESS_FLAGS + 2, 1, "header" },
 	{ 0, EXPRESS_RECEIVED + 7, 1, "header" },
 	{ 1, EXPRESS_STABLE, 1, "header" },
@@ -115,5 +115,7 @@ TEST(express_largest_frame_fits_the_buffers)
 	CHECK(dmring_channel_frame_len(star.frame, star.why) == (int)star.len);
 
 	star_add(0, 0, 0);
-	CHECK(star_put(0, 3) == DMRING_EXPRESS_HEAD && !star.frame[EXPRESS_FLAGS]);
+	CHECK(star_carry(0, 3) == DMRING_EXPRESS_RECORDS && !star.frame[EXPRESS_FLAGS]);
+	CHECK(star_carry(0, 3) == 1 && star.frame[EXPRESS_FLAGS] & DMRING_EXPRESS_COMPLETE);
+	CHECK(star_core(3)->retain.order.have == DMRING_EXPRESS_RECORDS + 1);
 }

@@ -45,12 +45,22 @@ TEST(express_copies_resume_when_the_ring_has_spread_a_long_message)
 	CHECK(star_carry(1, 0) == 1);
 }
 
-/* Host 1 sends a message, and all hosts get a copy. */
+/* Host 1 sends a message of a steady load, and all hosts get a copy. */
 static void spread(u8 order)
 {
 	star_start(order);
+	star.mesh[1].express.own_at = star.now;
 	star_add(1, 1, 0);
 	star_round();
+}
+
+TEST(express_message_after_a_pause_is_confirmed_at_once)
+{
+	star_start(DMRING_ORDER_FIFO);
+	star_add(1, 1, 0);
+	star_round();
+	star_round();
+	CHECK(dmring_core_own_stable(star_core(1)) == 1);
 }
 
 TEST(express_hosts_confirm_at_once_only_if_somebody_waits)
@@ -156,6 +166,15 @@ TEST(express_ring_defers_covered_records_for_a_limited_time)
 	CHECK(defers(0) && defers(1) && defers(2) && c->deferred_for == DMRING_COVERED_DELAY);
 	CHECK(dmring_core_defers(c, c->out.last_tx + DMRING_COVERED_DELAY - 1));
 	CHECK(!dmring_core_defers(c, c->out.last_tx + DMRING_COVERED_DELAY));
+}
+
+TEST(express_broken_ring_defers_nothing)
+{
+	spread(DMRING_ORDER_FIFO);
+	CHECK(defers(2));
+
+	star_core(2)->closed = false;
+	CHECK(!defers(2));
 }
 
 TEST(express_ring_does_not_defer_what_copies_leave_out)

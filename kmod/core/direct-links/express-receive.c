@@ -6,7 +6,7 @@
  * The structure of a frame
  */
 
-static bool is_head_valid(const struct dmring_retain *r, const u8 *buf, u32 len)
+static bool is_head_valid(const struct dmring_retain *r, const u8 *buf)
 {
 	bool has_results = dmring_get64(buf + EXPRESS_STABLE) ||
 			   dmring_get64(buf + EXPRESS_ORDERED);
@@ -15,8 +15,7 @@ static bool is_head_valid(const struct dmring_retain *r, const u8 *buf, u32 len)
 	if (dmring_get16(buf + EXPRESS_FLAGS + 1) || dmring_get32(buf + EXPRESS_RECEIVED + 4))
 		return false;
 	if (!(flags & DMRING_EXPRESS_COMPLETE))
-		return !flags && !has_results && !dmring_get64(buf + EXPRESS_MARK) &&
-		       len == DMRING_EXPRESS_HEAD;
+		return !flags && !has_results && !dmring_get64(buf + EXPRESS_MARK);
 	if (dmring_retain_is_sequencer(r))
 		return !(flags & ~allowed) && !has_results;
 	return !(flags & ~(allowed | DMRING_EXPRESS_COVERED));
@@ -45,7 +44,7 @@ int dmring_express_open(const struct dmring_mesh *m, struct dmring_mesh_peer *pe
 	if (!dmring_express_is_up(peer))
 		return dmring_eproto(why, "EXPRESS on a link that carries no copies");
 	if (len < DMRING_EXPRESS_HEAD || len > DMRING_EXPRESS_MAX ||
-	    !is_head_valid(&m->core->retain, buf, len))
+	    !is_head_valid(&m->core->retain, buf))
 		return dmring_eproto(why, "EXPRESS has an invalid length or header");
 
 	*f = (struct dmring_express_frame){
@@ -79,7 +78,7 @@ static u64 confirmed_by_all(const struct dmring_mesh *m)
 	return missing ? 0 : least;
 }
 
-/* The limit on bytes in flight bounds this loop. */
+/* The limits on a link's backlog and its bytes in flight bound this loop. */
 static void update_stable(struct dmring_mesh *m)
 {
 	struct dmring_retain *r = &m->core->retain;

@@ -3,6 +3,7 @@
 #include "mesh-internal.h"
 
 #define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds a slow path's queue */
+#define BACKLOG_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
 #define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */
@@ -73,39 +74,58 @@ static bool needs_position(const struct dmring_mesh *m, u64 no)
 	return dmring_express_orders(m) && origin_of(m, no) != DMRING_ORIGIN_EVENT;
 }
 
-/* Skip what the ring has spread. The search runs backwards, so its length is that of a frame. */
+/* Skip what the ring has spread. After a stream, that may take several polls. */
 static void find_oldest(struct dmring_mesh *m)
 {
-	const struct dmring_retain *r = &m->core->retain;
-	u64 missing = 0, no = r->next;
-	u16 o;
+	struct dmring_express *e = &m->express;
+	u64 end;
 
 	dmring_express_trim(m);
-	if (dmring_express_orders(m) || fits_frame(r, m->express.oldest))
+	if (dmring_express_orders(m))
 		return;
 
-	for (o = 0; o < r->hosts; o++)
-		missing += r->origin[o].have_seq - known_seq(m, o);
-	while (missing && missing <= DMRING_EXPRESS_RECORDS && fits_frame(r, no))
-		missing -= may_be_missing(m, --no);
-
-	if (!missing)
-		m->express.oldest = no;
+	end = min_t(u64, m->core->retain.next, e->oldest + BACKLOG_MAX / DMRING_COST_MIN);
+	while (e->oldest < end && !may_be_missing(m, e->oldest))
+		e->oldest++;
 }
 
-/* Advance @x to the first record that its peer needs. Returns true if a frame can be complete. */
+/* Returns how much of a frame record @no takes. */
+static u32 cost_in_frame(const struct dmring_mesh *m, const struct dmring_express_link *x, u64 no)
+{
+	const struct dmring_retain *r = &m->core->retain;
+
+	if (!needs_copy(m, x, no))
+		return DMRING_COST_MIN;
+	return dmring_retain_cost_from(r, no) - dmring_retain_cost_from(r, no + 1);
+}
+
+static bool has_own_missing(const struct dmring_mesh *m)
+{
+	return dmring_core_own_seq(m->core) > known_seq(m, m->core->view.self);
+}
+
+/* Advance @x to the first record that its peer needs. Returns true if a frame can start there. */
 static bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
 {
 	const struct dmring_retain *r = &m->core->retain;
 
-	x->next = max(x->next, m->express.oldest);
-	if (!m->express.has_budget || !fits_frame(r, x->next) ||
+	if (x->next <= m->express.oldest) {
+		x->next = m->express.oldest;
+		x->position = r->order.stable;
+	}
+
+	if (!m->express.has_budget || dmring_retain_cost_from(r, x->next) > BACKLOG_MAX ||
 	    x->flow.sent - x->flow.acked >= IN_FLIGHT_MAX)
 		return false;
 
 	while (x->next < r->next && !needs_position(m, x->next) && !needs_copy(m, x, x->next))
 		x->next++;
-	return true;
+	if (fits_frame(r, x->next))
+		return true;
+
+	/* A mere ack is not worth sending a backlog to the sequencer. */
+	return (dmring_retain_is_sequencer(r) || has_own_missing(m)) &&
+	       cost_in_frame(m, x, x->next) <= DMRING_EXPRESS_COST;
 }
 
 /*
@@ -136,7 +156,7 @@ static bool has_news(const struct dmring_mesh *m, const struct dmring_express_li
 	if (must_urge(m, x))
 		return true;
 	if (!dmring_retain_is_sequencer(r))
-		return r->origin[r->self].have_seq > known_seq(m, r->self);
+		return has_own_missing(m);
 	return x->next < r->next || r->origin[x->index].stable_seq > x->told_stable ||
 	       awaits_order(r, x);
 }
@@ -187,6 +207,9 @@ static bool poll_link(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 
 		track_peer(r, x);
 	x->is_due |= has_news(m, x);
 
+	/* While the ring is broken, the sequencer may be the host that has failed. */
+	if (!fits_frame(r, x->next) || !m->core->closed)
+		return false;
 	if (dmring_retain_is_sequencer(r))
 		return !x->is_behind;
 	return x->is_covered && (x->is_due || x->next == r->next);
@@ -216,6 +239,20 @@ static void poll_links(struct dmring_mesh *m, u64 now)
 	}
 }
 
+/* A record after a pause may well be the last. If it stayed unstable, a failure would doubt it. */
+static void await_if_isolated(struct dmring_mesh *m, u64 now)
+{
+	struct dmring_express *e = &m->express;
+
+	if (e->own_seq == dmring_core_own_seq(m->core))
+		return;
+
+	if (now >= e->own_at + DMRING_COVERED_DELAY)
+		dmring_core_await(m->core, dmring_core_next_no(m->core));
+	e->own_seq = dmring_core_own_seq(m->core);
+	e->own_at = now;
+}
+
 void dmring_express_poll(struct dmring_mesh *m, u64 now)
 {
 	const struct dmring_retain *r = &m->core->retain;
@@ -227,10 +264,12 @@ void dmring_express_poll(struct dmring_mesh *m, u64 now)
 
 	if (!e->is_started) {
 		e->is_started = dmring_mesh_open_express(m, now);
+		e->own_seq = 0;
 		e->charged_no = r->next;
 		e->charged_tail = r->tail;
 	}
 
+	await_if_isolated(m, now);
 	charge(e, r, now);
 	if (e->has_budget)
 		find_oldest(m);
@@ -241,16 +280,15 @@ void dmring_express_poll(struct dmring_mesh *m, u64 now)
  * Encoding
  */
 
-/* The sequencer's log is in the total order, so its last records have the last positions. */
-static u32 put_positions(struct dmring_core *c, u32 count, u8 *buf)
+/* Add the next @count positions. The sequencer's log is in the total order. */
+static u32 put_positions(struct dmring_core *c, struct dmring_express_link *x, u32 count, u8 *buf)
 {
 	struct dmring_order_frame f = { .view = c->view.number, .inc = c->cfg.inc };
-	const struct dmring_retain *r = &c->retain;
-	u64 pos = r->order.have - count;
 	u32 len = 0;
 
-	while (pos < r->order.have) {
-		pos = dmring_order_list(r, &c->view, pos, r->next, &f);
+	while (count) {
+		x->position = dmring_order_list(&c->retain, &c->view, x->position, x->next, &f);
+		count -= x->position - f.from;
 		len += dmring_wire_put_order(buf + len, &f);
 	}
 	return len;
@@ -260,9 +298,13 @@ static u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x, dmr
 		       u8 *buf)
 {
 	const struct dmring_retain *r = &m->core->retain;
-	u32 len = 0, positions = 0;
+	u32 len = 0, positions = 0, cost = 0;
 
 	for (; x->next < r->next; x->next++) {
+		cost += cost_in_frame(m, x, x->next);
+		if (cost > DMRING_EXPRESS_COST)
+			break;
+
 		positions += needs_position(m, x->next);
 		if (!needs_copy(m, x, x->next))
 			continue;
@@ -271,7 +313,9 @@ static u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x, dmr
 		m->express.shared[origin_of(m, x->next)] = dmring_retain_seq(r, x->next);
 	}
 
-	return positions ? len + put_positions(m->core, positions, buf + len) : len;
+	if (dmring_retain_is_sequencer(r))
+		x->mark = x->next;
+	return positions ? len + put_positions(m->core, x, positions, buf + len) : len;
 }
 
 /* Fill in the header fields that only a complete frame has. */
@@ -287,7 +331,6 @@ static void put_progress(struct dmring_mesh *m, struct dmring_express_link *x, u
 
 	if (dmring_retain_is_sequencer(r)) {
 		buf[EXPRESS_FLAGS] |= m->express.covers ? DMRING_EXPRESS_COVERED : 0;
-		x->mark = x->next;
 		x->told_stable = r->origin[x->index].stable_seq;
 		x->told_ordered = r->order.stable;
 	}
@@ -316,12 +359,15 @@ u32 dmring_express_put(struct dmring_mesh *m, struct dmring_mesh_peer *peer, dmr
 
 	memset(buf, 0, DMRING_EXPRESS_HEAD);
 	dmring_express_trim(m);
+	x->is_due = false;
 	if (seek_missing(m, x)) {
 		len += put_content(m, x, copy, buf + len);
-		put_progress(m, x, buf);
+		if (x->next == dmring_core_next_no(m->core))
+			put_progress(m, x, buf);
+		else
+			x->is_due = true;
 	}
 
-	x->is_due = false;
 	if (dmring_retain_is_sequencer(&m->core->retain))
 		x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
 

@@ -5,9 +5,9 @@
  * copies of all records, and their positions in the total order, to all hosts. The ring carries the
  * same records, and the first copy wins.
  *
- * One rule makes this safe: a frame is either "complete", or has no content. A complete frame has
- * all that its receiver may lack of the sender's log, in log order. So streams have no gaps, a
- * cause precedes its effect, and no ack overtakes a record.
+ * A link carries all that its receiver may lack of the sender's log, in log order. So streams have
+ * no gaps, and a cause precedes its effect. A frame is "complete" if it reaches the end of the log.
+ * Only such a frame acknowledges records, so no ack overtakes a record.
  *
  * The sequencer "covers" the ring while it sends complete frames to all hosts. The ring's links may
  * then delay their output; see dmring_core_defers().
@@ -61,7 +61,8 @@ struct dmring_express_flow {
  * @flow: flow control
  * @next: the peer has, or has been sent, all records before this number
  * @urged: @next after the last urgent frame
- * @mark: the sequencer's @next after its last complete frame
+ * @mark: the sequencer's @next after its last frame; other hosts learn it from complete frames
+ * @position: on the sequencer: the order position that corresponds to @next
  * @is_behind: on the sequencer: the last frame of the peer was not complete
  * @confirmed: on the sequencer: the peer has all records before this number
  * @told_stable: on the sequencer: the peer was told that its records are stable up to here
@@ -79,6 +80,7 @@ struct dmring_express_link {
 	u64 urged;
 	u64 mark;
 
+	u64 position;
 	bool is_behind;
 	u64 confirmed;
 	u64 told_stable;
@@ -95,6 +97,8 @@ struct dmring_express_link {
  * @paid_at: when the budget will have paid for the traffic so far (ns)
  * @charged_no: dmring_retain.next at the last poll
  * @charged_tail: dmring_retain.tail at the last poll
+ * @own_seq: this host's last own record at the last poll
+ * @own_at: when a poll first saw that record
  * @oldest: no peer needs a record before this number
  * @copies: total records that arrived first as a copy
  * @shared: not on the sequencer: by origin, the last record that has crossed the link
@@ -106,6 +110,8 @@ struct dmring_express {
 	u64 paid_at;
 	u64 charged_no;
 	u32 charged_tail;
+	u64 own_seq;
+	u64 own_at;
 	u64 oldest;
 	u64 copies;
 	u64 shared[DMRING_HOSTS_MAX];
