@@ -407,7 +407,7 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 	begins = batch->streamed && request_coalescing(&ring->pace, who);
 	if (!leave_to_thread(ring, batch)) {
 		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
-		if (begins || batch->kick || (linked && !ring->links.try_send(ring)))
+		if (begins || batch->kick || (linked && !ring->links.try_send(ring, NULL)))
 			dmring_ring_kick(ring, DMRING_WORK_SEND);
 	}
 	if (direct)

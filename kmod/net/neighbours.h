@@ -246,8 +246,6 @@ void dmring_shortcut_init(struct dmring_neighbours *nb, struct dmring_ring *ring
 /* The thread calls the first before it sleeps until @until (ns), and the second afterwards. */
 void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until);
 void dmring_shortcut_reclaim(struct dmring_neighbours *nb);
-/* In the callback of the direct link's socket @sk: send what its express copies have made due. */
-void dmring_shortcut_forward(struct dmring_ring *ring, const struct sock *sk);
 
 /*
  * direct_links.c: opening, serving and closing direct links

@@ -221,16 +221,10 @@ static bool borrow(struct dmring_links *links, const struct sock *input, const s
 	return is_done;
 }
 
-/* Send in a member's task. Returns false if the thread has to. */
-static bool shortcut_send(struct dmring_ring *ring)
+/* Send in a member's task, or in a direct link's callback. Returns false if the thread has to. */
+static bool shortcut_send(struct dmring_ring *ring, const struct sock *locked)
 {
-	return borrow(&ring->links, NULL, NULL);
-}
-
-void dmring_shortcut_forward(struct dmring_ring *ring, const struct sock *sk)
-{
-	if (!borrow(&ring->links, NULL, sk))
-		dmring_ring_kick(ring, DMRING_WORK_SEND);
+	return borrow(&ring->links, NULL, locked);
 }
 
 /* The callback of all sockets of the ring. Only the predecessor's can do without the thread. */

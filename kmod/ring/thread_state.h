@@ -12,6 +12,7 @@
 #include "core/core.h"
 
 struct dmring_ring;
+struct sock;
 
 /* The bits of ring->thread.work. Any code can request this work with dmring_ring_kick(). */
 enum dmring_work {
@@ -85,8 +86,11 @@ struct dmring_links {
 	/* While the thread sleeps, others may use its links; see net/shortcut.c. */
 	spinlock_t loan_lock;
 	struct dmring_neighbours *lent;	/* NULL while they may not; written under @loan_lock */
-	/* Sends, or returns false if the thread has to. Takes ring->lock. Invariant. */
-	bool (*try_send)(struct dmring_ring *ring);
+	/*
+	 * Sends, or returns false if the thread has to. @locked is the direct link's socket in
+	 * whose callback this runs, or NULL. Takes ring->lock. Invariant.
+	 */
+	bool (*try_send)(struct dmring_ring *ring, const struct sock *locked);
 
 	size_t direct_bytes;		/* memory of the direct links; only the thread writes it */
 };
