@@ -36,13 +36,14 @@
 /*
  * The peer counts the delay of an ACK as round-trip time, and derives its pacing and loss recovery
  * from that. So acknowledge input as soon as it has been forwarded. An ACK costs about as much as a
- * short message, hence the rate limit. In denser traffic, later input causes the next ACK.
+ * short message, hence the rate limit. In denser traffic, later input causes the next ACK. Input
+ * that TCP has acknowledged by itself counts too, because it shows that the traffic is dense.
  */
 static void ack_promptly(struct dmring_waker *waker, struct sock *sk)
 {
 	u64 now, paid_at;
 
-	if (READ_ONCE(sk->sk_state) != TCP_ESTABLISHED || !inet_csk_ack_scheduled(sk))
+	if (READ_ONCE(sk->sk_state) != TCP_ESTABLISHED)
 		return;
 
 	now = ktime_get_ns();
@@ -55,7 +56,8 @@ static void ack_promptly(struct dmring_waker *waker, struct sock *sk)
 	}
 
 	WRITE_ONCE(waker->acks_paid_at, max(paid_at, now) + ACK_PERIOD_NS);
-	tcp_ack_now(sk);
+	if (inet_csk_ack_scheduled(sk))
+		tcp_ack_now(sk);
 }
 
 static void call_waker(struct sock *sk, bool input)
