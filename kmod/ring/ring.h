@@ -190,6 +190,7 @@ struct dmring_ring {
 
 	/* allocated at first use; set once under lock */
 	struct dmring_rpc *rpc;		/* requests, services and statuses */
+	bool uses_rpc;			/* @rpc exists for more than express copies */
 	struct dmring_mesh *mesh;	/* the direct links; set with @rpc if scope is network */
 	struct dmring_topics *topics;	/* subscriptions */
 

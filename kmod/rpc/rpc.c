@@ -114,20 +114,27 @@ int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_excha
 
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
-	u8 *unicasts;
+	u8 *unicasts = NULL;
 	int err;
 
-	/* The space is used only under the lock, so this load needs no barrier. */
-	if (!dmring_ring_is_network(ring) || READ_ONCE(ring->log.unicasts))
-		return dmring_rpc_prepare_state(ring, ops);
+	/* Pairs with the store-release below. */
+	if (smp_load_acquire(&ring->uses_rpc))
+		return 0;
 
-	unicasts = __vmalloc(ring->log.size, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	err = unicasts ? dmring_rpc_prepare_state(ring, ops) : -ENOMEM;
+	if (dmring_ring_is_network(ring)) {
+		unicasts = __vmalloc(ring->log.size,
+				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+		if (!unicasts)
+			return -ENOMEM;
+	}
+	err = dmring_rpc_prepare_state(ring, ops);
 
 	dmring_ring_lock(ring);
-	if (!err && !ring->log.unicasts) {
-		WRITE_ONCE(ring->log.unicasts, unicasts);
+	if (!err && !ring->uses_rpc) {
+		ring->log.unicasts = unicasts;
 		unicasts = NULL;
+		/* Publish ring->rpc with it. Pairs with the load-acquire above. */
+		smp_store_release(&ring->uses_rpc, true);
 	}
 	dmring_ring_unlock(ring);
 
