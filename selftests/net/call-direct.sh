@@ -9,8 +9,9 @@
 
 direct_start() {	# OPTIONS…
 	ring_start v 4 order "$order" mode 0666 "$@"
-	view --sequencer 2 v 1,2,3,4
 	hosts_known=1 server 3 serve serve v work
+	# Only now is host 1 sure to know the incarnation of host 3, which the view needs.
+	view --sequencer 2 v 1,2,3,4
 	# The server's replies follow its announcement until every host has that.
 	calls_work 20
 }
