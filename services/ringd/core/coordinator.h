@@ -186,6 +186,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @cluster_id: see struct report
  * @base: the last view that was installed
  * @voters: those of @base
+ * @cut_hash: that of @base, from any host that knows it; see struct report
  * @number: number of the view to install
  * @next_voters: those of that view
  * @rec: the record to finish or to propose again; number 0 for none
@@ -199,6 +200,7 @@ struct plan {
 	u64 cluster_id;
 	struct dmring_view base;
 	struct voters voters;
+	u64 cut_hash;
 	u32 number;
 	struct voters next_voters;
 	struct dmring_view_record rec;

@@ -296,6 +296,20 @@ static bool confirms(const struct coordinator *c, u16 observer, const struct kno
 	       (r->down[0] == k->node || r->down[1] == k->node);
 }
 
+/* Such an observer waits for a confirmation itself, and so cannot lead in this host's place. */
+static bool misses_reachable_host(const struct coordinator *c, const struct report *observer)
+{
+	u16 n, i;
+
+	for (n = 0; n < observer->misses; n++) {
+		i = roster_index(c, observer->miss[n]);
+		if (i < c->count && i != c->self && detector_is_reachable(c, i) &&
+		    votes_has(&c->votes, observer->miss[n]))
+			return true;
+	}
+	return false;
+}
+
 bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	bool has_observer = false;
@@ -308,7 +322,7 @@ bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u1
 
 		if (confirms(c, o, &c->known[i]))
 			return true;
-		has_observer = true;
+		has_observer |= !misses_reachable_host(c, &c->known[o].r);
 	}
 	return !has_observer;
 }

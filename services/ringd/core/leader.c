@@ -306,7 +306,7 @@ bool leader_run(struct coordinator *c)
 	}
 	rules_plan(c, p);
 	if (rules_must_learn(c, p)) {
-		votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters);
+		votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters, p->cut_hash);
 		return false;
 	}
 	if (p->action == PLAN_WAIT)

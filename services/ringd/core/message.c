@@ -211,6 +211,11 @@ static void report(struct codec *w, struct report *r)
 		node_list(w, &r->silents, r->silent);
 	optional(w, &r->reloads);
 	optional(w, &r->moves_sequencer);
+
+	if (has_ended(w))
+		r->cut_hash = 0;
+	else
+		NUMBER(w, r->cut_hash, 8);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

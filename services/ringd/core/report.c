@@ -55,6 +55,17 @@ u64 report_view_hash(const struct dmring_view *v)
 	return mark;
 }
 
+u64 report_cut_hash(const struct dmring_view_record *rec)
+{
+	const u64 prime = 0x100000001b3ULL;
+	u64 hash = rec->ordered;
+	u16 i;
+
+	for (i = 0; i < rec->cuts; i++)
+		hash = prime * hash + rec->cut[i].seq;
+	return hash << 1 | 1;
+}
+
 bool report_can_take(const struct report *r, const struct dmring_view_record *rec)
 {
 	const struct dmring_next_host *h = dmring_view_next_host(rec, r->node);

@@ -116,6 +116,7 @@ struct probe_report {
  * @silent: node IDs of the hosts that it has just stopped hearing; they move to @miss if that lasts
  * @reloads: not 0 if it has just begun a reload, which may reset its links and delay its reports
  * @moves_sequencer: not 0 if its ringd and its kernel support the rules of sequencer.c
+ * @cut_hash: report_cut_hash() of the record that has installed @view, or 0 if that is unknown
  */
 struct report {
 	u32 node;
@@ -150,6 +151,7 @@ struct report {
 	u32 silent[DMRING_HOSTS_MAX];
 	u8 reloads;
 	u8 moves_sequencer;
+	u64 cut_hash;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
@@ -233,6 +235,9 @@ bool report_same_view(const struct dmring_view *a, const struct dmring_view *b);
 
 /* A hash of a view's hosts, to distinguish views that have the same number */
 u64 report_view_hash(const struct dmring_view *v);
+
+/* Tells apart records that yield the same view, but end the last one differently. Never 0. */
+u64 report_cut_hash(const struct dmring_view_record *rec);
 
 /* Does installing @rec result in view @v? False for a record with number 0. */
 bool report_record_yields(const struct dmring_view_record *rec, const struct dmring_view *v);

@@ -72,10 +72,27 @@ static bool is_any_uncertain(const struct coordinator *c, const struct dmring_vi
 	return false;
 }
 
+static u64 find_cut_hash(const struct coordinator *c, const struct dmring_view *view)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (report_of(c, i)->cut_hash && report_same_view(&report_of(c, i)->view, view))
+			return report_of(c, i)->cut_hash;
+	return 0;
+}
+
+/* An earlier attempt may have had the same hosts, but fewer messages of the ending view. */
+static bool has_accepted_base(const struct plan *p, const struct report *r)
+{
+	return report_record_yields(&r->accepted, &p->base) && r->accepted.base == p->base.base &&
+	       (!p->cut_hash || p->cut_hash == report_cut_hash(&r->accepted));
+}
+
 /* The host has accepted the last view, and needs only the install step. */
 static bool can_install(const struct plan *p, const struct report *r)
 {
-	return report_record_yields(&r->accepted, &p->base) && report_can_take(r, &r->accepted);
+	return has_accepted_base(p, r) && report_can_take(r, &r->accepted);
 }
 
 bool rules_must_learn(const struct coordinator *c, const struct plan *p)
@@ -263,7 +280,7 @@ static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
 		return false;
 	/* With quorum majority, a restarted host learns the view by itself. */
 	return can_install(p, r) ||
-	       (!r->live && !p->voters.count && report_record_yields(&r->accepted, &p->base));
+	       (!r->live && !p->voters.count && has_accepted_base(p, r));
 }
 
 /* Finds hosts that accepted the last view but missed its install step. */
@@ -492,6 +509,7 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 		return;
 	}
 	p->base = last->view;
+	p->cut_hash = find_cut_hash(c, &p->base);
 	p->voters = last->voters;
 	p->next_voters = last->voters;
 	if (find_laggards(c, p)) {

@@ -19,6 +19,23 @@ static int store(struct votes *v, const struct persistent_state *ps)
 	return err;
 }
 
+/* Store @ps, whose view is new and comes from a record with this @cut_hash. */
+static int store_view(struct votes *v, const struct persistent_state *ps, u64 cut_hash)
+{
+	int err = store(v, ps);
+
+	if (!err)
+		v->cut_hash = cut_hash;
+	return err;
+}
+
+static int store_installed(struct votes *v, const struct persistent_state *ps)
+{
+	const struct dmring_view_record *rec = &v->disk.accepted;
+
+	return store_view(v, ps, report_record_yields(rec, &ps->view) ? report_cut_hash(rec) : 0);
+}
+
 /* Record a new view. The promises applied to the previous view. */
 static void enter(struct persistent_state *ps, const struct dmring_view *view, u64 cluster_id,
 		  const struct voters *voters)
@@ -81,7 +98,7 @@ int votes_refresh(struct votes *v)
 		ps.next_cluster_id = v->cluster_id;
 		ps.next_voters = ps.fill_voters;
 	}
-	return store(v, &ps);
+	return enters ? store_installed(v, &ps) : store(v, &ps);
 }
 
 int votes_init(struct votes *v, const struct votes_ops *ops, void *host,
@@ -203,7 +220,7 @@ static int install(struct votes *v, const struct step_request *req)
 	leave_kernel_view(v, &ps);
 	dmring_view_from_record(&view, ps.node, &ps.accepted);
 	enter(&ps, &view, ps.next_cluster_id, &v->disk.next_voters);
-	return store(v, &ps);
+	return store_installed(v, &ps);
 }
 
 int votes_handle_request(struct votes *v, u32 from, const struct step_request *req)
@@ -223,7 +240,7 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 }
 
 int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
-		const struct voters *voters)
+		const struct voters *voters, u64 cut_hash)
 {
 	struct persistent_state ps = v->disk;
 
@@ -236,7 +253,7 @@ int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
 	leave_kernel_view(v, &ps);
 	/* A late step of an earlier view change must not take the host back. */
 	v->leader = 0;
-	return store(v, &ps);
+	return store_view(v, &ps, cut_hash);
 }
 
 int votes_set_founders(struct votes *v, const struct dmring_view *view)
@@ -290,6 +307,7 @@ void votes_report(const struct votes *v, struct report *r)
 	r->ordered = k->ordered;
 	r->moves_sequencer = !!k->sequencer;
 	r->view = v->disk.view;
+	r->cut_hash = v->cut_hash;
 	memcpy(r->have, k->have, k->view.count * sizeof(*k->have));
 	r->voters = v->disk.voters;
 	r->accepted.number = 0;

@@ -62,6 +62,7 @@ struct votes {
 	struct persistent_state disk;
 	struct kernel_view k;
 	u64 cluster_id;		/* cluster ID of the last record that was filled */
+	u64 cut_hash;		/* see struct report; a restart forgets it */
 	u32 leader;		/* node ID of the host that got the last promise */
 	bool store_failed;	/* the last write failed */
 	bool live;		/* see votes_live() */
@@ -82,7 +83,7 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 
 /* Stores a view that another host has reported. Returns 0, or the error of the disk. */
 int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
-		const struct voters *voters);
+		const struct voters *voters, u64 cut_hash);
 
 /*
  * Lets the hosts of @view decide on the first view, unless this host has already accepted one.
