@@ -249,6 +249,8 @@ static void expect_exclusion(struct trial *t)
 	if (t->ailment->lane.delay)
 		expect_exclusion_under_load(t);
 
+	/* A few long messages in a row would count as load on a narrow link. */
+	t->w->large = 300;
 	if (!t->ailment->lane.loss && !t->w->failed && below(t->w, 2))
 		require_victim(t);
 	else if (t->ailment->lane.kbit)

@@ -40,6 +40,13 @@ void net_close(struct world *w, struct end *e)
 	}
 }
 
+static bool is_ring_link(const struct world *w, const struct end *e)
+{
+	const struct links *l = &w->host[e->conn->host[e->side]].links;
+
+	return e == &l->in || e == &l->out;
+}
+
 int net_write(struct world *w, struct end *e, const u8 *buf, u32 len)
 {
 	struct pipe *p = &e->conn->pipe[e->side];
@@ -62,7 +69,8 @@ int net_write(struct world *w, struct end *e, const u8 *buf, u32 len)
 	s = &p->seg[p->segs++];
 	s->len = n;
 	s->at = w->now + w->delay / 4 + below(w, w->delay);
-	s->at += path_segment(w, e->conn->host[e->side], e->conn->host[!e->side], n);
+	s->at += path_segment(w, e->conn->host[e->side], e->conn->host[!e->side], n,
+			      is_ring_link(w, e));
 	s->at = max(s->at, last);
 	host_wake(other_host(w, e), s->at);
 	return n;

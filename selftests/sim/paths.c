@@ -54,7 +54,7 @@ u64 path_round_trip(const struct world *w, u16 a, u16 b)
 }
 
 /* Each loss costs a timeout, after which the sender also depends on each ack. */
-u64 path_segment(struct world *w, u16 from, u16 to, u32 len)
+u64 path_segment(struct world *w, u16 from, u16 to, u32 len, bool is_metered)
 {
 	bool lost = is_lost(w, from, to);
 	u64 wait = 0;
@@ -62,10 +62,10 @@ u64 path_segment(struct world *w, u16 from, u16 to, u32 len)
 
 	for (retry = 0; lost && retry < RETRIES_MAX; retry++) {
 		wait += RTO << retry;
-		w->host[from].retransmits++;
+		w->host[from].retransmits += is_metered;
 		lost = path_loses_round_trip(w, from, to);
 	}
 
-	w->host[from].carried += len;
+	w->host[from].carried += is_metered ? len : 0;
 	return wait + transit(w, from, to, len);
 }

@@ -147,6 +147,20 @@ TEST(express_link_has_64_kib_in_flight)
 	CHECK(!star_carry(0, 1) && star_carry(1, 0) == 1);
 }
 
+TEST(express_copies_pause_only_if_most_links_are_late)
+{
+	for (u16 late = 1; late <= 2; late++) {
+		star_start(DMRING_ORDER_FIFO);
+		for (u16 i = 0; i < late; i++)
+			star.mesh[0].peer[i].express.flow.sent += 16 << 10;
+		dmring_express_poll(&star.mesh[0], star.now);
+
+		star.now += 100 * MS;
+		star_add(0, 0, 0);
+		CHECK((star_carry(0, 3) == 1) == (late == 1));
+	}
+}
+
 /*
  * Cover
  */

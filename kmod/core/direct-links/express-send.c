@@ -3,11 +3,15 @@
 #include "mesh-internal.h"
 
 #define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds a slow path's queue */
+#define ACK_BYTES	(4U << 10)	/* so many are acknowledged at once */
 #define BACKLOG_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
 #define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */
 #define HEADER_BYTES	192U		/* of a record that travels alone, including TCP and IP */
+#define LATE_NS		(100 * DMRING_NS_PER_MS)
+#define PAUSE_MIN	(2000 * DMRING_NS_PER_MS)
+#define PAUSE_MAX	(64 * PAUSE_MIN)
 
 /*
  * The budget
@@ -27,7 +31,44 @@ static void charge(struct dmring_express *e, const struct dmring_retain *r, u64 
 	e->charged_no = r->next;
 
 	e->paid_at = min(max(e->paid_at, now) + price, now + 2 * BURST_NS);
-	e->has_budget = e->paid_at <= now + BURST_NS;
+	e->has_budget = e->paid_at <= now + BURST_NS && now >= e->paused_until;
+}
+
+/* Returns true if the link waits for an ack that the peer does not delay, and that is late. */
+static bool is_ack_late(struct dmring_express_flow *f, u64 now)
+{
+	if ((int)(f->acked - f->timed) > 0)
+		f->timed_at = 0;
+
+	if (!f->timed_at && f->sent - f->acked >= ACK_BYTES) {
+		f->timed = f->sent - ACK_BYTES;
+		f->timed_at = now;
+	}
+	return f->timed_at && now >= f->timed_at + LATE_NS;
+}
+
+/*
+ * If most links are late, the sequencer's own connection is too narrow for all the copies. They
+ * would then slow down the ring, and make the sequencer look lossy.
+ */
+static void check_congestion(struct dmring_mesh *m, u64 now)
+{
+	struct dmring_express *e = &m->express;
+	struct dmring_mesh_peer *peer;
+	u32 late = 0;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++)
+		if (dmring_express_is_up(peer))
+			late += is_ack_late(&peer->express.flow, now);
+	if (2 * late < m->core->view.count)
+		return;
+
+	if (e->pause && now < e->paused_until + 4 * PAUSE_MIN)
+		e->pause = min(4 * e->pause, PAUSE_MAX);
+	else
+		e->pause = PAUSE_MIN;
+	e->paused_until = now + e->pause;
+	e->has_budget = false;
 }
 
 /*
@@ -170,7 +211,7 @@ static void check_flow(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64
 
 	if (f->received != f->reported) {
 		f->owed_since = f->owed_since ?: now;
-		x->is_due |= f->received - f->reported >= IN_FLIGHT_MAX / 4 ||
+		x->is_due |= f->received - f->reported >= ACK_BYTES ||
 			     now >= f->owed_since + dead / 4;
 	}
 
@@ -271,6 +312,8 @@ void dmring_express_poll(struct dmring_mesh *m, u64 now)
 
 	await_if_isolated(m, now);
 	charge(e, r, now);
+	if (e->has_budget && dmring_retain_is_sequencer(r))
+		check_congestion(m, now);
 	if (e->has_budget)
 		find_oldest(m);
 	poll_links(m, now);

@@ -39,6 +39,8 @@ struct dmring_mesh_peer;
  * @sent: bytes of the frames that were sent with content or as urgent
  * @acked: how many of those the peer has acknowledged
  * @progress_at: when the link was last seen to be idle or to make progress; 0 to look again
+ * @timed: a value that @acked must exceed without any delay on the peer
+ * @timed_at: since when it has not, or 0
  * @received: bytes of such frames from the peer
  * @reported: how many of those this host has acknowledged
  * @owed_since: when @reported was first seen to lag, or 0
@@ -47,6 +49,8 @@ struct dmring_express_flow {
 	u32 sent;
 	u32 acked;
 	u64 progress_at;
+	u32 timed;
+	u64 timed_at;
 	u32 received;
 	u32 reported;
 	u64 owed_since;
@@ -95,6 +99,8 @@ struct dmring_express_link {
  * @has_budget: the ring's traffic was within the budget at the last poll
  * @covers: on the sequencer: it covered the ring at the last poll
  * @paid_at: when the budget will have paid for the traffic so far (ns)
+ * @paused_until: on the sequencer: there is no budget until then, because of congestion (ns)
+ * @pause: the length of the last such pause (ns)
  * @charged_no: dmring_retain.next at the last poll
  * @charged_tail: dmring_retain.tail at the last poll
  * @own_seq: this host's last own record at the last poll
@@ -108,6 +114,8 @@ struct dmring_express {
 	bool has_budget;
 	bool covers;
 	u64 paid_at;
+	u64 paused_until;
+	u64 pause;
 	u64 charged_no;
 	u32 charged_tail;
 	u64 own_seq;
