@@ -26,7 +26,7 @@
 #define MACHINE_LOG	(4U << 20)
 #define NETWORK_LOG	(16U << 20)
 
-/* An idle host keeps room for one largest message, and can lend only the rest of its window. */
+/* An idle host keeps room for one largest message, and can grant only the rest of its window. */
 #define LOG_PER_HOST	(3ULL * DMRING_MSG_MAX)
 #define NETWORK_LOG_MAX	(64U << 20)
 
