@@ -63,7 +63,7 @@ static bool has_unstable_message(struct dmring_core *c, dmring_confirms_fn *conf
 	struct dmring_retain *r = &c->retain;
 	u64 left = dmring_core_own_seq(c) - dmring_core_own_stable(c), no = r->next;
 
-	while (left && no > max(r->first, r->base)) {
+	while (left && no > dmring_retain_first_in_view(r)) {
 		const struct dmring_entry *e = dmring_retain_entry(r, --no);
 
 		if (e->origin != r->self)

@@ -55,7 +55,7 @@ static u32 count_same_origin(struct dmring_retain *r, u64 no, u64 end)
 	const struct dmring_entry *first = dmring_retain_entry(r, no);
 	const struct dmring_entry *last = dmring_retain_entry(r, no + count - 1);
 
-	return last->origin == first->origin && last->seq - first->seq == count - 1 ? count : 1;
+	return dmring_entries_are_run(first, last, count - 1) ? count : 1;
 }
 
 /* Credit those of the @count own records from @no on that have the first one's sender. */

@@ -646,7 +646,7 @@ static void op_copies(struct host *h, struct fuzz_input *in)
 {
 	struct host *from = &hosts[fuzz_byte(in) % HOSTS];
 	struct dmring_retain *r = &from->core.retain;
-	u64 no = max(r->first, r->base), end = no + fuzz_byte(in);
+	u64 no = dmring_retain_first_in_view(r), end = no + fuzz_byte(in);
 
 	if (!h->core.retain.express || !h->core.gate)
 		return;

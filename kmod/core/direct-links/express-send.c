@@ -133,11 +133,9 @@ static void find_oldest(struct dmring_mesh *m)
 /* Returns how much of a frame record @no takes. */
 static u32 cost_in_frame(const struct dmring_mesh *m, const struct dmring_express_link *x, u64 no)
 {
-	const struct dmring_retain *r = &m->core->retain;
-
 	if (!needs_copy(m, x, no))
 		return DMRING_COST_MIN;
-	return dmring_retain_cost_from(r, no) - dmring_retain_cost_from(r, no + 1);
+	return dmring_retain_cost(&m->core->retain, no, 1);
 }
 
 static bool has_own_missing(const struct dmring_mesh *m)

@@ -77,12 +77,11 @@ static inline bool dmring_express_orders(const struct dmring_mesh *m)
 static inline void dmring_express_trim(struct dmring_mesh *m)
 {
 	const struct dmring_retain *r = &m->core->retain;
-	u64 kept = max(r->first, r->base);
 
 	if (dmring_express_orders(m))
 		m->express.oldest = dmring_order_first_unstable(r);
 	else
-		m->express.oldest = max(m->express.oldest, kept);
+		m->express.oldest = max(m->express.oldest, dmring_retain_first_in_view(r));
 }
 
 /* The peer has the frames up to @mark. If that is all of them, it also has the skipped records. */
