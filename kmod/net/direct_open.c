@@ -11,6 +11,12 @@
 
 #define BUFFER_GFP	(GFP_KERNEL_ACCOUNT | __GFP_NOWARN)
 
+/* The size of link->frame, and of link->copies behind it */
+static u32 buffer_bytes(bool is_express)
+{
+	return DMRING_CHANNEL_FRAME_MAX + (is_express ? DMRING_EXPRESS_MAX : 0);
+}
+
 static void wake_thread(struct dmring_waker *waker)
 {
 	dmring_ring_kick(container_of(waker, struct dmring_direct_link, waker)->ring,
@@ -42,8 +48,7 @@ void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link
 		dmring_conn_close(link->conn);
 	}
 	if (link->frame)
-		dmring_direct_count_bytes(nb->ring,
-					  -(long)dmring_direct_buffer_bytes(link->copies));
+		dmring_direct_count_bytes(nb->ring, -(long)buffer_bytes(link->copies));
 	kvfree(link->frame);
 	kfree(link);
 }
@@ -178,9 +183,10 @@ static int read_frame(struct dmring_direct_link *link)
 }
 
 /* The handshake is complete. From now on, the socket's callback reads and delivers the input. */
-static int start_receiving(struct dmring_direct_link *link, bool is_express)
+static int start_receiving(struct dmring_direct_link *link)
 {
-	u32 size = dmring_direct_buffer_bytes(is_express);
+	bool is_express = link->hs.peer->is_express;
+	u32 size = buffer_bytes(is_express);
 
 	if (dmring_conn_have(link->conn))
 		return dmring_why(link->why, -EPROTO, "protocol error: data right after OPEN");
@@ -220,7 +226,7 @@ static int step(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 	ret = send_step(link);
 	if (ret)
 		return ret;
-	return link->up ? start_receiving(link, link->hs.peer->is_express) : 1;
+	return link->up ? start_receiving(link) : 1;
 }
 
 int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link)

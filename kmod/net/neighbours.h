@@ -257,12 +257,6 @@ static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long byte
 	WRITE_ONCE(ring->links.direct_bytes, ring->links.direct_bytes + bytes);
 }
 
-/* The size of link->frame, and of link->copies behind it */
-static inline u32 dmring_direct_buffer_bytes(bool is_express)
-{
-	return DMRING_CHANNEL_FRAME_MAX + (is_express ? DMRING_EXPRESS_MAX : 0);
-}
-
 /* Send the express copies that are due. Call this before sending on the ring. */
 void dmring_direct_send_copies(struct dmring_neighbours *nb);
 /* Serve all links and run their timers. Returns when the next call is due (ns), or U64_MAX. */
