@@ -41,11 +41,9 @@ int dmring_input_large(struct dmring_member *m, struct dmring_large *l,
 /* Ask for prompt acknowledgements if @m may wait for them. Returns as dmring_core_await() does. */
 static inline bool dmring_input_await_stable(struct dmring_member *m)
 {
-	struct dmring_core *core = &m->ring->core;
-
-	if (!core->retain.express || READ_ONCE(m->slot.user->ignores_stable))
+	if (READ_ONCE(m->slot.user->ignores_stable))
 		return false;
-	return dmring_core_await(core, m->send.last_no);
+	return dmring_core_await(&m->ring->core, m->send.last_no);
 }
 
 #endif /* _DMRING_MSG_INPUT_H */

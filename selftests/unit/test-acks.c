@@ -282,3 +282,58 @@ TEST(ack_is_sent_at_once_if_somebody_waits_for_it)
 		CHECK(!dmring_core_acks_alone(&c, 6 * MS) && !message_in(1));
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 }
+
+TEST(last_host_defers_its_ack_while_the_origin_ignores_it)
+{
+	leave_ack_pending();
+	CHECK(!ack_in(.node = 3, .ignores_stable = true) && !message_in(3));
+	CHECK(!dmring_core_acks_alone(&c, 6 * MS));
+	CHECK(dmring_core_deadline(&c) == 6 * MS + DMRING_ACK_DELAY);
+
+	CHECK(!ack_in(.node = 3));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+}
+
+TEST(host_passes_on_at_once_that_an_origin_waits_again)
+{
+	leave_ack_pending();
+	CHECK(!ack_in(.node = 1, .ignores_stable = true));
+	CHECK(!dmring_core_acks_alone(&c, 6 * MS));
+	flush();
+	CHECK(c.ack.down[0].ignores_stable);
+
+	CHECK(!ack_in(.node = 1));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+}
+
+/* This host sends @count messages, which become stable. Returns the flag of its last ack. */
+static bool ignores_stable_after(u32 count)
+{
+	while (count--) {
+		dmring_core_add(&c, 0, 0, 8);
+		flush();
+		CHECK(!ack_in(.node = 2, .stable = dmring_core_own_seq(&c)));
+	}
+
+	flush();
+	return c.ack.down[c.view.self].ignores_stable;
+}
+
+TEST(origin_ignores_acks_only_while_nobody_waits)
+{
+	leave_ack_pending();
+	CHECK(!ignores_stable_after(DMRING_ACK_UNAWAITED - 1));
+	CHECK(ignores_stable_after(1));
+
+	CHECK(dmring_core_await(&c, dmring_core_next_no(&c)));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	CHECK(!ignores_stable_after(DMRING_ACK_UNAWAITED - 1));
+	CHECK(!dmring_core_await(&c, dmring_core_next_no(&c)));
+}
+
+TEST(origin_does_not_send_that_flag_to_older_hosts)
+{
+	leave_ack_pending();
+	c.sizes.version = DMRING_DEFERRED_ACK_VERSION - 1;
+	CHECK(!ignores_stable_after(DMRING_ACK_UNAWAITED));
+}
