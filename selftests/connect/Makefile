@@ -7,7 +7,7 @@ PROGS := members restarts peer
 OTHER_FILES := restarts-thread members-address
 include ../lib/programs.mk
 
-members: calls.o forks.o drains.o helpers.o
+members: acks.o calls.o forks.o drains.o helpers.o
 restarts: timeouts.o helpers.o
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.

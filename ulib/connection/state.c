@@ -118,7 +118,11 @@ int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
 
 static bool is_decided(struct connection *c, __u64 last)
 {
-	return !c->kernel || dmring_member_decided(c->kernel) >= last;
+	if (!c->kernel)
+		return true;
+
+	dmring_member_expect_stable(c->kernel);
+	return dmring_member_decided(c->kernel) >= last;
 }
 
 bool dmring_conn_is_writable(struct connection *c, const struct needs *needs)
