@@ -244,7 +244,7 @@ static void print_run(const struct bench_case *c, const struct bench_timing *t)
 	       t->counted[BENCH_BUSY_NS]);
 	printf("\"syscalls\": %lld, \"switches\": %lld, \"delays\": [", t->counted[BENCH_SYSCALLS],
 	       t->counted[BENCH_SWITCHES]);
-	for (i = 0; i < MIN(t->delays, BENCH_DELAYS_MAX); i++)
+	for (i = 0; i < t->delays; i++)
 		printf("%s%llu", i ? "," : "", t->delay[i]);
 	puts("]}");
 }

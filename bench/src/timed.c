@@ -69,6 +69,7 @@ struct party {
 	__u64 missing;			/* messages still to receive */
 	__u64 stride;			/* one in so many messages carries its send time */
 	__u64 untimed;			/* messages until the next of those */
+	unsigned int samples;		/* delays noted in this round */
 };
 
 static __u64 word_at(const __u8 *at)
@@ -116,15 +117,14 @@ static int check(struct party *p, const __u8 *data, size_t len)
 	return intact(p, data, tag) ? 0 : bench_fail(EBADMSG, "message %#llx is corrupt", tag);
 }
 
-/* A single message has one sample, which each further receiver overwrites. */
+/* A message has one sample, which each further receiver overwrites. */
 static void note_delay(struct party *p, __u64 sent)
 {
 	struct bench_timing *t = &p->r->timing;
-	unsigned int i = p->e->c->shape == BENCH_SINGLE ? p->missing :
-			 __atomic_fetch_add(&t->delays, 1, __ATOMIC_RELAXED);
 
-	if (i < BENCH_DELAYS_MAX)
-		t->delay[i] = bench_now() - sent;
+	if (p->samples < BENCH_DELAYS_MAX)
+		t->delay[p->samples++] = bench_now() - sent;
+	__atomic_store_n(&t->delays, p->samples, __ATOMIC_RELAXED);
 }
 
 static int sink(void *arg, const void *data, size_t len)
@@ -208,7 +208,6 @@ static int send_singles(struct party *p, __u64 count)
 {
 	int err = 0;
 
-	p->r->timing.delays = count;
 	while (!err && count--) {
 		usleep(PAUSE_US);
 		p->untimed = 1;
@@ -437,6 +436,7 @@ static int do_round(struct party *p)
 	if (p->e->c->lone && p->e->who == BENCH_SENDER)
 		pause_before_lone(r, p->e->c);
 
+	p->samples = 0;
 	r->begin[nr] = bench_now();
 	err = do_step(p, r->count);
 	r->end[nr] = bench_now();
