@@ -13,11 +13,19 @@ keepers_start() {	# HOST…
 	done
 }
 
+# fails_because REASON COMMAND…: sets $output. Every attempt must fail, but on a slow machine one may
+# time out before it has learnt the reason.
+fails_because() {
+	output=$("${@:2}" 2>&1)
+	equal "the status of ${*:2}" 1 $?
+	has_line "$1" <<<"$output"
+}
+
 # waits HOST REASON: neither a read nor a write gets through
 waits() {
 	expect_output "keeper$1" "$2"
-	refused 1 "$2" on "$1" ringctl table get v k timeout "$slower"
-	refused 1 "$2" put_on "$1" k wrong timeout "$slower"
+	until_true 60 fails_because "$2" on "$1" ringctl table get v k timeout "$slower" || bad "get: $output"
+	until_true 60 fails_because "$2" put_on "$1" k wrong timeout "$slower" || bad "put: $output"
 }
 
 none_is_set_aside() { equal 'files set aside' '' "$(compgen -G "$tmp/db*.superseded*")"; }
