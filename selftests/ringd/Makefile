@@ -3,7 +3,9 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
+PROGS := $(filter-out slow-requests,$(basename $(wildcard *.c)))
 CHECKS := key state config ctl-socket transport join quorum blame trains host.sh
+OTHER_FILES := slow-requests.so
 SANITIZE ?= address,undefined
 include ../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
@@ -24,6 +26,10 @@ join: override LDFLAGS += -Wl,--wrap=kernel_peer_do,--wrap=kernel_ring_get
 
 # This test runs in a guest, where sanitizers are too slow.
 tunnel: override SANITIZE :=
+
+all: slow-requests.so
+slow-requests.so: slow-requests.c
+	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
 
 check: ringctl
 ringctl: all

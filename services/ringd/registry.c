@@ -17,6 +17,7 @@
 #define LOOKUP_TIME	(SECOND / 10)	/* most lookups take less */
 #define RESOLVE_GRACE	(2 * SECOND)	/* time for name servers to reply */
 #define ANNOUNCE_INTERVAL (SECOND / 10)
+#define RECEIVE_INTERVAL (SECOND / 20)
 
 struct registry_entry *registry_find(const struct registry *reg, const char *name)
 {
@@ -482,8 +483,26 @@ static void handle_deletion(struct registry *reg, struct registry_entry *e)
 	restart(reg, e);
 }
 
+/*
+ * Each ring waits for several requests to the kernel. With a starved dmring-host, a pass through
+ * all rings can take so long that the other hosts would exclude this one. So answer them meanwhile.
+ */
+static void receive_if_due(struct registry *reg, u64 *due)
+{
+	struct registry_entry *e;
+
+	if (loop_now() < *due)
+		return;
+
+	for (e = reg->first; e; e = e->next)
+		if (e->managed && !e->managed->is_like)
+			ring_receive(e->managed);
+	*due = loop_now() + RECEIVE_INTERVAL;
+}
+
 void registry_run(struct registry *reg)
 {
+	u64 receive_at = loop_now() + RECEIVE_INTERVAL;
 	struct registry_entry *e;
 
 	for (e = reg->first; e; e = e->next) {
@@ -495,8 +514,11 @@ void registry_run(struct registry *reg)
 			handle_deletion(reg, e);
 		else if (e->managed && e->managed->id_conflict)
 			restart_with_new_id(reg, e);
+
 		announce_reload(reg);
+		receive_if_due(reg, &receive_at);
 	}
+
 	if (loop_now() < reg->reconcile_at)
 		return;
 	reconcile_all(reg);
