@@ -126,7 +126,7 @@ static u64 time_to_verdict(bool reloads)
 		c->retry_at = NEVER;
 		coordinator_kernel_changed(c);
 		coordinator_run(c, c->now + SECOND / 200);
-		CHECK(!host(1)->r.down[1] == (reloads && c->now < begin + c->cfg.dead));
+		CHECK(!host(1)->r.down[1] == (reloads && c->now < begin + 2 * c->cfg.dead));
 	}
 	return c->now - begin;
 }
@@ -136,7 +136,7 @@ TEST(links_that_a_reload_has_reset_are_no_sign_of_a_crash)
 	u64 crash = time_to_verdict(false), reload = time_to_verdict(true);
 
 	CHECK(crash < SECOND / 10);
-	CHECK(reload >= c->cfg.dead && reload < SECOND);
+	CHECK(reload >= 2 * c->cfg.dead && reload < 2 * c->cfg.dead + SECOND / 10);
 }
 
 TEST(a_link_is_not_given_up_for_the_age_of_another_fault)

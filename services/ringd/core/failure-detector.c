@@ -91,13 +91,18 @@ static bool is_witness(const struct coordinator *c, u16 i)
 	       (!r->down[0] || !r->down[1] || r->down[0] == r->down[1]);
 }
 
+static u64 reply_timeout(const struct coordinator *c)
+{
+	return max(300 * MS, 2 * c->cfg.dead);
+}
+
 /* A host that dies during its reload is found by its silence. */
 static bool is_reloading(const struct coordinator *c, u32 node)
 {
 	u16 i = roster_index(c, node);
 
 	return i < c->count && c->known[i].r.reloads &&
-	       c->now - c->known[i].heard_at < c->cfg.dead;
+	       c->now - c->known[i].heard_at < reply_timeout(c);
 }
 
 /* The leader may have lost the announcement, so the witnesses hold their evidence back. */
@@ -146,11 +151,6 @@ static bool is_in_ring(const struct coordinator *c, u32 node)
 static u64 silence(const struct coordinator *c, const struct known_host *k)
 {
 	return c->now - max(max(k->heard_at, k->known_since), c->degraded_at);
-}
-
-static u64 reply_timeout(const struct coordinator *c)
-{
-	return max(300 * MS, 2 * c->cfg.dead);
 }
 
 /* Has any host that is heard agreed to a change of this host's view? */
