@@ -86,8 +86,8 @@ def holders(host):
     for lock in LOCKS:
         pid = host.services[lock].pid if lock in host.services else 0
         with contextlib.suppress(OSError):
-            last = Path(f"/proc/{pid}/fd/1").read_text("ascii").splitlines()[-1:]
-            found += [pid for line in last if line.startswith("promise")]
+            last = Path(f"/proc/{pid}/fd/1").read_bytes().splitlines()[-1:]
+            found += [pid for line in last if line.startswith(b"promise")]
     return found
 
 
