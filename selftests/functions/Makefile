@@ -15,6 +15,3 @@ logic: addresses.o format.o mock.o offers.o relocate.o
 
 worker: worker.o
 	$(QUIET_LD)$(CC) -pthread $(CFLAGS) $(LDFLAGS) -static -o $@ $<
-
-wall-clock.so: wall-clock.c
-	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<

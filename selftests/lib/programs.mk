@@ -45,6 +45,10 @@ $(PROGS): %: %.o librig.a $(addprefix $(TOP)/,$(LIBRARIES) ulib/libdmring-core.a
 %.o: %.cc
 	$(QUIET_CC)$(CXX) $(CPPFLAGS) -std=c++17 $(WARNINGS) -pthread $(CXXFLAGS) -c -o $@ $<
 
+# Libraries for LD_PRELOAD
+%.so: %.c
+	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
+
 obj/%.o: $(TOP)/%.c
 	mkdir -p $(@D)
 	$(QUIET_CC)$(COMPILE) $<

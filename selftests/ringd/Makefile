@@ -28,8 +28,6 @@ join: override LDFLAGS += -Wl,--wrap=kernel_peer_do,--wrap=kernel_ring_get
 tunnel: override SANITIZE :=
 
 all: slow-requests.so
-slow-requests.so: slow-requests.c
-	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
 
 check: ringctl
 ringctl: all

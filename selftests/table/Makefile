@@ -12,8 +12,7 @@ include ../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
 
 all: hardware.so
-hardware.so: hardware.c
-	$(QUIET_LD)$(CC) -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
+hardware.so: override CFLAGS += -D_FILE_OFFSET_BITS=64
 
 # A client with a planted fault, which check-history must find
 all: client-faulty
