@@ -45,6 +45,7 @@
 #   VM_TIMEOUT   wall-clock timeout in seconds, counted from the end of boot; default 300
 #   VM_BOOT      timeout in seconds for each of three boot attempts; default 120, or 400 for "debug"
 #   VM_ICOUNT    1: one CPU, guest time counts instructions
+#   VM_DILATION  an integer: an emulated amd64 guest's clocks run so many times slower; default 1
 #   VM_LOAD      a module file to load before COMMAND; VM_LOAD_ARGS holds its parameters
 #   VM_ENV       names of variables to pass to COMMAND, e.g. "INPUT SEED"
 #   VM_OUT       a directory for results, which is kept; default: a temporary directory
@@ -295,7 +296,9 @@ vm_machine_amd64() {
 		# rep movsb is emulated byte by byte
 		machine+=(-accel "tcg,thread=multi" -cpu "max,erms=off" -smp "$1")
 		# The boot-time timer check fails on a busy machine; KVM guests skip it too.
-		cmdline+=" $vm_emulated no_timer_check${vm_tsc:+ tsc_early_khz=$vm_tsc}"
+		cmdline+=" $vm_emulated no_timer_check"
+		# The guest's clocks divide the TSC by this rate, so a higher rate slows them down.
+		[ -z "$vm_tsc" ] || cmdline+=" tsc_early_khz=$((vm_tsc * ${VM_DILATION:-1}))"
 	fi
 }
 
