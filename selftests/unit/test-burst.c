@@ -172,15 +172,23 @@ TEST(burst_one_frame_carries_several_messages)
 	pack(1, DMRING_BURST_MAX, 100);
 	CHECK(!unpack() && burst.count == DMRING_BURST_MAX && burst.msg[2].at == 206);
 	CHECK(c.retain.origin[0].have_seq == 64 && c.retain.origin[0].have_cost == 64 * 128);
-	/* Header prediction must not take a burst for a message. */
-	pack(2, 1, 0);
-	CHECK(receive_burst(0, DMRING_WIRE_DATA + DMRING_WIRE_LEN) == 0);
 	/* The size limit is for each message, not for the frame. */
 	c.sizes.rec = DMRING_COST_MIN;
 	pack(65, 10, 48);
 	CHECK(!unpack() && burst.bytes == 480 && index_all() == 74);
 	pack(75, 1, 49);
 	CHECK(is_rejected("message 1 of a burst exceeds"));
+}
+
+/* Bursts of one message have consecutive sequence numbers, as single messages do. */
+TEST(burst_is_not_predicted_as_a_message)
+{
+	join_newest();
+	pack(1, 1, 0);
+	CHECK(!unpack());
+
+	pack(2, 1, 0);
+	CHECK(receive_burst(0, DMRING_WIRE_DATA + DMRING_WIRE_LEN) == 0);
 }
 
 TEST(burst_a_malformed_frame_is_rejected_as_a_whole)

@@ -204,6 +204,18 @@ TEST(express_ring_does_not_defer_what_copies_leave_out)
 	CHECK(!defers(1));
 }
 
+/* The next frame has only the short message. */
+TEST(express_cover_ends_with_a_long_message_behind_a_short_one)
+{
+	spread(DMRING_ORDER_FIFO);
+	star_add(0, 0, 0);
+	CHECK(star_put(0, 1) && star.mesh[0].express.covers);
+
+	star_add(0, 0, 0);
+	star_add(0, 0, DMRING_EXPRESS_COST);
+	CHECK(star_put(0, 1) && !star.mesh[0].express.covers);
+}
+
 TEST(express_cover_ends_on_all_hosts_when_a_link_fails)
 {
 	spread(DMRING_ORDER_TOTAL);
