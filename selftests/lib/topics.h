@@ -42,10 +42,14 @@ static inline const char *arrived(struct dmring *r)
 	return text;
 }
 
-/* Waits until the ring has taken @count messages of @r. */
+/* Waits until the ring has taken @count messages of @r. It counts a message before delivery. */
 static inline bool has_sent(struct dmring *r, uint64_t count)
 {
-	return rig_within(DELIVERY_MS, dmring_sent(r) == count);
+	if (!rig_within(DELIVERY_MS, dmring_sent(r) == count))
+		return false;
+
+	settle(r);
+	return true;
 }
 
 /* Publishes "1" to the first topic, "2" to the second and so on, and waits for their delivery. */
