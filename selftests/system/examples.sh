@@ -167,8 +167,10 @@ t_count() {
 	cut_for 0.2 1 3
 	ended ask
 	equal words "$(wc -w "${files[@]}" | sed '$d' | awk '{ print $1, $2 }' | sort)" "$(sort "$tmp/ask")"
-	eventually 20 has_lines ${#files[@]} count3
-	equal 'results on host 3' "$(sort "$tmp/ask")" "$(sort "$tmp/count3")"
+
+	# On a slow machine, the cut outlasts the quorum lease, and the server reports that.
+	eventually 20 has_lines ${#files[@]} count3 '^[0-9]'
+	equal 'results on host 3' "$(sort "$tmp/ask")" "$(grep -v 'has no quorum$' "$tmp/count3" | sort)"
 }
 
 about[no_quorum]='as dmring.h says, a host without a quorum accepts a message, but cannot confirm it'
