@@ -143,6 +143,7 @@ t_fenced() {
 		((n % 4 == 0)) || expect_output job$n 'the command was killed'
 		reconnect $h
 		succeeds on $h ringctl table get v L timeout $((120 * slower))
+		job_runs || bad "the return of host $h has ended the next job: $(<"$tmp/job$((n + 1))")"
 		((n % 6)) || reset_flap_damping
 	done
 	note "$((n - 1)) cut-offs"
