@@ -157,11 +157,12 @@ soak:
 
 # With PLATFORM=module, the hosts share one guest. An emulator needs time dilation to run eight
 # hosts within the default timeouts.
+chaos_guest = $(loaded) --mem 4096 --dilation 4 --env ORDER --env TIMELINE
 chaos:
 	$(call prepare,check,programs)
 	[ "$(PLATFORM)" != module ] || selftests/system/compat client 3ca6985f
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
-		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 4096 --dilation 4,selftests/native/run) -- \
+		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/native/run) -- \
 			selftests/chaos/run $$seed $$(($(MINUTES) * 60))
 	done
 
