@@ -197,18 +197,18 @@ static int resign(struct dmring *r)
 	return answer_or(r, m ? dmring_resign(m) : -ENOTCONN, -EPERM);
 }
 
-uint64_t dmring_reconnects(struct dmring *r)
+static __u64 count_reconnects(struct dmring *r)
 {
-	struct connection *c;
-	__u64 members;
+	struct connection *c = lock_connection(r);
+	__u64 members = c->members;
 
-	if (!r || !(r->flags & IS_CONNECTION))
-		return 0;
-
-	c = lock_connection(r);
-	members = c->members;
 	drop_lock(&c->lock);
 	return members ? members - 1 : 0;
+}
+
+uint64_t dmring_reconnects(struct dmring *r)
+{
+	return r && r->flags & IS_CONNECTION ? count_reconnects(r) : 0;
 }
 
 /* Its reader misses messages, and learns that only afterwards. */
@@ -225,7 +225,7 @@ static int quorum(struct dmring *r, struct dmring_quorum *q)
 	struct dmring *m = ask(r);
 	int ret = m && !is_being_restored(r) ? dmring_quorum_get(m, q) : -ENOTCONN;
 
-	q->generation += dmring_reconnects(r) << 20;
+	q->generation += count_reconnects(r) << 20;
 	return answer_or(r, ret, -ENOLINK);
 }
 
