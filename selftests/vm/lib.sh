@@ -278,11 +278,24 @@ vm_find_tsc() {
 	{ printf '%s %s\n' "$boot" "$vm_tsc" >"$memo.$$" && mv "$memo.$$" "$memo"; } 2>/dev/null || :
 }
 
+vm_check_dilation() {
+	((${VM_DILATION:-1} > 1)) || return 0
+	[[ $vm_kvm != yes && -z $vm_tsc ]] || return 0
+
+	vm_say "cannot dilate the guest's time: the rate of the TSC is unknown; use an x86 machine with cc, or --icount"
+	return 1
+}
+
 vm_prepare() {
 	vm_init && vm_find_kernel || return
 	command -v $vm_emulator >/dev/null || { vm_say "$vm_emulator is missing; run, as root: tools/setup $vm_setup"; return 1; }
 	vm_make_initramfs || return
-	[ -n "$vm_root" ] || { vm_pack_tools && vm_find_accel && vm_find_tsc; }
+	[ -z "$vm_root" ] || return 0
+
+	vm_pack_tools || return
+	vm_find_accel || return
+	vm_find_tsc
+	vm_check_dilation
 }
 
 # vm_machine_ARCH SMP: sets machine (QEMU's options) and cmdline (the kernel's)
