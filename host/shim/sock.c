@@ -440,6 +440,23 @@ void tcp_get_info(struct sock *sk, struct kernel_tcp_info *info)
 		info->tcpi_notsent_bytes += tls_unsent(sk->tls);
 }
 
+bool tcp_uses_bbr(struct sock *sk)
+{
+	char name[sizeof("bbr")];
+	socklen_t len = sizeof(name);
+
+	if (getsockopt(sk->source.fd, IPPROTO_TCP, TCP_CONGESTION, name, &len))
+		return false;
+
+	return !memcmp(name, "bbr", sizeof(name));
+}
+
+int tcp_set_algorithm(struct socket *sock, const char *name)
+{
+	return syscall_result(setsockopt(sock->sk->source.fd, IPPROTO_TCP, TCP_CONGESTION, name,
+					 strlen(name)));
+}
+
 int sock_set_int(struct sock *sk, int level, int option, int value)
 {
 	return syscall_result(setsockopt(sk->source.fd, level, option, &value, sizeof(value)));

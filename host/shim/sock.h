@@ -107,6 +107,8 @@ const char *sock_tls_error(const struct socket *sock);
 
 struct kernel_tcp_info;
 void tcp_get_info(struct sock *sk, struct kernel_tcp_info *info);
+bool tcp_uses_bbr(struct sock *sk);
+int tcp_set_algorithm(struct socket *sock, const char *name);
 
 int sock_set_int(struct sock *sk, int level, int option, int value);
 int sock_bindtoindex(struct sock *sk, int ifindex, bool lock);

@@ -7,6 +7,8 @@
 
 struct kernel_tcp_info {
 	__u32 tcpi_rtt;
+	__u32 tcpi_min_rtt;
+	__u32 tcpi_data_segs_out;
 	__u32 tcpi_total_retrans;
 	__u32 tcpi_notsent_bytes;
 	__u64 tcpi_bytes_acked;

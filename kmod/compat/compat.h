@@ -72,6 +72,23 @@ static inline void tcp_shorten_ack_delay(struct sock *sk)
 	release_sock(sk);
 }
 
+/* Modules have no function to read or set the option TCP_CONGESTION. */
+static inline bool tcp_uses_bbr(struct sock *sk)
+{
+	bool is_bbr;
+
+	lock_sock(sk);
+	is_bbr = !strcmp(inet_csk(sk)->icsk_ca_ops->name, "bbr");
+	release_sock(sk);
+	return is_bbr;
+}
+
+static inline int tcp_set_algorithm(struct socket *sock, char *name)
+{
+	return sock->ops->setsockopt(sock, SOL_TCP, TCP_CONGESTION, KERNEL_SOCKPTR(name),
+				     strlen(name));
+}
+
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)
 #define blake2s(key, keylen, in, inlen, out, outlen) blake2s(out, in, key, outlen, inlen, keylen)
 #endif

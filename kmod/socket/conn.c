@@ -585,6 +585,7 @@ static int send_rest(struct dmring_conn *conn, bool is_locked)
 
 int dmring_conn_send(struct dmring_conn *conn)
 {
+	dmring_congestion_check(&conn->congestion, conn->sock);
 	return send_rest(conn, false);
 }
 

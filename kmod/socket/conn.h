@@ -11,6 +11,7 @@
 #include <linux/uio.h>
 
 #include "core/auth.h"
+#include "congestion.h"
 #include "device.h"
 
 struct net;
@@ -60,6 +61,7 @@ struct dmring_conn {
 	struct socket *sock;
 	struct dmring_binding binding;
 	struct sockaddr_storage peer;
+	struct dmring_congestion congestion;
 	u64 deadline;			/* ns; for the owner's use */
 	bool closing;			/* for the owner's use: close once the output is sent */
 	bool needs_name;		/* for the owner: the ring's name must be sent first */

@@ -66,6 +66,7 @@ int dmring_pool_send(struct dmring_send_pool *pool, struct dmring_conn *conn, u6
 		return dmring_conn_send(conn);
 
 	pool->used_at = now;
+	dmring_congestion_check(&conn->congestion, conn->sock);
 	return send_pages(pool, conn) ?: dmring_conn_send(conn);
 }
 

@@ -5,7 +5,7 @@
 # slow readers. lib/netns.sh shows the network.
 #
 #   hosts.sh [TEST…]     runs all tests, or the named ones (without "t_"); "form", "away",
-#                        "members", "device" and "meter" select the tests of one file
+#                        "members", "device", "meter" and "congestion" select the tests of one file
 
 . "$(dirname "$0")/../lib/netns.sh"
 . "$here/load.sh"
@@ -14,8 +14,9 @@
 . "$here/hosts-members.sh"
 . "$here/hosts-device.sh"
 . "$here/hosts-meter.sh"
+. "$here/hosts-congestion.sh"
 
-[ $# != 0 ] || set -- form away members device meter
+[ $# != 0 ] || set -- form away members device meter congestion
 cases=()
 for name; do
 	[ ! -e "$here/hosts-$name.sh" ] || name=hosts-$name.sh

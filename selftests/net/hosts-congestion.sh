@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of lib/netns.sh
+#
+# Tests of the fallback from BBR. Sourced by hosts.sh.
+
+# The congestion control of the link from host 1 to host 2
+algorithm() { on 1 ss -Hti state established dst 10.9.0.2 | grep -owE 'bbr|cubic|reno' | head -n 1; }
+
+# start_with ALGORITHM: a ring of three hosts. Skips the test if the kernel lacks that algorithm.
+start_with() {
+	local link_delay=5
+	must hosts_start 3
+
+	if ! on 1 ip route add 10.9.0.2 dev eth0 congctl "$1"; then
+		test_skip="the kernel lacks $1"
+		return 1
+	fi
+
+	must ring_up m 3 dead 30000 >/dev/null
+	equal 'the algorithm at the start' "$1" "$(algorithm)"
+}
+
+# The random loss makes the test independent of how far the algorithm overshoots.
+congest() {
+	succeeds wire set 1 out rate 2 loss 10
+	senders 1 -c 1000000 -m 16000 -l 16000 m
+}
+
+about[overflow]='a link leaves BBR when it loses packets behind a queue, and carries on'
+t_overflow() {
+	local carried
+	start_with bbr || return 0
+
+	congest
+	eventually 60 output_is cubic algorithm
+
+	carried=$(of_peer 1 m 2 carried)
+	expect_figure 1 2 carried -gt $((carried + 50000))
+}
+
+about[lossless]='a link with a backlog and no loss keeps BBR'
+t_lossless() {
+	start_with bbr || return 0
+
+	succeeds wire set 1 out delay 100
+	senders 1 -c 30 -m 16000 -l 16000 m
+	expect_messages 3 m 30
+	equal 'the algorithm' bbr "$(algorithm)"
+}
+
+about[reno]='a congested link keeps any other algorithm'
+t_reno() {
+	start_with reno || return 0
+
+	congest
+	expect_figure 1 2 retransmits -ge 40
+	equal 'the algorithm' reno "$(algorithm)"
+}
