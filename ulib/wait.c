@@ -26,6 +26,7 @@
 
 #define UNRUNG_MAX	(32U << 10)	/* bytes of input that the kernel can collect at once */
 #define POLL_SPINS	4096	/* busy-wait iterations before sleeping, in polling mode */
+#define LATE_POLL_MS	10	/* between checks whether dmring-host has caught up */
 
 /* Whether the kernel has promised to look at in_tail again */
 static bool is_watched(const struct dmring_member *k)
@@ -261,6 +262,27 @@ static int sleep_in_kernel(struct dmring_member *k, unsigned int what,
 	return ret;
 }
 
+/*
+ * The input space may stay full until a reply is sent, so the wait ends when the daemon responds.
+ * The short sleeps keep the other ways to end it: messages, signals and dmring_wake().
+ */
+static int wait_for_host(struct dmring_member *k, unsigned int what, size_t n, int timeout_ms)
+{
+	__u64 end = deadline_in(timeout_ms);
+	bool is_repeat = false;
+
+	while (dmring_host_is_late(k->s.host, is_repeat)) {
+		int left = left_ms(end);
+		bool is_last = left >= 0 && left <= LATE_POLL_MS;
+		int ret = sleep_in_kernel(k, what, n, is_last ? left : LATE_POLL_MS);
+
+		if (ret != -ETIMEDOUT || is_last)
+			return ret;
+		is_repeat = true;
+	}
+	return 0;
+}
+
 int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 {
 	struct dmring_member *k = dmring_member(r);
@@ -269,6 +291,8 @@ int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeou
 	if (what & DMRING_WAIT_READ)
 		dmring_set_activity(k, DMRING_DOES_READ);
 	ret = ready(k, what, n) ?: -EAGAIN;
+	if (ret == -EAGAIN && what & DMRING_WAIT_WRITE && k->shortfall == HOST_IS_LATE)
+		return wait_for_host(k, what, n, timeout_ms);
 	if (ret == -EAGAIN && timeout_ms)
 		ret = spin(&(struct awaited){ k, what, n, NULL });
 	if (ret == -EAGAIN)

@@ -228,3 +228,43 @@ TEST_F(timeouts, a_lazy_connection_defers_its_changes)
 	EXPECT_EQ(deferred, expect_next(r, DMRING_REC_REQUEST, "job")->service);
 	EXPECT_EQ(0, dmring_reconnects(r));
 }
+
+/* Nobody reads the requests, so the input space of @r stays full. */
+static void block_input(struct dmring *r)
+{
+	struct dmring *deaf = attach(DMRING_CALLS);
+
+	ASSERT_OK(dmring_offer(deaf, "deaf", NULL));
+	for (int i = 0; i < BACKLOG; i++)
+		if (dmring_call_start(r, "deaf", large, 1000, i, 0, -1) == -EAGAIN &&
+		    dmring_wait(r, DMRING_WAIT_WRITE, 0, TIMEOUT_MS) == -ETIMEDOUT)
+			return;
+
+	ASSERT_TRUE(false) TH_LOG("the input space did not fill up");
+}
+
+TEST(a_reply_behind_blocked_requests_waits_only_for_the_daemon)
+{
+	struct dmring *server, *client;
+	char text[2000] = "";
+	__u64 cap;
+
+	name_daemon();
+	start_daemon();
+	server = attach(DMRING_CALLS);
+	client = attach(DMRING_CALLS);
+
+	ASSERT_OK(dmring_offer(server, "work", NULL));
+	ASSERT_OK(dmring_call_start(client, "work", "job", 3, 1, 0, -1));
+	cap = expect_next(server, DMRING_REC_REQUEST, "job")->ref;
+	block_input(server);
+
+	memset(text, 'x', sizeof(text) - 1);
+	signal_daemon(SIGSTOP);
+	EXPECT_TIMEOUT(dmring_reply_wait(server, cap, text, strlen(text), TIMEOUT_MS));
+
+	signal_daemon(SIGCONT);
+	ASSERT_OK(dmring_wait(server, DMRING_WAIT_WRITE, 0, WAIT_MS));
+	ASSERT_OK(dmring_reply_wait(server, cap, text, strlen(text), WAIT_MS));
+	expect_next(client, DMRING_REC_REPLY, text);
+}

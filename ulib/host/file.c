@@ -325,6 +325,8 @@ static int call_staged(struct dmring_host_file *f, struct call *c, __u64 buffer,
 		err = send_staged(f, c);
 		pthread_mutex_unlock(&f->lock);
 	}
+
+	store_relaxed(&f->send_timed_out, err == -ETIMEDOUT);
 	return err == -ETIMEDOUT ? -EAGAIN : err;
 }
 
