@@ -15,6 +15,7 @@
 #define CHECK_INTERVAL_NS	(250 * NSEC_PER_MSEC)
 #define MIN_RETRANSMITS		4	/* fewer can be chance */
 #define MIN_LOSS_PERCENT	2
+#define SAMPLE_SEGMENTS		(100 * MIN_RETRANSMITS / MIN_LOSS_PERCENT)
 #define MIN_QUEUE_DELAY_US	5000
 
 static bool overflows_queue(const struct dmring_congestion *c, const struct tcp_info *info)
@@ -55,6 +56,10 @@ void __dmring_congestion_check(struct dmring_congestion *c, struct socket *sock)
 	tcp_get_info(sock->sk, &info);
 	if (overflows_queue(c, &info))
 		fall_back(sock);
+
+	/* A slow link needs several intervals for a sample. */
+	if (info.tcpi_data_segs_out - c->segments < SAMPLE_SEGMENTS)
+		return;
 
 	c->segments = info.tcpi_data_segs_out;
 	c->retransmits = info.tcpi_total_retrans;

@@ -11,7 +11,7 @@
  * struct dmring_congestion - initially all zeros; it belongs to the user of the connection
  * @is_final: the socket keeps its algorithm, and needs no further checks
  * @check_at: when the next check is due (ns)
- * @segments: data segments that TCP had sent at the last check
+ * @segments: data segments that TCP had sent before the current sample
  * @retransmits: how many of those were retransmissions
  */
 struct dmring_congestion {

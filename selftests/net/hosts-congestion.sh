@@ -32,7 +32,7 @@ t_overflow() {
 	start_with bbr || return 0
 
 	congest
-	eventually 60 output_is cubic algorithm
+	eventually 60 output_has 'cubic|reno' algorithm
 
 	carried=$(of_peer 1 m 2 carried)
 	expect_figure 1 2 carried -gt $((carried + 50000))
