@@ -96,7 +96,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * @in_head: cached copy of the kernel's in_head
  * @request_end: end of the last request
  * @shortfall: bytes of input space that the last send needed if it failed, else 0. A value above
- *             the size of the space means that the message goes through the SEND ioctl
+ *             the size of the space means that the record goes through an ioctl; see wait.h
  * @tally: the accepted messages
  * @late_send: DMRING_REC_* of an accepted record whose ioctl dmring-host has yet to execute, or 0.
  *             The input space counts as full meanwhile, so that nothing overtakes that record

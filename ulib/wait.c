@@ -264,23 +264,28 @@ static int sleep_in_kernel(struct dmring_member *k, unsigned int what,
 
 /*
  * The input space may stay full until a reply is sent, so the wait ends when the daemon responds.
- * The short sleeps keep the other ways to end it: messages, signals and dmring_wake().
+ * A sleep in the daemon could not be interrupted while that is stopped.
  */
-static int wait_for_host(struct dmring_member *k, unsigned int what, size_t n, int timeout_ms)
+static int wait_for_host(struct dmring_member *k, unsigned int what, int timeout_ms)
 {
 	__u64 end = deadline_in(timeout_ms);
-	bool is_repeat = false;
 
-	while (dmring_host_is_late(k->s.host, is_repeat)) {
+	for (bool is_repeat = false; dmring_host_is_late(k->s.host, is_repeat); is_repeat = true) {
 		int left = left_ms(end);
-		bool is_last = left >= 0 && left <= LATE_POLL_MS;
-		int ret = sleep_in_kernel(k, what, n, is_last ? left : LATE_POLL_MS);
 
-		if (ret != -ETIMEDOUT || is_last)
-			return ret;
-		is_repeat = true;
+		if (!dmring_attached(k))
+			return dmring_detached_error(k);
+		if (what & DMRING_WAIT_READ && load_relaxed(&k->r.woken))
+			return 0;
+		if (!left)
+			return -ETIMEDOUT;
+
+		if (poll(NULL, 0, left > 0 && left < LATE_POLL_MS ? left : LATE_POLL_MS))
+			return -errno;
 	}
-	return 0;
+
+	k->shortfall = 0;
+	return dmring_member_submit(&k->r);
 }
 
 int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
@@ -292,7 +297,7 @@ int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeou
 		dmring_set_activity(k, DMRING_DOES_READ);
 	ret = ready(k, what, n) ?: -EAGAIN;
 	if (ret == -EAGAIN && what & DMRING_WAIT_WRITE && k->shortfall == HOST_IS_LATE)
-		return wait_for_host(k, what, n, timeout_ms);
+		return wait_for_host(k, what, timeout_ms);
 	if (ret == -EAGAIN && timeout_ms)
 		ret = spin(&(struct awaited){ k, what, n, NULL });
 	if (ret == -EAGAIN)

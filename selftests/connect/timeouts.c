@@ -229,14 +229,15 @@ TEST_F(timeouts, a_lazy_connection_defers_its_changes)
 	EXPECT_EQ(0, dmring_reconnects(r));
 }
 
-/* Nobody reads the requests, so the input space of @r stays full. */
+/* Nobody reads the requests, so the input space of @r stays full, to the last byte. */
 static void block_input(struct dmring *r)
 {
+	size_t len = 1024 - sizeof(struct dmring_in_rec) - sizeof(struct dmring_in_request);
 	struct dmring *deaf = attach(DMRING_CALLS);
 
 	ASSERT_OK(dmring_offer(deaf, "deaf", NULL));
 	for (int i = 0; i < BACKLOG; i++)
-		if (dmring_call_start(r, "deaf", large, 1000, i, 0, -1) == -EAGAIN &&
+		if (dmring_call_start(r, "deaf", large, len, i, 0, -1) == -EAGAIN &&
 		    dmring_wait(r, DMRING_WAIT_WRITE, 0, TIMEOUT_MS) == -ETIMEDOUT)
 			return;
 
