@@ -46,7 +46,7 @@ netlink_tells() {
 both_seen() {
 	local try
 	"$1" 1 "${@:2}"
-	for ((try = 0; try < 16; try++)); do
+	for ((try = 0; try < 32; try++)); do
 		"$1" $((2 - try % 2)) "${@:2}"
 		[ "$(grep ^events "$tmp/look1")" != "$(grep ^events "$tmp/look2")" ] || return 0
 		note "the events differ, retrying: $(grep -h ^events "$tmp/look1" "$tmp/look2" | xargs)"

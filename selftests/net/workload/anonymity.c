@@ -13,8 +13,9 @@
  *
  * The dump also clears the time of the last lease renewal. A timer renews it, not a message.
  *
- * The list of events and the read positions also depend on timing, so they are printed. Two
- * dumps can be equal only if these printed lines are equal.
+ * The list of events and the read positions also depend on timing. So do the offsets of records,
+ * because each announcement leaves a gap in the log. All these are printed. Two dumps can be equal
+ * only if the printed lines are equal.
  */
 #include "rpc.h"
 
@@ -81,11 +82,13 @@ static void mask_log(__u8 *log)
 
 		if (at + sizeof(*rec) + sizeof(*ev) > AREA_MAX)
 			fail("the log is too long");
+
+		printf(" %zu", at);
 		if (rec->type != DMRING_REC_EVENT)
 			continue;
 		if (i < formed && ev->what == DMRING_EV_HOST_BACK)
 			ev->node = 0;
-		printf(" %llu:%u-%u", i, ev->what, ev->node);
+		printf(":%u-%u", ev->what, ev->node);
 	}
 	printf(" read %llu %llu marks %x\n", user->log_head, user->out_head, kernel->marks);
 }
