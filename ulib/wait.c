@@ -26,7 +26,6 @@
 
 #define UNRUNG_MAX	(32U << 10)	/* bytes of input that the kernel can collect at once */
 #define POLL_SPINS	4096	/* busy-wait iterations before sleeping, in polling mode */
-#define LATE_POLL_MS	10	/* between checks whether dmring-host has caught up */
 
 /* Whether the kernel has promised to look at in_tail again */
 static bool is_watched(const struct dmring_member *k)
@@ -270,7 +269,7 @@ static int wait_for_host(struct dmring_member *k, unsigned int what, int timeout
 {
 	__u64 end = deadline_in(timeout_ms);
 
-	for (bool is_repeat = false; dmring_host_is_late(k->s.host, is_repeat); is_repeat = true) {
+	while (dmring_host_is_late(k->s.host, true)) {
 		int left = left_ms(end);
 
 		if (!dmring_attached(k))

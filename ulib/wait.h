@@ -11,6 +11,7 @@
 #define BY_IOCTL	(2ULL * DMRING_SPACE_MAX)
 /* The shortfall of a reply that needs no input space, but only an answer of dmring-host */
 #define HOST_IS_LATE	(BY_IOCTL + 1)
+#define LATE_POLL_MS	10	/* between checks whether dmring-host has caught up */
 
 /* Bytes of input space that a message occupies */
 static inline __u64 in_cost(size_t len)

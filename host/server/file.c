@@ -76,7 +76,7 @@ static bool handle_note(struct caller *caller, const struct request *r)
 	if (r->p.op == DMRING_HOST_WAKE)
 		call_ioctl(caller->open, DMRING_IOC_ENTER, &memory);
 	if (r->p.op == DMRING_HOST_REARM)
-		watch_rearm(&caller->open->watch[WATCH_POLL]);
+		watch_rearm(&caller->open->watch[WATCH_POLL], r->p.flags & DMRING_HOST_UNPLUG);
 	return !r->len;
 }
 

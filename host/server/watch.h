@@ -42,7 +42,7 @@ int watch_open(struct watch *watch, struct file *file, enum watch_kind kind,
 	       struct dmring_user_page *user);
 
 /* These two do nothing to a watch that is closed. */
-void watch_rearm(struct watch *watch);
+void watch_rearm(struct watch *watch, bool unplugs);
 void watch_close(struct watch *watch);
 
 #endif /* HOST_SERVER_WATCH_H */

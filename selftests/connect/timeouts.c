@@ -233,39 +233,33 @@ TEST_F(timeouts, a_lazy_connection_defers_its_changes)
 static void block_input(struct dmring *r)
 {
 	size_t len = 1024 - sizeof(struct dmring_in_rec) - sizeof(struct dmring_in_request);
-	struct dmring *deaf = attach(DMRING_CALLS);
 
-	ASSERT_OK(dmring_offer(deaf, "deaf", NULL));
 	for (int i = 0; i < BACKLOG; i++)
-		if (dmring_call_start(r, "deaf", large, len, i, 0, -1) == -EAGAIN &&
+		if (dmring_call_start(r, "s", large, len, i, 0, -1) == -EAGAIN &&
 		    dmring_wait(r, DMRING_WAIT_WRITE, 0, TIMEOUT_MS) == -ETIMEDOUT)
 			return;
 
 	ASSERT_TRUE(false) TH_LOG("the input space did not fill up");
 }
 
-TEST(a_reply_behind_blocked_requests_waits_only_for_the_daemon)
+TEST_F(timeouts, a_reply_behind_blocked_requests_waits_only_for_the_daemon)
 {
-	struct dmring *server, *client;
-	char text[2000] = "";
+	struct dmring *r = self->r, *client = attach(DMRING_CALLS);
+	int fd = dmring_fd(r);
 	__u64 cap;
 
-	name_daemon();
-	start_daemon();
-	server = attach(DMRING_CALLS);
-	client = attach(DMRING_CALLS);
-
-	ASSERT_OK(dmring_offer(server, "work", NULL));
+	ASSERT_OK(dmring_offer(r, "work", NULL));
 	ASSERT_OK(dmring_call_start(client, "work", "job", 3, 1, 0, -1));
-	cap = expect_next(server, DMRING_REC_REQUEST, "job")->ref;
-	block_input(server);
+	cap = expect_next(r, DMRING_REC_REQUEST, "job")->ref;
+	block_input(r);
 
-	memset(text, 'x', sizeof(text) - 1);
 	signal_daemon(SIGSTOP);
-	EXPECT_TIMEOUT(dmring_reply_wait(server, cap, text, strlen(text), TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_reply_wait(r, cap, "done", 4, TIMEOUT_MS));
+	EXPECT_EQ(0, poll_events(fd, POLLOUT, 0));
 
 	signal_daemon(SIGCONT);
-	ASSERT_OK(dmring_wait(server, DMRING_WAIT_WRITE, 0, WAIT_MS));
-	ASSERT_OK(dmring_reply_wait(server, cap, text, strlen(text), WAIT_MS));
-	expect_next(client, DMRING_REC_REPLY, text);
+	EXPECT_EQ(POLLOUT, poll_events(fd, POLLOUT, WAIT_MS));
+	ASSERT_OK(dmring_wait(r, DMRING_WAIT_WRITE, 0, WAIT_MS));
+	ASSERT_OK(dmring_reply_wait(r, cap, "done", 4, WAIT_MS));
+	expect_next(client, DMRING_REC_REPLY, "done");
 }

@@ -10,6 +10,7 @@
 #include "connection.h"
 
 #define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */
+#define ROOM_HOST_LATE	1	/* HOST_IS_LATE; of several needs, the smallest one counts */
 
 static int prepare(struct dmring *member, unsigned int call_limit)
 {
@@ -126,7 +127,9 @@ static void mark_end(struct dmring *member, struct place *p)
 
 static __u64 room(struct dmring *member, size_t len)
 {
-	return space_wanted(dmring_member(member), len);
+	__u64 wanted = space_wanted(dmring_member(member), len);
+
+	return wanted == HOST_IS_LATE ? ROOM_HOST_LATE : wanted;
 }
 
 static bool has_room(struct dmring *member, __u64 need)
@@ -135,6 +138,8 @@ static bool has_room(struct dmring *member, __u64 need)
 
 	if (!accepts_messages(k))
 		return true;
+	if (need == ROOM_HOST_LATE && k->s.host)
+		return !dmring_host_is_late(k->s.host, true);
 	if (need > k->s.a.in_size)
 		return dmring_member_request_space(k, need) != -EAGAIN;
 	return has_space(k, need);
@@ -150,6 +155,10 @@ static void arm(struct dmring *member, struct sleep *s)
 	/* An eviction would break the calls, so ask to be skipped instead. */
 	if (s->has_calls && k->doing == DMRING_DOES_READ)
 		dmring_set_activity(k, DMRING_DOES_CALL);
+
+	/* Nothing wakes a sleeper when the daemon has caught up. */
+	if (s->needs.what & NEED_SPACE && s->needs.room == ROOM_HOST_LATE)
+		s->until = earlier(s->until, deadline_in(LATE_POLL_MS));
 
 	/* The ring waits for either space or a confirmation. */
 	if (s->needs.what & NEED_WRITE)

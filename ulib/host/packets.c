@@ -54,9 +54,11 @@ static int await(int fd, short events, __u64 deadline)
  * Requests without a reply
  */
 
-static int try_note(struct dmring_host_file *f, enum dmring_host_op op)
+#define FLAGGED_NOTE	0x80000000	/* in f->forced: the note with DMRING_HOST_UNPLUG */
+
+static int try_note(struct dmring_host_file *f, enum dmring_host_op op, __u32 flags)
 {
-	struct dmring_host_packet p = { .op = op };
+	struct dmring_host_packet p = { .op = op, .flags = flags };
 
 	return uncancellable(send(f->fd, &p, sizeof(p), SEND_FLAGS)) < 0 ? socket_error(f) : 0;
 }
@@ -65,22 +67,23 @@ static int try_note(struct dmring_host_file *f, enum dmring_host_op op)
  * Doorbells have filled the socket, so enlarge it for one packet. The kernel doubles the size that
  * it is given. Another thread may reduce it too early, hence the retries.
  */
-static int force_note(struct dmring_host_file *f, enum dmring_host_op op)
+static int force_note(struct dmring_host_file *f, enum dmring_host_op op, __u32 flags)
 {
 	int half = f->buffer_size / 2, err = -EAGAIN, tries;
 
 	for (tries = 0; tries < 3 && err == -EAGAIN; tries++) {
 		setsockopt(f->fd, SOL_SOCKET, SO_SNDBUF, &f->buffer_size, sizeof(f->buffer_size));
-		err = try_note(f, op);
+		err = try_note(f, op, flags);
 		setsockopt(f->fd, SOL_SOCKET, SO_SNDBUF, &half, sizeof(half));
 	}
 	return err;
 }
 
 /* While the socket stays full, one unread note of each kind is enough. Each is a doorbell too. */
-int dmring_host_note(struct dmring_host_file *f, enum dmring_host_op op)
+static int send_note(struct dmring_host_file *f, enum dmring_host_op op, __u32 flags)
 {
-	int err = try_note(f, op);
+	unsigned int kind = flags ? FLAGGED_NOTE : 1U << op;
+	int err = try_note(f, op, flags);
 
 	if (err != -EAGAIN) {
 		store_relaxed(&f->forced, 0);
@@ -89,9 +92,20 @@ int dmring_host_note(struct dmring_host_file *f, enum dmring_host_op op)
 
 	if (op == DMRING_HOST_SUBMIT)
 		return 0;
-	if (__atomic_fetch_or(&f->forced, 1U << op, __ATOMIC_RELAXED) & 1U << op)
+	if (__atomic_fetch_or(&f->forced, kind, __ATOMIC_RELAXED) & kind)
 		return 0;
-	return force_note(f, op);
+	return force_note(f, op, flags);
+}
+
+int dmring_host_note(struct dmring_host_file *f, enum dmring_host_op op)
+{
+	return send_note(f, op, 0);
+}
+
+void dmring_host_unplug(struct dmring_host_file *f)
+{
+	if (load_acquire(&f->watch) >= 0)
+		send_note(f, DMRING_HOST_REARM, DMRING_HOST_UNPLUG);
 }
 
 /*

@@ -67,6 +67,7 @@ enum dmring_host_op {
 #define DMRING_HOST_ONLY_THREAD	0x2	/* the client's process has one thread */
 #define DMRING_HOST_BY_TOKEN	0x4	/* IOCTL: it is for the file with @token */
 #define DMRING_HOST_EDGE	0x8	/* WATCH: a byte for each wake-up with EPOLLPRI */
+#define DMRING_HOST_UNPLUG	0x10	/* REARM: show EPOLLOUT even if the input space is full */
 
 /*
  * @buffer and @len describe the buffer to which an ioctl's argument points. If the ioctl reads that
