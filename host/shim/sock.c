@@ -453,7 +453,7 @@ bool tcp_uses_bbr(struct sock *sk)
 
 int tcp_set_algorithm(struct socket *sock, const char *name)
 {
-	return syscall_result(setsockopt(sock->sk->source.fd, IPPROTO_TCP, TCP_CONGESTION, name,
+	return syscall_result(setsockopt(fd_of(sock), IPPROTO_TCP, TCP_CONGESTION, name,
 					 strlen(name)));
 }
 
