@@ -191,7 +191,15 @@ static int ioctl_enter(struct dmring_member *k, struct dmring_ioc_enter *e)
 	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, e);
 }
 
-/* @need: bytes to wait for. If it exceeds the input space, wait until no SEND is pending. */
+/* If @need exceeds the input space, wait until no SEND is pending. */
+static __u32 room_to_await(const struct dmring_member *k, __u64 need)
+{
+	if (need == REPLY_BY_IOCTL)
+		return DMRING_ROOM_REPLY;
+	return need > k->s.a.in_size ? DMRING_ALIGN : need;
+}
+
+/* @need: bytes to wait for, or a shortfall */
 static int enter(struct dmring_member *k, unsigned int what, __u64 need, int timeout_ms)
 {
 	struct dmring_ioc_enter e = {
@@ -208,7 +216,7 @@ static int enter(struct dmring_member *k, unsigned int what, __u64 need, int tim
 	if (what & DMRING_WAIT_WRITE) {
 		store_relaxed(&k->s.user->confirm_at, 0);
 		e.flags |= DMRING_ENTER_WRITE;
-		e.room = need > k->s.a.in_size ? DMRING_ALIGN : need;
+		e.room = room_to_await(k, need);
 	}
 	ret = ioctl_enter(k, &e) ? io_error(k) : 0;
 	if (e.flags & DMRING_ENTER_SUBMIT && ret != -ENOTCONN)
@@ -279,7 +287,7 @@ static int wait_for_host(struct dmring_member *k, unsigned int what, int timeout
 		if (!left)
 			return -ETIMEDOUT;
 
-		if (poll(NULL, 0, left > 0 && left < LATE_POLL_MS ? left : LATE_POLL_MS))
+		if (poll(NULL, 0, left > 0 && left < REPLY_POLL_MS ? left : REPLY_POLL_MS))
 			return -errno;
 	}
 
@@ -295,7 +303,7 @@ int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeou
 	if (what & DMRING_WAIT_READ)
 		dmring_set_activity(k, DMRING_DOES_READ);
 	ret = ready(k, what, n) ?: -EAGAIN;
-	if (ret == -EAGAIN && what & DMRING_WAIT_WRITE && k->shortfall == HOST_IS_LATE)
+	if (ret == -EAGAIN && what & DMRING_WAIT_WRITE && k->shortfall == REPLY_BY_IOCTL)
 		return wait_for_host(k, what, timeout_ms);
 	if (ret == -EAGAIN && timeout_ms)
 		ret = spin(&(struct awaited){ k, what, n, NULL });

@@ -7,11 +7,11 @@
 
 #include "stream.h"
 
-/* The shortfall of a record that goes through an ioctl */
+/* The shortfall of a message or request that goes through an ioctl */
 #define BY_IOCTL	(2ULL * DMRING_SPACE_MAX)
-/* The shortfall of a reply that needs no input space, but only an answer of dmring-host */
-#define HOST_IS_LATE	(BY_IOCTL + 1)
-#define LATE_POLL_MS	10	/* between checks whether dmring-host has caught up */
+/* The shortfall of such a reply. It waits for earlier replies or dmring-host, never for input. */
+#define REPLY_BY_IOCTL	(BY_IOCTL + 1)
+#define REPLY_POLL_MS	10	/* between checks whether that reply can be sent */
 
 /* Bytes of input space that a message occupies */
 static inline __u64 in_cost(size_t len)

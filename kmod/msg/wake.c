@@ -75,6 +75,7 @@ static bool can_write(const struct dmring_member *m)
 {
 	const struct dmring_kernel_page *kern = m->slot.kern;
 	u64 at = READ_ONCE(m->slot.user->confirm_at);
+	u32 space;
 
 	if (at)
 		return READ_ONCE(kern->stable) + READ_ONCE(kern->discarded) >= at;
@@ -82,8 +83,11 @@ static bool can_write(const struct dmring_member *m)
 		return true;
 	if (READ_ONCE(m->in.replies_full) && dmring_member_reassembles(m))
 		return false;
-	return dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?:
-					 READ_ONCE(m->in.size) / 4);
+
+	space = READ_ONCE(m->wait.space_wanted);
+	if (space == DMRING_ROOM_REPLY && dmring_member_reassembles(m))
+		return true;
+	return dmring_has_input_space(m, space ?: READ_ONCE(m->in.size) / 4);
 }
 
 __poll_t dmring_ready(struct dmring_member *m, __poll_t events)

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "helpers.h"
 
+#define MAX_BACKLOG	10000	/* requests */
+#define BLOCKED_MS	1000	/* without progress; longer than a busy daemon pauses */
+
 char ring[DMRING_NAME_SIZE];
 static pid_t daemon_pid;
 
@@ -12,11 +15,16 @@ static void clean_up(void)
 		rig_ring_del(ring);
 }
 
-void add_ring(void)
+void add_ring_with(const struct rig_conf *conf)
 {
 	snprintf(ring, sizeof(ring), "%s", rig_name("connect"));
-	ASSERT_EQ(0, rig_ring_add(ring, &(struct rig_conf){ }));
+	ASSERT_EQ(0, rig_ring_add(ring, conf));
 	kself.cleanup = clean_up;
+}
+
+void add_ring(void)
+{
+	add_ring_with(&(struct rig_conf){ });
 }
 
 void recreate_ring(void)
@@ -128,6 +136,18 @@ void expect_result(struct dmring_result *call, int error, const char *text)
 	if (!error)
 		ASSERT_STREQ(text, strndupa(call->data, call->len));
 	dmring_call_end(call);
+}
+
+void block_input(struct dmring *r, const char *service)
+{
+	static char data[1024 - sizeof(struct dmring_in_rec) - sizeof(struct dmring_in_request)];
+
+	for (int i = 0; i < MAX_BACKLOG; i++)
+		if (dmring_call_start(r, service, data, sizeof(data), i, 0, -1) == -EAGAIN &&
+		    dmring_wait(r, DMRING_WAIT_WRITE, 0, BLOCKED_MS) == -ETIMEDOUT)
+			return;
+
+	ASSERT_TRUE(false) TH_LOG("the input space did not fill up");
 }
 
 static void *echo(void *r)

@@ -18,6 +18,7 @@ extern char ring[DMRING_NAME_SIZE];
 
 /* Create the ring, with default options. The end of the test deletes it. */
 void add_ring(void);
+void add_ring_with(const struct rig_conf *conf);
 void recreate_ring(void);
 
 /* For tests with a daemon of their own, which the end of the test kills */
@@ -41,6 +42,8 @@ short poll_events(int fd, short events, int ms);
 struct dmring_result *begin(struct dmring *r, const char *service, const char *text);
 /* Wait for the call and end it. @text is its reply, or a part of its error message. */
 void expect_result(struct dmring_result *call, int error, const char *text);
+/* Fill the input space of @r to the last byte, with requests to a @service that never reads. */
+void block_input(struct dmring *r, const char *service);
 
 /* A thread that replies to each request with its data, until stop_echo() */
 struct echo {

@@ -229,19 +229,6 @@ TEST_F(timeouts, a_lazy_connection_defers_its_changes)
 	EXPECT_EQ(0, dmring_reconnects(r));
 }
 
-/* Nobody reads the requests, so the input space of @r stays full, to the last byte. */
-static void block_input(struct dmring *r)
-{
-	size_t len = 1024 - sizeof(struct dmring_in_rec) - sizeof(struct dmring_in_request);
-
-	for (int i = 0; i < BACKLOG; i++)
-		if (dmring_call_start(r, "s", large, len, i, 0, -1) == -EAGAIN &&
-		    dmring_wait(r, DMRING_WAIT_WRITE, 0, TIMEOUT_MS) == -ETIMEDOUT)
-			return;
-
-	ASSERT_TRUE(false) TH_LOG("the input space did not fill up");
-}
-
 TEST_F(timeouts, a_reply_behind_blocked_requests_waits_only_for_the_daemon)
 {
 	struct dmring *r = self->r, *client = attach(DMRING_CALLS);
@@ -251,7 +238,7 @@ TEST_F(timeouts, a_reply_behind_blocked_requests_waits_only_for_the_daemon)
 	ASSERT_OK(dmring_offer(r, "work", NULL));
 	ASSERT_OK(dmring_call_start(client, "work", "job", 3, 1, 0, -1));
 	cap = expect_next(r, DMRING_REC_REQUEST, "job")->ref;
-	block_input(r);
+	block_input(r, "s");
 
 	signal_daemon(SIGSTOP);
 	EXPECT_TIMEOUT(dmring_reply_wait(r, cap, "done", 4, TIMEOUT_MS));

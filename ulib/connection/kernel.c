@@ -10,7 +10,6 @@
 #include "connection.h"
 
 #define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */
-#define ROOM_HOST_LATE	1	/* HOST_IS_LATE; of several needs, the smallest one counts */
 
 static int prepare(struct dmring *member, unsigned int call_limit)
 {
@@ -129,7 +128,15 @@ static __u64 room(struct dmring *member, size_t len)
 {
 	__u64 wanted = space_wanted(dmring_member(member), len);
 
-	return wanted == HOST_IS_LATE ? ROOM_HOST_LATE : wanted;
+	/* Of several threads' needs, the smallest one counts. */
+	return wanted == REPLY_BY_IOCTL ? DMRING_ROOM_REPLY : wanted;
+}
+
+static bool has_room_for_reply(struct dmring_member *k)
+{
+	if (k->s.host && !dmring_member_has_queues(k))
+		return !dmring_host_is_late(k->s.host, true);
+	return dmring_member_request_space(k, REPLY_BY_IOCTL) != -EAGAIN;
 }
 
 static bool has_room(struct dmring *member, __u64 need)
@@ -138,8 +145,8 @@ static bool has_room(struct dmring *member, __u64 need)
 
 	if (!accepts_messages(k))
 		return true;
-	if (need == ROOM_HOST_LATE && k->s.host)
-		return !dmring_host_is_late(k->s.host, true);
+	if (need == DMRING_ROOM_REPLY)
+		return has_room_for_reply(k);
 	if (need > k->s.a.in_size)
 		return dmring_member_request_space(k, need) != -EAGAIN;
 	return has_space(k, need);
@@ -156,9 +163,9 @@ static void arm(struct dmring *member, struct sleep *s)
 	if (s->has_calls && k->doing == DMRING_DOES_READ)
 		dmring_set_activity(k, DMRING_DOES_CALL);
 
-	/* Nothing wakes a sleeper when the daemon has caught up. */
-	if (s->needs.what & NEED_SPACE && s->needs.room == ROOM_HOST_LATE)
-		s->until = earlier(s->until, deadline_in(LATE_POLL_MS));
+	/* The ring keeps one need for each member, and another thread's send can replace it. */
+	if (s->needs.what & NEED_SPACE && s->needs.room == DMRING_ROOM_REPLY)
+		s->until = earlier(s->until, deadline_in(REPLY_POLL_MS));
 
 	/* The ring waits for either space or a confirmation. */
 	if (s->needs.what & NEED_WRITE)

@@ -244,6 +244,17 @@ static int next_event(struct dmring *r, struct dmring_ev *ev)
 	return unlock_with(c, ret);
 }
 
+static struct needs write_needs(struct connection *c, size_t len)
+{
+	struct needs needs = { .what = NEED_SPACE, .room = room_for(c, len) };
+
+	if (dmring_conn_blocked_reply == c) {
+		dmring_conn_blocked_reply = NULL;
+		needs.room = DMRING_ROOM_REPLY;
+	}
+	return needs;
+}
+
 static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
@@ -256,7 +267,7 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 		return unlock_with(c, ret);
 
 	if (what & DMRING_WAIT_WRITE)
-		w.needs = (struct needs){ .what = NEED_SPACE, .room = room_for(c, n) };
+		w.needs = write_needs(c, n);
 	if (what & DMRING_WAIT_READ)
 		w.needs.what |= NEED_READ;
 

@@ -6,6 +6,8 @@
  */
 #include "connection.h"
 
+__thread const struct connection *dmring_conn_blocked_reply;
+
 static void show_blocked(struct connection *c, const struct needs *needs)
 {
 	if (c->descriptor.ours < 0)
@@ -160,13 +162,20 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 	return c->is_final ? dmring_conn_missing_member(c) : 0;
 }
 
+static __attribute((cold)) int failed_reply(struct connection *c, int ret, size_t len)
+{
+	if (ret == -EAGAIN && room_for(c, len) == DMRING_ROOM_REPLY)
+		dmring_conn_blocked_reply = c;
+	return dmring_conn_failed_send(c, ret, len);
+}
+
 static int reply(struct dmring *r, const struct dmring_in_reply *p, const void *data, size_t len)
 {
 	struct connection *c = lock_connection(r);
 	int ret = put_reply(c, p, data, len);
 
 	if (ret && ret != -ESTALE)
-		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
+		return unlock_with(c, failed_reply(c, ret, len));
 
 	submit_unless_batching(c);
 	if (!(p->flags & DMRING_REPLY_MORE))
