@@ -74,14 +74,17 @@ TEST_F(replies, overtake_blocked_requests)
 /* Returns the number of accepted replies. */
 static int fill_queue(FIXTURE_DATA(replies) *self)
 {
-	int sent = 0;
+	int sent, err = 0;
 
 	/* The long timeout tells a full queue from a late dmring-host. */
-	while (sent < CALLS &&
-	       !dmring_reply_wait(self->server, self->caps[sent], data, sizeof(data), 2000))
-		sent++;
+	for (sent = 0; sent < CALLS; sent++) {
+		err = dmring_reply_wait(self->server, self->caps[sent], data, sizeof(data), 2000);
+		if (err)
+			break;
+	}
 
-	ASSERT_GT(CALLS, sent);
+	ASSERT_EQ(-ETIMEDOUT, err);
+	ASSERT_LT(0, sent);
 	return sent;
 }
 
@@ -94,6 +97,7 @@ static void expect_wake_up_for_reply(FIXTURE_DATA(replies) *self, size_t len)
 	/* Another thread could do this before the reply's thread begins to wait. */
 	ASSERT_EQ(-EAGAIN, dmring_call_start(r, "deaf", "", 0, 0, 0, -1));
 	EXPECT_EQ(0, poll_events(fd, POLLOUT, 0));
+	EXPECT_EQ(-ETIMEDOUT, dmring_wait(r, DMRING_WAIT_WRITE, len, 1));
 
 	for (int i = 0; i < sent; i++)
 		expect_reply(self->client, i, sizeof(data));

@@ -661,7 +661,7 @@ static inline int require_member(struct connection *c)
 /* send.c. The member has returned @ret for a send of @len bytes. Returns the program's result. */
 int dmring_conn_failed_send(struct connection *c, int ret, size_t len);
 /*
- * The connection on which this thread's next write wait is for a reply, or NULL; only compared.
+ * The connection on which this thread waits for room for a reply, or NULL; only compared.
  * The member knows only the last failed send, which may be another thread's.
  */
 extern __thread const struct connection *dmring_conn_blocked_reply;

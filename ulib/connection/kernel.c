@@ -163,7 +163,7 @@ static void arm(struct dmring *member, struct sleep *s)
 	if (s->has_calls && k->doing == DMRING_DOES_READ)
 		dmring_set_activity(k, DMRING_DOES_CALL);
 
-	/* The ring keeps one need for each member, and another thread's send can replace it. */
+	/* Nothing wakes a sleeper when a late daemon has caught up. */
 	if (s->needs.what & NEED_SPACE && s->needs.room == DMRING_ROOM_REPLY)
 		s->until = earlier(s->until, deadline_in(REPLY_POLL_MS));
 

@@ -246,13 +246,9 @@ static int next_event(struct dmring *r, struct dmring_ev *ev)
 
 static struct needs write_needs(struct connection *c, size_t len)
 {
-	struct needs needs = { .what = NEED_SPACE, .room = room_for(c, len) };
+	__u64 room = dmring_conn_blocked_reply == c ? DMRING_ROOM_REPLY : room_for(c, len);
 
-	if (dmring_conn_blocked_reply == c) {
-		dmring_conn_blocked_reply = NULL;
-		needs.room = DMRING_ROOM_REPLY;
-	}
-	return needs;
+	return (struct needs){ .what = NEED_SPACE, .room = room };
 }
 
 static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
@@ -272,6 +268,9 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 		w.needs.what |= NEED_READ;
 
 	ret = dmring_conn_wait(c, &w);
+	if (!ret && dmring_conn_blocked_reply == c && dmring_conn_is_writable(c, &w.needs))
+		dmring_conn_blocked_reply = NULL;
+
 	dmring_conn_submit(c);
 	if (ret == -ETIMEDOUT && !c->member)
 		dmring_fail(ret, "timed out without a ring: %s", c->why);

@@ -164,7 +164,7 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 
 static __attribute((cold)) int failed_reply(struct connection *c, int ret, size_t len)
 {
-	if (ret == -EAGAIN && room_for(c, len) == DMRING_ROOM_REPLY)
+	if (ret == -EAGAIN && c->kernel && room_for(c, len) == DMRING_ROOM_REPLY)
 		dmring_conn_blocked_reply = c;
 	return dmring_conn_failed_send(c, ret, len);
 }
