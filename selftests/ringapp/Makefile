@@ -12,7 +12,7 @@ LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/l
 all: $(PROGS) $(UNITS)
 
 unit/restarts: $(RINGAPP)/dashboard/restarts.c
-unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-command.c status/counters.c)
+unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-copies.c messages/page-command.c status/counters.c)
 unit/trunks: $(addprefix $(RINGAPP)/,relay/trunk.c relay/relay.c protocol/*.c util/random.c)
 
 $(UNITS): %: %.c $(LIBS)

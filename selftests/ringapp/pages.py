@@ -185,6 +185,49 @@ def test_bad_commands(w):
     events.expect("nothing else")
 
 
+def command_of(gateway, events, ring="fleet"):
+    """Returns a function that sends a command of the page, and returns the reply."""
+    page = events.json("page")
+
+    def command(args, data="", **expected):
+        body = json.dumps({"page": page["page"], **args}) + "\n" + data
+        return gateway.ask("POST", f"/{ring}/{page['gateway']}", body, **expected).body
+    return command
+
+
+def test_all_copies_of_a_batch_get_the_result(w):
+    """The firewall delays the confirmation. Each copy has one more message, to show its arrival."""
+    guest, text, copies = w.guests[0], "abcdefghi", []
+    rig.ring("copies", w.guests, "order fifo")
+    gateway = guest.gateway("copies open")
+    events = gateway.events("/copies?page")
+    command = command_of(gateway, events, "copies")
+
+    with guest.firewall(f"ip saddr {w.guests[1].addr} drop"):
+        for count, message in enumerate(text, 1):
+            batch = {"op": "send", "sender": "s", "first": 0, "lengths": [1] * count}
+            copies.append(rig.later(command, batch, text[:count], status=None))
+            events.expect(message)
+
+    assert b"too often" in copies[0].result()
+    equal([copy.result() for copy in copies[1:]], [b"9"] * 8)
+    gateway.process.stop()
+    rig.together(lambda g: g.run("ringctl ring del copies"), w.guests)
+
+
+def test_copies_of_a_change_succeed_until_the_next_change(w):
+    events = w.one.events("/fleet?page")
+    command = command_of(w.one, events)
+    rig.together(command, [{"op": "offer", "service": "copied", "change": 1}] * 4)
+
+    command({"op": "unsubscribe", "change": 2}, "topic=late")
+    command({"op": "subscribe", "change": 3}, "topic=late")
+    command({"op": "unsubscribe", "change": 2}, "topic=late", status=502, text="overtaken")
+    w.one.post("still subscribed", "fleet?topic=late")
+    events.expect("still subscribed")
+    command({"op": "withdraw", "service": "copied"})
+
+
 def test_frozen_page_loses_its_services(w):
     gateway = w.guests[0].gateway("fleet open timeout 1")
     events = gateway.events("/fleet?page")

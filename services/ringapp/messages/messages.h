@@ -101,6 +101,21 @@ char *page_command_check(const struct page_command *c, const struct ticket *t);
 /* ticket-quota.c: Counts @sender for @t. Returns NULL, or a message for g_free(). */
 char *ticket_quota_take(const struct ticket *t, const char *sender);
 
+/* page-copies.c: The copies of a retried command that wait for one result */
+
+#define PAGE_COPIES_MAX	8
+
+struct page_copies {
+	__u64 caps[PAGE_COPIES_MAX];	/* their reply capabilities, oldest first */
+	unsigned int count;
+};
+
+/* @m has received the copy. Beyond the limit, the oldest one is rejected. */
+void page_copies_add(struct page_copies *p, struct member *m, __u64 cap);
+
+/* Replies to all copies with @text, and forgets them. With @err, @text is the error message. */
+void page_copies_answer(struct page_copies *p, struct member *m, int err, const char *text);
+
 /* page-send.c: Batched sending of a page's messages, with deduplication of retries */
 
 #define PAGE_SENDER_REMEMBER_S	300	/* much longer than dmring.js retries */

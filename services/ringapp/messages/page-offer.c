@@ -20,7 +20,7 @@ struct offer {
 	GList link;		/* in all->list */
 	bool offered;		/* false while only the notice is offered */
 	__u32 handle;
-	__u64 cap;		/* the reply capability of the waiting "offer" command, or 0 */
+	struct page_copies waiting;	/* of the "offer" command */
 	struct ev_timer notice;
 };
 
@@ -76,11 +76,7 @@ static struct offer *find(const struct page_offers *all, const char *service)
 /* Replies to the "offer" command that waits for @o, if there is one. */
 static void answer(struct offer *o, int err, const char *reason)
 {
-	if (o->all->commands->r && err)
-		member_refuse(o->all->commands, o->cap, err, reason);
-	else if (o->all->commands->r)
-		member_reply(o->all->commands, o->cap, NULL, 0);
-	o->cap = 0;
+	page_copies_answer(&o->waiting, o->all->commands, err, err ? reason : "");
 }
 
 static void free_offer(struct offer *o)
@@ -145,7 +141,7 @@ static int begin(struct page_offers *all, const char *service, __u64 cap)
 		free_offer(o);
 		return err;
 	}
-	o->cap = cap;
+	page_copies_add(&o->waiting, all->commands, cap);
 	ev_now_update(EV_DEFAULT);
 	timer_set(&o->notice, PAGE_NOTICE_S);
 	return -EINPROGRESS;
@@ -164,8 +160,7 @@ int page_offer_add(struct page_offers *all, const char *service, __u64 cap, cons
 	if (o && o->offered)
 		return 0;
 	if (o) {
-		answer(o, -EALREADY, "the page has repeated this command");
-		o->cap = cap;
+		page_copies_add(&o->waiting, all->commands, cap);
 		return -EINPROGRESS;
 	}
 	if (!service_is_plain(service) || strlen(service) >= DMRING_NAME_SIZE)

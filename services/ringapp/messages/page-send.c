@@ -18,7 +18,7 @@ struct sender {
 	struct ev_timer forget;
 	struct member *member;	/* that has sent the last batch */
 	struct confirmation confirmation;
-	__u64 cap;		/* of the command that waits for the confirmation */
+	struct page_copies waiting;	/* for the confirmation */
 };
 
 static GTree *senders;
@@ -92,14 +92,14 @@ static void on_confirmed(struct confirmation *c, const char *error)
 
 	if (error) {
 		s->doubtful = s->next;
-		member_refuse(s->member, s->cap, EINPROGRESS, error);
+		page_copies_answer(&s->waiting, s->member, EINPROGRESS, error);
 	} else {
 		snprintf(next, sizeof(next), "%llu", s->next);
-		member_reply(s->member, s->cap, next, strlen(next));
+		page_copies_answer(&s->waiting, s->member, 0, next);
 	}
 }
 
-/* A repeated command takes over the wait of the first, whose connection has broken. */
+/* A repeated command joins the wait of the first, and extends it to its own messages. */
 static void send_batch(struct member *m, __u64 cap, struct sender *s, const struct page_command *c)
 {
 	__u64 first = s->confirmation.link.data ? s->confirmation.first : dmring_accepted(m->r) + 1;
@@ -109,11 +109,10 @@ static void send_batch(struct member *m, __u64 cap, struct sender *s, const stru
 		member_refuse(m, cap, err, member_strerror(err));
 		return;
 	}
-	if (s->confirmation.link.data)
-		member_refuse(m, s->cap, ECANCELED, "the page has repeated this command");
+
 	member_cancel(m, &s->confirmation);
 	s->member = m;
-	s->cap = cap;
+	page_copies_add(&s->waiting, m, cap);
 	s->confirmation = (struct confirmation){ .done = on_confirmed, .first = first };
 	member_confirm(m, &s->confirmation, ringapp_opts.timeout);
 }

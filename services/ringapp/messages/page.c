@@ -21,6 +21,7 @@ struct page {
 	struct filter *filter;
 	struct member member;
 	struct page_offers offers;
+	__u64 last_change;	/* the highest "change" number of its commands */
 	struct ev_timer reply_timer;	/* runs from a request until the page's next command */
 };
 
@@ -200,6 +201,18 @@ static const struct {
 	{ "resume", do_resume, false },
 };
 
+/* A delayed copy of a retried command must not undo a later change. The numbers are optional. */
+static int check_order(struct page *p, struct command *c)
+{
+	__u64 change = field_number(c->in.args, "change");
+
+	if (change && change < p->last_change)
+		return fail(c, -EALREADY, "a later command of the page has overtaken this one");
+
+	p->last_change = MAX(p->last_change, change);
+	return 0;
+}
+
 static int run(struct command *c)
 {
 	__u64 id = get_id(c->in.args, "page");
@@ -216,6 +229,11 @@ static int run(struct command *c)
 	c->denial = page_command_check(&c->in, p->sse->req->ticket);
 	if (c->denial)
 		return fail(c, -EACCES, c->denial);
+
+	err = check_order(p, c);
+	if (err)
+		return err;
+
 	ev_timer_stop(EV_DEFAULT, &p->reply_timer);
 	for (i = 0; i < G_N_ELEMENTS(verbs); i++) {
 		if (strcmp(verbs[i].name, c->in.op))

@@ -316,6 +316,7 @@ class Gateway {
 		this.url = `${base.href.replace(/\/$/, "")}/${encodeURIComponent(ring)}/`;
 		this.headers = { "X-Requested-With": "dmring", ...token && { "X-Dmring-Token": token } };
 		this.tickets = ticket === undefined ? null : new Tickets(ticket);
+		this.changes = 0;
 	}
 
 	/**
@@ -379,6 +380,17 @@ class Gateway {
 				await backOff(failures);
 			}
 		}
+	}
+
+	/**
+	 * Sends a command that changes the page's state; one at a time. Its number lets the gateway
+	 * reject a delayed copy.
+	 * @param {Session} session
+	 * @param {object} args
+	 * @param {Uint8Array[]} [data]
+	 */
+	change(session, args, data) {
+		return this.command(session, { ...args, change: ++this.changes }, data);
 	}
 }
 
@@ -664,7 +676,7 @@ class Ring {
 		const update = () => this._change(async session => {
 			const op = this._subscriptions.byKey.has(key) ? "subscribe" : "unsubscribe";
 
-			await this._gateway.command(session, { op }, [encoder.encode(key)]);
+			await this._gateway.change(session, { op }, [encoder.encode(key)]);
 		});
 
 		await update().catch(error => {
@@ -697,7 +709,7 @@ class Ring {
 	 */
 	offer(service, server) {
 		return this._change(async session => {
-			await this._gateway.command(session, { op: "offer", service });
+			await this._gateway.change(session, { op: "offer", service });
 			this._servers.set(service, server);
 		});
 	}
@@ -705,7 +717,7 @@ class Ring {
 	/** @param {string} service */
 	withdraw(service) {
 		return this._change(async session => {
-			await this._gateway.command(session, { op: "withdraw", service });
+			await this._gateway.change(session, { op: "withdraw", service });
 			this._servers.delete(service);
 		});
 	}
@@ -721,7 +733,7 @@ class Ring {
 		return this._change(async session => {
 			const args = { ...numbers, op: "status", text: String(text) };
 
-			await this._gateway.command(session, args);
+			await this._gateway.change(session, args);
 			this._status = args;
 		});
 	}
@@ -817,7 +829,7 @@ class Ring {
 	 */
 	async _resubscribe(session, keys) {
 		try {
-			await this._gateway.command(session, { op: "subscribe" }, [encoder.encode(keys.join("&"))]);
+			await this._gateway.change(session, { op: "subscribe" }, [encoder.encode(keys.join("&"))]);
 		} catch (error) {
 			if (!isDenial(error) || !this._gateway.tickets)
 				throw error;
@@ -838,7 +850,7 @@ class Ring {
 		try {
 			for (const keys of this._subscriptions.groups(session.max - COMMAND_BYTES))
 				await this._resubscribe(session, keys);
-			await this._gateway.command(session, { op: "resume" });
+			await this._gateway.change(session, { op: "resume" });
 			if (session === this._session)
 				this._paused = false;
 		} catch (error) {
@@ -853,9 +865,9 @@ class Ring {
 		if (this._paused)
 			await this._resume(session);
 		for (const service of this._servers.keys())
-			await this._gateway.command(session, { op: "offer", service });
+			await this._gateway.change(session, { op: "offer", service });
 		if (this._status)
-			await this._gateway.command(session, this._status);
+			await this._gateway.change(session, this._status);
 	}
 
 	/**
