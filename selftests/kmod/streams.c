@@ -227,13 +227,34 @@ TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
 	read_quiet_streams(&self->s, by_poll, &file.fd);
 }
 
+/*
+ * A member that has never streamed leaves its input to the holder of the ring's lock, so another
+ * member can overtake it. One doorbell for many messages always counts as a stream.
+ */
+static struct dmring *join_as_stream(const char *name, struct dmring *reader)
+{
+	struct dmring *s = join(name, .flags = DMRING_SEND_ONLY);
+	void *buf;
+	char got;
+
+	for (int i = 0; i < STREAM; i++) {
+		ASSERT_EQ(0, dmring_reserve(s, 1, &buf));
+		ASSERT_EQ(0, dmring_commit(s, 1));
+	}
+	ASSERT_EQ(0, dmring_submit(s));
+
+	for (int i = 0; i < STREAM; i++)
+		ASSERT_TRUE(rig_within(RIG_WAIT_MS, dmring_recv(reader, &got, 1) == 1));
+	return s;
+}
+
 TEST_F(streams, nothing_overtakes_a_send_that_has_returned)
 {
 	struct dmring *s[2], *r = join(self->name), *late;
 	int round, i, got;
 
 	for (i = 0; i < 2; i++)
-		s[i] = join(self->name, .flags = DMRING_SEND_ONLY);
+		s[i] = join_as_stream(self->name, r);
 	for (round = 0; round < ROUNDS; round++) {
 		for (i = 0; i < 8 * STREAM; i++)
 			ASSERT_EQ(0, dmring_send(s[i / (2 * STREAM) % 2], &i, sizeof(i)));
