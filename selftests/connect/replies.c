@@ -39,9 +39,7 @@ FIXTURE_SETUP(replies)
 		data[i] = i % 251;
 }
 
-FIXTURE_TEARDOWN(replies)
-{
-}
+FIXTURE_WITHOUT_TEARDOWN(replies)
 
 /* An attached handle receives a large reply in parts. */
 static void expect_reply(struct dmring *client, __u64 cookie, size_t len)
