@@ -228,6 +228,31 @@ def test_copies_of_a_change_succeed_until_the_next_change(w):
     command({"op": "withdraw", "service": "copied"})
 
 
+@in_browser
+def test_late_copies_of_real_commands_have_no_effect(w):
+    """The copy of the batch has one more message, like one that did not fit the first time."""
+    page = member(w.one.url)
+    (path, unsubscribe), _, (_, batch) = page.run("""
+        const unsubscribe = await ring.subscribe("late", () => {}), original = fetch, sent = [];
+        window.fetch = async (url, init) => {
+            sent.push([new URL(url).pathname, await init.body.text()]);
+            return original(url, init);
+        };
+        await unsubscribe();
+        await ring.subscribe("late", data => got.push(data));
+        await ring.send("a");
+        return sent;""")
+
+    w.one.ask("POST", path, unsubscribe, status=502, text="overtaken")
+    longer = json.loads(batch.splitlines()[0]) | {"lengths": [1, 1]}
+    equal(w.one.ask("POST", path, json.dumps(longer) + "\nab").body, b"1")
+
+    w.one.post("end", "fleet?topic=late")
+    until(lambda: page.run("return got.includes('end')"))
+    equal(page.run("return got"), ["a", "end"])
+    page.close()
+
+
 def test_frozen_page_loses_its_services(w):
     gateway = w.guests[0].gateway("fleet open timeout 1")
     events = gateway.events("/fleet?page")

@@ -15,6 +15,7 @@ struct sender {
 	char name[PAGE_SENDER_NAME_MAX + 1];
 	__u64 next;		/* number of the first message not yet accepted */
 	__u64 doubtful;		/* the messages before this number were not all confirmed */
+	__u64 last_batch;	/* the highest "batch" number that has run */
 	struct ev_timer forget;
 	struct member *member;	/* that has sent the last batch */
 	struct confirmation confirmation;
@@ -85,6 +86,21 @@ static int send_new(struct dmring *r, struct sender *s, const struct page_comman
 	return 0;
 }
 
+/*
+ * If only a part of a batch fits, the page may send the rest through another gateway. So a delayed
+ * copy must not send that rest. Pages of earlier releases do not number their batches.
+ */
+static int send_once(struct dmring *r, struct sender *s, const struct page_command *c)
+{
+	__u64 batch = field_number(c->args, "batch");
+
+	if (batch && batch <= s->last_batch)
+		return 0;
+
+	s->last_batch = batch;
+	return send_new(r, s, c);
+}
+
 static void on_confirmed(struct confirmation *c, const char *error)
 {
 	struct sender *s = container_of(c, struct sender, confirmation);
@@ -103,7 +119,7 @@ static void on_confirmed(struct confirmation *c, const char *error)
 static void send_batch(struct member *m, __u64 cap, struct sender *s, const struct page_command *c)
 {
 	__u64 first = s->confirmation.link.data ? s->confirmation.first : dmring_accepted(m->r) + 1;
-	int err = send_new(m->r, s, c);
+	int err = send_once(m->r, s, c);
 
 	if (err && err != -EAGAIN) {
 		member_refuse(m, cap, err, member_strerror(err));

@@ -26,7 +26,8 @@ const SILENCE_MS = 40000;	// the gateway sends a keep-alive comment every 15 s
 const COMMAND_TIMEOUT_MS = 30000;	// including all retries
 const BACKOFF_MIN_MS = 50;
 const BACKOFF_MAX_MS = 5000;
-const COMMAND_BYTES = 128;	// for a command's JSON line, without the message lengths
+const COMMAND_BYTES = 128;	// for a command's JSON line
+const BATCH_BYTES = 160;	// for a batch's JSON line, without the message lengths
 const LENGTH_BYTES = 10;	// for the lengths of a message and its topic
 const TOPIC_MAX = 255;
 const SUBSCRIPTIONS_MAX = 4096;	// of the gateway; more could never be restored
@@ -405,6 +406,7 @@ class Outbox {
 		this.session = session;
 		this.sender = crypto.getRandomValues(new Uint32Array(3)).join("-");
 		this.first = 0;	// sequence number of queue[0]
+		this.batches = 0;	// number of the last batch; the gateway runs each number once
 		/** @type {Outgoing[]} */
 		this.queue = [];
 		this.running = false;
@@ -474,7 +476,7 @@ class Outbox {
 	 * @param {number} max - bytes
 	 */
 	batch(max) {
-		let space = max - COMMAND_BYTES;
+		let space = max - BATCH_BYTES;
 		const end = this.queue.findIndex(({ bytes, topic }) =>
 			!topic.length !== !this.queue[0].topic.length ||
 			(space -= topic.length + bytes.length + LENGTH_BYTES) < 0);
@@ -491,7 +493,8 @@ class Outbox {
 		const { sender, first } = this;
 		const lengths = batch.map(({ bytes, topic }) => topic.length + bytes.length);
 		const topics = batch.map(({ topic }) => topic.length);
-		const args = { sender, first, lengths, ...topics[0] ? { op: "publish", topics } : { op: "send" } };
+		const operation = topics[0] ? { op: "publish", topics } : { op: "send" };
+		const args = { sender, batch: ++this.batches, first, lengths, ...operation };
 		const data = batch.flatMap(({ bytes, topic }) => [topic, bytes]);
 		const accepted = Number(await this.gateway.command(session, args, data)) - first;
 
