@@ -22,14 +22,24 @@
 #define FITTING		(CRASH_IN_SIZE - HEADER)	/* the whole input space */
 #define LARGE		20000U				/* needs DMRING_IOC_SEND */
 #define FULL_MS		5
+#define READING_NS	1000
+
+static uint64_t call_ns;	/* the monotonic clock of a child during its call; otherwise 0 */
 
 /*
  * Every child must take the same path. The vDSO repeats a read that a tick interrupts, and the
  * library compares the coarse clock with its last reading. So that clock always advances.
+ * A deadline must not expire because stepping is slow, so only readings advance the call's clock.
  */
 int clock_gettime(clockid_t clock, struct timespec *t)
 {
 	static time_t ticks;
+
+	if (clock == CLOCK_MONOTONIC && call_ns) {
+		call_ns += READING_NS;
+		*t = (struct timespec){ call_ns / 1000000000, call_ns % 1000000000 };
+		return 0;
+	}
 
 	if (clock != CLOCK_MONOTONIC_COARSE)
 		return syscall(SYS_clock_gettime, clock, t);
@@ -335,6 +345,7 @@ void crash_child(void *arg)
 	c->sh->error = s->ready ? s->ready(c) : 0;
 	if (s->sends)
 		c->sh->in_tail = &dmring_member(c->r)->s.user->in_tail;
+	call_ns = rig_ns();
 	step_call(do_call, c);
 	step_pause();
 }
