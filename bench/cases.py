@@ -90,7 +90,7 @@ TABLES = {
     "loss": Table("tail", LOSS, {"dmring": "dmring"}, 6000, delay=LINK_MS, runs=1),
     "window": Table("bandwidth", {
         f"{hosts} hosts": f"managed{hosts}/1:{hosts - 1}/16K/from/2" for hosts in (8, 16)
-    }, {"dmring": "dmring"}, 4000, delay=LINK_MS, runs=1),
+    }, {"dmring": "dmring"}, 4000, delay=LINK_MS),
     "streams": Table("rate", combine(PATHS, SIZES), BROKERLESS, 100),
     "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
                     {"dmring": OURS["dmring"]} | PEERS, 100),
