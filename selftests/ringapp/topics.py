@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """?topic= on POST and on event streams, and the topics of pages"""
 
-import json
-
 import rig
 from balancer import Balancer
 from browser import Page, in_browser
-from pages import member
+from pages import command_of, member
 from ktap import equal, until
 
 
@@ -39,7 +37,7 @@ def test_streams_get_exactly_their_topics(w):
 
 def test_invalid_topics(w):
     events = w.one.events("/fleet?page&prefix=")
-    page = events.json("page")
+    command = command_of(w.one, events)
     for query, text in (("topic=", "empty"), ("topic", "empty"), ("topic=%4", "hexadecimal"),
                         ("topic=" + "x" * 256, "255 bytes"), ("prefix=" + "x" * 256, "255 bytes")):
         w.one.ask("POST", f"/fleet?{query}", "x", status=400, text=text)
@@ -53,8 +51,7 @@ def test_invalid_topics(w):
             ({"op": "publish", "sender": "t", "lengths": [1]}, "x", "lengths"),
             ({"op": "publish", "sender": "t", "lengths": [1], "topics": [2]}, "x", "lengths"),
             ({"op": "publish", "sender": "t", "lengths": [1], "topics": [0]}, "x", "empty")):
-        w.one.ask("POST", "/fleet/" + page["gateway"],
-                  json.dumps({"page": page["page"], **args}) + "\n" + data, status=502, text=text)
+        command(args, data, status=502, text=text)
     publish(w.one, "a", "x" * most)
     expect(events, ("x" * most, "a"))
 
@@ -175,16 +172,12 @@ def test_paused_page_misses_nothing(w):
     events.expect("1")
     w.one.post("3")
     again = w.two.events("/fleet?page&paused", events.id)
-    page = again.json("page")
+    command = command_of(w.one, again)
 
-    def command(op, data=""):
-        w.one.ask("POST", "/fleet/" + page["gateway"],
-                  json.dumps({"op": op, "page": page["page"]}) + "\n" + data)
-
-    command("subscribe", "topic=a&prefix=b")
-    command("resume")
+    command({"op": "subscribe"}, "topic=a&prefix=b")
+    command({"op": "resume"})
     again.expect("2", "3")
-    command("unsubscribe", "topic=a&topic=b")
+    command({"op": "unsubscribe"}, "topic=a&topic=b")
     publish(w.one, "a", "4")
     publish(w.one, "b", "5")
     again.expect("5")
