@@ -229,40 +229,47 @@ static void *flip(void *arg)
 	return NULL;
 }
 
+/* Read what has arrived, which may be nothing. Returns the number of unchanged messages. */
+static unsigned int read_flipped(struct rig_member *w)
+{
+	unsigned int seen = 0;
+	struct rig_rec rec;
+
+	while (!rig_peek(w, &rec)) {
+		seen += rec.len == 240;
+		EXPECT_TRUE(rec.type != DMRING_REC_DATA || rec.len == 240 || rec.len == 1000);
+		EXPECT_EQ(0, rig_release(w));
+	}
+	return seen;
+}
+
 /* Run until the member is evicted or time is up. Counts messages of the right length. */
 static unsigned int send_and_flip(FIXTURE_DATA(counter) *self)
 {
 	struct flipper f = { .m = &self->m };
 	uint64_t end = rig_ms() + 5000;
 	pthread_t thread;
-	unsigned int seen = 0, odd = 0;
-	struct rig_rec rec;
+	unsigned int seen = 0;
 	char buf[240] = "";
-	int err;
+	int err = 0;
 
+	/* No ASSERT while the thread runs: the teardown would unmap the memory that it writes. */
 	thread = start_thread(flip, &f);
-	while (rig_ms() < end) {
+	while (rig_ms() < end && (!err || err == -EAGAIN)) {
 		err = rig_send(&self->m, buf, sizeof(buf));
 		if (self->m.kern->state != DMRING_STATE_ATTACHED)
 			break;
-		ASSERT_TRUE(!err || err == -EAGAIN);
+		EXPECT_TRUE(!err || err == -EAGAIN);
 		self->m.user->log_head = self->m.group->index_tail;
 		self->m.user->out_head = self->m.kern->out_tail;
-		while (!rig_peek(&self->w, &rec)) {
-			seen += rec.len == 240;
-			odd += rec.type == DMRING_REC_DATA && rec.len != 240 && rec.len != 1000;
-		}
-		ASSERT_EQ(0, rig_release(&self->w));
+		seen += read_flipped(&self->w);
 	}
 	__atomic_store_n(&f.stop, true, __ATOMIC_RELAXED);
 	pthread_join(thread, NULL);
-	EXPECT_EQ(0, odd);
+
 	EXPECT_TRUE(self->m.kern->state == DMRING_STATE_ATTACHED ||
 		    self->m.kern->reason == DMRING_REASON_BADINPUT);
-	while (!rig_peek(&self->w, &rec))
-		;
-	rig_release(&self->w);
-	return seen;
+	return seen + read_flipped(&self->w);
 }
 
 TEST_F(counter, length_that_changes)

@@ -185,7 +185,10 @@ struct rig_rec {
 
 /* Gets the next log record without releasing it. -EAGAIN: none; -EIO: invalid record. */
 int rig_peek(struct rig_member *m, struct rig_rec *rec);
-/* Releases the peeked records; rings the doorbell if requested. -EOVERFLOW: overwritten. */
+/*
+ * Releases the peeked records; rings the doorbell if requested. -EOVERFLOW: overwritten. The result
+ * is valid only after a successful rig_peek().
+ */
 int rig_release(struct rig_member *m);
 /* Copies the next data message, skipping events. Returns its length, -EAGAIN or -EMSGSIZE. */
 int rig_get(struct rig_member *m, void *buf, size_t size);
