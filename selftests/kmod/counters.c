@@ -269,7 +269,8 @@ static unsigned int send_and_flip(FIXTURE_DATA(counter) *self)
 
 	EXPECT_TRUE(self->m.kern->state == DMRING_STATE_ATTACHED ||
 		    self->m.kern->reason == DMRING_REASON_BADINPUT);
-	return seen + read_flipped(&self->w);
+	read_flipped(&self->w);
+	return seen;
 }
 
 TEST_F(counter, length_that_changes)
