@@ -28,14 +28,9 @@ static int get_view(void *host, struct kernel_view *k)
 	return 0;
 }
 
-static void log_line(void *host, const char *line)
-{
-	printf("# %s\n", line);
-}
-
 static const struct coordinator_ops ops = {
 	.votes = { .get_view = get_view, .store = idle_store },
-	.report = idle_report, .probe = idle_probe, .log = log_line,
+	.report = idle_report, .probe = idle_probe, .log = idle_log,
 };
 
 FIXTURE(drain) {

@@ -45,14 +45,9 @@ static void probe(void *host, u32 node, u64 timeout)
 	probe_timeout = timeout;
 }
 
-static void log_line(void *host, const char *line)
-{
-	printf("# %s\n", line);
-}
-
 static const struct coordinator_ops ops = {
 	.votes = { .get_view = get_view, .prepare = prepare, .store = idle_store },
-	.report = idle_report, .request = request, .probe = probe, .log = log_line,
+	.report = idle_report, .request = request, .probe = probe, .log = idle_log,
 };
 
 /* Host 1 is not configured; it is known only from the state file. */
