@@ -164,26 +164,40 @@ t_stale() {
 	expect_ring '1 2 3'
 }
 
-about[handshake]='handshakes that are lost after a key switch are restarted before the 5 s of WireGuard'
-t_handshake() {
-	local old new was drop='priority 0; udp dport 17700 drop;'
+# survives_lost_handshakes DELAY_MS LIMIT_S HOST…: these hosts switch keys while all tunnels are
+# blocked. The ring must be closed again within the limit. It has formed without the delay.
+survives_lost_handshakes() {
+	local old new was h link_delay=0
 	needs_guest WireGuard || return
 	old=$(ringctl key) new=$(ringctl key)
 	set_keys "$old" "$new"
 	ringd_form 3 keyed
 	was=$(of_ring 1 v view)
+	succeeds wire set all out delay "$1"
 
-	succeeds on 1 nft "table inet loss { chain i { type filter hook input $drop };
-		chain o { type filter hook output $drop }; }"
+	for h in 1 2 3; do
+		drop_input $h 'udp dport 17700'
+	done
 	set_keys "$new" "$old"
-	reload 1
+	reload "${@:3}"
 	eventually 10 state_is 1 v broken
-	succeeds on 1 nft delete table inet loss
+	for h in 1 2 3; do
+		succeeds heal_link 0 $h
+	done
 
 	# The guest's clock counts instructions, so a busy machine does not shorten this limit.
-	eventually 3 state_is 1 v closed
+	eventually "$2" state_is 1 v closed
 	equal 'the view' "$was" "$(of_ring 1 v view)"
 }
+
+about[handshake]='handshakes that are lost after a key switch are restarted before the 5 s of WireGuard'
+t_handshake() { survives_lost_handshakes 0 3 1; }
+
+about[handshake_last]='lost handshakes are restarted if the host with the highest node ID has switched'
+t_handshake_last() { survives_lost_handshakes 0 3 3; }
+
+about[handshake_slow]='restarted handshakes complete on a path that has become slower than a probe'
+t_handshake_slow() { survives_lost_handshakes 150 5 1 2 3; }
 
 about[majority]='host 3 reboots while host 1 dies for good: hosts 2 and 3 continue, and host 2 alone does not'
 t_majority() {

@@ -485,9 +485,21 @@ static void go_back(struct keyring *of, const struct conn *c)
 	CHECK(ms_since(from) < 2000);
 }
 
-TEST(key_rotation_keeps_a_connection_open)
+/* Gives @host a second key. Its tunnel then refers to @both. */
+static void add_key(struct keyring *both, int host)
 {
 	static const __u8 secret[KEY_SIZE] = { 7 };
+
+	*both = keys;
+	CHECK(!key_open(&both->of[1], "fleet", secret, errbuf));
+	both->has[1] = true;
+
+	tunnels[host].conf.keys = both;
+	apply_keys(host, 0);
+}
+
+TEST(key_rotation_keeps_a_connection_open)
+{
 	struct keyring of[HOSTS + 1];
 	struct conn c;
 	int host;
@@ -495,11 +507,7 @@ TEST(key_rotation_keeps_a_connection_open)
 	begin();
 	c = dial(1, 2);
 	for (host = 1; host <= HOSTS; host++) {
-		of[host] = keys;
-		CHECK(!key_open(&of[host].of[1], "fleet", secret, errbuf));
-		of[host].has[1] = true;
-		tunnels[host].conf.keys = &of[host];
-		apply_keys(host, 0);
+		add_key(&of[host], host);
 		CHECK(passes(&c));
 	}
 	use_new_key(of, 1, &c);
@@ -513,6 +521,49 @@ TEST(key_rotation_keeps_a_connection_open)
 		CHECK(passes(&c) && see(host, 3 - host).count == 1);
 	}
 	hang_up(&c);
+	end();
+}
+
+TEST(a_key_switch_of_a_third_host_keeps_the_session)
+{
+	struct tunnel_peer peers[] = { peer_at(2, "10.8.0.2", PORT), peer_at(3, "10.8.0.3", PORT) };
+	struct seen before, after;
+	struct keyring both;
+	struct conn c;
+
+	begin();
+	c = dial(1, 2);
+	add_key(&both, 1);
+	before = see(1, 2);
+	CHECK(!tunnel_set_peers(&tunnels[1], peers, ARRAY_SIZE(peers), errbuf));
+
+	peers[1].key = 1;
+	CHECK(!tunnel_set_peers(&tunnels[1], peers, ARRAY_SIZE(peers), errbuf));
+	CHECK(tunnels[1].changed && !tunnel_settle(&tunnels[1], errbuf));
+
+	after = see(1, 2);
+	CHECK(is_same_session(&before, &after));
+	hang_up(&c);
+	end();
+}
+
+/* WireGuard keeps the time of the last handshake when the private key changes. */
+TEST(a_key_switch_ends_the_session_after_the_clock_was_set_back)
+{
+	struct keyring both;
+
+	begin();
+	send_one(1, 2);
+	add_key(&both, 1);
+	set_clock(-1);
+	CHECK(tunnel_has_session(&tunnels[1], 2));
+
+	both.own = 1;
+	apply_keys(1, 0);
+	CHECK(!tunnel_settle(&tunnels[1], errbuf));
+	CHECK(!tunnel_has_session(&tunnels[1], 2));
+
+	set_clock(1);
 	end();
 }
 

@@ -192,7 +192,8 @@ void secure_poll(struct secure *s, struct hosts *h)
 	s->stale |= !tunnel_exists(&s->tunnel);
 	if (s->settle_at && loop_now() >= s->settle_at) {
 		s->settle_at = 0;
-		tunnel_settle(&s->tunnel, errbuf);
+		if (tunnel_settle(&s->tunnel, errbuf))
+			log_ring(keyring_own(&s->keys)->ring, "%s", errbuf);
 	}
 	for (i = 0; i < h->count; i++) {
 		const struct contact *c = &h->of[i].contact;

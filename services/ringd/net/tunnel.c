@@ -22,7 +22,9 @@
 #define NAME_KEEP	6	/* characters kept of a name that does not fit; a hash follows */
 #define ADDR_BITS	96	/* prefix length of the ring's addresses */
 #define SESSION_NS	180000000000ULL	/* WireGuard rejects older keys */
-#define FORCE_NS	200000000ULL	/* between forced handshakes; rings can share a tunnel */
+#define FORCE_MIN_NS	200000000ULL	/* between forced handshakes; rings can share a tunnel */
+#define FORCE_MAX_NS	(4 * FORCE_MIN_NS)
+#define FORCE_IDLE_NS	5000000000ULL	/* without a forced handshake, to end the back-off */
 #define TRIES		20	/* concurrent changes can interrupt a step */
 
 /**
@@ -34,7 +36,9 @@
  * @in_kernel: the kernel has this peer
  * @has: the kernel's state of this peer
  * @endpoint: the desired endpoint
+ * @used_since: when this peer got the host's address (ns since 1970), or 0 if that is unknown
  * @forced_at: when a handshake was last forced (ns since 1970)
+ * @force_pause: how long that handshake is left to complete (ns)
  * @public: public key
  */
 struct tunnel_host {
@@ -45,7 +49,9 @@ struct tunnel_host {
 	bool in_kernel;
 	struct wg_peer has;
 	struct addr endpoint;
+	__u64 used_since;
 	__u64 forced_at;
+	__u64 force_pause;
 	__u8 public[KEY_SIZE];
 };
 
@@ -348,14 +354,18 @@ static __u64 now(void)
 	return ns_now(CLOCK_REALTIME);
 }
 
-static void compare_peer(struct tunnel *t, struct wg *w, const struct tunnel_host *h)
+static void compare_peer(struct tunnel *t, struct wg *w, struct tunnel_host *h)
 {
 	struct wg_peer p = peer_of(t, h);
+	bool was_used = h->in_kernel && !IN6_IS_ADDR_UNSPECIFIED(&h->has.addr);
+	bool is_used = !IN6_IS_ADDR_UNSPECIFIED(&p.addr);
 
 	/* The host's address moves to its peer with the other key. */
-	if (h->in_kernel && !IN6_IS_ADDR_UNSPECIFIED(&h->has.addr) &&
-	    IN6_IS_ADDR_UNSPECIFIED(&p.addr))
-		t->changed = now();
+	if (was_used && !is_used)
+		t->changed = true;
+	if (is_used && !was_used)
+		h->used_since = now();
+
 	p.initiate = t->initiate;
 	if (h->in_kernel && (h->endpoint_set || addr_same(&h->has.endpoint, &p.endpoint)))
 		p.endpoint.len = 0;
@@ -386,7 +396,8 @@ static int compare(struct tunnel *t, struct wg *w, void *arg)
 	key_private(keyring_own(t->conf.keys), t->conf.node, private);
 	if (!sodium_memcmp(d.private, private, KEY_SIZE))
 		return wg_change(w, NULL);
-	t->changed = now();
+	t->changed = true;
+	t->switched_at = now();
 	return wg_change(w, private);
 }
 
@@ -439,6 +450,14 @@ int tunnel_renew_peer(struct tunnel *t, __u32 node, char *errbuf)
 	return error ? setup_error(t, error, errbuf) : 0;
 }
 
+/* A handshake in the future was made before the clock was set back, so its age is unknown. */
+static bool is_settled(const struct tunnel *t, const struct tunnel_host *h)
+{
+	__u64 at = h->has.handshake_at;
+
+	return at > t->switched_at && at > h->used_since && at <= now();
+}
+
 static int settle(struct tunnel *t, struct wg *w, void *arg)
 {
 	struct comparison c = { .t = t, .w = w };
@@ -450,8 +469,7 @@ static int settle(struct tunnel *t, struct wg *w, void *arg)
 	for (i = 0; i < t->count && !error; i++) {
 		const struct tunnel_host *h = &t->hosts[i];
 
-		if (h->node >= t->conf.node && used_key(t, h) == h->key &&
-		    h->has.handshake_at < t->changed)
+		if (h->node >= t->conf.node && used_key(t, h) == h->key && !is_settled(t, h))
 			put_reset(t, w, h);
 	}
 	return error ? error : wg_change(w, NULL);
@@ -461,7 +479,7 @@ int tunnel_settle(struct tunnel *t, char *errbuf)
 {
 	int error = run(t, settle, NULL);
 
-	t->changed = 0;
+	t->changed = false;
 	return error ? setup_error(t, error, errbuf) : 0;
 }
 
@@ -506,8 +524,14 @@ void tunnel_force_handshake(struct tunnel *t, __u32 node)
 {
 	struct tunnel_host *h = find_used(t, node);
 
-	if (!h || now() - h->forced_at < FORCE_NS)
+	if (!h || now() - h->forced_at < h->force_pause)
 		return;
+
+	if (now() - h->forced_at > FORCE_IDLE_NS)
+		h->force_pause = FORCE_MIN_NS;
+	else if (h->force_pause < FORCE_MAX_NS)
+		h->force_pause *= 2;
+
 	h->forced_at = now();
 	run(t, force_handshake, h);
 }

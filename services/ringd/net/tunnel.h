@@ -128,7 +128,8 @@ struct tunnel_conf {
  *	this host: an unanswered handshake is retried after 5 seconds, and packets wait for it.
  * @hosts: the desired peers, one for each host and key
  * @count: entries in @hosts
- * @changed: when this or another host switched keys (ns since 1970), else 0
+ * @changed: this or another host has switched keys since the last tunnel_settle()
+ * @switched_at: when this host last switched keys (ns since 1970), else 0
  * @mtu: the device's MTU
  * @mtu_limit: larger packets were lost, so the MTU must not exceed this; 0 for no limit
  * @lost_at: since when packets of the current MTU are lost (ns), or 0
@@ -140,7 +141,8 @@ struct tunnel {
 	bool initiate;
 	struct tunnel_host *hosts;
 	size_t count;
-	__u64 changed;
+	bool changed;
+	__u64 switched_at;
 	int mtu;
 	int mtu_limit;
 	__u64 lost_at;
@@ -181,7 +183,10 @@ int tunnel_settle(struct tunnel *t, char *errbuf);
 /* Has a handshake with the host completed, recently enough for its keys to be valid? */
 bool tunnel_has_session(struct tunnel *t, __u32 node);
 
-/* Drops the session with a host, and starts a handshake. Best effort. */
+/*
+ * Drops the session with a host, and starts a handshake. Best effort. That aborts a handshake in
+ * flight, so repeated calls back off: they do nothing until a slow path has had time to answer.
+ */
 void tunnel_force_handshake(struct tunnel *t, __u32 node);
 
 /* tunnel-mtu.c: sets the MTU by the routes to @peers. Returns 0 or a negative errno. */
