@@ -16,7 +16,8 @@ export GIT_CONFIG_KEY_0 = safe.directory
 export GIT_CONFIG_VALUE_0 = $(TOP)
 
 J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
-PROGRAM_DIRS := kmod host connect security topic scopes fuzz/kernel net/fixtures net/workload wire common ringd table ringapp functions ../examples ../ulib/python
+PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
+	harness/wire $(addprefix services/,common ringd table ringapp functions) ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
@@ -28,9 +29,9 @@ prepare = +cd $(TOP); $(in_time) tools/setup $(if $(filter 0,$(shell id -u)),use
 	$(in_time) $(MAKE) $(J) $(silent) -C selftests prepared SETUP=$1 BUILD=$(or $2,for-guests)
 # The seconds after which the set-up or the build has hung
 SETUP_LIMIT ?= 1800
-in_time = selftests/runner/limit $(SETUP_LIMIT)
+in_time = selftests/harness/runner/limit $(SETUP_LIMIT)
 silent = $(if $(filter 1,$(V)),,-s)
-guest = selftests/vm/run --name $@ --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL))
+guest = selftests/harness/vm/run --name $@ --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL))
 loaded = $(guest) --load kmod/dmring.ko
 
 # User space needs few packages, so it is built while the others are being installed. The second
@@ -47,7 +48,7 @@ set-up:
 for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
 	$(MAKE) $(J) -C ../bench
-	$(MAKE) $(J) -C wire
+	$(MAKE) $(J) -C harness/wire
 
 programs: for-guests
 	$(MAKE) test-programs
@@ -89,7 +90,7 @@ check-compat:
 
 check-install:
 	cd $(TOP); tools/setup install
-	selftests/install/run
+	selftests/system/install/run
 
 check-fresh:
 	cd $(TOP); tools/setup fresh
@@ -97,15 +98,15 @@ check-fresh:
 
 check-debug:
 	$(call prepare,debug)
-	selftests/vm/debug-kernel
+	selftests/harness/vm/debug-kernel
 	$(MAKE) $(J) -C selftests kmod-debug
 	KERNEL=debug selftests/run-all
 
 check-kcsan:
 	$(call prepare,debug)
-	selftests/vm/debug-kernel kcsan
+	selftests/harness/vm/debug-kernel kcsan
 	$(MAKE) $(J) -C selftests test-programs kmod-kcsan
-	KERNEL=kcsan DMRING_SLOWER=6 SUITES=selftests/vm/kcsan.suites selftests/run-all
+	KERNEL=kcsan DMRING_SLOWER=6 SUITES=selftests/harness/vm/kcsan.suites selftests/run-all
 
 check-arm64:
 	cd $(TOP); tools/setup arm64
@@ -117,10 +118,10 @@ DEBUG_BUILD = $(TOP)/build/$*
 DEBUG_KBUILD = -C $(DMRING_CACHE)/kernel-$*/build UBSAN_SANITIZE=y
 kmod-debug kmod-kcsan: kmod-%:
 	cd $(TOP); mkdir -p $(DEBUG_BUILD)
-	find kmod include selftests/vm/planted -name '*.mod.c' -o \( -name '*.[ch]' -o -name Kbuild \) -print |
+	find kmod include selftests/harness/vm/planted -name '*.mod.c' -o \( -name '*.[ch]' -o -name Kbuild \) -print |
 		cpio -pdmu --quiet $(DEBUG_BUILD)
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/kmod W=1 modules
-	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/vm/planted modules
+	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/harness/vm/planted modules
 
 demo:
 	$(TOP)/examples/demo/build $(TOP)/build/demo
@@ -135,11 +136,11 @@ demo-kernel:
 demo-web:
 	$(call prepare,web)
 	$(MAKE) -C examples chat
-	selftests/ringapp/run 3 demo build/demo-web
+	selftests/services/ringapp/run 3 demo build/demo-web
 
 vm:
 	$(call prepare,vm)
-	selftests/vm/shell
+	selftests/harness/vm/shell
 
 # The long stress test, the fuzzers for MINUTES each, and at full size what "check-all" runs short
 KILLS ?= 100000
@@ -153,7 +154,7 @@ soak:
 		$(loaded) --mem 2048 -- selftests/$$suite
 	done
 	$(guest) -- selftests/kmod/module-load.sh
-	$(MAKE) -C selftests/unit check mutants ROUNDS=100
+	$(MAKE) -C selftests/protocol/unit check mutants ROUNDS=100
 
 # With PLATFORM=module, the hosts share one guest. An emulator needs time dilation to run eight
 # hosts within the default timeouts.
@@ -162,22 +163,22 @@ chaos:
 	$(call prepare,check,programs)
 	[ "$(PLATFORM)" != module ] || selftests/system/compat client 3ca6985f
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
-		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/native/run) -- \
-			selftests/chaos/run $$seed $$(($(MINUTES) * 60))
+		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/harness/native/run) -- \
+			selftests/system/chaos/run $$seed $$(($(MINUTES) * 60))
 	done
 
 soak-ringd:
 	$(call prepare,check,programs)
-	$(if $(KERNEL),VM_KERNEL=$(KERNEL)) selftests/ringd/three-guests.sh $(or $(RUNS),20) $(SEED)
+	$(if $(KERNEL),VM_KERNEL=$(KERNEL)) selftests/services/ringd/three-guests.sh $(or $(RUNS),20) $(SEED)
 
 soak-loss:
 	$(call prepare,check,programs)
 	for hosts in 5 3; do
 		HOSTS=$$hosts VICTIMS=$$(seq $$hosts) LENGTH=90 \
 			LOSSES='2:in 2:out 2:both 10:in 10:out 10:both 30:in 30:out 30:both' \
-			selftests/native/run --load -- selftests/ringd/impaired.sh loss
+			selftests/harness/native/run --load -- selftests/services/ringd/impaired.sh loss
 	done
-	LENGTH=600 selftests/native/run --load -- selftests/ringd/impaired.sh idle saturated
+	LENGTH=600 selftests/harness/native/run --load -- selftests/services/ringd/impaired.sh idle saturated
 
 soak-safe:
 	$(call prepare,check,programs)
@@ -185,36 +186,36 @@ soak-safe:
 
 soak-web:
 	$(call prepare,check,programs)
-	$(loaded) --icount -- selftests/ringapp/storm.sh 100000
-	FULL=1 selftests/ringapp/run 2 suite idle_pages large_bodies forced_reconnects relays
+	$(loaded) --icount -- selftests/services/ringapp/storm.sh 100000
+	FULL=1 selftests/services/ringapp/run 2 suite idle_pages large_bodies forced_reconnects relays
 
 soak-functions:
 	$(call prepare,check,programs)
-	selftests/native/run -- selftests/functions/run failover $(or $(RUNS),20)
-	$(loaded) --icount --mem 8192 -- selftests/functions/run scale
+	selftests/harness/native/run -- selftests/services/functions/run failover $(or $(RUNS),20)
+	$(loaded) --icount --mem 8192 -- selftests/services/functions/run scale
 
 soak-tables:
 	$(call prepare,check,programs)
-	selftests/table/power-cuts.sh $(or $(RUNS),20) $(SEED)
+	selftests/services/table/power-cuts.sh $(or $(RUNS),20) $(SEED)
 
 fuzz:
 	+cd $(TOP); tools/setup debug
-	selftests/fuzz/run fuzz $(MINUTES) $(TARGETS)
+	selftests/security/fuzz/run fuzz $(MINUTES) $(TARGETS)
 
 coverage:
 	+cd $(TOP); tools/setup debug
-	selftests/fuzz/run coverage
+	selftests/security/fuzz/run coverage
 
 SEEDS ?= 1000000
 sim:
 	$(TOP)/tools/setup build
-	$(MAKE) -s -C sim
-	sim/sim -n $(SEEDS)
-	sim/sim -r -n $(SEEDS)
-	sim/sim -r -m -n $(SEEDS)
-	sim/sim -i -n $$(($(SEEDS) / 500))
-	$(MAKE) -s -C sim check-large
-	$(MAKE) -s -C table/sim check SEEDS=$$(($(SEEDS) / 10))
+	$(MAKE) -s -C protocol/sim
+	protocol/sim/sim -n $(SEEDS)
+	protocol/sim/sim -r -n $(SEEDS)
+	protocol/sim/sim -r -m -n $(SEEDS)
+	protocol/sim/sim -i -n $$(($(SEEDS) / 500))
+	$(MAKE) -s -C protocol/sim check-large
+	$(MAKE) -s -C services/table/sim check SEEDS=$$(($(SEEDS) / 10))
 
 bench:
 	$(call prepare,bench)
@@ -233,7 +234,7 @@ bench-tables:
 	bench/tables
 
 clean:
-	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib unit sim table/sim; do $(MAKE) -C $$dir clean; done
+	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib protocol/unit protocol/sim services/table/sim; do $(MAKE) -C $$dir clean; done
 
 help:
 	@cat <<'T'

@@ -2,7 +2,7 @@
 /*
  * The CPU time of a transport: that of its ends, daemons and brokers. Unlike the machine's
  * busy time, it has a resolution of nanoseconds, and excludes the idle servers of other transports.
- * Processes are found by name, because a guest or selftests/native/run shows only its own.
+ * Processes are found by name, because a guest or selftests/harness/native/run shows only its own.
  */
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 #
 # The demo's hosts as QEMU guests that load the module
 
-# shellcheck source=../../selftests/vm/lib.sh
-. "$root/selftests/vm/lib.sh"
+# shellcheck source=../../selftests/harness/vm/lib.sh
+. "$root/selftests/harness/vm/lib.sh"
 trap 'vm_failed+=${failed:-}; vm_cleanup' EXIT
 
 hosts_prepare() {

@@ -86,7 +86,7 @@ t_ringd() {
 	succeeds on 1 ringctl ring del fleet
 }
 
-# selftests/ringd/mock replaces ringd.
+# selftests/services/ringd/mock replaces ringd.
 about[led]="ring show includes ringd's status"
 t_led() {
 	local led='{"leader":2,"since":1700000000,"why":"host 3 is silent","waits":["host 3 has to come back"],"held":[{"node":3,"until":1700000100}]}'
@@ -95,7 +95,7 @@ t_led() {
 	local -x DMRING_RUN_DIR=$tmp TZ=UTC
 	matches "without ringd" '"coordinated":true[^}]*"stats":.*"why":"[^"]*","exposed":"[^}]*"}]$' "$(on 1 ringctl -j ring show fleet)"
 	echo "{\"hosts\":[{\"node\":3,\"addr\":\"c:1\",\"state\":\"held\",\"until\":1700000100}],${led#\{}" >"$tmp/show"
-	spawn mock "$root/selftests/ringd/mock" "$tmp"
+	spawn mock "$root/selftests/services/ringd/mock" "$tmp"
 	must until_true 20 [ -S "$tmp/ringd.sock" ]
 	equal "JSON" "$led" "$(on 1 ringctl -j ring show fleet | grep -o '"led":.*' | sed 's/^"led"://; s/}]$//')"
 	equal "text" "    led by 2 since 2023-11-14 22:13:20

@@ -5,14 +5,14 @@
 #
 #   commands with a timeout start first --> then the module, the rings, the tables and ringd appear
 #
-# selftests/ringd/mock replaces ringd. DMRING_MODULE=FILE selects another module.
+# selftests/services/ringd/mock replaces ringd. DMRING_MODULE=FILE selects another module.
 
 set -u
 . "$(dirname "$0")/../lib/netns.sh"
 export DMRING_RUN_DIR=$tmp
 long=$((200 * slower))
 if on_daemon; then
-	absent='dmring-host.* is not running' remedy=DMRING_HOST load=("$root/selftests/native/daemon")
+	absent='dmring-host.* is not running' remedy=DMRING_HOST load=("$root/selftests/harness/native/daemon")
 else
 	absent='module is not loaded' remedy='modprobe dmring'
 	load=(insmod "${DMRING_MODULE:-$root/kmod/dmring.ko}")
@@ -82,7 +82,7 @@ waits 'still waiting: ringd is not running' drainer
 member='{"node":1,"hosts":[{"node":1,"state":"in"}]}'
 printf '%s\n' '' '{"error":"not managed"}' '{"node":1,"hosts":[]}' "$member" >"$tmp/show"
 echo '{}' >"$tmp/drain"
-spawn mock "$root/selftests/ringd/mock" "$tmp"
+spawn mock "$root/selftests/services/ringd/mock" "$tmp"
 
 succeeds forming n 7000
 start again ring wait n

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2317 # functions that the harness calls
 #
 # The commands of dmring-host, and the examples of README and guide without root. Runs under
-# selftests/native/run, whose process and network namespaces hold nothing else.
+# selftests/harness/native/run, whose process and network namespaces hold nothing else.
 #
 #   commands.sh [CASE…]
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * What only dmring-host has: its socket, its limits, its descriptors for poll(2), and its death.
- * Each test has a daemon of its own. Run it with "selftests/native/run -- selftests/host/daemon".
+ * Each test has a daemon of its own. Run it with
+ * "selftests/harness/native/run -- selftests/host/daemon".
  */
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -56,7 +57,8 @@ FIXTURE_SETUP(host)
 
 	snprintf(name, sizeof(name), "@host-%d", getpid());
 	setenv("DMRING_HOST", name, 1);
-	shell("selftests/native/daemon --user-memory 64M && ctl/ringctl ring add r mode 0666 slow block");
+	shell("selftests/harness/native/daemon --user-memory 64M");
+	shell("ctl/ringctl ring add r mode 0666 slow block");
 	fd = connect_silently();
 	ASSERT_EQ(0, getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }));
 	daemon_pid = peer.pid;

@@ -3,7 +3,7 @@
 #
 # "encrypt tls" on the hosts of lib/netns.sh.
 #
-#	selftests/native/run --load -- selftests/host/tls.sh [CASE…]
+#	selftests/harness/native/run --load -- selftests/host/tls.sh [CASE…]
 #
 # tls-released.sh has further cases, which selftests/system/compat runs.
 

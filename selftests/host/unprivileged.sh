@@ -4,7 +4,7 @@
 # The libraries, ringctl and the services, as an ordinary user runs them on their own dmring-host.
 # Unlike in the other suites, no program has a capability, and all hosts share one network namespace.
 #
-#	selftests/native/run -- selftests/host/unprivileged.sh [CASE…]
+#	selftests/harness/native/run -- selftests/host/unprivileged.sh [CASE…]
 
 . "$(dirname "$0")/../lib/ktap.sh"
 PATH=$root/ctl:$root/services/ringd:$root/services/ringapp:$root/examples:$PATH
@@ -33,7 +33,7 @@ start() { spawn "$1" "${user[@]}" "${@:2}"; }	# NAME COMMAND…
 # use HOST: selects the host of the following commands
 use() { export DMRING_HOST=$tmp/$1/socket DMRING_RUN_DIR=$tmp/$1; }
 
-# host_start HOST: also selects it. The daemon logs where selftests/native/run looks for bugs.
+# host_start HOST: also selects it. The daemon logs where selftests/harness/native/run looks for bugs.
 host_start() {
 	use "$1"
 	must as_user mkdir -p "$tmp/$1"

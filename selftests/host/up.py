@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-only
-""""dmring-host up" and the probes. Run it through selftests/native/run.
+""""dmring-host up" and the probes. Run it through selftests/harness/native/run.
 
     up 1 ... up N        on 127.0.0.1, each with its own directory
      |- daemon, ringd    port 7000 + N

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # Tests of the module. They run in a guest, as root:
-#   selftests/vm/run --load kmod/dmring.ko -- selftests/kmod/basic
+#   selftests/harness/vm/run --load kmod/dmring.ko -- selftests/kmod/basic
 # traffic-self tests their message checker, and needs no module.
 
 PROGS := $(filter-out bystanders call-peer crash-scenes step,$(basename $(wildcard *.c))) traffic-self

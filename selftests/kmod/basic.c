@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Messaging on one host through the library: positions, gaps, order, identity, events and polling
- * mode. ../scopes/messages.c tests contents, sizes and echo. wait.c tests waiting, and file.c tests
- * read() and write().
+ * mode. ../ulib/scopes/messages.c tests contents, sizes and echo. wait.c tests waiting, and
+ * file.c tests read() and write().
  *
  *	a --\            /--> a (unless it wants no echo)
  *	b ---+-- ring --+---> b

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Requests (RPC) in the module: deadlines, departures and full spaces. Each request ends exactly
- * once, whatever happens to its server. ../scopes/calls.c tests routing and replies.
+ * once, whatever happens to its server. ../ulib/scopes/calls.c tests routing and replies.
  *
  *	c, d --- request ---> ring "calls" ---> s, t (serve "work")
  *	     <---- reply ----             <----

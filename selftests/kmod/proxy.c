@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The proxy role: who wins it, when it is handed over, who is notified, and what is rejected.
- * selftests/unit tests the election rules; this file tests their use in the kernel.
+ * selftests/protocol/unit tests the election rules; this file tests their use in the kernel.
  *
  *	this process: ring of scope network, one host -- members 0, 1, 2, ...
  */

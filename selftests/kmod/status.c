@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Member statuses in the module: eviction, other users, and the arguments to DMRING_IOC_STATUS and
- * DMRING_IOC_STATUSES that the library never passes. ../scopes/status.c has the other tests.
+ * DMRING_IOC_STATUSES that the library never passes. ../ulib/scopes/status.c has the other tests.
  */
 #include "../lib/statuses.h"
 

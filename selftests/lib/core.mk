@@ -4,11 +4,11 @@
 # core, and its link driver and log for user space. CORE= selects another copy of the core;
 # mutants.sh uses it to inject faults.
 
-CORE ?= ../../kmod/core
-COORDINATOR ?= ../../services/ringd/core
+CORE ?= ../../../kmod/core
+COORDINATOR ?= ../../../services/ringd/core
 OUT ?= .
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP $(MORE_CFLAGS) \
-	-I$(CORE) -I$(COORDINATOR) -I../../include/uapi $(CFLAGS)
+	-I$(CORE) -I$(COORDINATOR) -I../../../include/uapi $(CFLAGS)
 
 CORE_SRCS := $(sort $(wildcard $(CORE)/*.c $(CORE)/*/*.c))
 CORE_OBJS := $(patsubst %.c,$(OUT)/core-%.o,$(notdir $(CORE_SRCS))) $(OUT)/lib-links.o $(OUT)/lib-mock-log.o
@@ -27,7 +27,7 @@ $(OUT)/$1%.o: $2%.c
 endef
 $(foreach folder,$(sort $(dir $(CORE_SRCS))),$(eval $(call compile,core-,$(folder))))
 $(eval $(call compile,coordinator-,$(COORDINATOR)/))
-$(eval $(call compile,lib-,../lib/))
+$(eval $(call compile,lib-,../../lib/))
 $(eval $(call compile,,))
 
 clean:

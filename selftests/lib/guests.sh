@@ -7,8 +7,8 @@
 #
 # Node i is guest i; the ring is "guests" and goes 1 -> 2 -> 3 -> 1.
 
-# shellcheck source=selftests/vm/lib.sh
-[ "${1:-}" = --guest ] || . "${BASH_SOURCE[0]%/*}/../vm/lib.sh"
+# shellcheck source=selftests/harness/vm/lib.sh
+[ "${1:-}" = --guest ] || . "${BASH_SOURCE[0]%/*}/../harness/vm/lib.sh"
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
 workload=$root/selftests/net/workload/workload

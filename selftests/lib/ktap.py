@@ -19,7 +19,7 @@ from typing import ContextManager, TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT = 120  # seconds; detects hangs, not slowness
-ON_DAEMON = bool(os.environ.get("DMRING_HOST"))  # selftests/native/run has started the script
+ON_DAEMON = bool(os.environ.get("DMRING_HOST"))  # harness/native/run has started the script
 
 Test = Callable[..., object]
 Result = TypeVar("Result")

@@ -66,7 +66,7 @@ finish() {
 
 # --- platforms ---
 
-# on_daemon: tests whether selftests/native/run has started the script, instead of a guest
+# on_daemon: tests whether selftests/harness/native/run has started the script, instead of a guest
 on_daemon() { [ -n "${DMRING_HOST:-}" ]; }
 
 # needs_guest WHAT: on dmring-host it marks the test as skipped, and fails. WHAT is what only a

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2034 # variables for the scripts that source this file
 #
 # Helpers that model hosts as network namespaces. Sourced by bash scripts that run as root,
-# in the repository: in a guest with the module loaded, or through selftests/native/run. There, each
+# in the repository: in a guest with the module loaded, or through selftests/harness/native/run. There, each
 # host has its own dmring-host.
 #
 #    h1            h2            h3            hN        each a namespace
@@ -15,7 +15,7 @@
 #
 # Node i is host i; its ring listens on port 7000. The ring goes 1 -> 2 -> ... -> N -> 1.
 #
-# If $link_delay is set, selftests/wire replaces the bridge, with that one-way delay in ms.
+# If $link_delay is set, selftests/harness/wire replaces the bridge, with that one-way delay in ms.
 
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
@@ -47,7 +47,7 @@ in_host() {
 }
 
 # wire ARGUMENT…: see "wire --help". For example: wire set 3 both loss 10
-wire() { nsenter --net=/run/netns/sw "$root/selftests/wire/wire" "$@"; }
+wire() { nsenter --net=/run/netns/sw "$root/selftests/harness/wire/wire" "$@"; }
 
 has_wire=''
 
@@ -83,7 +83,7 @@ hosts_start() {	# hosts_start N
 daemon_start() {
 	on_daemon || return 0
 	daemon_stop "$1"
-	on "$1" "$root/selftests/native/daemon" && daemon_of[$1]=$(daemon_in "h$1")
+	on "$1" "$root/selftests/harness/native/daemon" && daemon_of[$1]=$(daemon_in "h$1")
 }
 
 daemon_in() {	# NAMESPACE

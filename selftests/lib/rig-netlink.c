@@ -216,7 +216,7 @@ int rig_new_network(void)
 {
 	if (unshare(CLONE_NEWNET))
 		return -errno;
-	return dmring_host() && system("selftests/native/daemon") ? -ECHILD : 0;
+	return dmring_host() && system("selftests/harness/native/daemon") ? -ECHILD : 0;
 }
 
 struct sockaddr_in rig_addr(uint32_t ip, uint16_t port)

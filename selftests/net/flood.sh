@@ -20,7 +20,7 @@
 #
 # The full-size run has 1,000,000 messages and 20 link cuts:
 #
-#   selftests/vm/run --timeout 5400 --load kmod/dmring.ko -- selftests/net/flood.sh 1000000 20
+#   selftests/harness/vm/run --timeout 5400 --load kmod/dmring.ko -- selftests/net/flood.sh 1000000 20
 
 . "$(dirname "$0")/../lib/netns.sh"
 . "$here/load.sh"

@@ -7,7 +7,7 @@
 #	          --> $tmp/host/socket ---+-- dmring-host, as root or as user 1000
 #	          --> ringd, a gateway and its master, a keeper
 #
-#	selftests/native/run -- selftests/security/containers.sh [CASE…]
+#	selftests/harness/native/run -- selftests/security/containers.sh [CASE…]
 # shellcheck disable=SC2016 # inner shells expand their commands
 
 . "$(dirname "$0")/../lib/ktap.sh"
@@ -35,7 +35,7 @@ own_root() {
 		cd /mnt; mkdir old; pivot_root . old; exec "$@"' sh "$@"
 }
 
-# host_start [PREFIX…]: the daemon logs where selftests/native/run looks for bugs
+# host_start [PREFIX…]: the daemon logs where selftests/harness/native/run looks for bugs
 host_start() {
 	[ -d "$tmp/host" ] || must install -d -o "$("$@" id -u)" "$tmp/host" "$tmp/apps"
 	(exec "$@" "$DMRING_HOST_PROGRAM" serve "${options[@]}" >"/run/native/logs/$BASHPID" 2>&1) &

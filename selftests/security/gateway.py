@@ -24,7 +24,8 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "ringapp")]
+sys.path += [str(Path(__file__).resolve().parents[1] / name)
+             for name in ("lib", "services/ringapp")]
 import ktap  # noqa: E402
 import resp  # noqa: E402
 from ktap import ROOT, TIMEOUT, equal, until  # noqa: E402

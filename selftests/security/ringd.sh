@@ -123,7 +123,7 @@ control_socket() {
 	conf 1
 	printf 'ring late scope network insecure\npeer late node 1 addr 10.9.0.99:7800\n' >>"$tmp/conf"
 	chmod 666 "$tmp/conf"
-	out=$(on 1 "$here/../ringd/bad-clients" "$tmp/state1/ringd.sock" "${pid[ringd1]}" \
+	out=$(on 1 "$here/../services/ringd/bad-clients" "$tmp/state1/ringd.sock" "${pid[ringd1]}" \
 		reload displace queue linger impostor 2>&1)
 	expect_log 1 'warning: configuration file .* is not safe'
 	chmod 644 "$tmp/conf"

@@ -23,7 +23,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "ringapp")]
+sys.path += [str(Path(__file__).resolve().parents[1] / name)
+             for name in ("lib", "services/ringapp")]
 import ktap  # noqa: E402
 import rig  # noqa: E402
 from ktap import ROOT, TIMEOUT, equal, sh, until  # noqa: E402
@@ -376,7 +377,7 @@ def set_up():
     for program in ("ctl/ringctl", "services/ringapp/ringapp", "selftests/security/sidecar-app"):
         shutil.copy(ROOT / program, TMP / "bin")
     os.environ["PATH"] = f"{TMP}/bin:/usr/sbin:/usr/bin"
-    sh(f"""set -e; {ROOT}/selftests/functions/preload {TMP}/bin/ringapp
+    sh(f"""set -e; {ROOT}/selftests/services/functions/preload {TMP}/bin/ringapp
         ringctl ring add r group www-data mode 0660
         printf '%s\n' 'link set lo up' 'link add test up type bridge' \
             'addr add 10.1.0.1/24 dev test' 'addr add 10.1.0.2/24 dev test' \

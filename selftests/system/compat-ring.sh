@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # A rolling upgrade of three dmring-hosts, and the downgrade of one. KTAP.
-# Run through selftests/native/run: compat-ring.sh RELEASED-TREE
+# Run through selftests/harness/native/run: compat-ring.sh RELEASED-TREE
 #
 #        host 1       host 2       host 3
 #        released     released     released     Each host runs dmring-host, ringd and a keeper of
@@ -52,7 +52,7 @@ load_start() {	# "HOSTS"
 	rm -f "$tmp/v.go"
 	view_receivers "$1" 3
 	senders "$1" -c $each -l 200 -t 300 -u 50000 -g "$tmp/v" v
-	member "${1%% *}" writer "$root/selftests/table/client" t count "step$test_no/"
+	member "${1%% *}" writer "$root/selftests/services/table/client" t count "step$test_no/"
 	expect_more_commits
 }
 

@@ -7,7 +7,7 @@
 #   style.sh [c|build|scripts|javascript]    the whole tree, or one group. The first two take minutes.
 #   style.sh FILE...                         the linters and the type checkers on these files
 #
-# "tools/setup check-all" installs the linters. selftests/lint selects their files and options.
+# "tools/setup check-all" installs the linters. selftests/system/lint selects their files and options.
 set -u
 . "$(dirname "$0")/../lib/ktap.sh"
 
@@ -25,7 +25,7 @@ lint() {
 	local linter
 	for linter in ${linters[$1]}; do
 		report "$linter has no findings" < <(
-			"$root/selftests/lint/run" -- "$linter" "${@:2}" 2>&1 || echo "status $?")
+			"$root/selftests/system/lint/run" -- "$linter" "${@:2}" 2>&1 || echo "status $?")
 	done
 }
 

@@ -28,7 +28,7 @@ install_programs() {
 		"$old_services"/functions/{ringd-agent,ringd-guard,ringctl-run} &&
 		install -D -t "$tmp/current/bin" ctl/ringctl host/dmring-host services/{ringd/ringd,ringapp/ringapp,tables/cli/ringctl-table} \
 			services/functions/{ringd-agent,ringd-guard,ringctl-run} &&
-		install -t "$tmp" selftests/functions/worker || return
+		install -t "$tmp" selftests/services/functions/worker || return
 	[ ! -e "$old/host" ] || install -t "$tmp/released/bin" "$old"/{host/dmring-host,services/tables/cli/ringctl-table}
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Tests of what only libdmring's process scope has: queues, thresholds and fork(). They need no
- * kernel module. The files process-*.c and why.c are parts of this program. ../scopes has the
+ * kernel module. The files process-*.c and why.c are parts of this program. scopes has the
  * tests that process scope shares with the module.
  */
 #include "../lib/fixture.h"

@@ -4,7 +4,7 @@
 
     handle a <--> in-process ring <--> handle b
 
-../table/python.sh has the cases that need keepers and several hosts.
+../services/table/python.sh has the cases that need keepers and several hosts.
 """
 import asyncio
 import contextlib

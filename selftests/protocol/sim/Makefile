@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# The simulator: "make sim". SEEDS= sets how many schedules "check" runs.
+
+NAME := sim
+CFLAGS ?= -O2 -g
+MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildcard $(COORDINATOR)/*.c)))
+include ../../lib/core.mk
+
+SEEDS ?= 10000
+# Rare schedules: a host that receives no datagrams, a broken link between new neighbours, a leader
+# that prepares only itself, and a link that breaks just after a probe. The notices of
+# protocol 7 would turn these seeds into other schedules.
+RARE := 41893 105272 12215 29318 35848 191315 9864 45717
+# The same with the newest protocol: two hosts that each miss a different host, twice, and a host
+# that has accepted the hosts of the next view with an earlier cut
+RARE_NEWEST := 8722 11299 19965
+# Run every Nth mutant; "make mutants EACH=1" runs all.
+EACH ?= 3
+
+check: all
+	$(OUT)/sim -n $(SEEDS)
+	$(OUT)/sim -h 16 -n $$(($(SEEDS) / 100))
+	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
+	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
+	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
+	for seed in $(RARE_NEWEST); do $(OUT)/sim -r -m -s $$seed -n 1 || exit; done
+	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
+	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
+	$(OUT)/sim -l -n 24
+
+# Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
+LARGE ?= -n 3
+# They have a build of their own, because "check" may run at the same time.
+LARGE_OUT := ../../../build/sim-large
+check-large:
+	mkdir -p $(LARGE_OUT)
+	$(MAKE) OUT=$(LARGE_OUT) all
+	$(LARGE_OUT)/sim -h 128 $(LARGE)
+	$(LARGE_OUT)/sim -l -h 128 $(LARGE)
+
+mutants:
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mutants.list ./sim -n 3000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/coordinator.list ./sim -r -n 10000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/majority.list ./sim -r -m -n 8000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/hops.list ./sim -l -n 24 -q
+
+.PHONY: check-large mutants

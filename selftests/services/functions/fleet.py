@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Fixture: hosts with ringd and functions, as network namespaces"""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+from functools import partial
+from pathlib import Path
+
+import ktap
+from ktap import ON_DAEMON, ROOT, sh
+
+TMP = Path("/run/functions")
+PROGRAMS = ("ctl/ringctl services/tables/cli/ringctl-table "
+            "services/ringd/ringd services/ringapp/ringapp "
+            "services/functions/ringd-agent services/functions/ringd-guard "
+            "services/functions/ringctl-run selftests/services/functions/worker")
+WORKER = f"-- worker {TMP}"
+# Most conditions start a process, which takes CPU time from the hosts.
+until = partial(ktap.until, seconds=180, pause=0.4)
+
+
+def pids(pattern):
+    return [int(pid) for pid in sh(f"exec pgrep {pattern}", None).split()]
+
+
+class Host:
+    def __init__(self, node, conf):
+        self.node, self.dir = node, TMP / f"h{node}"
+        self.files = self.dir / "dmring/functions.d"
+        self.files.mkdir(parents=True)
+        (self.dir / "bin").mkdir()
+        (self.dir / "conf").write_text(conf)
+        self.create_namespace()
+
+    def create_namespace(self):
+        node = self.node
+        sh(f"""ip netns add h{node}
+            ip link add p{node} up master br0 type veth peer name eth0 netns h{node}
+            ip -n h{node} link set eth0 address 02:00:00:00:00:{node:02x}
+            printf 'link set lo up\naddr add 10.9.0.{node}/24 dev eth0\nlink set eth0 up\n' |
+            ip -n h{node} -batch -""")
+        if ON_DAEMON:
+            sh(f"{self.enter()} {ROOT}/selftests/harness/native/daemon")
+
+    def enter(self):
+        """The start of a command line that runs on this host"""
+        return f"nsenter --net=/run/netns/h{self.node}"
+
+    def start(self, command, name):
+        with open(self.dir / name, "a") as log:
+            return subprocess.Popen(
+                f"PATH={self.dir}/bin:$PATH exec {self.enter()} {command}",
+                shell=True, stdout=log, stderr=log)
+
+    def boot(self):
+        """The hosts' CLOCK_BOOTTIME values differ by days."""
+        self.set_link("up")
+        self.ringd = self.start(f"env NOTIFY_SOCKET=@none KEPT=yes "
+                                f"unshare --time --boottime {self.node * 100000} "
+                                f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
+
+    def set_link(self, state):
+        sh(f"ip link set p{self.node} {state}")
+
+    def agent(self):
+        return until(lambda: pids(f"-P {self.ringd.pid}"), "an agent")[0]
+
+    def crash(self):
+        self.set_link("down")
+        agent = self.agent()
+        self.ringd.send_signal(signal.SIGSTOP)
+        os.kill(agent, signal.SIGKILL)
+        self.ringd.kill()
+        self.ringd.wait()
+        self.ctl("ring del fleet")
+        self.ctl("ring del fleet.run")
+
+    def ctl(self, args, status=0):
+        return sh(f"DMRING_RUN_DIR={self.dir}/state exec ringctl -n h{self.node} {args}", status)
+
+    def run(self, args, status=0):
+        return self.ctl(f"run fleet {args}", status)
+
+    def wait(self, function="", status=0):
+        return self.run(f"wait {function} timeout 600", status)
+
+    def show(self, function=""):
+        return json.loads(self.run(f"-j show {function}"))
+
+    def placement(self):
+        return {(row["function"], row.get("instance")): row.get("host") for row in self.show()}
+
+    def wait_for_agents(self, count):
+        until(lambda: len(json.loads(self.run("-j hosts", None) or "[]")) == count,
+              f"{count} agents", seconds=600)
+
+    def log(self, name="journal"):
+        return (self.dir / name).read_text()
+
+    def wait_for_log(self, text, name="journal"):
+        until(lambda: text in self.log(name), f"'{text}' in {name} {self.node}")
+
+
+def install():
+    """Copies programs and libraries into memory: the guest's slow root would distort timings."""
+    (TMP / "bin").mkdir(parents=True)
+    for program in PROGRAMS.split():
+        shutil.copy(ROOT / program, TMP / "bin")
+    os.environ["PATH"] = f"{TMP}/bin:/usr/sbin:/usr/bin"
+    sh(f"{ROOT}/selftests/services/functions/preload {TMP}/bin/ringapp")
+
+
+def create(count, options, kind=Host):
+    install()
+    sh(f"""umask 077; ringctl key >{TMP}/key
+        ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0""")
+    if not ON_DAEMON:
+        sh("""modprobe tun
+            sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")
+    elif "insecure" not in options:
+        options += " insecure"  # The machine's own kernel may lack WireGuard.
+    nodes = range(1, count + 1)
+    conf = f"ring fleet scope network functions group www-data mode 0660 {options}\n" + \
+        "".join(f"peer fleet node {node} addr 10.9.0.{node}:7700\n" for node in nodes)
+    hosts = [kind(node, conf) for node in nodes]
+    for host in hosts:
+        host.boot()
+    return hosts
+
+
+def shut_down(hosts):
+    for host in hosts:
+        host.ringd.terminate()
+    assert [host.ringd.wait(300) for host in hosts] == [0] * len(hosts)
+    assert not pids("'^(ringd|worker)'")
+    sh("ip -all netns del")
+
+
+def run_tests():
+    """Runs the script's first and last test, and those that the command line selects."""
+    first, *others, last = ktap.find().items()
+    status = ktap.run(dict([first, *(test for test in others if test[0] in ktap.select()), last]))
+    if status:
+        ktap.note(sh(f"tail -n 70 {TMP}/h*/journal"))
+    return status

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2154 # variables of "run"
+#
+# The hosts of "run" as namespaces, each with its own dmring-host, name, network, /run and
+# /var/lib. The file $vm_dir/HOST has the daemon's process ID, by which rig.py enters the host.
+
+vm_dir=/run/native/hosts
+export VM_OUT=$vm_dir/out
+
+network_start() {
+	mkdir -p $VM_OUT $vm_dir/run && chmod 777 $VM_OUT &&
+		printf '%s\n' 'link add br1 up type bridge mcast_snooping 0' \
+			'addr add 10.77.0.254/24 dev br1' | ip -batch -
+}
+
+in_network() { "$@"; }
+
+boot() {
+	ip netns add "h$1" &&
+		ip link add "p$1" up master br1 type veth peer name eth0 netns "h$1" || return
+	nsenter --net="/run/netns/h$1" unshare --mount --uts sh -e <<-EOT || return
+		hostname vm$1
+		printf '%s\n' 'link set lo up' 'addr add 10.77.0.$1/24 dev eth0' 'link set eth0 up' |
+			ip -batch -
+		mount -t tmpfs -o mode=755 lib /var/lib
+		mkdir /var/lib/nginx
+		mount -t tmpfs -o mode=755 run $vm_dir/run
+		for shared in checkout native; do
+			mount --mkdir --rbind /run/\$shared $vm_dir/run/\$shared
+		done
+		mount --no-mtab --move $vm_dir/run /run
+		selftests/harness/native/daemon
+	EOT
+	ip netns pids "h$1" >"$vm_dir/$1"
+}
+
+# The link goes first, so that the other hosts get no reset.
+power_off() {
+	local pids
+	ip link del "p$1" || return
+	while pids=$(ip netns pids "h$1") && [ -n "$pids" ]; do
+		# shellcheck disable=SC2086 # a list of words; some may have ended since
+		kill -KILL $pids 2>/dev/null
+	done
+	ip netns del "h$1"
+}
+
+# shut_down HOSTS STATUS: selftests/harness/native/run ends the daemons, and checks their logs
+shut_down() { return "$2"; }

@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Whom host 1 of five excludes or makes the sequencer, in cases that the simulator's single
+ * impaired host does not cause. The kernel, the meter and the other hosts are mocked.
+ */
+#include "idle.h"
+#include "services/ringd/core/internal.h"
+#include "../../lib/kself.h"
+
+#define HOSTS	5
+#define SECOND	(1000 * DMRING_NS_PER_MS)
+
+static struct persistent_state disk;
+static struct coordinator *c;
+static bool is_closed, is_fresh;
+static u64 probe_timeout;
+static u32 lost_successor;
+
+static int get_view(void *host, struct kernel_view *k)
+{
+	*k = (struct kernel_view){
+		.view = disk.view, .inc = 11, .closed = is_closed, .fresh = is_fresh,
+		.down[1] = lost_successor, .sequencer = 1,
+	};
+	return 0;
+}
+
+static void probe(void *host, u32 node, u64 timeout)
+{
+	probe_timeout = timeout;
+}
+
+static const struct coordinator_ops ops = {
+	.votes = { .get_view = get_view, .store = idle_store },
+	.report = idle_report, .probe = probe,
+};
+
+static struct known_host *host(u32 node)
+{
+	return &c->known[node - 1];
+}
+
+static void hear(u32 node)
+{
+	struct report r = host(1)->r;
+
+	r.node = node;
+	r.inc = 10 + node;
+	r.live = !is_fresh && node <= disk.view.count;
+	coordinator_on_report(c, &r, false, c->now);
+}
+
+/* The hosts 1 to @in_view are in the view. All hosts vote, and are heard. */
+static void start(u16 in_view, bool closed)
+{
+	const struct coordinator_cfg cfg = {
+		.dead = DMRING_DEFAULT_DEAD_MS * DMRING_NS_PER_MS, .excludes_slow = true,
+		.voters = { HOSTS, { 1, 2, 3, 4, 5 } },
+	};
+
+	disk = (struct persistent_state){
+		.id = 7, .cluster_id = 5, .node = 1, .voters = cfg.voters,
+		.view = { .number = 4, .quorum = true, .count = in_view, .node = { 1, 2, 3, 4, 5 },
+			  .inc = { 11, 12, 13, 14, 15 } },
+	};
+	is_closed = closed;
+
+	c = malloc(coordinator_size(DMRING_HOSTS_MAX));
+	CHECK(!coordinator_init(c, DMRING_HOSTS_MAX, &cfg, &ops, NULL, &disk, 100 * SECOND));
+	coordinator_run(c, c->now);
+
+	for (u32 node = 2; node <= HOSTS; node++)
+		hear(node);
+}
+
+static void impair(u32 node, u8 kind, u64 seconds)
+{
+	const struct impairment verdict = { .node = node, .kind = kind };
+
+	blame_note(host(node), &verdict, false, c->now - seconds * SECOND);
+	blame_note(host(node), &verdict, false, c->now);
+}
+
+/* The node IDs of the next view as decimal digits, or 0 if no change is to begin */
+static u32 next_view(void)
+{
+	u32 digits = 0;
+
+	rules_plan(c, &c->plan);
+	for (u16 i = 0; i < c->count && c->plan.action == PLAN_CHANGE; i++)
+		if (role_is_member(c->plan.role[i]))
+			digits = 10 * digits + c->known[i].node;
+	return digits;
+}
+
+TEST(an_exclusion_needs_a_second_observer_that_is_not_lossy)
+{
+	start(HOSTS, false);
+	host(2)->missing_since = c->now;
+	CHECK(!next_view() && strstr(c->plan.wait_reason, "only this host does not hear host 2"));
+
+	host(4)->r.silent[host(4)->r.silents++] = 2;
+	CHECK(next_view() == 1345);
+
+	impair(4, IMPAIRMENT_HEAVY_LOSS, 0);
+	CHECK(!next_view());
+}
+
+/* Both links of host 2 are reset, and it is silent. Returns the time until it is missing. */
+static u64 time_to_verdict(bool reloads)
+{
+	u64 begin;
+
+	free(c);
+	lost_successor = 0;
+	start(HOSTS, false);
+	c->linked = true;
+	host(2)->r.reloads = reloads;
+	lost_successor = 2;
+
+	for (begin = c->now; !host(2)->missing_since && c->now < begin + 5 * SECOND;) {
+		for (u32 node = 3; node <= HOSTS; node++)
+			hear(node);
+		host(3)->r.down[0] = 2;
+
+		c->retry_at = NEVER;
+		coordinator_kernel_changed(c);
+		coordinator_run(c, c->now + SECOND / 200);
+		CHECK(!host(1)->r.down[1] == (reloads && c->now < begin + 2 * c->cfg.dead));
+	}
+	return c->now - begin;
+}
+
+TEST(links_that_a_reload_has_reset_are_no_sign_of_a_crash)
+{
+	u64 crash = time_to_verdict(false), reload = time_to_verdict(true);
+
+	CHECK(crash < SECOND / 10);
+	CHECK(reload >= 2 * c->cfg.dead && reload < 2 * c->cfg.dead + SECOND / 10);
+}
+
+TEST(a_link_is_not_given_up_for_the_age_of_another_fault)
+{
+	struct report r = { 0 };
+
+	start(HOSTS, true);
+	c->retry_at = NEVER;
+	coordinator_kernel_changed(c);
+	coordinator_run(c, c->now + SECOND / 10);
+
+	c->degraded_at = c->now - 20 * SECOND;
+	c->entered_at = c->degraded_at;
+	host(2)->known_since = c->degraded_at;
+	c->votes.k.down[1] = 2;
+	detector_list_missing(c, &r);
+	CHECK(!report_misses(&r, 2));
+
+	c->now += 10 * SECOND;
+	detector_list_missing(c, &r);
+	CHECK(report_misses(&r, 2));
+}
+
+TEST(of_two_hosts_that_miss_each_other_the_impaired_one_goes)
+{
+	start(HOSTS, false);
+	host(2)->r.miss[host(2)->r.misses++] = 3;
+	CHECK(next_view() == 1245);
+
+	impair(2, IMPAIRMENT_LOSS, 0);
+	CHECK(next_view() == 1345);
+}
+
+TEST(a_host_that_doubts_itself_lets_another_one_lead)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	CHECK(next_view() == 1234 && c->plan.leader == 0);
+
+	c->doubts_self = true;
+	CHECK(next_view() == 1234 && c->plan.leader == 1);
+}
+
+TEST(only_one_of_two_slow_hosts_is_excluded_and_not_at_once)
+{
+	start(HOSTS, true);
+	impair(2, IMPAIRMENT_DELAY, 10);
+	CHECK(!next_view());
+
+	impair(4, IMPAIRMENT_STALLS, 30);
+	impair(5, IMPAIRMENT_STALLS, 30);
+	CHECK(next_view() == 1234);
+
+	c->cfg.excludes_slow = false;
+	CHECK(!next_view());
+}
+
+TEST(a_slow_host_outside_is_vetoed_and_keeps_the_next_one_inside)
+{
+	start(HOSTS - 1, true);
+	impair(4, IMPAIRMENT_STALLS, 30);
+	impair(5, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view() && blame_vetoes(c, 4));
+
+	/* A drain may need the slow host for the quorum. */
+	host(2)->r.leaves = true;
+	CHECK(!blame_vetoes(c, 4));
+}
+
+TEST(a_lossy_host_outside_does_not_bring_the_slow_one_back)
+{
+	start(3, true);
+	impair(4, IMPAIRMENT_HEAVY_LOSS, 5);
+	impair(5, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view() && blame_vetoes(c, 3) && blame_vetoes(c, 4));
+}
+
+TEST(no_host_of_a_second_site_is_excluded)
+{
+	start(HOSTS, true);
+	impair(4, IMPAIRMENT_DELAY, 30);
+	CHECK(next_view() == 1235);
+
+	impair(5, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view());
+}
+
+TEST(an_impaired_host_stays_if_the_quorum_needs_it)
+{
+	start(3, false);
+	host(4)->missing_since = c->now;
+	host(5)->missing_since = c->now;
+
+	impair(3, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view() && c->plan.action == PLAN_NONE && c->plan.role[2] == ROLE_STAYS);
+
+	impair(3, IMPAIRMENT_HEAVY_LOSS, 30);
+	CHECK(!next_view() && c->plan.action == PLAN_NONE && c->plan.role[2] == ROLE_STAYS);
+}
+
+static struct dmring_view_record next_record(void)
+{
+	struct dmring_view_record rec;
+
+	CHECK(next_view() && record_build(c, &c->plan, 3, &rec));
+	return rec;
+}
+
+TEST(the_sequencer_is_a_healthy_host_if_there_is_one)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	CHECK(next_record().sequencer == 1);
+
+	for (u32 node = 1; node <= 4; node++) {
+		impair(node, IMPAIRMENT_STALLS, 0);
+		CHECK(next_record().sequencer == node % 4 + 1);
+	}
+}
+
+TEST(the_role_does_not_move_to_a_host_that_has_just_recovered)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	impair(1, IMPAIRMENT_STALLS, 30);
+
+	for (u32 node = 2; node <= HOSTS; node++) {
+		CHECK(next_view() == 12345 && next_record().sequencer == node);
+		host(node)->impaired_at = c->now - 60 * SECOND;
+	}
+	CHECK(!next_view());
+}
+
+TEST(a_lossy_sequencer_stays_in_the_ring_unless_the_handover_stalls)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	c->votes.k.sequencer = 3;
+	impair(3, IMPAIRMENT_HEAVY_LOSS, 30);
+	CHECK(next_view() == 12345);
+
+	host(2)->r.phase = DMRING_PHASE_PREPARED;
+	CHECK(next_view() == 1245);
+}
+
+TEST(a_lossy_host_gets_time_to_connect_in_a_new_view)
+{
+	start(HOSTS, false);
+	impair(3, IMPAIRMENT_HEAVY_LOSS, 5);
+	c->entered_at = c->now;
+	CHECK(!next_view());
+
+	c->entered_at -= c->cfg.dead;
+	CHECK(next_view() == 1245);
+}
+
+TEST(beside_an_old_host_the_first_host_remains_the_sequencer)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	impair(1, IMPAIRMENT_STALLS, 30);
+	host(5)->r.moves_sequencer = false;
+	CHECK(!next_view());
+
+	host(5)->r.leaves = true;
+	CHECK(next_record().sequencer == 1);
+}
+
+TEST(two_attempts_at_the_same_view_have_the_same_sequencer)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	host(3)->r.accepted = next_record();
+	impair(1, IMPAIRMENT_STALLS, 0);
+	CHECK(next_record().sequencer == 1 && !c->plan.rec.number);
+
+	host(4)->r.leaves = true;
+	CHECK(next_record().sequencer == 2);
+}
+
+TEST(the_probes_of_a_cold_start_of_32_hosts_get_seconds)
+{
+	is_fresh = true;
+	start(1, false);
+	for (u32 node = HOSTS + 1; node <= 32; node++)
+		hear(node);
+
+	coordinator_run(c, c->now);
+	CHECK(probe_timeout > 3 * SECOND);
+}
+
+TEST(a_host_that_is_always_late_still_collects_all_reports)
+{
+	start(HOSTS, false);
+	coordinator_run(c, c->due + SECOND / 7);
+
+	for (u32 node = 2; node <= HOSTS; node++) {
+		hear(node);
+		coordinator_run(c, c->due + SECOND / 7);
+	}
+
+	for (u16 i = 0; i < HOSTS; i++)
+		CHECK(detector_state(c, i) == HOST_REACHABLE);
+}
+
+TEST_HARNESS_MAIN
