@@ -4,7 +4,7 @@
 
 NAME := dmring
 ARCHIVE := libdmring-core.a
-SRCS := $(sort $(wildcard *.c host/*.c process/*.c connection/*.c))
+SRCS := $(sort $(wildcard *.c host/*.c kernel/*.c process/*.c api/*.c connection/*.c))
 PACKAGES := liburcu-bp
 CLEAN := libdmring.a commit.stamp
 include ../tools/library.mk

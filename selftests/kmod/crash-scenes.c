@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ulib/stream.h"
+#include "ulib/kernel/stream.h"
 #include "crash.h"
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))

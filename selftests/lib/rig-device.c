@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 
 #include "rig.h"
-#include "ulib/stream.h"
+#include "ulib/kernel/stream.h"
 
 #define FILES_MAX	8192
 

@@ -6,7 +6,8 @@ PROGS := process signals stream-memory
 OTHER_FILES := cplusplus
 LIBRARIES := services/tables/lib/libdmring-table.a
 # stream-memory replaces mapping.c. Its fake kernel races with the library on purpose.
-UNDER_TEST := $(filter-out %/mapping.c,$(subst ../../,,$(wildcard ../../ulib/*.c))) ulib/process/*.c
+UNDER_TEST := ulib/*.c ulib/api/*.c ulib/process/*.c \
+	$(filter-out %/mapping.c,$(subst ../../,,$(wildcard ../../ulib/kernel/*.c)))
 CHECKS := process $(if $(filter thread,$(SANITIZE)),,stream-memory)
 include ../lib/programs.mk
 

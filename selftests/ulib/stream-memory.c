@@ -11,7 +11,7 @@
  */
 #include <sched.h>
 
-#include "ulib/stream.h"
+#include "ulib/kernel/stream.h"
 #include "../lib/fixture.h"
 
 #define LOG_SIZE	65536U

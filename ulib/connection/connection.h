@@ -29,9 +29,9 @@
 #ifndef DMRING_CONNECTION_H
 #define DMRING_CONNECTION_H
 
-#include "../call-queue.h"
+#include "../api/call-queue.h"
 #include "../clock.h"
-#include "../stream.h"
+#include "../kernel/stream.h"
 #include "futex.h"
 
 #define WHY_SIZE	256

@@ -4,9 +4,9 @@
  *
  * Memory ordering: see the top of cursor.c.
  */
-#include "../cursor.h"
-#include "../record.h"
-#include "../wait.h"
+#include "../kernel/cursor.h"
+#include "../kernel/record.h"
+#include "../kernel/wait.h"
 #include "connection.h"
 
 #define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */

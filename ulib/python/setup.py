@@ -8,9 +8,8 @@ from pathlib import Path
 from setuptools import Extension, setup
 
 TOP = Path(__file__).resolve().parents[2]
-SOURCES = ("ulib/*.c", "ulib/host/*.c", "ulib/process/*.c", "ulib/connection/*.c",
-           "services/tables/lib/**/*.c",
-           "common/text/*.c")
+SOURCES = ("ulib/*.c", "ulib/host/*.c", "ulib/kernel/*.c", "ulib/process/*.c", "ulib/api/*.c",
+           "ulib/connection/*.c", "services/tables/lib/**/*.c", "common/text/*.c")
 BINDINGS = "build/_lib.c"
 LIBRARIES = ("liburcu-bp", "libmnl", "libxxhash")
 

@@ -6,7 +6,8 @@ TABLE := services/tables/lib
 PROGS := process storage client
 OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
-UNDER_TEST := ulib/*.c ulib/process/*.c $(TABLE)/*.c $(TABLE)/*/*.c common/text/*.c
+UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c \
+	$(TABLE)/*.c $(TABLE)/*/*.c common/text/*.c
 CHECKS := process storage 'check-history --self-test'
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)

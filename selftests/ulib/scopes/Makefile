@@ -4,7 +4,7 @@
 
 PROGS := cases
 CHECKS := 'cases .process.'
-UNDER_TEST := ulib/*.c ulib/process/*.c
+UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c
 include ../../lib/programs.mk
 
 cases: messages.o calls.o topics.o status.o

@@ -17,7 +17,7 @@
  * only a few requests bounce at a time, and servers that hold their requests are still filled.
  */
 #include "call-queue.h"
-#include "clock.h"
+#include "../clock.h"
 
 #define INITIAL_CREDITS	64U
 #define MAX_CREDITS	256U

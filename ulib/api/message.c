@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "clock.h"
-#include "internal.h"
+#include "../clock.h"
+#include "../internal.h"
 
 /* These checks return constants, so that their callers need not save registers for a failure. */
 inline int dmring_check_handle(struct dmring *r)

@@ -8,7 +8,7 @@
 #ifndef DMRING_RECORD_H
 #define DMRING_RECORD_H
 
-#include "clock.h"
+#include "../clock.h"
 #include "stream.h"
 
 static inline __u64 align(__u64 n)

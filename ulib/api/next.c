@@ -9,8 +9,8 @@
  */
 #include <errno.h>
 
-#include "clock.h"
-#include "internal.h"
+#include "../clock.h"
+#include "../internal.h"
 
 /* With DMRING_EVENTS, an overwritten message is reported by the next event instead of an error. */
 static int release_previous(struct dmring *r)

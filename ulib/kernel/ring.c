@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "clock.h"
+#include "../clock.h"
 #include "wait.h"
 
 #define BUSY_HANDOFFS	64	/* so many in a second earn the large input space */

@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "internal.h"
+#include "../internal.h"
 
 /* The areas are at offsets above 4 GiB, so the Makefile sets _FILE_OFFSET_BITS=64. */
 static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "internal.h"
+#include "../clock.h"
+#include "../internal.h"
 
 #define ERRNO_MAX	4095
 #define STATUS_BATCH	64

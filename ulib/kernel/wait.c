@@ -21,7 +21,7 @@
 #include <sys/epoll.h>
 #include <urcu/arch.h>
 
-#include "clock.h"
+#include "../clock.h"
 #include "wait.h"
 
 #define UNRUNG_MAX	(32U << 10)	/* bytes of input that the kernel can collect at once */

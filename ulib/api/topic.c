@@ -6,8 +6,8 @@
  */
 #include <errno.h>
 
-#include "clock.h"
-#include "internal.h"
+#include "../clock.h"
+#include "../internal.h"
 
 static int check_topic(struct dmring *r, const void *topic, size_t len, bool prefix)
 {

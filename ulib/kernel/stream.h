@@ -8,7 +8,7 @@
 #ifndef DMRING_STREAM_H
 #define DMRING_STREAM_H
 
-#include "internal.h"
+#include "../internal.h"
 
 #define EVENT_QUEUE	32	/* capacity of the queue of skipped events; a power of two */
 

@@ -13,7 +13,7 @@
  */
 #include <errno.h>
 
-#include "clock.h"
+#include "../clock.h"
 #include "stream.h"
 
 static void see_losses(struct dmring_tally *t, __u64 lost)

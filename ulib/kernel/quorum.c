@@ -4,7 +4,7 @@
  */
 #include <errno.h>
 
-#include "clock.h"
+#include "../clock.h"
 #include "stream.h"
 
 static int unknown(const struct dmring_group_page *group)

@@ -9,7 +9,7 @@
  * Threads: any. The word is updated by compare-and-swap. No other data depends on it, so relaxed
  * ordering is enough.
  */
-#include "clock.h"
+#include "../clock.h"
 #include "stream.h"
 
 #define SAMPLE_NS	100000000LL	/* interval between load samples */

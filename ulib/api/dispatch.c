@@ -19,8 +19,8 @@
 #include <unistd.h>
 #include <urcu-bp.h>
 
-#include "clock.h"
-#include "internal.h"
+#include "../clock.h"
+#include "../internal.h"
 
 #define BATCH_MESSAGES	64		/* released together */
 #define BATCH_BYTES	(64U << 10)

@@ -5,7 +5,7 @@
  * Threads: the receive side resends requests, so one thread must own both sides.
  */
 #include "call-queue.h"
-#include "clock.h"
+#include "../clock.h"
 
 struct copied_request {
 	struct dmring_queued queued;
