@@ -9,19 +9,15 @@
  * DMRING_RESTARTS    restarts in the test of a rolling deploy (100)
  * DMRING_OLD_DAEMON  dmring-host of version 1.2, for the tests of mixed rings
  */
-#include <fcntl.h>
-#include <sched.h>
-
+#include "../lib/rig-hosts.h"
 #include "call-peer.h"
 
 #define HOSTS		3
-#define NETWORK		0x0a090000
-#define PORT		7000
 #define SLOW_MS		200
 #define HELD_LANES	1024
 #define RELEASED	(-1)	/* as a call limit: the server is a released program */
 
-static int hosts, net[HOSTS + 1];
+static int hosts;
 
 FIXTURE(queue) {
 	struct peer *client;
@@ -36,52 +32,19 @@ FIXTURE_VARIANT(queue) {
 FIXTURE_VARIANT_ADD(queue, machine) { .hosts = 1 };
 FIXTURE_VARIANT_ADD(queue, network) { .hosts = HOSTS, .ring_flags = DMRING_RING_IDENTIFY };
 
-#define shell(...) ({							\
-	char __command[256];						\
-	snprintf(__command, sizeof(__command), __VA_ARGS__);		\
-	system(__command);						\
-})
-
 static void on(int node)
 {
-	ASSERT_EQ(0, setns(net[hosts > 1 ? node : 1], CLONE_NEWNET));
-}
-
-static void add_peer(int from, int to)
-{
-	on(from);
-	ASSERT_EQ(0, shell("ip addr add 10.9.0.%d peer 10.9.0.%d dev to%d && ip link set to%d up",
-			   from, to, to, to));
-	ASSERT_EQ(0, rig_peer_add("r", to, NETWORK + to, PORT));
-}
-
-static void connect_hosts(void)
-{
-	for (int a = 1; a <= HOSTS; a++) {
-		on(a);
-		ASSERT_EQ(0, shell("ip link add to%d type veth peer name to%d netns /proc/%d/fd/%d",
-				   a % HOSTS + 1, a, getpid(), net[a % HOSTS + 1]));
-	}
-
-	for (int a = 1; a <= HOSTS; a++) {
-		add_peer(a, (a + 1) % HOSTS + 1);
-		add_peer(a, a % HOSTS + 1);
-	}
-
-	on(1);
-	ASSERT_TRUE(rig_within(WAIT_MS,
-			       rig_ring_get("r", DMRING_A_RING_STATE) == DMRING_RING_CLOSED));
+	ASSERT_EQ(0, rig_host_enter(hosts > 1 ? node : 1));
 }
 
 static void add_host(int node, uint32_t ring_flags)
 {
 	const struct rig_conf conf = {
 		.slow_ms = SLOW_MS, .flags = ring_flags, .node = hosts > 1 ? node : 0,
-		.port = hosts > 1 ? PORT : 0,
+		.port = hosts > 1 ? RIG_HOSTS_PORT : 0,
 	};
 
-	ASSERT_EQ(0, rig_new_network());
-	net[node] = open("/proc/self/ns/net", O_RDONLY);
+	ASSERT_EQ(0, rig_host_add(node));
 	ASSERT_EQ(0, rig_ring_add("r", &conf));
 }
 
@@ -91,7 +54,7 @@ FIXTURE_SETUP(queue)
 	for (int node = 1; node <= hosts; node++)
 		add_host(node, variant->ring_flags);
 	if (hosts > 1)
-		connect_hosts();
+		ASSERT_EQ(0, rig_hosts_connect("r", HOSTS));
 
 	self->client = peer_connected("r", 0);
 	self->released = peer_released("r");
@@ -100,7 +63,7 @@ FIXTURE_SETUP(queue)
 FIXTURE_TEARDOWN(queue)
 {
 	for (int node = 1; node <= hosts; node++) {
-		EXPECT_EQ(0, setns(net[node], CLONE_NEWNET));
+		EXPECT_EQ(0, rig_host_enter(node));
 		EXPECT_EQ(0, rig_ring_del("r"));
 	}
 }
@@ -686,7 +649,7 @@ static bool start_mixed_ring(int old_node)
 	add_host((old_node + 1) % HOSTS + 1, 0);
 	setenv("DMRING_HOST_PROGRAM", old, 1);
 	add_host(old_node, 0);
-	connect_hosts();
+	ASSERT_EQ(0, rig_hosts_connect("r", HOSTS));
 	return true;
 }
 

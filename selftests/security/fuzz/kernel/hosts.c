@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <linux/capability.h>
 
+#include "selftests/lib/rig-hosts.h"
 #include "selftests/lib/rig.h"
 #include "run.h"
 
@@ -157,19 +158,9 @@ static void create_host_of_user(void)
 /* The bridge has its own namespace, whose descriptor stays open. */
 static void create_bridge(void)
 {
-	unsigned int host;
-	FILE *ip;
-
 	new_netns();
 	current_host = HOSTS;
-	ip = popen("ip -batch -", "w");
-	if (!ip)
-		err(EXIT_FAILURE, "cannot run ip");
-	fprintf(ip, "link add br0 up type bridge\n");
-	for (host = 0; host < HOSTS_WIRED; host++)
-		fprintf(ip, "link add index %u up master br0 %s index %d netns /proc/%d/fd/%d\n",
-			10 + host, "type veth peer name eth0", DEVICE_INDEX, getpid(), netns[host]);
-	if (pclose(ip))
+	if (rig_bridge_add(netns, HOSTS_WIRED, DEVICE_INDEX))
 		errx(EXIT_FAILURE, "cannot create the bridge between the hosts");
 }
 
