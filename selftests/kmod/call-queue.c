@@ -9,15 +9,9 @@
  * DMRING_RESTARTS    restarts in the test of a rolling deploy (100)
  * DMRING_OLD_DAEMON  dmring-host of version 1.2, for the tests of mixed rings
  */
-#include "../lib/rig-hosts.h"
-#include "call-peer.h"
+#include "call-hosts.h"
 
-#define HOSTS		3
-#define SLOW_MS		200
 #define HELD_LANES	1024
-#define RELEASED	(-1)	/* as a call limit: the server is a released program */
-
-static int hosts;
 
 FIXTURE(queue) {
 	struct peer *client;
@@ -31,22 +25,6 @@ FIXTURE_VARIANT(queue) {
 
 FIXTURE_VARIANT_ADD(queue, machine) { .hosts = 1 };
 FIXTURE_VARIANT_ADD(queue, network) { .hosts = HOSTS, .ring_flags = DMRING_RING_IDENTIFY };
-
-static void on(int node)
-{
-	ASSERT_EQ(0, rig_host_enter(hosts > 1 ? node : 1));
-}
-
-static void add_host(int node, uint32_t ring_flags)
-{
-	const struct rig_conf conf = {
-		.slow_ms = SLOW_MS, .flags = ring_flags, .node = hosts > 1 ? node : 0,
-		.port = hosts > 1 ? RIG_HOSTS_PORT : 0,
-	};
-
-	ASSERT_EQ(0, rig_host_add(node));
-	ASSERT_EQ(0, rig_ring_add("r", &conf));
-}
 
 FIXTURE_SETUP(queue)
 {
@@ -66,40 +44,6 @@ FIXTURE_TEARDOWN(queue)
 		EXPECT_EQ(0, rig_host_enter(node));
 		EXPECT_EQ(0, rig_ring_del("r"));
 	}
-}
-
-/* Waits until host @node has got all that @p has sent or announced. */
-static void sync_with(struct peer *p, int node)
-{
-	struct rig_member reader = {};
-	char text[1];
-
-	on(node);
-	ASSERT_EQ(0, rig_join(&reader, "r", DMRING_ATTACH_UNWILLING));
-	ASSERT_EQ(0, rig_send(&p->m, "", 1));
-	ASSERT_EQ(1, rig_get_wait(&reader, text, sizeof(text), WAIT_MS));
-	rig_leave(&reader);
-	on(1);
-}
-
-static struct peer *server_on(int node, int limit)
-{
-	struct peer *s;
-
-	on(node);
-	s = limit == RELEASED ? peer_released("r") : peer_connected("r", limit);
-	peer_offer(s, 0);
-	sync_with(s, 1);
-	return s;
-}
-
-static struct record take(struct peer *s, uint64_t cookie)
-{
-	struct record r = peer_next(s);
-
-	ASSERT_EQ(DMRING_REC_REQUEST, r.type);
-	ASSERT_EQ(cookie, r.cookie);
-	return r;
 }
 
 static struct record expect_end(struct peer *c, uint64_t cookie, uint32_t error)
