@@ -47,8 +47,9 @@ void peer_leave(struct peer *p)
 
 void peer_offer(struct peer *p, uint32_t flags)
 {
-	struct dmring_ioc_offer offer = { .flags = flags, .service = "work" };
+	struct dmring_ioc_offer offer = { .flags = flags };
 
+	memcpy(offer.service, p->service, sizeof(offer.service));
 	ASSERT_EQ(0, rig_ioctl(p->m.fd, DMRING_IOC_OFFER, &offer));
 }
 

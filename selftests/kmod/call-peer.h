@@ -23,7 +23,7 @@ struct record {
 
 struct peer {
 	struct rig_member m;
-	char service[DMRING_NAME_SIZE];	/* that it calls */
+	char service[DMRING_NAME_SIZE];	/* that it calls or offers */
 	int timeout_ms;			/* of its requests */
 	struct record request;		/* what has arrived of the next request */
 	uint32_t reply_len[COOKIES];	/* what has arrived of each reply */
