@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# Tests of dmring-host. Each C file is one program:
+# Tests of dmring-host:
 #   selftests/harness/native/run -- selftests/host/daemon
 
+PROGS := $(filter-out daemon-%,$(basename $(wildcard *.c)))
 include ../lib/programs.mk
+
+daemon: $(patsubst %.c,%.o,$(wildcard daemon-*.c))
