@@ -3,7 +3,7 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
-PROGS := $(filter-out slow-requests,$(basename $(wildcard *.c)))
+PROGS := $(filter-out slow-requests tunnel-%,$(basename $(wildcard *.c)))
 CHECKS := key state config ctl-socket transport join quorum blame drain trains host.sh
 OTHER_FILES := slow-requests.so
 SANITIZE ?= address,undefined
@@ -27,6 +27,7 @@ join: override LDFLAGS += -Wl,--wrap=kernel_peer_do,--wrap=kernel_ring_get
 
 # This test runs in a guest, where sanitizers are too slow.
 tunnel: override SANITIZE :=
+tunnel: tunnel-device.o tunnel-peers.o tunnel-keys.o
 
 all: slow-requests.so
 
