@@ -186,7 +186,8 @@ survives_lost_handshakes() {
 	done
 
 	# The guest's clock counts instructions, so a busy machine does not shorten this limit.
-	eventually "$2" state_is 1 v closed
+	# A stretched limit would include WireGuard's own retry.
+	slower=1 eventually "$2" state_is 1 v closed
 	equal 'the view' "$was" "$(of_ring 1 v view)"
 }
 
