@@ -5,6 +5,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,18 @@ static void serve(int packets, int devices, int control)
 	}
 }
 
+/*
+ * In a busy guest, the share of an ordinary process is too small: all links would lose frames.
+ * The root of a user namespace lacks the privilege, and keeps its priority.
+ */
+static void raise_priority(void)
+{
+	const struct sched_param lowest = { .sched_priority = 1 };
+
+	if (sched_setscheduler(0, SCHED_FIFO, &lowest) && errno != EPERM)
+		err(1, "cannot set the priority of the switch");
+}
+
 /* The parent process exits when the switch is ready. */
 static void start(double delay_ms)
 {
@@ -144,6 +157,7 @@ static void start(double delay_ms)
 
 	switch_init(delay_ms);
 	switch_find_ports();
+	raise_priority();
 
 	/* The default slack would add 50 us to each delay. */
 	if (prctl(PR_SET_TIMERSLACK, 1))

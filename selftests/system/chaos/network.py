@@ -5,7 +5,7 @@ import os
 
 import fleet
 from fleet import TMP
-from ktap import ON_DAEMON, ROOT, sh
+from ktap import ROOT, sh
 
 WIRE = ROOT / "selftests/harness/wire/wire"
 DELAY_MS = 0.5
@@ -21,13 +21,7 @@ def create():
         sh(f"mount --bind {TMP}/{name} /etc/{name}")
 
     sh(f"{WIRE} start {DELAY_MS} 2>{TMP}/wire.log")
-    switch = fleet.pids("-nx wire")[0]
-
-    # In a busy guest, the share of an ordinary process is too small: all links would lose frames.
-    # Outside a guest, the tests lack the privilege for this.
-    if not ON_DAEMON:
-        os.sched_setscheduler(switch, os.SCHED_FIFO, os.sched_param(1))
-    return switch
+    return fleet.pids("-nx wire")[0]
 
 
 def pin_firewall_hooks():
