@@ -185,12 +185,16 @@ def test_bad_commands(w):
     events.expect("nothing else")
 
 
+def command_body(page, args, data=""):
+    return json.dumps({"page": page["page"], **args}) + "\n" + data
+
+
 def command_of(gateway, events, ring="fleet"):
     """Returns a function that sends a command of the page, and returns the reply."""
     page = events.json("page")
 
     def command(args, data="", **expected):
-        body = json.dumps({"page": page["page"], **args}) + "\n" + data
+        body = command_body(page, args, data)
         return gateway.ask("POST", f"/{ring}/{page['gateway']}", body, **expected).body
     return command
 

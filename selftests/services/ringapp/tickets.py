@@ -22,6 +22,7 @@ import rig
 from balancer import Balancer
 from browser import Page, in_browser
 from ktap import equal, until
+from pages import command_body
 
 KEY = "the/key+of/the/tickets+in/these/tests="
 TOKEN = {"X-Dmring-Token": "s3cret"}
@@ -181,7 +182,7 @@ def test_page_commands(w):
     page, trusted = events.json("page"), watcher.json("page")
 
     def command(op, data="", status=403, to=page, ticket=None, **args):
-        body = json.dumps({"op": op, "page": to["page"], "sender": "t", **args}) + "\n" + data
+        body = command_body(to, {"op": op, "sender": "t", **args}, data)
         return b.ask("POST", f"/fleet/{to['gateway']}/", body, held(ticket), status,
                      DENIED if status in (403, 502) else "")
 
