@@ -13,7 +13,8 @@
  *	ENOBUFS		a reply arrived and the client had no space for it
  *	other errors	the receiving host reported that error
  *
- * Whatever one member sends reaches each host in the order in which it was sent.
+ * Whatever one member sends reaches each host in the order in which it was sent. A queued request
+ * may arrive late, but not before an earlier record that was not queued.
  */
 #include "sim.h"
 
@@ -77,8 +78,13 @@ void ledger_assigned(struct host *h, const struct load *load, u32 actor, bool mo
 	e->reached = true;
 	e->holder = actor;
 	e->views = h->calls.views;
-	if (!moved && !e->queued && !(e->flags & DMRING_REQUEST_EACH))
+	if (moved || e->flags & DMRING_REQUEST_EACH)
+		return;
+
+	if (!e->queued)
 		ledger_received(h, load->actor, load->number);
+	else if (e->number > h->calls.heard[load->actor])
+		ledger_received(h, load->actor, e->number);
 }
 
 void ledger_rejected(struct world *w, u64 call, u32 error)

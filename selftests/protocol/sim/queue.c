@@ -2,7 +2,8 @@
 /*
  * A model of the module's queue around kmod/core/rpc/exchange-waiting.c. A third of the requests
  * wait here, on the client's host and then on the server's. They travel in pieces, and are
- * returned, cancelled and pushed at random. The ledger checks their fate, but not their order.
+ * returned, cancelled and pushed at random. They stand for the calls of a connection, which block
+ * nothing. So later records may overtake them, but they overtake no record that was not queued.
  */
 #include "sim.h"
 
@@ -40,8 +41,11 @@ bool queue_takes(struct host *h, struct member *m, const struct space_rec *l)
 	c = dmring_exchange_begin(x, m->attached ? &m->party : NULL, l->load.call, l->flags,
 				  l->deadline, any_number(h->w));
 	attach(h, s, c, &l->load);
+	s->order = m->order;
 	dmring_exchange_set_waiting(x, c, true);
+
 	ledger_entry(h->w, l->load.call)->queued = true;
+	ledger_entry(h->w, l->load.call)->number = l->load.number;
 	return true;
 }
 
@@ -123,13 +127,27 @@ static u8 random_control(struct world *w)
 	return controls[below(w, sizeof(controls))];
 }
 
+/* A stored request follows what its client had sent before it. */
+static bool find_way(struct host *h, struct dmring_stored *s, const struct dmring_unicast *p,
+		     struct way *way)
+{
+	bool found;
+
+	h->calls.queue.order = s->order;
+	found = calls_find_way(h, &h->calls.queue, p, way);
+
+	s->order = h->calls.queue.order;
+	way->sender = &s->order;
+	return found;
+}
+
 static void send_first(struct host *h, struct dmring_stored *s, struct dmring_unicast *p)
 {
 	struct entry *e = ledger_entry(h->w, s->load.call);
 	struct dmring_exchange *x = &h->calls.x;
 	struct way way;
 
-	if (!calls_find_way(h, &h->calls.queue, p, &way))
+	if (!find_way(h, s, p, &way))
 		return;
 
 	s->call->is_copied = true;
@@ -165,7 +183,7 @@ static void send_next(struct host *h, struct dmring_stored *s)
 	} else {
 		dmring_exchange_control(&h->calls.x, c, s->next, &p);
 	}
-	if (h->calls.x.view_due || !calls_find_way(h, &h->calls.queue, &p, &way))
+	if (h->calls.x.view_due || !find_way(h, s, &p, &way))
 		return;
 
 	s->next = s->next == SIM_REST ? random_control(h->w) : 0;

@@ -309,6 +309,7 @@ struct entry {
 	bool reached;		/* a server got it, so it may have been executed */
 	bool clogged;		/* the client had no space for a reply */
 	bool queued;		/* it takes the queues of queue.c */
+	u64 number;		/* if so, its position among the records of the client */
 	bool too_large;
 	u32 parts;		/* reply parts received */
 	u32 parts_sent;		/* reply parts that have left the server's host */
@@ -400,6 +401,7 @@ struct member {
 struct dmring_stored {
 	struct dmring_call *call;
 	struct load load;
+	struct dmring_sender order;
 	u64 no;			/* its call number, once it is on its way to another host */
 	u8 next;		/* what that host is to get next: DMRING_SUB_*, SIM_REST, or 0 */
 	u8 pieces;		/* received from the client's host */
