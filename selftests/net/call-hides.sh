@@ -41,15 +41,26 @@ netlink_tells() {
 	sed -E -i 's/"carried":[0-9]+//g' "$tmp/admin$1"
 }
 
-# both_seen FUNCTION OPTIONS…: runs FUNCTION for hosts 1 and 2 until both rings formed with the same
-# events. The events depend on when the links come up.
+# both_seen FUNCTION OPTIONS…: runs FUNCTION for hosts 1 and 2 until each has had a ring with the
+# same layout of the log, and leaves that pair of results for an exact comparison. The layout depends
+# on when the links come up. security/anonymity tests that it does not depend on the sender.
 both_seen() {
-	local try
-	"$1" 1 "${@:2}"
-	for ((try = 0; try < 32; try++)); do
-		"$1" $((2 - try % 2)) "${@:2}"
-		[ "$(grep ^events "$tmp/look1")" != "$(grep ^events "$tmp/look2")" ] || return 0
-		note "the events differ, retrying: $(grep -h ^events "$tmp/look1" "$tmp/look2" | xargs)"
+	local try host runs kept
+	runs=$(mktemp -d -p "$tmp")
+
+	for ((try = 0; try <= 32; try++)); do
+		host=$((1 + try % 2))
+		"$1" $host "${@:2}"
+
+		kept=$runs/$(grep ^events "$tmp/look$host" | cksum)
+		must mkdir -p "$kept"
+		must find "$tmp" -maxdepth 1 -regex ".*/\(look\|areas\|netlink\|admin\)$host" \
+			-exec cp -t "$kept" {} +
+		if [ -e "$kept/look$((3 - host))" ]; then
+			note "found two rings with the same layout among $((try + 1))"
+			must cp "$kept"/* "$tmp"
+			return
+		fi
 	done
 	bad 'the rings never formed with the same events'
 }
