@@ -248,7 +248,7 @@ static struct dmring *join_as_stream(const char *name, struct dmring *reader)
 	return s;
 }
 
-TEST_F(streams, nothing_overtakes_a_send_that_has_returned)
+TEST_F(streams, two_streams_keep_the_order_of_their_sends)
 {
 	struct dmring *s[2], *r = join(self->name), *late;
 	int round, i, got;
@@ -268,6 +268,51 @@ TEST_F(streams, nothing_overtakes_a_send_that_has_returned)
 			ASSERT_EQ(i, got);
 		}
 	}
+}
+
+/* Returns the number of messages. The last one had no doorbell, unless the result is 0. */
+static unsigned int stream_until_quiet(struct rig_member *s)
+{
+	unsigned int sent = 0;
+
+	for (int i = 0; i < STREAM; i++)
+		if (put_batch_quietly(s, &sent))
+			return sent;
+	return 0;
+}
+
+/* Returns false if the stream has always needed a doorbell, so that nothing was tested. */
+static bool follow_quiet_send(const char *name, bool by_ioctl)
+{
+	struct rig_member s = {}, other = {}, r = {};
+	unsigned int count, got;
+	struct dmring_ioc_send send = { .data = (uintptr_t)&count, .len = sizeof(count) };
+
+	ASSERT_EQ(0, rig_join(&s, name, DMRING_ATTACH_SEND_ONLY));
+	ASSERT_EQ(0, rig_join(&other, name, DMRING_ATTACH_SEND_ONLY));
+	ASSERT_EQ(0, rig_join(&r, name, 0));
+
+	count = stream_until_quiet(&s);
+	ASSERT_EQ(0, by_ioctl ? rig_ioctl(other.fd, DMRING_IOC_SEND, &send) :
+				rig_send(&other, &count, sizeof(count)));
+
+	for (unsigned int i = 0; count && i <= count; i++) {
+		ASSERT_EQ(sizeof(got), by_waiting(&r, &got));
+		ASSERT_EQ(i, got);
+	}
+
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, other.kern->sent && s.kern->in_head == s.in_tail));
+	rig_leave(&s);
+	rig_leave(&other);
+	rig_leave(&r);
+	return count;
+}
+
+/* The member that follows has never streamed, so it does not usually wait for the ring's lock. */
+TEST_F(streams, nothing_overtakes_a_send_that_has_returned_without_a_doorbell)
+{
+	for (int round = 0; round < ROUNDS / 2; round++)
+		ASSERT_TRUE(rig_within(RIG_WAIT_MS, follow_quiet_send(self->name, round % 2)));
 }
 
 /* One input space of these messages would overflow this log. */
