@@ -19,6 +19,8 @@
 
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
+# shellcheck source=selftests/lib/testbed.sh
+. "${BASH_SOURCE[0]%/*}/testbed.sh"
 fixtures=$root/selftests/net/fixtures
 workload=$root/selftests/net/workload/workload
 link_delay=${DMRING_LINK_DELAY:-}
@@ -56,7 +58,7 @@ switch_start() {
 	if [ -n "$has_wire" ]; then
 		wire start "$link_delay"
 	else
-		ip -n sw link add br0 up type bridge mcast_snooping 0 forward_delay 0
+		bridge_commands | ip -n sw -batch -
 	fi
 }
 
@@ -108,19 +110,10 @@ daemon_stop() {
 	done
 }
 
-host_cable() {
-	echo "link add p$1 type veth peer name eth0 netns h$1"
-	[ -n "$has_wire" ] || echo "link set p$1 master br0"
-	echo "link set p$1 up"
-}
+host_cable() { cable_commands "$1" "h$1" "$has_wire"; }
 
 host_address() {	# HOST [N]
-	ip -n "h$1" -batch - <<-EOT
-		link set lo up
-		addr add 10.9.0.${2:-$1}/24 dev eth0
-		addr add fd09::${2:-$1}/64 dev eth0 nodad
-		link set eth0 up
-	EOT
+	address_commands "10.9.0.${2:-$1}/24" "fd09::${2:-$1}/64" | ip -n "h$1" -batch -
 }
 
 # host_readdress HOST N: replaces the host's addresses with 10.9.0.N and fd09::N

@@ -4,24 +4,29 @@
 # The hosts of "run" as namespaces, each with its own dmring-host, name, network, /run and
 # /var/lib. The file $vm_dir/HOST has the daemon's process ID, by which rig.py enters the host.
 
+# shellcheck source=selftests/lib/testbed.sh
+. selftests/lib/testbed.sh
+
 vm_dir=/run/native/hosts
 export VM_OUT=$vm_dir/out
 
 network_start() {
-	mkdir -p $VM_OUT $vm_dir/run && chmod 777 $VM_OUT &&
-		printf '%s\n' 'link add br1 up type bridge mcast_snooping 0' \
-			'addr add 10.77.0.254/24 dev br1' | ip -batch -
+	mkdir -p $VM_OUT $vm_dir/run || return
+	chmod 777 $VM_OUT || return
+
+	bridge_commands | ip -batch - || return
+	ip addr add 10.77.0.254/24 dev br0
 }
 
 in_network() { "$@"; }
 
 boot() {
-	ip netns add "h$1" &&
-		ip link add "p$1" up master br1 type veth peer name eth0 netns "h$1" || return
+	ip netns add "h$1" || return
+	cable_commands "$1" "h$1" | ip -batch - || return
+	address_commands "10.77.0.$1/24" | ip -n "h$1" -batch - || return
+
 	nsenter --net="/run/netns/h$1" unshare --mount --uts sh -e <<-EOT || return
 		hostname vm$1
-		printf '%s\n' 'link set lo up' 'addr add 10.77.0.$1/24 dev eth0' 'link set eth0 up' |
-			ip -batch -
 		mount -t tmpfs -o mode=755 lib /var/lib
 		mkdir /var/lib/nginx
 		mount -t tmpfs -o mode=755 run $vm_dir/run
