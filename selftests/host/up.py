@@ -15,13 +15,13 @@ import os
 import signal
 import socket
 import sqlite3
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 import ktap  # noqa: E402
+import testbed  # noqa: E402
 from ktap import equal, has, sh, until  # noqa: E402
 
 RING = "ring fleet scope network key {key} insecure dead 3000"
@@ -31,10 +31,9 @@ PEERS = "".join(f"peer fleet node {n} addr 127.0.0.1:{7000 + n}\n" for n in (1, 
 hosts = []
 
 
-class Host:
+class Up(testbed.Host):
     def __init__(self, number, conf, gateway=False):
-        self.dir = Path.cwd() / str(number)
-        self.dir.mkdir(exist_ok=True)
+        super().__init__(Path.cwd() / str(number))
         self.port = 8000 + number
         self.env = f"DMRING_HOST={self.dir}/socket DMRING_RUN_DIR={self.dir}"
         self.command = f"dmring-host up -c {self.dir}/conf -d {self.dir}"
@@ -45,17 +44,13 @@ class Host:
     def configure(self, conf):
         (self.dir / "conf").write_text(conf.format(dir=self.dir, key=Path.cwd() / "key"))
 
+    def enter(self):
+        return f"env {self.env}"
+
     def start(self):
-        self.process = subprocess.Popen(f"{self.env} exec {self.command} 2>>{self.dir}/log",
-                                        shell=True)
+        self.process = self.spawn(self.command, "journal")
         hosts.append(self)
         return self
-
-    def log(self):
-        return (self.dir / "log").read_text()
-
-    def ctl(self, words, status=0):
-        return sh(f"{self.env} ringctl {words}", status)
 
     def fails(self, options="", status=1):
         return sh(f"{self.env} timeout {ktap.TIMEOUT} {self.command} {options}", status)
@@ -91,7 +86,7 @@ def stop(*some):
 
 
 def voters(options="quorum majority", more=TABLE, gateway=True):
-    return ready(*(Host(n, f"{RING} node {n} {options}\n{PEERS}{more}", gateway and n == 1).start()
+    return ready(*(Up(n, f"{RING} node {n} {options}\n{PEERS}{more}", gateway and n == 1).start()
                    for n in (1, 2, 3)))
 
 
@@ -100,7 +95,7 @@ def no_programs_run():
 
 
 def test_restarts_each_program():
-    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host, = ready(Up(1, LOCAL, gateway=True).start())
     host.ctl("table put config first kept")
 
     for program in "ringd", "ringapp", ".*table up", "dmring-host serve":
@@ -120,7 +115,7 @@ def test_restarts_each_program():
 
 
 def test_reloads():
-    host, = ready(Host(1, "ring fleet\n").start())
+    host, = ready(Up(1, "ring fleet\n").start())
     host.configure("ring fleet bogus\n")
     host.process.send_signal(signal.SIGHUP)
     until(lambda: "the old configuration stays" in host.log())
@@ -148,22 +143,22 @@ def test_unusable_configuration_ends_it():
     }
     with socket.create_server(("127.0.0.1", 7001)):
         for conf, message in cases.items():
-            output = Host(1, conf).fails()
+            output = Up(1, conf).fails()
             has(output, message)
             assert "fleet.state" not in output, output
-        has(Host(1, LOCAL).fails("--gateway fleet listen 127.0.0.1:7001"), "ringapp has failed")
+        has(Up(1, LOCAL).fails("--gateway fleet listen 127.0.0.1:7001"), "ringapp has failed")
 
-    has(Host(1, "ring fleet bogus\n").fails(status=2), "conf:1", "bogus")
-    has(Host(1, LOCAL).fails("--bogus", status=2), "--bogus")
-    has(Host(1, LOCAL).fails("-d /proc/none"), "cannot write to /proc/none")
+    has(Up(1, "ring fleet bogus\n").fails(status=2), "conf:1", "bogus")
+    has(Up(1, LOCAL).fails("--bogus", status=2), "--bogus")
+    has(Up(1, LOCAL).fails("-d /proc/none"), "cannot write to /proc/none")
     until(no_programs_run, "the end of all programs")
 
 
 def test_gateway_needs_its_rings():
     for words in "flet", "ring flet", "fleet check-clients table config,flet":
-        has(Host(1, LOCAL).fails(f"--gateway {words}"), 'defines no ring "flet"')
+        has(Up(1, LOCAL).fails(f"--gateway {words}"), 'defines no ring "flet"')
 
-    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host, = ready(Up(1, LOCAL, gateway=True).start())
     host.configure("ring fleet\n")
     host.process.send_signal(signal.SIGHUP)
     until(lambda: "the old configuration stays" in host.log())
@@ -172,7 +167,7 @@ def test_gateway_needs_its_rings():
 
 def test_gateway_needs_its_sockets():
     ktap.needs_users()
-    host = Host(1, LOCAL, gateway=True)
+    host = Up(1, LOCAL, gateway=True)
     sh("mkdir -p closed/open && chmod 750 closed")
     for variable in "DMRING_HOST=closed/open/socket", "DMRING_RUN_DIR=closed/open":
         has(sh(f"{host.env} {variable} timeout {ktap.TIMEOUT} {host.command}", 1),
@@ -185,7 +180,7 @@ def test_gateway_needs_its_sockets():
 
 def test_tables_need_their_own_files():
     def is_rejected(name):
-        host = Host(1, f"{LOCAL}ring other order safe\ntable other keep {{dir}}/{name}\n")
+        host = Up(1, f"{LOCAL}ring other order safe\ntable other keep {{dir}}/{name}\n")
         has(host.fails(), "conf:5", 'also the file of table "config"')
 
     sh("mkdir 1 && ln -s . 1/here && ln -s config.db 1/soft && ln -s $PWD/1/soft 1/far")
@@ -198,7 +193,7 @@ def test_tables_need_their_own_files():
 
 def test_rejected_reload_degrades_health():
     conf = f"{RING} node 1 listen 127.0.0.1:7001\nring local\n"
-    host, = ready(Host(1, conf).start())
+    host, = ready(Up(1, conf).start())
 
     for old, new, hint in (("insecure", "encrypt tls", 'cannot change the option "encrypt"'),
                            ("insecure", "insecure order safe", "ringd's log"),
@@ -215,13 +210,13 @@ def test_rejected_reload_degrades_health():
 
 
 def test_foreign_table_file_ends_it():
-    host, = ready(Host(1, LOCAL).start())
+    host, = ready(Up(1, LOCAL).start())
     host.ctl("table put config key value")
     stop(host)
     renamed = LOCAL.replace("config ", "other ")
-    has(Host(1, renamed).fails(), "it holds table config, not other", "conf:3")
+    has(Up(1, renamed).fails(), "it holds table config, not other", "conf:3")
 
-    host, file = Host(1, LOCAL), host.dir / "config.db"
+    host, file = Up(1, LOCAL), host.dir / "config.db"
     damaged = file.read_bytes()[:20]
     file.write_text("a shopping list")
     has(host.fails(), "it is not a table's file")
@@ -238,7 +233,7 @@ def test_foreign_table_file_ends_it():
 
 
 def test_key_on_read_only_mount():
-    host = Host(1, f"{RING} node 1 listen 127.0.0.1:7001\n".replace("{key}", "{dir}/secret/key"))
+    host = Up(1, f"{RING} node 1 listen 127.0.0.1:7001\n".replace("{key}", "{dir}/secret/key"))
     sh("mkdir source 1/secret && install -m 644 key source && mount --bind -o ro source 1/secret")
     has(sh("timeout 30 dmring-host run -- ringd -c 1/conf -d 1", 1), "defaultMode: 0440")
     has(host.fails(), "read-only mount", "defaultMode: 0440")
@@ -248,7 +243,7 @@ def test_key_on_read_only_mount():
 
 
 def test_hung_program_is_not_live():
-    host, = ready(Host(1, LOCAL, gateway=True).start())
+    host, = ready(Up(1, LOCAL, gateway=True).start())
     host.ctl("host live")
     equal((host.http("/?live"), host.http("/?status")), (200, 401))
     has(host.ctl("host ready ring other", 1), "does not exist")
@@ -261,7 +256,7 @@ def test_hung_program_is_not_live():
 
 def test_not_ready_while_ringd_is_silent():
     """The ring that exists must not hide the one that still waits for its address."""
-    host = Host(1, f"ring local\n{RING}\npeer fleet node 1 addr absent.invalid:7001\n").start()
+    host = Up(1, f"ring local\n{RING}\npeer fleet node 1 addr absent.invalid:7001\n").start()
     host.ctl(f"host ready ring local timeout {ktap.TIMEOUT}")
     has(host.ctl("host ready", 1), '"fleet" does not exist')
 
@@ -307,7 +302,7 @@ def test_most_hosts_stop_at_once():
     """With dynamic quorum. On loopback, the unlisted hosts need their IDs from the file."""
     line = f"{RING} join 127.0.0.1:7001"
     listed = voters("join 127.0.0.1:7001", "", gateway=False)
-    others = [Host(n, f"{line} node {1000 + n} listen 127.0.0.1:{7000 + n}\n{PEERS}")
+    others = [Up(n, f"{line} node {1000 + n} listen 127.0.0.1:{7000 + n}\n{PEERS}")
               for n in (4, 5, 6, 7)]
     stop(*ready(*(host.start() for host in others)))
     until(lambda: listed[0].view() == [1, 2, 3], "a view of the listed hosts")
@@ -335,7 +330,7 @@ def fresh_directory():
     try:
         yield
     except Exception:
-        ktap.note(sh("tail -n 30 */log", None))
+        ktap.note(sh("tail -n 30 */journal", None))
         raise
     finally:
         while hosts:

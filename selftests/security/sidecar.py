@@ -27,6 +27,7 @@ sys.path += [str(Path(__file__).resolve().parents[1] / name)
              for name in ("lib", "services/ringapp")]
 import ktap  # noqa: E402
 import rig  # noqa: E402
+import testbed  # noqa: E402
 from ktap import ROOT, TIMEOUT, equal, sh, until  # noqa: E402
 
 TMP = Path("/run/sidecar")
@@ -379,9 +380,8 @@ def set_up():
     os.environ["PATH"] = f"{TMP}/bin:/usr/sbin:/usr/bin"
     sh(f"""set -e; {ROOT}/selftests/services/functions/preload {TMP}/bin/ringapp
         ringctl ring add r group www-data mode 0660
-        printf '%s\n' 'link set lo up' 'link add test up type bridge' \
-            'addr add 10.1.0.1/24 dev test' 'addr add 10.1.0.2/24 dev test' \
-            'addr add fd00::1/64 dev test nodad' | ip -batch -""")
+        ip link set lo up""")
+    testbed.add_bridge("10.1.0.1/24", "10.1.0.2/24", "fd00::1/64")
     Process("ringapp r listen 127.0.0.1:7780 open wait 0.1").prints("is at")
     return rig.Client("127.0.0.1", 7780)
 

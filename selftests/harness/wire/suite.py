@@ -20,6 +20,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
 import ktap  # noqa: E402
+import testbed  # noqa: E402
 from ktap import equal, has, sh  # noqa: E402
 
 BASE_MS = 2
@@ -31,11 +32,8 @@ def wire(arguments, status=0):
 
 
 def add_host(host, number):
-    sh(f"""set -e; ip netns add h{host}
-        ip link add p{host} up type veth peer name eth0 netns h{host}
-        ip -n h{host} addr add 10.9.0.{number}/24 dev eth0
-        ip -n h{host} addr add fd09::{number}/64 dev eth0 nodad
-        ip -n h{host} link set eth0 up""")
+    testbed.Namespace(host).create_namespace(f"10.9.0.{number}/24", f"fd09::{number}/64",
+                                             on_bridge=False, mac=number)
 
 
 def remove_host(host):

@@ -28,7 +28,7 @@ GUNICORN = "-- gunicorn -b 127.0.0.1:{port} shop:wsgi"
 DONE = (200, "done")
 skip_all_without_users()
 hosts = one, two, three = fleet.create(3, "")
-gateway = one.start("ringapp fleet open listen 10.9.0.1:7780 forward 10.9.0.1:7781 to calls",
+gateway = one.spawn("ringapp fleet open listen 10.9.0.1:7780 forward 10.9.0.1:7781 to calls",
                     "gateway")
 client = rig.Client("10.9.0.1", 7780)
 
@@ -163,7 +163,7 @@ def start_nginx(port):
         daemon off; user root; pid {TMP}/nginx.pid; error_log stderr notice; events {{ }}
         http {{ access_log off; {paths} upstream all {{ {servers} }}
                 server {{ listen 80; location / {{ proxy_pass http://all; }} }} }}""")
-    nginx = one.start(f"nginx -c {TMP}/nginx.conf", "nginx")
+    nginx = one.spawn(f"nginx -c {TMP}/nginx.conf", "nginx")
     one.wait_for_log("start worker process", "nginx")
     return nginx
 

@@ -24,6 +24,7 @@ import fleet
 import ktap
 import machine
 import rig
+import testbed
 import worklog
 from fleet import TMP, WORKER, until
 from ktap import ROOT, equal, has, note, sh
@@ -42,7 +43,7 @@ delays = {"count above 1": [], "count 1": []}
 needless_starts = []
 
 
-class Host(machine.Machine):
+class SkewedMachine(machine.Machine):
     sign = 1
 
     def offsets(self):
@@ -58,7 +59,7 @@ class Host(machine.Machine):
 
     def boot(self):
         super().boot()
-        self.start(f"ringapp listen 10.9.0.{self.node}:7780 fleet open", "gateway")
+        self.spawn(f"ringapp listen 10.9.0.{self.node}:7780 fleet open", "gateway")
         self.client = rig.Client(f"10.9.0.{self.node}", 7780)
 
     def power_on(self):
@@ -84,7 +85,8 @@ class Host(machine.Machine):
         until(lambda: self.run(f"{args} && echo done", None).endswith("done\n"), args)
 
     def ctl(self, args, status=0):
-        return sh(f"DMRING_RUN_DIR={self.dir}/state {self.enter()} ringctl {args}", status)
+        """ringctl needs the clocks of its host too."""
+        return testbed.Host.ctl(self, args, status)
 
 
 def define(name, answer):
@@ -135,7 +137,7 @@ def check_processes(host):
     """Each of the product's programs on the host has the host's clocks."""
     wall, monotonic, boottime = host.offsets()
     for program in "dmring-host", "ringd", "ringd-agent", "ringapp":
-        found = until(lambda: set(fleet.pids(f"-x {program}")) & set(host.processes()), program)
+        found = until(lambda: set(fleet.pids(f"-x {program}")) & set(host.pids()), program)
         process = Path(f"/proc/{min(found)}")
 
         has((process / "maps").read_text(), "wall-clock.so")
@@ -239,7 +241,7 @@ if not ktap.ON_DAEMON:
              "start this test with selftests/harness/native/run")
 ktap.skip_all_without_users()
 random.seed(1)
-hosts = fleet.create(3, f"key {TMP}/key quorum majority", Host)
+hosts = fleet.create(3, f"key {TMP}/key quorum majority", SkewedMachine)
 
 failed = ktap.run({name: test for name, test in ktap.find().items()
                    if IS_SOAK or ".soak_" not in name})

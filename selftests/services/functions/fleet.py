@@ -5,11 +5,11 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 from functools import partial
 from pathlib import Path
 
 import ktap
+import testbed
 from ktap import ON_DAEMON, ROOT, sh
 
 TMP = Path("/run/functions")
@@ -26,44 +26,26 @@ def pids(pattern):
     return [int(pid) for pid in sh(f"exec pgrep {pattern}", None).split()]
 
 
-class Host:
+class AgentHost(testbed.NetworkHost):
     def __init__(self, node, conf):
-        self.node, self.dir = node, TMP / f"h{node}"
+        super().__init__(node, TMP / f"h{node}")
+        self.node = node
         self.files = self.dir / "dmring/functions.d"
         self.files.mkdir(parents=True)
         (self.dir / "bin").mkdir()
         (self.dir / "conf").write_text(conf)
-        self.create_namespace()
+        self.plug_in()
 
-    def create_namespace(self):
-        node = self.node
-        sh(f"""ip netns add h{node}
-            ip link add p{node} up master br0 type veth peer name eth0 netns h{node}
-            ip -n h{node} link set eth0 address 02:00:00:00:00:{node:02x}
-            printf 'link set lo up\naddr add 10.9.0.{node}/24 dev eth0\nlink set eth0 up\n' |
-            ip -n h{node} -batch -""")
-        if ON_DAEMON:
-            sh(f"{self.enter()} {ROOT}/selftests/harness/native/daemon")
-
-    def enter(self):
-        """The start of a command line that runs on this host"""
-        return f"nsenter --net=/run/netns/h{self.node}"
-
-    def start(self, command, name):
-        with open(self.dir / name, "a") as log:
-            return subprocess.Popen(
-                f"PATH={self.dir}/bin:$PATH exec {self.enter()} {command}",
-                shell=True, stdout=log, stderr=log)
+    def plug_in(self):
+        self.create_namespace(f"10.9.0.{self.node}/24")
+        self.start_daemon()
 
     def boot(self):
         """The hosts' CLOCK_BOOTTIME values differ by days."""
         self.set_link("up")
-        self.ringd = self.start(f"env NOTIFY_SOCKET=@none KEPT=yes "
+        self.ringd = self.spawn(f"env NOTIFY_SOCKET=@none KEPT=yes "
                                 f"unshare --time --boottime {self.node * 100000} "
                                 f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
-
-    def set_link(self, state):
-        sh(f"ip link set p{self.node} {state}")
 
     def agent(self):
         return until(lambda: pids(f"-P {self.ringd.pid}"), "an agent")[0]
@@ -77,9 +59,6 @@ class Host:
         self.ringd.wait()
         self.ctl("ring del fleet")
         self.ctl("ring del fleet.run")
-
-    def ctl(self, args, status=0):
-        return sh(f"DMRING_RUN_DIR={self.dir}/state exec ringctl -n h{self.node} {args}", status)
 
     def run(self, args, status=0):
         return self.ctl(f"run fleet {args}", status)
@@ -97,9 +76,6 @@ class Host:
         until(lambda: len(json.loads(self.run("-j hosts", None) or "[]")) == count,
               f"{count} agents", seconds=600)
 
-    def log(self, name="journal"):
-        return (self.dir / name).read_text()
-
     def wait_for_log(self, text, name="journal"):
         until(lambda: text in self.log(name), f"'{text}' in {name} {self.node}")
 
@@ -113,10 +89,10 @@ def install():
     sh(f"{ROOT}/selftests/services/functions/preload {TMP}/bin/ringapp")
 
 
-def create(count, options, kind=Host):
+def create(count, options, kind=AgentHost):
     install()
-    sh(f"""umask 077; ringctl key >{TMP}/key
-        ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0""")
+    sh(f"umask 077; ringctl key >{TMP}/key")
+    testbed.add_bridge("10.9.0.254/24")
     if not ON_DAEMON:
         sh("""modprobe tun
             sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")

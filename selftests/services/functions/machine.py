@@ -1,54 +1,36 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Fixture: hosts on dmring-host that can lose their power, and the failover of their instances"""
 
-import contextlib
 import json
-import os
-import signal
 import time
 
 import fleet
 import worklog
 from fleet import TMP, until
-from ktap import sh
 
 
-class Machine(fleet.Host):
+class Machine(fleet.AgentHost):
     def boot(self):
-        self.ringd = self.start(f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
-
-    def processes(self):
-        return [int(pid) for pid in sh(f"ip netns pids h{self.node}").split()]
-
-    def signal_all(self, number):
-        """Returns whether the host had any process."""
-        processes = self.processes()
-        for pid in processes:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
-        return bool(processes)
+        self.ringd = self.spawn(f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
 
     def disconnect(self):
         """Returns the time from which the host is silent."""
-        sh(f"ip link set p{self.node} nomaster")
+        self.set_link("nomaster")
         return time.time()
 
     def reconnect(self):
-        sh(f"ip link set p{self.node} master br0")
+        self.set_link("master br0")
 
     def power_off(self):
-        """Like disconnect(). All processes stop first, so that none sees another one end."""
+        """Like disconnect(). All processes end too."""
         silent_since = self.disconnect()
 
-        self.signal_all(signal.SIGSTOP)
-        until(lambda: not self.signal_all(signal.SIGKILL), "the end of all processes", pause=0.01)
+        self.delete_namespace()
         self.ringd.wait()
-
-        sh(f"ip link del p{self.node} && ip netns del h{self.node}")
         return silent_since
 
     def power_on(self):
-        self.create_namespace()
+        self.plug_in()
         self.boot()
 
     def timeouts(self):

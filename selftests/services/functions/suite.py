@@ -64,7 +64,7 @@ def test_control_links_are_for_root():
 
 
 def test_rolling_update_under_load():
-    gateway = one.start("ringapp listen 10.9.0.1:7780 fleet open", "gateway")
+    gateway = one.spawn("ringapp listen 10.9.0.1:7780 fleet open", "gateway")
     two.run(f"{SHOP} env ANSWER=old {WORKER}")
     one.wait()
     equal(sorted(one.placement().values()), [1, 2, 3])
@@ -136,8 +136,8 @@ def test_rollback_verb():
 def test_options_of_offers():
     """The worker speaks HTTP, which a forwarded port passes on like any other protocol."""
     at = f"{QUICK} env ANSWER=yes at %s://127.0.0.1:{{port}} {WORKER}"
-    gateway = one.start("ringapp listen 10.9.0.1:7781 fleet open", "offers")
-    forward = one.start("ringapp fleet open forward 10.9.0.1:6432 to db", "offers")
+    gateway = one.spawn("ringapp listen 10.9.0.1:7781 fleet open", "offers")
+    forward = one.spawn("ringapp fleet open forward 10.9.0.1:6432 to db", "offers")
     one.run("db hosts 2 " + at % "tcp")
     one.run("basket hosts 3 sticky any-origin " + at % "http")
     one.wait()
@@ -160,7 +160,7 @@ def test_environment_limits_and_logs():
         -- sh -c 'cd /sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)
         echo $(id -un) $OLDPWD $A $B $(ulimit -n) $(nice) $(cat memory.max cpu.max pids.max) $1
         printf "\\033[2J\\377 $DMRING_NODE\\n" >&2; exec sleep 1000' sh -j""")
-    follower = three.start("ringctl logs fleet talk follow", "follower")
+    follower = three.spawn("ringctl logs fleet talk follow", "follower")
     for node in (2, 3):
         three.wait_for_log(f"@{node} ?[2J\ufffd {node}\n", "follower")
     follower.terminate()
@@ -188,7 +188,7 @@ def test_names_are_reserved():
     stranger = "setpriv --reuid 1001 --regid 33 --clear-groups ringctl recv fleet service cart/"
     denied = f"nsenter --net=/run/netns/h3 {stranger} timeout 1"
     cart = f"cart hosts 1 {QUICK} at http://127.0.0.1:{{port}}"
-    early = three.start(f"{stranger} timeout 60", "stranger")
+    early = three.spawn(f"{stranger} timeout 60", "stranger")
     until(lambda: "cart/" in one.ctl("service show fleet"), "the stranger")
     one.run(f"{cart} {WORKER}")
     one.wait()
@@ -217,7 +217,7 @@ def test_names_are_reserved():
 
 
 def test_lasting_failure_raises_alert():
-    monitor = three.start("ringctl monitor fleet", "monitor")
+    monitor = three.spawn("ringctl monitor fleet", "monitor")
     (TMP / "alert").write_text(f'#!/bin/sh\necho "$@" >>{one.dir}/alerts\n')
     (TMP / "alert").chmod(0o755)
     (one.dir / "alerts").touch()
@@ -376,7 +376,7 @@ def test_reload_changes_dead():
         for host in hosts:
             conf = host.dir / "conf"
             conf.write_text(conf.read_text().replace(f"dead {old}", f"dead {new}"))
-            equal(host.start(f"ringd -r -d {host.dir}/state", "journal").wait(), 0)
+            equal(host.spawn(f"ringd -r -d {host.dir}/state", "journal").wait(), 0)
             equal(rings(host, "dead_ms"), [new, new])
         until(lambda lease=2000 + 2 * new: leases() == [str(lease)], "the new lease")
     equal(rings(one, "view"), views)
@@ -391,7 +391,7 @@ def test_shutdown_of_all_hosts_keeps_the_voters():
 
     before = views()
     has(one.ctl("shutdown rings", 1), "no shutdown was announced")
-    announcers = [host.start(f"env DMRING_RUN_DIR={host.dir}/state ringctl shutdown announce",
+    announcers = [host.spawn(f"env DMRING_RUN_DIR={host.dir}/state ringctl shutdown announce",
                              "announcer") for host in hosts]
     until(lambda: all(host.ctl("service show fleet").count("@shutdown") == 3
                       for host in hosts), "the announcements")

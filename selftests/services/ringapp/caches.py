@@ -7,6 +7,7 @@ Each key changes less often than that bound, so a later update cannot hide a mis
 """
 
 import random
+import signal
 import subprocess
 import sys
 import threading
@@ -14,6 +15,7 @@ import time
 
 import ktap
 import rig
+import testbed
 from ktap import equal, note, until
 
 FAULTS, SEED = [int(word) for word in sys.argv[1:]] + [12, 1][len(sys.argv) - 1:]
@@ -76,7 +78,7 @@ class Cache:
         threading.Thread(target=loop, daemon=True).start()
 
 
-class Host(rig.Guest):
+class CacheGuest(rig.Guest):
     def start_ringd(self):
         self.ringd = self.start(f"ringd -c {rig.OUT}/caches.conf")
 
@@ -108,11 +110,12 @@ class Host(rig.Guest):
         self.start_all()
 
     def pause(self, seconds, pattern="."):
-        pids = ktap.sh(f"ps -o pid=,comm= -p $(ip netns pids h{self.node} | paste -sd,) |"
-                       f"awk '$2 ~ /{pattern}/ {{ print $1 }}'").replace("\n", " ")
-        ktap.sh(f"kill -STOP {pids}", status=None)
+        named = map(int, ktap.sh(f"pgrep '{pattern}'").split())
+        pids = sorted(set(named) & set(testbed.Namespace(self.node).pids()))
+
+        testbed.send_signal(pids, signal.SIGSTOP)
         time.sleep(seconds)
-        ktap.sh(f"kill -CONT {pids}", status=None)
+        testbed.send_signal(pids, signal.SIGCONT)
 
     def pause_ring(self, seconds):
         self.pause(seconds, "dmring-host|ringapp")
@@ -123,15 +126,15 @@ def test_no_cache_stays_stale():
     ktap.sh(f"mkdir -m 777 {VALUES}")
     for key in written:
         (VALUES / key).write_text("0")
-    hosts, dice = [Host(node) for node in KEYS], random.Random(SEED)
+    hosts, dice = [CacheGuest(node) for node in KEYS], random.Random(SEED)
     (rig.OUT / "caches.conf").write_text(
         "ring fleet scope network insecure quorum majority\n" +
         "".join(f"peer fleet node {h.node} addr {h.addr}:7700\n" for h in hosts))
-    rig.together(Host.start_all, hosts)
+    rig.together(CacheGuest.start_all, hosts)
     for fault in range(1, FAULTS + 1):
         host = dice.choice(hosts)
         if fault % 5 == 0:
-            rig.together(Host.forget_failures, hosts)
+            rig.together(CacheGuest.forget_failures, hosts)
         until(host.is_in_ring, "the ring")
         time.sleep(dice.uniform(0, 1))
         dice.choice([host.cut, host.cut, host.kill, host.pause, host.pause_ring])(

@@ -11,7 +11,6 @@ import json
 import os
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import threading
@@ -27,18 +26,16 @@ os.environ.update(PATH=f"{TOP}/ctl:{os.environ['PATH']}", PYTHONPATH=sys.path[0]
 ctypes.CDLL(str(TOP / "ulib/libdmring.so"))
 
 import dmring  # noqa: E402
+import testbed  # noqa: E402
 from dmring import aio  # noqa: E402
 from ktap import TIMEOUT, equal, has, note, raises, run, select, sh, until  # noqa: E402
 
 LATE = 5    # seconds after which a timeout of at most one second has certainly been missed
 
 
-class Host:
-    def spawn(self, script):
-        child = subprocess.Popen(f"exec {script}", shell=True, text=True, stdin=subprocess.PIPE,
-                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.children.append(child)
-        return child
+class TableHost(testbed.Host):
+    def __init__(self):
+        super().__init__(Path(tempfile.mkdtemp()))
 
     def start(self):
         self.daemon = self.spawn("$DMRING_HOST_PROGRAM serve >/run/native/logs/$$ 2>&1")
@@ -62,15 +59,13 @@ class Host:
 
     @contextlib.contextmanager
     def running(self):
-        self.children, self.dir = [], tempfile.mkdtemp()
-        os.environ["STATE_DIRECTORY"] = self.dir
+        self.dir = Path(tempfile.mkdtemp())
+        os.environ["STATE_DIRECTORY"] = str(self.dir)
         try:
             self.start()
             yield
         finally:
-            for child in self.children:
-                child.kill()
-                child.wait()
+            self.kill_children()
 
 
 @contextlib.contextmanager
@@ -164,7 +159,7 @@ def test_late_handle_saves_its_commits(host):
             late.enter_context(stopped(ahead))
             recreate()
         equal(sh("ringctl table get t old timeout 60").strip(), "1")
-    backup = until(lambda: next(Path(host.dir).glob("*/t.superseded-1"), None), "the backup", 30)
+    backup = until(lambda: next(host.dir.glob("*/t.superseded-1"), None), "the backup", 30)
     has(sh(f"ringctl table export t file {backup}"), "newest")
     has(ahead.stdout.readline(), "has lost commits", str(backup))
 
@@ -293,5 +288,5 @@ def test_slow_daemon_is_not_stopped(host):
 
 
 if __name__ == "__main__":
-    HOST = Host()
+    HOST = TableHost()
     sys.exit(run(select(), HOST, around=HOST.running))

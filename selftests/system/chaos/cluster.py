@@ -16,6 +16,7 @@ from pathlib import Path
 
 import fleet
 import network
+import testbed
 from ktap import ON_DAEMON, ROOT, sh
 
 TMP = fleet.TMP
@@ -99,7 +100,7 @@ def send_signal(pids, number):
             os.kill(pid, number)
 
 
-class Host:
+class SupervisedHost(testbed.NetworkHost):
     """`lock` protects `is_on` and `services`. `node` is 0 while the host is not in the ring.
 
     `vital` has the IDs of the processes that keep the host in the ring. `sickness` has the periods
@@ -108,7 +109,8 @@ class Host:
     """
 
     def __init__(self, number, is_old):
-        self.number, self.node, self.dir = number, number, TMP / f"h{number}"
+        super().__init__(number, TMP / f"h{number}")
+        self.node = number
         self.disk, self.is_on, self.services = self.dir / "disk", False, {}
         self.lock = threading.RLock()
         self.is_old, self.name, self.moves = is_old, f"host-{number}", 0
@@ -124,10 +126,9 @@ class Host:
     def __repr__(self):
         return f"host {self.number}"
 
-    @property
     def enter(self):
         old = f"env PATH={TMP}/released:$PATH " if self.is_old else ""
-        return f"{old}nsenter --net=/run/netns/h{self.number}"
+        return old + super().enter()
 
     @property
     def address(self):
@@ -175,46 +176,33 @@ class Host:
         self.power_on()
         threading.Thread(target=self.supervise, daemon=True).start()
 
-    def pids(self):
-        return [int(pid) for pid in sh(f"ip netns pids h{self.number}", None).split()]
-
     def find(self, pattern):
         return sorted(set(fleet.pids(f"-f '{pattern}'")) & set(self.pids()))
 
     def start_daemon(self):
         if ON_DAEMON and not self.find(DAEMON):
-            sh(f"{self.enter} {ROOT}/selftests/harness/native/daemon")
+            super().start_daemon()
             self.vital["daemon"], = self.find(DAEMON)
 
     def power_on(self):
         with self.lock:
             if self.is_on or not self.node:
                 return
-            n = self.number
-            sh(f"""set -e; ip netns add h{n}
-                ip link add p{n} up type veth peer name eth0 netns h{n} \
-                    address 2:0:0:0:0:{n}
-                printf 'link set lo up\naddr add {self.address}/16 dev eth0\nlink set eth0 up\n' |
-                ip -n h{n} -batch -""")
+            self.create_namespace(f"{self.address}/16", on_bridge=False)
             self.start_daemon()
             self.is_on = True
             self.downtime.close()
 
     def power_off(self):
-        """Stops all processes first, so that none sees another one end."""
         with self.lock:
             if not self.is_on:
                 return
             self.is_on = False
             self.downtime.enter_context(self.sick())
-            send_signal(self.pids(), signal.SIGSTOP)
-            sh(f"ip link del p{self.number}")
-            fleet.until(lambda: not (pids := self.pids()) or send_signal(pids, signal.SIGKILL),
-                        f"the processes of {self} to end", pause=0.05)
+            self.delete_namespace(send_signal)
             for process in self.services.values():
                 process.wait()
             self.services.clear()
-            sh(f"ip netns del h{self.number}")
 
     def commands(self):
         serial = next(serials)
@@ -235,7 +223,7 @@ class Host:
     def start(self, name, command):
         process = subprocess.Popen(
             f"HARDWARE={self.dir}/hardware LD_PRELOAD={ROOT}/selftests/services/table/hardware.so "
-            f"exec {self.enter} {command}", shell=True, stderr=subprocess.PIPE, errors="replace")
+            f"exec {self.enter()} {command}", shell=True, stderr=subprocess.PIPE, errors="replace")
         threading.Thread(target=self.log, args=[name, process.stderr], daemon=True).start()
         self.services[name] = process
         if name == "ringd":
@@ -289,7 +277,7 @@ class Host:
     def run(self, command, seconds=30):
         """Returns a CompletedProcess. On a host that is off or hangs, the command fails."""
         return subprocess.run(
-            f"DMRING_RUN_DIR={self.disk} exec timeout -s KILL {seconds} {self.enter} {command}",
+            f"DMRING_RUN_DIR={self.disk} exec timeout -s KILL {seconds} {self.enter()} {command}",
             shell=True, capture_output=True, errors="replace")
 
     def ctl(self, arguments, seconds=30):
@@ -308,7 +296,7 @@ def create():
     HISTORY.mkdir()
 
     switch = network.create()
-    hosts.extend(Host(number, is_old=not ON_DAEMON) for number in range(1, HOSTS + 1))
+    hosts.extend(SupervisedHost(number, is_old=not ON_DAEMON) for number in range(1, HOSTS + 1))
     sh(f"ringctl init fleet {' '.join(host.name for host in hosts)} dir {TMP} {ENCRYPT}")
     for host in hosts:
         host.install()

@@ -178,7 +178,7 @@ def lock_holders():
 
 def blackout():
     event("FAULT blackout: all hosts lose power")
-    for step in (cluster.Host.power_off, cluster.Host.power_on):
+    for step in (cluster.SupervisedHost.power_off, cluster.SupervisedHost.power_on):
         for host in cluster.hosts:
             step(host)
 

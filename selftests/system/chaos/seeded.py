@@ -21,7 +21,7 @@ acknowledged = []  # the key that each seed has committed
 failures = []
 
 
-class Host(cluster.Host):
+class JoiningHost(cluster.SupervisedHost):
     def configure(self):
         (self.dir / "conf").write_text(f"ring seeded scope network key {TMP}/seeded.key {ENCRYPT} "
                                        f"order safe join {hosts[0].name}\n")
@@ -38,7 +38,7 @@ class Host(cluster.Host):
 
 def create():
     sh(f"umask 077; ringctl key >{TMP}/seeded.key")
-    hosts.extend(Host(cluster.HOSTS + number, is_old=False) for number in (1, 2, 3))
+    hosts.extend(JoiningHost(cluster.HOSTS + number, is_old=False) for number in (1, 2, 3))
     for host in hosts:
         host.install()
 
