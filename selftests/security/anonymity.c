@@ -13,6 +13,9 @@
  * inequality, one host leads by 7 * sqrt(n) of those rounds with a probability below 1e-10. That
  * holds on a busy machine too. A trace that one host leaves in 50 of its rounds fails the test.
  *
+ * A request that takes the ring leaves a gap in the log, and some hosts take it more often. The
+ * manual states that limit. So the requests here have a direct link, and follow stable messages.
+ *
  * DMRING_ROUNDS  rounds of each test (1,000)
  */
 #include <sys/random.h>
@@ -144,7 +147,10 @@ static void request_from(int host)
 
 static void both_from(int host)
 {
+	struct dmring *r = members[host];
+
 	message_from(host);
+	ASSERT_TRUE(rig_await(WAIT_MS, dmring_stable(r) == dmring_accepted(r), usleep(100)));
 	request_from(host);
 }
 
@@ -199,6 +205,15 @@ static uint64_t observe_round(void (*send_from)(int host), int host, uint64_t ma
 	return next;
 }
 
+static bool request_leaves_no_gap(int host)
+{
+	uint64_t first = index_entry(mark_log());
+	uint64_t second = index_entry(mark_log());
+
+	request_from(host);
+	return index_entry(mark_log()) - second == second - first;
+}
+
 static void start_members(void)
 {
 	const struct dmring_ioc_offer offer = { .service = "work" };
@@ -216,6 +231,7 @@ static void start_members(void)
 		members[host] = join("r", .flags = DMRING_CALLS | DMRING_SEND_ONLY);
 		ASSERT_EQ(0, dmring_offer(members[host], services[host], NULL));
 		message_from(host);
+		ASSERT_TRUE(rig_within(WAIT_MS, request_leaves_no_gap(host)));
 	}
 }
 
@@ -250,7 +266,7 @@ TEST(requests_hide_their_host)
 	EXPECT_FALSE(reveals_host(request_from, 0));
 }
 
-TEST(requests_behind_messages_hide_their_host)
+TEST(requests_behind_stable_messages_hide_their_host)
 {
 	EXPECT_FALSE(reveals_host(both_from, 0));
 }
