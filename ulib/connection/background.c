@@ -6,7 +6,17 @@
  * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it only
  * looks at the member now and then, and costs the program's messages nothing.
  */
-#include "connection.h"
+#include "background.h"
+#include "descriptor.h"
+#include "drain.h"
+#include "inbox.h"
+#include "reconnect.h"
+#include "results.h"
+#include "serving.h"
+#include "settings.h"
+#include "state.h"
+#include "wait.h"
+#include "wake.h"
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */

@@ -4,7 +4,12 @@
  */
 #include <stdio.h>
 
-#include "connection.h"
+#include "background.h"
+#include "inbox.h"
+#include "ops.h"
+#include "results.h"
+#include "state.h"
+#include "wait.h"
 
 /**
  * struct begun_call - a call of dmring_call_begin(); its request follows it

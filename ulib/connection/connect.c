@@ -4,7 +4,13 @@
  */
 #include <stdio.h>
 
-#include "connection.h"
+#include "background.h"
+#include "fork.h"
+#include "inbox.h"
+#include "ops.h"
+#include "settings.h"
+#include "state.h"
+#include "wait.h"
 
 #define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */

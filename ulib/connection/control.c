@@ -4,7 +4,11 @@
  *
  * Whatever talks to the ring runs without the lock, because dmring-host may be stopped.
  */
-#include "connection.h"
+#include "background.h"
+#include "ops.h"
+#include "settings.h"
+#include "state.h"
+#include "wake.h"
 
 /* If the ring is there, a function without a timeout works at once, also right after fork(). */
 static int try_to_attach(struct connection *c)

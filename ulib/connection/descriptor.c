@@ -7,7 +7,7 @@
  */
 #include <fcntl.h>
 
-#include "connection.h"
+#include "descriptor.h"
 
 #define PLUG_SIZE	2048	/* over a quarter of the smallest send buffer */
 

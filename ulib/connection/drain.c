@@ -9,7 +9,12 @@
  *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
  *   DRAIN_FLUSHING   its own calls end, and its messages are confirmed
  */
-#include "connection.h"
+#include "drain.h"
+#include "inbox.h"
+#include "intake.h"
+#include "serving.h"
+#include "state.h"
+#include "wake.h"
 
 static bool has_requests(struct connection *c)
 {

@@ -5,7 +5,11 @@
  * The child keeps the settings, and nothing else. It gets a thread and a member when it first uses
  * the connection, so a child that only calls exec costs the ring nothing.
  */
-#include "connection.h"
+#include "descriptor.h"
+#include "fork.h"
+#include "inbox.h"
+#include "results.h"
+#include "wait.h"
 
 /* Taken before the lock of any connection */
 static pthread_mutex_t connections_lock = PTHREAD_MUTEX_INITIALIZER;

@@ -2,7 +2,7 @@
 /*
  * libdmring: the copies of the records that a connection has received
  */
-#include "connection.h"
+#include "inbox.h"
 
 #define SMALL_ITEM	128U		/* the least capacity, so that a spare item often fits */
 #define SPARE_MAX	(128U << 10)

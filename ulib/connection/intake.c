@@ -6,7 +6,10 @@
  * records move to the inbox out of turn, and keep their place in the stream. Broadcasts move only
  * when the program asks for the next one, so a slow reader causes backpressure.
  */
-#include "connection.h"
+#include "inbox.h"
+#include "intake.h"
+#include "results.h"
+#include "state.h"
 
 /* Replies wait in the ring too when the program leaves so much unread. */
 #define INBOX_MAX	(64U << 20)

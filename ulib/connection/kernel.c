@@ -7,7 +7,7 @@
 #include "../kernel/cursor.h"
 #include "../kernel/record.h"
 #include "../kernel/wait.h"
-#include "connection.h"
+#include "scope.h"
 
 #define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */
 

@@ -7,8 +7,9 @@
 #define _LGPL_SOURCE
 #include <poll.h>
 
+#include "../clock.h"
 #include "../process/process.h"
-#include "connection.h"
+#include "scope.h"
 
 #define SPACE_POLL_MS	1
 

@@ -2,7 +2,16 @@
 /*
  * libdmring: handing the records of a connection to the program
  */
-#include "connection.h"
+#include "background.h"
+#include "descriptor.h"
+#include "drain.h"
+#include "inbox.h"
+#include "intake.h"
+#include "ops.h"
+#include "serving.h"
+#include "state.h"
+#include "wait.h"
+#include "wake.h"
 
 static inline void release_held(struct connection *c)
 {

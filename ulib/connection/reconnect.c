@@ -7,7 +7,12 @@
  */
 #include <stdio.h>
 
-#include "connection.h"
+#include "descriptor.h"
+#include "inbox.h"
+#include "reconnect.h"
+#include "settings.h"
+#include "state.h"
+#include "wake.h"
 
 #define MIN_BACKOFF_MS	10U
 #define MAX_BACKOFF_MS	500U

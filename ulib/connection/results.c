@@ -2,7 +2,9 @@
 /*
  * libdmring: the replies to the calls of a connection, and their other ends
  */
-#include "connection.h"
+#include "inbox.h"
+#include "results.h"
+#include "wake.h"
 
 static struct own_call *call_of(struct dmring_queued *p)
 {

@@ -4,7 +4,12 @@
  *
  * Without a member, a connection behaves like one whose input space is full.
  */
-#include "connection.h"
+#include "background.h"
+#include "descriptor.h"
+#include "ops.h"
+#include "serving.h"
+#include "state.h"
+#include "wait.h"
 
 __thread const struct connection *dmring_conn_blocked_reply;
 

@@ -5,7 +5,9 @@
  * The member takes a limited number of requests, so that a backlog stays in the ring for whichever
  * server is free. The default limit is twice what the program has ever had in progress at once.
  */
-#include "connection.h"
+#include "inbox.h"
+#include "serving.h"
+#include "settings.h"
 
 /* A program need not answer a request that has expired. */
 static void forget_expired(struct serving *s)

@@ -6,7 +6,7 @@
  */
 #include <search.h>
 
-#include "connection.h"
+#include "settings.h"
 
 struct key {
 	enum setting_kind kind;

@@ -4,7 +4,11 @@
  */
 #include <stdio.h>
 
-#include "connection.h"
+#include "descriptor.h"
+#include "inbox.h"
+#include "results.h"
+#include "state.h"
+#include "wake.h"
 
 /* A gap must follow the new subscriptions, because the program reloads its state there. */
 static bool is_outdated(const struct item *item)

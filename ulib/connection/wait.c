@@ -8,7 +8,11 @@
  */
 #include <sys/stat.h>
 
-#include "connection.h"
+#include "intake.h"
+#include "results.h"
+#include "state.h"
+#include "wait.h"
+#include "wake.h"
 
 /* The ring keeps one condition for writing, and another thread's send may replace it. */
 #define WRITE_SLICE_MS	20

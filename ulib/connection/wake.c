@@ -5,7 +5,7 @@
  * They sleep on futexes. Unlike a condition variable, a futex can be woken from a signal handler,
  * and its wait ends after one.
  */
-#include "connection.h"
+#include "wake.h"
 
 /* Returns false if @w was woken already. */
 static bool set_woken(struct waiter *w)

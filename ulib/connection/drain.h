@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the graceful shutdown of a connection */
+#ifndef DMRING_CONNECTION_DRAIN_H
+#define DMRING_CONNECTION_DRAIN_H
+
+#include "intake.h"
+
+/* Go on with a drain. Returns its result, or 0 while it lasts. */
+int dmring_conn_drain_result(struct connection *c);
+/* Return c->drained, with its message. */
+int dmring_conn_drain_error(const struct connection *c);
+
+/* Whether a read would return something */
+static inline bool is_readable(struct connection *c)
+{
+	if (load_relaxed(&c->drain_until) && dmring_conn_drain_result(c))
+		return true;
+	return dmring_conn_fetch(c) || c->is_final;
+}
+
+#endif /* DMRING_CONNECTION_DRAIN_H */

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: taking records from a connection's member */
+#ifndef DMRING_CONNECTION_INTAKE_H
+#define DMRING_CONNECTION_INTAKE_H
+
+#include "inbox.h"
+
+/* Whether the program gets nothing but replies */
+static inline bool reads_only_replies(const struct connection *c)
+{
+	if (c->is_paused || c->drain_step == DRAIN_NONE)
+		return c->is_paused;
+
+	/* The ring no longer keeps the limit. */
+	return c->drain_step == DRAIN_FLUSHING ||
+	       (c->opts.max_requests && c->serving.count >= c->opts.max_requests);
+}
+
+/* Take all private records. Returns false if the inbox is too full for that. */
+bool dmring_conn_collect(struct connection *c);
+/* The next item for the program, which stays in the inbox; or NULL */
+struct item *dmring_conn_fetch(struct connection *c);
+
+/* The same, right after a wait that has probably fetched it */
+static inline struct item *fetch_again(struct connection *c)
+{
+	struct item *first = first_item(&c->inbox.items);
+
+	if (first && first->place.is_due && c->is_restored && !reads_only_replies(c))
+		return first;
+	return dmring_conn_fetch(c);
+}
+
+#endif /* DMRING_CONNECTION_INTAKE_H */

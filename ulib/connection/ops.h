@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the operations of a connection, in send.c, receive.c, calls.c and control.c */
+#ifndef DMRING_CONNECTION_OPS_H
+#define DMRING_CONNECTION_OPS_H
+
+#include "connection.h"
+
+/* The member has returned @ret for a send of @len bytes. Returns the program's result. */
+int dmring_conn_failed_send(struct connection *c, int ret, size_t len);
+/*
+ * The connection on which this thread waits for room for a reply, or NULL; only compared.
+ * The member knows only the last failed send, which may be another thread's.
+ */
+extern __thread const struct connection *dmring_conn_blocked_reply;
+
+/* dmring_call_queue.send */
+int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p);
+
+/* Each file fills in its operations, which take the lock themselves. */
+void dmring_conn_send_ops(struct dmring_ops *ops);
+void dmring_conn_receive_ops(struct dmring_ops *ops);
+void dmring_conn_call_ops(struct dmring_ops *ops);
+void dmring_conn_control_ops(struct dmring_ops *ops);
+
+#endif /* DMRING_CONNECTION_OPS_H */

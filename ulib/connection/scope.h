@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: what a connection needs from each kind of member */
+#ifndef DMRING_CONNECTION_SCOPE_H
+#define DMRING_CONNECTION_SCOPE_H
+
+#include "../api/timers.h"
+#include "../internal.h"
+
+/* What a thread waits for. Whoever has any of these may have to sleep in the ring for all. */
+#define NEED_REPLY	1U
+#define NEED_READ	2U
+#define NEED_SPACE	4U
+#define NEED_CONFIRM	8U
+#define NEED_WRITE	(NEED_SPACE | NEED_CONFIRM)
+
+struct needs {
+	unsigned int what;	/* NEED_* */
+	__u64 room;		/* with NEED_SPACE: from scope.room() */
+	__u64 last;		/* with NEED_CONFIRM: the number of a message */
+};
+
+/* Make @to hold as soon as it or @more does. */
+static inline void add_needs(struct needs *to, const struct needs *more)
+{
+	to->what |= more->what;
+	if (more->what & NEED_WRITE) {
+		to->room = earlier(to->room, more->room);
+		to->last = earlier(to->last, more->last);
+	}
+}
+
+/**
+ * struct sleep - one sleep in the ring
+ * @needs: those of all waiters
+ * @until: its end (ns), 0 for never
+ * @is_woken: that of the sleeping waiter
+ * @may_spin: a program's own thread sleeps
+ * @has_calls: own calls are in flight
+ * @is_alone: the process has no other thread that could read
+ * @tails: for the scope, to notice new records without the lock
+ */
+struct sleep {
+	struct needs needs;
+	__u64 until;
+	const __u32 *is_woken;
+	bool may_spin;
+	bool has_calls;
+	bool is_alone;
+	__u64 tails;
+};
+
+/**
+ * struct place - the position of a record in the member's stream
+ * @rec: for dmring_member.barrier
+ * @end: its end in the output space, or 0 if it is not from there
+ * @is_due: everything before it has been taken from the member
+ */
+struct place {
+	struct dmring_rec rec;
+	__u64 end;
+	bool is_due;
+};
+
+/* A record that is still in the member */
+struct record {
+	struct dmring_msg m;
+	struct place place;
+	__u64 deadline;		/* of a request (ns), 0 for none */
+	struct packet *packet;	/* in process scope */
+};
+
+/**
+ * struct scope - what a connection needs from its member, beyond struct dmring_ops
+ * @prepare: set up a new member
+ * @is_attached: test the member; it may use a result that is one clock tick old, from *@checked_at
+ * @take: find the next private record, whether it is due or not; -EAGAIN if there is none
+ * @free: remove that record. After -ENOTCONN, it may have gone to another member
+ * @read: peek at the next record that precedes @before, which may be NULL. -EINPROGRESS: there is
+ *        none, because @before or a record for @take is due
+ * @mark_end: set @p to the place behind everything that has arrived
+ * @room: what a wait for space must wait for, after the last send and for @len bytes
+ * @has_room: test that
+ * @arm: prepare @s under the lock
+ * @sleep: submit and sleep, without the lock. Returns 0 or -errno
+ * @kick: end the current or the next sleep; async-signal-safe
+ */
+struct scope {
+	int (*prepare)(struct dmring *member, unsigned int call_limit);
+	bool (*is_attached)(struct dmring *member, __u64 *checked_at);
+	int (*take)(struct dmring *member, struct record *to);
+	int (*free)(struct dmring *member, const struct record *taken);
+	int (*read)(struct dmring *member, const struct place *before, struct dmring_msg *m);
+	void (*mark_end)(struct dmring *member, struct place *p);
+	__u64 (*room)(struct dmring *member, size_t len);
+	bool (*has_room)(struct dmring *member, __u64 room);
+	void (*arm)(struct dmring *member, struct sleep *s);
+	int (*sleep)(struct dmring *member, const struct sleep *s);
+	void (*kick)(struct dmring *member);
+};
+
+extern const struct scope dmring_conn_kernel_scope, dmring_conn_process_scope;
+
+#endif /* DMRING_CONNECTION_SCOPE_H */

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the requests that a connection is serving */
+#ifndef DMRING_CONNECTION_SERVING_H
+#define DMRING_CONNECTION_SERVING_H
+
+#include "connection.h"
+
+/* Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
+int dmring_conn_begin_serving(struct connection *c, struct item *request);
+void dmring_conn_end_serving(struct connection *c, __u64 cap);
+void dmring_conn_set_limit(struct connection *c, unsigned int limit);
+/* Whether a request that has not expired is in progress */
+bool dmring_conn_is_serving(struct connection *c);
+
+#endif /* DMRING_CONNECTION_SERVING_H */

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the state of a connection's member, and its loss */
+#ifndef DMRING_CONNECTION_STATE_H
+#define DMRING_CONNECTION_STATE_H
+
+#include "connection.h"
+
+/* Give up the member. If it is still attached, this thread's error message says why. */
+void dmring_conn_lose(struct connection *c);
+/* The connection, which has no member, will not attach again. */
+void dmring_conn_end(struct connection *c);
+/* Whether what @needs names for a sender has come, or will never come */
+bool dmring_conn_is_writable(struct connection *c, const struct needs *needs);
+/* As dmring_member_outcome(), with or without a member */
+int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last);
+__u64 dmring_conn_unflushed(struct connection *c);
+
+static inline void check_member(struct connection *c)
+{
+	if (c->member && !c->scope->is_attached(c->member, &c->checked_at))
+		dmring_conn_lose(c);
+}
+
+#endif /* DMRING_CONNECTION_STATE_H */
