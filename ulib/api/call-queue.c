@@ -16,13 +16,14 @@
  * back-off adds credits: one after that error, and twice as many each time that none follows. So
  * only a few requests bounce at a time, and servers that hold their requests are still filled.
  */
-#include "call-queue.h"
+#include "../backoff.h"
 #include "../clock.h"
+#include "call-queue.h"
 
 #define INITIAL_CREDITS	64U
 #define MAX_CREDITS	256U
-#define MIN_BACKOFF_MS	1U
-#define MAX_BACKOFF_MS	50U
+
+static const struct dmring_backoff retries = { .min_ms = 1, .max_ms = 50, .factor = 2 };
 
 /**
  * struct lane - the queued requests to one service; it exists while there are any
@@ -98,18 +99,15 @@ static void leave_lane(struct lane *lane)
 	free(lane);
 }
 
-static void back_off(struct lane *lane)
+static void schedule_retry(struct lane *lane)
 {
-	lane->backoff_ms = lane->backoff_ms ? lane->backoff_ms * 2 : MIN_BACKOFF_MS;
-	if (lane->backoff_ms > MAX_BACKOFF_MS)
-		lane->backoff_ms = MAX_BACKOFF_MS;
-	lane->retry_at = now_ns() + lane->backoff_ms * 1000000ULL;
+	lane->retry_at = now_ns() + dmring_back_off(&retries, &lane->backoff_ms);
 }
 
 static void remove_credits(struct lane *lane)
 {
 	if (lane->credits)
-		back_off(lane);
+		schedule_retry(lane);
 	lane->credits = 0;
 	lane->refill = 1;
 }
@@ -216,7 +214,7 @@ int dmring_queue_add(struct dmring_call_queue *q, struct dmring_queued *p)
 	}
 
 	if (!p->lane->retry_at && (!p->lane->credits || ret))
-		back_off(p->lane);
+		schedule_retry(p->lane);
 	return 0;
 }
 
@@ -299,7 +297,7 @@ static struct dmring_queued *run_lane(struct dmring_call_queue *q, struct lane *
 
 	/* without credits, a request that comes back would not start the back-off */
 	if (!cds_list_empty(&lane->list) || !lane->credits)
-		back_off(lane);
+		schedule_retry(lane);
 	return NULL;
 }
 

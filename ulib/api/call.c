@@ -11,12 +11,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../backoff.h"
 #include "../clock.h"
 #include "../internal.h"
 
 #define ERRNO_MAX	4095
 #define STATUS_BATCH	64
 #define HELD_TRIES	64	/* each try leaves a reply queued behind the held messages */
+#define PROMPT_TRIES	3	/* without a delay */
+
+static const struct dmring_backoff retries = {
+	.min_ms = 1, .max_ms = 8, .factor = 1, .step_ms = 1,
+};
 
 static int may_call(struct dmring *r)
 {
@@ -218,24 +224,24 @@ int dmring_call_error(const char *service, const struct dmring_response *a)
 			   a->why[0] ? a->why : dmring_strerror(a->error));
 }
 
-/* Sleep before a retry; @tries counts the failed attempts */
-static void back_off(unsigned int tries)
+static void sleep_before_retry(unsigned int *delay_ms)
 {
-	struct timespec ts = { .tv_nsec = (tries < 10 ? tries - 2 : 8) * 1000000L };
+	struct timespec ts = { .tv_nsec = dmring_back_off(&retries, delay_ms) };
 
-	if (tries > 2)
-		nanosleep(&ts, NULL);
+	nanosleep(&ts, NULL);
 }
 
 /* Retry until a server takes the request, and wait for the result */
 static int call(struct dmring *r, struct dmring_in_request *q, const void *data, size_t len,
 		struct dmring_response *a)
 {
-	unsigned int tries = 0;
+	unsigned int tries = 0, delay_ms = 0;
 	int ret;
 
 	do {
-		back_off(tries++);
+		if (++tries > PROMPT_TRIES)
+			sleep_before_retry(&delay_ms);
+
 		q->cookie = SYNC_COOKIE | ++r->calls;
 		a->cookie = q->cookie;
 		a->len = 0;

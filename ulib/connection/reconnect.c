@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "../backoff.h"
 #include "descriptor.h"
 #include "inbox.h"
 #include "reconnect.h"
@@ -14,16 +15,18 @@
 #include "state.h"
 #include "wake.h"
 
-#define MIN_BACKOFF_MS	10U
-#define MAX_BACKOFF_MS	500U
 #define DENIED_MS	10000	/* an error that needs an administrator is final after so long */
 #define SERVERS_MS	5000	/* how much later than its client a server may attach */
+
+static const struct dmring_backoff retries = {
+	.min_ms = 10, .max_ms = 500, .factor = 2, .step_ms = 10,
+};
 
 /* Leaving an in-process ring needs memory, and its senders would wait for a member that stays. */
 static void free_member(struct dmring *member)
 {
 	while (member->ops->free(member, false))
-		usleep(MIN_BACKOFF_MS * 1000);
+		usleep(retries.min_ms * 1000);
 }
 
 void dmring_conn_free_lost_member(struct connection *c)
@@ -74,15 +77,11 @@ static bool is_hopeless(struct connection *c, int error)
 }
 
 /* The jitter keeps the members of a restarted daemon from coming all at once. */
-static void back_off(struct background *b)
+static void schedule_retry(struct background *b)
 {
-	__u64 now = now_ns(), half;
+	__u64 half = dmring_back_off(&retries, &b->backoff_ms) / 2;
+	__u64 now = now_ns();
 
-	b->backoff_ms = 2 * b->backoff_ms + MIN_BACKOFF_MS;
-	if (b->backoff_ms > MAX_BACKOFF_MS)
-		b->backoff_ms = MAX_BACKOFF_MS;
-
-	half = b->backoff_ms * 500000ULL;
 	b->retry_at = now + half + now * 2654435761U % half;
 }
 
@@ -93,7 +92,7 @@ static void end_attempt(struct connection *c, int error, const char *why)
 	if (error) {
 		c->error = error;
 		snprintf(c->why, sizeof(c->why), "%s", why);
-		back_off(b);
+		schedule_retry(b);
 		if (is_hopeless(c, error))
 			dmring_conn_end(c);
 	} else {
