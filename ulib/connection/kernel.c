@@ -225,8 +225,7 @@ static void describe_sleep(struct dmring_member *k, const struct sleep *s,
 
 	if (s->needs.what & NEED_WRITE) {
 		e->flags |= DMRING_ENTER_WRITE | (s->is_alone ? DMRING_ENTER_ALONE : 0);
-		e->room = s->needs.room > load_relaxed(&k->s.a.in_size) ? DMRING_ALIGN :
-									  s->needs.room;
+		e->room = room_to_await(k, s->needs.room);
 	}
 	if (!dmring_member_has_queues(k))
 		adapt_to_old_ring(k, s, e);

@@ -191,14 +191,6 @@ static int ioctl_enter(struct dmring_member *k, struct dmring_ioc_enter *e)
 	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, e);
 }
 
-/* If @need exceeds the input space, wait until no SEND is pending. */
-static __u32 room_to_await(const struct dmring_member *k, __u64 need)
-{
-	if (need == REPLY_BY_IOCTL)
-		return DMRING_ROOM_REPLY;
-	return need > k->s.a.in_size ? DMRING_ALIGN : need;
-}
-
 /* @need: bytes to wait for, or a shortfall */
 static int enter(struct dmring_member *k, unsigned int what, __u64 need, int timeout_ms)
 {

@@ -47,6 +47,14 @@ static inline __u64 space_wanted(const struct dmring_member *k, size_t len)
 	return k->shortfall > in_cost(len) ? k->shortfall : in_cost(len);
 }
 
+/* For dmring_ioc_enter.room. If @need exceeds the input space, wait until no SEND is pending. */
+static inline __u32 room_to_await(const struct dmring_member *k, __u64 need)
+{
+	if (need == REPLY_BY_IOCTL)
+		return DMRING_ROOM_REPLY;
+	return need > load_relaxed(&k->s.a.in_size) ? DMRING_ALIGN : need;
+}
+
 static inline bool accepts_messages(const struct dmring_member *k)
 {
 	return !(load_relaxed(&k->s.group->flags) & DMRING_GROUP_NO_QUORUM);
