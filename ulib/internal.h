@@ -2,33 +2,35 @@
 /*
  * libdmring: internal interfaces
  *
- * Layers; calls only go to lower numbers:
+ * Layers, lowest first:
  *
- *   0 error       error messages and descriptions of codes; clock.h
- *     host/       the system calls of /dev/dmring, as requests to dmring-host
- *   1 mapping     a slot of /dev/dmring: open, attach, map, unmap
- *   2 cursor      the read positions in a kernel ring
- *     sources     its next record: in the index, the topic index or the output space
- *     stream      receiving from it, with gaps and events
- *     ballot      proxy election
- *     quorum      the quorum lease
- *     confirm     confirmations and losses on a kernel ring
- *     subscribe   subscriptions on a kernel ring
- *     request     services, status and replies on a kernel ring
- *   3 wait        the doorbell of a kernel ring, and waiting on it
- *     ring        struct dmring_ops for kernel rings
- *     host-ring   what dmring-host adds to those
- *     process/    struct dmring_ops for in-process rings
- *   4 api         public messaging functions, common to both scopes
- *   5 call        public functions for requests, replies and status
- *     topic       public functions for topics
- *     call-queue  queued requests with retries and deadlines
- *     retry       dmring_call_queue()
- *   6 next        the receive loop
- *     dispatch    the dispatch thread
- *     attach      attach and detach
- *   7 connection/ dmring_connect(): a handle for many threads that replaces its member
- *     compat/     forwarders to libdmring-table, in the shared library only
+ *   (top level)    error messages, delegation, clocks, atomics and back-off
+ *   host/          the system calls of /dev/dmring, as requests to dmring-host
+ *   kernel/        struct dmring_ops for a mapped slot, of the module or of dmring-host
+ *     mapping      the slot: open, attach, map, unmap
+ *     cursor       the read positions
+ *     sources      the next record: in the index, the topic index or the output space
+ *     stream       receiving, with gaps and events
+ *     ballot       proxy election
+ *     quorum       the quorum lease
+ *     confirm      confirmations and losses
+ *     subscribe    subscriptions
+ *     request      services, status and replies
+ *     wait         the doorbell, and waiting
+ *     ring         sending, and the table of operations
+ *     host-ring    what dmring-host adds to those
+ *   process/       struct dmring_ops for in-process rings
+ *   api/           the public functions, common to all kinds of handle
+ *     message      sending and receiving
+ *     call         requests, replies and status
+ *     topic        topics
+ *     call-queue   queued requests with retries and deadlines
+ *     retry        dmring_call_queue()
+ *     next         the receive loop
+ *     dispatch     the dispatch thread
+ *     attach       attach and detach
+ *   connection/    dmring_connect(): a handle for many threads that replaces its member
+ *   compat/        forwarders to libdmring-table, in the shared library only
  *
  * struct dmring is the common head of all kinds of handle. The send side writes @open and the
  * scope's send state. The receive side writes @held. Attach and dispatch start/stop write the
@@ -331,7 +333,7 @@ static inline int dmring_slot_ioctl(const struct dmring_slot *s, unsigned long c
 /* delegate.c: the argument of dmring_delegate_set() */
 extern const struct dmring_delegate *dmring_delegation;
 
-/* mapping.c */
+/* kernel/mapping.c */
 #define DEFAULT_DEVICE	"/dev/dmring"
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
@@ -347,7 +349,7 @@ static inline bool dmring_forked(__u64 generation)
 	return load_relaxed(load_relaxed(&dmring_fork_page)) != generation;
 }
 
-/* ring.c, process/process.c: create a handle; *r is set on success */
+/* kernel/ring.c, process/process.c: create a handle; *r is set on success */
 int dmring_kernel_attach(struct dmring **r, const char *name,
 			 const struct dmring_opts *o);
 int dmring_process_attach(struct dmring **r, const char *name,
@@ -355,7 +357,7 @@ int dmring_process_attach(struct dmring **r, const char *name,
 
 extern const struct dmring_ops dmring_kernel_ops;
 
-/* host-ring.c: add what a new handle of dmring_kernel_attach() needs if it uses dmring-host */
+/* kernel/host-ring.c: add what a handle of dmring_kernel_attach() needs if it uses dmring-host */
 void dmring_adapt_to_host(struct dmring *r);
 
 /* compat/table-forwarders.c: @target is the function @name of libdmring-table, or NULL; atomic */
@@ -367,25 +369,25 @@ struct forwarder {
 /* The linker collects all forwarders in one section, and defines the bounds of that section. */
 extern struct forwarder __start_forwarders[], __stop_forwarders[];
 
-/* ballot.c */
+/* kernel/ballot.c */
 struct dmring_member;
 int dmring_member_ballot(struct dmring *r, bool willing, unsigned int weight);
 void dmring_member_update_weight(struct dmring *r);
 int dmring_member_resign(struct dmring *r);
 int dmring_member_in_office(struct dmring *r);
 
-/* quorum.c */
+/* kernel/quorum.c */
 int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
 
-/* confirm.c */
+/* kernel/confirm.c */
 int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
 /* The kernel has counted a loss. Returns -ECONNRESET if the sender learns of it in no other way. */
 int dmring_member_report_loss(struct dmring_member *k);
 
-/* subscribe.c */
+/* kernel/subscribe.c */
 int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 
-/* request.c */
+/* kernel/request.c */
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);
 /* Withdraw @service and return true, unless queued requests would then have no server. */
 bool dmring_member_withdraw_spare(struct dmring *r, const char *service);
@@ -393,7 +395,7 @@ int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const ch
 int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			   unsigned int max);
 
-/* api.c. Start of a public call: clear the error message and check the handle; 0 or -errno */
+/* api/message.c. Start a public call: clear the error message and check the handle; 0 or -errno */
 int dmring_api_enter(struct dmring *r);
 /* Check the handle without clearing the error message; for getters */
 int dmring_check_handle(struct dmring *r);
@@ -408,7 +410,7 @@ int dmring_doorbell(struct dmring *r);
 /* The same after a message, which needs no doorbell during a stream */
 int dmring_message_doorbell(struct dmring *r);
 
-/* call.c: validate the arguments of a request; 0 or -errno */
+/* api/call.c: validate the arguments of a request; 0 or -errno */
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags);
 void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
@@ -422,7 +424,7 @@ int dmring_call_error(const char *service, const struct dmring_response *a);
 /* The ring reports the timeouts of calls. If it is so much later, the library does. */
 #define GRACE_NS	100000000ULL
 
-/* retry.c: take note of the reply @m to a queued request. If true, the caller skips @m. */
+/* api/retry.c: take note of the reply @m to a queued request. If true, the caller skips @m. */
 bool dmring_retry_requeue(struct dmring *r, const struct dmring_msg *m);
 /*
  * Send the queued requests that are due. Returns 1 if one failed and r->msg is its error reply.
@@ -433,12 +435,12 @@ int dmring_retry_flush(struct dmring *r, bool has_read_all);
 int dmring_retry_timeout(const struct dmring *r);
 void dmring_retry_free(struct dmring_call_queue *q);
 
-/* dispatch.c: whether the caller is the dispatch thread of @r */
+/* api/dispatch.c: whether the caller is the dispatch thread of @r */
 bool dmring_in_dispatch(const struct dmring *r);
 /* Like pthread_create(), for a thread of the library */
 int dmring_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
 
-/* attach.c: copy and check the arguments of a new handle, which may also have @more_flags */
+/* api/attach.c: copy and check the arguments of a new handle, which may also have @more_flags */
 int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, const char *name,
 		     __u32 more_flags);
 /* Attach without services, and without the operations of host-ring.c */
