@@ -20,8 +20,6 @@
  */
 #include "core-internal.h"
 
-#define LAP_VERSION	6	/* the first protocol version with laps */
-#define GRANT_VERSION	7	/* the first whose laps carry wishes and grants */
 #define LAP_MS		200U	/* a little less than the default heartbeat interval */
 
 /* Lap numbers wrap around and skip 0, which means that there is no lap. */
@@ -37,17 +35,17 @@ static bool may_renew(const struct dmring_core *c)
 
 static bool lacks_laps(const struct dmring_core *c)
 {
-	return c->sizes.final && c->sizes.version < LAP_VERSION;
+	return c->sizes.final && c->sizes.version < DMRING_LAP_VERSION;
 }
 
 static bool has_grants(const struct dmring_core *c)
 {
-	return c->sizes.final && c->sizes.version >= GRANT_VERSION;
+	return c->sizes.final && c->sizes.version >= DMRING_GRANT_VERSION;
 }
 
 int dmring_core_lap_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	if (b->lap && (lacks_laps(c) || c->cfg.newest < LAP_VERSION))
+	if (b->lap && (lacks_laps(c) || c->cfg.newest < DMRING_LAP_VERSION))
 		return dmring_eproto(why, "heartbeat has an unexpected lap");
 	if (max(b->log, b->rec) > (b->lap ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
 		return dmring_eproto(why, "heartbeat has an invalid lease");

@@ -30,8 +30,7 @@ enum dmring_unicast_kind {
 
 #define DMRING_STATUS_GONE	1	/* the member has left */
 
-/* The first protocol version in which an offer has these flags and a capacity */
-#define DMRING_CAPACITY_VERSION	8
+/* Flags of an offer, since DMRING_CAPACITY_VERSION */
 #define DMRING_SERVERS_LARGE	1	/* a server takes requests in fragments */
 #define DMRING_SERVERS_IDLE	2	/* a server has nothing to do */
 

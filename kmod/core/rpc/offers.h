@@ -11,12 +11,11 @@
 #define DMRING_CORE_RPC_OFFERS_H
 
 #include "balance.h"
+#include "../versions.h"
 #include "memory.h"
 
 #define DMRING_OFFERS_BUCKETS	2048U
 
-/* The first protocol version with the present limits of services and requests */
-#define DMRING_LIMITS_VERSION	6
 /* A host of version 5 stores at most this many names for each host, and for all hosts together. */
 #define DMRING_OFFERS_V5	64U
 #define DMRING_OFFERS_V5_TOTAL	2048U
