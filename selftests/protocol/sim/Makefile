@@ -12,9 +12,9 @@ SEEDS ?= 10000
 # that prepares only itself, and a link that breaks just after a probe. The notices of
 # protocol 7 would turn these seeds into other schedules.
 RARE := 41893 105272 12215 29318 35848 191315 9864 45717
-# The same with the newest protocol: two hosts that each miss a different host, twice, and a host
+# The same with protocol 8: two hosts that each miss a different host, twice, and a host
 # that has accepted the hosts of the next view with an earlier cut
-RARE_NEWEST := 8722 11299 19965
+RARE_8 := 8722 11299 19965
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
@@ -23,8 +23,8 @@ check: all
 	$(OUT)/sim -h 16 -n $$(($(SEEDS) / 100))
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
-	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
-	for seed in $(RARE_NEWEST); do $(OUT)/sim -r -m -s $$seed -n 1 || exit; done
+	for seed in $(RARE); do $(OUT)/sim -r -m -p 6 -s $$seed -n 1 || exit; done
+	for seed in $(RARE_8); do $(OUT)/sim -r -m -p 8 -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
 	$(OUT)/sim -l -n 24

@@ -176,9 +176,9 @@ static bool try(struct world *w, struct sim_opts *o)
 		printf("# replay with a trace: add -t %llu\n", o->seed);
 	} else if (!o->trace && !quick) {
 		shrink(w, o);
-		printf("# replay with a trace: sim %s%s%s%s-t %llu; this smaller schedule also fails:\n",
+		printf("# replay with a trace: sim %s%s%s-p %u -t %llu; this smaller schedule also fails:\n",
 		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "",
-		       version < DMRING_WIRE_NEWEST ? "-o " : "", o->seed);
+		       version, o->seed);
 	}
 	describe(o);
 	return true;
@@ -194,12 +194,12 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuoil]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmuil]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
-	       "  -o  use protocol version 6\n"
+	       "  -p  the newest protocol version of the hosts, at least 6\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -l  no faults; count the link delays of single messages\n"
 	       "  -r  use ringd's coordinators\n"
@@ -217,7 +217,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuoil")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmuil")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -238,8 +238,8 @@ int main(int argc, char **argv)
 			majority = true;
 		else if (opt == 'u')
 			upgrade = true;
-		else if (opt == 'o')
-			version = DMRING_TOPIC_PROTOCOL;
+		else if (opt == 'p')
+			version = atoi(optarg);
 		else if (opt == 'h')
 			hosts = atoi(optarg);
 		else
@@ -253,6 +253,9 @@ int main(int argc, char **argv)
 		first = trace;
 		count = 1;
 	}
+	if (version <= DMRING_WIRE_VERSION || version > DMRING_WIRE_NEWEST)
+		return usage();
+
 	printf("KTAP version 1\n1..1\n");
 	for (i = first; i < first + count && failed < most; i++) {
 		struct sim_opts o = impaired ? impaired_options(i, hosts) :
