@@ -14,7 +14,7 @@
 /* The oldest and the newest supported version */
 #define DMRING_WIRE_VERSION		5
 #ifndef DMRING_WIRE_NEWEST	/* tests override this to build newer hosts */
-#define DMRING_WIRE_NEWEST		8
+#define DMRING_WIRE_NEWEST		9
 #endif
 
 /* Late release 1.1; also DMRING_TOPIC_PROTOCOL */
@@ -33,5 +33,7 @@
 #define DMRING_EXPRESS_VERSION		8	/* express copies and receipts */
 #define DMRING_TOPIC_BURST_VERSION	8	/* the messages of a burst may have topics */
 #define DMRING_WIDE_LOAN_VERSION	8	/* a loan is most of a window */
+
+/* Release 1.4 has version 9, with the same frames as version 8. */
 
 #endif /* _DMRING_CORE_VERSIONS_H */

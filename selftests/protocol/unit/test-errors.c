@@ -68,10 +68,10 @@ static int greet_version(u8 version)
 TEST(errors_incompatible_versions)
 {
 	CHECK(greet_version(4) == -EPROTONOSUPPORT && act.node == 1);
-	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 8"));
-	CHECK(act.what & DMRING_ACT_REFUSED && shows("host 1 has version 4, host 2 has version 8"));
-	CHECK(greet_version(9) == -EPROTONOSUPPORT);
-	CHECK(strstr(act.why, "host 2 has version 8, host 1 has version 9"));
+	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 9"));
+	CHECK(act.what & DMRING_ACT_REFUSED && shows("host 1 has version 4, host 2 has version 9"));
+	CHECK(greet_version(10) == -EPROTONOSUPPORT);
+	CHECK(strstr(act.why, "host 2 has version 9, host 1 has version 10"));
 }
 
 /* Host 3 connects as if it were the predecessor, for example from a different view. */

@@ -302,7 +302,7 @@ TEST(core_bad_heartbeats_and_acks)
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 0 },
 		   "contradicts the ring's sizes");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 1, 0, 0, 0, 0 }, "is not empty");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 9 }, "protocol version 9");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 10 }, "protocol version 10");
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "protocol version 4");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "is not empty");
 	join();
