@@ -303,6 +303,12 @@ static const struct ring_key *shared_by(const struct tunnel *t, const struct tun
 	return h->node < t->conf.node ? &t->conf.keys->of[h->key] : keyring_own(t->conf.keys);
 }
 
+/* Does the kernel route the host's address to this peer? */
+static bool has_address(const struct tunnel_host *h)
+{
+	return h->in_kernel && !IN6_IS_ADDR_UNSPECIFIED(&h->has.addr);
+}
+
 /* The key that the host uses. While that is unknown, the key that it used last. */
 static int used_key(const struct tunnel *t, const struct tunnel_host *h)
 {
@@ -313,7 +319,7 @@ static int used_key(const struct tunnel *t, const struct tunnel_host *h)
 	for (key = 0; key < KEYS_MAX; key++) {
 		const struct tunnel_host *other = find_host(t, h->node, key);
 
-		if (other && other->in_kernel && !IN6_IS_ADDR_UNSPECIFIED(&other->has.addr))
+		if (other && has_address(other))
 			return key;
 	}
 	return t->conf.keys->own;
@@ -357,7 +363,7 @@ static __u64 now(void)
 static void compare_peer(struct tunnel *t, struct wg *w, struct tunnel_host *h)
 {
 	struct wg_peer p = peer_of(t, h);
-	bool was_used = h->in_kernel && !IN6_IS_ADDR_UNSPECIFIED(&h->has.addr);
+	bool was_used = has_address(h);
 	bool is_used = !IN6_IS_ADDR_UNSPECIFIED(&p.addr);
 
 	/* The host's address moves to its peer with the other key. */
@@ -458,21 +464,30 @@ static bool is_settled(const struct tunnel *t, const struct tunnel_host *h)
 	return at > t->switched_at && at > h->used_since && at <= now();
 }
 
-static int settle(struct tunnel *t, struct wg *w, void *arg)
+static int read_peers(struct tunnel *t, struct wg *w, void *arg)
 {
 	struct comparison c = { .t = t, .w = w };
 	struct wg_device d;
-	int error = wg_read(w, &d, note_peer, &c);
-	size_t i;
 
 	(void)arg;
-	for (i = 0; i < t->count && !error; i++) {
+	return wg_read(w, &d, note_peer, &c);
+}
+
+static int settle(struct tunnel *t, struct wg *w, void *arg)
+{
+	int error = read_peers(t, w, arg);
+	size_t i;
+
+	if (error)
+		return error;
+
+	for (i = 0; i < t->count; i++) {
 		const struct tunnel_host *h = &t->hosts[i];
 
 		if (h->node >= t->conf.node && used_key(t, h) == h->key && !is_settled(t, h))
 			put_reset(t, w, h);
 	}
-	return error ? error : wg_change(w, NULL);
+	return wg_change(w, NULL);
 }
 
 int tunnel_settle(struct tunnel *t, char *errbuf)
@@ -492,15 +507,6 @@ static struct tunnel_host *find_used(struct tunnel *t, __u32 node)
 		if (t->hosts[i].node == node && used_key(t, &t->hosts[i]) == t->hosts[i].key)
 			return &t->hosts[i];
 	return NULL;
-}
-
-static int read_peers(struct tunnel *t, struct wg *w, void *arg)
-{
-	struct comparison c = { .t = t, .w = w };
-	struct wg_device d;
-
-	(void)arg;
-	return wg_read(w, &d, note_peer, &c);
 }
 
 bool tunnel_has_session(struct tunnel *t, __u32 node)
