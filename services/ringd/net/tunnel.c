@@ -13,6 +13,7 @@
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
+#include "common/util/spawn.h"
 #include "tunnel.h"
 
 #define KIND		"wireguard"
@@ -22,8 +23,8 @@
 #define NAME_KEEP	6	/* characters kept of a name that does not fit; a hash follows */
 #define ADDR_BITS	96	/* prefix length of the ring's addresses */
 #define SESSION_NS	180000000000ULL	/* WireGuard rejects older keys */
-#define FORCE_MIN_NS	200000000ULL	/* between forced handshakes; rings can share a tunnel */
-#define FORCE_MAX_NS	(4 * FORCE_MIN_NS)
+#define FORCE_MIN_S	0.2	/* between forced handshakes; rings can share a tunnel */
+#define FORCE_MAX_S	0.8
 #define FORCE_IDLE_NS	5000000000ULL	/* without a forced handshake, to end the back-off */
 #define TRIES		20	/* concurrent changes can interrupt a step */
 
@@ -38,7 +39,7 @@
  * @endpoint: the desired endpoint
  * @used_since: when this peer got the host's address (ns since 1970), or 0 if that is unknown
  * @forced_at: when a handshake was last forced (ns since 1970)
- * @force_pause: how long that handshake is left to complete (ns)
+ * @force_pause: how long that handshake is left to complete
  * @public: public key
  */
 struct tunnel_host {
@@ -51,7 +52,7 @@ struct tunnel_host {
 	struct addr endpoint;
 	__u64 used_since;
 	__u64 forced_at;
-	__u64 force_pause;
+	struct backoff force_pause;
 	__u8 public[KEY_SIZE];
 };
 
@@ -530,13 +531,12 @@ void tunnel_force_handshake(struct tunnel *t, __u32 node)
 {
 	struct tunnel_host *h = find_used(t, node);
 
-	if (!h || now() - h->forced_at < h->force_pause)
+	if (!h || now() - h->forced_at < h->force_pause.delay * NS_PER_S)
 		return;
 
 	if (now() - h->forced_at > FORCE_IDLE_NS)
-		h->force_pause = FORCE_MIN_NS;
-	else if (h->force_pause < FORCE_MAX_NS)
-		h->force_pause *= 2;
+		h->force_pause = (struct backoff){ .min = FORCE_MIN_S, .max = FORCE_MAX_S };
+	backoff_next(&h->force_pause);
 
 	h->forced_at = now();
 	run(t, force_handshake, h);
