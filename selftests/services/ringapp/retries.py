@@ -198,6 +198,30 @@ def test_a_withdrawal_needs_no_slot(w):
 
 
 @in_browser
+def test_a_retried_restore_repeats_only_the_failed_offers(w):
+    balancer = Balancer([w.one])
+    page = member(balancer.url)
+    page.run("""
+        await ring.offer("accepted", () => "");
+        await ring.offer("failing", () => "");
+        const original = fetch;
+        window.counts = { accepted: 0, failures: 0 };
+        window.fetch = async (url, init) => {
+            const command = await init.body?.text();
+
+            counts.accepted += /accepted/.test(command);
+            return /failing/.test(command) ?
+                new Response("", { status: 504 }) : original(url, init);
+        };
+        ring.on("error", error => counts.failures += error.status == 504);""")
+
+    balancer.cut()
+    until(lambda: page.run("return counts.failures") >= 2)
+    equal(page.run("return counts.accepted"), 1)
+    page.close()
+
+
+@in_browser
 def test_services_return_although_their_restore_fails_at_first(w):
     """The service that comes first keeps failing."""
     balancer = Balancer([w.one])

@@ -922,8 +922,11 @@ class Ring {
 		}
 	}
 
-	/** @param {Session} session */
-	async _restore(session) {
+	/**
+	 * @param {Session} session
+	 * @param {Set<string>} restored - the commands that have succeeded in this session, as JSON
+	 */
+	async _restore(session, restored) {
 		if (this._paused)
 			await this._resume(session);
 
@@ -932,8 +935,14 @@ class Ring {
 
 		// one rejected service must not block the others
 		for (const args of this._status ? [...offers, this._status] : offers) {
+			const command = JSON.stringify(args);
+
+			if (restored.has(command))
+				continue;
+
 			try {
 				await this._gateway.change(session, args);
+				restored.add(command);
 			} catch (error) {
 				failure = error;
 				if (session !== this._session)
@@ -946,11 +955,12 @@ class Ring {
 
 	/** A stream may last for days, so the page must not wait for the next one to serve again. */
 	async _restoreWithRetries() {
-		const session = this._session;
+		const session = this._session, restored = new Set();
 
 		for (let failures = 0; session === this._session; failures++) {
 			try {
-				return await this._change(current => this._restore(current));
+				return await this._change(current =>
+					this._restore(current, current === session ? restored : new Set()));
 			} catch (error) {
 				this._emit("error", error);
 				await backOff(failures);
