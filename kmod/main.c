@@ -5,7 +5,7 @@
  * The folders are layers. A file includes and calls only its own folder and those listed before it:
  *
  *   core/	the protocol between hosts, without any I/O
- *   compat/	differences between kernel versions, and between the kernel and dmring-host
+ *   compat/	differences between kernels, and between the kernel and dmring-host
  *   util/	ID sets, resource limits, permission checks, error messages and tracepoints
  *   socket/	non-blocking TCP connections, and the network device that they are bound to
  *   ring/	the structures of a ring and a member: slot, log, users and proxy election

@@ -118,7 +118,7 @@ DEBUG_BUILD = $(TOP)/build/$*
 DEBUG_KBUILD = -C $(DMRING_CACHE)/kernel-$*/build UBSAN_SANITIZE=y
 kmod-debug kmod-kcsan: kmod-%:
 	cd $(TOP); mkdir -p $(DEBUG_BUILD)
-	find kmod include selftests/harness/vm/planted -name '*.mod.c' -o \( -name '*.[ch]' -o -name Kbuild \) -print |
+	find kmod include selftests/harness/vm/planted -name '*.mod.c' -o \( -name '*.[ch]' -o -name Kbuild -o -name probe.sh \) -print |
 		cpio -pdmu --quiet $(DEBUG_BUILD)
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/kmod W=1 modules
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/harness/vm/planted modules

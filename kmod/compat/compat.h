@@ -1,25 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * All kernel version checks. The sources are written for the newest kernel; this file supplies what
- * older ones (down to 6.1) lack.
+ * The differences between kernels in sockets, mappings, netlink and hashes. These need large
+ * headers, so they are not in backports.h. probe.sh defines the HAVE_ macros.
  */
 #ifndef _DMRING_COMPAT_H
 #define _DMRING_COMPAT_H
 
 #include <crypto/blake2s.h>
 #include <linux/mm.h>
-#include <linux/version.h>
 #include <net/genetlink.h>
 #include <net/tcp.h>
 
 /* A send in softirq must not use the page fragment of the interrupted task. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
+#if !HAVE_SK_USE_TASK_FRAG
 #define sk_use_own_frag(sk)	((void)0)	/* GFP_ATOMIC in sk_allocation has that effect */
 #else
 #define sk_use_own_frag(sk)	((sk)->sk_use_task_frag = false)
 #endif
 
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 3, 0)
+/* A member of struct vm_operations_struct */
+#if !HAVE_MAY_SPLIT
+#define may_split	split
+#endif
+
+#if !HAVE_VM_FLAGS_SET
 static inline void vm_flags_set(struct vm_area_struct *vma, vm_flags_t flags)
 {
 	vma->vm_flags |= flags;
@@ -31,8 +35,11 @@ static inline void vm_flags_clear(struct vm_area_struct *vma, vm_flags_t flags)
 }
 #endif
 
-/* Do @len bytes of a compound page stay one fragment? MSG_SPLICE_PAGES makes one for each page. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 5, 0)
+/*
+ * Do @len bytes of a compound page stay one fragment? MSG_SPLICE_PAGES makes one for each page.
+ * That flag is no test for the feature: updates of Linux 6.1 define it too.
+ */
+#if HAVE_KERNEL_SENDPAGE
 #define sock_splices_whole(len)	true
 #else
 #define sock_splices_whole(len)	((len) <= PAGE_SIZE)
@@ -42,7 +49,7 @@ static inline void vm_flags_clear(struct vm_area_struct *vma, vm_flags_t flags)
 static inline int sock_splice_page(struct socket *sock, struct page *page, u32 len, bool more)
 {
 	int flags = MSG_DONTWAIT | MSG_NOSIGNAL | (more ? MSG_MORE : 0);
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 5, 0)
+#if HAVE_KERNEL_SENDPAGE
 
 	return kernel_sendpage(sock, page, 0, len, flags | (more ? MSG_SENDPAGE_NOTLAST : 0));
 #else
@@ -57,7 +64,7 @@ static inline int sock_splice_page(struct socket *sock, struct page *page, u32 l
 /* Acknowledge all input of @sk, which is locked. The kernel does not export tcp_send_ack(). */
 static inline void tcp_ack_now(struct sock *sk)
 {
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 15, 0)
+#if !HAVE_TCP_SEND_ACK_FLAGS
 	__tcp_send_ack(sk, tcp_sk(sk)->rcv_nxt);
 #else
 	__tcp_send_ack(sk, tcp_sk(sk)->rcv_nxt, 0);
@@ -89,8 +96,17 @@ static inline int tcp_set_algorithm(struct socket *sock, char *name)
 				     strlen(name));
 }
 
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)
+#if !HAVE_BLAKE2S_KEY_FIRST
 #define blake2s(key, keylen, in, inlen, out, outlen) blake2s(out, in, key, outlen, inlen, keylen)
+#endif
+
+#if !HAVE_NLA_STRSCPY
+static inline ssize_t nla_strscpy(char *to, const struct nlattr *attr, size_t size)
+{
+	size_t len = nla_strlcpy(to, attr, size);
+
+	return len < size ? (ssize_t)len : -E2BIG;
+}
 #endif
 
 #ifndef GENL_MCAST_CAP_NET_ADMIN

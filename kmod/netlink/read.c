@@ -11,6 +11,7 @@
 #include <net/ipv6.h>
 #include <net/sock.h>
 
+#include "compat/compat.h"
 #include "config/config.h"
 #include "core/text.h"
 #include "lifetime/lifetime.h"

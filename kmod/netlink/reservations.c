@@ -8,6 +8,7 @@
 #include <linux/slab.h>
 #include <net/sock.h>
 
+#include "compat/compat.h"
 #include "lifetime/lifetime.h"
 #include "netlink.h"
 #include "rpc/requests.h"

@@ -18,6 +18,7 @@
 #include <linux/pid.h>
 #include <linux/sched/signal.h>
 
+#include "compat/freezer.h"
 #include "member.h"
 #include "util/report.h"
 #include "util/trace.h"
@@ -66,7 +67,7 @@ static enum dmring_run_state run_state_of(const struct dmring_member *m, u64 *sw
 		if (flags & SIGNAL_GROUP_EXIT)
 			state = DMRING_EXITING;
 		else if (flags & SIGNAL_STOP_STOPPED || cgroup_task_frozen(task) ||
-			 READ_ONCE(task->__state) & (TASK_FROZEN | __TASK_TRACED))
+			 task_is_frozen_or_traced(task))
 			state = DMRING_STOPPED;
 		else
 			state = DMRING_RUNNING;

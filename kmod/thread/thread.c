@@ -32,6 +32,7 @@
 #include <linux/slab.h>
 #include <linux/topology.h>
 
+#include "compat/freezer.h"
 #include "core/text.h"
 #include "lifetime/lifetime.h"
 #include "msg/flow.h"
@@ -367,7 +368,7 @@ static void throttle(struct dmring_thread *t)
 	/* Do not sleep on ring->thread.wq, because new work must not end this sleep. */
 	set_current_state(TASK_IDLE | TASK_FREEZABLE);
 	if (!kthread_should_stop())
-		schedule_hrtimeout(&until, HRTIMER_MODE_ABS);
+		schedule_freezable_until(&until);
 	__set_current_state(TASK_RUNNING);
 }
 
@@ -503,9 +504,9 @@ static u64 thread_sleep(struct dmring_thread *t)
 	prepare_to_wait(&ring->thread.wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->thread.work) && !kthread_should_stop()) {
 		if (at == U64_MAX)
-			schedule();
+			schedule_freezable();
 		else
-			schedule_hrtimeout(&expires, HRTIMER_MODE_ABS);
+			schedule_freezable_until(&expires);
 	}
 	finish_wait(&ring->thread.wq, &wait);
 	if (dmring_ring_is_network(ring))

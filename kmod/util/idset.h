@@ -11,7 +11,7 @@
 #define _DMRING_UTIL_IDSET_H
 
 #include <linux/bitmap.h>
-#include <linux/math.h>
+#include <linux/kernel.h>
 
 #include <linux/dmring.h>
 

@@ -2,7 +2,7 @@
 /*
  * Netlink error messages and event notifications.
  */
-#include <linux/container_of.h>
+#include <linux/kernel.h>
 #include <linux/kernel.h>
 #include <linux/rwsem.h>
 #include <net/genetlink.h>

@@ -70,8 +70,8 @@ fi
 if [ "${1:-scripts}" = scripts ]; then
 	report "kmod/core is sans-IO" < <(
 		git grep --untracked -nE '#include <(linux/(sched|kthread|net|socket|slab|mutex|spinlock|wait)|net/)' kmod/core)
-	report "only kmod/compat compares kernel versions" < <(
-		git grep --untracked -nE 'LINUX_VERSION_CODE|KERNEL_VERSION\(' -- '*.[ch]' ':!kmod/compat')
+	report "no code compares kernel versions" < <(
+		git grep --untracked -nE 'LINUX_VERSION_CODE|KERNEL_VERSION\(' -- '*.[ch]')
 	lint scripts
 	report "each function of the library has a manual page" < <(pages)
 	report "the text uses standard terms" < <(dialect)

@@ -21,8 +21,6 @@ PYTHON_PACKAGE = Path("ulib/python")
 CHECKPATCH_IGNORES = {
     # checkpatch does not know the syntax of trace headers.
     r"kmod/util/trace\.h": "PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE",
-    # Version checks are the purpose of this folder.
-    "kmod/compat/": "LINUX_VERSION_CODE,CONSTANT_COMPARISON",
     # The shim imitates the kernel's typedefs, macros and barriers.
     "host/shim/":
         "NEW_TYPEDEFS,MEMORY_BARRIER,MACRO_ARG_REUSE,MACRO_ARG_PRECEDENCE,COMPLEX_MACRO,CAMELCASE",
