@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The extensions of glibc that libdmring and libdmring-table use, with replacements for musl */
+/* Replacements for the extensions that musl or glibc 2.34 lacks */
 #ifndef DMRING_LIBC_H
 #define DMRING_LIBC_H
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #ifdef __GLIBC__
@@ -38,13 +39,6 @@
 	_retried;					\
 })
 
-/* @len is at most 256. glibc's function also aborts if the kernel gives no random bytes. */
-static inline void arc4random_buf(void *to, size_t len)
-{
-	if (getentropy(to, len))
-		abort();
-}
-
 static __thread struct tree_walk {
 	void (*fn)(const void *node, VISIT visit, void *arg);
 	void *arg;
@@ -63,5 +57,17 @@ static inline void twalk_r(const void *root, typeof(tree_walk.fn) fn, void *arg)
 }
 
 #endif /* __GLIBC__ */
+
+/* Like arc4random_buf() of glibc 2.36, which also aborts if the kernel gives no random bytes. */
+static inline void fill_random(void *to, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t got = TEMP_FAILURE_RETRY(getrandom((char *)to + done, len - done, 0));
+
+		if (got <= 0)
+			abort();
+		done += got;
+	}
+}
 
 #endif /* DMRING_LIBC_H */

@@ -25,6 +25,7 @@
 #include "common/util/linger.h"
 #include "monitor/monitor.h"
 #include "socket/listen.h"
+#include "ulib/libc.h"
 #include "util/util.h"
 #include "master.h"
 
@@ -425,7 +426,7 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 	int status;
 
 	master.work = work;
-	master.instance = arc4random();
+	fill_random(&master.instance, sizeof(master.instance));
 	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
 		 open_control(path) ?: open_lock(path) ?: journal_setup() ?: apply(g_strdupv(argv));
 	if (status)

@@ -8,9 +8,10 @@
 #include "table-input.h"
 
 /* The seed of the hash must not differ between runs. */
-void __wrap_arc4random_buf(void *buf, size_t size)
+ssize_t __wrap_getrandom(void *buf, size_t size, unsigned int flags)
 {
 	memset(buf, 1, size);
+	return size;
 }
 
 /* @last: the entry before the subtree. Returns the memory that its entries take. */

@@ -580,7 +580,7 @@ TEST(crafted_keys_do_not_collide)
 	int same = 0;
 	__u32 first;
 
-	arc4random_buf(header.secret, sizeof(header.secret));
+	fill_random(header.secret, sizeof(header.secret));
 	first = dmt_hash(&header, DMT_BYTES(key, sizeof(key)));
 	for (__u64 i = 1; i < 1000; i++) {
 		key[0] = htole64(i * step);

@@ -15,6 +15,7 @@
 
 #include <sodium.h>
 
+#include "ulib/libc.h"
 #include "relay.h"
 
 #define LARGE_READ	(16 << 10)
@@ -258,7 +259,7 @@ static void make_offer(struct bypasses *all)
 	if (path && path->needs_tls)
 		return;
 
-	arc4random_buf(&offer, sizeof(offer));
+	fill_random(&offer, sizeof(offer));
 	fd = path ? path_listen(path, &offer.port) : -1;
 	if (fd >= 0) {
 		all->out = bypass_new(all);

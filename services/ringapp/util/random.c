@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Random IDs */
-#include <stdlib.h>
-
+#include "ulib/libc.h"
 #include "util.h"
 
 #define POOL	64	/* IDs fetched at once, to save a system call for each request */
@@ -12,7 +11,7 @@ __u64 random_id(void)
 	static unsigned int left;
 
 	if (!left) {
-		arc4random_buf(pool, sizeof(pool));
+		fill_random(pool, sizeof(pool));
 		left = POOL;
 	}
 	return pool[--left] ?: 1;

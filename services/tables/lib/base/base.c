@@ -10,7 +10,7 @@ __u64 dmt_random(void)
 {
 	__u64 n;
 
-	arc4random_buf(&n, sizeof(n));
+	fill_random(&n, sizeof(n));
 	return n ?: 1;
 }
 

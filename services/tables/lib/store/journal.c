@@ -21,7 +21,7 @@ int dmt_journal_create(struct dmt_journal *j, __u64 size, bool shared, const __u
 	if (secret)
 		memcpy(h->secret, secret, sizeof(h->secret));
 	else
-		arc4random_buf(h->secret, sizeof(h->secret));
+		fill_random(h->secret, sizeof(h->secret));
 	return 0;
 }
 
