@@ -8,15 +8,18 @@ PAGES := dmring.conf.5 dmring.7 ringctl.8
 include ../tools/rules.mk
 
 COMPLETION := $(PREFIX)/share/bash-completion/completions/ringctl
-OWN_DIRS := $(PREFIX)/share/bash-completion
-# Version 1.0 installed ringctl in sbin, which comes first in root's PATH.
-INSTALLED += $(COMPLETION) $(SBINDIR)/ringctl
+OWN_DIRS := $(addprefix $(call dest,$(PREFIX))/share/,bash-completion/completions bash-completion)
 
 ringctl: $(OBJS) $(LIBCOMMON) $(LIBCORE)
 
+# Version 1.0 installed ringctl in sbin, which comes first in root's PATH.
 install: install-completion
 install-completion:
-	install -D -m 644 ringctl.bash $(DESTDIR)$(COMPLETION)
-	$(RM) $(DESTDIR)$(SBINDIR)/ringctl
+	install -D -m 644 ringctl.bash $(call dest,$(COMPLETION))
+	$(RM) $(call dest,$(SBINDIR))/ringctl
 
-.PHONY: install-completion
+uninstall: uninstall-completion
+uninstall-completion:
+	$(RM) $(call dest,$(COMPLETION)) $(call dest,$(SBINDIR))/ringctl
+
+.PHONY: install-completion uninstall-completion

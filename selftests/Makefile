@@ -123,9 +123,14 @@ kmod-debug kmod-kcsan: kmod-%:
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/kmod W=1 modules
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/harness/vm/planted modules
 
+ifneq ($(filter-out demo clean help,$(or $(MAKECMDGOALS),all)),)
+$(call need_plain_path,The tests and the kernel's build system,$(TOP))
+endif
+
 demo:
-	$(TOP)/examples/demo/build $(TOP)/build/demo
-	cd $(TOP); DEMO_BUILD=$(TOP)/build/demo examples/demo/demo
+	cd ..
+	examples/demo/build build/demo
+	DEMO_BUILD="$$PWD/build/demo" examples/demo/demo
 
 demo-kernel:
 	+cd $(TOP); tools/setup demo
@@ -251,7 +256,7 @@ help:
 	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak (LONG=1)
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
 	  make check-arm64     a cross build, and short tests in arm64 guests
-	  make check-kernels   the module on Linux 6.1, 6.12 and the newest kernel (KERNEL=: on one)
+	  make check-kernels   the module on Linux 5.10, 6.1, 6.12 and the newest kernel (KERNEL=: on one)
 	  make check-compat    released programs, files and hosts with today's code, at full size
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13

@@ -28,8 +28,10 @@ CFLAGS ?= -O2 -g
 override CFLAGS += -std=gnu11 -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
 	-I$(TOP)/ulib/include -I$(UAPI) $(shell $(PKG_CONFIG) --cflags $(PACKAGES))
 
-MAKE_PC = sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR)|' \
-	-e 's|@INCLUDEDIR@|$(INCLUDEDIR)|' -e 's|@VERSION@|$(VERSION)|' $(NAME).pc.in
+# pkg-config splits its values as the shell does.
+pc_text = $(subst $(space),\ ,$(subst ',\',$(subst ",\",$(subst $(hash),\$(hash),$(subst \,\\,$1)))))
+MAKE_PC = sed $(foreach name,PREFIX LIBDIR INCLUDEDIR VERSION, \
+	-e $(call quote,s|@$(name)@|$(call sed_text,$(call pc_text,$($(name))))|)) $(NAME).pc.in
 
 # $(call write_static_script,DIR): "-ldmring" must also find the table functions in a static link.
 # So libdmring.a is a linker script, like glibc's libm.a. It names the archives that DIR has.
@@ -64,21 +66,21 @@ $(NAME).pc: $(NAME).pc.in $(UAPI)/linux/dmring.h
 
 install: install-library
 install-library: $(SO) $(ARCHIVE)
-	$(INSTALL) -d $(DESTDIR)$(LIBDIR)/pkgconfig
-	$(INSTALL) -m 755 $(SO).$(VERSION) $(DESTDIR)$(LIBDIR)
-	ln -sf $(SO).$(VERSION) $(DESTDIR)$(LIBDIR)/$(SONAME)
-	ln -sf $(SO).$(VERSION) $(DESTDIR)$(LIBDIR)/$(SO)
-	$(INSTALL) -m 644 $(ARCHIVE) $(DESTDIR)$(LIBDIR)
-	$(call write_static_script,$(DESTDIR)$(LIBDIR))
-	$(MAKE_PC) >$(DESTDIR)$(LIBDIR)/pkgconfig/$(NAME).pc
-	chmod 644 $(DESTDIR)$(LIBDIR)/pkgconfig/$(NAME).pc
+	$(INSTALL) -d $(call dest,$(LIBDIR))/pkgconfig
+	$(INSTALL) -m 755 $(SO).$(VERSION) $(call dest,$(LIBDIR))
+	ln -sf $(SO).$(VERSION) $(call dest,$(LIBDIR))/$(SONAME)
+	ln -sf $(SO).$(VERSION) $(call dest,$(LIBDIR))/$(SO)
+	$(INSTALL) -m 644 $(ARCHIVE) $(call dest,$(LIBDIR))
+	$(call write_static_script,$(call dest,$(LIBDIR)))
+	$(MAKE_PC) >$(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
+	chmod 644 $(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
 
 # Also removes earlier versions of the library. Directories are removed only when they are empty.
 uninstall: uninstall-library
 uninstall-library:
-	$(RM) $(addprefix $(DESTDIR)$(LIBDIR)/,$(SO)* $(ARCHIVE) pkgconfig/$(NAME).pc)
-	[ ! -d $(DESTDIR)$(LIBDIR) ] || { $(call write_static_script,$(DESTDIR)$(LIBDIR)); }
-	rmdir --ignore-fail-on-non-empty $(DESTDIR)$(LIBDIR)/pkgconfig 2>/dev/null || :
+	$(RM) $(addprefix $(call dest,$(LIBDIR))/,$(SO)* $(ARCHIVE) pkgconfig/$(NAME).pc)
+	[ ! -d $(call dest,$(LIBDIR)) ] || { $(call write_static_script,$(call dest,$(LIBDIR))); }
+	rmdir --ignore-fail-on-non-empty $(call dest,$(LIBDIR))/pkgconfig 2>/dev/null || :
 
 clean:
 	$(RM) *.[od] */*.[od] $(SO)* $(ARCHIVE) $(NAME).pc $(CLEAN)

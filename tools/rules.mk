@@ -43,9 +43,12 @@ OBJS += $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c)))
 PROGRAMS := $(BIN) $(SBIN) $(UNINSTALLED)
 UNITS := $(basename $(wildcard *.service.in))
 SYSUSERS := $(basename $(wildcard *.sysusers))
-INSTALLED += $(BIN:%=$(BINDIR)/%) $(SBIN:%=$(SBINDIR)/%) $(UNITS:%=$(UNITDIR)/%) \
-	$(SYSUSERS:%=$(SYSUSERSDIR)/%.conf) \
-	$(foreach page,$(PAGES),$(MANDIR)/man$(subst .,,$(suffix $(page)))/$(page))
+MAN_FILES := $(foreach page,$(PAGES),man$(subst .,,$(suffix $(page)))/$(page))
+
+# $(call fill_in,VARIABLE): sed's command for the programs in that directory, as a unit names them
+unit_quote = $(if $(call is_special,$($1)),")
+fill_in = $(call quote,s|@$1@\([^ ]*\)|$(unit_quote)$(call sed_text,$(subst %,%%,$($1)))\1$(unit_quote)|)
+UNITS_CANNOT_RUN = $(strip $(foreach c,' " \ `,$(findstring $c,$(BINDIR)$(SBINDIR))))
 
 all: $(PROGRAMS)
 
@@ -65,21 +68,27 @@ $(LIBDMRING) $(LIBCOMMON) $(LIBCOMMON_EV):
 	$(MAKE) -C $(@D) $(@F)
 
 install: all
-	$(foreach p,$(BIN),install -D -m 755 $p $(DESTDIR)$(BINDIR)/$p &&) :
-	$(foreach p,$(SBIN),install -D -m 755 $p $(DESTDIR)$(SBINDIR)/$p &&) :
-	$(foreach u,$(SYSUSERS),install -D -m 644 $u.sysusers $(DESTDIR)$(SYSUSERSDIR)/$u.conf &&) :
+	$(foreach p,$(BIN),install -D -m 755 $p $(call dest,$(BINDIR))/$p &&) :
+	$(foreach p,$(SBIN),install -D -m 755 $p $(call dest,$(SBINDIR))/$p &&) :
+	$(foreach u,$(SYSUSERS),install -D -m 644 $u.sysusers $(call dest,$(SYSUSERSDIR))/$u.conf &&) :
 	for page in $(PAGES); do install -D -m 644 $(TOP)/Documentation/man/$$page \
-		$(DESTDIR)$(MANDIR)/man$${page##*.}/$$page || exit; done
-	install -d $(DESTDIR)$(UNITDIR)
+		$(call dest,$(MANDIR))/man$${page##*.}/$$page || exit; done
+	install -d $(call dest,$(UNITDIR))
 	for unit in $(UNITS); do \
-		sed 's|@BINDIR@|$(BINDIR)|; s|@SBINDIR@|$(SBINDIR)|' $$unit.in >$(DESTDIR)$(UNITDIR)/$$unit && \
-		chmod 644 $(DESTDIR)$(UNITDIR)/$$unit || exit; done
+		sed -e $(call fill_in,BINDIR) -e $(call fill_in,SBINDIR) $$unit.in \
+			>$(call dest,$(UNITDIR))/$$unit && \
+		chmod 644 $(call dest,$(UNITDIR))/$$unit || exit; done
+	$(if $(UNITS_CANNOT_RUN),echo "$(UNITS): systemd cannot start programs whose path has a quote or backslash" >&2)
 
 # Directories are removed only when they are empty, and $(BINDIR) and $(SBINDIR) never.
 uninstall:
-	$(RM) $(addprefix $(DESTDIR),$(INSTALLED))
-	for dir in $(filter-out $(BINDIR)/ $(SBINDIR)/,$(sort $(dir $(INSTALLED)))) $(dir $(UNITDIR)) $(OWN_DIRS); do \
-		[ ! -d $(DESTDIR)$$dir ] || rmdir --ignore-fail-on-non-empty $(DESTDIR)$$dir || exit; done
+	$(RM) $(addprefix $(call dest,$(BINDIR))/,$(BIN)) $(addprefix $(call dest,$(SBINDIR))/,$(SBIN))
+	$(RM) $(addprefix $(call dest,$(UNITDIR))/,$(UNITS)) $(addprefix $(call dest,$(MANDIR))/,$(MAN_FILES))
+	$(RM) $(addprefix $(call dest,$(SYSUSERSDIR))/,$(SYSUSERS:=.conf))
+	units=$(call dest,$(UNITDIR)); \
+	for dir in $(addprefix $(call dest,$(MANDIR))/,$(sort $(dir $(MAN_FILES)))) "$$units" "$${units%/*}" \
+		$(if $(SYSUSERS),$(call dest,$(SYSUSERSDIR))) $(OWN_DIRS); do \
+		[ ! -d "$$dir" ] || rmdir --ignore-fail-on-non-empty "$$dir" || exit; done
 
 clean:
 	$(RM) -r $(PROGRAMS) $(OBJS) $(OBJS:.o=.d) *.a $(CLEAN)

@@ -30,14 +30,14 @@ commit.stamp: FORCE
 	@echo '$(COMMIT)' | cmp -s - $@ || echo '$(COMMIT)' > $@
 
 install:
-	$(INSTALL) -d $(DESTDIR)$(INCLUDEDIR)/linux $(DESTDIR)$(MANDIR)/man3
-	$(INSTALL) -m 644 include/*.h include/*.hpp $(DESTDIR)$(INCLUDEDIR)
-	$(INSTALL) -m 644 $(UAPI)/linux/dmring*.h $(DESTDIR)$(INCLUDEDIR)/linux
-	$(INSTALL) -m 644 $(PAGES) $(DESTDIR)$(MANDIR)/man3
-	$(ALIASES) | while read -r name page; do ln -sf $$page $(DESTDIR)$(MANDIR)/man3/$$name || exit; done
+	$(INSTALL) -d $(call dest,$(INCLUDEDIR))/linux $(call dest,$(MANDIR))/man3
+	$(INSTALL) -m 644 include/*.h include/*.hpp $(call dest,$(INCLUDEDIR))
+	$(INSTALL) -m 644 $(UAPI)/linux/dmring*.h $(call dest,$(INCLUDEDIR))/linux
+	$(INSTALL) -m 644 $(PAGES) $(call dest,$(MANDIR))/man3
+	$(ALIASES) | while read -r name page; do ln -sf $$page $(call dest,$(MANDIR))/man3/$$name || exit; done
 
 uninstall:
-	$(RM) $(addprefix $(DESTDIR)$(INCLUDEDIR)/,dmring.h dmring.hpp dmring_table.h \
+	$(RM) $(addprefix $(call dest,$(INCLUDEDIR))/,dmring.h dmring.hpp dmring_table.h \
 		linux/dmring.h linux/dmring_netlink.h)
-	$(RM) $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(notdir $(PAGES)) $(shell $(ALIASES) | cut -d' ' -f1))
-	rmdir --ignore-fail-on-non-empty $(DESTDIR)$(INCLUDEDIR)/linux $(DESTDIR)$(MANDIR)/man3 2>/dev/null || :
+	$(RM) $(addprefix $(call dest,$(MANDIR))/man3/,$(notdir $(PAGES)) $(shell $(ALIASES) | cut -d' ' -f1))
+	rmdir --ignore-fail-on-non-empty $(call dest,$(INCLUDEDIR))/linux $(call dest,$(MANDIR))/man3 2>/dev/null || :

@@ -32,12 +32,12 @@ $(ULIB)/libdmring.so:
 	$(MAKE) -C $(ULIB) libdmring.so
 
 install: all
-	$(INSTALL) -d $(DESTDIR)$(PYTHONDIR)/dmring
+	$(INSTALL) -d $(call dest,$(PYTHONDIR))/dmring
 	$(INSTALL) -m 644 dmring/*.py dmring/*.pyi dmring/py.typed dmring/_lib.abi3.so \
-		$(DESTDIR)$(PYTHONDIR)/dmring
+		$(call dest,$(PYTHONDIR))/dmring
 
 uninstall:
-	$(RM) -r $(DESTDIR)$(PYTHONDIR)/dmring
+	$(RM) -r $(call dest,$(PYTHONDIR))/dmring
 
 clean:
 	$(RM) -r build dmring/_lib.abi3.so dmring/__pycache__
