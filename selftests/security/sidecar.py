@@ -252,8 +252,8 @@ def test_stranger_listens_first():
         ("tcp=127.0.0.1,8001", "http://127.0.0.1:8001"),
         ("reuseport defer tcp=0.0.0.0,8002", "http://0.0.0.0:8002"),
         ("tcp=::,8003", "http://[::ffff:10.1.0.2]:8003"),
-        ("device=test tcp=10.1.0.2,8004", "http://10.1.0.2:8004"),
-        ("v6only device=test tcp=fd00::1,8005", "http://[fd00::1]:8005"),
+        ("device=br0 tcp=10.1.0.2,8004", "http://10.1.0.2:8004"),
+        ("v6only device=br0 tcp=fd00::1,8005", "http://[fd00::1]:8005"),
         ("tcp=::1,8006", "http://localhost:8006"),
         ("unix=public/socket", "unix:public/socket"),
     ]
@@ -301,7 +301,7 @@ def test_own_listeners_are_used():
         (0, f"defer tcp=0.0.0.0,8031 uid={WWW}", "http://127.0.0.1:8031"),
         (0, f"fork uid={WWW} reuseport tcp=::,8032", "http://10.1.0.2:8032"),
         (0, f"uid={WWW} unix=public/own", "unix:public/own"),
-        (WWW, "defer device=test tcp=fd00::1,8034", "http://[fd00::1]:8034"),
+        (WWW, "defer device=br0 tcp=fd00::1,8034", "http://[fd00::1]:8034"),
     ]
     managers = [Process(f"ringapp r offer own{i} at {url} -- sidecar-app {steps}", user)
                 for i, (user, steps, url) in enumerate(cases)]
