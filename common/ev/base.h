@@ -27,6 +27,12 @@ static inline double now(void)
 	return g_get_monotonic_time() / 1e6;
 }
 
+/* Removes all entries. GLib has g_tree_remove_all() only from 2.70. */
+static inline void tree_clear(GTree *tree)
+{
+	g_tree_destroy(g_tree_ref(tree));
+}
+
 static inline int string_tree_compare(const void *a, const void *b, void *arg)
 {
 	return strcmp(a, b);

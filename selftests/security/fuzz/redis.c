@@ -79,7 +79,7 @@ static void lose(struct member *m)
 	m->r = NULL;
 	m->writable.active = false;
 	if (m == mock.reader)
-		g_tree_remove_all(mock.topics);
+		tree_clear(mock.topics);
 	if (m == mock.census)
 		mock.asked = 0;
 	m->ops->lost(m, "evicted");

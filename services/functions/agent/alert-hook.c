@@ -2,6 +2,7 @@
 /* Alert delivery */
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
+#include <sys/wait.h>
 
 #include "common/netlink/genl.h"
 #include "agent.h"
@@ -28,11 +29,15 @@ static void post_event(const char *message)
 
 static void on_hook_exited(struct ev_loop *loop, struct ev_child *w, int events)
 {
-	g_autoptr(GError) error = NULL;
 	struct hook *hook = container_of(w, struct hook, child);
 
-	if (!g_spawn_check_wait_status(w->rstatus, &error))
-		log_ring(agent_ctx.ring, "alert hook %s failed: %s", hook->path, error->message);
+	if (WIFSIGNALED(w->rstatus))
+		log_ring(agent_ctx.ring, "alert hook %s failed: killed by signal %d", hook->path,
+			 WTERMSIG(w->rstatus));
+	else if (w->rstatus)
+		log_ring(agent_ctx.ring, "alert hook %s failed: exited with code %d", hook->path,
+			 WEXITSTATUS(w->rstatus));
+
 	ev_child_stop(loop, w);
 	g_free(hook->path);
 	g_free(hook);

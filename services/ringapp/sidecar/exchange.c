@@ -450,7 +450,7 @@ void exchange_init(struct member *m)
 
 void exchange_drop_all(void)
 {
-	g_tree_remove_all(server.all);
+	tree_clear(server.all);
 	hub_reset(&server.hub, "detached from the ring");
 }
 

@@ -21,7 +21,7 @@ struct cache {
 
 static void forget_names(void *names)
 {
-	g_tree_remove_all(names);
+	tree_clear(names);
 }
 
 static bool contains(struct cache *c, const char *name)

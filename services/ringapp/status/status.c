@@ -396,7 +396,7 @@ void status_refresh(void)
 		return;
 	accesses_expire = now() + ACCESS_AGE_S;
 	accesses = accesses ?: string_tree_new(g_free);
-	g_tree_remove_all(accesses);
+	tree_clear(accesses);
 	rings = DUMP(RING, fields_ring, NULL);
 	for (i = 0; (ring = json_object_array_get_idx(rings, i)); i++)
 		add_access(ring);
