@@ -18,6 +18,7 @@
 #include <linux/pid.h>
 #include <linux/sched/signal.h>
 
+#include "compat/exit.h"
 #include "compat/freezer.h"
 #include "member.h"
 #include "util/report.h"
@@ -64,7 +65,7 @@ static enum dmring_run_state run_state_of(const struct dmring_member *m, u64 *sw
 		unsigned int flags = READ_ONCE(task->signal->flags);
 
 		task = live_thread(task);
-		if (flags & SIGNAL_GROUP_EXIT)
+		if (process_is_exiting(task, flags))
 			state = DMRING_EXITING;
 		else if (flags & SIGNAL_STOP_STOPPED || cgroup_task_frozen(task) ||
 			 task_is_frozen_or_traced(task))
