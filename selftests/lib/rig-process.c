@@ -193,14 +193,16 @@ bool rig_file_has(const char *path, const char *text)
 size_t rig_threads_of(const char *ring, pid_t *pids, size_t most)
 {
 	DIR *proc = opendir("/proc");
-	char comm[64], path[64];
+	char comm[64], short_comm[64], path[64];
 	struct dirent *entry;
 	size_t count = 0;
 
 	snprintf(comm, sizeof(comm), "dmring/%s\n", ring);
+	/* Before Linux 5.17, the name of a kernel thread has at most 15 characters. */
+	snprintf(short_comm, sizeof(short_comm), "dmring/%.8s\n", ring);
 	while (proc && count < most && (entry = readdir(proc))) {
 		snprintf(path, sizeof(path), "/proc/%d/comm", atoi(entry->d_name));
-		if (rig_file_has(path, comm))
+		if (rig_file_has(path, comm) || rig_file_has(path, short_comm))
 			pids[count++] = atoi(entry->d_name);
 	}
 	if (proc)
