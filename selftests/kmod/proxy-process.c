@@ -12,6 +12,7 @@
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 
 #include "proxy-rig.h"
 #include "../lib/random.h"
@@ -239,6 +240,15 @@ TEST_F(proxy, a_proxy_in_a_debugger_is_replaced)
 	EXPECT_EQ(0, end_bystander(pid));
 }
 
+/* Older kernels mark a process with one thread as exiting only after PTRACE_EVENT_EXIT. */
+static bool kernel_marks_exit_early(void)
+{
+	struct utsname kernel;
+
+	ASSERT_EQ(0, uname(&kernel));
+	return strverscmp(kernel.release, "6.1") >= 0;
+}
+
 /* As with a large core dump, its files stay open until the exit completes. */
 TEST_F(proxy, a_proxy_that_is_slow_to_die_is_replaced)
 {
@@ -255,7 +265,8 @@ TEST_F(proxy, a_proxy_that_is_slow_to_die_is_replaced)
 	/* it is not a candidate, even if there is no other; dmring-host sees only a ptrace stop */
 	for (i = 0; i < MEMBERS; i++)
 		EXPECT_EQ(0, rig_ballot(&self->m[i], false, 0, NULL));
-	EXPECT_EQ(dmring_host() ? shared->id : NOBODY, proxy(self->m));
+	if (dmring_host() || kernel_marks_exit_early())
+		EXPECT_EQ(dmring_host() ? shared->id : NOBODY, proxy(self->m));
 	ASSERT_EQ(0, ptrace(PTRACE_CONT, pid, NULL, NULL));
 	EXPECT_EQ(0, rig_wait(pid));
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS,
