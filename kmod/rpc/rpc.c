@@ -5,6 +5,7 @@
  * Locking: ring->lock; ring->rpc is set once under it.
  */
 #include <linux/ktime.h>
+#include <linux/mm.h>
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
