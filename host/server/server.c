@@ -111,5 +111,5 @@ int server_run(const struct server_options *options)
 	if (event_watch(&signals, EPOLLIN))
 		return log_err("cannot catch signals: %m");
 	accounts_init(options->user_memory);
-	return scheduler_run(server_main, (void *)options);
+	return scheduler_run(server_main, (void *)options) ?: accounts_exit();
 }

@@ -32,6 +32,16 @@ void accounts_init(size_t bytes_per_user)
 	bytes_max = bytes_per_user;
 }
 
+int accounts_exit(void)
+{
+	const struct mem_cgroup *account;
+
+	list_for_each_entry(account, &accounts, node)
+		log_err("BUG: leaked %zu bytes, %zu descriptors and %zu references of user %u",
+			account->bytes, account->descriptors, account->refs, account->uid);
+	return list_empty(&accounts) ? STATUS_OK : STATUS_FAILED;
+}
+
 struct mem_cgroup *account_of_user(u32 uid, bool is_admin)
 {
 	struct mem_cgroup *account;

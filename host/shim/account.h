@@ -19,6 +19,8 @@ struct mem_cgroup {
 
 /* Call this first. It raises the process's limit of descriptors as far as possible. */
 void accounts_init(size_t bytes_per_user);
+/* Call this last. It logs whatever is still charged, and returns an enum exit_status. */
+int accounts_exit(void);
 
 /*
  * Returns the user's account with a reference, or NULL if memory is short. A user has a second

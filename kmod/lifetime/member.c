@@ -127,6 +127,7 @@ static void member_free_rcu(struct rcu_head *rcu)
 {
 	struct dmring_member *m = container_of(rcu, struct dmring_member, rcu);
 
+	vfree(m->slot.large_in);
 	vfree(m->slot.mem);
 	if (m->election.candidate)
 		kmem_cache_free(candidate_cache, m->election.candidate);
@@ -141,6 +142,7 @@ static void member_free(struct kref *ref)
 	/* Offers are left over if the ring was deleted before the member's input was consumed. */
 	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node)
 		kfree(offer);
+	dmring_charge_put(&m->slot.large_charge);
 	dmring_charge_put(&m->slot.charge);
 	dmring_topics_free_member(m);
 	kvfree(m->in.big);

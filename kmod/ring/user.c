@@ -80,6 +80,8 @@ void dmring_user_free_all(struct dmring_ring *ring)
 {
 	struct dmring_user *user, *next;
 
-	list_for_each_entry_safe(user, next, &ring->users, node)
+	list_for_each_entry_safe(user, next, &ring->users, node) {
+		WARN_ON_ONCE(atomic_read(&user->refs));
 		kfree(user);
+	}
 }
