@@ -9,6 +9,11 @@
 	"a host that starts cut off and without state can found a second ring, which breaks " \
 	"locks, commits and singletons; add \"bootstrap manual\" to the \"ring\" line on all hosts"
 
+/* A rejected member is a problem at first, and then a notice. */
+#define REJECTION_PROBLEM_S	60
+#define REJECTION_NOTICE_S	(24 * 3600)
+#define REJECTION		"a member was rejected %llu s ago (%llu in all): %s"
+
 static bool has_state(struct json_object *ring, enum dmring_ring_state state)
 {
 	return !strcmp(field_text(ring, "state"), names_state[state]);
@@ -126,6 +131,24 @@ static void ask_ringd(struct json_object *report, const struct subject *s, bool 
 	free(why);
 }
 
+static void check_rejected_members(struct json_object *report, const struct subject *s,
+				   struct json_object *shown)
+{
+	__u64 count = field_number(shown, "rejections");
+	__u64 age = field_number(shown, "rejection_ms") / 1000;
+	const char *why = field_text(shown, "rejection_why");
+
+	if (!count)
+		return;
+
+	if (age < REJECTION_PROBLEM_S)
+		report_problem(report, s, DEGRADED,
+			       "raise that limit, or stop members; see \"ringctl member show\"",
+			       REJECTION, age, count, why);
+	else if (age < REJECTION_NOTICE_S)
+		report_notice(report, s->name, REJECTION, age, count, why);
+}
+
 struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
 				      health_ringd_fn show)
 {
@@ -152,5 +175,6 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 			       why);
 	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
 		report_problem(report, &s, DEGRADED, "see \"ringctl member show\"", "%s", why);
+	check_rejected_members(report, &s, shown);
 	return s.ring;
 }

@@ -97,6 +97,9 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("mem_member", out_uint, RING(MEM_MEMBER)),
 	OUT_PUBLIC("stats", out_nest, RING(STATS), .flags = OUT_LINE | OUT_STATS,
 		   .sub = stat_fields),
+	OUT_PUBLIC("rejections", out_uint, RING(REJECTIONS), .flags = OUT_LINE),
+	OUT_PUBLIC("rejection_ms", out_uint, RING(REJECTION_MS)),
+	OUT_PUBLIC("rejection_why", out_str, RING(REJECTION_WHY)),
 	OUT_PUBLIC("why", out_str, RING(WHY), .flags = OUT_LINE),
 	{ }
 };

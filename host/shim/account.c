@@ -76,7 +76,9 @@ bool account_charge_bytes(struct mem_cgroup *account, size_t bytes)
 {
 	if (!account)
 		return true;
-	if (!account->is_admin && bytes > bytes_max - account->bytes) {
+
+	account->is_at_limit = !account->is_admin && bytes > bytes_max - account->bytes;
+	if (account->is_at_limit) {
 		net_info_ratelimited("user %u has reached the limit of %zu bytes; raise it with --user-memory",
 				     account->uid, bytes_max);
 		return false;
@@ -92,20 +94,20 @@ void account_return_bytes(struct mem_cgroup *account, size_t bytes)
 	mem_cgroup_put(account);
 }
 
-static bool may_have_descriptor(const struct mem_cgroup *account)
+static bool may_have_descriptor(const struct mem_cgroup *account, size_t spare)
 {
 	size_t eighth = descriptors_max / 8;
 
 	if (account->is_admin)
-		return descriptors < 7 * eighth;
-	return descriptors + account->descriptors < 6 * eighth;
+		return descriptors + spare < 7 * eighth;
+	return descriptors + account->descriptors + spare < 6 * eighth;
 }
 
-bool account_charge_descriptor(struct mem_cgroup *account)
+static bool charge_descriptor(struct mem_cgroup *account, size_t spare)
 {
 	if (!account)
 		return true;
-	if (!may_have_descriptor(account)) {
+	if (!may_have_descriptor(account, spare)) {
 		net_info_ratelimited("user %u has its share of the %zu descriptors; raise the daemon's limit (ulimit -n)",
 				     account->uid, descriptors_max);
 		return false;
@@ -113,6 +115,20 @@ bool account_charge_descriptor(struct mem_cgroup *account)
 	descriptors++;
 	account_hold(account)->descriptors++;
 	return true;
+}
+
+bool account_charge_descriptor(struct mem_cgroup *account)
+{
+	return charge_descriptor(account, 0);
+}
+
+/*
+ * Areas leave some descriptors for connections. The attached members can then still wait, and the
+ * ring itself rejects a new one, so that "ringctl health" learns of it.
+ */
+bool account_charge_area(struct mem_cgroup *account)
+{
+	return charge_descriptor(account, descriptors_max / 16);
 }
 
 void account_return_descriptor(struct mem_cgroup *account)

@@ -12,6 +12,7 @@ struct mem_cgroup {
 	struct list_head node;	/* in the list of all accounts */
 	u32 uid;
 	bool is_admin;		/* administrators have no limit of their own */
+	bool is_at_limit;	/* its last charge of memory was rejected */
 	size_t refs;
 	size_t bytes;
 	size_t descriptors;
@@ -38,6 +39,8 @@ void mem_cgroup_put(struct mem_cgroup *account);
 bool account_charge_bytes(struct mem_cgroup *account, size_t bytes);
 void account_return_bytes(struct mem_cgroup *account, size_t bytes);
 bool account_charge_descriptor(struct mem_cgroup *account);
+/* The same for the memfd of an area */
+bool account_charge_area(struct mem_cgroup *account);
 void account_return_descriptor(struct mem_cgroup *account);
 
 #endif /* HOST_SHIM_ACCOUNT_H */

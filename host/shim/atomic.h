@@ -51,6 +51,10 @@ typedef struct { s64 counter; } atomic64_t;
 #define atomic_dec_and_test(a)		(!atomic_dec_return_release(a))
 #define atomic_xchg(a, v)		xchg(&(a)->counter, v)
 #define atomic64_read			atomic_read
+#define atomic64_read_acquire		atomic_read_acquire
+#define atomic64_add(n, a)		__atomic_add_fetch(&(a)->counter, n, __ATOMIC_RELAXED)
+#define atomic64_sub(n, a)		__atomic_sub_fetch(&(a)->counter, n, __ATOMIC_RELAXED)
+#define atomic64_sub_return_release(n, a) __atomic_sub_fetch(&(a)->counter, n, __ATOMIC_RELEASE)
 #define atomic64_set			atomic_set
 #define atomic64_try_cmpxchg(a, old, new) try_cmpxchg(&(a)->counter, old, new)
 

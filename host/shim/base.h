@@ -135,6 +135,8 @@ static inline long syscall_result(long result)
 	_true;									\
 })
 
+#define WARN(condition, ...)	((condition) ? log_err("BUG: " __VA_ARGS__) : 0)
+
 /* Aborts. To the other hosts, that is a host failure like a kernel panic. */
 #define panic(...)	(log_err("BUG: " __VA_ARGS__), abort())
 

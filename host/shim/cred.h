@@ -50,7 +50,7 @@ struct cred {
 enum capability { CAP_IPC_LOCK, CAP_NET_ADMIN, CAP_SYS_NICE };
 
 /*
- * Everybody has CAP_IPC_LOCK: the areas are not locked memory here, and account.h limits them.
+ * Everybody has CAP_IPC_LOCK, because the limit of account.h replaces that of the module.
  * Nobody has CAP_SYS_NICE, because tasks have no priority.
  */
 static inline bool cred_capable(const struct cred *cred, const struct user_namespace *ns,
@@ -58,7 +58,5 @@ static inline bool cred_capable(const struct cred *cred, const struct user_names
 {
 	return capability == CAP_IPC_LOCK || (capability == CAP_NET_ADMIN && cred->is_admin);
 }
-
-#define rlimit(resource)	ULONG_MAX
 
 #endif /* HOST_SHIM_CRED_H */

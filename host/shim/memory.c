@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* kmalloc() on the C library's allocator, with accounting */
 #include "memory.h"
+#include "text.h"
 
 #define CACHE_LINE	64
 
@@ -25,6 +26,15 @@ struct mem_cgroup *set_active_memcg(struct mem_cgroup *account)
 struct mem_cgroup *account_for(unsigned int gfp)
 {
 	return gfp & __GFP_ACCOUNT ? current->active_memcg ?: current->mm : NULL;
+}
+
+/* If the file cannot be read, the memory counts as plentiful. */
+long si_mem_available(void)
+{
+	u32 kib = read_number("/proc/meminfo", "MemTotal: %*u kB MemFree: %*u kB MemAvailable: %u",
+			      U32_MAX);
+
+	return kib / (PAGE_SIZE >> 10);
 }
 
 void *kmalloc(size_t bytes, unsigned int gfp)

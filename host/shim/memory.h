@@ -19,6 +19,7 @@
 #define __GFP_ACCOUNT		BIT(1)
 #define __GFP_ZERO		BIT(2)
 #define __GFP_NOWARN		0
+#define __GFP_RETRY_MAYFAIL	0
 #define GFP_KERNEL_ACCOUNT	(GFP_KERNEL | __GFP_ACCOUNT)
 
 void *kmalloc(size_t bytes, unsigned int gfp);
@@ -45,13 +46,19 @@ struct mem_cgroup *set_active_memcg(struct mem_cgroup *account);
 /* The account to which the current task's allocation with @gfp is charged */
 struct mem_cgroup *account_for(unsigned int gfp);
 
+/* Both count pages. */
+#define totalram_pages()	sysconf(_SC_PHYS_PAGES)
+long si_mem_available(void);
+
 /* vmalloc.c. The memory is always zeroed. */
 void *__vmalloc(size_t bytes, unsigned int gfp);
 void vfree(const void *memory);
 
 /* The implementation of kmod/compat/area.h */
 #define dmring_area_declare	area_declare
+#define dmring_area_shortage	area_shortage
 int area_declare(void *start, size_t bytes);
+const char *area_shortage(int err);
 
 /*
  * Returns the memfd of the area that begins at @start, or -errno, and sets *@bytes to its size.

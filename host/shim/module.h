@@ -27,7 +27,7 @@ extern void (*const module_unload)(void);
 #define module_init(fn)		int (*const module_load)(void) = fn
 #define module_exit(fn)		void (*const module_unload)(void) = fn
 
-/* The parameters concern only rings in other user namespaces, and keep their defaults. */
+/* No parameter applies to the daemon, so all keep their defaults. */
 struct kernel_param;
 struct kernel_param_ops {
 	int (*set)(const char *text, const struct kernel_param *param);

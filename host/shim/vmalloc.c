@@ -103,18 +103,18 @@ void vfree(const void *memory)
 	free(block);
 }
 
-/* Replaces the memory at @start with a new memfd. Returns the descriptor, or -1. */
+/* Replaces the memory at @start with a new memfd. Returns the descriptor, -EMFILE or -ENOMEM. */
 static int share(void *start, size_t bytes)
 {
 	int fd = memfd_create("dmring", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
 	if (fd < 0)
-		return -1;
+		return errno == EMFILE || errno == ENFILE ? -EMFILE : -ENOMEM;
 	if (!ftruncate(fd, bytes) &&
 	    mmap(start, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0) != MAP_FAILED)
 		return fd;
 	close(fd);
-	return -1;
+	return -ENOMEM;
 }
 
 int area_declare(void *start, size_t bytes)
@@ -122,16 +122,27 @@ int area_declare(void *start, size_t bytes)
 	struct block *block = block_at(start);
 	struct area area = { .start = start, .bytes = PAGE_ALIGN(bytes) };
 
-	if (WARN_ON_ONCE(!block || block->count == AREAS_MAX) ||
-	    !account_charge_descriptor(block->account))
+	if (WARN_ON_ONCE(!block || block->count == AREAS_MAX))
 		return -ENOMEM;
+	if (!account_charge_area(block->account))
+		return -EMFILE;
+
 	area.fd = share(start, area.bytes);
 	if (area.fd < 0) {
 		account_return_descriptor(block->account);
-		return -ENOMEM;
+		return area.fd;
 	}
 	block->area[block->count++] = area;
 	return 0;
+}
+
+const char *area_shortage(int err)
+{
+	if (err == -EMFILE)
+		return "dmring-host has too few file descriptors; raise its limit (ulimit -n, LimitNOFILE=)";
+	if (current->mm && current->mm->is_at_limit)
+		return "over the user's memory limit; raise --user-memory of dmring-host";
+	return "the host is out of memory";
 }
 
 /* F_SEAL_FUTURE_WRITE leaves the daemon's own mapping writable. */

@@ -296,6 +296,7 @@ static long ioc_subscribe(struct dmring_member *m, void __user *arg)
 	 */
 	if (!err)
 		dmring_member_set_reader(m);
+	dmring_ring_note_rejection(m->ring, err, args.why);
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
@@ -382,6 +383,7 @@ static long ioc_offer(struct dmring_member *m, void __user *arg)
 		err = offer(m, &args, arg);
 	if (!err && dmring_names_displaces(m, args.service))
 		dmring_member_evict_forbidden(m->ring);
+	dmring_ring_note_rejection(m->ring, err, args.why);
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
@@ -407,9 +409,7 @@ static long ioc_status(struct dmring_member *m, void __user *arg)
 		return -EFAULT;
 	err = check_status(&args, args.why);
 	if (!err)
-		err = dmring_rpc_fits(m->ring, args.why);
-	if (!err)
-		err = dmring_rpc_prepare(m->ring, &dmring_unicasts_ops);
+		err = dmring_unicasts_enable(m->ring, args.why);
 	if (!err)
 		err = dmring_services_status(m, &args);
 	return copy_error(arg, &args, sizeof(args), err);

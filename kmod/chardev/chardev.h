@@ -31,7 +31,7 @@ ssize_t dmring_write_iter(struct kiocb *iocb, struct iov_iter *from);
 /*
  * Perform DMRING_IOC_PUBLISH, or DMRING_IOC_SEND if @topic_len is 0. Returns 0, -EMSGSIZE if the
  * message is too large for the ring, -EAGAIN if another large message is pending, -ENOLINK without
- * a quorum, -EPROTO if the member's in_tail is invalid, -ENOTCONN, -EFAULT or -ENOMEM.
+ * a quorum, -EPROTO if the member's in_tail is invalid, -ENOTCONN, -EFAULT, -ENOBUFS or -ENOMEM.
  */
 int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 		    const void __user *data, u32 len);

@@ -202,19 +202,6 @@ ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to)
  * Writing
  */
 
-static struct dmring_big *big_alloc(u16 type, u32 len)
-{
-	struct dmring_big *big = kvmalloc(struct_size(big, data, len),
-					  GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-
-	if (!big)
-		return NULL;
-	big->type = type;
-	big->len = len;
-	big->is_stored = false;
-	return big;
-}
-
 static int big_put_locked(struct dmring_member *m, struct dmring_big *big)
 {
 	bool is_reply = big->type == DMRING_REC_REPLY;
@@ -242,7 +229,7 @@ static int big_put(struct dmring_member *m, struct dmring_big *big)
 	err = big_put_locked(m, big);
 	dmring_ring_unlock(m->ring);
 	if (err) {
-		kvfree(big);
+		dmring_big_free(big);
 		return err;
 	}
 	/* The record is accepted now, so ignore an error: the member may leave at any time. */
@@ -267,13 +254,13 @@ static bool was_accepted(struct dmring_member *m, u64 tail)
 /* Keep a record in a buffer of its own, until the pump takes it. */
 static int queue_large(struct dmring_member *m, const struct dmring_large *l)
 {
-	struct dmring_big *big = big_alloc(l->type, l->head_len + l->len);
+	struct dmring_big *big = dmring_big_alloc(m->account, l->type, l->head_len + l->len);
 
-	if (!big)
-		return -ENOMEM;
+	if (IS_ERR(big))
+		return PTR_ERR(big);
 	memcpy(big->data, l->head, l->head_len);
 	if (copy_from_user(big->data + l->head_len, l->data, l->len)) {
-		kvfree(big);
+		dmring_big_free(big);
 		return -EFAULT;
 	}
 	return big_put(m, big);
@@ -360,12 +347,12 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 
 static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 {
-	struct dmring_big *big = big_alloc(DMRING_REC_DATA, len);
+	struct dmring_big *big = dmring_big_alloc(m->account, DMRING_REC_DATA, len);
 
-	if (!big)
-		return -ENOMEM;
+	if (IS_ERR(big))
+		return PTR_ERR(big);
 	if (copy_from_iter(big->data, len, from) != len) {
-		kvfree(big);
+		dmring_big_free(big);
 		return -EFAULT;
 	}
 	dmring_pump_collect(m->ring);

@@ -123,14 +123,19 @@ struct dmring_member *dmring_member_open(struct address_space *mapping)
 	return m;
 }
 
+static void member_free_slot(struct dmring_member *m)
+{
+	dmring_slot_free(&m->slot);
+	if (m->election.candidate)
+		kmem_cache_free(candidate_cache, m->election.candidate);
+	m->election.candidate = NULL;
+}
+
 static void member_free_rcu(struct rcu_head *rcu)
 {
 	struct dmring_member *m = container_of(rcu, struct dmring_member, rcu);
 
-	vfree(m->slot.large_in);
-	vfree(m->slot.mem);
-	if (m->election.candidate)
-		kmem_cache_free(candidate_cache, m->election.candidate);
+	member_free_slot(m);
 	kmem_cache_free(member_cache, m);
 }
 
@@ -141,12 +146,12 @@ static void member_free(struct kref *ref)
 
 	/* Offers are left over if the ring was deleted before the member's input was consumed. */
 	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node)
-		kfree(offer);
-	dmring_charge_put(&m->slot.large_charge);
-	dmring_charge_put(&m->slot.charge);
+		dmring_services_free_offer(offer);
 	dmring_topics_free_member(m);
-	kvfree(m->in.big);
+	dmring_big_free(m->in.big);
 	dmring_ring_free_spent(m->in.replies);
+
+	dmring_account_put(m->account);
 	put_pid(m->proc.tgid);
 	mem_cgroup_put(m->proc.memcg);
 	dmring_user_put(m->user);
@@ -345,46 +350,21 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_election_joined(ring, m);
 }
 
-/* Allocate the member's slot and its candidate entry. */
+/* Allocate the member's slot and its candidate entry. member_free_slot() follows a failure too. */
 static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *args)
 {
-	int err = dmring_slot_alloc(&m->slot, args->in_size, args->out_size);
+	int err = -ENOMEM;
 
-	if (!err) {
-		m->in.base = m->slot.in;
-		m->in.size = m->slot.in_size;
-		m->election.candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
-		if (m->election.candidate)
-			return 0;
-		dmring_slot_free(&m->slot);
-		err = -ENOMEM;
-	}
-	snprintf(args->why, sizeof(args->why),
-		 err == -ENOBUFS ?
-		 "a slot of %zu bytes is over the locked-memory limit; raise it (ulimit -l)" :
-		 "cannot allocate a slot of %zu bytes: out of memory",
-		 dmring_slot_bytes(args->in_size, args->out_size));
-	return err;
-}
-
-static void member_free_slot(struct dmring_member *m)
-{
-	kmem_cache_free(candidate_cache, m->election.candidate);
-	m->election.candidate = NULL;
-	dmring_slot_free(&m->slot);
-}
-
-static int prepare_calls(struct dmring_ring *ring, struct dmring_ioc_attach *args)
-{
-	int err = dmring_rpc_fits(ring, args->why);
-
+	m->account = dmring_account_get();
+	m->election.candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
+	if (m->account && m->election.candidate)
+		err = dmring_slot_alloc(&m->slot, m->account, args->in_size, args->out_size);
 	if (err)
-		return err;
-	err = dmring_rpc_prepare(ring, &dmring_unicasts_ops);
-	if (err)
-		strscpy(args->why, "cannot allocate the ring's request table: out of memory",
-			sizeof(args->why));
-	return err;
+		return dmring_no_memory(args->why, err, "attach");
+
+	m->in.base = m->slot.in;
+	m->in.size = m->slot.in_size;
+	return 0;
 }
 
 /* Look up the calling user's entry, and join if there is room. @m must have its slot. */
@@ -395,7 +375,7 @@ static int join_as_user(struct dmring_ring *ring, struct dmring_member *m,
 
 	m->user = dmring_user_get(ring);
 	if (!m->user)
-		return dmring_why(args->why, -ENOMEM, "cannot attach: out of memory");
+		return dmring_no_memory(args->why, -ENOMEM, "attach");
 	member_init(m, args);
 	dmring_ring_lock(ring);
 	err = check_room(ring, m, args->why);
@@ -412,16 +392,23 @@ static int join_as_user(struct dmring_ring *ring, struct dmring_member *m,
 static int attach_to(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_ioc_attach *args, bool admin)
 {
-	int err = check_permission(ring, m, args, admin) ?: member_alloc_slot(m, args);
+	int err = check_permission(ring, m, args, admin);
 
 	if (err)
 		return err;
-	if (args->flags & DMRING_ATTACH_CALLS)
-		err = prepare_calls(ring, args);
+
+	err = member_alloc_slot(m, args);
+	if (!err && args->flags & DMRING_ATTACH_CALLS)
+		err = dmring_unicasts_enable(ring, args->why);
 	if (!err)
 		err = join_as_user(ring, m, args);
-	if (err)
-		member_free_slot(m);
+	if (!err)
+		return 0;
+
+	dmring_ring_note_rejection(ring, err, args->why);
+	member_free_slot(m);
+	dmring_account_put(m->account);
+	m->account = NULL;
 	return err;
 }
 

@@ -8,7 +8,6 @@
 #include <linux/nsproxy.h>
 #include <linux/sched.h>
 #include <linux/slab.h>
-#include <linux/vmalloc.h>
 #include <linux/wait_bit.h>
 #include <net/net_namespace.h>
 #include <net/netns/generic.h>
@@ -27,6 +26,7 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 {
 	kref_init(&ring->ref);
 	mutex_init(&ring->conf);
+	mutex_init(&ring->grow_lock);
 	spin_lock_init(&ring->lock);
 	init_waitqueue_head(&ring->thread.wq);
 	INIT_LIST_HEAD(&ring->members.all);
@@ -57,7 +57,7 @@ static bool has_places(const struct dmring_ring *ring)
 /* Size of the core's two tables, which share one allocation */
 static size_t table_bytes(const struct dmring_ring *ring)
 {
-	return array_size(ring->log.entries, sizeof(*ring->entries) +
+	return array_size(ring->log.entries, sizeof(struct dmring_entry) +
 			  (has_places(ring) ? sizeof(struct dmring_place) : 0));
 }
 
@@ -75,33 +75,48 @@ static int core_init(struct dmring_ring *ring, const struct dmring_ring_config *
 		.network = dmring_ring_is_network(ring),
 		.coordinated = !!(ring->cfg.flags & DMRING_RING_COORDINATED),
 	};
+	struct dmring_entry *entries = ring->tables.mem;
 	char why[DMRING_WHY_SIZE] = "";
 	int err;
 
 	strscpy(core.name, ring->cfg.name, sizeof(core.name));
-	err = dmring_core_init(&ring->core, &core, ring->entries, has_places(ring) ?
-			       (void *)(ring->entries + ring->log.entries) : NULL,
+	err = dmring_core_init(&ring->core, &core, entries, has_places(ring) ?
+			       (void *)(entries + ring->log.entries) : NULL,
 			       ring->log.entries, why);
 	if (err)
 		dmring_extack(extack, "%s", why);
 	return err;
 }
 
-static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, u64 log_size)
+static int alloc_blocks(struct dmring_ring *ring, u64 log_size)
 {
-	int err = dmring_log_alloc(&ring->log, log_size);
+	int err;
 
-	if (err == -ENOBUFS)
-		dmring_extack(extack,
-			      "a log of %llu bytes is over the locked-memory limit; raise it (ulimit -l) or reduce \"log\"",
-			      log_size);
-	else if (err)
-		dmring_extack(extack, "cannot allocate a log of %llu bytes: out of memory",
-			      log_size);
+	ring->account = dmring_account_get();
+	if (!ring->account)
+		return -ENOMEM;
+
+	err = dmring_log_alloc(&ring->log, ring->account, log_size);
 	if (err)
 		return err;
-	ring->entries = __vmalloc(table_bytes(ring),
-				  GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+
+	return dmring_block_alloc(&ring->tables, ring->account, table_bytes(ring));
+}
+
+static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, u64 log_size)
+{
+	int err = alloc_blocks(ring, log_size);
+	char why[DMRING_WHY_SIZE], action[48];
+
+	if (err) {
+		/* The ring is freed only after a grace period, and memory is short now. */
+		dmring_log_free(&ring->log);
+		snprintf(action, sizeof(action), "allocate a log of %llu KiB", log_size >> 10);
+		dmring_no_memory(why, err, action);
+		dmring_extack(extack, "%s", why);
+		return err;
+	}
+
 	ring->members.table = kvcalloc(ring->cfg.slots, sizeof(*ring->members.table),
 				       GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	ring->members.used = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
@@ -110,7 +125,7 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 	if (dmring_ring_is_network(ring))
 		ring->links.peers = kvcalloc(DMRING_HOSTS_MAX - 1, sizeof(*ring->links.peers),
 					     GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (!ring->entries || !ring->members.table || !ring->members.used ||
+	if (!ring->members.table || !ring->members.used ||
 	    !ring->events.unlogged || !ring->events.unnotified ||
 	    (dmring_ring_is_network(ring) && !ring->links.peers)) {
 		dmring_extack(extack, "cannot allocate the ring's tables: out of memory");
@@ -155,13 +170,14 @@ static void ring_free_work(struct work_struct *work)
 	dmring_topics_free(ring);
 	dmring_user_free_all(ring);
 	dmring_log_free(&ring->log);
-	vfree(ring->entries);
+	dmring_block_free(&ring->tables);
 	kvfree(ring->members.table);
 	bitmap_free(ring->members.used);
 	bitmap_free(ring->events.unlogged);
 	bitmap_free(ring->events.unnotified);
 	kvfree(ring->links.peers);
 	mem_cgroup_put(ring->memcg);
+	dmring_account_put(ring->account);
 	kvfree(ring);
 	if (atomic_dec_and_test(&rings))
 		wake_up_var(&rings);

@@ -11,6 +11,7 @@
 
 #include "core/text.h"
 #include "neighbours.h"
+#include "ring/direct.h"
 #include "rpc/queue.h"
 #include "rpc/requests.h"
 
@@ -128,22 +129,14 @@ static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *
 
 static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 {
-	u8 *queue = kvmalloc(peer->ch.size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	u8 *queue = dmring_direct_alloc(ring, ring->mesh->queue_size);
 
 	if (!queue)
 		return -ENOMEM;
-	dmring_direct_count_bytes(ring, peer->ch.size);
 	dmring_ring_lock(ring);
 	dmring_mesh_set_queue(ring->mesh, peer, queue);
 	dmring_ring_unlock(ring);
 	return 0;
-}
-
-static void free_queue(struct dmring_ring *ring, u8 *queue)
-{
-	if (queue)
-		dmring_direct_count_bytes(ring, -(long)ring->mesh->queue_size);
-	kvfree(queue);
 }
 
 /* Perform the next action for @peer. Returns false if there is none. */
@@ -163,7 +156,7 @@ static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 		unused = dmring_mesh_set_queue(ring->mesh, peer, NULL);
 	}
 	dmring_ring_unlock(ring);
-	free_queue(ring, unused);
+	dmring_direct_free(ring, unused, ring->mesh->queue_size);
 	if (act == DMRING_MESH_TIMED_OUT)
 		report(nb, peer, had_failed, -ETIMEDOUT, nb->act.why);
 	else if (act == DMRING_MESH_ALLOC)

@@ -8,8 +8,7 @@
 #include <linux/slab.h>
 
 #include "neighbours.h"
-
-#define BUFFER_GFP	(GFP_KERNEL_ACCOUNT | __GFP_NOWARN)
+#include "ring/direct.h"
 
 /* The size of link->frame, and of link->copies behind it */
 static u32 buffer_bytes(bool is_express)
@@ -25,7 +24,7 @@ static void wake_thread(struct dmring_waker *waker)
 
 static struct dmring_direct_link *new_link(struct dmring_neighbours *nb)
 {
-	struct dmring_direct_link *link = kzalloc(sizeof(*link), BUFFER_GFP);
+	struct dmring_direct_link *link = kzalloc(sizeof(*link), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	if (!link)
 		return NULL;
@@ -47,9 +46,7 @@ void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link
 	} else {
 		dmring_conn_close(link->conn);
 	}
-	if (link->frame)
-		dmring_direct_count_bytes(nb->ring, -(long)buffer_bytes(link->copies));
-	kvfree(link->frame);
+	dmring_direct_free(nb->ring, link->frame, buffer_bytes(link->copies));
 	kfree(link);
 }
 
@@ -191,13 +188,12 @@ static int start_receiving(struct dmring_direct_link *link)
 	if (dmring_conn_have(link->conn))
 		return dmring_why(link->why, -EPROTO, "protocol error: data right after OPEN");
 
-	link->frame = kvmalloc(size, BUFFER_GFP);
+	link->frame = dmring_direct_alloc(link->ring, size);
 	if (!link->frame)
 		return -ENOMEM;
 	if (is_express)
 		link->copies = link->frame + DMRING_CHANNEL_FRAME_MAX;
 
-	dmring_direct_count_bytes(link->ring, size);
 	dmring_conn_set_reader(link->conn, dmring_direct_data_ready);
 	return 0;
 }

@@ -251,12 +251,6 @@ void dmring_shortcut_reclaim(struct dmring_neighbours *nb);
  * direct_links.c: opening, serving and closing direct links
  */
 
-/* A direct link has allocated @bytes of buffers, or freed them if negative. */
-static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long bytes)
-{
-	WRITE_ONCE(ring->links.direct_bytes, ring->links.direct_bytes + bytes);
-}
-
 /* Send the express copies that are due. Call this before sending on the ring. */
 void dmring_direct_send_copies(struct dmring_neighbours *nb);
 /* Serve all links and run their timers. Returns when the next call is due (ns), or U64_MAX. */

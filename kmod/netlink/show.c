@@ -298,6 +298,21 @@ static int put_state(const struct dmring_show *s, const struct ring_snapshot *sn
 	       nla_put_u64_64bit(skb, DMRING_A_RING_MEM_MEMBER, member, DMRING_A_RING_PAD);
 }
 
+static int put_rejections(struct sk_buff *skb, struct dmring_ring *ring)
+{
+	const struct dmring_rejections *r = &ring->rejections;
+	const u16 pad = DMRING_A_RING_PAD;
+	int err = 0;
+
+	dmring_ring_lock(ring);
+	if (r->count)
+		err = nla_put_u64_64bit(skb, DMRING_A_RING_REJECTIONS, r->count, pad) ||
+		      put_ms(skb, DMRING_A_RING_REJECTION_MS, ktime_get_ns() - r->at, pad) ||
+		      nla_put_string(skb, DMRING_A_RING_REJECTION_WHY, r->why);
+	dmring_ring_unlock(ring);
+	return err;
+}
+
 /*
  * Append the details that a control ring hides from outsiders: everything that names members or
  * hosts, or counts their messages.
@@ -322,7 +337,7 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 	if (!err && dmring_ring_is_hidden(ring, s->sk))
 		err = nla_put_flag(s->skb, DMRING_A_RING_HIDDEN);
 	else if (!err)
-		err = put_details(s, &snap);
+		err = put_details(s, &snap) || put_rejections(s->skb, ring);
 	return dmring_show_end(s, &m, err);
 }
 
@@ -514,7 +529,7 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 	snap->sent = m->send.count;
 	snap->dropped = m->reader.dropped;
 	snap->rejected = m->send.rejected;
-	snap->mem = DMRING_MEMBER_BYTES + m->slot.bytes +
+	snap->mem = DMRING_MEMBER_BYTES + m->slot.block.bytes +
 		    (dmring_slot_large_in(&m->slot) ? DMRING_LARGE_IN : 0);
 	snap->terms = m->election.terms;
 	dmring_election_totals(m, &snap->served, &snap->carried);

@@ -13,7 +13,6 @@
  */
 #include <linux/log2.h>
 #include <linux/mm.h>
-#include <linux/vmalloc.h>
 
 #include "compat/area.h"
 #include "core/view.h"
@@ -24,22 +23,18 @@ size_t dmring_log_bytes(u64 size)
 	return size + PAGE_ALIGN(size / DMRING_COST_MIN * sizeof(u64)) + PAGE_SIZE;
 }
 
-int dmring_log_alloc(struct dmring_log *log, u64 size)
+int dmring_log_alloc(struct dmring_log *log, struct dmring_account *account, u64 size)
 {
-	size_t bytes = dmring_log_bytes(size);
 	int err;
 
 	BUILD_BUG_ON(sizeof(struct dmring_group_page) > PAGE_SIZE);
 	BUILD_BUG_ON(sizeof(struct dmring_rec) > DMRING_COST_MIN);
 
-	err = dmring_charge_get(&log->charge, bytes);
+	err = dmring_block_alloc(&log->block, account, dmring_log_bytes(size));
 	if (err)
 		return err;
-	log->data = __vmalloc(bytes, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!log->data) {
-		dmring_charge_put(&log->charge);
-		return -ENOMEM;
-	}
+
+	log->data = log->block.mem;
 	log->size = size;
 	log->entries = size / DMRING_COST_MIN;
 	log->group = (void *)(log->data + size);
@@ -57,10 +52,8 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 
 void dmring_log_free(struct dmring_log *log)
 {
-	vfree(log->unicasts);
-	vfree(log->data);
-	log->data = NULL;
-	dmring_charge_put(&log->charge);
+	dmring_block_free(&log->unicasts);
+	dmring_block_free(&log->block);
 }
 
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)

@@ -24,13 +24,13 @@ struct dmring_index_counts {
  * rest is invariant.
  */
 struct dmring_log {
-	struct dmring_charge charge;
+	struct dmring_block block;	/* has @data, @group and @index */
 	u8 *data;
 	u64 size;
 	u64 *index;
 	u64 entries;
 	struct dmring_group_page *group;
-	u8 *unicasts;		/* like @data, but for unicasts; never mapped; may be NULL */
+	struct dmring_block unicasts;	/* like @data, but never mapped; allocated on first use */
 	u64 tail;		/* position of the next record; starts at @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
@@ -38,7 +38,8 @@ struct dmring_log {
 	struct dmring_index_counts next_counts;
 };
 
-int dmring_log_alloc(struct dmring_log *log, u64 size);
+/* Fails like dmring_block_alloc_area(). */
+int dmring_log_alloc(struct dmring_log *log, struct dmring_account *account, u64 size);
 void dmring_log_free(struct dmring_log *log);
 size_t dmring_log_bytes(u64 size);
 
@@ -48,7 +49,7 @@ size_t dmring_log_bytes(u64 size);
  */
 static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
 {
-	return unicast ? log->unicasts : log->data;
+	return unicast ? log->unicasts.mem : log->data;
 }
 
 /* The record that an index entry names */

@@ -74,6 +74,7 @@ struct dmring_member {
 	u32 sender;			/* tags its records in the core: @id plus a generation */
 	u32 flags;			/* DMRING_ATTACH_* */
 	struct dmring_user *user;	/* referenced; is charged for its use of the tables */
+	struct dmring_account *account;	/* referenced; is charged for its memory */
 	struct dmring_member_process proc;
 
 	/* protected by ring->lock */

@@ -5,12 +5,16 @@
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
+#include <linux/cred.h>
 #include <linux/random.h>
+#include <linux/sched/mm.h>
+#include <linux/sched/signal.h>
 #include <linux/siphash.h>
 #include <linux/slab.h>
 #include <net/net_namespace.h>
 
 #include "ring.h"
+#include "spaces.h"
 #include "util/report.h"
 
 u64 dmring_new_incarnation(void)
@@ -90,9 +94,40 @@ void dmring_ring_free_spent(struct dmring_big *spent)
 	while (spent) {
 		struct dmring_big *next = spent->next;
 
-		kvfree(spent);
+		dmring_big_free(spent);
 		spent = next;
 	}
+}
+
+int dmring_ring_grow(struct dmring_ring *ring, int (*alloc)(struct dmring_ring *ring))
+{
+	struct mem_cgroup *old;
+	int err;
+
+	mutex_lock(&ring->grow_lock);
+	old = set_active_memcg(ring->memcg);
+	err = alloc(ring);
+	set_active_memcg(old);
+	mutex_unlock(&ring->grow_lock);
+	return err;
+}
+
+void dmring_ring_note_rejection(struct dmring_ring *ring, int err, const char *why)
+{
+	struct dmring_rejections *r = &ring->rejections;
+
+	if (err != -ENOBUFS && err != -ENOMEM && err != -EMFILE && err != -EUSERS)
+		return;
+	/* vmalloc() also fails for a task that is being killed. */
+	if (fatal_signal_pending(current))
+		return;
+
+	dmring_ring_lock(ring);
+	r->count++;
+	r->at = ktime_get_ns();
+	snprintf(r->why, sizeof(r->why), "process %d of user %u %s", task_tgid_nr(current),
+		 from_kuid_munged(&init_user_ns, current_uid()), why);
+	dmring_ring_unlock(ring);
 }
 
 void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)

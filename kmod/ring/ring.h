@@ -8,6 +8,7 @@
  *   member->lock	attach and write(2); at the same level member->read_lock, for read(2)
  *   mmap_lock		of the task that faults or unmaps
  *   member->map.lock	excludes page faults while the mappings are revoked
+ *   ring->grow_lock	the parts of a ring that are allocated at first use
  *   topics->lock	subscriptions
  *   links.loan_lock	a spinlock that disables bottom halves; see net/shortcut.c
  *   ring->lock		a spinlock: members, log, retention and pump
@@ -147,6 +148,13 @@ static inline void dmring_stat_add(u64 *counter, u64 n)
 	WRITE_ONCE(*counter, READ_ONCE(*counter) + n);
 }
 
+/* What members were denied for lack of memory or slots. Protected by ring->lock. */
+struct dmring_rejections {
+	u64 count;
+	u64 at;				/* of the last one (ns), like @why */
+	char why[2 * DMRING_WHY_SIZE];
+};
+
 struct dmring_ring {
 	struct kref ref;
 	struct rcu_work free_work;
@@ -159,8 +167,9 @@ struct dmring_ring {
 	struct net *net;		/* valid while the ring is not dead */
 	const struct user_namespace *user_ns;	/* the owner of @net; only compared */
 	struct mem_cgroup *memcg;	/* the creator's, or NULL */
+	struct dmring_account *account;	/* the creator's; referenced */
 	struct dmring_quota quota;	/* released when the thread has stopped */
-	struct dmring_entry *entries;	/* the tables of @core, in one allocation */
+	struct dmring_block tables;	/* those of @core */
 
 	/* protected by dmring_mutex */
 	struct list_head net_node;	/* in the list of its network namespace */
@@ -168,6 +177,7 @@ struct dmring_ring {
 	bool unlisted;			/* it was removed from that list */
 
 	struct mutex conf;		/* allows one change of configuration at a time */
+	struct mutex grow_lock;		/* see dmring_ring_grow() */
 
 	/* These structures say themselves what protects their members. */
 	struct dmring_members members;
@@ -187,6 +197,7 @@ struct dmring_ring {
 	struct dmring_events events;
 	struct dmring_proxy_role role;
 	struct dmring_stats stats;
+	struct dmring_rejections rejections;
 
 	/* allocated at first use; set once under lock */
 	struct dmring_rpc *rpc;		/* requests, services and statuses */
@@ -273,6 +284,16 @@ static inline bool dmring_ring_has_quorum(const struct dmring_ring *ring)
 
 /* Queue an event for this host's members. The pump appends it to the log. */
 void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev);
+
+/*
+ * Run @alloc, which adds a missing part to the ring, in the memory cgroup of the ring's creator.
+ * Members that start together take turns, so only the first one allocates. The ring's thread must
+ * not call this, because a member may be throttled meanwhile. Returns the result of @alloc.
+ */
+int dmring_ring_grow(struct dmring_ring *ring, int (*alloc)(struct dmring_ring *ring));
+
+/* If @err is a shortage, record it and @why for "ringctl health". Takes ring->lock. */
+void dmring_ring_note_rejection(struct dmring_ring *ring, int err, const char *why);
 
 /* A consistent copy of the owner, group and mode. Takes ring->lock. */
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring);

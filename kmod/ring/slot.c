@@ -4,7 +4,7 @@
  *
  * A slot is one vmalloc block: user page, kernel page, input space, output space. It need not be
  * physically contiguous, but the kernel addresses each space as a whole. It is charged to the
- * memory cgroup and, because it cannot be swapped, to the user's locked-memory limit.
+ * memory cgroup and to the user's account.
  *
  * Locking: none. A slot is allocated before its member is visible, and freed after the member's
  * last reference is gone.
@@ -13,7 +13,6 @@
 #include <linux/minmax.h>
 #include <linux/mm.h>
 #include <linux/slab.h>
-#include <linux/vmalloc.h>
 
 #include "compat/area.h"
 #include "slot.h"
@@ -79,29 +78,25 @@ size_t dmring_slot_bytes(u32 in_size, u32 out_size)
 	return 2 * PAGE_SIZE + PAGE_ALIGN((size_t)in_size) + PAGE_ALIGN((size_t)out_size);
 }
 
-int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size)
+int dmring_slot_alloc(struct dmring_slot *slot, struct dmring_account *account, u32 in_size,
+		      u32 out_size)
 {
-	size_t bytes = dmring_slot_bytes(in_size, out_size);
 	int err;
 
 	BUILD_BUG_ON(sizeof(struct dmring_user_page) > PAGE_SIZE);
 	BUILD_BUG_ON(sizeof(struct dmring_kernel_page) > PAGE_SIZE);
 
-	err = dmring_charge_get(&slot->charge, bytes);
+	err = dmring_block_alloc(&slot->block, account, dmring_slot_bytes(in_size, out_size));
 	if (err)
 		return err;
-	slot->mem = __vmalloc(bytes, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!slot->mem) {
-		dmring_charge_put(&slot->charge);
-		return -ENOMEM;
-	}
-	slot->bytes = bytes;
+
 	slot->in_size = in_size;
 	slot->out_size = out_size;
-	slot->user = slot->mem;
-	slot->kern = slot->mem + PAGE_SIZE;
-	slot->in = slot->mem + 2 * PAGE_SIZE;
+	slot->user = slot->block.mem;
+	slot->kern = slot->block.mem + PAGE_SIZE;
+	slot->in = slot->block.mem + 2 * PAGE_SIZE;
 	slot->out = slot->in + in_size;
+
 	err = dmring_area_declare(slot->user, PAGE_SIZE) ?:
 	      dmring_area_declare(slot->kern, PAGE_SIZE) ?:
 	      dmring_area_declare(slot->in, in_size) ?: dmring_area_declare(slot->out, out_size);
@@ -112,35 +107,22 @@ int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size)
 
 int dmring_slot_alloc_large_in(struct dmring_slot *slot)
 {
-	u8 *space;
 	int err;
 
 	if (slot->large_in || slot->in_size >= DMRING_LARGE_IN)
 		return 0;
 
-	err = dmring_charge_get(&slot->large_charge, DMRING_LARGE_IN);
+	err = dmring_block_alloc_area(&slot->large_block, slot->block.account, DMRING_LARGE_IN);
 	if (err)
 		return err;
 
-	space = __vmalloc(DMRING_LARGE_IN, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!space || dmring_area_declare(space, DMRING_LARGE_IN)) {
-		vfree(space);
-		dmring_charge_put(&slot->large_charge);
-		return -ENOMEM;
-	}
-
 	/* Pairs with dmring_slot_large_in(). */
-	smp_store_release(&slot->large_in, space);
+	smp_store_release(&slot->large_in, slot->large_block.mem);
 	return 0;
 }
 
 void dmring_slot_free(struct dmring_slot *slot)
 {
-	vfree(slot->large_in);
-	slot->large_in = NULL;
-	dmring_charge_put(&slot->large_charge);
-
-	vfree(slot->mem);
-	slot->mem = NULL;
-	dmring_charge_put(&slot->charge);
+	dmring_block_free(&slot->large_block);
+	dmring_block_free(&slot->block);
 }

@@ -13,7 +13,7 @@
 #include <linux/types.h>
 
 #include <linux/dmring.h>
-#include "util/account.h"
+#include "util/memory.h"
 
 #define DMRING_IN_DEFAULT	(32U << 10)
 #define DMRING_OUT_DEFAULT	(4U << 10)
@@ -25,9 +25,7 @@
  * allocated, except for the last two members. <linux/dmring.h> says who writes each page.
  */
 struct dmring_slot {
-	struct dmring_charge charge;
-	void *mem;
-	size_t bytes;
+	struct dmring_block block;
 	u32 in_size;
 	u32 out_size;
 	struct dmring_user_page *user;
@@ -36,7 +34,7 @@ struct dmring_slot {
 	u8 *out;
 
 	/* DMRING_MAP_LARGE_IN. Set once under member->map.lock; see dmring_slot_large_in(). */
-	struct dmring_charge large_charge;
+	struct dmring_block large_block;
 	u8 *large_in;
 };
 
@@ -129,9 +127,10 @@ static inline long dmring_pieces_size(u32 len)
 	return len < DMRING_PIECE ? 2 * len : ALIGN(len, DMRING_PIECE);
 }
 
-/* Both sizes must have passed dmring_space_ok(). Returns 0, -ENOBUFS or -ENOMEM. */
-int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size);
-/* Does nothing if the slot has so large a space already. Returns 0, -ENOBUFS or -ENOMEM. */
+/* Both sizes must have passed dmring_space_ok(). Fails like dmring_block_alloc_area(). */
+int dmring_slot_alloc(struct dmring_slot *slot, struct dmring_account *account, u32 in_size,
+		      u32 out_size);
+/* Does nothing if the slot has so large a space already. Fails in the same ways. */
 int dmring_slot_alloc_large_in(struct dmring_slot *slot);
 void dmring_slot_free(struct dmring_slot *slot);
 bool dmring_space_ok(u32 size);

@@ -23,12 +23,18 @@ struct dmring_member;
 /* A record that was sent with an ioctl, because the input space was too small or full */
 struct dmring_big {
 	struct dmring_big *next;	/* in m->in.replies or ring->pump.spent */
+	struct dmring_account *account;	/* pays for it */
 	u64 at;				/* it is consumed when m->in.head reaches this position */
 	u32 len;
 	u16 type;			/* DMRING_REC_* */
 	bool is_stored;			/* a stored request owns it once it is consumed */
 	u8 data[];
 };
+
+/* Returns a buffer for @len bytes, or an ERR_PTR of -ENOBUFS or -ENOMEM. May sleep. */
+struct dmring_big *dmring_big_alloc(struct dmring_account *account, u16 type, u32 len);
+/* @big may be NULL. May sleep. */
+void dmring_big_free(struct dmring_big *big);
 
 /* m->in. Written under ring->lock. @size, @head, @big and @replies_full are read without it too. */
 struct dmring_input_space {

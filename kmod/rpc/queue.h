@@ -50,7 +50,8 @@ struct dmring_lane {
 struct dmring_stored {
 	struct list_head node;		/* lane->requests, or queue->sending or ->stalled */
 	struct list_head owner_node;	/* one of the lists in owner->rpc */
-	struct dmring_member *owner;	/* pays for it; NULL if the ring does */
+	struct dmring_member *owner;	/* whose limit it counts against; NULL for the ring's */
+	struct dmring_account *account;	/* pays for it */
 	struct dmring_call *call;	/* NULL once that has ended */
 	struct dmring_lane *lane;	/* where it waits */
 	struct dmring_member *server;	/* who is getting its fragments */

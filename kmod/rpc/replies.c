@@ -19,7 +19,7 @@
 /* Replies are kept while the client has less than this. A stream of parts may have no end. */
 #define KEPT_BYTES		(128U << 20)
 #define KEPT_STREAM_BYTES	(4U << 20)
-#define KEPT_PERCENT		75	/* of the limit of its user's buffers */
+#define KEPT_PERCENT		75	/* of its user's queues */
 
 /*
  * Ending requests
@@ -187,7 +187,7 @@ static bool may_keep(const struct dmring_call *c, const struct record *r)
 {
 	const struct dmring_member *m = dmring_call_client(c);
 
-	return worth_until(c, r) && dmring_buffers_below(&m->slot.charge, KEPT_PERCENT) &&
+	return worth_until(c, r) && dmring_queues_below(m->account, KEPT_PERCENT) &&
 	       m->out.kept_bytes < (r->is_stream ? KEPT_STREAM_BYTES : KEPT_BYTES);
 }
 

@@ -23,6 +23,8 @@
 
 /* Perform DMRING_IOC_OFFER. Returns 0, or -errno with a message in args->why. May sleep. */
 int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args);
+/* Free an offer that is no longer listed. Its member must still exist. Any context. */
+void dmring_services_free_offer(struct dmring_offer *offer);
 /* Perform DMRING_IOC_STATUS with valid @args. Returns 0, -ENOMEM or -ENOTCONN. May sleep. */
 int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args);
 
@@ -281,6 +283,12 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 
 /* Callbacks of the call rules, for dmring_rpc_prepare() */
 extern const struct dmring_exchange_ops dmring_unicasts_ops;
+
+/*
+ * Prepare the ring for a member's requests or status. Returns 0, -EMSGSIZE if unicasts do not fit
+ * the ring's "max", or an error of dmring_block_alloc(). @why gets the message. May sleep.
+ */
+int dmring_unicasts_enable(struct dmring_ring *ring, char *why);
 
 /*
  * Do the bookkeeping for a unicast of @m, or of the kernel if @m is NULL, once there is space for

@@ -7,8 +7,8 @@
 #include <linux/ktime.h>
 #include <linux/mm.h>
 #include <linux/slab.h>
-#include <linux/vmalloc.h>
 
+#include "ring/direct.h"
 #include "rpc.h"
 
 /* A retry wakes this many table waiters, as what was freed may not suit the first one. */
@@ -70,17 +70,6 @@ void dmring_rpc_init_member(struct dmring_member *m)
 	INIT_LIST_HEAD(&m->rpc.reply_node);
 }
 
-int dmring_rpc_fits(struct dmring_ring *ring, char *why)
-{
-	u32 least = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
-
-	if (!dmring_ring_is_network(ring) || dmring_core_max_msg(&ring->core) >= least)
-		return 0;
-	return dmring_why(why, -EMSGSIZE,
-			  "requests and statuses between hosts need a \"max\" of at least %u bytes",
-			  least);
-}
-
 int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
 	bool network = dmring_ring_is_network(ring);
@@ -115,7 +104,7 @@ int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_excha
 
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
-	u8 *unicasts = NULL;
+	struct dmring_block unicasts = { };
 	int err;
 
 	/* Pairs with the store-release below. */
@@ -123,24 +112,31 @@ int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_op
 		return 0;
 
 	if (dmring_ring_is_network(ring)) {
-		unicasts = __vmalloc(ring->log.size,
-				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-		if (!unicasts)
-			return -ENOMEM;
+		err = dmring_block_alloc(&unicasts, ring->account, ring->log.size);
+		if (err)
+			return err;
 	}
 	err = dmring_rpc_prepare_state(ring, ops);
 
 	dmring_ring_lock(ring);
 	if (!err && !ring->uses_rpc) {
-		ring->log.unicasts = unicasts;
-		unicasts = NULL;
+		swap(ring->log.unicasts, unicasts);
 		/* Publish ring->rpc with it. Pairs with the load-acquire above. */
 		smp_store_release(&ring->uses_rpc, true);
 	}
 	dmring_ring_unlock(ring);
 
-	vfree(unicasts);
+	dmring_block_free(&unicasts);
 	return err;
+}
+
+/* The core frees parts of its tables without saying whose they are. Return their charge. */
+static void uncharge_freed(struct dmring_ring *ring)
+{
+	struct dmring_rpc *rpc = ring->rpc;
+
+	dmring_uncharge(ring->account, rpc->charged - rpc->exchange.mem.bytes);
+	rpc->charged = rpc->exchange.mem.bytes;
 }
 
 /* Called after the ring's last reference is gone. */
@@ -160,8 +156,9 @@ void dmring_rpc_free(struct dmring_ring *ring)
 	rbtree_postorder_for_each_entry_safe(status, tmp, &rpc->statuses, node)
 		kfree(status);
 	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
-		kvfree(ring->mesh->peer[i].ch.queue);
+		dmring_direct_free(ring, ring->mesh->peer[i].ch.queue, ring->mesh->queue_size);
 	dmring_exchange_destroy(&rpc->exchange);
+	uncharge_freed(ring);
 	kvfree(rpc);
 }
 
@@ -172,22 +169,29 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
-	return struct_size(rpc, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
+	return struct_size(rpc, mesh, !!ring->mesh) + ring->log.unicasts.bytes +
 	       rpc->exchange.mem.bytes + rpc->announcer.names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }
 
-/* A member pays when its request makes a table grow. For other hosts, the ring's creator pays. */
+/*
+ * A member's cgroup pays when its request makes a table grow. The tables are shared, so they count
+ * against the account of the ring's creator.
+ */
 void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size)
 {
 	struct dmring_rpc *rpc = ring->rpc;
-	void *p = dmring_alloc_charged(rpc->payer ?: ring->memcg, size);
+
+	uncharge_freed(ring);
+	if (dmring_charge(ring->account, size))
+		return NULL;
+	rpc->charged += size;
 
 	if (rpc->trim_at == U64_MAX && rpc->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
 		rpc->trim_at = ktime_get_ns() + TRIM_NS;
 		dmring_rpc_schedule(ring, rpc->trim_at);
 	}
-	return p;
+	return dmring_alloc_charged(rpc->payer ?: ring->memcg, size);
 }
 
 void dmring_rpc_out_of_memory(struct dmring_ring *ring)
@@ -216,6 +220,7 @@ u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 		bool more = dmring_calls_trim(&rpc->exchange.calls, TRIM_BUDGET);
 
 		rpc->trim_at = more ? now + TRIM_NS : U64_MAX;
+		uncharge_freed(ring);
 	}
 	return min(rpc->starved_until, rpc->trim_at);
 }

@@ -117,6 +117,7 @@ struct dmring_rpc {
 	u64 busy_at;			/* ns: next check of server load; U64_MAX if idle */
 	u64 starved_until;		/* ns: delivery waits for memory; U64_MAX if not */
 	struct mem_cgroup *payer;	/* of the member whose request is being taken, or NULL */
+	size_t charged;			/* bytes of @exchange in the ring's account */
 	u64 trim_at;			/* ns: the call table shrinks next; U64_MAX if small */
 	struct list_head dirty;		/* local statuses whose change is not announced yet */
 	DECLARE_BITMAP(gone, DMRING_SLOTS_MAX);	/* removed statuses that are not announced yet */
@@ -131,11 +132,9 @@ struct dmring_rpc {
 };
 
 /*
- * dmring_rpc_fits() checks that unicasts fit the ring's "max". It returns 0, or -EMSGSIZE with a
- * message in @why. dmring_rpc_prepare() allocates ring->rpc if needed. It may sleep, and
- * returns 0 or -ENOMEM.
+ * Allocate ring->rpc if needed. It may sleep, and fails like dmring_block_alloc(). A member calls
+ * dmring_unicasts_enable() instead.
  */
-int dmring_rpc_fits(struct dmring_ring *ring, char *why);
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
 /* The same without the space for unicasts, which is as large as the log. Direct links need this. */
 int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);

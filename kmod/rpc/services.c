@@ -149,7 +149,6 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 		add_service(m->ring, s);
 	}
 	offer->service = s;
-	offer->member = m;
 	offer->flags = args->flags;
 	offer->serial = ++m->ring->rpc->serial;
 	offer->handle = m->rpc.next_offer++;
@@ -162,20 +161,48 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	return 0;
 }
 
+static struct dmring_offer *new_offer(struct dmring_member *m)
+{
+	struct dmring_offer *offer;
+	int err = dmring_charge(m->account, sizeof(*offer));
+
+	if (err)
+		return ERR_PTR(err);
+
+	offer = kzalloc(sizeof(*offer), GFP_KERNEL_ACCOUNT);
+	if (!offer) {
+		dmring_uncharge(m->account, sizeof(*offer));
+		return ERR_PTR(-ENOMEM);
+	}
+
+	offer->member = m;
+	return offer;
+}
+
+void dmring_services_free_offer(struct dmring_offer *offer)
+{
+	dmring_uncharge(offer->member->account, sizeof(*offer));
+	kfree(offer);
+}
+
 static int offer(struct dmring_member *m, struct dmring_ioc_offer *args)
 {
 	struct dmring_service *service = new_service(args->service);
-	struct dmring_offer *new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
-	int err = -ENOMEM;
+	struct dmring_offer *new = service ? new_offer(m) : ERR_PTR(-ENOMEM);
+	int err;
 
-	if (service && new) {
-		dmring_ring_lock(m->ring);
-		err = offer_locked(m, args, &service, new);
-		dmring_ring_unlock(m->ring);
+	if (IS_ERR(new)) {
+		kfree(service);
+		return dmring_no_memory(args->why, PTR_ERR(new), "offer a service");
 	}
+
+	dmring_ring_lock(m->ring);
+	err = offer_locked(m, args, &service, new);
+	dmring_ring_unlock(m->ring);
+
 	kfree(service);
 	if (err)
-		kfree(new);
+		dmring_services_free_offer(new);
 	return err;
 }
 
@@ -188,7 +215,7 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 	dmring_unseen_withdrawn(ring, offer);
 	dmring_exchange_uncount(&offer->member->rpc.party, &offer->load);
 	remove_server(ring, offer);
-	kfree(offer);
+	dmring_services_free_offer(offer);
 	put_service(ring, service);
 }
 
@@ -443,7 +470,7 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 		list_del(&offer->member_node);
 		offer->service->leaving--;
 		put_service(ring, offer->service);
-		kfree(offer);
+		dmring_services_free_offer(offer);
 	}
 }
 

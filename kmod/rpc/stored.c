@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The memory of stored requests. A member pays for its own requests. The ring pays for those from
- * other hosts, and for those that outlive their sender.
+ * The memory of stored requests. A member pays for its own requests, and the ring for those from
+ * other hosts. A request that outlives its sender stays in the account of the sender's user.
  *
  * Locking: ring->lock.
  */
@@ -11,7 +11,7 @@
 
 #define MEMBER_BYTES	(32U << 20)
 #define RING_BYTES	(128U << 20)
-#define USER_PERCENT	50		/* of a user's buffers; the rest is left for replies */
+#define USER_PERCENT	50		/* of a user's queues; the rest is left for replies */
 #define HEAD_COST	512U		/* a request without payload, with its call entry */
 #define INLINE_MAX	3072U		/* a longer payload is in pieces */
 
@@ -20,36 +20,23 @@ u32 dmring_stored_cost(u32 len)
 	return HEAD_COST + dmring_pieces_size(len);
 }
 
-/* Only the call table limits a member's requests without payload. */
-static bool charge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
+static u32 *bytes_of(struct dmring_ring *ring, struct dmring_member *owner)
 {
-	u32 *bytes = owner ? &owner->rpc.stored_bytes : &ring->rpc->queue.unowned_bytes;
-
-	if (!owner && *bytes >= RING_BYTES)
-		return false;
-
-	if (owner && len) {
-		const struct dmring_charge *user = &owner->slot.charge;
-
-		if (*bytes >= MEMBER_BYTES || !dmring_buffers_below(user, USER_PERCENT))
-			return false;
-		if (!dmring_charge_buffers(user, dmring_pieces_size(len)))
-			return false;
-	}
-
-	*bytes += dmring_stored_cost(len);
-	return true;
+	return owner ? &owner->rpc.stored_bytes : &ring->rpc->queue.unowned_bytes;
 }
 
-static void uncharge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
+/* Returns the account that pays, or NULL. MEMBER_BYTES does not limit requests without payload. */
+static struct dmring_account *charge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
 {
-	if (!owner) {
-		ring->rpc->queue.unowned_bytes -= dmring_stored_cost(len);
-		return;
-	}
+	struct dmring_account *account = owner ? owner->account : ring->account;
+	u32 bytes = *bytes_of(ring, owner);
 
-	owner->rpc.stored_bytes -= dmring_stored_cost(len);
-	dmring_charge_buffers(&owner->slot.charge, -dmring_pieces_size(len));
+	if (owner ? len && bytes >= MEMBER_BYTES : bytes >= RING_BYTES)
+		return NULL;
+
+	if (!dmring_charge_queued(account, dmring_stored_cost(len), USER_PERCENT))
+		return NULL;
+	return account;
 }
 
 static struct mem_cgroup *payer_of(const struct dmring_ring *ring, const struct dmring_member *m)
@@ -61,19 +48,22 @@ struct dmring_stored *dmring_stored_alloc(struct dmring_ring *ring, struct dmrin
 					  u32 len)
 {
 	u32 table = len > INLINE_MAX ? DIV_ROUND_UP(len, DMRING_PIECE) * sizeof(u8 *) : 0;
+	struct dmring_account *account;
 	struct dmring_stored *s;
 
 	lockdep_assert_held(&ring->lock);
-	if (!charge(ring, owner, len))
+	account = charge(ring, owner, len);
+	if (!account)
 		return NULL;
 
 	s = dmring_alloc_charged(payer_of(ring, owner), sizeof(*s) + (table ?: len));
 	if (!s) {
-		uncharge(ring, owner, len);
+		dmring_uncharge_queued(account, dmring_stored_cost(len));
 		return NULL;
 	}
 
-	*s = (struct dmring_stored){ .owner = owner, .len = len };
+	*bytes_of(ring, owner) += dmring_stored_cost(len);
+	*s = (struct dmring_stored){ .owner = owner, .account = account, .len = len };
 	if (table)
 		memset(s->data, 0, table);
 	if (owner)
@@ -185,7 +175,7 @@ void dmring_stored_sent(struct dmring_stored *s)
 
 static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	uncharge(ring, s->owner, s->len);
+	*bytes_of(ring, s->owner) -= dmring_stored_cost(s->len);
 	if (!s->owner)
 		return;
 
@@ -212,19 +202,27 @@ void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s)
 
 	if (!s->big && s->len > INLINE_MAX)
 		dmring_pieces_free(s->data, s->len);
+	dmring_uncharge_queued(s->account, dmring_stored_cost(s->len));
 	kfree(s);
 }
 
 bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
 			struct dmring_member *owner)
 {
+	u32 cost = dmring_stored_cost(s->len);
+	struct dmring_account *account;
+
 	drop_owner(ring, s);
-	if (!owner || !charge(ring, owner, s->len)) {
-		ring->rpc->queue.unowned_bytes += dmring_stored_cost(s->len);
+	account = owner ? charge(ring, owner, s->len) : NULL;
+	if (!account) {
+		ring->rpc->queue.unowned_bytes += cost;
 		return !owner;
 	}
 
+	dmring_uncharge_queued(s->account, cost);
+	s->account = account;
 	s->owner = owner;
+	owner->rpc.stored_bytes += cost;
 	list_add_tail(&s->owner_node, &owner->rpc.stored);
 	return true;
 }

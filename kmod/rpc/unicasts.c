@@ -295,6 +295,29 @@ const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.free = release,
 };
 
+static int prepare(struct dmring_ring *ring)
+{
+	return dmring_rpc_prepare(ring, &dmring_unicasts_ops);
+}
+
+int dmring_unicasts_enable(struct dmring_ring *ring, char *why)
+{
+	u32 least = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
+	int err;
+
+	if (dmring_ring_is_network(ring) && dmring_core_max_msg(&ring->core) < least)
+		return dmring_why(why, -EMSGSIZE,
+				  "requests and statuses between hosts need a \"max\" of at least %u bytes",
+				  least);
+
+	/* Pairs with dmring_rpc_prepare(). */
+	if (smp_load_acquire(&ring->uses_rpc))
+		return 0;
+
+	err = dmring_ring_grow(ring, prepare);
+	return err ? dmring_no_memory(why, err, "prepare the ring for requests") : 0;
+}
+
 /*
  * Events
  */

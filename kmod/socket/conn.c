@@ -151,7 +151,7 @@ static struct socket *make_socket(struct net *net, int family, struct dmring_wak
 
 	/*
 	 * Both errors mean that an allocation failed. The caller must not get -ENOBUFS, which
-	 * RING_ADD uses for the locked-memory limit.
+	 * RING_ADD uses for the user's memory limit.
 	 */
 	if (err == -ENFILE || err == -ENOBUFS)
 		err = -ENOMEM;

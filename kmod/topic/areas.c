@@ -8,14 +8,9 @@
  */
 #include <linux/mm.h>
 #include <linux/rhashtable.h>
-#include <linux/sched/mm.h>
 #include <linux/slab.h>
-#include <linux/vmalloc.h>
 
-#include "compat/area.h"
 #include "topics.h"
-
-#define AREA_GFP	(GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN)
 
 size_t dmring_topics_index_bytes(const struct dmring_ring *ring)
 {
@@ -34,104 +29,89 @@ size_t dmring_topics_bytes(const struct dmring_ring *ring)
 	return t ? sizeof(*t) + dmring_topics_index_bytes(ring) + READ_ONCE(t->bytes) : 0;
 }
 
-static struct dmring_topics *new_topics(const struct dmring_ring *ring)
+static int init_topics(struct dmring_topics *t, const struct dmring_ring *ring)
 {
-	struct dmring_topics *t = kzalloc(sizeof(*t), AREA_GFP);
+	int err;
 
-	if (!t)
-		return NULL;
-	t->index = __vmalloc(dmring_topics_index_bytes(ring), AREA_GFP);
-	if (!t->index || dmring_area_declare(t->index, dmring_topics_index_bytes(ring)) ||
-	    dmring_topics_init_table(t)) {
-		vfree(t->index);
-		kfree(t);
-		return NULL;
-	}
+	err = dmring_block_alloc_area(&t->block, ring->account, dmring_topics_index_bytes(ring));
+	if (err)
+		return err;
+
+	t->index = t->block.mem;
 	INIT_LIST_HEAD(&t->behind);
 	INIT_LIST_HEAD(&t->offered);
 	t->scanned = U64_MAX;
-	return t;
+
+	err = dmring_topics_init_table(t);
+	if (err)
+		dmring_block_free(&t->block);
+	return err;
 }
 
-/* Free @t, which may be NULL. It must have no subscriptions left. */
-static void free_topics(struct dmring_topics *t)
-{
-	if (!t)
-		return;
-	rhashtable_destroy(&t->by_name);
-	xa_destroy(&t->by_id);
-	vfree(t->index);
-	kfree(t);
-}
-
+/* The ring has no subscriptions left. */
 void dmring_topics_free(struct dmring_ring *ring)
 {
-	free_topics(ring->topics);
+	struct dmring_topics *t = ring->topics;
+
+	if (!t)
+		return;
+
+	rhashtable_destroy(&t->by_name);
+	xa_destroy(&t->by_id);
+	dmring_block_free(&t->block);
+	kfree(t);
 }
 
 static int prepare_ring(struct dmring_ring *ring)
 {
-	struct mem_cgroup *old;
 	struct dmring_topics *t;
+	int err;
 
-	if (dmring_topics_of(ring))
+	lockdep_assert_held(&ring->grow_lock);
+	if (ring->topics)
 		return 0;
-	old = set_active_memcg(ring->memcg);
-	t = new_topics(ring);
-	set_active_memcg(old);
-	if (!t)
-		return -ENOMEM;
-	dmring_ring_lock(ring);
-	if (!ring->topics) {
-		/* Initialize @t before publishing it. Pairs with dmring_topics_of(). */
-		smp_store_release(&ring->topics, t);
-		t = NULL;
-	}
-	dmring_ring_unlock(ring);
-	free_topics(t);
-	return 0;
-}
 
-static void free_subscriber(struct dmring_subscriber *s)
-{
-	if (!s)
-		return;
-	dmring_charge_put(&s->charge);
-	vfree(s->wanted.word);
-	kfree(s);
+	t = kzalloc(sizeof(*t), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	err = t ? init_topics(t, ring) : -ENOMEM;
+	if (err) {
+		kfree(t);
+		return err;
+	}
+
+	dmring_ring_lock(ring);
+	/* Initialize @t before publishing it. Pairs with dmring_topics_of(). */
+	smp_store_release(&ring->topics, t);
+	dmring_ring_unlock(ring);
+	return 0;
 }
 
 void dmring_topics_free_member(struct dmring_member *m)
 {
-	free_subscriber(m->subscriber);
-}
+	if (!m->subscriber)
+		return;
 
-static int alloc_wanted(struct dmring_subscriber *s, const struct dmring_ring *ring)
-{
-	size_t bytes = dmring_topics_wanted_bytes(ring);
-	int err = dmring_charge_get(&s->charge, bytes);
-
-	if (err)
-		return err;
-	s->wanted.size = ring->log.entries;
-	s->wanted.word = __vmalloc(bytes, AREA_GFP);
-	return s->wanted.word ? dmring_area_declare(s->wanted.word, bytes) : -ENOMEM;
+	dmring_block_free(&m->subscriber->block);
+	kfree(m->subscriber);
 }
 
 static int prepare_member(struct dmring_member *m)
 {
-	struct dmring_subscriber *s = kzalloc(sizeof(*s), AREA_GFP);
-	int err = s ? alloc_wanted(s, m->ring) : -ENOMEM;
+	struct dmring_subscriber *s = kzalloc(sizeof(*s), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	size_t bytes = dmring_topics_wanted_bytes(m->ring);
+	int err = s ? dmring_block_alloc_area(&s->block, m->account, bytes) : -ENOMEM;
 
 	if (err) {
-		free_subscriber(s);
+		kfree(s);
 		return err;
 	}
+
+	s->wanted.size = m->ring->log.entries;
+	s->wanted.word = s->block.mem;
 	s->member = m;
 	INIT_LIST_HEAD(&s->subscriptions);
-	INIT_LIST_HEAD(&s->credits);
 	INIT_LIST_HEAD(&s->behind_node);
 	INIT_LIST_HEAD(&s->offered_node);
+
 	dmring_ring_lock(m->ring);
 	WRITE_ONCE(m->slot.kern->topic_kick, U64_MAX);
 	/* Initialize @s first. Pairs with find_area() and dmring_topics_forget(). */
@@ -146,7 +126,7 @@ int dmring_topics_prepare(struct dmring_member *m, char *why)
 
 	mutex_lock(&m->map.lock);
 	if (!m->subscriber)
-		err = prepare_ring(m->ring) ?: prepare_member(m);
+		err = dmring_ring_grow(m->ring, prepare_ring) ?: prepare_member(m);
 	mutex_unlock(&m->map.lock);
-	return err ? dmring_topics_no_memory(why, err) : 0;
+	return err ? dmring_no_memory(why, err, "subscribe") : 0;
 }

@@ -51,12 +51,6 @@ static const struct rhashtable_params params = {
 	.automatic_shrinking = true,
 };
 
-int dmring_topics_no_memory(char *why, int err)
-{
-	return dmring_why(why, err, "cannot subscribe: %s", err == -ENOBUFS ?
-			  "over the locked-memory limit; raise it (ulimit -l)" : "out of memory");
-}
-
 int dmring_topics_init_table(struct dmring_topics *t)
 {
 	mutex_init(&t->lock);
@@ -126,54 +120,15 @@ static void free_if_unused(struct dmring_topics *t, struct dmring_topic *topic)
 }
 
 /*
- * Locked memory. Each subscription counts against its member's locked-memory limit, with the length
- * of its topic plus COST_EACH bytes. That is less than it really uses, but it bounds a user's
- * memory in all rings, and lets 100,000 short topics fit the usual limit of 8 MiB.
- */
-
-#define COST_EACH	32
-
-/* The limit is charged in whole pages. This is one such page, which subscriptions then use up. */
-struct credit {
-	struct list_head node;
-	struct dmring_charge charge;
-};
-
-static int add_cost(struct dmring_subscriber *s, u32 len, char *why)
-{
-	struct credit *credit;
-	int err;
-
-	if (s->cost + COST_EACH + len > s->credit) {
-		credit = kzalloc(sizeof(*credit), GFP_KERNEL_ACCOUNT);
-		err = credit ? dmring_charge_get(&credit->charge, PAGE_SIZE) : -ENOMEM;
-		if (err) {
-			kfree(credit);
-			return dmring_topics_no_memory(why, err);
-		}
-		list_add(&credit->node, &s->credits);
-		s->credit += PAGE_SIZE;
-	}
-	s->cost += COST_EACH + len;
-	return 0;
-}
-
-static void remove_cost(struct dmring_subscriber *s, u32 len)
-{
-	struct credit *credit = list_first_entry(&s->credits, struct credit, node);
-
-	s->cost -= COST_EACH + len;
-	if (s->credit - s->cost < PAGE_SIZE)
-		return;
-	list_del(&credit->node);
-	dmring_charge_put(&credit->charge);
-	kfree(credit);
-	s->credit -= PAGE_SIZE;
-}
-
-/*
  * Subscriptions
  */
+
+/* Each subscription pays for its topic, and for that topic's entries in the two tables. */
+static size_t cost_of(u32 len)
+{
+	return roundup_pow_of_two(sizeof(struct dmring_subscription)) +
+	       roundup_pow_of_two(sizeof(struct dmring_topic) + len) + 4 * sizeof(void *);
+}
 
 static void list_lengths(struct dmring_topics *t)
 {
@@ -239,7 +194,7 @@ static int create_subscription(struct dmring_member *m, struct dmring_topic *top
 		topic = new_topic(t, args);
 	if (!sub || !topic) {
 		kfree(sub);
-		return dmring_topics_no_memory(args->why, -ENOMEM);
+		return dmring_no_memory(args->why, -ENOMEM, "subscribe");
 	}
 	sub->topic = topic;
 	sub->subscriber = m->subscriber;
@@ -254,13 +209,14 @@ static int create_subscription(struct dmring_member *m, struct dmring_topic *top
 static int add_subscription(struct dmring_member *m, struct dmring_topic *topic,
 			    struct dmring_ioc_subscribe *args)
 {
-	int err = add_cost(m->subscriber, args->len, args->why);
+	int err = dmring_charge(m->account, cost_of(args->len));
 
 	if (err)
-		return err;
+		return dmring_no_memory(args->why, err, "subscribe");
+
 	err = create_subscription(m, topic, args);
 	if (err)
-		remove_cost(m->subscriber, args->len);
+		dmring_uncharge(m->account, cost_of(args->len));
 	return err;
 }
 
@@ -273,7 +229,7 @@ static void remove_subscription(struct dmring_subscription *sub)
 	list_del(&sub->member_node);
 	count_subscription(sub, -1);
 	dmring_ring_unlock(ring);
-	remove_cost(sub->subscriber, sub->topic->len);
+	dmring_uncharge(sub->subscriber->member->account, cost_of(sub->topic->len));
 	free_if_unused(ring->topics, sub->topic);
 	kfree(sub);
 }

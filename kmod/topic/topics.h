@@ -24,12 +24,9 @@
 
 /* A member that has subscribed. It is freed with the member. */
 struct dmring_subscriber {
-	struct dmring_member *member;	/* invariant, like @charge */
-	struct dmring_charge charge;
-	struct list_head subscriptions;	/* protected by topics->lock, like the next three */
-	struct list_head credits;	/* pages of locked memory charged for them */
-	size_t credit;			/* bytes in those pages */
-	size_t cost;			/* bytes that the subscriptions use of @credit */
+	struct dmring_member *member;	/* invariant, like @block */
+	struct dmring_block block;	/* the memory of @wanted */
+	struct list_head subscriptions;	/* protected by topics->lock */
 	struct list_head behind_node;	/* in topics->behind */
 	struct list_head offered_node;	/* in topics->offered, or empty */
 	struct dmring_wanted wanted;
@@ -81,6 +78,7 @@ struct dmring_topic_class {
 
 struct dmring_topics {
 	struct dmring_topic_entry *index;	/* invariant; as long as the group index */
+	struct dmring_block block;	/* invariant; the memory of @index */
 
 	struct mutex lock;		/* one change of subscriptions at a time */
 	struct rhashtable by_name;	/* read under RCU */
@@ -137,8 +135,6 @@ int dmring_topics_init_table(struct dmring_topics *t);
 int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe *args);
 /* Remove all subscriptions of @m, which has left. */
 void dmring_topics_forget(struct dmring_member *m);
-/* Describe -ENOBUFS or -ENOMEM in @why, and return it. */
-int dmring_topics_no_memory(char *why, int err);
 /* The topic or prefix with this name, or NULL */
 struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name, u32 len,
 					bool prefix);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Resource limits per user: locked memory, and the rings and CPU time of user namespaces.
+ * Resource limits per user: memory, and the rings and CPU time of user namespaces.
  *
  * Everything inside a user namespace is charged to the user who created the outermost one. Nested
  * namespaces and subordinate user IDs therefore share one account. Root creates namespaces on
@@ -12,22 +12,20 @@
 #include <linux/cred.h>
 #include <linux/hashtable.h>
 #include <linux/ktime.h>
-#include <linux/log2.h>
 #include <linux/mm.h>
 #include <linux/moduleparam.h>
-#include <linux/sched/mm.h>
-#include <linux/sched/signal.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 
 #include "account.h"
 #include "report.h"
 
-#define BUFFERS_PER_LIMIT	4	/* a user's buffers, in multiples of RLIMIT_MEMLOCK */
+#define MEMORY_DIVISOR	4	/* by default, a user may have a quarter of the host's memory */
 #define CPU_PERCENT_MAX	100000
 #define CPU_CREDIT_NS	(100 * NSEC_PER_MSEC)	/* unused CPU time is saved up for this long */
 
 /* The administrator may change these at any time. */
+static unsigned int user_memory_mib;
 static unsigned int userns_max_rings = 64;
 static unsigned int userns_max_network_rings = 64;
 static unsigned int userns_cpu_percent = 50;
@@ -42,6 +40,8 @@ static const struct kernel_param_ops cpu_percent_ops = {
 	.get = param_get_uint,
 };
 
+module_param(user_memory_mib, uint, 0644);
+MODULE_PARM_DESC(user_memory_mib, "Memory per user in MiB; 0 selects a quarter of all memory");
 module_param(userns_max_rings, uint, 0644);
 MODULE_PARM_DESC(userns_max_rings, "Rings per user in user namespaces; 0 forbids them");
 module_param(userns_max_network_rings, uint, 0644);
@@ -53,16 +53,17 @@ struct dmring_account {
 	/* invariant */
 	kuid_t uid;
 	struct user_namespace *container;	/* referenced; a namespace of root, or NULL */
+	bool is_exempt;				/* the memory limit does not apply */
 
 	atomic64_t cpu_paid_at;			/* when the budget covers the CPU time used (ns) */
-	atomic64_t buffers[BITS_PER_LONG];	/* bytes of buffers in each pool */
+	atomic64_t bytes;			/* all memory that is charged */
+	atomic64_t queued;			/* the part for queued requests and replies */
 
 	/* protected by accounts_lock */
 	struct hlist_node node;
-	unsigned long users;			/* charges and quotas that point here */
+	unsigned long users;			/* members, rings and quotas that point here */
 	unsigned int rings;
 	unsigned int network_rings;
-	unsigned long pages[BITS_PER_LONG];	/* locked pages in each pool */
 };
 
 static DEFINE_HASHTABLE(accounts, 6);		/* protected by accounts_lock */
@@ -73,7 +74,7 @@ static DEFINE_SPINLOCK(accounts_lock);
  */
 
 /* Allocate the account of @uid in @ns, without adding it to the hash table. NULL on failure. */
-static struct dmring_account *account_new(struct user_namespace *ns, kuid_t uid)
+static struct dmring_account *account_new(struct user_namespace *ns, kuid_t uid, bool is_exempt)
 {
 	/*
 	 * Charge no memory cgroup. The account would keep that cgroup alive for as long as the user
@@ -89,6 +90,7 @@ static struct dmring_account *account_new(struct user_namespace *ns, kuid_t uid)
 	account->uid = outermost ? outermost->owner : uid;
 	if (outermost && uid_eq(outermost->owner, GLOBAL_ROOT_UID))
 		account->container = get_user_ns(outermost);
+	account->is_exempt = is_exempt;
 	atomic64_set(&account->cpu_paid_at, ktime_get_ns());
 	return account;
 }
@@ -107,149 +109,143 @@ static struct dmring_account *account_list_locked(struct dmring_account *new)
 
 	lockdep_assert_held(&accounts_lock);
 	hash_for_each_possible(accounts, account, node, key)
-		if (uid_eq(account->uid, new->uid) && account->container == new->container)
+		if (uid_eq(account->uid, new->uid) && account->container == new->container &&
+		    account->is_exempt == new->is_exempt)
 			return account;
 	hash_add(accounts, &new->node, key);
 	return new;
 }
 
-/* The account of @uid in @ns with a reference, or NULL */
-static struct dmring_account *account_get(struct user_namespace *ns, kuid_t uid)
+/*
+ * A buffer can outlive its member, so charged memory keeps an account. So does CPU time that it
+ * owes. Otherwise a user could cancel the debt by deleting all rings.
+ */
+static void free_unused_locked(s64 now)
 {
-	struct dmring_account *account, *new = account_new(ns, uid);
+	struct dmring_account *account;
+	struct hlist_node *next;
+	int bucket;
+
+	lockdep_assert_held(&accounts_lock);
+	hash_for_each_safe(accounts, bucket, next, account, node) {
+		/* Pairs with dmring_uncharge(). */
+		if (account->users || atomic64_read_acquire(&account->bytes) ||
+		    atomic64_read(&account->cpu_paid_at) > now)
+			continue;
+
+		hash_del(&account->node);
+		account_free(account);
+	}
+}
+
+/* The account of @uid in @ns with a reference, or NULL */
+static struct dmring_account *account_get(struct user_namespace *ns, kuid_t uid, bool is_exempt)
+{
+	struct dmring_account *account, *new = account_new(ns, uid, is_exempt);
 
 	if (!new)
 		return NULL;
+
 	spin_lock(&accounts_lock);
 	account = account_list_locked(new);
 	account->users++;
 	spin_unlock(&accounts_lock);
+
 	if (account != new)
 		account_free(new);
 	return account;
 }
 
-/*
- * An account is kept while it owes CPU time. Otherwise a user could cancel the debt by deleting all
- * rings.
- */
-static void free_if_unused_locked(struct dmring_account *account, s64 now)
+struct dmring_account *dmring_account_get(void)
 {
-	lockdep_assert_held(&accounts_lock);
-	if (account->users || atomic64_read(&account->cpu_paid_at) > now)
-		return;
-	hash_del(&account->node);
-	account_free(account);
+	bool is_exempt = ns_capable_noaudit(&init_user_ns, CAP_IPC_LOCK);
+
+	return account_get(current_user_ns(), current_uid(), is_exempt);
 }
 
-static void account_put(struct dmring_account *account)
+void dmring_account_put(struct dmring_account *account)
 {
+	if (!account)
+		return;
+
 	spin_lock(&accounts_lock);
 	account->users--;
-	free_if_unused_locked(account, ktime_get_ns());
+	if (!account->users)
+		free_unused_locked(ktime_get_ns());
 	spin_unlock(&accounts_lock);
 }
 
-static void free_unused(s64 now)
+void dmring_accounts_exit(void)
 {
 	struct dmring_account *account;
 	struct hlist_node *next;
 	int bucket;
 
 	spin_lock(&accounts_lock);
+	free_unused_locked(S64_MAX);
 	hash_for_each_safe(accounts, bucket, next, account, node)
-		free_if_unused_locked(account, now);
+		WARN(true, "dmring: leaked %lld bytes and %lu references of user %u\n",
+		     atomic64_read(&account->bytes), account->users, __kuid_val(account->uid));
 	spin_unlock(&accounts_lock);
-}
-
-void dmring_accounts_exit(void)
-{
-	free_unused(S64_MAX);
 }
 
 /*
- * Locked memory
+ * Memory
  *
- * Slots and logs can outlive the process that allocated them, so they are added up per user. But
- * RLIMIT_MEMLOCK is set per process. With a single sum, as in user_struct, a service with a high
- * limit would lock out all programs of its user that have a lower one. So there is a pool for each
- * limit, rounded up to a power of two. A user who fills the pools of all lower limits too still
- * gets less than twice the rounded limit.
+ * The OOM killer does not count kernel memory as part of a process, so it would kill the wrong one.
+ * This limit protects a host whose users have no cgroup limits.
  */
 
-int dmring_charge_get(struct dmring_charge *charge, size_t bytes)
+s64 dmring_account_limit(void)
 {
-	unsigned long limit = rlimit(RLIMIT_MEMLOCK) >> PAGE_SHIFT;
-	unsigned long pages = PAGE_ALIGN(bytes) >> PAGE_SHIFT;
-	unsigned int pool = order_base_2(limit);
-	struct dmring_account *account;
-	bool fits;
+	s64 mib = READ_ONCE(user_memory_mib);
 
-	if (ns_capable_noaudit(&init_user_ns, CAP_IPC_LOCK))
-		return 0;
-	account = account_get(current_user_ns(), current_uid());
-	if (!account)
-		return -ENOMEM;
-	spin_lock(&accounts_lock);
-	fits = account->pages[pool] + pages <= limit;
-	if (fits)
-		account->pages[pool] += pages;
-	spin_unlock(&accounts_lock);
-	if (!fits) {
-		account_put(account);
-		return -ENOBUFS;
-	}
-	*charge = (struct dmring_charge){
-		.account = account, .pages = pages, .limit = limit, .pool = pool,
-	};
+	return mib ? mib << 20 : (s64)(totalram_pages() / MEMORY_DIVISOR) << PAGE_SHIFT;
+}
+
+int dmring_charge(struct dmring_account *account, size_t bytes)
+{
+	s64 limit = account->is_exempt ? S64_MAX : dmring_account_limit();
+	s64 held = atomic64_read(&account->bytes);
+
+	do {
+		if (held + (s64)bytes > limit)
+			return -ENOBUFS;
+	} while (!atomic64_try_cmpxchg(&account->bytes, &held, held + bytes));
 	return 0;
 }
 
-bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes)
+void dmring_uncharge(struct dmring_account *account, size_t bytes)
 {
-	atomic64_t *buffers;
-	s64 held;
+	/* The account may be freed after this. Pairs with free_unused_locked(). */
+	atomic64_sub_return_release(bytes, &account->bytes);
+}
 
-	if (!charge->account)
+bool dmring_queues_below(const struct dmring_account *account, u32 percent)
+{
+	s64 queued = atomic64_read(&account->queued), other;
+
+	if (account->is_exempt || !queued)
 		return true;
-	buffers = &charge->account->buffers[charge->pool];
-	held = atomic64_read(buffers);
-	do {
-		if (bytes > 0 && (held + bytes) >> PAGE_SHIFT >= BUFFERS_PER_LIMIT * charge->limit)
-			return false;
-	} while (!atomic64_try_cmpxchg(buffers, &held, held + bytes));
+
+	other = atomic64_read(&account->bytes) - queued;
+	return queued * 100 < (dmring_account_limit() - other) * percent;
+}
+
+bool dmring_charge_queued(struct dmring_account *account, size_t bytes, u32 percent)
+{
+	if (!dmring_queues_below(account, percent))
+		return false;
+
+	atomic64_add(bytes, &account->bytes);
+	atomic64_add(bytes, &account->queued);
 	return true;
 }
 
-bool dmring_buffers_below(const struct dmring_charge *charge, u32 percent)
+void dmring_uncharge_queued(struct dmring_account *account, size_t bytes)
 {
-	u64 pages;
-
-	if (!charge->account)
-		return true;
-
-	pages = atomic64_read(&charge->account->buffers[charge->pool]) >> PAGE_SHIFT;
-	return pages * 100 < (u64)charge->limit * BUFFERS_PER_LIMIT * percent;
-}
-
-void *dmring_alloc_charged(struct mem_cgroup *payer, size_t size)
-{
-	struct mem_cgroup *old = set_active_memcg(payer);
-	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
-
-	set_active_memcg(old);
-	return p;
-}
-
-void dmring_charge_put(struct dmring_charge *charge)
-{
-	if (!charge->account)
-		return;
-	spin_lock(&accounts_lock);
-	charge->account->pages[charge->pool] -= charge->pages;
-	spin_unlock(&accounts_lock);
-	account_put(charge->account);
-	charge->account = NULL;
+	atomic64_sub(bytes, &account->queued);
+	dmring_uncharge(account, bytes);
 }
 
 /*
@@ -297,8 +293,7 @@ int dmring_quota_get(struct dmring_quota *quota, struct user_namespace *ns, bool
 
 	if (ns == &init_user_ns)
 		return 0;
-	free_unused(ktime_get_ns());
-	account = account_get(ns, INVALID_UID);
+	account = account_get(ns, INVALID_UID, false);
 	if (!account) {
 		dmring_extack(extack, "cannot allocate the user's account: out of memory");
 		return -ENOMEM;
@@ -307,7 +302,7 @@ int dmring_quota_get(struct dmring_quota *quota, struct user_namespace *ns, bool
 	err = count_ring_locked(account, network, extack);
 	spin_unlock(&accounts_lock);
 	if (err)
-		account_put(account);
+		dmring_account_put(account);
 	else
 		*quota = (struct dmring_quota){ .account = account, .network = network };
 	return err;
@@ -321,7 +316,7 @@ void dmring_quota_put(struct dmring_quota *quota)
 	quota->account->rings--;
 	quota->account->network_rings -= quota->network;
 	spin_unlock(&accounts_lock);
-	account_put(quota->account);
+	dmring_account_put(quota->account);
 	quota->account = NULL;
 }
 

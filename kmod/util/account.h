@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Resource limits per user: locked memory, and the rings and CPU time of user namespaces.
+ * Resource limits per user: memory, and the rings and CPU time of user namespaces.
  */
 #ifndef _DMRING_UTIL_ACCOUNT_H
 #define _DMRING_UTIL_ACCOUNT_H
@@ -11,34 +11,34 @@ struct dmring_account;
 struct netlink_ext_ack;
 struct user_namespace;
 
-/* Pages that count against a locked-memory limit; invariant between get and put */
-struct dmring_charge {
-	struct dmring_account *account;		/* NULL if nothing is charged */
-	unsigned long pages;
-	unsigned long limit;			/* of the process, in pages */
-	unsigned int pool;
-};
+/*
+ * The calling user's account with a reference, or NULL if memory is short. With CAP_IPC_LOCK, it is
+ * a second account that has no limit. May sleep.
+ */
+struct dmring_account *dmring_account_get(void);
+/* Drop a reference. @account may be NULL. Any task context. */
+void dmring_account_put(struct dmring_account *account);
 
 /*
- * Count @bytes against the current user's locked-memory limit. @charge must be zeroed. Returns 0,
- * -ENOBUFS if that exceeds the limit, or -ENOMEM. May sleep.
+ * The functions for memory work in any context. A charge needs a reference to the account, and then
+ * keeps the account alive until it is undone.
  */
-int dmring_charge_get(struct dmring_charge *charge, size_t bytes);
-/* Undo the charge, if there is one. Any task context. */
-void dmring_charge_put(struct dmring_charge *charge);
+
+/* The memory limit of each user (bytes) */
+s64 dmring_account_limit(void);
+
+/* Returns 0, or -ENOBUFS if @bytes would exceed the limit. */
+int dmring_charge(struct dmring_account *account, size_t bytes);
+void dmring_uncharge(struct dmring_account *account, size_t bytes);
 
 /*
- * Count @bytes of buffers that are held for the owner of @charge. Returns false if the user's
- * buffers would exceed their limit. Negative @bytes give some back. Any context.
+ * Do the user's queued requests and replies take less than @percent of what its other memory leaves
+ * of the limit? That always holds if nothing is queued, so a user at the limit makes progress.
  */
-bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes);
-/* Do those buffers take less than @percent of their limit? Any context. */
-bool dmring_buffers_below(const struct dmring_charge *charge, u32 percent);
-
-struct mem_cgroup;
-
-/* Allocate at the cost of @payer, whichever task or softirq runs. Returns NULL on failure. */
-void *dmring_alloc_charged(struct mem_cgroup *payer, size_t size);
+bool dmring_queues_below(const struct dmring_account *account, u32 percent);
+/* Charge a queued request or reply if dmring_queues_below() holds. Returns false otherwise. */
+bool dmring_charge_queued(struct dmring_account *account, size_t bytes, u32 percent);
+void dmring_uncharge_queued(struct dmring_account *account, size_t bytes);
 
 /* A ring that counts against the limits of a user namespace; invariant between get and put */
 struct dmring_quota {
@@ -57,7 +57,7 @@ void dmring_quota_put(struct dmring_quota *quota);
 /* Charge @ns of CPU time. Returns when the thread may run again (ns, CLOCK_MONOTONIC). */
 u64 dmring_quota_use_cpu(const struct dmring_quota *quota, u64 ns);
 
-/* Free the remaining accounts. Call this after all charges and quotas are put. */
+/* Free the accounts after all rings and members. Warns of anything that is still charged. */
 void dmring_accounts_exit(void);
 
 #endif /* _DMRING_UTIL_ACCOUNT_H */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Permissions: a ring's mode, owner and group, capabilities, and the locked-memory limit. Each
- * attempt is made by a child that has permanently switched to that user.
+ * Permissions: a ring's mode, owner and group, and capabilities. Each attempt is made by a child
+ * that has permanently switched to that user.
  *
  *	root: ring add ... mode MODE owner 1000 group 2000
  *	   |
@@ -9,7 +9,6 @@
  */
 #include <grp.h>
 #include <sched.h>
-#include <sys/resource.h>
 
 #include <libmnl/libmnl.h>
 
@@ -42,8 +41,6 @@ struct attempt {
 	uint32_t uid;
 	uint32_t group;		/* a supplementary group, or 0 */
 	uint32_t flags;
-	size_t memlock;		/* limit (bytes), 0 to keep the inherited one */
-	uint32_t in_size;
 };
 
 static int become(const struct attempt *a)
@@ -59,12 +56,9 @@ static int become(const struct attempt *a)
 static int attach_as(void *arg)
 {
 	const struct attempt *a = arg;
-	struct dmring_ioc_attach at = { .in_size = a->in_size };
-	struct rlimit limit = { a->memlock, a->memlock };
+	struct dmring_ioc_attach at = {};
 	int fd, err;
 
-	if (a->memlock && setrlimit(RLIMIT_MEMLOCK, &limit))
-		return 200;
 	if (a->uid && become(a))
 		return 201;
 	fd = rig_open();
@@ -74,8 +68,6 @@ static int attach_as(void *arg)
 	err = -rig_ioctl(fd, DMRING_IOC_ATTACH, &at);
 	if (err == EACCES && !strstr(at.why, "may not attach"))
 		return 203;
-	if (err == ENOBUFS && !strstr(at.why, "locked-memory"))
-		return 204;
 	if (!err != !at.why[0])
 		return 205;
 	return err;
@@ -225,65 +217,6 @@ TEST_F(user, eviction_revokes_the_log)
 	ASSERT_EQ(0, rig_evict(name, m.at.id));
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, !sees_secret(&m)));
 	rig_leave(&m);
-}
-
-/* A member with default sizes: two pages, 32 KiB of input space and one page of output space */
-#define SLOT	(3 * PAGE + (PAGE > 32 << 10 ? PAGE : 32 << 10))
-
-TEST_F(user, locked_memory)
-{
-	struct attempt a = { .uid = OTHER, .memlock = SLOT };
-
-	ASSERT_EQ(0, rig_ring_mode(name, 0666, OWNER, GROUP));
-	EXPECT_EQ(0, rig_in_child(attach_as, &a));
-	a.memlock = SLOT - PAGE;
-	EXPECT_EQ(ENOBUFS, rig_in_child(attach_as, &a));
-	a.memlock = SLOT;
-	a.in_size = 1 << 20;
-	EXPECT_EQ(ENOBUFS, rig_in_child(attach_as, &a));
-	EXPECT_EQ(0, rig_ring_get(name, DMRING_A_RING_MEMBERS));
-	/* CAP_IPC_LOCK overrides the limit */
-	a.uid = 0;
-	EXPECT_EQ(0, rig_in_child(attach_as, &a));
-}
-
-#define FIT	23	/* members */
-#define LIMIT	(FIT * SLOT)
-
-/* Memory is uncharged with the last reference, which the ring's thread may hold. */
-static int attach_within(int ms, struct rig_member *m)
-{
-	int err = 0;
-
-	rig_within(ms, (err = rig_attach(m, name, DMRING_ATTACH_SEND_ONLY)) != -ENOBUFS);
-	return err;
-}
-
-/* The limit covers all members of the user, and freed memory can be used again. */
-static int many_as_other(void *arg)
-{
-	const struct rlimit limit = { LIMIT, LIMIT };
-	struct rig_member m[FIT] = {}, more = {};
-	unsigned int round, i;
-
-	if (setrlimit(RLIMIT_MEMLOCK, &limit) || rig_drop(OTHER))
-		return 200;
-	for (round = 0; round < 20; round++) {
-		for (i = 0; i < FIT; i++)
-			if (attach_within(RIG_WAIT_MS, &m[i]))
-				return 201;
-		if (attach_within(0, &more) != -ENOBUFS)
-			return 202;
-		for (i = 0; i < FIT; i++)
-			close(m[i].fd);
-	}
-	return 0;
-}
-
-TEST_F(user, locked_memory_adds_up)
-{
-	ASSERT_EQ(0, rig_ring_mode(name, 0666, OWNER, GROUP));
-	EXPECT_EQ(0, rig_in_child(many_as_other, NULL));
 }
 
 /*

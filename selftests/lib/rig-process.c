@@ -177,6 +177,15 @@ bool rig_write_file(const char *path, const char *text)
 	return ok;
 }
 
+bool rig_set_parameter(const char *name, unsigned int value)
+{
+	char path[128], text[16];
+
+	snprintf(path, sizeof(path), "/sys/module/dmring/parameters/%s", name);
+	snprintf(text, sizeof(text), "%u", value);
+	return rig_write_file(path, text);
+}
+
 bool rig_file_has(const char *path, const char *text)
 {
 	FILE *f = fopen(path, "re");

@@ -77,6 +77,8 @@ bool rig_map_ids(pid_t pid, const char *uid_map, const char *gid_map);
 
 /* Writes all of @text to an existing file. */
 bool rig_write_file(const char *path, const char *text);
+/* Sets a parameter of the loaded module. The test must restore it. */
+bool rig_set_parameter(const char *name, unsigned int value);
 /* Returns true if a line of the file contains @text. */
 bool rig_file_has(const char *path, const char *text);
 /* Finds the kernel threads of the rings with this name in all namespaces. Returns their number. */

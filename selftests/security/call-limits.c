@@ -329,7 +329,7 @@ TEST_F(hosts, one_user_cannot_take_the_table)
 	EXPECT_TRUE(are_open("r", TABLE / 4 * 3 + 128));
 }
 
-#define LOCKED_MAX	(8 << 20)
+#define USER_MEMORY	(32 << 20)
 #define LARGE_REPLY	(56 << 10)
 #define LARGE_REPLIES	1024
 #define CGROUP		"/tmp/replies-cgroup"
@@ -340,7 +340,6 @@ static struct dmring *limited_client(void)
 	const struct dmring_opts opts = { .flags = DMRING_CALLS, .out_size = 64 << 10 };
 	struct dmring *r;
 
-	ASSERT_EQ(0, setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ LOCKED_MAX, RLIM_INFINITY }));
 	ASSERT_TRUE(rig_write_file(CGROUP "/small/cgroup.procs", "0"));
 	ASSERT_EQ(0, seteuid(BOB));
 	ASSERT_EQ(0, try_attach_with(&r, "r", opts));
@@ -376,6 +375,7 @@ TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
 
 	if (!create_small_cgroup())
 		SKIP(return, "this kernel has no memory cgroup");
+	ASSERT_TRUE(rig_set_parameter("user_memory_mib", USER_MEMORY >> 20));
 	on(2);
 	ASSERT_EQ(0, attach_with(&server, ALICE, "r", (struct dmring_opts){
 		.flags = DMRING_CALLS, .in_size = 256 << 10, .out_size = 128 << 10 }));
@@ -400,9 +400,10 @@ TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
 			whole += m.len == LARGE_REPLY;
 			ASSERT_EQ(0, dmring_release(client[i % 2]));
 		}
-		EXPECT_GT(whole, 3 * LOCKED_MAX / LARGE_REPLY);
-		EXPECT_LT(whole, 5 * LOCKED_MAX / LARGE_REPLY);
+		EXPECT_GT(whole, USER_MEMORY / 4 * 3 / LARGE_REPLY);
+		EXPECT_LT(whole, USER_MEMORY / 4 * 5 / LARGE_REPLY);
 	}
+	EXPECT_TRUE(rig_set_parameter("user_memory_mib", 0));
 	EXPECT_EQ(0, system("umount -l " CGROUP));
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Limits per user: rings, threads, CPU time and the kernel log in user namespaces, and locked
+ * Limits per user: rings, threads, CPU time and the kernel log in user namespaces, and
  * memory. Each test has its own user, because the kernel destroys namespaces in the background.
  *
  *	root: sets the module's parameters, writes the ID maps
@@ -22,7 +22,6 @@
 
 #include "../lib/fixture.h"
 
-#define PARAMETERS	"/sys/module/dmring/parameters/"
 #define DEFAULT_RINGS	64
 #define DEFAULT_PERCENT	50
 #define SUBORDINATE	1		/* inside the user namespace */
@@ -51,15 +50,6 @@ static void exit_child(int line)
 		pause();
 }
 
-static bool set_parameter(const char *name, unsigned int value)
-{
-	char path[128], text[16];
-
-	snprintf(path, sizeof(path), PARAMETERS "%s", name);
-	snprintf(text, sizeof(text), "%u", value);
-	return rig_write_file(path, text);
-}
-
 static bool map_ids(pid_t child, uid_t uid)
 {
 	char map[64];
@@ -69,14 +59,13 @@ static bool map_ids(pid_t child, uid_t uid)
 }
 
 /* Run @fn as @uid, after unshare(@flags). Returns 0, or the line of a failed REQUIRE(). */
-static int run(uid_t uid, int flags, rlim_t memlock, void (*fn)(void))
+static int run(uid_t uid, int flags, void (*fn)(void))
 {
-	const struct rlimit limit = { memlock, memlock };
 	pid_t child = fork();
 	int line;
 
 	if (!child) {
-		REQUIRE(!setrlimit(RLIMIT_MEMLOCK, &limit) && !(uid && rig_drop(uid)));
+		REQUIRE(!(uid && rig_drop(uid)));
 		line = unshare(flags) ? __LINE__ : 0;
 		if (flags & CLONE_NEWUSER)
 			raise(SIGSTOP);
@@ -92,7 +81,7 @@ static int run(uid_t uid, int flags, rlim_t memlock, void (*fn)(void))
 
 static int in_namespace(uid_t uid, void (*fn)(void))
 {
-	return run(uid, CLONE_NEWUSER | CLONE_NEWNET, RLIM_INFINITY, fn);
+	return run(uid, CLONE_NEWUSER | CLONE_NEWNET, fn);
 }
 
 FIXTURE(limits) {
@@ -110,9 +99,10 @@ FIXTURE_TEARDOWN(limits)
 {
 	while (child_count--)
 		rig_kill(children[child_count], SIGKILL);
-	set_parameter("userns_max_rings", DEFAULT_RINGS);
-	set_parameter("userns_max_network_rings", DEFAULT_RINGS);
-	set_parameter("userns_cpu_percent", DEFAULT_PERCENT);
+	rig_set_parameter("userns_max_rings", DEFAULT_RINGS);
+	rig_set_parameter("userns_max_network_rings", DEFAULT_RINGS);
+	rig_set_parameter("userns_cpu_percent", DEFAULT_PERCENT);
+	rig_set_parameter("user_memory_mib", 0);
 }
 
 /*
@@ -198,7 +188,7 @@ static void spread_out(void)
 
 TEST_F(limits, namespaces_and_subordinate_ids_share_the_limit)
 {
-	EXPECT_TRUE(set_parameter("userns_max_rings", 3));
+	EXPECT_TRUE(rig_set_parameter("userns_max_rings", 3));
 	EXPECT_EQ(0, in_namespace(user, spread_out));
 	EXPECT_EQ(0, in_namespace(user, add_none));
 	EXPECT_EQ(0, in_namespace(user + 1, add_one));
@@ -212,23 +202,23 @@ static void add_only_one(void)
 
 TEST_F(limits, each_container_of_root_has_its_own_limit)
 {
-	EXPECT_TRUE(set_parameter("userns_max_rings", 1));
+	EXPECT_TRUE(rig_set_parameter("userns_max_rings", 1));
 	EXPECT_EQ(0, in_namespace(0, add_only_one));
 	EXPECT_EQ(0, in_namespace(0, add_only_one));
 }
 
 static void add_forbidden(void)
 {
-	REQUIRE(!set_parameter("userns_max_rings", 1));
+	REQUIRE(!rig_set_parameter("userns_max_rings", 1));
 	REQUIRE(is_rejected(DMRING_SCOPE_MACHINE, -EPERM, "userns_max_rings is 0"));
 	REQUIRE(is_rejected(DMRING_SCOPE_NETWORK, -EPERM, "userns_max_rings is 0"));
 }
 
 TEST_F(limits, rings_can_be_forbidden)
 {
-	EXPECT_TRUE(set_parameter("userns_max_rings", 0));
+	EXPECT_TRUE(rig_set_parameter("userns_max_rings", 0));
 	EXPECT_EQ(0, in_namespace(user, add_forbidden));
-	EXPECT_EQ(0, run(0, CLONE_NEWNET, RLIM_INFINITY, add_one));
+	EXPECT_EQ(0, run(0, CLONE_NEWNET, add_one));
 }
 
 static void add_network_forbidden(void)
@@ -250,9 +240,9 @@ static void add_one_network(void)
 
 TEST_F(limits, network_rings_can_be_forbidden)
 {
-	EXPECT_TRUE(set_parameter("userns_max_network_rings", 0));
+	EXPECT_TRUE(rig_set_parameter("userns_max_network_rings", 0));
 	EXPECT_EQ(0, in_namespace(user, add_network_forbidden));
-	EXPECT_TRUE(set_parameter("userns_max_network_rings", 1));
+	EXPECT_TRUE(rig_set_parameter("userns_max_network_rings", 1));
 	EXPECT_EQ(0, in_namespace(user, add_one_network));
 }
 
@@ -338,9 +328,9 @@ static void keep_threads_busy(void)
 
 TEST_F(limits, cpu_time_is_bounded)
 {
-	EXPECT_FALSE(set_parameter("userns_cpu_percent", 0));
-	EXPECT_TRUE(set_parameter("userns_cpu_percent", percent));
-	EXPECT_EQ(0, run(user, CLONE_NEWUSER | CLONE_NEWNET, 8 * MIB, keep_threads_busy));
+	EXPECT_FALSE(rig_set_parameter("userns_cpu_percent", 0));
+	EXPECT_TRUE(rig_set_parameter("userns_cpu_percent", percent));
+	EXPECT_EQ(0, run(user, CLONE_NEWUSER | CLONE_NEWNET, keep_threads_busy));
 }
 
 /*
@@ -372,7 +362,7 @@ TEST_F(limits, nothing_reaches_the_kernel_log)
 }
 
 /*
- * Locked memory
+ * Memory
  */
 
 /* Attach members of a little more than @bytes each, at most @most. Returns their number. */
@@ -391,11 +381,6 @@ static int attach_many(uint32_t bytes, int most)
 	return n;
 }
 
-static void take_9_mib(void)
-{
-	REQUIRE(attach_many(MIB, 9) == 9);
-}
-
 static void take_all_of_2_mib(void)
 {
 	REQUIRE(attach_many(MIB / 2, 5) == 3);
@@ -406,18 +391,24 @@ static void get_nothing(void)
 	REQUIRE(!attach_many(MIB / 2, 1));
 }
 
-TEST_F(limits, memory_under_a_high_limit_does_not_lock_out_a_low_one)
-{
-	EXPECT_EQ(0, run(user, 0, 64 * MIB, take_9_mib));
-	EXPECT_EQ(0, run(user, 0, 2 * MIB, take_all_of_2_mib));
-}
-
 TEST_F(limits, memory_adds_up_over_processes)
 {
-	EXPECT_EQ(0, run(user, 0, 2 * MIB, take_all_of_2_mib));
-	EXPECT_EQ(0, run(user, 0, 2 * MIB, get_nothing));
-	EXPECT_EQ(0, run(user, 0, 2 * MIB - 4096, get_nothing));
-	EXPECT_EQ(0, run(user + 1, 0, 2 * MIB, take_all_of_2_mib));
+	ASSERT_TRUE(rig_set_parameter("user_memory_mib", 2));
+	EXPECT_EQ(0, run(user, 0, take_all_of_2_mib));
+	EXPECT_EQ(0, run(user, 0, get_nothing));
+	EXPECT_EQ(0, run(user + 1, 0, take_all_of_2_mib));
+}
+
+static void get_no_ring(void)
+{
+	REQUIRE(rig_ring_add("large", &(struct rig_conf){ .log = MIB / 2 }) == -ENOBUFS);
+}
+
+TEST_F(limits, memory_of_rings_counts_for_their_user)
+{
+	ASSERT_TRUE(rig_set_parameter("user_memory_mib", 2));
+	EXPECT_EQ(0, run(user, 0, take_all_of_2_mib));
+	EXPECT_EQ(0, in_namespace(user, get_no_ring));
 }
 
 static void get_nothing_as_subordinate(void)
@@ -428,8 +419,9 @@ static void get_nothing_as_subordinate(void)
 
 TEST_F(limits, memory_of_subordinate_ids_counts_for_their_user)
 {
-	EXPECT_EQ(0, run(user, 0, 2 * MIB, take_all_of_2_mib));
-	EXPECT_EQ(0, run(user, CLONE_NEWUSER, 2 * MIB, get_nothing_as_subordinate));
+	ASSERT_TRUE(rig_set_parameter("user_memory_mib", 2));
+	EXPECT_EQ(0, run(user, 0, take_all_of_2_mib));
+	EXPECT_EQ(0, run(user, CLONE_NEWUSER, get_nothing_as_subordinate));
 }
 
 TEST_HARNESS_MAIN

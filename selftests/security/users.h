@@ -20,14 +20,12 @@
 static inline int attach_with(struct dmring **r, uid_t uid, const char *ring,
 			      struct dmring_opts opts)
 {
-	const struct rlimit unlimited = { RLIM_INFINITY, RLIM_INFINITY };
 	struct rlimit limit;
 	int err;
 
 	getrlimit(RLIMIT_NOFILE, &limit);
 	limit.rlim_cur = limit.rlim_max;
-	if (setrlimit(RLIMIT_NOFILE, &limit) ||
-	    (!dmring_host() && setrlimit(RLIMIT_MEMLOCK, &unlimited)) || seteuid(uid))
+	if (setrlimit(RLIMIT_NOFILE, &limit) || seteuid(uid))
 		return -errno;
 	err = try_attach_with(r, ring, opts);
 	return seteuid(ROOT) ? -errno : err;

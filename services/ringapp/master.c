@@ -29,7 +29,7 @@
 #include "util/util.h"
 #include "master.h"
 
-#define WORKERS_MAX	JOURNALS_MAX	/* each holds locked memory */
+#define WORKERS_MAX	JOURNALS_MAX	/* each holds kernel memory */
 #define OPTIONS_MAX	(128 << 10)	/* bytes */
 #define READ_TIMEOUT_S	5
 #define START_TIMEOUT_S	30

@@ -103,6 +103,11 @@ static int no_memory(void)
 	return dmring_fail(-ENOMEM, "cannot connect: out of memory");
 }
 
+static bool uses_daemon(const struct dmring_opts *opts)
+{
+	return dmring_host() && !opts->device && opts->scope != DMRING_PROCESS;
+}
+
 static int copy_arguments(struct connection *c, const char *name, const struct dmring_opts *opts)
 {
 	c->r.generation = dmring_fork_generation();
@@ -110,9 +115,9 @@ static int copy_arguments(struct connection *c, const char *name, const struct d
 	c->host = strdup(dmring_host() ?: "");
 	c->opts.device = opts->device ? strdup(opts->device) : NULL;
 	c->opts.services = NULL;
-	snprintf(c->why, sizeof(c->why),
-		 "cannot attach to ring \"%s\": dmring-host does not answer; it may be stopped",
-		 name);
+	snprintf(c->why, sizeof(c->why), "cannot attach to ring \"%s\": %s", name,
+		 uses_daemon(opts) ? "dmring-host does not answer; it may be stopped" :
+		 "the attach has not finished in time; the machine may be short of CPU or memory");
 
 	if (dmring_conn_register(c))
 		return no_memory();

@@ -62,6 +62,9 @@ static inline bool accepts_messages(const struct dmring_member *k)
 
 static inline int io_error(struct dmring_member *k)
 {
+	if (errno == ENOBUFS)
+		return dmring_fail(-ENOBUFS,
+				   "cannot send: over the user's memory limit; raise dmring.user_memory_mib");
 	return errno == ENOTCONN ? dmring_detached_error(k) : -errno;
 }
 

@@ -406,6 +406,18 @@ attribute-sets:
         name: age-ms
         type: u32
         doc: Time since the ring was created on this host; it saturates. Replies only.
+      -
+        name: rejections
+        type: u64
+        doc: Attaches, subscriptions and offers that lacked memory or a slot. Replies only.
+      -
+        name: rejection-ms
+        type: u64
+        doc: Time since the last rejection. Replies only.
+      -
+        name: rejection-why
+        type: string
+        doc: The process and the cause of the last rejection. Replies only.
   -
     name: proxy
     name-prefix: dmring-a-proxy-

@@ -81,7 +81,7 @@
  *               LISTEN; scope machine with an attribute for scope network. -EPERM scope network
  *               with neither DMRING_RING_INSECURE nor a DEV of kind "wireguard". -EEXIST the name
  *               is taken. -EMSGSIZE the log is too small for MAX_MSG. -ENAMETOOLONG CONF. -ENOBUFS
- *               the log exceeds the locked-memory limit. -ENOMEM. Errors of bind(2) and listen(2),
+ *               the log exceeds the user's memory limit. -ENOMEM. Errors of bind(2) and listen(2),
  *               such as -EADDRINUSE. -EINVAL DMRING_RING_NO_LISTENER without LIKE. The ring waits
  *               for an address, a DEV or a base ring that does not exist yet. DMRING_RING_TLS
  *               replaces both DEV and DMRING_RING_INSECURE: -EINVAL with one of them,
@@ -288,6 +288,10 @@ enum dmring_attr_ring {
 	DMRING_A_RING_LIKE,
 	DMRING_A_RING_LIKE_DEV,		/* string, device of shared links; "" for DEV */
 	DMRING_A_RING_AGE_MS,		/* u32, replies only: since its creation; saturates */
+	/* replies only, once an attach, subscription or offer has lacked memory or a slot */
+	DMRING_A_RING_REJECTIONS,	/* u64, how often that has happened */
+	DMRING_A_RING_REJECTION_MS,	/* u64, time since the last one */
+	DMRING_A_RING_REJECTION_WHY,	/* string, its process and its cause */
 
 	__DMRING_A_RING_MAX
 };

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Topics in the module: positions, the raw interface and memory limits.
+ * Topics in the module: positions, the raw interface and memory use.
  * ../../ulib/scopes/topics.c tests matching, order and sizes. slow.c tests waiting and slow
  * subscribers.
  *
  *	pub --> ring --> sub, and a member that never subscribes
  */
-#include <sys/resource.h>
 
 #include "../../lib/topics.h"
 
@@ -243,32 +242,6 @@ TEST_F(topics, many_subscriptions_are_freed)
 	ASSERT_EQ(0, rig_evict(self->name, dmring_id(self->sub)));
 	EXPECT_TRUE(rig_within(6 * WAIT_MS, memory(self->name) < idle + (16 << 10)));
 	EXPECT_EQ(-ENOTCONN, subscribe(self->sub, "a", 0));
-}
-
-/* Returns 0 if the limit applies, and unsubscribing frees it. */
-static int subscribe_as_user(void *name)
-{
-	const struct rlimit limit = { 64 * PAGE, 64 * PAGE };
-	uint32_t topic[16] = {};
-	struct dmring *r;
-	int err;
-
-	if (setrlimit(RLIMIT_MEMLOCK, &limit) || rig_drop(1001) || dmring_attach(&r, name, NULL))
-		return 1;
-	while (!(err = dmring_subscribe(r, topic, sizeof(topic), 0)) && topic[0] < PAGE)
-		topic[0]++;
-	if (err != -ENOBUFS || topic[0] < PAGE / 3 || !strstr(dmring_why(), "ulimit -l"))
-		return 2;
-	while (topic[0]--)
-		if (dmring_unsubscribe(r, topic, sizeof(topic), 0))
-			return 3;
-	return dmring_attach(&r, name, NULL) ? 4 : 0;
-}
-
-TEST_F(topics, subscriptions_count_as_locked_memory)
-{
-	ASSERT_EQ(0, rig_ring_mode(self->name, 0666, 0, 0));
-	EXPECT_EQ(0, rig_in_child(subscribe_as_user, (void *)self->name));
 }
 
 TEST_HARNESS_MAIN

@@ -82,17 +82,20 @@ def test_too_many_subscriptions(w):
     server.process.signal("KILL")
 
 
-def test_locked_memory_limits_subscriptions(w):
-    needs_guest("the module's limit on locked memory")
+def test_user_memory_limits_subscriptions(w):
+    needs_guest("the module's limit on the memory of a user")
+    limit = "/sys/module/dmring/parameters/user_memory_mib"
+    w.guests[0].run(f"echo 1 >{limit}")
     w.guests[0].run("ringctl ring add frugal mode 0666; cp $(which ringapp) /run")
     process = w.guests[0].start(
-        "prlimit --memlock=524288 setpriv --reuid 4001 --regid 4001 --clear-groups"
+        "setpriv --reuid 4001 --regid 4001 --clear-groups"
         f" /run/ringapp frugal open redis {w.guests[0].addr}:6379")
     process.prints("is at")
     client = rig.resp.Server((w.guests[0].addr, 6379)).subscriber("kept")
-    client.fails("locked", "SUBSCRIBE", "kept", *(b"%0255d" % n for n in range(3000)))
+    client.fails("memory limit", "SUBSCRIBE", "kept", *(b"%0255d" % n for n in range(3000)))
     equal(client.call("SUBSCRIBE", "next"), [b"subscribe", b"next", 2])
     process.stop()
+    w.guests[0].run(f"echo 0 >{limit}")
 
 
 def test_slow_subscriber_delays_nobody(w):

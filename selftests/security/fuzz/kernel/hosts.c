@@ -19,7 +19,7 @@
 #include "selftests/lib/rig.h"
 #include "run.h"
 
-#define LOCKED_MAX	(16 << 20)
+#define USER_MIB	64
 #define DEVICE_INDEX	100
 
 #define MUST(call) do {							\
@@ -178,13 +178,12 @@ static void configure(unsigned int host)
 }
 
 /* Otherwise a program could fill the guest's memory with one large log. */
-static void limit_locked_memory(void)
+static void limit_memory(void)
 {
 	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	struct __user_cap_data_struct caps[_LINUX_CAPABILITY_U32S_3];
-	const struct rlimit limit = { LOCKED_MAX, LOCKED_MAX };
 
-	MUST(setrlimit(RLIMIT_MEMLOCK, &limit));
+	MUST(rig_set_parameter("user_memory_mib", USER_MIB) ? 0 : -1);
 	MUST(syscall(SYS_capget, &head, caps));
 	caps[0].effective &= ~CAP_TO_MASK(CAP_IPC_LOCK);
 	caps[0].permitted &= ~CAP_TO_MASK(CAP_IPC_LOCK);
@@ -202,5 +201,5 @@ void hosts_init(void)
 	create_bridge();
 	for (host = 0; host < HOSTS_WIRED; host++)
 		configure(host);
-	limit_locked_memory();
+	limit_memory();
 }

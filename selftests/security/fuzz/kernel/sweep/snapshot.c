@@ -14,6 +14,8 @@ static const uint16_t omitted[][3] = {
 	OF(RING, STATE), OF(RING, WHY), OF(RING, AGE_MS),
 	/* The table for requests stays once it is allocated, even if that call fails later. */
 	OF(RING, MEM_RING),
+	/* These report the failure itself. */
+	OF(RING, REJECTIONS), OF(RING, REJECTION_MS), OF(RING, REJECTION_WHY),
 	PROXY(SINCE_MS), PROXY(SERVED_MS), PROXY(CARRIED), PROXY(CARRIED_BYTES), PROXY(TAKEOVER_NS),
 	PROXY(TAKEOVER_AT),
 	STAT(LOG_USED), STAT(WAKES), STAT(SENT), STAT(SENT_BYTES), STAT(RECEIVED),
