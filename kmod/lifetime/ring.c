@@ -13,6 +13,7 @@
 #include <net/netns/generic.h>
 
 #include "lifetime.h"
+#include "ring/direct.h"
 #include "ring/user.h"
 #include "rpc/queue.h"
 #include "topic/topics.h"
@@ -153,7 +154,7 @@ size_t dmring_ring_bytes(const struct dmring_ring *ring)
 	       3 * ring->cfg.slots / BITS_PER_BYTE +
 	       (ring->links.peers ? (DMRING_HOSTS_MAX - 1) * sizeof(*ring->links.peers) : 0) +
 	       READ_ONCE(ring->thread.bytes) + dmring_rpc_bytes(ring) +
-	       dmring_topics_bytes(ring);
+	       (ring->mesh ? sizeof(*ring->mesh) : 0) + dmring_topics_bytes(ring);
 }
 
 /* Runs after a grace period, because wakers read the table under RCU. */
@@ -166,6 +167,7 @@ static void ring_free_work(struct work_struct *work)
 		destroy_workqueue(ring->members.zap_wq);
 	dmring_queue_destroy(ring);
 	dmring_ring_free_spent(ring->pump.spent);
+	dmring_direct_free_mesh(ring, ring->mesh);
 	dmring_rpc_free(ring);
 	dmring_topics_free(ring);
 	dmring_user_free_all(ring);

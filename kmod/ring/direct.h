@@ -5,7 +5,14 @@
 #ifndef _DMRING_RING_DIRECT_H
 #define _DMRING_RING_DIRECT_H
 
+#include "core/direct-links/mesh.h"
 #include "ring.h"
+
+/* Returns the state for ring->mesh, or NULL. It passes requests to @exchange. May sleep. */
+struct dmring_mesh *dmring_direct_new_mesh(struct dmring_ring *ring,
+					   struct dmring_exchange *exchange);
+/* Free @mesh, which may be NULL, with its queues. It must have no open links. */
+void dmring_direct_free_mesh(struct dmring_ring *ring, struct dmring_mesh *mesh);
 
 /*
  * Allocate and free a buffer at the cost of the ring's creator. NULL is a failure, and may be

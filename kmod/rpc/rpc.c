@@ -19,14 +19,6 @@
 #define TRIM_NS		NSEC_PER_SEC
 #define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
 
-/* A direct link queues this many unacknowledged bytes, which is four of the largest records. */
-#define CHANNEL_BYTES	(256U << 10)
-
-static void schedule_direct_links(void *ring)
-{
-	dmring_ring_kick(ring, DMRING_WORK_DIRECT);
-}
-
 static void init_queue(struct dmring_call_queue *q)
 {
 	INIT_LIST_HEAD(&q->ready);
@@ -70,36 +62,49 @@ void dmring_rpc_init_member(struct dmring_member *m)
 	INIT_LIST_HEAD(&m->rpc.reply_node);
 }
 
+/* Returns false if another task was first. */
+static bool publish_state(struct dmring_ring *ring, struct dmring_rpc *rpc,
+			  struct dmring_mesh *mesh)
+{
+	bool is_first;
+
+	dmring_ring_lock(ring);
+	is_first = !ring->rpc;
+	if (is_first) {
+		ring->mesh = mesh;
+		/* Initialize both before publishing them. Pairs with the load-acquire below. */
+		smp_store_release(&ring->rpc, rpc);
+	}
+	dmring_ring_unlock(ring);
+	return is_first;
+}
+
 int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
-	bool network = dmring_ring_is_network(ring);
+	struct dmring_mesh *mesh = NULL;
 	struct dmring_rpc *rpc;
+	int err = 0;
 
-	/* Pairs with the store-release below. */
+	/* Pairs with publish_state(). */
 	if (smp_load_acquire(&ring->rpc))
 		return 0;
 
-	rpc = kvzalloc(struct_size(rpc, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	rpc = kvzalloc(sizeof(*rpc), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	if (!rpc)
 		return -ENOMEM;
 
 	init(rpc);
 	dmring_exchange_init(&rpc->exchange, ops, ring, ring->cfg.node, &ring->core.view);
-	if (network)
-		dmring_mesh_init(rpc->mesh, &ring->core, &rpc->exchange, schedule_direct_links,
-				 CHANNEL_BYTES);
-
-	dmring_ring_lock(ring);
-	if (!ring->rpc) {
-		ring->mesh = network ? rpc->mesh : NULL;
-		/* Initialize it before publishing it. Pairs with the load-acquire above. */
-		smp_store_release(&ring->rpc, rpc);
-		rpc = NULL;
+	if (dmring_ring_is_network(ring)) {
+		mesh = dmring_direct_new_mesh(ring, &rpc->exchange);
+		err = mesh ? 0 : -ENOMEM;
 	}
-	dmring_ring_unlock(ring);
 
-	kvfree(rpc);
-	return 0;
+	if (err || !publish_state(ring, rpc, mesh)) {
+		dmring_direct_free_mesh(ring, mesh);
+		kvfree(rpc);
+	}
+	return err;
 }
 
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
@@ -145,7 +150,7 @@ void dmring_rpc_free(struct dmring_ring *ring)
 	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service, *next;
 	struct dmring_status *status, *tmp;
-	int source, i;
+	int source;
 
 	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
 		kvfree(ring->reserved[source]);
@@ -155,8 +160,6 @@ void dmring_rpc_free(struct dmring_ring *ring)
 		kfree(service);
 	rbtree_postorder_for_each_entry_safe(status, tmp, &rpc->statuses, node)
 		kfree(status);
-	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
-		dmring_direct_free(ring, ring->mesh->peer[i].ch.queue, ring->mesh->queue_size);
 	dmring_exchange_destroy(&rpc->exchange);
 	uncharge_freed(ring);
 	kvfree(rpc);
@@ -169,7 +172,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
-	return struct_size(rpc, mesh, !!ring->mesh) + ring->log.unicasts.bytes +
+	return sizeof(*rpc) + ring->log.unicasts.bytes +
 	       rpc->exchange.mem.bytes + rpc->announcer.names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }
@@ -214,7 +217,7 @@ u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 	if (now >= rpc->starved_until) {
 		rpc->starved_until = U64_MAX;
 		if (ring->mesh)
-			schedule_direct_links(ring);
+			dmring_ring_kick(ring, DMRING_WORK_DIRECT);
 	}
 	if (now >= rpc->trim_at) {
 		bool more = dmring_calls_trim(&rpc->exchange.calls, TRIM_BUDGET);

@@ -128,7 +128,6 @@ struct dmring_rpc {
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_call_queue queue;
 	struct dmring_exchange exchange;
-	struct dmring_mesh mesh[];	/* one element with scope network, else none */
 };
 
 /*
