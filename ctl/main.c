@@ -30,7 +30,7 @@ static void print_summaries(void)
 
 static int show_help(void)
 {
-	puts("Usage: ringctl [FLAGS] OBJECT [VERB] [ARGUMENTS]\n");
+	puts("Usage: ringctl [FLAGS] OBJECT [VERB] [ARGUMENTS]");
 	print_summaries();
 
 	putchar('\n');

@@ -10,9 +10,8 @@
 
 #include "common/netlink/host.h"
 #include "common/util/log.h"
+#include "module/namespaces.h"
 #include "ringctl.h"
-
-#define NETNS_DIR "/run/netns"	/* see ip-netns(8) */
 
 static int enter(const char *path)
 {

@@ -35,6 +35,7 @@ extern const struct verb run_verbs[];
 extern const struct verb logs_verbs[];
 extern const struct verb shutdown_verbs[];
 extern const struct verb key_verbs[];
+extern const struct verb container_verbs[];
 
 /* Ends with a NULL name */
 extern const struct object objects_all[];

@@ -15,7 +15,7 @@
  *   msg/	the message path: pump, flow control, waiting and waking
  *   net/	links to the neighbours, direct links, quorum and view changes
  *   thread/	the ring's kernel thread
- *   config/	adding, changing and deleting rings and peers
+ *   config/	adding, changing and deleting rings, peers and containers
  *   chardev/	the interface of members, /dev/dmring
  *   netlink/	the interface of administrators
  *

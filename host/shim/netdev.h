@@ -9,12 +9,16 @@
 
 struct net {
 	struct user_namespace *user_ns;
+	struct { u32 inum; } ns;
 	void *generic;		/* the module's data */
 };
 
 extern struct net init_net;
 
 #define net_eq(a, b)		((a) == (b))
+#define get_net_ns_by_fd(fd)	ERR_PTR(-EOPNOTSUPP)
+#define maybe_get_net(net)	(net)
+#define put_net(net)		((void)(net))
 #define net_generic(net, id)	((net)->generic)
 
 struct pernet_operations {

@@ -52,6 +52,9 @@ void xa_erase(struct xarray *array, unsigned long index);
 void xa_destroy(struct xarray *array);
 
 #define xa_limit_31b			INT_MAX
+#define xa_lock(array)			((void)0)
+#define xa_unlock(array)		((void)0)
+#define xa_empty(array)			(!xarray_find(array, &(unsigned long){ 0 }))
 #define xa_init_flags(array, flags)	(*(array) = (struct xarray){ })
 #define xa_alloc(array, index, entry, limit, gfp) \
 	({ int _index = xarray_add(array, entry, limit); *(index) = _index; min(_index, 0); })

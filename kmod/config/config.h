@@ -53,4 +53,16 @@ int dmring_peer_change(struct dmring_ring *ring, u8 what, const struct dmring_pe
 int dmring_ring_view(struct dmring_ring *ring, const struct dmring_view_request *req,
 		     struct netlink_ext_ack *extack);
 
+/*
+ * container.c: network namespaces that use the rings of another one
+ */
+
+/* Give @container access to the rings of @host, or end that. Both return 0 or -errno. */
+int dmring_container_add(struct net *host, struct net *container, struct netlink_ext_ack *extack);
+int dmring_container_del(struct net *host, struct net *container, struct netlink_ext_ack *extack);
+/* Returns -EPERM if @net is a container, else 0. The result is stable only under dmring_mutex. */
+int dmring_container_check_admin(struct net *net, struct netlink_ext_ack *extack);
+/* @net is being destroyed. Separate it from its host and its containers. */
+void dmring_container_exit_locked(struct net *net);
+
 #endif /* _DMRING_CONFIG_H */

@@ -130,6 +130,9 @@ static int ring_publish(struct net *net, struct dmring_ring *ring, struct netlin
 	struct dmring_ring *other;
 
 	lockdep_assert_held(&dmring_mutex);
+	if (dmring_container_check_admin(net, extack))
+		return -EPERM;
+
 	list_for_each_entry(other, &dn->rings, net_node) {
 		if (!strcmp(other->cfg.name, ring->cfg.name)) {
 			dmring_extack(extack, "ring \"%s\" already exists", ring->cfg.name);
@@ -389,6 +392,7 @@ static int __net_init netns_init(struct net *net)
 	INIT_LIST_HEAD(&dn->files);
 	mutex_init(&dn->share_lock);
 	INIT_LIST_HEAD(&dn->shares);
+	xa_init_flags(&dn->containers, XA_FLAGS_ALLOC);
 	return 0;
 }
 
@@ -400,6 +404,7 @@ static void __net_exit netns_exit(struct net *net)
 	LIST_HEAD(rings);
 
 	mutex_lock(&dmring_mutex);
+	dmring_container_exit_locked(net);
 	list_for_each_entry_safe(m, next_m, &dn->files, net_node) {
 		list_del(&m->net_node);
 		m->dn = NULL;

@@ -6,6 +6,8 @@
 #ifndef _DMRING_LIFETIME_H
 #define _DMRING_LIFETIME_H
 
+#include <linux/xarray.h>
+
 #include "ring/member.h"
 
 /*
@@ -37,6 +39,11 @@ struct dmring_net {
 	struct list_head files;		/* protected by dmring_mutex */
 	struct mutex share_lock;	/* see net/shared_listener.c */
 	struct list_head shares;	/* rings that share a listener; under share_lock */
+
+	/* See config/container.c. These are written under dmring_mutex. */
+	struct xarray containers;	/* each struct net that uses our rings; read under its lock */
+	struct net *host;		/* whose rings this namespace uses, or NULL */
+	u32 container_id;		/* with @host: our index in its @containers */
 };
 
 extern unsigned int dmring_net_id;
@@ -46,16 +53,20 @@ struct dmring_net *dmring_netns(struct net *net);
 void dmring_netns_add_file(struct dmring_member *m);
 void dmring_netns_del_file(struct dmring_member *m);
 /*
- * The ring @name in the file's namespace, with a reference, or NULL. *@admin: the caller has
- * CAP_NET_ADMIN over that namespace.
+ * The ring @name of the file's namespace or of its host, with a reference, or NULL. It sets
+ * m->proc.admin and m->proc.in_container for the caller.
  */
-struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name, bool *admin);
+struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name);
+/* Does the file's namespace still have access to the ring to which @m has attached? */
+bool dmring_netns_has_access(struct dmring_member *m);
 
 /* The ring with this name, with a reference, or NULL. May sleep. */
 struct dmring_ring *dmring_ring_get(struct net *net, const char *name);
+/* The same, but a container finds the rings of its host. Use it only to show a ring. */
+struct dmring_ring *dmring_ring_get_visible(struct net *net, const char *name);
 /*
- * Iterate over the rings of @net. Returns the ring after @prev, or the first if @prev is NULL, with
- * a reference. Drops the reference to @prev.
+ * Iterate over the rings that are visible in @net. Returns the ring after @prev, or the first if
+ * @prev is NULL, with a reference. Drops the reference to @prev.
  */
 struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev);
 

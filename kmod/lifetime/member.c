@@ -214,15 +214,16 @@ u8 dmring_member_exit_reason(void)
 
 /* Record the caller's rights in @m, and check that they suffice for @args. */
 static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
-			    struct dmring_ioc_attach *args, bool admin)
+			    struct dmring_ioc_attach *args)
 {
 	struct dmring_permission perm = dmring_ring_permission(ring);
 	unsigned int may = dmring_permission_of(&perm, current_cred());
+	bool admin = m->proc.admin;
 
 	m->proc.fsuid = current_fsuid();
-	m->proc.admin = admin;
 	m->proc.may_read = admin || may & MAY_READ;
-	if (!admin && dmring_permission_excludes(&perm, current_cred()))
+	if ((m->proc.in_container && perm.control_ns) ||
+	    (!admin && dmring_permission_excludes(&perm, current_cred())))
 		return dmring_why(args->why, -EACCES,
 				  "permission denied: control ring \"%s\" is closed to applications and containers",
 				  ring->cfg.name);
@@ -355,7 +356,7 @@ static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *
 {
 	int err = -ENOMEM;
 
-	m->account = dmring_account_get();
+	m->account = dmring_account_get(m->proc.in_container);
 	m->election.candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
 	if (m->account && m->election.candidate)
 		err = dmring_slot_alloc(&m->slot, m->account, args->in_size, args->out_size);
@@ -390,9 +391,9 @@ static int join_as_user(struct dmring_ring *ring, struct dmring_member *m,
 }
 
 static int attach_to(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_ioc_attach *args, bool admin)
+		     struct dmring_ioc_attach *args)
 {
-	int err = check_permission(ring, m, args, admin);
+	int err = check_permission(ring, m, args);
 
 	if (err)
 		return err;
@@ -426,11 +427,11 @@ static void attach_results(const struct dmring_member *m, struct dmring_ioc_atta
  * Choose the process that @m belongs to: the caller, or with @for_opener the process that opened
  * the file. The opener may have exited and its PID may be reused, so that needs an administrator.
  */
-static int choose_process(struct dmring_member *m, bool for_opener, bool admin, char *why)
+static int choose_process(struct dmring_member *m, bool for_opener, char *why)
 {
 	if (!for_opener) {
 		set_process(m);
-	} else if (!admin) {
+	} else if (!m->proc.admin) {
 		strscpy(why, "permission denied: attaching for another process needs CAP_NET_ADMIN",
 			DMRING_WHY_SIZE);
 		return -EPERM;
@@ -442,7 +443,6 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 			 void (*collect)(struct dmring_ring *ring))
 {
 	struct dmring_ring *ring;
-	bool admin;
 	int err;
 
 	lockdep_assert_held(&m->lock);
@@ -456,15 +456,20 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 		return dmring_why(args->why, -EINVAL,
 				  "invalid size: input and output space are powers of two from %u to %u bytes",
 				  DMRING_SPACE_MIN, DMRING_SPACE_MAX);
-	ring = dmring_netns_ring(m, args->name, &admin);
+	ring = dmring_netns_ring(m, args->name);
 	if (!ring)
 		return dmring_why(args->why, -ENOENT, DMRING_NO_RING_FMT, args->name);
 	collect(ring);
-	err = choose_process(m, for_opener, admin, args->why) ?: attach_to(ring, m, args, admin);
+	err = choose_process(m, for_opener, args->why) ?: attach_to(ring, m, args);
 	if (err) {
 		dmring_ring_put(ring);
 		return err;
 	}
+
+	/* A container that has lost its access meanwhile did not have this member to evict. */
+	if (!dmring_netns_has_access(m))
+		dmring_member_leave(m, DMRING_REASON_ADMIN);
+
 	attach_results(m, args);
 	dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
 	dmring_ring_kick(ring, DMRING_WORK_STATE);

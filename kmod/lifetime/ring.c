@@ -42,6 +42,7 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	INIT_LIST_HEAD(&ring->events.joined);
 	INIT_LIST_HEAD(&ring->events.departed);
 	ring->net = net;
+	ring->containers = &dmring_netns(net)->containers;
 	ring->user_ns = net->user_ns;
 	ring->cfg = *cfg;
 	ring->created = ktime_get_ns();
@@ -93,7 +94,7 @@ static int alloc_blocks(struct dmring_ring *ring, u64 log_size)
 {
 	int err;
 
-	ring->account = dmring_account_get();
+	ring->account = dmring_account_get(false);
 	if (!ring->account)
 		return -ENOMEM;
 
@@ -266,31 +267,54 @@ void dmring_netns_del_file(struct dmring_member *m)
 	mutex_unlock(&dmring_mutex);
 }
 
-static struct dmring_ring *find_ring(struct dmring_net *dn, const char *name)
+/* The namespace whose rings are visible in @dn */
+static struct dmring_net *visible_in(struct dmring_net *dn)
+{
+	lockdep_assert_held(&dmring_mutex);
+	return dn->host ? dmring_netns(dn->host) : dn;
+}
+
+static struct dmring_ring *get_locked(struct dmring_net *dn, const char *name)
 {
 	struct dmring_ring *ring;
 
 	lockdep_assert_held(&dmring_mutex);
-	list_for_each_entry(ring, &dn->rings, net_node)
-		if (!strcmp(ring->cfg.name, name))
+	list_for_each_entry(ring, &dn->rings, net_node) {
+		if (!strcmp(ring->cfg.name, name)) {
+			kref_get(&ring->ref);
 			return ring;
+		}
+	}
 	return NULL;
 }
 
-struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name, bool *admin)
+struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name)
 {
 	struct dmring_ring *ring = NULL;
 
 	mutex_lock(&dmring_mutex);
 	if (m->dn)
-		ring = find_ring(m->dn, name);
+		ring = get_locked(visible_in(m->dn), name);
 	if (ring) {
-		kref_get(&ring->ref);
+		m->proc.in_container = m->dn->host;
 		/* The ring's namespace is alive as long as it is listed. */
-		*admin = ns_capable(ring->net->user_ns, CAP_NET_ADMIN);
+		m->proc.admin = !m->dn->host && ns_capable(ring->net->user_ns, CAP_NET_ADMIN);
 	}
 	mutex_unlock(&dmring_mutex);
 	return ring;
+}
+
+bool dmring_netns_has_access(struct dmring_member *m)
+{
+	bool has_access;
+
+	if (!m->proc.in_container)
+		return true;
+
+	mutex_lock(&dmring_mutex);
+	has_access = m->dn && m->dn->host == m->ring->net;
+	mutex_unlock(&dmring_mutex);
+	return has_access;
 }
 
 struct dmring_ring *dmring_ring_get(struct net *net, const char *name)
@@ -298,20 +322,29 @@ struct dmring_ring *dmring_ring_get(struct net *net, const char *name)
 	struct dmring_ring *ring;
 
 	mutex_lock(&dmring_mutex);
-	ring = find_ring(dmring_netns(net), name);
-	if (ring)
-		kref_get(&ring->ref);
+	ring = get_locked(dmring_netns(net), name);
+	mutex_unlock(&dmring_mutex);
+	return ring;
+}
+
+struct dmring_ring *dmring_ring_get_visible(struct net *net, const char *name)
+{
+	struct dmring_ring *ring;
+
+	mutex_lock(&dmring_mutex);
+	ring = get_locked(visible_in(dmring_netns(net)), name);
 	mutex_unlock(&dmring_mutex);
 	return ring;
 }
 
 struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev)
 {
-	struct dmring_net *dn = dmring_netns(net);
 	struct dmring_ring *ring, *found = NULL;
 	u64 after = prev ? prev->serial : 0;
+	struct dmring_net *dn;
 
 	mutex_lock(&dmring_mutex);
+	dn = visible_in(dmring_netns(net));
 	/* Search by serial number, because @prev may have been removed from the list. */
 	list_for_each_entry(ring, &dn->rings, net_node) {
 		if (ring->serial > after) {

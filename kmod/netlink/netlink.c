@@ -73,6 +73,10 @@ static const struct nla_policy auth_policy[] = {
 	[DMRING_A_AUTH_REQUIRED] = { .type = NLA_FLAG },
 };
 
+static const struct nla_policy container_policy[] = {
+	[DMRING_A_CONTAINER_FD] = { .type = NLA_U32 },
+};
+
 /* Top-level policies, by command */
 #define TOP_POLICY(name, object, nested)					\
 	static const struct nla_policy name[DMRING_A_MAX + 1] = {	\
@@ -94,6 +98,9 @@ TOP_POLICY(reservation_top, RESERVATION, dmring_reservations_policy);
 TOP_POLICY(reservation_name_top, RESERVATION, name_policy);
 TOP_POLICY(alert_top, EVENT, alert_policy);
 TOP_POLICY(auth_top, AUTH, auth_policy);
+TOP_POLICY(container_top, CONTAINER, container_policy);
+
+static const struct nla_policy empty_top[DMRING_A_MAX + 1];
 
 static const struct nla_policy view_top[DMRING_A_MAX + 1] = {
 	[DMRING_A_VIEW] = { .type = NLA_NESTED, .len = DMRING_A_VIEW_MAX,
@@ -257,6 +264,14 @@ static int do_reservation_set(struct sk_buff *skb, struct genl_info *info)
  * Commands that show something
  */
 
+/* All other commands, except for dumps, change something. */
+static bool is_query(const struct genl_info *info)
+{
+	u8 cmd = info->genlhdr->cmd;
+
+	return cmd == DMRING_CMD_RING_GET || cmd == DMRING_CMD_VIEW_GET;
+}
+
 static int check_visible(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack)
 {
 	if (!dmring_ring_is_hidden(ring, sk))
@@ -267,8 +282,16 @@ static int check_visible(struct dmring_ring *ring, struct sock *sk, struct netli
 	return -EACCES;
 }
 
+/* Nobody in a container administers the rings of its host. */
+static bool administers(const struct sk_buff *request, struct net *net,
+			const struct dmring_ring *ring)
+{
+	return net_eq(net, ring->net) && netlink_ns_capable(request, net->user_ns, CAP_NET_ADMIN);
+}
+
 /* Allocate a reply of at most @size bytes. Its skb is NULL if that fails. */
-static struct dmring_show reply_new(struct sk_buff *skb, struct genl_info *info, size_t size)
+static struct dmring_show reply_new(struct sk_buff *skb, struct genl_info *info,
+				    const struct dmring_ring *ring, size_t size)
 {
 	return (struct dmring_show){
 		.skb = genlmsg_new(size, GFP_KERNEL),
@@ -277,7 +300,7 @@ static struct dmring_show reply_new(struct sk_buff *skb, struct genl_info *info,
 		.uid = NETLINK_CREDS(skb)->uid,
 		.portid = info->snd_portid,
 		.seq = info->snd_seq,
-		.admin = netlink_ns_capable(skb, genl_info_net(info)->user_ns, CAP_NET_ADMIN),
+		.admin = administers(skb, genl_info_net(info), ring),
 	};
 }
 
@@ -299,10 +322,10 @@ static int do_ring_get(struct sk_buff *skb, struct genl_info *info)
 
 	if (err)
 		return err;
-	ring = dmring_read_ring(genl_info_net(info), tb[DMRING_A_RING_NAME], info->extack);
+	ring = dmring_read_visible_ring(genl_info_net(info), tb[DMRING_A_RING_NAME], info->extack);
 	if (IS_ERR(ring))
 		return PTR_ERR(ring);
-	s = reply_new(skb, info, GENLMSG_DEFAULT_SIZE);
+	s = reply_new(skb, info, ring, GENLMSG_DEFAULT_SIZE);
 	err = reply_send(&s, info, s.skb ? dmring_show_ring(&s, ring) : -ENOMEM);
 	dmring_ring_put(ring);
 	return err;
@@ -328,7 +351,11 @@ static struct dmring_ring *view_ring(struct genl_info *info, struct nlattr **tb)
 
 	if (err)
 		return ERR_PTR(err);
-	ring = dmring_read_ring(genl_info_net(info), tb[DMRING_A_VIEW_RING], info->extack);
+
+	if (is_query(info))
+		ring = dmring_read_visible_ring(genl_info_net(info), tb[ATTR_RING], info->extack);
+	else
+		ring = dmring_read_ring(genl_info_net(info), tb[ATTR_RING], info->extack);
 	if (IS_ERR(ring))
 		return ring;
 	err = check_has_views(ring, info->extack);
@@ -363,7 +390,7 @@ static int view_show(struct sk_buff *skb, struct genl_info *info, bool prepare)
 	/*
 	 * Allocate the reply first, so that a step that has been performed can always be reported.
 	 */
-	s = reply_new(skb, info, DMRING_VIEW_REPLY_MAX);
+	s = reply_new(skb, info, ring, DMRING_VIEW_REPLY_MAX);
 	err = s.skb ? check_visible(ring, s.sk, info->extack) : -ENOMEM;
 	if (!err && prepare)
 		err = dmring_view_do(ring, DMRING_VIEW_PREPARE, info->attrs[DMRING_A_VIEW], tb,
@@ -452,7 +479,7 @@ static int read_filter(struct netlink_callback *cb, struct net *net, struct dump
 		err = nla_parse_nested(tb, ATTR_RING, nest, NULL, extack);
 		if (err)
 			return err;
-		ring = dmring_read_ring(net, tb[ATTR_RING], extack);
+		ring = dmring_read_visible_ring(net, tb[ATTR_RING], extack);
 		if (IS_ERR(ring))
 			return PTR_ERR(ring);
 		d->only = ring->serial;
@@ -506,11 +533,9 @@ static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, stru
 	return 0;
 }
 
-static int dump(struct sk_buff *skb, struct netlink_callback *cb)
+static struct dmring_show dump_reply(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	struct dump *d = (struct dump *)cb->ctx;
-	struct net *net = sock_net(skb->sk);
-	struct dmring_show s = {
+	return (struct dmring_show){
 		.skb = skb,
 		.family = &dmring_family,
 		.sk = skb->sk,
@@ -518,8 +543,22 @@ static int dump(struct sk_buff *skb, struct netlink_callback *cb)
 		.portid = NETLINK_CB(cb->skb).portid,
 		.seq = cb->nlh->nlmsg_seq,
 		.flags = NLM_F_MULTI,
-		.admin = netlink_ns_capable(cb->skb, net->user_ns, CAP_NET_ADMIN),
 	};
+}
+
+static int dump_containers(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct dmring_show s = dump_reply(skb, cb);
+	int err = dmring_containers_show(&s, &((struct dump *)cb->ctx)->next);
+
+	return skb->len ? skb->len : err;
+}
+
+static int dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct dmring_show s = dump_reply(skb, cb);
+	struct dump *d = (struct dump *)cb->ctx;
+	struct net *net = sock_net(skb->sk);
 	struct dmring_ring *ring;
 	int err = 0;
 
@@ -529,6 +568,7 @@ static int dump(struct sk_buff *skb, struct netlink_callback *cb)
 	if (err)
 		return err;
 	for (ring = dmring_ring_next(net, NULL); ring; ring = dmring_ring_next(net, ring)) {
+		s.admin = administers(cb->skb, net, ring);
 		err = dump_ring(&s, ring, d);
 		if (err) {
 			dmring_ring_put(ring);
@@ -586,6 +626,8 @@ static const do_fn commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_ALERT] = do_on_ring,
 	[DMRING_CMD_AUTH_SET] = do_on_ring,
 	[DMRING_CMD_RESERVATION_SET] = do_reservation_set,
+	[DMRING_CMD_CONTAINER_ADD] = dmring_containers_change,
+	[DMRING_CMD_CONTAINER_DEL] = dmring_containers_change,
 };
 
 /*
@@ -599,7 +641,9 @@ static int do_command(struct sk_buff *skb, struct genl_info *info)
 	int err;
 
 	info->extack = &ack.extack;
-	err = commands[info->genlhdr->cmd](skb, info);
+	err = is_query(info) ? 0 : dmring_container_check_admin(genl_info_net(info), info->extack);
+	if (!err)
+		err = commands[info->genlhdr->cmd](skb, info);
 	info->extack = given;
 	if (err || info->nlhdr->nlmsg_flags & NLM_F_ACK)
 		netlink_ack(skb, nlmsg_hdr(skb), err, &ack.extack);
@@ -640,6 +684,10 @@ static const struct genl_ops dmring_ops[] = {
 	DO(RESERVATION_SET, reservation_top),
 	SHOW(RESERVATION_GET, NULL, reservation_name_top),
 	SHOW(TOPIC_GET, NULL, topic_name_top),
+	{ .cmd = DMRING_CMD_CONTAINER_GET, .dumpit = dump_containers, .policy = empty_top,
+	  .maxattr = DMRING_A_MAX },
+	DO(CONTAINER_ADD, container_top),
+	DO(CONTAINER_DEL, container_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {

@@ -26,6 +26,9 @@ int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_
 /* The ring named by @attr, with a reference, or an ERR_PTR */
 struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
 				     struct netlink_ext_ack *extack);
+/* The same for a command that only shows the ring, which a container may do */
+struct dmring_ring *dmring_read_visible_ring(struct net *net, const struct nlattr *attr,
+					     struct netlink_ext_ack *extack);
 
 /* Parse an IPv4 or IPv6 address with a port. Returns 0 or -EINVAL. */
 int dmring_read_addr(const struct nlattr *attr, struct sockaddr_storage *to,
@@ -128,5 +131,14 @@ int dmring_reservations_set(struct genl_info *info, struct user_namespace *ns);
 
 /* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
 int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+
+/*
+ * containers.c: the network namespaces that use the requester's rings
+ */
+
+/* Perform CONTAINER_ADD or CONTAINER_DEL. Returns 0, or -errno with a message. */
+int dmring_containers_change(struct sk_buff *skb, struct genl_info *info);
+/* Dump them from number *@next on, and advance that. Returns 0 or -EMSGSIZE. */
+int dmring_containers_show(const struct dmring_show *s, u64 *next);
 
 #endif /* _DMRING_NETLINK_H */

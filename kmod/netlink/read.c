@@ -39,8 +39,8 @@ int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_
 	return err;
 }
 
-struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
-				     struct netlink_ext_ack *extack)
+static struct dmring_ring *read_ring(struct net *net, const struct nlattr *attr,
+				     typeof(dmring_ring_get) *get, struct netlink_ext_ack *extack)
 {
 	struct dmring_ring *ring;
 	const char *name;
@@ -48,11 +48,23 @@ struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
 
 	if (err)
 		return ERR_PTR(err);
-	ring = dmring_ring_get(net, name);
+	ring = get(net, name);
 	if (ring)
 		return ring;
 	dmring_extack(extack, DMRING_NO_RING_FMT, name);
 	return ERR_PTR(-ENOENT);
+}
+
+struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
+				     struct netlink_ext_ack *extack)
+{
+	return read_ring(net, attr, dmring_ring_get, extack);
+}
+
+struct dmring_ring *dmring_read_visible_ring(struct net *net, const struct nlattr *attr,
+					     struct netlink_ext_ack *extack)
+{
+	return read_ring(net, attr, dmring_ring_get_visible, extack);
 }
 
 static bool read_in(const struct nlattr *attr, struct sockaddr_in *to)

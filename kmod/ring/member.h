@@ -39,6 +39,7 @@ struct dmring_member_process {
 	u32 gid;
 	kuid_t fsuid;			/* decides which reserved service names it may offer */
 	bool admin;			/* has CAP_NET_ADMIN over the ring */
+	bool in_container;		/* the ring is of another network namespace */
 	bool may_read;			/* has read permission, even if the member is send-only */
 	s64 clock_ahead;		/* CLOCK_MONOTONIC offset of its time namespace (ns) */
 	s64 boottime_offset;		/* CLOCK_BOOTTIME offset of its time namespace (ns) */

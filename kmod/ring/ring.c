@@ -12,6 +12,7 @@
 #include <linux/siphash.h>
 #include <linux/slab.h>
 #include <net/net_namespace.h>
+#include <net/sock.h>
 
 #include "ring.h"
 #include "spaces.h"
@@ -170,6 +171,9 @@ bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk)
 
 	if (!is_control(ring))
 		return false;
+	if (!net_eq(sock_net(sk), ring->net))
+		return true;
+
 	perm = dmring_ring_permission(ring);
 	return !dmring_socket_may_read(&perm, ring->net, sk);
 }
@@ -178,7 +182,7 @@ void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *
 {
 	lockdep_assert_not_held(&ring->conf);
 	lockdep_assert_not_held(&ring->lock);
-	dmring_notify(ring->net, ring->cfg.name, is_control(ring), info);
+	dmring_notify(ring->net, ring->containers, ring->cfg.name, is_control(ring), info);
 }
 
 /*

@@ -165,6 +165,7 @@ struct dmring_ring {
 	/* invariant */
 	u64 created;			/* ns */
 	struct net *net;		/* valid while the ring is not dead */
+	struct xarray *containers;	/* those of @net, and valid as long */
 	const struct user_namespace *user_ns;	/* the owner of @net; only compared */
 	struct mem_cgroup *memcg;	/* the creator's, or NULL */
 	struct dmring_account *account;	/* the creator's; referenced */

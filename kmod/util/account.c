@@ -156,9 +156,9 @@ static struct dmring_account *account_get(struct user_namespace *ns, kuid_t uid,
 	return account;
 }
 
-struct dmring_account *dmring_account_get(void)
+struct dmring_account *dmring_account_get(bool in_container)
 {
-	bool is_exempt = ns_capable_noaudit(&init_user_ns, CAP_IPC_LOCK);
+	bool is_exempt = !in_container && ns_capable_noaudit(&init_user_ns, CAP_IPC_LOCK);
 
 	return account_get(current_user_ns(), current_uid(), is_exempt);
 }

@@ -13,9 +13,9 @@ struct user_namespace;
 
 /*
  * The calling user's account with a reference, or NULL if memory is short. With CAP_IPC_LOCK, it is
- * a second account that has no limit. May sleep.
+ * a second account that has no limit, unless the caller is @in_container. May sleep.
  */
-struct dmring_account *dmring_account_get(void);
+struct dmring_account *dmring_account_get(bool in_container);
 /* Drop a reference. @account may be NULL. Any task context. */
 void dmring_account_put(struct dmring_account *account);
 

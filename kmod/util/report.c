@@ -5,6 +5,7 @@
 #include <linux/kernel.h>
 #include <linux/kernel.h>
 #include <linux/rwsem.h>
+#include <linux/xarray.h>
 #include <net/genetlink.h>
 
 #include <linux/dmring_netlink.h>
@@ -74,14 +75,41 @@ static void send_event(struct net *net, enum dmring_event_group group, const cha
 	genlmsg_multicast_netns(notify_family, net, skb, 0, group, GFP_KERNEL);
 }
 
-void dmring_notify(struct net *net, const char *ring, bool hide,
+/* Returns the first live namespace from *@index on, with a reference, or NULL. */
+static struct net *next_container(struct xarray *containers, unsigned long *index)
+{
+	struct net *net;
+
+	xa_lock(containers);
+	xa_for_each_start(containers, *index, net, *index)
+		if (maybe_get_net(net))
+			break;
+	xa_unlock(containers);
+	return net;
+}
+
+static void notify_group(struct net *net, enum dmring_event_group group, const char *ring,
+			 bool hide, const struct dmring_ntf_info *info)
+{
+	if (notify_family && genl_has_listeners(notify_family, net, group))
+		send_event(net, group, ring, hide, info);
+}
+
+void dmring_notify(struct net *net, struct xarray *containers, const char *ring, bool hide,
 		   const struct dmring_ntf_info *info)
 {
+	unsigned long index;
+
 	down_read(&notify_sem);
-	if (notify_family && genl_has_listeners(notify_family, net, DMRING_GROUP_ADMIN))
-		send_event(net, DMRING_GROUP_ADMIN, ring, false, info);
-	if (notify_family && genl_has_listeners(notify_family, net, DMRING_GROUP_PUBLIC))
-		send_event(net, DMRING_GROUP_PUBLIC, ring, hide, info);
+	notify_group(net, DMRING_GROUP_ADMIN, ring, false, info);
+	notify_group(net, DMRING_GROUP_PUBLIC, ring, hide, info);
+
+	/* The root of a container can join the administrators' group of its own namespace. */
+	for (index = 0; (net = next_container(containers, &index)); index++) {
+		notify_group(net, DMRING_GROUP_ADMIN, ring, hide, info);
+		notify_group(net, DMRING_GROUP_PUBLIC, ring, hide, info);
+		put_net(net);
+	}
 	up_read(&notify_sem);
 }
 

@@ -11,6 +11,7 @@
 
 struct genl_family;
 struct net;
+struct xarray;
 
 /**
  * struct dmring_extack_buf - an extended ack and the storage for its message
@@ -73,10 +74,10 @@ enum dmring_event_group {
  */
 void dmring_notify_set(const struct genl_family *family);
 /*
- * Send an event about @ring. If @hide is set, unprivileged listeners learn only the ring's name and
- * the kind of event. May sleep.
+ * Send an event about @ring to @net and its @containers. If @hide is set, unprivileged listeners
+ * and containers learn only the ring's name and the kind of event. May sleep.
  */
-void dmring_notify(struct net *net, const char *ring, bool hide,
+void dmring_notify(struct net *net, struct xarray *containers, const char *ring, bool hide,
 		   const struct dmring_ntf_info *info);
 
 #endif /* _DMRING_UTIL_REPORT_H */

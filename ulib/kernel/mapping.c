@@ -131,7 +131,9 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 		return dmring_fail(err, "cannot attach to ring \"%s\": %s", name,
 				   dmring_strerror(err));
 	if (err == -ENOENT && !s->host)
-		return dmring_fail(err, "%s; each network namespace has its own rings", a->why);
+		return dmring_fail(err,
+				   "%s; each network namespace has its own rings (see \"ringctl container add\")",
+				   a->why);
 	return dmring_fail(err, "%s", a->why);
 }
 

@@ -224,6 +224,10 @@ attribute-sets:
         name: topic
         type: nest
         nested-attributes: topic
+      -
+        name: container
+        type: nest
+        nested-attributes: container
   -
     name: ring
     name-prefix: dmring-a-ring-
@@ -791,6 +795,19 @@ attribute-sets:
         type: u32
         doc: Requests being served, as last announced.
   -
+    name: container
+    name-prefix: dmring-a-container-
+    enum-name: dmring-attr-container
+    attributes:
+      -
+        name: fd
+        type: u32
+        doc: Descriptor of a network namespace. Requests only.
+      -
+        name: inode
+        type: u32
+        doc: Inode number of that namespace. Replies only.
+  -
     name: topic
     name-prefix: dmring-a-topic-
     enum-name: dmring-attr-topic
@@ -1285,6 +1302,29 @@ operations:
           attributes: [ topic ]
         reply:
           attributes: [ topic ]
+    -
+      name: container-get
+      doc: Show the network namespaces that may use the caller's rings.
+      attribute-set: dmring
+      dump:
+        reply:
+          attributes: [ container ]
+    -
+      name: container-add
+      doc: Let a network namespace use the caller's rings, as an application.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ container ]
+    -
+      name: container-del
+      doc: End the access of a network namespace, and evict its members.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ container ]
 
 mcast-groups:
   list:

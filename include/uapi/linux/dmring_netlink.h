@@ -59,6 +59,11 @@
  *               entries. Members that serve a name that they may no longer offer are evicted
  *   RESERVATION_GET dump, DMRING_A_RESERVATION { RING } optional; returns DMRING_A_RESERVATION
  *               { RING, SOURCE, NAME, UID }. It may miss or repeat entries of a source that changes
+ *   CONTAINER_ADD DMRING_A_CONTAINER { FD }: lets that network namespace use the caller's rings.
+ *               Its reads and events then show those rings, as for a caller without capabilities,
+ *               and its changes fail with -EPERM. Control rings stay closed to it
+ *   CONTAINER_DEL DMRING_A_CONTAINER { FD }: ends that, and evicts the namespace's members
+ *   CONTAINER_GET dump; returns DMRING_A_CONTAINER { INODE }
  *   EVENT_NTF   multicast to the group "events": DMRING_A_EVENT. Listening is unprivileged: the
  *               kernel's events reveal nothing that a read does not. A listener that loses an
  *               event gets ENOBUFS. A ring deleted with its network namespace sends no event
@@ -100,6 +105,9 @@
  *   RESERVATION_SET -EINVAL no SOURCE; an entry without NAME or UID, or with another NAME than the
  *               request's; an invalid name; a user unknown in the user namespace. -ENOSPC more than
  *               DMRING_RESERVATIONS_MAX. -ENOENT NAME without entries, and nothing to remove
+ *   CONTAINER_ADD, CONTAINER_DEL -EBADF or -EINVAL FD is no network namespace. -EPERM no
+ *               CAP_NET_ADMIN over it. -EINVAL (ADD) it is the caller's. -EBUSY (ADD) it has rings,
+ *               containers or another host. -ENOENT (DEL) it was not added. -EOPNOTSUPP dmring-host
  *   VIEW_*      -EOPNOTSUPP scope machine. -ENOENT the ring is being deleted. -EINVAL NUMBER or
  *               ATTEMPT missing or too small; a record that contradicts itself or this host's
  *               state. -ESTALE the view does not follow this host's view; ATTEMPT is not higher
@@ -160,6 +168,9 @@ enum dmring_cmd {
 	DMRING_CMD_RESERVATION_SET,
 	DMRING_CMD_RESERVATION_GET,
 	DMRING_CMD_TOPIC_GET,
+	DMRING_CMD_CONTAINER_GET,
+	DMRING_CMD_CONTAINER_ADD,
+	DMRING_CMD_CONTAINER_DEL,
 
 	__DMRING_CMD_MAX
 };
@@ -179,6 +190,7 @@ enum dmring_attr {
 	DMRING_A_AUTH,			/* nested, dmring_attr_auth */
 	DMRING_A_RESERVATION,		/* nested, dmring_attr_reservation */
 	DMRING_A_TOPIC,			/* nested, dmring_attr_topic */
+	DMRING_A_CONTAINER,		/* nested, dmring_attr_container */
 
 	__DMRING_A_MAX
 };
@@ -564,6 +576,16 @@ enum dmring_attr_view_host {
 };
 
 #define DMRING_A_VIEW_HOST_MAX (__DMRING_A_VIEW_HOST_MAX - 1)
+
+enum dmring_attr_container {
+	DMRING_A_CONTAINER_UNSPEC,
+	DMRING_A_CONTAINER_FD,		/* u32, requests only: descriptor of a network namespace */
+	DMRING_A_CONTAINER_INODE,	/* u32, replies only: inode number of that namespace */
+
+	__DMRING_A_CONTAINER_MAX
+};
+
+#define DMRING_A_CONTAINER_MAX (__DMRING_A_CONTAINER_MAX - 1)
 
 enum dmring_ntf {
 	DMRING_NTF_RING_ADD,

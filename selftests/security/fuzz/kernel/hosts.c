@@ -91,6 +91,11 @@ void hosts_enter(unsigned int host)
 	hosts_become(user);
 }
 
+int hosts_namespace(unsigned int host)
+{
+	return netns[host];
+}
+
 void hosts_confine(void)
 {
 	hosts_become(USER_ROOT);

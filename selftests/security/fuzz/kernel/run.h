@@ -101,6 +101,8 @@ uint32_t hosts_address(unsigned int host);
 
 /* Files and sockets that are opened from now on belong to @host. */
 void hosts_enter(unsigned int host);
+/* Returns the descriptor of the host's network namespace, or 0 if it has none now. */
+int hosts_namespace(unsigned int host);
 void hosts_become(enum user user);
 enum user hosts_user(void);
 /* Makes the process USER_NAMESPACE on HOST_OF_USER. It cannot change user or host afterwards. */

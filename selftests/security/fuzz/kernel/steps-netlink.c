@@ -110,8 +110,14 @@ void step_patch_request(const struct step *s, struct rig_req *r, unsigned int cm
 	unsigned int i, type;
 
 	for (i = 0; i < s->patches; i++) {
+		uint64_t value = s->patch[i].value;
+
+		/* A container is given as the number of a host. */
+		if (family_command(cmd)->object == DMRING_A_CONTAINER && value < HOSTS)
+			value = hosts_namespace(value);
+
 		type = s->patch[i].at % FAMILY_ATTRS;
-		put_attribute(r, type, &family_command(cmd)->attrs[type], s->patch[i].value);
+		put_attribute(r, type, &family_command(cmd)->attrs[type], value);
 	}
 }
 
@@ -307,10 +313,30 @@ static void delete_rings(unsigned int host)
 		step_finding("cannot delete the rings of host %u: %s", host, strerror(-ret));
 }
 
+/* Most of these requests fail, because the other host is no container. */
+static void delete_containers(unsigned int host)
+{
+	struct rig_req r;
+	int count = 0;
+
+	family_request(&r, DMRING_CMD_CONTAINER_GET, true, NULL);
+	family_send(&r, host, count_object, &count);
+
+	for (unsigned int other = 0; count && other < HOSTS; other++) {
+		family_request(&r, DMRING_CMD_CONTAINER_DEL, false, NULL);
+		mnl_attr_put_u32(r.nlh, DMRING_A_CONTAINER_FD, hosts_namespace(other));
+		family_send(&r, host, NULL, NULL);
+	}
+}
+
 void step_delete_rings(unsigned int hosts)
 {
 	unsigned int host;
 
+	if (hosts_namespace(HOST_TEMPORARY))
+		delete_containers(HOST_TEMPORARY);
+	for_each_host(host, hosts)
+		delete_containers(host);
 	for_each_host(host, hosts)
 		delete_rings(host);
 	step_vanish(NULL);

@@ -13,6 +13,7 @@
 #define RESERVE		RESERVATION "@RESERVATION_ENTRY=0x0201;"	/* "a" for user 1 */
 #define ECHO		"write size=9; read size=9;"
 #define DRAINED		"read size=9 how=1 error=EAGAIN"
+#define CONTAINER(verb)	"netlink cmd=CONTAINER_" #verb " how=1 @CONTAINER_FD=1;"
 #define OBJECTS(cmd, n)	"netlink dump=1 how=1 cmd=" #cmd "_GET count=" #n ";"
 #define ATTACHED	OBJECTS(MEMBER, 1) ECHO
 
@@ -114,6 +115,9 @@ const struct sweep_case sweep_cases[] = {
 	{ "reservation set, one name", "ring;" RESERVE,
 	  RESERVATION "@RESERVATION_NAME=1 @RESERVATION_ENTRY=0x0202", OBJECTS(RESERVATION, 2),
 	  NETLINK(1) },
+	{ "container add", "ring", CONTAINER(ADD), "attach host=1;" CONTAINER(DEL), NETLINK(0) },
+	{ "container del", "ring;" CONTAINER(ADD) "attach host=1", CONTAINER(DEL),
+	  OBJECTS(MEMBER, 0), NETLINK(0) },
 	{ "view get", NETWORK, "netlink cmd=VIEW_GET count=1", "", NETLINK(1), CASE_REPEATS },
 	{ "view prepare", NETWORK "attach", "prepare hosts=1",
 	  "fill hosts=1; install hosts=1;" ECHO, NETLINK(1) },
@@ -133,6 +137,7 @@ const struct sweep_case sweep_cases[] = {
 	  CASE_REPEATS },
 	{ "dump reservations", "ring;" RESERVE, OBJECTS(RESERVATION, 1), "", NETLINK(0),
 	  CASE_REPEATS },
+	{ "dump containers", CONTAINER(ADD), OBJECTS(CONTAINER, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump a missing ring", "", "netlink dump=1 cmd=PEER_GET error=ENOENT", "", NETLINK(0),
 	  CASE_REPEATS },
 
