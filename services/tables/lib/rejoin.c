@@ -5,12 +5,14 @@
  * The handle is stale meanwhile, and keeps its last state. On the new ring it starts a new session,
  * which gets a copy of the table or takes part in restoring it. Only the table's thread runs this.
  */
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
+#include "common/text/reload.h"
 #include "table.h"
 
-/* A deleted ring has this long to return, unless the daemon ends meanwhile. */
+/* A deleted ring has this long to return, unless the daemon or the module ends meanwhile. */
 #define RECREATE_MS	5000
 
 static bool is_final(const struct dmring_table *t, int reason)
@@ -37,16 +39,21 @@ static void leave(struct dmring_table *t)
 	s->is_interrupted = true;
 	s->give_up_at = reason == DMRING_REASON_RINGDEL ? deadline_in(RECREATE_MS) : 0;
 	dmt_session_drop(t, why);
+	dmt_link_leave(&t->link, why);
 }
 
-static bool is_daemon_down(const struct dmt_link *l)
+/* Is the daemon or the module being restarted? A container does not see RELOAD_FILE. */
+static bool is_host_down(const struct dmt_link *l)
 {
 	int fd;
 
-	if (!l->daemon)
-		return false;
+	if (l->daemon)
+		fd = dmring_netlink_open();
+	else if (access(RELOAD_FILE, F_OK))
+		fd = open(l->device ?: "/dev/dmring", O_RDWR | O_CLOEXEC);
+	else
+		return true;
 
-	fd = dmring_netlink_open();
 	if (fd >= 0)
 		close(fd);
 	return fd < 0;
@@ -56,7 +63,7 @@ static void wait_or_give_up(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 
-	if (s->give_up_at && is_daemon_down(&t->link))
+	if (s->give_up_at && is_host_down(&t->link))
 		s->give_up_at = 0;
 
 	if (left_ms(s->give_up_at))

@@ -119,6 +119,9 @@ static void announce_departure(struct dmring_table *t, bool failed)
 	__u64 session = t->session.id, deadline = deadline_in(DMT_LINGER_MS);
 	long ns = 0;
 
+	if (!t->link.ring)
+		return;
+
 	if (failed)
 		dmring_status_set(t->link.ring, 0, 0, DMT_STATUS_FAILED);
 	if (!failed && t->link.scope != DMRING_PROCESS)

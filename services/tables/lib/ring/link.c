@@ -96,10 +96,22 @@ static void replace_ring(struct dmt_link *l, struct dmring *ring)
 	pthread_mutex_unlock(&l->ring_lock);
 	pthread_mutex_unlock(&l->lock);
 
-	if (old) {
+	if (old)
 		dmring_detach(old);
+	if (ring && l->why_left)
 		l->rejoined_at = now_ns();
-	}
+}
+
+void dmt_link_leave(struct dmt_link *l, const char *why)
+{
+	l->why_left = why;
+	dmt_link_detach_reader(l);
+	replace_ring(l, NULL);
+}
+
+static int has_left(const struct dmt_link *l)
+{
+	return dmring_fail(-ENOTCONN, "the table has lost its ring: %s", l->why_left);
 }
 
 int dmt_link_open(struct dmt_link *l)
@@ -141,7 +153,7 @@ int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
 	if (msg->failed)
 		return dmring_fail(-ENOMEM, "cannot send to the table's ring: out of memory");
 	pthread_mutex_lock(lock);
-	ret = dmring_send(l->ring, msg->data, msg->len);
+	ret = l->ring ? dmring_send(l->ring, msg->data, msg->len) : has_left(l);
 	if (ret == -EMSGSIZE)
 		dmring_fail(ret,
 			    "the transaction (%zu bytes) exceeds the ring's largest message (%u bytes); split it, or give the ring a larger log",
@@ -158,7 +170,7 @@ int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
 	if (msg->failed || !load_relaxed(&l->network))
 		return dmt_link_send(l, msg);
 	pthread_mutex_lock(&l->lock);
-	ret = dmring_reserve(l->ring, msg->len, &to);
+	ret = l->ring ? dmring_reserve(l->ring, msg->len, &to) : has_left(l);
 	if (!ret) {
 		memcpy(to, msg->data, msg->len);
 		ret = dmring_commit(l->ring, msg->len);
@@ -173,7 +185,8 @@ void dmt_link_flush(struct dmt_link *l)
 	if (!load_relaxed(&l->network))
 		return;
 	pthread_mutex_lock(&l->lock);
-	dmring_submit(l->ring);
+	if (l->ring)
+		dmring_submit(l->ring);
 	pthread_mutex_unlock(&l->lock);
 }
 
@@ -213,7 +226,7 @@ int dmt_link_quorum(struct dmt_link *l, struct dmring_quorum *quorum)
 	int ret;
 
 	pthread_mutex_lock(&l->ring_lock);
-	ret = dmring_quorum_get(l->ring, quorum);
+	ret = l->ring ? dmring_quorum_get(l->ring, quorum) : has_left(l);
 	pthread_mutex_unlock(&l->ring_lock);
 	return ret;
 }
@@ -223,7 +236,7 @@ __u64 dmt_link_count(struct dmt_link *l, uint64_t (*get)(struct dmring *r))
 	__u64 count;
 
 	pthread_mutex_lock(&l->ring_lock);
-	count = get(l->ring);
+	count = l->ring ? get(l->ring) : 0;
 	pthread_mutex_unlock(&l->ring_lock);
 	return count;
 }

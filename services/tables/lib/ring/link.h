@@ -56,7 +56,9 @@ struct dmt_presence {
  * struct dmt_link - only the table's thread changes it after dmt_link_open()
  * @lock: protects the sending side of @ring, and changes of @ring and @reader
  * @ring_lock: also protects changes of @ring. It is taken inside @lock, and is never held for long
- * @ring: the member that carries the session; only the table's thread receives from it
+ * @ring: the member that carries the session; only the table's thread receives from it.
+ *        NULL between dmt_link_leave() and the next dmt_link_open()
+ * @why_left: why the last member was detached, or NULL; static text, set before @ring is cleared
  * @reader: the member that the replica reads, or NULL; belongs to the table's thread
  * @status: the status that @ring has published last
  * @unshared: for the next @status; belongs to the table's thread
@@ -73,6 +75,7 @@ struct dmt_link {
 	pthread_mutex_t lock;
 	pthread_mutex_t ring_lock;
 	struct dmring *ring;
+	const char *why_left;
 	struct dmring *reader;
 	struct dmt_presence status;
 	int unshared;
@@ -103,6 +106,8 @@ int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_tabl
 /* Attaches the session's member. On success, that replaces a member that has lost its ring. */
 int dmt_link_open(struct dmt_link *l);
 int dmt_link_close(struct dmt_link *l);
+/* Frees the members of a lost ring, which would keep the module loaded. Sends then fail. */
+void dmt_link_leave(struct dmt_link *l, const char *why);
 /* Attaches a further member to the ring, like dmring_attach(). The caller detaches it. */
 int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags);
 
