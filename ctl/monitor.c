@@ -34,7 +34,7 @@ static void show_event(const struct nlattr *event, void *arg)
 	struct monitor *m = arg;
 
 	if (!event)
-		log_err("some events were lost: they arrived faster than they could be printed");
+		log_err("some events were lost: they arrived faster than they could be printed, or the module was reloaded");
 	else if (is_about(event, m->ring))
 		m->status = out_line(fields_event, out_object(fields_event, event));
 }

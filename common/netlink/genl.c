@@ -173,41 +173,85 @@ int nl_dump(struct nlmsghdr *nlh, nl_fn fn, void (*restart)(void *arg), void *ar
 	return error ? STATUS_FAILED : STATUS_OK;
 }
 
-int nl_subscribe(struct nl *nl)
+/* @lookup is a connection that receives no events yet. It may be @nl itself. */
+static int join_events(struct nl *nl, struct nl *lookup)
 {
 	struct netlink_family admin = { 0 };
-	int size = EVENTS_RCVBUF;
-	int error = netlink_find_family(&nl->link, DMRING_GENL_NAME, DMRING_GENL_ADMIN_EVENTS,
+	int error = netlink_find_family(&lookup->link, DMRING_GENL_NAME, DMRING_GENL_ADMIN_EVENTS,
 					&admin);
 
 	if (error)
-		return log_error(nl, error);
-	if (setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size)))
-		setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
+		return log_error(lookup, error);
+
 	/* The first group needs CAP_NET_ADMIN, and older modules lack it. */
 	if (!admin.group || netlink_join(&nl->link, admin.group))
-		error = netlink_join(&nl->link, nl->family.group);
+		error = netlink_join(&nl->link, lookup->family.group);
+	/* The controller announces a reloaded module. Its group has the number of its family. */
+	if (!error && !nl->link.is_host)
+		error = netlink_join(&nl->link, GENL_ID_CTRL);
 	if (error)
 		return log_err("cannot subscribe to the kernel's events: %s", strerror(-error));
+	return STATUS_OK;
+}
+
+int nl_subscribe(struct nl *nl)
+{
+	int size = EVENTS_RCVBUF;
+
+	if (setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size)))
+		setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
+	return join_events(nl, nl);
+}
+
+static bool announces_module(const struct nlmsghdr *nlh)
+{
+	const struct genlmsghdr *genl = mnl_nlmsg_get_payload(nlh);
+	const struct nlattr *attr;
+
+	mnl_attr_for_each(attr, nlh, sizeof(*genl))
+		if (mnl_attr_get_type(attr) == CTRL_ATTR_FAMILY_NAME)
+			return genl->cmd == CTRL_CMD_NEWFAMILY &&
+			       !strcmp(mnl_attr_get_str(attr), DMRING_GENL_NAME);
+	return false;
+}
+
+/* Unloading the module has ended the subscription. */
+static int resubscribe(struct nl *nl)
+{
+	struct nl *lookup = nl_open();
+	int status = lookup ? join_events(nl, lookup) : STATUS_FAILED;
+
+	nl_close(lookup);
+	return status;
+}
+
+static int pass_events(struct nl *nl, const struct nlmsghdr *packet, size_t len, struct context *t)
+{
+	if (packet->nlmsg_type != GENL_ID_CTRL) {
+		mnl_cb_run(packet, len, 0, 0, message_cb, t);
+	} else if (announces_module(packet)) {
+		if (resubscribe(nl))
+			return STATUS_FAILED;
+		t->fn(NULL, t->arg);
+	}
 	return STATUS_OK;
 }
 
 int nl_events(struct nl *nl, nl_fn fn, void *arg)
 {
 	struct context t = { .fn = fn, .arg = arg };
+	int status = STATUS_OK;
 	char buf[EVENTS_SIZE];
 	ssize_t len;
 
-	for (;;) {
-		len = netlink_read_events(&nl->link, buf, sizeof(buf));
+	while (!status && (len = netlink_read_events(&nl->link, buf, sizeof(buf))) != -EAGAIN) {
 		if (len > 0)
-			mnl_cb_run(buf, len, 0, 0, message_cb, &t);
+			status = pass_events(nl, (void *)buf, len, &t);
 		else if (len == -ENOBUFS)
 			fn(NULL, arg);
-		else if (len == -EAGAIN)
-			return STATUS_OK;
 		else
-			return log_err("cannot read the kernel's events: %s",
-				       len == -EPIPE ? NETLINK_HOST_ENDED : strerror(-len));
+			status = log_err("cannot read the kernel's events: %s",
+					 len == -EPIPE ? NETLINK_HOST_ENDED : strerror(-len));
 	}
+	return status;
 }
