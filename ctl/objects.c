@@ -35,6 +35,7 @@ const struct object objects_all[] = {
 	OBJECT(ports, "list ports for a firewall", .flags = ports_flags),
 	OBJECT(shutdown, "leave rings before a reboot"),
 	OBJECT(container, "share rings with containers"),
+	OBJECT(module, "reload the kernel module"),
 	OBJECT(table, "use a key-value table", .external = true),
 	OBJECT(run, "keep programs running", .external = true, .command = true),
 	OBJECT(logs, "print those programs' output", .external = true),

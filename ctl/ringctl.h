@@ -36,6 +36,7 @@ extern const struct verb logs_verbs[];
 extern const struct verb shutdown_verbs[];
 extern const struct verb key_verbs[];
 extern const struct verb container_verbs[];
+extern const struct verb module_verbs[];
 
 /* Ends with a NULL name */
 extern const struct object objects_all[];

@@ -470,6 +470,11 @@ static void del_ring(struct compare *c, const struct ring *have)
 		 "ring %s: deleted", have->name);
 }
 
+void plan_delete_ring(struct plan *p, const struct ring *have)
+{
+	del_ring(&(struct compare){ .plan = p }, have);
+}
+
 static in_port_t port_of(const struct ring *ring)
 {
 	const struct nlattr *listen = attr_find(ring->nest, RING(LISTEN));

@@ -9,6 +9,7 @@
 
 struct nlattr;
 struct nlmsghdr;
+struct ring;
 struct rings;
 
 /**
@@ -47,6 +48,9 @@ int plan_up(struct plan *p, const struct rings *want, const struct rings *have, 
 /* Plans the deletion of everything that the file names or has created. */
 void plan_down(struct plan *p, const struct rings *named, const struct rings *have,
 	       const char *from);
+
+/* Plans the deletion of one ring. The rollback creates it with its peers and reservations. */
+void plan_delete_ring(struct plan *p, const struct ring *have);
 
 void plan_free(struct plan *p);
 

@@ -100,7 +100,7 @@ static void check_module(struct json_object *report)
 		return;
 	installed = capture_output((char *[]){ MODINFO, "-F", "srcversion", "dmring", NULL }, &ok);
 	if (ok && strcmp(installed, loaded))
-		report_problem(report, &s, DEGRADED, "drain this host, and reboot it",
+		report_problem(report, &s, DEGRADED, "run \"ringctl module reload\"",
 			       "the loaded module differs from the installed one");
 	free(installed);
 }

@@ -101,12 +101,16 @@ copy_file() {
 	done
 }
 
-form_cluster() {
-	take 'ringctl init' && runs "$line" 1
+copy_configuration() {
 	copy_file /etc/dmring.key
 	copy_file /etc/dmring.conf
 	# The manual's advice for slow hosts. An emulator cannot keep the default dead timeout.
 	[ "$vm_kvm" = yes ] || each runs "sed -i '/^ring fleet /s/\$/ dead 3000/' /etc/dmring.conf"
+}
+
+form_cluster() {
+	take 'ringctl init' && runs "$line" 1
+	copy_configuration
 	quoted 'include' && each runs "sed -i '/policy drop/a $line' /etc/nftables.conf"
 	take 'ringctl ports' && each runs "$line"
 	take 'systemctl enable --now ringd' && each runs "$line"

@@ -91,6 +91,11 @@ shut_down() {
 	echo "host-$1 off" >>"$vm_dir/addresses"
 }
 
+kill_guests() {
+	[ ${#qemu_pid[@]} = 0 ] || { kill -KILL "${qemu_pid[@]}"; wait "${qemu_pid[@]}"; } 2>/dev/null
+	qemu_pid=()
+}
+
 # copy_disk N FILE: copies the disk of a running guest
 copy_disk() {
 	on "$1" sync && kill -STOP "${qemu_pid[$1]}" && cp --sparse=always "$vm_dir/host-$1.img" "$2" &&

@@ -6,7 +6,7 @@
 #
 #   $cache/base.img   Debian 12 with systemd, an older kernel 6.1 and a package mirror, but no dmring
 #   $cache/builder    the same tree plus the build dependencies
-#   $work/media.img   the packages, those of a release, a clone, the guest-* scripts and a ccache; read-only
+#   $work/media.img   the packages, those of two releases, a clone, the guest-* scripts and a ccache; read-only
 #
 # An emulated compiler needs minutes for the module. So the guests use a ccache that this machine
 # fills in the builder, with the same compiler and paths.
@@ -15,6 +15,7 @@ build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-de
 	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev'
 # The release from which the test upgrades, and the library that only its packages need
 released=7715ffd4 released_dependencies=libjwt0
+previous=fc792a8b	# the release from which reload.sh upgrades
 # /usr/lib/ccache has gcc, but cc only if ccache was configured after the compiler.
 ccache_settings='CC=gcc CCACHE_COMPILERCHECK=string:guest CCACHE_INODECACHE=1 CCACHE_MAXSIZE=200M
 CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,locale,time_macros'
@@ -39,7 +40,14 @@ prune_modules() {
 	find "$1"/lib/modules/*/kernel -regextype egrep -name '*.ko*' ! -regex ".*/kernel/($needed).*" -delete
 }
 
-# fill_mirror ROOT: the large packages are trimmed and recompressed, so that they unpack faster
+# add_old_metapackage ROOT KERNEL: linux-headers-amd64 as it was when KERNEL was the newest
+add_old_metapackage() {
+	dpkg-deb -R "$1"/repo/linux-headers-amd64_*.deb "$1/unpacked" || return
+	sed -i "s/^Version: .*/Version: 0/; s/^Depends: .*/Depends: linux-headers-$2/" "$1/unpacked/DEBIAN/control"
+	dpkg-deb -b "$1/unpacked" "$1/repo" && rm -r "$1/unpacked"
+}
+
+# fill_mirror ROOT OLD_KERNEL: the large packages are trimmed and recompressed, so that they unpack faster
 fill_mirror() {
 	local root=$1 deb
 	mkdir "$root/repo" && mv "$root"/var/cache/apt/archives/*.deb "$root/repo/" || return
@@ -51,6 +59,7 @@ fill_mirror() {
 		esac || return
 		dpkg-deb -Zzstd -z1 -b "$root/unpacked" "$deb" && rm -r "$root/unpacked" || return
 	done
+	add_old_metapackage "$root" "$2" || return
 	(cd "$root/repo" && dpkg-scanpackages -m . >Packages) || return
 	rm -f "$root"/etc/apt/sources.list.d/*
 	echo 'deb [trusted=yes] file:/repo ./' >"$root/etc/apt/sources.list"
@@ -96,8 +105,8 @@ configure_root() {
 	# apt sets its own PATH for dpkg.
 	printf '%s\n' 'APT::Sandbox::User "root";' 'APT::Get::Assume-Yes "true";' \
 		'DPkg::Path "/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin";' >"$root/etc/apt/apt.conf.d/guest"
-	# dkms recommends the newest headers. They must arrive only with the kernel upgrade.
-	printf 'Package: linux-headers-amd64\nPin: version *\nPin-Priority: -1\n' >"$root/etc/apt/preferences.d/hold"
+	# The newest headers must arrive only with the kernel upgrade.
+	printf 'Package: linux-headers-amd64\nPin: version 6*\nPin-Priority: -1\n' >"$root/etc/apt/preferences.d/hold"
 	# shellcheck disable=SC2016 # for the inner shell
 	chroot "$root" sh -ec 'useradd -m -G users alice; depmod "$(ls /lib/modules)"
 		systemctl mask getty.target timers.target e2scrub_reap.service'
@@ -127,7 +136,7 @@ make_base() {
 		--customize-hook="APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get -y --download-only install \
 			linux-image-amd64 $headers ${build_dependencies//$'\n'/} $released_dependencies" \
 		bookworm "$new/root" "$new/sources" || return
-	prune_modules "$new/root" && fill_mirror "$new/root" && add_units "$new/root" &&
+	prune_modules "$new/root" && fill_mirror "$new/root" "$1" && add_units "$new/root" &&
 		configure_root "$new/root" && mkfs.ext4 -q -d "$new/root" "$new/base.img" 6G || return
 	rm "$new/root/etc/apt/preferences.d/hold"
 	chroot "$new/root" apt-get --no-install-recommends install $headers $build_dependencies || return
@@ -143,7 +152,7 @@ update_base() {
 	[ -n "$old" ] || { echo "apt lists fewer than two 6.1 kernels; run apt-get update"; return 1; }
 	stamp="$old $new $({
 		declare -p build_dependencies released_dependencies
-		declare -f make_base prune_modules fill_mirror add_units configure_root small_initramfs
+		declare -f make_base prune_modules add_old_metapackage fill_mirror add_units configure_root small_initramfs
 	} | cksum)"
 	[ "$(cat "$cache/stamp" 2>/dev/null)" != "$stamp" ] || return 0
 	make_base "$old" "$new" && echo "$stamp" >"$cache/stamp"
@@ -158,6 +167,7 @@ in_builder() {
 }
 
 # fill_ccache MEDIA: with what the guests compile
+# shellcheck disable=SC2016 # for the inner shell
 fill_ccache() {
 	local home=$cache/builder/root
 	rm -rf "$home/dmring"
@@ -165,23 +175,41 @@ fill_ccache() {
 	# The package installs even if a build fails, so check that DKMS built for both kernels.
 	in_builder sh -c 'dpkg -i /root/dkms.deb && dkms status | grep -c installed | grep -x 2' || return
 	in_builder dpkg -P dmring-dkms || return
+	cp "$1"/previous/dmring-dkms_*.deb "$home/dkms.deb" || return
+	in_builder sh -ec 'dpkg --unpack /root/dkms.deb
+		dkms build "$(basename /usr/src/dmring-* | tr - /)" -k "$0"
+		dkms remove "$(basename /usr/src/dmring-* | tr - /)" --all
+		dpkg -P dmring-dkms' "$(cut -d ' ' -f 1 "$cache/stamp")" || return
 	in_builder make -j"$(nproc)" -C /root/dmring \
 		KERNELDIR="/lib/modules/$(kernels_of_metapackage | tail -n 1)/build" || return
 	cp -a "$cache/builder/var/cache/ccache" "$1/"
 }
 
-# A release does not change, so its packages are kept.
-build_released_packages() {
-	local tree=$work/released
-	[ ! -d "$cache/$released" ] || return 0
-	mkdir -p "$tree" && git archive $released | tar -x -C "$tree" && "$tree/tools/deb" &&
-		mv "$tree/build/deb" "$cache/$released"
+# build_release COMMIT: a release does not change, so its packages are kept
+build_release() {
+	local tree=$work/$1
+	[ ! -d "$cache/$1" ] || return 0
+	mkdir -p "$tree" && git archive "$1" | tar -x -C "$tree" && "$tree/tools/deb" &&
+		mv "$tree/build/deb" "$cache/$1"
+}
+
+# add_previous MEDIA: the packages of the previous release, and a program that is built with them
+add_previous() {
+	local tree=$work/previous deb
+	build_release $previous || return
+	install -D -t "$1/previous" "$cache/$previous"/{dmring,libdmring1}*.deb || return
+
+	for deb in "$cache/$previous"/libdmring{-dev,1-core}_*.deb; do
+		dpkg -x "$deb" "$tree" || return
+	done
+	cc -pthread -I"$tree/usr/include" -o "$1/ledger" selftests/ulib/connect/ledger.c "$tree"/usr/lib/*/libdmring.so.1
 }
 
 # fill_media: the part of the second disk that depends on the product
 fill_media() {
 	local media=$work/media
-	build_released_packages && install -D -t "$media/released" "$cache/$released"/{dmring,libdmring1}_*.deb &&
+	add_previous "$media" || return
+	build_release $released && install -D -t "$media/released" "$cache/$released"/{dmring,libdmring1}_*.deb &&
 		install -D -t "$media/build/deb" build/deb/*.deb &&
 		git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
 	echo "$ccache_settings CCACHE_DIR=/media/test/ccache CCACHE_READONLY=1 CCACHE_NOSTATS=1" \

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # Tests of dmring_connect(). "members" runs on both platforms. "restarts" stops and kills a daemon
-# of its own. "peer" is a program for selftests/system/chaos and deploys.sh.
+# of its own. "peer" is a program for selftests/system/chaos and deploys.sh, and "ledger" one for
+# reloads of the module.
 
-PROGS := members restarts peer
+PROGS := members restarts peer ledger
 OTHER_FILES := restarts-thread members-address
 include ../../lib/programs.mk
 

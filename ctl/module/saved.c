@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* "ringctl module reload": what the module forgets when it is unloaded */
+#include <fcntl.h>
+#include <sched.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <json-c/json.h>
+
+#include "common/cli/args.h"
+#include "common/conf/plan.h"
+#include "common/netlink/genl.h"
+#include "common/proto/ringd-client.h"
+#include "reload.h"
+
+/* ringd also adopts the network rings that "ringctl up" has created. */
+static bool is_managed(const struct ring *ring)
+{
+	const char *origin = attr_find_str(ring->nest, DMRING_A_RING_CONF) ?: "";
+	struct json_object *response;
+	char *error;
+
+	if (!strncmp(origin, ORIGIN_RINGD, strlen(ORIGIN_RINGD)))
+		return ringd_is_running();
+
+	if (ringd_request("show", ring->name, 0, &response, &error)) {
+		free(error);
+		return false;
+	}
+	json_object_put(response);
+	return true;
+}
+
+int saved_read(struct saved *s)
+{
+	if (rings_read(&s->rings))
+		return STATUS_FAILED;
+
+	for (struct ring *ring = s->rings.first; ring; ring = ring->next)
+		ring->managed = is_managed(ring);
+	return namespaces_read(&s->namespaces);
+}
+
+static int check_namespace(const struct namespace *ns)
+{
+	struct rings rings = { 0 };
+	int status;
+
+	if (!ns->path)
+		return log_err("the container with inode %u would lose its access: it has neither a process nor a name",
+			       ns->inode);
+	if (ns->is_container)
+		return STATUS_OK;
+
+	if (setns(ns->fd, CLONE_NEWNET))
+		return log_err("cannot look for rings in %s: %m", ns->path);
+
+	status = rings_read(&rings);
+	if (rings.first)
+		status = log_err("ring \"%s\" of the network namespace %s would be deleted",
+				 rings.first->name, ns->path);
+	rings_free(&rings);
+	return status;
+}
+
+int saved_check(const struct saved *s)
+{
+	int own = open(NETNS_OWN, O_RDONLY | O_CLOEXEC), status = STATUS_OK;
+
+	for (const struct namespace *ns = s->namespaces; ns; ns = ns->next)
+		status |= check_namespace(ns);
+	if (setns(own, CLONE_NEWNET))
+		status = log_err("cannot return to this network namespace: %m");
+	close(own);
+
+	for (const struct ring *ring = s->rings.first; ring; ring = ring->next)
+		if (ring->peers && !ring->managed)
+			status = log_err("no ringd manages ring \"%s\", so its other hosts would wait until you install a new view",
+					 ring->name);
+	return status;
+}
+
+/* Returns 0 or a negative errno. */
+static int try_on_ring(__u8 cmd, const struct ring *ring)
+{
+	char buf[NL_REQUEST_SIZE];
+	struct nl *nl = nl_open();
+	int err;
+
+	request_get(buf, cmd, 0, DMRING_A_RING, ring->name);
+	err = nl ? nl_try(nl, (void *)buf, NULL, NULL) : -ENODEV;
+	nl_close(nl);
+	return err;
+}
+
+/* The administrator's command for "stop" may have deleted a ring already. */
+int saved_delete_rings(const struct saved *s)
+{
+	for (const struct ring *ring = s->rings.first; ring; ring = ring->next) {
+		int err = try_on_ring(DMRING_CMD_RING_DEL, ring);
+
+		if (err && err != -ENOENT)
+			return log_err("cannot delete ring \"%s\": %s", ring->name, strerror(-err));
+	}
+	return STATUS_OK;
+}
+
+static int restore_ring(const struct ring *ring)
+{
+	struct plan deletion = { 0 };
+	int status = STATUS_OK;
+
+	if (!try_on_ring(DMRING_CMD_RING_GET, ring))
+		return STATUS_OK;
+
+	plan_delete_ring(&deletion, ring);
+	for (const struct step *step = deletion.last; !status && step; step = step->prev)
+		if (step->undo)
+			status = nl_do(step->undo, NULL, NULL);
+	plan_free(&deletion);
+
+	return status ? log_err("cannot restore ring \"%s\"", ring->name) : STATUS_OK;
+}
+
+int saved_restore(const struct saved *s)
+{
+	int status = STATUS_OK;
+
+	for (const struct namespace *ns = s->namespaces; ns; ns = ns->next)
+		if (ns->is_container && ns->path)
+			status |= namespaces_change(DMRING_CMD_CONTAINER_ADD, ns->fd);
+
+	for (const struct ring *ring = s->rings.first; ring; ring = ring->next)
+		if (!ring->managed)
+			status |= restore_ring(ring);
+	return status;
+}
+
+static int restore_managed(const struct ring *ring, __s64 deadline)
+{
+	const struct reservations *names = &ring->reserved[DMRING_RESERVED_BY_HAND];
+	struct retry retry = retry_until(deadline);
+	struct nlmsghdr *request;
+	int status;
+
+	while (try_on_ring(DMRING_CMD_RING_GET, ring))
+		if (!retry_pause(&retry, "ringd has not created all rings yet"))
+			return log_err("ringd has not created ring \"%s\"; see \"ringctl health\"",
+				       ring->name);
+	if (!names->count)
+		return STATUS_OK;
+
+	request = reservations_request(ring->name, DMRING_RESERVED_BY_HAND, NULL, names);
+	status = nl_do(request, NULL, NULL);
+	free(request);
+	return status;
+}
+
+int saved_restore_managed(const struct saved *s, __s64 deadline)
+{
+	int status = STATUS_OK;
+
+	for (const struct ring *ring = s->rings.first; ring; ring = ring->next)
+		if (ring->managed)
+			status |= restore_managed(ring, deadline);
+	return status;
+}
+
+void saved_free(struct saved *s)
+{
+	rings_free(&s->rings);
+	namespaces_free(s->namespaces);
+}

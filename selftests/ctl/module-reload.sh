@@ -1,0 +1,151 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# "ringctl module reload" without systemd, in a guest. system/install/reload.sh has systemd and DKMS.
+#
+#   h1: the module, which is reloaded      h2, h3: a container, or hosts on dmring-host
+#
+# shellcheck disable=SC2317 # cases are called by name
+
+. "$(dirname "$0")/../lib/ringd.sh"
+ledger=$root/selftests/ulib/connect/ledger
+installed=$tmp/root/lib/modules/$(uname -r)/dmring.ko
+parameters=/sys/module/dmring/parameters
+export MODPROBE_OPTIONS="-d $tmp/root -C $tmp/modprobe.conf"
+
+# The directory gets a new number whenever the module is loaded.
+instance() { stat -c %i /sys/module/dmring; }
+
+start() {
+	must install -D "${DMRING_MODULE:-$root/kmod/dmring.ko}" "$installed"
+	must depmod -b "$tmp/root" 2>/dev/null
+	: >"$tmp/modprobe.conf"
+	must hosts_start 3
+	before=$(instance)
+}
+
+was_reloaded() { [ "$(instance)" != "$before" ]; }
+
+# expect_progress NAME: that ledger gets further messages confirmed
+expect_progress() { eventually 60 has_lines $(($(grep -c confirmed "$tmp/$1") + 3)) "$1" confirmed; }
+
+settings() {
+	on 1 ringctl ring show r | grep -E '^ring |^\s+(log|owner) '
+	on 1 ringctl service reserved
+	on 1 ringctl container show
+	cat $parameters/user_memory_mib
+}
+
+about[restores]='rings, names, parameters and containers return, and so do programs, tables and events'
+t_restores() {
+	local saved
+	start
+	must on 1 ringctl ring add r log 2M slow block mode 0660 group 33
+	must on 1 ringctl service reserve r secret user 1000
+	must on 1 ringctl container add netns h2
+	echo 77 >$parameters/user_memory_mib
+	echo 'options dmring userns_max_rings=5' >"$tmp/modprobe.conf"
+	saved=$(settings)
+
+	must on 1 ringctl ring add t order safe log 1M
+	member 1 events ringctl monitor
+	member 1 keeper ringctl table keep t "$tmp/table"
+	member 2 program "$ledger" r 2
+	expect_progress program
+	eventually 60 output_has 'keepers 1' on 1 ringctl table show t
+	succeeds on 1 ringctl table put t key value
+
+	refused 0 'back in service' ctl 1 module reload
+	succeeds was_reloaded
+	equal 'the settings' "$saved" "$(settings)"
+	equal "modprobe's parameter" 5 "$(<$parameters/userns_max_rings)"
+	expect_progress program
+	eventually 60 output_is value on 1 ringctl table get t key
+
+	expect_output events 'was reloaded'
+	succeeds on 1 ringctl ring add later log 1M
+	expect_output events later
+}
+
+about[pinned]='a program that keeps the device open is named, and the host is restored'
+t_pinned() {
+	start
+	must on 1 ringctl ring add r log 1M
+	member 1 program "$ledger" r 1
+	spawn holder sleep infinity 3<>/dev/dmring
+	expect_progress program
+
+	refused 1 "process ${pid[holder]} \\(sleep\\) keeps" ctl 1 module reload
+	succeeds fails was_reloaded
+	expect_progress program
+}
+
+about[checks]='nothing changes if the new module is unusable, or if a ring would not return'
+t_checks() {
+	start
+	must on 1 ringctl ring add r log 1M
+	member 1 receiver ringctl recv r
+	eventually 60 members_are 1 r 1
+
+	must on 2 ringctl ring add other log 1M
+	must host_ring 1 static 2
+	refused 1 'ring "other" of the network namespace /run/netns/h2' ctl 1 module reload
+	refused 1 'no ringd manages ring "static"' ctl 1 module reload
+	refused 1 'only root' "${as_nobody[@]}" ctl/ringctl module reload
+
+	echo damaged >"$installed"
+	refused 1 'kernel rejects' ctl 1 module reload force
+	MODPROBE_OPTIONS="-d $tmp" refused 1 'no module is installed' ctl 1 module reload
+	succeeds members_are 1 r 1
+}
+
+# Hosts 2 and 3 must outlive the module.
+start_cluster() {
+	local h
+	conf 3 quorum majority dead 3000
+	for h in 2 3; do
+		member $h "daemon$h" host/dmring-host serve @other
+		DMRING_HOST=@other eventually 60 on $h ringctl ring show
+		DMRING_HOST=@other ringd_start $h
+		DMRING_HOST=@other member $h "ledger$h" "$ledger" v $h
+	done
+
+	start_ringd="$ringd -c $tmp/conf -d $tmp/state1 >>$tmp/ringd1 2>&1 & echo \$! >$tmp/pid"
+	stop_ringd="kill \$(cat $tmp/pid); while [ -e /proc/\$(cat $tmp/pid)/exe ]; do sleep 0.1; done"
+	on 1 sh -c "$start_ringd"
+	defer sh -c "$stop_ringd"
+
+	member 1 ledger1 "$ledger" v 1
+	eventually 120 in_view 1 '1 2 3'
+	expect_progress ledger1
+}
+
+reload_host() { ctl 1 module reload stop "$stop_ringd" start "$start_ringd" "$@"; }
+
+about[cluster]='a host leaves its cluster without loss, and does not leave if the majority needs it'
+t_cluster() {
+	local h
+	start
+	start_cluster
+	must on 1 ringctl service reserve v secret user 1000
+	refused 1 'cannot stop ringd' ctl 1 module reload
+
+	succeeds reload_host
+	succeeds was_reloaded
+	matches 'the reserved names' secret "$(on 1 ringctl service reserved v)"
+	for h in 1 2 3; do
+		expect_progress ledger$h
+		kill_member USR1 ledger$h
+		expect_output ledger$h '^done'
+	done
+	eventually 60 awk -f "$ledger.awk" "$tmp"/ledger{1,2,3}
+
+	before=$(instance)
+	kill_member KILL ringd3 daemon3
+	eventually 120 in_view 1 '1 2'
+	refused 1 'cannot leave its rings cleanly' reload_host timeout 2
+	succeeds fails was_reloaded
+	eventually 60 ctl 1 host ready
+}
+
+run_cases "$@"
