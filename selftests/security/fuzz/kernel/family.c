@@ -86,7 +86,14 @@ static int transact(struct rig_req *r, unsigned int host, bool injected)
 
 void family_request(struct rig_req *r, unsigned int cmd, bool dump, const char *ring)
 {
-	rig_req_start(r, cmd, ring ? family_command(cmd)->object : 0, ring);
+	uint16_t object = family_command(cmd)->object;
+
+	/* Only this object belongs to no ring. */
+	if (object == DMRING_A_CONTAINER)
+		rig_req_start(r, cmd, object, NULL);
+	else
+		rig_req_start(r, cmd, ring ? object : 0, ring);
+
 	r->nlh->nlmsg_type = family_id;
 	if (dump)
 		r->nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;

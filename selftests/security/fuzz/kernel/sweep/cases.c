@@ -13,7 +13,7 @@
 #define RESERVE		RESERVATION "@RESERVATION_ENTRY=0x0201;"	/* "a" for user 1 */
 #define ECHO		"write size=9; read size=9;"
 #define DRAINED		"read size=9 how=1 error=EAGAIN"
-#define CONTAINER(verb)	"netlink cmd=CONTAINER_" #verb " how=1 @CONTAINER_FD=1;"
+#define CONTAINER(verb)	"netlink cmd=CONTAINER_" #verb " @CONTAINER_FD=1;"
 #define OBJECTS(cmd, n)	"netlink dump=1 how=1 cmd=" #cmd "_GET count=" #n ";"
 #define ATTACHED	OBJECTS(MEMBER, 1) ECHO
 
