@@ -34,6 +34,9 @@ silent = $(if $(filter 1,$(V)),,-s)
 guest = selftests/harness/vm/run --name $@ --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL))
 loaded = $(guest) --load kmod/dmring.ko
 
+.DEFAULT_GOAL := all
+include harness/kselftest/rules.mk
+
 # User space needs few packages, so it is built while the others are being installed. The second
 # make sees the new kernel headers.
 prepared: userspace set-up
@@ -243,6 +246,9 @@ clean:
 
 help:
 	@cat <<'T'
+
+	To test the module that this machine has loaded:
+	  make -C selftests run_tests    also "install", with INSTALL_PATH=
 
 	These targets install the packages that they need, which takes root once:
 	  make demo            a file through a ring of three dmring-hosts; one dies and returns (INPUT=FILE)

@@ -23,7 +23,8 @@ install_previous() {
 form_previous_cluster() {
 	runs 'ringctl init fleet host-1 host-2 host-3 dir /etc group www-data' 1
 	runs "sed -i '/^ring fleet /s/\$/ functions/' /etc/dmring.conf
-		printf '%s\n' 'ring config like fleet order safe' 'table config keep /var/lib/dmring/config.db' >>/etc/dmring.conf" 1
+		printf '%s\n' 'ring config like fleet order safe group www-data mode 0660' \
+			'table config keep /var/lib/dmring/config.db' >>/etc/dmring.conf" 1
 	copy_configuration
 	each runs 'nft flush ruleset; systemctl enable --now ringd'
 	each is_healthy
