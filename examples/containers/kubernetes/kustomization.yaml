@@ -5,4 +5,4 @@ resources: [config.yaml, voters.yaml, application.yaml]
 images:
   - name: dmring
     newName: dmring  # the name under which your cluster finds the image
-    newTag: 1.3.0
+    newTag: 1.4.0
