@@ -169,7 +169,7 @@ soak:
 chaos_guest = $(loaded) --mem 4096 --dilation 4 --env ORDER --env TIMELINE
 chaos:
 	$(call prepare,check,programs)
-	[ "$(PLATFORM)" != module ] || selftests/system/compat client 3ca6985f
+	[ "$(PLATFORM)" != module ] || selftests/system/compat client fc792a8b
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
 		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/harness/native/run) -- \
 			selftests/system/chaos/run $$seed $$(($(MINUTES) * 60))

@@ -29,7 +29,7 @@ LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/services/table/client"
 # On the module, the hosts start with the last release, whose programs cannot use dmring-host.
-RELEASED = ROOT / "build/compat-3ca6985f"
+RELEASED = ROOT / "build/compat-fc792a8b"
 NEW_OPTIONS = r" slow-host \w+"  # which that release rejects
 ENCRYPT = "encrypt tls" if ON_DAEMON else ""  # The module uses WireGuard.
 KEY = TMP / "dmring.key"
