@@ -329,6 +329,7 @@ def fresh_directory():
     sh("chmod 755 . && umask 077 && ringctl key >key")
     try:
         yield
+        equal(sh("grep -s 'BUG: ' */journal", None), "")
     except Exception:
         ktap.note(sh("tail -n 30 */journal", None))
         raise

@@ -42,7 +42,7 @@ static size_t sum_ranges(const char *path, const char *word)
 
 static struct level level_of_module(void)
 {
-	struct level level = { sum_ranges("/proc/vmallocinfo", "[dmring]") };
+	struct level level = { .bytes = sum_ranges("/proc/vmallocinfo", "[dmring]") };
 	FILE *file = fopen("/sys/module/dmring/refcnt", "r");
 
 	ASSERT_EQ(1, fscanf(file, "%zu", &level.descriptors));

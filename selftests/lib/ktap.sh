@@ -219,9 +219,18 @@ stops() {
 	ended "$@"
 }
 
+# end_daemon PID: dmring-host looks for leaks only if it ends in order
+end_daemon() {
+	{ kill -TERM "$1"; kill -CONT "$1"; } 2>/dev/null
+	until_true 60 has_exited "$1" || bad 'dmring-host does not end'
+}
+
 jobs_stop() {
-	local pids
+	local pids job
 	pids=$(jobs -p)
+	for job in $pids; do
+		[ ! -e "/run/native/logs/$job" ] || end_daemon "$job"
+	done
 	# shellcheck disable=SC2086 # a list of words
 	[ -z "$pids" ] || { kill -KILL $pids; wait $pids; } 2>/dev/null
 	pid=()

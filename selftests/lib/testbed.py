@@ -12,7 +12,7 @@ import subprocess
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from ktap import ON_DAEMON, ROOT, sh, until
+from ktap import ON_DAEMON, ROOT, TIMEOUT, sh, until
 
 
 def ip(commands: Iterable[str], options: str = "") -> None:
@@ -35,6 +35,13 @@ def send_signal(pids: Iterable[int], number: int) -> None:
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
+
+
+def end_daemon(daemon: "subprocess.Popen[str]") -> None:
+    """dmring-host looks for leaks only if it ends in order."""
+    daemon.terminate()
+    daemon.send_signal(signal.SIGCONT)
+    daemon.wait(TIMEOUT)
 
 
 class Host:

@@ -101,13 +101,15 @@ def balance(suites: list[Suite], guests: int) -> list[list[Suite]]:
 
 def group_turns(turns: list[Suite], tiers: list[str]) -> list[list[Suite]]:
     """The suites of each shared guest"""
-    if "full" not in tiers:
+    if tiers == ["quick"]:
         return balance(turns, 1)
 
     wide = [suite for suite in turns if cpus(suite) == 2]
     narrow = [suite for suite in turns if cpus(suite) == 1]
     if settings.ON_DEBUG:
         return balance(wide, 1) + balance(narrow, 1)
+    if "full" not in tiers:
+        return balance(wide, 1) + balance(narrow, 2)
     return balance(wide, 2) + balance(narrow, 4)
 
 

@@ -64,6 +64,7 @@ class TableHost(testbed.Host):
         try:
             self.start()
             yield
+            testbed.end_daemon(self.daemon)
         finally:
             self.kill_children()
 

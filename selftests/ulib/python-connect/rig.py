@@ -12,6 +12,7 @@ import sys
 import textwrap
 import time
 
+import testbed
 from ktap import ROOT, TIMEOUT, equal, note, sh, until
 
 LATE = 5    # seconds after which a timeout of a fraction of a second has not ended on time
@@ -76,6 +77,7 @@ def fresh_host():
     try:
         daemon.start()
         yield
+        testbed.end_daemon(daemon.process)
     finally:
         signal.alarm(0)
         while processes:
