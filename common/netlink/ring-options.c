@@ -269,7 +269,7 @@ static bool is_network(const struct nlattr *nest)
 	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
 }
 
-/* The module charges a log like mlock(2). A user namespace usually has 8 MiB for all its rings. */
+/* A log cannot be swapped, so a caller that may lock little memory gets a small default. */
 static bool has_memory_to_spare(size_t log)
 {
 	const size_t size = 8 * log;

@@ -19,6 +19,12 @@
 #include "topic/topics.h"
 #include "util/report.h"
 
+/*
+ * The charge for a ring's smaller parts, which all have a fixed limit: its structures, peers,
+ * service names, reservations and statuses. An open file keeps them after the ring is deleted.
+ */
+#define OVERHEAD_BYTES	(1U << 20)
+
 static struct workqueue_struct *free_wq;	/* invariant */
 static atomic_t rings;		/* rings not yet freed; any context */
 
@@ -90,19 +96,33 @@ static int core_init(struct dmring_ring *ring, const struct dmring_ring_config *
 	return err;
 }
 
+static int open_account(struct dmring_ring *ring)
+{
+	struct dmring_account *account = dmring_account_get(false);
+	int err = account ? dmring_charge(account, OVERHEAD_BYTES) : -ENOMEM;
+
+	if (err)
+		dmring_account_put(account);
+	else
+		ring->account = account;
+	return err;
+}
+
+/*
+ * The space for unicasts is not left to the first use. Another host can cause that at any time, and
+ * a lack of memory would then stall the ring.
+ */
 static int alloc_blocks(struct dmring_ring *ring, u64 log_size)
 {
-	int err;
+	int err = open_account(ring);
 
-	ring->account = dmring_account_get(false);
-	if (!ring->account)
-		return -ENOMEM;
-
-	err = dmring_log_alloc(&ring->log, ring->account, log_size);
-	if (err)
-		return err;
-
-	return dmring_block_alloc(&ring->tables, ring->account, table_bytes(ring));
+	if (!err)
+		err = dmring_log_alloc(&ring->log, ring->account, log_size);
+	if (!err && dmring_ring_is_network(ring))
+		err = dmring_block_alloc(&ring->log.unicasts, ring->account, log_size);
+	if (!err)
+		err = dmring_block_alloc(&ring->tables, ring->account, table_bytes(ring));
+	return err;
 }
 
 static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, u64 log_size)
@@ -151,7 +171,7 @@ size_t dmring_ring_bytes(const struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
 	return sizeof(*ring) + dmring_log_bytes(ring->log.size) + table_bytes(ring) +
-	       ring->cfg.slots * sizeof(*ring->members.table) +
+	       ring->log.unicasts.bytes + ring->cfg.slots * sizeof(*ring->members.table) +
 	       3 * ring->cfg.slots / BITS_PER_BYTE +
 	       (ring->links.peers ? (DMRING_HOSTS_MAX - 1) * sizeof(*ring->links.peers) : 0) +
 	       READ_ONCE(ring->thread.bytes) + dmring_rpc_bytes(ring) +
@@ -180,6 +200,8 @@ static void ring_free_work(struct work_struct *work)
 	bitmap_free(ring->events.unnotified);
 	kvfree(ring->links.peers);
 	mem_cgroup_put(ring->memcg);
+	if (ring->account)
+		dmring_uncharge(ring->account, OVERHEAD_BYTES);
 	dmring_account_put(ring->account);
 	kvfree(ring);
 	if (atomic_dec_and_test(&rings))

@@ -88,7 +88,7 @@ static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 {
 	return ring->events.local_head != ring->events.local_tail ||
 	       ring->events.left_head != ring->events.left_tail ||
-	       ring->log.unicasts.mem || ring->core.notice.due;
+	       (ring->uses_rpc && ring->mesh) || ring->core.notice.due;
 }
 
 /* Append the kernel's pending events and unicasts, as far as there is space. */

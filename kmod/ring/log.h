@@ -19,10 +19,7 @@ struct dmring_index_counts {
 	u64 topics;
 };
 
-/*
- * The positions and counts are protected by ring->lock. @unicasts is set once, under that lock. The
- * rest is invariant.
- */
+/* The positions and counts are protected by ring->lock. The rest is invariant. */
 struct dmring_log {
 	struct dmring_block block;	/* has @data, @group and @index */
 	u8 *data;
@@ -30,7 +27,7 @@ struct dmring_log {
 	u64 *index;
 	u64 entries;
 	struct dmring_group_page *group;
-	struct dmring_block unicasts;	/* like @data, but never mapped; allocated on first use */
+	struct dmring_block unicasts;	/* like @data, but never mapped; only between hosts */
 	u64 tail;		/* position of the next record; starts at @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */

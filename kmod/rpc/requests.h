@@ -286,7 +286,7 @@ extern const struct dmring_exchange_ops dmring_unicasts_ops;
 
 /*
  * Prepare the ring for a member's requests or status. Returns 0, -EMSGSIZE if unicasts do not fit
- * the ring's "max", or an error of dmring_block_alloc(). @why gets the message. May sleep.
+ * the ring's "max", or -ENOMEM. @why gets the message. May sleep.
  */
 int dmring_unicasts_enable(struct dmring_ring *ring, char *why);
 

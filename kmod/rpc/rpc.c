@@ -109,30 +109,21 @@ int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_excha
 
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
-	struct dmring_block unicasts = { };
 	int err;
 
 	/* Pairs with the store-release below. */
 	if (smp_load_acquire(&ring->uses_rpc))
 		return 0;
 
-	if (dmring_ring_is_network(ring)) {
-		err = dmring_block_alloc(&unicasts, ring->account, ring->log.size);
-		if (err)
-			return err;
-	}
 	err = dmring_rpc_prepare_state(ring, ops);
+	if (err)
+		return err;
 
 	dmring_ring_lock(ring);
-	if (!err && !ring->uses_rpc) {
-		swap(ring->log.unicasts, unicasts);
-		/* Publish ring->rpc with it. Pairs with the load-acquire above. */
-		smp_store_release(&ring->uses_rpc, true);
-	}
+	/* Publish ring->rpc with it. Pairs with the load-acquire above. */
+	smp_store_release(&ring->uses_rpc, true);
 	dmring_ring_unlock(ring);
-
-	dmring_block_free(&unicasts);
-	return err;
+	return 0;
 }
 
 /* The core frees parts of its tables without saying whose they are. Return their charge. */
@@ -172,8 +163,8 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
-	return sizeof(*rpc) + ring->log.unicasts.bytes +
-	       rpc->exchange.mem.bytes + rpc->announcer.names * sizeof(struct dmring_service) +
+	return sizeof(*rpc) + rpc->exchange.mem.bytes +
+	       rpc->announcer.names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }
 

@@ -131,11 +131,11 @@ struct dmring_rpc {
 };
 
 /*
- * Allocate ring->rpc if needed. It may sleep, and fails like dmring_block_alloc(). A member calls
+ * Allocate ring->rpc if needed. It may sleep, and returns 0 or -ENOMEM. A member calls
  * dmring_unicasts_enable() instead.
  */
 int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
-/* The same without the space for unicasts, which is as large as the log. Direct links need this. */
+/* The same for express copies. It leaves ring->uses_rpc clear, which saves the pump some work. */
 int dmring_rpc_prepare_state(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
 void dmring_rpc_free(struct dmring_ring *ring);
 /* Initialize m->rpc, which is zeroed. Any context. */

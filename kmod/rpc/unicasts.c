@@ -315,7 +315,7 @@ int dmring_unicasts_enable(struct dmring_ring *ring, char *why)
 		return 0;
 
 	err = dmring_ring_grow(ring, prepare);
-	return err ? dmring_no_memory(why, err, "prepare the ring for requests") : 0;
+	return err ? dmring_no_memory(why, err, "charge requests to the ring's creator") : 0;
 }
 
 /*

@@ -120,13 +120,24 @@ static int prepare_member(struct dmring_member *m)
 	return 0;
 }
 
+static int prepare_locked(struct dmring_member *m, char *why)
+{
+	int err = dmring_ring_grow(m->ring, prepare_ring);
+
+	if (err)
+		return dmring_no_memory(why, err, "charge topics to the ring's creator");
+
+	err = prepare_member(m);
+	return err ? dmring_no_memory(why, err, "subscribe") : 0;
+}
+
 int dmring_topics_prepare(struct dmring_member *m, char *why)
 {
 	int err = 0;
 
 	mutex_lock(&m->map.lock);
 	if (!m->subscriber)
-		err = dmring_ring_grow(m->ring, prepare_ring) ?: prepare_member(m);
+		err = prepare_locked(m, why);
 	mutex_unlock(&m->map.lock);
-	return err ? dmring_no_memory(why, err, "subscribe") : 0;
+	return err;
 }

@@ -3,7 +3,6 @@
  * Netlink error messages and event notifications.
  */
 #include <linux/kernel.h>
-#include <linux/kernel.h>
 #include <linux/rwsem.h>
 #include <linux/xarray.h>
 #include <net/genetlink.h>

@@ -84,6 +84,9 @@ t_large_ring() {
 
 	new_cgroup small 32M
 	refused 1 'log of 131072 KiB.* out of memory' in_cgroup small ringctl ring add big log 128M
+	# Its messages would fit, but not its requests.
+	refused 1 'out of memory' in_cgroup small \
+		ringctl ring add big log 16M scope network node 1 listen 127.0.0.1:7000 insecure
 
 	available=$(awk '/^MemAvailable/ { print $2 }' /proc/meminfo)
 	small_disk "$tmp/memory" 100%

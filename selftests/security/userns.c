@@ -411,6 +411,25 @@ TEST_F(limits, memory_of_rings_counts_for_their_user)
 	EXPECT_EQ(0, in_namespace(user, get_no_ring));
 }
 
+static void keep_deleted_rings(void)
+{
+	struct rig_member m = {};
+	int count = 0, err;
+
+	while (!(err = rig_ring_add("kept", &small))) {
+		REQUIRE(++count < 4);
+		REQUIRE(!rig_attach(&m, "kept", 0));
+		REQUIRE(!rig_ring_del("kept"));
+	}
+	REQUIRE(count && err == -ENOBUFS);
+}
+
+TEST_F(limits, deleted_rings_count_while_a_file_keeps_them)
+{
+	ASSERT_TRUE(rig_set_parameter("user_memory_mib", 4));
+	EXPECT_EQ(0, in_namespace(user, keep_deleted_rings));
+}
+
 static void get_nothing_as_subordinate(void)
 {
 	REQUIRE(!setresuid(SUBORDINATE, SUBORDINATE, SUBORDINATE));

@@ -19,7 +19,7 @@
 #include "selftests/lib/rig.h"
 #include "run.h"
 
-#define USER_MIB	64
+#define USER_MIB	128
 #define DEVICE_INDEX	100
 
 #define MUST(call) do {							\
