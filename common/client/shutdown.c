@@ -29,6 +29,7 @@ static int query_ring(const char *name, struct shutdown_ring *to)
 		return err;
 	}
 	to->node = json_object_get_int64(json_object_object_get(response, "node"));
+	to->is_needed = json_object_get_boolean(json_object_object_get(response, "needed"));
 	if (host_drain_count_in_view(response, to->node) &&
 	    host_drain_count_in_view(response, 0) > 1)
 		snprintf(to->name, sizeof(to->name), "%s", name);

@@ -46,10 +46,14 @@ unsigned int host_drain_count_in_view(struct json_object *response, __u32 node);
 
 /* What the steps of "ringctl shutdown" share: the rings to leave, and the option "timeout" */
 
-/* @node: this host's ID on the ring. An empty @name ends an array. */
+/*
+ * @node: this host's ID on the ring. @is_needed: the others have no majority without this host.
+ * An empty @name ends an array.
+ */
 struct shutdown_ring {
 	char name[DMRING_NAME_SIZE];
 	__u32 node;
+	bool is_needed;
 };
 
 /* Stores the timeout in an __s64, in ns */

@@ -29,6 +29,7 @@
  *			"node"	the host that it is about, or 0
  *			"unavailable"	the ring cannot deliver this host's messages
  *			"cause", "hint"	what is wrong, and the next step
+ *		"needed"	true if the rest of the view is no majority of the voters
  *		"hosts"		all known hosts, sorted by node ID:
  *			"node"	node ID
  *			"addr"	address, as text

@@ -81,7 +81,20 @@ static dev_t device_number(void)
 	return stat(DEVICE, &st) ? 0 : st.st_rdev;
 }
 
-static int unload_and_load(void)
+/* No check can try modprobe's options before the old module is gone. *@options: those in effect */
+static int load(const char **options)
+{
+	if (!RUN(MODPROBE, "--", "dmring"))
+		return STATUS_OK;
+
+	if (RUN(MODPROBE, "--config=/dev/null", "dmring"))
+		return log_err("cannot load the module; see \"dmesg\", and install a module that works");
+
+	*options = "";
+	return log_err("the module rejects its options in /etc/modprobe.d, and runs without them; see \"dmesg\"");
+}
+
+static int unload_and_load(const char **options)
 {
 	dev_t device = device_number();
 	int err = unload();
@@ -93,7 +106,7 @@ static int unload_and_load(void)
 	if (err)
 		return log_err("cannot unload the module: %s", strerror(-err));
 
-	if (RUN(MODPROBE, "--", "dmring"))
+	if (load(options))
 		return STATUS_FAILED;
 	if (device_number() != device)
 		log_info(DEVICE " has a new device number; restart the containers that use it");
@@ -128,7 +141,7 @@ int kernel_replace(const char *options)
 	for (i = 0; i < files.gl_pathc; i++)
 		system_read(files.gl_pathv[i], values[i]);
 
-	status = unload_and_load();
+	status = unload_and_load(&options);
 	for (i = 0; i < files.gl_pathc; i++)
 		status |= restore_parameter(files.gl_pathv[i], values[i], options);
 

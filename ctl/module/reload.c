@@ -32,6 +32,7 @@ struct reload {
 	bool force;
 	struct daemons daemons;
 	struct saved saved;
+	struct shutdown_ring *joined;
 	char *options;
 };
 
@@ -47,6 +48,18 @@ static const struct arg_spec reload_options[] = {
 	{ }
 };
 
+static int check_rings(const struct reload *r)
+{
+	int status = saved_check(&r->saved);
+
+	for (const struct shutdown_ring *ring = r->joined; *ring->name; ring++)
+		if (ring->is_needed)
+			status = log_err("ring \"%s\" has no majority without this host",
+					 ring->name);
+
+	return status ? log_err("nothing was changed" OR_FORCE) : STATUS_OK;
+}
+
 static int check(struct reload *r)
 {
 	int status = kernel_check(&r->options);
@@ -55,10 +68,13 @@ static int check(struct reload *r)
 		status = daemons_find(&r->daemons);
 	if (!status)
 		status = saved_read(&r->saved);
-	if (status || r->force)
+	if (status)
 		return status;
 
-	return saved_check(&r->saved) ? log_err("nothing was changed" OR_FORCE) : STATUS_OK;
+	r->joined = shutdown_list_rings();
+	if (!r->joined)
+		return STATUS_FAILED;
+	return r->force ? STATUS_OK : check_rings(r);
 }
 
 /* The drain of a ring includes its control ring, and the rings that are "like" it. */
@@ -81,20 +97,18 @@ static int drain_ring(char *name, __s64 deadline)
 			  false);
 }
 
+/* A host that the majority needs would wait in vain. */
 static int drain(const struct reload *r)
 {
-	struct shutdown_ring *joined = shutdown_list_rings();
 	__s64 deadline = stop_deadline(r->timeout);
+	const struct shutdown_ring *joined;
 	int status = STATUS_OK;
 
-	if (!joined)
-		return STATUS_FAILED;
-
-	for (const struct ring *ring = r->saved.rings.first; ring; ring = ring->next)
-		if (is_base(ring) && shutdown_find_ring(joined, ring->name))
+	for (const struct ring *ring = r->saved.rings.first; ring; ring = ring->next) {
+		joined = shutdown_find_ring(r->joined, ring->name);
+		if (joined && !joined->is_needed && is_base(ring) && !stop_requested())
 			status |= drain_ring(ring->name, deadline);
-
-	free(joined);
+	}
 	return status;
 }
 
@@ -207,6 +221,7 @@ static int module_reload(struct args *w)
 	status = reload_locked(&r);
 	unlink(RELOAD_FILE);
 	saved_free(&r.saved);
+	free(r.joined);
 	free(r.options);
 	return status;
 }

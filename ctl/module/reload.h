@@ -82,6 +82,7 @@ struct saved {
 int saved_read(struct saved *s);
 /* Fails if there is a ring that would not work again by itself. */
 int saved_check(const struct saved *s);
+/* Also deletes those of other namespaces, which are not restored. */
 int saved_delete_rings(const struct saved *s);
 /* Restores the containers, and the rings that are not managed. */
 int saved_restore(const struct saved *s);

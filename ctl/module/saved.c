@@ -7,11 +7,14 @@
 
 #include <json-c/json.h>
 
-#include "common/cli/args.h"
 #include "common/conf/plan.h"
 #include "common/netlink/genl.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/signals.h"
 #include "reload.h"
+
+#define RETRY_US	50000
+#define RESERVE_AGAIN	", and repeat each \"ringctl service reserve\" for it"
 
 /* ringd also adopts the network rings that "ringctl up" has created. */
 static bool is_managed(const struct ring *ring)
@@ -41,37 +44,55 @@ int saved_read(struct saved *s)
 	return namespaces_read(&s->namespaces);
 }
 
-static int check_namespace(const struct namespace *ns)
+typedef int (*rings_fn)(const struct rings *rings, const char *netns);
+
+static int visit_namespace(const struct namespace *ns, rings_fn fn)
 {
 	struct rings rings = { 0 };
 	int status;
-
-	if (!ns->path)
-		return log_err("the container with inode %u would lose its access: it has neither a process nor a name",
-			       ns->inode);
-	if (ns->is_container)
-		return STATUS_OK;
 
 	if (setns(ns->fd, CLONE_NEWNET))
 		return log_err("cannot look for rings in %s: %m", ns->path);
 
 	status = rings_read(&rings);
 	if (rings.first)
-		status = log_err("ring \"%s\" of the network namespace %s would be deleted",
-				 rings.first->name, ns->path);
+		status |= fn(&rings, ns->path);
 	rings_free(&rings);
 	return status;
 }
 
-int saved_check(const struct saved *s)
+/* Calls @fn in each other namespace that has rings of its own. */
+static int visit_namespaces(const struct saved *s, rings_fn fn)
 {
 	int own = open(NETNS_OWN, O_RDONLY | O_CLOEXEC), status = STATUS_OK;
 
+	if (own < 0)
+		return log_err("cannot open " NETNS_OWN ": %m");
+
 	for (const struct namespace *ns = s->namespaces; ns; ns = ns->next)
-		status |= check_namespace(ns);
+		if (!ns->is_container)
+			status |= visit_namespace(ns, fn);
+
 	if (setns(own, CLONE_NEWNET))
-		status = log_err("cannot return to this network namespace: %m");
+		exit(log_err("cannot return to this network namespace: %m"));
 	close(own);
+	return status;
+}
+
+static int reject_rings(const struct rings *rings, const char *netns)
+{
+	return log_err("ring \"%s\" of the network namespace %s would be deleted",
+		       rings->first->name, netns);
+}
+
+int saved_check(const struct saved *s)
+{
+	int status = visit_namespaces(s, reject_rings);
+
+	for (const struct namespace *ns = s->namespaces; ns; ns = ns->next)
+		if (!ns->path)
+			status = log_err("the container with inode %u would lose its access: it has neither a process nor a name",
+					 ns->inode);
 
 	for (const struct ring *ring = s->rings.first; ring; ring = ring->next)
 		if (ring->peers && !ring->managed)
@@ -94,15 +115,24 @@ static int try_on_ring(__u8 cmd, const struct ring *ring)
 }
 
 /* The administrator's command for "stop" may have deleted a ring already. */
-int saved_delete_rings(const struct saved *s)
+static int delete_rings(const struct rings *rings, const char *netns)
 {
-	for (const struct ring *ring = s->rings.first; ring; ring = ring->next) {
+	for (const struct ring *ring = rings->first; ring; ring = ring->next) {
 		int err = try_on_ring(DMRING_CMD_RING_DEL, ring);
 
 		if (err && err != -ENOENT)
-			return log_err("cannot delete ring \"%s\": %s", ring->name, strerror(-err));
+			return log_err("cannot delete ring \"%s\" of %s: %s", ring->name, netns,
+				       strerror(-err));
 	}
 	return STATUS_OK;
+}
+
+int saved_delete_rings(const struct saved *s)
+{
+	if (visit_namespaces(s, delete_rings))
+		return STATUS_FAILED;
+
+	return delete_rings(&s->rings, "this host");
 }
 
 static int restore_ring(const struct ring *ring)
@@ -136,17 +166,19 @@ int saved_restore(const struct saved *s)
 	return status;
 }
 
+/* No signal ends this wait, because any user could then offer the reserved names. */
 static int restore_managed(const struct ring *ring, __s64 deadline)
 {
 	const struct reservations *names = &ring->reserved[DMRING_RESERVED_BY_HAND];
-	struct retry retry = retry_until(deadline);
 	struct nlmsghdr *request;
 	int status;
 
-	while (try_on_ring(DMRING_CMD_RING_GET, ring))
-		if (!retry_pause(&retry, "ringd has not created all rings yet"))
-			return log_err("ringd has not created ring \"%s\"; see \"ringctl health\"",
-				       ring->name);
+	while (try_on_ring(DMRING_CMD_RING_GET, ring)) {
+		if (!stop_ms_left(deadline))
+			return log_err("ringd has not created ring \"%s\"; see \"ringctl health\"%s",
+				       ring->name, names->count ? RESERVE_AGAIN : "");
+		usleep(RETRY_US);
+	}
 	if (!names->count)
 		return STATUS_OK;
 

@@ -11,7 +11,8 @@
 ledger=$root/selftests/ulib/connect/ledger
 installed=$tmp/root/lib/modules/$(uname -r)/dmring.ko
 parameters=/sys/module/dmring/parameters
-export MODPROBE_OPTIONS="-d $tmp/root -C $tmp/modprobe.conf"
+export MODPROBE_OPTIONS="-d $tmp/root"
+options=/run/modprobe.d/dmring.conf
 
 # The directory gets a new number whenever the module is loaded.
 instance() { stat -c %i /sys/module/dmring; }
@@ -19,7 +20,8 @@ instance() { stat -c %i /sys/module/dmring; }
 start() {
 	must install -D "${DMRING_MODULE:-$root/kmod/dmring.ko}" "$installed"
 	must depmod -b "$tmp/root" 2>/dev/null
-	: >"$tmp/modprobe.conf"
+	must install -D /dev/null $options
+	defer rm $options
 	must hosts_start 3
 	before=$(instance)
 }
@@ -44,7 +46,7 @@ t_restores() {
 	must on 1 ringctl service reserve r secret user 1000
 	must on 1 ringctl container add netns h2
 	echo 77 >$parameters/user_memory_mib
-	echo 'options dmring userns_max_rings=5' >"$tmp/modprobe.conf"
+	echo 'options dmring userns_max_rings=5' >$options
 	saved=$(settings)
 
 	must on 1 ringctl ring add t order safe log 1M
@@ -78,6 +80,22 @@ t_pinned() {
 	refused 1 "process ${pid[holder]} \\(sleep\\) keeps" ctl 1 module reload
 	succeeds fails was_reloaded
 	expect_progress program
+}
+
+about[options]='with an invalid option for modprobe, the host is restored; "force" deletes foreign rings'
+t_options() {
+	start
+	must on 1 ringctl ring add r log 1M
+	must on 2 ringctl ring add other log 1M
+	member 2 foreign "$ledger" other 2
+	expect_progress foreign
+	echo 78 >$parameters/user_memory_mib
+	echo 'options dmring user_memory_mib=2G' >$options
+
+	refused 1 'rejects its options' ctl 1 module reload force
+	succeeds was_reloaded
+	succeeds on 1 ringctl ring show r
+	equal 'the parameter' 78 "$(<$parameters/user_memory_mib)"
 }
 
 about[checks]='nothing changes if the new module is unusable, or if a ring would not return'
@@ -143,9 +161,10 @@ t_cluster() {
 	before=$(instance)
 	kill_member KILL ringd3 daemon3
 	eventually 120 in_view 1 '1 2'
-	refused 1 'cannot leave its rings cleanly' reload_host timeout 2
+	output=$(<"$tmp/pid")
+	refused 1 'no majority without this host' reload_host
 	succeeds fails was_reloaded
-	eventually 60 ctl 1 host ready
+	equal 'its ringd' "$output" "$(<"$tmp/pid")"
 }
 
 run_cases "$@"

@@ -119,6 +119,17 @@ static void add_problem(const struct problem *p, void *list)
 	json_object_array_add(list, problem);
 }
 
+static bool is_needed(const struct coordinator *c)
+{
+	const struct dmring_view *view = &c->votes.k.view;
+	unsigned int others = 0;
+
+	for (u16 i = 0; i < view->count; i++)
+		others += view->node[i] != c->known[c->self].node &&
+			  voters_has(&c->votes.disk.voters, view->node[i]);
+	return c->votes.disk.voters.count && 2 * others <= c->votes.disk.voters.count;
+}
+
 static void add_diagnosis(struct json_object *response, const struct managed_ring *mr)
 {
 	const char *quorum = mr->c->votes.disk.voters.count ? "majority" : "dynamic";
@@ -127,6 +138,7 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 
 	diagnose_ring(mr, add_problem, problems);
 	json_object_object_add(response, "quorum", json_object_new_string(quorum));
+	json_object_object_add(response, "needed", json_object_new_boolean(is_needed(mr->c)));
 	json_object_object_add(response, "problems", problems);
 
 	json_object_object_add(response, "has_data", json_object_new_boolean(mr->has_data));
