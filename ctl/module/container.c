@@ -40,7 +40,8 @@ static int parse_path(struct args *w, char path[PATH_MAX])
 	if (s.pid)
 		snprintf(path, PATH_MAX, "/proc/%u/ns/net", s.pid);
 	else
-		snprintf(path, PATH_MAX, "%s%s", strchr(s.netns, '/') ? "" : NETNS_DIR "/", s.netns);
+		snprintf(path, PATH_MAX, "%s%s",
+			 strchr(s.netns, '/') ? "" : NETNS_DIR "/", s.netns);
 	return STATUS_OK;
 }
 
@@ -51,8 +52,10 @@ static int change(struct args *w, __u8 cmd)
 
 	if (parse_path(w, path))
 		return STATUS_USAGE;
-	if (host_socket())
-		return log_err("this command is for the module; with dmring-host, mount its socket for applications into the container");
+	if (host_socket()) {
+		log_err("this command is for the module; with dmring-host, mount its socket for applications into the container");
+		return STATUS_FAILED;
+	}
 
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)

@@ -36,11 +36,13 @@ static int check_accepted(char *file)
 /* modprobe's last line is "insmod FILE OPTIONS". */
 int kernel_check(char **options)
 {
-	char *argv[] = { MODPROBE, "--show-depends", "--ignore-install", "dmring", NULL };
+	static const char * const argv[] = {
+		MODPROBE, "--show-depends", "--ignore-install", "dmring", NULL
+	};
 	char file[PATH_MAX];
 	bool ok;
 
-	*options = capture_output(argv, &ok);
+	*options = capture_output((char *const *)argv, &ok);
 	if (!ok || sscanf(strrchr(*options, '\n') ?: *options, " insmod %4095s", file) != 1)
 		return log_err("no module is installed for this kernel; see \"dkms status\": %s",
 			       *options);
@@ -82,16 +84,19 @@ static dev_t device_number(void)
 }
 
 /* No check can try modprobe's options before the old module is gone. *@options: those in effect */
-static int load(const char **options)
+static int load_installed(const char **options)
 {
 	if (!RUN(MODPROBE, "--", "dmring"))
 		return STATUS_OK;
 
-	if (RUN(MODPROBE, "--config=/dev/null", "dmring"))
-		return log_err("cannot load the module; see \"dmesg\", and install a module that works");
+	if (RUN(MODPROBE, "--config=/dev/null", "dmring")) {
+		log_err("cannot load the module; see \"dmesg\", and install a module that works");
+		return STATUS_FAILED;
+	}
 
 	*options = "";
-	return log_err("the module rejects its options in /etc/modprobe.d, and runs without them; see \"dmesg\"");
+	log_err("the module rejects its options in /etc/modprobe.d, and runs without them; see \"dmesg\"");
+	return STATUS_FAILED;
 }
 
 static int unload_and_load(const char **options)
@@ -101,12 +106,13 @@ static int unload_and_load(const char **options)
 
 	if (err == -EWOULDBLOCK) {
 		holders_log(device);
-		return log_err("cannot unload the module: it is in use; stop those processes, and repeat the command");
+		log_err("cannot unload the module: it is in use; stop those processes, and repeat the command");
+		return STATUS_FAILED;
 	}
 	if (err)
 		return log_err("cannot unload the module: %s", strerror(-err));
 
-	if (load(options))
+	if (load_installed(options))
 		return STATUS_FAILED;
 	if (device_number() != device)
 		log_info(DEVICE " has a new device number; restart the containers that use it");

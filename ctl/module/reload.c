@@ -191,8 +191,10 @@ static int lock(void)
 
 static int check_caller(void)
 {
-	if (host_socket())
-		return log_err("DMRING_HOST selects dmring-host, which needs no module; restart the daemon instead");
+	if (host_socket()) {
+		log_err("DMRING_HOST selects dmring-host, which needs no module; restart the daemon instead");
+		return STATUS_FAILED;
+	}
 	if (geteuid())
 		return log_err("only root can reload the module");
 	if (access(MODULE_DIR, F_OK))

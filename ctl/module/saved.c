@@ -90,14 +90,18 @@ int saved_check(const struct saved *s)
 	int status = visit_namespaces(s, reject_rings);
 
 	for (const struct namespace *ns = s->namespaces; ns; ns = ns->next)
-		if (!ns->path)
-			status = log_err("the container with inode %u would lose its access: it has neither a process nor a name",
-					 ns->inode);
+		if (!ns->path) {
+			log_err("the container with inode %u would lose its access: it has neither a process nor a name",
+				ns->inode);
+			status = STATUS_FAILED;
+		}
 
 	for (const struct ring *ring = s->rings.first; ring; ring = ring->next)
-		if (ring->peers && !ring->managed)
-			status = log_err("no ringd manages ring \"%s\", so its other hosts would wait until you install a new view",
-					 ring->name);
+		if (ring->peers && !ring->managed) {
+			log_err("no ringd manages ring \"%s\", so its other hosts would wait until you install a new view",
+				ring->name);
+			status = STATUS_FAILED;
+		}
 	return status;
 }
 
@@ -174,9 +178,11 @@ static int restore_managed(const struct ring *ring, __s64 deadline)
 	int status;
 
 	while (try_on_ring(DMRING_CMD_RING_GET, ring)) {
-		if (!stop_ms_left(deadline))
-			return log_err("ringd has not created ring \"%s\"; see \"ringctl health\"%s",
-				       ring->name, names->count ? RESERVE_AGAIN : "");
+		if (!stop_ms_left(deadline)) {
+			log_err("ringd has not created ring \"%s\"; see \"ringctl health\"%s",
+				ring->name, names->count ? RESERVE_AGAIN : "");
+			return STATUS_FAILED;
+		}
 		usleep(RETRY_US);
 	}
 	if (!names->count)

@@ -41,7 +41,7 @@ struct dmring_net {
 	struct list_head shares;	/* rings that share a listener; under share_lock */
 
 	/* See config/container.c. These are written under dmring_mutex. */
-	struct xarray containers;	/* each struct net that uses our rings; read under its lock */
+	struct xarray containers;	/* the namespaces that use our rings; read under xa_lock */
 	struct net *host;		/* whose rings this namespace uses, or NULL */
 	u32 container_id;		/* with @host: our index in its @containers */
 };

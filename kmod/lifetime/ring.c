@@ -23,7 +23,7 @@
  * The charge for a ring's smaller parts, which all have a fixed limit: its structures, peers,
  * service names, reservations and statuses. An open file keeps them after the ring is deleted.
  */
-#define OVERHEAD_BYTES	(1U << 20)
+#define OVERHEAD_BYTES	(1024U * 1024)
 
 static struct workqueue_struct *free_wq;	/* invariant */
 static atomic_t rings;		/* rings not yet freed; any context */

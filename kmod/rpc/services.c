@@ -185,7 +185,7 @@ void dmring_services_free_offer(struct dmring_offer *offer)
 	kfree(offer);
 }
 
-static int offer(struct dmring_member *m, struct dmring_ioc_offer *args)
+static int add_offer(struct dmring_member *m, struct dmring_ioc_offer *args)
 {
 	struct dmring_service *service = new_service(args->service);
 	struct dmring_offer *new = service ? new_offer(m) : ERR_PTR(-ENOMEM);
@@ -271,7 +271,7 @@ int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args
 		return dmring_why(args->why, -EINVAL,
 				  "the service name must be 1 to %d printable characters, padded with NUL bytes",
 				  DMRING_NAME_SIZE - 1);
-	return args->flags & DMRING_OFFER_END ? withdraw(m, args) : offer(m, args);
+	return args->flags & DMRING_OFFER_END ? withdraw(m, args) : add_offer(m, args);
 }
 
 /*

@@ -111,9 +111,13 @@ static bool start_pair(const char *ring, int number)
 {
 	struct dmring *client, *server;
 	char service[32];
+	int err;
 
-	if (dmring_connect(&client, ring, NULL, WAIT_MS) ||
-	    try_attach(&server, ring, .flags = DMRING_CALLS))
+	if (dmring_connect(&client, ring, NULL, WAIT_MS))
+		return false;
+
+	err = try_attach(&server, ring, .flags = DMRING_CALLS);
+	if (err)
 		return false;
 
 	use_messages(client);
