@@ -2,11 +2,31 @@
 /*
  * A connection through evictions and a recreated ring, and in an event loop
  */
+#include <fcntl.h>
+
 #include "helpers.h"
 
 static int find_status(const struct dmring_member_status *s, void *text)
 {
 	return strcmp(s->text, text) ? 0 : 7;
+}
+
+/* The device is a file with a lease, so the library's open() blocks. */
+TEST(a_slow_device_is_not_blamed_on_the_daemon)
+{
+	char path[] = "/tmp/dmring-device-XXXXXX";
+	struct dmring_opts opts = { .size = sizeof(opts), .device = path };
+	int fd = mkstemp(path);
+	struct dmring *r;
+
+	signal(SIGIO, SIG_IGN);
+	ASSERT_EQ(0, fcntl(fd, F_SETLEASE, F_WRLCK));
+
+	EXPECT_GT(0, dmring_connect(&r, "slow", &opts, 200));
+	EXPECT_CONTAINS(dmring_why(), "has not finished in time");
+
+	unlink(path);
+	close(fd);
 }
 
 TEST(a_recreated_ring_gets_the_settings_and_one_gap)
