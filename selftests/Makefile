@@ -17,7 +17,8 @@ export GIT_CONFIG_VALUE_0 = $(TOP)
 
 J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
-	harness/wire $(addprefix services/,common ringd table ringapp functions) ../examples ../ulib/python
+	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
+	../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
@@ -56,6 +57,7 @@ for-guests:
 programs: for-guests
 	$(MAKE) test-programs
 
+# QUICK=1 omits the sanitized programs, which only the other tiers run.
 test-programs: userspace
 	$(MAKE) $(J) $(PROGRAM_DIRS:%=programs-in-%)
 
@@ -114,6 +116,16 @@ check-kcsan:
 check-arm64:
 	cd $(TOP); tools/setup arm64
 	selftests/system/arm64
+
+# One at a time, because their guests need the whole machine. A failure does not stop the others.
+RELEASE_CHECKS := check-fresh check-all check-debug check-kcsan check-kernels check-arm64 check-compat \
+	check-install sim chaos
+check-release:
+	failed=
+	for target in $(RELEASE_CHECKS); do
+		$(MAKE) $$target LONG=1 || failed="$$failed $$target"
+	done
+	[ -z "$$failed" ] || { echo "$@: these targets failed:$$failed" >&2; exit 1; }
 
 # The module, and one with injected errors, for a debug kernel. They are built from copies, so
 # that kmod/dmring.ko stays as it is. cpio keeps the times of the files.
@@ -266,6 +278,7 @@ help:
 	  make check-compat    released programs, files and hosts with today's code, at full size
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
+	  make check-release   all of these checks, the simulators and chaos; takes hours
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
 	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEEDS=), a tenth of tables
@@ -284,6 +297,6 @@ help:
 	T
 
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
-	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
+	daemon-address daemon-thread check-fresh check-release kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-http bench-redis bench-tables clean help

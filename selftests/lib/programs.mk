@@ -20,8 +20,9 @@ KSELFTEST ?= $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests
 PKG_CONFIG ?= pkg-config
 PROGS ?= $(basename $(wildcard *.c))
 
-CFLAGS ?= -O2 -g
-CXXFLAGS ?= -O2 -g
+# Most tests take longer to compile than to run.
+CFLAGS ?= -O1 -g1
+CXXFLAGS ?= -O1 -g1
 override CPPFLAGS += -D_GNU_SOURCE -I$(TOP) -I$(TOP)/include/uapi -I$(TOP)/ulib/include \
 	-isystem $(KSELFTEST) -MMD -MP
 override LDLIBS += -lmnl -lurcu-bp

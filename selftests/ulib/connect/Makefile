@@ -19,4 +19,4 @@ $(OTHER_FILES): helpers.c helpers.h $(LIBRARY) librig.a
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu11 -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)
 
-all: $(OTHER_FILES)
+all: $(if $(QUICK),,$(OTHER_FILES))
