@@ -175,14 +175,24 @@ fill_ccache() {
 	# The package installs even if a build fails, so check that DKMS built for both kernels.
 	in_builder sh -c 'dpkg -i /root/dkms.deb && dkms status | grep -c installed | grep -x 2' || return
 	in_builder dpkg -P dmring-dkms || return
-	cp "$1"/previous/dmring-dkms_*.deb "$home/dkms.deb" || return
-	in_builder sh -ec 'dpkg --unpack /root/dkms.deb
-		dkms build "$(basename /usr/src/dmring-* | tr - /)" -k "$0"
-		dkms remove "$(basename /usr/src/dmring-* | tr - /)" --all
-		dpkg -P dmring-dkms' "$(cut -d ' ' -f 1 "$cache/stamp")" || return
 	in_builder make -j"$(nproc)" -C /root/dmring \
 		KERNELDIR="/lib/modules/$(kernels_of_metapackage | tail -n 1)/build" || return
 	cp -a "$cache/builder/var/cache/ccache" "$1/"
+}
+
+# prebuild MEDIA PACKAGE: a DKMS archive of the module. Even with the ccache, a guest needs minutes for
+# a build, and reload.sh would have four. The stages "install" and "lifecycle" build in the guest.
+# shellcheck disable=SC2016 # for the inner shell
+prebuild() {
+	local home=$cache/builder/root
+	cp "$2" "$home/dkms.deb" || return
+	in_builder sh -ec 'dpkg --unpack /root/dkms.deb
+		version=$(basename /usr/src/dmring-* | cut -d - -f 2)
+		dkms build dmring/$version -k $0
+		dkms mktarball dmring/$version -k $0 --binaries-only --archive /root/dmring-$version.dkms.tar.gz
+		dkms remove dmring/$version --all
+		dpkg -P dmring-dkms' "$(cut -d ' ' -f 1 "$cache/stamp")" || return
+	mv "$home"/dmring-*.dkms.tar.gz "$1"
 }
 
 # build_release COMMIT: a release does not change, so its packages are kept
@@ -212,6 +222,8 @@ fill_media() {
 	build_release $released && install -D -t "$media/released" "$cache/$released"/{dmring,libdmring1}_*.deb &&
 		install -D -t "$media/build/deb" build/deb/*.deb &&
 		git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
+	prebuild "$media" "$media"/previous/dmring-dkms_*.deb || return
+	prebuild "$media" build/deb/dmring-dkms_*.deb || return
 	echo "$ccache_settings CCACHE_DIR=/media/test/ccache CCACHE_READONLY=1 CCACHE_NOSTATS=1" \
 		CCACHE_TEMPDIR=/tmp/ccache >"$media/environment"
 	echo "$(sed -n 's/^#define DMRING_VERSION.*"\(.*\)".*/\1/p' include/uapi/linux/dmring.h)$(tools/commit)" \

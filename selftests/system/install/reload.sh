@@ -11,6 +11,7 @@ apt_install='apt-get --no-install-recommends install'
 install_previous() {
 	must cp --sparse=always "$cache/base.img" "$vm_dir/host-1.img"
 	power_on 1
+	runs 'install -D -t /usr/share/dmring-dkms ./*.dkms.tar.gz' 1
 	runs "$apt_install ./previous/*.deb"' linux-headers-$(uname -r)' 1
 
 	must copy_disk 1 "$vm_dir/host-2.img"
