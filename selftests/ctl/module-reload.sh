@@ -69,6 +69,21 @@ t_restores() {
 	expect_output events later
 }
 
+# Like the systemd unit, it has a monitor process without CAP_NET_ADMIN.
+about[gateway]='a gateway with a table releases the module, and returns'
+t_gateway() {
+	local curl=(on 1 curl -fsS --noproxy '*' 'http://127.0.0.1:7780/?ready')
+	start
+	must on 1 ringctl ring add r log 1M mode 0666
+	must on 1 ringctl ring add t order safe log 1M mode 0666
+	member 1 gateway setpriv --bounding-set -net_admin services/ringapp/ringapp ring r table t
+	eventually 60 "${curl[@]}"
+
+	succeeds ctl 1 module reload
+	succeeds was_reloaded
+	eventually 60 "${curl[@]}"
+}
+
 about[pinned]='a program that keeps the device open is named, and the host is restored'
 t_pinned() {
 	start

@@ -66,7 +66,7 @@ reload_while_pinned() {
 
 reload_host() {
 	local start=$SECONDS
-	prints 'back in service' "ringctl module reload timeout $patience" "$1"
+	must on "$1" "ringctl module reload timeout $patience"
 	note "the reload took $((SECONDS - start)) s"
 
 	runs 'cmp version /sys/module/dmring/version' "$1"

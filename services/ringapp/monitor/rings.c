@@ -14,8 +14,11 @@
 #include "options/options.h"
 #include "internal.h"
 
-/* Closes those descriptors in @held whose members have left the ring. */
-static void prune(GArray *held)
+/* The monitor's copies of descriptors, as struct pollfd */
+static GArray *held;
+
+/* Closes the copies that are not attached. They would keep the module from being unloaded. */
+static void prune(void)
 {
 	struct pollfd *all = (struct pollfd *)held->data;
 	unsigned int i = held->len;
@@ -37,12 +40,10 @@ static void prune(GArray *held)
 static int attach_as_monitor(int fd, struct dmring_ioc_attach *args)
 {
 	struct pollfd copy = { .fd = fcntl(fd, F_DUPFD_CLOEXEC, 0) };
-	static GArray *held;
 
 	if (copy.fd < 0)
 		return -errno;
 	held = held ?: g_array_new(false, false, sizeof(copy));
-	prune(held);
 	g_array_append_val(held, copy);
 	return dmring_delegate_attach(fd, args, false);
 }
@@ -54,7 +55,13 @@ int rings_attach(int fd, struct dmring_ioc_attach *args)
 	if (err == -EBADF)
 		return -EPERM;
 	/* Fall back if an older module is still loaded, or if the monitor lacks CAP_NET_ADMIN. */
-	return err == -ENOTTY || err == -EPERM ? attach_as_monitor(fd, args) : err;
+	if (err == -ENOTTY || err == -EPERM)
+		err = attach_as_monitor(fd, args);
+
+	/* ringapp keeps retrying while its ring is gone, so no timer is needed. */
+	if (held)
+		prune();
+	return err;
 }
 
 static void restart_dump(void *objects)
