@@ -16,6 +16,12 @@
 #include "format.h"
 #include "ring-options.h"
 
+/* Like out_uint(), but omits a missing attribute. */
+static struct json_object *optional_uint(const struct out_field *f, const struct nlattr *attr)
+{
+	return attr ? out_uint(f, attr) : NULL;
+}
+
 #define RING(name)	DMRING_A_RING_##name
 #define PROXY(name)	DMRING_A_PROXY_##name
 #define PEER(name)	DMRING_A_PEER_##name
@@ -97,8 +103,8 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("mem_member", out_uint, RING(MEM_MEMBER)),
 	OUT_PUBLIC("stats", out_nest, RING(STATS), .flags = OUT_LINE | OUT_STATS,
 		   .sub = stat_fields),
-	OUT_PUBLIC("rejections", out_uint, RING(REJECTIONS), .flags = OUT_LINE),
-	OUT_PUBLIC("rejection_ms", out_uint, RING(REJECTION_MS)),
+	OUT_PUBLIC("rejections", optional_uint, RING(REJECTIONS), .flags = OUT_LINE),
+	OUT_PUBLIC("rejection_ms", optional_uint, RING(REJECTION_MS)),
 	OUT_PUBLIC("rejection_why", out_str, RING(REJECTION_WHY)),
 	OUT_PUBLIC("why", out_str, RING(WHY), .flags = OUT_LINE),
 	{ }
@@ -245,12 +251,6 @@ const struct out_field fields_status[] = {
 	OUT_PUBLIC("text", out_str, STATUS(TEXT)),
 	{ }
 };
-
-/* Like out_uint(), but omits a missing attribute. */
-static struct json_object *optional_uint(const struct out_field *f, const struct nlattr *attr)
-{
-	return attr ? out_uint(f, attr) : NULL;
-}
 
 static struct json_object *time_now(const struct out_field *f, const struct nlattr *attr)
 {
