@@ -435,6 +435,24 @@ static uint32_t size_of(const struct deploy *d, uint32_t cookie)
 	return d->limit == RELEASED ? 10 : sizes[cookie * 2654435761U >> 29];
 }
 
+/*
+ * The ring keeps no copy of a queued request after its last fragment. If the server leaves before
+ * it has seen that fragment, the client must repeat the request, as the library does.
+ */
+static void end_or_repeat(struct deploy *d, const struct record *r)
+{
+	uint32_t size = size_of(d, r->cookie);
+
+	if (r->error == EAGAIN && size > DMRING_SPACE_MIN) {
+		peer_ask(d->client, r->cookie, size, QUEUED);
+		return;
+	}
+
+	ASSERT_EQ(0, r->error);
+	ASSERT_EQ(size, r->len);
+	d->ended++;
+}
+
 static bool work_until(struct deploy *d, uint32_t open)
 {
 	struct record r;
@@ -442,10 +460,8 @@ static bool work_until(struct deploy *d, uint32_t open)
 	serve_all(d, d->server[0]);
 	serve_all(d, d->server[1]);
 
-	for (; peer_read(d->client, &r); d->ended++) {
-		ASSERT_EQ(0, r.error);
-		ASSERT_EQ(size_of(d, r.cookie), r.len);
-	}
+	while (peer_read(d->client, &r))
+		end_or_repeat(d, &r);
 	return d->asked - d->ended <= open;
 }
 
