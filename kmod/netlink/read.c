@@ -40,7 +40,8 @@ int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_
 }
 
 static struct dmring_ring *read_ring(struct net *net, const struct nlattr *attr,
-				     typeof(dmring_ring_get) *get, struct netlink_ext_ack *extack)
+				     struct dmring_ring *(*get)(struct net *net, const char *name),
+				     struct netlink_ext_ack *extack)
 {
 	struct dmring_ring *ring;
 	const char *name;
