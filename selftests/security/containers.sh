@@ -189,6 +189,9 @@ t_contained_daemon() {
 	is_admin env
 	is_application "${own_pids[@]}" "${docker_caps[@]}"
 	succeeds own_root "${container[@]}" "$DMRING_HOST_PROGRAM" run ringctl ring add own
+
+	# unshare does not pass SIGTERM on to the daemon.
+	end_daemon "$(pgrep -P "${pid[host]}")"
 }
 
 about[ringd]="a container's root runs no function, and changes nothing through ringd"
