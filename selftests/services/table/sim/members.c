@@ -28,6 +28,8 @@ void member_start(struct member *m, __u32 flags)
 		.host = m->host, .disk = m->disk, .phase = SEEKING, .flags = flags,
 		.link = { .name = "sim", .node = m->host, .flags = DMT_MODERN, .network = true },
 	};
+	/* A link without a handle rejects sends. The stubs in system.c never read the handle. */
+	m->link.ring = (struct dmring *)m;
 	w.cached |= flags & DMT_UNSYNCED;
 	w.running = m;
 	if (dmt_replica_create(&m->replica, &m->link, &options))
