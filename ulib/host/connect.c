@@ -72,11 +72,14 @@ static int connect_error(const char *name, int err)
 {
 	const char *why = dmring_strerror(err);
 
+	if (err == -EUSERS)
+		return dmring_fail(err,
+				   "cannot connect to dmring-host at %s: this user has too many connections to it; raise its limit of file descriptors (ulimit -n, LimitNOFILE=) or its --user-memory",
+				   name);
+
 	if (err == -ENOENT || err == -ECONNREFUSED) {
 		err = -ENOENT;
 		why = "it is not running; start it, or unset DMRING_HOST to use the kernel module";
-	} else if (err == -EUSERS) {
-		why = "this user has too many connections to it; raise its limit of file descriptors (ulimit -n, LimitNOFILE=) or its --user-memory";
 	} else if (err == -EPROTONOSUPPORT) {
 		why = "it has another version than this program; update the older one";
 	}
