@@ -34,6 +34,7 @@
 #define DMRING_TOPIC_BURST_VERSION	8	/* the messages of a burst may have topics */
 #define DMRING_WIDE_LOAN_VERSION	8	/* a loan is most of a window */
 
-/* Release 1.4 has version 9, with the same frames as version 8. */
+/* Release 1.4 */
+#define DMRING_COVERED_VERSION		9	/* an ack may have @is_covered */
 
 #endif /* _DMRING_CORE_VERSIONS_H */
