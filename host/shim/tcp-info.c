@@ -16,5 +16,7 @@ void tcp_info_read(int fd, struct kernel_tcp_info *info)
 	info->tcpi_data_segs_out = all.tcpi_data_segs_out;
 	info->tcpi_total_retrans = all.tcpi_total_retrans;
 	info->tcpi_notsent_bytes = all.tcpi_notsent_bytes;
+	info->tcpi_unacked = all.tcpi_unacked;
+	info->tcpi_snd_mss = all.tcpi_snd_mss;
 	info->tcpi_bytes_acked = all.tcpi_bytes_acked;
 }

@@ -11,6 +11,8 @@ struct kernel_tcp_info {
 	__u32 tcpi_data_segs_out;
 	__u32 tcpi_total_retrans;
 	__u32 tcpi_notsent_bytes;
+	__u32 tcpi_unacked;
+	__u32 tcpi_snd_mss;
 	__u64 tcpi_bytes_acked;
 };
 

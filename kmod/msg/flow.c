@@ -4,9 +4,12 @@
  *
  * Locking: ring->lock.
  */
+#include <linux/ktime.h>
+
 #include "flow.h"
 
 #define RECLAIM_TRIES	64		/* attempts to reclaim space for one message */
+#define LIGHT_BYTES	(8U << 10)	/* a member with less in flight passes the streams */
 
 /* Does a message of @len bytes fit now? Returns 0, -EAGAIN, or -EMSGSIZE if it never will. */
 static int check_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
@@ -62,4 +65,21 @@ int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_ba
 		err = reclaim_space(ring, len, batch);
 	batch->full = err == -EAGAIN;
 	return err;
+}
+
+int __dmring_flow_admit(struct dmring_member *m, u32 len, struct dmring_pump_batch *batch)
+{
+	u64 unstable = m->send.count - m->send.stable + 1;
+	struct dmring_core *core = &m->ring->core;
+
+	lockdep_assert_held(&m->ring->lock);
+	if (!dmring_core_admit(core, len, ktime_get_ns(), &batch->kick))
+		return 0;
+	/* The successor of a member that has left must not overtake it. */
+	if (!m->attached || unstable * dmring_cost(len, 0) <= LIGHT_BYTES)
+		return 0;
+
+	/* No ack comes for messages whose sending is deferred. */
+	batch->urgent = true;
+	return -EAGAIN;
 }

@@ -44,6 +44,18 @@ void dmring_flow_release(struct dmring_ring *ring);
  */
 int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch);
 
+int __dmring_flow_admit(struct dmring_member *m, u32 len, struct dmring_pump_batch *batch);
+
+/* Apply the limit on data in flight to a message that has found space. Returns 0 or -EAGAIN. */
+static inline int dmring_flow_admit(struct dmring_member *m, u32 len,
+				    struct dmring_pump_batch *batch)
+{
+	/* A record costs less than this sum. */
+	if (len + DMRING_COST_MIN <= dmring_core_credit(&m->ring->core))
+		return 0;
+	return __dmring_flow_admit(m, len, batch);
+}
+
 /*
  * Tell local senders how many of their messages all hosts have received. Returns false if there is
  * more to report than one call may handle.

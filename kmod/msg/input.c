@@ -276,7 +276,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 	if (in->len > DMRING_MSG_MAX && in->type == DMRING_REC_DATA)
 		in->err = in->err ?: -EMSGSIZE;
 	ret = in->err ?: dmring_append_follow(ring, &m->rpc.order, 0, batch) ?:
-	      dmring_flow_reserve(ring, in->len, batch);
+	      dmring_flow_reserve(ring, in->len, batch) ?: dmring_flow_admit(m, in->len, batch);
 	if (ret == -EAGAIN)
 		return ret;
 	if (ret == -EINPROGRESS)
@@ -314,7 +314,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
 	    m->rpc.has_ordered || is_write_only(m, type) || !hosts_know(ring, type))
 		return 0;
-	dmring_burst_init(b, type, quota, batch->left);
+	dmring_burst_init(b, type, quota, min_t(u64, batch->left, dmring_core_credit(&ring->core)));
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
 	dmring_input_burst(m, tail, b, &all);
 	if (!b->count)
@@ -436,6 +436,8 @@ int dmring_input_large(struct dmring_member *m, struct dmring_large *l,
 
 	lockdep_assert_held(&ring->lock);
 	if (!make_room(m, l, batch))
+		return -EBUSY;
+	if (!l->done && dmring_flow_admit(m, l->head_len + l->len, batch))
 		return -EBUSY;
 	if (l->done && (ring->pump.large != l || ring->log.tail != l->tail))
 		return -EBUSY;

@@ -9,6 +9,10 @@
 
 #include "neighbours.h"
 
+/* Delayed acks can look like a smaller queue. */
+#define QUEUE_MIN_US		5000U
+#define QUEUE_MIN_SEGMENTS	16U
+
 static struct dmring_meter_total *find_total(struct dmring_meter *meter, u32 node)
 {
 	u32 i;
@@ -32,6 +36,18 @@ static struct dmring_meter_total *new_total(struct dmring_neighbours *nb, u32 no
 	return total;
 }
 
+/* The limit on data in flight can keep the socket empty although the link is the bottleneck. */
+static u32 queued_on_path(const struct tcp_info *info)
+{
+	u32 delay = info->tcpi_rtt - min(info->tcpi_rtt, info->tcpi_min_rtt), segments;
+
+	if (delay < QUEUE_MIN_US)
+		return 0;
+
+	segments = div_u64((u64)info->tcpi_unacked * delay, info->tcpi_rtt);
+	return segments < QUEUE_MIN_SEGMENTS ? 0 : segments * info->tcpi_snd_mss;
+}
+
 /* Read TCP's figures, and add what is new to the peer's total. */
 static void sample(struct dmring_meter *meter, enum dmring_dir dir)
 {
@@ -41,7 +57,7 @@ static void sample(struct dmring_meter *meter, enum dmring_dir dir)
 	lockdep_assert_held(&meter->lock);
 	tcp_get_info(link->sk, &info);
 	link->rtt_us = info.tcpi_rtt;
-	link->unsent = info.tcpi_notsent_bytes;
+	link->queued = info.tcpi_notsent_bytes + queued_on_path(&info);
 
 	/* TCP clears the counters of a socket that it disconnects. */
 	if (!info.tcpi_bytes_acked)
@@ -91,7 +107,7 @@ static u64 backlog(struct dmring_neighbours *nb)
 		dmring_ring_unlock(nb->ring);
 	}
 
-	return bytes + nb->meter.link[DMRING_OUT].unsent;
+	return bytes + nb->meter.link[DMRING_OUT].queued;
 }
 
 static void read_peer(struct dmring_neighbours *nb, const struct dmring_meter_total *total,

@@ -22,7 +22,7 @@ struct dmring_meter_link {
 	struct sock *sk;
 	struct dmring_meter_total *total;
 	u32 rtt_us;
-	u32 unsent;			/* bytes */
+	u32 queued;			/* bytes in the socket, and in a queue on the path */
 	u32 retransmits;
 	u64 acked;			/* bytes */
 };

@@ -400,8 +400,8 @@ enum dmring_attr_peer {
 	DMRING_A_PEER_RTT,		/* u32, us, TCP's smoothed round trip; only if connected */
 	DMRING_A_PEER_RETRANSMITS,	/* u64, segments retransmitted to it, on either link */
 	DMRING_A_PEER_CARRIED,		/* u64, bytes that its TCP acknowledged on the link to it */
-	DMRING_A_PEER_BACKLOG,		/* u64, bytes that wait for the link to it, in the socket
-					 * and the log; 0 if that link keeps up or is down
+	DMRING_A_PEER_BACKLOG,		/* u64, bytes that wait for the link to it, in the log, the
+					 * socket and the path; 0 if that link keeps up or is down
 					 */
 
 	__DMRING_A_PEER_MAX

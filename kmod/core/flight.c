@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The limit on data in flight; see flight.h. */
+#include "flight.h"
+
+#define LIMIT_FIRST	(256U << 10)
+#define LIMIT_MIN	(128U << 10)
+#define GROWTH_MAX	4U		/* factor for one probe */
+#define SLACK		(10 * DMRING_NS_PER_MS)
+
+/* Busy hosts delay single probes too, so only a lasting excess lowers the limit. */
+#define EXCESS_PROBES	3U
+#define EXCESS_TIME	(200 * DMRING_NS_PER_MS)
+
+#define PERIOD_LAPS	16U		/* about 3 s */
+#define PERIOD_PROBES	16U		/* the minimum, because each drain idles the links */
+
+/* Without any ack for so long, a link has failed. Senders may then fill the window. */
+#define OUTAGE		(1000 * DMRING_NS_PER_MS)
+
+void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
+{
+	memset(f, 0, sizeof(*f));
+	f->limit = LIMIT_FIRST;
+	f->stable_cost = r->origin[r->self].have_cost;
+	f->free_until = r->order.alone ? ~0ULL : 0;
+}
+
+/*
+ * Admitting messages
+ */
+
+static struct dmring_flight_mark *mark_at(struct dmring_flight *f, u32 at)
+{
+	return &f->mark[at % DMRING_FLIGHT_MARKS];
+}
+
+/* A full queue replaces its last mark. */
+static void add_mark(struct dmring_flight *f, u64 seq, u64 cost)
+{
+	if (f->mark_tail - f->mark_head < DMRING_FLIGHT_MARKS)
+		f->mark_tail++;
+
+	*mark_at(f, f->mark_tail - 1) = (struct dmring_flight_mark){ seq, cost };
+}
+
+static u32 measure_load(struct dmring_flight *f, const struct dmring_origin *own)
+{
+	u64 stable = own->stable_seq == own->have_seq ? own->have_cost : own->freed_cost;
+
+	while (f->mark_head != f->mark_tail && mark_at(f, f->mark_head)->seq <= own->stable_seq) {
+		stable = max(stable, mark_at(f, f->mark_head)->cost);
+		f->mark_head++;
+	}
+
+	if (stable > f->stable_cost) {
+		f->stable_cost = stable;
+		f->waits_since = 0;
+	}
+	return own->have_cost - f->stable_cost;
+}
+
+/* A host forwards only whole messages, so each link needs one of its own. */
+static u32 limit_for(const struct dmring_flight *f, u32 cost, u16 hosts)
+{
+	return f->probes ? max(f->limit, hosts * cost) : f->limit / 4;
+}
+
+static bool must_wait(struct dmring_flight *f, u64 now)
+{
+	f->waits_since = f->waits_since ?: now;
+	f->probe.was_limited = true;
+	if (now < f->waits_since + OUTAGE)
+		return true;
+
+	f->probe.seq = 0;
+	return false;
+}
+
+enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
+					       const struct dmring_retain *r, u32 cost, u32 window,
+					       u64 now)
+{
+	const struct dmring_origin *own = &r->origin[r->self];
+	u32 load = measure_load(f, own), limit = limit_for(f, cost, r->hosts);
+	/* Records stay in the window for further laps, so the limit may be out of reach. */
+	u32 full = min(limit, max(window / 4, LIMIT_MIN));
+
+	if (load >= limit && must_wait(f, now))
+		return DMRING_FLIGHT_WAIT;
+
+	if (!f->probe.seq && load < limit && load + cost >= full)
+		f->probe = (struct dmring_flight_probe){ own->have_seq + 1, now, load + cost };
+
+	add_mark(f, own->have_seq + 1, own->have_cost + cost);
+	f->free_until = min(own->have_cost + cost + full / 8, f->stable_cost + limit - 1);
+	return load + cost < full / 2 ? DMRING_FLIGHT_SEND : DMRING_FLIGHT_SEND_AND_ASK;
+}
+
+/*
+ * Adjusting the limit
+ */
+
+/* The amount that would take the time @target, if @amount takes the time @took */
+static u32 scale(u32 amount, u64 target, u64 took)
+{
+	u64 scaled = div_u64(amount * (min(target, GROWTH_MAX * took) >> 10), (took >> 10) + 1);
+
+	return min_t(u64, max_t(u64, scaled, LIMIT_MIN), DMRING_LOG_MAX);
+}
+
+static void note_excess(struct dmring_flight *f, u32 suggested, u64 now)
+{
+	struct dmring_flight_excess *e = &f->excess;
+
+	if (!e->count)
+		*e = (struct dmring_flight_excess){ .since = now };
+	e->count++;
+	e->best = max(e->best, suggested);
+	if (e->count < EXCESS_PROBES || now < e->since + EXCESS_TIME)
+		return;
+
+	f->limit = min(f->limit, e->best);
+	e->count = 0;
+}
+
+static void steer(struct dmring_flight *f, u64 took, u64 now)
+{
+	u64 target = min(f->base[0], f->base[1] ?: ~0ULL) * 3 / 2 + SLACK;
+
+	if (took > target) {
+		note_excess(f, scale(f->probe.load, target, took), now);
+		return;
+	}
+
+	f->excess.count = 0;
+	if (f->probe.was_limited)
+		f->limit = scale(max(f->limit, f->probe.load), target, took);
+}
+
+static void begin_period(struct dmring_flight *f, u32 period)
+{
+	f->period = period;
+	f->probes = 0;
+	f->base[1] = f->base[0];
+	f->base[0] = 0;
+}
+
+void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u64 now)
+{
+	u64 took = min_t(u64, now - min(now, f->probe.sent_at), 60 * OUTAGE) + 1;
+
+	f->base[0] = min(took, f->base[0] ?: ~0ULL);
+	if (f->probes)
+		steer(f, took, now);
+
+	f->probe.seq = 0;
+	f->probes++;
+	if (f->probes >= PERIOD_PROBES && lap / PERIOD_LAPS != f->period)
+		begin_period(f, lap / PERIOD_LAPS);
+}

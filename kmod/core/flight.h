@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The limit on data in flight: this host's messages that are not stable yet
+ *
+ * A window holds megabytes. A stream that filled it would queue on the slowest link, in front of
+ * the messages of all hosts. So a host sends only as much as keeps the links full. It times one
+ * message in each round trip, the probe, and steers that time towards a target:
+ *
+ *	target = 1.5 * base + 10 ms
+ *
+ * The base is the round trip without a queue. To measure it, a stream drains to a quarter of its
+ * limit once in each period. All hosts share the periods, so no other stream hides the base.
+ *
+ * Amounts are costs, and times are in ns. The ring lock protects all state.
+ */
+#ifndef _DMRING_CORE_FLIGHT_H
+#define _DMRING_CORE_FLIGHT_H
+
+#include "retain.h"
+
+#define DMRING_FLIGHT_MARKS	32U
+
+/* A place in this host's stream: a sequence number, and the total cost up to it */
+struct dmring_flight_mark {
+	u64 seq;
+	u64 cost;
+};
+
+/**
+ * struct dmring_flight_probe - the message that is being timed
+ * @seq: its sequence number, or 0 if there is no probe
+ * @sent_at: when it entered the log
+ * @load: what was in flight with it
+ * @was_limited: the limit has held a message back since
+ */
+struct dmring_flight_probe {
+	u64 seq;
+	u64 sent_at;
+	u32 load;
+	bool was_limited;
+};
+
+/**
+ * struct dmring_flight_excess - consecutive probes that have missed the target
+ * @count: their number
+ * @since: when the first one returned
+ * @best: the highest limit that any of them has suggested
+ */
+struct dmring_flight_excess {
+	u32 count;
+	u64 since;
+	u32 best;
+};
+
+/**
+ * struct dmring_flight - the limit of one host in one view
+ * @free_until: up to this total cost, messages need no call of dmring_flight_admit()
+ * @limit: a message waits while so much is in flight
+ * @stable_cost: total cost of the stable messages, as far as @mark shows
+ * @mark: a queue of places that are not stable yet, from @mark_head to @mark_tail
+ * @base: the shortest round trip in this period, and in the one before; 0 for none
+ * @period: the current period
+ * @probes: how many have returned in it. The stream drains until the first one has
+ * @waits_since: since when messages have waited without any becoming stable, or 0
+ */
+struct dmring_flight {
+	u64 free_until;
+	u32 limit;
+	u64 stable_cost;
+	struct dmring_flight_mark mark[DMRING_FLIGHT_MARKS];
+	u32 mark_head;
+	u32 mark_tail;
+
+	struct dmring_flight_probe probe;
+	struct dmring_flight_excess excess;
+	u64 base[2];
+	u32 period;
+	u32 probes;
+	u64 waits_since;
+};
+
+enum dmring_flight_verdict {
+	DMRING_FLIGHT_SEND,
+	DMRING_FLIGHT_SEND_AND_ASK,	/* the other hosts must not defer their acks */
+	DMRING_FLIGHT_WAIT,
+};
+
+/* Start a view, after dmring_retain_set_view(). */
+void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r);
+
+/* Decide on the next own message, which has @cost and fits the @window. */
+enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
+					       const struct dmring_retain *r, u32 cost, u32 window,
+					       u64 now);
+
+/* The probe has become stable: adjust the limit. @lap is the lap number of the quorum lease. */
+void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u64 now);
+
+#endif /* _DMRING_CORE_FLIGHT_H */
