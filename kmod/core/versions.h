@@ -36,5 +36,6 @@
 
 /* Release 1.4 */
 #define DMRING_COVERED_VERSION		9	/* an ack may have @is_covered */
+#define DMRING_HOLD_VERSION		9	/* heartbeats name a host with a slow reader */
 
 #endif /* _DMRING_CORE_VERSIONS_H */
