@@ -217,6 +217,8 @@ static long do_call(struct caller *caller, struct request *r)
 				r->p.flags & DMRING_HOST_EDGE ? WATCH_EDGE : WATCH_POLL);
 	case DMRING_HOST_WAKEUPS:
 		return do_watch(caller->open, r, WATCH_WAKEUPS);
+	case DMRING_HOST_ALERTS:
+		return do_watch(caller->open, r, WATCH_ALERTS);
 	case DMRING_HOST_TOKEN:
 		return do_token(caller->open, r);
 	default:

@@ -528,9 +528,24 @@ static long ring_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 	return -ENOTTY;
 }
 
+#define OTHER_EVENTS	(EPOLLIN | EPOLLRDNORM | EPOLLPRI | EPOLLOUT | EPOLLWRNORM)
+
+/* Alerts have a queue of their own, so that messages do not wake this poller. */
+static __poll_t poll_alert(struct dmring_member *m, struct file *file, poll_table *wait)
+{
+	poll_wait(file, &m->wait.alert_wq, wait);
+	if (!dmring_member_attached(m))
+		return EPOLLHUP | EPOLLERR;
+
+	return dmring_member_has_alert(m) ? EPOLLRDBAND : 0;
+}
+
 static __poll_t ring_poll(struct file *file, poll_table *wait)
 {
 	struct dmring_member *m = file->private_data;
+
+	if ((poll_requested_events(wait) & (EPOLLRDBAND | OTHER_EVENTS)) == EPOLLRDBAND)
+		return poll_alert(m, file, wait);
 
 	poll_wait(file, &m->wait.wq, wait);
 	if (!dmring_member_attached(m))

@@ -92,6 +92,8 @@ static const struct ring_option options[] = {
 	{ OPTION(UID, uid, "owner", SET | CUSTOM), .policy.type = NLA_U32 },
 	{ OPTION(GID, gid, "group", SET | CUSTOM), .policy.type = NLA_U32 },
 	{ OPTION(MODE, mode, "mode", SET | OCTAL), .def = DMRING_DEFAULT_MODE, RANGE(0, 0777, "") },
+	{ OPTION(LAG_MS, lag_ms, "lag", SET), .def = DMRING_DEFAULT_LAG_MS,
+	  RANGE(0, 600000, " ms") },
 	{ OPTION(DEV, dev, "dev", SET | NETWORK | CUSTOM), .policy.type = NLA_NUL_STRING },
 	{ OPTION(LIKE, like, "like", SET | NETWORK | CUSTOM | UNLISTED),
 	  .policy.type = NLA_NUL_STRING },

@@ -99,6 +99,10 @@ static int check_slow(const struct dmring_ring_config *cfg, struct netlink_ext_a
 		dmring_extack(extack, "a slow-reader timeout requires \"slow evict\"");
 		return -EINVAL;
 	}
+	if (cfg->lag_ms && dmring_name_is_control(cfg->name)) {
+		dmring_extack(extack, "a control ring must lose no message; remove \"lag\"");
+		return -EINVAL;
+	}
 	return 0;
 }
 

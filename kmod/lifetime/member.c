@@ -104,6 +104,7 @@ struct dmring_member *dmring_member_open(struct address_space *mapping)
 	kref_init(&m->ref);
 	init_waitqueue_head(&m->wait.wq);
 	init_waitqueue_head(&m->wait.private_wq);
+	init_waitqueue_head(&m->wait.alert_wq);
 	mutex_init(&m->lock);
 	mutex_init(&m->read_lock);
 	mutex_init(&m->map.lock);
@@ -330,7 +331,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kern->boottime_offset = m->proc.boottime_offset;
 	kern->state = DMRING_STATE_ATTACHED;
 	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP | DMRING_MARK_CONFIRMS |
-		      DMRING_MARK_QUEUES;
+		      DMRING_MARK_QUEUES | DMRING_MARK_LAG;
 	/* Set this before others can find @m. Pairs with dmring_member_attached(). */
 	smp_store_release(&m->ring, ring);
 	list_add_tail(&m->node, &ring->members.all);
@@ -625,6 +626,7 @@ static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
 {
 	wake_up_interruptible_poll(&m->wait.wq, EPOLLHUP | EPOLLERR | EPOLLIN | EPOLLPRI);
 	wake_up_interruptible(&m->wait.private_wq);
+	wake_up_interruptible(&m->wait.alert_wq);
 	dmring_ring_notify(ring, &(struct dmring_ntf_info){
 		.what = DMRING_NTF_MEMBER_LEAVE, .has_member = true,
 		.member = m->id, .pid = m->proc.pid, .reason = m->reason,

@@ -107,7 +107,10 @@ struct dmring_member *dmring_flow_awaited(struct dmring_ring *ring);
 /* If @m only sends and never reads, move it to index position @target and return true. */
 bool dmring_flow_skip(struct dmring_member *m, u64 target);
 
-/* If a reader blocks senders, or has slowed them down for long, name it in @why. */
-void dmring_flow_describe(struct dmring_ring *ring, char *why);
+/*
+ * If a reader blocks senders, or has slowed them down for long, name it in the empty @why. Returns
+ * the node ID of its host if that is another one, and otherwise 0.
+ */
+u32 dmring_flow_describe(struct dmring_ring *ring, char *why);
 
 #endif /* _DMRING_MSG_FLOW_H */

@@ -204,3 +204,22 @@ void dmring_wait_end(struct dmring_member *m)
 	wake_up_interruptible(&m->wait.wq);
 	wake_up_interruptible(&m->wait.private_wq);
 }
+
+/* The member's thread for alerts may be in either kind of wait. */
+void dmring_wake_alerted(struct dmring_ring *ring)
+{
+	int id = 0;
+
+	while ((id = dmring_idset_next(&ring->wake.alerted, id)) >= 0) {
+		struct dmring_member *m;
+
+		dmring_idset_clear(&ring->wake.alerted, id);
+		rcu_read_lock();
+		m = rcu_dereference(ring->members.table[id]);
+		if (m && dmring_member_has_alert(m)) {
+			dmring_wait_end(m);
+			wake_up_interruptible(&m->wait.alert_wq);
+		}
+		rcu_read_unlock();
+	}
+}

@@ -22,6 +22,9 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 /* End the member's current wait for reading. If it is not waiting, its next wait ends at once. */
 void dmring_wait_end(struct dmring_member *m);
 
+/* Wake the members that have got an alert. Only the ring's thread calls this, without a lock. */
+void dmring_wake_alerted(struct dmring_ring *ring);
+
 /*
  * wake.c: readiness and wake-ups
  */

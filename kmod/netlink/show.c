@@ -14,6 +14,7 @@
 #include "config/config.h"
 #include "lifetime/lifetime.h"
 #include "msg/flow.h"
+#include "msg/lag.h"
 #include "netlink.h"
 #include "rpc/rpc.h"
 #include "thread/thread.h"
@@ -67,6 +68,7 @@ struct ring_snapshot {
 	u32 hosts;
 	u32 view;
 	u32 max_msg;
+	u32 held_by;
 	u32 proxy;
 	u32 proxy_pid;
 	u64 terms;
@@ -116,6 +118,7 @@ static void copy_stats(const struct dmring_ring *ring, u64 *stat)
 	stat[DMRING_A_STAT_BYTES] = READ_ONCE(from->bytes);
 	stat[DMRING_A_STAT_FULL] = READ_ONCE(from->full);
 	stat[DMRING_A_STAT_DROPPED] = READ_ONCE(from->dropped);
+	stat[DMRING_A_STAT_GAPS] = READ_ONCE(from->gaps);
 	stat[DMRING_A_STAT_EVICTED] = READ_ONCE(from->evicted);
 	stat[DMRING_A_STAT_LEFT] = READ_ONCE(from->left);
 	stat[DMRING_A_STAT_KILLED] = READ_ONCE(from->killed);
@@ -131,6 +134,20 @@ static void copy_stats(const struct dmring_ring *ring, u64 *stat)
 	stat[DMRING_A_STAT_REFUSED] = READ_ONCE(from->refused);
 	stat[DMRING_A_STAT_EVENTS_LOST] = READ_ONCE(from->events_lost);
 	stat[DMRING_A_STAT_LOG_USED] = ring->core.retain.used;
+}
+
+static void copy_lags(struct dmring_ring *ring, u64 *stat)
+{
+	u64 now = ktime_get_ns();
+	struct dmring_member *m;
+
+	list_for_each_entry(m, &ring->members.reading, reader.node) {
+		u64 lag_ms = dmring_lag_review(m, now);
+
+		stat[DMRING_A_STAT_MAX_LAG_MS] = max(stat[DMRING_A_STAT_MAX_LAG_MS], lag_ms);
+		stat[DMRING_A_STAT_BUFFERED] += READ_ONCE(m->slot.user->backlog);
+		stat[DMRING_A_STAT_LAGGING] += dmring_lag_is_demoted(m);
+	}
 }
 
 static void copy_calls(const struct dmring_exchange *x, u64 *stat)
@@ -176,7 +193,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->auth = dmring_auth_mode(&ring->core.auth);
 	strscpy(snap->why, ring->links.why, sizeof(snap->why));
 	if (!snap->why[0])
-		dmring_flow_describe(ring, snap->why);
+		snap->held_by = dmring_flow_describe(ring, snap->why);
 	copy_role(ring, snap);
 	if (ring->rpc)
 		copy_calls(&ring->rpc->exchange, snap->stat);
@@ -184,10 +201,18 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 		copy_direct_links(ring->mesh, snap->stat);
 }
 
-static void copy_ring(struct dmring_ring *ring, struct ring_snapshot *snap)
+static bool may_see_stats(const struct dmring_show *s, const struct ring_snapshot *snap)
+{
+	return s->admin || uid_eq(s->uid, snap->cfg.uid);
+}
+
+static void copy_ring(const struct dmring_show *s, struct dmring_ring *ring,
+		      struct ring_snapshot *snap)
 {
 	dmring_ring_lock(ring);
 	copy_ring_locked(ring, snap);
+	if (may_see_stats(s, snap))
+		copy_lags(ring, snap->stat);
 	dmring_ring_unlock(ring);
 }
 
@@ -273,11 +298,6 @@ static int put_network(const struct dmring_show *s, const struct ring_snapshot *
 					      DMRING_A_RING_PAD));
 }
 
-static bool may_see_stats(const struct dmring_show *s, const struct ring_snapshot *snap)
-{
-	return s->admin || uid_eq(s->uid, snap->cfg.uid);
-}
-
 /*
  * Only those who may see the statistics get the memory of the direct links. Its growth would show a
  * server that a request came from another host.
@@ -320,6 +340,7 @@ static int put_rejections(struct sk_buff *skb, struct dmring_ring *ring)
 static int put_details(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
 	return (snap->why[0] && nla_put_string(s->skb, DMRING_A_RING_WHY, snap->why)) ||
+	       (snap->held_by && nla_put_u32(s->skb, DMRING_A_RING_HELD_BY, snap->held_by)) ||
 	       put_proxy(s, snap) ||
 	       (may_see_stats(s, snap) && put_stats(s->skb, snap));
 }
@@ -332,7 +353,7 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 
 	if (err)
 		return err;
-	copy_ring(ring, &snap);
+	copy_ring(s, ring, &snap);
 	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s, &snap);
 	if (!err && dmring_ring_is_hidden(ring, s->sk))
 		err = nla_put_flag(s->skb, DMRING_A_RING_HIDDEN);
@@ -498,6 +519,7 @@ struct member_snapshot {
 	u64 backlog;
 	u64 sent;
 	u64 dropped;
+	u64 gaps;
 	u64 rejected;
 	u64 mem;
 	u64 terms;
@@ -511,9 +533,27 @@ struct member_snapshot {
 	u32 calls;
 	u32 held;
 	u32 offers;
+	u32 buffered;
+	u32 lag_ms;
+	bool is_lossy;
 	char comm[16];
 	char offer[DMRING_OFFERS_MAX][DMRING_NAME_SIZE];
 };
+
+static void copy_reader(struct dmring_member *m, struct member_snapshot *snap)
+{
+	snap->dropped = m->reader.dropped;
+	snap->gaps = m->reader.gaps;
+	snap->lag_ms = dmring_lag_review(m, ktime_get_ns());
+	snap->is_lossy = dmring_lag_is_lossy(m);
+
+	snap->buffered = READ_ONCE(m->slot.user->backlog);
+	snap->backlog = snap->buffered;
+	if (dmring_member_reads(m))
+		snap->backlog += m->ring->log.published - dmring_member_cursor(m);
+	if (m->subscriber)
+		snap->backlog += dmring_topics_backlog(m->subscriber);
+}
 
 static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m,
 			       struct member_snapshot *snap)
@@ -527,19 +567,15 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 	snap->uid = m->proc.uid;
 	snap->flags = m->flags;
 	snap->sent = m->send.count;
-	snap->dropped = m->reader.dropped;
 	snap->rejected = m->send.rejected;
 	snap->mem = DMRING_MEMBER_BYTES + m->slot.block.bytes +
 		    (dmring_slot_large_in(&m->slot) ? DMRING_LARGE_IN : 0);
 	snap->terms = m->election.terms;
 	dmring_election_totals(m, &snap->served, &snap->carried);
 	dmring_ballot_read(READ_ONCE(*m->election.candidate->ballot), &snap->ballot);
-	snap->backlog = dmring_member_reads(m) ?
-		       ring->log.published - dmring_member_cursor(m) : 0;
-	if (m->subscriber) {
-		snap->backlog += dmring_topics_backlog(m->subscriber);
+	copy_reader(m, snap);
+	if (m->subscriber)
 		snap->mem += dmring_topics_wanted_bytes(ring);
-	}
 	strscpy(snap->comm, m->proc.comm, sizeof(snap->comm));
 	snap->calls = m->rpc.party.calls[DMRING_CALL_CLIENT].count;
 	snap->held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
@@ -600,6 +636,9 @@ static int put_counters(struct sk_buff *skb, const struct member_snapshot *snap)
 {
 	return nla_put_u64_64bit(skb, DMRING_A_MEMBER_BACKLOG, snap->backlog,
 				 DMRING_A_MEMBER_PAD) ||
+	       nla_put_u32(skb, DMRING_A_MEMBER_BUFFERED, snap->buffered) ||
+	       nla_put_u32(skb, DMRING_A_MEMBER_LAG_MS, snap->lag_ms) ||
+	       nla_put_u64_64bit(skb, DMRING_A_MEMBER_GAPS, snap->gaps, DMRING_A_MEMBER_PAD) ||
 	       nla_put_u64_64bit(skb, DMRING_A_MEMBER_SENT, snap->sent, DMRING_A_MEMBER_PAD) ||
 	       nla_put_u64_64bit(skb, DMRING_A_MEMBER_DROPPED, snap->dropped,
 				 DMRING_A_MEMBER_PAD) ||
@@ -618,6 +657,7 @@ static int put_member(const struct dmring_show *s, const struct dmring_ring *rin
 	       nla_put_string(skb, DMRING_A_MEMBER_COMM, snap->comm) ||
 	       nla_put_u32(skb, DMRING_A_MEMBER_UID, snap->uid) ||
 	       nla_put_u32(skb, DMRING_A_MEMBER_FLAGS, snap->flags) ||
+	       nla_put_u8(skb, DMRING_A_MEMBER_LOSSY, snap->is_lossy) ||
 	       put_candidacy(s, snap) ||
 	       put_calls(s, snap) ||
 	       (s->admin && put_counters(skb, snap)) ||

@@ -146,6 +146,19 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 		atomic_or(set, marks);
 }
 
+/* Has @m ever asked for a message? A member that maps its slot reports this in its user page. */
+static inline bool dmring_member_is_reader(const struct dmring_member *m)
+{
+	return READ_ONCE(m->reader.is_reading) ||
+	       (READ_ONCE(m->map.mapped) && READ_ONCE(m->slot.user->doing) != DMRING_DOES_SEND);
+}
+
+/* Has @m yet to act on its last alert? Any context. */
+static inline bool dmring_member_has_alert(const struct dmring_member *m)
+{
+	return READ_ONCE(m->slot.kern->alerts) != READ_ONCE(m->slot.user->alerts_seen);
+}
+
 /* Count @count records that @m was made to skip, and tell the member. */
 static inline void dmring_member_count_dropped(struct dmring_member *m, u64 count)
 {
@@ -153,6 +166,11 @@ static inline void dmring_member_count_dropped(struct dmring_member *m, u64 coun
 	m->reader.dropped += count;
 	m->ring->stats.dropped += count;
 	WRITE_ONCE(m->slot.kern->dropped, m->reader.dropped);
+
+	if (!count || !dmring_member_is_reader(m))
+		return;
+	m->reader.gaps++;
+	m->ring->stats.gaps++;
 }
 
 /* Count @count messages of @m that may not reach all members. Call it before raising stable. */

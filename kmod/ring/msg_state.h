@@ -55,6 +55,9 @@ struct dmring_member_reader {
 	u64 floor;			/* lower bound of @cursor; 0 unless skipped as idle */
 	u64 dropped;			/* records that it has missed */
 	u64 dropped_told;		/* how many of those read(2) has reported */
+	u64 gaps;			/* times that it was skipped as a reader */
+	u64 gaps_seen;			/* @gaps when its lag was last reviewed */
+	u64 lagged_at;			/* over the limit on lag: when it last lagged (ns), or 0 */
 	struct dmring_index_counts start;	/* when it attached; invariant */
 	u64 progress;			/* when last sampled; see msg/slow.c for these three */
 	u64 out_head;			/* its position in the output space at that time */
@@ -72,6 +75,7 @@ struct dmring_member_reader {
 struct dmring_member_wait {
 	wait_queue_head_t wq;
 	wait_queue_head_t private_wq;	/* waits with DMRING_ENTER_PRIVATE */
+	wait_queue_head_t alert_wq;	/* polls for EPOLLRDBAND */
 	atomic_t armed;			/* what it waits for: EPOLLIN, EPOLLPRI, EPOLLOUT */
 	u32 space_wanted;		/* input space that it waits for (bytes); 0: a quarter */
 	u32 woken_at;			/* low half of the time of its wake-up (ns), or 0 */
@@ -128,6 +132,8 @@ struct dmring_stream {
 struct dmring_slow_state {
 	struct dmring_member *reader;	/* the slowest reader, if known */
 	bool watched;			/* the thread polls the readers; also read locklessly */
+	bool must_look;			/* the thread is to look for lag, see msg/lag.c */
+	bool has_lagging;		/* a member may be over the limit on lag */
 	bool was_reading;		/* the timeout has restarted because of progress */
 	u64 held_since;			/* since when readers have held senders back (ns) */
 	u64 held_at;			/* when that was last seen (ns), or 0 */
@@ -141,6 +147,7 @@ struct dmring_wake {
 	u64 views_shown;		/* counts updates of the group page; written under lock */
 	struct dmring_idset armed;	/* members that sleep or poll */
 	struct dmring_idset touched;	/* with topics: members that may have become ready */
+	struct dmring_idset alerted;	/* members with a new alert; only the thread uses it */
 };
 
 #endif /* _DMRING_RING_MSG_STATE_H */

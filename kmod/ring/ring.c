@@ -145,11 +145,16 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
-static bool is_control(const struct dmring_ring *ring)
+bool dmring_name_is_control(const char *ring)
 {
-	const char *suffix = strrchr(ring->cfg.name, '.');
+	const char *suffix = strrchr(ring, '.');
 
 	return suffix && !strcmp(suffix, DMRING_CONTROL_SUFFIX);
+}
+
+static bool is_control(const struct dmring_ring *ring)
+{
+	return dmring_name_is_control(ring->cfg.name);
 }
 
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)

@@ -39,6 +39,7 @@
 #include <linux/workqueue.h>
 
 #include <linux/dmring_netlink.h>
+#include "ages.h"
 #include "election.h"
 #include "msg_state.h"
 #include "thread_state.h"
@@ -57,6 +58,7 @@ struct dmring_ring_config {
 	u32 node;
 	u32 slots;
 	u32 slow_ms;
+	u32 lag_ms;		/* 0 for no limit */
 	u32 dead_ms;
 	u32 max_msg;
 	u32 rotate_s;
@@ -125,6 +127,7 @@ struct dmring_stats {
 	u64 bytes;
 	u64 full;
 	u64 dropped;
+	u64 gaps;
 	u64 left;
 	u64 killed;		/* part of @left */
 	u64 evicted;		/* part of @left */
@@ -199,6 +202,7 @@ struct dmring_ring {
 	struct dmring_proxy_role role;
 	struct dmring_stats stats;
 	struct dmring_rejections rejections;
+	struct dmring_ages ages;
 
 	/* allocated at first use; set once under lock */
 	struct dmring_rpc *rpc;		/* requests, services and statuses */
@@ -295,6 +299,8 @@ int dmring_ring_grow(struct dmring_ring *ring, int (*alloc)(struct dmring_ring *
 
 /* If @err is a shortage, record it and @why for "ringctl health". Takes ring->lock. */
 void dmring_ring_note_rejection(struct dmring_ring *ring, int err, const char *why);
+
+bool dmring_name_is_control(const char *ring);
 
 /* A consistent copy of the owner, group and mode. Takes ring->lock. */
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring);

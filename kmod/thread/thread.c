@@ -213,14 +213,14 @@ static void watch_slow(struct dmring_thread *t)
 		t->slow_next = t->slow_next ?: now + DMRING_FLOW_POLL_NS;
 }
 
-static bool senders_wait(struct dmring_ring *ring)
+static bool must_watch_slow(struct dmring_ring *ring)
 {
-	bool waits;
+	bool must;
 
 	dmring_ring_lock(ring);
-	waits = ring->pump.full || dmring_core_slow(&ring->core);
+	must = ring->pump.full || dmring_core_slow(&ring->core) || ring->slow.must_look;
 	dmring_ring_unlock(ring);
-	return waits;
+	return must;
 }
 
 /*
@@ -480,7 +480,7 @@ static bool thread_pass(struct dmring_thread *t)
 		dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
 	if (dmring_ring_is_network(ring))
 		check_election(t, work);
-	if (t->slow_next || senders_wait(ring))
+	if (t->slow_next || must_watch_slow(ring))
 		watch_slow(t);
 	more |= poll_turn(t, work & BIT(DMRING_WORK_POLL));
 	return more;

@@ -422,6 +422,16 @@ attribute-sets:
         name: rejection-why
         type: string
         doc: The process and the cause of the last rejection. Replies only.
+      -
+        name: lag-ms
+        type: u32
+        doc: A reader that holds a full log with an older message becomes lossy; default 0, never.
+        checks:
+          max: 600000
+      -
+        name: held-by
+        type: u32
+        doc: Node ID of another host whose reader holds the senders back. Replies only.
   -
     name: proxy
     name-prefix: dmring-a-proxy-
@@ -605,6 +615,22 @@ attribute-sets:
         name: express-copies
         type: u64
         doc: Records that arrived first as an express copy, on a link of the sequencer.
+      -
+        name: gaps
+        type: u64
+        doc: Times that a reader was skipped.
+      -
+        name: buffered
+        type: u64
+        doc: Unread records that are now in the members' own memory.
+      -
+        name: max-lag-ms
+        type: u64
+        doc: The highest lag of a reader now.
+      -
+        name: lagging
+        type: u64
+        doc: Members that the limit on lag makes lossy now.
   -
     name: peer
     name-prefix: dmring-a-peer-
@@ -770,6 +796,22 @@ attribute-sets:
         name: held
         type: u32
         doc: Requests that it is serving.
+      -
+        name: buffered
+        type: u32
+        doc: The part of its backlog that is in its own memory.
+      -
+        name: lag-ms
+        type: u32
+        doc: Its oldest unread record is at least so old.
+      -
+        name: gaps
+        type: u64
+        doc: Times that it was skipped.
+      -
+        name: lossy
+        type: u8
+        doc: It is lossy, by its own choice or by the limit on lag.
   -
     name: service
     name-prefix: dmring-a-service-
@@ -1105,7 +1147,8 @@ operations:
     -
       name: ring-set
       doc: >-
-        Change slow, slow-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf, dev, like or
+        Change slow, slow-ms, lag-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf, dev,
+        like or
         like-dev of a ring.
       attribute-set: dmring
       flags: [ admin-perm ]

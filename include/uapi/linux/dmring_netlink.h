@@ -20,8 +20,8 @@
  *
  *   RING_ADD    DMRING_A_RING { NAME, SCOPE, ORDER, NODE, LISTEN, LOG_SIZE, SLOTS, SLOW, SLOW_MS,
  *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE,
- *               LIKE_DEV }
- *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, UID, GID, MODE,
+ *               LIKE_DEV, LAG_MS }
+ *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, LAG_MS, UID, GID, MODE,
  *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV }. If DEV, LIKE or
  *               LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
@@ -254,6 +254,7 @@ enum dmring_auth_mode {
 #define DMRING_DEFAULT_SLOTS		DMRING_SLOTS_MAX
 #define DMRING_DEFAULT_SLOW		DMRING_SLOW_EVICT
 #define DMRING_DEFAULT_SLOW_MS		1000U
+#define DMRING_DEFAULT_LAG_MS		0U
 #define DMRING_DEFAULT_MODE		0600U
 #define DMRING_DEFAULT_DEAD_MS		700U
 #define DMRING_DEFAULT_ROTATE		DMRING_ROTATE_NEVER
@@ -304,6 +305,8 @@ enum dmring_attr_ring {
 	DMRING_A_RING_REJECTIONS,	/* u64, how often that has happened */
 	DMRING_A_RING_REJECTION_MS,	/* u64, time since the last one */
 	DMRING_A_RING_REJECTION_WHY,	/* string, its process and its cause */
+	DMRING_A_RING_LAG_MS,		/* u32, ms, 0..600000: limit on lag; default 0, for none */
+	DMRING_A_RING_HELD_BY,		/* u32, replies only: node ID of the host that WHY blames */
 
 	__DMRING_A_RING_MAX
 };
@@ -366,6 +369,10 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
 	DMRING_A_STAT_DIRECT_DOWN,	/* hosts whose requests now go round the ring after one */
 	DMRING_A_STAT_EXPRESS_COPIES,	/* records that arrived first as an express copy */
+	DMRING_A_STAT_GAPS,		/* times that a reader was skipped */
+	DMRING_A_STAT_BUFFERED,		/* sum of DMRING_A_MEMBER_BUFFERED now */
+	DMRING_A_STAT_MAX_LAG_MS,	/* highest DMRING_A_MEMBER_LAG_MS now */
+	DMRING_A_STAT_LAGGING,		/* members that the limit on lag makes lossy now */
 
 	__DMRING_A_STAT_MAX
 };
@@ -420,7 +427,7 @@ enum dmring_attr_member {
 	DMRING_A_MEMBER_FLAGS,		/* u32, DMRING_ATTACH_* */
 	DMRING_A_MEMBER_WEIGHT,		/* u32 */
 	DMRING_A_MEMBER_WILLING,	/* u8 */
-	DMRING_A_MEMBER_BACKLOG,	/* u64, unread index entries */
+	DMRING_A_MEMBER_BACKLOG,	/* u64, unread records */
 	DMRING_A_MEMBER_SENT,		/* u64, messages */
 	DMRING_A_MEMBER_DROPPED,	/* u64, records skipped for it */
 	DMRING_A_MEMBER_REJECTED,	/* u64, its messages that were rejected */
@@ -433,6 +440,10 @@ enum dmring_attr_member {
 	DMRING_A_MEMBER_SERVICE,	/* string, for each service it offers, up to 29 KiB */
 	DMRING_A_MEMBER_CALLS,		/* u32, its requests in flight */
 	DMRING_A_MEMBER_HELD,		/* u32, requests that it is serving */
+	DMRING_A_MEMBER_BUFFERED,	/* u32, the part of BACKLOG that is in its own memory */
+	DMRING_A_MEMBER_LAG_MS,		/* u32, ms, its oldest unread record is at least so old */
+	DMRING_A_MEMBER_GAPS,		/* u64, times that it was skipped */
+	DMRING_A_MEMBER_LOSSY,		/* u8, by its own choice or by the limit on lag */
 
 	__DMRING_A_MEMBER_MAX
 };

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Readers that lag. The log is freed in order, so one unread message keeps all later records.
+ *
+ * Long before a sender has to wait, such a reader gets an alert, and copies its messages to its own
+ * memory. If it fills the log nevertheless, the ring's limit on lag demotes it: it is lossy until
+ * it has kept up for a while. Readers that keep up are neither woken nor asked.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/ktime.h>
+
+#include "lag.h"
+#include "topic/topics.h"
+
+#define ALERT_MS	50U	/* a shorter lag may be the scheduler's */
+#define FULL_MS		500U	/* a window is also full while its origin asks for loans */
+#define KEPT_UP_NS	(10 * NSEC_PER_SEC)
+
+static bool is_filling(const struct dmring_core *core)
+{
+	return dmring_core_fullest(core) > core->sizes.window / 4;
+}
+
+void __dmring_lag_tick(struct dmring_ring *ring)
+{
+	lockdep_assert_held(&ring->lock);
+	dmring_ages_stamp(&ring->ages, ring->log.next, ring->topics ? ring->topics->next : 0);
+	if (!ring->slow.has_lagging && !is_filling(&ring->core))
+		return;
+
+	ring->slow.must_look = true;
+	if (!ring->slow.watched)
+		dmring_ring_kick(ring, DMRING_WORK_WAKE);
+}
+
+u32 dmring_lag_in_log_ms(struct dmring_member *m)
+{
+	const struct dmring_ages *ages = &m->ring->ages;
+	struct dmring_subscriber *s = m->subscriber;
+	u32 ms = 0;
+
+	if (dmring_member_cursor(m) < m->ring->log.published)
+		ms = dmring_ages_ms(ages, DMRING_INDEX_GROUP, m->reader.cursor);
+	if (s && dmring_topics_is_below(s, U64_MAX))
+		ms = max(ms, dmring_ages_ms(ages, DMRING_INDEX_TOPICS, s->wanted.head));
+	return ms;
+}
+
+/* A wrong time affects only the member's own figure, and for how long it stays lossy. */
+static u32 backlog_age_ms(const struct dmring_member *m, u64 now)
+{
+	u64 since = READ_ONCE(m->slot.user->backlog_since) - m->proc.clock_ahead;
+
+	if (!READ_ONCE(m->slot.user->backlog) || since > now)
+		return 0;
+	return min_t(u64, div_u64(now - since, NSEC_PER_MSEC), U32_MAX);
+}
+
+u32 dmring_lag_review(struct dmring_member *m, u64 now)
+{
+	u32 ms;
+
+	if (!dmring_member_reads(m) || !dmring_member_is_reader(m))
+		return 0;
+
+	ms = max(dmring_lag_in_log_ms(m), backlog_age_ms(m, now));
+	if (!m->reader.lagged_at)
+		return ms;
+
+	/* Behind a fast stream, the gaps themselves keep the lag short. */
+	if (m->reader.gaps != m->reader.gaps_seen || ms > dmring_lag_limit_ms(m) / 2)
+		m->reader.lagged_at = now;
+	else if (now > m->reader.lagged_at + KEPT_UP_NS)
+		m->reader.lagged_at = 0;
+	m->reader.gaps_seen = m->reader.gaps;
+	return ms;
+}
+
+void dmring_lag_demote(struct dmring_member *m)
+{
+	if (!dmring_lag_limit_ms(m) || !dmring_member_is_reader(m))
+		return;
+
+	m->reader.lagged_at = ktime_get_ns();
+	m->ring->slow.has_lagging = true;
+}
+
+/* Behind a backlog, any message will stay unread for long. */
+static void alert(struct dmring_member *m, u32 lag_ms)
+{
+	const struct dmring_user_page *user = m->slot.user;
+	struct dmring_ring *ring = m->ring;
+
+	if (lag_ms < (READ_ONCE(user->backlog) ? 1 : ALERT_MS))
+		return;
+	if (!READ_ONCE(user->has_backlog_room) || dmring_member_has_alert(m))
+		return;
+
+	WRITE_ONCE(ring->log.group->members, ring->members.count);
+	/* Publish that number first. Pairs with the member's load-acquire of alerts. */
+	smp_store_release(&m->slot.kern->alerts, m->slot.kern->alerts + 1);
+	dmring_idset_set(&ring->wake.alerted, m->id);
+}
+
+static void press(struct dmring_member *m, bool is_full)
+{
+	u32 ms = dmring_lag_in_log_ms(m);
+
+	alert(m, ms);
+	if (is_full && ms >= m->ring->cfg.lag_ms)
+		dmring_lag_demote(m);
+}
+
+void dmring_lag_look(struct dmring_ring *ring, u64 now, u64 held_ns)
+{
+	bool is_full = held_ns > (u64)min(ring->cfg.lag_ms, FULL_MS) * NSEC_PER_MSEC;
+	bool needs_room = held_ns || is_filling(&ring->core);
+	struct dmring_member *m;
+
+	lockdep_assert_held(&ring->lock);
+	if (!ring->slow.must_look && !held_ns)
+		return;
+
+	ring->slow.must_look = false;
+	ring->slow.has_lagging = false;
+	list_for_each_entry(m, &ring->members.reading, reader.node) {
+		if (m->reader.lagged_at)
+			dmring_lag_review(m, now);
+		if (needs_room && dmring_member_is_reader(m))
+			press(m, is_full);
+		ring->slow.has_lagging |= dmring_lag_is_demoted(m);
+	}
+}
