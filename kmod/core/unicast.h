@@ -33,6 +33,7 @@ enum dmring_unicast_kind {
 /* Flags of an offer, since DMRING_CAPACITY_VERSION */
 #define DMRING_SERVERS_LARGE	1	/* a server takes requests in fragments */
 #define DMRING_SERVERS_IDLE	2	/* a server has nothing to do */
+#define DMRING_SERVERS_PAUSED	4	/* all have paused; since DMRING_PAUSED_VERSION */
 
 /*
  * The subtype of a reply is in this byte of its unused name, which older hosts forward unchecked.

@@ -37,5 +37,6 @@
 /* Release 1.4 */
 #define DMRING_COVERED_VERSION		9	/* an ack may have @is_covered */
 #define DMRING_HOLD_VERSION		9	/* heartbeats name a host with a slow reader */
+#define DMRING_PAUSED_VERSION		9	/* an offer may have DMRING_SERVERS_PAUSED */
 
 #endif /* _DMRING_CORE_VERSIONS_H */

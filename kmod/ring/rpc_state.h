@@ -24,6 +24,7 @@ struct dmring_member_rpc {
 	/* as a server */
 	u32 call_limit;			/* from the user page, at its last turn or refusal */
 	bool is_full;			/* a request has found that flag in the user page */
+	u32 is_paused;			/* from the user page, at its last turn */
 	u64 call_claim;			/* the last pass in which a request waited for its limit */
 	u64 space_claim;		/* the last pass in which one waited for its space */
 	struct dmring_stored *incoming;	/* the request that it is getting in fragments, or NULL */

@@ -31,7 +31,7 @@ enum verdict {
 	NO_SHARE,	/* it has too many calls for this service */
 	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
 	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
-	CLOSED,		/* it has set is_full */
+	CLOSED,		/* it has set is_full or is_paused */
 	BEHIND,		/* it has a call_limit, and has not read the requests that have expired */
 	CLAIMED,	/* an older request gets its space */
 	NO_SPACE,
@@ -103,6 +103,10 @@ static __always_inline enum verdict judge(const struct search *s, const struct d
 		m->rpc.is_full = true;
 		return CLOSED;
 	}
+
+	/* A pushed request, and one to each server, cannot wait for another server. */
+	if (unlikely(m->rpc.is_paused) && !s->d->is_pushed && !(s->d->flags & DMRING_REQUEST_EACH))
+		return CLOSED;
 
 	if (m->rpc.incoming || m->rpc.space_claim >= s->since)
 		return CLAIMED;
@@ -373,13 +377,26 @@ static noinline void continue_incoming(struct dmring_ring *ring, struct dmring_m
 	dmring_idset_set(&ring->active, m->id);
 }
 
+static void note_pause(struct dmring_ring *ring, struct dmring_member *m)
+{
+	u32 is_paused = READ_ONCE(m->slot.user->is_paused);
+
+	if (is_paused == m->rpc.is_paused)
+		return;
+
+	m->rpc.is_paused = is_paused;
+	dmring_services_limit_changed(ring);
+	dmring_rpc_retry(ring);
+}
+
 void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	lockdep_assert_held(&ring->lock);
+	note_pause(ring, m);
 	if (limit > m->rpc.call_limit)
-		dmring_services_limit_raised(ring);
+		dmring_services_limit_changed(ring);
 	if (limit != m->rpc.call_limit || (m->rpc.is_full && !READ_ONCE(m->slot.user->is_full))) {
 		m->rpc.call_limit = limit;
 		m->rpc.is_full = false;

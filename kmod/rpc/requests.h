@@ -58,7 +58,7 @@ void dmring_services_view(struct dmring_ring *ring);
  * returns the time of the next check (ns).
  */
 void dmring_services_busy(struct dmring_ring *ring);
-void dmring_services_limit_raised(struct dmring_ring *ring);
+void dmring_services_limit_changed(struct dmring_ring *ring);
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
 
 /* Get the next service that must be announced, or NULL. Then build its offer, and mark it sent. */
@@ -180,6 +180,7 @@ void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
 static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
 {
 	return m->rpc.call_limit != READ_ONCE(m->slot.user->call_limit) || m->rpc.is_full ||
+	       m->rpc.is_paused != READ_ONCE(m->slot.user->is_paused) ||
 	       m->rpc.incoming || !list_empty(&m->rpc.unseen);
 }
 

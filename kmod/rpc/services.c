@@ -544,8 +544,8 @@ void dmring_services_view(struct dmring_ring *ring)
 #define LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)
 #define LIMIT_DELAY_NS		(5 * NSEC_PER_MSEC)
 
-/* Calls on other hosts wait for a higher limit. The delay bounds the rate of announcements. */
-void dmring_services_limit_raised(struct dmring_ring *ring)
+/* Calls on other hosts depend on the new limit. The delay bounds the rate of announcements. */
+void dmring_services_limit_changed(struct dmring_ring *ring)
 {
 	u64 at = ktime_get_ns() + LIMIT_DELAY_NS;
 
@@ -571,7 +571,7 @@ void dmring_services_busy(struct dmring_ring *ring)
 static bool is_idle(struct dmring_member *m)
 {
 	return !m->rpc.party.calls[DMRING_CALL_SERVER].count && !READ_ONCE(m->slot.user->is_full) &&
-	       dmring_out_head(m) == m->out.tail;
+	       !m->rpc.is_paused && dmring_out_head(m) == m->out.tail;
 }
 
 static void describe_servers(const struct dmring_service *service, struct dmring_unicast *p)
@@ -594,6 +594,16 @@ static void describe_servers(const struct dmring_service *service, struct dmring
 	p->no = all_limited ? capacity : 0;
 }
 
+static bool are_all_paused(const struct dmring_service *service)
+{
+	const struct dmring_offer *offer;
+
+	list_for_each_entry(offer, &service->offers, node)
+		if (!offer->member->rpc.is_paused)
+			return false;
+	return service->members;
+}
+
 void dmring_services_describe(struct dmring_ring *ring, const struct dmring_service *service,
 			      struct dmring_unicast *p)
 {
@@ -606,6 +616,8 @@ void dmring_services_describe(struct dmring_ring *ring, const struct dmring_serv
 
 	if (dmring_core_version(&ring->core) >= DMRING_CAPACITY_VERSION)
 		describe_servers(service, p);
+	if (dmring_core_version(&ring->core) >= DMRING_PAUSED_VERSION && are_all_paused(service))
+		p->flags |= DMRING_SERVERS_PAUSED;
 }
 
 /* Of the load, announce only a change between idle and busy, or a large change. */

@@ -374,6 +374,9 @@ static u32 rank_of(struct dmring_host_offer *h, struct dmring_choice *choice)
 {
 	u32 rank = dmring_load_rank(&h->load, h->members, choice->now);
 
+	if (h->flags & DMRING_SERVERS_PAUSED && rank < DMRING_RANK_AVOIDED)
+		rank += DMRING_RANK_AVOIDED;
+
 	if (choice->one_way || !dmring_call_window_is_full(&h->window, h->load.calls, choice->now))
 		return rank + (choice->moved && !(h->flags & DMRING_SERVERS_IDLE));
 
