@@ -9,7 +9,7 @@
 #include "../internal.h"
 
 #define FLAGS	(DMRING_ATTACH_FLAGS | DMRING_EVENTS | DMRING_WEIGH | DMRING_BATCH | \
-		 DMRING_UNRESERVED | DMRING_CONFIRMS)
+		 DMRING_UNRESERVED | DMRING_CONFIRMS | DMRING_LOSSY | DMRING_NO_LAG_LIMIT)
 
 /* A caller built against a newer header must leave the unknown fields zero. */
 static int copy_opts(struct dmring_opts *to, const struct dmring_opts *from)

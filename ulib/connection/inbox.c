@@ -130,13 +130,20 @@ void dmring_conn_discard(struct connection *c, struct item *item)
 	dmring_conn_free_item(c, item);
 }
 
-bool dmring_conn_push_event(struct connection *c, __u16 what, __u16 reason, bool at_front)
+bool dmring_conn_new_event(struct connection *c, struct item **item, __u16 what, __u16 reason)
 {
 	struct dmring_ev ev = { .what = what, .reason = reason, .arg = what == DMRING_EV_GAP };
 	struct dmring_msg m = { .type = DMRING_REC_EVENT, .data = &ev, .len = sizeof(ev) };
-	struct item *item = NULL;
 
-	if (!dmring_conn_copy(c, &item, &m))
+	*item = NULL;
+	return dmring_conn_copy(c, item, &m);
+}
+
+bool dmring_conn_push_event(struct connection *c, __u16 what, __u16 reason, bool at_front)
+{
+	struct item *item;
+
+	if (!dmring_conn_new_event(c, &item, what, reason))
 		return false;
 
 	dmring_conn_push(c, item, at_front);

@@ -48,6 +48,7 @@ void dmring_conn_set_full(struct connection *c, bool is_full);
 void dmring_conn_push(struct connection *c, struct item *item, bool at_front);
 void dmring_conn_remove(struct connection *c, struct item *item);
 void dmring_conn_discard(struct connection *c, struct item *item);
+bool dmring_conn_new_event(struct connection *c, struct item **item, __u16 what, __u16 reason);
 bool dmring_conn_push_event(struct connection *c, __u16 what, __u16 reason, bool at_front);
 void dmring_conn_empty_inbox(struct connection *c);
 

@@ -86,29 +86,60 @@ bool dmring_conn_collect(struct connection *c)
 	return ret;
 }
 
-/* The record was overwritten while it was copied. With DMRING_EVENTS, the member says so next. */
-static int report_overwrite(struct connection *c)
+/*
+ * Release an event of the index that the ring may have skipped as ignored. That is no gap, so the
+ * next read has to find out whether messages were skipped too. Returns false if it was skipped.
+ */
+static bool release_event(struct dmring_member *k)
 {
-	if (c->r.flags & DMRING_EVENTS)
-		return 0;
-	return dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_SLOW, true) ? 0 : no_memory();
+	if (dmring_stream_check(&k->r, false)) {
+		dmring_stream_unpeek(&k->r);
+		return false;
+	}
+
+	dmring_stream_consume(&k->r);
+	return true;
 }
 
-static int keep_in_turn(struct connection *c, struct record *record)
+/* The record was overwritten while it was copied. With DMRING_EVENTS, the member says so next. */
+static int report_overwrite(struct connection *c, const struct record *record, struct item **item)
+{
+	if (c->r.flags & DMRING_EVENTS || record->m.type == DMRING_REC_EVENT)
+		return 0;
+	return dmring_conn_new_event(c, item, DMRING_EV_GAP, DMRING_GAP_SLOW) ? 0 : no_memory();
+}
+
+static inline int release_record(struct connection *c, const struct record *record)
+{
+	if (record->m.type == DMRING_REC_EVENT && c->kernel)
+		return release_event(c->kernel) ? 0 : -EOVERFLOW;
+	return c->member->ops->release(c->member);
+}
+
+inline int dmring_conn_take_in_turn(struct connection *c, struct record *record, struct item **item)
 {
 	bool is_request = record->m.type == DMRING_REC_REQUEST;
-	struct item *item;
 	int ret;
 
 	record->place = (struct place){ .is_due = true };
 	record->deadline = deadline_in(is_request ? record->m.left_ms : -1);
-	ret = copy_record(c, record, &item) ?: c->member->ops->release(c->member);
+	ret = copy_record(c, record, item) ?: release_record(c, record);
+	if (!ret)
+		return 0;
 
-	if (ret)
-		dmring_conn_free_item(c, item);
-	else if (item)
+	dmring_conn_free_item(c, *item);
+	*item = NULL;
+	return ret == -EOVERFLOW ? report_overwrite(c, record, item) : ret;
+}
+
+static int keep_in_turn(struct connection *c, struct record *record)
+{
+	struct item *item;
+	int ret = dmring_conn_take_in_turn(c, record, &item);
+
+	if (item)
 		dmring_conn_push(c, item, true);
-	return ret == -EOVERFLOW ? report_overwrite(c) : ret;
+	return ret;
 }
 
 /* Get one step closer to a due item. @first: the inbox's first, which is not due, or NULL */

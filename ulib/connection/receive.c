@@ -240,6 +240,9 @@ static int next_event(struct dmring *r, struct dmring_ev *ev)
 	struct dmring_msg m;
 	int ret;
 
+	if (c->kernel)
+		store_relaxed(&c->kernel->s.user->ignores_events, 0);
+
 	if (c->events.head != c->events.tail) {
 		*ev = c->events.ev[c->events.head++ % EVENT_QUEUE];
 		return unlock_with(c, 0);

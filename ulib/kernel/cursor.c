@@ -150,10 +150,8 @@ static int rewind_lost(struct dmring_member *k)
 	k->r.held = 0;
 	k->held_topics = 0;
 	skipped = pass_topic_base(k);
-	if (base > k->cur.log) {
-		skipped += base - k->cur.log;
-		k->cur.log = base;
-	}
+	if (base > k->cur.log)
+		skipped += pass_log_base(k, base);
 	k->gap += k->gap_reported + (k->r.flags & DMRING_EVENTS ? skipped : 0);
 	k->gap_reason = DMRING_GAP_SLOW;
 	k->own.count = 0;

@@ -48,6 +48,28 @@ static inline int check_topic_base(struct dmring_member *k, __u64 pos)
 	return load_relaxed(&k->s.kernel->topic_base) > pos ? -EOVERFLOW : 0;
 }
 
+/* The end of the messages that were skipped below log_base, @base */
+static inline __u64 gap_end(const struct dmring_member *k, __u64 base)
+{
+	__u64 end;
+
+	read_fence();	/* pairs with the kernel's store-release of log_base */
+	end = load_relaxed(&k->s.kernel->gap_end);
+	return dmring_member_knows_lag(k) && end < base ? end : base;
+}
+
+/* Move the cursor up to log_base, @base. Returns the size of the gap; ignored events make none. */
+static inline __u64 pass_log_base(struct dmring_member *k, __u64 base)
+{
+	__u64 from = k->cur.log, end = gap_end(k, base);
+
+	k->cur.log = base;
+	k->plain_end = 0;
+	k->own.count = 0;
+	k->view_had_gap = false;	/* the next view may be among the skipped records */
+	return end > from ? end - from : 0;
+}
+
 /* Move the topic cursor up to topic_base. Returns the number of skipped messages. */
 static inline __u64 pass_topic_base(struct dmring_member *k)
 {

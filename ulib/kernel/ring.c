@@ -490,6 +490,19 @@ const struct dmring_ops dmring_kernel_ops = {
 	.quorum = dmring_member_quorum,
 };
 
+static void show_flags(struct dmring_user_page *user, __u32 flags)
+{
+	user->confirms = !!(flags & DMRING_CONFIRMS);
+	user->ignores_stable = !user->confirms;
+	user->out_seen = 1;
+	user->ignores_events = !(flags & DMRING_EVENTS);
+
+	if (flags & DMRING_LOSSY)
+		user->loss = DMRING_LOSS_ALWAYS;
+	else if (flags & DMRING_NO_LAG_LIMIT)
+		user->loss = DMRING_LOSS_NO_LAG;
+}
+
 int dmring_kernel_attach(struct dmring **r, const char *name,
 			 const struct dmring_opts *o)
 {
@@ -511,9 +524,14 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 	k->r.fd = k->s.fd;
 	k->r.flags = o->flags;
 	k->r.id = k->s.a.id;
-	k->s.user->confirms = !!(o->flags & DMRING_CONFIRMS);
-	k->s.user->ignores_stable = !k->s.user->confirms;
-	k->s.user->out_seen = 1;
+
+	if (o->flags & DMRING_LOSSY && dmring_attached(k) && !dmring_member_knows_lag(k)) {
+		ring_free(&k->r, false);
+		return dmring_fail(-EOPNOTSUPP,
+				   "the kernel module or dmring-host is too old for a lossy member; update it");
+	}
+
+	show_flags(k->s.user, o->flags);
 	dmring_stream_init(k);
 	*r = &k->r;
 	return 0;

@@ -110,13 +110,12 @@ int dmring_peek_out(struct dmring_member *k, struct dmring_record *found)
  */
 static int skip_gap(struct dmring_member *k, __u64 base)
 {
-	if (k->r.held)
+	if (k->r.held && gap_end(k, base) > k->cur.log)
 		return -EAGAIN;
-	k->gap += base - k->cur.log;
-	k->cur.log = base;
-	k->plain_end = 0;
-	k->own.count = 0;
-	dmring_stream_consume(&k->r);
+
+	k->gap += pass_log_base(k, base);
+	if (!k->r.held)
+		dmring_stream_consume(&k->r);
 	return -EOVERFLOW;
 }
 

@@ -248,6 +248,8 @@ int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
 	int ret;
 
 	dmring_set_activity(k, DMRING_DOES_READ);
+	if (!load_relaxed(&k->reads_events))
+		store_relaxed(&k->s.user->ignores_events, 0);
 	store_relaxed(&k->reads_events, true);
 	if (k->events.head != k->events.tail) {
 		*ev = k->events.ev[k->events.head++ % EVENT_QUEUE];

@@ -302,6 +302,11 @@ static __u64 process_sent(struct dmring *r)
 	return load_relaxed(&process_member(r)->sent);
 }
 
+static __u64 process_dropped(struct dmring *r)
+{
+	return load_relaxed(&process_member(r)->dropped);
+}
+
 static __u64 process_none(struct dmring *r)
 {
 	(void)r;
@@ -352,7 +357,7 @@ static const struct dmring_ops process_ops = {
 	.wake = dmring_process_wake,
 	.sent = process_sent,
 	.stable = process_sent,	/* a sent message is already in every queue */
-	.dropped = process_none,
+	.dropped = process_dropped,
 	.rejected = process_none,
 	.accepted = process_sent,
 	.topic_room = process_topic_room,

@@ -185,6 +185,7 @@ struct blocked_send {
  *
  * Send side of any member:
  * @load: messages and bytes queued for this member; atomic
+ * @dropped: messages that a lossy member has missed; atomic
  * @tail: tail of the queue
  *
  * Receive side, shared with senders:
@@ -200,6 +201,8 @@ struct blocked_send {
  * @cur: next entry to peek, NULL if it is still in the queue
  * @last: last peeked entry
  * @pos: stream position of @cur
+ * @dropped_told: how many of @dropped were reported as a gap
+ * @gap: storage for that event
  * @ev: queue of skipped events
  * @ev_head: read position in @ev
  * @ev_tail: write position in @ev
@@ -235,6 +238,7 @@ struct process_member {
 	struct blocked_send blocked;
 
 	alignas(SIDE_ALIGN) __u64 load;
+	__u64 dropped;
 	struct cds_wfcq_tail tail;
 
 	alignas(SIDE_ALIGN) struct __cds_wfcq_head head;
@@ -248,6 +252,8 @@ struct process_member {
 	struct queue_entry *cur;
 	struct queue_entry *last;
 	__u64 pos;
+	__u64 dropped_told;
+	struct dmring_ev gap;
 	struct dmring_ev ev[EVENT_QUEUE_LEN];
 	__u64 ev_head;
 	__u64 ev_tail;
@@ -287,6 +293,12 @@ static inline bool skips(const struct process_member *from, const struct process
 	return m == from && from->r.flags & DMRING_NO_ECHO;
 }
 
+/* Does a broadcast of @from need space in the queue of @m? */
+static inline bool waits_for(const struct process_member *from, const struct process_member *m)
+{
+	return !skips(from, m) && !(m->r.flags & DMRING_LOSSY);
+}
+
 /* RCU read-side section: the members stay alive from get_members() to put_members(). */
 static inline struct snapshot *get_members(struct process_ring *ring)
 {
@@ -304,6 +316,9 @@ static inline void put_members(struct process_ring *ring, struct snapshot *s)
 	tsan_release(ring);
 	urcu_bp_read_unlock();
 }
+
+/* queue.c: discard the unread broadcasts. Returns their load. No record may be held. */
+__u64 dmring_process_drop_messages(struct process_member *m);
 
 /* send.c */
 void dmring_process_put_packet(struct packet *p);

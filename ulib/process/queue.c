@@ -64,6 +64,24 @@ struct queue_entry *dmring_process_extract(struct process_member *m, __u16 type,
 	return entry;
 }
 
+static __u64 drop_type(struct process_member *m, __u16 type)
+{
+	struct queue_entry *entry;
+	__u64 load = 0;
+
+	/* The space stays reserved meanwhile, so the senders cannot keep this loop running. */
+	while ((entry = dmring_process_extract(m, type, 0))) {
+		load += ONE_MESSAGE + cost(entry->p->len);
+		dmring_process_put_packet(entry->p);
+	}
+	return load;
+}
+
+__u64 dmring_process_drop_messages(struct process_member *m)
+{
+	return drop_type(m, DMRING_REC_DATA) + drop_type(m, DMRING_REC_TOPIC);
+}
+
 void dmring_process_drain(struct process_member *m)
 {
 	struct queue_entry *entry;

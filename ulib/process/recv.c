@@ -13,6 +13,11 @@
 #include "../clock.h"
 #include "process.h"
 
+static bool has_gap(const struct process_member *m)
+{
+	return m->r.flags & DMRING_LOSSY && load_relaxed(&m->dropped) != m->dropped_told;
+}
+
 /*
  * The queue was seen empty, so make the descriptor unreadable. A failed read means that a sender's
  * write is still pending; the member then stays signalled.
@@ -55,18 +60,18 @@ static struct queue_entry *current(struct process_member *m)
 	return m->cur;
 }
 
-static void queue_event(struct process_member *m, const struct packet *p)
+static void queue_event(struct process_member *m, const void *ev)
 {
 	if (m->ev_tail - m->ev_head == EVENT_QUEUE_LEN)
 		m->ev_head++;
-	memcpy(&m->ev[m->ev_tail++ % EVENT_QUEUE_LEN], p->data, sizeof(m->ev[0]));
+	memcpy(&m->ev[m->ev_tail++ % EVENT_QUEUE_LEN], ev, sizeof(m->ev[0]));
 }
 
 /* Queue unwanted events, and skip late replies to dmring_call() */
 static bool wanted(struct process_member *m, struct packet *p, enum dmring_want want)
 {
 	if (p->type == DMRING_REC_EVENT && want != WANT_ALL && want != WANT_EVENT) {
-		queue_event(m, p);
+		queue_event(m, p->data);
 		return false;
 	}
 	return p->type != DMRING_REC_REPLY || !(unicast(p)->ref & SYNC_COOKIE);
@@ -101,6 +106,41 @@ static void describe(const struct process_member *m, const struct queue_entry *e
 		describe_unicast(unicast(p), msg);
 }
 
+/* A full queue misses the newest messages. The older ones go too, so that none follows the gap. */
+static void make_gap(struct process_member *m)
+{
+	__u64 missed = load_acquire(&m->dropped) - m->dropped_told;
+	__u64 load = dmring_process_drop_messages(m);
+
+	m->gap = (struct dmring_ev){
+		.what = DMRING_EV_GAP, .reason = DMRING_GAP_SLOW, .arg = missed + load / ONE_MESSAGE,
+	};
+	m->dropped_told += m->gap.arg;
+	m->pos += load / ONE_MESSAGE;
+	__atomic_add_fetch(&m->dropped, load / ONE_MESSAGE, __ATOMIC_RELAXED);
+	release_space(m, load);
+}
+
+/* Nothing after a gap is read until the held records are released. */
+static int next_gap(struct process_member *m, struct dmring_msg *msg, enum dmring_want want)
+{
+	if (m->r.held)
+		return -EAGAIN;
+
+	make_gap(m);
+	if (want == WANT_DATA) {
+		if (m->r.flags & DMRING_EVENTS)
+			queue_event(m, &m->gap);
+		return dmring_gap_error(DMRING_GAP_SLOW);
+	}
+
+	*msg = (struct dmring_msg){
+		.type = DMRING_REC_EVENT, .data = &m->gap, .len = sizeof(m->gap), .pos = m->pos,
+	};
+	m->r.held++;
+	return 0;
+}
+
 int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 			enum dmring_want want)
 {
@@ -110,6 +150,8 @@ int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 	check_deadlines(m);
 	while ((entry = current(m)) && !wanted(m, entry->p, want))
 		m->cur = entry->next;
+	if (has_gap(m))
+		return next_gap(m, msg, want);
 	if (!entry)
 		return -EAGAIN;
 	describe(m, entry, msg);
@@ -175,6 +217,8 @@ static bool readable(struct process_member *m, size_t n)
 {
 	__u64 len;
 
+	if (has_gap(m))
+		return true;
 	if (n < 2)
 		return m->cur || !dmring_process_queue_empty(m);
 	len = load_relaxed(&m->load) / ONE_MESSAGE;

@@ -93,14 +93,14 @@ static int take_space_all(struct process_member *from, struct snapshot *s,
 	size_t i, full;
 
 	for (i = 0; i < s->receivers; i++) {
-		if (!skips(from, s->m[i]) && !dmring_process_take_space(s->m[i], bytes))
+		if (waits_for(from, s->m[i]) && !dmring_process_take_space(s->m[i], bytes))
 			break;
 	}
 	if (i == s->receivers)
 		return 0;
 	full = i;
 	while (i--) {
-		if (!skips(from, s->m[i]))
+		if (waits_for(from, s->m[i]))
 			__atomic_sub_fetch(&s->m[i]->load, ONE_MESSAGE + bytes,
 					   __ATOMIC_RELEASE);
 	}
@@ -122,13 +122,27 @@ void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry,
 	cds_wfcq_enqueue(&m->head, &m->tail, &entry->node);
 }
 
+/* The member may have emptied its queue meanwhile, so it is woken for the gap. */
+static void drop_for(struct process_member *m, struct packet *p)
+{
+	__atomic_add_fetch(&m->dropped, 1, __ATOMIC_SEQ_CST);
+	dmring_process_set_signal(m);
+	__atomic_sub_fetch(&p->refs, 1, __ATOMIC_RELAXED);
+}
+
 static void append(struct process_member *from, struct snapshot *s, struct packet *p)
 {
 	size_t i;
 
 	for (i = 0; i < s->receivers; i++) {
-		if (!skips(from, s->m[i]))
-			dmring_process_enqueue(s->m[i], &p->entries[i], p, s->m[i] == from);
+		struct process_member *m = s->m[i];
+
+		if (skips(from, m))
+			continue;
+		if (waits_for(from, m) || dmring_process_take_space(m, cost(p->len)))
+			dmring_process_enqueue(m, &p->entries[i], p, m == from);
+		else
+			drop_for(m, p);
 	}
 }
 
@@ -163,7 +177,7 @@ inline bool dmring_process_all_have_space(struct process_member *from, struct sn
 	size_t i;
 
 	for (i = 0; space && i < s->receivers; i++) {
-		if (skips(from, s->m[i]))
+		if (!waits_for(from, s->m[i]))
 			continue;
 		space = fits(s->m[i], load_relaxed(&s->m[i]->load), cost(len));
 		if (!space)

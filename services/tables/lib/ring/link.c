@@ -17,7 +17,8 @@ static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;
 int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
 {
 	struct dmring_opts o = {
-		.size = sizeof(o), .flags = flags, .scope = l->scope, .device = l->device,
+		.size = sizeof(o), .flags = flags | DMRING_NO_LAG_LIMIT, .scope = l->scope,
+		.device = l->device,
 	};
 
 	return dmring_attach(ring, l->name, &o);
