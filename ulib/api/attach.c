@@ -104,6 +104,8 @@ int dmring_attach(struct dmring **r, const char *name,
 		return ret;
 	if (o.max_requests)
 		return dmring_fail(-E2BIG, "opts.max_requests needs dmring_connect()");
+	if (o.backlog)
+		return dmring_fail(-E2BIG, "opts.backlog needs dmring_connect()");
 
 	ret = dmring_attach_bare(r, name, &o);
 	if (ret)

@@ -3,9 +3,10 @@
  * libdmring: the thread of a connection
  *
  * It does whatever may block for long: attaching, restoring, withdrawing and detaching. It also
- * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it only
- * looks at the member now and then, and costs the program's messages nothing.
+ * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it sleeps
+ * until the ring alerts it, and costs the program's messages nothing.
  */
+#include "alarm.h"
 #include "background.h"
 #include "descriptor.h"
 #include "drain.h"
@@ -14,6 +15,7 @@
 #include "results.h"
 #include "serving.h"
 #include "settings.h"
+#include "spill.h"
 #include "state.h"
 #include "wait.h"
 #include "wake.h"
@@ -120,6 +122,8 @@ static bool has_other_needs(struct connection *c)
 {
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
 
+	if (!c->background.waiter.deadline && has_calls(c))
+		return true;
 	return now.what != was->what || now.room != was->room || now.last != was->last;
 }
 
@@ -137,7 +141,14 @@ static bool has_work(struct connection *c, const struct waiter *w)
 {
 	(void)w;
 	update_descriptor(c);
-	return c->background.is_stopping || next_job(c) || has_other_needs(c);
+	return c->background.is_stopping || next_job(c) || has_other_needs(c) || has_alert(c);
+}
+
+/* Nothing announces the replies and timeouts of calls that no thread waits for. */
+static bool may_rest(struct connection *c)
+{
+	return c->background.is_idle && !c->background.waiter.needs.what && !has_calls(c) &&
+	       !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
 }
 
 static void watch(struct connection *c)
@@ -151,9 +162,13 @@ static void watch(struct connection *c)
 		w->deadline = c->background.postponed_until;
 	else if (c->drain_step == DRAIN_FETCHING)
 		w->deadline = earlier(w->deadline, c->background.fetch_until);
+	else if (may_rest(c))
+		w->deadline = 0;
 
-	dmring_conn_wait(c, w);
+	c->background.is_idle = dmring_conn_wait(c, w) == -ETIMEDOUT;
 	check_member(c);
+	if (has_alert(c))
+		dmring_conn_spill(c);
 }
 
 /* A job that waited for a stopped daemon would hold settings_lock, and run no timers. */
@@ -207,6 +222,7 @@ int dmring_conn_start(struct connection *c)
 	if (c->background.is_running)
 		return 0;
 
+	dmring_conn_open_alarm(c);
 	err = dmring_start_thread(&c->background.thread, run, &c->r);
 	if (err)
 		return dmring_fail(-ENOMEM, "cannot start the thread of the connection: %s",

@@ -4,7 +4,9 @@
  */
 #include <stdio.h>
 
+#include "alarm.h"
 #include "background.h"
+#include "backlog.h"
 #include "fork.h"
 #include "inbox.h"
 #include "ops.h"
@@ -24,6 +26,8 @@ static void destroy(struct connection *c)
 	c->r.ops->release(&c->r);
 	dmring_conn_free_settings(c);
 	dmring_conn_empty_inbox(c);
+	dmring_conn_clear_backlog(c);
+	dmring_conn_close_alarm(c);
 
 	free(c->queue.timers.heap);
 	free(c->senders.all);
@@ -88,11 +92,13 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->scope = is_process ? &dmring_conn_process_scope : &dmring_conn_kernel_scope;
 	c->opts = *opts;
 	c->descriptor.ours = -1;
+	c->background.wake_fd = -1;
 	c->serving.limit = opts->max_requests ?: FIRST_LIMIT;
 
 	pthread_mutex_init(&c->settings_lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
 	CDS_INIT_LIST_HEAD(&c->inbox.items);
+	CDS_INIT_LIST_HEAD(&c->backlog.items);
 	CDS_INIT_LIST_HEAD(&c->held);
 	CDS_INIT_LIST_HEAD(&c->settings.all);
 	dmring_queue_init(&c->queue, &c->r, dmring_conn_send_request);

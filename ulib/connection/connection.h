@@ -8,9 +8,11 @@
  *
  *   futex             sleeping, and the lock
  *   kernel, process   what differs between the scopes (scope.h)
+ *   alarm             how the ring wakes the background thread
  *   wake              waking the waiting threads
  *   descriptor        what dmring_fd() shows
  *   inbox             the copies of received records
+ *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
  *   serving           the requests in progress, and their limit
  *   results           the ends of own calls
@@ -18,6 +20,7 @@
  *   intake            taking records from the member
  *   drain             the steps of a graceful shutdown
  *   wait              one thread sleeps in the ring, and wakes the others
+ *   spill             filling the backlog after an alert
  *   reconnect         getting a new member
  *   background        the thread that attaches, and that waits on behalf of an event loop
  *   send, receive, calls, control   the operations of the handle (ops.h)
@@ -39,7 +42,7 @@
 #include "scope.h"
 
 #define WHY_SIZE	256
-#define LOOK_MS		500	/* an idle connection notices a forced detach within this time */
+#define LOOK_MS		500	/* between looks at what may not wake a waiting thread */
 
 struct connection;
 struct item;
@@ -88,6 +91,27 @@ struct inbox {
 	struct item *partial;
 	struct item *spare;
 	bool is_full;
+};
+
+/**
+ * struct backlog - broadcasts that have left the member, and are not in the inbox yet
+ * @items: in their order
+ * @bytes: their memory
+ * @added: how many it has ever had
+ * @taken: how many of those are gone
+ * @dropped_seen: the kernel's count of skipped records when @items were last empty
+ * @dropped: records of this member that a gap has removed from it
+ * @reads: records that the program has read since @alerted_at (ns)
+ */
+struct backlog {
+	struct cds_list_head items;
+	size_t bytes;
+	__u64 added;
+	__u64 taken;
+	__u64 dropped_seen;
+	__u64 dropped;
+	__u64 reads;
+	__u64 alerted_at;
 };
 
 /* The requests that the program has read and not answered; @limit is what the member takes */
@@ -160,6 +184,9 @@ struct descriptor {
  * @is_stopping: dmring_detach() has begun
  * @has_stopped: the thread no longer uses the member
  * @is_orphan: dmring_detach() has returned, so the thread frees the connection with @free
+ * @is_idle: its last wait has timed out
+ * @is_polling: it sleeps in poll(2); atomic
+ * @wake_fd: an eventfd that ends such a sleep, or -1; invariant while the thread runs
  * @attempts: number of finished attempts to attach or to restore
  * @fetch_until: the end (ns) of DRAIN_FETCHING
  * @postponed_until: dmring-host is late, so no job asks it about the member before this time (ns)
@@ -174,6 +201,10 @@ struct background {
 	bool has_stopped;
 	bool is_orphan;
 	void (*free)(struct connection *c);
+
+	bool is_idle;
+	bool is_polling;
+	int wake_fd;
 
 	__u64 attempts;
 	__u64 fetch_until;
@@ -256,6 +287,7 @@ struct connection {
 	const struct sleep *sleep;
 
 	struct inbox inbox;
+	struct backlog backlog;
 	struct cds_list_head held;
 	struct dmring_events events;
 	bool is_paused;

@@ -266,9 +266,11 @@ static __u64 stable(struct dmring *r)
 
 static __u64 dropped(struct dmring *r)
 {
-	struct dmring *m = pin_member(connection_of(r));
+	struct connection *c = lock_connection(r);
+	__u64 count = c->member ? c->member->ops->dropped(c->member) + c->backlog.dropped : 0;
 
-	return answer(r, m ? m->ops->dropped(m) : 0);
+	drop_lock(&c->lock);
+	return count;
 }
 
 static __u64 rejected(struct dmring *r)

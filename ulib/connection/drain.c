@@ -40,6 +40,7 @@ static void mark_end(struct connection *c)
 		return;
 
 	end->is_claimed = !c->is_restored;
+	end->place.after = c->backlog.added;
 	if (c->is_restored)
 		c->scope->mark_end(c->member, &end->place);
 	dmring_conn_push(c, end, false);

@@ -5,6 +5,8 @@
  * The child keeps the settings, and nothing else. It gets a thread and a member when it first uses
  * the connection, so a child that only calls exec costs the ring nothing.
  */
+#include "alarm.h"
+#include "backlog.h"
 #include "descriptor.h"
 #include "fork.h"
 #include "inbox.h"
@@ -41,7 +43,8 @@ static void forget_threads(struct connection *c)
 	c->needy = 0;
 	c->sleeper = NULL;
 	c->users = 0;
-	c->background = (struct background){ };
+	dmring_conn_close_alarm(c);
+	c->background = (struct background){ .wake_fd = -1 };
 	c->r.dispatch = NULL;
 	c->r.woken = false;
 }
@@ -62,6 +65,7 @@ static void leave_member_to_parent(struct connection *c)
 	c->serving.is_inherited = true;
 	dmring_conn_break_calls(c, true);
 	dmring_conn_empty_inbox(c);
+	dmring_conn_clear_backlog(c);
 }
 
 static void start_over(struct connection *c)

@@ -13,6 +13,7 @@
  * @node: in the inbox, or in the held items
  * @m: points into the item
  * @deadline: as in struct record
+ * @copied_at: in the backlog, when it has got there (ns)
  * @is_claimed: it no longer depends on the member. A request then has the program's service number
  * @owner: a pointer to it that is cleared when it leaves the inbox, or NULL
  * @capacity: size of @data, which starts with the topic's header if there is one
@@ -21,7 +22,10 @@ struct item {
 	struct cds_list_head node;
 	struct dmring_msg m;
 	struct place place;
-	__u64 deadline;
+	union {
+		__u64 deadline;
+		__u64 copied_at;
+	};
 	bool is_claimed;
 	struct item **owner;
 	size_t capacity;

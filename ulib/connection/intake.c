@@ -4,8 +4,9 @@
  *
  * A reply must reach its caller although the program has not read what precedes it. So private
  * records move to the inbox out of turn, and keep their place in the stream. Broadcasts move only
- * when the program asks for the next one, so a slow reader causes backpressure.
+ * when the program asks for the next one, from the backlog or else from the member.
  */
+#include "backlog.h"
 #include "inbox.h"
 #include "intake.h"
 #include "results.h"
@@ -42,10 +43,14 @@ static inline int copy_record(struct connection *c, const struct record *record,
 	return 0;
 }
 
+static bool is_urgent(const struct item *item)
+{
+	return is_event(item, DMRING_EV_NO_QUORUM) || is_event(item, DMRING_EV_QUORUM);
+}
+
 static bool is_surplus_event(const struct connection *c, const struct item *item)
 {
-	return item->m.type == DMRING_REC_EVENT && c->inbox.bytes > EVENTS_MAX &&
-	       !is_event(item, DMRING_EV_NO_QUORUM) && !is_event(item, DMRING_EV_QUORUM);
+	return item->m.type == DMRING_REC_EVENT && c->inbox.bytes > EVENTS_MAX && !is_urgent(item);
 }
 
 static int keep_private(struct connection *c, const struct record *record)
@@ -61,6 +66,8 @@ static int keep_private(struct connection *c, const struct record *record)
 		dmring_conn_free_item(c, item);
 	} else if (item) {
 		item->place = record->place;
+		if (is_urgent(item))
+			item->place.after = 0;
 		dmring_conn_push(c, item, false);
 	}
 	return ret;
@@ -70,8 +77,13 @@ static int keep_private(struct connection *c, const struct record *record)
 static inline int take_private(struct connection *c)
 {
 	struct record record;
+	int ret = c->scope->take(c->member, &record);
 
-	return c->scope->take(c->member, &record) ?: keep_private(c, &record);
+	if (ret)
+		return ret;
+
+	record.place.after = c->backlog.added;
+	return keep_private(c, &record);
 }
 
 bool dmring_conn_collect(struct connection *c)
@@ -142,7 +154,7 @@ static int keep_in_turn(struct connection *c, struct record *record)
 	return ret;
 }
 
-/* Get one step closer to a due item. @first: the inbox's first, which is not due, or NULL */
+/* Get one step closer to the next item. @first: the inbox's first, which is not next, or NULL */
 static inline int advance(struct connection *c, struct item *first)
 {
 	struct record record;
@@ -150,6 +162,8 @@ static inline int advance(struct connection *c, struct item *first)
 
 	if (ret != -EAGAIN)
 		return ret;
+	if (has_backlog(c) && dmring_conn_take_backlog(c))
+		return 0;
 
 	ret = c->scope->read(c->member, first ? &first->place : NULL, &record.m);
 	if (ret != -EINPROGRESS)
@@ -193,7 +207,7 @@ struct item *dmring_conn_fetch(struct connection *c)
 		struct item *first = first_item(&c->inbox.items);
 		int ret;
 
-		if (first && first->place.is_due)
+		if (first && is_next(c, first))
 			return first;
 
 		ret = advance(c, first);

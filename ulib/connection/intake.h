@@ -16,6 +16,12 @@ static inline bool reads_only_replies(const struct connection *c)
 	       (c->opts.max_requests && c->serving.count >= c->opts.max_requests);
 }
 
+/* Has the program got everything before @first, the inbox's first item? */
+static inline bool is_next(const struct connection *c, const struct item *first)
+{
+	return first->place.is_due && first->place.after <= c->backlog.taken;
+}
+
 /* Take all private records. Returns false if the inbox is too full for that. */
 bool dmring_conn_collect(struct connection *c);
 /* Copy and release @record, from scope.read(). *@item may become NULL, or a gap. 0 or -errno. */
@@ -28,7 +34,7 @@ static inline struct item *fetch_again(struct connection *c)
 {
 	struct item *first = first_item(&c->inbox.items);
 
-	if (first && first->place.is_due && c->is_restored && !reads_only_replies(c))
+	if (first && is_next(c, first) && c->is_restored && !reads_only_replies(c))
 		return first;
 	return dmring_conn_fetch(c);
 }

@@ -76,6 +76,7 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 
 	cds_list_add(&item->node, &c->held);
 	c->r.held++;
+	c->backlog.reads++;
 	return 0;
 }
 

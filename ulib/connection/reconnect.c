@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "../backoff.h"
+#include "alarm.h"
 #include "descriptor.h"
 #include "inbox.h"
 #include "reconnect.h"
@@ -156,7 +157,11 @@ static int attach_member(struct connection *c, struct dmring **member, unsigned 
 
 	opts.flags |= IN_CONNECTION | DMRING_CALLS;
 	ret = dmring_attach_bare(member, c->name, &opts);
-	return ret ?: c->scope->prepare(*member, call_limit);
+	if (ret)
+		return ret;
+
+	dmring_conn_connect_alarm(c, *member);
+	return c->scope->prepare(*member, call_limit);
 }
 
 /* Returns with both locks. With DMRING_NO_RECONNECT, a child's subscriptions begin at once. */

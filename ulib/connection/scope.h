@@ -54,11 +54,13 @@ struct sleep {
  * @rec: for dmring_member.barrier
  * @end: its end in the output space, or 0 if it is not from there
  * @is_due: everything before it has been taken from the member
+ * @after: it is also behind so many records of the backlog, counted from the first one ever
  */
 struct place {
 	struct dmring_rec rec;
 	__u64 end;
 	bool is_due;
+	__u64 after;
 };
 
 /* A record that is still in the member */

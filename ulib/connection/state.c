@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "backlog.h"
 #include "descriptor.h"
 #include "inbox.h"
 #include "results.h"
@@ -89,6 +90,7 @@ void dmring_conn_lose(struct connection *c)
 	c->lost_member = c->member;
 	set_member(c, NULL);
 	detach_inbox(c);
+	dmring_conn_clear_backlog(c);
 
 	if (c->r.flags & DMRING_NO_RECONNECT || c->reason == DMRING_REASON_ADMIN ||
 	    c->reason == DMRING_REASON_RESERVED)

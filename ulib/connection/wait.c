@@ -8,6 +8,7 @@
  */
 #include <sys/stat.h>
 
+#include "alarm.h"
 #include "intake.h"
 #include "results.h"
 #include "state.h"
@@ -127,11 +128,32 @@ static bool is_only_thread(void)
 	       threads.st_nlink == 3 + load_relaxed(&dmring_conn_threads);
 }
 
+/* Only the background thread frees a member, so it can use one without the lock. */
+static void doze_with_alarm(struct connection *c, struct waiter *w, __u64 until)
+{
+	struct dmring_member *k = c->kernel;
+
+	w->is_asleep = true;
+	drop_lock(&c->lock);
+
+	dmring_conn_await_alarm(c, k, until);
+
+	take_lock(&c->lock);
+	w->is_asleep = false;
+	if (c->kernel && !dmring_attached(c->kernel))
+		dmring_conn_lose(c);
+}
+
 static int doze(struct connection *c, struct waiter *w, __u64 until)
 {
 	int ret;
 
 	dmring_conn_submit(c);
+	if (w == &c->background.waiter && dmring_conn_has_alarm(c)) {
+		doze_with_alarm(c, w, until);
+		return 0;
+	}
+
 	w->is_asleep = true;
 	drop_lock(&c->lock);
 

@@ -5,6 +5,7 @@
  * They sleep on futexes. Unlike a condition variable, a futex can be woken from a signal handler,
  * and its wait ends after one.
  */
+#include "alarm.h"
 #include "wake.h"
 
 /* Returns false if @w was woken already. */
@@ -18,10 +19,12 @@ void dmring_conn_wake(struct connection *c, struct waiter *w)
 	if (!set_woken(w) || !w->is_asleep)
 		return;
 
-	if (w != c->sleeper)
-		dmring_futex_wake(&w->is_woken);
-	else
+	if (w == c->sleeper)
 		c->scope->kick(c->member ?: c->lost_member);
+	else if (w == &c->background.waiter)
+		dmring_conn_sound_alarm(c);
+	else
+		dmring_futex_wake(&w->is_woken);
 }
 
 void dmring_conn_wake_all(struct connection *c)
@@ -39,7 +42,7 @@ void dmring_conn_interrupt(struct connection *c)
 	int saved = errno;
 
 	set_woken(&c->background.waiter);
-	dmring_futex_wake(&c->background.waiter.is_woken);
+	dmring_conn_sound_alarm(c);
 	if (member)
 		c->scope->kick(member);
 

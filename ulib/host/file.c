@@ -40,6 +40,14 @@ int dmring_host_edge_fd(struct dmring_host_file *f, int timeout_ms)
 	return set_errno(dmring_host_call(f, &c) ?: c.passed);
 }
 
+void dmring_host_open_alerts(struct dmring_host_file *f)
+{
+	struct call c = { .p.op = DMRING_HOST_ALERTS };
+
+	if (!dmring_host_call(f, &c))
+		f->alerts = c.passed;
+}
+
 /* If the daemon has ended, the connection shows POLLHUP just as a watch would. */
 int dmring_host_poll_fd(struct dmring_host_file *f)
 {
@@ -439,7 +447,7 @@ int dmring_host_open(struct dmring_host_file **to)
 	}
 	**to = (struct dmring_host_file){
 		.fd = fd, .lock = PTHREAD_MUTEX_INITIALIZER, .channel = { -1, -1 }, .watch = -1,
-		.wakeups = -1,
+		.wakeups = -1, .alerts = -1,
 	};
 	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(*to)->buffer_size, &(socklen_t){ sizeof(int) });
 	return 0;
@@ -447,7 +455,7 @@ int dmring_host_open(struct dmring_host_file **to)
 
 void dmring_host_close(struct dmring_host_file *f)
 {
-	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->fd };
+	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->alerts, f->fd };
 	size_t i;
 
 	dmring_host_close_wakeups(f);
