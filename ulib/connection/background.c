@@ -80,6 +80,7 @@ static void withdraw_services(struct connection *c)
 		c->background.fetch_until = deadline_in(half < FETCH_MS ? half : FETCH_MS);
 		dmring_conn_set_limit(c, DMRING_CALLS_MAX);
 		dmring_conn_set_full(c, false);
+		dmring_conn_show_paused(c);
 	}
 	dmring_conn_wake_all(c);
 }

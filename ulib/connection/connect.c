@@ -98,6 +98,7 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	pthread_mutex_init(&c->settings_lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
 	CDS_INIT_LIST_HEAD(&c->inbox.items);
+	CDS_INIT_LIST_HEAD(&c->inbox.parked);
 	CDS_INIT_LIST_HEAD(&c->backlog.items);
 	CDS_INIT_LIST_HEAD(&c->held);
 	CDS_INIT_LIST_HEAD(&c->settings.all);

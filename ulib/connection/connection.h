@@ -41,6 +41,7 @@
 #include "futex.h"
 #include "scope.h"
 
+#define PAUSE_ALL	(DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS)
 #define WHY_SIZE	256
 #define LOOK_MS		500	/* between looks at what may not wake a waiting thread */
 
@@ -78,7 +79,8 @@ struct waiter {
 /**
  * struct inbox - the records that the program has yet to read
  * @items: in their order. Unread broadcasts between them are still in the member
- * @bytes: the memory of @items
+ * @parked: paused requests that were first in @items
+ * @bytes: the memory of both
  * @replies: number of replies in @items
  * @partial: the request whose last fragment is missing, or NULL
  * @spare: a small unused item, or NULL
@@ -86,6 +88,7 @@ struct waiter {
  */
 struct inbox {
 	struct cds_list_head items;
+	struct cds_list_head parked;
 	size_t bytes;
 	size_t replies;
 	struct item *partial;
@@ -248,6 +251,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @sleeper: the one that sleeps in the ring, or NULL. @sleep is valid meanwhile
  * @held: the items that the program may be using
  * @events: the skipped events
+ * @paused: DMRING_PAUSE_*
  * @is_unsubmitted: records may lack a doorbell. Read without the lock
  * @drained: what dmring_next() returns from now on, or 0
  */
@@ -290,7 +294,7 @@ struct connection {
 	struct backlog backlog;
 	struct cds_list_head held;
 	struct dmring_events events;
-	bool is_paused;
+	unsigned int paused;
 	bool is_unsubmitted;
 	enum drain_step drain_step;
 	int drained;

@@ -6,6 +6,7 @@
  */
 #include "background.h"
 #include "ops.h"
+#include "serving.h"
 #include "settings.h"
 #include "state.h"
 #include "wake.h"
@@ -101,7 +102,11 @@ static int subscribe(struct dmring *r, const void *topic, size_t len, unsigned i
 
 static int offer(struct dmring *r, const char *service, bool end, __u32 *number)
 {
-	return change(connection_of(r), SET_SERVICE, service, strlen(service), end, number);
+	int ret = change(connection_of(r), SET_SERVICE, service, strlen(service), end, number);
+	struct connection *c = lock_connection(r);
+
+	dmring_conn_show_paused(c);
+	return unlock_with(c, ret);
 }
 
 static int set_status(struct dmring *r, __u32 state, __u32 progress, const char *text)

@@ -27,7 +27,7 @@ static bool has_requests(struct connection *c)
 		if (item->m.type == DMRING_REC_REQUEST)
 			return true;
 	}
-	return false;
+	return !cds_list_empty(&c->inbox.parked);
 }
 
 /* Without memory, the next call tries again. */

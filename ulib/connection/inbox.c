@@ -151,10 +151,17 @@ bool dmring_conn_push_event(struct connection *c, __u16 what, __u16 reason, bool
 	return true;
 }
 
+void dmring_conn_unpark(struct connection *c)
+{
+	cds_list_splice(&c->inbox.parked, &c->inbox.items);
+	CDS_INIT_LIST_HEAD(&c->inbox.parked);
+}
+
 void dmring_conn_empty_inbox(struct connection *c)
 {
 	struct item *item;
 
+	dmring_conn_unpark(c);
 	while ((item = first_item(&c->inbox.items)))
 		dmring_conn_discard(c, item);
 

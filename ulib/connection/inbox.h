@@ -54,6 +54,8 @@ void dmring_conn_remove(struct connection *c, struct item *item);
 void dmring_conn_discard(struct connection *c, struct item *item);
 bool dmring_conn_new_event(struct connection *c, struct item **item, __u16 what, __u16 reason);
 bool dmring_conn_push_event(struct connection *c, __u16 what, __u16 reason, bool at_front);
+/* Put the parked requests first again. */
+void dmring_conn_unpark(struct connection *c);
 void dmring_conn_empty_inbox(struct connection *c);
 
 #endif /* DMRING_CONNECTION_INBOX_H */

@@ -198,17 +198,35 @@ static struct item *first_of_earlier_member(struct connection *c)
 	return first_reply(c);
 }
 
+static struct item *first_private(struct connection *c)
+{
+	struct item *item;
+
+	if (withheld(c) == PAUSE_ALL || !c->is_restored)
+		return first_reply(c);
+
+	cds_list_for_each_entry(item, &c->inbox.items, node) {
+		if (item->m.type == DMRING_REC_REQUEST || item->m.type == DMRING_REC_REPLY)
+			return item;
+	}
+	return NULL;
+}
+
 struct item *dmring_conn_fetch(struct connection *c)
 {
-	if (reads_only_replies(c))
-		return first_reply(c);
+	if (withholds_messages(c))
+		return first_private(c);
 
 	while (c->is_restored) {
 		struct item *first = first_item(&c->inbox.items);
 		int ret;
 
-		if (first && is_next(c, first))
-			return first;
+		if (first && is_next(c, first)) {
+			if (!c->paused || first->m.type != DMRING_REC_REQUEST)
+				return first;
+			cds_list_move(&first->node, c->inbox.parked.prev);
+			continue;
+		}
 
 		ret = advance(c, first);
 		if (ret == -EAGAIN)

@@ -5,15 +5,21 @@
 
 #include "inbox.h"
 
-/* Whether the program gets nothing but replies */
-static inline bool reads_only_replies(const struct connection *c)
+/* What the program does not get now: DMRING_PAUSE_* */
+static inline unsigned int withheld(const struct connection *c)
 {
-	if (c->is_paused || c->drain_step == DRAIN_NONE)
-		return c->is_paused;
+	if (c->drain_step == DRAIN_NONE)
+		return c->paused;
 
 	/* The ring no longer keeps the limit. */
-	return c->drain_step == DRAIN_FLUSHING ||
-	       (c->opts.max_requests && c->serving.count >= c->opts.max_requests);
+	if (c->opts.max_requests && c->serving.count >= c->opts.max_requests)
+		return PAUSE_ALL;
+	return c->drain_step == DRAIN_FLUSHING ? PAUSE_ALL : c->paused;
+}
+
+static inline bool withholds_messages(const struct connection *c)
+{
+	return withheld(c) & DMRING_PAUSE_MESSAGES;
 }
 
 /* Has the program got everything before @first, the inbox's first item? */
@@ -34,7 +40,7 @@ static inline struct item *fetch_again(struct connection *c)
 {
 	struct item *first = first_item(&c->inbox.items);
 
-	if (first && is_next(c, first) && c->is_restored && !reads_only_replies(c))
+	if (first && is_next(c, first) && c->is_restored && !withheld(c))
 		return first;
 	return dmring_conn_fetch(c);
 }

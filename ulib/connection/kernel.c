@@ -121,6 +121,21 @@ static void mark_end(struct dmring *member, struct place *p)
 	p->is_due = send_only(k);
 }
 
+static void set_paused(struct dmring *member, unsigned int kinds, bool is_server)
+{
+	struct dmring_member *k = dmring_member(member);
+	bool is_paused = is_server && kinds & DMRING_PAUSE_REQUESTS;
+
+	/* An eviction would end the services, so ask to be skipped instead. */
+	if (is_server && kinds == DMRING_PAUSE_MESSAGES && !send_only(k))
+		dmring_set_activity(k, DMRING_DOES_CALL);
+
+	if (is_paused == load_relaxed(&k->s.user->is_paused) || !dmring_member_knows_lag(k))
+		return;
+	store_relaxed(&k->s.user->is_paused, is_paused);
+	dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL);
+}
+
 /*
  * Waiting
  */
@@ -265,6 +280,7 @@ const struct scope dmring_conn_kernel_scope = {
 	.free = free_record,
 	.read = read_record,
 	.mark_end = mark_end,
+	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,
 	.arm = arm,

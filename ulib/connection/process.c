@@ -2,7 +2,8 @@
 /*
  * libdmring: the member of a connection, on an in-process ring
  *
- * Only replies are taken out of turn. The member's eventfd for space serves to end a sleep.
+ * Only replies are taken out of turn, and requests while the messages are paused. The
+ * member's eventfd for space serves to end a sleep.
  */
 #define _LGPL_SOURCE
 #include <poll.h>
@@ -30,7 +31,8 @@ static bool is_attached(struct dmring *member, __u64 *checked_at)
 static int take(struct dmring *member, struct record *to)
 {
 	*to = (struct record){ };
-	to->packet = dmring_process_take_reply(member, &to->m);
+	to->packet = dmring_process_take_private(member, &to->m);
+	to->deadline = deadline_in(to->m.type == DMRING_REC_REQUEST ? to->m.left_ms : -1);
 	to->place.is_due = true;
 	return to->packet ? 0 : -EAGAIN;
 }
@@ -59,6 +61,18 @@ static void mark_end(struct dmring *member, struct place *p)
 
 	p->rec.pos = m->pos + load_relaxed(&m->load) / ONE_MESSAGE;
 	p->is_due = false;
+}
+
+static void set_paused(struct dmring *member, unsigned int kinds, bool is_server)
+{
+	struct process_member *m = process_member(member);
+
+	store_relaxed(&m->paused, kinds);
+	if (!is_server)
+		return;
+
+	dmring_process_set_signal(m);	/* for the requests that are queued already */
+	dmring_process_wake_senders(m->ring);
 }
 
 static __u64 room(struct dmring *member, size_t len)
@@ -107,6 +121,7 @@ const struct scope dmring_conn_process_scope = {
 	.free = free_record,
 	.read = read_record,
 	.mark_end = mark_end,
+	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,
 	.arm = arm,

@@ -111,6 +111,11 @@ static bool can_read_or_is_woken(struct connection *c, const struct waiter *w)
 	return (w->needs.what & NEED_READ && load_relaxed(&c->r.woken)) || can_read(c, w);
 }
 
+static bool is_all_paused(const struct connection *c)
+{
+	return c->settings.next_number ? c->paused == PAUSE_ALL : c->paused & DMRING_PAUSE_MESSAGES;
+}
+
 /* Reading makes the program a subscriber and a server. Returns 0 or -ENOMEM. */
 static inline int begin_read(struct connection *c)
 {
@@ -118,7 +123,7 @@ static inline int begin_read(struct connection *c)
 	if (c->is_restored)
 		return 0;
 
-	if (c->is_dormant && !c->is_paused)
+	if (c->is_dormant && !is_all_paused(c))
 		dmring_conn_rouse(c);
 	if (c->member || c->is_final)
 		return 0;
@@ -320,20 +325,31 @@ static int poll_fd(struct dmring *r)
 	return unlock_with(c, ret ?: r->fd);
 }
 
-int dmring_pause(struct dmring *r, int is_paused)
+static int set_paused(struct dmring *r, unsigned int kinds)
 {
-	int ret = check_connection(r, __func__);
-	struct connection *c;
+	struct connection *c = lock_connection(r);
 
-	if (ret)
-		return ret;
+	c->paused = kinds;
+	if (!(kinds & DMRING_PAUSE_REQUESTS))
+		dmring_conn_unpark(c);
+	dmring_conn_show_paused(c);
 
-	c = lock_connection(r);
-	c->is_paused = is_paused;
-	if (!is_paused && c->is_dormant)
+	if (c->is_dormant && !is_all_paused(c))
 		dmring_conn_show_readable(c, true);
 	dmring_conn_notify(c);
 	return unlock_with(c, 0);
+}
+
+int dmring_pause(struct dmring *r, int is_paused)
+{
+	return check_connection(r, __func__) ?: set_paused(r, is_paused ? PAUSE_ALL : 0);
+}
+
+int dmring_pause_only(struct dmring *r, unsigned int kinds)
+{
+	if (kinds & ~PAUSE_ALL)
+		return dmring_fail(-EINVAL, "cannot pause: unknown flags %#x", kinds & ~PAUSE_ALL);
+	return check_connection(r, __func__) ?: set_paused(r, kinds);
 }
 
 void dmring_conn_receive_ops(struct dmring_ops *ops)

@@ -12,6 +12,7 @@
 #include "descriptor.h"
 #include "inbox.h"
 #include "reconnect.h"
+#include "serving.h"
 #include "settings.h"
 #include "state.h"
 #include "wake.h"
@@ -147,6 +148,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 	set_member(c, member);
 	if (c->kernel)
 		c->kernel->tally = c->tally;
+	dmring_conn_show_paused(c);
 }
 
 /* Without the lock */

@@ -105,3 +105,14 @@ bool dmring_conn_is_serving(struct connection *c)
 	forget_expired(&c->serving);
 	return c->serving.count;
 }
+
+/* A draining server takes the requests that no other one can. */
+void dmring_conn_show_paused(struct connection *c)
+{
+	unsigned int kinds = c->paused;
+
+	if (c->drain_step != DRAIN_NONE)
+		kinds &= ~DMRING_PAUSE_REQUESTS;
+	if (c->member)
+		c->scope->pause(c->member, kinds, c->settings.next_number);
+}

@@ -11,5 +11,7 @@ void dmring_conn_end_serving(struct connection *c, __u64 cap);
 void dmring_conn_set_limit(struct connection *c, unsigned int limit);
 /* Whether a request that has not expired is in progress */
 bool dmring_conn_is_serving(struct connection *c);
+/* Call this after a change of c->paused, the member, the services or the drain. */
+void dmring_conn_show_paused(struct connection *c);
 
 #endif /* DMRING_CONNECTION_SERVING_H */

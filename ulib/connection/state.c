@@ -23,6 +23,7 @@ static void detach_inbox(struct connection *c)
 {
 	struct item *item, *next;
 
+	dmring_conn_unpark(c);
 	cds_list_for_each_entry_safe(item, next, &c->inbox.items, node) {
 		if (is_outdated(item)) {
 			dmring_conn_discard(c, item);

@@ -50,7 +50,7 @@ static inline struct needs needs_of_all(struct connection *c)
 		if (w->needs.what && !load_relaxed(&w->is_woken))
 			add_needs(&all, &w->needs);
 	}
-	if (all.what & NEED_READ && (reads_only_replies(c) || !c->is_restored))
+	if (all.what & NEED_READ && (withholds_messages(c) || !c->is_restored))
 		narrow_reading(c, &all);
 	return all;
 }
@@ -166,7 +166,7 @@ static int doze(struct connection *c, struct waiter *w, __u64 until)
 
 static inline void plan_sleep(struct connection *c, struct waiter *w, struct sleep *s)
 {
-	bool is_narrowed = reads_only_replies(c) || !c->is_restored;
+	bool is_narrowed = withholds_messages(c) || !c->is_restored;
 
 	s->needs = c->needy > 1 || is_narrowed ? needs_of_all(c) : w->needs;
 	s->until = earlier(w->deadline, next_timer(c));
@@ -236,7 +236,7 @@ static inline bool must_collect(struct connection *c, const struct waiter *w)
 	if (has_calls(c))
 		return true;
 	if (w->needs.what & NEED_READ)
-		return reads_only_replies(c) || !c->is_restored;
+		return withholds_messages(c) || !c->is_restored;
 	return w->needs.what;
 }
 

@@ -284,9 +284,16 @@ static bool has_other(const struct offer *o, const struct process_member *m)
 	return false;
 }
 
-static bool below_call_limit(const struct process_member *m)
+static bool takes_calls(const struct process_member *m)
 {
-	return m->serving_count < m->max_requests;
+	return m->serving_count < m->max_requests &&
+	       !(load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS);
+}
+
+/* Paused messages fill the queue, and must not keep the requests out. */
+static __u64 queues_of(const struct process_member *m)
+{
+	return load_relaxed(&m->paused) == DMRING_PAUSE_MESSAGES ? 2 : 1;
 }
 
 /* Pick the next server with space, round-robin, and reserve the space. NULL if all are full. */
@@ -297,7 +304,8 @@ static struct process_member *choose_server(struct offer *o, const struct unicas
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m->r.id == u->from)
 			continue;
-		if (!below_call_limit(s->m) || !dmring_process_take_space(s->m, cost(u->p.len))) {
+		if (!takes_calls(s->m) ||
+		    !dmring_process_take_space(s->m, cost(u->p.len), queues_of(s->m))) {
 			dmring_process_kick(s->m);
 			continue;
 		}
@@ -405,7 +413,7 @@ static bool take_space_all(struct process_member *m, struct offer *o, __u64 byte
 	struct server *s, *full = NULL;
 
 	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m != m && !dmring_process_take_space(s->m, bytes)) {
+		if (s->m != m && !dmring_process_take_space(s->m, bytes, queues_of(s->m))) {
 			full = s;
 			break;
 		}
@@ -470,8 +478,8 @@ static bool would_accept(struct process_member *m, struct offer *o)
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m == m)
 			continue;
-		if ((each || below_call_limit(s->m)) &&
-		    fits(s->m, load_relaxed(&s->m->load), cost(q->len))) {
+		if ((each || takes_calls(s->m)) &&
+		    fits(s->m, load_relaxed(&s->m->load), cost(q->len), queues_of(s->m))) {
 			if (!each)
 				return true;
 		} else {
@@ -537,7 +545,7 @@ static int reply_locked(struct process_member *m, __u64 cap, struct unicast *u)
 	if (c->client->r.flags & IN_CONNECTION && !(u->flags & DMRING_REPLY_MORE)) {
 		__atomic_add_fetch(&c->client->load, ONE_MESSAGE + cost(u->p.len),
 				   __ATOMIC_ACQUIRE);
-	} else if (!dmring_process_take_space(c->client, cost(u->p.len))) {
+	} else if (!dmring_process_take_space(c->client, cost(u->p.len), 1)) {
 		fail_call(c, ENOBUFS, DMRING_REPLY_UNKNOWN);
 		return 0;
 	}

@@ -193,6 +193,7 @@ struct blocked_send {
  * @signalled: the eventfd has been written, or is about to be; xchg
  * @want: wake-up threshold in messages; written by the receive side
  * @kicked: a sender found the queue full below the threshold; atomic
+ * @paused: a connection's DMRING_PAUSE_*; relaxed
  * @space_wanted: @space_fd needs a wake-up; set by the send side, cleared by xchg
  *
  * Receive side:
@@ -245,6 +246,7 @@ struct process_member {
 	unsigned int signalled;
 	__u64 want;
 	unsigned int kicked;
+	unsigned int paused;
 	unsigned int space_wanted;
 
 	alignas(SIDE_ALIGN) struct queue_entry *taken;
@@ -280,12 +282,13 @@ static inline __u64 cost(size_t len)
 	return len < DMRING_COST_MIN ? DMRING_COST_MIN : len;
 }
 
-static inline bool fits(const struct process_member *m, __u64 load, __u64 bytes)
+/* Do @bytes fit beside @load, in so many @queues of the member's size? */
+static inline bool fits(const struct process_member *m, __u64 load, __u64 bytes, __u64 queues)
 {
 	__u64 len = load / ONE_MESSAGE;
 
 	bytes += load % ONE_MESSAGE;
-	return len < m->max_len && (!len || bytes <= m->max_bytes);
+	return len < queues * m->max_len && (!len || bytes <= queues * m->max_bytes);
 }
 
 static inline bool skips(const struct process_member *from, const struct process_member *m)
@@ -325,7 +328,7 @@ void dmring_process_put_packet(struct packet *p);
 void dmring_process_set_signal(struct process_member *m);
 void dmring_process_signal(struct process_member *m);
 void dmring_process_kick(struct process_member *m);
-bool dmring_process_take_space(struct process_member *m, __u64 bytes);
+bool dmring_process_take_space(struct process_member *m, __u64 bytes, __u64 queues);
 void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry, struct packet *p,
 			    bool own);
 void dmring_process_wake_senders(struct process_ring *ring);
@@ -362,7 +365,7 @@ int dmring_process_wait_reply(struct dmring *r, struct dmring_response *a);
  * For a connection: remove the next reply from the queue, or return NULL. The descriptor then shows
  * only what arrives later. The caller owns a reference to the packet, which has the data of @msg.
  */
-struct packet *dmring_process_take_reply(struct dmring *r, struct dmring_msg *msg);
+struct packet *dmring_process_take_private(struct dmring *r, struct dmring_msg *msg);
 /* Whether the blocked send, or else a message of @n bytes, would be accepted or fail immediately */
 bool dmring_process_can_send(struct process_member *m, size_t n);
 int dmring_process_open_space_fd(struct process_member *m);

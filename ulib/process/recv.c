@@ -360,13 +360,15 @@ int dmring_process_wake(struct dmring *r)
 	return 0;
 }
 
-struct packet *dmring_process_take_reply(struct dmring *r, struct dmring_msg *msg)
+struct packet *dmring_process_take_private(struct dmring *r, struct dmring_msg *msg)
 {
 	struct process_member *m = process_member(r);
 	struct queue_entry *entry;
 
 	check_deadlines(m);
 	entry = dmring_process_extract(m, DMRING_REC_REPLY, 0);
+	if (!entry && load_relaxed(&m->paused) == DMRING_PAUSE_MESSAGES)
+		entry = dmring_process_extract(m, DMRING_REC_REQUEST, 0);
 	if (!entry) {
 		clear_signal(m);
 		return NULL;

@@ -72,12 +72,12 @@ void dmring_process_wake_senders(struct process_ring *ring)
 	put_members(ring, s);
 }
 
-bool dmring_process_take_space(struct process_member *m, __u64 bytes)
+bool dmring_process_take_space(struct process_member *m, __u64 bytes, __u64 queues)
 {
 	__u64 old = load_relaxed(&m->load);
 
 	do {
-		if (!fits(m, old, bytes))
+		if (!fits(m, old, bytes, queues))
 			return false;
 	} while (!__atomic_compare_exchange_n(&m->load, &old,
 					      old + ONE_MESSAGE + bytes, true,
@@ -93,7 +93,7 @@ static int take_space_all(struct process_member *from, struct snapshot *s,
 	size_t i, full;
 
 	for (i = 0; i < s->receivers; i++) {
-		if (waits_for(from, s->m[i]) && !dmring_process_take_space(s->m[i], bytes))
+		if (waits_for(from, s->m[i]) && !dmring_process_take_space(s->m[i], bytes, 1))
 			break;
 	}
 	if (i == s->receivers)
@@ -139,7 +139,7 @@ static void append(struct process_member *from, struct snapshot *s, struct packe
 
 		if (skips(from, m))
 			continue;
-		if (waits_for(from, m) || dmring_process_take_space(m, cost(p->len)))
+		if (waits_for(from, m) || dmring_process_take_space(m, cost(p->len), 1))
 			dmring_process_enqueue(m, &p->entries[i], p, m == from);
 		else
 			drop_for(m, p);
@@ -179,7 +179,7 @@ inline bool dmring_process_all_have_space(struct process_member *from, struct sn
 	for (i = 0; space && i < s->receivers; i++) {
 		if (!waits_for(from, s->m[i]))
 			continue;
-		space = fits(s->m[i], load_relaxed(&s->m[i]->load), cost(len));
+		space = fits(s->m[i], load_relaxed(&s->m[i]->load), cost(len), 1);
 		if (!space)
 			dmring_process_kick(s->m[i]);
 	}
