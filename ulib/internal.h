@@ -182,6 +182,7 @@ struct dmring {
  * @event: return the next queued event; otherwise search the stream
  * @wake: cancel the current or the next wait for messages
  * @until: the longest time (ms) that a reader may sleep; negative or NULL for no limit
+ * @timed_out: return -ETIMEDOUT, with the message @what and the reason why senders wait
  * @offer: offer @service and set *handle, or (with @end) withdraw it
  * @request: accept a request; the caller still has to call @submit
  * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other; NULL for none
@@ -238,6 +239,7 @@ struct dmring_ops {
 	int (*resign)(struct dmring *r);
 	int (*in_office)(struct dmring *r);
 	int (*until)(struct dmring *r);
+	int (*timed_out)(struct dmring *r, const char *what);
 	int (*offer)(struct dmring *r, const char *service, bool end, __u32 *handle);
 	int (*request)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		       size_t len);
@@ -286,6 +288,7 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 #define dmring_gap_error(reason)	dmring_fail(-EOVERFLOW, "%s", dmring_gap_str(reason))
 
 #define UNCONFIRMED_TEXT "not all hosts have confirmed the messages; the outcome is unknown"
+#define NO_SPACE_TEXT	"timed out waiting for space to send"
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
 /*

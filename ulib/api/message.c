@@ -166,7 +166,7 @@ static __attribute((noinline)) int wait_and_send(struct dmring *r, const void *d
 		if (!ret)
 			ret = dmring_send(r, data, len);
 	} while (ret == -EAGAIN && left_ms(end));
-	return ret == -EAGAIN ? -ETIMEDOUT : ret;
+	return ret == -EAGAIN ? r->ops->timed_out(r, NO_SPACE_TEXT) : ret;
 }
 
 int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms)
@@ -288,6 +288,8 @@ int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 	if (what & DMRING_WAIT_READ && dmring_woken(r))
 		return -ECANCELED;
 	ret = r->ops->wait(r, what, n, timeout_ms);
+	if (ret == -ETIMEDOUT && what == DMRING_WAIT_WRITE)
+		return r->ops->timed_out(r, NO_SPACE_TEXT);
 	return !ret && what & DMRING_WAIT_READ && dmring_woken(r) ? -ECANCELED : ret;
 }
 

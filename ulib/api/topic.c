@@ -61,7 +61,7 @@ int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, c
 		if (!ret)
 			ret = dmring_publish(r, topic, topic_len, data, len);
 		if (ret == -EAGAIN && !left_ms(end))
-			return -ETIMEDOUT;
+			return r->ops->timed_out(r, NO_SPACE_TEXT);
 	}
 	return ret;
 }

@@ -13,6 +13,11 @@ int dmring_conn_failed_send(struct connection *c, int ret, size_t len);
  */
 extern __thread const struct connection *dmring_conn_blocked_reply;
 
+static inline int timed_out_without_ring(const struct connection *c)
+{
+	return dmring_fail(-ETIMEDOUT, "timed out without a ring: %s", c->why);
+}
+
 /* dmring_call_queue.send */
 int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p);
 

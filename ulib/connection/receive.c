@@ -291,7 +291,7 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 
 	dmring_conn_submit(c);
 	if (ret == -ETIMEDOUT && !c->member)
-		dmring_fail(ret, "timed out without a ring: %s", c->why);
+		timed_out_without_ring(c);
 	return unlock_with(c, ret);
 }
 

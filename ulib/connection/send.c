@@ -217,7 +217,7 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 	if (!timeout_ms)
 		show_blocked(c, &w.needs);
 	return waited && waited != -ETIMEDOUT ? waited :
-	       dmring_fail(-ETIMEDOUT, UNCONFIRMED_TEXT);
+	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
 static int flush(struct connection *c, __u64 last, int timeout_ms)
@@ -258,6 +258,14 @@ static __u64 accepted(struct dmring *r)
 	return count;
 }
 
+static int timed_out(struct dmring *r, const char *what)
+{
+	struct connection *c = lock_connection(r);
+
+	return unlock_with(c, c->member ? c->member->ops->timed_out(c->member, what) :
+					  timed_out_without_ring(c));
+}
+
 void dmring_conn_send_ops(struct dmring_ops *ops)
 {
 	ops->send = send_message;
@@ -270,4 +278,5 @@ void dmring_conn_send_ops(struct dmring_ops *ops)
 	ops->reply = reply;
 	ops->confirm = confirm;
 	ops->accepted = accepted;
+	ops->timed_out = timed_out;
 }

@@ -114,7 +114,7 @@ static int await_decision(struct dmring_member *k, __u64 last, __u64 end)
 	if (!dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e))
 		return 0;
 	if (errno == ETIMEDOUT)
-		return dmring_fail(-ETIMEDOUT, UNCONFIRMED_TEXT);
+		return dmring_member_timed_out(&k->r, UNCONFIRMED_TEXT);
 	return dmring_ioctl_error(k, "");
 }
 

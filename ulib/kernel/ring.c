@@ -487,6 +487,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.statuses = dmring_member_statuses,
 	.position = ring_position,
 	.until = ring_until,
+	.timed_out = dmring_member_timed_out,
 	.quorum = dmring_member_quorum,
 };
 

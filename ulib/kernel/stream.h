@@ -273,6 +273,9 @@ static inline __u64 dmring_member_decided(const struct dmring_member *k)
 	       load_acquire(&k->s.kernel->discarded);
 }
 
+/* cause.c: dmring_ops.timed_out */
+int dmring_member_timed_out(struct dmring *r, const char *what);
+
 /* subscribe.c: 0 if the ring supports topics, else -EOPNOTSUPP with a message */
 int dmring_check_topics(const struct dmring_member *k);
 

@@ -302,6 +302,12 @@ static __u64 process_sent(struct dmring *r)
 	return load_relaxed(&process_member(r)->sent);
 }
 
+static int process_timed_out(struct dmring *r, const char *what)
+{
+	(void)r;
+	return dmring_fail(-ETIMEDOUT, "%s: the queue of a receiver is full", what);
+}
+
 static __u64 process_dropped(struct dmring *r)
 {
 	return load_relaxed(&process_member(r)->dropped);
@@ -358,6 +364,7 @@ static const struct dmring_ops process_ops = {
 	.sent = process_sent,
 	.stable = process_sent,	/* a sent message is already in every queue */
 	.dropped = process_dropped,
+	.timed_out = process_timed_out,
 	.rejected = process_none,
 	.accepted = process_sent,
 	.topic_room = process_topic_room,
