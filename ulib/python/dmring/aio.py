@@ -36,6 +36,7 @@ else:
     def __dir__() -> list[str]:
         return sorted({*globals(), *__all__})
 
+MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
 READ_BATCH = 64         # messages read before yielding to the event loop
 TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 
@@ -45,8 +46,9 @@ class Ring(Member):
     Leaving "async with" drains and closes it.
 
     Pass messages=False if the program does not read broadcasts. Messages that "async for"
-    has not consumed cause backpressure on the ring. Before the first "async for", that holds
-    only for a subscriber that serves nothing. Others keep the last 16 MiB, and report the gap."""
+    has not consumed cause backpressure on the ring, but do not delay the handlers of serve().
+    A server without a listener keeps the last 16 MiB instead, and reports the gap. So does a
+    member without subscriptions, before its first "async for"."""
 
     def _start(self) -> None:
         self._connection.follows_fork = False
@@ -60,11 +62,12 @@ class Ring(Member):
         self._calls: dict[int, tuple[Any, asyncio.Future[None]]] = {}   # with their announcements
         # The task of each "async for"
         self._loops: weakref.WeakKeyDictionary[Any, Any] = weakref.WeakKeyDictionary()
+        self._listener: Any = None      # the task of the last one, until it is done
         self._has_iterated = False
         self._subscriptions = 0
         self._drainers: set[Any] = set()    # the tasks that wait in drain()
 
-        self._is_paused = False
+        self._paused = 0        # DMRING_PAUSE_*
         self._yield_at = 0.0
         self._timer: Optional[asyncio.TimerHandle] = None
         self._loop.add_reader(self._fd, self._read)
@@ -140,7 +143,7 @@ class Ring(Member):
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
         self._subscriptions -= 1
-        self._pause(False)
+        self._pause(0)
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False) -> None:
@@ -204,7 +207,7 @@ class Ring(Member):
         Any failure rejects the request. The client gets the exception's text, and the errno of an
         OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._server.handlers[self._offer(service)] = handler
-        self._pause(False)
+        self._pause(0)
 
     async def reply(self, request: Message, data: Data) -> None:
         """Reply to a request that "async for" has returned, once"""
@@ -219,15 +222,19 @@ class Ring(Member):
 
         Raises OSError with EOVERFLOW where messages may be missing. A new loop may then go on."""
         messages = self._messages()
-        self._loops[messages] = asyncio.current_task(self._loop)
+        self._loops[messages] = task = asyncio.current_task(self._loop)
+        if task and task is not self._listener:
+            self._listener = task
+            task.remove_done_callback(self._on_listener_done)
+            task.add_done_callback(self._on_listener_done)
         return messages
 
     async def _messages(self) -> AsyncIterator[Message]:
         connection, inbox = self._connection, self._inbox
         self._has_iterated = True
         while inbox.items or not (connection.end or connection.closed):
-            if self._is_paused:
-                self._pause(False)
+            if self._paused:
+                self._pause(self._paused_requests())
 
             if not inbox.items:
                 await inbox.wait()
@@ -268,7 +275,7 @@ class Ring(Member):
                 connection.check_end()
                 raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
                                    "reader is still busy, or messages are unconfirmed")
-            self._pause(False)
+            self._pause(0)
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
@@ -283,21 +290,42 @@ class Ring(Member):
             return True
         if self._drainers:
             return self._has_reader()
-        return self._has_iterated or bool(self._subscriptions) and not self._server.handlers
+        if self._server.handlers:
+            return self._has_iterated and (bool(self._listener) or self._has_reader())
+        return self._has_iterated or bool(self._subscriptions)
 
-    def _is_full(self) -> bool:
+    def _on_listener_done(self, task: Any) -> None:
+        """Nobody may await the task, and the services go on without it."""
+        if self._listener is not task:
+            return
+        self._listener = None
+        if self._connection.closed or not self._server.handlers:
+            return
+
+        self._pause(0)
+        if not task.cancelled() and task.exception():
+            LOG.error('the task that reads ring "%s" has failed', self._connection.name,
+                      exc_info=task.exception())
+
+    def _paused_by_inbox(self) -> int:
         """A request that is taken before a reader wants it cannot go to another server."""
         inbox = self._inbox
         if self._has_offered and self._connection.is_lasting and not self._server.handlers:
             if inbox.deadlines or not inbox.waiting:
-                return True
-        return inbox.is_full() and self._expects_reader()
+                return MESSAGES | REQUESTS
 
-    def _pause(self, is_paused: bool) -> None:
+        if not (inbox.is_full() and self._expects_reader()):
+            return 0
+        return MESSAGES if self._server.handlers and not inbox.deadlines else MESSAGES | REQUESTS
+
+    def _paused_requests(self) -> int:
+        return REQUESTS if len(self._server.tasks) >= TASKS_MAX else 0
+
+    def _pause(self, kinds: int) -> None:
         """Resuming is always safe, because each read decides again."""
-        if is_paused != self._is_paused:
-            self._is_paused = is_paused
-            lib.dmring_pause(self._r, is_paused)
+        if kinds != self._paused:
+            self._paused = kinds
+            lib.dmring_pause_only(self._r, kinds)
 
     def _set_timer(self) -> None:
         """Read again when the library has a deadline, or to see whether handlers have ended"""
@@ -318,7 +346,7 @@ class Ring(Member):
         self._read()
 
     def _read(self) -> None:
-        self._pause(self._is_full() or len(self._server.tasks) >= TASKS_MAX)
+        self._pause(self._paused_by_inbox() | self._paused_requests())
         self._read_batch()
         self._connection.observe()
         self._set_timer()
@@ -338,7 +366,7 @@ class Ring(Member):
                 self._on_request(result)
             else:
                 self._inbox.put(result)
-            if len(tasks) >= most_tasks or self._is_full():
+            if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._paused:
                 return
 
     def _on_request(self, request: Message) -> None:

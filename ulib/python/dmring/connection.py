@@ -53,10 +53,12 @@ def error_of(call: Any, text: bytes = b"") -> OSError:
 class Connection(Resource):
     """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
 
-    def __init__(self, name: str, flags: int, process: bool, max_requests: int) -> None:
+    def __init__(self, name: str, flags: int, process: bool, max_requests: int,
+                 backlog: int = 0) -> None:
         opts = ffi.new("struct dmring_opts *", {
             "size": ffi.sizeof("struct dmring_opts"), "flags": flags | lib.DMRING_INTERRUPT,
-            "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests})
+            "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests,
+            "backlog": backlog})
 
         def connect() -> Any:
             handle = ffi.new("struct dmring **")

@@ -13,10 +13,11 @@ from dmring.resource import Closing
 Self = TypeVar("Self", bound="Member")
 
 
-def _flags(messages: bool, echo: bool, events: bool) -> int:
+def _flags(messages: bool, echo: bool, events: bool, lossy: bool) -> int:
     return int((0 if messages else lib.DMRING_SEND_ONLY)
                | (0 if echo or not messages else lib.DMRING_NO_ECHO)
-               | (lib.DMRING_EVENTS if events else 0))
+               | (lib.DMRING_EVENTS if events else 0)
+               | (lib.DMRING_LOSSY if lossy else 0))
 
 
 class Member(Closing):
@@ -25,18 +26,20 @@ class Member(Closing):
     _has_offered = False    # the program itself reads requests
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
-                 echo: bool = True, events: bool = False, process: bool = False) -> None:
+                 echo: bool = True, events: bool = False, process: bool = False,
+                 lossy: bool = False) -> None:
         """Attach to a ring once; prefer connect(), which has the same arguments.
 
         This fails if the ring is missing, and does not survive an eviction or a restart.
         Requests and replies have at most 60 KiB."""
-        flags = _flags(messages, echo, events) | lib.DMRING_NO_RECONNECT
+        flags = _flags(messages, echo, events, lossy) | lib.DMRING_NO_RECONNECT
         self._open(Connection(name, flags, process, lib.DMRING_CALLS_MAX), services)
 
     @classmethod
     def connect(cls: type[Self], name: str, *, services: Iterable[str] = (), messages: bool = True,
                 echo: bool = True, events: bool = False, process: bool = False,
-                max_requests: Optional[int] = None) -> Self:
+                max_requests: Optional[int] = None, lossy: bool = False,
+                backlog: Optional[int] = None) -> Self:
         """Join a ring, and stay in it through evictions and restarts.
 
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
@@ -48,13 +51,18 @@ class Member(Closing):
         events=True: receive events among the messages. A gap is then an event too.
         process=True: use an in-process ring, which needs no kernel module.
         max_requests: the most requests in progress; further ones wait for any free server.
-            By default, it follows how many the program works on at once."""
+            By default, it follows how many the program works on at once.
+        lossy=True: get a gap instead of slowing any sender.
+        backlog: the most memory in bytes for unread messages, before they slow the senders.
+            The default is from 1 to 8 MiB, and less with more members on this host."""
+        if backlog is not None and backlog < 1:
+            raise ValueError("backlog must be a positive number of bytes, or None")
         if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
             raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
 
-        flags = _flags(messages, echo, events) | lib.DMRING_LAZY
+        flags = _flags(messages, echo, events, lossy) | lib.DMRING_LAZY
         member = cls.__new__(cls)
-        member._open(Connection(name, flags, process, max_requests or 0), services)
+        member._open(Connection(name, flags, process, max_requests or 0, backlog or 0), services)
         return member
 
     def _open(self, connection: Connection, services: Iterable[str]) -> None:
