@@ -12,8 +12,8 @@
 /* Prints the line of the ring @name without a newline. @key is the key file's absolute path. */
 static inline void conf_print_recommended(FILE *to, const char *name, const char *key)
 {
-	fprintf(to, "ring %s scope network key %s auth required quorum majority slow-host exclude",
-		name, key);
+	fprintf(to, "ring %s scope network key %s ", name, key);
+	fputs("auth required quorum majority slow-host exclude lag 3s", to);
 }
 
 #endif /* COMMON_CONF_RECOMMENDED_H */

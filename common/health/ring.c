@@ -149,6 +149,31 @@ static void check_rejected_members(struct json_object *report, const struct subj
 		report_notice(report, s->name, REJECTION, age, count, why);
 }
 
+static void report_stall(struct json_object *report, const struct subject *s,
+			 struct json_object *shown)
+{
+	__u32 node = field_number(shown, "held_by");
+	char name[NAME_OF_HOST_SIZE];
+
+	if (node)
+		report_problem(report, s, DEGRADED, "\"ringctl health\" there names the process",
+			       "senders wait for a slow reader on %s (node %u)",
+			       name_of_host(s->ring, node, name), node);
+	else
+		report_problem(report, s, DEGRADED, "see \"ringctl member show\"", "%s",
+			       field_text(shown, "why"));
+}
+
+/* Only the ring's owner and root get this figure. A gap harms no other member. */
+static void check_readers(struct json_object *report, const struct subject *s,
+			  struct json_object *stats)
+{
+	if (field_number(stats, "lagging"))
+		report_notice(report, s->name,
+			      "readers on this host that are over the limit on lag and miss messages: %llu; see \"ringctl member show\"",
+			      field_number(stats, "lagging"));
+}
+
 struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
 				      health_ringd_fn show)
 {
@@ -174,7 +199,8 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",
 			       why);
 	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
-		report_problem(report, &s, DEGRADED, "see \"ringctl member show\"", "%s", why);
+		report_stall(report, &s, shown);
+	check_readers(report, &s, field(shown, "stats", json_type_object));
 	check_rejected_members(report, &s, shown);
 	return s.ring;
 }

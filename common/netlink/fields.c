@@ -84,6 +84,10 @@ static const struct out_field stat_fields[] = {
 	STAT("direct_failures", DIRECT_FAILURES),
 	STAT("direct_down", DIRECT_DOWN),
 	STAT("express_copies", EXPRESS_COPIES),
+	STAT("gaps", GAPS),
+	STAT("buffered", BUFFERED),
+	STAT("max_lag_ms", MAX_LAG_MS),
+	STAT("lagging", LAGGING),
 	{ }
 };
 
@@ -106,6 +110,7 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("rejections", optional_uint, RING(REJECTIONS), .flags = OUT_LINE),
 	OUT_PUBLIC("rejection_ms", optional_uint, RING(REJECTION_MS)),
 	OUT_PUBLIC("rejection_why", out_str, RING(REJECTION_WHY)),
+	OUT_PUBLIC("held_by", optional_uint, RING(HELD_BY), .flags = OUT_LINE),
 	OUT_PUBLIC("why", out_str, RING(WHY), .flags = OUT_LINE),
 	{ }
 };
@@ -151,6 +156,10 @@ const struct out_field fields_member[] = {
 	OUT_PUBLIC("no_echo", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_NO_ECHO),
 	OUT_PUBLIC("send_only", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_SEND_ONLY),
 	OUT_PUBLIC("poll", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_POLL),
+	OUT_PUBLIC("lossy", out_bool, MEMBER(LOSSY)),
+	OUT_PUBLIC("buffered", out_nullable, MEMBER(BUFFERED), .flags = OUT_ADMIN),
+	OUT_PUBLIC("lag_ms", out_nullable, MEMBER(LAG_MS), .flags = OUT_ADMIN),
+	OUT_PUBLIC("gaps", out_nullable, MEMBER(GAPS), .flags = OUT_ADMIN),
 	OUT_PUBLIC("terms", out_uint, MEMBER(TERMS), .flags = OUT_STATS),
 	OUT_PUBLIC("served_ms", out_uint, MEMBER(SERVED_MS), .flags = OUT_STATS),
 	OUT("carried", out_nullable, MEMBER(CARRIED), .flags = OUT_STATS),

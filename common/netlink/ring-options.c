@@ -107,6 +107,11 @@ static struct json_object *show_rotate(const struct out_field *f, const struct n
 	return out_uint(f, never ? NULL : attr);
 }
 
+static struct json_object *show_lag(const struct out_field *f, const struct nlattr *attr)
+{
+	return attr && mnl_attr_get_u32(attr) ? out_uint(f, attr) : NULL;
+}
+
 #define DEFAULT(type, name)	.size = sizeof(type), .initial = DMRING_DEFAULT_##name
 #define EMPTY_STRING		.size = 1
 
@@ -148,6 +153,10 @@ const struct ring_option ring_options[] = {
 	  out_enum, OPTION_SET, DEFAULT(__u8, SLOW), PUBLIC(LIMITS, "slow", out_enum) },
 	{ ARG("slow evict", NULL, RING(SLOW_MS)), out_uint, OPTION_SET,
 	  DEFAULT(__u32, SLOW_MS), PUBLIC(LIMITS, "slow_ms", out_uint) },
+	{ ARG("lag", args_put_ms, RING(LAG_MS),
+	      .help = "a reader that holds a full log with an older message gets a gap;\n"
+		      "0 (default) for no limit"),
+	  out_uint, OPTION_SET, DEFAULT(__u32, LAG_MS), PUBLIC(LIMITS, "lag_ms", show_lag) },
 	{ ARG("dead", args_put_ms, RING(DEAD_MS),
 	      .help = "a host that is silent this long is unreachable"),
 	  out_uint, OPTION_SET | OPTION_KEEP, PUBLIC(LIMITS, "dead_ms", out_uint) },

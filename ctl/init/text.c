@@ -48,7 +48,9 @@ void init_print_conf(FILE *to, const struct init *in)
 	      "# key FILE           This key encrypts the traffic between the hosts.\n"
 	      "# auth required      Each link must prove that it knows the key.\n"
 	      "# quorum majority    The ring runs while more than half of its hosts do.\n"
-	      "# slow-host exclude  The ring runs without a host that stays far slower.\n", to);
+	      "# slow-host exclude  The ring runs without a host that stays far slower.\n"
+	      "# lag 3s             A reader that is 3 s behind with a full log gets a gap.\n"
+	      "#                    Without this option, all senders wait for it.\n", to);
 	if (in->has_tls)
 		fputs("# encrypt tls        Use TLS, not WireGuard. This needs dmring-host.\n", to);
 	if (in->group)

@@ -15,7 +15,7 @@ about[files]='the files have the recommended options, each form of host, and saf
 t_files() {
 	mkdir "$dir"
 	(umask 0 && env -C "$dir" ringctl init r a.invalid 192.0.2.1:9 2001:DB8:0::1 '[::1]:8' group root) >"$tmp/out"
-	equal settings "ring r scope network key $key auth required quorum majority slow-host exclude encrypt tls group root mode 0660
+	equal settings "ring r scope network key $key auth required quorum majority slow-host exclude lag 3s encrypt tls group root mode 0660
 peer r node 1 addr a.invalid:7700
 peer r node 2 addr 192.0.2.1:9
 peer r node 3 addr [2001:db8::1]:7700

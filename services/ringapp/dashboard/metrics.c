@@ -29,6 +29,9 @@ static const struct {
 	{ "dmring_log_used_bytes", "/stats/log_used", "Log space not yet released" },
 	{ "dmring_waits_total", "/stats/full", "Times a sender waited for space" },
 	{ "dmring_dropped_total", "/stats/dropped", "Records skipped for slow readers" },
+	{ "dmring_gaps_total", "/stats/gaps", "Times a reader was skipped" },
+	{ "dmring_backlog_messages", "/stats/buffered", "Unread messages in the readers' memory" },
+	{ "dmring_lagging_readers", "/stats/lagging", "Readers that are over the limit on lag" },
 	{ "dmring_evicted_total", "/stats/evicted", "Members evicted" },
 	{ "dmring_link_sent_bytes_total", "/stats/sent_bytes", "Bytes sent to the next host" },
 	{ "dmring_link_received_bytes_total", "/stats/received_bytes",
@@ -162,6 +165,13 @@ static void add_lists(GString *to, struct json_object *hosts, struct json_object
 		       "service", field_text(o, "service"), NULL);
 }
 
+static void add_lag(GString *to, struct json_object *stats)
+{
+	if (field(stats, "max_lag_ms", json_type_int))
+		single(to, "dmring_max_lag_seconds", field_number(stats, "max_lag_ms") / 1e3,
+		       "Age of the oldest message that a reader has yet to read");
+}
+
 static void add_ring(GString *to, struct json_object *all)
 {
 	struct json_object *ring = NULL, *value;
@@ -178,6 +188,7 @@ static void add_ring(GString *to, struct json_object *all)
 	for (i = 0; i < G_N_ELEMENTS(of_ring); i++)
 		if (!json_pointer_get(ring, of_ring[i].pointer, &value) && value)
 			single(to, of_ring[i].name, json_object_get_double(value), of_ring[i].help);
+	add_lag(to, field(ring, "stats", json_type_object));
 	add_lists(to, field(all, "hosts", json_type_array),
 		  field(all, "services", json_type_array));
 
