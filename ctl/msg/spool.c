@@ -2,9 +2,11 @@
 /*
  * The output buffer of "ringctl recv"
  *
+ * A slow reader of stdout first fills the backlog, and costs the ring nothing until that is full.
+ *
  * A pipe accepts data a page at a time, and its reader may need many seconds for the lines of one
- * page. The ring evicts a member that takes no message for a second. So while stdout is full but
- * its reader is working, the command takes a few more messages into this buffer.
+ * page. The ring evicts a member that takes no message for a second. So while the backlog is full
+ * but that reader is working, the command takes a few more messages.
  */
 #include <limits.h>
 #include <poll.h>
@@ -14,12 +16,14 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/util/log.h"
 #include "common/util/nanoseconds.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "msg.h"
 
 #define TRICKLE_MS	250			/* between messages while stdout is full */
+#define STOP_NS		NS_PER_S	/* the backlog may delay an exit for so long */
 #define PATIENCE_NS	(5 * NS_PER_S)	/* the reader may have a buffer of its own */
 
 void spool_add(struct spool *s, const void *data, size_t len)
@@ -42,9 +46,45 @@ static void write_out(struct spool *s, size_t len)
 	fflush(stdout);
 }
 
+/* The command is stopped. Write for a moment, and then only to the end of a line. */
+static void write_last(struct spool *s)
+{
+	struct pollfd out = { STDOUT_FILENO, POLLOUT, 0 };
+	__s64 end = stop_deadline(STOP_NS);
+	const char *from, *newline;
+
+	while (s->len && stop_ms_left(end) && poll(&out, 1, stop_ms_left(end)) > 0)
+		write_out(s, MIN(s->len, PIPE_BUF));
+
+	from = s->data + s->start;
+	newline = memchr(from, '\n', s->len);
+	write_out(s, newline ? (size_t)(newline + 1 - from) : s->len);
+
+	if (s->len && !stop_reader_gone())
+		log_info("%zu bytes of received messages were not printed", s->len);
+	s->len = 0;
+}
+
+/* Wait up to @ms, and write what stdout takes at once. Returns true if only that has happened. */
+static bool write_some(struct spool *s, int ring_fd, int ms)
+{
+	struct pollfd at[STOP_FDS + 2] = {
+		[STOP_FDS] = { STDOUT_FILENO, POLLOUT, 0 }, { ring_fd, POLLIN, 0 },
+	};
+
+	s->is_stopped = stop_poll_all(at, STOP_FDS + 2, ms);
+	if (s->is_stopped)
+		write_last(s);
+	else if (at[STOP_FDS].revents)
+		write_out(s, MIN(s->len, PIPE_BUF));
+
+	return at[STOP_FDS].revents && !at[STOP_FDS + 1].revents;
+}
+
 int spool_flush(struct spool *s)
 {
-	write_out(s, s->len);
+	while (s->len)
+		write_some(s, -1, INT_MAX);
 	return output_flush();
 }
 
@@ -55,29 +95,33 @@ static bool is_reader_working(struct spool *s)
 
 	ioctl(STDOUT_FILENO, FIONREAD, &unread);
 	if (s->written - unread <= s->consumed)
-		return s->len < SPOOL_AHEAD / 2 && stop_ms_left(s->patient_until);
+		return s->len < s->backlog + SPOOL_AHEAD / 2 && stop_ms_left(s->patient_until);
 
 	s->consumed = s->written - unread;
 	s->patient_until = stop_deadline(PATIENCE_NS);
 	return true;
 }
 
-bool spool_write(struct spool *s, size_t keep)
+/* Returns false when it is time for the next message, although the backlog is full. */
+static bool trickle(struct spool *s, __s64 *due)
 {
-	struct pollfd at[STOP_FDS + 1] = { [STOP_FDS] = { STDOUT_FILENO, POLLOUT, 0 } };
+	if (!*due || !stop_ms_left(*due))
+		*due = stop_deadline(TRICKLE_MS * NS_PER_MS);
+
+	write_some(s, -1, stop_ms_left(*due));
+	return stop_ms_left(*due) || s->len >= s->backlog + SPOOL_AHEAD || !is_reader_working(s);
+}
+
+bool spool_write(struct spool *s, size_t keep, int ring_fd)
+{
+	bool goes_on = true;
 	__s64 due = 0;
 
-	while (s->len > keep) {
-		if (!due || !stop_ms_left(due))
-			due = stop_deadline(TRICKLE_MS * NS_PER_MS);
-
-		if (stop_poll_all(at, STOP_FDS + 1, stop_ms_left(due)))
-			spool_flush(s);
-		else if (at[STOP_FDS].revents)
-			write_out(s, MIN(s->len, PIPE_BUF));
-
-		if (!stop_ms_left(due) && s->len < SPOOL_AHEAD && is_reader_working(s))
-			break;
+	while (goes_on && s->len > keep) {
+		if (s->len < s->backlog)
+			goes_on = write_some(s, ring_fd, ring_fd < 0 ? 0 : INT_MAX);
+		else
+			goes_on = trickle(s, &due);
 	}
 	return s->len <= keep;
 }
