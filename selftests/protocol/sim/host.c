@@ -381,7 +381,8 @@ void host_run(struct host *h)
 	gaps_confirm(h);
 	dmring_core_advance(&h->core, 64);
 	send_notice(h);
-	if (dmring_core_slow(&h->core) && w->now < h->reader_frozen && !below(w, 4)) {
+	if (dmring_core_slow(&h->core) && w->now < h->reader_frozen && h != w->laggard &&
+	    !below(w, 4)) {
 		/* Apply the slow-reader policy: evict the reader. */
 		h->reader_frozen = 0;
 		h->log.cursor = h->core.retain.order.index;
@@ -402,7 +403,9 @@ bool host_has_space(struct host *h, u32 len)
 	bool kick;
 
 	send_notice(h);
-	return !dmring_core_space(&h->core, len, &kick);
+	if (dmring_core_space(&h->core, len, &kick))
+		return false;
+	return !dmring_core_admit(&h->core, len, h->w->now, &kick);
 }
 
 /* In a quarter of the schedules, one sender has DMRING_CONFIRMS, and sends most messages. */

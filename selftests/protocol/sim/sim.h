@@ -685,6 +685,9 @@ void impaired_run(struct world *w);
 /* hops: the same */
 void hops_run(struct world *w);
 
+/* lagging.c */
+void lagging_run(struct world *w);
+
 /*
  * progress
  */
@@ -787,6 +790,8 @@ struct world {
 	u64 moved;		/* when the last view was installed */
 	u64 slowest;		/* longest time from @calm to @moved */
 	u64 longest_stall;	/* of a connected majority, from the last fault */
+	struct host *laggard;	/* the host whose reader lags, or NULL */
+	u128 have_sent;		/* the hosts that have made progress beside it */
 	struct coord coord[SIM_COORDS];
 	struct request request[SIM_REQUESTS];
 	u32 requests;

@@ -419,6 +419,17 @@ static void close_all(struct world *w)
 	}
 }
 
+static void try_lagging_reader(struct world *w)
+{
+	if (w->o.seed % 7 || w->o.hosts < 3 || w->o.log != SIM_LOG || w->o.impaired)
+		return;
+	if (w->failed || w->wiped || !is_settled(w))
+		return;
+
+	lagging_run(w);
+	await_recovery(w);
+}
+
 const char *world_run(struct world *w, const struct sim_opts *o)
 {
 	const char *error;
@@ -449,6 +460,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	    w->moved > w->calm + VIEW_SETTLE + extra_time(w))
 		sim_fail(w, "views keep changing after the last fault", 0, "");
 	w->slowest = max(w->slowest, w->wiped ? 0 : w->moved - min(w->moved, w->calm));
+	try_lagging_reader(w);
 	error = history_check(&w->history, o->order, w->text, sizeof(w->text));
 	if (!error && !w->failed)
 		error = gaps_check(w, is_settled(w));
