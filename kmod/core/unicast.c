@@ -81,8 +81,9 @@ static bool reply_ok(const struct dmring_unicast *p, u32 len)
 
 static bool offer_ok(const struct dmring_unicast *p, u32 len)
 {
-	return dmring_service_name_ok(p->name) && !p->error && !p->dest &&
-	       !(p->flags & ~(DMRING_SERVERS_LARGE | DMRING_SERVERS_IDLE | DMRING_SERVERS_PAUSED)) &&
+	const u32 known = DMRING_SERVERS_LARGE | DMRING_SERVERS_IDLE | DMRING_SERVERS_PAUSED;
+
+	return dmring_service_name_ok(p->name) && !p->error && !p->dest && !(p->flags & ~known) &&
 	       p->no <= (u64)p->member * DMRING_CALLS_MAX &&
 	       p->arg <= ~0U && p->member <= DMRING_SLOTS_MAX && !len;
 }

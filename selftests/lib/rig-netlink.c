@@ -260,6 +260,7 @@ int rig_ring_add(const char *name, const struct rig_conf *conf)
 	}
 	put_number(&r, DMRING_A_RING_SLOTS, conf->slots);
 	put_number(&r, DMRING_A_RING_SLOW_MS, conf->slow_ms);
+	put_number(&r, DMRING_A_RING_LAG_MS, conf->lag_ms);
 	if (conf->order)
 		mnl_attr_put_u8(r.nlh, DMRING_A_RING_ORDER, conf->order);
 	put_number(&r, DMRING_A_RING_UID, conf->uid);

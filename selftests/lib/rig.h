@@ -25,6 +25,7 @@ struct rig_conf {
 	uint32_t slots;
 	uint32_t slow;		/* enum dmring_slow */
 	uint32_t slow_ms;
+	uint32_t lag_ms;
 	uint32_t uid;
 	uint32_t gid;
 	uint32_t mode;

@@ -3,7 +3,8 @@
  * libdmring: how the ring wakes the background thread of a connection
  *
  * The ring cannot wake a futex, so the thread sleeps in poll(2). The program then needs an eventfd
- * to wake it, which costs more. So each sleep begins on the futex, where a busy event loop finds it.
+ * to wake it, which costs more. So each sleep begins on the futex, where a busy event loop
+ * finds it.
  *
  *	thread			waker
  *	store is_polling	swap is_woken
@@ -24,7 +25,8 @@ void dmring_conn_open_alarm(struct connection *c)
 {
 	struct background *b = &c->background;
 
-	if (b->wake_fd >= 0 || c->opts.scope != DMRING_KERNEL || load_relaxed(&alarms) >= ALARMS_MAX)
+	if (b->wake_fd >= 0 || c->opts.scope != DMRING_KERNEL ||
+	    load_relaxed(&alarms) >= ALARMS_MAX)
 		return;
 
 	b->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

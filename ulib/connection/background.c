@@ -3,8 +3,8 @@
  * libdmring: the thread of a connection
  *
  * It does whatever may block for long: attaching, restoring, withdrawing and detaching. It also
- * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it sleeps
- * until the ring alerts it, and costs the program's messages nothing.
+ * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it
+ * sleeps until the ring alerts it, and costs the program's messages nothing.
  */
 #include "alarm.h"
 #include "background.h"

@@ -362,8 +362,9 @@ int dmring_process_event(struct dmring *r, struct dmring_ev *ev);
 int dmring_process_until(struct dmring *r);
 int dmring_process_wait_reply(struct dmring *r, struct dmring_response *a);
 /*
- * For a connection: remove the next reply from the queue, or return NULL. The descriptor then shows
- * only what arrives later. The caller owns a reference to the packet, which has the data of @msg.
+ * For a connection: remove the next reply from the queue, or the next request while only messages
+ * are paused. Returns NULL if there is none. The descriptor then shows only what arrives later.
+ * The caller owns a reference to the packet, which has the data of @msg.
  */
 struct packet *dmring_process_take_private(struct dmring *r, struct dmring_msg *msg);
 /* Whether the blocked send, or else a message of @n bytes, would be accepted or fail immediately */

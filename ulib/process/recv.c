@@ -113,7 +113,8 @@ static void make_gap(struct process_member *m)
 	__u64 load = dmring_process_drop_messages(m);
 
 	m->gap = (struct dmring_ev){
-		.what = DMRING_EV_GAP, .reason = DMRING_GAP_SLOW, .arg = missed + load / ONE_MESSAGE,
+		.what = DMRING_EV_GAP, .reason = DMRING_GAP_SLOW,
+		.arg = missed + load / ONE_MESSAGE,
 	};
 	m->dropped_told += m->gap.arg;
 	m->pos += load / ONE_MESSAGE;

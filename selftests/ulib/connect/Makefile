@@ -8,13 +8,13 @@ PROGS := members restarts peer ledger
 OTHER_FILES := restarts-thread members-address
 include ../../lib/programs.mk
 
-members: acks.o calls.o forks.o drains.o replies.o helpers.o
+members: acks.o calls.o forks.o drains.o lag.o replies.o helpers.o
 restarts: timeouts.o helpers.o
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.
 LIBRARY := $(filter-out $(TOP)/ulib/compat/% $(TOP)/ulib/python/%,$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
-restarts-thread: restarts.c
-members-address: members.c calls.c forks.c drains.c replies.c
+restarts-thread: restarts.c lag.c
+members-address: members.c calls.c forks.c drains.c lag.c replies.c
 $(OTHER_FILES): helpers.c helpers.h $(LIBRARY) librig.a
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu11 -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)

@@ -57,6 +57,48 @@ async def test_a_restart_is_survived_or_logged():
 
 
 @in_loop
+async def test_a_server_outlives_its_listener():
+    async def listen():
+        async for _ in server:
+            raise ValueError("a bug in the listener")
+
+    with aio.connect("news") as server, connect() as client:
+        server.serve("s", echo)
+        listener = create_task(listen())
+        await client.send("first")
+        await eventually(lambda: logged("has failed"))
+        assert listener.done()
+
+        for _ in range(4000):
+            await client.send(bytes(10000), timeout=60)
+        equal(await client.call("s", "alive", timeout=60), b"alive")
+
+
+@in_loop
+async def test_requests_pass_a_listener_that_is_behind():
+    with aio.connect("news") as server, connect() as client:
+        server.serve("s", echo)
+        messages = server.__aiter__()
+        for number in range(3000):
+            await client.send(b"%1000d" % number, timeout=60)
+
+        equal(await client.call("s", "first", timeout=60), b"first")
+        for number in range(3000):
+            equal(int((await messages.__anext__()).data), number)
+
+
+@in_loop
+async def test_a_lossy_member_gets_a_gap():
+    with dmring.connect("news", lossy=True) as reader, connect() as sender:
+        for _ in range(4000):
+            await sender.send(bytes(10000), timeout=60)
+        with fails(errno.EOVERFLOW):
+            for _ in range(4000):
+                reader.next(timeout=60)
+        equal(reader.reconnects, 0)
+
+
+@in_loop
 async def test_it_waits_for_the_ring():
     ringctl("ring del news")
     async with connect(echo), connect() as client:
