@@ -5,6 +5,7 @@
 #define LIMIT_FIRST	(256U << 10)
 #define LIMIT_MIN	(128U << 10)
 #define GROWTH_MAX	4U		/* factor for one probe */
+#define MARKS_PER_LOAD	(DMRING_FLIGHT_MARKS / 2)
 #define SLACK		(10 * DMRING_NS_PER_MS)
 
 /* Busy hosts delay single probes too, so only a lasting excess lowers the limit. */
@@ -34,10 +35,21 @@ static struct dmring_flight_mark *mark_at(struct dmring_flight *f, u32 at)
 	return &f->mark[at % DMRING_FLIGHT_MARKS];
 }
 
-/* A full queue replaces its last mark. */
+/*
+ * The marks must be spread over all data in flight. Otherwise most of it would seem to become
+ * stable at once, and the links would idle between bursts.
+ */
+static bool keeps_last_mark(struct dmring_flight *f, u32 load)
+{
+	u32 count = f->mark_tail - f->mark_head;
+	u64 step = mark_at(f, f->mark_tail - 1)->cost - mark_at(f, f->mark_tail - 2)->cost;
+
+	return count < 2 || (count < DMRING_FLIGHT_MARKS && step >= load / MARKS_PER_LOAD);
+}
+
 static void add_mark(struct dmring_flight *f, u64 seq, u64 cost)
 {
-	if (f->mark_tail - f->mark_head < DMRING_FLIGHT_MARKS)
+	if (keeps_last_mark(f, cost - f->stable_cost))
 		f->mark_tail++;
 
 	*mark_at(f, f->mark_tail - 1) = (struct dmring_flight_mark){ seq, cost };
