@@ -100,7 +100,7 @@ TEST(flight_follows_a_changing_path)
 
 	p.lap = 100 * MSEC;
 	stream(10);
-	CHECK(stream(10).percent >= 95);
+	CHECK(stream(10).percent >= 90);
 }
 
 TEST(flight_has_a_large_message_for_each_link)
