@@ -51,6 +51,29 @@ TEST(wide_loan_moves_to_a_second_sender_when_the_first_has_finished)
 	CHECK(!ack_in(.node = 2) && c.window.loan == 3);
 }
 
+static void fill_unread(void)
+{
+	bool kick;
+
+	while (!dmring_core_space(&c, LEN, &kick))
+		dmring_core_add(&c, 0, 0, LEN);
+
+	index_all();
+	send_all();
+	CHECK(!ack_in(.node = 2, .stable = c.retain.origin[c.view.self].have_seq));
+}
+
+TEST(wide_loan_ends_the_blame_on_a_reader_until_it_is_used_up)
+{
+	join_with_short_messages(DMRING_COVERED_VERSION);
+	fill_unread();
+	CHECK(dmring_core_slow(&c));
+
+	CHECK(!ack_in(.node = 1, .loan = 2) && !dmring_core_slow(&c));
+	fill_unread();
+	CHECK(dmring_core_slow(&c));
+}
+
 static void check_lender(u32 log, u16 hosts, u16 flags)
 {
 	u32 largest = dmring_cost(DMRING_MSG_MAX + DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX), flags);

@@ -165,6 +165,10 @@ def test_link_figures(w):
     for line in ("# TYPE dmring_link_rtt_seconds gauge",
                  'dmring_link_retransmits_total{ring="fleet",node="2"} ',
                  'dmring_link_backlog_bytes{ring="fleet",node="2"} ',
+                 "# TYPE dmring_gaps_total counter",
+                 'dmring_backlog_messages{ring="fleet"} ',
+                 'dmring_max_lag_seconds{ring="fleet"} ',
+                 'dmring_lagging_readers{ring="fleet"} 0',
                  'dmring_host_problem{ring="fleet",node="2"} 0'):
         assert line in text, line
 
