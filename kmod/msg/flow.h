@@ -67,7 +67,7 @@ void dmring_flow_watch(struct dmring_ring *ring, enum dmring_runner who);
 
 /*
  * The thread's poll, every DMRING_FLOW_POLL_NS while the log is full or another host waits for
- * local readers. Returns true if polling must continue.
+ * local readers. Returns true if polling must continue. Call dmring_wake_alerted() afterwards.
  */
 bool dmring_flow_poll(struct dmring_ring *ring, u64 now);
 

@@ -29,7 +29,7 @@ void __dmring_lag_tick(struct dmring_ring *ring);
 /* Call this before delivering records. */
 static inline void dmring_lag_tick(struct dmring_ring *ring)
 {
-	if (unlikely(get_jiffies_64() >= ring->ages.until))
+	if (unlikely(!time_before64(get_jiffies_64(), ring->ages.until)))
 		__dmring_lag_tick(ring);
 }
 

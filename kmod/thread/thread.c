@@ -207,6 +207,7 @@ static void watch_slow(struct dmring_thread *t)
 	t->slow_next = 0;
 	if (dmring_flow_poll(ring, now))
 		t->slow_next = now + DMRING_FLOW_POLL_NS;
+	dmring_wake_alerted(ring);
 	dmring_pump(ring, DMRING_BY_THREAD);
 	/* That pump run may have filled the log. It does not kick this thread, so check here. */
 	if (READ_ONCE(ring->pump.full))
