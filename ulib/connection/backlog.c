@@ -3,7 +3,7 @@
  * libdmring: the backlog of a connection
  *
  * The program cannot tell it from the log. Where unread messages in the log would be lost, those in
- * the backlog are lost too. So a gap never waits behind it, and no older message follows a gap.
+ * the backlog are lost too. So it delays no gap, and no older message follows a gap.
  */
 #include "../kernel/cursor.h"
 #include "backlog.h"

@@ -104,7 +104,7 @@ struct inbox {
  * @taken: how many of those are gone
  * @dropped_seen: the kernel's count of skipped records when @items were last empty
  * @dropped: records of this member that a gap has removed from it
- * @reads: records that the program has read since @alerted_at (ns)
+ * @reads: messages that the program has read since @alerted_at (ns)
  */
 struct backlog {
 	struct cds_list_head items;

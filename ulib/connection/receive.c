@@ -76,7 +76,7 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 
 	cds_list_add(&item->node, &c->held);
 	c->r.held++;
-	c->backlog.reads++;
+	c->backlog.reads += item->m.type == DMRING_REC_DATA;
 	return 0;
 }
 

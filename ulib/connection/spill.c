@@ -12,7 +12,7 @@
 
 /* The members of a host share the default limit, because many workers often lag together. */
 #define HOST_BYTES	(32U << 20)
-#define LIMIT_MIN	(1U << 20)
+#define LIMIT_MIN	(1024U << 10)
 #define LIMIT_MAX	(8U << 20)
 
 #define BATCH_BYTES	(128U << 10)	/* copied without releasing the lock */
