@@ -5,6 +5,7 @@
 # selftests/system/kernels checks the module's warnings.
 #
 #   style.sh [c|build|scripts|javascript]    the whole tree, or one group. The first two take minutes.
+#   style.sh c-since COMMIT                  the group c, without the files that COMMIT has too
 #   style.sh FILE...                         the linters and the type checkers on these files
 #
 # "tools/setup check-all" installs the linters. selftests/system/lint selects their files and options.
@@ -51,7 +52,23 @@ dialect() {
 		':!COPYING'
 }
 
+# lint_c_since COMMIT: a file that has only moved is not new
+lint_c_since() {
+	local files
+	must git diff -z -M100% --name-only --diff-filter=AMT --output="$tmp/changed" "$1" --
+	git ls-files -z --others --exclude-standard >>"$tmp/changed"
+
+	mapfile -d '' files <"$tmp/changed"
+	lint c "${files[@]}"
+}
+
 plan
+if [ "${1:-}" = c-since ]; then
+	cd "$root" || exit
+	lint_c_since "$2"
+	finish
+	exit
+fi
 if [[ ! $* =~ ^(|c|build|scripts|javascript)$ ]]; then
 	for group in c scripts javascript; do
 		lint $group "$@"
