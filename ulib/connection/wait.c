@@ -129,38 +129,26 @@ static bool is_only_thread(void)
 }
 
 /* Only the background thread frees a member, so it can use one without the lock. */
-static void doze_with_alarm(struct connection *c, struct waiter *w, __u64 until)
-{
-	struct dmring_member *k = c->kernel;
-
-	w->is_asleep = true;
-	drop_lock(&c->lock);
-
-	dmring_conn_await_alarm(c, k, until);
-
-	take_lock(&c->lock);
-	w->is_asleep = false;
-	if (c->kernel && !dmring_attached(c->kernel))
-		dmring_conn_lose(c);
-}
-
 static int doze(struct connection *c, struct waiter *w, __u64 until)
 {
-	int ret;
+	struct dmring_member *alarmed = NULL;
+	int ret = 0;
 
 	dmring_conn_submit(c);
-	if (w == &c->background.waiter && dmring_conn_has_alarm(c)) {
-		doze_with_alarm(c, w, until);
-		return 0;
-	}
-
+	if (w == &c->background.waiter && dmring_conn_has_alarm(c))
+		alarmed = c->kernel;
 	w->is_asleep = true;
 	drop_lock(&c->lock);
 
-	ret = dmring_futex_wait(&w->is_woken, 0, until);
+	if (alarmed)
+		dmring_conn_await_alarm(c, alarmed, until);
+	else
+		ret = dmring_futex_wait(&w->is_woken, 0, until);
 
 	take_lock(&c->lock);
 	w->is_asleep = false;
+	if (alarmed && c->kernel && !dmring_attached(c->kernel))
+		dmring_conn_lose(c);
 	return ret;
 }
 
