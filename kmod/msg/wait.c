@@ -139,7 +139,7 @@ static int try_later(struct dmring_member *m, __poll_t events)
 
 /*
  * A single-threaded member that blocks until it can send cannot read meanwhile. Note that, so that
- * slow.c skips it at once if it has never read, instead of giving it time to start.
+ * skip.c skips it at once if it has never read, instead of giving it time to start.
  */
 static void note_cannot_read(struct dmring_member *m, s64 timeout, bool is_alone)
 {

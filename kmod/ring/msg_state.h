@@ -59,7 +59,7 @@ struct dmring_member_reader {
 	u64 gaps_seen;			/* @gaps when its lag was last reviewed */
 	u64 lagged_at;			/* over the limit on lag: when it last lagged (ns), or 0 */
 	struct dmring_index_counts start;	/* when it attached; invariant */
-	u64 progress;			/* when last sampled; see msg/slow.c for these three */
+	u64 progress;			/* when last sampled; see msg/progress.c for these three */
 	u64 out_head;			/* its position in the output space at that time */
 	u64 out_end;			/* reading the output space is progress up to here */
 	bool spared;			/* was skipped for being busy, and has not read since */
