@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -177,6 +178,25 @@ static int watch_signals(struct ringd *d, const struct watch *w)
 	return d->signals < 0 ? -errno : loop_watch(d->daemon.loop, d->signals, w);
 }
 
+static void write_ended(void *arg)
+{
+	struct ringd *d = arg;
+	eventfd_t count;
+
+	if (!eventfd_read(d->daemon.dir.ended, &count))
+		registry_check_writes(&d->registry);
+}
+
+static int watch_writes(struct ringd *d)
+{
+	static struct watch w = { .ready = write_ended };
+	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+
+	w.arg = d;
+	d->daemon.dir.ended = fd;
+	return fd < 0 ? -errno : loop_watch(d->daemon.loop, fd, &w);
+}
+
 /* Units ordered after ringd find its rings, except those that still wait for an address. */
 static void notify_ready(struct ringd *d)
 {
@@ -273,7 +293,7 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 		log_ring(NULL, "%s", errbuf);
 		return -EINVAL;
 	}
-	return watch_signals(d, &signals) ?:
+	return watch_signals(d, &signals) ?: watch_writes(d) ?:
 	       loop_watch(d->daemon.loop, kernel_fd(&d->daemon.kernel), &kernel);
 }
 
@@ -361,5 +381,6 @@ int main(int argc, char **argv)
 	ctl_socket_close(&d.ctl_socket);
 	registry_close(&d.registry);
 	kernel_close(&d.daemon.kernel);
+	state_await_writes(&d.daemon.dir);
 	return status;
 }

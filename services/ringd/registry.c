@@ -121,12 +121,26 @@ static void forget_id(struct registry *reg, const char *name)
 		state_forget(&reg->daemon->dir, name);
 }
 
+static int get_state(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
+		     struct persistent_state *ps, char *errbuf)
+{
+	int err = 0;
+
+	if (e->managed)
+		*ps = e->managed->c->votes.disk;
+	else
+		err = ring_load_state(reg->daemon, conf, ps, errbuf);
+
+	e->awaits_disk = err == -EINPROGRESS;
+	return err ?: ring_check_state(reg->daemon, conf, ps, errbuf);
+}
+
 /* Complete @own with this host's node ID, which is the same on a follower and on its base. */
 static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_ring *own,
 		    struct persistent_state *ps, char *errbuf)
 {
 	const struct managed_ring *base = base_of(reg, own);
-	int err = ring_load_state(reg->daemon, own, ps, errbuf);
+	int err = get_state(reg, e, own, ps, errbuf);
 
 	/* An outdated name may still have the address that this host has taken over. */
 	e->transient = err == -ESTALE && own->own_peer && own->own_peer->all.count;
@@ -224,7 +238,11 @@ static void try_create(struct registry *reg, const struct conf_ring *conf)
 	}
 
 	reg->provision.rejected = false;
+	e->awaits_disk = false;
 	e->created = create(reg, e, conf);
+	if (e->awaits_disk)
+		return;
+
 	e->rejected = !e->created || reg->provision.rejected;
 
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
@@ -524,6 +542,18 @@ void registry_run(struct registry *reg)
 	reconcile_all(reg);
 	if (reg->needs_prune)
 		remove_unconfigured(reg);
+}
+
+void registry_check_writes(struct registry *reg)
+{
+	struct registry_entry *e;
+
+	for (e = reg->first; e; e = e->next) {
+		if (e->managed)
+			ring_check_write(e->managed);
+		else if (e->awaits_disk)
+			reg->reconcile_at = 0;
+	}
 }
 
 u64 registry_due(const struct registry *reg)

@@ -18,6 +18,7 @@
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
  * @backoff: the current back-off delay (ns)
+ * @awaits_disk: the ring is created when its state file has been written
  * @transient: the last attempt has failed for a reason that can end by itself
  * @rejected: the last attempt has failed, or has not applied all options
  * @error: why the last attempt to create the ring has failed, or ""
@@ -31,6 +32,7 @@ struct registry_entry {
 	struct managed_ring *managed;
 	u64 retry_at;
 	u64 backoff;
+	bool awaits_disk;
 	bool transient;
 	bool rejected;
 	char error[ERRMSG_SIZE];
@@ -69,6 +71,9 @@ int registry_load(struct registry *reg);
 
 /* Creates the rings that can be created now, and runs the coordinators that are due. */
 void registry_run(struct registry *reg);
+
+/* Call when the write of any state file has ended. */
+void registry_check_writes(struct registry *reg);
 
 /* The ring of that name, or NULL */
 struct registry_entry *registry_find(const struct registry *reg, const char *name);

@@ -115,8 +115,9 @@ ssize_t __wrap_sendto(int fd, const u8 *buf, size_t len, int flags, const void *
 }
 
 /* Nor can it make this host write a state file that it would reject after a restart. */
-int __wrap_state_store(const struct state_dir *dir, const char *name,
-		       const struct persistent_state *ps, const struct hosts *h, char *errbuf)
+int __wrap_state_begin_store(struct state_dir *dir, const char *name,
+			     const struct persistent_state *ps, const struct hosts *h,
+			     char *errbuf)
 {
 	static struct persistent_state loaded;
 	static char text[STATE_TEXT_MAX];
@@ -288,7 +289,6 @@ static void start(u8 flags)
 	for (int i = 0; i < DMRING_HOSTS_MAX; i++)
 		reassembly.of[i].session = 0;
 	secure.stale = false;
-	daemon.stored_at = 0;
 	ring = (struct managed_ring){
 		.name = "v", .daemon = &daemon, .secure = &secure, .open = flags & RING_OPEN,
 		.transport = {

@@ -66,13 +66,9 @@ static bool should_require(const struct coordinator *c)
 void auth_policy_run(struct coordinator *c)
 {
 	bool required = should_require(c);
-	u16 i;
 
-	if (required == c->votes.disk.auth_required || votes_store_auth(&c->votes, required))
-		return;
-	/* The others should follow before they connect the links of the next view. */
-	for (i = 0; i < c->count; i++)
-		c->known[i].sent_at = 0;
+	if (required != c->votes.disk.auth_required)
+		votes_store_auth(&c->votes, required);
 }
 
 bool auth_policy_admits(struct coordinator *c, struct known_host *k, enum auth_policy policy)

@@ -6,6 +6,7 @@
 #define MS		DMRING_NS_PER_MS
 #define LAG_STEP	(50 * MS)
 #define RELOAD_TIME	(2000 * MS)	/* until the links that a reload resets are up again */
+#define RETRY_INTERVAL	(100 * MS)	/* after an error of the kernel or the disk */
 #define POLL_INTERVAL	(500 * MS)	/* for polling the kernel when it sends no event */
 
 static struct report *own_report(struct coordinator *c)
@@ -35,7 +36,7 @@ int coordinator_init(struct coordinator *c, u16 capacity, const struct coordinat
 	c->founding.since = now;
 	c->now = now;
 	err = votes_init(&c->votes, &ops->votes, host, ps);
-	if (err)
+	if (err && err != -EINPROGRESS)
 		return err;
 	c->self = roster_add(c, ps->node);
 	roster_add_voters(c, &c->votes.disk.view, &c->votes.disk.voters, &c->votes.disk.accepted);
@@ -93,7 +94,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
-	bool closed, leaves;
+	bool closed, leaves, leads, is_writing;
 	u8 phase, auth;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
@@ -107,6 +108,8 @@ static struct digest digest_of(const struct report *r)
 	memset(&g, 0, sizeof(g));
 	g.closed = r->closed;
 	g.leaves = r->leaves;
+	g.leads = r->leads;
+	g.is_writing = r->is_writing;
 	g.phase = r->phase;
 	g.auth = r->auth;
 	g.wants = r->wants;
@@ -133,9 +136,23 @@ static void note_view_change(struct coordinator *c, const struct report *r)
 	if (r->node && r->view.number != c->votes.disk.view.number) {
 		c->entered_at = c->now;
 		c->linked = false;
+		c->tries = 0;
 		restore_voters(c);
 		detector_count_departures(c, &r->view, &c->votes.disk.view);
 	}
+}
+
+/* The other hosts should follow a new policy before they connect the links of the next view. */
+static void report_auth(struct coordinator *c, struct report *r)
+{
+	u16 i;
+
+	if (r->auth == auth_policy_get(c))
+		return;
+
+	r->auth = auth_policy_get(c);
+	for (i = 0; i < c->count; i++)
+		c->known[i].sent_at = 0;
 }
 
 /* Update this host's report from the last poll. */
@@ -145,15 +162,19 @@ static void update_report(struct coordinator *c)
 	struct digest was = digest_of(r), is;
 	bool changed;
 
-	note_view_change(c, r);
-	votes_report(&c->votes, r);
+	if (!votes_wait(&c->votes)) {
+		note_view_change(c, r);
+		votes_report(&c->votes, r);
+	}
+	disk_report(c, r);
+	r->leads = c->step != REQ_NONE;
 	r->leaves = c->leaves;
 	if (c->votes.k.closed)
 		c->closed_at = c->now;
 	r->reloads = c->now < c->reloads_until;
 	detector_excuse_links(c, r);
 	r->options = c->cfg.options;
-	r->auth = auth_policy_get(c);
+	report_auth(c, r);
 	r->wants = quorum_wanted(c);
 	is = digest_of(r);
 	changed = detector_list_missing(c, r);
@@ -172,7 +193,10 @@ static bool is_filling(const struct coordinator *c)
 static bool poll_kernel(struct coordinator *c)
 {
 	if (c->now >= c->poll_at || !c->poll_ok || c->votes.store_failed || is_filling(c)) {
-		c->poll_ok = !votes_refresh(&c->votes);
+		int err = votes_refresh(&c->votes);
+
+		if (err != -EINPROGRESS)
+			c->poll_ok = !err;
 		c->poll_at = c->now + POLL_INTERVAL;
 	}
 	if (c->poll_ok)
@@ -259,7 +283,8 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 		detector_recovered(c, &c->known[i]);
 		c->tries = 0;
 	}
-	if (r->number != c->known[i].r.number || r->attempt != c->known[i].r.attempt)
+	if (r->is_writing || r->number != c->known[i].r.number ||
+	    r->attempt != c->known[i].r.attempt)
 		detector_answered(&c->known[i]);
 	/* Probes of a drained host fail while it restarts. That says nothing about its links. */
 	if (c->known[i].r.leaves && !r->leaves)
@@ -299,6 +324,23 @@ void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result res
 		probe_done(c, i, result);
 }
 
+u64 coordinator_on_stored(struct coordinator *c, int err, u64 now)
+{
+	c->now = now;
+	disk_note_end(c);
+	votes_on_stored(&c->votes, err);
+	if (c->votes.store_failed) {
+		c->poll_ok = false;
+		return now + RETRY_INTERVAL;
+	}
+
+	/* The leader waits for this vote. */
+	c->poll_at = 0;
+	if (poll_kernel(c) && c->votes.leader != c->votes.disk.node)
+		gossip_reply(c, c->votes.leader);
+	return now;
+}
+
 /*
  * Timers
  */
@@ -306,6 +348,9 @@ void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result res
 /* All links are up, and any pending join or departure is led by another host. */
 static bool is_healthy(struct coordinator *c)
 {
+	if (own_report(c)->is_writing)
+		return false;
+
 	return is_running(c) && (c->plan.action == PLAN_NONE || c->plan.leader != c->self);
 }
 
@@ -357,6 +402,9 @@ static void check_recovered(struct coordinator *c)
 /* The time of the next run. @at: when the next report is due */
 static u64 due(struct coordinator *c, u64 at)
 {
+	if (votes_wait(&c->votes))
+		return min(at, disk_due(c));
+
 	if (is_filling(c))
 		at = min(at, c->now + max(5 * MS, c->round / 8));
 	if (c->degraded_at && (c->needed_at || detector_has_suspects(c)))
@@ -372,7 +420,7 @@ u64 coordinator_run(struct coordinator *c, u64 now)
 
 	update_clock(c, now);
 	if (!poll_kernel(c)) {
-		c->due = now + 100 * MS;
+		c->due = now + RETRY_INTERVAL;
 		return c->due;
 	}
 	check_degraded(c);

@@ -16,6 +16,7 @@
  *	mesh			which hosts can share a view
  *	probe			when to test the links to another host
  *	blame			which impaired hosts stay out of the view; meter.h finds them
+ *	disk			which disks a view change waits for
  *	sequencer		which host is the sequencer
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
@@ -176,6 +177,20 @@ struct founding {
 	u64 ordered_until;
 };
 
+/**
+ * struct disk - the writes of the state file. Times are in ns.
+ * @began_at: when the write in flight began, or 0
+ * @duration: of the last write
+ * @used_at: when the last write ended, or the last test began; 0 for never
+ * @awaited_at: when a view change would last have had to wait for the disk of any host
+ */
+struct disk {
+	u64 began_at;
+	u64 duration;
+	u64 used_at;
+	u64 awaited_at;
+};
+
 enum role { ROLE_NONE, ROLE_STAYS, ROLE_JOINS, ROLE_VOTES };
 
 enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
@@ -192,6 +207,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @rec: the record to finish or to propose again; number 0 for none
  * @role: enum role of each host, by roster index
  * @slow_host: node ID of the host that is too slow for the view, or 0
+ * @write_limit: hosts with a higher report.write_ms take no part
  * @leader: roster index of the host that should lead
  * @wait_reason: what the change waits for, as a message for the user
  */
@@ -206,6 +222,7 @@ struct plan {
 	struct dmring_view_record rec;
 	u8 role[DMRING_HOSTS_MAX];
 	u32 slow_host;
+	u32 write_limit;
 	u16 leader;
 	char wait_reason[COORDINATOR_TEXT_SIZE];
 };
@@ -226,7 +243,7 @@ struct plan {
  * @round: time allowed for an all-to-all exchange of reports
  * @request_at: when the last request from another leader arrived
  * @reloads_until: until when its reports say that it reloads
- * @disk_test_at: the disk is not tested again before this time
+ * @disk: see struct disk
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
  * @doubts_self: this host hears most other hosts badly, so the fault is probably its own
@@ -265,7 +282,7 @@ struct coordinator {
 	u64 round;
 	u64 request_at;
 	u64 reloads_until;
-	u64 disk_test_at;
+	struct disk disk;
 	bool poll_ok;
 	bool leaves;
 	bool doubts_self;
@@ -347,6 +364,9 @@ void coordinator_on_request(struct coordinator *c, u32 from, const struct step_r
 /* Handle the end of a test of the link to host @node. coordinator_run() is then due at once. */
 void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result result, u64 now);
 
+/* A write has ended with 0 or a negative errno. Returns when coordinator_run() is due (ns). */
+u64 coordinator_on_stored(struct coordinator *c, int err, u64 now);
+
 /* Does the work that is due. Returns the latest time for the next call (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);
 
@@ -375,6 +395,13 @@ void blame_note(struct known_host *k, const struct impairment *verdict, bool is_
 bool blame_is_firm(const struct known_host *k);
 
 /*
+ * disk.c: Slow disks
+ */
+
+/* Is the disk of the reporting host slow enough to tell the operator? */
+bool disk_is_slow(const struct coordinator *c, const struct report *r);
+
+/*
  * describe.c: The coordinator's log messages
  */
 
@@ -382,7 +409,7 @@ bool blame_is_firm(const struct known_host *k);
 __printf(2, 3) void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...);
 
 /* Why host @k is not in the next view, in a word or two */
-const char *describe_exclusion(const struct known_host *k);
+const char *describe_exclusion(const struct coordinator *c, const struct known_host *k);
 
 /* Logs the start of a view change and its cause. Retries are not logged. */
 void describe_attempt(const struct coordinator *c);

@@ -12,7 +12,7 @@ void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...)
 	va_end(args);
 }
 
-const char *describe_exclusion(const struct known_host *k)
+const char *describe_exclusion(const struct coordinator *c, const struct known_host *k)
 {
 	if (k->r.leaves)
 		return "drained";
@@ -20,6 +20,8 @@ const char *describe_exclusion(const struct known_host *k)
 		return "not responding";
 	if (impairment_is_loss(&k->impairment))
 		return "packet loss";
+	if (disk_is_slow(c, &k->r))
+		return "slow disk";
 
 	return k->impairment.kind ? "too slow" : "partitioned";
 }
@@ -35,7 +37,7 @@ static void add_excluded(const struct coordinator *c, char *text)
 		    role_is_member(c->plan.role[i]))
 			continue;
 		describe_append(text, "%s %u (%s)", prefix, c->known[i].node,
-				describe_exclusion(&c->known[i]));
+				describe_exclusion(c, &c->known[i]));
 		prefix = ",";
 	}
 }
@@ -59,7 +61,7 @@ static void add_relieved(const struct coordinator *c, char *text)
 
 	if (i < c->count && c->plan.role[i] == ROLE_STAYS && !c->plan.rec.number)
 		describe_append(text, "; replacing host %u as the sequencer (%s)", c->known[i].node,
-				describe_exclusion(&c->known[i]));
+				describe_exclusion(c, &c->known[i]));
 }
 
 void describe_attempt(const struct coordinator *c)

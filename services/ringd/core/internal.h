@@ -39,6 +39,34 @@ bool blame_breaks_ring(const struct coordinator *c, u16 i);
 bool blame_vetoes(const struct coordinator *c, u16 i);
 
 /*
+ * disk.c: Slow disks. Limits and times are in the unit of report.write_ms.
+ */
+
+/* Times the write in flight, and describes the disk in this host's report @r. */
+void disk_report(struct coordinator *c, struct report *r);
+
+/* The write in flight has ended. */
+void disk_note_end(struct coordinator *c);
+
+/* When disk_report() has news (ns), or NEVER */
+u64 disk_due(const struct coordinator *c);
+
+/* Writes the state file again, unless a recent write has shown how the disk works. */
+void disk_test(struct coordinator *c);
+
+/* Updates @c->disk.awaited_at, and tests this host's disk while any disk is slow. */
+void disk_run(struct coordinator *c);
+
+/* The first value for @p->write_limit. @p has the last view. */
+u32 disk_limit(const struct coordinator *c, const struct plan *p);
+
+/* The limit for a view change that waits for writes of @ms anyway */
+u32 disk_limit_beside(u32 ms);
+
+/* The shortest reported time above @ms, or 0 */
+u32 disk_next_slower(const struct coordinator *c, u32 ms);
+
+/*
  * gossip.c: Scheduling of this host's reports
  */
 
@@ -147,6 +175,9 @@ bool probe_same(const struct report *a, const struct report *b);
  * Each view has its own list of voters, which its predecessor's voters have chosen. So the list and
  * the rule change safely, like any other part of a view.
  */
+
+/* Is host @node one of the voters on the successor of @p->base? */
+bool quorum_lists(const struct plan *p, u32 node);
 
 /* Does the reporting host have a vote on the successor of @p->base? */
 bool quorum_has_vote(const struct plan *p, const struct report *r);

@@ -90,7 +90,8 @@ static void request_step_from_all(struct coordinator *c)
 			request_step(c, i);
 	}
 	/* Back off: repeating a request does not speed up a slow host. */
-	c->resend_at = c->now + max(RESEND_INTERVAL, pause) + (c->now - c->step_at) / 4;
+	c->resend_at = c->now + max(RESEND_INTERVAL, pause) +
+		       min((c->now - c->step_at) / 4, RESEND_PAUSE_MAX);
 }
 
 static void begin_step(struct coordinator *c, u8 step)
@@ -174,6 +175,19 @@ static bool has_become_lossy(const struct coordinator *c, u16 i)
 	       host_is_lossy(c, i);
 }
 
+/* The disk of host @i has turned out to be slow, and a new plan would do without that host. */
+static bool has_become_slow(const struct coordinator *c, u16 i)
+{
+	struct plan fresh;
+
+	if (!disk_is_slow(c, report_of(c, i)))
+		return false;
+
+	fresh = c->plan;
+	rules_plan(c, &fresh);
+	return report_of(c, i)->write_ms > fresh.write_limit;
+}
+
 /* A participant is missing, or will not complete the step. */
 static bool cannot_succeed(const struct coordinator *c)
 {
@@ -186,6 +200,7 @@ static bool cannot_succeed(const struct coordinator *c)
 			continue;
 		if (detector_state(c, i) == HOST_MISSING || is_preempted(c, &c->known[i].r) ||
 		    detector_is_deaf(c, &c->known[i]) || lacks_link(c, i) ||
+		    has_become_slow(c, i) ||
 		    (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i)))
 			return true;
 	}
@@ -205,7 +220,9 @@ static void abort_attempt(struct coordinator *c)
 
 static bool is_overdue(const struct coordinator *c)
 {
-	return c->now - c->step_at > max(STEP_TIMEOUT, 4 * c->cfg.dead) + 2 * c->round;
+	u64 since = max(c->step_at, c->disk.awaited_at);
+
+	return c->now - since > max(STEP_TIMEOUT, 4 * c->cfg.dead) + 2 * c->round;
 }
 
 static void advance_attempt(struct coordinator *c)
@@ -273,12 +290,27 @@ static bool is_being_excluded(const struct coordinator *c)
 	return false;
 }
 
+/*
+ * A step can take longer than a turn. So a host that has had its attempt lets that of another host
+ * end. Otherwise two leaders could preempt each other for ever.
+ */
+static bool must_yield(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count && c->tries; i++)
+		if (i != c->self && c->plan.role[i] && report_of(c, i)->leads)
+			return true;
+	return false;
+}
+
 /* When it is this host's turn to lead the planned change */
 static u64 turn_at(const struct coordinator *c)
 {
 	u64 wait = leader_rank(c) * (max(TURN, c->cfg.dead / 2) + 2 * c->round + 2 * c->lag);
+	u64 busy_at = max(c->request_at, c->disk.awaited_at);
 
-	if (!c->needed_at || !rules_may_lead(c, &c->plan, c->self))
+	if (!c->needed_at || !rules_may_lead(c, &c->plan, c->self) || must_yield(c))
 		return NEVER;
 	/* A new host needs one round to contact all other hosts. */
 	if (blocks_no_host(c))
@@ -293,18 +325,24 @@ static u64 turn_at(const struct coordinator *c)
 		wait += c->cfg.form_wait;
 	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)
 		wait += JOINER_DELAY;
-	return max(max(c->needed_at, c->request_at ? c->request_at + TURN : 0) + wait, c->retry_at);
+	return max(max(c->needed_at, busy_at ? busy_at + TURN : 0) + wait, c->retry_at);
 }
 
 bool leader_run(struct coordinator *c)
 {
 	struct plan *p = &c->plan;
 
+	if (votes_wait(&c->votes))
+		return true;
+
+	if (c->step == REQ_NONE)
+		rules_plan(c, p);
+	disk_run(c);
+
 	if (c->step != REQ_NONE) {
 		advance_attempt(c);
 		return c->step != REQ_NONE;
 	}
-	rules_plan(c, p);
 	if (rules_must_learn(c, p)) {
 		votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters, p->cut_hash);
 		return false;

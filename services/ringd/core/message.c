@@ -176,6 +176,20 @@ static void node_list(struct codec *w, u16 *count, u32 *nodes)
 		NUMBER(w, nodes[i], 4);
 }
 
+static void activity(struct codec *w, struct report *r)
+{
+	if (has_ended(w)) {
+		r->leads = false;
+		r->is_writing = false;
+		r->write_ms = 0;
+		return;
+	}
+
+	flag(w, &r->leads);
+	flag(w, &r->is_writing);
+	NUMBER(w, r->write_ms, 4);
+}
+
 static void report(struct codec *w, struct report *r)
 {
 	u16 i;
@@ -216,6 +230,7 @@ static void report(struct codec *w, struct report *r)
 		r->cut_hash = 0;
 	else
 		NUMBER(w, r->cut_hash, 8);
+	activity(w, r);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

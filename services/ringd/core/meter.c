@@ -51,12 +51,6 @@ static bool is_late(const struct meter *m)
 	return m->due && m->now > m->due + meter_margin(m) / 2;
 }
 
-/* A slow disk delays ringd, but not the ring's messages. */
-static bool was_blocked(const struct meter *m)
-{
-	return m->now < m->blocked_at + IDLE_INTERVAL;
-}
-
 /*
  * The choice of paths
  */
@@ -269,7 +263,7 @@ static void look_for_trouble(struct meter *m)
 {
 	u16 i;
 
-	if (is_late(m) && !was_blocked(m))
+	if (is_late(m))
 		alert(m);
 
 	/* Idle pings are too rare to keep up these findings. */
@@ -333,7 +327,7 @@ static void on_ping(struct meter *m, u32 from, const struct meter_path *p,
 {
 	const struct meter_message pong = {
 		.type = METER_PONG, .number = ping->number, .time = ping->time,
-		.blocked = was_blocked(m), .rate = p ? path_rate_in(p) : 0,
+		.rate = p ? path_rate_in(p) : 0,
 	};
 
 	m->ops->send(m->host, from, &pong);
@@ -344,7 +338,7 @@ static void on_ping(struct meter *m, u32 from, const struct meter_path *p,
 
 static void on_pong(struct meter *m, struct meter_path *p, const struct meter_message *pong)
 {
-	bool is_timed = !pong->blocked && !was_blocked(m) && !is_late(m);
+	bool is_timed = !pong->blocked && !is_late(m);
 
 	if (path_on_pong(m, p, pong, is_timed))
 		alert(m);

@@ -117,7 +117,6 @@ struct observer {
 /**
  * struct meter - the measurements of one host
  * @c: the base ring's coordinator, which knows the hosts
- * @blocked_at: set by the caller: when this process last returned from a write to its disk
  * @due: when meter_run() is next due
  * @paths: entries in @path
  * @turn: counts the rounds of pings
@@ -140,7 +139,6 @@ struct meter {
 	const struct meter_ops *ops;
 	void *host;
 	const struct coordinator *c;
-	u64 blocked_at;
 	u64 now;
 	u64 due;
 	u16 paths;

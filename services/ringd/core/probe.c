@@ -6,7 +6,6 @@
 #define TIMEOUT_MIN	(250 * MS)
 #define PATIENCE_MIN	(1000 * MS)
 #define PATIENCE_MAX	(7000 * MS)
-#define DISK_INTERVAL	(10000 * MS)
 #define SETTLE		(200 * MS)	/* a view change takes links down for a moment */
 #define STAGGER		(100 * MS)
 #define FEW_HOSTS	16
@@ -122,14 +121,13 @@ static void begin(struct coordinator *c, struct known_host *k)
 }
 
 /* A joining host that cannot store its votes would stall the view change. */
-static bool disk_works(struct coordinator *c)
+static bool disk_works(struct coordinator *c, const struct probe *p)
 {
-	if (is_listed(c, c->self) || c->now < c->disk_test_at)
+	if (is_listed(c, c->self))
 		return true;
-	if (votes_test_disk(&c->votes))
-		return false;
-	c->disk_test_at = c->now + DISK_INTERVAL;
-	return true;
+
+	disk_test(c);
+	return !c->votes.store_failed && (p->result || !c->votes.write);
 }
 
 void probe_forget(struct probe *p)
@@ -158,7 +156,7 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 		return NEVER;
 	if (at > c->now)
 		return at;
-	if (!c->votes.store_failed && disk_works(c))
+	if (!c->votes.store_failed && disk_works(c, p))
 		begin(c, k);
 	return NEVER;
 }

@@ -37,6 +37,13 @@ static u8 role_of(const struct coordinator *c, const struct plan *p, u32 node)
 	return i < c->count ? p->role[i] : ROLE_NONE;
 }
 
+bool quorum_lists(const struct plan *p, u32 node)
+{
+	if (!p->voters.count)
+		return dmring_view_index(&p->base, node) != DMRING_VIEW_NONE;
+	return voters_has(&p->voters, node);
+}
+
 bool quorum_has_vote(const struct plan *p, const struct report *r)
 {
 	if (!p->voters.count)

@@ -117,6 +117,9 @@ struct probe_report {
  * @reloads: not 0 if it has just begun a reload, which may reset its links and delay its reports
  * @moves_sequencer: not 0 if its ringd and its kernel support the rules of sequencer.c
  * @cut_hash: report_cut_hash() of the record that has installed @view, or 0 if that is unknown
+ * @leads: it is leading an attempt
+ * @is_writing: it waits for its disk, and repeats its last durable state meanwhile
+ * @write_ms: how long a write of its state file takes, at least 1; 0 before release 1.4
  */
 struct report {
 	u32 node;
@@ -152,6 +155,9 @@ struct report {
 	u8 reloads;
 	u8 moves_sequencer;
 	u64 cut_hash;
+	bool leads;
+	bool is_writing;
+	u32 write_ms;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
@@ -206,7 +212,7 @@ enum meter_type { METER_PING = 1, METER_PONG, METER_TRAIN, METER_FINDINGS };
  * struct meter_message - a message between two meters. Unused members are 0.
  * @type: enum meter_type
  * @alert: in a ping: the sender has seen a sign of trouble
- * @blocked: in a pong: the sender has just waited for its disk
+ * @blocked: in a pong: the sender has just waited for its disk; only before release 1.4
  * @number: of the ping or the train
  * @time: when the ping was sent, by its sender's clock (ns)
  * @rate: in a pong: the capacity from the ping's sender (kbit/s), or 0 if it is unknown

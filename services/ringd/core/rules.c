@@ -109,6 +109,11 @@ bool rules_must_learn(const struct coordinator *c, const struct plan *p)
  * Participants of a new view
  */
 
+static bool may_take_part(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	return detector_is_reachable(c, i) && report_of(c, i)->write_ms <= p->write_limit;
+}
+
 /* Hosts that are kept out of the view, in the order in which they are used to reach a majority */
 enum reserve {
 	RESERVE_NONE,
@@ -141,8 +146,7 @@ static u8 member_role(const struct coordinator *c, const struct plan *p, u16 i)
 	const struct report *r = report_of(c, i);
 
 	/* A host that joined before it has learned the last view would lose its vote. */
-	if (!detector_is_reachable(c, i) ||
-	    (p->voters.count && !report_same_view(&r->view, &p->base)))
+	if (!may_take_part(c, p, i) || (p->voters.count && !report_same_view(&r->view, &p->base)))
 		return ROLE_NONE;
 	return plan_may_stay(p, r) ? ROLE_STAYS : ROLE_JOINS;
 }
@@ -263,7 +267,7 @@ static void propose_again(const struct coordinator *c, struct plan *p, struct me
 	for (i = 0; i < c->count; i++) {
 		r = report_of(c, i);
 		p->role[i] = ROLE_NONE;
-		if (detector_is_reachable(c, i) && takes_part_again(p, r))
+		if (may_take_part(c, p, i) && takes_part_again(p, r))
 			p->role[i] = role_in_record(p, r);
 	}
 	mesh_ignore_links(m);
@@ -275,7 +279,7 @@ static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
 	const struct report *r = report_of(c, i);
 
 	/* A host that cannot hear this one may never get the step, and is not waited for. */
-	if (!detector_is_reachable(c, i) || report_same_view(&r->view, &p->base) ||
+	if (!may_take_part(c, p, i) || report_same_view(&r->view, &p->base) ||
 	    report_misses(r, c->known[c->self].node))
 		return false;
 	/* With quorum majority, a restarted host learns the view by itself. */
@@ -307,9 +311,16 @@ static bool must_go(const struct plan *p, const struct known_host *k)
 	return k->removed || k->r.leaves || k->node == p->slow_host;
 }
 
+/* A promise that reaches the disk after its attempt has ended still stops the host's kernel. */
+static bool has_stopped_late(const struct plan *p, const struct known_host *k)
+{
+	return k->r.write_ms > p->write_limit && k->r.number == p->number &&
+	       k->r.phase != DMRING_PHASE_RUN;
+}
+
 /*
- * While all links are up, a silent ringd or a lossy host stops nobody. Such a host keeps its place
- * until a view change is needed for another reason.
+ * While all links are up, a silent ringd, a slow disk or a lossy host stops nobody. Such a host
+ * keeps its place until a view change is needed for another reason.
  */
 static bool runs_without_absent(const struct coordinator *c, const struct plan *p)
 {
@@ -318,7 +329,7 @@ static bool runs_without_absent(const struct coordinator *c, const struct plan *
 	for (k = c->known; k < c->known + c->count; k++) {
 		if (dmring_view_index(&p->base, k->node) == DMRING_VIEW_NONE)
 			continue;
-		if (p->role[k - c->known] ? !k->r.closed : must_go(p, k))
+		if (p->role[k - c->known] ? !k->r.closed : must_go(p, k) || has_stopped_late(p, k))
 			return false;
 	}
 	return count_role(c, p, ROLE_STAYS) && !is_any_uncertain(c, &p->base);
@@ -476,6 +487,39 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 		p->action = PLAN_WAIT;
 }
 
+static void plan_within_limit(const struct coordinator *c, struct plan *p)
+{
+	p->action = PLAN_NONE;
+	p->rec.number = 0;
+	p->wait_reason[0] = '\0';
+	p->next_voters = p->voters;
+
+	if (find_laggards(c, p)) {
+		p->action = PLAN_FINISH;
+		p->number = p->rec.number;
+	} else {
+		plan_change(c, p);
+	}
+}
+
+static bool lacks_quorum(const struct coordinator *c, const struct plan *p)
+{
+	return p->action == PLAN_WAIT && !quorum_is_reached(c, p) &&
+	       !is_any_uncertain(c, &p->base);
+}
+
+/* Hosts with slow disks take part only as far as the quorum needs them, the fastest first. */
+static void plan_with_fastest(const struct coordinator *c, struct plan *p)
+{
+	p->write_limit = disk_limit(c, p);
+	plan_within_limit(c, p);
+
+	while (disk_next_slower(c, p->write_limit) && lacks_quorum(c, p)) {
+		p->write_limit = disk_limit_beside(disk_next_slower(c, p->write_limit));
+		plan_within_limit(c, p);
+	}
+}
+
 /* Added hosts may outnumber an existing ring. They must not form a second ring beside it. */
 static bool awaits_ring(const struct coordinator *c, struct plan *p)
 {
@@ -498,7 +542,6 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 {
 	const struct report *last;
 
-	p->action = PLAN_NONE;
 	p->rec.number = 0;
 	p->wait_reason[0] = '\0';
 	p->cluster_id = choose_ring(c);
@@ -511,13 +554,7 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 	p->base = last->view;
 	p->cut_hash = find_cut_hash(c, &p->base);
 	p->voters = last->voters;
-	p->next_voters = last->voters;
-	if (find_laggards(c, p)) {
-		p->action = PLAN_FINISH;
-		p->number = p->rec.number;
-	} else {
-		plan_change(c, p);
-	}
+	plan_with_fastest(c, p);
 	if (p->action != PLAN_FINISH && awaits_ring(c, p))
 		p->action = PLAN_WAIT;
 	founding_restrict(c, p);

@@ -8,26 +8,85 @@ static void update_live(struct votes *v)
 		  (!v->disk.obsolete || v->disk.obsolete != report_view_hash(&v->k.view));
 }
 
-static int store(struct votes *v, const struct persistent_state *ps)
+/*
+ * Writes
+ */
+
+static int end_write(struct votes *v, int err)
 {
-	int err = v->ops->store(v->host, ps);
+	struct state_change *change = &v->change;
 
 	v->store_failed = err;
-	if (!err)
-		v->disk = *ps;
-	update_live(v);
+	if (!err && v->write == WRITE_CHANGE) {
+		v->disk = change->state;
+		v->cut_hash = change->cut_hash;
+		update_live(v);
+	}
+
+	if (err || v->write == WRITE_CHANGE)
+		change->is_pending = false;
+	v->write = WRITE_NONE;
 	return err;
 }
 
-/* Store @ps, whose view is new and comes from a record with this @cut_hash. */
+/* Writes the pending change, or else the stored state once more. */
+static int begin_write(struct votes *v)
+{
+	int err;
+
+	if (v->write)
+		return -EINPROGRESS;
+
+	v->write = votes_wait(v) ? WRITE_CHANGE : WRITE_TEST;
+	err = v->ops->store(v->host, votes_wait(v) ? &v->change.state : &v->disk);
+	return err == -EINPROGRESS ? err : end_write(v, err);
+}
+
+/* Store @ps, whose view comes from a record with this @cut_hash. */
 static int store_view(struct votes *v, const struct persistent_state *ps, u64 cut_hash)
 {
-	int err = store(v, ps);
+	if (votes_wait(v))
+		return -EINPROGRESS;
+
+	v->change = (struct state_change){ .is_pending = true, .state = *ps, .cut_hash = cut_hash };
+	return begin_write(v);
+}
+
+static int store(struct votes *v, const struct persistent_state *ps)
+{
+	return store_view(v, ps, v->cut_hash);
+}
+
+static int prepare_kernel(struct votes *v, const struct promise *p)
+{
+	int err = v->ops->prepare(v->host, p->number, p->attempt, p->joins);
 
 	if (!err)
-		v->cut_hash = cut_hash;
+		v->leader = p->leader;
 	return err;
 }
+
+void votes_on_stored(struct votes *v, int err)
+{
+	bool has_promised = v->write == WRITE_CHANGE && v->change.promise.leader;
+
+	if (end_write(v, err))
+		return;
+
+	if (has_promised)
+		prepare_kernel(v, &v->change.promise);
+	else if (votes_wait(v))
+		begin_write(v);
+}
+
+void votes_test_disk(struct votes *v)
+{
+	begin_write(v);
+}
+
+/*
+ * Views and votes
+ */
 
 static int store_installed(struct votes *v, const struct persistent_state *ps)
 {
@@ -86,6 +145,9 @@ int votes_refresh(struct votes *v)
 	if (err)
 		return err;
 	update_live(v);
+	if (votes_wait(v))
+		return -EINPROGRESS;
+
 	enters = votes_live(v) && !report_same_view(&v->k.view, &v->disk.view);
 	/* After a failed write, retry. Until it works this host is silent, and gets excluded. */
 	if (!enters && !is_newly_accepted(v) && !v->store_failed)
@@ -132,25 +194,31 @@ static bool may_stay(const struct votes *v, const struct step_request *req)
 	return has_vote(v, req) && votes_live(v) && !v->k.gave_up;
 }
 
-static int prepare(struct votes *v, u32 from, const struct step_request *req)
+static int store_promise(struct votes *v, const struct promise *p)
 {
 	struct persistent_state ps = v->disk;
 	int err;
 
+	if (p->attempt <= ps.promised)
+		return -ESTALE;
+
+	ps.promised = p->attempt;
+	err = store(v, &ps);
+	v->change.promise = *p;
+	return err;
+}
+
+static int prepare(struct votes *v, u32 from, const struct step_request *req)
+{
+	const struct promise p = { from, req->rec.number, req->rec.attempt, req->joins };
+	int err = 0;
+
 	if (is_stale(v, req) || (req->joins && may_stay(v, req)))
 		return -ESTALE;
-	if (has_vote(v, req)) {
-		if (req->rec.attempt <= ps.promised)
-			return -ESTALE;
-		ps.promised = req->rec.attempt;
-		err = store(v, &ps);
-		if (err)
-			return err;
-	}
-	err = v->ops->prepare(v->host, req->rec.number, req->rec.attempt, req->joins);
-	if (!err)
-		v->leader = from;
-	return err;
+
+	if (has_vote(v, req))
+		err = store_promise(v, &p);
+	return err ?: prepare_kernel(v, &p);
 }
 
 /* A host that has given up its place keeps its kernel's incarnation, but cannot stay. */
@@ -227,6 +295,10 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 {
 	int err;
 
+	/* The leader repeats its request. */
+	if (votes_wait(v))
+		return -EINPROGRESS;
+
 	if (req->step == REQ_PREPARE)
 		err = prepare(v, from, req);
 	/* Two hosts can lead at the same time with the same attempt number. */
@@ -264,13 +336,6 @@ int votes_set_founders(struct votes *v, const struct dmring_view *view)
 		return 0;
 	dmring_view_set(&ps.view, ps.node, 0, view->node, view->count, NULL);
 	return report_same_view(&ps.view, &v->disk.view) ? 0 : store(v, &ps);
-}
-
-int votes_test_disk(struct votes *v)
-{
-	struct persistent_state ps = v->disk;
-
-	return store(v, &ps);
 }
 
 int votes_store_auth(struct votes *v, bool required)

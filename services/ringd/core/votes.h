@@ -6,6 +6,9 @@
  * host still votes for the view that it was in. It has lost its messages, so it can only enter the
  * next view as a new host.
  *
+ * Writes run in the background. Until a change is durable, the functions here change nothing else,
+ * and return -EINPROGRESS.
+ *
  * With quorum majority, hosts outside the view vote too. Such a host first *learns* the last view:
  * it stores the view that another host reports, and then acts like a rebooted host of that view.
  */
@@ -52,14 +55,40 @@ struct votes_ops {
 	int (*prepare)(void *host, u32 number, u32 attempt, bool joins);
 	int (*fill)(void *host, const struct dmring_view_record *rec);
 	int (*install)(void *host, u32 number, u32 attempt);
-	/* Returns 0 only when the state is durable. */
+	/* Returns 0 only if @ps is durable. After -EINPROGRESS, coordinator_on_stored() follows. */
 	int (*store)(void *host, const struct persistent_state *ps);
 };
+
+/* The arguments of the kernel's prepare step, and the node ID of the host that has asked for it */
+struct promise {
+	u32 leader;
+	u32 number;
+	u32 attempt;
+	bool joins;
+};
+
+/**
+ * struct state_change - the next content of the state file
+ * @is_pending: it is not durable yet; otherwise the other members are outdated
+ * @state: the content
+ * @cut_hash: that of its view
+ * @promise: what the kernel prepares afterwards, unless its leader is 0
+ */
+struct state_change {
+	bool is_pending;
+	struct persistent_state state;
+	u64 cut_hash;
+	struct promise promise;
+};
+
+enum write_kind { WRITE_NONE, WRITE_TEST, WRITE_CHANGE };
 
 struct votes {
 	const struct votes_ops *ops;
 	void *host;
 	struct persistent_state disk;
+	struct state_change change;
+	u8 write;		/* enum write_kind of the write in flight */
 	struct kernel_view k;
 	u64 cluster_id;		/* cluster ID of the last record that was filled */
 	u64 cut_hash;		/* see struct report; a restart forgets it */
@@ -91,8 +120,17 @@ int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
  */
 int votes_set_founders(struct votes *v, const struct dmring_view *view);
 
-/* Writes the state file again. Returns 0, or the error of the disk. */
-int votes_test_disk(struct votes *v);
+/* Writes the state file again, unless a write is in flight. A failure sets @v->store_failed. */
+void votes_test_disk(struct votes *v);
+
+/* The write in flight has ended, with 0 or a negative errno. */
+void votes_on_stored(struct votes *v, int err);
+
+/* A change is not durable yet. The caller must not report any new state. */
+static inline bool votes_wait(const struct votes *v)
+{
+	return v->change.is_pending;
+}
 
 /* Stores persistent_state.auth_required. Returns 0, or the error of the disk. */
 int votes_store_auth(struct votes *v, bool required);

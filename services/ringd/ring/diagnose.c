@@ -293,6 +293,20 @@ void diagnose_log_impairments(struct managed_ring *mr)
 	}
 }
 
+static bool check_disk(const struct subject *h, struct problem *p)
+{
+	if (!disk_is_slow(h->c, &h->k->r))
+		return false;
+
+	CAUSE(p, "%s has a slow disk: a write of its state file takes %.1f s", h->label,
+	      h->k->r.write_ms / 1e3);
+	HINT(p, "check the load and the errors of the disk that has ringd's state directory there");
+
+	if (dmring_view_index(&h->c->plan.base, h->k->node) == DMRING_VIEW_NONE)
+		describe_append(p->hint, "; the host joins again when it has recovered");
+	return true;
+}
+
 static bool check_deaf(const struct subject *h, struct problem *p)
 {
 	if (is_self(h) || !report_misses(&h->k->r, h->mr->transport.node))
@@ -452,7 +466,8 @@ static bool examine_host(const struct managed_ring *mr, const struct known_host 
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_compatible, check_drained, check_follower,
-		check_silent, check_impaired, check_deaf, check_links, check_outside, check_voters,
+		check_silent, check_impaired, check_disk, check_deaf, check_links, check_outside,
+		check_voters,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
 	size_t i;

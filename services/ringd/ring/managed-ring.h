@@ -92,13 +92,11 @@ void status_update(struct ring_status *s, const struct coordinator *c, const cha
  * @kernel: netlink sockets
  * @dir: the state directory
  * @loop: the event loop, see util/loop.h
- * @stored_at: when the last write of a state file returned (ns)
  */
 struct daemon {
 	struct kernel kernel;
 	struct state_dir dir;
 	int loop;
-	u64 stored_at;
 };
 
 enum error_kind {

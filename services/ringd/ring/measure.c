@@ -81,7 +81,6 @@ void measure_run(struct managed_ring *mr)
 	struct meter *meter = &mr->meter;
 
 	await_kernel(mr);
-	meter->blocked_at = mr->daemon->stored_at;
 	meter_run(meter, loop_now());
 	apply_verdicts(mr);
 
@@ -94,6 +93,5 @@ void measure_receive(struct managed_ring *mr, const struct message *m)
 	if (mr->base || !hosts_find(&mr->hosts, m->from))
 		return;
 
-	mr->meter.blocked_at = mr->daemon->stored_at;
 	meter_on_message(&mr->meter, m->from, &m->meter, loop_now());
 }

@@ -109,10 +109,22 @@ static int store(void *arg, const struct persistent_state *ps)
 {
 	struct managed_ring *mr = arg;
 	char errbuf[ERRMSG_SIZE] = "";
-	int err = state_store(&mr->daemon->dir, mr->name, ps, mr->open ? &mr->hosts : NULL, errbuf);
+	int err = state_begin_store(&mr->daemon->dir, mr->name, ps, mr->open ? &mr->hosts : NULL,
+				    errbuf);
 
-	mr->daemon->stored_at = loop_now();
-	return report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
+	return err == -EINPROGRESS ? err : report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
+}
+
+void ring_check_write(struct managed_ring *mr)
+{
+	char errbuf[ERRMSG_SIZE] = "";
+	int err = state_end_store(&mr->daemon->dir, mr->name, errbuf);
+
+	if (err == -EINPROGRESS || !mr->c->votes.write)
+		return;
+
+	report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
+	mr->due = coordinator_on_stored(mr->c, err, loop_now());
 }
 
 static void send_to(struct managed_ring *mr, u32 node, const u8 *buf, u32 len)

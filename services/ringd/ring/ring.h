@@ -21,6 +21,9 @@ void ring_receive(void *ring);
 /* Call when the kernel has sent an event for the ring. */
 void ring_kernel_changed(struct managed_ring *mr);
 
+/* Call when the write of any state file has ended. */
+void ring_check_write(struct managed_ring *mr);
+
 /* Does the work that is due. */
 void ring_run(struct managed_ring *mr);
 
@@ -219,10 +222,14 @@ bool bootstrap_may_run(struct managed_ring *mr);
 /*
  * Loads this host's state for the ring, including its node ID, which the configuration may leave
  * open. Creates the state file for a new host. Returns 0, or a negative errno with a
- * message in @errbuf. -ESTALE: the state file has another node ID.
+ * message in @errbuf. -EINPROGRESS: call it again when the write of the file has ended.
  */
-int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
+int ring_load_state(struct daemon *daemon, const struct conf_ring *conf,
 		    struct persistent_state *ps, char *errbuf);
+
+/* Returns 0, or -ESTALE with a message in @errbuf if @conf has another node ID than @ps. */
+int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
+		     const struct persistent_state *ps, char *errbuf);
 
 /*
  * Starts managing a ring that exists in the kernel. Takes ownership of @secure, also on failure.

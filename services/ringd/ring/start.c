@@ -42,20 +42,23 @@ static void init_state(struct persistent_state *ps, const struct hosts *hosts, u
 	}
 }
 
-int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
-		    struct persistent_state *ps, char *errbuf)
+int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
+		     const struct persistent_state *ps, char *errbuf)
+{
+	if (!conf->self.node || conf->positional || ps->node == conf->self.node)
+		return 0;
+
+	return errmsg_set(errbuf, -ESTALE,
+			  "%s/%s.state belongs to node ID %u, but this host is configured as %u; if the configuration is correct, delete the state file",
+			  daemon->dir.path, conf->name, ps->node, conf->self.node);
+}
+
+static int create_state(struct daemon *daemon, const struct conf_ring *conf,
+			struct persistent_state *ps, char *errbuf)
 {
 	struct hosts hosts = { .count = 0 };
 	const struct conf_host *entry;
 	u32 node = conf->self.node;
-	int err = state_load(&daemon->dir, conf->name, ps, NULL, errbuf);
-
-	if (!err && node && !conf->positional && ps->node != node)
-		return errmsg_set(errbuf, -ESTALE,
-				  "%s/%s.state belongs to node ID %u, but this host is configured as %u; if the configuration is correct, delete the state file",
-				  daemon->dir.path, conf->name, ps->node, node);
-	if (err != -ENOENT)
-		return err;
 
 	/* A new ring has no file. That must not appear as the cause of a later failure. */
 	errbuf[0] = '\0';
@@ -72,7 +75,19 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 		node = 0;
 	}
 	init_state(ps, &hosts, node, conf->base_node);
-	return state_store(&daemon->dir, conf->name, ps, NULL, errbuf);
+	return state_begin_store(&daemon->dir, conf->name, ps, NULL, errbuf);
+}
+
+int ring_load_state(struct daemon *daemon, const struct conf_ring *conf,
+		    struct persistent_state *ps, char *errbuf)
+{
+	int err = state_end_store(&daemon->dir, conf->name, errbuf);
+
+	if (err)
+		return err;
+
+	err = state_load(&daemon->dir, conf->name, ps, NULL, errbuf);
+	return err == -ENOENT ? create_state(daemon, conf, ps, errbuf) : err;
 }
 
 static void apply_hosts(struct managed_ring *mr, const struct conf_ring *conf)

@@ -25,7 +25,7 @@ static const char *cause(const struct coordinator *c, u32 node)
 
 	if (i == c->count || k->removed)
 		return "removed";
-	return describe_exclusion(k);
+	return describe_exclusion(c, k);
 }
 
 /* Example: "excluded host 3 (not responding); admitted host 4" */

@@ -171,7 +171,7 @@ int state_store(const struct state_dir *dir, const char *ring, const struct pers
 	return errmsg_set(errbuf, err, "cannot write %s/%s: %s", dir->path, file, strerror(-err));
 }
 
-void state_forget(const struct state_dir *dir, const char *ring)
+void state_delete(const struct state_dir *dir, const char *ring)
 {
 	char file[NAME_SIZE];
 

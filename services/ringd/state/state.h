@@ -14,10 +14,14 @@
  * struct state_dir - the open state directory
  * @fd: the directory, locked against a second ringd while it is open
  * @path: its path, for error messages
+ * @ended: an eventfd that the caller sets; it counts the background writes that have ended
+ * @writes: the background writes whose results have not been taken
  */
 struct state_dir {
 	int fd;
 	const char *path;
+	int ended;
+	struct state_write *writes;
 };
 
 /*
@@ -38,7 +42,27 @@ int state_store(const struct state_dir *dir, const char *ring, const struct pers
 		const struct hosts *h, char *errbuf);
 
 /* Deletes the state file. The host then joins as a new host. */
-void state_forget(const struct state_dir *dir, const char *ring);
+void state_delete(const struct state_dir *dir, const char *ring);
+
+/*
+ * writer.c: Writes in the background. Only the thread of the event loop may call these functions.
+ */
+
+/*
+ * Starts state_store() with copies of the arguments. The ring must have no other write. Returns
+ * -EINPROGRESS, or another negative errno with a message in @errbuf.
+ */
+int state_begin_store(struct state_dir *dir, const char *ring, const struct persistent_state *ps,
+		      const struct hosts *h, char *errbuf);
+
+/* Takes the result of the ring's write. Returns -EINPROGRESS while it runs, and 0 without one. */
+int state_end_store(struct state_dir *dir, const char *ring, char *errbuf);
+
+/* Calls state_delete() now, or after the ring's write. */
+void state_forget(struct state_dir *dir, const char *ring);
+
+/* Waits for all writes, and logs their errors. */
+void state_await_writes(struct state_dir *dir);
 
 /*
  * state-text.c: Formatting and parsing of the body of a state file

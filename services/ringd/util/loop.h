@@ -6,7 +6,7 @@
 #include <linux/types.h>
 
 /*
- * loop.c: The event loop of ringd's only thread
+ * loop.c: The event loop of ringd's main thread
  */
 
 /**

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Writing state files in the background, so that the event loop never waits for a disk
+ *
+ * Each write has a thread of its own. All rings change their views at the same time, and their
+ * writes would otherwise add up.
+ */
+#include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+
+#include "common/util/log.h"
+#include "state.h"
+
+/**
+ * struct state_write - one write of a ring's state file
+ * @next: in the list of @dir (the event loop)
+ * @deletes: the file must be deleted afterwards (the event loop)
+ * @has_ended: the thread is about to exit. Until it is joined, it owns @err and @errbuf.
+ *
+ * The other members are invariant.
+ */
+struct state_write {
+	struct state_write *next;
+	bool deletes;
+	const struct state_dir *dir;
+	char ring[DMRING_NAME_SIZE];
+	struct persistent_state state;
+	struct hosts hosts;
+	pthread_t thread;
+	atomic_bool has_ended;
+	int err;
+	char errbuf[ERRMSG_SIZE];
+};
+
+static void *run(void *arg)
+{
+	struct state_write *w = arg;
+
+	w->err = state_store(w->dir, w->ring, &w->state, &w->hosts, w->errbuf);
+	w->has_ended = true;
+	eventfd_write(w->dir->ended, 1);
+	return NULL;
+}
+
+int state_begin_store(struct state_dir *dir, const char *ring, const struct persistent_state *ps,
+		      const struct hosts *h, char *errbuf)
+{
+	struct state_write *w = calloc(1, sizeof(*w));
+	int err;
+
+	if (!w)
+		return errmsg_set(errbuf, -ENOMEM, "cannot write %s/%s.state: out of memory",
+				  dir->path, ring);
+
+	w->dir = dir;
+	snprintf(w->ring, sizeof(w->ring), "%s", ring);
+	w->state = *ps;
+	if (h)
+		w->hosts = *h;
+
+	err = pthread_create(&w->thread, NULL, run, w);
+	if (err) {
+		free(w);
+		return errmsg_set(errbuf, -ENOMEM, "cannot start a thread to write %s/%s.state: %s",
+				  dir->path, ring, strerror(err));
+	}
+
+	w->next = dir->writes;
+	dir->writes = w;
+	return -EINPROGRESS;
+}
+
+static struct state_write **find(struct state_dir *dir, const char *ring)
+{
+	struct state_write **at = &dir->writes;
+
+	while (*at && strcmp((*at)->ring, ring))
+		at = &(*at)->next;
+	return at;
+}
+
+static int join(struct state_write **at, char *errbuf)
+{
+	struct state_write *w = *at;
+	int err;
+
+	pthread_join(w->thread, NULL);
+	if (w->deletes)
+		state_delete(w->dir, w->ring);
+	err = w->err;
+	strcpy(errbuf, w->errbuf);
+
+	*at = w->next;
+	free(w);
+	return err;
+}
+
+int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
+{
+	struct state_write **at = find(dir, ring);
+
+	if (!*at)
+		return 0;
+
+	return (*at)->has_ended ? join(at, errbuf) : -EINPROGRESS;
+}
+
+void state_forget(struct state_dir *dir, const char *ring)
+{
+	struct state_write *w = *find(dir, ring);
+
+	if (w)
+		w->deletes = true;
+	else
+		state_delete(dir, ring);
+}
+
+void state_await_writes(struct state_dir *dir)
+{
+	char errbuf[ERRMSG_SIZE];
+
+	while (dir->writes)
+		if (join(&dir->writes, errbuf))
+			log_err("%s", errbuf);
+}
