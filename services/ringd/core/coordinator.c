@@ -424,6 +424,7 @@ u64 coordinator_run(struct coordinator *c, u64 now)
 		return c->due;
 	}
 	check_degraded(c);
+	outage_run(c);
 	detector_run(c);
 	at = leader_run(c) ? probe_run(c) : now;
 	auth_policy_run(c);

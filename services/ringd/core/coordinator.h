@@ -17,6 +17,7 @@
  *	probe			when to test the links to another host
  *	blame			which impaired hosts stay out of the view; meter.h finds them
  *	disk			which disks a view change waits for
+ *	outage			times in which this host hears no quorum
  *	sequencer		which host is the sequencer
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
@@ -191,6 +192,20 @@ struct disk {
 	u64 awaited_at;
 };
 
+/**
+ * struct outage - the last time in which this host heard no quorum; zero while the ring is healthy
+ * @lasts: it has not ended
+ * @at: when it was last seen, or ended (ns)
+ * @wait: for how long no host is excluded after @at (ns)
+ * @quorum_at: when a quorum was last heard (ns)
+ */
+struct outage {
+	bool lasts;
+	u64 at;
+	u64 wait;
+	u64 quorum_at;
+};
+
 enum role { ROLE_NONE, ROLE_STAYS, ROLE_JOINS, ROLE_VOTES };
 
 enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
@@ -244,6 +259,7 @@ struct plan {
  * @request_at: when the last request from another leader arrived
  * @reloads_until: until when its reports say that it reloads
  * @disk: see struct disk
+ * @outage: see struct outage
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
  * @doubts_self: this host hears most other hosts badly, so the fault is probably its own
@@ -283,6 +299,7 @@ struct coordinator {
 	u64 request_at;
 	u64 reloads_until;
 	struct disk disk;
+	struct outage outage;
 	bool poll_ok;
 	bool leaves;
 	bool doubts_self;
@@ -469,6 +486,12 @@ void roster_forget(struct coordinator *c, u16 i);
 
 /* The report interval for host @i (ns). For this host: the shortest interval to any host. */
 u64 detector_interval(const struct coordinator *c, u16 i);
+
+/* The longest report interval to any host that is heard, while the ring is degraded (ns) */
+u64 detector_round_interval(const struct coordinator *c);
+
+/* The time within which a working host replies (ns) */
+u64 detector_reply_timeout(const struct coordinator *c);
 
 /* Declares hosts missing that have been silent for too long. A report clears that state. */
 void detector_run(struct coordinator *c);

@@ -39,6 +39,11 @@ static u64 degraded_interval(const struct coordinator *c, u64 shortest)
 	return min(shortest + 2 * c->lag + age / 16, idle_interval(c));
 }
 
+u64 detector_round_interval(const struct coordinator *c)
+{
+	return degraded_interval(c, c->round);
+}
+
 /* The leader cannot proceed until it, or this host as a second observer, knows about host @i. */
 static bool is_awaited(const struct coordinator *c, u16 i)
 {
@@ -91,7 +96,7 @@ static bool is_witness(const struct coordinator *c, u16 i)
 	       (!r->down[0] || !r->down[1] || r->down[0] == r->down[1]);
 }
 
-static u64 reply_timeout(const struct coordinator *c)
+u64 detector_reply_timeout(const struct coordinator *c)
 {
 	return max(300 * MS, 2 * c->cfg.dead);
 }
@@ -102,7 +107,7 @@ static bool is_reloading(const struct coordinator *c, u32 node)
 	u16 i = roster_index(c, node);
 
 	return i < c->count && c->known[i].r.reloads &&
-	       c->now - c->known[i].heard_at < reply_timeout(c);
+	       c->now - c->known[i].heard_at < detector_reply_timeout(c);
 }
 
 /* The leader may have lost the announcement, so the witnesses hold their evidence back. */
@@ -115,6 +120,14 @@ void detector_excuse_links(const struct coordinator *c, struct report *r)
 			r->down[side] = 0;
 }
 
+/* The host is back after an outage, but the kernels have not connected again yet. */
+static bool is_reconnecting(const struct coordinator *c, u32 node)
+{
+	u64 at = c->outage.at;
+
+	return at > c->entered_at && c->known[roster_index(c, node)].heard_at >= at;
+}
+
 /* How many of the two links to @node do its neighbours report as down? */
 static u32 links_lost(const struct coordinator *c, u32 node)
 {
@@ -123,7 +136,7 @@ static u32 links_lost(const struct coordinator *c, u32 node)
 
 	if (!c->linked && c->now - c->entered_at <= max(LINK_TIME, c->cfg.dead))
 		return 0;
-	if (is_reloading(c, node))
+	if (is_reloading(c, node) || is_reconnecting(c, node))
 		return 0;
 
 	for (i = 0; i < c->count; i++) {
@@ -171,7 +184,7 @@ static bool is_change_begun(const struct coordinator *c)
 /* The silence timeout for a host about which there is no other evidence */
 static u64 silence_timeout(const struct coordinator *c, u32 node)
 {
-	u64 timeout = max(reply_timeout(c), 3 * degraded_interval(c, c->round));
+	u64 timeout = max(detector_reply_timeout(c), 3 * detector_round_interval(c));
 
 	if (c->degraded_at && !is_in_ring(c, node))
 		return timeout;
@@ -256,13 +269,13 @@ void detector_recovered(struct coordinator *c, struct known_host *k)
  */
 void detector_asked(struct coordinator *c, struct known_host *k)
 {
-	u64 timeout = reply_timeout(c) + 2 * c->round + 2 * c->lag;
+	u64 timeout = detector_reply_timeout(c) + 2 * c->round + 2 * c->lag;
 
 	k->asked_at = k->asked_at ?: c->now;
 	if (k->heard_at <= k->asked_at + timeout)
 		return;
 	k->asked_at = 0;
-	k->deaf_until = c->now + DEAF_TIMEOUTS * reply_timeout(c);
+	k->deaf_until = c->now + DEAF_TIMEOUTS * detector_reply_timeout(c);
 }
 
 /* A request is repeated only during its attempt, so an earlier one may just have been lost. */
@@ -344,7 +357,7 @@ bool detector_has_suspects(const struct coordinator *c)
 static bool is_cut_off(const struct coordinator *c, const struct known_host *k)
 {
 	return k->missing_since && (!votes_has(&c->votes, k->node) ||
-				    c->now - k->missing_since > reply_timeout(c));
+				    c->now - k->missing_since > detector_reply_timeout(c));
 }
 
 /* Reports from @o arrive, but the kernel gets no link to it, for a reason that no probe shows. */
@@ -352,7 +365,7 @@ static bool is_unlinked(const struct coordinator *c, const struct known_host *o)
 {
 	const struct kernel_view *k = &c->votes.k;
 	/* Each view sets up new links. They may also have been up during another fault. */
-	u64 down_since = max(c->entered_at, c->closed_at);
+	u64 down_since = max(max(c->entered_at, c->closed_at), c->outage.at);
 
 	return c->degraded_at && votes_live(&c->votes) && k->phase == DMRING_PHASE_RUN &&
 	       c->now - max(max(c->degraded_at, down_since), o->known_since) >

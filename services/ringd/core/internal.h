@@ -141,6 +141,15 @@ bool mesh_search(const struct mesh *m, u8 *role, const bool *counts, u16 spare);
 bool mesh_drop_unproven(const struct mesh *m, u8 *role);
 
 /*
+ * outage.c: Times in which this host hears no quorum
+ */
+
+void outage_run(struct coordinator *c);
+
+/* May the evidence against a host still come from an outage? */
+bool outage_is_recent(const struct coordinator *c);
+
+/*
  * probe.c: Scheduling of link tests
  *
  * Reports travel as UDP datagrams, and the kernel's links are TCP connections, possibly inside a
@@ -184,6 +193,9 @@ bool quorum_has_vote(const struct plan *p, const struct report *r);
 
 /* By how many votes the participants of @p exceed the quorum; negative if they fall short */
 int quorum_spare_votes(const struct coordinator *c, const struct plan *p);
+
+/* Would the voters of @p that have reported since the time @since (ns) be a quorum? */
+bool quorum_is_heard(const struct coordinator *c, const struct plan *p, u64 since);
 
 /* Sets @p->next_voters, given the roles. */
 void quorum_choose_voters(const struct coordinator *c, struct plan *p);

@@ -70,6 +70,12 @@ static bool is_dynamic(const struct plan *p)
 	return !p->voters.count && p->base.number != DMRING_VIEW_STATIC;
 }
 
+static int spare_voters(const struct coordinator *c, const struct plan *p, struct tally t)
+{
+	t.lowest &= is_dynamic(p);
+	return c->cfg.partition_continue && is_dynamic(p) ? t.present - 1 : spare(&t);
+}
+
 int quorum_spare_votes(const struct coordinator *c, const struct plan *p)
 {
 	struct tally t = { .present = 0 };
@@ -78,8 +84,25 @@ int quorum_spare_votes(const struct coordinator *c, const struct plan *p)
 
 	for (i = 0; i < count; i++)
 		tally_host(c, &t, nodes[i], takes_part(c, p, nodes[i]));
-	t.lowest &= is_dynamic(p);
-	return c->cfg.partition_continue && is_dynamic(p) ? t.present - 1 : spare(&t);
+	return spare_voters(c, p, t);
+}
+
+static bool is_heard(const struct coordinator *c, u32 node, u64 since)
+{
+	u16 i = roster_index(c, node);
+
+	return i == c->self || (i < c->count && c->known[i].heard_at >= since);
+}
+
+bool quorum_is_heard(const struct coordinator *c, const struct plan *p, u64 since)
+{
+	struct tally t = { .present = 0 };
+	const u32 *nodes;
+	u16 i, count = list_voters(p, &nodes);
+
+	for (i = 0; i < count; i++)
+		tally_host(c, &t, nodes[i], is_heard(c, nodes[i], since));
+	return spare_voters(c, p, t) >= 0;
 }
 
 /* Two views that each contain a majority cannot both be running. */

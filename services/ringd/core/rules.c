@@ -442,6 +442,18 @@ static u32 find_unconfirmed(const struct coordinator *c, const struct plan *p)
 	return 0;
 }
 
+/* Does @p leave out a host of the last view that could have stayed? */
+static bool blames_host(const struct coordinator *c, const struct plan *p)
+{
+	const struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (!p->role[k - c->known] && !k->removed && !k->r.leaves &&
+		    dmring_view_index(&p->base, k->node) != DMRING_VIEW_NONE)
+			return true;
+	return false;
+}
+
 /* Returns true if the change must wait, with the reason in @p. */
 static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven)
 {
@@ -459,6 +471,8 @@ static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven
 	else if (unconfirmed)
 		describe_append(p->wait_reason, "only this host does not hear host %u",
 				unconfirmed);
+	else if (is_new && outage_is_recent(c) && blames_host(c, p))
+		describe_append(p->wait_reason, "waiting for all hosts to return after an outage");
 	return p->wait_reason[0];
 }
 
