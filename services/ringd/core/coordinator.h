@@ -18,6 +18,7 @@
  *	blame			which impaired hosts stay out of the view; meter.h finds them
  *	disk			which disks a view change waits for
  *	outage			times in which this host hears no quorum
+ *	sides			a follower takes the side of its base ring
  *	sequencer		which host is the sequencer
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
@@ -244,6 +245,7 @@ struct plan {
 
 /**
  * struct coordinator - the state of one host for one ring. Times are in ns.
+ * @base: the coordinator of the base ring, or NULL; the caller sets it after coordinator_init()
  * @degraded_at: since when the ring has needed attention, 0 while it is healthy
  * @run_at: when coordinator_run() was last called
  * @due: when coordinator_run() is next due
@@ -283,6 +285,7 @@ struct coordinator {
 	const struct coordinator_ops *ops;
 	void *host;
 	struct votes votes;
+	const struct coordinator *base;
 	u64 now;
 	u64 degraded_at;
 	u64 run_at;

@@ -128,6 +128,9 @@ void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *
 /* Only reports matter from now on, because the hosts are already bound to a record. */
 void mesh_ignore_links(struct mesh *m);
 
+/* Can hosts @a and @b not both be members of a view? */
+bool mesh_is_cut(const struct mesh *m, u16 a, u16 b);
+
 /* Drops the worst-connected hosts until the rest can share a view. Prefers those in @first. */
 void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first);
 
@@ -263,5 +266,15 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 
 /* The roster index of the current sequencer if it should hand over its role now, or @c->count */
 u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p);
+
+/*
+ * sides.c: A follower takes the side of its base ring. Both functions are false for a base ring.
+ */
+
+/* Is the host at index @i outside the base ring, and cut off from a host inside? */
+bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i);
+
+/* Would @p exclude a host that the base ring may keep? */
+bool sides_are_undecided(const struct coordinator *c, const struct plan *p);
 
 #endif /* RINGD_CORE_INTERNAL_H */

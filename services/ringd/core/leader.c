@@ -321,6 +321,8 @@ static u64 turn_at(const struct coordinator *c)
 	/* Such a host still leads in the end, because no other host may be able to. */
 	if (host_is_lossy(c, c->self) || is_being_excluded(c))
 		wait += c->cfg.dead;
+	if (sides_are_undecided(c, &c->plan))
+		wait += c->cfg.dead;
 	if (is_forming(c))
 		wait += c->cfg.form_wait;
 	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)

@@ -90,6 +90,11 @@ void mesh_ignore_links(struct mesh *m)
 			m->path[a][b] &= ~MESH_BROKEN;
 }
 
+bool mesh_is_cut(const struct mesh *m, u16 a, u16 b)
+{
+	return (m->path[a][b] | m->path[b][a]) & (MESH_SILENT | MESH_BROKEN);
+}
+
 static bool need_links(const u8 *role, u16 a, u16 b)
 {
 	return role_is_member(role[a]) && role_is_member(role[b]);

@@ -199,6 +199,34 @@ static bool assign_roles(const struct coordinator *c, struct plan *p, const stru
 	return unproven;
 }
 
+/*
+ * Removes the hosts of the opposite side from @wanted, if a quorum remains. With dynamic quorum,
+ * they first vote themselves out.
+ */
+static void take_side_of_base(const struct coordinator *c, struct plan *p, const struct mesh *m,
+			      u8 *wanted)
+{
+	u8 side[DMRING_HOSTS_MAX];
+	u16 i;
+
+	memcpy(side, wanted, c->count);
+	for (i = 0; i < c->count; i++)
+		if (wanted[i] && sides_is_opposite(c, m, i))
+			side[i] = ROLE_NONE;
+	if (!memcmp(side, wanted, c->count))
+		return;
+
+	assign_roles(c, p, m, side);
+	if (quorum_is_reached(c, p)) {
+		memcpy(wanted, side, c->count);
+		return;
+	}
+
+	for (i = 0; i < c->count && !p->voters.count; i++)
+		if (wanted[i] == ROLE_STAYS && !side[i])
+			wanted[i] = ROLE_VOTES;
+}
+
 /* Availability comes first. With dynamic quorum, drained and damped hosts vote from outside. */
 static void call_up_reserve(const struct coordinator *c, struct plan *p, const struct mesh *m,
 			    u8 *wanted)
@@ -417,6 +445,8 @@ static bool choose_hosts(const struct coordinator *c, struct plan *p, const stru
 
 	for (i = 0; i < c->count; i++)
 		wanted[i] = wanted_role(c, p, i);
+	take_side_of_base(c, p, m, wanted);
+
 	*unproven = assign_roles(c, p, m, wanted);
 	if (!is_unchanged(c, p))
 		call_up_reserve(c, p, m, wanted);

@@ -192,6 +192,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 			       loop_now());
 	if (err)
 		return errmsg_set(errbuf, err, "cannot start the coordinator: %s", strerror(-err));
+	mr->c->base = mr->base ? mr->base->c : NULL;
 	add_hosts_to_roster(mr);
 	measure_start(mr);
 	return 0;
