@@ -324,10 +324,10 @@ void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result res
 		probe_done(c, i, result);
 }
 
-u64 coordinator_on_stored(struct coordinator *c, int err, u64 now)
+u64 coordinator_on_stored(struct coordinator *c, int err, u64 duration, u64 now)
 {
 	c->now = now;
-	disk_note_end(c);
+	disk_note_end(c, duration);
 	votes_on_stored(&c->votes, err);
 	if (c->votes.store_failed) {
 		c->poll_ok = false;

@@ -78,6 +78,8 @@ struct coordinator_ops {
 	u32 (*random)(void *host);
 	/* Write one line to the log */
 	void (*log)(void *host, const char *line);
+	/* For how long the disk has had the write in flight (ns), without the wait for a CPU */
+	u64 (*write_time)(void *host);
 };
 
 /**
@@ -181,13 +183,13 @@ struct founding {
 
 /**
  * struct disk - the writes of the state file. Times are in ns.
- * @began_at: when the write in flight began, or 0
+ * @waits_since: since when a change has been pending, or 0
  * @duration: of the last write
  * @used_at: when the last write ended, or the last test began; 0 for never
  * @awaited_at: when a view change would last have had to wait for the disk of any host
  */
 struct disk {
-	u64 began_at;
+	u64 waits_since;
 	u64 duration;
 	u64 used_at;
 	u64 awaited_at;
@@ -384,8 +386,11 @@ void coordinator_on_request(struct coordinator *c, u32 from, const struct step_r
 /* Handle the end of a test of the link to host @node. coordinator_run() is then due at once. */
 void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result result, u64 now);
 
-/* A write has ended with 0 or a negative errno. Returns when coordinator_run() is due (ns). */
-u64 coordinator_on_stored(struct coordinator *c, int err, u64 now);
+/*
+ * A write has ended with 0 or a negative errno. @duration is its final write_time(). Returns when
+ * coordinator_run() is next due (ns).
+ */
+u64 coordinator_on_stored(struct coordinator *c, int err, u64 duration, u64 now);
 
 /* Does the work that is due. Returns the latest time for the next call (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);

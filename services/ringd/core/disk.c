@@ -23,23 +23,21 @@
 void disk_report(struct coordinator *c, struct report *r)
 {
 	struct disk *d = &c->disk;
-	u64 elapsed = 0;
+	u64 time = d->duration;
 
-	if (c->votes.write) {
-		d->began_at = d->began_at ?: c->now;
-		elapsed = c->now - d->began_at;
-	}
+	if (c->votes.write)
+		time = max(time, c->ops->write_time(c->host));
+	r->write_ms = min_t(u64, time / MS + 1, WRITE_MS_MAX);
 
-	r->is_writing = votes_wait(&c->votes) && max(elapsed, d->duration) >= NOTICEABLE;
-	r->write_ms = min_t(u64, max(elapsed, d->duration) / MS + 1, WRITE_MS_MAX);
+	d->waits_since = votes_wait(&c->votes) ? d->waits_since ?: c->now : 0;
+	r->is_writing = d->waits_since && max(time, c->now - d->waits_since) >= NOTICEABLE;
 }
 
-void disk_note_end(struct coordinator *c)
+void disk_note_end(struct coordinator *c, u64 duration)
 {
 	struct disk *d = &c->disk;
 
-	d->duration = d->began_at ? c->now - d->began_at : 0;
-	d->began_at = 0;
+	d->duration = duration;
 	d->used_at = c->now;
 	if (report_of(c, c->self)->is_writing)
 		d->awaited_at = c->now;

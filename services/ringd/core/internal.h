@@ -42,11 +42,11 @@ bool blame_vetoes(const struct coordinator *c, u16 i);
  * disk.c: Slow disks. Limits and times are in the unit of report.write_ms.
  */
 
-/* Times the write in flight, and describes the disk in this host's report @r. */
+/* Describes the disk in this host's report @r. */
 void disk_report(struct coordinator *c, struct report *r);
 
-/* The write in flight has ended. */
-void disk_note_end(struct coordinator *c);
+/* The write in flight has ended after @duration (ns). */
+void disk_note_end(struct coordinator *c, u64 duration);
 
 /* When disk_report() has news (ns), or NEVER */
 u64 disk_due(const struct coordinator *c);

@@ -115,16 +115,24 @@ static int store(void *arg, const struct persistent_state *ps)
 	return err == -EINPROGRESS ? err : report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
 }
 
+static u64 write_time(void *arg)
+{
+	struct managed_ring *mr = arg;
+
+	return state_write_time(&mr->daemon->dir, mr->name);
+}
+
 void ring_check_write(struct managed_ring *mr)
 {
 	char errbuf[ERRMSG_SIZE] = "";
+	u64 duration = write_time(mr);
 	int err = state_end_store(&mr->daemon->dir, mr->name, errbuf);
 
 	if (err == -EINPROGRESS || !mr->c->votes.write)
 		return;
 
 	report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
-	mr->due = coordinator_on_stored(mr->c, err, loop_now());
+	mr->due = coordinator_on_stored(mr->c, err, duration, loop_now());
 }
 
 static void send_to(struct managed_ring *mr, u32 node, const u8 *buf, u32 len)
@@ -190,7 +198,7 @@ static void log_line(void *arg, const char *line)
 const struct coordinator_ops ring_coordinator_ops = {
 	.votes = { get_view, prepare, fill, install, store },
 	.report = send_report, .request = send_request, .probe = start_probe, .random = random_u32,
-	.log = log_line,
+	.log = log_line, .write_time = write_time,
 };
 
 /*

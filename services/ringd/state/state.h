@@ -55,6 +55,9 @@ void state_delete(const struct state_dir *dir, const char *ring);
 int state_begin_store(struct state_dir *dir, const char *ring, const struct persistent_state *ps,
 		      const struct hosts *h, char *errbuf);
 
+/* For how long the ring's write has run, or ran (ns); 0 without one */
+u64 state_write_time(struct state_dir *dir, const char *ring);
+
 /* Takes the result of the ring's write. Returns -EINPROGRESS while it runs, and 0 without one. */
 int state_end_store(struct state_dir *dir, const char *ring, char *errbuf);
 

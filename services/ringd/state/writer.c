@@ -13,13 +13,16 @@
 #include <sys/eventfd.h>
 
 #include "common/util/log.h"
+#include "common/util/nanoseconds.h"
 #include "state.h"
 
 /**
  * struct state_write - one write of a ring's state file
  * @next: in the list of @dir (the event loop)
  * @deletes: the file must be deleted afterwards (the event loop)
- * @has_ended: the thread is about to exit. Until it is joined, it owns @err and @errbuf.
+ * @began_at: when the thread began to write (ns), or 0
+ * @ended_at: when it finished (ns), or 0
+ * @err: the result; the thread owns it and @errbuf until it is joined
  *
  * The other members are invariant.
  */
@@ -31,7 +34,8 @@ struct state_write {
 	struct persistent_state state;
 	struct hosts hosts;
 	pthread_t thread;
-	atomic_bool has_ended;
+	atomic_ullong began_at;
+	atomic_ullong ended_at;
 	int err;
 	char errbuf[ERRMSG_SIZE];
 };
@@ -40,8 +44,10 @@ static void *run(void *arg)
 {
 	struct state_write *w = arg;
 
+	w->began_at = ns_now(CLOCK_MONOTONIC);
 	w->err = state_store(w->dir, w->ring, &w->state, &w->hosts, w->errbuf);
-	w->has_ended = true;
+	w->ended_at = ns_now(CLOCK_MONOTONIC);
+
 	eventfd_write(w->dir->ended, 1);
 	return NULL;
 }
@@ -83,6 +89,16 @@ static struct state_write **find(struct state_dir *dir, const char *ring)
 	return at;
 }
 
+u64 state_write_time(struct state_dir *dir, const char *ring)
+{
+	const struct state_write *w = *find(dir, ring);
+
+	if (!w || !w->began_at)
+		return 0;
+
+	return (w->ended_at ?: (u64)ns_now(CLOCK_MONOTONIC)) - w->began_at;
+}
+
 static int join(struct state_write **at, char *errbuf)
 {
 	struct state_write *w = *at;
@@ -106,7 +122,7 @@ int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
 	if (!*at)
 		return 0;
 
-	return (*at)->has_ended ? join(at, errbuf) : -EINPROGRESS;
+	return (*at)->ended_at ? join(at, errbuf) : -EINPROGRESS;
 }
 
 void state_forget(struct state_dir *dir, const char *ring)
