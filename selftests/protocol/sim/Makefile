@@ -27,6 +27,7 @@ check: all
 	for seed in $(RARE_8); do $(OUT)/sim -r -m -p 8 -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
+	$(OUT)/sim -i -2 -n $$(($(SEEDS) / 10))
 	$(OUT)/sim -l -n 24
 
 # Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
@@ -45,6 +46,7 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/pairs.list ./sim -i -2 -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/hops.list ./sim -l -n 24 -q
 
 .PHONY: check-large mutants

@@ -27,6 +27,9 @@ struct daemon {
 	u128 configured;	/* the voters in its file, see struct world */
 	u64 run_at;
 	struct persistent_state disk;
+	struct persistent_state writing;
+	u64 writing_since;
+	u64 written_at;	/* when @writing becomes durable, or SIM_NEVER */
 	struct coordinator *c;
 	struct meter meter;
 	char wait_reason[COORDINATOR_TEXT_SIZE];	/* the last one in the trace */
@@ -113,10 +116,25 @@ static void send(struct daemon *from, u32 node, const u8 *data, u32 len)
 	push(w->daemons, m);
 }
 
+static void check_durable(struct daemon *d, const struct report *r)
+{
+	const struct persistent_state *disk = &d->disk;
+	bool has_promised = r->leader && r->live && r->phase == DMRING_PHASE_PREPARED &&
+			    !r->gave_up && r->number == disk->view.number + 1;
+
+	if (r->view.number != disk->view.number || r->cluster_id != disk->cluster_id)
+		return;
+
+	if (r->promised > disk->promised || (has_promised && r->attempt > disk->promised) ||
+	    r->accepted.number > disk->accepted.number)
+		sim_fail(d->w, "a vote is sent before it is on the disk", d->no + 1, "");
+}
+
 static void send_report(void *host, u32 node, const struct report *r, bool want_reply)
 {
 	u8 buf[MESSAGE_MAX];
 
+	check_durable(host, r);
 	send(host, node, buf, message_put_report(buf, r, want_reply));
 }
 
@@ -236,9 +254,43 @@ static int install(void *host, u32 number, u32 attempt)
 static int store(void *host, const struct persistent_state *m)
 {
 	struct daemon *d = host;
+	u64 time = host_of(d)->write_time;
 
-	d->disk = *m;
-	return 0;
+	if (d->written_at != SIM_NEVER)
+		sim_fail(d->w, "two writes of a state file overlap", d->no + 1, "");
+	if (!time) {
+		d->disk = *m;
+		return 0;
+	}
+
+	d->writing = *m;
+	d->writing_since = d->w->now;
+	d->written_at = d->w->now + time + below(d->w, time / 8 + 1);
+	return -EINPROGRESS;
+}
+
+static u64 write_time(void *host)
+{
+	struct daemon *d = host;
+
+	return min(d->w->now, d->written_at) - d->writing_since;
+}
+
+static void end_write(struct daemon *d)
+{
+	u64 duration = write_time(d);
+
+	d->disk = d->writing;
+	d->written_at = SIM_NEVER;
+	d->run_at = coordinator_on_stored(d->c, 0, duration, d->w->now);
+}
+
+/* A write that a crash has interrupted may or may not have reached the disk. */
+static void interrupt_write(struct daemon *d)
+{
+	if (d->written_at != SIM_NEVER && d->writing.id == d->disk.id && below(d->w, 2))
+		d->disk = d->writing;
+	d->written_at = SIM_NEVER;
 }
 
 static u32 random_u32(void *host)
@@ -258,7 +310,7 @@ static void log_line(void *host, const char *line)
 static const struct coordinator_ops ops = {
 	.votes = { get_view, prepare, fill, install, store },
 	.report = send_report, .request = send_request, .probe = probe, .random = random_u32,
-	.log = log_line,
+	.log = log_line, .write_time = write_time,
 };
 
 static const struct meter_ops meter_ops = { send_meter, read_links };
@@ -329,6 +381,7 @@ void daemon_start(struct world *w, u16 no)
 	own.auth = d->upgraded ? AUTH_AUTOMATIC : AUTH_UNABLE;
 	own.voters = voters_of(d->configured);
 	d->life++;
+	interrupt_write(d);
 	if (!d->c)
 		d->c = malloc(coordinator_size(SIM_HOSTS));
 	if (coordinator_init(d->c, capacity, &own, &ops, d, &d->disk, w->now))
@@ -460,7 +513,7 @@ static void deliver(struct world *w, struct datagram *m)
 
 static u64 due_at(const struct daemon *d)
 {
-	u64 at = min(d->run_at, d->meter.due);
+	u64 at = min(min(d->run_at, d->meter.due), d->written_at);
 
 	return max(at, d->w->host[d->no].frozen);
 }
@@ -517,6 +570,8 @@ void daemons_run(struct world *w)
 	for (i = 0; i < w->o.hosts; i++) {
 		if (!runs(&d->of[i]) || w->now < w->host[i].frozen)
 			continue;
+		if (d->of[i].written_at <= w->now)
+			end_write(&d->of[i]);
 		if (d->of[i].meter.due <= w->now)
 			run_meter(&d->of[i]);
 		if (d->of[i].run_at > w->now)
@@ -570,6 +625,8 @@ void daemons_begin(struct world *w)
 		d->of[i].w = w;
 		d->of[i].no = i;
 		d->of[i].up = false;
+		d->of[i].written_at = SIM_NEVER;
+		w->host[i].write_time = w->o.write_time;
 		d->of[i].upgraded = false;
 	}
 }

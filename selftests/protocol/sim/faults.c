@@ -34,6 +34,16 @@ static void block(struct world *w, u16 from, u16 to, u8 layers, u64 until)
 		w->muted[from][to] = max(w->muted[from][to], until);
 }
 
+void faults_isolate(struct world *w, u16 no, u64 until)
+{
+	u16 i;
+
+	for (i = 0; i < w->o.hosts; i++) {
+		block(w, no, i, LINKS | DATAGRAMS, until);
+		block(w, i, no, LINKS | DATAGRAMS, until);
+	}
+}
+
 /* Block one direction between two hosts, or everything that goes to one host. */
 static void block_one(struct world *w)
 {
@@ -161,6 +171,14 @@ static void freeze(struct world *w)
 	h->frozen = w->now + below(w, 400 * MS);
 }
 
+static void change_disk(struct world *w)
+{
+	struct host *h = &w->host[below(w, w->o.hosts)];
+
+	h->write_time = 1 + below(w, below(w, 3) ? 50 * MS : SIM_WRITE_MAX);
+	sim_trace(w, "host %u: a write takes %llu ms", h->no + 1, h->write_time / MS);
+}
+
 static void stop_reader(struct world *w)
 {
 	struct host *h = &w->host[below(w, w->o.hosts)];
@@ -230,6 +248,7 @@ void faults_inject(struct world *w)
 		{ f->crashes, crash_or_return }, { f->freezes, freeze },
 		{ f->readers, stop_reader }, { f->deaths, kill_coordinator },
 		{ f->drains, drain_or_resume }, { f->edits, edit_or_reload },
+		{ f->disks, change_disk },
 	};
 	u32 all = 0, n, i;
 
@@ -277,6 +296,7 @@ void faults_stop(struct world *w)
 			daemon_reload(w, i);
 		}
 		h->frozen = 0;
+		h->write_time = w->o.write_time;
 		h->reader_frozen = 0;
 		h->run_at = w->now;
 		h->read_at = w->now;

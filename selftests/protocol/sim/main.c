@@ -13,6 +13,7 @@ static bool shipped;	/* use ringd's coordinators */
 static bool upgrade;	/* see struct sim_opts */
 static bool majority;	/* the same */
 static bool impaired;	/* the same */
+static bool pairs;	/* the same */
 static bool counts_hops;	/* the same */
 static u16 version = DMRING_WIRE_NEWEST;	/* the same */
 
@@ -35,6 +36,7 @@ static void adapt_to_large_ring(struct sim_opts *o)
 	o->fresh = false;
 	o->parts = false;
 	o->lingers = false;
+	o->f.disks = 0;
 	/* ringd takes many seconds here, and heartbeats would use most of the CPU time. */
 	if (o->shipped)
 		o->dead_ms = 1000;
@@ -55,11 +57,13 @@ static struct sim_opts impaired_options(u64 seed, u16 hosts)
 	static const u16 sizes[] = { 3, 3, 4, 5, 5, 8 };
 	struct sim_opts o = {
 		.seed = seed, .log = SIM_LOG, .dead_ms = DMRING_DEFAULT_DEAD_MS, .version = version,
-		.shipped = true, .fresh = true, .impaired = true,
+		.shipped = true, .fresh = true, .impaired = true, .pairs = pairs, .write_time = MS,
 	};
 	u64 rnd = ~seed;
 
 	o.hosts = hosts ?: sizes[next_random(&rnd) % ARRAY_SIZE(sizes)];
+	if (pairs)
+		o.hosts = hosts ?: 5;
 	o.order = next_random(&rnd) % 3;
 	o.majority = next_random(&rnd) % 3;
 	o.excludes_slow = o.majority && next_random(&rnd) % 2;
@@ -117,6 +121,11 @@ static struct sim_opts options(u64 seed, u16 hosts)
 		o.f.drains = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 6;
 		o.f.edits = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 8;
 	}
+	/* The ringd of earlier releases writes synchronously. */
+	if (shipped && version > 8) {
+		o.write_time = 1 + next_random(&rnd) % (2 * MS);
+		o.f.disks = next_random(&rnd) % 8 ? 0 : next_random(&rnd) % 6;
+	}
 	if (o.hosts > SIM_FEW_HOSTS)
 		adapt_to_large_ring(&o);
 	return o;
@@ -126,13 +135,13 @@ static void describe(const struct sim_opts *o)
 {
 	static const char *const orders[] = { "fifo", "total", "safe" };
 
-	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u drains %u edits %u wipes %u\n",
+	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u drains %u edits %u disks %u wipes %u\n",
 	       o->seed, o->hosts, orders[o->order], o->length / MS,
 	       !o->shipped ? "" : o->parts ? "partition continue;" :
 	       o->fresh ? "not yet formed;" : "formed;",
 	       o->f.cuts, o->f.blocks,
 	       o->f.splits, o->f.crashes, o->f.freezes, o->f.readers, o->f.deaths, o->f.late,
-	       o->f.departs, o->f.lazy, o->f.drains, o->f.edits, o->f.wipes);
+	       o->f.departs, o->f.lazy, o->f.drains, o->f.edits, o->f.disks, o->f.wipes);
 }
 
 /* Remove kinds of faults and shorten the schedule while it still fails. */
@@ -140,7 +149,7 @@ static void shrink(struct world *w, struct sim_opts *o)
 {
 	u32 *kinds[] = { &o->f.cuts, &o->f.blocks, &o->f.splits, &o->f.crashes, &o->f.freezes,
 			 &o->f.readers, &o->f.deaths, &o->f.late, &o->f.departs, &o->f.lazy,
-			 &o->f.drains, &o->f.edits };
+			 &o->f.drains, &o->f.edits, &o->f.disks };
 	struct sim_opts best = *o;
 	u32 i;
 
@@ -194,13 +203,14 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmuil]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmui2l]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
 	       "  -p  the newest protocol version of the hosts, at least 6\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
+	       "  -2  with -i: a slow disk or an outage instead, and a second trouble\n"
 	       "  -l  no faults; count the link delays of single messages\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
@@ -217,7 +227,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmuil")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmui2l")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -232,6 +242,8 @@ int main(int argc, char **argv)
 			shipped = true;
 		else if (opt == 'i')
 			impaired = true;
+		else if (opt == '2')
+			pairs = true;
 		else if (opt == 'l')
 			counts_hops = true;
 		else if (opt == 'm')

@@ -8,6 +8,7 @@
  *	world	one schedule: the clock and the end conditions
  *	faults	fault injection
  *	impaired	schedules with one lossy, slow or stalling host
+ *	pairs	schedules with a slow disk or an outage, and a second trouble
  *	hops	schedules that count link delays
  *	progress	the checker for quorums and their progress
  *	lease	the checker for quorum leases
@@ -556,6 +557,7 @@ struct host {
 	u64 run_at;		/* the link thread */
 	u64 send_at, read_at;
 	u64 frozen;		/* the host is paused until then */
+	u64 write_time;		/* of its daemon's state file; 0 for a synchronous write */
 	u64 reader_frozen;	/* the reader is paused until then */
 	u64 superseded_at;	/* when any host first installed a later view */
 	u32 next_len;
@@ -675,6 +677,8 @@ void faults_inject(struct world *w);
 void faults_persist(struct world *w, u64 end);
 /* Repair all faults, and start all hosts. */
 void faults_stop(struct world *w);
+/* Drop all packets from and to host @no until the time @until. */
+void faults_isolate(struct world *w, u16 no, u64 until);
 /* Start a host, and its daemon. */
 void faults_boot(struct world *w, u16 no);
 /* Start the daemon, with a coordinated ring that has no view yet. */
@@ -682,6 +686,9 @@ void faults_enlist(struct world *w, u16 no);
 
 /* impaired: takes the place of the fault phase */
 void impaired_run(struct world *w);
+
+/* pairs: the same */
+void pairs_run(struct world *w);
 /* hops: the same */
 void hops_run(struct world *w);
 
@@ -728,6 +735,7 @@ struct faults {
 	u32 lazy;		/* how slowly members read; also shrinks their spaces */
 	u32 drains;		/* hosts that are drained, or resume */
 	u32 edits;		/* changes and reloads of the list of hosts and the quorum rule */
+	u32 disks;		/* disks that become slow, or recover */
 	u32 wipes;		/* maximum number of crashes that also lose the disk */
 };
 
@@ -738,6 +746,7 @@ struct sim_opts {
 	u32 dead_ms;
 	u8 order;
 	u64 length;		/* duration of the fault phase (ns) */
+	u64 write_time;		/* of a healthy disk (ns) */
 	struct faults f;
 	bool trace;
 	bool messages;		/* include messages in the trace */
@@ -748,12 +757,14 @@ struct sim_opts {
 	u16 version;		/* the hosts' newest protocol version */
 	bool majority;		/* quorum majority, at least until the first edit */
 	bool impaired;		/* see impaired.c; only then do the meters run */
+	bool pairs;		/* with @impaired: pairs.c takes its place */
 	bool counts_hops;	/* see hops.c */
 	bool excludes_slow;	/* "slow-host exclude" */
 	bool parts;		/* fifo only: every partition continues */
 };
 
 #define SIM_REQUESTS	(4 * SIM_HOSTS)
+#define SIM_WRITE_MAX	(800 * MS)	/* of a slow disk in a random schedule */
 #define VIEW_SETTLE	(2000 * MS)	/* time until views must stop changing */
 
 struct world {

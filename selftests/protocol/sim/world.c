@@ -239,6 +239,10 @@ static void step(struct world *w)
 /* ringd paces its datagrams by a round of N * N ms. A large ring needs several to recover. */
 static u64 extra_time(const struct world *w)
 {
+	/* A host that the quorum needs may have to learn a view, and to vote on two more. */
+	if (w->o.f.disks)
+		return 12 * SIM_WRITE_MAX;
+
 	return is_large(w) && w->o.shipped ? 8 * MS * w->o.hosts * w->o.hosts : 0;
 }
 
@@ -295,7 +299,7 @@ static void await_progress(struct world *w)
 /* Keep the current faults for longer than any timeout of the coordinator. */
 static void linger(struct world *w)
 {
-	u64 end = w->now + LINGER;
+	u64 end = w->now + LINGER + extra_time(w);
 
 	faults_persist(w, end + 1);
 	world_run_until(w, end);
@@ -440,7 +444,9 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		start_fresh(w);
 	else
 		start(w);
-	if (o->impaired)
+	if (o->pairs)
+		pairs_run(w);
+	else if (o->impaired)
 		impaired_run(w);
 	if (o->counts_hops)
 		hops_run(w);
