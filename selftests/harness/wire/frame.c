@@ -29,6 +29,20 @@ struct frame *frame_new(const void *offload, const void *data, size_t len)
 	return frame;
 }
 
+bool frame_is_tcp(const struct frame *frame)
+{
+	const struct ether_header *ether = (const void *)frame->data;
+	const uint8_t *ip = frame->data + ETH_HLEN;
+
+	if (frame->len < ETH_HLEN + sizeof(struct iphdr))
+		return false;
+	if (ether->ether_type == htons(ETHERTYPE_IPV6))
+		return ip[offsetof(struct ip6_hdr, ip6_nxt)] == IPPROTO_TCP;
+
+	return ether->ether_type == htons(ETHERTYPE_IP) &&
+	       ip[offsetof(struct iphdr, protocol)] == IPPROTO_TCP;
+}
+
 bool frame_has_segments(const struct frame *frame)
 {
 	unsigned int type = frame->offload.gso_type & ~VIRTIO_NET_HDR_GSO_ECN;

@@ -26,10 +26,11 @@ static const char usage[] =
 	"\n"
 	"start  runs the switch in the background, with a one-way delay of MS between hosts\n"
 	"set    impairs what a host receives (in) or sends (out); 0 turns a setting off\n"
-	"         delay MS       additional delay\n"
-	"         jitter MS      a further random delay up to MS; packets stay in order\n"
-	"         loss PERCENT   random packet loss\n"
-	"         rate MBIT      a limit in Mbit/s, with a buffer of 50 ms\n"
+	"         delay MS          additional delay\n"
+	"         jitter MS         a further random delay up to MS; packets stay in order\n"
+	"         loss PERCENT      random packet loss\n"
+	"         tcp-loss PERCENT  the same for TCP only\n"
+	"         rate MBIT         a limit in Mbit/s, with a buffer of 50 ms\n"
 	"stop   ends the switch\n";
 
 #define MAX_DELAY_MS	60000
@@ -42,6 +43,7 @@ static const struct {
 	[DELAY_MS] = { "delay", MAX_DELAY_MS },
 	[JITTER_MS] = { "jitter", MAX_DELAY_MS },
 	[LOSS_PERCENT] = { "loss", 100 },
+	[TCP_LOSS_PERCENT] = { "tcp-loss", 100 },
 	[RATE_MBIT] = { "rate", 1000000 },
 };
 

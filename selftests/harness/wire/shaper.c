@@ -21,12 +21,19 @@ static double uniform(struct shaper *shaper, double limit)
 	return limit * (uint32_t)next_random(&shaper->random) / (UINT32_MAX + 1.0);
 }
 
+static bool loses(struct shaper *shaper, const struct frame *frame)
+{
+	double tcp_percent = frame_is_tcp(frame) ? shaper->setting[TCP_LOSS_PERCENT] : 0;
+
+	return uniform(shaper, 100) < shaper->setting[LOSS_PERCENT] + tcp_percent;
+}
+
 static void enqueue(struct shaper *shaper, struct frame *frame, int64_t now)
 {
 	const double *setting = shaper->setting;
 	double delay_ms = shaper->base_delay_ms + setting[DELAY_MS];
 
-	if (uniform(shaper, 100) < setting[LOSS_PERCENT] || shaper->busy_until > now + BUFFER_NS) {
+	if (loses(shaper, frame) || shaper->busy_until > now + BUFFER_NS) {
 		free(frame);
 		return;
 	}
@@ -43,7 +50,8 @@ static void enqueue(struct shaper *shaper, struct frame *frame, int64_t now)
 /* Takes ownership of @frame, which has arrived at the time @now. */
 void shaper_put(struct shaper *shaper, struct frame *frame, int64_t now)
 {
-	bool needs_segments = shaper->setting[LOSS_PERCENT] || shaper->setting[RATE_MBIT];
+	bool needs_segments = shaper->setting[LOSS_PERCENT] || shaper->setting[TCP_LOSS_PERCENT] ||
+			      shaper->setting[RATE_MBIT];
 	struct frame *segment;
 
 	if (!needs_segments || !frame_has_segments(frame)) {

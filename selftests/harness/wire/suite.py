@@ -157,6 +157,18 @@ def test_tcp_loses_single_segments():
     equal(tcp_counter(2, "InErrs"), 0)
 
 
+def test_loss_of_tcp_only():
+    wire("set 1 out tcp-loss 5")
+    for family, address in (socket.AF_INET, "10.9.0.2"), (socket.AF_INET6, "fd09::2"):
+        before = tcp_counter(1, "RetransSegs")
+        transfer(family, address, 500000)
+        assert tcp_counter(1, "RetransSegs") > before + 3
+
+    wire("set 1 out tcp-loss 100")
+    with path(1, 2) as ends:
+        equal(arrivals(*ends), list(range(100)))
+
+
 def test_rate_limit():
     for link in "1 out", "2 in":
         wire(f"set {link} rate 8")

@@ -33,12 +33,13 @@ struct frame {
 };
 
 struct frame *frame_new(const void *offload, const void *data, size_t len);
+bool frame_is_tcp(const struct frame *frame);
 bool frame_has_segments(const struct frame *frame);
 struct frame *frame_segment(const struct frame *whole, unsigned int index);
 
 /* shaper.c */
 
-enum setting { DELAY_MS, JITTER_MS, LOSS_PERCENT, RATE_MBIT, SETTINGS };
+enum setting { DELAY_MS, JITTER_MS, LOSS_PERCENT, TCP_LOSS_PERCENT, RATE_MBIT, SETTINGS };
 
 /**
  * struct shaper - one direction of one host's link
