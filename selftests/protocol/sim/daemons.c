@@ -12,6 +12,7 @@ struct datagram {
 	u64 no;
 	u16 to;
 	u16 probed;	/* not a datagram, but the end of a probe of this node ID */
+	u32 tcp_ping;	/* not a probe either, but the answer to the TCP ping with this number */
 	u8 result;	/* enum probe_result */
 	u32 life;	/* of the daemon that has started the probe */
 	u32 len;
@@ -177,6 +178,25 @@ static void probe(void *host, u32 node, u64 timeout)
 	push(w->daemons, m);
 }
 
+static bool ping_tcp(void *host, u32 node, u32 number)
+{
+	struct daemon *d = host;
+	struct world *w = d->w;
+	u64 there = path_syn(w, d->no, node - 1), back = path_syn(w, node - 1, d->no);
+	struct datagram *m;
+
+	if (!w->host[node - 1].up || there == SIM_NEVER || back == SIM_NEVER)
+		return true;
+
+	m = malloc(sizeof(*m));
+	*m = (struct datagram){
+		.at = w->now + 2 * w->delay + there + back, .no = ++w->daemons->sent,
+		.to = d->no, .probed = node, .tcp_ping = number, .life = d->life,
+	};
+	push(w->daemons, m);
+	return true;
+}
+
 /*
  * The kernel and the disk
  */
@@ -313,7 +333,7 @@ static const struct coordinator_ops ops = {
 	.log = log_line, .write_time = write_time,
 };
 
-static const struct meter_ops meter_ops = { send_meter, read_links };
+static const struct meter_ops meter_ops = { send_meter, read_links, ping_tcp };
 
 /*
  * Starting, stopping and running the daemons
@@ -486,6 +506,11 @@ static void deliver(struct world *w, struct datagram *m)
 		m = memcpy(malloc(sizeof(*m) + m->len), m, sizeof(*m) + m->len);
 		m->at = w->host[m->to].frozen;
 		push(w->daemons, m);
+		return;
+	}
+	if (m->probed && m->tcp_ping) {
+		if (m->life == d->life)
+			meter_on_tcp_pong(&d->meter, m->probed, m->tcp_ping, w->now);
 		return;
 	}
 	if (m->probed) {

@@ -4,7 +4,8 @@
  *
  *  - A healthy host is never excluded or blamed, and keeps its quorum.
  *  - Every healthy host names the impaired host.
- *  - Nobody is blamed if all hosts are equally slow.
+ *  - Nobody is blamed if all hosts are equally slow, or after outages of the whole network.
+ *  - A host with heavy loss stays outside once it is excluded.
  *  - With "slow-host exclude", the host is excluded. It returns when the quorum needs it.
  *  - A sequencer that stays impaired hands over its role, and does not get it back.
  *  - The host returns when it has recovered.
@@ -25,12 +26,14 @@
  * @name: for the trace
  * @lane: the impairment of one direction, or of both
  * @stall: the length of a pause in each second
+ * @outage: the longest of several outages of the whole network
  * @is_even: all hosts get it
  */
 static const struct ailment {
 	const char *name;
 	struct lane lane;
 	u64 stall;
+	u64 outage;
 	bool is_even;
 } ailments[] = {
 	{ "2 % loss", { .loss = 2 } },
@@ -38,12 +41,17 @@ static const struct ailment {
 	{ "10 % loss", { .loss = 10 } },
 	{ "30 % loss", { .loss = 30 } },
 	{ "60 % loss", { .loss = 60 } },
+	{ "5 % loss of TCP", { .loss = 5, .spares_udp = true } },
+	{ "15 % loss of TCP", { .loss = 15, .spares_udp = true } },
+	{ "30 % loss of TCP", { .loss = 30, .spares_udp = true } },
+	{ "75 % loss of TCP", { .loss = 75, .spares_udp = true } },
 	{ "a delay of 100 ms", { .delay = 100 * MS } },
 	{ "a rate of 2 Mbit/s", { .kbit = 2000 } },
 	{ "stalls of 100 ms", .stall = 100 * MS },
 	{ "stalls of 400 ms", .stall = 400 * MS },
 	{ "a delay of 40 ms on all hosts", { .delay = 40 * MS }, .is_even = true },
 	{ "a rate of 2 Mbit/s on all hosts", { .kbit = 2000 }, .is_even = true },
+	{ "outages", .outage = 5 * SECOND, .is_even = true },
 };
 
 /**
@@ -67,6 +75,11 @@ struct trial {
 	u64 stall_at;
 };
 
+static const struct ailment *ailment_of(const struct world *w)
+{
+	return &ailments[w->o.seed % ARRAY_SIZE(ailments)];
+}
+
 static bool has_host(const struct host *h, u16 no)
 {
 	return dmring_view_index(&h->core.view, no + 1) != DMRING_VIEW_NONE;
@@ -75,9 +88,10 @@ static bool has_host(const struct host *h, u16 no)
 static void check_host(struct trial *t, const struct host *h)
 {
 	const struct coordinator *c = daemon_coordinator(t->w, h->no);
+	bool has_outages = ailment_of(t->w)->outage;
 	u16 i;
 
-	if (dmring_quorum_is_lost(h->core.lease.changes))
+	if (!has_outages && dmring_quorum_is_lost(h->core.lease.changes))
 		sim_fail(t->w, "a healthy host has lost its quorum", h->no + 1, "");
 
 	for (i = 0; i < t->w->o.hosts; i++) {
@@ -87,7 +101,7 @@ static void check_host(struct trial *t, const struct host *h)
 			t->naming |= HOST_BIT(h->no);
 		if (t->healthy & HOST_BIT(i) && is_named)
 			sim_fail(t->w, "a healthy host is blamed", i + 1, "");
-		if (t->healthy & HOST_BIT(i) && !has_host(h, i))
+		if (t->healthy & HOST_BIT(i) && !has_outages && !has_host(h, i))
 			sim_fail(t->w, "a healthy host is excluded", i + 1, "");
 	}
 }
@@ -281,6 +295,44 @@ static void expect_handover(struct trial *t)
 		sim_fail(t->w, "an impaired sequencer causes needless views", t->victim + 1, "");
 }
 
+/* By default, a lossy host is excluded only when one of its links breaks. */
+static void expect_no_return(struct trial *t)
+{
+	u64 end = t->w->now + 20 * SECOND;
+	bool was_excluded = false;
+
+	/* A readmission may have begun before the verdict. */
+	run_for(t, 2 * SECOND);
+
+	while (!t->w->failed && t->w->now < end) {
+		if (was_excluded && !is_excluded(t))
+			sim_fail(t->w, "a lossy host returns", t->victim + 1, t->ailment->name);
+
+		was_excluded = is_excluded(t);
+		advance(t);
+	}
+}
+
+/* Each outage hits either all packets, or only TCP. */
+static void run_outages(struct trial *t)
+{
+	struct world *w = t->w;
+	u16 n, a, b;
+
+	for (n = 0; n < 5; n++) {
+		u64 length = t->ailment->outage * (1 + below(w, 50)) / 50;
+		bool spares_udp = below(w, 2);
+
+		for (a = 0; a < w->o.hosts; a++)
+			for (b = 0; b < w->o.hosts; b++) {
+				w->blocked[a][b] = w->now + length;
+				w->muted[a][b] = spares_udp ? 0 : w->now + length;
+			}
+		run_for(t, length + below(w, 4 * SECOND));
+	}
+	run_for(t, 5 * SECOND);
+}
+
 /* On a nearly idle ring, a loss of 2 % in one direction can take seconds to hit any packet. */
 static u64 naming_time(const struct trial *t)
 {
@@ -295,7 +347,7 @@ static u64 naming_time(const struct trial *t)
 
 void impaired_run(struct world *w)
 {
-	const struct ailment *a = &ailments[w->o.seed % ARRAY_SIZE(ailments)];
+	const struct ailment *a = ailment_of(w);
 	struct trial t = { .w = w, .victim = below(w, w->o.hosts) };
 
 	t.sender = (t.victim + 1 + below(w, w->o.hosts - 1)) % w->o.hosts;
@@ -314,6 +366,10 @@ void impaired_run(struct world *w)
 		expect_exclusion(&t);
 	else if (!a->is_even && !is_relieved(&t))
 		expect_handover(&t);
+	else if (a->lane.loss >= 15)
+		expect_no_return(&t);
+	else if (a->outage)
+		run_outages(&t);
 	else
 		run_for(&t, 20 * SECOND);
 

@@ -3,6 +3,7 @@
 #include "sim.h"
 
 #define HEADER_BYTES	150
+#define SYN_BYTES	74
 #define BUFFER		(150 * MS)	/* in front of a rate limit */
 #define RTO		(204 * MS)	/* Linux's shortest retransmission timeout */
 #define RETRIES_MAX	6
@@ -32,14 +33,32 @@ static u64 transit(struct world *w, u16 from, u16 to, u32 len)
 	return pass(&w->host[to].in, pass(&w->host[from].out, w->now, len), len) - w->now;
 }
 
-u64 path_datagram(struct world *w, u16 from, u16 to, u32 len)
+static u64 transit_or_drop(struct world *w, u16 from, u16 to, u32 len)
 {
 	u64 busy_until = max(w->host[from].out.busy_until, w->host[to].in.busy_until);
 
-	if (is_lost(w, from, to) || busy_until > w->now + BUFFER)
+	return busy_until > w->now + BUFFER ? SIM_NEVER : transit(w, from, to, len);
+}
+
+static bool loses_datagram(struct world *w, const struct lane *l)
+{
+	return !l->spares_udp && loses(w, l);
+}
+
+u64 path_datagram(struct world *w, u16 from, u16 to, u32 len)
+{
+	if (loses_datagram(w, &w->host[from].out) || loses_datagram(w, &w->host[to].in))
 		return SIM_NEVER;
 
-	return transit(w, from, to, len + HEADER_BYTES);
+	return transit_or_drop(w, from, to, len + HEADER_BYTES);
+}
+
+u64 path_syn(struct world *w, u16 from, u16 to)
+{
+	if (blocked(w, from, to) || is_lost(w, from, to))
+		return SIM_NEVER;
+
+	return transit_or_drop(w, from, to, SYN_BYTES);
 }
 
 bool path_loses_round_trip(struct world *w, u16 a, u16 b)

@@ -133,13 +133,15 @@ void net_free(struct world *w);
 /* One direction of a host's link. All zeros is a perfect link. */
 struct lane {
 	u32 loss;		/* per cent */
+	bool spares_udp;	/* @loss hits only TCP */
 	u32 kbit;		/* the rate limit, per second */
 	u64 delay;
 	u64 busy_until;		/* when the rate limit has passed all packets */
 };
 
-/* Return the time that the links add. A datagram can also get SIM_NEVER. */
+/* Return the time that the links add. A datagram or a SYN can also get SIM_NEVER. */
 u64 path_datagram(struct world *w, u16 from, u16 to, u32 len);
+u64 path_syn(struct world *w, u16 from, u16 to);
 u64 path_segment(struct world *w, u16 from, u16 to, u32 len, bool is_metered);
 u64 path_round_trip(const struct world *w, u16 a, u16 b);
 bool path_loses_round_trip(struct world *w, u16 a, u16 b);

@@ -148,6 +148,12 @@ void __wrap_prober_run(struct prober *p, void (*done)(void *, u32, enum probe_re
 		done(arg, probed[probes - 1], firewall ? PROBE_TIMEOUT + count % 5 : PROBE_OK);
 }
 
+/* The input chooses the addresses, so nothing may be sent to them. */
+int __wrap_tcp_pings_send(struct tcp_pings *t, u32 node, u32 number, const struct probe_path *path)
+{
+	return 0;
+}
+
 /*
  * The kernel
  */

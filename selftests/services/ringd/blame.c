@@ -328,6 +328,30 @@ TEST(the_probes_of_a_cold_start_of_32_hosts_get_seconds)
 	CHECK(probe_timeout > 3 * SECOND);
 }
 
+/* Ends @count probes of host 5 with @result. Returns what host 1 reports about that link. */
+static u8 reported_after(u32 count, enum probe_result result)
+{
+	struct report r = { 0 };
+
+	while (count--)
+		coordinator_on_probe(c, 5, result, c->now);
+
+	probe_list(c, &r);
+	CHECK(r.probes == 1 && probe_failed(r.probe[0].result));
+	return r.probe[0].result;
+}
+
+TEST(the_packet_size_is_blamed_only_if_small_packets_keep_passing)
+{
+	start(HOSTS - 1, true);
+	coordinator_run(c, c->now);
+
+	CHECK(reported_after(3, PROBE_MTU) != PROBE_MTU);
+	CHECK(reported_after(1, PROBE_TIMEOUT) == PROBE_TIMEOUT);
+	CHECK(reported_after(3, PROBE_MTU) != PROBE_MTU);
+	CHECK(reported_after(1, PROBE_MTU) == PROBE_MTU);
+}
+
 TEST(a_host_that_is_always_late_still_collects_all_reports)
 {
 	start(HOSTS, false);

@@ -12,6 +12,7 @@
 #   HOSTS     the number of hosts (5)
 #   VICTIMS   the hosts that lose packets in turn (1)
 #   LOSSES    the losses, as PERCENT:DIRECTION (10:both 30:out)
+#   TCP_LOSS  one such loss, for the case "tcp" (15:both)
 #   LENGTH    the seconds for which a loss, or a period without faults, lasts (15)
 #
 # The notes have the times that were seen. No check depends on them.
@@ -96,7 +97,7 @@ unload() {
 	done
 }
 
-repair() { succeeds wire set all both loss 0 delay 0 rate 0; }
+repair() { succeeds wire set all both loss 0 tcp-loss 0 delay 0 rate 0; }
 
 # --- checks ---
 
@@ -259,6 +260,21 @@ t_lossy() {
 	load 3
 	succeeds wire set 3 in loss 5
 	expect_excluded 'has [0-9.]+ % packet loss'
+
+	repair
+	expect_return
+}
+
+about[tcp]='a host that loses only TCP packets is named and excluded, and returns when it has recovered'
+t_tcp() {
+	local loss=${TCP_LOSS:-15:both}
+
+	# WireGuard would hide TCP from the network.
+	start slow-host exclude "$(on_daemon || echo insecure)"
+	load 3
+	succeeds wire set 3 "${loss#*:}" tcp-loss "${loss%:*}"
+	expect_excluded 'has [0-9.]+ % packet loss'
+	equal 'blame on the packet size' '' "$(grep -h 'full-size' "$tmp"/ringd?)"
 
 	repair
 	expect_return

@@ -90,6 +90,7 @@ struct coordinator_ops {
  * @next_at: no test begins before this time
  * @failing_since: when the first of the consecutive failed tests began
  * @failures: number of those tests
+ * @large_losses: number of the latest tests in a row that have lost only their full-size packet
  * @running: a test is in flight
  * @result: enum probe_result of the last test
  */
@@ -100,6 +101,7 @@ struct probe {
 	u64 next_at;
 	u64 failing_since;
 	u32 failures;
+	u32 large_losses;
 	bool running;
 	u8 result;
 };

@@ -21,6 +21,7 @@
  * @loss: per thousand, in the same period
  * @onset_loss: the same in the last ONSET_SECONDS, if it is no chance
  * @calm: the statistics since the ring was last saturated. Its own traffic delays and drops pings.
+ * @calm_losses: like @losses, in the period of @calm
  * @rtt: the shortest round trip in DELAY_SECONDS (us), or 0 if it is unknown
  * @rate: the capacity, or 0 if it is unknown
  */
@@ -29,6 +30,7 @@ struct figures {
 	u32 loss;
 	u32 onset_loss;
 	struct ping_stats calm;
+	u32 calm_losses;
 	u32 rtt;
 	u32 rate;
 };
@@ -52,20 +54,31 @@ static u32 seconds_since(const struct meter *m, const struct meter_path *p, u64 
 	return min_t(u64, (m->now - at) / METER_SECOND, METER_WINDOW);
 }
 
+/* The statistics of the protocol that has lost pings more often */
+static struct ping_stats loss_stats(const struct meter *m, const struct meter_path *p, u32 seconds)
+{
+	struct ping_stats udp = path_stats(m, &p->udp, seconds);
+	struct ping_stats tcp = path_stats(m, &p->tcp, seconds);
+
+	return tcp.losses > udp.losses ? tcp : udp;
+}
+
 static struct figures figures_of(const struct meter *m, const struct meter_path *p)
 {
 	u32 calm = seconds_since(m, p, m->saturated_at);
 	u32 window = seconds_since(m, p, m->congested_at);
-	struct ping_stats all = path_stats(m, p, window);
-	struct ping_stats onset = path_stats(m, p, min_t(u32, window, ONSET_SECONDS));
-	struct ping_stats recent = path_stats(m, p, DELAY_SECONDS);
+	struct ping_stats all = loss_stats(m, p, window);
+	struct ping_stats onset = loss_stats(m, p, min_t(u32, window, ONSET_SECONDS));
+	struct ping_stats recent = path_stats(m, &p->udp, DELAY_SECONDS);
+	bool has_older = path_stats(m, &p->udp, window).answered > recent.answered;
 
 	return (struct figures){
 		.losses = all.losses,
 		.loss = loss_of(&all),
 		.onset_loss = onset.losses >= MIN_LOSSES ? loss_of(&onset) : 0,
-		.calm = path_stats(m, p, calm),
-		.rtt = calm && all.answered > recent.answered ? recent.rtt : 0,
+		.calm = path_stats(m, &p->udp, calm),
+		.calm_losses = loss_stats(m, p, calm).losses,
+		.rtt = calm && has_older ? recent.rtt : 0,
 		.rate = path_rate(p),
 	};
 }
@@ -95,7 +108,7 @@ static struct figures usual_figures(const struct figures *all, u16 count)
 	return (struct figures){
 		.losses = ranked(all, count, AT(losses), low),
 		.loss = ranked(all, count, AT(loss), low),
-		.calm.losses = ranked(all, count, AT(calm.losses), low),
+		.calm_losses = ranked(all, count, AT(calm_losses), low),
 		.calm.half_stalls = ranked(all, count, AT(calm.half_stalls), low),
 		.calm.longest = ranked(all, count, AT(calm.longest), low),
 		.rtt = ranked(all, count, AT(rtt), low),
@@ -142,7 +155,7 @@ static u8 milder_kind(const struct meter *m, const struct figures *f, const stru
 {
 	bool had_loss = was == IMPAIRMENT_LOSS || was == IMPAIRMENT_HEAVY_LOSS;
 
-	if (exceeds(f->calm.losses, usual->calm.losses, MIN_LOSSES, had_loss))
+	if (exceeds(f->calm_losses, usual->calm_losses, MIN_LOSSES, had_loss))
 		return IMPAIRMENT_LOSS;
 	if (exceeds(f->calm.stalls, usual->calm.half_stalls / 2, MIN_STALLS,
 		    was == IMPAIRMENT_STALLS))
@@ -246,6 +259,23 @@ void findings_update(struct meter *m, u32 bottleneck)
 	m->own = found;
 }
 
+static bool is_doubtful(const struct figures *f)
+{
+	return f->losses >= MIN_LOSSES / 2 && is_heavy(f, false);
+}
+
+bool findings_doubt_path(const struct meter *m, u32 node)
+{
+	struct figures all[METER_PATHS];
+	u32 nodes[METER_PATHS];
+	u16 i, count = collect(m, all, nodes);
+
+	for (i = 0; i < count; i++)
+		if (nodes[i] == node)
+			return is_doubtful(&all[i]);
+	return false;
+}
+
 bool findings_doubt_self(const struct meter *m)
 {
 	struct figures all[METER_PATHS];
@@ -253,7 +283,7 @@ bool findings_doubt_self(const struct meter *m)
 	u16 i, lossy = 0, count = collect(m, all, nodes);
 
 	for (i = 0; i < count; i++)
-		lossy += all[i].losses >= MIN_LOSSES / 2 && is_heavy(&all[i], false);
+		lossy += is_doubtful(&all[i]);
 
 	return lossy > 1 && 2 * lossy > count;
 }

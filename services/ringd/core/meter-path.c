@@ -24,13 +24,13 @@ static void add_stats(struct ping_stats *sum, const struct ping_stats *s)
 		sum->rtt = s->rtt;
 }
 
-struct ping_stats path_stats(const struct meter *m, const struct meter_path *p, u32 seconds)
+struct ping_stats path_stats(const struct meter *m, const struct ping_series *pings, u32 seconds)
 {
 	u64 end = m->now / METER_SECOND + 1, second;
 	struct ping_stats sum = { 0 };
 
-	for (second = end - min_t(u64, seconds, end); second <= p->second; second++)
-		add_stats(&sum, &p->stats[second % METER_WINDOW]);
+	for (second = end - min_t(u64, seconds, end); second <= pings->second; second++)
+		add_stats(&sum, &pings->stats[second % METER_WINDOW]);
 	return sum;
 }
 
@@ -44,12 +44,12 @@ bool path_is_up(const struct meter *m, const struct meter_path *p)
 /* The shortest of the latest round trips, or 0 */
 static u64 recent_rtt(const struct meter *m, const struct meter_path *p)
 {
-	return (u64)path_stats(m, p, 3).rtt * NS_PER_US;
+	return (u64)path_stats(m, &p->udp, 3).rtt * NS_PER_US;
 }
 
 bool path_is_overdue(const struct meter *m, const struct meter_path *p)
 {
-	return path_is_up(m, p) && p->sent == p->answered + 1 &&
+	return path_is_up(m, p) && p->udp.sent == p->udp.answered + 1 &&
 	       m->now - p->sent_at > recent_rtt(m, p) + meter_margin(m);
 }
 
@@ -62,21 +62,35 @@ void path_on_message(const struct meter *m, struct meter_path *p)
 	p->heard_at = m->now;
 }
 
-static void restart(const struct meter *m, struct meter_path *p, u32 number)
+static void restart(const struct meter *m, struct ping_series *pings, u32 answered)
 {
-	memset(p->stats, 0, sizeof(p->stats));
-	p->second = m->now / METER_SECOND;
-	p->answered = number - 1;
+	memset(pings->stats, 0, sizeof(pings->stats));
+	pings->second = m->now / METER_SECOND;
+	pings->answered = answered;
 }
 
-static void count(const struct meter *m, struct meter_path *p, const struct ping_stats *s)
+/* An answer may be overtaken, or be meant for an earlier ringd. The numbers wrap around. */
+static bool is_awaited(const struct ping_series *pings, u32 number)
+{
+	return pings->sent - number < pings->sent - pings->answered;
+}
+
+static struct ping_stats take_answer(struct ping_series *pings, u32 number)
+{
+	u32 lost = number - pings->answered - 1;
+
+	pings->answered = number;
+	return (struct ping_stats){ .answered = 1, .lost = lost, .losses = lost > 0 };
+}
+
+static void count(const struct meter *m, struct ping_series *pings, const struct ping_stats *s)
 {
 	struct ping_stats *current;
 
-	while (p->second < m->now / METER_SECOND)
-		p->stats[++p->second % METER_WINDOW] = (struct ping_stats){ 0 };
+	while (pings->second < m->now / METER_SECOND)
+		pings->stats[++pings->second % METER_WINDOW] = (struct ping_stats){ 0 };
 
-	current = &p->stats[p->second % METER_WINDOW];
+	current = &pings->stats[pings->second % METER_WINDOW];
 	add_stats(current, s);
 
 	/* One burst of load, such as the start of a program, must not make a host impaired. */
@@ -98,25 +112,58 @@ static void time_answer(const struct meter *m, struct meter_path *p, u64 rtt, st
 bool path_on_pong(const struct meter *m, struct meter_path *p, const struct meter_message *pong,
 		  bool is_timed)
 {
-	struct ping_stats s = { .answered = 1 };
+	struct ping_stats s;
 
-	/* The answer may be to a ping of an earlier ringd. The numbers wrap around. */
-	if (p->sent - pong->number >= p->sent - p->answered || pong->time > m->now)
+	if (!is_awaited(&p->udp, pong->number) || pong->time > m->now)
 		return false;
 
-	if (!path_is_up(m, p))
-		restart(m, p, pong->number);
+	if (!path_is_up(m, p)) {
+		restart(m, &p->udp, pong->number - 1);
+		restart(m, &p->tcp, p->tcp.sent);
+	}
 
-	s.lost = pong->number - p->answered - 1;
-	s.losses = s.lost > 0;
+	s = take_answer(&p->udp, pong->number);
 	if (is_timed)
 		time_answer(m, p, m->now - pong->time, &s);
-	count(m, p, &s);
+	count(m, &p->udp, &s);
 
-	p->answered = pong->number;
 	p->answered_at = m->now;
 	p->rate_out = pong->rate;
 	return s.losses || s.half_stalls;
+}
+
+void path_on_tcp_ping(const struct meter *m, struct meter_path *p)
+{
+	if (p->tcp.sent == p->tcp.answered)
+		p->tcp_due = m->now + recent_rtt(m, p) + meter_margin(m);
+
+	p->tcp.sent++;
+}
+
+bool path_take_tcp_timeout(const struct meter *m, struct meter_path *p)
+{
+	if (!p->tcp_due || m->now <= p->tcp_due)
+		return false;
+
+	p->tcp_due = 0;
+	return true;
+}
+
+bool path_on_tcp_pong(const struct meter *m, struct meter_path *p, u32 number)
+{
+	struct ping_stats s;
+
+	if (!is_awaited(&p->tcp, number))
+		return false;
+
+	/* The last answer may be months old. */
+	if (m->now / METER_SECOND > p->tcp.second + METER_WINDOW)
+		restart(m, &p->tcp, p->tcp.answered);
+
+	p->tcp_due = 0;
+	s = take_answer(&p->tcp, number);
+	count(m, &p->tcp, &s);
+	return s.losses;
 }
 
 /*

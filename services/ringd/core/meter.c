@@ -15,12 +15,14 @@
 #define ASSIST_TIME	(1000 * MS)
 #define ANNOUNCE_INTERVAL (500 * MS)
 #define MISSING_GRACE	(3000 * MS)	/* a lossy host is often missing for a moment */
+#define TCP_RTT_MAX	500000		/* us; a late answer to a TCP ping looks like a loss */
 
 #define TRAIN_INTERVAL	(400 * MS)
 #define TRAIN_MS	40		/* a train occupies the bottleneck for so long */
 #define TRAIN_MIN	8		/* datagrams */
 #define TRAIN_MAX	64
 #define PING_BYTES	200		/* with all headers */
+#define TCP_PING_BYTES	220		/* SYN, SYN-ACK and RST */
 #define LINK_SHARE	10		/* pings, and trains, use at most this fraction of a path */
 #define ROUTINE_FACTOR	10		/* trains are so much rarer once they have found nothing */
 
@@ -38,6 +40,12 @@ static void alert(struct meter *m)
 {
 	if (votes_live(&m->c->votes))
 		m->alert_until = m->now + ALERT_TIME;
+}
+
+static void alert_tcp(struct meter *m)
+{
+	m->tcp_alert_until = m->now + ALERT_TIME;
+	alert(m);
 }
 
 static bool pings_fast(const struct meter *m)
@@ -178,8 +186,57 @@ static void send_pings(struct meter *m)
 		struct meter_path *p = &m->path[(m->turn + i) % m->paths];
 
 		p->sent_at = m->now;
-		ping.number = ++p->sent;
+		ping.number = ++p->udp.sent;
 		m->ops->send(m->host, p->node, &ping);
+	}
+}
+
+static bool has_failing_probe(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (c->known[i].probe.failures)
+			return true;
+	return false;
+}
+
+/*
+ * Each TCP ping costs a socket, and an entry in the firewalls on its way. So the paths take turns
+ * until a ping is lost. A host that never gets into the ring shows its loss only in failing probes.
+ */
+static u16 tcp_pings_per_round(const struct meter *m)
+{
+	if (!votes_live(&m->c->votes))
+		return 0;
+	if (m->now < m->tcp_alert_until || has_failing_probe(m->c))
+		return m->paths;
+
+	return pings_fast(m);
+}
+
+static bool may_ping_tcp(const struct meter *m, const struct meter_path *p)
+{
+	const struct known_host *k = &m->c->known[roster_index(m->c, p->node)];
+
+	if (!path_is_up(m, p) || path_stats(m, &p->udp, METER_WINDOW).rtt > TCP_RTT_MAX)
+		return false;
+
+	/* The first probe of a joining host is timed so that WireGuard handshakes do not cross. */
+	return k->probe.result || (k->r.live && votes_has(&m->c->votes, k->node));
+}
+
+static void send_tcp_pings(struct meter *m)
+{
+	u16 i, count = tcp_pings_per_round(m);
+
+	for (i = 0; i < count; i++) {
+		struct meter_path *p = &m->path[(m->turn + i) % m->paths];
+
+		if (!may_ping_tcp(m, p))
+			continue;
+		if (m->ops->ping_tcp(m->host, p->node, p->tcp.sent + 1))
+			path_on_tcp_ping(m, p);
 	}
 }
 
@@ -271,9 +328,12 @@ static void look_for_trouble(struct meter *m)
 		if (impairment_is_loss(&m->own.finding[i]))
 			alert(m);
 
-	for (i = 0; i < m->paths; i++)
+	for (i = 0; i < m->paths; i++) {
 		if (path_is_overdue(m, &m->path[i]))
 			alert(m);
+		if (path_take_tcp_timeout(m, &m->path[i]))
+			alert_tcp(m);
+	}
 }
 
 /* A broken link needs a verdict before the lease ends, whatever the load. */
@@ -285,7 +345,8 @@ static bool must_save_cpu(const struct meter *m)
 /* The idle interval varies, so that the pings cannot keep missing a periodic stall. */
 static u64 interval(const struct meter *m)
 {
-	u64 paced = min(pace(m, 2 * PING_BYTES * m->paths), METER_SECOND);
+	u64 bytes = 2 * PING_BYTES * m->paths + TCP_PING_BYTES * tcp_pings_per_round(m);
+	u64 paced = min(pace(m, bytes), METER_SECOND);
 
 	if (m->paths < 2)
 		return METER_SECOND;
@@ -313,6 +374,7 @@ void meter_run(struct meter *m, u64 now)
 	/* A single path has nothing to be compared with. */
 	if (m->paths > 1) {
 		send_pings(m);
+		send_tcp_pings(m);
 		run_trains(m);
 	}
 	m->due = now + interval(m);
@@ -342,6 +404,18 @@ static void on_pong(struct meter *m, struct meter_path *p, const struct meter_me
 
 	if (path_on_pong(m, p, pong, is_timed))
 		alert(m);
+}
+
+void meter_on_tcp_pong(struct meter *m, u32 from, u32 number, u64 now)
+{
+	struct meter_path *p = find_path(m, from);
+
+	if (!p)
+		return;
+
+	m->now = now;
+	if (path_on_tcp_pong(m, p, number))
+		alert_tcp(m);
 }
 
 void meter_on_message(struct meter *m, u32 from, const struct meter_message *message, u64 now)

@@ -7,6 +7,9 @@
  * others. A host is *impaired* if most of its observers agree. The impaired host itself sees only
  * bad paths, and so blames nobody. Neither does a host of a network that is evenly slow.
  *
+ * A fault may spare the datagrams, and hit only TCP or the tunnel. So loss is also measured with
+ * *TCP pings*: connection requests that take the way of the links.
+ *
  *	meter		timers and incoming messages
  *	meter-verdict	the agreement of the observers
  *	meter-findings	the comparison of this host's paths
@@ -49,16 +52,29 @@ struct ping_stats {
 };
 
 /**
- * struct meter_path - the path to one other host and back; initially all zeros but @node
- * @node: that host
+ * struct ping_series - the pings of one protocol on one path
  * @sent: number of the last ping
- * @sent_at: when it was sent
  * @answered: number of the last ping that was answered
- * @answered_at: when that answer arrived, 0 for never
- * @heard_at: when any message of that host last arrived
- * @lateness: by how much the last answer was late
  * @second: the second that @stats was last updated in
  * @stats: by second, modulo METER_WINDOW
+ */
+struct ping_series {
+	u32 sent;
+	u32 answered;
+	u64 second;
+	struct ping_stats stats[METER_WINDOW];
+};
+
+/**
+ * struct meter_path - the path to one other host and back; initially all zeros but @node
+ * @node: that host
+ * @udp: the pings of its meter
+ * @tcp: the TCP pings, which are not timed
+ * @tcp_due: when the first ping of @tcp since the last answer is overdue, or 0
+ * @sent_at: when the last ping of @udp was sent
+ * @answered_at: when the last answer of @udp arrived, 0 for never
+ * @heard_at: when any message of that host last arrived
+ * @lateness: by how much the last answer was late
  * @train: the arriving train: its number, the count and times of its datagrams, and the longest
  *         gaps between them in descending order
  * @rate_in: the rates of the latest trains from that host, or 0
@@ -66,14 +82,13 @@ struct ping_stats {
  */
 struct meter_path {
 	u32 node;
-	u32 sent;
+	struct ping_series udp;
+	struct ping_series tcp;
+	u64 tcp_due;
 	u64 sent_at;
-	u32 answered;
 	u64 answered_at;
 	u64 heard_at;
 	u64 lateness;
-	u64 second;
-	struct ping_stats stats[METER_WINDOW];
 	struct {
 		u32 number, count;
 		u64 first_at, last_at;
@@ -100,6 +115,8 @@ struct meter_ops {
 	void (*send)(void *host, u32 node, const struct meter_message *message);
 	/* Returns 0, or a negative errno. */
 	int (*read_links)(void *host, struct link_counters *links);
+	/* Returns false if the ping was not sent. An answer leads to meter_on_tcp_pong() later. */
+	bool (*ping_tcp)(void *host, u32 node, u32 number);
 };
 
 /**
@@ -122,6 +139,7 @@ struct observer {
  * @turn: counts the rounds of pings
  * @alert_until: this host has seen a sign of trouble, and pings fast until then
  * @assist_until: the same because another host is alert
+ * @tcp_alert_until: a TCP ping was lost, and each round has one for each path until then
  * @sample: the latest readings of the links, newest first
  * @saturated_at: when the ring last had a backlog that was no host's fault
  * @congested_at: the same on a slow network, where full queues can even cause heavy loss
@@ -146,6 +164,7 @@ struct meter {
 	u32 turn;
 	u64 alert_until;
 	u64 assist_until;
+	u64 tcp_alert_until;
 	struct {
 		u64 at;
 		struct link_counters links;
@@ -181,6 +200,9 @@ void meter_run(struct meter *m, u64 now);
 /* Handles a message from host @from. @m->due may become earlier. */
 void meter_on_message(struct meter *m, u32 from, const struct meter_message *message, u64 now);
 
+/* Handles the answer of host @from to the TCP ping @number. */
+void meter_on_tcp_pong(struct meter *m, u32 from, u32 number, u64 now);
+
 /*
  * meter-verdict.c
  */
@@ -208,6 +230,9 @@ u32 verdict_low_capacity(const struct meter *m);
 /* Updates @m->own.finding. @bottleneck: see verdict_bottleneck() */
 void findings_update(struct meter *m, u32 bottleneck);
 
+/* Does the path to host @node have heavy loss, whichever end is at fault? */
+bool findings_doubt_path(const struct meter *m, u32 node);
+
 /* Do most of this host's paths have heavy loss? */
 bool findings_doubt_self(const struct meter *m);
 
@@ -225,6 +250,14 @@ void path_on_message(const struct meter *m, struct meter_path *p);
 bool path_on_pong(const struct meter *m, struct meter_path *p, const struct meter_message *pong,
 		  bool is_timed);
 
+void path_on_tcp_ping(const struct meter *m, struct meter_path *p);
+
+/* True once when the answers to TCP pings stop. With extreme loss, the next one takes seconds. */
+bool path_take_tcp_timeout(const struct meter *m, struct meter_path *p);
+
+/* Counts the answer to a TCP ping. Returns true if it shows a loss. */
+bool path_on_tcp_pong(const struct meter *m, struct meter_path *p, u32 number);
+
 /* Is the answer to the last ping overdue, although the ping before it was answered? */
 bool path_is_overdue(const struct meter *m, const struct meter_path *p);
 
@@ -232,7 +265,7 @@ bool path_is_overdue(const struct meter *m, const struct meter_path *p);
 bool path_is_up(const struct meter *m, const struct meter_path *p);
 
 /* The statistics of the last @seconds, including the one that has begun */
-struct ping_stats path_stats(const struct meter *m, const struct meter_path *p, u32 seconds);
+struct ping_stats path_stats(const struct meter *m, const struct ping_series *pings, u32 seconds);
 
 /* Counts a datagram of train @number; and evaluates the train when another message follows. */
 void path_on_train(const struct meter *m, struct meter_path *p, u32 number);

@@ -10,6 +10,7 @@
 #define STAGGER		(100 * MS)
 #define FEW_HOSTS	16
 #define CROWDING_STEP	(200 * MS)	/* for each further host */
+#define MTU_PROBES	4		/* random loss also hits a handshake in so many probes */
 
 /* How long probes must fail before a host is excluded for it */
 static u64 patience(const struct coordinator *c)
@@ -189,7 +190,9 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 	/* The result may describe the host before it restarted. */
 	if (!p->needed_at || p->began_at < p->needed_at || result == PROBE_NONE)
 		return;
-	p->result = result;
+
+	p->large_losses = result == PROBE_MTU ? p->large_losses + 1 : 0;
+	p->result = result == PROBE_MTU && p->large_losses < MTU_PROBES ? PROBE_LOST : result;
 	if (!p->failures)
 		p->failing_since = p->began_at;
 	p->failures = probe_failed(result) ? p->failures + 1 : 0;

@@ -78,6 +78,7 @@ enum probe_result {
 	PROBE_MTU,		/* only small packets arrive */
 	PROBE_TUNNEL,		/* the WireGuard handshake got no answer */
 	PROBE_LOCAL,		/* the testing host could not open a socket */
+	PROBE_LOST,		/* the full-size packet was lost, possibly by chance */
 };
 
 /**

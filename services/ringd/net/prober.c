@@ -83,15 +83,27 @@ static int watch(const struct prober *p, const struct probe_socket *s, int op, u
 }
 
 /* Closing resets the connection, so that no port stays in TIME_WAIT. */
-static int open_socket(struct probe_socket *s, const struct probe_path *path)
+static int set_up_socket(int fd, const struct probe_path *path)
 {
 	const struct linger reset = { .l_onoff = 1 };
 
-	s->fd = socket(path->to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (s->fd < 0 || setsockopt(s->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) ||
-	    setsockopt(s->fd, SOL_SOCKET, SO_BINDTODEVICE, path->dev, strlen(path->dev)))
+	if (setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, path->dev, strlen(path->dev)))
 		return -errno;
-	return path->resvport ? bind_reserved(s->fd, &path->to) : 0;
+	return path->resvport ? bind_reserved(fd, &path->to) : 0;
+}
+
+int prober_socket(const struct probe_path *path)
+{
+	int fd = socket(path->to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), err;
+
+	if (fd < 0)
+		return -errno;
+
+	err = set_up_socket(fd, path);
+	if (err)
+		close(fd);
+	return err ?: fd;
 }
 
 int prober_start(struct prober *p, u32 node, const struct probe_path *path, u64 deadline)
@@ -108,7 +120,8 @@ int prober_start(struct prober *p, u32 node, const struct probe_path *path, u64 
 	*s = (struct probe_socket){
 		.node = node, .result = PROBE_TIMEOUT, .began_at = loop_now(), .deadline = deadline,
 	};
-	err = open_socket(s, path);
+	s->fd = prober_socket(path);
+	err = min(s->fd, 0);
 	if (!err && connect(s->fd, &path->to.any, path->to.len) && errno != EINPROGRESS) {
 		end(s, PROBE_REFUSED);
 		return 0;

@@ -54,6 +54,9 @@ struct prober {
 /* May this process use ports below 1024? */
 bool prober_may_bind_reserved(void);
 
+/* Returns a non-blocking socket for @path that is not connected yet, or a negative errno. */
+int prober_socket(const struct probe_path *path);
+
 /* Returns 0 or a negative errno. Call prober_close() after a failure, too. */
 int prober_open(struct prober *p);
 void prober_close(struct prober *p);

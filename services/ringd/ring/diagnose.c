@@ -240,6 +240,7 @@ static void describe_impairment(const struct subject *h, struct problem *p)
 		CAUSE(p, "%s has %.1f %% packet loss on round trips (other hosts: %.1f %%)",
 		      h->label, i->figure / 10.0, i->usual / 10.0);
 		HINT(p, "check its cable, its switch port, and \"ip -s link\" there");
+		describe_append(p->hint, "; if ping loses nothing, check its filters for TCP");
 	}
 }
 
@@ -317,14 +318,15 @@ static bool check_deaf(const struct subject *h, struct problem *p)
 	return true;
 }
 
-/* The lasting failure of the probes from @from to @to, or PROBE_NONE */
-static enum probe_result failure(const struct known_host *from, const struct known_host *to)
+/* This host's own measurements come before the verdict of the observers. */
+static bool may_be_lossy(const struct managed_ring *mr, const struct known_host *k)
+{
+	return k->impaired_since || findings_doubt_path(&(mr->base ?: mr)->meter, k->node);
+}
+
+static enum probe_result lasting_result(const struct known_host *from, const struct known_host *to)
 {
 	u16 n;
-
-	/* Packet loss makes probes fail without any firewall. */
-	if (from->impaired_since || to->impaired_since)
-		return PROBE_NONE;
 
 	for (n = 0; n < from->r.probes && !from->missing_since; n++)
 		if (from->r.probe[n].node == to->node && from->r.probe[n].lasting)
@@ -332,14 +334,28 @@ static enum probe_result failure(const struct known_host *from, const struct kno
 	return PROBE_NONE;
 }
 
-/* The number of hosts whose probes to @k fail, plus those that @k fails to probe */
-static u16 count_failures(const struct coordinator *c, const struct known_host *k)
+/* The lasting failure of the probes from @from to @to, or PROBE_NONE if it shows no cause */
+static enum probe_result failure(const struct managed_ring *mr, const struct known_host *from,
+				 const struct known_host *to)
 {
+	enum probe_result result = lasting_result(from, to);
+
+	if (!result || result == PROBE_LOST)
+		return PROBE_NONE;
+
+	/* Packet loss makes probes fail without any firewall. */
+	return may_be_lossy(mr, from) || may_be_lossy(mr, to) ? PROBE_NONE : result;
+}
+
+/* The number of hosts whose probes to @k fail, plus those that @k fails to probe */
+static u16 count_failures(const struct managed_ring *mr, const struct known_host *k)
+{
+	const struct coordinator *c = mr->c;
 	const struct known_host *o;
 	u16 n = 0;
 
 	for (o = c->known; o < c->known + c->count; o++)
-		n += !!failure(o, k) + !!failure(k, o);
+		n += !!failure(mr, o, k) + !!failure(mr, k, o);
 	return n;
 }
 
@@ -383,19 +399,19 @@ static void describe_outgoing(const struct subject *h, struct problem *p, enum p
 /* A broken path is blamed on the end that has more failures, or else on the receiver. */
 static bool check_links(const struct subject *h, struct problem *p)
 {
-	u16 own = count_failures(h->c, h->k);
+	u16 own = count_failures(h->mr, h->k);
 	const struct known_host *o, *end = h->c->known + h->c->count;
 	char other[LABEL_SIZE];
 	enum probe_result result;
 
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
-		result = failure(o, h->k);
-		if (result && result != PROBE_LOCAL && own >= count_failures(h->c, o))
+		result = failure(h->mr, o, h->k);
+		if (result && result != PROBE_LOCAL && own >= count_failures(h->mr, o))
 			describe_link(h, p, result, o->node, label(other, h->mr, o->node));
 	}
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
-		result = failure(h->k, o);
-		if (result && (result == PROBE_LOCAL || own > count_failures(h->c, o)))
+		result = failure(h->mr, h->k, o);
+		if (result && (result == PROBE_LOCAL || own > count_failures(h->mr, o)))
 			describe_outgoing(h, p, result, label(other, h->mr, o->node));
 	}
 	return p->cause[0];
@@ -420,7 +436,7 @@ void diagnose_log_links(struct managed_ring *mr)
 
 	for (h.k = c->known; h.k < c->known + c->count; h.k++) {
 		host = hosts_find(&mr->hosts, h.k->node);
-		result = failure(&c->known[c->self], h.k);
+		result = failure(mr, &c->known[c->self], h.k);
 		if (!host || result == host->probe_logged || (result && !is_still_up(h.k)))
 			continue;
 		host->probe_logged = result;

@@ -7,6 +7,7 @@
 #include "net/discovery.h"
 #include "net/prober.h"
 #include "net/secure.h"
+#include "net/tcp-ping.h"
 #include "net/transport.h"
 #include "state/state.h"
 
@@ -151,6 +152,8 @@ enum error_kind {
  * @log_unlisted_at: the same for an unlisted host
  * @status: see struct ring_status
  * @meter: unused in a follower, which gets the verdicts of its base
+ * @tcp_pings: those of @meter
+ * @tcp_ping_error: their last error that was logged
  * @c: the coordinator
  */
 struct managed_ring {
@@ -191,6 +194,8 @@ struct managed_ring {
 	u64 log_unlisted_at;
 	struct ring_status status;
 	struct meter meter;
+	struct tcp_pings tcp_pings;
+	int tcp_ping_error;
 	struct coordinator *c;
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The connection of a base ring's meter to the network, the kernel and the coordinators */
+#include "common/util/log.h"
 #include "common/util/nanoseconds.h"
 #include "ring.h"
 
@@ -40,9 +41,35 @@ static int read_links(void *arg, struct link_counters *sum)
 	return err;
 }
 
+/* The source port is never a reserved one, because the links need the few that there are. */
+static bool ping_tcp(void *arg, u32 node, u32 number)
+{
+	struct managed_ring *mr = arg;
+	const struct host *host = hosts_find(&mr->hosts, node);
+	struct probe_path path = { .dev = share_link_dev(mr, host) };
+	int err;
+
+	if (!host || host->path == PATH_UNKNOWN)
+		return false;
+
+	path.to = hosts_link_addr(&mr->hosts, host);
+	err = tcp_pings_send(&mr->tcp_pings, node, number, &path);
+	if (err && err != -EAGAIN && err != mr->tcp_ping_error) {
+		log_ring(mr->name, "cannot measure the loss of TCP packets: %s; retrying",
+			 strerror(-err));
+		mr->tcp_ping_error = err;
+	}
+	return !err;
+}
+
+static void on_tcp_pong(void *meter, u32 node, u32 number)
+{
+	meter_on_tcp_pong(meter, node, number, loop_now());
+}
+
 void measure_start(struct managed_ring *mr)
 {
-	static const struct meter_ops ops = { send_message, read_links };
+	static const struct meter_ops ops = { send_message, read_links, ping_tcp };
 
 	meter_init(&mr->meter, mr->c, &ops, mr);
 }
@@ -81,11 +108,26 @@ void measure_run(struct managed_ring *mr)
 	struct meter *meter = &mr->meter;
 
 	await_kernel(mr);
+	tcp_pings_collect(&mr->tcp_pings, on_tcp_pong, meter);
 	meter_run(meter, loop_now());
 	apply_verdicts(mr);
 
 	pause = min((ns_now(CLOCK_THREAD_CPUTIME_ID) - cpu) * CPU_SHARE, PAUSE_MAX);
 	meter->due = max(meter->due, meter->now + pause);
+}
+
+enum probe_result measure_explain_probe(const struct managed_ring *mr, u32 node,
+					enum probe_result result)
+{
+	const struct coordinator *c = mr->c;
+	u16 i = roster_index(c, node);
+
+	if (result != PROBE_MTU || i >= c->count)
+		return result;
+	if (host_is_lossy(c, c->self) || host_is_lossy(c, i))
+		return PROBE_LOST;
+
+	return findings_doubt_path(&(mr->base ?: mr)->meter, node) ? PROBE_LOST : result;
 }
 
 void measure_receive(struct managed_ring *mr, const struct message *m)

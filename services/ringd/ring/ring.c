@@ -179,6 +179,8 @@ static void end_probe(void *arg, u32 node, enum probe_result result)
 
 	if (host && ring_hears(mr, node))
 		nat_note_probe(&mr->hosts, host, result);
+
+	result = measure_explain_probe(mr, node, result);
 	coordinator_on_probe(mr->c, node, secure_explain_probe(secure, node, result), loop_now());
 }
 

@@ -151,6 +151,10 @@ void measure_start(struct managed_ring *mr);
 u64 measure_due(const struct managed_ring *mr);
 void measure_run(struct managed_ring *mr);
 
+/* Turns PROBE_MTU into PROBE_LOST on a path that also loses small packets. */
+enum probe_result measure_explain_probe(const struct managed_ring *mr, u32 node,
+					enum probe_result result);
+
 /* Handles a MESSAGE_METER. */
 void measure_receive(struct managed_ring *mr, const struct message *m);
 

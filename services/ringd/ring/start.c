@@ -365,6 +365,7 @@ void ring_stop(struct managed_ring *mr)
 	share_detach(mr);
 	discovery_stop(&mr->discovery);
 	prober_close(&mr->prober);
+	tcp_pings_close(&mr->tcp_pings);
 	transport_close(&mr->transport);
 	secure_close(mr->secure);
 	free(mr->c);
