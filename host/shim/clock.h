@@ -16,6 +16,7 @@ typedef s64 ktime_t;
 
 #define ktime_get()		ns_now(CLOCK_MONOTONIC)
 #define ktime_get_ns()		((u64)ktime_get())
+#define ktime_get_boottime_ns()	((u64)ns_now(CLOCK_BOOTTIME))
 #define ktime_before(a, b)	((a) < (b))
 #define ktime_add_safe(a, b)	((ktime_t)min_t(u64, (u64)(a) + (b), KTIME_MAX))
 #define get_jiffies_64()	(ktime_get_ns() / NSEC_PER_MSEC)

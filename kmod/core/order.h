@@ -54,6 +54,7 @@ struct dmring_queue {
  * struct dmring_ordering - local state of the order
  * @kind: DMRING_ORDER_*; FIFO in a ring with scope machine
  * @alone: the view has no other host, so this host uses its own arrival order
+ * @awaits_stable: only stable positions are delivered: with "safe", or after a stall (core-stall.c)
  * @sequencer: index of the sequencer in the view
  * @table: provided by the caller
  * @have: the order is known up to this position
@@ -71,6 +72,7 @@ struct dmring_queue {
 struct dmring_ordering {
 	u8 kind;
 	bool alone;
+	bool awaits_stable;
 	u16 sequencer;
 	struct dmring_place *table;
 	u64 have;

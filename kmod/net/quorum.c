@@ -6,7 +6,8 @@
  * Members compare the published time with their own clock. So they notice the end of the lease even
  * if the ring's thread runs late.
  *
- * Locking: only the ring's thread runs this code. It takes ring->lock to notify the members.
+ * Locking: only the ring's thread runs this code. It takes ring->lock to notify the members, and
+ * to watch for stalls.
  */
 #include <linux/ktime.h>
 
@@ -58,6 +59,17 @@ static void notify_listeners(struct dmring_ring *ring, u32 changes)
 		.what = lost ? DMRING_NTF_NO_QUORUM : DMRING_NTF_QUORUM });
 }
 
+/* A stalled sequencer can be replaced before its lease ends. Returns when the next call is due. */
+static u64 watch_stall(struct dmring_ring *ring, u64 boottime)
+{
+	u64 due;
+
+	dmring_ring_lock(ring);
+	due = dmring_core_stall_tick(&ring->core, boottime);
+	dmring_ring_unlock(ring);
+	return due;
+}
+
 void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -70,6 +82,9 @@ void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
 		notify_members(nb, now);
 	while (reported != changes)
 		notify_listeners(ring, ++reported);
+
+	if (ring->core.stall.is_watched)
+		due = min(due, watch_stall(ring, boottime));
 	due = due == U64_MAX ? due : max(due, boottime) - boottime + now;
 	nb->quorum_due = min_not_zero(due, nb->quorum_retry);
 }

@@ -174,7 +174,7 @@ static bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
 static bool must_urge(const struct dmring_mesh *m, const struct dmring_express_link *x)
 {
 	const struct dmring_retain *r = &m->core->retain;
-	u64 awaited = r->order.kind == DMRING_ORDER_SAFE ? r->next : m->core->awaited;
+	u64 awaited = r->order.awaits_stable ? r->next : m->core->awaited;
 
 	if (!dmring_retain_is_sequencer(r))
 		return m->core->awaited > x->urged && r->order.kind != DMRING_ORDER_SAFE;

@@ -10,6 +10,8 @@
  *    all that these hosts sent.
  *  - With total and safe, they delivered them in the same sequence. With safe, whatever any host
  *    delivered is a prefix of that sequence.
+ *  - What a replaced sequencer delivers after its stall is within such a prefix too, unless it
+ *    continues in a partition of its own.
  */
 #include <stdio.h>
 #include "sim.h"
@@ -54,6 +56,7 @@ u32 history_life(struct history *h, u32 node, u64 inc)
 	l->node = node;
 	l->inc = inc;
 	l->ended = false;
+	l->is_replaced = false;
 	l->sent = 0;
 	l->items = 0;
 	l->after_view = 0;
@@ -75,7 +78,7 @@ void history_message(struct history *h, u32 life, const struct tag *tag)
 {
 	struct life *l = &h->life[life];
 
-	*next_item(h, life) = (struct item){ .tag = *tag };
+	*next_item(h, life) = (struct item){ .tag = *tag, .after_stall = l->is_replaced };
 	if (l->after_view)
 		l->item[l->after_view - 1].messages++;
 }
@@ -85,6 +88,7 @@ void history_view(struct history *h, u32 life, const struct dmring_view_record *
 	u64 sent = h->life[life].sent;
 
 	h->life[life].sent = 0;
+	h->life[life].is_replaced = false;
 	*next_item(h, life) = (struct item){
 		.view = true, .number = rec->number, .record = rec - h->record, .sent = sent,
 	};
@@ -218,6 +222,12 @@ static bool is_prefix(const struct segment_of *a, const struct segment_of *b)
 	return true;
 }
 
+/* Did a replaced sequencer deliver after its stall, and then leave its view? */
+static bool ends_after_stall(const struct segment_of *s)
+{
+	return s->next == NONE && s->items && s->item[s->items - 1].after_stall;
+}
+
 /* Compare two segments of the same view, whether or not their hosts continue together. */
 static const char *check_pair(const struct history *h, u8 order, const struct segment_of *s,
 			      const struct segment_of *with, char *text, size_t size)
@@ -231,6 +241,9 @@ static const char *check_pair(const struct history *h, u8 order, const struct se
 	/* A host that does not continue may have delivered a different suffix, except with safe. */
 	if (order == DMRING_ORDER_FIFO)
 		return NULL;
+	if (ends_after_stall(s) && with->next != NONE && h->record[with->next].quorum &&
+	    !is_prefix(s, with))
+		return describe(text, size, "ordered after a stall", s->life, rec, s->items);
 	if (order == DMRING_ORDER_TOTAL &&
 	    (s->next != with->next ||
 	     (s->next == NONE && (s->life->ended || with->life->ended))))

@@ -44,6 +44,7 @@ static void dispatch(struct host *h, u64 no, const struct tag *tag)
 	u8 data[4096];
 	u32 len;
 
+	lease_check_delivery(h);
 	history_message(&h->w->history, h->life, tag);
 	gaps_read(h, tag->unicast == UNICAST_NOTICE ? SEEN_NOTICE : SEEN_MESSAGE, tag->id);
 	if (tag->actor)
@@ -92,6 +93,9 @@ static void delivered(struct host *h, u64 no, u64 pos)
 void host_deliver(struct host *h)
 {
 	u64 no;
+
+	if (dmring_core_must_check_stall(&h->core))
+		dmring_core_check_stall(&h->core, h->w->now);
 
 	while (dmring_core_index(&h->core, &no))
 		delivered(h, no, dmring_core_index_pos(&h->core));
@@ -376,8 +380,12 @@ void host_run(struct host *h)
 		h->run_at = h->frozen;
 		return;
 	}
+	lease_note_stall(h);
 	dmring_express_poll(&h->direct.mesh, w->now);
 	links_run(&h->links, LINKS_ALL);
+	if (h->core.stall.is_watched)
+		host_wake(h, dmring_core_stall_tick(&h->core, w->now));
+	h->ran_at = w->now;
 	gaps_confirm(h);
 	dmring_core_advance(&h->core, 64);
 	send_notice(h);
@@ -587,6 +595,7 @@ void host_boot(struct world *w, u16 no)
 	h->send_at = w->now + below(w, 10 * MS);
 	h->read_at = w->now;
 	h->frozen = 0;
+	h->ran_at = w->now;
 	h->reader_frozen = 0;
 	h->superseded_at = SIM_NEVER;
 	h->next_len = 0;

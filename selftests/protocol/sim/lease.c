@@ -6,6 +6,7 @@
  *  - One lease after that, the host has reported that it has no quorum.
  *  - A host that joins has lost its quorum.
  *  - All hosts of a running view get a quorum.
+ *  - A sequencer that has not run for a dead timeout delivers only stable positions.
  */
 #include "sim.h"
 
@@ -35,6 +36,29 @@ void lease_note_install(struct host *h, bool joined)
 	for (other = w->host; other < w->host + w->o.hosts; other++)
 		if (other->core.view.number < v->number)
 			other->superseded_at = min(other->superseded_at, w->now);
+}
+
+static bool is_stalled_sequencer(const struct host *h)
+{
+	const struct dmring_core *c = &h->core;
+
+	return h->w->now >= h->ran_at + c->cfg.dead_ms * MS &&
+	       c->change.phase == DMRING_PHASE_RUN && dmring_retain_has_order(&c->retain) &&
+	       dmring_retain_is_sequencer(&c->retain);
+}
+
+void lease_note_stall(struct host *h)
+{
+	if (is_stalled_sequencer(h) && h->superseded_at != SIM_NEVER)
+		h->w->history.life[h->life].is_replaced = true;
+}
+
+void lease_check_delivery(const struct host *h)
+{
+	const struct dmring_ordering *o = &h->core.retain.order;
+
+	if (is_stalled_sequencer(h) && o->delivered > o->stable)
+		sim_fail(h->w, "a stalled sequencer delivers an unstable position", h->no + 1, "");
 }
 
 void lease_check(const struct host *h)

@@ -167,6 +167,7 @@ enum unicast_kind { UNICAST_NONE, UNICAST_NOTHING, UNICAST_CALLS, UNICAST_TOPIC,
 
 struct item {
 	bool view;		/* else a message */
+	bool after_stall;	/* delivered while life.is_replaced was set */
 	u32 number;		/* of the view */
 	u16 record;		/* index of its record */
 	u32 messages;		/* that follow the view */
@@ -179,6 +180,7 @@ struct life {
 	u32 node;
 	u64 inc;
 	bool ended;
+	bool is_replaced;	/* as the sequencer of its view, during a stall */
 	u64 sent;		/* in the current view */
 	struct item *item;	/* in order of delivery */
 	u32 items, size;
@@ -562,6 +564,7 @@ struct host {
 	u64 write_time;		/* of its daemon's state file; 0 for a synchronous write */
 	u64 reader_frozen;	/* the reader is paused until then */
 	u64 superseded_at;	/* when any host first installed a later view */
+	u64 ran_at;		/* when the link thread last ran */
 	u32 next_len;
 	struct lane in, out;
 	u64 retransmits, carried;	/* of the ring's two links, as in the kernel */
@@ -716,6 +719,9 @@ bool progress_voters_differ(const struct world *w);
 
 /* The host has just installed its view. */
 void lease_note_install(struct host *h, bool joined);
+/* The host is about to run. Tell history.c if it was replaced as the sequencer during a stall. */
+void lease_note_stall(struct host *h);
+void lease_check_delivery(const struct host *h);
 void lease_check(const struct host *h);
 bool lease_all_held(const struct world *w);
 
