@@ -44,6 +44,21 @@ __printf(2, 3) int log_ring(const char *ring, const char *fmt, ...);
 void log_set_hook(bool (*hook)(const char *line));
 
 /*
+ * For daemons: from now on, neither a message nor sd_notify_send() waits for its reader. A thread
+ * writes the messages. If it falls behind, the oldest are dropped and counted. Call this before
+ * other threads log, and again in a child of fork() that is a daemon too.
+ */
+void log_queue_start(void);
+
+/* Queues without a thread until log_queue_start(), for a process that first drops privileges. */
+void log_queue_hold(void);
+
+/* Call before _exit() or abort(), which would lose the queued messages. See outbox_close(). */
+void log_queue_close(void);
+
+bool log_is_queued(void);
+
+/*
  * Error messages in a buffer, for callers that decide where they go
  */
 
@@ -52,7 +67,7 @@ void log_set_hook(bool (*hook)(const char *line));
 /* Writes a message into @why, which has ERRMSG_SIZE bytes. Returns @error. */
 __printf(3, 4) int errmsg_set(char *why, int error, const char *fmt, ...);
 
-/* Status notifications to systemd */
+/* Status notifications to systemd. Only one thread may send them. */
 
 /* Does systemd expect notifications from this process? */
 bool sd_notify_is_service(void);
@@ -63,7 +78,7 @@ void sd_notify_connect(void);
 /* Sends lines as in sd_notify(3), such as "READY=1". Does nothing outside a systemd service. */
 __printf(1, 2) void sd_notify_send(const char *fmt, ...);
 
-/* Gives systemd a copy of @fd, which the service's next start inherits. */
+/* Gives systemd a copy of @fd, which the service's next start inherits. May block. */
 void sd_notify_store(int fd, const char *name);
 
 #endif /* COMMON_UTIL_LOG_H */

@@ -7,9 +7,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "nanoseconds.h"
 #include "sockaddr.h"
 
-#define AT_ONCE_NS	100000000L
+#define AT_ONCE_NS	100000000L	/* for all lookups of one second together */
 
 /**
  * struct resolve - a lookup
@@ -49,9 +50,25 @@ static void free_abandoned(void)
 	}
 }
 
-static int ask(struct resolve **to, const char *host, long wait_ns)
+/* A configuration has many names. With a dead name server, a wait for each would add up. */
+static void wait_briefly(const struct gaicb *request)
 {
-	const struct timespec at_once = { .tv_nsec = wait_ns };
+	static long long refill_at, budget;
+	long long began = ns_now(CLOCK_MONOTONIC);
+
+	if (began >= refill_at) {
+		refill_at = began + NS_PER_S;
+		budget = AT_ONCE_NS;
+	}
+	if (budget <= 0)
+		return;
+
+	gai_suspend(&request, 1, &(struct timespec){ .tv_nsec = budget });
+	budget -= ns_now(CLOCK_MONOTONIC) - began;
+}
+
+static int ask(struct resolve **to, const char *host, bool waits)
+{
 	struct resolve *r = calloc(1, sizeof(*r) + strlen(host) + 1);
 	struct gaicb *list[1];
 	int err;
@@ -67,19 +84,19 @@ static int ask(struct resolve **to, const char *host, long wait_ns)
 		free(r);
 		return err;
 	}
-	if (wait_ns)
-		gai_suspend((const struct gaicb *const *)list, 1, &at_once);
+	if (waits)
+		wait_briefly(&r->ask);
 	*to = r;
 	return 0;
 }
 
-static int poll_lookup(struct resolve **r, const char *host, struct addrinfo **to, long wait_ns)
+static int poll_lookup(struct resolve **r, const char *host, struct addrinfo **to, bool waits)
 {
 	int err = 0;
 
 	free_abandoned();
 	if (!*r)
-		err = ask(r, host, wait_ns);
+		err = ask(r, host, waits);
 	if (!err)
 		err = gai_error(&(*r)->ask);
 	if (!*r || err == EAI_INPROGRESS)
@@ -92,12 +109,12 @@ static int poll_lookup(struct resolve **r, const char *host, struct addrinfo **t
 
 int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
 {
-	return poll_lookup(r, host, to, AT_ONCE_NS);
+	return poll_lookup(r, host, to, true);
 }
 
 int resolve_host_nowait(struct resolve **r, const char *host, struct addrinfo **to)
 {
-	return poll_lookup(r, host, to, 0);
+	return poll_lookup(r, host, to, false);
 }
 
 int resolve_host_blocking(const char *host, struct addrinfo **to)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Status notifications to systemd: one datagram each, which needs no library */
+#include <errno.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -10,8 +11,12 @@
 #include <unistd.h>
 
 #include "log.h"
+#include "outbox.h"
+
+#define QUEUE_SIZE	(1 << 20)	/* bytes */
 
 static int connected = -1;	/* by sd_notify_connect() */
+static const char *queue_path;	/* for the thread, which must not call getenv() */
 
 bool sd_notify_is_service(void)
 {
@@ -19,10 +24,9 @@ bool sd_notify_is_service(void)
 }
 
 /* Returns -1 outside a systemd service. */
-static int open_socket(void)
+static int open_socket(const char *path)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
-	const char *path = getenv("NOTIFY_SOCKET");
 	int fd;
 
 	if (!path || strlen(path) >= sizeof(to.sun_path))
@@ -41,18 +45,61 @@ static int open_socket(void)
 
 void sd_notify_connect(void)
 {
-	connected = open_socket();
+	connected = open_socket(getenv("NOTIFY_SOCKET"));
 }
 
-static void send_message(const struct msghdr *msg)
+/* Returns 0 or a negative errno. */
+static int send_message(const char *path, const struct msghdr *msg, int flags)
 {
-	int fd = connected < 0 ? open_socket() : connected;
+	int err, fd = connected < 0 ? open_socket(path) : connected;
 
 	if (fd < 0)
-		return;
-	sendmsg(fd, msg, MSG_NOSIGNAL);
+		return -ENOTCONN;
+
+	err = sendmsg(fd, msg, MSG_NOSIGNAL | flags) < 0 ? -errno : 0;
 	if (fd != connected)
 		close(fd);
+	return err;
+}
+
+static int send_text(const char *path, const char *text, size_t len, int flags)
+{
+	struct iovec iov = { (char *)text, len };
+
+	return send_message(path, &(struct msghdr){ .msg_iov = &iov, .msg_iovlen = 1 }, flags);
+}
+
+static bool send_queued(int unused, const char *text, size_t len)
+{
+	(void)unused;
+	return !send_text(queue_path, text, len, 0);
+}
+
+static bool report_loss(unsigned long lines)
+{
+	log_err("dropped %lu lines of notifications: NOTIFY_SOCKET did not accept them", lines);
+	return true;
+}
+
+static struct outbox outbox = {
+	.fd = -1, .limit = QUEUE_SIZE, .write = send_queued, .report_loss = report_loss,
+};
+
+/* The queue starts when the socket is first full. Later messages must not overtake it. */
+static void send_or_queue(const char *text)
+{
+	const char *path = getenv("NOTIFY_SOCKET");
+	int flags = log_is_queued() ? MSG_DONTWAIT : 0;
+
+	if (!outbox_is_open(&outbox)) {
+		if (send_text(path, text, strlen(text), flags) != -EAGAIN)
+			return;
+
+		queue_path = path;
+		outbox_start(&outbox);
+	}
+
+	outbox_put(&outbox, text, strlen(text));
 }
 
 void sd_notify_send(const char *fmt, ...)
@@ -63,9 +110,7 @@ void sd_notify_send(const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	send_message(&(struct msghdr){
-		.msg_iov = &(struct iovec){ text, strlen(text) }, .msg_iovlen = 1,
-	});
+	send_or_queue(text);
 }
 
 void sd_notify_store(int fd, const char *name)
@@ -78,8 +123,8 @@ void sd_notify_store(int fd, const char *name)
 	} control = { .head = { CMSG_LEN(sizeof(fd)), SOL_SOCKET, SCM_RIGHTS } };
 
 	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
-	send_message(&(struct msghdr){
+	send_message(getenv("NOTIFY_SOCKET"), &(struct msghdr){
 		.msg_iov = &iov, .msg_iovlen = 1,
 		.msg_control = &control, .msg_controllen = sizeof(control),
-	});
+	}, 0);
 }

@@ -96,9 +96,9 @@ struct addrinfo;
 struct resolve;
 
 /*
- * Like getaddrinfo() for @host. The first call, with *@r NULL, starts the lookup and waits for at
- * most 0.1 s, because most answers come at once. Each call returns the result or EAI_INPROGRESS.
- * *@r is NULL again when the result has been returned.
+ * Like getaddrinfo() for @host. The first call, with *@r NULL, starts the lookup and waits
+ * briefly, because most answers come at once. All waits together take at most 0.1 s in a second.
+ * Each call returns the result or EAI_INPROGRESS. *@r is NULL again after the result.
  */
 int resolve_host(struct resolve **r, const char *host, struct addrinfo **to);
 
