@@ -110,6 +110,12 @@ int server_run(const struct server_options *options)
 		return status;
 	if (event_watch(&signals, EPOLLIN))
 		return log_err("cannot catch signals: %m");
+
+	log_queue_start();
 	accounts_init(options->user_memory);
-	return scheduler_run(server_main, (void *)options) ?: accounts_exit();
+	status = scheduler_run(server_main, (void *)options) ?: accounts_exit();
+
+	/* A private host ends with _exit(). */
+	log_queue_close();
+	return status;
 }

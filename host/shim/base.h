@@ -138,7 +138,7 @@ static inline long syscall_result(long result)
 #define WARN(condition, ...)	((condition) ? log_err("BUG: " __VA_ARGS__) : 0)
 
 /* Aborts. To the other hosts, that is a host failure like a kernel panic. */
-#define panic(...)	(log_err("BUG: " __VA_ARGS__), abort())
+#define panic(...)	(log_err("BUG: " __VA_ARGS__), log_queue_close(), abort())
 
 /* The page size is a variable here, so some of these conditions are not constants. */
 #define BUILD_BUG_ON(condition)	((condition) ? panic("%s", #condition) : (void)0)

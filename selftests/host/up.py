@@ -343,4 +343,5 @@ def fresh_directory():
 
 os.environ["PATH"] = f"{ktap.ROOT}/host:{ktap.ROOT}/ctl:{os.environ['PATH']}"
 os.umask(0o022)
-sys.exit(ktap.run(ktap.select(), around=fresh_directory))
+if __name__ == "__main__":
+    sys.exit(ktap.run(ktap.select(), around=fresh_directory))

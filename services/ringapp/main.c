@@ -149,8 +149,10 @@ static int report_ready(int channel)
 /* @channel leads to the master process, or is -1. */
 static int run(int channel)
 {
-	int status = ringapp_opts.at ? target_setup() : STATUS_OK;
+	int status;
 
+	log_queue_hold();
+	status = ringapp_opts.at ? target_setup() : STATUS_OK;
 	if (status)
 		return status;
 	/* Without spare heap, malloc would return a bulk transfer's buffers after each burst. */
@@ -159,7 +161,10 @@ static int run(int channel)
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
 		return log_err("cannot create the event loop: %m");
 	catch_signals();
-	if (open_gateways() || start_roles())
+	if (open_gateways())
+		return STATUS_FAILED;
+	log_queue_start();
+	if (start_roles())
 		return STATUS_FAILED;
 	/* Drop the high priority inherited from ringd. It only served to make a failover fast. */
 	if (ringapp_opts.supervised && !spawn_reset_priority())

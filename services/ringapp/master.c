@@ -427,8 +427,12 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 
 	master.work = work;
 	fill_random(&master.instance, sizeof(master.instance));
-	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
-		 open_control(path) ?: open_lock(path) ?: journal_setup() ?: apply(g_strdupv(argv));
+	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals();
+	if (status)
+		return status;
+
+	log_queue_start();
+	status = open_control(path) ?: open_lock(path) ?: journal_setup() ?: apply(g_strdupv(argv));
 	if (status)
 		return status;
 	sd_notify_send("READY=1");

@@ -366,6 +366,7 @@ int main(int argc, char **argv)
 		return request_reload(dir);
 	host_resolve_path();
 	raise_priority();
+	log_queue_start();
 	d.agents = (struct agents){ .conf = conf, .dir = dir };
 	d.rings_only = mode == 'R';
 	if (mode == 'F')

@@ -318,11 +318,8 @@ bool instances_need_lock(const char *name);
  * journal.c: Asynchronous forwarding of the instances' output to stderr, whose reader may stall
  */
 
-/* Frees @line. If the queue is full the line is dropped, and a later message gives the count. */
+/* Frees @line. If the queue is full, old lines are dropped, and a later message gives the count. */
 void journal_queue(char *line);
-
-/* Waits until all lines are written. Call only at exit. */
-void journal_flush(void);
 
 /*
  * keeper.c: The table's persistent replica on this host: a "ringctl table keep" that exits with the

@@ -1,46 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Asynchronous forwarding of the instances' output to stderr */
-#include <stdio.h>
 #include <unistd.h>
 
+#include "common/util/outbox.h"
 #include "agent.h"
 
-#define QUEUE_MAX	16384	/* lines */
+#define QUEUE_SIZE	(8 << 20)	/* bytes */
 
-static GThreadPool *thread;
-
-/* Bypasses stdio, so that a blocked write holds no lock that the main thread needs. */
-static void write_line(void *line, void *arg)
+static bool report_loss(unsigned long lines)
 {
-	dprintf(STDERR_FILENO, "%s\n", (char *)line);
-	g_free(line);
+	log_err("dropped %lu lines of instance output: the journal is too slow", lines);
+	return true;
 }
 
-static void push(char *line)
-{
-	thread = thread ?: g_thread_pool_new(write_line, NULL, 1, TRUE, NULL);
-	if (!g_thread_pool_push(thread, line, NULL))
-		g_error("cannot start the thread that writes the instances' output");
-}
+/* In the log's queue, a flood of output would displace the agent's own messages. */
+static struct outbox outbox = {
+	.fd = STDERR_FILENO, .limit = QUEUE_SIZE,
+	.write = outbox_write_all, .report_loss = report_loss,
+};
 
 void journal_queue(char *line)
 {
-	static unsigned long dropped;
+	size_t len = strlen(line);
 
-	if (thread && g_thread_pool_unprocessed(thread) >= QUEUE_MAX) {
-		dropped++;
-		g_free(line);
-		return;
-	}
-	if (dropped)
-		push(g_strdup_printf("ringd-agent: dropped %lu lines of instance output: %s",
-				     dropped, "the journal is too slow"));
-	dropped = 0;
-	push(line);
-}
-
-void journal_flush(void)
-{
-	if (thread)
-		g_thread_pool_free(thread, FALSE, TRUE);
+	line[len] = '\n';
+	outbox_start(&outbox);
+	outbox_put(&outbox, line, len + 1);
+	g_free(line);
 }

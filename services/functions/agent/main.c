@@ -191,6 +191,7 @@ int main(int argc, char **argv)
 		log_err("this program is started by ringd; see ringd-agent(8)");
 		return STATUS_USAGE;
 	}
+	log_queue_start();
 	agent_ctx.ring = argv[1];
 	agent_ctx.dir = argv[3];
 	agent_ctx.control = g_strconcat(agent_ctx.ring, CONTROL_SUFFIX, NULL);
@@ -206,6 +207,5 @@ int main(int argc, char **argv)
 	serve_start();
 	ev_run(EV_DEFAULT, 0);
 	keeper_stop();
-	journal_flush();
 	return STATUS_OK;
 }

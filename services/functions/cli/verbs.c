@@ -230,6 +230,8 @@ static int run_shutdown(struct args *w)
 
 	if (args_parse(w, shutdown_options, &timeout))
 		return STATUS_USAGE;
+	/* The stop of the host waits for this command. */
+	log_queue_start();
 	stop_catch();
 	overdue_watch(stop_deadline(timeout), STATUS_FAILED);
 	return shutdown_move_instances(stop_deadline(timeout));

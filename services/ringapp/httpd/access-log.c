@@ -1,35 +1,71 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The access log, in the combined format of Apache and nginx with three more fields */
+#include <fcntl.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/util/outbox.h"
 #include "monitor/monitor.h"
 #include "httpd.h"
 
+#define QUEUE_SIZE	(4 << 20)	/* bytes */
+
 static struct {
-	int fd;
-	GString *lines;		/* the lines not yet written; NULL if there is no log */
-	bool failing;
+	GString *lines;		/* the lines not yet queued; NULL if there is no log */
+	bool failing;		/* belongs to the outbox's thread */
 	struct ev_prepare flush;
 } log_file;
 
+static bool write_lines(int fd, const char *text, size_t len)
+{
+	bool written = outbox_write_all(fd, text, len);
+
+	if (!written && !log_file.failing)
+		log_err("cannot write the access log %s: %m; lines are lost",
+			ringapp_opts.access_log);
+	log_file.failing = !written;
+	return written;
+}
+
+static bool report_loss(unsigned long lines)
+{
+	if (log_file.failing)
+		return false;
+
+	log_err("dropped %lu lines of the access log: %s did not accept them", lines,
+		ringapp_opts.access_log);
+	return true;
+}
+
+static struct outbox outbox = {
+	.limit = QUEUE_SIZE, .write = write_lines, .report_loss = report_loss,
+};
+
+/* The thread starts with the first request, when the privileges have been dropped. */
 void access_log_flush(void)
 {
 	GString *lines = log_file.lines;
-	size_t done = 0;
-	ssize_t n = 1;
 
 	if (!lines || !lines->len)
 		return;
-	while (done < lines->len && n > 0) {
-		n = TEMP_FAILURE_RETRY(write(log_file.fd, lines->str + done, lines->len - done));
-		done += MAX(n, 0);
-	}
-	if (n <= 0 && !log_file.failing)
-		log_err("cannot write the access log %s: %m; lines are lost",
-			ringapp_opts.access_log);
-	log_file.failing = n <= 0;
+
+	outbox_start(&outbox);
+	outbox_put(&outbox, lines->str, lines->len);
 	g_string_truncate(lines, 0);
+}
+
+/* The descriptor keeps its number, because the thread may be using it. */
+static int switch_file(int fd)
+{
+	int status = STATUS_OK;
+
+	if (fd == outbox.fd)
+		return STATUS_OK;
+
+	if (dup3(fd, outbox.fd, O_CLOEXEC) < 0)
+		status = log_err("cannot reopen the access log %s: %m", ringapp_opts.access_log);
+	close(fd);
+	return status;
 }
 
 static void on_prepare(struct ev_loop *loop, struct ev_prepare *w, int events)
@@ -47,12 +83,10 @@ int access_log_open(void)
 	fd = strcmp(path, "-") ? monitor_open_log() : STDOUT_FILENO;
 	if (fd < 0)
 		return log_err("cannot open the access log %s: %s", path, g_strerror(-fd));
-	access_log_flush();
-	if (log_file.fd > STDERR_FILENO)
-		close(log_file.fd);
-	log_file.fd = fd;
 	if (log_file.lines)
-		return STATUS_OK;
+		return switch_file(fd);
+
+	outbox.fd = fd;
 	log_file.lines = g_string_new(NULL);
 	ev_prepare_init(&log_file.flush, on_prepare);
 	ev_prepare_start(EV_DEFAULT, &log_file.flush);

@@ -20,7 +20,9 @@ static struct {
 /* Exits without the exit handlers, because the caller may be a thread of the table library. */
 static _Noreturn void monitor_died(void)
 {
-	_exit(log_err("the monitor process has died; exiting"));
+	log_err("the monitor process has died; exiting");
+	log_queue_close();
+	_exit(STATUS_FAILED);
 }
 
 /* Sends @msg, with @fd unless that is negative. A descriptor in the reply goes to *@result. */

@@ -145,6 +145,7 @@ int table_keep(struct table_cmd *c)
 {
 	int status, ret;
 
+	log_queue_start();
 	stop_catch();
 	allow_many_clients();
 	status = open_keeper(c) ?: run_until_stopped(c);

@@ -40,8 +40,10 @@ static int run_keeper(const struct conf_table *table)
 		.name = table->name, .file = table->file, .timeout = table->wait,
 		.nosync = table->nosync,
 	};
+	int status = table_keep(&c);
 
-	return table_keep(&c);
+	log_queue_close();
+	return status;
 }
 
 static void restart_if_due(struct keeper *k)
@@ -192,6 +194,7 @@ int table_up(const char *path, bool strict)
 		return STATUS_FAILED;
 	}
 
+	log_queue_start();
 	stop_catch();
 	/* systemd sends no SIGHUP before this. */
 	sd_notify_send("READY=1");
