@@ -182,6 +182,9 @@ int retry_exchange_ms(__s64 deadline, int otherwise);
 void overdue_watch(__s64 deadline, int status);
 void overdue_cancel(void);
 
+/* Makes another thread call @fn instead of logging the timeout. Call before overdue_watch(). */
+void overdue_set_report(void (*fn)(void));
+
 /*
  * Parsing and resolution of ADDR:PORT values
  */

@@ -24,6 +24,19 @@ static atomic_llong watched_deadline;	/* negative after overdue_cancel() */
 static atomic_int exit_status;
 static atomic_bool is_asking;
 
+static void log_timeout(void)
+{
+	log_err("timed out: dmring-host does not answer; is it stopped?");
+	log_queue_close();
+}
+
+static void (*report)(void) = log_timeout;
+
+void overdue_set_report(void (*fn)(void))
+{
+	report = fn;
+}
+
 static void ask_daemon(union sigval unused)
 {
 	(void)unused;
@@ -33,7 +46,7 @@ static void ask_daemon(union sigval unused)
 	/* The command may make progress during the check. */
 	if (dmring_host_stopped(dmring_host()) && !stop_ms_left(watched_deadline)) {
 		log_set_hook(NULL);
-		log_err("timed out: dmring-host does not answer; is it stopped?");
+		report();
 		_exit(exit_status);
 	}
 	is_asking = false;

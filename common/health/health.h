@@ -55,7 +55,9 @@ void report_lower(struct json_object *o, enum health health);
 __printf(3, 4)
 void report_notice(struct json_object *report, const char *ring, const char *fmt, ...);
 
-/* Notes that @what could not be checked without root. */
+#define UNCHECKED_HOSTS	"hosts"
+
+/* Notes that @what could not be checked: UNCHECKED_HOSTS without ringd, the rest without root. */
 void report_unchecked(struct json_object *report, const char *what);
 
 /* Is this element of a ring's "hosts" in the view? */

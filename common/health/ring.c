@@ -123,8 +123,8 @@ static void ask_ringd(struct json_object *report, const struct subject *s, bool 
 	}
 	if (err == -EACCES)
 		report_unchecked(report, "control rings");
-	else if (needs_ringd && err == -EINPROGRESS)
-		report_unchecked(report, "hosts");
+	else if (needs_ringd && (err == -EINPROGRESS || ringd_is_out_of_reach(err)))
+		report_unchecked(report, UNCHECKED_HOSTS);
 	else if (needs_ringd)
 		report_problem(report, s, DEGRADED, SEE_RINGD,
 			       "this host cannot take part in a view change: %s", why);

@@ -2,6 +2,8 @@
 /*
  * Client of ringd's control socket
  */
+#include <dirent.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -203,6 +205,34 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 		  char **why)
 {
 	return ringd_request_within(what, ring, node, RINGD_TIMEOUT_MS, response, why);
+}
+
+int ringd_count_states(const char *path)
+{
+	DIR *dir = opendir(path);
+	struct dirent *entry;
+	int count = 0;
+
+	if (!dir)
+		return errno == ENOENT ? 0 : -errno;
+
+	while ((entry = readdir(dir)))
+		count += !fnmatch("*.state", entry->d_name, 0);
+	closedir(dir);
+	return count;
+}
+
+/* RINGD_RUN_DIR says nothing: systemd removes it when ringd stops, and images have an empty one. */
+bool ringd_is_out_of_reach(int error)
+{
+	const char *dir = getenv("DMRING_RUN_DIR");
+
+	if (error != -ENOENT)
+		return false;
+	if (dir && !access(dir, F_OK))
+		return false;
+
+	return !ringd_count_states(RINGD_STATE_DIR);
 }
 
 bool ringd_is_running(void)

@@ -95,6 +95,15 @@ static inline bool ringd_is_missing(int error)
 	return error == -ENOENT || error == -ECONNREFUSED;
 }
 
+/* The number of ringd's state files in the directory @path, or a negative errno */
+int ringd_count_states(const char *path);
+
+/*
+ * Whether an error of ringd_request() means only that this process does not see ringd's
+ * directories, as in an application's container. Ask only about a ringd that has created a ring.
+ */
+bool ringd_is_out_of_reach(int error);
+
 /* Whether ringd's socket accepts connections. A ringd that is slow to respond counts as running. */
 bool ringd_is_running(void);
 

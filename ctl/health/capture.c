@@ -28,7 +28,10 @@ static char *read_all(int fd)
 
 char *capture_output(char *const *argv, bool *ok)
 {
-	struct spawn_opts opts = { .argv = argv, .output_fd = memfd_create("out", MFD_CLOEXEC) };
+	struct spawn_opts opts = {
+		.argv = argv, .output_fd = memfd_create("out", MFD_CLOEXEC),
+		.death_signal = SIGKILL,
+	};
 	int status = 1;
 	char *text;
 	pid_t pid;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl health: what is wrong on this host and in its rings, and what to do about it */
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +10,13 @@
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/netlink/host.h"
+#include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "health.h"
 
+#define DAEMON_NS	500000000LL	/* from then on, a stopped dmring-host ends the checks */
+
+static bool wants_metrics;
 static char last_error[1024];
 
 static bool keep_error(const char *line)
@@ -37,16 +42,21 @@ static void read_conf(struct json_object *report, struct conf *conf)
 	}
 }
 
-/* Errors become problems of the report, so they are not logged. */
-static struct json_object *examine(const char *only)
+static struct json_object *start_report(void)
 {
 	struct json_object *report = report_new();
-	struct conf conf = { 0 };
 
 	field_set_text(report, "platform", host_socket() ? "dmring-host" : "module");
 	if (host_socket())
 		report_set_text(report, "socket", host_socket());
-	log_set_hook(keep_error);
+	return report;
+}
+
+static struct json_object *run_checks(const char *only)
+{
+	struct json_object *report = start_report();
+	struct conf conf = { 0 };
+
 	read_conf(report, &conf);
 	check_rings(report, &conf, only);
 	check_managers(report);
@@ -54,37 +64,73 @@ static struct json_object *examine(const char *only)
 	check_bootstrap(report);
 	check_functions(report);
 	check_binaries(report);
-	log_set_hook(NULL);
 	conf_free(&conf);
 	return report;
 }
 
-static int health(struct args *w)
+/* Errors become problems of the report, so they are not logged. */
+static struct json_object *examine(const char *only)
 {
 	struct json_object *report;
-	const char *word, *only = NULL;
-	bool metrics = false;
-	int status;
 
-	while ((word = args_next(w))) {
-		if (!strcmp(word, "--metrics"))
-			metrics = true;
-		else if (!only && *word != '-')
-			only = word;
-		else
-			return args_error(w, "unexpected argument \"%s\"", word);
+	log_set_hook(keep_error);
+	report = run_checks(only);
+
+	/* A host that was excluded meanwhile would seem to be in the ring without its programs. */
+	if (report_health(report) != HEALTHY && views_have_changed(report)) {
+		json_object_put(report);
+		report = run_checks(only);
 	}
-	report = examine(only);
-	if (metrics)
+
+	log_set_hook(NULL);
+	return report;
+}
+
+/* Frees @report, and returns the exit status. A second caller waits until the process exits. */
+static int print_once(struct json_object *report)
+{
+	static pthread_mutex_t printed = PTHREAD_MUTEX_INITIALIZER;
+	/* A collector must keep the metrics, whatever they say. */
+	int status = wants_metrics ? HEALTHY : report_health(report);
+
+	pthread_mutex_lock(&printed);
+	if (wants_metrics)
 		print_metrics(report);
 	else if (cli_flags.json)
 		out_json(report);
 	else
 		print_text(report);
-	/* A collector must keep the metrics, whatever they say. */
-	status = metrics ? HEALTHY : report_health(report);
+
 	json_object_put(report);
 	return output_commit() ? UNAVAILABLE : status;
+}
+
+/* The main thread hangs in some request, so its findings are incomplete. */
+static void report_stopped_daemon(void)
+{
+	const struct subject daemon = { .kind = "program", .name = "dmring-host" };
+	struct json_object *report = start_report();
+
+	report_problem(report, &daemon, UNAVAILABLE, SEE_PAUSED, "dmring-host does not answer");
+	_exit(print_once(report));
+}
+
+static int health(struct args *w)
+{
+	const char *word, *only = NULL;
+
+	while ((word = args_next(w))) {
+		if (!strcmp(word, "--metrics"))
+			wants_metrics = true;
+		else if (!only && *word != '-')
+			only = word;
+		else
+			return args_error(w, "unexpected argument \"%s\"", word);
+	}
+
+	overdue_set_report(report_stopped_daemon);
+	overdue_watch(stop_deadline(DAEMON_NS), UNAVAILABLE);
+	return print_once(examine(only));
 }
 
 const struct verb health_verbs[] = {

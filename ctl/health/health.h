@@ -9,6 +9,8 @@
  * The checks of "ringctl health". Each adds its findings to @report.
  */
 
+#define SEE_PAUSED	"check whether its process is stopped or frozen; resume it, or restart it"
+
 struct conf;
 
 /*
@@ -16,6 +18,9 @@ struct conf;
  * one ring together with its control ring. The other checks need these entries.
  */
 void check_rings(struct json_object *report, const struct conf *conf, const char *only);
+
+/* Has a ring got another view since check_rings()? Also true if the rings cannot be read. */
+bool views_have_changed(struct json_object *report);
 
 /* The programs that a ringapp keeps restarting, and its blocked bypasses */
 void check_managers(struct json_object *report);
@@ -25,6 +30,9 @@ void check_bootstrap(struct json_object *report);
 
 /* The replicas on each ring, and the keepers that @conf has for this host */
 void check_tables(struct json_object *report, const struct conf *conf);
+
+/* Is this element of "keeper_states" absent together with its host? It may be running then. */
+bool keeper_is_unreachable(struct json_object *ring, struct json_object *keeper);
 
 /* The agents, instances and alerts of each ring with functions */
 void check_functions(struct json_object *report);

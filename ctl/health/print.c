@@ -66,7 +66,7 @@ static void print_keepers(struct json_object *ring)
 
 	report_for_each(k, table_of(ring), "keeper_states") {
 		printf("  keeper on %s: %s", name_of_host(ring, field_number(k, "node"), name),
-		       field_text(k, "state"));
+		       keeper_is_unreachable(ring, k) ? "unreachable" : field_text(k, "state"));
 		if (field(k, "lag", json_type_int))
 			printf(", lag %llu", field_number(k, "lag"));
 		putchar('\n');
@@ -105,6 +105,12 @@ static void print_problem(struct json_object *p)
 	       field_text(p, "cause"), field_text(p, "hint"));
 }
 
+static void print_unchecked(const char *what)
+{
+	printf("not checked, needs %s: %s\n",
+	       strcmp(what, UNCHECKED_HOSTS) ? "root" : "ringd's socket (DMRING_RUN_DIR)", what);
+}
+
 void print_text(struct json_object *report)
 {
 	static const char *const summaries[] = { "HEALTHY", "DEGRADED", "UNAVAILABLE" };
@@ -124,7 +130,7 @@ void print_text(struct json_object *report)
 	report_for_each(item, report, "notices")
 		printf("notice: %s: %s\n", field_text(item, "ring"), field_text(item, "text"));
 	report_for_each(item, report, "unchecked")
-		printf("not checked, needs root: %s\n", json_object_get_string(item));
+		print_unchecked(json_object_get_string(item));
 }
 
 /*

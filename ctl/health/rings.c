@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl health": rings, hosts, links and managed programs */
-#include <dirent.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <linux/netlink.h>
@@ -11,9 +9,13 @@
 #include "common/netlink/host.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/alloc.h"
 #include "health.h"
 
-#define LOCAL_RINGS_MS	1000	/* a hung ringd must not delay the report much further */
+#define RINGD_MS	2000
+#define RINGD_HANGS	"ringd does not answer"
+
+static bool ringd_hangs;
 
 static bool is_selected(const char *name, const char *only)
 {
@@ -22,9 +24,27 @@ static bool is_selected(const char *name, const char *only)
 	return !only || !strcmp(name, only) || !strcmp(name, control_name(only, control));
 }
 
+/* Only the first request waits for a ringd that hangs. */
+static int request(const char *what, const char *ring, struct json_object **response, char **why)
+{
+	int err;
+
+	if (!ringd_hangs) {
+		err = ringd_request_within(what, ring, 0, RINGD_MS, response, why);
+		if (err != -ETIMEDOUT && err != -EAGAIN)
+			return err;
+
+		free(*why);
+		ringd_hangs = true;
+	}
+
+	*why = strcpy(must_alloc(sizeof(RINGD_HANGS)), RINGD_HANGS);
+	return -ETIMEDOUT;
+}
+
 static int ask_ringd(const char *ring, struct json_object **response, char **why)
 {
-	return ringd_request("show", ring, 0, response, why);
+	return request("show", ring, response, why);
 }
 
 static void check_exists(struct json_object *report, const char *name, const char *hint)
@@ -52,20 +72,11 @@ static bool lacks_stored_rings(struct json_object *report)
 {
 	const char *path = getenv("DMRING_RUN_DIR");
 	struct json_object *ring;
-	struct dirent *entry;
-	bool found = false;
-	DIR *dir;
 
 	report_for_each(ring, report, "rings")
 		if (field_number(ring, "node"))
 			return false;
-	dir = path ? opendir(path) : NULL;
-	if (!dir)
-		return false;
-	while ((entry = readdir(dir)))
-		found |= !fnmatch("*.state", entry->d_name, 0);
-	closedir(dir);
-	return found;
+	return path && ringd_count_states(path) > 0;
 }
 
 /* ringd tells only its own user and root, and older versions tell nobody. */
@@ -74,7 +85,7 @@ static void check_failures(struct json_object *report, const struct conf *conf, 
 	const struct subject ringd = { .kind = "program", .name = "ringd" };
 	struct json_object *response, *rings;
 	char *why;
-	int err = ringd_request("failures", "", 0, &response, &why);
+	int err = request("failures", "", &response, &why);
 
 	if (err) {
 		if (err == -EACCES && !conf->first)
@@ -83,6 +94,8 @@ static void check_failures(struct json_object *report, const struct conf *conf, 
 			report_problem(report, &ringd, UNAVAILABLE,
 				       "start ringd; if it is no longer used, delete $DMRING_RUN_DIR/*.state",
 				       "the network rings do not exist: %s", why);
+		else if (ringd_hangs)
+			report_problem(report, &ringd, DEGRADED, SEE_PAUSED, "%s", why);
 		free(why);
 		return;
 	}
@@ -101,7 +114,7 @@ static void check_local_rejections(struct json_object *report)
 	struct json_object *response, *status, *ring;
 	char *why;
 
-	if (ringd_request_within("rings", "", 0, LOCAL_RINGS_MS, &response, &why)) {
+	if (request("rings", "", &response, &why)) {
 		free(why);
 		return;
 	}
@@ -166,6 +179,24 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 			check_configured(report, ring);
 	if (only)
 		check_exists(report, only, "\"ringctl ring show\" lists the rings");
+}
+
+bool views_have_changed(struct json_object *report)
+{
+	struct out out = { .fields = fields_ring };
+	struct json_object *shown, *ring;
+	bool changed;
+	size_t i;
+
+	changed = request_dump(DMRING_CMD_RING_GET, DMRING_A_RING, NULL, out_add, out_restart,
+			       &out);
+	for (i = 0; !changed && (shown = json_object_array_get_idx(out.list, i)); i++) {
+		ring = report_find_ring(report, field_text(shown, "name"));
+		changed = ring && field_number(ring, "view") != field_number(shown, "view");
+	}
+
+	json_object_put(out.list);
+	return changed;
 }
 
 static void check_status(struct json_object *report, struct json_object *ring,

@@ -41,19 +41,32 @@ static void check_own_keeper(struct json_object *report, const struct subject *s
 			       "no keeper stores table \"%s\" in %s", s->name, path);
 }
 
+/* Without ringd, the hosts are unknown, and so is the reason for a keeper's absence. */
+bool keeper_is_unreachable(struct json_object *ring, struct json_object *keeper)
+{
+	__u64 node = field_number(keeper, "node");
+
+	return !strcmp(field_text(keeper, "state"), KEEPER_STOPPED) &&
+	       node != field_number(ring, "node") &&
+	       !report_host_is_in(report_find_node(ring, "hosts", node));
+}
+
 static void check_keeper(struct json_object *report, const struct subject *table,
 			 struct json_object *keeper)
 {
 	const char *state = field_text(keeper, "state");
+	bool is_unreachable = keeper_is_unreachable(table->ring, keeper);
 	char host[NAME_OF_HOST_SIZE], hint[256];
 	const struct subject s = { table->ring, "keeper", host };
 
 	name_of_host(s.ring, field_number(keeper, "node"), host);
 	snprintf(hint, sizeof(hint),
-		 "%s there; if the host is gone, run \"ringctl table forget %s node %llu\"",
-		 SEE_KEEPER, table->name, field_number(keeper, "node"));
+		 "%s%s there; if the host is gone, run \"ringctl table forget %s node %llu\"",
+		 is_unreachable ? "check that its host is in the ring, then " : "", SEE_KEEPER,
+		 table->name, field_number(keeper, "node"));
 	if (!strcmp(state, KEEPER_STOPPED))
-		report_problem(report, &s, DEGRADED, hint, "the keeper on %s is not running", host);
+		report_problem(report, &s, DEGRADED, hint, "the keeper on %s is %s", host,
+			       is_unreachable ? "unreachable" : "not running");
 	else if (!strcmp(state, KEEPER_FAILED))
 		report_problem(report, &s, DEGRADED, "free space on that disk, or repair it",
 			       "the keeper on %s cannot write: %s", host,
@@ -197,7 +210,8 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 			       "it has no replica");
 	else if (configured && !configured->nosync && !census.keepers && !census.legacy)
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
-			       "writes to table \"%s\" fail: no keeper is running", s->name);
+			       "writes to table \"%s\" fail: no keeper is running in the ring",
+			       s->name);
 	else if (census.failed)
 		report_problem(report, s, DEGRADED, "\"ringctl status\" lists them; restart them",
 			       "%u replicas of table \"%s\" have failed", census.failed, s->name);

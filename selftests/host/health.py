@@ -1,0 +1,92 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-only
+""""ringctl health" when it cannot ask every program. The hosts are those of up.py."""
+
+import json
+import os
+import signal
+import socket
+import sys
+
+from up import LOCAL, RING, TABLE, Up, equal, fresh_directory, has, ktap, ready, sh, until, voters
+
+ALONE = f"{RING} node 1 listen 127.0.0.1:7001\n{TABLE}"
+
+
+def health(enter: str, status: int, options: str = "") -> str:
+    output = sh(f"{enter} timeout {ktap.TIMEOUT} ringctl health {options}; echo $?")
+    assert output.endswith(f"\n{status}\n"), output
+    return output[:-2]
+
+
+def test_stopped_daemon() -> None:
+    host, = ready(Up(1, LOCAL).start())
+    os.kill(host.child("dmring-host serve"), signal.SIGSTOP)
+
+    has(health(host.enter(), 2), "UNAVAILABLE", "dmring-host does not answer")
+    equal(json.loads(health(host.enter(), 2, "-j"))["problems"][0]["name"], "dmring-host")
+    has(health(host.enter(), 0, "--metrics"), "\ndmring_health 2\n")
+
+
+def test_stopped_ringd() -> None:
+    host, = ready(Up(1, LOCAL).start())
+    os.kill(host.child("ringd"), signal.SIGSTOP)
+    has(health(host.enter(), 1), "ringd does not answer")
+
+
+def test_silent_ringd_is_asked_once() -> None:
+    host, = ready(Up(1, ALONE).start())
+
+    with socket.create_server("ringd.sock", family=socket.AF_UNIX) as silent:
+        has(health(f"{host.enter()} DMRING_RUN_DIR=.", 1), "view change: ringd does not answer")
+
+        silent.setblocking(False)
+        silent.accept()[0].close()
+        with ktap.raises(BlockingIOError):
+            silent.accept()
+
+
+def test_container_does_not_see_ringd() -> None:
+    host = Up(1, ALONE)
+    host.command += f" --app-socket {os.getcwd()}/apps/socket"
+    ready(host.start())
+
+    def container(set_up: str) -> str:
+        return ("env -u DMRING_RUN_DIR DMRING_HOST=apps/socket unshare -mnpf --mount-proc sh -ec "
+                f"'mount -t tmpfs none /run; mount -t tmpfs none /var/lib; {set_up}; \"$@\"' -")
+
+    for files in "true", "mkdir /run/dmring /var/lib/dmring":
+        has(health(container(files), 0), "not checked, needs ringd's socket")
+
+    stopped = "mkdir /var/lib/dmring; touch /var/lib/dmring/fleet.state"
+    has(health(container(stopped), 1), "ringd is not running")
+
+
+def test_absent_keeper() -> None:
+    one, _, three = voters(gateway=False)
+    one.ctl("table put config key value")
+    until(lambda: one.ctl("health", None).count(": ok") == 3, "three keepers")
+
+    three.process.send_signal(signal.SIGSTOP)
+    os.kill(three.child(".*table up"), signal.SIGTERM)
+    until(lambda: "keeper on host 3 is not running" in one.ctl("health", None), "the keeper's end")
+
+    three.process.send_signal(signal.SIGCONT)
+    ready(three)
+    three.ctl("host drain fleet")
+    until(lambda: one.view("config") == [1, 2], "the exclusion")
+    until(lambda: "the keeper on host 3 is" in one.ctl("health", None), "the keeper's absence")
+    has(one.ctl("health", None), "keeper on host 3 is unreachable", "keeper on host 3: unreachable")
+
+
+def test_exclusion_during_the_checks() -> None:
+    """The check of the table waits for the view change."""
+    one, _, three = voters(gateway=False)
+    until(lambda: one.ctl("health", None).count(": ok") == 3, "three keepers")
+
+    os.kill(three.child("dmring-host serve"), signal.SIGSTOP)
+    report = one.ctl("health", None)
+    assert not report.startswith("HEALTHY") and "is not running" not in report, report
+
+
+sys.exit(ktap.run(ktap.select(), around=fresh_directory))
