@@ -64,14 +64,33 @@ static void put_entry(u8 *at, const struct host *host)
 		memcpy(at + 8, &addr->v6.sin6_addr, sizeof(addr->v6.sin6_addr));
 }
 
-/* Only hosts heard directly are listed. Otherwise a dead host would be passed around for ever. */
-static size_t put_table(const struct hosts *h, u8 *buf)
+/*
+ * Each receiver adds the listed hosts to its roster. Dead or departed hosts would fill that, and
+ * would be passed around for ever. A host that has just made contact has sent no report yet.
+ */
+static bool is_present(const struct coordinator *c, const struct contact *contact)
 {
+	u16 i = roster_index(c, contact->node);
+
+	if (!contact->session || !contact->at.len || i == c->count)
+		return false;
+	if (votes_has(&c->votes, contact->node))
+		return true;
+
+	/* The receiver may need the vote of a drained host. */
+	return !c->known[i].missing_since &&
+	       (!c->known[i].r.leaves || voters_has(&c->votes.disk.voters, contact->node));
+}
+
+static size_t put_table(const struct managed_ring *mr, u8 *buf)
+{
+	const struct hosts *h = &mr->hosts;
 	u16 i, n = 0;
 
 	for (i = 0; i < h->count; i++)
-		if (h->of[i].contact.session && h->of[i].contact.at.len)
+		if (is_present(mr->c, &h->of[i].contact))
 			put_entry(buf + HEADER_SIZE + ENTRY_SIZE * n++, &h->of[i]);
+
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_HOSTS;
 	dmring_put16(buf + 2, n);
@@ -83,7 +102,7 @@ void join_send_hosts(struct managed_ring *mr, const struct host *host)
 	u8 buf[HEADER_SIZE + ENTRY_SIZE * DMRING_HOSTS_MAX];
 
 	if (mr->open && host->path == PATH_OWN)
-		transport_send(&mr->transport, &host->contact, buf, put_table(&mr->hosts, buf));
+		transport_send(&mr->transport, &host->contact, buf, put_table(mr, buf));
 }
 
 static bool waits_outside(const struct managed_ring *mr, u32 node)

@@ -7,6 +7,10 @@
 
 /* Longer than the maximum flap damping, because a forgotten host loses its damping state */
 #define FORGET_AFTER	(600000 * DMRING_NS_PER_MS)
+/* Each known host slows the reports down, so only this many absent ones are kept. */
+#define ABSENT_MAX	16
+#define DEPARTED_AFTER	(2000 * DMRING_NS_PER_MS)
+#define DEPARTED_STEP	(200 * DMRING_NS_PER_MS)	/* more for each host of the view */
 #define DISCARD_PORT	9
 
 /*
@@ -50,23 +54,82 @@ static void remove_unlisted(struct managed_ring *mr, struct host *host)
 		host->must_leave = true;
 }
 
+static bool is_listed(struct managed_ring *mr, u32 node)
+{
+	const struct host *host = hosts_find(&mr->hosts, node);
+
+	return host && host->listed;
+}
+
+/*
+ * The failure detector starts its timeouts again with each view change. While hosts keep coming and
+ * going, it would never miss those that have left. They have no vote, so a mistake is harmless.
+ */
+static void mark_departed(struct managed_ring *mr)
+{
+	struct coordinator *c = mr->c;
+	u64 timeout = DEPARTED_AFTER + DEPARTED_STEP * c->votes.disk.view.count;
+	struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++) {
+		if (k == &c->known[c->self] || k->missing_since || !k->r.leaves ||
+		    c->now < k->heard_at + timeout)
+			continue;
+
+		if (!is_listed(mr, k->node) && !votes_has(&c->votes, k->node) &&
+		    !voters_has(&c->votes.disk.voters, k->node))
+			k->missing_since = c->now;
+	}
+}
+
+/* The host is missing, and nothing depends on it. */
+static bool is_absent(struct managed_ring *mr, u16 i)
+{
+	const struct known_host *k = &mr->c->known[i];
+
+	return !roster_needs(mr->c, i) && !founding_knows_ring_from(mr->c, k) &&
+	       !is_listed(mr, k->node);
+}
+
+/* The number of absent hosts that went missing at @since or later */
+static u16 count_absent(struct managed_ring *mr, u64 since)
+{
+	u16 i, n = 0;
+
+	for (i = 0; i < mr->c->count; i++)
+		n += mr->c->known[i].missing_since >= since && is_absent(mr, i);
+	return n;
+}
+
+/* A base ring cannot drop a host that its follower keeps, so followers adopt its choice. */
+static bool is_surplus(struct managed_ring *mr, u32 node)
+{
+	u16 i = roster_index(mr->c, node);
+
+	if (i == mr->c->count || !is_absent(mr, i))
+		return false;
+	if (mr->base && is_surplus(mr->base, node))
+		return true;
+
+	return count_absent(mr, mr->c->known[i].missing_since) > ABSENT_MAX;
+}
+
 static bool can_forget(struct managed_ring *mr, u16 i)
 {
 	const struct coordinator *c = mr->c;
 	const struct known_host *k = &c->known[i];
 	const struct host *host;
 
-	if (roster_needs(c, i) || founding_knows_ring_from(c, k))
-		return false;
-
-	host = hosts_find(&mr->hosts, k->node);
-	if (host && host->listed)
+	if (!is_absent(mr, i))
 		return false;
 
 	/* This was a position in the "join" list that no host has taken. */
+	host = hosts_find(&mr->hosts, k->node);
 	if (c->cfg.no_peers && !k->heard_at && (!host || !hosts_addr(host)->len))
 		return true;
-	return c->count == c->capacity || c->now - k->missing_since >= FORGET_AFTER;
+
+	return c->count == c->capacity || c->now - k->missing_since >= FORGET_AFTER ||
+	       is_surplus(mr, k->node);
 }
 
 void prune_hosts(struct managed_ring *mr)
@@ -78,6 +141,8 @@ void prune_hosts(struct managed_ring *mr)
 			drop(mr, mr->hosts.of[i].contact.node);
 		else if (!mr->hosts.of[i].listed && !mr->open)
 			remove_unlisted(mr, &mr->hosts.of[i]);
+
+	mark_departed(mr);
 	for (i = mr->c->count; i--;)
 		if (can_forget(mr, i) && drop(mr, mr->c->known[i].node))
 			roster_forget(mr->c, i);
