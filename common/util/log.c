@@ -32,9 +32,21 @@ static struct outbox outbox = {
 	.write = outbox_write_all, .report_loss = report_loss,
 };
 
+void log_start_outbox(struct outbox *o)
+{
+	static bool logged;
+	int err = outbox_start(o);
+
+	if (!err || logged)
+		return;
+
+	logged = true;
+	log_err("cannot start a thread: %s; a slow log will block this process", strerror(-err));
+}
+
 void log_queue_start(void)
 {
-	outbox_start(&outbox);
+	log_start_outbox(&outbox);
 }
 
 void log_queue_hold(void)

@@ -58,6 +58,11 @@ void log_queue_close(void);
 
 bool log_is_queued(void);
 
+struct outbox;
+
+/* Like outbox_start(), but logs the first failure. */
+void log_start_outbox(struct outbox *o);
+
 /*
  * Error messages in a buffer, for callers that decide where they go
  */

@@ -8,7 +8,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "log.h"
 #include "outbox.h"
 
 #define WRITER_NAME	"log-writer"
@@ -179,10 +178,10 @@ void outbox_open(struct outbox *o)
 {
 	if (outbox_is_open(o))
 		return;
-	if (on_exit(close_at_exit, o)) {
-		log_err("cannot set up a queue for the log: out of memory");
+
+	if (!o->has_exit_handler && on_exit(close_at_exit, o))
 		return;
-	}
+	o->has_exit_handler = true;
 
 	pthread_mutex_init(&o->lock, NULL);
 	pthread_cond_init(&o->changed, NULL);
@@ -209,13 +208,13 @@ static int create_thread(struct outbox *o)
 	return err ?: pthread_detach(thread);
 }
 
-void outbox_start(struct outbox *o)
+int outbox_start(struct outbox *o)
 {
 	int err;
 
 	outbox_open(o);
 	if (!outbox_is_open(o))
-		return;
+		return -ENOMEM;
 
 	pthread_mutex_lock(&o->lock);
 	err = o->has_thread ? 0 : create_thread(o);
@@ -228,9 +227,7 @@ void outbox_start(struct outbox *o)
 	}
 	pthread_mutex_unlock(&o->lock);
 
-	if (err)
-		log_err("cannot start a thread: %s; a slow log will block this process",
-			strerror(err));
+	return -err;
 }
 
 /*
@@ -275,7 +272,7 @@ static bool hand_over_locked(struct outbox *o)
 		if (o->current)
 			o->write(o->fd, o->current->data, o->current->len);
 		write_queue_locked(o);
-		_exit(STATUS_OK);
+		_exit(EXIT_SUCCESS);
 	}
 
 	while (!STAILQ_EMPTY(&o->queue))
@@ -303,7 +300,9 @@ void outbox_close(struct outbox *o)
 
 	if (!outbox_is_open(o))
 		return;
-	outbox_start(o);
+	/* A start that fails writes the queue itself. */
+	if (outbox_start(o))
+		return;
 
 	pthread_mutex_lock(&o->lock);
 	done = becomes_idle_locked(o) || o->fd < 0;

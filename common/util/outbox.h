@@ -14,7 +14,7 @@
 #include <sys/queue.h>
 #include <sys/types.h>
 
-struct outbox_text;
+STAILQ_HEAD(outbox_queue, outbox_text);
 
 /**
  * struct outbox - has static storage; its user sets the members up to @report_loss
@@ -22,6 +22,7 @@ struct outbox_text;
  * @limit: the size of the queue in bytes; beyond it, the oldest text is dropped
  * @write: may block; returns false if the text is lost
  * @report_loss: is called before the next @write; returns false to be called again later
+ * @has_exit_handler: it is registered, and a child of fork() inherits that
  * @owner: the process that has opened the outbox, or 0
  * @lock: protects the remaining members; never held during a callback
  * @changed: announces a change of @queue, @current or @has_thread
@@ -37,10 +38,11 @@ struct outbox {
 	bool (*write)(int fd, const char *text, size_t len);
 	bool (*report_loss)(unsigned long lines);
 
-	_Atomic pid_t owner;
+	bool has_exit_handler;
+	atomic_int owner;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
-	STAILQ_HEAD(, outbox_text) queue;
+	struct outbox_queue queue;
 	struct outbox_text *current;
 	size_t size;
 	unsigned long lost;
@@ -53,8 +55,8 @@ bool outbox_is_open(const struct outbox *o);
 /* Makes outbox_put() queue its text. May be repeated, but is not thread-safe. */
 void outbox_open(struct outbox *o);
 
-/* Like outbox_open(), and starts the thread. A failure is logged, and closes the outbox. */
-void outbox_start(struct outbox *o);
+/* Like outbox_open(), and starts the thread. Returns -errno if the outbox stays closed. */
+int outbox_start(struct outbox *o);
 
 /* Queues a copy of whole lines. A closed outbox writes them at once. Thread-safe. */
 void outbox_put(struct outbox *o, const char *text, size_t len);

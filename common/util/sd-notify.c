@@ -13,7 +13,7 @@
 #include "log.h"
 #include "outbox.h"
 
-#define QUEUE_SIZE	(1 << 20)	/* bytes */
+#define QUEUE_SIZE	(1024 << 10)	/* bytes */
 
 static int connected = -1;	/* by sd_notify_connect() */
 static const char *queue_path;	/* for the thread, which must not call getenv() */
@@ -96,7 +96,7 @@ static void send_or_queue(const char *text)
 			return;
 
 		queue_path = path;
-		outbox_start(&outbox);
+		log_start_outbox(&outbox);
 	}
 
 	outbox_put(&outbox, text, strlen(text));

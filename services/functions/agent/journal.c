@@ -24,7 +24,7 @@ void journal_queue(char *line)
 	size_t len = strlen(line);
 
 	line[len] = '\n';
-	outbox_start(&outbox);
+	log_start_outbox(&outbox);
 	outbox_put(&outbox, line, len + 1);
 	g_free(line);
 }

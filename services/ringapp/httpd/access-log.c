@@ -49,7 +49,7 @@ void access_log_flush(void)
 	if (!lines || !lines->len)
 		return;
 
-	outbox_start(&outbox);
+	log_start_outbox(&outbox);
 	outbox_put(&outbox, lines->str, lines->len);
 	g_string_truncate(lines, 0);
 }
