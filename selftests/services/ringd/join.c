@@ -279,7 +279,8 @@ TEST(a_full_ring_logs_the_rejection_and_forgets_missing_hosts)
 	for (i = 1; i < DMRING_HOSTS_MAX; i++)
 		mr->c->known[i].missing_since = mr->c->now;
 	prune_hosts(mr);
-	CHECK(mr->c->count == DMRING_HOSTS_MAX - 1);
+	/* This host, the listed one, and 16 absent ones */
+	CHECK(mr->c->count == 18);
 	for (i = 0; i < 2; i++) {
 		send_to_first(FIRST, &mr->at);
 		settle();
