@@ -30,7 +30,7 @@ LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/services/table/client"
 # On the module, the hosts start with the last release, whose programs cannot use dmring-host.
 RELEASED = ROOT / "build/compat-fc792a8b"
-NEW_OPTIONS = r" slow-host \w+"  # which that release rejects
+NEW_OPTIONS = r" (slow-host|lag) \w+"  # which that release rejects
 ENCRYPT = "encrypt tls" if ON_DAEMON else ""  # The module uses WireGuard.
 KEY = TMP / "dmring.key"
 DEFAULT_DEAD = int(re.findall(r"define DMRING_DEFAULT_DEAD_MS\s+(\d+)",
