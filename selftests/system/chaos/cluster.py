@@ -36,6 +36,8 @@ KEY = TMP / "dmring.key"
 DEFAULT_DEAD = int(re.findall(r"define DMRING_DEFAULT_DEAD_MS\s+(\d+)",
                               (ROOT / "include/uapi/linux/dmring_netlink.h").read_text())[0])
 REACTION_S = 4  # A fault may cause an exclusion so long after its end, plus twice "dead".
+MEMORY_S = 10  # for so long, ringd remembers a bad link, a slow disk or an old address
+CLOCK_STEP, SYNC_DELAY = range(2)  # struct hardware in ../../services/table/hardware.c
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -Bu"
 
 hosts = []
@@ -46,6 +48,8 @@ settings = {"options": "", "longest dead": DEFAULT_DEAD}
 views = []  # (time, the host that logged it, ring, number, its hosts)
 proposed_at = {}  # by ring and number: when the first change to that view began
 killed_at = {}  # by the name of the process's history
+paused = set()  # the IDs of the processes that a fault has stopped
+signal_lock = threading.Lock()  # protects that set
 crashes = []
 verdicts = []  # (host, begin, whether "ringctl health" said HEALTHY, end)
 lies = []  # verdicts that a commit has disproved
@@ -61,7 +65,22 @@ def now():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
+class Periods(list):
+    """Pairs of a beginning and an end"""
+
+    def overlap(self, begin, end):
+        return any(a <= end and begin < b for a, b in self)
+
+    @contextlib.contextmanager
+    def record(self, linger=0):
+        period = [now(), math.inf]
+        self.append(period)
+        yield
+        period[1] = now() + linger
+
+
 START = now()
+excused = Periods()  # in which even healthy hosts need not make progress
 
 
 def event(text):
@@ -92,7 +111,22 @@ def holders(host):
     return found
 
 
+def fill_pipe(reader):
+    """A new open file is used, so that the pipe's other writers still block."""
+    writer = os.open(f"/proc/self/fd/{reader.fileno()}", os.O_WRONLY | os.O_NONBLOCK)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(writer, b"\n".rjust(os.sysconf("SC_PAGESIZE")))
+    os.close(writer)
+
+
 def send_signal(pids, number):
+    with signal_lock:
+        if number == signal.SIGSTOP:
+            paused.update(pids)
+        elif number in (signal.SIGCONT, signal.SIGKILL):
+            paused.difference_update(pids)
+
     for pid in pids:
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             if number == signal.SIGKILL:
@@ -101,11 +135,12 @@ def send_signal(pids, number):
 
 
 class SupervisedHost(testbed.NetworkHost):
-    """`lock` protects `is_on` and `services`. `node` is 0 while the host is not in the ring.
+    """`lock` protects `is_on`, `services` and `extras`. `node` is 0 for a removed host.
 
     `vital` has the IDs of the processes that keep the host in the ring. `sickness` has the periods
-    in which the host may be excluded. `moves` counts its changes of address. `programs` has those
-    of programs.py, by name.
+    in which the host may be excluded, and `keeper_faults` those in which it need not commit.
+    `moves` counts its changes of address. `programs` has those of programs.py, and `extras` the
+    commands of troubles.py, by name. Until `log_late_until`, its log may deliver old lines.
     """
 
     def __init__(self, number, is_old):
@@ -114,8 +149,11 @@ class SupervisedHost(testbed.NetworkHost):
         self.disk, self.is_on, self.services = self.dir / "disk", False, {}
         self.lock = threading.RLock()
         self.is_old, self.name, self.moves = is_old, f"host-{number}", 0
-        self.vital, self.sickness, self.downtime = {}, [], contextlib.ExitStack()
-        self.programs = {}
+        self.vital, self.sickness, self.downtime = {}, Periods(), contextlib.ExitStack()
+        self.programs, self.extras = {}, {}
+        self.keeper_faults, self.usual_sync_ms = Periods(), 0
+        self.log_is_read, self.log_late_until = threading.Event(), 0
+        self.log_is_read.set()
 
         self.disk.mkdir(parents=True)
         sh(f"mount -t tmpfs -o size=32m,mode=700 disk {self.disk}")
@@ -140,11 +178,9 @@ class SupervisedHost(testbed.NetworkHost):
 
     @contextlib.contextmanager
     def sick(self, linger=0):
-        period = (now(), math.inf)
-        self.sickness.append(period)
-        yield
-        self.was_sick(period[0], linger)
-        self.sickness.remove(period)
+        with self.sickness.record():
+            yield
+            self.was_sick(now(), linger)
 
     def erase_disk(self):
         for path in self.disk.iterdir():
@@ -219,6 +255,7 @@ class SupervisedHost(testbed.NetworkHost):
                 yield lock, f"client locks hold {lock} >{HISTORY}/lock.{lock}.{serial}"
             for name, program in self.programs.items():
                 yield name, program.command(serial)
+            yield from self.extras.items()
 
     def start(self, name, command):
         process = subprocess.Popen(
@@ -230,8 +267,17 @@ class SupervisedHost(testbed.NetworkHost):
             self.vital[name] = process.pid
             self.was_sick(now())
 
+    def stop(self, name):
+        """The caller holds the lock."""
+        if process := self.services.pop(name, None):
+            send_signal([process.pid], signal.SIGKILL)
+            process.wait()
+
     def note_view(self, line):
         """The last release is known to exclude healthy hosts."""
+        if now() < self.log_late_until:
+            return
+
         if match := re.search(r"(\S+): starting the change to view (\d+)", line):
             proposed_at.setdefault((match[1], int(match[2])), now())
 
@@ -242,11 +288,15 @@ class SupervisedHost(testbed.NetworkHost):
 
     def log(self, name, lines):
         with lines:
-            for line in lines:
+            for line in filter(str.strip, lines):
                 event(f"    {self} {name}: {line.rstrip()}")
                 self.note_view(line)
                 if re.search(r"killed by signal (4|6|7|8|11)\b", line):
                     crashes.append(f"{self}: {line}")
+
+                if name in ("ringd", *TABLES) and not self.log_is_read.is_set():
+                    fill_pipe(lines)
+                    self.log_is_read.wait()
 
     def supervise(self):
         """Does what systemd does with Restart=always."""
@@ -313,10 +363,8 @@ def stop_load():
     has_load.clear()
     for host in hosts:
         with host.lock:
-            names = (*LOAD, *host.programs)
-            for process in filter(None, (host.services.pop(name, None) for name in names)):
-                send_signal([process.pid], signal.SIGKILL)
-                process.wait()
+            for name in (*LOAD, *host.programs):
+                host.stop(name)
 
 
 def destroy():

@@ -3,6 +3,7 @@
 
 A host is sick while a fault or the operator affects its links, its ringd or its disk, and until the
 other hosts have had time to react. It is also sick if the test machine has starved it of CPU time.
+An outage of the whole network makes no host sick.
 """
 
 import contextlib
@@ -10,6 +11,7 @@ import os
 import time
 
 import cluster
+import progress
 from cluster import START, event, now
 
 SAMPLE_S = 0.1
@@ -48,7 +50,7 @@ def watch_stalls(switch):
 
 
 def is_healthy(host, begin, end):
-    return not any(a <= end and begin <= b for a, b in host.sickness)
+    return not host.sickness.overlap(begin, end)
 
 
 def healthy_majority(hosts, begin, end):
@@ -57,16 +59,20 @@ def healthy_majority(hosts, begin, end):
     return healthy if len(healthy) > cluster.HOSTS // 2 else set()
 
 
-def innocent(excluded, last_view_at, at):
+def innocent(excluded, history, last_view_at, proposed_at, at):
     """On a busy machine, ringd may react long after a fault. So a host must have been healthy since
-    the ring last worked, as a view or a verdict of health shows."""
+    the ring last worked, as a view, a verdict of health or the ring's `history` shows."""
     verdicts = [begin for _, begin, ok, end in cluster.verdicts if ok and end < at]
-    return [host for host in excluded if is_healthy(host, max([last_view_at, *verdicts]), at)]
+    for host in excluded:
+        success = history.last_success(host, proposed_at) if history else START
+        if is_healthy(host, max([last_view_at, success, *verdicts]), at):
+            yield host
 
 
 def check(begin, end, counts):
     """Only a healthy host's log counts: a sick one may well end up in a view of its own."""
     judged, last = {}, {}
+    histories = {"fleet": progress.History("message"), "data": progress.History("commit")}
     for at, witness, ring, number, hosts in cluster.views:
         last_at, last_hosts = last.get((witness, ring), (at, ()))
         last[witness, ring] = at, hosts
@@ -74,7 +80,8 @@ def check(begin, end, counts):
         proposed_at = min(at, cluster.proposed_at.get((ring, number), at))
         healthy = healthy_majority(last_hosts, proposed_at, at)
         if begin <= at <= end and witness in healthy:
-            judged.setdefault((ring, number, hosts), (at, innocent(healthy - hosts, last_at, at)))
+            excluded = innocent(healthy - hosts, histories.get(ring), last_at, proposed_at, at)
+            judged.setdefault((ring, number, hosts), (at, list(excluded)))
 
     counts["seconds under load"] = int(end) - int(begin)
     counts["seconds judged"] = sum(bool(healthy_majority(cluster.hosts, second, second + 1))

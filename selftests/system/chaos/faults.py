@@ -11,12 +11,13 @@ from functools import partial
 from random import Random
 
 import cluster
+import exclusions
 import ktap
 import network
+import seeded
 import worklog
-from cluster import event, now, send_signal
+from cluster import CLOCK_STEP, MEMORY_S, SYNC_DELAY, event, now, send_signal
 
-CLOCK_STEP, SYNC_DELAY = range(2)  # struct hardware in ../../services/table/hardware.c
 PROGRAMS = {
     "ringd": "^ringd -c", "the agent": "^[^ ]*ringd-agent", "the keepers": "ringctl.*keep",
     "the lock contenders": "client locks", "the table client": "client data",
@@ -25,7 +26,7 @@ PROGRAMS = {
 LOSSES = [f"{way} loss {percent}" for way in ("in", "out", "both") for percent in (2, 10, 30)]
 SLOW_LINKS = ["out delay 100", "both delay 20", "both jitter 30", "both rate 10", "in rate 1"]
 FREEZE_S = 0.1
-MEMORY_S = 10  # for so long, ringd remembers a bad link or an old address
+OBSERVE_S = 7  # A pause that lasts so long fails the check of progress.
 
 count = 0
 
@@ -35,6 +36,14 @@ def power_cut(host, detail):
     host.power_off()
     yield
     host.power_on()
+
+
+@contextmanager
+def shutdown(host, detail):
+    done = host.ctl("host drain fleet timeout 6", 8)
+    event(f"ACTION drain {host}: status {done.returncode} {done.stderr.strip()}")
+    with power_cut(host, detail):
+        yield
 
 
 @contextmanager
@@ -72,7 +81,7 @@ def empty_disk(host, lag):
 def bad_link(host, setting):
     complaints = network.impair(host, setting)
     yield
-    complaints += network.impair(host, setting.rsplit(" ", 1)[0] + " 0")
+    complaints += network.repair(host, setting)
     if complaints:
         event(complaints.strip())
 
@@ -128,6 +137,12 @@ def one_way_loss(host, detail):
     return drop(host, {"input": f"ip saddr & 0.0.0.255 == 0.0.0.{detail} iifname eth0"})
 
 
+def cut_paths(host, others):
+    match = "& 0.0.0.255 == { " + ", ".join(f"0.0.0.{other.number}" for other in others) + " }"
+    return drop(host, {"input": f"ip saddr {match} iifname eth0",
+                       "output": f"ip daddr {match} oifname eth0"})
+
+
 @contextmanager
 def full_disk(host, detail):
     """Like a runaway log, it also takes the space that a keeper frees from its reserve."""
@@ -142,7 +157,7 @@ def full_disk(host, detail):
 def slow_disk(host, detail):
     host.set_hardware(SYNC_DELAY, detail)
     yield
-    host.set_hardware(SYNC_DELAY, 0)
+    host.set_hardware(SYNC_DELAY, host.usual_sync_ms)
 
 
 @contextmanager
@@ -191,22 +206,29 @@ def audit():
         event(f"VIOLATION {cluster.lies[-1]}")
 
 
-def inject(fault, detail, victims, seconds, climax=None):
-    """`climax` is called just before the repair."""
+@contextmanager
+def announced(name):
     global count
     count += 1
-    name = f"{fault.__name__} {detail}".rstrip() + f" on {victims}"
     event(f"FAULT {name}")
-    with ExitStack() as repairs:
+    yield
+    event(f"REPAIRED {name}")
+
+
+def inject(fault, detail, victims, seconds, climax=None):
+    """`climax` is called just before the repair."""
+    name = f"{fault.__name__} {detail}".rstrip() + f" on {victims}"
+    with announced(name), ExitStack() as repairs:
         linger = MEMORY_S if fault in (bad_link, freezes, new_address, empty_disk) else 0
         for host in sickened(fault, detail, victims):
             repairs.enter_context(host.sick(linger))
         for host in victims:
+            if detail == "the keepers":
+                repairs.enter_context(host.keeper_faults.record(cluster.REACTION_S))
             repairs.enter_context(fault(host, detail))
         time.sleep(0 if fault in (kill, clock_step) else seconds)
         if climax:
             climax()
-    event(f"REPAIRED {name}")
 
 
 def any_fault(random):
@@ -237,6 +259,65 @@ def sick_host(kind, random, end):
     return True
 
 
+def await_healthy_hosts(end):
+    """Returns them as soon as a majority would survive the loss of one, or after a while."""
+    patience = min(end, now() + MEMORY_S)
+    while True:
+        healthy = [host for host in cluster.hosts if exclusions.is_healthy(host, now() - 1, now())]
+        if len(healthy) - 1 > cluster.HOSTS // 2 or now() > patience:
+            return healthy
+        time.sleep(0.5)
+
+
+def lone_failure(fault, random, end):
+    """Unlike most storms, this leaves a healthy majority beside the lasting trouble."""
+    candidates = random.sample(cluster.hosts, cluster.HOSTS)
+    healthy = await_healthy_hosts(end)
+    victim = max(candidates, key=lambda host: host in healthy)
+
+    inject(fault, "", [victim], OBSERVE_S)
+    return True
+
+
+def outage(random, end):
+    seconds = random.choice([1, 2, 2, 3, 5, 10])
+    await_healthy_hosts(end)
+
+    with announced(f"outage of the network for {seconds} s"):
+        with cluster.excused.record(), network.outage(spared=seeded.hosts):
+            time.sleep(seconds)
+
+    time.sleep(OBSERVE_S)
+    return True
+
+
+def losing_zones(zones, since):
+    """The base ring may give up either zone. If no ring has chosen, the larger zone must work."""
+    views = [(ring, hosts) for at, _, ring, _, hosts in cluster.views if at > since]
+    decisive = [view for view in views if view[0] == "fleet"] or views
+    losers = [zone for zone in zones if any(set(zone) - hosts for _, hosts in decisive)]
+    return losers or [min(zones, key=len)]
+
+
+def partial_partition(random, end):
+    """The path between two zones fails. The remaining hosts still reach both."""
+    hosts = random.sample(cluster.hosts, cluster.HOSTS)
+    left, right = hosts[:random.choice([1, 2, 2])], hosts[-random.choice([1, 2, 2]):]
+    await_healthy_hosts(end)
+
+    since = now()
+    with announced(f"partition between {left} and {right}"), ExitStack() as repairs:
+        for host in left:
+            repairs.enter_context(cut_paths(host, right))
+        time.sleep(OBSERVE_S)
+
+    time.sleep(1)  # A view change may be under way.
+    for zone in losing_zones([left, right], since):
+        for host in zone:
+            host.was_sick(since)
+    return True
+
+
 def await_calm(end):
     """Returns whether the operator has finished the last procedure, and the cluster is healthy."""
     since, patience = now(), min(end, now() + 40)
@@ -249,10 +330,11 @@ def await_calm(end):
     return False
 
 
-def calm_fault(kind, random, end):
+def calm_fault(kind, background, random, end):
     """One fault in a healthy cluster. Health is most likely to miss those that end no process.
     A disk may be erased only while the other disks are intact."""
     victims = random.sample(cluster.hosts, random.choice([3, 5]))
+    background.stop()
     cluster.is_calm.set()
     if has_run := await_calm(end):
         inject(*[(pause, "the idle keeper", victims, 2, audit),
@@ -260,6 +342,7 @@ def calm_fault(kind, random, end):
                  (full_disk, "", cluster.hosts, 8, blackout),
                  (empty_disk, random.choice([0, 3]), victims[:1], 2)][kind])
     cluster.is_calm.clear()
+    background.start()
     return has_run
 
 
@@ -273,17 +356,19 @@ def ambush():
         time.sleep(0.5)
 
 
-def run(random, end):
+def play_rounds(background, random, end):
     """Rounds are dealt like cards, so that no kind is repeated before all have been tried.
     Each returns whether it has run."""
     rounds = [*[partial(storm, random)] * 8,
-              *(partial(calm_fault, kind, random, end) for kind in range(4)),
-              *(partial(sick_host, kind, random, end) for kind in (0, 0, 1, 2))]
-    while now() < end and not cluster.is_upgraded():
-        storm(random)
+              *(partial(calm_fault, kind, background, random, end) for kind in range(4)),
+              *(partial(sick_host, kind, random, end) for kind in (0, 0, 1, 2)),
+              *(partial(lone_failure, fault, random, end) for fault in (shutdown, power_cut, cut)),
+              *[partial(outage, random, end), partial(partial_partition, random, end)] * 3]
 
-    # Packet loss comes first, so that even a short run judges exclusions.
-    deck = [partial(storm, random), partial(sick_host, 0, random, end)]
+    # The deck is played from its end. With these rounds, even a short run judges healthy hosts.
+    deck = [partial(storm, random), partial(partial_partition, random, end),
+            partial(sick_host, 0, random, end), partial(lone_failure, shutdown, random, end),
+            partial(outage, random, end)]
     while now() < end:
         deck = deck or random.sample(rounds, len(rounds))
         play = deck.pop()
@@ -291,3 +376,16 @@ def run(random, end):
             event("POSTPONED a fault, because the cluster was not calm and healthy")
             deck.insert(0, play)
         ambush()
+
+
+def run(background, random, end):
+    """The last release is known to stall beside a lasting trouble."""
+    with cluster.excused.record():
+        while now() < end and not cluster.is_upgraded():
+            storm(random)
+
+    background.start()
+    try:
+        play_rounds(background, random, end)
+    finally:
+        background.stop()

@@ -7,19 +7,21 @@
     sends ID NUMBER           this sender is about to send that message
     got ID NUMBER             this reader has received that message
     did WHAT HOST TIME COUNT  so many operations of that kind succeeded at that time
+    passed WHAT TIME HOST...  a message or call between these hosts, or a commit, has succeeded
 """
 
 import contextlib
 import itertools
 import os
-import random
 import sys
 import threading
 import time
+from functools import partial
 
 import dmring
 
 HOST, ID = sys.argv[1:]
+BATCH = 10
 numbers = itertools.count()
 
 
@@ -31,13 +33,17 @@ def did(what, count=1):
     say("did", what, HOST, time.clock_gettime(time.CLOCK_BOOTTIME), count)
 
 
+def passed(what, *hosts):
+    say("passed", what, time.clock_gettime(time.CLOCK_BOOTTIME), *hosts)
+
+
 def broadcast():
     with dmring.Ring("fleet", messages=False) as ring:
         while not time.sleep(0.2):
-            batch = list(itertools.islice(numbers, 10))
+            batch = list(itertools.islice(numbers, BATCH))
             for number in batch:
                 say("sends", ID, number)
-                ring.send(f"{ID} {number}", timeout=2)
+                ring.send(f"{HOST} {ID} {number}", timeout=2)
             ring.flush(timeout=2)
             say("confirmed", ID, batch[0], batch[-1])
             did("broadcast", len(batch))
@@ -51,8 +57,11 @@ def read():
             if message.kind == dmring.Kind.REQUEST:
                 ring.reply(message, message.data)
                 continue
-            sender, number = map(int, message.data.split())
+            host, sender, number = map(int, message.data.split())
             say("got", sender, number)
+            if host != int(HOST) and number % BATCH == 0:
+                passed("message", host, HOST)
+
             if number > expected.setdefault(sender, number):
                 say("skipped", sender, expected[sender], number - 1)
             elif number < expected[sender]:
@@ -60,12 +69,13 @@ def read():
             expected[sender] = number + 1
 
 
-def request():
+def request(other):
+    """Each other host has its own thread, so that a sick one delays no call to a healthy one."""
     with dmring.Ring("fleet", messages=False) as ring:
-        while not time.sleep(0.2):
-            other = random.choice([host for host in "12345" if host != HOST])
-            if ring.call(f"echo{other}", ID, timeout=1) == ID.encode():
+        while not time.sleep(0.5):
+            if ring.call(f"echo{other}", ID, timeout=5) == ID.encode():
                 did("request")
+                passed("call", HOST, other)
 
 
 def commit():
@@ -73,6 +83,7 @@ def commit():
         while not time.sleep(0.5):
             table.put(f"probe/{HOST}", ID)
             did("commit")
+            passed("commit", HOST)
 
 
 def repeat(work):
@@ -81,5 +92,6 @@ def repeat(work):
             work()
 
 
-for job in (broadcast, read, request, commit):
+requests = [partial(request, other) for other in "12345" if other != HOST]
+for job in (broadcast, read, commit, *requests):
     threading.Thread(target=repeat, args=[job]).start()

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The network of a chaos run: a switch with delay, and host names that only a private file knows"""
 
+import contextlib
 import os
 
 import fleet
@@ -12,6 +13,8 @@ DELAY_MS = 0.5
 LINE = 32  # bytes of each host in the hosts file, so that one write changes its address
 ETC = {"hosts": "127.0.0.1 localhost".ljust(LINE - 1) + "\n",
        "nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n"}
+
+usual = {}  # the settings of all links, where they are not 0
 
 
 def create():
@@ -53,3 +56,23 @@ def publish(host):
 def impair(host, setting):
     """Returns the switch's complaint if it has lost frames by itself."""
     return sh(f"{WIRE} set {host.number} {setting} 2>&1")
+
+
+def repair(host, setting):
+    """Undoes impair(), and returns the same."""
+    direction, name, _ = setting.split()
+    return impair(host, f"{direction} {name} {usual.get(name, 0)}")
+
+
+def limit_rate(mbit):
+    usual["rate"] = mbit
+    sh(f"{WIRE} set all both rate {mbit}")
+
+
+@contextlib.contextmanager
+def outage(spared):
+    """One command covers all hosts, because a host that is cut off alone is rightly excluded."""
+    sh(" && ".join([f"{WIRE} set all in loss 100",
+                    *(f"{WIRE} set {host.number} in loss 0" for host in spared)]))
+    yield
+    sh(f"{WIRE} set all in loss 0")

@@ -89,10 +89,11 @@ class Operator:
     def change_dead(self):
         """A ring keeps its value if the option is just deleted, so the default is written once."""
         cluster.settings["longest dead"] = LONG_DEAD
-        self.set_dead(LONG_DEAD, 1)
-        time.sleep(self.random.uniform(1, 5))
+        with cluster.excused.record():
+            self.set_dead(LONG_DEAD, 1)
+            time.sleep(self.random.uniform(1, 5))
+            self.set_dead(DEFAULT_DEAD, self.random.choice([0, 20]))
 
-        self.set_dead(DEFAULT_DEAD, self.random.choice([0, 20]))
         cluster.settings.update({"options": "", "longest dead": DEFAULT_DEAD})
 
     def rotate_key(self):
