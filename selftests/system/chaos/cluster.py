@@ -246,7 +246,7 @@ class SupervisedHost(testbed.NetworkHost):
         for table in TABLES:
             yield table, f"ringctl table keep {table} {self.disk}/{table}.db"
         if has_load.is_set():
-            yield "client", (f"env PAUSE_US=30000 client data run {serial} /dev/null "
+            yield "client", (f"env PAUSE_US=150000 client data run {serial} /dev/null "
                              f">{HISTORY}/txn.{serial}")
             yield "member", (f"{PYTHON} {ROOT}/selftests/system/chaos/member.py "
                              f"{self.number} {serial} "

@@ -39,7 +39,7 @@ def passed(what, *hosts):
 
 def broadcast():
     with dmring.Ring("fleet", messages=False) as ring:
-        while not time.sleep(0.2):
+        while not time.sleep(0.5):
             batch = list(itertools.islice(numbers, BATCH))
             for number in batch:
                 say("sends", ID, number)
