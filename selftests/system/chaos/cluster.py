@@ -139,6 +139,7 @@ class SupervisedHost(testbed.NetworkHost):
 
     `vital` has the IDs of the processes that keep the host in the ring. `sickness` has the periods
     in which the host may be excluded, and `keeper_faults` those in which it need not commit.
+    `starvation` has those in which it was short of CPU time, or may still be blamed for that.
     `moves` counts its changes of address. `programs` has those of programs.py, and `extras` the
     commands of troubles.py, by name. Until `log_late_until`, its log may deliver old lines.
     """
@@ -151,7 +152,7 @@ class SupervisedHost(testbed.NetworkHost):
         self.is_old, self.name, self.moves = is_old, f"host-{number}", 0
         self.vital, self.sickness, self.downtime = {}, Periods(), contextlib.ExitStack()
         self.programs, self.extras = {}, {}
-        self.keeper_faults, self.usual_sync_ms = Periods(), 0
+        self.keeper_faults, self.starvation, self.usual_sync_ms = Periods(), Periods(), 0
         self.log_is_read, self.log_late_until = threading.Event(), 0
         self.log_is_read.set()
 

@@ -2,7 +2,7 @@
 """The check that no healthy host is excluded while the healthy hosts are a majority
 
 A host is sick while a fault or the operator affects its links, its ringd or its disk, and until the
-other hosts have had time to react. It is also sick if the test machine has starved it of CPU time.
+other hosts have had time to react. It is also sick if the test machine has stalled it.
 An outage of the whole network makes no host sick.
 """
 
@@ -16,6 +16,7 @@ from cluster import START, event, now
 
 SAMPLE_S = 0.1
 STALL_S = 0.35  # half of the default "dead"; the pause between two heartbeats adds to a stall
+STARVED = 0.8  # A thread that waits for a CPU for this part of a second cannot keep up.
 
 
 def cpu_waits(pid):
@@ -33,16 +34,38 @@ def note_stall(hosts, seconds):
             host.was_sick(now() - seconds - SAMPLE_S)
 
 
+def waits_since(totals, switch):
+    """Yields the hosts that each vital thread serves, and its wait since the last call."""
+    affected = {pid: [host] for host in cluster.hosts for pid in list(host.vital.values())}
+    for pid, hosts in {**affected, switch: cluster.hosts}.items():
+        for thread, total in cpu_waits(pid):
+            yield hosts, total - totals.get(thread, total)
+            totals[thread] = total
+
+
+def watch_starvation(switch):
+    """Many short waits are no stall, but can delay ringd's calls to its daemon by seconds."""
+    totals = {}
+    while cluster.has_load.is_set():
+        begin = now()
+        time.sleep(1)
+        starved = [host for hosts, wait in waits_since(totals, switch) if wait >= STARVED
+                   for host in hosts]
+
+        if starved:
+            event(f"STARVED {starved}")
+            cluster.excused.append((begin, now()))
+        for host in starved:
+            host.starvation.append((begin, now() + cluster.REACTION_S))
+
+
 def watch_stalls(switch):
     """The kernel adds up a wait when it ends, so one sample has all of a long one. A stall of the
     whole machine shows only in that this thread is late."""
-    waited, sampled_at = {}, now()
+    totals, sampled_at = {}, now()
     while cluster.has_load.is_set():
-        affected = {pid: [host] for host in cluster.hosts for pid in list(host.vital.values())}
-        for pid, hosts in {**affected, switch: cluster.hosts}.items():
-            for thread, total in cpu_waits(pid):
-                note_stall(hosts, total - waited.get(thread, total))
-                waited[thread] = total
+        for hosts, wait in waits_since(totals, switch):
+            note_stall(hosts, wait)
 
         time.sleep(SAMPLE_S)
         before, sampled_at = sampled_at, now()
@@ -64,6 +87,9 @@ def innocent(excluded, history, last_view_at, proposed_at, at):
     the ring last worked, as a view, a verdict of health or the ring's `history` shows."""
     verdicts = [begin for _, begin, ok, end in cluster.verdicts if ok and end < at]
     for host in excluded:
+        if host.starvation.overlap(proposed_at, at):
+            continue
+
         success = history.last_success(host, proposed_at) if history else START
         if is_healthy(host, max([last_view_at, success, *verdicts]), at):
             yield host

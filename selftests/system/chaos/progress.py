@@ -50,7 +50,7 @@ class History:
 
     def is_violation(self, pair: tuple[SupervisedHost, ...], last: float, following: float) -> bool:
         """The time starts again at the end of an excuse."""
-        for begin in [last, *(end for _, end in cluster.excused if end > last)]:
+        for begin in [last, *sorted(end for _, end in cluster.excused if last < end < following)]:
             end = begin + WINDOW_S
             if end < following and self.is_judged(begin, end):
                 return all(self.is_fit(host, last, end) for host in pair)
