@@ -13,6 +13,7 @@ from collections.abc import Iterator
 import checks
 import cluster
 from cluster import START, SupervisedHost
+from ktap import Skip
 
 PAUSE_S = 5
 PROBE_S = 0.5  # member.py sleeps so long between two operations
@@ -64,12 +65,18 @@ class History:
                            f"for {b - a:.1f} s after {a - START:.2f}")
 
 
-def check(begin: float, end: float, counts: Counter[str]) -> Iterator[str]:
+def check(begin: float, end: float, counts: Counter[str]) -> list[str]:
+    problems, has_judged = [], False
     for kind in ("message", "call", "commit"):
         history = History(kind)
-        counts[f"seconds of {kind}s judged"] = sum(history.is_judged(second, second + WINDOW_S)
-                                                   for second in range(int(begin), int(end)))
+        seconds = sum(history.is_judged(at, at + WINDOW_S) for at in range(int(begin), int(end)))
+        counts[f"seconds of {kind}s judged"] = seconds
+        has_judged |= seconds > 0
 
         if not history.of_pair:
-            yield f"no {kind} has ever succeeded"
-        yield from history.violations(end)
+            problems.append(f"no {kind} has ever succeeded")
+        problems.extend(history.violations(end))
+
+    if not problems and not has_judged:
+        raise Skip("no majority was healthy and had enough CPU time")
+    return problems

@@ -101,8 +101,10 @@ def throttled_cpu(host: SupervisedHost, percent: int) -> Iterator[None]:
     is_over = threading.Event()
     with host.sick(MEMORY_S), ThreadPoolExecutor() as threads:
         throttling = threads.submit(throttle, host, percent, is_over)
-        yield
-        is_over.set()
+        try:
+            yield
+        finally:
+            is_over.set()
         throttling.result()
 
 
