@@ -40,7 +40,7 @@ def power_cut(host, detail):
 
 @contextmanager
 def shutdown(host, detail):
-    done = host.ctl("host drain fleet timeout 6", 8)
+    done = host.ctl("host drain fleet timeout 10", 12)
     event(f"ACTION drain {host}: status {done.returncode} {done.stderr.strip()}")
     with power_cut(host, detail):
         yield
@@ -261,7 +261,7 @@ def sick_host(kind, random, end):
 
 def await_healthy_hosts(end):
     """Returns them as soon as a majority would survive the loss of one, or after a while."""
-    patience = min(end, now() + MEMORY_S)
+    patience = min(end, now() + 2 * MEMORY_S)
     while True:
         healthy = [host for host in cluster.hosts if exclusions.is_healthy(host, now() - 1, now())]
         if len(healthy) - 1 > cluster.HOSTS // 2 or now() > patience:
@@ -342,7 +342,9 @@ def calm_fault(kind, background, random, end):
                  (full_disk, "", cluster.hosts, 8, blackout),
                  (empty_disk, random.choice([0, 3]), victims[:1], 2)][kind])
     cluster.is_calm.clear()
-    background.start()
+
+    if now() < end:
+        background.start()
     return has_run
 
 

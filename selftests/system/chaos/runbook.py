@@ -105,9 +105,12 @@ class Operator:
             (TMP / "new-key").rename(KEY)
             self.reload_all()
 
-    def add_or_remove_host(self):
+    def remove_and_add_host(self):
+        """The host returns soon. Of four hosts, a trouble and a fault leave no healthy majority."""
         host = cluster.hosts[-1]
-        (self.remove_host if host.node else self.add_host)(host)
+        self.remove_host(host)
+        time.sleep(self.random.uniform(0, 10))
+        self.add_host(host)
 
     def remove_host(self, host):
         """The host keeps running until the others have reloaded."""
@@ -159,7 +162,7 @@ class Operator:
 
     def run(self, end):
         actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
-                   self.change_dead, self.rotate_key, self.add_or_remove_host,
+                   self.change_dead, self.rotate_key, self.remove_and_add_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
         deck = [self.rotate_key]  # Even the shortest run rotates the key.
         # The upgrade comes first, because the last release fails some of the other procedures.
