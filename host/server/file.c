@@ -11,6 +11,7 @@
 #include "shim/crypto.h"
 #include "shim/memory.h"
 #include "shim/process.h"
+#include "trim.h"
 #include "watch.h"
 
 /* It lives on the stack of the task of its first connection. */
@@ -19,6 +20,7 @@ struct open_file {
 	struct task_struct *opener;
 	struct watch watch[WATCH_KINDS];
 	struct dmring_user_page *user;	/* NULL until it is mapped; freed with the file */
+	struct trimmer trimmer;
 	struct list_head callers;
 	unsigned int users;		/* other tasks that use it */
 	wait_queue_head_t unused;	/* is woken when @users falls */
@@ -126,6 +128,9 @@ static long do_ioctl(struct caller *caller, struct request *r)
 	result = r->p.flags & DMRING_HOST_BY_TOKEN ? attach_by_token(r, &memory) :
 						     call_ioctl(caller->open, r->p.cmd, &memory);
 	r->len += fills ? memory.filled : 0;
+
+	if (!fills && r->p.len)
+		trim_note_staged(&caller->open->trimmer, caller->staging, caller->staging_size);
 	return result;
 }
 
@@ -149,15 +154,22 @@ static long do_mmap(struct open_file *open, struct request *r)
 	start = (void *)(vma.first_pfn << PAGE_SHIFT);
 	if (r->p.address == DMRING_MAP_USER)
 		open->user = start;
+	trim_note_mapping(&open->trimmer, r->p.address, start);
 	r->fd = area_export(start, vma.vm_flags & VM_MAYWRITE, &r->p.len);
 	return min(r->fd, 0);
+}
+
+static void free_staging(struct caller *caller)
+{
+	trim_forget_staging(&caller->open->trimmer, caller->staging);
+	vfree(caller->staging);
 }
 
 static long do_staging(struct caller *caller, struct request *r)
 {
 	if (!r->p.len || r->p.len > DMRING_MSG_MAX)
 		return -EINVAL;
-	vfree(caller->staging);
+	free_staging(caller);
 	caller->staging_size = roundup_pow_of_two(PAGE_ALIGN(r->p.len));
 	caller->staging = __vmalloc(caller->staging_size, GFP_KERNEL_ACCOUNT);
 	if (!caller->staging || area_declare(caller->staging, caller->staging_size))
@@ -256,8 +268,9 @@ static void serve_requests(struct connection *connection, struct open_file *open
 			handle_call(&caller, &r);
 		else if (!handle_note(&caller, &r))
 			break;
+		trim_schedule(&open->trimmer);
 	}
-	vfree(caller.staging);
+	free_staging(&caller);
 	list_del(&caller.node);
 }
 
@@ -283,6 +296,7 @@ static void release(struct open_file *open)
 		connection_end(caller->connection);
 	wait_event(open->unused, !open->users);
 	list_del(&open->token_node);
+	trim_stop(&open->trimmer);
 	order_acquire(open);
 	order_acquire(&open->unused);
 	for (int kind = 0; kind < WATCH_KINDS; kind++)

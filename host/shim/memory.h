@@ -66,6 +66,15 @@ const char *area_shortage(int err);
  */
 int area_export(const void *start, bool writable, u64 *bytes);
 
+/*
+ * Frees @bytes of the writable area at @start, from position @pos on. Positions wrap, and the area
+ * must outlive the call if the range does so. It sleeps, and logs a failure.
+ */
+void area_discard(const void *start, u64 pos, size_t bytes);
+
+/* hole.c: the same for a range of a memfd. Returns 0 or -errno. */
+int hole_punch(int fd, size_t offset, size_t bytes);
+
 /* A page frame number is the number of a page in the daemon's address space. */
 #define vmalloc_to_pfn(p)	((unsigned long)(p) >> PAGE_SHIFT)
 #define vmalloc_to_page(p)	NULL

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 
 #include "memory.h"
+#include "text.h"
 
 #define AREAS_MAX	4	/* in one block; a slot has that many */
 
@@ -156,16 +157,43 @@ static int seal(struct area *area, bool writable)
 	return 0;
 }
 
-int area_export(const void *start, bool writable, u64 *bytes)
+static struct area *area_at(const void *start)
 {
 	struct block *block = block_at(start);
 	unsigned int i;
 
-	for (i = 0; block && i < block->count; i++) {
-		if (block->area[i].start == start) {
-			*bytes = block->area[i].bytes;
-			return seal(&block->area[i], writable) ?: block->area[i].fd;
-		}
-	}
-	return -ENXIO;
+	for (i = 0; block && i < block->count; i++)
+		if (block->area[i].start == start)
+			return &block->area[i];
+	return NULL;
+}
+
+int area_export(const void *start, bool writable, u64 *bytes)
+{
+	struct area *area = area_at(start);
+
+	if (!area)
+		return -ENXIO;
+
+	*bytes = area->bytes;
+	return seal(area, writable) ?: area->fd;
+}
+
+void area_discard(const void *start, u64 pos, size_t bytes)
+{
+	const struct area *area = area_at(start);
+	size_t offset, first;
+	int err;
+
+	if (!area)
+		return;
+
+	offset = pos % area->bytes;
+	first = min(bytes, area->bytes - offset);
+	err = hole_punch(area->fd, offset, first);
+	if (!err && first < bytes)
+		err = hole_punch(area->fd, 0, bytes - first);
+
+	if (err)
+		net_info_ratelimited("cannot return a member's idle memory: %s\n", strerror(-err));
 }

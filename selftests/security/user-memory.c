@@ -153,4 +153,16 @@ TEST_F(memory, waiting_messages_count)
 	EXPECT_LT(2 * MIB, sent * size);
 }
 
+/* Together, the messages are larger than the limit. */
+TEST_F(memory, delivered_messages_do_not_count)
+{
+	become_user();
+	for (int i = 0; i < 48; i++) {
+		struct dmring *sender = join(ring, .flags = DMRING_SEND_ONLY);
+
+		ASSERT_EQ(0, dmring_send_wait(sender, payload, 120 << 10, WAIT_MS));
+		ASSERT_EQ(0, dmring_flush(sender, WAIT_MS));
+	}
+}
+
 TEST_HARNESS_MAIN

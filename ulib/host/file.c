@@ -16,7 +16,6 @@
 
 #define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
 #define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
-#define BRIEF_MS		100	/* a call that must not block waits so long */
 #define LATE_NS			20000000	/* for the daemon to report a timeout */
 #define UNKNOWN_OP		0xffff	/* every daemon answers it, and does nothing else */
 #define DETACH_MS		2000	/* after that, closing the connection ends the membership */
@@ -114,7 +113,7 @@ void dmring_host_repoll(struct dmring_host_file *f)
 }
 
 /* The input space is full: take POLLOUT from the watch until the daemon reads these bytes. */
-static void plug_watch(struct dmring_host_file *f)
+void dmring_host_plug(struct dmring_host_file *f)
 {
 	static const char plug[PLUG_SIZE];
 	int watch = load_acquire(&f->watch);
@@ -239,7 +238,7 @@ static int enter(struct dmring_host_file *f, struct call *c, const struct dmring
 	if (err && !c->p.result && e->flags & DMRING_ENTER_SUBMIT)
 		dmring_host_note(f, DMRING_HOST_SUBMIT);
 	if (err == -ETIMEDOUT && e->flags & DMRING_ENTER_WRITE)
-		plug_watch(f);
+		dmring_host_plug(f);
 	return err;
 }
 
@@ -258,7 +257,7 @@ void dmring_host_unmap(struct dmring_host_file *f)
 	f->staging.iov_len = 0;
 }
 
-static int grow_staging(struct dmring_host_file *f, size_t len, __u64 deadline)
+static int replace_staging(struct dmring_host_file *f, size_t len, __u64 deadline)
 {
 	struct call c = { .p = { .op = DMRING_HOST_STAGING, .len = len }, .deadline = deadline };
 	void *start;
@@ -279,11 +278,14 @@ static int grow_staging(struct dmring_host_file *f, size_t len, __u64 deadline)
 /* The module rejects a buffer above the limit before it reads it. */
 static int stage(struct dmring_host_file *f, const void *buffer, __u64 len, __u64 deadline)
 {
+	bool is_claimed;
 	int err;
 
 	if (!len || len > DMRING_MSG_MAX)
 		return 0;
-	err = len > f->staging.iov_len ? grow_staging(f, len, deadline) : 0;
+
+	is_claimed = dmring_host_claim_staging(f);
+	err = is_claimed && len <= f->staging.iov_len ? 0 : replace_staging(f, len, deadline);
 	if (err == -ENOMEM || err == -EMFILE)
 		return dmring_fail(-ENOMEM, "cannot share %llu bytes with dmring-host: %s", len,
 				   err == -EMFILE ? "too many open files; raise \"ulimit -n\"" :

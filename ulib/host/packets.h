@@ -6,6 +6,8 @@
 #include "../clock.h"
 #include "../internal.h"
 
+#define BRIEF_MS	100	/* a call that must not block waits so long */
+
 /* Run a function without cancellation points: ioctl(2) has none, and a lock may be held. */
 #define uncancellable(call) ({						\
 	typeof(call) _result;						\

@@ -19,6 +19,7 @@
 #include "wait.h"
 
 #define BUSY_HANDOFFS	64	/* so many in a second earn the large input space */
+#define CLAIM_AHEAD	(32 << 10)	/* bytes; a claim costs a full barrier */
 
 static void *in_at(struct dmring_member *k)
 {
@@ -65,6 +66,8 @@ static void ring_discard(struct dmring *r)
  */
 static __attribute((noinline)) void grow_if_busy(struct dmring_member *k)
 {
+	int err;
+
 	if (!k->may_grow || free_space(k) != k->s.a.in_size)
 		return;
 
@@ -73,9 +76,27 @@ static __attribute((noinline)) void grow_if_busy(struct dmring_member *k)
 		k->handoffs_until = deadline_in(1000);
 	}
 
+	if (++k->handoffs != BUSY_HANDOFFS)
+		return;
+
 	/* After any other error the member keeps its space, and is only slower. */
-	if (++k->handoffs == BUSY_HANDOFFS)
-		k->may_grow = dmring_slot_enlarge_input(&k->s) == -ETIMEDOUT;
+	err = dmring_slot_enlarge_input(&k->s);
+	k->may_grow = err == -ETIMEDOUT;
+	if (!err)
+		k->in_claim = k->in_tail;
+}
+
+/* Keep dmring-host from discarding the next @need bytes of the large input space. */
+static __attribute((noinline)) int claim_space(struct dmring_member *k, __u64 need)
+{
+	__u64 end = k->in_tail + need + CLAIM_AHEAD;
+	int err = dmring_host_claim_input(k->s.host, end);
+
+	if (err)
+		return err == -EAGAIN ? err : dmring_detached_error(k);
+
+	k->in_claim = end;
+	return 0;
 }
 
 /* Send a record of @type with ioctl @cmd. If dmring-host is late, the record counts as accepted. */
@@ -141,6 +162,9 @@ static inline int reserve_space(struct dmring_member *k, size_t len, size_t limi
 		ret = dmring_member_request_space(k, in_cost(len));
 		grow_if_busy(k);
 	}
+	if (!ret && k->in_tail + in_cost(len) > k->in_claim)
+		ret = claim_space(k, in_cost(len));
+
 	k->shortfall = ret == -EAGAIN ? in_cost(len) : 0;
 	return ret;
 }
@@ -520,6 +544,7 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 		return ret;
 	}
 	k->edge = -1;
+	k->in_claim = ~0ULL;
 	k->may_grow = k->s.host && !o->in_size;
 	k->r.ops = &dmring_kernel_ops;
 	k->r.fd = k->s.fd;

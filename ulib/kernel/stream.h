@@ -94,6 +94,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * Send side:
  * @in_tail: end of the accepted records
  * @in_head: cached copy of the kernel's in_head
+ * @in_claim: end of the claimed part of the large input space; ~0 without that space
  * @request_end: end of the last request
  * @shortfall: bytes of input space that the last send needed if it failed, else 0. A value above
  *             the size of the space means that the record goes through an ioctl; see wait.h
@@ -149,6 +150,7 @@ struct dmring_member {
 
 	alignas(SIDE_ALIGN) __u64 in_tail;
 	__u64 in_head;
+	__u64 in_claim;
 	__u64 request_end;
 	__u64 shortfall;
 	struct dmring_tally tally;
