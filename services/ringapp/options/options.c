@@ -412,12 +412,32 @@ static int check_open_ports(const struct args *w)
 	return STATUS_OK;
 }
 
+/* [::] stands for all addresses, so one command line also suits a kernel without IPv6. */
+static void fall_back_to_ipv4(struct addr *at)
+{
+	in_port_t port = addr_port(at);
+	int fd;
+
+	if (at->any.sa_family != AF_INET6 || !addr_is_any(at))
+		return;
+
+	fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0) {
+		close(fd);
+	} else if (errno == EAFNOSUPPORT) {
+		addr_set_v4(at, (struct in_addr){ INADDR_ANY });
+		addr_set_port(at, port);
+	}
+}
+
 static int read_endpoint(const struct args *w, const char *key, struct endpoint *at)
 {
 	if (!at->name || (strchr(at->name, '/') && !strstr(at->name, "://")))
 		return STATUS_OK;
 	if (addr_read(w, key, at->name, &at->addr))
 		return STATUS_USAGE;
+	fall_back_to_ipv4(&at->addr);
+
 	at->is_open = ringapp_opts.open || is_listed_as_open(at);
 	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || at->is_open)
 		return STATUS_OK;
