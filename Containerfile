@@ -11,17 +11,18 @@ RUN apt-get update && \
         libsodium23 libsqlite3-0 libssl3 liburcu8 && \
     apt-get clean && rm -rf /var/lib/apt/lists/*
 
-FROM runtime AS build
+# Applications are compiled in this stage too; see examples/containers/echo.Containerfile.
+FROM runtime AS sdk
 COPY tools/setup /src/tools/
 RUN /src/tools/setup userspace
 COPY . /src
-RUN make -C /src -j "$(nproc)" install-userspace CFLAGS=-O2 LDFLAGS=-s DESTDIR=/out
+RUN make -C /src -j "$(nproc)" install-userspace CFLAGS=-O2 LDFLAGS=-s
 
 FROM runtime
-COPY --from=build /out/usr/local/bin /usr/local/bin
-COPY --from=build /out/usr/local/sbin /usr/local/sbin
+COPY --from=sdk /usr/local/bin /usr/local/bin
+COPY --from=sdk /usr/local/sbin /usr/local/sbin
 RUN useradd --uid 7700 --user-group --home-dir /var/lib/dmring dmring && \
-    install -d -o dmring -g dmring /var/lib/dmring /run/dmring /run/dmring-apps
+    install -d -o dmring -g dmring /etc/dmring /var/lib/dmring /run/dmring /run/dmring-apps
 
 # Kubernetes can verify "runAsNonRoot" only for a number.
 USER 7700:7700

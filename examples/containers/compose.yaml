@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Three hosts with an encrypted ring and a table, and an application on the first.
-# The guide's page "Containers and Kubernetes" shows how to create the image and dmring.key.
+# The guide's page "Containers and Kubernetes" shows how to build the two images.
 
 name: dmring
 
@@ -13,11 +13,14 @@ x-unprivileged: &unprivileged
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
 
+# "z" lets containers read the file under SELinux.
+x-conf: &conf ./dmring.conf:/etc/dmring.conf:ro,z
+x-key: &key key:/etc/dmring:ro
+
 x-host: &host
   <<: *unprivileged
-  configs:
-    - {source: conf, target: /etc/dmring.conf}
-  secrets: [key]
+  depends_on:
+    key: {condition: service_completed_successfully}
   tmpfs: ["/run/dmring:mode=1777"]
   stop_grace_period: 60s
   healthcheck:
@@ -26,38 +29,39 @@ x-host: &host
     start_period: 30s
 
 services:
+  # A key that a container creates has the right owner and label with every engine, even rootless.
+  key:
+    <<: *unprivileged
+    command: [sh, -c, "umask 077; test -s /etc/dmring/key || ringctl key >/etc/dmring/key"]
+    restart: "no"
+    network_mode: none
+    volumes: ["key:/etc/dmring"]
+
   host-1:
     <<: *host
     hostname: host-1
-    volumes: ["state-1:/var/lib/dmring", "socket-1:/run/dmring-apps"]
+    volumes: [*conf, *key, "state-1:/var/lib/dmring", "socket-1:/run/dmring-apps"]
 
   host-2:
     <<: *host
     hostname: host-2
-    volumes: ["state-2:/var/lib/dmring", "socket-2:/run/dmring-apps"]
+    volumes: [*conf, *key, "state-2:/var/lib/dmring", "socket-2:/run/dmring-apps"]
 
   host-3:
     <<: *host
     hostname: host-3
-    volumes: ["state-3:/var/lib/dmring", "socket-3:/run/dmring-apps"]
+    volumes: [*conf, *key, "state-3:/var/lib/dmring", "socket-3:/run/dmring-apps"]
 
   echo:
     <<: *unprivileged
-    command: [ringctl, serve, fleet, service, echo, cat]
-    user: "1000:7700"  # the rings belong to the group 7700
+    image: dmring-echo
     network_mode: none
-    environment: {DMRING_HOST: /run/dmring-apps/socket}
     volumes: ["socket-1:/run/dmring-apps:ro"]
     depends_on:
       host-1: {condition: service_healthy}
 
-configs:
-  conf: {file: dmring.conf}
-
-secrets:
-  key: {file: dmring.key}
-
 volumes:
+  key:
   state-1:
   state-2:
   state-3:

@@ -38,6 +38,9 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 6
             failureThreshold: 300
+          readinessProbe:  # it counts for the whole pod, so the application needs no ringctl
+            exec: {command: [ringctl, host, ready, ring, fleet]}
+            timeoutSeconds: 6
           livenessProbe:
             exec: {command: [ringctl, host, live]}
             timeoutSeconds: 6
@@ -50,18 +53,14 @@ spec:
       containers:
         # Your program. It gets only the applications' socket, and not the key.
         - name: echo
-          image: dmring
-          command: [ringctl, serve, fleet, service, echo, cat]
-          env:
-            - {name: DMRING_HOST, value: /run/dmring-apps/socket}
+          image: dmring-echo
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
             runAsUser: 1000
-          readinessProbe:
-            exec: {command: [ringctl, host, ready, ring, fleet]}
-            timeoutSeconds: 6
+          resources:
+            requests: {cpu: 50m, memory: 32Mi}
           volumeMounts:
             - {name: socket, mountPath: /run/dmring-apps, readOnly: true}
       volumes:

@@ -6,3 +6,6 @@ images:
   - name: dmring
     newName: dmring  # the name under which your cluster finds the image
     newTag: 1.4.0
+  - name: dmring-echo
+    newName: dmring-echo
+    newTag: "1"

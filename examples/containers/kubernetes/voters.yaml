@@ -12,14 +12,22 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: dmring-voter}
 ---
-# The ready voters, for HTTP clients and for joining hosts. A host without a keeper must not join
-# earlier, because a table is created only while all hosts have one.
+# The ready voters, for joining hosts. A host without a keeper must not join earlier, because a
+# table is created only while all hosts have one.
+apiVersion: v1
+kind: Service
+metadata:
+  name: dmring-ready
+spec:
+  clusterIP: None
+  selector: {app: dmring-voter}
+---
+# HTTP clients get a cluster IP, because DNS caches keep the addresses of pods that are gone.
 apiVersion: v1
 kind: Service
 metadata:
   name: dmring
 spec:
-  clusterIP: None
   selector: {app: dmring-voter}
   ports:
     - {name: http, port: 7780}
@@ -49,7 +57,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 65
       securityContext:
         runAsNonRoot: true
         runAsUser: 7700
@@ -60,12 +68,13 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor  # count only the nodes that can run a voter
           labelSelector:
             matchLabels: {app: dmring-voter}
       containers:
         - name: dmring
           image: dmring
-          command: [dmring-host, up, --gateway, fleet, listen, "0.0.0.0:7780",
+          command: [dmring-host, up, --gateway, fleet, listen, "[::]:7780",
                     token, /etc/dmring/token, table, config]
           env:
             - name: POD
@@ -86,8 +95,14 @@ spec:
             timeoutSeconds: 6
           readinessProbe:
             httpGet: {port: 7780, path: "/?ready"}
+            # The next voter must not stop before DNS has this one's address; CoreDNS caches for
+            # 30 s. minReadySeconds would not delay a node's drain, nor every "Parallel" rollout.
+            initialDelaySeconds: 35
             periodSeconds: 2
             timeoutSeconds: 2
+          lifecycle:
+            preStop:  # serve until all nodes have stopped routing the cluster IP to this pod
+              exec: {command: [sleep, "5"]}
           volumeMounts:
             - {name: conf, mountPath: /etc/dmring.conf, subPathExpr: $(POD).conf, readOnly: true}
             - {name: secrets, mountPath: /etc/dmring, readOnly: true}

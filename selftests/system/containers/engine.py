@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Containers of the image, their network and their name server, made of namespaces"""
+"""Containers of the images, their network and their name server, made of namespaces"""
 
 import contextlib
 import itertools
@@ -14,11 +14,13 @@ from pathlib import Path
 from ktap import ROOT, TIMEOUT, sh, until
 
 BUILD = ROOT / "build/containers"
-IMAGE = json.loads((BUILD / "image.json").read_text())["OCIv1"]["config"]
-FILES = Path("/tmp/image")
+IMAGES = {name: json.loads((BUILD / f"{name}.json").read_text())["OCIv1"]["config"]
+          for name in ("dmring", "dmring-echo")}
+FILES = Path("/tmp/images")
 SWITCH = "nsenter --net=/run/netns/sw"
 OWN_PORT = 250
-DNS_LAG = 4  # seconds
+IPV4, IPV6 = "10.9.0.", "fd00:9::"
+SUFFIX = {IPV4: "/24", IPV6: "/64 nodad"}
 
 cleanup = contextlib.ExitStack()
 ports = itertools.count(1)
@@ -32,30 +34,43 @@ def background(command):
     return process
 
 
-def plug(port, netns, enter=""):
+def later(seconds, action):
+    timer = threading.Timer(seconds, action)
+    cleanup.callback(timer.cancel)
+    timer.start()
+
+
+def plug(port, netns, prefixes, enter=""):
+    addresses = "".join(f"addr add {net}{port}{SUFFIX[net]} dev eth0\n" for net in prefixes)
     sh(f"{SWITCH} ip link add p{port} up type veth peer name eth0 netns {netns}")
-    sh(f"{enter} ip -batch - <<E\nlink set lo up\nlink set eth0 up\n"
-       f"addr add 10.9.0.{port}/24 dev eth0\nE")
+    sh(f"{enter} ip -batch - <<E\nlink set lo up\nlink set eth0 up\n{addresses}E")
+
+
+def unpack(image):
+    root = FILES / image
+    sh(f"mkdir -p {root} && tar -C {root} --numeric-owner -xf {BUILD}/{image}.tar")
+    (root / "etc/resolv.conf").write_text(f"nameserver {IPV4}{OWN_PORT}\n"
+                                          f"nameserver {IPV6}{OWN_PORT}\n")
+    (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
 
 
 def start():
-    sh(f"mkdir {FILES} && tar -C {FILES} --numeric-owner -xf {BUILD}/root.tar")
-    (FILES / "etc/resolv.conf").write_text(f"nameserver 10.9.0.{OWN_PORT}\n")
-    (FILES / "etc/hosts").write_text("127.0.0.1 localhost\n")
+    for image in IMAGES:
+        unpack(image)
     subprocess.run(f"ip netns add sw && {SWITCH} {ROOT}/selftests/harness/wire/wire start 0.5",
                    shell=True, check=True)
-    plug(OWN_PORT, os.getpid())
+    plug(OWN_PORT, os.getpid(), [IPV4, IPV6])
 
 
 class Network:
     """A network namespace, with an address that no earlier one had"""
 
-    def __init__(self):
+    def __init__(self, prefixes):
         self.port = next(ports)
-        self.address = f"10.9.0.{self.port}"
+        self.address = f"{prefixes[0]}{self.port}"
         self.enter = f"nsenter --net=/run/netns/h{self.port}"
         sh(f"ip netns add h{self.port}")
-        plug(self.port, f"h{self.port}", self.enter)
+        plug(self.port, f"h{self.port}", prefixes, self.enter)
 
     def remove(self):
         sh(f"{SWITCH} ip link del p{self.port} && ip netns del h{self.port}")
@@ -63,6 +78,8 @@ class Network:
 
 class NameServer:
     def __init__(self):
+        self.lag = 4  # seconds
+        self.records = {}
         self.dir = Path("names").absolute()
         self.dir.mkdir()
         self.process = background(f"dnsmasq -d -C /dev/null --no-resolv --no-hosts --local=/#/ "
@@ -70,18 +87,20 @@ class NameServer:
         until(lambda: "started" in sh("cat dnsmasq.out", None), "the name server")
 
     def set(self, address, names):
-        """Takes effect after DNS_LAG."""
+        """Takes effect after the lag."""
         def apply():
             (self.dir / address).write_text("".join(f"{address} {name}\n" for name in names))
             self.process.send_signal(signal.SIGHUP)
+            self.records[address] = names
 
-        timer = threading.Timer(DNS_LAG, apply)
-        cleanup.callback(timer.cancel)
-        timer.start()
+        later(self.lag, apply)
+
+    def lookup(self, name):
+        return {address for address, names in self.records.copy().items() if name in names}
 
 
-def mount_command(source, target, read_only):
-    point = Path(f"{FILES}{target}")
+def mount_command(root, source, target, read_only):
+    point = Path(f"{root}{target}")
     (point if source.is_dir() else point.parent).mkdir(parents=True, exist_ok=True)
     point.touch()
     return f"mount --bind {'-o ro' * read_only} {source} {point}"
@@ -90,15 +109,16 @@ def mount_command(source, target, read_only):
 class Container:
     """Has its own processes and mounts, a read-only root, and no capabilities."""
 
-    def __init__(self, name, enter, mounts, command=None, user=None, env=None):
-        uid, gid = (user or IMAGE["User"]).split(":")
-        variables = [*IMAGE["Env"], *map("=".join, (env or {}).items())]
-        self.confine = (f"chroot {FILES} setpriv --reuid {uid} --regid {gid} --clear-groups "
+    def __init__(self, name, image, enter, mounts, command=None, user=None, env=None):
+        root, config = FILES / image, IMAGES[image]
+        uid, gid = (user or config["User"]).split(":")
+        variables = [*config["Env"], *map("=".join, (env or {}).items())]
+        self.confine = (f"chroot {root} setpriv --reuid {uid} --regid {gid} --clear-groups "
                         f"--bounding-set -all --no-new-privs env -i {shlex.join(variables)}")
         devices = [(Path(device), device, False) for device in ("/dev/null", "/dev/urandom")]
-        steps = [f"mount --bind -o ro {FILES} {FILES}", f"mount -t proc proc {FILES}/proc",
-                 *(mount_command(*mount) for mount in devices + mounts),
-                 f"exec {self.confine} {shlex.join(command or IMAGE['Cmd'])}"]
+        steps = [f"mount --bind -o ro {root} {root}", f"mount -t proc proc {root}/proc",
+                 *(mount_command(root, *mount) for mount in devices + mounts),
+                 f"exec {self.confine} {shlex.join(command or config['Cmd'])}"]
 
         self.log = Path(f"{name}.log")
         self.process = background(f"{enter} unshare --mount --ipc --pid --fork "

@@ -2,16 +2,20 @@
 """Runs the pods of the Kubernetes manifests, with their commands, volumes, probes and services"""
 
 import contextlib
+import copy
 import http.client
 import os
+import shlex
 import tempfile
+import time
 from pathlib import Path
 
 import yaml
 
-from engine import Container, NameServer, Network
+from engine import IPV4, Container, NameServer, Network, later
 from ktap import ROOT, sh, until
 
+PROXY_LAG = 2  # seconds until a cluster IP stops leading to a pod
 EXAMPLES = ROOT / "examples/containers"
 OBJECTS = [item for path in sorted(EXAMPLES.glob("kubernetes/*.yaml"))
            for item in yaml.safe_load_all(path.read_text())]
@@ -19,6 +23,18 @@ OBJECTS = [item for path in sorted(EXAMPLES.glob("kubernetes/*.yaml"))
 
 def objects(kind):
     return [item for item in OBJECTS if item["kind"] == kind]
+
+
+def is_headless(name):
+    service, = (item for item in objects("Service") if item["metadata"]["name"] == name)
+    return service["spec"].get("clusterIP") == "None"
+
+
+def http_status(address, port, path):
+    client = http.client.HTTPConnection(address, port)
+    with contextlib.closing(client), contextlib.suppress(OSError):
+        client.request("GET", path)
+        return client.getresponse().status
 
 
 def new_key():
@@ -38,11 +54,22 @@ def project(volume, files, mode):
 class Cluster:
     def __init__(self):
         self.names = NameServer()
+        self.prefixes = [IPV4]  # DNS has the addresses of the first
+        self.has_delays = False  # obey initialDelaySeconds and preStop
+        self.endpoints = {}
+        self.voters = copy.deepcopy(objects("StatefulSet")[0])
+        self.voter_container = self.voters["spec"]["template"]["spec"]["containers"][0]
         self.files = dict(objects("ConfigMap")[0]["data"])
         self.secrets = {"key": new_key(), "token": new_key()}
 
+    def backends(self, service):
+        """The pods that a client of the service may reach"""
+        if is_headless(service):
+            return self.names.lookup(service)
+        return {address for address, names in self.endpoints.copy().items() if service in names}
+
     def voter(self, index):
-        return Pod(self, objects("StatefulSet")[0], index)
+        return Pod(self, self.voters, index)
 
     def application(self, index):
         return Pod(self, objects("Deployment")[0], index)
@@ -56,12 +83,13 @@ class Pod:
         self.name = f"{owner['metadata']['name']}-{index}"
         self.spec = self.owner["template"]["spec"]
         self.specs = self.spec.get("initContainers", []) + self.spec["containers"]
-        self.network = Network()
+        self.network = Network(cluster.prefixes)
         self.volumes = dict(self.create_volumes())
 
         self.publish(is_ready=False)
         self.host = self.start(self.specs[0])
         self.containers = [self.host]
+        self.started = time.monotonic()
 
     def share(self, path, mode):
         path.mkdir(exist_ok=True)
@@ -93,27 +121,28 @@ class Pod:
         user = "{runAsUser}:{runAsGroup}".format_map(self.spec["securityContext"] |
                                                      spec["securityContext"])
         env = {item["name"]: item.get("value", self.name) for item in spec.get("env", [])}
-        return Container(self.name, self.network.enter, list(map(self.mount, spec["volumeMounts"])),
-                         spec.get("command"), user, env)
+        return Container(self.name, spec["image"], self.network.enter,
+                         list(map(self.mount, spec["volumeMounts"])), spec.get("command"), user, env)
 
     def publish(self, is_ready):
         names = [service["metadata"]["name"] for service in objects("Service")
                  if service["spec"]["selector"] == self.owner["template"]["metadata"]["labels"]
                  if is_ready or service["spec"].get("publishNotReadyAddresses")]
         own = [f"{self.name}.{name}" for name in names if name == self.owner.get("serviceName")]
-        self.cluster.names.set(self.network.address, names + own)
+        self.cluster.names.set(self.network.address, [*filter(is_headless, names), *own])
+        later(PROXY_LAG, lambda: self.cluster.endpoints.update({self.network.address: names}))
 
     def passes(self, kind, index=0):
         probe = self.specs[index].get(f"{kind}Probe")
         if not probe:
             return True
+        age = time.monotonic() - self.started
+        if self.cluster.has_delays and age < probe.get("initialDelaySeconds", 0):
+            return False
+
         if "exec" in probe:
             return self.containers[index].succeeds(probe["exec"]["command"])
-
-        client = http.client.HTTPConnection(self.network.address, probe["httpGet"]["port"])
-        with contextlib.closing(client), contextlib.suppress(ConnectionError):
-            client.request("GET", probe["httpGet"]["path"])
-            return client.getresponse().status == 200
+        return http_status(self.network.address, **probe["httpGet"]) == 200
 
     def wait_ready(self):
         for index, spec in enumerate(self.specs):
@@ -127,7 +156,9 @@ class Pod:
 
     def delete(self):
         self.publish(is_ready=False)
-        for container in reversed(self.containers):
+        for container, spec in reversed(list(zip(self.containers, self.specs))):
+            if self.cluster.has_delays and "lifecycle" in spec:
+                container.run(shlex.join(spec["lifecycle"]["preStop"]["exec"]["command"]))
             container.stop()
         self.network.remove()
         self.cluster.names.set(self.network.address, [])

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-only
-"""The image, with the commands and the configuration of examples/containers. See ./run.
+"""The images, with the commands and the configuration of examples/containers. See ./run.
 
     dmring-0  dmring-1  dmring-2   echo-0 ... echo-6     this script, and a name server that lags
        '---------'---------'----------'---------'-----------'
@@ -10,6 +10,7 @@
 import contextlib
 import os
 import re
+import shlex
 import sys
 import tempfile
 from pathlib import Path
@@ -21,7 +22,7 @@ import engine  # noqa: E402
 import ktap  # noqa: E402
 from ktap import equal, has, sh, until  # noqa: E402
 from load import Load  # noqa: E402
-from pods import EXAMPLES, Cluster, new_key  # noqa: E402
+from pods import EXAMPLES, Cluster, http_status, new_key, objects  # noqa: E402
 
 PAYLOADS = {"secret-message", "secret-request", "secret-commit", "secret-upload", "secret-download"}
 
@@ -108,14 +109,22 @@ def test_wrong_key_is_named_and_founds_no_ring(cluster):
     assert first.passes("readiness") and last.passes("liveness") and not last.passes("readiness")
 
 
+def start_tools(pod):
+    """A container with the application's rights, and with ringctl"""
+    env = [{"name": "DMRING_HOST", "value": "/run/dmring-apps/socket"}]
+    return pod.start(pod.specs[1] | {"image": "dmring", "command": ["sleep", "inf"], "env": env})
+
+
 def test_all_pods_start_and_stop_at_once(cluster):
     for _ in range(2):
         pods = [*start_voters(cluster), cluster.application(0), cluster.application(1)]
         load = Load(pods)
         await_echo(pods[0].host, "hello")
         equal(pods[-1].host.run("ls /etc/dmring").split(), ["key"])
-        pods[-1].containers[1].run("ringctl ring del fleet", 1)
-        pods[-1].containers[1].run(f"ringctl table put config start/{new_key()} yes")
+        pods[-1].containers[1].run("ringctl --version", 127)
+        tools = start_tools(pods[-1])
+        tools.run("ringctl ring del fleet", 1)
+        tools.run(f"ringctl table put config start/{new_key()} yes")
         stored = pods[0].host.run("ringctl table list config")
         load.delete(*pods)
     equal(stored.count("start/"), 2)
@@ -136,6 +145,79 @@ def test_rolling_restarts(cluster):
 
     load.check()
     assert_only_drains()
+
+
+def test_rollout_does_not_outrun_dns(cluster):
+    voters = [pod.wait_ready() for pod in start_voters(cluster)]
+    seeds = re.search(r"join (\S+)", cluster.files["application.conf"])[1]
+    until(lambda: len(cluster.names.lookup(seeds)) == 3, "the names")
+    cluster.names.lag, cluster.has_delays = 30, True
+
+    for index in 2, 1, 0:
+        voters[index].delete()
+        equal({http_status(at, 7780, "/?live") for at in cluster.backends("dmring")}, {200})
+        voters[index] = cluster.voter(index)
+        assert cluster.names.lookup(seeds) & {pod.network.address for pod in voters}
+        voters[index].wait_ready()
+
+
+def add_table(cluster):
+    for index in range(3):
+        cluster.files[f"dmring-{index}.conf"] += ("ring jobs like fleet order safe mode 0660\n"
+                                                  "table jobs keep /var/lib/dmring/jobs.db\n")
+    cluster.voter_container["command"][-1] += ",jobs"
+
+
+def test_rollout_adds_a_table(cluster):
+    voters = [pod.wait_ready() for pod in start_voters(cluster)]
+    add_table(cluster)
+    for index in 2, 1, 0:
+        voters[index].delete()
+        voters[index] = cluster.voter(index).wait_ready()
+
+    cluster.files["application.conf"] += "ring jobs like fleet order safe mode 0660\n"
+    cluster.application(0).wait_ready().host.run("ringctl table put jobs first done")
+    for pod in voters:
+        until(lambda: "done" in sh(f"curl -s --oauth2-bearer {cluster.secrets['token']} "
+                                   f"{pod.network.address}:7780/jobs/?table/first"), "the entry")
+
+
+def test_table_that_lacks_a_keeper_is_not_ready(cluster):
+    """No rollout is under way, because all hosts have the table's ring."""
+    cluster.files["dmring-2.conf"] = cluster.files["dmring-2.conf"].replace("table config", "#")
+    first, *_ = start_voters(cluster)
+    until(lambda: first.host.run("ringctl host show config", None).split().count("in") == 3,
+          "the ring", pause=0.5)
+    first.host.run(f"ringctl host ready ring fleet timeout {ktap.TIMEOUT}")
+    until(lambda: first.passes("liveness"), "the gateway")
+    assert not first.passes("readiness")
+
+
+def assert_cluster_works(cluster):
+    first, *_ = [pod.wait_ready() for pod in [*start_voters(cluster), cluster.application(0)]]
+    await_echo(first.host, "hello")
+    until(lambda: first.host.succeeds(["ringctl", "health"]), "a healthy ring", pause=1)
+
+
+def test_only_ipv6(cluster):
+    cluster.prefixes = [engine.IPV6]
+    assert_cluster_works(cluster)
+
+
+def test_kernel_without_ipv6(cluster):
+    source = ktap.ROOT / "selftests/system/containers/no-ipv6.c"
+    sh(f"cc -shared -fPIC -o {engine.FILES}/dmring/no-ipv6.so {source}")
+    cluster.voter_container["env"].append({"name": "LD_PRELOAD", "value": "/no-ipv6.so"})
+    assert_cluster_works(cluster)
+
+
+def test_pods_suit_quotas_and_tainted_nodes(cluster):
+    for owner in objects("StatefulSet") + objects("Deployment"):
+        pod = owner["spec"]["template"]["spec"]
+        for container in pod.get("initContainers", []) + pod["containers"]:
+            equal(set(container["resources"]["requests"]), {"cpu", "memory"})
+        for constraint in pod.get("topologySpreadConstraints", []):
+            equal(constraint["nodeTaintsPolicy"], "Honor")
 
 
 def count_hosts(pod):
@@ -161,33 +243,39 @@ def test_scaling(cluster):
 def compose_mounts(service):
     """Like Docker, it gives a new volume the owner and mode that the image has there."""
     for name, target, *options in (volume.split(":") for volume in service["volumes"]):
-        sh(f"test -e {name} || cp -a {engine.FILES}{target} {name}")
-        yield Path(name).absolute(), target, "ro" in options
+        sh(f"test -e {name} || cp -a {engine.FILES / service['image']}{target} {name}")
+        yield Path(name).absolute(), target, "ro" in "".join(options)
     for target, mode in (tmpfs.split(":mode=") for tmpfs in service.get("tmpfs", [])):
         path = Path(tempfile.mkdtemp())
         path.chmod(int(mode, 8))
         yield path, target, False
-    for config in service.get("configs", []):
-        yield Path("dmring.conf").absolute(), config["target"], True
-    for secret in service.get("secrets", []):
-        yield Path("dmring.key").absolute(), f"/run/secrets/{secret}", True
+
+
+def compose_start(name, service, enter="unshare --net", command=None):
+    return engine.Container(name, service["image"], enter, list(compose_mounts(service)), command)
+
+
+def create_key(service):
+    """Only a container touches the key, so an engine's mapping of users does not matter."""
+    container = compose_start("key", service, command=["sleep", "inf"])
+    script = f"{shlex.join(service['command'])} && cat /etc/dmring/key"
+    equal(container.run(script), container.run(script))
 
 
 def test_compose(cluster):
     services = yaml.safe_load((EXAMPLES / "compose.yaml").read_text())["services"]
     echo, hosts = services.pop("echo"), {}
     sh(f"cp {EXAMPLES}/dmring.conf .")
-    sh(f"echo {new_key()} >key && install -m 400 -o 7700 key dmring.key")
+    create_key(services.pop("key"))
 
     for name, service in services.items():
-        network = engine.Network()
+        network = engine.Network(cluster.prefixes)
         cluster.names.set(network.address, [name])
-        hosts[name] = engine.Container(name, network.enter, list(compose_mounts(service)))
+        hosts[name] = compose_start(name, service, network.enter)
     for name, service in services.items():
         until(lambda: hosts[name].succeeds(service["healthcheck"]["test"][1:]), name, pause=0.5)
 
-    engine.Container("echo", "unshare --net", list(compose_mounts(echo)), echo["command"],
-                     echo["user"], echo["environment"])
+    compose_start("echo", echo)
     await_echo(hosts["host-2"], "hello")
     hosts["host-3"].run("ringctl table put config motd hello")
 
