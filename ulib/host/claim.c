@@ -18,6 +18,7 @@ static bool try_claim(struct dmring_host_file *f, __u64 *claim, __u64 value)
 
 int dmring_host_claim_input(struct dmring_host_file *f, __u64 end)
 {
+	struct pollfd hangup = { .fd = f->fd };
 	__u64 deadline = 0;
 
 	while (!try_claim(f, &f->user->in_claim, end)) {
@@ -28,7 +29,7 @@ int dmring_host_claim_input(struct dmring_host_file *f, __u64 end)
 			return -EAGAIN;
 		}
 
-		if (uncancellable(poll(&(struct pollfd){ .fd = f->fd }, 1, 1)) > 0)
+		if (uncancellable(poll(&hangup, 1, 1)) > 0)
 			return dmring_host_ended(f);
 	}
 	return 0;

@@ -15,7 +15,6 @@
 #include "packets.h"
 
 #define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
-#define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
 #define LATE_NS			20000000	/* for the daemon to report a timeout */
 #define UNKNOWN_OP		0xffff	/* every daemon answers it, and does nothing else */
 #define DETACH_MS		2000	/* after that, closing the connection ends the membership */
@@ -110,16 +109,6 @@ void dmring_host_repoll(struct dmring_host_file *f)
 		return;
 	dmring_host_drain(f, watch);
 	dmring_host_note(f, DMRING_HOST_REARM);
-}
-
-/* The input space is full: take POLLOUT from the watch until the daemon reads these bytes. */
-void dmring_host_plug(struct dmring_host_file *f)
-{
-	static const char plug[PLUG_SIZE];
-	int watch = load_acquire(&f->watch);
-
-	if (watch >= 0 && uncancellable(send(watch, plug, sizeof(plug), MSG_NOSIGNAL)) > 0)
-		dmring_host_note(f, DMRING_HOST_REARM);
 }
 
 /*

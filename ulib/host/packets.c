@@ -11,6 +11,7 @@
 #include "packets.h"
 
 #define SEND_FLAGS	(MSG_DONTWAIT | MSG_NOSIGNAL)
+#define PLUG_SIZE	2048	/* bytes that fill a watch; see host/server/watch.c */
 #define LOCK_SLICE_NS	10000000ULL
 
 /*
@@ -100,6 +101,16 @@ static int send_note(struct dmring_host_file *f, enum dmring_host_op op, __u32 f
 int dmring_host_note(struct dmring_host_file *f, enum dmring_host_op op)
 {
 	return send_note(f, op, 0);
+}
+
+/* The input space is full: take POLLOUT from the watch until the daemon reads these bytes. */
+void dmring_host_plug(struct dmring_host_file *f)
+{
+	static const char plug[PLUG_SIZE];
+	int watch = load_acquire(&f->watch);
+
+	if (watch >= 0 && uncancellable(send(watch, plug, sizeof(plug), MSG_NOSIGNAL)) > 0)
+		dmring_host_note(f, DMRING_HOST_REARM);
 }
 
 void dmring_host_unplug(struct dmring_host_file *f)
