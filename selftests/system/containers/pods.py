@@ -121,8 +121,9 @@ class Pod:
         user = "{runAsUser}:{runAsGroup}".format_map(self.spec["securityContext"] |
                                                      spec["securityContext"])
         env = {item["name"]: item.get("value", self.name) for item in spec.get("env", [])}
-        return Container(self.name, spec["image"], self.network.enter,
-                         list(map(self.mount, spec["volumeMounts"])), spec.get("command"), user, env)
+        mounts = list(map(self.mount, spec["volumeMounts"]))
+        return Container(self.name, spec["image"], self.network.enter, mounts,
+                         spec.get("command"), user, env)
 
     def publish(self, is_ready):
         names = [service["metadata"]["name"] for service in objects("Service")
