@@ -36,6 +36,7 @@
 #include "votes.h"
 
 #define COORDINATOR_TEXT_SIZE	256
+#define SLOW_WRITE_MS		500U	/* two such writes and a crash fit into 2 s */
 #define NEVER			(~0ULL)	/* as a time */
 
 /**
@@ -358,6 +359,17 @@ static inline bool host_is_impaired(const struct coordinator *c, u16 i)
 	return c->known[i].impairment.kind || host_is_lossy(c, i);
 }
 
+static inline u32 disk_slow_ms(const struct coordinator *c)
+{
+	return max_t(u64, SLOW_WRITE_MS, c->cfg.dead / 2 / DMRING_NS_PER_MS);
+}
+
+/* Is the disk of the reporting host slow enough to tell the operator? */
+static inline bool disk_is_slow(const struct coordinator *c, const struct report *r)
+{
+	return r->write_ms > disk_slow_ms(c);
+}
+
 static inline size_t coordinator_size(u16 capacity)
 {
 	return sizeof(struct coordinator) + capacity * sizeof(struct known_host);
@@ -420,13 +432,6 @@ void blame_note(struct known_host *k, const struct impairment *verdict, bool is_
 
 /* Has host @k been impaired for long enough to tell the operator? */
 bool blame_is_firm(const struct known_host *k);
-
-/*
- * disk.c: Slow disks
- */
-
-/* Is the disk of the reporting host slow enough to tell the operator? */
-bool disk_is_slow(const struct coordinator *c, const struct report *r);
 
 /*
  * describe.c: The coordinator's log messages

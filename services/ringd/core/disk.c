@@ -10,7 +10,6 @@
 
 #define MS		DMRING_NS_PER_MS
 #define NOTICEABLE	(30 * MS)	/* all timeouts allow for a shorter write */
-#define SLOW_MS		500U		/* two such writes and a crash fit into 2 s */
 #define SLOW_FACTOR	3
 #define WRITE_MS_MAX	(24U * 3600 * 1000)
 #define TEST_PAUSE	(10000 * MS)
@@ -68,16 +67,6 @@ void disk_test(struct coordinator *c)
 /*
  * All disks
  */
-
-static u32 slow_ms(const struct coordinator *c)
-{
-	return max_t(u64, SLOW_MS, c->cfg.dead / 2 / MS);
-}
-
-bool disk_is_slow(const struct coordinator *c, const struct report *r)
-{
-	return r->write_ms > slow_ms(c);
-}
 
 /* The limit of an attempt's plan is older than the attempt's writes. */
 static bool is_awaited(const struct coordinator *c, u16 i)
@@ -146,8 +135,8 @@ u32 disk_limit_beside(u32 ms)
 
 u32 disk_limit(const struct coordinator *c, const struct plan *p)
 {
-	if (!disk_next_slower(c, slow_ms(c)))
-		return slow_ms(c);
+	if (!disk_next_slower(c, disk_slow_ms(c)))
+		return disk_slow_ms(c);
 
-	return max(slow_ms(c), disk_limit_beside(median_ms(c, p)));
+	return max(disk_slow_ms(c), disk_limit_beside(median_ms(c, p)));
 }
