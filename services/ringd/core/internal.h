@@ -274,7 +274,7 @@ u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p);
 /* Is the host at index @i outside the base ring, and cut off from a host inside? */
 bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i);
 
-/* Would @p exclude a host that the base ring may keep? */
+/* Would @p exclude a silent host that the base ring may keep? */
 bool sides_are_undecided(const struct coordinator *c, const struct plan *p);
 
 #endif /* RINGD_CORE_INTERNAL_H */

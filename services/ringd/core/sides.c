@@ -43,8 +43,8 @@ bool sides_are_undecided(const struct coordinator *c, const struct plan *p)
 
 	for (i = 0; i < c->count && c->base && p->action == PLAN_CHANGE; i++) {
 		k = &c->known[i];
-		if (p->role[i] || !is_in_base(c, i) || !votes_has(&c->votes, k->node) ||
-		    k->r.leaves || k->r.write_ms > p->write_limit)
+		if (!k->missing_since || k->r.leaves || !is_in_base(c, i) ||
+		    !votes_has(&c->votes, k->node))
 			continue;
 
 		if (is_heard_by_participant(c, p, k->node))
