@@ -16,7 +16,8 @@
 #define UNSAFE		"%s %s is not safe: "
 #define MOUNT_HINT \
 	" at the source of this read-only mount; in Kubernetes, set the volume's " \
-	"\"defaultMode: 0440\" and the pod's \"fsGroup\""
+	"\"defaultMode: 0440\" and the pod's \"fsGroup\"; " \
+	"a rootless engine maps user IDs, so create the file in a volume"
 
 /**
  * struct walk - the lookup of a path
