@@ -1,15 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# One lossy, slow or stalling host among healthy ones, with default options
+# One lossy, slow or stalling host among healthy ones, with default options. steady.sh has the cluster.
 #
 #   impaired.sh [CASE…]
 #
-#    h1 … hN      each with ringd, the rings "v" and "t", a keeper, a lock holder and steady.py
-#     |    |
-#   selftests/harness/wire, 0.5 ms
-#
-#   HOSTS     the number of hosts (5)
 #   VICTIMS   the hosts that lose packets in turn (1)
 #   LOSSES    the losses, as PERCENT:DIRECTION (10:both 30:out)
 #   TCP_LOSS  one such loss, for the case "tcp" (15:both)
@@ -18,12 +13,9 @@
 # The notes have the times that were seen. No check depends on them.
 
 set -u
-. "$(dirname "$0")/../../lib/ringd.sh"
-export PYTHONPATH=$root/ulib/python LD_LIBRARY_PATH=$root/ulib
-export PATH=$root/services/tables/cli:$PATH
-link_delay=0.5
-count=${HOSTS:-5} length=${LENGTH:-15}
-all=$(seq -s' ' "$count")
+# shellcheck source=selftests/services/ringd/steady.sh
+. "$(dirname "$0")/steady.sh"
+length=${LENGTH:-15}
 BLAME='holds the ring back|is excluded'
 
 # --- the cluster ---
@@ -45,67 +37,11 @@ configure() {
 
 # start OPTIONS…
 start() {
-	local h
 	configure "$@"
-
-	for h in $all; do
-		ringd_start "$h"
-	done
-	expect_views "$all"
-	for h in $all; do
-		member "$h" "keeper$h" ringctl table keep t "$tmp/t$h.db"
-	done
-	expect_health 1 ^HEALTHY 0
+	start_cluster
 }
-
-# expect_views "HOSTS": flap damping can delay a host
-expect_views() {
-	local h
-	for h in $1; do
-		eventually 120 in_view "$h" "$1" v
-		eventually 120 in_view "$h" "$1" t
-	done
-}
-
-# load VICTIM [SIZE]: sets $healthy, and starts the members. Host 1 sends messages of SIZE bytes.
-load() {
-	local h
-	healthy=$(seq "$count" | grep -vx "$1" | paste -sd' ')
-
-	for h in $all; do
-		member "$h" "steady$h" "$here/steady.py" "$h" $((h == 1 ? ${2:-64} : 64))
-	done
-	for h in $healthy; do
-		member "$h" "lock$h" ringctl table lock t "lock$h" -- sh -c 'echo held; exec sleep 9999'
-	done
-
-	for h in $healthy; do
-		expect_output "lock$h" ^held
-		expect_output "steady$h" '^from '
-		wc -l <"$tmp/ringd$h" >"$tmp/mark$h"
-	done
-}
-
-# unload: ends the members
-unload() {
-	local h
-	for h in $all; do
-		kill_member KILL "steady$h"
-	done
-	for h in $healthy; do
-		kill_member KILL "lock$h"
-	done
-}
-
-repair() { succeeds wire set all both loss 0 tcp-loss 0 delay 0 rate 0; }
 
 # --- checks ---
-
-# log_of HOST: what its ringd has logged since "load"
-log_of() { tail -n "+$(($(<"$tmp/mark$1") + 1))" "$tmp/ringd$1"; }
-
-# skips HOST SENDER: prints the messages that do not follow their predecessor
-skips() { awk -v s="$2" '$1 == "from" && $2 == s { if (n++ && $3 != last + 1) print; last = $3 }' "$tmp/steady$1"; }
 
 # latency: the median between the first two healthy hosts in the last second (ms)
 latency() {
@@ -115,29 +51,6 @@ latency() {
 }
 
 sequencer() { value_of sequencer "$(ctl 1 -j view show v)"; }
-
-expect_unharmed() {
-	local h other
-	for h in $healthy; do
-		! has_exited "${pid[lock$h]}" || bad "host $h has lost its lock: $(<"$tmp/lock$h")"
-		equal "the member on host $h" '' "$(grep -vE '^(from|gap)' "$tmp/steady$h" | uniq)"
-
-		for other in $healthy; do
-			equal "views of host $h without host $other" '' \
-				"$(log_of "$h" | grep -oE 'view [0-9]+: hosts? .*' | cut -d: -f2 | grep -vw "$other")"
-			equal "host $h blames host $other" '' "$(log_of "$h" | grep "host $other .*; check")"
-			equal "messages from host $other to host $h" '' "$(skips "$h" "$other")"
-		done
-	done
-}
-
-# expect_flow: new messages of every healthy host arrive
-expect_flow() {
-	local h reader=steady${healthy%% *}
-	for h in $healthy; do
-		eventually 60 has_lines $(($(grep -c "^from $h " "$tmp/$reader") + 1)) "$reader" "^from $h "
-	done
-}
 
 # expect_named PATTERN: every healthy host names host 3 with that text
 expect_named() {

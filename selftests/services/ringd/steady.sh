@@ -85,7 +85,7 @@ unload() {
 	done
 }
 
-repair() { succeeds wire set all both loss 0 delay 0 rate 0; }
+repair() { succeeds wire set all both loss 0 tcp-loss 0 delay 0 rate 0; }
 
 # --- checks ---
 
