@@ -43,6 +43,19 @@ static void send_from_all(struct world *w)
 		try_send(&w->host[i]);
 }
 
+static bool has_all_messages(const struct host *h)
+{
+	const struct dmring_core *c = &h->core;
+
+	for (u16 o = 0; o < c->view.count; o++) {
+		const struct host *origin = &h->w->host[c->view.node[o] - 1];
+
+		if (c->retain.origin[o].have_seq != dmring_core_own_seq(&origin->core))
+			return false;
+	}
+	return true;
+}
+
 /* This is more than any one window of three or more hosts. */
 static bool fill_part(struct world *w)
 {
@@ -51,7 +64,9 @@ static bool fill_part(struct world *w)
 	if (c->retain.used - c->retain.event_used > c->sizes.total * 2 / 5)
 		return true;
 
-	send_from_all(w);
+	/* On a long ring, the messages in flight would fill the rest of the log. */
+	if (has_all_messages(w->laggard))
+		send_from_all(w);
 	return false;
 }
 
