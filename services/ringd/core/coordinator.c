@@ -165,6 +165,8 @@ static void update_report(struct coordinator *c)
 	if (!votes_wait(&c->votes)) {
 		note_view_change(c, r);
 		votes_report(&c->votes, r);
+	} else if (r->view.number == c->votes.k.view.number && r->phase == c->votes.k.phase) {
+		memcpy(r->down, c->votes.k.down, sizeof(r->down));
 	}
 	disk_report(c, r);
 	r->leads = c->step != REQ_NONE;

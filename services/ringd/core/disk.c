@@ -106,14 +106,14 @@ u32 disk_next_slower(const struct coordinator *c, u32 ms)
 	return found;
 }
 
-/* The number of voters of @p that have reported a time of at most @ms */
+/* The number of voters of @p with a time of at most @ms. Older releases count as fast. */
 static u16 count_within(const struct coordinator *c, const struct plan *p, u32 ms)
 {
 	const struct known_host *k;
 	u16 n = 0;
 
 	for (k = c->known; k < c->known + c->count; k++)
-		n += !k->missing_since && k->r.write_ms && k->r.write_ms <= ms &&
+		n += !k->missing_since && k->r.node && k->r.write_ms <= ms &&
 		     quorum_lists(p, k->node);
 	return n;
 }
