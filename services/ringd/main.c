@@ -117,6 +117,10 @@ static bool reload_is_over(struct ringd *d)
 {
 	u64 now = loop_now();
 
+	/* The deadline is for names and addresses, which may never come. */
+	if (registry_awaits_disk(&d->registry))
+		return false;
+
 	if (d->failed || registry_all_created(&d->registry) || registry_has_failed(&d->registry) ||
 	    now >= d->reload_by)
 		return true;

@@ -479,6 +479,7 @@ int registry_load(struct registry *reg)
 		e->retry_at = 0;
 		e->backoff = 0;
 		e->rejected = false;
+		e->awaits_disk = false;
 	}
 	for (conf = file.first; conf; conf = conf->next)
 		want(reg, conf);
@@ -578,6 +579,15 @@ bool registry_all_created(const struct registry *reg)
 	while (e && (e->created || !e->wanted))
 		e = e->next;
 	return !e;
+}
+
+bool registry_awaits_disk(const struct registry *reg)
+{
+	const struct registry_entry *e = reg->first;
+
+	while (e && !(e->awaits_disk && e->wanted))
+		e = e->next;
+	return e;
 }
 
 bool registry_has_failed(const struct registry *reg)

@@ -81,6 +81,9 @@ struct registry_entry *registry_find(const struct registry *reg, const char *nam
 /* The latest time for the next registry_run() (ns) */
 u64 registry_due(const struct registry *reg);
 
+/* Does the creation of any ring wait for its first state file? */
+bool registry_awaits_disk(const struct registry *reg);
+
 /* Does the kernel have all configured rings? */
 bool registry_all_created(const struct registry *reg);
 

@@ -49,7 +49,7 @@ int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
 		return 0;
 
 	return errmsg_set(errbuf, -ESTALE,
-			  "%s/%s.state belongs to node ID %u, but this host is configured as %u; if the configuration is correct, delete the state file",
+			  "%s/%s.state belongs to node ID %u, but this host is configured as %u; if the configuration is correct, delete the state file and restart ringd",
 			  daemon->dir.path, conf->name, ps->node, conf->self.node);
 }
 
