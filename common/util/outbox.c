@@ -12,6 +12,7 @@
 
 #define WRITER_NAME	"log-writer"
 #define CLOSE_WAIT_S	1
+#define CLOSE_TRIES	5	/* such waits, if no child can take over */
 #define CHILD_LIFE_S	600	/* bounds the number of children that a crash loop leaves */
 
 struct outbox_text {
@@ -296,6 +297,7 @@ static bool becomes_idle_locked(struct outbox *o)
 /* A supervisor cannot restart the program until it has exited, so the exit must not wait long. */
 void outbox_close(struct outbox *o)
 {
+	int tries = CLOSE_TRIES;
 	bool done;
 
 	if (!outbox_is_open(o))
@@ -308,7 +310,7 @@ void outbox_close(struct outbox *o)
 	done = becomes_idle_locked(o) || o->fd < 0;
 	if (!done)
 		done = hand_over_locked(o);
-	while (!done)
+	while (!done && --tries)
 		done = becomes_idle_locked(o);
 
 	o->owner = 0;

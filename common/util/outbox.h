@@ -63,6 +63,7 @@ void outbox_put(struct outbox *o, const char *text, size_t len);
 
 /*
  * Waits for at most a second until everything is written, and leaves the rest to a child process.
+ * If there can be no child, it waits for 5 seconds, and the rest is lost.
  * The outbox cannot be opened again. exit() calls this; _exit() and abort() do not.
  */
 void outbox_close(struct outbox *o);
