@@ -11,6 +11,9 @@ import sys
 from up import LOCAL, RING, TABLE, Up, equal, fresh_directory, has, ktap, ready, sh, until, voters
 
 ALONE = f"{RING} node 1 listen 127.0.0.1:7001\n{TABLE}"
+# The test harness may have mounted the programs below /run.
+PRIVATE_RUN = ("mount -n --mkdir -t tmpfs none run; "
+               "mount -n --mkdir --rbind /run/checkout run/checkout; mount -n --rbind run /run")
 
 
 def health(enter: str, status: int, options: str = "") -> str:
@@ -53,7 +56,7 @@ def test_container_does_not_see_ringd() -> None:
 
     def container(set_up: str) -> str:
         return ("env -u DMRING_RUN_DIR DMRING_HOST=apps/socket unshare -mnpf --mount-proc sh -ec "
-                f"'mount -t tmpfs none /run; mount -t tmpfs none /var/lib; {set_up}; \"$@\"' -")
+                f"'{PRIVATE_RUN}; mount -t tmpfs none /var/lib; {set_up}; \"$@\"' -")
 
     for files in "true", "mkdir /run/dmring /var/lib/dmring":
         has(health(container(files), 0), "not checked, needs ringd's socket")
