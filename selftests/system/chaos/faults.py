@@ -311,7 +311,7 @@ def partial_partition(random, end):
             repairs.enter_context(cut_paths(host, right))
         time.sleep(OBSERVE_S)
 
-    time.sleep(1)  # A view change may be under way.
+    time.sleep(1)  # A view change may be in progress.
     for zone in losing_zones([left, right], since):
         for host in zone:
             host.was_sick(since)

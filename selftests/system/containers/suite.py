@@ -183,7 +183,7 @@ def test_rollout_adds_a_table(cluster):
 
 
 def test_table_that_lacks_a_keeper_is_not_ready(cluster):
-    """No rollout is under way, because all hosts have the table's ring."""
+    """No rollout is in progress, because all hosts have the table's ring."""
     cluster.files["dmring-2.conf"] = cluster.files["dmring-2.conf"].replace("table config", "#")
     first, *_ = start_voters(cluster)
     until(lambda: first.host.run("ringctl host show config", None).split().count("in") == 3,
