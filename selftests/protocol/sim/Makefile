@@ -15,6 +15,8 @@ RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 # The same with protocol 8: two hosts that each miss a different host, twice, and a host
 # that has accepted the hosts of the next view with an earlier cut
 RARE_8 := 8722 11299 19965
+# Two disks on either side of the limit for a slow one
+RARE_PAIRS := 107 197 287
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
@@ -28,6 +30,7 @@ check: all
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
 	$(OUT)/sim -i -2 -n $$(($(SEEDS) / 10))
+	for seed in $(RARE_PAIRS); do $(OUT)/sim -i -2 -s $$seed -n 1 || exit; done
 	$(OUT)/sim -l -n 24
 
 # Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.

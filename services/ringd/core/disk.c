@@ -133,10 +133,22 @@ u32 disk_limit_beside(u32 ms)
 	return min_t(u64, (u64)SLOW_FACTOR * ms, ~0U);
 }
 
+/* Leaving out a host gains little if another one that takes part is nearly as slow. */
+static u32 widen(const struct coordinator *c, u32 limit)
+{
+	const struct known_host *k;
+	u64 wide = limit;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (!k->missing_since && k->r.write_ms <= limit)
+			wide = max(wide, 3ULL * k->r.write_ms / 2);
+	return min_t(u64, wide, ~0U);
+}
+
 u32 disk_limit(const struct coordinator *c, const struct plan *p)
 {
 	if (!disk_next_slower(c, disk_slow_ms(c)))
 		return disk_slow_ms(c);
 
-	return max(disk_slow_ms(c), disk_limit_beside(median_ms(c, p)));
+	return widen(c, max(disk_slow_ms(c), disk_limit_beside(median_ms(c, p))));
 }
