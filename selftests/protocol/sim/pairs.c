@@ -176,6 +176,20 @@ static void many_slow_disks(struct trial *t)
 	repair_disks(t, time);
 }
 
+/* One disk is above the fixed limit, but not far slower than the others. */
+static void uneven_disks(struct trial *t)
+{
+	u16 i;
+
+	for (i = 0; i < t->w->o.hosts; i++)
+		nth(t, i)->write_time = (i ? 250 : 600) * MS;
+
+	t->pause_max = 3 * SECOND;
+	crash(t, nth(t, 1), 0);
+	run_for(t, 4 * SECOND);
+	repair_disks(t, SECOND);
+}
+
 /*
  * Outages
  */
@@ -228,6 +242,7 @@ void pairs_run(struct world *w)
 {
 	static void (*const kinds[])(struct trial *t) = {
 		one_slow_disk, one_slow_disk, many_slow_disks, outages, silent_death,
+		one_slow_disk, uneven_disks, many_slow_disks, outages, silent_death,
 	};
 	struct trial t = { .w = w, .first = below(w, w->o.hosts) };
 
