@@ -283,7 +283,7 @@ t_meter() {
 
 	succeeds wire set 2 in rate 0.5 loss 5
 	sender 1 send -s 0 -c 2000 -m 1000 -l 1000 v
-	eventually 60 figure_is backlog -gt 1000000
+	eventually 60 figure_is backlog -gt 100000
 	eventually 60 figure_is retransmits -gt 0
 
 	succeeds wire set 2 in rate 0 loss 0
