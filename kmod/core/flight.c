@@ -15,12 +15,17 @@
 #define PERIOD_LAPS	16U		/* about 3 s */
 #define PERIOD_PROBES	16U		/* the minimum, because each drain idles the links */
 
-/* Without any ack for so long, a link has failed. Senders may then fill the window. */
+/* Without any ack for so long, a link has failed. */
 #define OUTAGE		(1000 * DMRING_NS_PER_MS)
+/* After an outage, the links need about so long for what was sent during it. */
+#define RECOVERY	(500 * DMRING_NS_PER_MS)
 
 void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
 {
+	u32 outage_limit = f->outage_limit ?: DMRING_LOG_MAX;
+
 	memset(f, 0, sizeof(*f));
+	f->outage_limit = outage_limit;
 	f->limit = LIMIT_FIRST;
 	f->stable_cost = r->origin[r->self].have_cost;
 	f->free_until = r->order.alone ? ~0ULL : 0;
@@ -77,15 +82,29 @@ static u32 limit_for(const struct dmring_flight *f, u32 cost, u16 hosts)
 	return f->probes ? max(f->limit, hosts * cost) : f->limit / 4;
 }
 
-static bool must_wait(struct dmring_flight *f, u64 now)
+enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f,
+							 const struct dmring_retain *r, u32 cost)
+{
+	const struct dmring_origin *own = &r->origin[r->self];
+
+	f->probe.seq = 0;
+	if (measure_load(f, own) >= f->outage_limit)
+		return DMRING_FLIGHT_WAIT;
+
+	add_mark(f, own->have_seq + 1, own->have_cost + cost);
+	f->free_until = own->have_cost + cost + LIMIT_MIN / 8;
+	return DMRING_FLIGHT_SEND;
+}
+
+static enum dmring_flight_verdict hold_back(struct dmring_flight *f, const struct dmring_retain *r,
+					    u32 cost, u64 now)
 {
 	f->waits_since = f->waits_since ?: now;
 	f->probe.was_limited = true;
 	if (now < f->waits_since + OUTAGE)
-		return true;
+		return DMRING_FLIGHT_WAIT;
 
-	f->probe.seq = 0;
-	return false;
+	return dmring_flight_admit_in_outage(f, r, cost);
 }
 
 enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
@@ -97,10 +116,10 @@ enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
 	/* Records stay in the window for further laps, so the limit may be out of reach. */
 	u32 full = min(limit, max(window / 4, LIMIT_MIN));
 
-	if (load >= limit && must_wait(f, now))
-		return DMRING_FLIGHT_WAIT;
+	if (load >= limit)
+		return hold_back(f, r, cost, now);
 
-	if (!f->probe.seq && load < limit && load + cost >= full)
+	if (!f->probe.seq && load + cost >= full)
 		f->probe = (struct dmring_flight_probe){ own->have_seq + 1, now, load + cost };
 
 	add_mark(f, own->have_seq + 1, own->have_cost + cost);
@@ -135,9 +154,20 @@ static void note_excess(struct dmring_flight *f, u32 suggested, u64 now)
 	e->count = 0;
 }
 
+/* The limit takes about the time @target, which gives the rate of the links. */
+static void set_outage_limit(struct dmring_flight *f, u64 target)
+{
+	u64 amount = div_u64((u64)f->limit * (RECOVERY >> 10), target >> 10);
+
+	f->outage_limit = min_t(u64, max_t(u64, amount, f->limit), DMRING_LOG_MAX);
+}
+
 static void steer(struct dmring_flight *f, u64 took, u64 now)
 {
 	u64 target = min(f->base[0], f->base[1] ?: ~0ULL) * 3 / 2 + SLACK;
+
+	if (f->probe.was_limited)
+		set_outage_limit(f, target);
 
 	if (took > target) {
 		note_excess(f, scale(f->probe.load, target, took), now);

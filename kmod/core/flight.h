@@ -56,6 +56,7 @@ struct dmring_flight_excess {
  * struct dmring_flight - the limit of one host in one view
  * @free_until: up to this total cost, messages need no call of dmring_flight_admit()
  * @limit: a message waits while so much is in flight
+ * @outage_limit: replaces @limit while a link is down. It outlasts the view
  * @stable_cost: total cost of the stable messages, as far as @mark shows
  * @mark: a queue of places that are not stable yet, from @mark_head to @mark_tail
  * @base: the shortest round trip in this period, and in the one before; 0 for none
@@ -66,6 +67,7 @@ struct dmring_flight_excess {
 struct dmring_flight {
 	u64 free_until;
 	u32 limit;
+	u32 outage_limit;
 	u64 stable_cost;
 	struct dmring_flight_mark mark[DMRING_FLIGHT_MARKS];
 	u32 mark_head;
@@ -85,13 +87,17 @@ enum dmring_flight_verdict {
 	DMRING_FLIGHT_WAIT,
 };
 
-/* Start a view, after dmring_retain_set_view(). */
+/* Start a view, after dmring_retain_set_view(). Before the first view, @f must be zero. */
 void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r);
 
 /* Decide on the next own message, which has @cost and fits the @window. */
 enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
 					       const struct dmring_retain *r, u32 cost, u32 window,
 					       u64 now);
+
+/* The same while a link is down */
+enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f,
+							 const struct dmring_retain *r, u32 cost);
 
 /* The probe has become stable: adjust the limit. @lap is the lap number of the quorum lease. */
 void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u64 now);

@@ -123,3 +123,30 @@ TEST(flight_lets_senders_fill_the_window_in_an_outage)
 	stream(1);
 	CHECK(p.r.origin->have_cost == WINDOW);
 }
+
+static u64 sent_in_outage(u64 rate)
+{
+	start(rate, 3, 4096);
+	stream(10);
+
+	p.lap = 100000 * MSEC;
+	stream(5);
+	return (p.r.origin->have_seq - p.r.origin->stable_seq) * p.cost;
+}
+
+TEST(flight_sends_in_an_outage_what_the_links_can_soon_carry)
+{
+	CHECK(sent_in_outage(1250000) < 2 * 1250000);
+	CHECK(sent_in_outage(125000000) > 32 << 20);
+}
+
+TEST(flight_remembers_a_narrow_link_in_the_next_view)
+{
+	start(1250000, 3, 4096);
+	stream(10);
+
+	p.r.origin->stable_seq = p.r.origin->have_seq;
+	dmring_flight_init(&p.f, &p.r);
+	p.lap = 100000 * MSEC;
+	CHECK(stream(5).queue_ms < 2000);
+}
