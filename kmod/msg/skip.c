@@ -18,10 +18,24 @@
 #define EARLY_SKIPS	8	/* in one pass of the thread */
 #define BACKLOG_MS	250U	/* the time in which a lossy member can act on its alert */
 
+/* Under a limit on lag: the time in which a new member can begin to read */
+static u64 start_ns(const struct dmring_ring *ring)
+{
+	u64 limit = (u64)ring->cfg.lag_ms * NSEC_PER_MSEC;
+
+	return ring->cfg.slow == DMRING_SLOW_BLOCK ? limit : min(limit, dmring_slow_ns(ring));
+}
+
+/* Its first message may still wait for the space that @m itself pins. */
+static bool has_sent(const struct dmring_member *m)
+{
+	return m->send.count || READ_ONCE(m->slot.user->in_tail);
+}
+
 /*
  * Does @m only send? That is assumed if it has never asked for a message, although it has had the
  * slow-reader timeout to start. Under "slow block", a member that has not sent anything either may
- * still be starting, and is waited for. A ring with a limit on lag waits for none of them.
+ * still be starting, and is waited for. A ring with a limit on lag waits only for the latter.
  */
 bool dmring_reader_only_sends(const struct dmring_member *m, u64 now)
 {
@@ -31,7 +45,7 @@ bool dmring_reader_only_sends(const struct dmring_member *m, u64 now)
 	if (dmring_member_is_reader(m))
 		return false;
 	if (dmring_lag_limit_ms(m))
-		return true;
+		return !since || has_sent(m) || now - since >= start_ns(ring);
 	if (ring->cfg.slow == DMRING_SLOW_BLOCK && !m->in.head && !m->send.count)
 		return false;
 	return !since || now - since >= dmring_slow_ns(ring);
@@ -192,8 +206,8 @@ static bool is_skipped_early(struct dmring_member *m)
 {
 	u32 grace_ms = READ_ONCE(m->slot.user->has_backlog_room) ? BACKLOG_MS : 0;
 
-	if (!dmring_member_is_reader(m))
-		return dmring_lag_limit_ms(m) && dmring_lag_in_log_ms(m);
+	if (dmring_lag_limit_ms(m) && dmring_reader_only_sends(m, ktime_get_ns()))
+		return dmring_lag_in_log_ms(m);
 	if (!dmring_lag_is_lossy(m))
 		return false;
 

@@ -81,8 +81,10 @@ static void send_until_blocked(int timeout_ms)
 {
 	unsigned int end = jobs_sent + FLOOD;
 
-	while (!send_job(BULK_SIZE, timeout_ms) || !strstr(dmring_why(), "reads too slowly"))
-		ASSERT_LT(jobs_sent, end);
+	while (jobs_sent < end &&
+	       (!send_job(BULK_SIZE, timeout_ms) || !strstr(dmring_why(), "reads too slowly")))
+		;
+	ASSERT_LT(jobs_sent, end);
 }
 
 TEST(unread_jobs_do_not_keep_the_log)
@@ -290,16 +292,52 @@ TEST(events_keep_the_log_only_for_those_who_want_them)
 	expect_next(watcher, DMRING_REC_EVENT, (char []){ DMRING_EV_LEFT, 0 });
 }
 
-TEST(with_that_limit_nobody_waits_for_a_member_that_has_never_read)
+static int send_plain(int timeout_ms)
 {
 	static char bulk[BULK_SIZE];
+
+	return dmring_send_wait(sender, bulk, sizeof(bulk), timeout_ms);
+}
+
+static void expect_skipped(struct dmring *r)
+{
+	for (unsigned int i = 0; i < FLOOD; i++)
+		ASSERT_OK(send_plain(WAIT_MS));
+	EXPECT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
+}
+
+TEST(with_that_limit_nobody_waits_for_a_member_that_has_only_sent)
+{
 	struct dmring *publisher;
 
 	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 600000);
 	publisher = connection();
-	for (unsigned int i = 0; i < FLOOD; i++)
-		ASSERT_OK(dmring_send_wait(sender, bulk, sizeof(bulk), WAIT_MS));
-	EXPECT_EQ(-EOVERFLOW, next_within(publisher, WAIT_MS));
+	publish(publisher, "visits", "hello");
+	expect_skipped(publisher);
+}
+
+TEST(a_member_that_is_starting_loses_nothing_before_that_limit)
+{
+	unsigned int sent = 0;
+	struct dmring *r;
+	int ret;
+
+	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 600000);
+	r = connection();
+	do {
+		ret = send_plain(100);
+		sent += !ret;
+		ASSERT_LT(sent, FLOOD);
+	} while (!ret || !strstr(dmring_why(), "reads too slowly"));
+
+	while (sent--)
+		ASSERT_OK(next_within(r, WAIT_MS));
+}
+
+TEST(it_is_skipped_after_that_limit)
+{
+	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 200);
+	expect_skipped(connection());
 }
 
 /* ThreadSanitizer has a thread that never rests. */
