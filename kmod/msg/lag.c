@@ -15,6 +15,7 @@
 
 #define ALERT_MS	50U	/* a shorter lag may be the scheduler's */
 #define FULL_MS		500U	/* a window is also full while its origin asks for loans */
+#define FADING		20	/* a wait is forgotten after so many times its length */
 #define KEPT_UP_NS	(10 * NSEC_PER_SEC)
 
 static bool is_filling(const struct dmring_core *core)
@@ -103,24 +104,49 @@ static void alert(struct dmring_member *m, u32 lag_ms)
 	dmring_idset_set(&ring->wake.alerted, m->id);
 }
 
-static void press(struct dmring_member *m, bool is_full)
+/* Returns the sum of the recent waits for @m, which fades with time. */
+static u64 add_wait(struct dmring_member *m, u64 now, u64 wait_ns)
 {
-	u32 ms = dmring_lag_in_log_ms(m);
+	m->reader.owes_until = max(m->reader.owes_until, now) + wait_ns * FADING;
+	return div_u64(m->reader.owes_until - now, FADING);
+}
+
+/* Senders have been held back for @held_ns, and have waited for @wait_ns since the last look. */
+static void press(struct dmring_member *m, u64 now, u64 held_ns, u64 wait_ns)
+{
+	u32 ms = dmring_lag_in_log_ms(m), limit = dmring_lag_limit_ms(m);
+	u64 sum_ns;
 
 	alert(m, ms);
-	if (is_full && ms >= m->ring->cfg.lag_ms)
+	if (!limit || ms < limit)
+		return;
+
+	sum_ns = add_wait(m, now, wait_ns);
+	if (max(held_ns, sum_ns) > (u64)min(limit, FULL_MS) * NSEC_PER_MSEC)
 		dmring_lag_demote(m);
+}
+
+/* Returns the time since the last look, if senders have waited at both. */
+static u64 measure_wait(struct dmring_ring *ring, u64 now, u64 held_ns)
+{
+	u64 last = ring->slow.blocked_at;
+
+	ring->slow.blocked_at = held_ns && dmring_core_slow(&ring->core) ? now : 0;
+	return last && ring->slow.blocked_at ? min(now - last, held_ns) : 0;
 }
 
 void dmring_lag_look(struct dmring_ring *ring, u64 now, u64 held_ns)
 {
-	bool is_full = held_ns > (u64)min(ring->cfg.lag_ms, FULL_MS) * NSEC_PER_MSEC;
-	bool needs_room = held_ns || is_filling(&ring->core);
 	struct dmring_member *m;
+	bool needs_room;
+	u64 wait_ns;
 
 	lockdep_assert_held(&ring->lock);
 	if (!ring->slow.must_look && !held_ns)
 		return;
+
+	needs_room = held_ns || is_filling(&ring->core);
+	wait_ns = measure_wait(ring, now, held_ns);
 
 	ring->slow.must_look = false;
 	ring->slow.has_lagging = false;
@@ -128,7 +154,7 @@ void dmring_lag_look(struct dmring_ring *ring, u64 now, u64 held_ns)
 		if (m->reader.lagged_at)
 			dmring_lag_review(m, now);
 		if (needs_room && dmring_member_is_reader(m))
-			press(m, is_full);
+			press(m, now, held_ns, wait_ns);
 		ring->slow.has_lagging |= dmring_lag_is_demoted(m);
 	}
 }

@@ -58,6 +58,7 @@ struct dmring_member_reader {
 	u64 gaps;			/* times that it was skipped as a reader */
 	u64 gaps_seen;			/* @gaps when its lag was last reviewed */
 	u64 lagged_at;			/* over the limit on lag: when it last lagged (ns), or 0 */
+	u64 owes_until;			/* when the waits that it has caused are forgotten (ns) */
 	struct dmring_index_counts start;	/* when it attached; invariant */
 	u64 progress;			/* when last sampled; see msg/progress.c for these three */
 	u64 out_head;			/* its position in the output space at that time */
@@ -137,6 +138,7 @@ struct dmring_slow_state {
 	bool was_reading;		/* the timeout has restarted because of progress */
 	u64 held_since;			/* since when readers have held senders back (ns) */
 	u64 held_at;			/* when that was last seen (ns), or 0 */
+	u64 blocked_at;			/* the last look for lag (ns) if senders waited, or 0 */
 	u64 since;			/* start of the timeout (ns), or 0 */
 	u64 target;			/* the timeout concerns readers below this index position */
 	u64 topic_target;		/* and subscribers below this topic position */

@@ -258,6 +258,30 @@ TEST(a_ring_with_that_limit_evicts_no_reader)
 	exceed_limit(subscribed(connection(.backlog = SMALL_BACKLOG)));
 }
 
+/* Let the sender wait for less than half a second behind a job that is over the limit. */
+static void hold_briefly(struct dmring *r)
+{
+	send_jobs(1, BULK_SIZE);
+	ASSERT_TRUE(rig_within(WAIT_MS, SHOWN(r, LAG_MS) >= 500));
+
+	for (unsigned int i = 0; i < FLOOD && !send_job(BULK_SIZE, 300); i++)
+		;
+	while (!next_within(r, 0))
+		;
+}
+
+TEST(short_waits_for_a_reader_over_that_limit_add_up)
+{
+	struct dmring *r;
+
+	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 500);
+	r = subscribed(attach(0));
+	for (int holds = 0; !SHOWN(r, LOSSY); holds++) {
+		ASSERT_LT(holds, 10);
+		hold_briefly(r);
+	}
+}
+
 TEST(a_member_can_be_exempt_from_that_limit)
 {
 	struct dmring *r;
