@@ -91,8 +91,8 @@ void stall_notice_reset(void);
 int stall_notice_ms(int ms);
 
 /*
- * Call after each wait: prints the notice once if it is due. @sending means that the command waits
- * for buffer space, which is worth a notice even if the ring is healthy.
+ * Call after each wait: prints the notice once if it is due. @sending means that a wait for buffer
+ * space has just timed out, which is worth a notice even if the ring is healthy.
  */
 void stall_notice_check(bool sending);
 

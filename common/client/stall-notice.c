@@ -3,6 +3,7 @@
  * A notice on stderr that explains why a command is waiting for a ring
  */
 #include <stdio.h>
+#include <string.h>
 
 #include <dmring.h>
 
@@ -44,14 +45,26 @@ int stall_notice_ms(int ms)
 	return left < ms ? left : ms;
 }
 
+/* After a send has timed out, the library's message ends with the cause, if that is known. */
+static const char *cause_of_timeout(void)
+{
+	const char *colon = strstr(dmring_why(), ": ");
+
+	return colon ? colon + 2 : "earlier messages are still waiting; see \"ringctl health\"";
+}
+
 void stall_notice_check(bool sending)
 {
 	const char *ring = wait.ring;
 	struct ring_health now;
+	char cause[256];
 
 	if (!ring || stall_notice_ms(INT_MAX))
 		return;
 	wait.ring = NULL;
+
+	/* The next calls may replace the library's message. */
+	snprintf(cause, sizeof(cause), "%s", cause_of_timeout());
 	if (dmring_host_stopped(dmring_host())) {
 		log_info("dmring-host does not answer; is it stopped?");
 		return;
@@ -62,8 +75,7 @@ void stall_notice_check(bool sending)
 	if (now.why[0])
 		log_info("ring \"%s\" is %s: %s", ring, names_state[now.state], now.why);
 	else if (sending)
-		log_info("ring \"%s\" is full: a receiver is not reading; see \"%s %s\"", ring,
-			 "ringctl member show", ring);
+		log_info("ring \"%s\" is full: %s", ring, cause);
 }
 
 void stall_notice_now(void)

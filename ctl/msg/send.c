@@ -95,7 +95,8 @@ static int broadcast(struct sender *s, const void *data, size_t len)
 		s->has_lost |= ret == -ECONNRESET;
 		if (stop_requested())
 			return -EINTR;
-		stall_notice_check(true);
+		if (ret == -ETIMEDOUT)
+			stall_notice_check(true);
 		ret = s->topic ? publish(s, data, len, CLIENT_SLICE_MS) :
 				 dmring_send_wait(s->r, data, len, CLIENT_SLICE_MS);
 	}
@@ -197,11 +198,12 @@ static int drain(struct sender *s)
 		if (dmring_sent(s->r) != sent)
 			stall_notice_reset();
 		sent = dmring_sent(s->r);
-		stall_notice_check(true);
 		ret = dmring_wait(s->r, DMRING_WAIT_WRITE,
 				  CLIENT_IN_SIZE - sizeof(struct dmring_in_rec), CLIENT_SLICE_MS);
 		if (!ret)
 			break;
+		if (ret == -ETIMEDOUT)
+			stall_notice_check(true);
 		if (s->service && ret == -ETIMEDOUT)
 			ret = read_events(s);
 	}

@@ -135,6 +135,18 @@ t_notices() {
 	refused 1 "$forming" ringctl recv f timeout 0.1
 }
 
+about[narrow_link]='a sender that waits for a slow link does not blame a reader'
+t_narrow_link() {
+	local link_delay=0.5
+	must hosts_start 2
+	succeeds ring_up v 2
+	succeeds wire set all out rate 0.2
+
+	member 1 sender ringctl send v count 1000 size 100000
+	expect_output sender 'ring "v"'
+	errors_are sender 'ring "v" is full: the other hosts have yet to take earlier messages'
+}
+
 about[completion]='completion offers the rings and services of a namespace; help.sh covers the rest'
 t_completion() {
 	new_ring
