@@ -183,6 +183,7 @@ struct dmring {
  * @wake: cancel the current or the next wait for messages
  * @until: the longest time (ms) that a reader may sleep; negative or NULL for no limit
  * @timed_out: return -ETIMEDOUT, with the message @what and the reason why senders wait
+ * @set_buffered: as dmring_buffered_set(), with a time (ns); NULL if the scope shows no backlogs
  * @offer: offer @service and set *handle, or (with @end) withdraw it
  * @request: accept a request; the caller still has to call @submit
  * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other; NULL for none
@@ -240,6 +241,7 @@ struct dmring_ops {
 	int (*in_office)(struct dmring *r);
 	int (*until)(struct dmring *r);
 	int (*timed_out)(struct dmring *r, const char *what);
+	void (*set_buffered)(struct dmring *r, __u32 count, __u64 since);
 	int (*offer)(struct dmring *r, const char *service, bool end, __u32 *handle);
 	int (*request)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		       size_t len);

@@ -44,6 +44,7 @@ static void write_out(struct spool *s, size_t len)
 	s->len -= len;
 	s->written += len;
 	fflush(stdout);
+	unprinted_remove(&s->unprinted, s->written);
 }
 
 /* The command is stopped. Write for a moment, and then only to the end of a line. */
@@ -72,7 +73,14 @@ static bool write_some(struct spool *s, int ring_fd, int ms)
 		[STOP_FDS] = { STDOUT_FILENO, POLLOUT, 0 }, { ring_fd, POLLIN, 0 },
 	};
 
-	s->is_stopped = stop_poll_all(at, STOP_FDS + 2, ms);
+	unprinted_add(&s->unprinted, s->written + s->len, s->count);
+	s->is_stopped = stop_poll_all(at, STOP_FDS + 2, 0);
+	if (!s->is_stopped && !at[STOP_FDS].revents) {
+		unprinted_show(&s->unprinted);
+		if (ms)
+			s->is_stopped = stop_poll_all(at, STOP_FDS + 2, ms);
+	}
+
 	if (s->is_stopped)
 		write_last(s);
 	else if (at[STOP_FDS].revents)

@@ -147,6 +147,29 @@ t_narrow_link() {
 	errors_are sender 'ring "v" is full: the other hosts have yet to take earlier messages'
 }
 
+expect_reader() { eventually 60 output_has "$1" ringctl member show r; }	# PATTERN
+
+about[read_ahead]='"member show" has the messages that recv has read ahead, and their age'
+t_read_ahead() {
+	local pipe
+	new_ring
+	mkfifo "$tmp/pipe"
+	stdout=$tmp/pipe start reader recv r
+	exec {pipe}<"$tmp/pipe"
+	expect_members r 1
+
+	# The pipe itself takes 64 lines.
+	run 0 send r < <(seq -f %01023.0f 1000)
+	expect_reader 'backlog 9.. buffered 9.. lag_ms [1-9][0-9]{2}'
+	head -c $((500 * 1024)) <&"$pipe" >/dev/null
+	expect_reader 'backlog 4.. buffered 4.. '
+	head -c $((500 * 1024)) <&"$pipe" >/dev/null
+	expect_reader 'backlog 0 buffered 0 lag_ms 0 '
+
+	exec {pipe}<&-
+	ended reader
+}
+
 about[completion]='completion offers the rings and services of a namespace; help.sh covers the rest'
 t_completion() {
 	new_ring

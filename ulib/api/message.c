@@ -293,6 +293,18 @@ int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 	return !ret && what & DMRING_WAIT_READ && dmring_woken(r) ? -ECANCELED : ret;
 }
 
+int dmring_buffered_set(struct dmring *r, uint32_t count, uint64_t age_ms)
+{
+	int ret = dmring_api_enter(r);
+	__u64 now = now_ns();
+
+	if (ret || !r->ops->set_buffered)
+		return ret;
+
+	r->ops->set_buffered(r, count, age_ms < now / 1000000 ? now - age_ms * 1000000 : 0);
+	return 0;
+}
+
 /* ---- proxy election ---- */
 
 static int no_proxy(void)

@@ -10,11 +10,18 @@
 
 static void show(struct connection *c)
 {
-	struct dmring_user_page *user = c->kernel->s.user;
-	struct item *first = first_item(&c->backlog.items);
+	struct backlog *b = &c->backlog;
+	struct item *first = first_item(&b->items);
+	__u64 since = first && !b->queued ? first->copied_at : b->queued_since;
 
-	store_relaxed(&user->backlog_since, first ? first->copied_at : 0);
-	store_relaxed(&user->backlog, c->backlog.added - c->backlog.taken);
+	c->member->ops->set_buffered(c->member, b->added - b->taken + b->queued, since);
+}
+
+void dmring_conn_set_queued(struct connection *c, __u32 count, __u64 since)
+{
+	c->backlog.queued = count;
+	c->backlog.queued_since = since;
+	show(c);
 }
 
 void dmring_conn_add_backlog(struct connection *c, struct item *item, __u64 now)
@@ -86,4 +93,5 @@ void dmring_conn_clear_backlog(struct connection *c)
 {
 	discard_all(c);
 	c->backlog.dropped = 0;
+	c->backlog.queued = 0;
 }

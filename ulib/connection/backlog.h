@@ -16,6 +16,7 @@ static inline bool is_backlog_stale(const struct connection *c)
 	return load_relaxed(&c->kernel->s.kernel->dropped) != c->backlog.dropped_seen;
 }
 
+void dmring_conn_set_queued(struct connection *c, __u32 count, __u64 since);
 void dmring_conn_add_backlog(struct connection *c, struct item *item, __u64 now);
 /* Move its first item to the inbox. Returns false if the member has a gap to report instead. */
 bool dmring_conn_take_backlog(struct connection *c);

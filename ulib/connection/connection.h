@@ -104,6 +104,7 @@ struct inbox {
  * @taken: how many of those are gone
  * @dropped_seen: the kernel's count of skipped records when @items were last empty
  * @dropped: records of this member that a gap has removed from it
+ * @queued: older messages, which wait in the program's own queue since @queued_since (ns)
  * @reads: messages that the program has read since @alerted_at (ns)
  */
 struct backlog {
@@ -113,6 +114,8 @@ struct backlog {
 	__u64 taken;
 	__u64 dropped_seen;
 	__u64 dropped;
+	__u32 queued;
+	__u64 queued_since;
 	__u64 reads;
 	__u64 alerted_at;
 };

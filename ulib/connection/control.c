@@ -5,6 +5,7 @@
  * Whatever talks to the ring runs without the lock, because dmring-host may be stopped.
  */
 #include "background.h"
+#include "backlog.h"
 #include "ops.h"
 #include "serving.h"
 #include "settings.h"
@@ -269,6 +270,15 @@ static __u64 stable(struct dmring *r)
 	return answer(r, m ? m->ops->stable(m) : 0);
 }
 
+static void set_buffered(struct dmring *r, __u32 count, __u64 since)
+{
+	struct connection *c = lock_connection(r);
+
+	if (c->kernel)
+		dmring_conn_set_queued(c, count, since);
+	drop_lock(&c->lock);
+}
+
 static __u64 dropped(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
@@ -331,6 +341,7 @@ void dmring_conn_control_ops(struct dmring_ops *ops)
 
 	ops->sent = sent;
 	ops->stable = stable;
+	ops->set_buffered = set_buffered;
 	ops->dropped = dropped;
 	ops->rejected = rejected;
 	ops->max_msg = max_msg;

@@ -427,6 +427,14 @@ static __u64 ring_stable(struct dmring *r)
 	return load_acquire(&counts(r)->stable);
 }
 
+static void ring_set_buffered(struct dmring *r, __u32 count, __u64 since)
+{
+	struct dmring_user_page *user = dmring_member(r)->s.user;
+
+	store_relaxed(&user->backlog_since, since);
+	store_relaxed(&user->backlog, count);
+}
+
 static __u64 ring_dropped(struct dmring *r)
 {
 	return load_relaxed(&dmring_member(r)->s.kernel->dropped);
@@ -491,6 +499,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.wake = dmring_member_wake,
 	.sent = ring_sent,
 	.stable = ring_stable,
+	.set_buffered = ring_set_buffered,
 	.dropped = ring_dropped,
 	.rejected = ring_rejected,
 	.max_msg = ring_max_msg,
