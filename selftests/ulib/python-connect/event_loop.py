@@ -99,6 +99,18 @@ async def test_a_lossy_member_gets_a_gap():
 
 
 @in_loop
+async def test_a_member_can_be_exempt_from_the_limit_on_lag():
+    ringctl("ring add jobs log 256K slow block lag 20ms")
+    with dmring.connect("jobs", lag_limit=False, backlog=1) as reader, \
+            dmring.connect("jobs", messages=False) as sender:
+        reader.subscribe("t")
+        with raises(TimeoutError, "timed out"):
+            for sent in range(4000):
+                sender.publish("t", b"%10000d" % sent, timeout=0.5)
+        equal([int(reader.next(timeout=60).data) for _ in range(sent)], list(range(sent)))
+
+
+@in_loop
 async def test_it_waits_for_the_ring():
     ringctl("ring del news")
     async with connect(echo), connect() as client:

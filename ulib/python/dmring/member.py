@@ -13,11 +13,12 @@ from dmring.resource import Closing
 Self = TypeVar("Self", bound="Member")
 
 
-def _flags(messages: bool, echo: bool, events: bool, lossy: bool) -> int:
+def _flags(messages: bool, echo: bool, events: bool, lossy: bool, lag_limit: bool) -> int:
     return int((0 if messages else lib.DMRING_SEND_ONLY)
                | (0 if echo or not messages else lib.DMRING_NO_ECHO)
                | (lib.DMRING_EVENTS if events else 0)
-               | (lib.DMRING_LOSSY if lossy else 0))
+               | (lib.DMRING_LOSSY if lossy else 0)
+               | (0 if lag_limit else lib.DMRING_NO_LAG_LIMIT))
 
 
 class Member(Closing):
@@ -27,19 +28,19 @@ class Member(Closing):
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
                  echo: bool = True, events: bool = False, process: bool = False,
-                 lossy: bool = False) -> None:
+                 lossy: bool = False, lag_limit: bool = True) -> None:
         """Attach to a ring once; prefer connect(), which has the same arguments.
 
         This fails if the ring is missing, and does not survive an eviction or a restart.
         Requests and replies have at most 60 KiB."""
-        flags = _flags(messages, echo, events, lossy) | lib.DMRING_NO_RECONNECT
+        flags = _flags(messages, echo, events, lossy, lag_limit) | lib.DMRING_NO_RECONNECT
         self._open(Connection(name, flags, process, lib.DMRING_CALLS_MAX), services)
 
     @classmethod
     def connect(cls: type[Self], name: str, *, services: Iterable[str] = (), messages: bool = True,
                 echo: bool = True, events: bool = False, process: bool = False,
                 max_requests: Optional[int] = None, lossy: bool = False,
-                backlog: Optional[int] = None) -> Self:
+                backlog: Optional[int] = None, lag_limit: bool = True) -> Self:
         """Join a ring, and stay in it through evictions and restarts.
 
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
@@ -53,6 +54,7 @@ class Member(Closing):
         max_requests: the most requests in progress; further ones wait for any free server.
             By default, it follows how many the program works on at once.
         lossy=True: get a gap instead of slowing any sender.
+        lag_limit=False: the ring's option "lag" does not apply; this member may slow all senders.
         backlog: the most memory in bytes for unread messages, before they slow the senders.
             The default is from 1 to 8 MiB, and less with more members on this host."""
         if backlog is not None and backlog < 1:
@@ -60,7 +62,7 @@ class Member(Closing):
         if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
             raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
 
-        flags = _flags(messages, echo, events, lossy) | lib.DMRING_LAZY
+        flags = _flags(messages, echo, events, lossy, lag_limit) | lib.DMRING_LAZY
         member = cls.__new__(cls)
         member._open(Connection(name, flags, process, max_requests or 0, backlog or 0), services)
         return member
