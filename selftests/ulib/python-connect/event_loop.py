@@ -2,6 +2,7 @@
 """aio.connect()"""
 import asyncio
 import errno
+import re
 import time
 from asyncio import create_task, gather
 
@@ -108,6 +109,51 @@ async def test_a_member_can_be_exempt_from_the_limit_on_lag():
             for sent in range(4000):
                 sender.publish("t", b"%10000d" % sent, timeout=0.5)
         equal([int(reader.next(timeout=60).data) for _ in range(sent)], list(range(sent)))
+
+
+def is_shown(pattern):
+    return re.search(pattern, ringctl("member show news"))
+
+
+@in_loop
+async def test_the_queue_of_a_slow_listener_is_shown():
+    with aio.connect("news") as reader, connect() as sender:
+        reader.subscribe("t")
+        messages = reader.__aiter__()
+        for _ in range(80):
+            await sender.publish("t", "job")
+        await messages.__anext__()
+        await eventually(lambda: is_shown("buffered 79 lag_ms [1-9][0-9]{2}"))
+
+        for _ in range(79):
+            await messages.__anext__()
+        await eventually(lambda: not is_shown("buffered [1-9]"))
+
+
+async def skip_listener(reader):
+    """Fill its queue and the log. Then read a small part of the queue, unless a gap comes."""
+    reader.subscribe("t")
+    with connect() as sender:
+        for _ in range(1000):
+            await sender.publish("t", "stale", confirm=True)
+        while not is_shown("gaps [1-9]"):
+            await sender.publish("t", bytes(MIB // 2), confirm=True)
+
+        messages = reader.__aiter__()
+        for _ in range(200):
+            message = await messages.__anext__()
+            if message.kind is dmring.Kind.EVENT and message.event().text == "gap":
+                return
+            await asyncio.sleep(0.01)
+    raise AssertionError("the gap waits behind the queue")
+
+
+@in_loop
+async def test_a_skip_discards_that_queue():
+    with aio.connect("news", lossy=True) as reader, fails(errno.EOVERFLOW):
+        await skip_listener(reader)
+    with aio.connect("news", lossy=True, events=True) as reader:
+        await skip_listener(reader)
 
 
 @in_loop

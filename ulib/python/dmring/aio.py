@@ -15,11 +15,12 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Optional
 
 from dmring._lib import lib
 from dmring.aio_inbox import Inbox
+from dmring.aio_lag import LagMeter
 from dmring.aio_server import Handler, Server
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
-from dmring.connection import (DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY, REQUEST,
-                               TIMED_OUT, TURN_SECONDS, error_of, post, reply_of)
+from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY,
+                               REQUEST, TIMED_OUT, TURN_SECONDS, error_of, post, reply_of)
 from dmring.member import Member
 
 __all__ = ["Handler", "Kind", "Lock", "Message", "Ring", "Table", "Watch", "connect"]
@@ -55,6 +56,7 @@ class Ring(Member):
         self._loop = asyncio.get_running_loop()
         self._fd = self.fileno()
         self._inbox = Inbox()
+        self._lag = LagMeter(self._connection, self._inbox)
         self._writer = Writer(self._connection, self._fd)
         self._server = Server(self._connection, self._writer)
 
@@ -348,6 +350,8 @@ class Ring(Member):
     def _read(self) -> None:
         self._pause(self._paused_by_inbox() | self._paused_requests())
         self._read_batch()
+        if not self._lag.is_running and self._inbox.items and self._expects_reader():
+            self._lag.start()
         self._connection.observe()
         self._set_timer()
 
@@ -362,10 +366,12 @@ class Ring(Member):
                 self._announce(result.ref)
                 continue
 
-            if result.kind is REQUEST:
+            if result.kind is DATA:
+                self._inbox.put(result)
+            elif result.kind is REQUEST:
                 self._on_request(result)
             else:
-                self._inbox.put(result)
+                self._inbox.put_event(result)
             if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._paused:
                 return
 
@@ -380,7 +386,7 @@ class Ring(Member):
     def _on_error(self, result: int) -> None:
         connection = self._connection
         if result == -errno.EOVERFLOW:
-            self._inbox.put(connection.failure(result))
+            self._inbox.put_gap(connection.failure(result))
         elif result not in PENDING:
             connection.end = connection.failure(result)
             self._stop_reading()

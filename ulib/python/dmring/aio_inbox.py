@@ -9,13 +9,15 @@ from collections import deque
 from contextlib import suppress
 from typing import Optional, Union
 
+from dmring._lib import ffi, lib
 from dmring.base import LOG, Message
-from dmring.connection import REQUEST
+from dmring.connection import DATA, REQUEST
 
 FULL_COUNT = 1000       # with so many messages or bytes, further ones should stay in the ring
 FULL_BYTES = 4 << 20
 UNREAD_MAX = 16 << 20   # bytes that are kept if "async for" may never come
 MESSAGE_COST = 256      # bytes that a message takes besides its data
+SKIPPED = ffi.string(lib.dmring_gap_str(lib.DMRING_GAP_SLOW)).decode()
 
 
 class Inbox:
@@ -48,6 +50,31 @@ class Inbox:
             with suppress(OSError):     # an older gap becomes part of this one
                 self.get()
             self._has_dropped = True
+
+    def put_gap(self, gap: OSError) -> None:
+        """Append a gap"""
+        if gap.strerror == SKIPPED:
+            self._discard_messages()
+        self.put(gap)
+
+    def put_event(self, message: Message) -> None:
+        """Append an event, which may be a gap"""
+        data = bytearray(message.data)
+        event = ffi.from_buffer("struct dmring_ev *", data)
+        if event.what == lib.DMRING_EV_GAP and event.reason == lib.DMRING_GAP_SLOW:
+            event.arg += self._discard_messages()
+        self.put(message._replace(data=bytes(data)))
+
+    def _discard_messages(self) -> int:
+        """A slow listener would get its gap minutes late. Returns the number of messages."""
+        count = len(self.items)
+        for _ in range(count):
+            item = self.items.popleft()
+            if isinstance(item, Message) and item.kind is DATA:
+                self._bytes -= MESSAGE_COST + len(item.data)
+            else:
+                self.items.append(item)
+        return count - len(self.items)
 
     def get(self) -> Optional[Message]:
         """Remove the first item. Raises a gap, and returns None for an expired request."""

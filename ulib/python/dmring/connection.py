@@ -29,7 +29,7 @@ POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
 RETRY_SECONDS = 0.1
 
 # These save lookups for each message.
-NULL, REQUEST, REPLY = ffi.NULL, Kind.REQUEST, Kind.REPLY
+NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
 post = lib.ring_post
 
 lib.ring_add_functions()
