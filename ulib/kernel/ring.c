@@ -145,8 +145,7 @@ static int send_by_ioctl(struct dmring_member *k, __u16 type, unsigned long cmd,
 	return 0;
 }
 
-/* Reserve space for a record of @len bytes; @limit is the largest allowed length. */
-static inline int reserve_space(struct dmring_member *k, size_t len, size_t limit)
+static __attribute((noinline)) int reserve_slowly(struct dmring_member *k, size_t len, size_t limit)
 {
 	int ret = 0;
 
@@ -167,6 +166,19 @@ static inline int reserve_space(struct dmring_member *k, size_t len, size_t limi
 
 	k->shortfall = ret == -EAGAIN ? in_cost(len) : 0;
 	return ret;
+}
+
+/* Reserve space for a record of @len bytes; @limit is the largest allowed length. */
+static inline int reserve_space(struct dmring_member *k, size_t len, size_t limit)
+{
+	__u64 end = k->in_tail + in_cost(len);
+
+	if (!dmring_attached(k) || !accepts_messages(k) || len > limit ||
+	    end - k->in_head > k->s.a.in_size || end > k->in_claim)
+		return reserve_slowly(k, len, limit);
+
+	k->shortfall = 0;
+	return 0;
 }
 
 /* Report a loss of earlier messages, if the kernel has counted a new one. */
