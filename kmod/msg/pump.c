@@ -353,9 +353,7 @@ static bool request_coalescing(struct dmring_pace *pace, enum dmring_runner who)
  */
 static bool half_window_waits(struct dmring_ring *ring)
 {
-	u32 window = min(ring->core.window.limit, ring->core.flight.limit);
-
-	if (ring->log.tail - ring->pump.gathered < window / 2)
+	if (ring->log.tail - ring->pump.gathered < ring->core.window.limit / 2)
 		return false;
 	ring->pump.gathered = ring->log.tail;
 	return true;
