@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "outbox.h"
+#include "thread.h"
 
 #define WRITER_NAME	"log-writer"
 #define CLOSE_WAIT_S	1
@@ -194,23 +195,9 @@ void outbox_open(struct outbox *o)
 	o->owner = getpid();
 }
 
-/* The thread must not take signals that the process reads from a signalfd. Returns an errno. */
-static int create_thread(struct outbox *o)
-{
-	pthread_t thread;
-	sigset_t all, mask;
-	int err;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &mask);
-	err = pthread_create(&thread, NULL, run_thread, o);
-	pthread_sigmask(SIG_SETMASK, &mask, NULL);
-
-	return err ?: pthread_detach(thread);
-}
-
 int outbox_start(struct outbox *o)
 {
+	pthread_t thread;
 	int err;
 
 	outbox_open(o);
@@ -218,7 +205,7 @@ int outbox_start(struct outbox *o)
 		return -ENOMEM;
 
 	pthread_mutex_lock(&o->lock);
-	err = o->has_thread ? 0 : create_thread(o);
+	err = o->has_thread ? 0 : thread_start(&thread, run_thread, o);
 	/* Until then, the thread may have copies of descriptors that the caller closes. */
 	while (!err && !o->has_thread)
 		pthread_cond_wait(&o->changed, &o->lock);
@@ -228,7 +215,7 @@ int outbox_start(struct outbox *o)
 	}
 	pthread_mutex_unlock(&o->lock);
 
-	return -err;
+	return err;
 }
 
 /*

@@ -68,7 +68,7 @@ void outbox_put(struct outbox *o, const char *text, size_t len);
  */
 void outbox_close(struct outbox *o);
 
-/* The usual @write. It sets errno if it fails. */
+/* Blocks until all of @text is written; the usual @write. It sets errno if it fails. */
 bool outbox_write_all(int fd, const char *text, size_t len);
 
 #endif /* COMMON_UTIL_OUTBOX_H */

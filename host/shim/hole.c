@@ -6,9 +6,8 @@
  * its buffer takes to fault in. So a short-lived thread makes the call, and only one task waits.
  */
 #include <fcntl.h>
-#include <pthread.h>
-#include <signal.h>
 
+#include "common/util/thread.h"
 #include "memory.h"
 
 #define POLL_MAX_MS	1000
@@ -29,19 +28,6 @@ static void *punch(void *arg)
 	return NULL;
 }
 
-/* Signals are meant for the daemon's main thread. */
-static int start_thread(pthread_t *thread, struct hole *h)
-{
-	sigset_t all, old;
-	int err;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	err = -pthread_create(thread, NULL, punch, h);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return err;
-}
-
 int hole_punch(int fd, size_t offset, size_t bytes)
 {
 	/* The area may be freed while this task sleeps, and the number of its memfd reused. */
@@ -52,7 +38,7 @@ int hole_punch(int fd, size_t offset, size_t bytes)
 	if (h.fd < 0)
 		return -errno;
 
-	err = start_thread(&thread, &h);
+	err = thread_start(&thread, punch, &h);
 	for (int ms = 1; !err && pthread_tryjoin_np(thread, NULL); ms = min(ms + 1, POLL_MAX_MS))
 		schedule_timeout_killable(ms);
 

@@ -15,6 +15,7 @@
 #include <sodium.h>
 
 #include "common/util/log.h"
+#include "common/util/outbox.h"
 #include "state.h"
 
 #define VERSION		2
@@ -117,19 +118,6 @@ int state_load(const struct state_dir *dir, const char *ring, struct persistent_
  * Writing
  */
 
-static int write_all(int fd, const char *text, size_t len)
-{
-	ssize_t done;
-
-	for (; len; text += done, len -= done) {
-		done = write(fd, text, len);
-		if (done < 0 && errno != EINTR)
-			return -errno;
-		done = done < 0 ? 0 : done;
-	}
-	return fsync(fd) ? -errno : 0;
-}
-
 static int write_synced(int dir, const char *file, const char *text, size_t len)
 {
 	int fd = openat(dir, file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -137,7 +125,10 @@ static int write_synced(int dir, const char *file, const char *text, size_t len)
 
 	if (fd < 0)
 		return -errno;
-	err = write_all(fd, text, len);
+
+	err = outbox_write_all(fd, text, len) ? 0 : -errno;
+	if (!err && fsync(fd))
+		err = -errno;
 	if (close(fd) && !err)
 		err = -errno;
 	return err;

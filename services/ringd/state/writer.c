@@ -6,7 +6,6 @@
  * writes would otherwise add up.
  */
 #include <errno.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
+#include "common/util/thread.h"
 #include "state.h"
 
 /**
@@ -68,11 +68,11 @@ int state_begin_store(struct state_dir *dir, const char *ring, const struct pers
 	if (h)
 		w->hosts = *h;
 
-	err = pthread_create(&w->thread, NULL, run, w);
+	err = thread_start(&w->thread, run, w);
 	if (err) {
 		free(w);
 		return errmsg_set(errbuf, -ENOMEM, "cannot start a thread to write %s/%s.state: %s",
-				  dir->path, ring, strerror(err));
+				  dir->path, ring, strerror(-err));
 	}
 
 	w->next = dir->writes;
