@@ -310,7 +310,7 @@ static void start(u8 flags)
 			.listed = true,
 		};
 	start_coordinator(&ring, flags);
-	measure_start(&ring);
+	meter_init(&ring.meter, ring.c, &ring_meter_ops, &ring);
 	start_follower(flags);
 }
 

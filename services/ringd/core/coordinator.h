@@ -476,6 +476,16 @@ int founding_volunteer(struct coordinator *c, u64 now);
 bool founding_knows_ring_from(const struct coordinator *c, const struct known_host *k);
 
 /*
+ * probe.c: The results of link tests
+ */
+
+struct meter;
+
+/* Turns PROBE_MTU into PROBE_LOST if the path to host @node also loses small packets. */
+enum probe_result probe_explain(const struct coordinator *c, const struct meter *m, u32 node,
+				enum probe_result result);
+
+/*
  * roster.c: The roster: the hosts that a coordinator knows, sorted by node ID
  */
 

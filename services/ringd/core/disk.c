@@ -44,10 +44,7 @@ void disk_note_end(struct coordinator *c, u64 duration)
 
 u64 disk_due(const struct coordinator *c)
 {
-	if (!votes_wait(&c->votes) || report_of(c, c->self)->is_writing)
-		return NEVER;
-
-	return c->now + NOTICEABLE;
+	return report_of(c, c->self)->is_writing ? NEVER : c->now + NOTICEABLE;
 }
 
 void disk_test(struct coordinator *c)

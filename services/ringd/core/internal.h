@@ -48,7 +48,7 @@ void disk_report(struct coordinator *c, struct report *r);
 /* The write in flight has ended after @duration (ns). */
 void disk_note_end(struct coordinator *c, u64 duration);
 
-/* When disk_report() has news (ns), or NEVER */
+/* When disk_report() has news about the pending vote (ns), or NEVER */
 u64 disk_due(const struct coordinator *c);
 
 /* Writes the state file again, unless a recent write has shown how the disk works. */

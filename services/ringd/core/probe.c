@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Scheduling of link tests */
 #include "internal.h"
+#include "meter.h"
 
 #define MS		DMRING_NS_PER_MS
 #define TIMEOUT_MIN	(250 * MS)
@@ -178,6 +179,19 @@ u64 probe_run(struct coordinator *c)
 			next = min(next, lasts);
 	}
 	return next;
+}
+
+enum probe_result probe_explain(const struct coordinator *c, const struct meter *m, u32 node,
+				enum probe_result result)
+{
+	u16 i = roster_index(c, node);
+
+	if (result != PROBE_MTU || i >= c->count)
+		return result;
+	if (host_is_lossy(c, c->self) || host_is_lossy(c, i) || findings_doubt_path(m, node))
+		return PROBE_LOST;
+
+	return result;
 }
 
 void probe_done(struct coordinator *c, u16 i, enum probe_result result)

@@ -109,6 +109,7 @@ enum error_kind {
 	ERROR_TRANSPORT,
 	ERROR_AUTH,
 	ERROR_PROBE,
+	ERROR_TCP_PING,
 	ERROR_NEIGHBOUR,
 	ERROR_KINDS
 };
@@ -153,7 +154,6 @@ enum error_kind {
  * @status: see struct ring_status
  * @meter: unused in a follower, which gets the verdicts of its base
  * @tcp_pings: those of @meter
- * @tcp_ping_error: their last error that was logged
  * @c: the coordinator
  */
 struct managed_ring {
@@ -195,7 +195,6 @@ struct managed_ring {
 	struct ring_status status;
 	struct meter meter;
 	struct tcp_pings tcp_pings;
-	int tcp_ping_error;
 	struct coordinator *c;
 };
 

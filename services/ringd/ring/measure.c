@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The connection of a base ring's meter to the network, the kernel and the coordinators */
-#include "common/util/log.h"
+/* The runs of a base ring's meter, whose verdicts go to the coordinators */
 #include "common/util/nanoseconds.h"
 #include "ring.h"
 
@@ -8,70 +7,9 @@
 #define CPU_SHARE	40
 #define PAUSE_MAX	(500 * DMRING_NS_PER_MS)
 
-static_assert(TRAIN_MESSAGE <= SEGMENT_MAX, "a train's datagrams must arrive one by one");
-
-static void send_message(void *arg, u32 node, const struct meter_message *message)
-{
-	struct managed_ring *mr = arg;
-	const struct host *host = hosts_find(&mr->hosts, node);
-	u8 buf[MESSAGE_MAX];
-
-	if (host)
-		share_send(mr, host, buf, message_put_meter(buf, mr->transport.node, message));
-}
-
-static void add_link(const struct kernel_peer *peer, void *arg)
-{
-	struct link_counters *sum = arg;
-
-	sum->retransmits += peer->retransmits;
-	sum->carried += peer->carried;
-	sum->backlog += peer->backlog;
-}
-
-/* A ring's coordinator meets the same errors, and logs them. */
-static int read_links(void *arg, struct link_counters *sum)
-{
-	struct managed_ring *mr = arg, *follower;
-	struct kernel *kernel = &mr->daemon->kernel;
-	int err = kernel_peers(kernel, mr->name, add_link, sum);
-
-	for (follower = mr->followers; follower && !err; follower = follower->next_follower)
-		err = kernel_peers(kernel, follower->name, add_link, sum);
-	return err;
-}
-
-/* The source port is never a reserved one, because the links need the few that there are. */
-static bool ping_tcp(void *arg, u32 node, u32 number)
-{
-	struct managed_ring *mr = arg;
-	const struct host *host = hosts_find(&mr->hosts, node);
-	struct probe_path path = { .dev = share_link_dev(mr, host) };
-	int err;
-
-	if (!host || host->path == PATH_UNKNOWN)
-		return false;
-
-	path.to = hosts_link_addr(&mr->hosts, host);
-	err = tcp_pings_send(&mr->tcp_pings, node, number, &path);
-	if (err && err != -EAGAIN && err != mr->tcp_ping_error) {
-		log_ring(mr->name, "cannot measure the loss of TCP packets: %s; retrying",
-			 strerror(-err));
-		mr->tcp_ping_error = err;
-	}
-	return !err;
-}
-
 static void on_tcp_pong(void *meter, u32 node, u32 number)
 {
 	meter_on_tcp_pong(meter, node, number, loop_now());
-}
-
-void measure_start(struct managed_ring *mr)
-{
-	static const struct meter_ops ops = { send_message, read_links, ping_tcp };
-
-	meter_init(&mr->meter, mr->c, &ops, mr);
 }
 
 u64 measure_due(const struct managed_ring *mr)
@@ -114,20 +52,6 @@ void measure_run(struct managed_ring *mr)
 
 	pause = min((ns_now(CLOCK_THREAD_CPUTIME_ID) - cpu) * CPU_SHARE, PAUSE_MAX);
 	meter->due = max(meter->due, meter->now + pause);
-}
-
-enum probe_result measure_explain_probe(const struct managed_ring *mr, u32 node,
-					enum probe_result result)
-{
-	const struct coordinator *c = mr->c;
-	u16 i = roster_index(c, node);
-
-	if (result != PROBE_MTU || i >= c->count)
-		return result;
-	if (host_is_lossy(c, c->self) || host_is_lossy(c, i))
-		return PROBE_LOST;
-
-	return findings_doubt_path(&(mr->base ?: mr)->meter, node) ? PROBE_LOST : result;
 }
 
 void measure_receive(struct managed_ring *mr, const struct message *m)

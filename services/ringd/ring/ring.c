@@ -36,6 +36,7 @@ static int report_error_once(struct managed_ring *mr, enum error_kind kind, int 
 		[ERROR_TUNNEL] = { "", "; retrying" },
 		[ERROR_AUTH] = { "cannot set the link keys in the kernel: ", "; retrying" },
 		[ERROR_PROBE] = { "cannot test the link to another host: ", "; retrying" },
+		[ERROR_TCP_PING] = { "cannot measure the loss of TCP packets: ", "; retrying" },
 		[ERROR_TRANSPORT] = { "cannot reach the other hosts: ", "" },
 	};
 
@@ -158,15 +159,27 @@ static void send_request(void *arg, u32 node, const struct step_request *req)
 	send_to(mr, node, buf, message_put_request(buf, mr->c->votes.disk.node, req));
 }
 
+/* Returns false if the path of a link to host @node is not known yet. */
+static bool find_link_path(struct managed_ring *mr, u32 node, struct probe_path *path)
+{
+	const struct host *host = hosts_find(&mr->hosts, node);
+
+	if (!host || host->path == PATH_UNKNOWN)
+		return false;
+
+	path->to = hosts_link_addr(&mr->hosts, host);
+	path->dev = share_link_dev(mr, host);
+	return true;
+}
+
 static void start_probe(void *arg, u32 node, u64 timeout)
 {
 	struct managed_ring *mr = arg;
-	const struct host *host = hosts_find(&mr->hosts, node);
-	struct probe_path path = { .dev = share_link_dev(mr, host), .resvport = mr->resvport };
+	struct probe_path path = { .resvport = mr->resvport };
 
-	if (!host || host->path == PATH_UNKNOWN)
+	if (!find_link_path(mr, node, &path))
 		return coordinator_on_probe(mr->c, node, PROBE_NONE, mr->c->now);
-	path.to = hosts_link_addr(&mr->hosts, host);
+
 	report_error_once(mr, ERROR_PROBE,
 			  prober_start(&mr->prober, node, &path, loop_now() + timeout), "");
 }
@@ -180,7 +193,8 @@ static void end_probe(void *arg, u32 node, enum probe_result result)
 	if (host && ring_hears(mr, node))
 		nat_note_probe(&mr->hosts, host, result);
 
-	result = measure_explain_probe(mr, node, result);
+	/* A tunnel must not lower its MTU because of random loss. */
+	result = probe_explain(mr->c, &(mr->base ?: mr)->meter, node, result);
 	coordinator_on_probe(mr->c, node, secure_explain_probe(secure, node, result), loop_now());
 }
 
@@ -202,6 +216,60 @@ const struct coordinator_ops ring_coordinator_ops = {
 	.report = send_report, .request = send_request, .probe = start_probe, .random = random_u32,
 	.log = log_line, .write_time = write_time,
 };
+
+/*
+ * Callbacks of the meter
+ */
+
+static_assert(TRAIN_MESSAGE <= SEGMENT_MAX, "a train's datagrams must arrive one by one");
+
+static void send_meter(void *arg, u32 node, const struct meter_message *message)
+{
+	struct managed_ring *mr = arg;
+	u8 buf[MESSAGE_MAX];
+
+	send_to(mr, node, buf, message_put_meter(buf, mr->transport.node, message));
+}
+
+static void add_link(const struct kernel_peer *peer, void *arg)
+{
+	struct link_counters *sum = arg;
+
+	sum->retransmits += peer->retransmits;
+	sum->carried += peer->carried;
+	sum->backlog += peer->backlog;
+}
+
+/* A ring's coordinator meets the same errors, and logs them. */
+static int read_links(void *arg, struct link_counters *sum)
+{
+	struct managed_ring *mr = arg, *follower;
+	struct kernel *kernel = &mr->daemon->kernel;
+	int err = kernel_peers(kernel, mr->name, add_link, sum);
+
+	for (follower = mr->followers; follower && !err; follower = follower->next_follower)
+		err = kernel_peers(kernel, follower->name, add_link, sum);
+	return err;
+}
+
+static bool ping_tcp(void *arg, u32 node, u32 number)
+{
+	/* The links need the few reserved ports that there are. */
+	struct probe_path path = { .resvport = false };
+	struct managed_ring *mr = arg;
+	int err;
+
+	if (!find_link_path(mr, node, &path))
+		return false;
+
+	/* Pings are frequent, so a success does not let the same error be logged again. */
+	err = tcp_pings_send(&mr->tcp_pings, node, number, &path);
+	if (err)
+		report_error_once(mr, ERROR_TCP_PING, err, "");
+	return !err;
+}
+
+const struct meter_ops ring_meter_ops = { send_meter, read_links, ping_tcp };
 
 /*
  * Incoming messages

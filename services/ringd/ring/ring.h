@@ -9,8 +9,9 @@
  * ring.c: Event handling for a managed ring
  */
 
-/* Callbacks of the coordinator. Their argument is a struct managed_ring. */
+/* Callbacks of the coordinator and the meter. Their argument is a struct managed_ring. */
 extern const struct coordinator_ops ring_coordinator_ops;
+extern const struct meter_ops ring_meter_ops;
 
 /* Callbacks of the transport. Their argument is a struct managed_ring. */
 extern const struct transport_ops ring_transport_ops;
@@ -141,19 +142,12 @@ int link_auth_sync(struct managed_ring *mr);
 void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEXT_SIZE]);
 
 /*
- * measure.c: The connection of a base ring's meter to the network, the kernel and the coordinators
+ * measure.c: The runs of a base ring's meter, whose verdicts go to the coordinators
  */
-
-/* Call when the ring has its coordinator. */
-void measure_start(struct managed_ring *mr);
 
 /* When measure_run() has work to do (ns), or NEVER */
 u64 measure_due(const struct managed_ring *mr);
 void measure_run(struct managed_ring *mr);
-
-/* Turns PROBE_MTU into PROBE_LOST on a path that also loses small packets. */
-enum probe_result measure_explain_probe(const struct managed_ring *mr, u32 node,
-					enum probe_result result);
 
 /* Handles a MESSAGE_METER. */
 void measure_receive(struct managed_ring *mr, const struct message *m);

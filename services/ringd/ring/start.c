@@ -194,7 +194,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 		return errmsg_set(errbuf, err, "cannot start the coordinator: %s", strerror(-err));
 	mr->c->base = mr->base ? mr->base->c : NULL;
 	add_hosts_to_roster(mr);
-	measure_start(mr);
+	meter_init(&mr->meter, mr->c, &ring_meter_ops, mr);
 	return 0;
 }
 
