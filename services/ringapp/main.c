@@ -134,6 +134,25 @@ static int start_roles(void)
 	return STATUS_OK;
 }
 
+static int start_standalone(void)
+{
+	log_queue_start();
+	return start_roles();
+}
+
+/* The high priority inherited from ringd only serves to make a failover fast. */
+static int start_supervised(void)
+{
+	if (start_roles())
+		return STATUS_FAILED;
+	if (!spawn_reset_priority())
+		return log_err("cannot reset the scheduling priority: %m");
+
+	/* A thread keeps the priority with which it has started. */
+	log_queue_start();
+	return STATUS_OK;
+}
+
 static int report_ready(int channel)
 {
 	static struct ev_io orders;
@@ -163,12 +182,9 @@ static int run(int channel)
 	catch_signals();
 	if (open_gateways())
 		return STATUS_FAILED;
-	log_queue_start();
-	if (start_roles())
+	if (ringapp_opts.supervised ? start_supervised() : start_standalone())
 		return STATUS_FAILED;
-	/* Drop the high priority inherited from ringd. It only served to make a failover fast. */
-	if (ringapp_opts.supervised && !spawn_reset_priority())
-		return log_err("cannot reset the scheduling priority: %m");
+	access_log_start();
 	if (report_ready(channel))
 		return STATUS_FAILED;
 	ev_run(EV_DEFAULT, 0);

@@ -282,6 +282,17 @@ def test_children_inherit_no_preference():
         "raised: 0 0 1024 0 0 1 2 3 0 0 [yes]\n")
 
 
+def test_no_thread_of_a_manager_keeps_the_priority():
+    needs_guest("a negative nice value")
+    equal(sh(f"ps -o ni= -p {one.agent()}").split(), ["-10"])
+    one.run(f"humble hosts 1 count 2 {QUICK} -- sleep 7014")
+    one.wait()
+
+    nice = "ps -ewwL -o comm=,ni=,args= | awk '/^log-writer .* 7014$/ { print $2 }'"
+    equal(set(until(lambda: sh(nice).split(), "a log thread")), {"0"})
+    remove("humble")
+
+
 def test_memory_limit_forbids_swap():
     needs_guest("cgroups")
     one.run(f"small hosts 1 count 2 memory 64M {QUICK} -- sleep 7004")

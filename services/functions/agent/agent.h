@@ -318,6 +318,9 @@ bool instances_need_lock(const char *name);
  * journal.c: Asynchronous forwarding of the instances' output to stderr, whose reader may stall
  */
 
+/* Starts the thread that writes the queue. */
+void journal_start(void);
+
 /* Frees @line. If the queue is full, old lines are dropped, and a later message gives the count. */
 void journal_queue(char *line);
 

@@ -19,12 +19,16 @@ static struct outbox outbox = {
 	.write = outbox_write_all, .report_loss = report_loss,
 };
 
+void journal_start(void)
+{
+	log_start_outbox(&outbox);
+}
+
 void journal_queue(char *line)
 {
 	size_t len = strlen(line);
 
 	line[len] = '\n';
-	log_start_outbox(&outbox);
 	outbox_put(&outbox, line, len + 1);
 	g_free(line);
 }

@@ -192,6 +192,7 @@ int main(int argc, char **argv)
 		return STATUS_USAGE;
 	}
 	log_queue_start();
+	journal_start();
 	agent_ctx.ring = argv[1];
 	agent_ctx.dir = argv[3];
 	agent_ctx.control = g_strconcat(agent_ctx.ring, CONTROL_SUFFIX, NULL);

@@ -41,7 +41,12 @@ static struct outbox outbox = {
 	.limit = QUEUE_SIZE, .write = write_lines, .report_loss = report_loss,
 };
 
-/* The thread starts with the first request, when the privileges have been dropped. */
+void access_log_start(void)
+{
+	if (log_file.lines)
+		log_start_outbox(&outbox);
+}
+
 void access_log_flush(void)
 {
 	GString *lines = log_file.lines;
@@ -49,7 +54,6 @@ void access_log_flush(void)
 	if (!lines || !lines->len)
 		return;
 
-	log_start_outbox(&outbox);
 	outbox_put(&outbox, lines->str, lines->len);
 	g_string_truncate(lines, 0);
 }

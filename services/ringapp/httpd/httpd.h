@@ -68,6 +68,9 @@ void response_free(struct request *req);
 /* Opens or reopens the file of "access-log", if there is one. Returns an exit status. */
 int access_log_open(void);
 
+/* Starts the thread that writes the file. Call it after the privileges have been dropped. */
+void access_log_start(void);
+
 /* Logs a request that has ended. The line is written before the event loop sleeps. */
 void access_log_add(const struct request *req);
 
