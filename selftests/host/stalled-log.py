@@ -8,8 +8,12 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 from up import PEERS, RING, TABLE, Up, fresh_directory, has, hosts, ktap, ready, stop, until
+
+RINGD = Path(__file__).resolve().parents[2] / "services/ringd/ringd"
+EXIT_NO_DAEMON = 3
 
 
 def voter(number: int) -> Up:
@@ -73,6 +77,15 @@ def test_programs_are_restarted() -> None:
         host.ctl("table put config key value")
 
     has(host.log(), "ringd: dmring-host has ended")
+
+
+def test_first_process_of_a_container_exits() -> None:
+    """It cannot leave its error message to a child, because that would end with it."""
+    host = Up(1, "ring fleet\n")
+    host.command = f"unshare --pid --kill-child {RINGD} -c {host.dir}/conf -d {host.dir}"
+
+    with stalled_log(host):
+        ktap.equal(host.process.wait(ktap.TIMEOUT), EXIT_NO_DAEMON)
 
 
 sys.exit(ktap.run(ktap.select(), around=fresh_directory))
