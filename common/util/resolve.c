@@ -3,6 +3,7 @@
  * Non-blocking resolution of host names
  */
 #include <netdb.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -26,6 +27,7 @@ struct resolve {
 	char host[];
 };
 
+static pthread_mutex_t abandoned_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct resolve *abandoned;
 
 static void end(struct resolve *r)
@@ -40,6 +42,7 @@ static void free_abandoned(void)
 {
 	struct resolve **at = &abandoned, *r;
 
+	pthread_mutex_lock(&abandoned_lock);
 	while ((r = *at)) {
 		if (gai_error(&r->ask) == EAI_INPROGRESS) {
 			at = &r->next;
@@ -48,12 +51,13 @@ static void free_abandoned(void)
 		*at = r->next;
 		end(r);
 	}
+	pthread_mutex_unlock(&abandoned_lock);
 }
 
 /* A configuration has many names. With a dead name server, a wait for each would add up. */
 static void wait_briefly(const struct gaicb *request)
 {
-	static long long refill_at, budget;
+	static __thread long long refill_at, budget;
 	long long began = ns_now(CLOCK_MONOTONIC);
 
 	if (began >= refill_at) {
@@ -127,8 +131,12 @@ void resolve_cancel(struct resolve **r)
 	if (!*r)
 		return;
 	gai_cancel(&(*r)->ask);
+
+	pthread_mutex_lock(&abandoned_lock);
 	(*r)->next = abandoned;
 	abandoned = *r;
+	pthread_mutex_unlock(&abandoned_lock);
+
 	*r = NULL;
 	free_abandoned();
 }

@@ -89,7 +89,7 @@ bool ifaddr_has(const struct ifaddr_list *h, const struct addr *addr);
 char *ifaddr_text(const struct ifaddr_list *h);
 
 /*
- * Non-blocking resolution of host names. Not thread-safe.
+ * Non-blocking resolution of host names. Only one thread at a time may use a lookup.
  */
 
 struct addrinfo;
@@ -97,7 +97,7 @@ struct resolve;
 
 /*
  * Like getaddrinfo() for @host. The first call, with *@r NULL, starts the lookup and waits
- * briefly, because most answers come at once. All waits together take at most 0.1 s in a second.
+ * briefly, because most answers come at once. A thread waits for at most 0.1 s in a second.
  * Each call returns the result or EAI_INPROGRESS. *@r is NULL again after the result.
  */
 int resolve_host(struct resolve **r, const char *host, struct addrinfo **to);

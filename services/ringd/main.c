@@ -8,7 +8,7 @@
  *	agents				the processes that run functions
  *	registry			the configured rings
  *	search, relocate		new addresses of other hosts, and of this one
- *	config-file			reading dmring.conf
+ *	config-*			reading dmring.conf
  *	provision, functions-ring	creating the kernel's rings
  *	ring/				one managed ring, with its kernel, disk and network I/O
  *	state/				state files
@@ -17,7 +17,7 @@
  *	core/				the coordinator, without I/O
  *	util/				event loop, log capture
  *
- * ringd has one thread, so its data needs no locks.
+ * Only the event loop uses ringd's data, which so needs no locks. Other threads have copies.
  */
 #include <getopt.h>
 #include <stdio.h>
@@ -58,8 +58,9 @@ struct ringd {
 	bool stopping;
 	bool leaving;	/* this host leaves its rings before ringd exits */
 	bool reload_requested;	/* a reload is requested; it starts after the pending events */
+	struct config_reader *reader;	/* while the reload reads the file, else NULL */
 	bool failed;	/* the reload failed */
-	u64 reload_by;	/* when the reload stops waiting for addresses; 0 if none is running */
+	u64 reload_by;	/* when the reload stops waiting for addresses; 0 if it does not wait */
 	bool ready;
 	u64 ready_at;
 	char status[ERRMSG_SIZE];
@@ -107,7 +108,28 @@ static void begin_reload(struct ringd *d)
 	sd_notify_send("RELOADING=1\nMONOTONIC_USEC=%lld", ns_now(CLOCK_MONOTONIC) / 1000);
 	log_info("reloading %s", d->registry.path);
 	log_capture_begin();
-	d->failed = registry_load(&d->registry);
+
+	/* This reload replaces one that still waits for addresses, and answers its clients. */
+	d->registry.announce_at = 0;
+	d->reader = config_reader_start(d->registry.path, d->daemon.dir.path, d->daemon.dir.ended);
+	d->failed = !d->reader;
+	d->reload_by = d->failed ? loop_now() : 0;
+}
+
+/* An invalid file changes nothing. */
+static void apply_reload(struct ringd *d)
+{
+	struct conf file;
+
+	if (!d->reader || !config_reader_has_ended(d->reader))
+		return;
+
+	d->failed = config_reader_finish(d->reader, &file);
+	d->reader = NULL;
+	if (!d->failed)
+		d->failed = registry_load(&d->registry, &file);
+	conf_free(&file);
+
 	want_agents(d);
 	d->reload_by = loop_now() + RELOAD_TIMEOUT;
 }
@@ -182,7 +204,7 @@ static int watch_signals(struct ringd *d, const struct watch *w)
 	return d->signals < 0 ? -errno : loop_watch(d->daemon.loop, d->signals, w);
 }
 
-static void write_ended(void *arg)
+static void thread_ended(void *arg)
 {
 	struct ringd *d = arg;
 	eventfd_t count;
@@ -191,9 +213,9 @@ static void write_ended(void *arg)
 		registry_check_writes(&d->registry);
 }
 
-static int watch_writes(struct ringd *d)
+static int watch_threads(struct ringd *d)
 {
-	static struct watch w = { .ready = write_ended };
+	static struct watch w = { .ready = thread_ended };
 	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
 	w.arg = d;
@@ -241,12 +263,13 @@ static int run(struct ringd *d)
 			return STATUS_FAILED;
 
 		due = agents_run(&d->agents);
+		if (!d->reader && (d->reload_requested || d->ctl_socket.reload_requested))
+			begin_reload(d);
 		end_reload(d);
 		notify_ready(d);
 		notify_status(d);
 		loop_wait(d->daemon.loop, min(due, registry_due(&d->registry)));
-		if (d->reload_requested || d->ctl_socket.reload_requested)
-			begin_reload(d);
+		apply_reload(d);
 	}
 	return STATUS_OK;
 }
@@ -261,6 +284,20 @@ static void leave_rings(struct ringd *d)
 		if (!registry_depart(&d->registry, loop_now() - since))
 			until = loop_now() + LEAVE_LINGER;
 	} while (loop_now() < until);
+}
+
+static int load_first_file(struct registry *reg)
+{
+	struct conf file = { 0 };
+	int status = config_file_read(reg->path, reg->daemon->dir.path, &file);
+
+	if (!status)
+		status = config_file_has_unusable_key(&file);
+	if (!status)
+		status = registry_load(reg, &file);
+
+	conf_free(&file);
+	return status;
 }
 
 static int set_up(struct ringd *d, const char *conf, const char *dir)
@@ -290,14 +327,14 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 		return err;
 	}
 	d->daemon.loop = loop_open();
-	if (registry_load(&d->registry) || config_file_has_unusable_key(&d->registry.file))
+	if (load_first_file(&d->registry))
 		return -EINVAL;
 	if (ctl_socket_open(&d->ctl_socket, &d->registry, strcmp(dir, DIR) ? dir : RUN_DIR,
 			    errbuf)) {
 		log_ring(NULL, "%s", errbuf);
 		return -EINVAL;
 	}
-	return watch_signals(d, &signals) ?: watch_writes(d) ?:
+	return watch_signals(d, &signals) ?: watch_threads(d) ?:
 	       loop_watch(d->daemon.loop, kernel_fd(&d->daemon.kernel), &kernel);
 }
 

@@ -374,10 +374,11 @@ static bool search_all(struct registry *reg)
 static void reconcile_all(struct registry *reg)
 {
 	const struct conf_ring *conf;
-	bool refreshes = loop_now() >= reg->refresh_at, moved = false;
+	bool refreshes = loop_now() >= reg->refresh_at, moved = reg->is_new_file;
 
+	reg->is_new_file = false;
 	if (refreshes)
-		moved = search_all(reg);
+		moved |= search_all(reg);
 	moved |= conf_resolve(&reg->file);
 
 	for (conf = reg->file.first; conf; conf = conf->next) {
@@ -458,18 +459,16 @@ static void want(struct registry *reg, const struct conf_ring *conf)
 		get(reg, control_name(conf->name, name))->wanted = true;
 }
 
-int registry_load(struct registry *reg)
+int registry_load(struct registry *reg, struct conf *file)
 {
-	struct conf file = { 0 };
 	const struct conf_ring *conf;
 	struct registry_entry *e;
 
-	if (config_file_read(reg->path, reg->daemon->dir.path, &file)) {
-		conf_free(&file);
-		return STATUS_FAILED;
-	}
 	conf_free(&reg->file);
-	reg->file = file;
+	reg->file = *file;
+	*file = (struct conf){ 0 };
+	reg->is_new_file = true;
+
 	reg->announce_at = reg->first ? loop_now() : 0;
 	announce_reload(reg);
 
@@ -481,7 +480,7 @@ int registry_load(struct registry *reg)
 		e->rejected = false;
 		e->awaits_disk = false;
 	}
-	for (conf = file.first; conf; conf = conf->next)
+	for (conf = reg->file.first; conf; conf = conf->next)
 		want(reg, conf);
 	reg->reconcile_at = 0;
 	reg->names_at = loop_now() + RESOLVE_GRACE;

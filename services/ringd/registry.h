@@ -50,6 +50,7 @@ struct registry_entry {
  * @refresh_at: when to resolve the names of unreachable hosts again (ns)
  * @seeds_at: when to resolve all names of the "join" lists again (ns)
  * @announce_at: when to announce the running reload again (ns); 0 if there is none
+ * @is_new_file: the rings have not been compared with @file yet
  * @needs_prune: rings may have been removed from the configuration
  */
 struct registry {
@@ -63,11 +64,12 @@ struct registry {
 	u64 refresh_at;
 	u64 seeds_at;
 	u64 announce_at;
+	bool is_new_file;
 	bool needs_prune;
 };
 
-/* Loads or reloads the configuration. If it is invalid, logs the errors and changes nothing. */
-int registry_load(struct registry *reg);
+/* Replaces the configuration with @file, which is empty afterwards. Returns an exit status. */
+int registry_load(struct registry *reg, struct conf *file);
 
 /* Creates the rings that can be created now, and runs the coordinators that are due. */
 void registry_run(struct registry *reg);
@@ -172,6 +174,17 @@ int config_file_read(const char *path, const char *state_dir, struct conf *f);
 
 /* Logs an error and returns true if a key file of @f is unusable, and cannot be corrected. */
 bool config_file_has_unusable_key(const struct conf *f);
+
+/*
+ * config-reader.c: config_file_read() and the first conf_resolve() in a thread, one at a time
+ */
+
+/* Borrows the strings, and signals the eventfd @wake_fd at the end. NULL after a logged error. */
+struct config_reader *config_reader_start(const char *path, const char *state_dir, int wake_fd);
+bool config_reader_has_ended(const struct config_reader *r);
+
+/* Frees a reader that has ended. Returns an exit status. @f needs conf_free() in any case. */
+int config_reader_finish(struct config_reader *r, struct conf *f);
 
 /*
  * functions-ring.c: The private control ring of a ring with functions; see also ring/share.c

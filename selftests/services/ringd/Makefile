@@ -3,9 +3,9 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
-PROGS := $(filter-out slow-requests tunnel-%,$(basename $(wildcard *.c)))
+PROGS := $(filter-out slow-% tunnel-%,$(basename $(wildcard *.c)))
 CHECKS := key state config ctl-socket transport join quorum blame drain trains loop host.sh
-OTHER_FILES := slow-requests.so
+OTHER_FILES := slow-names.so slow-requests.so
 SANITIZE ?= address,undefined
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
@@ -29,7 +29,7 @@ join: override LDFLAGS += -Wl,--wrap=kernel_peer_do,--wrap=kernel_ring_get
 tunnel: override SANITIZE :=
 tunnel: tunnel-device.o tunnel-peers.o tunnel-keys.o
 
-all: slow-requests.so
+all: $(OTHER_FILES)
 
 check: ringctl
 ringctl: all

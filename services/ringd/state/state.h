@@ -14,7 +14,7 @@
  * struct state_dir - the open state directory
  * @fd: the directory, locked against a second ringd while it is open
  * @path: its path, for error messages
- * @ended: an eventfd that the caller sets; it counts the background writes that have ended
+ * @ended: an eventfd that the caller sets; each background write signals its end there
  * @writes: the background writes whose results have not been taken
  */
 struct state_dir {
