@@ -352,6 +352,60 @@ TEST(the_packet_size_is_blamed_only_if_small_packets_keep_passing)
 	CHECK(reported_after(1, PROBE_MTU) == PROBE_MTU);
 }
 
+static void report_failure(u32 from, u32 to)
+{
+	struct report *r = &host(from)->r;
+
+	r->probe[r->probes++] = (struct probe_report){ .node = to, .result = PROBE_TIMEOUT };
+}
+
+/* The link to host 2 is down, a probe of it has failed, and so has one from @from to @to. */
+static void fail_probes(u32 from, u32 to)
+{
+	start(HOSTS, false);
+	coordinator_run(c, c->now);
+
+	host(2)->suspect_since = c->now;
+	host(2)->probe.began_at = c->now;
+	coordinator_on_probe(c, 2, PROBE_TIMEOUT, c->now);
+	probe_list(c, &host(1)->r);
+	report_failure(from, to);
+}
+
+static u32 next_view_after_dead_timeout(void)
+{
+	probe_run(c);
+	c->now += c->cfg.dead;
+	probe_list(c, &host(1)->r);
+	return next_view();
+}
+
+TEST(a_host_that_several_hosts_cannot_probe_is_excluded_early)
+{
+	fail_probes(3, 2);
+	CHECK(next_view_after_dead_timeout() == 1345);
+}
+
+TEST(one_failing_path_gets_the_full_patience)
+{
+	fail_probes(2, 1);
+	CHECK(!next_view_after_dead_timeout());
+}
+
+TEST(scattered_failures_get_the_full_patience)
+{
+	fail_probes(3, 2);
+	report_failure(4, 5);
+	CHECK(!next_view_after_dead_timeout());
+}
+
+TEST(a_host_whose_links_are_up_gets_the_full_patience)
+{
+	fail_probes(3, 2);
+	host(2)->suspect_since = 0;
+	CHECK(!next_view_after_dead_timeout());
+}
+
 TEST(a_host_that_is_always_late_still_collects_all_reports)
 {
 	start(HOSTS, false);

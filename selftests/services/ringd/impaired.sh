@@ -8,6 +8,7 @@
 #   VICTIMS   the hosts that lose packets in turn (1)
 #   LOSSES    the losses, as PERCENT:DIRECTION (10:both 30:out)
 #   TCP_LOSS  one such loss, for the case "tcp" (15:both)
+#   TCP_TRIALS  those of the case "tcp_heavy", as HOST:PERCENT:DIRECTION (1:75:both 3:80:in 2:90:out)
 #   LENGTH    the seconds for which a loss, or a period without faults, lasts (15)
 #
 # The notes have the times that were seen. No check depends on them.
@@ -191,6 +192,27 @@ t_tcp() {
 
 	repair
 	expect_return
+}
+
+about[tcp_heavy]='a host that loses most TCP packets costs the others no view, lock or message'
+t_tcp_heavy() {
+	local trial victim percent direction
+	start "$(on_daemon || echo insecure)"
+
+	for trial in ${TCP_TRIALS:-1:75:both 3:80:in 2:90:out}; do
+		IFS=: read -r victim percent direction <<<"$trial"
+		load "$victim"
+		succeeds wire set "$victim" "$direction" tcp-loss "$percent"
+		expect_views "$healthy"
+		sleep "$length"
+		expect_flow
+		expect_unharmed
+		note "$trial: a pause of $(longest_pause) ms"
+
+		repair
+		unload
+		expect_views "$all"
+	done
 }
 
 about[distant]='a distant host is excluded, and returns when the quorum needs it'

@@ -24,14 +24,6 @@ start() {
 	start_cluster
 }
 
-# The longest delay between any two healthy hosts (ms)
-longest_pause() {
-	local h
-	for h in $healthy; do
-		grep -E "^from (${healthy// /|}) " "$tmp/steady$h"
-	done | cut -d' ' -f4 | sort -n | tail -n 1
-}
-
 has_view_without() { log_of "${healthy%% *}" | grep -E ' view [0-9]+: host' | grep -qvE "hosts.* $1"; }
 
 take_down() {	# HOST stops|dies

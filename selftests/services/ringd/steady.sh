@@ -95,6 +95,14 @@ log_of() { tail -n "+$(($(<"$tmp/mark$1") + 1))" "$tmp/ringd$1"; }
 # skips HOST SENDER: prints the messages that do not follow their predecessor
 skips() { awk -v s="$2" '$1 == "from" && $2 == s { if (n++ && $3 != last + 1) print; last = $3 }' "$tmp/steady$1"; }
 
+# The longest delay between any two healthy hosts (ms)
+longest_pause() {
+	local h
+	for h in $healthy; do
+		grep -E "^from (${healthy// /|}) " "$tmp/steady$h"
+	done | cut -d' ' -f4 | sort -n | tail -n 1
+}
+
 expect_unharmed() {
 	local h
 	for h in $healthy; do

@@ -91,6 +91,7 @@ struct coordinator_ops {
  * @next_at: no test begins before this time
  * @failing_since: when the first of the consecutive failed tests began
  * @failures: number of those tests
+ * @singled_out_at: since when all failures in the view have pointed to this host, else 0
  * @large_losses: number of the latest tests in a row that have lost only their full-size packet
  * @running: a test is in flight
  * @result: enum probe_result of the last test
@@ -102,6 +103,7 @@ struct probe {
 	u64 next_at;
 	u64 failing_since;
 	u32 failures;
+	u64 singled_out_at;
 	u32 large_losses;
 	bool running;
 	u8 result;

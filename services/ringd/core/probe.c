@@ -33,7 +33,13 @@ static u64 crowding(const struct coordinator *c)
 
 static u64 lasting_at(const struct coordinator *c, const struct probe *p)
 {
-	return p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
+	u64 at = p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
+
+	if (!p->failures || !p->singled_out_at)
+		return at;
+
+	/* The ring stands still. The full patience would use up most of the quorum lease. */
+	return min(at, p->singled_out_at + patience(c) / 3 + 2 * p->duration + 2 * c->lag);
 }
 
 static bool stays(const struct coordinator *c, u16 i)
@@ -41,8 +47,19 @@ static bool stays(const struct coordinator *c, u16 i)
 	return i < c->count && plan_may_stay(&c->plan, &c->known[i].r);
 }
 
-/* Marks both ends of each failing link in the view. All hosts test them, to find the faulty end. */
-static void find_suspects(const struct coordinator *c, bool *suspect)
+/**
+ * struct failures - the failing probes between the hosts of the view
+ * @count: their number
+ * @from: those of each host, by roster index
+ * @to: those to each host
+ */
+struct failures {
+	u16 count;
+	u16 from[DMRING_HOSTS_MAX];
+	u16 to[DMRING_HOSTS_MAX];
+};
+
+static void count_failures(const struct coordinator *c, struct failures *f)
 {
 	const struct report *r;
 	u16 i, n, to;
@@ -53,10 +70,23 @@ static void find_suspects(const struct coordinator *c, bool *suspect)
 			to = roster_index(c, r->probe[n].node);
 			if (!probe_failed(r->probe[n].result) || !stays(c, i) || !stays(c, to))
 				continue;
-			suspect[i] = true;
-			suspect[to] = true;
+			f->count++;
+			f->from[i]++;
+			f->to[to]++;
 		}
 	}
+}
+
+/* All hosts test both ends of a failing link, to find the faulty end. */
+static bool is_suspect(const struct failures *f, u16 i)
+{
+	return f->from[i] || f->to[i];
+}
+
+/* A link to host @i is down, several hosts fail to probe it, and no other path fails. */
+static bool is_singled_out(const struct coordinator *c, const struct failures *f, u16 i)
+{
+	return c->known[i].suspect_since && f->to[i] > 1 && f->from[i] + f->to[i] == f->count;
 }
 
 /* The last view lists the host's running kernel, even if the host has not installed it yet. */
@@ -165,16 +195,20 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 
 u64 probe_run(struct coordinator *c)
 {
-	bool suspect[DMRING_HOSTS_MAX] = { false };
+	struct failures f = { 0 };
 	u64 next = NEVER, lasts;
 	u16 i;
 
-	find_suspects(c, suspect);
+	count_failures(c, &f);
 	for (i = 0; i < c->count; i++) {
+		struct probe *p = &c->known[i].probe;
+
 		if (i == c->self)
 			continue;
-		next = min(next, run_host(c, i, suspect[i] || suspect[c->self]));
-		lasts = lasting_at(c, &c->known[i].probe);
+
+		next = min(next, run_host(c, i, is_suspect(&f, i) || is_suspect(&f, c->self)));
+		p->singled_out_at = is_singled_out(c, &f, i) ? p->singled_out_at ?: c->now : 0;
+		lasts = lasting_at(c, p);
 		if (lasts > c->now)
 			next = min(next, lasts);
 	}
