@@ -406,6 +406,24 @@ TEST(a_host_whose_links_are_up_gets_the_full_patience)
 	CHECK(!next_view_after_dead_timeout());
 }
 
+TEST(departed_hosts_do_not_lengthen_a_round)
+{
+	u64 round;
+
+	start(HOSTS, true);
+	c->founding.open = true;
+	detector_run(c);
+	round = c->round;
+
+	hear(HOSTS + 1);
+	detector_run(c);
+	CHECK(c->round > round);
+
+	host(HOSTS + 1)->r.leaves = true;
+	detector_run(c);
+	CHECK(c->round == round);
+}
+
 TEST(a_host_that_is_always_late_still_collects_all_reports)
 {
 	start(HOSTS, false);

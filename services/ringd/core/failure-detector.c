@@ -17,6 +17,8 @@
 #define RESTART_TIME	(1000 * MS)	/* of a daemon */
 #define JUST_HEARD	(150 * MS)	/* a longer time slows the reaction to most crashes */
 #define DEAF_TIMEOUTS	3		/* time for other leaders to reach the same verdict */
+#define DEPARTED_AFTER	(2000 * MS)
+#define DEPARTED_STEP	(200 * MS)	/* more for each host of the view */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
 #define LINK_LIMIT	(7000 * MS)	/* WireGuard retries after 5 s */
@@ -216,6 +218,21 @@ static u64 link_loss_timeout(const struct coordinator *c, u16 i, u32 lost)
 	return interval + interval / 4;
 }
 
+/* The host has left an open ring. It has no vote, so it does no harm to miss it by mistake. */
+static bool has_departed(const struct coordinator *c, const struct known_host *k)
+{
+	return c->founding.open && k->r.leaves && !votes_has(&c->votes, k->node) &&
+	       !voters_has(&c->votes.disk.voters, k->node);
+}
+
+/* Each view change restarts the other timeouts, so they never end while hosts come and go. */
+static bool is_gone(const struct coordinator *c, const struct known_host *k)
+{
+	u64 timeout = DEPARTED_AFTER + DEPARTED_STEP * c->votes.disk.view.count;
+
+	return has_departed(c, k) && c->now >= k->heard_at + timeout;
+}
+
 static void check_host(struct coordinator *c, u16 i)
 {
 	struct known_host *k = &c->known[i];
@@ -228,9 +245,17 @@ static void check_host(struct coordinator *c, u16 i)
 	k->suspect_since = lost ? k->suspect_since ?: c->now : 0;
 	/* Probes were less frequent before the last speed-up, so earlier silence does not count. */
 	quiet = min(silence(c, k), c->now - c->sped_up_at);
-	if (quiet > silence_timeout(c, k->node) + 2 * c->lag ||
+	if (is_gone(c, k) || quiet > silence_timeout(c, k->node) + 2 * c->lag ||
 	    (lost && min(quiet, c->now - k->suspect_since) > link_loss_timeout(c, i, lost)))
 		k->missing_since = k->missing_since ?: c->now;
+}
+
+/* A departed host has usually stopped, long before it is missing. */
+static bool is_in_round(const struct coordinator *c, u16 i)
+{
+	const struct known_host *k = &c->known[i];
+
+	return !k->missing_since && (i == c->self || !has_departed(c, k));
 }
 
 void detector_run(struct coordinator *c)
@@ -239,7 +264,7 @@ void detector_run(struct coordinator *c)
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
-		if (c->known[i].missing_since)
+		if (!is_in_round(c, i))
 			continue;
 		n++;
 		slowest = max(slowest, c->known[i].probe.duration);

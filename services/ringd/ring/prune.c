@@ -9,8 +9,6 @@
 #define FORGET_AFTER	(600000 * DMRING_NS_PER_MS)
 /* Each known host slows the reports down, so only this many absent ones are kept. */
 #define ABSENT_MAX	16
-#define DEPARTED_AFTER	(2000 * DMRING_NS_PER_MS)
-#define DEPARTED_STEP	(200 * DMRING_NS_PER_MS)	/* more for each host of the view */
 #define DISCARD_PORT	9
 
 /*
@@ -59,27 +57,6 @@ static bool is_listed(struct managed_ring *mr, u32 node)
 	const struct host *host = hosts_find(&mr->hosts, node);
 
 	return host && host->listed;
-}
-
-/*
- * The failure detector starts its timeouts again with each view change. While hosts keep coming and
- * going, it would never miss those that have left. They have no vote, so a mistake is harmless.
- */
-static void mark_departed(struct managed_ring *mr)
-{
-	struct coordinator *c = mr->c;
-	u64 timeout = DEPARTED_AFTER + DEPARTED_STEP * c->votes.disk.view.count;
-	struct known_host *k;
-
-	for (k = c->known; k < c->known + c->count; k++) {
-		if (k == &c->known[c->self] || k->missing_since || !k->r.leaves ||
-		    c->now < k->heard_at + timeout)
-			continue;
-
-		if (!is_listed(mr, k->node) && !votes_has(&c->votes, k->node) &&
-		    !voters_has(&c->votes.disk.voters, k->node))
-			k->missing_since = c->now;
-	}
 }
 
 /* The host is missing, and nothing depends on it. */
@@ -142,7 +119,6 @@ void prune_hosts(struct managed_ring *mr)
 		else if (!mr->hosts.of[i].listed && !mr->open)
 			remove_unlisted(mr, &mr->hosts.of[i]);
 
-	mark_departed(mr);
 	for (i = mr->c->count; i--;)
 		if (can_forget(mr, i) && drop(mr, mr->c->known[i].node))
 			roster_forget(mr->c, i);
