@@ -289,6 +289,7 @@ t_file() {
 	sed -i 's/slow block/slow drop/' "$tmp/conf"
 	kill_member HUP ringd1 ringd2
 	expect_log 1 'slow block → drop'
+	expect_log 2 'slow block → drop'
 	equal 'slow on host 2' drop "$(of_ring 2 v slow)"
 	succeeds on 1 ringctl ring wait m timeout 10
 	must host_start 3
