@@ -91,6 +91,7 @@ struct coordinator_ops {
  * @next_at: no test begins before this time
  * @failing_since: when the first of the consecutive failed tests began
  * @failures: number of those tests
+ * @singled_out_at: since when all failures in the view have pointed to this host, else 0
  * @large_losses: number of the latest tests in a row that have lost only their full-size packet
  * @running: a test is in flight
  * @result: enum probe_result of the last test
@@ -102,6 +103,7 @@ struct probe {
 	u64 next_at;
 	u64 failing_since;
 	u32 failures;
+	u64 singled_out_at;
 	u32 large_losses;
 	bool running;
 	u8 result;
@@ -474,6 +476,16 @@ int founding_volunteer(struct coordinator *c, u64 now);
 
 /* Is the last report of @k a reason for this host not to found the ring? */
 bool founding_knows_ring_from(const struct coordinator *c, const struct known_host *k);
+
+/*
+ * probe.c: The results of link tests
+ */
+
+struct meter;
+
+/* Turns PROBE_MTU into PROBE_LOST if the path to host @node also loses small packets. */
+enum probe_result probe_explain(const struct coordinator *c, const struct meter *m, u32 node,
+				enum probe_result result);
 
 /*
  * roster.c: The roster: the hosts that a coordinator knows, sorted by node ID
