@@ -5,7 +5,6 @@
  * A host identifies itself by its addresses. On Debian, /etc/hosts resolves the host's own name to
  * 127.0.1.1. The host then listens on all addresses, because others resolve the name differently.
  */
-#include <ifaddrs.h>
 #include <netdb.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,7 +16,6 @@
 #include "common/cli/args.h"
 
 #define LIST_SIZE	256	/* bytes of a list of hosts in a message */
-#define LINK_LOCAL_NET	0xa9fe0000	/* 169.254.0.0 */
 
 /* One pass over the addresses that are not resolved yet */
 struct resolver {
@@ -290,45 +288,15 @@ static void find_self(struct resolver *l, struct conf_ring *ring)
 		await_self(l, ring);
 }
 
-/* Pods of an IPv6 cluster may have a link-local IPv4 address. */
-static bool is_routable(const struct addr *at)
-{
-	if (addr_is_loopback(at))
-		return false;
-	if (at->any.sa_family == AF_INET6)
-		return !IN6_IS_ADDR_LINKLOCAL(&at->v6.sin6_addr);
-	return (ntohl(at->v4.sin_addr.s_addr) & IN_CLASSB_NET) != LINK_LOCAL_NET;
-}
-
-static bool has_family(const struct resolver *l, sa_family_t family)
-{
-	const struct ifaddrs *i;
-	struct addr at;
-
-	for (i = l->local.list; i; i = i->ifa_next)
-		if (ifaddr_get(i, &at) && at.any.sa_family == family && is_routable(&at))
-			return true;
-	return false;
-}
-
-/* A ring's listener cannot change, so a host that has only IPv6 does not wait for the names. */
-static bool needs_ipv6(const struct resolver *l, const struct conf_ring *ring)
-{
-	bool has_only_ipv6 = has_family(l, AF_INET6) && !has_family(l, AF_INET);
-	const struct conf_host *h;
-
-	for (h = ring->peers ?: ring->joins; h; h = h->next)
-		if (h->at.len ? h->at.any.sa_family == AF_INET6 : has_only_ipv6)
-			return true;
-	return false;
-}
-
 /* Listens on [::] instead of 0.0.0.0 if a peer uses IPv6. That socket accepts IPv4, too. */
-static void widen(const struct resolver *l, struct conf_ring *ring)
+static void widen(struct conf_ring *ring)
 {
+	const struct conf_host *h = ring->peers ? ring->peers : ring->joins;
 	struct addr *at = &ring->self.at;
 
-	if (at->len && at->any.sa_family == AF_INET && addr_is_any(at) && needs_ipv6(l, ring)) {
+	while (h && (!h->at.len || h->at.any.sa_family == AF_INET))
+		h = h->next;
+	if (h && at->len && at->any.sa_family == AF_INET && addr_is_any(at)) {
 		in_port_t port = addr_port(at);
 
 		addr_set_v6(at, in6addr_any, 0);
@@ -462,7 +430,7 @@ bool conf_resolve(struct conf *f)
 		resolve_joins(&l, ring);
 		refresh_own_joins(&l, ring);
 		find_pools(&l, ring);
-		widen(&l, ring);
+		widen(ring);
 	}
 	ifaddr_free(&l.local);
 	return l.changed;
@@ -492,8 +460,8 @@ int conf_resolve_wait(const struct conf *f, struct conf_ring *ring, __s64 retry_
 		if (has_failed(ring))
 			break;
 	} while (l.may_come && addr_wait_more(&w, &noticed, text_name(f->path), ring->self.why));
-	widen(&l, ring);
 	ifaddr_free(&l.local);
+	widen(ring);
 	if (has_failed(ring))
 		return STATUS_USAGE;
 	if (!ring->self.at.len)

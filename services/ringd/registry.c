@@ -71,6 +71,14 @@ static bool is_resolved(const struct conf_ring *conf)
 	return conf->self.at.len && (conf->self.node || conf->open || !conf->peers);
 }
 
+/* A numeric address has no list. */
+static bool has_names(const struct conf_host *h)
+{
+	while (h && h->at.len && !h->all.count)
+		h = h->next;
+	return h;
+}
+
 /* The running base ring of @conf, or NULL */
 static struct managed_ring *base_of(const struct registry *reg, const struct conf_ring *conf)
 {
@@ -223,13 +231,17 @@ static void restart(struct registry *reg, struct registry_entry *e)
 	reg->reconcile_at = 0;
 }
 
-static void try_create(struct registry *reg, const struct conf_ring *conf)
+static void try_create(struct registry *reg, struct conf_ring *conf)
 {
 	struct registry_entry *e = get(reg, conf->name);
 	u64 now = loop_now();
 
 	if (e->created || !is_resolved(conf) || now < e->retry_at)
 		return;
+
+	/* The names that once needed IPv6 may now be unresolved, or have IPv4 addresses. */
+	if (has_names(conf->peers ?: conf->joins))
+		relocate_keep_ipv6(&reg->daemon->kernel, conf);
 
 	if (relocate_is_needed(&reg->daemon->kernel, conf)) {
 		if (e->managed)
@@ -283,7 +295,7 @@ static void restart_with_listed_id(struct registry *reg, struct registry_entry *
 }
 
 /* @moved: addresses have changed */
-static void reconcile(struct registry *reg, const struct conf_ring *conf, bool moved)
+static void reconcile(struct registry *reg, struct conf_ring *conf, bool moved)
 {
 	struct registry_entry *e = registry_find(reg, conf->name);
 	char errbuf[ERRMSG_SIZE];
@@ -373,7 +385,7 @@ static bool search_all(struct registry *reg)
 
 static void reconcile_all(struct registry *reg)
 {
-	const struct conf_ring *conf;
+	struct conf_ring *conf;
 	bool refreshes = loop_now() >= reg->refresh_at, moved = false;
 
 	if (refreshes)
@@ -599,14 +611,7 @@ bool registry_has_failed(const struct registry *reg)
 	return e;
 }
 
-/* A name may get this host's address later. A numeric address has no list. */
-static bool has_names(const struct conf_host *h)
-{
-	while (h && h->at.len && !h->all.count)
-		h = h->next;
-	return h;
-}
-
+/* A name may get this host's address later. */
 static bool lacks_this_host(const struct conf_ring *conf)
 {
 	return !conf->like && !is_resolved(conf) && (!conf->self.text || conf->self.at.len) &&

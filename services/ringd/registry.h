@@ -150,12 +150,15 @@ void search_self(struct conf_ring *conf);
 bool search_is_resolving(const struct conf *file);
 
 /*
- * relocate.c: Rings whose listener is bound to an address that this host has lost. The kernel
- * cannot move a listener, and no link can reach such a ring again.
+ * relocate.c: Rings whose listener the other hosts cannot reach. The kernel cannot move a
+ * listener, so such a ring must be created again.
  */
 
-/* Has the kernel's ring lost its address, while @conf has one that this host can use? */
+/* Has the kernel's ring lost its address, or does it lack IPv6, while @conf would work? */
 bool relocate_is_needed(struct kernel *kernel, const struct conf_ring *conf);
+
+/* Replaces 0.0.0.0 in @conf with [::], if the kernel's ring already listens there. */
+void relocate_keep_ipv6(struct kernel *kernel, struct conf_ring *conf);
 
 /* Deletes the ring and its followers from the kernel, and logs that. The state files remain. */
 void relocate_delete(struct provision *p, const struct conf_ring *conf);

@@ -126,6 +126,62 @@ t_several() {
 	expect_together 1 2 3
 }
 
+# Three hosts with both families, which listen on 0.0.0.0 and have no names yet
+nameless_hosts() {
+	local h
+	named_hosts 3
+	named_conf 3 quorum majority listen 0.0.0.0:7700
+	for h in 1 2 3; do
+		must ip -n h$h addr add fd00:7::$h/64 dev eth0 nodad
+		sed "1s/$/ node $h/; /^peer v node $h/d" "$tmp/conf" >"$tmp/conf$h"
+		set_name host-$h
+	done
+}
+
+start_before_names() {
+	local h
+	start_rings 1 2 3
+	for h in 1 2 3; do
+		eventually 60 ctl $h host show t
+	done
+}
+
+about[late_ipv6]='names resolve late to IPv6, and then vanish or change to IPv4'
+t_late_ipv6() {
+	local h
+	nameless_hosts
+	start_before_names
+	for h in 1 2 3; do
+		set_name host-$h fd00:7::$h
+	done
+	expect_together 1 2 3 || return
+
+	set_name host-2
+	set_name host-3
+	reload 1
+
+	for h in 1 2 3; do
+		set_name host-$h $h
+	done
+	reload 1 2 3
+	expect_together 1 2 3
+}
+
+about[late_ipv4]='a host has only IPv6 at first, and the names resolve late to IPv4'
+t_late_ipv4() {
+	local h
+	nameless_hosts
+	must ip -4 -n h1 addr flush dev eth0
+	start_before_names
+
+	must host_readdress 1 1
+	for h in 1 2 3; do
+		set_name host-$h $h
+	done
+	expect_together 1 2 3
+	reload 1
+}
+
 # Host 3 becomes a container behind host 4:
 #
 #   host-1, host-2 --- 10.9.0.4 (host 4: NAT) 172.17.0.1 --- 172.17.0.N (host 3)

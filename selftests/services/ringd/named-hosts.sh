@@ -17,14 +17,15 @@ private_file() {	# NAME TEXT
 	defer umount -l "/etc/$1"
 }
 
-# set_name NAME N…: NAME gets the addresses 10.9.0.N. The file is overwritten in one step, because
-# a lookup must not see a part of it.
+# set_name NAME N…: NAME gets the addresses 10.9.0.N, or N itself if that is an IPv6 address. The
+# file is overwritten in one step, because a lookup must not see a part of it.
 set_name() {
 	local name n text=''
 	records[$1]=${*:2}
 	for name in "${!records[@]}"; do
 		for n in ${records[$name]}; do
-			text+="10.9.0.$n $name"$'\n'
+			[[ $n = *:* ]] || n=10.9.0.$n
+			text+="$n $name"$'\n'
 		done
 	done
 	printf '%-511s\n' "$text" | dd of="$tmp/hosts" bs=512 iflag=fullblock conv=notrunc status=none
