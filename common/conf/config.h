@@ -135,6 +135,7 @@ struct conf_ring {
  * @name: of its ring
  * @file: absolute path of its database
  * @wait: timeout for the other keepers (ns); negative for none
+ * @keepers: the number of hosts that have a keeper; 0 for all
  * @nosync: commits do not wait for the disks
  * @line: of the file
  */
@@ -143,6 +144,7 @@ struct conf_table {
 	const char *name;
 	const char *file;
 	__s64 wait;
+	__u32 keepers;
 	bool nosync;
 	unsigned int line;
 };

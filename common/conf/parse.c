@@ -174,6 +174,7 @@ static const struct arg_spec peer_names[] = {
 
 static const struct arg_spec table_words[] = {
 	ARG("keep", set_path, offsetof(struct conf_table, file), .required = true),
+	ARG("keepers", args_set_u32, offsetof(struct conf_table, keepers)),
 	ARG("wait", args_set_seconds, offsetof(struct conf_table, wait)),
 	ARG("nosync", args_set_true, offsetof(struct conf_table, nosync)),
 	{ }

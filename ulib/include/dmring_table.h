@@ -82,6 +82,7 @@ struct dmring_txn;
  * @log_arg: passed to @log
  * @wait_ms: after this time, a keeper that waits for other keepers accepts the loss of their
  *           commits. 0 or less: it waits forever
+ * @keepers: for a keeper, the number of hosts that have one; 0 stands for all hosts of the ring
  */
 struct dmring_table_opts {
 	size_t size;
@@ -93,6 +94,7 @@ struct dmring_table_opts {
 	void (*log)(const char *text, void *arg);
 	void *log_arg;
 	long wait_ms;
+	size_t keepers;
 };
 
 /**

@@ -53,6 +53,23 @@ t_replaced() {
 	none_is_set_aside
 }
 
+about[fewer]='a new table waits for the largest number that its keepers have in the option "keepers"'
+t_fewer() {
+	three_hosts 3000
+	kill_member KILL keeper{1..3}
+	rm "$tmp"/db[123]*
+	keeper_on 1 keepers 2
+	waits 1 'keeper on every host'
+	keeper_on 2
+	waits 2 'keeper on every host'
+
+	kill_member KILL keeper2
+	keeper_on 2 keepers 2
+	expect_output keeper2 'kept in'
+	succeeds put_on 3 k first
+	expect_value 1 k first
+}
+
 about[created]='a table that a program creates before the keepers start gives way to the stored one'
 t_created() {
 	three_hosts 3000

@@ -110,7 +110,7 @@ static int open_keeper(struct table_cmd *c)
 		.size = sizeof(opts), .file = c->file, .log = log_message, .log_arg = c,
 		.flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT |
 			 (c->nosync ? DMRING_TABLE_NOSYNC : 0),
-		.wait_ms = table_timeout_ms(c) ?: 1,
+		.wait_ms = table_timeout_ms(c) ?: 1, .keepers = c->keepers,
 	};
 	int ret, status = table_file_is_sqlite(c->file) ? prepare_migration(c, &old, &opts) : 0;
 

@@ -114,6 +114,8 @@ static const struct arg_spec forget_options[] = {
 };
 
 static const struct arg_spec keep_options[] = {
+	ARG("keepers", args_set_u32, AT(keepers), .value = "N",
+	    .help = "the number of hosts that have a keeper, if not all have one"),
 	ARG("wait", args_set_seconds, AT(timeout),
 	    .help = "start without absent keepers after this time, and lose the commits that\n"
 		    "only they have"),

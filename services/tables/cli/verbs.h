@@ -38,6 +38,7 @@ enum table_status {
  * @ttl: option of put, in ns; 0 for none
  * @from: option of watch; 0 for none
  * @node: option of forget
+ * @keepers: option of keep; 0 for none
  * @command: what lock runs
  * @count: number of changes to watch, 0 for no limit
  * @replace: option of import
@@ -62,6 +63,7 @@ struct table_cmd {
 	__s64 ttl;
 	__u64 from;
 	__u32 node;
+	__u32 keepers;
 	char **command;
 	__u64 count;
 	bool replace;
@@ -187,12 +189,14 @@ int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
 
 /**
  * struct guard_opts - what a guard runs
+ * @keepers: option of keep; 0 for none
  * @command: the command and its arguments
  * @unconfined: use no PID namespace; the guard's death then kills only the command itself
  * @mask: the command's signal mask
  * @signals: the signals that the caller has blocked; all but SIGCHLD are forwarded to the command
  */
 struct guard_opts {
+	__u32 keepers;
 	char **command;
 	bool unconfined;
 	sigset_t mask;

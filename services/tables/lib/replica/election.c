@@ -13,6 +13,7 @@
  * A keeper's client is awaited only while no bid has a state, because it proves that one exists.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "replica.h"
 
@@ -115,7 +116,7 @@ static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 {
 	if (r->disk)
 		dmt_disk_bid(r->disk, &r->bid, &r->fallback);
-	r->bid.voters.hosts = hosts;
+	r->bid.voters.hosts = r->keepers ? MIN(r->keepers, (size_t)hosts) : (size_t)hosts;
 	r->bid.node = r->link->node;
 	r->bid.flags |= r->flags & DMT_UNSYNCED;
 	m->session = r->session;
@@ -236,7 +237,7 @@ static int explain_decision(struct dmt_replica *r, const struct dmt_decision *v)
 				    v->node);
 	} else if (v->action == DMT_AWAIT_HOSTS) {
 		dmt_replica_explain(r,
-				    "waiting for a keeper on every host, because any may have the table on disk; to start with fewer, use the keeper's option \"wait\"");
+				    "waiting for a keeper on every host, because any may have the table on disk; if only some hosts have one, give each keeper the option \"keepers\"");
 	} else if (v->action == DMT_AWAIT_REPAIR) {
 		dmt_replica_explain(r,
 				    "the file on host %u is damaged, and no running keeper has another; put a backup in its place, or move it away",
@@ -252,18 +253,35 @@ static int explain_decision(struct dmt_replica *r, const struct dmt_decision *v)
 	return 0;
 }
 
+/* How many of the ring's @hosts may have a keeper? The keeper that expects the most decides. */
+static int expected_keepers(const struct dmt_ballot *ballot, int hosts)
+{
+	int most = 0;
+	size_t i;
+
+	for (i = 0; i < ballot->count; i++) {
+		if (ballot->bid[i]->flags & DMT_KEEPS)
+			most = MAX(most, (int)ballot->bid[i]->voters.hosts ?: hosts);
+	}
+	return most ? MIN(most, hosts) : hosts;
+}
+
 /* Called when all awaited members have bid. Sends FOUND if this member has won. */
 static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 {
-	int ret = count_view(r->link);
 	struct dmt_ballot ballot = {
-		(void *)c->bids.data, c->bids.len / sizeof(*ballot.bid), hosts, ret,
-		has_waited(r, GRACE_MS),
+		.bid = (void *)c->bids.data, .count = c->bids.len / sizeof(*ballot.bid),
+		.settled = has_waited(r, GRACE_MS),
 	};
-	struct dmt_decision decision = dmt_recovery_decide(&ballot);
+	int in_view = count_view(r->link), ret;
+	struct dmt_decision decision;
 
-	if (ret < 0)
-		return ret;
+	if (in_view < 0)
+		return in_view;
+
+	ballot.hosts = expected_keepers(&ballot, hosts);
+	ballot.in_view = MIN((unsigned int)in_view, ballot.hosts);
+	decision = dmt_recovery_decide(&ballot);
 	if (decision.action < DMT_CREATE)
 		return explain_decision(r, &decision);
 	if (decision.winner->session != r->session) {
@@ -271,10 +289,11 @@ static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 				    decision.winner->node);
 		return 0;
 	}
+
 	dmt_recovery_found(&ballot, &decision, clock_ns(CLOCK_REALTIME) / 1000, &r->round.voters);
 	ret = dmt_link_send_head(r->link, DMT_FOUND, r->session, r->round.id);
 	r->round.claimed = !ret;
-	r->round.fences = c->leases || ballot.in_view < ballot.hosts;
+	r->round.fences = c->leases || in_view < hosts;
 	r->round.restores = decision.action != DMT_CREATE;
 	return ret;
 }

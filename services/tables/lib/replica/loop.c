@@ -40,6 +40,7 @@ static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
 	r->needs_keeper = r->link->scope != DMRING_PROCESS && dmt_conf_keeps(r->link->name);
+	r->keepers = o->keepers;
 	if (o->file)
 		r->patience_ms = o->wait_ms ?: -1;
 	else

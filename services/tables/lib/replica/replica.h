@@ -105,6 +105,7 @@ struct dmt_round {
  * @needs_keeper: DMT_CONF names a keeper for this table, so commits wait while none is known
  * @waits: if no table exists, keep looking instead of failing with -ESRCH
  * @patience_ms: how long a keeper waits for the other keepers; negative for no limit
+ * @keepers: the number of hosts that have a keeper; 0 for all
  * @disk: the disk thread of a keeper with a file; otherwise NULL
  * @session: the current session of the handle that runs this replica
  * @join_at: no JOIN is sent before this time
@@ -135,6 +136,7 @@ struct dmt_replica {
 	bool needs_keeper;
 	bool waits;
 	int patience_ms;
+	size_t keepers;
 	struct dmt_disk *disk;
 	struct dmt_server server;
 

@@ -46,8 +46,8 @@ struct dmt_bid {
 
 /**
  * struct dmt_ballot - the bids of one round of the election
- * @hosts: the number of hosts of the ring, including those that are down
- * @in_view: the number of hosts that are reachable now
+ * @hosts: the number of hosts that may have a keeper, including those that are down
+ * @in_view: the number of hosts that are reachable now, but at most @hosts
  * @settled: the grace period is over, in which keepers that start together can all bid
  */
 struct dmt_ballot {
