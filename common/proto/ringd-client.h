@@ -54,6 +54,7 @@
  *			"name"	its name
  *			"table"	the file has a keeper for it
  *			"drained"	this host is leaving it, or has left it
+ *			"rollout"	this host votes in its base ring; another voter lacks it
  *	{"do":"failures","ring":""}
  *		"rings"		an object: for each configured ring, the cause if it does not exist
  *	{"do":"reload","ring":""}

@@ -288,11 +288,13 @@ static struct json_object *list_rings(const struct registry *reg, bool trusted)
 	for (conf = reg->file.first; conf; conf = conf->next) {
 		const struct registry_entry *e = registry_find(reg, conf->name);
 		bool drained = e && e->managed && e->managed->drain.since;
+		bool rollout = e && e->managed && bootstrap_is_rolling_out(e->managed);
 		struct json_object *ring = json_object_new_object();
 
 		field_set_text(ring, "name", conf->name);
 		json_object_object_add(ring, "table", json_object_new_boolean(conf->has_table));
 		json_object_object_add(ring, "drained", json_object_new_boolean(drained));
+		json_object_object_add(ring, "rollout", json_object_new_boolean(rollout));
 		add_rejection(ring, e, trusted);
 		json_object_array_add(rings, ring);
 	}

@@ -79,3 +79,28 @@ bool bootstrap_may_run(struct managed_ring *mr)
 
 	return !mr->in_pool || !founding_volunteer(mr->c, loop_now());
 }
+
+static bool is_voter_in_view(const struct votes *v, u32 node)
+{
+	return votes_live(v) && votes_has(v, node) &&
+	       (!v->disk.voters.count || voters_has(&v->disk.voters, node));
+}
+
+/* The reports of both rings take the same path, so the network cannot be the cause. */
+static bool lacks_follower(const struct managed_ring *mr, const struct known_host *k)
+{
+	return k->missing_since && !k->heard_at && ring_hears(mr->base, k->node);
+}
+
+bool bootstrap_is_rolling_out(const struct managed_ring *mr)
+{
+	const struct known_host *k;
+
+	if (!mr->is_like || !is_voter_in_view(&mr->base->c->votes, mr->transport.node))
+		return false;
+
+	for (k = mr->c->known; k < mr->c->known + mr->c->count; k++)
+		if (is_voter_in_view(&mr->base->c->votes, k->node) && lacks_follower(mr, k))
+			return true;
+	return false;
+}

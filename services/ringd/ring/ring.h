@@ -219,6 +219,9 @@ void bootstrap_configure(struct managed_ring *mr, const struct conf_ring *conf);
 /* May the coordinator run? A new follower may have to wait until this host is in its base ring. */
 bool bootstrap_may_run(struct managed_ring *mr);
 
+/* Is this host a voter of the base ring, and does another voter run without the follower @mr? */
+bool bootstrap_is_rolling_out(const struct managed_ring *mr);
+
 /*
  * start.c: Starting, reconfiguring and stopping a managed ring
  */
