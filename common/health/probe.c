@@ -135,6 +135,22 @@ static int check_table(request_dump_fn dump, const struct lookup *l, bool has_ke
 	return 0;
 }
 
+/*
+ * A new ring or table needs the other voters, but a rolling restart gives it to the next voter only
+ * when this one is ready. A table that some host has loaded is not new.
+ */
+static bool awaits_rollout(request_dump_fn dump, const char *ring, struct json_object *configured)
+{
+	struct table_census census;
+
+	if (!field_flag(configured, "rollout"))
+		return false;
+	if (table_census_take_with(dump, ring, &census))
+		return false;
+
+	return !census.loaded;
+}
+
 /* @configured: the ring's entry in ringd's response, or NULL */
 static int check_ring(request_dump_fn dump, const char *ring, struct json_object *configured,
 		      char *why)
@@ -153,7 +169,7 @@ static int check_ring(request_dump_fn dump, const char *ring, struct json_object
 
 	err = check_quorum(&l, why) ?: check_table(dump, &l, field_flag(configured, "table"), why);
 	forget_ring(&l);
-	return err;
+	return err && awaits_rollout(dump, ring, configured) ? 0 : err;
 }
 
 /* Has a ringd been started here, which now hangs or has crashed? */

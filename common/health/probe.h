@@ -13,7 +13,10 @@
 /* Fails only for faults of this host's own programs, which a restart of the host corrects. */
 int probe_live(request_dump_fn dump, char *why);
 
-/* Can programs on this host use the ring @only and its table? NULL stands for all rings. */
+/*
+ * Can programs on this host use the ring @only and its table? NULL stands for all rings. A ring
+ * that a rolling restart is still adding passes.
+ */
 int probe_ready(request_dump_fn dump, const char *only, char *why);
 
 #endif /* COMMON_HEALTH_PROBE_H */

@@ -94,6 +94,15 @@ def no_programs_run():
     return not sh("pgrep -r R,S,D,T '^(dmring-host|ring)'", None)
 
 
+def test_rolling_restart_adds_a_table():
+    three = voters(more="", gateway=False)
+    for number, host in enumerate(three, 1):
+        stop(host)
+        host.configure(f"{RING} node {number} quorum majority\n{PEERS}{TABLE}")
+        ready(host.start())
+    three[0].ctl(f"table put config first done timeout {ktap.TIMEOUT}")
+
+
 def test_restarts_each_program():
     host, = ready(Up(1, LOCAL, gateway=True).start())
     host.ctl("table put config first kept")
@@ -236,7 +245,7 @@ def test_key_on_read_only_mount():
     host = Up(1, f"{RING} node 1 listen 127.0.0.1:7001\n".replace("{key}", "{dir}/secret/key"))
     sh("mkdir source 1/secret && install -m 644 key source && mount --bind -o ro source 1/secret")
     has(sh("timeout 30 dmring-host run -- ringd -c 1/conf -d 1", 1), "defaultMode: 0440")
-    has(host.fails(), "read-only mount", "defaultMode: 0440")
+    has(host.fails(), "read-only mount", "defaultMode: 0440", "rootless engine")
 
     sh("chmod 440 source/key")
     stop(*ready(host.start()))

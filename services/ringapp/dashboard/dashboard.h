@@ -20,9 +20,6 @@ void assets_respond(struct request *req, unsigned int status);
 
 void metrics_respond(struct request *req);
 
-/* new-table.c: does @table wait for a running host that is not configured for it? It blocks. */
-bool new_table_awaits_hosts(const char *table);
-
 /* probes.c: GET /?live and GET /?ready */
 
 void probes_respond(struct request *req);

@@ -29,22 +29,13 @@ static int check_live(char *why)
 	return probe_live(monitor_dump, why);
 }
 
-static int check_table(const char *table, char *why)
-{
-	int err = probe_ready(monitor_dump, table, why);
-
-	if ((err == -ENOLINK || err == -EAGAIN) && new_table_awaits_hosts(table))
-		return 0;
-	return err;
-}
-
 static int check_ready(char *why)
 {
 	int err = probe_ready(monitor_dump, ringapp_opts.ring, why);
 	char **table;
 
 	for (table = ringapp_opts.tables; !err && table && *table; table++)
-		err = check_table(*table, why);
+		err = probe_ready(monitor_dump, *table, why);
 	return err;
 }
 
