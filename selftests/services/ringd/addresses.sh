@@ -112,6 +112,27 @@ t_pool() {
 	founded_nothing 2
 }
 
+# add_follower OPTIONS…: hosts 1 to 3 are peers, and host 4 has only "join". All get ring t late.
+add_follower() {
+	named_hosts 4
+	named_conf 0 join host-1 bootstrap manual
+	mv "$tmp/conf" "$tmp/conf4"
+	named_conf 3 join host-1 "$@"
+	sed -i 's/^ring t/#&/' "$tmp"/conf{,4}
+	start_rings 1 2 3 4
+	eventually 60 output_has '^([0-9]+:in ?){4}$' states 4
+
+	sed -i 's/^#//' "$tmp"/conf{,4}
+	reload 4 1 2 3
+	expect_together 1 2 3 4
+}
+
+about[follower]='a new "like" ring forms beside a host without "peer" lines'
+t_follower() { add_follower quorum majority; }
+
+about[dynamic_follower]='the same with dynamic quorum'
+t_dynamic_follower() { add_follower; }
+
 about[several]='each peer has several addresses, of which the first is dead'
 t_several() {
 	local h

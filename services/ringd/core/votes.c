@@ -334,7 +334,9 @@ int votes_set_founders(struct votes *v, const struct dmring_view *view)
 
 	if (ps.cluster_id || ps.accepted.number)
 		return 0;
-	dmring_view_set(&ps.view, ps.node, 0, view->node, view->count, NULL);
+
+	/* This host need not be a founder, so it is not passed as the view's own host. */
+	dmring_view_set(&ps.view, view->node[0], 0, view->node, view->count, NULL);
 	return report_same_view(&ps.view, &v->disk.view) ? 0 : store(v, &ps);
 }
 

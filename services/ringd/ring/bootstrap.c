@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The settings of the founding rule, and its part for followers */
+#include <string.h>
+
 #include "common/conf/config.h"
 #include "ring.h"
 
@@ -49,6 +51,33 @@ static bool hears_all(const struct managed_ring *mr, const struct dmring_view *v
 	return true;
 }
 
+/* The first view of a host that has "peer" lines, or NULL */
+static const struct dmring_view *find_listed_founders(const struct coordinator *c)
+{
+	const struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (k->r.view.count && !k->r.cluster_id && k->r.wants && k->r.wants != WANTS_ANY)
+			return &k->r.view;
+	return NULL;
+}
+
+/*
+ * A host without "peer" lines must name the same founders as the hosts that have them. A longer
+ * list would prevail, and would leave those hosts without a vote.
+ */
+static int adopt_founders(struct coordinator *c, const struct votes *base)
+{
+	const struct voters *voters = &base->disk.voters;
+	struct dmring_view view = { .count = voters->count };
+
+	if (!voters->count)
+		return votes_set_founders(&c->votes, find_listed_founders(c) ?: &base->k.view);
+
+	memcpy(view.node, voters->node, voters->count * sizeof(*view.node));
+	return votes_set_founders(&c->votes, &view);
+}
+
 /* Without its base, a follower would form in every partition, or before the operator's order. */
 static bool follower_may_run(struct managed_ring *mr)
 {
@@ -66,7 +95,7 @@ static bool follower_may_run(struct managed_ring *mr)
 	c->founding.wait = hears_all(mr, &base->votes.k.view) ? 0 : base->founding.wait;
 
 	if (c->cfg.no_peers && (mr->is_like || base->founding.pooled))
-		return !votes_set_founders(&c->votes, &base->votes.k.view);
+		return !adopt_founders(c, &base->votes);
 	return true;
 }
 
