@@ -12,16 +12,6 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: dmring-voter}
 ---
-# The ready voters, for joining hosts. A host without a keeper must not join earlier, because a
-# table is created only while all hosts have one.
-apiVersion: v1
-kind: Service
-metadata:
-  name: dmring-ready
-spec:
-  clusterIP: None
-  selector: {app: dmring-voter}
----
 # HTTP clients get a cluster IP, because DNS caches keep the addresses of pods that are gone.
 apiVersion: v1
 kind: Service

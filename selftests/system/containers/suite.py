@@ -162,32 +162,39 @@ def test_rollout_does_not_outrun_dns(cluster):
 
 
 def add_table(cluster):
-    for index in range(3):
-        cluster.files[f"dmring-{index}.conf"] += ("ring jobs like fleet order safe mode 0660\n"
-                                                  "table jobs keep /var/lib/dmring/jobs.db\n")
+    """Copies the lines of the table "config" in each file."""
+    for name, text in cluster.files.items():
+        lines = re.findall(r"(?m)^\w+ config .*\n", text)
+        cluster.files[name] += "".join(lines).replace("config", "jobs")
     cluster.voter_container["command"][-1] += ",jobs"
 
 
 def test_rollout_adds_a_table(cluster):
-    voters = [pod.wait_ready() for pod in start_voters(cluster)]
+    """One application keeps its old file, and another starts with the new one."""
+    *voters, _ = [pod.wait_ready() for pod in [*start_voters(cluster), cluster.application(0)]]
     add_table(cluster)
+    application = cluster.application(1)
     for index in 2, 1, 0:
         voters[index].delete()
         voters[index] = cluster.voter(index).wait_ready()
+        voters[index].host.run(f"ringctl host ready timeout {ktap.TIMEOUT}")
 
-    cluster.files["application.conf"] += "ring jobs like fleet order safe mode 0660\n"
-    cluster.application(0).wait_ready().host.run("ringctl table put jobs first done")
+    application.wait_ready().host.run("ringctl table put jobs first done")
     for pod in voters:
         until(lambda: "done" in sh(f"curl -s --oauth2-bearer {cluster.secrets['token']} "
                                    f"{pod.network.address}:7780/jobs/?table/first"), "the entry")
 
 
 def test_table_that_lacks_a_keeper_is_not_ready(cluster):
-    """No rollout is in progress, because all hosts have the table's ring."""
-    cluster.files["dmring-2.conf"] = cluster.files["dmring-2.conf"].replace("table config", "#")
+    """No rollout is in progress, because only a host without a vote lacks the table's ring."""
+    for name, line in ("dmring-2.conf", "table config"), ("application.conf", "ring config"):
+        cluster.files[name] = cluster.files[name].replace(line, "#")
     first, *_ = start_voters(cluster)
+    cluster.application(0).wait_ready()
+
     until(lambda: first.host.run("ringctl host show config", None).split().count("in") == 3,
           "the ring", pause=0.5)
+    has(first.host.run("ringctl host ready timeout 10", 1), "is not loaded")
     first.host.run(f"ringctl host ready ring fleet timeout {ktap.TIMEOUT}")
     until(lambda: first.passes("liveness"), "the gateway")
     assert not first.passes("readiness")
@@ -201,6 +208,16 @@ def assert_cluster_works(cluster):
 
 def test_only_ipv6(cluster):
     cluster.prefixes = [engine.IPV6]
+    assert_cluster_works(cluster)
+
+
+def test_dual_stack_with_ipv4_names(cluster):
+    cluster.prefixes = [engine.IPV4, engine.IPV6]
+    assert_cluster_works(cluster)
+
+
+def test_dual_stack_with_ipv6_names(cluster):
+    cluster.prefixes = [engine.IPV6, engine.IPV4]
     assert_cluster_works(cluster)
 
 
