@@ -82,8 +82,11 @@ static bool protects_entries(const char *dir, const struct statx *st)
 static int check(const struct walk *w, const char *at, const struct statx *st, bool last)
 {
 	const char *name = strcmp(at, w->path) ? at : "it";
-	const char *other = last ? path_mount_hint(at) : ", or use another directory";
+	const char *other = path_mount_hint(at);
 	bool link = S_ISLNK(st->stx_mode);
+
+	if (!last && !*other)
+		other = ", or use another directory";
 
 	if (!trusted_user(st->stx_uid))
 		return errmsg_set(w->why, -EPERM,

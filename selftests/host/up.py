@@ -247,7 +247,10 @@ def test_key_on_read_only_mount():
     has(sh("timeout 30 dmring-host run -- ringd -c 1/conf -d 1", 1), "defaultMode: 0440")
     has(host.fails(), "read-only mount", "defaultMode: 0440", "rootless engine")
 
-    sh("chmod 440 source/key")
+    sh("chmod 440 source/key && mkdir -m 777 source/inner && cp -p source/key source/inner")
+    sh("sed s,secret/key,secret/inner/key, 1/conf >1/inner.conf")
+    has(sh("timeout 30 dmring-host run -- ringd -c 1/inner.conf -d 1", 1), "rootless engine")
+
     stop(*ready(host.start()))
 
 
