@@ -55,11 +55,11 @@ struct dmring_source {
 	u64 mask;
 };
 
-/* Copy the 16 bytes that are @at bytes from each end of @n bytes. The two parts may overlap. */
-static __always_inline void dmring_copy_ends(u8 *to, const u8 *from, size_t n, size_t at)
+/* Copy @part bytes at each end of @n bytes. The two parts may overlap. */
+static __always_inline void dmring_copy_ends(u8 *to, const u8 *from, size_t n, size_t part)
 {
-	memcpy(to + at, from + at, 16);
-	memcpy(to + n - at - 16, from + n - at - 16, 16);
+	memcpy(to, from, part);
+	memcpy(to + n - part, from + n - part, part);
 }
 
 /* Like memcpy(), but faster for short messages, where the cost of the call dominates. */
@@ -69,13 +69,17 @@ static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
 		memcpy(to, from, n);
 		return;
 	}
-	dmring_copy_ends(to, from, n, 0);
-	if (n > 32)
+
+	if (n < 32) {
 		dmring_copy_ends(to, from, n, 16);
+		return;
+	}
+
+	dmring_copy_ends(to, from, n, 32);
 	if (n > 64)
-		dmring_copy_ends(to, from, n, 32);
+		memcpy(to + 32, from + 32, 32);
 	if (n > 96)
-		dmring_copy_ends(to, from, n, 48);
+		memcpy(to + 64, from + 64, 32);
 }
 
 void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,

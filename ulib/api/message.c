@@ -36,9 +36,12 @@ inline int dmring_may_receive(struct dmring *r)
 {
 	int ret = dmring_api_enter(r);
 
-	if (!ret && load_relaxed(&r->dispatch))
-		ret = dmring_fail(-EBUSY, "cannot receive: a dispatch thread owns the handle");
-	return ret;
+	if (ret || !load_relaxed(&r->dispatch))
+		return ret;
+
+	/* With a constant result, the callers need not save their arguments. */
+	dmring_fail(-EBUSY, "cannot receive: a dispatch thread owns the handle");
+	return -EBUSY;
 }
 
 int dmring_fd(struct dmring *r)
