@@ -2,11 +2,15 @@
 /* The limit on data in flight; see flight.h. */
 #include "flight.h"
 
-#define LIMIT_FIRST	(256U << 10)
 #define LIMIT_MIN	(128U << 10)
+#define DRAINED_MIN	(32U << 10)
 #define GROWTH_MAX	4U		/* factor for one probe */
 #define MARKS_PER_LOAD	(DMRING_FLIGHT_MARKS / 2)
-#define SLACK		(10 * DMRING_NS_PER_MS)
+
+/* A fast stream is limited by CPUs, which work in batches. So it may queue for longer. */
+#define SLACK_MIN_MS	5U
+#define SLACK_MAX_MS	20U
+#define SLACK_STEP	(48U << 10)	/* of the limit, for each ms */
 
 /* Busy hosts delay single probes too, so only a lasting excess lowers the limit. */
 #define EXCESS_PROBES	3U
@@ -26,7 +30,7 @@ void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
 
 	memset(f, 0, sizeof(*f));
 	f->outage_limit = outage_limit;
-	f->limit = LIMIT_FIRST;
+	f->limit = LIMIT_MIN;
 	f->stable_cost = r->origin[r->self].have_cost;
 	f->free_until = r->order.alone ? ~0ULL : 0;
 }
@@ -76,10 +80,16 @@ static u32 measure_load(struct dmring_flight *f, const struct dmring_origin *own
 	return own->have_cost - f->stable_cost;
 }
 
+/* The first probe of a view also waits for TCP's slow start, so it is repeated. */
+static bool is_draining(const struct dmring_flight *f)
+{
+	return f->probes < (f->base[1] ? 1 : 2);
+}
+
 /* A host forwards only whole messages, so each link needs one of its own. */
 static u32 limit_for(const struct dmring_flight *f, u32 cost, u16 hosts)
 {
-	return f->probes ? max(f->limit, hosts * cost) : f->limit / 4;
+	return is_draining(f) ? max(f->limit / 8, DRAINED_MIN) : max(f->limit, hosts * cost);
 }
 
 enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f,
@@ -164,7 +174,8 @@ static void set_outage_limit(struct dmring_flight *f, u64 target)
 
 static void steer(struct dmring_flight *f, u64 took, u64 now)
 {
-	u64 target = min(f->base[0], f->base[1] ?: ~0ULL) * 3 / 2 + SLACK;
+	u32 slack_ms = min(max(f->limit / SLACK_STEP, SLACK_MIN_MS), SLACK_MAX_MS);
+	u64 target = min(f->base[0], f->base[1] ?: ~0ULL) * 3 / 2 + slack_ms * DMRING_NS_PER_MS;
 
 	if (f->probe.was_limited)
 		set_outage_limit(f, target);
@@ -187,12 +198,12 @@ static void begin_period(struct dmring_flight *f, u32 period)
 	f->base[0] = 0;
 }
 
-void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u64 now)
+void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u16 speedup, u64 now)
 {
 	u64 took = min_t(u64, now - min(now, f->probe.sent_at), 60 * OUTAGE) + 1;
 
-	f->base[0] = min(took, f->base[0] ?: ~0ULL);
-	if (f->probes)
+	f->base[0] = min(took * speedup, f->base[0] ?: ~0ULL);
+	if (!is_draining(f))
 		steer(f, took, now);
 
 	f->probe.seq = 0;

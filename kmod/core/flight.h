@@ -6,9 +6,9 @@
  * the messages of all hosts. So a host sends only as much as keeps the links full. It times one
  * message in each round trip, the probe, and steers that time towards a target:
  *
- *	target = 1.5 * base + 10 ms
+ *	target = 1.5 * base + slack of 5 to 20 ms
  *
- * The base is the round trip without a queue. To measure it, a stream drains to a quarter of its
+ * The base is the round trip without a queue. To measure it, a stream drains to an eighth of its
  * limit once in each period. All hosts share the periods, so no other stream hides the base.
  *
  * Amounts are costs, and times are in ns. The ring lock protects all state.
@@ -61,7 +61,7 @@ struct dmring_flight_excess {
  * @mark: a queue of places that are not stable yet, from @mark_head to @mark_tail
  * @base: the shortest round trip in this period, and in the one before; 0 for none
  * @period: the current period
- * @probes: how many have returned in it. The stream drains until the first one has
+ * @probes: how many have returned in it
  * @waits_since: since when messages have waited without any becoming stable, or 0
  */
 struct dmring_flight {
@@ -99,7 +99,10 @@ enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
 enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f,
 							 const struct dmring_retain *r, u32 cost);
 
-/* The probe has become stable: adjust the limit. @lap is the lap number of the quorum lease. */
-void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u64 now);
+/*
+ * The probe has become stable: adjust the limit. @lap is the lap number of the quorum lease. The
+ * probe's path was up to @speedup times shorter than the ring, which a stream has to take.
+ */
+void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u16 speedup, u64 now);
 
 #endif /* _DMRING_CORE_FLIGHT_H */

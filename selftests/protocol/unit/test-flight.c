@@ -12,6 +12,7 @@ static struct path {
 	u64 rate;
 	u64 lap;
 	u32 cost;
+	u16 speedup;
 
 	struct dmring_retain r;
 	struct dmring_flight f;
@@ -55,7 +56,7 @@ static void acknowledge(void)
 		own->stable_seq++;
 
 	if (p.f.probe.seq && p.f.probe.seq <= own->stable_seq)
-		dmring_flight_adjust(&p.f, p.now / (200 * MSEC), p.now);
+		dmring_flight_adjust(&p.f, p.now / (200 * MSEC), p.speedup ?: 1, p.now);
 }
 
 static struct outcome stream(u64 seconds)
@@ -87,6 +88,18 @@ TEST(flight_fills_a_long_path)
 	start(125000000, 50, 4096);
 	stream(1);
 	CHECK(stream(20).percent >= 97);
+}
+
+TEST(flight_is_not_misled_by_express_copies)
+{
+	start(125000000, 20, 4096);
+	p.speedup = 5;
+	stream(1);
+
+	p.lap *= 5;
+	p.speedup = 1;
+	stream(1);
+	CHECK(stream(2).percent >= 80);
 }
 
 TEST(flight_follows_a_changing_path)
