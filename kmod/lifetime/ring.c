@@ -43,6 +43,7 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	spin_lock_init(&ring->links.loan_lock);
 	INIT_LIST_HEAD(&ring->members.polling);
 	INIT_LIST_HEAD(&ring->pump.stalled);
+	INIT_LIST_HEAD(&ring->pump.throttled);
 	INIT_LIST_HEAD(&ring->members.leaving);
 	INIT_LIST_HEAD(&ring->members.lingering);
 	INIT_LIST_HEAD(&ring->events.joined);

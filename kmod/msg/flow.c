@@ -81,5 +81,6 @@ int __dmring_flow_admit(struct dmring_member *m, u32 len, struct dmring_pump_bat
 
 	/* No ack comes for messages whose sending is deferred. */
 	batch->urgent = true;
+	batch->throttled = true;
 	return -EAGAIN;
 }

@@ -20,6 +20,7 @@ struct dmring_pump_batch {
 	bool urgent;		/* it served another member, so wake-ups must not be deferred */
 	/* A message found no space. Later messages must not take the space that is left. */
 	bool full;
+	bool throttled;		/* the last turn ended at the limit on data in flight */
 	u64 changes;		/* how many records were appended or freed before it */
 	struct list_head done;	/* departed members that are fully drained */
 };

@@ -384,7 +384,7 @@ static bool make_room(struct dmring_member *m, const struct dmring_large *l,
 {
 	struct dmring_ring *ring = m->ring;
 
-	if (!m->attached || ring->pump.fill.active || !list_empty(&ring->pump.stalled) ||
+	if (!m->attached || ring->pump.fill.active || dmring_senders_wait(&ring->pump) ||
 	    dmring_member_in_tail(m) != m->in.head || m->in.big || m->in.replies ||
 	    m->rpc.has_ordered)
 		return false;

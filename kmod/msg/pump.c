@@ -68,12 +68,20 @@ static void mark_space(struct dmring_member *m, u64 tail)
 	dmring_member_mark(m, space ? DMRING_MARK_IN : 0, space ? 0 : DMRING_MARK_IN);
 }
 
-/* Queue @m to wait for log space. If it is queued, it keeps its place unless it @yields. */
-static int stall(struct dmring_ring *ring, struct dmring_member *m, bool yields)
+/*
+ * Queue @m to wait for log space, or for the limit on data in flight. If it is in that queue, it
+ * keeps its place unless it @yields. The queues are separate because some members pass that limit.
+ */
+static int stall(struct dmring_member *m, bool yields, const struct dmring_pump_batch *batch)
 {
+	struct dmring_ring *ring = m->ring;
+	struct list_head *queue = batch->throttled ? &ring->pump.throttled : &ring->pump.stalled;
+
+	if (yields || list_empty(&m->send.stall_node) || m->send.is_throttled != batch->throttled)
+		list_move_tail(&m->send.stall_node, queue);
+
+	m->send.is_throttled = batch->throttled;
 	m->send.was_stalled = true;
-	if (yields || list_empty(&m->send.stall_node))
-		list_move_tail(&m->send.stall_node, &ring->pump.stalled);
 	return -EAGAIN;
 }
 
@@ -98,7 +106,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		ret = dmring_input_take(m, tail, batch);
 	mark_space(m, tail);
 	if (ret == -EAGAIN)
-		return stall(ring, m, ring->log.tail != log_tail);
+		return stall(m, ring->log.tail != log_tail, batch);
 	list_del_init(&m->send.stall_node);
 	if (ret == -EPROTO)
 		dmring_member_leave_locked(m, DMRING_REASON_BADINPUT);
@@ -129,7 +137,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 		list_move_tail(&m->node, &ring->members.lingering);
 	/* Its input cannot grow, and the program's successor must not overtake it. */
 	if (ret == -EAGAIN)
-		return stall(ring, m, false);
+		return stall(m, false, batch);
 	list_del_init(&m->send.stall_node);
 	if (ret == -EBUSY)
 		return 0;
@@ -153,6 +161,7 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	 * ringing the doorbell again and again.
 	 */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
+	batch->throttled = false;
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
 	dmring_streams_note(m, sent, batch);
 	if (m->rpc.woken_for_table)
@@ -165,17 +174,32 @@ static void prefer_reader(struct dmring_ring *ring)
 {
 	struct dmring_member *m = dmring_flow_awaited(ring);
 
-	if (m && (m->in.big || dmring_member_in_tail(m) != m->in.head))
-		list_move(&m->send.stall_node, &ring->pump.stalled);
+	if (!m || (!m->in.big && dmring_member_in_tail(m) == m->in.head))
+		return;
+
+	list_move(&m->send.stall_node, &ring->pump.stalled);
+	m->send.is_throttled = false;
 }
 
-/* Serve the longest-stalled member. Returns false if there is none or it is still stalled. */
+/* Serve the longest-stalled member. Returns false if there is none or it still lacks space. */
 static bool take_stalled(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m = list_first_entry_or_null(&ring->pump.stalled,
 							   struct dmring_member, send.stall_node);
 
-	return m && !batch->full && !take_from(ring, m, batch);
+	if (!m || batch->full)
+		return false;
+
+	return !take_from(ring, m, batch) || batch->throttled;
+}
+
+/* The same for throttled members. If the log is full, the first one joins the stalled members. */
+static bool take_throttled(struct dmring_ring *ring, struct dmring_pump_batch *batch)
+{
+	struct dmring_member *m = list_first_entry_or_null(&ring->pump.throttled,
+							   struct dmring_member, send.stall_node);
+
+	return m && !take_from(ring, m, batch);
 }
 
 static bool take_leaving(struct dmring_ring *ring, struct dmring_pump_batch *batch)
@@ -256,6 +280,8 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 		return true;
 	if (take_stalled(ring, batch))
 		return true;
+	if (take_throttled(ring, batch))
+		return true;
 	if (list_empty(&ring->members.leaving))
 		return take_active(ring, batch);
 	return take_leaving_or_active(ring, batch);
@@ -288,7 +314,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);
 	ring->pump.is_running = false;
-	WRITE_ONCE(ring->pump.full, batch->full || !list_empty(&ring->pump.stalled));
+	WRITE_ONCE(ring->pump.full, batch->full || dmring_senders_wait(&ring->pump));
 	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);
 	if (!dmring_flow_report_stable(ring) || more || next)

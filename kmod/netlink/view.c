@@ -273,7 +273,7 @@ static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ri
 {
 	const struct dmring_members *members = &ring->members;
 	bool departed = !list_empty(&members->leaving) || !list_empty(&members->lingering);
-	bool blocked = !list_empty(&ring->pump.stalled);
+	bool blocked = dmring_senders_wait(&ring->pump);
 
 	if (s->admin && ((blocked && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
 			 (departed && nla_put_flag(s->skb, VIEW(DEPARTED)))))

@@ -13,6 +13,7 @@
  *
  * list				the member waits for		it is removed by
  * ring->pump.stalled		space in the log		the pump, oldest first
+ * ring->pump.throttled		less data in flight		the pump, oldest first
  * ring->rpc->timed		log space, or a queued request	the pump or the thread
  * ring->rpc->table_waiters	an entry of the call table	a retry, if among the first
  * ring->rpc->waiting		anything else, for a request	a retry

@@ -32,7 +32,8 @@ struct dmring_member_send {
 	u64 stream_start;		/* @count when it last read or paused */
 	u64 poll_seen;			/* in polling mode: its in_tail at the last poll */
 	struct list_head poll_node;	/* in ring->members.polling */
-	struct list_head stall_node;	/* in ring->pump.stalled */
+	struct list_head stall_node;	/* in ring->pump.stalled or .throttled */
+	bool is_throttled;		/* in the latter, if in either */
 	bool streamed;			/* has sent a stream since its last wait; a lockless hint */
 };
 
@@ -108,6 +109,7 @@ struct dmring_pump {
 	bool leaver_was_last;		/* the last member served was one that has left */
 	bool full;			/* a record waits for log space; also read locklessly */
 	struct list_head stalled;	/* members that wait for log space, oldest first */
+	struct list_head throttled;	/* the same for the limit on data in flight */
 	u64 gathered;			/* log.tail when the thread last sent, or was asked to */
 	/*
 	 * Running total of the bytes copied into output spaces. Other work, such as a search, adds
@@ -119,6 +121,11 @@ struct dmring_pump {
 	struct dmring_fill fill;
 	struct dmring_burst burst;	/* scratch space */
 };
+
+static inline bool dmring_senders_wait(const struct dmring_pump *pump)
+{
+	return !list_empty(&pump->stalled) || !list_empty(&pump->throttled);
+}
 
 /* ring->stream: notable places in the sequence of records. Protected by ring->lock. */
 struct dmring_stream {
