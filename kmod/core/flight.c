@@ -23,10 +23,11 @@
 #define OUTAGE		(1000 * DMRING_NS_PER_MS)
 /* After an outage, the links need about so long for what was sent during it. */
 #define RECOVERY	(500 * DMRING_NS_PER_MS)
+#define OUTAGE_FIRST	(4U << 20)	/* that amount, until their rate is known */
 
 void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
 {
-	u32 outage_limit = f->outage_limit ?: DMRING_LOG_MAX;
+	u32 outage_limit = f->outage_limit ?: OUTAGE_FIRST;
 
 	memset(f, 0, sizeof(*f));
 	f->outage_limit = outage_limit;
@@ -179,6 +180,8 @@ static void steer(struct dmring_flight *f, u64 took, u64 now)
 
 	if (f->probe.was_limited)
 		set_outage_limit(f, target);
+	if (is_draining(f))
+		return;
 
 	if (took > target) {
 		note_excess(f, scale(f->probe.load, target, took), now);
@@ -203,8 +206,7 @@ void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u16 speedup, u64 now
 	u64 took = min_t(u64, now - min(now, f->probe.sent_at), 60 * OUTAGE) + 1;
 
 	f->base[0] = min(took * speedup, f->base[0] ?: ~0ULL);
-	if (!is_draining(f))
-		steer(f, took, now);
+	steer(f, took, now);
 
 	f->probe.seq = 0;
 	f->probes++;

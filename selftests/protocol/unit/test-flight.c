@@ -127,14 +127,14 @@ TEST(flight_has_a_large_message_for_each_link)
 	CHECK(stream(30).percent >= 90);
 }
 
-TEST(flight_lets_senders_fill_the_window_in_an_outage)
+TEST(flight_lets_senders_continue_in_an_outage)
 {
 	start(12500000, 100000, 4096);
 	stream(1);
 	CHECK(p.r.origin->have_cost < 1 << 20);
 
 	stream(1);
-	CHECK(p.r.origin->have_cost == WINDOW);
+	CHECK(p.r.origin->have_cost >> 20 == 4);
 }
 
 static u64 sent_in_outage(u64 rate)
