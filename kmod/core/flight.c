@@ -74,6 +74,8 @@ static u32 measure_load(struct dmring_flight *f, const struct dmring_origin *own
 		f->mark_head++;
 	}
 
+	/* A mark is too high if a smaller message has taken the place of the admitted one. */
+	stable = min(stable, own->have_cost);
 	if (stable > f->stable_cost) {
 		f->stable_cost = stable;
 		f->waits_since = 0;
