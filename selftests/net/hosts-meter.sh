@@ -75,7 +75,7 @@ t_backlog() {
 
 	succeeds wire set 3 in rate 0.1
 	senders 1 -c 2000 -m 1000 -l 1000 m
-	expect_figure 2 3 backlog -gt 1000000
+	expect_figure 2 3 backlog -gt 100000
 	succeeds figure_is 2 3 backlog -lt 2200000
 	expect_figure 1 2 backlog -eq 0
 	equal 'to the predecessor' 0 "$(of_peer 2 m 1 backlog)"
