@@ -189,14 +189,12 @@ int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
 
 /**
  * struct guard_opts - what a guard runs
- * @keepers: option of keep; 0 for none
  * @command: the command and its arguments
  * @unconfined: use no PID namespace; the guard's death then kills only the command itself
  * @mask: the command's signal mask
  * @signals: the signals that the caller has blocked; all but SIGCHLD are forwarded to the command
  */
 struct guard_opts {
-	__u32 keepers;
 	char **command;
 	bool unconfined;
 	sigset_t mask;
