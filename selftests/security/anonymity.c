@@ -16,6 +16,10 @@
  * A request that takes the ring leaves a gap in the log, and some hosts take it more often. The
  * manual states that limit. So the requests here have a direct link, and follow stable messages.
  *
+ * The observer starts each round itself, and one host is a hop further away. So any clock reveals
+ * that host. The sample omits three clocks: the time of the quorum's confirmation, the marks that
+ * show whether the observer has slept, and a confirmation of its own message that is in flight.
+ *
  * DMRING_ROUNDS  rounds of each test (1,000)
  */
 #include <sys/random.h>
@@ -28,6 +32,7 @@
 #define WORDS		128	/* sampled of each area; the rest of a page is reserved */
 #define BITS		64
 #define TEXT		"the same"
+#define SLEEP_MARKS	(DMRING_MARK_LOG | DMRING_MARK_OUT | DMRING_MARK_EVENT)
 
 enum area { USER, KERNEL, GROUP, INDEX, LOG, OUTPUT, AREAS };
 
@@ -180,23 +185,32 @@ static uint64_t index_entry(uint64_t number)
 	return observer.index[number % observer.at.index_size];
 }
 
+static bool is_confirmed(const struct dmring_kernel_page *kern)
+{
+	return __atomic_load_n(&kern->stable, __ATOMIC_ACQUIRE) == kern->sent;
+}
+
 /* @mark is the number of the observer's last message. Returns that of the next one. */
 static uint64_t observe_round(void (*send_from)(int host), int host, uint64_t mark)
 {
 	uint64_t out_head = observer.out_head, index[WORDS] = {}, next;
+	struct dmring_kernel_page kern;
 	struct dmring_group_page group;
 
 	send_from(host);
 	next = mark_log();
+	ASSERT_TRUE(rig_await(WAIT_MS, is_confirmed(observer.kern), usleep(100)));
 
 	for (int i = 0; i < WORDS && mark + i <= next; i++)
 		index[i] = index_entry(mark + i);
-	/* This is a time, and the observer has a clock of its own. */
+
+	kern = *observer.kern;
+	kern.marks &= ~SLEEP_MARKS;
 	group = *observer.group;
 	group.confirmed = 0;
 
 	sample(USER, observer.user, host);
-	sample(KERNEL, observer.kern, host);
+	sample(KERNEL, &kern, host);
 	sample(GROUP, &group, host);
 	sample(INDEX, index, host);
 	sample(LOG, observer.log + index[0] % observer.at.log_size, host);
