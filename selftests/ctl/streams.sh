@@ -139,7 +139,8 @@ about[narrow_link]='a sender that waits for a slow link does not blame a reader'
 t_narrow_link() {
 	local link_delay=0.5
 	must hosts_start 2
-	succeeds ring_up v 2
+	# The switch buffers less than two frames at this rate, so TCP backs off for seconds.
+	succeeds ring_up v 2 dead 30000
 	succeeds wire set all out rate 0.2
 
 	member 1 sender ringctl send v count 1000 size 100000
