@@ -48,7 +48,7 @@ u32 dmring_lag_in_log_ms(struct dmring_member *m)
 	return ms;
 }
 
-/* A wrong time affects only the member's own figure, and for how long it stays lossy. */
+/* A wrong time affects only the member's own figure, and when it is lossy. */
 static u32 backlog_age_ms(const struct dmring_member *m, u64 now)
 {
 	u64 since = READ_ONCE(m->slot.user->backlog_since) - m->proc.clock_ahead;
@@ -111,13 +111,22 @@ static u64 add_wait(struct dmring_member *m, u64 now, u64 wait_ns)
 	return div_u64(m->reader.owes_until - now, FADING);
 }
 
+/* The backlog counts once it takes no more: @m has acted on its alert, and still keeps the log. */
+static u32 pressing_lag_ms(const struct dmring_member *m, u32 in_log_ms, u64 now)
+{
+	if (in_log_ms < DMRING_BACKLOG_MS || dmring_member_has_alert(m))
+		return in_log_ms;
+	return max(in_log_ms, backlog_age_ms(m, now));
+}
+
 /* Senders have been held back for @held_ns, and have waited for @wait_ns since the last look. */
 static void press(struct dmring_member *m, u64 now, u64 held_ns, u64 wait_ns)
 {
-	u32 ms = dmring_lag_in_log_ms(m), limit = dmring_lag_limit_ms(m);
+	u32 in_log_ms = dmring_lag_in_log_ms(m), limit = dmring_lag_limit_ms(m);
+	u32 ms = pressing_lag_ms(m, in_log_ms, now);
 	u64 sum_ns;
 
-	alert(m, ms);
+	alert(m, in_log_ms);
 	if (!limit || ms < limit)
 		return;
 

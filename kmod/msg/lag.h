@@ -5,6 +5,8 @@
 
 #include "ring/member.h"
 
+#define DMRING_BACKLOG_MS	250U	/* the time in which a member can act on its alert */
+
 /* The limit on lag that applies to @m, or 0 */
 static inline u32 dmring_lag_limit_ms(const struct dmring_member *m)
 {

@@ -16,7 +16,6 @@
 #define MANY_MEMBERS	512U	/* from this many members on, idle ones skip the whole log */
 #define EVENTS_AT_ONCE	1024U
 #define EARLY_SKIPS	8	/* in one pass of the thread */
-#define BACKLOG_MS	250U	/* the time in which a lossy member can act on its alert */
 
 /* Under a limit on lag: the time in which a new member can begin to read */
 static u64 start_ns(const struct dmring_ring *ring)
@@ -204,7 +203,7 @@ bool dmring_skip_events(struct dmring_ring *ring)
 /* A reader that keeps up may hold much of a fast stream for a moment. */
 static bool is_skipped_early(struct dmring_member *m)
 {
-	u32 grace_ms = READ_ONCE(m->slot.user->has_backlog_room) ? BACKLOG_MS : 0;
+	u32 grace_ms = READ_ONCE(m->slot.user->has_backlog_room) ? DMRING_BACKLOG_MS : 0;
 
 	if (dmring_lag_limit_ms(m) && dmring_reader_only_sends(m, ktime_get_ns()))
 		return dmring_lag_in_log_ms(m);

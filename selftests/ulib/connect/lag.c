@@ -258,6 +258,22 @@ TEST(a_ring_with_that_limit_evicts_no_reader)
 	exceed_limit(subscribed(connection(.backlog = SMALL_BACKLOG)));
 }
 
+/* A job stays in the log for a second, and in the backlog for eight more. */
+TEST(the_time_in_a_full_backlog_counts_for_that_limit)
+{
+	const unsigned int per_second = LOG / BULK_SIZE;
+	struct dmring *r;
+
+	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 2000);
+	r = subscribed(connection(.backlog = 8 * LOG));
+	for (unsigned int taken = 0; !SHOWN(r, LOSSY); taken++) {
+		ASSERT_LT(taken, 12 * per_second);
+		for (unsigned int i = 0; i < FLOOD && !send_job(BULK_SIZE, 1000 / per_second); i++)
+			;
+		next_within(r, WAIT_MS);
+	}
+}
+
 /* Let the sender wait for less than half a second behind a job that is over the limit. */
 static void hold_briefly(struct dmring *r)
 {
