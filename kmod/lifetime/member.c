@@ -319,6 +319,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 		m->sender = ++ring->members.next_sender * DMRING_SLOTS_MAX + id;
 	} while (!m->sender);
 	m->reader.may_read_since = m->election.candidate->since;
+	m->reader.joined_stream = m->reader.may_read_since < ring->slow.busy_until;
 	m->quorum_changes = ring->links.quorum_changes;
 	m->reader.cursor = ring->log.published;
 	m->reader.start = ring->log.published_counts;

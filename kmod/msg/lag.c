@@ -17,16 +17,34 @@
 #define FULL_MS		500U	/* a window is also full while its origin asks for loans */
 #define FADING		20	/* a wait is forgotten after so many times its length */
 #define KEPT_UP_NS	(10 * NSEC_PER_SEC)
+#define BUSY_NS		NSEC_PER_SEC
 
 static bool is_filling(const struct dmring_core *core)
 {
 	return dmring_core_fullest(core) > core->sizes.window / 4;
 }
 
+/* The ring is busy if a member that does not read would soon stop it. */
+static void note_traffic(struct dmring_ring *ring)
+{
+	struct dmring_slow_state *slow = &ring->slow;
+	u64 now;
+
+	if (ring->log.tail - slow->turned_tail < ring->core.sizes.window / 2)
+		return;
+
+	now = ktime_get_ns();
+	if (now - slow->turned_at < BUSY_NS)
+		slow->busy_until = now + BUSY_NS;
+	slow->turned_at = now;
+	slow->turned_tail = ring->log.tail;
+}
+
 void __dmring_lag_tick(struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
 	dmring_ages_stamp(&ring->ages, ring->log.next, ring->topics ? ring->topics->next : 0);
+	note_traffic(ring);
 	if (!ring->slow.has_lagging && !is_filling(&ring->core))
 		return;
 

@@ -34,7 +34,8 @@ static bool has_sent(const struct dmring_member *m)
 /*
  * Does @m only send? That is assumed if it has never asked for a message, although it has had the
  * slow-reader timeout to start. Under "slow block", a member that has not sent anything either may
- * still be starting, and is waited for. A ring with a limit on lag waits only for the latter.
+ * still be starting, and is waited for. A ring with a limit on lag waits only for the latter, and
+ * only if it was not busy when the member attached. A running stream has no start to miss.
  */
 bool dmring_reader_only_sends(const struct dmring_member *m, u64 now)
 {
@@ -44,7 +45,8 @@ bool dmring_reader_only_sends(const struct dmring_member *m, u64 now)
 	if (dmring_member_is_reader(m))
 		return false;
 	if (dmring_lag_limit_ms(m))
-		return !since || has_sent(m) || now - since >= start_ns(ring);
+		return !since || has_sent(m) || m->reader.joined_stream ||
+		       now - since >= start_ns(ring);
 	if (ring->cfg.slow == DMRING_SLOW_BLOCK && !m->in.head && !m->send.count)
 		return false;
 	return !since || now - since >= dmring_slow_ns(ring);

@@ -65,6 +65,7 @@ struct dmring_member_reader {
 	u64 out_head;			/* its position in the output space at that time */
 	u64 out_end;			/* reading the output space is progress up to here */
 	bool spared;			/* was skipped for being busy, and has not read since */
+	bool joined_stream;		/* it attached while the ring was busy; invariant */
 	bool is_reading;		/* has asked for messages; set from any context */
 	/*
 	 * Since when the member could have read (ns). The member stores 0 without the lock when it
@@ -146,6 +147,9 @@ struct dmring_slow_state {
 	u64 held_since;			/* since when readers have held senders back (ns) */
 	u64 held_at;			/* when that was last seen (ns), or 0 */
 	u64 blocked_at;			/* the last look for lag (ns) if senders waited, or 0 */
+	u64 turned_at;			/* when the log last grew by half a window (ns) */
+	u64 turned_tail;		/* log.tail at that time */
+	u64 busy_until;			/* a stream is taken to run until then (ns) */
 	u64 since;			/* start of the timeout (ns), or 0 */
 	u64 target;			/* the timeout concerns readers below this index position */
 	u64 topic_target;		/* and subscribers below this topic position */

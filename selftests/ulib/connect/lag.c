@@ -374,7 +374,30 @@ TEST(a_member_that_is_starting_loses_nothing_before_that_limit)
 		ASSERT_OK(next_within(r, WAIT_MS));
 }
 
-TEST(it_is_skipped_after_that_limit)
+/* A busy machine may interrupt the stream just before the member attaches. */
+static bool stream_passes_new_member(void)
+{
+	uint64_t end = rig_ms() + 100;
+	struct dmring *r;
+	int ret = 0;
+
+	while (rig_ms() < end)
+		ASSERT_OK(send_plain(WAIT_MS));
+
+	r = connection();
+	for (unsigned int i = 0; i < FLOOD && !ret; i++)
+		ret = send_plain(1000);
+	ASSERT_OK(dmring_detach(r));
+	return !ret;
+}
+
+TEST(a_running_stream_waits_for_no_member_that_is_starting)
+{
+	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 600000);
+	EXPECT_TRUE(rig_within(WAIT_MS, stream_passes_new_member()));
+}
+
+TEST(a_member_that_never_reads_is_skipped_after_that_limit)
 {
 	open_ring(.slow = DMRING_SLOW_BLOCK, .lag_ms = 200);
 	expect_skipped(connection());
