@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reading the configuration file in the background
+ * Reading the configuration file and its key files in the background
  *
- * The file's disk can hang, and so can the servers for the names of its users, groups and hosts.
+ * Their disks can hang, and so can the servers for the names of users, groups and hosts.
  * The other hosts would exclude a ringd whose event loop waited for them.
  */
 #include <stdatomic.h>
@@ -20,10 +20,10 @@
  * @path: the file (invariant)
  * @state_dir: see config_file_read() (invariant)
  * @wake_fd: an eventfd that announces @has_ended (invariant)
- * @thread: owns @status and @file until it is joined
+ * @thread: owns @status and @config until it is joined
  * @has_ended: joining @thread does not block
- * @status: that of config_file_read()
- * @file: the result
+ * @status: that of config_read()
+ * @config: the result
  */
 struct config_reader {
 	const char *path;
@@ -32,17 +32,35 @@ struct config_reader {
 	pthread_t thread;
 	atomic_bool has_ended;
 	int status;
-	struct conf file;
+	struct config config;
 };
+
+int config_read(const char *path, const char *state_dir, struct config *config)
+{
+	int status = config_file_read(path, state_dir, &config->file);
+
+	if (status)
+		return status;
+
+	config->keys = config_keys_read(&config->file);
+	return provision_origin(path, config->origin);
+}
+
+void config_free(struct config *config)
+{
+	conf_free(&config->file);
+	config_keys_free(config->keys);
+	config->keys = NULL;
+}
 
 static void *run(void *arg)
 {
 	struct config_reader *r = arg;
 
-	r->status = config_file_read(r->path, r->state_dir, &r->file);
+	r->status = config_read(r->path, r->state_dir, &r->config);
 	/* Only the first lookup of a name waits for its answer. */
 	if (!r->status)
-		conf_resolve(&r->file);
+		conf_resolve(&r->config.file);
 
 	r->has_ended = true;
 	eventfd_write(r->wake_fd, 1);
@@ -72,13 +90,13 @@ bool config_reader_has_ended(const struct config_reader *r)
 	return r->has_ended;
 }
 
-int config_reader_finish(struct config_reader *r, struct conf *f)
+int config_reader_finish(struct config_reader *r, struct config *config)
 {
 	int status;
 
 	pthread_join(r->thread, NULL);
 	status = r->status;
-	*f = r->file;
+	*config = r->config;
 
 	free(r);
 	return status;

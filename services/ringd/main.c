@@ -8,7 +8,8 @@
  *	agents				the processes that run functions
  *	registry			the configured rings
  *	search, relocate		new addresses of other hosts, and of this one
- *	config-*			reading dmring.conf
+ *	config-*			reading dmring.conf and its key files
+ *	ring-files			reading the files of a ring that starts
  *	provision, functions-ring	creating the kernel's rings
  *	ring/				one managed ring, with its kernel, disk and network I/O
  *	state/				state files
@@ -20,6 +21,7 @@
  * Only the event loop uses ringd's data, which so needs no locks. Other threads have copies.
  */
 #include <getopt.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,6 +47,7 @@
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
 #define READY_TIMEOUT	(30000 * DMRING_NS_PER_MS)	/* then READY=1 is sent anyway */
+#define START_WAIT	(100 * DMRING_NS_PER_MS)	/* for the rings' files */
 #define LEAVE_LINGER	(100 * DMRING_NS_PER_MS)	/* other hosts need the last reports */
 
 struct ringd {
@@ -119,16 +122,16 @@ static void begin_reload(struct ringd *d)
 /* An invalid file changes nothing. */
 static void apply_reload(struct ringd *d)
 {
-	struct conf file;
+	struct config config;
 
 	if (!d->reader || !config_reader_has_ended(d->reader))
 		return;
 
-	d->failed = config_reader_finish(d->reader, &file);
+	d->failed = config_reader_finish(d->reader, &config);
 	d->reader = NULL;
 	if (!d->failed)
-		d->failed = registry_load(&d->registry, &file);
-	conf_free(&file);
+		registry_load(&d->registry, &config);
+	config_free(&config);
 
 	want_agents(d);
 	d->reload_by = loop_now() + RELOAD_TIMEOUT;
@@ -210,7 +213,7 @@ static void thread_ended(void *arg)
 	eventfd_t count;
 
 	if (!eventfd_read(d->daemon.dir.ended, &count))
-		registry_check_writes(&d->registry);
+		registry_check_disk(&d->registry);
 }
 
 static int watch_threads(struct ringd *d)
@@ -250,11 +253,26 @@ static int check_start(const struct ringd *d)
 	return ring ? log_ring(ring, "cannot create the ring; exiting") : STATUS_OK;
 }
 
+/* Unless the disk is slow, even the first client finds the rings. */
+static void start_rings(struct ringd *d)
+{
+	struct pollfd ended = { .fd = d->daemon.dir.ended, .events = POLLIN };
+	u64 until = loop_now() + START_WAIT, now;
+
+	registry_run(&d->registry);
+	while (registry_awaits_disk(&d->registry) && (now = loop_now()) < until) {
+		poll(&ended, 1, (until - now) / DMRING_NS_PER_MS + 1);
+		thread_ended(d);
+		registry_run(&d->registry);
+	}
+}
+
 static int run(struct ringd *d)
 {
 	u64 due;
 
 	d->ready_at = loop_now() + READY_TIMEOUT;
+	start_rings(d);
 	want_agents(d);
 	/* Agents need their rings until they have exited. */
 	while (!d->stopping || d->agents.first) {
@@ -288,15 +306,15 @@ static void leave_rings(struct ringd *d)
 
 static int load_first_file(struct registry *reg)
 {
-	struct conf file = { 0 };
-	int status = config_file_read(reg->path, reg->daemon->dir.path, &file);
+	struct config config = { 0 };
+	int status = config_read(reg->path, reg->daemon->dir.path, &config);
 
 	if (!status)
-		status = config_file_has_unusable_key(&file);
+		status = config_file_has_unusable_key(&config.file);
 	if (!status)
-		status = registry_load(reg, &file);
+		registry_load(reg, &config);
 
-	conf_free(&file);
+	config_free(&config);
 	return status;
 }
 

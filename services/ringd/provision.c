@@ -8,26 +8,30 @@
 #include "common/conf/plan.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
-#include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "net/tunnel.h"
 #include "provision.h"
 
 #define RING(name)	DMRING_A_RING_##name
 
-int provision_init(struct provision *p, struct kernel *kernel, const struct conf *file,
-		   const char *dir)
+int provision_origin(const char *path, char origin[DMRING_CONF_SIZE])
 {
-	char from[ORIGIN_SIZE];
-	int status = desired_origin(file->path, from);
-	size_t len = strlen(from), most = sizeof(p->from) - sizeof(ORIGIN_RINGD);
+	char from[ORIGIN_SIZE] = "";
+	int status = desired_origin(path, from);
+	size_t len = strlen(from), most = DMRING_CONF_SIZE - sizeof(ORIGIN_RINGD);
 
+	/* Keep the end of a long path, which is the more distinctive part. */
+	snprintf(origin, DMRING_CONF_SIZE, ORIGIN_RINGD "%s", from + (len > most ? len - most : 0));
+	return status;
+}
+
+void provision_init(struct provision *p, struct kernel *kernel, const struct conf *file,
+		    const char *origin, const char *dir)
+{
 	p->kernel = kernel;
 	p->file = file;
 	p->dir = dir;
-	/* Keep the end of a long path, which is the more distinctive part. */
-	snprintf(p->from, sizeof(p->from), ORIGIN_RINGD "%s", from + (len > most ? len - most : 0));
-	return status;
+	snprintf(p->from, sizeof(p->from), "%s", origin);
 }
 
 /*
@@ -107,19 +111,19 @@ static void want(const struct provision *p, const struct conf_ring *conf, const 
 
 /* The agent maintains the names of functions. Until it has, those that it saved last apply. */
 static void want_function_names(const struct provision *p, const struct conf_ring *conf,
-				const struct ring *have, struct ring *to)
+				const struct saved_names *names, struct ring *to)
 {
-	int err = 0;
-
-	if (conf->functions && have)
+	if (conf->functions && !names)
 		return;
+
 	to->sources |= 1U << DMRING_RESERVED_BY_FUNCTIONS;
-	if (conf->functions)
-		err = reserved_file_load(p->dir, conf->name,
-					 &to->reserved[DMRING_RESERVED_BY_FUNCTIONS]);
-	if (err)
+	if (!conf->functions)
+		return;
+
+	reservations_copy(&to->reserved[DMRING_RESERVED_BY_FUNCTIONS], &names->reserved);
+	if (names->err)
 		log_ring(conf->name, "cannot read the reserved names of functions in %s: %s",
-			 p->dir, strerror(-err));
+			 p->dir, strerror(-names->err));
 }
 
 /*
@@ -176,7 +180,8 @@ static int apply_plan(struct provision *p, const struct plan *plan, const char *
 	return 0;
 }
 
-int provision_ring(struct provision *p, const struct conf_ring *conf)
+int provision_ring(struct provision *p, const struct conf_ring *conf,
+		   const struct saved_names *names)
 {
 	struct rings wanted = { 0 }, have = { 0 };
 	char buf[KERNEL_REQUEST_SIZE];
@@ -188,7 +193,7 @@ int provision_ring(struct provision *p, const struct conf_ring *conf)
 	err = kernel_request(p->kernel, buf, nest, ring_cb, &have);
 	want(p, conf, have.first, &wanted);
 	if (read_reservations(p, conf->name, &have))
-		want_function_names(p, conf, have.first, wanted.first);
+		want_function_names(p, conf, have.first ? NULL : names, wanted.first);
 	/* If an option cannot be changed, the ring stays as it was. */
 	if (plan_up(&plan, &wanted, &have, p->from, p->file->path))
 		p->rejected = true;

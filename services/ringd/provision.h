@@ -22,15 +22,25 @@ struct provision {
 	bool rejected;
 };
 
-/* Returns 0, or an exit status after logging the error. */
-int provision_init(struct provision *p, struct kernel *kernel, const struct conf *file,
-		   const char *dir);
+/* The results of reserved_file_load() */
+struct saved_names {
+	int err;
+	struct reservations reserved;
+};
+
+/* Computes the name of the file @path for provision_init(). Waits for the disk; logs its error. */
+int provision_origin(const char *path, char origin[DMRING_CONF_SIZE]);
+
+void provision_init(struct provision *p, struct kernel *kernel, const struct conf *file,
+		    const char *origin, const char *dir);
 
 /*
  * Creates the ring, or changes the existing ring. Logs each change. If an option cannot be changed,
  * logs that and leaves the ring as it is. Returns 0 if the ring exists now, else an exit status.
+ * @names: those of the functions of a ring that starts, else NULL
  */
-int provision_ring(struct provision *p, const struct conf_ring *conf);
+int provision_ring(struct provision *p, const struct conf_ring *conf,
+		   const struct saved_names *names);
 
 /* Deletes a ring. Returns 0 or a negative errno. */
 int provision_delete(struct provision *p, const char *ring);

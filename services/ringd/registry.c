@@ -132,15 +132,11 @@ static void forget_id(struct registry *reg, const char *name)
 static int get_state(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
 		     struct persistent_state *ps, char *errbuf)
 {
-	int err = 0;
+	if (!e->managed && e->files->state_err)
+		return errmsg_set(errbuf, e->files->state_err, "%s", e->files->state_why);
 
-	if (e->managed)
-		*ps = e->managed->c->votes.disk;
-	else
-		err = ring_load_state(reg->daemon, conf, ps, errbuf);
-
-	e->awaits_disk = err == -EINPROGRESS;
-	return err ?: ring_check_state(reg->daemon, conf, ps, errbuf);
+	*ps = e->managed ? e->managed->c->votes.disk : e->files->state;
+	return ring_check_state(reg->daemon, conf, ps, errbuf);
 }
 
 /* Complete @own with this host's node ID, which is the same on a follower and on its base. */
@@ -167,43 +163,104 @@ static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_
 	return false;
 }
 
+/* Returns the ring's keys and tunnel, or NULL. A running ring keeps its own. */
+static struct secure *apply_keys(struct registry *reg, struct registry_entry *e,
+				 const struct conf_ring *own, char *errbuf)
+{
+	const struct config_key *key = config_keys_find(reg->keys, own->key);
+	const struct key_file *keys = key ? &key->file : NULL;
+
+	if (own->key && key->err) {
+		strcpy(errbuf, key->why);
+		return NULL;
+	}
+
+	if (!e->managed)
+		return secure_open(own, keys, errbuf);
+	return secure_reload(e->managed->secure, own, keys, errbuf) ? NULL : e->managed->secure;
+}
+
 /* Create the tunnel and the kernel's ring, then start or reconfigure its coordinator. */
 static bool manage(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
 		   char *errbuf)
 {
-	struct secure *secure = e->managed ? e->managed->secure : NULL;
 	struct conf_ring own = *conf;
 	struct persistent_state ps;
+	struct secure *secure;
 
 	if (!prepare(reg, e, &own, &ps, errbuf))
 		return false;
-	if (secure && secure_reload(secure, conf, errbuf))
-		return false;
-	if (!secure)
-		secure = secure_open(&own, errbuf);
+	secure = apply_keys(reg, e, &own, errbuf);
 	if (!secure)
 		return false;
 	secure_place(secure, &own);
-	if (provision_ring(&reg->provision, &own)) {
+	if (provision_ring(&reg->provision, &own, e->managed ? NULL : &e->files->names)) {
 		if (!e->managed)
 			secure_close(secure);
 		return false;
 	}
 	if (e->managed)
 		return !ring_reconfigure(e->managed, conf, errbuf);
-	e->managed = ring_start(reg->daemon, conf, &ps, secure, base_of(reg, conf), errbuf);
+	e->managed = ring_start(reg->daemon, conf, &ps, &e->files->hosts, secure,
+				base_of(reg, conf), errbuf);
 	return e->managed;
+}
+
+/* A running ring needs no file, except to retry a key file that was unusable. */
+static int begin_reading(struct registry *reg, struct registry_entry *e,
+			 const struct conf_ring *conf, char *errbuf)
+{
+	const struct config_key *key = config_keys_find(reg->keys, conf->key);
+	bool lacks_key = key && key->err;
+	int err;
+
+	if (e->managed && !(lacks_key && e->backoff))
+		return 0;
+
+	err = e->managed ? 0 : state_end_store(&reg->daemon->dir, e->name, errbuf);
+	if (err)
+		return err;
+
+	return ring_files_begin(&e->files, &reg->daemon->dir, conf, !e->managed, lacks_key, errbuf);
+}
+
+/* Returns 0 when the attempt has its files, -EINPROGRESS until then, or another negative errno. */
+static int get_files(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
+		     char *errbuf)
+{
+	if (!e->files)
+		return begin_reading(reg, e, conf, errbuf);
+	if (!ring_files_are_read(e->files))
+		return -EINPROGRESS;
+
+	if (e->files->key)
+		config_keys_retry(reg->keys, e->files->key);
+	if (e->files->state_err != -ENOENT)
+		return 0;
+
+	ring_files_drop(&e->files);
+	return ring_create_state(reg->daemon, conf, errbuf);
 }
 
 static bool create(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf)
 {
 	char errbuf[ERRMSG_SIZE] = "";
+	int err = conf_is_network(conf) ? get_files(reg, e, conf, errbuf) : 0;
+	bool created;
+
+	e->awaits_disk = err == -EINPROGRESS;
+	if (e->awaits_disk)
+		return false;
 
 	e->error[0] = '\0';
 	if (!conf_is_network(conf))
-		return !provision_ring(&reg->provision, conf);
-	if (manage(reg, e, conf, errbuf))
+		return !provision_ring(&reg->provision, conf, NULL);
+
+	created = !err && manage(reg, e, conf, errbuf);
+	ring_files_drop(&e->files);
+	if (created)
 		return true;
+
 	if (errbuf[0])
 		log_ring(conf->name, "%s", errbuf);
 	strcpy(e->error, errbuf);
@@ -226,6 +283,7 @@ static void restart(struct registry *reg, struct registry_entry *e)
 		restart(reg, registry_find(reg, e->managed->followers->name));
 	ring_stop(e->managed);
 	e->managed = NULL;
+	ring_files_drop(&e->files);
 	e->created = false;
 	e->retry_at = 0;
 	reg->reconcile_at = 0;
@@ -250,7 +308,6 @@ static void try_create(struct registry *reg, struct conf_ring *conf)
 	}
 
 	reg->provision.rejected = false;
-	e->awaits_disk = false;
 	e->created = create(reg, e, conf);
 	if (e->awaits_disk)
 		return;
@@ -423,6 +480,7 @@ static void free_entry(struct registry *reg, struct registry_entry **at)
 
 	if (e->managed)
 		restart(reg, e);
+	ring_files_drop(&e->files);
 	*at = e->next;
 	free(e);
 }
@@ -471,14 +529,18 @@ static void want(struct registry *reg, const struct conf_ring *conf)
 		get(reg, control_name(conf->name, name))->wanted = true;
 }
 
-int registry_load(struct registry *reg, struct conf *file)
+void registry_load(struct registry *reg, struct config *config)
 {
 	const struct conf_ring *conf;
 	struct registry_entry *e;
 
 	conf_free(&reg->file);
-	reg->file = *file;
-	*file = (struct conf){ 0 };
+	config_keys_free(reg->keys);
+	reg->file = config->file;
+	reg->keys = config->keys;
+	provision_init(&reg->provision, &reg->daemon->kernel, &reg->file, config->origin,
+		       reg->daemon->dir.path);
+	*config = (struct config){ 0 };
 	reg->is_new_file = true;
 
 	reg->announce_at = reg->first ? loop_now() : 0;
@@ -491,14 +553,13 @@ int registry_load(struct registry *reg, struct conf *file)
 		e->backoff = 0;
 		e->rejected = false;
 		e->awaits_disk = false;
+		ring_files_drop(&e->files);
 	}
 	for (conf = reg->file.first; conf; conf = conf->next)
 		want(reg, conf);
 	reg->reconcile_at = 0;
 	reg->names_at = loop_now() + RESOLVE_GRACE;
 	reg->needs_prune = true;
-	return provision_init(&reg->provision, &reg->daemon->kernel, &reg->file,
-			      reg->daemon->dir.path);
 }
 
 /*
@@ -556,14 +617,14 @@ void registry_run(struct registry *reg)
 		remove_unconfigured(reg);
 }
 
-void registry_check_writes(struct registry *reg)
+void registry_check_disk(struct registry *reg)
 {
 	struct registry_entry *e;
 
 	for (e = reg->first; e; e = e->next) {
 		if (e->managed)
 			ring_check_write(e->managed);
-		else if (e->awaits_disk)
+		if (e->awaits_disk)
 			reg->reconcile_at = 0;
 	}
 }
@@ -663,4 +724,5 @@ void registry_close(struct registry *reg)
 	while (reg->first)
 		free_entry(reg, &reg->first);
 	conf_free(&reg->file);
+	config_keys_free(reg->keys);
 }

@@ -7,6 +7,19 @@
 
 #include "provision.h"
 #include "ring/ring.h"
+#include "state/state.h"
+
+/**
+ * struct config - what a reload reads from disks; initialize with zeros
+ * @file: the parsed configuration
+ * @origin: its name, see provision_origin()
+ * @keys: its key files
+ */
+struct config {
+	struct conf file;
+	char origin[DMRING_CONF_SIZE];
+	struct config_key *keys;
+};
 
 /**
  * struct registry_entry - a ring that is configured, or is being removed
@@ -18,7 +31,8 @@
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
  * @backoff: the current back-off delay (ns)
- * @awaits_disk: the ring is created when its state file has been written
+ * @awaits_disk: the attempt continues when a thread has read or written the ring's files
+ * @files: the files of the current attempt, or NULL
  * @transient: the last attempt has failed for a reason that can end by itself
  * @rejected: the last attempt has failed, or has not applied all options
  * @error: why the last attempt to create the ring has failed, or ""
@@ -33,6 +47,7 @@ struct registry_entry {
 	u64 retry_at;
 	u64 backoff;
 	bool awaits_disk;
+	struct ring_files *files;
 	bool transient;
 	bool rejected;
 	char error[ERRMSG_SIZE];
@@ -43,6 +58,7 @@ struct registry_entry {
  * @path: the configuration file
  * @daemon: resources that all rings share
  * @file: the parsed configuration
+ * @keys: its key files
  * @provision: see provision.h
  * @first: list of rings
  * @reconcile_at: when to resolve names and retry failed rings (ns)
@@ -57,6 +73,7 @@ struct registry {
 	const char *path;
 	struct daemon *daemon;
 	struct conf file;
+	struct config_key *keys;
 	struct provision provision;
 	struct registry_entry *first;
 	u64 reconcile_at;
@@ -68,14 +85,14 @@ struct registry {
 	bool needs_prune;
 };
 
-/* Replaces the configuration with @file, which is empty afterwards. Returns an exit status. */
-int registry_load(struct registry *reg, struct conf *file);
+/* Replaces the configuration with @config, which is empty afterwards. */
+void registry_load(struct registry *reg, struct config *config);
 
 /* Creates the rings that can be created now, and runs the coordinators that are due. */
 void registry_run(struct registry *reg);
 
-/* Call when the write of any state file has ended. */
-void registry_check_writes(struct registry *reg);
+/* Call when any thread has ended its work on a disk. */
+void registry_check_disk(struct registry *reg);
 
 /* The ring of that name, or NULL */
 struct registry_entry *registry_find(const struct registry *reg, const char *name);
@@ -83,7 +100,7 @@ struct registry_entry *registry_find(const struct registry *reg, const char *nam
 /* The latest time for the next registry_run() (ns) */
 u64 registry_due(const struct registry *reg);
 
-/* Does the creation of any ring wait for its first state file? */
+/* Does the creation of any ring wait for a disk? */
 bool registry_awaits_disk(const struct registry *reg);
 
 /* Does the kernel have all configured rings? */
@@ -179,15 +196,90 @@ int config_file_read(const char *path, const char *state_dir, struct conf *f);
 bool config_file_has_unusable_key(const struct conf *f);
 
 /*
- * config-reader.c: config_file_read() and the first conf_resolve() in a thread, one at a time
+ * config-keys.c: The key files of a configuration
  */
+
+/**
+ * struct config_key - a key file as it was last read
+ * @next: in its list
+ * @err: 0, or a negative errno with a message in @why
+ * @why: see @err
+ * @file: the keys, unless @err is set
+ * @path: as in the configuration
+ */
+struct config_key {
+	struct config_key *next;
+	int err;
+	char why[ERRMSG_SIZE];
+	struct key_file file;
+	char path[];
+};
+
+/* Returns a list of one file, which has not been read. */
+struct config_key *config_key_new(const char *path);
+
+/* These two wait for the disk. The second returns a list of all key files of @f. */
+void config_key_read(struct config_key *k);
+struct config_key *config_keys_read(const struct conf *f);
+
+/* Returns NULL if @path is NULL, or is not in @list. */
+struct config_key *config_keys_find(struct config_key *list, const char *path);
+
+/* Takes the result of @again if that file was unusable. Only a reload changes a usable key. */
+void config_keys_retry(struct config_key *list, const struct config_key *again);
+
+/* Also wipes the keys. */
+void config_keys_free(struct config_key *list);
+
+/*
+ * config-reader.c: config_read() and the first conf_resolve() in a thread, one at a time
+ */
+
+/* Waits for the disks. Returns an exit status. @config needs config_free() in any case. */
+int config_read(const char *path, const char *state_dir, struct config *config);
+void config_free(struct config *config);
 
 /* Borrows the strings, and signals the eventfd @wake_fd at the end. NULL after a logged error. */
 struct config_reader *config_reader_start(const char *path, const char *state_dir, int wake_fd);
 bool config_reader_has_ended(const struct config_reader *r);
 
-/* Frees a reader that has ended. Returns an exit status. @f needs conf_free() in any case. */
-int config_reader_finish(struct config_reader *r, struct conf *f);
+/* Frees a reader that has ended. The results are those of config_read(). */
+int config_reader_finish(struct config_reader *r, struct config *config);
+
+/*
+ * ring-files.c: Reading the files of one ring in a thread
+ */
+
+/**
+ * struct ring_files - the files for one attempt to create a ring
+ * @key: its key file, read again; else NULL
+ * @is_for_start: the following fields are in use (invariant)
+ * @state_err: the result of state_load(), with a message in @state_why
+ * @state_why: see @state_err
+ * @state: this host's state, unless @state_err is set
+ * @hosts: the addresses in the state file
+ * @names: the saved names of its functions
+ */
+struct ring_files {
+	struct config_key *key;
+	bool is_for_start;
+	int state_err;
+	char state_why[ERRMSG_SIZE];
+	struct persistent_state state;
+	struct hosts hosts;
+	struct saved_names names;
+};
+
+/*
+ * Starts to read into *@to, and signals @dir->ended at the end. Returns -EINPROGRESS, or another
+ * negative errno with a message in @errbuf. For a start, the state file must have no write.
+ */
+int ring_files_begin(struct ring_files **to, const struct state_dir *dir,
+		     const struct conf_ring *conf, bool is_for_start, bool with_key, char *errbuf);
+bool ring_files_are_read(const struct ring_files *f);
+
+/* Frees *@f, if any, and sets it to NULL. Does not wait for the thread. */
+void ring_files_drop(struct ring_files **f);
 
 /*
  * functions-ring.c: The private control ring of a ring with functions; see also ring/share.c

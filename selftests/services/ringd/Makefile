@@ -14,7 +14,7 @@ override LDLIBS += $(shell $(PKG_CONFIG) --libs libsodium json-c)
 # The code under test is compiled again, so that the sanitizers cover it.
 ringd = $(call objects,$(addprefix services/ringd/,$1))
 key: $(call ringd,net/key.c net/keyring.c) $(call objects,common/util/*.c)
-state: $(call ringd,state/state.c state/state-text.c)
+state: $(call ringd,state/state.c state/state-text.c state/writer.c)
 ctl-socket: $(call ringd,ctl-socket.c ctl-commands.c ring/status.c)
 drain: $(call ringd,ring/drain.c)
 transport: $(call ringd,net/transport.c net/roaming.c net/segment.c)

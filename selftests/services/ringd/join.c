@@ -239,7 +239,7 @@ TEST(a_joining_host_with_an_unknown_key_is_logged)
 	char errbuf[ERRMSG_SIZE];
 	int i;
 
-	CHECK(keyring_read(&other, "w", NULL, errbuf) >= 0);
+	CHECK(keyring_set(&other, "w", NULL, errbuf) >= 0);
 	start(A, 1, 5);
 	start(FIRST, OLD, 0);
 	hosts[FIRST].transport.keys = &other;
@@ -323,7 +323,7 @@ int main(int argc, char **argv)
 
 	tap = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 	addr_set_v4(&tap_at, (struct in_addr){ htonl(INADDR_LOOPBACK) });
-	if (keyring_read(&keys, "v", NULL, errbuf) < 0 || bind(tap, &tap_at.any, tap_at.len))
+	if (keyring_set(&keys, "v", NULL, errbuf) < 0 || bind(tap, &tap_at.any, tap_at.len))
 		return EXIT_FAILURE;
 	find_port(tap, &tap_at);
 	return test_harness_run(argc, argv);

@@ -327,13 +327,20 @@ TEST(damaged_datagrams_are_rejected)
 	}
 }
 
+static int load_keyring(struct keyring *k)
+{
+	struct key_file f;
+
+	return key_file_read(&f, path, errbuf) ?: keyring_set(k, "fleet", &f, errbuf);
+}
+
 /* A datagram from a host whose key file contains @text */
 static int encrypted_by(const char *text, __u8 *buf)
 {
 	struct keyring k = { .own = 0 };
 
 	save(text, strlen(text), 0600);
-	CHECK(keyring_read(&k, "fleet", path, errbuf) == 1);
+	CHECK(load_keyring(&k) == 1);
 	memcpy(buf, "hello", 5);
 	return key_encrypt(keyring_own(&k), buf, 5, 64);
 }
@@ -357,8 +364,8 @@ TEST(key_rotation_step_by_step)
 
 	for (i = 0; i < ARRAY_SIZE(steps); i++) {
 		save(steps[i].file, strlen(steps[i].file), 0600);
-		CHECK(keyring_read(&k, "fleet", path, errbuf) == 1);
-		CHECK(keyring_read(&k, "fleet", path, errbuf) == 0);
+		CHECK(load_keyring(&k) == 1);
+		CHECK(load_keyring(&k) == 0);
 		CHECK(k.own == (steps[i].is_new ? new : old));
 		CHECK(keyring_own(&k)->secret[KEY_SIZE - 1] == (steps[i].is_new ? 30 : 31) ||
 		      !steps[i].is_new);
@@ -370,9 +377,9 @@ TEST(key_rotation_step_by_step)
 	}
 	/* A further rotation, whose key file is invalid at first */
 	save(TEXT("invalid"), 0600);
-	CHECK(keyring_read(&k, "fleet", path, errbuf) == -EINVAL && k.own == new && k.has[new]);
+	CHECK(load_keyring(&k) == -EINVAL && k.own == new && k.has[new]);
 	save(TEXT(OTHER "\n" THIRD), 0600);
-	CHECK(keyring_read(&k, "fleet", path, errbuf) == 1 && k.own == new && k.has[old]);
+	CHECK(load_keyring(&k) == 1 && k.own == new && k.has[old]);
 	keyring_close(&k);
 	CHECK(sodium_is_zero((__u8 *)&k, sizeof(k)));
 }

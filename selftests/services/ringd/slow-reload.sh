@@ -10,9 +10,9 @@ set -u
 # shellcheck source=selftests/services/ringd/steady.sh
 . "$(dirname "$0")/steady.sh"
 
-start() {
+start() {	# OPTIONS…
 	must hosts_start 1
-	conf 1
+	conf 1 "$@"
 	SLOW_NAMES=$tmp LD_PRELOAD=$here/slow-names.so ringd_start 1
 	expect_ring 1
 }
@@ -20,7 +20,7 @@ start() {
 begin_reload() { member 1 "$1" "$ringd" -r -d "$tmp/state1"; }	# NAME
 expect_answer() { refused 0 '^v +1 ' ctl 1 host show v; }
 
-# hang_in FUNCTION LINE: adds the line to the file, and starts a reload that hangs
+# hang_in FLAG LINE: adds the line to the file, and starts a reload that hangs
 hang_in() {
 	: >"$tmp/$1"
 	echo "$2" >>"$tmp/conf"
@@ -28,7 +28,7 @@ hang_in() {
 	eventually 60 test -s "$tmp/$1"
 }
 
-try_lookup() {	# FUNCTION OPTIONS
+try_lookup() {	# FLAG OPTIONS
 	start
 	hang_in "$1" "ring u $2"
 	expect_answer
@@ -46,6 +46,55 @@ t_group() { try_lookup getgrnam 'group root'; }
 
 about[host]='ringd keeps answering while it looks up a host'
 t_host() { try_lookup gai_suspend 'scope network insecure node 1 listen localhost:7800'; }
+
+about[key]='ringd keeps answering while it reads a key file'
+t_key() {
+	start keyed
+	set_keys "$(<"$tmp/key")" "$(ringctl key)"
+	hang_in open-key ''
+	expect_answer
+
+	rm "$tmp/open-key"
+	ended reload
+	expect_log 1 'v: added a second key'
+}
+
+about[retry]='ringd keeps answering while it retries a key file that was unusable'
+t_retry() {
+	start keyed
+	chmod o+r "$tmp/key"
+	refused 1 'accessible to all users' try_reload 1
+
+	: >"$tmp/open-key"
+	eventually 60 test -s "$tmp/open-key"
+	expect_answer
+
+	set_keys "$(<"$tmp/key")" "$(ringctl key)"
+	chmod o= "$tmp/key"
+	rm "$tmp/open-key"
+	expect_log 1 'v: added a second key'
+}
+
+about[state]='ringd keeps answering while it reads the state file of a new ring'
+t_state() { try_lookup openat-u.state 'like v'; }
+
+about[reserved]='ringd keeps answering while it reads the reserved names of functions'
+t_reserved() {
+	try_lookup fopen-u.reserved 'scope network insecure node 1 listen 10.9.0.1:7800 functions'
+}
+
+about[removed]='a ring can be removed while its state file hangs'
+t_removed() {
+	start
+	hang_in openat-u.state 'ring u like v'
+	conf 1
+	reload 1
+	ended reload
+
+	rm "$tmp/openat-u.state"
+	expect_answer
+	stops ringd1
+}
 
 about[again]='a reload that is requested during another one reads the file again'
 t_again() {

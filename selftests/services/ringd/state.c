@@ -4,6 +4,7 @@
  * of a later version is rejected and kept. A full disk leaves the previous file intact.
  */
 #include <fcntl.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -148,6 +149,40 @@ TEST(the_addresses_of_other_hosts_are_saved)
 	CHECK(!state_load(&state, "fleet", &m, &again, errbuf) && again.count == 2);
 	for (i = 0; i < 2; i++)
 		CHECK(addr_same(&again.of[i].contact.at, &hosts.of[i].contact.at));
+}
+
+static int await_write(void)
+{
+	eventfd_t count;
+	int err;
+
+	while ((err = state_end_store(&state, "fleet", errbuf)) == -EINPROGRESS)
+		eventfd_read(state.ended, &count);
+	return err;
+}
+
+TEST(a_deletion_follows_the_write)
+{
+	struct persistent_state m = sample_state(3);
+
+	state.ended = eventfd(0, 0);
+	CHECK(state_begin_store(&state, "fleet", &m, NULL, errbuf) == -EINPROGRESS);
+	state_forget(&state, "fleet");
+	CHECK(!await_write() && state_load(&state, "fleet", &m, NULL, errbuf) == -ENOENT);
+}
+
+TEST(a_deletion_runs_in_the_background)
+{
+	struct persistent_state m = sample_state(3);
+	eventfd_t count;
+
+	state.ended = eventfd(0, EFD_NONBLOCK);
+	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
+	state_forget(&state, "fleet");
+	state_await_writes(&state);
+
+	CHECK(!eventfd_read(state.ended, &count));
+	CHECK(state_load(&state, "fleet", &m, NULL, errbuf) == -ENOENT);
 }
 
 TEST(a_second_ringd_cannot_use_the_same_directory)

@@ -323,7 +323,7 @@ TEST(the_longest_report_fits_into_a_message_of_the_base_ring)
 
 int main(int argc, char **argv)
 {
-	if (keyring_read(&keys, "v", NULL, errbuf) < 0)
+	if (keyring_set(&keys, "v", NULL, errbuf) < 0)
 		return EXIT_FAILURE;
 	randombytes_buf(message, sizeof(message));
 	message[1] = MESSAGE_REPORT;

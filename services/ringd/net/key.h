@@ -83,11 +83,11 @@ struct keyring {
 };
 
 /*
- * Loads or reloads the keys from @path. NULL means a ring without a key, see key.h. Returns 1 if
+ * Sets or replaces the keys with those of @f. NULL means a ring without a key. Returns 1 if
  * the keys changed, and 0 if not. On error, returns a negative errno with a message in @errbuf, and
  * leaves @k unchanged.
  */
-int keyring_read(struct keyring *k, const char *ring, const char *path, char *errbuf);
+int keyring_set(struct keyring *k, const char *ring, const struct key_file *f, char *errbuf);
 
 /* Wipes the keys. */
 void keyring_close(struct keyring *k);

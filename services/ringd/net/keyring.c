@@ -43,18 +43,14 @@ static int open_keys(struct keyring *k, const struct keyring *was, const struct 
 	return err;
 }
 
-int keyring_read(struct keyring *k, const char *ring, const char *path, char *errbuf)
+int keyring_set(struct keyring *k, const char *ring, const struct key_file *f, char *errbuf)
 {
-	struct key_file f;
 	struct keyring is;
 	int err;
 
 	memset(&is, 0, sizeof(is));
-	if (path) {
-		err = key_file_read(&f, path, errbuf);
-		if (!err)
-			err = open_keys(&is, k, &f, ring, errbuf);
-		sodium_memzero(&f, sizeof(f));
+	if (f) {
+		err = open_keys(&is, k, f, ring, errbuf);
 	} else {
 		err = key_open(&is.of[0], ring, NULL, errbuf);
 		is.has[0] = true;

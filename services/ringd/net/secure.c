@@ -81,7 +81,7 @@ static void warn_if_keyless(const struct conf_ring *conf)
 			 "warning: the ring has no key, so every local user and every peer of its device can pose as a host; add \"key FILE\" on all hosts");
 }
 
-struct secure *secure_open(const struct conf_ring *conf, char *errbuf)
+struct secure *secure_open(const struct conf_ring *conf, const struct key_file *keys, char *errbuf)
 {
 	struct secure *s = calloc(1, sizeof(*s));
 	int err;
@@ -93,7 +93,7 @@ struct secure *secure_open(const struct conf_ring *conf, char *errbuf)
 	warn_if_keyless(conf);
 	s->has_tunnel = conf_has_tunnel(conf);
 	s->port = addr_port(&conf->self.at);
-	err = keyring_read(&s->keys, conf->name, conf->key, errbuf);
+	err = keyring_set(&s->keys, conf->name, keys, errbuf);
 	if (err >= 0 && s->has_tunnel)
 		err = open_tunnel(s, conf->self.node, errbuf);
 	if (err >= 0)
@@ -116,10 +116,11 @@ static const char *describe_key_change(const struct keyring *was, const struct k
 	return is->has[!is->own] ? "added a second key" : "removed the second key";
 }
 
-int secure_reload(struct secure *s, const struct conf_ring *conf, char *errbuf)
+int secure_reload(struct secure *s, const struct conf_ring *conf, const struct key_file *keys,
+		  char *errbuf)
 {
 	struct keyring was = s->keys;
-	int err = keyring_read(&s->keys, conf->name, conf->key, errbuf);
+	int err = keyring_set(&s->keys, conf->name, keys, errbuf);
 
 	warn_if_keyless(conf);
 	if (err == 1) {

@@ -40,16 +40,17 @@ struct secure {
 int secure_check(const struct kernel_ring *has, const struct conf_ring *conf, char *errbuf);
 
 /*
- * Loads the keys, and creates the tunnel if the ring needs one. @conf must have this host's node
- * ID. Returns NULL with a message in @errbuf on failure.
+ * Copies @keys, and creates the tunnel if the ring needs one. @keys is NULL without the option
+ * "key". @conf must have this host's node ID. Returns NULL with a message in @errbuf on failure.
  */
-struct secure *secure_open(const struct conf_ring *conf, char *errbuf);
+struct secure *secure_open(const struct conf_ring *conf, const struct key_file *keys, char *errbuf);
 
 /*
- * Reloads the keys. This host then sends with the first key of the file. Returns 0, or a negative
+ * Replaces the keys. This host then sends with the first of @keys. Returns 0, or a negative
  * errno with a message in @errbuf; the keys are then unchanged.
  */
-int secure_reload(struct secure *s, const struct conf_ring *conf, char *errbuf);
+int secure_reload(struct secure *s, const struct conf_ring *conf, const struct key_file *keys,
+		  char *errbuf);
 
 /* Changes @conf to place the ring inside the tunnel, if there is one. @conf then points into @s. */
 void secure_place(const struct secure *s, struct conf_ring *conf);

@@ -8,7 +8,7 @@
 /* Running hosts of version 1.2 need up to 6 s to notice the new address of a name. */
 #define SEED_WAIT	(7000 * DMRING_NS_PER_MS)
 
-/* The number of hosts that decide on the first view; see ring_load_state() */
+/* The number of hosts that decide on the first view; see ring_create_state() */
 static unsigned int count_founders(const struct conf_ring *conf)
 {
 	unsigned int count = !!conf->self.node;

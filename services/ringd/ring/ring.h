@@ -221,12 +221,10 @@ bool bootstrap_is_rolling_out(const struct managed_ring *mr);
  */
 
 /*
- * Loads this host's state for the ring, including its node ID, which the configuration may leave
- * open. Creates the state file for a new host. Returns 0, or a negative errno with a
- * message in @errbuf. -EINPROGRESS: call it again when the write of the file has ended.
+ * Begins to write the state file of a new host, including its node ID, which the configuration may
+ * leave open. Returns as state_begin_store().
  */
-int ring_load_state(struct daemon *daemon, const struct conf_ring *conf,
-		    struct persistent_state *ps, char *errbuf);
+int ring_create_state(struct daemon *daemon, const struct conf_ring *conf, char *errbuf);
 
 /* Returns 0, or -ESTALE with a message in @errbuf if @conf has another node ID than @ps. */
 int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
@@ -234,11 +232,12 @@ int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
 
 /*
  * Starts managing a ring that exists in the kernel. Takes ownership of @secure, also on failure.
- * @base: see share.c, or NULL. Returns NULL with a message in @errbuf on failure.
+ * @saved: the addresses in the state file. @base: see share.c, or NULL. Returns NULL with a message
+ * in @errbuf on failure.
  */
 struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *conf,
-				const struct persistent_state *ps, struct secure *secure,
-				struct managed_ring *base, char *errbuf);
+				const struct persistent_state *ps, const struct hosts *saved,
+				struct secure *secure, struct managed_ring *base, char *errbuf);
 
 /*
  * Applies a changed configuration, or newly resolved addresses. Returns 0, or a negative errno with

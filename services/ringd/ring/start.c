@@ -53,15 +53,12 @@ int ring_check_state(const struct daemon *daemon, const struct conf_ring *conf,
 			  daemon->dir.path, conf->name, ps->node, conf->self.node);
 }
 
-static int create_state(struct daemon *daemon, const struct conf_ring *conf,
-			struct persistent_state *ps, char *errbuf)
+int ring_create_state(struct daemon *daemon, const struct conf_ring *conf, char *errbuf)
 {
 	struct hosts hosts = { .count = 0 };
 	const struct conf_host *entry;
+	struct persistent_state ps;
 	u32 node = conf->self.node;
-
-	/* A new ring has no file. That must not appear as the cause of a later failure. */
-	errbuf[0] = '\0';
 
 	hosts_apply_config(&hosts, conf, node);
 	/* All hosts need the same first view, however the names resolve for them. */
@@ -74,20 +71,8 @@ static int create_state(struct daemon *daemon, const struct conf_ring *conf,
 		hosts_get(&hosts, node);
 		node = 0;
 	}
-	init_state(ps, &hosts, node, conf->base_node);
-	return state_begin_store(&daemon->dir, conf->name, ps, NULL, errbuf);
-}
-
-int ring_load_state(struct daemon *daemon, const struct conf_ring *conf,
-		    struct persistent_state *ps, char *errbuf)
-{
-	int err = state_end_store(&daemon->dir, conf->name, errbuf);
-
-	if (err)
-		return err;
-
-	err = state_load(&daemon->dir, conf->name, ps, NULL, errbuf);
-	return err == -ENOENT ? create_state(daemon, conf, ps, errbuf) : err;
+	init_state(&ps, &hosts, node, conf->base_node);
+	return state_begin_store(&daemon->dir, conf->name, &ps, NULL, errbuf);
 }
 
 static void apply_hosts(struct managed_ring *mr, const struct conf_ring *conf)
@@ -198,13 +183,17 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	return 0;
 }
 
-/* Load the saved addresses: after a power failure, all listed hosts may be down. */
-static void load_addresses(struct managed_ring *mr)
+/* After a power failure, all listed hosts may be down. */
+static void add_saved_addresses(struct managed_ring *mr, const struct hosts *saved)
 {
-	char ignored[ERRMSG_SIZE];
-	struct persistent_state ps;
+	const struct host *from;
+	struct host *to;
 
-	state_load(&mr->daemon->dir, mr->name, &ps, &mr->hosts, ignored);
+	for (from = saved->of; from < saved->of + saved->count; from++) {
+		to = hosts_get(&mr->hosts, from->contact.node);
+		if (to)
+			to->contact.at = from->contact.at;
+	}
 }
 
 static void set_device(struct managed_ring *mr, const struct conf_ring *conf)
@@ -236,7 +225,7 @@ static int open_ports(struct managed_ring *mr, const struct conf_ring *conf, cha
 }
 
 static int start(struct managed_ring *mr, const struct conf_ring *conf,
-		 const struct persistent_state *ps, char *errbuf)
+		 const struct persistent_state *ps, const struct hosts *saved, char *errbuf)
 {
 	int err;
 
@@ -248,7 +237,7 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 	};
 	set_device(mr, conf);
 	if (conf->open)
-		load_addresses(mr);
+		add_saved_addresses(mr, saved);
 	apply_hosts(mr, conf);
 	err = open_ports(mr, conf, errbuf);
 	if (!err)
@@ -266,8 +255,8 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 }
 
 struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *conf,
-				const struct persistent_state *ps, struct secure *secure,
-				struct managed_ring *base, char *errbuf)
+				const struct persistent_state *ps, const struct hosts *saved,
+				struct secure *secure, struct managed_ring *base, char *errbuf)
 {
 	struct managed_ring *mr = calloc(1, sizeof(*mr));
 
@@ -287,7 +276,7 @@ struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *c
 	mr->daemon = daemon;
 	mr->watch = (struct watch){ .ready = ring_receive, .arg = mr };
 	snprintf(mr->name, sizeof(mr->name), "%s", conf->name);
-	if (!start(mr, conf, ps, errbuf))
+	if (!start(mr, conf, ps, saved, errbuf))
 		return mr;
 	ring_stop(mr);
 	return NULL;

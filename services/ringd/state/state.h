@@ -61,7 +61,7 @@ u64 state_write_time(struct state_dir *dir, const char *ring);
 /* Takes the result of the ring's write. Returns -EINPROGRESS while it runs, and 0 without one. */
 int state_end_store(struct state_dir *dir, const char *ring, char *errbuf);
 
-/* Calls state_delete() now, or after the ring's write. */
+/* Starts state_delete() after the ring's write, if any. It then counts as the ring's write. */
 void state_forget(struct state_dir *dir, const char *ring);
 
 /* Waits for all writes, and logs their errors. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Writing state files in the background, so that the event loop never waits for a disk
+ * Writing and deleting state files in the background, so that the event loop never waits for a disk
  *
  * Each write has a thread of its own. All rings change their views at the same time, and their
  * writes would otherwise add up.
@@ -11,15 +11,16 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "common/util/alloc.h"
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
 #include "common/util/thread.h"
 #include "state.h"
 
 /**
- * struct state_write - one write of a ring's state file
+ * struct state_write - one write or deletion of a ring's state file
  * @next: in the list of @dir (the event loop)
- * @deletes: the file must be deleted afterwards (the event loop)
+ * @previous: for a deletion: the write that must end first, or NULL; the thread frees it
  * @began_at: when the thread began to write (ns), or 0
  * @ended_at: when it finished (ns), or 0
  * @err: the result; the thread owns it and @errbuf until it is joined
@@ -28,7 +29,7 @@
  */
 struct state_write {
 	struct state_write *next;
-	bool deletes;
+	struct state_write *previous;
 	const struct state_dir *dir;
 	char ring[DMRING_NAME_SIZE];
 	struct persistent_state state;
@@ -105,8 +106,6 @@ static int join(struct state_write **at, char *errbuf)
 	int err;
 
 	pthread_join(w->thread, NULL);
-	if (w->deletes)
-		state_delete(w->dir, w->ring);
 	err = w->err;
 	strcpy(errbuf, w->errbuf);
 
@@ -125,14 +124,40 @@ int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
 	return (*at)->ended_at ? join(at, errbuf) : -EINPROGRESS;
 }
 
+/* The result of the previous write no longer matters. */
+static void *run_deletion(void *arg)
+{
+	struct state_write *w = arg;
+
+	if (w->previous)
+		pthread_join(w->previous->thread, NULL);
+	free(w->previous);
+
+	w->began_at = ns_now(CLOCK_MONOTONIC);
+	state_delete(w->dir, w->ring);
+	w->ended_at = ns_now(CLOCK_MONOTONIC);
+
+	eventfd_write(w->dir->ended, 1);
+	return NULL;
+}
+
 void state_forget(struct state_dir *dir, const char *ring)
 {
-	struct state_write *w = *find(dir, ring);
+	struct state_write **at = find(dir, ring), *w = must_alloc(sizeof(*w));
 
-	if (w)
-		w->deletes = true;
-	else
-		state_delete(dir, ring);
+	w->dir = dir;
+	snprintf(w->ring, sizeof(w->ring), "%s", ring);
+	w->previous = *at;
+	w->next = *at ? (*at)->next : NULL;
+	*at = w;
+
+	if (!thread_start(&w->thread, run_deletion, w))
+		return;
+
+	/* Without a thread, waiting is better than keeping the state of another node ID. */
+	run_deletion(w);
+	*at = w->next;
+	free(w);
 }
 
 void state_await_writes(struct state_dir *dir)
