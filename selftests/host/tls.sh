@@ -325,6 +325,8 @@ about[no_algorithms]='without any algorithm, a key is rejected, and the daemon r
 t_no_algorithms() {
 	openssl_conf 'providers = providers' '[providers]' 'base = base' '[base]' 'activate = 1'
 	OPENSSL_CONF=$tmp/openssl.cnf must hosts_start 1
+	# The daemon has read it at the start, so that its loop does not wait for that disk.
+	rm "$tmp/openssl.cnf"
 	conf 1 "${common[@]}"
 	ringd_start 1
 
