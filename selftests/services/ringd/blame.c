@@ -15,6 +15,8 @@ static struct coordinator *c;
 static bool is_closed, is_fresh;
 static u64 probe_timeout;
 static u32 lost_successor;
+static u32 reports_to[HOSTS + 1];
+static char last_line[COORDINATOR_TEXT_SIZE];
 
 static int get_view(void *host, struct kernel_view *k)
 {
@@ -30,9 +32,25 @@ static void probe(void *host, u32 node, u64 timeout)
 	probe_timeout = timeout;
 }
 
+static void report(void *host, u32 node, const struct report *r, bool want_reply)
+{
+	if (node <= HOSTS)
+		reports_to[node]++;
+}
+
+static void log_line(void *host, const char *line)
+{
+	snprintf(last_line, sizeof(last_line), "%s", line);
+}
+
+static u32 no_random(void *host)
+{
+	return 0;
+}
+
 static const struct coordinator_ops ops = {
 	.votes = { .get_view = get_view, .store = idle_store },
-	.report = idle_report, .probe = probe,
+	.report = report, .probe = probe, .log = log_line, .random = no_random,
 };
 
 static struct known_host *host(u32 node)
@@ -439,3 +457,33 @@ TEST(a_host_that_is_always_late_still_collects_all_reports)
 }
 
 TEST_HARNESS_MAIN
+
+/* Host 1 leads @step of a change without host 5. No host has completed it, and host 3 hangs. */
+static void hang_in_step(u8 step)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	c->request.rec = next_record();
+	c->attempt = c->request.rec.attempt;
+	c->step = step;
+	c->step_at = c->now;
+	c->resend_at = NEVER;
+
+	host(3)->r.write_ms = 5000;
+	host(3)->r.is_writing = true;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+}
+
+TEST(a_failed_attempt_names_the_host_that_has_caused_it)
+{
+	hang_in_step(REQ_FILL);
+	CHECK(!strcmp(last_line,
+		      "attempt 3 at view 5 failed: host 3 did not complete the fill step"));
+}
+
+TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_the_view)
+{
+	hang_in_step(REQ_INSTALL);
+	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
+}

@@ -12,7 +12,7 @@ static int idle_store(void *host, const struct persistent_state *m)
 	return 0;
 }
 
-static void idle_report(void *host, u32 node, const struct report *r, bool want_reply)
+static inline void idle_report(void *host, u32 node, const struct report *r, bool want_reply)
 {
 }
 

@@ -448,8 +448,8 @@ const char *describe_exclusion(const struct coordinator *c, const struct known_h
 /* Logs the start of a view change and its cause. Retries are not logged. */
 void describe_attempt(const struct coordinator *c);
 
-/* Logs that the first attempt failed because the host at index @i did not complete a step. */
-void describe_failure(const struct coordinator *c, u16 i);
+/* Logs that the first attempt ended early because of the host at index @i. */
+void describe_failure(const struct coordinator *c, u16 i, bool is_lossy);
 
 /* Logs that host @node has an outdated state file. */
 void describe_rollback(const struct coordinator *c, u32 node);

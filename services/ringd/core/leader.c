@@ -188,33 +188,45 @@ static bool has_become_slow(const struct coordinator *c, u16 i)
 	return report_of(c, i)->write_ms > fresh.write_limit;
 }
 
-/* A participant is missing, or will not complete the step. */
-static bool cannot_succeed(const struct coordinator *c)
+/* The participant at index @i is missing, or will not complete the step. */
+static bool is_obstacle(const struct coordinator *c, u16 i)
 {
-	u16 i;
+	if (has_become_lossy(c, i))
+		return true;
+	if (is_done(c, i))
+		return false;
 
-	for (i = 0; i < c->count; i++) {
-		if (c->plan.role[i] && has_become_lossy(c, i))
-			return true;
-		if (!c->plan.role[i] || is_done(c, i))
-			continue;
-		if (detector_state(c, i) == HOST_MISSING || is_preempted(c, &c->known[i].r) ||
-		    detector_is_deaf(c, &c->known[i]) || lacks_link(c, i) ||
-		    has_become_slow(c, i) ||
-		    (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i)))
-			return true;
-	}
-	return false;
+	/* This also ends an install step, or a hung disk would keep the leader from a new plan. */
+	return has_become_slow(c, i) || detector_state(c, i) == HOST_MISSING ||
+	       is_preempted(c, &c->known[i].r) || detector_is_deaf(c, &c->known[i]) ||
+	       lacks_link(c, i) || (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i));
 }
 
-static void abort_attempt(struct coordinator *c)
+/* The index of the first host that keeps the attempt from succeeding, or c->count */
+static u16 find_obstacle(const struct coordinator *c)
+{
+	u16 i = 0;
+
+	while (i < c->count && !(c->plan.role[i] && is_obstacle(c, i)))
+		i++;
+	return i;
+}
+
+/* The index of the first host that the step waits for; there must be one. */
+static u16 find_awaited(const struct coordinator *c)
 {
 	bool joiner = awaits_joiners(c);
 	u16 i = 0;
 
 	while (!c->plan.role[i] || is_done(c, i) || (joiner && c->plan.role[i] != ROLE_JOINS))
 		i++;
-	describe_failure(c, i);
+	return i;
+}
+
+/* @i: the host that is the cause */
+static void abort_attempt(struct coordinator *c, u16 i)
+{
+	describe_failure(c, i, has_become_lossy(c, i));
 	end_attempt(c, c->step == REQ_INSTALL);
 }
 
@@ -225,13 +237,22 @@ static bool is_overdue(const struct coordinator *c)
 	return c->now - since > max(STEP_TIMEOUT, 4 * c->cfg.dead) + 2 * c->round;
 }
 
+static void await_step(struct coordinator *c)
+{
+	u16 i = find_obstacle(c);
+
+	if (i < c->count)
+		abort_attempt(c, i);
+	else if (is_overdue(c))
+		abort_attempt(c, find_awaited(c));
+	else if (c->now >= c->resend_at)
+		request_step_from_all(c);
+}
+
 static void advance_attempt(struct coordinator *c)
 {
 	if (!all_done(c)) {
-		if (is_overdue(c) || cannot_succeed(c))
-			abort_attempt(c);
-		else if (c->now >= c->resend_at)
-			request_step_from_all(c);
+		await_step(c);
 		return;
 	}
 	if (c->step == REQ_INSTALL)
