@@ -487,3 +487,43 @@ TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_th
 	hang_in_step(REQ_INSTALL);
 	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
 }
+
+/* The reports of releases before 1.4 have no write time. */
+TEST(a_writing_host_is_silent_only_towards_old_hosts)
+{
+	start(HOSTS, true);
+	host(2)->r.write_ms = 0;
+	memset(reports_to, 0, sizeof(reports_to));
+
+	host(1)->r.is_writing = true;
+	gossip_reply(c, 2);
+	gossip_reply(c, 3);
+	CHECK(!reports_to[2] && reports_to[3] == 1);
+
+	host(1)->r.is_writing = false;
+	gossip_reply(c, 2);
+	CHECK(reports_to[2] == 1);
+}
+
+TEST(the_disks_of_old_hosts_count_as_fast)
+{
+	start(HOSTS, true);
+	for (u32 node = 1; node <= HOSTS; node++)
+		host(node)->r.write_ms = node == 3 ? 5000 : 0;
+
+	host(5)->r.leaves = true;
+	rules_plan(c, &c->plan);
+	CHECK(disk_limit(c, &c->plan) < 5000);
+}
+
+TEST(a_writing_host_still_reports_a_lost_link)
+{
+	start(HOSTS, false);
+	c->votes.change.is_pending = true;
+	CHECK(votes_wait(&c->votes) && !host(1)->r.down[1]);
+
+	lost_successor = 2;
+	coordinator_kernel_changed(c);
+	coordinator_run(c, c->now + SECOND / 10);
+	CHECK(host(1)->r.down[1] == 2);
+}
