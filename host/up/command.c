@@ -176,7 +176,11 @@ int command_up(struct args *w)
 		.conf = CONF_DEFAULT, .dir = RINGD_STATE_DIR,
 		.serve = must_alloc(size), .gateway = must_alloc(size),
 	};
-	int status = parse(w, &o) ?: select_socket(o.serve) ?: run_host(&o);
+	int status;
+
+	/* The message about a failed start must not wait for its reader either. */
+	log_queue_start();
+	status = parse(w, &o) ?: select_socket(o.serve) ?: run_host(&o);
 
 	free(o.serve);
 	free(o.gateway);

@@ -252,7 +252,6 @@ int supervisor_run(struct part parts[PARTS], const char *conf, int notify)
 	if (catch_signals(&s))
 		return STATUS_FAILED;
 
-	log_queue_start();
 	while (!s.stopping)
 		handle_events(&s, start_due(&s));
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from up import PEERS, RING, TABLE, Up, fresh_directory, has, hosts, ktap, ready, stop, until
 
 RINGD = Path(__file__).resolve().parents[2] / "services/ringd/ringd"
+EXIT_USAGE = 2
 EXIT_NO_DAEMON = 3
 
 
@@ -77,6 +78,15 @@ def test_programs_are_restarted() -> None:
         host.ctl("table put config key value")
 
     has(host.log(), "ringd: dmring-host has ended")
+
+
+def test_invalid_file_ends_it() -> None:
+    host = Up(1, "ring fleet nonsense\n")
+
+    with stalled_log(host):
+        ktap.equal(host.process.wait(ktap.TIMEOUT), EXIT_USAGE)
+
+    has(host.log(), "nonsense")
 
 
 def test_first_process_of_a_container_exits() -> None:
