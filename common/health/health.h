@@ -200,6 +200,7 @@ struct table_census {
 	unsigned int keepers;
 	struct {
 		__u32 node;
+		__u32 member;
 		bool loaded;
 	} keeper[DMRING_HOSTS_MAX];
 	unsigned int copies;

@@ -200,6 +200,14 @@ static struct json_object *list_rings(request_dump_fn dump)
 	return out.list;
 }
 
+/* ringd waits for the daemon, so a stopped daemon silences it too. */
+static int explain_silence(char *why)
+{
+	if (dmring_host_stopped(dmring_host()))
+		return errmsg_set(why, -ETIMEDOUT, "dmring-host does not answer; is it stopped?");
+	return errmsg_set(why, -ETIMEDOUT, "ringd does not respond");
+}
+
 int probe_ready(request_dump_fn dump, const char *only, char *why)
 {
 	struct json_object *all = list_rings(dump), *ring;
@@ -208,7 +216,7 @@ int probe_ready(request_dump_fn dump, const char *only, char *why)
 	int err = 0;
 
 	if (!all)
-		return errmsg_set(why, -ETIMEDOUT, "ringd does not respond");
+		return explain_silence(why);
 
 	for (i = 0; !err && (ring = json_object_array_get_idx(all, i)); i++) {
 		name = field_text(ring, "name");

@@ -48,6 +48,7 @@ static void count_replica(const struct nlattr *nest, void *arg)
 			add_copy(c, status);
 		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {
 			c->keeper[c->keepers].node = field_number(status, "node");
+			c->keeper[c->keepers].member = field_number(status, "member");
 			c->keeper[c->keepers++].loaded = loaded;
 		}
 	}

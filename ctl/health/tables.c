@@ -185,6 +185,21 @@ static void check_control_disks(struct json_object *report, const struct subject
 	free(text);
 }
 
+/* If only a stopped keeper has the table, opening it would wait for the whole timeout. */
+static void check_own_replica(struct json_object *report, const struct subject *s,
+			      const struct table_census *census)
+{
+	bool is_alone = census->loaded == 1 && census->keepers == 1;
+	pid_t pid = is_alone ? find_stopped_member(s->name, census->keeper[0].member) : 0;
+
+	if (pid)
+		report_problem(report, s, UNAVAILABLE, "resume it with SIGCONT, or restart it",
+			       "the only keeper of table \"%s\" is stopped (process %d)",
+			       s->name, pid);
+	else
+		query_state(report, s);
+}
+
 /* A loaded table is opened only through this host's keeper; otherwise that would copy it. */
 static void check_replicas(struct json_object *report, const struct subject *s,
 			   const struct conf_table *configured)
@@ -199,8 +214,9 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 	check_backups(report, s, &census);
 	if (configured || census.loaded || census.waiting || census.failed)
 		field_set_number(s->ring, "replicas", census.loaded);
-	if (table_census_awaits_keepers(&census) ||
-	    table_census_is_kept_on(&census, field_number(s->ring, "node")))
+	if (table_census_is_kept_on(&census, field_number(s->ring, "node")))
+		check_own_replica(report, s, &census);
+	else if (table_census_awaits_keepers(&census))
 		query_state(report, s);
 	/* Without a keeper, a replica that is alone for a moment is about to create the table. */
 	if (configured && !census.loaded && !field(s->ring, "table", json_type_object))

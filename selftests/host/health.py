@@ -31,10 +31,30 @@ def test_stopped_daemon() -> None:
     has(health(host.enter(), 0, "--metrics"), "\ndmring_health 2\n")
 
 
+def test_stopped_daemon_is_why_the_host_is_not_ready() -> None:
+    """ringd hangs in its next request to the daemon. The second signal saves waiting for that."""
+    host, = ready(Up(1, LOCAL).start())
+    os.kill(host.child("dmring-host serve"), signal.SIGSTOP)
+    os.kill(host.child("ringd"), signal.SIGSTOP)
+    has(host.ctl("host ready", 1), "dmring-host does not answer")
+
+
 def test_stopped_ringd() -> None:
     host, = ready(Up(1, LOCAL).start())
     os.kill(host.child("ringd"), signal.SIGSTOP)
     has(health(host.enter(), 1), "ringd does not answer")
+
+
+def test_stopped_sole_keeper() -> None:
+    host, = ready(Up(1, ALONE).start())
+    keeper, = {member["pid"] for member in json.loads(host.ctl("-j member show config"))}
+
+    os.kill(keeper, signal.SIGSTOP)
+    until(lambda: sh(f"ps -o state= -p {keeper}").strip() == "T", "the stop")
+    has(health(host.enter(), 2), f'the only keeper of table "config" is stopped (process {keeper})')
+
+    os.kill(keeper, signal.SIGCONT)
+    health(host.enter(), 0)
 
 
 def test_silent_ringd_is_asked_once() -> None:
