@@ -221,6 +221,20 @@ static struct json_object *drain(struct managed_ring *mr, u32 node)
 	return json_object_new_object();
 }
 
+/* Would @f reject the removal of the host at index @i only because it lags behind its base? */
+static bool lags_behind(const struct managed_ring *f, u16 i)
+{
+	u32 node = f->c->known[i].node;
+	bool votes = voters_has(&f->c->votes.disk.voters, node);
+
+	if (detector_state(f->c, i) != HOST_MISSING)
+		return votes || ring_has_host(f, node);
+
+	/* A ring keeps its voters while its links are up. */
+	return votes && ring_has_host(f, node) && f->c->votes.k.closed &&
+	       !f->base->c->votes.k.closed;
+}
+
 /* Each ring notices by itself that a host is missing, and its dead timeout may be longer. */
 static const struct managed_ring *find_follower_with(const struct managed_ring *base, u32 node)
 {
@@ -229,8 +243,7 @@ static const struct managed_ring *find_follower_with(const struct managed_ring *
 
 	for (f = base->followers; f; f = f->next_follower) {
 		i = roster_index(f->c, node);
-		if (ring_has_host(f, node) && f->c->votes.disk.cluster_id && i < f->c->count &&
-		    detector_state(f->c, i) != HOST_MISSING)
+		if (f->c->votes.disk.cluster_id && i < f->c->count && lags_behind(f, i))
 			return f;
 	}
 	return NULL;
