@@ -125,11 +125,13 @@ struct serving {
 	struct served {
 		__u64 cap;
 		__u64 deadline;
+		bool is_blocked;	/* its reply has failed for lack of DMRING_ROOM_REPLY */
 	} *all;
 	unsigned int count;
 	unsigned int capacity;
 	unsigned int limit;
 	bool is_inherited;	/* this child of fork() has not read a request yet */
+	bool is_late_reply_blocked;	/* the same as @is_blocked, for expired requests */
 };
 
 /* The threads that have sent. One thread's flush must not hide a loss from another thread. */

@@ -7,11 +7,6 @@
 
 /* The member has returned @ret for a send of @len bytes. Returns the program's result. */
 int dmring_conn_failed_send(struct connection *c, int ret, size_t len);
-/*
- * The connection on which this thread waits for room for a reply, or NULL; only compared.
- * The member knows only the last failed send, which may be another thread's.
- */
-extern __thread const struct connection *dmring_conn_blocked_reply;
 
 static inline int timed_out_without_ring(const struct connection *c)
 {

@@ -13,6 +13,8 @@
 #include "wait.h"
 #include "wake.h"
 
+#define EITHER_MS	10	/* how long a wait prefers to have room for all that has failed */
+
 static inline void release_held(struct connection *c)
 {
 	struct item *item;
@@ -262,11 +264,31 @@ static int next_event(struct dmring *r, struct dmring_ev *ev)
 	return unlock_with(c, ret);
 }
 
-static struct needs write_needs(struct connection *c, size_t len)
+static bool has_room(struct connection *c, __u64 room)
 {
-	__u64 room = dmring_conn_blocked_reply == c ? DMRING_ROOM_REPLY : room_for(c, len);
+	return dmring_conn_is_writable(c, &(struct needs){ .what = NEED_SPACE, .room = room });
+}
 
-	return (struct needs){ .what = NEED_SPACE, .room = room };
+/*
+ * The caller may want room for a blocked reply, or the input space in @w. Either must end the wait.
+ * It first waits a moment for the other one, so that the caller does not spin on the wrong one.
+ */
+static int await_either_room(struct connection *c, struct waiter *w)
+{
+	__u64 input = w->needs.room, deadline = w->deadline;
+	int ret;
+
+	do {
+		w->needs.room = has_room(c, DMRING_ROOM_REPLY) ? input : DMRING_ROOM_REPLY;
+		w->deadline = earlier(deadline, deadline_in(EITHER_MS));
+		ret = dmring_conn_wait(c, w);
+		if (ret == -ETIMEDOUT && (has_room(c, DMRING_ROOM_REPLY) || has_room(c, input)))
+			ret = 0;
+	} while (ret == -ETIMEDOUT && left_ms(deadline));
+
+	if (c->serving.is_late_reply_blocked && has_room(c, DMRING_ROOM_REPLY))
+		c->serving.is_late_reply_blocked = false;
+	return ret;
 }
 
 static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
@@ -281,13 +303,14 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 		return unlock_with(c, ret);
 
 	if (what & DMRING_WAIT_WRITE)
-		w.needs = write_needs(c, n);
+		w.needs = (struct needs){ .what = NEED_SPACE, .room = room_for(c, n) };
 	if (what & DMRING_WAIT_READ)
 		w.needs.what |= NEED_READ;
 
-	ret = dmring_conn_wait(c, &w);
-	if (!ret && dmring_conn_blocked_reply == c && dmring_conn_is_writable(c, &w.needs))
-		dmring_conn_blocked_reply = NULL;
+	if (what & DMRING_WAIT_WRITE && dmring_conn_has_blocked_reply(c))
+		ret = await_either_room(c, &w);
+	else
+		ret = dmring_conn_wait(c, &w);
 
 	dmring_conn_submit(c);
 	if (ret == -ETIMEDOUT && !c->member)

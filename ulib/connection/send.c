@@ -11,8 +11,6 @@
 #include "state.h"
 #include "wait.h"
 
-__thread const struct connection *dmring_conn_blocked_reply;
-
 static void show_blocked(struct connection *c, const struct needs *needs)
 {
 	if (c->descriptor.ours < 0)
@@ -167,10 +165,12 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 	return c->is_final ? dmring_conn_missing_member(c) : 0;
 }
 
-static __attribute((cold)) int failed_reply(struct connection *c, int ret, size_t len)
+/* The member knows only its last failed send, so the request keeps what its reply lacks. */
+static __attribute((cold)) int failed_reply(struct connection *c, __u64 cap, int ret, size_t len)
 {
-	if (ret == -EAGAIN && c->kernel && room_for(c, len) == DMRING_ROOM_REPLY)
-		dmring_conn_blocked_reply = c;
+	bool is_blocked = ret == -EAGAIN && c->kernel && room_for(c, len) == DMRING_ROOM_REPLY;
+
+	dmring_conn_mark_blocked(c, cap, is_blocked);
 	return dmring_conn_failed_send(c, ret, len);
 }
 
@@ -180,11 +180,13 @@ static int reply(struct dmring *r, const struct dmring_in_reply *p, const void *
 	int ret = put_reply(c, p, data, len);
 
 	if (ret && ret != -ESTALE)
-		return unlock_with(c, failed_reply(c, ret, len));
+		return unlock_with(c, failed_reply(c, p->cap, ret, len));
 
 	submit_unless_batching(c);
 	if (!(p->flags & DMRING_REPLY_MORE))
 		dmring_conn_end_serving(c, p->cap);
+	else
+		dmring_conn_mark_blocked(c, p->cap, false);
 	if (c->drain_step != DRAIN_NONE)
 		dmring_conn_notify(c);
 	return unlock_with(c, ret);

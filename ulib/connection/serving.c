@@ -81,7 +81,7 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 	request->is_claimed = true;
 	request->m.service = dmring_conn_service_number(c, request->m.service);
 	if (request->m.ref)
-		s->all[s->count++] = (struct served){ request->m.ref, request->deadline };
+		s->all[s->count++] = (struct served){ request->m.ref, request->deadline, false };
 	if (2 * s->count > s->limit)
 		raise_limit(c);
 	return 0;
@@ -98,6 +98,32 @@ void dmring_conn_end_serving(struct connection *c, __u64 cap)
 			return;
 		}
 	}
+}
+
+void dmring_conn_mark_blocked(struct connection *c, __u64 cap, bool is_blocked)
+{
+	struct serving *s = &c->serving;
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->all[i].cap == cap && left_ms(s->all[i].deadline)) {
+			s->all[i].is_blocked = is_blocked;
+			return;
+		}
+	}
+	s->is_late_reply_blocked |= is_blocked;
+}
+
+bool dmring_conn_has_blocked_reply(struct connection *c)
+{
+	struct serving *s = &c->serving;
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->all[i].is_blocked && left_ms(s->all[i].deadline))
+			return true;
+	}
+	return s->is_late_reply_blocked;
 }
 
 bool dmring_conn_is_serving(struct connection *c)

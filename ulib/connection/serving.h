@@ -8,6 +8,9 @@
 /* Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
 int dmring_conn_begin_serving(struct connection *c, struct item *request);
 void dmring_conn_end_serving(struct connection *c, __u64 cap);
+/* Note whether the reply to @cap lacks DMRING_ROOM_REPLY. */
+void dmring_conn_mark_blocked(struct connection *c, __u64 cap, bool is_blocked);
+bool dmring_conn_has_blocked_reply(struct connection *c);
 void dmring_conn_set_limit(struct connection *c, unsigned int limit);
 /* Whether a request that has not expired is in progress */
 bool dmring_conn_is_serving(struct connection *c);

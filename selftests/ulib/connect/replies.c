@@ -107,6 +107,28 @@ static void expect_wake_up_for_reply(FIXTURE_DATA(replies) *self, size_t len)
 	EXPECT_EQ(-ETIMEDOUT, dmring_wait(r, DMRING_WAIT_WRITE, 0, 0));
 }
 
+static void *await_room(void *r)
+{
+	CHECK(!dmring_wait(r, DMRING_WAIT_WRITE, 10, WAIT_MS));
+	return NULL;
+}
+
+TEST_F(replies, a_task_can_wait_on_another_thread_than_that_of_its_reply)
+{
+	struct dmring *r = self->server;
+	int sent = fill_queue(self);
+	pthread_t other;
+
+	ASSERT_EQ(-EAGAIN, dmring_call_start(r, "deaf", "", 0, 0, 0, -1));
+	ASSERT_EQ(0, pthread_create(&other, NULL, await_room, r));
+	for (int i = 0; i < sent; i++)
+		expect_reply(self->client, i, sizeof(data));
+	ASSERT_EQ(0, pthread_join(other, NULL));
+
+	ASSERT_OK(dmring_reply_wait(r, self->caps[sent], data, 10, WAIT_MS));
+	expect_reply(self->client, sent, 10);
+}
+
 TEST_F(replies, a_large_one_waits_only_for_earlier_replies)
 {
 	expect_wake_up_for_reply(self, sizeof(data));
