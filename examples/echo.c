@@ -52,8 +52,7 @@ static void serve(void)
 	while ((ret = dmring_next(ring, &m, -1)) != -ESHUTDOWN) {
 		check(ret);
 
-		/* A one-way request has no "ref", and gets no reply. */
-		if (m->type != DMRING_REC_REQUEST || !m->ref)
+		if (m->type != DMRING_REC_REQUEST)
 			continue;
 		if (dmring_reply_wait(ring, m->ref, m->data, m->len, -1))
 			warnx("cannot reply: %s", dmring_why());

@@ -304,6 +304,14 @@ ssize_t dmring_call(struct dmring *r, const char *service, const void *data, siz
 
 /* ---- replies ---- */
 
+/* A server need not know whether its client wants a reply. */
+static __attribute((cold)) int reply_to_nobody(const struct dmring *r)
+{
+	if (r->flags & IS_CONNECTION)
+		return 0;
+	return dmring_fail(-EINVAL, "cannot reply to a one-way request (capability 0)");
+}
+
 static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const void *data,
 		      size_t len)
 {
@@ -317,7 +325,7 @@ static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const
 	if (ret)
 		return ret;
 	if (!cap)
-		return dmring_fail(-EINVAL, "cannot reply to a one-way request (capability 0)");
+		return reply_to_nobody(r);
 	ret = dmring_send_begin(r);
 	if (ret)
 		return ret;

@@ -217,6 +217,26 @@ TEST(the_default_limit_grows_for_a_concurrent_server)
 		expect_next(server, DMRING_REC_REQUEST, "job");
 }
 
+TEST(a_server_may_reply_to_a_one_way_request)
+{
+	struct dmring *server, *client;
+	__u64 cap;
+
+	add_ring();
+	server = connection(SERVES("s"));
+	client = connection(.flags = DMRING_SEND_ONLY);
+	ASSERT_OK(dmring_call_start(client, "s", "job", 3, 1, DMRING_REQUEST_ONE_WAY, -1));
+	cap = expect_next(server, DMRING_REC_REQUEST, "job")->ref;
+	ASSERT_OK(dmring_reply_part(server, cap, "part", 4));
+	ASSERT_OK(dmring_reply_wait(server, cap, "done", 4, WAIT_MS));
+	ASSERT_OK(dmring_refuse_why(server, cap, EIO, "failed"));
+
+	ASSERT_OK(dmring_call_start(client, "s", "call", 4, 2, 0, -1));
+	cap = expect_next(server, DMRING_REC_REQUEST, "call")->ref;
+	ASSERT_OK(dmring_reply(server, cap, "first", 5));
+	EXPECT_EQ(2, expect_next(client, DMRING_REC_REPLY, "first")->ref);
+}
+
 TEST(only_idempotent_calls_are_repeated_after_a_reconnect)
 {
 	struct dmring_result *once, *again;
