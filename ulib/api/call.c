@@ -194,11 +194,15 @@ static int round_trip(struct dmring *r, const struct dmring_in_request *q, const
 {
 	int ret = send_request(r, q, data, len);
 
-	while (!ret) {
+	if (ret)
+		return ret;
+
+	do {
 		ret = r->ops->wait_reply(r, a);
-		if (a->error || !(a->flags & DMRING_REPLY_MORE))
-			break;
-	}
+	} while (!ret && !a->error && a->flags & DMRING_REPLY_MORE);
+
+	if (ret)
+		a->flags |= DMRING_REPLY_UNKNOWN;
 	return ret;
 }
 
@@ -283,10 +287,10 @@ static int call_alone(struct dmring *r, struct dmring_in_request *q, const void 
 	return ret;
 }
 
-ssize_t dmring_call(struct dmring *r, const char *service, const void *data, size_t len,
-		    void *buf, size_t size, int timeout_ms)
+/* Returns 0 if @a has the result, which may be an error too. */
+static inline int make_call(struct dmring *r, const char *service, const void *data, size_t len,
+			    int timeout_ms, struct dmring_response *a)
 {
-	struct dmring_response a = { .buf = buf, .size = size };
 	int ret = dmring_check_request(r, service, len, 0, 0);
 	struct dmring_in_request q;
 
@@ -295,8 +299,59 @@ ssize_t dmring_call(struct dmring *r, const char *service, const void *data, siz
 
 	dmring_init_request(&q, service, 0, 0, timeout_ms);
 	/* The ring does not time out a request that is stuck behind a blocked message. */
-	a.expires = q.deadline ? q.deadline + GRACE_NS : 0;
-	ret = r->ops->call ? r->ops->call(r, &q, data, len, &a) : call_alone(r, &q, data, len, &a);
+	a->expires = q.deadline ? q.deadline + GRACE_NS : 0;
+	return r->ops->call ? r->ops->call(r, &q, data, len, a) : call_alone(r, &q, data, len, a);
+}
+
+ssize_t dmring_call(struct dmring *r, const char *service, const void *data, size_t len,
+		    void *buf, size_t size, int timeout_ms)
+{
+	struct dmring_response a = { .buf = buf, .size = size };
+	int ret = make_call(r, service, data, len, timeout_ms, &a);
+
+	if (ret)
+		return ret;
+	return a.error ? dmring_call_error(service, &a) : (ssize_t)a.len;
+}
+
+int dmring_outcome(int error, __u32 flags)
+{
+	if (!error)
+		return DMRING_REPLIED;
+	if (!(flags & DMRING_REPLY_RING))
+		return DMRING_HANDLER_FAILED;
+	return flags & DMRING_REPLY_UNKNOWN ? DMRING_OUTCOME_UNKNOWN : DMRING_NOT_EXECUTED;
+}
+
+/* A longer structure is valid if it uses none of its further fields. */
+static int check_args(const struct dmring_call_args *args)
+{
+	size_t i;
+
+	if (!args || args->size < sizeof(*args) || args->reserved)
+		return dmring_fail(-EINVAL, "invalid args: set its size, and zero the rest");
+
+	for (i = sizeof(*args); i < args->size; i++) {
+		if (((const __u8 *)args)[i])
+			return dmring_fail(-E2BIG, "args sets a field of a newer libdmring");
+	}
+	return 0;
+}
+
+ssize_t dmring_call_with(struct dmring *r, const char *service, const void *data, size_t len,
+			 void *buf, size_t size, int timeout_ms, struct dmring_call_args *args)
+{
+	struct dmring_response a = { .buf = buf, .size = size };
+	int ret = check_args(args);
+
+	if (ret)
+		return ret;
+
+	ret = make_call(r, service, data, len, timeout_ms, &a);
+	if (ret && !a.error)
+		a.flags |= DMRING_REPLY_RING;
+	args->outcome = dmring_outcome(ret ?: a.error, a.flags);
+
 	if (ret)
 		return ret;
 	return a.error ? dmring_call_error(service, &a) : (ssize_t)a.len;

@@ -59,6 +59,7 @@ static inline void init_call(struct connection *c, struct own_call *call, enum c
 	call->cookie = head->cookie;
 	call->is_done = false;
 	call->has_parts = false;
+	call->may_have_run = false;
 	call->first_error = 0;
 	call->reply = NULL;
 	call->notice = NULL;

@@ -76,10 +76,10 @@ static bool add_piece(struct connection *c, struct own_call *call, const struct 
 /* A repeated request may have run on its first server. */
 static void add_failure(struct connection *c, struct own_call *call, struct record failure)
 {
-	if (call->first_error) {
+	if (call->may_have_run) {
 		failure.m.flags |= DMRING_REPLY_UNKNOWN;
 		if (failure.m.error == -ESRCH)
-			failure.m.error = call->first_error;
+			failure.m.error = call->first_error ?: -ECONNRESET;
 	}
 	add_piece(c, call, &failure);
 }
@@ -119,6 +119,7 @@ static bool retry(struct connection *c, struct own_call *call, const struct dmri
 		return false;
 
 	call->first_error = m->error;
+	call->may_have_run = true;
 	return dmring_queue_retry(&c->queue, &call->queued);
 }
 
@@ -146,6 +147,8 @@ static bool outlives_member(struct connection *c, struct dmring_queued *p)
 		return true;
 	if (!(p->head.flags & DMRING_REQUEST_IDEMPOTENT) || call_of(p)->has_parts)
 		return false;
+
+	call_of(p)->may_have_run = true;
 	return dmring_queue_retry(&c->queue, p);
 }
 

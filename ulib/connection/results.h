@@ -17,6 +17,7 @@ enum call_kind {
  * @queued: in the connection's queue until @is_done. Its cookie is the connection's own
  * @cookie: the program's
  * @has_parts: some of the reply has arrived
+ * @may_have_run: it was sent, and then repeated
  * @first_error: the -errno with which it lost its first server and was repeated, or 0
  * @response: the result, except with CALL_STREAM. With CALL_BEGUN, @reply has its data
  * @reply: the reply so far, or NULL
@@ -29,6 +30,7 @@ struct own_call {
 	__u64 cookie;
 	bool is_done;
 	bool has_parts;
+	bool may_have_run;
 	int first_error;
 	struct dmring_response *response;
 	struct item *reply;

@@ -8,7 +8,7 @@ PROGS := members restarts peer ledger
 OTHER_FILES := restarts-thread members-address
 include ../../lib/programs.mk
 
-members: acks.o calls.o forks.o drains.o lag.o replies.o helpers.o
+members: acks.o calls.o forks.o drains.o lag.o outcomes.o replies.o helpers.o
 restarts: timeouts.o helpers.o
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.
