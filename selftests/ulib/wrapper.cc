@@ -18,8 +18,9 @@ void *operator new(std::size_t size)
 	throw std::bad_alloc();
 }
 
-void operator delete(void *p) noexcept { std::free(p); }
-void operator delete(void *p, std::size_t) noexcept { std::free(p); }
+/* Inlined, they would look to the compiler like the wrong partners of operator new. */
+[[gnu::noinline]] void operator delete(void *p) noexcept { std::free(p); }
+[[gnu::noinline]] void operator delete(void *p, std::size_t) noexcept { std::free(p); }
 
 static dmring_opts opts(unsigned int flags, const char *const *services = nullptr)
 {
@@ -33,11 +34,11 @@ static dmring_opts opts(unsigned int flags, const char *const *services = nullpt
 }
 
 /* Returns the errno that @action throws, or 0 */
-template <typename Action> static int thrown_by(Action action)
+template <typename Error = dmr::error, typename Action> static int thrown_by(Action action)
 {
 	try {
 		action();
-	} catch (const dmr::error &e) {
+	} catch (const Error &e) {
 		return e.code().value();
 	}
 	return 0;
@@ -152,6 +153,98 @@ extern "C" void cxx_pending_calls()
 
 	server.withdraw("s");
 	CHECK(thrown_by([&] { return client.call("s", ""); }) == ESRCH);
+}
+
+static void answer_later(dmr::ring server)
+{
+	dmr::ring client = dmr::connect("kept", opts(0));
+	dmr::pending_call one = client.call_begin("s", "one", std::chrono::hours(1));
+	dmr::pending_call two = client.call_begin("s", "two");
+	dmr::message first = server.next(), second = server.next();
+
+	CHECK(client.call_start("s", "job", 0, DMRING_REQUEST_ONE_WAY));
+	dmr::message one_way = server.next();
+	server.reply(one_way, "discarded");
+	CHECK(server.refuse(one_way, EIO));
+	CHECK(!server.next(dmr::milliseconds(0)));
+
+	CHECK(first.time_left() > std::chrono::minutes(50));
+	CHECK(first.time_left() <= std::chrono::hours(1));
+	CHECK(second.time_left() == dmr::for_ever);
+	server.reply(second, second.text());
+	std::thread([&server, first] { server.reply(first, first.text()); }).join();
+	CHECK(one.get() == "one" && two.get() == "two");
+}
+
+extern "C" void cxx_kept_requests()
+{
+	const char *const services[] = { "s", nullptr };
+
+	answer_later(dmr::connect("kept", opts(0, services)));
+	answer_later(dmr::ring("kept", opts(DMRING_CALLS, services)));
+}
+
+extern "C" void cxx_kept_messages()
+{
+	dmr::ring ring = dmr::connect("kept", opts(0));
+	std::uint64_t mark = ring.accepted();
+
+	ring.subscribe("", DMRING_PREFIX);
+	ring.publish("a", "one");
+	ring.publish("b", "two");
+	ring.send("");
+	ring.flush_since(mark);
+
+	dmr::message first = ring.next();
+	std::string_view second = ring.next().text();
+	CHECK(second == "two");
+	CHECK(ring.next().text().empty());
+	CHECK(first.topic() == "a" && first.text() == "one");
+	CHECK(thrown_by([&] { ring.reply(first, ""); }) == EINVAL);
+}
+
+extern "C" void cxx_deadlines()
+{
+	dmr::ring server = dmr::connect("late", opts(0)), client = dmr::connect("late", opts(0));
+	dmring_msg request = {};
+
+	server.offer("s");
+	for (dmr::milliseconds late : { dmr::milliseconds(-1), dmr::milliseconds(-3),
+					dmr::milliseconds::min() }) {
+		CHECK(thrown_by([&] { return client.call("s", "", late); }) == ETIMEDOUT);
+		CHECK(!client.next(late));
+	}
+
+	request.type = DMRING_REC_REQUEST;
+	request.left_ms = 1;
+	dmr::message kept(&request);
+	std::this_thread::sleep_until(kept.deadline() + dmr::milliseconds(3));
+	CHECK(kept.time_left() == dmr::milliseconds(0));
+}
+
+template <typename Call> static void expect_three_kinds(Call call)
+{
+	const char *const services[] = { "charge", nullptr };
+	std::thread handler([server = dmr::connect("kinds", opts(0, services))]() mutable {
+		dmr::message m = server.next();
+
+		CHECK(server.refuse(m, thrown_by([&] { return server.call("missing", ""); })));
+		CHECK(server.next());
+	});
+
+	CHECK(thrown_by<dmr::not_executed>([&] { call("missing"); }) == ESRCH);
+	CHECK(thrown_by<dmr::handler_error>([&] { call("charge"); }) == ESRCH);
+	CHECK(thrown_by<dmr::outcome_unknown>([&] { call("charge"); }) == EOWNERDEAD);
+	handler.join();
+}
+
+extern "C" void cxx_outcomes()
+{
+	dmr::ring connected = dmr::connect("kinds", opts(0)), attached("kinds", opts(DMRING_CALLS));
+	char buf[8];
+
+	expect_three_kinds([&](const char *name) { return connected.call(name, ""); });
+	expect_three_kinds([&](const char *name) { return attached.call(name, "", buf, 8); });
 }
 
 extern "C" void cxx_drain()

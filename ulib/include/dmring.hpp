@@ -9,15 +9,16 @@
  *
  * Destroying a handle leaves the ring. Handles are movable but not copyable. Expected outcomes (a
  * receive timeout, a full buffer) are return values. All other failures throw dmr::error: code() is
- * the errno and what() the error message.
+ * the errno and what() the error message. A failed call throws one of its three subclasses.
  *
  * Threads: one thread at a time may receive, and any number may send and call meanwhile. The
  * constructors of dmr::ring use dmring_attach() instead. Such a handle allows one sender, does not
- * attach again, and allocates nothing for a received message.
+ * attach again, and allocates nothing for a received broadcast.
  */
 #ifndef DMRING_HPP
 #define DMRING_HPP
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <climits>
@@ -28,18 +29,19 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include <dmring.h>
 
 namespace dmr {
 
 using milliseconds = std::chrono::milliseconds;
-inline constexpr milliseconds for_ever{-1};
+inline constexpr milliseconds for_ever = milliseconds::max();
 
-/* A timeout for dmring.h. One that does not fit an int counts as for_ever. */
+/* A timeout for dmring.h. A negative one has expired, and one beyond an int counts as for_ever. */
 inline int to_ms(milliseconds t)
 {
-	return t.count() < 0 || t.count() > INT_MAX ? -1 : static_cast<int>(t.count());
+	return t.count() > INT_MAX ? -1 : static_cast<int>(std::max(t, milliseconds(0)).count());
 }
 
 struct error : std::system_error {
@@ -48,11 +50,55 @@ struct error : std::system_error {
 		std::system_error(err < 0 ? -err : err, std::generic_category(), why) {}
 };
 
-/* A view of a received message; valid until the next call of ring::next() */
+/* No handler has seen the request, so it is safe to repeat */
+struct not_executed : error {
+	using error::error;
+};
+
+/* A handler may have run, or may still run */
+struct outcome_unknown : error {
+	using error::error;
+};
+
+/* A handler has run, and the errno is its own */
+struct handler_error : error {
+	using error::error;
+};
+
+/* @outcome: from dmring_outcome() */
+[[noreturn]] inline void throw_call_error(int outcome, int err, const char *why)
+{
+	if (outcome == DMRING_NOT_EXECUTED)
+		throw not_executed(err, why);
+	if (outcome == DMRING_HANDLER_FAILED)
+		throw handler_error(err, why);
+	throw outcome_unknown(err, why);
+}
+
+/*
+ * A received message. It may be kept, copied and passed to other threads, so a request can be
+ * answered later. The exception is a broadcast or an event on a handle of dmring_attach(), which is
+ * a view that is valid until the next call of ring::next().
+ */
 class message {
 public:
+	using clock = std::chrono::steady_clock;
+
 	message() = default;
-	explicit message(const dmring_msg *m) : m_(m) {}
+
+	/* Copies a request or a reply, and with @copies_all any message */
+	explicit message(const dmring_msg *m, bool copies_all = false) : m_(m)
+	{
+		if (!m || !(copies_all || is_request() || is_reply()))
+			return;
+
+		copy_ = std::make_shared<const copy>(*m);
+		m_ = &copy_->m;
+	}
+
+	/* A move would leave the source with a pointer into a copy that it does not own. */
+	message(const message &) = default;
+	message &operator=(const message &) = default;
 
 	explicit operator bool() const { return m_; }
 	/* All fields of struct dmring_msg */
@@ -74,8 +120,47 @@ public:
 	bool is_event() const { return m_->type == DMRING_REC_EVENT; }
 	const dmring_ev &event() const { return *static_cast<const dmring_ev *>(m_->data); }
 
+	/* When the client of a request stops waiting; clock::time_point::max() for never */
+	clock::time_point deadline() const
+	{
+		return copy_ ? copy_->deadline : clock::time_point::max();
+	}
+
+	/* The time until then, or for_ever. Pass it as the timeout of the handler's own calls */
+	milliseconds time_left() const
+	{
+		if (deadline() == clock::time_point::max())
+			return for_ever;
+		return std::max(std::chrono::ceil<milliseconds>(deadline() - clock::now()),
+				milliseconds(0));
+	}
+
 private:
+	struct copy {
+		dmring_msg m;
+		dmring_ident ident;
+		std::vector<char> bytes;	/* dmring_topic() needs what precedes the data */
+		clock::time_point deadline = clock::time_point::max();
+
+		explicit copy(const dmring_msg &from) :
+			m(from), ident(from.ident ? *from.ident : dmring_ident{})
+		{
+			const char *data = static_cast<const char *>(from.data);
+			std::size_t topic_len;
+			std::size_t head = dmring_topic(&from, &topic_len) ?
+					   DMRING_TOPIC_HEAD(topic_len) : 0;
+
+			bytes.assign(data - head, data + from.len);
+			m.data = bytes.empty() ? "" : bytes.data() + head;
+			m.ident = from.ident ? &ident : nullptr;
+
+			if (from.type == DMRING_REC_REQUEST && from.left_ms >= 0)
+				deadline = clock::now() + milliseconds(from.left_ms);
+		}
+	};
+
 	const dmring_msg *m_ = nullptr;
+	std::shared_ptr<const copy> copy_;
 };
 
 /* A call of ring::call_begin(). Destroying it cancels the call. It must not outlive its ring. */
@@ -96,7 +181,8 @@ public:
 			;
 
 		if (call_->error)
-			throw error(call_->error, call_->why);
+			throw_call_error(dmring_outcome(call_->error, call_->flags), call_->error,
+					 call_->why);
 		return {static_cast<const char *>(call_->data), call_->len};
 	}
 
@@ -174,6 +260,15 @@ public:
 	/* Waits until no failure can lose the messages sent so far; throws if that is unknown */
 	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), to_ms(timeout))); }
 
+	/* The number of messages sent so far. A task takes it before it sends, for flush_since() */
+	[[nodiscard]] std::uint64_t accepted() const { return dmring_accepted(get()); }
+
+	/* Like flush(), for the messages after number @mark. Other tasks cannot hide their loss */
+	void flush_since(std::uint64_t mark, milliseconds timeout = for_ever)
+	{
+		check(dmring_confirm(get(), mark + 1, accepted(), to_ms(timeout)));
+	}
+
 	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */
 	void subscribe(std::string_view topic, unsigned int flags = 0)
 	{
@@ -198,7 +293,9 @@ public:
 		is_drained_ = ret == -ESHUTDOWN;
 		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
-		return message(m);
+
+		last_ = message(m, is_connection_);
+		return last_;
 	}
 
 	void wake() { check(dmring_wake(get())); }
@@ -233,7 +330,7 @@ public:
 							cookie, flags, to_ms(timeout));
 
 		if (!call)
-			throw error(ENOMEM, "cannot begin the call");
+			throw not_executed(ENOMEM, "cannot begin the call");
 		return pending_call(call);
 	}
 
@@ -248,13 +345,16 @@ public:
 	[[nodiscard]] std::string_view call(const char *service, std::string_view data, char *buf,
 					    std::size_t size, milliseconds timeout = for_ever)
 	{
-		ssize_t n = dmring_call(get(), service, data.data(), data.size(), buf, size,
-					to_ms(timeout));
+		dmring_call_args args = {};
+
+		args.size = sizeof(args);
+		ssize_t n = dmring_call_with(get(), service, data.data(), data.size(), buf, size,
+					     to_ms(timeout), &args);
 
 		if (n < 0)
-			check(static_cast<int>(n));
+			throw_call_error(args.outcome, static_cast<int>(n), dmring_why());
 		if (static_cast<std::size_t>(n) > size)
-			throw error(EMSGSIZE, "the reply does not fit the buffer");
+			throw outcome_unknown(EMSGSIZE, "the reply does not fit the buffer");
 		return {buf, static_cast<std::size_t>(n)};
 	}
 
@@ -267,17 +367,18 @@ public:
 					      flags, to_ms(timeout)));
 	}
 
-	/* Replies to @request; @data may be request.text() */
+	/* Replies to @request, at any time. The reply to a one-way request is discarded */
 	void reply(message request, std::string_view data, milliseconds timeout = for_ever)
 	{
-		check(dmring_reply_wait(get(), request->ref, data.data(), data.size(),
-					to_ms(timeout)));
+		if (awaits_reply(request))
+			check(dmring_reply_wait(get(), request->ref, data.data(), data.size(),
+						to_ms(timeout)));
 	}
 
 	/* Rejects @request with errno @err. Returns false if the send buffer is full */
 	[[nodiscard]] bool refuse(message request, int err)
 	{
-		return done(dmring_refuse(get(), request->ref, err));
+		return !awaits_reply(request) || done(dmring_refuse(get(), request->ref, err));
 	}
 
 private:
@@ -287,7 +388,7 @@ private:
 
 	friend ring connect(const std::string &name, const dmring_opts &opts, milliseconds timeout);
 
-	explicit ring(std::unique_ptr<dmring, leave> r) : r_(std::move(r)) {}
+	explicit ring(std::unique_ptr<dmring, leave> r) : r_(std::move(r)), is_connection_(true) {}
 
 	void attach(const std::string &name, const dmring_opts &opts)
 	{
@@ -296,6 +397,13 @@ private:
 
 		r_.reset(r);
 		check(ret);
+	}
+
+	static bool awaits_reply(const message &m)
+	{
+		if (!m || !m.is_request())
+			throw error(EINVAL, "cannot reply: the message is not a request");
+		return m->ref;
 	}
 
 	static void check(int ret)
@@ -312,7 +420,9 @@ private:
 	}
 
 	std::unique_ptr<dmring, leave> r_;
+	bool is_connection_ = false;
 	bool is_drained_ = false;
+	message last_;	/* keeps next().text() valid until the next call */
 };
 
 /* Joins a ring and stays in it, see dmring_connect(). Waits up to @timeout for the ring */
