@@ -22,7 +22,6 @@ VERSION := $(shell sed -n 's/^.define DMRING_VERSION.*"\(.*\)"/\1/p' $(UAPI)/lin
 SO := lib$(NAME).so
 SONAME := $(SO).$(firstword $(subst ., ,$(VERSION)))
 OBJS := $(SRCS:.c=.o)
-PICS := $(SRCS:.c=.pic.o)
 
 CFLAGS ?= -O2 -g
 override CFLAGS += -std=gnu11 -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
@@ -33,17 +32,19 @@ pc_text = $(subst $(space),\ ,$(subst ',\',$(subst ",\",$(subst $(hash),\$(hash)
 MAKE_PC = sed $(foreach name,PREFIX LIBDIR INCLUDEDIR VERSION, \
 	-e $(call quote,s|@$(name)@|$(call sed_text,$(call pc_text,$($(name))))|)) $(NAME).pc.in
 
-# $(call write_static_script,DIR): "-ldmring" must also find the table functions in a static link.
-# So libdmring.a is a linker script, like glibc's libm.a. It names the archives that DIR has.
-write_static_script = cd $1 && $(RM) libdmring.a && if [ -e libdmring-core.a ]; then umask 022 && \
-	echo "GROUP ( libdmring-core.a $$([ ! -e libdmring-table.a ] || echo libdmring-table.a) )" \
-	>libdmring.a; fi
+# $(call merge_archives,DIR): "-ldmring" must also find the table functions in a static link.
+# So libdmring.a has the objects of both archives, as far as DIR has them.
+merge_archives = cd $1 && if [ -e libdmring-core.a ]; then umask 022 && \
+	printf '%s\n' "CREATE merged$$$$.a" 'ADDLIB libdmring-core.a' \
+		"$$([ ! -e libdmring-table.a ] || echo ADDLIB libdmring-table.a)" SAVE END | \
+	$(AR) -M && mv merged$$$$.a libdmring.a; else $(RM) libdmring.a; fi
 
 all: $(SO) $(ARCHIVE) $(NAME).pc
 
-$(SO).$(VERSION): $(PICS) lib$(NAME).map
+# A thread of the library can outlive its handle, so dlclose() must not unmap the code.
+$(SO).$(VERSION): $(OBJS) lib$(NAME).map
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-soname,$(SONAME) \
-		-Wl,--version-script=lib$(NAME).map -Wl,--no-undefined \
+		-Wl,--version-script=lib$(NAME).map -Wl,--no-undefined -Wl,-z,nodelete \
 		-o $@ $(filter %.o %.so,$^) $(shell $(PKG_CONFIG) --libs $(PACKAGES))
 
 $(SO): $(SO).$(VERSION)
@@ -55,11 +56,9 @@ $(ARCHIVE): $(OBJS)
 	$(RM) $@
 	$(QUIET_AR)$(AR) qcs $@ $^
 
-%.pic.o: %.c
+# The archives are position-independent too, so that a shared object can contain them.
+%.o: %.c $(TOP)/tools/library.mk
 	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -fno-semantic-interposition -MMD -MP -c -o $@ $<
-
-%.o: %.c
-	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(NAME).pc: $(NAME).pc.in $(UAPI)/linux/dmring.h
 	$(QUIET_GEN)$(MAKE_PC) >$@
@@ -71,7 +70,7 @@ install-library: $(SO) $(ARCHIVE)
 	ln -sf $(SO).$(VERSION) $(call dest,$(LIBDIR))/$(SONAME)
 	ln -sf $(SO).$(VERSION) $(call dest,$(LIBDIR))/$(SO)
 	$(INSTALL) -m 644 $(ARCHIVE) $(call dest,$(LIBDIR))
-	$(call write_static_script,$(call dest,$(LIBDIR)))
+	$(call merge_archives,$(call dest,$(LIBDIR)))
 	$(MAKE_PC) >$(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
 	chmod 644 $(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
 
@@ -79,7 +78,7 @@ install-library: $(SO) $(ARCHIVE)
 uninstall: uninstall-library
 uninstall-library:
 	$(RM) $(addprefix $(call dest,$(LIBDIR))/,$(SO)* $(ARCHIVE) pkgconfig/$(NAME).pc)
-	[ ! -d $(call dest,$(LIBDIR)) ] || { $(call write_static_script,$(call dest,$(LIBDIR))); }
+	[ ! -d $(call dest,$(LIBDIR)) ] || { $(call merge_archives,$(call dest,$(LIBDIR))); }
 	rmdir --ignore-fail-on-non-empty $(call dest,$(LIBDIR))/pkgconfig 2>/dev/null || :
 
 clean:

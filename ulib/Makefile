@@ -16,16 +16,15 @@ ALIASES = ../tools/man-aliases $(PAGES)
 
 # Only the shared library has the forwarders. A static link uses libdmring-table.a itself.
 $(SO).$(VERSION): compat/table-forwarders.o
-compat/%.o: override CFLAGS += -fPIC
 
 all: libdmring.a
 libdmring.a: $(ARCHIVE) $(wildcard libdmring-table.a)
-	$(QUIET_GEN)$(call write_static_script,.)
+	$(QUIET_GEN)$(call merge_archives,.)
 
 # dmring_version() reports the commit, so it is rebuilt for each commit
 COMMIT := $(shell sh ../tools/commit 2>/dev/null)
-error.o error.pic.o: override CFLAGS += -DDMRING_COMMIT='"$(COMMIT)"'
-error.o error.pic.o: commit.stamp
+error.o: override CFLAGS += -DDMRING_COMMIT='"$(COMMIT)"'
+error.o: commit.stamp
 commit.stamp: FORCE
 	@echo '$(COMMIT)' | cmp -s - $@ || echo '$(COMMIT)' > $@
 

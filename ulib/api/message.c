@@ -143,7 +143,9 @@ int dmring_too_large(size_t len, size_t max)
 			   "no \"log\" or \"max\" of the ring allows more, so split the message");
 }
 
-inline int dmring_send(struct dmring *r, const void *data, size_t len)
+/* In position-independent code, the compiler does not inline dmring_send() by itself. */
+static inline __attribute((always_inline)) int try_send(struct dmring *r, const void *data,
+							size_t len)
 {
 	int ret = dmring_api_enter(r) ?: dmring_send_begin(r);
 
@@ -156,6 +158,11 @@ inline int dmring_send(struct dmring *r, const void *data, size_t len)
 	if (ret == -EMSGSIZE)
 		return dmring_too_large(len, r->ops->max_msg(r));
 	return ret < 0 ? ret : 0;
+}
+
+int dmring_send(struct dmring *r, const void *data, size_t len)
+{
+	return try_send(r, data, len);
 }
 
 static __attribute((noinline)) int wait_and_send(struct dmring *r, const void *data, size_t len,
@@ -174,7 +181,7 @@ static __attribute((noinline)) int wait_and_send(struct dmring *r, const void *d
 
 int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms)
 {
-	int ret = dmring_send(r, data, len);
+	int ret = try_send(r, data, len);
 
 	return ret == -EAGAIN ? wait_and_send(r, data, len, timeout_ms) : ret;
 }

@@ -5,18 +5,26 @@
 # reloads of the module.
 
 PROGS := members restarts peer ledger
-OTHER_FILES := restarts-thread members-address
+SANITIZED_PROGS := restarts-thread members-address
+OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
 members: acks.o calls.o forks.o drains.o lag.o outcomes.o replies.o helpers.o
-restarts: timeouts.o helpers.o
+restarts: plugins.o timeouts.o helpers.o | embedded.so
+
+$(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
+	$(MAKE) -C $(TOP)/ulib
+
+embedded.so: $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc
+	$(QUIET_LD)$(CC) -shared -o $@ -Wl,--whole-archive $< -Wl,--no-whole-archive \
+		$$($(PKG_CONFIG) --static --libs-only-other $(TOP)/ulib/dmring.pc) $(LDLIBS)
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.
 LIBRARY := $(filter-out $(TOP)/ulib/compat/% $(TOP)/ulib/python/%,$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
 restarts-thread: restarts.c lag.c
 members-address: members.c calls.c forks.c drains.c lag.c replies.c
-$(OTHER_FILES): helpers.c helpers.h $(LIBRARY) librig.a
+$(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) librig.a
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu11 -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)
 
-all: $(if $(QUICK),,$(OTHER_FILES))
+all: $(if $(QUICK),,$(SANITIZED_PROGS))

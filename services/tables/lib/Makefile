@@ -33,4 +33,4 @@ $(ULIB)/$(SO): $(SO)
 	ln -sf ../services/tables/lib/$(SO) ../services/tables/lib/$(SONAME) $(ULIB)
 $(ULIB)/$(ARCHIVE) $(ULIB)/libdmring.a &: $(ARCHIVE) | $(ULIB)/libdmring.so
 	ln -sf ../services/tables/lib/$< $(ULIB)
-	$(call write_static_script,$(ULIB))
+	$(call merge_archives,$(ULIB))
