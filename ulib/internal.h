@@ -201,6 +201,7 @@ struct dmring {
  * @receive: as dmring_next(), into r->msg
  * @call: send a request, and collect its result in @a
  * @queue: as dmring_call_queue()
+ * @subscribe_start: as dmring_subscribe_start(), with the flags of @subscribe
  * @finish: dmring_detach() has begun; complete a drain
  */
 struct dmring_ops {
@@ -262,6 +263,8 @@ struct dmring_ops {
 		    size_t len, struct dmring_response *a);
 	int (*queue)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		     size_t len);
+	int (*subscribe_start)(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+			       __u64 cookie);
 	void (*finish)(struct dmring *r);
 };
 

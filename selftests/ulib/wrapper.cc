@@ -189,7 +189,8 @@ extern "C" void cxx_kept_messages()
 	dmr::ring ring = dmr::connect("kept", opts(0));
 	std::uint64_t mark = ring.accepted();
 
-	ring.subscribe("", DMRING_PREFIX);
+	ring.subscribe_start("", 7, DMRING_PREFIX);
+	CHECK(ring.next()->ref == 7);
 	ring.publish("a", "one");
 	ring.publish("b", "two");
 	ring.send("");
@@ -201,6 +202,9 @@ extern "C" void cxx_kept_messages()
 	CHECK(ring.next().text().empty());
 	CHECK(first.topic() == "a" && first.text() == "one");
 	CHECK(thrown_by([&] { ring.reply(first, ""); }) == EINVAL);
+
+	ring.unsubscribe_start("a", 8);
+	CHECK(ring.next()->error == -ENOENT);
 }
 
 extern "C" void cxx_deadlines()

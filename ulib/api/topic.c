@@ -66,7 +66,7 @@ int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, c
 	return ret;
 }
 
-static int change(struct dmring *r, const void *topic, size_t len, unsigned int flags, bool end)
+static int check_change(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
 	int ret = check_topic(r, topic, len, flags & DMRING_PREFIX);
 
@@ -76,17 +76,40 @@ static int change(struct dmring *r, const void *topic, size_t len, unsigned int 
 		return dmring_fail(-EINVAL, "unknown flags %#x", flags & ~DMRING_PREFIX);
 	if (r->flags & DMRING_SEND_ONLY)
 		return dmring_fail(-EOPNOTSUPP, "a send-only member cannot subscribe");
-	return r->ops->subscribe(r, topic, len, flags | (end ? DMRING_SUBSCRIBE_END : 0));
+	return 0;
 }
 
 int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
-	return change(r, topic, len, flags, false);
+	return check_change(r, topic, len, flags) ?: r->ops->subscribe(r, topic, len, flags);
 }
 
 int dmring_unsubscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
-	return change(r, topic, len, flags, true);
+	return check_change(r, topic, len, flags) ?:
+	       r->ops->subscribe(r, topic, len, flags | DMRING_SUBSCRIBE_END);
+}
+
+static int start_change(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+			__u64 cookie)
+{
+	if (!r->ops->subscribe_start)
+		return dmring_fail(-EOPNOTSUPP,
+				   "subscribing without blocking needs a handle of dmring_connect()");
+	return r->ops->subscribe_start(r, topic, len, flags, cookie);
+}
+
+int dmring_subscribe_start(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+			   __u64 cookie)
+{
+	return check_change(r, topic, len, flags) ?: start_change(r, topic, len, flags, cookie);
+}
+
+int dmring_unsubscribe_start(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+			     __u64 cookie)
+{
+	return check_change(r, topic, len, flags) ?:
+	       start_change(r, topic, len, flags | DMRING_SUBSCRIBE_END, cookie);
 }
 
 const char *dmring_topic(const struct dmring_msg *m, size_t *len)

@@ -8,6 +8,7 @@
  */
 #include "alarm.h"
 #include "background.h"
+#include "changes.h"
 #include "descriptor.h"
 #include "drain.h"
 #include "inbox.h"
@@ -24,6 +25,7 @@
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
 #define STOP_MS		3000	/* dmring_detach() waits so long for a busy dmring-host */
 #define ASK_MS		20	/* between checks whether dmring-host is stopped */
+#define CHANGES_AT_ONCE	64	/* between the thread's other duties */
 
 typedef void job_fn(struct connection *c);
 
@@ -85,6 +87,31 @@ static void withdraw_services(struct connection *c)
 	dmring_conn_wake_all(c);
 }
 
+static void update_descriptor(struct connection *c)
+{
+	const struct descriptor *d = &c->descriptor;
+
+	if (d->blocked.what && dmring_conn_is_writable(c, &d->blocked))
+		dmring_conn_show_blocked(c, NULL);
+	if (d->ours >= 0 && !d->is_readable && is_readable(c))
+		dmring_conn_show_readable(c, true);
+}
+
+static void apply_changes(struct connection *c)
+{
+	struct dmring *member = c->member;
+
+	drop_lock(&c->lock);
+	pthread_mutex_lock(&c->settings_lock);
+	dmring_conn_apply_changes(c, c->settings.is_deferring ? NULL : member, CHANGES_AT_ONCE);
+	pthread_mutex_unlock(&c->settings_lock);
+	take_lock(&c->lock);
+
+	update_descriptor(c);
+	if (has_alert(c))
+		dmring_conn_spill(c);
+}
+
 static bool is_postponed(struct connection *c)
 {
 	return c->member && left_ms(c->background.postponed_until) > 0;
@@ -102,9 +129,11 @@ static job_fn *next_job(struct connection *c)
 		return withdraw_services;
 	if (c->drain_step == DRAIN_FETCHING && c->background.fetch_until <= now_ns())
 		return withdraw_services;
-	if (c->member)
-		return c->is_restored || c->is_dormant ? NULL : dmring_conn_resume;
-	return !c->is_final && c->background.retry_at <= now_ns() ? dmring_conn_attach : NULL;
+	if (!c->member && !c->is_final && c->background.retry_at <= now_ns())
+		return dmring_conn_attach;
+	if (has_changes(c))
+		return apply_changes;
+	return c->member && !c->is_restored && !c->is_dormant ? dmring_conn_resume : NULL;
 }
 
 static struct needs own_needs(struct connection *c)
@@ -126,16 +155,6 @@ static bool has_other_needs(struct connection *c)
 	if (!c->background.waiter.deadline && has_calls(c))
 		return true;
 	return now.what != was->what || now.room != was->room || now.last != was->last;
-}
-
-static void update_descriptor(struct connection *c)
-{
-	const struct descriptor *d = &c->descriptor;
-
-	if (d->blocked.what && dmring_conn_is_writable(c, &d->blocked))
-		dmring_conn_show_blocked(c, NULL);
-	if (d->ours >= 0 && !d->is_readable && is_readable(c))
-		dmring_conn_show_readable(c, true);
 }
 
 static bool has_work(struct connection *c, const struct waiter *w)
@@ -179,7 +198,7 @@ static void step(struct connection *c)
 	__u64 *until = &c->background.postponed_until;
 	job_fn *job = next_job(c);
 
-	if (job && has_settings)
+	if (job && (has_settings || has_changes(c)))
 		*until = is_member_late(c, *until) ? deadline_in(ASK_MS) : 0;
 
 	/* The lock was released, so the job may have changed. */

@@ -7,6 +7,7 @@
 #include "alarm.h"
 #include "background.h"
 #include "backlog.h"
+#include "changes.h"
 #include "fork.h"
 #include "inbox.h"
 #include "ops.h"
@@ -24,6 +25,7 @@ static struct dmring_ops connection_ops;	/* invariant after make_ops() */
 static void destroy(struct connection *c)
 {
 	c->r.ops->release(&c->r);
+	dmring_conn_free_changes(c);
 	dmring_conn_free_settings(c);
 	dmring_conn_empty_inbox(c);
 	dmring_conn_clear_backlog(c);
@@ -101,6 +103,7 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	CDS_INIT_LIST_HEAD(&c->inbox.parked);
 	CDS_INIT_LIST_HEAD(&c->backlog.items);
 	CDS_INIT_LIST_HEAD(&c->held);
+	CDS_INIT_LIST_HEAD(&c->changes);
 	CDS_INIT_LIST_HEAD(&c->settings.all);
 	dmring_queue_init(&c->queue, &c->r, dmring_conn_send_request);
 }

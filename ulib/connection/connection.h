@@ -20,6 +20,7 @@
  *   intake            taking records from the member
  *   drain             the steps of a graceful shutdown
  *   wait              one thread sleeps in the ring, and wakes the others
+ *   changes           subscribing without blocking
  *   spill             filling the backlog after an alert
  *   reconnect         getting a new member
  *   background        the thread that attaches, and that waits on behalf of an event loop
@@ -259,6 +260,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @events: the skipped events
  * @paused: DMRING_PAUSE_*
  * @is_unsubmitted: records may lack a doorbell. Read without the lock
+ * @changes: those of dmring_subscribe_start() that are not applied yet, oldest first
  * @drained: what dmring_next() returns from now on, or 0
  */
 struct connection {
@@ -304,6 +306,7 @@ struct connection {
 	unsigned int paused;
 	bool is_unsubmitted;
 	enum drain_step drain_step;
+	struct cds_list_head changes;
 	int drained;
 
 	struct senders senders;

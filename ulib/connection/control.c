@@ -6,6 +6,7 @@
  */
 #include "background.h"
 #include "backlog.h"
+#include "changes.h"
 #include "ops.h"
 #include "serving.h"
 #include "settings.h"
@@ -86,6 +87,7 @@ static int change(struct connection *c, enum setting_kind kind, const void *name
 	if (ret)
 		return ret;
 
+	dmring_conn_apply_changes(c, member, SIZE_MAX);
 	if (end)
 		ret = dmring_conn_remove_setting(c, member, kind, name, len);
 	else if (kind == SET_SERVICE && load_relaxed(&c->drain_until))
@@ -99,6 +101,20 @@ static int subscribe(struct dmring *r, const void *topic, size_t len, unsigned i
 {
 	return change(connection_of(r), flags & DMRING_PREFIX ? SET_PREFIX : SET_TOPIC, topic, len,
 		      flags & DMRING_SUBSCRIBE_END, NULL);
+}
+
+static int start_subscribing(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+			     __u64 cookie)
+{
+	struct connection *c = lock_connection(r);
+	int ret;
+
+	if (c->is_final)
+		return unlock_with(c, dmring_conn_missing_member(c));
+
+	ret = dmring_conn_start(c) ?: dmring_conn_queue_change(c, topic, len, flags, cookie);
+	dmring_conn_wake(c, &c->background.waiter);
+	return unlock_with(c, ret);
 }
 
 static int offer(struct dmring *r, const char *service, bool end, __u32 *number)
@@ -328,6 +344,7 @@ static void update_weight(struct dmring *r)
 void dmring_conn_control_ops(struct dmring_ops *ops)
 {
 	ops->subscribe = subscribe;
+	ops->subscribe_start = start_subscribing;
 	ops->offer = offer;
 	ops->status = set_status;
 	ops->ballot = set_ballot;

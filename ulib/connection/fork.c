@@ -7,6 +7,7 @@
  */
 #include "alarm.h"
 #include "backlog.h"
+#include "changes.h"
 #include "descriptor.h"
 #include "fork.h"
 #include "inbox.h"
@@ -64,6 +65,7 @@ static void leave_member_to_parent(struct connection *c)
 	c->serving.count = 0;
 	c->serving.is_inherited = true;
 	dmring_conn_break_calls(c, true);
+	dmring_conn_mute_changes(c);
 	dmring_conn_empty_inbox(c);
 	dmring_conn_clear_backlog(c);
 }
@@ -72,7 +74,7 @@ static void start_over(struct connection *c)
 {
 	c->r.generation = dmring_fork_generation();
 	c->is_dormant = true;
-	c->owes_gap = c->has_read || c->settings.subscriptions;
+	c->owes_gap = c->has_read || c->settings.subscriptions || has_changes(c);
 	c->drain_until = 0;
 	c->drain_step = DRAIN_NONE;
 	c->drained = 0;

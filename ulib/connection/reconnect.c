@@ -9,6 +9,7 @@
 
 #include "../backoff.h"
 #include "alarm.h"
+#include "changes.h"
 #include "descriptor.h"
 #include "inbox.h"
 #include "reconnect.h"
@@ -172,6 +173,7 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 			__u32 *queue_flags)
 {
 	unsigned int call_limit = c->serving.limit;
+	bool owes_gap = c->owes_gap;
 	int ret;
 
 	drop_lock(&c->lock);
@@ -180,6 +182,9 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 		*queue_flags = (*member)->ops->queue_flags(*member);
 
 	pthread_mutex_lock(&c->settings_lock);
+	/* The gap of a new member must follow all subscriptions that the program has asked for. */
+	if (!ret && owes_gap)
+		dmring_conn_apply_changes(c, NULL, SIZE_MAX);
 	if (!ret)
 		ret = dmring_conn_begin_member(c, *member);
 	if (!ret && (!is_dormant || c->r.flags & DMRING_NO_RECONNECT))

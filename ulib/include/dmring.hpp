@@ -281,6 +281,17 @@ public:
 		check(dmring_unsubscribe(get(), topic.data(), topic.size(), flags));
 	}
 
+	/* These two do not block. next() returns the result as a reply that has @cookie as ref */
+	void subscribe_start(std::string_view topic, std::uint64_t cookie, unsigned int flags = 0)
+	{
+		check(dmring_subscribe_start(get(), topic.data(), topic.size(), flags, cookie));
+	}
+
+	void unsubscribe_start(std::string_view topic, std::uint64_t cookie, unsigned int flags = 0)
+	{
+		check(dmring_unsubscribe_start(get(), topic.data(), topic.size(), flags, cookie));
+	}
+
 	/*
 	 * Returns the next message of any type; an empty one after a timeout, wake(), a finished
 	 * drain() or an interrupting signal. Throws EOVERFLOW at a gap; reading may then go on.
