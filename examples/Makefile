@@ -7,7 +7,7 @@ PKG_CONFIG ?= pkg-config
 TREE ?= $(patsubst %/ulib/include/dmring.h,%,$(wildcard ../ulib/include/dmring.h))
 
 CFLAGS ?= -O2 -g
-override CFLAGS += -std=gnu11 -Wall -Wextra
+override CFLAGS += -std=gnu11 -Wall -Wextra -pthread
 CXXFLAGS ?= -O2 -g
 override CXXFLAGS += -std=c++17 -Wall -Wextra -pthread
 

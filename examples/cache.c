@@ -8,10 +8,13 @@
  * Invalidations have their own topic, so the ring's other members do not receive them.
  *
  * The pattern: subscribe first, load values on demand, apply the invalidations before each lookup,
- * and start again with an empty cache after a gap. Without a quorum, bypass the cache.
+ * and start again with an empty cache after a gap. Without a quorum or a daemon, bypass the cache.
+ * Do not keep a value that was invalidated while it was loaded. Threads may share get() and set().
  */
 #include <err.h>
 #include <errno.h>
+#include <pthread.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,27 +23,40 @@
 #include <unistd.h>
 #include <dmring.h>
 
-#define TOPIC "cache.invalidate"
+#define TOPIC		"cache.invalidate"	/* the message is a key, or empty for all keys */
+#define SLOTS		1024
+#define KEY_SIZE	32
+#define VALUE_SIZE	96
+#define TIMEOUT_MS	500
 
-static struct { char key[32], value[96]; } cache[1024];
+/* It protects the cache, and lets one thread at a time read the ring. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct slot {
+	char key[KEY_SIZE];
+	char value[VALUE_SIZE];
+	unsigned long invalidations;
+} cache[SLOTS];
+
 static struct dmring *ring;
 static int epoll;
 
-static unsigned int hash(const char *key, size_t len)
+static struct slot *slot_of(const char *key, size_t len)
 {
 	unsigned int h = 0;
 
 	while (len-- && *key)
 		h = h * 33 + *key++;
-	return h % 1024;
+	return &cache[h % SLOTS];
 }
 
 static void subscribe(const char *name)
 {
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_NO_ECHO };
+	const struct dmring_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_NO_ECHO | DMRING_LAZY,
+	};
 	struct epoll_event ev = { .events = EPOLLIN };
 
-	if (dmring_connect(&ring, name, &opts, -1))
+	if (dmring_connect(&ring, name, &opts, TIMEOUT_MS))
 		errx(1, "%s", dmring_why());
 	if (dmring_subscribe(ring, TOPIC, strlen(TOPIC), 0))
 		errx(1, "%s", dmring_why());
@@ -85,7 +101,19 @@ static void write_value(const char *key, const char *value)
 		err(1, "cannot replace %s", key);
 }
 
-/* Drop the entries that other caches have changed. After a gap, that may be all of them. */
+/* Drop the entry of a key, or all entries if @len is 0. It needs the lock. */
+static void drop(const char *key, size_t len)
+{
+	struct slot *slot = len ? slot_of(key, len) : cache;
+	struct slot *end = len ? slot + 1 : cache + SLOTS;
+
+	for (; slot < end; slot++) {
+		slot->key[0] = '\0';
+		slot->invalidations++;
+	}
+}
+
+/* Drop what other caches have changed. After a gap, that may be everything. It needs the lock. */
 static void apply_invalidations(void)
 {
 	const struct dmring_msg *m;
@@ -94,65 +122,91 @@ static void apply_invalidations(void)
 
 	while ((ret = dmring_next(ring, &m, 0)) != -ETIMEDOUT) {
 		if (ret == -EOVERFLOW)
-			memset(cache, 0, sizeof(cache));
+			drop(NULL, 0);
 		else if (ret)
 			errx(1, "%s", dmring_why());
 		else if (dmring_topic(m, &len))	/* messages without a topic arrive too */
-			cache[hash(m->data, m->len)].key[0] = '\0';
+			drop(m->data, m->len);
 	}
 }
 
-static const char *get(const char *key)
+static void get(const char *key, char value[VALUE_SIZE])
 {
 	/* Ask first. If the host has a quorum now, its stream already has any earlier gap. */
-	int no_quorum = dmring_quorum_get(ring, NULL);
-	unsigned int at = hash(key, strlen(key));
+	bool has_quorum = !dmring_quorum_get(ring, NULL);
+	struct slot *slot = slot_of(key, strlen(key)), before;
 
+	pthread_mutex_lock(&lock);
 	apply_invalidations();
+	before = *slot;
+	pthread_mutex_unlock(&lock);
 
-	if (no_quorum || strcmp(cache[at].key, key)) {
-		read_value(key, cache[at].value, sizeof(cache[at].value));
-		strcpy(cache[at].key, key);
+	if (has_quorum && !strcmp(before.key, key)) {
+		strcpy(value, before.value);
+		return;
 	}
-	return cache[at].value;
+	read_value(key, value, VALUE_SIZE);
+
+	pthread_mutex_lock(&lock);
+	if (has_quorum && slot->invalidations == before.invalidations) {
+		strcpy(slot->key, key);
+		strcpy(slot->value, value);
+	}
+	pthread_mutex_unlock(&lock);
 }
 
-/* Returns 0 when every host has the invalidation. */
-static int invalidate(const char *key)
+/* Returns true when every host has the invalidation. Other threads cannot hide its loss. */
+static bool invalidate(const char *key, size_t len)
 {
-	int ret = dmring_publish_wait(ring, TOPIC, strlen(TOPIC), key, strlen(key) + 1, 500);
+	unsigned long long first = dmring_accepted(ring) + 1;
 
-	if (ret)
-		return ret;
-
-	return dmring_flush(ring, 500);
+	if (dmring_publish_wait(ring, TOPIC, strlen(TOPIC), key, len, TIMEOUT_MS))
+		return false;
+	return !dmring_confirm(ring, first, dmring_accepted(ring), TIMEOUT_MS);
 }
 
-/* Write the value first. Then repeat the invalidation until it can no longer be lost. */
-static void set(const char *key, const char *value)
+/* Write the value first. After false, other caches may keep the old one: invalidate them again. */
+static bool set(const char *key, const char *value)
 {
 	write_value(key, value);
-	cache[hash(key, strlen(key))].key[0] = '\0';
 
-	while (invalidate(key)) {
-		usleep(100000);
-		apply_invalidations();
-	}
+	pthread_mutex_lock(&lock);
+	drop(key, strlen(key));
+	pthread_mutex_unlock(&lock);
+
+	return invalidate(key, strlen(key) + 1);
 }
 
-static void run_command(const char *line)
+/* Returns false if an invalidation is not confirmed. */
+static bool run_command(const char *line)
 {
-	char key[32], value[96];
+	char key[KEY_SIZE], value[VALUE_SIZE];
 
 	if (sscanf(line, "set %31[a-z0-9] %95[^\n]", key, value) == 2)
-		set(key, value);
-	else if (sscanf(line, "get %31[a-z0-9]", key) == 1)
-		puts(get(key));
-	else
+		return set(key, value);
+	if (sscanf(line, "get %31[a-z0-9]", key) != 1) {
 		warnx("unknown command; use \"get KEY\" or \"set KEY VALUE\"");
+		return true;
+	}
 
-	if (fflush(stdout))
+	get(key, value);
+	if (puts(value) < 0 || fflush(stdout))
 		err(1, "cannot write to stdout");
+	return true;
+}
+
+/* Read the ring even if nobody asks, because unread messages delay the senders. */
+static void read_ring(void)
+{
+	pthread_mutex_lock(&lock);
+	apply_invalidations();
+	pthread_mutex_unlock(&lock);
+}
+
+/* One message for all keys makes up for any number of lost ones. */
+static bool invalidate_all(void)
+{
+	return !dmring_quorum_get(ring, NULL) && invalidate("", 0);
 }
 
 static void watch_stdin(void)
@@ -170,6 +224,7 @@ static void watch_stdin(void)
 
 int main(int argc, char **argv)
 {
+	bool is_confirmed = true;
 	struct epoll_event ev;
 	char line[160];
 
@@ -182,13 +237,21 @@ int main(int argc, char **argv)
 	subscribe(argv[1]);
 
 	while (!feof(stdin)) {
-		/* Read the ring even if nobody asks, because unread messages delay the senders. */
-		if (epoll_wait(epoll, &ev, 1, -1) != 1 || !ev.data.u32)
-			apply_invalidations();
+		if (epoll_wait(epoll, &ev, 1, is_confirmed ? -1 : TIMEOUT_MS) != 1 || !ev.data.u32)
+			read_ring();
 		else if (fgets(line, sizeof(line), stdin))
-			run_command(line);
+			is_confirmed &= run_command(line);
 		else if (ferror(stdin))
 			err(1, "cannot read stdin");
+
+		if (!is_confirmed)
+			is_confirmed = invalidate_all();
+	}
+
+	while (!is_confirmed) {
+		usleep(TIMEOUT_MS * 1000);
+		read_ring();
+		is_confirmed = invalidate_all();
 	}
 	return 0;
 }

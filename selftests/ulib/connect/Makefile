@@ -10,7 +10,7 @@ OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
 members: acks.o calls.o forks.o drains.o lag.o outcomes.o replies.o helpers.o
-restarts: changes.o plugins.o timeouts.o helpers.o | embedded.so
+restarts: cache.o changes.o plugins.o timeouts.o helpers.o | embedded.so
 
 $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
 	$(MAKE) -C $(TOP)/ulib
