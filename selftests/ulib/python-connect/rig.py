@@ -11,12 +11,16 @@ import subprocess
 import sys
 import textwrap
 import time
+from importlib import import_module
 
 import testbed
-from ktap import ROOT, TIMEOUT, equal, note, sh, until
+from ktap import ROOT, TIMEOUT, Skip, equal, note, sh, until
 
 LATE = 5    # seconds after which a timeout of a fraction of a second has not ended on time
 MIB = 1 << 20
+HAS_UVLOOP = os.environ.get("EVENT_LOOP") == "uvloop"
+USE_UVLOOP = "import asyncio, uvloop; asyncio.run = lambda main: " \
+             "asyncio.Runner(loop_factory=uvloop.new_event_loop).run(main)\n"
 log = io.StringIO()
 logging.getLogger("dmring").addHandler(logging.StreamHandler(log))
 processes = []
@@ -31,8 +35,9 @@ def spawn(*command, **options):
     return processes[-1]
 
 
-def program(source):
-    return spawn(sys.executable, "-uBc", textwrap.dedent(source), stdout=subprocess.PIPE)
+def program(source, uvloop=HAS_UVLOOP):
+    source = USE_UVLOOP * (uvloop and "asyncio" in source) + textwrap.dedent(source)
+    return spawn(sys.executable, "-uBc", source, stdout=subprocess.PIPE)
 
 
 def says(process, line):
@@ -115,8 +120,28 @@ def times_out():
     assert took < LATE
 
 
-def in_loop(test):
-    return lambda: asyncio.run(asyncio.wait_for(test(), TIMEOUT - 1))
+def needs(module):
+    try:
+        return import_module(module)
+    except ImportError:
+        raise Skip(f"it needs the Python module {module}") from None
+
+
+def in_loop(test, uvloop=HAS_UVLOOP):
+    """An exception in a callback of the loop fails the test too."""
+    def run():
+        failures = []
+        factory = needs("uvloop").new_event_loop if uvloop else None
+        with asyncio.Runner(loop_factory=factory) as runner:
+            runner.get_loop().set_exception_handler(lambda _, failure: failures.append(failure))
+            runner.run(asyncio.wait_for(test(), TIMEOUT - 1))
+        equal([failure for failure in failures if "handle" in failure], [])
+
+    return run
+
+
+def in_uvloop(test):
+    return in_loop(test, uvloop=True)
 
 
 async def eventually(fact):

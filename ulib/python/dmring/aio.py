@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Optional
 from dmring._lib import lib
 from dmring.aio_inbox import Inbox
 from dmring.aio_lag import LagMeter
+from dmring.aio_loop import Timer, detached
 from dmring.aio_server import Handler, Server
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
@@ -71,8 +72,8 @@ class Ring(Member):
 
         self._paused = 0        # DMRING_PAUSE_*
         self._yield_at = 0.0
-        self._timer: Optional[asyncio.TimerHandle] = None
-        self._loop.add_reader(self._fd, self._read)
+        self._timer = Timer(self._read)
+        detached(self._loop.add_reader, self._fd, self._read)
 
     async def __aenter__(self) -> Ring:
         return self
@@ -206,6 +207,7 @@ class Ring(Member):
     def serve(self, service: str, handler: Handler) -> None:
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
 
+        Each request starts with no context variables set.
         Any failure rejects the request. The client gets the exception's text, and the errno of an
         OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._server.handlers[self._offer(service)] = handler
@@ -333,19 +335,8 @@ class Ring(Member):
         """Read again when the library has a deadline, or to see whether handlers have ended"""
         is_overloaded = len(self._server.tasks) >= TASKS_MAX
         seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
-        if seconds < 0 or self._connection.end:
-            return
-
-        when = self._loop.time() + seconds
-        if self._timer:
-            if self._timer.when() <= when:
-                return
-            self._timer.cancel()
-        self._timer = self._loop.call_at(when, self._on_timer)
-
-    def _on_timer(self) -> None:
-        self._timer = None
-        self._read()
+        if seconds >= 0 and not self._connection.end:
+            self._timer.set(seconds)
 
     def _read(self) -> None:
         self._pause(self._paused_by_inbox() | self._paused_requests())
@@ -401,8 +392,7 @@ class Ring(Member):
 
     def _stop_reading(self) -> None:
         self._loop.remove_reader(self._fd)
-        if self._timer:
-            self._timer.cancel()
+        self._timer.cancel()
 
         self._inbox.wake()
         for cookie in self._calls:

@@ -2,11 +2,11 @@
 """Showing the inbox of a slow "async for" in "ringctl member show" and the metrics."""
 from __future__ import annotations
 
-import asyncio
 from time import monotonic
 
 from dmring._lib import lib
 from dmring.aio_inbox import Inbox
+from dmring.aio_loop import Timer
 from dmring.connection import NULL, Connection
 
 SAMPLE_SECONDS = 0.25
@@ -19,12 +19,13 @@ class LagMeter:
         self.is_running = False
         self._connection = connection
         self._inbox = inbox
+        self._timer = Timer(self._sample)
         self._seen_at: dict[int, tuple[float, object]] = {}     # by id(); the item keeps it unique
 
     def start(self) -> None:
         """Schedule the next sample"""
         self.is_running = True
-        asyncio.get_running_loop().call_later(SAMPLE_SECONDS, self._sample)
+        self._timer.set(SAMPLE_SECONDS)
 
     def _sample(self) -> None:
         items, now = self._inbox.items, monotonic()

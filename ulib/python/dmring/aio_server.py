@@ -8,6 +8,7 @@ import time
 from contextlib import nullcontext
 from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
 
+from dmring.aio_loop import detached
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Message
 from dmring.connection import TURN_SECONDS, Connection
@@ -47,7 +48,8 @@ class Server:
 
     def start(self, request: Message, deadline: float) -> None:
         """Start the handler of the request's service"""
-        task = asyncio.create_task(self._run(self.handlers[request.service], request, deadline))
+        work = self._run(self.handlers[request.service], request, deadline)
+        task = detached(asyncio.create_task, work)
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
 

@@ -8,8 +8,9 @@ import math
 import time
 from collections import defaultdict
 from contextlib import suppress
-from typing import Any, Callable, Optional
+from typing import Any, Callable
 
+from dmring.aio_loop import Timer, detached
 from dmring.connection import PENDING, RETRY_SECONDS, TIMED_OUT, Connection
 
 QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
@@ -22,7 +23,7 @@ class Writer:
         self._connection, self._fd = connection, fd
         self._loop = asyncio.get_running_loop()
         self._writable = asyncio.Event()
-        self._timer: Optional[asyncio.TimerHandle] = None   # set while the descriptor is watched
+        self._timer = Timer(self._retry)    # set while the descriptor is watched
         # Tasks with the same kind of attempt form a line, so that only the first has to wake up.
         self._lines: defaultdict[object, asyncio.Lock] = defaultdict(asyncio.Lock)
 
@@ -52,15 +53,17 @@ class Writer:
 
     def wake(self) -> None:
         """Stop watching the descriptor, and let the tasks try again"""
-        if self._timer:
+        if self._timer.is_set:
             self._timer.cancel()
-            self._timer = None
-            self._loop.remove_writer(self._fd)
-            self._writable.set()
+            self._retry()
+
+    def _retry(self) -> None:
+        self._loop.remove_writer(self._fd)
+        self._writable.set()
 
     async def _wait(self) -> None:
-        if not self._timer:
+        if not self._timer.is_set:
             self._writable.clear()
-            self._timer = self._loop.call_later(RETRY_SECONDS, self.wake)
-            self._loop.add_writer(self._fd, self.wake)
+            self._timer.set(RETRY_SECONDS)
+            detached(self._loop.add_writer, self._fd, self.wake)
         await self._writable.wait()

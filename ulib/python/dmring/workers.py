@@ -10,6 +10,7 @@ import queue
 import threading
 import weakref
 from concurrent.futures import Future
+from contextvars import Context
 from typing import Any, Callable, TypeVar
 
 from dmring.threads import start_thread
@@ -43,7 +44,7 @@ class Workers:
         self._unfinished = 0
 
     def submit(self, job: Callable[[], T]) -> Future[T]:
-        """Run the job in a thread of the pool"""
+        """Run the job in a thread of the pool, with no context variables set"""
         future: Future[T] = Future()
         with self._lock:
             self._unfinished += 1
@@ -66,7 +67,7 @@ class Workers:
     def _work(self) -> None:
         while True:
             try:
-                settle(*self._jobs.get(timeout=IDLE_SECONDS))
+                Context().run(settle, *self._jobs.get(timeout=IDLE_SECONDS))
                 with self._lock:
                     self._unfinished -= 1
             except queue.Empty:
