@@ -9,11 +9,13 @@ waits forever. Failures raise OSError with the library's error message; timeouts
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from dmring.call_errors import CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError
 from dmring.ring import Event, Kind, Message, Ring, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch", "connect"]
+__all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 
 if TYPE_CHECKING:

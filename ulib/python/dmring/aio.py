@@ -21,7 +21,7 @@ from dmring.aio_server import Handler, Server
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
 from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY,
-                               REQUEST, TIMED_OUT, TURN_SECONDS, error_of, post, reply_of)
+                               REQUEST, TIMED_OUT, TURN_SECONDS, post, reply_of)
 from dmring.member import Member
 
 __all__ = ["Handler", "Kind", "Lock", "Message", "Ring", "Table", "Watch", "connect"]
@@ -183,7 +183,10 @@ class Ring(Member):
 
         While all servers are full, the request waits and blocks nothing else. If the call is
         cancelled meanwhile, the request never runs. An idempotent request is repeated if its
-        server dies or the connection is lost."""
+        server dies or the connection is lost.
+
+        Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        began_in = self._connection.membership() if idempotent else None
         cookie, announced = next(self._cookies), self._loop.create_future()
         call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
         self._calls[cookie] = call, announced
@@ -196,9 +199,9 @@ class Ring(Member):
                 await asyncio.sleep(TURN_SECONDS)
 
             if self._connection.closed:
-                raise self._connection.failure(-errno.ENOTCONN)
+                raise self._connection.closed_during_call()
             if call.error:
-                raise error_of(call, reply_of(call))
+                raise self._connection.error_of(call, began_in, reply_of(call))
             return reply_of(call)
         finally:
             if self._calls.pop(cookie, None) and not self._connection.closed:
@@ -208,8 +211,8 @@ class Ring(Member):
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
 
         Each request starts with no context variables set.
-        Any failure rejects the request. The client gets the exception's text, and the errno of an
-        OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
+        An exception is logged. The client gets a HandlerError with its text, and with the errno of
+        an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._server.handlers[self._offer(service)] = handler
         self._pause(0)
 

@@ -11,19 +11,12 @@ from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
 from dmring.aio_loop import detached
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Message
+from dmring.call_errors import refusal_for
 from dmring.connection import TURN_SECONDS, Connection
 
 Handler = Callable[[bytes], Awaitable[Optional[Data]]]
 QUICK_BATCH = 16
-
-
-def _refusal_for(error: BaseException) -> tuple[int, str]:
-    """The errno and the text that a client gets for a handler's exception"""
-    if isinstance(error, asyncio.CancelledError):
-        return errno.ECANCELED, "the request handler was cancelled"
-    if isinstance(error, OSError) and error.errno in errno.errorcode:
-        return error.errno, str(error.strerror)
-    return errno.EIO, f"{type(error).__name__}: {error}"
+CANCELLED = errno.ECANCELED, "the request handler was cancelled"
 
 
 class Server:
@@ -75,7 +68,7 @@ class Server:
         except (Exception, asyncio.CancelledError) as error:
             if connection.closed:
                 return      # the ring tells the client
-            if not request.ref or not isinstance(error, OSError) or error.errno == errno.EMSGSIZE:
-                LOG.exception("a request handler failed")
+            LOG.exception("a request handler failed")
             if request.ref:
-                await self._writer.answer(connection.refuse, request, *_refusal_for(error))
+                refusal = refusal_for(error) if isinstance(error, Exception) else CANCELLED
+                await self._writer.answer(connection.refuse, request, *refusal)

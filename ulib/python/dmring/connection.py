@@ -15,6 +15,8 @@ from dmring import _lib
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Kind, Message, TopicMessage, as_buffer, check, deadline,
                          failure, refusal_text, time_limit)
+from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
+                                call_error)
 from dmring.resource import Resource
 
 TIMED_OUT = -errno.ETIMEDOUT
@@ -43,11 +45,6 @@ def reply_of(call: Any) -> bytes:
     """Copy the data of a struct dmring_result"""
     data: bytes = ffi.buffer(call.data, call.len)[:]
     return data
-
-
-def error_of(call: Any, text: bytes = b"") -> OSError:
-    """Convert a failed struct dmring_result to an exception"""
-    return OSError(-call.error, (text or ffi.string(call.why)).decode(errors="replace"))
 
 
 class Connection(Resource):
@@ -213,15 +210,40 @@ class Connection(Resource):
     def begin_call(self, service: str, data: Data, timeout: Optional[float], idempotent: bool,
                    cookie: int) -> Any:
         """Return a struct dmring_result. End it before the connection is freed."""
-        if self.pointer is None:
-            raise self.failure(-errno.EINVAL)
+        try:
+            if self.pointer is None:
+                raise self.failure(-errno.EINVAL)
+            payload = self._payload(data)
+        except OSError as error:
+            raise call_error(CallNotExecuted, *error.args) from None
 
         call = lib.dmring_call_begin(
-            self.pointer or NULL, service.encode(), *self._payload(data), cookie,
+            self.pointer or NULL, service.encode(), *payload, cookie,
             lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0, time_limit(timeout))
         if not call:
-            raise OSError(errno.ENOMEM, "cannot send the request: out of memory")
+            raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call
+
+    def membership(self) -> tuple[int, int]:
+        """Return a value that changes when the connection is lost"""
+        return lib.dmring_reconnects(self.pointer or NULL), self.state()
+
+    def error_of(self, call: Any, began_in: object, text: bytes = b"") -> CallError:
+        """Convert a failed struct dmring_result to an exception.
+
+        began_in: membership() before an idempotent call, else None. The library queues such a call
+        again after a loss of the connection, and then does not know that it was sent."""
+        kind: type[CallError] = CallNotExecuted
+        if not call.flags & lib.DMRING_REPLY_RING:
+            kind = HandlerError
+        elif call.flags & lib.DMRING_REPLY_UNKNOWN or began_in not in (None, self.membership()):
+            kind = CallOutcomeUnknown
+        why = (text or ffi.string(call.why)).decode(errors="replace")
+        return call_error(kind, -call.error, why)
+
+    def closed_during_call(self) -> CallError:
+        """Return the exception of a call that close() has ended"""
+        return call_error(CallOutcomeUnknown, *self.failure(-errno.ENOTCONN).args)
 
     def begin_drain(self, timeout: Optional[float]) -> float:
         """Return the deadline, which is that of the first call"""

@@ -13,8 +13,9 @@ from typing import Any, Callable, Iterator, Optional
 from dmring import green
 from dmring._lib import lib
 from dmring.base import LOG, Data, Event, Kind, Message, Topic, as_buffer, deadline, milliseconds
+from dmring.call_errors import CallOutcomeUnknown
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, NULL, PENDING, POLL_SECONDS, REPLY,
-                               TIMED_OUT, error_of, post, reply_of)
+                               TIMED_OUT, post, reply_of)
 from dmring.green import READ, WRITE
 from dmring.member import Member
 from dmring.threads import in_signal_handler
@@ -111,16 +112,19 @@ class Ring(Member):
         """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
 
         An idempotent request is repeated if its server dies or the connection is lost.
-        An exception from a signal handler, such as KeyboardInterrupt, cancels the call."""
+        An exception from a signal handler, such as KeyboardInterrupt, cancels the call.
+
+        Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        began_in = self._connection.membership() if idempotent else None
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
             call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
                 if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
-                    raise self._connection.failure(-errno.ENOTCONN)
+                    raise self._connection.closed_during_call()
             if not self._is_only_served_here(service, call):
-                return self._result(call, size)
+                return self._result(call, began_in, size)
         finally:
             if call:
                 lib.dmring_call_end(call)
@@ -208,13 +212,13 @@ class Ring(Member):
             return False
         return service in self._services and bool(self._readers() - {green.current_task()})
 
-    def _result(self, call: Any, size: Optional[int]) -> bytes:
+    def _result(self, call: Any, began_in: object, size: Optional[int]) -> bytes:
         self._connection.observe()
         if call.error:
-            raise error_of(call)
+            raise self._connection.error_of(call, began_in)
         if size is not None and call.len > size:
-            raise OSError(errno.EMSGSIZE,
-                          f"the reply has {call.len} bytes, which exceeds size={size}")
+            raise CallOutcomeUnknown(errno.EMSGSIZE,
+                                     f"the reply has {call.len} bytes, which exceeds size={size}")
         return reply_of(call)
 
     def _take(self, timeout_ms: int) -> Any:
