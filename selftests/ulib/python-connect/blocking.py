@@ -270,3 +270,9 @@ def test_a_drain_times_out():
         with raises(TimeoutError, "drain has timed out"):
             for _ in server:
                 server.drain(0.1)
+
+
+def test_a_str_is_one_service():
+    for join in dmring.connect, dmring.Ring:
+        with join("news", services="mail"):
+            equal([name for name in ("mail", *"mail") if is_served(name)], ["mail"])

@@ -46,7 +46,7 @@ class Member(Closing):
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
         wait until it is there; so does wait_connected().
 
-        services: offer these at once.
+        services: offer these at once; a str is one name.
         messages=False: receive only requests, replies and events; never delay senders.
         echo=False: do not receive own messages.
         events=True: receive events among the messages. A gap is then an event too.
@@ -71,7 +71,7 @@ class Member(Closing):
         self._connection = connection
         self._services: set[str] = set()
         try:
-            for service in services:
+            for service in [services] if isinstance(services, str) else services:
                 self._offer(service)
                 self._has_offered = True
             self._start()
