@@ -95,7 +95,6 @@ int dmring_reply_wait(struct dmring *r, uint64_t cap, const void *data, size_t l
 int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why);
 
 void ring_add_functions(void);
-int ring_left_ms(void);
 int64_t ring_epoch(struct dmring *r);
 int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
                   size_t len, int timeout_ms);

@@ -10,6 +10,7 @@
 #define DMRING_PYTHON_RING_H
 
 #include <Python.h>
+#include <time.h>
 #include <dmring.h>
 
 /* The Python objects that make a message; invariant after bind() */
@@ -18,16 +19,10 @@ static struct {
 	PyObject *plain_type;
 	PyObject *topic_type;
 	PyObject *topic_attribute;
+	PyObject *timed_type;
+	PyObject *deadline_attribute;
 	PyObject *kinds;	/* a tuple, indexed by DMRING_REC_* */
 } maker;
-
-static __thread int last_left_ms;
-
-/* dmring_msg.left_ms of this thread's last message */
-static int ring_left_ms(void)
-{
-	return last_left_ms;
-}
 
 static PyObject *new_message(PyObject *type, const struct dmring_msg *m, PyObject *data)
 {
@@ -46,22 +41,49 @@ static PyObject *new_message(PyObject *type, const struct dmring_msg *m, PyObjec
 	return message;
 }
 
-/* The bytes come first. A tuple can start the garbage collector, whose finalizers may read. */
+/* A message of @type whose @attribute is @value. This consumes @value, which may be NULL. */
+static PyObject *new_message_with(PyObject *type, const struct dmring_msg *m, PyObject *data,
+				  PyObject *attribute, PyObject *value)
+{
+	PyObject *message = value ? new_message(type, m, data) : NULL;
+
+	if (message && PyObject_SetAttr(message, attribute, value))
+		Py_CLEAR(message);
+
+	Py_XDECREF(value);
+	return message;
+}
+
+/* By the clock of time.monotonic() */
+static PyObject *deadline_of(const struct dmring_msg *m)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return PyFloat_FromDouble(now.tv_sec + now.tv_nsec / 1e9 + m->left_ms / 1e3);
+}
+
+/* The tuple comes last. It can start the garbage collector, whose finalizers may read. */
 static PyObject *copy_message(const struct dmring_msg *m)
 {
 	size_t len;
-	const char *name = dmring_topic(m, &len);
-	PyObject *topic = PyBytes_FromStringAndSize(name, len);
-	PyObject *data = topic ? PyBytes_FromStringAndSize(m->data, m->len) : NULL;
-	PyObject *message = NULL;
+	const char *topic = dmring_topic(m, &len);
+	PyObject *data = PyBytes_FromStringAndSize(m->data, m->len);
+	PyObject *message;
 
-	if (data)
-		message = new_message(name ? maker.topic_type : maker.plain_type, m, data);
-	if (message && name && PyObject_SetAttr(message, maker.topic_attribute, topic))
-		Py_CLEAR(message);
+	if (!data)
+		return NULL;
 
-	Py_XDECREF(topic);
-	Py_XDECREF(data);
+	if (topic)
+		message = new_message_with(maker.topic_type, m, data, maker.topic_attribute,
+					   PyBytes_FromStringAndSize(topic, len));
+	else if (m->type == DMRING_REC_REQUEST && m->left_ms >= 0)
+		message = new_message_with(maker.timed_type, m, data, maker.deadline_attribute,
+					   deadline_of(m));
+	else
+		message = new_message(maker.plain_type, m, data);
+
+	Py_DECREF(data);
 	return message;
 }
 
@@ -79,18 +101,16 @@ static PyObject *ring_receive(PyObject *module, PyObject *args)
 	thread = PyEval_SaveThread();
 	ret = dmring_next((struct dmring *)address, &m, timeout_ms);
 	PyEval_RestoreThread(thread);
-	if (ret)
-		return PyLong_FromLong(ret);
 
-	last_left_ms = m->left_ms;
-	return copy_message(m);
+	return ret ? PyLong_FromLong(ret) : copy_message(m);
 }
 
 /* bind() takes the members of maker, and keeps them for ever. */
 static PyObject *ring_bind(PyObject *module, PyObject *args)
 {
-	if (!PyArg_ParseTuple(args, "OOOOO", &maker.new_tuple, &maker.plain_type, &maker.topic_type,
-			      &maker.topic_attribute, &maker.kinds))
+	if (!PyArg_ParseTuple(args, "OOOOOOO", &maker.new_tuple, &maker.plain_type,
+			      &maker.topic_type, &maker.topic_attribute, &maker.timed_type,
+			      &maker.deadline_attribute, &maker.kinds))
 		return NULL;
 
 	Py_INCREF(args);

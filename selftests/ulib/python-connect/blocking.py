@@ -11,7 +11,7 @@ from concurrent.futures import Future
 
 import dmring
 from dmring.workers import settle
-from ktap import ROOT, TIMEOUT, equal, raises, until
+from ktap import ROOT, TIMEOUT, equal, raises, sh, until
 from rig import MIB, daemon, fails, is_served, logged, program, ringctl, says, times_out
 
 
@@ -276,3 +276,22 @@ def test_a_str_is_one_service():
     for join in dmring.connect, dmring.Ring:
         with join("news", services="mail"):
             equal([name for name in ("mail", *"mail") if is_served(name)], ["mail"])
+
+
+def test_a_request_has_its_deadline():
+    with connect("s") as server, connect() as client:
+        began = time.monotonic()
+        in_thread(client.call, "s", timeout=100)
+        assert began + 99.9 < server.next().deadline < time.monotonic() + 100.1
+        in_thread(client.call, "s")
+        equal(server.next().deadline, None)
+        server.close()
+
+
+def test_the_answer_to_a_one_way_request_is_dropped():
+    with connect("s") as server:
+        sh(f"echo job | {ROOT}/ctl/ringctl send news service s")
+        request = server.next()
+        equal((request.data.strip(), request.ref), (b"job", 0))
+        server.reply(request, "unwanted")
+        server.refuse(request, errno.EPERM)

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import errno
 import pickle
+import time
 from asyncio import create_task, gather, to_thread
 from contextvars import ContextVar
 
@@ -12,7 +13,7 @@ from dmring import CallNotExecuted, CallOutcomeUnknown, HandlerError, aio
 from dmring.workers import Workers
 from event_loop import Gate, connect, echo
 from ktap import equal, has
-from rig import MIB, daemon, eventually, in_loop, in_uvloop, logged
+from rig import MIB, daemon, eventually, fails, in_loop, in_uvloop, is_served, logged
 
 user = ContextVar("user", default="nobody")
 
@@ -133,3 +134,91 @@ async def test_a_nested_error_never_says_not_executed():
             for how in "passes", "wraps":
                 with fails_as(HandlerError, OSError, errno.EREMOTEIO, 'service "missing"'):
                     await call("s", how)
+
+
+@in_loop
+async def test_a_request_is_answered_later_and_drained():
+    with connect() as server, connect() as client:
+        kept = asyncio.Queue()
+        server.serve("s", kept.put, request=True)
+        began = time.monotonic()
+        calls = create_task(client.call("s", "one", 100)), create_task(client.call("s", "two"))
+        one, two = await kept.get(), await kept.get()
+        equal((one.service, one.data, one.one_way), ("s", b"one", False))
+        equal((two.deadline, two.time_left()), (None, None))
+        assert began + 99.9 < one.deadline < time.monotonic() + 100.1 and one.time_left() <= 100.1
+
+        drain = create_task(server.drain())
+        await eventually(lambda: not is_served("s"))
+        await two.refuse(errno.EPERM, "not you")
+        with fails_as(HandlerError, PermissionError, errno.EPERM, "not you"):
+            await calls[1]
+        assert not drain.done()
+
+        await one.reply("late")
+        with fails(errno.EALREADY):
+            await one.reply("again")
+        equal(await gather(calls[0], drain), [b"late", None])
+
+
+@in_loop
+async def test_a_request_object_is_always_answered():
+    async def handler(request):
+        if request.data == b"fails later":
+            await request.reply("replied")
+        return {b"returns": "returned", b"forgets": None}[request.data]
+
+    with connect() as server, connect() as client:
+        server.serve("s", handler, request=True)
+        equal(await client.call("s", "returns"), b"returned")
+        equal(await client.call("s", "fails later"), b"replied")
+        for data, text in ("forgets", "without an answer"), ("fails", "KeyError"):
+            with fails_as(HandlerError, OSError, errno.EIO, text):
+                await client.call("s", data)
+    equal((logged("has failed"), logged("was dropped")), (2, 1))
+
+
+async def time_left(request):
+    return str(request.time_left() and round(request.time_left(), -3))
+
+
+@in_loop
+async def test_a_call_inherits_the_deadline():
+    async def outlast():
+        await is_answered.wait()
+        return await server.call("left")
+
+    async def handler(_):
+        tasks.append(create_task(outlast()))
+        return b" ".join(await gather(
+            server.call("left"), server.call("left", timeout=9000),
+            server.call("left", timeout=2000), server.call("left", inherit_deadline=False)))
+
+    tasks, is_answered = [], asyncio.Event()
+    with connect(handler) as server, connect() as backend, connect() as client:
+        backend.serve("left", time_left, request=True)
+        equal(await client.call("s", timeout=5000), b"5000.0 5000.0 2000.0 None")
+        equal(await client.call("s"), b"None 9000.0 2000.0 None")
+        is_answered.set()
+        equal(await gather(*tasks), [b"None", b"None"])
+
+
+@in_loop
+async def test_no_call_starts_after_the_inherited_deadline():
+    async def handler(request):
+        await eventually(lambda: not request.time_left())
+        try:
+            await server.call("backend")
+        except OSError as error:
+            errors.append(error)
+
+    errors = []
+    with connect() as server, connect() as backend, connect() as client:
+        server.serve("s", handler, request=True)
+        backend.serve("backend", gate := Gate())
+        while not errors:       # on a busy machine, the request may expire before its handler
+            with contextlib.suppress(TimeoutError):
+                await client.call("s", timeout=0.1)
+        with fails_as(CallNotExecuted, TimeoutError, errno.ETIMEDOUT, "handler's own request"):
+            raise errors[0]
+        equal(gate.seen, [])

@@ -11,20 +11,22 @@ import itertools
 import weakref
 from importlib import import_module
 from time import monotonic
-from typing import TYPE_CHECKING, Any, AsyncIterator, Optional
+from typing import TYPE_CHECKING, Any, AsyncIterator, Literal, Optional, Union, overload
 
 from dmring._lib import lib
 from dmring.aio_inbox import Inbox
 from dmring.aio_lag import LagMeter
 from dmring.aio_loop import Timer, detached
-from dmring.aio_server import Handler, Server
+from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
 from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY,
                                REQUEST, TIMED_OUT, TURN_SECONDS, post, reply_of)
 from dmring.member import Member
+from dmring.request import inherited_timeout
+from dmring.server import Service
 
-__all__ = ["Handler", "Kind", "Lock", "Message", "Ring", "Table", "Watch", "connect"]
+__all__ = ["Handler", "Kind", "Lock", "Message", "Request", "Ring", "Table", "Watch", "connect"]
 
 if TYPE_CHECKING:
     from dmring.aio_table import Lock, Table, Watch
@@ -136,7 +138,7 @@ class Ring(Member):
 
     def offer(self, service: str) -> int:
         number = super().offer(service)
-        self._server.handlers.pop(number, None)     # of a withdrawn service
+        self._server.services.pop(number, None)     # of a withdrawn service
         return number
 
     def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
@@ -178,14 +180,17 @@ class Ring(Member):
         await self._take_turns()
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
-                   idempotent: bool = False) -> bytes:
+                   idempotent: bool = False, *, inherit_deadline: bool = True) -> bytes:
         """Send a request to one server of the service, and return the reply (RPC).
 
         While all servers are full, the request waits and blocks nothing else. If the call is
         cancelled meanwhile, the request never runs. An idempotent request is repeated if its
         server dies or the connection is lost.
 
-        Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        In a handler, the call ends no later than the handler's own request, unless
+        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        if inherit_deadline:
+            timeout = inherited_timeout(service, timeout)
         began_in = self._connection.membership() if idempotent else None
         cookie, announced = next(self._cookies), self._loop.create_future()
         call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
@@ -207,13 +212,22 @@ class Ring(Member):
             if self._calls.pop(cookie, None) and not self._connection.closed:
                 lib.dmring_call_end(call)
 
-    def serve(self, service: str, handler: Handler) -> None:
+    @overload
+    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False) -> None: ...
+
+    @overload
+    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True]) -> None: ...
+
+    def serve(self, service: str, handler: Union[Handler, RequestHandler], *,
+              request: bool = False) -> None:
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
 
-        Each request starts with no context variables set.
+        With request=True, it gets a Request instead of the payload. None then leaves the answer to
+        the methods of that object. Each request starts with no context variables set.
+
         An exception is logged. The client gets a HandlerError with its text, and with the errno of
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
-        self._server.handlers[self._offer(service)] = handler
+        self._server.services[self._offer(service)] = Service(service, handler, request)
         self._pause(0)
 
     async def reply(self, request: Message, data: Data) -> None:
@@ -297,7 +311,7 @@ class Ring(Member):
             return True
         if self._drainers:
             return self._has_reader()
-        if self._server.handlers:
+        if self._server.services:
             return self._has_iterated and (bool(self._listener) or self._has_reader())
         return self._has_iterated or bool(self._subscriptions)
 
@@ -306,7 +320,7 @@ class Ring(Member):
         if self._listener is not task:
             return
         self._listener = None
-        if self._connection.closed or not self._server.handlers:
+        if self._connection.closed or not self._server.services:
             return
 
         self._pause(0)
@@ -317,13 +331,13 @@ class Ring(Member):
     def _paused_by_inbox(self) -> int:
         """A request that is taken before a reader wants it cannot go to another server."""
         inbox = self._inbox
-        if self._has_offered and self._connection.is_lasting and not self._server.handlers:
-            if inbox.deadlines or not inbox.waiting:
+        if self._has_offered and self._connection.is_lasting and not self._server.services:
+            if inbox.requests or not inbox.waiting:
                 return MESSAGES | REQUESTS
 
         if not (inbox.is_full() and self._expects_reader()):
             return 0
-        return MESSAGES if self._server.handlers and not inbox.deadlines else MESSAGES | REQUESTS
+        return MESSAGES if self._server.services and not inbox.requests else MESSAGES | REQUESTS
 
     def _paused_requests(self) -> int:
         return REQUESTS if len(self._server.tasks) >= TASKS_MAX else 0
@@ -370,11 +384,9 @@ class Ring(Member):
                 return
 
     def _on_request(self, request: Message) -> None:
-        end = self._connection.request_deadline()
-        if request.service in self._server.handlers:
-            self._server.start(request, end)
+        if request.service in self._server.services:
+            self._server.start(request)
         else:
-            self._inbox.deadlines.append(end)
             self._inbox.put(request)
 
     def _on_error(self, result: int) -> None:

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import errno
-import time
 from collections import deque
 from contextlib import suppress
 from typing import Optional, Union
 
 from dmring._lib import ffi, lib
-from dmring.base import LOG, Message
+from dmring.base import LOG, Message, has_expired
 from dmring.connection import DATA, REQUEST
 
 FULL_COUNT = 1000       # with so many messages or bytes, further ones should stay in the ring
@@ -25,7 +24,7 @@ class Inbox:
 
     def __init__(self) -> None:
         self.items: deque[Union[Message, OSError]] = deque()
-        self.deadlines: deque[float] = deque()      # of the requests among the items
+        self.requests = 0                           # among the items
         self.waiting = 0                            # readers in wait()
         self._bytes = 0
         self._has_dropped = False                   # get() has yet to report that
@@ -36,11 +35,14 @@ class Inbox:
         return len(self.items) >= FULL_COUNT or self._bytes >= FULL_BYTES
 
     def put(self, item: Union[Message, OSError]) -> None:
-        """Append the item. The deadline of a request must have been appended."""
+        """Append the item"""
         if not self.items:
             self.wake()
         self.items.append(item)
-        self._bytes += MESSAGE_COST + (len(item.data) if isinstance(item, Message) else 0)
+        self._bytes += MESSAGE_COST
+        if isinstance(item, Message):
+            self._bytes += len(item.data)
+            self.requests += item.kind is REQUEST
 
         while self._bytes > UNREAD_MAX:
             if not self._has_dropped:
@@ -88,9 +90,10 @@ class Inbox:
             raise item
 
         self._bytes -= MESSAGE_COST + len(item.data)
-        if item.kind is REQUEST and self.deadlines.popleft() <= time.monotonic():
-            return None
-        return item
+        if item.kind is not REQUEST:
+            return item
+        self.requests -= 1
+        return None if has_expired(item) else item
 
     async def wait(self) -> None:
         """Wait for the first item, or for wake()"""

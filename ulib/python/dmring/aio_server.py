@@ -10,22 +10,47 @@ from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
 
 from dmring.aio_loop import detached
 from dmring.aio_writer import Writer
-from dmring.base import LOG, Data, Message
+from dmring.base import LOG, Data, Message, has_expired
 from dmring.call_errors import refusal_for
 from dmring.connection import TURN_SECONDS, Connection
+from dmring.request import SERVING, RequestBase
+from dmring.server import ServerBase, Service
 
-Handler = Callable[[bytes], Awaitable[Optional[Data]]]
 QUICK_BATCH = 16
 CANCELLED = errno.ECANCELED, "the request handler was cancelled"
 
 
-class Server:
+class Request(RequestBase):
+    """A request to an aio.Ring. Any task may answer it, once, also after its handler."""
+
+    async def reply(self, data: Data = b"") -> None:
+        """Send the reply, waiting for buffer space if necessary"""
+        await self._answer(self._connection.reply, data)
+
+    async def refuse(self, error: int, why: str = "") -> None:
+        """Reject it. The client gets a HandlerError with the errno, and up to 127 bytes of why."""
+        await self._answer(self._connection.refuse, error, why)
+
+    async def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
+        self._begin_answer()
+        try:
+            await self._write(attempt, self._debt.address, *args)
+        except BaseException:
+            self._debt.is_open = True
+            raise
+
+
+Handler = Callable[[bytes], Awaitable[Optional[Data]]]
+RequestHandler = Callable[[Request], Awaitable[Optional[Data]]]
+
+
+class Server(ServerBase):
     """Runs a task for each request, and answers with its outcome"""
 
     def __init__(self, connection: Connection, writer: Writer) -> None:
-        self.handlers: dict[int, Handler] = {}      # by service number, also after withdraw()
+        super().__init__(connection)
         self.tasks: set[Any] = set()
-        self._connection, self._writer = connection, writer
+        self._writer = writer
         self._quick = 0     # requests in a row that took less than TURN_SECONDS
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
@@ -39,36 +64,39 @@ class Server:
         A handler that blocks the event loop gets one, so that other servers get the rest."""
         return max(len(self.tasks) + 1, min(self._quick, QUICK_BATCH))
 
-    def start(self, request: Message, deadline: float) -> None:
+    def start(self, message: Message) -> None:
         """Start the handler of the request's service"""
-        work = self._run(self.handlers[request.service], request, deadline)
-        task = detached(asyncio.create_task, work)
+        task = detached(asyncio.create_task, self._run(self.services[message.service], message))
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
 
-    async def _run(self, handler: Handler, request: Message, deadline: float) -> None:
+    async def _run(self, service: Service, message: Message) -> None:
         task = asyncio.current_task()
+        self.tasks.add(task)    # an eager task runs before start() knows it
         try:
             async with self._limit:
                 began = time.monotonic()
-                if began < deadline:
-                    await self._serve(handler, request)
+                if not has_expired(message):
+                    await self._serve(service, message)
                     self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
             self.tasks.discard(task)    # before the next read, which the callback would follow
 
-    async def _serve(self, handler: Handler, request: Message) -> None:
-        connection = self._connection
+    async def _serve(self, service: Service, message: Message) -> None:
+        request = Request(message, service.name, self._connection, self._writer.answer)
+        SERVING.set(request._debt)
         try:
-            data = await handler(request.data)
-            if request.ref:
-                await self._writer.answer(connection.reply, request, b"" if data is None else data)
+            data = await service.handler(request if service.wants_request else request.data)
+            if data is not None or not service.wants_request:
+                await request.reply(b"" if data is None else data)
         except (Exception, asyncio.CancelledError) as error:
-            if connection.closed:
+            if self._connection.closed:
                 return      # the ring tells the client
-            LOG.exception("a request handler failed")
-            if request.ref:
-                refusal = refusal_for(error) if isinstance(error, Exception) else CANCELLED
-                await self._writer.answer(connection.refuse, request, *refusal)
+            LOG.exception('the handler of service "%s" has failed', service.name)
+            if request._debt.is_open:
+                await request.refuse(*refusal_for(error) if isinstance(error, Exception)
+                                     else CANCELLED)
+        finally:
+            self._leave(request)

@@ -51,6 +51,11 @@ class Message(NamedTuple):
         """None unless the message was sent with publish()"""
         return None
 
+    @property
+    def deadline(self) -> Optional[float]:
+        """When the client of a request stops waiting, by time.monotonic(); None for never"""
+        return None
+
     def event(self) -> Event:
         """Decode a message of kind EVENT"""
         e = ffi.cast("struct dmring_ev *", ffi.from_buffer(self.data))
@@ -68,6 +73,21 @@ class TopicMessage(Message):
 
     def __repr__(self) -> str:
         return f"Message(topic={self._topic!r}, {super().__repr__().partition('(')[2]}"
+
+
+class TimedRequest(Message):
+    """A request with a deadline, which is outside the tuple too"""
+    _deadline: Optional[float] = None
+
+    @property
+    def deadline(self) -> Optional[float]:
+        return self._deadline
+
+
+def has_expired(request: Message) -> bool:
+    """Has its client stopped waiting?"""
+    end = request.deadline
+    return end is not None and end <= time.monotonic()
 
 
 def failure(err: int, text: str = "") -> OSError:

@@ -13,8 +13,8 @@ from typing import Any, Optional
 
 from dmring import _lib
 from dmring._lib import ffi, lib
-from dmring.base import (LOG, Data, Kind, Message, TopicMessage, as_buffer, check, deadline,
-                         failure, refusal_text, time_limit)
+from dmring.base import (LOG, Data, Kind, Message, TimedRequest, TopicMessage, as_buffer, check,
+                         deadline, failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
 from dmring.resource import Resource
@@ -36,7 +36,7 @@ post = lib.ring_post
 
 lib.ring_add_functions()
 _KINDS = {kind.value: kind for kind in Kind}
-_lib.bind(tuple.__new__, Message, TopicMessage, "_topic",
+_lib.bind(tuple.__new__, Message, TopicMessage, "_topic", TimedRequest, "_deadline",
           tuple(map(_KINDS.get, range(max(Kind) + 1))))
 _receive = _lib.receive
 
@@ -157,11 +157,6 @@ class Connection(Resource):
         finally:
             del ring
 
-    def request_deadline(self) -> float:
-        """Return the deadline of the request that take() has just returned"""
-        left_ms = lib.ring_left_ms()
-        return deadline(None if left_ms < 0 else left_ms / 1000)
-
     def post(self, topic: Any, data: Any, numbers: list[int], timeout_ms: int) -> int:
         """Send, and set numbers for confirm(). They may include messages of other threads."""
         first = self.accepted() + 1
@@ -192,12 +187,16 @@ class Connection(Resource):
         return buffer, len(buffer)
 
     def reply(self, request: Message, data: Data, timeout_ms: int) -> int:
-        """Reply to the request"""
+        """Reply to the request, unless it is one-way"""
+        if request.kind is REQUEST and not request.ref:
+            return 0
         return int(lib.dmring_reply_wait(self.pointer or NULL, request.ref, *self._payload(data),
                                          timeout_ms))
 
     def refuse(self, request: Message, error: int, why: str, timeout_ms: int) -> int:
-        """Reject the request"""
+        """Reject the request, unless it is one-way"""
+        if request.kind is REQUEST and not request.ref:
+            return 0
         result = lib.dmring_refuse_why(self.pointer or NULL, request.ref, error, refusal_text(why))
         if result == -errno.EAGAIN:
             return self.wait(lib.DMRING_WAIT_WRITE, timeout_ms) or -errno.EAGAIN

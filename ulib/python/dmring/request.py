@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""A request as its handler sees it, and the deadline that the handler's calls inherit."""
+from __future__ import annotations
+
+import errno
+import math
+import time
+from contextvars import ContextVar
+from typing import Any, Callable, Optional
+
+from dmring.base import Data, Message
+from dmring.call_errors import CallNotExecuted, call_error
+from dmring.connection import REQUEST, Connection
+
+
+class Debt:
+    """The answer that a server owes. It keeps neither the payload nor the Request alive."""
+    __slots__ = "address", "deadline", "is_open"
+
+    def __init__(self, request: Message) -> None:
+        self.address = Message(REQUEST, b"", request.ref)
+        self.deadline = request.deadline or math.inf
+        self.is_open = True
+
+
+# A task that a handler starts gets a copy. It may outlast the request, so only an open Debt counts.
+SERVING: ContextVar[Optional[Debt]] = ContextVar("dmring.serving", default=None)
+
+
+def inherited_timeout(service: str, timeout: Optional[float]) -> Optional[float]:
+    """Limit the timeout of a call to the time that its handler's own client still waits"""
+    debt = SERVING.get()
+    if debt is None or not debt.is_open or debt.deadline == math.inf:
+        return timeout
+
+    left = debt.deadline - time.monotonic()
+    if left <= 0:
+        raise call_error(CallNotExecuted, errno.ETIMEDOUT, f'request to service "{service}" was '
+                         "not sent: the deadline of the handler's own request has passed")
+    return left if timeout is None else min(timeout, left)
+
+
+class RequestBase:
+    """What a handler of serve(…, request=True) gets.
+
+    data: the payload.
+    service: the name of the service.
+    deadline: when the client stops waiting, by time.monotonic(); None for never.
+    one_way: the client wants no answer, so reply() and refuse() send nothing."""
+
+    def __init__(self, message: Message, service: str, connection: Connection,
+                 write: Callable[..., Any]) -> None:
+        self.data = message.data
+        self.service = service
+        self.deadline = message.deadline
+        self.one_way = not message.ref
+        self._debt = Debt(message)
+        self._connection, self._write = connection, write
+
+    def __repr__(self) -> str:
+        return f"Request(service={self.service!r}, data={self.data!r:.200})"
+
+    def time_left(self) -> Optional[float]:
+        """Return the seconds until the deadline, at least 0; None without a deadline"""
+        return None if self.deadline is None else max(0.0, self.deadline - time.monotonic())
+
+    def _begin_answer(self) -> None:
+        """If the answer then fails, the caller opens the debt again."""
+        if not self._debt.is_open and not self.one_way:
+            raise OSError(errno.EALREADY,
+                          f'the request to service "{self.service}" is already answered')
+        self._debt.is_open = False
