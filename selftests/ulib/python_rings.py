@@ -190,4 +190,12 @@ def test_readme_rpc():
     equal(printed, [b"HELLO"])
 
 
+def test_readme_subscriptions():
+    printed = []
+    readme = (TOP / "ulib/python/README.md").read_text("utf-8")
+    exec(re.findall(r"each subscription\s+```python\n(.*?)```", readme, re.S)[0],
+         {"print": lambda *words: printed.append(words)})
+    equal(sorted(printed), [("audit", b"order/new"), ("order", b"book")])
+
+
 sys.exit(run(select(), around=new_ring))

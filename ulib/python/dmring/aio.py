@@ -8,25 +8,33 @@ from __future__ import annotations
 import asyncio
 import errno
 import itertools
-import weakref
+import math
+from contextvars import Context
+from functools import partial
 from importlib import import_module
 from time import monotonic
-from typing import TYPE_CHECKING, Any, AsyncIterator, Literal, Optional, Union, overload
+from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Literal, Optional,
+                    Union, overload)
 
 from dmring._lib import lib
-from dmring.aio_inbox import Inbox
-from dmring.aio_lag import LagMeter
 from dmring.aio_loop import Timer, detached
+from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
+from dmring.aio_subscription import Subscription
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
-from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, NULL, PENDING, POLL_SECONDS, REPLY,
-                               REQUEST, TIMED_OUT, TURN_SECONDS, post, reply_of)
+from dmring.call_errors import CallNotExecuted, call_error
+from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, MESSAGES, NULL, PENDING, POLL_SECONDS,
+                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of)
+from dmring.inbox import Inbox, Key
+from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
 from dmring.request import inherited_timeout
 from dmring.server import Service
+from dmring.subscription import key_of
 
-__all__ = ["Handler", "Kind", "Lock", "Message", "Request", "Ring", "Table", "Watch", "connect"]
+__all__ = ["Handler", "Kind", "Lock", "Message", "Request", "Ring", "Subscription", "Table",
+           "Watch", "connect"]
 
 if TYPE_CHECKING:
     from dmring.aio_table import Lock, Table, Watch
@@ -40,7 +48,7 @@ else:
     def __dir__() -> list[str]:
         return sorted({*globals(), *__all__})
 
-MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
+LONGEST_WAIT = 3600     # seconds; a timer cannot be infinite
 READ_BATCH = 64         # messages read before yielding to the event loop
 TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 
@@ -58,19 +66,18 @@ class Ring(Member):
         self._connection.follows_fork = False
         self._loop = asyncio.get_running_loop()
         self._fd = self.fileno()
-        self._inbox = Inbox()
-        self._lag = LagMeter(self._connection, self._inbox)
+        self._inbox = self._router.inbox
+        self._lag, self._lag_timer = LagMeter(self._connection), Timer(self._sample_lag)
         self._writer = Writer(self._connection, self._fd)
         self._server = Server(self._connection, self._writer)
+        self._handlers = Handlers(self._connection)
+        self._router.run_handler = self._handlers.start
 
         self._cookies = itertools.count(1)
         self._calls: dict[int, tuple[Any, asyncio.Future[None]]] = {}   # with their announcements
-        # The task of each "async for"
-        self._loops: weakref.WeakKeyDictionary[Any, Any] = weakref.WeakKeyDictionary()
-        self._listener: Any = None      # the task of the last one, until it is done
+        self._readers = Readers(self._on_reader_done)
         self._has_iterated = False
-        self._subscriptions = 0
-        self._drainers: set[Any] = set()    # the tasks that wait in drain()
+        self._last_change: Optional[asyncio.Future[None]] = None    # of subscriptions, until done
 
         self._paused = 0        # DMRING_PAUSE_*
         self._yield_at = 0.0
@@ -108,14 +115,14 @@ class Ring(Member):
             return
         end = connection.begin_drain(timeout)
         self._set_timer()
-        if task in self._server.tasks:
+        if task in self._server.tasks or task in self._handlers.tasks:
             return
 
-        self._drainers.add(task)
+        self._readers.drainers.add(task)
         try:
             await self._await_idle(end)
         finally:
-            self._drainers.discard(task)
+            self._readers.drainers.discard(task)
 
         connection.check_end()
         if not connection.closed:
@@ -132,7 +139,7 @@ class Ring(Member):
             if self._server.tasks:
                 LOG.warning('closing ring "%s" cancels %d request handlers; drain() waits for them',
                             self._connection.name, len(self._server.tasks))
-            for task in self._server.tasks:
+            for task in self._server.tasks | self._handlers.tasks:
                 task.cancel()
         self._connection.close()
 
@@ -141,13 +148,27 @@ class Ring(Member):
         self._server.services.pop(number, None)     # of a withdrawn service
         return number
 
-    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
-        super().subscribe(topic, prefix=prefix)
-        self._subscriptions += 1
+    def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
+                  prefix: bool = False, on_gap: Optional[Callable[[OSError], object]] = None,
+                  background: bool = False) -> Subscription:
+        """Receive the topic; with prefix=True, all topics that start with it.
+
+        handler: gets each Message, one at a time and with no context variables set. It may be a
+            coroutine function. An exception is logged, and the next message follows.
+        on_gap: gets each gap, between the messages. Without it, gaps are logged.
+        background: subscribe in a thread, as is always done with a handler. Await the result
+            before other members publish; this Ring's own sends and calls wait for it. Otherwise
+            the subscription is in effect on return, which takes one exchange with the ring.
+
+        Without a handler, read either the result or the Ring. Raises FileExistsError if the same
+        subscription exists, unless that one has a handler or has been read by itself."""
+        subscription = Subscription(self, key_of(topic, prefix), handler, on_gap,
+                                    background or handler is not None)
+        self._pause(0)
+        return subscription
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._subscriptions -= 1
         self._pause(0)
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
@@ -156,8 +177,8 @@ class Ring(Member):
 
         confirm=True also waits until the message can no longer be lost, like flush()."""
         data = as_buffer(data)
-        result = TIMED_OUT if confirm else post(self._connection.pointer or NULL, NULL, 0,
-                                                data, len(data), 0)
+        result = TIMED_OUT if confirm or self._last_change else post(
+            self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, NULL, data, timeout, confirm)
 
@@ -165,8 +186,8 @@ class Ring(Member):
                       confirm: bool = False) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
         topic, data = as_buffer(topic), as_buffer(data)
-        result = TIMED_OUT if confirm else post(self._connection.pointer or NULL, topic, len(topic),
-                                                data, len(data), 0)
+        result = TIMED_OUT if confirm or self._last_change else post(
+            self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, topic, data, timeout, confirm)
 
@@ -189,6 +210,13 @@ class Ring(Member):
 
         In a handler, the call ends no later than the handler's own request, unless
         inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        if self._last_change:
+            end = deadline(timeout)
+            try:
+                await self._await_changes(end)
+            except TimeoutError as error:
+                raise call_error(CallNotExecuted, *error.args) from None
+            timeout = timeout and end - monotonic()
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
         began_in = self._connection.membership() if idempotent else None
@@ -241,32 +269,82 @@ class Ring(Member):
     def __aiter__(self) -> AsyncIterator[Message]:
         """Iterate over incoming messages until close() or the end of a drain.
 
-        Raises OSError with EOVERFLOW where messages may be missing. A new loop may then go on."""
-        messages = self._messages()
-        self._loops[messages] = task = asyncio.current_task(self._loop)
-        if task and task is not self._listener:
-            self._listener = task
-            task.remove_done_callback(self._on_listener_done)
-            task.add_done_callback(self._on_listener_done)
-        return messages
+        Raises OSError with EOVERFLOW where messages may be missing. The iterator can go on after
+        that, and after a cancellation, which loses no message."""
+        return self._iterate(self._inbox, partial(self._next, self._inbox, None))
 
-    async def _messages(self) -> AsyncIterator[Message]:
-        connection, inbox = self._connection, self._inbox
-        self._has_iterated = True
-        while inbox.items or not (connection.end or connection.closed):
+    async def next(self, timeout: Optional[float] = None) -> Optional[Message]:
+        """Return the next message of any kind; None after the timeout, drain() or close().
+
+        Raises OSError with EOVERFLOW where messages may be missing. Reading may then go on.
+        A cancellation loses no message."""
+        readers, task = self._readers, self._watch(self._inbox)
+        readers.servers.add(task)
+        message = None
+        try:
+            message = await self._next(self._inbox, timeout)
+        finally:
+            if message is None or message.kind is not REQUEST:
+                readers.servers.discard(task)
+        return message
+
+    def _watch(self, inbox: Inbox) -> Any:
+        """Note that the current task reads the inbox, and return the task"""
+        task = asyncio.current_task(self._loop)
+        self._readers.watch(task)
+        if task and inbox is self._inbox:
+            self._readers.listener = task
+        return task
+
+    def _iterate(self, inbox: Inbox, read: Callable[[], Awaitable[Optional[Message]]]) -> Iterator:
+        iterator = Iterator(inbox, read)
+        self._readers.loops[iterator] = self._watch(inbox)
+        return iterator
+
+    async def _next(self, inbox: Inbox, timeout: Optional[float]) -> Optional[Message]:
+        """Nothing is awaited after a message has left the inbox."""
+        self._has_iterated |= inbox is self._inbox
+        if inbox.items and monotonic() > self._yield_at:
+            await self._take_turns()
+
+        end, may_wait = None if timeout is None else deadline(timeout), True
+        while inbox.items or not self._router.is_over(inbox):
             if self._paused:
                 self._pause(self._paused_requests())
 
-            if not inbox.items:
-                await inbox.wait()
-            elif message := inbox.get():
-                yield message
-                if inbox.items and monotonic() > self._yield_at:
-                    await self._take_turns()
+            if inbox.items:
+                if message := inbox.get():
+                    return message
+            elif may_wait:
+                await wait(inbox, None if end is None else min(end - monotonic(), LONGEST_WAIT))
+                may_wait = end is None or monotonic() < end
+            else:
+                return None
 
-        if connection.inherited:
-            raise connection.failure(-errno.ENOTCONN)
-        connection.check_end()
+        self._router.report_end(inbox, timeout)
+        return None
+
+    def _change(self, key: Key,
+                on_failure: Optional[Callable[[], object]] = None) -> asyncio.Future[None]:
+        """Apply a change of the router in a thread. asyncio logs an error that nobody awaits."""
+        def finish(_: object) -> None:
+            if self._last_change is change:
+                self._last_change = None
+            if on_failure and job.exception():
+                on_failure()
+
+        job = self._router.apply_later(key)
+        change = detached(lambda: asyncio.wrap_future(job, loop=self._loop))
+        self._last_change = change
+        change.add_done_callback(finish, context=Context())
+        return change
+
+    async def _await_changes(self, end: float) -> None:
+        """What follows a subscription must not overtake it."""
+        if self._last_change:
+            seconds = None if end == math.inf else end - monotonic()
+            if not (await asyncio.wait([self._last_change], timeout=seconds))[0]:
+                raise TimeoutError(errno.ETIMEDOUT, "timed out waiting for earlier subscriptions")
 
     async def _take_turns(self) -> None:
         """Let other tasks run, or cancel this one. The ring also sees a slow reader's progress."""
@@ -279,6 +357,7 @@ class Ring(Member):
         connection, end = self._connection, deadline(timeout)
         numbers: list[int] = []
         if result in PENDING:
+            await self._await_changes(end)
             await self._writer.write(end, connection.post, topic, data, numbers)
         else:
             connection.check(result)
@@ -290,7 +369,8 @@ class Ring(Member):
     async def _await_idle(self, end: float) -> None:
         """If nothing reads the requests of offer(), close() passes them to other servers."""
         connection, pause = self._connection, TURN_SECONDS
-        while not connection.closed and (self._server.tasks or self._calls or self._has_reader()
+        while not connection.closed and (self._server.tasks or self._handlers.tasks or self._calls
+                                         or self._readers.has_any()
                                          or not (connection.end or self._has_offered)):
             if monotonic() > end:
                 connection.check_end()
@@ -300,44 +380,30 @@ class Ring(Member):
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
-    def _has_reader(self) -> bool:
-        """Is a task in "async for", and not waiting for the drain?"""
-        return any(messages.ag_frame and task and not task.done() and task not in self._drainers
-                   for messages, task in self._loops.items())
-
     def _expects_reader(self) -> bool:
         """Otherwise "async for" may never come, and backpressure would stop the ring for good."""
+        readers = self._readers
         if self._has_offered:
             return True
-        if self._drainers:
-            return self._has_reader()
+        if readers.drainers:
+            return readers.has_any(self._inbox)
         if self._server.services:
-            return self._has_iterated and (bool(self._listener) or self._has_reader())
-        return self._has_iterated or bool(self._subscriptions)
+            return self._has_iterated and (bool(readers.listener) or readers.has_any(self._inbox))
+        return self._has_iterated or bool(self._router.plain)
 
-    def _on_listener_done(self, task: Any) -> None:
-        """Nobody may await the task, and the services go on without it."""
-        if self._listener is not task:
-            return
-        self._listener = None
-        if self._connection.closed or not self._server.services:
+    def _on_reader_done(self, task: Any) -> None:
+        """Nobody may await the task, and the services and subscriptions go on without it."""
+        if self._connection.closed or not (self._server.services or self._router.has_fed):
             return
 
         self._pause(0)
         if not task.cancelled() and task.exception():
-            LOG.error('the task that reads ring "%s" has failed', self._connection.name,
+            LOG.error('a task that reads ring "%s" has failed', self._connection.name,
                       exc_info=task.exception())
 
     def _paused_by_inbox(self) -> int:
-        """A request that is taken before a reader wants it cannot go to another server."""
-        inbox = self._inbox
-        if self._has_offered and self._connection.is_lasting and not self._server.services:
-            if inbox.requests or not inbox.waiting:
-                return MESSAGES | REQUESTS
-
-        if not (inbox.is_full() and self._expects_reader()):
-            return 0
-        return MESSAGES if self._server.services and not inbox.requests else MESSAGES | REQUESTS
+        return self._router.paused_kinds(self._has_offered, bool(self._server.services),
+                                         self._expects_reader)
 
     def _paused_requests(self) -> int:
         return REQUESTS if len(self._server.tasks) >= TASKS_MAX else 0
@@ -350,7 +416,7 @@ class Ring(Member):
 
     def _set_timer(self) -> None:
         """Read again when the library has a deadline, or to see whether handlers have ended"""
-        is_overloaded = len(self._server.tasks) >= TASKS_MAX
+        is_overloaded = self._paused_requests() or self._paused & MESSAGES and self._router.has_fed
         seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
         if seconds >= 0 and not self._connection.end:
             self._timer.set(seconds)
@@ -358,10 +424,16 @@ class Ring(Member):
     def _read(self) -> None:
         self._pause(self._paused_by_inbox() | self._paused_requests())
         self._read_batch()
-        if not self._lag.is_running and self._inbox.items and self._expects_reader():
-            self._lag.start()
+        if not self._lag_timer.is_set and (self._router.feeds
+                                           or self._inbox.items and self._expects_reader()):
+            self._lag_timer.set(SAMPLE_SECONDS)
         self._connection.observe()
         self._set_timer()
+
+    def _sample_lag(self) -> None:
+        inboxes = [*self._router.all_feeds(), *[self._inbox] * self._expects_reader()]
+        if not self._connection.closed and self._lag.sample(inboxes):
+            self._lag_timer.set(SAMPLE_SECONDS)
 
     def _read_batch(self) -> None:
         take, tasks = self._connection.take, self._server.tasks
@@ -375,11 +447,11 @@ class Ring(Member):
                 continue
 
             if result.kind is DATA:
-                self._inbox.put(result)
+                self._router.put(result)
             elif result.kind is REQUEST:
                 self._on_request(result)
             else:
-                self._inbox.put_event(result)
+                self._router.put_event(result)
             if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._paused:
                 return
 
@@ -392,8 +464,8 @@ class Ring(Member):
     def _on_error(self, result: int) -> None:
         connection = self._connection
         if result == -errno.EOVERFLOW:
-            self._inbox.put_gap(connection.failure(result))
-        elif result not in PENDING:
+            self._router.put_gap(connection.failure(result))
+        elif result not in PENDING and not connection.closed:
             connection.end = connection.failure(result)
             self._stop_reading()
             if result != DRAINED:
@@ -409,7 +481,7 @@ class Ring(Member):
         self._loop.remove_reader(self._fd)
         self._timer.cancel()
 
-        self._inbox.wake()
+        self._router.wake_all()
         for cookie in self._calls:
             self._announce(cookie)
 

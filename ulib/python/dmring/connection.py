@@ -32,6 +32,7 @@ RETRY_SECONDS = 0.1
 
 # These save lookups for each message.
 NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
+MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
 post = lib.ring_post
 
 lib.ring_add_functions()
@@ -76,8 +77,10 @@ class Connection(Resource):
         self.observe()
 
     def _start_in_process(self) -> None:
-        # gevent does not replace this lock. A greenlet never yields while it holds it.
+        # gevent does not replace these locks. A greenlet never waits while it holds one.
         self.reading: threading.RLock = getattr(_thread, "RLock")()
+        self.routing: threading.RLock = getattr(_thread, "RLock")()     # see router.py
+        self.changing: threading.RLock = getattr(_thread, "RLock")()    # subscriptions and services
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
         self._is_lost = False                   # the log says so
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
@@ -156,6 +159,13 @@ class Connection(Resource):
             return _receive(0 if ring is None else self._address, timeout_ms)
         finally:
             del ring
+
+    def set_subscribed(self, topic: bytes, is_prefix: bool, is_wanted: bool) -> None:
+        """Subscribe or unsubscribe, unless that is the case already"""
+        change = lib.dmring_subscribe if is_wanted else lib.dmring_unsubscribe
+        result = change(self.pointer or NULL, topic, len(topic), is_prefix * lib.DMRING_PREFIX)
+        if result != (-errno.EEXIST if is_wanted else -errno.ENOENT):
+            self.check(result)
 
     def post(self, topic: Any, data: Any, numbers: list[int], timeout_ms: int) -> int:
         """Send, and set numbers for confirm(). They may include messages of other threads."""

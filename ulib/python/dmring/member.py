@@ -6,9 +6,11 @@ import errno
 from typing import Any, Iterable, Optional, TypeVar
 
 from dmring._lib import ffi, lib
-from dmring.base import Topic, as_buffer
+from dmring.base import Topic
 from dmring.connection import Connection
 from dmring.resource import Closing
+from dmring.router import Router
+from dmring.subscription import key_of
 
 Self = TypeVar("Self", bound="Member")
 
@@ -69,6 +71,7 @@ class Member(Closing):
 
     def _open(self, connection: Connection, services: Iterable[str]) -> None:
         self._connection = connection
+        self._router = Router(connection)
         self._services: set[str] = set()
         try:
             for service in [services] if isinstance(services, str) else services:
@@ -107,19 +110,16 @@ class Member(Closing):
         self._connection.check(lib.dmring_withdraw(self._r, service.encode()))
         self._services.discard(service)
 
-    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
-        """Receive the topic from now on; with prefix=True, all topics that start with it.
-
-        Raises FileExistsError if the subscription exists."""
-        name, flags = as_buffer(topic), prefix * lib.DMRING_PREFIX
-        self._connection.check(lib.dmring_subscribe(self._r, name, len(name), flags))
-
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
-        """End the subscription with the same arguments, or raise FileNotFoundError.
+        """End all subscriptions with the same arguments, or raise FileNotFoundError.
 
         Messages that have arrived stay readable."""
-        name, flags = as_buffer(topic), prefix * lib.DMRING_PREFIX
-        self._connection.check(lib.dmring_unsubscribe(self._r, name, len(name), flags))
+        router, key = self._router, key_of(topic, prefix)
+        is_known = key in router.plain or key in router.feeds
+        router.remove(key)
+        router.apply(key)
+        if not is_known:
+            raise OSError(errno.ENOENT, "this member has no such subscription")
 
     def has_quorum(self) -> bool:
         """Return False if the other hosts may have continued without this member"""

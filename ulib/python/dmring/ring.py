@@ -18,6 +18,7 @@ from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, NULL, PENDING, POLL
                                TIMED_OUT, post, reply_of)
 from dmring.green import READ, WRITE
 from dmring.member import Member
+from dmring.subscription import key_of
 from dmring.threads import in_signal_handler
 
 __all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic", "connect"]
@@ -77,6 +78,13 @@ class Ring(Member):
         After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
         once, here or by the next send. Threads that share a Ring pass confirm=True instead."""
         self._write(deadline(timeout), self._connection.flush, self._connection.accepted())
+
+    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+        """Receive the topic from now on; with prefix=True, all topics that start with it.
+
+        Raises FileExistsError if the subscription exists."""
+        key = key_of(topic, prefix)
+        self._router.start(key, self._router.add_plain(key, lambda: None))
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Return the next message of any kind; None after a timeout, wake(), drain() or close().

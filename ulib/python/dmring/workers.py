@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Threads for the blocking calls of tables, which signals do not interrupt.
+"""Threads for blocking calls, such as those of tables, which signals do not interrupt.
 
 ThreadPoolExecutor would delay the program's exit until all its calls have returned.
 """
@@ -33,7 +33,8 @@ def settle(future: Future[T], job: Callable[[], T]) -> None:
 class Workers:
     """A pool that grows on demand, and shrinks to nothing when it is idle"""
 
-    def __init__(self) -> None:
+    def __init__(self, limit: int = WORKERS_MAX) -> None:
+        self._limit = limit
         self._reset()
         _pools.add(self)
 
@@ -49,7 +50,7 @@ class Workers:
         with self._lock:
             self._unfinished += 1
             self._jobs.put((future, job))
-            if self._threads < min(self._unfinished, WORKERS_MAX):
+            if self._threads < min(self._unfinished, self._limit):
                 start_thread(self._work)
                 self._threads += 1
         return future
