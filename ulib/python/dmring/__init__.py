@@ -10,12 +10,13 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from dmring.call_errors import CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError
-from dmring.ring import Event, Kind, Message, Ring, connect
+from dmring.ring import Event, Kind, Message, Request, Ring, Subscription, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch", "connect"]
-__all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError"]
+__all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
+            "Subscription"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 
 if TYPE_CHECKING:

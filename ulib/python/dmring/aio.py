@@ -24,7 +24,7 @@ from dmring.aio_subscription import Subscription
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
 from dmring.call_errors import CallNotExecuted, call_error
-from dmring.connection import (DATA, DRAIN_SECONDS, DRAINED, MESSAGES, NULL, PENDING, POLL_SECONDS,
+from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
                                REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of)
 from dmring.inbox import Inbox, Key
 from dmring.lag import SAMPLE_SECONDS, LagMeter
@@ -69,7 +69,7 @@ class Ring(Member):
         self._inbox = self._router.inbox
         self._lag, self._lag_timer = LagMeter(self._connection), Timer(self._sample_lag)
         self._writer = Writer(self._connection, self._fd)
-        self._server = Server(self._connection, self._writer)
+        self._server = Server(self._connection, self._handled, self._writer)
         self._handlers = Handlers(self._connection)
         self._router.run_handler = self._handlers.start
 
@@ -79,7 +79,6 @@ class Ring(Member):
         self._has_iterated = False
         self._last_change: Optional[asyncio.Future[None]] = None    # of subscriptions, until done
 
-        self._paused = 0        # DMRING_PAUSE_*
         self._yield_at = 0.0
         self._timer = Timer(self._read)
         detached(self._loop.add_reader, self._fd, self._read)
@@ -143,11 +142,6 @@ class Ring(Member):
                 task.cancel()
         self._connection.close()
 
-    def offer(self, service: str) -> int:
-        number = super().offer(service)
-        self._server.services.pop(number, None)     # of a withdrawn service
-        return number
-
     def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
                   prefix: bool = False, on_gap: Optional[Callable[[OSError], object]] = None,
                   background: bool = False) -> Subscription:
@@ -164,12 +158,12 @@ class Ring(Member):
         subscription exists, unless that one has a handler or has been read by itself."""
         subscription = Subscription(self, key_of(topic, prefix), handler, on_gap,
                                     background or handler is not None)
-        self._pause(0)
+        self._connection.pause(0)
         return subscription
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._pause(0)
+        self._connection.pause(0)
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False) -> None:
@@ -255,8 +249,8 @@ class Ring(Member):
 
         An exception is logged. The client gets a HandlerError with its text, and with the errno of
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
-        self._server.services[self._offer(service)] = Service(service, handler, request)
-        self._pause(0)
+        self._offer(service, Service(service, handler, request))
+        self._connection.pause(0)
 
     async def reply(self, request: Message, data: Data) -> None:
         """Reply to a request that "async for" has returned, once"""
@@ -309,8 +303,8 @@ class Ring(Member):
 
         end, may_wait = None if timeout is None else deadline(timeout), True
         while inbox.items or not self._router.is_over(inbox):
-            if self._paused:
-                self._pause(self._paused_requests())
+            if self._connection.paused:
+                self._connection.pause(self._paused_requests())
 
             if inbox.items:
                 if message := inbox.get():
@@ -376,7 +370,7 @@ class Ring(Member):
                 connection.check_end()
                 raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
                                    "reader is still busy, or messages are unconfirmed")
-            self._pause(0)
+            self._connection.pause(0)
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
@@ -387,42 +381,37 @@ class Ring(Member):
             return True
         if readers.drainers:
             return readers.has_any(self._inbox)
-        if self._server.services:
+        if self._handled:
             return self._has_iterated and (bool(readers.listener) or readers.has_any(self._inbox))
         return self._has_iterated or bool(self._router.plain)
 
     def _on_reader_done(self, task: Any) -> None:
         """Nobody may await the task, and the services and subscriptions go on without it."""
-        if self._connection.closed or not (self._server.services or self._router.has_fed):
+        if self._connection.closed or not (self._handled or self._router.has_fed):
             return
 
-        self._pause(0)
+        self._connection.pause(0)
         if not task.cancelled() and task.exception():
             LOG.error('a task that reads ring "%s" has failed', self._connection.name,
                       exc_info=task.exception())
 
     def _paused_by_inbox(self) -> int:
-        return self._router.paused_kinds(self._has_offered, bool(self._server.services),
+        return self._router.paused_kinds(self._has_offered, bool(self._handled),
                                          self._expects_reader)
 
     def _paused_requests(self) -> int:
         return REQUESTS if len(self._server.tasks) >= TASKS_MAX else 0
 
-    def _pause(self, kinds: int) -> None:
-        """Resuming is always safe, because each read decides again."""
-        if kinds != self._paused:
-            self._paused = kinds
-            lib.dmring_pause_only(self._r, kinds)
-
     def _set_timer(self) -> None:
         """Read again when the library has a deadline, or to see whether handlers have ended"""
-        is_overloaded = self._paused_requests() or self._paused & MESSAGES and self._router.has_fed
+        awaits_feeds = self._connection.paused & MESSAGES and self._router.has_fed
+        is_overloaded = awaits_feeds or self._paused_requests()
         seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
         if seconds >= 0 and not self._connection.end:
             self._timer.set(seconds)
 
     def _read(self) -> None:
-        self._pause(self._paused_by_inbox() | self._paused_requests())
+        self._connection.pause(self._paused_by_inbox() | self._paused_requests())
         self._read_batch()
         if not self._lag_timer.is_set and (self._router.feeds
                                            or self._inbox.items and self._expects_reader()):
@@ -431,7 +420,7 @@ class Ring(Member):
         self._set_timer()
 
     def _sample_lag(self) -> None:
-        inboxes = [*self._router.all_feeds(), *[self._inbox] * self._expects_reader()]
+        inboxes = self._router.read_inboxes(self._expects_reader())
         if not self._connection.closed and self._lag.sample(inboxes):
             self._lag_timer.set(SAMPLE_SECONDS)
 
@@ -452,25 +441,21 @@ class Ring(Member):
                 self._on_request(result)
             else:
                 self._router.put_event(result)
-            if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._paused:
+            if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._connection.paused:
                 return
 
     def _on_request(self, request: Message) -> None:
-        if request.service in self._server.services:
+        if request.service in self._handled:
             self._server.start(request)
         else:
             self._inbox.put(request)
 
     def _on_error(self, result: int) -> None:
-        connection = self._connection
         if result == -errno.EOVERFLOW:
-            self._router.put_gap(connection.failure(result))
-        elif result not in PENDING and not connection.closed:
-            connection.end = connection.failure(result)
+            self._router.put_gap(self._connection.failure(result))
+        elif result not in PENDING and not self._connection.closed:
+            self._connection.note_end(self._connection.failure(result))
             self._stop_reading()
-            if result != DRAINED:
-                LOG.error('no longer reading or serving ring "%s": %s', connection.name,
-                          connection.end.strerror)
 
     def _announce(self, cookie: int) -> None:
         """The call may have been cancelled."""

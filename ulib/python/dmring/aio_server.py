@@ -47,8 +47,9 @@ RequestHandler = Callable[[Request], Awaitable[Optional[Data]]]
 class Server(ServerBase):
     """Runs a task for each request, and answers with its outcome"""
 
-    def __init__(self, connection: Connection, writer: Writer) -> None:
-        super().__init__(connection)
+    def __init__(self, connection: Connection, services: dict[int, Service],
+                 writer: Writer) -> None:
+        super().__init__(connection, services)
         self.tasks: set[Any] = set()
         self._writer = writer
         self._quick = 0     # requests in a row that took less than TURN_SECONDS

@@ -11,9 +11,7 @@ from contextlib import suppress
 from typing import Any, Callable
 
 from dmring.aio_loop import Timer, detached
-from dmring.connection import PENDING, RETRY_SECONDS, TIMED_OUT, Connection
-
-QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
+from dmring.connection import PENDING, QUORUM_PAUSE, RETRY_SECONDS, TIMED_OUT, Connection
 
 
 class Writer:

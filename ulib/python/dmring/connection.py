@@ -27,8 +27,12 @@ DRAIN_SECONDS = 30
 STOPPED_MS = 5000
 TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
+QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
 # The descriptor can miss a waiting sender's turn when another one fails right then.
 RETRY_SECONDS = 0.1
+# A blocking wait returns to Python this often. It then logs a lost connection, and runs the handler
+# of a signal that came just before the sleep.
+LOOK_SECONDS = 0.5
 
 # These save lookups for each message.
 NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
@@ -71,6 +75,7 @@ class Connection(Resource):
         self.max_requests = max_requests
         self.is_lasting = not flags & lib.DMRING_NO_RECONNECT
         self.follows_fork = True
+        self.paused = 0     # DMRING_PAUSE_*
         self._start_in_process()
         super().__init__("ring", connect, lib.dmring_detach, wake=lib.dmring_wake)
         self._address = int(ffi.cast("uintptr_t", self.pointer))
@@ -159,6 +164,12 @@ class Connection(Resource):
             return _receive(0 if ring is None else self._address, timeout_ms)
         finally:
             del ring
+
+    def pause(self, kinds: int) -> None:
+        """Pause these DMRING_PAUSE_*. Resuming is always safe, because each read decides again."""
+        if kinds != self.paused:
+            self.paused = kinds
+            lib.dmring_pause_only(self.pointer or NULL, kinds)
 
     def set_subscribed(self, topic: bytes, is_prefix: bool, is_wanted: bool) -> None:
         """Subscribe or unsubscribe, unless that is the case already"""
@@ -260,6 +271,12 @@ class Connection(Resource):
             self.drain_by = deadline(timeout)
             lib.dmring_drain(self.pointer or NULL, time_limit(timeout))
         return self.drain_by
+
+    def note_end(self, error: OSError) -> None:
+        """The stream has ended. No reader may be there to raise the error, so it is logged."""
+        self.end = error
+        if error.errno != -DRAINED:
+            LOG.error('no longer reading or serving ring "%s": %s', self.name, error.strerror)
 
     def check_end(self) -> None:
         """Raise the error that has ended the stream, if any"""

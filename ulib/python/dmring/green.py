@@ -81,7 +81,7 @@ class Waiters:
         """Let the connection return messages and requests again"""
         if self._is_paused:
             self._is_paused = False
-            lib.dmring_pause(self._connection.pointer or NULL, False)
+            lib.dmring_pause_only(self._connection.pointer or NULL, self._connection.paused)
 
     def _longest_sleep(self, need: int) -> float:
         if self._has_ended or self._connection.pointer is None:

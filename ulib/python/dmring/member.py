@@ -10,6 +10,7 @@ from dmring.base import Topic
 from dmring.connection import Connection
 from dmring.resource import Closing
 from dmring.router import Router
+from dmring.server import Service
 from dmring.subscription import key_of
 
 Self = TypeVar("Self", bound="Member")
@@ -73,6 +74,7 @@ class Member(Closing):
         self._connection = connection
         self._router = Router(connection)
         self._services: set[str] = set()
+        self._handled: dict[int, Service] = {}      # by number, also after withdraw()
         try:
             for service in [services] if isinstance(services, str) else services:
                 self._offer(service)
@@ -130,9 +132,15 @@ class Member(Closing):
         """Return the file descriptor, for select() or poll(). It never changes."""
         return self._connection.check(lib.dmring_fd(self._r))
 
-    def _offer(self, service: str) -> int:
+    def _offer(self, service: str, handled: Optional[Service] = None) -> int:
         number = ffi.new("uint32_t *")
-        self._connection.check(lib.dmring_offer(self._r, service.encode(), number))
+        with self._connection.changing:     # the first request must find its handler
+            self._connection.check(lib.dmring_offer(self._r, service.encode(), number))
+            if handled:
+                self._handled[number[0]] = handled
+            else:
+                self._handled.pop(number[0], None)      # of a withdrawn service
+
         self._services.add(service)
         return int(number[0])
 

@@ -70,3 +70,23 @@ class RequestBase:
             raise OSError(errno.EALREADY,
                           f'the request to service "{self.service}" is already answered')
         self._debt.is_open = False
+
+
+class Request(RequestBase):
+    """A request to a blocking Ring. Any thread may answer it, once, also after its handler."""
+
+    def reply(self, data: Data = b"") -> None:
+        """Send the reply, waiting for buffer space if necessary"""
+        self._answer(self._connection.reply, data)
+
+    def refuse(self, error: int, why: str = "") -> None:
+        """Reject it. The client gets a HandlerError with the errno, and up to 127 bytes of why."""
+        self._answer(self._connection.refuse, error, why)
+
+    def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
+        self._begin_answer()
+        try:
+            self._write(attempt, self._debt.address, *args)
+        except BaseException:
+            self._debt.is_open = True
+            raise

@@ -3,30 +3,42 @@
 from __future__ import annotations
 
 import errno
+import inspect
 import itertools
+import os
 import sys
 import time
 import weakref
 from functools import partial
-from typing import Any, Callable, Iterator, Optional
+from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
 from dmring import green
 from dmring._lib import lib
-from dmring.base import LOG, Data, Event, Kind, Message, Topic, as_buffer, deadline, milliseconds
+from dmring.base import (LOG, Data, Event, Kind, Message, Topic, as_buffer, deadline, failure,
+                         milliseconds)
 from dmring.call_errors import CallOutcomeUnknown
-from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, NULL, PENDING, POLL_SECONDS, REPLY,
-                               TIMED_OUT, post, reply_of)
+from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
+                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of)
+from dmring.dispatcher import Dispatcher
 from dmring.green import READ, WRITE
 from dmring.member import Member
+from dmring.request import Request, inherited_timeout
+from dmring.server import Service
 from dmring.subscription import key_of
+from dmring.thread_server import Handler, RequestHandler
+from dmring.thread_subscription import Subscription
 from dmring.threads import in_signal_handler
 
-__all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic", "connect"]
+__all__ = ["Data", "Event", "Kind", "Message", "Request", "Ring", "Subscription", "Topic",
+           "connect"]
 
-# A wait returns to Python this often. It then logs a lost connection, and runs the handler of a
-# signal that came just before the sleep.
-LOOK_SECONDS = 0.5
 LOOK_MS = milliseconds(LOOK_SECONDS)
+DISPATCHED = 1      # the result of a read if the dispatcher has got what it read
+
+
+def _check_handlers(*handlers: object) -> None:
+    if any(map(inspect.iscoroutinefunction, handlers)):
+        raise TypeError("a blocking Ring cannot run a coroutine function; use aio.connect()")
 
 
 class Ring(Member):
@@ -34,7 +46,11 @@ class Ring(Member):
     message goes to one of its readers.
 
     After fork(), the child attaches again when it first uses the Ring. It serves only once it
-    reads. If the parent has subscribed or read, the child's first read reports a gap."""
+    reads. If the parent has subscribed or read, the child's first read reports a gap. The handlers
+    run in the child once it reads, adds a handler or calls serve_forever().
+
+    With a handler, or a subscription that is read by itself, a thread of the package reads the
+    ring. fileno() is then of no use."""
 
     def _start(self) -> None:
         self._cookies = itertools.count(1)
@@ -43,6 +59,7 @@ class Ring(Member):
         self._loops: weakref.WeakKeyDictionary[object, Any] = weakref.WeakKeyDictionary()
         self._servers: weakref.WeakKeyDictionary[Any, None] = weakref.WeakKeyDictionary()
         self._has_awaited_drain = False
+        self._dispatcher: Optional[Dispatcher] = None
 
     def wait_connected(self, timeout: Optional[float] = None) -> None:
         """Wait until this member is in its ring. A TimeoutError says what is missing."""
@@ -79,12 +96,21 @@ class Ring(Member):
         once, here or by the next send. Threads that share a Ring pass confirm=True instead."""
         self._write(deadline(timeout), self._connection.flush, self._connection.accepted())
 
-    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+    def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
+                  prefix: bool = False,
+                  on_gap: Optional[Callable[[OSError], object]] = None) -> Subscription:
         """Receive the topic from now on; with prefix=True, all topics that start with it.
 
-        Raises FileExistsError if the subscription exists."""
-        key = key_of(topic, prefix)
-        self._router.start(key, self._router.add_plain(key, lambda: None))
+        handler: gets each Message in another thread, one at a time and with no context variables
+            set. An exception is logged, and the next message follows.
+        on_gap: gets each gap, between the messages. Without it, gaps are logged.
+
+        Without a handler, read either the result or the Ring. Raises FileExistsError if the same
+        subscription exists, unless that one has a handler or has been read by itself."""
+        if handler is not None:
+            _check_handlers(handler, on_gap)
+            self._dispatch()
+        return Subscription(self, key_of(topic, prefix), handler, on_gap)
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Return the next message of any kind; None after a timeout, wake(), drain() or close().
@@ -93,8 +119,8 @@ class Ring(Member):
         connection = self._connection
         if connection.pointer is None:
             raise connection.failure(-errno.EINVAL)
-        if connection.end and timeout:      # another None would look like a timeout
-            raise type(connection.end)(*connection.end.args)
+        if connection.end and timeout and not self._dispatcher:
+            raise type(connection.end)(*connection.end.args)    # None would look like a timeout
 
         if self._has_offered:
             self._servers[green.current_task()] = None
@@ -105,24 +131,59 @@ class Ring(Member):
     def __iter__(self) -> Iterator[Message]:
         """Iterate over incoming messages until wake(), close() or the end of a drain"""
         self._detect_gevent()
-        read = partial(self._read, None)    # lives as long as the loop
-        self._loops[read] = green.current_task()
-        return iter(read, None)
+        return self._loop(partial(self._read, None))
 
     def wake(self) -> None:
         """Cancel the current or the next call of next()"""
+        if self._dispatcher and not self._connection.closed:
+            return self._dispatch().wake()
+
         self._connection.check(lib.dmring_wake(self._r))
         if self._green:
             self._green.wake(READ)
 
+    @overload
+    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False) -> None: ...
+
+    @overload
+    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True]) -> None: ...
+
+    def serve(self, service: str, handler: Union[Handler, RequestHandler], *,
+              request: bool = False) -> None:
+        """Serve the service with handler, in up to max_requests or else 64 threads.
+
+        It returns the reply; None is an empty one. With request=True, it gets a Request instead of
+        the payload. None then leaves the answer to the methods of that object. Each request starts
+        with no context variables set.
+
+        An exception is logged. The client gets a HandlerError with its text, and with the errno of
+        an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
+        _check_handlers(handler)
+        self._dispatch()
+        self._offer(service, Service(service, handler, request))
+
+    def serve_forever(self) -> None:
+        """Let the handlers run until close(), or until a drain and its handlers have ended"""
+        dispatcher, connection = self._dispatch(), self._connection
+        while not dispatcher.join(LOOK_SECONDS) and not connection.drain_by:
+            pass
+
+        if connection.drain_by:
+            self._await_drain(connection.drain_by)
+        connection.check_end()
+
     def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
-             size: Optional[int] = None, *, idempotent: bool = False) -> bytes:
+             size: Optional[int] = None, *, idempotent: bool = False,
+             inherit_deadline: bool = True) -> bytes:
         """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
 
         An idempotent request is repeated if its server dies or the connection is lost.
         An exception from a signal handler, such as KeyboardInterrupt, cancels the call.
 
-        Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        In a handler, the call ends no later than the handler's own request, unless
+        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        if inherit_deadline:
+            timeout = inherited_timeout(service, timeout)
         began_in = self._connection.membership() if idempotent else None
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
@@ -141,7 +202,8 @@ class Ring(Member):
         # A member never gets its own requests.
         with Ring.connect(self._connection.name, messages=False,
                           process=self._connection.is_process) as other:
-            return other.call(service, data, timeout, size, idempotent=idempotent)
+            return other.call(service, data, timeout, size, idempotent=idempotent,
+                              inherit_deadline=False)
 
     def reply(self, request: Message, data: Data, timeout: Optional[float] = None) -> None:
         """Reply to a request, once, waiting for buffer space if necessary"""
@@ -154,9 +216,10 @@ class Ring(Member):
     def drain(self, timeout: Optional[float] = DRAIN_SECONDS) -> None:
         """Shut down gracefully: take no new requests, finish those that have arrived, and flush.
 
-        In a signal handler or in the reading loop, this returns at once, and the loop ends after
-        the last request. Elsewhere it waits for that. If nothing reads, close() passes the unread
-        requests to other servers. Whatever waits raises TimeoutError after the timeout."""
+        In a handler, a signal handler or a reading loop, this returns at once, and the loops end
+        after the last request. Elsewhere it waits for them and for the handlers. If nothing reads,
+        close() passes the unread requests to other servers. Whatever waits raises TimeoutError
+        after the timeout."""
         if not self._connection.closed:
             self._await_drain(self._connection.begin_drain(timeout))
 
@@ -166,8 +229,8 @@ class Ring(Member):
         Sent messages are delivered."""
         connection = self._connection
         try:
-            if connection.drain_by and not (connection.end or connection.closed
-                                            or self._has_awaited_drain):
+            is_drained = self._has_awaited_drain or (connection.end and not self._dispatcher)
+            if connection.drain_by and not (is_drained or connection.closed):
                 self._await_drain(connection.drain_by, is_closing=True)
         except OSError as error:
             LOG.warning('cannot drain ring "%s": %s', connection.name, error)
@@ -175,6 +238,38 @@ class Ring(Member):
             connection.close()
             if self._green:
                 self._green.wake(READ)
+            elif self._dispatcher and self._dispatcher.pid == os.getpid():
+                self._dispatcher.join(LOOK_SECONDS)     # its read keeps the member attached
+
+    def _loop(self, read: Callable[[], Optional[Message]]) -> Iterator[Message]:
+        """read must be a new object, which then lives as long as the loop."""
+        self._loops[read] = green.current_task()
+        return iter(read, None)
+
+    def _dispatch(self) -> Dispatcher:
+        """Return the dispatcher of this process. From its start on, only it reads."""
+        connection, pid = self._connection, os.getpid()
+        with connection.routing:
+            if self._dispatcher and self._dispatcher.pid == pid:
+                return self._dispatcher
+            if self._dispatcher:
+                self._router.leave_to_parent()
+            self._dispatcher = dispatcher = Dispatcher(connection, self._router, self._handled,
+                                                       self._answer, lambda: self._has_offered)
+
+        dispatcher.start(self._read_for_dispatcher)
+        return dispatcher
+
+    def _read_for_dispatcher(self, seconds: float) -> None:
+        if self._green:
+            self._green.take_turns()
+        self._wait(READ, deadline(seconds), self._take)
+
+    def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
+        """The client may still be waiting when the quorum returns."""
+        while (result := self._wait(WRITE, deadline(None), attempt, *args)) == -errno.ENOLINK:
+            time.sleep(QUORUM_PAUSE)
+        self._connection.check(result)
 
     def _detect_gevent(self) -> bool:
         if not green.is_active():
@@ -218,7 +313,8 @@ class Ring(Member):
         """Has the call found no server, although another thread serves it on this Ring?"""
         if call.error != -errno.ESRCH or not call.flags & lib.DMRING_REPLY_RING:
             return False
-        return service in self._services and bool(self._readers() - {green.current_task()})
+        return service in self._services and bool(self._dispatcher and self._handled
+                                                  or self._readers() - {green.current_task()})
 
     def _result(self, call: Any, began_in: object, size: Optional[int]) -> bytes:
         self._connection.observe()
@@ -241,35 +337,64 @@ class Ring(Member):
                     return TIMED_OUT
                 timeout_ms = milliseconds(began + timeout_ms / 1000 - time.monotonic())
 
-            if not self._green:
-                return connection.take(timeout_ms)
-
-            self._green.resume()
-            result = connection.take(timeout_ms)
-            while type(result) is Message and result.kind is REPLY:
-                self._green.wake(result.ref)
-                result = connection.take(0)
-            return result
+            result = self._take_green(timeout_ms) if self._green else connection.take(timeout_ms)
+            return self._sort(result) if self._dispatcher or self._router.unread else result
         finally:
             if is_locked:
                 reading.release()
 
+    def _take_green(self, timeout_ms: int) -> Any:
+        assert self._green
+        self._green.resume()
+        result = self._connection.take(timeout_ms)
+        while type(result) is Message and result.kind is REPLY:
+            self._green.wake(result.ref)
+            result = self._connection.take(0)
+        return result
+
+    def _sort(self, result: Union[Message, int]) -> Union[Message, int]:
+        """A thread that was reading when the dispatcher started gives it the result too."""
+        with self._connection.routing:
+            if self._dispatcher:
+                self._dispatcher.accept(result)
+                return result if result in PENDING else DISPATCHED
+
+            if result == -errno.EOVERFLOW:
+                self._router.remember(failure(-errno.EOVERFLOW))
+            elif not isinstance(result, int):
+                self._router.remember_message(result)
+            return result
+
+    def _take_directly(self, timeout_ms: int) -> Any:
+        return DISPATCHED if self._dispatcher else self._take(timeout_ms)
+
     def _read(self, timeout: Optional[float]) -> Optional[Message]:
         if self._green:
             self._green.take_turns()
+        if self._dispatcher:
+            return self._read_inbox(timeout)
 
         # The usual read needs no deadline, so a single call can wait for its message.
         result: Message | int = self._take(LOOK_MS if timeout is None and not self._green else 0)
         if not isinstance(result, int):
             return result
 
+        end = deadline(timeout)
         if result in PENDING and timeout != 0:
             self._connection.observe()
-            result = self._wait(READ, deadline(timeout), self._take)
+            result = self._wait(READ, end, self._take_directly)
         if not isinstance(result, int):
             return result
+        if result == DISPATCHED:
+            return self._read_inbox(timeout and end - time.monotonic())
         self._check_empty_read(result)
         return None
+
+    def _read_inbox(self, timeout: Optional[float]) -> Optional[Message]:
+        message = self._dispatch().next(self._router.inbox, timeout)
+        if message is None and self._connection.end:
+            self._servers.pop(green.current_task(), None)
+        return message
 
     def _check_empty_read(self, result: int) -> None:
         connection = self._connection
@@ -292,6 +417,9 @@ class Ring(Member):
         if in_signal_handler() or (caller in self._readers() and not is_closing):
             return
 
+        if self._dispatcher and self._dispatcher.pid == os.getpid():
+            return self._await_dispatcher(self._dispatcher, end)
+
         self._has_awaited_drain = True
         while self._readers() - {caller} and not (connection.end or connection.closed):
             if time.monotonic() > end:
@@ -304,6 +432,25 @@ class Ring(Member):
         if self._has_offered and not is_closing:
             self._await_replies(end)
         self.flush(end - time.monotonic())
+
+    def _await_dispatcher(self, dispatcher: Dispatcher, end: float) -> None:
+        """If nothing reads the requests of offer(), close() passes them to other servers."""
+        connection, caller = self._connection, green.current_task()
+        if dispatcher.is_handler():
+            return
+
+        self._has_awaited_drain = True
+        while not connection.closed and (not (connection.end or self._has_offered)
+                                         or dispatcher.is_busy() or self._readers() - {caller}):
+            if time.monotonic() > end:
+                connection.check_end()
+                raise TimeoutError(errno.ETIME,
+                                   "the drain has timed out: a handler or a reader is still busy")
+            time.sleep(POLL_SECONDS)
+
+        connection.check_end()
+        if not connection.closed:
+            self.flush(end - time.monotonic())
 
     def _await_replies(self, end: float) -> None:
         """Nothing reads. The end of the stream becomes readable when all requests are answered."""

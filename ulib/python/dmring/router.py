@@ -18,7 +18,7 @@ from itertools import islice
 from typing import Any, Callable, Optional
 
 from dmring._lib import ffi, lib
-from dmring.base import LOG, Message
+from dmring.base import LOG, Kind, Message
 from dmring.connection import MESSAGES, REQUESTS, Connection
 from dmring.inbox import DROPPED, Feed, History, Inbox, Item, Key
 from dmring.workers import Workers
@@ -129,18 +129,18 @@ class Router:
 
     def apply_later(self, key: Key) -> Future[None]:
         """Call apply() in a thread. The futures are completed in order."""
-        return self._background.submit(partial(self._apply_unless_closed, key))
+        return self._background.submit(partial(self.apply_unless_closed, key))
 
     def abandon(self, feed: Feed) -> None:
         """End a subscription that the program can no longer read. This never waits."""
         def end() -> None:
             self.remove(feed.key, feed)
-            self._apply_unless_closed(feed.key)
+            self.apply_unless_closed(feed.key)
 
         if not (feed.is_ended or self._connection.closed):
             self._background.submit(end)
 
-    def _apply_unless_closed(self, key: Key) -> None:
+    def apply_unless_closed(self, key: Key) -> None:
         """Closing has ended every subscription, so only a new one fails."""
         if not self._connection.closed or key in self.plain or key in self.feeds:
             self.apply(key)
@@ -162,6 +162,13 @@ class Router:
         if self.unread:
             self._history.put(item)
             self._remembered += 1
+
+    def remember_message(self, message: Message) -> None:
+        """Like remember(), for anything that the library returns"""
+        if message.topic is not None:
+            self.remember(message)
+        elif message.kind is Kind.EVENT and (gap := gap_of(message)):
+            self.remember(gap)
 
     def _replay(self, feed: Feed, count: int) -> None:
         items = self._history.items
@@ -211,8 +218,21 @@ class Router:
         if gap:
             self._spread(gap)
 
+    def leave_to_parent(self) -> None:
+        """In a child process. The parent reads what has arrived, and the child gets a gap."""
+        self._background = Workers(1)
+        for inbox in self.inbox, *self.all_feeds():
+            inbox.clear()
+            inbox.waiters.clear()
+        for feed in self.all_feeds():
+            feed.is_running = False
+
     def all_feeds(self) -> list[Feed]:
         return [feed for feeds in list(self.feeds.values()) for feed in feeds]
+
+    def read_inboxes(self, expects_reader: bool) -> list[Inbox]:
+        """Return those that somebody is going to read"""
+        return [*self.all_feeds(), *[self.inbox] * expects_reader]
 
     def wake_all(self) -> None:
         """Let all readers notice the end of the stream"""

@@ -28,8 +28,8 @@ class Service(NamedTuple):
 class ServerBase:
     """The handlers of a ring, and the requests that they have left for a later answer"""
 
-    def __init__(self, connection: Connection) -> None:
-        self.services: dict[int, Service] = {}      # by number, also after withdraw()
+    def __init__(self, connection: Connection, services: dict[int, Service]) -> None:
+        self.services = services
         self._connection = connection
 
     def _leave(self, request: RequestBase) -> None:

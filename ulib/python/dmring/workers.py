@@ -33,8 +33,9 @@ def settle(future: Future[T], job: Callable[[], T]) -> None:
 class Workers:
     """A pool that grows on demand, and shrinks to nothing when it is idle"""
 
-    def __init__(self, limit: int = WORKERS_MAX) -> None:
-        self._limit = limit
+    def __init__(self, limit: int = WORKERS_MAX,
+                 start: Callable[[Callable[[], None]], object] = start_thread) -> None:
+        self._limit, self._start = limit, start
         self._reset()
         _pools.add(self)
 
@@ -51,7 +52,7 @@ class Workers:
             self._unfinished += 1
             self._jobs.put((future, job))
             if self._threads < min(self._unfinished, self._limit):
-                start_thread(self._work)
+                self._start(self._work)
                 self._threads += 1
         return future
 

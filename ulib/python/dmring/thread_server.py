@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The request handlers of a blocking Ring."""
+from __future__ import annotations
+
+from functools import partial
+from typing import Any, Callable, Optional
+
+from dmring.base import LOG, Data, Message, has_expired
+from dmring.call_errors import refusal_for
+from dmring.connection import Connection
+from dmring.request import SERVING, Request
+from dmring.server import ServerBase, Service
+from dmring.threads import start_plain_thread
+from dmring.workers import Workers
+
+Handler = Callable[[bytes], Optional[Data]]
+RequestHandler = Callable[[Request], Optional[Data]]
+THREADS = 64    # unless max_requests says otherwise
+
+
+class Server(ServerBase):
+    """Runs each request in a thread of a pool, and answers with its outcome.
+
+    running: how many have started and not ended; protected by Connection.routing"""
+
+    def __init__(self, connection: Connection, services: dict[int, Service],
+                 write: Callable[..., Any], on_done: Callable[[], None]) -> None:
+        super().__init__(connection, services)
+        self.running = 0
+        self._write, self._on_done = write, on_done
+        self._limit = connection.is_lasting and connection.max_requests or THREADS
+        self._pool = Workers(self._limit, start_plain_thread)
+
+    def is_full(self) -> bool:
+        """The ring keeps max_requests by itself, so a pause is needed only beyond that."""
+        return self.running >= self._limit + (self._limit == self._connection.max_requests)
+
+    def start(self, message: Message, enter: Callable[[], None]) -> None:
+        """Start the handler of the request's service. Its thread first calls enter."""
+        self.running += 1
+        self._pool.submit(partial(self._run, self.services[message.service], message, enter))
+
+    def _run(self, service: Service, message: Message, enter: Callable[[], None]) -> None:
+        enter()
+        try:
+            if not has_expired(message) and not self._connection.closed:
+                self._serve(service, message)
+        except OSError as error:
+            LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
+        finally:
+            with self._connection.routing:
+                self.running -= 1
+                self._on_done()
+
+    def _serve(self, service: Service, message: Message) -> None:
+        request = Request(message, service.name, self._connection, self._write)
+        SERVING.set(request._debt)
+        try:
+            data = service.handler(request if service.wants_request else request.data)
+            if data is not None or not service.wants_request:
+                request.reply(b"" if data is None else data)
+        except BaseException as error:      # also SystemExit, and gevent's Timeout
+            if self._connection.closed:
+                return      # the ring tells the client
+            LOG.exception('the handler of service "%s" has failed', service.name)
+            if request._debt.is_open:
+                request.refuse(*refusal_for(error))
+        finally:
+            self._leave(request)
