@@ -176,7 +176,7 @@ def test_a_child_that_publishes_does_not_serve():
         with join("news", services=["echo"]) as server, dmring.connect("news") as client:
             client.subscribe("t")
             in_thread(echo, server)
-            process = multiprocessing.Process(target=child, daemon=True)
+            process = multiprocessing.get_context("fork").Process(target=child, daemon=True)
             process.start()
             equal(client.next().data, b"from the child")
             equal([int(client.call("echo", str(i))) for i in range(20)], list(range(20)))
