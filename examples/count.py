@@ -5,11 +5,11 @@
 count.py RING          serve word counts, and print the results that clients publish
 count.py RING FILE…    count the words of all files concurrently, on the ring's servers"""
 import asyncio
-import errno
 import signal
 import sys
+from contextlib import suppress
 
-from dmring import aio
+from dmring import CallOutcomeUnknown, aio
 
 
 async def count(text: bytes) -> bytes:
@@ -17,32 +17,27 @@ async def count(text: bytes) -> bytes:
     return b"%d" % len(text.split())
 
 
-async def serve(name: str) -> None:
-    """Serve until SIGTERM, and finish the requests that have arrived"""
-    async with aio.connect(name) as ring:
-        loop = asyncio.get_running_loop()
-        loop.add_signal_handler(signal.SIGTERM, lambda: loop.create_task(ring.drain()))
-        ring.serve("count", count)
+def show(message: aio.Message) -> None:
+    """The handler of the topic"""
+    print(message.data.decode(), flush=True)
 
-        while True:
-            try:
-                async for message in ring:
-                    print(message.data.decode(), flush=True)
-                return
-            except OSError as gap:
-                if gap.errno != errno.EOVERFLOW:
-                    raise
-                print(gap.strerror, file=sys.stderr)
+
+async def serve(name: str) -> None:
+    """Serve until SIGTERM. Leaving "async with" finishes the requests that have arrived."""
+    stop = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
+
+    async with aio.connect(name) as ring:
+        await ring.subscribe("results", show)
+        ring.serve("count", count)
+        await stop.wait()
 
 
 async def ask(ring: aio.Ring, text: bytes) -> int:
-    """Call the service, and retry if the server dies"""
+    """Call the service. Counting twice does no harm, so a lost reply is worth another try."""
     while True:
-        try:
+        with suppress(CallOutcomeUnknown):
             return int(await ring.call("count", text, idempotent=True))
-        except OSError as failed:
-            if failed.errno not in (errno.EOWNERDEAD, errno.EHOSTDOWN):
-                raise
 
 
 async def words(ring: aio.Ring, path: str) -> None:
@@ -53,7 +48,7 @@ async def words(ring: aio.Ring, path: str) -> None:
             pieces.append(ask(ring, b"".join(lines)))
     result = f"{sum(await asyncio.gather(*pieces))} {path}"
     print(result)
-    await ring.send(result.encode())
+    await ring.publish("results", result)
 
 
 async def main(name: str, paths: list[str]) -> None:
