@@ -102,10 +102,9 @@ async def test_three_kinds_of_errors():
 
 @in_loop
 async def test_a_call_that_was_sent_has_an_unknown_outcome():
-    with connect(gate := Gate()) as server, connect() as client, connect() as closed:
+    with connect(gate := Gate()), connect() as client, connect() as closed:
         lost, ended = create_task(client.call("s")), create_task(closed.call("s"))
-        repeated = create_task(client.call("s", idempotent=True))
-        await eventually(lambda: len(gate.seen) == 3)
+        await eventually(lambda: len(gate.seen) == 2)
         closed.close()
         with fails_as(CallOutcomeUnknown, OSError, errno.ENOTCONN):
             await ended
@@ -115,10 +114,7 @@ async def test_a_call_that_was_sent_has_an_unknown_outcome():
         daemon.kill()
         with fails_as(CallOutcomeUnknown, ConnectionResetError, errno.ECONNRESET):
             await lost
-        server.close()
-        daemon.start()
-        with fails_as(CallOutcomeUnknown, OSError, errno.ESRCH):
-            await repeated
+    daemon.start()
 
 
 @in_loop

@@ -213,7 +213,7 @@ class Ring(Member):
             timeout = timeout and end - monotonic()
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
-        began_in = self._connection.membership() if idempotent else None
+
         cookie, announced = next(self._cookies), self._loop.create_future()
         call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
         self._calls[cookie] = call, announced
@@ -228,7 +228,7 @@ class Ring(Member):
             if self._connection.closed:
                 raise self._connection.closed_during_call()
             if call.error:
-                raise self._connection.error_of(call, began_in, reply_of(call))
+                raise self._connection.error_of(call, reply_of(call))
             return reply_of(call)
         finally:
             if self._calls.pop(cookie, None) and not self._connection.closed:

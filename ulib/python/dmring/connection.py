@@ -244,19 +244,12 @@ class Connection(Resource):
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call
 
-    def membership(self) -> tuple[int, int]:
-        """Return a value that changes when the connection is lost"""
-        return lib.dmring_reconnects(self.pointer or NULL), self.state()
-
-    def error_of(self, call: Any, began_in: object, text: bytes = b"") -> CallError:
-        """Convert a failed struct dmring_result to an exception.
-
-        began_in: membership() before an idempotent call, else None. The library queues such a call
-        again after a loss of the connection, and then does not know that it was sent."""
+    def error_of(self, call: Any, text: bytes = b"") -> CallError:
+        """Convert a failed struct dmring_result to an exception"""
         kind: type[CallError] = CallNotExecuted
         if not call.flags & lib.DMRING_REPLY_RING:
             kind = HandlerError
-        elif call.flags & lib.DMRING_REPLY_UNKNOWN or began_in not in (None, self.membership()):
+        elif call.flags & lib.DMRING_REPLY_UNKNOWN:
             kind = CallOutcomeUnknown
         why = (text or ffi.string(call.why)).decode(errors="replace")
         return call_error(kind, -call.error, why)

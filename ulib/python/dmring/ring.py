@@ -184,7 +184,7 @@ class Ring(Member):
         inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
-        began_in = self._connection.membership() if idempotent else None
+
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
@@ -193,7 +193,7 @@ class Ring(Member):
                 if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
                     raise self._connection.closed_during_call()
             if not self._is_only_served_here(service, call):
-                return self._result(call, began_in, size)
+                return self._result(call, size)
         finally:
             if call:
                 lib.dmring_call_end(call)
@@ -316,10 +316,10 @@ class Ring(Member):
         return service in self._services and bool(self._dispatcher and self._handled
                                                   or self._readers() - {green.current_task()})
 
-    def _result(self, call: Any, began_in: object, size: Optional[int]) -> bytes:
+    def _result(self, call: Any, size: Optional[int]) -> bytes:
         self._connection.observe()
         if call.error:
-            raise self._connection.error_of(call, began_in)
+            raise self._connection.error_of(call)
         if size is not None and call.len > size:
             raise CallOutcomeUnknown(errno.EMSGSIZE,
                                      f"the reply has {call.len} bytes, which exceeds size={size}")
