@@ -218,6 +218,11 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		check_own_replica(report, s, &census);
 	else if (table_census_awaits_keepers(&census))
 		query_state(report, s);
+	if (!configured && census.loaded && !census.keepers && !census.legacy)
+		report_notice(report, s->name,
+			      "no keeper stores this table, so a restart can lose commits; to store it on disk, run \"ringctl table keep %s FILE\"",
+			      s->name);
+
 	/* Without a keeper, a replica that is alone for a moment is about to create the table. */
 	if (configured && !census.loaded && !field(s->ring, "table", json_type_object))
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
