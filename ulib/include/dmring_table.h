@@ -339,8 +339,8 @@ int dmring_table_unwatch(struct dmring_table *t, int watch);
  * @keepers: number of hosts that persist the table
  * @confirmed_ns: no other replica had seen @session end at this time, by CLOCK_BOOTTIME; 0 if there
  *                is no such time. It advances with the quorum lease, see dmring_quorum_get()
- * @losses: how often a table without keepers was replaced by one that lacks commits which this
- *          handle had. The handle then writes a backup
+ * @losses: how often a table without keepers has or may have lost commits: it was restored from
+ *          memory, or replaced. If this handle had those commits, it writes a backup
  */
 struct dmring_table_info {
 	__u64 version;

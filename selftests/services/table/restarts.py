@@ -121,17 +121,19 @@ def survive_under_load(host):
         stored = [entry.key for entry in a.get_prefix()]
         equal(set(keys) - set(stored), set())
         equal(sorted([*watched.result(), b"end"]), stored)
+        return a.losses
 
 
 def test_kept_table_survives(host):
     keeper = host.keep()
-    survive_under_load(host)
+    equal(survive_under_load(host), 0)
+    assert "notice" not in sh("ringctl health t")
     has(sh(f"ringctl table export t file {host.dir}/t.db"), '"end"')
     equal(keeper.poll(), None)
 
 
 def test_table_in_memory_survives(host):
-    survive_under_load(host)
+    assert survive_under_load(host) > 0
 
 
 def test_lock_of_a_paused_holder_is_fenced(host):
@@ -178,6 +180,19 @@ def test_handle_learns_that_its_table_was_created_again(host):
     with new:
         has(holder.communicate("\n", TIMEOUT)[0], "has lost commits", "t.superseded-1", "1 None")
         equal(new.losses, 0)
+
+
+def test_commit_of_an_exited_writer_is_reported_as_lost(host):
+    with dmring.Table("t", create=True) as table:
+        table.put("old", "1")
+        reader = host.python('print("ready"), input(); t.sync(), print(t.losses, t.get("old"))')
+    with stopped(reader):
+        host.restart()
+        with dmring.Table("t", create=True) as writer:
+            writer.put("new", "1")
+    has(reader.stdout.readline(), 'table "t" may have lost commits', "ringctl table keep t FILE")
+    has(sh("ringctl health t"), "notice: t: no keeper stores this table")
+    equal(reader.communicate("\n", TIMEOUT)[0], "1 b'1'\n")
 
 
 def test_evicted_watch_catches_up(host):

@@ -5,6 +5,9 @@
  * Such a table exists only in the memory of its handles. When a handle moves on to a different
  * table, as after a merge of two rings, it writes the old one to a private temporary directory.
  * It shows a notice until the file is moved, or the handle is closed.
+ *
+ * A table that is restored from a handle's memory lacks the commits that only closed handles had.
+ * Nobody can tell whether there were any, so the program learns of each such restore.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,17 +70,20 @@ static bool needs_rescue(const struct dmring_table *t, const struct dmt_revision
 	       now->resumed < old->version && dmt_loses_data(t->link.name, old, live, now->resumed);
 }
 
-static void tell_program(struct dmring_table *t, const struct dmt_rescue *r)
+/* An unwritten table that gives way to another one has lost nothing, unless its ring was lost. */
+static bool may_lack_commits(const struct dmring_table *t, struct dmt_arena *next)
 {
-	char backup[sizeof(r->base) + 32] = "not written yet; see \"ringctl health\"";
-	char text[sizeof(backup) + DMT_WHY_SIZE];
+	const struct dmring_table_origin *old = dmt_origin(dmt_published(t->arena));
+	const struct dmring_table_origin *now = dmt_origin(dmt_published(next));
 
+	if (now->began == old->began || is_kept(t->arena) || is_kept(next))
+		return false;
+	return t->link.rejoined_at || (old->id && old->id == now->id);
+}
+
+static void report_loss(struct dmring_table *t, const char *text)
+{
 	store_relaxed(&t->losses, t->losses + 1);
-	if (!r->table.rev)
-		snprintf(backup, sizeof(backup), DMT_BACKUP_FORMAT, r->base, 1);
-	snprintf(text, sizeof(text),
-		 "table \"%s\" has lost commits: it had no keeper, and was replaced; the backup is %s",
-		 t->link.name, backup);
 
 	pthread_mutex_lock(&t->watch_lock);
 	if (t->log)
@@ -85,12 +91,41 @@ static void tell_program(struct dmring_table *t, const struct dmt_rescue *r)
 	pthread_mutex_unlock(&t->watch_lock);
 }
 
-int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live)
+static void report_restore(struct dmring_table *t)
+{
+	char text[DMT_WHY_SIZE];
+
+	snprintf(text, sizeof(text),
+		 "table \"%s\" may have lost commits: it has no keeper, and was restored from memory; to store it on disk, run \"ringctl table keep %s FILE\"",
+		 t->link.name, t->link.name);
+	report_loss(t, text);
+}
+
+static void report_backup(struct dmring_table *t, const struct dmt_rescue *r)
+{
+	char backup[sizeof(r->base) + 32] = "not written yet; see \"ringctl health\"";
+	char text[sizeof(backup) + DMT_WHY_SIZE];
+
+	if (!r->table.rev)
+		snprintf(backup, sizeof(backup), DMT_BACKUP_FORMAT, r->base, 1);
+	snprintf(text, sizeof(text),
+		 "table \"%s\" has lost commits: it had no keeper, and was replaced; the backup is %s",
+		 t->link.name, backup);
+	report_loss(t, text);
+}
+
+int dmt_rescue_begin(struct dmring_table *t, struct dmt_arena *next)
 {
 	struct dmt_rescue *r;
 
-	if (!t->arena || !needs_rescue(t, live))
+	if (!t->arena)
 		return 0;
+
+	if (!needs_rescue(t, dmt_published(next))) {
+		if (may_lack_commits(t, next))
+			report_restore(t);
+		return 0;
+	}
 
 	r = calloc(1, sizeof(*r));
 	if (!r)
@@ -100,7 +135,7 @@ int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live)
 	r->next = t->session.rescues;
 	t->session.rescues = r;
 	dmt_rescue_update(t);
-	tell_program(t, r);
+	report_backup(t, r);
 	return 0;
 }
 

@@ -339,7 +339,7 @@ static void adopt(struct dmring_table *t, const struct source *src)
 		return;
 	}
 
-	if (dmt_rescue_begin(t, dmt_published(src->arena))) {
+	if (dmt_rescue_begin(t, src->arena)) {
 		dmt_set_why(t, "out of memory for a backup of the superseded table");
 		return;
 	}

@@ -319,8 +319,8 @@ bool dmt_check_ring(struct dmring_table *t);
 /* backup-write.c: writes @rev of the table @name. Returns 0, or -errno with an error message. */
 int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path);
 
-/* rescue.c, for the table's thread: call this before the handle moves on to @live. -ENOMEM */
-int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live);
+/* rescue.c, for the table's thread: call this before the handle moves on to @next. -ENOMEM */
+int dmt_rescue_begin(struct dmring_table *t, struct dmt_arena *next);
 /* Call this at least once a second. */
 void dmt_rescue_update(struct dmring_table *t);
 void dmt_rescue_end(struct dmring_table *t);
