@@ -118,6 +118,7 @@ struct dmring_table_opts {
     ...;
 };
 extern "Python" void table_log(const char *text, void *arg);
+void log_to_stderr(const char *text, void *arg);
 struct dmring_entry {
     const char *value;
     size_t len;

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -62,6 +63,12 @@ struct queue {
 	struct batch batch;
 	bool inside;
 };
+
+/* For dmring_table_opts.log, where the table's thread cannot get the GIL */
+static void log_to_stderr(const char *text, void *arg)
+{
+	dprintf(STDERR_FILENO, "dmring: %s\n", text);
+}
 
 static int batch_add(struct batch *b, const struct dmring_entry *e, uint64_t version, bool more)
 {

@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import inspect
 from contextlib import asynccontextmanager, closing, suppress
+from functools import partial
 from typing import (Any, AsyncIterator, Awaitable, Callable, Generator, Optional, TypeVar, Union,
                     cast)
 
 from dmring._lib import lib
 from dmring.errors import ConditionFailed
+from dmring.fork import notice_fork
 from dmring.lock import UNWIND_SECONDS, LockBase
 from dmring.table import TableBase
 from dmring.transaction import Text, Transaction
@@ -89,7 +91,7 @@ class Table(TableBase):
         return self.__aenter__().__await__()
 
     async def __aenter__(self) -> Table:
-        self._opened = self._opened or await self._run(self._open)
+        self._opened = self._opened or await self._run(partial(self._open, self.timeout))
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -100,6 +102,7 @@ class Table(TableBase):
         await asyncio.shield(asyncio.to_thread(self.close))
 
     async def _run(self, job: Callable[[], T]) -> T:
+        notice_fork()
         return await asyncio.wrap_future(self._workers.submit(job))
 
     async def put(self, key: Text, value: Text, *, ttl: Optional[float] = None,

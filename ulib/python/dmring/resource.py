@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import errno
-import os
 import threading
 import weakref
 from typing import Any, Callable, Optional, TypeVar
 
 from dmring._lib import ffi, lib
 from dmring.base import check
+from dmring.fork import notice_fork, on_fork
 
 _roots: weakref.WeakSet[Resource] = weakref.WeakSet()
+renewables: weakref.WeakSet[Renewable] = weakref.WeakSet()
 
 Self = TypeVar("Self", bound="Closing")
 
@@ -29,6 +30,19 @@ class Closing:
         self.close()
 
 
+class Renewable:
+    """A base class whose objects return to their ring by themselves, when they are next used"""
+
+    def __init__(self) -> None:
+        notice_fork()
+        self._start_in_process()
+        renewables.add(self)
+
+    def _start_in_process(self) -> None:
+        """Also called after fork(). It must take no lock, which a thread of the parent may hold."""
+        raise NotImplementedError
+
+
 class Resource:
     """A C object that any thread may close at any time.
 
@@ -40,6 +54,7 @@ class Resource:
                  parent: Optional[Resource] = None,
                  wake: Optional[Callable[[Any], object]] = None) -> None:
         """close() calls wake, which ends the waits for the object"""
+        notice_fork()       # or else this object would later count as inherited
         self._wake = wake
         self._forked = False
         self.is_renewable = False           # it was open at fork(), and the child has not closed it
@@ -64,12 +79,13 @@ class Resource:
     @property
     def inherited(self) -> bool:
         """Does it belong to the parent process?"""
+        notice_fork()
         return (self._parent or self)._forked
 
     @property
     def closed(self) -> bool:
         """Does get() fail?"""
-        return self.pointer is None or not self._free.alive or self.inherited
+        return self.inherited or self.pointer is None or not self._free.alive
 
     def get(self) -> Any:
         """Return the pointer"""
@@ -95,6 +111,7 @@ class Resource:
 
     def close(self) -> None:
         """Free the object as soon as no call uses it"""
+        notice_fork()
         self.is_renewable = False
         if self.inherited:
             return
@@ -118,10 +135,12 @@ class Resource:
 def _after_fork() -> None:
     for root in list(_roots):
         root.leave_to_parent()
+    for renewable in list(renewables):
+        renewable._start_in_process()
 
 
 # Without liburcu's hooks, a child could wait forever for a reader that was not forked. They are
 # registered before those of libdmring, so that fork() takes the locks of the connections first.
 check(-lib.pthread_atfork(*(ffi.addressof(lib, f"urcu_bp_{hook}")
                             for hook in ("before_fork", "after_fork_parent", "after_fork_child"))))
-os.register_at_fork(after_in_child=_after_fork)
+on_fork(_after_fork)

@@ -8,13 +8,15 @@ import threading
 import time
 import weakref
 from contextlib import closing, contextmanager
+from functools import partial
 from typing import Any, Callable, Iterator, Optional, TypeVar
 
 from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, TimedOut, check
+from dmring.fork import find_uwsgi, notice_fork
 from dmring.hold import Claim, Turns
 from dmring.lock import Lock
-from dmring.resource import Closing, Resource
+from dmring.resource import Closing, Renewable, Resource
 from dmring.base import LOG, milliseconds
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
@@ -25,6 +27,9 @@ Job = Callable[[], int]
 ABSENT: int = lib.DMRING_TABLE_ABSENT
 PRESENT: int = lib.DMRING_TABLE_PRESENT
 
+# After a fork() in C, the module random gives all children the same numbers.
+_dice = random.SystemRandom()
+
 
 def _condition(version: Optional[int]) -> int:
     return int(lib.DMRING_TABLE_ANY) if version is None else version
@@ -34,10 +39,28 @@ def _log_loss(text: Any, _: Any) -> None:
     LOG.error("%s", ffi.string(text).decode(errors="replace"))
 
 
+def _log_function() -> Any:
+    """Without --enable-threads, an idle uWSGI keeps the GIL, which would stall the replica."""
+    uwsgi = find_uwsgi()
+    if uwsgi and not uwsgi.has_threads:
+        return ffi.addressof(lib, "log_to_stderr")
+    return lib.table_log
+
+
+def _time_left(end: Optional[float]) -> Optional[float]:
+    if end is None:
+        return None
+
+    left = end - time.monotonic()
+    if left <= 0:
+        raise TimedOut(errno.ETIMEDOUT, "timed out behind other calls to the table")
+    return left
+
+
 ffi.def_extern("table_log")(_log_loss)
 
 
-class TableBase(Reader):
+class TableBase(Reader, Renewable):
     """The reads of a table, and its writes as jobs for a worker thread"""
 
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
@@ -54,8 +77,11 @@ class TableBase(Reader):
             "size": ffi.sizeof("struct dmring_table_opts"),
             "flags": (create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK |
                       lib.DMRING_TABLE_MERGE),
-            "scope": lib.DMRING_PROCESS if process else 0, "log": lib.table_log})
+            "scope": lib.DMRING_PROCESS if process else 0, "log": _log_function()})
         self._opened: Optional[Resource] = None
+        super().__init__()
+
+    def _start_in_process(self) -> None:
         self._workers = Workers()
         self._turns: weakref.WeakValueDictionary[bytes, Turns] = weakref.WeakValueDictionary()
         self._turns_lock = threading.RLock()
@@ -68,8 +94,8 @@ class TableBase(Reader):
 
     @property
     def losses(self) -> int:
-        """How often the table, for lack of a keeper, has lost commits that this handle had.
-        The logger "dmring" names the backup."""
+        """How often the table, for lack of a keeper, has or may have lost commits.
+        The logger "dmring" reports each time, and names the backup if there is one."""
         return int(self._info().losses)
 
     def __getitem__(self, key: Text) -> bytes:
@@ -104,21 +130,41 @@ class TableBase(Reader):
 
     @property
     def _table(self) -> Resource:
+        notice_fork()
         if not self._opened:
             raise OSError(errno.ENOTCONN, "the table is not open; use \"async with\" or \"await\"")
-        opened = self._opened
-        if opened.is_renewable:
-            with opened.lock:
-                if self._opened is opened:
-                    self._turns, self._turns_lock = weakref.WeakValueDictionary(), threading.RLock()
-                    self._opened = self._workers.run(self._open)
+        if self._opened.is_renewable:
+            self._renew(self._deadline())
         return self._opened
 
-    def _open(self) -> Resource:
+    def _deadline(self) -> Optional[float]:
+        return None if self.timeout is None else time.monotonic() + self.timeout
+
+    def _renew(self, end: Optional[float]) -> None:
+        """Open the table again if it belongs to the parent process. One thread does so for all."""
+        opened = self._opened
+        if not opened or not opened.is_renewable:
+            return
+
+        while not opened.lock.acquire(timeout=_time_left(end) or -1):
+            pass        # _time_left() raises the timeout
+        try:
+            if self._opened is opened:
+                self._opened = self._wait_for(partial(self._open, _time_left(end)))
+        finally:
+            opened.lock.release()
+
+    def _wait_for(self, job: Callable[[], T]) -> T:
+        """uWSGI handles signals in C, and needs no worker thread. If one waited for the GIL while
+        uWSGI forks, the child would hang."""
+        notice_fork()
+        return job() if find_uwsgi() else self._workers.run(job)
+
+    def _open(self, timeout: Optional[float]) -> Resource:
         def create() -> Any:
             table = ffi.new("struct dmring_table **")
             check(lib.dmring_table_open(table, self.name.encode(), self._opts,
-                                        milliseconds(self.timeout)))
+                                        milliseconds(timeout)))
             return table[0]
 
         return Resource("table", create, lib.dmring_table_close)
@@ -130,14 +176,12 @@ class TableBase(Reader):
         return info
 
     def _timed(self, call: Callable[[int], int]) -> Job:
-        """The time that a job waits for a worker counts towards its timeout."""
-        began, timeout = time.monotonic(), self.timeout
+        """The timeout includes the wait for a worker, and the opening after fork()."""
+        end = self._deadline()
 
         def job() -> int:
-            left = None if timeout is None else began + timeout - time.monotonic()
-            if left is not None and left <= 0:
-                raise TimedOut(errno.ETIMEDOUT, "timed out behind other calls to the table")
-            return check(call(milliseconds(left)))
+            self._renew(end)
+            return check(call(milliseconds(_time_left(end))))
 
         return job
 
@@ -176,7 +220,7 @@ class TableBase(Reader):
         """The randomized pauses after conflicts. The first is 0."""
         began, longest = time.monotonic(), 0.0
         while not longest or self.timeout is None or time.monotonic() - began < self.timeout:
-            yield random.uniform(0, longest)
+            yield _dice.uniform(0, longest)
             longest = min(2 * longest or 0.001, 0.1)
         raise ConditionFailed(errno.EAGAIN, "the transaction had conflicts until the timeout")
 
@@ -198,7 +242,7 @@ class Table(TableBase, Closing):
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
                  process: bool = False, stale_ok: bool = False) -> None:
         super().__init__(name, create=create, timeout=timeout, process=process, stale_ok=stale_ok)
-        self._opened = self._workers.run(self._open)
+        self._opened = self._wait_for(partial(self._open, timeout))
 
     def put(self, key: Text, value: Text, *, ttl: Optional[float] = None, lease: bool = False,
             if_version: Optional[int] = None) -> int:
@@ -207,40 +251,40 @@ class Table(TableBase, Closing):
         ttl: delete it after so many seconds, unless it is written again before.
         lease=True: delete it when this handle is closed, dies or loses its quorum.
         if_version: only if the entry has this version, is ABSENT, or is PRESENT."""
-        return self._workers.run(self._put(key, value, ttl, lease, if_version))
+        return self._wait_for(self._put(key, value, ttl, lease, if_version))
 
     def delete(self, key: Text, *, if_version: Optional[int] = None) -> int:
         """Delete the key, if it exists"""
-        return self._workers.run(self._delete(key, if_version))
+        return self._wait_for(self._delete(key, if_version))
 
     def delete_prefix(self, prefix: Text, *, everything: bool = False) -> int:
         """Atomically delete all keys that start with prefix. An empty one needs everything."""
-        return self._workers.run(self._delete_prefix(prefix, everything))
+        return self._wait_for(self._delete_prefix(prefix, everything))
 
     def sync(self) -> int:
         """Wait until reads see all that was committed anywhere before this call"""
-        return self._workers.run(self._job(lib.dmring_table_sync))
+        return self._wait_for(self._job(lib.dmring_table_sync))
 
     @contextmanager
     def transaction(self) -> Iterator[Transaction]:
         """Commit at the end of the block, unless it raises an exception. A block that writes
         raises ConditionFailed if anything that it has read has changed by then."""
-        self._workers.run(self._catch_up())
+        self._wait_for(self._catch_up())
         with closing(Transaction(self._table)) as txn:
             yield txn
-            self._workers.run(self._commit(txn))
+            self._wait_for(self._commit(txn))
 
     def transact(self, function: Callable[[Transaction], T]) -> T:
         """Call function in a new transaction until that commits, and return its result.
         Only conflicts are retried, until the timeout. Any other exception is passed on."""
-        self._workers.run(self._catch_up())
+        self._wait_for(self._catch_up())
         pauses = self._pauses()
         while True:
             time.sleep(next(pauses))
             with closing(Transaction(self._table)) as txn:
                 result = function(txn)
                 try:
-                    self._workers.run(self._commit(txn))
+                    self._wait_for(self._commit(txn))
                 except ConditionFailed:
                     continue
                 return result
