@@ -20,6 +20,7 @@ from dmring.call_errors import CallOutcomeUnknown
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
                                POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of)
 from dmring.dispatcher import Dispatcher
+from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
 from dmring.member import Member
 from dmring.request import Request, inherited_timeout
@@ -116,6 +117,7 @@ class Ring(Member):
         """Return the next message of any kind; None after a timeout, wake(), drain() or close().
 
         Raises OSError with EOVERFLOW where messages may be missing. Reading may then go on."""
+        notice_fork()
         connection = self._connection
         if connection.pointer is None:
             raise connection.failure(-errno.EINVAL)
@@ -130,6 +132,7 @@ class Ring(Member):
 
     def __iter__(self) -> Iterator[Message]:
         """Iterate over incoming messages until wake(), close() or the end of a drain"""
+        notice_fork()
         self._detect_gevent()
         return self._loop(partial(self._read, None))
 
