@@ -18,8 +18,10 @@ __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "
 __all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
             "Subscription"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
+__all__ += ["Cache", "CacheStats"]
 
 if TYPE_CHECKING:
+    from dmring.cache import Cache, CacheStats
     from dmring.errors import (ConditionFailed, HistoryLost, LockLost, NoSuchKey, OutcomeUnknown,
                                TableError, Unavailable)
     from dmring.lock import Lock
@@ -29,6 +31,8 @@ if TYPE_CHECKING:
 else:
     def __getattr__(name: str) -> object:
         """Import the table modules when one of their names is first used"""
+        if name in ("Cache", "CacheStats"):
+            return getattr(import_module("dmring.cache"), name)
         if name not in (*__all__, *_TABLE_MODULES):
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         for module in _TABLE_MODULES:
