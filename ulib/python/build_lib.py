@@ -40,6 +40,8 @@ struct dmring_opts {
     size_t size;
     uint32_t flags;
     uint32_t scope;
+    uint32_t out_size;
+    uint32_t queue_len;
     size_t max_requests;
     size_t backlog;
     ...;

@@ -11,7 +11,7 @@ import errno
 import threading
 from typing import Any, Optional
 
-from dmring import _lib
+from dmring import _lib, private
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Kind, Message, TimedRequest, TopicMessage, as_buffer, check,
                          deadline, failure, refusal_text, time_limit)
@@ -61,6 +61,7 @@ class Connection(Resource):
             "size": ffi.sizeof("struct dmring_opts"), "flags": flags | lib.DMRING_INTERRUPT,
             "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests,
             "backlog": backlog})
+        process = private.redirect(opts)
 
         def connect() -> Any:
             handle = ffi.new("struct dmring **")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 from typing import Any, Iterable, Optional, TypeVar
 
+from dmring import private
 from dmring._lib import ffi, lib
 from dmring.base import Topic
 from dmring.connection import Connection
@@ -83,6 +84,7 @@ class Member(Closing):
         except BaseException:
             connection.close()
             raise
+        private.note_open(self)
 
     def _start(self) -> None:
         """Initialize the subclass"""
