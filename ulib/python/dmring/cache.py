@@ -221,6 +221,10 @@ class Cache(Closing, Renewable, Generic[K, V]):
         if self._is_closed:
             self._own.close()
 
+    def _leave_ring(self) -> None:
+        self._local.close()
+        self._start_in_process()
+
     def _load(self, key: K) -> Any:
         value = self._loader(key)
         if inspect.iscoroutine(value):

@@ -42,6 +42,10 @@ class Renewable:
         """Also called after fork(). It must take no lock, which a thread of the parent may hold."""
         raise NotImplementedError
 
+    def _leave_ring(self) -> None:
+        """Between tests: close what is open, but stay usable"""
+        raise NotImplementedError
+
 
 class Resource:
     """A C object that any thread may close at any time.

@@ -11,6 +11,7 @@ from contextlib import closing, contextmanager
 from functools import partial
 from typing import Any, Callable, Iterator, Optional, TypeVar
 
+from dmring import private
 from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.fork import find_uwsgi, notice_fork
@@ -160,11 +161,25 @@ class TableBase(Reader, Renewable):
         notice_fork()
         return job() if find_uwsgi() else self._workers.run(job)
 
+    def _leave_ring(self) -> None:
+        if self._opened and not self._opened.closed:
+            self._opened.close()
+            self._opened.is_renewable = True
+
     def _open(self, timeout: Optional[float]) -> Resource:
+        if not private.is_on or self._opts.scope == lib.DMRING_PROCESS:
+            return self._open_with(self._opts, timeout)
+
+        opts = ffi.new("struct dmring_table_opts *", self._opts[0])
+        opts.scope, opts.flags = lib.DMRING_PROCESS, opts.flags | lib.DMRING_TABLE_CREATE
+        if self.name not in private.tables:
+            private.tables.setdefault(self.name, self._open_with(opts, timeout))
+        return self._open_with(opts, timeout)
+
+    def _open_with(self, opts: Any, timeout: Optional[float]) -> Resource:
         def create() -> Any:
             table = ffi.new("struct dmring_table **")
-            check(lib.dmring_table_open(table, self.name.encode(), self._opts,
-                                        milliseconds(timeout)))
+            check(lib.dmring_table_open(table, self.name.encode(), opts, milliseconds(timeout)))
             return table[0]
 
         return Resource("table", create, lib.dmring_table_close)
