@@ -129,6 +129,18 @@ def test_ring_is_read_although_a_thread_of_the_parent_was_reading():
     says(process, "b'hello'")
 
 
+def test_ring_serves_and_subscribes_although_a_thread_of_the_parent_was_routing():
+    process = forking("""
+        ring = dmring.connect("news")
+        router = threading.Thread(target=ring._connection.routing.acquire)
+        router.start()
+        router.join()
+        in_child(fork_in_c, lambda: ring.serve("s", bytes) or "serves")
+        in_child(fork_in_c, lambda: ring.subscribe("t") and "subscribes")""")
+    says(process, "serves")
+    says(process, "subscribes")
+
+
 def test_cache_starts_empty_and_gets_invalidations():
     process = forking("""
         def check():

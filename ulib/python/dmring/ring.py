@@ -108,6 +108,7 @@ class Ring(Member):
 
         Without a handler, read either the result or the Ring. Raises FileExistsError if the same
         subscription exists, unless that one has a handler or has been read by itself."""
+        notice_fork()
         if handler is not None:
             _check_handlers(handler, on_gap)
             self._dispatch()
@@ -251,6 +252,7 @@ class Ring(Member):
 
     def _dispatch(self) -> Dispatcher:
         """Return the dispatcher of this process. From its start on, only it reads."""
+        notice_fork()
         connection, pid = self._connection, os.getpid()
         with connection.routing:
             if self._dispatcher and self._dispatcher.pid == pid:
