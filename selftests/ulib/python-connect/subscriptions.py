@@ -2,6 +2,7 @@
 """Subscriptions with their own handlers and iterators, and aio.Ring.next()"""
 import asyncio
 import errno
+import itertools
 import threading
 import time
 from asyncio import create_task, gather
@@ -10,7 +11,7 @@ import dmring
 from dmring import aio
 from event_loop import Gate, connect, read_all
 from handlers import user
-from ktap import equal, note, raises
+from ktap import equal, note, raises, until
 from rig import MIB, daemon, eventually, fails, in_loop, logged, ringctl
 
 
@@ -126,6 +127,43 @@ async def test_every_subscription_learns_of_a_gap():
             await eventually(ring.has_quorum)
             await ring.publish("v", "again")
             equal(await first_message(messages), b"again")
+
+
+async def queue_messages(ring):
+    """Returns two subscriptions. The first and the ring then have 600 unread messages each."""
+    own, last = ring.subscribe("t"), ring.subscribe("last")
+    equal([await each.next(0) for each in (own, last)], [None, None])
+    ring.subscribe("t")
+    for _ in range(600):
+        await ring.publish("t", "stale")
+
+    await ring.publish("last", "")
+    await last.next()
+    return own, last
+
+
+@in_loop
+async def test_a_lost_connection_discards_the_queues():
+    for events, is_outage_seen in itertools.product((False, True), repeat=2):
+        with aio.connect("news", events=events) as ring:
+            own, last = await queue_messages(ring)
+            daemon.kill()
+            if not is_outage_seen:
+                daemon.start()
+                until(lambda: ring.reconnects, "the new connection")    # the loop reads nothing
+
+            for subscription in last, own:
+                with fails(errno.EOVERFLOW):
+                    await subscription.next()
+            if events:
+                while (message := await ring.next(0)) is not None:
+                    equal(message.kind, dmring.Kind.EVENT)
+            else:
+                with fails(errno.EOVERFLOW):
+                    await ring.next()
+
+        if is_outage_seen:
+            daemon.start()
 
 
 async def first_message(messages):

@@ -66,6 +66,7 @@ class Router:
         self._full: set[Feed] = set()                   # includes all that are full
         self._history, self._remembered = History(), 0
         self._has_ended_plain = False
+        self._reconnects = 0                            # at the last gap
 
     # Changes. Each takes effect here at once, and in the ring with apply().
 
@@ -200,18 +201,18 @@ class Router:
             self._feed(feed, message)
 
     def put_gap(self, gap: OSError) -> None:
-        """Deliver a gap. A slow reader would learn of a skip minutes late, so its queue goes."""
-        if gap.strerror == SKIPPED:
-            self.inbox.discard(bool)
+        """Deliver a gap"""
+        self._discard_before(gap)
         self.inbox.put(gap)
         self._spread(gap)
 
     def put_event(self, message: Message) -> None:
         """Deliver an event, which may be a gap"""
         gap = gap_of(message)
-        if gap and gap.strerror == SKIPPED:
+        discarded = self._discard_before(gap) if gap else 0
+        if gap and gap.strerror == SKIPPED:     # the size of any other gap is unknown
             data = bytearray(message.data)
-            ffi.from_buffer("struct dmring_ev *", data).arg += self.inbox.discard(bool)
+            ffi.from_buffer("struct dmring_ev *", data).arg += discarded
             message = message._replace(data=bytes(data))
 
         self.inbox.put(message)
@@ -250,12 +251,28 @@ class Router:
         if feed.handler and not feed.is_running:
             self.run_handler(feed)
 
+    def _discard_before(self, gap: OSError) -> int:
+        """Empty the queues where the library empties its backlog, or the gap would wait for them.
+
+        Returns how many messages the Ring's own inbox had."""
+        if not (self._has_lost_connection() or gap.strerror == SKIPPED):
+            return 0
+
+        for feed in self.all_feeds():
+            feed.discard(bool)
+        return self.inbox.discard(bool)
+
+    def _has_lost_connection(self) -> bool:
+        """Since the last gap. Its reason does not tell, because the library merges gaps."""
+        connection, before = self._connection, self._reconnects
+        is_away = connection.state() == lib.DMRING_STATE_CONNECTING
+        self._reconnects = lib.dmring_reconnects(connection.pointer or ffi.NULL)
+        return bool(is_away or self._reconnects > before)
+
     def _spread(self, gap: OSError) -> None:
         self.remember(gap)
         is_untold = False
         for feed in self.all_feeds():
-            if gap.strerror == SKIPPED:
-                feed.discard(bool)
             if feed.handler and not feed.on_gap:
                 is_untold = True
             else:
