@@ -434,21 +434,6 @@ TEST(a_loss_is_reported_once)
 	CHECK(dmring_flush(r, 0) == -ECONNRESET && !dmring_flush(r, 0));
 }
 
-TEST(two_tasks_each_learn_of_their_loss)
-{
-	struct dmring *r = join("memory", .flags = DMRING_POLL);
-
-	kp->marks = DMRING_MARK_CONFIRMS;
-	CHECK(!dmring_send(r, "a", 1));
-	CHECK(!dmring_send(r, "b", 1));
-	kp->lost = 2;
-	kp->discarded = 2;
-
-	CHECK(dmring_flush(r, 0) == -ECONNRESET);
-	CHECK(dmring_flush(r, 0) == -ECONNRESET);
-	CHECK(!dmring_flush(r, 0));
-}
-
 TEST(overwritten_while_held)
 {
 	struct dmring *r = join("memory");

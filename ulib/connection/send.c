@@ -224,19 +224,20 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 
 static int flush(struct connection *c, __u64 last, int timeout_ms)
 {
-	__u64 first = dmring_tally_begin_flush(tally_of(c), lost_count(c), last);
 	int ret = become_sender(c);
 
 	if (ret)
 		return ret;
-
-	ret = await_outcome(c, earlier(c->senders.all->first, first), last, timeout_ms);
-	if (!dmring_tally_end_flush(tally_of(c), last, ret))
+	ret = await_outcome(c, earlier(c->senders.all->first, dmring_conn_unflushed(c)), last,
+			    timeout_ms);
+	if (ret && ret != -ECONNRESET)
 		return ret;
 
 	/* The thread is among the senders by now, so this cannot fail. */
 	become_sender(c);
 	c->senders.all->first = 0;
+	if (tally_of(c)->flushed < last)
+		tally_of(c)->flushed = last;
 	return ret;
 }
 

@@ -102,7 +102,8 @@ void dmring_conn_lose(struct connection *c)
 
 __u64 dmring_conn_unflushed(struct connection *c)
 {
-	return dmring_tally_unflushed(tally_of(c), lost_count(c));
+	return dmring_tally_unflushed(tally_of(c),
+				      c->kernel ? load_relaxed(&c->kernel->s.kernel->lost) : 0);
 }
 
 int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)

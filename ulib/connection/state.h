@@ -15,12 +15,6 @@ bool dmring_conn_is_writable(struct connection *c, const struct needs *needs);
 int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last);
 __u64 dmring_conn_unflushed(struct connection *c);
 
-/* The member's count of lost messages, for the tally */
-static inline __u64 lost_count(const struct connection *c)
-{
-	return c->kernel ? load_relaxed(&c->kernel->s.kernel->lost) : 0;
-}
-
 static inline void check_member(struct connection *c)
 {
 	if (c->member && !c->scope->is_attached(c->member, &c->checked_at))

@@ -6,10 +6,6 @@
  * that may be lost. It does not say which ones those are. So a loss puts all messages in doubt that
  * were accepted before the library has seen it.
  *
- * Tasks that share a handle may also share a thread, so a flush does not know its caller.
- * If it has no new message to cover, its caller's messages are among those of an earlier flush. It
- * then repeats a loss, until there has been one report for each message in doubt.
- *
  * Threads: the send side.
  *
  * Memory ordering: stable and discarded are loaded (acquire) before lost. That pairs with
@@ -28,7 +24,6 @@ static void see_losses(struct dmring_tally *t, __u64 lost)
 	if (t->lost != UNCOUNTED_LOSS)
 		t->cause = NULL;
 	t->lost = lost;
-	t->unreported += t->accepted - (t->flushed > t->doubtful ? t->flushed : t->doubtful);
 	t->doubtful = t->accepted;
 	/* A minority that was given a quorum can lose messages that an earlier flush confirmed. */
 	t->flushed = 0;
@@ -38,25 +33,6 @@ __u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost)
 {
 	see_losses(t, lost);
 	return t->flushed + 1;
-}
-
-__u64 dmring_tally_begin_flush(struct dmring_tally *t, __u64 lost, __u64 last)
-{
-	__u64 first = dmring_tally_unflushed(t, lost);
-
-	return first > last && t->unreported ? t->doubtful : first;
-}
-
-bool dmring_tally_end_flush(struct dmring_tally *t, __u64 last, int result)
-{
-	if (result && result != -ECONNRESET)
-		return false;
-
-	if (result && t->unreported)
-		t->unreported--;
-	if (t->flushed < last)
-		t->flushed = last;
-	return true;
 }
 
 static int loss_error(const struct dmring_member *k, const char *start)
@@ -163,8 +139,9 @@ int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout
 	if (first)
 		return await_outcome(k, first, last, timeout_ms);
 
-	first = dmring_tally_begin_flush(&k->tally, load_relaxed(&k->s.kernel->lost), last);
+	first = dmring_tally_unflushed(&k->tally, load_relaxed(&k->s.kernel->lost));
 	ret = await_outcome(k, first, last, timeout_ms);
-	dmring_tally_end_flush(&k->tally, last, ret);
+	if (!ret || ret == -ECONNRESET)
+		k->tally.flushed = last;
 	return ret;
 }

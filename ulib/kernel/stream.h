@@ -61,7 +61,6 @@ struct dmring_record {
  * @lost: the kernel's count of lost messages, as far as the send side has seen it
  * @doubtful: @accepted when @lost last changed; the outcome of all these messages is unknown
  * @flushed: the outcome of so many messages was reported by dmring_flush() or by a failed send
- * @unreported: doubtful messages that no flush has failed for. Each may be another task's
  * @cause: the cause of the last loss, or NULL if the kernel has counted that
  */
 struct dmring_tally {
@@ -70,7 +69,6 @@ struct dmring_tally {
 	__u64 lost;
 	__u64 doubtful;
 	__u64 flushed;
-	__u64 unreported;
 	const char *cause;
 };
 
@@ -263,12 +261,8 @@ static inline bool dmring_stream_has_deferred(const struct dmring_member *k)
 
 /* confirm.c: whether the ioctl of k->late_send has ended. Its failure counts as a loss. */
 bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
-/* The number of the first message whose outcome is not reported; @lost is the kernel's count */
+/* The number of the first message that a flush covers; @lost is the kernel's count */
 __u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost);
-/* The number of the first message that a flush up to message @last covers */
-__u64 dmring_tally_begin_flush(struct dmring_tally *t, __u64 lost, __u64 last);
-/* That flush returns @result. Returns false if it has left the outcome open. */
-bool dmring_tally_end_flush(struct dmring_tally *t, __u64 last, int result);
 /* Returns 0 if these messages are confirmed, -EAGAIN if they are in flight, or an error. */
 int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last);
 /* From now on, the other hosts are to acknowledge the messages of @k at once. */

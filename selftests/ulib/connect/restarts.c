@@ -157,50 +157,6 @@ TEST(another_threads_flush_does_not_hide_a_loss)
 	EXPECT_EQ(0, dmring_flush(r, WAIT_MS));
 }
 
-#define TASKS	50
-
-/* Each task has one lost message. Returns when the connection is back. */
-static struct dmring *lose_messages_of_tasks(void)
-{
-	struct dmring *r;
-
-	name_daemon();
-	start_daemon();
-	r = connection(.flags = DMRING_SEND_ONLY);
-	publish(r, "t", "confirmed");
-
-	signal_daemon(SIGSTOP);
-	for (int i = 0; i < TASKS; i++)
-		ASSERT_OK(dmring_send(r, "lost", 4));
-	restart_daemon();
-	await_reconnects(r, 1);
-	return r;
-}
-
-TEST(each_task_of_a_thread_learns_of_its_loss)
-{
-	struct dmring *r = lose_messages_of_tasks();
-
-	for (int i = 0; i < TASKS; i++) {
-		ASSERT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS)) TH_LOG("task %d", i);
-		if (i % 2)
-			publish(r, "t", "repeated");
-	}
-	EXPECT_EQ(0, dmring_flush(r, WAIT_MS));
-}
-
-TEST(a_task_that_has_moved_to_another_thread_learns_of_its_loss)
-{
-	struct dmring *r = lose_messages_of_tasks();
-	pthread_t other;
-
-	ASSERT_EQ(-ECONNRESET, dmring_send(r, "not sent", 8));
-	for (int i = 0; i < TASKS; i++) {
-		ASSERT_EQ(0, pthread_create(&other, NULL, flush_in_thread, r));
-		ASSERT_EQ(0, pthread_join(other, NULL));
-	}
-}
-
 /* @rounds and @is_over are atomic. */
 static struct worker {
 	pthread_t thread;
