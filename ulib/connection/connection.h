@@ -246,7 +246,6 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @is_restored: @member has all settings, and may be read
  * @owes_gap: the next restored member begins with a gap
  * @is_gap_late: restoring takes longer than a read that must not block can wait
- * @knows_outage: the reader has got a gap since the last member was lost
  * @has_read: the program has tried to read
  * @is_final: it will not attach again
  * @reason: DMRING_REASON_* of the last member
@@ -285,7 +284,6 @@ struct connection {
 	bool is_restored;
 	bool owes_gap;
 	bool is_gap_late;
-	bool knows_outage;
 	bool has_read;
 	bool is_final;
 	int reason;

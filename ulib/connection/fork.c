@@ -82,7 +82,6 @@ static void start_over(struct connection *c)
 	/* A pre-fork server's parent is often evicted, because it does not read. */
 	c->is_final &= c->reason == DMRING_REASON_ADMIN && !(c->r.flags & DMRING_NO_RECONNECT);
 	c->error = 0;
-	c->knows_outage = false;
 
 	/* After a failure, dmring_fd() tries again and reports it. */
 	if (c->descriptor.ours >= 0 && dmring_conn_open_descriptor(c))

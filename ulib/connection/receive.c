@@ -13,7 +13,6 @@
 #include "wait.h"
 #include "wake.h"
 
-#define ATTEMPT_MS	1000	/* the longest delay of the gap at the start of an outage */
 #define EITHER_MS	10	/* how long a wait prefers to have room for all that has failed */
 
 static inline void release_held(struct connection *c)
@@ -35,14 +34,6 @@ static bool is_superseded(struct connection *c, const struct dmring_ev *gap)
 	return next && is_event(next, DMRING_EV_GAP);
 }
 
-static int gap_error(const struct connection *c, int reason)
-{
-	if (reason != DMRING_GAP_NO_QUORUM || c->member)
-		return dmring_gap_error(reason);
-	return dmring_fail(-EOVERFLOW, "messages are missed until the connection is back: %s",
-			   c->why);
-}
-
 /* Returns 0 if the program gets the event @item, -EAGAIN if not, or -EOVERFLOW. */
 static int filter_event(struct connection *c, struct item *item, enum dmring_want want)
 {
@@ -60,7 +51,7 @@ static int filter_event(struct connection *c, struct item *item, enum dmring_wan
 		*ev = (struct dmring_ev){ DMRING_EV_GAP, DMRING_GAP_NO_QUORUM, .arg = 1 };
 	if (ev->what != DMRING_EV_GAP || !has_gaps)
 		return -EAGAIN;
-	return want == WANT_GAPS ? 0 : gap_error(c, ev->reason);
+	return want == WANT_GAPS ? 0 : dmring_gap_error(ev->reason);
 }
 
 /* Make @item a held one. Returns 0, -EAGAIN if the program is not to see it, or an error. */
@@ -127,35 +118,8 @@ static bool is_all_paused(const struct connection *c)
 	return c->settings.next_number ? c->paused == PAUSE_ALL : c->paused & DMRING_PAUSE_MESSAGES;
 }
 
-/* With DMRING_EVENTS, DMRING_EV_DISCONNECTED tells the program. */
-static bool has_untold_outage(const struct connection *c)
-{
-	if (c->member || c->is_final || !c->error || c->knows_outage)
-		return false;
-	if (c->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY))
-		return false;
-	return c->owes_gap || c->settings.subscriptions;
-}
-
-/* A reader without a ring gets a gap now. If the ring is back already, the later gap is enough. */
-static int report_outage(struct connection *c, __u64 deadline)
-{
-	if (has_untold_outage(c))
-		dmring_conn_await_attempt(c, earlier(deadline, deadline_in(ATTEMPT_MS)));
-	if (!has_untold_outage(c))
-		return 0;
-
-	if (!dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_NO_QUORUM, false))
-		return dmring_fail(-ENOMEM, "cannot report a gap: out of memory");
-
-	container_of(c->inbox.items.prev, struct item, node)->is_claimed = true;
-	c->knows_outage = true;
-	dmring_conn_show_readable(c, true);
-	return 0;
-}
-
 /* Reading makes the program a subscriber and a server. Returns 0 or -ENOMEM. */
-static inline int begin_read(struct connection *c, const struct waiter *w)
+static inline int begin_read(struct connection *c)
 {
 	c->has_read = true;
 	if (c->is_restored)
@@ -165,7 +129,7 @@ static inline int begin_read(struct connection *c, const struct waiter *w)
 		dmring_conn_rouse(c);
 	if (c->member || c->is_final)
 		return 0;
-	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : report_outage(c, w->deadline);
+	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : 0;
 }
 
 /* The program has read everything. A wait of no time does not notice that the daemon has died. */
@@ -200,7 +164,7 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 	int ret;
 
 	do {
-		ret = begin_read(c, w) ?: dmring_conn_wait(c, w);
+		ret = begin_read(c) ?: dmring_conn_wait(c, w);
 		if (ret) {
 			ret = ret == -ETIMEDOUT ? found_nothing(c) : ret;
 			continue;
@@ -331,7 +295,7 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 {
 	struct connection *c = lock_connection(r);
 	struct waiter w = waiter_for(c, can_read_or_is_woken, 0, timeout_ms);
-	int ret = what & DMRING_WAIT_READ ? begin_read(c, &w) : 0;
+	int ret = what & DMRING_WAIT_READ ? begin_read(c) : 0;
 
 	if (!ret)
 		ret = require_member(c);

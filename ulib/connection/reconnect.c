@@ -141,7 +141,6 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 		dmring_conn_show_readable(c, true);
 	}
 	c->error = 0;
-	c->knows_outage = false;
 	c->reason = DMRING_REASON_NONE;
 	c->members++;
 	c->queue.flags = queue_flags;

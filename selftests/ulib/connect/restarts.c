@@ -86,53 +86,6 @@ TEST(an_evicted_cache_never_looks_up_to_date)
 	EXPECT_EQ(0, dmring_quorum_get(r, NULL));
 }
 
-static void expect_outage(struct dmring *r, int ret)
-{
-	ASSERT_EQ(-EOVERFLOW, ret);
-	EXPECT_CONTAINS(dmring_why(), "until the connection is back");
-	EXPECT_EQ(-ENOLINK, dmring_quorum_get(r, NULL));
-	EXPECT_EQ(-ETIMEDOUT, next_within(r, 50));
-}
-
-TEST(a_reader_gets_a_gap_when_an_outage_begins_and_when_it_ends)
-{
-	struct dmring *blocks, *polls, *sender;
-
-	name_daemon();
-	start_daemon();
-	blocks = connection();
-	polls = connection();
-	sender = connection(.flags = DMRING_SEND_ONLY);
-
-	for (int outage = 1; outage <= 2; outage++) {
-		ASSERT_EQ(0, poll_events(dmring_fd(polls), POLLIN, 0));
-		signal_daemon(SIGKILL);
-		expect_outage(blocks, next_within(blocks, WAIT_MS));
-		ASSERT_EQ(POLLIN, poll_events(dmring_fd(polls), POLLIN, WAIT_MS));
-		expect_outage(polls, next_within(polls, 0));
-		EXPECT_EQ(-ETIMEDOUT, next_within(sender, 0));
-
-		start_daemon();
-		EXPECT_EQ(-EOVERFLOW, next_within(blocks, WAIT_MS));
-		EXPECT_EQ(-EOVERFLOW, next_within(polls, WAIT_MS));
-		ASSERT_OK(dmring_send_wait(sender, "back", 4, WAIT_MS));
-		ASSERT_OK(dmring_flush(sender, WAIT_MS));
-		expect_next(blocks, DMRING_REC_DATA, "back");
-		expect_next(polls, DMRING_REC_DATA, "back");
-		ASSERT_EQ(-ETIMEDOUT, next_within(polls, 0));
-	}
-}
-
-TEST(a_subscriber_that_starts_during_an_outage_gets_a_gap)
-{
-	struct dmring *r;
-
-	name_daemon();
-	r = connection(.flags = DMRING_LAZY);
-	ASSERT_OK(dmring_subscribe(r, "t", 1, 0));
-	expect_outage(r, next_within(r, WAIT_MS));
-}
-
 static void *flush_in_thread(void *r)
 {
 	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);

@@ -2,7 +2,6 @@
 """Subscriptions with their own handlers and iterators, and aio.Ring.next()"""
 import asyncio
 import errno
-import itertools
 import threading
 import time
 from asyncio import create_task, gather
@@ -144,13 +143,12 @@ async def queue_messages(ring):
 
 @in_loop
 async def test_a_lost_connection_discards_the_queues():
-    for events, is_outage_seen in itertools.product((False, True), repeat=2):
+    for events in False, True:
         with aio.connect("news", events=events) as ring:
             own, last = await queue_messages(ring)
             daemon.kill()
-            if not is_outage_seen:
-                daemon.start()
-                until(lambda: ring.reconnects, "the new connection")    # the loop reads nothing
+            daemon.start()
+            until(lambda: ring.reconnects, "the new connection")    # the loop reads nothing
 
             for subscription in last, own:
                 with fails(errno.EOVERFLOW):
@@ -161,9 +159,6 @@ async def test_a_lost_connection_discards_the_queues():
             else:
                 with fails(errno.EOVERFLOW):
                     await ring.next()
-
-        if is_outage_seen:
-            daemon.start()
 
 
 async def first_message(messages):
