@@ -81,12 +81,12 @@ def test_programs_are_restarted() -> None:
 
 
 def test_invalid_file_ends_it() -> None:
-    host = Up(1, "ring fleet nonsense\n")
+    host = Up(1, "ring fleet colour\n")
 
     with stalled_log(host):
         ktap.equal(host.process.wait(ktap.TIMEOUT), EXIT_USAGE)
 
-    has(host.log(), "nonsense")
+    has(host.log(), "colour")
 
 
 def test_first_process_of_a_container_exits() -> None:

@@ -56,7 +56,7 @@ class Server(Site):
         self.host, self.environment = host, environment
         self.log = f"{environment['VALUES']}/log{self.fd}"
         self.processes = []
-        self.deploys = 0        # odd while one is under way
+        self.deploys = 0        # odd while one is in progress
         self.answers = []       # of "/get"
 
     def __str__(self):
