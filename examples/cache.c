@@ -177,24 +177,6 @@ static bool set(const char *key, const char *value)
 	return invalidate(key, strlen(key) + 1);
 }
 
-/* Returns false if an invalidation is not confirmed. */
-static bool run_command(const char *line)
-{
-	char key[KEY_SIZE], value[VALUE_SIZE];
-
-	if (sscanf(line, "set %31[a-z0-9] %95[^\n]", key, value) == 2)
-		return set(key, value);
-	if (sscanf(line, "get %31[a-z0-9]", key) != 1) {
-		warnx("unknown command; use \"get KEY\" or \"set KEY VALUE\"");
-		return true;
-	}
-
-	get(key, value);
-	if (puts(value) < 0 || fflush(stdout))
-		err(1, "cannot write to stdout");
-	return true;
-}
-
 /* Read the ring even if nobody asks, because unread messages delay the senders. */
 static void read_ring(void)
 {
@@ -203,10 +185,34 @@ static void read_ring(void)
 	pthread_mutex_unlock(&lock);
 }
 
-/* One message for all keys makes up for any number of lost ones. */
-static bool invalidate_all(void)
+/* Repeat the invalidation until it can no longer be lost. */
+static void set_everywhere(const char *key, const char *value)
 {
-	return !dmring_quorum_get(ring, NULL) && invalidate("", 0);
+	bool is_confirmed = set(key, value);
+
+	while (!is_confirmed) {
+		usleep(TIMEOUT_MS * 1000);
+		read_ring();
+		is_confirmed = invalidate(key, strlen(key) + 1);
+	}
+}
+
+static void run_command(const char *line)
+{
+	char key[KEY_SIZE], value[VALUE_SIZE];
+
+	if (sscanf(line, "set %31[a-z0-9] %95[^\n]", key, value) == 2) {
+		set_everywhere(key, value);
+		return;
+	}
+	if (sscanf(line, "get %31[a-z0-9]", key) != 1) {
+		warnx("unknown command; use \"get KEY\" or \"set KEY VALUE\"");
+		return;
+	}
+
+	get(key, value);
+	if (puts(value) < 0 || fflush(stdout))
+		err(1, "cannot write to stdout");
 }
 
 static void watch_stdin(void)
@@ -224,7 +230,6 @@ static void watch_stdin(void)
 
 int main(int argc, char **argv)
 {
-	bool is_confirmed = true;
 	struct epoll_event ev;
 	char line[160];
 
@@ -237,21 +242,12 @@ int main(int argc, char **argv)
 	subscribe(argv[1]);
 
 	while (!feof(stdin)) {
-		if (epoll_wait(epoll, &ev, 1, is_confirmed ? -1 : TIMEOUT_MS) != 1 || !ev.data.u32)
+		if (epoll_wait(epoll, &ev, 1, -1) != 1 || !ev.data.u32)
 			read_ring();
 		else if (fgets(line, sizeof(line), stdin))
-			is_confirmed &= run_command(line);
+			run_command(line);
 		else if (ferror(stdin))
 			err(1, "cannot read stdin");
-
-		if (!is_confirmed)
-			is_confirmed = invalidate_all();
-	}
-
-	while (!is_confirmed) {
-		usleep(TIMEOUT_MS * 1000);
-		read_ring();
-		is_confirmed = invalidate_all();
 	}
 	return 0;
 }
