@@ -12,7 +12,7 @@ QUEUE_LEN = 1 << 20
 
 is_on = False
 on_open: Optional[Callable[[Any], None]] = None     # gets each new Ring and aio.Ring
-tables: dict[str, Any] = {}     # a Resource for each table, which stands in for its keepers
+tables: dict[str, Any] = {}     # a Resource for each table, which replaces its keepers
 
 
 def redirect(opts: Any) -> bool:
