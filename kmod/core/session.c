@@ -45,6 +45,9 @@ static u64 jitter(u64 wait, u32 rnd)
 
 void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err)
 {
+	/* An unanswered attempt has been a pause already. */
+	u64 since = s->state == DMRING_SESSION_CONNECTING ? s->since : now;
+
 	s->err = err;
 	if (s->dir == DMRING_IN) {
 		dmring_session_enter(s, DMRING_SESSION_IDLE, now);
@@ -54,7 +57,7 @@ void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err)
 	if (err == -ESTALE || err == -EPROTO)
 		s->backoff = DMRING_BACKOFF_MAX;
 	dmring_session_enter(s, DMRING_SESSION_WAIT, now);
-	s->retry_at = now + jitter(s->backoff, rnd);
+	s->retry_at = max(now, since + jitter(s->backoff, rnd));
 	s->backoff = min_t(u64, s->backoff * 2, DMRING_BACKOFF_MAX);
 }
 

@@ -293,6 +293,20 @@ TEST(core_backoff)
 	}
 }
 
+/* Otherwise a link could stay down for 2 s after an outage has ended. */
+TEST(core_repeats_an_unanswered_attempt_at_once)
+{
+	u64 now;
+
+	boot(&c, 2);
+	for (now = 0; now < 10000 * MS; now += 1000 * MS) {
+		dmring_core_tick(&c, DMRING_OUT, now, 0, &act);
+		CHECK(act.what == DMRING_ACT_CONNECT);
+		dmring_core_tick(&c, DMRING_OUT, now + 1000 * MS, 0, &act);
+		CHECK(act.what == DMRING_ACT_CLOSE && c.out.retry_at == now + 1000 * MS);
+	}
+}
+
 /* A peer that never answers, or never completes the handshake */
 TEST(core_handshake_timeout)
 {
