@@ -17,6 +17,9 @@ RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 RARE_8 := 8722 11299 19965
 # Two disks on either side of the limit for a slow one
 RARE_PAIRS := 107 197 287
+# A follower that is faster than its base, failed paths that are found late, and a drain that
+# makes the ends of one neighbours
+RARE_ZONES := 93 222 240 294 361
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
@@ -31,6 +34,8 @@ check: all
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
 	$(OUT)/sim -i -2 -n $$(($(SEEDS) / 10))
 	for seed in $(RARE_PAIRS); do $(OUT)/sim -i -2 -s $$seed -n 1 || exit; done
+	$(OUT)/sim -i -2 -z -n $$(($(SEEDS) / 20))
+	for seed in $(RARE_ZONES); do $(OUT)/sim -i -2 -z -s $$seed -n 1 || exit; done
 	$(OUT)/sim -l -n 24
 
 # Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
@@ -50,6 +55,7 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/pairs.list ./sim -i -2 -n 300 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/zones.list ./sim -i -2 -z -n 1000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/hops.list ./sim -l -n 24 -q
 
 .PHONY: check-large mutants

@@ -406,6 +406,8 @@ void daemon_start(struct world *w, u16 no)
 		d->c = malloc(coordinator_size(SIM_HOSTS));
 	if (coordinator_init(d->c, capacity, &own, &ops, d, &d->disk, w->now))
 		sim_fail(w, "cannot start the coordinator", no + 1, "");
+	if (w->base)
+		d->c->base = daemon_coordinator(w->base, no);
 	for (i = 0; i < w->o.hosts; i++)
 		roster_add(d->c, i + 1);
 	if (w->o.impaired)

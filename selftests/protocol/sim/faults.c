@@ -34,14 +34,18 @@ static void block(struct world *w, u16 from, u16 to, u8 layers, u64 until)
 		w->muted[from][to] = max(w->muted[from][to], until);
 }
 
+void faults_cut_path(struct world *w, u16 a, u16 b, u64 until)
+{
+	block(w, a, b, LINKS | DATAGRAMS, until);
+	block(w, b, a, LINKS | DATAGRAMS, until);
+}
+
 void faults_isolate(struct world *w, u16 no, u64 until)
 {
 	u16 i;
 
-	for (i = 0; i < w->o.hosts; i++) {
-		block(w, no, i, LINKS | DATAGRAMS, until);
-		block(w, i, no, LINKS | DATAGRAMS, until);
-	}
+	for (i = 0; i < w->o.hosts; i++)
+		faults_cut_path(w, no, i, until);
 }
 
 /* Block one direction between two hosts, or everything that goes to one host. */

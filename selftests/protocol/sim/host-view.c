@@ -93,3 +93,13 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	lease_note_install(h, h->core.change.joins);
 	return 0;
 }
+
+u128 host_members(const struct host *h)
+{
+	u128 set = 0;
+	u16 i;
+
+	for (i = 0; i < h->core.view.count; i++)
+		set |= HOST_BIT(h->core.view.node[i] - 1);
+	return set;
+}

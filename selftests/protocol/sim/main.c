@@ -14,6 +14,7 @@ static bool upgrade;	/* see struct sim_opts */
 static bool majority;	/* the same */
 static bool impaired;	/* the same */
 static bool pairs;	/* the same */
+static bool zones;	/* the same */
 static bool counts_hops;	/* the same */
 static u16 version = DMRING_WIRE_NEWEST;	/* the same */
 
@@ -57,7 +58,8 @@ static struct sim_opts impaired_options(u64 seed, u16 hosts)
 	static const u16 sizes[] = { 3, 3, 4, 5, 5, 8 };
 	struct sim_opts o = {
 		.seed = seed, .log = SIM_LOG, .dead_ms = DMRING_DEFAULT_DEAD_MS, .version = version,
-		.shipped = true, .fresh = true, .impaired = true, .pairs = pairs, .write_time = MS,
+		.shipped = true, .fresh = true, .impaired = true, .pairs = pairs, .zones = zones,
+		.write_time = MS,
 	};
 	u64 rnd = ~seed;
 
@@ -203,7 +205,7 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmui2l]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmui2zl]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
@@ -211,6 +213,7 @@ static int usage(void)
 	       "  -p  the newest protocol version of the hosts, at least 6\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -2  with -i: a slow disk or an outage instead, and a second trouble\n"
+	       "  -z  with -i -2: a partial partition instead, in a ring and its follower\n"
 	       "  -l  no faults; count the link delays of single messages\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
@@ -227,7 +230,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmui2l")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmui2zl")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -244,6 +247,8 @@ int main(int argc, char **argv)
 			impaired = true;
 		else if (opt == '2')
 			pairs = true;
+		else if (opt == 'z')
+			zones = true;
 		else if (opt == 'l')
 			counts_hops = true;
 		else if (opt == 'm')

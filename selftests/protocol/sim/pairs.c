@@ -29,29 +29,15 @@ struct trial {
 	u16 first;
 };
 
-static u128 members_of(const struct host *h)
-{
-	u128 set = 0;
-	u16 i;
-
-	for (i = 0; i < h->core.view.count; i++)
-		set |= HOST_BIT(h->core.view.node[i] - 1);
-	return set;
-}
-
 static bool is_running(const struct trial *t)
 {
 	const struct host *h;
-	u128 working = 0, needed = t->healthy;
+	u128 needed = t->healthy;
 
-	for (h = t->w->host; h < t->w->host + t->w->o.hosts; h++) {
-		if (h->up && h->core.closed && h->core.change.phase == DMRING_PHASE_RUN &&
-		    !blocked(t->w, h->no, h->no))
-			working |= HOST_BIT(h->no);
+	for (h = t->w->host; h < t->w->host + t->w->o.hosts; h++)
 		if (t->healthy & HOST_BIT(h->no))
-			needed |= members_of(h);
-	}
-	return !(needed & ~working);
+			needed |= host_members(h);
+	return !(needed & ~world_running_hosts(t->w));
 }
 
 static void check(struct trial *t)
@@ -60,7 +46,7 @@ static void check(struct trial *t)
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
-		if (t->healthy & HOST_BIT(i) && t->healthy & ~members_of(&w->host[i]))
+		if (t->healthy & HOST_BIT(i) && t->healthy & ~host_members(&w->host[i]))
 			sim_fail(w, "a healthy host is excluded", 0, "");
 
 	if (is_running(t))

@@ -13,7 +13,7 @@
 /* The configuration has always been quorum majority of the same hosts. */
 static bool has_fixed_voters(const struct world *w)
 {
-	return w->o.majority && !w->o.f.edits;
+	return w->o.majority && !w->o.f.edits && !w->o.zones;
 }
 
 static void check_probed(struct world *w, const struct dmring_view_record *rec)

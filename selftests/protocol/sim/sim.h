@@ -601,6 +601,8 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len);
 int host_prepare(struct host *h, u32 number, u32 attempt, bool joins);
 int host_fill(struct host *h, const struct dmring_view_record *rec);
 int host_install(struct host *h, u32 number, u32 attempt);
+/* The hosts of the view of @h */
+u128 host_members(const struct host *h);
 
 static inline void host_wake(struct host *h, u64 at)
 {
@@ -682,6 +684,8 @@ void faults_inject(struct world *w);
 void faults_persist(struct world *w, u64 end);
 /* Repair all faults, and start all hosts. */
 void faults_stop(struct world *w);
+/* Drop all packets between hosts @a and @b until the time @until. */
+void faults_cut_path(struct world *w, u16 a, u16 b, u64 until);
 /* Drop all packets from and to host @no until the time @until. */
 void faults_isolate(struct world *w, u16 no, u64 until);
 /* Start a host, and its daemon. */
@@ -694,6 +698,9 @@ void impaired_run(struct world *w);
 
 /* pairs: the same */
 void pairs_run(struct world *w);
+
+/* zones: the same */
+void zones_run(struct world *w);
 /* hops: the same */
 void hops_run(struct world *w);
 
@@ -766,6 +773,7 @@ struct sim_opts {
 	bool majority;		/* quorum majority, at least until the first edit */
 	bool impaired;		/* see impaired.c; only then do the meters run */
 	bool pairs;		/* with @impaired: pairs.c takes its place */
+	bool zones;		/* with @pairs: zones.c takes its place */
 	bool counts_hops;	/* see hops.c */
 	bool excludes_slow;	/* "slow-host exclude" */
 	bool parts;		/* fifo only: every partition continues */
@@ -801,6 +809,8 @@ struct world {
 	u64 topic_reads;
 	struct host *host;
 	struct daemons *daemons;
+	const struct world *base;	/* the ring that this one follows, or NULL */
+	struct world *follower;		/* the reverse; this world owns it */
 	u16 voters;		/* hosts that may form the ring */
 	u128 configured;	/* the newest list of voters, as a bitmap; 0 for dynamic quorum */
 	u32 wiped;
@@ -866,6 +876,11 @@ static inline bool muted(const struct world *w, u16 from, u16 to)
 struct world *world_new(void);
 /* Run one schedule. Returns NULL or an error message. */
 const char *world_run(struct world *w, const struct sim_opts *o);
+/* Start a schedule that the caller runs, and close its connections at the end. */
+void world_begin(struct world *w, const struct sim_opts *o);
+void world_end(struct world *w);
+/* The hosts that are in a view whose links are all up */
+u128 world_running_hosts(const struct world *w);
 /* Advance the clock to @end. */
 void world_run_until(struct world *w, u64 end);
 void world_free(struct world *w);

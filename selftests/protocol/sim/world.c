@@ -39,7 +39,7 @@ void sim_trace(const struct world *w, const char *fmt, ...)
 
 	if (!w->o.trace)
 		return;
-	printf("%10.3f ms  ", (w->now - SIM_START) / 1e6);
+	printf("%10.3f ms  %s", (w->now - SIM_START) / 1e6, w->base ? "follower: " : "");
 	va_start(args, fmt);
 	vprintf(fmt, args);
 	va_end(args);
@@ -73,6 +73,18 @@ static void observe(struct world *w, const struct host *h)
 			if (c->retain.origin[o].stable_seq > other->core.retain.origin[o].have_seq)
 				sim_fail(w, "stable, but missing on some host", h->no + 1, "");
 	}
+}
+
+u128 world_running_hosts(const struct world *w)
+{
+	const struct host *h;
+	u128 set = 0;
+
+	for (h = w->host; h < w->host + w->o.hosts; h++)
+		if (h->up && h->core.closed && h->core.change.phase == DMRING_PHASE_RUN &&
+		    !blocked(w, h->no, h->no))
+			set |= HOST_BIT(h->no);
+	return set;
 }
 
 /*
@@ -413,7 +425,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 		};
 }
 
-static void close_all(struct world *w)
+void world_end(struct world *w)
 {
 	u16 i;
 
@@ -434,17 +446,24 @@ static void try_lagging_reader(struct world *w)
 	await_recovery(w);
 }
 
-const char *world_run(struct world *w, const struct sim_opts *o)
+void world_begin(struct world *w, const struct sim_opts *o)
 {
-	const char *error;
-	u64 end;
-
 	reset(w, o);
 	if (o->fresh)
 		start_fresh(w);
 	else
 		start(w);
-	if (o->pairs)
+}
+
+const char *world_run(struct world *w, const struct sim_opts *o)
+{
+	const char *error;
+	u64 end;
+
+	world_begin(w, o);
+	if (o->zones)
+		zones_run(w);
+	else if (o->pairs)
 		pairs_run(w);
 	else if (o->impaired)
 		impaired_run(w);
@@ -453,7 +472,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	end = w->now + o->length;
 	while (!w->failed && w->now < end)
 		step(w);
-	if (o->majority)
+	if (o->majority && !o->zones)
 		await_progress(w);
 	if (o->lingers)
 		linger(w);
@@ -475,7 +494,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	causes_check(w);
 	if (is_large(w) && !o->counts_hops && history_most_senders(&w->history) < o->hosts)
 		sim_fail(w, "no view has carried messages of all hosts", 0, "");
-	close_all(w);
+	world_end(w);
 	return w->failed;
 }
 
@@ -492,6 +511,8 @@ void world_free(struct world *w)
 {
 	u32 i;
 
+	if (w->follower)
+		world_free(w->follower);
 	for (i = 0; i < SIM_HOSTS; i++) {
 		links_free(&w->host[i].links);
 		direct_free(&w->host[i]);

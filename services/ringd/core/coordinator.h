@@ -529,6 +529,9 @@ void detector_recovered(struct coordinator *c, struct known_host *k);
 /* Is any host suspected, but not yet declared missing? */
 bool detector_has_suspects(const struct coordinator *c);
 
+/* Does the reporting host miss a host of the view that this one hears? */
+bool detector_misses_reachable(const struct coordinator *c, const struct report *observer);
+
 enum reachability { HOST_REACHABLE, HOST_UNCERTAIN, HOST_MISSING };
 
 /* The reachability of host @i */

@@ -27,6 +27,9 @@ void disk_report(struct coordinator *c, struct report *r)
 	if (c->votes.write)
 		time = max(time, c->ops->write_time(c->host));
 	r->write_ms = min_t(u64, time / MS + 1, WRITE_MS_MAX);
+	/* The base ring has the same disk, and is the first to need it in a partition. */
+	if (c->base)
+		r->write_ms = max(r->write_ms, report_of(c->base, c->base->self)->write_ms);
 
 	d->waits_since = votes_wait(&c->votes) ? d->waits_since ?: c->now : 0;
 	r->is_writing = d->waits_since && max(time, c->now - d->waits_since) >= NOTICEABLE;

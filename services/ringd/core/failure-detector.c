@@ -334,8 +334,7 @@ static bool confirms(const struct coordinator *c, u16 observer, const struct kno
 	       (r->down[0] == k->node || r->down[1] == k->node);
 }
 
-/* Such an observer waits for a confirmation itself, and so cannot lead in this host's place. */
-static bool misses_reachable_host(const struct coordinator *c, const struct report *observer)
+bool detector_misses_reachable(const struct coordinator *c, const struct report *observer)
 {
 	u16 n, i;
 
@@ -360,7 +359,8 @@ bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u1
 
 		if (confirms(c, o, &c->known[i]))
 			return true;
-		has_observer |= !misses_reachable_host(c, &c->known[o].r);
+		/* Such an observer waits for a confirmation too, and cannot lead instead. */
+		has_observer |= !detector_misses_reachable(c, &c->known[o].r);
 	}
 	return !has_observer;
 }

@@ -128,8 +128,11 @@ void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *
 /* Only reports matter from now on, because the hosts are already bound to a record. */
 void mesh_ignore_links(struct mesh *m);
 
-/* Can hosts @a and @b not both be members of a view? */
+/* Has the path between hosts @a and @b failed, or do both of them report first signs of that? */
 bool mesh_is_cut(const struct mesh *m, u16 a, u16 b);
+
+/* Is host @i cut off from another host in @role? */
+bool mesh_has_conflict(const struct mesh *m, const u8 *role, u16 i);
 
 /* Drops the worst-connected hosts until the rest can share a view. Prefers those in @first. */
 void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first);
@@ -268,13 +271,13 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p);
 
 /*
- * sides.c: A follower takes the side of its base ring. Both functions are false for a base ring.
+ * sides.c: A follower takes the side of its base ring. Both functions return 0 for a base ring.
  */
 
 /* Is the host at index @i outside the base ring, and cut off from a host inside? */
 bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i);
 
-/* Would @p exclude a silent host that the base ring may keep? */
-bool sides_are_undecided(const struct coordinator *c, const struct plan *p);
+/* For how long @p must wait (ns), because it would exclude a host that the base ring may keep */
+u64 sides_wait(const struct coordinator *c, const struct plan *p);
 
 #endif /* RINGD_CORE_INTERNAL_H */

@@ -155,17 +155,13 @@ static bool is_preempted(const struct coordinator *c, const struct report *r)
 /* A new record's fill needs links between its hosts, and one to host @i has failed. */
 static bool lacks_link(const struct coordinator *c, u16 i)
 {
-	const struct report *r = &c->known[i].r;
-	u16 n, to;
+	struct mesh m;
 
 	if (c->step != REQ_FILL || c->plan.rec.number || !role_is_member(c->plan.role[i]))
 		return false;
-	for (n = 0; n < r->probes; n++) {
-		to = roster_index(c, r->probe[n].node);
-		if (r->probe[n].lasting && to < c->count && role_is_member(c->plan.role[to]))
-			return true;
-	}
-	return false;
+
+	mesh_build(&m, c, &c->plan);
+	return mesh_has_conflict(&m, c->plan.role, i);
 }
 
 /* The plan is older than the verdict on host @i. */
@@ -342,8 +338,7 @@ static u64 turn_at(const struct coordinator *c)
 	/* Such a host still leads in the end, because no other host may be able to. */
 	if (host_is_lossy(c, c->self) || is_being_excluded(c))
 		wait += c->cfg.dead;
-	if (sides_are_undecided(c, &c->plan))
-		wait += c->cfg.dead;
+	wait += sides_wait(c, &c->plan);
 	if (is_forming(c))
 		wait += c->cfg.form_wait;
 	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)

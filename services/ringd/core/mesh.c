@@ -6,6 +6,7 @@
 #define MESH_BROKEN	2	/* probes keep failing */
 #define MESH_FAILED	4	/* the last probe has failed */
 #define MESH_PROVEN	8	/* the last probe has succeeded */
+#define MESH_QUIET	16	/* reports have just stopped arriving */
 
 /* Steps of the search. They cover every case in which at most 9 hosts may be dropped. */
 #define SEARCH_STEPS	1024
@@ -23,6 +24,14 @@ static void add_probe(struct mesh *m, u16 from, u16 to, const struct probe_repor
 	m->failures[to]++;
 }
 
+static void add_flag(struct mesh *m, const struct coordinator *c, u16 from, u32 node, u8 flag)
+{
+	u16 to = roster_index(c, node);
+
+	if (to < m->count)
+		m->path[from][to] |= flag;
+}
+
 static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 {
 	const struct report *r = &c->known[from].r;
@@ -32,11 +41,10 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 
 	/* Protocol version 5 has no probes. */
 	memset(m->path[from], r->wants ? 0 : MESH_PROVEN, m->count);
-	for (n = 0; n < r->misses; n++) {
-		to = roster_index(c, r->miss[n]);
-		if (to < m->count)
-			m->path[from][to] |= MESH_SILENT;
-	}
+	for (n = 0; n < r->misses; n++)
+		add_flag(m, c, from, r->miss[n], MESH_SILENT);
+	for (n = 0; n < r->silents && !c->known[from].missing_since; n++)
+		add_flag(m, c, from, r->silent[n], MESH_QUIET);
 	for (n = 0; n < r->probes && !c->known[from].missing_since; n++) {
 		to = roster_index(c, r->probe[n].node);
 		if (to < m->count)
@@ -44,15 +52,43 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 	}
 }
 
+static bool fails_both_ways(const struct mesh *m, u16 a, u16 b)
+{
+	return m->path[a][b] & ~MESH_PROVEN && m->path[b][a] & ~MESH_PROVEN;
+}
+
 /* One failure can be a lost packet. It counts only if both ends have further ones. */
 static void trust_failures(struct mesh *m)
 {
 	u16 a, b;
 
-	for (a = 0; a < m->count; a++)
-		for (b = 0; b < m->count; b++)
+	for (a = 0; a < m->count; a++) {
+		for (b = 0; b < m->count; b++) {
 			if (m->path[a][b] & MESH_FAILED && m->failures[a] > 1 && m->failures[b] > 1)
 				m->path[a][b] |= MESH_BROKEN;
+			if (m->path[a][b] & MESH_QUIET && !(m->path[b][a] & MESH_PROVEN))
+				m->path[a][b] |= MESH_SILENT;
+		}
+	}
+}
+
+/* The ring has stood still for long enough that each host knows which others it still hears. */
+static bool is_silence_known(const struct coordinator *c)
+{
+	u64 since = max(max(c->degraded_at, c->closed_at), c->outage.at);
+
+	return c->degraded_at && c->now > since + detector_reply_timeout(c) + c->cfg.dead / 4;
+}
+
+static bool has_verdict(const struct mesh *m, const struct coordinator *c, u16 a, u16 b)
+{
+	if (m->path[a][b] & MESH_BROKEN)
+		return true;
+	if (c->known[a].missing_since || c->known[b].missing_since)
+		return false;
+
+	return m->path[a][b] & MESH_SILENT ||
+	       (m->path[a][b] & m->path[b][a] & MESH_QUIET && is_silence_known(c));
 }
 
 static bool is_broken_in_view(const struct mesh *m, const struct coordinator *c,
@@ -62,7 +98,7 @@ static bool is_broken_in_view(const struct mesh *m, const struct coordinator *c,
 
 	for (a = 0; a < m->count; a++)
 		for (b = 0; b < m->count; b++)
-			if (m->path[a][b] & MESH_BROKEN && plan_may_stay(p, &c->known[a].r) &&
+			if (has_verdict(m, c, a, b) && plan_may_stay(p, &c->known[a].r) &&
 			    plan_may_stay(p, &c->known[b].r))
 				return true;
 	return false;
@@ -92,7 +128,8 @@ void mesh_ignore_links(struct mesh *m)
 
 bool mesh_is_cut(const struct mesh *m, u16 a, u16 b)
 {
-	return (m->path[a][b] | m->path[b][a]) & (MESH_SILENT | MESH_BROKEN);
+	return (m->path[a][b] | m->path[b][a]) & (MESH_SILENT | MESH_BROKEN) ||
+	       fails_both_ways(m, a, b);
 }
 
 static bool need_links(const u8 *role, u16 a, u16 b)
@@ -122,6 +159,11 @@ static u16 count_conflicts(const struct mesh *m, const u8 *role, u16 i, conflict
 	for (o = 0; o < m->count && role[i]; o++)
 		n += role[o] && o != i && conflict(m, role, i, o);
 	return n;
+}
+
+bool mesh_has_conflict(const struct mesh *m, const u8 *role, u16 i)
+{
+	return count_conflicts(m, role, i, is_cut);
 }
 
 /* Between two hosts with equally many conflicts, is @i the one to drop? */

@@ -394,20 +394,20 @@ bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i)
 	return p->role[i] && (p->action != PLAN_CHANGE || !is_outsider(c, p, i));
 }
 
-/* An impaired host comes last. */
+/* An impaired host comes last, and so does one that needs a second observer before it can lead. */
 static u16 first_of(const struct coordinator *c, const struct plan *p, u8 role)
 {
-	u16 i, impaired = c->count;
+	u16 i, last = c->count;
 
 	for (i = 0; i < c->count; i++) {
 		if (p->role[i] != role || !rules_may_lead(c, p, i))
 			continue;
 
-		if (!host_is_impaired(c, i))
+		if (!host_is_impaired(c, i) && !detector_misses_reachable(c, report_of(c, i)))
 			return i;
-		impaired = min(impaired, i);
+		last = min(last, i);
 	}
-	return impaired;
+	return last;
 }
 
 /* Prefer a host that stays in the ring. */

@@ -13,6 +13,17 @@ static bool is_in_base(const struct coordinator *c, u16 i)
 	return dmring_view_index(&c->base->plan.base, c->known[i].node) != DMRING_VIEW_NONE;
 }
 
+/* A view change of the follower discards its evidence, so that of the base ring counts too. */
+static bool is_cut(const struct coordinator *c, const struct mesh *m, u16 outside, u16 inside)
+{
+	u16 i = roster_index(c->base, c->known[inside].node);
+
+	if (mesh_is_cut(m, outside, inside))
+		return true;
+
+	return i < c->base->count && report_misses(report_of(c->base, i), c->known[outside].node);
+}
+
 bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i)
 {
 	u16 o;
@@ -21,7 +32,7 @@ bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i)
 		return false;
 
 	for (o = 0; o < c->count; o++)
-		if (is_in_base(c, o) && detector_is_reachable(c, o) && mesh_is_cut(m, i, o))
+		if (is_in_base(c, o) && detector_is_reachable(c, o) && is_cut(c, m, i, o))
 			return true;
 	return false;
 }
@@ -36,19 +47,40 @@ static bool is_heard_by_participant(const struct coordinator *c, const struct pl
 	return false;
 }
 
-bool sides_are_undecided(const struct coordinator *c, const struct plan *p)
+/* Would @p exclude the host at index @i only for a failed path, although the base ring has it? */
+static bool is_disputed(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	const struct known_host *k;
+	const struct known_host *k = &c->known[i];
+
+	if (p->role[i] || k->r.leaves || !is_in_base(c, i) || !votes_has(&c->votes, k->node))
+		return false;
+	if (k->missing_since)
+		return is_heard_by_participant(c, p, k->node);
+
+	return k->r.write_ms <= p->write_limit && !host_is_impaired(c, i);
+}
+
+static bool is_base_running(const struct coordinator *c)
+{
+	const struct report *r = report_of(c->base, c->base->self);
+
+	return r->closed && r->phase == DMRING_PHASE_RUN &&
+	       report_same_view(&r->view, &c->base->plan.base);
+}
+
+u64 sides_wait(const struct coordinator *c, const struct plan *p)
+{
 	u16 i;
 
 	for (i = 0; i < c->count && c->base && p->action == PLAN_CHANGE; i++) {
-		k = &c->known[i];
-		if (!k->missing_since || k->r.leaves || !is_in_base(c, i) ||
-		    !votes_has(&c->votes, k->node))
+		if (!is_disputed(c, p, i))
 			continue;
+		if (!is_base_running(c))
+			return 2 * detector_reply_timeout(c);
 
-		if (is_heard_by_participant(c, p, k->node))
-			return true;
+		/* The base ring may be about to notice the failure. */
+		if (c->known[i].missing_since)
+			return c->cfg.dead;
 	}
-	return false;
+	return 0;
 }
