@@ -5,6 +5,9 @@
  * A stream under BBR can keep the queue of a slow link overflowing. The heartbeats and probes of
  * other rings are then lost, and healthy hosts are excluded. BBR is the better choice for random
  * loss, so a connection keeps it until its loss comes with a queueing delay.
+ *
+ * Every 10 s, BBR also sends only four segments in each round trip for 200 ms (PROBE_RTT), and all
+ * messages behind a stream wait for that. A short path without loss gains nothing in return.
  */
 #include <linux/ktime.h>
 #include <net/tcp.h>
@@ -17,6 +20,7 @@
 #define MIN_LOSS_PERCENT	2
 #define SAMPLE_SEGMENTS		(100 * MIN_RETRANSMITS / MIN_LOSS_PERCENT)
 #define MIN_QUEUE_DELAY_US	5000
+#define SHORT_PATH_US		5000	/* round-trip time */
 
 static bool overflows_queue(const struct dmring_congestion *c, const struct tcp_info *info)
 {
@@ -28,6 +32,15 @@ static bool overflows_queue(const struct dmring_congestion *c, const struct tcp_
 
 	return info->tcpi_notsent_bytes &&
 	       info->tcpi_rtt >= (u64)info->tcpi_min_rtt + MIN_QUEUE_DELAY_US;
+}
+
+static bool fills_short_path(const struct dmring_congestion *c, const struct tcp_info *info)
+{
+	if (info->tcpi_data_segs_out - c->segments < SAMPLE_SEGMENTS)
+		return false;
+
+	return info->tcpi_notsent_bytes && info->tcpi_total_retrans == c->retransmits &&
+	       info->tcpi_min_rtt < SHORT_PATH_US;
 }
 
 /*
@@ -54,7 +67,7 @@ void __dmring_congestion_check(struct dmring_congestion *c, struct socket *sock)
 		return;
 
 	tcp_get_info(sock->sk, &info);
-	if (overflows_queue(c, &info))
+	if (overflows_queue(c, &info) || fills_short_path(c, &info))
 		fall_back(sock);
 
 	/* A slow link needs several intervals for a sample. */

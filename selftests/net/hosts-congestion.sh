@@ -6,9 +6,9 @@
 # The congestion control of the link from host 1 to host 2
 algorithm() { on 1 ss -Hti state established dst 10.9.0.2 | grep -owE 'bbr|cubic|reno' | head -n 1; }
 
-# start_with ALGORITHM: a ring of three hosts. Skips the test if the kernel lacks that algorithm.
+# start_with ALGORITHM [DELAY_MS]: a ring of three hosts. Skips the test if the kernel lacks it.
 start_with() {
-	local link_delay=5
+	local link_delay=${2:-5}
 	must hosts_start 3
 
 	if ! on 1 ip route add 10.9.0.2 dev eth0 congctl "$1"; then
@@ -38,7 +38,7 @@ t_overflow() {
 	expect_figure 1 2 carried -gt $((carried + 50000))
 }
 
-about[lossless]='a link with a backlog and no loss keeps BBR'
+about[lossless]='a long link with a backlog and no loss keeps BBR'
 t_lossless() {
 	start_with bbr || return 0
 
@@ -46,6 +46,15 @@ t_lossless() {
 	senders 1 -c 30 -m 16000 -l 16000 m
 	expect_messages 3 m 30
 	equal 'the algorithm' bbr "$(algorithm)"
+}
+
+about[short]='a short link with a backlog and no loss leaves BBR'
+t_short() {
+	start_with bbr 0.1 || return 0
+
+	succeeds wire set 1 out rate 10
+	senders 1 -c 1000000 -m 16000 -l 16000 m
+	eventually 60 output_has 'cubic|reno' algorithm
 }
 
 about[reno]='a congested link keeps any other algorithm'
