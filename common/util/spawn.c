@@ -247,6 +247,15 @@ pid_t spawn_program(const struct spawn_opts *opts)
 	return pid;
 }
 
+void spawn_exec(char *const *argv)
+{
+	char **env = filter_environment(environ, NULL);
+
+	if (env && install_fd(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO))
+		execvpe(argv[0], argv, env);
+	free(env);
+}
+
 static double monotonic_seconds(void)
 {
 	return ns_now(CLOCK_MONOTONIC) / 1e9;

@@ -91,6 +91,12 @@ bool spawn_reset_priority(void);
 pid_t spawn_fork(int death_signal);
 
 /*
+ * Replaces a child of spawn_fork() with a program, whose environment and stdin are as with
+ * spawn_program(). Returns only on failure, with errno set.
+ */
+void spawn_exec(char *const *argv);
+
+/*
  * Looks for the dmring program @name that was installed or built with the running one. Returns
  * @path, filled in, or @name if there is no such program. Either is suitable as argv[0].
  */

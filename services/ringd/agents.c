@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
@@ -55,17 +56,27 @@ void agents_want(struct agents *all, const struct conf *f)
 }
 
 /* The agent inherits the blocked signals, so none is lost before it installs its handlers. */
+static __attribute((noreturn)) void exec_agent(const struct agents *all, struct agent *a)
+{
+	char path[PATH_MAX], *program;
+
+	/* While the disk hangs, this process must not keep the sockets and locks of ringd. */
+	closefrom(STDERR_FILENO + 1);
+
+	program = spawn_find_program("ringd-agent", path);
+	spawn_exec((char *[]){ program, a->ring, (char *)all->conf, (char *)all->dir, NULL });
+	_exit(log_ring(a->ring, "cannot start %s: %m", program));
+}
+
+/* spawn_program() would wait until the program has been read from the disk. */
 static void spawn_agent(const struct agents *all, struct agent *a)
 {
-	char path[PATH_MAX], *program = spawn_find_program("ringd-agent", path);
-	const struct spawn_opts opts = {
-		.argv = (char *[]){ program, a->ring, (char *)all->conf, (char *)all->dir, NULL },
-		.death_signal = SIGTERM,
-	};
-	pid_t pid = spawn_program(&opts);
+	pid_t pid = spawn_fork(SIGTERM);
 
+	if (!pid)
+		exec_agent(all, a);
 	if (pid < 0)
-		log_ring(a->ring, "cannot start %s: %m", program);
+		log_ring(a->ring, "cannot start ringd-agent: %m");
 	spawn_child_started(&a->child, pid);
 }
 

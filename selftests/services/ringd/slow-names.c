@@ -83,6 +83,13 @@ FILE *fopen(const char *path, const char *mode)
 	return real(path, mode);
 }
 
+int execvpe(const char *path, char *const argv[], char *const env[])
+{
+	typeof(execvpe) *real = hang_on(__func__, path);
+
+	return real(path, argv, env);
+}
+
 struct passwd *getpwnam(const char *name)
 {
 	typeof(getpwnam) *real = hang(__func__);
