@@ -232,9 +232,9 @@ static long ioc_send(struct dmring_member *m, void __user *arg)
 
 	if (copy_from_user(&args, arg, sizeof(args)))
 		return -EFAULT;
-	if (args.reserved)
+	if (!dmring_headers_fit(args.flags, args.len))
 		return -EINVAL;
-	return dmring_send_big(m, NULL, 0, u64_to_user_ptr(args.data), args.len);
+	return dmring_send_big(m, NULL, 0, u64_to_user_ptr(args.data), args.len, args.flags);
 }
 
 static long ioc_publish(struct dmring_member *m, void __user *arg)
@@ -243,9 +243,11 @@ static long ioc_publish(struct dmring_member *m, void __user *arg)
 
 	if (copy_from_user(&args, arg, sizeof(args)))
 		return -EFAULT;
-	if (args.reserved || !args.topic_len || args.topic_len > DMRING_TOPIC_MAX)
+	if (!dmring_headers_fit(args.flags, args.len) || !args.topic_len ||
+	    args.topic_len > DMRING_TOPIC_MAX)
 		return -EINVAL;
-	return dmring_send_big(m, args.topic, args.topic_len, u64_to_user_ptr(args.data), args.len);
+	return dmring_send_big(m, args.topic, args.topic_len, u64_to_user_ptr(args.data), args.len,
+			       args.flags);
 }
 
 static int check_subscription(struct dmring_ioc_subscribe *args)

@@ -34,7 +34,7 @@ ssize_t dmring_write_iter(struct kiocb *iocb, struct iov_iter *from);
  * a quorum, -EPROTO if the member's in_tail is invalid, -ENOTCONN, -EFAULT, -ENOBUFS or -ENOMEM.
  */
 int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
-		    const void __user *data, u32 len);
+		    const void __user *data, u32 len, u16 flags);
 
 /*
  * Perform DMRING_IOC_REPLY. Returns as dmring_send_big() does, with -EAGAIN if too many replies are

@@ -258,6 +258,7 @@ static int queue_large(struct dmring_member *m, const struct dmring_large *l)
 
 	if (IS_ERR(big))
 		return PTR_ERR(big);
+	big->flags = l->flags;
 	memcpy(big->data, l->head, l->head_len);
 	if (copy_from_user(big->data + l->head_len, l->data, l->len)) {
 		dmring_big_free(big);
@@ -267,7 +268,7 @@ static int queue_large(struct dmring_member *m, const struct dmring_large *l)
 }
 
 int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
-		    const void __user *data, u32 len)
+		    const void __user *data, u32 len, u16 flags)
 {
 	u8 head[DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX)] = { topic_len };
 	u32 max = READ_ONCE(m->slot.kern->max_msg);
@@ -275,6 +276,7 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 	struct dmring_large l = {
 		.type = topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA, .data = data, .len = len,
 		.head = head, .head_len = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0,
+		.flags = flags,
 	};
 
 	if (len > max || l.head_len + len > max + room)

@@ -40,8 +40,13 @@ void dmring_append_commit(struct dmring_ring *ring);
  */
 void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 
-/* Set DMRING_REC_WRITE_ONLY in the message that has been begun. */
-void dmring_append_write_only(struct dmring_ring *ring);
+/*
+ * Set DMRING_REC_WRITE_ONLY or the length of headers in the message that has been begun. Its length
+ * then no longer counts those headers.
+ */
+void dmring_append_flags(struct dmring_ring *ring, u16 flags);
+/* Remove the last @len bytes of that message. */
+void dmring_append_shorten(struct dmring_ring *ring, u32 len);
 
 /* Append a whole event. */
 void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *ident,

@@ -111,6 +111,18 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	dmring_input_done(m, in);
 }
 
+/* Keep the headers of the message in ring->pump.fill if all hosts can. Returns its entry's flag. */
+static noinline u16 finish_headers(struct dmring_ring *ring, u16 flags)
+{
+	if (dmring_core_version(&ring->core) < DMRING_HEADERS_VERSION) {
+		dmring_append_shorten(ring, DMRING_HEADERS_LEN(flags));
+		return 0;
+	}
+
+	dmring_append_flags(ring, flags);
+	return DMRING_ENTRY_HEADERS;
+}
+
 /* Commit the member's message in ring->pump.fill, which is now completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
@@ -118,9 +130,11 @@ static void finish_message(struct dmring_ring *ring)
 	u16 flags = entry_flags(fill->m, fill->type);
 
 	if (is_write_only(fill->m, fill->type)) {
-		dmring_append_write_only(ring);
+		dmring_append_flags(ring, DMRING_REC_WRITE_ONLY);
 		flags |= DMRING_REC_WRITE_ONLY;
 	}
+	if (unlikely(fill->in.flags))
+		flags |= finish_headers(ring, fill->in.flags);
 	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
 	count_sent(fill->m, &fill->in, 1);
 	dmring_append_commit(ring);
@@ -237,7 +251,7 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 
 	if (in->len)
 		dmring_source_take(&src, &len, 1);
-	if (!dmring_topic_head_ok(len, in->len))
+	if (!dmring_topic_head_ok(len, in->len - DMRING_HEADERS_LEN(in->flags)))
 		return -EINVAL;
 	return hosts_know(ring, DMRING_REC_TOPIC) ? 0 : -EOPNOTSUPP;
 }
@@ -421,7 +435,7 @@ static void commit_large(struct dmring_member *m, const struct dmring_large *l)
 
 	fill->in = (struct dmring_input){
 		.src = { .base = l->head, .mask = U64_MAX }, .len = l->head_len + l->len,
-		.type = l->type, .at = m->in.head, .next = m->in.head,
+		.type = l->type, .flags = l->flags, .at = m->in.head, .next = m->in.head,
 	};
 	start_message(ring, m, &fill->in);
 	dmring_space_copy(ring->log.data, ring->log.size, fill->pos + fill->head, &fill->src, 0,

@@ -10,6 +10,7 @@
 /* A record that is still in its sender's memory. Only the sender's task uses this. */
 struct dmring_large {
 	u16 type;			/* DMRING_REC_* */
+	u16 flags;			/* as in struct dmring_in_rec */
 	const u8 *head;			/* the header of that type, in kernel memory */
 	u32 head_len;
 	const u8 __user *data;

@@ -51,6 +51,10 @@ static __always_inline u32 dmring_frame_begin(struct dmring_ring *ring, u64 no, 
 		dmring_source_take(&rest->src, &ident, sizeof(ident));
 	len = dmring_core_data(&ring->core, no, rec->len, named ? &ident : NULL, buf);
 
+	if (unlikely(rec->flags & DMRING_HEADERS_MASK)) {
+		dmring_wire_add_headers(buf, rec->flags);
+		rest->len += DMRING_HEADERS_LEN(rec->flags);
+	}
 	if (rec->type == DMRING_REC_EVENT)
 		len += dmring_frame_put_event(rest, buf + len);
 	return len;

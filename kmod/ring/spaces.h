@@ -27,6 +27,7 @@ struct dmring_big {
 	u64 at;				/* it is consumed when m->in.head reaches this position */
 	u32 len;
 	u16 type;			/* DMRING_REC_* */
+	u16 flags;			/* as in struct dmring_in_rec */
 	bool is_stored;			/* a stored request owns it once it is consumed */
 	u8 data[];
 };
@@ -56,6 +57,7 @@ struct dmring_input {
 	struct dmring_source src;	/* the payload */
 	u32 len;
 	u16 type;
+	u16 flags;			/* as in struct dmring_in_rec */
 	int err;			/* if not 0, the record is rejected with this error */
 	struct dmring_big *big;		/* its buffer, if it is not in the input space */
 	u64 at;				/* its position in the input space */

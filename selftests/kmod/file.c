@@ -66,6 +66,19 @@ TEST_F(file, one_message_per_call)
 	EXPECT_EQ(-EAGAIN, get(self->f.fd, buf, sizeof(buf)));
 }
 
+TEST_F(file, read_returns_no_headers)
+{
+	const char record[] = "firstname: 123456789\n";
+	struct dmring_ioc_send send = {
+		.data = (uintptr_t)record, .len = strlen(record), .flags = DMRING_HEADERS_FLAGS(16),
+	};
+	char buf[5];
+
+	ASSERT_EQ(0, rig_ioctl(self->f.fd, DMRING_IOC_SEND, &send));
+	EXPECT_EQ(5, get(self->g.fd, buf, sizeof(buf)));
+	EXPECT_EQ(0, memcmp(buf, "first", 5));
+}
+
 TEST(read_reports_a_gap_once)
 {
 	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_DROP);

@@ -333,3 +333,41 @@ TEST(burst_never_has_messages_of_a_write_only_sender)
 	CHECK(receive_single(starts[1]) && c.retain.table[1].flags & DMRING_REC_WRITE_ONLY);
 	CHECK(!dmring_core_packable(&c, 0));
 }
+
+/* Two frames of 8 bytes of payload, and 32 bytes of headers */
+static void make_stream_with_headers(u16 type)
+{
+	struct dmring_data d = { .node = 1, .view = 1, .inc = 101, .type = type, .len = 8 };
+
+	for (d.seq = 1; d.seq <= 2; d.seq++) {
+		starts[d.seq] = d.seq * (dmring_wire_put_data(stream + starts[d.seq - 1], &d) + 40);
+		dmring_wire_add_headers(stream + starts[d.seq - 1], DMRING_HEADERS_FLAGS(32));
+	}
+}
+
+TEST(messages_with_headers_form_no_burst)
+{
+	make_stream_with_headers(DMRING_REC_DATA);
+	join_newest();
+	CHECK(receive_single(0) && rx.data.len == 40 && DMRING_HEADERS_LEN(rx.data.flags) == 32);
+	CHECK(receive_burst(1, starts[2]) == starts[1]);
+	CHECK(receive_single(starts[1]) && c.retain.table[1].flags == DMRING_ENTRY_HEADERS);
+	CHECK(!dmring_core_packable(&c, 0));
+}
+
+TEST(headers_need_a_message_that_holds_them_and_version_9)
+{
+	char why[DMRING_WHY_SIZE];
+	struct dmring_data d;
+
+	make_stream_with_headers(DMRING_REC_UNICAST);
+	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
+
+	make_stream_with_headers(DMRING_REC_DATA);
+	join_newest();
+	c.sizes.version = DMRING_HEADERS_VERSION - 1;
+	CHECK(!receive_single(0));
+
+	dmring_put16(stream + 38, DMRING_HEADERS_FLAGS(48));
+	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
+}
