@@ -4,7 +4,7 @@
  *
  * Layers, lowest first:
  *
- *   (top level)    error messages, delegation, clocks, atomics and back-off
+ *   (top level)    error messages, delegation, headers, clocks, atomics and back-off
  *   host/          the system calls of /dev/dmring, as requests to dmring-host
  *   kernel/        struct dmring_ops for a mapped slot, of the module or of dmring-host
  *     mapping      the slot: open, attach, map, unmap
@@ -48,6 +48,7 @@
 #include <dmring.h>
 
 #include "atomics.h"
+#include "headers.h"
 #include "host/host.h"
 #include "libc.h"
 
@@ -168,6 +169,7 @@ struct dmring {
  * @send: accept a message. Returns 1 if it is also submitted, or else 0 or -errno
  * @publish: accept a message with a valid topic and size; the caller still has to call @submit.
  *           After -EAGAIN, a wait for space waits for this message
+ * @publish_with: the same for a message with headers, whose topic may be empty
  * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
  * @confirm: as dmring_confirm(); @first is 0 for dmring_flush(). NULL if messages cannot be lost
  * @accepted: as dmring_accepted()
@@ -215,6 +217,8 @@ struct dmring_ops {
 	int (*send)(struct dmring *r, const void *data, size_t len);
 	int (*publish)(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len);
+	int (*publish_with)(struct dmring *r, const void *topic, size_t topic_len,
+			    const struct dmring_body *body);
 	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 	int (*confirm)(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
 	__u64 (*accepted)(struct dmring *r);

@@ -268,6 +268,28 @@ extern "C" void cxx_drain()
 	CHECK(thrown_by([] { return dmr::connect("a/b", opts(0)); }) == EINVAL);
 }
 
+extern "C" void cxx_headers()
+{
+	dmr::ring r = dmr::connect("headers", opts(0));
+	dmr::headers sent = {{"b", "1"}, {"a", ""}};
+
+	r.subscribe("t");
+	r.publish("t", "one", dmr::for_ever, sent);
+	dmr::message kept = r.next();
+
+	r.send("two", dmr::for_ever, kept.headers());
+	r.send("three");
+	CHECK(r.next().headers().items() == sent.items() && r.next().headers().empty());
+	CHECK(kept.text() == "one" && kept.topic() == "t" && sent.items().at(1).first == "a");
+	CHECK(kept.headers().get("b") == "1" && kept.headers().get("a") == "");
+	CHECK(!kept.headers().get("c"));
+
+	CHECK(thrown_by([&] { sent.add("c", "\n"); }) == EINVAL);
+	CHECK(thrown_by([&] { sent.add("c", std::string(1, 0)); }) == EINVAL);
+	CHECK(thrown_by([&] { sent.add("c", std::string(4090, 'x')); }) == EMSGSIZE);
+	CHECK(thrown_by([&] { r.publish({}, "", dmr::for_ever, sent); }) == EINVAL);
+}
+
 extern "C" void cxx_errors()
 {
 	try {

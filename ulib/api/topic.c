@@ -66,6 +66,71 @@ int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, c
 	return ret;
 }
 
+static int check_body(struct dmring *r, size_t topic_len, const struct dmring_body *body)
+{
+	size_t headers_len = HEADERS_LEN(body->flags);
+	size_t max = dmring_max_payload(r, topic_len);
+
+	if (body->len <= max)
+		return 0;
+	return dmring_fail(-EMSGSIZE,
+			   "a message of %zu bytes with %zu bytes of headers is too large: the limit is %zu bytes for both",
+			   body->len - headers_len, headers_len, max);
+}
+
+static int try_body(struct dmring *r, const void *topic, size_t topic_len,
+		    const struct dmring_body *body)
+{
+	int ret = check_body(r, topic_len, body);
+
+	if (!ret)
+		ret = dmring_send_begin(r);
+	if (ret)
+		return ret;
+
+	ret = r->ops->publish_with(r, topic, topic_len, body);
+	dmring_send_end(r);
+	if (ret || (topic && r->flags & DMRING_BATCH))
+		return ret;
+	return dmring_message_doorbell(r);
+}
+
+static int publish_body(struct dmring *r, const void *topic, size_t topic_len,
+			const struct dmring_body *body, int timeout_ms)
+{
+	int ret = try_body(r, topic, topic_len, body);
+	__u64 end = ret == -EAGAIN ? deadline_in(timeout_ms) : 0;
+
+	while (ret == -EAGAIN) {
+		ret = dmring_wait(r, DMRING_WAIT_WRITE, topic ? 0 : body->len, left_ms(end));
+		if (!ret)
+			ret = try_body(r, topic, topic_len, body);
+		if (ret == -EAGAIN && !left_ms(end))
+			return r->ops->timed_out(r, NO_SPACE_TEXT);
+	}
+	return ret;
+}
+
+int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			size_t len, int timeout_ms, const char *headers)
+{
+	int ret = check_topic(r, topic, topic_len, !topic);
+	struct dmring_body body;
+
+	if (!ret)
+		ret = dmring_body_init(&body, data, len, headers);
+	if (ret)
+		return ret;
+
+	if (!body.flags)
+		return topic ? dmring_publish_wait(r, topic, topic_len, data, len, timeout_ms) :
+			       dmring_send_wait(r, data, len, timeout_ms);
+
+	ret = publish_body(r, topic, topic_len, &body, timeout_ms);
+	dmring_body_free(&body);
+	return ret;
+}
+
 static int check_change(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
 	int ret = check_topic(r, topic, len, flags & DMRING_PREFIX);

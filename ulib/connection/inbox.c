@@ -18,7 +18,7 @@ static struct item *new_item(struct inbox *inbox, size_t len)
 		return item;
 	}
 
-	item = malloc(sizeof(*item) + capacity);
+	item = malloc(sizeof(*item) + capacity + 1);
 	if (item)
 		item->capacity = capacity;
 	return item;
@@ -36,14 +36,35 @@ void dmring_conn_free_item(struct connection *c, struct item *item)
 		free(unused);
 }
 
-/* The flags and the error are those of the last piece. */
+/* The record is complete, so hide its headers from a program that does not ask for them. */
+static __attribute((noinline)) void separate_headers(struct dmring_msg *m)
+{
+	size_t len = HEADERS_LEN(m->flags);
+
+	m->flags &= ~HEADERS_MASK;
+	if (len > m->len)
+		return;
+
+	m->len -= len;
+	dmring_headers_sanitize((char *)m->data + m->len);
+}
+
+static inline void end_piece(struct dmring_msg *m)
+{
+	((char *)m->data)[m->len] = 0;
+	if (m->flags & HEADERS_MASK && !(m->flags & DMRING_FRAGMENT))
+		separate_headers(m);
+}
+
+/* The flags and the error are those of the last piece. Each piece may have some of the headers. */
 static bool append(struct item **to, const struct dmring_msg *m)
 {
 	struct item *item = *to;
 	size_t len = item->m.len + m->len;
+	__u32 headers = (item->m.flags & HEADERS_MASK) + (m->flags & HEADERS_MASK);
 
 	if (len > item->capacity) {
-		item = realloc(item, sizeof(*item) + len + len / 2);
+		item = realloc(item, sizeof(*item) + len + len / 2 + 1);
 		if (!item)
 			return false;
 		item->capacity = len + len / 2;
@@ -54,8 +75,9 @@ static bool append(struct item **to, const struct dmring_msg *m)
 
 	memcpy(item->data + item->m.len, m->data, m->len);
 	item->m.len = len;
-	item->m.flags = m->flags;
+	item->m.flags = (m->flags & ~HEADERS_MASK) | (headers & HEADERS_MASK);
 	item->m.error = m->error;
+	end_piece(&item->m);
 	return true;
 }
 
@@ -82,6 +104,7 @@ bool dmring_conn_copy(struct connection *c, struct item **to, const struct dmrin
 	item->owner = NULL;
 
 	memcpy(item->data, (const __u8 *)m->data - head, head + m->len);
+	end_piece(&item->m);
 	*to = item;
 	return true;
 }

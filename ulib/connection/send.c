@@ -104,6 +104,17 @@ static int publish(struct dmring *r, const void *topic, size_t topic_len, const 
 	return unlock_with(c, after_message(c, ret, 0, !(r->flags & DMRING_BATCH)));
 }
 
+static int publish_with(struct dmring *r, const void *topic, size_t topic_len,
+			const struct dmring_body *body)
+{
+	struct connection *c = lock_connection(r);
+	bool rings = !topic_len || !(r->flags & DMRING_BATCH);
+	int ret = require_member(c) ?: become_sender(c) ?:
+		  c->member->ops->publish_with(c->member, topic, topic_len, body);
+
+	return unlock_with(c, after_message(c, ret, topic_len ? 0 : body->len, rings));
+}
+
 static int submit(struct dmring *r)
 {
 	struct connection *c = connection_of(r);
@@ -272,6 +283,7 @@ void dmring_conn_send_ops(struct dmring_ops *ops)
 {
 	ops->send = send_message;
 	ops->publish = publish;
+	ops->publish_with = publish_with;
 	ops->submit = submit;
 	ops->submit_later = submit;
 	ops->reserve = reserve;

@@ -25,6 +25,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -75,6 +76,74 @@ struct handler_error : error {
 	throw outcome_unknown(err, why);
 }
 
+/* The headers of a message: {{"traceparent", id}, {"tenant", "7"}}. Throws EINVAL or EMSGSIZE */
+class headers {
+public:
+	using item = std::pair<std::string_view, std::string_view>;
+
+	headers() = default;
+
+	headers(std::initializer_list<item> items)
+	{
+		for (const item &header : items)
+			add(header.first, header.second);
+	}
+
+	/* Copies the text of dmring_headers() */
+	static headers from_text(const char *text)
+	{
+		headers result;
+
+		result.text_ = text;
+		return result;
+	}
+
+	void add(std::string_view name, std::string_view value)
+	{
+		char text[DMRING_HEADERS_MAX + 1];
+
+		if (name.find('\0') != name.npos || value.find('\0') != value.npos)
+			throw error(EINVAL, "a header has a NUL character");
+
+		text[text_.copy(text, DMRING_HEADERS_MAX)] = 0;
+		int ret = dmring_header_add(text, sizeof(text), std::string(name).c_str(),
+					    std::string(value).c_str());
+
+		if (ret)
+			throw error(ret);
+		text_ = text;
+	}
+
+	/* The value of the first header of that name */
+	std::optional<std::string> get(const std::string &name) const
+	{
+		std::size_t len;
+		const char *value = dmring_header_get(c_str(), name.c_str(), &len);
+
+		if (!value)
+			return std::nullopt;
+		return std::string(value, len);
+	}
+
+	/* All names and values, in their order */
+	std::vector<std::pair<std::string, std::string>> items() const
+	{
+		std::vector<std::pair<std::string, std::string>> all;
+		dmring_header h;
+
+		for (const char *rest = c_str(); (rest = dmring_header_next(rest, &h));)
+			all.emplace_back(std::string(h.name, h.name_len),
+					 std::string(h.value, h.len));
+		return all;
+	}
+
+	bool empty() const { return text_.empty(); }
+	const char *c_str() const { return text_.c_str(); }
+
+private:
+	std::string text_;
+};
+
 /*
  * A received message. It may be kept, copied and passed to other threads, so a request can be
  * answered later. The exception is a broadcast or an event on a handle of dmring_attach(), which is
@@ -87,12 +156,13 @@ public:
 	message() = default;
 
 	/* Copies a request or a reply, and with @copies_all any message */
-	explicit message(const dmring_msg *m, bool copies_all = false) : m_(m)
+	explicit message(const dmring_msg *m, bool copies_all = false, const char *headers = "") :
+		m_(m)
 	{
 		if (!m || !(copies_all || is_request() || is_reply()))
 			return;
 
-		copy_ = std::make_shared<const copy>(*m);
+		copy_ = std::make_shared<const copy>(*m, headers);
 		m_ = &copy_->m;
 	}
 
@@ -112,6 +182,14 @@ public:
 		const char *name = dmring_topic(m_, &len);
 
 		return {name, len};
+	}
+
+	/* Only a connection receives headers. They are valid as long as this message */
+	const dmr::headers &headers() const
+	{
+		static const dmr::headers none;
+
+		return copy_ ? copy_->headers : none;
 	}
 
 	bool is_data() const { return m_->type == DMRING_REC_DATA; }
@@ -140,10 +218,12 @@ private:
 		dmring_msg m;
 		dmring_ident ident;
 		std::vector<char> bytes;	/* dmring_topic() needs what precedes the data */
+		dmr::headers headers;
 		clock::time_point deadline = clock::time_point::max();
 
-		explicit copy(const dmring_msg &from) :
-			m(from), ident(from.ident ? *from.ident : dmring_ident{})
+		copy(const dmring_msg &from, const char *text) :
+			m(from), ident(from.ident ? *from.ident : dmring_ident{}),
+			headers(dmr::headers::from_text(text))
 		{
 			const char *data = static_cast<const char *>(from.data);
 			std::size_t topic_len;
@@ -237,6 +317,12 @@ public:
 		check(dmring_send_wait(get(), data.data(), data.size(), to_ms(timeout)));
 	}
 
+	void send(std::string_view data, milliseconds timeout, const headers &h)
+	{
+		check(dmring_publish_with(get(), nullptr, 0, data.data(), data.size(),
+					  to_ms(timeout), h.c_str()));
+	}
+
 	/* Returns false if the send buffer is full */
 	[[nodiscard]] bool try_send(std::string_view data)
 	{
@@ -248,6 +334,14 @@ public:
 	{
 		check(dmring_publish_wait(get(), topic.data(), topic.size(), data.data(),
 					  data.size(), to_ms(timeout)));
+	}
+
+	void publish(std::string_view topic, std::string_view data, milliseconds timeout,
+		     const headers &h)
+	{
+		/* An empty topic is an error, but a null one would mean all members. */
+		check(dmring_publish_with(get(), topic.empty() ? "" : topic.data(), topic.size(),
+					  data.data(), data.size(), to_ms(timeout), h.c_str()));
 	}
 
 	/* Returns false if the send buffer is full */
@@ -305,7 +399,8 @@ public:
 		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
 
-		last_ = message(m, is_connection_);
+		last_ = m && is_connection_ ? message(m, true, dmring_headers(get(), m)) :
+					      message(m);
 		return last_;
 	}
 

@@ -51,6 +51,20 @@ static inline void describe(const __u8 *at, const struct dmring_rec *rec,
 	m->pos = pos;
 }
 
+/* Add the headers of the message @rec to @m, if the member of a connection has read it. */
+static inline void describe_headers(const struct dmring_member *k, const struct dmring_rec *rec,
+				    struct dmring_msg *m)
+{
+	if (!(rec->flags & DMRING_HEADERS_MASK) || !(k->r.flags & IN_CONNECTION))
+		return;
+	/* An overwritten record must not lead beyond the mapping. */
+	if (record_size(rec) + DMRING_HEADERS_LEN(rec->flags) > k->s.a.log_size)
+		return;
+
+	m->len += DMRING_HEADERS_LEN(rec->flags);
+	m->flags |= HEADERS_FLAGS(DMRING_HEADERS_LEN(rec->flags));
+}
+
 static inline size_t request_head(const struct dmring_request *from, struct dmring_msg *m)
 {
 	m->ref = load_relaxed(&from->cap);

@@ -32,13 +32,13 @@ static __u8 *payload_at(struct dmring_member *k)
 }
 
 /* Write the header of the record at in_tail and publish it; the payload is already written. */
-static inline void publish_record(struct dmring_member *k, __u16 type, size_t len)
+static inline void publish_record(struct dmring_member *k, __u16 type, size_t len, __u16 flags)
 {
 	struct dmring_in_rec *rec = in_at(k);
 
 	rec->len = len;
 	rec->type = type;
-	rec->flags = 0;
+	rec->flags = flags;
 	rec->reserved = 0;
 	k->in_tail += in_cost(len);
 	store_release(&k->s.user->in_tail, k->in_tail);
@@ -50,7 +50,7 @@ static inline int ring_commit(struct dmring *r, size_t len)
 
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	publish_record(k, DMRING_REC_DATA, len);
+	publish_record(k, DMRING_REC_DATA, len, 0);
 	k->tally.accepted++;
 	return 0;
 }
@@ -225,39 +225,73 @@ static int ring_send(struct dmring *r, const void *data, size_t len)
 }
 
 static int publish_big(struct dmring_member *k, const void *topic, size_t topic_len,
-		       const void *data, size_t len)
+		       const void *data, size_t len, __u16 flags)
 {
+	struct dmring_ioc_send send = { .data = (uintptr_t)data, .len = len, .flags = flags };
 	struct dmring_ioc_publish p = {
-		.data = (uintptr_t)data, .len = len, .topic_len = topic_len,
+		.data = (uintptr_t)data, .len = len, .topic_len = topic_len, .flags = flags,
 	};
+
+	if (!topic_len)
+		return send_by_ioctl(k, DMRING_REC_DATA, DMRING_IOC_SEND, &send);
 
 	memcpy(p.topic, topic, topic_len);
 	return send_by_ioctl(k, DMRING_REC_DATA, DMRING_IOC_PUBLISH, &p);
+}
+
+/* @type is DMRING_REC_TOPIC, or DMRING_REC_DATA with a @topic_len of 0. */
+static inline __attribute((always_inline)) int
+put_message(struct dmring_member *k, __u16 type, const void *topic, size_t topic_len,
+	    const void *data, size_t len, __u16 flags)
+{
+	size_t head = type == DMRING_REC_TOPIC ? DMRING_TOPIC_HEAD(topic_len) : 0;
+	int ret = check_loss(k);
+	__u8 *buf;
+
+	if (ret)
+		return ret;
+	if (in_cost(head + len) > k->s.a.in_size)
+		return publish_big(k, topic, topic_len, data, len, flags);
+	ret = reserve_space(k, head + len, SIZE_MAX);
+	if (ret)
+		return ret;
+
+	buf = payload_at(k);
+	if (type == DMRING_REC_TOPIC)
+		dmring_put_topic(buf, topic, topic_len);
+	if (len)
+		memcpy(buf + head, data, len);
+	publish_record(k, type, head + len, flags);
+	k->tally.accepted++;
+	return 0;
 }
 
 static int ring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 			size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
-	size_t head = DMRING_TOPIC_HEAD(topic_len);
-	int ret = dmring_check_topics(k) ?: check_loss(k);
-	__u8 *buf;
+
+	return dmring_check_topics(k) ?:
+	       put_message(k, DMRING_REC_TOPIC, topic, topic_len, data, len, 0);
+}
+
+static int ring_publish_with(struct dmring *r, const void *topic, size_t topic_len,
+			     const struct dmring_body *body)
+{
+	struct dmring_member *k = dmring_member(r);
+	__u16 type = topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA;
+	size_t headers_len = HEADERS_LEN(body->flags);
+	int ret = topic_len ? dmring_check_topics(k) : 0;
 
 	if (ret)
 		return ret;
-	if (in_cost(head + len) > k->s.a.in_size)
-		return publish_big(k, topic, topic_len, data, len);
-	ret = reserve_space(k, head + len, SIZE_MAX);
-	if (ret)
-		return ret;
 
-	buf = payload_at(k);
-	dmring_put_topic(buf, topic, topic_len);
-	if (len)
-		memcpy(buf + head, data, len);
-	publish_record(k, DMRING_REC_TOPIC, head + len);
-	k->tally.accepted++;
-	return 0;
+	/* An older module would reject the message, so it gets only the payload. */
+	if (!dmring_member_knows_headers(k))
+		return put_message(k, type, topic, topic_len, body->data, body->len - headers_len,
+				   0);
+	return put_message(k, type, topic, topic_len, body->data, body->len,
+			   DMRING_HEADERS_FLAGS(headers_len));
 }
 
 /* Publish a record of @type whose payload is @head followed by @data */
@@ -275,7 +309,7 @@ static int put_record(struct dmring_member *k, __u16 type, const void *head, siz
 	memcpy(buf, head, head_len);
 	if (len)
 		memcpy(buf + head_len, data, len);
-	publish_record(k, type, head_len + len);
+	publish_record(k, type, head_len + len, 0);
 	return 0;
 }
 
@@ -497,6 +531,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.submit_later = dmring_member_submit_later,
 	.send = ring_send,
 	.publish = ring_publish,
+	.publish_with = ring_publish_with,
 	.subscribe = dmring_member_subscribe,
 	.confirm = dmring_member_confirm,
 	.accepted = ring_accepted,

@@ -190,6 +190,7 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 	if (ret || !from)
 		return invalid_record(k);
 	describe(from, &rec, at, &found->m);
+	describe_headers(k, &rec, &found->m);
 	found->m.own = k->r.flags & DMRING_OWN && at_own(k);
 	found->after = k->cur;
 	found->after.log = at + 1;
@@ -224,6 +225,7 @@ static inline bool read_topic(struct dmring_member *k, __u64 at, struct dmring_m
 	if (!from)
 		return false;
 	describe(from, &rec, index_position(k, load_relaxed(&e->after)), m);
+	describe_headers(k, &rec, m);
 	return dmring_take_topic(m);
 }
 

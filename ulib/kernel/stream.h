@@ -206,6 +206,11 @@ static inline bool dmring_member_has_queues(const struct dmring_member *k)
 	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_QUEUES;
 }
 
+static inline bool dmring_member_knows_headers(const struct dmring_member *k)
+{
+	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_HEADERS;
+}
+
 static inline bool dmring_member_knows_lag(const struct dmring_member *k)
 {
 	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_LAG;

@@ -269,19 +269,40 @@ static int process_free(struct dmring *r, bool forked)
 
 /* ---- trivial operations ---- */
 
-static int process_send(struct dmring *r, const void *data, size_t len)
+static int send_to_all(struct dmring *r, const struct dmring_body *body)
 {
 	void *buf;
-	int ret = r->ops->reserve(r, len, &buf);
+	int ret = r->ops->reserve(r, body->len, &buf);
 
 	if (ret)
 		return ret;
-	if (len)
-		memcpy(buf, data, len);
-	ret = r->ops->commit(r, len);
+
+	if (body->len)
+		memcpy(buf, body->data, body->len);
+	process_member(r)->building->flags = body->flags;
+	ret = r->ops->commit(r, body->len);
 	if (ret)
 		r->ops->discard(r);
 	return ret;
+}
+
+static int process_send(struct dmring *r, const void *data, size_t len)
+{
+	return send_to_all(r, &(struct dmring_body){ .data = data, .len = len });
+}
+
+static int process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			   size_t len)
+{
+	const struct dmring_body body = { .data = data, .len = len };
+
+	return dmring_process_publish(r, topic, topic_len, &body);
+}
+
+static int process_publish_with(struct dmring *r, const void *topic, size_t topic_len,
+				const struct dmring_body *body)
+{
+	return topic_len ? dmring_process_publish(r, topic, topic_len, body) : send_to_all(r, body);
 }
 
 static int process_check(struct dmring *r, bool last)
@@ -351,7 +372,8 @@ static const struct dmring_ops process_ops = {
 	.submit = dmring_process_submit,
 	.submit_later = dmring_process_submit,
 	.send = process_send,
-	.publish = dmring_process_publish,
+	.publish = process_publish,
+	.publish_with = process_publish_with,
 	.subscribe = dmring_process_subscribe,
 	.next = dmring_process_next,
 	.unpeek = dmring_process_unpeek,

@@ -42,12 +42,14 @@ struct queue_entry {
  * @len: payload (bytes), including the topic header of a DMRING_REC_TOPIC
  * @entries: one queue entry per receiver, allocated when the receivers are known
  * @type: DMRING_REC_*
+ * @flags: of a message: HEADERS_FLAGS(). @len counts the headers
  */
 struct packet {
 	unsigned int refs;
 	__u32 len;
 	struct queue_entry *entries;
 	__u16 type;
+	__u32 flags;
 
 	alignas(16) __u8 data[];
 };
@@ -380,8 +382,8 @@ struct snapshot *dmring_process_audience_locked(struct process_member *from, con
 						size_t len);
 
 /* publish.c */
-int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-			   size_t len);
+int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len,
+			   const struct dmring_body *body);
 /* Whether the blocked message would now be accepted, or fail immediately */
 bool dmring_process_can_publish(struct process_member *m);
 

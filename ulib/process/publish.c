@@ -18,17 +18,19 @@ static int no_memory(void)
 	return dmring_fail(-ENOMEM, "cannot publish the message: out of memory");
 }
 
-static struct packet *new_packet(const void *topic, size_t topic_len, const void *data, size_t len)
+static struct packet *new_packet(const void *topic, size_t topic_len, const struct dmring_body *b)
 {
 	size_t head = DMRING_TOPIC_HEAD(topic_len);
-	struct packet *p = malloc(sizeof(*p) + head + len);
+	struct packet *p = malloc(sizeof(*p) + head + b->len);
 
 	if (!p)
 		return NULL;
-	*p = (struct packet){ .refs = 1, .len = head + len, .type = DMRING_REC_TOPIC };
+	*p = (struct packet){
+		.refs = 1, .len = head + b->len, .type = DMRING_REC_TOPIC, .flags = b->flags,
+	};
 	dmring_put_topic(p->data, topic, topic_len);
-	if (len)
-		memcpy(p->data + head, data, len);
+	if (b->len)
+		memcpy(p->data + head, b->data, b->len);
 	return p;
 }
 
@@ -67,10 +69,10 @@ static void record_blocked(struct blocked_send *b, const void *topic, size_t top
 	memcpy(b->topic, topic, topic_len);
 }
 
-int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-			   size_t len)
+int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len,
+			   const struct dmring_body *body)
 {
-	struct packet *p = new_packet(topic, topic_len, data, len);
+	struct packet *p = new_packet(topic, topic_len, body);
 	struct process_member *m = process_member(r);
 	int ret;
 
@@ -79,7 +81,7 @@ int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len
 		return no_memory();
 	ret = deliver_to_subscribers(m, topic, topic_len, p);
 	if (ret == -EAGAIN)
-		record_blocked(&m->blocked, topic, topic_len, len);
+		record_blocked(&m->blocked, topic, topic_len, body->len);
 	if (ret)
 		dmring_process_put_packet(p);
 	else

@@ -98,12 +98,17 @@ static void describe(const struct process_member *m, const struct queue_entry *e
 	msg->type = p->type;
 	msg->own = m->r.flags & DMRING_OWN && entry->own;
 	msg->pos = m->pos;
-	if (p->type == DMRING_REC_DATA)
-		return;
+	msg->flags = p->flags;
+
 	if (p->type == DMRING_REC_TOPIC)
 		dmring_take_topic(msg);
-	else if (p->type != DMRING_REC_EVENT)
+	else if (p->type == DMRING_REC_REQUEST || p->type == DMRING_REC_REPLY)
 		describe_unicast(unicast(p), msg);
+
+	if (msg->flags & HEADERS_MASK && !(m->r.flags & IN_CONNECTION)) {
+		msg->len -= HEADERS_LEN(msg->flags);
+		msg->flags &= ~HEADERS_MASK;
+	}
 }
 
 /* A full queue misses the newest messages. The older ones go too, so that none follows the gap. */

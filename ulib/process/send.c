@@ -211,6 +211,7 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 		return dmring_fail(-ENOMEM, "cannot reserve the message: out of memory");
 	p->entries = NULL;
 	p->type = DMRING_REC_DATA;
+	p->flags = 0;
 	m->building = p;
 	*buf = p->data;
 	return 0;

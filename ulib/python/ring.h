@@ -21,6 +21,8 @@ static struct {
 	PyObject *topic_attribute;
 	PyObject *timed_type;
 	PyObject *deadline_attribute;
+	PyObject *headers_type;
+	PyObject *headers_attribute;
 	PyObject *kinds;	/* a tuple, indexed by DMRING_REC_* */
 } maker;
 
@@ -64,7 +66,7 @@ static PyObject *deadline_of(const struct dmring_msg *m)
 }
 
 /* The tuple comes last. It can start the garbage collector, whose finalizers may read. */
-static PyObject *copy_message(const struct dmring_msg *m)
+static PyObject *copy_message(const struct dmring_msg *m, PyObject *plain_type)
 {
 	size_t len;
 	const char *topic = dmring_topic(m, &len);
@@ -81,16 +83,58 @@ static PyObject *copy_message(const struct dmring_msg *m)
 		message = new_message_with(maker.timed_type, m, data, maker.deadline_attribute,
 					   deadline_of(m));
 	else
-		message = new_message(maker.plain_type, m, data);
+		message = new_message(plain_type, m, data);
 
 	Py_DECREF(data);
 	return message;
+}
+
+static PyObject *copy_with_headers(const struct dmring_msg *m, const char *headers)
+{
+	PyObject *text = PyBytes_FromString(headers);
+	PyObject *message = text ? copy_message(m, maker.headers_type) : NULL;
+
+	if (message && PyObject_SetAttr(message, maker.headers_attribute, text))
+		Py_CLEAR(message);
+
+	Py_XDECREF(text);
+	return message;
+}
+
+/* Returns -1 with an exception. The first header of a name counts, as in dmring_header_get(). */
+static int add_header(PyObject *to, const struct dmring_header *h)
+{
+	PyObject *name = PyUnicode_FromStringAndSize(h->name, h->name_len);
+	PyObject *value = name ? PyUnicode_DecodeUTF8(h->value, h->len, "surrogateescape") : NULL;
+	int ret = value ? PyDict_Contains(to, name) : -1;
+
+	if (!ret)
+		ret = PyDict_SetItem(to, name, value);
+
+	Py_XDECREF(name);
+	Py_XDECREF(value);
+	return ret;
+}
+
+/* parse_headers(bytes) returns a dict. */
+static PyObject *ring_parse_headers(PyObject *module, PyObject *text)
+{
+	const char *rest = PyBytes_AsString(text);
+	PyObject *headers = rest ? PyDict_New() : NULL;
+	struct dmring_header h;
+
+	while (headers && (rest = dmring_header_next(rest, &h))) {
+		if (add_header(headers, &h) < 0)
+			Py_CLEAR(headers);
+	}
+	return headers;
 }
 
 /* receive(address of the handle, timeout_ms) returns a Message, or -errno. */
 static PyObject *ring_receive(PyObject *module, PyObject *args)
 {
 	const struct dmring_msg *m;
+	const char *headers;
 	PyThreadState *thread;
 	unsigned long address;
 	int timeout_ms, ret;
@@ -102,26 +146,32 @@ static PyObject *ring_receive(PyObject *module, PyObject *args)
 	ret = dmring_next((struct dmring *)address, &m, timeout_ms);
 	PyEval_RestoreThread(thread);
 
-	return ret ? PyLong_FromLong(ret) : copy_message(m);
+	if (ret)
+		return PyLong_FromLong(ret);
+
+	headers = dmring_headers((struct dmring *)address, m);
+	return *headers ? copy_with_headers(m, headers) : copy_message(m, maker.plain_type);
 }
 
 /* bind() takes the members of maker, and keeps them for ever. */
 static PyObject *ring_bind(PyObject *module, PyObject *args)
 {
-	if (!PyArg_ParseTuple(args, "OOOOOOO", &maker.new_tuple, &maker.plain_type,
+	if (!PyArg_ParseTuple(args, "OOOOOOOOO", &maker.new_tuple, &maker.plain_type,
 			      &maker.topic_type, &maker.topic_attribute, &maker.timed_type,
-			      &maker.deadline_attribute, &maker.kinds))
+			      &maker.deadline_attribute, &maker.headers_type,
+			      &maker.headers_attribute, &maker.kinds))
 		return NULL;
 
 	Py_INCREF(args);
 	Py_RETURN_NONE;
 }
 
-/* Add those two functions to dmring._lib. cffi calls this without the GIL. */
+/* Add those functions to dmring._lib. cffi calls this without the GIL. */
 static void ring_add_functions(void)
 {
 	static PyMethodDef functions[] = {
 		{ "bind", ring_bind, METH_VARARGS }, { "receive", ring_receive, METH_VARARGS },
+		{ "parse_headers", ring_parse_headers, METH_O },
 	};
 	PyGILState_STATE gil = PyGILState_Ensure();
 	PyObject *module = PyImport_AddModule("dmring._lib");

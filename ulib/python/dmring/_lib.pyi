@@ -4,3 +4,4 @@ ffi: Any
 lib: Any
 bind: Any
 receive: Any
+parse_headers: Any

@@ -22,7 +22,8 @@ from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
 from dmring.aio_writer import Writer
-from dmring.base import LOG, Data, Kind, Message, Topic, as_buffer, deadline
+from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, deadline,
+                         encode_headers)
 from dmring.call_errors import CallNotExecuted, call_error
 from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
                                REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of)
@@ -166,24 +167,25 @@ class Ring(Member):
         self._connection.pause(0)
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
-                   confirm: bool = False) -> None:
+                   confirm: bool = False, headers: Headers = None) -> None:
         """Broadcast to all members, waiting for buffer space or the connection if necessary.
 
-        confirm=True also waits until the message can no longer be lost, like flush()."""
+        confirm=True also waits until the message can no longer be lost, like flush().
+        headers maps names to values, up to 4 KiB together; see Message.headers."""
         data = as_buffer(data)
-        result = TIMED_OUT if confirm or self._last_change else post(
+        result = TIMED_OUT if confirm or headers or self._last_change else post(
             self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
-            await self._finish_post(result, NULL, data, timeout, confirm)
+            await self._finish_post(result, NULL, data, timeout, confirm, headers)
 
     async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
-                      confirm: bool = False) -> None:
+                      confirm: bool = False, headers: Headers = None) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
         topic, data = as_buffer(topic), as_buffer(data)
-        result = TIMED_OUT if confirm or self._last_change else post(
+        result = TIMED_OUT if confirm or headers or self._last_change else post(
             self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
-            await self._finish_post(result, topic, data, timeout, confirm)
+            await self._finish_post(result, topic, data, timeout, confirm, headers)
 
     async def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
@@ -347,12 +349,13 @@ class Ring(Member):
             self._yield_at = monotonic() + TURN_SECONDS
 
     async def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
-                           confirm: bool) -> None:
+                           confirm: bool, headers: Headers) -> None:
         connection, end = self._connection, deadline(timeout)
         numbers: list[int] = []
         if result in PENDING:
+            text = encode_headers(headers)
             await self._await_changes(end)
-            await self._writer.write(end, connection.post, topic, data, numbers)
+            await self._writer.write(end, connection.post, topic, data, text, numbers)
         else:
             connection.check(result)
 

@@ -8,12 +8,14 @@ import logging
 import math
 import os
 import time
-from typing import Any, NamedTuple, Optional, Union
+from typing import Any, Mapping, NamedTuple, Optional, Union
 
+from dmring import _lib
 from dmring._lib import ffi, lib
 
 Data = Union[str, bytes, bytearray, memoryview]
 Topic = Data
+Headers = Optional[Mapping[str, str]]
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
 LOG = logging.getLogger("dmring")
 
@@ -56,6 +58,11 @@ class Message(NamedTuple):
         """When the client of a request stops waiting, by time.monotonic(); None for never"""
         return None
 
+    @property
+    def headers(self) -> dict[str, str]:
+        """A new dict of the sender's headers"""
+        return {}
+
     def event(self) -> Event:
         """Decode a message of kind EVENT"""
         e = ffi.cast("struct dmring_ev *", ffi.from_buffer(self.data))
@@ -63,8 +70,17 @@ class Message(NamedTuple):
         return Event(text, e.what, e.reason, e.node, e.arg, e.arg2)
 
 
-class TopicMessage(Message):
-    """Keeps the topic outside the tuple, because programs unpack seven fields"""
+class HeadersMessage(Message):
+    """May have headers. Their text is outside the tuple, because programs unpack seven fields."""
+    _headers = b""
+
+    @property
+    def headers(self) -> dict[str, str]:
+        return decode_headers(self._headers)
+
+
+class TopicMessage(HeadersMessage):
+    """Keeps the topic outside the tuple too"""
     _topic: Optional[bytes] = None      # _replace() does not copy it
 
     @property
@@ -75,7 +91,7 @@ class TopicMessage(Message):
         return f"Message(topic={self._topic!r}, {super().__repr__().partition('(')[2]}"
 
 
-class TimedRequest(Message):
+class TimedRequest(HeadersMessage):
     """A request with a deadline, which is outside the tuple too"""
     _deadline: Optional[float] = None
 
@@ -125,6 +141,28 @@ def as_buffer(data: Data) -> Any:
     if type(data) is bytes:
         return data
     return data.encode() if isinstance(data, str) else ffi.from_buffer(data)
+
+
+def encode_headers(headers: Headers) -> bytes:
+    """Convert headers to the library's text. Raises OSError with EINVAL or EMSGSIZE."""
+    if not headers:
+        return b""
+
+    text = ffi.new("char[]", lib.DMRING_HEADERS_MAX + 1)
+    for name, value in headers.items():
+        if not isinstance(name, str) or not isinstance(value, str):
+            raise TypeError(f"the name and the value of header {name!r} must be str")
+        if "\0" in name or "\0" in value:
+            raise OSError(errno.EINVAL, f"header {name!r} has a NUL character")
+        check(lib.dmring_header_add(text, len(text), name.encode(errors="surrogateescape"),
+                                    value.encode(errors="surrogateescape")))
+    return bytes(ffi.string(text))
+
+
+def decode_headers(text: bytes) -> dict[str, str]:
+    """Convert the library's text of headers"""
+    headers: dict[str, str] = _lib.parse_headers(text)
+    return headers
 
 
 def refusal_text(why: str) -> bytes:

@@ -13,8 +13,8 @@ from typing import Any, Optional
 
 from dmring import _lib, private
 from dmring._lib import ffi, lib
-from dmring.base import (LOG, Data, Kind, Message, TimedRequest, TopicMessage, as_buffer, check,
-                         deadline, failure, refusal_text, time_limit)
+from dmring.base import (LOG, Data, HeadersMessage, Kind, Message, TimedRequest, TopicMessage,
+                         as_buffer, check, deadline, failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
 from dmring.resource import Resource
@@ -41,8 +41,8 @@ post = lib.ring_post
 
 lib.ring_add_functions()
 _KINDS = {kind.value: kind for kind in Kind}
-_lib.bind(tuple.__new__, Message, TopicMessage, "_topic", TimedRequest, "_deadline",
-          tuple(map(_KINDS.get, range(max(Kind) + 1))))
+_lib.bind(tuple.__new__, Message, TopicMessage, "_topic", TimedRequest, "_deadline", HeadersMessage,
+          "_headers", tuple(map(_KINDS.get, range(max(Kind) + 1))))
 _receive = _lib.receive
 
 
@@ -179,11 +179,13 @@ class Connection(Resource):
         if result != (-errno.EEXIST if is_wanted else -errno.ENOENT):
             self.check(result)
 
-    def post(self, topic: Any, data: Any, numbers: list[int], timeout_ms: int) -> int:
+    def post(self, topic: Any, data: Any, headers: bytes, numbers: list[int],
+             timeout_ms: int) -> int:
         """Send, and set numbers for confirm(). They may include messages of other threads."""
         first = self.accepted() + 1
-        result: int = post(self.pointer or NULL, topic, 0 if topic is NULL else len(topic),
-                           data, len(data), timeout_ms)
+        result: int = lib.dmring_publish_with(
+            self.pointer or NULL, topic, 0 if topic is NULL else len(topic), data, len(data),
+            timeout_ms, headers)
         if result >= 0:
             numbers[:] = first, self.accepted()
         return result

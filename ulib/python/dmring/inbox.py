@@ -14,7 +14,7 @@ FULL_COUNT = 1000       # with so many messages or bytes, further ones should st
 FULL_BYTES = 4 << 20
 SHARED_BYTES = 14 << 20     # the same, if that would delay other subscriptions
 UNREAD_MAX = 16 << 20   # bytes that are kept if the reader may never come
-MESSAGE_COST = 256      # bytes that a message takes besides its data
+MESSAGE_COST = 256      # bytes that a message takes besides its data and headers
 STUCK_SECONDS = 1       # as the ring's default for a reader that has stopped
 DROPPED = "messages were dropped while nothing read them"
 
@@ -22,8 +22,8 @@ Item = Union[Message, OSError]
 Key = tuple[bytes, bool]    # of a subscription: its topic, and whether that is a prefix
 
 
-def _cost(item: Item) -> int:
-    return MESSAGE_COST + (len(item.data) if isinstance(item, Message) else 0)
+def _size(message: Message) -> int:
+    return len(message.data) + len(getattr(message, "_headers", b""))
 
 
 class Inbox:
@@ -52,7 +52,7 @@ class Inbox:
         self.items.append(item)
         self._bytes += MESSAGE_COST
         if isinstance(item, Message):
-            self._bytes += len(item.data)
+            self._bytes += _size(item)
             self.requests += item.kind is REQUEST
 
         if len(self.items) == 1:
@@ -79,7 +79,7 @@ class Inbox:
         for _ in range(count):
             item = self.items.popleft()
             if isinstance(item, Message) and item.kind is DATA and is_unwanted(item):
-                self._bytes -= _cost(item)
+                self._bytes -= MESSAGE_COST + _size(item)
             else:
                 self.items.append(item)
 
@@ -103,7 +103,7 @@ class Inbox:
         item = self.items.popleft()
         self._bytes -= MESSAGE_COST
         if isinstance(item, Message):
-            self._bytes -= len(item.data)
+            self._bytes -= _size(item)
             self.requests -= item.kind is REQUEST
         return item
 

@@ -14,8 +14,8 @@ from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
 from dmring import green
 from dmring._lib import lib
-from dmring.base import (LOG, Data, Event, Kind, Message, Topic, as_buffer, deadline, failure,
-                         milliseconds)
+from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buffer, deadline,
+                         encode_headers, failure, milliseconds)
 from dmring.call_errors import CallOutcomeUnknown
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
                                POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of)
@@ -68,27 +68,29 @@ class Ring(Member):
         while not self._connection.is_ready(end):
             time.sleep(POLL_SECONDS)
 
-    def send(self, data: Data, timeout: Optional[float] = None, *, confirm: bool = False) -> None:
+    def send(self, data: Data, timeout: Optional[float] = None, *, confirm: bool = False,
+             headers: Headers = None) -> None:
         """Broadcast to all members, waiting for buffer space or the connection if necessary.
 
-        confirm=True also waits until the message can no longer be lost, like flush()."""
+        confirm=True also waits until the message can no longer be lost, like flush().
+        headers maps names to values, up to 4 KiB together; see Message.headers."""
         connection, data = self._connection, as_buffer(data)
-        result = TIMED_OUT if confirm else post(connection.pointer or NULL, NULL, 0,
-                                                data, len(data), 0)
+        result = TIMED_OUT if confirm or headers else post(
+            connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result != connection.epoch:
-            self._finish_post(result, NULL, data, timeout, confirm)
+            self._finish_post(result, NULL, data, timeout, confirm, headers)
 
     def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
-                confirm: bool = False) -> None:
+                confirm: bool = False, headers: Headers = None) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
         connection = self._connection
         if type(topic) is not bytes or type(data) is not bytes:     # saves two calls
             topic, data = as_buffer(topic), as_buffer(data)
 
-        result = TIMED_OUT if confirm else post(connection.pointer or NULL, topic, len(topic),
-                                                data, len(data), 0)
+        result = TIMED_OUT if confirm or headers else post(
+            connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result != connection.epoch:
-            self._finish_post(result, topic, data, timeout, confirm)
+            self._finish_post(result, topic, data, timeout, confirm, headers)
 
     def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
@@ -302,7 +304,7 @@ class Ring(Member):
         self._connection.observe()
 
     def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
-                     confirm: bool) -> None:
+                     confirm: bool, headers: Headers) -> None:
         if result not in PENDING:
             self._connection.check(result)
             self._connection.observe()
@@ -310,7 +312,7 @@ class Ring(Member):
 
         end = deadline(timeout)
         numbers: list[int] = []
-        self._write(end, self._connection.post, topic, data, numbers)
+        self._write(end, self._connection.post, topic, data, encode_headers(headers), numbers)
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
 

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Headers in both classes of rings"""
+import asyncio
+import errno
+import pickle
+import queue
+
+import dmring
+from dmring import aio
+from ktap import TIMEOUT, equal, raises
+from rig import fails, in_loop
+
+TRACE = {"traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", "empty": "",
+         "Name": " é: \udcff\t"}
+LONGEST = {"x": "y" * (4096 - len("x: \n"))}
+
+
+def test_messages_have_headers():
+    with dmring.connect("news") as ring:
+        ring.subscribe("t")
+        ring.send("1", headers=TRACE)
+        ring.publish("t", "2", headers=LONGEST, confirm=True)
+        ring.publish("t", "3", headers={})
+        ring.send("4")
+        got = [ring.next(TIMEOUT) for _ in range(4)]
+
+    equal([(m.data, m.topic, m.headers) for m in got],
+          [(b"1", None, TRACE), (b"2", b"t", LONGEST), (b"3", b"t", {}), (b"4", None, {})])
+    equal(got[0], dmring.Message(dmring.Kind.DATA, b"1"))
+    equal(pickle.loads(pickle.dumps(got[0])).headers, TRACE)
+
+
+def test_each_subscription_has_its_own_copy_of_the_headers():
+    popped = queue.Queue()
+    with dmring.connect("news") as ring:
+        for _ in range(2):
+            ring.subscribe("t", lambda message: popped.put(message.headers.pop("a")))
+        ring.publish("t", "", headers={"a": "1"})
+        equal([popped.get(timeout=TIMEOUT) for _ in range(2)], ["1", "1"])
+
+
+def test_invalid_headers_send_nothing():
+    with dmring.connect("news") as ring:
+        for headers in {"a b": ""}, {"": ""}, {"é": ""}, {"a": "1\nb: 2"}, {"a": "1\0"}:
+            with fails(errno.EINVAL):
+                ring.send("bad", headers=headers)
+        with fails(errno.EMSGSIZE):
+            ring.publish("t", "bad", headers={**LONGEST, "a": ""})
+        with raises(TypeError, "must be str"):
+            ring.send("bad", headers={"a": 1})
+
+        ring.send("good")
+        equal(ring.next(TIMEOUT).data, b"good")
+
+
+@in_loop
+async def test_messages_have_headers_in_asyncio():
+    async with aio.connect("news") as ring:
+        handled = asyncio.Queue()
+        ring.subscribe("t", handled.put_nowait)
+        await ring.publish("t", "1", headers=TRACE)
+        await ring.send("2", headers=LONGEST, confirm=True)
+
+        equal([(m.data, m.headers) for m in (await handled.get(), await ring.next())],
+              [(b"1", TRACE), (b"2", LONGEST)])

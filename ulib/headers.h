@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: headers inside the library
+ *
+ * Below the public functions, the length of a record counts its headers, and its flags have their
+ * length in HEADERS_MASK. Programs see neither. Only the member of a connection receives
+ * headers; inbox.c separates them from the payload.
+ */
+#ifndef DMRING_HEADERS_H
+#define DMRING_HEADERS_H
+
+#include <stdlib.h>
+
+#include <linux/types.h>
+
+#define HEADERS_MASK		0x01ff0000U
+#define HEADERS_LEN(flags)	(((flags) & HEADERS_MASK) >> 12)
+#define HEADERS_FLAGS(len)	((len) << 12)
+
+/**
+ * struct dmring_body - a payload with its headers, ready to be sent
+ * @len: length of @data, with the headers
+ * @flags: HEADERS_FLAGS(); 0 if there are no headers
+ * @copy: the memory of @data, or NULL if that is the caller's payload
+ */
+struct dmring_body {
+	const void *data;
+	size_t len;
+	__u32 flags;
+	char *copy;
+};
+
+/* @headers may be NULL. Returns 0, -EINVAL, -EMSGSIZE or -ENOMEM; @b may be freed in any case. */
+int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const char *headers);
+
+static inline void dmring_body_free(struct dmring_body *b)
+{
+	free(b->copy);
+}
+
+/* Empty the received @text unless it is valid. Any member can write any bytes there. */
+void dmring_headers_sanitize(char *text);
+
+#endif /* DMRING_HEADERS_H */
