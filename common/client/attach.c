@@ -59,7 +59,7 @@ static int connect_once(struct dmring **r, const char *name, const struct dmring
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline)
 {
-	struct dmring_opts opts = opts_for(flags | DMRING_SEND_ONLY | DMRING_CALLS);
+	struct dmring_opts opts = opts_for(flags | DMRING_CALLS);
 	int fd;
 
 	opts.max_requests = max_requests;

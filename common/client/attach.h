@@ -35,8 +35,8 @@ static inline int client_attach(struct dmring **r, const char *name, __u32 flags
 }
 
 /*
- * Like client_attach_until(), for a connection that only calls or serves. @max_requests is as in
- * struct dmring_opts. dmring_fd() cannot fail afterwards.
+ * Like client_attach_until(), for a connection. @max_requests is as in struct dmring_opts.
+ * dmring_fd() cannot fail afterwards.
  */
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline);

@@ -128,7 +128,7 @@ static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 	stop_catch();
 	stop_with_reader();
 	overdue_watch(stop_deadline(c->timeout), STATUS_FAILED);
-	if (client_connect(&c->r, name, DMRING_NO_RECONNECT, 0, attach_by))
+	if (client_connect(&c->r, name, DMRING_SEND_ONLY | DMRING_NO_RECONNECT, 0, attach_by))
 		return STATUS_FAILED;
 	l.fd = dmring_fd(c->r);
 	overdue_cancel();

@@ -27,6 +27,7 @@
  * @topic: topic of the messages, or NULL
  * @service: destination, NULL for a broadcast
  * @each: send to every member that offers @service
+ * @headers: those of each message
  * @count: number of messages to generate, or NOT_GIVEN
  * @size: bytes per generated message, or NOT_GIVEN
  * @undelivered: number of requests known to have failed
@@ -37,6 +38,7 @@ struct sender {
 	const char *topic;
 	const char *service;
 	bool each;
+	char headers[DMRING_HEADERS_MAX + 1];
 	__u64 count;
 	__u64 size;
 	__u64 undelivered;
@@ -50,9 +52,11 @@ static const char *unit(const struct sender *s)
 
 static size_t max_size(const struct sender *s)
 {
-	if (s->service)
-		return DMRING_DIRECT_MAX;
-	return dmring_max_payload(s->r, s->topic ? strlen(s->topic) : 0);
+	size_t max = DMRING_DIRECT_MAX, headers = header_space(s->headers);
+
+	if (!s->service)
+		max = dmring_max_payload(s->r, s->topic ? strlen(s->topic) : 0);
+	return max > headers ? max - headers : 0;
 }
 
 static const char *size_advice(const struct sender *s)
@@ -81,13 +85,15 @@ static int try_broadcast(struct dmring *r, const void *data, size_t len)
 
 static int publish(const struct sender *s, const void *data, size_t len, int ms)
 {
-	return dmring_publish_wait(s->r, s->topic, strlen(s->topic), data, len, ms);
+	return dmring_publish_with(s->r, s->topic, s->topic ? strlen(s->topic) : 0, data, len, ms,
+				   s->headers);
 }
 
 /* The input may be endless, so a loss does not end the command. It sets the exit status. */
 static int broadcast(struct sender *s, const void *data, size_t len)
 {
-	int ret = s->topic ? publish(s, data, len, 0) : try_broadcast(s->r, data, len);
+	int ret = s->topic || *s->headers ? publish(s, data, len, 0) :
+					    try_broadcast(s->r, data, len);
 
 	while (ret == -EAGAIN || ret == -ETIMEDOUT || ret == -EINTR || ret == -ECONNRESET) {
 		if (ret == -ECONNRESET && !dmring_rejected(s->r))
@@ -97,8 +103,7 @@ static int broadcast(struct sender *s, const void *data, size_t len)
 			return -EINTR;
 		if (ret == -ETIMEDOUT)
 			stall_notice_check(true);
-		ret = s->topic ? publish(s, data, len, CLIENT_SLICE_MS) :
-				 dmring_send_wait(s->r, data, len, CLIENT_SLICE_MS);
+		ret = publish(s, data, len, CLIENT_SLICE_MS);
 	}
 	stall_notice_reset();
 	return ret;
@@ -349,6 +354,9 @@ static const struct arg_spec send_options[] = {
 	    .help = "send one-way requests to one server of this service"),
 	ARG("each", args_set_true, offsetof(struct sender, each),
 	    .help = "with \"service\": send to each of its servers"),
+	ARG("header", header_take, offsetof(struct sender, headers), .value = "NAME:VALUE",
+	    .repeats = true,
+	    .help = "add this header to each message"),
 	ARG("count", args_set_u64, offsetof(struct sender, count),
 	    .help = "send N generated messages instead of stdin"),
 	ARG("size", args_set_bytes, offsetof(struct sender, size),

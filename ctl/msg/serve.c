@@ -335,7 +335,7 @@ static int serve_ring(struct server *s, const char *name)
 	struct job *job;
 	int ret, status;
 
-	if (client_connect(&s->r, name, 0, limit, -1))
+	if (client_connect(&s->r, name, DMRING_SEND_ONLY, limit, -1))
 		return STATUS_FAILED;
 	ret = dmring_offer(s->r, s->service, NULL);
 	if (ret) {

@@ -135,7 +135,7 @@ holds() {
 	output_holds last "$1"
 }
 
-files=({errors,rings,messages,requests,topics,streams}.sh)
+files=({errors,rings,messages,requests,topics,headers,streams}.sh)
 for source in "${files[@]/#/$here/}" ctl/ringctl.bash selftests/system/manual.sh; do
 	# shellcheck source=/dev/null
 	. "$source"

@@ -80,6 +80,22 @@ expect_reply() {	# CLIENT SERVER
 	stops server
 }
 
+# The headers arrive only while no host is released. A released program never sees them.
+expect_headers() {	# SENDER RECEIVER
+	local old=${tree[released]}/ctl/ringctl new=$root/ctl/ringctl headers=$'a: 1\n' topic=h$test_no.$1
+	[[ ${tree_of[*]} != *"${tree[released]}"* ]] || headers=
+
+	member "$2" old "$old" recv v topic "$topic" count 2
+	member "$2" new "$new" recv v topic "$topic" count 2 headers
+	eventually 60 output_has "2 *false *$topic\$" own_ctl "$2" topic show v
+	succeeds on "$1" "$new" send v topic "$topic" header a:1 <<<$'one\ntwo'
+
+	ended old
+	ended new
+	equal 'the released receiver' $'one\ntwo' "$(<"$tmp/old")"
+	equal 'the current receiver' "$headers"$'\none\n'"$headers"$'\ntwo' "$(<"$tmp/new")"
+}
+
 replace() {	# HOST RELEASE
 	local others=($(($1 % 3 + 1)) $((($1 + 1) % 3 + 1))) h
 
@@ -95,6 +111,7 @@ replace() {	# HOST RELEASE
 	for h in 1 2 3; do
 		expect_all_commits $h
 		expect_reply $h $((h % 3 + 1))
+		expect_headers $h $((h % 3 + 1))
 	done
 
 	[ -z "$test_bad" ] || show_logs
