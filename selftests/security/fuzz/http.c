@@ -22,7 +22,7 @@
  * Links: services/ringapp/protocol/service-name.c services/ringapp/relay/[brt]*.c
  * Links: services/ringapp/auth/rights.c services/ringapp/socket/[amst]*.c
  * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/d*.c common/proto/entries.c
- * Links: services/ringapp/sidecar/pool.c
+ * Links: services/ringapp/sidecar/pool.c ulib/headers.c
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
  * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
@@ -358,6 +358,13 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 	free(fuzz_copy(topic, topic_len));
 	free(fuzz_copy(data, len));
 	return 0;
+}
+
+int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			size_t len, int timeout_ms, const char *headers)
+{
+	FUZZ_ASSERT(len + strlen(headers) <= CALL_MAX - topic_len);
+	return topic ? dmring_publish(r, topic, topic_len, data, len) : guarded(0);
 }
 
 int dmring_subscribe(struct dmring *r, const void *t, size_t len, unsigned int flags) { return 0; }

@@ -35,6 +35,20 @@ def test_streams_get_exactly_their_topics(w):
     expect(plain, ("plain", None), ("end", None))
 
 
+def test_a_posted_message_keeps_its_trace_context(w):
+    reader = w.guests[1].reader("fleet topic traced headers count 4")
+    until(lambda: "traced" in w.guests[1].run("ringctl topic show fleet"), "the subscription")
+    most = "x" * (1 << 20)
+    for body, more in (("1", {"TraceState": "a=b", "Cookie": "secret"}),
+                       ("2", {"tracestate": "a=" + "b" * 4090}), (most, {})):
+        w.one.ask("POST", "/fleet?topic=traced", body, {"Traceparent": "00-ab", **more}, 204)
+    publish(w.one, "traced", "3")
+
+    equal(reader.number("status"), 0)
+    equal(reader.output().replace(most, "most"),
+          "traceparent: 00-ab\ntracestate: a=b\n\n1\ntraceparent: 00-ab\n\n2\n\nmost\n\n3\n")
+
+
 def test_invalid_topics(w):
     events = w.one.events("/fleet?page&prefix=")
     command = command_of(w.one, events)

@@ -36,10 +36,19 @@ static void on_end(struct request *req)
 
 static int send_body(struct dmring *r, const struct post *p)
 {
+	g_autofree char *trace = NULL;
 	const GString *body = p->req->body;
+	const char *topic = p->topic ? p->topic->name : NULL;
+	size_t topic_len = p->topic ? p->topic->len : 0, max = dmring_max_payload(r, topic_len);
+	int err;
 
-	return p->topic ? dmring_publish(r, p->topic->name, p->topic->len, body->str, body->len) :
-			  dmring_send(r, body->str, body->len);
+	trace = request_trace_context(p->req, max - MIN(max, body->len));
+	if (!trace)
+		return topic ? dmring_publish(r, topic, topic_len, body->str, body->len) :
+			       dmring_send(r, body->str, body->len);
+
+	err = dmring_publish_with(r, topic, topic_len, body->str, body->len, 0, trace);
+	return err == -ETIMEDOUT ? -EAGAIN : err;
 }
 
 static void on_confirmed(struct confirmation *c, const char *error)
