@@ -292,11 +292,14 @@ def outage(random, end):
 
 
 def losing_zones(zones, since):
-    """The base ring may give up either zone. If no ring has chosen, the larger zone must work."""
+    """The base ring may give up either zone. Only if it gives up none may a follower choose.
+    If no ring has chosen, the larger zone must work."""
+    def given_up(views):
+        return [zone for zone in zones if any(set(zone) - hosts for _, hosts in views)]
+
     views = [(ring, hosts) for at, _, ring, _, hosts in cluster.views if at > since]
-    decisive = [view for view in views if view[0] == "fleet"] or views
-    losers = [zone for zone in zones if any(set(zone) - hosts for _, hosts in decisive)]
-    return losers or [min(zones, key=len)]
+    of_base = [view for view in views if view[0] == "fleet"]
+    return given_up(of_base) or given_up(views) or [min(zones, key=len)]
 
 
 def partial_partition(random, end):
