@@ -65,7 +65,12 @@ static __attribute((noreturn)) void exec_agent(const struct agents *all, struct 
 
 	program = spawn_find_program("ringd-agent", path);
 	spawn_exec((char *[]){ program, a->ring, (char *)all->conf, (char *)all->dir, NULL });
-	_exit(log_ring(a->ring, "cannot start %s: %m", program));
+
+	/* A full stderr must not keep this process from ending. */
+	log_queue_start();
+	log_ring(a->ring, "cannot start %s: %m", program);
+	log_queue_close();
+	_exit(STATUS_FAILED);
 }
 
 /* spawn_program() would wait until the program has been read from the disk. */

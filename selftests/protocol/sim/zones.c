@@ -10,6 +10,8 @@
  *
  *  - Neither ring has excluded a winner.
  *  - No winner has waited for more than PAUSE_MAX in either ring.
+ *
+ * If the quorum needs a slow disk, that takes longer. Both rings still end up on the same side.
  */
 #include "coordinator.h"
 #include "sim.h"
@@ -17,7 +19,7 @@
 #define SECOND		(1000 * MS)
 #define STEP		(5 * MS)
 #define PAUSE_MAX	(4 * SECOND)
-#define CUT_TIME	(9 * SECOND)
+#define CUT_TIME	(12 * SECOND)
 
 enum { BASE, FOLLOWER, RINGS };
 
@@ -115,6 +117,18 @@ static void check(const struct trial *t, const struct ring *r, u128 winners)
 		if (r->pause[i] > PAUSE_MAX)
 			sim_fail(t->w, "a winner pauses for too long", i + 1, name);
 	}
+}
+
+static void check_sides(const struct trial *t)
+{
+	u128 base = latest_members(t->w), follower = latest_members(t->ring[FOLLOWER].w);
+	u16 a, b;
+
+	for (a = 0; a < t->w->o.hosts; a++)
+		for (b = 0; b < t->w->o.hosts; b++)
+			if (base & ~follower & HOST_BIT(a) && follower & ~base & HOST_BIT(b) &&
+			    blocked(t->w, a, b))
+				sim_fail(t->w, "the rings are on different sides", b + 1, "");
 }
 
 /*
@@ -285,6 +299,7 @@ static void try_troubles(struct trial *t)
 	}
 	run_for(t, t->cut_at + CUT_TIME - 2 * STEP - w->now);
 
+	check_sides(t);
 	winners = find_winners(t);
 	if (2 * count_hosts(winners) > w->o.hosts)
 		for_each_ring(r, t)

@@ -164,6 +164,7 @@ try_other_side() {	# [SED]
 	reload 3 4 5
 	eventually 60 in_view 5 '3 4 5' u
 
+	set_fsync "${fsync_ms:-0}" 5
 	kill_member STOP ringd3 ringd4
 	between_zones cut_link
 	eventually 60 in_view 5 '1 2 5' v
@@ -175,6 +176,9 @@ try_other_side() {	# [SED]
 
 about[other_side]='a ring that is on the other side than its base changes over'
 t_other_side() { try_other_side; }
+
+about[other_side_slow]='the same if the host that reaches both sides has a slow disk'
+t_other_side_slow() { fsync_ms=600 try_other_side; }
 
 about[other_side_dynamic]='the same with dynamic quorum'
 t_other_side_dynamic() { try_other_side 's/quorum majority/quorum dynamic/; s/slow-host exclude//'; }

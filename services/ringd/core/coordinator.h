@@ -231,6 +231,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @role: enum role of each host, by roster index
  * @slow_host: node ID of the host that is too slow for the view, or 0
  * @write_limit: hosts with a higher report.write_ms take no part
+ * @opposes_base: within that limit, the side that the base ring has taken has no quorum
  * @leader: roster index of the host that should lead
  * @wait_reason: what the change waits for, as a message for the user
  */
@@ -246,6 +247,7 @@ struct plan {
 	u8 role[DMRING_HOSTS_MAX];
 	u32 slow_host;
 	u32 write_limit;
+	bool opposes_base;
 	u16 leader;
 	char wait_reason[COORDINATOR_TEXT_SIZE];
 };

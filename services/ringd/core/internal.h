@@ -129,7 +129,7 @@ void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *
 void mesh_ignore_links(struct mesh *m);
 
 /* Has the path between hosts @a and @b failed, or do both of them report first signs of that? */
-bool mesh_is_cut(const struct mesh *m, u16 a, u16 b);
+bool mesh_is_failing(const struct mesh *m, u16 a, u16 b);
 
 /* Is host @i cut off from another host in @role? */
 bool mesh_has_conflict(const struct mesh *m, const u8 *role, u16 i);

@@ -152,16 +152,21 @@ static bool is_preempted(const struct coordinator *c, const struct report *r)
 		(r->attempt == c->attempt && r->leader != c->known[c->self].node));
 }
 
-/* A new record's fill needs links between its hosts, and one to host @i has failed. */
-static bool lacks_link(const struct coordinator *c, u16 i)
+/* A new record's fill needs links between its hosts. Returns one that lacks some, or c->count. */
+static u16 find_unlinked(const struct coordinator *c)
 {
 	struct mesh m;
+	u16 i;
 
-	if (c->step != REQ_FILL || c->plan.rec.number || !role_is_member(c->plan.role[i]))
-		return false;
+	if (c->step != REQ_FILL || c->plan.rec.number)
+		return c->count;
 
 	mesh_build(&m, c, &c->plan);
-	return mesh_has_conflict(&m, c->plan.role, i);
+	for (i = 0; i < c->count; i++)
+		if (role_is_member(c->plan.role[i]) && !is_done(c, i) &&
+		    mesh_has_conflict(&m, c->plan.role, i))
+			break;
+	return i;
 }
 
 /* The plan is older than the verdict on host @i. */
@@ -195,7 +200,7 @@ static bool is_obstacle(const struct coordinator *c, u16 i)
 	/* This also ends an install step, or a hung disk would keep the leader from a new plan. */
 	return has_become_slow(c, i) || detector_state(c, i) == HOST_MISSING ||
 	       is_preempted(c, &c->known[i].r) || detector_is_deaf(c, &c->known[i]) ||
-	       lacks_link(c, i) || (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i));
+	       (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i));
 }
 
 /* The index of the first host that keeps the attempt from succeeding, or c->count */
@@ -205,7 +210,7 @@ static u16 find_obstacle(const struct coordinator *c)
 
 	while (i < c->count && !(c->plan.role[i] && is_obstacle(c, i)))
 		i++;
-	return i;
+	return i < c->count ? i : find_unlinked(c);
 }
 
 /* The index of the first host that the step waits for; there must be one. */

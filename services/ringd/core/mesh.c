@@ -126,7 +126,7 @@ void mesh_ignore_links(struct mesh *m)
 			m->path[a][b] &= ~MESH_BROKEN;
 }
 
-bool mesh_is_cut(const struct mesh *m, u16 a, u16 b)
+bool mesh_is_failing(const struct mesh *m, u16 a, u16 b)
 {
 	return (m->path[a][b] | m->path[b][a]) & (MESH_SILENT | MESH_BROKEN) ||
 	       fails_both_ways(m, a, b);

@@ -222,6 +222,7 @@ static void take_side_of_base(const struct coordinator *c, struct plan *p, const
 		return;
 	}
 
+	p->opposes_base = true;
 	for (i = 0; i < c->count && !p->voters.count; i++)
 		if (wanted[i] == ROLE_STAYS && !side[i])
 			wanted[i] = ROLE_VOTES;
@@ -394,7 +395,7 @@ bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i)
 	return p->role[i] && (p->action != PLAN_CHANGE || !is_outsider(c, p, i));
 }
 
-/* An impaired host comes last, and so does one that needs a second observer before it can lead. */
+/* An impaired host is the last choice, and so is one that needs a second observer to lead. */
 static u16 first_of(const struct coordinator *c, const struct plan *p, u8 role)
 {
 	u16 i, last = c->count;
@@ -537,6 +538,7 @@ static void plan_within_limit(const struct coordinator *c, struct plan *p)
 	p->rec.number = 0;
 	p->wait_reason[0] = '\0';
 	p->next_voters = p->voters;
+	p->opposes_base = false;
 
 	if (find_laggards(c, p)) {
 		p->action = PLAN_FINISH;
@@ -552,16 +554,41 @@ static bool lacks_quorum(const struct coordinator *c, const struct plan *p)
 	       !is_any_uncertain(c, &p->base);
 }
 
+/* Plans again with the next slower disk. Returns false if there is none. */
+static bool raise_limit(const struct coordinator *c, struct plan *p)
+{
+	u32 next = disk_next_slower(c, p->write_limit);
+
+	if (!next)
+		return false;
+
+	p->write_limit = disk_limit_beside(next);
+	plan_within_limit(c, p);
+	return true;
+}
+
+/* The side of the base ring may have a quorum only together with a slow disk. */
+static void plan_for_side_of_base(const struct coordinator *c, struct plan *p)
+{
+	struct plan slower = *p;
+
+	while (slower.opposes_base)
+		if (!raise_limit(c, &slower))
+			return;
+	*p = slower;
+}
+
 /* Hosts with slow disks take part only as far as the quorum needs them, the fastest first. */
 static void plan_with_fastest(const struct coordinator *c, struct plan *p)
 {
 	p->write_limit = disk_limit(c, p);
 	plan_within_limit(c, p);
 
-	while (disk_next_slower(c, p->write_limit) && lacks_quorum(c, p)) {
-		p->write_limit = disk_limit_beside(disk_next_slower(c, p->write_limit));
-		plan_within_limit(c, p);
-	}
+	while (lacks_quorum(c, p))
+		if (!raise_limit(c, p))
+			return;
+	if (p->opposes_base)
+		plan_for_side_of_base(c, p);
 }
 
 /* Added hosts may outnumber an existing ring. They must not form a second ring beside it. */

@@ -14,11 +14,11 @@ static bool is_in_base(const struct coordinator *c, u16 i)
 }
 
 /* A view change of the follower discards its evidence, so that of the base ring counts too. */
-static bool is_cut(const struct coordinator *c, const struct mesh *m, u16 outside, u16 inside)
+static bool are_apart(const struct coordinator *c, const struct mesh *m, u16 outside, u16 inside)
 {
 	u16 i = roster_index(c->base, c->known[inside].node);
 
-	if (mesh_is_cut(m, outside, inside))
+	if (mesh_is_failing(m, outside, inside))
 		return true;
 
 	return i < c->base->count && report_misses(report_of(c->base, i), c->known[outside].node);
@@ -32,7 +32,7 @@ bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i)
 		return false;
 
 	for (o = 0; o < c->count; o++)
-		if (is_in_base(c, o) && detector_is_reachable(c, o) && is_cut(c, m, i, o))
+		if (is_in_base(c, o) && detector_is_reachable(c, o) && are_apart(c, m, i, o))
 			return true;
 	return false;
 }
@@ -68,6 +68,12 @@ static bool is_base_running(const struct coordinator *c)
 	       report_same_view(&r->view, &c->base->plan.base);
 }
 
+/* The timeouts of the base ring stand still while it waits for a disk, so this one does too. */
+static u64 time_for_disks(const struct coordinator *c)
+{
+	return max(c->base->disk.awaited_at, c->needed_at) - c->needed_at;
+}
+
 u64 sides_wait(const struct coordinator *c, const struct plan *p)
 {
 	u16 i;
@@ -76,7 +82,7 @@ u64 sides_wait(const struct coordinator *c, const struct plan *p)
 		if (!is_disputed(c, p, i))
 			continue;
 		if (!is_base_running(c))
-			return 2 * detector_reply_timeout(c);
+			return 2 * detector_reply_timeout(c) + time_for_disks(c);
 
 		/* The base ring may be about to notice the failure. */
 		if (c->known[i].missing_since)
