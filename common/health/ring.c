@@ -174,6 +174,16 @@ static void check_readers(struct json_object *report, const struct subject *s,
 			      field_number(stats, "lagging"));
 }
 
+static void check_one_way(struct json_object *report, const struct subject *s,
+			  struct json_object *stats)
+{
+	if (field_number(stats, "undelivered_recent"))
+		report_problem(report, s, DEGRADED,
+			       "this host's kernel log has the cause; \"ringctl service show\" lists the servers",
+			       "one-way requests that were dropped in the last 10 minutes: %llu",
+			       field_number(stats, "undelivered_recent"));
+}
+
 struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
 				      health_ringd_fn show)
 {
@@ -201,6 +211,7 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
 		report_stall(report, &s, shown);
 	check_readers(report, &s, field(shown, "stats", json_type_object));
+	check_one_way(report, &s, field(shown, "stats", json_type_object));
 	check_rejected_members(report, &s, shown);
 	return s.ring;
 }

@@ -88,6 +88,8 @@ static const struct out_field stat_fields[] = {
 	STAT("buffered", BUFFERED),
 	STAT("max_lag_ms", MAX_LAG_MS),
 	STAT("lagging", LAGGING),
+	STAT("undelivered", UNDELIVERED),
+	STAT("undelivered_recent", UNDELIVERED_RECENT),
 	{ }
 };
 

@@ -363,9 +363,14 @@ static int offer(struct dmring_member *m, struct dmring_ioc_offer *args,
 	int err = dmring_services_offer(m, args);
 
 	WRITE_ONCE(m->rpc.has_offered, true);
-	if (err || args->flags & DMRING_OFFER_END ||
-	    !copy_to_user(&arg->handle, &args->handle, sizeof(args->handle)))
+	if (err || args->flags == DMRING_OFFER_END)
 		return err;
+
+	/* A withdrawal cannot be undone, and its result is only advice. */
+	if (!copy_to_user(&arg->handle, &args->handle, sizeof(args->handle)) ||
+	    args->flags & DMRING_OFFER_END)
+		return 0;
+
 	args->flags = DMRING_OFFER_END;
 	dmring_services_offer(m, args);
 	return -EFAULT;

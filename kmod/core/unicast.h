@@ -40,6 +40,8 @@ enum dmring_unicast_kind {
  * From DMRING_SUB_DATA on, the record is a "control": the client's host sends it about a request.
  */
 #define DMRING_SUB_AT		1
+/* With DMRING_SUB_DATA, this byte is 1 if the request is for each server of its destination. */
+#define DMRING_EACH_AT		2
 
 enum dmring_unicast_sub {
 	DMRING_SUB_FRAGMENT = 1,	/* this reply part continues in the next one */

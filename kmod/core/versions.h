@@ -36,6 +36,7 @@
 
 /* Release 1.4 */
 #define DMRING_COVERED_VERSION		9	/* an ack may have @is_covered */
+#define DMRING_EACH_VERSION		9	/* a control may have DMRING_EACH_AT */
 #define DMRING_HEADERS_VERSION		9	/* a record may have DMRING_HEADERS_MASK */
 #define DMRING_HOLD_VERSION		9	/* heartbeats name a host with a slow reader */
 #define DMRING_PAUSED_VERSION		9	/* an offer may have DMRING_SERVERS_PAUSED */

@@ -100,7 +100,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		batch->kick = true;
 	if (ring->rpc && unlikely(dmring_replies_need_turn(m) || dmring_delivery_needs_turn(m))) {
 		dmring_replies_turn(ring, m);
-		dmring_delivery_turn(ring, m);
+		dmring_dispatch_turn(ring, m);
 	}
 	if (tail != U64_MAX)
 		ret = dmring_input_take(m, tail, batch);

@@ -150,8 +150,10 @@ static void copy_lags(struct dmring_ring *ring, u64 *stat)
 	}
 }
 
-static void copy_calls(const struct dmring_exchange *x, u64 *stat)
+static void copy_calls(struct dmring_rpc *rpc, u64 *stat)
 {
+	const struct dmring_exchange *x = &rpc->exchange;
+
 	stat[DMRING_A_STAT_CALLS] = x->begun;
 	stat[DMRING_A_STAT_CALLS_REPLIED] = x->replied;
 	stat[DMRING_A_STAT_CALLS_FAILED] = x->failed;
@@ -159,6 +161,8 @@ static void copy_calls(const struct dmring_exchange *x, u64 *stat)
 	stat[DMRING_A_STAT_SERVED] = x->served;
 	stat[DMRING_A_STAT_STALE] = x->stale;
 	stat[DMRING_A_STAT_EVENTS_LOST] += x->dropped;
+	stat[DMRING_A_STAT_UNDELIVERED] = rpc->drops.total;
+	stat[DMRING_A_STAT_UNDELIVERED_RECENT] = dmring_drops_recent(&rpc->drops);
 }
 
 static void copy_direct_links(const struct dmring_mesh *mesh, u64 *stat)
@@ -196,7 +200,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 		snap->held_by = dmring_flow_describe(ring, snap->why);
 	copy_role(ring, snap);
 	if (ring->rpc)
-		copy_calls(&ring->rpc->exchange, snap->stat);
+		copy_calls(ring->rpc, snap->stat);
 	if (ring->mesh)
 		copy_direct_links(ring->mesh, snap->stat);
 }

@@ -28,8 +28,15 @@ struct dmring_member_rpc {
 	u64 call_claim;			/* the last pass in which a request waited for its limit */
 	u64 space_claim;		/* the last pass in which one waited for its space */
 	struct dmring_stored *incoming;	/* the request that it is getting in fragments, or NULL */
-	struct list_head unseen;	/* copies of one-way requests that it may not have seen */
 	u32 reply_done;			/* bytes of its next reply that were sent as fragments */
+
+	/* the one-way requests that it may not have seen; see rpc/unseen.c */
+	struct list_head unseen;	/* their copies */
+	u32 unseen_count;		/* how many those are */
+	u32 unseen_bytes;		/* their cost */
+	u64 uncopied_end;		/* the last one without a copy is before this position */
+	u64 one_way_claim;		/* the last pass in which one waited for its limit */
+	struct dmring_call_window seen;	/* that limit, and how many it has seen lately */
 
 	/* the stored requests that it pays for, oldest first; see rpc/fifo.c */
 	struct list_head unsent;	/* ordered ones that wait on this host */

@@ -31,6 +31,7 @@ enum verdict {
 	NO_SHARE,	/* it has too many calls for this service */
 	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
 	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
+	ENOUGH_UNSEEN,	/* the same for its one_way_limit */
 	CLOSED,		/* it has set is_full or is_paused */
 	BEHIND,		/* it has a call_limit, and has not read the requests that have expired */
 	CLAIMED,	/* an older request gets its space */
@@ -74,10 +75,10 @@ static __always_inline enum verdict judge_calls(const struct search *s,
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	if (held >= DMRING_CALLS_MAX)
-		return NO_CALLS;
+		return s->d->is_own ? FREE : NO_CALLS;
 	if (!list_is_singular(&m->rpc.offers) &&
 	    !dmring_share_allows(offer->load.calls, DMRING_CALLS_MAX - held))
-		return NO_SHARE;
+		return s->d->is_own ? FREE : NO_SHARE;
 	if (m->rpc.call_claim >= s->since)
 		return AT_LIMIT;
 
@@ -90,11 +91,24 @@ static __always_inline enum verdict judge_calls(const struct search *s,
 	return offer->load.failures && dmring_out_head(m) != m->out.tail ? BEHIND : FREE;
 }
 
+/* A request that cannot wait for another server ignores the limit. */
+static noinline enum verdict judge_one_way(const struct search *s, struct dmring_member *m)
+{
+	const struct dmring_delivery *d = s->d;
+
+	if (d->is_pushed || d->is_unlimited || d->flags & DMRING_REQUEST_EACH)
+		return FREE;
+	if (dmring_unseen_is_at_limit(m) || m->rpc.one_way_claim >= s->since)
+		return ENOUGH_UNSEEN;
+	return FREE;
+}
+
 /* While replies to a server's own calls wait for its space, new requests would starve them. */
 static __always_inline enum verdict judge(const struct search *s, const struct dmring_offer *offer)
 {
-	enum verdict verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? FREE : judge_calls(s, offer);
 	struct dmring_member *m = offer->member;
+	enum verdict verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? judge_one_way(s, m) :
+								      judge_calls(s, offer);
 
 	if (verdict != FREE)
 		return verdict;
@@ -105,7 +119,8 @@ static __always_inline enum verdict judge(const struct search *s, const struct d
 	}
 
 	/* A pushed request, and one to each server, cannot wait for another server. */
-	if (unlikely(m->rpc.is_paused) && !s->d->is_pushed && !(s->d->flags & DMRING_REQUEST_EACH))
+	if (unlikely(m->rpc.is_paused) && !s->d->is_pushed && !s->d->is_unlimited &&
+	    !(s->d->flags & DMRING_REQUEST_EACH))
 		return CLOSED;
 
 	if (m->rpc.incoming || m->rpc.space_claim >= s->since)
@@ -126,23 +141,33 @@ static enum verdict judge_and_ask(const struct search *s, const struct dmring_of
 	return dmring_out_request_kick(offer->member) ? judge(s, offer) : verdict;
 }
 
+static void claim(const struct dmring_delivery *d, struct dmring_member *m, enum verdict verdict)
+{
+	u64 pass = m->ring->rpc->queue.pass;
+
+	if (verdict == ENOUGH_UNSEEN) {
+		m->rpc.one_way_claim = pass;
+		if (d->precedes_calls)
+			m->rpc.call_claim = pass;
+	} else if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND) {
+		m->rpc.call_claim = pass;
+	} else if (verdict != FREE && verdict != NO_SHARE) {
+		m->rpc.space_claim = pass;
+	}
+}
+
 /* Like judge_and_ask(), and note what the request would wait for. */
 static noinline enum verdict mark(const struct search *s, const struct dmring_offer *offer)
 {
 	enum verdict verdict = judge_and_ask(s, offer);
-	struct dmring_member *m = offer->member;
 
-	s->best->is_limited |= verdict == AT_LIMIT || verdict == CLOSED || verdict == BEHIND;
+	s->best->is_limited |= verdict == AT_LIMIT || verdict == ENOUGH_UNSEEN ||
+			       verdict == CLOSED || verdict == BEHIND;
 	s->best->is_busy |= s->best->is_limited || verdict == CLAIMED;
 	s->best->is_busy |= verdict == NO_SPACE && s->d->payload.len > SHORT_MAX;
 
-	if (!s->d->claims || verdict == FREE || verdict == NO_SHARE)
-		return verdict;
-
-	if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND)
-		m->rpc.call_claim = m->ring->rpc->queue.pass;
-	else
-		m->rpc.space_claim = m->ring->rpc->queue.pass;
+	if (s->d->claims)
+		claim(s->d, offer->member, verdict);
 	return verdict;
 }
 
@@ -236,6 +261,7 @@ void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_d
 		.one_way = d->flags & DMRING_REQUEST_ONE_WAY, .moved = d->is_moved,
 	};
 
+	choice.unlimited = d->is_unlimited;
 	if (d->sender && dmring_user_is_limited(ring, d->sender))
 		limited = &d->sender->user->caller;
 	pick->node = dmring_exchange_choose(&ring->rpc->exchange, d->name, limited, &choice);
@@ -252,6 +278,70 @@ void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_d
 		pick->err = EMSGSIZE;
 }
 
+void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_delivery *d,
+				 struct dmring_pick *pick)
+{
+	struct dmring_delivery own = *d;
+
+	if (!(d->flags & DMRING_REQUEST_SELF) || !d->sender)
+		return;
+
+	/* The sender's receipt follows the request into the same output space. */
+	if (d->flags & DMRING_REQUEST_RECEIPT && !d->in_pass) {
+		pick->err = dmring_delivery_probe(ring, d) ?: EAGAIN;
+		pick->is_busy = true;
+		return;
+	}
+
+	own.sender = NULL;
+	own.is_own = !(d->flags & DMRING_REQUEST_ONE_WAY);
+	own.is_pushed = own.is_own;
+	dmring_delivery_choose(ring, dmring_services_find(ring, d->name), &own, pick);
+}
+
+bool dmring_delivery_try(struct dmring_ring *ring, const struct dmring_offer *offer,
+			 const struct dmring_delivery *d)
+{
+	const struct search s = { d, .since = ring->rpc->queue.pass, .need = need_of(d) };
+	enum verdict verdict = judge_and_ask(&s, offer);
+
+	claim(d, offer->member, verdict);
+	return verdict == FREE;
+}
+
+static int probe_hosts(struct dmring_ring *ring, const struct dmring_delivery *d)
+{
+	const struct dmring_offers *offers = &ring->rpc->exchange.offers;
+	const struct dmring_host_offer *h = dmring_offers_first(offers, d->name);
+	int err = h ? EMSGSIZE : ESRCH;
+
+	for (; h; h = dmring_offers_next(h))
+		if (!dmring_is_large(d->payload.len) || h->flags & DMRING_SERVERS_LARGE)
+			return 0;
+	return err;
+}
+
+int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery *d)
+{
+	const struct dmring_service *service = dmring_services_find(ring, d->name);
+	const struct search s = { d, .need = need_of(d) };
+	const struct dmring_offer *offer;
+	int err = probe_hosts(ring, d);
+
+	if (!err || !service)
+		return err;
+
+	list_for_each_entry(offer, &service->offers, node) {
+		ring->pump.cost += OFFER_COST;
+		if (offer->member == d->sender && !(d->flags & DMRING_REQUEST_SELF))
+			continue;
+		if (can_ever_take(&s, offer->member))
+			return 0;
+		err = EMSGSIZE;
+	}
+	return err;
+}
+
 /*
  * Writing
  */
@@ -261,7 +351,7 @@ static __always_inline u64 put_record(struct dmring_member *m, const struct dmri
 				      u32 handle, u64 cap)
 {
 	struct dmring_request req = {
-		.cap = cap, .service = handle, .flags = d->flags,
+		.cap = cap, .service = handle, .flags = d->flags & ~DMRING_REQUEST_LOCAL,
 		.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead),
 	};
 	struct dmring_out out = {
@@ -353,7 +443,17 @@ static void end_incoming(struct dmring_ring *ring, struct dmring_stored *s, u64 
 		dmring_stored_free(ring, s);
 }
 
-static noinline void continue_incoming(struct dmring_ring *ring, struct dmring_member *m)
+/* @s is for each server, and has not ended. */
+static struct dmring_stored *leave_server(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	s->server->rpc.incoming = NULL;
+	s->server = NULL;
+	dmring_rpc_retry(ring);
+	return s;
+}
+
+static noinline struct dmring_stored *continue_incoming(struct dmring_ring *ring,
+							struct dmring_member *m)
 {
 	struct dmring_stored *s = m->rpc.incoming;
 	int i;
@@ -364,17 +464,21 @@ static noinline void continue_incoming(struct dmring_ring *ring, struct dmring_m
 
 		if (!dmring_out_has_space(m, len + DMRING_FRAGMENT_HEADS)) {
 			dmring_replies_want_space(ring, m);
-			return;
+			return NULL;
 		}
 
 		at = put_fragment(ring, s, len);
-		if (s->done == s->len) {
-			end_incoming(ring, s, at);
-			return;
-		}
+		if (s->done < s->len)
+			continue;
+		if (s->call && s->flags & DMRING_REQUEST_EACH)
+			return leave_server(ring, s);
+
+		end_incoming(ring, s, at);
+		return NULL;
 	}
 
 	dmring_idset_set(&ring->active, m->id);
+	return NULL;
 }
 
 static void note_pause(struct dmring_ring *ring, struct dmring_member *m)
@@ -389,7 +493,7 @@ static void note_pause(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_rpc_retry(ring);
 }
 
-void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
+struct dmring_stored *dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
@@ -404,14 +508,13 @@ void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
 		dmring_services_busy(ring);
 	}
 
-	if (m->rpc.incoming)
-		continue_incoming(ring, m);
 	if (!list_empty(&m->rpc.unseen))
-		dmring_unseen_prune(m);
+		dmring_unseen_turn(ring, m);
+	return m->rpc.incoming ? continue_incoming(ring, m) : NULL;
 }
 
 /*
- * Requests to each server. They are never stored, and ignore claims.
+ * Short requests to each server. They are never stored, and ignore claims.
  */
 
 /*
@@ -429,7 +532,7 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 	const struct search s = { d, .since = U64_MAX, .need = need_of(d) };
 	struct dmring_offer *offer;
 
-	if (dmring_is_large(d->payload.len) || each_is_too_much(service, s.need))
+	if (each_is_too_much(service, s.need))
 		return -EMSGSIZE;
 	if (!service)
 		return 0;

@@ -60,8 +60,8 @@ static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 
 		o->len = min(o->len, dmring_fragment_for_host(ring));
 
 	o->p = (struct dmring_unicast){
-		.kind = DMRING_UNICAST_REQUEST, .flags = d.flags, .dest = node,
-		.from = ring->cfg.node,
+		.kind = DMRING_UNICAST_REQUEST, .flags = d.flags & DMRING_REQUEST_FLAGS,
+		.dest = node, .from = ring->cfg.node,
 	};
 	memcpy(o->p.name, s->name, sizeof(o->p.name));
 }
@@ -70,7 +70,7 @@ static void begin_transfer(struct dmring_ring *ring, struct dmring_stored *s,
 			   struct dmring_outgoing *o)
 {
 	dmring_queue_remove(ring, s);
-	s->call->is_copied = true;
+	s->call->is_copied = !s->is_copy;
 	dmring_call_describe(s->call, s->len, s->flags & DMRING_REQUEST_QUEUE);
 	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
 
@@ -102,6 +102,7 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 
 	if (s->done < s->len) {
 		dmring_exchange_control(&ring->rpc->exchange, s->call, DMRING_SUB_DATA, &o->p);
+		o->p.name[DMRING_EACH_AT] = s->is_copy;
 		list_move(&s->node, &ring->rpc->queue.sending);
 		return;
 	}
@@ -143,18 +144,60 @@ static bool fits_unicasts(const struct dmring_ring *ring, u32 len)
 	return (dmring_is_large(len) ? 1 : len) <= dmring_unicast_max(ring);
 }
 
-/* The sender of @s has been told that it was delivered, so it waits for the next server. */
+/* The sender of @s counts on its delivery, so it waits on that host for the next server. */
 static void await_successor(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	const struct dmring_exchange *x = &ring->rpc->exchange;
+	struct dmring_exchange *x = &ring->rpc->exchange;
+	struct dmring_lane *lane = s->lane;
+	u64 now = ktime_get_ns();
+
+	if (!dmring_call_is_ours(s->call)) {
+		dmring_exchange_return(x, s->call);
+		return;
+	}
+
+	/* It must block neither its sender nor new requests, which fail at once. */
+	if (!lane->key.is_left) {
+		s->is_left = true;
+		dmring_queue_again(ring, s);
+		return;
+	}
 
 	/* Such requests must not use up the entries for calls. */
-	if (ktime_get_ns() - s->since < SUCCESSOR_NS && x->own < DMRING_EXCHANGE_OWN / 2)
-		return;
+	lane->unserved_since = lane->unserved_since ?: now;
+	if (now - max(lane->unserved_since, s->since) >= SUCCESSOR_NS ||
+	    x->own >= DMRING_EXCHANGE_OWN / 2)
+		fail(ring, s, ESRCH);
+}
 
-	dmring_ring_log(ring, "dropped a one-way request: service \"%s\" has lost its last server",
-			s->name);
-	fail(ring, s, ESRCH);
+static void choose(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_delivery *d,
+		   struct dmring_pick *pick)
+{
+	struct dmring_lane *lane = s->lane;
+
+	d->in_pass = true;
+	d->claims = true;
+	dmring_delivery_choose(ring, dmring_services_find(ring, s->name), d, pick);
+	if (pick->rank && !lane->key.stays)
+		dmring_delivery_choose_host(ring, d, pick);
+	if (!pick->node && pick->err == ESRCH)
+		dmring_delivery_choose_self(ring, d, pick);
+
+	if (pick->node || pick->err != ESRCH)
+		lane->unserved_since = 0;
+	lane->is_limited |= pick->is_limited;
+
+	/* Without the limit, a server would have had it by now. */
+	s->outlasts |= lane->key.one_way && (lane->is_limited || s->flags & DMRING_REQUEST_RECEIPT);
+}
+
+static bool route_copy(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
+{
+	u32 node = dmring_each_destination(ring, s);
+
+	if (node)
+		next_unicast(ring, s, node, o);
+	return node;
 }
 
 static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
@@ -163,12 +206,7 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 	struct dmring_pick pick;
 
 	dmring_stored_describe(ring, s, &d);
-	d.in_pass = true;
-	d.claims = true;
-	dmring_delivery_choose(ring, dmring_services_find(ring, s->name), &d, &pick);
-	if (pick.rank && !s->lane->key.stays)
-		dmring_delivery_choose_host(ring, &d, &pick);
-	s->lane->is_limited |= pick.is_limited;
+	choose(ring, s, &d, &pick);
 
 	if (pick.node && fits_unicasts(ring, s->len)) {
 		next_unicast(ring, s, pick.node, o);
@@ -179,7 +217,7 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 		deliver(ring, s, pick.offer, &d);
 	else if (pick.node && pick.err != EAGAIN)
 		fail(ring, s, EMSGSIZE);
-	else if (pick.err == ESRCH && s->is_left)
+	else if (pick.err == ESRCH && s->outlasts)
 		await_successor(ring, s);
 	else if (pick.err == ESRCH || pick.err == EMSGSIZE)
 		fail(ring, s, pick.err);
@@ -194,6 +232,10 @@ static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct 
 
 	if (s->deadline && ktime_get_ns() >= s->deadline)
 		fail(ring, s, ETIMEDOUT);
+	else if (lane->key.is_each)
+		dmring_each_step(ring, s);
+	else if (s->is_copy)
+		return route_copy(ring, s, o);
 	else if (!dmring_stored_is_held(s))
 		return route(ring, s, o);
 	else if (!lane->key.is_held)
@@ -230,6 +272,14 @@ bool dmring_dispatch_step(struct dmring_ring *ring, struct dmring_outgoing *o)
 	return false;
 }
 
+void dmring_dispatch_turn(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_stored *s = dmring_delivery_turn(ring, m);
+
+	if (s)
+		dmring_queue_move(ring, s);
+}
+
 /*
  * Requests from other hosts
  */
@@ -238,6 +288,10 @@ void dmring_dispatch_push(struct dmring_ring *ring, struct dmring_stored *s)
 {
 	struct dmring_delivery d;
 	struct dmring_pick pick;
+
+	/* No sender pushes a large request, and this one must not end with its first server. */
+	if (s->flags & DMRING_REQUEST_EACH)
+		return;
 
 	dmring_stored_describe(ring, s, &d);
 	d.is_pushed = true;

@@ -6,6 +6,9 @@
  * While an ordered request waits on this host, the member's later input waits too. The exceptions
  * are replies, requests for the same lane, and requests that have asked not to block.
  *
+ * A slow server must not stop that input for long. So a one-way request then ignores the limits
+ * that would keep it for whichever server is free.
+ *
  * This host cannot know whether a request waits on another host. So it "pushes" the request before
  * a record that could overtake it there. The other host then delivers or rejects it at once.
  *
@@ -39,12 +42,26 @@ static void give_up(struct dmring_ring *ring, struct dmring_member *m, bool all)
 	}
 }
 
+static void lift_limits(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_stored *s, *next;
+
+	list_for_each_entry_safe(s, next, &m->rpc.unsent, owner_node) {
+		if (!s->lane || !s->lane->key.one_way || s->is_unlimited)
+			continue;
+
+		s->is_unlimited = true;
+		dmring_queue_move(ring, s);
+	}
+}
+
 /* Returns true if @m now waits. After it has left, it does so for one slow-reader timeout. */
 static bool await_unsent(struct dmring_ring *ring, struct dmring_member *m, u64 deadline)
 {
 	u64 until = m->attached ? U64_MAX : m->left_at + dmring_slow_ns(ring);
 
 	give_up(ring, m, ktime_get_ns() >= until);
+	lift_limits(ring, m);
 	if (list_empty(&m->rpc.unsent))
 		return false;
 

@@ -22,13 +22,14 @@ static bool serves(const struct dmring_member *m, const char *name)
 	return false;
 }
 
-/* A server cannot take its own requests, so they must not block those of other members. */
+/* A server's own requests pass it over, so they must not block those of other members. */
 static void key_of(const struct dmring_delivery *d, bool stays, bool is_held,
 		   struct dmring_lane_key *key)
 {
 	*key = (struct dmring_lane_key){
 		.one_way = d->flags & DMRING_REQUEST_ONE_WAY, .stays = stays, .is_held = is_held,
 		.is_large = dmring_is_large(d->payload.len),
+		.is_each = d->flags & DMRING_REQUEST_EACH, .is_unlimited = d->is_unlimited,
 	};
 	memcpy(key->name, d->name, sizeof(key->name));
 
@@ -114,7 +115,7 @@ static void lead_lane(struct dmring_ring *ring, struct dmring_stored *s, struct 
 {
 	struct dmring_pick pick;
 
-	d->claims = !s->lane->key.is_held;
+	d->claims = !s->lane->key.is_held && !s->lane->key.is_each && !s->is_copy;
 	dmring_delivery_choose(ring, dmring_services_find(ring, s->name), d, &pick);
 	dmring_queue_sort_in(s->lane, &ring->rpc->queue.blocked);
 	dmring_rpc_retry_queue(ring);
@@ -128,6 +129,7 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 	lockdep_assert_held(&ring->lock);
 	dmring_stored_describe(ring, s, &d);
 	key_of(&d, must_stay(ring, s), dmring_stored_is_held(s), &key);
+	key.is_copy = s->is_copy;
 	key.is_left = s->is_left;
 	s->lane = find_lane(ring, &key) ?: new_lane(ring, &key);
 	if (!s->lane)
@@ -147,8 +149,13 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 
 void dmring_queue_again(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	dmring_queue_remove(ring, s);
 	dmring_stored_unorder(s);
+	dmring_queue_move(ring, s);
+}
+
+void dmring_queue_move(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	dmring_queue_remove(ring, s);
 
 	if (s->is_cancelled)
 		dmring_exchange_end(&ring->rpc->exchange, s->call, ECANCELED, DMRING_REPLY_RING);

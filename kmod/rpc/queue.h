@@ -30,8 +30,10 @@ struct dmring_lane_key {
 	bool one_way;
 	bool is_large;
 	bool stays;			/* they cannot go to another host */
-	bool is_left;			/* as in struct dmring_stored */
-	bool reserved[3];		/* keys are compared as bytes */
+	bool is_each;			/* they are for each server */
+	bool is_copy;			/* as in struct dmring_stored */
+	bool is_unlimited;		/* likewise */
+	bool is_left;			/* their service has lost a server; they await another */
 	bool is_held;			/* they wait until the sender has read its replies */
 };
 
@@ -43,7 +45,8 @@ struct dmring_lane {
 	struct dmring_lane_key key;
 	u32 count;			/* of @requests */
 	u64 bytes;			/* their cost */
-	bool is_limited;		/* they have waited for a call limit */
+	bool is_limited;		/* they have waited for a server's limit */
+	u64 unserved_since;		/* ns; 0 while their service has a server */
 };
 
 /* A copy of a request. At most one of @lane, @server and @is_transfer is set. */
@@ -65,14 +68,23 @@ struct dmring_stored {
 	};
 	struct dmring_ident ident;	/* the sender */
 	char name[DMRING_NAME_SIZE];
-	u32 flags;			/* DMRING_REQUEST_*, with _RETURN and _QUEUE */
+	u32 flags;			/* DMRING_REQUEST_*, with _RETURN, _QUEUE and _LOCAL */
 	u32 len;			/* of the payload */
 	u32 done;			/* bytes that were received, sent or delivered */
 	u32 handle;			/* with @server: of its offer */
 	bool is_transfer;
 	bool is_ordered;		/* it is in owner->rpc.unsent or ->unpushed */
 	bool is_cancelled;
-	bool is_left;			/* one-way, and its server has left without seeing it */
+	bool outlasts;			/* one-way: without any server, it waits for the next one */
+	bool is_left;			/* it waits like that, or has done so */
+	bool is_unlimited;		/* one-way: its sender's next record waits for it */
+	bool is_copy;			/* of a request to each server, for the host @each.node */
+	bool has_missed;		/* for each server: one of them cannot take it */
+	struct {
+		u32 node;		/* the last host that has got a copy */
+		u64 visited;		/* serial number of the last offer that has got it */
+		u64 last;		/* that of the last offer that will; 0 until the first */
+	} each;				/* see each.c */
 	u8 *data[];			/* a short payload, or the pieces of a longer one */
 };
 
@@ -135,6 +147,8 @@ struct dmring_lane *dmring_queue_lane(struct dmring_ring *ring, const struct dmr
 bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s);
 /* The same for a request that has left its lane before. If it cannot wait, its call ends. */
 void dmring_queue_again(struct dmring_ring *ring, struct dmring_stored *s);
+/* The same, but @s keeps its order among the records of its sender. */
+void dmring_queue_move(struct dmring_ring *ring, struct dmring_stored *s);
 /* Take @s out of its lane, or end its transfer. */
 void dmring_queue_remove(struct dmring_ring *ring, struct dmring_stored *s);
 /* Move @lane to its place in @list, which is queue->ready or ->blocked. */
@@ -206,6 +220,18 @@ u64 dmring_dispatch_check(struct dmring_ring *ring, u64 now);
 #define DMRING_QUEUE_CHECK_NS	(100 * NSEC_PER_MSEC)
 
 /*
+ * each.c: large requests to each server
+ */
+
+/* Can all servers take @d, as far as this host knows? Returns 0, -ESRCH or -EMSGSIZE. */
+int dmring_each_check(struct dmring_ring *ring, const struct dmring_service *service,
+		      const struct dmring_delivery *d);
+/* Pass @s, the first of its lane, to its next host or server. After the last, its call ends. */
+void dmring_each_step(struct dmring_ring *ring, struct dmring_stored *s);
+/* The host to which the copy @s can be sent now. With 0, it waits or its call has ended. */
+u32 dmring_each_destination(struct dmring_ring *ring, struct dmring_stored *s);
+
+/*
  * sent.c: copies of the requests that have gone to other hosts
  */
 
@@ -252,6 +278,14 @@ void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d
 void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at);
 /* Free the copies of the one-way requests that @m has seen. */
 void dmring_unseen_prune(struct dmring_member *m);
+/* Has @m reached its limit of one-way requests? If so, it is asked to ring when it sees one. */
+bool dmring_unseen_is_at_limit(struct dmring_member *m);
+/* The pump is serving @m: retry the requests that wait for that limit, if it has seen one. */
+void dmring_unseen_turn(struct dmring_ring *ring, struct dmring_member *m);
+/* Is there a copy of a one-way request that @m has not seen? */
+bool dmring_unseen_has_any(const struct dmring_member *m);
+/* Would all one-way requests that @m has not seen be queued again if it left now? */
+bool dmring_unseen_are_copied(const struct dmring_member *m);
 /* @offer is about to be freed, although its member stays. */
 void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offer);
 

@@ -31,14 +31,10 @@ bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 e
 	struct dmring_out out = {
 		.type = DMRING_REC_REPLY, .head = &reply, .head_len = sizeof(reply),
 	};
-	struct dmring_ev ev = {
-		.what = DMRING_EV_UNDELIVERED, .reason = error, .arg = cookie,
-		.arg2 = flags & DMRING_REPLY_UNKNOWN,
-	};
 
 	lockdep_assert_held(&m->ring->lock);
 	if (one_way)
-		return !error || dmring_out_event(m, &ev);
+		return !error || dmring_receipts_report(m, cookie, error, flags);
 	if (!dmring_out_has_space(m, dmring_out_need(&out)))
 		return false;
 	dmring_out_put(m, &out);

@@ -14,7 +14,7 @@
 #include "queue.h"
 #include "ring/user.h"
 
-/* A member's share of one lane, as the cost of requests with and without DMRING_REQUEST_QUEUE */
+/* A member's share of one lane, as the cost of requests. The second is for ordered calls. */
 #define QUEUED_BYTES	(8U << 20)
 #define ORDERED_BYTES	(512U << 10)
 
@@ -25,6 +25,7 @@
 #define HELD_LANES	1024
 
 #define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | DMRING_REQUEST_CANCEL)
+#define KNOWN_FLAGS	(DMRING_REQUEST_FLAGS | DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT)
 #define SCAN_COST	16U		/* cost of checking one call, as bytes copied */
 
 /*
@@ -54,6 +55,7 @@ static bool has_share(const struct dmring_ring *ring, const struct dmring_member
 static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_member *m,
 				    const struct dmring_in_request *req)
 {
+	u64 cookie = req->flags & DMRING_REQUEST_RECEIPT ? 0 : req->cookie;
 	struct dmring_call *c;
 
 	lockdep_assert_held(&ring->lock);
@@ -61,7 +63,7 @@ static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_memb
 		return NULL;
 	/* A member that has left receives no reply, so its call has no client. */
 	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
-				  req->cookie, req->flags, req->deadline, dmring_call_random());
+				  cookie, req->flags, req->deadline, dmring_call_random());
 	if (c)
 		dmring_call_charge(c, &m->user->caller);
 	return c;
@@ -87,12 +89,17 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req, u32 error)
 {
 	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
+	bool as_event = one_way && !(req->flags & DMRING_REQUEST_RECEIPT);
 
 	lockdep_assert_held(&ring->lock);
-	if (m->attached && !dmring_replies_end(m, req->cookie, one_way, error, DMRING_REPLY_RING)) {
+	if (m->attached &&
+	    !dmring_replies_end(m, req->cookie, as_event, error, DMRING_REPLY_RING)) {
 		dmring_replies_want_space(ring, m);
 		return DMRING_TAKEN_LATER;
 	}
+
+	if (one_way)
+		dmring_receipts_refused(m, req, error);
 	ring->rpc->exchange.begun++;
 	ring->rpc->exchange.failed++;
 	return DMRING_TAKEN;
@@ -118,6 +125,14 @@ static bool reserved_zero(const struct dmring_in_request *req)
 	return !req->reserved[0] && !req->reserved[1] && !req->reserved[2];
 }
 
+static noinline void parse_one_way(struct dmring_outgoing *o)
+{
+	if (o->mode == DMRING_REQUEST_RETURN && !(o->req.flags & DMRING_REQUEST_RECEIPT))
+		o->req.flags |= DMRING_REQUEST_OPTIONAL;
+	if (o->req.flags & DMRING_REQUEST_EACH)
+		o->mode &= DMRING_REQUEST_CANCEL;
+}
+
 /* Copy the header of @in to @o, and check it. Returns 0 or -errno. */
 static int parse_request(const struct dmring_member *m, const struct dmring_input *in,
 			 struct dmring_outgoing *o)
@@ -134,15 +149,14 @@ static int parse_request(const struct dmring_member *m, const struct dmring_inpu
 	o->mode = req->flags & MODES;
 	req->flags &= ~MODES;
 
-	if (req->flags & ~DMRING_REQUEST_FLAGS || !reserved_zero(req))
+	if (req->flags & ~KNOWN_FLAGS || !reserved_zero(req))
 		return -EINVAL;
 	if (o->mode == DMRING_REQUEST_QUEUE)
 		return -EINVAL;
-	if (req->flags & DMRING_REQUEST_EACH) {
-		o->mode &= DMRING_REQUEST_CANCEL;
-		if (!(req->flags & DMRING_REQUEST_ONE_WAY))
-			return -EINVAL;
-	}
+	if (req->flags & DMRING_REQUEST_ONE_WAY)
+		parse_one_way(o);
+	else if (req->flags & (DMRING_REQUEST_EACH | DMRING_REQUEST_RECEIPT))
+		return -EINVAL;
 
 	o->len = in->len - sizeof(*req);
 	return dmring_is_large(o->len) && !in->big ? -EMSGSIZE : 0;
@@ -162,7 +176,8 @@ static __always_inline struct dmring_delivery delivery_of(const struct dmring_me
 static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
 	o->p = (struct dmring_unicast){
-		.kind = DMRING_UNICAST_REQUEST, .flags = o->req.flags, .from = ring->cfg.node,
+		.kind = DMRING_UNICAST_REQUEST, .flags = o->req.flags & DMRING_REQUEST_FLAGS,
+		.from = ring->cfg.node,
 	};
 	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
 }
@@ -196,8 +211,12 @@ static bool lane_has_room(struct dmring_ring *ring, const struct dmring_member *
 			  const struct dmring_delivery *d, u32 mode)
 {
 	const struct dmring_lane *lane = dmring_queue_lane(ring, d, false);
-	u32 share = mode & DMRING_REQUEST_QUEUE ? QUEUED_BYTES : ORDERED_BYTES;
+	bool one_way = d->flags & DMRING_REQUEST_ONE_WAY;
+	u32 share = one_way || mode & DMRING_REQUEST_QUEUE ? QUEUED_BYTES : ORDERED_BYTES;
 
+	/* A sender that has left can no longer be slowed down, nor be told of a failure. */
+	if (one_way && !m->attached)
+		share = U32_MAX;
 	if (ring->rpc->queue.users >= HELD_LANES && dmring_replies_backed_up(m))
 		return false;
 	if (lane && min_t(u64, lane->bytes, m->rpc.stored_bytes) >= share)
@@ -224,7 +243,7 @@ static bool begin_stored(struct dmring_ring *ring, const struct dmring_outgoing 
 
 /*
  * A stored request can also stay in the input until it leaves the queue. Its sender thus notices
- * that the servers are full, and a flush tells it that a one-way request has not failed here.
+ * that the servers are full. A server's limit is no such reason.
  */
 static int await_head(struct dmring_member *m)
 {
@@ -244,10 +263,15 @@ int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_delivery d = delivery_of(m, o, &ident);
 	struct dmring_stored *s;
 
+	if (!dmring_receipts_fit(ring, m, &o->req))
+		return DMRING_TAKEN_LATER;
+
 	s = lane_has_room(ring, m, &d, o->mode) ? dmring_stored_new(ring, m, &d, big) : NULL;
 	if (!s || !begin_stored(ring, o, s))
 		return no_room(ring, m, o);
 
+	if (d.flags & DMRING_REQUEST_ONE_WAY)
+		dmring_receipts_taken(m, &o->req);
 	if (!dmring_queue_add(ring, s)) {
 		dmring_exchange_return(&ring->rpc->exchange, s->call);
 		return DMRING_TAKEN;
@@ -256,7 +280,7 @@ int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
 	s->lane->is_limited |= pick && pick->is_limited;
 	if (big)
 		big->is_stored = true;
-	if (big || o->mode || (s->lane->is_limited && !s->lane->key.one_way))
+	if (big || o->mode || s->lane->is_limited)
 		return DMRING_TAKEN;
 	return await_head(m);
 }
@@ -282,6 +306,17 @@ static bool must_queue(struct dmring_ring *ring, const struct dmring_delivery *d
 	return ring->rpc->queue.users && dmring_queue_lane(ring, d, false);
 }
 
+/* The sender of a one-way request learns only of those failures in time that precede the queue. */
+static noinline int to_queue(struct dmring_ring *ring, struct dmring_member *m,
+			     const struct dmring_outgoing *o, const struct dmring_delivery *d)
+{
+	int err = d->flags & DMRING_REQUEST_ONE_WAY ? dmring_delivery_probe(ring, d) : 0;
+
+	if (err)
+		return dmring_requests_fail(ring, m, &o->req, err);
+	return dmring_requests_queue(ring, m, o, NULL);
+}
+
 /* Send to one server. Returns an enum dmring_taken. */
 static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 		  struct dmring_service *service, struct dmring_outgoing *o,
@@ -291,7 +326,7 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_pick pick;
 
 	if (must_queue(ring, d, o->mode))
-		return dmring_requests_queue(ring, m, o, NULL);
+		return to_queue(ring, m, o, d);
 
 	dmring_delivery_choose(ring, service, d, &pick);
 	if (pick.rank && ring->rpc->exchange.offers.oldest)
@@ -302,10 +337,14 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 		o->spares_local = pick.offer;
 		return DMRING_TAKEN_OUT;
 	}
+	if (!pick.offer && pick.err == ESRCH)
+		dmring_delivery_choose_self(ring, d, &pick);
 	if (!pick.offer)
 		return no_server(ring, m, o, &pick);
 
-	if (!(d->flags & DMRING_REQUEST_ONE_WAY)) {
+	if (d->flags & DMRING_REQUEST_ONE_WAY) {
+		dmring_receipts_taken(m, &o->req);
+	} else {
 		if (service_has_share(ring, service, NULL))
 			c = new_call(ring, m, &o->req);
 		if (!c)
@@ -314,6 +353,17 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 
 	dmring_delivery_put(ring, pick.offer, d, c);
 	return DMRING_TAKEN;
+}
+
+static int large_to_each(struct dmring_ring *ring, struct dmring_member *m,
+			 struct dmring_service *service, struct dmring_outgoing *o,
+			 const struct dmring_delivery *d)
+{
+	int err = dmring_each_check(ring, service, d);
+
+	if (err)
+		return dmring_requests_fail(ring, m, &o->req, -err);
+	return dmring_requests_queue(ring, m, o, NULL);
 }
 
 static int to_each(struct dmring_ring *ring, struct dmring_member *m,
@@ -330,7 +380,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 
 	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
 		request_out(ring, o);
-		o->p.arg = o->req.cookie;
+		o->p.arg = d->flags & DMRING_REQUEST_RECEIPT ? 0 : o->req.cookie;
 		o->p.member = m->sender;
 		return DMRING_TAKEN_OUT;
 	}
@@ -339,6 +389,8 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 		return dmring_requests_fail(ring, m, &o->req, ESRCH);
 	if (dmring_delivery_each(ring, service, d))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
+
+	dmring_receipts_taken(m, &o->req);
 	return DMRING_TAKEN;
 }
 
@@ -408,9 +460,11 @@ static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	if (ret != DMRING_TAKEN)
 		return ret;
 
-	if (d.flags & DMRING_REQUEST_EACH)
-		return to_each(ring, m, service, o, &d);
-	return to_one(ring, m, service, o, &d);
+	if (!(d.flags & DMRING_REQUEST_EACH))
+		return to_one(ring, m, service, o, &d);
+	if (dmring_is_large(o->len))
+		return large_to_each(ring, m, service, o, &d);
+	return to_each(ring, m, service, o, &d);
 }
 
 static int take_request(struct dmring_ring *ring, struct dmring_member *m,
@@ -438,6 +492,11 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	if (m->attached && is_over_limit(ring, m, o))
 		return o->mode ? no_room(ring, m, o) : request_later(m, until);
 
+	if (unlikely(o->req.flags & DMRING_REQUEST_RECEIPT)) {
+		if (!dmring_receipts_fit(ring, m, &o->req))
+			return DMRING_TAKEN_LATER;
+		o->req.deadline = 0;
+	}
 	return route(ring, m, service, o);
 }
 
@@ -492,10 +551,15 @@ static noinline void use_payload(struct dmring_ring *ring, struct dmring_member 
 int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_outgoing *o)
 {
+	bool one_way = o->req.flags & DMRING_REQUEST_ONE_WAY;
 	bool queues = o->mode & DMRING_REQUEST_QUEUE;
 	struct dmring_call *c;
 
+	if (one_way && !dmring_receipts_fit(ring, m, &o->req))
+		return DMRING_TAKEN_LATER;
+
 	if (!o->p.dest) {
+		dmring_receipts_taken(m, &o->req);
 		use_payload(ring, m, o, NULL);
 		return DMRING_TAKEN_OUT;
 	}
@@ -504,12 +568,14 @@ int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 	c = new_call(ring, m, &o->req);
 	if (!c)
 		return no_room(ring, m, o);
+	if (one_way)
+		dmring_receipts_taken(m, &o->req);
 
 	if (o->peer && m->attached) {
 		c->in_channel = true;
 		c->sent_at = o->peer->ch.tail.at;
 		m->rpc.has_ordered |= !queues;
-		m->rpc.has_unpushed_call |= !queues && !(c->flags & DMRING_REQUEST_ONE_WAY);
+		m->rpc.has_unpushed_call |= !queues && !one_way;
 	} else {
 		use_payload(ring, m, o, c);
 	}

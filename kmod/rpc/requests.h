@@ -17,6 +17,12 @@
 #define DMRING_FRAGMENT_SPACE	(32U << 10)
 #define DMRING_FRAGMENT_HEADS	128U
 
+/* A one-way request with DMRING_REQUEST_RETURN alone. Its sender expects that it may fail. */
+#define DMRING_REQUEST_OPTIONAL	BIT(13)
+/* These flags stay with a request and its call. No server and no other host sees them. */
+#define DMRING_REQUEST_LOCAL	(DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT | \
+				 DMRING_REQUEST_OPTIONAL)
+
 /*
  * services.c: offers and statuses, both of local members and as announced by other hosts
  */
@@ -127,9 +133,12 @@ struct dmring_payload {
 /* A request on its way to a server */
 struct dmring_delivery {
 	const char *name;		/* the service */
-	const struct dmring_member *sender;	/* never gets it; NULL if remote or gone */
-	u32 flags;			/* DMRING_REQUEST_FLAGS */
+	const struct dmring_member *sender;	/* is passed over; NULL if remote or gone */
+	u32 flags;			/* DMRING_REQUEST_FLAGS and _LOCAL */
 	bool is_pushed;			/* it ignores call limits and claims */
+	bool is_own;			/* a call to its sender; it ignores DMRING_CALLS_MAX too */
+	bool is_unlimited;		/* one-way: it ignores the limits for such requests */
+	bool precedes_calls;		/* one-way: no later call may overtake it */
 	bool in_pass;			/* it is from the queue: only claims of this pass count */
 	bool claims;			/* it waits, so it claims the servers that are not free */
 	bool is_moved;			/* another host has returned it */
@@ -162,6 +171,14 @@ void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *ser
 /* Look for a host that is better than the local choice in @pick. */
 void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_delivery *d,
 				 struct dmring_pick *pick);
+/* After @pick has found no server at all: choose the sender, if @d allows that. */
+void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_delivery *d,
+				 struct dmring_pick *pick);
+/* Can the server of @offer take @d now? If not, it is asked to ring, and claimed. */
+bool dmring_delivery_try(struct dmring_ring *ring, const struct dmring_offer *offer,
+			 const struct dmring_delivery *d);
+/* Could any server on any host ever take @d? Returns 0, ESRCH or EMSGSIZE. */
+int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery *d);
 /* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c);
@@ -174,8 +191,13 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 /* Deliver to every local server. Returns how many had no space. */
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
 			 const struct dmring_delivery *d);
-/* The pump is serving @m: note its limits, and continue its large request. */
-void dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
+/*
+ * Note the limits of @m, and continue its large request. If that is complete now and has further
+ * servers to visit, it is returned, and the caller must queue it.
+ */
+struct dmring_stored *dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
+/* dispatch.c: the pump is serving @m, so do that. */
+void dmring_dispatch_turn(struct dmring_ring *ring, struct dmring_member *m);
 
 static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
 {
@@ -219,6 +241,23 @@ static inline u64 dmring_call_random(void)
 {
 	return (u64)get_random_u32() << 24;
 }
+
+/*
+ * receipts.c: what the sender and the operator learn about one-way requests
+ */
+
+/* Does the receipt for @req fit? If not, the pump returns to @m when it has read. */
+bool dmring_receipts_fit(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_in_request *req);
+/* The one-way request @req of @m is delivered, sent or queued. Its receipt fits. */
+void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_request *req);
+/* @req has failed in the input of @m, which has been told. */
+void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_request *req,
+			     u32 error);
+/* Send DMRING_EV_UNDELIVERED. Returns false if the output space is full. */
+bool dmring_receipts_report(struct dmring_member *m, u64 cookie, u32 error, u32 flags);
+/* Count and log a dropped request with these @flags. @name: its service, or NULL if unknown */
+void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
 
 /*
  * replies.c: replies, and errors that end a request, for local clients

@@ -18,12 +18,14 @@ static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
 {
 	struct dmring_call *c;
 
-	s->flags &= DMRING_REQUEST_FLAGS;
+	s->flags &= DMRING_REQUEST_FLAGS | DMRING_REQUEST_OPTIONAL;
+	s->is_unlimited = false;
+	s->outlasts = true;
 	s->is_left = true;
 	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
 				  dmring_call_random());
 	if (!c) {
-		ring->rpc->exchange.dropped++;
+		dmring_receipts_dropped(ring, s->name, s->flags, EAGAIN);
 		dmring_stored_free(ring, s);
 		return;
 	}
@@ -87,10 +89,14 @@ static void requeue_incoming(struct dmring_ring *ring, struct dmring_member *m)
 	m->rpc.incoming = NULL;
 	s->server = NULL;
 
-	if (s->call && !s->call->started)
-		dmring_queue_again(ring, s);
-	else
+	if (!s->call || s->call->started) {
 		dmring_stored_free(ring, s);
+	} else if (s->flags & DMRING_REQUEST_EACH) {
+		dmring_queue_move(ring, s);
+	} else {
+		s->outlasts = s->flags & DMRING_REQUEST_ONE_WAY;
+		dmring_queue_again(ring, s);
+	}
 }
 
 void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m)

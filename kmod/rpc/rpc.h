@@ -98,6 +98,13 @@ struct dmring_call_queue {
 	struct hlist_head by_name[DMRING_LANE_BUCKETS];	/* the lanes */
 };
 
+/* The one-way requests that this host has dropped. Protected by ring->lock. */
+struct dmring_drops {
+	u64 total;
+	u64 period;			/* the number of the present period */
+	u64 count[2];			/* in that period, and in the one before */
+};
+
 /* Protected by ring->lock */
 struct dmring_rpc {
 	struct dmring_outgoing out;	/* the unicast being taken from an input space */
@@ -126,6 +133,7 @@ struct dmring_rpc {
 	u32 announced_count;		/* local statuses that other hosts learn of */
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
+	struct dmring_drops drops;
 	struct dmring_call_queue queue;
 	struct dmring_exchange exchange;
 };
@@ -176,6 +184,9 @@ static inline u16 dmring_rpc_version(struct dmring_ring *ring)
 		ring->rpc->announcer.version = dmring_core_version(&ring->core);
 	return ring->rpc->announcer.version;
 }
+
+/* How many were dropped in the last 275 to 550 s */
+u64 dmring_drops_recent(struct dmring_drops *drops);
 
 /* Number of requests that the local servers are serving */
 u32 dmring_rpc_busy(const struct dmring_service *service);

@@ -219,20 +219,37 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 	put_service(ring, service);
 }
 
+static bool is_last(const struct dmring_offer *offer)
+{
+	struct dmring_rpc *rpc = offer->member->ring->rpc;
+
+	return offer->service->members == 1 &&
+	       !dmring_offers_first(&rpc->exchange.offers, offer->service->name);
+}
+
 /* Other hosts hold requests back while the server is at its limit. */
 static bool is_needed(const struct dmring_offer *offer)
 {
-	const struct dmring_member *m = offer->member;
+	struct dmring_member *m = offer->member;
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
-	struct dmring_rpc *rpc = m->ring->rpc;
 
-	if (offer->service->members > 1 ||
-	    dmring_offers_first(&rpc->exchange.offers, offer->service->name))
+	if (!is_last(offer))
 		return false;
 	if (dmring_queue_has(m->ring, offer->service->name))
 		return true;
-	return dmring_ring_is_network(m->ring) && limit &&
-	       m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit;
+	if (!dmring_ring_is_network(m->ring))
+		return false;
+
+	return (limit && m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit) ||
+	       dmring_unseen_is_at_limit(m);
+}
+
+/* With "identify", a request from another host cannot leave this one. */
+static bool has_heir(const struct dmring_offer *offer)
+{
+	if (is_last(offer) || !dmring_unseen_are_copied(offer->member))
+		return false;
+	return offer->service->members > 1 || !offer->member->ring->core.cfg.identify;
 }
 
 static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
@@ -249,6 +266,7 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 		err = dmring_why(args->why, -EBUSY, "requests wait for the last server of \"%s\"",
 				 args->service);
 	} else if (offer) {
+		args->handle = has_heir(offer);
 		end_offer(m->ring, offer);
 		dmring_rpc_retry(m->ring);
 	} else {
@@ -570,6 +588,9 @@ void dmring_services_busy(struct dmring_ring *ring)
 
 static bool is_idle(struct dmring_member *m)
 {
+	if (m->rpc.seen.capacity && dmring_unseen_has_any(m))
+		return false;
+
 	return !m->rpc.party.calls[DMRING_CALL_SERVER].count && !READ_ONCE(m->slot.user->is_full) &&
 	       !m->rpc.is_paused && dmring_out_head(m) == m->out.tail;
 }

@@ -128,8 +128,12 @@ void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored
 			    struct dmring_delivery *d)
 {
 	*d = (struct dmring_delivery){
-		.name = s->name, .sender = s->owner, .flags = s->flags & DMRING_REQUEST_FLAGS,
+		.name = s->name, .sender = s->owner,
+		.flags = s->flags & (DMRING_REQUEST_FLAGS | DMRING_REQUEST_LOCAL),
 		.deadline = s->deadline, .is_moved = s->call && s->call->moves,
+		.is_unlimited = s->is_unlimited && s->is_ordered,
+		.precedes_calls = s->call && !dmring_call_is_ours(s->call) &&
+				  !dmring_call_peer_says(s->call, DMRING_NO_QUEUES),
 		.payload = { dmring_ring_ident(ring, &s->ident), body_of(s), s->len },
 	};
 }

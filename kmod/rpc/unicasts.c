@@ -116,7 +116,8 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 
 /*
  * Is a request to wait for the servers of @pick? An older host does not push its requests, so
- * waiting can change their order. Only a server's own limit justifies that.
+ * waiting can change their order. Only a server's own limit justifies that. No client repeats a
+ * one-way request, so that waits even for a full server.
  */
 static bool should_wait(struct dmring_ring *ring, const struct dmring_unicast *p,
 			const struct dmring_pick *pick)
@@ -125,7 +126,7 @@ static bool should_wait(struct dmring_ring *ring, const struct dmring_unicast *p
 		return true;
 	if (dmring_rpc_version(ring) < DMRING_CAPACITY_VERSION)
 		return pick->is_limited;
-	return pick->is_busy;
+	return pick->is_busy || p->flags & DMRING_REQUEST_ONE_WAY;
 }
 
 static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const void *payload,
@@ -171,6 +172,8 @@ static int queue_remote(struct dmring_ring *ring, struct dmring_call *c,
 		return -EPROTO;
 
 	d.payload.len = c->stored->len;
+	if (p->flags & DMRING_REQUEST_ONE_WAY && dmring_is_large(d.payload.len))
+		d.flags |= c->stored->flags & DMRING_REQUEST_EACH;
 	lane = dmring_queue_lane(ring, &d, true);
 	if (lane && lane->bytes >= REMOTE_LANE_BYTES)
 		return -EAGAIN;
@@ -194,6 +197,8 @@ static int store(void *ring, struct dmring_call *c, const struct dmring_unicast 
 		return -EAGAIN;
 
 	dmring_stored_attach(s, c);
+	if (!is_last && p->name[DMRING_EACH_AT])
+		s->flags |= DMRING_REQUEST_EACH;
 	if (!dmring_stored_append(ring, s, payload))
 		return -EAGAIN;
 	return is_last ? queue_remote(ring, c, p, payload) : 0;
@@ -206,6 +211,9 @@ static void push(void *ring, struct dmring_call *c)
 
 static void requeue(void *ring, struct dmring_call *c)
 {
+	/* A backlog survives any number of deploys. Each return takes 100 ms, so it cannot spin. */
+	if (c->stored->outlasts)
+		c->moves = 1;
 	dmring_queue_again(ring, c->stored);
 }
 
@@ -238,12 +246,19 @@ static void missed(void *of, const struct dmring_unicast *p)
 {
 	struct dmring_ring *ring = of;
 	struct dmring_member *m = dmring_member_of(ring, p->member);
-	struct dmring_ev ev = {
-		.what = DMRING_EV_UNDELIVERED, .reason = p->error, .arg = p->arg,
-	};
 
-	if (m && !dmring_out_event(m, &ev))
+	dmring_receipts_dropped(ring, NULL, DMRING_REQUEST_EACH, p->error);
+	if (m && !dmring_receipts_report(m, p->arg, p->error, 0))
 		ring->stats.events_lost++;
+}
+
+static void undelivered(void *ring, const struct dmring_call *c, u32 error)
+{
+	const char *name = c->stored ? c->stored->name : NULL;
+
+	/* A client cancels its request on purpose. */
+	if (error != ECANCELED || !c->stored || !c->stored->is_cancelled)
+		dmring_receipts_dropped(ring, name, c->flags, error);
 }
 
 static void retry(void *ring)
@@ -287,6 +302,7 @@ const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.notify = notify,
 	.wait_for_space = wait_for_space,
 	.missed = missed,
+	.undelivered = undelivered,
 	.retry = retry,
 	.arm_timer = arm_timer,
 	.due = due,
@@ -337,8 +353,14 @@ static noinline void rejection_arrives(struct dmring_ring *ring, const struct dm
 {
 	struct dmring_call *c = dmring_calls_find(&ring->rpc->exchange.calls, p->no);
 
-	if (c && c->in_channel && p->flags == DMRING_REPLY_RING)
+	if (!c || p->flags != DMRING_REPLY_RING)
+		return;
+	if (c->in_channel)
 		dmring_sent_save(ring, c);
+
+	/* EBUSY says that the request has waited for a server there. */
+	if (c->stored && c->flags & DMRING_REQUEST_ONE_WAY && c->node == p->from)
+		c->stored->outlasts |= p->error == EBUSY || c->flags & DMRING_REQUEST_RECEIPT;
 }
 
 /* Only a request or a control can begin a call. */

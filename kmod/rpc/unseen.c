@@ -5,11 +5,16 @@
  * A call's request is read back from the output space, which the server cannot write. No entry
  * records the position of a one-way request, so a connection pays for a copy until it has seen it.
  *
+ * Nothing tells the kernel when a one-way request is finished. So a server's limit applies to those
+ * that it has not seen, and the rest of a backlog stays in the queue for whichever server is free.
+ *
  * Locking: ring->lock.
  */
+#include <linux/ktime.h>
+
 #include "queue.h"
 
-#define COPIES_BYTES	(4U << 20)	/* a server that pays for more keeps no further copy */
+#define COPIES_BYTES	(4U << 20)	/* a server whose copies cost more gets no further one */
 
 /*
  * One-way requests
@@ -23,8 +28,57 @@ void dmring_unseen_prune(struct dmring_member *m)
 	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node) {
 		if (s->out_at >= from)
 			break;
+
+		m->rpc.unseen_count--;
+		m->rpc.unseen_bytes -= dmring_stored_cost(s->len);
+		if (m->rpc.seen.capacity)
+			dmring_call_window_replied(&m->rpc.seen, ktime_get_ns());
 		dmring_stored_free(m->ring, s);
 	}
+}
+
+static bool is_at_limit(struct dmring_member *m)
+{
+	dmring_unseen_prune(m);
+	return m->rpc.unseen_bytes >= COPIES_BYTES ||
+	       dmring_call_window_is_full(&m->rpc.seen, m->rpc.unseen_count, ktime_get_ns());
+}
+
+bool dmring_unseen_is_at_limit(struct dmring_member *m)
+{
+	m->rpc.seen.capacity = READ_ONCE(m->slot.user->one_way_limit);
+	if (!m->rpc.seen.capacity || !is_at_limit(m))
+		return false;
+
+	WRITE_ONCE(m->slot.kern->seen_kick, 1);
+	/* Before out_seen is loaded again. Pairs with the server's barrier; see reroute.c. */
+	smp_mb();
+	return is_at_limit(m);
+}
+
+void dmring_unseen_turn(struct dmring_ring *ring, struct dmring_member *m)
+{
+	u32 before = m->rpc.unseen_count;
+
+	dmring_unseen_prune(m);
+	if (m->slot.kern->seen_kick && m->rpc.unseen_count < before) {
+		WRITE_ONCE(m->slot.kern->seen_kick, 0);
+		dmring_rpc_retry(ring);
+	}
+}
+
+bool dmring_unseen_has_any(const struct dmring_member *m)
+{
+	const struct dmring_stored *s;
+
+	return !list_empty(&m->rpc.unseen) &&
+	       list_last_entry(&m->rpc.unseen, typeof(*s), owner_node)->out_at >=
+	       dmring_unseen_from(m);
+}
+
+bool dmring_unseen_are_copied(const struct dmring_member *m)
+{
+	return m->rpc.uncopied_end <= dmring_unseen_from(m);
 }
 
 static bool wants_copy(struct dmring_member *m)
@@ -33,13 +87,16 @@ static bool wants_copy(struct dmring_member *m)
 		return false;
 
 	dmring_unseen_prune(m);
-	return dmring_unseen_from(m) != U64_MAX && m->rpc.stored_bytes < COPIES_BYTES;
+	return dmring_unseen_from(m) != U64_MAX && m->rpc.unseen_bytes < COPIES_BYTES;
 }
 
 static void add_copy(struct dmring_member *m, struct dmring_stored *s, u64 out_at)
 {
 	s->out_at = out_at;
 	list_move_tail(&s->owner_node, &m->rpc.unseen);
+	m->rpc.unseen_count++;
+	m->rpc.unseen_bytes += dmring_stored_cost(s->len);
+	dmring_services_busy(m->ring);
 }
 
 void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at)
@@ -48,14 +105,19 @@ void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d
 
 	if (s)
 		add_copy(m, s, out_at);
+	else
+		m->rpc.uncopied_end = out_at + 1;
 }
 
 void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at)
 {
-	if (wants_copy(m) && dmring_stored_give(m->ring, s, m))
+	if (wants_copy(m) && dmring_stored_give(m->ring, s, m)) {
 		add_copy(m, s, out_at);
-	else
-		dmring_stored_free(m->ring, s);
+		return;
+	}
+
+	m->rpc.uncopied_end = out_at + 1;
+	dmring_stored_free(m->ring, s);
 }
 
 /*

@@ -631,6 +631,14 @@ attribute-sets:
         name: lagging
         type: u64
         doc: Members that the limit on lag makes lossy now.
+      -
+        name: undelivered
+        type: u64
+        doc: One-way requests that this host has dropped.
+      -
+        name: undelivered-recent
+        type: u64
+        doc: Those of the last 275 to 550 s.
   -
     name: peer
     name-prefix: dmring-a-peer-

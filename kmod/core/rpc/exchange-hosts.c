@@ -289,8 +289,9 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
 {
 	struct dmring_call_load *load = &c->offer->load;
 
-	if (c->offer->window.capacity && !p->flags && !(c->flags & DMRING_REQUEST_ONE_WAY))
-		dmring_call_window_replied(&c->offer->window, now);
+	if (c->offer->window.capacity && !p->flags)
+		dmring_call_window_replied(c->flags & DMRING_REQUEST_ONE_WAY ?
+					   &c->offer->one_way_window : &c->offer->window, now);
 
 	if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
 		dmring_load_timed_out(load, now);
@@ -368,6 +369,7 @@ static void offer_arrived(struct dmring_exchange *x, const struct dmring_unicast
 	if (h) {
 		h->flags = p->flags;
 		h->window.capacity = p->no;
+		h->one_way_window.capacity = p->no;
 		h->refused_until = 0;
 	}
 

@@ -33,6 +33,7 @@ static void note_rejection(struct dmring_host_offer *h, u32 error, u32 len, u64 
 {
 	if (error == EBUSY) {
 		memset(h->window.replies, 0, sizeof(h->window.replies));
+		memset(h->one_way_window.replies, 0, sizeof(h->one_way_window.replies));
 		h->flags &= ~DMRING_SERVERS_IDLE;
 		return;
 	}

@@ -173,6 +173,7 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 		use->open--;
 	}
 	if (dmring_call_is_ours(c) && c->offer) {
+		c->offer->one_way -= c->flags & DMRING_REQUEST_ONE_WAY;
 		dmring_offers_put(&x->offers, c->offer);
 		c->offer = NULL;
 	}
@@ -241,6 +242,9 @@ static void result_delivered(struct dmring_exchange *x, struct dmring_call *c)
 /* Report the result to a local client, now or when it has space. */
 static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
+	if (error && c->flags & DMRING_REQUEST_ONE_WAY)
+		x->ops->undelivered(x->ring, c, error);
+
 	drop_request(x, c);
 	dmring_exchange_unpace(x, c);
 	if (error || !(c->flags & DMRING_REQUEST_ONE_WAY))
@@ -369,6 +373,17 @@ static bool can_take(const struct dmring_host_offer *h, struct dmring_choice *ch
 	return true;
 }
 
+/* Calls and one-way requests have a window each, so that a backlog of one cannot stop the other. */
+static bool is_window_full(struct dmring_host_offer *h, const struct dmring_choice *choice)
+{
+	if (!choice->one_way)
+		return dmring_call_window_is_full(&h->window, h->load.calls - h->one_way,
+						  choice->now);
+
+	return !choice->unlimited &&
+	       dmring_call_window_is_full(&h->one_way_window, h->one_way, choice->now);
+}
+
 /* A host whose window is full ranks like a local server without space. */
 static u32 rank_of(struct dmring_host_offer *h, struct dmring_choice *choice)
 {
@@ -377,7 +392,7 @@ static u32 rank_of(struct dmring_host_offer *h, struct dmring_choice *choice)
 	if (h->flags & DMRING_SERVERS_PAUSED && rank < DMRING_RANK_AVOIDED)
 		rank += DMRING_RANK_AVOIDED;
 
-	if (choice->one_way || !dmring_call_window_is_full(&h->window, h->load.calls, choice->now))
+	if (!is_window_full(h, choice))
 		return rank + (choice->moved && !(h->flags & DMRING_SERVERS_IDLE));
 
 	choice->limited = true;
@@ -421,8 +436,10 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 	if (c->caller)
 		c->caller->sent[use - x->use]++;
 	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);
-	if (c->offer)
+	if (c->offer) {
 		dmring_load_add(&c->offer->load, !(c->flags & DMRING_REQUEST_ONE_WAY), now);
+		c->offer->one_way += c->flags & DMRING_REQUEST_ONE_WAY;
+	}
 	dmring_call_stamp(c, p, now);
 }
 

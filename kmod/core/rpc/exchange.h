@@ -117,6 +117,8 @@ struct dmring_exchange_ops {
 	 * request has no entry in the call table.
 	 */
 	void (*missed)(void *ring, const struct dmring_unicast *p);
+	/* The one-way request @c of this host has failed, whether or not it has a client. */
+	void (*undelivered)(void *ring, const struct dmring_call *c, u32 error);
 	/* Retry waiting requests: a server, a table entry or remote quota may be available. */
 	void (*retry)(void *ring);
 	/* Arm a timer that calls dmring_exchange_expire() at @when. */
@@ -255,7 +257,8 @@ bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node);
  * @now: the time (ns)
  * @rank: the rank of the best destination so far, or DMRING_RANK_NONE
  * @len: length of the request (bytes)
- * @one_way: the request is not subject to call limits
+ * @one_way: the request wants no reply, so it is subject to the window for such requests
+ * @unlimited: it is subject to no window
  * @moved: a host has returned the request, so hosts with an idle server are preferred
  * @served: set if another host serves the name, and can take a request of this length
  * @too_large: set if another host serves the name, but cannot
@@ -266,6 +269,7 @@ struct dmring_choice {
 	u32 rank;
 	u32 len;
 	bool one_way;
+	bool unlimited;
 	bool moved;
 	bool served;
 	bool too_large;

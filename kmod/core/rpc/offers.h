@@ -41,6 +41,8 @@ enum dmring_offer_list {
  * @refused_until: until then (ns), or until its next announcement, it gets no such request
  * @window: how many calls it may have from this host
  * @load: the calls of this host to it
+ * @one_way_window: like @window, for one-way requests. Delivery counts as their reply
+ * @one_way: how many of the calls in @load are one-way requests
  */
 struct dmring_host_offer {
 	char name[DMRING_NAME_SIZE];
@@ -55,6 +57,8 @@ struct dmring_host_offer {
 	u64 refused_until;
 	struct dmring_call_window window;
 	struct dmring_call_load load;
+	struct dmring_call_window one_way_window;
+	u32 one_way;
 };
 
 /* The number of names that host @node offers. The entry is free if @count is 0. */

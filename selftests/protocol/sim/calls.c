@@ -218,6 +218,10 @@ static void wait_for_space(void *host, struct dmring_party *client)
 	of_party(client)->asked = true;
 }
 
+static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+{
+}
+
 static void missed(void *host, const struct dmring_unicast *p)
 {
 	struct member *m = member_of(host, p->member);
@@ -271,6 +275,7 @@ const struct dmring_exchange_ops calls_ops = {
 	.store = queue_store, .push = queue_push, .requeue = queue_again, .release = queue_release,
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space,
+	.undelivered = undelivered,
 	.missed = missed, .retry = retry, .arm_timer = arm_timer, .due = due,
 };
 

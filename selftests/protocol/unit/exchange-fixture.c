@@ -58,6 +58,11 @@ static void wait_for_space(void *of, struct dmring_party *client)
 	ring.wants += client == CLIENT;
 }
 
+static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+{
+	ring.undelivered++;
+}
+
 static void missed(void *of, const struct dmring_unicast *p)
 {
 	ring.missed += p->member == NAME && p->arg == 5;
@@ -84,6 +89,7 @@ static void *alloc(void *of, size_t size)
 
 static const struct dmring_exchange_ops ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
+	.undelivered = undelivered,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .requeue = requeue, .release = release,
 	.due = nothing, .version = version, .alloc = alloc, .free = free,

@@ -25,7 +25,7 @@ extern struct exchange_ring {
 	int serve, reply;
 	bool full, moves, no_memory;
 	u16 version;
-	u32 served, replies, told, error, end, missed, wants, looks;
+	u32 served, replies, told, error, end, missed, undelivered, wants, looks;
 	u64 deadline;
 } ring;
 

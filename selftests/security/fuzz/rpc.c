@@ -137,6 +137,11 @@ static void wait_for_space(void *unused, struct dmring_party *client)
 }
 
 /* The module looks the member up by this ID. */
+static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+{
+	FUZZ_ASSERT(error && dmring_call_is_ours(c) && c->flags & DMRING_REQUEST_ONE_WAY);
+}
+
 static void missed(void *unused, const struct dmring_unicast *p)
 {
 	FUZZ_ASSERT(p->member && p->dest == HERE);
@@ -164,6 +169,7 @@ static void *alloc(void *unused, size_t size)
 static const struct dmring_exchange_ops exchange_ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.store = store, .release = release, .push = push, .requeue = requeue,
+	.undelivered = undelivered,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .due = nothing, .version = version, .alloc = alloc, .free = free,
 };

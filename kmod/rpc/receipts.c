@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * What the sender and the operator learn about one-way requests.
+ *
+ * A sender learns that the kernel has taken a request from a receipt, or else from a count in its
+ * kernel page. A failure is an event. The sender may ignore events or may have left, so the host
+ * also counts and logs what it drops.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/ktime.h>
+
+#include "requests.h"
+
+#define PERIOD_SHIFT	38	/* a period of 275 s */
+
+/*
+ * For the sender
+ */
+
+bool dmring_receipts_fit(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_in_request *req)
+{
+	if (!(req->flags & DMRING_REQUEST_RECEIPT) || !m->attached ||
+	    dmring_out_has_space(m, DMRING_END_SIZE))
+		return true;
+
+	dmring_replies_want_space(ring, m);
+	return false;
+}
+
+static void count_taken(struct dmring_member *m)
+{
+	/* Pairs with the sender's load-acquire, after which it loads undelivered. */
+	smp_store_release(&m->slot.kern->one_way_taken, m->slot.kern->one_way_taken + 1);
+}
+
+void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_request *req)
+{
+	if (!m->attached)
+		return;
+
+	if (req->flags & DMRING_REQUEST_RECEIPT)
+		dmring_replies_end(m, req->cookie, false, 0, 0);
+	else
+		count_taken(m);
+}
+
+void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_request *req,
+			     u32 error)
+{
+	/* A receipt with an error leaves the request to its sender. */
+	if (req->flags & DMRING_REQUEST_RECEIPT && m->attached)
+		return;
+
+	dmring_receipts_dropped(m->ring, req->service, req->flags, error);
+	dmring_receipts_taken(m, req);
+}
+
+bool dmring_receipts_report(struct dmring_member *m, u64 cookie, u32 error, u32 flags)
+{
+	struct dmring_ev ev = {
+		.what = DMRING_EV_UNDELIVERED, .reason = error, .arg = cookie,
+		.arg2 = flags & DMRING_REPLY_UNKNOWN,
+	};
+
+	if (!dmring_out_event(m, &ev))
+		return false;
+
+	WRITE_ONCE(m->slot.kern->undelivered, m->slot.kern->undelivered + 1);
+	return true;
+}
+
+/*
+ * For the operator
+ */
+
+u64 dmring_drops_recent(struct dmring_drops *drops)
+{
+	u64 period = ktime_get_ns() >> PERIOD_SHIFT;
+
+	if (period != drops->period) {
+		drops->count[1] = period == drops->period + 1 ? drops->count[0] : 0;
+		drops->count[0] = 0;
+		drops->period = period;
+	}
+	return drops->count[0] + drops->count[1];
+}
+
+static const char *cause_of(u32 error)
+{
+	switch (error) {
+	case ESRCH:
+		return "the service has no server";
+	case ETIMEDOUT:
+		return "no server was free before its deadline";
+	case EMSGSIZE:
+		return "it is too large for the servers";
+	case EHOSTDOWN:
+		return "the host of its server is lost";
+	default:
+		return "the servers or the queue are full";
+	}
+}
+
+void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
+{
+	struct dmring_drops *drops = &ring->rpc->drops;
+
+	/* Without any server, a request to each server has missed none. */
+	lockdep_assert_held(&ring->lock);
+	if (flags & DMRING_REQUEST_OPTIONAL || (flags & DMRING_REQUEST_EACH && error == ESRCH))
+		return;
+
+	dmring_drops_recent(drops);
+	drops->count[0]++;
+	drops->total++;
+
+	/* One cause often drops thousands. */
+	if (!(drops->count[0] & (drops->count[0] - 1)))
+		dmring_ring_log(ring, "dropped a one-way request to \"%s\" (%llu so far): %s",
+				name ?: "?", drops->total, cause_of(error));
+}
