@@ -401,8 +401,11 @@ int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, uns
 
 /* kernel/request.c */
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);
-/* Withdraw @service and return true, unless queued requests would then have no server. */
-bool dmring_member_withdraw_spare(struct dmring *r, const char *service);
+/*
+ * Withdraw @service and return true, unless queued requests would then have no server.
+ * *@has_heir: another server will get the one-way requests that this member leaves unseen.
+ */
+bool dmring_member_withdraw_spare(struct dmring *r, const char *service, bool *has_heir);
 int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const char *text);
 int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			   unsigned int max);

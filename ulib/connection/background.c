@@ -23,6 +23,7 @@
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
+#define ONE_WAY_MS	15000	/* the last server works so long on a backlog of one-way requests */
 #define STOP_MS		3000	/* dmring_detach() waits so long for a busy dmring-host */
 #define ASK_MS		20	/* between checks whether dmring-host is stopped */
 #define CHANGES_AT_ONCE	64	/* between the thread's other duties */
@@ -64,26 +65,46 @@ bool dmring_conn_is_host_stopped(struct connection *c)
 	return is_member_late(c, false) && is_daemon_stopped(c);
 }
 
+/*
+ * The last server takes a backlog of calls at once. It takes one-way requests only as it gets to
+ * them, because the ring can keep those for its successor.
+ */
+static void keep_fetching(struct connection *c)
+{
+	int half = left_ms(load_relaxed(&c->drain_until)) / 2;
+	struct background *b = &c->background;
+
+	if (c->drain_step == DRAIN_NONE)
+		b->one_way_until = deadline_in(half < ONE_WAY_MS ? half : ONE_WAY_MS);
+	b->fetch_until = earlier(b->one_way_until, deadline_in(FETCH_MS));
+	c->drain_step = DRAIN_FETCHING;
+	c->serving.has_one_way = false;
+
+	dmring_conn_set_limit(c, DMRING_CALLS_MAX);
+	dmring_conn_set_full(c, false);
+	dmring_conn_show_paused(c);
+}
+
 static void withdraw_services(struct connection *c)
 {
-	bool only_spare = c->kernel && c->drain_step == DRAIN_NONE, has_none;
+	bool is_first = c->drain_step == DRAIN_NONE, has_heirs = is_first || c->serving.has_heirs;
+	bool only_spare = is_first || (left_ms(c->background.one_way_until) &&
+				       dmring_conn_has_one_way_work(c));
 	struct dmring *member = c->member;
+	bool has_none;
 
+	only_spare &= !!c->kernel;
 	drop_lock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
-	has_none = dmring_conn_withdraw_all(c, member, only_spare);
+	has_none = dmring_conn_withdraw_all(c, member, only_spare, &has_heirs);
 	pthread_mutex_unlock(&c->settings_lock);
 	take_lock(&c->lock);
 
-	c->drain_step = has_none ? DRAIN_SERVING : DRAIN_FETCHING;
-	if (!has_none) {
-		int half = left_ms(load_relaxed(&c->drain_until)) / 2;
-
-		c->background.fetch_until = deadline_in(half < FETCH_MS ? half : FETCH_MS);
-		dmring_conn_set_limit(c, DMRING_CALLS_MAX);
-		dmring_conn_set_full(c, false);
-		dmring_conn_show_paused(c);
-	}
+	c->serving.has_heirs = has_heirs;
+	if (has_none)
+		c->drain_step = DRAIN_SERVING;
+	else
+		keep_fetching(c);
 	dmring_conn_wake_all(c);
 }
 

@@ -8,6 +8,7 @@
 #include "inbox.h"
 #include "ops.h"
 #include "results.h"
+#include "settings.h"
 #include "state.h"
 #include "wait.h"
 
@@ -30,6 +31,8 @@ static inline int put_request(struct connection *c, struct dmring_queued *p, __u
 	int ret;
 
 	p->head.flags |= more_flags;
+	if (flags & DMRING_REQUEST_OTHERS)
+		p->head.flags &= ~(DMRING_REQUEST_OTHERS | DMRING_REQUEST_SELF);
 	ret = c->member->ops->request(c->member, &p->head, p->data, p->len);
 	p->head.flags = flags;
 
@@ -42,8 +45,14 @@ static inline int put_request(struct connection *c, struct dmring_queued *p, __u
 int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p)
 {
 	struct connection *c = connection_of(r);
-	int ret = c->member ? put_request(c, p, c->queue.flags) : -EAGAIN;
+	int ret;
 
+	if (p->head.flags & DMRING_REQUEST_RECEIPT && c->kernel &&
+	    !dmring_member_has_receipts(c->kernel))
+		return dmring_fail(-EOPNOTSUPP,
+				   "the kernel module or dmring-host is too old to queue one-way requests; update it");
+
+	ret = c->member ? put_request(c, p, c->queue.flags) : -EAGAIN;
 	return ret == -ENOTCONN ? -EAGAIN : ret;
 }
 
@@ -106,6 +115,11 @@ static int error_of(const struct connection *c, const struct own_call *call)
 	if (call->response->error == -ETIMEDOUT && !call->queued.is_sent && !c->member)
 		return dmring_fail(-ETIMEDOUT, "request to service \"%s\" was not sent in time: %s",
 				   service, c->why);
+	if (call->response->error == -ESRCH && call->response->flags & DMRING_REPLY_RING &&
+	    call->queued.head.flags & DMRING_REQUEST_OTHERS)
+		return dmring_fail(-ESRCH,
+				   "request to service \"%s\" failed: nobody serves it, except the caller, which cannot read while it waits",
+				   service);
 	return dmring_call_error(service, call->response);
 }
 
@@ -124,6 +138,24 @@ static inline bool send_at_once(struct connection *c, struct own_call *call)
 	return true;
 }
 
+/* Would the calling thread have to read its own request? In doubt, another thread does. */
+static __attribute((noinline)) bool is_only_reader(struct connection *c, const char *service)
+{
+	struct waiter *w;
+
+	if (!dmring_conn_offers(c, service))
+		return false;
+
+	cds_list_for_each_entry(w, &c->waiters, node) {
+		if (w->needs.what & NEED_READ && w != &c->background.waiter)
+			return false;
+	}
+	if (c->serving.readers == 1 && c->r.held &&
+	    pthread_equal(c->serving.reader, pthread_self()))
+		return true;
+	return dmring_conn_is_only_thread();
+}
+
 static int call_and_wait(struct dmring *r, const struct dmring_in_request *head, const void *data,
 			 size_t len, struct dmring_response *response)
 {
@@ -137,6 +169,9 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 
 	init_call(c, &call, CALL_SYNC, head, data, len);
 	call.response = response;
+	if (c->settings.next_number && is_only_reader(c, head->service))
+		call.queued.head.flags |= DMRING_REQUEST_OTHERS;
+
 	ret = send_at_once(c, &call) ? 0 : queue_call(c, &call);
 	if (ret)
 		return unlock_with(c, ret);
@@ -161,7 +196,8 @@ static int send_in_order(struct connection *c, struct own_call *call)
 
 	if (!ret) {
 		dmring_queue_add_sent(&c->queue, p);
-		ret = dmring_queue_start_timer(&c->queue, p) ?: put_request(c, p, 0);
+		ret = dmring_queue_start_timer(&c->queue, p) ?:
+		      put_request(c, p, c->queue.flags & DMRING_REQUEST_SELF);
 		if (ret)
 			dmring_queue_remove(&c->queue, p);
 	}
@@ -196,11 +232,14 @@ static int send_one_way(struct dmring *r, const struct dmring_in_request *head, 
 			size_t len)
 {
 	struct connection *c = lock_connection(r);
-	int ret = require_member(c) ?: c->member->ops->request(c->member, head, data, len);
+	struct dmring_queued request = { .head = *head, .data = data, .len = len };
+	int ret = require_member(c) ?:
+		  put_request(c, &request, c->queue.flags & DMRING_REQUEST_SELF);
 
 	if (ret)
 		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
 
+	c->one_way_sent += c->kernel && dmring_member_has_receipts(c->kernel);
 	submit_unless_batching(c);
 	return unlock_with(c, 0);
 }
@@ -254,10 +293,10 @@ static int check_begin(struct dmring *r, const char *service, size_t len, unsign
 {
 	int ret = check_connection(r, "dmring_call_begin");
 
-	if (!ret && flags & ~DMRING_REQUEST_IDEMPOTENT)
-		return dmring_fail(-EINVAL, "invalid flags %#x; use 0 or DMRING_REQUEST_IDEMPOTENT",
+	if (!ret && flags & DMRING_REQUEST_RETURN)
+		return dmring_fail(-EINVAL, "invalid flags %#x; this call waits for a free server",
 				   flags);
-	return ret ?: dmring_check_request(r, service, len, 0, flags);
+	return ret ?: dmring_check_request(r, service, len, 0, flags & ~DMRING_REQUEST_OTHERS);
 }
 
 /* A call that has failed already, with @error, is announced like any other. */
@@ -302,6 +341,8 @@ struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, c
 	if (len && !error)
 		memcpy(b + 1, data, len);
 	dmring_init_request(&head, error ? "" : service, cookie, flags, timeout_ms);
+	if (flags & DMRING_REQUEST_ONE_WAY)
+		head.flags |= DMRING_REQUEST_RECEIPT;
 	if (begin(b, &head, len, error))
 		return &b->result;
 

@@ -133,6 +133,10 @@ struct serving {
 	unsigned int limit;
 	bool is_inherited;	/* this child of fork() has not read a request yet */
 	bool is_late_reply_blocked;	/* the same as @is_blocked, for expired requests */
+	bool has_one_way;	/* it has read a one-way request since the drain last looked */
+	bool has_heirs;		/* in a drain: other servers will get the unread one-way requests */
+	unsigned int readers;	/* threads that have read a request: 0, 1, or 2 for several */
+	pthread_t reader;	/* the latest of them */
 };
 
 /* The threads that have sent. One thread's flush must not hide a loss from another thread. */
@@ -149,6 +153,7 @@ struct senders {
  * @tree: the subscriptions and services, for tsearch(3)
  * @all: the same, oldest first
  * @is_deferring: dmring-host was stopped, so changes are only recorded for dmring_conn_catch_up()
+ * @has_withdrawn: the program has withdrawn a service; settings_lock
  * @subscriptions: how many of them are no services
  * @next_number: above all service numbers that the program has got
  * @number_base: the program's number of a service is the member's plus this, unless it is restored
@@ -158,6 +163,7 @@ struct settings {
 	void *tree;
 	struct cds_list_head all;
 	bool is_deferring;
+	bool has_withdrawn;
 	size_t subscriptions;
 
 	__u32 next_number;
@@ -198,6 +204,7 @@ struct descriptor {
  * @wake_fd: an eventfd that ends such a sleep, or -1; invariant while the thread runs
  * @attempts: number of finished attempts to attach or to restore
  * @fetch_until: the end (ns) of DRAIN_FETCHING
+ * @one_way_until: one-way requests can postpone that end until this time (ns)
  * @postponed_until: dmring-host is late, so no job asks it about the member before this time (ns)
  * @retry_at: the time of the next attempt (ns)
  * @denied_since: when the attempts began to fail for a cause that needs an administrator, or 0
@@ -217,6 +224,7 @@ struct background {
 
 	__u64 attempts;
 	__u64 fetch_until;
+	__u64 one_way_until;
 	__u64 postponed_until;
 	__u64 retry_at;
 	unsigned int backoff_ms;
@@ -251,6 +259,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @reason: DMRING_REASON_* of the last member
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
+ * @one_way_sent: the one-way requests without a receipt that @member has accepted
  * @tally: that of the last member, while there is none
  * @waiters: all waiting threads
  * @needy: how many of them have needs
@@ -290,6 +299,7 @@ struct connection {
 	int error;
 	char why[WHY_SIZE];
 	__u64 servers_by;
+	__u64 one_way_sent;
 	struct dmring_tally tally;
 
 	struct cds_list_head waiters;

@@ -5,7 +5,8 @@
  *   DRAIN_NONE       the background thread withdraws the services. The ring then passes the
  *                    requests that are on their way to other servers
  *   DRAIN_FETCHING   only if there is no other server: the member takes the whole backlog first
- *   DRAIN_SERVING    the program answers the requests that have arrived
+ *   DRAIN_SERVING    the program answers the requests that have arrived. Unread one-way requests
+ *                    are left to the other servers, if there are any
  *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
  *   DRAIN_FLUSHING   its own calls end, and its messages are confirmed
  */
@@ -16,11 +17,60 @@
 #include "state.h"
 #include "wake.h"
 
+static bool is_movable(const struct item *request)
+{
+	return !request->m.ref && !request->is_claimed && !(request->m.flags & DMRING_REQUEST_EACH);
+}
+
+/* Returns false if @list still has a request. */
+static bool leave_last_ones(struct connection *c, struct cds_list_head *list)
+{
+	struct cds_list_head *at, *before;
+
+	for (at = list->prev; at != list; at = before) {
+		struct item *item = container_of(at, struct item, node);
+
+		before = at->prev;
+		if (item->m.type != DMRING_REC_REQUEST)
+			continue;
+		if (!is_movable(item))
+			return false;
+		dmring_conn_discard(c, item);
+	}
+	return true;
+}
+
+/*
+ * The ring passes on the requests after the last one that the program has read, when the member
+ * leaves. A one-way request that is begun now might not be finished in time.
+ */
+static void leave_one_way_requests(struct connection *c)
+{
+	if (c->serving.has_heirs && leave_last_ones(c, &c->inbox.items))
+		leave_last_ones(c, &c->inbox.parked);
+}
+
+bool dmring_conn_has_one_way_work(struct connection *c)
+{
+	struct item *item;
+
+	dmring_conn_collect(c);
+	cds_list_for_each_entry(item, &c->inbox.items, node)
+		c->serving.has_one_way |= item->m.type == DMRING_REC_REQUEST && !item->m.ref;
+	cds_list_for_each_entry(item, &c->inbox.parked, node)
+		c->serving.has_one_way |= !item->m.ref;
+	return c->serving.has_one_way;
+}
+
 static bool has_requests(struct connection *c)
 {
 	struct item *item;
 
-	if (dmring_conn_is_serving(c) || !dmring_conn_collect(c) || c->inbox.partial)
+	if (!dmring_conn_collect(c) || c->inbox.partial)
+		return true;
+
+	leave_one_way_requests(c);
+	if (dmring_conn_is_serving(c))
 		return true;
 
 	cds_list_for_each_entry(item, &c->inbox.items, node) {

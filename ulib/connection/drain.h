@@ -18,4 +18,7 @@ static inline bool is_readable(struct connection *c)
 	return dmring_conn_fetch(c) || c->is_final;
 }
 
+/* Is a one-way request unread, or has one been read since c->serving.has_one_way was cleared? */
+bool dmring_conn_has_one_way_work(struct connection *c);
+
 #endif /* DMRING_CONNECTION_DRAIN_H */

@@ -63,6 +63,7 @@ static void leave_member_to_parent(struct connection *c)
 	c->tally = (struct dmring_tally){ };
 	c->senders.count = 0;
 	c->serving.count = 0;
+	c->serving.readers = 0;
 	c->serving.is_inherited = true;
 	dmring_conn_break_calls(c, true);
 	dmring_conn_mute_changes(c);

@@ -20,6 +20,7 @@
 
 #define DENIED_MS	10000	/* an error that needs an administrator is final after so long */
 #define SERVERS_MS	5000	/* how much later than its client a server may attach */
+#define ONE_WAY_LIMIT	2	/* unread one-way requests; the ring adds to it for a fast server */
 
 static const struct dmring_backoff retries = {
 	.min_ms = 10, .max_ms = 500, .factor = 2, .step_ms = 10,
@@ -144,6 +145,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 	c->reason = DMRING_REASON_NONE;
 	c->members++;
 	c->queue.flags = queue_flags;
+	c->one_way_sent = 0;
 	store_relaxed(&c->r.id, member->id);
 
 	set_member(c, member);
@@ -167,6 +169,23 @@ static int attach_member(struct connection *c, struct dmring **member, unsigned 
 	return c->scope->prepare(*member, call_limit);
 }
 
+/* A handle that does not reconnect behaves like one of dmring_attach(). */
+static __u32 prepare_requests(struct connection *c, struct dmring *member)
+{
+	__u32 flags = member->ops->queue_flags ? member->ops->queue_flags(member) : 0;
+	unsigned int limit = c->opts.max_requests ?: ONE_WAY_LIMIT;
+	bool is_kernel = c->opts.scope == DMRING_KERNEL;
+
+	if (c->r.flags & DMRING_NO_RECONNECT)
+		return flags;
+	if (is_kernel && !dmring_member_has_receipts(dmring_member(member)))
+		return flags;
+
+	if (is_kernel)
+		dmring_member(member)->s.user->one_way_limit = limit;
+	return flags | DMRING_REQUEST_SELF;
+}
+
 /* Returns with both locks. With DMRING_NO_RECONNECT, a child's subscriptions begin at once. */
 static int build_member(struct connection *c, struct dmring **member, bool is_dormant,
 			__u32 *queue_flags)
@@ -177,8 +196,8 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 
 	drop_lock(&c->lock);
 	ret = attach_member(c, member, call_limit);
-	if (!ret && (*member)->ops->queue_flags)
-		*queue_flags = (*member)->ops->queue_flags(*member);
+	if (!ret)
+		*queue_flags = prepare_requests(c, *member);
 
 	pthread_mutex_lock(&c->settings_lock);
 	/* The gap of a new member must follow all subscriptions that the program has asked for. */

@@ -62,6 +62,23 @@ static void raise_limit(struct connection *c)
 	dmring_conn_set_limit(c, 2 * s->limit);
 }
 
+/* Requests may wait until the program has seen this one. The claim's barrier precedes the load. */
+static __attribute((noinline)) void note_one_way(struct connection *c)
+{
+	c->serving.has_one_way = true;
+	if (c->kernel && load_relaxed(&c->kernel->s.kernel->seen_kick))
+		dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
+}
+
+static inline void note_reader(struct serving *s)
+{
+	if (s->readers && pthread_equal(s->reader, pthread_self()))
+		return;
+
+	s->reader = pthread_self();
+	s->readers += s->readers < 2;
+}
+
 int dmring_conn_begin_serving(struct connection *c, struct item *request)
 {
 	struct serving *s = &c->serving;
@@ -74,9 +91,12 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 		return dmring_fail(-ENOMEM, "cannot take the request: out of memory");
 	if (c->kernel && !dmring_claim_request(c->kernel, request->place.end))
 		return -ENOTCONN;
+	if (!request->m.ref)
+		note_one_way(c);
 	if (!request->m.left_ms)
 		return -ETIMEDOUT;
 
+	note_reader(s);
 	s->is_inherited = false;
 	request->is_claimed = true;
 	request->m.service = dmring_conn_service_number(c, request->m.service);

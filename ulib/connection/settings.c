@@ -48,6 +48,11 @@ static struct setting *find(struct connection *c, const struct key *key)
 	return found ? *found : NULL;
 }
 
+bool dmring_conn_offers(struct connection *c, const char *service)
+{
+	return find(c, &(struct key){ SET_SERVICE, service, strlen(service) });
+}
+
 static struct setting *create(struct connection *c, const struct key *key)
 {
 	struct setting *s = calloc(1, sizeof(*s) + key->len + 1);
@@ -210,6 +215,7 @@ int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum
 {
 	struct setting *s = find(c, &(struct key){ kind, name, len });
 
+	c->settings.has_withdrawn |= s && kind == SET_SERVICE;
 	if (s && c->settings.is_deferring) {
 		mark_ended(c, s);
 		return 0;
@@ -224,21 +230,30 @@ int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum
 }
 
 /* Withdrawing an offer fails only if the member is lost, and then it has none. */
-bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare)
+bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare,
+			      bool *has_heirs)
 {
 	struct setting *s, *next;
 	bool has_none = true;
 
+	/* Requests to such a service may be unread, and nothing is known about its servers. */
+	*has_heirs &= !c->settings.has_withdrawn;
+
 	cds_list_for_each_entry_safe(s, next, &c->settings.all, node) {
+		bool has_heir = false;
+
 		if (s->key.kind != SET_SERVICE)
 			continue;
 
-		if (!only_spare || !s->is_applied)
+		if (!only_spare || !s->is_applied) {
 			remove_setting(c, member, s);
-		else if (dmring_member_withdraw_spare(member, s->name))
+		} else if (dmring_member_withdraw_spare(member, s->name, &has_heir)) {
 			destroy(c, s);
-		else
+		} else {
 			has_none = false;
+			continue;
+		}
+		*has_heirs &= has_heir;
 	}
 	return has_none;
 }

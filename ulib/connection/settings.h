@@ -12,8 +12,12 @@ int dmring_conn_add_setting(struct connection *c, struct dmring *member, enum se
 			    const void *name, size_t len, __u32 *number);
 int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum setting_kind kind,
 			       const void *name, size_t len);
-/* Returns false if @only_spare, for a kernel ring, has kept a service that has a backlog. */
-bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare);
+/*
+ * Returns false if @only_spare, for a kernel ring, has kept a service that has a backlog. Clears
+ * *@has_heirs unless other servers will get the unseen one-way requests of all withdrawn services.
+ */
+bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare,
+			      bool *has_heirs);
 /* Give a new @member the status and the ballot. */
 int dmring_conn_begin_member(struct connection *c, struct dmring *member);
 /* Give it the subscriptions that it lacks, and maybe the services. */
@@ -21,6 +25,8 @@ int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_s
 /* Give it the changes that were deferred. */
 int dmring_conn_apply_deferred(struct connection *c, struct dmring *member);
 void dmring_conn_free_settings(struct connection *c);
+/* With either lock: does the program offer @service? */
+bool dmring_conn_offers(struct connection *c, const char *service);
 /* With either lock: the program's number for the member's @handle of a service */
 __u32 dmring_conn_service_number(const struct connection *c, __u32 handle);
 

@@ -120,7 +120,7 @@ void dmring_conn_notify(struct connection *c)
 }
 
 /* The directory has two links, and one for each thread. */
-static bool is_only_thread(void)
+bool dmring_conn_is_only_thread(void)
 {
 	struct stat threads;
 
@@ -164,7 +164,7 @@ static inline void plan_sleep(struct connection *c, struct waiter *w, struct sle
 
 	if (!(s->needs.what & NEED_WRITE))
 		return;
-	s->is_alone = !c->has_read && s->may_spin && is_only_thread();
+	s->is_alone = !c->has_read && s->may_spin && dmring_conn_is_only_thread();
 	if (!s->is_alone)
 		s->until = earlier(s->until, deadline_in(WRITE_SLICE_MS));
 }

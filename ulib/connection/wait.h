@@ -32,4 +32,7 @@ static inline void submit_unless_batching(struct connection *c)
 		dmring_conn_submit(c);
 }
 
+/* Has the program no other thread? This needs no lock. */
+bool dmring_conn_is_only_thread(void);
+
 #endif /* DMRING_CONNECTION_WAIT_H */

@@ -35,7 +35,7 @@ int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *
 	return 0;
 }
 
-bool dmring_member_withdraw_spare(struct dmring *r, const char *service)
+bool dmring_member_withdraw_spare(struct dmring *r, const char *service, bool *has_heir)
 {
 	struct dmring_ioc_offer o = { .flags = DMRING_OFFER_END };
 	struct dmring_member *k = dmring_member(r);
@@ -43,7 +43,11 @@ bool dmring_member_withdraw_spare(struct dmring *r, const char *service)
 	if (dmring_member_has_queues(k))
 		o.flags |= DMRING_OFFER_IF_SPARE;
 	memcpy(o.service, service, strlen(service));
-	return !dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o) || errno != EBUSY;
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o) && errno == EBUSY)
+		return false;
+
+	*has_heir = o.handle;
+	return true;
 }
 
 int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const char *text)

@@ -216,6 +216,11 @@ static inline bool dmring_member_knows_lag(const struct dmring_member *k)
 	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_LAG;
 }
 
+static inline bool dmring_member_has_receipts(const struct dmring_member *k)
+{
+	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_ONE_WAY;
+}
+
 /*
  * The program is about to see the request that ends at @end of the output space. Returns false if
  * it must not, because the request may have gone to another server. The fence pairs with the

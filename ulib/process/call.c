@@ -104,6 +104,8 @@ static struct unicast *new_failure(const struct dmring_in_request *q)
 	};
 	struct unicast *failure;
 
+	if (q->flags & DMRING_REQUEST_RECEIPT)
+		ev.arg = 0;
 	if (q->flags & DMRING_REQUEST_ONE_WAY)
 		return new_unicast(DMRING_REC_EVENT, &ev, sizeof(ev));
 	failure = new_unicast(DMRING_REC_REPLY, NULL, 0);
@@ -127,7 +129,7 @@ static struct unicast *new_request(struct process_member *m, const struct dmring
 	u->flags = q->flags & DMRING_REQUEST_FLAGS;
 	u->from = m->r.id;
 	u->cookie = q->cookie;
-	u->deadline = q->deadline;
+	u->deadline = q->flags & DMRING_REQUEST_RECEIPT ? 0 : q->deadline;
 	return u;
 }
 
@@ -144,6 +146,7 @@ static void send_failure(struct process_member *to, struct unicast *request, int
 		ev = (struct dmring_ev *)failure->p.data;
 		ev->reason = error;
 		ev->arg2 = flags;
+		__atomic_add_fetch(&to->undelivered, 1, __ATOMIC_RELAXED);
 	} else {
 		failure->error = -error;
 		failure->flags = DMRING_REPLY_RING | flags;
@@ -272,7 +275,7 @@ int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 
 	return ret;
 }
 
-/* Whether the service has a server other than @m, which never serves its own requests */
+/* Whether the service has a server other than @m */
 static bool has_other(const struct offer *o, const struct process_member *m)
 {
 	struct server *s;
@@ -296,15 +299,18 @@ static __u64 queues_of(const struct process_member *m)
 	return load_relaxed(&m->paused) == DMRING_PAUSE_MESSAGES ? 2 : 1;
 }
 
-/* Pick the next server with space, round-robin, and reserve the space. NULL if all are full. */
+/*
+ * Pick the next server with space, round-robin, and reserve the space. NULL if all are full. A
+ * server's own request ignores its limit, because its handlers may be waiting for the reply.
+ */
 static struct process_member *choose_server(struct offer *o, const struct unicast *u)
 {
 	struct server *s;
 
 	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m->r.id == u->from)
+		if (s->m->r.id == u->from && !u->is_own)
 			continue;
-		if (!takes_calls(s->m) ||
+		if (!(u->is_own || takes_calls(s->m)) ||
 		    !dmring_process_take_space(s->m, cost(u->p.len), queues_of(s->m))) {
 			dmring_process_kick(s->m);
 			continue;
@@ -452,14 +458,21 @@ static int send_to_each(struct process_member *m, struct offer *o, struct unicas
 	return 0;
 }
 
-static int request_locked(struct process_member *m, const char *service, struct unicast *u)
+static bool is_for_self(const struct offer *o, const struct process_member *m, __u32 flags)
 {
-	struct offer *o = find_offer(m->ring, service);
+	flags &= DMRING_REQUEST_SELF | DMRING_REQUEST_EACH;
+	return o && flags == DMRING_REQUEST_SELF && !has_other(o, m);
+}
 
-	if (!o || !has_other(o, m)) {
-		send_failure(m, u, ESRCH, 0);
-		return 0;
-	}
+static int request_locked(struct process_member *m, const struct dmring_in_request *q,
+			  struct unicast *u)
+{
+	struct offer *o = find_offer(m->ring, q->service);
+
+	u->is_own = is_for_self(o, m, q->flags);
+	if (!u->is_own && (!o || !has_other(o, m)))
+		return -ESRCH;
+
 	u->service = o->handle;
 	if (u->flags & DMRING_REQUEST_EACH)
 		return send_to_each(m, o, u);
@@ -498,7 +511,10 @@ bool dmring_process_can_request(struct process_member *m)
 
 	pthread_mutex_lock(&m->ring->calls_lock);
 	o = find_offer(m->ring, m->blocked.service);
-	may = !o || !has_other(o, m) || would_accept(m, o);
+	if (is_for_self(o, m, m->blocked.flags))
+		may = fits(m, load_relaxed(&m->load), cost(m->blocked.len), queues_of(m));
+	else
+		may = !o || !has_other(o, m) || would_accept(m, o);
 	pthread_mutex_unlock(&m->ring->calls_lock);
 	return may;
 }
@@ -515,19 +531,46 @@ static void record_blocked(struct process_member *m, const struct dmring_in_requ
 	strcpy(m->blocked.service, q->service);
 }
 
+/* A receipt needs no queue space, like a failure notice. @error is 0 or -ESRCH. */
+static void send_receipt(struct process_member *m, struct unicast *receipt, __u64 cookie, int error)
+{
+	receipt->ref = cookie;
+	receipt->error = error;
+	receipt->flags = error ? DMRING_REPLY_RING : 0;
+	__atomic_add_fetch(&m->load, ONE_MESSAGE + cost(0), __ATOMIC_ACQUIRE);
+	post(m, &receipt->entry, receipt);
+}
+
+static int start_request(struct process_member *m, const struct dmring_in_request *q,
+			 struct unicast *u, struct unicast *receipt)
+{
+	int ret;
+
+	pthread_mutex_lock(&m->ring->calls_lock);
+	ret = request_locked(m, q, u);
+	if (receipt && (!ret || ret == -ESRCH))
+		send_receipt(m, receipt, q->cookie, ret);
+	else if (ret == -ESRCH)
+		send_failure(m, u, ESRCH, 0);
+	pthread_mutex_unlock(&m->ring->calls_lock);
+
+	return ret == -ESRCH ? 0 : ret;
+}
+
 int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			   size_t len)
 {
 	struct process_member *m = process_member(r);
-	struct unicast *u = new_request(m, q, data, len);
-	int ret;
+	bool wants_receipt = q->flags & DMRING_REQUEST_RECEIPT;
+	struct unicast *receipt = wants_receipt ? new_unicast(DMRING_REC_REPLY, NULL, 0) : NULL;
+	struct unicast *u = receipt || !wants_receipt ? new_request(m, q, data, len) : NULL;
+	int ret = u ? start_request(m, q, u, receipt) :
+		      dmring_fail(-ENOMEM, "cannot send the request: out of memory");
 
-	if (!u)
-		return dmring_fail(-ENOMEM, "cannot send the request: out of memory");
-	pthread_mutex_lock(&m->ring->calls_lock);
-	ret = request_locked(m, q->service, u);
-	pthread_mutex_unlock(&m->ring->calls_lock);
-	put_unicast(u);
+	if (u)
+		put_unicast(u);
+	if (receipt)
+		put_unicast(receipt);
 	record_blocked(m, q, len, ret);
 	return ret;
 }

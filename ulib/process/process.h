@@ -64,6 +64,7 @@ struct packet {
  * @flags: as in struct dmring_msg
  * @error: as in struct dmring_msg
  * @from: request: the sender's member ID
+ * @is_own: request: its sender is its only server
  * @cookie: request: the sender's cookie
  * @deadline: request: in ns, 0 for none
  * @p: the packet, followed by its payload
@@ -76,6 +77,7 @@ struct unicast {
 	__u32 flags;
 	int error;
 	__u32 from;
+	bool is_own;
 	__u64 cookie;
 	__u64 deadline;
 	struct packet p;
@@ -188,6 +190,7 @@ struct blocked_send {
  * Send side of any member:
  * @load: messages and bytes queued for this member; atomic
  * @dropped: messages that a lossy member has missed; atomic
+ * @undelivered: counts its DMRING_EV_UNDELIVERED; atomic
  * @tail: tail of the queue
  *
  * Receive side, shared with senders:
@@ -242,6 +245,7 @@ struct process_member {
 
 	alignas(SIDE_ALIGN) __u64 load;
 	__u64 dropped;
+	__u64 undelivered;
 	struct cds_wfcq_tail tail;
 
 	alignas(SIDE_ALIGN) struct __cds_wfcq_head head;

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * One-way requests on connections, and calls to a connection's own services
+ */
+#include "helpers.h"
+
+#define ONE_WAY	DMRING_REQUEST_ONE_WAY
+#define JOBS	40
+
+static struct dmring_result *begin_job(struct dmring *r, const char *text, unsigned int flags)
+{
+	return dmring_call_begin(r, "s", text, strlen(text), 0, ONE_WAY | flags, WAIT_MS);
+}
+
+static void send_jobs(struct dmring *r)
+{
+	char text[8];
+
+	for (int i = 0; i < JOBS; i++) {
+		snprintf(text, sizeof(text), "%d", i);
+		expect_result(begin_job(r, text, 0), 0, "");
+	}
+}
+
+/* Take @count jobs, and add them to the set *@done. */
+static void work(struct dmring *r, int count, __u64 *done)
+{
+	const struct dmring_msg *m;
+
+	while (count--) {
+		__u64 job;
+
+		ASSERT_OK(dmring_next(r, &m, WAIT_MS));
+		ASSERT_EQ(0, m->ref);
+		job = 1ULL << atoi(strndupa(m->data, m->len));
+		ASSERT_FALSE(*done & job);
+		*done |= job;
+	}
+}
+
+TEST(a_one_way_call_ends_when_the_ring_has_it)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *r = connection(.scope = scope), *servers[2];
+
+		expect_result(begin_job(r, "early", 0), -ESRCH, "nobody serves");
+		for (int i = 0; i < 2; i++)
+			servers[i] = connection(SERVES("s"), .scope = scope);
+
+		expect_result(begin_job(r, "all", DMRING_REQUEST_EACH), 0, "");
+		for (int i = 0; i < 2; i++)
+			EXPECT_EQ(-1, expect_next(servers[i], DMRING_REC_REQUEST, "all")->left_ms);
+	}
+}
+
+TEST(a_late_worker_gets_the_backlog_of_a_sender_that_has_left)
+{
+	struct dmring *first, *sender;
+	__u64 done = 0;
+
+	add_ring();
+	first = connection(SERVES("s"), .max_requests = 1);
+	sender = connection();
+	send_jobs(sender);
+	dmring_detach(sender);
+
+	work(connection(SERVES("s")), JOBS - 1, &done);
+	work(first, 1, &done);
+}
+
+TEST(a_drain_leaves_unread_jobs_to_the_other_workers)
+{
+	struct dmring *old, *new;
+	__u64 done = 0;
+
+	add_ring();
+	old = connection(SERVES("s"));
+	send_jobs(connection());
+	new = connection(SERVES("s"));
+
+	/* A worker that is busy until the drain has begun */
+	ASSERT_OK(dmring_pause_only(old, DMRING_PAUSE_REQUESTS));
+	ASSERT_OK(dmring_drain(old, WAIT_MS));
+	EXPECT_EQ(-ESHUTDOWN, next_within(old, WAIT_MS));
+	dmring_detach(old);
+	work(new, JOBS, &done);
+}
+
+TEST(the_last_worker_finishes_the_backlog)
+{
+	struct dmring *r;
+	__u64 done = 0;
+
+	add_ring();
+	r = connection(SERVES("s"), .max_requests = 1);
+	send_jobs(connection());
+
+	ASSERT_OK(dmring_drain(r, WAIT_MS));
+	rig_sleep(1000);	/* longer than a backlog of calls takes to arrive */
+	work(r, JOBS, &done);
+	EXPECT_EQ(-ESHUTDOWN, next_within(r, WAIT_MS));
+}
+
+TEST(a_large_request_reaches_each_server)
+{
+	static char text[DMRING_DIRECT_MAX + 2];
+	struct dmring *servers[2], *r;
+
+	add_ring();
+	memset(text, 'x', sizeof(text) - 1);
+	for (int i = 0; i < 2; i++)
+		servers[i] = connection(SERVES("s"));
+
+	r = connection();
+	ASSERT_OK(dmring_call_start(r, "s", text, strlen(text), 1, ONE_WAY | DMRING_REQUEST_EACH,
+				    -1));
+	for (int i = 0; i < 2; i++)
+		expect_next(servers[i], DMRING_REC_REQUEST, text);
+}
+
+/*
+ * Own services
+ */
+
+TEST(a_connection_serves_itself_if_nobody_else_does)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *r = connection(SERVES("s"), .scope = scope), *other;
+		struct echo echo = start_echo(r);
+		struct dmring_result *call;
+		char reply[3];
+
+		EXPECT_EQ(3, dmring_call(r, "s", "own", 3, reply, 3, WAIT_MS));
+		EXPECT_EQ(0, memcmp(reply, "own", 3));
+
+		other = connection(SERVES("s"), .scope = scope);
+		for (int i = 0; i < 4; i++) {
+			call = begin(r, "s", "question");
+			ASSERT_OK(dmring_reply(other, expect_next(other, DMRING_REC_REQUEST,
+								  "question")->ref, "other", 5));
+			expect_result(call, 0, "other");
+		}
+		stop_echo(echo);
+	}
+}
+
+TEST(own_calls_count_against_no_limit)
+{
+	static struct dmring_result *calls[DMRING_CALLS_MAX + 10];
+	static __u64 caps[ARRAY_SIZE(calls)];
+
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *r = connection(SERVES("s"), .scope = scope, .max_requests = 1);
+
+		for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
+			calls[i] = begin(r, "s", "nested");
+			caps[i] = expect_next(r, DMRING_REC_REQUEST, "nested")->ref;
+		}
+		for (size_t i = ARRAY_SIZE(calls); i--;) {
+			ASSERT_OK(dmring_reply_wait(r, caps[i], "done", 4, WAIT_MS));
+			expect_result(calls[i], 0, "done");
+		}
+
+		expect_result(begin_job(r, "job", 0), 0, "");
+		expect_next(r, DMRING_REC_REQUEST, "job");
+	}
+}
+
+TEST(the_only_reader_does_not_wait_for_itself)
+{
+	struct dmring *r;
+	struct echo echo;
+
+	add_ring();
+	r = connection(SERVES("s"));
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
+	EXPECT_CONTAINS(dmring_why(), "cannot read while it waits");
+
+	/* The same in a handler of a program with other threads */
+	echo = start_echo(connection());
+	expect_result(begin_job(r, "job", 0), 0, "");
+	expect_next(r, DMRING_REC_REQUEST, "job");
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
+	stop_echo(echo);
+}
