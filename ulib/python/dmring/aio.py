@@ -26,11 +26,12 @@ from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, de
                          encode_headers)
 from dmring.call_errors import CallNotExecuted, call_error
 from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
-                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of)
+                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of,
+                               request_flags)
 from dmring.inbox import Inbox, Key
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
-from dmring.request import inherited_timeout
+from dmring.request import inherited_timeout, is_in_handler
 from dmring.server import Service
 from dmring.subscription import key_of
 
@@ -51,7 +52,6 @@ else:
 
 LONGEST_WAIT = 3600     # seconds; a timer cannot be infinite
 READ_BATCH = 64         # messages read before yielding to the event loop
-TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 
 
 class Ring(Member):
@@ -197,7 +197,8 @@ class Ring(Member):
         await self._take_turns()
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
-                   idempotent: bool = False, *, inherit_deadline: bool = True) -> bytes:
+                   idempotent: bool = False, *, inherit_deadline: bool = True,
+                   one_way: bool = False, each: bool = False) -> bytes:
         """Send a request to one server of the service, and return the reply (RPC).
 
         While all servers are full, the request waits and blocks nothing else. If the call is
@@ -205,7 +206,12 @@ class Ring(Member):
         server dies or the connection is lost.
 
         In a handler, the call ends no later than the handler's own request, unless
-        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError.
+
+        one_way=True returns b"" as soon as the ring has taken the request, and the timeout applies
+        only until then. The request waits for a free server, also after this program has ended.
+        With each=True too, it goes to every other server of the service."""
+        flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if self._last_change:
             end = deadline(timeout)
             try:
@@ -216,8 +222,14 @@ class Ring(Member):
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
+        if service in self._services and not one_way and is_in_handler():
+            async with self._server.release_place():
+                return await self._call(service, data, timeout, flags)
+        return await self._call(service, data, timeout, flags)
+
+    async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int) -> bytes:
         cookie, announced = next(self._cookies), self._loop.create_future()
-        call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
+        call = self._connection.begin_call(service, data, timeout, flags, cookie)
         self._calls[cookie] = call, announced
         try:
             if not self._connection.end:
@@ -403,7 +415,7 @@ class Ring(Member):
                                          self._expects_reader)
 
     def _paused_requests(self) -> int:
-        return REQUESTS if len(self._server.tasks) >= TASKS_MAX else 0
+        return REQUESTS if self._server.is_full() else 0
 
     def _set_timer(self) -> None:
         """Read again when the library has a deadline, or to see whether handlers have ended"""
@@ -442,6 +454,8 @@ class Ring(Member):
                 self._router.put(result)
             elif result.kind is REQUEST:
                 self._on_request(result)
+                if not result.ref and self._server.is_full():
+                    return
             else:
                 self._router.put_event(result)
             if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._connection.paused:

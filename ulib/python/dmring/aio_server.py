@@ -5,18 +5,20 @@ from __future__ import annotations
 import asyncio
 import errno
 import time
-from contextlib import nullcontext
-from typing import Any, AsyncContextManager, Awaitable, Callable, Optional
+from contextlib import asynccontextmanager, nullcontext
+from typing import Any, AsyncIterator, Awaitable, Callable, Optional
 
+from dmring._lib import lib
 from dmring.aio_loop import detached
 from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Message, has_expired
 from dmring.call_errors import refusal_for
-from dmring.connection import TURN_SECONDS, Connection
+from dmring.connection import REQUESTS, TURN_SECONDS, Connection
 from dmring.request import SERVING, RequestBase
 from dmring.server import ServerBase, Service
 
 QUICK_BATCH = 16
+TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
 CANCELLED = errno.ECANCELED, "the request handler was cancelled"
 
 
@@ -55,9 +57,36 @@ class Server(ServerBase):
         self._quick = 0     # requests in a row that took less than TURN_SECONDS
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
-        self._limit: AsyncContextManager[None] = nullcontext()
+        self._places: Optional[asyncio.Semaphore] = None
         if connection.is_lasting and connection.max_requests:
-            self._limit = asyncio.Semaphore(connection.max_requests)
+            self._places = asyncio.Semaphore(connection.max_requests)
+
+    def is_full(self) -> bool:
+        """A request that is taken can no longer go to another server."""
+        limit = self._connection.max_requests if self._places and self._one_way else TASKS_MAX
+        return bool(len(self.tasks) - self._nested >= limit)
+
+    @asynccontextmanager
+    async def release_place(self) -> AsyncIterator[None]:
+        """Let another handler run meanwhile"""
+        self._nested += 1
+        if self._places:
+            self._places.release()
+        self._resume()
+
+        try:
+            yield
+        finally:
+            self._nested -= 1
+            if self._places:
+                await asyncio.shield(self._places.acquire())
+
+    def _resume(self) -> None:
+        self._connection.pause(self._connection.paused & ~REQUESTS)
+
+    def _end_one_way(self, _: object) -> None:
+        self._one_way -= 1
+        self._resume()
 
     def batch_size(self) -> int:
         """Return how many requests to take at once.
@@ -70,12 +99,15 @@ class Server(ServerBase):
         task = detached(asyncio.create_task, self._run(self.services[message.service], message))
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
+        if not message.ref:
+            self._one_way += 1
+            task.add_done_callback(self._end_one_way)
 
     async def _run(self, service: Service, message: Message) -> None:
         task = asyncio.current_task()
         self.tasks.add(task)    # an eager task runs before start() knows it
         try:
-            async with self._limit:
+            async with self._places or nullcontext():
                 began = time.monotonic()
                 if not has_expired(message):
                     await self._serve(service, message)

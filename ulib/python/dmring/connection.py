@@ -52,6 +52,15 @@ def reply_of(call: Any) -> bytes:
     return data
 
 
+def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
+    """Convert the options of call() to DMRING_REQUEST_*"""
+    if each and not one_way:
+        raise ValueError("each=True needs one_way=True, because a call has only one reply")
+    return int((lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0)
+               | (lib.DMRING_REQUEST_ONE_WAY if one_way else 0)
+               | (lib.DMRING_REQUEST_EACH if each else 0))
+
+
 class Connection(Resource):
     """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
 
@@ -230,7 +239,7 @@ class Connection(Resource):
         """Wait for DMRING_WAIT_*"""
         return int(lib.dmring_wait(self.pointer or NULL, what, 0, timeout_ms))
 
-    def begin_call(self, service: str, data: Data, timeout: Optional[float], idempotent: bool,
+    def begin_call(self, service: str, data: Data, timeout: Optional[float], flags: int,
                    cookie: int) -> Any:
         """Return a struct dmring_result. End it before the connection is freed."""
         try:
@@ -240,9 +249,8 @@ class Connection(Resource):
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
 
-        call = lib.dmring_call_begin(
-            self.pointer or NULL, service.encode(), *payload, cookie,
-            lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0, time_limit(timeout))
+        call = lib.dmring_call_begin(self.pointer or NULL, service.encode(), *payload, cookie,
+                                     flags, time_limit(timeout))
         if not call:
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call

@@ -43,6 +43,7 @@ class Dispatcher:
         self.pid = os.getpid()
         self._connection, self._router, self._has_offered = connection, router, has_offered
         self._server = Server(connection, services, write, self._update_pause)
+        self.release_place = self._server.release_place
         self._thread: Optional[threading.Thread] = None
 
         self._pool = Workers(FEED_THREADS, start_plain_thread)

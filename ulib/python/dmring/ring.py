@@ -9,6 +9,7 @@ import os
 import sys
 import time
 import weakref
+from contextlib import nullcontext
 from functools import partial
 from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
@@ -16,14 +17,15 @@ from dmring import green
 from dmring._lib import lib
 from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buffer, deadline,
                          encode_headers, failure, milliseconds)
-from dmring.call_errors import CallOutcomeUnknown
+from dmring.call_errors import CallNotExecuted, CallOutcomeUnknown
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
-                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of)
+                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of,
+                               request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
 from dmring.member import Member
-from dmring.request import Request, inherited_timeout
+from dmring.request import Request, inherited_timeout, is_in_handler
 from dmring.server import Service
 from dmring.subscription import key_of
 from dmring.thread_server import Handler, RequestHandler
@@ -180,36 +182,60 @@ class Ring(Member):
 
     def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
              size: Optional[int] = None, *, idempotent: bool = False,
-             inherit_deadline: bool = True) -> bytes:
+             inherit_deadline: bool = True, one_way: bool = False, each: bool = False) -> bytes:
         """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
 
         An idempotent request is repeated if its server dies or the connection is lost.
         An exception from a signal handler, such as KeyboardInterrupt, cancels the call.
 
         In a handler, the call ends no later than the handler's own request, unless
-        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError."""
+        inherit_deadline is False. Raises CallNotExecuted, CallOutcomeUnknown or HandlerError.
+
+        one_way=True returns b"" as soon as the ring has taken the request, and the timeout applies
+        only until then. The request waits for a free server, also after this program has ended.
+        With each=True too, it goes to every other server of the service."""
+        flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
+        if service in self._services and not one_way:
+            return self._call_own(service, data, timeout, size, flags)
+        return self._call(service, data, timeout, size, flags)
+
+    def _call_own(self, service: str, data: Data, timeout: Optional[float], size: Optional[int],
+                  flags: int) -> bytes:
+        """Call a service that this Ring offers too. Another thread must be there to serve it."""
+        dispatcher = self._dispatcher
+        has_handlers = dispatcher and dispatcher.pid == os.getpid() and self._handled
+        if not (has_handlers or self._readers() - {green.current_task()}):
+            return self._call(service, data, timeout, size, flags | lib.DMRING_REQUEST_OTHERS)
+
+        with dispatcher.release_place() if dispatcher and is_in_handler() else nullcontext():
+            try:
+                return self._call(service, data, timeout, size, flags)
+            except CallNotExecuted as error:
+                if error.errno != errno.ESRCH:
+                    raise
+
+            # Ring() never gets its own requests, nor does any member on an older host.
+            with Ring.connect(self._connection.name, messages=False,
+                              process=self._connection.is_process) as other:
+                return other._call(service, data, timeout, size, flags)
+
+    def _call(self, service: str, data: Data, timeout: Optional[float], size: Optional[int],
+              flags: int) -> bytes:
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
-            call = self._connection.begin_call(service, data, timeout, idempotent, cookie)
+            call = self._connection.begin_call(service, data, timeout, flags, cookie)
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
                 if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
                     raise self._connection.closed_during_call()
-            if not self._is_only_served_here(service, call):
-                return self._result(call, size)
+            return self._result(call, size)
         finally:
             if call:
                 lib.dmring_call_end(call)
             del ring
-
-        # A member never gets its own requests.
-        with Ring.connect(self._connection.name, messages=False,
-                          process=self._connection.is_process) as other:
-            return other.call(service, data, timeout, size, idempotent=idempotent,
-                              inherit_deadline=False)
 
     def reply(self, request: Message, data: Data, timeout: Optional[float] = None) -> None:
         """Reply to a request, once, waiting for buffer space if necessary"""
@@ -315,13 +341,6 @@ class Ring(Member):
         self._write(end, self._connection.post, topic, data, encode_headers(headers), numbers)
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
-
-    def _is_only_served_here(self, service: str, call: Any) -> bool:
-        """Has the call found no server, although another thread serves it on this Ring?"""
-        if call.error != -errno.ESRCH or not call.flags & lib.DMRING_REPLY_RING:
-            return False
-        return service in self._services and bool(self._dispatcher and self._handled
-                                                  or self._readers() - {green.current_task()})
 
     def _result(self, call: Any, size: Optional[int]) -> bytes:
         self._connection.observe()

@@ -2,8 +2,11 @@
 """The request handlers of a blocking Ring."""
 from __future__ import annotations
 
+import sys
+import threading
+from contextlib import contextmanager
 from functools import partial
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Iterator, Optional
 
 from dmring.base import LOG, Data, Message, has_expired
 from dmring.call_errors import refusal_for
@@ -24,33 +27,54 @@ class Server(ServerBase):
     running: how many have started and not ended; protected by Connection.routing"""
 
     def __init__(self, connection: Connection, services: dict[int, Service],
-                 write: Callable[..., Any], on_done: Callable[[], None]) -> None:
+                 write: Callable[..., Any], on_change: Callable[[], None]) -> None:
         super().__init__(connection, services)
         self.running = 0
-        self._write, self._on_done = write, on_done
+        self._write, self._on_change = write, on_change
         self._limit = connection.is_lasting and connection.max_requests or THREADS
-        self._pool = Workers(self._limit, start_plain_thread)
+        self._places = threading.Semaphore(self._limit)
+        self._pool = Workers(sys.maxsize, start_plain_thread)   # is_full() limits it
 
     def is_full(self) -> bool:
-        """The ring keeps max_requests by itself, so a pause is needed only beyond that."""
-        return self.running >= self._limit + (self._limit == self._connection.max_requests)
+        """For calls, the ring keeps max_requests by itself. A pause is needed only beyond that."""
+        is_kept = self._limit == self._connection.max_requests and not self._one_way
+        return self.running - self._nested >= self._limit + is_kept
+
+    @contextmanager
+    def release_place(self) -> Iterator[None]:
+        """Let another handler run meanwhile"""
+        self._places.release()
+        self._add_nested(1)
+        try:
+            yield
+        finally:
+            self._add_nested(-1)
+            self._places.acquire()
+
+    def _add_nested(self, count: int) -> None:
+        with self._connection.routing:
+            self._nested += count
+            self._on_change()
 
     def start(self, message: Message, enter: Callable[[], None]) -> None:
         """Start the handler of the request's service. Its thread first calls enter."""
         self.running += 1
+        self._one_way += not message.ref
         self._pool.submit(partial(self._run, self.services[message.service], message, enter))
 
     def _run(self, service: Service, message: Message, enter: Callable[[], None]) -> None:
         enter()
         try:
-            if not has_expired(message) and not self._connection.closed:
-                self._serve(service, message)
+            with self._places:
+                if not has_expired(message) and not self._connection.closed:
+                    self._serve(service, message)
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
             with self._connection.routing:
                 self.running -= 1
-                self._on_done()
+                self._one_way -= not message.ref
+                self._on_change()
 
     def _serve(self, service: Service, message: Message) -> None:
         request = Request(message, service.name, self._connection, self._write)
