@@ -7,6 +7,7 @@
  *  - Beside one slow disk, a crash or a drain pauses the healthy hosts for at most 2 s.
  *  - If the quorum needs slow disks, the view change waits for them, and ends.
  *  - An outage of the network causes no view change, unless a host has died in it.
+ *  - A host that restarts during a view change does not make it wait for a timeout.
  */
 #include "coordinator.h"
 #include "sim.h"
@@ -224,11 +225,27 @@ static void silent_death(struct trial *t)
 	run_for(t, 2 * SECOND);
 }
 
+/* The leader learns of the restart only after it has planned to keep that host. */
+static void quick_restart(struct trial *t)
+{
+	struct world *w = t->w;
+	u64 downtime = 50 * MS + below(w, 300 * MS);
+
+	t->pause_max = downtime + SECOND;
+	t->healthy &= ~HOST_BIT(nth(t, 1)->no);
+	crash(t, nth(t, 0), downtime);
+	daemon_drain(w, nth(t, 1)->no);
+	run_for(t, downtime);
+
+	faults_boot(w, t->first);
+	run_for(t, 4 * SECOND);
+}
+
 void pairs_run(struct world *w)
 {
 	static void (*const kinds[])(struct trial *t) = {
 		one_slow_disk, one_slow_disk, many_slow_disks, outages, silent_death,
-		one_slow_disk, uneven_disks, many_slow_disks, outages, silent_death,
+		one_slow_disk, uneven_disks, many_slow_disks, outages, quick_restart,
 	};
 	struct trial t = { .w = w, .first = below(w, w->o.hosts) };
 

@@ -119,6 +119,17 @@ static bool is_last(const struct coordinator *c, const struct plan *p)
 	       voters_same(&last->next_voters, &p->next_voters);
 }
 
+/* Such a host still promises, but every kernel would reject a record that lets it stay. */
+static bool has_restarted_host(const struct coordinator *c, const struct plan *p)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->role[i] == ROLE_STAYS && !report_of(c, i)->live)
+			return true;
+	return false;
+}
+
 bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt,
 		  struct dmring_view_record *rec)
 {
@@ -129,7 +140,7 @@ bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt
 			return false;
 		*rec = p->rec;
 	} else {
-		if (record_find_undecided(c, p))
+		if (record_find_undecided(c, p) || has_restarted_host(c, p))
 			return false;
 		build_new(c, p, rec);
 	}
