@@ -260,6 +260,8 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
  * @one_way_sent: the one-way requests without a receipt that @member has accepted
+ * @undelivered: how many failed one-way requests of @member a flush has reported
+ * @has_lost_one_way: the next flush must report those of an earlier member
  * @tally: that of the last member, while there is none
  * @waiters: all waiting threads
  * @needy: how many of them have needs
@@ -300,6 +302,8 @@ struct connection {
 	char why[WHY_SIZE];
 	__u64 servers_by;
 	__u64 one_way_sent;
+	__u64 undelivered;
+	bool has_lost_one_way;
 	struct dmring_tally tally;
 
 	struct cds_list_head waiters;

@@ -265,6 +265,11 @@ static int sleep_in_ring(struct dmring *member, const struct sleep *s)
 	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e) ? -errno : 0;
 }
 
+static __u64 undelivered(struct dmring *member)
+{
+	return load_relaxed(&dmring_member(member)->s.kernel->undelivered);
+}
+
 /* If this fails, the member is detached, and that ends the sleep too. */
 static void kick(struct dmring *member)
 {
@@ -285,5 +290,6 @@ const struct scope dmring_conn_kernel_scope = {
 	.has_room = has_room,
 	.arm = arm,
 	.sleep = sleep_in_ring,
+	.undelivered = undelivered,
 	.kick = kick,
 };

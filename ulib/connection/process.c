@@ -109,6 +109,11 @@ static int sleep_in_ring(struct dmring *member, const struct sleep *s)
 	return 0;
 }
 
+static __u64 undelivered(struct dmring *member)
+{
+	return load_relaxed(&process_member(member)->undelivered);
+}
+
 static void kick(struct dmring *member)
 {
 	eventfd_write(process_member(member)->space_fd, 1);
@@ -126,5 +131,6 @@ const struct scope dmring_conn_process_scope = {
 	.has_room = has_room,
 	.arm = arm,
 	.sleep = sleep_in_ring,
+	.undelivered = undelivered,
 	.kick = kick,
 };

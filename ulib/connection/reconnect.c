@@ -146,6 +146,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 	c->members++;
 	c->queue.flags = queue_flags;
 	c->one_way_sent = 0;
+	c->undelivered = 0;
 	store_relaxed(&c->r.id, member->id);
 
 	set_member(c, member);

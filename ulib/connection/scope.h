@@ -85,6 +85,7 @@ struct record {
  * @has_room: test that
  * @arm: prepare @s under the lock
  * @sleep: submit and sleep, without the lock. Returns 0 or -errno
+ * @undelivered: how many of its one-way requests have failed
  * @kick: end the current or the next sleep; async-signal-safe
  */
 struct scope {
@@ -99,6 +100,7 @@ struct scope {
 	bool (*has_room)(struct dmring *member, __u64 room);
 	void (*arm)(struct dmring *member, struct sleep *s);
 	int (*sleep)(struct dmring *member, const struct sleep *s);
+	__u64 (*undelivered)(struct dmring *member);
 	void (*kick)(struct dmring *member);
 };
 

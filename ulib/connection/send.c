@@ -11,6 +11,9 @@
 #include "state.h"
 #include "wait.h"
 
+#define TAKEN_MS	1	/* between looks whether the ring has taken the one-way requests */
+#define TAKEN_MAX_MS	20
+
 static void show_blocked(struct connection *c, const struct needs *needs)
 {
 	if (c->descriptor.ours < 0)
@@ -233,10 +236,56 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
+static bool is_final(struct connection *c, const struct waiter *w)
+{
+	(void)w;
+	return c->is_final;
+}
+
+/* The ring takes a request at once unless its queue is full, and wakes nobody for that. */
+static int await_one_way(struct connection *c, int *timeout_ms)
+{
+	__u64 count = c->one_way_sent, members = c->members, end = deadline_in(*timeout_ms);
+	int pause_ms = TAKEN_MS, ret = -ETIMEDOUT;
+
+	while (c->members == members && !dmring_conn_has_taken(c, count)) {
+		struct waiter w = waiter_for(c, is_final, 0, pause_ms);
+
+		if (ret != -ETIMEDOUT)
+			return ret;
+		if (!left_ms(end))
+			return dmring_fail(-ETIMEDOUT,
+					   "the ring has not taken all one-way requests yet; their servers may be full");
+
+		w.deadline = earlier(w.deadline, end);
+		ret = dmring_conn_wait(c, &w);
+		check_member(c);
+		pause_ms = pause_ms < TAKEN_MAX_MS ? 2 * pause_ms : pause_ms;
+	}
+
+	*timeout_ms = left_ms(end);
+	return 0;
+}
+
+static int report_undelivered(struct connection *c)
+{
+	__u64 count = c->member ? c->scope->undelivered(c->member) : c->undelivered;
+
+	if (count == c->undelivered && !c->has_lost_one_way)
+		return 0;
+
+	c->undelivered = count;
+	c->has_lost_one_way = false;
+	return dmring_fail(-ECONNRESET,
+			   "one-way requests may be lost: no server has taken them, or the connection was lost");
+}
+
 static int flush(struct connection *c, __u64 last, int timeout_ms)
 {
-	int ret = become_sender(c);
+	int ret = c->one_way_sent ? await_one_way(c, &timeout_ms) : 0;
 
+	if (!ret)
+		ret = become_sender(c);
 	if (ret)
 		return ret;
 	ret = await_outcome(c, earlier(c->senders.all->first, dmring_conn_unflushed(c)), last,
@@ -249,7 +298,7 @@ static int flush(struct connection *c, __u64 last, int timeout_ms)
 	c->senders.all->first = 0;
 	if (tally_of(c)->flushed < last)
 		tally_of(c)->flushed = last;
-	return ret;
+	return report_undelivered(c) ?: ret;
 }
 
 static int confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)

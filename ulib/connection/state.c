@@ -82,9 +82,20 @@ static void await_next_member(struct connection *c)
 	dmring_conn_wake_all(c);
 }
 
+bool dmring_conn_has_taken(struct connection *c, __u64 count)
+{
+	if (!c->kernel)
+		return true;
+
+	/* Pairs with the kernel's store-release, so a request that has failed is counted by now. */
+	return load_acquire(&c->kernel->s.kernel->one_way_taken) >= count;
+}
+
 void dmring_conn_lose(struct connection *c)
 {
 	note_cause(c);
+	c->has_lost_one_way |= !dmring_conn_has_taken(c, c->one_way_sent) ||
+			       c->scope->undelivered(c->member) != c->undelivered;
 	if (c->kernel)
 		save_tally(c, c->kernel);
 

@@ -54,6 +54,24 @@ TEST(a_one_way_call_ends_when_the_ring_has_it)
 	}
 }
 
+TEST(a_flush_reports_a_failed_job_once_and_waits_for_no_server)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *r = connection(.scope = scope);
+
+		ASSERT_OK(dmring_call_start(r, "s", "lost", 4, 1, ONE_WAY, -1));
+		EXPECT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS));
+		EXPECT_CONTAINS(dmring_why(), "one-way requests may be lost");
+		ASSERT_OK(dmring_flush(r, WAIT_MS));
+
+		connection(SERVES("s"), .scope = scope);
+		for (int i = 0; i < JOBS; i++)
+			ASSERT_OK(dmring_call_start(r, "s", "job", 3, 1, ONE_WAY, -1));
+		ASSERT_OK(dmring_flush(r, WAIT_MS));
+	}
+}
+
 TEST(a_late_worker_gets_the_backlog_of_a_sender_that_has_left)
 {
 	struct dmring *first, *sender;

@@ -86,6 +86,22 @@ TEST(an_evicted_cache_never_looks_up_to_date)
 	EXPECT_EQ(0, dmring_quorum_get(r, NULL));
 }
 
+TEST(a_flush_waits_until_the_ring_has_the_one_way_requests)
+{
+	struct dmring *r;
+
+	name_daemon();
+	start_daemon();
+	r = connection(.flags = DMRING_SEND_ONLY);
+
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(dmring_call_start(r, "s", "job", 3, 1, DMRING_REQUEST_ONE_WAY, -1));
+	EXPECT_EQ(-ETIMEDOUT, dmring_flush(r, 50));
+
+	signal_daemon(SIGKILL);
+	EXPECT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS));
+}
+
 static void *flush_in_thread(void *r)
 {
 	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);
