@@ -109,6 +109,7 @@ static const char *const gaps[] = {
 	[DMRING_GAP_MISSED] = "messages of another host may be missing because it was cut off",
 	[DMRING_GAP_NO_QUORUM] = "messages may be missing because this host has no quorum",
 	[DMRING_GAP_RECONNECTED] = "messages may have been missed while the member was detached",
+	[DMRING_GAP_DISCONNECTED] = "messages may be missing until the connection is back",
 };
 
 const char *dmring_gap_str(int reason)

@@ -254,6 +254,9 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @is_restored: @member has all settings, and may be read
  * @owes_gap: the next restored member begins with a gap
  * @is_gap_late: restoring takes longer than a read that must not block can wait
+ * @outage_at: when (ns) the reader gets a gap if there is still no member; 0 for never
+ * @reads_in_outage: the program has tried to read since the last member was lost
+ * @gap_causes: for dmring_gap_causes(). @merged_causes are those of the gaps that the next replaces
  * @has_read: the program has tried to read
  * @is_final: it will not attach again
  * @reason: DMRING_REASON_* of the last member
@@ -295,6 +298,10 @@ struct connection {
 	bool is_restored;
 	bool owes_gap;
 	bool is_gap_late;
+	__u64 outage_at;
+	bool reads_in_outage;
+	unsigned int gap_causes;
+	unsigned int merged_causes;
 	bool has_read;
 	bool is_final;
 	int reason;

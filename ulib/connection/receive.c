@@ -34,14 +34,30 @@ static bool is_superseded(struct connection *c, const struct dmring_ev *gap)
 	return next && is_event(next, DMRING_EV_GAP);
 }
 
+static void note_causes(struct connection *c, const struct dmring_ev *ev)
+{
+	if (ev->what == DMRING_EV_GAP) {
+		c->gap_causes = c->merged_causes | 1U << ev->reason;
+		c->merged_causes = 0;
+	} else if (ev->what == DMRING_EV_NO_QUORUM) {
+		c->gap_causes = 1U << DMRING_GAP_NO_QUORUM;
+	} else if (ev->what == DMRING_EV_DISCONNECTED) {
+		c->gap_causes = 1U << DMRING_GAP_DISCONNECTED;
+	}
+}
+
 /* Returns 0 if the program gets the event @item, -EAGAIN if not, or -EOVERFLOW. */
 static int filter_event(struct connection *c, struct item *item, enum dmring_want want)
 {
 	bool has_gaps = !(c->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY));
 	struct dmring_ev *ev = (struct dmring_ev *)item->data;
 
-	if (ev->what == DMRING_EV_GAP && is_superseded(c, ev))
+	if (ev->what == DMRING_EV_GAP && is_superseded(c, ev)) {
+		c->merged_causes |= 1U << ev->reason;
 		return -EAGAIN;
+	}
+
+	note_causes(c, ev);
 	if (want == WANT_ALL || want == WANT_EVENT)
 		return 0;
 
@@ -129,6 +145,13 @@ static inline int begin_read(struct connection *c)
 		dmring_conn_rouse(c);
 	if (c->member || c->is_final)
 		return 0;
+
+	/* If the next attempt fails too, the reader may get its gap. */
+	if (!c->reads_in_outage) {
+		c->reads_in_outage = true;
+		c->background.retry_at = 0;
+		dmring_conn_wake(c, &c->background.waiter);
+	}
 	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : 0;
 }
 
@@ -373,6 +396,17 @@ int dmring_pause_only(struct dmring *r, unsigned int kinds)
 	if (kinds & ~PAUSE_ALL)
 		return dmring_fail(-EINVAL, "cannot pause: unknown flags %#x", kinds & ~PAUSE_ALL);
 	return check_connection(r, __func__) ?: set_paused(r, kinds);
+}
+
+unsigned int dmring_gap_causes(struct dmring *r)
+{
+	struct connection *c;
+
+	if (dmring_check_handle(r) || !(r->flags & IS_CONNECTION))
+		return 0;
+
+	c = lock_connection(r);
+	return unlock_with(c, c->gap_causes);
 }
 
 void dmring_conn_receive_ops(struct dmring_ops *ops)

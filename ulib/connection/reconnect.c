@@ -89,6 +89,40 @@ static void schedule_retry(struct background *b)
 	b->retry_at = now + half + now * 2654435761U % half;
 }
 
+/* The reader must not take the silence for a quiet ring. Without memory, the next attempt tells. */
+static void announce_outage(struct connection *c)
+{
+	struct background *b = &c->background;
+
+	/* A program that reads only after the ring is back must not find this gap. */
+	if (!c->outage_at || !c->reads_in_outage || c->member || c->is_final)
+		return;
+	if (left_ms(c->outage_at)) {
+		b->retry_at = earlier(b->retry_at, c->outage_at);
+		return;
+	}
+
+	if (!dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_DISCONNECTED, false))
+		return;
+	container_of(c->inbox.items.prev, struct item, node)->is_claimed = true;
+	c->outage_at = 0;
+	dmring_conn_show_readable(c, true);
+}
+
+/* A reader that has not looked during the outage needs only the gap at its end. */
+static void end_outage(struct connection *c)
+{
+	struct item *item, *next;
+
+	c->outage_at = 0;
+	c->reads_in_outage = false;
+	cds_list_for_each_entry_safe(item, next, &c->inbox.items, node) {
+		if (is_event(item, DMRING_EV_GAP) &&
+		    ((struct dmring_ev *)item->data)->reason == DMRING_GAP_DISCONNECTED)
+			dmring_conn_discard(c, item);
+	}
+}
+
 static void end_attempt(struct connection *c, int error, const char *why)
 {
 	struct background *b = &c->background;
@@ -99,6 +133,7 @@ static void end_attempt(struct connection *c, int error, const char *why)
 		schedule_retry(b);
 		if (is_hopeless(c, error))
 			dmring_conn_end(c);
+		announce_outage(c);
 	} else {
 		b->backoff_ms = 0;
 		b->denied_since = 0;
@@ -148,6 +183,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 	c->one_way_sent = 0;
 	c->undelivered = 0;
 	store_relaxed(&c->r.id, member->id);
+	end_outage(c);
 
 	set_member(c, member);
 	if (c->kernel)

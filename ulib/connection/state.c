@@ -11,6 +11,9 @@
 #include "state.h"
 #include "wake.h"
 
+/* A shorter outage causes only the gap at its end. Programs may count on receiving again there. */
+#define OUTAGE_MS	500
+
 /* A gap must follow the new subscriptions, because the program reloads its state there. */
 static bool is_outdated(const struct item *item)
 {
@@ -74,6 +77,8 @@ static void await_next_member(struct connection *c)
 	/* Subscribing again at once would make the ring wait for the same reader again. */
 	c->is_dormant |= c->reason == DMRING_REASON_SLOW;
 	c->owes_gap = true;
+	if (!(c->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY)))
+		c->outage_at = deadline_in(OUTAGE_MS);
 
 	dmring_conn_break_calls(c, false);
 	/* Without memory for the event, the gap still follows. */

@@ -161,10 +161,13 @@ t_recreated() {
 	expect_work "${all[@]}"
 
 	must on 1 ringctl ring del r
+	for kind in $KINDS; do
+		expect_output "$kind-subscriber" '^gap' 60
+	done
 	must on 1 ringctl ring add r
 	expect_work "${all[@]}"
 	for kind in $KINDS; do
-		equal "gaps of the subscriber in $kind" 1 "$(grep -c ^gap "$tmp/$kind-subscriber")"
+		equal "gaps of the subscriber in $kind" 2 "$(grep -c ^gap "$tmp/$kind-subscriber")"
 	done
 	stops "${all[@]}"
 }

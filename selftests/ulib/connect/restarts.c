@@ -102,6 +102,49 @@ TEST(a_flush_waits_until_the_ring_has_the_one_way_requests)
 	EXPECT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS));
 }
 
+static void expect_gap(struct dmring *r, int timeout_ms, int cause)
+{
+	ASSERT_EQ(-EOVERFLOW, next_within(r, timeout_ms));
+	EXPECT_CONTAINS(dmring_why(), dmring_gap_str(cause));
+	EXPECT_EQ(1 << cause, dmring_gap_causes(r));
+}
+
+TEST(a_reader_gets_a_gap_when_an_outage_begins_and_when_it_ends)
+{
+	struct dmring *blocks, *polls, *absent, *sender;
+
+	name_daemon();
+	start_daemon();
+	blocks = connection();
+	polls = connection();
+	absent = connection();
+	sender = connection(.flags = DMRING_SEND_ONLY);
+
+	for (int outage = 1; outage <= 2; outage++) {
+		signal_daemon(SIGKILL);
+		expect_gap(blocks, WAIT_MS, DMRING_GAP_DISCONNECTED);
+		EXPECT_EQ(-ENOLINK, dmring_quorum_get(blocks, NULL));
+		while (poll_events(dmring_fd(polls), POLLIN, WAIT_MS) &&
+		       next_within(polls, 0) == -ETIMEDOUT)
+			;
+		EXPECT_EQ(1 << DMRING_GAP_DISCONNECTED, dmring_gap_causes(polls));
+		EXPECT_EQ(-ETIMEDOUT, next_within(blocks, 50));
+		EXPECT_EQ(-ETIMEDOUT, next_within(sender, 0));
+
+		start_daemon();
+		await_reconnects(absent, outage);
+		expect_gap(blocks, WAIT_MS, DMRING_GAP_RECONNECTED);
+		expect_gap(polls, WAIT_MS, DMRING_GAP_RECONNECTED);
+		expect_gap(absent, WAIT_MS, DMRING_GAP_RECONNECTED);
+
+		ASSERT_OK(dmring_send_wait(sender, "back", 4, WAIT_MS));
+		ASSERT_OK(dmring_flush(sender, WAIT_MS));
+		expect_next(blocks, DMRING_REC_DATA, "back");
+		expect_next(polls, DMRING_REC_DATA, "back");
+		expect_next(absent, DMRING_REC_DATA, "back");
+	}
+}
+
 static void *flush_in_thread(void *r)
 {
 	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);

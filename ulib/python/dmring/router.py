@@ -29,6 +29,9 @@ def _gap_text(reason: int) -> str:
 
 
 SKIPPED = _gap_text(lib.DMRING_GAP_SLOW)
+# At a gap with one of these causes, the library empties its backlog.
+DISCARDING = (1 << lib.DMRING_GAP_SLOW | 1 << lib.DMRING_GAP_DISCONNECTED
+              | 1 << lib.DMRING_GAP_RECONNECTED)
 
 
 def gap_of(message: Message) -> Optional[OSError]:
@@ -66,7 +69,6 @@ class Router:
         self._full: set[Feed] = set()                   # includes all that are full
         self._history, self._remembered = History(), 0
         self._has_ended_plain = False
-        self._reconnects = 0                            # at the last gap
 
     # Changes. Each takes effect here at once, and in the ring with apply().
 
@@ -202,14 +204,14 @@ class Router:
 
     def put_gap(self, gap: OSError) -> None:
         """Deliver a gap"""
-        self._discard_before(gap)
+        self._discard_before_gap()
         self.inbox.put(gap)
         self._spread(gap)
 
     def put_event(self, message: Message) -> None:
         """Deliver an event, which may be a gap"""
         gap = gap_of(message)
-        discarded = self._discard_before(gap) if gap else 0
+        discarded = self._discard_before_gap() if gap else 0
         if gap and gap.strerror == SKIPPED:     # the size of any other gap is unknown
             data = bytearray(message.data)
             ffi.from_buffer("struct dmring_ev *", data).arg += discarded
@@ -251,23 +253,16 @@ class Router:
         if feed.handler and not feed.is_running:
             self.run_handler(feed)
 
-    def _discard_before(self, gap: OSError) -> int:
+    def _discard_before_gap(self) -> int:
         """Empty the queues where the library empties its backlog, or the gap would wait for them.
 
         Returns how many messages the Ring's own inbox had."""
-        if not (self._has_lost_connection() or gap.strerror == SKIPPED):
+        if not lib.dmring_gap_causes(self._connection.pointer or ffi.NULL) & DISCARDING:
             return 0
 
         for feed in self.all_feeds():
             feed.discard(bool)
         return self.inbox.discard(bool)
-
-    def _has_lost_connection(self) -> bool:
-        """Since the last gap. Its reason does not tell, because the library merges gaps."""
-        connection, before = self._connection, self._reconnects
-        is_away = connection.state() == lib.DMRING_STATE_CONNECTING
-        self._reconnects = lib.dmring_reconnects(connection.pointer or ffi.NULL)
-        return bool(is_away or self._reconnects > before)
 
     def _spread(self, gap: OSError) -> None:
         self.remember(gap)
