@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """What readers and senders learn when the daemon dies"""
+import asyncio
+import contextvars
 import errno
+import os
 import queue
 import re
+import signal
 
 import dmring
 from blocking import in_thread
 from dmring import aio
-from ktap import ROOT, TIMEOUT, equal
+from ktap import ROOT, TIMEOUT, equal, until
 from rig import daemon, fails, in_loop
 
 
@@ -46,3 +50,82 @@ async def test_a_task_gets_a_gap_during_an_outage():
             await ring.next()
         await ring.send("back")
         equal((await ring.next()).data, b"back")
+
+
+def restart(ring):
+    before = ring.reconnects
+    daemon.kill()
+    daemon.start()
+    until(lambda: ring.reconnects > before, "the new connection")
+
+
+def stop_daemon():
+    daemon.process.send_signal(signal.SIGSTOP)
+    os.waitpid(daemon.process.pid, os.WUNTRACED)
+
+
+@in_loop
+async def test_each_task_learns_of_its_loss_once():
+    async def lose_one(sent):
+        await ring.publish("t", "lost")
+        sent.set()
+        await is_back.wait()
+        with fails(errno.ECONNRESET):
+            await asyncio.wait_for(ring.flush(), TIMEOUT)
+        await confirm_one()
+
+    async def confirm_one():
+        await ring.flush()
+        await ring.publish("t", "confirmed")
+        await ring.flush()
+
+    async def publish_and_flush():
+        await ring.publish("t", "confirmed")
+        await ring.flush()
+
+    async with aio.connect("news", messages=False) as ring:
+        await ring.publish("t", "the tasks inherit this context")
+        stop_daemon()
+        is_back, events = asyncio.Event(), [asyncio.Event() for _ in range(10)]
+        tasks = [asyncio.create_task(lose_one(sent)) for sent in events]
+        for sent in events:
+            await sent.wait()
+
+        restart(ring)
+        is_back.set()
+        await asyncio.gather(*tasks)
+        await asyncio.create_task(publish_and_flush())
+
+
+@in_loop
+async def test_a_flush_answers_for_the_tasks_that_have_ended():
+    async def take_the_error():
+        with fails(errno.ECONNRESET):
+            await ring.publish("t", "not sent")
+
+    async with aio.connect("news", messages=False) as ring:
+        stop_daemon()
+        await asyncio.gather(ring.publish("t", "lost"), ring.publish("t", "lost"))
+        restart(ring)
+
+        await asyncio.create_task(take_the_error())
+        with fails(errno.ECONNRESET):
+            await ring.flush()
+        await ring.flush()
+
+
+def test_each_context_learns_of_its_loss_in_any_thread():
+    contexts = [contextvars.Context() for _ in range(4)]
+    with dmring.connect("news", messages=False) as ring:
+        stop_daemon()
+        for context in contexts:
+            context.run(ring.publish, "t", "lost")
+        restart(ring)
+
+        for number, context in enumerate(contexts):
+            with fails(errno.ECONNRESET):
+                if number % 2:
+                    in_thread(context.run, ring.flush).result(TIMEOUT)
+                else:
+                    context.run(ring.flush)
+            in_thread(context.run, ring.flush).result(TIMEOUT)

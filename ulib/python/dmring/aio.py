@@ -126,7 +126,7 @@ class Ring(Member):
 
         connection.check_end()
         if not connection.closed:
-            await self.flush(end - monotonic())
+            await self._writer.write(end, connection.flush, connection.accepted())
 
     def close(self) -> None:
         """Leave the ring at once. "async for" ends, calls fail, and handlers are cancelled."""
@@ -173,6 +173,9 @@ class Ring(Member):
         confirm=True also waits until the message can no longer be lost, like flush().
         headers maps names to values, up to 4 KiB together; see Message.headers."""
         data = as_buffer(data)
+        if not confirm:
+            self._mark()
+
         result = TIMED_OUT if confirm or headers or self._last_change else post(
             self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
@@ -182,6 +185,9 @@ class Ring(Member):
                       confirm: bool = False, headers: Headers = None) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
         topic, data = as_buffer(topic), as_buffer(data)
+        if not confirm:
+            self._mark()
+
         result = TIMED_OUT if confirm or headers or self._last_change else post(
             self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
@@ -190,10 +196,10 @@ class Ring(Member):
     async def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
-        After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
-        once, here or by the next send. Tasks that share a Ring pass confirm=True instead."""
+        After TimeoutError or ConnectionResetError, their outcome is unknown. Each task that has
+        sent learns of a loss once, here or by its next send."""
         connection = self._connection
-        await self._writer.write(deadline(timeout), connection.flush, connection.accepted())
+        await self._writer.write(deadline(timeout), connection.flush_own, connection.accepted())
         await self._take_turns()
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
@@ -360,6 +366,13 @@ class Ring(Member):
             await asyncio.sleep(0)
             self._yield_at = monotonic() + TURN_SECONDS
 
+    def _mark(self) -> None:
+        """The current task is about to send."""
+        marks, task = self._connection.marks, asyncio.current_task(self._loop)
+        mark = marks.get()
+        if mark.open_for is not marks.key or mark.owner is not task:
+            marks.open(self._connection.accepted() + 1, task)
+
     async def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
                            confirm: bool, headers: Headers) -> None:
         connection, end = self._connection, deadline(timeout)
@@ -369,7 +382,7 @@ class Ring(Member):
             await self._await_changes(end)
             await self._writer.write(end, connection.post, topic, data, text, numbers)
         else:
-            connection.check(result)
+            connection.check_post(result)
 
         if confirm:
             await self._writer.write(end, connection.confirm, *numbers)

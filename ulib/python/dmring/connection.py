@@ -17,10 +17,12 @@ from dmring.base import (LOG, Data, HeadersMessage, Kind, Message, TimedRequest,
                          as_buffer, check, deadline, failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
+from dmring.marks import Marks
 from dmring.resource import Resource
 
 TIMED_OUT = -errno.ETIMEDOUT
 PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
+LOST = -errno.ECONNRESET
 DRAINED = -errno.ESHUTDOWN
 DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
 DRAIN_SECONDS = 30
@@ -98,6 +100,7 @@ class Connection(Resource):
         self.changing: threading.RLock = getattr(_thread, "RLock")()    # subscriptions and services
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
         self._is_lost = False                   # the log says so
+        self.marks = Marks()
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
         self.end: Optional[OSError] = None      # why nothing more can be read
 
@@ -197,6 +200,8 @@ class Connection(Resource):
             timeout_ms, headers)
         if result >= 0:
             numbers[:] = first, self.accepted()
+        elif result == LOST:
+            self.marks.settle(first - 1)
         return result
 
     def accepted(self) -> int:
@@ -211,6 +216,20 @@ class Connection(Resource):
         """Flush at least up to message last. Others may keep sending between the attempts."""
         result: int = lib.dmring_flush(self.pointer or NULL, timeout_ms)
         return self.confirm(max(last, 1), last, 0) if result == TIMED_OUT else result
+
+    def flush_own(self, last: int, timeout_ms: int) -> int:
+        """Like flush(), and report a loss of the caller's messages even if another caller has"""
+        result = self.flush(last, timeout_ms) or self.confirm(self.marks.first_unflushed(last),
+                                                              last, 0)
+        if result in (0, LOST):
+            self.marks.settle(last)
+        return result
+
+    def check_post(self, result: int) -> None:
+        """Like check(). A send may tell the caller that its earlier messages are lost."""
+        if result == LOST:
+            self.marks.settle(self.accepted())
+        self.check(result)
 
     def _payload(self, data: Data) -> tuple[Any, int]:
         buffer = as_buffer(data)

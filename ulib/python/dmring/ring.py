@@ -77,6 +77,10 @@ class Ring(Member):
         confirm=True also waits until the message can no longer be lost, like flush().
         headers maps names to values, up to 4 KiB together; see Message.headers."""
         connection, data = self._connection, as_buffer(data)
+        marks = connection.marks
+        if marks.get().open_for is not marks.key and not confirm:
+            marks.open(connection.accepted() + 1)
+
         result = TIMED_OUT if confirm or headers else post(
             connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result != connection.epoch:
@@ -89,6 +93,10 @@ class Ring(Member):
         if type(topic) is not bytes or type(data) is not bytes:     # saves two calls
             topic, data = as_buffer(topic), as_buffer(data)
 
+        marks = connection.marks
+        if marks.get().open_for is not marks.key and not confirm:
+            marks.open(connection.accepted() + 1)
+
         result = TIMED_OUT if confirm or headers else post(
             connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result != connection.epoch:
@@ -97,9 +105,9 @@ class Ring(Member):
     def flush(self, timeout: Optional[float] = None) -> None:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
-        After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
-        once, here or by the next send. Threads that share a Ring pass confirm=True instead."""
-        self._write(deadline(timeout), self._connection.flush, self._connection.accepted())
+        After TimeoutError or ConnectionResetError, their outcome is unknown. Each thread or
+        greenlet that has sent learns of a loss once, here or by its next send."""
+        self._write(deadline(timeout), self._connection.flush_own, self._connection.accepted())
 
     def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
                   prefix: bool = False,
@@ -332,7 +340,7 @@ class Ring(Member):
     def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
                      confirm: bool, headers: Headers) -> None:
         if result not in PENDING:
-            self._connection.check(result)
+            self._connection.check_post(result)
             self._connection.observe()
             return
 
@@ -457,7 +465,7 @@ class Ring(Member):
             return
         if self._has_offered and not is_closing:
             self._await_replies(end)
-        self.flush(end - time.monotonic())
+        self._write(end, connection.flush, connection.accepted())
 
     def _await_dispatcher(self, dispatcher: Dispatcher, end: float) -> None:
         """If nothing reads the requests of offer(), close() passes them to other servers."""
@@ -476,7 +484,7 @@ class Ring(Member):
 
         connection.check_end()
         if not connection.closed:
-            self.flush(end - time.monotonic())
+            self._write(end, connection.flush, connection.accepted())
 
     def _await_replies(self, end: float) -> None:
         """Nothing reads. The end of the stream becomes readable when all requests are answered."""

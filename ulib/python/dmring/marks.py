@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Which messages the flush of each task, greenlet or thread answers for.
+
+The library reports a loss once for each thread, and tasks share threads. So each context notes the
+number of its first message, and its flush also asks about the messages from there on.
+
+A task may end without a flush, as those of gather() do. The next flush of a context that has sent
+nothing then answers for those messages.
+"""
+from __future__ import annotations
+
+import math
+import weakref
+from contextvars import ContextVar
+from typing import Any, Optional
+
+
+class Mark:
+    """The state of one context.
+
+    first: the number of its first message since its last flush; or else of the next message.
+    open_for: its Marks.key while it has such messages, or else None.
+    owner: its asyncio task, or None. A new task inherits the Mark, and gets its own when it sends.
+    """
+    __slots__ = "key", "open_for", "first", "owner"
+
+    def __init__(self, key: Optional[weakref.ref[Marks]], owner: Any = None) -> None:
+        self.key, self.first, self.owner = key, 1, owner
+        self.open_for: Optional[weakref.ref[Marks]] = None
+
+    def abandon(self, _: object = None) -> None:
+        """Its task or its context has ended."""
+        if self.open_for and (marks := self.open_for()):
+            marks.orphaned = min(marks.orphaned, self.first)
+        self.open_for = self.owner = None
+
+    __del__ = abandon
+
+
+UNMARKED = Mark(None)
+# A context never forgets a variable, so those of ended connections are used again.
+_spare_variables: list[ContextVar[Mark]] = []
+
+
+class Marks:
+    """The marks for one connection.
+
+    get: returns the caller's Mark, which may be that of an earlier connection.
+    orphaned: the number of the first message whose sender has ended without a flush."""
+
+    def __init__(self) -> None:
+        try:
+            self._variable = _spare_variables.pop()
+        except IndexError:
+            self._variable = ContextVar("dmring.mark", default=UNMARKED)
+        weakref.finalize(self, _spare_variables.append, self._variable).atexit = False
+
+        self.get = self._variable.get
+        self.key = weakref.ref(self)
+        self.orphaned = math.inf
+
+    def open(self, first: int, task: Any = None) -> None:
+        """The caller is about to send the message with that number."""
+        mark = self._own()
+        if mark is UNMARKED or mark.owner is not task:
+            mark = Mark(self.key, task)
+            self._variable.set(mark)
+            if task:
+                task.add_done_callback(mark.abandon)
+        mark.open_for, mark.first = self.key, first
+
+    def first_unflushed(self, last: int) -> int:
+        """Return the first message that the caller's flush answers for; last + 1 for none"""
+        mark = self._own()
+        first = mark.first if mark.open_for else max(mark.first, self.orphaned)
+        return int(min(first, last + 1))
+
+    def settle(self, last: int) -> None:
+        """The caller has learned the outcome of its messages up to that number."""
+        mark = self._own()
+        if not mark.open_for and self.orphaned <= last:
+            self.orphaned = math.inf
+        if mark is not UNMARKED:
+            mark.open_for, mark.first = None, last + 1
+
+    def _own(self) -> Mark:
+        mark = self.get()
+        return mark if mark.key is self.key else UNMARKED
