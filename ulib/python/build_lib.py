@@ -85,6 +85,10 @@ uint64_t dmring_accepted(struct dmring *r);
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
 int dmring_flush(struct dmring *r, int timeout_ms);
 int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+int dmring_subscribe_start(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+                           uint64_t cookie);
+int dmring_unsubscribe_start(struct dmring *r, const void *topic, size_t len, unsigned int flags,
+                             uint64_t cookie);
 int dmring_unsubscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 int dmring_header_add(char *headers, size_t size, const char *name, const char *value);
 int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, const void *data,

@@ -8,8 +8,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import itertools
-import math
-from contextvars import Context
 from functools import partial
 from importlib import import_module
 from time import monotonic
@@ -17,6 +15,7 @@ from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Lite
                     Union, overload)
 
 from dmring._lib import lib
+from dmring.aio_changes import Changes
 from dmring.aio_loop import Timer, detached
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
@@ -28,7 +27,7 @@ from dmring.call_errors import CallNotExecuted, call_error
 from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
                                REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of,
                                request_flags)
-from dmring.inbox import Inbox, Key
+from dmring.inbox import Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
 from dmring.request import inherited_timeout, is_in_handler
@@ -78,7 +77,7 @@ class Ring(Member):
         self._calls: dict[int, tuple[Any, asyncio.Future[None]]] = {}   # with their announcements
         self._readers = Readers(self._on_reader_done)
         self._has_iterated = False
-        self._last_change: Optional[asyncio.Future[None]] = None    # of subscriptions, until done
+        self._changes = Changes(self._connection, self._router, self._cookies)
 
         self._yield_at = 0.0
         self._timer = Timer(self._read)
@@ -142,6 +141,7 @@ class Ring(Member):
             for task in self._server.tasks | self._handlers.tasks:
                 task.cancel()
         self._connection.close()
+        self._changes.end()
 
     def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
                   prefix: bool = False, on_gap: Optional[Callable[[OSError], object]] = None,
@@ -151,7 +151,7 @@ class Ring(Member):
         handler: gets each Message, one at a time and with no context variables set. It may be a
             coroutine function. An exception is logged, and the next message follows.
         on_gap: gets each gap, between the messages. Without it, gaps are logged.
-        background: subscribe in a thread, as is always done with a handler. Await the result
+        background: do not wait for the ring, as is always done with a handler. Await the result
             before other members publish; this Ring's own sends and calls wait for it. Otherwise
             the subscription is in effect on return, which takes one exchange with the ring.
 
@@ -176,7 +176,7 @@ class Ring(Member):
         if not confirm:
             self._mark()
 
-        result = TIMED_OUT if confirm or headers or self._last_change else post(
+        result = TIMED_OUT if confirm or headers or self._changes.last else post(
             self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, NULL, data, timeout, confirm, headers)
@@ -188,7 +188,7 @@ class Ring(Member):
         if not confirm:
             self._mark()
 
-        result = TIMED_OUT if confirm or headers or self._last_change else post(
+        result = TIMED_OUT if confirm or headers or self._changes.last else post(
             self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, topic, data, timeout, confirm, headers)
@@ -218,10 +218,10 @@ class Ring(Member):
         only until then. The request waits for a free server, also after this program has ended.
         With each=True too, it goes to every other server of the service."""
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
-        if self._last_change:
+        if self._changes.last:
             end = deadline(timeout)
             try:
-                await self._await_changes(end)
+                await self._changes.wait(end)
             except TimeoutError as error:
                 raise call_error(CallNotExecuted, *error.args) from None
             timeout = timeout and end - monotonic()
@@ -338,28 +338,6 @@ class Ring(Member):
         self._router.report_end(inbox, timeout)
         return None
 
-    def _change(self, key: Key,
-                on_failure: Optional[Callable[[], object]] = None) -> asyncio.Future[None]:
-        """Apply a change of the router in a thread. asyncio logs an error that nobody awaits."""
-        def finish(_: object) -> None:
-            if self._last_change is change:
-                self._last_change = None
-            if on_failure and job.exception():
-                on_failure()
-
-        job = self._router.apply_later(key)
-        change = detached(lambda: asyncio.wrap_future(job, loop=self._loop))
-        self._last_change = change
-        change.add_done_callback(finish, context=Context())
-        return change
-
-    async def _await_changes(self, end: float) -> None:
-        """What follows a subscription must not overtake it."""
-        if self._last_change:
-            seconds = None if end == math.inf else end - monotonic()
-            if not (await asyncio.wait([self._last_change], timeout=seconds))[0]:
-                raise TimeoutError(errno.ETIMEDOUT, "timed out waiting for earlier subscriptions")
-
     async def _take_turns(self) -> None:
         """Let other tasks run, or cancel this one. The ring also sees a slow reader's progress."""
         if monotonic() > self._yield_at:
@@ -379,7 +357,7 @@ class Ring(Member):
         numbers: list[int] = []
         if result in PENDING:
             text = encode_headers(headers)
-            await self._await_changes(end)
+            await self._changes.wait(end)
             await self._writer.write(end, connection.post, topic, data, text, numbers)
         else:
             connection.check_post(result)
@@ -461,6 +439,7 @@ class Ring(Member):
                 return self._on_error(result)
             if result.kind is REPLY:
                 self._announce(result.ref)
+                self._changes.announce(result)
                 continue
 
             if result.kind is DATA:
@@ -486,6 +465,7 @@ class Ring(Member):
         elif result not in PENDING and not self._connection.closed:
             self._connection.note_end(self._connection.failure(result))
             self._stop_reading()
+            self._changes.end()
 
     def _announce(self, cookie: int) -> None:
         """The call may have been cancelled."""

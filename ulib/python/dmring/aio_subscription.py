@@ -26,7 +26,7 @@ class Subscription(SubscriptionBase):
         self._ring = ring
         self._started: Optional[asyncio.Future[None]] = None
         if background:
-            self._started = ring._change(key, on_failure=self._remove)
+            self._started = ring._changes.start(key, on_failure=self._remove)
         else:
             self._router.start(key, self._route)
 
@@ -71,7 +71,7 @@ class Subscription(SubscriptionBase):
 
     def _end(self) -> asyncio.Future[None]:
         self._remove()
-        return self._ring._change(self._key)
+        return self._ring._changes.start(self._key)
 
     def _remove(self) -> None:
         self._router.remove(self._key, self._route)

@@ -191,6 +191,12 @@ class Connection(Resource):
         if result != (-errno.EEXIST if is_wanted else -errno.ENOENT):
             self.check(result)
 
+    def start_change(self, topic: bytes, is_prefix: bool, is_wanted: bool, cookie: int) -> int:
+        """Like set_subscribed(), without waiting. A reply with the cookie has the result."""
+        start = lib.dmring_subscribe_start if is_wanted else lib.dmring_unsubscribe_start
+        return int(start(self.pointer or NULL, topic, len(topic), is_prefix * lib.DMRING_PREFIX,
+                         cookie))
+
     def post(self, topic: Any, data: Any, headers: bytes, numbers: list[int],
              timeout_ms: int) -> int:
         """Send, and set numbers for confirm(). They may include messages of other threads."""

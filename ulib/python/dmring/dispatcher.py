@@ -22,8 +22,8 @@ from typing import Any, Callable, Optional, Union
 
 from dmring import green
 from dmring.base import LOG, Message, deadline
-from dmring.connection import (DATA, LOOK_SECONDS, PENDING, POLL_SECONDS, REQUEST, REQUESTS,
-                               Connection)
+from dmring.connection import (DATA, LOOK_SECONDS, PENDING, POLL_SECONDS, REPLY, REQUEST,
+                               REQUESTS, Connection)
 from dmring.inbox import Feed, Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.router import Router
@@ -50,6 +50,8 @@ class Dispatcher:
         self._running_feeds = 0
         self._handlers: weakref.WeakSet[Any] = weakref.WeakSet()    # the threads of both pools
         router.run_handler = self._start_handler
+        self._deferred: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
+        router.defer = self._deferred.put
 
         self._reader: Any = None    # the last thread that has read the Ring's own inbox
         self._is_woken = False      # for the next read of that inbox
@@ -89,6 +91,8 @@ class Dispatcher:
     def _accept_message(self, message: Message) -> None:
         if message.kind is DATA:
             return self._router.put(message)
+        if message.kind is REPLY:   # to the end of an abandoned subscription
+            return None
         if message.kind is not REQUEST:
             return self._router.put_event(message)
 
@@ -110,6 +114,9 @@ class Dispatcher:
     def _read_all(self, read: Callable[[float], object]) -> None:
         connection, lag, sample_at = self._connection, LagMeter(self._connection), 0.0
         while not (connection.end or connection.closed):
+            while not self._deferred.empty():
+                self._deferred.get()()
+
             with connection.routing:
                 self._update_pause()
                 if monotonic() > sample_at:

@@ -119,7 +119,7 @@ class Member(Closing):
 
         Messages that have arrived stay readable."""
         router, key = self._router, key_of(topic, prefix)
-        is_known = key in router.plain or key in router.feeds
+        is_known = router.wants(key)
         router.remove(key)
         router.apply(key)
         if not is_known:

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import errno
 import weakref
-from concurrent.futures import Future
 from functools import partial
 from itertools import islice
 from typing import Any, Callable, Optional
@@ -21,7 +20,6 @@ from dmring._lib import ffi, lib
 from dmring.base import LOG, Kind, Message
 from dmring.connection import MESSAGES, REQUESTS, Connection
 from dmring.inbox import DROPPED, Feed, History, Inbox, Item, Key
-from dmring.workers import Workers
 
 
 def _gap_text(reason: int) -> str:
@@ -62,8 +60,8 @@ class Router:
         self.unread: set[weakref.ref[Any]] = set()      # Subscriptions that may yet get a Feed
         self.has_fed = False                            # there is or was a Feed
         self.run_handler: Callable[[Feed], object] = lambda _: None     # it has a new item
+        self.defer: Callable[[Callable[[], None]], object] = lambda _: None     # see abandon()
         self._connection = connection
-        self._background = Workers(1)
 
         self._prefix_lengths: frozenset[int] = frozenset()
         self._full: set[Feed] = set()                   # includes all that are full
@@ -117,10 +115,14 @@ class Router:
             for feed in set(feeds).difference(remaining):
                 self._end(feed)
 
+    def wants(self, key: Key) -> bool:
+        """Has the key a subscription?"""
+        return key in self.plain or key in self.feeds
+
     def apply(self, key: Key) -> None:
         """Make the ring agree with the present state of the key. This waits for dmring-host."""
         with self._connection.changing:
-            self._connection.set_subscribed(*key, key in self.plain or key in self.feeds)
+            self._connection.set_subscribed(*key, self.wants(key))
 
     def start(self, key: Key, which: Feed | Plain) -> None:
         """Like apply(), for a new subscription, which ends if that fails"""
@@ -130,22 +132,23 @@ class Router:
             self.remove(key, which)
             raise
 
-    def apply_later(self, key: Key) -> Future[None]:
-        """Call apply() in a thread. The futures are completed in order."""
-        return self._background.submit(partial(self.apply_unless_closed, key))
-
     def abandon(self, feed: Feed) -> None:
-        """End a subscription that the program can no longer read. This never waits."""
-        def end() -> None:
-            self.remove(feed.key, feed)
-            self.apply_unless_closed(feed.key)
+        """End a subscription that the program can no longer read.
 
+        The garbage collector calls this in any thread, so the reader of the ring does the work."""
         if not (feed.is_ended or self._connection.closed):
-            self._background.submit(end)
+            self.defer(partial(self._end_abandoned, feed))
+
+    def _end_abandoned(self, feed: Feed) -> None:
+        """Nobody waits for the result, which the cookie 0 names."""
+        self.remove(feed.key, feed)
+        with self._connection.changing:
+            if not self.wants(feed.key):
+                self._connection.start_change(*feed.key, False, 0)
 
     def apply_unless_closed(self, key: Key) -> None:
         """Closing has ended every subscription, so only a new one fails."""
-        if not self._connection.closed or key in self.plain or key in self.feeds:
+        if not self._connection.closed or self.wants(key):
             self.apply(key)
 
     def _note_prefix(self, key: Key) -> None:
@@ -223,7 +226,6 @@ class Router:
 
     def leave_to_parent(self) -> None:
         """In a child process. The parent reads what has arrived, and the child gets a gap."""
-        self._background = Workers(1)
         for inbox in self.inbox, *self.all_feeds():
             inbox.clear()
             inbox.waiters.clear()
