@@ -2,6 +2,7 @@
 /*
  * libdmring: creating and freeing a connection
  */
+#include <poll.h>
 #include <stdio.h>
 
 #include "alarm.h"
@@ -16,6 +17,7 @@
 #include "wait.h"
 
 #define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
+#define NOTICE_MS	5000
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
 #define ONE_TRY_MS	5000	/* how long a single attempt waits for a busy dmring-host */
 
@@ -154,6 +156,36 @@ static bool has_attached(struct connection *c, const struct waiter *w)
 	return c->members || c->is_final;
 }
 
+/* A stalled log must not delay the timeout, and a closed pipe must not end the program. */
+static void print_notice(struct connection *c)
+{
+	struct pollfd log = { .fd = STDERR_FILENO, .events = POLLOUT };
+	char why[WHY_SIZE];
+
+	memcpy(why, c->why, sizeof(why));
+	drop_lock(&c->lock);
+	if (poll(&log, 1, 0) == 1 && log.revents == POLLOUT)
+		dprintf(log.fd, "dmring: still waiting for ring \"%s\" after %d s: %s\n", c->name,
+			NOTICE_MS / 1000, why);
+	take_lock(&c->lock);
+}
+
+/* A program that hangs at its start has to say why, once. */
+static int wait_with_notice(struct connection *c, struct waiter *w)
+{
+	__u64 deadline = w->deadline;
+	int ret;
+
+	w->deadline = earlier(deadline, deadline_in(NOTICE_MS));
+	ret = dmring_conn_wait(c, w);
+	if (ret != -ETIMEDOUT || !left_ms(deadline))
+		return ret;
+
+	print_notice(c);
+	w->deadline = deadline;
+	return dmring_conn_wait(c, w);
+}
+
 static int await_ring(struct connection *c, int timeout_ms)
 {
 	struct waiter w = waiter_for(lock_connection(&c->r), has_attached, 0, timeout_ms);
@@ -163,7 +195,7 @@ static int await_ring(struct connection *c, int timeout_ms)
 		return unlock_with(c, ret);
 
 	if (timeout_ms)
-		ret = dmring_conn_wait(c, &w);
+		ret = wait_with_notice(c, &w);
 	else
 		dmring_conn_try_once(c, deadline_in(ONE_TRY_MS));
 

@@ -145,6 +145,33 @@ TEST(a_reader_gets_a_gap_when_an_outage_begins_and_when_it_ends)
 	}
 }
 
+static void *connect_late(void *unused)
+{
+	return connection();
+}
+
+TEST(a_long_wait_for_the_ring_is_reported_once)
+{
+	int log[2], saved = dup(STDERR_FILENO);
+	char text[512] = "";
+	pthread_t thread;
+
+	name_daemon();
+	ASSERT_EQ(0, pipe(log));
+	dup2(log[1], STDERR_FILENO);
+	ASSERT_EQ(0, pthread_create(&thread, NULL, connect_late, NULL));
+	poll_events(log[0], POLLIN, WAIT_MS);
+	dup2(saved, STDERR_FILENO);
+
+	ASSERT_EQ(POLLIN, poll_events(log[0], POLLIN, 0));
+	ASSERT_LT(0, read(log[0], text, sizeof(text) - 1));
+	EXPECT_CONTAINS(text, "still waiting for ring");
+	EXPECT_CONTAINS(text, "dmring-host");
+
+	start_daemon();
+	ASSERT_EQ(0, pthread_join(thread, NULL));
+}
+
 static void *flush_in_thread(void *r)
 {
 	CHECK(dmring_flush(r, WAIT_MS) == -ECONNRESET);
