@@ -2,6 +2,13 @@
 /* Encoding, decoding and validation of unicast headers. */
 #include "unicast.h"
 
+/*
+ * Where the length of the headers is. A request has no errno. Older hosts forward this part of a
+ * reply's unused name unchecked, so a transfer in pieces can go on when one of them joins.
+ */
+#define REQUEST_HEADERS_AT	2
+#define REPLY_HEADERS_AT	40
+
 /* Returns true if @text has no control character, and is padded with NUL to @size bytes. */
 static bool is_text(const char *text, u32 size)
 {
@@ -37,6 +44,10 @@ u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p)
 	dmring_put64(buf + 16, p->no);
 	dmring_put64(buf + 24, p->arg);
 	memcpy(buf + 32, p->name, DMRING_NAME_SIZE);
+	if (p->headers && p->kind == DMRING_UNICAST_REQUEST)
+		dmring_put16(buf + REQUEST_HEADERS_AT, p->headers);
+	else if (p->headers)
+		dmring_put16(buf + REPLY_HEADERS_AT, p->headers);
 	return DMRING_WIRE_UNICAST;
 }
 
@@ -51,7 +62,26 @@ static void get_fields(const u8 *buf, struct dmring_unicast *p)
 	p->no = dmring_get64(buf + 16);
 	p->arg = dmring_get64(buf + 24);
 	memcpy(p->name, buf + 32, DMRING_NAME_SIZE);
+	p->headers = 0;
 	p->len = 0;
+
+	if (p->kind == DMRING_UNICAST_REQUEST) {
+		p->headers = p->error;
+		p->error = 0;
+	} else if (p->kind == DMRING_UNICAST_REPLY) {
+		p->headers = dmring_get16(buf + REPLY_HEADERS_AT);
+		dmring_put16((u8 *)p->name + REPLY_HEADERS_AT - 32, 0);
+	}
+}
+
+/* Do the flags of a record have room for this length, and does the payload of @len bytes? */
+static bool headers_ok(const struct dmring_unicast *p, u32 len)
+{
+	if (DMRING_CALL_HEADERS_LEN(DMRING_CALL_HEADERS_FLAGS(p->headers)) != p->headers)
+		return false;
+	if (p->kind == DMRING_UNICAST_REPLY && dmring_unicast_is_control(p))
+		return p->headers < p->arg;
+	return p->headers <= len;
 }
 
 /*
@@ -63,7 +93,7 @@ static bool request_ok(const struct dmring_unicast *p, u32 len)
 	bool each = p->flags & DMRING_REQUEST_EACH;
 
 	return dmring_service_name_ok(p->name) && !(p->flags & ~DMRING_REQUEST_FLAGS) &&
-	       each == !p->dest && each == !p->no && each == !!p->member && !p->error &&
+	       each == !p->dest && each == !p->no && each == !!p->member &&
 	       len <= DMRING_DIRECT_MAX;
 }
 
@@ -119,7 +149,7 @@ int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *w
 		ok = offer_ok(p, len);
 	else if (p->kind == DMRING_UNICAST_STATUS)
 		ok = status_ok(p, buf + DMRING_WIRE_UNICAST, len);
-	if (!ok)
+	if (!ok || (p->headers && !headers_ok(p, len)))
 		return dmring_eproto(why, "invalid unicast of kind %u", p->kind);
 	return 0;
 }

@@ -67,6 +67,8 @@ enum dmring_unicast_sub {
  * @member: request with EACH, and its reply: the sender's ID on its host; status: the member's ID;
  *          offer: number of servers
  * @name: request and offer: the service; else NUL, but see DMRING_SUB_AT
+ * @headers: request and reply: how many of the payload's last bytes are headers. DMRING_SUB_DATA:
+ *           the same for the whole request, whose last piece then has 0
  * @len: payload length; not part of the header, so the decoder sets 0 and the caller fills it in
  */
 struct dmring_unicast {
@@ -79,7 +81,8 @@ struct dmring_unicast {
 	u64 no;
 	u64 arg;
 	char name[DMRING_NAME_SIZE];
-	u64 len;
+	u32 headers;
+	u32 len;
 };
 
 /* Is this reply a control? */

@@ -38,16 +38,46 @@ enum verdict {
 	NO_SPACE,
 };
 
-/* The output space that @d needs. For a large request, that is the least for one fragment. */
-static u32 need_of(const struct dmring_delivery *d)
+/* The output space for @len bytes of @d in one record */
+static __always_inline u32 record_size(const struct dmring_delivery *d, u32 len)
 {
 	u32 heads = sizeof(struct dmring_rec) + sizeof(struct dmring_request);
 
-	if (dmring_is_large(d->payload.len))
-		return DMRING_SPACE_MIN / 2;
 	if (d->payload.ident)
 		heads += sizeof(struct dmring_ident);
-	return ALIGN(heads + d->payload.len, DMRING_ALIGN);
+	return ALIGN(heads + len, DMRING_ALIGN);
+}
+
+/* The output space that @d needs. For a large request, that is the least for one fragment. */
+static __always_inline u32 need_of(const struct dmring_delivery *d)
+{
+	if (dmring_is_large(d->payload.len))
+		return DMRING_SPACE_MIN / 2;
+	return record_size(d, d->payload.len);
+}
+
+static u32 len_without_headers(const struct dmring_delivery *d)
+{
+	return d->payload.len - DMRING_CALL_HEADERS_LEN(d->flags);
+}
+
+static __always_inline bool loses_headers(const struct dmring_offer *offer,
+					  const struct dmring_delivery *d)
+{
+	return unlikely(d->flags & DMRING_CALL_HEADERS_MASK) && !offer->takes_headers;
+}
+
+/* Is @d one record for this server once it loses its headers, even if it is large with them? */
+static noinline bool is_shortened(const struct dmring_offer *offer, const struct dmring_delivery *d)
+{
+	return loses_headers(offer, d) && !dmring_is_large(len_without_headers(d)) &&
+	       dmring_out_fits(offer->member, record_size(d, len_without_headers(d)));
+}
+
+bool dmring_delivery_has_fragments(const struct dmring_offer *offer,
+				   const struct dmring_delivery *d)
+{
+	return dmring_is_large(d->payload.len) && !is_shortened(offer, d);
 }
 
 /*
@@ -62,6 +92,19 @@ struct search {
 	u32 probes;
 	bool marks;
 };
+
+static noinline bool has_space_if_shortened(const struct search *s,
+					    const struct dmring_offer *offer)
+{
+	return dmring_out_has_space(offer->member, record_size(s->d, len_without_headers(s->d)));
+}
+
+static __always_inline bool has_space(const struct search *s, const struct dmring_offer *offer)
+{
+	if (loses_headers(offer, s->d) && is_shortened(offer, s->d))
+		return has_space_if_shortened(s, offer);
+	return dmring_out_has_space(offer->member, s->need);
+}
 
 /*
  * May the server take another call for this service? A member holds at most DMRING_CALLS_MAX calls.
@@ -125,7 +168,7 @@ static __always_inline enum verdict judge(const struct search *s, const struct d
 
 	if (m->rpc.incoming || m->rpc.space_claim >= s->since)
 		return CLAIMED;
-	return !dmring_replies_congested(m) && dmring_out_has_space(m, s->need) ? FREE : NO_SPACE;
+	return !dmring_replies_congested(m) && has_space(s, offer) ? FREE : NO_SPACE;
 }
 
 /*
@@ -181,11 +224,12 @@ static u64 now_for(const struct dmring_offer *offer)
 	return unlikely(offer->load.avoid_until) ? ktime_get_ns() : 0;
 }
 
-static bool can_ever_take(const struct search *s, const struct dmring_member *m)
+static __always_inline bool can_ever_take(const struct search *s, const struct dmring_offer *offer)
 {
-	if (dmring_is_large(s->d->payload.len))
-		return dmring_member_reassembles(m);
-	return dmring_out_fits(m, s->need);
+	if (dmring_is_large(s->d->payload.len) ? dmring_member_reassembles(offer->member) :
+						 dmring_out_fits(offer->member, s->need))
+		return true;
+	return is_shortened(offer, s->d);
 }
 
 /* Make @offer the best server if it is. Returns true if it is healthy and has space. */
@@ -193,7 +237,7 @@ static __always_inline bool consider(struct search *s, struct dmring_offer *offe
 {
 	u32 rank = dmring_load_rank(&offer->load, 1, now_for(offer));
 
-	if (!can_ever_take(s, offer->member)) {
+	if (!can_ever_take(s, offer)) {
 		s->best->err = s->best->err == ESRCH ? EMSGSIZE : s->best->err;
 		return false;
 	}
@@ -257,7 +301,7 @@ void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_d
 {
 	const struct dmring_caller *limited = NULL;
 	struct dmring_choice choice = {
-		.now = ktime_get_ns(), .rank = pick->rank, .len = d->payload.len,
+		.now = ktime_get_ns(), .rank = pick->rank, .len = len_without_headers(d),
 		.one_way = d->flags & DMRING_REQUEST_ONE_WAY, .moved = d->is_moved,
 	};
 
@@ -316,7 +360,7 @@ static int probe_hosts(struct dmring_ring *ring, const struct dmring_delivery *d
 	int err = h ? EMSGSIZE : ESRCH;
 
 	for (; h; h = dmring_offers_next(h))
-		if (!dmring_is_large(d->payload.len) || h->flags & DMRING_SERVERS_LARGE)
+		if (!dmring_is_large(len_without_headers(d)) || h->flags & DMRING_SERVERS_LARGE)
 			return 0;
 	return err;
 }
@@ -335,7 +379,7 @@ int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery
 		ring->pump.cost += OFFER_COST;
 		if (offer->member == d->sender && !(d->flags & DMRING_REQUEST_SELF))
 			continue;
-		if (can_ever_take(&s, offer->member))
+		if (can_ever_take(&s, offer))
 			return 0;
 		err = EMSGSIZE;
 	}
@@ -376,10 +420,22 @@ static __always_inline void assign(struct dmring_ring *ring, struct dmring_offer
 	dmring_services_busy(ring);
 }
 
+static noinline u64 put_payload(const struct dmring_offer *offer, const struct dmring_delivery *d,
+				u64 cap)
+{
+	struct dmring_delivery bare = *d;
+
+	bare.payload.len = len_without_headers(d);
+	bare.flags &= ~DMRING_CALL_HEADERS_MASK;
+	return put_record(offer->member, &bare, offer->handle, cap);
+}
+
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c)
 {
-	u64 at = put_record(offer->member, d, offer->handle, c ? c->no : 0);
+	u64 cap = c ? c->no : 0;
+	u64 at = loses_headers(offer, d) ? put_payload(offer, d, cap) :
+					   put_record(offer->member, d, offer->handle, cap);
 
 	assign(ring, offer, c, at);
 	if (!c && !(d->flags & DMRING_REQUEST_EACH))
@@ -396,8 +452,11 @@ static u64 put_fragment(struct dmring_ring *ring, struct dmring_stored *s, u32 l
 	d.payload.len = len;
 
 	s->done += len;
-	if (s->done < s->len)
+	if (s->done < s->end)
 		d.flags |= DMRING_FRAGMENT;
+	/* The last fragment has the length of all headers, if the server gets them. */
+	if (s->done < s->len)
+		d.flags &= ~DMRING_CALL_HEADERS_MASK;
 	return put_record(s->server, &d, s->handle, s->no);
 }
 
@@ -409,6 +468,7 @@ void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
 	lockdep_assert_held(&ring->lock);
 	s->call->fragmented = true;
 	s->no = c ? c->no : 0;
+	s->end = s->len - (offer->takes_headers ? 0 : DMRING_CALL_HEADERS_LEN(s->flags));
 	s->handle = offer->handle;
 	s->server = offer->member;
 	s->server->rpc.incoming = s;
@@ -459,7 +519,7 @@ static noinline struct dmring_stored *continue_incoming(struct dmring_ring *ring
 	int i;
 
 	for (i = 0; i < TURN_FRAGMENTS; i++) {
-		u32 len = min(s->len - s->done, dmring_fragment_for(m));
+		u32 len = min(s->end - s->done, dmring_fragment_for(m));
 		u64 at;
 
 		if (!dmring_out_has_space(m, len + DMRING_FRAGMENT_HEADS)) {
@@ -468,7 +528,7 @@ static noinline struct dmring_stored *continue_incoming(struct dmring_ring *ring
 		}
 
 		at = put_fragment(ring, s, len);
-		if (s->done < s->len)
+		if (s->done < s->end)
 			continue;
 		if (s->call && s->flags & DMRING_REQUEST_EACH)
 			return leave_server(ring, s);
@@ -539,7 +599,7 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 
 	ring->pump.cost += service->members * OFFER_COST;
 	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member == d->sender || !can_ever_take(&s, offer->member))
+		if (offer->member == d->sender || !can_ever_take(&s, offer))
 			continue;
 		if (judge_and_ask(&s, offer) != FREE)
 			return -EAGAIN;

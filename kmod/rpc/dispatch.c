@@ -29,7 +29,7 @@ static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dm
 {
 	dmring_queue_remove(ring, s);
 
-	if (dmring_is_large(s->len)) {
+	if (dmring_delivery_has_fragments(offer, d)) {
 		dmring_delivery_begin(ring, offer, s);
 	} else if (s->flags & DMRING_REQUEST_ONE_WAY) {
 		dmring_delivery_put(ring, offer, d, NULL);
@@ -45,23 +45,38 @@ static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dm
  * To other hosts
  */
 
+/* How much of @s another host would get now */
+static u32 len_to_send(struct dmring_ring *ring, const struct dmring_stored *s)
+{
+	return s->len - (dmring_rpc_sends_headers(ring) ? 0 : DMRING_CALL_HEADERS_LEN(s->flags));
+}
+
+static u32 headers_sent(const struct dmring_stored *s)
+{
+	return s->end == s->len ? DMRING_CALL_HEADERS_LEN(s->flags) : 0;
+}
+
 /* Fill @o with the next bytes of @s. dmring_dispatch_sending() completes the header. */
 static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 node,
 			 struct dmring_outgoing *o)
 {
 	struct dmring_delivery d;
 
+	if (s->lane)
+		s->end = len_to_send(ring, s);
+
 	dmring_stored_describe(ring, s, &d);
 	o->stored = s;
 	o->body = d.payload.body;
 	o->body.off += s->done;
-	o->len = s->len - s->done;
-	if (dmring_is_large(s->len))
+	o->len = s->end - s->done;
+	if (dmring_is_large(s->end))
 		o->len = min(o->len, dmring_fragment_for_host(ring));
 
 	o->p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_REQUEST, .flags = d.flags & DMRING_REQUEST_FLAGS,
 		.dest = node, .from = ring->cfg.node,
+		.headers = dmring_is_large(s->end) ? 0 : headers_sent(s),
 	};
 	memcpy(o->p.name, s->name, sizeof(o->p.name));
 }
@@ -71,7 +86,7 @@ static void begin_transfer(struct dmring_ring *ring, struct dmring_stored *s,
 {
 	dmring_queue_remove(ring, s);
 	s->call->is_copied = !s->is_copy;
-	dmring_call_describe(s->call, s->len, s->flags & DMRING_REQUEST_QUEUE);
+	dmring_call_describe(s->call, s->end, s->flags & DMRING_REQUEST_QUEUE);
 	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
 
 	s->no = s->call->no;
@@ -100,9 +115,10 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 		begin_transfer(ring, s, o);
 	s->done += o->len;
 
-	if (s->done < s->len) {
+	if (s->done < s->end) {
 		dmring_exchange_control(&ring->rpc->exchange, s->call, DMRING_SUB_DATA, &o->p);
 		o->p.name[DMRING_EACH_AT] = s->is_copy;
+		o->p.headers = headers_sent(s);
 		list_move(&s->node, &ring->rpc->queue.sending);
 		return;
 	}
@@ -208,7 +224,7 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 	dmring_stored_describe(ring, s, &d);
 	choose(ring, s, &d, &pick);
 
-	if (pick.node && fits_unicasts(ring, s->len)) {
+	if (pick.node && fits_unicasts(ring, len_to_send(ring, s))) {
 		next_unicast(ring, s, pick.node, o);
 		return true;
 	}

@@ -68,8 +68,9 @@ struct dmring_stored {
 	};
 	struct dmring_ident ident;	/* the sender */
 	char name[DMRING_NAME_SIZE];
-	u32 flags;			/* DMRING_REQUEST_*, with _RETURN, _QUEUE and _LOCAL */
-	u32 len;			/* of the payload */
+	u32 flags;			/* those of its delivery, with _RETURN and _QUEUE */
+	u32 len;			/* of the payload, with the headers */
+	u32 end;			/* of what its server or host gets, perhaps no headers */
 	u32 done;			/* bytes that were received, sent or delivered */
 	u32 handle;			/* with @server: of its offer */
 	bool is_transfer;

@@ -93,6 +93,20 @@ struct record {
 	bool is_stream;		/* a part that the server itself has made */
 };
 
+static bool takes_headers(const struct dmring_member *m)
+{
+	return READ_ONCE(m->slot.user->takes_headers);
+}
+
+/* The last @len bytes of @r are headers. */
+static noinline void add_headers(struct record *r, const struct dmring_member *client, u32 len)
+{
+	if (takes_headers(client))
+		r->head.flags |= DMRING_CALL_HEADERS_FLAGS(len);
+	else
+		r->out.len -= len;
+}
+
 static __always_inline void record_init(struct record *r, const struct dmring_call *c, u32 error,
 					u32 flags, const struct dmring_payload *payload)
 {
@@ -106,6 +120,8 @@ static __always_inline void record_init(struct record *r, const struct dmring_ca
 	if (flags & DMRING_REPLY_MORE && payload->is_fragment &&
 	    dmring_member_reassembles(dmring_call_client(c)))
 		r->head.flags = DMRING_FRAGMENT;
+	if (unlikely(payload->headers))
+		add_headers(r, dmring_call_client(c), payload->headers);
 }
 
 /*
@@ -196,7 +212,7 @@ static int buffer(struct dmring_ring *ring, const struct dmring_call *c, const s
 	bool idle = is_idle(ring, m, now);
 
 	/* A part that is not kept would make its server wait for an idle client. */
-	if (idle && !is_kept && (!until || r->head.flags))
+	if (idle && !is_kept && (!until || r->head.flags & ~DMRING_CALL_HEADERS_MASK))
 		return -ENOBUFS;
 	if (!dmring_out_buffer(m, &r->out, c->no, is_kept))
 		return -ENOBUFS;
@@ -369,7 +385,7 @@ static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct 
 	struct dmring_member *client = dmring_call_client(c);
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_payload payload = {
-		dmring_ring_ident(ring, &ident), o->body, o->len, o->is_partial,
+		dmring_ring_ident(ring, &ident), o->body, o->len, o->is_partial, o->headers,
 	};
 	struct record r;
 	int err = 0;
@@ -397,9 +413,26 @@ static int reply_out(struct dmring_ring *ring, struct dmring_member *m, struct d
 
 	o->call = c;
 	dmring_exchange_reply_unicast(&ring->rpc->exchange, c, reply->error, reply->flags, &o->p);
+	o->p.headers = o->headers;
 	if (o->is_partial)
 		o->p.name[DMRING_SUB_AT] = DMRING_SUB_FRAGMENT;
 	return DMRING_TAKEN_OUT;
+}
+
+/*
+ * Make @o the fragment of at most @most bytes from offset @done on. It gets its own share of the
+ * headers, a multiple of DMRING_ALIGN, so that the client's host can remove them from each.
+ */
+static void narrow(struct dmring_outgoing *o, u32 done, u32 most)
+{
+	u32 headers_at = max(o->len - o->headers, done), end = min(o->len, done + most);
+
+	if (end > headers_at)
+		end -= (end - headers_at) % DMRING_ALIGN;
+
+	o->headers = end - min(end, headers_at);
+	o->len = end - done;
+	o->body.off += done;
 }
 
 /* If the reply @o cannot reach its client in one record, narrow it to its next fragment. */
@@ -421,10 +454,27 @@ static noinline void split(struct dmring_member *m, const struct dmring_call *c,
 
 	/* An error has no parts, so its message is truncated. */
 	o->is_partial = o->len - done > most && !reply->error;
-	o->len = min(o->len - done, most);
-	o->body.off += done;
+	narrow(o, done, most);
 	if (o->is_partial)
 		reply->flags = DMRING_REPLY_MORE;
+}
+
+static bool gets_headers(struct dmring_ring *ring, const struct dmring_call *c)
+{
+	if (dmring_call_is_ours(c))
+		return c->client && takes_headers(dmring_call_client(c));
+	return dmring_rpc_sends_headers(ring) && dmring_fragment_for_host(ring) >= DMRING_ALIGN;
+}
+
+/* Move the length of the headers from @reply to @o. Only a successful final reply has any. */
+static noinline int parse_headers(struct dmring_in_reply *reply, struct dmring_outgoing *o)
+{
+	o->headers = DMRING_CALL_HEADERS_LEN(reply->flags);
+	if (reply->flags & ~DMRING_CALL_HEADERS_MASK || reply->error || o->headers > o->len)
+		return -EINVAL;
+
+	reply->flags = 0;
+	return 0;
 }
 
 /* Copy the header of @in to @reply, and check it. Returns 0 or -errno. */
@@ -436,11 +486,13 @@ static int parse_reply(const struct dmring_input *in, struct dmring_in_reply *re
 
 	o->body = in->src;
 	dmring_source_take(&o->body, reply, sizeof(*reply));
-	if (reply->flags & ~DMRING_REPLY_MORE || reply->error >= 4096 ||
-	    (reply->error && reply->flags))
+	o->len = in->len - sizeof(*reply);
+	o->headers = 0;
+	if (reply->flags & ~DMRING_REPLY_MORE && parse_headers(reply, o))
+		return -EINVAL;
+	if (reply->error >= 4096 || (reply->error && reply->flags))
 		return -EINVAL;
 
-	o->len = in->len - sizeof(*reply);
 	return o->len > DMRING_DIRECT_MAX && !in->big ? -EMSGSIZE : 0;
 }
 
@@ -461,6 +513,11 @@ static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
 	if (!dmring_rpc_is_its_turn(m)) {
 		m->rpc.waits_turn = true;
 		return reply_later(m, U64_MAX);
+	}
+
+	if (unlikely(o->headers) && !gets_headers(ring, c)) {
+		o->len -= o->headers;
+		o->headers = 0;
 	}
 
 	/* Every ring and every output space takes DMRING_STATUS_SIZE bytes. */

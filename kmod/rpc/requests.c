@@ -120,6 +120,13 @@ static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
 	return ktime_get_ns() < until ? until : 0;
 }
 
+/* Are the further flags of @req the length of headers that fit into its @len bytes? */
+static noinline bool has_valid_headers(const struct dmring_in_request *req, u32 len)
+{
+	return !(req->flags & ~(KNOWN_FLAGS | DMRING_CALL_HEADERS_MASK)) &&
+	       DMRING_CALL_HEADERS_LEN(req->flags) <= len;
+}
+
 static bool reserved_zero(const struct dmring_in_request *req)
 {
 	return !req->reserved[0] && !req->reserved[1] && !req->reserved[2];
@@ -149,7 +156,9 @@ static int parse_request(const struct dmring_member *m, const struct dmring_inpu
 	o->mode = req->flags & MODES;
 	req->flags &= ~MODES;
 
-	if (req->flags & ~KNOWN_FLAGS || !reserved_zero(req))
+	if (unlikely(req->flags & ~KNOWN_FLAGS) && !has_valid_headers(req, in->len - sizeof(*req)))
+		return -EINVAL;
+	if (!reserved_zero(req))
 		return -EINVAL;
 	if (o->mode == DMRING_REQUEST_QUEUE)
 		return -EINVAL;
@@ -173,6 +182,19 @@ static __always_inline struct dmring_delivery delivery_of(const struct dmring_me
 	};
 }
 
+static noinline void headers_out(struct dmring_ring *ring, struct dmring_outgoing *o)
+{
+	u32 len = DMRING_CALL_HEADERS_LEN(o->req.flags);
+
+	if (dmring_rpc_sends_headers(ring)) {
+		o->p.headers = len;
+		return;
+	}
+
+	o->len -= len;
+	o->req.flags &= ~DMRING_CALL_HEADERS_MASK;
+}
+
 static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
 	o->p = (struct dmring_unicast){
@@ -180,6 +202,8 @@ static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 		.from = ring->cfg.node,
 	};
 	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
+	if (unlikely(o->req.flags & DMRING_CALL_HEADERS_MASK))
+		headers_out(ring, o);
 }
 
 /* May a service get another entry of the call table? @service and @lane may be NULL. */

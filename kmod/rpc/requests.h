@@ -128,13 +128,14 @@ struct dmring_payload {
 	struct dmring_source body;
 	u32 len;
 	bool is_fragment;		/* a reply part that the server did not end here */
+	u16 headers;			/* of a reply: its last bytes that are headers */
 };
 
 /* A request on its way to a server */
 struct dmring_delivery {
 	const char *name;		/* the service */
 	const struct dmring_member *sender;	/* is passed over; NULL if remote or gone */
-	u32 flags;			/* DMRING_REQUEST_FLAGS and _LOCAL */
+	u32 flags;			/* DMRING_REQUEST_FLAGS, _LOCAL, and its headers */
 	bool is_pushed;			/* it ignores call limits and claims */
 	bool is_own;			/* a call to its sender; it ignores DMRING_CALLS_MAX too */
 	bool is_unlimited;		/* one-way: it ignores the limits for such requests */
@@ -182,6 +183,9 @@ int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery
 /* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c);
+/* Does the server of @offer get @d in fragments? That may depend on whether it takes headers. */
+bool dmring_delivery_has_fragments(const struct dmring_offer *offer,
+				   const struct dmring_delivery *d);
 /* Begin to deliver the large request @s in fragments. It is in no lane. */
 void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
 			   struct dmring_stored *s);

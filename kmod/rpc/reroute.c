@@ -18,7 +18,7 @@ static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
 {
 	struct dmring_call *c;
 
-	s->flags &= DMRING_REQUEST_FLAGS | DMRING_REQUEST_OPTIONAL;
+	s->flags &= DMRING_REQUEST_FLAGS | DMRING_REQUEST_OPTIONAL | DMRING_CALL_HEADERS_MASK;
 	s->is_unlimited = false;
 	s->outlasts = true;
 	s->is_left = true;

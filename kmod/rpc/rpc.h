@@ -45,6 +45,7 @@ struct dmring_offer {
 	u64 serial;			/* rises along member->rpc.offers */
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
+	bool takes_headers;		/* a copy, which the member cannot change */
 	struct dmring_call_load load;	/* the calls that it holds for this service */
 };
 
@@ -68,6 +69,7 @@ struct dmring_outgoing {
 	struct dmring_unicast p;
 	struct dmring_source body;
 	u32 len;			/* of the body */
+	u32 headers;			/* of a reply: its last bytes that are headers */
 	bool spares_local;		/* a local server could take this request too */
 	bool is_partial;		/* the input record needs further steps after this one */
 	u32 mode;			/* of a request: DMRING_REQUEST_RETURN and _QUEUE */
@@ -187,6 +189,12 @@ static inline u16 dmring_rpc_version(struct dmring_ring *ring)
 
 /* How many were dropped in the last 275 to 550 s */
 u64 dmring_drops_recent(struct dmring_drops *drops);
+
+/* May headers go to another host? */
+static inline bool dmring_rpc_sends_headers(struct dmring_ring *ring)
+{
+	return dmring_rpc_version(ring) >= DMRING_HEADERS_VERSION;
+}
 
 /* Number of requests that the local servers are serving */
 u32 dmring_rpc_busy(const struct dmring_service *service);

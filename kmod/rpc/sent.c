@@ -17,6 +17,7 @@ void dmring_sent_store(struct dmring_ring *ring, struct dmring_member *owner, st
 	/* Without its payload, the request can still be pushed or cancelled. */
 	c->is_copied = !!s;
 	d->payload.len = 0;
+	d->flags &= ~DMRING_CALL_HEADERS_MASK;
 	s = s ?: dmring_stored_new(ring, owner, d, NULL);
 	if (!s)
 		return;
@@ -52,6 +53,7 @@ void dmring_sent_save(struct dmring_ring *ring, struct dmring_call *c)
 	d.payload.ident = dmring_ring_ident(ring, &f.ident);
 	d.payload.body = (struct dmring_source){ ch->queue, c->sent_at + f.head, ch->size - 1 };
 	d.payload.len = f.p.len;
+	d.flags |= DMRING_CALL_HEADERS_FLAGS(f.p.headers);
 	dmring_sent_store(ring, dmring_call_client(c), c, &d, mode);
 }
 

@@ -176,6 +176,7 @@ static struct dmring_offer *new_offer(struct dmring_member *m)
 	}
 
 	offer->member = m;
+	offer->takes_headers = READ_ONCE(m->slot.user->takes_headers);
 	return offer;
 }
 

@@ -63,7 +63,7 @@ struct dmring_stored *dmring_stored_alloc(struct dmring_ring *ring, struct dmrin
 	}
 
 	*bytes_of(ring, owner) += dmring_stored_cost(len);
-	*s = (struct dmring_stored){ .owner = owner, .account = account, .len = len };
+	*s = (struct dmring_stored){ .owner = owner, .account = account, .len = len, .end = len };
 	if (table)
 		memset(s->data, 0, table);
 	if (owner)
@@ -129,7 +129,8 @@ void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored
 {
 	*d = (struct dmring_delivery){
 		.name = s->name, .sender = s->owner,
-		.flags = s->flags & (DMRING_REQUEST_FLAGS | DMRING_REQUEST_LOCAL),
+		.flags = s->flags & (DMRING_REQUEST_FLAGS | DMRING_REQUEST_LOCAL |
+				     DMRING_CALL_HEADERS_MASK),
 		.deadline = s->deadline, .is_moved = s->call && s->call->moves,
 		.is_unlimited = s->is_unlimited && s->is_ordered,
 		.precedes_calls = s->call && !dmring_call_is_ours(s->call) &&
@@ -166,7 +167,7 @@ void dmring_stored_sent(struct dmring_stored *s)
 		return;
 
 	/* Fragments cannot be pushed. A one-way call ends once they are delivered: await that. */
-	if (dmring_is_large(s->len)) {
+	if (dmring_is_large(s->end)) {
 		if (!one_way)
 			dmring_stored_unorder(s);
 		return;

@@ -135,7 +135,8 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 	struct dmring_ring *ring = of;
 	struct dmring_service *service = dmring_services_find(ring, p->name);
 	struct dmring_delivery d = {
-		.name = p->name, .flags = p->flags, .deadline = deadline,
+		.name = p->name, .flags = p->flags | DMRING_CALL_HEADERS_FLAGS(p->headers),
+		.deadline = deadline,
 		.payload = *(const struct dmring_payload *)payload,
 	};
 	struct dmring_pick pick;
@@ -172,6 +173,7 @@ static int queue_remote(struct dmring_ring *ring, struct dmring_call *c,
 		return -EPROTO;
 
 	d.payload.len = c->stored->len;
+	d.flags |= c->stored->flags & DMRING_CALL_HEADERS_MASK;
 	if (p->flags & DMRING_REQUEST_ONE_WAY && dmring_is_large(d.payload.len))
 		d.flags |= c->stored->flags & DMRING_REQUEST_EACH;
 	lane = dmring_queue_lane(ring, &d, true);
@@ -195,6 +197,10 @@ static int store(void *ring, struct dmring_call *c, const struct dmring_unicast 
 	s = c->stored ?: dmring_stored_alloc(ring, NULL, len);
 	if (!s)
 		return -EAGAIN;
+
+	/* The first piece says how long the request is, and how long its headers are. */
+	if (!c->stored)
+		s->flags = DMRING_CALL_HEADERS_FLAGS(p->headers);
 
 	dmring_stored_attach(s, c);
 	if (!is_last && p->name[DMRING_EACH_AT])
@@ -375,7 +381,7 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 			     const struct dmring_ident *ident, const struct dmring_source *body)
 {
 	struct dmring_payload payload = {
-		.ident = ident, .body = *body, .len = p->len,
+		.ident = ident, .body = *body, .len = p->len, .headers = p->headers,
 		.is_fragment = p->name[DMRING_SUB_AT] == DMRING_SUB_FRAGMENT,
 	};
 	struct dmring_exchange *x = &ring->rpc->exchange;

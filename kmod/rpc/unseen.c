@@ -133,6 +133,7 @@ static struct dmring_stored *read_back(struct dmring_ring *ring, const struct dm
 		.name = offer->service->name, .flags = c->flags, .deadline = c->deadline,
 		.payload.body = { slot->out, c->out_at, slot->out_size - 1 },
 	};
+	struct dmring_request head;
 	struct dmring_ident ident;
 	struct dmring_rec rec;
 
@@ -145,8 +146,9 @@ static struct dmring_stored *read_back(struct dmring_ring *ring, const struct dm
 		d.payload.ident = &ident;
 	}
 
-	d.payload.body.off += sizeof(struct dmring_request);
-	d.payload.len = rec.len - sizeof(struct dmring_request);
+	dmring_source_take(&d.payload.body, &head, sizeof(head));
+	d.flags |= head.flags & DMRING_CALL_HEADERS_MASK;
+	d.payload.len = rec.len - sizeof(head);
 	return dmring_stored_new(ring, dmring_call_client(c), &d, NULL);
 }
 

@@ -242,6 +242,7 @@ u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u3
 	if (p->len > max) {
 		p->no |= DMRING_RELAYED_CUT;
 		p->len = 0;
+		p->headers = 0;
 	}
 	return ch->relayed.at + f->head;
 }

@@ -437,3 +437,69 @@ TEST(mesh_channels_record_is_relayed_once_and_fails_if_it_no_longer_fits)
 	relay(&p, 99);
 	CHECK(p.flags == (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN) && p.error == EMSGSIZE);
 }
+
+/* Relay @p, with 100 bytes of which 32 are headers, through a ring of @version. */
+static void relay_headers(struct dmring_unicast *p, u16 version, u32 len)
+{
+	struct dmring_unicast to_peer;
+	struct dmring_relay r;
+
+	link_up();
+	p->headers = 32;
+	append(&a, p, 100);
+	to_peer = request_of(&a);
+	on_ring(&a.sender, &to_peer);
+
+	c.sizes.version = version;
+	CHECK(dmring_mesh_next_relay(&a.mesh, &r) && r.f.p.len == len);
+	dmring_unicast_put(buf, &r.f.p);
+	CHECK(!dmring_unicast_get(buf, DMRING_WIRE_UNICAST + len, p, why) && !p->error);
+}
+
+TEST(mesh_request_loses_its_headers_if_an_older_host_must_relay_it)
+{
+	struct dmring_unicast p;
+
+	start();
+	p = request_of(&a);
+	relay_headers(&p, DMRING_HEADERS_VERSION, 100);
+	CHECK(p.headers == 32);
+
+	p = request_of(&a);
+	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 68);
+	CHECK(!p.headers && !dmring_get16(buf + 2));
+
+	/* An older host checks only the first byte of a reply's name. */
+	p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REPLY, .from = 2, .dest = 3, .no = CALL,
+	};
+	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 100);
+	CHECK(p.headers == 32 && !dmring_get16(buf + 2) && !buf[32]);
+}
+
+static bool accepts(struct dmring_unicast p, u32 headers, u32 len)
+{
+	p.headers = headers;
+	dmring_unicast_put(buf, &p);
+	return !dmring_unicast_get(buf, DMRING_WIRE_UNICAST + len, &p, why) && p.headers == headers;
+}
+
+TEST(mesh_headers_of_a_unicast_are_aligned_and_part_of_its_payload)
+{
+	struct dmring_unicast p;
+
+	start();
+	p = request_of(&a);
+	CHECK(accepts(p, 32, 32) && !accepts(p, 32, 31) && !accepts(p, 8, 32));
+	CHECK(accepts(p, 8176, 9000) && !accepts(p, 8192, 9000));
+
+	p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REPLY, .from = 2, .dest = 3, .no = CALL,
+	};
+	CHECK(accepts(p, 32, 32) && !accepts(p, 32, 31));
+
+	/* A control has the length of the whole request plus 1. */
+	p.name[DMRING_SUB_AT] = DMRING_SUB_DATA;
+	p.arg = 33;
+	CHECK(accepts(p, 32, 1) && !accepts(p, 48, 100));
+}
