@@ -11,11 +11,12 @@
 
 #include <stdlib.h>
 
-#include <linux/types.h>
+#include <linux/dmring.h>
 
-#define HEADERS_MASK		0x01ff0000U
-#define HEADERS_LEN(flags)	(((flags) & HEADERS_MASK) >> 12)
-#define HEADERS_FLAGS(len)	((len) << 12)
+/* Messages use the kernel's encoding for requests and replies too. */
+#define HEADERS_MASK		DMRING_CALL_HEADERS_MASK
+#define HEADERS_LEN(flags)	DMRING_CALL_HEADERS_LEN(flags)
+#define HEADERS_FLAGS(len)	DMRING_CALL_HEADERS_FLAGS(len)
 
 /**
  * struct dmring_body - a payload with its headers, ready to be sent

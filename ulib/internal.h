@@ -84,6 +84,8 @@ enum dmring_want {
  * @size: size of @buf
  * @expires: time (ns) at which the caller stops waiting; 0 for never
  * @len: total length of all parts, including bytes that did not fit into @buf
+ * @headers: the caller's buffer for the headers, or NULL. Only a connection fills it
+ * @headers_len: the bytes of headers that have arrived, with their padding
  * @flags: DMRING_REPLY_* of the last part
  * @error: 0 or -errno, from the last part
  * @why: the server's error message, if it rejected the request
@@ -96,6 +98,8 @@ struct dmring_response {
 	size_t size;
 	__u64 expires;
 	size_t len;
+	char *headers;
+	__u32 headers_len;
 	__u32 flags;
 	int error;
 	bool retained;

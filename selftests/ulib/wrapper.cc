@@ -290,6 +290,21 @@ extern "C" void cxx_headers()
 	CHECK(thrown_by([&] { r.publish({}, "", dmr::for_ever, sent); }) == EINVAL);
 }
 
+extern "C" void cxx_call_headers()
+{
+	dmr::ring server = dmr::connect("calls", opts(0)), client = dmr::connect("calls", opts(0));
+
+	server.offer("s");
+	dmr::pending_call call = client.call_begin("s", "1", dmr::for_ever, 0, 0, {{"a", "1"}});
+	CHECK(client.call_start("s", "2", 7, 0, dmr::for_ever, {{"a", "2"}}));
+	dmr::message first = server.next(), second = server.next();
+
+	server.reply(first, "one", dmr::for_ever, {{"b", *first.headers().get("a")}});
+	server.reply(second, "two", dmr::for_ever, second.headers());
+	CHECK(call.get() == "one" && call.headers().get("b") == "1");
+	CHECK(client.next().headers().get("a") == "2");
+}
+
 extern "C" void cxx_errors()
 {
 	try {

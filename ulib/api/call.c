@@ -156,17 +156,38 @@ int dmring_request(struct dmring *r, const struct dmring_in_request *q, const vo
 	return put_request(r, q, data, len) ?: submit_unless_batching(r);
 }
 
-int dmring_call_start(struct dmring *r, const char *service, const void *data, size_t len,
-		      __u64 cookie, unsigned int flags, int timeout_ms)
+static inline __attribute((always_inline)) int
+start_call(struct dmring *r, const char *service, const struct dmring_body *body, __u64 cookie,
+	   unsigned int flags, int timeout_ms)
 {
-	int ret = dmring_check_request(r, service, len, cookie, flags);
+	int ret = dmring_check_request(r, service, body->len, cookie, flags);
 	struct dmring_in_request q;
 
 	if (ret)
 		return ret;
 
-	dmring_init_request(&q, service, cookie, flags, timeout_ms);
-	return dmring_request(r, &q, data, len);
+	dmring_init_request(&q, service, cookie, flags | body->flags, timeout_ms);
+	return dmring_request(r, &q, body->data, body->len);
+}
+
+int dmring_call_start(struct dmring *r, const char *service, const void *data, size_t len,
+		      __u64 cookie, unsigned int flags, int timeout_ms)
+{
+	const struct dmring_body body = { .data = data, .len = len };
+
+	return start_call(r, service, &body, cookie, flags, timeout_ms);
+}
+
+int dmring_call_start_with(struct dmring *r, const char *service, const void *data, size_t len,
+			   __u64 cookie, unsigned int flags, int timeout_ms, const char *headers)
+{
+	struct dmring_body body;
+	int ret = dmring_body_init(&body, data, len, headers);
+
+	if (!ret)
+		ret = start_call(r, service, &body, cookie, flags, timeout_ms);
+	dmring_body_free(&body);
+	return ret;
 }
 
 /* Send the request, waiting for buffer space if necessary */
@@ -287,9 +308,9 @@ static int call_alone(struct dmring *r, struct dmring_in_request *q, const void 
 	return ret;
 }
 
-/* Returns 0 if @a has the result, which may be an error too. */
+/* @headers: HEADERS_FLAGS(). Returns 0 if @a has the result, which may be an error too. */
 static inline int make_call(struct dmring *r, const char *service, const void *data, size_t len,
-			    int timeout_ms, struct dmring_response *a)
+			    __u32 headers, int timeout_ms, struct dmring_response *a)
 {
 	int ret = dmring_check_request(r, service, len, 0, 0);
 	struct dmring_in_request q;
@@ -297,7 +318,7 @@ static inline int make_call(struct dmring *r, const char *service, const void *d
 	if (ret)
 		return ret;
 
-	dmring_init_request(&q, service, 0, 0, timeout_ms);
+	dmring_init_request(&q, service, 0, headers, timeout_ms);
 	/* The ring does not time out a request that is stuck behind a blocked message. */
 	a->expires = q.deadline ? q.deadline + GRACE_NS : 0;
 	return r->ops->call ? r->ops->call(r, &q, data, len, a) : call_alone(r, &q, data, len, a);
@@ -307,7 +328,7 @@ ssize_t dmring_call(struct dmring *r, const char *service, const void *data, siz
 		    void *buf, size_t size, int timeout_ms)
 {
 	struct dmring_response a = { .buf = buf, .size = size };
-	int ret = make_call(r, service, data, len, timeout_ms, &a);
+	int ret = make_call(r, service, data, len, 0, timeout_ms, &a);
 
 	if (ret)
 		return ret;
@@ -338,6 +359,23 @@ static int check_args(const struct dmring_call_args *args)
 	return 0;
 }
 
+static int call_with_headers(struct dmring *r, const char *service, const void *data, size_t len,
+			     const char *headers, int timeout_ms, struct dmring_response *a)
+{
+	struct dmring_body body;
+	int ret = dmring_body_init(&body, data, len, headers);
+
+	if (!ret)
+		ret = make_call(r, service, body.data, body.len, body.flags, timeout_ms, a);
+	dmring_body_free(&body);
+
+	if (a->headers && (ret || a->error || !a->headers_len))
+		*a->headers = 0;
+	else if (a->headers)
+		dmring_headers_sanitize(a->headers);
+	return ret;
+}
+
 ssize_t dmring_call_with(struct dmring *r, const char *service, const void *data, size_t len,
 			 void *buf, size_t size, int timeout_ms, struct dmring_call_args *args)
 {
@@ -347,7 +385,8 @@ ssize_t dmring_call_with(struct dmring *r, const char *service, const void *data
 	if (ret)
 		return ret;
 
-	ret = make_call(r, service, data, len, timeout_ms, &a);
+	a.headers = args->reply_headers;
+	ret = call_with_headers(r, service, data, len, args->headers, timeout_ms, &a);
 	if (ret && !a.error)
 		a.flags |= DMRING_REPLY_RING;
 	args->outcome = dmring_outcome(ret ?: a.error, a.flags);
@@ -394,9 +433,10 @@ int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len)
 	return send_reply(r, cap, 0, 0, data, len);
 }
 
-int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms)
+static inline int reply_and_wait(struct dmring *r, __u64 cap, __u32 flags, const void *data,
+				 size_t len, int timeout_ms)
 {
-	int ret = dmring_reply(r, cap, data, len);
+	int ret = send_reply(r, cap, 0, flags, data, len);
 	__u64 end = ret == -EAGAIN ? deadline_in(timeout_ms) : 0;
 
 	while (ret == -EAGAIN) {
@@ -406,8 +446,25 @@ int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len,
 			return -ETIMEDOUT;
 		ret = dmring_wait(r, DMRING_WAIT_WRITE, len, left);
 		if (!ret)
-			ret = dmring_reply(r, cap, data, len);
+			ret = send_reply(r, cap, 0, flags, data, len);
 	}
+	return ret;
+}
+
+int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms)
+{
+	return reply_and_wait(r, cap, 0, data, len, timeout_ms);
+}
+
+int dmring_reply_with(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms,
+		      const char *headers)
+{
+	struct dmring_body body;
+	int ret = dmring_body_init(&body, data, len, headers);
+
+	if (!ret)
+		ret = reply_and_wait(r, cap, body.flags, body.data, body.len, timeout_ms);
+	dmring_body_free(&body);
 	return ret;
 }
 

@@ -285,6 +285,7 @@ static void set_result(struct begun_call *b, int error, __u32 flags)
 	b->result = (struct dmring_result){
 		.error = error, .flags = flags, .why = b->why,
 		.data = reply ? reply->m.data : "", .len = reply ? reply->m.len : 0,
+		.headers = reply ? dmring_headers(&b->c->r, &reply->m) : "",
 	};
 	why_clear();
 }
@@ -321,11 +322,11 @@ static bool begin(struct begun_call *b, const struct dmring_in_request *head, si
 	return unlock_with(c, true);
 }
 
-struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, const void *data,
-					size_t len, __u64 cookie, unsigned int flags,
-					int timeout_ms)
+/* The checks have ended with @error, whose message is this thread's. */
+static struct dmring_result *new_call(struct dmring *r, const char *service, const void *data,
+				      size_t len, __u64 cookie, unsigned int flags, int timeout_ms,
+				      int error)
 {
-	int error = check_begin(r, service, len, flags);
 	struct begun_call *b = malloc(sizeof(*b) + (error ? 0 : len));
 	struct dmring_in_request head;
 
@@ -348,6 +349,32 @@ struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, c
 
 	free(b);
 	return NULL;
+}
+
+struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, const void *data,
+					size_t len, __u64 cookie, unsigned int flags,
+					int timeout_ms)
+{
+	return new_call(r, service, data, len, cookie, flags, timeout_ms,
+			check_begin(r, service, len, flags));
+}
+
+struct dmring_result *dmring_call_begin_with(struct dmring *r, const char *service,
+					     const void *data, size_t len, __u64 cookie,
+					     unsigned int flags, int timeout_ms,
+					     const char *headers)
+{
+	struct dmring_result *result;
+	struct dmring_body body;
+	int error = dmring_body_init(&body, data, len, headers);
+
+	if (!error)
+		error = check_begin(r, service, body.len, flags);
+
+	result = new_call(r, service, body.data, body.len, cookie, flags | body.flags, timeout_ms,
+			  error);
+	dmring_body_free(&body);
+	return result;
 }
 
 int dmring_call_wait(struct dmring_result *result, int timeout_ms)

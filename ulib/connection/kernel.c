@@ -15,6 +15,7 @@ static int prepare(struct dmring *member, unsigned int call_limit)
 {
 	dmring_member(member)->s.user->call_limit = call_limit;
 	dmring_member(member)->s.user->reassembles = 1;
+	dmring_member(member)->s.user->takes_headers = 1;
 	dmring_member(member)->s.user->has_backlog_room = 1;
 	return 0;
 }

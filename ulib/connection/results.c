@@ -16,7 +16,7 @@ static void announce(struct connection *c, const struct own_call *call, struct i
 		     const struct record *reply)
 {
 	(*item)->m.ref = call->cookie;
-	(*item)->m.flags = reply->m.flags;
+	(*item)->m.flags = reply->m.flags & ~HEADERS_MASK;
 	(*item)->m.error = reply->m.error;
 	(*item)->place = reply->place;
 
@@ -49,6 +49,35 @@ static void finish(struct connection *c, struct own_call *call, const struct rec
 	}
 }
 
+/* @m ends with headers, which may continue in the next fragment. */
+static __attribute((noinline)) void add_with_headers(struct dmring_response *a, struct dmring_msg m)
+{
+	size_t len = HEADERS_LEN(m.flags), at = a->headers_len;
+
+	m.len -= len;
+	m.flags &= ~HEADERS_MASK;
+	dmring_response_add(a, &m);
+
+	a->headers_len += len;
+	if (!a->headers)
+		return;
+	if (a->headers_len > DMRING_HEADERS_MAX) {
+		*a->headers = 0;
+		return;
+	}
+
+	memcpy(a->headers + at, (const char *)m.data + m.len, len);
+	a->headers[a->headers_len] = 0;
+}
+
+static inline void add_to_response(struct dmring_response *a, const struct dmring_msg *m)
+{
+	if (m->flags & HEADERS_MASK)
+		add_with_headers(a, *m);
+	else
+		dmring_response_add(a, m);
+}
+
 /* Returns false if out of memory. An error of the ring needs none. */
 static bool add_piece(struct connection *c, struct own_call *call, const struct record *reply)
 {
@@ -63,7 +92,7 @@ static bool add_piece(struct connection *c, struct own_call *call, const struct 
 	    !dmring_conn_copy(c, &call->reply, m))
 		return false;
 	if (call->kind != CALL_STREAM)
-		dmring_response_add(call->response, m);
+		add_to_response(call->response, m);
 	call->has_parts = true;
 
 	if (is_last)

@@ -266,6 +266,12 @@ public:
 		return {static_cast<const char *>(call_->data), call_->len};
 	}
 
+	/* Those of the reply; valid after get() or a successful wait() */
+	[[nodiscard]] dmr::headers headers() const
+	{
+		return dmr::headers::from_text(call_->headers);
+	}
+
 	/* Ends the call with ECANCELED, unless it has a result. Another thread may be waiting */
 	void cancel() { dmring_call_cancel(call_.get()); }
 
@@ -430,10 +436,12 @@ public:
 	/* Begins a call on a connection. @flags and @cookie: as for dmring_call_begin() */
 	[[nodiscard]] pending_call call_begin(const char *service, std::string_view data,
 					      milliseconds timeout = for_ever,
-					      unsigned int flags = 0, std::uint64_t cookie = 0)
+					      unsigned int flags = 0, std::uint64_t cookie = 0,
+					      const headers &h = {})
 	{
-		dmring_result *call = dmring_call_begin(get(), service, data.data(), data.size(),
-							cookie, flags, to_ms(timeout));
+		dmring_result *call = dmring_call_begin_with(get(), service, data.data(),
+							     data.size(), cookie, flags,
+							     to_ms(timeout), h.c_str());
 
 		if (!call)
 			throw not_executed(ENOMEM, "cannot begin the call");
@@ -442,9 +450,9 @@ public:
 
 	/* Synchronous RPC on a connection, for a reply of any length */
 	[[nodiscard]] std::string call(const char *service, std::string_view data,
-				       milliseconds timeout = for_ever)
+				       milliseconds timeout = for_ever, const headers &h = {})
 	{
-		return call_begin(service, data, timeout).get();
+		return call_begin(service, data, timeout, 0, 0, h).get();
 	}
 
 	/* Synchronous RPC. The reply is stored in @buf; throws EMSGSIZE if it does not fit */
@@ -467,18 +475,19 @@ public:
 	/* Asynchronous RPC: the reply has @cookie as ref. Returns false if the buffer is full */
 	[[nodiscard]] bool call_start(const char *service, std::string_view data,
 				      std::uint64_t cookie, unsigned int flags = 0,
-				      milliseconds timeout = for_ever)
+				      milliseconds timeout = for_ever, const headers &h = {})
 	{
-		return done(dmring_call_start(get(), service, data.data(), data.size(), cookie,
-					      flags, to_ms(timeout)));
+		return done(dmring_call_start_with(get(), service, data.data(), data.size(), cookie,
+						   flags, to_ms(timeout), h.c_str()));
 	}
 
 	/* Replies to @request, at any time. The reply to a one-way request is discarded */
-	void reply(message request, std::string_view data, milliseconds timeout = for_ever)
+	void reply(message request, std::string_view data, milliseconds timeout = for_ever,
+		   const headers &h = {})
 	{
 		if (awaits_reply(request))
-			check(dmring_reply_wait(get(), request->ref, data.data(), data.size(),
-						to_ms(timeout)));
+			check(dmring_reply_with(get(), request->ref, data.data(), data.size(),
+						to_ms(timeout), h.c_str()));
 	}
 
 	/* Rejects @request with errno @err. Returns false if the send buffer is full */

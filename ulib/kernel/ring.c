@@ -336,12 +336,32 @@ static __attribute((noinline)) int request_by_ioctl(struct dmring_member *k,
 	return send_large(k, DMRING_REC_REQUEST, DMRING_IOC_REQUEST, &arg);
 }
 
+/* An older module would reject a request or a reply with these @flags. */
+static inline bool must_remove_headers(const struct dmring_member *k, __u32 flags)
+{
+	return flags & HEADERS_MASK && !dmring_member_knows_headers(k);
+}
+
+static __attribute((cold, noinline)) int
+request_without_headers(struct dmring *r, const struct dmring_in_request *q, const void *data,
+			size_t len)
+{
+	struct dmring_in_request bare = *q;
+
+	bare.flags &= ~HEADERS_MASK;
+	return r->ops->request(r, &bare, data, len - HEADERS_LEN(q->flags));
+}
+
 static int ring_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
-	int ret = put_record(k, DMRING_REC_REQUEST, q, sizeof(*q), data, len);
+	int ret;
 
+	if (must_remove_headers(k, q->flags))
+		return request_without_headers(r, q, data, len);
+
+	ret = put_record(k, DMRING_REC_REQUEST, q, sizeof(*q), data, len);
 	if (!ret)
 		k->request_end = k->in_tail;
 	return ret == -EMSGSIZE ? request_by_ioctl(k, q, data, len) : ret;
@@ -403,12 +423,26 @@ static __attribute((noinline)) int reply_by_ioctl(struct dmring_member *k, int e
 	return err == -ENOTTY ? -EAGAIN : err;
 }
 
+static __attribute((cold, noinline)) int
+reply_without_headers(struct dmring *r, const struct dmring_in_reply *p, const void *data,
+		      size_t len)
+{
+	struct dmring_in_reply bare = *p;
+
+	bare.flags &= ~HEADERS_MASK;
+	return r->ops->reply(r, &bare, data, len - HEADERS_LEN(p->flags));
+}
+
 static int ring_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 		      size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
-	int ret = put_record(k, DMRING_REC_REPLY, p, sizeof(*p), data, len);
+	int ret;
 
+	if (must_remove_headers(k, p->flags))
+		return reply_without_headers(r, p, data, len);
+
+	ret = put_record(k, DMRING_REC_REPLY, p, sizeof(*p), data, len);
 	return ret ? reply_by_ioctl(k, ret, p, data, len) : 0;
 }
 

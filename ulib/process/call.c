@@ -126,7 +126,7 @@ static struct unicast *new_request(struct process_member *m, const struct dmring
 		put_unicast(u);
 		return NULL;
 	}
-	u->flags = q->flags & DMRING_REQUEST_FLAGS;
+	u->flags = q->flags & (DMRING_REQUEST_FLAGS | HEADERS_MASK);
 	u->from = m->r.id;
 	u->cookie = q->cookie;
 	u->deadline = q->flags & DMRING_REQUEST_RECEIPT ? 0 : q->deadline;

@@ -65,6 +65,7 @@ struct dmring_result {
     const void *data;
     size_t len;
     const char *why;
+    const char *headers;
     ...;
 };
 struct dmring;
@@ -103,13 +104,14 @@ int dmring_wake(struct dmring *r);
 int dmring_offer(struct dmring *r, const char *service, uint32_t *handle);
 int dmring_withdraw(struct dmring *r, const char *service);
 int dmring_until(struct dmring *r);
-struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, const void *data,
-                                        size_t len, uint64_t cookie, unsigned int flags,
-                                        int timeout_ms);
+struct dmring_result *dmring_call_begin_with(struct dmring *r, const char *service,
+                                             const void *data, size_t len, uint64_t cookie,
+                                             unsigned int flags, int timeout_ms,
+                                             const char *headers);
 int dmring_call_wait(struct dmring_result *call, int timeout_ms);
 void dmring_call_end(struct dmring_result *call);
-int dmring_reply_wait(struct dmring *r, uint64_t cap, const void *data, size_t len,
-                      int timeout_ms);
+int dmring_reply_with(struct dmring *r, uint64_t cap, const void *data, size_t len,
+                      int timeout_ms, const char *headers);
 int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why);
 
 void ring_add_functions(void);

@@ -158,6 +158,256 @@ TEST(a_backlog_keeps_the_headers)
 		expect_record(r, DMRING_REC_DATA, i, i % 2 ? longest : TRACE);
 }
 
+/* Replies with the request's payload, and with its headers or else the longest ones */
+static void *mirror(void *r)
+{
+	const struct dmring_msg *m;
+
+	while (!dmring_next(r, &m, -1)) {
+		const char *headers = *dmring_headers(r, m) ? dmring_headers(r, m) : longest;
+
+		CHECK(!(m->flags & ~DMRING_REQUEST_FLAGS));
+		CHECK(!dmring_reply_with(r, m->ref, m->data, m->len, -1, headers));
+	}
+	return NULL;
+}
+
+static struct echo start_mirror(struct dmring *r)
+{
+	struct echo e = { .r = r };
+
+	ASSERT_EQ(0, pthread_create(&e.thread, NULL, mirror, r));
+	return e;
+}
+
+static void expect_call(struct dmring *r, const char *service, size_t len, const char *sent,
+			const char *returned)
+{
+	static char reply[DMRING_MSG_MAX];
+	char headers[DMRING_HEADERS_MAX + 1] = "stale";
+	struct dmring_call_args args = {
+		.size = sizeof(args), .headers = sent, .reply_headers = headers,
+	};
+
+	ASSERT_EQ((ssize_t)len, dmring_call_with(r, service, payload, len, reply, sizeof(reply),
+						 WAIT_MS, &args))
+		TH_LOG("%zu bytes: %s", len, dmring_why());
+	ASSERT_EQ(0, memcmp(payload, reply, len));
+	ASSERT_STREQ(returned, headers);
+}
+
+static void expect_async_calls(struct dmring *r, size_t len, const char *headers)
+{
+	struct dmring_result *call;
+
+	call = dmring_call_begin_with(r, "s", payload, len, 0, 0, -1, headers);
+	ASSERT_OK(dmring_call_wait(call, WAIT_MS));
+	ASSERT_TRUE(!call->error && !call->flags && call->len == len) TH_LOG("%s", call->why);
+	ASSERT_EQ(0, memcmp(payload, call->data, len));
+	ASSERT_STREQ(headers, call->headers);
+	dmring_call_end(call);
+
+	ASSERT_OK(dmring_call_start_with(r, "s", payload, len, 7, 0, -1, headers));
+	EXPECT_EQ(7, expect_record(r, DMRING_REC_REPLY, len, headers)->ref);
+}
+
+/* With some of these lengths, the headers make the record large, or span its fragments. */
+static void expect_calls(struct dmring *r, struct dmring *plain)
+{
+	const size_t sizes[] = {
+		0, 1, 1900, 3000, DMRING_DIRECT_MAX - 100, DMRING_DIRECT_MAX, 2 * 32640 - 1001,
+		2 * 32640, 200000, DMRING_MSG_MAX - DMRING_HEADERS_MAX,
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(sizes) * 2; i++) {
+		const char *text = i % 2 ? longest : TRACE;
+		size_t len = sizes[i / 2];
+
+		expect_call(r, "s", len, text, text);
+		expect_async_calls(r, len, text);
+		if (len <= DMRING_DIRECT_MAX) {
+			expect_call(r, "plain", len, text, "");
+			expect_call(plain, "s", len, NULL, "");
+		}
+	}
+}
+
+static struct dmring *attach_to(__u32 scope, const char *service)
+{
+	struct dmring_opts opts = {
+		.size = sizeof(opts), .scope = scope, .flags = DMRING_CALLS | DMRING_SEND_ONLY,
+		.services = (const char *[]){ service, NULL },
+	};
+	struct dmring *r;
+
+	ASSERT_OK(dmring_attach(&r, ring, &opts));
+	return r;
+}
+
+TEST(only_connections_get_the_headers_of_requests_and_replies)
+{
+	fill_buffers();
+	add_ring();
+
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct echo server = start_mirror(connection(SERVES("s"), .scope = scope));
+		struct echo plain = start_echo(attach_to(scope, "plain"));
+
+		expect_calls(connection(.scope = scope), attach_to(scope, NULL));
+		stop_echo(server);
+		stop_echo(plain);
+	}
+}
+
+/* The announcements of both services precede this message. */
+static void await_services(struct dmring *server, struct dmring *client)
+{
+	post(server, NULL, 0, NULL);
+	expect_record(client, DMRING_REC_DATA, 0, "");
+}
+
+static void expect_calls_between_hosts(struct rig_conf conf)
+{
+	struct dmring *r, *plain, *server;
+	struct echo echo;
+
+	fill_buffers();
+	start_hosts(conf);
+	r = connection();
+	plain = attach_to(DMRING_KERNEL, NULL);
+
+	ASSERT_EQ(0, rig_host_enter(3));
+	echo = start_echo(attach_to(DMRING_KERNEL, "plain"));
+	server = connection(SERVES("s"));
+	start_mirror(server);
+	await_services(server, r);
+	expect_calls(r, plain);
+	stop_echo(echo);
+}
+
+TEST(headers_of_requests_and_replies_reach_other_hosts)
+{
+	expect_calls_between_hosts((struct rig_conf){ });
+}
+
+TEST(headers_of_requests_and_replies_reach_other_hosts_with_identities)
+{
+	expect_calls_between_hosts((struct rig_conf){ .flags = DMRING_RING_IDENTIFY });
+}
+
+TEST(small_output_spaces_get_headers_in_fragments_or_not_at_all)
+{
+	struct dmring_opts small = {
+		.size = sizeof(small), .flags = DMRING_CALLS, .out_size = 4096,
+	};
+	struct dmring *r, *plain;
+	struct echo echo;
+
+	fill_buffers();
+	add_ring();
+	start_mirror(connection(SERVES("s")));
+	ASSERT_OK(dmring_attach(&plain, ring, &small));
+	expect_call(plain, "s", 3000, TRACE, "");
+
+	ASSERT_OK(dmring_offer(plain, "plain", NULL));
+	echo = start_echo(plain);
+	r = connection(.out_size = 4096);
+	for (size_t len = 0; len < 3000; len += 331) {
+		expect_call(r, "s", len, longest, longest);
+		expect_async_calls(r, len, longest);
+		expect_call(r, "plain", len, longest, "");
+	}
+	stop_echo(echo);
+}
+
+/* The first server gets the requests in its output space, or leaves them in the ring's queue. */
+TEST(requests_keep_their_headers_when_they_move_to_another_server)
+{
+	const size_t sizes[] = { 1, 2, 3, 4, 100000 };
+	struct dmring *r, *first, *second;
+
+	fill_buffers();
+	add_ring();
+	first = connection(SERVES("s"));
+	r = connection();
+
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++)
+		ASSERT_OK(dmring_call_start_with(r, "s", payload, sizes[i], i,
+						 i == 1 ? DMRING_REQUEST_ONE_WAY : 0, -1, TRACE));
+	ASSERT_TRUE(poll_events(dmring_fd(first), POLLIN, WAIT_MS));
+	ASSERT_OK(dmring_pause(first, true));
+
+	second = connection(SERVES("s"), .max_requests = ARRAY_SIZE(sizes));
+	ASSERT_OK(dmring_detach(first));
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
+		const struct dmring_msg *m;
+
+		ASSERT_OK(dmring_next(second, &m, WAIT_MS));
+		EXPECT_EQ(0, memcmp(payload, m->data, m->len));
+		EXPECT_STREQ(TRACE, dmring_headers(second, m));
+	}
+}
+
+TEST(each_server_gets_the_headers)
+{
+	const unsigned int flags = DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH;
+	struct dmring *r, *near, *far;
+
+	fill_buffers();
+	start_hosts((struct rig_conf){ });
+	r = connection();
+	near = connection(SERVES("s"));
+	ASSERT_EQ(0, rig_host_enter(3));
+	far = connection(SERVES("s"));
+	await_services(far, r);
+
+	for (size_t len = 10; len <= 100000; len *= 100) {
+		ASSERT_OK(dmring_call_start_with(r, "s", payload, len, 0, flags, -1, TRACE));
+		expect_record(near, DMRING_REC_REQUEST, len, TRACE);
+		expect_record(far, DMRING_REC_REQUEST, len, TRACE);
+	}
+}
+
+TEST(a_call_that_is_sent_again_after_a_reconnect_has_its_headers)
+{
+	char headers[] = TRACE;
+	struct dmring_result *call;
+	struct dmring *r, *server;
+
+	fill_buffers();
+	add_ring();
+	server = connection(SERVES("s"));
+	r = connection(.flags = DMRING_SEND_ONLY);
+	call = dmring_call_begin_with(r, "s", payload, 9, 0, DMRING_REQUEST_IDEMPOTENT, -1,
+				      headers);
+	memset(headers, 0, sizeof(headers));
+	expect_record(server, DMRING_REC_REQUEST, 9, TRACE);
+
+	start_mirror(server);
+	recreate_ring();
+	ASSERT_OK(dmring_call_wait(call, WAIT_MS));
+	ASSERT_EQ(0, call->error) TH_LOG("%s", call->why);
+	EXPECT_STREQ(TRACE, call->headers);
+}
+
+TEST(a_call_with_invalid_headers_is_not_executed)
+{
+	struct dmring_call_args args = { .size = sizeof(args), .headers = "a" };
+	struct dmring *r;
+
+	add_ring();
+	r = connection();
+	EXPECT_EQ(-EINVAL, dmring_call_with(r, "s", "", 0, NULL, 0, -1, &args));
+	EXPECT_EQ(DMRING_NOT_EXECUTED, args.outcome);
+	EXPECT_EQ(-EINVAL, dmring_call_start_with(r, "s", "", 0, 0, 0, -1, "a"));
+	EXPECT_EQ(-EINVAL, dmring_reply_with(r, 1, "", 0, -1, "a"));
+
+	expect_result(dmring_call_begin_with(r, "s", "", 0, 0, 0, -1, "a"), -EINVAL,
+		      "invalid header");
+	expect_result(dmring_call_begin_with(r, "s", payload, sizeof(payload), 0, 0, -1, TRACE),
+		      -EMSGSIZE, "too large");
+}
+
 TEST(invalid_headers_are_not_sent)
 {
 	struct dmring *r;

@@ -6,6 +6,7 @@ import pickle
 import queue
 
 import dmring
+from blocking import in_thread
 from dmring import aio
 from ktap import TIMEOUT, equal, raises
 from rig import fails, in_loop
@@ -63,3 +64,50 @@ async def test_messages_have_headers_in_asyncio():
 
         equal([(m.data, m.headers) for m in (await handled.get(), await ring.next())],
               [(b"1", TRACE), (b"2", LONGEST)])
+
+
+def mirror(request):
+    """Returns what answers the request: None, or something to await."""
+    return request.reply(request.data, headers={"seen": str(len(request.headers)),
+                                                **request.headers})
+
+
+def test_requests_and_replies_have_headers():
+    with dmring.connect("news") as server, dmring.connect("news") as ring:
+        server.serve("s", mirror, request=True)
+        for data in b"small", bytes(200000):
+            reply = ring.call("s", data, headers=TRACE, reply=True)
+            equal((reply.data, reply.headers), (data, {"seen": "3", **TRACE}))
+
+        equal(ring.call("s", "only data", headers=TRACE), b"only data")
+        equal(server.call("s", headers={"a": "1"}, reply=True).headers, {"seen": "1", "a": "1"})
+        with raises(dmring.CallNotExecuted, "invalid header name"):
+            ring.call("s", headers={"": ""})
+        with raises(dmring.HandlerError, "too long"):
+            ring.call("s", headers=LONGEST)
+
+
+def test_a_loop_gets_and_sends_headers():
+    with dmring.connect("news", services=["s"]) as server, dmring.connect("news") as ring:
+        ring.call("s", "job", one_way=True, headers=TRACE)
+        equal(server.next(TIMEOUT).headers, TRACE)
+
+        call = in_thread(lambda: ring.call("s", timeout=TIMEOUT, headers=LONGEST, reply=True))
+        request = server.next(TIMEOUT)
+        equal((request.headers, bool(request.deadline)), (LONGEST, True))
+        server.reply(request, "", headers=TRACE)
+        equal(call.result().headers, TRACE)
+
+
+@in_loop
+async def test_requests_and_replies_have_headers_in_asyncio():
+    async with aio.connect("news", services=["loop"]) as server, aio.connect("news") as ring:
+        server.serve("s", mirror, request=True)
+        replies = await asyncio.gather(*(ring.call("s", headers={"n": str(n)}, reply=True)
+                                         for n in range(200)))
+        equal([r.headers for r in replies], [{"seen": "1", "n": str(n)} for n in range(200)])
+
+        call = asyncio.ensure_future(ring.call("loop", "data", headers=TRACE, reply=True))
+        request = await server.next()
+        await server.reply(request, request.data, headers=request.headers)
+        equal(((await call).data, (await call).headers), (b"data", TRACE))

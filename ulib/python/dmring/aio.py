@@ -25,8 +25,8 @@ from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, de
                          encode_headers)
 from dmring.call_errors import CallNotExecuted, call_error
 from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
-                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, post, reply_of,
-                               request_flags)
+                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, message_of,
+                               post, reply_of, request_flags)
 from dmring.inbox import Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
@@ -202,9 +202,21 @@ class Ring(Member):
         await self._writer.write(deadline(timeout), connection.flush_own, connection.accepted())
         await self._take_turns()
 
+    @overload
+    async def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
+                   idempotent: bool = ..., *, inherit_deadline: bool = ..., one_way: bool = ...,
+                   each: bool = ..., headers: Headers = ...,
+                   reply: Literal[False] = ...) -> bytes: ...
+
+    @overload
+    async def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
+                   idempotent: bool = ..., *, inherit_deadline: bool = ..., headers: Headers = ...,
+                   reply: Literal[True]) -> Message: ...
+
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
                    idempotent: bool = False, *, inherit_deadline: bool = True,
-                   one_way: bool = False, each: bool = False) -> bytes:
+                   one_way: bool = False, each: bool = False, headers: Headers = None,
+                   reply: bool = False) -> Any:
         """Send a request to one server of the service, and return the reply (RPC).
 
         While all servers are full, the request waits and blocks nothing else. If the call is
@@ -216,7 +228,9 @@ class Ring(Member):
 
         one_way=True returns b"" as soon as the ring has taken the request, and the timeout applies
         only until then. The request waits for a free server, also after this program has ended.
-        With each=True too, it goes to every other server of the service."""
+        With each=True too, it goes to every other server of the service.
+
+        reply=True returns the reply as a Message, which has the server's headers."""
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if self._changes.last:
             end = deadline(timeout)
@@ -230,12 +244,13 @@ class Ring(Member):
 
         if service in self._services and not one_way and is_in_handler():
             async with self._server.release_place():
-                return await self._call(service, data, timeout, flags)
-        return await self._call(service, data, timeout, flags)
+                return await self._call(service, data, timeout, flags, headers, reply)
+        return await self._call(service, data, timeout, flags, headers, reply)
 
-    async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int) -> bytes:
+    async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int,
+                    headers: Headers, as_message: bool) -> Any:
         cookie, announced = next(self._cookies), self._loop.create_future()
-        call = self._connection.begin_call(service, data, timeout, flags, cookie)
+        call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
         self._calls[cookie] = call, announced
         try:
             if not self._connection.end:
@@ -249,7 +264,7 @@ class Ring(Member):
                 raise self._connection.closed_during_call()
             if call.error:
                 raise self._connection.error_of(call, reply_of(call))
-            return reply_of(call)
+            return message_of(call) if as_message else reply_of(call)
         finally:
             if self._calls.pop(cookie, None) and not self._connection.closed:
                 lib.dmring_call_end(call)
@@ -272,9 +287,9 @@ class Ring(Member):
         self._offer(service, Service(service, handler, request))
         self._connection.pause(0)
 
-    async def reply(self, request: Message, data: Data) -> None:
+    async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
         """Reply to a request that "async for" has returned, once"""
-        await self._writer.answer(self._connection.reply, request, data)
+        await self._writer.answer(self._connection.reply, request, data, headers)
 
     async def refuse(self, request: Message, error: int, why: str = "") -> None:
         """Reject such a request. The client gets the errno, and up to 127 bytes of why."""

@@ -11,7 +11,7 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Optional
 from dmring._lib import lib
 from dmring.aio_loop import detached
 from dmring.aio_writer import Writer
-from dmring.base import LOG, Data, Message, has_expired
+from dmring.base import LOG, Data, Headers, Message, has_expired
 from dmring.call_errors import refusal_for
 from dmring.connection import REQUESTS, TURN_SECONDS, Connection
 from dmring.request import SERVING, RequestBase
@@ -25,9 +25,9 @@ CANCELLED = errno.ECANCELED, "the request handler was cancelled"
 class Request(RequestBase):
     """A request to an aio.Ring. Any task may answer it, once, also after its handler."""
 
-    async def reply(self, data: Data = b"") -> None:
+    async def reply(self, data: Data = b"", *, headers: Headers = None) -> None:
         """Send the reply, waiting for buffer space if necessary"""
-        await self._answer(self._connection.reply, data)
+        await self._answer(self._connection.reply, data, headers)
 
     async def refuse(self, error: int, why: str = "") -> None:
         """Reject it. The client gets a HandlerError with the errno, and up to 127 bytes of why."""

@@ -13,8 +13,9 @@ from typing import Any, Optional
 
 from dmring import _lib, private
 from dmring._lib import ffi, lib
-from dmring.base import (LOG, Data, HeadersMessage, Kind, Message, TimedRequest, TopicMessage,
-                         as_buffer, check, deadline, failure, refusal_text, time_limit)
+from dmring.base import (LOG, Data, Headers, HeadersMessage, Kind, Message, TimedRequest,
+                         TopicMessage, as_buffer, check, deadline, encode_headers, failure,
+                         refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
 from dmring.marks import Marks
@@ -52,6 +53,13 @@ def reply_of(call: Any) -> bytes:
     """Copy the data of a struct dmring_result"""
     data: bytes = ffi.buffer(call.data, call.len)[:]
     return data
+
+
+def message_of(call: Any) -> Message:
+    """Copy the data and the headers of a struct dmring_result"""
+    message = HeadersMessage(REPLY, reply_of(call))
+    message._headers = ffi.string(call.headers)
+    return message
 
 
 def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
@@ -244,12 +252,12 @@ class Connection(Resource):
                           f"{lib.DMRING_DIRECT_MAX} bytes); connect() allows 1 MiB")
         return buffer, len(buffer)
 
-    def reply(self, request: Message, data: Data, timeout_ms: int) -> int:
+    def reply(self, request: Message, data: Data, headers: Headers, timeout_ms: int) -> int:
         """Reply to the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0
-        return int(lib.dmring_reply_wait(self.pointer or NULL, request.ref, *self._payload(data),
-                                         timeout_ms))
+        return int(lib.dmring_reply_with(self.pointer or NULL, request.ref, *self._payload(data),
+                                         timeout_ms, encode_headers(headers) if headers else NULL))
 
     def refuse(self, request: Message, error: int, why: str, timeout_ms: int) -> int:
         """Reject the request, unless it is one-way"""
@@ -265,17 +273,18 @@ class Connection(Resource):
         return int(lib.dmring_wait(self.pointer or NULL, what, 0, timeout_ms))
 
     def begin_call(self, service: str, data: Data, timeout: Optional[float], flags: int,
-                   cookie: int) -> Any:
+                   cookie: int, headers: Headers) -> Any:
         """Return a struct dmring_result. End it before the connection is freed."""
         try:
             if self.pointer is None:
                 raise self.failure(-errno.EINVAL)
             payload = self._payload(data)
+            text = encode_headers(headers) if headers else NULL
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
 
-        call = lib.dmring_call_begin(self.pointer or NULL, service.encode(), *payload, cookie,
-                                     flags, time_limit(timeout))
+        call = lib.dmring_call_begin_with(self.pointer or NULL, service.encode(), *payload, cookie,
+                                          flags, time_limit(timeout), text)
         if not call:
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call

@@ -6,9 +6,10 @@ import errno
 import math
 import time
 from contextvars import ContextVar
+from functools import cached_property
 from typing import Any, Callable, Optional
 
-from dmring.base import Data, Message
+from dmring.base import Data, Headers, Message, decode_headers
 from dmring.call_errors import CallNotExecuted, call_error
 from dmring.connection import REQUEST, Connection
 
@@ -50,6 +51,7 @@ class RequestBase:
     """What a handler of serve(…, request=True) gets.
 
     data: the payload.
+    headers: a dict of the client's headers.
     service: the name of the service.
     deadline: when the client stops waiting, by time.monotonic(); None for never.
     one_way: the client wants no answer, so reply() and refuse() send nothing."""
@@ -60,11 +62,17 @@ class RequestBase:
         self.service = service
         self.deadline = message.deadline
         self.one_way = not message.ref
+        self._headers: bytes = getattr(message, "_headers", b"")
         self._debt = Debt(message)
         self._connection, self._write = connection, write
 
     def __repr__(self) -> str:
         return f"Request(service={self.service!r}, data={self.data!r:.200})"
+
+    @cached_property
+    def headers(self) -> dict[str, str]:
+        """They are decoded only for a handler that wants them."""
+        return decode_headers(self._headers)
 
     def time_left(self) -> Optional[float]:
         """Return the seconds until the deadline, at least 0; None without a deadline"""
@@ -81,9 +89,9 @@ class RequestBase:
 class Request(RequestBase):
     """A request to a blocking Ring. Any thread may answer it, once, also after its handler."""
 
-    def reply(self, data: Data = b"") -> None:
+    def reply(self, data: Data = b"", *, headers: Headers = None) -> None:
         """Send the reply, waiting for buffer space if necessary"""
-        self._answer(self._connection.reply, data)
+        self._answer(self._connection.reply, data, headers)
 
     def refuse(self, error: int, why: str = "") -> None:
         """Reject it. The client gets a HandlerError with the errno, and up to 127 bytes of why."""

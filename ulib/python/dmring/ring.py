@@ -19,8 +19,8 @@ from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buf
                          encode_headers, failure, milliseconds)
 from dmring.call_errors import CallNotExecuted, CallOutcomeUnknown
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
-                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, post, reply_of,
-                               request_flags)
+                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, message_of, post,
+                               reply_of, request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
@@ -188,9 +188,21 @@ class Ring(Member):
             self._await_drain(connection.drain_by)
         connection.check_end()
 
+    @overload
+    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
+             size: Optional[int] = ..., *, idempotent: bool = ..., inherit_deadline: bool = ...,
+             one_way: bool = ..., each: bool = ..., headers: Headers = ...,
+             reply: Literal[False] = ...) -> bytes: ...
+
+    @overload
+    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
+             size: Optional[int] = ..., *, idempotent: bool = ..., inherit_deadline: bool = ...,
+             headers: Headers = ..., reply: Literal[True]) -> Message: ...
+
     def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
              size: Optional[int] = None, *, idempotent: bool = False,
-             inherit_deadline: bool = True, one_way: bool = False, each: bool = False) -> bytes:
+             inherit_deadline: bool = True, one_way: bool = False, each: bool = False,
+             headers: Headers = None, reply: bool = False) -> Any:
         """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
 
         An idempotent request is repeated if its server dies or the connection is lost.
@@ -201,26 +213,27 @@ class Ring(Member):
 
         one_way=True returns b"" as soon as the ring has taken the request, and the timeout applies
         only until then. The request waits for a free server, also after this program has ended.
-        With each=True too, it goes to every other server of the service."""
+        With each=True too, it goes to every other server of the service.
+
+        reply=True returns the reply as a Message, which has the server's headers."""
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
         if service in self._services and not one_way:
-            return self._call_own(service, data, timeout, size, flags)
-        return self._call(service, data, timeout, size, flags)
+            return self._call_own(flags, service, data, timeout, size, headers, reply)
+        return self._call(flags, service, data, timeout, size, headers, reply)
 
-    def _call_own(self, service: str, data: Data, timeout: Optional[float], size: Optional[int],
-                  flags: int) -> bytes:
+    def _call_own(self, flags: int, *args: Any) -> Any:
         """Call a service that this Ring offers too. Another thread must be there to serve it."""
         dispatcher = self._dispatcher
         has_handlers = dispatcher and dispatcher.pid == os.getpid() and self._handled
         if not (has_handlers or self._readers() - {green.current_task()}):
-            return self._call(service, data, timeout, size, flags | lib.DMRING_REQUEST_OTHERS)
+            return self._call(flags | lib.DMRING_REQUEST_OTHERS, *args)
 
         with dispatcher.release_place() if dispatcher and is_in_handler() else nullcontext():
             try:
-                return self._call(service, data, timeout, size, flags)
+                return self._call(flags, *args)
             except CallNotExecuted as error:
                 if error.errno != errno.ESRCH:
                     raise
@@ -228,26 +241,28 @@ class Ring(Member):
             # Ring() never gets its own requests, nor does any member on an older host.
             with Ring.connect(self._connection.name, messages=False,
                               process=self._connection.is_process) as other:
-                return other._call(service, data, timeout, size, flags)
+                return other._call(flags, *args)
 
-    def _call(self, service: str, data: Data, timeout: Optional[float], size: Optional[int],
-              flags: int) -> bytes:
+    def _call(self, flags: int, service: str, data: Data, timeout: Optional[float],
+              size: Optional[int], headers: Headers, as_message: bool) -> Any:
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
-            call = self._connection.begin_call(service, data, timeout, flags, cookie)
+            call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
                 if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
                     raise self._connection.closed_during_call()
-            return self._result(call, size)
+            self._check_result(call, size)
+            return message_of(call) if as_message else reply_of(call)
         finally:
             if call:
                 lib.dmring_call_end(call)
             del ring
 
-    def reply(self, request: Message, data: Data, timeout: Optional[float] = None) -> None:
+    def reply(self, request: Message, data: Data, timeout: Optional[float] = None, *,
+              headers: Headers = None) -> None:
         """Reply to a request, once, waiting for buffer space if necessary"""
-        self._write(deadline(timeout), self._connection.reply, request, data)
+        self._write(deadline(timeout), self._connection.reply, request, data, headers)
 
     def refuse(self, request: Message, error: int, why: str = "") -> None:
         """Reject a request. The client gets the errno, and up to 127 bytes of why."""
@@ -350,14 +365,13 @@ class Ring(Member):
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
 
-    def _result(self, call: Any, size: Optional[int]) -> bytes:
+    def _check_result(self, call: Any, size: Optional[int]) -> None:
         self._connection.observe()
         if call.error:
             raise self._connection.error_of(call)
         if size is not None and call.len > size:
             raise CallOutcomeUnknown(errno.EMSGSIZE,
                                      f"the reply has {call.len} bytes, which exceeds size={size}")
-        return reply_of(call)
 
     def _take(self, timeout_ms: int) -> Any:
         connection = self._connection
