@@ -20,12 +20,16 @@
  * @r: ring handle
  * @service: destination
  * @timeout: per request, in ns
+ * @headers: those of each request
+ * @shows_headers: print the headers and an empty line before each reply
  * @failed: at least one request has failed
  */
 struct caller {
 	struct dmring *r;
 	const char *service;
 	__s64 timeout;
+	char headers[DMRING_HEADERS_MAX + 1];
+	bool shows_headers;
 	bool failed;
 };
 
@@ -83,6 +87,8 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 
 	overdue_cancel();
 	stall_notice_reset();
+	if (c->shows_headers)
+		printf("%s\n", call->headers);
 	return print(call);
 }
 
@@ -90,14 +96,16 @@ static int call_line(void *arg, const char *line, size_t len, __u64 number)
 {
 	struct caller *c = arg;
 	__s64 deadline = stop_deadline(c->timeout);
+	size_t max = DMRING_MSG_MAX - header_space(c->headers);
 	struct dmring_result *call;
 	int status;
 
-	if (len > DMRING_MSG_MAX)
-		return log_err("line %llu exceeds the maximum request size of %u bytes", number,
-			       DMRING_MSG_MAX);
+	if (len > max)
+		return log_err("line %llu exceeds the maximum request size of %zu bytes", number,
+			       max);
 
-	call = dmring_call_begin(c->r, c->service, line, len, 0, 0, stop_ms_left(deadline));
+	call = dmring_call_begin_with(c->r, c->service, line, len, 0, 0, stop_ms_left(deadline),
+				      c->headers);
 	if (!call)
 		return client_failed(c->r, "calling", -ENOMEM);
 
@@ -141,6 +149,11 @@ static const struct arg_spec call_options[] = {
 	ARG("service", args_set_text, offsetof(struct caller, service), .value = "SERVICE",
 	    .required = true,
 	    .help = "the service that answers"),
+	ARG("header", header_take, offsetof(struct caller, headers), .value = "NAME:VALUE",
+	    .repeats = true,
+	    .help = "add this header to each request"),
+	ARG("headers", args_set_true, offsetof(struct caller, shows_headers),
+	    .help = "print its headers and an empty line before each reply"),
 	ARG("timeout", args_set_seconds, offsetof(struct caller, timeout),
 	    .help = "the time limit of each request (default 10s)"),
 	{ }

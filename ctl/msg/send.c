@@ -147,12 +147,14 @@ static int request(struct sender *s, const void *data, size_t len, __u64 number)
 	int ret, err = 0;
 
 	do {
-		ret = dmring_call_start(s->r, s->service, data, len, number, flags, -1);
+		ret = dmring_call_start_with(s->r, s->service, data, len, number, flags, -1,
+					     s->headers);
 		/* The next library call would overwrite dmring_why(). */
 		if (ret && ret != -EAGAIN)
 			return ret;
 		if (ret)
-			err = client_wait_space(s->r, sizeof(struct dmring_in_request) + len);
+			err = client_wait_space(s->r, sizeof(struct dmring_in_request) + len +
+						      header_space(s->headers));
 		if (!err)
 			err = read_events(s);
 	} while (ret == -EAGAIN && !err);

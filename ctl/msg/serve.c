@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -74,10 +75,23 @@ static void limit_to_grace(struct job *job)
 	job->timeout_error = EINTR;
 }
 
+/* For the next command. setenv() would never free the earlier values. */
+static int export_headers(const char *headers)
+{
+	static char variable[sizeof("DMRING_HEADERS=") + DMRING_HEADERS_MAX];
+
+	snprintf(variable, sizeof(variable), "DMRING_HEADERS=%s", headers);
+	return putenv(variable);
+}
+
 static int start_job(struct server *s, const struct dmring_msg *m)
 {
-	struct job *job = job_new(m->data, m->len), **link = &s->jobs;
+	struct job *job, **link = &s->jobs;
 
+	if (export_headers(dmring_headers(s->r, m)))
+		return -ENOMEM;
+
+	job = job_new(m->data, m->len);
 	if (!job)
 		return -ENOMEM;
 

@@ -29,3 +29,17 @@ t_invalid_headers() {
 	reports 2 'at most 4096' send t header "a:$(printf %04096d 0)"
 	reports 1 'maximum message size of 96 bytes' send t header a:1 count 1 size 97
 }
+
+about[request_headers]='call and send add headers to requests, and serve and recv show them'
+t_request_headers() {
+	new_ring
+	serve env sh -c 'printf "%s|" "$DMRING_HEADERS"; cat'
+	answers 0 'x\n' 'a: 1\nb: 2\n|x\n' call r service env header a:1 header b:2
+	answers 0 'y\n' '\n|y\n' call r service env headers
+
+	start shown recv r service shown headers count 2 timeout 60
+	expect_servers r shown 1
+	run 0 send r service shown header a:3 <<<one-way
+	run 0 call r service shown header a:4 <<<call
+	received shown 'a: 3\n\none-way\na: 4\n\ncall\n'
+}

@@ -96,6 +96,33 @@ expect_headers() {	# SENDER RECEIVER
 	equal 'the current receiver' "$headers"$'\none\n'"$headers"$'\ntwo' "$(<"$tmp/new")"
 }
 
+# The second request is too large for one record only with its headers. The third is large anyway.
+# shellcheck disable=SC2016 # for the inner shell
+expect_request_headers() {	# CLIENT SERVER
+	local name=h$test_no.$1 call=(on "$1" "$root/ctl/ringctl" call v timeout 60) header seen=0 size
+	printf -v header 'a:%04000d' 0
+	[[ ${tree_of[*]} == *"${tree[released]}"* ]] || seen=4004
+
+	member "$2" new "$root/ctl/ringctl" serve v service "$name.new" sh -c 'echo ${#DMRING_HEADERS} $(wc -c)'
+	member "$2" old "${tree[released]}/ctl/ringctl" serve v service "$name.old" wc -c
+	member "$2" raw "${tree[released]}/ctl/ringctl" recv v service "$name.raw" count 2 raw
+	eventually 60 output_is 3 eval "own_ctl $1 service show v | grep -c $name"
+
+	for size in 1 61000; do
+		printf "%0${size}d" 0 >"$tmp/request"
+		equal 'the current server' "$seen $size" "$("${call[@]}" service "$name.new" header "$header" <"$tmp/request")"
+		equal 'the released server' $size "$("${call[@]}" service "$name.old" header "$header" <"$tmp/request")"
+		succeeds "${call[@]}" service "$name.raw" header "$header" <"$tmp/request"
+	done
+	[[ ${tree[released]} == *3ca6985f ]] ||
+		equal 'a large request' 200000 "$(printf %0200000d 0 | "${call[@]}" service "$name.old" header "$header")"
+
+	ended raw
+	equal 'the released receiver' 61001 "$(wc -c <"$tmp/raw")"
+	stops new
+	stops old
+}
+
 replace() {	# HOST RELEASE
 	local others=($(($1 % 3 + 1)) $((($1 + 1) % 3 + 1))) h
 
@@ -112,6 +139,7 @@ replace() {	# HOST RELEASE
 		expect_all_commits $h
 		expect_reply $h $((h % 3 + 1))
 		expect_headers $h $((h % 3 + 1))
+		expect_request_headers $h $((h % 3 + 1))
 	done
 
 	[ -z "$test_bad" ] || show_logs
