@@ -360,6 +360,13 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 	return 0;
 }
 
+int dmring_call_start_with(struct dmring *r, const char *service, const void *data, size_t len,
+			   __u64 cookie, unsigned int flags, int timeout_ms, const char *headers)
+{
+	FUZZ_ASSERT(len + strlen(headers ?: "") <= CALL_MAX);
+	return dmring_call_start(r, service, data, len, cookie, flags, timeout_ms);
+}
+
 int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 			size_t len, int timeout_ms, const char *headers)
 {

@@ -241,6 +241,18 @@ def test_plain_servers(w):
               text="the server left the ring")
 
 
+def test_services_get_the_trace_context(w):
+    trace = {"traceparent": "00-ab", "tracestate": "a=b"}
+    server = w.guests[1].start("ringctl serve fleet service env sh -c 'printenv DMRING_HEADERS'")
+    w.one.sees("env")
+
+    equal(w.one.ask("POST", "/fleet/env", "", trace).body.strip(),
+          b"traceparent: 00-ab\ntracestate: a=b")
+    equal(w.one.ask("POST", "/fleet/env", bytes(60 << 10), trace).body.strip(), b"")
+    assert ["traceparent", "00-ab"] in echo(w.one, "GET", "/", None, trace)["headers"]
+    server.stop()
+
+
 def test_plain_clients(w):
     seen = json.loads(w.guests[0].run("echo hi | ringctl call fleet service shop/ timeout 100"))
     equal((seen["line"], seen["sum"]), ("POST / HTTP/1.1", digest([b"hi"])))

@@ -85,8 +85,9 @@ static int send_request(struct call *c)
 	int err = member_attach(&call_member, ringapp_opts.ring);
 
 	if (!err)
-		err = dmring_call_start(call_member.r, c->service, c->data->str, c->data->len,
-					++cookies, DMRING_REQUEST_RETURN, left * 1000);
+		err = dmring_call_start_with(call_member.r, c->service, c->data->str, c->data->len,
+					     ++cookies, DMRING_REQUEST_RETURN, left * 1000,
+					     c->headers);
 	if (err)
 		return err;
 	c->cookie = cookies;
@@ -143,4 +144,5 @@ void call_free(struct call *c)
 {
 	call_stop(c);
 	g_string_free(c->data, true);
+	g_free(c->headers);
 }

@@ -50,8 +50,14 @@ static bool has_small_body(const struct forward *f)
 	return f->req->complete && !spool_len(&f->upload);
 }
 
+/* An HTTP application finds the trace context in the forwarded head instead. */
 static void prepare_plain(struct forward *f)
 {
+	size_t room = f->req->capacity - MIN(f->req->capacity, f->req->body->len);
+
+	g_free(f->call.headers);
+	f->call.headers = request_trace_context(f->req, room);
+
 	f->stage = STAGE_PLAIN;
 	g_strlcpy(f->call.service, f->req->service, sizeof(f->call.service));
 	g_string_truncate(f->call.data, 0);
@@ -72,6 +78,7 @@ static void prepare_first(struct forward *f)
 		prepare_plain(f);
 		return;
 	}
+	g_clear_pointer(&f->call.headers, g_free);
 	f->stage = STAGE_FIRST;
 	f->peer.exchange = random_id();
 	if (f->instance)
