@@ -7,30 +7,51 @@ import asyncio
 import itertools
 import os
 import signal
-from collections import Counter
+import subprocess
+import sys
+import tempfile
+from collections import Counter, defaultdict
+from pathlib import Path
 
 from blocking import in_thread
 from event_loop import connect
-from ktap import TIMEOUT, equal, note
-from rig import needs, program, says
+from ktap import ROOT, TIMEOUT, Skip, equal, note, until
+from rig import is_served, needs, program, says, spawn
 
 CALLS, BURST, CHAIN_DEPLOYS = int(os.environ.get("CALLS", 100000)), 500, 12
+ROOT_SPAN = "f" * 16
 CHAIN = {"front": "middle", "middle": "back", "back": None}
 # A request is "NUMBER USER", or only a number. Each service adds the user that it has run as.
+# It also writes a span to its file: trace, service, own ID and parent's ID. Three of four calls
+# begin a trace.
 SERVICE = """
-    import asyncio, contextvars, signal
+    import asyncio, contextvars, os, signal
     from dmring import aio
 
     user, served = contextvars.ContextVar("user", default=b"anonymous"), 0
+    context = contextvars.ContextVar("headers", default=None)
+    spans = open(f"{spans}/{{os.getpid()}}", "w")
+
+    def begin_span(headers):
+        if "traceparent" in headers:
+            _, trace, parent, _ = headers["traceparent"].split("-")
+            span = f"{{os.getpid():08x}}{{served:08x}}"
+            context.set({{"traceparent": f"00-{{trace}}-{{span}}-01"}})
+            print(trace, {name!r}, span, parent, file=spans)
+
+    async def call_next(ring, data):
+        await asyncio.sleep(0)      # other requests set their contexts meanwhile
+        return await ring.call({next!r}, data, headers=context.get())
 
     async def main():
         async def handler(request):
             global served
             served += 1
             assert request.deadline
+            begin_span(request.headers)
             if name := request.data.partition(b" ")[2]:
                 user.set(name)
-            reply = await ring.call({next!r}, request.data) if {next!r} else request.data
+            reply = await call_next(ring, request.data) if {next!r} else request.data
             return reply + b"," + user.get()
 
         stop = asyncio.Event()
@@ -39,6 +60,7 @@ SERVICE = """
             ring.serve({name!r}, handler, request=True)
             print(type(asyncio.get_running_loop()).__module__)
             await stop.wait()
+        spans.close()
         print(served)
 
     asyncio.run(main())"""
@@ -50,6 +72,7 @@ def made_progress():
 
 class Chain:
     def __init__(self):
+        self.spans = Path(tempfile.mkdtemp())
         self.processes = {name: self._start(name) for name in CHAIN}
         self.served = Counter()
 
@@ -64,7 +87,8 @@ class Chain:
         equal(self.processes[name].wait(), 0)
 
     def _start(self, name):
-        process = program(SERVICE.format(name=name, next=CHAIN[name]), uvloop=True)
+        process = program(SERVICE.format(name=name, next=CHAIN[name], spans=self.spans),
+                          uvloop=True)
         says(process, "uvloop")
         return process
 
@@ -72,7 +96,8 @@ class Chain:
 async def call_chain(client, number):
     name = f"user{number}" if number % 3 else ""
     request = f"{number} {name}".strip()
-    reply = await client.call("front", request, TIMEOUT)
+    headers = {"traceparent": f"00-{number:032x}-{ROOT_SPAN}-01"} if number % 4 else None
+    reply = await client.call("front", request, TIMEOUT, headers=headers)
     equal(reply.decode(), request + f",{name or 'anonymous'}" * len(CHAIN))
 
 
@@ -90,6 +115,27 @@ async def load_chain(chain):
     return calls
 
 
+def expect_chained(spans, parent):
+    """spans: (service, ID, parent's ID) of one trace, in any order"""
+    equal(sorted(span[0] for span in spans), sorted(CHAIN))
+    for name in CHAIN:
+        _, own, found = next(span for span in spans if span[0] == name)
+        equal(found, parent)
+        parent = own
+
+
+def expect_traces(chain, calls):
+    traces = defaultdict(list)
+    for path in chain.spans.iterdir():
+        for trace, *span in map(str.split, path.read_text().splitlines()):
+            traces[int(trace, 16)].append(span)
+
+    equal(traces.keys() ^ {number for number in range(calls) if number % 4}, set())
+    for spans in traces.values():
+        expect_chained(spans, ROOT_SPAN)
+    return len(traces)
+
+
 def test_a_chain_of_three_services():
     with asyncio.Runner(loop_factory=needs("uvloop").new_event_loop) as runner:
         chain = Chain()
@@ -98,4 +144,30 @@ def test_a_chain_of_three_services():
     for name in CHAIN:
         chain.stop(name)
     equal(chain.served, dict.fromkeys(CHAIN, calls))
-    note(f"{calls} calls through {CHAIN_DEPLOYS} deploys")
+    made_progress()
+    traces = expect_traces(chain, calls)
+    note(f"{calls} calls through {CHAIN_DEPLOYS} deploys, and {traces} traces of three spans")
+
+
+def test_the_opentelemetry_example():
+    packages = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"), "opentelemetry")
+    if not packages.exists():
+        raise Skip(f"{packages} is missing; run tools/setup check-all")
+
+    def example(*words):
+        return spawn(sys.executable, "-B", ROOT / "examples/tracing.py", "news", *words,
+                     env={**os.environ, "PYTHONPATH": f"{os.environ['PYTHONPATH']}:{packages}"},
+                     stdout=subprocess.PIPE)
+
+    servers = [example("serve", *filter(None, names)) for names in CHAIN.items()]
+    until(lambda: all(map(is_served, CHAIN)), "the services")
+    client = example("call", "front")
+    says(client, "HELLO")
+
+    root, *spans = (process.stdout.readline().split() for process in (client, *servers))
+    equal({span[2] for span in spans}, {root[2]})
+    expect_chained([(span[0].rstrip(":"), span[4], span[6]) for span in spans], root[4])
+
+    for server in servers:
+        server.terminate()
+    equal([process.wait() for process in (client, *servers)], [0] * 4)
