@@ -23,7 +23,7 @@
 #define OUTAGE		(1000 * DMRING_NS_PER_MS)
 /* After an outage, the links need about so long for what was sent during it. */
 #define RECOVERY	(500 * DMRING_NS_PER_MS)
-#define OUTAGE_FIRST	(4U << 20)	/* that amount, until their rate is known */
+#define OUTAGE_FIRST	(2U << 20)	/* that amount, until their rate is known */
 
 void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
 {

@@ -134,7 +134,7 @@ TEST(flight_lets_senders_continue_in_an_outage)
 	CHECK(p.r.origin->have_cost < 1 << 20);
 
 	stream(1);
-	CHECK(p.r.origin->have_cost >> 20 == 4);
+	CHECK(p.r.origin->have_cost >> 20 == 2);
 }
 
 static u64 sent_in_outage(u64 rate)
