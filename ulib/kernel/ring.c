@@ -294,9 +294,9 @@ static int ring_publish_with(struct dmring *r, const void *topic, size_t topic_l
 			   DMRING_HEADERS_FLAGS(headers_len));
 }
 
-/* Publish a record of @type whose payload is @head followed by @data */
-static int put_record(struct dmring_member *k, __u16 type, const void *head, size_t head_len,
-		      const void *data, size_t len)
+/* Publish a record of @type: @head, and then @data. Inlined, so that @head_len is constant. */
+static __always_inline int put_record(struct dmring_member *k, __u16 type, const void *head,
+				      size_t head_len, const void *data, size_t len)
 {
 	__u8 *buf;
 	int ret;
