@@ -438,8 +438,11 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 					   put_record(offer->member, d, offer->handle, cap);
 
 	assign(ring, offer, c, at);
-	if (!c && !(d->flags & DMRING_REQUEST_EACH))
-		dmring_unseen_copy(offer->member, d, at);
+	if (c || d->flags & DMRING_REQUEST_EACH)
+		return;
+
+	dmring_unseen_copy(offer->member, d, at);
+	dmring_services_busy(ring);
 }
 
 /* Write the next @len bytes of @s to its server. Returns the record's position. */
@@ -497,10 +500,12 @@ static void end_incoming(struct dmring_ring *ring, struct dmring_stored *s, u64 
 	dmring_rpc_retry(ring);
 
 	/* In case the server never sees the request, a copy stays unless the client has one. */
-	if (c && one_way)
+	if (c && one_way) {
 		dmring_unseen_keep(m, s, out_at);
-	else if (!c || !s->owner || s->flags & DMRING_REQUEST_QUEUE)
+		dmring_services_busy(ring);
+	} else if (!c || !s->owner || s->flags & DMRING_REQUEST_QUEUE) {
 		dmring_stored_free(ring, s);
+	}
 }
 
 /* @s is for each server, and has not ended. */

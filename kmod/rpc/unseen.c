@@ -96,7 +96,6 @@ static void add_copy(struct dmring_member *m, struct dmring_stored *s, u64 out_a
 	list_move_tail(&s->owner_node, &m->rpc.unseen);
 	m->rpc.unseen_count++;
 	m->rpc.unseen_bytes += dmring_stored_cost(s->len);
-	dmring_services_busy(m->ring);
 }
 
 void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at)
