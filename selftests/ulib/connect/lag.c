@@ -96,7 +96,8 @@ TEST(unread_jobs_do_not_keep_the_log)
 	send_jobs(80, sizeof(int));
 	send_unrelated();
 
-	EXPECT_EQ(80, SHOWN(r, BUFFERED));
+	/* The library frees the log before it counts the last message. */
+	EXPECT_TRUE(rig_within(WAIT_MS, SHOWN(r, BUFFERED) == 80));
 	EXPECT_EQ(80, SHOWN(r, BACKLOG));
 	EXPECT_TRUE(rig_within(WAIT_MS, SHOWN(r, LAG_MS) > 100));
 
