@@ -155,8 +155,10 @@ t_full() {
 }
 
 # finds_full HOST SIZE: sends 300 requests from HOST, and tests whether the service is reported as
-# full. The sender may exit before the report arrives.
-finds_full() { output_has '^ringctl: .*full' on "$1" ringctl send r service upper count 300 size "$2"; }
+# full. The sender may exit before the report arrives. Without "each", the requests would wait.
+finds_full() {
+	output_has '^ringctl: .*full' on "$1" ringctl send r service upper each count 300 size "$2"
+}
 
 # storm SEED OPTIONS…: runs the stress test that kills servers; see workload/call-storm.c
 storm() {
