@@ -141,6 +141,8 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 	s->since = ktime_get_ns();
 	s->done = 0;
 	dmring_exchange_set_waiting(&ring->rpc->exchange, s->call, true);
+	if (key.one_way && !(s->flags & DMRING_REQUEST_OPTIONAL))
+		dmring_stored_count(s, true);
 
 	if (dmring_lane_first(s->lane) == s)
 		lead_lane(ring, s, &d);

@@ -76,6 +76,7 @@ struct dmring_stored {
 	bool is_transfer;
 	bool is_ordered;		/* it is in owner->rpc.unsent or ->unpushed */
 	bool is_cancelled;
+	bool is_counted;		/* in its owner's one_way_queued */
 	bool outlasts;			/* one-way: without any server, it waits for the next one */
 	bool is_left;			/* it waits like that, or has done so */
 	bool is_unlimited;		/* one-way: its sender's next record waits for it */
@@ -128,6 +129,8 @@ void dmring_stored_disown_all(struct dmring_member *m);
 void dmring_stored_order(struct dmring_stored *s);
 /* All of @s has left for another host. */
 void dmring_stored_sent(struct dmring_stored *s);
+/* Count @s in the one_way_queued of its owner, if it has one, or stop that. */
+void dmring_stored_count(struct dmring_stored *s, bool is_queued);
 /* The owner's later records no longer depend on @s. */
 void dmring_stored_unorder(struct dmring_stored *s);
 

@@ -178,12 +178,28 @@ void dmring_stored_sent(struct dmring_stored *s)
 	dmring_rpc_wake(s->owner);
 }
 
+void dmring_stored_count(struct dmring_stored *s, bool is_queued)
+{
+	struct dmring_kernel_page *page;
+
+	if (s->is_counted == is_queued || !s->owner)
+		return;
+
+	s->is_counted = is_queued;
+	if (!s->owner->attached)
+		return;
+
+	page = s->owner->slot.kern;
+	WRITE_ONCE(page->one_way_queued, page->one_way_queued + (is_queued ? 1 : -1));
+}
+
 static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
 {
 	*bytes_of(ring, s->owner) -= dmring_stored_cost(s->len);
 	if (!s->owner)
 		return;
 
+	dmring_stored_count(s, false);
 	list_del(&s->owner_node);
 	if (s->is_ordered)
 		dmring_rpc_wake(s->owner);

@@ -101,8 +101,10 @@ void dmring_conn_lose(struct connection *c)
 	note_cause(c);
 	c->has_lost_one_way |= !dmring_conn_has_taken(c, c->one_way_sent) ||
 			       c->scope->undelivered(c->member) != c->undelivered;
-	if (c->kernel)
+	if (c->kernel) {
+		c->has_lost_one_way |= !!load_relaxed(&c->kernel->s.kernel->one_way_queued);
 		save_tally(c, c->kernel);
+	}
 
 	c->lost_member = c->member;
 	set_member(c, NULL);

@@ -129,3 +129,23 @@ def test_each_context_learns_of_its_loss_in_any_thread():
                 else:
                     context.run(ring.flush)
             in_thread(context.run, ring.flush).result(TIMEOUT)
+
+
+def test_a_flush_reports_the_jobs_that_were_lost_in_the_queue():
+    with dmring.connect("news", messages=False, services="s", max_requests=1) as server, \
+            dmring.connect("news", messages=False, services="stuck", max_requests=1), \
+            dmring.connect("news", messages=False) as served, \
+            dmring.connect("news", messages=False) as queued:
+        for _ in range(5):
+            served.call("s", "served", one_way=True)
+        equal([server.next(TIMEOUT).data for _ in range(5)], [b"served"] * 5)
+        for _ in range(5):
+            queued.call("stuck", "queued", one_way=True)
+        queued.flush()
+
+        restart(queued)
+        with fails(errno.ECONNRESET):
+            queued.flush()
+        queued.flush()
+        until(lambda: served.reconnects, "the other sender")
+        served.flush()
