@@ -12,7 +12,7 @@ import dmring
 from blocking import in_thread
 from dmring import aio
 from ktap import ROOT, TIMEOUT, equal, until
-from rig import daemon, fails, in_loop
+from rig import daemon, eventually, fails, in_loop
 
 
 def test_the_loop_of_the_readme_learns_of_an_outage_and_of_its_end():
@@ -71,7 +71,7 @@ async def test_each_task_learns_of_its_loss_once():
         sent.set()
         await is_back.wait()
         with fails(errno.ECONNRESET):
-            await asyncio.wait_for(ring.flush(), TIMEOUT)
+            await ring.flush(TIMEOUT)
         await confirm_one()
 
     async def confirm_one():
@@ -109,6 +109,49 @@ async def test_a_flush_answers_for_the_tasks_that_have_ended():
         restart(ring)
 
         await asyncio.create_task(take_the_error())
+        with fails(errno.ECONNRESET):
+            await ring.flush()
+        await ring.flush()
+
+
+@in_loop
+async def test_each_task_learns_of_the_loss_of_its_children():
+    async def lose(start, sends_too):
+        await start(ring.publish("t", "lost"))
+        sent.append(start)
+        await is_back.wait()
+        if sends_too:
+            await ring.publish("t", "confirmed")
+        with fails(errno.ECONNRESET):
+            await ring.flush()
+        await ring.flush()
+
+    starters = asyncio.gather, asyncio.create_task, lambda send: asyncio.wait_for(send, TIMEOUT)
+    async with aio.connect("news", messages=False) as ring:
+        stop_daemon()
+        sent, is_back = [], asyncio.Event()
+        tasks = [asyncio.create_task(lose(start, sends_too))
+                 for sends_too in (False, True) for start in starters]
+        await eventually(lambda: len(sent) == len(tasks))
+
+        restart(ring)
+        with fails(errno.ECONNRESET):
+            await ring.publish("t", "not sent")
+        is_back.set()
+        await asyncio.gather(*tasks)
+        await asyncio.create_task(ring.flush())
+
+
+@in_loop
+async def test_the_flush_of_a_child_does_not_hide_a_loss():
+    async with aio.connect("news", messages=False) as ring:
+        stop_daemon()
+        await ring.publish("t", "lost")
+        restart(ring)
+
+        with fails(errno.ECONNRESET):
+            await asyncio.create_task(ring.flush())
+        await asyncio.create_task(ring.flush())
         with fails(errno.ECONNRESET):
             await ring.flush()
         await ring.flush()

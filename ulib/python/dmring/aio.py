@@ -17,6 +17,7 @@ from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Lite
 from dmring._lib import lib
 from dmring.aio_changes import Changes
 from dmring.aio_loop import Timer, detached
+from dmring.aio_marks import TaskMarks
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
@@ -64,6 +65,7 @@ class Ring(Member):
 
     def _start(self) -> None:
         self._connection.follows_fork = False
+        self._connection.marks = TaskMarks()
         self._loop = asyncio.get_running_loop()
         self._fd = self.fileno()
         self._inbox = self._router.inbox
@@ -197,9 +199,12 @@ class Ring(Member):
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. Each task that has
-        sent learns of a loss once, here or by its next send."""
-        connection = self._connection
-        await self._writer.write(deadline(timeout), connection.flush_own, connection.accepted())
+        sent learns of a loss once, here or by its next send. If a sender has ended without a flush,
+        as those of gather() do, each other task learns of the loss once. Await this directly: in
+        wait_for() it may run as a new task, which misses a loss that another task has reported."""
+        connection, last = self._connection, self._connection.accepted()
+        await asyncio.sleep(0)      # a task that has just ended leaves its messages in a callback
+        await self._writer.write(deadline(timeout), connection.flush_own, last)
         await self._take_turns()
 
     @overload

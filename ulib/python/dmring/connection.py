@@ -215,7 +215,7 @@ class Connection(Resource):
         if result >= 0:
             numbers[:] = first, self.accepted()
         elif result == LOST:
-            self.marks.settle(first - 1)
+            self.marks.settle(first - 1, True, self.accepted())
         return result
 
     def accepted(self) -> int:
@@ -236,13 +236,14 @@ class Connection(Resource):
         result = self.flush(last, timeout_ms) or self.confirm(self.marks.first_unflushed(last),
                                                               last, 0)
         if result in (0, LOST):
-            self.marks.settle(last)
+            self.marks.settle(last, result == LOST, self.accepted())
         return result
 
     def check_post(self, result: int) -> None:
         """Like check(). A send may tell the caller that its earlier messages are lost."""
         if result == LOST:
-            self.marks.settle(self.accepted())
+            last = self.accepted()
+            self.marks.settle(last, True, last)
         self.check(result)
 
     def _payload(self, data: Data) -> tuple[Any, int]:

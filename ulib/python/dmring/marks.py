@@ -19,19 +19,21 @@ class Mark:
     """The state of one context.
 
     first: the number of its first message since its last flush; or else of the next message.
+    first_for_heirs: the tasks that inherit the Mark have learned the outcome of earlier messages.
     open_for: its Marks.key while it has such messages, or else None.
     owner: its asyncio task, or None. A new task inherits the Mark, and gets its own when it sends.
     """
-    __slots__ = "key", "open_for", "first", "owner"
+    __slots__ = "key", "open_for", "first", "first_for_heirs", "owner"
 
     def __init__(self, key: Optional[weakref.ref[Marks]], owner: Any = None) -> None:
         self.key, self.first, self.owner = key, 1, owner
+        self.first_for_heirs = 1
         self.open_for: Optional[weakref.ref[Marks]] = None
 
     def abandon(self, _: object = None) -> None:
         """Its task or its context has ended."""
         if self.open_for and (marks := self.open_for()):
-            marks.orphaned = min(marks.orphaned, self.first)
+            marks.adopt(self.first)
         self.open_for = self.owner = None
 
     __del__ = abandon
@@ -69,14 +71,18 @@ class Marks:
                 task.add_done_callback(mark.abandon)
         mark.open_for, mark.first = self.key, first
 
+    def adopt(self, first: int) -> None:
+        """The sender of that message has ended without a flush."""
+        self.orphaned = min(self.orphaned, first)
+
     def first_unflushed(self, last: int) -> int:
         """Return the first message that the caller's flush answers for; last + 1 for none"""
         mark = self._own()
         first = mark.first if mark.open_for else max(mark.first, self.orphaned)
         return int(min(first, last + 1))
 
-    def settle(self, last: int) -> None:
-        """The caller has learned the outcome of its messages up to that number."""
+    def settle(self, last: int, is_lost: bool, accepted: int) -> None:
+        """The caller has learned the outcome of its messages up to last, of accepted so far."""
         mark = self._own()
         if not mark.open_for and self.orphaned <= last:
             self.orphaned = math.inf
