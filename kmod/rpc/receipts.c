@@ -57,20 +57,6 @@ void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_req
 	dmring_receipts_taken(m, req);
 }
 
-bool dmring_receipts_report(struct dmring_member *m, u64 cookie, u32 error, u32 flags)
-{
-	struct dmring_ev ev = {
-		.what = DMRING_EV_UNDELIVERED, .reason = error, .arg = cookie,
-		.arg2 = flags & DMRING_REPLY_UNKNOWN,
-	};
-
-	if (!dmring_out_event(m, &ev))
-		return false;
-
-	WRITE_ONCE(m->slot.kern->undelivered, m->slot.kern->undelivered + 1);
-	return true;
-}
-
 /*
  * For the operator
  */

@@ -25,6 +25,20 @@
  * Ending requests
  */
 
+bool dmring_replies_undelivered(struct dmring_member *m, u64 cookie, u32 error, u32 flags)
+{
+	struct dmring_ev ev = {
+		.what = DMRING_EV_UNDELIVERED, .reason = error, .arg = cookie,
+		.arg2 = flags & DMRING_REPLY_UNKNOWN,
+	};
+
+	if (!dmring_out_event(m, &ev))
+		return false;
+
+	WRITE_ONCE(m->slot.kern->undelivered, m->slot.kern->undelivered + 1);
+	return true;
+}
+
 bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 error, u32 flags)
 {
 	struct dmring_reply reply = { .cookie = cookie, .error = error, .flags = flags };
@@ -34,7 +48,7 @@ bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 e
 
 	lockdep_assert_held(&m->ring->lock);
 	if (one_way)
-		return !error || dmring_receipts_report(m, cookie, error, flags);
+		return !error || dmring_replies_undelivered(m, cookie, error, flags);
 	if (!dmring_out_has_space(m, dmring_out_need(&out)))
 		return false;
 	dmring_out_put(m, &out);

@@ -258,8 +258,6 @@ void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_reque
 /* @req has failed in the input of @m, which has been told. */
 void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_request *req,
 			     u32 error);
-/* Send DMRING_EV_UNDELIVERED. Returns false if the output space is full. */
-bool dmring_receipts_report(struct dmring_member *m, u64 cookie, u32 error, u32 flags);
 /* Count and log a dropped request with these @flags. @name: its service, or NULL if unknown */
 void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
 
@@ -311,6 +309,8 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now);
  * return to @m once it has read.
  */
 bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 error, u32 flags);
+/* Send DMRING_EV_UNDELIVERED. Returns false if the output space is full. */
+bool dmring_replies_undelivered(struct dmring_member *m, u64 cookie, u32 error, u32 flags);
 bool dmring_replies_end_call(struct dmring_member *m, const struct dmring_call *c, u32 error,
 			     u32 flags);
 void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m);

@@ -254,7 +254,7 @@ static void missed(void *of, const struct dmring_unicast *p)
 	struct dmring_member *m = dmring_member_of(ring, p->member);
 
 	dmring_receipts_dropped(ring, NULL, DMRING_REQUEST_EACH, p->error);
-	if (m && !dmring_receipts_report(m, p->arg, p->error, 0))
+	if (m && !dmring_replies_undelivered(m, p->arg, p->error, 0))
 		ring->stats.events_lost++;
 }
 
