@@ -145,21 +145,26 @@ TEST(a_reader_gets_a_gap_when_an_outage_begins_and_when_it_ends)
 	}
 }
 
-static void *connect_late(void *unused)
+static void *connect_late(void *name)
 {
-	return connection();
+	struct dmring *r;
+
+	CHECK(!dmring_connect(&r, name, NULL, WAIT_MS));
+	return r;
 }
 
 TEST(a_long_wait_for_the_ring_is_reported_once)
 {
 	int log[2], saved = dup(STDERR_FILENO);
-	char text[512] = "";
+	char text[512] = "", name[DMRING_NAME_SIZE];
 	pthread_t thread;
 
+	/* start_daemon() writes the global name again while the thread runs. */
 	name_daemon();
+	snprintf(name, sizeof(name), "%s", ring);
 	ASSERT_EQ(0, pipe(log));
 	dup2(log[1], STDERR_FILENO);
-	ASSERT_EQ(0, pthread_create(&thread, NULL, connect_late, NULL));
+	ASSERT_EQ(0, pthread_create(&thread, NULL, connect_late, name));
 	poll_events(log[0], POLLIN, WAIT_MS);
 	dup2(saved, STDERR_FILENO);
 
