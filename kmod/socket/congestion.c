@@ -19,6 +19,7 @@
 #define MIN_RETRANSMITS		4	/* fewer can be chance */
 #define MIN_LOSS_PERCENT	2
 #define SAMPLE_SEGMENTS		(100 * MIN_RETRANSMITS / MIN_LOSS_PERCENT)
+#define STREAM_SEGMENTS		1000	/* in one interval: about 50 Mbit/s */
 #define MIN_QUEUE_DELAY_US	5000
 #define SHORT_PATH_US		5000	/* round-trip time */
 
@@ -34,13 +35,15 @@ static bool overflows_queue(const struct dmring_congestion *c, const struct tcp_
 	       info->tcpi_rtt >= (u64)info->tcpi_min_rtt + MIN_QUEUE_DELAY_US;
 }
 
+/* Only the first link of a stream has a backlog. The others get no more than they can carry. */
 static bool fills_short_path(const struct dmring_congestion *c, const struct tcp_info *info)
 {
-	if (info->tcpi_data_segs_out - c->segments < SAMPLE_SEGMENTS)
+	u32 segments = info->tcpi_data_segs_out - c->segments;
+
+	if (segments < (info->tcpi_notsent_bytes ? SAMPLE_SEGMENTS : STREAM_SEGMENTS))
 		return false;
 
-	return info->tcpi_notsent_bytes && info->tcpi_total_retrans == c->retransmits &&
-	       info->tcpi_min_rtt < SHORT_PATH_US;
+	return info->tcpi_total_retrans == c->retransmits && info->tcpi_min_rtt < SHORT_PATH_US;
 }
 
 /*

@@ -57,6 +57,15 @@ t_short() {
 	eventually 60 output_has 'cubic|reno' algorithm
 }
 
+about[onward]='so does a later link of that stream, which has no backlog'
+t_onward() {
+	start_with bbr 0.1 || return 0
+
+	succeeds wire set 3 out rate 100
+	senders 3 -c 1000000 -m 16000 -l 16000 m
+	eventually 60 output_has 'cubic|reno' algorithm
+}
+
 about[reno]='a congested link keeps any other algorithm'
 t_reno() {
 	start_with reno || return 0
