@@ -268,7 +268,7 @@ TEST_F(jobs, large_request_reaches_each_server_once_and_in_order)
 	peer_ask(self->sender, 7, 10, TO_EACH);
 	expect_at_each(servers, ARRAY_SIZE(servers), 6, 100000);
 	expect_at_each(servers, ARRAY_SIZE(servers), 7, 10);
-	EXPECT_FALSE(peer_has_output(self->sender));
+	EXPECT_FALSE(peer_read(self->sender, &(struct record){ }));
 }
 
 TEST_F(jobs, large_request_to_each_outlasts_a_server_and_its_sender)
