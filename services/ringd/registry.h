@@ -122,9 +122,22 @@ void registry_format_status(const struct registry *reg, char *line);
 void registry_close(struct registry *reg);
 
 /*
+ * setup.c: One attempt to create or reconfigure a ring
+ */
+
+/*
+ * @base: the running base ring of @conf, or NULL. Returns false after a logged failure, or with
+ * @e->awaits_disk set.
+ */
+bool setup_ring(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
+		struct managed_ring *base);
+
+/* Deletes the ring @name from the kernel, and its state file, so that it can get a new node ID. */
+void setup_forget_id(struct registry *reg, const char *name);
+
+/*
  * agents.c: Supervision of one ringd-agent for each ring with functions. The agent is a separate
- * process,
- * because other hosts declare a busy ringd dead.
+ * process, because other hosts declare a busy ringd dead.
  */
 
 /**
