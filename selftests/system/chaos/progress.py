@@ -18,6 +18,7 @@ from ktap import Skip
 PAUSE_S = 5
 PROBE_S = 0.5  # member.py sleeps so long between two operations
 WINDOW_S = PAUSE_S + PROBE_S
+NOTABLE_S = [tenths / 10 for tenths in range(10 * PAUSE_S, 9, -1)]  # pauses for the timeline
 
 
 class History:
@@ -49,20 +50,22 @@ class History:
                if self.is_fit(host, self.last_success(host, begin), end)]
         return len(fit) > cluster.HOSTS // 2 and not cluster.excused.overlap(begin, end)
 
-    def is_violation(self, pair: tuple[SupervisedHost, ...], last: float, following: float) -> bool:
+    def exceeds(self, seconds: float, pair: tuple[SupervisedHost, ...],
+                last: float, following: float) -> bool:
         """The time starts again at the end of an excuse."""
         for begin in [last, *sorted(end for _, end in cluster.excused if last < end < following)]:
-            end = begin + WINDOW_S
+            end = begin + seconds + PROBE_S
             if end < following and self.is_judged(begin, end):
                 return all(self.is_fit(host, last, end) for host in pair)
         return False
 
-    def violations(self, end: float) -> Iterator[str]:
+    def pauses(self, end: float) -> Iterator[tuple[float, float, str]]:
+        """Yields the beginning of each notable pause, its judged length, and a description."""
         for pair, times in self.of_pair.items():
             for a, b in itertools.pairwise([*times, end]):
-                if self.is_violation(pair, a, b):
-                    yield (f"no {self.kind} from {' to '.join(map(str, pair))} "
-                           f"for {b - a:.1f} s after {a - START:.2f}")
+                if judged := next((s for s in NOTABLE_S if self.exceeds(s, pair, a, b)), 0):
+                    yield a, judged, (f"no {self.kind} from {' to '.join(map(str, pair))} "
+                                      f"for {b - a:.1f} s after {a - START:.2f}")
 
 
 def check(begin: float, end: float, counts: Counter[str]) -> list[str]:
@@ -75,7 +78,11 @@ def check(begin: float, end: float, counts: Counter[str]) -> list[str]:
 
         if not history.of_pair:
             problems.append(f"no {kind} has ever succeeded")
-        problems.extend(history.violations(end))
+        for at, judged, text in history.pauses(end):
+            cluster.events.append((at, f"PAUSE of over {judged} s: {text}"))
+            counts |= Counter({"ms in the longest pause": round(1000 * judged)})
+            if judged >= PAUSE_S:
+                problems.append(text)
 
     if not problems and not has_judged:
         raise Skip("no majority was healthy and had enough CPU time")
