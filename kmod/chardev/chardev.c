@@ -418,7 +418,7 @@ static long ioc_status(struct dmring_member *m, void __user *arg)
 	if (!err)
 		err = dmring_unicasts_enable(m->ring, args.why);
 	if (!err)
-		err = dmring_services_status(m, &args);
+		err = dmring_status_update(m, &args);
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
@@ -430,7 +430,7 @@ static int copy_statuses(struct dmring_ring *ring, struct dmring_ioc_statuses *a
 	u64 next = args->next;
 	u32 n = 0;
 
-	while (n < args->count && dmring_services_next_status(ring, &next, &now)) {
+	while (n < args->count && dmring_status_next(ring, &next, &now)) {
 		struct dmring_member_status s = {
 			.node = now.host,
 			.member = now.member,

@@ -111,7 +111,7 @@ int dmring_show_statuses(const struct dmring_show *s, struct dmring_ring *ring, 
 	u64 behind = *next;
 	int err;
 
-	while (dmring_services_next_status(ring, &behind, &snap)) {
+	while (dmring_status_next(ring, &behind, &snap)) {
 		err = dmring_show_begin(s, DMRING_CMD_STATUS_GET, DMRING_A_STATUS, &m);
 		if (!err)
 			err = dmring_show_end(s, &m, put_status(s->skb, ring, &snap));

@@ -24,38 +24,23 @@
 				 DMRING_REQUEST_OPTIONAL)
 
 /*
- * services.c: offers and statuses, both of local members and as announced by other hosts
+ * services.c: the offers of local members
  */
 
 /* Perform DMRING_IOC_OFFER. Returns 0, or -errno with a message in args->why. May sleep. */
 int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args);
 /* Free an offer that is no longer listed. Its member must still exist. Any context. */
 void dmring_services_free_offer(struct dmring_offer *offer);
-/* Perform DMRING_IOC_STATUS with valid @args. Returns 0, -ENOMEM or -ENOTCONN. May sleep. */
-int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args);
-
-/*
- * Copy the next status, in order of host and member, and advance *@next, which starts at 0. Returns
- * false at the end. A status that exists throughout the iteration is returned once.
- */
-bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmring_status *now);
 
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name);
 /* The oldest service whose serial number is at least @serial, or NULL */
 struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial);
 
-/* @m has left: withdraw its offers and status. Once it is drained, free the offers. */
+/* @m has left: withdraw its offers. Once it is drained, free the offers. */
 void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m);
 void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m);
 
-/* Store or remove the status of a remote member, as the announcement @p says. */
-void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring_unicast *p,
-				   const char *text);
-
-/*
- * A view was installed: drop the statuses of excluded hosts, and announce all local offers and
- * statuses again for the hosts that joined.
- */
+/* A view was installed: announce all offers again for the hosts that joined. */
 void dmring_services_view(struct dmring_ring *ring);
 
 /*
@@ -73,13 +58,36 @@ void dmring_services_describe(struct dmring_ring *ring, const struct dmring_serv
 			      struct dmring_unicast *p);
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service,
 			       const struct dmring_unicast *p);
+
+/*
+ * status.c: the statuses of local and remote members
+ */
+
+/* Perform DMRING_IOC_STATUS with valid @args. Returns 0, -ENOMEM or -ENOTCONN. May sleep. */
+int dmring_status_update(struct dmring_member *m, const struct dmring_ioc_status *args);
+
+/*
+ * Copy the next status, in order of host and member, and advance *@next, which starts at 0. Returns
+ * false at the end. A status that exists throughout the iteration is returned once.
+ */
+bool dmring_status_next(struct dmring_ring *ring, u64 *next, struct dmring_status *now);
+
+/* Store or remove the status of a remote member, as the announcement @p says. */
+void dmring_status_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
+			   const char *text);
+
+/* @m has left: remove its status. */
+void dmring_status_left(struct dmring_ring *ring, struct dmring_member *m);
+/* A view was installed: drop the statuses of excluded hosts, and announce the local ones again. */
+void dmring_status_view(struct dmring_ring *ring);
+
 /*
  * The ID of a member whose status was removed but not announced yet, or -1. Removals are announced
  * before updates.
  */
-int dmring_services_gone_due(struct dmring_ring *ring);
-void dmring_services_gone_announced(struct dmring_ring *ring, u32 member);
-struct dmring_status *dmring_services_status_due(struct dmring_ring *ring);
+int dmring_status_gone_due(struct dmring_ring *ring);
+void dmring_status_gone_announced(struct dmring_ring *ring, u32 member);
+struct dmring_status *dmring_status_due(struct dmring_ring *ring);
 
 /*
  * requests.c: requests from local members

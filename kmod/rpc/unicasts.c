@@ -56,7 +56,7 @@ int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 		if (o->status)
 			list_del_init(&o->status->dirty_node);
 		else
-			dmring_services_gone_announced(ring, o->p.member);
+			dmring_status_gone_announced(ring, o->p.member);
 	}
 	return DMRING_TAKEN_OUT;
 }
@@ -99,12 +99,12 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 		dmring_services_describe(ring, service, &o->p);
 		return true;
 	}
-	gone = dmring_services_gone_due(ring);
+	gone = dmring_status_gone_due(ring);
 	if (gone >= 0) {
 		gone_due(ring, o, gone);
 		return true;
 	}
-	status = dmring_services_status_due(ring);
+	status = dmring_status_due(ring);
 	if (status)
 		status_due(ring, o, status);
 	return status;
@@ -351,7 +351,7 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast
 
 	/* The removal of a status has no text. */
 	dmring_source_take(&payload->body, text, min_t(u32, payload->len, sizeof(text)));
-	dmring_services_remote_status(ring, p, text);
+	dmring_status_arrived(ring, p, text);
 }
 
 /* The other host may be returning a request, which must then be stored. */
@@ -406,6 +406,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	bool held = m->rpc.party.calls[DMRING_CALL_SERVER].count, is_marked;
 
 	lockdep_assert_held(&ring->lock);
+	dmring_status_left(ring, m);
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
 	dmring_sent_save_ordered(m);
@@ -434,6 +435,7 @@ void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 void dmring_unicasts_view(struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
+	dmring_status_view(ring);
 	dmring_services_view(ring);
 	dmring_mesh_view(ring->mesh);
 	dmring_exchange_view(&ring->rpc->exchange);
