@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: process scope: services, requests and replies
+ * libdmring: process scope: requests and replies
  *
  *	client->pending --.   .---- server->serving
  *	                   call -----> request, queued at the server or being served
@@ -22,29 +22,7 @@
 #include <string.h>
 
 #include "../clock.h"
-#include "process.h"
-
-/* A member in an offer's list of servers */
-struct server {
-	struct cds_list_head node;
-	struct process_member *m;
-};
-
-/**
- * struct offer - a service; calls_lock
- * @node: in the ring's offers
- * @hash_node: in the ring's by_name
- * @servers: never empty; in round-robin order, next server first
- * @handle: the service number
- * @name: the service name
- */
-struct offer {
-	struct cds_list_head node;
-	struct cds_hlist_node hash_node;
-	struct cds_list_head servers;
-	__u32 handle;
-	char name[DMRING_NAME_SIZE];
-};
+#include "services.h"
 
 /**
  * struct call - a request in flight; calls_lock
@@ -156,172 +134,6 @@ static void send_failure(struct process_member *to, struct unicast *request, int
 	put_unicast(failure);
 }
 
-/* ---- services ---- */
-
-static struct cds_hlist_head *bucket_of(struct process_ring *ring, const char *name)
-{
-	return &ring->by_name[name_hash(name) % OFFER_BUCKETS];
-}
-
-static struct offer *find_offer(struct process_ring *ring, const char *name)
-{
-	struct offer *o;
-
-	cds_hlist_for_each_entry_2(o, bucket_of(ring, name), hash_node) {
-		if (!strcmp(o->name, name))
-			return o;
-	}
-	return NULL;
-}
-
-static struct offer *find_offer_by_handle(struct process_ring *ring, __u32 handle)
-{
-	struct offer *o;
-
-	cds_list_for_each_entry(o, &ring->offers, node) {
-		if (o->handle == handle)
-			return o;
-	}
-	return NULL;
-}
-
-static struct server *find_server(struct offer *o, const struct process_member *m)
-{
-	struct server *s;
-
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m == m)
-			return s;
-	}
-	return NULL;
-}
-
-static struct offer *new_offer(struct process_ring *ring, const char *name)
-{
-	struct offer *o = calloc(1, sizeof(*o));
-
-	if (!o)
-		return NULL;
-	CDS_INIT_LIST_HEAD(&o->servers);
-	o->handle = ++ring->handles;
-	strcpy(o->name, name);
-	cds_list_add_tail(&o->node, &ring->offers);
-	cds_hlist_add_head(&o->hash_node, bucket_of(ring, name));
-	ring->offer_count++;
-	return o;
-}
-
-static void drop_offer_if_empty(struct process_ring *ring, struct offer *o)
-{
-	if (!cds_list_empty(&o->servers))
-		return;
-	cds_list_del(&o->node);
-	cds_hlist_del(&o->hash_node);
-	ring->offer_count--;
-	free(o);
-}
-
-static void del_server(struct process_ring *ring, struct offer *o, struct server *s)
-{
-	cds_list_del(&s->node);
-	free(s);
-	drop_offer_if_empty(ring, o);
-}
-
-static int offer_locked(struct process_member *m, const char *name, __u32 *handle)
-{
-	struct offer *o = find_offer(m->ring, name);
-	struct server *s;
-
-	if (o && find_server(o, m))
-		return dmring_fail(-EEXIST, "this member already offers service \"%s\"", name);
-	if (!o && m->ring->offer_count == DMRING_OFFERS_MAX)
-		return dmring_fail(-ENOSPC, "cannot offer \"%s\": too many services (at most %d)",
-				   name, DMRING_OFFERS_MAX);
-	s = malloc(sizeof(*s));
-	if (s && !o)
-		o = new_offer(m->ring, name);
-	if (!s || !o) {
-		free(s);
-		return dmring_fail(-ENOMEM, "cannot offer the service: out of memory");
-	}
-	s->m = m;
-	cds_list_add(&s->node, &o->servers);
-	*handle = o->handle;
-	return 0;
-}
-
-static int withdraw_locked(struct process_member *m, const char *name)
-{
-	struct offer *o = find_offer(m->ring, name);
-	struct server *s = o ? find_server(o, m) : NULL;
-
-	if (!s)
-		return dmring_fail(-ENOENT, "this member does not offer service \"%s\"", name);
-	del_server(m->ring, o, s);
-	return 0;
-}
-
-int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 *handle)
-{
-	struct process_member *m = process_member(r);
-	int ret;
-
-	pthread_mutex_lock(&m->ring->calls_lock);
-	ret = end ? withdraw_locked(m, service) : offer_locked(m, service, handle);
-	pthread_mutex_unlock(&m->ring->calls_lock);
-	/* The set of servers has changed, so blocked clients must check again. */
-	dmring_process_wake_senders(m->ring);
-	return ret;
-}
-
-/* Whether the service has a server other than @m */
-static bool has_other(const struct offer *o, const struct process_member *m)
-{
-	struct server *s;
-
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m != m)
-			return true;
-	}
-	return false;
-}
-
-static bool takes_calls(const struct process_member *m)
-{
-	return m->serving_count < m->max_requests &&
-	       !(load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS);
-}
-
-/* Paused messages fill the queue, and must not keep the requests out. */
-static __u64 queues_of(const struct process_member *m)
-{
-	return load_relaxed(&m->paused) == DMRING_PAUSE_MESSAGES ? 2 : 1;
-}
-
-/*
- * Pick the next server with space, round-robin, and reserve the space. NULL if all are full. A
- * server's own request ignores its limit, because its handlers may be waiting for the reply.
- */
-static struct process_member *choose_server(struct offer *o, const struct unicast *u)
-{
-	struct server *s;
-
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m->r.id == u->from && !u->is_own)
-			continue;
-		if (!(u->is_own || takes_calls(s->m)) ||
-		    !dmring_process_take_space(s->m, cost(u->p.len), queues_of(s->m))) {
-			dmring_process_kick(s->m);
-			continue;
-		}
-		cds_list_del(&s->node);
-		cds_list_add_tail(&s->node, &o->servers);
-		return s->m;
-	}
-	return NULL;
-}
-
 /* ---- calls ---- */
 
 static struct call *find_call(struct process_member *server, __u64 cap)
@@ -388,7 +200,7 @@ static int begin_call(struct process_member *m, struct offer *o, struct unicast 
 
 	if (!c)
 		return dmring_fail(-ENOMEM, "cannot send the request: out of memory");
-	to = choose_server(o, u);
+	to = dmring_process_choose_server(o, u);
 	if (!to) {
 		free(c);
 		return -EAGAIN;
@@ -405,36 +217,12 @@ static int begin_call(struct process_member *m, struct offer *o, struct unicast 
 
 static int send_to_one(struct offer *o, struct unicast *u)
 {
-	struct process_member *to = choose_server(o, u);
+	struct process_member *to = dmring_process_choose_server(o, u);
 
 	if (!to)
 		return -EAGAIN;
 	post(to, &u->entry, u);
 	return 0;
-}
-
-/* Reserve space at every server, or at none; returns whether it succeeded */
-static bool take_space_all(struct process_member *m, struct offer *o, __u64 bytes)
-{
-	struct server *s, *full = NULL;
-
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m != m && !dmring_process_take_space(s->m, bytes, queues_of(s->m))) {
-			full = s;
-			break;
-		}
-	}
-	if (!full)
-		return true;
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s == full)
-			break;
-		if (s->m != m)
-			__atomic_sub_fetch(&s->m->load, ONE_MESSAGE + bytes, __ATOMIC_RELEASE);
-	}
-	dmring_process_kick(full->m);
-	dmring_process_wake_senders(m->ring);
-	return false;
 }
 
 static int send_to_each(struct process_member *m, struct offer *o, struct unicast *u)
@@ -449,7 +237,7 @@ static int send_to_each(struct process_member *m, struct offer *o, struct unicas
 	if (!entry)
 		return dmring_fail(-ENOMEM, "cannot send the request: out of memory");
 	u->p.entries = entry;
-	if (!take_space_all(m, o, cost(u->p.len)))
+	if (!dmring_process_take_space_all(m, o, cost(u->p.len)))
 		return -EAGAIN;
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m != m)
@@ -458,19 +246,13 @@ static int send_to_each(struct process_member *m, struct offer *o, struct unicas
 	return 0;
 }
 
-static bool is_for_self(const struct offer *o, const struct process_member *m, __u32 flags)
-{
-	flags &= DMRING_REQUEST_SELF | DMRING_REQUEST_EACH;
-	return o && flags == DMRING_REQUEST_SELF && !has_other(o, m);
-}
-
 static int request_locked(struct process_member *m, const struct dmring_in_request *q,
 			  struct unicast *u)
 {
-	struct offer *o = find_offer(m->ring, q->service);
+	struct offer *o = dmring_process_find_offer(m->ring, q->service);
 
-	u->is_own = is_for_self(o, m, q->flags);
-	if (!u->is_own && (!o || !has_other(o, m)))
+	u->is_own = dmring_process_is_for_self(o, m, q->flags);
+	if (!u->is_own && (!o || !dmring_process_has_other(o, m)))
 		return -ESRCH;
 
 	u->service = o->handle;
@@ -479,44 +261,6 @@ static int request_locked(struct process_member *m, const struct dmring_in_reque
 	if (u->flags & DMRING_REQUEST_ONE_WAY)
 		return send_to_one(o, u);
 	return begin_call(m, o, u);
-}
-
-/* Whether any server (with DMRING_REQUEST_EACH: every server) has space for the blocked request */
-static bool would_accept(struct process_member *m, struct offer *o)
-{
-	const struct blocked_send *q = &m->blocked;
-	bool each = q->flags & DMRING_REQUEST_EACH;
-	struct server *s;
-
-	cds_list_for_each_entry(s, &o->servers, node) {
-		if (s->m == m)
-			continue;
-		if ((each || takes_calls(s->m)) &&
-		    fits(s->m, load_relaxed(&s->m->load), cost(q->len), queues_of(s->m))) {
-			if (!each)
-				return true;
-		} else {
-			dmring_process_kick(s->m);
-			if (each)
-				return false;
-		}
-	}
-	return each;
-}
-
-bool dmring_process_can_request(struct process_member *m)
-{
-	struct offer *o;
-	bool may;
-
-	pthread_mutex_lock(&m->ring->calls_lock);
-	o = find_offer(m->ring, m->blocked.service);
-	if (is_for_self(o, m, m->blocked.flags))
-		may = fits(m, load_relaxed(&m->load), cost(m->blocked.len), queues_of(m));
-	else
-		may = !o || !has_other(o, m) || would_accept(m, o);
-	pthread_mutex_unlock(&m->ring->calls_lock);
-	return may;
 }
 
 static void record_blocked(struct process_member *m, const struct dmring_in_request *q, size_t len,
@@ -634,19 +378,6 @@ void dmring_process_expire(struct process_member *m)
 	pthread_mutex_unlock(&m->ring->calls_lock);
 }
 
-static void withdraw_all(struct process_member *m)
-{
-	struct process_ring *ring = m->ring;
-	struct offer *o, *n;
-	struct server *s;
-
-	cds_list_for_each_entry_safe(o, n, &ring->offers, node) {
-		s = find_server(o, m);
-		if (s)
-			del_server(ring, o, s);
-	}
-}
-
 /* Report a failed one-way request to its sender, if that is still a member */
 static void notify_sender(struct process_ring *ring, struct unicast *request, int error)
 {
@@ -663,11 +394,11 @@ static void notify_sender(struct process_ring *ring, struct unicast *request, in
 /* Pick another server for a request that @m has not read, and reserve space there; or NULL */
 static struct process_member *other_server(struct process_member *m, const struct unicast *u)
 {
-	struct offer *o = find_offer_by_handle(m->ring, u->service);
+	struct offer *o = dmring_process_find_offer_by_handle(m->ring, u->service);
 
 	if (!o || !(u->flags & DMRING_REQUEST_IDEMPOTENT) || u->flags & DMRING_REQUEST_EACH)
 		return NULL;
-	return choose_server(o, u);
+	return dmring_process_choose_server(o, u);
 }
 
 /* Reroute or fail an unread request of @m, which is leaving */
@@ -698,7 +429,7 @@ void dmring_process_end_calls(struct process_member *m)
 	struct call *c, *n;
 
 	pthread_mutex_lock(&m->ring->calls_lock);
-	withdraw_all(m);
+	dmring_process_withdraw_all(m);
 	cds_list_for_each_entry_safe(c, n, &m->pending, of_client)
 		del_call(c);
 	while ((entry = dmring_process_extract(m, DMRING_REC_REQUEST, 0)))

@@ -8,7 +8,8 @@
  *   recv.c           receiving and waiting
  *   subscriptions.c  subscriptions, and the search for a message's subscribers
  *   publish.c        sending messages with a topic
- *   call.c           services, requests and replies
+ *   services.c       services, and the choice of a server
+ *   call.c           requests and replies
  *   status.c         member status
  */
 #ifndef LIBDMRING_PROCESS_PROCESS_H
@@ -391,14 +392,16 @@ int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len
 /* Whether the blocked message would now be accepted, or fail immediately */
 bool dmring_process_can_publish(struct process_member *m);
 
-/* call.c */
+/* services.c */
 int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 *handle);
+/* Whether the blocked request would now be accepted, or fail immediately */
+bool dmring_process_can_request(struct process_member *m);
+
+/* call.c */
 int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			   size_t len);
 int dmring_process_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 			 size_t len);
-/* Whether the blocked request would now be accepted, or fail immediately */
-bool dmring_process_can_request(struct process_member *m);
 /* Fail the member's requests whose deadline has passed */
 void dmring_process_expire(struct process_member *m);
 /* On detach: end the requests that the member has sent or is serving */
