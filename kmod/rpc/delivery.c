@@ -118,10 +118,10 @@ static __always_inline enum verdict judge_calls(const struct search *s,
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	if (held >= DMRING_CALLS_MAX)
-		return s->d->is_own ? FREE : NO_CALLS;
+		return NO_CALLS;
 	if (!list_is_singular(&m->rpc.offers) &&
 	    !dmring_share_allows(offer->load.calls, DMRING_CALLS_MAX - held))
-		return s->d->is_own ? FREE : NO_SHARE;
+		return NO_SHARE;
 	if (m->rpc.call_claim >= s->since)
 		return AT_LIMIT;
 
@@ -327,7 +327,7 @@ void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_d
 {
 	struct dmring_delivery own = *d;
 
-	if (!(d->flags & DMRING_REQUEST_SELF) || !d->sender)
+	if (!(d->flags & DMRING_REQUEST_SELF) || !(d->flags & DMRING_REQUEST_ONE_WAY) || !d->sender)
 		return;
 
 	/* The sender's receipt follows the request into the same output space. */
@@ -338,8 +338,6 @@ void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_d
 	}
 
 	own.sender = NULL;
-	own.is_own = !(d->flags & DMRING_REQUEST_ONE_WAY);
-	own.is_pushed = own.is_own;
 	dmring_delivery_choose(ring, dmring_services_find(ring, d->name), &own, pick);
 }
 

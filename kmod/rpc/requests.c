@@ -101,7 +101,8 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	if (one_way)
 		dmring_receipts_refused(m, req, error);
 	ring->rpc->exchange.begun++;
-	ring->rpc->exchange.failed++;
+	if (one_way || error != ESRCH || !(req->flags & DMRING_REQUEST_SELF))
+		ring->rpc->exchange.failed++;
 	return DMRING_TAKEN;
 }
 

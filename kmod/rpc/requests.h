@@ -145,7 +145,6 @@ struct dmring_delivery {
 	const struct dmring_member *sender;	/* is passed over; NULL if remote or gone */
 	u32 flags;			/* DMRING_REQUEST_FLAGS, _LOCAL, and its headers */
 	bool is_pushed;			/* it ignores call limits and claims */
-	bool is_own;			/* a call to its sender; it ignores DMRING_CALLS_MAX too */
 	bool is_unlimited;		/* one-way: it ignores the limits for such requests */
 	bool precedes_calls;		/* one-way: no later call may overtake it */
 	bool in_pass;			/* it is from the queue: only claims of this pass count */

@@ -123,6 +123,15 @@ static void remove_server(struct dmring_ring *ring, const struct dmring_offer *o
 	service_changed(ring, service);
 }
 
+static void show_ident(struct dmring_member *m)
+{
+	if (!m->ring->core.cfg.identify)
+		return;
+
+	m->slot.kern->ident = dmring_member_ident(m);
+	m->slot.kern->has_ident = 1;
+}
+
 /*
  * Add @offer, which the caller has allocated. If the service is new, this uses the preallocated
  * *@service and sets that pointer to NULL.
@@ -155,6 +164,7 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	s->members++;
 	list_add_tail(&offer->node, &s->offers);
 	list_add_tail(&offer->member_node, &m->rpc.offers);
+	show_ident(m);
 	service_changed(m->ring, s);
 	dmring_rpc_retry(m->ring);
 	return 0;

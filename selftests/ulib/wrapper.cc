@@ -264,6 +264,11 @@ extern "C" void cxx_drain()
 		server.reply(m, m.text());
 	CHECK(server.is_drained() && one.get() == "1" && two.get() == "2");
 
+	server.serve_self();
+	dmr::pending_call own = server.call_begin("s", "");
+	server.reply(server.next(), "own");
+	CHECK(own.get() == "own");
+
 	CHECK(thrown_by([] { dmr::ring("drain", opts(0)).drain(); }) == EOPNOTSUPP);
 	CHECK(thrown_by([] { return dmr::connect("a/b", opts(0)); }) == EINVAL);
 }

@@ -257,6 +257,20 @@ bool dmring_queue_retry(struct dmring_call_queue *q, struct dmring_queued *p)
 	return true;
 }
 
+bool dmring_queue_take_over(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	if (p->timer.place)
+		dmring_timer_stop(&q->timers, &p->timer);
+	if (p->head.deadline && dmring_timer_start(&q->timers, &p->timer, p->head.deadline))
+		return false;
+
+	if (!p->is_sent) {
+		dequeue(p);
+		mark_sent(q, p);
+	}
+	return true;
+}
+
 void dmring_queue_remove(struct dmring_call_queue *q, struct dmring_queued *p)
 {
 	cds_list_del(&p->node);

@@ -82,6 +82,8 @@ int dmring_queue_start_timer(struct dmring_call_queue *q, struct dmring_queued *
 struct dmring_queued *dmring_queue_find(struct dmring_call_queue *q, __u64 cookie);
 /* No server has taken @p, which was in flight. Let it wait again; false if out of memory. */
 bool dmring_queue_retry(struct dmring_call_queue *q, struct dmring_queued *p);
+/* The caller serves @p. It counts as in flight, and ends at its deadline. False: out of memory. */
+bool dmring_queue_take_over(struct dmring_call_queue *q, struct dmring_queued *p);
 void dmring_queue_remove(struct dmring_call_queue *q, struct dmring_queued *p);
 
 /*

@@ -12,6 +12,7 @@
 #include "descriptor.h"
 #include "drain.h"
 #include "inbox.h"
+#include "loopback.h"
 #include "reconnect.h"
 #include "results.h"
 #include "serving.h"
@@ -196,6 +197,7 @@ static void watch(struct connection *c)
 {
 	struct waiter *w = &c->background.waiter;
 
+	dmring_loopback_renew_recalls(c);
 	w->is_done = has_work;
 	w->needs = own_needs(c);
 	w->deadline = c->member || c->is_final ? deadline_in(LOOK_MS) : c->background.retry_at;

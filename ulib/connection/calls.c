@@ -6,11 +6,13 @@
 
 #include "background.h"
 #include "inbox.h"
+#include "loopback.h"
 #include "ops.h"
 #include "results.h"
-#include "settings.h"
 #include "state.h"
 #include "wait.h"
+
+#define NEVER_OWN	(DMRING_REQUEST_OTHERS | DMRING_REQUEST_EACH)
 
 /**
  * struct begun_call - a call of dmring_call_begin(); its request follows it
@@ -30,15 +32,20 @@ static inline int put_request(struct connection *c, struct dmring_queued *p, __u
 	__u32 flags = p->head.flags;
 	int ret;
 
-	p->head.flags |= more_flags;
-	if (flags & DMRING_REQUEST_OTHERS)
-		p->head.flags &= ~(DMRING_REQUEST_OTHERS | DMRING_REQUEST_SELF);
+	p->head.flags = (flags | more_flags) & ~DMRING_REQUEST_OTHERS;
 	ret = c->member->ops->request(c->member, &p->head, p->data, p->len);
 	p->head.flags = flags;
 
 	if (!ret)
 		store_relaxed(&c->is_unsubmitted, true);
 	return ret;
+}
+
+static inline __u32 ring_flags(const struct connection *c, struct dmring_queued *p)
+{
+	if (container_of(p, struct own_call, queued)->loop)
+		return c->queue.flags;
+	return c->queue.flags & ~DMRING_REQUEST_SELF;
 }
 
 /* The queue must not change now, so the next wait deals with a lost member. */
@@ -52,7 +59,7 @@ int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p)
 		return dmring_fail(-EOPNOTSUPP,
 				   "the kernel module or dmring-host is too old to queue one-way requests; update it");
 
-	ret = c->member ? put_request(c, p, c->queue.flags) : -EAGAIN;
+	ret = c->member ? put_request(c, p, ring_flags(c, p)) : -EAGAIN;
 	return ret == -ENOTCONN ? -EAGAIN : ret;
 }
 
@@ -72,6 +79,21 @@ static inline void init_call(struct connection *c, struct own_call *call, enum c
 	call->first_error = 0;
 	call->reply = NULL;
 	call->notice = NULL;
+
+	call->loop = LOOP_NONE;
+	if (c->settings.next_number && !(head->flags & NEVER_OWN) &&
+	    dmring_loopback_serves(c, head->service, &call->service))
+		call->loop = LOOP_IN_RING;
+}
+
+/* @call has entered the queue. The background thread must not rest while it may need a recall. */
+static inline void watch_if_own(struct connection *c, struct own_call *call)
+{
+	if (!call->loop)
+		return;
+
+	dmring_loopback_add(c, call);
+	dmring_conn_review(c);
 }
 
 static int no_memory(void)
@@ -139,12 +161,9 @@ static inline bool send_at_once(struct connection *c, struct own_call *call)
 }
 
 /* Would the calling thread have to read its own request? In doubt, another thread does. */
-static __attribute((noinline)) bool is_only_reader(struct connection *c, const char *service)
+static __attribute((noinline)) bool is_only_reader(struct connection *c)
 {
 	struct waiter *w;
-
-	if (!dmring_conn_offers(c, service))
-		return false;
 
 	cds_list_for_each_entry(w, &c->waiters, node) {
 		if (w->needs.what & NEED_READ && w != &c->background.waiter)
@@ -169,13 +188,16 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 
 	init_call(c, &call, CALL_SYNC, head, data, len);
 	call.response = response;
-	if (c->settings.next_number && is_only_reader(c, head->service))
+	if (call.loop && is_only_reader(c)) {
 		call.queued.head.flags |= DMRING_REQUEST_OTHERS;
+		call.loop = LOOP_NONE;
+	}
 
 	ret = send_at_once(c, &call) ? 0 : queue_call(c, &call);
 	if (ret)
 		return unlock_with(c, ret);
 
+	watch_if_own(c, &call);
 	ret = dmring_conn_wait(c, &w);
 	if (!call.is_done)
 		dmring_conn_fail_call(c, &call.queued, ret);
@@ -194,10 +216,14 @@ static int send_in_order(struct connection *c, struct own_call *call)
 	struct dmring_queued *p = &call->queued;
 	int ret = require_member(c);
 
+	/* In scope process, only the connection's queue can keep it for a recall. */
+	if (!ret && !c->kernel && call->loop && c->loopback.is_promised)
+		return queue_call(c, call);
+
 	if (!ret) {
 		dmring_queue_add_sent(&c->queue, p);
 		ret = dmring_queue_start_timer(&c->queue, p) ?:
-		      put_request(c, p, c->queue.flags & DMRING_REQUEST_SELF);
+		      put_request(c, p, ring_flags(c, p) & DMRING_REQUEST_SELF);
 		if (ret)
 			dmring_queue_remove(&c->queue, p);
 	}
@@ -223,6 +249,7 @@ static int start_stream(struct dmring *r, const struct dmring_in_request *head, 
 		dmring_conn_free_item(c, call->notice);
 		free(call);
 	} else {
+		watch_if_own(c, call);
 		leave_to_others(c);
 	}
 	return unlock_with(c, ret);
@@ -314,10 +341,12 @@ static bool begin(struct begun_call *b, const struct dmring_in_request *head, si
 	error = error ?: queue_call(c, call);
 	if (error) {
 		set_result(b, error, DMRING_REPLY_RING);
+		call->loop = LOOP_NONE;
 		dmring_queue_add_sent(&c->queue, &call->queued);
 		dmring_conn_fail_call(c, &call->queued, error);
 	}
 
+	watch_if_own(c, call);
 	leave_to_others(c);
 	return unlock_with(c, true);
 }

@@ -107,6 +107,10 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	CDS_INIT_LIST_HEAD(&c->held);
 	CDS_INIT_LIST_HEAD(&c->changes);
 	CDS_INIT_LIST_HEAD(&c->settings.all);
+	CDS_INIT_LIST_HEAD(&c->settings.retired);
+	CDS_INIT_LIST_HEAD(&c->loopback.sent);
+	CDS_INIT_LIST_HEAD(&c->loopback.recalled);
+	CDS_INIT_LIST_HEAD(&c->loopback.returned);
 	dmring_queue_init(&c->queue, &c->r, dmring_conn_send_request);
 }
 

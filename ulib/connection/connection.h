@@ -15,6 +15,7 @@
  *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
  *   serving           the requests in progress, and their limit
+ *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
  *   state             losing the member
  *   intake            taking records from the member
@@ -126,8 +127,10 @@ struct serving {
 	struct served {
 		__u64 cap;
 		__u64 deadline;
+		__u64 last_call;	/* the serial of the newest own call when it was read */
+		__u32 service;
 		bool is_blocked;	/* its reply has failed for lack of DMRING_ROOM_REPLY */
-	} *all;
+	} *all;			/* oldest first */
 	unsigned int count;
 	unsigned int capacity;
 	unsigned int limit;
@@ -137,6 +140,30 @@ struct serving {
 	bool has_heirs;		/* in a drain: other servers will get the unread one-way requests */
 	unsigned int readers;	/* threads that have read a request: 0, 1, or 2 for several */
 	pthread_t reader;	/* the latest of them */
+};
+
+/**
+ * struct loopback - the calls to the connection's own services
+ * @count: how many have not ended
+ * @sent: those that are with the ring. @recalled has those that it was asked to return
+ * @returned: those that wait for the program
+ * @request: the request of @next, which is one of those, in the inbox; or NULL
+ * @receipt: the cookie of a one-way request that the program has just read, or 0
+ * @renew_at: when (ns) the ring may be asked again
+ * @is_promised: the program has called dmring_serve_self()
+ * @is_paused: by dmring_pause()
+ */
+struct loopback {
+	size_t count;
+	struct cds_list_head sent;
+	struct cds_list_head recalled;
+	struct cds_list_head returned;
+	struct own_call *next;
+	struct item *request;
+	__u64 receipt;
+	__u64 renew_at;
+	bool is_promised;
+	bool is_paused;
 };
 
 /* The threads that have sent. One thread's flush must not hide a loss from another thread. */
@@ -152,6 +179,7 @@ struct senders {
  * struct settings - what each new member gets. A writer needs both locks, a reader either
  * @tree: the subscriptions and services, for tsearch(3)
  * @all: the same, oldest first
+ * @retired: the services that the drain has withdrawn; the connection can still call them
  * @is_deferring: dmring-host was stopped, so changes are only recorded for dmring_conn_catch_up()
  * @has_withdrawn: the program has withdrawn a service; settings_lock
  * @subscriptions: how many of them are no services
@@ -162,6 +190,7 @@ struct senders {
 struct settings {
 	void *tree;
 	struct cds_list_head all;
+	struct cds_list_head retired;
 	bool is_deferring;
 	bool has_withdrawn;
 	size_t subscriptions;
@@ -274,7 +303,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @paused: DMRING_PAUSE_*
  * @is_unsubmitted: records may lack a doorbell. Read without the lock
  * @changes: those of dmring_subscribe_start() that are not applied yet, oldest first
- * @drained: what dmring_next() returns from now on, or 0
+ * @drained: the drain's result once dmring_next() has returned it, or 0
  */
 struct connection {
 	struct dmring r;
@@ -330,6 +359,7 @@ struct connection {
 
 	struct senders senders;
 	struct serving serving;
+	struct loopback loopback;
 	struct settings settings;
 	struct descriptor descriptor;
 	struct background background;

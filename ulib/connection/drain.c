@@ -17,9 +17,11 @@
 #include "state.h"
 #include "wake.h"
 
-static bool is_movable(const struct item *request)
+static bool is_movable(const struct connection *c, const struct item *request)
 {
-	return !request->m.ref && !request->is_claimed && !(request->m.flags & DMRING_REQUEST_EACH);
+	if (request->m.ref || request->is_claimed || request == c->loopback.request)
+		return false;
+	return !(request->m.flags & DMRING_REQUEST_EACH);
 }
 
 /* Returns false if @list still has a request. */
@@ -33,7 +35,7 @@ static bool leave_last_ones(struct connection *c, struct cds_list_head *list)
 		before = at->prev;
 		if (item->m.type != DMRING_REC_REQUEST)
 			continue;
-		if (!is_movable(item))
+		if (!is_movable(c, item))
 			return false;
 		dmring_conn_discard(c, item);
 	}
@@ -107,6 +109,9 @@ static bool is_finished(struct connection *c)
 
 int dmring_conn_drain_result(struct connection *c)
 {
+	/* Only the program knows whether a handler of a one-way request or a message still runs. */
+	if (c->drained && c->loopback.is_promised && left_ms(load_relaxed(&c->drain_until)))
+		return 0;
 	if (c->drained)
 		return c->drained;
 

@@ -9,6 +9,7 @@
 #include "backlog.h"
 #include "inbox.h"
 #include "intake.h"
+#include "loopback.h"
 #include "results.h"
 #include "state.h"
 
@@ -212,15 +213,36 @@ static struct item *first_private(struct connection *c)
 	return NULL;
 }
 
+/* The sender of a one-way request goes on only now, when the program has started its handler. */
+static __attribute((noinline)) struct item *fetch_own_call(struct connection *c)
+{
+	struct dmring_in_reply receipt = { .cap = c->loopback.receipt };
+
+	c->loopback.receipt = 0;
+	if (receipt.cap)
+		dmring_conn_reply_to_own(c, &receipt, NULL, 0);
+	return dmring_loopback_fetch(c);
+}
+
+/* An own call overtakes what is withheld, because the program may be waiting for it. */
+static inline bool is_own_call_first(struct connection *c)
+{
+	return c->loopback.count && fetch_own_call(c) && withheld(c);
+}
+
 struct item *dmring_conn_fetch(struct connection *c)
 {
 	if (withholds_messages(c))
-		return first_private(c);
+		return is_own_call_first(c) ? c->loopback.request : first_private(c);
 
 	while (c->is_restored) {
-		struct item *first = first_item(&c->inbox.items);
+		struct item *first;
 		int ret;
 
+		if (is_own_call_first(c))
+			return c->loopback.request;
+
+		first = first_item(&c->inbox.items);
 		if (first && is_next(c, first)) {
 			if (!c->paused || first->m.type != DMRING_REC_REQUEST)
 				return first;

@@ -7,6 +7,7 @@
 #include "drain.h"
 #include "inbox.h"
 #include "intake.h"
+#include "loopback.h"
 #include "ops.h"
 #include "serving.h"
 #include "state.h"
@@ -70,10 +71,19 @@ static int filter_event(struct connection *c, struct item *item, enum dmring_wan
 	return want == WANT_GAPS ? 0 : dmring_gap_error(ev->reason);
 }
 
+static inline int begin_request(struct connection *c, struct item *request)
+{
+	int ret = dmring_conn_begin_serving(c, request);
+
+	if (!ret && request == c->loopback.request)
+		dmring_loopback_start(c);
+	return ret;
+}
+
 /* Make @item a held one. Returns 0, -EAGAIN if the program is not to see it, or an error. */
 static inline int hand_over(struct connection *c, struct item *item, enum dmring_want want)
 {
-	int ret = item->m.type == DMRING_REC_REQUEST ? dmring_conn_begin_serving(c, item) : 0;
+	int ret = item->m.type == DMRING_REC_REQUEST ? begin_request(c, item) : 0;
 
 	if (ret == -ENOTCONN)
 		dmring_conn_lose(c);
@@ -84,7 +94,8 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 	if (item->m.type == DMRING_REC_EVENT) {
 		ret = filter_event(c, item, want);
 	} else if (item->m.type == REC_END) {
-		c->drain_step = DRAIN_FLUSHING;
+		/* In scope process, paused requests appear only on the way to the end. */
+		c->drain_step = cds_list_empty(&c->inbox.parked) ? DRAIN_FLUSHING : DRAIN_SERVING;
 		ret = -EAGAIN;
 	}
 	if (ret) {
@@ -101,11 +112,12 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 /* There is no item, but the reader's wait has ended. */
 static int end_of_stream(struct connection *c)
 {
-	if (load_relaxed(&c->drain_until))
-		c->drained = dmring_conn_drain_result(c);
-	if (!c->drained)
+	int result = load_relaxed(&c->drain_until) ? dmring_conn_drain_result(c) : 0;
+
+	if (!result)
 		return c->is_final ? dmring_conn_missing_member(c) : -EAGAIN;
 
+	c->drained = result;
 	dmring_conn_wake_all(c);
 	return dmring_conn_drain_error(c);
 }
@@ -371,11 +383,12 @@ static int poll_fd(struct dmring *r)
 	return unlock_with(c, ret ?: r->fd);
 }
 
-static int set_paused(struct dmring *r, unsigned int kinds)
+static int set_paused(struct dmring *r, unsigned int kinds, bool with_own_calls)
 {
 	struct connection *c = lock_connection(r);
 
 	c->paused = kinds;
+	c->loopback.is_paused = with_own_calls;
 	if (!(kinds & DMRING_PAUSE_REQUESTS))
 		dmring_conn_unpark(c);
 	dmring_conn_show_paused(c);
@@ -388,14 +401,14 @@ static int set_paused(struct dmring *r, unsigned int kinds)
 
 int dmring_pause(struct dmring *r, int is_paused)
 {
-	return check_connection(r, __func__) ?: set_paused(r, is_paused ? PAUSE_ALL : 0);
+	return check_connection(r, __func__) ?: set_paused(r, is_paused ? PAUSE_ALL : 0, is_paused);
 }
 
 int dmring_pause_only(struct dmring *r, unsigned int kinds)
 {
 	if (kinds & ~PAUSE_ALL)
 		return dmring_fail(-EINVAL, "cannot pause: unknown flags %#x", kinds & ~PAUSE_ALL);
-	return check_connection(r, __func__) ?: set_paused(r, kinds);
+	return check_connection(r, __func__) ?: set_paused(r, kinds, false);
 }
 
 unsigned int dmring_gap_causes(struct dmring *r)

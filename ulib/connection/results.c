@@ -3,6 +3,7 @@
  * libdmring: the replies to the calls of a connection, and their other ends
  */
 #include "inbox.h"
+#include "loopback.h"
 #include "results.h"
 #include "wake.h"
 
@@ -32,6 +33,8 @@ static void finish(struct connection *c, struct own_call *call, const struct rec
 	struct waiter *w;
 
 	dmring_queue_remove(&c->queue, &call->queued);
+	if (call->loop)
+		dmring_loopback_remove(c, call);
 	call->is_done = true;
 
 	if (call->kind == CALL_STREAM) {
@@ -117,7 +120,18 @@ void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int er
 {
 	struct record failure = { .m = dmring_failure_of(p, error), .place.is_due = true };
 
+	if (call_of(p)->loop == LOOP_RETURNED)
+		failure.m.flags &= ~DMRING_REPLY_UNKNOWN;
 	add_failure(c, call_of(p), failure);
+}
+
+static bool send_again(struct connection *c, struct own_call *call)
+{
+	if (call->loop) {
+		dmring_loopback_remove(c, call);
+		dmring_loopback_add(c, call);
+	}
+	return dmring_queue_retry(&c->queue, &call->queued);
 }
 
 static bool is_worth_a_retry(const struct connection *c, const struct own_call *call,
@@ -139,17 +153,19 @@ static bool outlives_server(const struct connection *c, const struct own_call *c
 	return error == -EOWNERDEAD || error == -EHOSTDOWN;
 }
 
-/* The ring has failed the call with @m. Returns true if it will be sent again. */
+/* The ring has failed the call with @m. Returns true if it gets another chance. */
 static bool retry(struct connection *c, struct own_call *call, const struct dmring_msg *m)
 {
+	if (call->loop && dmring_loopback_take_back(c, call, m))
+		return true;
 	if (is_worth_a_retry(c, call, m))
-		return dmring_queue_retry(&c->queue, &call->queued);
+		return send_again(c, call);
 	if (!outlives_server(c, call, m->error))
 		return false;
 
 	call->first_error = m->error;
 	call->may_have_run = true;
-	return dmring_queue_retry(&c->queue, &call->queued);
+	return send_again(c, call);
 }
 
 void dmring_conn_take_reply(struct connection *c, const struct record *reply)
@@ -170,15 +186,32 @@ void dmring_conn_take_reply(struct connection *c, const struct record *reply)
 		dmring_conn_fail_call(c, p, -ENOMEM);
 }
 
+void dmring_conn_reply_to_own(struct connection *c, const struct dmring_in_reply *p,
+			      const void *data, size_t len)
+{
+	struct dmring_queued *call = dmring_queue_find(&c->queue, p->cap & ~LOOPBACK_CAP);
+	struct record reply = {
+		.m = { .type = DMRING_REC_REPLY, .data = len ? data : "", .len = len,
+		       .ref = p->cap & ~LOOPBACK_CAP, .error = -(int)p->error, .flags = p->flags,
+		       .ident = dmring_loopback_ident(c) },
+		.place.is_due = true,
+	};
+
+	if (call && call_of(call)->loop == LOOP_SERVED)
+		dmring_conn_take_reply(c, &reply);
+}
+
 static bool outlives_member(struct connection *c, struct dmring_queued *p)
 {
 	if (!p->is_sent)
 		return true;
+	if (call_of(p)->loop == LOOP_RETURNED)
+		return send_again(c, call_of(p));
 	if (!(p->head.flags & DMRING_REQUEST_IDEMPOTENT) || call_of(p)->has_parts)
 		return false;
 
 	call_of(p)->may_have_run = true;
-	return dmring_queue_retry(&c->queue, p);
+	return send_again(c, call_of(p));
 }
 
 void dmring_conn_break_calls(struct connection *c, bool all)

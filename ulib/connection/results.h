@@ -12,6 +12,9 @@ enum call_kind {
 	CALL_STREAM,	/* to dmring_next(), part by part; the connection frees the call */
 };
 
+/* Where a call to one of the connection's own services is; see loopback.c */
+enum loop_state { LOOP_NONE, LOOP_IN_RING, LOOP_RETURNED, LOOP_SERVED };
+
 /**
  * struct own_call - a call of the program
  * @queued: in the connection's queue until @is_done. Its cookie is the connection's own
@@ -23,6 +26,7 @@ enum call_kind {
  * @reply: the reply so far, or NULL
  * @notice: the item that tells dmring_next() of the end, or NULL. It exists in advance, so that
  *          ending a call cannot fail. After @is_done, it is in the inbox
+ * @loop: unless it is LOOP_NONE, @loop_node is valid, and @service is the number of the service
  */
 struct own_call {
 	struct dmring_queued queued;
@@ -35,10 +39,16 @@ struct own_call {
 	struct dmring_response *response;
 	struct item *reply;
 	struct item *notice;
+	enum loop_state loop;
+	__u32 service;
+	struct cds_list_head loop_node;
 };
 
 /* Pass the reply to its call. */
 void dmring_conn_take_reply(struct connection *c, const struct record *reply);
+/* The program replies to a call of its own. A late reply is dropped. */
+void dmring_conn_reply_to_own(struct connection *c, const struct dmring_in_reply *p,
+			      const void *data, size_t len);
 void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int error);
 /* The member is gone: fail the calls that the next one cannot send, or @all of them. */
 void dmring_conn_break_calls(struct connection *c, bool all);

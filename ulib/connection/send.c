@@ -6,6 +6,7 @@
  */
 #include "background.h"
 #include "descriptor.h"
+#include "loopback.h"
 #include "ops.h"
 #include "serving.h"
 #include "state.h"
@@ -169,7 +170,9 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 		return dmring_fail(-EPERM,
 				   "cannot reply: the request belongs to the parent process; reply there");
 
-	if (c->member) {
+	if (p->cap & LOOPBACK_CAP) {
+		dmring_conn_reply_to_own(c, p, data, len);
+	} else if (c->member) {
 		int ret = c->member->ops->reply(c->member, p, data, len);
 
 		if (ret != -ENOTCONN)
@@ -201,7 +204,7 @@ static int reply(struct dmring *r, const struct dmring_in_reply *p, const void *
 		dmring_conn_end_serving(c, p->cap);
 	else
 		dmring_conn_mark_blocked(c, p->cap, false);
-	if (c->drain_step != DRAIN_NONE)
+	if (c->drain_step != DRAIN_NONE || c->loopback.count || p->cap & LOOPBACK_CAP)
 		dmring_conn_notify(c);
 	return unlock_with(c, ret);
 }

@@ -13,14 +13,13 @@
 static void forget_expired(struct serving *s)
 {
 	__u64 now = now_ns();
-	unsigned int i = 0;
+	unsigned int i, kept = 0;
 
-	while (i < s->count) {
-		if (s->all[i].deadline && s->all[i].deadline <= now)
-			s->all[i] = s->all[--s->count];
-		else
-			i++;
+	for (i = 0; i < s->count; i++) {
+		if (!s->all[i].deadline || s->all[i].deadline > now)
+			s->all[kept++] = s->all[i];
 	}
+	s->count = kept;
 }
 
 static bool make_room(struct serving *s)
@@ -81,6 +80,7 @@ static inline void note_reader(struct serving *s)
 
 int dmring_conn_begin_serving(struct connection *c, struct item *request)
 {
+	bool is_from_ring = request != c->loopback.request;
 	struct serving *s = &c->serving;
 
 	request->m.left_ms = left_ms(request->deadline);
@@ -89,7 +89,7 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 
 	if (s->count == s->capacity && !make_room(s))
 		return dmring_fail(-ENOMEM, "cannot take the request: out of memory");
-	if (c->kernel && !dmring_claim_request(c->kernel, request->place.end))
+	if (is_from_ring && c->kernel && !dmring_claim_request(c->kernel, request->place.end))
 		return -ENOTCONN;
 	if (!request->m.ref)
 		note_one_way(c);
@@ -99,9 +99,13 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 	note_reader(s);
 	s->is_inherited = false;
 	request->is_claimed = true;
-	request->m.service = dmring_conn_service_number(c, request->m.service);
+	if (is_from_ring)
+		request->m.service = dmring_conn_service_number(c, request->m.service);
 	if (request->m.ref)
-		s->all[s->count++] = (struct served){ request->m.ref, request->deadline, false };
+		s->all[s->count++] = (struct served){
+			.cap = request->m.ref, .deadline = request->deadline,
+			.last_call = c->queue.serial, .service = request->m.service,
+		};
 	if (2 * s->count > s->limit)
 		raise_limit(c);
 	return 0;
@@ -110,14 +114,33 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 void dmring_conn_end_serving(struct connection *c, __u64 cap)
 {
 	struct serving *s = &c->serving;
-	unsigned int i;
+	unsigned int i = 0;
 
-	for (i = 0; i < s->count; i++) {
-		if (s->all[i].cap == cap) {
-			s->all[i] = s->all[--s->count];
-			return;
-		}
+	while (i < s->count && s->all[i].cap != cap)
+		i++;
+	if (i == s->count)
+		return;
+
+	for (s->count--; i < s->count; i++)
+		s->all[i] = s->all[i + 1];
+}
+
+/* A request that was read before a call began may be waiting for that call, so it cannot count. */
+__u64 dmring_conn_last_held_call(struct connection *c, __u32 service)
+{
+	unsigned int places = c->opts.max_requests, i;
+	struct serving *s = &c->serving;
+
+	if (!places || s->count < places)
+		return 0;
+
+	forget_expired(s);
+	for (i = s->count; i--;) {
+		places -= s->all[i].service == service;
+		if (!places)
+			return s->all[i].last_call;
 	}
+	return 0;
 }
 
 void dmring_conn_mark_blocked(struct connection *c, __u64 cap, bool is_blocked)

@@ -8,6 +8,8 @@
 /* Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
 int dmring_conn_begin_serving(struct connection *c, struct item *request);
 void dmring_conn_end_serving(struct connection *c, __u64 cap);
+/* max_requests holds back the own calls to @service up to this serial, which may be 0. */
+__u64 dmring_conn_last_held_call(struct connection *c, __u32 service);
 /* Note whether the reply to @cap lacks DMRING_ROOM_REPLY. */
 void dmring_conn_mark_blocked(struct connection *c, __u64 cap, bool is_blocked);
 bool dmring_conn_has_blocked_reply(struct connection *c);

@@ -20,7 +20,7 @@ struct key {
  * @is_applied: the newest member has it
  * @is_deferred: the program has added it while dmring-host was stopped
  * @is_ended: the program has removed it. It is no longer in the tree
- * @number: the service's number for the program
+ * @number: the service's number for the program, once it @has_number
  * @name: with a NUL at its end
  */
 struct setting {
@@ -29,6 +29,7 @@ struct setting {
 	bool is_applied;
 	bool is_deferred;
 	bool is_ended;
+	bool has_number;
 	__u32 number;
 	char name[];
 };
@@ -48,9 +49,28 @@ static struct setting *find(struct connection *c, const struct key *key)
 	return found ? *found : NULL;
 }
 
-bool dmring_conn_offers(struct connection *c, const char *service)
+static struct setting *find_retired(struct connection *c, const char *service)
 {
-	return find(c, &(struct key){ SET_SERVICE, service, strlen(service) });
+	struct setting *s;
+
+	cds_list_for_each_entry(s, &c->settings.retired, node) {
+		if (!strcmp(s->name, service))
+			return s;
+	}
+	return NULL;
+}
+
+bool dmring_conn_find_service(struct connection *c, const char *service, __u32 *number)
+{
+	struct setting *s = find(c, &(struct key){ SET_SERVICE, service, strlen(service) });
+
+	if (!s && load_relaxed(&c->drain_until))
+		s = find_retired(c, service);
+	if (!s || !s->has_number)
+		return false;
+
+	*number = s->number;
+	return true;
 }
 
 static struct setting *create(struct connection *c, const struct key *key)
@@ -144,6 +164,7 @@ static void assign_number(struct connection *c, struct setting *s, __u32 handle)
 
 	take_lock(&c->lock);
 	s->number = s->is_applied ? dmring_conn_service_number(c, handle) : all->next_number;
+	s->has_number = true;
 	if (s->number >= all->next_number)
 		all->next_number = s->number + 1;
 	drop_lock(&c->lock);
@@ -229,6 +250,20 @@ int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum
 	return dmring_fail(-ENOENT, "this member has no such subscription");
 }
 
+static void retire(struct connection *c, struct setting *s)
+{
+	if (s->is_ended) {
+		destroy(c, s);
+		return;
+	}
+
+	take_lock(&c->lock);
+	tdelete(s, &c->settings.tree, compare);
+	s->is_ended = true;
+	cds_list_move(&s->node, &c->settings.retired);
+	drop_lock(&c->lock);
+}
+
 /* Withdrawing an offer fails only if the member is lost, and then it has none. */
 bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare,
 			      bool *has_heirs)
@@ -241,18 +276,20 @@ bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool 
 
 	cds_list_for_each_entry_safe(s, next, &c->settings.all, node) {
 		bool has_heir = false;
+		__u32 unused;
 
 		if (s->key.kind != SET_SERVICE)
 			continue;
 
 		if (!only_spare || !s->is_applied) {
-			remove_setting(c, member, s);
-		} else if (dmring_member_withdraw_spare(member, s->name, &has_heir)) {
-			destroy(c, s);
-		} else {
+			if (member && s->is_applied)
+				apply(member, s, true, &unused);
+		} else if (!dmring_member_withdraw_spare(member, s->name, &has_heir)) {
 			has_none = false;
 			continue;
 		}
+
+		retire(c, s);
 		*has_heirs &= has_heir;
 	}
 	return has_none;
@@ -263,6 +300,8 @@ void dmring_conn_free_settings(struct connection *c)
 	struct setting *s, *next;
 
 	cds_list_for_each_entry_safe(s, next, &c->settings.all, node)
+		destroy(c, s);
+	cds_list_for_each_entry_safe(s, next, &c->settings.retired, node)
 		destroy(c, s);
 	free(c->settings.restored);
 }

@@ -25,8 +25,8 @@ int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_s
 /* Give it the changes that were deferred. */
 int dmring_conn_apply_deferred(struct connection *c, struct dmring *member);
 void dmring_conn_free_settings(struct connection *c);
-/* With either lock: does the program offer @service? */
-bool dmring_conn_offers(struct connection *c, const char *service);
+/* With either lock: does the program offer @service, or did it until the drain? Sets *@number. */
+bool dmring_conn_find_service(struct connection *c, const char *service, __u32 *number);
 /* With either lock: the program's number for the member's @handle of a service */
 __u32 dmring_conn_service_number(const struct connection *c, __u32 handle);
 

@@ -418,6 +418,9 @@ public:
 	 */
 	void drain(milliseconds timeout = for_ever) { check(dmring_drain(get(), to_ms(timeout))); }
 
+	/* For a server whose handlers call its own services; see dmring_serve_self(3) */
+	void serve_self() { check(dmring_serve_self(get())); }
+
 	/* For the receiver: whether next() was empty because the drain has finished */
 	[[nodiscard]] bool is_drained() const { return is_drained_; }
 

@@ -65,7 +65,7 @@ struct packet {
  * @flags: as in struct dmring_msg
  * @error: as in struct dmring_msg
  * @from: request: the sender's member ID
- * @is_own: request: its sender is its only server
+ * @is_own: one-way request: its sender is its only server
  * @cookie: request: the sender's cookie
  * @deadline: request: in ns, 0 for none
  * @p: the packet, followed by its payload

@@ -169,7 +169,7 @@ static __u64 queues_of(const struct process_member *m)
 
 /*
  * Pick the next server with space, round-robin, and reserve the space. NULL if all are full. A
- * server's own request ignores its limit, because its handlers may be waiting for the reply.
+ * server's own one-way request ignores its limit, because a handler may be the sender.
  */
 struct process_member *dmring_process_choose_server(struct offer *o, const struct unicast *u)
 {
@@ -216,8 +216,9 @@ bool dmring_process_take_space_all(struct process_member *m, struct offer *o, __
 
 bool dmring_process_is_for_self(const struct offer *o, const struct process_member *m, __u32 flags)
 {
-	flags &= DMRING_REQUEST_SELF | DMRING_REQUEST_EACH;
-	return o && flags == DMRING_REQUEST_SELF && !dmring_process_has_other(o, m);
+	if (!(flags & DMRING_REQUEST_ONE_WAY) || flags & DMRING_REQUEST_EACH)
+		return false;
+	return o && flags & DMRING_REQUEST_SELF && !dmring_process_has_other(o, m);
 }
 
 /* Whether any server (with DMRING_REQUEST_EACH: every server) has space for the blocked request */

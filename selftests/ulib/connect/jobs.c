@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * One-way requests on connections, and calls to a connection's own services
+ * One-way requests on connections
  */
 #include "helpers.h"
 
@@ -135,72 +135,4 @@ TEST(a_large_request_reaches_each_server)
 				    -1));
 	for (int i = 0; i < 2; i++)
 		expect_next(servers[i], DMRING_REC_REQUEST, text);
-}
-
-/*
- * Own services
- */
-
-TEST(a_connection_serves_itself_if_nobody_else_does)
-{
-	add_ring();
-	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
-		struct dmring *r = connection(SERVES("s"), .scope = scope), *other;
-		struct echo echo = start_echo(r);
-		struct dmring_result *call;
-		char reply[3];
-
-		EXPECT_EQ(3, dmring_call(r, "s", "own", 3, reply, 3, WAIT_MS));
-		EXPECT_EQ(0, memcmp(reply, "own", 3));
-
-		other = connection(SERVES("s"), .scope = scope);
-		for (int i = 0; i < 4; i++) {
-			call = begin(r, "s", "question");
-			ASSERT_OK(dmring_reply(other, expect_next(other, DMRING_REC_REQUEST,
-								  "question")->ref, "other", 5));
-			expect_result(call, 0, "other");
-		}
-		stop_echo(echo);
-	}
-}
-
-TEST(own_calls_count_against_no_limit)
-{
-	static struct dmring_result *calls[DMRING_CALLS_MAX + 10];
-	static __u64 caps[ARRAY_SIZE(calls)];
-
-	add_ring();
-	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
-		struct dmring *r = connection(SERVES("s"), .scope = scope, .max_requests = 1);
-
-		for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
-			calls[i] = begin(r, "s", "nested");
-			caps[i] = expect_next(r, DMRING_REC_REQUEST, "nested")->ref;
-		}
-		for (size_t i = ARRAY_SIZE(calls); i--;) {
-			ASSERT_OK(dmring_reply_wait(r, caps[i], "done", 4, WAIT_MS));
-			expect_result(calls[i], 0, "done");
-		}
-
-		expect_result(begin_job(r, "job", 0), 0, "");
-		expect_next(r, DMRING_REC_REQUEST, "job");
-	}
-}
-
-TEST(the_only_reader_does_not_wait_for_itself)
-{
-	struct dmring *r;
-	struct echo echo;
-
-	add_ring();
-	r = connection(SERVES("s"));
-	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
-	EXPECT_CONTAINS(dmring_why(), "cannot read while it waits");
-
-	/* The same in a handler of a program with other threads */
-	echo = start_echo(connection());
-	expect_result(begin_job(r, "job", 0), 0, "");
-	expect_next(r, DMRING_REC_REQUEST, "job");
-	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
-	stop_echo(echo);
 }

@@ -25,13 +25,13 @@ from dmring.aio_writer import Writer
 from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, deadline,
                          encode_headers)
 from dmring.call_errors import CallNotExecuted, call_error
-from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
-                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, message_of,
-                               post, reply_of, request_flags)
+from dmring.connection import (DATA, DRAIN_RESULTS, DRAIN_SECONDS, MESSAGES, NULL, PENDING,
+                               POLL_SECONDS, REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS,
+                               message_of, post, reply_of, request_flags)
 from dmring.inbox import Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
-from dmring.request import inherited_timeout, is_in_handler
+from dmring.request import inherited_timeout
 from dmring.server import Service
 from dmring.subscription import key_of
 
@@ -83,6 +83,7 @@ class Ring(Member):
 
         self._yield_at = 0.0
         self._timer = Timer(self._read)
+        self._is_reading = True
         detached(self._loop.add_reader, self._fd, self._read)
 
     async def __aenter__(self) -> Ring:
@@ -247,9 +248,12 @@ class Ring(Member):
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
-        if service in self._services and not one_way and is_in_handler():
-            async with self._server.release_place():
-                return await self._call(service, data, timeout, flags, headers, reply)
+        if service in self._services and not one_way:
+            if self._services[service] and self._server.places:
+                async with self._server.places.lend():
+                    return await self._call(service, data, timeout, flags, headers, reply)
+            if not self._services[service] and self._readers.is_caller():
+                flags |= lib.DMRING_REQUEST_OTHERS
         return await self._call(service, data, timeout, flags, headers, reply)
 
     async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int,
@@ -258,7 +262,7 @@ class Ring(Member):
         call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
         self._calls[cookie] = call, announced
         try:
-            if not self._connection.end:
+            if self._is_reading:
                 self._set_timer()
                 await announced
             # After the end of the stream, the library announces nothing.
@@ -290,6 +294,8 @@ class Ring(Member):
         An exception is logged. The client gets a HandlerError with its text, and with the errno of
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._offer(service, Service(service, handler, request))
+        if self._connection.is_lasting:
+            self._connection.serve_self()
         self._connection.pause(0)
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
@@ -433,7 +439,7 @@ class Ring(Member):
         awaits_feeds = self._connection.paused & MESSAGES and self._router.has_fed
         is_overloaded = awaits_feeds or self._paused_requests()
         seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
-        if seconds >= 0 and not self._connection.end:
+        if seconds >= 0 and self._is_reading:
             self._timer.set(seconds)
 
     def _read(self) -> None:
@@ -466,8 +472,6 @@ class Ring(Member):
                 self._router.put(result)
             elif result.kind is REQUEST:
                 self._on_request(result)
-                if not result.ref and self._server.is_full():
-                    return
             else:
                 self._router.put_event(result)
             if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._connection.paused:
@@ -483,8 +487,11 @@ class Ring(Member):
         if result == -errno.EOVERFLOW:
             self._router.put_gap(self._connection.failure(result))
         elif result not in PENDING and not self._connection.closed:
+            is_last = self._connection.end or not self._handled or result not in DRAIN_RESULTS
             self._connection.note_end(self._connection.failure(result))
-            self._stop_reading()
+            self._router.wake_all()
+            if is_last:     # otherwise the last handlers may still call each other
+                self._stop_reading()
             self._changes.end()
 
     def _announce(self, cookie: int) -> None:
@@ -493,6 +500,7 @@ class Ring(Member):
             self._calls[cookie][1].set_result(None)
 
     def _stop_reading(self) -> None:
+        self._is_reading = False
         self._loop.remove_reader(self._fd)
         self._timer.cancel()
 

@@ -72,6 +72,11 @@ class Readers:
         self._watched: weakref.WeakSet[Any] = weakref.WeakSet()
         self._on_done = on_done
 
+    def is_caller(self) -> bool:
+        """Does the current task read the Ring? It cannot do so while it waits for a call."""
+        task = asyncio.current_task()
+        return task in self.servers or task in self.loops.values()
+
     def watch(self, task: Any) -> None:
         """Call on_done once at the end of the task"""
         if task and task not in self._watched:

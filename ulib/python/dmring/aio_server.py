@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import errno
 import time
-from contextlib import asynccontextmanager, nullcontext
-from typing import Any, AsyncIterator, Awaitable, Callable, Optional
+from functools import partial
+from typing import Any, Awaitable, Callable, Optional
 
 from dmring._lib import lib
 from dmring.aio_loop import detached
@@ -14,6 +14,7 @@ from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Headers, Message, has_expired
 from dmring.call_errors import refusal_for
 from dmring.connection import REQUESTS, TURN_SECONDS, Connection
+from dmring.places import Places
 from dmring.request import SERVING, RequestBase
 from dmring.server import ServerBase, Service
 
@@ -57,36 +58,19 @@ class Server(ServerBase):
         self._quick = 0     # requests in a row that took less than TURN_SECONDS
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
-        self._places: Optional[asyncio.Semaphore] = None
+        self.places: Optional[Places] = None
         if connection.is_lasting and connection.max_requests:
-            self._places = asyncio.Semaphore(connection.max_requests)
+            self.places = Places(partial(asyncio.Semaphore, connection.max_requests))
 
     def is_full(self) -> bool:
         """A request that is taken can no longer go to another server."""
-        limit = self._connection.max_requests if self._places and self._one_way else TASKS_MAX
-        return bool(len(self.tasks) - self._nested >= limit)
-
-    @asynccontextmanager
-    async def release_place(self) -> AsyncIterator[None]:
-        """Let another handler run meanwhile"""
-        self._nested += 1
-        if self._places:
-            self._places.release()
-        self._resume()
-
-        try:
-            yield
-        finally:
-            self._nested -= 1
-            if self._places:
-                await asyncio.shield(self._places.acquire())
-
-    def _resume(self) -> None:
-        self._connection.pause(self._connection.paused & ~REQUESTS)
+        limit = self._connection.max_requests if self.places and self._one_way else TASKS_MAX
+        return bool(len(self.tasks) >= limit)
 
     def _end_one_way(self, _: object) -> None:
         self._one_way -= 1
-        self._resume()
+        if not self.is_full():
+            self._connection.pause(self._connection.paused & ~REQUESTS)
 
     def batch_size(self) -> int:
         """Return how many requests to take at once.
@@ -102,19 +86,26 @@ class Server(ServerBase):
         if not message.ref:
             self._one_way += 1
             task.add_done_callback(self._end_one_way)
+        if self.is_full():      # before the handler calls a replica, which might call back
+            self._connection.pause(self._connection.paused | REQUESTS)
 
     async def _run(self, service: Service, message: Message) -> None:
         task = asyncio.current_task()
         self.tasks.add(task)    # an eager task runs before start() knows it
+        claim = self.places and self.places.claim(message)
         try:
-            async with self._places or nullcontext():
-                began = time.monotonic()
-                if not has_expired(message):
-                    await self._serve(service, message)
-                    self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
+            for semaphore in claim.missing() if claim else ():
+                await semaphore.acquire()
+
+            began = time.monotonic()
+            if not has_expired(message):
+                await self._serve(service, message)
+                self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
+            if claim:
+                claim.release()
             self.tasks.discard(task)    # before the next read, which the callback would follow
 
     async def _serve(self, service: Service, message: Message) -> None:

@@ -304,6 +304,10 @@ class Connection(Resource):
         """Return the exception of a call that close() has ended"""
         return call_error(CallOutcomeUnknown, *self.failure(-errno.ENOTCONN).args)
 
+    def serve_self(self) -> None:
+        """A reader then gets the end of a drain twice, and own calls in between."""
+        self.check(lib.dmring_serve_self(self.pointer or NULL))
+
     def begin_drain(self, timeout: Optional[float]) -> float:
         """Return the deadline, which is that of the first call"""
         if self.drain_by is None:
@@ -313,6 +317,8 @@ class Connection(Resource):
 
     def note_end(self, error: OSError) -> None:
         """The stream has ended. No reader may be there to raise the error, so it is logged."""
+        if self.end:
+            return
         self.end = error
         if error.errno != -DRAINED:
             LOG.error('no longer reading or serving ring "%s": %s', self.name, error.strerror)

@@ -43,7 +43,9 @@ class Dispatcher:
         self.pid = os.getpid()
         self._connection, self._router, self._has_offered = connection, router, has_offered
         self._server = Server(connection, services, write, self._update_pause)
-        self.release_place = self._server.release_place
+        self.places = self._server.places
+        self.has_ended = threading.Event()      # the stream, but own calls may follow
+        self._is_reading = True
         self._thread: Optional[threading.Thread] = None
 
         self._pool = Workers(FEED_THREADS, start_plain_thread)
@@ -60,11 +62,10 @@ class Dispatcher:
         """Start the thread. read waits up to so many seconds, and gives its result to accept()."""
         self._thread = start_plain_thread(partial(self._run, read))
 
-    def join(self, seconds: float) -> bool:
-        """Wait until the thread has ended, which it does with the stream"""
+    def join(self, seconds: float) -> None:
+        """Wait until the thread has ended"""
         if self._thread:
             self._thread.join(seconds)
-        return not (self._thread and self._thread.is_alive())
 
     def is_handler(self) -> bool:
         """Is the caller a handler?"""
@@ -86,7 +87,13 @@ class Dispatcher:
         elif result == -errno.EOVERFLOW:
             self._router.put_gap(connection.failure(result))
         elif result not in PENDING and not connection.closed:
+            self._is_reading = not connection.end
             connection.note_end(connection.failure(result))
+            self._announce_end()
+
+    def _announce_end(self) -> None:
+        self._router.wake_all()
+        self.has_ended.set()
 
     def _accept_message(self, message: Message) -> None:
         if message.kind is DATA:
@@ -109,11 +116,11 @@ class Dispatcher:
             self._connection.note_end(OSError(errno.EIO, f"{type(error).__name__}: {error}"))
         finally:
             with self._connection.routing:
-                self._router.wake_all()
+                self._announce_end()
 
     def _read_all(self, read: Callable[[float], object]) -> None:
         connection, lag, sample_at = self._connection, LagMeter(self._connection), 0.0
-        while not (connection.end or connection.closed):
+        while self._is_reading and not connection.closed:
             while not self._deferred.empty():
                 self._deferred.get()()
 

@@ -74,7 +74,7 @@ class Member(Closing):
     def _open(self, connection: Connection, services: Iterable[str]) -> None:
         self._connection = connection
         self._router = Router(connection)
-        self._services: set[str] = set()
+        self._services: dict[str, bool] = {}        # whether each has a handler
         self._handled: dict[int, Service] = {}      # by number, also after withdraw()
         try:
             for service in [services] if isinstance(services, str) else services:
@@ -112,7 +112,7 @@ class Member(Closing):
 
         Requests that have arrived are still delivered, and need a reply."""
         self._connection.check(lib.dmring_withdraw(self._r, service.encode()))
-        self._services.discard(service)
+        self._services.pop(service, None)
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         """End all subscriptions with the same arguments, or raise FileNotFoundError.
@@ -143,7 +143,7 @@ class Member(Closing):
             else:
                 self._handled.pop(number[0], None)      # of a withdrawn service
 
-        self._services.add(service)
+        self._services[service] = handled is not None
         return int(number[0])
 
     @property

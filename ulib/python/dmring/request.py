@@ -28,12 +28,6 @@ class Debt:
 SERVING: ContextVar[Optional[Debt]] = ContextVar("dmring.serving", default=None)
 
 
-def is_in_handler() -> bool:
-    """Is the caller working on a request?"""
-    debt = SERVING.get()
-    return debt is not None and debt.is_open
-
-
 def inherited_timeout(service: str, timeout: Optional[float]) -> Optional[float]:
     """Limit the timeout of a call to the time that its handler's own client still waits"""
     debt = SERVING.get()

@@ -9,7 +9,6 @@ import os
 import sys
 import time
 import weakref
-from contextlib import nullcontext
 from functools import partial
 from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
@@ -25,7 +24,8 @@ from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
 from dmring.member import Member
-from dmring.request import Request, inherited_timeout, is_in_handler
+from dmring.places import Claim
+from dmring.request import Request, inherited_timeout
 from dmring.server import Service
 from dmring.subscription import key_of
 from dmring.thread_server import Handler, RequestHandler
@@ -176,12 +176,13 @@ class Ring(Member):
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         _check_handlers(handler)
         self._dispatch()
+        self._connection.serve_self()
         self._offer(service, Service(service, handler, request))
 
     def serve_forever(self) -> None:
         """Let the handlers run until close(), or until a drain and its handlers have ended"""
         dispatcher, connection = self._dispatch(), self._connection
-        while not dispatcher.join(LOOK_SECONDS) and not connection.drain_by:
+        while not dispatcher.has_ended.wait(LOOK_SECONDS) and not connection.drain_by:
             pass
 
         if connection.drain_by:
@@ -224,24 +225,26 @@ class Ring(Member):
             return self._call_own(flags, service, data, timeout, size, headers, reply)
         return self._call(flags, service, data, timeout, size, headers, reply)
 
-    def _call_own(self, flags: int, *args: Any) -> Any:
+    def _call_own(self, flags: int, service: str, *args: Any) -> Any:
         """Call a service that this Ring offers too. Another thread must be there to serve it."""
-        dispatcher = self._dispatcher
-        has_handlers = dispatcher and dispatcher.pid == os.getpid() and self._handled
-        if not (has_handlers or self._readers() - {green.current_task()}):
-            return self._call(flags | lib.DMRING_REQUEST_OTHERS, *args)
+        dispatcher, has_handler = self._dispatcher, self._services.get(service)
+        is_handled = has_handler and dispatcher and dispatcher.pid == os.getpid()
+        if not (is_handled or self._readers() - {green.current_task()}):
+            return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
+        if dispatcher and not has_handler:      # it would take the call although no reader is free
+            flags |= lib.DMRING_REQUEST_OTHERS
 
-        with dispatcher.release_place() if dispatcher and is_in_handler() else nullcontext():
+        with dispatcher.places.lend() if dispatcher else Claim([]):
             try:
-                return self._call(flags, *args)
+                return self._call(flags, service, *args)
             except CallNotExecuted as error:
                 if error.errno != errno.ESRCH:
                     raise
 
-            # Ring() never gets its own requests, nor does any member on an older host.
+            # Nor do the readers of Ring() get its own calls, or any member on an older host.
             with Ring.connect(self._connection.name, messages=False,
                               process=self._connection.is_process) as other:
-                return other._call(flags, *args)
+                return other._call(flags, service, *args)
 
     def _call(self, flags: int, service: str, data: Data, timeout: Optional[float],
               size: Optional[int], headers: Headers, as_message: bool) -> Any:

@@ -26,15 +26,11 @@ class Service(NamedTuple):
 
 
 class ServerBase:
-    """The handlers of a ring, and the requests that they have left for a later answer.
-
-    A handler that calls a service of its own ring gives up its place while it waits.
-    Otherwise they could take all places, and wait for each other."""
+    """The handlers of a ring, and the requests that they have left for a later answer"""
 
     def __init__(self, connection: Connection, services: dict[int, Service]) -> None:
         self.services = services
         self._connection = connection
-        self._nested = 0    # calls of handlers to their own ring
         self._one_way = 0   # one-way requests that are taken and not finished
 
     def _leave(self, request: RequestBase) -> None:

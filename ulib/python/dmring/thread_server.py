@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import sys
 import threading
-from contextlib import contextmanager
 from functools import partial
-from typing import Any, Callable, Iterator, Optional
+from typing import Any, Callable, Optional
 
 from dmring.base import LOG, Data, Message, has_expired
 from dmring.call_errors import refusal_for
 from dmring.connection import Connection
+from dmring.places import Places
 from dmring.request import SERVING, Request
 from dmring.server import ServerBase, Service
 from dmring.threads import start_plain_thread
@@ -32,45 +32,34 @@ class Server(ServerBase):
         self.running = 0
         self._write, self._on_change = write, on_change
         self._limit = connection.is_lasting and connection.max_requests or THREADS
-        self._places = threading.Semaphore(self._limit)
+        self.places = Places(partial(threading.Semaphore, self._limit))
         self._pool = Workers(sys.maxsize, start_plain_thread)   # is_full() limits it
 
     def is_full(self) -> bool:
         """For calls, the ring keeps max_requests by itself. A pause is needed only beyond that."""
         is_kept = self._limit == self._connection.max_requests and not self._one_way
-        return self.running - self._nested >= self._limit + is_kept
-
-    @contextmanager
-    def release_place(self) -> Iterator[None]:
-        """Let another handler run meanwhile"""
-        self._places.release()
-        self._add_nested(1)
-        try:
-            yield
-        finally:
-            self._add_nested(-1)
-            self._places.acquire()
-
-    def _add_nested(self, count: int) -> None:
-        with self._connection.routing:
-            self._nested += count
-            self._on_change()
+        return self.running >= self._limit + is_kept
 
     def start(self, message: Message, enter: Callable[[], None]) -> None:
         """Start the handler of the request's service. Its thread first calls enter."""
         self.running += 1
         self._one_way += not message.ref
+        if self.is_full():
+            self._on_change()   # before the handler calls a replica, which might call back
         self._pool.submit(partial(self._run, self.services[message.service], message, enter))
 
     def _run(self, service: Service, message: Message, enter: Callable[[], None]) -> None:
         enter()
+        claim = self.places.claim(message)
         try:
-            with self._places:
-                if not has_expired(message) and not self._connection.closed:
-                    self._serve(service, message)
+            for semaphore in claim.missing():
+                semaphore.acquire()
+            if not has_expired(message) and not self._connection.closed:
+                self._serve(service, message)
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
+            claim.release()
             with self._connection.routing:
                 self.running -= 1
                 self._one_way -= not message.ref

@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Handlers that call their own Ring: beside a replica, in a drain, and in parallel"""
+import asyncio
+import contextlib
+import itertools
+import os
+import queue
+import threading
+import time
+
+from blocking import in_thread
+from dmring import aio
+from jobs import connect
+from ktap import TIMEOUT, equal, until
+from rig import eventually, in_loop, needs, program, says, times_out
+
+JOBS = [b"%02d" % number for number in range(12)]
+BOTH = False, True
+WORK = 0.02     # seconds in which too many handlers would overlap
+
+
+class Gauge:
+    """Counts the handlers that are inside it at once"""
+
+    def __init__(self):
+        self.inside, self.counts = [], []
+
+    def __enter__(self):
+        self.inside.append(None)
+        self.counts.append(len(self.inside))
+
+    def __exit__(self, *_):
+        self.inside.pop()
+
+
+def test_threads_of_two_full_replicas_call_their_services():
+    def replica():
+        def outer(data):
+            with gauge:
+                if len(gauge.counts) == 1:
+                    are_full.wait()
+                done.put(ring.call("inner", data))
+
+        ring, gauge = stack.enter_context(connect(max_requests=1, process=process)), Gauge()
+        ring.serve("outer", outer)
+        ring.serve("inner", bytes)
+        return gauge
+
+    for process, one_way in itertools.product(BOTH, BOTH):
+        done, are_full = queue.SimpleQueue(), threading.Barrier(2, timeout=TIMEOUT)
+        with connect(process=process) as client, contextlib.ExitStack() as stack:
+            gauges = replica(), replica()
+            for call in [in_thread(client.call, "outer", job, one_way=one_way) for job in JOBS]:
+                call.result(TIMEOUT)
+            equal(sorted(done.get(timeout=TIMEOUT) for _ in JOBS), JOBS)
+        equal([max(gauge.counts) for gauge in gauges], [1, 1])
+
+
+async def echo(data):
+    return data
+
+
+@in_loop
+async def test_tasks_of_two_full_replicas_call_their_services():
+    def replica():
+        async def outer(data):
+            with gauge:
+                if len(gauge.counts) == 1:
+                    await are_full.wait()
+                done.append(await ring.call("inner", data))
+
+        ring, gauge = stack.enter_context(connect(aio, max_requests=1, process=process)), Gauge()
+        ring.serve("outer", outer)
+        ring.serve("inner", echo)
+        return gauge
+
+    for process, one_way in itertools.product(BOTH, BOTH):
+        done, are_full = [], asyncio.Barrier(2)
+        with connect(aio, process=process) as client, contextlib.ExitStack() as stack:
+            gauges = replica(), replica()
+            await asyncio.gather(*(client.call("outer", job, one_way=one_way) for job in JOBS))
+            await eventually(lambda: len(done) == len(JOBS))
+        equal((sorted(done), [max(gauge.counts) for gauge in gauges]), (JOBS, [1, 1]))
+
+
+def test_the_last_jobs_of_threads_call_a_drained_service():
+    def outer(data):
+        if data == JOBS[-1]:
+            equal(list(ring), [])   # the stream has ended
+        is_draining.wait(TIMEOUT)
+        ring.call("note", ring.call("inner", data), one_way=True)
+
+    for process in BOTH:
+        done, is_draining = [], threading.Event()
+        with connect(process=process) as client, connect(process=process) as ring:
+            ring.serve("outer", outer)
+            ring.serve("inner", bytes)
+            ring.serve("note", done.append)
+            for job in JOBS:
+                client.call("outer", job, one_way=True)
+
+            drain = in_thread(ring.drain)
+            until(lambda: ring._connection.drain_by, "the drain")
+            is_draining.set()
+            drain.result(TIMEOUT)
+        equal(sorted(done), JOBS)
+
+
+@in_loop
+async def test_the_last_jobs_of_tasks_call_a_drained_service():
+    async def outer(data):
+        await is_draining.wait()
+        if data == JOBS[-1]:
+            equal([message async for message in ring], [])
+        await ring.call("note", await ring.call("inner", data), one_way=True)
+
+    async def note(data):
+        done.append(data)
+
+    for process, limit in itertools.product(BOTH, (None, 2)):
+        done, is_draining = [], asyncio.Event()
+        async with connect(aio, process=process, max_requests=limit) as ring:
+            for name, handler in ("outer", outer), ("inner", echo), ("note", note):
+                ring.serve(name, handler)
+            with connect(process=process) as client:
+                for job in JOBS:
+                    client.call("outer", job, one_way=True)
+            is_draining.set()
+        equal(sorted(done), JOBS)
+
+
+def test_parallel_own_calls_of_threads_keep_the_limit():
+    def outer(_):
+        return b"".join(call.result() for call in [in_thread(ring.call, "inner", job)
+                                                   for job in JOBS])
+
+    def inner(data):
+        with gauge:
+            time.sleep(WORK)
+        return data
+
+    for process in BOTH:
+        gauge = Gauge()
+        with connect(max_requests=1, process=process) as ring:
+            ring.serve("outer", outer)
+            ring.serve("inner", inner)
+            equal((ring.call("outer"), max(gauge.counts)), (b"".join(JOBS), 1))
+
+
+@in_loop
+async def test_parallel_own_calls_of_tasks_keep_the_limit():
+    async def call_later(job):
+        await asyncio.sleep(int(job) * WORK / 8)
+        return await ring.call("inner", job)
+
+    async def outer(_):
+        return b"".join(await asyncio.gather(*map(call_later, JOBS)))
+
+    async def inner(data):
+        with gauge:
+            await eventually(lambda: len(gauge.counts) > 1)
+            await asyncio.sleep(WORK)
+        return data
+
+    for process in BOTH:
+        gauge = Gauge()
+        async with connect(aio, max_requests=2, process=process) as ring:
+            ring.serve("outer", outer)
+            ring.serve("inner", inner)
+            equal((await ring.call("outer"), max(gauge.counts)), (b"".join(JOBS), 2))
+
+
+def test_threads_recurse_beyond_the_limit():
+    with connect(max_requests=1) as ring:
+        ring.serve("reverse", lambda data: data and ring.call("reverse", data[1:]) + data[:1])
+        equal(ring.call("reverse", "abcdef"), b"fedcba")
+
+
+@in_loop
+async def test_an_own_call_times_out_while_its_handler_has_the_place():
+    async def handle(is_nested):
+        if not is_nested:
+            with times_out():
+                await ring.call("s", "nested", timeout=0.2)
+            has_timed_out.set()
+        await has_timed_out.wait()
+
+    has_timed_out = asyncio.Event()
+    async with connect(aio, max_requests=1) as ring:
+        ring.serve("s", handle)
+        await ring.call("s")
+
+
+def test_greenlets_call_their_services_like_threads():
+    needs("gevent")
+    here = os.path.dirname(__file__)
+    says(program(f"""
+        from gevent import monkey; monkey.patch_all()
+        import sys
+        sys.path += ["{here}", "{here}/../../lib"]
+        import own_calls
+
+        own_calls.test_threads_of_two_full_replicas_call_their_services()
+        own_calls.test_the_last_jobs_of_threads_call_a_drained_service()
+        own_calls.test_parallel_own_calls_of_threads_keep_the_limit()
+        own_calls.test_threads_recurse_beyond_the_limit()
+        print("passed")
+        """), "passed")

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the calls that a connection serves itself
+ *
+ * A call to one of the connection's own services goes to the ring like any other. If no other
+ * server takes it, it comes back, and the program reads it as a request. That needs neither an
+ * offer nor a free place in the ring, so it works at max_requests and in a drain.
+ *
+ *	sent ---- no other server ------------------------> returned --read--> served
+ *	  '-- the connection is full --> recalled -- it was still queued --^
+ *
+ * Replicas cannot deadlock: a full one never waits in the ring's queue for its own services, and
+ * one that is not full takes the calls of the others.
+ */
+#include "inbox.h"
+#include "loopback.h"
+#include "serving.h"
+#include "settings.h"
+
+/* With several services, the ring may refuse calls before a member has DMRING_CALLS_MAX. */
+#define CROWDED		(DMRING_CALLS_MAX / 2)
+
+bool dmring_loopback_serves(struct connection *c, const char *service, __u32 *number)
+{
+	if (!c->loopback.is_promised && (c->drained || c->r.flags & DMRING_NO_RECONNECT))
+		return false;
+	return dmring_conn_find_service(c, service, number);
+}
+
+void dmring_loopback_add(struct connection *c, struct own_call *call)
+{
+	call->loop = LOOP_IN_RING;
+	cds_list_add_tail(&call->loop_node, &c->loopback.sent);
+	c->loopback.count++;
+}
+
+void dmring_loopback_remove(struct connection *c, struct own_call *call)
+{
+	struct loopback *l = &c->loopback;
+
+	if (l->request && l->next == call)
+		dmring_conn_discard(c, l->request);
+	cds_list_del(&call->loop_node);
+	l->count--;
+}
+
+/*
+ * Getting calls back from the ring
+ */
+
+/* An older ring does not say who the sender is. */
+static bool can_serve(const struct connection *c)
+{
+	if (!c->member || c->is_dormant || !left_ms(load_relaxed(&c->drain_until)))
+		return false;
+	return !c->kernel || dmring_member_has_receipts(c->kernel);
+}
+
+static bool keep(struct connection *c, struct own_call *call)
+{
+	if (!dmring_queue_take_over(&c->queue, &call->queued))
+		return false;
+
+	call->loop = LOOP_RETURNED;
+	cds_list_del(&call->loop_node);
+	cds_list_add_tail(&call->loop_node, &c->loopback.returned);
+	return true;
+}
+
+bool dmring_loopback_take_back(struct connection *c, struct own_call *call,
+			       const struct dmring_msg *m)
+{
+	if (!dmring_was_unseen(m) || (m->error != -ESRCH && m->error != -ECANCELED))
+		return false;
+
+	/* The sender of a one-way request does not expect to wait for a reader. */
+	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY && !c->loopback.is_promised)
+		return false;
+	return can_serve(c) && keep(c, call);
+}
+
+/* The ring ends the call with ECANCELED only if no server has it. False: try again later. */
+static bool recall(struct connection *c, struct own_call *call)
+{
+	struct dmring_in_request head = call->queued.head;
+	bool is_call = !(head.flags & DMRING_REQUEST_ONE_WAY);
+
+	/* A kernel ring has a backlog for one-way requests, so their senders do not wait. */
+	if (!call->queued.is_sent && (is_call || !c->kernel))
+		return keep(c, call);
+
+	head.flags = DMRING_REQUEST_CANCEL;
+	if (is_call && c->kernel && c->member->ops->request(c->member, &head, NULL, 0))
+		return false;
+
+	cds_list_del(&call->loop_node);
+	cds_list_add_tail(&call->loop_node, &c->loopback.recalled);
+	return true;
+}
+
+static bool is_full(const struct connection *c)
+{
+	unsigned int limit = c->opts.max_requests ?: CROWDED;
+
+	return c->paused & DMRING_PAUSE_REQUESTS || c->serving.count >= limit ||
+	       c->serving.count >= CROWDED;
+}
+
+static void recall_all(struct connection *c)
+{
+	struct own_call *call, *next;
+
+	cds_list_for_each_entry_safe(call, next, &c->loopback.sent, loop_node) {
+		if (!recall(c, call))
+			break;
+	}
+
+	/* The next submit then notices that the member is lost. */
+	if (dmring_doorbell(c->member))
+		store_relaxed(&c->is_unsubmitted, true);
+}
+
+/* A call is queued again if its server leaves without reading it. */
+void dmring_loopback_renew_recalls(struct connection *c)
+{
+	struct loopback *l = &c->loopback;
+
+	if (cds_list_empty(&l->recalled) || now_ns() < l->renew_at)
+		return;
+
+	l->renew_at = deadline_in(LOOK_MS);
+	cds_list_splice(&l->recalled, &l->sent);
+	CDS_INIT_LIST_HEAD(&l->recalled);
+}
+
+/*
+ * Handing them to the program
+ */
+
+static struct own_call *first_within_limit(struct connection *c)
+{
+	struct own_call *call, *before = NULL;
+	__u64 last_held = 0;
+
+	cds_list_for_each_entry(call, &c->loopback.returned, loop_node) {
+		if (!before || before->service != call->service)
+			last_held = dmring_conn_last_held_call(c, call->service);
+		if (call->queued.serial > last_held)
+			return call;
+		before = call;
+	}
+	return NULL;
+}
+
+static struct dmring_msg request_of(const struct connection *c, const struct own_call *call)
+{
+	const struct dmring_queued *p = &call->queued;
+	struct dmring_msg m = {
+		.type = DMRING_REC_REQUEST, .data = p->len ? p->data : "", .len = p->len,
+		.service = call->service, .ident = dmring_loopback_ident(c),
+		.flags = p->head.flags & (DMRING_REQUEST_FLAGS | HEADERS_MASK),
+	};
+
+	if (!(m.flags & DMRING_REQUEST_ONE_WAY)) {
+		m.ref = LOOPBACK_CAP | p->head.cookie;
+		m.flags |= DMRING_REQUEST_SELF;
+	}
+	return m;
+}
+
+/* It follows the messages that have arrived. Without memory, the next read tries again. */
+static void push_request(struct connection *c, struct own_call *call)
+{
+	struct dmring_msg m = request_of(c, call);
+	struct loopback *l = &c->loopback;
+
+	if (!dmring_conn_copy(c, &l->request, &m))
+		return;
+
+	l->next = call;
+	l->request->owner = &l->request;
+	l->request->deadline = m.ref ? call->queued.head.deadline : 0;
+	l->request->place.after = c->backlog.added;
+	c->scope->mark_end(c->member, &l->request->place);
+	dmring_conn_push(c, l->request, false);
+}
+
+struct item *dmring_loopback_fetch(struct connection *c)
+{
+	struct loopback *l = &c->loopback;
+	struct own_call *call;
+
+	if (l->is_paused || !c->is_restored)
+		return NULL;
+	if (l->is_promised && !cds_list_empty(&l->sent) && is_full(c) && can_serve(c))
+		recall_all(c);
+
+	call = l->request ? NULL : first_within_limit(c);
+	if (call)
+		push_request(c, call);
+	return l->request;
+}
+
+void dmring_loopback_start(struct connection *c)
+{
+	struct own_call *call = c->loopback.next;
+
+	c->loopback.next = NULL;
+	call->loop = LOOP_SERVED;
+	cds_list_del_init(&call->loop_node);
+	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
+		c->loopback.receipt = call->queued.head.cookie;
+}
+
+int dmring_serve_self(struct dmring *r)
+{
+	int ret = check_connection(r, __func__);
+
+	if (ret)
+		return ret;
+
+	lock_connection(r)->loopback.is_promised = true;
+	return unlock_with(connection_of(r), 0);
+}
