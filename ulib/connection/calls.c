@@ -260,7 +260,7 @@ static int send_one_way(struct dmring *r, const struct dmring_in_request *head, 
 {
 	struct connection *c = lock_connection(r);
 	struct dmring_queued request = { .head = *head, .data = data, .len = len };
-	int ret = require_member(c) ?:
+	int ret = require_member(c) ?: dmring_conn_expect_losses(c) ?:
 		  put_request(c, &request, c->queue.flags & DMRING_REQUEST_SELF);
 
 	if (ret)
@@ -338,6 +338,8 @@ static bool begin(struct begun_call *b, const struct dmring_in_request *head, si
 	if (call->cookie && prepare_notice(c, call))
 		return unlock_with(c, false);
 
+	if (!error && head->flags & DMRING_REQUEST_ONE_WAY)
+		error = dmring_conn_expect_losses(c);
 	error = error ?: queue_call(c, call);
 	if (error) {
 		set_result(b, error, DMRING_REPLY_RING);

@@ -171,6 +171,7 @@ struct senders {
 	struct sender {
 		pthread_t thread;
 		__u64 first;	/* its first message whose outcome it has not learned, or 0 */
+		__u64 next_loss; /* its flush fails from these one_way_losses on, or 0 */
 	} *all;			/* the latest sender comes first */
 	size_t count;
 };
@@ -292,8 +293,8 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
  * @one_way_sent: the one-way requests without a receipt that @member has accepted
- * @undelivered: how many failed one-way requests of @member a flush has reported
- * @has_lost_one_way: the next flush must report those of an earlier member
+ * @undelivered: how many failed one-way requests of @member @one_way_losses includes
+ * @one_way_losses: for dmring_one_way_losses(). Some flush has reported @reported_losses of them
  * @tally: that of the last member, while there is none
  * @waiters: all waiting threads
  * @needy: how many of them have needs
@@ -339,7 +340,8 @@ struct connection {
 	__u64 servers_by;
 	__u64 one_way_sent;
 	__u64 undelivered;
-	bool has_lost_one_way;
+	__u64 one_way_losses;
+	__u64 reported_losses;
 	struct dmring_tally tally;
 
 	struct cds_list_head waiters;

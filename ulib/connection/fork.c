@@ -62,7 +62,7 @@ static void leave_member_to_parent(struct connection *c)
 
 	c->tally = (struct dmring_tally){ };
 	c->senders.count = 0;
-	c->has_lost_one_way = false;
+	c->reported_losses = c->one_way_losses;
 	c->serving.count = 0;
 	c->serving.readers = 0;
 	c->serving.is_inherited = true;

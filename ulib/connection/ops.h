@@ -21,5 +21,7 @@ void dmring_conn_send_ops(struct dmring_ops *ops);
 void dmring_conn_receive_ops(struct dmring_ops *ops);
 void dmring_conn_call_ops(struct dmring_ops *ops);
 void dmring_conn_control_ops(struct dmring_ops *ops);
+/* The calling thread is about to send a one-way request. Returns 0 or -ENOMEM. */
+int dmring_conn_expect_losses(struct connection *c);
 
 #endif /* DMRING_CONNECTION_OPS_H */

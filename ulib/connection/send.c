@@ -270,15 +270,41 @@ static int await_one_way(struct connection *c, int *timeout_ms)
 	return 0;
 }
 
-static int report_undelivered(struct connection *c)
+uint64_t dmring_one_way_losses(struct dmring *r)
 {
-	__u64 count = c->member ? c->scope->undelivered(c->member) : c->undelivered;
+	struct connection *c;
+	__u64 count;
 
-	if (count == c->undelivered && !c->has_lost_one_way)
+	if (dmring_check_handle(r) || !(r->flags & IS_CONNECTION))
 		return 0;
 
-	c->undelivered = count;
-	c->has_lost_one_way = false;
+	c = lock_connection(r);
+	count = dmring_conn_one_way_losses(c);
+	drop_lock(&c->lock);
+	return count;
+}
+
+int dmring_conn_expect_losses(struct connection *c)
+{
+	int ret = become_sender(c);
+
+	if (!ret && !c->senders.all->next_loss)
+		c->senders.all->next_loss = dmring_conn_one_way_losses(c) + 1;
+	return ret;
+}
+
+/* The ring does not say whose request it has lost, and a request can wait beyond a flush. */
+static int report_undelivered(struct connection *c)
+{
+	__u64 count = dmring_conn_one_way_losses(c);
+	struct sender *self = c->senders.all;
+
+	if (count < earlier(self->next_loss, c->reported_losses + 1))
+		return 0;
+
+	c->reported_losses = count;
+	if (self->next_loss)
+		self->next_loss = count + 1;
 	return dmring_fail(-ECONNRESET,
 			   "one-way requests may be lost: no server has taken them, or the connection was lost");
 }

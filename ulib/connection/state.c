@@ -96,15 +96,24 @@ bool dmring_conn_has_taken(struct connection *c, __u64 count)
 	return load_acquire(&c->kernel->s.kernel->one_way_taken) >= count;
 }
 
+__u64 dmring_conn_one_way_losses(struct connection *c)
+{
+	__u64 count = c->member ? c->scope->undelivered(c->member) : c->undelivered;
+
+	c->one_way_losses += count - c->undelivered;
+	c->undelivered = count;
+	return c->one_way_losses;
+}
+
 void dmring_conn_lose(struct connection *c)
 {
 	note_cause(c);
-	c->has_lost_one_way |= !dmring_conn_has_taken(c, c->one_way_sent) ||
-			       c->scope->undelivered(c->member) != c->undelivered;
 	if (c->kernel) {
-		c->has_lost_one_way |= !!load_relaxed(&c->kernel->s.kernel->one_way_queued);
+		c->one_way_losses += !dmring_conn_has_taken(c, c->one_way_sent);
+		c->one_way_losses += load_relaxed(&c->kernel->s.kernel->one_way_queued);
 		save_tally(c, c->kernel);
 	}
+	dmring_conn_one_way_losses(c);
 
 	c->lost_member = c->member;
 	set_member(c, NULL);

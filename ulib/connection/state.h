@@ -23,4 +23,7 @@ static inline void check_member(struct connection *c)
 		dmring_conn_lose(c);
 }
 
+/* Update and return c->one_way_losses. */
+__u64 dmring_conn_one_way_losses(struct connection *c);
+
 #endif /* DMRING_CONNECTION_STATE_H */

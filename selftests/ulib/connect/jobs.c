@@ -72,6 +72,30 @@ TEST(a_flush_reports_a_failed_job_once_and_waits_for_no_server)
 	}
 }
 
+static void *flush_in_thread(void *r)
+{
+	return (void *)(long)dmring_flush(r, WAIT_MS);
+}
+
+TEST(the_flush_of_another_thread_hides_no_failed_job)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *r = connection(.scope = scope);
+		pthread_t other;
+		void *result;
+
+		ASSERT_OK(dmring_call_start(r, "s", "lost", 4, 1, ONE_WAY, -1));
+		ASSERT_EQ(0, pthread_create(&other, NULL, flush_in_thread, r));
+		ASSERT_EQ(0, pthread_join(other, &result));
+		EXPECT_EQ(-ECONNRESET, (long)result);
+
+		EXPECT_EQ(-ECONNRESET, dmring_flush(r, WAIT_MS));
+		ASSERT_OK(dmring_flush(r, WAIT_MS));
+		EXPECT_EQ(1, dmring_one_way_losses(r));
+	}
+}
+
 TEST(a_late_worker_gets_the_backlog_of_a_sender_that_has_left)
 {
 	struct dmring *first, *sender;

@@ -192,3 +192,61 @@ def test_a_flush_reports_the_jobs_that_were_lost_in_the_queue():
         queued.flush()
         until(lambda: served.reconnects, "the other sender")
         served.flush()
+
+
+async def flush_in_a_helper(ring):
+    await ring.flush()
+
+
+@in_loop
+async def test_a_flush_in_wait_for_reports_what_another_task_has_reported():
+    for start in lambda send: send, asyncio.gather:
+        for flush in aio.Ring.flush, flush_in_a_helper:
+            with aio.connect("news", messages=False) as ring:
+                stop_daemon()
+                await start(ring.publish("t", "lost"))
+                restart(ring)
+
+                with fails(errno.ECONNRESET):
+                    await asyncio.create_task(flush_in_a_helper(ring))
+                with fails(errno.ECONNRESET):
+                    await asyncio.wait_for(flush(ring), TIMEOUT)
+                if flush is aio.Ring.flush:
+                    await asyncio.wait_for(ring.flush(), TIMEOUT)
+
+
+@in_loop
+async def test_each_task_learns_of_its_lost_jobs():
+    async def lose(start):
+        await start(ring.call("stuck", one_way=True))
+        await ring.flush()
+        await step.wait()
+        await step.wait()
+        with fails(errno.ECONNRESET):
+            await start(ring.flush())
+        await start(ring.flush())
+
+    starters = [lambda awaitable: awaitable, asyncio.gather] * 3
+    with dmring.connect("news", messages=False, services="stuck", max_requests=1), \
+            aio.connect("news", messages=False) as ring:
+        step = asyncio.Barrier(len(starters) + 1)
+        tasks = asyncio.gather(*map(lose, starters))
+        await step.wait()
+        restart(ring)
+        await step.wait()
+        await tasks
+
+
+def test_each_context_learns_of_its_lost_jobs():
+    contexts = [contextvars.Context() for _ in range(4)]
+    with dmring.connect("news", messages=False, services="stuck", max_requests=1), \
+            dmring.connect("news", messages=False) as ring:
+        for context in contexts:
+            context.run(ring.call, "stuck", one_way=True)
+            context.run(ring.flush)
+        restart(ring)
+
+        for context in contexts:
+            with fails(errno.ECONNRESET):
+                context.run(ring.flush)
+            context.run(ring.flush)

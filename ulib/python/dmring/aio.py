@@ -11,13 +11,13 @@ import itertools
 from functools import partial
 from importlib import import_module
 from time import monotonic
-from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Literal, Optional,
-                    Union, overload)
+from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Coroutine, Literal,
+                    Optional, Union, overload)
 
 from dmring._lib import lib
 from dmring.aio_changes import Changes
 from dmring.aio_loop import Timer, detached
-from dmring.aio_marks import TaskMarks
+from dmring.aio_marks import FLUSHER, TaskMarks, calling_task, returns_coroutine
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
@@ -64,8 +64,12 @@ class Ring(Member):
     member without subscriptions, before its first "async for"."""
 
     def _start(self) -> None:
-        self._connection.follows_fork = False
-        self._connection.marks = TaskMarks()
+        connection = self._connection
+        connection.follows_fork = False
+        connection.marks = TaskMarks(connection.accepted,
+                                     lambda first, last: connection.confirm(first, last, 0) != 0)
+        connection.job_marks = TaskMarks(connection.job_losses, lambda *_: True, stays_open=True)
+
         self._loop = asyncio.get_running_loop()
         self._fd = self.fileno()
         self._inbox = self._router.inbox
@@ -196,16 +200,24 @@ class Ring(Member):
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, topic, data, timeout, confirm, headers)
 
-    async def flush(self, timeout: Optional[float] = None) -> None:
+    @returns_coroutine
+    def flush(self, timeout: Optional[float] = None) -> Coroutine[Any, Any, None]:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. Each task that has
         sent learns of a loss once, here or by its next send. If a sender has ended without a flush,
-        as those of gather() do, each other task learns of the loss once. Await this directly: in
-        wait_for() it may run as a new task, which misses a loss that another task has reported."""
+        as those of gather() do, each other task learns of the loss once."""
+        return self._flush(timeout, calling_task())
+
+    async def _flush(self, timeout: Optional[float], caller: Any) -> None:
         connection, last = self._connection, self._connection.accepted()
         await asyncio.sleep(0)      # a task that has just ended leaves its messages in a callback
-        await self._writer.write(deadline(timeout), connection.flush_own, last)
+
+        FLUSHER.set(caller)
+        try:
+            await self._writer.write(deadline(timeout), connection.flush_own, last)
+        finally:
+            FLUSHER.set(None)
         await self._take_turns()
 
     @overload
@@ -248,7 +260,10 @@ class Ring(Member):
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
-        if service in self._services and not one_way:
+        if one_way:
+            connection = self._connection
+            connection.job_marks.open(connection.job_losses() + 1, asyncio.current_task())
+        elif service in self._services:
             if self._services[service] and self._server.places:
                 async with self._server.places.lend():
                     return await self._call(service, data, timeout, flags, headers, reply)

@@ -108,7 +108,7 @@ class Connection(Resource):
         self.changing: threading.RLock = getattr(_thread, "RLock")()    # subscriptions and services
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
         self._is_lost = False                   # the log says so
-        self.marks = Marks()
+        self.marks, self.job_marks = Marks(), Marks(stays_open=True)
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
         self.end: Optional[OSError] = None      # why nothing more can be read
 
@@ -215,7 +215,7 @@ class Connection(Resource):
         if result >= 0:
             numbers[:] = first, self.accepted()
         elif result == LOST:
-            self.marks.settle(first - 1, True, self.accepted())
+            self.check_post(result)
         return result
 
     def accepted(self) -> int:
@@ -235,16 +235,33 @@ class Connection(Resource):
         """Like flush(), and report a loss of the caller's messages even if another caller has"""
         result = self.flush(last, timeout_ms) or self.confirm(self.marks.first_unflushed(last),
                                                               last, 0)
-        if result in (0, LOST):
-            self.marks.settle(last, result == LOST, self.accepted())
-        return result
+        if result not in (0, LOST):
+            return result
+
+        error = self.failure(result) if result else None    # settling replaces its message
+        self.marks.settle(last)
+        losses = self.job_losses()
+        if losses and self.job_marks.first_unflushed(losses) <= losses:
+            self.job_marks.settle(losses)
+            raise error or OSError(-LOST, "one-way requests may be lost: no server has taken them, "
+                                   "or the connection was lost")
+        if error:
+            raise error
+        return 0
+
+    def job_losses(self) -> int:
+        """Return a number that rises whenever one-way requests may be lost"""
+        return int(lib.dmring_one_way_losses(self.pointer or NULL))
 
     def check_post(self, result: int) -> None:
         """Like check(). A send may tell the caller that its earlier messages are lost."""
+        if result >= 0:
+            return
+
+        error = self.failure(result)
         if result == LOST:
-            last = self.accepted()
-            self.marks.settle(last, True, last)
-        self.check(result)
+            self.marks.settle(self.accepted())
+        raise error
 
     def _payload(self, data: Data) -> tuple[Any, int]:
         buffer = as_buffer(data)

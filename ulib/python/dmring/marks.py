@@ -6,6 +6,9 @@ number of its first message, and its flush also asks about the messages from the
 
 A task may end without a flush, as those of gather() do. The next flush of a context that has sent
 nothing then answers for those messages.
+
+One-way requests have Marks of their own, whose numbers are those of dmring_one_way_losses(). Such
+a request can be lost after a flush, so its sender's Mark stays open.
 """
 from __future__ import annotations
 
@@ -19,15 +22,13 @@ class Mark:
     """The state of one context.
 
     first: the number of its first message since its last flush; or else of the next message.
-    first_for_heirs: the tasks that inherit the Mark have learned the outcome of earlier messages.
     open_for: its Marks.key while it has such messages, or else None.
     owner: its asyncio task, or None. A new task inherits the Mark, and gets its own when it sends.
     """
-    __slots__ = "key", "open_for", "first", "first_for_heirs", "owner"
+    __slots__ = "key", "open_for", "first", "owner", "__weakref__"
 
     def __init__(self, key: Optional[weakref.ref[Marks]], owner: Any = None) -> None:
         self.key, self.first, self.owner = key, 1, owner
-        self.first_for_heirs = 1
         self.open_for: Optional[weakref.ref[Marks]] = None
 
     def abandon(self, _: object = None) -> None:
@@ -50,7 +51,8 @@ class Marks:
     get: returns the caller's Mark, which may be that of an earlier connection.
     orphaned: the number of the first message whose sender has ended without a flush."""
 
-    def __init__(self) -> None:
+    def __init__(self, stays_open: bool = False) -> None:
+        self._stays_open = stays_open
         try:
             self._variable = _spare_variables.pop()
         except IndexError:
@@ -62,14 +64,15 @@ class Marks:
         self.orphaned = math.inf
 
     def open(self, first: int, task: Any = None) -> None:
-        """The caller is about to send the message with that number."""
+        """The caller is about to send the message with that number. An open Mark is kept."""
         mark = self._own()
         if mark is UNMARKED or mark.owner is not task:
             mark = Mark(self.key, task)
             self._variable.set(mark)
             if task:
                 task.add_done_callback(mark.abandon)
-        mark.open_for, mark.first = self.key, first
+        if not mark.open_for:
+            mark.open_for, mark.first = self.key, first
 
     def adopt(self, first: int) -> None:
         """The sender of that message has ended without a flush."""
@@ -81,13 +84,15 @@ class Marks:
         first = mark.first if mark.open_for else max(mark.first, self.orphaned)
         return int(min(first, last + 1))
 
-    def settle(self, last: int, is_lost: bool, accepted: int) -> None:
-        """The caller has learned the outcome of its messages up to last, of accepted so far."""
+    def settle(self, last: int) -> None:
+        """The caller has learned the outcome of its messages up to last."""
         mark = self._own()
         if not mark.open_for and self.orphaned <= last:
             self.orphaned = math.inf
         if mark is not UNMARKED:
-            mark.open_for, mark.first = None, last + 1
+            mark.first = last + 1
+        if not self._stays_open:
+            mark.open_for = None
 
     def _own(self) -> Mark:
         mark = self.get()

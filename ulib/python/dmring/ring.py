@@ -221,7 +221,9 @@ class Ring(Member):
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
-        if service in self._services and not one_way:
+        if one_way:
+            self._connection.job_marks.open(self._connection.job_losses() + 1)
+        elif service in self._services:
             return self._call_own(flags, service, data, timeout, size, headers, reply)
         return self._call(flags, service, data, timeout, size, headers, reply)
 
