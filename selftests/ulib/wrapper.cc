@@ -213,8 +213,10 @@ extern "C" void cxx_deadlines()
 	dmring_msg request = {};
 
 	server.offer("s");
-	for (dmr::milliseconds late : { dmr::milliseconds(-1), dmr::milliseconds(-3),
-					dmr::milliseconds::min() }) {
+	CHECK(dmr::to_ms(dmr::milliseconds(-1)) == -1 && dmr::for_ever.count() == -1);
+	for (dmr::milliseconds late : { dmr::until(std::chrono::steady_clock::now() -
+						   dmr::milliseconds(1)),
+					dmr::milliseconds(-3), dmr::milliseconds::min() }) {
 		CHECK(thrown_by([&] { return client.call("s", "", late); }) == ETIMEDOUT);
 		CHECK(!client.next(late));
 	}

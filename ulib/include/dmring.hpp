@@ -37,12 +37,22 @@
 namespace dmr {
 
 using milliseconds = std::chrono::milliseconds;
-inline constexpr milliseconds for_ever = milliseconds::max();
+inline constexpr milliseconds for_ever{-1};
 
-/* A timeout for dmring.h. A negative one has expired, and one beyond an int counts as for_ever. */
+/* The timeout for a deadline. A difference of times could be -1 ms, which is for_ever. */
+inline milliseconds until(std::chrono::steady_clock::time_point deadline)
+{
+	const auto now = std::chrono::steady_clock::now();
+
+	return std::chrono::ceil<milliseconds>(std::max(deadline, now) - now);
+}
+
+/* A timeout for dmring.h. One below for_ever has expired, and one beyond an int has no end. */
 inline int to_ms(milliseconds t)
 {
-	return t.count() > INT_MAX ? -1 : static_cast<int>(std::max(t, milliseconds(0)).count());
+	if (t == for_ever || t.count() > INT_MAX)
+		return -1;
+	return static_cast<int>(std::max(t, milliseconds(0)).count());
 }
 
 struct error : std::system_error {
@@ -209,8 +219,7 @@ public:
 	{
 		if (deadline() == clock::time_point::max())
 			return for_ever;
-		return std::max(std::chrono::ceil<milliseconds>(deadline() - clock::now()),
-				milliseconds(0));
+		return until(deadline());
 	}
 
 private:
