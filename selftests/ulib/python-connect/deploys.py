@@ -9,6 +9,7 @@ Only one worker exists when the jobs are sent. Each worker appends its jobs to a
 import contextlib
 import itertools
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -68,14 +69,20 @@ with dmring.connect("fleet", messages=False) as ring:
     for job in range({JOBS}):
         ring.call("jobs", str(job), one_way=True)"""
 
+# Each job of these workers calls a second service of the workers, while it has their only place.
+NESTING = [[sys.executable, "-uBc", re.sub(
+    r'( +)ring.serve\("jobs", (.*)',
+    r'\1ring.serve("step", \2\n\1ring.serve("jobs", lambda job: ring.call("step", job))', source)]
+    for source in (THREADS, ASYNCIO)]
+
 
 class Worker:
-    def __init__(self, directory, number, host):
+    def __init__(self, directory, number, host, commands):
         self.log = Path(directory, f"worker{number}")
         with self.log.open("a") as log:
             self.process = subprocess.Popen(
-                ["dmring-host", "on", str(host), *WORKERS[number % len(WORKERS)]], cwd=directory,
-                env={**os.environ, "LOG": str(self.log)}, stdout=log)
+                ["dmring-host", "on", str(host), *commands[number % len(commands)]],
+                cwd=directory, env={**os.environ, "LOG": str(self.log)}, stdout=log)
 
     def jobs(self):
         return [int(line) for line in self.log.read_text().split()]
@@ -87,11 +94,11 @@ class Worker:
 
 
 @contextlib.contextmanager
-def fleet():
+def fleet(commands):
     workers = []
 
     def start(host):
-        workers.append(Worker(directory, len(workers), host))
+        workers.append(Worker(directory, len(workers), host, commands))
         return workers[-1]
 
     with tempfile.TemporaryDirectory() as directory:
@@ -104,7 +111,7 @@ def fleet():
 
 
 def check_deploys(sender, **options):
-    with fleet() as (workers, start, hurry):
+    with fleet(WORKERS) as (workers, start, hurry):
         running = [start(2)]
         until(lambda: "jobs" in sh(f"dmring-host on 1 {RINGCTL} service show fleet"), "a worker")
         subprocess.run(["dmring-host", "on", "1", *sender], check=True, timeout=TIMEOUT, **options)
@@ -134,6 +141,29 @@ def test_jobs_from_python():
 def test_jobs_from_ringctl():
     check_deploys([RINGCTL, "send", "fleet", "service", "jobs"], text=True,
                   input="".join(f"{job}\n" for job in range(JOBS)))
+
+
+def test_jobs_that_call_their_workers():
+    def done():
+        return sorted(job for worker in workers for job in worker.jobs())
+
+    def servers(host):
+        return sh(f"dmring-host on {host} {RINGCTL} service show fleet").count("jobs")
+
+    with fleet(NESTING) as (workers, start, hurry):
+        for host in 2, 3:
+            start(host)
+        until(lambda: all(servers(host) == 2 for host in (1, 2, 3)), "both workers")
+        subprocess.run(["dmring-host", "on", "1", sys.executable, "-Bc", SENDER], check=True,
+                       timeout=TIMEOUT)
+        until(lambda: len(done()) >= SHARE, "the first jobs")
+
+        hurry.touch()
+        until(lambda: len(done()) >= JOBS // 2, "half of the jobs")
+        workers[0].stop()
+        until(lambda: len(done()) >= JOBS, "all jobs")
+        workers[1].stop()
+        equal(done(), list(range(JOBS)))
 
 
 sys.exit(run(select()))
