@@ -41,25 +41,26 @@ static inline int put_request(struct connection *c, struct dmring_queued *p, __u
 	return ret;
 }
 
-static inline __u32 ring_flags(const struct connection *c, struct dmring_queued *p)
+static inline __u32 ring_flags(const struct connection *c, const struct own_call *call)
 {
-	if (container_of(p, struct own_call, queued)->loop)
-		return c->queue.flags;
-	return c->queue.flags & ~DMRING_REQUEST_SELF;
+	return call->loop ? c->queue.flags : c->queue.flags & ~DMRING_REQUEST_SELF;
 }
 
 /* The queue must not change now, so the next wait deals with a lost member. */
 int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p)
 {
+	struct own_call *call = container_of(p, struct own_call, queued);
 	struct connection *c = connection_of(r);
 	int ret;
 
+	if (call->loop && dmring_loopback_skips_ring(c, call))
+		return -EAGAIN;
 	if (p->head.flags & DMRING_REQUEST_RECEIPT && c->kernel &&
 	    !dmring_member_has_receipts(c->kernel))
 		return dmring_fail(-EOPNOTSUPP,
 				   "the kernel module or dmring-host is too old to queue one-way requests; update it");
 
-	ret = c->member ? put_request(c, p, ring_flags(c, p)) : -EAGAIN;
+	ret = c->member ? put_request(c, p, ring_flags(c, call)) : -EAGAIN;
 	return ret == -ENOTCONN ? -EAGAIN : ret;
 }
 
@@ -217,13 +218,14 @@ static int send_in_order(struct connection *c, struct own_call *call)
 	int ret = require_member(c);
 
 	/* In scope process, only the connection's queue can keep it for a recall. */
-	if (!ret && !c->kernel && call->loop && c->loopback.is_promised)
+	if (!ret && call->loop && c->loopback.is_promised &&
+	    (!c->kernel || dmring_loopback_skips_ring(c, call)))
 		return queue_call(c, call);
 
 	if (!ret) {
 		dmring_queue_add_sent(&c->queue, p);
 		ret = dmring_queue_start_timer(&c->queue, p) ?:
-		      put_request(c, p, ring_flags(c, p) & DMRING_REQUEST_SELF);
+		      put_request(c, p, ring_flags(c, call) & DMRING_REQUEST_SELF);
 		if (ret)
 			dmring_queue_remove(&c->queue, p);
 	}

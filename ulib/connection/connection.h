@@ -150,6 +150,7 @@ struct serving {
  * @request: the request of @next, which is one of those, in the inbox; or NULL
  * @receipt: the cookie of a one-way request that the program has just read, or 0
  * @renew_at: when (ns) the ring may be asked again
+ * @newest: the serial of the newest call when @renew_at was set. @overdue is its previous value
  * @is_promised: the program has called dmring_serve_self()
  * @is_paused: by dmring_pause()
  */
@@ -162,6 +163,8 @@ struct loopback {
 	struct item *request;
 	__u64 receipt;
 	__u64 renew_at;
+	__u64 newest;
+	__u64 overdue;
 	bool is_promised;
 	bool is_paused;
 };

@@ -4,6 +4,7 @@
 #define DMRING_CONNECTION_INTAKE_H
 
 #include "inbox.h"
+#include "serving.h"
 
 /* What the program does not get now: DMRING_PAUSE_* */
 static inline unsigned int withheld(const struct connection *c)
@@ -12,7 +13,7 @@ static inline unsigned int withheld(const struct connection *c)
 		return c->paused;
 
 	/* The ring no longer keeps the limit. */
-	if (c->opts.max_requests && c->serving.count >= c->opts.max_requests)
+	if (c->opts.max_requests && dmring_conn_count_from_ring(c) >= c->opts.max_requests)
 		return PAUSE_ALL;
 	return c->drain_step == DRAIN_FLUSHING ? PAUSE_ALL : c->paused;
 }

@@ -7,18 +7,15 @@
  * offer nor a free place in the ring, so it works at max_requests and in a drain.
  *
  *	sent ---- no other server ------------------------> returned --read--> served
- *	  '-- the connection is full --> recalled -- it was still queued --^
+ *	  '-- handlers may wait for it --> recalled -- still queued --^
  *
- * Replicas cannot deadlock: a full one never waits in the ring's queue for its own services, and
- * one that is not full takes the calls of the others.
+ * Replicas cannot deadlock: one that others may be waiting for never stays in the ring's queue for
+ * its own services.
  */
 #include "inbox.h"
 #include "loopback.h"
 #include "serving.h"
 #include "settings.h"
-
-/* With several services, the ring may refuse calls before a member has DMRING_CALLS_MAX. */
-#define CROWDED		(DMRING_CALLS_MAX / 2)
 
 bool dmring_loopback_serves(struct connection *c, const char *service, __u32 *number)
 {
@@ -54,6 +51,14 @@ static bool can_serve(const struct connection *c)
 	if (!c->member || c->is_dormant || !left_ms(load_relaxed(&c->drain_until)))
 		return false;
 	return !c->kernel || dmring_member_has_receipts(c->kernel);
+}
+
+/* The last server cannot refuse calls while it takes the backlog, so nobody may call it back. */
+bool dmring_loopback_skips_ring(const struct connection *c, const struct own_call *call)
+{
+	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
+		return false;
+	return c->drain_step == DRAIN_FETCHING && c->loopback.is_promised && can_serve(c);
 }
 
 static bool keep(struct connection *c, struct own_call *call)
@@ -98,25 +103,32 @@ static bool recall(struct connection *c, struct own_call *call)
 	return true;
 }
 
-static bool is_full(const struct connection *c)
+/*
+ * The default limit of a replica grows with its load, so a connection that has that limit itself
+ * gives the replicas some time.
+ */
+static bool must_recall(const struct connection *c, const struct own_call *call)
 {
-	unsigned int limit = c->opts.max_requests ?: CROWDED;
-
-	return c->paused & DMRING_PAUSE_REQUESTS || c->serving.count >= limit ||
-	       c->serving.count >= CROWDED;
+	if (c->paused & DMRING_PAUSE_REQUESTS || c->drain_step == DRAIN_FETCHING)
+		return true;
+	if (!c->serving.count)
+		return false;
+	return c->opts.max_requests || call->queued.serial <= c->loopback.overdue;
 }
 
 static void recall_all(struct connection *c)
 {
 	struct own_call *call, *next;
+	bool has_asked = false;
 
 	cds_list_for_each_entry_safe(call, next, &c->loopback.sent, loop_node) {
-		if (!recall(c, call))
+		if (!must_recall(c, call) || !recall(c, call))
 			break;
+		has_asked = true;
 	}
 
 	/* The next submit then notices that the member is lost. */
-	if (dmring_doorbell(c->member))
+	if (has_asked && dmring_doorbell(c->member))
 		store_relaxed(&c->is_unsubmitted, true);
 }
 
@@ -125,10 +137,13 @@ void dmring_loopback_renew_recalls(struct connection *c)
 {
 	struct loopback *l = &c->loopback;
 
-	if (cds_list_empty(&l->recalled) || now_ns() < l->renew_at)
+	if (!l->count || now_ns() < l->renew_at)
 		return;
 
 	l->renew_at = deadline_in(LOOK_MS);
+	l->overdue = l->newest;
+	l->newest = c->queue.serial;
+
 	cds_list_splice(&l->recalled, &l->sent);
 	CDS_INIT_LIST_HEAD(&l->recalled);
 }
@@ -192,7 +207,7 @@ struct item *dmring_loopback_fetch(struct connection *c)
 
 	if (l->is_paused || !c->is_restored)
 		return NULL;
-	if (l->is_promised && !cds_list_empty(&l->sent) && is_full(c) && can_serve(c))
+	if (l->is_promised && can_serve(c))
 		recall_all(c);
 
 	call = l->request ? NULL : first_within_limit(c);

@@ -5,10 +5,7 @@
 
 #include "results.h"
 
-/* The capability of such a request is the call's cookie and this bit, which no ring sets. */
-#define LOOPBACK_CAP	0x2000000000000000ULL
-
-/* The sender of such a request and of its reply; NULL unless the ring has "identify" */
+/* The sender of an own call and of its reply; NULL unless the ring has "identify" */
 static inline const struct dmring_ident *dmring_loopback_ident(const struct connection *c)
 {
 	return c->kernel && c->kernel->s.kernel->has_ident ? &c->kernel->s.kernel->ident : NULL;
@@ -19,6 +16,8 @@ bool dmring_loopback_serves(struct connection *c, const char *service, __u32 *nu
 /* Such a call is in the queue, and goes to the ring. */
 void dmring_loopback_add(struct connection *c, struct own_call *call);
 void dmring_loopback_remove(struct connection *c, struct own_call *call);
+/* Must @call wait in the connection's queue, until the program takes it from there? */
+bool dmring_loopback_skips_ring(const struct connection *c, const struct own_call *call);
 /* The ring has failed @call with @m. Returns true if the connection will serve it instead. */
 bool dmring_loopback_take_back(struct connection *c, struct own_call *call,
 			       const struct dmring_msg *m);

@@ -5,6 +5,7 @@
 #include "inbox.h"
 #include "loopback.h"
 #include "results.h"
+#include "serving.h"
 #include "wake.h"
 
 static struct own_call *call_of(struct dmring_queued *p)

@@ -125,6 +125,15 @@ void dmring_conn_end_serving(struct connection *c, __u64 cap)
 		s->all[i] = s->all[i + 1];
 }
 
+unsigned int dmring_conn_count_from_ring(const struct connection *c)
+{
+	unsigned int i, count = 0;
+
+	for (i = 0; i < c->serving.count; i++)
+		count += !(c->serving.all[i].cap & LOOPBACK_CAP);
+	return count;
+}
+
 /* A request that was read before a call began may be waiting for that call, so it cannot count. */
 __u64 dmring_conn_last_held_call(struct connection *c, __u32 service)
 {

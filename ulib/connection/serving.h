@@ -5,9 +5,14 @@
 
 #include "connection.h"
 
+/* The capability of an own call is its cookie and this bit, which no ring sets. */
+#define LOOPBACK_CAP	0x2000000000000000ULL
+
 /* Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
 int dmring_conn_begin_serving(struct connection *c, struct item *request);
 void dmring_conn_end_serving(struct connection *c, __u64 cap);
+/* How many calls of other members are in progress */
+unsigned int dmring_conn_count_from_ring(const struct connection *c);
 /* max_requests holds back the own calls to @service up to this serial, which may be 0. */
 __u64 dmring_conn_last_held_call(struct connection *c, __u32 service);
 /* Note whether the reply to @cap lacks DMRING_ROOM_REPLY. */

@@ -22,6 +22,16 @@ static void answer(struct dmring *r, __u64 cap, struct dmring_result *call)
 	expect_result(call, 0, "done");
 }
 
+static void await_withdrawal(struct dmring *client, const char *service)
+{
+	ssize_t ret;
+
+	do {
+		ret = dmring_call(client, service, "", 0, NULL, 0, 10);
+	} while (ret == -ETIMEDOUT);
+	ASSERT_EQ(-ESRCH, ret);
+}
+
 /* A server whose only place is taken by @call, which has the capability @cap */
 struct replica {
 	struct dmring *r;
@@ -126,6 +136,30 @@ TEST(two_full_replicas_serve_their_own_calls)
 	}
 }
 
+TEST(a_server_with_free_places_does_not_wait_for_its_full_caller)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct replica full = full_replica(scope);
+
+		for (__u32 limit = 0; limit <= 8; limit += 8) {
+			struct dmring_result *middle, *inner;
+			struct dmring *r;
+			__u64 cap;
+
+			r = connection(SERVES("s"), .scope = scope, .max_requests = limit);
+			ASSERT_OK(dmring_serve_self(r));
+			middle = begin(full.r, "s", "middle");
+			cap = take(r, "middle");
+
+			inner = begin(r, "s", "inner");
+			answer(r, take(r, "inner"), inner);
+			answer(r, cap, middle);
+			dmring_detach(r);
+		}
+	}
+}
+
 TEST(without_the_promise_a_full_pool_waits_for_its_replica)
 {
 	add_ring();
@@ -176,13 +210,9 @@ TEST(a_draining_handler_calls_its_withdrawn_service)
 		struct dmring *client = connection(.scope = scope);
 		struct replica a = full_replica(scope);
 		struct dmring_result *call;
-		ssize_t ret;
 
 		ASSERT_OK(dmring_drain(a.r, WAIT_MS));
-		do {
-			ret = dmring_call(client, "s", "", 0, NULL, 0, 10);
-		} while (ret == -ETIMEDOUT);
-		ASSERT_EQ(-ESRCH, ret);
+		await_withdrawal(client, "s");
 
 		call = begin(a.r, "s", "inner");
 		answer(a.r, take(a.r, "inner"), call);
@@ -190,6 +220,53 @@ TEST(a_draining_handler_calls_its_withdrawn_service)
 		EXPECT_EQ(-ESHUTDOWN, next_within(a.r, WAIT_MS));
 		expect_result(begin(a.r, "s", "late"), -ESRCH, "nobody serves");
 	}
+}
+
+TEST(a_draining_server_takes_a_call_beside_its_own)
+{
+	struct dmring_result *own, *call;
+	struct dmring *r, *client;
+	__u64 cap;
+
+	add_ring();
+	r = connection(SERVES("s"), .max_requests = 1);
+	client = connection();
+	own = begin(r, "s", "own");
+	cap = take(r, "own");
+	call = begin(client, "s", "other");
+	ASSERT_OK(dmring_wait(r, DMRING_WAIT_READ, 0, WAIT_MS));
+
+	ASSERT_OK(dmring_drain(r, WAIT_MS));
+	await_withdrawal(client, "s");
+	answer(r, take(r, "other"), call);
+	answer(r, cap, own);
+}
+
+/* Its successor might call back, and that call would wait behind the backlog. */
+TEST(the_last_server_keeps_its_own_calls_while_it_takes_the_backlog)
+{
+	struct dmring *client, *successor;
+	struct dmring_result *call;
+	struct replica a;
+	__u32 number;
+
+	add_ring();
+	a = full_replica(DMRING_KERNEL);
+	client = connection();
+	ASSERT_OK(dmring_serve_self(a.r));
+	ASSERT_OK(dmring_offer(a.r, "inner", &number));
+	for (int i = 0; i < 40; i++)
+		expect_result(begin_job(client), 0, "");
+
+	ASSERT_OK(dmring_drain(a.r, WAIT_MS));
+	await_withdrawal(client, "inner");
+	while (!dmring_wait(a.r, DMRING_WAIT_READ, 0, 0))
+		rig_sleep(1);
+
+	successor = connection(SERVES("inner"));
+	call = begin(a.r, "inner", "own");
+	ASSERT_EQ(-ETIMEDOUT, next_within(successor, QUIET_MS));
+	answer(a.r, take(a.r, "own"), call);
 }
 
 TEST(with_the_promise_own_calls_outlast_the_drain)

@@ -176,6 +176,40 @@ def test_threads_recurse_beyond_the_limit():
         equal(ring.call("reverse", "abcdef"), b"fedcba")
 
 
+def test_a_job_does_not_take_the_place_of_a_waiting_handler():
+    def outer(_):
+        client.call("job", one_way=True)
+        time.sleep(10 * WORK)
+        ring.call("inner")
+        steps.put("outer")
+
+    steps = queue.SimpleQueue()
+    with connect(max_requests=1) as ring, connect() as client:
+        ring.serve("outer", outer)
+        ring.serve("inner", lambda _: time.sleep(WORK))
+        ring.serve("job", lambda _: steps.put("job"))
+        client.call("outer")
+        equal([steps.get(timeout=TIMEOUT) for _ in range(2)], ["outer", "job"])
+
+
+def test_an_expired_handler_is_not_called_back():
+    def outer(request):
+        until(lambda: has_expired.is_set() and not request.time_left(), "the deadline")
+        done.put(in_thread(one.call, "middle", "late").result())
+
+    done, has_expired = queue.SimpleQueue(), threading.Event()
+    with connect(max_requests=1) as one, connect(max_requests=1) as two, connect() as client:
+        one.serve("outer", outer, request=True)
+        for ring in one, two:
+            ring.serve("middle", lambda data, ring=ring: ring.call("inner", data))
+            ring.serve("inner", bytes)
+
+        with times_out():
+            client.call("outer", timeout=1)
+        has_expired.set()
+        equal(done.get(timeout=TIMEOUT), b"late")
+
+
 @in_loop
 async def test_an_own_call_times_out_while_its_handler_has_the_place():
     async def handle(is_nested):

@@ -166,12 +166,12 @@ class Ring(Member):
         subscription exists, unless that one has a handler or has been read by itself."""
         subscription = Subscription(self, key_of(topic, prefix), handler, on_gap,
                                     background or handler is not None)
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
         return subscription
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False, headers: Headers = None) -> None:
@@ -311,7 +311,7 @@ class Ring(Member):
         self._offer(service, Service(service, handler, request))
         if self._connection.is_lasting:
             self._connection.serve_self()
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
         """Reply to a request that "async for" has returned, once"""
@@ -417,7 +417,7 @@ class Ring(Member):
                 connection.check_end()
                 raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
                                    "reader is still busy, or messages are unconfirmed")
-            self._connection.pause(0)
+            self._connection.pause(self._paused_requests())
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
@@ -437,7 +437,7 @@ class Ring(Member):
         if self._connection.closed or not (self._handled or self._router.has_fed):
             return
 
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
         if not task.cancelled() and task.exception():
             LOG.error('a task that reads ring "%s" has failed', self._connection.name,
                       exc_info=task.exception())

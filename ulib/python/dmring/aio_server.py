@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import errno
 import time
+from contextlib import nullcontext
 from functools import partial
 from typing import Any, Awaitable, Callable, Optional
 
@@ -60,16 +61,22 @@ class Server(ServerBase):
         # The ring counts neither one-way requests nor those that have expired in their handler.
         self.places: Optional[Places] = None
         if connection.is_lasting and connection.max_requests:
-            self.places = Places(partial(asyncio.Semaphore, connection.max_requests))
+            self.places = Places(partial(asyncio.Semaphore, connection.max_requests),
+                                 self._pause_if_full)
 
     def is_full(self) -> bool:
         """A request that is taken can no longer go to another server."""
-        limit = self._connection.max_requests if self.places and self._one_way else TASKS_MAX
-        return bool(len(self.tasks) >= limit)
+        is_limited = self.places and (self._one_way or self.places.is_nesting)
+        return bool(len(self.tasks) >= (self._connection.max_requests if is_limited else TASKS_MAX))
 
-    def _end_one_way(self, _: object) -> None:
-        self._one_way -= 1
-        if not self.is_full():
+    def _pause_if_full(self) -> None:
+        if self.is_full():
+            self._connection.pause(self._connection.paused | REQUESTS)
+
+    def _end(self, is_one_way: bool, task: object) -> None:
+        self.tasks.discard(task)    # it may be cancelled before it runs
+        self._one_way -= is_one_way
+        if self._connection.paused and not self.is_full():
             self._connection.pause(self._connection.paused & ~REQUESTS)
 
     def batch_size(self) -> int:
@@ -82,25 +89,24 @@ class Server(ServerBase):
         """Start the handler of the request's service"""
         task = detached(asyncio.create_task, self._run(self.services[message.service], message))
         self.tasks.add(task)
-        task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
-        if not message.ref:
-            self._one_way += 1
-            task.add_done_callback(self._end_one_way)
-        if self.is_full():      # before the handler calls a replica, which might call back
-            self._connection.pause(self._connection.paused | REQUESTS)
+        self._one_way += not message.ref
+        task.add_done_callback(partial(self._end, not message.ref))
+        self._pause_if_full()
 
     async def _run(self, service: Service, message: Message) -> None:
         task = asyncio.current_task()
         self.tasks.add(task)    # an eager task runs before start() knows it
         claim = self.places and self.places.claim(message)
         try:
-            for semaphore in claim.missing() if claim else ():
-                await semaphore.acquire()
+            async with self.places.shared(message) if self.places else nullcontext():
+                if claim:
+                    await claim.semaphore.acquire()
+                    claim.keep()
 
-            began = time.monotonic()
-            if not has_expired(message):
-                await self._serve(service, message)
-                self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
+                began = time.monotonic()
+                if not has_expired(message):
+                    await self._serve(service, message)
+                    self._quick = self._quick + 1 if time.monotonic() - began < TURN_SECONDS else 0
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:

@@ -4,14 +4,15 @@
 Each service has max_requests places. The requests from the ring also share that many. An own call
 needs none of the shared ones, because their holders may be waiting for it.
 
-A handler lends its places while it waits for own calls, so that a service can call itself. After a
-timeout or a cancellation, it goes on without them, or else that would not end on time.
+A handler lends the place of its service while it waits for own calls, so that a service can call
+itself. After a timeout or a cancellation, it goes on without that place, to be on time.
 """
 from __future__ import annotations
 
 import threading
+from contextlib import nullcontext
 from contextvars import ContextVar
-from typing import Any, Callable, Iterator, Optional
+from typing import Any, Callable, Optional
 
 from dmring._lib import lib
 from dmring.base import Message
@@ -20,65 +21,53 @@ OWN_CALL = int(lib.DMRING_REQUEST_SELF)
 
 
 class Claim:
-    """The places of one handler. Its tasks or threads share it."""
+    """One handler's place in its service. As a context manager, it lends that place."""
 
-    def __init__(self, semaphores: list[Any]) -> None:
-        self._semaphores = semaphores
-        self._lock = threading.Lock()   # protects the rest
-        self._held: list[Any] = []
-        self._releases = 0              # those without a resume()
-        self._is_acquiring = False
+    def __init__(self, semaphore: Any) -> None:
+        self.semaphore = semaphore
+        self._lock = threading.Lock()   # protects the rest; the handler's tasks share them
+        self._is_held = self._is_awaited = False
+        self._releases = 0              # the own calls in flight, and the handler's end
 
-    def missing(self) -> Iterator[Any]:
-        """Yield the semaphores that the caller must acquire"""
+    def keep(self) -> None:
+        """The caller has acquired the semaphore. The place may be lent again by now."""
         with self._lock:
-            if self._is_acquiring:
-                return
-            self._is_acquiring = True
-
-        try:
-            while (index := len(self._held)) < len(self._semaphores) and not self._releases:
-                yield self._semaphores[index]
-                self._keep(index)
-        finally:
-            self._is_acquiring = False
-
-    def _keep(self, index: int) -> None:
-        """Another task of the handler may have released the places meanwhile."""
-        with self._lock:
-            if self._releases or index != len(self._held):
-                self._semaphores[index].release()
-            else:
-                self._held.append(self._semaphores[index])
+            self._is_held, self._is_awaited = not self._releases, False
+            if not self._is_held:
+                self.semaphore.release()
 
     def release(self) -> None:
         """The handler has ended, or begins an own call."""
         with self._lock:
             self._releases += 1
-            while self._held:
-                self._held.pop().release()
+            if self._is_held:
+                self._is_held = False
+                self.semaphore.release()
 
-    def resume(self, error: Optional[BaseException]) -> Iterator[Any]:
-        """That call has ended. Returns what missing() does."""
+    def _end_call(self, error: Optional[BaseException]) -> bool:
+        """Returns True if the caller must acquire the semaphore"""
+        is_late = isinstance(error, TimeoutError) or error and not isinstance(error, Exception)
         with self._lock:
             self._releases -= 1
-
-        is_late = isinstance(error, TimeoutError) or error and not isinstance(error, Exception)
-        return iter(()) if is_late else self.missing()
+            must_acquire = not (is_late or self._releases or self._is_awaited)
+            self._is_awaited |= must_acquire
+        return must_acquire
 
     def __enter__(self) -> None:
         self.release()
 
     def __exit__(self, kind: object, error: Optional[BaseException], trace: object) -> None:
-        for semaphore in self.resume(error):
-            semaphore.acquire()
+        if self._end_call(error):
+            self.semaphore.acquire()
+            self.keep()
 
     async def __aenter__(self) -> None:
         self.release()
 
     async def __aexit__(self, kind: object, error: Optional[BaseException], trace: object) -> None:
-        for semaphore in self.resume(error):
-            await semaphore.acquire()
+        if self._end_call(error):
+            await self.semaphore.acquire()
+            self.keep()
 
 
 # The Places of the caller's handler, and its Claim
@@ -87,22 +76,31 @@ _CLAIM: ContextVar[tuple[object, Optional[Claim]]] = ContextVar("dmring.claim",
 
 
 class Places:
-    """The places of one server"""
+    """The places of one server.
 
-    def __init__(self, new_semaphore: Callable[[], Any]) -> None:
-        self._new_semaphore = new_semaphore
+    is_nesting: it has made an own call. A replica may call back for that, and must not wait for a
+    shared place. So the server pauses whenever they are all taken, which on_nesting() begins."""
+
+    def __init__(self, new_semaphore: Callable[[], Any], on_nesting: Callable[[], None]) -> None:
+        self.is_nesting = False
+        self._new_semaphore, self._on_nesting = new_semaphore, on_nesting
         self._shared = new_semaphore()
         self._of_service: dict[int, Any] = {}
 
+    def shared(self, request: Message) -> Any:
+        """Return a context manager for the request's shared place"""
+        return nullcontext() if request.flags & OWN_CALL else self._shared
+
     def claim(self, request: Message) -> Claim:
         """The caller is the request's handler."""
-        own = (self._of_service.get(request.service)
-               or self._of_service.setdefault(request.service, self._new_semaphore()))
-        claim = Claim([own] if request.flags & OWN_CALL else [self._shared, own])
+        claim = Claim(self._of_service.get(request.service)
+                      or self._of_service.setdefault(request.service, self._new_semaphore()))
         _CLAIM.set((self, claim))
         return claim
 
-    def lend(self) -> Claim:
+    def lend(self) -> Any:
         """Return a context manager for the time of an own call"""
+        self.is_nesting = True
+        self._on_nesting()
         places, claim = _CLAIM.get()
-        return claim if claim and places is self else Claim([])
+        return claim if places is self else nullcontext()

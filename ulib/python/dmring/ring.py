@@ -9,6 +9,7 @@ import os
 import sys
 import time
 import weakref
+from contextlib import nullcontext
 from functools import partial
 from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
@@ -24,7 +25,6 @@ from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
 from dmring.member import Member
-from dmring.places import Claim
 from dmring.request import Request, inherited_timeout
 from dmring.server import Service
 from dmring.subscription import key_of
@@ -236,7 +236,7 @@ class Ring(Member):
         if dispatcher and not has_handler:      # it would take the call although no reader is free
             flags |= lib.DMRING_REQUEST_OTHERS
 
-        with dispatcher.places.lend() if dispatcher else Claim([]):
+        with dispatcher.places.lend() if dispatcher else nullcontext():
             try:
                 return self._call(flags, service, *args)
             except CallNotExecuted as error:

@@ -32,30 +32,35 @@ class Server(ServerBase):
         self.running = 0
         self._write, self._on_change = write, on_change
         self._limit = connection.is_lasting and connection.max_requests or THREADS
-        self.places = Places(partial(threading.Semaphore, self._limit))
+        self.places = Places(partial(threading.Semaphore, self._limit), self._pause_if_full)
         self._pool = Workers(sys.maxsize, start_plain_thread)   # is_full() limits it
 
     def is_full(self) -> bool:
         """For calls, the ring keeps max_requests by itself. A pause is needed only beyond that."""
         is_kept = self._limit == self._connection.max_requests and not self._one_way
-        return self.running >= self._limit + is_kept
+        return self.running >= self._limit + (is_kept and not self.places.is_nesting)
+
+    def _pause_if_full(self) -> None:
+        with self._connection.routing:
+            if self.is_full():
+                self._on_change()
 
     def start(self, message: Message, enter: Callable[[], None]) -> None:
         """Start the handler of the request's service. Its thread first calls enter."""
         self.running += 1
         self._one_way += not message.ref
-        if self.is_full():
-            self._on_change()   # before the handler calls a replica, which might call back
+        self._pause_if_full()
         self._pool.submit(partial(self._run, self.services[message.service], message, enter))
 
     def _run(self, service: Service, message: Message, enter: Callable[[], None]) -> None:
         enter()
         claim = self.places.claim(message)
         try:
-            for semaphore in claim.missing():
-                semaphore.acquire()
-            if not has_expired(message) and not self._connection.closed:
-                self._serve(service, message)
+            with self.places.shared(message):
+                claim.semaphore.acquire()
+                claim.keep()
+                if not has_expired(message) and not self._connection.closed:
+                    self._serve(service, message)
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
