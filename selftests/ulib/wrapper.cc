@@ -213,8 +213,10 @@ extern "C" void cxx_deadlines()
 	dmring_msg request = {};
 
 	server.offer("s");
-	for (dmr::milliseconds late : { dmr::milliseconds(-1), dmr::milliseconds(-3),
-					dmr::milliseconds::min() }) {
+	CHECK(dmr::to_ms(dmr::milliseconds(-1)) == -1 && dmr::for_ever.count() == -1);
+	for (dmr::milliseconds late : { dmr::until(std::chrono::steady_clock::now() -
+						   dmr::milliseconds(1)),
+					dmr::milliseconds(-3), dmr::milliseconds::min() }) {
 		CHECK(thrown_by([&] { return client.call("s", "", late); }) == ETIMEDOUT);
 		CHECK(!client.next(late));
 	}
@@ -263,6 +265,11 @@ extern "C" void cxx_drain()
 	while (dmr::message m = server.next())
 		server.reply(m, m.text());
 	CHECK(server.is_drained() && one.get() == "1" && two.get() == "2");
+
+	server.serve_self();
+	dmr::pending_call own = server.call_begin("s", "");
+	server.reply(server.next(), "own");
+	CHECK(own.get() == "own");
 
 	CHECK(thrown_by([] { dmr::ring("drain", opts(0)).drain(); }) == EOPNOTSUPP);
 	CHECK(thrown_by([] { return dmr::connect("a/b", opts(0)); }) == EINVAL);

@@ -15,6 +15,7 @@
  *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
  *   serving           the requests in progress, and their limit
+ *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
  *   state             losing the member
  *   intake            taking records from the member
@@ -126,8 +127,10 @@ struct serving {
 	struct served {
 		__u64 cap;
 		__u64 deadline;
+		__u64 last_call;	/* the serial of the newest own call when it was read */
+		__u32 service;
 		bool is_blocked;	/* its reply has failed for lack of DMRING_ROOM_REPLY */
-	} *all;
+	} *all;			/* oldest first */
 	unsigned int count;
 	unsigned int capacity;
 	unsigned int limit;
@@ -139,11 +142,39 @@ struct serving {
 	pthread_t reader;	/* the latest of them */
 };
 
+/**
+ * struct loopback - the calls to the connection's own services
+ * @count: how many have not ended
+ * @sent: those that are with the ring. @recalled has those that it was asked to return
+ * @returned: those that wait for the program
+ * @request: the request of @next, which is one of those, in the inbox; or NULL
+ * @receipt: the cookie of a one-way request that the program has just read, or 0
+ * @renew_at: when (ns) the ring may be asked again
+ * @newest: the serial of the newest call when @renew_at was set. @overdue is its previous value
+ * @is_promised: the program has called dmring_serve_self()
+ * @is_paused: by dmring_pause()
+ */
+struct loopback {
+	size_t count;
+	struct cds_list_head sent;
+	struct cds_list_head recalled;
+	struct cds_list_head returned;
+	struct own_call *next;
+	struct item *request;
+	__u64 receipt;
+	__u64 renew_at;
+	__u64 newest;
+	__u64 overdue;
+	bool is_promised;
+	bool is_paused;
+};
+
 /* The threads that have sent. One thread's flush must not hide a loss from another thread. */
 struct senders {
 	struct sender {
 		pthread_t thread;
 		__u64 first;	/* its first message whose outcome it has not learned, or 0 */
+		__u64 next_loss; /* its flush fails from these one_way_losses on, or 0 */
 	} *all;			/* the latest sender comes first */
 	size_t count;
 };
@@ -152,6 +183,7 @@ struct senders {
  * struct settings - what each new member gets. A writer needs both locks, a reader either
  * @tree: the subscriptions and services, for tsearch(3)
  * @all: the same, oldest first
+ * @retired: the services that the drain has withdrawn; the connection can still call them
  * @is_deferring: dmring-host was stopped, so changes are only recorded for dmring_conn_catch_up()
  * @has_withdrawn: the program has withdrawn a service; settings_lock
  * @subscriptions: how many of them are no services
@@ -162,6 +194,7 @@ struct senders {
 struct settings {
 	void *tree;
 	struct cds_list_head all;
+	struct cds_list_head retired;
 	bool is_deferring;
 	bool has_withdrawn;
 	size_t subscriptions;
@@ -263,8 +296,8 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
  * @one_way_sent: the one-way requests without a receipt that @member has accepted
- * @undelivered: how many failed one-way requests of @member a flush has reported
- * @has_lost_one_way: the next flush must report those of an earlier member
+ * @undelivered: how many failed one-way requests of @member @one_way_losses includes
+ * @one_way_losses: for dmring_one_way_losses(). Some flush has reported @reported_losses of them
  * @tally: that of the last member, while there is none
  * @waiters: all waiting threads
  * @needy: how many of them have needs
@@ -274,7 +307,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @paused: DMRING_PAUSE_*
  * @is_unsubmitted: records may lack a doorbell. Read without the lock
  * @changes: those of dmring_subscribe_start() that are not applied yet, oldest first
- * @drained: what dmring_next() returns from now on, or 0
+ * @drained: the drain's result once dmring_next() has returned it, or 0
  */
 struct connection {
 	struct dmring r;
@@ -310,7 +343,8 @@ struct connection {
 	__u64 servers_by;
 	__u64 one_way_sent;
 	__u64 undelivered;
-	bool has_lost_one_way;
+	__u64 one_way_losses;
+	__u64 reported_losses;
 	struct dmring_tally tally;
 
 	struct cds_list_head waiters;
@@ -330,6 +364,7 @@ struct connection {
 
 	struct senders senders;
 	struct serving serving;
+	struct loopback loopback;
 	struct settings settings;
 	struct descriptor descriptor;
 	struct background background;

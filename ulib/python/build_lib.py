@@ -40,6 +40,7 @@ DECLARATIONS = """
 #define DMRING_REQUEST_IDEMPOTENT ...
 #define DMRING_REQUEST_ONE_WAY ...
 #define DMRING_REQUEST_OTHERS ...
+#define DMRING_REQUEST_SELF ...
 #define DMRING_REPLY_RING ...
 #define DMRING_REPLY_UNKNOWN ...
 struct dmring_opts {
@@ -73,6 +74,7 @@ int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts
                    int timeout_ms);
 int dmring_state(struct dmring *r);
 uint64_t dmring_reconnects(struct dmring *r);
+int dmring_serve_self(struct dmring *r);
 int dmring_drain(struct dmring *r, int timeout_ms);
 int dmring_detach(struct dmring *r);
 struct dmring_quorum;
@@ -82,6 +84,7 @@ const char *dmring_host(void);
 int dmring_host_stopped(const char *host);
 const char *dmring_why(void);
 const char *dmring_event_str(int what);
+uint64_t dmring_one_way_losses(struct dmring *r);
 uint64_t dmring_accepted(struct dmring *r);
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
 int dmring_flush(struct dmring *r, int timeout_ms);

@@ -11,13 +11,13 @@ import itertools
 from functools import partial
 from importlib import import_module
 from time import monotonic
-from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Literal, Optional,
-                    Union, overload)
+from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Coroutine, Literal,
+                    Optional, Union, overload)
 
 from dmring._lib import lib
 from dmring.aio_changes import Changes
 from dmring.aio_loop import Timer, detached
-from dmring.aio_marks import TaskMarks
+from dmring.aio_marks import FLUSHER, TaskMarks, calling_task, returns_coroutine
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
@@ -25,13 +25,13 @@ from dmring.aio_writer import Writer
 from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, deadline,
                          encode_headers)
 from dmring.call_errors import CallNotExecuted, call_error
-from dmring.connection import (DATA, DRAIN_SECONDS, MESSAGES, NULL, PENDING, POLL_SECONDS,
-                               REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS, message_of,
-                               post, reply_of, request_flags)
+from dmring.connection import (DATA, DRAIN_RESULTS, DRAIN_SECONDS, MESSAGES, NULL, PENDING,
+                               POLL_SECONDS, REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS,
+                               message_of, post, reply_of, request_flags)
 from dmring.inbox import Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.member import Member
-from dmring.request import inherited_timeout, is_in_handler
+from dmring.request import inherited_timeout
 from dmring.server import Service
 from dmring.subscription import key_of
 
@@ -64,8 +64,12 @@ class Ring(Member):
     member without subscriptions, before its first "async for"."""
 
     def _start(self) -> None:
-        self._connection.follows_fork = False
-        self._connection.marks = TaskMarks()
+        connection = self._connection
+        connection.follows_fork = False
+        connection.marks = TaskMarks(connection.accepted,
+                                     lambda first, last: connection.confirm(first, last, 0) != 0)
+        connection.job_marks = TaskMarks(connection.job_losses, lambda *_: True, stays_open=True)
+
         self._loop = asyncio.get_running_loop()
         self._fd = self.fileno()
         self._inbox = self._router.inbox
@@ -83,6 +87,7 @@ class Ring(Member):
 
         self._yield_at = 0.0
         self._timer = Timer(self._read)
+        self._is_reading = True
         detached(self._loop.add_reader, self._fd, self._read)
 
     async def __aenter__(self) -> Ring:
@@ -161,12 +166,12 @@ class Ring(Member):
         subscription exists, unless that one has a handler or has been read by itself."""
         subscription = Subscription(self, key_of(topic, prefix), handler, on_gap,
                                     background or handler is not None)
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
         return subscription
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False, headers: Headers = None) -> None:
@@ -195,16 +200,24 @@ class Ring(Member):
         if result < 0 or monotonic() > self._yield_at:
             await self._finish_post(result, topic, data, timeout, confirm, headers)
 
-    async def flush(self, timeout: Optional[float] = None) -> None:
+    @returns_coroutine
+    def flush(self, timeout: Optional[float] = None) -> Coroutine[Any, Any, None]:
         """Wait until every host has the messages sent so far, so that they cannot be lost.
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. Each task that has
         sent learns of a loss once, here or by its next send. If a sender has ended without a flush,
-        as those of gather() do, each other task learns of the loss once. Await this directly: in
-        wait_for() it may run as a new task, which misses a loss that another task has reported."""
+        as those of gather() do, each other task learns of the loss once."""
+        return self._flush(timeout, calling_task())
+
+    async def _flush(self, timeout: Optional[float], caller: Any) -> None:
         connection, last = self._connection, self._connection.accepted()
         await asyncio.sleep(0)      # a task that has just ended leaves its messages in a callback
-        await self._writer.write(deadline(timeout), connection.flush_own, last)
+
+        FLUSHER.set(caller)
+        try:
+            await self._writer.write(deadline(timeout), connection.flush_own, last)
+        finally:
+            FLUSHER.set(None)
         await self._take_turns()
 
     @overload
@@ -247,9 +260,15 @@ class Ring(Member):
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
-        if service in self._services and not one_way and is_in_handler():
-            async with self._server.release_place():
-                return await self._call(service, data, timeout, flags, headers, reply)
+        if one_way:
+            connection = self._connection
+            connection.job_marks.open(connection.job_losses() + 1, asyncio.current_task())
+        elif service in self._services:
+            if self._services[service] and self._server.places:
+                async with self._server.places.lend():
+                    return await self._call(service, data, timeout, flags, headers, reply)
+            if not self._services[service] and self._readers.is_caller():
+                flags |= lib.DMRING_REQUEST_OTHERS
         return await self._call(service, data, timeout, flags, headers, reply)
 
     async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int,
@@ -258,7 +277,7 @@ class Ring(Member):
         call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
         self._calls[cookie] = call, announced
         try:
-            if not self._connection.end:
+            if self._is_reading:
                 self._set_timer()
                 await announced
             # After the end of the stream, the library announces nothing.
@@ -290,7 +309,9 @@ class Ring(Member):
         An exception is logged. The client gets a HandlerError with its text, and with the errno of
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._offer(service, Service(service, handler, request))
-        self._connection.pause(0)
+        if self._connection.is_lasting:
+            self._connection.serve_self()
+        self._connection.pause(self._paused_requests())
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
         """Reply to a request that "async for" has returned, once"""
@@ -396,7 +417,7 @@ class Ring(Member):
                 connection.check_end()
                 raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
                                    "reader is still busy, or messages are unconfirmed")
-            self._connection.pause(0)
+            self._connection.pause(self._paused_requests())
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
@@ -416,7 +437,7 @@ class Ring(Member):
         if self._connection.closed or not (self._handled or self._router.has_fed):
             return
 
-        self._connection.pause(0)
+        self._connection.pause(self._paused_requests())
         if not task.cancelled() and task.exception():
             LOG.error('a task that reads ring "%s" has failed', self._connection.name,
                       exc_info=task.exception())
@@ -433,7 +454,7 @@ class Ring(Member):
         awaits_feeds = self._connection.paused & MESSAGES and self._router.has_fed
         is_overloaded = awaits_feeds or self._paused_requests()
         seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
-        if seconds >= 0 and not self._connection.end:
+        if seconds >= 0 and self._is_reading:
             self._timer.set(seconds)
 
     def _read(self) -> None:
@@ -466,8 +487,6 @@ class Ring(Member):
                 self._router.put(result)
             elif result.kind is REQUEST:
                 self._on_request(result)
-                if not result.ref and self._server.is_full():
-                    return
             else:
                 self._router.put_event(result)
             if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._connection.paused:
@@ -483,8 +502,11 @@ class Ring(Member):
         if result == -errno.EOVERFLOW:
             self._router.put_gap(self._connection.failure(result))
         elif result not in PENDING and not self._connection.closed:
+            is_last = self._connection.end or not self._handled or result not in DRAIN_RESULTS
             self._connection.note_end(self._connection.failure(result))
-            self._stop_reading()
+            self._router.wake_all()
+            if is_last:     # otherwise the last handlers may still call each other
+                self._stop_reading()
             self._changes.end()
 
     def _announce(self, cookie: int) -> None:
@@ -493,6 +515,7 @@ class Ring(Member):
             self._calls[cookie][1].set_result(None)
 
     def _stop_reading(self) -> None:
+        self._is_reading = False
         self._loop.remove_reader(self._fd)
         self._timer.cancel()
 

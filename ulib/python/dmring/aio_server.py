@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import errno
 import time
-from contextlib import asynccontextmanager, nullcontext
-from typing import Any, AsyncIterator, Awaitable, Callable, Optional
+from contextlib import nullcontext
+from functools import partial
+from typing import Any, Awaitable, Callable, Optional
 
 from dmring._lib import lib
 from dmring.aio_loop import detached
@@ -14,6 +15,7 @@ from dmring.aio_writer import Writer
 from dmring.base import LOG, Data, Headers, Message, has_expired
 from dmring.call_errors import refusal_for
 from dmring.connection import REQUESTS, TURN_SECONDS, Connection
+from dmring.places import Places
 from dmring.request import SERVING, RequestBase
 from dmring.server import ServerBase, Service
 
@@ -57,36 +59,25 @@ class Server(ServerBase):
         self._quick = 0     # requests in a row that took less than TURN_SECONDS
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
-        self._places: Optional[asyncio.Semaphore] = None
+        self.places: Optional[Places] = None
         if connection.is_lasting and connection.max_requests:
-            self._places = asyncio.Semaphore(connection.max_requests)
+            self.places = Places(partial(asyncio.Semaphore, connection.max_requests),
+                                 self._pause_if_full)
 
     def is_full(self) -> bool:
         """A request that is taken can no longer go to another server."""
-        limit = self._connection.max_requests if self._places and self._one_way else TASKS_MAX
-        return bool(len(self.tasks) - self._nested >= limit)
+        is_limited = self.places and (self._one_way or self.places.is_nesting)
+        return bool(len(self.tasks) >= (self._connection.max_requests if is_limited else TASKS_MAX))
 
-    @asynccontextmanager
-    async def release_place(self) -> AsyncIterator[None]:
-        """Let another handler run meanwhile"""
-        self._nested += 1
-        if self._places:
-            self._places.release()
-        self._resume()
+    def _pause_if_full(self) -> None:
+        if self.is_full():
+            self._connection.pause(self._connection.paused | REQUESTS)
 
-        try:
-            yield
-        finally:
-            self._nested -= 1
-            if self._places:
-                await asyncio.shield(self._places.acquire())
-
-    def _resume(self) -> None:
-        self._connection.pause(self._connection.paused & ~REQUESTS)
-
-    def _end_one_way(self, _: object) -> None:
-        self._one_way -= 1
-        self._resume()
+    def _end(self, is_one_way: bool, task: object) -> None:
+        self.tasks.discard(task)    # it may be cancelled before it runs
+        self._one_way -= is_one_way
+        if self._connection.paused and not self.is_full():
+            self._connection.pause(self._connection.paused & ~REQUESTS)
 
     def batch_size(self) -> int:
         """Return how many requests to take at once.
@@ -98,16 +89,20 @@ class Server(ServerBase):
         """Start the handler of the request's service"""
         task = detached(asyncio.create_task, self._run(self.services[message.service], message))
         self.tasks.add(task)
-        task.add_done_callback(self.tasks.discard)      # it may be cancelled before it runs
-        if not message.ref:
-            self._one_way += 1
-            task.add_done_callback(self._end_one_way)
+        self._one_way += not message.ref
+        task.add_done_callback(partial(self._end, not message.ref))
+        self._pause_if_full()
 
     async def _run(self, service: Service, message: Message) -> None:
         task = asyncio.current_task()
         self.tasks.add(task)    # an eager task runs before start() knows it
+        claim = self.places and self.places.claim(message)
         try:
-            async with self._places or nullcontext():
+            async with self.places.shared(message) if self.places else nullcontext():
+                if claim:
+                    await claim.semaphore.acquire()
+                    claim.keep()
+
                 began = time.monotonic()
                 if not has_expired(message):
                     await self._serve(service, message)
@@ -115,6 +110,8 @@ class Server(ServerBase):
         except OSError as error:
             LOG.warning('cannot answer a request on ring "%s": %s', self._connection.name, error)
         finally:
+            if claim:
+                claim.release()
             self.tasks.discard(task)    # before the next read, which the callback would follow
 
     async def _serve(self, service: Service, message: Message) -> None:
