@@ -109,7 +109,7 @@ def throttled_cpu(host: SupervisedHost, percent: int) -> Iterator[None]:
 
 
 # Each trouble, with the values from which its detail is drawn
-TROUBLES = [(slow_disk, [350, 450, 600, 2000]), (slow_reader, [200, 800]), (blocked_log, [""]),
+TROUBLES = [(slow_disk, [350, 600, 100, 2000]), (slow_reader, [200, 800]), (blocked_log, [""]),
             (bulk_stream, [10]), (throttled_cpu, [20, 50])]
 
 
