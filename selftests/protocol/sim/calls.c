@@ -218,8 +218,11 @@ static void wait_for_space(void *host, struct dmring_party *client)
 	of_party(client)->asked = true;
 }
 
-static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+static void undelivered(void *host, const struct dmring_call *c, u32 error)
 {
+	(void)host;
+	(void)c;
+	(void)error;
 }
 
 static void missed(void *host, const struct dmring_unicast *p)
