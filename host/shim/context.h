@@ -3,12 +3,15 @@
 #ifndef HOST_SHIM_CONTEXT_H
 #define HOST_SHIM_CONTEXT_H
 
+#include <setjmp.h>
 #include <ucontext.h>
 
 #include "base.h"
 
 struct context {
 	ucontext_t registers;
+	bool has_run;		/* @resume_at has replaced @registers */
+	jmp_buf resume_at;
 	void (*entry)(void);
 	const void *stack;	/* its lowest address */
 	size_t stack_size;

@@ -15,7 +15,7 @@ int crypto_init(void);
 
 void get_random_bytes(void *to, size_t len);
 #define get_random_u64()	({ u64 _value; get_random_bytes(&_value, sizeof(_value)); _value; })
-#define get_random_u32()	((u32)get_random_u64())
+u32 get_random_u32(void);
 
 /* Hosts compare the results of these two, so they must equal the kernel's. */
 u64 siphash_1u32(u32 value, const siphash_key_t *key);
