@@ -46,6 +46,7 @@
 #define EXIT_HOST_ENDED	3	/* unlike 1 and 2, it lets systemd restart ringd */
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
+#define STATUS_INTERVAL	(100 * DMRING_NS_PER_MS)
 #define READY_TIMEOUT	(30000 * DMRING_NS_PER_MS)	/* then READY=1 is sent anyway */
 #define START_WAIT	(100 * DMRING_NS_PER_MS)	/* for the rings' files */
 #define LEAVE_LINGER	(100 * DMRING_NS_PER_MS)	/* other hosts need the last reports */
@@ -67,6 +68,7 @@ struct ringd {
 	bool ready;
 	u64 ready_at;
 	char status[ERRMSG_SIZE];
+	u64 status_at;	/* when to compare it with the rings again */
 };
 
 /*
@@ -238,6 +240,11 @@ static void notify_ready(struct ringd *d)
 static void notify_status(struct ringd *d)
 {
 	char line[ERRMSG_SIZE];
+
+	/* The line lists all rings, and each of their datagrams wakes the loop. */
+	if (loop_now() < d->status_at)
+		return;
+	d->status_at = loop_now() + STATUS_INTERVAL;
 
 	registry_format_status(&d->registry, line);
 	if (!strcmp(line, d->status))

@@ -153,6 +153,8 @@ enum error_kind {
  * @log_unlisted_at: the same for an unlisted host
  * @status: see struct ring_status
  * @meter: unused in a follower, which gets the verdicts of its base
+ * @links: the counters of this ring's links, as they were last read
+ * @links_skips: so many samples of the meter use them again
  * @tcp_pings: those of @meter
  * @c: the coordinator
  */
@@ -194,6 +196,8 @@ struct managed_ring {
 	u64 log_unlisted_at;
 	struct ring_status status;
 	struct meter meter;
+	struct link_counters links;
+	unsigned int links_skips;
 	struct tcp_pings tcp_pings;
 	struct coordinator *c;
 };

@@ -6,6 +6,59 @@
 /* The meter's timer uses at most this fraction of a CPU, so it cannot overload a slow machine. */
 #define CPU_SHARE	40
 #define PAUSE_MAX	(500 * DMRING_NS_PER_MS)
+#define QUIET_BYTES	4096	/* heartbeats stay below this between two reads of a ring's links */
+#define QUIET_READS	5	/* a sample reads about so many quiet followers */
+#define SKIPS_MAX	15U
+
+static void add_link(const struct kernel_peer *peer, void *arg)
+{
+	struct link_counters *sum = arg;
+
+	sum->retransmits += peer->retransmits;
+	sum->carried += peer->carried;
+	sum->backlog += peer->backlog;
+}
+
+/* @skips: for how many samples the result is kept if the ring is quiet */
+static int refresh_links(struct managed_ring *mr, unsigned int skips)
+{
+	struct link_counters links = { 0 };
+	int err;
+
+	if (mr->links_skips && !mr->c->degraded_at) {
+		mr->links_skips--;
+		return 0;
+	}
+
+	/* The ring's coordinator meets the same errors, and logs them. */
+	err = kernel_peers(&mr->daemon->kernel, mr->name, add_link, &links);
+	if (err)
+		return err;
+
+	if (!links.backlog && links.carried - mr->links.carried < QUIET_BYTES)
+		mr->links_skips = skips;
+	mr->links = links;
+	return 0;
+}
+
+int measure_links(void *base, struct link_counters *sum)
+{
+	struct managed_ring *mr = base, *f;
+	unsigned int followers = 0;
+	int err = refresh_links(mr, 0);
+
+	for (f = mr->followers; f; f = f->next_follower)
+		followers++;
+
+	*sum = mr->links;
+	for (f = mr->followers; f && !err; f = f->next_follower) {
+		err = refresh_links(f, min(followers / QUIET_READS, SKIPS_MAX));
+		sum->retransmits += f->links.retransmits;
+		sum->carried += f->links.carried;
+		sum->backlog += f->links.backlog;
+	}
+	return err;
+}
 
 static void on_tcp_pong(void *meter, u32 node, u32 number)
 {

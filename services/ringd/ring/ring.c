@@ -231,27 +231,6 @@ static void send_meter(void *arg, u32 node, const struct meter_message *message)
 	send_to(mr, node, buf, message_put_meter(buf, mr->transport.node, message));
 }
 
-static void add_link(const struct kernel_peer *peer, void *arg)
-{
-	struct link_counters *sum = arg;
-
-	sum->retransmits += peer->retransmits;
-	sum->carried += peer->carried;
-	sum->backlog += peer->backlog;
-}
-
-/* A ring's coordinator meets the same errors, and logs them. */
-static int read_links(void *arg, struct link_counters *sum)
-{
-	struct managed_ring *mr = arg, *follower;
-	struct kernel *kernel = &mr->daemon->kernel;
-	int err = kernel_peers(kernel, mr->name, add_link, sum);
-
-	for (follower = mr->followers; follower && !err; follower = follower->next_follower)
-		err = kernel_peers(kernel, follower->name, add_link, sum);
-	return err;
-}
-
 static bool ping_tcp(void *arg, u32 node, u32 number)
 {
 	/* The links need the few reserved ports that there are. */
@@ -269,7 +248,7 @@ static bool ping_tcp(void *arg, u32 node, u32 number)
 	return !err;
 }
 
-const struct meter_ops ring_meter_ops = { send_meter, read_links, ping_tcp };
+const struct meter_ops ring_meter_ops = { send_meter, measure_links, ping_tcp };
 
 /*
  * Incoming messages

@@ -149,6 +149,9 @@ void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEX
 u64 measure_due(const struct managed_ring *mr);
 void measure_run(struct managed_ring *mr);
 
+/* meter_ops.read_links: the sum over a base ring and its followers */
+int measure_links(void *base, struct link_counters *sum);
+
 /* Handles a MESSAGE_METER. */
 void measure_receive(struct managed_ring *mr, const struct message *m);
 
