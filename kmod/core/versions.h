@@ -39,6 +39,7 @@
 #define DMRING_EACH_VERSION		9	/* a control may have DMRING_EACH_AT */
 #define DMRING_HEADERS_VERSION		9	/* a record may have DMRING_HEADERS_MASK */
 #define DMRING_HOLD_VERSION		9	/* heartbeats name a host with a slow reader */
+#define DMRING_ONE_HOP_VERSION		9	/* express copies may bypass the sequencer */
 #define DMRING_PAUSED_VERSION		9	/* an offer may have DMRING_SERVERS_PAUSED */
 
 #endif /* _DMRING_CORE_VERSIONS_H */

@@ -110,7 +110,13 @@ static inline u16 dmring_view_hosts(u32 log)
 	return min_t(u32, log / DMRING_LOG_HOST, DMRING_HOSTS_MAX);
 }
 
-/* Express copies take two hops. So does a ring of two hosts, or of three without a total order. */
+/* Without a total order, the origin of an express copy can send it to a few hosts itself. */
+static inline bool dmring_copies_take_one_hop(u16 hosts, bool is_fifo)
+{
+	return is_fifo && hosts >= 3 && hosts <= 5;
+}
+
+/* Other copies take two hops. So does a ring of two hosts, or of three without a total order. */
 static inline bool dmring_copies_save_hops(u16 hosts, bool is_fifo)
 {
 	return hosts >= (is_fifo ? 4 : 3);

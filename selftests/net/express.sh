@@ -2,18 +2,26 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of call-tests.sh
 #
 # Tests of express copies. Sourced by call-tests.sh. Host 1 is the sequencer, and has a direct link
-# to each other host. Host 3 is not its neighbour.
+# to each other host. Host 3 is not its neighbour. With "order fifo", a sixth host keeps the copies
+# from taking one hop.
 #
 #	h1 --> h2 --> h3 --> h4 --> h5 --> h1
 #	 '======'======'======'======'
 
 . "$here/converse.sh"
 
-expect_links() { eventually 60 output_is "$1" of_hosts v direct_links; }	# COUNTS
+links_match() { [[ $(of_hosts v direct_links) =~ ^$1$ ]]; }
+expect_links() { eventually 60 links_match "$1"; }	# COUNTS
+
+# expect_star MISSING COUNTS: the links that the sequencer lacks, and those that hosts 2 to 5 have
+expect_star() { expect_links "$((star_hosts - 1 - $1)) $2( 1)?"; }
 
 express_start() {	# OPTIONS…
-	ring_start v 5 order "$order" mode 0666 slow block "$@"
-	expect_links '4 1 1 1 1'
+	star_hosts=5
+	[ "$order" != fifo ] || star_hosts=6
+
+	ring_start v $star_hosts order "$order" mode 0666 slow block "$@"
+	expect_star 0 '1 1 1 1'
 }
 
 # The delay paces a conversation, which would otherwise exhaust the budget for copies.
@@ -30,9 +38,9 @@ copies_flow() {
 	done
 }
 
-about[small]='three hosts use copies with order total, but have no direct link with order fifo'
+about[small]='three hosts use copies with order total, but two hosts have no direct link'
 t_small() {
-	link_delay=2 ring_start v 3 order fifo slow block dead 10000
+	link_delay=2 ring_start v 2 order fifo slow block dead 10000
 	talk_start 500
 	talk_goes_on 2
 	talk_ends
@@ -48,6 +56,23 @@ t_small() {
 	talk_ends
 }
 
+about[one_hop]='a small fifo ring needs no sequencer for copies, and messages pass a blocked link'
+t_one_hop() {
+	link_delay=2 ring_start v 5 order fifo mode 0666 slow block dead $((1500 * slower))
+	expect_links '4 4 4 4 4'
+	talk_start 500
+	copies_flow 1 2 3 4 5
+
+	cut_link 1 3
+	talk_goes_on 3
+	expect_links '3 4 3 4 4'
+	copies_flow 3
+
+	heal_link 1 3
+	expect_links '4 4 4 4 4'
+	talk_ends
+}
+
 about[blocked]='messages and confirmations pass a blocked link to the sequencer, and copies resume'
 t_blocked() {
 	express_talk_start dead $((1500 * slower))
@@ -55,12 +80,12 @@ t_blocked() {
 
 	cut_link 1 3
 	talk_goes_on 3
-	expect_links '3 1 0 1 1'
+	expect_star 1 '1 0 1 1'
 	talk_goes_on 3
 	copies_flow 1 4
 
 	heal_link 1 3
-	expect_links '4 1 1 1 1'
+	expect_star 0 '1 1 1 1'
 	copies_flow 3
 	talk_ends
 }
@@ -73,11 +98,11 @@ t_resumes() {
 		reset_link $h 1
 		talk_goes_on $h
 	done
-	expect_links '4 1 1 1 1'
+	expect_star 0 '1 1 1 1'
 	copies_flow 1 3 4 5
 
-	view --sequencer 4 v 1,2,3,4,5
-	expect_field 4 v direct_links 4
+	view --sequencer 4 v "$(seq -s, $star_hosts)"
+	expect_field 4 v direct_links $((star_hosts - 1))
 	copies_flow 1 2 3 4
 	talk_goes_on 2
 	talk_ends
@@ -134,11 +159,11 @@ t_stays() {
 	hosts_known='1 5' server 3 serve serve v work
 	calls_succeed 1 v work 100
 	calls_succeed 5 v work 100
-	expect_links '4 1 2 1 2'
+	expect_star 0 '1 2 1 2'
 	before=$(hub_connections)
 	matches 'the connection' 10.9.0.1 "$before"
 
-	expect_links '4 1 1 1 1'
+	expect_star 0 '1 1 1 1'
 	sent=$(of_ring 3 v direct_sent)
 	unplug 2
 	calls_succeed 1 v work 20

@@ -614,7 +614,7 @@ attribute-sets:
       -
         name: express-copies
         type: u64
-        doc: Records that arrived first as an express copy, on a link of the sequencer.
+        doc: Records that arrived first as an express copy.
       -
         name: gaps
         type: u64

@@ -16,6 +16,8 @@ static bool is_head_valid(const struct dmring_retain *r, const u8 *buf)
 		return false;
 	if (!(flags & DMRING_EXPRESS_COMPLETE))
 		return !flags && !has_results && !dmring_get64(buf + EXPRESS_MARK);
+	if (r->one_hop)
+		return !(flags & ~allowed);
 	if (dmring_retain_is_sequencer(r))
 		return !(flags & ~allowed) && !has_results;
 	return !(flags & ~(allowed | DMRING_EXPRESS_COVERED));
@@ -62,7 +64,7 @@ int dmring_express_open(const struct dmring_mesh *m, struct dmring_mesh_peer *pe
  * Acknowledgements
  */
 
-/* Returns the record number before which all hosts have confirmed the sequencer's log. */
+/* Returns the lowest dmring_express_link.confirmed, or 0 if a host has no link. */
 static u64 confirmed_by_all(const struct dmring_mesh *m)
 {
 	const struct dmring_mesh_peer *peer;
@@ -138,6 +140,30 @@ static int apply_from_sequencer(struct dmring_mesh *m, struct dmring_express_lin
 	return 0;
 }
 
+static int apply_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
+			 char *why)
+{
+	u64 mark = dmring_get64(buf + EXPRESS_MARK), stable = dmring_get64(buf + EXPRESS_STABLE);
+	u64 covered = dmring_get64(buf + EXPRESS_COVERED);
+	struct dmring_retain *r = &m->core->retain;
+
+	if (mark > dmring_core_own_seq(m->core) ||
+	    max(stable, covered) > r->origin[x->index].have_seq)
+		return dmring_eproto(why, "EXPRESS is ahead of the messages");
+
+	x->covered_seq = covered;
+	x->is_behind = !(buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COMPLETE);
+	if (buf[EXPRESS_FLAGS] & DMRING_EXPRESS_URGENT)
+		x->is_due = true;
+
+	dmring_retain_set_stable(r, x->index, stable);
+	if (mark > x->confirmed) {
+		x->confirmed = mark;
+		dmring_retain_set_stable(r, r->self, confirmed_by_all(m));
+	}
+	return 0;
+}
+
 /* The header refers to the frame's own records, so it is applied after them. */
 static int apply_head(struct dmring_mesh *m, const struct dmring_express_frame *f, char *why)
 {
@@ -154,6 +180,8 @@ static int apply_head(struct dmring_mesh *m, const struct dmring_express_frame *
 		f->peer->backoff = 0;
 	}
 
+	if (m->core->retain.one_hop)
+		return apply_one_hop(m, x, f->buf, why);
 	if (dmring_retain_is_sequencer(&m->core->retain))
 		return apply_on_sequencer(m, x, f->buf, why);
 	return apply_from_sequencer(m, x, f->buf, why);

@@ -7,11 +7,18 @@
 #define BACKLOG_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
+#define ONE_HOP_NS	256U		/* instead, if no host has to relay the copies */
 #define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */
 #define HEADER_BYTES	192U		/* of a record that travels alone, including TCP and IP */
 #define LATE_NS		(100 * DMRING_NS_PER_MS)
 #define PAUSE_MIN	(2000 * DMRING_NS_PER_MS)
 #define PAUSE_MAX	(64 * PAUSE_MIN)
+
+/* Does this host have a link to each other one? */
+static bool fans_out(const struct dmring_retain *r)
+{
+	return dmring_retain_is_sequencer(r) || r->one_hop;
+}
 
 /*
  * The budget
@@ -25,7 +32,7 @@ static void charge(struct dmring_express *e, const struct dmring_retain *r, u64 
 {
 	u64 bytes = (u64)(r->tail - e->charged_tail) * DMRING_ALIGN +
 		    (r->next - e->charged_no) * HEADER_BYTES;
-	u64 price = bytes * max(LINK_NS, TOTAL_NS * (r->hosts - 1));
+	u64 price = bytes * max(r->one_hop ? ONE_HOP_NS : LINK_NS, TOTAL_NS * (r->hosts - 1));
 
 	e->charged_tail = r->tail;
 	e->charged_no = r->next;
@@ -48,8 +55,8 @@ static bool is_ack_late(struct dmring_express_flow *f, u64 now)
 }
 
 /*
- * If most links are late, the sequencer's own connection is too narrow for all the copies. They
- * would then slow down the ring, and make the sequencer look lossy.
+ * If most links are late, this host's own connection is too narrow for all the copies. They
+ * would then slow down the ring, and make this host look lossy.
  */
 static void check_congestion(struct dmring_mesh *m, u64 now)
 {
@@ -85,7 +92,7 @@ static u64 known_seq(const struct dmring_mesh *m, u16 o)
 {
 	const struct dmring_retain *r = &m->core->retain;
 
-	if (dmring_retain_is_sequencer(r))
+	if (fans_out(r))
 		return r->origin[o].stable_seq;
 	if (o == r->order.sequencer)
 		return r->origin[o].have_seq;
@@ -97,7 +104,7 @@ static u16 origin_of(const struct dmring_mesh *m, u64 no)
 	return dmring_retain_entry(&m->core->retain, no)->origin;
 }
 
-static bool may_be_missing(const struct dmring_mesh *m, u64 no)
+static inline bool may_be_missing(const struct dmring_mesh *m, u64 no)
 {
 	u16 o = origin_of(m, no);
 
@@ -144,7 +151,7 @@ static bool has_own_missing(const struct dmring_mesh *m)
 }
 
 /* Advance @x to the first record that its peer needs. Returns true if a frame can start there. */
-static bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
+static inline bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
 {
 	const struct dmring_retain *r = &m->core->retain;
 
@@ -171,7 +178,7 @@ static bool seek_missing(struct dmring_mesh *m, struct dmring_express_link *x)
  * When a frame is due
  */
 
-static bool must_urge(const struct dmring_mesh *m, const struct dmring_express_link *x)
+static inline bool must_urge(const struct dmring_mesh *m, const struct dmring_express_link *x)
 {
 	const struct dmring_retain *r = &m->core->retain;
 	u64 awaited = r->order.awaits_stable ? r->next : m->core->awaited;
@@ -201,7 +208,7 @@ static bool has_news(const struct dmring_mesh *m, const struct dmring_express_li
 }
 
 /* The ring's heartbeats cause enough polls for this, so an idle link needs no timer. */
-static void check_flow(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+static inline void check_flow(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
 {
 	struct dmring_express_link *x = &peer->express;
 	struct dmring_express_flow *f = &x->flow;
@@ -278,6 +285,71 @@ static void poll_links(struct dmring_mesh *m, u64 now)
 	}
 }
 
+/*
+ * The same with one hop
+ */
+
+static bool lacks_own(const struct dmring_core *c, const struct dmring_express_link *x)
+{
+	return dmring_core_own_seq(c) > max(x->sent_seq, dmring_core_own_stable(c));
+}
+
+static bool must_urge_peer(const struct dmring_core *c, const struct dmring_express_link *x)
+{
+	return c->awaited > x->urged &&
+	       dmring_core_own_seq(c) > max(x->confirmed, dmring_core_own_stable(c));
+}
+
+/* Returns true if the link takes all own records to its peer, and brings back their acks. */
+static bool poll_peer(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	struct dmring_express_link *x = &peer->express;
+	bool lacks = lacks_own(m->core, x);
+
+	check_flow(m, peer, now);
+	if (lacks && !seek_missing(m, x))
+		return false;
+
+	x->is_due |= lacks || must_urge_peer(m->core, x);
+	return !x->is_behind && (!lacks || fits_frame(&m->core->retain, x->next));
+}
+
+/* Has the peer of @x sent to all hosts whatever this host has of its records? */
+static bool is_origin_covered(const struct dmring_retain *r, const struct dmring_express_link *x)
+{
+	const struct dmring_origin *origin = &r->origin[x->index];
+
+	return origin->have_seq <= max(origin->stable_seq, x->covered_seq);
+}
+
+static void poll_one_hop(struct dmring_mesh *m, u64 now)
+{
+	const struct dmring_retain *r = &m->core->retain;
+	struct dmring_express *e = &m->express;
+	u32 uncovered = r->hosts - 1;
+	struct dmring_mesh_peer *peer;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++)
+		if (dmring_express_is_up(peer))
+			uncovered -= poll_peer(m, peer, now);
+
+	e->covers = !uncovered && m->core->closed && e->has_budget;
+	m->core->covered = e->covers ? r->next + 1 : 0;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++) {
+		struct dmring_express_link *x = &peer->express;
+
+		if (!dmring_express_is_up(peer))
+			continue;
+		if (!is_origin_covered(r, x))
+			m->core->covered = 0;
+
+		x->is_due |= x->is_covered && !e->covers;
+		if (x->is_due)
+			dmring_mesh_mark(m, &m->output, peer);
+	}
+}
+
 /* A record after a pause may well be the last. If it stayed unstable, a failure would doubt it. */
 static void await_if_isolated(struct dmring_mesh *m, u64 now)
 {
@@ -313,11 +385,15 @@ void dmring_express_poll(struct dmring_mesh *m, u64 now)
 	/* A stream is timing the ring. Its copies would only compete for this host's link. */
 	if (m->core->flight.probe.seq)
 		e->has_budget = false;
-	if (e->has_budget && dmring_retain_is_sequencer(r))
+	if (e->has_budget && fans_out(r))
 		check_congestion(m, now);
 	if (e->has_budget)
 		find_oldest(m);
-	poll_links(m, now);
+
+	if (r->one_hop)
+		poll_one_hop(m, now);
+	else
+		poll_links(m, now);
 }
 
 /*
@@ -338,8 +414,8 @@ static u32 put_positions(struct dmring_core *c, struct dmring_express_link *x, u
 	return len;
 }
 
-static u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x, dmring_copy_fn *copy,
-		       u8 *buf)
+static inline u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x,
+			      dmring_copy_fn *copy, u8 *buf)
 {
 	const struct dmring_retain *r = &m->core->retain;
 	u32 len = 0, positions = 0, cost = 0;
@@ -355,6 +431,8 @@ static u32 put_content(struct dmring_mesh *m, struct dmring_express_link *x, dmr
 
 		len += copy(m->exchange->ring, x->next, buf + len);
 		m->express.shared[origin_of(m, x->next)] = dmring_retain_seq(r, x->next);
+		if (r->one_hop && origin_of(m, x->next) == r->self)
+			x->sent_seq = m->express.shared[r->self];
 	}
 
 	if (dmring_retain_is_sequencer(r))
@@ -384,6 +462,52 @@ static void put_progress(struct dmring_mesh *m, struct dmring_express_link *x, u
 	dmring_put64(buf + EXPRESS_ORDERED, x->told_ordered);
 }
 
+/* This and put_one_hop() fill in the frame @buf, and return the length of its content. */
+static u32 put_two_hops(struct dmring_mesh *m, struct dmring_express_link *x, dmring_copy_fn *copy,
+			u8 *buf)
+{
+	u32 len = 0;
+
+	if (seek_missing(m, x)) {
+		len = put_content(m, x, copy, buf + DMRING_EXPRESS_HEAD);
+		if (x->next == dmring_core_next_no(m->core))
+			put_progress(m, x, buf);
+		else
+			x->is_due = true;
+	}
+
+	if (dmring_retain_is_sequencer(&m->core->retain))
+		x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
+	return len;
+}
+
+static u32 put_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, dmring_copy_fn *copy,
+		       u8 *buf)
+{
+	const struct dmring_core *c = m->core;
+	u32 len = 0;
+
+	if (lacks_own(c, x) && seek_missing(m, x)) {
+		len = put_content(m, x, copy, buf + DMRING_EXPRESS_HEAD);
+		x->is_due = lacks_own(c, x);
+	}
+
+	x->is_covered = m->express.covers && !lacks_own(c, x);
+	if (lacks_own(c, x))
+		return len;
+
+	buf[EXPRESS_FLAGS] = DMRING_EXPRESS_COMPLETE;
+	if (must_urge_peer(c, x)) {
+		buf[EXPRESS_FLAGS] |= DMRING_EXPRESS_URGENT;
+		x->urged = c->retain.next;
+	}
+
+	dmring_put64(buf + EXPRESS_MARK, c->retain.origin[x->index].have_seq);
+	dmring_put64(buf + EXPRESS_STABLE, dmring_core_own_stable(c));
+	dmring_put64(buf + EXPRESS_COVERED, x->is_covered ? dmring_core_own_seq(c) : 0);
+	return len;
+}
+
 static void put_flow(struct dmring_express_flow *f, u8 *buf, u32 len)
 {
 	f->sent += dmring_express_flow_bytes(buf, len);
@@ -404,16 +528,10 @@ u32 dmring_express_put(struct dmring_mesh *m, struct dmring_mesh_peer *peer, dmr
 	memset(buf, 0, DMRING_EXPRESS_HEAD);
 	dmring_express_trim(m);
 	x->is_due = false;
-	if (seek_missing(m, x)) {
-		len += put_content(m, x, copy, buf + len);
-		if (x->next == dmring_core_next_no(m->core))
-			put_progress(m, x, buf);
-		else
-			x->is_due = true;
-	}
-
-	if (dmring_retain_is_sequencer(&m->core->retain))
-		x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
+	if (m->core->retain.one_hop)
+		len += put_one_hop(m, x, copy, buf);
+	else
+		len += put_two_hops(m, x, copy, buf);
 
 	put_flow(&x->flow, buf, len);
 	dmring_put32(buf, len);

@@ -12,6 +12,10 @@
  * The sequencer "covers" the ring while it sends complete frames to all hosts. The ring's links may
  * then delay their output; see dmring_core_defers().
  *
+ * On a small ring without a total order, copies take one hop. All hosts have links to each other,
+ * and each does the sequencer's work for its own records. A frame is then complete if its receiver
+ * has all of those. Records of third hosts travel only as their possible causes.
+ *
  * Documentation/internals/express-copies.rst has the format. The ring lock protects all state.
  */
 #ifndef DMRING_CORE_EXPRESS_H
@@ -61,18 +65,20 @@ struct dmring_express_flow {
  * @index: of the peer in the view
  * @is_due: a frame is to be sent
  * @is_stalled: the peer has stopped acknowledging frames
- * @is_covered: the last frame from the sequencer had DMRING_EXPRESS_COVERED
+ * @is_covered: the last frame of the sequencer, or with one hop of this host, declared the cover
  * @flow: flow control
  * @next: the peer has, or has been sent, all records before this number
  * @urged: @next after the last urgent frame
  * @mark: the sequencer's @next after its last frame; other hosts learn it from complete frames
  * @position: on the sequencer: the order position that corresponds to @next
- * @is_behind: on the sequencer: the last frame of the peer was not complete
+ * @is_behind: on the sequencer, or with one hop: the last frame of the peer was not complete
  * @confirmed: on the sequencer: the peer has all records before this number
  * @told_stable: on the sequencer: the peer was told that its records are stable up to here
  * @told_ordered: on the sequencer: the same for the total order
  * @last_seq: on the sequencer: the peer's last record, as of the last poll
  * @last_position: on the sequencer: an order position after that record
+ * @sent_seq: with one hop: the last own record on the link. @confirmed is such a number, too
+ * @covered_seq: with one hop: the peer has sent its records up to here to all hosts
  */
 struct dmring_express_link {
 	u16 index;
@@ -89,17 +95,25 @@ struct dmring_express_link {
 	u64 confirmed;
 	u64 told_stable;
 	u64 told_ordered;
-	u64 last_seq;
-	u64 last_position;
+	union {
+		struct {
+			u64 last_seq;
+			u64 last_position;
+		};
+		struct {
+			u64 sent_seq;
+			u64 covered_seq;
+		};
+	};
 };
 
 /**
  * struct dmring_express - the copies of one host; initially zeros
  * @is_started: the links of this view have been asked for
  * @has_budget: the ring's traffic was within the budget at the last poll
- * @covers: on the sequencer: it covered the ring at the last poll
+ * @covers: on the sequencer, or with one hop: this host covered the ring at the last poll
  * @paid_at: when the budget will have paid for the traffic so far (ns)
- * @paused_until: on the sequencer: there is no budget until then, because of congestion (ns)
+ * @paused_until: on such a host: there is no budget until then, because of congestion (ns)
  * @pause: the length of the last such pause (ns)
  * @charged_no: dmring_retain.next at the last poll
  * @charged_tail: dmring_retain.tail at the last poll

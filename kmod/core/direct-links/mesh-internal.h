@@ -56,8 +56,9 @@ static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 #define EXPRESS_MARK		16
 #define EXPRESS_STABLE		24
 #define EXPRESS_ORDERED		32
+#define EXPRESS_COVERED		32	/* instead, with one hop */
 
-/* mesh-links.c: ask for the links of the sequencer. Returns false if that has to be repeated. */
+/* mesh-links.c: ask for the links that carry copies. Returns false if that has to be repeated. */
 bool dmring_mesh_open_express(struct dmring_mesh *m, u64 now);
 
 static inline bool dmring_express_is_up(const struct dmring_mesh_peer *peer)

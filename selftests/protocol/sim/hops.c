@@ -37,6 +37,18 @@ static void expect_hops(struct host *h, const char *what, u32 hops, u32 most)
 		sim_fail(h->w, "too many hops", h->no + 1, why);
 }
 
+static bool takes_one_hop(const struct world *w)
+{
+	return w->o.order == DMRING_ORDER_FIFO && w->o.hosts <= 5;
+}
+
+static u32 delivery_hops(const struct world *w)
+{
+	if (takes_one_hop(w))
+		return 1;
+	return w->o.order == DMRING_ORDER_SAFE ? 4 : 2;
+}
+
 static void time_message(struct host *h)
 {
 	u32 items = items_of(h) + 1, delivery = 1, confirmation = 1, hop;
@@ -58,8 +70,8 @@ static void time_message(struct host *h)
 		confirmation += dmring_core_own_stable(&h->core) < tag.seq;
 	}
 
-	expect_hops(h, "delivery", delivery, w->o.order == DMRING_ORDER_SAFE ? 4 : 2);
-	expect_hops(h, "a confirmation", confirmation, 4);
+	expect_hops(h, "delivery", delivery, delivery_hops(w));
+	expect_hops(h, "a confirmation", confirmation, takes_one_hop(w) ? 2 : 4);
 }
 
 static void send_load(struct host *h)
@@ -75,7 +87,7 @@ static void send_load(struct host *h)
 static void time_under_load(struct host *h)
 {
 	struct world *w = h->w;
-	u32 i, items = 0, hops = w->o.order == DMRING_ORDER_SAFE ? 4 : 2;
+	u32 i, items = 0, hops = delivery_hops(w);
 	u64 others = items_of(h) - dmring_core_own_seq(&h->core);
 
 	for (i = 0; i < LOAD_HOPS; i++) {

@@ -30,17 +30,22 @@ struct dmring_mesh_peer *star_peer(u16 i, u16 other)
 	return dmring_mesh_peer(&star.mesh[i], other + 1);
 }
 
-void star_connect(u16 i)
+void star_link(u16 a, u16 b)
 {
-	dmring_mesh_up(&star.mesh[0], star_peer(0, i), &star, star.now, star_core(i)->cfg.dead_ms);
-	dmring_mesh_up(&star.mesh[i], star_peer(i, 0), &star, star.now, star_core(0)->cfg.dead_ms);
+	dmring_mesh_up(&star.mesh[a], star_peer(a, b), &star, star.now, star_core(b)->cfg.dead_ms);
+	dmring_mesh_up(&star.mesh[b], star_peer(b, a), &star, star.now, star_core(a)->cfg.dead_ms);
 }
 
-static void close_ring(u8 order)
+void star_connect(u16 i)
+{
+	star_link(0, i);
+}
+
+static void close_ring(u8 order, u16 version)
 {
 	struct ring_opts o = {
 		.seed = 1, .hosts = STAR_HOSTS, .order = order, .pipe = 8192,
-		.log = { [0 ... STAR_HOSTS - 1] = 2 << 20 },
+		.log = { [0 ... STAR_HOSTS - 1] = 2 << 20 }, .newest = { version },
 	};
 
 	if (star.ring)
@@ -51,12 +56,12 @@ static void close_ring(u8 order)
 	star.now = star.ring->now;
 }
 
-void star_start(u8 order)
+static void start(u8 order, u16 version)
 {
 	static const struct dmring_exchange_ops ops = { .retry = ignore, .due = ignore };
 	static struct dmring_exchange x[STAR_HOSTS];
 
-	close_ring(order);
+	close_ring(order, version);
 	for (u16 i = 0; i < STAR_HOSTS; i++) {
 		x[i] = (struct dmring_exchange){ .ops = &ops, .ring = &star.ring->host[i].log };
 		dmring_mesh_init(&star.mesh[i], star_core(i), &x[i], schedule, STAR_QUEUE);
@@ -64,6 +69,19 @@ void star_start(u8 order)
 		if (i)
 			star_connect(i);
 	}
+}
+
+void star_start(u8 order)
+{
+	start(order, order == DMRING_ORDER_FIFO ? DMRING_ONE_HOP_VERSION - 1 : 0);
+}
+
+void star_start_one_hop(void)
+{
+	start(DMRING_ORDER_FIFO, 0);
+	for (u16 a = 1; a < STAR_HOSTS; a++)
+		for (u16 b = 1; b < a; b++)
+			star_link(a, b);
 }
 
 void star_add(u16 i, u16 origin, u32 len)

@@ -24,7 +24,11 @@ extern struct star {
 	u8 frame[2 * DMRING_EXPRESS_MAX];
 } star;
 
+/* With "order fifo", one host is too old for copies of one hop. */
 void star_start(u8 order);
+/* Instead, all hosts have links to each other. star_link() replaces one. */
+void star_start_one_hop(void);
+void star_link(u16 a, u16 b);
 /* Open the link between host @i and the sequencer, or replace it. */
 void star_connect(u16 i);
 

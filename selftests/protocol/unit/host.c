@@ -171,11 +171,18 @@ void join_cfg(const struct dmring_core_cfg *cfg, u16 version)
 	CHECK(!beat_on(DMRING_IN, b) && c.gate);
 }
 
+void disable_copies(struct dmring_core *core)
+{
+	core->retain.express = false;
+	core->retain.one_hop = false;
+}
+
 void join_newest(void)
 {
 	struct dmring_core_cfg cfg = config(2);
 
 	join_cfg(&cfg, DMRING_WIRE_NEWEST);
+	disable_copies(&c);
 }
 
 void join_with_copies(void)

@@ -37,7 +37,9 @@ void s_restart(struct dmring_hello *h);
 void join(void);
 void join_newest(void);
 void join_cfg(const struct dmring_core_cfg *cfg, u16 version);
-/* Three hosts have express copies only with a total order. This uses "order safe". */
+/* Apply the rules of a ring of two hosts, or of one with an older host. join_newest() does so. */
+void disable_copies(struct dmring_core *core);
+/* The copies go through the sequencer, because this uses "order safe". */
 void join_with_copies(void);
 
 /* Pass the head of a frame to @core on a link. These functions return the core's result. */

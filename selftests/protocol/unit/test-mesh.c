@@ -29,6 +29,7 @@ static void start_side(struct side *s, struct dmring_core *core, u32 node)
 {
 	*s = (struct side){ .core = core, .x.ops = &ops, .hs.link = s };
 	boot(core, node);
+	disable_copies(core);
 	core->sizes.final = true;
 	core->gate = true;
 	dmring_mesh_init(&s->mesh, core, &s->x, nothing, QUEUE);

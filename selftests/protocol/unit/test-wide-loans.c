@@ -66,6 +66,7 @@ static void fill_unread(void)
 TEST(wide_loan_ends_the_blame_on_a_reader_until_it_is_used_up)
 {
 	join_with_short_messages(DMRING_COVERED_VERSION);
+	disable_copies(&c);
 	fill_unread();
 	CHECK(dmring_core_slow(&c));
 

@@ -6,6 +6,7 @@
  *
  * The input is a digit for the order, and a list of operations. Each is a letter, a digit for one
  * end of a link, and arguments. Ends 0 to 2 are those of hosts 1 to 3; ends 3 to 5 are opposite.
+ * A first byte of 'o' selects copies of one hop. Host 0 is then the only one with all its links.
  *
  *   m COUNT N   the host sends messages of N * N bytes   w   it waits until they are stable
  *   p           the end encodes its next frame           d   that frame arrives
@@ -47,6 +48,7 @@ static struct end {
 static struct common_order order;
 static char why[DMRING_WHY_SIZE];
 static bool is_honest;		/* no frame has been changed or repeated so far */
+static bool is_one_hop;
 static u64 now;
 
 static struct end *opposite(const struct end *e)
@@ -88,7 +90,8 @@ static void check_end(const struct end *e)
 {
 	const struct dmring_express_link *x = &e->peer->express;
 
-	FUZZ_ASSERT(x->confirmed <= x->next && x->next <= e->host->core.retain.next);
+	FUZZ_ASSERT(x->confirmed <= (is_one_hop ? dmring_core_own_seq(&e->host->core) : x->next));
+	FUZZ_ASSERT(x->next <= e->host->core.retain.next);
 	FUZZ_ASSERT(x->flow.sent - x->flow.acked < (64 << 10) + DMRING_EXPRESS_MAX);
 	check_stable(&e->host->core.retain);
 }
@@ -276,6 +279,7 @@ static void boot(struct host *h, u8 kind)
 	FUZZ_ASSERT(!mock_log_init(&h->log, &h->core, &cfg, HOSTS, 0, why));
 	h->core.sizes.final = true;
 	h->core.gate = true;
+	h->core.retain.one_hop = is_one_hop;
 	h->delivered = 0;
 
 	h->x.ring = h;
@@ -300,8 +304,10 @@ static void start(u8 kind)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fuzz_input in = { data, size };
+	u8 kind = fuzz_byte(&in);
 
-	start(fuzz_byte(&in) % 3);
+	is_one_hop = kind == 'o';
+	start(is_one_hop ? DMRING_ORDER_FIFO : kind % 3);
 	for (int steps = 0; in.size && steps < STEPS;) {
 		u8 op = FUZZ_OP(fuzz_byte(&in));
 		struct end *e = ops[op] ? &ends[fuzz_byte(&in) % ENDS] : NULL;
