@@ -9,7 +9,7 @@
 #include "../clock.h"
 #include "../internal.h"
 
-static int check_topic(struct dmring *r, const void *topic, size_t len, bool prefix)
+static inline int check_topic(struct dmring *r, const void *topic, size_t len, bool prefix)
 {
 	int ret = dmring_api_enter(r);
 
@@ -23,7 +23,7 @@ static int check_topic(struct dmring *r, const void *topic, size_t len, bool pre
 	return 0;
 }
 
-static int check_size(struct dmring *r, size_t topic_len, size_t len)
+static inline int check_size(struct dmring *r, size_t topic_len, size_t len)
 {
 	size_t max;
 
@@ -34,8 +34,8 @@ static int check_size(struct dmring *r, size_t topic_len, size_t len)
 	return max && len <= max ? 0 : dmring_too_large(len, max);
 }
 
-int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-		   size_t len)
+static __always_inline int try_publish(struct dmring *r, const void *topic, size_t topic_len,
+				       const void *data, size_t len)
 {
 	int ret = check_topic(r, topic, topic_len, false);
 
@@ -47,13 +47,21 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 		return ret;
 	ret = r->ops->publish(r, topic, topic_len, data, len);
 	dmring_send_end(r);
-	return ret || r->flags & DMRING_BATCH ? ret : dmring_message_doorbell(r);
+
+	/* A connection has rung under its lock. */
+	return ret || r->flags & (DMRING_BATCH | IS_CONNECTION) ? ret : dmring_message_doorbell(r);
+}
+
+int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+		   size_t len)
+{
+	return try_publish(r, topic, topic_len, data, len);
 }
 
 int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 			size_t len, int timeout_ms)
 {
-	int ret = dmring_publish(r, topic, topic_len, data, len);
+	int ret = try_publish(r, topic, topic_len, data, len);
 	__u64 end = ret == -EAGAIN ? deadline_in(timeout_ms) : 0;
 
 	while (ret == -EAGAIN) {

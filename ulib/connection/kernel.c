@@ -169,6 +169,16 @@ static bool has_room(struct dmring *member, __u64 need)
 	return has_space(k, need);
 }
 
+/* Concurrent calls thus share their doorbells. is_attached() notices a dead daemon. */
+static int submit(struct dmring *member)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	if (k->in_tail != load_relaxed(&k->submitted) && dmring_member_is_rung(k))
+		store_relaxed(&k->submitted, k->in_tail);
+	return dmring_doorbell(member);
+}
+
 static void arm(struct dmring *member, struct sleep *s)
 {
 	struct dmring_member *k = dmring_member(member);
@@ -289,6 +299,7 @@ const struct scope dmring_conn_kernel_scope = {
 	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,
+	.submit = submit,
 	.arm = arm,
 	.sleep = sleep_in_ring,
 	.undelivered = undelivered,

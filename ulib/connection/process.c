@@ -129,6 +129,7 @@ const struct scope dmring_conn_process_scope = {
 	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,
+	.submit = dmring_doorbell,
 	.arm = arm,
 	.sleep = sleep_in_ring,
 	.undelivered = undelivered,

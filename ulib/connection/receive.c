@@ -3,6 +3,7 @@
  * libdmring: handing the records of a connection to the program
  */
 #include "background.h"
+#include "backlog.h"
 #include "descriptor.h"
 #include "drain.h"
 #include "inbox.h"
@@ -217,16 +218,47 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 	return ret;
 }
 
-static int receive(struct dmring *r, int timeout_ms)
+static __attribute((noinline)) int receive_any(struct connection *c, int timeout_ms)
 {
-	enum dmring_want want = r->flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA;
-	struct connection *c = lock_connection(r);
+	enum dmring_want want = c->r.flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA;
 	struct waiter w = waiter_for(c, can_read_or_is_woken, NEED_READ, timeout_ms);
 
 	release_held(c);
 	if (c->member)
 		dmring_update_weight(c->member);
-	return unlock_with(c, read_item(c, &w, want, &r->msg));
+	return read_item(c, &w, want, &c->r.msg);
+}
+
+/* Is the program in the middle of a stream, with nothing else for a read to do? */
+static inline bool is_streaming(struct connection *c)
+{
+	if (c->r.held != 1 || !c->kernel || !c->is_restored || c->r.flags & DMRING_WEIGH)
+		return false;
+	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.woken))
+		return false;
+	return cds_list_empty(&c->inbox.items) && !has_backlog(c) && !has_calls(c) &&
+	       !c->is_unsubmitted;
+}
+
+/* The fast path: copy the member's next message over the held one. */
+static inline bool receive_streamed(struct connection *c)
+{
+	struct item *item = container_of(c->held.next, struct item, node);
+
+	if (!dmring_stream_copy(c->kernel, &c->r.msg, item->data, item->capacity))
+		return false;
+
+	c->backlog.reads++;
+	return true;
+}
+
+static int receive(struct dmring *r, int timeout_ms)
+{
+	struct connection *c = lock_connection(r);
+
+	if (is_streaming(c) && receive_streamed(c))
+		return unlock_with(c, 0);
+	return unlock_with(c, receive_any(c, timeout_ms));
 }
 
 static int peek_locked(struct connection *c, struct dmring_msg *m, enum dmring_want want)

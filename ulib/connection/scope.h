@@ -12,6 +12,8 @@
 #define NEED_SPACE	4U
 #define NEED_CONFIRM	8U
 #define NEED_WRITE	(NEED_SPACE | NEED_CONFIRM)
+/* Instead of those: the thread never sleeps in the ring, but other threads test its condition. */
+#define NEED_NOTICE	16U
 
 struct needs {
 	unsigned int what;	/* NEED_* */
@@ -83,6 +85,7 @@ struct record {
  * @pause: tell the ring that the @kinds are paused. Only a server needs the change to be noticed
  * @room: what a wait for space must wait for, after the last send and for @len bytes
  * @has_room: test that
+ * @submit: ring the doorbell. Returns 0 or -ENOTCONN
  * @arm: prepare @s under the lock
  * @sleep: submit and sleep, without the lock. Returns 0 or -errno
  * @undelivered: how many of its one-way requests have failed
@@ -98,6 +101,7 @@ struct scope {
 	void (*pause)(struct dmring *member, unsigned int kinds, bool is_server);
 	__u64 (*room)(struct dmring *member, size_t len);
 	bool (*has_room)(struct dmring *member, __u64 room);
+	int (*submit)(struct dmring *member);
 	void (*arm)(struct dmring *member, struct sleep *s);
 	int (*sleep)(struct dmring *member, const struct sleep *s);
 	__u64 (*undelivered)(struct dmring *member);

@@ -68,7 +68,7 @@ static inline int become_sender(struct connection *c)
 }
 
 /* If the member is lost now, the next send or flush reports that. */
-static int after_message(struct connection *c, int ret, size_t len, bool rings)
+static inline int after_message(struct connection *c, int ret, size_t len, bool rings)
 {
 	if (ret == -ECONNRESET)
 		c->senders.all->first = 0;

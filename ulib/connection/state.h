@@ -19,6 +19,10 @@ bool dmring_conn_has_taken(struct connection *c, __u64 count);
 
 static inline void check_member(struct connection *c)
 {
+	/* The usual case on the module needs no call. */
+	if (c->kernel && !c->kernel->s.host && dmring_attached(c->kernel))
+		return;
+
 	if (c->member && !c->scope->is_attached(c->member, &c->checked_at))
 		dmring_conn_lose(c);
 }

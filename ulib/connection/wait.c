@@ -27,7 +27,7 @@ void dmring_conn_submit(struct connection *c)
 		return;
 
 	store_relaxed(&c->is_unsubmitted, false);
-	if (c->member && dmring_doorbell(c->member))
+	if (c->member && c->scope->submit(c->member))
 		dmring_conn_lose(c);
 }
 

@@ -67,6 +67,12 @@ void dmring_stream_refresh(struct dmring_member *k)
 	refresh_out(k);
 }
 
+__attribute((noinline)) void dmring_stream_kick(struct dmring_member *k)
+{
+	if (!dmring_member_is_rung(k) && dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL))
+		store_relaxed(&k->s.user->is_rung, 0);
+}
+
 static void publish(struct dmring_member *k)
 {
 	bool log = k->cur.log != k->rel.log, out = k->cur.out != k->rel.out;
@@ -85,7 +91,7 @@ static void publish(struct dmring_member *k)
 	if ((log && k->cur.log >= load_relaxed(&k->s.kernel->kick_at)) ||
 	    (topic && k->cur.topic >= load_relaxed(&k->s.kernel->topic_kick)) ||
 	    (out && k->cur.out >= load_relaxed(&k->s.kernel->out_kick)))
-		dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL);
+		dmring_stream_kick(k);
 }
 
 /* The kernel counts held messages when it skips a member, but the program has got them. */

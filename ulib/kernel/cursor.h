@@ -105,6 +105,9 @@ static inline int raise_gap(struct dmring_member *k, __u16 reason)
 	return -EOVERFLOW;
 }
 
+/* cursor.c: a read position has reached the one for which the ring waits. */
+void dmring_stream_kick(struct dmring_member *k);
+
 /* sources.c: read the record at the output space cursor, if one exists and is due */
 int dmring_peek_out(struct dmring_member *k, struct dmring_record *found);
 /*

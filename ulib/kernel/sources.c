@@ -199,7 +199,7 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 }
 
 /* The first wanted position from @pos on, with its DMRING_WANTED* in *@bits; topic_tail for none */
-static __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int *bits)
+static inline __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int *bits)
 {
 	const __u64 *wanted = load_acquire(&k->s.wanted);
 
@@ -321,4 +321,87 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
 			return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
 	} while (is_empty || skip_own(k));
 	return peek_log(k, found);
+}
+
+/*
+ * The fast path of a connection. It holds no record, and so checks each one only after the copy.
+ */
+
+/* @head: bytes before the payload that belong to the copy */
+static inline bool copy_payload(struct dmring_msg *m, size_t head, __u8 *buf, size_t size)
+{
+	const __u8 *from = (const __u8 *)m->data - head;
+
+	if (head + m->len > size)
+		return false;
+
+	m->data = buf + head;
+	buf[head + m->len] = 0;
+	memcpy(buf, from, head + m->len);
+	return true;
+}
+
+/* As publish() does for all three positions */
+static inline void release_to(struct dmring_member *k, __u64 pos, __u64 *head, const __u64 *kick)
+{
+	dmring_set_activity(k, DMRING_DOES_READ);
+	store_release(head, pos);
+	full_fence();
+	if (pos >= load_relaxed(kick))
+		dmring_stream_kick(k);
+}
+
+static inline bool copy_topic(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
+{
+	unsigned int bits = 0;
+	__u64 at = next_wanted(k, k->cur.topic, &bits);
+	const struct dmring_topic_entry *e = &k->s.topics[at & (k->s.a.index_size - 1)];
+	struct dmring_rec rec;
+	const __u8 *from = at < k->topic_tail ? record_at(k, load_relaxed(&e->pos), &rec) : NULL;
+
+	if (!from || rec.flags || (__u32)load_relaxed(&e->after) != (__u32)k->cur.log)
+		return false;
+
+	describe(from, &rec, k->cur.log, m);
+	m->own = !!(bits & DMRING_WANTED_OWN);
+	if (!dmring_take_topic(m) || !copy_payload(m, DMRING_TOPIC_HEAD(m->service), buf, size))
+		return false;
+	if (check_topic_base(k, k->cur.topic) || !dmring_attached(k) ||
+	    load_relaxed(&k->s.kernel->topic_dropped) != k->topic_dropped)
+		return false;
+
+	k->cur.topic = at + 1;
+	k->rel.topic = at + 1;
+	release_to(k, at + 1, &k->s.user->topic_head, &k->s.kernel->topic_kick);
+	return true;
+}
+
+static inline bool copy_log(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
+{
+	__u64 at = k->cur.log, base;
+	struct dmring_rec rec;
+	const __u8 *from = at < k->tail ? log_record(k, at, &rec) : NULL;
+
+	if (!from || rec.flags || rec.type != DMRING_REC_DATA)
+		return false;
+	if (k->r.flags & (DMRING_NO_ECHO | DMRING_OWN) && at_own(k))
+		return false;
+
+	describe(from, &rec, at, m);
+	if (!copy_payload(m, 0, buf, size) || check_base(k, at, &base))
+		return false;
+
+	k->cur.log = at + 1;
+	k->rel.log = at + 1;
+	release_to(k, at + 1, &k->s.user->log_head, &k->s.kernel->kick_at);
+	return true;
+}
+
+bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
+{
+	if (k->gap || load_relaxed(&k->s.kernel->out_tail) != k->cur.out)
+		return false;
+	if (k->cur.topic < k->topic_tail)
+		return copy_topic(k, m, buf, size);
+	return copy_log(k, m, buf, size);
 }

@@ -222,6 +222,16 @@ static inline bool dmring_member_has_receipts(const struct dmring_member *k)
 }
 
 /*
+ * One doorbell is enough until dmring-host has read it. Returns false if the caller has to ring.
+ * The exchange pairs with the barrier in dmring_pump_submit().
+ */
+static inline bool dmring_member_is_rung(struct dmring_member *k)
+{
+	return k->s.host && dmring_member_has_queues(k) &&
+	       __atomic_exchange_n(&k->s.user->is_rung, 1, __ATOMIC_SEQ_CST);
+}
+
+/*
  * The program is about to see the request that ends at @end of the output space. Returns false if
  * it must not, because the request may have gone to another server. The fence pairs with the
  * kernel's barrier between storing the state and loading out_seen.
@@ -250,6 +260,12 @@ int dmring_ioctl_error(struct dmring_member *k, const char *why);
 void dmring_stream_init(struct dmring_member *k);
 int dmring_stream_next(struct dmring *r, struct dmring_msg *m,
 		       enum dmring_want want);
+/*
+ * If the next record is a plain message, copy it and its topic to @buf, describe the copy in @m,
+ * and release it. @buf has @size bytes, and one more for a NUL. No record may be held. After false,
+ * @m and @buf are undefined, and dmring_stream_next() finds out what is next.
+ */
+bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size);
 void dmring_stream_unpeek(struct dmring *r);
 int dmring_stream_check(struct dmring *r, bool last);
 int dmring_stream_release(struct dmring *r);
