@@ -13,6 +13,8 @@
 #include "drain.h"
 #include "inbox.h"
 #include "loopback.h"
+#include "prefetch.h"
+#include "read-fd.h"
 #include "reconnect.h"
 #include "results.h"
 #include "serving.h"
@@ -109,12 +111,14 @@ static void withdraw_services(struct connection *c)
 	dmring_conn_wake_all(c);
 }
 
-static void update_descriptor(struct connection *c)
+void dmring_conn_update_descriptor(struct connection *c)
 {
 	const struct descriptor *d = &c->descriptor;
 
 	if (d->blocked.what && dmring_conn_is_writable(c, &d->blocked))
 		dmring_conn_show_blocked(c, NULL);
+	if (is_member_polled(c) && c->read_fd.is_in_read)
+		return;
 	if (d->ours >= 0 && !d->is_readable && is_readable(c))
 		dmring_conn_show_readable(c, true);
 }
@@ -129,7 +133,7 @@ static void apply_changes(struct connection *c)
 	pthread_mutex_unlock(&c->settings_lock);
 	take_lock(&c->lock);
 
-	update_descriptor(c);
+	dmring_conn_update_descriptor(c);
 	if (has_alert(c))
 		dmring_conn_spill(c);
 }
@@ -163,18 +167,26 @@ static struct needs own_needs(struct connection *c)
 	const struct descriptor *d = &c->descriptor;
 	struct needs needs = d->blocked;
 
-	if (d->ours >= 0 && !d->is_readable)
+	if (d->ours >= 0 && !d->is_readable && !is_member_polled(c))
 		needs.what |= NEED_READ;
 	if (!cds_list_empty(&c->queue.waiting) || c->drain_step == DRAIN_FETCHING)
 		needs.what |= NEED_REPLY;
+	if (!needs.what && is_member_polled(c))
+		needs.what = NEED_NOTICE;
 	return c->is_final ? (struct needs){ } : needs;
+}
+
+/* Nothing announces the end of a prefetch, or the results of calls that no thread waits for. */
+static bool needs_ticks(struct connection *c)
+{
+	return has_calls(c) || c->prefetch.count;
 }
 
 static bool has_other_needs(struct connection *c)
 {
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
 
-	if (!c->background.waiter.deadline && has_calls(c))
+	if (!c->background.waiter.deadline && needs_ticks(c))
 		return true;
 	return now.what != was->what || now.room != was->room || now.last != was->last;
 }
@@ -182,15 +194,14 @@ static bool has_other_needs(struct connection *c)
 static bool has_work(struct connection *c, const struct waiter *w)
 {
 	(void)w;
-	update_descriptor(c);
+	dmring_conn_update_descriptor(c);
 	return c->background.is_stopping || next_job(c) || has_other_needs(c) || has_alert(c);
 }
 
-/* Nothing announces the replies and timeouts of calls that no thread waits for. */
 static bool may_rest(struct connection *c)
 {
-	return c->background.is_idle && !c->background.waiter.needs.what && !has_calls(c) &&
-	       !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
+	return c->background.is_idle && !(c->background.waiter.needs.what & ~NEED_NOTICE) &&
+	       !needs_ticks(c) && !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
 }
 
 static void watch(struct connection *c)
@@ -198,6 +209,12 @@ static void watch(struct connection *c)
 	struct waiter *w = &c->background.waiter;
 
 	dmring_loopback_renew_recalls(c);
+	dmring_prefetch_expire(c);
+
+	/* With dmring-host, the first sleep in the ring has opened the socket that this needs. */
+	if (!is_member_polled(c) && !c->read_fd.is_in_read)
+		dmring_conn_poll_member(c);
+
 	w->is_done = has_work;
 	w->needs = own_needs(c);
 	w->deadline = c->member || c->is_final ? deadline_in(LOOK_MS) : c->background.retry_at;
@@ -392,6 +409,7 @@ void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 	b->is_stopping = true;
 	b->free = free;
 	dmring_conn_break_calls(c, true);
+	dmring_conn_close_read_fd(c);
 	dmring_conn_close_descriptor(c);
 	dmring_conn_wake(c, &b->waiter);
 

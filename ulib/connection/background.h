@@ -16,6 +16,8 @@ bool dmring_conn_is_host_stopped(struct connection *c);
 int dmring_conn_missing_member(struct connection *c);
 /* The program reads, so end dormancy. */
 void dmring_conn_rouse(struct connection *c);
+/* Make the descriptor readable or writable, if it should be. */
+void dmring_conn_update_descriptor(struct connection *c);
 /* The descriptor or the calls have changed, so the thread may have more to wait for. */
 void dmring_conn_review(struct connection *c);
 /* Without the lock: leave the ring, and call @free now or later. */

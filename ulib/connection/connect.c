@@ -96,6 +96,7 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->scope = is_process ? &dmring_conn_process_scope : &dmring_conn_kernel_scope;
 	c->opts = *opts;
 	c->descriptor.ours = -1;
+	c->read_fd = (struct read_fd){ .set = -1, .member_fd = -1 };
 	c->background.wake_fd = -1;
 	c->serving.limit = opts->max_requests ?: FIRST_LIMIT;
 

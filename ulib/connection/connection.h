@@ -11,10 +11,12 @@
  *   alarm             how the ring wakes the background thread
  *   wake              waking the waiting threads
  *   descriptor        what dmring_fd() shows
+ *   read-fd           what dmring_read_fd() shows
  *   inbox             the copies of received records
  *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
  *   serving           the requests in progress, and their limit
+ *   prefetch          a higher limit for a fast server
  *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
  *   state             losing the member
@@ -143,6 +145,20 @@ struct serving {
 };
 
 /**
+ * struct prefetch - the speed of a server that has a backlog
+ * @count: the member takes at least so many requests, until @expires (ns)
+ * @began_at: when (ns) the program read its last call, if the next was waiting; else 0
+ * @samples: so many such calls have taken @busy_ns since @count was last set
+ */
+struct prefetch {
+	unsigned int count;
+	__u64 expires;
+	__u64 began_at;
+	unsigned int samples;
+	__u64 busy_ns;
+};
+
+/**
  * struct loopback - the calls to the connection's own services
  * @count: how many have not ended
  * @sent: those that are with the ring. @recalled has those that it was asked to return
@@ -224,6 +240,18 @@ struct descriptor {
 	int ours;
 	bool is_readable;
 	struct needs blocked;
+};
+
+/**
+ * struct read_fd - the descriptor of dmring_read_fd()
+ * @set: an epoll set, or -1
+ * @member_fd: the member's entry in it, or -1
+ * @is_in_read: the inbox's first item is on its way to the program, and needs no wake-up
+ */
+struct read_fd {
+	int set;
+	int member_fd;
+	bool is_in_read;
 };
 
 /**
@@ -364,9 +392,11 @@ struct connection {
 
 	struct senders senders;
 	struct serving serving;
+	struct prefetch prefetch;
 	struct loopback loopback;
 	struct settings settings;
 	struct descriptor descriptor;
+	struct read_fd read_fd;
 	struct background background;
 	struct dmring_call_queue queue;
 };

@@ -11,6 +11,7 @@
 #include "descriptor.h"
 #include "fork.h"
 #include "inbox.h"
+#include "read-fd.h"
 #include "results.h"
 #include "wait.h"
 
@@ -44,6 +45,7 @@ static void forget_threads(struct connection *c)
 	c->needy = 0;
 	c->sleeper = NULL;
 	c->users = 0;
+	c->read_fd.is_in_read = false;
 	dmring_conn_close_alarm(c);
 	c->background = (struct background){ .wake_fd = -1 };
 	c->r.dispatch = NULL;
@@ -88,6 +90,8 @@ static void start_over(struct connection *c)
 	/* After a failure, dmring_fd() tries again and reports it. */
 	if (c->descriptor.ours >= 0 && dmring_conn_open_descriptor(c))
 		dmring_conn_close_descriptor(c);
+	if (c->read_fd.set >= 0 && (c->descriptor.ours < 0 || dmring_conn_open_read_fd(c)))
+		dmring_conn_close_read_fd(c);
 	dmring_conn_show_readable(c, true);
 }
 

@@ -10,6 +10,8 @@
 #include "intake.h"
 #include "loopback.h"
 #include "ops.h"
+#include "prefetch.h"
+#include "read-fd.h"
 #include "serving.h"
 #include "state.h"
 #include "wait.h"
@@ -78,6 +80,8 @@ static inline int begin_request(struct connection *c, struct item *request)
 
 	if (!ret && request == c->loopback.request)
 		dmring_loopback_start(c);
+	if (!ret && request->m.ref && (c->prefetch.began_at || has_more_work(c)))
+		dmring_prefetch_measure(c);
 	return ret;
 }
 
@@ -168,9 +172,28 @@ static inline int begin_read(struct connection *c)
 	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : 0;
 }
 
+/* The ring will wake the program for the next record. This has also shown a dead daemon. */
+static int rest_on_member(struct connection *c)
+{
+	if (!dmring_attached(c->kernel)) {
+		dmring_conn_lose(c);
+		return -EAGAIN;
+	}
+
+	dmring_conn_show_readable(c, is_readable(c));
+	return c->descriptor.is_readable ? -EAGAIN : -ETIMEDOUT;
+}
+
 /* The program has read everything. A wait of no time does not notice that the daemon has died. */
 static int found_nothing(struct connection *c)
 {
+	bool was_polled = is_member_polled(c);
+
+	if (dmring_conn_poll_member(c) != was_polled)
+		dmring_conn_wake(c, &c->background.waiter);
+	if (is_member_polled(c))
+		return rest_on_member(c);
+
 	if (c->member) {
 		check_member(c);
 		if (!c->member)
@@ -192,9 +215,8 @@ static int found_nothing(struct connection *c)
 	return -ETIMEDOUT;
 }
 
-/* Wait as @w says for a record that @want selects, and hold it. */
-static inline int read_item(struct connection *c, struct waiter *w, enum dmring_want want,
-			    struct dmring_msg *m)
+static inline int await_item(struct connection *c, struct waiter *w, enum dmring_want want,
+			     struct dmring_msg *m)
 {
 	struct item *item;
 	int ret;
@@ -215,6 +237,27 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 		if (!ret)
 			*m = item->m;
 	} while (ret == -EAGAIN);
+	return ret;
+}
+
+/* Has the program yet to read anything that the member no longer shows? */
+static inline bool has_copies(struct connection *c)
+{
+	return !cds_list_empty(&c->inbox.items) || has_backlog(c) || c->loopback.count;
+}
+
+/* Wait as @w says for a record that @want selects, and hold it. */
+static inline int read_item(struct connection *c, struct waiter *w, enum dmring_want want,
+			    struct dmring_msg *m)
+{
+	int ret;
+
+	c->read_fd.is_in_read = true;
+	ret = await_item(c, w, want, m);
+	c->read_fd.is_in_read = false;
+
+	if (is_member_polled(c) && (has_copies(c) || load_relaxed(&c->drain_until)))
+		dmring_conn_update_descriptor(c);
 	return ret;
 }
 
@@ -400,9 +443,8 @@ static int until(struct dmring *r)
 	return unlock_with(c, left_ms(earlier(at, c->drained ? 0 : load_relaxed(&c->drain_until))));
 }
 
-static int poll_fd(struct dmring *r)
+static int require_descriptor(struct connection *c)
 {
-	struct connection *c = lock_connection(r);
 	int ret = 0;
 
 	if (c->descriptor.ours < 0) {
@@ -412,7 +454,29 @@ static int poll_fd(struct dmring *r)
 			dmring_conn_show_readable(c, true);
 		dmring_conn_review(c);
 	}
-	return unlock_with(c, ret ?: r->fd);
+	return ret;
+}
+
+static int poll_fd(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	return unlock_with(c, require_descriptor(c) ?: r->fd);
+}
+
+int dmring_read_fd(struct dmring *r)
+{
+	struct connection *c;
+	int ret;
+
+	if (!r || !(r->flags & IS_CONNECTION) || dmring_forked(r->generation))
+		return dmring_fd(r);
+
+	c = lock_connection(r);
+	ret = require_descriptor(c);
+	if (!ret && c->read_fd.set < 0)
+		ret = dmring_conn_open_read_fd(c);
+	return unlock_with(c, ret ?: c->read_fd.set);
 }
 
 static int set_paused(struct dmring *r, unsigned int kinds, bool with_own_calls)

@@ -182,6 +182,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 	c->queue.flags = queue_flags;
 	c->one_way_sent = 0;
 	c->undelivered = 0;
+	c->prefetch = (struct prefetch){ };
 	store_relaxed(&c->r.id, member->id);
 	end_outage(c);
 

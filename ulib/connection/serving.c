@@ -4,7 +4,10 @@
  *
  * The member takes a limited number of requests, so that a backlog stays in the ring for whichever
  * server is free. The default limit is twice what the program has ever had in progress at once.
+ * prefetch.c raises it for a fast server.
  */
+#include <sys/param.h>
+
 #include "inbox.h"
 #include "serving.h"
 #include "settings.h"
@@ -38,14 +41,21 @@ static bool make_room(struct serving *s)
 	return true;
 }
 
-void dmring_conn_set_limit(struct connection *c, unsigned int limit)
+void dmring_conn_show_limit(struct connection *c)
 {
-	c->serving.limit = limit;
+	unsigned int limit = MAX(c->serving.limit, c->prefetch.count);
+
 	if (!c->kernel)
 		return;
 
 	store_relaxed(&c->kernel->s.user->call_limit, limit);
 	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
+}
+
+void dmring_conn_set_limit(struct connection *c, unsigned int limit)
+{
+	c->serving.limit = limit;
+	dmring_conn_show_limit(c);
 }
 
 static void raise_limit(struct connection *c)

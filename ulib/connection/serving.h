@@ -23,5 +23,7 @@ void dmring_conn_set_limit(struct connection *c, unsigned int limit);
 bool dmring_conn_is_serving(struct connection *c);
 /* Call this after a change of c->paused, the member, the services or the drain. */
 void dmring_conn_show_paused(struct connection *c);
+/* Tell the ring how many requests the member takes. */
+void dmring_conn_show_limit(struct connection *c);
 
 #endif /* DMRING_CONNECTION_SERVING_H */

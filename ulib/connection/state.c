@@ -7,6 +7,7 @@
 #include "backlog.h"
 #include "descriptor.h"
 #include "inbox.h"
+#include "read-fd.h"
 #include "results.h"
 #include "state.h"
 #include "wake.h"
@@ -115,6 +116,7 @@ void dmring_conn_lose(struct connection *c)
 	}
 	dmring_conn_one_way_losses(c);
 
+	dmring_conn_unpoll_member(c);
 	c->lost_member = c->member;
 	set_member(c, NULL);
 	detach_inbox(c);

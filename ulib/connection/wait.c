@@ -10,6 +10,7 @@
 
 #include "alarm.h"
 #include "intake.h"
+#include "read-fd.h"
 #include "results.h"
 #include "state.h"
 #include "wait.h"
@@ -31,6 +32,11 @@ void dmring_conn_submit(struct connection *c)
 		dmring_conn_lose(c);
 }
 
+static inline bool needs_ring(const struct waiter *w)
+{
+	return w->needs.what & ~NEED_NOTICE;
+}
+
 /* A reader that cannot get messages waits for replies, and at last for the end of its drain. */
 static void narrow_reading(struct connection *c, struct needs *needs)
 {
@@ -47,7 +53,7 @@ static inline struct needs needs_of_all(struct connection *c)
 	struct waiter *w;
 
 	cds_list_for_each_entry(w, &c->waiters, node) {
-		if (w->needs.what && !load_relaxed(&w->is_woken))
+		if (needs_ring(w) && !load_relaxed(&w->is_woken))
 			add_needs(&all, &w->needs);
 	}
 	if (all.what & NEED_READ && (withholds_messages(c) || !c->is_restored))
@@ -103,7 +109,7 @@ static void find_sleeper(struct connection *c)
 	}
 
 	cds_list_for_each_entry(w, &c->waiters, node) {
-		if (!w->needs.what)
+		if (!needs_ring(w))
 			continue;
 		if (load_relaxed(&w->is_woken))
 			return;
@@ -176,6 +182,11 @@ static inline int sleep_for_all(struct connection *c, struct waiter *w)
 	int ret;
 
 	plan_sleep(c, w, &s);
+	if (is_member_polled(c) && s.needs.what & NEED_READ) {
+		dmring_conn_unpoll_member(c);
+		dmring_conn_wake(c, &c->background.waiter);
+	}
+
 	c->scope->arm(member, &s);
 	store_relaxed(&c->is_unsubmitted, false);
 	c->sleeper = w;
@@ -199,7 +210,7 @@ static inline int sleep_once(struct connection *c, struct waiter *w, bool is_clo
 	if (!c->member)
 		return doze(c, w, earlier(w->deadline,
 					  earlier(next_timer(c), deadline_in(LOOK_MS))));
-	if (c->sleeper || !w->needs.what) {
+	if (c->sleeper || !needs_ring(w)) {
 		find_sleeper(c);
 		/* A stopped daemon does not wake the sleeper, which then misses a new timer. */
 		return doze(c, w, earlier(w->deadline, w->needs.what ? next_timer(c) : 0));
@@ -225,7 +236,7 @@ static inline bool must_collect(struct connection *c, const struct waiter *w)
 		return true;
 	if (w->needs.what & NEED_READ)
 		return withholds_messages(c) || !c->is_restored;
-	return w->needs.what;
+	return needs_ring(w);
 }
 
 static inline int wait_in_list(struct connection *c, struct waiter *w)

@@ -128,3 +128,18 @@ int dmring_host_sleep(struct dmring_host_file *f, const struct dmring_ioc_enter 
 
 	return load_acquire(&f->kernel->state) == DMRING_STATE_ATTACHED ? err : -ENOTCONN;
 }
+
+int dmring_host_arm(struct dmring_host_file *f)
+{
+	char bytes[16];
+
+	if (f->wakeups < 0)
+		return -1;
+
+	if (!uncancellable(recv(f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT)))
+		dmring_host_ended(f);
+
+	store_relaxed(&f->user->is_asleep, 1);
+	full_fence();
+	return f->wakeups;
+}

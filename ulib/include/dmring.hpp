@@ -315,6 +315,7 @@ public:
 	/* The C handle, for functions that this class does not wrap */
 	dmring *get() const { return r_.get(); }
 	int fd() const { return dmring_fd(get()); }
+	int read_fd() const { return dmring_read_fd(get()); }
 
 	/* Returns false if the other hosts may have continued without this one */
 	[[nodiscard]] bool has_quorum() const

@@ -80,6 +80,7 @@ int dmring_detach(struct dmring *r);
 struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
+int dmring_read_fd(struct dmring *r);
 const char *dmring_host(void);
 int dmring_host_stopped(const char *host);
 const char *dmring_why(void);

@@ -71,10 +71,10 @@ class Ring(Member):
         connection.job_marks = TaskMarks(connection.job_losses, lambda *_: True, stays_open=True)
 
         self._loop = asyncio.get_running_loop()
-        self._fd = self.fileno()
+        self._fd = self._connection.check(lib.dmring_read_fd(self._r))
         self._inbox = self._router.inbox
         self._lag, self._lag_timer = LagMeter(self._connection), Timer(self._sample_lag)
-        self._writer = Writer(self._connection, self._fd)
+        self._writer = Writer(self._connection, self.fileno())
         self._server = Server(self._connection, self._handled, self._writer)
         self._handlers = Handlers(self._connection)
         self._router.run_handler = self._handlers.start

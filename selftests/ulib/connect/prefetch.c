@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * How many calls a sequential server takes in advance. One thread is its client, too.
+ */
+#include "helpers.h"
+
+#define CALLS		48
+#define ROUNDS		2000	/* a busy machine makes a fast server slow for a while */
+#define SLOW_US		5000
+
+static struct dmring *client, *server;
+
+static void start(struct dmring *r)
+{
+	server = r;
+	client = connection();
+}
+
+/* The flush returns when the ring has taken the requests before the message. */
+static void send_calls(void)
+{
+	for (int i = 1; i <= CALLS; i++)
+		ASSERT_OK(dmring_call_queue(client, "s", "", 0, i, 0, -1));
+	publish(client, "nobody", "");
+}
+
+static void take_replies(void)
+{
+	for (int i = 0; i < CALLS; i++)
+		ASSERT_OK(expect_next(client, DMRING_REC_REPLY, "")->error);
+}
+
+static void serve_backlog(int work_us)
+{
+	send_calls();
+	for (int i = 0; i < CALLS; i++) {
+		__u64 cap = expect_next(server, DMRING_REC_REQUEST, "")->ref;
+
+		if (work_us)
+			usleep(work_us);
+		ASSERT_OK(dmring_reply(server, cap, "", 0));
+		publish(server, "nobody", "");
+	}
+	take_replies();
+}
+
+static int answer_all(struct dmring *r)
+{
+	const struct dmring_msg *m;
+	int count;
+
+	for (count = 0; !dmring_next(r, &m, 0); count++) {
+		ASSERT_OK(dmring_reply(r, m->ref, "", 0));
+		publish(r, "nobody", "");
+	}
+	return count;
+}
+
+/* Returns how many calls of a new backlog a worker that starts later cannot get. */
+static int count_taken(void)
+{
+	struct dmring *late;
+	int shared, taken;
+
+	send_calls();
+	late = connection(SERVES("s"));
+	publish(late, "nobody", "");
+	shared = answer_all(late);
+	ASSERT_OK(dmring_detach(late));
+
+	taken = answer_all(server);
+	ASSERT_EQ(CALLS, shared + taken);
+	take_replies();
+	return taken;
+}
+
+static void speed_up(void)
+{
+	int rounds = 0;
+
+	do {
+		ASSERT_GT(ROUNDS, rounds++);
+		serve_backlog(0);
+	} while (count_taken() <= 2);
+}
+
+TEST(a_server_takes_calls_in_advance_only_while_it_is_fast)
+{
+	add_ring();
+	start(connection(SERVES("s")));
+	ASSERT_EQ(2, count_taken());
+
+	speed_up();
+	serve_backlog(SLOW_US);
+	EXPECT_EQ(2, count_taken());
+}
+
+TEST(an_idle_server_stops_taking_calls_in_advance)
+{
+	int seconds = 0;
+
+	add_ring();
+	start(connection(SERVES("s")));
+	speed_up();
+
+	do {
+		ASSERT_GT(8, seconds);
+		ASSERT_EQ(-ETIMEDOUT, next_within(server, 1000 * ++seconds));
+	} while (count_taken() > 2);
+}
+
+TEST(a_fast_server_keeps_its_max_requests)
+{
+	add_ring();
+	start(connection(SERVES("s"), .max_requests = 3));
+
+	for (int i = 0; i < 10; i++)
+		serve_backlog(0);
+	EXPECT_EQ(3, count_taken());
+}

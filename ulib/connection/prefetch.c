@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: how many requests a fast server takes in advance
+ *
+ * With the limit of serving.c alone, a sequential server sleeps for every other request. So while
+ * it has a backlog, it takes as many requests as it answers in WORK_NS. No other server can get
+ * those, so the prefetch ends when the server becomes slow, or when the backlog ends.
+ */
+#include "prefetch.h"
+#include "serving.h"
+#include "wake.h"
+
+#define WORK_NS		2000000ULL
+#define COUNT_MAX	256U
+#define SAMPLES		64U
+#define SLOW_NS		(10 * WORK_NS)	/* a shorter delay may be the scheduler's */
+
+static void set_count(struct connection *c, unsigned int count)
+{
+	if (count == c->prefetch.count)
+		return;
+
+	/* It may be resting. */
+	if (!c->prefetch.count)
+		dmring_conn_wake(c, &c->background.waiter);
+
+	c->prefetch.count = count;
+	dmring_conn_show_limit(c);
+}
+
+/* Powers of two keep changes rare, because each one is announced to all hosts. */
+static unsigned int count_for(const struct prefetch *p)
+{
+	unsigned int count = COUNT_MAX;
+
+	while (count && count * p->busy_ns > p->samples * WORK_NS)
+		count /= 2;
+	return count;
+}
+
+void dmring_prefetch_measure(struct connection *c)
+{
+	struct prefetch *p = &c->prefetch;
+	__u64 began = p->began_at, now = now_ns();
+
+	p->began_at = has_more_work(c) ? now : 0;
+	/* If earlier requests are still in progress, the time says nothing about their handlers. */
+	if (!began || c->serving.count > 1 || c->opts.max_requests)
+		return;
+
+	p->busy_ns += now - began;
+	if (++p->samples < SAMPLES + p->count && p->busy_ns < SLOW_NS)
+		return;
+
+	set_count(c, count_for(p));
+	p->samples = 0;
+	p->busy_ns = 0;
+	p->expires = deadline_in(LOOK_MS);
+}
+
+void dmring_prefetch_expire(struct connection *c)
+{
+	if (!left_ms(c->prefetch.expires))
+		set_count(c, 0);
+}
