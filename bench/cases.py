@@ -11,6 +11,7 @@ NATIVE_UNITS = {
     "time": "µs for each message",
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
+    "delay": "median latency / 99th percentile, in ms",
     "cpu": "thousands of messages a second / µs of CPU time for each",
     "hops": "link delays: the median / the first message",
     "tail": "link delays: the median / the 99th percentile",
@@ -36,14 +37,19 @@ class Table(NamedTuple):
     runs: int = 7               # for each median of a native table
 
 
-OURS = {"dmring": "dmring,dmring-call", "batches": "dmring-batch"}
+CONNECTED = {"dmring": "connect,connect-call"}
+ATTACHED = {"attached": "dmring,dmring-call"}
+OURS = CONNECTED | ATTACHED | {"batches": "dmring-batch"}
+STYLES = {"dmring": "connect", "event loop": "epoll", "attached": "dmring"}
+CALLS = {"dmring": "connect-call", "event loop": "epoll-call"}
+ZEROMQ = {"ZeroMQ": "zeromq"}
 PEERS = {"ZeroMQ": "zeromq,zeromq-call", "Redis": "redis", "NATS": "nats,nats-call"}
 STREAMS = {"broadcast, 64 bytes": "1:2/64", "broadcast, 8 KiB": "1:2/8K",
            "broadcast, 64 KiB": "1:2/64K"}
 REQUESTS = {"request": "rt/64", "request, 64 in flight": "rt:64/64", "request, 8 KiB": "rt/8K"}
 MAIN = {"1:1": "1:1/64", "1:8": "1:8/64", "round trip": "rt/64",
         "three hosts, broadcast": "hosts3/1:2/64", "three hosts, request": "hosts3/rt/64"}
-BROKERLESS = {"dmring": "dmring", "ZeroMQ": "zeromq", "Zenoh": "zenoh", "Cyclone DDS": "cyclone"}
+BROKERLESS = STYLES | ZEROMQ | {"Zenoh": "zenoh", "Cyclone DDS": "cyclone"}
 NATS = {"NATS": "nats"}
 PATHS = {"1:1": "1:1", "1:4": "1:4", "to two other hosts": "managed3/1:2"}
 SIZES = {"64 bytes": "64", "1 KiB": "1K", "64 KiB": "64K"}
@@ -78,33 +84,47 @@ LOSS = combine({"fifo": "managed5", "total": "managedtotal5"},
                {"no loss": HEALTHY, "5 % loss": f"{HEALTHY}/lossy/3"})
 
 TABLES = {
-    "topics": Table("rate", combine(PATHS, TOPICS), BROKERLESS | NATS, 100),
+    "topics": Table("cpu", combine(PATHS, TOPICS), BROKERLESS | NATS, 100),
     "paced-hosts": Table("latency", on(PACED_HOSTS, RATES), BROKERLESS | NATS),
     "paced-local": Table("latency", combine(PACED_LOCAL, RATES), BROKERLESS, 150),
+    "even": Table("latency", {"20,000 a second": "1:1/64/even/20000"},
+                  STYLES | ZEROMQ | {"bare TCP": "tcp"}),
+    "subscribers": Table("latency", {
+        "20, at 500 a second": "1:20/64/topics/1/poisson/500",
+        "200, at 50 a second": "1:200/64/topics/1/poisson/50",
+    }, STYLES | ZEROMQ | NATS, 400),
+    "calls": Table("cpu", on("managed3", {
+        "1 in flight": "rt/1K", "32 in flight": "rt:32/1K", "256 in flight": "rt:256/1K",
+    }), CALLS | {"attached": "dmring-call", "ZeroMQ": "zeromq-call", "NATS": "nats-call,nats-asap"},
+        400),
+    "beside": Table("delay", {"100 a second": "managed5/1:1/64/topics/1/poisson/100/from/4"},
+                    {"dmring": "connect"} | NATS, 1000, "bench/beside", delay="0.5"),
     "delayed": Table("latency", on(PACED_HOSTS, rates(100, 1000, 10_000)),
-                     {"dmring": "dmring"} | NATS, delay="0.5"),
-    "hops": Table("hops", HOPS, {"dmring": "dmring"} | NATS, delay=LINK_MS, runs=1),
+                     STYLES | ZEROMQ | NATS, delay="0.5"),
+    "hops": Table("hops", HOPS, ATTACHED | NATS, delay=LINK_MS, runs=1),
     "hops-commits": Table("hops", {
         f"{hosts} hosts": f"managedsafe{hosts}/commit:1/64/from/2/lone" for hosts in (8, 32)
     }, {"dmring": "table"}, delay=LINK_MS, runs=1),
-    "loss": Table("tail", LOSS, {"dmring": "dmring"}, 6000, delay=LINK_MS, runs=1),
+    "loss": Table("tail", LOSS, CONNECTED, 6000, delay=LINK_MS, runs=1),
     "window": Table("bandwidth", {
         f"{hosts} hosts": f"managed{hosts}/1:{hosts - 1}/16K/from/2" for hosts in (8, 16)
-    }, {"dmring": "dmring"}, 4000, delay=LINK_MS),
+    }, ATTACHED, 4000, delay=LINK_MS),
     "streams": Table("rate", combine(PATHS, SIZES), BROKERLESS, 100),
     "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
-                    {"dmring": OURS["dmring"]} | PEERS, 100),
+                    CONNECTED | ATTACHED | PEERS, 100),
     "tls": Table("time", on("encrypted3", {
         "to the other two, 64 bytes": "1:2/64", "to the other two, 64 KiB": "1:2/64K",
         "to all three, 64 bytes": "1:3/64", "to all three, 64 KiB": "1:3/64K", "request": "rt/64",
-    }), {"dmring": OURS["dmring"], "NATS": PEERS["NATS"]}, 100),
+    }), CONNECTED | ATTACHED | {"NATS": PEERS["NATS"]}, 100),
     "python": Table("cpu", {
         "1:1, one topic": "1:1/64/topics/1", "1:1, no topic": "1:1/64",
         "to two other hosts, one topic": "managed3/1:2/64/topics/1",
     }, {"dmring": "dmring-python", "pyzmq": "pyzmq"}, 150),
-    "idle": Table("percent", {"not encrypted": "managed3/cpu", "TLS": "encrypted3/cpu"},
-                  {name: name for name in ("dmring-host", "ringd", "together")}, 1000,
-                  "bench/idle"),
+    "idle": Table("percent", {
+        "2 rings": "managed3/cpu/2", "2 rings with TLS": "encrypted3/cpu/2",
+        "50 rings": "managed3/cpu/50", "200 blocking subscribers": "subscribers/blocking",
+        "200 subscribers in event loops": "subscribers/epoll",
+    }, {name: name for name in ("dmring-host", "ringd", "together")}, 1000, "bench/idle"),
     "memory": Table("memory", MEMBERS, {"dmring-host": "dmring"}, program="bench/idle"),
     "commits": Table("rate", {"1 client": "safe3/commit:1/64", "32 clients": "safe3/commit:32/64"},
                      {"dmring": "table", "etcd": "etcd"}, 300),
@@ -114,8 +134,8 @@ TABLES = {
         "bench/redis"),
 
     "module-topics": Table("instructions",
-                           combine({"1:1": "1:1", "to two other hosts": "hosts3/1:2"}, TOPICS),
-                           {"dmring": "dmring", "ZeroMQ": "zeromq"}, 100),
+                           combine(PATHS | {"to two other hosts": "hosts3/1:2"}, TOPICS),
+                           STYLES | ZEROMQ, 100),
     "local": Table("instructions", {
         "1:1, 64 bytes": "1:1/64", "1:8, 64 bytes": "1:8/64", "8:1, 64 bytes": "8:1/64",
         "1:1, 8 KiB": "1:1/8K", "1:1, 1 MiB": "1:1/1M", "round trip": "rt/64",
@@ -124,16 +144,16 @@ TABLES = {
     "single": Table("instructions", {
         f"{hosts} hosts, order {order}": f"{kind}{hosts}/single/64" for hosts in (3, 8)
         for order, kind in {"fifo": "hosts", "total": "total", "safe": "safe"}.items()
-    }, {"dmring": "dmring", "bare TCP": "tcp"} | PEERS),
+    }, STYLES | {"bare TCP": "tcp"} | PEERS),
     "hosts": Table("instructions", on("hosts3", STREAMS | {"each to all": "3:3/64"} | REQUESTS) |
                    {"request, 8 hosts": "hosts8/rt/64"},
                    OURS | {"bare TCP": "tcp", "TIPC": "tipc-call"} | PEERS),
     "encrypted": Table("instructions", on("encrypted3", STREAMS | REQUESTS),
-                       {name: (OURS | PEERS)[name] for name in ("dmring", "Redis", "NATS")}),
+                       {name: (OURS | PEERS)[name] for name in ("attached", "Redis", "NATS")}),
     "connections": Table("instructions", {"one host": "rt/64", "between hosts": "hosts3/rt/64"},
-                         {"attached": "dmring-attach", "connected": "dmring-connect"}, 100),
+                         CALLS | {"attached": "dmring-attach"}, 100),
     "counts": Table("counts", MAIN | {"three hosts, single message": "hosts3/single/64"},
-                    {"dmring": OURS["dmring"]} | PEERS, 60),
+                    ATTACHED | PEERS, 60),
     "members": Table("instructions", {
         "1:1, and 4,094 send-only members": "1:1/64/send-only/4094",
         "1:1, and 4,094 idle members": "1:1/64/idle/4094",

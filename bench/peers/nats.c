@@ -2,7 +2,8 @@
 /*
  * Core NATS. The library's flusher batches a stream; single messages bypass it. Subscriptions
  * have no pending limits, because exceeding one drops messages. nats-call is request/reply: a
- * request names the client's inbox, and the server publishes the reply there.
+ * request names the client's inbox, and the server publishes the reply there. nats-asap is the
+ * same without the flusher, whose delay of 1 ms limits a few requests in flight.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -38,7 +39,7 @@ static natsStatus dial(const struct bench_case *c)
 		 natsOptions_SetURL(opts, url) ?:
 		 natsOptions_SetAllowReconnect(opts, false) ?:
 		 natsOptions_SetIOBufSize(opts, BUFFER_BYTES) ?:
-		 natsOptions_SetSendAsap(opts, one_at_a_time) ?:
+		 natsOptions_SetSendAsap(opts, one_at_a_time || c->t == &bench_nats_asap) ?:
 		 natsOptions_SetSecure(opts, c->encrypted) ?:
 		 natsOptions_SkipServerVerification(opts, true) ?:
 		 natsConnection_Connect(&connection, opts);
@@ -90,7 +91,7 @@ static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 const struct bench_transport bench_nats = {
 	.name = "nats",
 	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_TOPICS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_TOPICS | BENCH_CROWDS,
 	.servers = "nats-server",
 	.open = client_open,
 	.close = client_close,
@@ -114,12 +115,16 @@ static int call_send(struct bench_end *e, const void *data, size_t len)
 		      "reply");
 }
 
-const struct bench_transport bench_nats_call = {
-	.name = "nats-call",
-	.shapes = BENCH_CALLS,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
-	.open = call_open,
-	.close = client_close,
-	.send = call_send,
-	.recv = client_recv,
-};
+#define CALLS(title) {							\
+	.name = title,							\
+	.shapes = BENCH_CALLS,						\
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_QUEUES,	\
+	.servers = "nats-server",					\
+	.open = call_open,						\
+	.close = client_close,						\
+	.send = call_send,						\
+	.recv = client_recv,						\
+}
+
+const struct bench_transport bench_nats_call = CALLS("nats-call");
+const struct bench_transport bench_nats_asap = CALLS("nats-asap");

@@ -132,7 +132,7 @@ static int zeromq_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 const struct bench_transport bench_zeromq = {
 	.name = "zeromq",
 	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_TOPICS,
+	.traits = BENCH_NETWORK | BENCH_TOPICS | BENCH_CROWDS,
 	.open = zeromq_open,
 	.connect = zeromq_connect,
 	.close = zeromq_close,
@@ -178,7 +178,7 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 const struct bench_transport bench_zeromq_call = {
 	.name = "zeromq-call",
 	.shapes = BENCH_CALLS,
-	.traits = BENCH_NETWORK,
+	.traits = BENCH_NETWORK | BENCH_QUEUES,
 	.open = call_open,
 	.connect = call_connect,
 	.close = zeromq_close,

@@ -118,6 +118,8 @@ enum bench_trait {
 	BENCH_DESTRUCTORS = 32,	/* disconnects from its server in exit(), which is slow */
 	BENCH_TOPICS = 64,
 	BENCH_ONE_TOPIC = 128,
+	BENCH_QUEUES = 256,	/* a client's send never waits for it to read the replies */
+	BENCH_CROWDS = 512,	/* like BENCH_MANY_RECEIVERS, for a transport without a log */
 };
 
 /**
@@ -166,10 +168,12 @@ struct bench_transport {
 #define BENCH_PEER	__attribute((weak))
 
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
+	bench_connect, bench_connect_call, bench_epoll, bench_epoll_call,
 	bench_dmring_python, bench_pyzmq, bench_table,
-	bench_dmring_call, bench_dmring_attach, bench_dmring_connect, bench_seqpacket, bench_tcp;
+	bench_dmring_call, bench_dmring_attach, bench_seqpacket, bench_tcp;
 extern const struct bench_transport BENCH_PEER bench_cyclone, bench_etcd, bench_iceoryx, bench_nats,
-	bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq, bench_zeromq_call;
+	bench_nats_asap, bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq,
+	bench_zeromq_call;
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)
@@ -251,8 +255,8 @@ int bench_read_cpu_time(const struct bench_transport *t, __s64 *ns);
  * @messages: total of all senders
  * @begin: time of the first message (CLOCK_MONOTONIC, ns)
  * @ns: from the first message until the last receiver had the last message
- * @counted: by how much each counter has grown in that period. With BENCH_PACED or the transport's
- *           exec(), the busy time is that of bench_read_cpu_time()
+ * @counted: by how much each counter has grown in that period. With BENCH_PACED and on
+ *           dmring-host, the busy time is that of bench_read_cpu_time()
  * @delays: the number of samples in @delay (atomic)
  * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver. For
  *         a lone message, until all ends were done with it (ns)

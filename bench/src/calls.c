@@ -5,8 +5,7 @@
  *   dmring-call   A round trip uses dmring_call(), which submits and waits in one system call.
  *                 Many requests in flight use dmring_call_start(). The server waits, answers
  *                 each pending request with dmring_reply(), and waits again.
- *   dmring-attach, dmring-connect
- *                 A round trip as the manual shows it, with dmring_call() and dmring_next().
+ *   dmring-attach A round trip with dmring_call() and dmring_next().
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -94,10 +93,7 @@ static int call_open(struct bench_end *e)
 	if (!c)
 		return bench_fail(ENOMEM, "buffer");
 	e->priv = c;
-	if (e->c->t == &bench_dmring_connect)
-		err = dmring_connect(&c->r, e->c->ring, &opts, 0);
-	else
-		err = dmring_attach(&c->r, e->c->ring, &opts);
+	err = dmring_attach(&c->r, e->c->ring, &opts);
 	if (!err && serves(e))
 		err = dmring_offer(c->r, SERVICE, NULL);
 	if (!err && e->c->hosts > 1)
@@ -207,25 +203,24 @@ static int recv_next(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 	return err ? bench_fail(-err, "receive: %s", dmring_why()) : 0;
 }
 
-#define PLAIN_CALLS(title) {				\
-	.name = title,					\
-	.shapes = _BITUL(BENCH_ROUNDTRIP),		\
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,	\
-	.most = DMRING_DIRECT_MAX,			\
-	.open = call_open,				\
-	.close = call_close,				\
-	.send = call_send,				\
-	.recv = recv_next,				\
-}
-
-const struct bench_transport bench_dmring_attach = PLAIN_CALLS("dmring-attach");
-const struct bench_transport bench_dmring_connect = PLAIN_CALLS("dmring-connect");
+const struct bench_transport bench_dmring_attach = {
+	.name = "dmring-attach",
+	.shapes = _BITUL(BENCH_ROUNDTRIP),
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
+	.most = DMRING_DIRECT_MAX,
+	.servers = BENCH_DMRING_SERVERS,
+	.open = call_open,
+	.close = call_close,
+	.send = call_send,
+	.recv = recv_next,
+};
 
 const struct bench_transport bench_dmring_call = {
 	.name = "dmring-call",
 	.shapes = BENCH_CALLS,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_QUEUES,
 	.most = DMRING_DIRECT_MAX,
+	.servers = BENCH_DMRING_SERVERS,
 	.open = call_open,
 	.close = call_close,
 	.send = call_send,

@@ -199,7 +199,7 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	       (!c->topics || t->traits & topic_traits) &&
 	       (!c->confirmed || t->confirm) &&
 	       (!one_machine || !bench_is_remote(c)) &&
-	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
+	       (!crowd || t->traits & (BENCH_MANY_RECEIVERS | BENCH_CROWDS)) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
 }
 

@@ -97,14 +97,6 @@ static int ring_confirm(struct bench_end *e)
 	return err ? bench_fail(-err, "confirm: %s", dmring_why()) : 0;
 }
 
-static int check_topic(const struct bench_case *c, const struct dmring_msg *m)
-{
-	size_t len;
-	const char *topic = dmring_topic(m, &len);
-
-	return bench_check_topic(c, m->data, topic, len);
-}
-
 /*
  * Read the available messages in place, then release them.
  * Inline with a constant @has_topics, so that plain messages do not pay for the check.
@@ -121,7 +113,7 @@ static __always_inline int drain(struct bench_end *e, __u64 max, bench_sink sink
 		if (err == -EAGAIN)
 			break;
 		if (!err && has_topics)
-			err = check_topic(e->c, &m);
+			err = bench_check_ring_topic(e->c, &m);
 		if (!err)
 			err = sink(arg, m.data, m.len);
 	}

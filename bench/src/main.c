@@ -24,10 +24,11 @@
 	"  -e NR       be this end on a real host\n"
 
 static const struct bench_transport *const transports[] = {
+	&bench_connect, &bench_connect_call, &bench_epoll, &bench_epoll_call,
 	&bench_dmring, &bench_dmring_batch, &bench_dmring_call,
-	&bench_dmring_attach, &bench_dmring_connect, &bench_dmring_python, &bench_table,
+	&bench_dmring_attach, &bench_dmring_python, &bench_table,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
-	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call,
+	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call, &bench_nats_asap,
 	&bench_cyclone, &bench_zenoh, &bench_pyzmq, &bench_etcd,
 };
 

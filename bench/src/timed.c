@@ -195,6 +195,9 @@ static int ask_many(struct party *p, __u64 count)
 	__u64 unsent = count, most = MIN(c->batch, MAX(IN_FLIGHT_BYTES / c->size, 1));
 	int err = 0;
 
+	if (c->t->traits & BENCH_QUEUES)
+		most = c->batch;
+
 	p->missing = count;
 	while (!err && p->missing) {
 		for (; !err && unsent && p->missing - unsent < most; unsent--)
@@ -275,7 +278,8 @@ static int send_round(struct party *p, __u64 count)
 		return send_lone(p);
 
 	/* odd, so that every position in a batch is sampled */
-	p->stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
+	p->stride = (count * c->senders * (c->shape == BENCH_PACED ? 1 : c->receivers) /
+		     BENCH_DELAYS_MAX + 1) | 1;
 	p->untimed = p->stride;
 	if (c->shape == BENCH_SINGLE)
 		return send_singles(p, count);
@@ -365,7 +369,7 @@ static int end_round(struct run *r, const struct bench_case *c)
 	__s64 now[BENCH_COUNTERS] = { };
 	int i, err = bench_read_counters(now);
 
-	if (!err && (c->shape == BENCH_PACED || c->t->exec))
+	if (!err && (c->shape == BENCH_PACED || getenv("DMRING_HOST")))
 		err = bench_read_cpu_time(c->t, &now[BENCH_BUSY_NS]);
 
 	r->timing.messages = r->count * c->senders;

@@ -9,6 +9,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include <dmring.h>
+
 #include "bench.h"
 
 #define BENCH_TOPICS_MAX	10000
@@ -43,6 +45,14 @@ static inline int bench_check_topic(const struct bench_case *c, const void *data
 	if (len != BENCH_TOPIC_LEN || memcmp(topic, bench_topic(c, data), BENCH_TOPIC_LEN))
 		return bench_fail(EBADMSG, "a message has the wrong topic");
 	return 0;
+}
+
+static inline int bench_check_ring_topic(const struct bench_case *c, const struct dmring_msg *m)
+{
+	size_t len;
+	const char *topic = dmring_topic(m, &len);
+
+	return bench_check_topic(c, m->data, topic, len);
 }
 
 #endif /* BENCH_TOPICS_H */

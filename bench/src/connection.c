@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Transports for the code that the manual teaches: dmring_connect() with default options
+ *
+ *   connect        dmring_publish_wait() or dmring_send_wait(), and a blocking dmring_next()
+ *   connect-call   dmring_call(), or dmring_call_queue() for many requests in flight
+ *   epoll, epoll-call
+ *                  The same in an event loop, which reads until nothing is left.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <dmring.h>
+
+#include "bench.h"
+#include "topics.h"
+
+#define SERVICE		"bench"
+#define RETRY_US	1000
+
+/* A process has only one end. */
+static struct dmring *ring;
+static int epoll_fd = -1;
+static __u64 cap;		/* of the request being served */
+static __u64 asked;
+static void *reply;		/* from dmring_call(), until recv() delivers it */
+static ssize_t reply_len;
+
+static int result(int err, const char *what)
+{
+	return err < 0 ? bench_fail(-err, "%s: %s", what, dmring_why()) : 0;
+}
+
+static int open_loop(void)
+{
+	struct epoll_event event = { .events = EPOLLIN };
+
+	epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	if (epoll_fd < 0 || epoll_ctl(epoll_fd, EPOLL_CTL_ADD, dmring_read_fd(ring), &event))
+		return bench_fail(errno, "epoll");
+	return 0;
+}
+
+static int connection_open(struct bench_end *e)
+{
+	const struct bench_case *c = e->c;
+	bool has_loop = c->t == &bench_epoll || c->t == &bench_epoll_call;
+	int err = result(dmring_connect(&ring, c->ring, NULL, 0), c->ring);
+
+	if (err || (e->who == BENCH_SENDER && !bench_has_replies(c)))
+		return err;
+
+	if (c->topics)
+		err = dmring_subscribe(ring, BENCH_PREFIX, BENCH_PREFIX_LEN, DMRING_PREFIX);
+	if (err)
+		return result(err, "subscribe");
+
+	return has_loop ? open_loop() : 0;
+}
+
+static void connection_close(struct bench_end *e)
+{
+	dmring_detach(ring);
+	free(reply);
+}
+
+static __attribute((noinline)) int await_event(const struct dmring_msg **m)
+{
+	struct epoll_event event;
+	int err;
+
+	do {
+		if (epoll_wait(epoll_fd, &event, 1, dmring_until(ring)) < 0)
+			return -errno;
+		err = dmring_next(ring, m, 0);
+	} while (err == -ETIMEDOUT);
+	return err;
+}
+
+static inline int next(const struct dmring_msg **m)
+{
+	int err = dmring_next(ring, m, epoll_fd < 0 ? -1 : 0);
+
+	return result(err == -ETIMEDOUT ? await_event(m) : err, "receive");
+}
+
+/*
+ * Messages
+ */
+
+static int message_send(struct bench_end *e, const void *data, size_t len)
+{
+	return result(dmring_send_wait(ring, data, len, -1), "send");
+}
+
+static int message_publish(struct bench_end *e, const void *data, size_t len)
+{
+	const char *topic = bench_topic(e->c, data);
+
+	return result(dmring_publish_wait(ring, topic, BENCH_TOPIC_LEN, data, len, -1), "publish");
+}
+
+static int message_confirm(struct bench_end *e)
+{
+	return result(dmring_flush(ring, -1), "flush");
+}
+
+static int message_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	const struct dmring_msg *m;
+	int err = 0;
+
+	while (max-- && !err) {
+		err = next(&m);
+		if (!err && e->c->topics)
+			err = bench_check_ring_topic(e->c, m);
+		if (!err)
+			err = sink(arg, m->data, m->len);
+	}
+	return err;
+}
+
+#define MESSAGES(title) {								\
+	.name = title,									\
+	.shapes = BENCH_ONE_WAY,							\
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS | BENCH_TOPICS,	\
+	.servers = BENCH_DMRING_SERVERS,						\
+	.open = connection_open,							\
+	.close = connection_close,							\
+	.send = message_send,								\
+	.publish = message_publish,							\
+	.confirm = message_confirm,							\
+	.recv = message_recv,								\
+}
+
+const struct bench_transport bench_connect = MESSAGES("connect");
+const struct bench_transport bench_epoll = MESSAGES("epoll");
+
+/*
+ * Calls
+ */
+
+static bool calls_and_waits(const struct bench_end *e)
+{
+	return e->who == BENCH_SENDER && e->c->shape == BENCH_ROUNDTRIP && epoll_fd < 0;
+}
+
+static int start_server(void)
+{
+	int err = result(dmring_offer(ring, SERVICE, NULL), "offer");
+	const struct dmring_msg *m;
+
+	if (!err)
+		err = next(&m);
+	return err ?: result(dmring_reply(ring, m->ref, "", 0), "reply");
+}
+
+/* The client repeats an empty request until the offer has reached its host. */
+static int call_connect(struct bench_end *e)
+{
+	if (e->who != BENCH_SENDER)
+		return start_server();
+
+	reply = malloc(e->c->size);
+	if (!reply)
+		return bench_fail(ENOMEM, "buffer");
+
+	while ((reply_len = dmring_call(ring, SERVICE, "", 0, reply, 0, -1)) == -ESRCH)
+		usleep(RETRY_US);
+	return result(reply_len, "request");
+}
+
+static int call_send(struct bench_end *e, const void *data, size_t len)
+{
+	if (e->who != BENCH_SENDER)
+		return result(dmring_reply_wait(ring, cap, data, len, -1), "reply");
+	if (!calls_and_waits(e))
+		return result(dmring_call_queue(ring, SERVICE, data, len, ++asked, 0, -1), "call");
+
+	reply_len = dmring_call(ring, SERVICE, data, len, reply, e->c->size, -1);
+	return result(reply_len, "call");
+}
+
+static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	const struct dmring_msg *m;
+	int err;
+
+	if (calls_and_waits(e))
+		return sink(arg, reply, reply_len);
+
+	err = next(&m);
+	if (err)
+		return err;
+	if (m->error)
+		return bench_fail(-m->error, "request failed");
+
+	cap = m->ref;
+	return sink(arg, m->data, m->len);
+}
+
+#define CALLS(title) {							\
+	.name = title,							\
+	.shapes = BENCH_CALLS,						\
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_QUEUES,	\
+	.servers = BENCH_DMRING_SERVERS,				\
+	.open = connection_open,					\
+	.connect = call_connect,					\
+	.close = connection_close,					\
+	.send = call_send,						\
+	.recv = call_recv,						\
+}
+
+const struct bench_transport bench_connect_call = CALLS("connect-call");
+const struct bench_transport bench_epoll_call = CALLS("epoll-call");
