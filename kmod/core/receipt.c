@@ -29,17 +29,33 @@ static bool is_news(const struct dmring_ack_state *a, const struct dmring_retain
 	return value > (i == r->self ? r->origin[i].stable_seq : a->up[i].stable);
 }
 
+static inline bool is_pending(const struct dmring_receipts *s, const struct dmring_ack_state *a,
+			      const struct dmring_retain *r, u16 i)
+{
+	u64 value = value_for_successor(r, i, s->of[i].up);
+
+	return value > s->of[i].down && is_news(a, r, i, value);
+}
+
 bool dmring_receipts_pending(const struct dmring_receipts *s, const struct dmring_ack_state *a,
 			     const struct dmring_retain *r)
 {
 	u16 i;
 
-	for (i = 0; i <= r->hosts; i++) {
-		u64 value = value_for_successor(r, i, s->of[i].up);
-
-		if (value > s->of[i].down && is_news(a, r, i, value))
+	for (i = 0; i <= r->hosts; i++)
+		if (is_pending(s, a, r, i))
 			return true;
-	}
+	return false;
+}
+
+bool dmring_receipts_urgent(const struct dmring_receipts *s, const struct dmring_ack_state *a,
+			    const struct dmring_retain *r)
+{
+	u16 i;
+
+	for (i = 0; i <= r->hosts; i++)
+		if (is_pending(s, a, r, i) && !(i == r->succ && a->up[i].ignores_stable))
+			return true;
 	return false;
 }
 

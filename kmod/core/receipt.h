@@ -45,6 +45,10 @@ struct dmring_receipts {
 bool dmring_receipts_pending(const struct dmring_receipts *s, const struct dmring_ack_state *a,
 			     const struct dmring_retain *r);
 
+/* The same, but the last host may keep a receipt for a while if no member waits for it. */
+bool dmring_receipts_urgent(const struct dmring_receipts *s, const struct dmring_ack_state *a,
+			    const struct dmring_retain *r);
+
 /* Write the receipts that may be sent now as one frame. Returns its length, or 0. */
 u32 dmring_receipts_encode(struct dmring_receipts *s, const struct dmring_ack_state *a,
 			   const struct dmring_retain *r, u8 *buf);
