@@ -176,17 +176,14 @@ static struct needs own_needs(struct connection *c)
 	return c->is_final ? (struct needs){ } : needs;
 }
 
-/* Nothing announces the end of a prefetch, or the results of calls that no thread waits for. */
-static bool needs_ticks(struct connection *c)
-{
-	return has_calls(c) || c->prefetch.count;
-}
-
 static bool has_other_needs(struct connection *c)
 {
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
+	__u64 deadline = c->background.waiter.deadline;
 
-	if (!c->background.waiter.deadline && needs_ticks(c))
+	if (!deadline && has_calls(c))
+		return true;
+	if (c->prefetch.count && earlier(deadline, c->prefetch.expires) != deadline)
 		return true;
 	return now.what != was->what || now.room != was->room || now.last != was->last;
 }
@@ -198,10 +195,11 @@ static bool has_work(struct connection *c, const struct waiter *w)
 	return c->background.is_stopping || next_job(c) || has_other_needs(c) || has_alert(c);
 }
 
+/* Nothing announces the replies and timeouts of calls that no thread waits for. */
 static bool may_rest(struct connection *c)
 {
 	return c->background.is_idle && !(c->background.waiter.needs.what & ~NEED_NOTICE) &&
-	       !needs_ticks(c) && !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
+	       !has_calls(c) && !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
 }
 
 static void watch(struct connection *c)
@@ -224,6 +222,8 @@ static void watch(struct connection *c)
 		w->deadline = earlier(w->deadline, c->background.fetch_until);
 	else if (may_rest(c))
 		w->deadline = 0;
+	if (c->prefetch.count)
+		w->deadline = earlier(w->deadline, c->prefetch.expires);
 
 	c->background.is_idle = dmring_conn_wait(c, w) == -ETIMEDOUT;
 	check_member(c);

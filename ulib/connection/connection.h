@@ -147,12 +147,14 @@ struct serving {
 /**
  * struct prefetch - the speed of a server that has a backlog
  * @count: the member takes at least so many requests, until @expires (ns)
+ * @allowed_at: @count stays 0 until then (ns), because a request was slow
  * @began_at: when (ns) the program read its last call, if the next was waiting; else 0
  * @samples: so many such calls have taken @busy_ns since @count was last set
  */
 struct prefetch {
 	unsigned int count;
 	__u64 expires;
+	__u64 allowed_at;
 	__u64 began_at;
 	unsigned int samples;
 	__u64 busy_ns;

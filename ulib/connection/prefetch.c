@@ -6,6 +6,8 @@
  * it has a backlog, it takes as many requests as it answers in WORK_NS. No other server can get
  * those, so the prefetch ends when the server becomes slow, or when the backlog ends.
  */
+#include <sys/param.h>
+
 #include "prefetch.h"
 #include "serving.h"
 #include "wake.h"
@@ -14,13 +16,15 @@
 #define COUNT_MAX	256U
 #define SAMPLES		64U
 #define SLOW_NS		(10 * WORK_NS)	/* a shorter delay may be the scheduler's */
+#define BACK_OFF	10U		/* times the duration of a slow request */
+#define BACK_OFF_MAX_NS	60000000000ULL
 
 static void set_count(struct connection *c, unsigned int count)
 {
 	if (count == c->prefetch.count)
 		return;
 
-	/* It may be resting. */
+	/* The background thread times the expiry. */
 	if (!c->prefetch.count)
 		dmring_conn_wake(c, &c->background.waiter);
 
@@ -48,14 +52,18 @@ void dmring_prefetch_measure(struct connection *c)
 	if (!began || c->serving.count > 1 || c->opts.max_requests)
 		return;
 
+	/* A server that mixes slow requests with fast ones must not hoard the next slow ones. */
+	if (now - began >= SLOW_NS)
+		p->allowed_at = now + MIN(BACK_OFF * (now - began), BACK_OFF_MAX_NS);
+
+	p->expires = now + SLOW_NS;
 	p->busy_ns += now - began;
 	if (++p->samples < SAMPLES + p->count && p->busy_ns < SLOW_NS)
 		return;
 
-	set_count(c, count_for(p));
+	set_count(c, now < p->allowed_at ? 0 : count_for(p));
 	p->samples = 0;
 	p->busy_ns = 0;
-	p->expires = deadline_in(LOOK_MS);
 }
 
 void dmring_prefetch_expire(struct connection *c)

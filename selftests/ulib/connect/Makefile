@@ -10,8 +10,8 @@ OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
 members: acks.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o loopback.o \
-	outcomes.o prefetch.o replies.o streaming.o helpers.o
-restarts: cache.o changes.o plugins.o timeouts.o helpers.o | embedded.so
+	outcomes.o replies.o streaming.o helpers.o
+restarts: cache.o changes.o plugins.o prefetch.o timeouts.o helpers.o | embedded.so
 
 $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
 	$(MAKE) -C $(TOP)/ulib

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * How many calls a sequential server takes in advance. One thread is its client, too.
+ * The tests use a daemon, because no server is fast in an emulated guest.
  */
 #include "helpers.h"
 
 #define CALLS		48
 #define ROUNDS		2000	/* a busy machine makes a fast server slow for a while */
 #define SLOW_US		5000
+#define STALL_US	2000000
 
 static struct dmring *client, *server;
 
-static void start(struct dmring *r)
+static void start(size_t max_requests)
 {
-	server = r;
+	name_daemon();
+	start_daemon();
+	server = connection(SERVES("s"), .max_requests = max_requests);
 	client = connection();
 }
 
@@ -30,13 +34,14 @@ static void take_replies(void)
 		ASSERT_OK(expect_next(client, DMRING_REC_REPLY, "")->error);
 }
 
-static void serve_backlog(int work_us)
+/* The first @slow calls take @work_us each. */
+static void serve_backlog(int slow, int work_us)
 {
 	send_calls();
 	for (int i = 0; i < CALLS; i++) {
 		__u64 cap = expect_next(server, DMRING_REC_REQUEST, "")->ref;
 
-		if (work_us)
+		if (i < slow)
 			usleep(work_us);
 		ASSERT_OK(dmring_reply(server, cap, "", 0));
 		publish(server, "nobody", "");
@@ -80,18 +85,17 @@ static void speed_up(void)
 
 	do {
 		ASSERT_GT(ROUNDS, rounds++);
-		serve_backlog(0);
+		serve_backlog(0, 0);
 	} while (count_taken() <= 2);
 }
 
 TEST(a_server_takes_calls_in_advance_only_while_it_is_fast)
 {
-	add_ring();
-	start(connection(SERVES("s")));
+	start(0);
 	ASSERT_EQ(2, count_taken());
 
 	speed_up();
-	serve_backlog(SLOW_US);
+	serve_backlog(CALLS, SLOW_US);
 	EXPECT_EQ(2, count_taken());
 }
 
@@ -99,8 +103,7 @@ TEST(an_idle_server_stops_taking_calls_in_advance)
 {
 	int seconds = 0;
 
-	add_ring();
-	start(connection(SERVES("s")));
+	start(0);
 	speed_up();
 
 	do {
@@ -109,12 +112,22 @@ TEST(an_idle_server_stops_taking_calls_in_advance)
 	} while (count_taken() > 2);
 }
 
-TEST(a_fast_server_keeps_its_max_requests)
+TEST(a_slow_call_among_fast_ones_causes_a_back_off)
 {
-	add_ring();
-	start(connection(SERVES("s"), .max_requests = 3));
+	start(0);
+	speed_up();
+	serve_backlog(1, STALL_US);
 
 	for (int i = 0; i < 10; i++)
-		serve_backlog(0);
+		serve_backlog(0, 0);
+	EXPECT_EQ(2, count_taken());
+}
+
+TEST(a_fast_server_keeps_its_max_requests)
+{
+	start(3);
+
+	for (int i = 0; i < 10; i++)
+		serve_backlog(0, 0);
 	EXPECT_EQ(3, count_taken());
 }
