@@ -61,7 +61,7 @@ static void subscribe(const char *name)
 	if (dmring_subscribe(ring, TOPIC, strlen(TOPIC), 0))
 		errx(1, "%s", dmring_why());
 
-	if (epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_fd(ring), &ev))
+	if (epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_read_fd(ring), &ev))
 		err(1, "cannot watch the ring");
 }
 

@@ -328,6 +328,7 @@ static void unpeek(struct dmring *r)
 	r->held = 0;
 	item->place.is_due = true;
 	dmring_conn_push(c, item, true);
+	dmring_conn_update_descriptor(c);
 	drop_lock(&c->lock);
 }
 
@@ -489,6 +490,10 @@ static int set_paused(struct dmring *r, unsigned int kinds, bool with_own_calls)
 		dmring_conn_unpark(c);
 	dmring_conn_show_paused(c);
 
+	if (kinds && is_member_polled(c)) {
+		dmring_conn_unpoll_member(c);
+		dmring_conn_wake(c, &c->background.waiter);
+	}
 	if (c->is_dormant && !is_all_paused(c))
 		dmring_conn_show_readable(c, true);
 	dmring_conn_notify(c);

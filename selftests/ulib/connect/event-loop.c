@@ -112,7 +112,7 @@ TEST(the_read_fd_of_a_paused_connection_is_quiet)
 
 	ASSERT_OK(dmring_pause(r, true));
 	publish(sender, "t", "held");
-	expect_quiet(r);
+	EXPECT_EQ(0, poll_events(dmring_read_fd(r), POLLIN, 50));
 
 	ASSERT_OK(dmring_pause(r, false));
 	expect_text(r, "held");

@@ -131,7 +131,9 @@ class Member(Closing):
         return result != -errno.ENOLINK and not self._connection.check(result)
 
     def fileno(self) -> int:
-        """Return the file descriptor, for select() or poll(). It never changes."""
+        """Return the file descriptor, for select() or poll(). It never changes.
+
+        An asyncio Ring reads by itself, so its descriptor does not show messages."""
         return self._connection.check(lib.dmring_fd(self._r))
 
     def _offer(self, service: str, handled: Optional[Service] = None) -> int:
