@@ -265,7 +265,7 @@ class Ring(Member):
             connection.job_marks.open(connection.job_losses() + 1, asyncio.current_task())
         elif service in self._services:
             if self._services[service] and self._server.places:
-                async with self._server.places.lend():
+                async with self._server.places.released():
                     return await self._call(service, data, timeout, flags, headers, reply)
             if not self._services[service] and self._readers.is_caller():
                 flags |= lib.DMRING_REQUEST_OTHERS

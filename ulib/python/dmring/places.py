@@ -4,7 +4,7 @@
 Each service has max_requests places. The requests from the ring also share that many. An own call
 needs none of the shared ones, because their holders may be waiting for it.
 
-A handler lends the place of its service while it waits for own calls, so that a service can call
+A handler releases the place of its service while it waits for own calls, so that a service can call
 itself. After a timeout or a cancellation, it goes on without that place, to be on time.
 """
 from __future__ import annotations
@@ -21,7 +21,7 @@ OWN_CALL = int(lib.DMRING_REQUEST_SELF)
 
 
 class Claim:
-    """One handler's place in its service. As a context manager, it lends that place."""
+    """One handler's place in its service. As a context manager, it releases that place."""
 
     def __init__(self, semaphore: Any) -> None:
         self.semaphore = semaphore
@@ -30,7 +30,7 @@ class Claim:
         self._releases = 0              # the own calls in flight, and the handler's end
 
     def keep(self) -> None:
-        """The caller has acquired the semaphore. The place may be lent again by now."""
+        """The caller has acquired the semaphore. The place may be released again by now."""
         with self._lock:
             self._is_held, self._is_awaited = not self._releases, False
             if not self._is_held:
@@ -98,7 +98,7 @@ class Places:
         _CLAIM.set((self, claim))
         return claim
 
-    def lend(self) -> Any:
+    def released(self) -> Any:
         """Return a context manager for the time of an own call"""
         self.is_nesting = True
         self._on_nesting()

@@ -236,7 +236,7 @@ class Ring(Member):
         if dispatcher and not has_handler:      # it would take the call although no reader is free
             flags |= lib.DMRING_REQUEST_OTHERS
 
-        with dispatcher.places.lend() if dispatcher else nullcontext():
+        with dispatcher.places.released() if dispatcher else nullcontext():
             try:
                 return self._call(flags, service, *args)
             except CallNotExecuted as error:
