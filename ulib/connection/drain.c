@@ -64,22 +64,24 @@ bool dmring_conn_has_one_way_work(struct connection *c)
 	return c->serving.has_one_way;
 }
 
-static bool has_requests(struct connection *c)
+static bool has_unread_request(struct connection *c, const struct item *except)
 {
 	struct item *item;
 
+	cds_list_for_each_entry(item, &c->inbox.items, node) {
+		if (item->m.type == DMRING_REC_REQUEST && item != except)
+			return true;
+	}
+	return !cds_list_empty(&c->inbox.parked);
+}
+
+static bool has_requests(struct connection *c)
+{
 	if (!dmring_conn_collect(c) || c->inbox.partial)
 		return true;
 
 	leave_one_way_requests(c);
-	if (dmring_conn_is_serving(c))
-		return true;
-
-	cds_list_for_each_entry(item, &c->inbox.items, node) {
-		if (item->m.type == DMRING_REC_REQUEST)
-			return true;
-	}
-	return !cds_list_empty(&c->inbox.parked);
+	return dmring_conn_is_serving(c) || has_unread_request(c, NULL);
 }
 
 /* Without memory, the next call tries again. */
@@ -97,6 +99,12 @@ static void mark_end(struct connection *c)
 		c->scope->mark_end(c->member, &end->place);
 	dmring_conn_push(c, end, false);
 	c->drain_step = DRAIN_READING;
+}
+
+/* In scope process, a pause can have moved requests behind the end. */
+void dmring_conn_reach_end(struct connection *c)
+{
+	c->drain_step = has_unread_request(c, c->loopback.request) ? DRAIN_SERVING : DRAIN_FLUSHING;
 }
 
 static bool is_finished(struct connection *c)

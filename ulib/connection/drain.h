@@ -7,6 +7,8 @@
 
 /* Go on with a drain. Returns its result, or 0 while it lasts. */
 int dmring_conn_drain_result(struct connection *c);
+/* The program has read everything before the REC_END. */
+void dmring_conn_reach_end(struct connection *c);
 /* Return c->drained, with its message. */
 int dmring_conn_drain_error(const struct connection *c);
 

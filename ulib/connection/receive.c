@@ -99,8 +99,7 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 	if (item->m.type == DMRING_REC_EVENT) {
 		ret = filter_event(c, item, want);
 	} else if (item->m.type == REC_END) {
-		/* In scope process, paused requests appear only on the way to the end. */
-		c->drain_step = cds_list_empty(&c->inbox.parked) ? DRAIN_FLUSHING : DRAIN_SERVING;
+		dmring_conn_reach_end(c);
 		ret = -EAGAIN;
 	}
 	if (ret) {

@@ -160,3 +160,39 @@ TEST(a_large_request_reaches_each_server)
 	for (int i = 0; i < 2; i++)
 		expect_next(servers[i], DMRING_REC_REQUEST, text);
 }
+
+/* Returns how many jobs the ring has taken before the last server withdrew. */
+static int send_until_withdrawn(struct dmring *r)
+{
+	for (int count = 0; count < WAIT_MS / 50; count++) {
+		ASSERT_OK(dmring_call_start(r, "s", "job", 3, 1, ONE_WAY, -1));
+		if (dmring_flush(r, WAIT_MS))
+			return count;
+		usleep(50000);
+	}
+	return -1;
+}
+
+TEST(a_pause_in_the_drain_of_a_process_ring_loses_no_job)
+{
+	struct dmring *client, *server;
+	int left;
+
+	add_ring();
+	client = connection(.scope = DMRING_PROCESS);
+	server = connection(SERVES("s"), .scope = DMRING_PROCESS);
+	for (int i = 0; i < 3; i++)
+		expect_result(begin_job(client, "job", 0), 0, "");
+
+	ASSERT_OK(dmring_drain(server, WAIT_MS));
+	left = 2 + send_until_withdrawn(client);
+	expect_next(server, DMRING_REC_REQUEST, "job");
+
+	ASSERT_OK(dmring_pause(server, true));
+	ASSERT_EQ(-ETIMEDOUT, next_within(server, 0));
+	ASSERT_OK(dmring_pause(server, false));
+
+	while (left--)
+		expect_next(server, DMRING_REC_REQUEST, "job");
+	EXPECT_EQ(-ESHUTDOWN, next_within(server, WAIT_MS));
+}
