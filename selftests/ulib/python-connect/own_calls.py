@@ -238,5 +238,11 @@ def test_greenlets_call_their_services_like_threads():
         own_calls.test_the_last_jobs_of_threads_call_a_drained_service()
         own_calls.test_parallel_own_calls_of_threads_keep_the_limit()
         own_calls.test_threads_recurse_beyond_the_limit()
+
+        # The dispatcher now yields before each read, so the hub often reads the end of the drain.
+        import dmring.green, gevent
+        dmring.green.Waiters.take_turns = lambda _: gevent.sleep(0.001)
+        for _ in range(3):
+            own_calls.test_the_last_jobs_of_threads_call_a_drained_service()
         print("passed")
         """), "passed")

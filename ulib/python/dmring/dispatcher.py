@@ -87,9 +87,13 @@ class Dispatcher:
         elif result == -errno.EOVERFLOW:
             self._router.put_gap(connection.failure(result))
         elif result not in PENDING and not connection.closed:
-            self._is_reading = not connection.end
-            connection.note_end(connection.failure(result))
-            self._announce_end()
+            self.accept_end(connection.failure(result))
+
+    def accept_end(self, error: OSError) -> None:
+        """End the stream, with the lock held. Own calls can follow the first end."""
+        self._is_reading = not self._connection.end
+        self._connection.note_end(error)
+        self._announce_end()
 
     def _announce_end(self) -> None:
         self._router.wake_all()

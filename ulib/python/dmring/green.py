@@ -8,10 +8,11 @@ import sys
 import threading
 import time
 from importlib import import_module
-from typing import Any
+from typing import Any, Optional
 
 from dmring._lib import lib
-from dmring.connection import NULL, POLL_SECONDS, RETRY_SECONDS, TIMED_OUT, TURN_SECONDS, Connection
+from dmring.connection import (DRAIN_RESULTS, NULL, POLL_SECONDS, RETRY_SECONDS, TIMED_OUT,
+                               TURN_SECONDS, Connection)
 
 MONKEY = "gevent.monkey"
 READ, WRITE = -1, -2    # what a greenlet waits for, unless that is the cookie of its call
@@ -49,6 +50,7 @@ class Waiters:
         self._is_paused = False
         self._yield_at = 0.0
         self._has_ended = False     # the descriptor stays readable, and announces no replies
+        self._drain_result: Optional[OSError] = None    # if the hub has read it
 
     def wait(self, need: int, seconds: float) -> None:
         """Sleep until another attempt is worthwhile, or for that long"""
@@ -82,6 +84,11 @@ class Waiters:
         if self._is_paused:
             self._is_paused = False
             lib.dmring_pause_only(self._connection.pointer or NULL, self._connection.paused)
+
+    def take_drain_result(self) -> Optional[OSError]:
+        """A connection that serves its own calls returns that only once, perhaps to the hub."""
+        result, self._drain_result = self._drain_result, None
+        return result
 
     def _longest_sleep(self, need: int) -> float:
         if self._has_ended or self._connection.pointer is None:
@@ -130,7 +137,7 @@ class Waiters:
             if result == -errno.ECANCELED:
                 was_woken = True
             elif isinstance(result, int):
-                self._end()
+                self._end(result)
                 break
             else:
                 self.wake(result.ref)
@@ -138,7 +145,9 @@ class Waiters:
         if was_woken:       # that was meant for the next reader
             lib.dmring_wake(connection.pointer or NULL)
 
-    def _end(self) -> None:
+    def _end(self, result: int) -> None:
+        if result in DRAIN_RESULTS:
+            self._drain_result = self._connection.failure(result)
         self._has_ended = True
         for need in self._events:
             self.wake(need)

@@ -399,6 +399,10 @@ class Ring(Member):
     def _take_green(self, timeout_ms: int) -> Any:
         assert self._green
         self._green.resume()
+        if self._dispatcher and (error := self._green.take_drain_result()):
+            with self._connection.routing:
+                self._dispatcher.accept_end(error)
+
         result = self._connection.take(timeout_ms)
         while type(result) is Message and result.kind is REPLY:
             self._green.wake(result.ref)
