@@ -4,6 +4,8 @@
  *
  * Memory ordering: see the top of cursor.c.
  */
+#include <sys/param.h>
+
 #include "../kernel/cursor.h"
 #include "../kernel/record.h"
 #include "../kernel/wait.h"
@@ -117,7 +119,7 @@ static void mark_end(struct dmring *member, struct place *p)
 	struct dmring_member *k = dmring_member(member);
 
 	dmring_stream_refresh(k);
-	p->rec.pos = k->topic_tail << 32 | (__u32)k->tail;
+	p->rec.pos = k->topic_tail << 32 | (__u32)MAX(k->tail, k->awaited_tail);
 	p->rec.flags = DMRING_REC_AFTER_TOPIC;
 	p->is_due = send_only(k);
 }

@@ -178,6 +178,9 @@ void dmring_conn_take_reply(struct connection *c, const struct record *reply)
 		return;
 
 	if (reply->m.flags & DMRING_REPLY_RING) {
+		/* An own call must not overtake the messages that were sent before it. */
+		if (call_of(p)->loop && c->kernel)
+			dmring_stream_await(c->kernel, &reply->place.rec);
 		if (!retry(c, call_of(p), &reply->m))
 			add_failure(c, call_of(p), *reply);
 		return;

@@ -55,6 +55,11 @@ static inline __u64 out_position(const struct dmring_member *k, const struct dmr
 	return rec->pos ?: k->cur.log;
 }
 
+void dmring_stream_await(struct dmring_member *k, const struct dmring_rec *rec)
+{
+	k->awaited_tail = out_position(k, rec);
+}
+
 static inline bool is_due(const struct dmring_member *k, const struct dmring_rec *rec, __u64 pos)
 {
 	return send_only(k) || ((__s64)(pos - k->cur.log) <= 0 && !follows_topic(k, rec));

@@ -127,6 +127,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * @gap_ev: storage for the gap event
  * @gap_reported: skipped entries reported in gap events since the last release
  * @own: the next run of own messages; empty if unknown
+ * @awaited_tail: the index will reach this position, because a private record follows it
  * @barrier: the header of the first record that a connection has moved out of the output space and
  *           not delivered, or NULL. Reading fails with -EINPROGRESS when that is due
  * @events: the skipped events
@@ -180,6 +181,7 @@ struct dmring_member {
 	struct dmring_ev gap_ev;
 	__u64 gap_reported;
 	struct dmring_run own;
+	__u64 awaited_tail;
 	const struct dmring_rec *barrier;
 	struct dmring_events events;
 	__u64 ev_mark;
@@ -266,6 +268,8 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m,
  * @m and @buf are undefined, and dmring_stream_next() finds out what is next.
  */
 bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size);
+/* Set k->awaited_tail from @rec, which the ring may publish before the messages that it follows. */
+void dmring_stream_await(struct dmring_member *k, const struct dmring_rec *rec);
 void dmring_stream_unpeek(struct dmring *r);
 int dmring_stream_check(struct dmring *r, bool last);
 int dmring_stream_release(struct dmring *r);

@@ -5,6 +5,8 @@
 #include "helpers.h"
 
 #define QUIET_MS	100	/* in which no request may arrive */
+#define RACES		1000
+#define POLLS		200
 
 static struct dmring_result *begin_job(struct dmring *r)
 {
@@ -305,6 +307,30 @@ TEST(only_a_full_pause_holds_own_calls_and_a_cancelled_one_never_runs)
 	ASSERT_OK(dmring_wait(r, DMRING_WAIT_READ, 0, WAIT_MS));
 	dmring_call_end(cancelled);
 	answer(r, take(r, "own"), call);
+}
+
+/* The ring can return the call before it publishes the message. Polling finds that moment. */
+TEST(an_own_call_never_overtakes_an_own_message)
+{
+	const struct dmring_msg *m;
+	struct dmring *r;
+	int ret;
+
+	add_ring();
+	r = connection(.services = (const char *[]){ "s", NULL }, .flags = DMRING_BATCH);
+	for (int i = 0; i < RACES; i++) {
+		struct dmring_result *call;
+
+		ASSERT_OK(dmring_send_wait(r, "first", 5, WAIT_MS));
+		call = dmring_call_begin(r, "s", "own", 3, 0, 0, WAIT_MS);
+		ret = -ETIMEDOUT;
+		for (int polls = POLLS; polls >= 0 && ret == -ETIMEDOUT; polls--)
+			ret = dmring_next(r, &m, polls ? 0 : WAIT_MS);
+
+		ASSERT_OK(ret);
+		ASSERT_EQ(DMRING_REC_DATA, m->type);
+		answer(r, take(r, "own"), call);
+	}
 }
 
 TEST(an_own_call_has_its_sender_and_headers_and_follows_the_messages)
