@@ -7,7 +7,7 @@
 #define BACKLOG_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
-#define ONE_HOP_NS	256U		/* instead, if no host has to relay the copies */
+#define ONE_HOP_NS	128U		/* instead: 8 MB/s on all links, below 100 Mbit/s */
 #define TOTAL_NS	32U		/* for each byte: 31 MB/s on all links of the sequencer */
 #define HEADER_BYTES	192U		/* of a record that travels alone, including TCP and IP */
 #define LATE_NS		(100 * DMRING_NS_PER_MS)
@@ -32,7 +32,8 @@ static void charge(struct dmring_express *e, const struct dmring_retain *r, u64 
 {
 	u64 bytes = (u64)(r->tail - e->charged_tail) * DMRING_ALIGN +
 		    (r->next - e->charged_no) * HEADER_BYTES;
-	u64 price = bytes * max(r->one_hop ? ONE_HOP_NS : LINK_NS, TOTAL_NS * (r->hosts - 1));
+	u32 links = r->hosts - 1;
+	u64 price = bytes * (r->one_hop ? ONE_HOP_NS * links : max(LINK_NS, TOTAL_NS * links));
 
 	e->charged_tail = r->tail;
 	e->charged_no = r->next;
