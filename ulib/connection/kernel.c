@@ -83,19 +83,6 @@ static int free_record(struct dmring *member, const struct record *taken)
 	return dmring_attached(k) ? 0 : -ENOTCONN;
 }
 
-/* The usual case before a sleep. The loads have the order of those in dmring_peek_record(). */
-static bool has_no_broadcast(const struct dmring_member *k)
-{
-	if (send_only(k))
-		return true;
-	if (k->gap || k->doing != DMRING_DOES_READ || load_acquire(&k->s.group->uncollected))
-		return false;
-
-	return load_acquire(&k->s.group->index_tail) == k->tail && k->cur.log == k->tail &&
-	       load_acquire(&k->s.kernel->topic_tail) == k->topic_tail &&
-	       k->cur.topic >= k->topic_tail;
-}
-
 static int read_record(struct dmring *member, const struct place *before, struct dmring_msg *m)
 {
 	struct dmring_member *k = dmring_member(member);

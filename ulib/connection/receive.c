@@ -2,6 +2,7 @@
 /*
  * libdmring: handing the records of a connection to the program
  */
+#include "../kernel/cursor.h"
 #include "background.h"
 #include "backlog.h"
 #include "descriptor.h"
@@ -18,6 +19,17 @@
 #include "wake.h"
 
 #define EITHER_MS	10	/* how long a wait prefers to have room for all that has failed */
+
+static inline void hold_item(struct connection *c, struct item *item)
+{
+	cds_list_add(&item->node, &c->held);
+	c->r.held++;
+}
+
+static inline struct item *last_held(struct connection *c)
+{
+	return container_of(c->held.next, struct item, node);
+}
 
 static inline void release_held(struct connection *c)
 {
@@ -107,8 +119,7 @@ static inline int hand_over(struct connection *c, struct item *item, enum dmring
 		return ret == -ETIMEDOUT ? -EAGAIN : ret;
 	}
 
-	cds_list_add(&item->node, &c->held);
-	c->r.held++;
+	hold_item(c, item);
 	c->backlog.reads += item->m.type == DMRING_REC_DATA;
 	return 0;
 }
@@ -171,15 +182,36 @@ static inline int begin_read(struct connection *c)
 	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : 0;
 }
 
+/* Has a read nothing else to do than to take the next record of a kernel ring's member? */
+static inline bool reads_only_member(struct connection *c)
+{
+	if (!c->kernel || !c->is_restored || c->r.flags & DMRING_WEIGH)
+		return false;
+	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.woken))
+		return false;
+	return cds_list_empty(&c->inbox.items) && !has_backlog(c) && !has_calls(c) &&
+	       !c->is_unsubmitted;
+}
+
+static inline bool is_member_empty(const struct connection *c)
+{
+	const struct dmring_member *k = c->kernel;
+
+	return load_acquire(&k->s.kernel->out_tail) == k->cur.out && has_no_broadcast(k);
+}
+
 /* The ring will wake the program for the next record. This has also shown a dead daemon. */
 static int rest_on_member(struct connection *c)
 {
+	bool is_empty;
+
 	if (!dmring_attached(c->kernel)) {
 		dmring_conn_lose(c);
 		return -EAGAIN;
 	}
 
-	dmring_conn_show_readable(c, is_readable(c));
+	is_empty = reads_only_member(c) && is_member_empty(c);
+	dmring_conn_show_readable(c, !is_empty && is_readable(c));
 	return c->descriptor.is_readable ? -EAGAIN : -ETIMEDOUT;
 }
 
@@ -260,33 +292,9 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 	return ret;
 }
 
-static __attribute((noinline)) int receive_any(struct connection *c, int timeout_ms)
+/* The fast path of a stream: copy the member's next message over @item. */
+static inline bool copy_message(struct connection *c, struct item *item)
 {
-	enum dmring_want want = c->r.flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA;
-	struct waiter w = waiter_for(c, can_read_or_is_woken, NEED_READ, timeout_ms);
-
-	release_held(c);
-	if (c->member)
-		dmring_update_weight(c->member);
-	return read_item(c, &w, want, &c->r.msg);
-}
-
-/* Is the program in the middle of a stream, with nothing else for a read to do? */
-static inline bool is_streaming(struct connection *c)
-{
-	if (c->r.held != 1 || !c->kernel || !c->is_restored || c->r.flags & DMRING_WEIGH)
-		return false;
-	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.woken))
-		return false;
-	return cds_list_empty(&c->inbox.items) && !has_backlog(c) && !has_calls(c) &&
-	       !c->is_unsubmitted;
-}
-
-/* The fast path: copy the member's next message over the held one. */
-static inline bool receive_streamed(struct connection *c)
-{
-	struct item *item = container_of(c->held.next, struct item, node);
-
 	if (!dmring_stream_copy(c->kernel, &c->r.msg, item->data, item->capacity))
 		return false;
 
@@ -294,11 +302,50 @@ static inline bool receive_streamed(struct connection *c)
 	return true;
 }
 
+/*
+ * The fast path of an event loop, which reads one message and then finds nothing. Its caches are
+ * cold after the sleep, so each further function costs much. -EAGAIN: take the usual path.
+ */
+static int receive_polled(struct connection *c)
+{
+	struct item *item = c->inbox.spare;
+
+	if (is_member_empty(c))
+		return found_nothing(c);
+
+	dmring_stream_refresh(c->kernel);
+	if (!item || c->kernel->doing != DMRING_DOES_READ || !copy_message(c, item))
+		return -EAGAIN;
+
+	c->inbox.spare = NULL;
+	hold_item(c, item);
+	return 0;
+}
+
+static __attribute((noinline)) int receive_any(struct connection *c, int timeout_ms)
+{
+	enum dmring_want want = c->r.flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA;
+	struct waiter w;
+
+	release_held(c);
+	if (!timeout_ms && is_member_polled(c) && c->has_read && reads_only_member(c)) {
+		int ret = receive_polled(c);
+
+		if (ret != -EAGAIN)
+			return ret;
+	}
+
+	w = waiter_for(c, can_read_or_is_woken, NEED_READ, timeout_ms);
+	if (c->member)
+		dmring_update_weight(c->member);
+	return read_item(c, &w, want, &c->r.msg);
+}
+
 static int receive(struct dmring *r, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
 
-	if (is_streaming(c) && receive_streamed(c))
+	if (r->held == 1 && reads_only_member(c) && copy_message(c, last_held(c)))
 		return unlock_with(c, 0);
 	return unlock_with(c, receive_any(c, timeout_ms));
 }
@@ -321,7 +368,7 @@ static int peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
 static void unpeek(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
-	struct item *item = container_of(c->held.next, struct item, node);
+	struct item *item = last_held(c);
 
 	cds_list_del(&item->node);
 	r->held = 0;

@@ -15,6 +15,7 @@
  * Threads: the receive side.
  */
 #include <poll.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "packets.h"
@@ -85,15 +86,21 @@ void dmring_host_close_wakeups(struct dmring_host_file *f)
 	__atomic_sub_fetch(&sockets, 1, __ATOMIC_RELAXED);
 }
 
-/* The last wake-up is discarded only now, so that this adds no latency. */
-static int prepare_socket(struct dmring_host_file *f, __u64 deadline)
+/* Returns false if the daemon has closed the socket. recv() would be a cancellation point. */
+static bool discard_wakeups(struct dmring_host_file *f)
 {
 	char bytes[16];
 
+	return syscall(SYS_recvfrom, f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT, NULL, NULL);
+}
+
+/* The last wake-up is discarded only now, so that this adds no latency. */
+static int prepare_socket(struct dmring_host_file *f, __u64 deadline)
+{
 	if (f->wakeups < 0)
 		return open_socket(f, deadline);
 
-	recv(f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT);
+	discard_wakeups(f);
 	return 0;
 }
 
@@ -131,12 +138,10 @@ int dmring_host_sleep(struct dmring_host_file *f, const struct dmring_ioc_enter 
 
 int dmring_host_arm(struct dmring_host_file *f)
 {
-	char bytes[16];
-
 	if (f->wakeups < 0)
 		return -1;
 
-	if (!uncancellable(recv(f->wakeups, bytes, sizeof(bytes), MSG_DONTWAIT)))
+	if (!discard_wakeups(f))
 		dmring_host_ended(f);
 
 	store_relaxed(&f->user->is_asleep, 1);

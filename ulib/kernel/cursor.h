@@ -29,6 +29,19 @@ static inline void refresh_out(struct dmring_member *k)
 	k->plain_end = 0;
 }
 
+/* The usual case before a sleep. The loads have the order of those in dmring_peek_record(). */
+static inline bool has_no_broadcast(const struct dmring_member *k)
+{
+	if (send_only(k))
+		return true;
+	if (k->gap || k->doing != DMRING_DOES_READ || load_acquire(&k->s.group->uncollected))
+		return false;
+
+	return load_acquire(&k->s.group->index_tail) == k->tail && k->cur.log == k->tail &&
+	       load_acquire(&k->s.kernel->topic_tail) == k->topic_tail &&
+	       k->cur.topic >= k->topic_tail;
+}
+
 /* Call after reading the record at index position @pos (NONE: the output space), to check that it
  * was not overwritten.
  */

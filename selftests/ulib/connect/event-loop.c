@@ -106,6 +106,35 @@ TEST(the_read_fd_stays_readable_until_all_is_read)
 	stop_echo(echo);
 }
 
+/* After a sleep, a plain message takes a fast path, which must leave all else to the usual one. */
+TEST(a_loop_gets_every_kind_of_record_after_a_sleep)
+{
+	struct dmring *sender, *r = start_loop(&sender), *caller = connection();
+	const struct dmring_msg *m;
+	char text[700];
+
+	ASSERT_OK(dmring_offer(r, "s", NULL));
+	for (int i = 0; i < 40; i++) {
+		snprintf(text, sizeof(text), "%0*d", i * 137 % 699, i);
+		ASSERT_OK(i % 3 ? dmring_publish(sender, "t", 1, text, strlen(text)) :
+				  dmring_send(sender, text, strlen(text)));
+		expect_text(r, text);
+		expect_quiet(r);
+	}
+
+	ASSERT_OK(dmring_call_queue(caller, "s", "job", 3, 1, 0, -1));
+	publish(caller, "unread", "follows the request");
+	ASSERT_OK(dmring_next(r, &m, 0));
+	ASSERT_EQ(DMRING_REC_REQUEST, m->type);
+	ASSERT_OK(dmring_reply(r, m->ref, "", 0));
+	exchange(sender, r, 3);
+
+	publish(sender, "t", "behind the wake-up");
+	ASSERT_OK(dmring_wake(r));
+	ASSERT_EQ(-ECANCELED, next_within(r, 0));
+	expect_text(r, "behind the wake-up");
+}
+
 TEST(the_read_fd_of_a_paused_connection_is_quiet)
 {
 	struct dmring *sender, *r = start_loop(&sender);
@@ -164,6 +193,33 @@ TEST(a_child_has_a_read_fd_of_its_own)
 	exchange(sender, r, 3);
 }
 #endif
+
+static void spin(unsigned int ns)
+{
+	struct timespec from, now;
+
+	clock_gettime(CLOCK_MONOTONIC, &from);
+	do {
+		clock_gettime(CLOCK_MONOTONIC, &now);
+	} while ((now.tv_sec - from.tv_sec) * 1000000000 + now.tv_nsec - from.tv_nsec < ns);
+}
+
+/* dmring-host delivers the second message while the loop is about to ask for a wake-up. */
+TEST(a_message_that_races_with_the_last_read_wakes_the_loop)
+{
+	struct dmring *sender, *r = start_loop(&sender);
+
+	for (int i = 0; i < RACES; i++) {
+		publish(sender, "t", "first");
+		expect_text(r, "first");
+
+		ASSERT_OK(dmring_publish(sender, "t", 1, "second", 6));
+		spin(i * 13);
+		if (next_within(r, 0))
+			expect_text(r, "second");
+		expect_quiet(r);
+	}
+}
 
 static void *call_often(void *r)
 {
