@@ -6,7 +6,7 @@
 
 #define MESSAGES	300
 #define LONGEST		700
-#define STARTED		22	/* this message fits into the buffer of the earlier ones */
+#define STARTED		38	/* this message is short and has a topic, so it takes the fast path */
 
 static struct dmring *sender;
 
