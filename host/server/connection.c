@@ -65,11 +65,8 @@ size_t connection_receive(struct connection *c, void *packet, size_t size, struc
 {
 	long len = -EAGAIN;
 
-	if (c->may_have_more && !need_resched() && !signal_pending(current))
-		len = receive_now(c, packet, size, sender);
 	while (len == -EAGAIN && connection_wait(c, EPOLLIN))
 		len = receive_now(c, packet, size, sender);
-	c->may_have_more = true;
 	return max(len, 0L);
 }
 
@@ -99,7 +96,6 @@ void connection_reply(struct connection *c, const void *packet, size_t len, int 
 		msg.msg_controllen = sizeof(control);
 		c->has_passed = true;
 	}
-	c->may_have_more = false;
 	if ((fd >= 0 && has_unread(c)) ||
 	    sendmsg(c->source.fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
 		connection_end(c);
@@ -134,7 +130,7 @@ struct connection *connection_start(int fd, struct mem_cgroup *account,
 	if (c) {
 		*c = (struct connection){
 			.source = { .fd = fd, .fn = on_event }, .account = account, .serve = serve,
-			.context = context, .may_have_more = true,
+			.context = context,
 		};
 		c->task = task_start(connection_main, c);
 	}

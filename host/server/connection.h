@@ -19,7 +19,6 @@
  * @serve: runs in the task. The connection is closed when it returns
  * @context: for @serve
  * @awaited: the event for which the task sleeps, or 0
- * @may_have_more: the last packet needed no reply, so the next one may be there already
  * @has_passed: a descriptor was sent on it
  */
 struct connection {
@@ -30,7 +29,6 @@ struct connection {
 	void (*serve)(struct connection *connection);
 	void *context;
 	u32 awaited;
-	bool may_have_more;
 	bool has_passed;
 };
 

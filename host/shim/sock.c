@@ -16,6 +16,7 @@
 #include "tls.h"
 
 #define READ_SIZE	65536	/* bytes that read_sock() offers at a time */
+#define SHORT_SEGMENT	536	/* TCP's default MSS; a longer segment may count as full */
 #define SOCKET_FLAGS	(SOCK_NONBLOCK | SOCK_CLOEXEC)
 #define ALL_EVENTS	(EPOLLIN | EPOLLOUT | EPOLLRDHUP)
 
@@ -198,6 +199,8 @@ static int send_vectors(struct sock *sk, struct iovec *vec, size_t count)
 
 	if (is_cut)
 		return -EAGAIN;
+
+	sk->has_sent = true;
 	if (sk->tls)
 		return note_tls(sk, tls_send(sk->tls, vec, count));
 	return syscall_result(sendmsg(sk->source.fd, &header, MSG_NOSIGNAL));
@@ -460,6 +463,16 @@ int tcp_set_algorithm(struct socket *sock, const char *name)
 int sock_set_int(struct sock *sk, int level, int option, int value)
 {
 	return syscall_result(setsockopt(sk->source.fd, level, option, &value, sizeof(value)));
+}
+
+/* Reading a short segment acknowledges it, unless TCP has learned to wait for an answer. */
+void tcp_ack_now(struct sock *sk)
+{
+	if (!sk->has_sent && sk->consumed && sk->consumed < SHORT_SEGMENT)
+		return;
+
+	sk->has_sent = false;
+	sock_set_int(sk, IPPROTO_TCP, TCP_QUICKACK, 1);
 }
 
 int sock_bindtoindex(struct sock *sk, int ifindex, bool lock)

@@ -32,6 +32,7 @@ struct sock {
 	struct { spinlock_t slock; } sk_lock;	/* held during callbacks, and by lock_sock() */
 	bool has_input;			/* a read or an accept may return something */
 	bool has_ended;			/* the peer has closed or reset the connection */
+	bool has_sent;			/* since tcp_ack_now(), so TCP may be delaying its ACKs */
 	int consumed;			/* bytes read that release_sock() has to remove */
 	struct tls *tls;		/* NULL unless encrypted; it then replaces @has_input */
 
@@ -117,7 +118,7 @@ void sock_no_linger(struct sock *sk);
 #define ip_sock_set_freebind(sk)	sock_set_int(sk, IPPROTO_IP, IP_FREEBIND, 1)
 #define tcp_sock_set_nodelay(sk)	sock_set_int(sk, IPPROTO_TCP, TCP_NODELAY, 1)
 /* If input is unread, the ACK leaves when it is read. */
-#define tcp_ack_now(sk)			sock_set_int(sk, IPPROTO_TCP, TCP_QUICKACK, 1)
+void tcp_ack_now(struct sock *sk);
 #define inet_csk_ack_scheduled(sk)	true
 #define tcp_shorten_ack_delay(sk)	((void)0)
 
