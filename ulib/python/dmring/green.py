@@ -110,7 +110,8 @@ class Waiters:
     def _watch(self, writes: bool, is_wanted: bool) -> None:
         is_wanted = is_wanted and self._connection.pointer is not None
         if is_wanted and writes not in self._watchers:
-            fd = self._connection.check(lib.dmring_fd(self._connection.pointer or NULL))
+            get_fd = lib.dmring_fd if writes else lib.dmring_read_fd
+            fd = self._connection.check(get_fd(self._connection.pointer or NULL))
             self._watchers[writes] = self._gevent.get_hub().loop.io(fd, 2 if writes else 1)
             self._watchers[writes].start(self._on_ready, writes)
         elif not is_wanted and writes in self._watchers:
