@@ -23,6 +23,20 @@ typedef s64 ktime_t;
 #define msecs_to_jiffies(ms)	(ms)
 #define time_before64(a, b)	((s64)((a) - (b)) < 0)
 
+/* A timer expires as soon as it is started. kmod/ uses one only as a limit on a delay. */
+enum hrtimer_restart { HRTIMER_NORESTART };
+
+struct hrtimer {
+	enum hrtimer_restart (*function)(struct hrtimer *timer);
+};
+
+#define HAVE_HRTIMER_SETUP			1
+#define hrtimer_setup(timer, fn, clock, mode)	((timer)->function = (fn))
+#define hrtimer_start(timer, ns, mode)		((timer)->function(timer))
+#define hrtimer_is_queued(timer)		false
+#define hrtimer_try_to_cancel(timer)		((void)(timer))
+#define hrtimer_cancel(timer)			((void)(timer))
+
 enum tk_offsets { TK_OFFS_BOOT };
 
 /*

@@ -32,6 +32,7 @@ static int ring_open(struct inode *inode, struct file *file)
 	m = dmring_member_open(file->f_mapping);
 	if (IS_ERR(m))
 		return PTR_ERR(m);
+	dmring_pump_open(m);
 	file->private_data = m;
 	file->f_mode |= FMODE_NOWAIT;
 	return stream_open(inode, file);
@@ -43,6 +44,7 @@ static int ring_release(struct inode *inode, struct file *file)
 
 	if (dmring_member_attached(m))
 		dmring_pump_leave(m, dmring_member_exit_reason());
+	dmring_pump_close(m);
 	dmring_member_release(m);
 	return 0;
 }
@@ -192,6 +194,18 @@ static __poll_t events_of(u32 flags)
 	return flags & DMRING_ENTER_PRIVATE ? events | EPOLLPRI : events;
 }
 
+/* These flags allow no other one. */
+static int enter_alone(struct dmring_member *m, u32 flags)
+{
+	if (flags == DMRING_ENTER_WAKE)
+		dmring_wait_end(m);
+	else if (flags == DMRING_ENTER_LATER)
+		dmring_pump_submit_later(m);
+	else
+		return -EINVAL;
+	return 0;
+}
+
 static long ioc_enter(struct dmring_member *m, void __user *arg)
 {
 	struct dmring_ioc_enter args;
@@ -205,12 +219,8 @@ static long ioc_enter(struct dmring_member *m, void __user *arg)
 		return -EINVAL;
 	if (args.room > (args.flags & DMRING_ENTER_WRITE ? room : 0))
 		return -EINVAL;
-	if (args.flags & DMRING_ENTER_WAKE) {
-		if (args.flags != DMRING_ENTER_WAKE)
-			return -EINVAL;
-		dmring_wait_end(m);
-		return 0;
-	}
+	if (args.flags & (DMRING_ENTER_WAKE | DMRING_ENTER_LATER))
+		return enter_alone(m, args.flags);
 	events = events_of(args.flags);
 	if (args.flags & (DMRING_ENTER_UNTIL | DMRING_ENTER_ALONE) && !events)
 		return -EINVAL;

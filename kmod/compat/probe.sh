@@ -14,7 +14,7 @@ export LC_ALL=C
 symbols=$1
 shift
 
-headers='crypto/blake2s.h linux/lockdep.h linux/mm.h linux/net.h linux/rbtree.h
+headers='crypto/blake2s.h linux/hrtimer.h linux/lockdep.h linux/mm.h linux/net.h linux/rbtree.h
 	linux/sched/isolation.h linux/uio.h net/genetlink.h net/tcp.h'
 
 die() {
@@ -54,6 +54,7 @@ tr '\n\t}' '  \n' <"$work/headers.i" >"$work/declarations"
 #	 NAME			PATTERN				CONTROL
 declares BLAKE2S_KEY_FIRST	'void blake2s\(const'		'void blake2s'
 declares HK_TYPE		HK_TYPE_DOMAIN			housekeeping_cpu
+declares HRTIMER_SETUP		hrtimer_setup			hrtimer_cancel
 declares ITER_SOURCE		ITER_SOURCE			iov_iter_kvec
 declares KERNEL_SENDPAGE	kernel_sendpage			kernel_sendmsg
 declares LOCKDEP_ASSERT		'define lockdep_assert'		'define lockdep_assert_held'

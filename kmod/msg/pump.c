@@ -25,6 +25,7 @@
 #include <linux/slab.h>
 
 #include "append.h"
+#include "compat/hrtimer.h"
 #include "input.h"
 #include "lifetime/lifetime.h"
 #include "pump.h"
@@ -531,6 +532,40 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason)
 	return left;
 }
 
+static void take_doorbell(struct dmring_member *m)
+{
+	/* The next barrier orders this before the load of in_tail. Pairs with the member's swap. */
+	WRITE_ONCE(m->slot.user->is_rung, 0);
+	/* This is a full barrier between setting the bit and trying the lock; see the top. */
+	dmring_idset_set(&m->ring->active, m->id);
+}
+
+/* Interrupt context. If the member has left, its ID gets a needless turn. */
+static enum hrtimer_restart ring_late(struct hrtimer *timer)
+{
+	struct dmring_member *m = container_of(timer, struct dmring_member, send.doorbell);
+
+	take_doorbell(m);
+	dmring_ring_kick(m->ring, DMRING_WORK_PUMP);
+	return HRTIMER_NORESTART;
+}
+
+void dmring_pump_open(struct dmring_member *m)
+{
+	hrtimer_setup(&m->send.doorbell, ring_late, CLOCK_MONOTONIC, HRTIMER_MODE_REL);
+}
+
+void dmring_pump_close(struct dmring_member *m)
+{
+	hrtimer_cancel(&m->send.doorbell);
+}
+
+void dmring_pump_submit_later(struct dmring_member *m)
+{
+	if (!hrtimer_is_queued(&m->send.doorbell))
+		hrtimer_start(&m->send.doorbell, DMRING_LATER_NS, HRTIMER_MODE_REL);
+}
+
 int dmring_pump_submit(struct dmring_member *m)
 {
 	struct dmring_ring *ring = m->ring;
@@ -543,10 +578,9 @@ int dmring_pump_submit(struct dmring_member *m)
 	if (READ_ONCE(ring->log.group->uncollected) && READ_ONCE(ring->members.watched) != m &&
 	    READ_ONCE(m->slot.user->in_tail) != READ_ONCE(m->in.head))
 		collect(ring);
-	/* The next barrier orders this before the load of in_tail. Pairs with the member's swap. */
-	WRITE_ONCE(m->slot.user->is_rung, 0);
-	/* This is a full barrier between setting the bit and trying the lock; see the top. */
-	dmring_idset_set(&ring->active, m->id);
+	if (hrtimer_is_queued(&m->send.doorbell))
+		hrtimer_try_to_cancel(&m->send.doorbell);
+	take_doorbell(m);
 	/* Pairs with pump_locked(): without a pump run, the caller must still see its messages. */
 	if (READ_ONCE(m->send.streamed) || smp_load_acquire(&ring->log.group->uncollected))
 		collect(ring);

@@ -40,6 +40,12 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason);
  */
 int dmring_pump_submit(struct dmring_member *m);
 
+/* The same after at most DMRING_LATER_NS, in the ring's thread. A doorbell cancels that. */
+void dmring_pump_submit_later(struct dmring_member *m);
+/* Set up and stop the timer for that, when the file of @m is opened and released. */
+void dmring_pump_open(struct dmring_member *m);
+void dmring_pump_close(struct dmring_member *m);
+
 /* Move the messages that had no doorbell. Process context; takes ring->lock. */
 void dmring_pump_collect(struct dmring_ring *ring);
 

@@ -6,6 +6,7 @@
 #ifndef _DMRING_RING_MSG_STATE_H
 #define _DMRING_RING_MSG_STATE_H
 
+#include <linux/hrtimer.h>
 #include <linux/wait.h>
 
 #include "log.h"
@@ -35,6 +36,7 @@ struct dmring_member_send {
 	struct list_head stall_node;	/* in ring->pump.stalled or .throttled */
 	bool is_throttled;		/* in the latter, if in either */
 	bool streamed;			/* has sent a stream since its last wait; a lockless hint */
+	struct hrtimer doorbell;	/* for DMRING_ENTER_LATER; lockless */
 };
 
 /*

@@ -300,6 +300,8 @@ TEST_F(reject, enter_arguments)
 		e.reserved[i] = 1;
 		EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e)) TH_LOG("reserved[%d]", i);
 	}
+	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_LATER | DMRING_ENTER_SUBMIT };
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_WRITE, .room = m.at.in_size + 1 };
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	e.room = ~0U;

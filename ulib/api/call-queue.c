@@ -159,6 +159,7 @@ static void enlist(struct dmring_call_queue *q, struct dmring_queued *p)
 	p->serial = ++q->serial;
 	p->timer.place = 0;
 	cds_list_add_tail(&p->node, &q->all);
+	q->count++;
 }
 
 static void mark_sent(struct dmring_call_queue *q, struct dmring_queued *p)
@@ -274,6 +275,7 @@ bool dmring_queue_take_over(struct dmring_call_queue *q, struct dmring_queued *p
 void dmring_queue_remove(struct dmring_call_queue *q, struct dmring_queued *p)
 {
 	cds_list_del(&p->node);
+	q->count--;
 	if (p->is_sent)
 		cds_hlist_del(&p->sent_node);
 	else

@@ -49,6 +49,7 @@ struct dmring_queued {
  * @send: sends a request for @r. After -EAGAIN, -ENOLINK or -EBUSY, the queue tries again
  * @flags: DMRING_REQUEST_* that keep a request from blocking the input space, for @send
  * @serial: that of the newest request
+ * @count: the length of @all
  * @all: all requests, oldest first
  * @waiting: the lanes that have waiting requests
  * @timers: the timers of the requests
@@ -61,6 +62,7 @@ struct dmring_call_queue {
 	__u32 flags;
 
 	__u64 serial;
+	size_t count;
 	struct cds_list_head all;
 	struct cds_list_head waiting;
 	struct dmring_timers timers;

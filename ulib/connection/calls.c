@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "background.h"
+#include "batch.h"
 #include "inbox.h"
 #include "loopback.h"
 #include "ops.h"

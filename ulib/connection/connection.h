@@ -23,6 +23,8 @@
  *   intake            taking records from the member
  *   drain             the steps of a graceful shutdown
  *   wait              one thread sleeps in the ring, and wakes the others
+ *   batch             one doorbell for many calls and replies
+ *   prefetch          a higher limit for a fast server
  *   changes           subscribing without blocking
  *   spill             filling the backlog after an alert
  *   reconnect         getting a new member
@@ -158,6 +160,21 @@ struct prefetch {
 	__u64 began_at;
 	unsigned int samples;
 	__u64 busy_ns;
+	bool has_surplus;
+};
+
+/**
+ * struct batch - the pace of the calls and replies
+ * @sent_at: when (ns) the last one was sent that might have begun a batch
+ * @had_work: the program had further records to read at the last one
+ * @run: so many have followed each other quickly
+ * @is_deferred: the module's timer may be all that will ring the doorbell. Read without the lock
+ */
+struct batch {
+	__u64 sent_at;
+	bool had_work;
+	unsigned int run;
+	bool is_deferred;
 };
 
 /**
@@ -395,6 +412,7 @@ struct connection {
 	struct senders senders;
 	struct serving serving;
 	struct prefetch prefetch;
+	struct batch batch;
 	struct loopback loopback;
 	struct settings settings;
 	struct descriptor descriptor;

@@ -5,6 +5,7 @@
  * Without a member, a connection behaves like one whose input space is full.
  */
 #include "background.h"
+#include "batch.h"
 #include "descriptor.h"
 #include "loopback.h"
 #include "ops.h"
@@ -123,7 +124,7 @@ static int submit(struct dmring *r)
 {
 	struct connection *c = connection_of(r);
 
-	if (!load_relaxed(&c->is_unsubmitted))
+	if (!load_relaxed(&c->is_unsubmitted) && !load_relaxed(&c->batch.is_deferred))
 		return 0;
 
 	lock_connection(r);

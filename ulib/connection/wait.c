@@ -24,9 +24,10 @@ unsigned int dmring_conn_threads;
 
 void dmring_conn_submit(struct connection *c)
 {
-	if (!c->is_unsubmitted)
+	if (!c->is_unsubmitted && !c->batch.is_deferred)
 		return;
 
+	store_relaxed(&c->batch.is_deferred, false);
 	store_relaxed(&c->is_unsubmitted, false);
 	if (c->member && c->scope->submit(c->member))
 		dmring_conn_lose(c);
@@ -278,7 +279,7 @@ int dmring_conn_wait(struct connection *c, struct waiter *w)
 	c->needy -= is_needy;
 	cds_list_del(&w->node);
 
-	if (c->is_unsubmitted && (ret || !(c->r.flags & DMRING_BATCH)))
+	if (ret || (c->is_unsubmitted && !(c->r.flags & DMRING_BATCH)))
 		dmring_conn_submit(c);
 	if (c->needy)
 		dmring_conn_notify(c);

@@ -24,14 +24,6 @@ void dmring_conn_submit(struct connection *c);
 /* How many connections of this process have a thread; atomic */
 extern unsigned int dmring_conn_threads;
 
-/* The member has accepted a request or reply. */
-static inline void submit_unless_batching(struct connection *c)
-{
-	store_relaxed(&c->is_unsubmitted, true);
-	if (!(c->r.flags & DMRING_BATCH))
-		dmring_conn_submit(c);
-}
-
 /* Has the program no other thread? This needs no lock. */
 bool dmring_conn_is_only_thread(void);
 

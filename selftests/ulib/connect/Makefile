@@ -9,8 +9,8 @@ SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
-members: acks.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o loopback.o \
-	outcomes.o replies.o streaming.o helpers.o
+members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o \
+	loopback.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o plugins.o prefetch.o timeouts.o helpers.o | embedded.so
 
 $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
