@@ -390,11 +390,12 @@ int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery
 
 /* Write one record, for which there is space. Returns its position. */
 static __always_inline u64 put_record(struct dmring_member *m, const struct dmring_delivery *d,
-				      u32 handle, u64 cap)
+				      u32 handle, u64 cap, bool may_return)
 {
 	struct dmring_request req = {
 		.cap = cap, .service = handle, .flags = d->flags & ~DMRING_REQUEST_LOCAL,
 		.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead),
+		.may_return = may_return,
 	};
 	struct dmring_out out = {
 		.type = DMRING_REC_REQUEST, .ident = d->payload.ident, .head = &req,
@@ -419,21 +420,28 @@ static __always_inline void assign(struct dmring_ring *ring, struct dmring_offer
 }
 
 static noinline u64 put_payload(const struct dmring_offer *offer, const struct dmring_delivery *d,
-				u64 cap)
+				u64 cap, bool may_return)
 {
 	struct dmring_delivery bare = *d;
 
 	bare.payload.len = len_without_headers(d);
 	bare.flags &= ~DMRING_CALL_HEADERS_MASK;
-	return put_record(offer->member, &bare, offer->handle, cap);
+	return put_record(offer->member, &bare, offer->handle, cap, may_return);
+}
+
+/* Nothing that the client has sent later depends on the place of such a call. */
+static bool is_unordered(const struct dmring_delivery *d, const struct dmring_call *c)
+{
+	return dmring_call_is_ours(c) ? d->is_queued : dmring_call_peer_says(c, DMRING_NO_QUEUES);
 }
 
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c)
 {
+	bool may_return = c && dmring_member_reassembles(offer->member) && is_unordered(d, c);
 	u64 cap = c ? c->no : 0;
-	u64 at = loses_headers(offer, d) ? put_payload(offer, d, cap) :
-					   put_record(offer->member, d, offer->handle, cap);
+	u64 at = loses_headers(offer, d) ? put_payload(offer, d, cap, may_return) :
+		 put_record(offer->member, d, offer->handle, cap, may_return);
 
 	assign(ring, offer, c, at);
 	if (c || d->flags & DMRING_REQUEST_EACH)
@@ -458,7 +466,7 @@ static u64 put_fragment(struct dmring_ring *ring, struct dmring_stored *s, u32 l
 	/* The last fragment has the length of all headers, if the server gets them. */
 	if (s->done < s->len)
 		d.flags &= ~DMRING_CALL_HEADERS_MASK;
-	return put_record(s->server, &d, s->handle, s->no);
+	return put_record(s->server, &d, s->handle, s->no, false);
 }
 
 void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,

@@ -299,6 +299,8 @@ void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offe
 
 /* @m has just left: queue the requests that it has not seen. */
 void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m);
+/* The server of @c has sent DMRING_REPLY_UNSEEN. Returns DMRING_TAKEN or -EINVAL. */
+int dmring_reroute_returned(struct dmring_ring *ring, struct dmring_call *c);
 /* Queue an idempotent request that its departed server has not read. Returns false on failure. */
 bool dmring_reroute_idempotent(struct dmring_ring *ring, struct dmring_call *c);
 

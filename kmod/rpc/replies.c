@@ -11,7 +11,7 @@
  */
 #include <linux/ktime.h>
 
-#include "requests.h"
+#include "queue.h"
 
 /* At most this many input records of a departed member are searched for replies. */
 #define DEPARTED_SCAN_MAX	512
@@ -502,6 +502,8 @@ static int parse_reply(const struct dmring_input *in, struct dmring_in_reply *re
 	dmring_source_take(&o->body, reply, sizeof(*reply));
 	o->len = in->len - sizeof(*reply);
 	o->headers = 0;
+	if (reply->flags == DMRING_REPLY_UNSEEN)
+		return reply->error || o->len ? -EINVAL : 0;
 	if (reply->flags & ~DMRING_REPLY_MORE && parse_headers(reply, o))
 		return -EINVAL;
 	if (reply->error >= 4096 || (reply->error && reply->flags))
@@ -523,6 +525,9 @@ static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
 	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 	if (!c)
 		return -ESTALE;
+	if (unlikely(reply.flags == DMRING_REPLY_UNSEEN))
+		return dmring_reroute_returned(ring, c);
+
 	dmring_call_judge(c, reply.flags, reply.error, reply.error ? ktime_get_ns() : 0);
 	if (!dmring_rpc_is_its_turn(m)) {
 		m->rpc.waits_turn = true;

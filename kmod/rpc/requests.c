@@ -178,7 +178,7 @@ static __always_inline struct dmring_delivery delivery_of(const struct dmring_me
 {
 	return (struct dmring_delivery){
 		.name = o->req.service, .sender = m, .flags = o->req.flags,
-		.deadline = o->req.deadline,
+		.is_queued = o->mode & DMRING_REQUEST_QUEUE, .deadline = o->req.deadline,
 		.payload = { dmring_ring_ident(m->ring, ident), o->body, o->len },
 	};
 }

@@ -150,6 +150,7 @@ struct dmring_delivery {
 	bool in_pass;			/* it is from the queue: only claims of this pass count */
 	bool claims;			/* it waits, so it claims the servers that are not free */
 	bool is_moved;			/* another host has returned it */
+	bool is_queued;			/* a local member has sent it with DMRING_REQUEST_QUEUE */
 	u64 deadline;			/* ns, by the host's clock */
 	struct dmring_payload payload;
 };

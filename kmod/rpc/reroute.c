@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Requests that a server has not seen when it leaves. They go back to the front of the queue.
+ * Requests that a server returns, or has not seen when it leaves. They go back to the front of the
+ * queue.
  *
  *	server				kernel
  *	store out_seen			store the state "detached"
@@ -114,6 +115,25 @@ void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_unseen_prune(m);
 	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node)
 		requeue_one_way(ring, s);
+}
+
+int dmring_reroute_returned(struct dmring_ring *ring, struct dmring_call *c)
+{
+	lockdep_assert_held(&ring->lock);
+	if (c->started || c->fragmented)
+		return -EINVAL;
+
+	if (dmring_unseen_restore(ring, c)) {
+		/* Its next server may return it too. */
+		if (dmring_call_is_ours(c))
+			c->stored->flags |= DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE;
+		dmring_queue_again(ring, c->stored);
+	} else {
+		dmring_exchange_return(&ring->rpc->exchange, c);
+	}
+
+	dmring_rpc_retry(ring);
+	return DMRING_TAKEN;
 }
 
 /* Without another server, the call must end with EOWNERDEAD: the request may have run. */

@@ -132,6 +132,7 @@ void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored
 		.flags = s->flags & (DMRING_REQUEST_FLAGS | DMRING_REQUEST_LOCAL |
 				     DMRING_CALL_HEADERS_MASK),
 		.deadline = s->deadline, .is_moved = s->call && s->call->moves,
+		.is_queued = s->flags & DMRING_REQUEST_QUEUE,
 		.is_unlimited = s->is_unlimited && s->is_ordered,
 		.precedes_calls = s->call && !dmring_call_is_ours(s->call) &&
 				  !dmring_call_peer_says(s->call, DMRING_NO_QUEUES),

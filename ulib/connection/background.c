@@ -181,7 +181,7 @@ static bool has_other_needs(struct connection *c)
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
 	__u64 deadline = c->background.waiter.deadline;
 
-	if (!deadline && has_calls(c))
+	if (c->prefetch.has_surplus || (!deadline && has_calls(c)))
 		return true;
 	if (c->prefetch.count && earlier(deadline, c->prefetch.expires) != deadline)
 		return true;
@@ -207,7 +207,7 @@ static void watch(struct connection *c)
 	struct waiter *w = &c->background.waiter;
 
 	dmring_loopback_renew_recalls(c);
-	dmring_prefetch_expire(c);
+	dmring_prefetch_review(c);
 
 	/* With dmring-host, the first sleep in the ring has opened the socket that this needs. */
 	if (!is_member_polled(c) && !c->read_fd.is_in_read)

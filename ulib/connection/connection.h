@@ -16,7 +16,6 @@
  *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
  *   serving           the requests in progress, and their limit
- *   prefetch          a higher limit for a fast server
  *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
  *   state             losing the member
@@ -152,6 +151,7 @@ struct serving {
  * @allowed_at: @count stays 0 until then (ns), because a request was slow
  * @began_at: when (ns) the program read its last call, if the next was waiting; else 0
  * @samples: so many such calls have taken @busy_ns since @count was last set
+ * @has_surplus: @count has fallen, and the background thread has yet to return the calls beyond it
  */
 struct prefetch {
 	unsigned int count;

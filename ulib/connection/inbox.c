@@ -99,6 +99,7 @@ bool dmring_conn_copy(struct connection *c, struct item **to, const struct dmrin
 		item->m.ident = &item->ident;
 	}
 	item->place.is_due = true;
+	item->place.may_return = false;
 	item->place.after = 0;
 	item->is_claimed = false;
 	item->owner = NULL;

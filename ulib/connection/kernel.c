@@ -57,11 +57,13 @@ static __attribute((noinline)) int take_record(struct dmring_member *k, struct r
 	header(k->s.out + (k->cur.out & (k->s.a.out_size - 1)), &to->place.rec);
 	to->place.end = found.after.out;
 	to->place.is_due = found.due;
+	to->place.may_return = false;
 	to->deadline = 0;
 	if (found.m.type == DMRING_REC_REQUEST) {
 		const struct dmring_request *head = (const struct dmring_request *)found.m.data - 1;
 
 		to->deadline = load_relaxed(&head->deadline);
+		to->place.may_return = load_relaxed(&head->may_return);
 	}
 	return 0;
 }

@@ -3,13 +3,17 @@
  * libdmring: how many requests a fast server takes in advance
  *
  * With the limit of serving.c alone, a sequential server sleeps for every other request. So while
- * it has a backlog, it takes as many requests as it answers in WORK_NS. No other server can get
- * those, so the prefetch ends when the server becomes slow, or when the backlog ends.
+ * it has a backlog, it takes as many requests as it answers in WORK_NS. The prefetch ends when the
+ * server becomes slow, or when the backlog ends. The background thread then returns the calls that
+ * the program has not read, so that free servers get them.
  */
 #include <sys/param.h>
 
+#include "inbox.h"
+#include "intake.h"
 #include "prefetch.h"
 #include "serving.h"
+#include "wait.h"
 #include "wake.h"
 
 #define WORK_NS		2000000ULL
@@ -24,8 +28,9 @@ static void set_count(struct connection *c, unsigned int count)
 	if (count == c->prefetch.count)
 		return;
 
-	/* The background thread times the expiry. */
-	if (!c->prefetch.count)
+	/* The background thread also times the expiry. A step of one half may be noise. */
+	c->prefetch.has_surplus |= 2 * count < c->prefetch.count;
+	if (!c->prefetch.count || c->prefetch.has_surplus)
 		dmring_conn_wake(c, &c->background.waiter);
 
 	c->prefetch.count = count;
@@ -66,8 +71,50 @@ void dmring_prefetch_measure(struct connection *c)
 	p->busy_ns = 0;
 }
 
-void dmring_prefetch_expire(struct connection *c)
+/* Keep the first *@places calls of @list. A call that cannot be returned is served here. */
+static void return_calls(struct connection *c, struct cds_list_head *list, unsigned int *places)
+{
+	struct item *item, *next;
+
+	cds_list_for_each_entry_safe(item, next, list, node) {
+		struct dmring_in_reply unseen = {
+			.cap = item->m.ref, .flags = DMRING_REPLY_UNSEEN,
+		};
+
+		if (item->m.type != DMRING_REC_REQUEST || !item->m.ref || item->is_claimed)
+			continue;
+
+		if (*places)
+			--*places;
+		else if (item->place.may_return && !c->member->ops->reply(c->member, &unseen, "", 0))
+			dmring_conn_discard(c, item);
+	}
+}
+
+static void return_surplus(struct connection *c)
+{
+	unsigned int places = MAX(c->serving.limit, c->prefetch.count);
+
+	dmring_conn_collect(c);
+	if (!c->kernel)
+		return;
+
+	places -= MIN(places, dmring_conn_count_from_ring(c));
+	return_calls(c, &c->inbox.parked, &places);
+	return_calls(c, &c->inbox.items, &places);
+
+	store_relaxed(&c->is_unsubmitted, true);
+	dmring_conn_submit(c);
+	dmring_conn_notify(c);
+}
+
+void dmring_prefetch_review(struct connection *c)
 {
 	if (!left_ms(c->prefetch.expires))
 		set_count(c, 0);
+	if (!c->prefetch.has_surplus)
+		return;
+
+	c->prefetch.has_surplus = false;
+	return_surplus(c);
 }

@@ -14,7 +14,7 @@ static inline bool has_more_work(struct connection *c)
 
 /* The program is reading a call, and has_more_work() is true or was for the previous one. */
 void dmring_prefetch_measure(struct connection *c);
-/* Call this at c->prefetch.expires, if c->prefetch.count is set. */
-void dmring_prefetch_expire(struct connection *c);
+/* For the background thread: at c->prefetch.expires if the count is set, and after a surplus. */
+void dmring_prefetch_review(struct connection *c);
 
 #endif /* DMRING_CONNECTION_PREFETCH_H */

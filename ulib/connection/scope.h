@@ -56,12 +56,14 @@ struct sleep {
  * @rec: for dmring_member.barrier
  * @end: its end in the output space, or 0 if it is not from there
  * @is_due: everything before it has been taken from the member
+ * @may_return: it is a call that the member may give back
  * @after: it is also behind so many records of the backlog, counted from the first one ever
  */
 struct place {
 	struct dmring_rec rec;
 	__u64 end;
 	bool is_due;
+	bool may_return;
 	__u64 after;
 };
 

@@ -123,6 +123,60 @@ TEST(a_slow_call_among_fast_ones_causes_a_back_off)
 	EXPECT_EQ(2, count_taken());
 }
 
+TEST(a_free_worker_gets_the_calls_behind_a_slow_one)
+{
+	struct dmring *worker;
+	__u64 cap;
+
+	start(0);
+	speed_up();
+	send_calls();
+	cap = expect_next(server, DMRING_REC_REQUEST, "")->ref;
+
+	worker = connection(SERVES("s"));
+	for (int i = 2; i < CALLS; i++)
+		ASSERT_OK(dmring_reply(worker, expect_next(worker, DMRING_REC_REQUEST, "")->ref,
+				       "", 0));
+
+	ASSERT_OK(dmring_reply(server, cap, "", 0));
+	EXPECT_EQ(1, answer_all(server));
+	take_replies();
+	EXPECT_EQ(0, answer_all(worker));
+}
+
+/* The client does not flush, because its input may wait for the server. */
+static void stall_and_expect_order(typeof(dmring_call_start) *call, unsigned int last_flags)
+{
+	start(0);
+	speed_up();
+	for (int i = 1; i <= CALLS; i++) {
+		char text[] = { '0' + i, 0 };
+
+		ASSERT_OK(call(client, "s", text, 1, i, i == CALLS ? last_flags : 0, -1));
+	}
+
+	for (int i = 1; i <= CALLS; i++) {
+		char text[] = { '0' + i, 0 };
+		__u64 cap = expect_next(server, DMRING_REC_REQUEST, text)->ref;
+
+		if (i == 1)
+			usleep(STALL_US / 10);
+		if (cap)
+			ASSERT_OK(dmring_reply(server, cap, "", 0));
+	}
+}
+
+TEST(returned_calls_keep_their_order)
+{
+	stall_and_expect_order(dmring_call_queue, 0);
+	take_replies();
+}
+
+TEST(nothing_overtakes_the_ordered_calls_behind_a_slow_one)
+{
+	stall_and_expect_order(dmring_call_start, DMRING_REQUEST_ONE_WAY);
+}
+
 TEST(a_fast_server_keeps_its_max_requests)
 {
 	start(3);
