@@ -74,6 +74,7 @@ void dmring_prefetch_measure(struct connection *c)
 /* Keep the first *@places calls of @list. A call that cannot be returned is served here. */
 static void return_calls(struct connection *c, struct cds_list_head *list, unsigned int *places)
 {
+	struct dmring *member = c->member;
 	struct item *item, *next;
 
 	cds_list_for_each_entry_safe(item, next, list, node) {
@@ -86,7 +87,7 @@ static void return_calls(struct connection *c, struct cds_list_head *list, unsig
 
 		if (*places)
 			--*places;
-		else if (item->place.may_return && !c->member->ops->reply(c->member, &unseen, "", 0))
+		else if (item->place.may_return && !member->ops->reply(member, &unseen, "", 0))
 			dmring_conn_discard(c, item);
 	}
 }
