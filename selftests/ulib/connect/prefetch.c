@@ -89,6 +89,15 @@ static void speed_up(void)
 	} while (count_taken() <= 2);
 }
 
+/* The check in speed_up() takes so long that the prefetch may have ended. */
+static void start_prefetching(void)
+{
+	start(0);
+	speed_up();
+	for (int i = 0; i < 10; i++)
+		serve_backlog(0, 0);
+}
+
 TEST(a_server_takes_calls_in_advance_only_while_it_is_fast)
 {
 	start(0);
@@ -128,8 +137,7 @@ TEST(a_free_worker_gets_the_calls_behind_a_slow_one)
 	struct dmring *worker;
 	__u64 cap;
 
-	start(0);
-	speed_up();
+	start_prefetching();
 	send_calls();
 	cap = expect_next(server, DMRING_REC_REQUEST, "")->ref;
 
@@ -145,17 +153,16 @@ TEST(a_free_worker_gets_the_calls_behind_a_slow_one)
 }
 
 /* The client does not flush, because its input may wait for the server. */
-static void stall_and_expect_order(typeof(dmring_call_start) *call, unsigned int last_flags)
+static void stall_and_expect_order(typeof(dmring_call_start) *call, int count, __u32 last_flags)
 {
-	start(0);
-	speed_up();
-	for (int i = 1; i <= CALLS; i++) {
+	start_prefetching();
+	for (int i = 1; i <= count; i++) {
 		char text[] = { '0' + i, 0 };
 
-		ASSERT_OK(call(client, "s", text, 1, i, i == CALLS ? last_flags : 0, -1));
+		ASSERT_OK(call(client, "s", text, 1, i, i == count ? last_flags : 0, -1));
 	}
 
-	for (int i = 1; i <= CALLS; i++) {
+	for (int i = 1; i <= count; i++) {
 		char text[] = { '0' + i, 0 };
 		__u64 cap = expect_next(server, DMRING_REC_REQUEST, text)->ref;
 
@@ -168,13 +175,14 @@ static void stall_and_expect_order(typeof(dmring_call_start) *call, unsigned int
 
 TEST(returned_calls_keep_their_order)
 {
-	stall_and_expect_order(dmring_call_queue, 0);
+	stall_and_expect_order(dmring_call_queue, CALLS, 0);
 	take_replies();
 }
 
+/* So few calls are all prefetched, and the one-way request arrives behind them. */
 TEST(nothing_overtakes_the_ordered_calls_behind_a_slow_one)
 {
-	stall_and_expect_order(dmring_call_start, DMRING_REQUEST_ONE_WAY);
+	stall_and_expect_order(dmring_call_start, 4, DMRING_REQUEST_ONE_WAY);
 }
 
 TEST(a_fast_server_keeps_its_max_requests)
