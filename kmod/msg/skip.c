@@ -71,8 +71,24 @@ bool dmring_reader_is_skipped(struct dmring_member *m)
 	return false;
 }
 
+/*
+ * A member that does not read never withdraws a request to ring. Each of its turns would count as
+ * that doorbell and wake the ring's thread, so its messages would never be batched.
+ */
+static void end_kick(struct dmring_member *m, u64 target)
+{
+	if (m->slot.kern->kick_at > target)
+		return;
+
+	WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
+	/* Its input may have been waiting for this position. */
+	if (m->attached)
+		dmring_idset_set(&m->ring->active, m->id);
+}
+
 static void move_base(struct dmring_member *m, u64 target)
 {
+	end_kick(m, target);
 	WRITE_ONCE(m->reader.cursor, target);
 	/* Pairs with the reader, which loads gap_end after log_base. */
 	smp_store_release(&m->slot.kern->log_base, target);
