@@ -396,6 +396,7 @@ static int __net_init netns_init(struct net *net)
 	INIT_LIST_HEAD(&dn->files);
 	mutex_init(&dn->share_lock);
 	INIT_LIST_HEAD(&dn->shares);
+	spin_lock_init(&dn->beats_lock);
 	xa_init_flags(&dn->containers, XA_FLAGS_ALLOC);
 	return 0;
 }

@@ -22,12 +22,6 @@
 
 #define LAP_MS		200U	/* a little less than the default heartbeat interval */
 
-/* Lap numbers wrap around and skip 0, which means that there is no lap. */
-static u16 next_lap(u16 lap)
-{
-	return (u16)(lap + 1) ?: 1;
-}
-
 static bool may_renew(const struct dmring_core *c)
 {
 	return c->change.phase == DMRING_PHASE_RUN && c->view.quorum;
@@ -137,10 +131,26 @@ static u64 next_start(const struct dmring_core *c)
 	return l->lap.number < 2 ? 0 : align_lap(l->lap_at + lap_interval(c));
 }
 
+/*
+ * With shared heartbeats, the first host saves a wake-up. It looks for its lap when the next one is
+ * due, which is when the other hosts see it complete too. Returns that time, or ~0.
+ */
+static u64 next_poll(const struct dmring_core *c, u64 now)
+{
+	const struct dmring_lease *l = &c->lease;
+	u64 at;
+
+	if (!c->in.sharing.has_shared || c->view.self || !may_renew(c) || l->lap.number < 2)
+		return ~0ULL;
+
+	at = align_lap(l->lap_at + lap_interval(c));
+	return now < at ? at : ~0ULL;
+}
+
 static void lead_laps(struct dmring_core *c, u64 now)
 {
 	struct dmring_lease *l = &c->lease;
-	struct dmring_lap next = { .number = next_lap(l->lap.number) };
+	struct dmring_lap next = { .number = dmring_next_lap(l->lap.number) };
 
 	if (l->lap.number && l->heard.number == l->lap.number) {
 		confirm(c);
@@ -160,7 +170,7 @@ static void follow_laps(struct dmring_core *c, u64 now)
 
 	if (!l->heard.number || l->heard.number == l->lap.number)
 		return;
-	if (l->lap.number && l->heard.number == next_lap(l->lap.number))
+	if (l->lap.number && l->heard.number == dmring_next_lap(l->lap.number))
 		confirm(c);
 	take_lap(c, l->heard, now);
 }
@@ -200,6 +210,7 @@ static void count_change(struct dmring_core *c, u64 now)
 u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 {
 	struct dmring_lease *l = &c->lease;
+	u64 due;
 
 	/* A host without peers is always confirmed. If it has peers now, that ends at this time. */
 	if (l->confirmed == DMRING_CONFIRMED_ALWAYS)
@@ -217,5 +228,9 @@ u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 	 */
 	l->ms = min(l->ms, DMRING_LEASE_MS(c->cfg.dead_ms));
 	count_change(c, now);
-	return min(next_start(c), dmring_quorum_is_lost(l->changes) ? ~0ULL : expiry(c));
+
+	due = next_poll(c, now);
+	l->polls = due != ~0ULL;
+	due = min(due, next_start(c));
+	return min(due, dmring_quorum_is_lost(l->changes) ? ~0ULL : expiry(c));
 }

@@ -23,6 +23,8 @@ void dmring_session_enter(struct dmring_session *s, enum dmring_session_state st
 	s->state = state;
 	s->since = now;
 	s->last_rx = now;
+	if (state == DMRING_SESSION_HANDSHAKE)
+		s->sharing = (struct dmring_sharing){ 0 };
 	if (state != DMRING_SESSION_STREAM)
 		return;
 	s->refused = false;
@@ -67,12 +69,12 @@ void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err)
 static const u32 legal[2][DMRING_SESSION_STREAM + 1] = {
 	[DMRING_OUT] = {
 		[DMRING_SESSION_HANDSHAKE] = BIT_OF(AUTH) | BIT_OF(HELLO) | BIT_OF(REFUSE),
-		[DMRING_SESSION_STREAM] = BIT_OF(BEAT),
+		[DMRING_SESSION_STREAM] = BIT_OF(BEAT) | BIT_OF(BEATS),
 	},
 	[DMRING_IN] = {
 		[DMRING_SESSION_HANDSHAKE] = BIT_OF(BEAT) | BIT_OF(REFUSE),
 		[DMRING_SESSION_STREAM] = BIT_OF(DATA) | BIT_OF(ACK) | BIT_OF(BEAT) |
-					  BIT_OF(ORDER) | BIT_OF(RECEIPT),
+					  BIT_OF(ORDER) | BIT_OF(RECEIPT) | BIT_OF(BEATS),
 	},
 };
 

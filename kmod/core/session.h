@@ -34,6 +34,24 @@ enum dmring_session_state {
 };
 
 /**
+ * struct dmring_sharing - shared heartbeats of one connection; see core-shared-beats.c
+ * @sent: BEAT frames sent; wraps
+ * @received: BEAT frames received; wraps
+ * @shared: heartbeats that were shared since the last BEAT
+ * @has_shared: any heartbeat was shared
+ * @own_left: IN: so many further heartbeats must be BEATs
+ * @needs_answer: the connector has not answered the acceptor's last shared heartbeat
+ */
+struct dmring_sharing {
+	u32 sent;
+	u32 received;
+	u32 shared;
+	bool has_shared;
+	u8 own_left;
+	bool needs_answer;
+};
+
+/**
  * struct dmring_session - one link
  * @dir: enum dmring_dir
  * @state: enum dmring_session_state
@@ -50,6 +68,7 @@ enum dmring_session_state {
  * @authenticates: the current connection began with AUTH
  * @wants_auth: OUT: the successor has rejected the last handshake because it lacked AUTH
  * @stalls: number of consecutive connections that stalled right after the HELLOs
+ * @sharing: heartbeats that travel through the base ring
  */
 struct dmring_session {
 	u8 dir;
@@ -66,6 +85,7 @@ struct dmring_session {
 	u64 last_tx;
 	u64 retry_at;
 	u64 backoff;
+	struct dmring_sharing sharing;
 	char why[DMRING_WHY_SIZE];
 };
 
@@ -112,10 +132,17 @@ static inline bool dmring_session_beats(const struct dmring_session *s)
 	       (s->dir == DMRING_IN && s->state == DMRING_SESSION_HANDSHAKE);
 }
 
-/* A host that is awake anyway sends a little early. On an idle ring, laps then set the pace. */
+/*
+ * A host that is awake anyway sends a little early. On an idle ring, laps then set the pace. That
+ * would end sharing: the connector can share only an answer, and the acceptor's next lap would
+ * follow before the answer.
+ */
 static inline bool dmring_session_beat_due(const struct dmring_session *s, u64 now)
 {
-	return dmring_session_beats(s) && now >= s->last_tx + s->beat - s->beat / 4;
+	bool shares = s->dir == DMRING_IN ? s->sharing.has_shared : s->sharing.shared;
+	u64 early = shares ? 0 : s->beat / 4;
+
+	return dmring_session_beats(s) && now >= s->last_tx + s->beat - early;
 }
 
 /* Has the connect, handshake or dead timeout expired? */

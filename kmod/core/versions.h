@@ -41,5 +41,6 @@
 #define DMRING_HOLD_VERSION		9	/* heartbeats name a host with a slow reader */
 #define DMRING_ONE_HOP_VERSION		9	/* express copies may bypass the sequencer */
 #define DMRING_PAUSED_VERSION		9	/* an offer may have DMRING_SERVERS_PAUSED */
+#define DMRING_SHARED_BEAT_VERSION	9	/* a base ring relays its followers' heartbeats */
 
 #endif /* _DMRING_CORE_VERSIONS_H */

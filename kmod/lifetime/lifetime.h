@@ -39,6 +39,7 @@ struct dmring_net {
 	struct list_head files;		/* protected by dmring_mutex */
 	struct mutex share_lock;	/* see net/shared_listener.c */
 	struct list_head shares;	/* rings that share a listener; under share_lock */
+	spinlock_t beats_lock;		/* see net/shared_beats.c */
 
 	/* See config/container.c. These are written under dmring_mutex. */
 	struct xarray containers;	/* the namespaces that use our rings; read under xa_lock */
@@ -69,6 +70,8 @@ struct dmring_ring *dmring_ring_get_visible(struct net *net, const char *name);
  * @prev is NULL, with a reference. Drops the reference to @prev.
  */
 struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev);
+/* The same for the first ring whose serial number is at least @serial */
+struct dmring_ring *dmring_ring_from(struct net *net, u64 serial);
 
 /*
  * member.c: a member, from open to its last reference

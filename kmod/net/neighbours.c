@@ -34,6 +34,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	mutex_init(&nb->meter.lock);
 	INIT_LIST_HEAD(&nb->pending);
 	INIT_LIST_HEAD(&nb->links);
+	dmring_shared_beats_init(nb);
 	dmring_shared_listener_begin(nb);
 	return dmring_listener_begin(nb);
 }
@@ -63,6 +64,7 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
 	dmring_direct_exit(nb);
 	dmring_listener_end(nb);
 	dmring_shared_listener_end(nb);
+	dmring_shared_beats_exit(nb);
 	dmring_tls_set_keys(&nb->keyring, NULL, NULL, 0);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
 }
@@ -481,7 +483,7 @@ u64 dmring_neighbours_deadline(struct dmring_neighbours *nb)
 	u64 at = dmring_core_deadline_full(&nb->ring->core, out_full, in_full);
 	struct dmring_conn *conn;
 
-	at = min(at, nb->quorum_due);
+	at = min3(at, nb->quorum_due, nb->relay.send_at);
 	if (nb->unreachable[0] && !nb->ring->core.closed)
 		at = min(at, nb->check_next);
 	list_for_each_entry(conn, &nb->pending, node)

@@ -32,10 +32,68 @@ struct dmring_shared_listener {
 	u32 queued;
 };
 
+/**
+ * struct dmring_beat_box - a shared heartbeat on its way between a follower and its base ring
+ * @node: outgoing: in dmring_beat_relay.posted, or empty
+ * @peer: node ID of the other host; incoming: 0 if the box is empty, also read without the lock
+ * @at: incoming: when it arrived (ns)
+ * @beat: the heartbeat
+ *
+ * Protected by dmring_net.beats_lock.
+ */
+struct dmring_beat_box {
+	struct list_head node;
+	u32 peer;
+	u64 at;
+	struct dmring_shared_beat beat;
+};
+
+/**
+ * struct dmring_beat_follower - a ring's use of its base ring for shared heartbeats
+ * @base: the base ring, or NULL; also read without the lock, as a hint
+ * @node: in the @followers of @base
+ * @inc: the incarnation under which it is listed there; only the ring's thread changes it
+ * @polls: a copy of dmring_lease.polls; only the ring's thread changes it
+ * @outbox: by enum dmring_dir; a newer heartbeat replaces an older one
+ * @inbox: likewise
+ *
+ * Protected by dmring_net.beats_lock.
+ */
+struct dmring_beat_follower {
+	struct dmring_neighbours *base;
+	struct hlist_node node;
+	u64 inc;
+	bool polls;
+	struct dmring_beat_box outbox[2];
+	struct dmring_beat_box inbox[2];
+};
+
+/**
+ * struct dmring_beat_relay - a base ring's part in shared heartbeats
+ * @followers: hashed by incarnation
+ * @count: their number
+ * @posted: the heartbeats to send, by enum dmring_dir
+ * @has_posts: the thread has been woken for them
+ * @to: the results of dmring_core_relays_to(); the thread writes them without the lock
+ * @send_at: when to send (ns), or U64_MAX; private to the thread
+ *
+ * Protected by dmring_net.beats_lock. The thread also reads @count and @has_posts without it.
+ */
+struct dmring_beat_relay {
+	struct hlist_head followers[64];
+	u32 count;
+	struct list_head posted[2];
+	bool has_posts;
+	u32 to[2];
+	u64 send_at;
+};
+
 struct dmring_neighbours {
 	struct dmring_ring *ring;	/* invariant */
 	struct dmring_waker waker;	/* invariant */
 	struct dmring_shared_listener share;
+	struct dmring_beat_follower follower;
+	struct dmring_beat_relay relay;
 	struct dmring_meter meter;
 
 	/* private to the thread, or to whoever has borrowed the links; see shortcut.c */
@@ -214,6 +272,29 @@ bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_c
 struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb);
 /* The number of rings that have this one as their base */
 u32 dmring_shared_listener_count(struct dmring_neighbours *base);
+
+/*
+ * shared_beats.c: heartbeats of idle followers on the links of their base ring
+ */
+
+void dmring_shared_beats_init(struct dmring_neighbours *nb);
+/* Detach all followers. Call this after the thread has ended. */
+void dmring_shared_beats_exit(struct dmring_neighbours *base);
+/* Let @nb use @base, or no ring if that is NULL. Call this under dmring_net.share_lock. */
+void dmring_shared_beats_attach(struct dmring_neighbours *nb, struct dmring_neighbours *base);
+/* Hand the heartbeat that is due to the base ring. Returns false if it needs the own link. */
+bool dmring_shared_beats_post(struct dmring_neighbours *nb, enum dmring_dir dir);
+/* Pass the heartbeats that the base ring has received to this ring's core. */
+void dmring_shared_beats_take(struct dmring_neighbours *nb);
+/* Call this after each tick of the lease. */
+void dmring_shared_beats_follow_lease(struct dmring_neighbours *nb);
+/* Hand the entries of a BEATS frame to the followers, right after the core has accepted it. */
+void dmring_shared_beats_deliver(struct dmring_neighbours *base, enum dmring_dir dir,
+				 const u8 *frame, u32 len);
+/* Call this in each pass. If it returns true, call the next function for both directions. */
+bool dmring_shared_beats_due(struct dmring_neighbours *base);
+/* Encode a BEATS frame, and return its length or 0. If @frame is NULL, drop the heartbeats. */
+u32 dmring_shared_beats_collect(struct dmring_neighbours *base, enum dmring_dir dir, u8 *frame);
 
 /*
  * neighbours_io.c: receiving and sending on the two links

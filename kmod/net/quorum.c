@@ -78,6 +78,7 @@ void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
 	u32 reported = ring->links.quorum_changes, changes = ring->core.lease.changes;
 
 	dmring_ring_show_lease(ring);
+	dmring_shared_beats_follow_lease(nb);
 	if (reported != changes || (nb->quorum_retry && now >= nb->quorum_retry))
 		notify_members(nb, now);
 	while (reported != changes)

@@ -48,6 +48,7 @@ static void set_base(struct dmring_neighbours *nb, const char *base, const char 
 	while (share->queued)
 		dmring_conn_close(dequeue(nb));
 	list_del_init(&share->node);
+	dmring_shared_beats_attach(nb, NULL);
 	strscpy(share->base, base, sizeof(share->base));
 	dmring_device_use(&share->device, device);
 	if (base[0])
@@ -117,6 +118,7 @@ bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_c
 	mutex_lock(&dn->share_lock);
 	list_for_each_entry(nb, &dn->shares, share.node) {
 		if (is_base_of(base, nb) && !strncmp(nb->ring->cfg.name, name, DMRING_NAME_SIZE)) {
+			dmring_shared_beats_attach(nb, base);
 			given = enqueue(nb, conn);
 			break;
 		}

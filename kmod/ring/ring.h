@@ -12,8 +12,8 @@
  *   topics->lock	subscriptions
  *   links.loan_lock	a spinlock that disables bottom halves; see net/shortcut.c
  *   ring->lock		a spinlock: members, log, retention and pump
- * util/report.c, util/account.c, socket/device.c, net/meter.c and net/shared_listener.c have locks
- * of their own, and document how those nest.
+ * util/report.c, util/account.c, socket/device.c, net/meter.c, net/shared_beats.c and
+ * net/shared_listener.c have locks of their own, and document how those nest.
  *
  * No page fault is handled under a lock that comes after member->lock in this order.
  * Nothing sleeps under ring->lock, and no task holds the locks of two rings. Waking members,

@@ -250,7 +250,7 @@ static u32 next_frame(struct links *l, struct end *e)
 		e->hello = false;
 		return dmring_core_put_hello(c, e->tx);
 	}
-	if (dmring_core_beat_due(c, dir, *l->now))
+	if (dmring_core_beat_due(c, dir, *l->now) && !(l->ops->share && l->ops->share(l, dir)))
 		return dmring_core_put_beat(c, dir, e->tx);
 	if (dir == DMRING_IN || (!e->follows && dmring_core_defers(c, *l->now)))
 		return 0;
@@ -458,6 +458,8 @@ void links_run(struct links *l, u32 steps)
 		repeat(links_pull, l, &l->pend[i], steps);
 	repeat(links_pull, l, &l->in, steps);
 	repeat(links_pull, l, &l->out, steps);
+	if (l->ops->take_shared)
+		l->ops->take_shared(l);
 	links_tick(l);
 	repeat(push, l, &l->in, steps);
 	repeat(push, l, &l->out, steps);

@@ -60,6 +60,9 @@ struct links_ops {
 	void (*unpacked)(struct links *l, struct end *e, const struct dmring_burst *b);
 	/* Encode the DATA frame of record @no. Returns its length. */
 	u32 (*record)(struct links *l, u64 no, u8 *buf);
+	/* Optional: try dmring_core_share_beat(), and pass on the shared heartbeats that have come. */
+	bool (*share)(struct links *l, enum dmring_dir dir);
+	void (*take_shared)(struct links *l);
 };
 
 struct links {

@@ -310,7 +310,8 @@ static u32 put_record(struct links *l, u64 no, u8 *buf)
 static const struct links_ops links_ops = {
 	.record_max = 4096, .read = end_read, .write = end_write, .close = end_close,
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = record_received,
-	.unpacked = burst_received, .record = put_record,
+	.unpacked = burst_received, .record = put_record, .share = relay_share,
+	.take_shared = relay_take,
 };
 
 static u64 next_run(const struct host *h)
@@ -321,6 +322,7 @@ static u64 next_run(const struct host *h)
 	u32 i;
 
 	at = min(at, l->lease_due);
+	at = min(at, relay_due(h));
 	at = min(at, net_arrives(h->w, &l->in));
 	at = min(at, net_arrives(h->w, &l->out));
 	for (i = 0; i < LINKS_PENDING; i++) {
@@ -600,6 +602,7 @@ void host_boot(struct world *w, u16 no)
 	h->superseded_at = SIM_NEVER;
 	h->next_len = 0;
 	h->earlier.seq = 0;
+	memset(h->relay, 0, sizeof(h->relay));
 	members_boot(h);
 	gaps_boot(h);
 	h->life = history_life(&w->history, no + 1, cfg.inc);

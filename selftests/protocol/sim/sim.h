@@ -547,6 +547,18 @@ void topics_skip(struct host *h);
  * host
  */
 
+struct relayed {
+	u64 at;
+	u16 from;
+	struct dmring_shared_beat beat;
+};
+
+/* The shared heartbeats on their way to one link of a host, in order; see relay.c */
+struct relay {
+	u32 count;
+	struct relayed queue[8];
+};
+
 struct host {
 	struct world *w;
 	u16 no;			/* node ID - 1 */
@@ -570,6 +582,7 @@ struct host {
 	u64 retransmits, carried;	/* of the ring's two links, as in the kernel */
 	struct earlier earlier;
 	struct links links;
+	struct relay relay[2];	/* by enum dmring_dir */
 	struct calls calls;
 	struct direct direct;
 	struct topics topics;
@@ -731,6 +744,16 @@ void lease_note_stall(struct host *h);
 void lease_check_delivery(const struct host *h);
 void lease_check(const struct host *h);
 bool lease_all_held(const struct world *w);
+
+/*
+ * relay
+ */
+
+/* The ring shares its heartbeats. If it is a follower, its coordinators also rest. */
+bool relay_is_used(const struct world *w);
+bool relay_share(struct links *l, enum dmring_dir dir);
+void relay_take(struct links *l);
+u64 relay_due(const struct host *h);
 
 /*
  * world

@@ -32,6 +32,12 @@ struct conn {
 	u32 users;
 };
 
+/* A shared heartbeat on its way through the base ring */
+struct relayed {
+	u64 at;		/* 0 for none */
+	struct dmring_shared_beat beat;
+};
+
 static struct far {
 	u64 now;
 	u64 rnd;
@@ -39,6 +45,10 @@ static struct far {
 	u64 cut_from, cut_to;
 	u64 pause_from, pause_to;	/* host 2 is paused in this interval */
 	struct links links[2];
+	bool shares;			/* a base ring offers to relay heartbeats */
+	bool loses[2];			/* it loses those that are sent on this enum dmring_dir */
+	struct relayed relayed[2][2];	/* by receiving host and enum dmring_dir */
+	u32 frames;			/* sent on the ring's own links */
 	u32 downs;
 	char why[DMRING_WHY_SIZE];	/* cause of the last link failure */
 } net;
@@ -56,6 +66,7 @@ static int far_write(struct links *l, struct end *e, const u8 *data, u32 len)
 	(void)l;
 	if (net.now < e->conn->open_at[e->side] || w->last - w->first == FRAMES)
 		return 0;
+	net.frames++;
 	w->stuck |= is_cut();
 	if (w->stuck)
 		return len;
@@ -117,9 +128,38 @@ static void far_acts(struct links *l, const struct dmring_act *act)
 	strcpy(net.why, act->why);
 }
 
+static bool far_share(struct links *l, enum dmring_dir dir)
+{
+	u32 peer = l == net.links;
+	struct relayed r = { .at = net.now + net.delay + MS };
+
+	if (!dmring_core_share_beat(l->core, dir, net.shares ? peer + 1 : 0, net.now, &r.beat))
+		return false;
+
+	if (!is_cut() && !net.loses[dir])
+		net.relayed[peer][!dir] = r;
+	return true;
+}
+
+static void far_take_shared(struct links *l)
+{
+	u64 timer = min(l->lease_due, dmring_core_deadline(l->core));
+	u32 self = l - net.links;
+
+	for (enum dmring_dir dir = DMRING_OUT; dir <= DMRING_IN; dir++) {
+		struct relayed *r = &net.relayed[self][dir];
+
+		if (!r->at || r->at > net.now || (l->core->lease.polls && net.now < timer))
+			continue;
+
+		dmring_core_shared_beat(l->core, dir, !self + 1, r->at, &r->beat);
+		r->at = 0;
+	}
+}
+
 static const struct links_ops far_ops = {
 	.read = far_read, .write = far_write, .close = far_close, .connect = far_connect,
-	.acts = far_acts,
+	.acts = far_acts, .share = far_share, .take_shared = far_take_shared,
 };
 
 /* Complete a connection attempt on each side once the delay has passed. */
@@ -283,4 +323,188 @@ TEST_SLOW(latency_the_default_outlasts_a_pause_at_every_phase_of_the_heartbeat)
 
 	CHECK(is_closed() && !net.downs);
 	end();
+}
+
+/*
+ * Shared heartbeats
+ */
+
+#define PHASES	40	/* they cover the 2 s between two BEATs */
+
+static void begin_sharing(u32 phase)
+{
+	begin(1, DMRING_DEFAULT_DEAD_MS);
+	net.shares = true;
+	until_closed(1000);
+	pass_ms(3000 + 53 * phase);
+	CHECK(is_closed() && !net.downs);
+}
+
+static u32 until_down(void)
+{
+	u32 ms;
+
+	for (ms = 0; ms < 10000 && !net.downs; ms++)
+		pass_ms(1);
+	return ms;
+}
+
+/* Returns the greatest age of a confirmation within the next @ms (ms). */
+static u64 watch_leases(u32 ms)
+{
+	u64 age = 0;
+
+	while (ms--) {
+		pass_ms(1);
+		age = max(age, net.now - min(c.lease.confirmed, other.lease.confirmed));
+	}
+	return age / MS;
+}
+
+TEST_SLOW(shared_heartbeats_spare_the_own_links_and_renew_the_lease)
+{
+	u32 shared;
+
+	begin_sharing(0);
+	net.frames = 0;
+	CHECK(watch_leases(20000) <= 410);
+	shared = net.frames;
+
+	net.shares = false;
+	net.frames = 0;
+	pass_ms(20000);
+	CHECK(shared && 7 * shared < net.frames && !net.downs);
+	end();
+}
+
+TEST_SLOW(shared_heartbeats_find_a_dead_host_in_time)
+{
+	for (u32 i = 0; i < PHASES; i++) {
+		u32 took;
+
+		begin_sharing(i);
+		net.pause_from = net.now;
+		net.pause_to = ~0ULL;
+		took = until_down();
+		CHECK(took >= 466 && took <= 703);
+		end();
+	}
+}
+
+TEST_SLOW(shared_heartbeats_outlast_a_pause)
+{
+	begin_sharing(0);
+	for (u32 i = 0; i < PHASES; i++) {
+		net.pause_from = net.now;
+		net.pause_to = net.now + 450 * MS;
+		pass_ms(4000 + 7 * i);
+	}
+
+	CHECK(is_closed() && !net.downs);
+	end();
+}
+
+TEST_SLOW(shared_heartbeats_outlast_a_base_ring_that_loses_them)
+{
+	for (u32 i = 0; i < PHASES; i++) {
+		begin_sharing(i);
+		net.loses[DMRING_OUT] = i % 3 != 0;
+		net.loses[DMRING_IN] = i % 3 != 1;
+		CHECK(watch_leases(6000) <= 900 && !net.downs);
+		end();
+	}
+}
+
+TEST_SLOW(shared_heartbeats_do_not_hide_a_frame_that_is_stuck)
+{
+	for (u32 i = 0; i < PHASES; i++) {
+		begin_sharing(i);
+		net.links[0].out.conn->wire[0].stuck = true;
+		dmring_core_add(&c, 0, 0, 10);
+		dmring_core_sent(&c, dmring_core_next_no(&c) - 1);
+		CHECK(until_down() <= 703);
+		end();
+	}
+}
+
+TEST_SLOW(shared_heartbeats_do_not_hide_a_stalled_idle_link)
+{
+	for (u32 i = 0; i < 2 * PHASES; i++) {
+		begin_sharing(i / 2);
+		net.links[0].out.conn->wire[i % 2].stuck = true;
+		CHECK(until_down() <= 2510);
+		end();
+	}
+}
+
+TEST_SLOW(shared_heartbeats_give_way_to_a_hold)
+{
+	for (u32 i = 0; i < PHASES; i++) {
+		begin_sharing(i);
+		other.hold = DMRING_HOLD_LASTING;
+		pass_ms(205);
+		CHECK(dmring_core_holder(&c, DMRING_HOLD_LASTING) == 2);
+
+		other.hold = DMRING_HOLD_NONE;
+		pass_ms(205);
+		CHECK(!dmring_core_holder(&c, DMRING_HOLD_BRIEF));
+		end();
+	}
+}
+
+/* If an old lap came again, the next one would confirm a time that no lap has proved. */
+TEST(shared_heartbeats_that_are_stale_or_misdirected_are_ignored)
+{
+	struct dmring_shared_beat good, bad[4];
+	u16 lap;
+
+	begin_sharing(0);
+	lap = c.lease.heard.number;
+	good = (struct dmring_shared_beat){
+		.inc = c.cfg.inc, .view = c.view.number, .beats = c.out.sharing.received,
+		.lap = lap + 1,
+	};
+	for (u32 i = 0; i < ARRAY_SIZE(bad); i++)
+		bad[i] = good;
+	bad[0].inc++;
+	bad[1].view++;
+	bad[2].beats--;
+	bad[3].lap = lap - 1;
+
+	for (u32 i = 0; i < ARRAY_SIZE(bad); i++)
+		dmring_core_shared_beat(&c, DMRING_OUT, 2, net.now, &bad[i]);
+	dmring_core_shared_beat(&c, DMRING_OUT, 3, net.now, &good);
+	CHECK(c.lease.heard.number == lap);
+
+	dmring_core_shared_beat(&c, DMRING_OUT, 2, net.now, &good);
+	CHECK(c.lease.heard.number == lap + 1);
+	end();
+}
+
+static int shared_on(u16 version, enum dmring_dir dir, struct dmring_shared_beat b, u32 extra)
+{
+	struct dmring_core_cfg cfg = config(2);
+
+	join_cfg(&cfg, version);
+	CHECK(!!dmring_core_relays_to(&c, dir) == (version >= DMRING_SHARED_BEAT_VERSION));
+
+	dmring_wire_put_shared_beat(buf, 0, &b);
+	dmring_put32(buf, dmring_wire_put_shared_beats(buf, 1) + extra);
+	return receive_frame(&c, dir, buf);
+}
+
+TEST(shared_heartbeats_are_validated_by_the_base_ring)
+{
+	const struct dmring_shared_beat lap = { .inc = 1, .lap = 1, .wish = 3400, .grant = 3400 };
+	const struct dmring_shared_beat answer = { .inc = 1 }, bad[] = {
+		{ .lap = 1 }, { .inc = 1, .lap = 0x10000 }, { .inc = 1, .wish = 1 },
+		{ .inc = 1, .lap = 1, .grant = DMRING_LEASE_MS(DMRING_DEAD_MAX) + 1 },
+	};
+
+	CHECK(!shared_on(9, DMRING_OUT, lap, 0) && !shared_on(9, DMRING_IN, answer, 0));
+	CHECK(shared_on(8, DMRING_OUT, lap, 0) == -EPROTO);
+	CHECK(shared_on(9, DMRING_OUT, lap, 1) == -EPROTO);
+	CHECK(shared_on(9, DMRING_IN, lap, 0) == -EPROTO);
+	for (u32 i = 0; i < ARRAY_SIZE(bad); i++)
+		CHECK(shared_on(9, DMRING_OUT, bad[i], 0) == -EPROTO);
 }
