@@ -360,23 +360,29 @@ struct dmring_ring *dmring_ring_get_visible(struct net *net, const char *name)
 	return ring;
 }
 
-struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev)
+struct dmring_ring *dmring_ring_from(struct net *net, u64 serial)
 {
 	struct dmring_ring *ring, *found = NULL;
-	u64 after = prev ? prev->serial : 0;
 	struct dmring_net *dn;
 
 	mutex_lock(&dmring_mutex);
 	dn = visible_in(dmring_netns(net));
-	/* Search by serial number, because @prev may have been removed from the list. */
 	list_for_each_entry(ring, &dn->rings, net_node) {
-		if (ring->serial > after) {
+		if (ring->serial >= serial) {
 			found = ring;
 			kref_get(&found->ref);
 			break;
 		}
 	}
 	mutex_unlock(&dmring_mutex);
+	return found;
+}
+
+struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev)
+{
+	/* Search by serial number, because @prev may have been removed from the list. */
+	struct dmring_ring *found = dmring_ring_from(net, prev ? prev->serial + 1 : 0);
+
 	if (prev)
 		dmring_ring_put(prev);
 	return found;

@@ -518,7 +518,7 @@ static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, stru
 {
 	int err;
 
-	if (ring->serial < d->serial || (d->only && ring->serial != d->only))
+	if (d->only && ring->serial != d->only)
 		return 0;
 	if (d->details && dmring_ring_is_hidden(ring, s->sk))
 		return 0;
@@ -567,10 +567,12 @@ static int dump(struct sk_buff *skb, struct netlink_callback *cb)
 		err = dump_begin(cb, net, d);
 	if (err)
 		return err;
-	for (ring = dmring_ring_next(net, NULL); ring; ring = dmring_ring_next(net, ring)) {
+
+	ring = dmring_ring_from(net, max(d->serial, d->only));
+	for (; ring; ring = dmring_ring_next(net, ring)) {
 		s.admin = administers(cb->skb, net, ring);
 		err = dump_ring(&s, ring, d);
-		if (err) {
+		if (err || d->only) {
 			dmring_ring_put(ring);
 			return skb->len ? skb->len : err;
 		}
