@@ -570,6 +570,7 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_GAVE_UP,		/* flag: filled to join, so it cannot stay in its view */
 	DMRING_A_VIEW_BLOCKED,		/* flag: accepted input waits for space in the log */
 	DMRING_A_VIEW_DEPARTED,		/* flag: a departed member's input is not in the log yet */
+	DMRING_A_VIEW_ONE_HOP,		/* flag: express copies bypass the sequencer */
 
 	__DMRING_A_VIEW_MAX
 };

@@ -216,6 +216,7 @@ static int get_view(void *host, struct kernel_view *k)
 
 	k->view = c->view;
 	k->sequencer = c->view.node[c->retain.order.sequencer];
+	k->one_hop = c->retain.one_hop;
 	k->fresh = h->coordinated && c->view.number == DMRING_VIEW_STATIC;
 	k->closed = c->closed || c->view.count == 1;
 	k->inc = c->cfg.inc;

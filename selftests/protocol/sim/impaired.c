@@ -276,8 +276,9 @@ static void expect_handover(struct trial *t)
 {
 	const struct dmring_view *view = &t->w->host[t->sender].core.view;
 	const struct lane *lane = &t->ailment->lane;
-	bool uses_copies = t->w->o.hosts > 3 || t->w->o.order != DMRING_ORDER_FIFO;
-	bool moves = uses_copies && !lane->kbit;
+	const struct dmring_retain *r = &t->w->host[t->sender].core.retain;
+	bool relays = (t->w->o.hosts > 3 || t->w->o.order != DMRING_ORDER_FIFO) && !r->one_hop;
+	bool moves = relays && !lane->kbit;
 	u32 expected = view->number + moves;
 
 	/* A loss of 2 % is not named all the time. */

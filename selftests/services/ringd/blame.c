@@ -288,6 +288,18 @@ TEST(the_role_does_not_move_to_a_host_that_has_just_recovered)
 	CHECK(!next_view());
 }
 
+TEST(a_sequencer_that_the_copies_bypass_keeps_its_role)
+{
+	start(HOSTS, true);
+	c->cfg.excludes_slow = false;
+	c->cfg.fifo = true;
+	impair(1, IMPAIRMENT_STALLS, 30);
+	CHECK(next_view() == 12345);
+
+	c->votes.k.one_hop = true;
+	CHECK(!next_view());
+}
+
 TEST(a_lossy_sequencer_stays_in_the_ring_unless_the_handover_stalls)
 {
 	start(HOSTS, true);

@@ -51,7 +51,7 @@ latency() {
 	grep "^from $to " "$tmp/steady$from" | tail -n 20 | cut -d' ' -f4 | sort -n | sed -n 10p
 }
 
-sequencer() { value_of sequencer "$(ctl 1 -j view show v)"; }
+sequencer() { value_of sequencer "$(ctl 1 -j view show "$1")"; }	# RING
 
 # expect_named PATTERN: every healthy host names host 3 with that text
 expect_named() {
@@ -148,23 +148,24 @@ t_kept() {
 	expect_unharmed
 }
 
-about[sequencer]='a distant sequencer hands over its role in one view change, and does not get it back'
+about[sequencer]='a distant sequencer hands over its role once, unless the copies of its ring bypass it'
 t_sequencer() {
-	local victim view
+	local victim view fifo_view
 	start
-	victim=$(sequencer) view=$(of_ring 1 v view)
+	victim=$(sequencer t) view=$(of_ring 1 t view) fifo_view=$(of_ring 1 v view)
 	load "$victim"
 
 	succeeds wire set "$victim" both delay 50
-	eventually 180 grep -q "v: .*replacing host $victim as the sequencer (too slow)" "$tmp"/ringd?
-	eventually 60 output_is $((view + 1)) of_ring 1 v view
+	eventually 180 grep -q "t: .*replacing host $victim as the sequencer (too slow)" "$tmp"/ringd?
+	eventually 60 output_is $((view + 1)) of_ring 1 t view
 	expect_views "$all"
-	matches 'the sequencer' "^(${healthy// /|})\$" "$(sequencer)"
+	matches 'the sequencer' "^(${healthy// /|})\$" "$(sequencer t)"
 
 	repair
 	expect_health 1 ^HEALTHY 0
 	expect_flow
-	equal 'the view after the recovery' $((view + 1)) "$(of_ring 1 v view)"
+	equal 'the view after the recovery' $((view + 1)) "$(of_ring 1 t view)"
+	equal 'the view of the fifo ring' "$fifo_view" "$(of_ring 1 v view)"
 	expect_unharmed
 }
 

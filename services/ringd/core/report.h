@@ -15,6 +15,7 @@
  * struct kernel_view - the state of a ring in this host's kernel
  * @view: the current view; number 1 in a ring that has had no view change
  * @sequencer: node ID of the sequencer of @view; 0 before protocol version 8
+ * @one_hop: express copies bypass the sequencer in @view
  * @fresh: the ring is coordinated, and has not entered a view yet
  * @closed: all links are up
  * @inc: this host's incarnation
@@ -34,6 +35,7 @@
 struct kernel_view {
 	struct dmring_view view;
 	u32 sequencer;
+	bool one_hop;
 	bool fresh;
 	bool closed;
 	u64 inc;

@@ -96,14 +96,19 @@ static bool is_calm(const struct coordinator *c)
 	       c->now >= c->backlog_at + CALM_TIME;
 }
 
+/* Only the kernel knows whether the ring's protocol version has copies of one hop. */
+static bool relays_copies(const struct coordinator *c, const struct plan *p)
+{
+	return dmring_copies_save_hops(p->base.count, c->cfg.fifo) && !c->votes.k.one_hop;
+}
+
 u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p)
 {
 	u16 i = roster_index(c, c->votes.k.sequencer);
 
 	if (i == c->count || !blame_is_lasting(c, &c->known[i]) || p->role[c->self] != ROLE_STAYS)
 		return c->count;
-	if (!dmring_copies_save_hops(p->base.count, c->cfg.fifo) || !is_calm(c) ||
-	    has_old_host(c, p))
+	if (!relays_copies(c, p) || !is_calm(c) || has_old_host(c, p))
 		return c->count;
 
 	return fitness_of(c, p, find_fittest(c, p)) == FIT_STAYS ? i : c->count;
