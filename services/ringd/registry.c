@@ -411,23 +411,33 @@ static void receive_if_due(struct registry *reg, u64 *due)
 	*due = loop_now() + RECEIVE_INTERVAL;
 }
 
+static bool has_work(const struct managed_ring *mr, u64 now)
+{
+	return mr && (min(mr->due, measure_due(mr)) <= now || mr->deleted || mr->id_conflict);
+}
+
 void registry_run(struct registry *reg)
 {
-	u64 receive_at = loop_now() + RECEIVE_INTERVAL;
+	u64 now = loop_now(), receive_at = now + RECEIVE_INTERVAL;
 	struct registry_entry *e;
 
+	announce_reload(reg);
 	for (e = reg->first; e; e = e->next) {
-		if (e->managed && measure_due(e->managed) <= loop_now())
+		if (!has_work(e->managed, now))
+			continue;
+
+		if (measure_due(e->managed) <= loop_now())
 			measure_run(e->managed);
-		if (e->managed && e->managed->due <= loop_now())
+		if (e->managed->due <= loop_now())
 			ring_run(e->managed);
-		if (e->managed && e->managed->deleted)
+		if (e->managed->deleted)
 			handle_deletion(reg, e);
-		else if (e->managed && e->managed->id_conflict)
+		else if (e->managed->id_conflict)
 			restart_with_new_id(reg, e);
 
 		announce_reload(reg);
 		receive_if_due(reg, &receive_at);
+		now = loop_now();
 	}
 
 	if (loop_now() < reg->reconcile_at)

@@ -409,6 +409,7 @@ void daemon_start(struct world *w, u16 no)
 		sim_fail(w, "cannot start the coordinator", no + 1, "");
 	if (w->base)
 		d->c->base = daemon_coordinator(w->base, no);
+	d->c->may_rest = w->base && relay_is_used(w);
 	for (i = 0; i < w->o.hosts; i++)
 		roster_add(d->c, i + 1);
 	if (w->o.impaired)

@@ -19,6 +19,7 @@
 #define SECOND		(1000 * MS)
 #define STEP		(5 * MS)
 #define PAUSE_MAX	(4 * SECOND)
+#define REST_TIME	(9 * SECOND)	/* until a resting follower relies on its base ring */
 #define CUT_TIME	(12 * SECOND)
 
 enum { BASE, FOLLOWER, RINGS };
@@ -326,6 +327,8 @@ void zones_run(struct world *w)
 		r->w->delay = MS / 2;
 	}
 	run_for(&t, 4 * SECOND + below(w, SECOND));
+	if (relay_is_used(follower))
+		run_for(&t, REST_TIME);
 	try_troubles(&t);
 
 	if (follower->failed)

@@ -14,12 +14,13 @@ static struct persistent_state disk;
 static struct coordinator *c;
 static bool is_closed, is_fresh;
 static u64 probe_timeout;
-static u32 lost_successor;
+static u32 lost_successor, polls;
 static u32 reports_to[HOSTS + 1];
 static char last_line[COORDINATOR_TEXT_SIZE];
 
 static int get_view(void *host, struct kernel_view *k)
 {
+	polls++;
 	*k = (struct kernel_view){
 		.view = disk.view, .inc = 11, .closed = is_closed, .fresh = is_fresh,
 		.down[1] = lost_successor, .sequencer = 1,
@@ -515,6 +516,78 @@ TEST(a_writing_host_is_silent_only_towards_old_hosts)
 	host(1)->r.is_writing = false;
 	gossip_reply(c, 2);
 	CHECK(reports_to[2] == 1);
+}
+
+/* The base ring hears the hosts up to @heard every second. The follower hears nobody. */
+static void pass_seconds(u32 seconds, struct coordinator *base, u32 heard)
+{
+	while (seconds--) {
+		for (u32 node = 2; node <= heard; node++)
+			base->known[node - 1].heard_at = c->now;
+		coordinator_run(c, c->now + SECOND);
+	}
+}
+
+/* Returns the base ring. */
+static struct coordinator *start_resting(void)
+{
+	struct coordinator *base;
+
+	start(HOSTS, true);
+	base = c;
+	start(HOSTS, true);
+	c->base = base;
+	c->may_rest = true;
+	coordinator_run(c, c->now);
+
+	for (u32 node = 2; node <= HOSTS; node++)
+		hear(node);
+	pass_seconds(6, base, HOSTS);
+	memset(reports_to, 0, sizeof(reports_to));
+	polls = 0;
+	return base;
+}
+
+TEST(a_resting_follower_reports_rarely_except_to_old_hosts)
+{
+	struct coordinator *base = start_resting();
+
+	host(2)->r.may_rest = false;
+	for (u32 second = 0; second < 20; second++) {
+		host(2)->heard_at = c->now;
+		pass_seconds(1, base, HOSTS);
+	}
+
+	CHECK(reports_to[2] == 20 && reports_to[3] == 2 && polls <= 2);
+	CHECK(!c->degraded_at && detector_state(c, 2) == HOST_REACHABLE);
+}
+
+TEST(a_resting_follower_misses_a_ringd_as_soon_as_its_base_ring_does)
+{
+	struct coordinator *base = start_resting();
+
+	pass_seconds(4, base, HOSTS - 1);
+	CHECK(!host(5)->missing_since);
+	pass_seconds(1, base, HOSTS - 1);
+	CHECK(host(5)->missing_since && !host(4)->missing_since);
+}
+
+TEST(a_restarted_ringd_has_to_report_on_a_resting_follower)
+{
+	struct coordinator *base = start_resting();
+
+	coordinator_resend(c, 5);
+	pass_seconds(5, base, HOSTS);
+	CHECK(host(5)->missing_since && !host(4)->missing_since);
+}
+
+TEST(a_kernel_event_ends_the_rest)
+{
+	start_resting();
+	is_closed = false;
+	coordinator_kernel_changed(c);
+	coordinator_run(c, c->now + SECOND / 10);
+	CHECK(c->degraded_at && reports_to[3]);
 }
 
 TEST(the_disks_of_old_hosts_count_as_fast)

@@ -52,8 +52,11 @@ void coordinator_resend(struct coordinator *c, u32 node)
 {
 	u16 i = roster_index(c, node);
 
-	if (i < c->count)
-		c->known[i].sent_at = 0;
+	if (i == c->count)
+		return;
+
+	c->known[i].sent_at = 0;
+	c->known[i].reported_at = 0;
 }
 
 void coordinator_announce_reload(struct coordinator *c, u64 now)
@@ -94,7 +97,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
-	bool closed, leaves, leads, is_writing;
+	bool closed, leaves, leads, is_writing, may_rest;
 	u8 phase, auth;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
@@ -110,6 +113,7 @@ static struct digest digest_of(const struct report *r)
 	g.leaves = r->leaves;
 	g.leads = r->leads;
 	g.is_writing = r->is_writing;
+	g.may_rest = r->may_rest;
 	g.phase = r->phase;
 	g.auth = r->auth;
 	g.wants = r->wants;
@@ -171,6 +175,7 @@ static void update_report(struct coordinator *c)
 	disk_report(c, r);
 	r->leads = c->step != REQ_NONE;
 	r->leaves = c->leaves;
+	r->may_rest = c->may_rest;
 	if (c->votes.k.closed)
 		c->closed_at = c->now;
 	r->reloads = c->now < c->reloads_until;
@@ -194,7 +199,9 @@ static bool is_filling(const struct coordinator *c)
 /* Poll the kernel if it may have changed, and update the report. Returns false on failure. */
 static bool poll_kernel(struct coordinator *c)
 {
-	if (c->now >= c->poll_at || !c->poll_ok || c->votes.store_failed || is_filling(c)) {
+	u64 poll_at = c->poll_at ? c->poll_at + rest_interval(c) : 0;
+
+	if (c->now >= poll_at || !c->poll_ok || c->votes.store_failed || is_filling(c)) {
 		int err = votes_refresh(&c->votes);
 
 		if (err != -EINPROGRESS)
@@ -295,6 +302,7 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 	c->known[i].r = *r;
 	check_rollback(c, &c->known[i]);
 	c->known[i].heard_at = now;
+	c->known[i].reported_at = now;
 	c->known[i].missing_since = 0;
 	c->known[i].removed = false;
 	if (want_reply)
@@ -425,6 +433,7 @@ u64 coordinator_run(struct coordinator *c, u64 now)
 		c->due = now + RETRY_INTERVAL;
 		return c->due;
 	}
+	rest_hear_base(c);
 	check_degraded(c);
 	outage_run(c);
 	detector_run(c);

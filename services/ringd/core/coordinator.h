@@ -22,6 +22,7 @@
  *	sequencer		which host is the sequencer
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
+ *	rest			idle followers report rarely
  *	describe		log messages
  *	failure-detector	reachability and flap damping
  *	roster			the table of known hosts
@@ -116,7 +117,8 @@ struct probe {
  * @sent_at: when it was last sent this host's report, 0 for never
  * @outdated: this host's report has changed since then
  * @suspect_since: since when a neighbour's kernel has had no link to it, else 0
- * @heard_at: when its last report arrived, 0 for never
+ * @heard_at: when its last report arrived, 0 for never; see also rest_hear_base()
+ * @reported_at: the same for this ring alone; 0 if the host may have restarted since then
  * @removed: it was removed permanently, and quorums do not count it
  * @non_reporting: it runs but does not take part, so it may have a ring without this host
  * @rejected: it cannot authenticate its links, so its messages are ignored
@@ -143,6 +145,7 @@ struct known_host {
 	bool outdated;
 	u64 suspect_since;
 	u64 heard_at;
+	u64 reported_at;
 	bool removed;
 	bool non_reporting;
 	bool rejected;
@@ -255,6 +258,8 @@ struct plan {
 /**
  * struct coordinator - the state of one host for one ring. Times are in ns.
  * @base: the coordinator of the base ring, or NULL; the caller sets it after coordinator_init()
+ * @may_rest: this follower may rest (rest.c); the caller sets it
+ * @changed_at: when this host's report last changed
  * @degraded_at: since when the ring has needed attention, 0 while it is healthy
  * @run_at: when coordinator_run() was last called
  * @due: when coordinator_run() is next due
@@ -295,6 +300,8 @@ struct coordinator {
 	void *host;
 	struct votes votes;
 	const struct coordinator *base;
+	bool may_rest;
+	u64 changed_at;
 	u64 now;
 	u64 degraded_at;
 	u64 run_at;
@@ -515,6 +522,9 @@ void roster_forget(struct coordinator *c, u16 i);
 
 /* The report interval for host @i (ns). For this host: the shortest interval to any host. */
 u64 detector_interval(const struct coordinator *c, u16 i);
+
+/* The time between two reports of a healthy ring (ns) */
+u64 detector_idle_interval(const struct coordinator *c);
 
 /* The longest report interval to any host that is heard, while the ring is degraded (ns) */
 u64 detector_round_interval(const struct coordinator *c);

@@ -24,7 +24,7 @@
 #define LINK_LIMIT	(7000 * MS)	/* WireGuard retries after 5 s */
 
 /* Reports are all-to-all, so the interval grows with the ring. */
-static u64 idle_interval(const struct coordinator *c)
+u64 detector_idle_interval(const struct coordinator *c)
 {
 	return max(1000 * MS, 100 * MS * c->count);
 }
@@ -38,7 +38,7 @@ static u64 degraded_interval(const struct coordinator *c, u64 shortest)
 	u64 age = c->now - max(c->degraded_at, c->sped_up_at);
 
 	shortest = max(shortest, votes_live(&c->votes) ? 20 * MS : 100 * MS);
-	return min(shortest + 2 * c->lag + age / 16, idle_interval(c));
+	return min(shortest + 2 * c->lag + age / 16, detector_idle_interval(c));
 }
 
 u64 detector_round_interval(const struct coordinator *c)
@@ -63,7 +63,7 @@ u64 detector_interval(const struct coordinator *c, u16 i)
 	if (c->degraded_at)
 		return degraded_interval(c, is_awaited(c, i) ? 2 * MS * c->count : c->round);
 	/* Probe hosts outside the view more often, to notice their return early. */
-	return idle_interval(c) / (votes_has(&c->votes, c->known[i].node) ? 1 : 2);
+	return detector_idle_interval(c) / (votes_has(&c->votes, c->known[i].node) ? 1 : 2);
 }
 
 enum reachability detector_state(const struct coordinator *c, u16 i)
@@ -193,7 +193,7 @@ static u64 silence_timeout(const struct coordinator *c, u32 node)
 	/* The links do not show that the host has stopped the ring for a view change. */
 	if (c->degraded_at && is_change_begun(c))
 		return max(timeout, RESTART_TIME);
-	return 5 * idle_interval(c);
+	return 5 * detector_idle_interval(c);
 }
 
 /* The default dead timeout is for TCP's retransmissions. A longer one is for slow hosts. */

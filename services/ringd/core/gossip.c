@@ -26,6 +26,7 @@ void gossip_changed(struct coordinator *c)
 {
 	u16 i;
 
+	c->changed_at = c->now;
 	for (i = 0; i < c->count; i++)
 		c->known[i].outdated = true;
 }
@@ -59,7 +60,7 @@ static u64 interval(const struct coordinator *c, u16 i)
 	if (k->missing_since)
 		return max(base, search_interval(c, k));
 	if (!k->outdated)
-		return base;
+		return rest_is_agreed(c, k) ? max(base, rest_interval(c)) : base;
 	/* Only the leader of a view change needs to see its steps. */
 	if (c->votes.k.phase != DMRING_PHASE_RUN && c->votes.leader)
 		return k->node == c->votes.leader ? 0 : base;
@@ -69,6 +70,9 @@ static u64 interval(const struct coordinator *c, u16 i)
 /* A host that sees no fault reports too rarely, unless it is asked to reply. */
 static bool needs_reply(const struct coordinator *c, u16 i)
 {
+	if (rest_needs_report(&c->known[i]))
+		return true;
+
 	return c->degraded_at && (detector_state(c, i) != HOST_REACHABLE ||
 				  c->known[i].heard_at + detector_interval(c, i) / 2 <= c->now);
 }

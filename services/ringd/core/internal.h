@@ -80,6 +80,22 @@ void gossip_reply(struct coordinator *c, u32 node);
 u64 gossip_run(struct coordinator *c);
 
 /*
+ * rest.c: Followers that leave it to their base ring to show that the ringds run
+ */
+
+/* The time between two reports or polls while this host rests (ns), otherwise 0 */
+u64 rest_interval(const struct coordinator *c);
+
+/* May this host and @k leave out reports to each other? */
+bool rest_is_agreed(const struct coordinator *c, const struct known_host *k);
+
+/* @k may be resting, so it has to be asked for the report that this host waits for. */
+bool rest_needs_report(const struct known_host *k);
+
+/* Counts the base ring's reports as those of the hosts that may be resting. */
+void rest_hear_base(struct coordinator *c);
+
+/*
  * founding.c: The parts for rules.c
  */
 

@@ -182,12 +182,14 @@ static void activity(struct codec *w, struct report *r)
 		r->leads = false;
 		r->is_writing = false;
 		r->write_ms = 0;
+		r->may_rest = false;
 		return;
 	}
 
 	flag(w, &r->leads);
 	flag(w, &r->is_writing);
 	NUMBER(w, r->write_ms, 4);
+	flag(w, &r->may_rest);
 }
 
 static void report(struct codec *w, struct report *r)

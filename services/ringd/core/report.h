@@ -123,6 +123,7 @@ struct probe_report {
  * @leads: it is leading an attempt
  * @is_writing: it waits for its disk, and repeats its last durable state meanwhile
  * @write_ms: how long a write of its state file takes, at least 1; 0 before release 1.4
+ * @may_rest: it may leave out reports to hosts that say so too; see rest.c
  */
 struct report {
 	u32 node;
@@ -161,6 +162,7 @@ struct report {
 	bool leads;
 	bool is_writing;
 	u32 write_ms;
+	bool may_rest;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */

@@ -120,6 +120,7 @@ enum error_kind {
  * @daemon: the shared resources
  * @base: the ring whose hosts and ports it uses, or NULL; see share.c
  * @followers: list of the rings that have this one as their base
+ * @follower_count: their number
  * @next_follower: next in the list of @base
  * @is_like: it has "like", and so no ports of its own
  * @transport: UDP socket to the other hosts; closed with @is_like
@@ -159,12 +160,17 @@ enum error_kind {
  * @c: the coordinator
  */
 struct managed_ring {
-	char name[DMRING_NAME_SIZE];
-	struct daemon *daemon;
 	struct managed_ring *base;
 	struct managed_ring *followers;
+	unsigned int follower_count;
 	struct managed_ring *next_follower;
+	/* Each wake-up reads these and @base of all rings, so they share a cache line. */
+	u64 due;
+	bool deleted;
+	bool id_conflict;
 	bool is_like;
+	char name[DMRING_NAME_SIZE];
+	struct daemon *daemon;
 	struct transport transport;
 	struct watch watch;
 	struct addr at;
@@ -182,10 +188,7 @@ struct managed_ring {
 	bool founds_alone;
 	bool has_data;
 	bool full;
-	bool id_conflict;
 	struct discovery discovery;
-	u64 due;
-	bool deleted;
 	struct drain drain;
 	struct departure departure;
 	int last_error[ERROR_KINDS];

@@ -7,7 +7,7 @@
 #define CPU_SHARE	40
 #define PAUSE_MAX	(500 * DMRING_NS_PER_MS)
 #define QUIET_BYTES	4096	/* heartbeats stay below this between two reads of a ring's links */
-#define QUIET_READS	5	/* a sample reads about so many quiet followers */
+#define QUIET_GROUP	5	/* quiet followers skip two samples for each so many followers */
 #define SKIPS_MAX	15U
 
 static void add_link(const struct kernel_peer *peer, void *arg)
@@ -44,15 +44,11 @@ static int refresh_links(struct managed_ring *mr, unsigned int skips)
 int measure_links(void *base, struct link_counters *sum)
 {
 	struct managed_ring *mr = base, *f;
-	unsigned int followers = 0;
 	int err = refresh_links(mr, 0);
-
-	for (f = mr->followers; f; f = f->next_follower)
-		followers++;
 
 	*sum = mr->links;
 	for (f = mr->followers; f && !err; f = f->next_follower) {
-		err = refresh_links(f, min(followers / QUIET_READS, SKIPS_MAX));
+		err = refresh_links(f, min(mr->follower_count / QUIET_GROUP * 2, SKIPS_MAX));
 		sum->retransmits += f->links.retransmits;
 		sum->carried += f->links.carried;
 		sum->backlog += f->links.backlog;

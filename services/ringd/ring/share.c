@@ -12,12 +12,16 @@
 #define NODE_AT		2
 #define NAME_AT		6
 
+/* With fewer followers, their reports cost too little to matter. */
+#define RESTING_MIN	5
+
 void share_attach(struct managed_ring *mr, struct managed_ring *base)
 {
 	mr->base = base;
 	mr->hosts.base = &base->hosts;
 	mr->next_follower = base->followers;
 	base->followers = mr;
+	base->follower_count++;
 }
 
 void share_detach(struct managed_ring *mr)
@@ -29,6 +33,7 @@ void share_detach(struct managed_ring *mr)
 	for (at = &mr->base->followers; *at != mr; at = &(*at)->next_follower)
 		;
 	*at = mr->next_follower;
+	mr->base->follower_count--;
 }
 
 /*
@@ -80,6 +85,7 @@ void share_follow(struct managed_ring *mr)
 
 	if (!mr->base)
 		return;
+	mr->c->may_rest = mr->base->follower_count >= RESTING_MIN;
 	if (mr->open)
 		add_hosts(mr);
 	for (i = 0; i < mr->hosts.count; i++)
