@@ -142,6 +142,9 @@ static u64 next_poll(const struct dmring_core *c, u64 now)
 
 	if (!c->in.sharing.has_shared || c->view.self || !may_renew(c) || l->lap.number < 2)
 		return ~0ULL;
+	/* The end of a hold must not wait. */
+	if (c->next_holder.hold)
+		return ~0ULL;
 
 	at = align_lap(l->lap_at + lap_interval(c));
 	return now < at ? at : ~0ULL;

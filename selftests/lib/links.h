@@ -60,7 +60,7 @@ struct links_ops {
 	void (*unpacked)(struct links *l, struct end *e, const struct dmring_burst *b);
 	/* Encode the DATA frame of record @no. Returns its length. */
 	u32 (*record)(struct links *l, u64 no, u8 *buf);
-	/* Optional: try dmring_core_share_beat(), and pass on the shared heartbeats that have come. */
+	/* Optional: try dmring_core_share_beat(), and pass received ones to the core. */
 	bool (*share)(struct links *l, enum dmring_dir dir);
 	void (*take_shared)(struct links *l);
 };

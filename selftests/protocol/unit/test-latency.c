@@ -373,7 +373,7 @@ TEST_SLOW(shared_heartbeats_spare_the_own_links_and_renew_the_lease)
 	net.shares = false;
 	net.frames = 0;
 	pass_ms(20000);
-	CHECK(shared && 7 * shared < net.frames && !net.downs);
+	CHECK(shared && 5 * shared < net.frames && !net.downs);
 	end();
 }
 

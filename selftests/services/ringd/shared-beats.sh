@@ -47,7 +47,7 @@ is_sharing() {
 	from=$(ms_now) before=$(segments)
 	sleep 2
 	rate=$((($(segments) - before) * 1000 / ($(ms_now) - from)))
-	output="$rate segments a second"
+	echo "$rate segments a second"
 	[ "$rate" -gt 0 ] && [ "$rate" -le $((3 * FOLLOWERS)) ]
 }
 
