@@ -216,6 +216,7 @@ static int get_view(void *host, struct kernel_view *k)
 
 	k->view = c->view;
 	k->sequencer = c->view.node[c->retain.order.sequencer];
+	k->one_hop = c->retain.one_hop;
 	k->fresh = h->coordinated && c->view.number == DMRING_VIEW_STATIC;
 	k->closed = c->closed || c->view.count == 1;
 	k->inc = c->cfg.inc;
@@ -408,6 +409,7 @@ void daemon_start(struct world *w, u16 no)
 		sim_fail(w, "cannot start the coordinator", no + 1, "");
 	if (w->base)
 		d->c->base = daemon_coordinator(w->base, no);
+	d->c->may_rest = w->base && relay_is_used(w);
 	for (i = 0; i < w->o.hosts; i++)
 		roster_add(d->c, i + 1);
 	if (w->o.impaired)

@@ -15,6 +15,7 @@
  * struct kernel_view - the state of a ring in this host's kernel
  * @view: the current view; number 1 in a ring that has had no view change
  * @sequencer: node ID of the sequencer of @view; 0 before protocol version 8
+ * @one_hop: express copies bypass the sequencer in @view
  * @fresh: the ring is coordinated, and has not entered a view yet
  * @closed: all links are up
  * @inc: this host's incarnation
@@ -34,6 +35,7 @@
 struct kernel_view {
 	struct dmring_view view;
 	u32 sequencer;
+	bool one_hop;
 	bool fresh;
 	bool closed;
 	u64 inc;
@@ -121,6 +123,7 @@ struct probe_report {
  * @leads: it is leading an attempt
  * @is_writing: it waits for its disk, and repeats its last durable state meanwhile
  * @write_ms: how long a write of its state file takes, at least 1; 0 before release 1.4
+ * @may_rest: it may leave out reports to hosts that say so too; see rest.c
  */
 struct report {
 	u32 node;
@@ -159,6 +162,7 @@ struct report {
 	bool leads;
 	bool is_writing;
 	u32 write_ms;
+	bool may_rest;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
