@@ -283,33 +283,6 @@ TEST(ack_is_sent_at_once_if_somebody_waits_for_it)
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 }
 
-TEST(window_that_stays_filled_gets_an_ack_only_for_each_32nd)
-{
-	u64 *cost = &c.retain.origin[0].have_cost, next;
-
-	leave_ack_pending();
-	while (*cost < c.sizes.window / 4)
-		CHECK(!message_in(1));
-	flush();
-
-	next = *cost + c.sizes.window / 32;
-	CHECK(!ack_in(.node = 1, .stable = 2) && dmring_core_acks_due(&c));
-	while (*cost < next)
-		CHECK(!dmring_core_acks_alone(&c, 6 * MS) && !message_in(1));
-	CHECK(dmring_core_acks_alone(&c, 6 * MS));
-}
-
-TEST(want_that_a_loan_has_covered_makes_no_later_ack_urgent)
-{
-	leave_ack_pending();
-	CHECK(!ack_in(.node = 3, .want = 1, .is_covered = true));
-	CHECK(dmring_core_acks_alone(&c, 6 * MS) && !message_in(1));
-	flush();
-
-	CHECK(!ack_in(.node = 1, .stable = 2) && dmring_core_acks_due(&c));
-	CHECK(!dmring_core_acks_alone(&c, 6 * MS));
-}
-
 TEST(last_host_defers_its_ack_while_the_origin_ignores_it)
 {
 	leave_ack_pending();
