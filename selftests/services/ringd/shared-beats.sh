@@ -27,7 +27,7 @@ expect_followers() {	# HOST…
 start() {
 	ringd_form 3 dead 3000
 	ports >"$tmp/base-ports"
-	seq -f 'ring c%g like v' $FOLLOWERS >>"$tmp/conf"
+	seq -f 'ring c%g like v log 1M' $FOLLOWERS >>"$tmp/conf"
 	reload 1 2 3
 	expect_followers 1 2 3
 
