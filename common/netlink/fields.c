@@ -236,12 +236,49 @@ const struct out_field fields_view[] = {
 	{ }
 };
 
+#define CALLS(word, attr, ...)	OUT_PUBLIC(word, out_uint, DMRING_A_CALLS_##attr, __VA_ARGS__)
+
+static const struct out_field call_error_fields[] = {
+	CALLS("handler", HANDLER_ERRORS),
+	CALLS("no_server", NO_SERVER),
+	CALLS("rejected", REJECTED),
+	CALLS("unknown", UNKNOWN),
+	CALLS("cancelled", CANCELLED),
+	{ }
+};
+
+static const struct out_field call_fields[] = {
+	CALLS("calls", CALLS),
+	CALLS("succeeded", SUCCEEDED),
+	OUT_PUBLIC("errors", NULL, 0, .sub = call_error_fields),
+	CALLS("timeouts", TIMEOUTS),
+	CALLS("one_way", ONE_WAY),
+	CALLS("dropped", DROPPED),
+	CALLS("pending", PENDING),
+	CALLS("backlog", BACKLOG),
+	CALLS("recent_calls", RECENT_CALLS),
+	CALLS("recent_failures", RECENT_FAILURES),
+	CALLS("latency_sum_ns", LATENCY_SUM_NS),
+	CALLS("latency", LATENCY, .flags = OUT_EACH),
+	{ }
+};
+
+static struct json_object *out_calls(const struct out_field *f, const struct nlattr *attr)
+{
+	struct json_object *stats = attr ? out_object(f->sub, attr) : NULL;
+
+	if (stats)
+		json_object_object_add(stats, "errors", out_object(call_error_fields, attr));
+	return stats;
+}
+
 const struct out_field fields_service[] = {
 	OUT_PUBLIC("ring", out_str, SERVICE(RING)),
 	OUT_PUBLIC("service", out_str, SERVICE(NAME)),
 	OUT_PUBLIC("node", out_uint, SERVICE(NODE)),
 	OUT_PUBLIC("members", out_uint, SERVICE(MEMBERS)),
 	OUT_PUBLIC("busy", out_nullable, SERVICE(BUSY)),
+	OUT("stats", out_calls, SERVICE(CALLS), .sub = call_fields, .flags = OUT_STATS),
 	{ }
 };
 

@@ -387,13 +387,19 @@ static int width(const char *text)
 	return n;
 }
 
+/* The columns end before the statistics. */
+static bool is_column(const struct out_field *f)
+{
+	return f->name && !(f->flags & OUT_STATS);
+}
+
 static void measure(const struct out *out, int *widths)
 {
 	const struct out_field *f;
 	size_t i;
 	int n;
 
-	for (f = out->fields; f->name; f++, widths++) {
+	for (f = out->fields; is_column(f); f++, widths++) {
 		*widths = width(f->name);
 		for (i = 0; i < json_object_array_length(out->list); i++) {
 			n = width(cell(f, json_object_array_get_idx(out->list, i)));
@@ -406,9 +412,9 @@ static void print_row(const struct out_field *f, struct json_object *object, con
 {
 	const char *text;
 
-	for (; f->name; f++, widths++) {
+	for (; is_column(f); f++, widths++) {
 		text = cell(f, object);
-		if (f[1].name)
+		if (is_column(f + 1))
 			printf("%s%*s", text, *widths - width(text) + 2, "");
 		else
 			puts(text);

@@ -844,6 +844,84 @@ attribute-sets:
         name: busy
         type: u32
         doc: Requests being served, as last announced.
+      -
+        name: calls
+        type: nest
+        nested-attributes: calls
+        doc: Only from service-stats-get, and only for this host.
+  -
+    name: calls
+    name-prefix: dmring-a-calls-
+    enum-name: dmring-attr-calls
+    attributes:
+      -
+        name: calls
+        type: u64
+        doc: Calls that have ended, in any way.
+      -
+        name: succeeded
+        type: u64
+        doc: Those with a reply that is no error.
+      -
+        name: handler-errors
+        type: u64
+        doc: Those that a server has refused.
+      -
+        name: no-server
+        type: u64
+        doc: Those that found no server.
+      -
+        name: rejected
+        type: u64
+        doc: Those that failed otherwise, and did not run.
+      -
+        name: unknown
+        type: u64
+        doc: Those that failed otherwise, and may have run.
+      -
+        name: cancelled
+        type: u64
+        doc: Those whose caller has cancelled or left.
+      -
+        name: timeouts
+        type: u64
+        doc: Those whose deadline has passed.
+      -
+        name: one-way
+        type: u64
+        doc: One-way requests, which are no calls.
+      -
+        name: dropped
+        type: u64
+        doc: Those that reached no server.
+      -
+        name: pending
+        type: u64
+        doc: Calls that have begun and not ended.
+      -
+        name: backlog
+        type: u64
+        doc: Requests of any host in this host's queue.
+      -
+        name: recent-calls
+        type: u64
+        doc: Calls that have ended in the last 3 to 6 s.
+      -
+        name: recent-failures
+        type: u64
+        doc: Those that failed, and were not cancelled.
+      -
+        name: latency-sum-ns
+        type: u64
+        doc: The sum of the times in the buckets.
+      -
+        name: latency
+        type: u64
+        multi-attr: true
+        doc: For each of 24 buckets, the calls that a server has answered. The bounds double from 8 us.
+      -
+        name: pad
+        type: pad
   -
     name: container
     name-prefix: dmring-a-container-
@@ -1376,6 +1454,15 @@ operations:
       do:
         request:
           attributes: [ container ]
+    -
+      name: service-stats-get
+      doc: Like service-get, with the statistics of the calls that this host has made.
+      attribute-set: dmring
+      dump:
+        request:
+          attributes: [ service ]
+        reply:
+          attributes: [ service ]
 
 mcast-groups:
   list:

@@ -64,6 +64,10 @@
  *               and its changes fail with -EPERM. Control rings stay closed to it
  *   CONTAINER_DEL DMRING_A_CONTAINER { FD }: ends that, and evicts the namespace's members
  *   CONTAINER_GET dump; returns DMRING_A_CONTAINER { INODE }
+ *   SERVICE_STATS_GET like SERVICE_GET, but this host's services have CALLS { CALLS_* }. It adds
+ *               the names that this host only calls, with 0 MEMBERS. The NAME "" stands for those
+ *               that did not fit into the table. All that needs CAP_NET_ADMIN, or read permission
+ *               on a ring that has "identify" or scope machine. Others get what SERVICE_GET returns
  *   EVENT_NTF   multicast to the group "events": DMRING_A_EVENT. Listening is unprivileged: the
  *               kernel's events reveal nothing that a read does not. A listener that loses an
  *               event gets ENOBUFS. A ring deleted with its network namespace sends no event
@@ -171,6 +175,7 @@ enum dmring_cmd {
 	DMRING_CMD_CONTAINER_GET,
 	DMRING_CMD_CONTAINER_ADD,
 	DMRING_CMD_CONTAINER_DEL,
+	DMRING_CMD_SERVICE_STATS_GET,
 
 	__DMRING_CMD_MAX
 };
@@ -460,11 +465,42 @@ enum dmring_attr_service {
 	DMRING_A_SERVICE_NODE,		/* u32, host; 0 on a ring of scope machine */
 	DMRING_A_SERVICE_MEMBERS,	/* u32, number of servers on that host */
 	DMRING_A_SERVICE_BUSY,		/* u32, requests being served, as last announced */
+	DMRING_A_SERVICE_CALLS,		/* nested, dmring_attr_calls; see SERVICE_STATS_GET */
 
 	__DMRING_A_SERVICE_MAX
 };
 
 #define DMRING_A_SERVICE_MAX (__DMRING_A_SERVICE_MAX - 1)
+
+/* Bucket i has the times below FIRST_US << i that fit no earlier one. The last has no bound. */
+#define DMRING_LATENCY_BUCKETS	24
+#define DMRING_LATENCY_FIRST_US	8
+
+/* The calls of this host's members to one service; replies only */
+enum dmring_attr_calls {
+	DMRING_A_CALLS_UNSPEC,
+	DMRING_A_CALLS_CALLS,		/* u64, calls that have ended, in any way */
+	DMRING_A_CALLS_SUCCEEDED,	/* u64, those with a reply that is no error */
+	DMRING_A_CALLS_HANDLER_ERRORS,	/* u64, those that a server has refused */
+	DMRING_A_CALLS_NO_SERVER,	/* u64, those that found no server */
+	DMRING_A_CALLS_REJECTED,	/* u64, those that failed otherwise, and did not run */
+	DMRING_A_CALLS_UNKNOWN,		/* u64, those that failed otherwise, and may have run */
+	DMRING_A_CALLS_CANCELLED,	/* u64, those whose caller has cancelled or left */
+	DMRING_A_CALLS_TIMEOUTS,	/* u64, those whose deadline has passed */
+	DMRING_A_CALLS_ONE_WAY,		/* u64, one-way requests, which are no calls */
+	DMRING_A_CALLS_DROPPED,		/* u64, those that reached no server */
+	DMRING_A_CALLS_PENDING,		/* u64, calls that have begun and not ended */
+	DMRING_A_CALLS_BACKLOG,		/* u64, requests of any host in this host's queue */
+	DMRING_A_CALLS_RECENT_CALLS,	/* u64, calls that have ended in the last 3 to 6 s */
+	DMRING_A_CALLS_RECENT_FAILURES,	/* u64, those that failed, and were not cancelled */
+	DMRING_A_CALLS_LATENCY_SUM_NS,	/* u64, the sum of the times in the buckets */
+	DMRING_A_CALLS_LATENCY,		/* u64, for each bucket: calls that a server answered */
+	DMRING_A_CALLS_PAD,
+
+	__DMRING_A_CALLS_MAX
+};
+
+#define DMRING_A_CALLS_MAX (__DMRING_A_CALLS_MAX - 1)
 
 enum dmring_attr_status {
 	DMRING_A_STATUS_UNSPEC,

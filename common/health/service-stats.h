@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The statistics of services: reading, adding and judging them
+ *
+ * Each host counts the calls of its own members, by service name. So the sum over all hosts is what
+ * the callers saw, even for a service that nobody serves.
+ *
+ * "ringctl -s -j service show" dumps DMRING_CMD_SERVICE_STATS_GET with fields_service. It prints
+ * one object for each service and host. Only the objects of the printing host have "stats", so no
+ * call is in two objects of a whole ring. Such an object has 0 "members" if the host only calls
+ * the service. The "service" "" stands for all names that did not fit into the host's table.
+ *
+ *	{ "ring": "shop", "service": "cart", "node": 2, "members": 0, "busy": 0,
+ *	  "stats": { "calls": 100, "succeeded": 90,
+ *		     "errors": { "handler": 4, "no_server": 3, "rejected": 0, "unknown": 0,
+ *				 "cancelled": 1 },
+ *		     "timeouts": 2, "one_way": 7, "dropped": 0, "pending": 3, "backlog": 1,
+ *		     "recent_calls": 20, "recent_failures": 1,
+ *		     "latency_sum_ns": 1234567, "latency": [ 0, 12, 80, 2, ... ] } }
+ *
+ * The counters start again at 0 if the ring is created again, or if the host has replaced an idle
+ * name that nobody serves.
+ *
+ * One host's counters could tell a server where a request came from. So the kernel gives "stats"
+ * only to administrators, which includes ringd and the monitor of a gateway that root has started.
+ * On a ring with "identify" or of scope machine, it gives them to all who may read the ring. A
+ * privileged program must keep that rule. It may show others who may read the ring the sum over
+ * all hosts, but neither one host's "stats" nor the objects with 0 "members".
+ */
+#ifndef COMMON_HEALTH_SERVICE_STATS_H
+#define COMMON_HEALTH_SERVICE_STATS_H
+
+#include <stdbool.h>
+
+#include <linux/dmring_netlink.h>
+
+#include "common/netlink/genl.h"
+
+struct json_object;
+
+enum service_error {
+	SERVICE_ERROR_HANDLER,		/* the server has replied with an error */
+	SERVICE_ERROR_NO_SERVER,
+	SERVICE_ERROR_REJECTED,		/* not executed: too large, or all servers were full */
+	SERVICE_ERROR_UNKNOWN,		/* it may have run, but its server or its reply is lost */
+	SERVICE_ERROR_CANCELLED,	/* the caller has cancelled it, or has left */
+	SERVICE_ERRORS
+};
+
+/* The members of "errors" */
+extern const char *const service_error_names[SERVICE_ERRORS];
+
+#define SERVICE_BUCKETS		DMRING_LATENCY_BUCKETS
+
+/**
+ * struct service_stats - the "stats" of a service on one host, or their sum
+ * @calls: calls that have ended: the sum of @succeeded, @errors and @timeouts
+ * @succeeded: those with a reply that is no error
+ * @errors: by enum service_error
+ * @timeouts: those whose deadline has passed
+ * @one_way: one-way requests, which are no @calls
+ * @dropped: those of @one_way that reached no server
+ * @latency_sum_ns: the sum of the times in @latency
+ * @latency: the calls that a server has answered, even with an error, by their time. Each is in
+ *           one bucket; see service_stats_bound_us().
+ * @pending: calls that have begun and not ended. This and the following are gauges.
+ * @backlog: requests that wait for a free server, in the queue of the caller's or the server's host
+ * @recent_calls: the @calls of the last 3 to 6 s
+ * @recent_failures: those of them that neither succeeded nor were cancelled
+ */
+struct service_stats {
+	__u64 calls;
+	__u64 succeeded;
+	__u64 errors[SERVICE_ERRORS];
+	__u64 timeouts;
+	__u64 one_way;
+	__u64 dropped;
+	__u64 latency_sum_ns;
+	__u64 latency[SERVICE_BUCKETS];
+
+	__u64 pending;
+	__u64 backlog;
+	__u64 recent_calls;
+	__u64 recent_failures;
+};
+
+/*
+ * Returns the array that "ringctl -s -j service show @ring" prints, or NULL after a failure. @ring
+ * may be NULL. With an older kernel, no object has "stats". @dump is usually request_dump().
+ */
+struct json_object *service_stats_dump(request_dump_fn dump, const char *ring);
+
+/* Reads the "stats" of @service. Without any, it clears *@stats and returns false. */
+bool service_stats_read(struct json_object *service, struct service_stats *stats);
+
+/* Creates the value of "stats". */
+struct json_object *service_stats_json(const struct service_stats *stats);
+
+void service_stats_add(struct service_stats *sum, const struct service_stats *more);
+
+/*
+ * Adds the array @services of one host to @totals, a JSON object with a member for each service
+ * name. Its value is { "service", "stats" }, which service_stats_read() accepts.
+ */
+void service_stats_total(struct json_object *totals, struct json_object *services);
+
+/*
+ * Turns the counters of *@stats into their growth since @before, and keeps the gauges. Counters
+ * that have started again stay as they are. So subtract for each host, and add afterwards.
+ */
+void service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
+
+/* The calls that neither succeeded nor were cancelled */
+__u64 service_stats_failures(const struct service_stats *stats);
+
+/* The calls in @latency */
+__u64 service_stats_answered(const struct service_stats *stats);
+
+/* The upper bound of a bucket: 8 us, 16 us, and so on to 34 s. The last bucket has none: 0. */
+__u64 service_stats_bound_us(unsigned int bucket);
+
+/* Estimates a percentile (0 to 100) of the latency, within a factor of two. 0 without any calls. */
+__u64 service_stats_percentile_us(const struct service_stats *stats, double percent);
+
+/* Have more than half of the recent calls failed, and at least three? One sample is enough. */
+bool service_stats_mostly_fails(const struct service_stats *stats);
+
+/* Adds a notice about @ring for the services in @totals that mostly fail. */
+void service_stats_report(struct json_object *report, const char *ring, struct json_object *totals);
+
+#endif /* COMMON_HEALTH_SERVICE_STATS_H */
