@@ -443,6 +443,7 @@ static const show_fn dumps[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_STATUS_GET] = dmring_show_statuses,
 	[DMRING_CMD_RESERVATION_GET] = dmring_reservations_show,
 	[DMRING_CMD_TOPIC_GET] = dmring_show_topics,
+	[DMRING_CMD_SERVICE_STATS_GET] = dmring_show_service_stats,
 };
 
 /**
@@ -690,6 +691,7 @@ static const struct genl_ops dmring_ops[] = {
 	  .maxattr = DMRING_A_MAX },
 	DO(CONTAINER_ADD, container_top),
 	DO(CONTAINER_DEL, container_top),
+	SHOW(SERVICE_STATS_GET, NULL, service_name_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {

@@ -92,6 +92,7 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 
 /* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
 int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+int dmring_show_service_stats(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_statuses(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_topics(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 

@@ -1,36 +1,73 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Netlink replies about services and statuses. These are unprivileged, because the members have
- * published them.
+ * published them. The statistics of calls are not.
  *
  * Locking: ring->lock, for one object at a time.
  */
+#include <linux/ktime.h>
 #include <net/genetlink.h>
 
 #include "netlink.h"
-#include "rpc/requests.h"
+#include "rpc/queue.h"
 
-/* A dump has the local services first, by serial number, then the remote ones by position. */
+/*
+ * A dump has the local services first, by serial number, then the remote ones by position. With
+ * statistics, the names that this host has called come last, even if they are local services.
+ */
 #define REMOTE_BASE	BIT_ULL(62)
+#define CALLED_BASE	BIT_ULL(63)
 
 struct service_snapshot {
 	char name[DMRING_NAME_SIZE];
 	u32 node;
 	u32 members;
 	u32 busy;
+	bool is_listed;			/* false: omit it from the dump */
+	bool has_counts;
+	u32 backlog;
+	struct dmring_call_counts counts;
 };
 
-static bool copy_local(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
+/* @service is NULL if this host has none of that name. */
+static void copy_here(struct dmring_ring *ring, const char *name,
+		      const struct dmring_service *service, struct service_snapshot *snap)
+{
+	memcpy(snap->name, name, sizeof(snap->name));
+	snap->node = ring->cfg.node;
+	snap->members = service ? service->members : 0;
+	snap->busy = service ? dmring_rpc_busy(service) : 0;
+	snap->backlog = dmring_queue_count(ring, name);
+}
+
+static bool copy_local(struct dmring_ring *ring, u64 *at, bool with_stats,
+		       struct service_snapshot *snap)
 {
 	const struct dmring_service *service = dmring_services_from(ring, *at);
 
 	if (!service)
 		return false;
 	*at = service->serial;
-	memcpy(snap->name, service->name, sizeof(snap->name));
-	snap->node = ring->cfg.node;
-	snap->members = service->members;
-	snap->busy = dmring_rpc_busy(service);
+	copy_here(ring, service->name, service, snap);
+	snap->is_listed = snap->members && !(with_stats && dmring_stats_find(ring, snap->name));
+	snap->has_counts = with_stats;
+	return true;
+}
+
+static bool copy_called(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
+{
+	const struct dmring_call_stats *s;
+
+	s = dmring_stats_from(ring, *at < CALLED_BASE ? 0 : *at - CALLED_BASE);
+	if (!s)
+		return false;
+	*at = CALLED_BASE + s->serial;
+	copy_here(ring, s->name, dmring_services_find(ring, s->name), snap);
+
+	snap->counts = s->counts;
+	snap->is_listed = s->name[0] || s->counts.period_end || s->counts.one_way;
+	snap->has_counts = true;
+	dmring_stats_age(&snap->counts, ktime_get_ns());
 	return true;
 }
 
@@ -47,19 +84,79 @@ static bool copy_remote(struct dmring_ring *ring, u64 *at, struct service_snapsh
 	snap->node = h->node;
 	snap->members = h->members;
 	snap->busy = h->busy;
+	snap->is_listed = h->members;
 	return true;
 }
 
+static bool copy_next(struct dmring_ring *ring, u64 *at, bool with_stats,
+		      struct service_snapshot *snap)
+{
+	if (*at < REMOTE_BASE && copy_local(ring, at, with_stats, snap))
+		return true;
+	if (*at < CALLED_BASE && copy_remote(ring, at, snap))
+		return true;
+	return with_stats && copy_called(ring, at, snap);
+}
+
 /* Copy the first service at or after *@at, and set *@at to its position. False at the end. */
-static bool copy_service(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
+static bool copy_service(struct dmring_ring *ring, u64 *at, bool with_stats,
+			 struct service_snapshot *snap)
 {
 	bool there;
 
+	memset(snap, 0, sizeof(*snap));
 	dmring_ring_lock(ring);
-	there = ring->rpc && ((*at < REMOTE_BASE && copy_local(ring, at, snap)) ||
-			      copy_remote(ring, at, snap));
+	there = ring->rpc && copy_next(ring, at, with_stats, snap);
 	dmring_ring_unlock(ring);
 	return there;
+}
+
+static_assert(DMRING_A_CALLS_SUCCEEDED + DMRING_TIMED_OUT == DMRING_A_CALLS_TIMEOUTS);
+
+static int put_count(struct sk_buff *skb, u16 attr, u64 count)
+{
+	return nla_put_u64_64bit(skb, attr, count, DMRING_A_CALLS_PAD);
+}
+
+static int put_outcomes(struct sk_buff *skb, const struct dmring_call_counts *c)
+{
+	u64 calls = 0;
+	int i;
+
+	for (i = 0; i < DMRING_OUTCOMES; i++) {
+		calls += c->ended[i];
+		if (put_count(skb, DMRING_A_CALLS_SUCCEEDED + i, c->ended[i]))
+			return -EMSGSIZE;
+	}
+	return put_count(skb, DMRING_A_CALLS_CALLS, calls);
+}
+
+static int put_latency(struct sk_buff *skb, const struct dmring_call_counts *c)
+{
+	int i;
+
+	for (i = 0; i < DMRING_LATENCY_BUCKETS; i++)
+		if (put_count(skb, DMRING_A_CALLS_LATENCY, c->latency[i]))
+			return -EMSGSIZE;
+	return put_count(skb, DMRING_A_CALLS_LATENCY_SUM_NS, c->latency_sum);
+}
+
+static int put_calls(struct sk_buff *skb, const struct service_snapshot *snap)
+{
+	struct nlattr *nest = nla_nest_start(skb, DMRING_A_SERVICE_CALLS);
+	const struct dmring_call_counts *c = &snap->counts;
+
+	if (!nest || put_outcomes(skb, c) || put_latency(skb, c) ||
+	    put_count(skb, DMRING_A_CALLS_ONE_WAY, c->one_way) ||
+	    put_count(skb, DMRING_A_CALLS_DROPPED, c->dropped) ||
+	    put_count(skb, DMRING_A_CALLS_PENDING, c->pending) ||
+	    put_count(skb, DMRING_A_CALLS_BACKLOG, snap->backlog) ||
+	    put_count(skb, DMRING_A_CALLS_RECENT_CALLS, c->recent_calls[0] + c->recent_calls[1]) ||
+	    put_count(skb, DMRING_A_CALLS_RECENT_FAILURES,
+		      c->recent_failures[0] + c->recent_failures[1]))
+		return -EMSGSIZE;
+	nla_nest_end(skb, nest);
+	return 0;
 }
 
 /* Only administrators see how busy a service is, because that could reveal who sent a request. */
@@ -72,25 +169,49 @@ static int put_service(const struct dmring_show *s, const struct dmring_ring *ri
 	       nla_put_string(skb, DMRING_A_SERVICE_NAME, snap->name) ||
 	       nla_put_u32(skb, DMRING_A_SERVICE_NODE, snap->node) ||
 	       nla_put_u32(skb, DMRING_A_SERVICE_MEMBERS, snap->members) ||
-	       (s->admin && nla_put_u32(skb, DMRING_A_SERVICE_BUSY, snap->busy));
+	       (s->admin && nla_put_u32(skb, DMRING_A_SERVICE_BUSY, snap->busy)) ||
+	       (snap->has_counts && put_calls(skb, snap));
 }
 
-int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+static int show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next, u8 cmd,
+			 bool with_stats)
 {
 	struct service_snapshot snap;
 	struct dmring_show_nest m;
 	int err;
 
-	for (; copy_service(ring, next, &snap); ++*next) {
-		if (!snap.members)
+	for (; copy_service(ring, next, with_stats, &snap); ++*next) {
+		if (!snap.is_listed)
 			continue;
-		err = dmring_show_begin(s, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, &m);
+		err = dmring_show_begin(s, cmd, DMRING_A_SERVICE, &m);
 		if (!err)
 			err = dmring_show_end(s, &m, put_service(s, ring, &snap));
 		if (err)
 			return err;
 	}
 	return 0;
+}
+
+int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+{
+	return show_services(s, ring, next, DMRING_CMD_SERVICE_GET, false);
+}
+
+/* The statistics tell a server whether a request came from this host, unless it knows anyway. */
+static bool may_see_calls(const struct dmring_show *s, struct dmring_ring *ring)
+{
+	struct dmring_permission perm = dmring_ring_permission(ring);
+
+	if (s->admin)
+		return true;
+	if (dmring_ring_is_network(ring) && !ring->core.cfg.identify)
+		return false;
+	return dmring_socket_may_read(&perm, ring->net, s->sk);
+}
+
+int dmring_show_service_stats(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+{
+	return show_services(s, ring, next, DMRING_CMD_SERVICE_STATS_GET, may_see_calls(s, ring));
 }
 
 static int put_status(struct sk_buff *skb, const struct dmring_ring *ring,

@@ -171,16 +171,17 @@ static inline struct hlist_head *dmring_queue_bucket(struct dmring_ring *ring, c
 	return &ring->rpc->queue.by_name[dmring_name_hash(name) % DMRING_LANE_BUCKETS];
 }
 
-/* Does any request wait for the service @name? */
-static inline bool dmring_queue_has(struct dmring_ring *ring, const char *name)
+/* How many requests wait for the service @name? */
+static inline u32 dmring_queue_count(struct dmring_ring *ring, const char *name)
 {
 	const struct dmring_lane *lane;
+	u32 count = 0;
 
 	lockdep_assert_held(&ring->lock);
 	hlist_for_each_entry(lane, dmring_queue_bucket(ring, name), hash_node)
 		if (!memcmp(lane->key.name, name, DMRING_NAME_SIZE))
-			return true;
-	return false;
+			count += lane->count;
+	return count;
 }
 
 static inline struct dmring_stored *dmring_lane_first(const struct dmring_lane *lane)

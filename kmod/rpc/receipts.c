@@ -37,6 +37,7 @@ static void count_taken(struct dmring_member *m)
 
 void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_request *req)
 {
+	m->ring->rpc->stats.taking->one_way++;
 	if (!m->attached)
 		return;
 
@@ -101,6 +102,7 @@ void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 fla
 	dmring_drops_recent(drops);
 	drops->count[0]++;
 	drops->total++;
+	dmring_stats_dropped(ring, name);
 
 	/* One cause often drops thousands. */
 	if (!(drops->count[0] & (drops->count[0] - 1)))

@@ -414,6 +414,8 @@ static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct 
 	if (err == -ENOBUFS && waits_for_client(ring, m, client, &until))
 		return reply_later(m, until);
 
+	if (!err)
+		dmring_stats_ended(c, reply->error, reply->flags);
 	return dmring_exchange_replied(&ring->rpc->exchange, c, reply->flags, err);
 }
 

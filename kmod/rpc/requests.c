@@ -24,9 +24,10 @@
  */
 #define HELD_LANES	1024
 
-#define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | DMRING_REQUEST_CANCEL)
-#define KNOWN_FLAGS	(DMRING_REQUEST_FLAGS | DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT)
-#define SCAN_COST	16U		/* cost of checking one call, as bytes copied */
+#define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | NO_REQUEST)
+#define NO_REQUEST	(DMRING_REQUEST_CANCEL | DMRING_REQUEST_REPORT)
+#define KNOWN_FLAGS	(DMRING_REQUEST_FLAGS | DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT | \
+			 DMRING_REQUEST_REPORTED)
 
 /*
  * May @m have another entry of the call table?
@@ -64,8 +65,11 @@ static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_memb
 	/* A member that has left receives no reply, so its call has no client. */
 	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
 				  cookie, req->flags, req->deadline, dmring_call_random());
-	if (c)
-		dmring_call_charge(c, &m->user->caller);
+	if (!c)
+		return NULL;
+
+	dmring_call_charge(c, &m->user->caller);
+	dmring_stats_begun(ring, c);
 	return c;
 }
 
@@ -100,6 +104,8 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 
 	if (one_way)
 		dmring_receipts_refused(m, req, error);
+	else
+		dmring_stats_refused(m, req->flags, error);
 	ring->rpc->exchange.begun++;
 	if (one_way || error != ESRCH || !(req->flags & DMRING_REQUEST_SELF))
 		ring->rpc->exchange.failed++;
@@ -138,7 +144,7 @@ static noinline void parse_one_way(struct dmring_outgoing *o)
 	if (o->mode == DMRING_REQUEST_RETURN && !(o->req.flags & DMRING_REQUEST_RECEIPT))
 		o->req.flags |= DMRING_REQUEST_OPTIONAL;
 	if (o->req.flags & DMRING_REQUEST_EACH)
-		o->mode &= DMRING_REQUEST_CANCEL;
+		o->mode &= NO_REQUEST;
 }
 
 /* Copy the header of @in to @o, and check it. Returns 0 or -errno. */
@@ -425,7 +431,7 @@ static struct dmring_stored *find_stored(struct dmring_ring *ring, struct dmring
 	struct dmring_call *c = m->rpc.party.calls[DMRING_CALL_CLIENT].head;
 
 	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
-		ring->pump.cost += SCAN_COST;
+		ring->pump.cost += DMRING_SCAN_COST;
 		if (c->cookie != req->cookie)
 			continue;
 
@@ -497,20 +503,21 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 {
 	int err = parse_request(m, in, o);
 	struct dmring_service *service;
-	u64 until;
+	u64 now = ktime_get_ns(), until;
 
 	if (err)
 		return err;
 
-	/* The name needs validating only if it is not that of a local service. */
 	service = dmring_services_find(ring, o->req.service);
-	if (!service && !dmring_service_name_ok(o->req.service))
+	if (!dmring_stats_select(ring, service, o->req.service, now))
 		return -EINVAL;
+	if (o->mode & DMRING_REQUEST_REPORT)
+		return dmring_stats_report(m, &o->req, &o->body, o->len) ?: DMRING_TAKEN;
 	if (o->mode & DMRING_REQUEST_CANCEL)
 		return o->len ? -EINVAL : cancel(ring, m, o);
 
 	until = o->req.deadline ?: U64_MAX;
-	if (o->req.deadline && ktime_get_ns() >= o->req.deadline)
+	if (now >= until)
 		return dmring_requests_fail(ring, m, &o->req, ETIMEDOUT);
 	if (!dmring_rpc_is_its_turn(m))
 		return not_its_turn(m, until);

@@ -21,7 +21,9 @@
 #define DMRING_REQUEST_OPTIONAL	BIT(13)
 /* These flags stay with a request and its call. No server and no other host sees them. */
 #define DMRING_REQUEST_LOCAL	(DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT | \
-				 DMRING_REQUEST_OPTIONAL)
+				 DMRING_REQUEST_OPTIONAL | DMRING_REQUEST_REPORTED)
+
+#define DMRING_SCAN_COST	16U	/* cost of checking one call, as bytes copied */
 
 /*
  * services.c: the offers of local members

@@ -41,6 +41,7 @@ static void init(struct dmring_rpc *rpc)
 	INIT_LIST_HEAD(&rpc->replying);
 	INIT_LIST_HEAD(&rpc->dirty);
 	init_queue(&rpc->queue);
+	dmring_stats_init(&rpc->stats);
 	rpc->statuses = RB_ROOT;
 	rpc->waiting_until = U64_MAX;
 	rpc->buffered_until = U64_MAX;
@@ -151,6 +152,7 @@ void dmring_rpc_free(struct dmring_ring *ring)
 		kfree(service);
 	rbtree_postorder_for_each_entry_safe(status, tmp, &rpc->statuses, node)
 		kfree(status);
+	dmring_stats_destroy(ring);
 	dmring_exchange_destroy(&rpc->exchange);
 	uncharge_freed(ring);
 	kvfree(rpc);
@@ -163,7 +165,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
-	return sizeof(*rpc) + rpc->exchange.mem.bytes +
+	return sizeof(*rpc) + rpc->exchange.mem.bytes + dmring_stats_bytes(&rpc->stats) +
 	       rpc->announcer.names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }

@@ -12,6 +12,7 @@
 #include <linux/rbtree.h>
 
 #include "ring/member.h"
+#include "stats.h"
 
 #define DMRING_STATUS_MAX	4096	/* remote statuses; divided among the hosts */
 #define DMRING_SERVICE_BUCKETS	512U
@@ -25,6 +26,7 @@ struct dmring_service {
 	struct list_head offers;	/* its servers, in round-robin order */
 	char name[DMRING_NAME_SIZE];
 	u64 serial;			/* rises along rpc->services */
+	struct dmring_call_stats *stats;	/* of that name, or NULL if not yet known */
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
@@ -136,6 +138,7 @@ struct dmring_rpc {
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_drops drops;
+	struct dmring_stats_table stats;
 	struct dmring_call_queue queue;
 	struct dmring_exchange exchange;
 };

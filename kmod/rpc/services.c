@@ -245,7 +245,7 @@ static bool is_needed(const struct dmring_offer *offer)
 
 	if (!is_last(offer))
 		return false;
-	if (dmring_queue_has(m->ring, offer->service->name))
+	if (dmring_queue_count(m->ring, offer->service->name))
 		return true;
 	if (!dmring_ring_is_network(m->ring))
 		return false;

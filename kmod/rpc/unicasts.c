@@ -233,13 +233,19 @@ static bool reassign(void *ring, struct dmring_call *c)
 	return dmring_reroute_idempotent(ring, c);
 }
 
-static int reply(void *ring, const struct dmring_call *c, u32 error, u32 flags, const void *payload)
+static int reply(void *ring, struct dmring_call *c, u32 error, u32 flags, const void *payload)
 {
-	return dmring_replies_arrived(ring, c, error, flags, payload);
+	int ret = dmring_replies_arrived(ring, c, error, flags, payload);
+
+	if (ret >= 0)
+		dmring_stats_ended(c, error, flags);
+	return ret;
 }
 
-static bool notify(void *ring, const struct dmring_call *c, u32 error, u32 flags)
+static bool notify(void *ring, struct dmring_call *c, u32 error, u32 flags)
 {
+	/* Only the ring ends a call in this way, whatever another host has claimed. */
+	dmring_stats_ended(c, error, DMRING_REPLY_RING | (flags & DMRING_REPLY_UNKNOWN));
 	return dmring_replies_end_call(dmring_call_client(c), c, error, flags);
 }
 
@@ -410,6 +416,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
 	dmring_sent_save_ordered(m);
+	dmring_stats_left(m);
 	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
 	dmring_out_drop(m);
 

@@ -15,7 +15,7 @@
  *
  * The table grows and shrinks by chunks of one page, and an entry never moves:
  *
- *	table --> up to 640 groups --> 256 chunks each --> 28 entries each
+ *	table --> up to 720 groups --> 256 chunks each --> 25 entries each
  *
  * The ring lock protects all state.
  */
@@ -26,9 +26,9 @@
 #include "memory.h"
 #include "fair-share.h"
 
-#define DMRING_CALLS_CHUNK	28U	/* entries in a chunk */
+#define DMRING_CALLS_CHUNK	25U	/* entries in a chunk */
 #define DMRING_CALLS_GROUP	256U	/* chunks in a group */
-#define DMRING_CALLS_GROUPS	640U
+#define DMRING_CALLS_GROUPS	720U
 #define DMRING_CALLS_TABLE	(DMRING_CALLS_GROUPS * DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
 #define DMRING_CALLS_KEPT	4U	/* chunks that dmring_calls_trim() leaves */
 
@@ -75,6 +75,8 @@ struct dmring_party {
  * @server_no: remote server: call number on its host; set once a flow-controlled reply part arrives
  * @sent_len: remote server, until then: length of the request (bytes)
  * @sent_at: with @in_channel: low half of the position of the request's frame
+ * @counts: local client: the caller's statistics that will count the call, or NULL
+ * @begun_at: with @counts: when it began (ns)
  * @stored: the caller's copy of the request, or NULL
  * @node: the remote host, or 0
  * @client: the requesting member; NULL if it is remote or has left
@@ -119,6 +121,8 @@ struct dmring_call {
 			u32 sent_at;
 		};
 	};
+	struct dmring_call_counts *counts;
+	u64 begun_at;
 	struct dmring_stored *stored;
 	struct dmring_party *client;
 	struct dmring_party *server;

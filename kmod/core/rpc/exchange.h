@@ -106,10 +106,10 @@ struct dmring_exchange_ops {
 	 * Deliver a reply to a local client. Returns the @err for dmring_exchange_replied(), or 1
 	 * if the reply is buffered; dmring_exchange_consumed() is then called once it is delivered.
 	 */
-	int (*reply)(void *ring, const struct dmring_call *c, u32 error, u32 flags,
+	int (*reply)(void *ring, struct dmring_call *c, u32 error, u32 flags,
 		     const void *load);
 	/* Report the result to a local client. Returns false if the client has no space. */
-	bool (*notify)(void *ring, const struct dmring_call *c, u32 error, u32 flags);
+	bool (*notify)(void *ring, struct dmring_call *c, u32 error, u32 flags);
 	/* The client had no space for a result. Call dmring_exchange_flush() after it has read. */
 	void (*wait_for_space)(void *ring, struct dmring_party *client);
 	/*

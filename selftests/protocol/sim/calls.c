@@ -167,7 +167,7 @@ static bool reassign(void *host, struct dmring_call *c)
 	return m;
 }
 
-static int reply(void *host, const struct dmring_call *c, u32 error, u32 flags, const void *with)
+static int reply(void *host, struct dmring_call *c, u32 error, u32 flags, const void *with)
 {
 	struct space_rec l = { .type = REC_REPLY, .flags = flags, .error = error };
 	struct host *h = host;
@@ -193,7 +193,7 @@ static int reply(void *host, const struct dmring_call *c, u32 error, u32 flags, 
 	return 0;
 }
 
-static bool notify(void *host, const struct dmring_call *c, u32 error, u32 flags)
+static bool notify(void *host, struct dmring_call *c, u32 error, u32 flags)
 {
 	struct space_rec l = { .type = REC_REPLY, .flags = flags, .error = error };
 	struct host *h = host;

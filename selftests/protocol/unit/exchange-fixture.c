@@ -37,13 +37,13 @@ static bool reassign(void *of, struct dmring_call *c)
 	return ring.moves;
 }
 
-static int reply(void *of, const struct dmring_call *c, u32 error, u32 flags, const void *load)
+static int reply(void *of, struct dmring_call *c, u32 error, u32 flags, const void *load)
 {
 	ring.replies++;
 	return ring.reply;
 }
 
-static bool notify(void *of, const struct dmring_call *c, u32 error, u32 flags)
+static bool notify(void *of, struct dmring_call *c, u32 error, u32 flags)
 {
 	if (ring.full)
 		return false;

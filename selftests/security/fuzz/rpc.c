@@ -114,7 +114,7 @@ static void tell_client(const struct dmring_call *c, u32 error, u32 flags)
 	ring.ended[c->cookie] = !(flags & DMRING_REPLY_MORE);
 }
 
-static int reply(void *unused, const struct dmring_call *c, u32 error, u32 flags, const void *load)
+static int reply(void *unused, struct dmring_call *c, u32 error, u32 flags, const void *load)
 {
 	if (ring.mood & (NO_SPACE | TOO_LARGE))
 		return ring.mood & NO_SPACE ? -ENOBUFS : -EMSGSIZE;
@@ -122,7 +122,7 @@ static int reply(void *unused, const struct dmring_call *c, u32 error, u32 flags
 	return !!(ring.mood & BUFFERS);
 }
 
-static bool notify(void *unused, const struct dmring_call *c, u32 error, u32 flags)
+static bool notify(void *unused, struct dmring_call *c, u32 error, u32 flags)
 {
 	FUZZ_ASSERT(!(flags & DMRING_REPLY_MORE));
 	if (ring.mood & NO_SPACE)

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Counting the calls of local members; see stats.h.
+ *
+ * Locking: ring->lock. A report is copied out of the input space once, then checked.
+ */
+#include <linux/ktime.h>
+#include <linux/math64.h>
+
+#include "requests.h"
+
+#define PERIOD_NS	(3ULL * NSEC_PER_SEC)
+
+void dmring_stats_age(struct dmring_call_counts *counts, u64 now)
+{
+	bool follows = now < counts->period_end + PERIOD_NS;
+
+	if (likely(now < counts->period_end))
+		return;
+
+	counts->recent_calls[1] = follows ? counts->recent_calls[0] : 0;
+	counts->recent_failures[1] = follows ? counts->recent_failures[0] : 0;
+	counts->recent_calls[0] = 0;
+	counts->recent_failures[0] = 0;
+	counts->period_end = (follows ? counts->period_end : now) + PERIOD_NS;
+}
+
+static enum dmring_outcome outcome_of(u32 error, u32 flags)
+{
+	if (!(flags & DMRING_REPLY_RING))
+		return error ? DMRING_HANDLER_ERROR : DMRING_SUCCEEDED;
+	if (error == ETIMEDOUT)
+		return DMRING_TIMED_OUT;
+	if (error == ECANCELED)
+		return DMRING_CANCELLED;
+	if (flags & DMRING_REPLY_UNKNOWN)
+		return DMRING_UNKNOWN;
+	return error == ESRCH ? DMRING_NO_SERVER : DMRING_REJECTED;
+}
+
+static u32 bucket_of(u64 ns)
+{
+	u64 units = div_u64(ns, DMRING_LATENCY_FIRST_US * NSEC_PER_USEC);
+
+	return min_t(u32, fls64(units), DMRING_LATENCY_BUCKETS - 1);
+}
+
+/* Count @n calls that have ended at @now. @latency (ns) matters only if a server has answered. */
+static __always_inline void count(struct dmring_call_counts *counts, enum dmring_outcome outcome,
+				  u32 n, u64 latency, u64 now)
+{
+	dmring_stats_age(counts, now);
+	counts->ended[outcome] += n;
+	counts->recent_calls[0] += n;
+	if (outcome != DMRING_SUCCEEDED && outcome != DMRING_CANCELLED)
+		counts->recent_failures[0] += n;
+
+	if (outcome == DMRING_SUCCEEDED || outcome == DMRING_HANDLER_ERROR) {
+		counts->latency[bucket_of(latency)] += n;
+		counts->latency_sum += latency * n;
+	}
+}
+
+/*
+ * Calls that the kernel ends
+ */
+
+static bool is_left_to_client(u32 request_flags, u32 error)
+{
+	if (request_flags & DMRING_REQUEST_SELF && error == ESRCH)
+		return true;
+	return request_flags & DMRING_REQUEST_REPORTED && DMRING_SENDER_REPORTS(error);
+}
+
+static void count_taking(struct dmring_ring *ring, enum dmring_outcome outcome)
+{
+	count(ring->rpc->stats.taking, outcome, 1, 0, ring->rpc->stats.taking_at);
+}
+
+void dmring_stats_begun(struct dmring_ring *ring, struct dmring_call *c)
+{
+	lockdep_assert_held(&ring->lock);
+	if (c->flags & DMRING_REQUEST_ONE_WAY)
+		return;
+	if (!c->client) {
+		count_taking(ring, DMRING_CANCELLED);
+		return;
+	}
+
+	c->counts = ring->rpc->stats.taking;
+	c->counts->pending++;
+	c->begun_at = ring->rpc->stats.taking_at;
+}
+
+void dmring_stats_refused(struct dmring_member *m, u32 request_flags, u32 error)
+{
+	lockdep_assert_held(&m->ring->lock);
+	if (!m->attached)
+		count_taking(m->ring, DMRING_CANCELLED);
+	else if (!is_left_to_client(request_flags, error))
+		count_taking(m->ring, outcome_of(error, DMRING_REPLY_RING));
+}
+
+/* Nothing further is counted for @c. */
+static void release(struct dmring_call *c)
+{
+	c->counts->pending--;
+	c->counts = NULL;
+}
+
+void dmring_stats_ended(struct dmring_call *c, u32 error, u32 flags)
+{
+	u64 now;
+
+	if (!c->counts || flags & DMRING_REPLY_MORE)
+		return;
+
+	now = ktime_get_ns();
+	if (!(flags & DMRING_REPLY_RING) || !is_left_to_client(c->flags, error))
+		count(c->counts, outcome_of(error, flags), 1, now - c->begun_at, now);
+	release(c);
+}
+
+void dmring_stats_left(struct dmring_member *m)
+{
+	struct dmring_call *c = m->rpc.party.calls[DMRING_CALL_CLIENT].head;
+
+	lockdep_assert_held(&m->ring->lock);
+	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
+		if (!c->counts)
+			continue;
+
+		count(c->counts, DMRING_CANCELLED, 1, 0, m->left_at);
+		release(c);
+	}
+}
+
+void dmring_stats_dropped(struct dmring_ring *ring, const char *name)
+{
+	struct dmring_call_stats *s = name ? dmring_stats_find(ring, name) : NULL;
+
+	s = s ?: &ring->rpc->stats.other;
+	s->counts.dropped++;
+	dmring_stats_age(&s->counts, ktime_get_ns());
+}
+
+/*
+ * Calls that their client ends
+ */
+
+/* Release the call @cookie of @m. Returns false if it has ended already. */
+static bool take_over(struct dmring_member *m, u64 cookie)
+{
+	struct dmring_call *c = m->rpc.party.calls[DMRING_CALL_CLIENT].head;
+
+	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
+		m->ring->pump.cost += DMRING_SCAN_COST;
+		if (c->cookie == cookie && c->counts) {
+			release(c);
+			return true;
+		}
+	}
+	return false;
+}
+
+int dmring_stats_report(struct dmring_member *m, const struct dmring_in_request *req,
+			struct dmring_source *body, u32 len)
+{
+	struct dmring_stats_table *t = &m->ring->rpc->stats;
+	struct dmring_in_report report;
+
+	lockdep_assert_held(&m->ring->lock);
+	if (len != sizeof(report))
+		return -EINVAL;
+
+	dmring_source_take(body, &report, sizeof(report));
+	if (report.flags & ~(DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN))
+		return -EINVAL;
+	if (req->cookie && !take_over(m, req->cookie))
+		return 0;
+
+	if (req->flags & DMRING_REQUEST_ONE_WAY) {
+		t->taking->one_way += report.count;
+		t->taking->dropped += report.error ? report.count : 0;
+		dmring_stats_age(t->taking, t->taking_at);
+		return 0;
+	}
+
+	count(t->taking, outcome_of(report.error, report.flags), report.count, report.latency,
+	      t->taking_at);
+	return 0;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The statistics of the calls that this host's members make, by service name.
+ *
+ * A call counts once, when its client gets the result. A client with DMRING_REQUEST_REPORTED may
+ * send a failed request again, or serve it itself. It reports how such a call has ended.
+ *
+ * Locking: ring->lock.
+ */
+#ifndef _DMRING_RPC_STATS_H
+#define _DMRING_RPC_STATS_H
+
+#include <linux/dmring_netlink.h>
+
+#include "ring/member.h"
+
+#define DMRING_STATS_BUCKETS	256U
+
+/* In the order of their netlink attributes */
+enum dmring_outcome {
+	DMRING_SUCCEEDED,
+	DMRING_HANDLER_ERROR,
+	DMRING_NO_SERVER,
+	DMRING_REJECTED,
+	DMRING_UNKNOWN,
+	DMRING_CANCELLED,
+	DMRING_TIMED_OUT,
+	DMRING_OUTCOMES
+};
+
+struct dmring_call_counts {
+	u64 ended[DMRING_OUTCOMES];
+	u64 one_way;
+	u64 dropped;
+	u64 pending;			/* the calls that point to these counts */
+	u64 period_end;			/* ns: the end of the last period that had a call */
+	u64 recent_calls[2];		/* in that period, and in the one before */
+	u64 recent_failures[2];
+	u64 latency_sum;		/* ns */
+	u64 latency[DMRING_LATENCY_BUCKETS];
+};
+
+/* An entry of the table. It may get another name, but is freed only with the ring. */
+struct dmring_call_stats {
+	struct list_head node;		/* table->all */
+	struct list_head class_node;	/* table->class[@was_served].entries */
+	struct hlist_node hash_node;	/* table->by_name */
+	char name[DMRING_NAME_SIZE];
+	u64 serial;			/* rises along table->all */
+	bool was_served;		/* a call has found the name on offer */
+	struct dmring_call_counts counts;
+};
+
+struct dmring_stats_class {
+	struct list_head entries;	/* the first is the next candidate for replacement */
+	u32 count;
+};
+
+struct dmring_stats_table {
+	struct list_head all;		/* oldest first */
+	u64 serial;			/* of the newest entry */
+	struct dmring_stats_class class[2];
+	struct dmring_call_stats other;	/* for the names without an entry; first in @all */
+	struct dmring_call_counts *taking;	/* of the request that is being taken */
+	u64 taking_at;			/* ns: when that began */
+	struct hlist_head by_name[DMRING_STATS_BUCKETS];
+};
+
+struct dmring_service;
+
+/*
+ * stats_table.c: the names
+ */
+
+/* @t is zeroed. */
+void dmring_stats_init(struct dmring_stats_table *t);
+/* Call after the ring's last reference is gone. Needs no lock. */
+void dmring_stats_destroy(struct dmring_ring *ring);
+size_t dmring_stats_bytes(const struct dmring_stats_table *t);
+
+struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char *name);
+/* The oldest entry whose serial number is at least @serial, or NULL */
+struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);
+
+/*
+ * A request or report for @name is being taken: set table->taking. @service is the local service of
+ * that name, or NULL. Returns false if the name is invalid.
+ */
+bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *service, const char *name,
+			 u64 now);
+
+/*
+ * stats.c: the counts
+ */
+
+/* The request that is being taken has got the entry @c. */
+void dmring_stats_begun(struct dmring_ring *ring, struct dmring_call *c);
+/* That request is a call, and has failed without an entry. */
+void dmring_stats_refused(struct dmring_member *m, u32 request_flags, u32 error);
+/* That record is a report with the payload @body. Returns 0 or -EINVAL. */
+int dmring_stats_report(struct dmring_member *m, const struct dmring_in_request *req,
+			struct dmring_source *body, u32 len);
+
+/* The client of @c gets its result, with these DMRING_REPLY_* @flags. It counts only once. */
+void dmring_stats_ended(struct dmring_call *c, u32 error, u32 flags);
+/* @m has left, so it gets no further result. */
+void dmring_stats_left(struct dmring_member *m);
+/* A one-way request was dropped. @name may be NULL. */
+void dmring_stats_dropped(struct dmring_ring *ring, const char *name);
+
+/* Begin the period that contains @now (ns), if the last one has ended. */
+void dmring_stats_age(struct dmring_call_counts *counts, u64 now);
+
+#endif /* _DMRING_RPC_STATS_H */
