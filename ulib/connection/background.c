@@ -16,6 +16,7 @@
 #include "prefetch.h"
 #include "read-fd.h"
 #include "reconnect.h"
+#include "reports.h"
 #include "results.h"
 #include "serving.h"
 #include "settings.h"
@@ -181,7 +182,7 @@ static bool has_other_needs(struct connection *c)
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
 	__u64 deadline = c->background.waiter.deadline;
 
-	if (c->prefetch.has_surplus || (!deadline && has_calls(c)))
+	if (c->prefetch.has_surplus || (!deadline && (has_calls(c) || c->reports)))
 		return true;
 	if (c->prefetch.count && earlier(deadline, c->prefetch.expires) != deadline)
 		return true;
@@ -199,7 +200,8 @@ static bool has_work(struct connection *c, const struct waiter *w)
 static bool may_rest(struct connection *c)
 {
 	return c->background.is_idle && !(c->background.waiter.needs.what & ~NEED_NOTICE) &&
-	       !has_calls(c) && !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
+	       !has_calls(c) && !c->reports && !load_relaxed(&c->drain_until) &&
+	       dmring_conn_has_alarm(c);
 }
 
 static void watch(struct connection *c)
@@ -208,6 +210,7 @@ static void watch(struct connection *c)
 
 	dmring_loopback_renew_recalls(c);
 	dmring_prefetch_review(c);
+	dmring_report_flush(c);
 
 	/* With dmring-host, the first sleep in the ring has opened the socket that this needs. */
 	if (!is_member_polled(c) && !c->read_fd.is_in_read)

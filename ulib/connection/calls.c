@@ -14,6 +14,7 @@
 #include "wait.h"
 
 #define NEVER_OWN	(DMRING_REQUEST_OTHERS | DMRING_REQUEST_EACH)
+#define UNORDERED	(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE)
 
 /**
  * struct begun_call - a call of dmring_call_begin(); its request follows it
@@ -84,8 +85,10 @@ static inline void init_call(struct connection *c, struct own_call *call, enum c
 
 	call->loop = LOOP_NONE;
 	if (c->settings.next_number && !(head->flags & NEVER_OWN) &&
-	    dmring_loopback_serves(c, head->service, &call->service))
+	    dmring_loopback_serves(c, head->service, &call->service)) {
 		call->loop = LOOP_IN_RING;
+		call->begun_at = now_ns();
+	}
 }
 
 /* @call has entered the queue. The background thread must not rest while it may need a recall. */
@@ -226,7 +229,7 @@ static int send_in_order(struct connection *c, struct own_call *call)
 	if (!ret) {
 		dmring_queue_add_sent(&c->queue, p);
 		ret = dmring_queue_start_timer(&c->queue, p) ?:
-		      put_request(c, p, ring_flags(c, call) & DMRING_REQUEST_SELF);
+		      put_request(c, p, ring_flags(c, call) & ~UNORDERED);
 		if (ret)
 			dmring_queue_remove(&c->queue, p);
 	}
@@ -442,11 +445,12 @@ static void cancel(struct connection *c, struct own_call *call)
 	if (call->is_done)
 		return;
 
+	/* Its report must find the call still in the ring. */
+	dmring_conn_fail_call(c, &call->queued, -ECANCELED);
+
 	withdrawal.head.flags = DMRING_REQUEST_CANCEL;
 	if (call->queued.is_sent && c->queue.flags & DMRING_REQUEST_QUEUE)
 		put_request(c, &withdrawal, 0);
-
-	dmring_conn_fail_call(c, &call->queued, -ECANCELED);
 	leave_to_others(c);
 }
 

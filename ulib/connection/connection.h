@@ -354,6 +354,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @paused: DMRING_PAUSE_*
  * @is_unsubmitted: records may lack a doorbell. Read without the lock
  * @changes: those of dmring_subscribe_start() that are not applied yet, oldest first
+ * @reports: those that wait for space or for a member; see reports.c
  * @drained: the drain's result once dmring_next() has returned it, or 0
  */
 struct connection {
@@ -407,6 +408,7 @@ struct connection {
 	bool is_unsubmitted;
 	enum drain_step drain_step;
 	struct cds_list_head changes;
+	struct report *reports;
 	int drained;
 
 	struct senders senders;

@@ -214,6 +214,8 @@ static __u32 prepare_requests(struct connection *c, struct dmring *member)
 	unsigned int limit = c->opts.max_requests ?: ONE_WAY_LIMIT;
 	bool is_kernel = c->opts.scope == DMRING_KERNEL;
 
+	if (is_kernel && dmring_member_takes_reports(dmring_member(member)))
+		flags |= DMRING_REQUEST_REPORTED;
 	if (c->r.flags & DMRING_NO_RECONNECT)
 		return flags;
 	if (is_kernel && !dmring_member_has_receipts(dmring_member(member)))

@@ -4,6 +4,7 @@
  */
 #include "inbox.h"
 #include "loopback.h"
+#include "reports.h"
 #include "results.h"
 #include "serving.h"
 #include "wake.h"
@@ -107,23 +108,48 @@ static bool add_piece(struct connection *c, struct own_call *call, const struct 
 }
 
 /* A repeated request may have run on its first server. */
-static void add_failure(struct connection *c, struct own_call *call, struct record failure)
+static struct record final_failure(const struct own_call *call, struct record failure)
 {
 	if (call->may_have_run) {
 		failure.m.flags |= DMRING_REPLY_UNKNOWN;
 		if (failure.m.error == -ESRCH)
 			failure.m.error = call->first_error ?: -ECONNRESET;
 	}
-	add_piece(c, call, &failure);
+	return failure;
+}
+
+static struct record own_failure(const struct own_call *call, int error)
+{
+	struct record failure = {
+		.m = dmring_failure_of(&call->queued, error), .place.is_due = true,
+	};
+
+	if (call->loop == LOOP_RETURNED)
+		failure.m.flags &= ~DMRING_REPLY_UNKNOWN;
+	return final_failure(call, failure);
 }
 
 void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int error)
 {
-	struct record failure = { .m = dmring_failure_of(p, error), .place.is_due = true };
+	struct own_call *call = call_of(p);
+	struct record failure = own_failure(call, error);
 
-	if (call_of(p)->loop == LOOP_RETURNED)
-		failure.m.flags &= ~DMRING_REPLY_UNKNOWN;
-	add_failure(c, call_of(p), failure);
+	if (p->is_sent && (call->loop == LOOP_NONE || call->loop == LOOP_IN_RING))
+		dmring_report_abandoned(c, call, &failure.m);
+	else
+		dmring_report_result(c, call, &failure.m);
+	add_piece(c, call, &failure);
+}
+
+static void add_ring_failure(struct connection *c, struct own_call *call,
+			     const struct record *reply)
+{
+	struct record failure = final_failure(call, *reply);
+
+	if (call->queued.head.flags & DMRING_REQUEST_RECEIPT ||
+	    DMRING_SENDER_REPORTS(-reply->m.error))
+		dmring_report_result(c, call, &failure.m);
+	add_piece(c, call, &failure);
 }
 
 static bool send_again(struct connection *c, struct own_call *call)
@@ -182,7 +208,7 @@ void dmring_conn_take_reply(struct connection *c, const struct record *reply)
 		if (call_of(p)->loop && c->kernel)
 			dmring_stream_await(c->kernel, &reply->place.rec);
 		if (!retry(c, call_of(p), &reply->m))
-			add_failure(c, call_of(p), *reply);
+			add_ring_failure(c, call_of(p), reply);
 		return;
 	}
 
@@ -201,8 +227,12 @@ void dmring_conn_reply_to_own(struct connection *c, const struct dmring_in_reply
 		.place.is_due = true,
 	};
 
-	if (call && call_of(call)->loop == LOOP_SERVED)
-		dmring_conn_take_reply(c, &reply);
+	if (!call || call_of(call)->loop != LOOP_SERVED)
+		return;
+
+	if (!(p->flags & DMRING_REPLY_MORE))
+		dmring_report_result(c, call_of(call), &reply.m);
+	dmring_conn_take_reply(c, &reply);
 }
 
 static bool outlives_member(struct connection *c, struct dmring_queued *p)
@@ -218,13 +248,24 @@ static bool outlives_member(struct connection *c, struct dmring_queued *p)
 	return send_again(c, call_of(p));
 }
 
+/* The ring has counted the member's calls as cancelled. */
 void dmring_conn_break_calls(struct connection *c, bool all)
 {
 	struct dmring_queued *p, *next;
 
 	cds_list_for_each_entry_safe(p, next, &c->queue.all, node) {
-		if (all || !outlives_member(c, p))
-			dmring_conn_fail_call(c, p, c->is_final ? -ENOTCONN : -ECONNRESET);
+		struct record failure;
+
+		if (!all && outlives_member(c, p))
+			continue;
+
+		failure = own_failure(call_of(p), c->is_final ? -ENOTCONN : -ECONNRESET);
+		add_piece(c, call_of(p), &failure);
+	}
+
+	if (all) {
+		dmring_report_flush(c);
+		dmring_report_discard(c);
 	}
 }
 

@@ -26,7 +26,8 @@ enum loop_state { LOOP_NONE, LOOP_IN_RING, LOOP_RETURNED, LOOP_SERVED };
  * @reply: the reply so far, or NULL
  * @notice: the item that tells dmring_next() of the end, or NULL. It exists in advance, so that
  *          ending a call cannot fail. After @is_done, it is in the inbox
- * @loop: unless it is LOOP_NONE, @loop_node is valid, and @service is the number of the service
+ * @loop: unless it is LOOP_NONE, @loop_node is valid, @service is the number of the service, and
+ *        the call began at @begun_at (ns)
  */
 struct own_call {
 	struct dmring_queued queued;
@@ -41,6 +42,7 @@ struct own_call {
 	struct item *notice;
 	enum loop_state loop;
 	__u32 service;
+	__u64 begun_at;
 	struct cds_list_head loop_node;
 };
 

@@ -223,6 +223,11 @@ static inline bool dmring_member_has_receipts(const struct dmring_member *k)
 	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_ONE_WAY;
 }
 
+static inline bool dmring_member_takes_reports(const struct dmring_member *k)
+{
+	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_REPORTS;
+}
+
 /*
  * One doorbell is enough until dmring-host has read it. Returns false if the caller has to ring.
  * The exchange pairs with the barrier in dmring_pump_submit().
