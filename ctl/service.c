@@ -2,17 +2,108 @@
 /*
  * ringctl service: listing the services that members offer, and reserving their names
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <libmnl/libmnl.h>
 
 #include "common/cli/verb.h"
+#include "common/health/service-stats.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/reservations.h"
+#include "common/proto/json-parse.h"
+#include "common/util/log.h"
+#include "common/util/stdout.h"
+
+static void print_latency(const struct service_stats *stats)
+{
+	__u64 answered = service_stats_answered(stats);
+
+	if (answered)
+		printf("    latency_us mean %llu p50 %llu p90 %llu p99 %llu\n",
+		       stats->latency_sum_ns / answered / 1000,
+		       service_stats_percentile_us(stats, 50),
+		       service_stats_percentile_us(stats, 90),
+		       service_stats_percentile_us(stats, 99));
+}
+
+static void print_stats(struct json_object *service, const struct service_stats *stats)
+{
+	const char *name = field_text(service, "service");
+	int i;
+
+	printf("\nring %s %s%s\n", field_text(service, "ring"),
+	       *name ? "service " : "all further services", name);
+	printf("    calls %llu succeeded %llu timeouts %llu pending %llu backlog %llu\n",
+	       stats->calls, stats->succeeded, stats->timeouts, stats->pending, stats->backlog);
+
+	printf("    errors");
+	for (i = 0; i < SERVICE_ERRORS; i++)
+		printf(" %s %llu", service_error_names[i], stats->errors[i]);
+	printf("\n    one_way %llu dropped %llu\n", stats->one_way, stats->dropped);
+	print_latency(stats);
+}
+
+static int print_offers(struct json_object *services)
+{
+	struct out out = { .fields = fields_service, .columns = true };
+	struct json_object *service;
+	size_t i;
+
+	out_restart(&out);
+	for (i = 0; (service = json_object_array_get_idx(services, i)); i++)
+		if (field_number(service, "members"))
+			json_object_array_add(out.list, json_object_get(service));
+	return out_end(&out);
+}
+
+static int print_all_stats(struct json_object *services)
+{
+	struct json_object *service;
+	struct service_stats stats;
+	bool has_any = false, is_admin = true;
+	size_t i;
+
+	for (i = 0; (service = json_object_array_get_idx(services, i)); i++) {
+		is_admin &= !!field(service, "busy", json_type_int);
+		if (!service_stats_read(service, &stats))
+			continue;
+
+		print_stats(service, &stats);
+		has_any = true;
+	}
+
+	if (!has_any && !is_admin)
+		log_info("the statistics need CAP_NET_ADMIN, because they reveal the callers' hosts");
+	return output_commit();
+}
+
+static int show_with_stats(struct args *w)
+{
+	struct json_object *services;
+	const char *ring;
+	int status;
+
+	if (args_last(w, &ring))
+		return STATUS_USAGE;
+
+	services = service_stats_dump(request_dump, ring);
+	if (!services)
+		return STATUS_FAILED;
+
+	status = ring ? STATUS_OK : request_report_hidden(NULL);
+	status = status ?: print_offers(services) ?: print_all_stats(services);
+	json_object_put(services);
+	return status;
+}
 
 static int service_show(struct args *w)
 {
-	return request_table(w, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, fields_service);
+	__u8 cmd = cli_flags.stats ? DMRING_CMD_SERVICE_STATS_GET : DMRING_CMD_SERVICE_GET;
+
+	if (cli_flags.stats && !cli_flags.json)
+		return show_with_stats(w);
+	return request_table(w, cmd, DMRING_A_SERVICE, fields_service);
 }
 
 static int replace_users(const char *ring, const char *service, const struct reservations *users)
@@ -54,7 +145,8 @@ static int service_reserved(struct args *w)
 
 const struct verb service_verbs[] = {
 	VERB("show", "[NAME]", service_show,
-	     .help = "Show the services that members offer on each host.",
+	     .help = "Show the services that members offer on each host.\n"
+		     "With -s, also show the statistics of the calls that this host has made.",
 	     .example = "ringctl service show fleet"),
 	VERB("reserve", "NAME SERVICE", service_reserve, .options = reservations_options,
 	     .help = "Let only the given users offer SERVICE on this host.",

@@ -60,6 +60,7 @@ static struct json_object *run_checks(const char *only)
 	read_conf(report, &conf);
 	check_rings(report, &conf, only);
 	check_managers(report);
+	check_calls(report);
 	check_tables(report, &conf);
 	check_bootstrap(report);
 	check_functions(report);

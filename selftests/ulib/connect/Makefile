@@ -2,9 +2,9 @@
 #
 # Tests of dmring_connect(). "members" runs on both platforms. "restarts" stops and kills a daemon
 # of its own. "peer" is a program for selftests/system/chaos and deploys.sh, and "ledger" one for
-# reloads of the module.
+# reloads of the module. "stats" tests the statistics of services on two hosts.
 
-PROGS := members restarts peer ledger
+PROGS := members restarts peer ledger stats
 SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
@@ -12,6 +12,8 @@ include ../../lib/programs.mk
 members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o \
 	loopback.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o plugins.o prefetch.o timeouts.o helpers.o | embedded.so
+stats: helpers.o $(TOP)/common/libdmcommon.a
+stats: override LDLIBS += -ljson-c
 
 $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
 	$(MAKE) -C $(TOP)/ulib
