@@ -197,6 +197,16 @@ int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, 
 	return show_services(s, ring, next, DMRING_CMD_SERVICE_GET, false);
 }
 
+static bool hides_senders(struct dmring_ring *ring)
+{
+	bool identifies;
+
+	dmring_ring_lock(ring);
+	identifies = ring->core.cfg.identify;
+	dmring_ring_unlock(ring);
+	return dmring_ring_is_network(ring) && !identifies;
+}
+
 /* The statistics tell a server whether a request came from this host, unless it knows anyway. */
 static bool may_see_calls(const struct dmring_show *s, struct dmring_ring *ring)
 {
@@ -204,9 +214,12 @@ static bool may_see_calls(const struct dmring_show *s, struct dmring_ring *ring)
 
 	if (s->admin)
 		return true;
-	if (dmring_ring_is_network(ring) && !ring->core.cfg.identify)
+	if (hides_senders(ring))
 		return false;
-	return dmring_socket_may_read(&perm, ring->net, s->sk);
+
+	/* A container's capabilities must not count as a permission. */
+	return net_eq(sock_net(s->sk), ring->net) &&
+	       dmring_socket_may_read(&perm, ring->net, s->sk);
 }
 
 int dmring_show_service_stats(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
