@@ -20,9 +20,16 @@
 #include "json-parse.h"
 #include "ringd-client.h"
 
-#define RESPONSE_MAX	262144	/* bytes */
+#define FIRST_SIZE	65536	/* bytes of the buffer for a response, which grows */
 #define TRIES		100	/* while ringd closes the connection without a response */
 #define RETRY_US	10000
+
+const char *const ringd_survey_lists[SURVEY_LISTS] = {
+	[SURVEY_MEMBERS] = "members",
+	[SURVEY_LINKS] = "links",
+	[SURVEY_SUBSCRIPTIONS] = "subscriptions",
+	[SURVEY_SERVICES] = "services",
+};
 
 /* Allocates an error message in *@why. Returns @error. */
 __printf(3, 4) static int fail(char **why, int error, const char *fmt, ...)
@@ -104,40 +111,59 @@ static int connect_socket(int ms, char **why)
 	return error ?: fd;
 }
 
-static int send_request(int fd, const char *what, const char *ring, __u32 node)
+static struct json_object *new_request(const char *what, const char *ring)
 {
 	struct json_object *request = json_object_new_object();
-	const char *text;
-	size_t len;
-	int sent;
 
-	json_object_object_add(request, "do", json_object_new_string(what));
-	json_object_object_add(request, "ring", json_object_new_string(ring));
+	field_set_text(request, "do", what);
+	field_set_text(request, "ring", ring);
 	json_object_object_add(request, "netns", json_object_new_int64(host_id()));
-	if (node)
-		json_object_object_add(request, "node", json_object_new_int64(node));
-	text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
-	len = strlen(text);
-	sent = container_send_proof(fd, text, len) == (ssize_t)len &&
-	       send(fd, "\n", 1, MSG_NOSIGNAL) == 1;
-	json_object_put(request);
-	return sent ? 0 : -errno;
+	return request;
 }
 
-/* Reads up to a newline or EOF. Returns the length or a negative errno. */
-static ssize_t read_response(int fd, char *text)
+static int send_request(int fd, struct json_object *request)
 {
-	size_t len = 0;
+	const char *text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
+	size_t len = strlen(text);
+
+	if (container_send_proof(fd, text, len) != (ssize_t)len)
+		return -errno;
+	return send(fd, "\n", 1, MSG_NOSIGNAL) == 1 ? 0 : -errno;
+}
+
+static int grow(char **text, size_t *size)
+{
+	size_t more = *size ? 2 * *size : FIRST_SIZE;
+	char *larger;
+
+	if (more > RINGD_RESPONSE_MAX)
+		return -EMSGSIZE;
+	larger = realloc(*text, more);
+	if (!larger)
+		return -ENOMEM;
+
+	*text = larger;
+	*size = more;
+	return 0;
+}
+
+/* Reads up to a newline or EOF into *@text, for free(). Returns the length or a negative errno. */
+static ssize_t read_response(int fd, char **text)
+{
+	size_t len = 0, size = 0;
 	ssize_t n;
 
 	do {
-		if (len == RESPONSE_MAX)
-			return -EMSGSIZE;
-		n = recv(fd, text + len, RESPONSE_MAX - len, 0);
+		n = len == size ? grow(text, &size) : 0;
+		if (n)
+			return n;
+
+		/* With SO_RCVTIMEO, even SIGSTOP and SIGCONT interrupt the call. */
+		n = TEMP_FAILURE_RETRY(recv(fd, *text + len, size - len, 0));
 		if (n < 0)
 			return errno == EAGAIN ? -ETIMEDOUT : -errno;
 		len += n;
-	} while (n && !memchr(text + len - n, '\n', n));
+	} while (n && !memchr(*text + len - n, '\n', n));
 	return len;
 }
 
@@ -150,14 +176,13 @@ static int parse(const char *text, size_t len, struct json_object **response)
 	return -EBADMSG;
 }
 
-static int transact(int fd, const char *what, const char *ring, __u32 node,
-		    struct json_object **response)
+static int transact(int fd, struct json_object *request, struct json_object **response)
 {
-	char *text = malloc(RESPONSE_MAX);
-	ssize_t len = text ? send_request(fd, what, ring, node) : -ENOMEM;
+	ssize_t len = send_request(fd, request);
+	char *text = NULL;
 
 	if (!len)
-		len = read_response(fd, text);
+		len = read_response(fd, &text);
 	if (!len || len == -EPIPE)
 		len = -ECONNRESET;
 	if (len > 0)
@@ -182,8 +207,7 @@ static int check_response(struct json_object *response, char **why)
 }
 
 /* Each request can be repeated safely. */
-int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
-			 struct json_object **response, char **why)
+static int exchange(struct json_object *request, int ms, struct json_object **response, char **why)
 {
 	int fd, error, tries = 0;
 
@@ -193,12 +217,41 @@ int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
 		fd = connect_socket(ms, why);
 		if (fd < 0)
 			return fd;
-		error = transact(fd, what, ring, node, response);
+		error = transact(fd, request, response);
 		close(fd);
 	} while (error == -ECONNRESET && ++tries < TRIES);
 	if (error)
 		return fail(why, error, "no valid response from ringd: %s", strerror(-error));
 	return check_response(*response, why);
+}
+
+int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
+			 struct json_object **response, char **why)
+{
+	struct json_object *request = new_request(what, ring);
+	int error;
+
+	if (node)
+		field_set_number(request, "node", node);
+
+	error = exchange(request, ms, response, why);
+	json_object_put(request);
+	return error;
+}
+
+int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **why)
+{
+	struct json_object *request = new_request("survey", ring), *names = json_object_new_array();
+	int error;
+
+	for (int i = 0; i < SURVEY_LISTS; i++)
+		if (lists & 1U << i)
+			json_object_array_add(names, json_object_new_string(ringd_survey_lists[i]));
+	json_object_object_add(request, "lists", names);
+
+	error = exchange(request, RINGD_TIMEOUT_MS, response, why);
+	json_object_put(request);
+	return error;
 }
 
 int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,

@@ -8,8 +8,8 @@
  * requests for another network namespace or dmring-host, where a name means a different ring.
  *
  * Only root and ringd's own user can connect to root.sock in the same directory, which has the same
- * protocol. Other users may only "show" rings that are not control rings; otherwise the failure has
- * "denied":true.
+ * protocol. Other users may only "show" and "survey" rings that are not control rings; otherwise
+ * the failure has "denied":true.
  * ringd closes a connection without a response if its user has too many.
  *
  *	{"do":"show","ring":NAME}
@@ -38,6 +38,33 @@
  *				"away": unreachable from all hosts. "out": drained or removed.
  *			"until"	for "held": when the host may rejoin
  *			"name"	host name in the configuration file, if it has one
+ *	{"do":"survey","ring":NAME,"lists":["members","links","subscriptions","services"]}
+ *		Fetches these lists from all hosts; the default is all four. The user needs read
+ *		permission on the ring. The response takes up to 4 s, and has up to
+ *		RINGD_RESPONSE_MAX bytes. Clients share the fetches, so a list can be 0.5 s older
+ *		than the request. ringd may close the connection of a client that does not read.
+ *		"ring", "node"	as for "show"
+ *		"role"		"admin", "owner" or "reader": what the user is on this host
+ *		"hosts"		all hosts that are not "out", with this one, sorted by node ID:
+ *			"node", "addr", "state"	as for "show"
+ *			"name"	as for "show", or ""
+ *			"answered"	if false, the host has only "why" and "error" besides
+ *			"why"	"silent": no answer. "slow": an incomplete answer. "old": its
+ *				ringd has no surveys. "failed": it cannot list the ring.
+ *			"error"	the same as a message
+ *			"time_ms"	when the lists were made, on that host's monotonic clock
+ *			"max_lag_ms"	the lag of its slowest reader; absent for a "reader"
+ *			"members", "links", "subscriptions", "services"
+ *				the objects of "ringctl -s -j member|peer|topic|service show" on
+ *				that host, as this user would get them there. So only an "admin"
+ *				gets "lag_ms". A user is the owner there if the ring has that
+ *				user ID as its owner on both hosts.
+ *			"totals"	an object: for each list, its length on that host
+ *			"cut"	the names of the lists that are incomplete because of their size.
+ *				For an "admin", such a list keeps the members with the most lag,
+ *				and the services with the most failed calls.
+ *			"hidden"	the names of the lists that the user may not see; these
+ *				are empty
  *	{"do":"bootstrap","ring":NAME}
  *		Lets this host found the ring. The client repeats this at least every second.
  *		"exists"	the ring exists, so the request had no effect
@@ -77,6 +104,21 @@ struct json_object;
 #define RINGD_SOCKET		"ringd.sock"
 #define RINGD_ROOT_SOCKET	"root.sock"
 #define RINGD_TIMEOUT_MS	5000
+#define RINGD_RESPONSE_MAX	(32 << 20)	/* bytes */
+
+/* The lists of a survey. A set of lists has the bit 1 << SURVEY_* for each. */
+enum survey_list {
+	SURVEY_MEMBERS,
+	SURVEY_LINKS,
+	SURVEY_SUBSCRIPTIONS,
+	SURVEY_SERVICES,
+	SURVEY_LISTS
+};
+
+#define SURVEY_ALL	((1U << SURVEY_LISTS) - 1)
+
+/* Their names in requests and responses */
+extern const char *const ringd_survey_lists[SURVEY_LISTS];
 
 /*
  * Sends the request @what about @ring and, unless it is 0, the host @node. Returns 0 and sets
@@ -89,6 +131,12 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 /* The same, with @ms instead of RINGD_TIMEOUT_MS for the response */
 int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
 			 struct json_object **response, char **why);
+
+/*
+ * The request "survey" for the set @lists. Blocks, and returns as ringd_request(). -EINVAL: ringd
+ * does not manage the ring, or is too old.
+ */
+int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **why);
 
 /* Whether an error of ringd_request() means that no ringd is running */
 static inline bool ringd_is_missing(int error)
