@@ -277,7 +277,7 @@ const struct out_field fields_service[] = {
 	OUT_PUBLIC("service", out_str, SERVICE(NAME)),
 	OUT_PUBLIC("node", out_uint, SERVICE(NODE)),
 	OUT_PUBLIC("members", out_uint, SERVICE(MEMBERS)),
-	OUT_PUBLIC("busy", out_nullable, SERVICE(BUSY)),
+	OUT_PUBLIC("busy", out_nullable, SERVICE(BUSY), .flags = OUT_ADMIN),
 	OUT("stats", out_calls, SERVICE(CALLS), .sub = call_fields, .flags = OUT_STATS),
 	{ }
 };

@@ -57,14 +57,16 @@
  *			"members", "links", "subscriptions", "services"
  *				the objects of "ringctl -s -j member|peer|topic|service show" on
  *				that host, as this user would get them there. So only an "admin"
- *				gets "lag_ms". A user is the owner there if the ring has that
- *				user ID as its owner on both hosts.
+ *				gets "lag_ms", and the "stats" of services. A user is the owner
+ *				there if the ring has that user ID as its owner on both hosts.
  *			"totals"	an object: for each list, its length on that host
  *			"cut"	the names of the lists that are incomplete because of their size.
  *				For an "admin", such a list keeps the members with the most lag,
  *				and the services with the most failed calls.
  *			"hidden"	the names of the lists that the user may not see; these
  *				are empty
+ *		"services"	for every role: service_stats_total() over the hosts that have
+ *				answered; empty unless "lists" has "services"
  *	{"do":"bootstrap","ring":NAME}
  *		Lets this host found the ring. The client repeats this at least every second.
  *		"exists"	the ring exists, so the request had no effect

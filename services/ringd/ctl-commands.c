@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Commands of the control socket: show, bootstrap, drain, remove and reload */
+/* Commands of the control socket: show, survey, bootstrap, drain, remove and reload */
 #include <stdio.h>
 #include <string.h>
 
@@ -27,6 +27,7 @@
 #define FOLLOWS_BASE	"ring \"%s\" forms by itself; run \"ringctl ring bootstrap %s\""
 #define NOT_ADMIN	"permission denied: \"%s\" requires root, and not that of another container"
 #define CONTROL_HIDDEN	"permission denied: only root may see the hosts of control ring \"%s\""
+#define NOT_READABLE	"permission denied: you may not read ring \"%s\""
 #define OTHER_NETNS \
 	"ringd runs in a different network namespace, or with another DMRING_HOST; set DMRING_RUN_DIR to select another ringd"
 
@@ -191,6 +192,55 @@ static struct json_object *show(struct managed_ring *mr, u32 node)
 }
 
 /*
+ * survey
+ */
+
+static struct json_object *outline_of(const struct managed_ring *mr)
+{
+	struct json_object *outline = json_object_new_object(), *hosts = json_object_new_array();
+	const struct coordinator *c = mr->c;
+	struct json_object *host;
+
+	for (u16 i = 0; i < c->count; i++) {
+		if (i != c->self && !strcmp(state_of(mr, i), "out"))
+			continue;
+		host = host_of(mr, i);
+		field_set_text(host, "name", diagnose_host_name(mr, c->known[i].node));
+		json_object_array_add(hosts, host);
+	}
+
+	field_set_text(outline, "ring", mr->name);
+	field_set_number(outline, "node", c->known[c->self].node);
+	json_object_object_add(outline, "hosts", hosts);
+	return outline;
+}
+
+/* Returns NULL if the survey has begun. */
+static struct json_object *begin_survey(struct managed_ring *mr, struct json_object *request,
+					struct client *c)
+{
+	struct kernel *kernel = &mr->daemon->kernel;
+	int role;
+
+	c->survey.lists = ctl_survey_lists(request);
+	if (!c->survey.lists)
+		return error_response("invalid request: \"lists\" is empty, or has an unknown name");
+
+	role = ctl_survey_role(kernel, mr->name, c);
+	if (role == -EACCES)
+		return denied(error_response(NOT_READABLE, mr->name));
+	if (role < 0)
+		return error_response("cannot read the permissions of ring \"%s\": %s", mr->name,
+				      kernel_error(kernel, role));
+
+	c->survey.role = role;
+	c->survey.uid = c->uid;
+	if (survey_request(&mr->daemon->survey, &c->survey, outline_of(mr)))
+		return error_response("cannot survey ring \"%s\": out of memory", mr->name);
+	return NULL;
+}
+
+/*
  * bootstrap, drain, remove
  */
 
@@ -325,6 +375,7 @@ static const struct command {
 	{ "bootstrap", true, bootstrap },
 	{ "drain", true, drain },
 	{ "remove", true, remove_host },
+	{ "survey", false, NULL },
 	{ "rings", false, NULL },
 	{ "reload", true, NULL },
 	{ "failures", true, NULL },	/* changes nothing, but the causes name files */
@@ -371,7 +422,7 @@ static struct json_object *run_with_followers(const struct command *cmd, struct 
 	return response;
 }
 
-static struct json_object *run(struct registry *reg, struct json_object *request, bool trusted)
+static struct json_object *run(struct registry *reg, struct json_object *request, struct client *c)
 {
 	const char *what = json_object_get_string(json_object_object_get(request, "do"));
 	const char *ring = json_object_get_string(json_object_object_get(request, "ring"));
@@ -380,6 +431,7 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 	const struct command *cmd = commands;
 	const struct registry_entry *e;
 	struct json_object *response;
+	bool trusted = c->is_admin;
 
 	while (what && cmd->name && strcmp(cmd->name, what))
 		cmd++;
@@ -393,27 +445,29 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return denied(error_response(NOT_ADMIN, what));
 	if (!strcmp(what, "rings"))
 		return list_rings(reg, trusted);
-	if (!cmd->run)
+	if (!cmd->run && strcmp(what, "survey"))
 		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);
 	if (!e || !e->managed)
 		return error_response("ring \"%s\" is not managed by ringd on this host", ring);
 	if (e->is_control && !trusted)
 		return denied(error_response(CONTROL_HIDDEN, ring));
+	if (!cmd->run)
+		return begin_survey(e->managed, request, c);
 
 	response = run_with_followers(cmd, e->managed, node);
 	add_rejection(response, e, trusted);
 	return response;
 }
 
-struct json_object *ctl_commands_run(struct registry *reg, const char *text, bool trusted)
+struct json_object *ctl_commands_run(struct registry *reg, struct client *c)
 {
 	struct json_object *request, *response;
 	const char *error;
 
-	request = json_parse(text, strlen(text), JSON_ALLOW_BYTES, &error);
+	request = json_parse(c->text, strlen(c->text), JSON_ALLOW_BYTES, &error);
 	if (json_object_is_type(request, json_type_object))
-		response = run(reg, request, trusted);
+		response = run(reg, request, c);
 	else
 		response = error_response("invalid request: not a JSON object%s%s",
 					  error ? ": " : "", error ?: "");

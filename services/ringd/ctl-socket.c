@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The control socket: one request line and one response line per connection */
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -15,6 +16,8 @@
 #include "ctl-socket.h"
 
 #define ACCEPT_TIME	DMRING_NS_PER_MS	/* then other events are served */
+#define SEND_SIZE	65536			/* bytes; likewise */
+#define UNSENT_MAX	(2 * RINGD_RESPONSE_MAX)	/* bytes */
 
 static void close_socket(int *fd)
 {
@@ -34,10 +37,29 @@ static bool is_admin(uid_t uid)
 	return !uid || uid == getuid();
 }
 
+/* Does another client have the response of @c? */
+static bool is_shared(const struct client *c)
+{
+	for (int i = 0; i < CTL_CLIENTS; i++) {
+		const struct client *admin = &c->of->admins[i], *other = &c->of->others[i];
+
+		if ((admin != c && admin->response == c->response) ||
+		    (other != c && other->response == c->response))
+			return true;
+	}
+	return false;
+}
+
 static void close_client(struct client *c)
 {
 	close_socket(&c->fd);
 	c->waits = false;
+	survey_cancel(&c->survey);
+
+	if (c->response && !is_shared(c))
+		c->of->unsent -= c->response->len;
+	survey_text_put(c->response);
+	c->response = NULL;
 }
 
 static void respond(struct client *c, struct json_object *response)
@@ -51,15 +73,65 @@ static void respond(struct client *c, struct json_object *response)
 	close_client(c);
 }
 
+/* The oldest connection with a response, or NULL */
+static struct client *oldest_receiver(struct client *table)
+{
+	struct client *c, *oldest = NULL;
+
+	for (c = table; c < table + CTL_CLIENTS; c++)
+		if (c->response && (!oldest || c->number < oldest->number))
+			oldest = c;
+	return oldest;
+}
+
+/* Clients that do not read must not use up the memory. Those of other users go first. */
+static void make_room(struct ctl_socket *s)
+{
+	while (s->unsent > UNSENT_MAX)
+		close_client(oldest_receiver(s->others) ?: oldest_receiver(s->admins));
+}
+
+static void survey_done(struct survey_client *survey, struct survey_text *response)
+{
+	struct client *c = (void *)((char *)survey - offsetof(struct client, survey));
+
+	if (!response || loop_watch_output(c->of->registry->daemon->loop, c->fd, &c->watch)) {
+		close_client(c);
+		return;
+	}
+
+	c->response = survey_text_get(response);
+	c->sent = 0;
+	if (!is_shared(c))
+		c->of->unsent += response->len;
+	make_room(c->of);
+}
+
+static void send_more(struct client *c)
+{
+	size_t len = min_t(size_t, c->response->len - c->sent, SEND_SIZE);
+	ssize_t sent = send(c->fd, c->response->data + c->sent, len, MSG_NOSIGNAL | MSG_DONTWAIT);
+
+	if (sent < 0 && errno == EAGAIN)
+		return;
+	if (sent > 0)
+		c->sent += sent;
+	if (sent <= 0 || c->sent == c->response->len)
+		close_client(c);
+}
+
 static void handle_request(struct client *c)
 {
-	struct json_object *response = ctl_commands_run(c->of->registry, c->text, c->is_admin);
+	struct json_object *response = ctl_commands_run(c->of->registry, c);
 
 	if (response) {
 		respond(c, response);
 		return;
 	}
 	loop_unwatch(c->of->registry->daemon->loop, c->fd);
+	if (c->survey.ring)
+		return;
+
 	c->waits = true;
 	c->of->reload_requested = true;
 }
@@ -96,9 +168,8 @@ static bool receive(struct client *c)
 	return open;
 }
 
-static void client_ready(void *arg)
+static void read_request(struct client *c)
 {
-	struct client *c = arg;
 	bool open = receive(c);
 	char *end = memchr(c->text, '\n', c->len);
 
@@ -108,6 +179,16 @@ static void client_ready(void *arg)
 	} else if (!open || c->len == sizeof(c->text)) {
 		close_client(c);
 	}
+}
+
+static void client_ready(void *arg)
+{
+	struct client *c = arg;
+
+	if (c->response)
+		send_more(c);
+	else if (!c->survey.ring)
+		read_request(c);
 }
 
 /*
@@ -278,7 +359,9 @@ static void init_clients(struct ctl_socket *s, struct client *table)
 	struct client *c;
 
 	for (c = table; c < table + CTL_CLIENTS; c++)
-		*c = (struct client){ .of = s, .fd = -1, .watch = { client_ready, c } };
+		*c = (struct client){
+			.of = s, .fd = -1, .watch = { client_ready, c }, .survey.done = survey_done,
+		};
 }
 
 int ctl_socket_open(struct ctl_socket *s, struct registry *registry, const char *dir, char *errbuf)

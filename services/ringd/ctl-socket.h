@@ -24,6 +24,9 @@
  * @number: orders the connections by age
  * @len: bytes received in @text
  * @waits: the client gets its response when the reload has finished
+ * @survey: its request for a survey
+ * @response: the response to that while it is being sent, else NULL
+ * @sent: bytes of @response that have been sent
  * @text: the request
  */
 struct client {
@@ -35,6 +38,9 @@ struct client {
 	u64 number;
 	size_t len;
 	bool waits;
+	struct survey_client survey;
+	struct survey_text *response;
+	size_t sent;
 	char text[CTL_REQUEST_SIZE];
 };
 
@@ -58,6 +64,7 @@ struct ctl_listener {
  * @for_all: RINGD_SOCKET
  * @for_root: RINGD_ROOT_SOCKET
  * @reload_requested: a client has requested a reload; the main loop clears this
+ * @unsent: bytes of all responses to surveys that are being sent
  * @accepted: number of connections so far
  * @admins: the connections of root and of ringd's own user, outside containers
  * @others: all other connections
@@ -67,6 +74,7 @@ struct ctl_socket {
 	struct ctl_listener for_all;
 	struct ctl_listener for_root;
 	bool reload_requested;
+	size_t unsent;
 	u64 accepted;
 	struct client admins[CTL_CLIENTS];
 	struct client others[CTL_CLIENTS];
@@ -83,18 +91,31 @@ void ctl_socket_close(struct ctl_socket *s);
 void ctl_socket_reloaded(struct ctl_socket *s, const char *error);
 
 /*
- * ctl-commands.c: Commands of the control socket: show, drain, remove and reload
+ * ctl-commands.c: Commands of the control socket: show, survey, drain, remove and reload
  */
 
 struct json_object;
 
 /*
- * Runs a JSON request, and returns the response, which the caller frees. @trusted: the client may
- * make changes. Returns NULL for a reload: use ctl_commands_reload_response() when it is done.
+ * Runs the request of @c, and returns the response, which the caller frees. Returns NULL if it has
+ * opened @c->survey, and for a reload: use ctl_commands_reload_response() when that is done.
  */
-struct json_object *ctl_commands_run(struct registry *reg, const char *request, bool trusted);
+struct json_object *ctl_commands_run(struct registry *reg, struct client *c);
 
 /* @error: the error message, or NULL on success */
 struct json_object *ctl_commands_reload_response(const char *error);
+
+/*
+ * ctl-survey.c: The checks of a request for a survey
+ */
+
+/* Returns the set of lists that @request names, or 0 if that is invalid. */
+unsigned int ctl_survey_lists(struct json_object *request);
+
+/*
+ * Returns the enum survey_role of @c, -EACCES if its user may not read @ring, or another negative
+ * errno with a message in kernel_error().
+ */
+int ctl_survey_role(struct kernel *k, const char *ring, const struct client *c);
 
 #endif /* RINGD_CTL_SOCKET_H */

@@ -12,6 +12,7 @@
  *	ring-files			reading the files of a ring that starts
  *	provision, functions-ring	creating the kernel's rings
  *	ring/				one managed ring, with its kernel, disk and network I/O
+ *	survey/				the lists of all hosts, for ringctl and ringapp
  *	state/				state files
  *	net/				addresses, keys, UDP transport, discovery, WireGuard
  *	kernel/				netlink
@@ -228,6 +229,13 @@ static int watch_threads(struct ringd *d)
 	return fd < 0 ? -errno : loop_watch(d->daemon.loop, fd, &w);
 }
 
+static int send_survey(void *registry, const char *ring, u32 node, const u8 *buf, size_t len)
+{
+	const struct registry_entry *e = registry_find(registry, ring);
+
+	return e && e->managed ? share_send_survey(e->managed, node, buf, len) : 0;
+}
+
 /* Units ordered after ringd find its rings, except those that still wait for an address. */
 static void notify_ready(struct ringd *d)
 {
@@ -276,7 +284,7 @@ static void start_rings(struct ringd *d)
 
 static int run(struct ringd *d)
 {
-	u64 due;
+	u64 due, survey_due;
 
 	d->ready_at = loop_now() + READY_TIMEOUT;
 	start_rings(d);
@@ -293,6 +301,8 @@ static int run(struct ringd *d)
 		end_reload(d);
 		notify_ready(d);
 		notify_status(d);
+		survey_due = survey_run(&d->daemon.survey);
+		due = min(due, survey_due);
 		loop_wait(d->daemon.loop, min(due, registry_due(&d->registry)));
 		apply_reload(d);
 	}
@@ -360,6 +370,7 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 		return -EINVAL;
 	}
 	return watch_signals(d, &signals) ?: watch_threads(d) ?:
+	       survey_open(&d->daemon.survey, d->daemon.loop, send_survey, &d->registry) ?:
 	       loop_watch(d->daemon.loop, kernel_fd(&d->daemon.kernel), &kernel);
 }
 
@@ -410,7 +421,7 @@ static const struct option long_options[] = {
 int main(int argc, char **argv)
 {
 	const char *conf = CONF_DEFAULT, *dir = DIR;
-	struct ringd d = { 0 };
+	static struct ringd d;	/* the threads of the surveys may outlive main() */
 	int c, status, mode = 0;
 
 	while ((c = getopt_long(argc, argv, "c:d:erRFhV", long_options, NULL)) != -1) {

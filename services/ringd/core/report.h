@@ -297,6 +297,7 @@ enum message_kind {
 	MESSAGE_FAULT = 6,	/* why the sender cannot take part, see ring/diagnose.c */
 	MESSAGE_SHARED = 7,	/* a message of another ring, see ring/share.c */
 	MESSAGE_METER = 8,	/* see meter.h */
+	MESSAGE_SURVEY = 9,	/* see survey/transfer.c */
 	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
 };
 

@@ -35,6 +35,9 @@ struct kernel {
  * @node: this host's node ID
  * @dead_ms: dead timeout
  * @view: number of the current view
+ * @uid: its owner
+ * @gid: its group
+ * @mode: its permissions
  * @at: listening address
  * @dev: the device that the ring is bound to, or ""
  * @like: its base ring, or ""
@@ -48,6 +51,9 @@ struct kernel_ring {
 	u32 node;
 	u32 dead_ms;
 	u32 view;
+	u32 uid;
+	u32 gid;
+	u32 mode;
 	struct addr at;
 	char dev[IFNAMSIZ];
 	char like[DMRING_NAME_SIZE];

@@ -36,6 +36,9 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	r->node = tb[RING(NODE)] ? mnl_attr_get_u32(tb[RING(NODE)]) : 0;
 	r->dead_ms = tb[RING(DEAD_MS)] ? mnl_attr_get_u32(tb[RING(DEAD_MS)]) : 0;
 	r->view = tb[RING(VIEW)] ? mnl_attr_get_u32(tb[RING(VIEW)]) : 0;
+	r->uid = tb[RING(UID)] ? mnl_attr_get_u32(tb[RING(UID)]) : 0;
+	r->gid = tb[RING(GID)] ? mnl_attr_get_u32(tb[RING(GID)]) : 0;
+	r->mode = tb[RING(MODE)] ? mnl_attr_get_u32(tb[RING(MODE)]) : 0;
 	r->can_authenticate = tb[RING(AUTH)];
 	r->can_share = tb[RING(LIKE)];
 	r->at = (struct addr){ .len = 0 };

@@ -18,6 +18,7 @@
 #define HEADER_WITH_ID	56	/* header size of the version that added the ID */
 #define HEADER_MIN	48	/* header size of the oldest version */
 #define FLAG_SHARES	0x01	/* in byte 2 of the header */
+#define FLAG_SURVEYS	0x02
 #define ALL		0	/* receiver of an announcement */
 #define DATAGRAM_MAX	(HEADER_SIZE + TRANSPORT_MAX + KEY_OVERHEAD)
 #define SOCKET_BUFFER	4194304	/* socket buffer in each direction, in bytes */
@@ -145,6 +146,7 @@ struct header {
 	__u64 echo;
 	__u64 id;
 	bool shares;
+	bool surveys;
 	struct origin origin;
 	unsigned int key;
 	bool reassembles;
@@ -155,7 +157,7 @@ static void put_header(u8 *buf, const struct header *h)
 	memset(buf, 0, HEADER_SIZE);
 	buf[0] = VERSION;
 	buf[1] = HEADER_SIZE / 4;
-	buf[2] = h->shares ? FLAG_SHARES : 0;
+	buf[2] = FLAG_SURVEYS | (h->shares ? FLAG_SHARES : 0);
 	dmring_put32(buf + 8, h->from);
 	dmring_put32(buf + 12, h->to);
 	dmring_put64(buf + 16, h->session);
@@ -174,6 +176,7 @@ static size_t get_header(const u8 *buf, size_t len, struct header *h)
 	if (size < HEADER_MIN || size > len || buf[0] < VERSION)
 		return 0;
 	h->shares = buf[2] & FLAG_SHARES;
+	h->surveys = buf[2] & FLAG_SURVEYS;
 	h->from = dmring_get32(buf + 8);
 	h->to = dmring_get32(buf + 12);
 	h->session = dmring_get64(buf + 16);
@@ -335,6 +338,7 @@ static bool begin_session(struct transport *t, struct contact *c, const struct h
 	c->nonce = random_number();
 	c->reassembles = h->reassembles;
 	c->shares = h->shares;
+	c->surveys = h->surveys;
 	c->roaming = (struct roaming){ .confirmed = 0 };
 	note_restart(t, c);
 	return true;

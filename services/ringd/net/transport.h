@@ -139,6 +139,7 @@ bool roaming_has_moved(struct roaming *r, const struct addr *at, const struct or
  * @key: index of the key that it sends with, once it has been heard
  * @reassembles: its ringd understands segments, see above
  * @shares: it lets other rings use the ports of this one, see ring/share.c
+ * @surveys: its ringd answers a MESSAGE_SURVEY
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */
 struct contact {
@@ -156,6 +157,7 @@ struct contact {
 	unsigned int key;
 	bool reassembles;
 	bool shares;
+	bool surveys;
 	unsigned long restarts;
 };
 

@@ -10,6 +10,7 @@
 #include "net/tcp-ping.h"
 #include "net/transport.h"
 #include "state/state.h"
+#include "survey/survey.h"
 
 /* Draining: a host leaves its ring only after the other hosts have received its messages */
 
@@ -93,11 +94,13 @@ void status_update(struct ring_status *s, const struct coordinator *c, const cha
  * @kernel: netlink sockets
  * @dir: the state directory
  * @loop: the event loop, see util/loop.h
+ * @survey: see survey.h
  */
 struct daemon {
 	struct kernel kernel;
 	struct state_dir dir;
 	int loop;
+	struct survey survey;
 };
 
 enum error_kind {

@@ -401,6 +401,9 @@ static void dispatch(struct managed_ring *mr, const u8 *buf, size_t len)
 		ring_drain(mr, 0);
 	else if (len > 1 && buf[1] == MESSAGE_FAULT)
 		diagnose_receive_fault(mr, buf, len);
+	else if (len > 1 && buf[1] == MESSAGE_SURVEY)
+		survey_receive(&mr->daemon->survey, mr->name, mr->transport.node,
+			       mr->hosts.count + 1, buf, len);
 	else if (!message_get(buf, len, &m))
 		handle_message(mr, &m);
 	else if (mr->open)

@@ -197,6 +197,9 @@ const char *share_link_dev(const struct managed_ring *mr, const struct host *hos
 /* Sends a message of any managed ring. */
 void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf, size_t len);
 
+/* Sends a MESSAGE_SURVEY to host @node. Returns as a survey_send_fn. */
+int share_send_survey(struct managed_ring *mr, u32 node, const u8 *buf, size_t len);
+
 /* If this is a MESSAGE_SHARED: the follower that must handle what follows its header, or NULL */
 struct managed_ring *share_find_receiver(struct managed_ring *base, const u8 *buf, size_t len);
 

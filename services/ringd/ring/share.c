@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rings that use the hosts and ports of a base ring */
+#include <errno.h>
 #include <string.h>
 
 #include "core/report.h"
@@ -155,6 +156,21 @@ void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf,
 		send_shared(mr, host->contact.node, buf, len);
 	else if (host->path == PATH_OWN && !host->retired)
 		transport_send(&mr->transport, &host->contact, buf, len);
+}
+
+int share_send_survey(struct managed_ring *mr, u32 node, const u8 *buf, size_t len)
+{
+	const struct host *host = hosts_find(&mr->hosts, node), *via = host;
+
+	if (host && host->path == PATH_SHARED)
+		via = hosts_find(&mr->base->hosts, node);
+	if (!via)
+		return 0;
+	if (via->contact.session && !via->contact.surveys)
+		return -EOPNOTSUPP;
+
+	share_send(mr, host, buf, len);
+	return 0;
 }
 
 /* An unknown name is normal: the hosts get a new line of the configuration one after another. */

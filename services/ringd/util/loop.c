@@ -31,6 +31,13 @@ int loop_watch(int loop, int fd, const struct watch *w)
 	return epoll_ctl(loop, EPOLL_CTL_ADD, fd, &event) ? -errno : 0;
 }
 
+int loop_watch_output(int loop, int fd, const struct watch *w)
+{
+	struct epoll_event event = { .events = EPOLLOUT, .data.ptr = (void *)w };
+
+	return epoll_ctl(loop, EPOLL_CTL_ADD, fd, &event) ? -errno : 0;
+}
+
 void loop_unwatch(int loop, int fd)
 {
 	epoll_ctl(loop, EPOLL_CTL_DEL, fd, NULL);

@@ -27,6 +27,8 @@ int loop_open(void);
 
 /* @w must stay valid until @fd is closed. Returns 0 or a negative errno. */
 int loop_watch(int loop, int fd, const struct watch *w);
+/* The same, but @w is called when @fd is writable. */
+int loop_watch_output(int loop, int fd, const struct watch *w);
 void loop_unwatch(int loop, int fd);
 
 /* Waits until a descriptor is readable or until @until (ns), and runs the callbacks. */

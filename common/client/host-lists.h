@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The members, links, subscriptions and services of one host, with a bounded size
+ *
+ * A snapshot is a JSON object, which ringd also sends to other hosts:
+ *
+ *	"error"		why the ring cannot be listed; such a snapshot has nothing else
+ *	"owner"		user ID of the ring's owner
+ *	"time_ms", "max_lag_ms", "totals", and the lists	see "survey" in ringd-client.h
+ *	"worst"		an object: for each list that is cut, the worst of the omitted objects
+ *
+ * These functions log nothing, and may run in any thread.
+ */
+#ifndef COMMON_CLIENT_HOST_LISTS_H
+#define COMMON_CLIENT_HOST_LISTS_H
+
+#include <sys/types.h>
+
+#include "common/proto/ringd-client.h"
+
+/* What a user is to a ring. Each role sees what the roles before it see. */
+enum survey_role { SURVEY_READER, SURVEY_OWNER, SURVEY_ADMIN, SURVEY_ROLES };
+
+extern const char *const host_lists_roles[SURVEY_ROLES];
+
+/* The fields of each list's objects */
+extern const struct out_field *const host_lists_fields[SURVEY_LISTS];
+
+/*
+ * Returns a new snapshot with the set @lists, as far as the kernel shows it to this process. As
+ * text, each list has at most @budget bytes, and a quarter of that in "worst". Blocks.
+ */
+struct json_object *host_lists_collect(const char *ring, unsigned int lists, size_t budget);
+
+/*
+ * host-lists-filter.c: The part of a snapshot that a user may see
+ */
+
+/*
+ * Adds the set @lists of @snapshot to @host, an element of "hosts" in a survey. @snapshot may be
+ * any JSON value, and is changed. SURVEY_OWNER applies only if the snapshot's owner is @uid.
+ */
+void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
+		       enum survey_role role, uid_t uid);
+
+/* Marks @host as one that has not answered. */
+void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error);
+
+#endif /* COMMON_CLIENT_HOST_LISTS_H */

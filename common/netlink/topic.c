@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Topics and subscriptions in the output */
+#include <stdio.h>
+#include <string.h>
+
+#include <json-c/json.h>
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "common/util/utf8.h"
+#include "topic.h"
+
+/* Length of the character at @text, or 0 if its first byte must be escaped */
+static size_t plain_len(const char *text, size_t left)
+{
+	const unsigned char *at = (const unsigned char *)text;
+
+	if (*at < ' ' || *at == 0x7f || *at == '\\')
+		return 0;
+	/* U+0080 to U+009F are control characters too. */
+	return *at == 0xc2 && left > 1 && at[1] < 0xa0 ? 0 : utf8_char_len(text, left);
+}
+
+char *topic_escape(char to[TOPIC_TEXT_SIZE], const char *topic, size_t len)
+{
+	const char *end = topic + (len < DMRING_TOPIC_MAX ? len : DMRING_TOPIC_MAX);
+	char *at = to;
+	size_t n;
+
+	for (; topic < end; topic += n ?: 1) {
+		n = plain_len(topic, end - topic);
+		if (n)
+			at = mempcpy(at, topic, n);
+		else
+			at += sprintf(at, "\\x%02x", (unsigned char)*topic);
+	}
+	*at = '\0';
+	return to;
+}
+
+static struct json_object *out_topic(const struct out_field *f, const struct nlattr *attr)
+{
+	char text[TOPIC_TEXT_SIZE];
+
+	(void)f;
+	if (!attr)
+		return NULL;
+	topic_escape(text, mnl_attr_get_payload(attr), mnl_attr_get_payload_len(attr));
+	return json_object_new_string(text);
+}
+
+const struct out_field topic_fields[] = {
+	OUT_PUBLIC("ring", out_str, DMRING_A_TOPIC_RING, .flags = OUT_OWNER),
+	OUT_PUBLIC("members", out_uint, DMRING_A_TOPIC_MEMBERS, .flags = OUT_OWNER),
+	OUT_PUBLIC("prefix", out_flag, DMRING_A_TOPIC_PREFIX, .flags = OUT_OWNER),
+	OUT_PUBLIC("topic", out_topic, DMRING_A_TOPIC_NAME, .flags = OUT_OWNER),
+	{ }
+};
