@@ -23,8 +23,8 @@
  *
  * One host's counters could tell a server where a request came from. So the kernel gives "stats"
  * only to administrators, which includes ringd and the monitor of a gateway that root has started.
- * On a ring with "identify" or of scope machine, it gives them to all who may read the ring. A
- * privileged program must keep that rule. It may show others who may read the ring the sum over
+ * On a ring with "identify" or of scope machine, it gives them to all outside containers who may
+ * read the ring. A privileged program must keep that rule. It may show other readers the sum over
  * all hosts, but neither one host's "stats" nor the objects with 0 "members".
  */
 #ifndef COMMON_HEALTH_SERVICE_STATS_H
