@@ -7,6 +7,7 @@
  */
 #include <linux/ktime.h>
 #include <net/genetlink.h>
+#include <net/sock.h>
 
 #include "netlink.h"
 #include "rpc/queue.h"
