@@ -1,6 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-only
-""""ringctl health" when it cannot ask every program. The hosts are those of up.py."""
+""""ringctl health" when it cannot ask every program, or needs other hosts.
+
+The hosts are those of up.py.
+"""
 
 import json
 import os
@@ -110,6 +113,18 @@ def test_exclusion_during_the_checks() -> None:
     os.kill(three.child("dmring-host serve"), signal.SIGSTOP)
     report = one.ctl("health", None)
     assert not report.startswith("HEALTHY") and "is not running" not in report, report
+
+
+def test_failing_calls_of_another_host() -> None:
+    one, two, _ = voters(gateway=False)
+    until(lambda: one.ctl("health", None).startswith("HEALTHY"), "a healthy ring")
+
+    def has_notice() -> bool:
+        has(sh(f"echo job | {two.enter()} ringctl call fleet service nobody", 1), "nobody")
+        return 'service "nobody" mostly fails' in health(one.enter(), 0)
+
+    until(has_notice, "the notice")
+    until(lambda: "mostly fails" not in health(one.enter(), 0), "the end of the notice")
 
 
 sys.exit(ktap.run(ktap.select(), around=fresh_directory))

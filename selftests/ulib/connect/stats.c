@@ -332,4 +332,24 @@ TEST(with_identify_a_reader_sees_that_too)
 	EXPECT_FALSE(nobody_sees_calls());
 }
 
+TEST(samples_are_subtracted_unless_the_counters_have_restarted)
+{
+	const struct service_stats before = { .calls = 10, .latency[1] = 10, .backlog = 9 };
+	struct service_stats after = {
+		.calls = 110, .latency = { [1] = 60, [3] = 49, [SERVICE_BUCKETS - 1] = 1 },
+		.backlog = 2,
+	};
+	struct service_stats restarted = { .calls = 20, .latency[2] = 20 };
+
+	service_stats_subtract(&after, &before);
+	EXPECT_EQ(100, after.calls);
+	EXPECT_EQ(2, after.backlog);
+	EXPECT_EQ(12, service_stats_percentile_us(&after, 25));
+	EXPECT_EQ(64, service_stats_percentile_us(&after, 99));
+	EXPECT_EQ(1 << 25, service_stats_percentile_us(&after, 100));
+
+	service_stats_subtract(&restarted, &before);
+	EXPECT_EQ(20, restarted.calls);
+}
+
 TEST_HARNESS_MAIN
