@@ -1189,6 +1189,10 @@ attribute-sets:
         name: departed
         type: flag
         doc: Accepted input of a departed member is not in the log yet. For administrators only.
+      -
+        name: one-hop
+        type: flag
+        doc: Express copies bypass the sequencer.
   -
     name: view-host
     name-prefix: dmring-a-view-host-
