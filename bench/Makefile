@@ -11,7 +11,7 @@ include ../tools/rules.mk
 override CFLAGS += -std=gnu11 -Wno-unused-parameter
 override LDLIBS += -lm
 
-dmring-bench: $(filter src/%,$(OBJS)) $(LIBDMRING)
+dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 
 # Zenoh is optional, because Debian does not have it.
@@ -20,7 +20,7 @@ ZENOH_LIBS := -L$(ZENOH)/lib -Wl,-rpath,$(ZENOH)/lib -lzenohc
 PEERS := $(filter-out $(if $(ZENOH),,peers/zenoh.o),$(filter peers/%,$(OBJS))) build/idl/sample.o
 
 # Symbols are bound once, and not in each of thousands of processes.
-dmring-compare: $(filter src/%,$(OBJS)) $(PEERS) $(LIBDMRING)
+dmring-compare: $(filter src/%,$(OBJS)) $(PEERS) $(LIBCOMMON) $(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
 		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lddsc -lnghttp2 \
 		$(if $(ZENOH),$(ZENOH_LIBS))

@@ -8,8 +8,7 @@
  *	         +--> receiver 1		sender <---- receiver 0
  *	         +--> ...
  *
- * Each sender and receiver is a process, and is called an end. timed.c checks every message, so
- * loss, duplication and reordering fail the run.
+ * Each sender and receiver is a process, and is called an end.
  */
 #ifndef BENCH_H
 #define BENCH_H
@@ -20,11 +19,12 @@
 #include <linux/const.h>
 #include <linux/types.h>
 
+#include "common/bench/load.h"
+
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 #define __printf(a, b)	__attribute((format(printf, a, b)))
 
 #define BENCH_RECEIVERS_MAX	64
-#define BENCH_SENDERS_MAX	64
 #define BENCH_ENDS_MAX		4096
 #define BENCH_HOSTS_MAX		32
 #define BENCH_SECOND		1000000000LL	/* ns */
@@ -105,9 +105,6 @@ struct bench_end {
 	void *shared;
 	void *priv;
 };
-
-/* Called for each received message; @data is valid until it returns. */
-typedef int (*bench_sink)(void *arg, const void *data, size_t len);
 
 enum bench_trait {
 	BENCH_NETWORK = 1,	/* reaches other hosts */
@@ -237,9 +234,6 @@ int bench_start_remote(const struct bench_end *e);
  * timed.c: runs of a fixed duration
  */
 
-#define BENCH_SIZE_MIN		32
-#define BENCH_DELAYS_MAX	2048
-
 enum bench_counter { BENCH_BUSY_NS, BENCH_SYSCALLS, BENCH_SWITCHES, BENCH_COUNTERS };
 
 /* Count system calls and context switches on CPU 0. @tracepoint is the ID of sys_enter. */
@@ -257,17 +251,15 @@ int bench_read_cpu_time(const struct bench_transport *t, __s64 *ns);
  * @ns: from the first message until the last receiver had the last message
  * @counted: by how much each counter has grown in that period. With BENCH_PACED and on
  *           dmring-host, the busy time is that of bench_read_cpu_time()
- * @delays: the number of samples in @delay (atomic)
- * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver. For
- *         a lone message, until all ends were done with it (ns)
+ * @samples: from a send until a receiver had the message; with BENCH_SINGLE the last receiver. For
+ *           a lone message, until all ends were done with it
  */
 struct bench_timing {
 	__u64 messages;
 	__u64 begin;
 	__u64 ns;
 	__s64 counted[BENCH_COUNTERS];
-	unsigned int delays;
-	__u64 delay[BENCH_DELAYS_MAX];
+	struct bench_samples samples;
 };
 
 /* One run of about @ns. Returns 0 or -errno. */

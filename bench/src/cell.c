@@ -233,20 +233,34 @@ static int run_among_bystanders(const struct bench_cell *cell, __u64 ns, struct 
 	return err;
 }
 
-static void print_run(const struct bench_case *c, const struct bench_timing *t)
+/* Prints the samples in their order, and then sorts them. */
+static void print_delays(struct bench_samples *s)
 {
+	struct bench_percentiles p;
 	unsigned int i;
 
+	printf("\"delays\": [");
+	for (i = 0; i < s->count; i++)
+		printf("%s%lld", i ? "," : "", s->delay[i]);
+	putchar(']');
+	if (!s->count)
+		return;
+
+	p = bench_percentiles(s->delay, s->count);
+	printf(", \"p50_ns\": %.0f, \"p99_ns\": %.0f", p.p50, p.p99);
+}
+
+static void print_run(const struct bench_case *c, struct bench_timing *t)
+{
 	printf("{\"case\": \"%s\", \"transport\": \"%s\", \"messages\": %llu, ", c->name,
 	       c->t->name, t->messages);
 	printf("\"size\": %zu, ", c->size);
 	printf("\"begin_ns\": %llu, \"ns\": %llu, \"cpu_ns\": %lld, ", t->begin, t->ns,
 	       t->counted[BENCH_BUSY_NS]);
-	printf("\"syscalls\": %lld, \"switches\": %lld, \"delays\": [", t->counted[BENCH_SYSCALLS],
+	printf("\"syscalls\": %lld, \"switches\": %lld, ", t->counted[BENCH_SYSCALLS],
 	       t->counted[BENCH_SWITCHES]);
-	for (i = 0; i < t->delays; i++)
-		printf("%s%llu", i ? "," : "", t->delay[i]);
-	puts("]}");
+	print_delays(&t->samples);
+	puts("}");
 }
 
 int bench_cell_run(const struct bench_cell *cell, __u64 ns)

@@ -4,8 +4,7 @@
  * run rounds of increasing length, which warm up and determine the number of messages. Only the
  * last round is measured. A round ends when all messages have arrived, so buffering hides no cost.
  *
- * A message is a pattern with a tag (sender and sequence number) at the start of every 4 KiB and
- * at its end. Its second word is the send time, or 0.
+ * common/bench/load.h has the messages and the loops of a round.
  *
  * With real hosts, each process here only times the steps of an end that runs on another machine.
  * The same holds for an end in another language.
@@ -13,15 +12,12 @@
  * Locking: two barriers per round. Between rounds, only the first sender writes to struct run.
  */
 #include <errno.h>
-#include <math.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "bench.h"
@@ -38,11 +34,6 @@
 #define LOG_BYTES	(16 << 20)	/* the default of a ring with several hosts */
 /* With more, both ends of a socket pair would block in their sends. */
 #define IN_FLIGHT_BYTES	(64U << 10)
-#define WORD		sizeof(__u64)
-#define TAG_EVERY	4096
-#define SENDER_SHIFT	56
-/* Comparing all bytes of every message would cost more than some transports do. */
-#define WHOLE_EVERY	64
 
 struct run {
 	pthread_barrier_t barrier;
@@ -60,151 +51,16 @@ struct party {
 	struct run *r;
 	struct bench_end *e;
 	int remote;			/* a socket to the real end, or 0 */
-	int (*send)(struct bench_end *e, const void *data, size_t len);
-	size_t size;
-	bool echoes;
-	__u8 *data;			/* to send, or to compare with */
-	__u64 tag;			/* tag of the next message to send */
-	__u64 due[BENCH_SENDERS_MAX];	/* next tag from each sender */
-	__u64 missing;			/* messages still to receive */
-	__u64 stride;			/* one in so many messages carries its send time */
-	__u64 untimed;			/* messages until the next of those */
-	unsigned int samples;		/* delays noted in this round */
+	struct bench_load load;
 };
 
-static __u64 word_at(const __u8 *at)
+static __u64 in_flight(const struct bench_case *c)
 {
-	__u64 word;
-
-	memcpy(&word, at, WORD);
-	return word;
-}
-
-static void stamp(struct party *p, __u64 tag, __u64 time)
-{
-	size_t at, last = p->size - WORD;
-
-	for (at = 0; at + WORD <= last; at += TAG_EVERY)
-		memcpy(p->data + at, &tag, WORD);
-	memcpy(p->data + WORD, &time, WORD);
-	memcpy(p->data + last, &tag, WORD);
-}
-
-static bool intact(struct party *p, const __u8 *data, __u64 tag)
-{
-	size_t at, last = p->size - WORD;
-
-	if (tag % WHOLE_EVERY == 0) {
-		stamp(p, tag, word_at(data + WORD));
-		return !memcmp(data, p->data, p->size);
-	}
-	for (at = TAG_EVERY; at + WORD <= last; at += TAG_EVERY)
-		if (word_at(data + at) != tag)
-			return false;
-	return word_at(data + last) == tag;
-}
-
-static int check(struct party *p, const __u8 *data, size_t len)
-{
-	__u64 tag, sender;
-
-	if (len != p->size)
-		return bench_fail(EBADMSG, "a message has %zu bytes", len);
-	tag = word_at(data);
-	sender = tag >> SENDER_SHIFT;
-	if (!p->missing-- || sender >= BENCH_SENDERS_MAX || tag != p->due[sender]++)
-		return bench_fail(EBADMSG, "unexpected message %#llx", tag);
-	return intact(p, data, tag) ? 0 : bench_fail(EBADMSG, "message %#llx is corrupt", tag);
-}
-
-/* A message has one sample, which each further receiver overwrites. */
-static void note_delay(struct party *p, __u64 sent)
-{
-	struct bench_timing *t = &p->r->timing;
-
-	if (p->samples < BENCH_DELAYS_MAX)
-		t->delay[p->samples++] = bench_now() - sent;
-	__atomic_store_n(&t->delays, p->samples, __ATOMIC_RELAXED);
-}
-
-static int sink(void *arg, const void *data, size_t len)
-{
-	struct party *p = arg;
-	int err = check(p, data, len);
-
-	if (err)
-		return err;
-	if (p->echoes)
-		return p->send(p->e, data, len);
-	if (word_at(data + WORD))
-		note_delay(p, word_at(data + WORD));
-	return 0;
-}
-
-static int flush(struct bench_end *e)
-{
-	return e->c->t->flush ? e->c->t->flush(e) : 0;
-}
-
-static int receive(struct party *p, __u64 count)
-{
-	int err = 0;
-
-	p->missing = count;
-	while (!err && p->missing)
-		err = p->e->c->t->recv(p->e, p->missing, sink, p);
-	return err || !p->echoes ? err : flush(p->e);
-}
-
-/*
- * The message's delay counts from @since, or from now if that is 0.
- * Inline, because a call would add to the cost of every message in a stream.
- */
-static inline int send_next(struct party *p, __u64 since)
-{
-	bool timed = !--p->untimed;
-
-	if (timed)
-		p->untimed = p->stride;
-	stamp(p, p->tag++, timed ? since ?: bench_now() : 0);
-	return p->send(p->e, p->data, p->size);
-}
-
-static int send_all(struct party *p, __u64 count)
-{
-	const struct bench_case *c = p->e->c;
-	__u64 batch = c->t->traits & BENCH_BUFFERS ? count : c->batch;
-	__u64 i, flushed = 0;
-	int err = 0;
-
-	for (i = 1; !err && i <= count; i++) {
-		err = send_next(p, 0);
-		if (c->shape == BENCH_ROUNDTRIP) {
-			err = err ?: receive(p, 1);
-		} else if (i == flushed + batch || i == count) {
-			err = err ?: flush(p->e);
-			flushed = i;
-		}
-	}
-	return err;
-}
-
-static int ask_many(struct party *p, __u64 count)
-{
-	const struct bench_case *c = p->e->c;
-	__u64 unsent = count, most = MIN(c->batch, MAX(IN_FLIGHT_BYTES / c->size, 1));
-	int err = 0;
-
+	if (c->shape == BENCH_ROUNDTRIP)
+		return 1;
 	if (c->t->traits & BENCH_QUEUES)
-		most = c->batch;
-
-	p->missing = count;
-	while (!err && p->missing) {
-		for (; !err && unsent && p->missing - unsent < most; unsent--)
-			err = send_next(p, 0);
-		err = err ?: c->t->recv(p->e, p->missing - unsent, sink, p);
-	}
-	return err;
+		return c->batch;
+	return MIN(c->batch, MAX(IN_FLIGHT_BYTES / c->size, 1));
 }
 
 static int send_singles(struct party *p, __u64 count)
@@ -213,46 +69,10 @@ static int send_singles(struct party *p, __u64 count)
 
 	while (!err && count--) {
 		usleep(PAUSE_US);
-		p->untimed = 1;
-		err = send_next(p, 0) ?: flush(p->e);
+		err = bench_send_one(&p->load, true);
 	}
 	/* What follows must not delay the last message. */
 	usleep(PAUSE_US);
-	return err;
-}
-
-/* Returns the time of waking up. */
-static __u64 sleep_until(__u64 ns)
-{
-	const struct timespec until = { ns / BENCH_SECOND, ns % BENCH_SECOND };
-
-	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
-	return bench_now();
-}
-
-/*
- * An open loop: a message's delay includes the time that it waits behind earlier sends. It excludes
- * only the lateness of the sender's timer, which no transport can change.
- *
- * A given number of Poisson arrivals is distributed uniformly over the round. Each step draws the
- * earliest of those that remain. So even a short round has exactly the case's rate.
- */
-static int send_paced(struct party *p, __u64 count)
-{
-	const struct bench_case *c = p->e->c;
-	double left = (double)count * BENCH_SECOND / c->rate;
-	__u64 awake = bench_now(), end = awake + (__u64)left, due;
-	int err = 0;
-
-	srand48(p->e->nr);
-	for (; !err && count; count--) {
-		left *= c->poisson ? pow(drand48(), 1.0 / count) : 1 - 1.0 / count;
-		due = end - (__u64)left;
-		if (due > bench_now())
-			awake = sleep_until(due);
-
-		err = send_next(p, MAX(due, awake)) ?: flush(p->e);
-	}
 	return err;
 }
 
@@ -260,14 +80,9 @@ static int send_paced(struct party *p, __u64 count)
 static int send_lone(struct party *p)
 {
 	const struct bench_case *c = p->e->c;
-	int err;
+	int err = bench_send_one(&p->load, false);
 
-	stamp(p, p->tag++, 0);
-	err = p->send(p->e, p->data, p->size);
-	if (err)
-		return err;
-
-	return c->confirmed ? c->t->confirm(p->e) : flush(p->e);
+	return err || !c->confirmed ? err : c->t->confirm(p->e);
 }
 
 static int send_round(struct party *p, __u64 count)
@@ -276,16 +91,27 @@ static int send_round(struct party *p, __u64 count)
 
 	if (c->lone)
 		return send_lone(p);
-
-	/* odd, so that every position in a batch is sampled */
-	p->stride = (count * c->senders * (c->shape == BENCH_PACED ? 1 : c->receivers) /
-		     BENCH_DELAYS_MAX + 1) | 1;
-	p->untimed = p->stride;
 	if (c->shape == BENCH_SINGLE)
 		return send_singles(p, count);
-	if (c->shape == BENCH_PACED)
-		return send_paced(p, count);
-	return c->shape == BENCH_REQUESTS ? ask_many(p, count) : send_all(p, count);
+	if (bench_has_replies(c))
+		return bench_send_requests(&p->load, count, in_flight(c));
+
+	if (c->shape == BENCH_PACED) {
+		srand48(p->e->nr);
+		return bench_send_paced(&p->load, count, c->rate, c->poisson);
+	}
+	return bench_send_stream(&p->load, count, c->t->traits & BENCH_BUFFERS ? count : c->batch);
+}
+
+static int send_or_receive(struct party *p, __u64 count)
+{
+	const struct bench_case *c = p->e->c;
+	__u64 all = count * c->senders;
+	int err;
+
+	bench_load_begin(&p->load, c->shape == BENCH_PACED ? all : all * c->receivers);
+	err = p->e->who == BENCH_SENDER ? send_round(p, count) : bench_receive(&p->load, all);
+	return *p->load.why ? bench_fail(EBADMSG, "%s", p->load.why) : err;
 }
 
 static void note_interval(struct run *r, const struct bench_case *c)
@@ -320,7 +146,7 @@ static void plan_next(struct run *r, const struct bench_case *c)
 		r->count = 0;
 		return;
 	}
-	r->timing.delays = 0;
+	r->timing.samples.count = 0;
 	/*
 	 * The first message includes the set-up of connections, so ignore its time. Readers fault
 	 * in the pages of a large log only once, so get that done too.
@@ -347,7 +173,7 @@ static void plan_next_paced(struct run *r, const struct bench_case *c)
 		return;
 	}
 
-	r->timing.delays = 0;
+	r->timing.samples.count = 0;
 	r->full_length = r->count > 1;
 	r->count = r->full_length ? count : count / GROWTH;
 }
@@ -358,10 +184,10 @@ static void plan_next_lone(struct run *r)
 	struct bench_timing *t = &r->timing;
 
 	if (r->full_length)
-		t->delay[t->delays++] = t->ns;
+		t->samples.delay[t->samples.count++] = t->ns;
 
 	r->full_length = true;
-	r->count = t->delays < LONE_COUNT;
+	r->count = t->samples.count < LONE_COUNT;
 }
 
 static int end_round(struct run *r, const struct bench_case *c)
@@ -418,8 +244,7 @@ static int do_step(struct party *p, __s64 step)
 	if (step == STEP_CONNECT)
 		return c->t->connect ? c->t->connect(p->e) : 0;
 	if (step)
-		return p->e->who == BENCH_SENDER ? send_round(p, step) :
-						   receive(p, step * c->senders);
+		return send_or_receive(p, step);
 	if (c->t->close)
 		c->t->close(p->e);
 	return 0;
@@ -427,7 +252,7 @@ static int do_step(struct party *p, __s64 step)
 
 static void pause_before_lone(const struct run *r, const struct bench_case *c)
 {
-	if (r->full_length && !r->timing.delays)
+	if (r->full_length && !r->timing.samples.count)
 		sleep(c->silence);
 	usleep(LONE_PAUSE_US);
 }
@@ -440,7 +265,6 @@ static int do_round(struct party *p)
 	if (p->e->c->lone && p->e->who == BENCH_SENDER)
 		pause_before_lone(r, p->e->c);
 
-	p->samples = 0;
 	r->begin[nr] = bench_now();
 	err = do_step(p, r->count);
 	r->end[nr] = bench_now();
@@ -453,21 +277,20 @@ static int do_round(struct party *p)
 static int party_init(struct party *p, struct bench_end *e, struct run *r)
 {
 	const struct bench_case *c = e->c;
-	__u64 i;
+	bool sends = e->who == BENCH_SENDER;
 
-	*p = (struct party){ .r = r, .e = e, .size = c->size, .data = malloc(c->size) };
-	if (!p->data)
+	*p = (struct party){ .r = r, .e = e, .load = {
+		.end = e,
+		.send = c->topics && c->t->publish ? c->t->publish : c->t->send,
+		.flush = c->t->flush,
+		.recv = c->t->recv,
+		.samples = &r->timing.samples,
+		.size = c->size,
+		.echoes = !sends && bench_has_replies(c),
+	} };
+
+	if (bench_load_init(&p->load, sends ? e->nr - c->receivers : 0))
 		return bench_fail(ENOMEM, "message");
-
-	p->send = c->topics && c->t->publish ? c->t->publish : c->t->send;
-	for (i = 0; i < c->size; i++)
-		p->data[i] = i ^ i >> 8;
-	for (i = 0; i < BENCH_SENDERS_MAX; i++)
-		p->due[i] = i << SENDER_SHIFT;
-	if (e->who == BENCH_SENDER)
-		p->tag = p->due[e->nr - c->receivers];
-	else
-		p->echoes = bench_has_replies(c);
 	return 0;
 }
 
