@@ -174,7 +174,7 @@ t_read_ahead() {
 about[completion]='completion offers the rings and services of a namespace; help.sh covers the rest'
 t_completion() {
 	new_ring
-	equal 'after flags' 'topic prefix label headers lossy service count timeout raw' "$(completes -j recv -p r '')"
+	equal 'after flags' 'topic prefix label headers lossy service count timeout raw json' "$(completes -j recv -p r '')"
 	equal 'rings' r "$(completes ring -s show '')"
 	must hosts_start 1
 	run 0 -n h1 ring add inner

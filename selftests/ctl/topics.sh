@@ -64,6 +64,69 @@ t_binary() {
 	received long "$largest"
 }
 
+about[topic_hint]='plain recv says on stderr that it shows no messages with a topic'
+t_topic_hint() {
+	run 0 ring add t
+	reports 1 'timed out.*with a topic are not shown.*prefix ""' recv t timeout 0
+	reports 1 'timed out after receiving 0 messages$' recv t topic a timeout 0
+	subscribe plain
+	expect_members t 1
+	run 0 send t topic a <<<1
+	stops plain
+	errors_are plain 'with a topic are not shown'
+	printed plain ''
+
+	spawn terminal script -qec 'ringctl recv t count 1' /dev/null
+	expect_output terminal 'with a topic are not shown'
+	run 0 send t <<<1
+	ended terminal
+}
+
+about[recv_json]='"recv json" prints topics, headers and any bytes; -j leaves the output as it was'
+t_recv_json() {
+	run 0 ring add t log 16M
+	subscribe flag -j count 1
+	subscribe plain json count 1
+	subscribe topics json prefix '' count 4
+	subscribe server json service s count 1
+	expect_topics t 1
+	expect_members t 4
+	expect_servers t s 1
+	run 0 send t <<<'say "x"'
+	run 0 send t topic $'a\e' header k:1 header k:$'\xff' <<<$'\xc3\xa9\t\n\xff\x01\n'
+	run 0 send t topic b < <(head -c 1000000 /dev/zero | tr '\0' '"')
+	run 0 call t service s header k:v <<<ask
+
+	ended flag topics
+	printed flag 'say "x"\n'
+	errors_are flag '-j.*option "json"'
+	received plain '{"topic":null,"headers":[],"data":"say \\"x\\""}\n'
+	received server '{"topic":null,"headers":[{"name":"k","value":"v"}],"data":"ask"}\n'
+	output_holds topics '[(m["topic"], m["data"]) for m in lines] == [("a\\x1b", "\u00e9\t"),
+		("a\\x1b", {"base64": "/wE="}), ("a\\x1b", ""), ("b", "\"" * 1000000)]'
+	output_holds topics 'lines[1]["headers"] ==
+		[{"name": "k", "value": "1"}, {"name": "k", "value": {"base64": "/w=="}}]'
+	reports 2 '"json".*"raw"' recv t json raw
+}
+
+about[json_gap]='"recv json" prints a gap at the place of the missing messages'
+t_json_gap() {
+	run 0 ring add t log 1M
+	subscribe tap json lossy topic a
+	expect_topics t 1
+	run 0 send t topic a <<<first
+	expect_output tap.out first
+	kill_member STOP tap
+	run 0 send t topic a count 3000 size 1000
+	kill_member CONT tap
+	expect_output tap.out '"gap"'
+	run 0 send t topic a <<<last
+	expect_output tap.out last
+	stops tap
+	output_holds tap 'lines[0]["data"] == "first" and lines[-1]["data"] == "last" and
+		["slow" in m["gap"] for m in lines if "gap" in m] == [True] and len(lines) < 3000'
+}
+
 about[many]='more topics than one netlink buffer holds, and more messages than the log holds'
 t_many() {
 	local many
