@@ -10,6 +10,8 @@ include ../tools/rules.mk
 COMPLETION := $(PREFIX)/share/bash-completion/completions/ringctl
 OWN_DIRS := $(addprefix $(call dest,$(PREFIX))/share/,bash-completion/completions bash-completion)
 
+override LDLIBS += -lm
+
 ringctl: $(OBJS) $(LIBCOMMON) $(LIBCORE)
 
 # Version 1.0 installed ringctl in sbin, which comes first in root's PATH.

@@ -19,6 +19,7 @@ const struct object objects_all[] = {
 	OBJECT(recv, "print received messages"),
 	OBJECT(call, "send requests to a service"),
 	OBJECT(serve, "run a command per request"),
+	OBJECT(bench, "measure rate and latency"),
 	OBJECT(health, "check rings, name problems", .flags = health_flags),
 	OBJECT(monitor, "print events as they occur"),
 	OBJECT(member, "show or evict local members"),

@@ -25,6 +25,7 @@ extern const struct verb send_verbs[];
 extern const struct verb recv_verbs[];
 extern const struct verb call_verbs[];
 extern const struct verb serve_verbs[];
+extern const struct verb bench_verbs[];
 extern const struct verb up_verbs[];
 extern const struct verb up_down_verbs[];
 extern const struct verb host_verbs[];

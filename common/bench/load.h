@@ -11,7 +11,7 @@
 #ifndef COMMON_BENCH_LOAD_H
 #define COMMON_BENCH_LOAD_H
 
-#include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -68,7 +68,7 @@ struct bench_load {
 	struct bench_samples *samples;
 	size_t size;
 	bool echoes;
-	volatile sig_atomic_t stop;
+	atomic_bool stop;
 	__u8 *data;
 	__u64 tag;
 	__u64 due[BENCH_SENDERS_MAX];

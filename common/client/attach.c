@@ -49,7 +49,7 @@ int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 
 }
 
 /* The library's own wait would neither print a notice nor see a stop signal. */
-static int connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
+int client_connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
 {
 	int ret = dmring_connect(r, name, opts, 0);
 
@@ -63,7 +63,7 @@ int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_
 	int fd;
 
 	opts.max_requests = max_requests;
-	if (join_until(connect_once, r, name, &opts, deadline))
+	if (join_until(client_connect_once, r, name, &opts, deadline))
 		return STATUS_FAILED;
 
 	fd = dmring_fd(*r);

@@ -12,6 +12,7 @@
 #include <linux/types.h>
 
 struct dmring;
+struct dmring_opts;
 
 #define CLIENT_IN_SIZE	(64U << 10)	/* a sender's input space; holds the largest reply */
 #define CLIENT_SLICE_MS	250	/* longest wait in the kernel between checks for signals */
@@ -40,6 +41,9 @@ static inline int client_attach(struct dmring **r, const char *name, __u32 flags
  */
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline);
+
+/* dmring_connect() that waits only for a slow daemon, not for a missing ring. 0 or -errno. */
+int client_connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts);
 
 /* Logs that @what failed with @ret. Returns STATUS_FAILED, or STATUS_OK for a closed stdout. */
 int client_failed(struct dmring *r, const char *what, int ret);

@@ -135,8 +135,9 @@ holds() {
 	output_holds last "$1"
 }
 
+# bench.sh is a suite of its own.
 files=({errors,rings,messages,requests,topics,headers,streams}.sh)
-for source in "${files[@]/#/$here/}" ctl/ringctl.bash selftests/system/manual.sh; do
+for source in "${files[@]/#/$here/}" "$here/bench.sh" ctl/ringctl.bash selftests/system/manual.sh; do
 	# shellcheck source=/dev/null
 	. "$source"
 done
