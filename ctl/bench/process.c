@@ -18,6 +18,7 @@
 #include "bench.h"
 
 #define DRAIN_MS	500
+#define GIVE_UP_SECONDS	3
 
 /* The handlers run in the main thread, because all other threads block signals. */
 static atomic_bool is_interrupted;
@@ -38,29 +39,47 @@ static void stop_load(int signal)
 		running->stop = true;
 }
 
+static void catch(int signal, void (*handler)(int))
+{
+	const struct sigaction action = { .sa_handler = handler, .sa_flags = SA_RESTART };
+
+	sigaction(signal, &action, NULL);
+}
+
+/* Some calls of the library wait for a stopped dmring-host, even in a drain. */
+static void give_up(int signal)
+{
+	static const char text[] =
+		"ringctl: the benchmark was interrupted, and the ring does not answer\n";
+
+	(void)signal;
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(STATUS_FAILED);
+}
+
 static void interrupt(int signal)
 {
 	int saved = errno;
 
 	is_interrupted = true;
+	catch(SIGALRM, give_up);
+	alarm(GIVE_UP_SECONDS);
+
 	stop_load(signal);
 	if (connection)
 		dmring_drain(connection, DRAIN_MS);
 	errno = saved;
 }
 
-static void catch(int signal, void (*handler)(int), int flags)
-{
-	const struct sigaction action = { .sa_handler = handler, .sa_flags = SA_RESTART | flags };
-
-	sigaction(signal, &action, NULL);
-}
-
+/* After an interruption, the timer belongs to give_up(). */
 static void set_alarm(void (*handler)(int), __s64 ns)
 {
 	const struct itimerval timer = { .it_value = { ns / NS_PER_S, ns % NS_PER_S / 1000 } };
 
-	catch(SIGALRM, handler, 0);
+	if (is_interrupted)
+		return;
+
+	catch(SIGALRM, handler);
 	setitimer(ITIMER_REAL, &timer, NULL);
 }
 
@@ -162,10 +181,8 @@ int bench_join(struct dmring **r, const char *ring, __s64 deadline)
 
 	find_host(ring);
 	connection = *r;
-
-	/* A second signal ends the process at once. */
-	catch(SIGINT, interrupt, SA_RESETHAND);
-	catch(SIGTERM, interrupt, SA_RESETHAND);
+	catch(SIGINT, interrupt);
+	catch(SIGTERM, interrupt);
 	return 0;
 }
 

@@ -134,3 +134,21 @@ t_bench_signal() {
 	exits 1 client
 	expect_members r 0
 }
+
+about[bench_daemon]='a signal ends bench while its dmring-host is stopped'
+t_bench_daemon() {
+	on_daemon || { test_skip='it needs dmring-host'; return; }
+	must hosts_start 1
+	run 0 -n h1 ring add r
+	bench_server server ringctl -n h1
+	start client -n h1 bench r calls time 10min timeout 10min
+	eventually 60 output_has '^[0-9]+$' pgrep -P "${pid[server]}"
+	eventually 60 has_worked "$output"
+
+	kill -STOP "${daemon_of[1]}"
+	kill_member INT client
+	eventually 60 has_exited "${pid[client]}"
+	kill -CONT "${daemon_of[1]}"
+	exits 1 client
+	errors_are client interrupted
+}
