@@ -144,6 +144,10 @@ static void copy_lags(struct dmring_ring *ring, u64 *stat)
 	list_for_each_entry(m, &ring->members.reading, reader.node) {
 		u64 lag_ms = dmring_lag_review(m, now);
 
+		/* A member that has chosen to be lossy, such as a stopped monitor, delays nobody. */
+		if (READ_ONCE(m->slot.user->loss) == DMRING_LOSS_ALWAYS)
+			lag_ms = 0;
+
 		stat[DMRING_A_STAT_MAX_LAG_MS] = max(stat[DMRING_A_STAT_MAX_LAG_MS], lag_ms);
 		stat[DMRING_A_STAT_BUFFERED] += READ_ONCE(m->slot.user->backlog);
 		stat[DMRING_A_STAT_LAGGING] += dmring_lag_is_demoted(m);

@@ -376,7 +376,7 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_EXPRESS_COPIES,	/* records that arrived first as an express copy */
 	DMRING_A_STAT_GAPS,		/* times that a reader was skipped */
 	DMRING_A_STAT_BUFFERED,		/* sum of DMRING_A_MEMBER_BUFFERED now */
-	DMRING_A_STAT_MAX_LAG_MS,	/* highest DMRING_A_MEMBER_LAG_MS now */
+	DMRING_A_STAT_MAX_LAG_MS,	/* highest lag now, except of DMRING_LOSS_ALWAYS */
 	DMRING_A_STAT_LAGGING,		/* members that the limit on lag makes lossy now */
 	DMRING_A_STAT_UNDELIVERED,	/* one-way requests that this host has dropped */
 	DMRING_A_STAT_UNDELIVERED_RECENT,	/* those of the last 275 to 550 s */
