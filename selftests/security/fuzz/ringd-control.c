@@ -9,13 +9,14 @@
  *   d               the reload is done
  *   r TEXT          a client reads the rest of the input as ringd's response
  *
- * Covers: services/ringd/ctl-socket.c services/ringd/ctl-commands.c
+ * Covers: services/ringd/ctl-socket.c services/ringd/ctl-commands.c services/ringd/ctl-survey.c
  * Covers: common/proto/ringd-client.c common/proto/ringd-status.c
  * Links: services/ringd/core/[a-z]*.c services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
  * Links: kmod/core/view.c common/proto/json-parse.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
  * Links: common/text/[a-z]*.c
+ * Links: services/ringd/survey/[a-z]*.c common/client/host-lists*.c common/health/[a-z]*.c
  */
 #include <ctype.h>
 #include <signal.h>
@@ -161,6 +162,12 @@ void __wrap_loop_unwatch(int loop, int fd)
 	connection(fd)->watch = NULL;
 }
 
+/* Only root gets as far as a survey, which never runs. */
+int __wrap_kernel_ring_get(struct kernel *k, const char *name, struct kernel_ring *r)
+{
+	return -ENOENT;
+}
+
 int __wrap_close(int fd)
 {
 	if (fd > SOCKET_FD)
@@ -218,7 +225,7 @@ static void start(void)
 
 	get_view(NULL, &k);
 	ps.view = k.view;
-	ring = (struct managed_ring){ .name = "v", .secure = &secure };
+	ring = (struct managed_ring){ .name = "v", .daemon = &shared, .secure = &secure };
 	ring.c = malloc(coordinator_size(ROSTER));
 	FUZZ_ASSERT(!coordinator_init(ring.c, ROSTER, &cfg, &ops, NULL, &ps, 1));
 	ring.c->known[1].heard_at = 1;

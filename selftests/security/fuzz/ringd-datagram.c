@@ -11,7 +11,8 @@
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
- * Links: common/text/[a-z]*.c
+ * Links: common/text/[a-z]*.c common/proto/[a-z]*.c
+ * Links: services/ringd/survey/[a-z]*.c common/client/host-lists*.c common/health/[a-z]*.c
  */
 #include <errno.h>
 

@@ -4,7 +4,7 @@
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
 PROGS := $(filter-out slow-% tunnel-%,$(basename $(wildcard *.c)))
-CHECKS := key state config ctl-socket transport join quorum blame drain trains loop host.sh
+CHECKS := key state config ctl-socket transport join quorum blame drain trains survey loop host.sh
 OTHER_FILES := slow-names.so slow-requests.so
 SANITIZE ?= address,undefined
 include ../../lib/programs.mk
@@ -17,6 +17,7 @@ key: $(call ringd,net/key.c net/keyring.c) $(call objects,common/util/*.c)
 state: $(call ringd,state/state.c state/state-text.c state/writer.c)
 ctl-socket: $(call ringd,ctl-socket.c ctl-commands.c ring/status.c)
 drain: $(call ringd,ring/drain.c)
+survey: $(call ringd,survey/transfer.c survey/round.c)
 transport: $(call ringd,net/transport.c net/roaming.c net/segment.c)
 join: $(call ringd,net/transport.c net/hosts.c ring/join.c ring/prune.c)
 # The test replaces the resolver.
