@@ -7,9 +7,12 @@
 
 #include "common/cli/args.h"
 #include "common/netlink/genl.h"
+#include "survey/survey.h"
 
 static int member_show(struct args *w)
 {
+	if (survey_show_is_wanted(w))
+		return survey_show(w, SURVEY_MEMBERS, NULL);
 	return request_show(w, DMRING_CMD_MEMBER_GET, NLM_F_DUMP, DMRING_A_MEMBER, fields_member);
 }
 
@@ -30,7 +33,7 @@ static int member_evict(struct args *w)
 }
 
 const struct verb member_verbs[] = {
-	VERB("show", "[NAME]", member_show,
+	VERB("show", "[NAME]", member_show, .options = survey_show_options,
 	     .help = "Show the members on this host: the programs that are attached to a ring.",
 	     .example = "ringctl member show fleet"),
 	VERB("evict", "NAME ID", member_evict,

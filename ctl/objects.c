@@ -20,6 +20,7 @@ const struct object objects_all[] = {
 	OBJECT(call, "send requests to a service"),
 	OBJECT(serve, "run a command per request"),
 	OBJECT(health, "check rings, name problems", .flags = health_flags),
+	OBJECT(top, "watch the whole ring live"),
 	OBJECT(monitor, "print events as they occur"),
 	OBJECT(member, "show or evict local members"),
 	OBJECT(topic, "show the subscriptions"),

@@ -7,6 +7,7 @@
 
 #include "common/cli/args.h"
 #include "common/netlink/genl.h"
+#include "survey/survey.h"
 
 #define PEER(name)	DMRING_A_PEER_##name
 
@@ -41,6 +42,8 @@ static int peer_del(struct args *w)
 
 static int peer_show(struct args *w)
 {
+	if (survey_show_is_wanted(w))
+		return survey_show(w, SURVEY_LINKS, NULL);
 	return request_show(w, DMRING_CMD_PEER_GET, NLM_F_DUMP, DMRING_A_PEER, fields_peer);
 }
 
@@ -55,7 +58,7 @@ const struct verb peer_verbs[] = {
 	VERB("del", "NAME", peer_del, .options = del_options,
 	     .help = "Remove a peer.",
 	     .example = "ringctl peer del fleet node 2"),
-	VERB("show", "[NAME]", peer_show,
+	VERB("show", "[NAME]", peer_show, .options = survey_show_options,
 	     .help = "Show the other hosts, and the state, round trip and backlog of links.",
 	     .example = "ringctl peer show fleet"),
 	{ }

@@ -21,6 +21,7 @@ extern const struct verb topic_verbs[];
 extern const struct verb service_verbs[];
 extern const struct verb status_verbs[];
 extern const struct verb monitor_verbs[];
+extern const struct verb top_verbs[];
 extern const struct verb send_verbs[];
 extern const struct verb recv_verbs[];
 extern const struct verb call_verbs[];

@@ -14,6 +14,7 @@
 #include "common/proto/json-parse.h"
 #include "common/util/log.h"
 #include "common/util/stdout.h"
+#include "survey/survey.h"
 
 static void print_latency(const struct service_stats *stats)
 {
@@ -97,10 +98,28 @@ static int show_with_stats(struct args *w)
 	return status;
 }
 
+static void print_sums(struct json_object *survey)
+{
+	struct json_object *sums = field(survey, "services", json_type_object);
+	struct service_stats stats;
+	struct json_object_iter it;
+
+	if (!sums || !cli_flags.stats)
+		return;
+
+	json_object_object_foreachC(sums, it) {
+		field_set_text(it.val, "ring", field_text(survey, "ring"));
+		service_stats_read(it.val, &stats);
+		print_stats(it.val, &stats);
+	}
+}
+
 static int service_show(struct args *w)
 {
 	__u8 cmd = cli_flags.stats ? DMRING_CMD_SERVICE_STATS_GET : DMRING_CMD_SERVICE_GET;
 
+	if (survey_show_is_wanted(w))
+		return survey_show(w, SURVEY_SERVICES, print_sums);
 	if (cli_flags.stats && !cli_flags.json)
 		return show_with_stats(w);
 	return request_table(w, cmd, DMRING_A_SERVICE, fields_service);
@@ -144,7 +163,7 @@ static int service_reserved(struct args *w)
 }
 
 const struct verb service_verbs[] = {
-	VERB("show", "[NAME]", service_show,
+	VERB("show", "[NAME]", service_show, .options = survey_show_options,
 	     .help = "Show the services that members offer on each host.\n"
 		     "With -s, also show the statistics of the calls that this host has made.",
 	     .example = "ringctl service show fleet"),

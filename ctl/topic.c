@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <json-c/json.h>
 #include <libmnl/libmnl.h>
@@ -16,8 +17,9 @@
 #include "common/cli/args.h"
 #include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
+#include "common/netlink/topic.h"
 #include "common/util/stdout.h"
-#include "msg/msg.h"
+#include "survey/survey.h"
 
 #define FIRST_ROWS	64
 
@@ -140,39 +142,54 @@ static int print_rows(struct rows *all)
 	return output_commit();
 }
 
+/* What applies to at least one of the rings */
+struct checks {
+	bool is_hidden;
+	bool has_other_hosts;
+};
+
 /* The kernel shows topics to the same users as statistics, and omits them silently for others. */
-static void report_hidden(const struct nlattr *ring, void *hidden)
+static void check_ring(const struct nlattr *ring, void *arg)
 {
 	const char *name = attr_find_str(ring, DMRING_A_RING_NAME);
+	struct checks *found = arg;
 
+	found->has_other_hosts |= attr_find_u32(ring, DMRING_A_RING_HOSTS) > 1;
 	if (!name || attr_find(ring, DMRING_A_RING_STATS))
 		return;
 	log_info("cannot show the topics of ring \"%s\": this needs its owner or CAP_NET_ADMIN",
 		 name);
-	*(bool *)hidden = true;
+	found->is_hidden = true;
 }
 
 static int topic_show(struct args *w)
 {
 	char buf[NL_REQUEST_SIZE];
 	struct rows all = { 0 };
-	bool hidden = false;
+	struct checks found = { 0 };
 	const char *name;
 	int status;
 
+	if (survey_show_is_wanted(w))
+		return survey_show(w, SURVEY_SUBSCRIPTIONS, NULL);
 	if (args_last(w, &name))
 		return STATUS_USAGE;
 	request_get(buf, DMRING_CMD_RING_GET, 0, DMRING_A_RING, name);
-	if (nl_do((void *)buf, report_hidden, &hidden) || (name && hidden))
+	if (nl_do((void *)buf, check_ring, &found) || (name && found.is_hidden))
 		return STATUS_FAILED;
+
 	request_get(buf, DMRING_CMD_TOPIC_GET, NLM_F_DUMP, DMRING_A_TOPIC, name);
 	status = nl_dump((void *)buf, add_row, clear_rows, &all) ?: print_rows(&all);
 	clear_rows(&all);
+
+	if (!status && found.has_other_hosts && isatty(STDERR_FILENO))
+		log_info("this shows only this host; for all, run \"ringctl topic show %s all-hosts\"",
+			 name ?: "NAME");
 	return status;
 }
 
 const struct verb topic_verbs[] = {
-	VERB("show", "[NAME]", topic_show,
+	VERB("show", "[NAME]", topic_show, .options = survey_show_options,
 	     .help = "Show the topics to which members on this host subscribe.",
 	     .example = "ringctl topic show fleet"),
 	{ }

@@ -10,6 +10,8 @@
 #include "common/proto/json-parse.h"
 #include "host-lists.h"
 
+#define LAGGING_MS	250	/* a shorter lag may be the scheduler's */
+
 /* The OUT_* flags of the fields that each role may not see */
 static const __u16 hidden_flags[SURVEY_ROLES] = {
 	[SURVEY_READER] = OUT_ADMIN | OUT_OWNER,
@@ -139,6 +141,13 @@ static void add_list(struct json_object *host, struct json_object *snapshot, enu
 	if (list == SURVEY_SERVICES && role != SURVEY_ADMIN)
 		total -= keep_offers(to);
 	field_set_number(json_object_object_get(host, "totals"), name, total);
+}
+
+bool host_lists_is_lagging(struct json_object *member)
+{
+	if (field_flag(member, "lossy") && !strcmp(field_text(member, "comm"), HOST_LISTS_TOP_COMM))
+		return false;
+	return field_number(member, "lag_ms") >= LAGGING_MS;
 }
 
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error)

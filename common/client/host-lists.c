@@ -189,6 +189,7 @@ static int add_ring(const struct nlmsghdr *nlh, void *snapshot)
 	const struct nlattr *stats = attr_find(ring, DMRING_A_RING_STATS);
 	const struct nlattr *lag = attr_find(stats, DMRING_A_STAT_MAX_LAG_MS);
 
+	field_set_number(snapshot, "node", attr_find_u32(ring, DMRING_A_RING_NODE));
 	field_set_number(snapshot, "owner", attr_find_u32(ring, DMRING_A_RING_UID));
 	if (lag)
 		json_object_object_add(snapshot, "max_lag_ms", out_uint(NULL, lag));

@@ -5,6 +5,7 @@
  * A snapshot is a JSON object, which ringd also sends to other hosts:
  *
  *	"error"		why the ring cannot be listed; such a snapshot has nothing else
+ *	"node"		this host's node ID; 0 unless the ring has network scope
  *	"owner"		user ID of the ring's owner
  *	"time_ms", "max_lag_ms", "totals", and the lists	see "survey" in ringd-client.h
  *	"worst"		an object: for each list that is cut, the worst of the omitted objects
@@ -17,6 +18,9 @@
 #include <sys/types.h>
 
 #include "common/proto/ringd-client.h"
+
+/* The process name of "ringctl top" */
+#define HOST_LISTS_TOP_COMM	"ringctl-top"
 
 /* What a user is to a ring. Each role sees what the roles before it see. */
 enum survey_role { SURVEY_READER, SURVEY_OWNER, SURVEY_ADMIN, SURVEY_ROLES };
@@ -42,6 +46,9 @@ struct json_object *host_lists_collect(const char *ring, unsigned int lists, siz
  */
 void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
 		       enum survey_role role, uid_t uid);
+
+/* Is @member, of the list "members", a lagging reader? A stopped "ringctl top" is none. */
+bool host_lists_is_lagging(struct json_object *member);
 
 /* Marks @host as one that has not answered. */
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error);
