@@ -21,6 +21,7 @@ const struct object objects_all[] = {
 	OBJECT(serve, "run a command per request"),
 	OBJECT(bench, "measure rate and latency"),
 	OBJECT(health, "check rings, name problems", .flags = health_flags),
+	OBJECT(top, "watch the whole ring live"),
 	OBJECT(monitor, "print events as they occur"),
 	OBJECT(member, "show or evict local members"),
 	OBJECT(topic, "show the subscriptions"),
