@@ -203,7 +203,11 @@ static inline bool dmring_queue_has_work(const struct dmring_ring *ring)
 
 static inline void dmring_queue_begin_batch(struct dmring_ring *ring)
 {
-	if (ring->rpc && unlikely(ring->rpc->queue.needs_log)) {
+	if (!ring->rpc)
+		return;
+
+	ring->rpc->stats.taking_at = 0;
+	if (unlikely(ring->rpc->queue.needs_log)) {
 		ring->rpc->queue.needs_log = false;
 		dmring_rpc_retry_queue(ring);
 	}

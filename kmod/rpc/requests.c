@@ -503,11 +503,12 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 {
 	int err = parse_request(m, in, o);
 	struct dmring_service *service;
-	u64 now = ktime_get_ns(), until;
+	u64 now, until;
 
 	if (err)
 		return err;
 
+	now = o->req.deadline ? ktime_get_ns() : dmring_rpc_batch_time(ring);
 	service = dmring_services_find(ring, o->req.service);
 	if (!dmring_stats_select(ring, service, o->req.service, now))
 		return -EINVAL;

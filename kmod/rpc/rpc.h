@@ -9,6 +9,7 @@
 #ifndef _DMRING_RPC_H
 #define _DMRING_RPC_H
 
+#include <linux/ktime.h>
 #include <linux/rbtree.h>
 
 #include "ring/member.h"
@@ -188,6 +189,14 @@ static inline u16 dmring_rpc_version(struct dmring_ring *ring)
 	if (ring->core.sizes.final)
 		ring->rpc->announcer.version = dmring_core_version(&ring->core);
 	return ring->rpc->announcer.version;
+}
+
+/* The time for the statistics (ns). The calls of one batch of the pump share a reading. */
+static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
+{
+	if (!ring->pump.is_running || !ring->rpc->stats.taking_at)
+		ring->rpc->stats.taking_at = ktime_get_ns();
+	return ring->rpc->stats.taking_at;
 }
 
 /* How many were dropped in the last 275 to 550 s */

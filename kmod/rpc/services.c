@@ -22,13 +22,28 @@ static struct hlist_head *bucket_of(struct dmring_rpc *rpc, const char *name)
 	return &rpc->by_name[dmring_name_hash(name) % DMRING_SERVICE_BUCKETS];
 }
 
+/* Each request needs this, and it takes fewer instructions than memcmp(). */
+static bool is_same_name(const char *a, const char *b)
+{
+	u64 x, y, differs = 0;
+	int i;
+
+#pragma GCC unroll 8
+	for (i = 0; i < DMRING_NAME_SIZE; i += sizeof(x)) {
+		memcpy(&x, a + i, sizeof(x));
+		memcpy(&y, b + i, sizeof(y));
+		differs |= x ^ y;
+	}
+	return !differs;
+}
+
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name)
 {
 	struct dmring_service *service;
 
 	lockdep_assert_held(&ring->lock);
 	hlist_for_each_entry(service, bucket_of(ring->rpc, name), hash_node)
-		if (!memcmp(service->name, name, DMRING_NAME_SIZE))
+		if (is_same_name(service->name, name))
 			return service;
 	return NULL;
 }

@@ -115,7 +115,7 @@ void dmring_stats_ended(struct dmring_call *c, u32 error, u32 flags)
 	if (!c->counts || flags & DMRING_REPLY_MORE)
 		return;
 
-	now = ktime_get_ns();
+	now = dmring_rpc_batch_time(dmring_call_client(c)->ring);
 	if (!(flags & DMRING_REPLY_RING) || !is_left_to_client(c->flags, error))
 		count(c->counts, outcome_of(error, flags), 1, now - c->begun_at, now);
 	release(c);

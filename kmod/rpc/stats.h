@@ -62,7 +62,7 @@ struct dmring_stats_table {
 	struct dmring_stats_class class[2];
 	struct dmring_call_stats other;	/* for the names without an entry; first in @all */
 	struct dmring_call_counts *taking;	/* of the request that is being taken */
-	u64 taking_at;			/* ns: when that began */
+	u64 taking_at;			/* ns: see dmring_rpc_batch_time(); 0 if not read */
 	struct hlist_head by_name[DMRING_STATS_BUCKETS];
 };
 
