@@ -11,7 +11,7 @@
  */
 #include <linux/ktime.h>
 
-#include "queue.h"
+#include "requests.h"
 
 /* At most this many input records of a departed member are searched for replies. */
 #define DEPARTED_SCAN_MAX	512
@@ -527,8 +527,10 @@ static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
 	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 	if (!c)
 		return -ESTALE;
-	if (unlikely(reply.flags == DMRING_REPLY_UNSEEN))
-		return dmring_reroute_returned(ring, c);
+	if (unlikely(reply.flags == DMRING_REPLY_UNSEEN)) {
+		o->call = c;
+		return DMRING_TAKEN_BACK;
+	}
 
 	dmring_call_judge(c, reply.flags, reply.error, reply.error ? ktime_get_ns() : 0);
 	if (!dmring_rpc_is_its_turn(m)) {

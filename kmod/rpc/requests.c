@@ -542,8 +542,10 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m,
 	o->len = 0;
 	o->stored = NULL;
 	o->is_partial = false;
-	if (in->type == DMRING_REC_REPLY)
-		return dmring_replies_take(ring, m, in, o);
+	if (in->type == DMRING_REC_REPLY) {
+		ret = dmring_replies_take(ring, m, in, o);
+		return ret == DMRING_TAKEN_BACK ? dmring_reroute_returned(ring, o->call) : ret;
+	}
 
 	if (in->type != DMRING_REC_REQUEST) {
 		o->is_partial = true;

@@ -99,6 +99,7 @@ enum dmring_taken {
 	DMRING_TAKEN,		/* done: delivered, or it has ended */
 	DMRING_TAKEN_LATER,	/* blocked: it stays in the input and is retried */
 	DMRING_TAKEN_OUT,	/* to be sent as a unicast */
+	DMRING_TAKEN_BACK,	/* only from dmring_replies_take(): the server returns o->call */
 };
 
 /*
