@@ -415,7 +415,7 @@ static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct 
 		return reply_later(m, until);
 
 	if (!err)
-		dmring_stats_ended(c, reply->error, reply->flags);
+		dmring_stats_ended(ring, c, reply->error, reply->flags);
 	return dmring_exchange_replied(&ring->rpc->exchange, c, reply->flags, err);
 }
 

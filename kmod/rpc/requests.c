@@ -69,7 +69,13 @@ static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_memb
 		return NULL;
 
 	dmring_call_charge(c, &m->user->caller);
-	dmring_stats_begun(ring, c);
+	if (req->flags & DMRING_REQUEST_ONE_WAY)
+		return c;
+
+	if (likely(m->attached))
+		dmring_stats_begun(&ring->rpc->stats, c);
+	else
+		dmring_stats_refused(m, req->flags, ECANCELED);
 	return c;
 }
 
@@ -498,6 +504,15 @@ static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	return to_each(ring, m, service, o, &d);
 }
 
+/* Returns false if @name is invalid. */
+static bool select_stats(struct dmring_ring *ring, struct dmring_service *service, const char *name,
+			 u64 now)
+{
+	if (service && dmring_stats_reselect(&ring->rpc->stats, service->stats, now))
+		return true;
+	return dmring_stats_select(ring, service, name, now);
+}
+
 static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 			const struct dmring_input *in, struct dmring_outgoing *o)
 {
@@ -510,7 +525,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 
 	now = o->req.deadline ? ktime_get_ns() : dmring_rpc_batch_time(ring);
 	service = dmring_services_find(ring, o->req.service);
-	if (!dmring_stats_select(ring, service, o->req.service, now))
+	if (!select_stats(ring, service, o->req.service, now))
 		return -EINVAL;
 	if (o->mode & DMRING_REQUEST_REPORT)
 		return dmring_stats_report(m, &o->req, &o->body, o->len) ?: DMRING_TAKEN;

@@ -77,21 +77,6 @@ static void count_taking(struct dmring_ring *ring, enum dmring_outcome outcome)
 	count(ring->rpc->stats.taking, outcome, 1, 0, ring->rpc->stats.taking_at);
 }
 
-void dmring_stats_begun(struct dmring_ring *ring, struct dmring_call *c)
-{
-	lockdep_assert_held(&ring->lock);
-	if (c->flags & DMRING_REQUEST_ONE_WAY)
-		return;
-	if (!c->client) {
-		count_taking(ring, DMRING_CANCELLED);
-		return;
-	}
-
-	c->counts = ring->rpc->stats.taking;
-	c->counts->pending++;
-	c->begun_at = ring->rpc->stats.taking_at;
-}
-
 void dmring_stats_refused(struct dmring_member *m, u32 request_flags, u32 error)
 {
 	lockdep_assert_held(&m->ring->lock);
@@ -108,16 +93,32 @@ static void release(struct dmring_call *c)
 	c->counts = NULL;
 }
 
-void dmring_stats_ended(struct dmring_call *c, u32 error, u32 flags)
+static noinline void end_slowly(struct dmring_ring *ring, struct dmring_call *c, u32 error,
+				u32 flags)
 {
-	u64 now;
+	u64 now = dmring_rpc_batch_time(ring);
 
-	if (!c->counts || flags & DMRING_REPLY_MORE)
-		return;
-
-	now = dmring_rpc_batch_time(dmring_call_client(c)->ring);
 	if (!(flags & DMRING_REPLY_RING) || !is_left_to_client(c->flags, error))
 		count(c->counts, outcome_of(error, flags), 1, now - c->begun_at, now);
+	release(c);
+}
+
+void dmring_stats_ended(struct dmring_ring *ring, struct dmring_call *c, u32 error, u32 flags)
+{
+	u64 now = ring->rpc->stats.taking_at;
+	struct dmring_call_counts *counts = c->counts;
+
+	if (!counts || flags & DMRING_REPLY_MORE)
+		return;
+
+	/* Most concurrent calls succeed in a batch that has already read the clock. */
+	if (error || flags & DMRING_REPLY_RING || !ring->pump.is_running || !now ||
+	    now >= counts->period_end) {
+		end_slowly(ring, c, error, flags);
+		return;
+	}
+
+	count(counts, DMRING_SUCCEEDED, 1, now - c->begun_at, now);
 	release(c);
 }
 

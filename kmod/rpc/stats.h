@@ -89,20 +89,38 @@ struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial
 bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *service, const char *name,
 			 u64 now);
 
+/* The same without a lookup, for the entry @s that a local service has noted, or NULL */
+static inline bool dmring_stats_reselect(struct dmring_stats_table *t, struct dmring_call_stats *s,
+					 u64 now)
+{
+	if (!s || !s->was_served)
+		return false;
+
+	t->taking = &s->counts;
+	t->taking_at = now;
+	return true;
+}
+
 /*
  * stats.c: the counts
  */
 
-/* The request that is being taken has got the entry @c. */
-void dmring_stats_begun(struct dmring_ring *ring, struct dmring_call *c);
-/* That request is a call, and has failed without an entry. */
+/* The request that is being taken has got the entry @c, which has a client. */
+static inline void dmring_stats_begun(struct dmring_stats_table *t, struct dmring_call *c)
+{
+	c->counts = t->taking;
+	c->counts->pending++;
+	c->begun_at = t->taking_at;
+}
+
+/* That request is a call, and has failed without an entry, or its client has left. */
 void dmring_stats_refused(struct dmring_member *m, u32 request_flags, u32 error);
 /* That record is a report with the payload @body. Returns 0 or -EINVAL. */
 int dmring_stats_report(struct dmring_member *m, const struct dmring_in_request *req,
 			struct dmring_source *body, u32 len);
 
 /* The client of @c gets its result, with these DMRING_REPLY_* @flags. It counts only once. */
-void dmring_stats_ended(struct dmring_call *c, u32 error, u32 flags);
+void dmring_stats_ended(struct dmring_ring *ring, struct dmring_call *c, u32 error, u32 flags);
 /* @m has left, so it gets no further result. */
 void dmring_stats_left(struct dmring_member *m);
 /* A one-way request was dropped. @name may be NULL. */

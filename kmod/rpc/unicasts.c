@@ -238,14 +238,14 @@ static int reply(void *ring, struct dmring_call *c, u32 error, u32 flags, const 
 	int ret = dmring_replies_arrived(ring, c, error, flags, payload);
 
 	if (ret >= 0)
-		dmring_stats_ended(c, error, flags);
+		dmring_stats_ended(ring, c, error, flags);
 	return ret;
 }
 
 static bool notify(void *ring, struct dmring_call *c, u32 error, u32 flags)
 {
 	/* Only the ring ends a call in this way, whatever another host has claimed. */
-	dmring_stats_ended(c, error, DMRING_REPLY_RING | (flags & DMRING_REPLY_UNKNOWN));
+	dmring_stats_ended(ring, c, error, DMRING_REPLY_RING | (flags & DMRING_REPLY_UNKNOWN));
 	return dmring_replies_end_call(dmring_call_client(c), c, error, flags);
 }
 
