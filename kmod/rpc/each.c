@@ -69,7 +69,7 @@ static bool queue_copy(struct dmring_ring *ring, struct dmring_stored *s, u32 no
 		return false;
 
 	c = dmring_exchange_begin(x, s->call->client, s->call->cookie, d.flags, s->deadline,
-				  dmring_call_random());
+				  dmring_call_random(ring));
 	if (!c) {
 		dmring_stored_free(ring, copy);
 		return false;

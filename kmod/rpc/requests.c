@@ -64,7 +64,7 @@ static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_memb
 		return NULL;
 	/* A member that has left receives no reply, so its call has no client. */
 	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
-				  cookie, req->flags, req->deadline, dmring_call_random());
+				  cookie, req->flags, req->deadline, dmring_call_random(ring));
 	if (!c)
 		return NULL;
 

@@ -249,12 +249,20 @@ static inline struct dmring_member *dmring_call_client(const struct dmring_call 
 
 /*
  * The random part of a call's number, which keeps a late reply from matching a later call in the
- * same table entry. Only the call's server can use the number, so it need not be secret. 32 random
- * bits are enough, and cost half as much as 64.
+ * same table entry. It must not tell a server how many other calls there were. 32 bits are enough,
+ * and half of a keyed hash costs a third of get_random_u32().
  */
-static inline u64 dmring_call_random(void)
+static inline u64 dmring_call_random(struct dmring_ring *ring)
 {
-	return (u64)get_random_u32() << 24;
+	struct dmring_call_numbers *n = &ring->rpc->numbers;
+
+	lockdep_assert_held(&ring->lock);
+	if (unlikely(!n->count))
+		get_random_bytes(&n->key, sizeof(n->key));
+
+	n->bits = n->count % 2 ? n->bits >> 32 : siphash_1u32(n->count, &n->key);
+	n->count++;
+	return (u64)(u32)n->bits << 24;
 }
 
 /*

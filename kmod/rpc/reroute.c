@@ -24,7 +24,7 @@ static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
 	s->outlasts = true;
 	s->is_left = true;
 	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
-				  dmring_call_random());
+				  dmring_call_random(ring));
 	if (!c) {
 		dmring_receipts_dropped(ring, s->name, s->flags, EAGAIN);
 		dmring_stored_free(ring, s);

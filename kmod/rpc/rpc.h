@@ -11,6 +11,7 @@
 
 #include <linux/ktime.h>
 #include <linux/rbtree.h>
+#include <linux/siphash.h>
 
 #include "ring/member.h"
 #include "stats.h"
@@ -110,6 +111,13 @@ struct dmring_drops {
 	u64 count[2];			/* in that period, and in the one before */
 };
 
+/* The state of dmring_call_random() */
+struct dmring_call_numbers {
+	siphash_key_t key;		/* is replaced whenever @count is 0 */
+	u32 count;
+	u64 bits;
+};
+
 /* Protected by ring->lock */
 struct dmring_rpc {
 	struct dmring_outgoing out;	/* the unicast being taken from an input space */
@@ -139,6 +147,7 @@ struct dmring_rpc {
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_drops drops;
+	struct dmring_call_numbers numbers;
 	struct dmring_stats_table stats;
 	struct dmring_call_queue queue;
 	struct dmring_exchange exchange;

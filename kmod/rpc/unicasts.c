@@ -376,10 +376,10 @@ static noinline void rejection_arrives(struct dmring_ring *ring, const struct dm
 }
 
 /* Only a request or a control can begin a call. */
-static u64 random_for(const struct dmring_unicast *p)
+static u64 random_for(struct dmring_ring *ring, const struct dmring_unicast *p)
 {
 	if (p->kind == DMRING_UNICAST_REQUEST || dmring_unicast_is_control(p))
-		return dmring_call_random();
+		return dmring_call_random(ring);
 	return 0;
 }
 
@@ -404,7 +404,7 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 	if (p->kind == DMRING_UNICAST_STATUS)
 		status_arrived(ring, p, &payload);
 	else
-		dmring_exchange_arrived(x, p, &payload, ktime_get_ns(), random_for(p));
+		dmring_exchange_arrived(x, p, &payload, ktime_get_ns(), random_for(ring, p));
 }
 
 void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
