@@ -331,6 +331,8 @@ int __wrap_getgrouplist(const char *user, gid_t primary, gid_t *groups, int *cou
  * Sockets
  */
 
+int lists_fork(void) { return new_fd(); }
+struct json_object *lists_ask_ringd(void) { return NULL; }
 int __wrap_socket(int family, int type, int protocol) { return new_fd(); }
 int __wrap_listen(int fd, int backlog) { return result(); }
 int __wrap_accept4(int fd, void *at, socklen_t *len, int flags) { return new_fd(); }

@@ -70,6 +70,7 @@ static void check_command(const struct nlmsghdr *nlh)
 	static const char allowed[] = {
 		DMRING_CMD_RING_GET, DMRING_CMD_PEER_GET, DMRING_CMD_MEMBER_GET,
 		DMRING_CMD_VIEW_GET, DMRING_CMD_SERVICE_GET, DMRING_CMD_STATUS_GET,
+		DMRING_CMD_SERVICE_STATS_GET,
 	};
 	const struct genlmsghdr *head = mnl_nlmsg_get_payload(nlh);
 
@@ -97,13 +98,14 @@ static void check_dump(int fd)
 static void check_reply(const struct monitor_msg *request)
 {
 	bool returns_fd = request->op == MONITOR_DUMP || request->op == MONITOR_OPEN_CONF ||
-			  request->op == MONITOR_CONNECT || request->op == MONITOR_OPEN_LOG;
+			  request->op == MONITOR_CONNECT || request->op == MONITOR_OPEN_LOG ||
+			  request->op == MONITOR_SURVEY;
 	struct monitor_msg reply;
 	int fd;
 
 	FUZZ_ASSERT(monitor_msg_receive(world.channel[0], &reply, &fd));
 	FUZZ_ASSERT(reply.op == request->op && reply.value <= 0);
-	FUZZ_ASSERT(request->op <= MONITOR_CHECK_ROOT || reply.value);
+	FUZZ_ASSERT(request->op <= MONITOR_SURVEY || reply.value);
 	FUZZ_ASSERT((fd >= 0) == (returns_fd && !reply.value));
 	if (fd >= 0 && request->op == MONITOR_DUMP)
 		check_dump(fd);
@@ -314,6 +316,7 @@ static void op_verdict(void)
 		.ringd_error = field_flag(in, "error") ? "no answer" : NULL,
 		.functions = json_object_object_get(in, "functions"),
 		.names = json_object_object_get(in, "names"),
+		.calls = field(in, "calls", json_type_object),
 	};
 
 	world.now += seconds;

@@ -74,7 +74,7 @@ def test_healthy(w):
     says(w.page, "#health", "Healthy", "3 of 3 hosts up", "3 of 3 services serving")
     for name in ("shop", "search", "shop", "billing") * 10:
         w.gateway.get(f"/fleet/{name}/")
-    says(w.page, "#services", "shop\tserving\tvm2, vm3\t20\t0%")
+    says(w.page, "#services", "shop\tserving\tvm2, vm3\t", "\t20\t0%")
     says(w.page, "#instances", "mailer\t1\tvm3\trunning")
     agrees_with_ringctl(w, "healthy")
     until(lambda: w.gateway.status()["health"]["unchecked"] == [], "all checks to run")

@@ -80,6 +80,7 @@ int sock_diag_find(const struct addr *to, const struct addr *from, int device,
 /* What a client does on a ring */
 enum permission {
 	MAY_INSPECT,	/* read the status, the metrics or the static files */
+	MAY_READ,	/* see the lists of other hosts, and the calls of services */
 	MAY_SEND,	/* send messages and call services */
 	MAY_JOIN,	/* receive messages, offer services, or use the table */
 };

@@ -18,6 +18,7 @@
 
 static const char *const needs[] = {
 	[MAY_INSPECT] = "read or write",
+	[MAY_READ] = "read",
 	[MAY_SEND] = "write",
 	[MAY_JOIN] = "read and write",
 };
@@ -70,6 +71,8 @@ static bool mode_allows(const struct peer_user *user, const struct ring_access *
 
 	if (need == MAY_INSPECT)
 		return bits;
+	if (need == MAY_READ)
+		return bits & READ;
 	return need == MAY_SEND ? bits & WRITE : bits == (READ | WRITE);
 }
 

@@ -7,6 +7,17 @@
 #include "common/health/health.h"
 #include "httpd/request.h"
 
+/* Does the array @list of @o have the string @text? */
+static inline bool list_has_text(struct json_object *o, const char *list, const char *text)
+{
+	struct json_object *item;
+
+	report_for_each(item, o, list)
+		if (!g_strcmp0(json_object_get_string(item), text))
+			return true;
+	return false;
+}
+
 /* assets.c: The files of web/, embedded in the executable */
 
 extern const char assets_index[], assets_style[], assets_dashboard[], assets_module[];
@@ -24,10 +35,41 @@ void metrics_respond(struct request *req);
 
 void probes_respond(struct request *req);
 
-/* host-service.c: The service "@host-NODE", which reports on this host to other hosts */
+/* host-service.c: The service "@host-NODE", which reports on this host where ringd does not */
 
 /* Offers the service. In an HTTP gateway, it also calls survey_start(). */
 void host_serve(void);
+
+/* cluster.c: The lists and the calls of all hosts. @hidden is as for status_snapshot(). */
+
+/* Asks ringd again in the background, once. @ring is the ring's object in a snapshot. */
+void cluster_refresh(struct json_object *ring);
+
+/* Returns the object "cluster" of "?status", or NULL if there is no recent answer. */
+struct json_object *cluster_describe(unsigned int hidden);
+
+/* May the client see the calls of a single host? common/health/service-stats.h has the rule. */
+bool cluster_shows_host_calls(struct json_object *ring, unsigned int hidden);
+
+/* Lends the last result of call_rates_update(). NULL: there is none that the client may see. */
+struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden);
+
+/* call-rates.c: The recent calls of each service */
+
+struct service_stats;
+
+/*
+ * Takes ringd's next @survey. Returns a new object with a member for each service name, whose value
+ * is the "calls" of ringapp-http(7).
+ */
+struct json_object *call_rates_update(struct json_object *survey);
+
+/*
+ * Returns the service that the calls to @name are for, for g_free(), or NULL for an internal name.
+ * A gateway tries "SERVICE/" before "SERVICE", so that having no server is no error there. This
+ * removes such attempts from *@stats.
+ */
+char *call_rates_subject(const char *name, struct service_stats *stats, bool *is_http);
 
 /* survey.c: The background queries behind "health" in "?status" */
 
@@ -48,6 +90,7 @@ void survey_start(struct member *host_member);
  * @functions: the reply of SERVICE_OF_FUNCTIONS, or NULL
  * @is_watched: a client asks, not the gateway's own timer
  * @names: the names that hosts have reported, by node ID
+ * @calls: the result of cluster_calls()
  */
 struct facts {
 	struct json_object *ringd;
@@ -55,6 +98,7 @@ struct facts {
 	struct json_object *functions;
 	bool is_watched;
 	struct json_object *names;
+	struct json_object *calls;
 };
 
 /* Returns the object "health" for the snapshot @all. ringapp-http(7) describes the result. */
@@ -77,9 +121,10 @@ void table_health_add(struct json_object *report, struct json_object *ring);
 
 /*
  * Remembers the services of the snapshot @all. Adds the list "services" and their problems to
- * @report, which has the list "hosts" and the entry @ring.
+ * @report, which has the list "hosts" and the entry @ring. @calls is as in struct facts.
  */
-void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all);
+void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all,
+		     struct json_object *calls);
 
 /* restarts.c: The recent restarts of managed programs */
 

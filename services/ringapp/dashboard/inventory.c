@@ -49,6 +49,7 @@ struct placement {
  * @now.has_site: a site of this gateway leads to it
  * @now.looping: one of its programs is in a crash loop
  * @now.manager: the status of a manager whose program does not serve, or NULL
+ * @now.calls: its recent calls from all hosts, or NULL
  */
 struct service {
 	char *name;
@@ -61,6 +62,7 @@ struct service {
 		bool has_site;
 		bool looping;
 		struct json_object *manager;
+		struct json_object *calls;
 	} now;
 };
 
@@ -172,6 +174,13 @@ static void take_status(struct json_object *report, struct json_object *ring,
 		get_service(name)->now.manager = status;
 }
 
+/* A name that is only called gets an entry too, while its calls fail or wait. */
+static void take_calls(struct json_object *calls)
+{
+	json_object_object_foreach(calls, name, recent)
+		get_service(name)->now.calls = recent;
+}
+
 static void take_snapshot(struct json_object *report, struct json_object *ring,
 			  struct json_object *all)
 {
@@ -242,8 +251,8 @@ static bool is_failing(struct traffic_sum recent)
 
 static const char *state_of(const struct service *s, struct json_object *report)
 {
-	struct traffic_sum recent = traffic_recent(s->name);
-	bool needed = s->now.lost || s->now.has_site || is_failing(recent) ||
+	bool fails = is_failing(traffic_recent(s->name)) || field_flag(s->now.calls, "failing");
+	bool needed = s->now.lost || s->now.has_site || fails ||
 		      report_has_problem(report, "function", s->name);
 	bool has_down_program = field_number(s->now.manager, "state") == OFFER_DOWN;
 
@@ -253,7 +262,7 @@ static const char *state_of(const struct service *s, struct json_object *report)
 		return has_down_program ? "down" : "starting";
 	if (!s->now.servers)
 		return needed ? "missing" : "gone";
-	if (is_failing(recent))
+	if (fails)
 		return "failing";
 	return s->now.lost || has_down_program ? "reduced" : "serving";
 }
@@ -287,6 +296,11 @@ static void report_state(struct json_object *report, struct json_object *ring,
 
 	if (!strcmp(state, "missing") || !strcmp(state, "down"))
 		report_absence(report, &about, s);
+	else if (!strcmp(state, "failing") && !is_failing(recent))
+		report_problem(report, &about, DEGRADED, "see the logs of its servers",
+			       "service \"%s\" failed %llu of %llu calls in the last seconds",
+			       s->name, field_number(s->now.calls, "failures"),
+			       field_number(s->now.calls, "calls"));
 	else if (!strcmp(state, "failing"))
 		report_problem(report, &about, DEGRADED,
 			       "see the logs of this gateway and of the application",
@@ -320,6 +334,8 @@ static struct json_object *describe(const struct service *s, const char *state)
 		field_set_number(row, "waiting", field_number(s->now.manager, "node"));
 	field_set_number(row, "requests", recent.requests);
 	field_set_number(row, "errors", recent.errors);
+	if (s->now.calls)
+		json_object_object_add(row, "calls", json_object_get(s->now.calls));
 	return row;
 }
 
@@ -328,12 +344,15 @@ static bool is_kept(const struct service *s, unsigned int *absent)
 {
 	if (s->now.servers || s->now.lost || s->now.has_site || s->now.manager || s->now.looping)
 		return true;
+	if (field_flag(s->now.calls, "failing") || field_number(s->now.calls, "backlog"))
+		return true;
 	if (s->http && is_failing(traffic_recent(s->name)))
 		return true;
 	return s->places->len && (s->http || ++*absent <= ABSENT_MAX);
 }
 
-void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all)
+void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all,
+		     struct json_object *calls)
 {
 	g_autoptr(GPtrArray) expired = g_ptr_array_new();
 	struct json_object *rows = json_object_new_array();
@@ -344,6 +363,8 @@ void inventory_check(struct json_object *report, struct json_object *ring, struc
 
 	services = services ?: string_tree_new(free_service);
 	take_snapshot(report, ring, all);
+	if (calls)
+		take_calls(calls);
 	for (node = g_tree_node_first(services); node; node = g_tree_node_next(node)) {
 		s = g_tree_node_value(node);
 		age_places(s, report, ring);

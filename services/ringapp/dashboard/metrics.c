@@ -2,14 +2,18 @@
 /* GET /metrics, in the Prometheus text format */
 #include <unistd.h>
 
+#include "common/health/service-stats.h"
 #include "httpd/httpd.h"
 #include "messages/messages.h"
+#include "monitor/monitor.h"
 #include "status/status.h"
 #include "dashboard.h"
 
 #define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
 #define SERVICE_REQUESTS	"ringapp_service_requests_total"
 #define SERVICE_LATENCY		"ringapp_service_latency_seconds"
+#define CALL_ERRORS		"dmring_service_errors_total"
+#define CALL_LATENCY		"dmring_service_latency_seconds"
 
 /*
  * Each metric is found by a JSON pointer into the ring's status. Only its owner and root see
@@ -58,11 +62,38 @@ static const struct link_metric {
 	{ "dmring_link_backlog_bytes", "backlog", 1, "Bytes waiting for the link to a neighbour" },
 };
 
+/* The figures of the calls of this host's members, by their offsets in struct service_stats */
+static const struct call_metric {
+	const char *name;
+	size_t offset;
+	const char *help;
+} of_calls[] = {
+	{ "dmring_service_calls_total", offsetof(struct service_stats, calls),
+	  "Calls from this host that have ended" },
+	{ "dmring_service_timeouts_total", offsetof(struct service_stats, timeouts),
+	  "Calls from this host whose deadline has passed" },
+	{ "dmring_service_one_way_total", offsetof(struct service_stats, one_way),
+	  "One-way requests from this host" },
+	{ "dmring_service_dropped_total", offsetof(struct service_stats, dropped),
+	  "One-way requests from this host that reached no server" },
+	{ "dmring_service_pending_calls", offsetof(struct service_stats, pending),
+	  "Calls from this host that have not ended" },
+	{ "dmring_service_backlog_requests", offsetof(struct service_stats, backlog),
+	  "Requests that wait on this host for a free server" },
+};
+
+/* The series of one name in the kernel's statistics */
+struct called {
+	char *service;
+	const char *protocol;
+	struct service_stats stats;
+};
+
 static void describe(GString *to, const char *name, const char *help)
 {
 	const char *type = g_str_has_suffix(name, "_total") ? "counter" : "gauge";
 
-	if (g_str_has_prefix(name, "ringapp_") && g_str_has_suffix(name, "_seconds"))
+	if (g_str_has_suffix(name, "_wait_seconds") || g_str_has_suffix(name, "_latency_seconds"))
 		type = "histogram";
 	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
@@ -197,6 +228,96 @@ static void add_ring(GString *to, struct json_object *all)
 	add_host_problems(to, field(all, "health", json_type_object));
 }
 
+static void clear_called(void *called)
+{
+	g_free(((struct called *)called)->service);
+}
+
+/* Names that differ only in unprintable bytes have the same text, and must be one series. */
+static void read_calls(GArray *list, struct json_object *services)
+{
+	struct json_object *totals = json_object_new_object();
+	struct called c;
+	bool is_http;
+
+	service_stats_total(totals, services);
+	json_object_object_foreach(totals, name, total) {
+		service_stats_read(total, &c.stats);
+		is_http = false;
+		c.service = *name ? call_rates_subject(name, &c.stats, &is_http) :
+				    g_strdup("@other");
+		c.protocol = is_http ? "http" : "native";
+		if (c.service)
+			g_array_append_val(list, c);
+	}
+	json_object_put(totals);
+}
+
+/* Adds a sample with the labels of @c, and with one further label unless @key is NULL. */
+static void sample_of(GString *to, const char *name, const struct called *c, double value,
+		      const char *key, const char *text)
+{
+	sample(to, name, value, "service", c->service, "protocol", c->protocol, key, text, NULL);
+}
+
+static void add_call_latency(GString *to, const struct called *c)
+{
+	char le[G_ASCII_DTOSTR_BUF_SIZE];
+	__u64 count = 0, bound;
+
+	for (int i = 0; i < SERVICE_BUCKETS; i++) {
+		count += c->stats.latency[i];
+		bound = service_stats_bound_us(i);
+		sample_of(to, CALL_LATENCY "_bucket", c, count, "le",
+			  bound ? g_ascii_formatd(le, sizeof(le), "%.9g", bound / 1e6) : "+Inf");
+	}
+
+	sample_of(to, CALL_LATENCY "_sum", c, c->stats.latency_sum_ns / 1e9, NULL, NULL);
+	sample_of(to, CALL_LATENCY "_count", c, count, NULL, NULL);
+}
+
+static void add_call_series(GString *to, const struct called *list, size_t count)
+{
+	const struct call_metric *m;
+	size_t i;
+
+	for (m = of_calls; m < of_calls + G_N_ELEMENTS(of_calls); m++) {
+		describe(to, m->name, m->help);
+		for (i = 0; i < count; i++)
+			sample_of(to, m->name, &list[i],
+				  G_STRUCT_MEMBER(__u64, &list[i].stats, m->offset), NULL, NULL);
+	}
+
+	describe(to, CALL_ERRORS, "Calls from this host that have ended with an error, by kind");
+	for (i = 0; i < count; i++)
+		for (int kind = 0; kind < SERVICE_ERRORS; kind++)
+			sample_of(to, CALL_ERRORS, &list[i], list[i].stats.errors[kind], "kind",
+				  service_error_names[kind]);
+
+	describe(to, CALL_LATENCY, "Time from a call on this host to its server's reply");
+	for (i = 0; i < count; i++)
+		add_call_latency(to, &list[i]);
+}
+
+/* Only this host's counters appear, so that a sum over the hosts counts each call once. */
+static void add_calls(GString *to, struct json_object *ring, unsigned int hidden)
+{
+	g_autoptr(GArray) list = g_array_new(false, false, sizeof(struct called));
+	struct json_object *services = NULL;
+
+	if (ring && cluster_shows_host_calls(ring, hidden))
+		services = service_stats_dump(monitor_dump, ringapp_opts.ring);
+	single(to, "dmring_service_stats_available", !!services,
+	       "Whether this client gets the metrics of this host's calls");
+	if (!services)
+		return;
+
+	g_array_set_clear_func(list, clear_called);
+	read_calls(list, services);
+	add_call_series(to, (const struct called *)list->data, list->len);
+	json_object_put(services);
+}
+
 static void add_requests(GString *to)
 {
 	char text[G_ASCII_DTOSTR_BUF_SIZE];
@@ -280,11 +401,15 @@ static void add_messages(GString *to)
 
 void metrics_respond(struct request *req)
 {
-	unsigned int hidden = rights_are_checked() ? permission_hidden_fields(req) : 0;
-	struct json_object *all = status_snapshot(hidden);
+	unsigned int hidden = permission_hidden_fields(req);
 	GString *text = g_string_new(NULL);
+	struct json_object *all;
+
+	/* A scrape asks no other host. */
+	all = status_snapshot((rights_are_checked() ? hidden : 0) | STATUS_HIDE_CLUSTER);
 
 	add_ring(text, all);
+	add_calls(text, field_item(all, "rings", 0), hidden);
 	add_requests(text);
 	add_services(text);
 	add_messages(text);

@@ -160,7 +160,20 @@ static void ask_name(struct json_object *all)
  * Snapshots
  */
 
-static void review(struct json_object *all)
+static void add_cluster(struct json_object *all, unsigned int hidden)
+{
+	struct json_object *ring = field_item(all, "rings", 0);
+
+	facts.calls = NULL;
+	if (hidden & STATUS_HIDE_CLUSTER)
+		return;
+
+	cluster_refresh(ring);
+	json_object_object_add(all, "cluster", cluster_describe(hidden));
+	facts.calls = cluster_calls(ring, hidden);
+}
+
+static void review(struct json_object *all, unsigned int hidden)
 {
 	struct json_object *ring = field_item(all, "rings", 0);
 
@@ -169,6 +182,7 @@ static void review(struct json_object *all)
 		g_clear_pointer(&facts.functions, json_object_put);
 	}
 	set_name(field_number(ring, "node"), g_get_host_name());
+	add_cluster(all, hidden);
 	json_object_object_add(all, "health", verdict_of(all, &facts));
 	if (now() < started + BUSY_PERIOD_S)
 		return;
@@ -184,7 +198,7 @@ static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
 
 	facts.is_watched = false;
 	if (host_member->r)
-		json_object_put(status_snapshot(0));
+		json_object_put(status_snapshot(STATUS_HIDE_CLUSTER));
 	facts.is_watched = true;
 }
 

@@ -84,22 +84,12 @@ static void check_own_replicas(struct json_object *report, struct json_object *r
 		check_replica(report, ring, *table);
 }
 
-static bool lacks_keepers(struct json_object *report)
-{
-	struct json_object *part;
-
-	report_for_each(part, report, "unchecked")
-		if (!g_strcmp0(json_object_get_string(part), "keepers"))
-			return true;
-	return false;
-}
-
 void table_health_add(struct json_object *report, struct json_object *ring)
 {
 	struct json_object *known = now() < query.reported + OUTDATED_S ? query.report : NULL, *p;
 	struct subject s = { .ring = ring };
 
-	if (!known || lacks_keepers(known))
+	if (!known || list_has_text(known, "unchecked", "keepers"))
 		check_own_replicas(report, ring);
 	report_for_each(p, known, "problems") {
 		s.kind = field_text(p, "kind");

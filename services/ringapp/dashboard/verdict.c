@@ -3,8 +3,8 @@
  * The verdict on the ring, its hosts and its services
  *
  * The rules are those of "ringctl health". They use only what ringd tells every local user, and
- * what the agents, which run the ring's functions, tell every member. So the verdict needs no
- * privileges and reveals nothing privileged.
+ * what the agents, which run the ring's functions, tell every member. The calls of services come
+ * only as far as the client may see them. So the verdict reveals nothing privileged.
  */
 #include "common/text/table-status.h"
 #include "dashboard.h"
@@ -227,7 +227,9 @@ struct json_object *verdict_of(struct json_object *all, const struct facts *know
 		table_health_refresh();
 		table_health_add(report, ring);
 	}
-	inventory_check(report, ring, all);
+	if (!facts->calls)
+		report_unchecked(report, "calls");
+	inventory_check(report, ring, all, facts->calls);
 	json_object_object_del(report, "rings");
 	return report;
 }

@@ -123,7 +123,7 @@ bool permission_check(struct request *req, const char *ring, enum permission nee
  */
 bool permission_is_revoked(const struct request *req);
 
-/* Returns the flags, OUT_OWNER or OUT_ADMIN, of the status fields that this user may not see. */
+/* Returns what this user may not see, as the argument of status_snapshot(). */
 unsigned int permission_hidden_fields(struct request *req);
 
 /* ticket-request.c: The ticket of an HTTP request */

@@ -21,7 +21,7 @@ bool permission_is_revoked(const struct request *req)
 	return req->ring && rights_are_revoked(req->user, req->ring, req->need);
 }
 
-unsigned int permission_hidden_fields(struct request *req)
+static unsigned int hidden_by_role(struct request *req)
 {
 	const struct ring_access *ring;
 
@@ -35,4 +35,12 @@ unsigned int permission_hidden_fields(struct request *req)
 	status_refresh();
 	ring = status_access(ringapp_opts.ring);
 	return ring && ring->owner == req->user->uid ? OUT_ADMIN : OUT_OWNER | OUT_ADMIN;
+}
+
+unsigned int permission_hidden_fields(struct request *req)
+{
+	g_autofree char *reason = NULL;
+	int err = rights_check(req->user, request_fd(req), ringapp_opts.ring, MAY_READ, &reason);
+
+	return hidden_by_role(req) | (err ? STATUS_HIDE_CLUSTER : 0);
 }

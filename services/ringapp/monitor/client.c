@@ -5,6 +5,7 @@
 #include <dmring.h>
 #include <libmnl/libmnl.h>
 
+#include "common/proto/json-parse.h"
 #include "common/util/container.h"
 #include "internal.h"
 #include "monitor.h"
@@ -118,6 +119,41 @@ int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*rest
 		return log_err("cannot read the ring's status: %s", g_strerror(-fd));
 	restart(arg);
 	return read_dump(fd, fn, arg);
+}
+
+/* Parses what the pipe @fd delivers, and closes @fd. Returns NULL if that is incomplete. */
+static struct json_object *read_json(int fd)
+{
+	g_autoptr(GString) text = g_string_new(NULL);
+	char block[16384];
+	ssize_t n;
+
+	while ((n = TEMP_FAILURE_RETRY(read(fd, block, sizeof(block)))) > 0)
+		g_string_append_len(text, block, n);
+	close(fd);
+
+	return json_parse(text->str, text->len, JSON_ALLOW_BYTES, NULL);
+}
+
+struct json_object *monitor_survey(void)
+{
+	g_autofree char *why = NULL;
+	struct json_object *response;
+	int fd;
+
+	if (!monitor.privileged)
+		return lists_ask_ringd();
+
+	fd = call_for_fd(&(struct monitor_msg){ .op = MONITOR_SURVEY });
+	response = fd < 0 ? NULL : read_json(fd);
+	if (response)
+		return response;
+
+	why = g_strconcat("the monitor process cannot ask ringd: ",
+			  fd < 0 ? g_strerror(-fd) : "its child has ended early", NULL);
+	response = json_object_new_object();
+	field_set_text(response, "error", why);
+	return response;
 }
 
 void monitor_unlink(const struct endpoint *at)

@@ -24,6 +24,7 @@ enum monitor_op {
 	MONITOR_RUNS_AS,	/* succeeds if a process of the program has the user ID @value */
 	MONITOR_OPEN_LOG,	/* returns the file of "access-log" */
 	MONITOR_CHECK_ROOT,	/* succeeds if root has the socket @value outside of a container */
+	MONITOR_SURVEY,		/* returns a pipe with the text of lists_ask_ringd() */
 };
 
 /**
@@ -92,5 +93,16 @@ int rings_attach(int fd, struct dmring_ioc_attach *args);
  * file with the objects' attributes, or a negative errno.
  */
 int rings_dump(int cmd, const char *name);
+
+/* lists.c: The lists of all hosts, for the ring on ringapp's command line */
+
+/* Blocks. Returns the response of ringd_survey(), or else { "error": MESSAGE }. */
+struct json_object *lists_ask_ringd(void);
+
+/*
+ * Runs lists_ask_ringd() in a child. Returns a pipe with the result, or a negative errno.
+ * -EBUSY: the previous child has not exited.
+ */
+int lists_fork(void);
 
 #endif /* RINGAPP_MONITOR_INTERNAL_H */

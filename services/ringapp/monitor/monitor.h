@@ -45,6 +45,12 @@ void monitor_use(int channel, int exits, bool privileged);
 int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
 		 void *arg);
 
+/*
+ * Returns the response of ringd_survey() for ringapp's ring, or else { "error": MESSAGE }. It can
+ * take seconds, but delays no other request. Only one thread at a time may call it.
+ */
+struct json_object *monitor_survey(void);
+
 /* Removes a gateway's Unix socket. */
 void monitor_unlink(const struct endpoint *at);
 

@@ -97,6 +97,7 @@ int rings_dump(int cmd, const char *name)
 		[DMRING_CMD_MEMBER_GET] = DMRING_A_MEMBER,
 		[DMRING_CMD_VIEW_GET] = DMRING_A_VIEW,
 		[DMRING_CMD_SERVICE_GET] = DMRING_A_SERVICE,
+		[DMRING_CMD_SERVICE_STATS_GET] = DMRING_A_SERVICE,
 		[DMRING_CMD_STATUS_GET] = DMRING_A_STATUS,
 	};
 	g_autoptr(GString) objects = g_string_new(NULL);

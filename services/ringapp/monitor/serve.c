@@ -93,6 +93,8 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 		return serve_open_log(false);
 	case MONITOR_CHECK_ROOT:
 		return container_confines_socket(msg->value, 0) ? -EPERM : 0;
+	case MONITOR_SURVEY:
+		return lists_fork();
 	}
 	return -EPERM;
 }

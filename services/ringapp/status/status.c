@@ -285,7 +285,7 @@ struct json_object *status_snapshot(unsigned int hidden)
 	json_object_object_add(all, "events", json_object_get(recent));
 	json_object_object_add(all, "gateway", gateway());
 	if (review)
-		review(all);
+		review(all, hidden);
 	only_plain(services);
 	return all;
 }

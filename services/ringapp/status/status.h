@@ -20,14 +20,18 @@ struct ring_access {
 /* Starts recording the ring's events. Returns an exit status. */
 int status_init(void);
 
+/* Leaves out the lists of other hosts and the calls of services, and does not ask for them. */
+#define STATUS_HIDE_CLUSTER	0x8000
+
 /*
  * Returns the response to "?status", see ringapp-http(7), or NULL if the ring does not exist.
- * @hidden has the flags, OUT_OWNER and OUT_ADMIN, of the fields to leave out.
+ * @hidden has the flags, OUT_OWNER and OUT_ADMIN, of the fields to leave out, and
+ * STATUS_HIDE_CLUSTER.
  */
 struct json_object *status_snapshot(unsigned int hidden);
 
 /* This hook may add to each snapshot. The list "services" still has ringapp's internal names. */
-typedef void (*status_review_fn)(struct json_object *snapshot);
+typedef void (*status_review_fn)(struct json_object *snapshot, unsigned int hidden);
 void status_set_review(status_review_fn fn);
 
 /* Returns this host's name, proxy, member count and links, or NULL if the ring does not exist. */

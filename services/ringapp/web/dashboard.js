@@ -7,6 +7,7 @@ const PERIOD_MS = 1000;
 const TIMEOUT_MS = 10000;
 const ROWS_MAX = 200;
 const LOOP_RESTARTS = 3;
+const LAGGING_MS = 1000;
 const RADIUS = 96;
 const OUTSIDE_X = 190;
 /** The states in a manager's status, by their numbers */
@@ -20,7 +21,9 @@ const TONES = {
 };
 
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
-/** @type {Map<number, Row>} Reports from the other hosts, by node ID */
+/** @type {Map<number, Row>} The hosts in ringd's survey, by node ID */
+let surveyed = new Map();
+/** @type {Map<number, Row>} Reports from the ringapps of the hosts that the survey cannot cover */
 const reports = new Map();
 /** @type {Map<number, Row>} The names and states of the hosts, by node ID */
 let known = new Map();
@@ -64,6 +67,37 @@ function badge(state) {
  */
 function count(n, noun) {
 	return `${n} ${noun}${n === 1 ? "" : "s"}`;
+}
+
+/** @param {number | undefined} us */
+function duration(us) {
+	if (us === undefined)
+		return null;
+
+	const [unit, size] = us < 1e3 ? ["µs", 1] : us < 1e6 ? ["ms", 1e3] : ["s", 1e6];
+
+	return `${Number((us / size).toPrecision(us < 100 * size ? 2 : 3))} ${unit}`;
+}
+
+/**
+ * @param {string} kind - a colour, or ""
+ * @param {string | null} text
+ */
+function marked(kind, text) {
+	return kind && text ? html("b", { class: kind }, text) : text;
+}
+
+/**
+ * A host's links and its number of members, if they are known
+ * @param {Row} host
+ * @returns {{links?: Row[], members?: number}}
+ */
+function figuresOf({ node, service }) {
+	const { answered, links, totals } = surveyed.get(node) ?? {};
+
+	if (answered)
+		return { links, members: totals.members };
+	return (service && reports.get(node)) || {};
 }
 
 /**
@@ -169,7 +203,8 @@ function drawHost(host, at, r) {
 function linkState(ring, from, to) {
 	if (from.self || to.self)
 		return from.self ? to.out : from.in;
-	return ring.state === "closed" ? "up" : reports.get(from.node)?.out;
+	return ring.state === "closed" ? "up" :
+		figuresOf(from).links?.find(peer => peer.node === to.node)?.out ?? reports.get(from.node)?.out;
 }
 
 /**
@@ -195,7 +230,6 @@ function drawRing(ring, hosts) {
 }
 
 /**
- * Another host's figures come from its ringapp. They are unknown if it runs none, or an older one.
  * @param {Row} ring
  * @param {Row[]} hosts - those of the view, in the order of their node IDs
  */
@@ -205,7 +239,7 @@ function showLinks(ring, hosts) {
 	showTable("links", hosts.map((from, i) => {
 		const to = hosts[(i + 1) % hosts.length], state = linkState(ring, from, to);
 		/** @type {Row[] | undefined} */
-		const peers = from.self ? hosts : from.service ? reports.get(from.node)?.links : [];
+		const peers = from.self ? hosts : figuresOf(from).links;
 		const link = peers?.find(peer => peer.node === to.node);
 
 		return {
@@ -218,12 +252,18 @@ function showLinks(ring, hosts) {
 }
 
 /**
- * A host can have a problem although it is in the view, such as a slow link.
+ * A host can have a problem although it is in the view, such as a slow link or a silent ringd.
  * @param {Row} host
  * @returns {Row}
  */
 function withProblem(host) {
-	return host.state === "up" && host.problem ? { ...host, state: "degraded" } : host;
+	const { answered, why } = surveyed.get(host.node) ?? {};
+
+	if (host.state !== "up")
+		return host;
+	if (answered === false && why !== "old")
+		return { ...host, state: "no answer" };
+	return host.problem ? { ...host, state: "degraded" } : host;
 }
 
 /**
@@ -242,8 +282,72 @@ function showHosts(ring, peers, services) {
 		host: html("span", {}, host.name, html("span", { class: "dim" }, host.self ? " (this host)" : "")),
 		state: badge(withProblem(host).state),
 		services: services.filter(service => service.hosts.includes(host.node)).length,
-		members: host.self ? ring.members : host.state === "up" && host.service ?
-			reports.get(host.node)?.members : null,
+		members: host.self ? ring.members : host.state === "up" ? figuresOf(host).members : null,
+	})));
+}
+
+/**
+ * Says why the lists of some hosts are missing.
+ * @param {Row | null} cluster
+ */
+function showGaps(cluster) {
+	const lines = [...surveyed.values()].filter(host => !host.answered && known.get(host.node)?.state === "up")
+		.map(host => `${hostName(host.node)}: ${host.error}`);
+
+	if (cluster?.error && known.size > 1)
+		lines.push(`The lists of other hosts are missing: ${cluster.error}`);
+	Object.assign(byId("gaps"), { textContent: lines.join("\n"), hidden: !lines.length });
+}
+
+/**
+ * Shows one list of all hosts in one table.
+ * @param {string} list - its name in the survey, and the table's ID
+ * @param {Row[]} hosts
+ * @param {(item: Row) => Row} toRow
+ */
+function showOfHosts(list, hosts, toRow) {
+	const rows = hosts.flatMap(host => (host[list] ?? []).map((/** @type {Row} */ item) =>
+		({ host: hostName(host.node), ...toRow(item) })));
+	const total = hosts.reduce((sum, host) => sum + (host.totals?.[list] ?? host[list]?.length ?? 0), 0);
+
+	showTable(list, rows, Math.max(total - rows.length, 0));
+}
+
+/**
+ * @param {Row} ring
+ * @param {Row[]} members - those of this host, for a ring without a survey
+ */
+function showLists(ring, members) {
+	const hosts = surveyed.size ? [...surveyed.values()] : [{ node: ring.node, members }];
+
+	showOfHosts("members", hosts, m =>
+		({ id: m.id, pid: m.pid, program: m.comm, services: m.services.join(", ") || null }));
+	showOfHosts("subscriptions", hosts, s =>
+		({ members: s.members, kind: s.prefix ? "prefix" : "topic", name: s.topic }));
+	byId("topics").hidden = !hosts.some(host => "subscriptions" in host);
+}
+
+/**
+ * The ring's owner learns only each host's highest lag.
+ * @param {Row} ring
+ * @param {Row[]} members - those of this host, for a ring without a survey
+ * @param {Row | null} cluster
+ * @returns {Row[]}
+ */
+function laggingReaders(ring, members, cluster) {
+	/** @type {Row[]} */
+	const readers = surveyed.size ? [...surveyed.values()].map(h => ({ node: h.node, lag_ms: h.max_lag_ms })) :
+		members.map(member => ({ ...member, node: ring.node }));
+
+	return cluster?.lagging ?? readers.filter(reader => reader.lag_ms >= LAGGING_MS);
+}
+
+/** @param {Row[]} readers */
+function showLagging(readers) {
+	byId("readers").hidden = !readers.length;
+	showTable("lagging", readers.map(m => ({
+		host: hostName(m.node), program: m.comm, pid: m.pid, member: m.id,
+		lag: marked("warn", duration(1000 * m.lag_ms)), gaps: m.gaps,
 	})));
 }
 
@@ -261,12 +365,60 @@ function serviceLink(ring, sites, service) {
 	return html("a", { href }, service);
 }
 
-/** @param {Row} service */
-function errorRate({ requests, errors, state }) {
-	const rate = 100 * errors / requests;
+/**
+ * @param {number} errors
+ * @param {number} all
+ * @param {string} state - of the service
+ */
+function errorRate(errors, all, state) {
+	const rate = 100 * errors / all;
 	const kind = !errors ? "dim" : tone(state) === "bad" ? "bad" : "warn";
 
-	return requests ? html("span", { class: kind }, `${errors && rate < 1 ? "<1" : Math.round(rate)}%`) : null;
+	return all ? html("span", { class: kind }, `${errors && rate < 1 ? "<1" : Math.round(rate)}%`) : null;
+}
+
+/**
+ * The share of failed calls, and their most frequent kind
+ * @param {Row} service
+ */
+function callErrors({ calls, state }) {
+	const share = errorRate(calls.failures, calls.calls, state);
+	const kinds = Object.entries({ ...calls.errors, cancelled: 0, timeout: calls.timeouts });
+	const [[kind, most]] = kinds.sort((a, b) => Number(b[1]) - Number(a[1]));
+
+	if (!share || !most)
+		return share;
+	return html("span", {}, share, html("span", { class: "dim kind" }, ` ${kind.replace("_", " ")}`));
+}
+
+/**
+ * A service that nobody has called has no figures.
+ * @param {Row} service
+ */
+function callColumns(service) {
+	const { rate, p50_us, p99_us, backlog, slow } = service.calls ?? { rate: 0, backlog: 0 };
+
+	return {
+		"calls/s": rate === undefined ? null : compact.format(rate),
+		"errors": service.calls && callErrors(service),
+		"p50": marked(slow ? "warn" : "", duration(p50_us)),
+		"p99": marked(slow ? "warn" : "", duration(p99_us)),
+		"backlog": marked(backlog ? "warn" : "", compact.format(backlog)),
+	};
+}
+
+/** @param {Row} service */
+function serviceState({ state, calls }) {
+	return state === "serving" && calls?.slow ? "slow" : state;
+}
+
+/** Says whose calls the table of services has. */
+function callers() {
+	const answers = [...surveyed.values()].filter(host => host.answered).length;
+
+	if (!surveyed.size)
+		return "this host";
+	return answers < surveyed.size ? `${answers} of ${count(surveyed.size, "host")}` : "all hosts";
 }
 
 /** @param {Row} service */
@@ -281,16 +433,21 @@ function serviceHosts({ hosts, lost, waiting }) {
 
 /**
  * @param {string} ring
- * @param {Row[]} services
+ * @param {Row} health
  * @param {Row[]} sites
  */
-function showServices(ring, services, sites) {
+function showServices(ring, { services, unchecked }, sites) {
+	const hasCalls = !unchecked.includes("calls");
 	/** @type {(service: Row) => number} */
-	const rank = service => ["bad", "warn", "good", "dim"].indexOf(tone(service.state));
+	const rank = service => ["bad", "warn", "good", "dim"].indexOf(tone(serviceState(service)));
 
+	byId("main").classList.toggle("with-calls", hasCalls);
+	byId("sources").textContent = (hasCalls ? `with the calls from ${callers()} in the last seconds, and ` : "with ") +
+		"this gateway's HTTP requests of the last minute";
 	showTable("services", [...services].sort((a, b) => rank(a) - rank(b)).map(s => ({
-		service: serviceLink(ring, sites, s.service), state: badge(s.state), hosts: serviceHosts(s),
-		requests: compact.format(s.requests), errors: errorRate(s),
+		service: serviceLink(ring, sites, s.service), state: badge(serviceState(s)), hosts: serviceHosts(s),
+		...hasCalls && callColumns(s),
+		"HTTP requests": compact.format(s.requests), "HTTP errors": errorRate(s.errors, s.requests, s.state),
 	})));
 }
 
@@ -382,6 +539,27 @@ function showVerdict(verdict, tally, problems = [], unchecked = []) {
 	});
 }
 
+/**
+ * What deserves a look, but does not change the verdict
+ * @param {Row} health
+ * @param {Row[]} lagging
+ */
+function warnings({ hosts, services }, lagging) {
+	/** @type {[Row[], string][]} */
+	const lists = [
+		[services.filter((/** @type {Row} */ s) => serviceState(s) === "slow"), "slow service"],
+		[lagging, "lagging reader"],
+		[hosts.filter((/** @type {Row} */ host) => withProblem(host).state === "no answer"), "silent host"],
+	];
+
+	return lists.filter(([list]) => list.length).map(([list, noun]) => count(list.length, noun));
+}
+
+/** @param {string[]} texts */
+function showWarnings(texts) {
+	update(byId("warnings"), html("span", { id: "warnings" }, ...texts.map(badge)));
+}
+
 /** @param {Row} health */
 function showHealth({ health, hosts, services, problems, unchecked }) {
 	/** @type {(list: Row[], noun: string, states: string[]) => string} */
@@ -395,19 +573,26 @@ function showHealth({ health, hosts, services, problems, unchecked }) {
 }
 
 /** @param {Row} all */
-function show({ rings: [ring], hosts, members, status, events, gateway, health }) {
+function show({ rings: [ring], hosts, members, status, events, gateway, health, cluster }) {
+	surveyed = new Map(cluster?.hosts.map((/** @type {Row} */ host) => [host.node, host]));
 	known = new Map(health.hosts.map((/** @type {Row} */ host) => [host.node, host]));
 	byId("name").textContent = ring.name;
 	byId("summary").textContent = `scope ${ring.scope} · order ${ring.order} · view ${ring.view}`;
 	showHealth(health);
-	showServices(ring.name, health.services, gateway.sites ?? []);
+	showServices(ring.name, health, gateway.sites ?? []);
 	showHosts(ring, hosts, health.services);
+	showGaps(cluster);
+
+	const lagging = laggingReaders(ring, members, cluster);
+
+	showLagging(lagging);
+	showWarnings(warnings(health, lagging));
 	byId("plots").replaceChildren(...Object.entries(gateway.rates ?? {}).map(plot));
 	showTable("status", status.map(statusRow));
 	showTable("events", eventRows(events));
-	showTable("members", members.map((/** @type {Row} */ m) =>
-		({ id: m.id, pid: m.pid, program: m.comm, services: m.services.join(", ") || null })));
-	Object.assign(byId("main"), { hidden: false, className: "" });
+	showLists(ring, members);
+	byId("main").hidden = false;
+	byId("main").classList.remove("stale");
 }
 
 /** @param {string} path */
@@ -424,11 +609,16 @@ async function get(path) {
 }
 
 /**
- * Queries the hosts sequentially, because a browser has few connections.
+ * Asks the ringapps of the hosts that have no ringd, or one without surveys. It asks one at a time,
+ * because a browser has few connections.
  * @param {Record<string, Row[]>} all
  */
 async function queryHosts({ rings: [ring], hosts }) {
 	for (const { node, service } of hosts.filter(host => host.service && !host.self)) {
+		if (surveyed.has(node) && surveyed.get(node)?.why !== "old") {
+			reports.delete(node);
+			continue;
+		}
 		await get(`./${encodeURIComponent(ring.name)}/${encodeURIComponent(service)}`).then(
 			report => reports.set(node, report), () => reports.delete(node));
 	}
@@ -477,7 +667,8 @@ async function refresh() {
 			queryFunctions(all).then(() => queryHosts(all)).then(() => { querying = null; });
 	} catch (error) {
 		showVerdict("unknown", `Cannot read the status: ${/** @type {Error} */ (error).message}`);
-		byId("main").className = "stale";
+		showWarnings([]);
+		byId("main").classList.add("stale");
 	}
 	// a hidden tab gets no animation frames, so it stops polling
 	setTimeout(() => requestAnimationFrame(refresh), PERIOD_MS);
