@@ -32,8 +32,6 @@ static int show_help(void)
 {
 	puts("Usage: ringctl [FLAGS] OBJECT [VERB] [ARGUMENTS]");
 	print_summaries();
-
-	putchar('\n');
 	flags_help(stdout);
 
 	puts("\n\"ringctl help OBJECT [VERB]\" gives options and examples. See also ringctl(8).");
