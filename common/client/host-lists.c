@@ -177,7 +177,8 @@ static int add_list(struct collector *c, enum survey_list list, size_t budget)
 
 	/* An older kernel has no statistics of services. */
 	if (err == -EOPNOTSUPP && list == SURVEY_SERVICES)
-		err = query(c, DMRING_CMD_SERVICE_GET, NLM_F_DUMP, DMRING_A_SERVICE, add_object, &d);
+		err = query(c, DMRING_CMD_SERVICE_GET, NLM_F_DUMP, DMRING_A_SERVICE, add_object,
+			    &d);
 
 	end_dump(&d, budget / 4, c->snapshot);
 	return err;

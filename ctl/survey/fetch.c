@@ -8,7 +8,7 @@
 #include "common/netlink/host.h"
 #include "survey.h"
 
-#define LOCAL_BUDGET	(1 << 20)	/* bytes of each list */
+#define LOCAL_BUDGET	1048576	/* bytes of each list */
 #define UNKNOWN_COMMAND	"invalid request: unknown command"
 
 bool survey_host_marks(struct json_object *host, const char *set, enum survey_list list)

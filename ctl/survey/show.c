@@ -89,7 +89,7 @@ static int report_host(struct json_object *host, enum survey_list list)
 	if (!field_flag(host, "answered"))
 		return log_err("cannot show host %llu: %s", node, field_text(host, "error"));
 	if (survey_host_marks(host, "hidden", list))
-		return log_err("cannot show the %s of host %llu: this needs the ring's owner or root",
+		return log_err("cannot show the %s of host %llu: this needs the ring's owner",
 			       name, node);
 
 	if (survey_host_marks(host, "cut", list))

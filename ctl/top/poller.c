@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The thread that fetches a survey in each interval */
-#include <stdatomic.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -8,7 +7,7 @@
 #include "top.h"
 
 static int ready_fd;
-static _Atomic(struct json_object *) newest;
+static struct json_object *newest;	/* the thread sets it, and poller_take() clears it */
 
 static void *run(void *ring)
 {
@@ -20,11 +19,12 @@ static void *run(void *ring)
 
 		/* While the terminal takes no output, nobody looks. */
 		took = 0;
-		if (newest)
+		if (__atomic_load_n(&newest, __ATOMIC_RELAXED))
 			continue;
 
 		start = ns_now(CLOCK_MONOTONIC);
-		newest = survey_fetch(ring, TOP_LISTS);
+		/* Pairs with the acquire in poller_take(). */
+		__atomic_store_n(&newest, survey_fetch(ring, TOP_LISTS), __ATOMIC_RELEASE);
 		eventfd_write(ready_fd, 1);
 		took = ns_now(CLOCK_MONOTONIC) - start;
 	}
@@ -45,5 +45,7 @@ struct json_object *poller_take(void)
 {
 	eventfd_t count;
 
-	return eventfd_read(ready_fd, &count) ? NULL : atomic_exchange(&newest, NULL);
+	if (eventfd_read(ready_fd, &count))
+		return NULL;
+	return __atomic_exchange_n(&newest, NULL, __ATOMIC_ACQUIRE);
 }

@@ -10,7 +10,7 @@
 #define SLOW_US		100000	/* 99th percentile */
 
 /* In the order of the report */
-enum condition { FAILING, STUCK, SLOW, ERRORS, OK, IDLE, CONDITIONS };
+enum condition { FAILING, STUCK, SLOW, SOME_FAIL, OK, IDLE, CONDITIONS };
 
 static const char *const condition_names[CONDITIONS] = {
 	"failing", "stuck", "slow", "errors", "ok", "idle",
@@ -111,7 +111,7 @@ static enum condition condition_of(const struct service *s)
 	if (service_stats_percentile_us(&s->stats, 99) >= SLOW_US)
 		return SLOW;
 	if (failures || s->stats.dropped)
-		return ERRORS;
+		return SOME_FAIL;
 	return s->stats.calls || s->stats.pending || s->stats.one_way ? OK : IDLE;
 }
 

@@ -2,6 +2,7 @@
 /* The screen, the keys and the signals of "ringctl top" */
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -20,7 +21,7 @@
 #define GRACE_SLICES	10	/* for a blocked terminal, after a signal */
 #define WRITE_SIZE	256	/* a terminal that is writable takes so many bytes at once */
 
-static volatile sig_atomic_t must_quit, must_suspend, must_redraw, was_stopped;
+static atomic_bool must_quit, must_suspend, must_redraw, was_stopped;	/* set by signals */
 static struct termios saved;
 static bool has_keys;	/* stdin is in raw mode, and @saved has its earlier mode */
 

@@ -318,7 +318,7 @@ static void print_notes(struct page *p, struct json_object *report)
 	if (field_number(report, "skipped_total") && begin_line(p, YELLOW))
 		fprintf(p->to, "top has skipped %s messages%s.",
 			amount_text(text, field_number(report, "skipped_total"), ""),
-			field_number(report, "skipped") ? "; the topics are estimates" : " earlier");
+			field_number(report, "skipped") ? "; topics are estimates" : " earlier");
 }
 
 void text_print(FILE *to, struct json_object *report, unsigned int rows, int columns)

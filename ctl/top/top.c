@@ -107,7 +107,7 @@ static int show_live(struct top *t)
 }
 
 /* ringd checks the read permission. Without ringd, the attach does. */
-static int start(struct top *t, struct json_object *survey)
+static int begin_counting(struct top *t, struct json_object *survey)
 {
 	int err;
 
@@ -137,7 +137,7 @@ static int top_run(struct args *w)
 	t.report = json_object_new_object();
 	json_object_object_add(t.report, "ring", out_string(t.ring, strlen(t.ring)));
 	survey = survey_fetch(t.ring, TOP_LISTS);
-	status = start(&t, survey);
+	status = begin_counting(&t, survey);
 	add_survey(&t, survey);
 	if (!status)
 		status = terminal_is_usable() && !cli_flags.json ? show_live(&t) : print_once(&t);

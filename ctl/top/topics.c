@@ -117,7 +117,7 @@ static void read_some(void)
 {
 	int err = count_batch();
 
-	/* After the nap, a busy ring has messages, so its senders never have to wake this reader. */
+	/* After the nap, a busy ring has messages, so its senders need not wake this reader. */
 	if (err == -EAGAIN) {
 		usleep(NAP_US);
 		err = dmring_wait(reader.r, DMRING_WAIT_READ, 0, WAIT_MS);

@@ -144,7 +144,7 @@ static void copy_lags(struct dmring_ring *ring, u64 *stat)
 	list_for_each_entry(m, &ring->members.reading, reader.node) {
 		u64 lag_ms = dmring_lag_review(m, now);
 
-		/* A member that has chosen to be lossy, such as a stopped monitor, delays nobody. */
+		/* A member that is lossy by choice, such as a stopped monitor, delays nobody. */
 		if (READ_ONCE(m->slot.user->loss) == DMRING_LOSS_ALWAYS)
 			lag_ms = 0;
 

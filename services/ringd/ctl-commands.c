@@ -224,7 +224,7 @@ static struct json_object *begin_survey(struct managed_ring *mr, struct json_obj
 
 	c->survey.lists = ctl_survey_lists(request);
 	if (!c->survey.lists)
-		return error_response("invalid request: \"lists\" is empty, or has an unknown name");
+		return error_response("invalid request: \"lists\" is empty or has unknown names");
 
 	role = ctl_survey_role(kernel, mr->name, c);
 	if (role == -EACCES)

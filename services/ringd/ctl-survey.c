@@ -4,10 +4,14 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include "common/proto/json-parse.h"
 #include "ctl-socket.h"
+
+#define OWNER_BITS	0700
+#define GROUP_BITS	0070
+#define OTHER_BITS	0007
+#define READ_BITS	0444
 
 static unsigned int list_bit(const char *name)
 {
@@ -47,8 +51,8 @@ static mode_t class_of(int fd, gid_t group)
 
 	for (size_t i = 0; i < groups_len / sizeof(*groups); i++)
 		if (groups[i] == group)
-			return S_IRWXG;
-	return cred.gid == group ? S_IRWXG : S_IRWXO;
+			return GROUP_BITS;
+	return cred.gid == group ? GROUP_BITS : OTHER_BITS;
 }
 
 int ctl_survey_role(struct kernel *k, const char *ring, const struct client *c)
@@ -63,8 +67,8 @@ int ctl_survey_role(struct kernel *k, const char *ring, const struct client *c)
 	if (err)
 		return err;
 
-	granted = r.mode & (c->uid == r.uid ? S_IRWXU : class_of(c->fd, r.gid));
-	if (!(granted & (S_IRUSR | S_IRGRP | S_IROTH)))
+	granted = r.mode & (c->uid == r.uid ? OWNER_BITS : class_of(c->fd, r.gid));
+	if (!(granted & READ_BITS))
 		return -EACCES;
 	return c->uid == r.uid ? SURVEY_OWNER : SURVEY_READER;
 }
