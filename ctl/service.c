@@ -10,6 +10,7 @@
 #include "common/cli/verb.h"
 #include "common/health/service-stats.h"
 #include "common/netlink/genl.h"
+#include "common/netlink/host.h"
 #include "common/netlink/reservations.h"
 #include "common/proto/json-parse.h"
 #include "common/util/log.h"
@@ -53,29 +54,38 @@ static int print_offers(struct json_object *services)
 
 	out_restart(&out);
 	for (i = 0; (service = json_object_array_get_idx(services, i)); i++)
-		if (field_number(service, "members"))
+		if (cli_flags.json || field_number(service, "members"))
 			json_object_array_add(out.list, json_object_get(service));
 	return out_end(&out);
 }
 
-static int print_all_stats(struct json_object *services)
+/* @ring may be NULL. Some of the rings may then hide their statistics, and others not. */
+static void explain_missing_stats(const char *ring, bool has_any)
+{
+	if (host_is_admin() || (ring && has_any))
+		return;
+
+	log_info("one host's statistics need root, or a ring with \"identify\"; for the sums of all hosts, run \"ringctl -s service show %s all-hosts\"",
+		 ring ?: "NAME");
+}
+
+static int print_all_stats(struct json_object *services, const char *ring)
 {
 	struct json_object *service;
 	struct service_stats stats;
-	bool has_any = false, is_admin = true;
+	bool has_any = false;
 	size_t i;
 
 	for (i = 0; (service = json_object_array_get_idx(services, i)); i++) {
-		is_admin &= !!field(service, "busy", json_type_int);
 		if (!service_stats_read(service, &stats))
 			continue;
 
-		print_stats(service, &stats);
+		if (!cli_flags.json)
+			print_stats(service, &stats);
 		has_any = true;
 	}
 
-	if (!has_any && !is_admin)
-		log_info("the statistics need CAP_NET_ADMIN, because they reveal the callers' hosts");
+	explain_missing_stats(ring, has_any);
 	return output_commit();
 }
 
@@ -93,7 +103,7 @@ static int show_with_stats(struct args *w)
 		return STATUS_FAILED;
 
 	status = ring ? STATUS_OK : request_report_hidden(NULL);
-	status = status ?: print_offers(services) ?: print_all_stats(services);
+	status = status ?: print_offers(services) ?: print_all_stats(services, ring);
 	json_object_put(services);
 	return status;
 }
@@ -116,13 +126,11 @@ static void print_sums(struct json_object *survey)
 
 static int service_show(struct args *w)
 {
-	__u8 cmd = cli_flags.stats ? DMRING_CMD_SERVICE_STATS_GET : DMRING_CMD_SERVICE_GET;
-
 	if (survey_show_is_wanted(w))
 		return survey_show(w, SURVEY_SERVICES, print_sums);
-	if (cli_flags.stats && !cli_flags.json)
+	if (cli_flags.stats)
 		return show_with_stats(w);
-	return request_table(w, cmd, DMRING_A_SERVICE, fields_service);
+	return request_table(w, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, fields_service);
 }
 
 static int replace_users(const char *ring, const char *service, const struct reservations *users)

@@ -9,8 +9,7 @@
 
 #include "common/proto/json-parse.h"
 #include "host-lists.h"
-
-#define LAGGING_MS	250	/* a shorter lag may be the scheduler's */
+#include "lagging.h"
 
 /* The OUT_* flags of the fields that each role may not see */
 static const __u16 hidden_flags[SURVEY_ROLES] = {
@@ -143,11 +142,27 @@ static void add_list(struct json_object *host, struct json_object *snapshot, enu
 	field_set_number(json_object_object_get(host, "totals"), name, total);
 }
 
-bool host_lists_is_lagging(struct json_object *member)
+static void add_lagging(struct json_object *host, struct json_object *snapshot,
+			enum survey_role role)
 {
-	if (field_flag(member, "lossy") && !strcmp(field_text(member, "comm"), HOST_LISTS_TOP_COMM))
-		return false;
-	return field_number(member, "lag_ms") >= LAGGING_MS;
+	struct json_object *worst = field(snapshot, "worst", json_type_object);
+	struct json_object *list = json_object_new_array();
+	__u64 node = field_number(host, "node");
+
+	lagging_add(list, field(snapshot, "members", json_type_array), node, role == SURVEY_ADMIN);
+	lagging_add(list, field(worst, "members", json_type_array), node, role == SURVEY_ADMIN);
+	lagging_sort(list);
+	json_object_object_add(host, "lagging", list);
+}
+
+bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list)
+{
+	struct json_object *name;
+
+	for (size_t i = 0; (name = field_item(host, set, i)); i++)
+		if (!strcmp(json_object_get_string(name), ringd_survey_lists[list]))
+			return true;
+	return false;
 }
 
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error)
@@ -178,6 +193,8 @@ void host_lists_filter(struct json_object *host, struct json_object *snapshot, u
 	json_object_object_add(host, "totals", json_object_new_object());
 	json_object_object_add(host, "cut", json_object_new_array());
 	json_object_object_add(host, "hidden", json_object_new_array());
+	if (lists & 1U << SURVEY_MEMBERS)
+		add_lagging(host, snapshot, role);
 	for (int i = 0; i < SURVEY_LISTS; i++)
 		if (lists & 1U << i)
 			add_list(host, snapshot, i, role);

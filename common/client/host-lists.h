@@ -19,9 +19,6 @@
 
 #include "common/proto/ringd-client.h"
 
-/* The process name of "ringctl top" */
-#define HOST_LISTS_TOP_COMM	"ringctl-top"
-
 /* What a user is to a ring. Each role sees what the roles before it see. */
 enum survey_role { SURVEY_READER, SURVEY_OWNER, SURVEY_ADMIN, SURVEY_ROLES };
 
@@ -47,8 +44,8 @@ struct json_object *host_lists_collect(const char *ring, unsigned int lists, siz
 void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
 		       enum survey_role role, uid_t uid);
 
-/* Is @member, of the list "members", a lagging reader? A stopped "ringctl top" is none. */
-bool host_lists_is_lagging(struct json_object *member);
+/* Is @list in the @set "cut" or "hidden" of @host? */
+bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list);
 
 /* Marks @host as one that has not answered. */
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error);

@@ -3,6 +3,7 @@
  * The statistics of services: reading, adding and judging them
  */
 #include <stddef.h>
+#include <string.h>
 
 #include "common/netlink/format.h"
 #include "health.h"
@@ -10,6 +11,9 @@
 
 #define LEAST_FAILURES	3
 #define NOTICES_MAX	10
+#define SLOW_MEDIAN_US	100000
+#define SLOW_P99_US	1000000
+#define STALLED_MS	900	/* two samples that are a second apart, with some jitter */
 
 /* struct service_stats is a sequence of numbers: the counters, and then the gauges. */
 #define NUMBERS		(sizeof(struct service_stats) / sizeof(__u64))
@@ -63,6 +67,28 @@ bool service_stats_read(struct json_object *service, struct service_stats *stats
 	for (i = 0; i < SERVICE_BUCKETS; i++)
 		stats->latency[i] = json_object_get_uint64(field_item(o, "latency", i));
 	return o;
+}
+
+/* The recent counts have no kinds of errors, so any attempt may be among them. */
+static void drop_attempts(struct service_stats *stats)
+{
+	__u64 attempts = stats->errors[SERVICE_ERROR_NO_SERVER];
+	__u64 recent = attempts < stats->recent_failures ? attempts : stats->recent_failures;
+
+	stats->calls -= attempts;
+	stats->errors[SERVICE_ERROR_NO_SERVER] = 0;
+	stats->recent_calls -= recent;
+	stats->recent_failures -= recent;
+}
+
+bool service_stats_read_net(struct json_object *service, struct service_stats *stats)
+{
+	const char *slash = strrchr(field_text(service, "service"), '/');
+	bool has_stats = service_stats_read(service, stats);
+
+	if (slash && !slash[1])
+		drop_attempts(stats);
+	return has_stats;
 }
 
 struct json_object *service_stats_json(const struct service_stats *stats)
@@ -126,7 +152,7 @@ void service_stats_total(struct json_object *totals, struct json_object *service
 	}
 }
 
-void service_stats_subtract(struct service_stats *stats, const struct service_stats *before)
+bool service_stats_subtract(struct service_stats *stats, const struct service_stats *before)
 {
 	const __u64 *old = (const __u64 *)before;
 	__u64 *new = (__u64 *)stats;
@@ -134,10 +160,11 @@ void service_stats_subtract(struct service_stats *stats, const struct service_st
 
 	for (i = 0; i < COUNTERS; i++)
 		if (new[i] < old[i])
-			return;
+			return false;
 
 	for (i = 0; i < COUNTERS; i++)
 		new[i] -= old[i];
+	return true;
 }
 
 __u64 service_stats_failures(const struct service_stats *stats)
@@ -191,6 +218,32 @@ bool service_stats_mostly_fails(const struct service_stats *stats)
 	       stats->recent_failures > stats->recent_calls / 2;
 }
 
+bool service_stats_is_failing(const struct service_stats *growth)
+{
+	struct service_stats interval = {
+		.recent_calls = growth->calls, .recent_failures = service_stats_failures(growth),
+	};
+
+	return service_stats_mostly_fails(&interval) || service_stats_mostly_fails(growth);
+}
+
+bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms)
+{
+	return before->pending && age_ms >= STALLED_MS;
+}
+
+bool service_stats_is_stuck(const struct service_stats *growth, bool has_waited)
+{
+	return has_waited && growth->pending && !growth->calls;
+}
+
+bool service_stats_is_slow(const struct service_stats *growth, bool has_waited)
+{
+	return service_stats_is_stuck(growth, has_waited) ||
+	       service_stats_percentile_us(growth, 50) >= SLOW_MEDIAN_US ||
+	       service_stats_percentile_us(growth, 99) >= SLOW_P99_US;
+}
+
 static void add_notice(struct json_object *report, const char *ring, const char *name,
 		       const struct service_stats *stats)
 {
@@ -205,7 +258,7 @@ void service_stats_report(struct json_object *report, const char *ring, struct j
 	unsigned int count = 0;
 
 	json_object_object_foreach(totals, name, total) {
-		service_stats_read(total, &stats);
+		service_stats_read_net(total, &stats);
 		if (!*name || !service_stats_mostly_fails(&stats))
 			continue;
 

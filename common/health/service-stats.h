@@ -93,6 +93,13 @@ struct json_object *service_stats_dump(request_dump_fn dump, const char *ring);
 /* Reads the "stats" of @service. Without any, it clears *@stats and returns false. */
 bool service_stats_read(struct json_object *service, struct service_stats *stats);
 
+/*
+ * The same, without a gateway's attempts. A gateway tries the HTTP application "NAME/" before the
+ * native service "NAME", so no server for the former is no failed call. Whatever judges a service
+ * reads it this way.
+ */
+bool service_stats_read_net(struct json_object *service, struct service_stats *stats);
+
 /* Creates the value of "stats". */
 struct json_object *service_stats_json(const struct service_stats *stats);
 
@@ -106,9 +113,10 @@ void service_stats_total(struct json_object *totals, struct json_object *service
 
 /*
  * Turns the counters of *@stats into their growth since @before, and keeps the gauges. Counters
- * that have started again stay as they are. So subtract for each host, and add afterwards.
+ * that have started again stay as they are, and the result is then false. So subtract for each
+ * host, and add afterwards.
  */
-void service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
+bool service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
 
 /* The calls that neither succeeded nor were cancelled */
 __u64 service_stats_failures(const struct service_stats *stats);
@@ -124,6 +132,21 @@ __u64 service_stats_percentile_us(const struct service_stats *stats, double perc
 
 /* Have more than half of the recent calls failed, and at least three? One sample is enough. */
 bool service_stats_mostly_fails(const struct service_stats *stats);
+
+/* Were calls pending in the sample @before, and is that sample about a second old or more? */
+bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms);
+
+/*
+ * These judge a @growth from service_stats_subtract(), or a sum of such. @has_waited is true if
+ * service_stats_has_waited() is for any host.
+ *
+ * failing: most calls of the interval have failed, or most of the recent ones
+ * stuck: calls have waited, and none has ended
+ * slow: it is stuck, its median is at least 100 ms, or its 99th percentile is at least 1 s
+ */
+bool service_stats_is_failing(const struct service_stats *growth);
+bool service_stats_is_stuck(const struct service_stats *growth, bool has_waited);
+bool service_stats_is_slow(const struct service_stats *growth, bool has_waited);
 
 /* Adds a notice about @ring for the services in @totals that mostly fail. */
 void service_stats_report(struct json_object *report, const char *ring, struct json_object *totals);

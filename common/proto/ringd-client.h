@@ -59,6 +59,8 @@
  *				that host, as this user would get them there. So only an "admin"
  *				gets "lag_ms", and the "stats" of services. A user is the owner
  *				there if the ring has that user ID as its owner on both hosts.
+ *			"lagging"	with "members": its lagging readers, for every role, even
+ *				if that list is cut; see common/client/lagging.h
  *			"totals"	an object: for each list, its length on that host
  *			"cut"	the names of the lists that are incomplete because of their size.
  *				For an "admin", such a list keeps the members with the most lag,

@@ -11,16 +11,6 @@
 #define LOCAL_BUDGET	1048576	/* bytes of each list */
 #define UNKNOWN_COMMAND	"invalid request: unknown command"
 
-bool survey_host_marks(struct json_object *host, const char *set, enum survey_list list)
-{
-	struct json_object *name;
-
-	for (size_t i = 0; (name = field_item(host, set, i)); i++)
-		if (!strcmp(json_object_get_string(name), ringd_survey_lists[list]))
-			return true;
-	return false;
-}
-
 static struct json_object *failure(const char *error)
 {
 	struct json_object *survey = json_object_new_object();

@@ -18,9 +18,6 @@
  */
 struct json_object *survey_fetch(const char *ring, unsigned int lists);
 
-/* Does the array @set of @host, such as "cut", have the name of @list? */
-bool survey_host_marks(struct json_object *host, const char *set, enum survey_list list);
-
 /*
  * show.c: The option "all-hosts" of "member show" and the like
  */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "common/client/lagging.h"
 #include "top.h"
 
 #define NOTE_SIZE	512
@@ -56,30 +57,6 @@ static int compare_hosts(const void *left, const void *right)
 	return is_well(*a) - is_well(*b) ?: field_compare(*b, *a, "node");
 }
 
-static void add_readers(struct json_object *readers, struct json_object *host)
-{
-	static const char *const copied[] = { "id", "pid", "comm", "lag_ms", "backlog", "gaps",
-					      "lossy", NULL };
-	struct json_object *member, *row;
-
-	for (size_t i = 0; (member = field_item(host, "members", i)); i++) {
-		if (!host_lists_is_lagging(member))
-			continue;
-
-		row = json_object_new_object();
-		copy_field(row, host, "node");
-		for (const char *const *name = copied; *name; name++)
-			copy_field(row, member, *name);
-		json_object_array_add(readers, row);
-	}
-}
-
-static int compare_readers(const void *left, const void *right)
-{
-	return field_compare(*(struct json_object *const *)left,
-			     *(struct json_object *const *)right, "lag_ms");
-}
-
 __printf(2, 3) static void add_note(struct json_object *notes, const char *fmt, ...)
 {
 	char text[NOTE_SIZE];
@@ -97,7 +74,7 @@ static void note_cut(struct json_object *notes, struct json_object *survey, enum
 	unsigned int count = 0;
 
 	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
-		count += survey_host_marks(host, "cut", list);
+		count += host_lists_marks(host, "cut", list);
 
 	if (count)
 		add_note(notes, "The list of %s is cut on %u host%s; the worst ones are kept.",
@@ -120,19 +97,18 @@ static struct json_object *notes_of(struct json_object *survey)
 
 void hosts_report(struct json_object *report, struct json_object *survey, const struct history *h)
 {
-	struct json_object *hosts = json_object_new_array(), *readers = json_object_new_array();
-	struct json_object *host;
+	struct json_object *hosts = json_object_new_array(), *host;
+	bool is_admin = !strcmp(field_text(survey, "role"), "admin");
 
-	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++) {
+	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
 		json_object_array_add(hosts, host_row(host, h));
-		add_readers(readers, host);
-	}
 	json_object_array_sort(hosts, compare_hosts);
-	json_object_array_sort(readers, compare_readers);
 
 	copy_field(report, survey, "node");
 	copy_field(report, survey, "role");
 	json_object_object_add(report, "notes", notes_of(survey));
 	json_object_object_add(report, "hosts", hosts);
-	json_object_object_add(report, "readers", readers);
+	json_object_object_add(report, "readers", lagging_of_survey(survey, is_admin));
+	if (!is_admin && field_flag(survey, "is_local"))
+		field_set_text(report, "readers_error", "without ringd, only root sees them");
 }

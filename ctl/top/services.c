@@ -7,8 +7,6 @@
 #include "common/util/alloc.h"
 #include "top.h"
 
-#define SLOW_US		100000	/* 99th percentile */
-
 /* In the order of the report */
 enum condition { FAILING, STUCK, SLOW, SOME_FAIL, OK, IDLE, CONDITIONS };
 
@@ -21,7 +19,7 @@ static const char *const condition_names[CONDITIONS] = {
  * @name: belongs to the survey
  * @servers: members that offer it
  * @has_rates: at least one host has an earlier sample
- * @was_pending: calls were open in that sample
+ * @has_waited: see service_stats_has_waited()
  * @call_rate: calls that have ended, per second
  * @failure_rate: those that have failed
  * @stats: the growth of the counters, and the gauges
@@ -30,7 +28,7 @@ struct service {
 	const char *name;
 	__u64 servers;
 	bool has_rates;
-	bool was_pending;
+	bool has_waited;
 	double call_rate;
 	double failure_rate;
 	struct service_stats stats;
@@ -73,14 +71,14 @@ static void add_counters(const char *key, struct json_object *host, struct json_
 	bool is_known;
 
 	for (size_t i = 0; (object = json_object_array_get_idx(services, i)); i++) {
-		if (!service_stats_read(object, &stats))
+		if (!service_stats_read_net(object, &stats))
 			continue;
 		s = get_service(all, object);
 
 		/* Without an earlier sample, only the gauges count. */
 		is_known = history_service(entry, s->name, &before);
 		s->has_rates |= is_known;
-		s->was_pending |= before.pending;
+		s->has_waited |= service_stats_has_waited(&before, 1000 * seconds);
 		if (!is_known)
 			before = stats;
 
@@ -102,15 +100,13 @@ static void add_servers(struct services *all, struct json_object *host)
 
 static enum condition condition_of(const struct service *s)
 {
-	__u64 failures = service_stats_failures(&s->stats);
-
-	if (service_stats_mostly_fails(&s->stats) || 2 * failures > s->stats.calls)
+	if (service_stats_is_failing(&s->stats))
 		return FAILING;
-	if (!s->stats.calls && s->stats.pending && s->was_pending)
+	if (service_stats_is_stuck(&s->stats, s->has_waited))
 		return STUCK;
-	if (service_stats_percentile_us(&s->stats, 99) >= SLOW_US)
+	if (service_stats_is_slow(&s->stats, s->has_waited))
 		return SLOW;
-	if (failures || s->stats.dropped)
+	if (service_stats_failures(&s->stats) || s->stats.dropped)
 		return SOME_FAIL;
 	return s->stats.calls || s->stats.pending || s->stats.one_way ? OK : IDLE;
 }

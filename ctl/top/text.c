@@ -224,8 +224,8 @@ static const char *empty_text(struct json_object *report, const struct section *
 {
 	if (s->columns == topic_columns && *field_text(report, "topics_error"))
 		return field_text(report, "topics_error");
-	if (s->columns == reader_columns && strcmp(field_text(report, "role"), "admin"))
-		return "only root sees the lag of each reader";
+	if (s->columns == reader_columns && *field_text(report, "readers_error"))
+		return field_text(report, "readers_error");
 	return field(report, s->list, json_type_array) ? "none" : "counting";
 }
 

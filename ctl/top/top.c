@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "common/client/lagging.h"
 #include "common/client/attach.h"
 #include "common/util/stdout.h"
 #include "top.h"
@@ -132,7 +133,7 @@ static int top_run(struct args *w)
 		return STATUS_USAGE;
 	if (sodium_init() < 0)
 		return log_err("cannot initialise libsodium");
-	prctl(PR_SET_NAME, HOST_LISTS_TOP_COMM);
+	prctl(PR_SET_NAME, LAGGING_TOP_COMM);
 
 	t.report = json_object_new_object();
 	json_object_object_add(t.report, "ring", out_string(t.ring, strlen(t.ring)));

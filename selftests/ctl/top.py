@@ -31,7 +31,7 @@ LIBRARY = f"""
 import ctypes, signal
 lib = ctypes.CDLL("{ktap.ROOT}/ulib/libdmring.so")
 size = ctypes.c_size_t
-SEND_ONLY = 2
+NO_ECHO, SEND_ONLY = 1, 2
 class Options(ctypes.Structure):
     _fields_ = [("size", size), ("flags", ctypes.c_uint32), ("rest", ctypes.c_char * 52)]
 def attach(flags=0):
@@ -189,6 +189,17 @@ def test_troubles_appear():
     has(sh("ringctl -s service show fleet all-hosts"), "3     fleet  slow", "service broken\n")
 
 
+def test_rare_delay_is_not_slow():
+    """The dashboard has the same rule: the 99th percentile may reach a second."""
+    start(3, "exec ringctl serve fleet service uneven sh -c 'read n; sleep $n'")
+    until(lambda: "uneven" in on(4, "service show fleet"), "the offer")
+    start(4, "while :; do for n in 0 0 0 0 0.15; do "
+             "echo $n | ringctl call fleet service uneven; done; done")
+
+    until(lambda: [s for s in top()["services"] if s["service"] == "uneven" and
+                   s["state"] == "ok" and s.get("p99_us", 0) >= 100000], "an ok service")
+
+
 def test_all_hosts():
     reader = start(4, "exec ringctl recv config topic 'a b'")
     until(lambda: "a b" in on(4, "topic show config"), "the subscription")
@@ -332,8 +343,13 @@ def test_permissions():
     for host in 1, 3:
         on(host, "ring set fleet owner 1000 group 2000 mode 0640")
     serve("cart", "cat")
-    for host in 2, 3:
-        stopped_reader(host, f"secret{host}")
+    stopped = [(host, stopped_reader(host, f"secret{host}").pid) for host in (2, 3)]
+
+    # Its lag would tell that it has not sent the message.
+    deaf = program(4, "r = attach(NO_ECHO)\nsubscribe(r, b'deaf')\nsignal.pause()")
+    until(lambda: "deaf" in on(4, "topic show fleet"), "the subscription")
+    sh("echo | ringctl send fleet topic deaf")
+    until(lambda: deaf.pid in [r["pid"] for r in top()["readers"]], "root to see that reader")
 
     for command in "top fleet", "member show fleet all-hosts", "top config":
         has(sh(f"{stranger} ringctl {command}", 1), "permission denied")
@@ -351,7 +367,21 @@ def test_permissions():
         assert all(s["members"] for s in survey("service", user)[3]["services"])
 
         report = until(lambda: (r := top(user))["services"][0].get("calls_per_s") and r, "calls")
-        equal((report["readers"], bool(report["topics_error"])), ([], user == reader))
+        equal(bool(report["topics_error"]), user == reader)
+
+        # ringd itself must hide the rest.
+        for readers in report["readers"], sum((h["lagging"] for h in survey("member", user)), []):
+            equal(sorted((r["node"], r["pid"]) for r in readers), stopped)
+            for r in readers:
+                equal(sorted(r), ["comm", "id", "lag_ms", "lossy", "no_echo", "node", "pid"])
+                assert r["lag_ms"] in [250 << n for n in range(12)], r
+
+    has(sh(f"DMRING_RUN_DIR=/nonexistent {owner} ringctl top fleet"), "only root sees them")
+    for flags in "-s", "-s -j":
+        has(sh(f"{reader} ringctl {flags} service show fleet 2>&1 >/dev/null"),
+            '"ringctl -s service show fleet all-hosts"')
+    has(sh(f"{reader} ringctl -s service show fleet all-hosts"), "service cart\n    calls ")
+    equal(sh("ringctl -s service show fleet 2>&1 >/dev/null"), "")
 
 
 sys.exit(ktap.run(ktap.select(), around=clean_ring))

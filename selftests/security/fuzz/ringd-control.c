@@ -17,6 +17,7 @@
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
  * Links: common/text/[a-z]*.c
  * Links: services/ringd/survey/[a-z]*.c common/client/host-lists*.c common/health/[a-z]*.c
+ * Links: common/client/lagging.c
  */
 #include <ctype.h>
 #include <signal.h>

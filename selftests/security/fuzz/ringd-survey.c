@@ -12,7 +12,7 @@
  * Then each role gets its response.
  *
  * Covers: services/ringd/survey/transfer.c services/ringd/survey/response.c
- * Covers: common/client/host-lists-filter.c
+ * Covers: common/client/host-lists-filter.c common/client/lagging.c
  * Links: services/ringd/survey/[rsw]*.c services/ringd/util/loop.c common/client/host-lists.c
  * Links: common/health/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
  * Links: common/cli/[a-z]*.c common/proto/[a-z]*.c
@@ -121,6 +121,8 @@ static void check_hidden(struct json_object *host, enum survey_role role)
 	for (size_t i = 0; (o = field_item(host, "members", i)); i++)
 		FUZZ_ASSERT(!json_object_object_get(o, "sent") &&
 			    !json_object_object_get(o, "lag_ms"));
+	for (size_t i = 0; (o = field_item(host, "lagging", i)); i++)
+		FUZZ_ASSERT(!json_object_object_get(o, "backlog") && !field_flag(o, "no_echo"));
 	for (size_t i = 0; (o = field_item(host, "services", i)); i++)
 		FUZZ_ASSERT(!json_object_object_get(o, "stats") &&
 			    !json_object_object_get(o, "busy") && field_number(o, "members"));

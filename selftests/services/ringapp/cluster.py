@@ -118,17 +118,24 @@ def host(all_, node):
     return next((h for h in (all_["cluster"] or {}).get("hosts", []) if h["node"] == node), {})
 
 
-def total(gateways, metric, name, **wanted):
+def total(gateways, metric, name, prefix="dmring_service", **wanted):
     """Like sum() in Prometheus"""
     result = 0
     for gateway in gateways:
         text = gateway.get("/metrics", headers=TOKEN).decode()
-        for labels, value in re.findall(rf"^dmring_service_{metric}{{(.*)}} (\S+)$", text, re.M):
+        for labels, value in re.findall(rf"^{prefix}_{metric}{{(.*)}} (\S+)$", text, re.M):
             found = {key: re.sub(r"\\(.)", r"\1", quoted)
                      for key, quoted in re.findall(r'(\w+)="((?:[^"\\]|\\.)*)"', labels)}
             if found.items() >= {"service": name, **wanted}.items():
                 result += float(value)
     return result
+
+
+def check_metrics(gateway):
+    assert PROMTOOL.exists(), f"{PROMTOOL} is missing; run, as root: tools/setup check-all"
+    done = subprocess.run([PROMTOOL, "check", "metrics"], capture_output=True,
+                          input=gateway.get("/metrics", headers=TOKEN))
+    equal((done.returncode, done.stdout + done.stderr), (0, b""))
 
 
 def test_metrics_equal_the_callers_counts(w):
@@ -166,6 +173,16 @@ def test_http_requests_are_no_failed_calls(w):
               calls(w.one, "plain").get("calls", 0) > 5)
         equal(calls(w.one, "plain")["failures"], 0)
 
+        with running(w, 1, "sh -c 'while sleep 0.05; do curl -s --noproxy \"*\" "
+                           f"-H \"X-Dmring-Token: secret\" {w.one.url}/fleet/plain/; done'"):
+            def rows():
+                report = json.loads(w.hosts[1].run("ringctl -j top fleet"))
+                found = [s for s in report["services"] if s["service"].startswith("plain")]
+                return any(s.get("calls_per_s", 0) >= 3 for s in found) and found
+
+            equal([(s["service"], s.get("error")) for s in until(rows)], [("plain", None)])
+            equal(re.findall(r'service "plain.*', w.hosts[1].run("ringctl health; :")), [])
+
 
 def test_promtool_accepts_hostile_names(w):
     with serving(w, HOSTILE, "cat"):
@@ -173,10 +190,7 @@ def test_promtool_accepts_hostile_names(w):
         w.one.get(f"/fleet/{urllib.parse.quote(HOSTILE)}/", headers=TOKEN)
         equal(total([w.one], "calls_total", HOSTILE), 4)
 
-        assert PROMTOOL.exists(), f"{PROMTOOL} is missing; run, as root: tools/setup check-all"
-        done = subprocess.run([PROMTOOL, "check", "metrics"], capture_output=True,
-                              input=w.one.get("/metrics", headers=TOKEN))
-        equal((done.returncode, done.stdout + done.stderr), (0, b""))
+        check_metrics(w.one)
 
 
 def test_failing_service(w):
@@ -224,6 +238,23 @@ def test_lists_of_a_host_without_ringapp(w):
         assert (5, reader.pid) in [(m["node"], m["pid"]) for m in lagging], lagging
 
 
+def test_stopped_top_is_no_lagging_reader(w):
+    def lags():
+        now = status(w.one)
+        return [m["lag_ms"] for m in host(now, 4).get("members", [])
+                if m["comm"] == "ringctl-top" and m["lag_ms"] > 1000] and now
+
+    with running(w, 4, "env TERM=xterm script -qc 'exec ringctl top fleet' /dev/null"):
+        pid = until(lambda: [m["pid"] for m in json.loads(w.hosts[4].run(
+            "ringctl -j member show fleet")) if m["comm"] == "ringctl-top"])[0]
+        try:
+            w.hosts[4].run(f"kill -STOP {pid}")
+            until(lambda: w.hosts[4].run("echo | ringctl send fleet topic any") == "" and lags())
+            equal([m for m in until(lags)["cluster"]["lagging"] if m["node"] == 4], [])
+        finally:
+            w.hosts[4].run(f"kill -KILL {pid}")
+
+
 def test_clients_see_only_what_they_may(w):
     """The users are the ring's owner, one of its group, and one who may only write."""
     ktap.needs_users()
@@ -235,25 +266,31 @@ def test_clients_see_only_what_they_may(w):
     def seen_by(uid, gid):
         now = json.loads(get(uid, gid, "/?status"))
         lists = [host(now, node) for node in (1, 5)] if "cluster" in now else [{}, {}]
+        lagging = (now.get("cluster") or {}).get("lagging", [])
+        metrics = get(uid, gid, "/metrics")
         return {
             "members": "members" in lists[1],
             "own topics": "subscriptions" in lists[0],
             "other topics": "subscriptions" in lists[1],
             "lag": any(m["lag_ms"] is not None for m in lists[1].get("members", [])),
-            "lagging": "lagging" in (now.get("cluster") or {}),
+            "lagging": bool(lagging),
+            "gaps": any("gaps" in reader for reader in lagging),
             "sums": "calls" in service(now, "guarded"),
-            "one host's calls": "guarded" in re.sub(r"dmring_servers.*", "",
-                                                    get(uid, gid, "/metrics")),
+            "metrics": bool(re.search(r"^dmring_\w*service_calls.*guarded", metrics, re.M)),
+            "one host's calls": bool(re.search(r"^dmring_service_.*guarded", metrics, re.M)),
         }
 
     command = "sh -c 'umask 0; exec ringapp fleet check-clients listen /run/checked'"
-    with running(w, 1, command) as gateway, serving(w, "guarded", "cat"), subscribed(w, "news"):
+    with running(w, 1, command) as gateway, serving(w, "guarded", "cat"), \
+            subscribed(w, "news") as reader:
+        make_lag(w, reader, "news")
         gateway.prints("is at")
         call(w, 1, "guarded", 1)
         until(lambda: all(seen_by(0, 0).values()), "root to see everything")
 
-        for uid, gid, wanted in ((4001, 4001, ["members", "own topics", "sums"]),
-                                 (4002, 4100, ["members", "sums"]), (4003, 4003, [])):
+        shared = ["lagging", "sums", "metrics"]
+        for uid, gid, wanted in ((4001, 4001, ["members", "own topics", *shared]),
+                                 (4002, 4100, ["members", *shared]), (4003, 4003, [])):
             until(lambda: seen_by(0, 0)["members"])
             equal([what for what, seen in seen_by(uid, gid).items() if seen], wanted)
 
@@ -266,6 +303,38 @@ def test_unprivileged_gateway_has_the_sums(w):
         now = until(lambda: (c := calls(gateway, "shaky")).get("failing") and c.get("rate") and c)
         assert now["rate"] < 25 and now["errors"]["handler"] > 0, now
     equal(gateway.metric("dmring_service_stats_available"), 0)
+
+    with subscribed(w, "news") as reader:
+        make_lag(w, reader, "news")
+        row = until(lambda: [m for m in status(gateway)["cluster"]["lagging"]
+                             if (m["node"], m["pid"]) == (5, reader.pid)])[0]
+        assert row["lag_ms"] in [250 << n for n in range(12)] and "backlog" not in row, row
+    gateway.process.stop()
+
+
+def test_unprivileged_gateway_has_ringwide_metrics(w):
+    """The counters must not fall or jump when a host stops answering and returns."""
+    ktap.needs_users()
+
+    def count(metric="calls_total"):
+        return total([gateway], metric, "wide", prefix="dmring_ringwide_service")
+
+    with serving(w, "wide", ONE_IN_FOUR):
+        gateway = w.hosts[1].gateway(before="setpriv --reuid 4002 --regid 4100 --clear-groups")
+        equal([call(w, 2, "wide", 4), call(w, 4, "wide", 8)], [1, 2])
+        until(lambda: count() == 12, "the calls of both hosts")
+        equal((count("errors_total"), count("latency_seconds_count")), (9, 12))
+        equal(total([gateway], "calls_total", "wide"), 0)
+        check_metrics(gateway)
+
+        with silent(w, 4):
+            until(lambda: host(status(gateway), 4).get("answered") is False)
+            equal(count(), 12)
+        until(lambda: host(status(gateway), 4).get("answered"))
+        equal(count(), 12)
+
+        call(w, 4, "wide", 1)
+        until(lambda: count() == 13, "a further call")
     gateway.process.stop()
 
 

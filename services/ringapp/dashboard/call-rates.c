@@ -5,15 +5,13 @@
  * Each host has cumulative counters of its own members' calls. Their growth is taken for each host
  * on that host's clock, and then added. So a host that restarts or stops answering causes no jump.
  */
+#include "common/client/host-lists.h"
 #include "common/health/service-stats.h"
 #include "protocol/ring.h"
 #include "dashboard.h"
 
 #define WINDOW_MS	1800	/* the figures cover one to two windows */
 #define OUTDATED_MS	15000	/* nobody has looked since such an old sample */
-#define SLOW_MEDIAN_US	100000
-#define SLOW_P99_US	1000000
-#define STALLED_MS	1500
 
 /* The counters of one host: struct service_stats by service name */
 struct sample {
@@ -33,7 +31,7 @@ struct baseline {
  * @stats: the growth of the counters, and the current gauges
  * @rate: calls and one-way requests per second
  * @is_measured: a host has had a baseline, so @rate is valid
- * @has_waited: calls were pending at a baseline that is STALLED_MS old
+ * @has_waited: see service_stats_has_waited()
  */
 struct recent {
 	struct service_stats stats;
@@ -72,13 +70,13 @@ static struct sample take_sample(struct json_object *host)
 	struct sample s = {
 		.services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free),
 		.time_ms = field_number(host, "time_ms"),
-		.is_cut = list_has_text(host, "cut", "services"),
+		.is_cut = host_lists_marks(host, "cut", SURVEY_SERVICES),
 	};
 	struct service_stats stats;
 	struct json_object *o;
 
 	report_for_each(o, host, "services")
-		if (service_stats_read(o, &stats))
+		if (service_stats_read_net(o, &stats))
 			service_stats_add(get_entry(s.services, field_text(o, "service"),
 						    sizeof(stats)), &stats);
 	return s;
@@ -101,19 +99,12 @@ static void advance(struct baseline *b, const struct sample *current)
 	g_hash_table_ref(current->services);
 }
 
-char *call_rates_subject(const char *name, struct service_stats *stats, bool *is_http)
+char *call_rates_subject(const char *name, bool *is_http)
 {
 	*is_http = g_str_has_suffix(name, "/");
 	if (name[0] == '@' || name[0] == '/' || strstr(name, "/@"))
 		return NULL;
-	if (!*is_http)
-		return g_strdup(name);
-
-	stats->calls -= stats->errors[SERVICE_ERROR_NO_SERVER];
-	stats->errors[SERVICE_ERROR_NO_SERVER] = 0;
-	stats->recent_calls = 0;
-	stats->recent_failures = 0;
-	return g_strndup(name, strlen(name) - 1);
+	return g_strndup(name, strlen(name) - *is_http);
 }
 
 /* @ms have passed since @before. If that is 0, only the host's own gauges are known. */
@@ -127,7 +118,7 @@ static void add_service(GHashTable *sums, const char *name, const struct service
 
 	if (before)
 		service_stats_subtract(&stats, before);
-	subject = call_rates_subject(name, &stats, &is_http);
+	subject = call_rates_subject(name, &is_http);
 	if (!subject || !service_is_plain(subject))
 		return;
 
@@ -135,7 +126,7 @@ static void add_service(GHashTable *sums, const char *name, const struct service
 	if (ms) {
 		sum->rate += (stats.calls + stats.one_way) * 1e3 / ms;
 		sum->is_measured = true;
-		sum->has_waited |= before && before->pending && ms >= STALLED_MS;
+		sum->has_waited |= before && service_stats_has_waited(before, ms);
 	}
 	service_stats_add(&sum->stats, &stats);
 }
@@ -163,15 +154,6 @@ static void add_host(GHashTable *sums, struct baseline *b, struct json_object *h
 	clear_sample(&current);
 }
 
-static bool is_slow(const struct recent *r)
-{
-	if (!service_stats_answered(&r->stats))
-		return r->has_waited && r->stats.pending && !r->stats.calls;
-
-	return service_stats_percentile_us(&r->stats, 50) >= SLOW_MEDIAN_US ||
-	       service_stats_percentile_us(&r->stats, 99) >= SLOW_P99_US;
-}
-
 /*
  * The growth shows a change first. The kernels' own recent counts cover a longer time, so they
  * judge a service with few calls, and the first survey.
@@ -187,7 +169,7 @@ static void add_failures(struct json_object *o, const struct service_stats *stat
 
 	field_set_number(o, "calls", judged.recent_calls);
 	field_set_number(o, "failures", judged.recent_failures);
-	field_set_flag(o, "failing", service_stats_mostly_fails(&judged));
+	field_set_flag(o, "failing", service_stats_is_failing(stats));
 }
 
 static struct json_object *describe(const struct recent *r)
@@ -198,7 +180,7 @@ static struct json_object *describe(const struct recent *r)
 	add_failures(o, stats);
 	field_set_number(o, "pending", stats->pending);
 	field_set_number(o, "backlog", stats->backlog);
-	field_set_flag(o, "slow", is_slow(r));
+	field_set_flag(o, "slow", service_stats_is_slow(stats, r->has_waited));
 
 	for (int i = 0; i < SERVICE_ERRORS; i++)
 		field_set_number(errors, service_error_names[i], stats->errors[i]);
@@ -214,21 +196,19 @@ static struct json_object *describe(const struct recent *r)
 	return o;
 }
 
-/* Have other hosts answered than at the last call? */
-static bool answers_have_changed(struct json_object *survey)
+bool call_rates_hosts_changed(struct json_object *survey, char **previous)
 {
 	GString *nodes = g_string_new(NULL);
 	struct json_object *host;
-	static char *previous;
 	bool has_changed;
 
 	report_for_each(host, survey, "hosts")
 		if (field_flag(host, "answered"))
 			g_string_append_printf(nodes, "%llu ", field_number(host, "node"));
-	has_changed = g_strcmp0(nodes->str, previous);
+	has_changed = g_strcmp0(nodes->str, *previous);
 
-	g_free(previous);
-	previous = g_string_free(nodes, false);
+	g_free(*previous);
+	*previous = g_string_free(nodes, false);
 	return has_changed;
 }
 
@@ -243,8 +223,9 @@ static void add_whole_ring(GHashTable *sums, struct json_object *survey)
 	struct json_object *totals = field(survey, "services", json_type_object);
 	static struct baseline baseline;
 	struct json_object_iter total;
+	static char *nodes;
 
-	if (answers_have_changed(survey))
+	if (call_rates_hosts_changed(survey, &nodes))
 		clear_sample(&baseline.newer);
 
 	field_set_number(whole, "time_ms", field_number(own, "time_ms"));

@@ -2,10 +2,12 @@
 /*
  * The object "cluster" in "?status": the members, links and subscriptions of all hosts
  *
- * ringd fetches them in a survey. No client waits for one: a request gets the previous survey, and
- * starts the next. The gateway may have more privileges than its client, so each request gets its
- * own selection of the survey.
+ * ringd fetches them in a survey. A request for "?status" gets the previous survey, and starts the
+ * next. Scrapes are too far apart for that, so they wait. The gateway may have more privileges than
+ * its client, so each request gets its own selection of the survey.
  */
+#include "common/client/host-lists.h"
+#include "common/client/lagging.h"
 #include "common/health/service-stats.h"
 #include "monitor/monitor.h"
 #include "status/status.h"
@@ -13,9 +15,9 @@
 #include "dashboard.h"
 
 #define DELAY_S		0.75	/* the next survey is then fresh for a page that asks each second */
+#define FRESH_S		0.5
 #define OUTDATED_S	10
 #define ROWS_MAX	200	/* of each list */
-#define LAGGING_MS	1000
 
 /* A worker owns @node and @result while @busy is set. */
 static struct {
@@ -23,11 +25,13 @@ static struct {
 	struct ev_timer delay;
 	__u32 node;
 	struct json_object *result;
+	void (*done)(void);
 } query;
 
 static struct {
 	struct json_object *survey;
 	struct json_object *calls;
+	struct json_object *totals;	/* lent */
 	double time;
 } last;
 
@@ -50,6 +54,15 @@ static void run_query(struct work *work)
 		add_own_host(query.result);
 }
 
+static void end_wait(void)
+{
+	void (*done)(void) = query.done;
+
+	query.done = NULL;
+	if (done)
+		done();
+}
+
 static void on_survey(struct work *work)
 {
 	json_object_put(last.survey);
@@ -57,8 +70,10 @@ static void on_survey(struct work *work)
 
 	last.survey = query.result;
 	last.calls = call_rates_update(last.survey);
+	last.totals = call_totals_update(last.survey);
 	last.time = now();
 	query.busy = false;
+	end_wait();
 }
 
 static void start_query(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -67,6 +82,8 @@ static void start_query(struct ev_loop *loop, struct ev_timer *w, int events)
 	static struct work work = { run_query, on_survey };
 
 	query.busy = work_start(&pool, &work);
+	if (!query.busy)
+		end_wait();
 }
 
 void cluster_refresh(struct json_object *ring)
@@ -74,12 +91,30 @@ void cluster_refresh(struct json_object *ring)
 	if (now() > last.time + OUTDATED_S) {
 		g_clear_pointer(&last.survey, json_object_put);
 		g_clear_pointer(&last.calls, json_object_put);
+		last.totals = NULL;
 	}
 	if (query.busy || ev_is_active(&query.delay) || ev_is_pending(&query.delay))
 		return;
 
 	query.node = field_number(ring, "node");
 	ev_timer_init(&query.delay, start_query, last.survey ? DELAY_S : 0, 0);
+	ev_timer_start(EV_DEFAULT, &query.delay);
+}
+
+bool cluster_is_fresh(void)
+{
+	return last.survey && now() < last.time + FRESH_S;
+}
+
+void cluster_await(struct json_object *ring, void (*done)(void))
+{
+	query.done = done;
+	cluster_refresh(ring);
+	if (query.busy)
+		return;
+
+	ev_timer_stop(EV_DEFAULT, &query.delay);
+	ev_timer_set(&query.delay, 0, 0);
 	ev_timer_start(EV_DEFAULT, &query.delay);
 }
 
@@ -115,6 +150,11 @@ struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden)
 
 	/* The sum must not be the counters of one host among several. */
 	return count_answers() > 1 || field_number(ring, "hosts") == 1 ? last.calls : NULL;
+}
+
+struct json_object *cluster_totals(struct json_object *ring, unsigned int hidden)
+{
+	return cluster_calls(ring, hidden) ? last.totals : NULL;
 }
 
 /*
@@ -161,7 +201,7 @@ static void copy_list(struct json_object *to, struct json_object *host, const ch
  */
 static bool is_owner_of(struct json_object *host, unsigned int hidden)
 {
-	if (hidden & OUT_OWNER || list_has_text(host, "hidden", "subscriptions"))
+	if (hidden & OUT_OWNER || host_lists_marks(host, "hidden", SURVEY_SUBSCRIPTIONS))
 		return false;
 
 	return !(hidden & OUT_ADMIN) || strcmp(field_text(last.survey, "role"), "admin") ||
@@ -187,32 +227,27 @@ static void add_host(struct json_object *list, struct json_object *host, unsigne
 	field_set_number(row, "max_lag_ms", field_number(host, "max_lag_ms"));
 }
 
-static int by_lag(const void *a, const void *b)
+/* Without ringd, the snapshot @all has the members of this host. */
+static struct json_object *lagging_readers(struct json_object *all, unsigned int hidden)
 {
-	__u64 left = field_number(*(struct json_object **)a, "lag_ms");
-	__u64 right = field_number(*(struct json_object **)b, "lag_ms");
-
-	return (left < right) - (left > right);
-}
-
-static void add_lagging(struct json_object *cluster)
-{
-	struct json_object *list = report_add_list(cluster, "lagging"), *host, *member;
+	bool has_failed = *field_text(last.survey, "error");
+	bool is_admin = !(hidden & OUT_ADMIN);
+	struct json_object *list = lagging_of_survey(last.survey, is_admin);
 	size_t count;
 
-	report_for_each(host, last.survey, "hosts")
-		for (size_t i = 0; (member = field_item(host, "members", i)); i++)
-			if (field_number(member, "lag_ms") >= LAGGING_MS)
-				field_set_number(append_copy(list, member, member_fields), "node",
-						 field_number(host, "node"));
+	if (has_failed && is_admin) {
+		lagging_add(list, field(all, "members", json_type_array),
+			    field_number(field_item(all, "rings", 0), "node"), is_admin);
+		lagging_sort(list);
+	}
 
-	json_object_array_sort(list, by_lag);
 	count = json_object_array_length(list);
 	if (count > ROWS_MAX)
 		json_object_array_del_idx(list, ROWS_MAX, count - ROWS_MAX);
+	return list;
 }
 
-struct json_object *cluster_describe(unsigned int hidden)
+struct json_object *cluster_describe(struct json_object *all, unsigned int hidden)
 {
 	struct json_object *cluster, *list, *host;
 
@@ -220,6 +255,7 @@ struct json_object *cluster_describe(unsigned int hidden)
 		return NULL;
 
 	cluster = json_object_new_object();
+	json_object_object_add(cluster, "lagging", lagging_readers(all, hidden));
 	list = report_add_list(cluster, "hosts");
 	if (*field_text(last.survey, "error")) {
 		report_set_text(cluster, "error", field_text(last.survey, "error"));
@@ -228,7 +264,5 @@ struct json_object *cluster_describe(unsigned int hidden)
 
 	report_for_each(host, last.survey, "hosts")
 		add_host(list, host, hidden);
-	if (!(hidden & OUT_ADMIN) && !strcmp(field_text(last.survey, "role"), "admin"))
-		add_lagging(cluster);
 	return cluster;
 }

@@ -45,8 +45,14 @@ void host_serve(void);
 /* Asks ringd again in the background, once. @ring is the ring's object in a snapshot. */
 void cluster_refresh(struct json_object *ring);
 
-/* Returns the object "cluster" of "?status", or NULL if there is no recent answer. */
-struct json_object *cluster_describe(unsigned int hidden);
+/* Is the last answer so recent that a scrape need not wait for another? */
+bool cluster_is_fresh(void);
+
+/* Asks ringd at once. Calls @done once, after its answer or a failure. It replaces any other. */
+void cluster_await(struct json_object *ring, void (*done)(void));
+
+/* Returns the object "cluster" for the snapshot @all, or NULL if there is no recent answer. */
+struct json_object *cluster_describe(struct json_object *all, unsigned int hidden);
 
 /* May the client see the calls of a single host? common/health/service-stats.h has the rule. */
 bool cluster_shows_host_calls(struct json_object *ring, unsigned int hidden);
@@ -54,9 +60,10 @@ bool cluster_shows_host_calls(struct json_object *ring, unsigned int hidden);
 /* Lends the last result of call_rates_update(). NULL: there is none that the client may see. */
 struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden);
 
-/* call-rates.c: The recent calls of each service */
+/* The same for call_totals_update() */
+struct json_object *cluster_totals(struct json_object *ring, unsigned int hidden);
 
-struct service_stats;
+/* call-rates.c: The recent calls of each service */
 
 /*
  * Takes ringd's next @survey. Returns a new object with a member for each service name, whose value
@@ -64,12 +71,19 @@ struct service_stats;
  */
 struct json_object *call_rates_update(struct json_object *survey);
 
+/* Returns the service that calls to @name are for, for g_free(), or NULL for an internal name. */
+char *call_rates_subject(const char *name, bool *is_http);
+
+/* Have other hosts answered than at the last call with @previous? That starts as NULL. */
+bool call_rates_hosts_changed(struct json_object *survey, char **previous);
+
+/* call-totals.c: Counters of each service's calls in the whole ring */
+
 /*
- * Returns the service that the calls to @name are for, for g_free(), or NULL for an internal name.
- * A gateway tries "SERVICE/" before "SERVICE", so that having no server is no error there. This
- * removes such attempts from *@stats.
+ * Takes ringd's next @survey. Lends an object like that of service_stats_total() until the next
+ * call. Returns NULL if the survey has failed.
  */
-char *call_rates_subject(const char *name, struct service_stats *stats, bool *is_http);
+struct json_object *call_totals_update(struct json_object *survey);
 
 /* survey.c: The background queries behind "health" in "?status" */
 

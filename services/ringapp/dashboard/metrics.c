@@ -12,8 +12,8 @@
 #define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
 #define SERVICE_REQUESTS	"ringapp_service_requests_total"
 #define SERVICE_LATENCY		"ringapp_service_latency_seconds"
-#define CALL_ERRORS		"dmring_service_errors_total"
-#define CALL_LATENCY		"dmring_service_latency_seconds"
+#define RINGWIDE		"dmring_ringwide_service_"
+#define NAME_SIZE		64
 
 /*
  * Each metric is found by a JSON pointer into the ring's status. Only its owner and root see
@@ -62,24 +62,35 @@ static const struct link_metric {
 	{ "dmring_link_backlog_bytes", "backlog", 1, "Bytes waiting for the link to a neighbour" },
 };
 
-/* The figures of the calls of this host's members, by their offsets in struct service_stats */
+/* The figures of a service's calls, by their offsets in struct service_stats */
 static const struct call_metric {
 	const char *name;
 	size_t offset;
 	const char *help;
 } of_calls[] = {
-	{ "dmring_service_calls_total", offsetof(struct service_stats, calls),
-	  "Calls from this host that have ended" },
-	{ "dmring_service_timeouts_total", offsetof(struct service_stats, timeouts),
-	  "Calls from this host whose deadline has passed" },
-	{ "dmring_service_one_way_total", offsetof(struct service_stats, one_way),
-	  "One-way requests from this host" },
-	{ "dmring_service_dropped_total", offsetof(struct service_stats, dropped),
-	  "One-way requests from this host that reached no server" },
-	{ "dmring_service_pending_calls", offsetof(struct service_stats, pending),
-	  "Calls from this host that have not ended" },
-	{ "dmring_service_backlog_requests", offsetof(struct service_stats, backlog),
-	  "Requests that wait on this host for a free server" },
+	{ "calls_total", offsetof(struct service_stats, calls),
+	  "Calls that have ended" },
+	{ "timeouts_total", offsetof(struct service_stats, timeouts),
+	  "Calls whose deadline has passed" },
+	{ "one_way_total", offsetof(struct service_stats, one_way),
+	  "One-way requests" },
+	{ "dropped_total", offsetof(struct service_stats, dropped),
+	  "One-way requests that reached no server" },
+	{ "pending_calls", offsetof(struct service_stats, pending),
+	  "Calls that have not ended" },
+	{ "backlog_requests", offsetof(struct service_stats, backlog),
+	  "Requests that wait for a free server" },
+};
+
+/* Each gateway has the same ring-wide figures, so they must not share a name with one host's. */
+struct call_scope {
+	const char *prefix;
+	const char *help;
+};
+
+static const struct call_scope of_host = { "dmring_service_", "this host" };
+static const struct call_scope of_whole_ring = {
+	RINGWIDE, "all hosts; take the max over gateways, never the sum"
 };
 
 /* The series of one name in the kernel's statistics */
@@ -118,7 +129,7 @@ static void label_process(GString *to, const char *metric)
 	static pid_t pid;
 
 	pid = pid ?: getpid();
-	if (g_str_has_prefix(metric, "ringapp_"))
+	if (g_str_has_prefix(metric, "ringapp_") || g_str_has_prefix(metric, RINGWIDE))
 		g_string_append_printf(to, ",pid=\"%d\"", pid);
 }
 
@@ -233,24 +244,19 @@ static void clear_called(void *called)
 	g_free(((struct called *)called)->service);
 }
 
-/* Names that differ only in unprintable bytes have the same text, and must be one series. */
-static void read_calls(GArray *list, struct json_object *services)
+static void read_calls(GArray *list, struct json_object *totals)
 {
-	struct json_object *totals = json_object_new_object();
 	struct called c;
 	bool is_http;
 
-	service_stats_total(totals, services);
 	json_object_object_foreach(totals, name, total) {
-		service_stats_read(total, &c.stats);
+		service_stats_read_net(total, &c.stats);
 		is_http = false;
-		c.service = *name ? call_rates_subject(name, &c.stats, &is_http) :
-				    g_strdup("@other");
+		c.service = *name ? call_rates_subject(name, &is_http) : g_strdup("@other");
 		c.protocol = is_http ? "http" : "native";
 		if (c.service)
 			g_array_append_val(list, c);
 	}
-	json_object_put(totals);
 }
 
 /* Adds a sample with the labels of @c, and with one further label unless @key is NULL. */
@@ -260,62 +266,97 @@ static void sample_of(GString *to, const char *name, const struct called *c, dou
 	sample(to, name, value, "service", c->service, "protocol", c->protocol, key, text, NULL);
 }
 
-static void add_call_latency(GString *to, const struct called *c)
+static void add_call_latency(GString *to, const char *name, const struct called *c)
 {
+	g_autofree char *bucket = g_strconcat(name, "_bucket", NULL);
+	g_autofree char *sum = g_strconcat(name, "_sum", NULL);
+	g_autofree char *total = g_strconcat(name, "_count", NULL);
 	char le[G_ASCII_DTOSTR_BUF_SIZE];
 	__u64 count = 0, bound;
 
 	for (int i = 0; i < SERVICE_BUCKETS; i++) {
 		count += c->stats.latency[i];
 		bound = service_stats_bound_us(i);
-		sample_of(to, CALL_LATENCY "_bucket", c, count, "le",
+		sample_of(to, bucket, c, count, "le",
 			  bound ? g_ascii_formatd(le, sizeof(le), "%.9g", bound / 1e6) : "+Inf");
 	}
 
-	sample_of(to, CALL_LATENCY "_sum", c, c->stats.latency_sum_ns / 1e9, NULL, NULL);
-	sample_of(to, CALL_LATENCY "_count", c, count, NULL, NULL);
+	sample_of(to, sum, c, c->stats.latency_sum_ns / 1e9, NULL, NULL);
+	sample_of(to, total, c, count, NULL, NULL);
 }
 
-static void add_call_series(GString *to, const struct called *list, size_t count)
+/* Also sets @name to the metric's full name. */
+static void describe_calls(GString *to, char name[NAME_SIZE], const struct call_scope *scope,
+			   const char *suffix, const char *help)
+{
+	g_autofree char *text = g_strdup_printf("%s (%s)", help, scope->help);
+
+	g_snprintf(name, NAME_SIZE, "%s%s", scope->prefix, suffix);
+	describe(to, name, text);
+}
+
+static void add_call_series(GString *to, const struct call_scope *scope, const struct called *list,
+			    size_t count)
 {
 	const struct call_metric *m;
+	char name[NAME_SIZE];
 	size_t i;
 
 	for (m = of_calls; m < of_calls + G_N_ELEMENTS(of_calls); m++) {
-		describe(to, m->name, m->help);
+		describe_calls(to, name, scope, m->name, m->help);
 		for (i = 0; i < count; i++)
-			sample_of(to, m->name, &list[i],
+			sample_of(to, name, &list[i],
 				  G_STRUCT_MEMBER(__u64, &list[i].stats, m->offset), NULL, NULL);
 	}
 
-	describe(to, CALL_ERRORS, "Calls from this host that have ended with an error, by kind");
+	describe_calls(to, name, scope, "errors_total", "Calls that have ended with an error");
 	for (i = 0; i < count; i++)
 		for (int kind = 0; kind < SERVICE_ERRORS; kind++)
-			sample_of(to, CALL_ERRORS, &list[i], list[i].stats.errors[kind], "kind",
+			sample_of(to, name, &list[i], list[i].stats.errors[kind], "kind",
 				  service_error_names[kind]);
 
-	describe(to, CALL_LATENCY, "Time from a call on this host to its server's reply");
+	describe_calls(to, name, scope, "latency_seconds", "Time from a call to its reply");
 	for (i = 0; i < count; i++)
-		add_call_latency(to, &list[i]);
+		add_call_latency(to, name, &list[i]);
 }
 
-/* Only this host's counters appear, so that a sum over the hosts counts each call once. */
-static void add_calls(GString *to, struct json_object *ring, unsigned int hidden)
+/* @totals is the result of service_stats_total(), or NULL. */
+static void add_totals(GString *to, const struct call_scope *scope, struct json_object *totals)
 {
 	g_autoptr(GArray) list = g_array_new(false, false, sizeof(struct called));
-	struct json_object *services = NULL;
+	char name[NAME_SIZE];
 
-	if (ring && cluster_shows_host_calls(ring, hidden))
-		services = service_stats_dump(monitor_dump, ringapp_opts.ring);
-	single(to, "dmring_service_stats_available", !!services,
-	       "Whether this client gets the metrics of this host's calls");
-	if (!services)
+	describe_calls(to, name, scope, "stats_available", "Whether this client gets the calls");
+	sample(to, name, !!totals, NULL);
+	if (!totals)
 		return;
 
 	g_array_set_clear_func(list, clear_called);
-	read_calls(list, services);
-	add_call_series(to, (const struct called *)list->data, list->len);
+	read_calls(list, totals);
+	add_call_series(to, scope, (const struct called *)list->data, list->len);
+}
+
+/* A client that gets this host's calls can add the hosts up itself, so no other host is asked. */
+static bool wants_ringwide(struct json_object *ring, unsigned int hidden)
+{
+	return ring && !(hidden & STATUS_HIDE_CLUSTER) && !cluster_shows_host_calls(ring, hidden);
+}
+
+static void add_calls(GString *to, struct json_object *ring, unsigned int hidden)
+{
+	struct json_object *services = NULL, *totals = json_object_new_object();
+
+	if (ring && cluster_shows_host_calls(ring, hidden))
+		services = service_stats_dump(monitor_dump, ringapp_opts.ring);
+
+	/* Names that differ only in unprintable bytes have the same text, and become one series. */
+	service_stats_total(totals, services);
+	add_totals(to, &of_host, services ? totals : NULL);
+	json_object_put(totals);
 	json_object_put(services);
+
+	if (wants_ringwide(ring, hidden))
+		add_totals(to, &of_whole_ring, cluster_totals(ring, hidden));
 }
 
 static void add_requests(GString *to)
@@ -399,14 +440,15 @@ static void add_messages(GString *to)
 	single(to, "ringapp_page_members", counters_all.page_members, "Pages with a slot");
 }
 
-void metrics_respond(struct request *req)
+/* The snapshot itself asks no other host. */
+static struct json_object *snapshot_for(unsigned int hidden)
 {
-	unsigned int hidden = permission_hidden_fields(req);
-	GString *text = g_string_new(NULL);
-	struct json_object *all;
+	return status_snapshot((rights_are_checked() ? hidden : 0) | STATUS_HIDE_CLUSTER);
+}
 
-	/* A scrape asks no other host. */
-	all = status_snapshot((rights_are_checked() ? hidden : 0) | STATUS_HIDE_CLUSTER);
+static void respond(struct request *req, struct json_object *all, unsigned int hidden)
+{
+	GString *text = g_string_new(NULL);
 
 	add_ring(text, all);
 	add_calls(text, field_item(all, "rings", 0), hidden);
@@ -415,5 +457,47 @@ void metrics_respond(struct request *req)
 	add_messages(text);
 	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
 	g_string_free(text, true);
+}
+
+/* The scrapes that wait for ringd's survey */
+static GQueue waiting;
+
+static void respond_to_waiting(void)
+{
+	struct json_object *all;
+	struct request *req;
+	unsigned int hidden;
+
+	while ((req = g_queue_pop_head(&waiting))) {
+		hidden = permission_hidden_fields(req);
+		all = snapshot_for(hidden);
+		respond(req, all, hidden);
+		json_object_put(all);
+	}
+}
+
+static void start_scrape(struct request *req)
+{
+	unsigned int hidden = permission_hidden_fields(req);
+	struct json_object *all = snapshot_for(hidden), *ring = field_item(all, "rings", 0);
+
+	if (wants_ringwide(ring, hidden) && !cluster_is_fresh()) {
+		g_queue_push_tail(&waiting, req);
+		cluster_await(ring, respond_to_waiting);
+	} else {
+		respond(req, all, hidden);
+	}
 	json_object_put(all);
+}
+
+static void forget_scrape(struct request *req)
+{
+	g_queue_remove(&waiting, req);
+}
+
+void metrics_respond(struct request *req)
+{
+	static const struct request_ops ops = { .body = start_scrape, .end = forget_scrape };
+
+	request_set_handler(req, &ops, 0, 1);
 }

@@ -169,7 +169,7 @@ static void add_cluster(struct json_object *all, unsigned int hidden)
 		return;
 
 	cluster_refresh(ring);
-	json_object_object_add(all, "cluster", cluster_describe(hidden));
+	json_object_object_add(all, "cluster", cluster_describe(all, hidden));
 	facts.calls = cluster_calls(ring, hidden);
 }
 

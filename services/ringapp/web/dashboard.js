@@ -7,7 +7,6 @@ const PERIOD_MS = 1000;
 const TIMEOUT_MS = 10000;
 const ROWS_MAX = 200;
 const LOOP_RESTARTS = 3;
-const LAGGING_MS = 1000;
 const RADIUS = 96;
 const OUTSIDE_X = 190;
 /** The states in a manager's status, by their numbers */
@@ -327,21 +326,6 @@ function showLists(ring, members) {
 	byId("topics").hidden = !hosts.some(host => "subscriptions" in host);
 }
 
-/**
- * The ring's owner learns only each host's highest lag.
- * @param {Row} ring
- * @param {Row[]} members - those of this host, for a ring without a survey
- * @param {Row | null} cluster
- * @returns {Row[]}
- */
-function laggingReaders(ring, members, cluster) {
-	/** @type {Row[]} */
-	const readers = surveyed.size ? [...surveyed.values()].map(h => ({ node: h.node, lag_ms: h.max_lag_ms })) :
-		members.map(member => ({ ...member, node: ring.node }));
-
-	return cluster?.lagging ?? readers.filter(reader => reader.lag_ms >= LAGGING_MS);
-}
-
 /** @param {Row[]} readers */
 function showLagging(readers) {
 	byId("readers").hidden = !readers.length;
@@ -583,7 +567,7 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health, 
 	showHosts(ring, hosts, health.services);
 	showGaps(cluster);
 
-	const lagging = laggingReaders(ring, members, cluster);
+	const lagging = cluster?.lagging ?? [];
 
 	showLagging(lagging);
 	showWarnings(warnings(health, lagging));
