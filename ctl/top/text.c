@@ -224,8 +224,8 @@ static const char *empty_text(struct json_object *report, const struct section *
 {
 	if (s->columns == topic_columns && *field_text(report, "topics_error"))
 		return field_text(report, "topics_error");
-	if (s->columns == reader_columns && strcmp(field_text(report, "role"), "admin"))
-		return "only root sees the lag of each reader";
+	if (s->columns == reader_columns && *field_text(report, "readers_error"))
+		return field_text(report, "readers_error");
 	return field(report, s->list, json_type_array) ? "none" : "counting";
 }
 
@@ -318,7 +318,7 @@ static void print_notes(struct page *p, struct json_object *report)
 	if (field_number(report, "skipped_total") && begin_line(p, YELLOW))
 		fprintf(p->to, "top has skipped %s messages%s.",
 			amount_text(text, field_number(report, "skipped_total"), ""),
-			field_number(report, "skipped") ? "; the topics are estimates" : " earlier");
+			field_number(report, "skipped") ? "; topics are estimates" : " earlier");
 }
 
 void text_print(FILE *to, struct json_object *report, unsigned int rows, int columns)

@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "common/client/lagging.h"
 #include "common/client/attach.h"
 #include "common/util/stdout.h"
 #include "top.h"
@@ -107,7 +108,7 @@ static int show_live(struct top *t)
 }
 
 /* ringd checks the read permission. Without ringd, the attach does. */
-static int start(struct top *t, struct json_object *survey)
+static int begin_counting(struct top *t, struct json_object *survey)
 {
 	int err;
 
@@ -132,12 +133,12 @@ static int top_run(struct args *w)
 		return STATUS_USAGE;
 	if (sodium_init() < 0)
 		return log_err("cannot initialise libsodium");
-	prctl(PR_SET_NAME, HOST_LISTS_TOP_COMM);
+	prctl(PR_SET_NAME, LAGGING_TOP_COMM);
 
 	t.report = json_object_new_object();
 	json_object_object_add(t.report, "ring", out_string(t.ring, strlen(t.ring)));
 	survey = survey_fetch(t.ring, TOP_LISTS);
-	status = start(&t, survey);
+	status = begin_counting(&t, survey);
 	add_survey(&t, survey);
 	if (!status)
 		status = terminal_is_usable() && !cli_flags.json ? show_live(&t) : print_once(&t);
