@@ -169,7 +169,7 @@ bool service_stats_subtract(struct service_stats *stats, const struct service_st
 
 __u64 service_stats_failures(const struct service_stats *stats)
 {
-	return stats->calls - stats->succeeded - stats->errors[SERVICE_ERROR_CANCELLED];
+	return stats->calls - stats->succeeded;
 }
 
 __u64 service_stats_answered(const struct service_stats *stats)
@@ -221,7 +221,8 @@ bool service_stats_mostly_fails(const struct service_stats *stats)
 bool service_stats_is_failing(const struct service_stats *growth)
 {
 	struct service_stats interval = {
-		.recent_calls = growth->calls, .recent_failures = service_stats_failures(growth),
+		.recent_calls = growth->calls + growth->one_way,
+		.recent_failures = service_stats_failures(growth) + growth->dropped,
 	};
 
 	return service_stats_mostly_fails(&interval) || service_stats_mostly_fails(growth);

@@ -66,7 +66,7 @@ extern const char *const service_error_names[SERVICE_ERRORS];
  * @pending: calls that have begun and not ended. This and the following are gauges.
  * @backlog: requests that wait for a free server, in the queue of the caller's or the server's host
  * @recent_calls: the @calls of the last 3 to 6 s
- * @recent_failures: those of them that neither succeeded nor were cancelled
+ * @recent_failures: those of them that have not succeeded
  */
 struct service_stats {
 	__u64 calls;
@@ -118,7 +118,7 @@ void service_stats_total(struct json_object *totals, struct json_object *service
  */
 bool service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
 
-/* The calls that neither succeeded nor were cancelled */
+/* The calls that have not succeeded. Cancelled ones count, because many timeouts work that way. */
 __u64 service_stats_failures(const struct service_stats *stats);
 
 /* The calls in @latency */

@@ -20,8 +20,8 @@ static const char *const condition_names[CONDITIONS] = {
  * @servers: members that offer it
  * @has_rates: at least one host has an earlier sample
  * @has_waited: see service_stats_has_waited()
- * @call_rate: calls that have ended, per second
- * @failure_rate: those that have failed
+ * @call_rate: calls that have ended and one-way requests, per second
+ * @failure_rate: those that have failed or were dropped
  * @stats: the growth of the counters, and the gauges
  */
 struct service {
@@ -84,8 +84,8 @@ static void add_counters(const char *key, struct json_object *host, struct json_
 
 		service_stats_subtract(&stats, &before);
 		service_stats_add(&s->stats, &stats);
-		s->call_rate += stats.calls / seconds;
-		s->failure_rate += service_stats_failures(&stats) / seconds;
+		s->call_rate += (stats.calls + stats.one_way) / seconds;
+		s->failure_rate += (service_stats_failures(&stats) + stats.dropped) / seconds;
 	}
 }
 
@@ -118,7 +118,7 @@ static const char *main_failure(const struct service_stats *stats)
 	__u64 most = stats->timeouts;
 
 	for (int i = 0; i < SERVICE_ERRORS; i++) {
-		if (i == SERVICE_ERROR_CANCELLED || stats->errors[i] <= most)
+		if (stats->errors[i] <= most)
 			continue;
 		most = stats->errors[i];
 		name = service_error_names[i];

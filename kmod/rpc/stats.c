@@ -52,7 +52,7 @@ static __always_inline void count(struct dmring_call_counts *counts, enum dmring
 	dmring_stats_age(counts, now);
 	counts->ended[outcome] += n;
 	counts->recent_calls[0] += n;
-	if (outcome != DMRING_SUCCEEDED && outcome != DMRING_CANCELLED)
+	if (outcome != DMRING_SUCCEEDED)
 		counts->recent_failures[0] += n;
 
 	if (outcome == DMRING_SUCCEEDED || outcome == DMRING_HANDLER_ERROR) {

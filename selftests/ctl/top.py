@@ -200,6 +200,23 @@ def test_rare_delay_is_not_slow():
                    s["state"] == "ok" and s.get("p99_us", 0) >= 100000], "an ok service")
 
 
+def test_cancelled_calls_fail():
+    """asyncio.wait_for() ends a call to a hung service in this way."""
+    start(3, "exec ringctl serve fleet service hung sleep 1000")
+    until(lambda: "hung" in on(4, "service show fleet"), "the offer")
+    program(4, "import time\nr = ctypes.c_void_p()\n"
+               "lib.dmring_call_begin.restype = ctypes.c_void_p\n"
+               "assert not lib.dmring_connect(ctypes.byref(r), b'fleet', None, -1)\n"
+               "while True:\n"
+               "    call = lib.dmring_call_begin(r, b'hung', b'', size(0), size(0), 0, -1)\n"
+               "    time.sleep(0.1)\n"
+               "    lib.dmring_call_end(ctypes.c_void_p(call))")
+
+    until(lambda: [s for s in top()["services"] if (s["service"], s["state"], s.get("error")) ==
+                   ("hung", "failing", "cancelled")], "a failing service")
+    until(lambda: 'service "hung" mostly fails' in sh("ringctl health fleet", None), "the notice")
+
+
 def test_all_hosts():
     reader = start(4, "exec ringctl recv config topic 'a b'")
     until(lambda: "a b" in on(4, "topic show config"), "the subscription")

@@ -909,7 +909,7 @@ attribute-sets:
       -
         name: recent-failures
         type: u64
-        doc: Those that failed, and were not cancelled.
+        doc: Those that have not succeeded.
       -
         name: latency-sum-ns
         type: u64

@@ -492,7 +492,7 @@ enum dmring_attr_calls {
 	DMRING_A_CALLS_PENDING,		/* u64, calls that have begun and not ended */
 	DMRING_A_CALLS_BACKLOG,		/* u64, requests of any host in this host's queue */
 	DMRING_A_CALLS_RECENT_CALLS,	/* u64, calls that have ended in the last 3 to 6 s */
-	DMRING_A_CALLS_RECENT_FAILURES,	/* u64, those that failed, and were not cancelled */
+	DMRING_A_CALLS_RECENT_FAILURES,	/* u64, those that have not succeeded */
 	DMRING_A_CALLS_LATENCY_SUM_NS,	/* u64, the sum of the times in the buckets */
 	DMRING_A_CALLS_LATENCY,		/* u64, for each bucket: calls that a server answered */
 	DMRING_A_CALLS_PAD,

@@ -367,7 +367,7 @@ function errorRate(errors, all, state) {
  */
 function callErrors({ calls, state }) {
 	const share = errorRate(calls.failures, calls.calls, state);
-	const kinds = Object.entries({ ...calls.errors, cancelled: 0, timeout: calls.timeouts });
+	const kinds = Object.entries({ ...calls.errors, timeout: calls.timeouts });
 	const [[kind, most]] = kinds.sort((a, b) => Number(b[1]) - Number(a[1]));
 
 	if (!share || !most)
