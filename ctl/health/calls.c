@@ -4,7 +4,11 @@
 
 #include "common/health/service-stats.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/nanoseconds.h"
 #include "health.h"
+
+/* The survey of each ring waits for a silent host, but a check must be quick during an outage. */
+#define SURVEYS_NS	NS_PER_S
 
 /* These two return the totals of service_stats_total(). This one returns NULL without ringd. */
 static struct json_object *of_all_hosts(struct json_object *ring)
@@ -38,6 +42,7 @@ static struct json_object *of_this_host(const char *ring)
 
 void check_calls(struct json_object *report)
 {
+	long long until = ns_now(CLOCK_MONOTONIC) + SURVEYS_NS;
 	struct json_object *ring, *totals;
 
 	report_for_each(ring, report, "rings") {
@@ -46,7 +51,8 @@ void check_calls(struct json_object *report)
 		if (!*field_text(ring, "state") || name_is_control(name))
 			continue;
 
-		totals = of_all_hosts(ring) ?: of_this_host(name);
+		totals = ns_now(CLOCK_MONOTONIC) < until ? of_all_hosts(ring) : NULL;
+		totals = totals ?: of_this_host(name);
 		service_stats_report(report, name, totals);
 		json_object_put(totals);
 	}

@@ -60,7 +60,8 @@ static struct json_object *run_checks(const char *only)
 	read_conf(report, &conf);
 	check_rings(report, &conf, only);
 	check_managers(report);
-	check_calls(report);
+	if (!wants_metrics)
+		check_calls(report);
 	check_tables(report, &conf);
 	check_bootstrap(report);
 	check_functions(report);
