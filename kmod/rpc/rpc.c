@@ -30,6 +30,31 @@ static void init_queue(struct dmring_call_queue *q)
 	q->check_at = U64_MAX;
 }
 
+static void init_stats(struct dmring_stats_table *t)
+{
+	INIT_LIST_HEAD(&t->all);
+	INIT_LIST_HEAD(&t->class[false].entries);
+	INIT_LIST_HEAD(&t->class[true].entries);
+	list_add(&t->other.node, &t->all);
+	t->taking = &t->other.counts;
+}
+
+static size_t stats_bytes(const struct dmring_stats_table *t)
+{
+	return (t->class[false].count + t->class[true].count) * sizeof(struct dmring_call_stats);
+}
+
+static void free_stats(struct dmring_ring *ring)
+{
+	struct dmring_stats_table *t = &ring->rpc->stats;
+	struct dmring_call_stats *s, *next;
+
+	list_del(&t->other.node);
+	list_for_each_entry_safe(s, next, &t->all, node)
+		kfree(s);
+	dmring_uncharge(ring->account, stats_bytes(t));
+}
+
 static void init(struct dmring_rpc *rpc)
 {
 	INIT_LIST_HEAD(&rpc->services);
@@ -41,7 +66,7 @@ static void init(struct dmring_rpc *rpc)
 	INIT_LIST_HEAD(&rpc->replying);
 	INIT_LIST_HEAD(&rpc->dirty);
 	init_queue(&rpc->queue);
-	dmring_stats_init(&rpc->stats);
+	init_stats(&rpc->stats);
 	rpc->statuses = RB_ROOT;
 	rpc->waiting_until = U64_MAX;
 	rpc->buffered_until = U64_MAX;
@@ -152,7 +177,7 @@ void dmring_rpc_free(struct dmring_ring *ring)
 		kfree(service);
 	rbtree_postorder_for_each_entry_safe(status, tmp, &rpc->statuses, node)
 		kfree(status);
-	dmring_stats_destroy(ring);
+	free_stats(ring);
 	dmring_exchange_destroy(&rpc->exchange);
 	uncharge_freed(ring);
 	kvfree(rpc);
@@ -165,7 +190,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
-	return sizeof(*rpc) + rpc->exchange.mem.bytes + dmring_stats_bytes(&rpc->stats) +
+	return sizeof(*rpc) + rpc->exchange.mem.bytes + stats_bytes(&rpc->stats) +
 	       rpc->announcer.names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }

@@ -72,12 +72,6 @@ struct dmring_service;
  * stats_table.c: the names
  */
 
-/* @t is zeroed. */
-void dmring_stats_init(struct dmring_stats_table *t);
-/* Call after the ring's last reference is gone. Needs no lock. */
-void dmring_stats_destroy(struct dmring_ring *ring);
-size_t dmring_stats_bytes(const struct dmring_stats_table *t);
-
 struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char *name);
 /* The oldest entry whose serial number is at least @serial, or NULL */
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);

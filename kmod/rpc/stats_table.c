@@ -8,39 +8,12 @@
  *
  * Locking: ring->lock.
  */
-#include <linux/slab.h>
-
 #include "requests.h"
 
 #define UNSERVED_MAX	128
 #define SERVED_MAX	4096
 #define IDLE_NS		(60ULL * NSEC_PER_SEC)
 #define CANDIDATES	4	/* entries that one request examines for replacement */
-
-void dmring_stats_init(struct dmring_stats_table *t)
-{
-	INIT_LIST_HEAD(&t->all);
-	INIT_LIST_HEAD(&t->class[false].entries);
-	INIT_LIST_HEAD(&t->class[true].entries);
-	list_add(&t->other.node, &t->all);
-	t->taking = &t->other.counts;
-}
-
-size_t dmring_stats_bytes(const struct dmring_stats_table *t)
-{
-	return (t->class[false].count + t->class[true].count) * sizeof(struct dmring_call_stats);
-}
-
-void dmring_stats_destroy(struct dmring_ring *ring)
-{
-	struct dmring_stats_table *t = &ring->rpc->stats;
-	struct dmring_call_stats *s, *next;
-
-	list_del(&t->other.node);
-	list_for_each_entry_safe(s, next, &t->all, node)
-		kfree(s);
-	dmring_uncharge(ring->account, dmring_stats_bytes(t));
-}
 
 static struct hlist_head *bucket_of(struct dmring_ring *ring, const char *name)
 {
