@@ -15,7 +15,6 @@
 #include "core-internal.h"
 
 #define SHARED_MAX	9
-#define OWN_AFTER_MISS	10		/* BEATs after a shared heartbeat that got no answer */
 #define BACKLOG_MAX	(32U << 10)	/* of a base ring; more could delay an answer */
 
 static bool is_running(const struct dmring_core *c)
@@ -133,22 +132,6 @@ void dmring_core_shared_beat(struct dmring_core *c, enum dmring_dir dir, u32 fro
 		.number = b->lap, .wish = b->wish, .grant = b->grant,
 	};
 	c->next_holder = (struct dmring_holder){ .hold = DMRING_HOLD_NONE };
-}
-
-void dmring_core_count_sent_beat(struct dmring_core *c, enum dmring_dir dir)
-{
-	struct dmring_sharing *s = &dmring_link(c, dir)->sharing;
-
-	if (dir == DMRING_OUT)
-		c->has_output = false;
-	else if (s->needs_answer)
-		s->own_left = OWN_AFTER_MISS;
-
-	if (s->own_left)
-		s->own_left--;
-	s->needs_answer = false;
-	s->shared = 0;
-	s->sent++;
 }
 
 void dmring_core_count_received_beat(struct dmring_core *c, enum dmring_dir dir)

@@ -9,22 +9,6 @@
 
 #include "requests.h"
 
-#define PERIOD_NS	(3ULL * NSEC_PER_SEC)
-
-void dmring_stats_age(struct dmring_call_counts *counts, u64 now)
-{
-	bool follows = now < counts->period_end + PERIOD_NS;
-
-	if (likely(now < counts->period_end))
-		return;
-
-	counts->recent_calls[1] = follows ? counts->recent_calls[0] : 0;
-	counts->recent_failures[1] = follows ? counts->recent_failures[0] : 0;
-	counts->recent_calls[0] = 0;
-	counts->recent_failures[0] = 0;
-	counts->period_end = (follows ? counts->period_end : now) + PERIOD_NS;
-}
-
 static enum dmring_outcome outcome_of(u32 error, u32 flags)
 {
 	if (!(flags & DMRING_REPLY_RING))

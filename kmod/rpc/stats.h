@@ -11,10 +11,12 @@
 #define _DMRING_RPC_STATS_H
 
 #include <linux/dmring_netlink.h>
+#include <linux/time64.h>
 
 #include "ring/member.h"
 
 #define DMRING_STATS_BUCKETS	256U
+#define DMRING_STATS_PERIOD_NS	(3ULL * NSEC_PER_SEC)
 
 /* In the order of their netlink attributes */
 enum dmring_outcome {
@@ -121,6 +123,18 @@ void dmring_stats_left(struct dmring_member *m);
 void dmring_stats_dropped(struct dmring_ring *ring, const char *name);
 
 /* Begin the period that contains @now (ns), if the last one has ended. */
-void dmring_stats_age(struct dmring_call_counts *counts, u64 now);
+static inline void dmring_stats_age(struct dmring_call_counts *counts, u64 now)
+{
+	bool follows = now < counts->period_end + DMRING_STATS_PERIOD_NS;
+
+	if (likely(now < counts->period_end))
+		return;
+
+	counts->recent_calls[1] = follows ? counts->recent_calls[0] : 0;
+	counts->recent_failures[1] = follows ? counts->recent_failures[0] : 0;
+	counts->recent_calls[0] = 0;
+	counts->recent_failures[0] = 0;
+	counts->period_end = (follows ? counts->period_end : now) + DMRING_STATS_PERIOD_NS;
+}
 
 #endif /* _DMRING_RPC_STATS_H */
