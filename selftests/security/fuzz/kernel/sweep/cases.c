@@ -132,6 +132,8 @@ const struct sweep_case sweep_cases[] = {
 	  OBJECTS(MEMBER, 2), "", NETLINK(1), CASE_REPEATS },
 	{ "dump views", NETWORK, OBJECTS(VIEW, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump services", "ring;" SERVER, OBJECTS(SERVICE, 1), "", NETLINK(0), CASE_REPEATS },
+	{ "dump the statistics of services", "ring;" SERVER, OBJECTS(SERVICE_STATS, 1), "",
+	  NETLINK(0), CASE_REPEATS },
 	{ "dump topics", "ring;" SUBSCRIBER, OBJECTS(TOPIC, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump statuses", "ring; attach; ioctl call=STATUS", OBJECTS(STATUS, 1), "", NETLINK(0),
 	  CASE_REPEATS },

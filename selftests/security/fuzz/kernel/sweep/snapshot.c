@@ -81,7 +81,8 @@ void snapshot_take(struct snapshot *s, unsigned int host)
 
 	s->count = 0;
 	for (cmd = 0; cmd < FAMILY_COMMANDS; cmd++) {
-		if (!family_command(cmd)->dumps)
+		/* The statistics of services also count a call that has failed. */
+		if (!family_command(cmd)->dumps || cmd == DMRING_CMD_SERVICE_STATS_GET)
 			continue;
 		family_request(&r, cmd, true, NULL);
 		ret = family_send(&r, host, add_object, s);
