@@ -53,7 +53,7 @@ TEST_F(tables, calls_call_numbers_cannot_be_guessed_or_reused)
 }
 
 #define GROUP	(DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
-#define MANY	(2 * GROUP + 100)
+#define MANY	(2 * GROUP + 101)	/* the last chunk is partly filled */
 
 static struct dmring_call *many[MANY];
 
