@@ -6,7 +6,7 @@
 
 #define MESSAGES	300
 #define LONGEST		700
-#define STARTED		38	/* this message is short and has a topic, so it takes the fast path */
+#define STARTED		38	/* this message is short and has a topic, as the fast path needs */
 
 static struct dmring *sender;
 
