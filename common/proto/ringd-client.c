@@ -21,6 +21,7 @@
 #include "ringd-client.h"
 
 #define FIRST_SIZE	65536	/* bytes of the buffer for a response, which grows */
+#define SHORT_MAX	262144	/* bytes of a response, except to a survey */
 #define TRIES		100	/* while ringd closes the connection without a response */
 #define RETRY_US	10000
 
@@ -131,12 +132,12 @@ static int send_request(int fd, struct json_object *request)
 	return send(fd, "\n", 1, MSG_NOSIGNAL) == 1 ? 0 : -errno;
 }
 
-static int grow(char **text, size_t *size)
+static int grow(char **text, size_t *size, size_t max)
 {
 	size_t more = *size ? 2 * *size : FIRST_SIZE;
 	char *larger;
 
-	if (more > RINGD_RESPONSE_MAX)
+	if (more > max)
 		return -EMSGSIZE;
 	larger = realloc(*text, more);
 	if (!larger)
@@ -148,13 +149,13 @@ static int grow(char **text, size_t *size)
 }
 
 /* Reads up to a newline or EOF into *@text, for free(). Returns the length or a negative errno. */
-static ssize_t read_response(int fd, char **text)
+static ssize_t read_response(int fd, char **text, size_t max)
 {
 	size_t len = 0, size = 0;
 	ssize_t n;
 
 	do {
-		n = len == size ? grow(text, &size) : 0;
+		n = len == size ? grow(text, &size, max) : 0;
 		if (n)
 			return n;
 
@@ -178,11 +179,12 @@ static int parse(const char *text, size_t len, struct json_object **response)
 
 static int transact(int fd, struct json_object *request, struct json_object **response)
 {
+	bool is_survey = !strcmp(field_text(request, "do"), "survey");
 	ssize_t len = send_request(fd, request);
 	char *text = NULL;
 
 	if (!len)
-		len = read_response(fd, &text);
+		len = read_response(fd, &text, is_survey ? RINGD_RESPONSE_MAX : SHORT_MAX);
 	if (!len || len == -EPIPE)
 		len = -ECONNRESET;
 	if (len > 0)
