@@ -12,6 +12,8 @@
  * Links: common/text/[a-z]*.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c ctl/bootstrap.c
+ * Links: ctl/survey/[a-z]*.c common/client/host-lists*.c common/client/lagging.c
+ * Links: common/health/service-stats.c common/health/report.c
  * Links: common/conf/[a-z]*.c common/proto/json-parse.c ulib/delegate.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c
  */
@@ -31,6 +33,7 @@
 #include "common/util/signals.h"
 #include "common/util/files.h"
 #include "common/util/utf8.h"
+#include "common/proto/ringd-client.h"
 #include "ctl/ringctl.h"
 #include "ctl/init/init.h"
 #include "ctl/msg/msg.h"
@@ -68,6 +71,15 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 {
 	*error = strdup("ringd is not running");
 	return -ENOENT;
+}
+
+const char *const ringd_survey_lists[SURVEY_LISTS] = {
+	"members", "links", "subscriptions", "services",
+};
+
+int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **error)
+{
+	return ringd_request("survey", ring, 0, response, error);
 }
 
 struct json_object *ringd_status_waits(struct json_object *response) { return NULL; }
