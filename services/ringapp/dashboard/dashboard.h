@@ -57,7 +57,7 @@ struct json_object *cluster_describe(struct json_object *all, unsigned int hidde
 /* May the client see the calls of a single host? common/health/service-stats.h has the rule. */
 bool cluster_shows_host_calls(struct json_object *ring, unsigned int hidden);
 
-/* Lends the last result of call_rates_update(). NULL: there is none that the client may see. */
+/* A borrowed reference to the last result of call_rates_update(), or NULL if none may be seen */
 struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden);
 
 /* The same for call_totals_update() */
@@ -80,8 +80,8 @@ bool call_rates_hosts_changed(struct json_object *survey, char **previous);
 /* call-totals.c: Counters of each service's calls in the whole ring */
 
 /*
- * Takes ringd's next @survey. Lends an object like that of service_stats_total() until the next
- * call. Returns NULL if the survey has failed.
+ * Takes ringd's next @survey. The result is like that of service_stats_total(), and is valid until
+ * the next call. Returns NULL if the survey has failed.
  */
 struct json_object *call_totals_update(struct json_object *survey);
 

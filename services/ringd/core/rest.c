@@ -10,7 +10,7 @@
 
 #define REST_AFTER	(5000 * DMRING_NS_PER_MS)	/* until then, a change is repeated */
 #define REST_FACTOR	10	/* idle intervals from one report or poll to the next */
-#define REST_REPORTS	5	/* the base ring stands in for so many reports */
+#define REST_REPORTS	5	/* the base ring replaces so many reports */
 
 static bool is_resting(const struct coordinator *c)
 {
