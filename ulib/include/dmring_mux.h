@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: a connection that many tasks share, for the bindings of other languages
+ *
+ * A multiplexer owns a connection, and has the rules that every binding needs: a queue for each
+ * subscription, a limit for running handlers, and operations that wait without a thread. It has
+ * one descriptor. Whenever that is readable, the binding calls dmring_mux_read(), and passes the
+ * records to its tasks.
+ *
+ * Threads: one thread at a time may use a multiplexer, and it need not be the same one. Functions
+ * that may block are tagged [blocks], and no other one does. A child of fork() must not use it.
+ *
+ * IDs: the binding names each subscription and operation with a number from 1 to 2^53 - 1, and uses
+ * no number twice. An operation returns -errno, 0 if it is complete, or DMRING_MUX_PENDING. Exactly
+ * one DMRING_MUX_RESULT follows the latter, unless the multiplexer is closed first.
+ *
+ * All arguments are copied. Headers are strings as in <dmring.h>, or NULL. Any function that can
+ * fail can return -ENOMEM.
+ */
+#ifndef DMRING_MUX_H
+#define DMRING_MUX_H
+
+#include <dmring.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define DMRING_MUX_PENDING	1
+
+/* dmring_mux_publish() */
+#define DMRING_MUX_CONFIRM	1U	/* the result waits until the message cannot be lost */
+
+/* The records of dmring_mux_take() */
+#define DMRING_MUX_MESSAGE	1	/* the name is its topic, or empty */
+#define DMRING_MUX_GAP		2	/* messages may be missing here; the data says why */
+
+/* The records of dmring_mux_read() */
+#define DMRING_MUX_READY	3	/* subscription @id has records again */
+/*
+ * Operation @id has ended with @error. The data is the error message, or the reply of a call. For
+ * a call, @value is the result of dmring_outcome().
+ */
+#define DMRING_MUX_RESULT	4
+/*
+ * A request for the service with that name. @id is its capability, which may use all 64 bits, or 0
+ * if it is one-way. @value is the time until its deadline in ms, or negative if it has none. Start
+ * its handler at once, and answer it exactly once, even if it is one-way or has expired.
+ */
+#define DMRING_MUX_REQUEST	5
+/*
+ * The first record, and one after each change. @value is DMRING_STATE_ATTACHED or
+ * DMRING_STATE_CONNECTING, and the data says why for the latter. @id is dmring_reconnects().
+ */
+#define DMRING_MUX_STATE	6
+/*
+ * The last record, after the results of all operations. @error is 0 after a successful drain, and
+ * otherwise the data says why. Subscriptions keep their records. All new operations fail.
+ */
+#define DMRING_MUX_END		7
+
+struct dmring_mux;
+
+/**
+ * struct dmring_mux_record - the head of a record. Its name, headers and data follow, without NULs
+ * @size: the distance to the next record; a multiple of 8
+ * @type: DMRING_MUX_MESSAGE or one of the others above, which describe the further fields
+ * @name_len: length of the name
+ * @id: see @type
+ * @error: 0 or -errno
+ * @value: see @type
+ * @headers_len: length of the headers, which have a line "NAME: VALUE\n" each
+ * @len: length of the data
+ */
+struct dmring_mux_record {
+	__u32 size;
+	__u16 type;
+	__u16 name_len;
+	__u64 id;
+	__s32 error;
+	__s32 value;
+	__u32 headers_len;
+	__u32 len;
+};
+
+/* Consecutive records. They are valid only until the next call with their multiplexer. */
+struct dmring_mux_batch {
+	const void *records;
+	size_t size;
+};
+
+/* A point in the sequence of what a multiplexer has sent; see dmring_mux_flush() */
+struct dmring_mux_mark {
+	__u64 accepted;
+	__u64 one_way_losses;
+};
+
+/* [blocks] dmring_connect() with DMRING_LAZY. It tries once, and DMRING_MUX_STATE tells the rest.
+ * The caller owns *@mux until dmring_mux_close(). @opts may be NULL, and must have no services and
+ * none of DMRING_EVENTS, DMRING_BATCH and DMRING_NO_RECONNECT. Its max_requests also limits the
+ * running handlers of one-way and expired requests. A ring in process scope is private to the
+ * process, and by default takes messages of every size. dmring_why() has the error message.
+ */
+int dmring_mux_open(struct dmring_mux **mux, const char *name,
+		    const struct dmring_opts *opts) DMRING_MUST_CHECK;
+
+/* [blocks] dmring_detach(). Pending operations end without a result. Stop polling first. */
+void dmring_mux_close(struct dmring_mux *mux);
+
+/* Return the descriptor on which to wait for EPOLLIN, level-triggered or edge-triggered. It never
+ * changes, and @mux owns it. No other descriptor and no timer is needed.
+ */
+int dmring_mux_fd(struct dmring_mux *mux);
+
+/* Return the connection, only for the functions that show its state or its limits. */
+struct dmring *dmring_mux_connection(struct dmring_mux *mux);
+
+/* Return the error message of the last function that has failed, unless that one blocks. It is
+ * never empty, and is valid until the next call with @mux.
+ */
+const char *dmring_mux_why(struct dmring_mux *mux);
+
+/* Do a limited amount of work, and store its records in @batch, which may be empty. Returns 1 if it
+ * must be called again, or 0 if the caller may wait for the descriptor. Start the handlers before
+ * that call: if they block the caller, it gets one request at a time, and other servers get the
+ * rest. -ENOMEM is final, because records may be lost.
+ */
+int dmring_mux_read(struct dmring_mux *mux, struct dmring_mux_batch *batch) DMRING_MUST_CHECK;
+
+/* Begin subscription @id, as dmring_subscribe(). If @topic is NULL, it gets the messages without a
+ * topic. Several subscriptions can match a message, and each one gets it. This is also operation
+ * @id, which ends when the subscription is in effect. Later messages and calls wait for that.
+ *
+ * The subscription exists unless this function itself fails. So call dmring_mux_unsubscribe() also
+ * after a result with an error.
+ */
+int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, size_t len,
+			 unsigned int flags) DMRING_MUST_CHECK;
+
+/* End subscription @id if it exists, and discard its records. */
+void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id);
+
+/* Remove the next records of subscription @id, and store them in @batch. Call it again when they
+ * are handled. A slow reader gets one at a time. Only an empty batch leads to a DMRING_MUX_READY,
+ * so a reader starts with this function. A subscription that does not exist is empty.
+ *
+ * When the queues are full, further messages wait as for any slow reader. But other subscriptions
+ * do not wait for one that has stopped for a second. That one gets a gap instead.
+ */
+void dmring_mux_take(struct dmring_mux *mux, __u64 id, struct dmring_mux_batch *batch);
+
+/* Operation @id: dmring_publish_with(), with @flags. It waits for space, in the order of the calls.
+ * -ECONNRESET reports once that earlier messages may be lost. This one is then not sent, unless the
+ * error is that of its own confirmation.
+ */
+int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size_t topic_len,
+		       const void *data, size_t len, const char *headers,
+		       unsigned int flags) DMRING_MUST_CHECK;
+
+/* Store the present point in @mark. */
+void dmring_mux_mark(struct dmring_mux *mux, struct dmring_mux_mark *mark);
+
+/* Operation @id: wait until the messages from @since to this call are confirmed, whichever task has
+ * sent them. -ECONNRESET: one of them may be lost, or a one-way request has been lost since then.
+ * Unlike with dmring_flush(), no other task can take that error away.
+ */
+int dmring_mux_flush(struct dmring_mux *mux, __u64 id,
+		     const struct dmring_mux_mark *since) DMRING_MUST_CHECK;
+
+/* Operation @id: dmring_call_begin_with(). It never returns 0. If it fails, nothing was sent. */
+int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const void *data,
+		    size_t len, const char *headers, unsigned int flags,
+		    int timeout_ms) DMRING_MUST_CHECK;
+
+/* End operation @id with -ECANCELED, unless it has ended. Its result follows promptly. A message or
+ * a request that has not been sent never will be.
+ */
+void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
+
+/* [blocks] dmring_offer() and dmring_withdraw(). Any threads may call these two, even while another
+ * one uses @mux. Requests can arrive before the former returns, and after the latter has returned.
+ * dmring_why() has the error message.
+ */
+int dmring_mux_offer(struct dmring_mux *mux, const char *service) DMRING_MUST_CHECK;
+int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
+
+/* Answer the request @cap. The answer waits here for space if necessary. After an error such as
+ * -EMSGSIZE, the request is still unanswered, so pass that error to dmring_mux_refuse().
+ */
+int dmring_mux_reply(struct dmring_mux *mux, __u64 cap, const void *data, size_t len,
+		     const char *headers) DMRING_MUST_CHECK;
+
+/* Answer the request @cap with @error, of either sign; one that is no errno becomes EIO. @why is
+ * UTF-8, and is cut to fit. If @is_nested, the error is that of a call that the handler has made.
+ * Its errno is then replaced unless it is a timeout, so that no client takes it for its own.
+ */
+void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char *why,
+		       int is_nested);
+
+/* dmring_drain(). DMRING_MUX_END follows when all requests are answered, all operations have ended,
+ * the subscriptions that have a reader are empty, and all messages are confirmed. Its error is
+ * -ETIME after @timeout_ms, and -ECONNRESET if messages may be lost. Only the first call counts.
+ */
+void dmring_mux_drain(struct dmring_mux *mux, int timeout_ms);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* DMRING_MUX_H */
