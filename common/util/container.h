@@ -4,7 +4,7 @@
  *
  * Most containers share the host's user IDs. Their root has the ID 0, and can switch to any other.
  * So a server that grants privileges to an ID must also ask where the peer runs.
- * Documentation/security.rst has the rules.
+ * CONFINED CLIENTS in dmring-host(1) has the rules.
  */
 #ifndef COMMON_UTIL_CONTAINER_H
 #define COMMON_UTIL_CONTAINER_H
