@@ -4,7 +4,7 @@
 
 NAME := dmring
 ARCHIVE := libdmring-core.a
-SRCS := $(sort $(wildcard *.c host/*.c kernel/*.c process/*.c api/*.c connection/*.c))
+SRCS := $(sort $(wildcard *.c host/*.c kernel/*.c process/*.c api/*.c connection/*.c mux/*.c))
 PACKAGES := liburcu-bp
 CLEAN := libdmring.a commit.stamp
 include ../tools/library.mk
@@ -36,7 +36,7 @@ install:
 	$(ALIASES) | while read -r name page; do ln -sf $$page $(call dest,$(MANDIR))/man3/$$name || exit; done
 
 uninstall:
-	$(RM) $(addprefix $(call dest,$(INCLUDEDIR))/,dmring.h dmring.hpp dmring_table.h \
+	$(RM) $(addprefix $(call dest,$(INCLUDEDIR))/,dmring.h dmring.hpp dmring_mux.h dmring_table.h \
 		linux/dmring.h linux/dmring_netlink.h)
 	$(RM) $(addprefix $(call dest,$(MANDIR))/man3/,$(notdir $(PAGES)) $(shell $(ALIASES) | cut -d' ' -f1))
 	rmdir --ignore-fail-on-non-empty $(call dest,$(INCLUDEDIR))/linux $(call dest,$(MANDIR))/man3 2>/dev/null || :

@@ -30,6 +30,7 @@
  *     dispatch     the dispatch thread
  *     attach       attach and detach
  *   connection/    dmring_connect(): a handle for many threads that replaces its member
+ *   mux/           <dmring_mux.h>: a connection that the tasks of another language share
  *   compat/        forwarders to libdmring-table, in the shared library only
  *
  * struct dmring is the common head of all kinds of handle. The send side writes @open and the
@@ -72,6 +73,11 @@ enum dmring_want {
 /* Private bits of dmring.flags */
 #define IS_CONNECTION	0x80000000U	/* the handle is from dmring_connect() */
 #define IN_CONNECTION	0x40000000U	/* the handle is the member of such a connection */
+
+/* The flags that only dmring_connect() takes */
+#define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
+
+#define ERRNO_MAX	4095
 
 /* Marks the cookies of dmring_call(). Other receive functions skip their replies. */
 #define SYNC_COOKIE	0x8000000000000000ULL
@@ -301,6 +307,8 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 #define dmring_gap_error(reason)	dmring_fail(-EOVERFLOW, "%s", dmring_gap_str(reason))
 
 #define UNCONFIRMED_TEXT "not all hosts have confirmed the messages; the outcome is unknown"
+#define ONE_WAY_LOST_TEXT \
+	"one-way requests may be lost: no server has taken them, or the connection was lost"
 #define NO_SPACE_TEXT	"timed out waiting for space to send"
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 

@@ -15,7 +15,6 @@
 #include "../clock.h"
 #include "../internal.h"
 
-#define ERRNO_MAX	4095
 #define STATUS_BATCH	64
 #define HELD_TRIES	64	/* each try leaves a reply queued behind the held messages */
 #define PROMPT_TRIES	3	/* without a delay */

@@ -16,7 +16,6 @@
 #include "state.h"
 #include "wait.h"
 
-#define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
 #define NOTICE_MS	5000
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
 #define ONE_TRY_MS	5000	/* how long a single attempt waits for a busy dmring-host */

@@ -306,8 +306,7 @@ static int report_undelivered(struct connection *c)
 	c->reported_losses = count;
 	if (self->next_loss)
 		self->next_loss = count + 1;
-	return dmring_fail(-ECONNRESET,
-			   "one-way requests may be lost: no server has taken them, or the connection was lost");
+	return dmring_fail(-ECONNRESET, ONE_WAY_LOST_TEXT);
 }
 
 static int flush(struct connection *c, __u64 last, int timeout_ms)

@@ -55,7 +55,8 @@ extern "C" {
 #define DMRING_MUX_STATE	6
 /*
  * The last record, after the results of all operations. @error is 0 after a successful drain, and
- * otherwise the data says why. Subscriptions keep their records. All new operations fail.
+ * otherwise the data says why. Subscriptions keep their records, and all new operations fail. Stop
+ * polling then, because the descriptor may stay readable.
  */
 #define DMRING_MUX_END		7
 

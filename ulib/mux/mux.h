@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: the multiplexer of <dmring_mux.h>
+ *
+ * It is a user of a connection's public functions, and never waits in one of them.
+ *
+ *   records         queues of records
+ *   output          the records of dmring_mux_read(), and what the descriptor shows
+ *   queues          the records of subscriptions, and their backpressure
+ *   subscriptions   which queues get a message
+ *   operations      messages, confirmations and calls that are pending
+ *   services        requests, their limit and their answers
+ *   read            dmring_mux_read(), the state and the drain
+ *   open            the beginning and the end
+ *
+ * Calls only go upwards in this list. The binding serializes its calls, which protects all fields
+ * that do not name a lock.
+ */
+#ifndef DMRING_MUX_MUX_H
+#define DMRING_MUX_MUX_H
+
+#include <pthread.h>
+#include <urcu/list.h>
+
+#include "../clock.h"
+#include "pace.h"
+#include "records.h"
+
+#define MUX_WHY_SIZE	256
+
+/* The descriptor can miss a sender's turn if another one fails right then. */
+#define RETRY_MS	100
+
+/**
+ * struct output - what the binding sees
+ * @records: those for the next dmring_mux_read()
+ * @set: the epoll set of dmring_read_fd(), to which @timer is added
+ * @timer: a timerfd, or -1
+ * @timer_at: when (ns) it expires; 0 for never
+ * @awaits_space: @set also reports that the connection is writable
+ * @has_lost: a record is missing for lack of memory
+ */
+struct output {
+	struct records records;
+	int set;
+	int timer;
+	__u64 timer_at;
+	bool awaits_space;
+	bool has_lost;
+};
+
+/**
+ * struct queues - the queues of all subscriptions
+ * @all: @count of them
+ * @busy: those that have records, or whose reader is working on some
+ * @bytes: the size of all their records
+ * @paused_at: when (ns) messages were last paused
+ * @review_at: when (ns) the lag is reported again; 0 if none is reported
+ */
+struct queues {
+	struct cds_list_head all;
+	size_t count;
+	struct cds_list_head busy;
+	size_t bytes;
+	__u64 paused_at;
+	__u64 review_at;
+};
+
+/**
+ * struct subscriptions - trees for tsearch(3)
+ * @by_id: struct subscription
+ * @filters: struct filter
+ * @prefixes: how many filters are prefixes of each length. None is @prefix_end bytes or longer
+ */
+struct subscriptions {
+	void *by_id;
+	void *filters;
+	__u32 prefixes[DMRING_TOPIC_MAX + 1];
+	size_t prefix_end;
+};
+
+/* Each pending operation is in one line, where the oldest is first. */
+enum line {
+	LINE_CHANGES,		/* subscriptions that are not in effect yet */
+	LINE_MESSAGES,		/* unsent messages, and flushes that follow them */
+	LINE_CONFIRMS,
+	LINE_UNSENT_CALLS,	/* they follow a subscription */
+	LINE_CALLS,
+	LINES
+};
+
+/* @by_id is a tree for tsearch(3). @serial is that of the newest operation. */
+struct operations {
+	void *by_id;
+	struct cds_list_head lines[LINES];
+	__u64 serial;
+};
+
+/**
+ * struct services - the server's side
+ * @offer_lock: held during dmring_offer(), which may block
+ * @lock: protects @names, @count and @offering. Taken after @offer_lock
+ * @names: by the number of the service; "" if unknown
+ * @offering: the name for which dmring_offer() is running, or ""
+ * @running: requests that the binding has got, and whose answers are not sent; at most @limit
+ * @answers: those that wait for space, oldest first
+ */
+struct services {
+	pthread_mutex_t offer_lock;
+	pthread_mutex_t lock;
+	char (*names)[DMRING_NAME_SIZE];
+	size_t count;
+	char offering[DMRING_NAME_SIZE];
+
+	size_t running;
+	size_t limit;
+	struct cds_list_head answers;
+	struct pace pace;
+};
+
+/**
+ * struct drain - the part of a drain that follows the connection's
+ * @until: the deadline (ns); 0 if no drain has begun
+ * @result: the connection's, or 0
+ * @first: the number of the first message that this result does not cover
+ */
+struct drain {
+	__u64 until;
+	int result;
+	__u64 first;
+};
+
+/**
+ * struct dmring_mux - a multiplexer
+ * @r: its connection; invariant
+ * @paused: DMRING_PAUSE_*
+ * @state: that of the last DMRING_MUX_STATE, or -1. @reconnects is its count
+ * @end: after DMRING_MUX_END, the error of all operations; @end_why has its message
+ * @why: for dmring_mux_why()
+ */
+struct dmring_mux {
+	struct dmring *r;
+	unsigned int paused;
+	int state;
+	__u64 reconnects;
+	int end;
+	char end_why[MUX_WHY_SIZE];
+	char why[MUX_WHY_SIZE];
+
+	struct output output;
+	struct queues queues;
+	struct subscriptions subscriptions;
+	struct operations operations;
+	struct services services;
+	struct drain drain;
+};
+
+/* Does this result of a function with a timeout of 0 mean "not yet"? */
+static inline bool is_pending(int ret)
+{
+	return ret == -EAGAIN || ret == -ETIMEDOUT;
+}
+
+/* The message for @error, which this thread has just got */
+static inline const char *why_of(int error)
+{
+	return *dmring_why() ? dmring_why() : dmring_strerror(error);
+}
+
+/* For tsearch(3), in trees of structures that start with their ID */
+static inline int compare_ids(const void *a, const void *b)
+{
+	return (*(const __u64 *)a > *(const __u64 *)b) - (*(const __u64 *)a < *(const __u64 *)b);
+}
+
+#endif /* DMRING_MUX_MUX_H */

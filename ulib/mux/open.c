@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the beginning and the end of a multiplexer
+ */
+#include <stdio.h>
+
+#include "operations.h"
+#include "output.h"
+#include "services.h"
+#include "subscriptions.h"
+
+#define UNFIT_FLAGS	(DMRING_EVENTS | DMRING_BATCH | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
+
+/* A member of a private ring holds as much as the default log of a real one. */
+#define PRIVATE_BYTES	(16 << 20)
+#define PRIVATE_LEN	(1 << 20)
+
+static int read_opts(struct dmring_opts *o, const struct dmring_opts *from, const char *name)
+{
+	int ret = dmring_read_opts(o, from, name, CONNECT_FLAGS);
+
+	if (ret)
+		return ret;
+	if (o->flags & UNFIT_FLAGS)
+		return dmring_fail(-EINVAL, "a multiplexer does not take the flags %#x",
+				   o->flags & UNFIT_FLAGS);
+	if (o->services)
+		return dmring_fail(-EINVAL, "opts.services is set; use dmring_mux_offer() instead");
+
+	o->size = sizeof(*o);
+	o->flags |= DMRING_LAZY;
+	if (o->scope == DMRING_PROCESS) {
+		o->out_size = o->out_size ?: PRIVATE_BYTES;
+		o->queue_len = o->queue_len ?: PRIVATE_LEN;
+	}
+	return 0;
+}
+
+static void init(struct dmring_mux *m, const struct dmring_opts *o)
+{
+	m->state = -1;
+	m->output.timer = -1;
+	CDS_INIT_LIST_HEAD(&m->queues.all);
+	CDS_INIT_LIST_HEAD(&m->queues.busy);
+	for (int line = 0; line < LINES; line++)
+		CDS_INIT_LIST_HEAD(&m->operations.lines[line]);
+	dmring_mux_init_services(m, o->max_requests);
+}
+
+/* Closing clears the error message. */
+static int give_up(struct dmring_mux *m, int error)
+{
+	char why[MUX_WHY_SIZE];
+
+	snprintf(why, sizeof(why), "%s", why_of(error));
+	dmring_mux_close(m);
+	return dmring_fail(error, "%s", why);
+}
+
+int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmring_opts *opts)
+{
+	struct dmring_mux *m;
+	struct dmring_opts o;
+	int ret = read_opts(&o, opts, name);
+
+	*mux = NULL;
+	if (ret)
+		return ret;
+
+	m = calloc(1, sizeof(*m));
+	if (!m)
+		return dmring_fail(-ENOMEM, "cannot connect: out of memory");
+	init(m, &o);
+
+	ret = dmring_connect(&m->r, name, &o, 0) ?: dmring_serve_self(m->r) ?:
+	      dmring_mux_open_output(m);
+	if (ret)
+		return give_up(m, ret);
+
+	wake_binding(m);
+	*mux = m;
+	return 0;
+}
+
+void dmring_mux_close(struct dmring_mux *mux)
+{
+	dmring_mux_free_operations(mux);
+	dmring_mux_free_subscriptions(mux);
+	dmring_mux_free_services(mux);
+	dmring_mux_close_output(mux);
+
+	if (mux->r)
+		dmring_detach(mux->r);
+	free(mux);
+}
+
+struct dmring *dmring_mux_connection(struct dmring_mux *mux)
+{
+	return mux->r;
+}

@@ -1,0 +1,458 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the operations of a multiplexer
+ *
+ * Each one is first tried with the caller's arguments. Only one that has to wait is copied.
+ */
+#include <search.h>
+
+#include "operations.h"
+#include "output.h"
+#include "subscriptions.h"
+
+/**
+ * struct operation - an operation
+ * @id: the binding's; also the cookie for the connection
+ * @line: where it waits, as @node
+ * @serial: its place among all operations
+ * @name: the topic of @name_len bytes or NULL, or the service with its NUL
+ * @flags: those of its function
+ * @deadline: of a call (ns); 0 for never
+ * @call: the call, once it has begun
+ * @is_flush: it has no message. It fails if there are more than @one_way_losses
+ * @first: with @last, the numbers of the messages to confirm
+ * @copy: the memory of @name, @data and @headers
+ */
+struct operation {
+	__u64 id;
+	enum line line;
+	struct cds_list_head node;
+	__u64 serial;
+
+	const void *name;
+	size_t name_len;
+	const void *data;
+	size_t len;
+	const char *headers;
+	unsigned int flags;
+
+	__u64 deadline;
+	struct dmring_result *call;
+	bool is_flush;
+	__u64 one_way_losses;
+	__u64 first;
+	__u64 last;
+	char copy[];
+};
+
+static struct operation *first_in(struct dmring_mux *m, enum line line)
+{
+	struct cds_list_head *list = &m->operations.lines[line];
+
+	return cds_list_empty(list) ? NULL : container_of(list->next, struct operation, node);
+}
+
+static struct operation *find_operation(struct dmring_mux *m, __u64 id)
+{
+	struct operation **found = tfind(&id, &m->operations.by_id, compare_ids);
+
+	return found ? *found : NULL;
+}
+
+static void move_to(struct dmring_mux *m, struct operation *op, enum line line)
+{
+	op->line = line;
+	cds_list_del(&op->node);
+	cds_list_add_tail(&op->node, &m->operations.lines[line]);
+}
+
+/* What a program does after subscribing may cause messages, which must not be missed. */
+static bool follows_change(struct dmring_mux *m, const struct operation *op)
+{
+	struct operation *change = first_in(m, LINE_CHANGES);
+
+	return change && change->serial < op->serial;
+}
+
+static int no_memory(void)
+{
+	return dmring_fail(-ENOMEM, "cannot begin the operation: out of memory");
+}
+
+static const void *copy_part(char **to, const void *from, size_t len)
+{
+	char *copy = *to;
+
+	if (!from)
+		return NULL;
+
+	*to = mempcpy(copy, from, len);
+	return copy;
+}
+
+/* Put a copy of @from into its line. Returns NULL if out of memory. */
+static struct operation *keep(struct dmring_mux *m, const struct operation *from)
+{
+	size_t headers_size = from->headers ? strlen(from->headers) + 1 : 0;
+	struct operation *op = malloc(sizeof(*op) + from->name_len + from->len + headers_size);
+	char *to;
+
+	if (!op)
+		return NULL;
+
+	*op = *from;
+	to = op->copy;
+	op->name = copy_part(&to, from->name, from->name_len);
+	op->data = copy_part(&to, from->data, from->len);
+	op->headers = copy_part(&to, from->headers, headers_size);
+	if (!tsearch(op, &m->operations.by_id, compare_ids)) {
+		free(op);
+		return NULL;
+	}
+
+	cds_list_add_tail(&op->node, &m->operations.lines[op->line]);
+	return op;
+}
+
+static void forget(struct dmring_mux *m, struct operation *op)
+{
+	if (op->call)
+		dmring_call_end(op->call);
+	tdelete(op, &m->operations.by_id, compare_ids);
+	cds_list_del(&op->node);
+	free(op);
+}
+
+/* Not for a call that has begun */
+static void finish(struct dmring_mux *m, struct operation *op, int error, const char *why)
+{
+	struct dmring_mux_record head = { .type = DMRING_MUX_RESULT, .id = op->id, .error = error };
+
+	if (op->line == LINE_UNSENT_CALLS)
+		head.value = DMRING_NOT_EXECUTED;
+	dmring_mux_emit_text(m, head, error ? why : "");
+	forget(m, op);
+}
+
+/* The start of each operation. Returns 0 or -errno. */
+static int admit(struct dmring_mux *m, struct operation *op)
+{
+	op->serial = ++m->operations.serial;
+	return m->end ? dmring_fail(m->end, "%s", m->end_why) : 0;
+}
+
+/*
+ * Subscriptions
+ */
+
+static int start_change(struct dmring_mux *m, __u64 id, const void *topic, size_t len,
+			unsigned int flags)
+{
+	int ret = 0;
+
+	if (topic)
+		ret = dmring_subscribe_start(m->r, topic, len, flags, id);
+	else if (m->r->flags & DMRING_SEND_ONLY)
+		ret = dmring_fail(-EOPNOTSUPP, "a send-only member cannot subscribe");
+	if (ret)
+		return ret;
+
+	return dmring_mux_add_subscription(m, id, topic, len, flags) ? no_memory() : 0;
+}
+
+int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, size_t len,
+			 unsigned int flags)
+{
+	struct operation op = { .id = id, .line = LINE_CHANGES };
+	int ret = admit(mux, &op) ?: start_change(mux, id, topic, len, flags);
+
+	if (ret || !topic)
+		return dmring_mux_result(mux, ret);
+	if (keep(mux, &op))
+		return DMRING_MUX_PENDING;
+
+	dmring_mux_unsubscribe(mux, id);
+	return dmring_mux_result(mux, no_memory());
+}
+
+/* Another subscription may have the same topic. */
+static void finish_change(struct dmring_mux *m, struct operation *op, const struct dmring_msg *reply)
+{
+	char why[MUX_WHY_SIZE];
+
+	dmring_copy_text(why, sizeof(why), reply->data, reply->len);
+	finish(m, op, reply->error == -EEXIST ? 0 : reply->error, why);
+}
+
+/*
+ * Messages and confirmations
+ */
+
+/* Returns 0 if @op has left LINE_MESSAGES, or -errno. */
+static int try_send(struct dmring_mux *m, struct operation *op)
+{
+	int ret = op->is_flush ? 0 : dmring_publish_with(m->r, op->name, op->name_len, op->data,
+							 op->len, 0, op->headers);
+
+	if (ret || !(op->flags & DMRING_MUX_CONFIRM))
+		return ret;
+
+	op->last = dmring_accepted(m->r);
+	if (!op->is_flush)
+		op->first = op->last;
+	return 0;
+}
+
+static int try_confirm(struct dmring_mux *m, const struct operation *op)
+{
+	int ret = dmring_confirm(m->r, op->first, op->last, 0);
+
+	if (ret || !op->is_flush || dmring_one_way_losses(m->r) == op->one_way_losses)
+		return ret;
+	return dmring_fail(-ECONNRESET, ONE_WAY_LOST_TEXT);
+}
+
+/* The connection rejects such a message, so it need not wait for its turn. */
+static bool is_too_large(struct dmring_mux *m, const struct operation *op)
+{
+	return op->name_len > DMRING_TOPIC_MAX || op->len > dmring_max_payload(m->r, op->name_len);
+}
+
+static int await_send(struct dmring_mux *m, const struct operation *op, bool needs_space)
+{
+	if (!keep(m, op))
+		return no_memory();
+
+	if (needs_space)
+		dmring_mux_await_space(m, true);
+	return DMRING_MUX_PENDING;
+}
+
+static int begin_send(struct dmring_mux *m, struct operation *op)
+{
+	int ret;
+
+	if ((first_in(m, LINE_MESSAGES) || follows_change(m, op)) && !is_too_large(m, op))
+		return await_send(m, op, false);
+
+	ret = try_send(m, op);
+	if (is_pending(ret))
+		return await_send(m, op, true);
+	if (ret || !(op->flags & DMRING_MUX_CONFIRM))
+		return ret;
+
+	*op = (struct operation){
+		.id = op->id, .line = LINE_CONFIRMS, .first = op->first, .last = op->last,
+		.is_flush = op->is_flush, .one_way_losses = op->one_way_losses,
+	};
+	ret = try_confirm(m, op);
+	return is_pending(ret) ? await_send(m, op, true) : ret;
+}
+
+int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size_t topic_len,
+		       const void *data, size_t len, const char *headers, unsigned int flags)
+{
+	struct operation op = {
+		.id = id, .line = LINE_MESSAGES, .name = topic, .name_len = topic_len,
+		.data = data, .len = len, .headers = headers, .flags = flags,
+	};
+
+	return dmring_mux_result(mux, admit(mux, &op) ?: begin_send(mux, &op));
+}
+
+void dmring_mux_mark(struct dmring_mux *mux, struct dmring_mux_mark *mark)
+{
+	mark->accepted = dmring_accepted(mux->r);
+	mark->one_way_losses = dmring_one_way_losses(mux->r);
+}
+
+int dmring_mux_flush(struct dmring_mux *mux, __u64 id, const struct dmring_mux_mark *since)
+{
+	struct operation op = {
+		.id = id, .line = LINE_MESSAGES, .flags = DMRING_MUX_CONFIRM, .is_flush = true,
+		.first = since->accepted + 1, .one_way_losses = since->one_way_losses,
+	};
+
+	return dmring_mux_result(mux, admit(mux, &op) ?: begin_send(mux, &op));
+}
+
+/* Returns true if a message needs space. */
+static bool retry_messages(struct dmring_mux *m)
+{
+	struct operation *op;
+
+	while ((op = first_in(m, LINE_MESSAGES)) && !follows_change(m, op)) {
+		int ret = try_send(m, op);
+
+		if (is_pending(ret))
+			return true;
+		if (ret || !(op->flags & DMRING_MUX_CONFIRM))
+			finish(m, op, ret, why_of(ret));
+		else
+			move_to(m, op, LINE_CONFIRMS);
+	}
+	return false;
+}
+
+/* Messages are confirmed in their order. Returns true if one is not confirmed yet. */
+static bool retry_confirms(struct dmring_mux *m)
+{
+	struct operation *op;
+
+	while ((op = first_in(m, LINE_CONFIRMS))) {
+		int ret = try_confirm(m, op);
+
+		if (is_pending(ret))
+			return true;
+		finish(m, op, ret, why_of(ret));
+	}
+	return false;
+}
+
+/*
+ * Calls
+ */
+
+/* Begin @op with the arguments in @args. Returns 0 or -ENOMEM. */
+static int begin_call(struct dmring_mux *m, struct operation *op, const struct operation *args)
+{
+	op->call = dmring_call_begin_with(m->r, args->name, args->data, args->len, op->id,
+					  args->flags, left_ms(args->deadline), args->headers);
+	if (!op->call)
+		return no_memory();
+
+	move_to(m, op, LINE_CALLS);
+	dmring_mux_wake_at(m, deadline_in(dmring_until(m->r)));
+	return 0;
+}
+
+static int start_call(struct dmring_mux *m, const struct operation *args)
+{
+	bool waits = (first_in(m, LINE_UNSENT_CALLS) || follows_change(m, args)) &&
+		     args->len <= DMRING_MSG_MAX;
+	struct operation bare = { .id = args->id, .line = LINE_UNSENT_CALLS };
+	struct operation *op = keep(m, waits ? args : &bare);
+	int ret;
+
+	if (!op)
+		return no_memory();
+	if (waits) {
+		dmring_mux_wake_at(m, op->deadline);
+		return DMRING_MUX_PENDING;
+	}
+
+	ret = begin_call(m, op, args);
+	if (ret)
+		forget(m, op);
+	return ret ?: DMRING_MUX_PENDING;
+}
+
+int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const void *data,
+		    size_t len, const char *headers, unsigned int flags, int timeout_ms)
+{
+	struct operation op = {
+		.id = id, .line = LINE_UNSENT_CALLS, .name = service,
+		.name_len = strlen(service) + 1, .data = data, .len = len, .headers = headers,
+		.flags = flags, .deadline = deadline_in(timeout_ms),
+	};
+
+	return dmring_mux_result(mux, admit(mux, &op) ?: start_call(mux, &op));
+}
+
+static void retry_calls(struct dmring_mux *m, __u64 now)
+{
+	struct operation *op, *next;
+
+	cds_list_for_each_entry_safe(op, next, &m->operations.lines[LINE_UNSENT_CALLS], node) {
+		if (op->deadline && op->deadline <= now)
+			finish(m, op, -ETIMEDOUT, "timed out waiting for earlier subscriptions");
+		else if (follows_change(m, op))
+			dmring_mux_wake_at(m, op->deadline);
+		else if (begin_call(m, op, op))
+			finish(m, op, -ENOMEM, dmring_why());
+	}
+}
+
+/* A call that has not ended is cancelled, and gets @error with the message @why. */
+static void finish_call(struct dmring_mux *m, struct operation *op, int error, const char *why)
+{
+	struct dmring_result *call = op->call;
+	struct parts p = { .head = { .type = DMRING_MUX_RESULT, .id = op->id } };
+	bool is_cut = dmring_call_wait(call, 0);
+
+	if (is_cut)
+		dmring_call_cancel(call);
+	if (is_cut && dmring_call_wait(call, 0))
+		return;
+
+	is_cut = is_cut && call->error == -ECANCELED;
+	p.head.error = is_cut ? error : call->error;
+	p.head.value = dmring_outcome(call->error, call->flags);
+	p.headers = call->headers;
+	p.head.headers_len = strlen(call->headers);
+
+	/* A server that rejects a request may give its own text. */
+	p.data = is_cut ? why : call->error && !call->len ? call->why : call->data;
+	p.head.len = p.data == call->data ? call->len : strlen(p.data);
+	dmring_mux_emit(m, &p);
+	forget(m, op);
+}
+
+/*
+ * All kinds
+ */
+
+static void abort_operation(struct dmring_mux *m, struct operation *op, int error, const char *why)
+{
+	if (op->call)
+		finish_call(m, op, error, why);
+	else
+		finish(m, op, error, why);
+}
+
+void dmring_mux_cancel(struct dmring_mux *mux, __u64 id)
+{
+	struct operation *op = find_operation(mux, id);
+
+	if (!op)
+		return;
+
+	abort_operation(mux, op, -ECANCELED, "the operation was cancelled");
+	wake_binding(mux);
+}
+
+void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply)
+{
+	struct operation *op = find_operation(m, reply->ref);
+
+	if (op && op->call)
+		finish_call(m, op, 0, "");
+	else if (op)
+		finish_change(m, op, reply);
+}
+
+bool dmring_mux_retry_operations(struct dmring_mux *m, __u64 now)
+{
+	bool needs_space = retry_messages(m);
+
+	retry_calls(m, now);
+	return retry_confirms(m) || needs_space;
+}
+
+void dmring_mux_end_operations(struct dmring_mux *m)
+{
+	struct operation *op, *next;
+
+	for (int line = 0; line < LINES; line++) {
+		cds_list_for_each_entry_safe(op, next, &m->operations.lines[line], node)
+			abort_operation(m, op, m->end, m->end_why);
+	}
+}
+
+void dmring_mux_free_operations(struct dmring_mux *m)
+{
+	for (int line = 0; line < LINES; line++) {
+		while (first_in(m, line))
+			forget(m, first_in(m, line));
+	}
+}

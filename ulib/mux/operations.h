@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the operations of a multiplexer that have not ended */
+#ifndef DMRING_MUX_OPERATIONS_H
+#define DMRING_MUX_OPERATIONS_H
+
+#include "mux.h"
+
+static inline bool has_operations(const struct dmring_mux *m)
+{
+	return m->operations.by_id;
+}
+
+/* Take a DMRING_REC_REPLY of the connection. */
+void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply);
+/* Repeat what is waiting. Returns true if something needs space or a confirmation. */
+bool dmring_mux_retry_operations(struct dmring_mux *m, __u64 now);
+/* End all of them with m->end. */
+void dmring_mux_end_operations(struct dmring_mux *m);
+/* Free all of them, without results. */
+void dmring_mux_free_operations(struct dmring_mux *m);
+
+#endif /* DMRING_MUX_OPERATIONS_H */

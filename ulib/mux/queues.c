@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the records that wait for the readers of a multiplexer's subscriptions
+ *
+ * The queues let a fast reader overtake a slow one. When they are full, the connection is paused,
+ * and is then a slow reader like any other.
+ */
+#include "output.h"
+#include "queues.h"
+
+#define SOLE_BYTES	(1 << 20)	/* for one queue; the connection's backlog has the rest */
+#define SHARED_BYTES	(16 << 20)	/* for several */
+#define IDLE_BYTES	4096		/* what an empty queue keeps */
+#define BATCH_RECORDS	512
+#define BATCH_BYTES	(64 << 10)
+
+#define STUCK_NS	1000000000ULL	/* as the ring's default for a reader that has stopped */
+#define RESUME_NS	10000000ULL
+#define REVIEW_NS	250000000ULL
+
+/* At a gap with one of these causes, the connection empties its backlog. */
+#define DISCARDING	(1U << DMRING_GAP_SLOW | 1U << DMRING_GAP_DISCONNECTED | \
+			 1U << DMRING_GAP_RECONNECTED)
+#define STUCK_TEXT	"messages were dropped, because this subscription was not read while others were"
+
+void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id)
+{
+	q->id = id;
+	CDS_INIT_LIST_HEAD(&q->busy_node);
+	cds_list_add_tail(&q->node, &m->queues.all);
+	m->queues.count++;
+}
+
+static void discard(struct dmring_mux *m, struct queue *q)
+{
+	m->queues.bytes -= records_size(&q->records);
+	dmring_records_clear(&q->records, 0);
+	q->count = 0;
+}
+
+void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q)
+{
+	discard(m, q);
+	cds_list_del(&q->busy_node);
+	cds_list_del(&q->node);
+	m->queues.count--;
+}
+
+static void announce(struct dmring_mux *m, struct queue *q, __u64 now)
+{
+	if (cds_list_empty(&q->busy_node)) {
+		cds_list_add_tail(&q->busy_node, &m->queues.busy);
+		q->moved_at = now;
+	}
+
+	if (q->is_awaited)
+		dmring_mux_emit(m, &(struct parts){ .head.type = DMRING_MUX_READY, .head.id = q->id });
+	q->is_awaited = false;
+}
+
+void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct parts *message)
+{
+	size_t size = dmring_records_add(&q->records, message);
+
+	if (!size) {
+		m->output.has_lost = true;
+		return;
+	}
+
+	m->queues.bytes += size;
+	q->ends_with_gap = message->head.type == DMRING_MUX_GAP;
+	if (!q->count++)
+		announce(m, q, message->head.id);
+}
+
+static void add_gap(struct dmring_mux *m, struct queue *q, const char *why, __u64 now)
+{
+	struct parts gap = {
+		.head = { .type = DMRING_MUX_GAP, .id = now, .error = -EOVERFLOW },
+		.head.len = strlen(why), .data = why,
+	};
+
+	if (!q->count || !q->ends_with_gap)
+		dmring_mux_enqueue(m, q, &gap);
+}
+
+/* If the queues kept what the backlog drops, a slow reader would learn of its gap much later. */
+void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
+{
+	bool discards = dmring_gap_causes(m->r) & DISCARDING;
+	const char *why = why_of(-EOVERFLOW);
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.all, node) {
+		if (discards)
+			discard(m, q);
+		add_gap(m, q, why, now);
+	}
+}
+
+static void drop_if_stuck(struct dmring_mux *m, __u64 now)
+{
+	struct queue *q, *largest = NULL;
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
+		if (!largest || records_size(&q->records) > records_size(&largest->records))
+			largest = q;
+	}
+
+	if (now - largest->moved_at < STUCK_NS || (m->queues.count == 1 && largest->has_reader))
+		return;
+
+	discard(m, largest);
+	add_gap(m, largest, STUCK_TEXT, now);
+}
+
+/*
+ * A pause costs as much as many messages, so it lasts until a fast reader has taken half of them.
+ * It also hides gaps, so it ends as soon as a slow reader has made any room.
+ */
+void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
+{
+	size_t limit = m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
+	struct queues *all = &m->queues;
+
+	if (all->bytes >= limit && (all->count > 1 || m->drain.until))
+		drop_if_stuck(m, now);
+
+	if (!(m->paused & DMRING_PAUSE_MESSAGES)) {
+		all->paused_at = now;
+		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, all->bytes >= limit);
+	} else if (all->bytes < (now - all->paused_at < RESUME_NS ? limit / 2 : limit)) {
+		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
+	}
+}
+
+static void rest(struct dmring_mux *m, struct queue *q)
+{
+	dmring_records_clear(&q->records, IDLE_BYTES);
+	cds_list_del_init(&q->busy_node);
+	q->is_awaited = true;
+	note_progress(m);
+}
+
+/* Returns how many records @batch has. */
+static unsigned int remove_batch(struct queue *q, unsigned int max, struct dmring_mux_batch *batch)
+{
+	unsigned int count = 0;
+
+	batch->records = first_record(&q->records);
+	for (; count < MIN(max, q->count) && batch->size < BATCH_BYTES; count++) {
+		batch->size += first_record(&q->records)->size;
+		q->records.head += first_record(&q->records)->size;
+	}
+
+	q->count -= count;
+	return count;
+}
+
+/* The queue of @batch has just moved, so regulating does not discard it. */
+void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch)
+{
+	__u64 now = now_ns();
+	unsigned int max = next_batch(&q->pace, now, BATCH_RECORDS);
+
+	q->has_reader = true;
+	if (!q->count) {
+		rest(m, q);
+		return;
+	}
+
+	note_batch(&q->pace, remove_batch(q, max, batch), now);
+	q->moved_at = now;
+	m->queues.bytes -= batch->size;
+	if (m->paused & DMRING_PAUSE_MESSAGES)
+		dmring_mux_regulate(m, now);
+}
+
+/* The ring's option "lag" and "ringctl member show" also count what waits here. */
+static void report_lag(struct dmring_mux *m, __u64 now)
+{
+	__u64 oldest = now;
+	__u32 longest = 0;
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
+		if (!q->count || !q->has_reader)
+			continue;
+		oldest = MIN(oldest, first_record(&q->records)->id);
+		longest = MAX(longest, q->count);
+	}
+
+	dmring_buffered_set(m->r, longest, (now - oldest) / 1000000);
+}
+
+void dmring_mux_review_queues(struct dmring_mux *m, __u64 now)
+{
+	struct queues *all = &m->queues;
+
+	if (all->review_at && all->review_at <= now) {
+		dmring_mux_regulate(m, now);
+		report_lag(m, now);
+		all->review_at = 0;
+	}
+
+	if (!all->review_at && all->bytes)
+		all->review_at = now + REVIEW_NS;
+	dmring_mux_wake_at(m, all->review_at);
+}
+
+bool dmring_mux_has_busy_reader(struct dmring_mux *m)
+{
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
+		if (q->has_reader)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the records that wait for the readers of a multiplexer's subscriptions */
+#ifndef DMRING_MUX_QUEUES_H
+#define DMRING_MUX_QUEUES_H
+
+#include "mux.h"
+
+/**
+ * struct queue - the queue of one subscription
+ * @id: that of the subscription
+ * @node: in all queues
+ * @busy_node: in the busy queues, or an empty list
+ * @records: @count of them. The ID of each is the time (ns) of its arrival
+ * @moved_at: when (ns) its reader last took records, or when it became busy
+ * @has_reader: it has been read
+ * @is_awaited: its reader waits for DMRING_MUX_READY
+ * @ends_with_gap: no message has followed the last gap
+ */
+struct queue {
+	__u64 id;
+	struct cds_list_head node;
+	struct cds_list_head busy_node;
+	struct records records;
+	__u32 count;
+	__u64 moved_at;
+	struct pace pace;
+	bool has_reader;
+	bool is_awaited;
+	bool ends_with_gap;
+};
+
+/* @q is all zeros. */
+void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id);
+void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q);
+
+/* The ID of @message is the present time. Call dmring_mux_regulate() afterwards. */
+void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct parts *message);
+/* Pass the gap that dmring_next() has just returned to all queues. */
+void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now);
+void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch);
+
+/* Pause or resume the messages, as the queues need it. */
+void dmring_mux_regulate(struct dmring_mux *m, __u64 now);
+/* Do what is due, and set the timer. */
+void dmring_mux_review_queues(struct dmring_mux *m, __u64 now);
+/* Is a reader still going to handle records? */
+bool dmring_mux_has_busy_reader(struct dmring_mux *m);
+
+#endif /* DMRING_MUX_QUEUES_H */

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: a queue of struct dmring_mux_record in one piece of memory */
+#ifndef DMRING_MUX_RECORDS_H
+#define DMRING_MUX_RECORDS_H
+
+#include <dmring_mux.h>
+
+#include "../internal.h"
+
+/* Initially all zeros. The records are the bytes of @data from @head to @tail. */
+struct records {
+	__u8 *data;
+	size_t head;
+	size_t tail;
+	size_t capacity;
+};
+
+/* A record before it is copied. @head has the lengths; its size is ignored. */
+struct parts {
+	struct dmring_mux_record head;
+	const void *name;
+	const char *headers;
+	const void *data;
+};
+
+static inline size_t records_size(const struct records *q)
+{
+	return q->tail - q->head;
+}
+
+static inline const struct dmring_mux_record *first_record(const struct records *q)
+{
+	return (const struct dmring_mux_record *)(q->data + q->head);
+}
+
+/* Append a copy, which may move the other records. Returns its size, or 0 if out of memory. */
+size_t dmring_records_add(struct records *q, const struct parts *p);
+/* Remove all records, and free their memory if that is over @keep bytes. */
+void dmring_records_clear(struct records *q, size_t keep);
+
+#endif /* DMRING_MUX_RECORDS_H */

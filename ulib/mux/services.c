@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the requests that the handlers of a multiplexer work on
+ *
+ * The ring counts neither one-way requests nor those that have expired in their handler. So the
+ * requests are also paused while the limit is reached. They then go to other servers, or wait.
+ */
+#include <stdio.h>
+
+#include "output.h"
+#include "services.h"
+
+#define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
+
+/* A reply, or a rejection with @error whose text is @data. @copy has the memory of its parts. */
+struct answer {
+	struct cds_list_head node;
+	__u64 cap;
+	int error;
+	const void *data;
+	size_t len;
+	const char *headers;
+	char copy[];
+};
+
+static struct answer *first_answer(struct services *s)
+{
+	return cds_list_empty(&s->answers) ? NULL :
+	       container_of(s->answers.next, struct answer, node);
+}
+
+static void free_answer(struct answer *a)
+{
+	cds_list_del(&a->node);
+	free(a);
+}
+
+void dmring_mux_init_services(struct dmring_mux *m, size_t max_requests)
+{
+	struct services *s = &m->services;
+
+	pthread_mutex_init(&s->offer_lock, NULL);
+	pthread_mutex_init(&s->lock, NULL);
+	CDS_INIT_LIST_HEAD(&s->answers);
+	s->limit = max_requests ?: DEFAULT_LIMIT;
+}
+
+void dmring_mux_free_services(struct dmring_mux *m)
+{
+	struct services *s = &m->services;
+
+	while (first_answer(s))
+		free_answer(first_answer(s));
+	free(s->names);
+	pthread_mutex_destroy(&s->lock);
+	pthread_mutex_destroy(&s->offer_lock);
+}
+
+/*
+ * Names. A connection never uses a service's number again.
+ */
+
+/* With the lock */
+static bool remember_name(struct services *s, __u32 number)
+{
+	if (number >= s->count) {
+		char (*names)[DMRING_NAME_SIZE] = reallocarray(s->names, number + 1, sizeof(*names));
+
+		if (!names)
+			return false;
+		memset(names + s->count, 0, (number + 1 - s->count) * sizeof(*names));
+		s->names = names;
+		s->count = number + 1;
+	}
+
+	strcpy(s->names[number], s->offering);
+	return true;
+}
+
+static int offer(struct dmring_mux *m, const char *service)
+{
+	struct services *s = &m->services;
+	bool is_known;
+	__u32 number;
+	int ret;
+
+	pthread_mutex_lock(&s->lock);
+	snprintf(s->offering, sizeof(s->offering), "%s", service);
+	pthread_mutex_unlock(&s->lock);
+
+	ret = dmring_offer(m->r, service, &number);
+	if (ret)
+		return ret;
+
+	pthread_mutex_lock(&s->lock);
+	is_known = remember_name(s, number);
+	pthread_mutex_unlock(&s->lock);
+	if (is_known)
+		return 0;
+
+	dmring_withdraw(m->r, service);
+	return dmring_fail(-ENOMEM, "cannot offer service \"%s\": out of memory", service);
+}
+
+int dmring_mux_offer(struct dmring_mux *mux, const char *service)
+{
+	int ret;
+
+	pthread_mutex_lock(&mux->services.offer_lock);
+	ret = offer(mux, service);
+	pthread_mutex_unlock(&mux->services.offer_lock);
+	return ret;
+}
+
+int dmring_mux_withdraw(struct dmring_mux *mux, const char *service)
+{
+	return dmring_withdraw(mux->r, service);
+}
+
+/* A request can arrive before dmring_offer() has returned its number. */
+static void copy_name(struct services *s, __u32 number, char *name)
+{
+	pthread_mutex_lock(&s->lock);
+	strcpy(name, number < s->count && *s->names[number] ? s->names[number] : s->offering);
+	pthread_mutex_unlock(&s->lock);
+}
+
+/*
+ * Requests and answers
+ */
+
+static void set_running(struct dmring_mux *m, size_t running)
+{
+	m->services.running = running;
+	dmring_mux_set_paused(m, DMRING_PAUSE_REQUESTS, running >= m->services.limit);
+}
+
+void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *request)
+{
+	char name[DMRING_NAME_SIZE];
+	struct parts p = {
+		.head = { .type = DMRING_MUX_REQUEST, .id = request->ref, .len = request->len },
+		.head.value = request->left_ms,
+		.name = name, .headers = dmring_headers(m->r, request), .data = request->data,
+	};
+
+	copy_name(&m->services, request->service, name);
+	p.head.name_len = strlen(name);
+	p.head.headers_len = strlen(p.headers);
+
+	dmring_mux_emit(m, &p);
+	set_running(m, m->services.running + 1);
+}
+
+static void end_request(struct dmring_mux *m)
+{
+	set_running(m, m->services.running - 1);
+	note_progress(m);
+}
+
+/* Returns 0 also if nobody waits for the answer any more. */
+static int try_answer(struct dmring_mux *m, const struct answer *a)
+{
+	int ret;
+
+	if (!a->cap)
+		return 0;
+
+	if (a->error)
+		ret = dmring_refuse_why(m->r, a->cap, a->error, a->data);
+	else
+		ret = dmring_reply_with(m->r, a->cap, a->data, a->len, 0, a->headers);
+	return ret == -ESTALE || ret == -ENOTCONN ? 0 : ret;
+}
+
+/* The client may still be waiting when a read-only view ends. */
+static bool must_repeat(int ret)
+{
+	return is_pending(ret) || ret == -ENOLINK;
+}
+
+static int keep_answer(struct dmring_mux *m, const struct answer *from)
+{
+	const char *headers = from->headers ?: "";
+	struct answer *a = malloc(sizeof(*a) + from->len + strlen(headers) + 1);
+
+	if (!a)
+		return dmring_fail(-ENOMEM, "cannot answer the request: out of memory");
+
+	*a = *from;
+	a->data = from->len ? memcpy(a->copy, from->data, from->len) : NULL;
+	a->headers = strcpy(a->copy + from->len, headers);
+	cds_list_add_tail(&a->node, &m->services.answers);
+
+	wake_binding(m);
+	return 0;
+}
+
+static int answer(struct dmring_mux *m, const struct answer *a)
+{
+	int ret = try_answer(m, a);
+
+	if (must_repeat(ret))
+		return keep_answer(m, a);
+	if (!ret)
+		end_request(m);
+	return ret;
+}
+
+int dmring_mux_reply(struct dmring_mux *mux, __u64 cap, const void *data, size_t len,
+		     const char *headers)
+{
+	struct answer a = { .cap = cap, .data = data, .len = len, .headers = headers };
+
+	return dmring_mux_result(mux, answer(mux, &a));
+}
+
+/* Cut @why between two characters, and make it one line. */
+static void fit_text(char *to, const char *why)
+{
+	size_t len = strnlen(why, DMRING_WHY_SIZE - 1);
+
+	while (len && (why[len] & 0xc0) == 0x80)
+		len--;
+	for (size_t i = 0; i < len; i++)
+		to[i] = (unsigned char)why[i] < ' ' || why[i] == 0x7f ? ' ' : why[i];
+	to[len] = '\0';
+}
+
+/* A client that sees only the errno would take ESRCH, for example, to mean that nothing has run. */
+static int errno_for_client(int error, bool is_nested)
+{
+	if (!error || error < -ERRNO_MAX || error > ERRNO_MAX)
+		return EIO;
+	return is_nested && abs(error) != ETIMEDOUT ? EREMOTEIO : abs(error);
+}
+
+void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char *why,
+		       int is_nested)
+{
+	char text[DMRING_WHY_SIZE];
+	struct answer a = { .cap = cap, .error = errno_for_client(error, is_nested), .data = text };
+
+	fit_text(text, why ?: "");
+	a.len = strlen(text) + 1;
+	if (!answer(mux, &a))
+		return;
+
+	/* Only memory can be lacking. The client gets its error when the connection ends. */
+	mux->output.has_lost = true;
+	wake_binding(mux);
+}
+
+bool dmring_mux_retry_answers(struct dmring_mux *m)
+{
+	struct answer *a;
+
+	while ((a = first_answer(&m->services))) {
+		int ret = try_answer(m, a);
+		__u64 cap = a->cap;
+
+		if (must_repeat(ret)) {
+			dmring_mux_wake_at(m, deadline_in(RETRY_MS));
+			return is_pending(ret);
+		}
+
+		free_answer(a);
+		if (ret)
+			dmring_mux_refuse(m, cap, ret, why_of(ret), false);
+		else
+			end_request(m);
+	}
+	return false;
+}
