@@ -84,7 +84,10 @@ struct dmring_mux_record {
 	__u32 len;
 };
 
-/* Consecutive records. They are valid only until the next call with their multiplexer. */
+/* Consecutive records. Those of dmring_mux_take() are valid only until the next call with their
+ * multiplexer. Those of dmring_mux_read() also outlast dmring_mux_reply(), dmring_mux_refuse() and
+ * dmring_mux_why().
+ */
 struct dmring_mux_batch {
 	const void *records;
 	size_t size;

@@ -13,7 +13,7 @@
 
 /* A member of a private ring holds as much as the default log of a real one. */
 #define PRIVATE_BYTES	(16 << 20)
-#define PRIVATE_LEN	(1 << 20)
+#define PRIVATE_LEN	(1024 * 1024)
 
 static int read_opts(struct dmring_opts *o, const struct dmring_opts *from, const char *name)
 {

@@ -176,7 +176,8 @@ int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, si
 }
 
 /* Another subscription may have the same topic. */
-static void finish_change(struct dmring_mux *m, struct operation *op, const struct dmring_msg *reply)
+static void finish_change(struct dmring_mux *m, struct operation *op,
+			  const struct dmring_msg *reply)
 {
 	char why[MUX_WHY_SIZE];
 

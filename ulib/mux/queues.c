@@ -8,7 +8,7 @@
 #include "output.h"
 #include "queues.h"
 
-#define SOLE_BYTES	(1 << 20)	/* for one queue; the connection's backlog has the rest */
+#define SOLE_BYTES	(1024 * 1024)	/* for one queue; the connection's backlog has the rest */
 #define SHARED_BYTES	(16 << 20)	/* for several */
 #define IDLE_BYTES	4096		/* what an empty queue keeps */
 #define BATCH_RECORDS	512
@@ -18,9 +18,6 @@
 #define RESUME_NS	10000000ULL
 #define REVIEW_NS	250000000ULL
 
-/* At a gap with one of these causes, the connection empties its backlog. */
-#define DISCARDING	(1U << DMRING_GAP_SLOW | 1U << DMRING_GAP_DISCONNECTED | \
-			 1U << DMRING_GAP_RECONNECTED)
 #define STUCK_TEXT	"messages were dropped, because this subscription was not read while others were"
 
 void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id)
@@ -48,13 +45,15 @@ void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q)
 
 static void announce(struct dmring_mux *m, struct queue *q, __u64 now)
 {
+	struct dmring_mux_record ready = { .type = DMRING_MUX_READY, .id = q->id };
+
 	if (cds_list_empty(&q->busy_node)) {
 		cds_list_add_tail(&q->busy_node, &m->queues.busy);
 		q->moved_at = now;
 	}
 
 	if (q->is_awaited)
-		dmring_mux_emit(m, &(struct parts){ .head.type = DMRING_MUX_READY, .head.id = q->id });
+		dmring_mux_emit_text(m, ready, "");
 	q->is_awaited = false;
 }
 
@@ -84,10 +83,17 @@ static void add_gap(struct dmring_mux *m, struct queue *q, const char *why, __u6
 		dmring_mux_enqueue(m, q, &gap);
 }
 
+/* At a gap with one of these causes, the connection empties its backlog. */
+static bool has_discarded(unsigned int causes)
+{
+	return causes & (1U << DMRING_GAP_SLOW | 1U << DMRING_GAP_DISCONNECTED |
+			 1U << DMRING_GAP_RECONNECTED);
+}
+
 /* If the queues kept what the backlog drops, a slow reader would learn of its gap much later. */
 void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
 {
-	bool discards = dmring_gap_causes(m->r) & DISCARDING;
+	bool discards = has_discarded(dmring_gap_causes(m->r));
 	const char *why = why_of(-EOVERFLOW);
 	struct queue *q;
 

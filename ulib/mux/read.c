@@ -82,9 +82,10 @@ static bool finish_drain(struct dmring_mux *m, __u64 now)
 		return !is_busy;
 	}
 
-	if (is_pending(ret))
-		end(m, -ETIME, is_busy ? "the drain has timed out: a handler or a call is still busy" :
-					 "the drain has timed out: messages are unconfirmed");
+	if (is_busy)
+		end(m, -ETIME, "the drain has timed out: a handler or a call is still busy");
+	else if (is_pending(ret))
+		end(m, -ETIME, "the drain has timed out: messages are unconfirmed");
 	else if (ret || m->drain.result == -ECONNRESET)
 		end(m, -ECONNRESET, "the connection is drained, but sent messages may be lost");
 	else
@@ -192,7 +193,7 @@ int dmring_mux_read(struct dmring_mux *mux, struct dmring_mux_batch *batch)
 
 	*batch = (struct dmring_mux_batch){ };
 	if (mux->output.has_lost)
-		return dmring_mux_result(mux, dmring_fail(-ENOMEM, "cannot receive: out of memory"));
+		return dmring_mux_result(mux, dmring_fail(-ENOMEM, "cannot read: out of memory"));
 
 	if (records_size(out))
 		*batch = (struct dmring_mux_batch){ first_record(out), records_size(out) };

@@ -64,7 +64,7 @@ void dmring_mux_free_services(struct dmring_mux *m)
 static bool remember_name(struct services *s, __u32 number)
 {
 	if (number >= s->count) {
-		char (*names)[DMRING_NAME_SIZE] = reallocarray(s->names, number + 1, sizeof(*names));
+		typeof(s->names) names = reallocarray(s->names, number + 1, sizeof(*names));
 
 		if (!names)
 			return false;
@@ -77,7 +77,7 @@ static bool remember_name(struct services *s, __u32 number)
 	return true;
 }
 
-static int offer(struct dmring_mux *m, const char *service)
+static int add_service(struct dmring_mux *m, const char *service)
 {
 	struct services *s = &m->services;
 	bool is_known;
@@ -107,7 +107,7 @@ int dmring_mux_offer(struct dmring_mux *mux, const char *service)
 	int ret;
 
 	pthread_mutex_lock(&mux->services.offer_lock);
-	ret = offer(mux, service);
+	ret = add_service(mux, service);
 	pthread_mutex_unlock(&mux->services.offer_lock);
 	return ret;
 }
@@ -231,8 +231,8 @@ static void fit_text(char *to, const char *why)
 static int errno_for_client(int error, bool is_nested)
 {
 	if (!error || error < -ERRNO_MAX || error > ERRNO_MAX)
-		return EIO;
-	return is_nested && abs(error) != ETIMEDOUT ? EREMOTEIO : abs(error);
+		return -EIO;
+	return is_nested && abs(error) != ETIMEDOUT ? -EREMOTEIO : error;
 }
 
 void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char *why,

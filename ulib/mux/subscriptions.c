@@ -126,8 +126,10 @@ static void tell_ring(struct dmring_mux *m, const struct key *key)
 {
 	unsigned int flags = key->is_prefix ? DMRING_PREFIX : 0;
 
-	if (key->len || key->is_prefix)
-		dmring_mux_result(m, dmring_unsubscribe_start(m->r, key->topic, key->len, flags, 0));
+	if (!key->len && !key->is_prefix)
+		return;
+
+	dmring_mux_result(m, dmring_unsubscribe_start(m->r, key->topic, key->len, flags, 0));
 }
 
 void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id)

@@ -10,7 +10,7 @@ OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
 members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o \
-	loopback.o outcomes.o replies.o streaming.o helpers.o
+	loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o plugins.o prefetch.o timeouts.o helpers.o | embedded.so
 stats: helpers.o $(TOP)/common/libdmcommon.a
 stats: override LDLIBS += -ljson-c
@@ -23,10 +23,11 @@ embedded.so: $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc
 		$$($(PKG_CONFIG) --static --libs-only-other $(TOP)/ulib/dmring.pc) $(LDLIBS)
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.
-LIBRARY := $(filter-out $(TOP)/ulib/compat/% $(TOP)/ulib/python/%,$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
+LIBRARY := $(filter-out $(TOP)/ulib/compat/% $(TOP)/ulib/python/% $(TOP)/ulib/go/% \
+	$(TOP)/ulib/node/%,$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
 restarts-thread: restarts.c event-loop.c lag.c
 members-address: members.c calls.c event-loop.c forks.c drains.c headers.c jobs.c lag.c \
-	loopback.c replies.c streaming.c
+	loopback.c mux.c replies.c streaming.c
 $(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) librig.a
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu11 -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)

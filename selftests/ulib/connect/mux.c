@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The multiplexer of <dmring_mux.h>. The tests read only when its descriptor is readable, so a
+ * missing wake-up is a failure. selftests/ulib/conformance tests it through Go and Node.js.
+ */
+#include <dmring_mux.h>
+
+#include "helpers.h"
+
+#define LARGE		(256 << 10)
+#define MANY		100	/* large messages: more than the queues or the log hold */
+
+/* The records that have been read and not expected yet */
+static struct dmring_mux_record *unseen[4096];
+static size_t unseen_count;
+static char large[DMRING_MSG_MAX + 1];
+
+FIXTURE(mux) {
+	struct dmring_mux *mux;
+	struct dmring *peer;
+};
+
+static struct dmring_mux *open_mux(struct dmring_opts opts)
+{
+	struct dmring_mux *mux;
+
+	opts.size = sizeof(opts);
+	ASSERT_OK(dmring_mux_open(&mux, ring, &opts));
+	return mux;
+}
+
+static void read_all(struct dmring_mux *mux)
+{
+	struct dmring_mux_batch batch;
+	int ret;
+
+	do {
+		ret = dmring_mux_read(mux, &batch);
+		ASSERT_GE(ret, 0);
+
+		for (size_t at = 0; at < batch.size; at += unseen[unseen_count++]->size) {
+			const struct dmring_mux_record *record = batch.records + at;
+
+			ASSERT_LT(unseen_count, sizeof(unseen) / sizeof(*unseen));
+			unseen[unseen_count] = memcpy(malloc(record->size), record, record->size);
+		}
+	} while (ret);
+}
+
+static void await_and_read(struct dmring_mux *mux)
+{
+	ASSERT_EQ(POLLIN, poll_events(dmring_mux_fd(mux), POLLIN, WAIT_MS));
+	read_all(mux);
+}
+
+/* Remove the first record of that @type. An @id of 0 matches any. */
+static struct dmring_mux_record *find(int type, __u64 id)
+{
+	for (size_t i = 0; i < unseen_count; i++) {
+		struct dmring_mux_record *record = unseen[i];
+
+		if (record->type == type && (!id || record->id == id)) {
+			memmove(unseen + i, unseen + i + 1, (--unseen_count - i) * sizeof(*unseen));
+			return record;
+		}
+	}
+	return NULL;
+}
+
+static struct dmring_mux_record *expect(struct dmring_mux *mux, int type, __u64 id)
+{
+	struct dmring_mux_record *record;
+
+	while (!(record = find(type, id)))
+		await_and_read(mux);
+	return record;
+}
+
+static char *text_of(const struct dmring_mux_record *record)
+{
+	return strndup((const char *)(record + 1) + record->name_len + record->headers_len,
+		       record->len);
+}
+
+static struct dmring_mux_record *expect_end_of(struct dmring_mux *mux, __u64 id, int error)
+{
+	struct dmring_mux_record *result = expect(mux, DMRING_MUX_RESULT, id);
+
+	ASSERT_EQ(error, result->error) TH_LOG("%s", text_of(result));
+	return result;
+}
+
+static void complete(struct dmring_mux *mux, __u64 id, int ret)
+{
+	ASSERT_GE(ret, 0) TH_LOG("%s", dmring_mux_why(mux));
+	if (ret == DMRING_MUX_PENDING)
+		expect_end_of(mux, id, 0);
+}
+
+static void subscribe(struct dmring_mux *mux, __u64 id, const char *topic, unsigned int flags)
+{
+	complete(mux, id, dmring_mux_subscribe(mux, id, topic, topic ? strlen(topic) : 0, flags));
+}
+
+static struct dmring_mux_batch take(struct dmring_mux *mux, __u64 id)
+{
+	struct dmring_mux_batch batch;
+
+	for (dmring_mux_take(mux, id, &batch); !batch.size; dmring_mux_take(mux, id, &batch))
+		expect(mux, DMRING_MUX_READY, id);
+	return batch;
+}
+
+/* @texts has the data of each message, followed by a space. */
+static void expect_messages(struct dmring_mux *mux, __u64 id, const char *texts)
+{
+	char got[256] = "";
+
+	while (strlen(got) < strlen(texts)) {
+		struct dmring_mux_batch batch = take(mux, id);
+		const struct dmring_mux_record *record;
+
+		for (size_t at = 0; at < batch.size; at += record->size) {
+			record = batch.records + at;
+			ASSERT_EQ(DMRING_MUX_MESSAGE, record->type);
+			strcat(strcat(got, text_of(record)), " ");
+		}
+	}
+	ASSERT_STREQ(texts, got);
+}
+
+static void call(struct dmring_mux *mux, __u64 id, const char *service, unsigned int flags)
+{
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_call(mux, id, service, "", 0, NULL, flags, -1));
+}
+
+FIXTURE_SETUP(mux)
+{
+	add_ring();
+	self->peer = connection();
+	self->mux = open_mux((struct dmring_opts){ .max_requests = 2 });
+	while (expect(self->mux, DMRING_MUX_STATE, 0)->value != DMRING_STATE_ATTACHED)
+		;
+}
+
+FIXTURE_TEARDOWN(mux)
+{
+	dmring_mux_close(self->mux);
+}
+
+TEST_F(mux, each_matching_subscription_gets_a_message_once)
+{
+	subscribe(self->mux, 1, "a.b", 0);
+	subscribe(self->mux, 2, "a.b", 0);
+	subscribe(self->mux, 3, "a.", DMRING_PREFIX);
+	subscribe(self->mux, 4, "", DMRING_PREFIX);
+	subscribe(self->mux, 5, NULL, 0);
+
+	publish(self->peer, "a", "1");
+	publish(self->peer, "a.", "2");
+	ASSERT_OK(dmring_send_wait(self->peer, "3", 1, WAIT_MS));
+	publish(self->peer, "a.bc", "4");
+	publish(self->peer, "a.b", "5");
+	expect_messages(self->mux, 1, "5 ");
+	expect_messages(self->mux, 2, "5 ");
+	expect_messages(self->mux, 3, "2 4 5 ");
+	expect_messages(self->mux, 4, "1 2 4 5 ");
+	expect_messages(self->mux, 5, "3 ");
+
+	/* The ring's subscription lasts as long as one of ours. */
+	dmring_mux_unsubscribe(self->mux, 1);
+	dmring_mux_unsubscribe(self->mux, 3);
+	dmring_mux_unsubscribe(self->mux, 4);
+	subscribe(self->mux, 6, "other", 0);
+	publish(self->peer, "a.b", "6");
+	expect_messages(self->mux, 2, "6 ");
+}
+
+TEST_F(mux, a_message_does_not_overtake_a_subscription)
+{
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_subscribe(self->mux, 1, "a", 1, 0));
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_publish(self->mux, 2, "a", 1, "1", 1, NULL, 0));
+	EXPECT_EQ(-EMSGSIZE,
+		  dmring_mux_publish(self->mux, 3, "a", 1, large, sizeof(large), NULL, 0));
+	EXPECT_CONTAINS(dmring_mux_why(self->mux), "too large");
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_publish(self->mux, 4, "a", 1, "2", 1, NULL, 0));
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_publish(self->mux, 5, "a", 1, "3", 1, NULL, 0));
+
+	dmring_mux_cancel(self->mux, 4);
+	expect_end_of(self->mux, 4, -ECANCELED);
+	expect_messages(self->mux, 1, "1 3 ");
+}
+
+/* Returns the type of the first record. */
+static int take_large(struct dmring_mux *mux, __u64 id)
+{
+	const struct dmring_mux_record *record = take(mux, id).records;
+
+	return record->type;
+}
+
+TEST_F(mux, a_subscription_that_has_stopped_gets_a_gap_and_stops_no_other)
+{
+	subscribe(self->mux, 1, "a", 0);
+	subscribe(self->mux, 2, "a", 0);
+
+	for (int i = 0; i < MANY; i++) {
+		complete(self->mux, 10 + i,
+			 dmring_mux_publish(self->mux, 10 + i, "a", 1, large, LARGE, NULL, 0));
+		ASSERT_EQ(DMRING_MUX_MESSAGE, take_large(self->mux, 2));
+	}
+	EXPECT_EQ(DMRING_MUX_GAP, take_large(self->mux, 1));
+}
+
+TEST_F(mux, blocked_messages_go_on_in_their_order)
+{
+	struct dmring_mux_mark mark;
+	int pending = 0;
+
+	subscribe(self->mux, 1, "a", 0);
+	dmring_mux_mark(self->mux, &mark);
+	for (int i = 0; i < MANY; i++) {
+		sprintf(large, "%d", i);
+		pending += dmring_mux_publish(self->mux, 10 + i, "a", 1, large, LARGE, NULL, 0);
+	}
+	ASSERT_GT(pending, 0);
+	ASSERT_EQ(DMRING_MUX_PENDING, dmring_mux_flush(self->mux, 2, &mark));
+
+	for (int i = 0; i < MANY; i++)
+		ASSERT_EQ(i, atoi(text_of(take(self->mux, 1).records)));
+	expect_end_of(self->mux, 2, 0);
+}
+
+TEST_F(mux, a_lost_job_fails_each_flush_whose_mark_precedes_it)
+{
+	struct dmring_mux_mark before, after;
+
+	ASSERT_OK(dmring_offer(self->peer, "job", NULL));
+	dmring_mux_mark(self->mux, &before);
+	for (int id = 10; id < 20; id++) {
+		call(self->mux, id, "job", DMRING_REQUEST_ONE_WAY);
+		expect_end_of(self->mux, id, 0);
+	}
+
+	recreate_ring();
+	while (expect(self->mux, DMRING_MUX_STATE, 1)->value != DMRING_STATE_ATTACHED)
+		;
+	dmring_mux_mark(self->mux, &after);
+	EXPECT_EQ(-ECONNRESET, dmring_mux_flush(self->mux, 2, &before));
+	EXPECT_EQ(-ECONNRESET, dmring_mux_flush(self->mux, 3, &before));
+	complete(self->mux, 4, dmring_mux_flush(self->mux, 4, &after));
+}
+
+TEST_F(mux, running_jobs_count_for_the_limit)
+{
+	struct dmring_mux *client = open_mux((struct dmring_opts){ });
+
+	ASSERT_OK(dmring_mux_offer(self->mux, "job"));
+	for (int id = 1; id <= 3; id++) {
+		call(client, id, "job", DMRING_REQUEST_ONE_WAY);
+		expect_end_of(client, id, 0);
+	}
+	expect(self->mux, DMRING_MUX_REQUEST, 0);
+	expect(self->mux, DMRING_MUX_REQUEST, 0);
+
+	/* The message follows the third job. */
+	subscribe(self->mux, 4, "a", 0);
+	publish(self->peer, "a", "1");
+	expect_messages(self->mux, 4, "1 ");
+	ASSERT_EQ(NULL, find(DMRING_MUX_REQUEST, 0));
+
+	ASSERT_OK(dmring_mux_reply(self->mux, 0, "", 0, NULL));
+	expect(self->mux, DMRING_MUX_REQUEST, 0);
+	dmring_mux_close(client);
+}
+
+TEST_F(mux, a_call_has_one_of_three_kinds_of_failure)
+{
+	struct dmring_mux_record *request, *result;
+	char why[DMRING_WHY_SIZE + 1] = { [0 ... DMRING_WHY_SIZE - 3] = 'x' };
+
+	call(self->mux, 1, "nobody", 0);
+	EXPECT_EQ(DMRING_NOT_EXECUTED, expect_end_of(self->mux, 1, -ESRCH)->value);
+
+	ASSERT_OK(dmring_mux_offer(self->mux, "own"));
+	call(self->mux, 2, "own", 0);
+	request = expect(self->mux, DMRING_MUX_REQUEST, 0);
+	EXPECT_STREQ("own", strndup((char *)(request + 1), request->name_len));
+	ASSERT_EQ(-EMSGSIZE, dmring_mux_reply(self->mux, request->id, large, sizeof(large), NULL));
+
+	dmring_mux_refuse(self->mux, request->id, ESRCH, strcat(why, "\xc3\xa4"), true);
+	result = expect_end_of(self->mux, 2, -EREMOTEIO);
+	EXPECT_EQ(DMRING_HANDLER_FAILED, result->value);
+	EXPECT_STREQ(strndup(why, DMRING_WHY_SIZE - 2), text_of(result));
+
+	call(self->mux, 3, "own", 0);
+	expect(self->mux, DMRING_MUX_REQUEST, 0);
+	dmring_mux_cancel(self->mux, 3);
+	EXPECT_EQ(DMRING_OUTCOME_UNKNOWN, expect_end_of(self->mux, 3, -ECANCELED)->value);
+}
+
+TEST_F(mux, a_drain_waits_for_the_handler_of_a_message_and_its_call)
+{
+	struct dmring_mux_batch batch;
+	struct echo echo = start_echo(connection(SERVES("echo")));
+
+	subscribe(self->mux, 1, "a", 0);
+	publish(self->peer, "a", "1");
+	expect_messages(self->mux, 1, "1 ");
+
+	dmring_mux_drain(self->mux, WAIT_MS);
+	for (int id = 2; id < 20; id++) {
+		call(self->mux, id, "echo", 0);
+		expect_end_of(self->mux, id, 0);
+	}
+	ASSERT_EQ(NULL, find(DMRING_MUX_END, 0));
+
+	dmring_mux_take(self->mux, 1, &batch);
+	EXPECT_EQ(0, expect(self->mux, DMRING_MUX_END, 0)->error);
+	EXPECT_EQ(-ESHUTDOWN, dmring_mux_publish(self->mux, 20, "a", 1, "", 0, NULL, 0));
+	stop_echo(echo);
+}
+
+TEST_F(mux, a_drain_times_out_while_a_job_runs)
+{
+	ASSERT_OK(dmring_mux_offer(self->mux, "job"));
+	ASSERT_OK(dmring_call_start(self->peer, "job", "", 0, 1, DMRING_REQUEST_ONE_WAY, -1));
+	expect(self->mux, DMRING_MUX_REQUEST, 0);
+
+	dmring_mux_drain(self->mux, 200);
+	EXPECT_EQ(-ETIME, expect(self->mux, DMRING_MUX_END, 0)->error);
+}
