@@ -55,7 +55,8 @@ extern "C" {
 #define DMRING_MUX_STATE	6
 /*
  * The last record, after the results of all operations. @error is 0 after a successful drain, and
- * otherwise the data says why. Subscriptions keep their records. All new operations fail.
+ * otherwise the data says why. Subscriptions keep their records, and all new operations fail. Stop
+ * polling then, because the descriptor may stay readable.
  */
 #define DMRING_MUX_END		7
 
@@ -83,7 +84,10 @@ struct dmring_mux_record {
 	__u32 len;
 };
 
-/* Consecutive records. They are valid only until the next call with their multiplexer. */
+/* Consecutive records. Those of dmring_mux_take() are valid only until the next call with their
+ * multiplexer. Those of dmring_mux_read() also outlast dmring_mux_reply(), dmring_mux_refuse() and
+ * dmring_mux_why().
+ */
 struct dmring_mux_batch {
 	const void *records;
 	size_t size;
