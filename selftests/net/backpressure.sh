@@ -8,7 +8,8 @@
 
 . "$(dirname "$0")/../lib/netns.sh"
 . "$here/views.sh"
-count=40000	# more than the pipe and the log hold
+count=20000
+format=%01000g	# 20 MB in all: more than the log, the read-ahead of "ringctl recv" and the pipe hold
 
 slow_reader() {
 	local line
@@ -27,7 +28,7 @@ t_pipe() {
 	member 2 upper ringctl serve v service upper tr a-z A-Z
 	spawn reader slow_reader
 	eventually 60 members_are 2 v 2
-	member 1 flood sh -c "seq $count | ringctl send v"
+	member 1 flood sh -c "seq -f $format $count | ringctl send v"
 	eventually 30 output_has 'slowed for .* ringctl. reads slowly' on 2 ringctl health
 	succeeds on 1 timeout 30 ringctl send v topic other <<<hello
 	equal 'the reply' CALL "$(on 1 ringctl call v service upper timeout 30 <<<call)"
@@ -35,7 +36,7 @@ t_pipe() {
 	view v 1,2
 	fast
 	ended flood reader
-	succeeds cmp <(seq $count) "$tmp/reader"
+	succeeds cmp <(seq -f $format $count) "$tmp/reader"
 	equal 'evictions' 0 "$(of_ring 2 v evicted)"
 	eventually 30 attempt on 2 ringctl health
 }
