@@ -5,11 +5,16 @@
 The hosts are those of up.py.
 """
 
+import contextlib
 import json
 import os
 import signal
 import socket
+import socketserver
 import sys
+import threading
+import time
+from collections.abc import Iterator
 
 from up import LOCAL, RING, TABLE, Up, equal, fresh_directory, has, ktap, ready, sh, until, voters
 
@@ -125,6 +130,57 @@ def test_failing_calls_of_another_host() -> None:
 
     until(has_notice, "the notice")
     until(lambda: "mostly fails" not in health(one.enter(), 0), "the end of the notice")
+
+
+@contextlib.contextmanager
+def ringd_relay(host: Up, delay: float) -> Iterator[list[str]]:
+    """Relays ./ringd.sock to the host's ringd, and delays each survey. Lists the surveyed rings."""
+    surveyed = []
+
+    class Relay(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            line = self.rfile.readline()
+            request = json.loads(line)
+            if request["do"] == "survey":
+                surveyed.append(request["ring"])
+                time.sleep(delay)
+
+            with socket.socket(socket.AF_UNIX) as ringd:
+                ringd.connect(f"{host.dir}/ringd.sock")
+                ringd.sendall(line)
+                self.wfile.write(ringd.makefile("rb").readline())
+
+    with socketserver.UnixStreamServer("ringd.sock", Relay) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            yield surveyed
+        finally:
+            server.shutdown()
+            os.unlink("ringd.sock")
+
+
+def test_surveys_end_after_a_second() -> None:
+    conf = f"{RING} node 1 listen 127.0.0.1:7001\nring jobs like fleet\nring news like fleet\n"
+    host, = ready(Up(1, conf).start())
+
+    def check(delay: float, options: str = "") -> tuple[str, list[str]]:
+        with ringd_relay(host, delay) as surveyed:
+            return sh(f"{host.enter()} DMRING_RUN_DIR=. ringctl health {options}", None), surveyed
+
+    first, _, last = until(lambda: len(rings := check(0)[1]) == 3 and rings, "three surveys")
+
+    def has_own_calls() -> bool:
+        for _ in range(3):
+            has(sh(f"echo job | {host.enter()} ringctl call {last} service nobody", 1), "nobody")
+        report, surveyed = check(1)
+        assert surveyed in ([first], []), surveyed
+        return bool(surveyed) and 'service "nobody" mostly fails' in report
+
+    until(has_own_calls, "the notice for a ring without a survey")
+
+    metrics, surveyed = check(0, "--metrics")
+    has(metrics, "\ndmring_health ")
+    equal(surveyed, [])
 
 
 sys.exit(ktap.run(ktap.select(), around=fresh_directory))
