@@ -4,6 +4,7 @@
 #define DMRING_CONNECTION_READ_FD_H
 
 #include "connection.h"
+#include "wake.h"
 
 /* Does the ring itself wake the program's event loop? */
 static inline bool is_member_polled(const struct connection *c)
@@ -21,5 +22,15 @@ void dmring_conn_close_read_fd(struct connection *c);
 bool dmring_conn_poll_member(struct connection *c);
 /* The background thread has to take over afterwards. */
 void dmring_conn_unpoll_member(struct connection *c);
+
+/* If the ring wakes the event loop itself, end that, and let the background thread take over. */
+static inline void hand_member_to_background(struct connection *c)
+{
+	if (!is_member_polled(c))
+		return;
+
+	dmring_conn_unpoll_member(c);
+	dmring_conn_wake(c, &c->background.waiter);
+}
 
 #endif /* DMRING_CONNECTION_READ_FD_H */

@@ -536,10 +536,8 @@ static int set_paused(struct dmring *r, unsigned int kinds, bool with_own_calls)
 		dmring_conn_unpark(c);
 	dmring_conn_show_paused(c);
 
-	if (kinds && is_member_polled(c)) {
-		dmring_conn_unpoll_member(c);
-		dmring_conn_wake(c, &c->background.waiter);
-	}
+	if (kinds)
+		hand_member_to_background(c);
 	if (c->is_dormant && !is_all_paused(c))
 		dmring_conn_show_readable(c, true);
 	dmring_conn_notify(c);

@@ -183,10 +183,8 @@ static inline int sleep_for_all(struct connection *c, struct waiter *w)
 	int ret;
 
 	plan_sleep(c, w, &s);
-	if (is_member_polled(c) && s.needs.what & NEED_READ) {
-		dmring_conn_unpoll_member(c);
-		dmring_conn_wake(c, &c->background.waiter);
-	}
+	if (s.needs.what & NEED_READ)
+		hand_member_to_background(c);
 
 	c->scope->arm(member, &s);
 	store_relaxed(&c->is_unsubmitted, false);
