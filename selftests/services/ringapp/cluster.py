@@ -339,11 +339,14 @@ def test_unprivileged_gateway_has_ringwide_metrics(w):
 
 
 def test_only_a_look_asks_other_hosts(w):
-    """A survey would arrive within the two seconds."""
+    """ringd would answer a survey of the first gateway before the later one of the second."""
     gateway = w.hosts[1].gateway("fleet token /run/token")
     gateway.get("/metrics", headers=TOKEN)
     gateway.get("/?ready")
-    time.sleep(2)
+
+    later = w.hosts[1].gateway("fleet token /run/token")
+    until(lambda: host(status(later), 5).get("answered"))
+    later.process.stop()
 
     equal(status(gateway)["cluster"], None)
     until(lambda: host(status(gateway), 5).get("answered"))
