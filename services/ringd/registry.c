@@ -397,6 +397,7 @@ static void handle_deletion(struct registry *reg, struct registry_entry *e)
 /*
  * Each ring waits for several requests to the kernel. With a starved dmring-host, a pass through
  * all rings can take so long that the other hosts would exclude this one. So answer them meanwhile.
+ * A vote in a view change is sent only when its write to the state file has ended.
  */
 static void receive_if_due(struct registry *reg, u64 *due)
 {
@@ -405,9 +406,13 @@ static void receive_if_due(struct registry *reg, u64 *due)
 	if (loop_now() < *due)
 		return;
 
-	for (e = reg->first; e; e = e->next)
-		if (e->managed && !e->managed->is_like)
-			ring_receive(e->managed);
+	for (e = reg->first; e; e = e->next) {
+		if (!e->managed || e->managed->is_like)
+			continue;
+
+		ring_check_write(e->managed);
+		ring_receive(e->managed);
+	}
 	*due = loop_now() + RECEIVE_INTERVAL;
 }
 
