@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The committed Python package, from a git URL into virtual environments. pip has no index.
+# The committed Python package, installed into virtual environments. pip has no index.
 #
 #   git URL --Debian's setuptools and cffi--> wheel --------------> gunicorn
 #                                               '--auditwheel-----> pytest, without a daemon
-#   git URL --an isolated build, with the wheels of tools/setup---> pytest, without a daemon
+#   checkout --an isolated build, with the wheels of tools/setup--> pytest, without a daemon
 
 set -u
 . "$(dirname "$0")/../lib/ktap.sh"
@@ -59,9 +59,10 @@ stops gunicorn
 verdict 'a module-level Ring and Table work with --preload and --threads'
 
 fresh_venv isolated
-succeeds pip install --find-links "$wheels" "$url" pytest
+must git clone --quiet "$root" "$tmp/checkout"
+succeeds pip install --find-links "$wheels" "$tmp/checkout/ulib/python" pytest
 passes_example
-verdict 'after an isolated build from a git URL, a test with the fixture passes'
+verdict 'after an isolated build from a checkout, a test with the fixture passes'
 
 succeeds pip install --find-links "$wheels" auditwheel patchelf
 PATH=$tmp/isolated/bin:$PATH succeeds auditwheel repair -w "$tmp/repaired" "$tmp"/dmring-*.whl
