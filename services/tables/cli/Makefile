@@ -4,7 +4,7 @@
 
 PACKAGES := libmnl json-c libsodium sqlite3 liburcu-bp
 BIN := ringctl-table
-PAGES := ringctl-table.8
+PAGES := dmring-table.7 ringctl-table.8
 include ../../../tools/rules.mk
 
 ringctl-table: $(OBJS) $(LIBCOMMON) $(LIBDMRING)
