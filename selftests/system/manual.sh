@@ -15,6 +15,15 @@ section_text() {
 	awk -v rule="^$2+\$" -v title="$3" '$0 ~ rule { inside = last == title } { last = $0 } inside' "$1"
 }
 
+# code_blocks: the code blocks of stdin, each as its language, a newline, its text and a NUL
+code_blocks() {
+	awk '
+		inside && /^[^ ]/ { printf "%c", 0; inside = 0 }
+		inside && /^   / { printf "\n%s", substr($0, 4) }
+		/^\.\. code-block:: / { printf "%s", $3; inside = 1 }
+		END { if (inside) printf "%c", 0 }'
+}
+
 # run_session TEXT: calls "step PROMPT COMMAND EXPECTED" for each line "PROMPT# COMMAND". EXPECTED is
 # the text below that line, up to the next command or empty line.
 run_session() {
@@ -40,4 +49,16 @@ output_matches() {
 	done
 	# shellcheck disable=SC2053 # the right side is a pattern
 	[[ $1 = ${pattern//.../*} ]]
+}
+
+# runs_as_printed COMMAND EXPECTED: runs COMMAND in this shell, and leaves its output in
+# $tmp/.output. It must fail if EXPECTED starts with "ringctl:", and succeed otherwise.
+# shellcheck disable=SC2154 # tmp is from ktap.sh
+runs_as_printed() {
+	local failed=no should_fail=no
+	# A new file, because background jobs keep the previous one open
+	rm -f "$tmp/.output"
+	eval "$1" >"$tmp/.output" 2>&1 || failed=yes
+	[[ $2 != ringctl:* ]] || should_fail=yes
+	[ $failed = $should_fail ] && { [ -z "$2" ] || output_matches "$(<"$tmp/.output")" "$2"; }
 }
