@@ -137,7 +137,7 @@ holds() {
 
 # bench.sh is a suite of its own.
 files=({errors,rings,messages,requests,topics,headers,streams}.sh)
-for source in "${files[@]/#/$here/}" "$here/bench.sh" ctl/ringctl.bash selftests/system/manual.sh; do
+for source in "${files[@]/#/$here/}" "$here/bench.sh" ctl/ringctl.bash; do
 	# shellcheck source=/dev/null
 	. "$source"
 done

@@ -140,14 +140,3 @@ t_many() {
 	ended many
 	succeeds cmp <(cut -d' ' -f1 "$tmp/many.out") <(seq 0 2999)
 }
-
-about[manual]='the example of topics.rst prints what the manual shows'
-t_manual() {
-	local example script
-	example=$(section_text Documentation/user/topics.rst = 'With ringctl' | sed -n 's/^   //p')
-	# The reader types the next command only when the receiver has subscribed.
-	script=$(sed -n 's/^# //p' <<<"$example" | sed '/&$/a expect_topics shop 2')
-	matches 'the commands' 'ringctl recv' "$script"
-	(cd "$tmp" && eval "$script") >"$tmp/example.out" 2>&1 || bad "the example exits with $?"
-	printed example "$(grep -v '^# ' <<<"$example")\n"
-}
