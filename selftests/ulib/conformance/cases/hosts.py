@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Two hosts, each with a process of the driver
+
+    h1 (10.9.0.1) --- br0 --- h2 (10.9.0.2)
+"""
+import contextlib
+import errno
+import tempfile
+from pathlib import Path
+
+from cases.messages import ALL_BYTES, numbers
+from ktap import TIMEOUT, equal, has, until
+from protocol import MIB
+from testbed import NetworkHost, add_bridge, ip
+
+
+def join(host, other):
+    conf = host.dir / "conf"
+    conf.write_text(f"ring news scope network node {host.number} "
+                    f"listen 10.9.0.{host.number}:7000 insecure dead 60s\n"
+                    f"peer news node {other.number} addr 10.9.0.{other.number}:7000\n")
+    host.ctl(f"up {conf}")
+
+
+@contextlib.contextmanager
+def two_hosts():
+    with contextlib.ExitStack() as stack:
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        hosts = [NetworkHost(number, directory / str(number)) for number in (1, 2)]
+        add_bridge()
+        stack.callback(ip, ["link del br0"])
+
+        for host, other in zip(hosts, reversed(hosts)):
+            host.create_namespace(f"10.9.0.{host.number}/24")
+            stack.callback(host.delete_namespace)
+            host.start_daemon()
+            join(host, other)
+
+        for host in hosts:
+            host.ctl(f"ring wait news timeout {TIMEOUT}")
+        yield hosts
+
+
+def test_messages_and_calls_cross_hosts(driver):
+    with two_hosts() as hosts:
+        client, server = [driver.another(host.enter()).connect() for host in hosts]
+        source, requests = server.subscribe("t"), server.serve("s", hold=1)
+        until(lambda: "s" in hosts[0].ctl("service show news").split(), "the remote service")
+
+        client.publish("t", count=200)
+        client.publish("t", "last", headers={"a": "1"}, confirm=True)
+        equal(source.take(200), numbers(200))
+        equal(source.next().headers, {"a": "1"})
+
+        call = client.start_call("s", timeout=3600_000)
+        request = requests.next()
+        assert 1800_000 < request.left <= 3601_000
+        request.end(fail="the card is blocked", errno=errno.ESRCH)
+        has(call.fails(kind="handler").text, "the card is blocked")
+
+        payload = ALL_BYTES * (MIB // 256)
+        reply = client.call("s", payload)
+        equal(reply.data, payload)
+        client.call("s", "job", one_way=True)
+        equal(requests.take(2), [payload, b"job"])
