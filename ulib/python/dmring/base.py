@@ -143,6 +143,13 @@ def as_buffer(data: Data) -> Any:
     return data.encode() if isinstance(data, str) else ffi.from_buffer(data)
 
 
+def encode_name(name: str) -> bytes:
+    """Convert the name of a ring or a service. The library would read only up to a NUL."""
+    if "\0" in name:
+        raise OSError(errno.EINVAL, f"the name {name!r} has a NUL character")
+    return name.encode()
+
+
 def encode_headers(headers: Headers) -> bytes:
     """Convert headers to the library's text. Raises OSError with EINVAL or EMSGSIZE."""
     if not headers:

@@ -14,8 +14,8 @@ from typing import Any, Optional
 from dmring import _lib, private
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Headers, HeadersMessage, Kind, Message, TimedRequest,
-                         TopicMessage, as_buffer, check, deadline, encode_headers, failure,
-                         refusal_text, time_limit)
+                         TopicMessage, as_buffer, check, deadline, encode_headers, encode_name,
+                         failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
 from dmring.marks import Marks
@@ -84,9 +84,9 @@ class Connection(Resource):
 
         def connect() -> Any:
             handle = ffi.new("struct dmring **")
-            result = lib.dmring_connect(handle, name.encode(), opts, 0)
+            result = lib.dmring_connect(handle, encode_name(name), opts, 0)
             while result == TIMED_OUT:      # Ring() has no timeout, so it outlasts a stopped daemon
-                result = lib.dmring_connect(handle, name.encode(), opts, STOPPED_MS)
+                result = lib.dmring_connect(handle, encode_name(name), opts, STOPPED_MS)
             check(result)
             return handle[0]
 
@@ -296,13 +296,13 @@ class Connection(Resource):
         try:
             if self.pointer is None:
                 raise self.failure(-errno.EINVAL)
-            payload = self._payload(data)
+            name, payload = encode_name(service), self._payload(data)
             text = encode_headers(headers) if headers else NULL
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
 
-        call = lib.dmring_call_begin_with(self.pointer or NULL, service.encode(), *payload, cookie,
-                                          flags, time_limit(timeout), text)
+        call = lib.dmring_call_begin_with(self.pointer or NULL, name, *payload, cookie, flags,
+                                          time_limit(timeout), text)
         if not call:
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call

@@ -7,7 +7,7 @@ from typing import Any, Iterable, Optional, TypeVar
 
 from dmring import private
 from dmring._lib import ffi, lib
-from dmring.base import Topic
+from dmring.base import Topic, encode_name
 from dmring.connection import Connection
 from dmring.resource import Closing
 from dmring.router import Router
@@ -111,7 +111,7 @@ class Member(Closing):
         """Stop serving the service, or raise FileNotFoundError.
 
         Requests that have arrived are still delivered, and need a reply."""
-        self._connection.check(lib.dmring_withdraw(self._r, service.encode()))
+        self._connection.check(lib.dmring_withdraw(self._r, encode_name(service)))
         self._services.pop(service, None)
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
@@ -139,7 +139,7 @@ class Member(Closing):
     def _offer(self, service: str, handled: Optional[Service] = None) -> int:
         number = ffi.new("uint32_t *")
         with self._connection.changing:     # the first request must find its handler
-            self._connection.check(lib.dmring_offer(self._r, service.encode(), number))
+            self._connection.check(lib.dmring_offer(self._r, encode_name(service), number))
             if handled:
                 self._handled[number[0]] = handled
             else:

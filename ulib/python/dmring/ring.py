@@ -255,7 +255,7 @@ class Ring(Member):
         try:
             call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
-                if self._connection.closed and lib.dmring_state(ring) != lib.DMRING_STATE_ATTACHED:
+                if self._connection.closed and not self._outlasts_close(ring, service, flags):
                     raise self._connection.closed_during_call()
             self._check_result(call, size)
             return message_of(call) if as_message else reply_of(call)
@@ -263,6 +263,12 @@ class Ring(Member):
             if call:
                 lib.dmring_call_end(call)
             del ring
+
+    def _outlasts_close(self, ring: Any, service: str, flags: int) -> bool:
+        """A closed Ring serves nothing, so a call that it may have got itself would never end."""
+        if service in self._services and not flags & lib.DMRING_REQUEST_OTHERS:
+            return False
+        return bool(lib.dmring_state(ring) == lib.DMRING_STATE_ATTACHED)
 
     def reply(self, request: Message, data: Data, timeout: Optional[float] = None, *,
               headers: Headers = None) -> None:
@@ -286,7 +292,7 @@ class Ring(Member):
     def close(self) -> None:
         """Leave the ring after the calls in flight, and after a drain that has begun.
 
-        Sent messages are delivered."""
+        Sent messages are delivered. Calls to its own services fail."""
         connection = self._connection
         try:
             is_drained = self._has_awaited_drain or (connection.end and not self._dispatcher)
