@@ -509,6 +509,13 @@ public:
 		return !awaits_reply(request) || done(dmring_refuse(get(), request->ref, err));
 	}
 
+	/* The same with the text @why for the client: one line, shorter than DMRING_WHY_SIZE */
+	[[nodiscard]] bool refuse(message request, int err, const char *why)
+	{
+		return !awaits_reply(request) ||
+		       done(dmring_refuse_why(get(), request->ref, err, why));
+	}
+
 private:
 	struct leave {
 		void operator()(dmring *r) const { dmring_detach(r); }

@@ -15,9 +15,6 @@ def service_state(name):
     return next((row for row in rows if row["service"] == name), {"members": 0})
 
 
-def await_withdrawal(name):
-    until(lambda: not service_state(name)["members"], "the drain to begin")
-
 
 def test_concurrent_calls_get_their_own_replies(driver):
     client = driver.connect()
@@ -41,13 +38,21 @@ def test_input_over_a_limit_is_not_executed(driver):
     client.start_call("s", bytes(MIB + 1)).fails(errno.EMSGSIZE, "not_executed")
     client.start_call("s" * 32).fails(errno.ENAMETOOLONG, "not_executed")
     client.start_call("s", headers={"a": "1\nb: 2"}).fails(errno.EINVAL)
-    client.start_call("s\0other").fails()
     server.start("serve", service="s" * 32).fails(errno.ENAMETOOLONG)
-    server.start("serve", service="t\0other").fails(errno.EINVAL)
     server.start("serve", service="s").fails(errno.EEXIST)
 
     client.call("s", "valid")
     equal(requests.take(1), [b"valid"])
+
+
+def test_a_name_is_not_cut_at_a_nul(driver):
+    driver.needs("NUL in names")
+    ring = driver.connect()
+    driver.connect().serve("s")
+
+    ring.start_call("s\0other").fails(errno.EINVAL, "not_executed")
+    ring.start("serve", service="t\0other").fails(errno.EINVAL)
+    driver.start("connect", ring="news\0other").fails(errno.EINVAL)
 
 
 def test_a_reply_over_the_limit_fails_the_call(driver):

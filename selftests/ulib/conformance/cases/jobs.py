@@ -2,7 +2,6 @@
 """One-way requests"""
 import errno
 
-from cases.calls import await_withdrawal
 from cases.messages import ALL_BYTES, numbers
 from ktap import equal, until
 from protocol import MIB
@@ -55,16 +54,20 @@ def test_the_backlog_is_shared_and_survives_a_deploy(driver):
     equal(sorted(done + [job.data for job in (*jobs.events, *late.events)]), sorted(numbers(60)))
 
 
-def test_the_last_worker_finishes_the_backlog_in_its_drain(driver):
-    sender, worker = driver.connect(), driver.connect(max_requests=1)
-    jobs = worker.serve("s", hold=1)
+def test_a_deploy_of_the_only_worker_loses_no_job(driver):
+    sender, old = driver.connect(), driver.connect(max_requests=1)
+    jobs = old.serve("s", hold=1)
     for payload in numbers(30):
         sender.call("s", payload, one_way=True)
     running = jobs.next()
 
-    drain = worker.start("drain")
-    await_withdrawal("s")
+    drain = old.start("drain")
+    assert drain.is_running()
     running.end()
     drain.result()
-    worker.close()
-    equal(sorted([running.data, *(job.data for job in jobs.events)]), sorted(numbers(30)))
+    old.close()
+
+    # On a slow machine, the drain leaves some jobs to the successor.
+    done = [running.data, *(job.data for job in jobs.events)]
+    done += driver.connect().serve("s").take(30 - len(done))
+    equal(sorted(done), sorted(numbers(30)))

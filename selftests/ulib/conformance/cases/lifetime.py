@@ -2,9 +2,9 @@
 """Connecting, draining and closing"""
 import errno
 
-from cases.calls import await_withdrawal
+from cases.calls import service_state
 from cases.messages import numbers
-from ktap import equal, has
+from ktap import equal, has, until
 from rig import ringctl
 
 
@@ -84,7 +84,7 @@ def test_a_drain_finishes_what_has_arrived(driver):
     witness.take(5)
 
     drain = server.start("drain")
-    await_withdrawal("s")
+    until(lambda: not service_state("s")["members"], "the drain to begin")
     client.start_call("s").fails(kind="not_executed")
     request.end(server.within(request).call("inner", "nested").data)
     equal(call.result().data, b"nested")

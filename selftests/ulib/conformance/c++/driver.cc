@@ -1,0 +1,502 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The driver of dmring.hpp. That header has no handlers, so this is a program as its user writes it:
+ *
+ *   a thread that reads --+--> a queue for each subscription --> its thread
+ *                         +--> a thread for each request
+ *
+ * Each command has a thread too. One lock protects all state, and no thread holds it while it waits.
+ * The state is never destroyed, because these threads still run at exit.
+ */
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <mutex>
+#include <set>
+#include <thread>
+
+#include "json.hh"
+
+using guard = std::unique_lock<std::mutex>;
+
+static constexpr std::size_t QUEUE_BYTES = 1 << 20;
+
+/* A subscription or a service */
+struct source {
+	std::int64_t id, hold, head;
+	unsigned int flags;
+	std::set<std::string> topics = {};	/* none for the messages without a topic */
+	std::deque<dmr::message> queue = {};	/* an empty message is a gap */
+	std::size_t bytes = 0;
+	bool is_running = false;
+};
+
+struct connection {
+	std::shared_ptr<dmr::ring> ring;	/* null after close */
+	std::thread reader;
+	std::map<std::int64_t, std::shared_ptr<source>> subscriptions, services;
+	std::size_t max_requests = 0, handlers = 0, jobs = 0;
+	bool has_ended = false;
+	std::exception_ptr drain_error;
+};
+
+struct task {
+	std::deque<json> commands;
+	dmr::message request;
+	std::uint64_t mark = 0;
+	dmr::error last_error{EIO, ""};
+};
+
+static std::mutex &lock = *new std::mutex;
+static std::condition_variable &changed = *new std::condition_variable;
+static auto &connections = *new std::map<std::int64_t, connection>;
+static auto &tasks = *new std::map<std::int64_t, task>;
+static auto &calls = *new std::map<std::int64_t, std::shared_ptr<dmr::pending_call>>;
+
+static void execute(const json &command, task &t);
+
+static std::shared_ptr<dmr::ring> ring_of(const connection &c)
+{
+	guard held(lock);
+
+	if (!c.ring)
+		throw dmr::error(ENOTCONN, "the program has destroyed the ring");
+	return c.ring;
+}
+
+static std::int64_t new_task(const dmr::message &request, std::uint64_t mark = 0)
+{
+	guard held(lock);
+	const std::int64_t number = tasks.size() + 1;
+
+	tasks[number].request = request;
+	tasks[number].mark = mark;
+	return number;
+}
+
+/* Executes the task's commands, and returns the one that ends it. Throws the task's failure */
+static json run_task(std::int64_t number)
+{
+	for (;;) {
+		guard held(lock);
+		task &t = tasks[number];
+
+		changed.wait(held, [&] { return !t.commands.empty(); });
+		json command = t.commands.front();
+
+		t.commands.pop_front();
+		held.unlock();
+		if (command.text("op") != "return") {
+			execute(command, t);
+			continue;
+		}
+
+		json().set("id", command.number("id")).print();
+		if (command.number("rethrow"))
+			throw t.last_error;
+		if (command.has("fail"))
+			throw dmr::error(command.has("errno") ? command.number("errno") : EIO,
+					 command.text("fail").c_str());
+		return command;
+	}
+}
+
+/* Prints the event of a handler. Returns its task, or 0 */
+static std::int64_t announce(source &s, const dmr::message &m)
+{
+	guard held(lock);
+	const bool holds = s.hold-- > 0;
+	json event;
+
+	held.unlock();
+	const std::int64_t number = holds ? new_task(m) : 0;
+
+	event.set("event", m.is_request() ? "request" : "message").set("source", s.id);
+	event.set_content(m.text().substr(0, s.head ? s.head : m->len), m.headers());
+	if (m.is_data())
+		event.set_bytes("topic", m.topic());
+	if (m.time_left() != dmr::for_ever)
+		event.set("left", m.time_left().count());
+	event.set("task", number).print();
+	return number;
+}
+
+/* The ring limits the calls in progress. One-way requests and queues need a pause. */
+static void update_locked(connection &c)
+{
+	unsigned int kinds = 0;
+
+	if (c.max_requests && c.jobs >= c.max_requests)
+		kinds |= DMRING_PAUSE_REQUESTS;
+	for (const auto &each : c.subscriptions)
+		if (each.second->bytes > QUEUE_BYTES)
+			kinds |= DMRING_PAUSE_MESSAGES;
+
+	if (c.ring)
+		dmring_pause_only(c.ring->get(), kinds);
+	changed.notify_all();
+}
+
+static void handle_request(connection &c, source &s, const dmr::message &m)
+{
+	try {
+		if (const std::int64_t number = announce(s, m)) {
+			const json end = run_task(number);
+
+			ring_of(c)->reply(m, end.bytes("data"), dmr::for_ever, end.headers());
+		} else {
+			ring_of(c)->reply(m, m.text(), dmr::for_ever, m.headers());
+		}
+	} catch (const dmr::error &e) {
+		const std::string why = std::string(e.what()).substr(0, DMRING_WHY_SIZE - 1);
+
+		try {
+			while (!ring_of(c)->refuse(m, e.code().value(), why.c_str()))
+				std::this_thread::yield();
+		} catch (const dmr::error &again) {
+			std::cerr << "cannot answer a request: " << again.what() << '\n';
+		}
+	}
+
+	guard held(lock);
+
+	c.handlers--;
+	c.jobs -= !m->ref;
+	update_locked(c);
+}
+
+static void handle_messages(connection &c, std::shared_ptr<source> s)
+{
+	guard held(lock);
+
+	while (!s->queue.empty() && c.ring) {
+		const dmr::message m = s->queue.front();
+
+		s->queue.pop_front();
+		s->bytes -= m ? m->len : 0;
+		update_locked(c);
+
+		held.unlock();
+		if (!m)
+			json().set("event", "gap").set("source", s->id).print();
+		else if (const std::int64_t number = announce(*s, m))
+			run_task(number);
+		held.lock();
+	}
+
+	s->is_running = false;
+	c.handlers--;
+	update_locked(c);
+}
+
+static bool matches(const source &s, const std::string &topic)
+{
+	if (topic.empty() || s.topics.empty())
+		return topic.empty() && s.topics.empty();
+	if (s.flags & DMRING_PREFIX)
+		return !topic.rfind(*s.topics.begin(), 0);
+	return s.topics.count(topic);
+}
+
+static void enqueue_locked(connection &c, const dmr::message &m)
+{
+	for (const auto &each : c.subscriptions) {
+		source &s = *each.second;
+
+		if (m && !matches(s, std::string(m.topic())))
+			continue;
+
+		s.queue.push_back(m);
+		s.bytes += m ? m->len : 0;
+		if (!std::exchange(s.is_running, true)) {
+			c.handlers++;
+			std::thread(handle_messages, std::ref(c), each.second).detach();
+		}
+	}
+}
+
+/* A request can arrive before offer() has returned the number of its service. */
+static void start_request(connection &c, const dmr::message &m, guard &held)
+{
+	changed.wait(held, [&] { return c.services.count(m->service); });
+	c.handlers++;
+	c.jobs += !m->ref;
+	std::thread(handle_request, std::ref(c), std::ref(*c.services[m->service]), m).detach();
+}
+
+static void read_all(connection &c, dmr::ring &ring)
+{
+	for (;;) {
+		std::exception_ptr error;
+		bool is_gap = false;
+		dmr::message m;
+
+		try {
+			m = ring.next();
+		} catch (const dmr::error &e) {
+			is_gap = e.code().value() == EOVERFLOW;
+			error = is_gap ? nullptr : std::current_exception();
+		}
+
+		guard held(lock);
+
+		if (is_gap || (m && m.is_data()))
+			enqueue_locked(c, m);
+		else if (m && m.is_request())
+			start_request(c, m, held);
+
+		c.drain_error = error;
+		c.has_ended = error || ring.is_drained() || !c.ring;
+		update_locked(c);
+		if (c.has_ended)
+			return;
+	}
+}
+
+/* What an op gets: its command, the command's connection and task, and the result to fill in */
+struct op {
+	const json &command;
+	connection &c;
+	task &t;
+	json &result;
+
+	std::shared_ptr<source> new_source() const
+	{
+		return std::make_shared<source>(source{ command.number("id"), command.number("hold"),
+			command.number("head"), command.flag("prefix", DMRING_PREFIX) });
+	}
+
+	void connect()
+	{
+		const unsigned int lazy = command.flag("lazy", DMRING_LAZY);
+		dmring_opts opts = {};
+
+		opts.size = sizeof(opts);
+		opts.flags = lazy | command.flag("no_echo", DMRING_NO_ECHO) |
+			     command.flag("send_only", DMRING_SEND_ONLY) |
+			     command.flag("lossy", DMRING_LOSSY);
+		opts.scope = command.flag("private", DMRING_PROCESS);
+		opts.max_requests = c.max_requests = command.number("max_requests");
+		opts.backlog = command.number("backlog");
+
+		c.ring = std::make_shared<dmr::ring>(dmr::connect(command.text("ring"), opts,
+			lazy ? dmr::milliseconds(0) : command.timeout()));
+		c.ring->serve_self();
+		c.reader = std::thread(read_all, std::ref(c), std::ref(*c.ring));
+	}
+
+	void state()
+	{
+		const auto ring = ring_of(c);
+		const bool is_connected = dmring_state(ring->get()) == DMRING_STATE_ATTACHED;
+
+		result.set("connected", is_connected).set("quorum", ring->has_quorum());
+		result.set("reconnects", dmring_reconnects(ring->get()));
+	}
+
+	void send(dmr::ring &ring, const std::string &data)
+	{
+		const std::uint64_t mark = ring.accepted();
+
+		if (command.has("topic"))
+			ring.publish(command.bytes("topic"), data, command.timeout(), command.headers());
+		else
+			ring.send(data, command.timeout(), command.headers());
+		if (command.number("confirm"))
+			ring.flush_since(mark, command.timeout());
+	}
+
+	void publish()
+	{
+		const std::size_t count = command.number("count"), size = command.number("size");
+
+		for (std::size_t i = 0; i < std::max<std::size_t>(count, 1); i++) {
+			std::string data = count ? std::to_string(i) : command.bytes("data");
+
+			data.resize(std::max(data.size(), size), ' ');
+			send(*ring_of(c), data);
+			result.set("sent", i + 1);
+		}
+	}
+
+	/* The ring has each subscription once, however many queues want it. */
+	bool is_wanted(const std::string &topic, unsigned int flags) const
+	{
+		guard held(lock);
+
+		return std::any_of(c.subscriptions.begin(), c.subscriptions.end(), [&](auto &each) {
+			return each.second->flags == flags && each.second->topics.count(topic);
+		});
+	}
+
+	void subscribe()
+	{
+		const auto s = new_source();
+
+		for (std::int64_t i = 0; i < command.number("count"); i++)
+			s->topics.insert(command.bytes("topic") + std::to_string(i));
+		if (s->topics.empty() && command.has("topic"))
+			s->topics.insert(command.bytes("topic"));
+
+		for (const std::string &topic : s->topics)
+			if (!is_wanted(topic, s->flags))
+				ring_of(c)->subscribe(topic, s->flags);
+
+		guard held(lock);
+
+		c.subscriptions[s->id] = s;
+	}
+
+	void unsubscribe()
+	{
+		guard held(lock);
+		const auto s = c.subscriptions.extract(command.number("target")).mapped();
+
+		held.unlock();
+		for (const std::string &topic : s->topics)
+			if (!is_wanted(topic, s->flags))
+				ring_of(c)->unsubscribe(topic, s->flags);
+	}
+
+	void serve()
+	{
+		const std::uint32_t number = ring_of(c)->offer(command.text("service").c_str());
+		guard held(lock);
+
+		c.services[number] = new_source();
+		changed.notify_all();
+	}
+
+	void call()
+	{
+		const auto ring = ring_of(c);
+		const dmr::milliseconds left = t.request.time_left();
+		dmr::milliseconds timeout = command.timeout();
+		const unsigned int flags = command.flag("idempotent", DMRING_REQUEST_IDEMPOTENT) |
+					   command.flag("one_way", DMRING_REQUEST_ONE_WAY) |
+					   command.flag("each", DMRING_REQUEST_EACH);
+
+		if (left != dmr::for_ever && (timeout == dmr::for_ever || left < timeout))
+			timeout = left;
+
+		const auto pending = std::make_shared<dmr::pending_call>(ring->call_begin(
+			command.text("service").c_str(), command.bytes("data"), timeout, flags, 0,
+			command.headers()));
+		guard held(lock);
+
+		calls[command.number("id")] = pending;
+		changed.notify_all();
+		held.unlock();
+		while (!pending->wait())
+			;
+
+		held.lock();
+		calls.erase(command.number("id"));
+		const std::string reply = pending->get();
+
+		result.set_content(reply, pending->headers());
+	}
+
+	void cancel()
+	{
+		guard held(lock);
+
+		changed.wait(held, [&] { return calls.count(command.number("target")); });
+		calls[command.number("target")]->cancel();
+	}
+
+	void drain()
+	{
+		ring_of(c)->drain(command.timeout());
+
+		guard held(lock);
+
+		changed.wait(held, [&] { return c.has_ended && (c.drain_error || !c.handlers); });
+		if (c.drain_error)
+			std::rethrow_exception(c.drain_error);
+	}
+
+	/* The last thread that uses the ring destroys it. */
+	void close()
+	{
+		guard held(lock);
+		const auto ring = std::move(c.ring);
+
+		held.unlock();
+		ring->wake();
+		c.reader.join();
+	}
+
+	void begin()
+	{
+		const std::int64_t number = new_task({}, ring_of(c)->accepted());
+
+		result.set("task", number);
+		std::thread(run_task, number).detach();
+	}
+
+	void flush() { ring_of(c)->flush_since(t.mark, command.timeout()); }
+	void ping() {}
+};
+
+static const auto &ops = *new std::map<std::string, void (op::*)()>{
+	{ "ping", &op::ping }, { "connect", &op::connect }, { "state", &op::state },
+	{ "publish", &op::publish }, { "subscribe", &op::subscribe },
+	{ "unsubscribe", &op::unsubscribe }, { "serve", &op::serve }, { "call", &op::call },
+	{ "cancel", &op::cancel }, { "drain", &op::drain }, { "close", &op::close },
+	{ "begin", &op::begin }, { "flush", &op::flush },
+};
+
+static const char *kind_of(const dmr::error &e)
+{
+	if (dynamic_cast<const dmr::not_executed *>(&e))
+		return "not_executed";
+	if (dynamic_cast<const dmr::outcome_unknown *>(&e))
+		return "unknown";
+	return dynamic_cast<const dmr::handler_error *>(&e) ? "handler" : "";
+}
+
+static void execute(const json &command, task &t)
+{
+	guard held(lock);
+	connection &c = connections[command.number(command.has("conn") ? "conn" : "id")];
+	json result;
+
+	held.unlock();
+	try {
+		std::invoke(ops.at(command.text("op")), op{ command, c, t, result });
+	} catch (const dmr::error &e) {
+		t.last_error = e;
+		result.set("error", json().set("text", e.what()).set("errno", e.code().value())
+					  .set("kind", kind_of(e)));
+	}
+	result.set("id", command.number("id")).print();
+}
+
+int main()
+{
+	json().set("lacks", json()
+		.set("context", "dmring.hpp runs no handlers, so it has no context to keep apart")
+		.set("log", "dmring.hpp has no log; the program gets each error")
+		.set("close under use", "a dmr::ring must not be destroyed while it is in use")
+		.set("NUL in names", "the name of a service is a C string")).print();
+
+	std::ios::sync_with_stdio(false);
+	for (std::string line; std::getline(std::cin, line);) {
+		const json command(line);
+		guard held(lock);
+
+		if (command.has("in")) {
+			tasks[command.number("in")].commands.push_back(command);
+			changed.notify_all();
+		} else {
+			std::thread([command] {
+				task none;
+
+				execute(command, none);
+			}).detach();
+		}
+	}
+}
