@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"context"
+	"time"
+)
+
+// At a call's deadline, the ring reports whether the request has left its queue. A cancellation
+// would lose that answer, so a call waits this long for it.
+const deadlineGrace = 100 * time.Millisecond
+
+// A Reply is the answer to a call. It belongs to the caller.
+type Reply struct {
+	Header Header // nil if there are no headers
+	Data   []byte
+}
+
+// Call sends a request of up to 1 MiB to the least busy server of a service, and waits for the
+// reply. That server may be this connection. The data is copied.
+//
+// The deadline of ctx travels with the request, so a handler that passes its own context to a call
+// passes on the time that is left. For a call that must run in any case, such as a refund, use
+// [context.WithoutCancel]. When ctx ends, a request that still waits never runs. A running handler
+// is not told of a cancellation. After a deadline, Call waits up to 0.1 s to learn the outcome.
+//
+// Every error matches one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
+func (c *Conn) Call(ctx context.Context, service string, data []byte,
+	options ...CallOption) (*Reply, error) {
+	var o sendOptions
+	for _, option := range options {
+		o = option.applyToCall(o)
+	}
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline {
+		deadline = time.Time{}
+	}
+
+	op, err := c.begin(ctx, func(id uint64) (bool, *Error) {
+		return c.mux.call(id, service, data, o, deadline)
+	})
+	if err != nil {
+		err.Outcome = ErrNotExecuted
+		return nil, err.in("call", service)
+	}
+
+	res := c.wait(ctx, op, deadlineGrace)
+	if res.err != nil {
+		res.err.Outcome = outcomeError(res.outcome)
+		return nil, res.err.in("call", service)
+	}
+	return &Reply{Header: parseHeader(res.headers), Data: res.data}, nil
+}
+
+func outcomeError(outcome int) error {
+	switch outcome {
+	case outcomeNotExecuted:
+		return ErrNotExecuted
+	case outcomeHandlerFailed:
+		return ErrHandlerFailed
+	}
+	return ErrOutcomeUnknown
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+// Package dmring makes a Go program a member of a ring, for publish/subscribe and RPC between the
+// hosts of a cluster without a broker. It calls libdmring through cgo, and runs on Linux.
+//
+// [Connect] returns a [Conn], which any number of goroutines may share. Goroutines that wait in
+// this package hold no operating system thread.
+//
+// # Messages
+//
+// [Conn.Publish] sends a message to the subscribers of a topic, and [Conn.Broadcast] to all
+// members. Both wait while the ring is full. They return when the message is accepted, and a host
+// failure can still lose it then. To wait until it cannot, use [Confirm] or [Conn.Flush].
+//
+// Each [Subscription] has its own queue. Where messages may be missing, it reports [ErrGap] at that
+// place in their order. A program that keeps state from messages must then reload that state.
+//
+// # Calls
+//
+// [Conn.Serve] offers a service, and [Conn.Call] sends a request to one of its servers. The
+// deadline of the call's context becomes that of the handler's context. Every failed call matches
+// exactly one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
+//
+// # Outages
+//
+// A program may start before its ring. After a restart of dmring-host, an eviction or a recreated
+// ring, the connection attaches again with its subscriptions and services. Meanwhile, publishing
+// and calls wait until their contexts end. [Conn.State] shows an outage, and the log reports it.
+//
+// # Shutting down
+//
+// [Conn.Drain] finishes the work that has arrived, so that a deploy fails no call. [Conn.Close]
+// leaves at once.
+//
+// # Testing
+//
+// The package [dmring.invalid/dmring/dmringtest] gives each test a private ring, which needs no
+// daemon and no kernel module.
+package dmring

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+)
+
+// A Header holds the headers of a message, a request or a reply, of up to 4 KiB in all.
+//
+// A name is printable ASCII without spaces and colons, and its case matters. A value has no control
+// characters except tabs. If a sender in another language repeats a name, its first value counts.
+//
+// A Header is also an option of [Conn.Publish], [Conn.Broadcast] and [Conn.Call]. For tracing,
+// convert it to OpenTelemetry's propagation.MapCarrier.
+type Header map[string]string
+
+// parseHeader returns nil if there are no headers.
+func parseHeader(lines []byte) Header {
+	if len(lines) == 0 {
+		return nil
+	}
+
+	h := Header{}
+	for rest := string(lines); rest != ""; {
+		var line string
+		line, rest, _ = strings.Cut(rest, "\n")
+
+		name, value, isValid := strings.Cut(line, ": ")
+		if _, isRepeated := h[name]; isValid && !isRepeated {
+			h[name] = value
+		}
+	}
+	return h
+}
+
+// headerError omits the value, which may be a secret.
+func headerError(name string, errno syscall.Errno, limit int) *Error {
+	if errno == syscall.EMSGSIZE {
+		return &Error{Errno: errno, Text: fmt.Sprintf("the headers exceed %d bytes", limit)}
+	}
+	return &Error{Errno: errno, Text: fmt.Sprintf("header %.64q has an invalid name or value", name)}
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"context"
+	"log/slog"
+)
+
+func (c *Conn) log(ctx context.Context, level slog.Level, message string, args ...any) {
+	logger := c.logger
+	if logger == nil {
+		logger = slog.Default()
+	}
+
+	logger.Log(ctx, level, message, append([]any{"ring", c.ring}, args...)...)
+}
+
+// logLaterLocked logs in another goroutine, in the order of the calls. The reader must not wait for
+// a log, which may block, or may even publish its records on this connection.
+func (c *Conn) logLaterLocked(level slog.Level, message string, args ...any) {
+	previous, done := c.lastLog, make(chan struct{})
+	c.lastLog = done
+
+	go func() {
+		defer close(done)
+
+		if previous != nil {
+			<-previous
+		}
+		c.log(context.Background(), level, message, args...)
+	}()
+}

@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+/*
+#cgo pkg-config: dmring
+
+#include <errno.h>
+#include <stdio.h>
+#include <dmring_mux.h>
+
+// A goroutine can move to another thread between two calls, so these copy dmring_why() at once.
+struct why {
+	char text[256];
+};
+
+static int keep_why(int ret, struct why *why)
+{
+	if (ret)
+		snprintf(why->text, sizeof(why->text), "%s", dmring_why());
+	return ret;
+}
+
+static int mux_open(struct dmring_mux **mux, const char *name, struct dmring_opts opts,
+		    struct why *why)
+{
+	return keep_why(dmring_mux_open(mux, name, &opts), why);
+}
+
+static int mux_set_offer(struct dmring_mux *mux, const char *service, _Bool on, struct why *why)
+{
+	return keep_why(on ? dmring_mux_offer(mux, service) : dmring_mux_withdraw(mux, service), why);
+}
+
+// These take "char *". For "void *", cgo inspects the whole Go object around a payload, which takes
+// time, and panics if that object also has pointers.
+static int mux_subscribe(struct dmring_mux *mux, __u64 id, const char *topic, size_t len,
+			 unsigned int flags)
+{
+	return dmring_mux_subscribe(mux, id, topic, len, flags);
+}
+
+static int mux_publish(struct dmring_mux *mux, __u64 id, const char *topic, size_t topic_len,
+		       const char *data, size_t len, const char *headers, unsigned int flags)
+{
+	return dmring_mux_publish(mux, id, topic, topic_len, data, len, headers, flags);
+}
+
+static int mux_call(struct dmring_mux *mux, __u64 id, const char *service, const char *data,
+		    size_t len, const char *headers, unsigned int flags, int timeout_ms)
+{
+	return dmring_mux_call(mux, id, service, data, len, headers, flags, timeout_ms);
+}
+
+static int mux_reply(struct dmring_mux *mux, __u64 cap, const char *data, size_t len,
+		     const char *headers)
+{
+	return dmring_mux_reply(mux, cap, data, len, headers);
+}
+*/
+import "C"
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"strings"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// This is the only file that calls C. It converts types; <dmring_mux.h> has the rules.
+
+const (
+	flagNoEcho   = C.DMRING_NO_ECHO
+	flagSendOnly = C.DMRING_SEND_ONLY
+	flagLossy    = C.DMRING_LOSSY
+
+	flagPrefix     = C.DMRING_PREFIX
+	flagConfirm    = C.DMRING_MUX_CONFIRM
+	flagIdempotent = C.DMRING_REQUEST_IDEMPOTENT
+	flagOneWay     = C.DMRING_REQUEST_ONE_WAY
+	flagEach       = C.DMRING_REQUEST_EACH
+
+	recordGap     = C.DMRING_MUX_GAP
+	recordReady   = C.DMRING_MUX_READY
+	recordResult  = C.DMRING_MUX_RESULT
+	recordRequest = C.DMRING_MUX_REQUEST
+	recordState   = C.DMRING_MUX_STATE
+	recordEnd     = C.DMRING_MUX_END
+
+	stateAttached = C.DMRING_STATE_ATTACHED
+
+	outcomeNotExecuted   = C.DMRING_NOT_EXECUTED
+	outcomeUnknown       = C.DMRING_OUTCOME_UNKNOWN
+	outcomeHandlerFailed = C.DMRING_HANDLER_FAILED
+)
+
+// A mux is a struct dmring_mux. Its methods need Conn.mu, except for those that may block.
+type mux struct {
+	c *C.struct_dmring_mux
+
+	// Buffers for arguments, which would otherwise be allocated for each call
+	batch   C.struct_dmring_mux_batch
+	strings []byte
+	headers [C.DMRING_HEADERS_MAX + 1]byte
+}
+
+// A record is a struct dmring_mux_record in Go's memory.
+type record struct {
+	kind                int
+	id                  uint64
+	errno               syscall.Errno
+	value               int
+	name, headers, data []byte
+}
+
+// A batch is a sequence of records in Go's memory.
+type batch []byte
+
+// next removes the first record. Appending to one of its slices cannot overwrite another.
+func (b *batch) next() record {
+	head := (*C.struct_dmring_mux_record)(unsafe.Pointer(&(*b)[0]))
+	body := (*b)[C.sizeof_struct_dmring_mux_record:head.size]
+	*b = (*b)[head.size:]
+
+	nameEnd := int(head.name_len)
+	headersEnd := nameEnd + int(head.headers_len)
+	end := headersEnd + int(head.len)
+	return record{
+		kind:    int(head._type),
+		id:      uint64(head.id),
+		errno:   syscall.Errno(-head.error),
+		value:   int(head.value),
+		name:    body[:nameEnd:nameEnd],
+		headers: body[nameEnd:headersEnd:headersEnd],
+		data:    body[headersEnd:end:end],
+	}
+}
+
+func chars(b []byte) *C.char {
+	return (*C.char)(unsafe.Pointer(unsafe.SliceData(b)))
+}
+
+// topicChars returns NULL only if there is no topic. The empty prefix is a topic.
+func topicChars(topic string, hasTopic bool) *C.char {
+	if !hasTopic {
+		return nil
+	}
+	if topic == "" {
+		topic = "\x00"
+	}
+	return (*C.char)(unsafe.Pointer(unsafe.StringData(topic)))
+}
+
+// appendString appends s as a C string. C would silently cut it at a NUL.
+func appendString(buf []byte, s string) ([]byte, *Error) {
+	if strings.IndexByte(s, 0) >= 0 {
+		return buf, &Error{Errno: syscall.EINVAL, Text: fmt.Sprintf("%.64q contains a NUL", s)}
+	}
+	return append(append(buf, s...), 0), nil
+}
+
+// milliseconds rounds up, so that the library's timeout never precedes a context's deadline.
+func milliseconds(d time.Duration) C.int {
+	d = min(max(d, 0), math.MaxInt32*time.Millisecond)
+	return C.int((d + time.Millisecond - 1) / time.Millisecond)
+}
+
+func errorWithWhy(ret C.int, why *C.struct_why) *Error {
+	if ret == 0 {
+		return nil
+	}
+	return &Error{Errno: syscall.Errno(-ret), Text: C.GoString(&why.text[0])}
+}
+
+// openMux may block.
+func openMux(ring string, o *connectOptions) (*mux, *Error) {
+	name, err := appendString(nil, ring)
+	if err != nil {
+		return nil, err
+	}
+
+	opts := C.struct_dmring_opts{
+		size:         C.sizeof_struct_dmring_opts,
+		flags:        C.__u32(o.flags),
+		max_requests: C.size_t(o.maxRequests),
+		backlog:      C.size_t(o.backlog),
+	}
+	if o.isPrivate {
+		opts.scope = C.DMRING_PROCESS
+	}
+
+	var c *C.struct_dmring_mux
+	var why C.struct_why
+	if ret := C.mux_open(&c, chars(name), opts, &why); ret != 0 {
+		return nil, errorWithWhy(ret, &why)
+	}
+	return &mux{c: c}, nil
+}
+
+// close may block.
+func (m *mux) close() {
+	C.dmring_mux_close(m.c)
+}
+
+// setOffer offers or withdraws a service. It may block.
+func (m *mux) setOffer(service string, isOffered bool) *Error {
+	name, err := appendString(nil, service)
+	if err != nil {
+		return err
+	}
+
+	var why C.struct_why
+	return errorWithWhy(C.mux_set_offer(m.c, chars(name), C._Bool(isOffered), &why), &why)
+}
+
+func (m *mux) fd() int {
+	return int(C.dmring_mux_fd(m.c))
+}
+
+func (m *mux) hasQuorum() bool {
+	return C.dmring_quorum_get(C.dmring_mux_connection(m.c), nil) == 0
+}
+
+// check converts a return value. 1 is DMRING_MUX_PENDING, or asks for another read.
+func (m *mux) check(ret C.int) (isPending bool, err *Error) {
+	if ret < 0 {
+		return false, &Error{Errno: syscall.Errno(-ret), Text: C.GoString(C.dmring_mux_why(m.c))}
+	}
+	return ret > 0, nil
+}
+
+func (m *mux) copyBatch() batch {
+	records := unsafe.Slice((*byte)(m.batch.records), m.batch.size)
+	m.batch = C.struct_dmring_mux_batch{}
+	return bytes.Clone(records)
+}
+
+func (m *mux) read() (b batch, hasMore bool, err *Error) {
+	hasMore, err = m.check(C.dmring_mux_read(m.c, &m.batch))
+	if err != nil {
+		return nil, false, err
+	}
+	return m.copyBatch(), hasMore, nil
+}
+
+func (m *mux) take(id uint64) batch {
+	C.dmring_mux_take(m.c, C.__u64(id), &m.batch)
+	return m.copyBatch()
+}
+
+// encode returns h as a string of headers, which is valid until the next call.
+func (m *mux) encode(h Header) (*C.char, *Error) {
+	if len(h) == 0 {
+		return nil, nil
+	}
+
+	m.headers[0] = 0
+	for name, value := range h {
+		if errno := m.addHeader(name, value); errno != 0 {
+			return nil, headerError(name, errno, C.DMRING_HEADERS_MAX)
+		}
+	}
+	return chars(m.headers[:]), nil
+}
+
+func (m *mux) addHeader(name, value string) syscall.Errno {
+	buf, err := appendString(m.strings[:0], name)
+	if err == nil {
+		buf, err = appendString(buf, value)
+	}
+	if err != nil {
+		return err.Errno
+	}
+
+	ret := C.dmring_header_add(chars(m.headers[:]), C.size_t(len(m.headers)), chars(buf),
+		chars(buf[len(name)+1:]))
+	if ret == 0 {
+		m.strings = buf
+	}
+	return syscall.Errno(-ret)
+}
+
+func (m *mux) subscribe(id uint64, topic string, hasTopic bool, flags uint) (bool, *Error) {
+	return m.check(C.mux_subscribe(m.c, C.__u64(id), topicChars(topic, hasTopic),
+		C.size_t(len(topic)), C.uint(flags)))
+}
+
+func (m *mux) unsubscribe(id uint64) {
+	C.dmring_mux_unsubscribe(m.c, C.__u64(id))
+}
+
+func (m *mux) publish(id uint64, topic string, hasTopic bool, data []byte,
+	o sendOptions) (bool, *Error) {
+	headers, err := m.encode(o.header)
+	if err != nil {
+		return false, err
+	}
+
+	return m.check(C.mux_publish(m.c, C.__u64(id), topicChars(topic, hasTopic),
+		C.size_t(len(topic)), chars(data), C.size_t(len(data)), headers, C.uint(o.flags)))
+}
+
+type muxMark C.struct_dmring_mux_mark
+
+func (m *mux) mark() (mark muxMark) {
+	C.dmring_mux_mark(m.c, (*C.struct_dmring_mux_mark)(&mark))
+	return mark
+}
+
+func (m *mux) flush(id uint64, since muxMark) (bool, *Error) {
+	return m.check(C.dmring_mux_flush(m.c, C.__u64(id), (*C.struct_dmring_mux_mark)(&since)))
+}
+
+// call has no deadline if that is zero.
+func (m *mux) call(id uint64, service string, data []byte, o sendOptions,
+	deadline time.Time) (bool, *Error) {
+	headers, err := m.encode(o.header)
+	if err != nil {
+		return false, err
+	}
+	if m.strings, err = appendString(m.strings[:0], service); err != nil {
+		return false, err
+	}
+
+	timeout := C.int(-1)
+	if !deadline.IsZero() {
+		timeout = milliseconds(time.Until(deadline))
+	}
+	return m.check(C.mux_call(m.c, C.__u64(id), chars(m.strings), chars(data),
+		C.size_t(len(data)), headers, C.uint(o.flags), timeout))
+}
+
+func (m *mux) cancel(id uint64) {
+	C.dmring_mux_cancel(m.c, C.__u64(id))
+}
+
+func (m *mux) reply(capability uint64, data []byte, h Header) *Error {
+	headers, err := m.encode(h)
+	if err != nil {
+		return err
+	}
+
+	_, err = m.check(C.mux_reply(m.c, C.__u64(capability), chars(data), C.size_t(len(data)),
+		headers))
+	return err
+}
+
+func (m *mux) refuse(capability uint64, r refusal) {
+	why := append([]byte(strings.ToValidUTF8(r.text, "\uFFFD")), 0)
+	var isNested C.int
+	if r.isNested {
+		isNested = 1
+	}
+
+	C.dmring_mux_refuse(m.c, C.__u64(capability), C.int(r.errno), chars(why), isNested)
+}
+
+func (m *mux) drain(timeout time.Duration) {
+	C.dmring_mux_drain(m.c, milliseconds(timeout))
+}

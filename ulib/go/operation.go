@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"context"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// An operation is a publish, flush, call or subscribe for which a goroutine may have to wait.
+type operation struct {
+	id   uint64
+	done chan result // nil unless it is pending; gets exactly one result
+}
+
+type result struct {
+	err           *Error
+	outcome       int // of a call
+	headers, data []byte
+}
+
+var resultChannels = sync.Pool{New: func() any { return make(chan result, 1) }}
+
+// begin calls start with a new ID, under the lock. After an error, nothing was sent.
+func (c *Conn) begin(ctx context.Context, start func(id uint64) (bool, *Error)) (operation, *Error) {
+	if ctx.Err() != nil {
+		return operation{}, contextError(ctx)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.end != nil {
+		return operation{}, c.closedErrorLocked()
+	}
+	c.lastID++
+	op := operation{id: c.lastID}
+
+	isPending, err := start(op.id)
+	if isPending {
+		op.done = resultChannels.Get().(chan result)
+		c.operations[op.id] = op.done
+	}
+	return op, err
+}
+
+// finishLocked handles a DMRING_MUX_RESULT.
+func (c *Conn) finishLocked(r *record) {
+	c.operations[r.id] <- result{r.failure(), r.value, r.headers, r.data}
+	delete(c.operations, r.id)
+}
+
+// wait returns the result of op, and cancels op if ctx ends. After a deadline, the library first
+// gets the time grace to end op itself.
+func (c *Conn) wait(ctx context.Context, op operation, grace time.Duration) result {
+	if op.done == nil {
+		return result{}
+	}
+	defer resultChannels.Put(op.done)
+
+	select {
+	case res := <-op.done:
+		return res
+	case <-ctx.Done():
+	}
+
+	if ctx.Err() != context.DeadlineExceeded {
+		grace = 0
+	}
+	timer := time.AfterFunc(grace, func() { c.cancel(op.id) })
+	defer timer.Stop()
+
+	// Only the result tells whether anything was sent.
+	res := <-op.done
+	if res.err != nil && res.err.Errno == syscall.ECANCELED && res.outcome != outcomeHandlerFailed {
+		res.err = contextError(ctx)
+	}
+	return res
+}
+
+func (c *Conn) cancel(id uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.operations[id] != nil {
+		c.mux.cancel(id)
+	}
+}
+
+// perform runs an operation that has no reply.
+func (c *Conn) perform(ctx context.Context, start func(id uint64) (bool, *Error)) *Error {
+	op, err := c.begin(ctx, start)
+	if err != nil {
+		return err
+	}
+	return c.wait(ctx, op, 0).err
+}

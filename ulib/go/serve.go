@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"context"
+	"errors"
+	"syscall"
+	"time"
+)
+
+// A Request is a call as its handler sees it. It belongs to the handler, and stays valid.
+type Request struct {
+	Service string
+	Header  Header // nil if there are no headers
+	Data    []byte
+	OneWay  bool // the caller wants no reply
+
+	// ReplyHeader is nil at first. The handler may set it to the headers of its reply.
+	ReplyHeader Header
+}
+
+// A Handler answers a request with up to 1 MiB of data, or with an error. Each request has its own
+// goroutine, so a handler may block for as long as it needs.
+//
+// The context has the caller's deadline, and no values of other requests. It ends at that deadline,
+// when the handler returns, and when the connection is closed.
+//
+// An error or a panic is logged, and the caller gets [ErrHandlerFailed] with its text. The errno is
+// that of a [syscall.Errno] in the error's chain, or else EIO. If the error is that of a nested
+// call, an errno that could mislead the caller is replaced.
+type Handler func(ctx context.Context, request *Request) (reply []byte, err error)
+
+// A service stays in Conn.services after Withdraw, because its requests can still arrive.
+type service struct {
+	name      string
+	handler   Handler
+	isOffered bool
+}
+
+// Serve offers a service, whose name is 1 to 31 printable characters, and returns. Its handlers run
+// concurrently; see [MaxRequests]. The context has no effect after Serve has returned.
+//
+// If the connection already offers the service, the error matches [syscall.EEXIST].
+func (c *Conn) Serve(ctx context.Context, name string, handler Handler) error {
+	if handler == nil {
+		return (&Error{Errno: syscall.EINVAL, Text: "the handler is nil"}).in("serve", name)
+	}
+
+	return interruptible(ctx, func(deliver func(*Error) bool) {
+		c.offering.Lock()
+		defer c.offering.Unlock()
+
+		err := c.offer(name, handler)
+		if !deliver(err) && err == nil {
+			// After an error, the connection has ended, and the offer with it.
+			_ = c.withdraw(name)
+		}
+	}).in("serve", name)
+}
+
+// Withdraw ends the offer of a service. Requests that have arrived are still handled. If ctx ends
+// while Withdraw waits, the service is withdrawn nevertheless.
+//
+// If the connection does not offer the service, the error matches [syscall.ENOENT].
+func (c *Conn) Withdraw(ctx context.Context, name string) error {
+	return interruptible(ctx, func(deliver func(*Error) bool) {
+		c.offering.Lock()
+		defer c.offering.Unlock()
+
+		deliver(c.withdraw(name))
+	}).in("withdraw", name)
+}
+
+// offer needs c.offering. It sets the handler first, because a request may overtake the result.
+func (c *Conn) offer(name string, handler Handler) *Error {
+	c.mu.Lock()
+	previous := c.services[name]
+	if !previous.isOffered {
+		c.services[name] = service{name, handler, true}
+	}
+	c.mu.Unlock()
+
+	err := c.setOffer(name, true)
+	if err != nil {
+		c.setService(name, previous)
+	}
+	return err
+}
+
+// withdraw needs c.offering.
+func (c *Conn) withdraw(name string) *Error {
+	if err := c.setOffer(name, false); err != nil {
+		return err
+	}
+
+	c.setService(name, service{name: name, handler: c.services[name].handler})
+	return nil
+}
+
+func (c *Conn) setOffer(name string, isOffered bool) (err *Error) {
+	c.mu.Lock()
+	if c.end != nil {
+		err = c.closedErrorLocked()
+	}
+	c.mu.Unlock()
+
+	if err == nil {
+		block(func() { err = c.mux.setOffer(name, isOffered) })
+	}
+	return err
+}
+
+func (c *Conn) setService(name string, s service) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if s.handler == nil {
+		delete(c.services, name)
+	} else {
+		c.services[name] = s
+	}
+}
+
+// An invocation has all that a handler's goroutine needs, in one allocation.
+type invocation struct {
+	request    Request
+	ctx        requestContext
+	handler    Handler
+	capability uint64
+	headers    []byte
+}
+
+// startHandlerLocked handles a DMRING_MUX_REQUEST.
+func (c *Conn) startHandlerLocked(r *record) {
+	s, exists := c.services[string(r.name)]
+	if !exists {
+		c.mux.refuse(r.id, refusal{errno: syscall.ENOENT, text: "the service has no handler"})
+		return
+	}
+
+	in := &invocation{
+		request:    Request{Service: s.name, Data: r.data, OneWay: r.id == 0},
+		ctx:        requestContext{parent: c.handlerContext},
+		handler:    s.handler,
+		capability: r.id,
+		headers:    r.headers,
+	}
+	if r.value >= 0 {
+		in.ctx.deadline = time.Now().Add(time.Duration(r.value) * time.Millisecond)
+	}
+	go c.invoke(in)
+}
+
+var errGoexit = errors.New("the handler has called runtime.Goexit")
+
+func (c *Conn) invoke(in *invocation) {
+	service := in.request.Service
+	in.request.Header = parseHeader(in.headers)
+
+	err := errGoexit
+	defer func() {
+		if err != nil {
+			c.refuse(in, service, err)
+		}
+		in.ctx.finish()
+	}()
+
+	var reply []byte
+	err = runHandler(func() (err error) {
+		reply, err = in.handler(&in.ctx, &in.request)
+		return err
+	})
+	if err == nil {
+		err = c.reply(in, reply).in("reply", service)
+	}
+}
+
+func (c *Conn) reply(in *invocation, data []byte) *Error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	// The ring has told the caller that the outcome is unknown.
+	if c.isClosed {
+		return nil
+	}
+	return c.mux.reply(in.capability, data, in.request.ReplyHeader)
+}
+
+// refuse logs first, so that a drain also waits for the record.
+func (c *Conn) refuse(in *invocation, service string, err error) {
+	// The methods of an error are the program's code too. They panic for a nil pointer.
+	var r refusal
+	if failure := runHandler(func() error { r = refusalFor(err); return nil }); failure != nil {
+		r = refusalFor(failure)
+	}
+	c.logFailure(&in.ctx, err, "service", service)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if !c.isClosed {
+		c.mux.refuse(in.capability, r)
+	}
+}
+
+// A refusal is what a caller learns of a handler's error.
+type refusal struct {
+	errno    syscall.Errno
+	text     string
+	isNested bool
+}
+
+func refusalFor(err error) refusal {
+	r := refusal{errno: syscall.EIO, text: err.Error()}
+
+	var own *Error
+	switch {
+	case errors.As(err, &own):
+		r.errno, r.isNested = own.Errno, own.Outcome != nil
+	case errors.As(err, &r.errno):
+	case errors.Is(err, context.DeadlineExceeded):
+		r.errno = syscall.ETIMEDOUT
+	case errors.Is(err, context.Canceled):
+		r.errno = syscall.ECANCELED
+	}
+	return r
+}

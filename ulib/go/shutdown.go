@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+//go:build linux && cgo
+
+package dmring
+
+import (
+	"context"
+	"log/slog"
+	"time"
+)
+
+const defaultDrainTimeout = 30 * time.Second
+
+// Drain shuts the connection down without losing work, and then closes it. It withdraws all
+// services, and waits until the requests and messages that have arrived are handled, own calls have
+// ended, and all messages are confirmed. Handlers can still publish and call meanwhile.
+//
+// The drain is limited by the deadline of ctx, or else to 30 seconds. After that, it returns
+// [context.DeadlineExceeded]. It returns [ErrLost] if messages may be lost. If ctx is cancelled,
+// Drain returns and the drain goes on; [Conn.Close] ends it. Further calls wait for the same drain.
+//
+// A handler cannot wait for itself. So in a handler, or with a handler's context, Drain only starts
+// the drain and returns nil. [Conn.Done] and [Conn.Err] tell the rest.
+func (c *Conn) Drain(ctx context.Context) error {
+	c.startDrain(drainTimeout(ctx))
+	if c.isInHandler(ctx) {
+		return nil
+	}
+
+	select {
+	case <-c.ended:
+	case <-ctx.Done():
+		return contextError(ctx).in("drain", c.ring)
+	}
+
+	c.Close()
+	return c.drainResult().in("drain", c.ring)
+}
+
+func drainTimeout(ctx context.Context) time.Duration {
+	deadline, hasDeadline := ctx.Deadline()
+
+	// The deadline of a request that asks for a shutdown is not meant for all the other work.
+	if !hasDeadline || ctx.Value(deadlineKey{}) == deadline {
+		return defaultDrainTimeout
+	}
+	return time.Until(deadline)
+}
+
+func (c *Conn) startDrain(timeout time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.isDraining || c.end != nil {
+		return
+	}
+	c.isDraining = true
+	c.mux.drain(timeout)
+
+	go func() {
+		<-c.ended
+		c.Close()
+	}()
+}
+
+func (c *Conn) drainResult() *Error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.isDrained {
+		return nil
+	}
+	return c.endErrorLocked()
+}
+
+// Close leaves the ring at once, and frees the connection. Accepted messages are still delivered,
+// and requests that no handler has got go to other servers. Whatever waits returns [ErrClosed].
+// Close cancels the contexts of the handlers, and does not wait for them.
+//
+// It may be called at any time, repeatedly, and from any goroutine. It always returns nil.
+func (c *Conn) Close() error {
+	c.closeOnce.Do(func() {
+		c.stopUsingMux()
+		c.cancelHandlers(ErrClosed)
+		c.poller.Close()
+
+		c.offering.Lock()
+		defer c.offering.Unlock()
+		block(c.mux.close)
+	})
+	return nil
+}
+
+func (c *Conn) stopUsingMux() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.isClosed = true
+	c.endLocked(closedError("the connection is closed"))
+
+	for _, s := range c.subscriptions {
+		s.stop()
+	}
+	c.subscriptions = nil
+}
+
+// Done returns a channel that is closed when the connection has ended for good: by Close, by a
+// drain, or by a failure such as an eviction by an administrator. An outage is no end.
+func (c *Conn) Done() <-chan struct{} {
+	return c.ended
+}
+
+// Err returns the error that has ended the connection. It is nil before the end, and after a
+// successful drain. After Close, it matches [ErrClosed].
+func (c *Conn) Err() error {
+	select {
+	case <-c.ended:
+		return c.drainResult().in("connection", c.ring)
+	default:
+		return nil
+	}
+}
+
+// endLocked ends all operations. The reason is nil after a successful drain. Only the first counts.
+func (c *Conn) endLocked(reason *Error) {
+	if c.end != nil {
+		return
+	}
+
+	if reason == nil {
+		c.isDrained = true
+		reason = closedError("the connection is drained")
+	} else if !c.isClosed {
+		c.logLaterLocked(slog.LevelError, "dmring: the connection has ended", "reason", reason.Text)
+	}
+	c.end = reason
+	c.state.Connected = false
+	close(c.ended)
+
+	for id, done := range c.operations {
+		done <- result{err: c.closedErrorLocked(), outcome: outcomeUnknown}
+		delete(c.operations, id)
+	}
+	for _, s := range c.subscriptions {
+		s.wake()
+	}
+}
+
+// endErrorLocked returns a copy of the reason for the end.
+func (c *Conn) endErrorLocked() *Error {
+	err := *c.end
+	return &err
+}
+
+// closedErrorLocked returns the error of an operation that the end has prevented.
+func (c *Conn) closedErrorLocked() *Error {
+	return closedError(c.end.Text)
+}
