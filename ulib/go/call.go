@@ -9,10 +9,6 @@ import (
 	"time"
 )
 
-// At a call's deadline, the ring reports whether the request has left its queue. A cancellation
-// would lose that answer, so a call waits this long for it.
-const deadlineGrace = 100 * time.Millisecond
-
 // A Reply is the answer to a call. It belongs to the caller.
 type Reply struct {
 	Header Header // nil if there are no headers
@@ -47,7 +43,7 @@ func (c *Conn) Call(ctx context.Context, service string, data []byte,
 		return nil, err.in("call", service)
 	}
 
-	res := c.wait(ctx, op, deadlineGrace)
+	res := c.wait(ctx, op, true)
 	if res.err != nil {
 		res.err.Outcome = outcomeError(res.outcome)
 		return nil, res.err.in("call", service)

@@ -351,7 +351,9 @@ func (m *mux) reply(capability uint64, data []byte, h Header) *Error {
 }
 
 func (m *mux) refuse(capability uint64, r refusal) {
-	why := append([]byte(strings.ToValidUTF8(r.text, "\uFFFD")), 0)
+	text := strings.ReplaceAll(strings.ToValidUTF8(r.text, "\uFFFD"), "\x00", " ")
+	why := append([]byte(text), 0)
+
 	var isNested C.int
 	if r.isNested {
 		isNested = 1

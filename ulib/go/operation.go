@@ -54,9 +54,17 @@ func (c *Conn) finishLocked(r *record) {
 	delete(c.operations, r.id)
 }
 
-// wait returns the result of op, and cancels op if ctx ends. After a deadline, the library first
-// gets the time grace to end op itself.
-func (c *Conn) wait(ctx context.Context, op operation, grace time.Duration) result {
+// graceAfter returns how long to wait for the library after ctx has ended, if the library has the
+// same deadline. Its error says more: whether a request has run, or what has delayed a drain.
+func graceAfter(ctx context.Context) time.Duration {
+	if ctx.Err() == context.DeadlineExceeded {
+		return 100 * time.Millisecond
+	}
+	return 0
+}
+
+// wait returns the result of op, and cancels op if ctx ends.
+func (c *Conn) wait(ctx context.Context, op operation, hasOwnTimeout bool) result {
 	if op.done == nil {
 		return result{}
 	}
@@ -68,8 +76,9 @@ func (c *Conn) wait(ctx context.Context, op operation, grace time.Duration) resu
 	case <-ctx.Done():
 	}
 
-	if ctx.Err() != context.DeadlineExceeded {
-		grace = 0
+	var grace time.Duration
+	if hasOwnTimeout {
+		grace = graceAfter(ctx)
 	}
 	timer := time.AfterFunc(grace, func() { c.cancel(op.id) })
 	defer timer.Stop()
@@ -97,5 +106,5 @@ func (c *Conn) perform(ctx context.Context, start func(id uint64) (bool, *Error)
 	if err != nil {
 		return err
 	}
-	return c.wait(ctx, op, 0).err
+	return c.wait(ctx, op, false).err
 }

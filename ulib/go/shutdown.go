@@ -28,14 +28,27 @@ func (c *Conn) Drain(ctx context.Context) error {
 		return nil
 	}
 
-	select {
-	case <-c.ended:
-	case <-ctx.Done():
+	if !c.waitEnded(ctx) {
 		return contextError(ctx).in("drain", c.ring)
 	}
 
 	c.Close()
 	return c.drainResult().in("drain", c.ring)
+}
+
+func (c *Conn) waitEnded(ctx context.Context) bool {
+	select {
+	case <-c.ended:
+		return true
+	case <-ctx.Done():
+	}
+
+	select {
+	case <-c.ended:
+		return true
+	case <-time.After(graceAfter(ctx)):
+		return false
+	}
 }
 
 func drainTimeout(ctx context.Context) time.Duration {

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+package dmring_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"dmring.invalid/dmring"
+	"dmring.invalid/dmring/dmringtest"
+)
+
+func TestCloseEndsAllWaits(t *testing.T) {
+	server, client := pair(t)
+	started := hold(t, server, "slow")
+	sub, err := client.Subscribe(background, "t", nil)
+	must(t, err)
+
+	next := func() error {
+		_, err := sub.Next(background)
+		return err
+	}
+	call, first, second := asyncCall(background, client, "slow"), async(next), async(next)
+	inHandler := receive(t, started)
+	must(t, client.Err())
+
+	must(t, client.Close())
+	matches(t, receive(t, call), dmring.ErrClosed, dmring.ErrOutcomeUnknown)
+	matches(t, receive(t, first), dmring.ErrClosed)
+	matches(t, receive(t, second), dmring.ErrClosed)
+	matches(t, <-asyncCall(background, client, "slow"), dmring.ErrClosed, dmring.ErrNotExecuted)
+	matches(t, client.Drain(background), dmring.ErrClosed)
+	matches(t, client.Err(), dmring.ErrClosed)
+	receive(t, client.Done())
+
+	must(t, server.Close())
+	receive(t, inHandler.Done())
+	if cause := context.Cause(inHandler); cause != dmring.ErrClosed {
+		t.Errorf("the handler's context has ended with %v", cause)
+	}
+}
+
+// users returns a function for each use of a connection.
+func users(c *dmring.Conn) []func() error {
+	return []func() error{
+		func() error { return c.Publish(background, "t", []byte("x"), dmring.Header{"a": "b"}) },
+		func() error { return c.Flush(background, c.Mark()) },
+		func() error { return <-asyncCall(background, c, "echo") },
+		func() error {
+			c.State()
+			return errors.Join(c.Serve(background, "s", echo), c.Withdraw(background, "s"))
+		},
+		func() error {
+			sub, err := c.Subscribe(background, "t", nil)
+			if err != nil {
+				return err
+			}
+			defer sub.Unsubscribe()
+
+			_, err = sub.Next(background)
+			return err
+		},
+	}
+}
+
+func TestCloseUnderConcurrentUse(t *testing.T) {
+	for round := 0; round < 50; round++ {
+		c := dmringtest.NewRing(t).Connect()
+		must(t, c.Serve(background, "echo", echo))
+
+		var running sync.WaitGroup
+		var results []<-chan error
+		for _, use := range users(c) {
+			use := use
+			running.Add(1)
+			results = append(results, async(func() error {
+				err := use()
+				running.Done()
+				for err == nil {
+					err = use()
+				}
+				return err
+			}))
+		}
+
+		running.Wait()
+		closes := []<-chan error{async(c.Close), async(c.Close)}
+		for _, result := range results {
+			if err := receive(t, result); !errors.Is(err, dmring.ErrClosed) {
+				t.Fatal(err)
+			}
+		}
+		for _, result := range closes {
+			must(t, receive(t, result))
+		}
+	}
+}
+
+func TestHandlersMayShutDown(t *testing.T) {
+	for name, shutDown := range map[string]func(context.Context, *dmring.Conn) error{
+		"drain":             func(ctx context.Context, c *dmring.Conn) error { return c.Drain(ctx) },
+		"drain without ctx": func(_ context.Context, c *dmring.Conn) error { return c.Drain(background) },
+		"drain elsewhere": func(ctx context.Context, c *dmring.Conn) error {
+			return <-async(func() error { return c.Drain(ctx) })
+		},
+		"close": func(_ context.Context, c *dmring.Conn) error { return c.Close() },
+	} {
+		for _, kind := range []string{"request", "message"} {
+			t.Run(fmt.Sprint(name, " in ", kind), func(t *testing.T) {
+				shutDownIn(t, kind, shutDown, name != "close")
+			})
+		}
+	}
+}
+
+func shutDownIn(t *testing.T, kind string, shutDown func(context.Context, *dmring.Conn) error,
+	isDrain bool) {
+	server, client := pair(t)
+	returned := make(chan error, 1)
+
+	var err error
+	if kind == "request" {
+		must(t, server.Serve(background, "s", func(ctx context.Context, _ *dmring.Request) ([]byte, error) {
+			returned <- shutDown(ctx, server)
+			return nil, nil
+		}))
+		err = receive(t, asyncCall(background, client, "s"))
+	} else {
+		_, err = server.SubscribeBroadcast(background, func(ctx context.Context, _ *dmring.Message) error {
+			returned <- shutDown(ctx, server)
+			return nil
+		})
+		must(t, errors.Join(err, client.Broadcast(background, nil)))
+	}
+
+	must(t, receive(t, returned))
+	receive(t, server.Done())
+	if isDrain {
+		must(t, errors.Join(err, server.Err()))
+	}
+}
+
+func TestAHandlerWaitsForTheDrainOfAnotherConnection(t *testing.T) {
+	server, other := pair(t)
+	must(t, server.Serve(background, "s", func(ctx context.Context, _ *dmring.Request) ([]byte, error) {
+		err := other.Drain(ctx)
+		select {
+		case <-other.Done():
+			return nil, err
+		default:
+			return nil, errors.New("the other connection is still open")
+		}
+	}))
+
+	must(t, receive(t, asyncCall(background, server, "s")))
+}
+
+func TestARequestsDeadlineDoesNotLimitTheDrain(t *testing.T) {
+	server, client := pair(t)
+	must(t, server.Serve(background, "s", func(ctx context.Context, _ *dmring.Request) ([]byte, error) {
+		<-ctx.Done()
+		err := server.Drain(ctx)
+
+		// A drain without time would end now.
+		select {
+		case <-server.Done():
+		case <-time.After(100 * time.Millisecond):
+		}
+		return nil, err
+	}))
+
+	ctx, cancel := context.WithTimeout(background, 2*time.Second)
+	defer cancel()
+	receive(t, asyncCall(ctx, client, "s"))
+	receive(t, server.Done())
+	must(t, server.Err())
+}
+
+func TestADrainThatTimesOutCancelsTheHandlers(t *testing.T) {
+	server, client := pair(t)
+	started := hold(t, server, "slow")
+	call := asyncCall(background, client, "slow")
+	inHandler := receive(t, started)
+
+	ctx, cancel := context.WithTimeout(background, 10*time.Millisecond)
+	defer cancel()
+	matches(t, server.Drain(ctx), context.DeadlineExceeded)
+
+	receive(t, inHandler.Done())
+	matches(t, server.Err(), context.DeadlineExceeded)
+	matches(t, receive(t, call), dmring.ErrOutcomeUnknown)
+}
