@@ -187,7 +187,7 @@ extern "C" void cxx_kept_requests()
 extern "C" void cxx_kept_messages()
 {
 	dmr::ring ring = dmr::connect("kept", opts(0));
-	std::uint64_t mark = ring.accepted();
+	dmr::mark mark = ring.mark();
 
 	ring.subscribe_start("", 7, DMRING_PREFIX);
 	CHECK(ring.next()->ref == 7);

@@ -295,6 +295,12 @@ private:
 	std::unique_ptr<dmring_result, end> call_;
 };
 
+/* A point in the sequence of what a ring has sent; see ring::flush_since() */
+struct mark {
+	std::uint64_t accepted = 0;
+	std::uint64_t one_way_losses = 0;
+};
+
 class ring {
 public:
 	/* @flags: as in struct dmring_opts. @services implies DMRING_CALLS */
@@ -370,13 +376,19 @@ public:
 	/* Waits until no failure can lose the messages sent so far; throws if that is unknown */
 	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), to_ms(timeout))); }
 
-	/* The number of messages sent so far. A task takes it before it sends, for flush_since() */
-	[[nodiscard]] std::uint64_t accepted() const { return dmring_accepted(get()); }
-
-	/* Like flush(), for the messages after number @mark. Other tasks cannot hide their loss */
-	void flush_since(std::uint64_t mark, milliseconds timeout = for_ever)
+	/* A task takes a mark before it sends, for flush_since() */
+	[[nodiscard]] dmr::mark mark() const
 	{
-		check(dmring_confirm(get(), mark + 1, accepted(), to_ms(timeout)));
+		return {dmring_accepted(get()), dmring_one_way_losses(get())};
+	}
+
+	/* Like flush(), for messages and one-way requests since then. No task can hide their loss */
+	void flush_since(dmr::mark since, milliseconds timeout = for_ever)
+	{
+		check(dmring_confirm(get(), since.accepted + 1, dmring_accepted(get()),
+				     to_ms(timeout)));
+		if (dmring_one_way_losses(get()) != since.one_way_losses)
+			throw error(ECONNRESET, "one-way requests may be lost");
 	}
 
 	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */

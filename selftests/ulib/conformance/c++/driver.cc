@@ -45,7 +45,7 @@ struct connection {
 struct task {
 	std::deque<json> commands;
 	dmr::message request;
-	std::uint64_t mark = 0;
+	dmr::mark mark;
 	dmr::error last_error{EIO, ""};
 };
 
@@ -66,7 +66,7 @@ static std::shared_ptr<dmr::ring> ring_of(const connection &c)
 	return c.ring;
 }
 
-static std::int64_t new_task(const dmr::message &request, std::uint64_t mark = 0)
+static std::int64_t new_task(const dmr::message &request, dmr::mark mark = {})
 {
 	guard held(lock);
 	const std::int64_t number = tasks.size() + 1;
@@ -298,7 +298,7 @@ struct op {
 
 	void send(dmr::ring &ring, const std::string &data)
 	{
-		const std::uint64_t mark = ring.accepted();
+		const dmr::mark mark = ring.mark();
 
 		if (command.has("topic"))
 			ring.publish(command.bytes("topic"), data, command.timeout(), command.headers());
@@ -431,7 +431,7 @@ struct op {
 
 	void begin()
 	{
-		const std::int64_t number = new_task({}, ring_of(c)->accepted());
+		const std::int64_t number = new_task({}, ring_of(c)->mark());
 
 		result.set("task", number);
 		std::thread(run_task, number).detach();
