@@ -18,7 +18,7 @@ export GIT_CONFIG_VALUE_0 = $(TOP)
 J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
 	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
-	../examples ../ulib/python
+	$(if $(QUICK),,ulib/conformance) ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:

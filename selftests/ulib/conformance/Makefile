@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The drivers of the conformance list. Each language is a target. The default omits Go and Node if
-# their toolchains are missing, so that the other tests can be built without them.
+# The drivers of the conformance list. Each language is a target. The default builds those that
+# are programs. It omits Go and Node without their toolchains, which other tests do not need.
 
 TOP := ../../..
 OPTIONAL := $(foreach tool,go node,$(if $(shell command -v $(tool)),$(wildcard $(tool))))
 
-all: c++ python asyncio $(OPTIONAL)
+all: c++ $(OPTIONAL)
 
 c++ go node: library
 	$(MAKE) -C $@

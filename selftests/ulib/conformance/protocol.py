@@ -248,7 +248,7 @@ class Driver:
 
 
 class Language:
-    """The processes of one driver. The first serves many cases, because a guest starts it slowly."""
+    """The processes of one driver. The first serves many cases, because guests start slowly."""
 
     def __init__(self, program):
         self.program = program

@@ -234,7 +234,8 @@ static void read_all(connection &c, dmr::ring &ring)
 		dmr::message m;
 
 		try {
-			m = ring.next();
+			/* wake() needs the daemon, which may be stopped. */
+			m = ring.next(dmr::milliseconds(500));
 		} catch (const dmr::error &e) {
 			is_gap = e.code().value() == EOVERFLOW;
 			error = is_gap ? nullptr : std::current_exception();

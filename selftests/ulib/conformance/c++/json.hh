@@ -39,11 +39,16 @@ public:
 	dmr::headers headers() const
 	{
 		dmr::headers all;
-		json_object_iter each;
 
-		if (has("headers"))
-			json_object_object_foreachC(field("headers"), each)
-				all.add(each.key, text_of(each.val));
+		if (!has("headers"))
+			return all;
+
+		json_object_iterator at = json_object_iter_begin(field("headers"));
+		const json_object_iterator end = json_object_iter_end(field("headers"));
+
+		for (; !json_object_iter_equal(&at, &end); json_object_iter_next(&at))
+			all.add(json_object_iter_peek_name(&at),
+				text_of(json_object_iter_peek_value(&at)));
 		return all;
 	}
 

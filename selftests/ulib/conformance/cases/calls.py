@@ -15,6 +15,17 @@ def service_state(name):
     return next((row for row in rows if row["service"] == name), {"members": 0})
 
 
+def time_out_in_handler(client, service, requests):
+    """Returns the error of a call, and its held request. On a loaded machine, a request can
+    expire before a handler has it."""
+    for timeout in (100 << doubling for doubling in range(9)):
+        error = client.start_call(service, str(timeout), timeout=timeout).fails(errno.ETIMEDOUT)
+        while requests.events:
+            if int((request := requests.next()).data) == timeout:
+                return error, request
+            request.end()
+    raise AssertionError("no request has reached its handler")
+
 
 def test_concurrent_calls_get_their_own_replies(driver):
     client = driver.connect()
@@ -80,18 +91,14 @@ def test_a_call_without_a_server_is_not_executed(driver):
 
 def test_the_outcome_is_unknown_after_a_timeout(driver):
     client, requests = driver.connect(), driver.connect().serve("s", hold=1000)
-
-    # On a loaded machine, a request can expire before a handler has it.
-    for timeout in (100 << doubling for doubling in range(10)):
-        error = client.start_call("s", timeout=timeout).fails(errno.ETIMEDOUT)
-        if requests.events:
-            break
+    error, request = time_out_in_handler(client, "s", requests)
     equal(error.kind, "unknown")
 
     # The late reply must not answer the next call.
     call = client.start_call("s", "next")
-    while (request := requests.next()).data != b"next":
+    while request.data != b"next":
         request.end("late")
+        request = requests.next()
     request.end("in time")
     equal(call.result().data, b"in time")
 

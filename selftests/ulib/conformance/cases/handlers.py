@@ -2,6 +2,7 @@
 """What the handlers of requests and messages see, and how they run"""
 import errno
 
+from cases.calls import time_out_in_handler
 from cases.messages import numbers
 from ktap import equal
 
@@ -70,12 +71,8 @@ def test_a_nested_call_ends_with_the_deadline(driver):
     outer = server.serve("outer", hold=1000)
     driver.connect().serve("stuck", hold=1000)
 
-    # On a loaded machine, a request can expire before a handler has it.
-    for timeout in (100 << doubling for doubling in range(10)):
-        client.start_call("outer", timeout=timeout).fails(errno.ETIMEDOUT)
-        if outer.events:
-            break
-    server.within(outer.next()).start_call("stuck").fails(errno.ETIMEDOUT)
+    _, request = time_out_in_handler(client, "outer", outer)
+    server.within(request).start_call("stuck").fails(errno.ETIMEDOUT)
 
 
 def test_no_context_leaks_between_handlers(driver):
@@ -108,7 +105,8 @@ def test_the_error_of_a_request_handler_is_logged(driver):
     driver.needs("log")
     client, requests = driver.connect(), driver.connect().serve("s", hold=3)
 
-    for text, number, one_way in (("a bug", None, False), ("no database", errno.ECONNREFUSED, False),
+    for text, number, one_way in (("a bug", None, False),
+                                  ("no database", errno.ECONNREFUSED, False),
                                   ("a failed job", errno.ECONNREFUSED, True)):
         call = client.start_call("s", one_way=one_way)
         requests.next().end(fail=text, errno=number)

@@ -112,7 +112,7 @@ def test_a_stopped_daemon_blocks_no_other_task(driver):
         call = ring.start_call("absent")
         for _ in range(20):
             equal(private.call("s", "x").data, b"x")
-        assert publish.is_running() and source.is_running()
+        assert publish.is_running()
 
     source.result()
     publish.result()

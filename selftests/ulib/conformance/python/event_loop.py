@@ -59,10 +59,10 @@ async def on_message(command, message):
 
 
 async def read(command, source):
-    iterator = aiter(source)
+    iterator, seconds = aiter(source), POLL_SECONDS if command.poll else None
     while True:
         try:
-            message = await asyncio.wait_for(anext(iterator), POLL_SECONDS if command.poll else None)
+            message = await asyncio.wait_for(anext(iterator), seconds)
         except StopAsyncIteration:
             return
         except TimeoutError:
