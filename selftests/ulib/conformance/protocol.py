@@ -44,10 +44,13 @@ class Report:
         """Sets the context variable of this report's task"""
         self.driver.start("set", value=value, **{"in": self.task}).result()
 
-    def end(self, data=b"", **fields):
-        """Lets this report's task return"""
+    def start_end(self, data=b"", **fields):
+        """Lets this report's task return after its earlier commands"""
         self.driver.tasks.remove(self.task)
-        self.driver.start("return", data=data, **fields, **{"in": self.task}).result()
+        return self.driver.start("return", data=data, **fields, **{"in": self.task})
+
+    def end(self, data=b"", **fields):
+        self.start_end(data, **fields).result()
 
 
 class Command:
@@ -198,7 +201,8 @@ class Driver:
     def reset(self):
         """Ends what a case has left. Every command must then have a result."""
         while self.tasks:
-            Report(self, {"task": min(self.tasks)}).end()
+            for end in [Report(self, {"task": task}).start_end() for task in list(self.tasks)]:
+                end.result()
         for connection in list(self.connections.values()):
             connection.close()
 

@@ -187,9 +187,15 @@ def test_a_connection_calls_its_own_service(driver):
         ring.serve("inner")
 
         calls = [ring.start_call("outer", payload) for payload in numbers(3)]
+
+        # A binding may start the next handler while one waits, and let that one go on first.
+        nested = []
         for _ in calls:
             request = outer.next()
-            request.end(ring.within(request).call("inner", request.data).data + b"!")
+            nested.append(ring.within(request).start_call("inner", request.data))
+            request.start_end(request.data + b"!")
+
+        equal(sorted(call.result().data for call in nested), numbers(3))
         equal([call.result().data for call in calls], [b"0!", b"1!", b"2!"])
         ring.close()
 
