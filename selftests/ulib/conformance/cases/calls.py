@@ -211,3 +211,15 @@ def test_a_full_server_calls_its_own_service(driver):
         request.end()
         call.result()
         server.close()
+
+
+def test_full_replicas_that_call_their_service_do_not_deadlock(driver):
+    client, held = driver.connect(), []
+    for _ in range(2):
+        replica = driver.connect(max_requests=1)
+        requests = replica.serve("s", hold=1)
+        client.start_call("s")
+        held.append(replica.within(requests.next()))
+
+    calls = [task.start_call("s", payload) for task, payload in zip(held, numbers(2))]
+    equal([call.result().data for call in calls], numbers(2))

@@ -78,27 +78,35 @@ def test_a_nested_call_ends_with_the_deadline(driver):
 def test_no_context_leaks_between_handlers(driver):
     driver.needs("context")
     client, server = driver.connect(), driver.connect()
-    requests, messages = server.serve("s", hold=20), server.subscribe("t", hold=20)
-    driver.connect().serve("other")
+    sources = server.serve("s", hold=150), server.subscribe("t", hold=150)
+    driver.connect(max_requests=1).serve("stuck", hold=1)
+    client.start_call("stuck")
 
-    # Calls with a timeout set timers, and a timer captures the context.
-    for user in numbers(20):
-        call = client.start_call("s")
-        client.publish("t")
-        for handler in requests.next(), messages.next():
+    # A timer or a callback of a nested call can capture the context, and then start other handlers.
+    for _ in range(150):
+        client.start_call("s")
+    client.start("publish", topic="t", count=150)
+    for source in sources:
+        for _ in range(150):
+            handler = source.next()
             equal(handler.context, "")
-            handler.set(f"user {user}")
-            server.within(handler).call("other", timeout=HOUR)
-            server.within(handler).start_call("absent", timeout=1).fails()
-            handler.end()
-        call.result()
+            server.within(handler).start("set", value="a user")
+            server.within(handler).start_call("stuck", timeout=1)
+            handler.start_end()
 
-    # The connection is its own client, in a task that has a context.
-    task = server.do("begin")
-    task.set("the client")
-    server.within(task).call("s")
-    server.within(task).publish("t")
-    equal((requests.next().context, messages.next().context), ("", ""))
+
+def test_handlers_do_not_inherit_the_context_of_their_setup(driver):
+    driver.needs("context")
+    client = driver.connect()
+    task = client.do("begin")
+    task.set("the first user")
+
+    server = driver.connect(**{"in": task.task}).within(task)
+    requests, messages = server.serve("s"), server.subscribe("t")
+    for ring in client, server:
+        ring.call("s")
+        ring.publish("t")
+        equal((requests.next().context, messages.next().context), ("", ""))
 
 
 def test_the_error_of_a_request_handler_is_logged(driver):

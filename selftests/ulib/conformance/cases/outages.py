@@ -105,11 +105,12 @@ def test_calls_in_flight_and_during_an_outage(driver):
 
 def test_a_stopped_daemon_blocks_no_other_task(driver):
     ring, private = driver.connect(), driver.connect(private=True)
+    sender = driver.connect(send_only=True)     # those of `ring` may wait for its subscriptions
     private.serve("s")
     with daemon.stopped():
         source = ring.start("subscribe", topic="t", count=10_000, head=8)
-        publish = ring.start("publish", topic="big", count=8, size=MIB)
-        call = ring.start_call("absent")
+        publish = sender.start("publish", topic="big", count=8, size=MIB)
+        call = sender.start_call("absent", bytes(MIB))
         for _ in range(20):
             equal(private.call("s", "x").data, b"x")
         assert publish.is_running()
