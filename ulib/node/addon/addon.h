@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The Node-API addon: <dmring_mux.h> for lib/native.cjs, which has the types of its functions
+ *
+ * It has no global state, so each worker thread can load it. All members of its structures belong
+ * to the thread of the event loop, unless they say otherwise.
+ */
+#ifndef DMRING_NODE_ADDON_H
+#define DMRING_NODE_ADDON_H
+
+#define NAPI_VERSION	8
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <dmring_mux.h>
+#include <node_api.h>
+#include <uv.h>
+
+#define MAX_ARGS	7
+
+/* The arguments of a call from JavaScript. After a bad one, @error is set and the rest is empty. */
+struct args {
+	napi_env env;
+	napi_value values[MAX_ARGS];
+	int next;
+	int error;		/* 0 or -errno; dmring_why() has the message */
+	void *copies[MAX_ARGS];	/* strings that did not fit in @space */
+	size_t used;
+	char space[1024];
+};
+
+struct bytes {
+	const char *data;	/* NULL for null and undefined */
+	size_t len;
+};
+
+/*
+ * A function that blocks runs in a thread of its own. A stopped daemon would otherwise fill libuv's
+ * pool, and so delay the program's files and DNS queries.
+ */
+struct connection;
+struct job {
+	int (*run)(struct connection *c);	/* NULL if there is no job */
+	pthread_t thread;
+	bool has_thread;
+	/* These belong to @thread until it is joined. */
+	char *name;
+	int error;
+	char why[256];
+};
+
+struct connection {
+	napi_env env;
+	struct dmring_mux *mux;		/* written only by the jobs that open and close it */
+	struct dmring_opts opts;
+	struct job job;			/* one at a time */
+	napi_ref on_batch;
+	napi_ref on_job_end;
+	napi_async_cleanup_hook_handle cleanup;
+	uv_async_t job_ended;		/* keeps the event loop alive */
+	uv_idle_t unread;		/* active while records wait for the next turn */
+	uv_poll_t readable;		/* valid if @is_open */
+	int handles;			/* those of libuv that are not closed yet */
+	bool is_open;
+	bool is_closing;
+	bool is_exiting;		/* the environment ends, and runs no more JavaScript */
+	bool is_collected;		/* JavaScript has no reference any more */
+};
+
+/* values.c */
+void dmring_args_begin(struct args *args, napi_env env, napi_callback_info info);
+napi_value dmring_args_end(struct args *args, napi_value result);
+napi_value dmring_arg(struct args *args);
+void dmring_arg_check(struct args *args, napi_status status);
+int64_t dmring_arg_number(struct args *args);
+uint64_t dmring_arg_bigint(struct args *args);
+struct bytes dmring_arg_bytes(struct args *args);
+const char *dmring_arg_string(struct args *args, const char *what);
+napi_value dmring_js_number(napi_env env, double number);
+napi_value dmring_js_string(napi_env env, const char *text);
+napi_value dmring_js_result(napi_env env, int ret, const char *why);
+napi_value dmring_js_batch(napi_env env, const struct dmring_mux_batch *batch);
+
+/* connection.c */
+napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
+			    napi_value on_batch, napi_value on_job_end);
+int dmring_node_set_service(struct connection *c, const char *service, bool is_offered);
+void dmring_node_close(struct connection *c);
+
+#endif /* DMRING_NODE_ADDON_H */

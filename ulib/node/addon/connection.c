@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The life of a multiplexer in an event loop
+ *
+ * A job opens it, and the loop then passes its records to JavaScript. dmring_node_close() or the
+ * end of a worker thread stops that. After the current job, a last one closes the multiplexer. The
+ * memory is freed when libuv and the garbage collector have both released it.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "addon.h"
+
+#define TURN_NS		1000000		/* then timers and other I/O get their turn */
+
+/* Without an async context, @callback inherits no AsyncLocalStorage. Its microtasks run too. */
+static void call_js(struct connection *c, napi_ref callback, napi_value arg)
+{
+	napi_value function, error;
+
+	if (napi_get_reference_value(c->env, callback, &function) != napi_ok)
+		return;
+	if (napi_make_callback(c->env, NULL, function, function, 1, &arg, NULL) == napi_ok)
+		return;
+
+	/* This does nothing in a worker that is being terminated. */
+	if (napi_get_and_clear_last_exception(c->env, &error) == napi_ok)
+		napi_fatal_exception(c->env, error);
+}
+
+/* ---- reading ---- */
+
+/* Returns true if more records may wait */
+static bool read_batch(struct connection *c)
+{
+	struct dmring_mux_batch batch;
+	napi_handle_scope scope;
+	napi_value arg;
+	int ret;
+
+	ret = dmring_mux_read(c->mux, &batch);
+	if (ret >= 0 && !batch.size)
+		return ret;
+	if (napi_open_handle_scope(c->env, &scope) != napi_ok)
+		return false;
+
+	if (ret < 0)
+		arg = dmring_js_result(c->env, ret, dmring_mux_why(c->mux));
+	else
+		arg = dmring_js_batch(c->env, &batch);
+	if (arg)
+		call_js(c, c->on_batch, arg);
+
+	napi_close_handle_scope(c->env, scope);
+	return ret > 0 && c->is_open;
+}
+
+static void on_unread(uv_idle_t *unread)
+{
+	struct connection *c = unread->data;
+	uint64_t end = uv_hrtime() + TURN_NS;
+
+	while (read_batch(c)) {
+		if (uv_hrtime() >= end) {
+			uv_idle_start(unread, on_unread);
+			return;
+		}
+	}
+	uv_idle_stop(unread);
+}
+
+static void on_readable(uv_poll_t *readable, int status, int events)
+{
+	struct connection *c = readable->data;
+
+	if (!uv_is_active((uv_handle_t *)&c->unread))
+		on_unread(&c->unread);
+}
+
+static int start_reading(struct connection *c)
+{
+	int ret;
+
+	ret = uv_poll_init(c->unread.loop, &c->readable, dmring_mux_fd(c->mux));
+	if (ret)
+		return ret;
+
+	c->readable.data = c;
+	c->handles++;
+	c->is_open = true;
+	uv_idle_start(&c->unread, on_unread);
+	return uv_poll_start(&c->readable, UV_READABLE, on_readable);
+}
+
+/* ---- jobs ---- */
+
+static int run_open(struct connection *c)
+{
+	return dmring_mux_open(&c->mux, c->job.name, &c->opts);
+}
+
+static int run_offer(struct connection *c)
+{
+	return dmring_mux_offer(c->mux, c->job.name);
+}
+
+static int run_withdraw(struct connection *c)
+{
+	return dmring_mux_withdraw(c->mux, c->job.name);
+}
+
+static int run_close(struct connection *c)
+{
+	if (c->mux)
+		dmring_mux_close(c->mux);
+	return 0;
+}
+
+static void *job_main(void *arg)
+{
+	struct connection *c = arg;
+
+	c->job.error = c->job.run(c);
+	snprintf(c->job.why, sizeof(c->job.why), "%s", dmring_why());
+	uv_async_send(&c->job_ended);
+	return NULL;
+}
+
+/* on_job_end() follows in any case. */
+static void job_start(struct connection *c, int (*run)(struct connection *c), const char *name)
+{
+	sigset_t all, old;
+	int error = ENOMEM;
+
+	c->job = (struct job){ .run = run, .name = strdup(name), .has_thread = true };
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &old);
+	if (c->job.name)
+		error = pthread_create(&c->job.thread, NULL, job_main, c);
+	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	if (!error)
+		return;
+
+	/* Closing must not fail, so it blocks the event loop instead. */
+	c->job.has_thread = false;
+	c->job.error = run == run_close ? run_close(c) : -error;
+	snprintf(c->job.why, sizeof(c->job.why), "cannot start a thread: %s", strerror(error));
+	uv_async_send(&c->job_ended);
+}
+
+int dmring_node_set_service(struct connection *c, const char *service, bool is_offered)
+{
+	if (c->job.run)
+		return dmring_fail(-EBUSY, "another change of the services has not ended");
+
+	job_start(c, is_offered ? run_offer : run_withdraw, service);
+	return 0;
+}
+
+/* ---- closing ---- */
+
+static void on_collected(napi_env env, void *data, void *hint)
+{
+	struct connection *c = data;
+
+	c->is_collected = true;
+	if (!c->handles)
+		free(c);
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct connection *c = handle->data;
+	napi_async_cleanup_hook_handle cleanup = c->cleanup;
+
+	if (--c->handles)
+		return;
+
+	napi_delete_reference(c->env, c->on_batch);
+	napi_delete_reference(c->env, c->on_job_end);
+	if (c->is_collected)
+		free(c);
+	napi_remove_async_cleanup_hook(cleanup);
+}
+
+void dmring_node_close(struct connection *c)
+{
+	if (c->is_closing)
+		return;
+
+	c->is_closing = true;
+	if (c->is_open)
+		uv_close((uv_handle_t *)&c->readable, on_handle_closed);
+	c->is_open = false;
+	uv_idle_stop(&c->unread);
+
+	if (!c->job.run)
+		job_start(c, run_close, "");
+}
+
+/* Node.js runs the loop until the hook is removed. */
+static void on_environment_end(napi_async_cleanup_hook_handle cleanup, void *data)
+{
+	struct connection *c = data;
+
+	c->is_exiting = true;
+	dmring_node_close(c);
+}
+
+static void report_job(struct connection *c, const struct job *job)
+{
+	napi_handle_scope scope;
+	napi_value result;
+
+	if (c->is_exiting || napi_open_handle_scope(c->env, &scope) != napi_ok)
+		return;
+
+	result = dmring_js_result(c->env, job->error, job->why);
+	if (result)
+		call_js(c, c->on_job_end, result);
+	napi_close_handle_scope(c->env, scope);
+}
+
+static void on_job_end(uv_async_t *job_ended)
+{
+	struct connection *c = job_ended->data;
+	struct job job;
+
+	if (c->job.has_thread)
+		pthread_join(c->job.thread, NULL);
+	free(c->job.name);
+	job = c->job;
+	c->job.run = NULL;
+
+	if (job.run == run_close) {
+		uv_close((uv_handle_t *)&c->job_ended, on_handle_closed);
+		uv_close((uv_handle_t *)&c->unread, on_handle_closed);
+	} else if (c->is_closing) {
+		job_start(c, run_close, "");
+	} else if (job.run == run_open && !job.error) {
+		job.error = start_reading(c);
+	}
+
+	report_job(c, &job);
+}
+
+/* ---- opening ---- */
+
+static bool link_to_js(struct connection *c, napi_value on_batch, napi_value on_end,
+		       napi_value *handle)
+{
+	if (napi_create_external(c->env, c, on_collected, NULL, handle) != napi_ok) {
+		c->is_collected = true;
+		return false;
+	}
+
+	if (napi_create_reference(c->env, on_batch, 1, &c->on_batch) != napi_ok)
+		return false;
+	return napi_create_reference(c->env, on_end, 1, &c->on_job_end) == napi_ok;
+}
+
+static int add_to_loop(struct connection *c)
+{
+	uv_loop_t *loop;
+	int ret;
+
+	if (napi_get_uv_event_loop(c->env, &loop) != napi_ok)
+		return -EINVAL;
+
+	ret = uv_async_init(loop, &c->job_ended, on_job_end);
+	if (ret)
+		return ret;
+
+	uv_idle_init(loop, &c->unread);
+	c->job_ended.data = c;
+	c->unread.data = c;
+	c->handles = 2;
+	napi_add_async_cleanup_hook(c->env, on_environment_end, c, &c->cleanup);
+	return 0;
+}
+
+/* Returns the handle, which JavaScript must close even if the job fails, or else a failure. */
+napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
+			    napi_value on_batch, napi_value on_job_end)
+{
+	struct connection *c = calloc(1, sizeof(*c));
+	napi_value handle;
+	int ret;
+
+	if (!c)
+		return dmring_js_result(env, -ENOMEM, "");
+
+	c->env = env;
+	c->opts = *opts;
+	ret = add_to_loop(c);
+	if (ret) {
+		free(c);
+		return dmring_js_result(env, ret, "");
+	}
+
+	if (!link_to_js(c, on_batch, on_job_end, &handle)) {
+		on_environment_end(c->cleanup, c);
+		return dmring_js_result(env, -EINVAL, "");
+	}
+
+	job_start(c, run_open, name);
+	return handle;
+}

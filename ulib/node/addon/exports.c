@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* The functions and constants that JavaScript sees */
+#include <errno.h>
+#include <stdio.h>
+
+#include "addon.h"
+
+#define ARRAY_SIZE(array)	(sizeof(array) / sizeof(*(array)))
+
+/* Begin with the first argument, a handle. The result is valid unless @args has an error. */
+static struct connection *begin(struct args *args, napi_env env, napi_callback_info info)
+{
+	struct connection *c = NULL;
+
+	dmring_args_begin(args, env, info);
+	dmring_arg_check(args, napi_get_value_external(env, dmring_arg(args), (void **)&c));
+	if (!args->error && !c->is_open)
+		args->error = dmring_fail(-ENOTCONN, "the connection is closed");
+	return c;
+}
+
+/* End with the result of a function of the multiplexer */
+static napi_value end(struct args *args, struct connection *c, int ret)
+{
+	const char *why = ret < 0 ? dmring_mux_why(c->mux) : "";
+
+	return dmring_args_end(args, dmring_js_result(args->env, ret, why));
+}
+
+static napi_value js_open(napi_env env, napi_callback_info info)
+{
+	struct dmring_opts opts = { .size = sizeof(opts) };
+	napi_value on_batch, on_job_end, handle = NULL;
+	struct args args;
+	const char *name;
+
+	dmring_args_begin(&args, env, info);
+	name = dmring_arg_string(&args, "the name of the ring");
+	opts.flags = dmring_arg_number(&args);
+	opts.scope = dmring_arg_number(&args);
+	opts.max_requests = dmring_arg_number(&args);
+	opts.backlog = dmring_arg_number(&args);
+	on_batch = dmring_arg(&args);
+	on_job_end = dmring_arg(&args);
+
+	if (!args.error)
+		handle = dmring_node_open(env, name, &opts, on_batch, on_job_end);
+	return dmring_args_end(&args, handle);
+}
+
+static napi_value js_close(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+
+	/* It need not be open yet. */
+	if (c)
+		dmring_node_close(c);
+	return NULL;
+}
+
+static napi_value js_set_service(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	const char *service = dmring_arg_string(&args, "the name of the service");
+	bool is_offered = dmring_arg_number(&args);
+
+	if (!args.error)
+		args.error = dmring_node_set_service(c, service, is_offered);
+	return end(&args, c, 0);
+}
+
+static napi_value js_has_quorum(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	bool has_quorum = false;
+
+	if (!args.error)
+		has_quorum = !dmring_quorum_get(dmring_mux_connection(c->mux), NULL);
+	return end(&args, c, has_quorum);
+}
+
+static napi_value js_add_header(napi_env env, napi_callback_info info)
+{
+	char text[DMRING_HEADERS_MAX + 1];
+	const char *headers, *name, *value;
+	struct args args;
+
+	dmring_args_begin(&args, env, info);
+	headers = dmring_arg_string(&args, "a header");
+	name = dmring_arg_string(&args, "the name of a header");
+	value = dmring_arg_string(&args, "the value of a header");
+	if (args.error)
+		return dmring_args_end(&args, NULL);
+
+	snprintf(text, sizeof(text), "%s", headers);
+	args.error = dmring_header_add(text, sizeof(text), name, value);
+	return dmring_args_end(&args, dmring_js_string(env, text));
+}
+
+static napi_value js_subscribe(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+	struct bytes topic = dmring_arg_bytes(&args);
+	unsigned int flags = dmring_arg_number(&args);
+	int ret = 0;
+
+	if (!args.error)
+		ret = dmring_mux_subscribe(c->mux, id, topic.data, topic.len, flags);
+	return end(&args, c, ret);
+}
+
+static napi_value js_unsubscribe(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+
+	if (!args.error)
+		dmring_mux_unsubscribe(c->mux, id);
+	return end(&args, c, 0);
+}
+
+static napi_value js_take(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+	struct dmring_mux_batch batch;
+
+	if (args.error)
+		return NULL;
+
+	dmring_mux_take(c->mux, id, &batch);
+	return dmring_js_batch(env, &batch);
+}
+
+static napi_value js_publish(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+	struct bytes topic = dmring_arg_bytes(&args);
+	struct bytes data = dmring_arg_bytes(&args);
+	const char *headers = dmring_arg_string(&args, "a header");
+	unsigned int flags = dmring_arg_number(&args);
+	int ret = 0;
+
+	if (!args.error)
+		ret = dmring_mux_publish(c->mux, id, topic.data, topic.len, data.data, data.len,
+					 headers, flags);
+	return end(&args, c, ret);
+}
+
+static napi_value js_mark(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	struct dmring_mux_mark mark = {};
+	napi_value pair = NULL;
+
+	if (!args.error)
+		dmring_mux_mark(c->mux, &mark);
+
+	napi_create_array(env, &pair);
+	napi_set_element(env, pair, 0, dmring_js_number(env, mark.accepted));
+	napi_set_element(env, pair, 1, dmring_js_number(env, mark.one_way_losses));
+	return pair;
+}
+
+static napi_value js_flush(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+	struct dmring_mux_mark since;
+	int ret = 0;
+
+	since.accepted = dmring_arg_number(&args);
+	since.one_way_losses = dmring_arg_number(&args);
+	if (!args.error)
+		ret = dmring_mux_flush(c->mux, id, &since);
+	return end(&args, c, ret);
+}
+
+static napi_value js_call(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+	const char *service = dmring_arg_string(&args, "the name of the service");
+	struct bytes data = dmring_arg_bytes(&args);
+	const char *headers = dmring_arg_string(&args, "a header");
+	unsigned int flags = dmring_arg_number(&args);
+	int timeout_ms = dmring_arg_number(&args);
+	int ret = 0;
+
+	if (!args.error)
+		ret = dmring_mux_call(c->mux, id, service, data.data, data.len, headers, flags,
+				      timeout_ms);
+	return end(&args, c, ret);
+}
+
+static napi_value js_cancel(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+
+	if (!args.error)
+		dmring_mux_cancel(c->mux, id);
+	return end(&args, c, 0);
+}
+
+static napi_value js_reply(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 cap = dmring_arg_bigint(&args);
+	struct bytes data = dmring_arg_bytes(&args);
+	const char *headers = dmring_arg_string(&args, "a header");
+	int ret = 0;
+
+	if (!args.error)
+		ret = dmring_mux_reply(c->mux, cap, data.data, data.len, headers);
+	return end(&args, c, ret);
+}
+
+static napi_value js_refuse(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 cap = dmring_arg_bigint(&args);
+	int error = dmring_arg_number(&args);
+	const char *why = dmring_arg_string(&args, "the error message");
+	int is_nested = dmring_arg_number(&args);
+
+	if (!args.error)
+		dmring_mux_refuse(c->mux, cap, error, why, is_nested);
+	return end(&args, c, 0);
+}
+
+static napi_value js_drain(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	int timeout_ms = dmring_arg_number(&args);
+
+	if (!args.error)
+		dmring_mux_drain(c->mux, timeout_ms);
+	return end(&args, c, 0);
+}
+
+static const napi_property_descriptor functions[] = {
+	{ .utf8name = "open", .method = js_open },
+	{ .utf8name = "close", .method = js_close },
+	{ .utf8name = "setService", .method = js_set_service },
+	{ .utf8name = "hasQuorum", .method = js_has_quorum },
+	{ .utf8name = "addHeader", .method = js_add_header },
+	{ .utf8name = "subscribe", .method = js_subscribe },
+	{ .utf8name = "unsubscribe", .method = js_unsubscribe },
+	{ .utf8name = "take", .method = js_take },
+	{ .utf8name = "publish", .method = js_publish },
+	{ .utf8name = "mark", .method = js_mark },
+	{ .utf8name = "flush", .method = js_flush },
+	{ .utf8name = "call", .method = js_call },
+	{ .utf8name = "cancel", .method = js_cancel },
+	{ .utf8name = "reply", .method = js_reply },
+	{ .utf8name = "refuse", .method = js_refuse },
+	{ .utf8name = "drain", .method = js_drain },
+};
+
+#define CONSTANT(name)	{ #name, DMRING_##name }
+
+static const struct {
+	const char *name;
+	unsigned int value;
+} constants[] = {
+	CONSTANT(NO_ECHO), CONSTANT(SEND_ONLY), CONSTANT(LOSSY), CONSTANT(KERNEL),
+	CONSTANT(PROCESS), CONSTANT(PREFIX), CONSTANT(STATE_ATTACHED), CONSTANT(REQUEST_ONE_WAY),
+	CONSTANT(REQUEST_EACH), CONSTANT(REQUEST_IDEMPOTENT), CONSTANT(NOT_EXECUTED),
+	CONSTANT(OUTCOME_UNKNOWN), CONSTANT(HANDLER_FAILED), CONSTANT(MUX_CONFIRM),
+	CONSTANT(MUX_GAP), CONSTANT(MUX_READY), CONSTANT(MUX_RESULT), CONSTANT(MUX_REQUEST),
+	CONSTANT(MUX_STATE), CONSTANT(MUX_END),
+};
+
+NAPI_MODULE_INIT()
+{
+	for (size_t i = 0; i < ARRAY_SIZE(constants); i++)
+		napi_set_named_property(env, exports, constants[i].name,
+					dmring_js_number(env, constants[i].value));
+
+	napi_define_properties(env, exports, ARRAY_SIZE(functions), functions);
+	return exports;
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The interface of the package. tsc checks lib/ against it. All times are in milliseconds.
+/// <reference types="node" />
+import type { EventEmitter } from 'node:events';
+
+/** A string is sent as UTF-8. The bytes are copied before the method returns. */
+export type Data = string | Uint8Array;
+
+/** 1 to 255 bytes, or null for the messages without a topic, which reach all members */
+export type Topic = string | Uint8Array | null;
+
+/** Up to 4 KiB. The case of a name matters. */
+export type Headers = Readonly<Record<string, string>>;
+
+export interface WaitOptions {
+	/** Ends the wait with the code ETIMEDOUT. The default is none. */
+	timeout?: number | undefined;
+	/** Ends the wait with the code ECANCELED, or ETIMEDOUT for `AbortSignal.timeout()`. */
+	signal?: AbortSignal | undefined;
+}
+
+export interface Logger {
+	/** Changes of the connection's state, and gaps that have no `onGap` */
+	warn(text: string): void;
+	/** Failures of handlers, and of the connection */
+	error(text: string, error: unknown): void;
+}
+
+export interface ConnectOptions extends WaitOptions {
+	/** Do not wait for the ring or the daemon. Later operations wait instead. */
+	lazy?: boolean | undefined;
+	/** Do not receive this connection's own messages. */
+	noEcho?: boolean | undefined;
+	/** Receive no messages. Calls and services still work. */
+	sendOnly?: boolean | undefined;
+	/** Get a gap instead of slowing any sender. */
+	lossy?: boolean | undefined;
+	/** Use a ring that exists only in this process, and needs no daemon. For tests. */
+	private?: boolean | undefined;
+	/** The most request handlers that run at once. By default, the limit grows with the load. */
+	maxRequests?: number | undefined;
+	/** The library's memory for unread messages, in bytes */
+	backlog?: number | undefined;
+	/** The default is `console`. */
+	logger?: Logger | undefined;
+}
+
+export interface PublishOptions extends WaitOptions {
+	headers?: Headers | undefined;
+	/** Wait until every host has the message, so that it can no longer be lost. */
+	confirm?: boolean | undefined;
+}
+
+export interface SubscribeOptions extends WaitOptions {
+	/** Receive all topics that start with this one, which may then be empty. */
+	prefix?: boolean | undefined;
+	/**
+	 * Runs, and is awaited, where messages may be missing. Without it, a loop throws the GapError,
+	 * and a subscription with a handler logs it.
+	 */
+	onGap?: ((gap: GapError) => unknown) | undefined;
+}
+
+export interface CallOptions extends WaitOptions {
+	headers?: Headers | undefined;
+	/** Repeat the request once if its server dies, and after a reconnect. */
+	idempotent?: boolean | undefined;
+	/** Want no reply. The result is empty, and comes when the ring has taken the request. */
+	oneWay?: boolean | undefined;
+	/** Send a one-way request to every other server of the service. */
+	each?: boolean | undefined;
+	/** With false, a call from a handler may outlast the deadline of the handler's request. */
+	inheritDeadline?: boolean | undefined;
+}
+
+/** A reply, or the content of a message or request. It stays valid, and the program may change it. */
+export interface Payload {
+	readonly data: Buffer;
+	readonly headers: Headers;
+	/** The data, decoded as UTF-8 */
+	string(): string;
+	json<T = unknown>(): T;
+}
+
+export interface Message extends Payload {
+	/** The topic, decoded as UTF-8; null if there is none */
+	readonly topic: string | null;
+	readonly rawTopic: Buffer | null;
+}
+
+export interface Request extends Payload {
+	readonly service: string;
+	readonly oneWay: boolean;
+	/** Aborts at the deadline, or when the ring is closed, unless the handler has ended. */
+	readonly signal: AbortSignal;
+	/** The time until the caller stops waiting: 0 after that, or Infinity */
+	timeLeft(): number;
+}
+
+/** Nothing is an empty reply. */
+export type Reply = Data | { data: Data; headers?: Headers | undefined } | null | undefined | void;
+export type RequestHandler = (request: Request) => Reply | PromiseLike<Reply>;
+/** The next message waits for a promise that it returns. */
+export type MessageHandler = (message: Message) => unknown;
+
+export interface Subscription extends AsyncDisposable {
+	/** Ends the subscription at once, and discards its unread messages. */
+	unsubscribe(): void;
+}
+
+/** Leaving a loop unsubscribes. After a GapError or a timeout, the subscription goes on. */
+export interface MessageIterator extends Subscription {
+	next(options?: WaitOptions): Promise<IteratorResult<Message, undefined>>;
+	return(): Promise<IteratorResult<Message, undefined>>;
+	[Symbol.asyncIterator](): MessageIterator;
+}
+
+export interface Service extends AsyncDisposable {
+	/** Stops offering the service. The handler still gets the requests that have arrived. */
+	withdraw(options?: WaitOptions): Promise<void>;
+}
+
+/** A point in the sequence of what a ring has sent */
+export interface Mark {
+	/**
+	 * Waits until all messages since the mark are confirmed, whoever has sent them.
+	 * ECONNRESET: one of them, or a one-way request, may be lost.
+	 */
+	flush(options?: WaitOptions): Promise<void>;
+}
+
+export interface RingEvents {
+	connect: [];
+	disconnect: [reason: DmringError];
+	close: [error: DmringError | undefined];
+}
+
+/** A connection. It attaches again after an outage, and keeps the process alive until it is closed. */
+export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
+	readonly name: string;
+	readonly connected: boolean;
+	readonly reconnects: number;
+	/** Resolves when the ring is closed, with the error that has ended it, if any. */
+	readonly closed: Promise<DmringError | undefined>;
+
+	/** False while this host is cut off or disconnected, and if that is unknown */
+	hasQuorum(): boolean;
+	waitConnected(options?: WaitOptions): Promise<void>;
+
+	/**
+	 * Waits for buffer space. Messages keep the order of the calls.
+	 * ECONNRESET: earlier messages may be lost. Without `confirm`, this one was then not sent.
+	 */
+	publish(topic: Topic, data?: Data, options?: PublishOptions): Promise<void>;
+	mark(): Mark;
+
+	/** Resolves when the subscription is in effect. `timeout` and `signal` limit only that wait. */
+	subscribe(topic: Topic, handler: MessageHandler, options?: SubscribeOptions): Promise<Subscription>;
+	subscribe(topic: Topic, options?: SubscribeOptions): Promise<MessageIterator>;
+
+	/** Rejects with a CallError. The server sees `timeout` as its deadline. */
+	call(service: string, data?: Data, options?: CallOptions): Promise<Payload>;
+	/** Handlers run concurrently. An exception is logged, and reaches the caller as a HandlerError. */
+	serve(service: string, handler: RequestHandler, options?: WaitOptions): Promise<Service>;
+
+	/**
+	 * Withdraws all services, finishes what has arrived, confirms all messages, and closes. After
+	 * `timeout` (30 s) or `signal`, it closes and rejects. In a handler, it resolves at once.
+	 */
+	drain(options?: WaitOptions): Promise<void>;
+	/** Closes at once. Whatever waits fails with ENOTCONN, and loops end. It never rejects. */
+	close(): Promise<void>;
+}
+
+/** Joins a ring. Unless it is `lazy`, it waits until the ring and the daemon exist. */
+export function connect(name: string, options?: ConnectOptions): Promise<Ring>;
+
+/** Any failure except a wrong argument, which is a TypeError or a RangeError */
+export class DmringError extends Error {
+	constructor(errno: number, message: string, options?: { cause?: unknown });
+	/** The name of the errno, such as "ETIMEDOUT" */
+	code: string;
+	/** Negative, as in the system errors of Node.js */
+	errno: number;
+}
+
+/** Messages may be missing here. The code is EOVERFLOW. */
+export class GapError extends DmringError {}
+
+/** One of the three kinds below. Only the kind tells whether the request has run. */
+export class CallError extends DmringError {}
+/** The request has not run and never will, so it is safe to repeat. */
+export class CallNotExecuted extends CallError {}
+/** The request may have run, or may still run. */
+export class CallOutcomeUnknown extends CallError {}
+/** The handler has failed. The code is that of its error, or EIO. */
+export class HandlerError extends CallError {}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The owner of a handle of the addon: opening, the dispatch of records, and closing
+'use strict';
+
+const { Handlers, captureCleanContext, notify } = require('./context.cjs');
+const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
+const { native } = require('./native.cjs');
+const { Operations } = require('./operations.cjs');
+const { Records } = require('./records.cjs');
+const { beginTurn } = require('./turns.cjs');
+
+/**
+ * @import { Logger } from '../api.cjs'
+ * @import { Failure, Handle, Result } from './native.cjs'
+ *
+ * @typedef {object} Reader a subscription
+ * @property {() => void} onReady
+ * @property {() => void} onDrain
+ * @property {(error: DmringError | undefined) => void} onEnd it can still take its records
+ * @property {() => void} onClose
+ *
+ * @typedef {object} Owner
+ * @property {(record: Records) => void} onRequest
+ * @property {(record: Records) => void} onState
+ * @property {(error: DmringError | undefined) => void} onClosing
+ *
+ * @typedef {{ flags: number, scope: number, maxRequests: number, backlog: number }} Settings
+ */
+
+class Connection {
+	/** @type {Map<number, Reader>} */
+	readers = new Map();
+	operations = new Operations((id) => native.cancel(this.handle, id));
+	handlers = new Handlers();
+	isClosing = false;
+
+	/** @type {Handle} */
+	handle;
+	#lastId = 0;
+	#logger;
+	#owner;
+
+	/**
+	 * What to do at the end of each job that the addon has begun, oldest first
+	 * @type {((result: Result) => void)[]}
+	 */
+	#jobs = [];
+	/** @type {(error: DmringError | undefined) => void} */
+	#setClosed = () => {};
+	/** @type {Promise<DmringError | undefined>} */
+	closed = new Promise((resolve) => { this.#setClosed = resolve; });
+
+	/**
+	 * @param {string} name
+	 * @param {Settings} settings
+	 * @param {Logger} logger
+	 * @param {Owner} owner
+	 */
+	constructor(name, { flags, scope, maxRequests, backlog }, logger, owner) {
+		const handle = native.open(name, flags, scope, maxRequests, backlog,
+			(batch) => this.#onBatch(batch), (result) => this.#onJobEnd(result));
+		if (handle.errno !== undefined)
+			throw errorFrom(handle);
+
+		this.name = name;
+		this.handle = handle;
+		this.#logger = logger;
+		this.#owner = owner;
+		this.#jobs.push((result) => {
+			if (typeof result !== 'number')
+				this.close(errorFrom(result));
+		});
+	}
+
+	newId() {
+		return ++this.#lastId;
+	}
+
+	/** @param {string} text */
+	warn(text) {
+		notify(() => this.#logger.warn(`dmring: ring "${this.name}": ${text}`));
+	}
+
+	/** @type {(text: string, error: unknown) => void} */
+	error(text, error) {
+		notify(() => this.#logger.error(`dmring: ring "${this.name}": ${text}:`, error));
+	}
+
+	/**
+	 * Offers or withdraws a service. The previous change must have ended.
+	 * @type {(service: string, isOffered: boolean) => Promise<void>}
+	 */
+	async setService(service, isOffered) {
+		let result = native.setService(this.handle, service, Number(isOffered));
+
+		if (typeof result === 'number')
+			result = await new Promise((resolve) => this.#jobs.push(resolve));
+		if (typeof result !== 'number')
+			throw errorFrom(result);
+	}
+
+	/** @param {DmringError} [error] what has ended the connection */
+	close(error) {
+		if (this.isClosing)
+			return;
+
+		this.isClosing = true;
+		native.close(this.handle);
+		this.#jobs.push(() => this.#setClosed(error));
+
+		this.operations.abandon(error ?? this.closedError());
+		for (const reader of this.readers.values())
+			reader.onClose();
+		this.#owner.onClosing(error);
+	}
+
+	closedError() {
+		return new DmringError(ERRNO.ENOTCONN, `the connection to ring "${this.name}" is closed`);
+	}
+
+	/** @param {DmringError | undefined} error */
+	#end(error) {
+		for (const reader of this.readers.values())
+			reader.onEnd(error);
+		this.close(error);
+	}
+
+	/** @param {Result} result */
+	#onJobEnd(result) {
+		captureCleanContext();
+		this.#jobs.shift()?.(result);
+	}
+
+	/** @param {Buffer | Failure} batch */
+	#onBatch(batch) {
+		if ('errno' in batch)
+			return this.#end(errorFrom(batch));
+
+		const records = new Records(batch);
+		beginTurn();
+		do
+			this.#dispatch(records);
+		while (!this.isClosing && records.advance());
+	}
+
+	/** @param {Records} record */
+	#dispatch(record) {
+		switch (record.type) {
+		case native.MUX_READY:
+			return this.readers.get(record.id)?.onReady();
+		case native.MUX_RESULT:
+			return this.operations.finish(record);
+		case native.MUX_REQUEST:
+			return this.#owner.onRequest(record);
+		case native.MUX_STATE:
+			return this.#owner.onState(record);
+		case native.MUX_END:
+			return this.#end(record.errno === 0 ? undefined : errorFrom(record));
+		}
+	}
+}
+
+module.exports = { Connection };

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The package, for both require() and import. Node.js finds the names in the last statement.
+'use strict';
+
+const {
+	DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
+} = require('./errors.cjs');
+const { connect } = require('./ring.cjs');
+
+/** @type {typeof import('../api.cjs')} */
+module.exports = {
+	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
+};

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The addon and its types. <dmring_mux.h> describes the functions.
+'use strict';
+
+/**
+ * @import { Data, Topic } from '../api.cjs'
+ * @typedef {{ errno: number, message: string }} Failure
+ * @typedef {number | Failure} Result 0, or 1 if a record with the result follows
+ * @typedef {{ errno?: undefined }} Handle
+ *
+ * @typedef {object} Functions open(), setService() and close() each end with a call of onJobEnd.
+ * @property {(name: string, flags: number, scope: number, maxRequests: number, backlog: number,
+ *   onBatch: (batch: Buffer | Failure) => void, onJobEnd: (result: Result) => void)
+ *   => Handle | Failure} open
+ * @property {(h: Handle) => void} close
+ * @property {(h: Handle, service: string, isOffered: number) => Result} setService
+ * @property {(h: Handle) => Result} hasQuorum
+ * @property {(headers: string, name: string, value: string) => string | Failure} addHeader
+ * @property {(h: Handle, id: number, topic: Topic, flags: number) => Result} subscribe
+ * @property {(h: Handle, id: number) => Result} unsubscribe
+ * @property {(h: Handle, id: number) => Buffer | undefined} take
+ * @property {(h: Handle, id: number, topic: Topic, data: Data, headers: string, flags: number)
+ *   => Result} publish
+ * @property {(h: Handle) => [number, number]} mark
+ * @property {(h: Handle, id: number, accepted: number, oneWayLosses: number) => Result} flush
+ * @property {(h: Handle, id: number, service: string, data: Data, headers: string, flags: number,
+ *   timeout: number) => Result} call
+ * @property {(h: Handle, id: number) => Result} cancel
+ * @property {(h: Handle, cap: bigint, data: Data, headers: string) => Result} reply
+ * @property {(h: Handle, cap: bigint, errno: number, why: string, isNested: number)
+ *   => Result} refuse
+ * @property {(h: Handle, timeout: number) => Result} drain
+ *
+ * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' | 'STATE_ATTACHED' |
+ *   `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' | 'OUTCOME_UNKNOWN' |
+ *   'HANDLER_FAILED' | `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
+ * } Constant
+ */
+
+/** @returns {Functions & Record<Constant, number>} */
+function load() {
+	try {
+		return require(`${__dirname}/../dmring.node`);
+	} catch (cause) {
+		const [reason] = String(cause).split('\n');
+		throw new Error(`dmring cannot load its addon (${reason}); install libdmring, allow ` +
+			'this package\'s install script, and run "npm rebuild dmring"', { cause });
+	}
+}
+
+exports.native = load();

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The records of the multiplexer, and the objects that programs get for them
+'use strict';
+
+const { endianness } = require('node:os');
+const { markAsUntransferable } = require('node:worker_threads');
+
+/** @import * as api from '../api.cjs' */
+
+const IS_LITTLE = endianness() === 'LE';
+// The offsets in struct dmring_mux_record
+const SIZE = 0, TYPE = 4, NAME_LEN = 6, ID = 8, ERROR = 16, VALUE = 20, HEADERS_LEN = 24, LEN = 28;
+const NAME = 32;
+const [ID_LOW, ID_HIGH] = IS_LITTLE ? [ID, ID + 4] : [ID + 4, ID];
+
+/** @type {api.Headers} */
+const NO_HEADERS = Object.freeze(Object.create(null));
+
+/** @param {string} text */
+function parseHeaders(text) {
+	// Without a prototype, no name is special.
+	const headers = Object.create(null);
+
+	for (const line of text.split('\n').slice(0, -1)) {
+		const colon = line.indexOf(':');
+		headers[line.slice(0, colon)] ??= line.slice(colon + 2);
+	}
+	return Object.freeze(headers);
+}
+
+/** A cursor in a batch of records */
+class Records {
+	#bytes;
+	#view;
+	#at = 0;
+
+	/** @param {Buffer} bytes */
+	constructor(bytes) {
+		// The payloads share this memory, like the Buffers of Node's own pool.
+		markAsUntransferable(bytes.buffer);
+		this.#bytes = bytes;
+		this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+	}
+
+	/** Moves to the next record, and returns false if there is none. */
+	advance() {
+		this.#at += this.#u32(SIZE);
+		return this.#at < this.#bytes.length;
+	}
+
+	/** @param {number} field */
+	#u32(field) { return this.#view.getUint32(this.#at + field, IS_LITTLE); }
+	get #nameEnd() { return this.#at + NAME + this.#view.getUint16(this.#at + NAME_LEN, IS_LITTLE); }
+
+	get type() { return this.#view.getUint16(this.#at + TYPE, IS_LITTLE); }
+	get id() { return this.#u32(ID_HIGH) * 2 ** 32 + this.#u32(ID_LOW); }
+	get capability() { return this.#view.getBigUint64(this.#at + ID, IS_LITTLE); }
+	get errno() { return this.#u32(ERROR) | 0; }
+	get value() { return this.#u32(VALUE) | 0; }
+	get name() { return this.#bytes.toString('utf8', this.#at + NAME, this.#nameEnd); }
+	get rawName() { return this.#bytes.subarray(this.#at + NAME, this.#nameEnd); }
+	get message() { return this.data.toString(); }
+
+	get headers() {
+		const length = this.#u32(HEADERS_LEN);
+		if (length === 0)
+			return NO_HEADERS;
+
+		return parseHeaders(this.#bytes.toString('utf8', this.#nameEnd, this.#nameEnd + length));
+	}
+
+	get data() {
+		const start = this.#nameEnd + this.#u32(HEADERS_LEN);
+
+		return this.#bytes.subarray(start, start + this.#u32(LEN));
+	}
+}
+
+/** @implements {api.Payload} */
+class Payload {
+	/** @param {Records} record */
+	constructor(record) {
+		this.data = record.data;
+		this.headers = record.headers;
+	}
+
+	string() { return this.data.toString(); }
+	json() { return JSON.parse(this.string()); }
+}
+
+/** @implements {api.Message} */
+class Message extends Payload {
+	/** Only for a topic that may not be UTF-8 */
+	#rawTopic;
+
+	/** @param {Records} record */
+	constructor(record) {
+		super(record);
+		this.topic = record.name || null;
+		this.#rawTopic = this.topic?.includes('\ufffd') ? record.rawName : null;
+	}
+
+	get rawTopic() {
+		return this.topic === null ? null : this.#rawTopic ?? Buffer.from(this.topic);
+	}
+}
+
+module.exports = { Records, Payload, Message };

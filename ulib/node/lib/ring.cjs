@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The class Ring, and connect()
+'use strict';
+
+const { EventEmitter } = require('node:events');
+const {
+	NO_OPTIONS, checkCount, checkData, checkOptions, checkTopic, checkType, formatHeaders,
+} = require('./arguments.cjs');
+const { Connection } = require('./connection.cjs');
+const { notify } = require('./context.cjs');
+const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs');
+const { limit, nativeTimeout, throwIfAborted } = require('./limits.cjs');
+const { native } = require('./native.cjs');
+const { Services, inheritedTimeout } = require('./services.cjs');
+const { State } = require('./state.cjs');
+const { MessageIterator, Queue, Subscription } = require('./subscriptions.cjs');
+const { rejected, resolved } = require('./turns.cjs');
+
+/**
+ * @import * as api from '../api.cjs'
+ * @import { Result } from './native.cjs'
+ */
+
+const DRAIN_TIMEOUT_MS = 30_000;
+
+/** @type {(what: string, options: api.WaitOptions) => void} */
+function checkStart(what, options) {
+	checkOptions(options);
+	throwIfAborted(what, options);
+}
+
+/** @param {api.ConnectOptions} options */
+function settingsOf({ noEcho, sendOnly, lossy, private: isPrivate, maxRequests = 0, backlog = 0 }) {
+	checkCount('maxRequests', maxRequests);
+	checkCount('backlog', backlog);
+
+	const flags = (noEcho ? native.NO_ECHO : 0) | (sendOnly ? native.SEND_ONLY : 0) |
+		(lossy ? native.LOSSY : 0);
+	return { flags, scope: isPrivate ? native.PROCESS : native.KERNEL, maxRequests, backlog };
+}
+
+/** @param {api.CallOptions} options */
+function callFlags({ idempotent, oneWay, each }) {
+	return (idempotent ? native.REQUEST_IDEMPOTENT : 0) | (each ? native.REQUEST_EACH : 0) |
+		(oneWay || each ? native.REQUEST_ONE_WAY : 0);
+}
+
+/** @param {api.CallOptions} options */
+function callTimeout({ timeout = Infinity, inheritDeadline = true }) {
+	const left = inheritDeadline ? Math.min(timeout, inheritedTimeout()) : timeout;
+
+	if (left <= 0)
+		throw new DmringError(ERRNO.ETIMEDOUT, 'the deadline of the call has passed already');
+	return nativeTimeout(left);
+}
+
+/**
+ * @extends {EventEmitter<api.RingEvents>}
+ * @implements {api.Ring}
+ */
+class Ring extends EventEmitter {
+	#connection;
+	#services;
+	#state;
+	#isDraining = false;
+
+	/**
+	 * @param {string} name
+	 * @param {api.ConnectOptions} options
+	 */
+	constructor(name, options) {
+		super();
+		const { logger = console } = options;
+		checkType('logger.warn', 'function', logger?.warn);
+		checkType('logger.error', 'function', logger.error);
+
+		this.name = name;
+		this.#connection = new Connection(name, settingsOf(options), logger, {
+			onRequest: (record) => this.#services.onRequest(record),
+			onState: (record) => this.#state.update(record),
+			onClosing: (error) => {
+				this.#services.onClosing();
+				this.#state.onClosing(error);
+			},
+		});
+		this.#services = new Services(this.#connection);
+		this.#state = new State(this.#connection, this);
+		this.closed = this.#connection.closed;
+		this.closed.then((error) => notify(() => this.emit('close', error)));
+	}
+
+	/** @type {typeof api.connect} */
+	static async connect(name, options = NO_OPTIONS) {
+		checkType('the name of the ring', 'string', name);
+		checkStart('connecting', options);
+
+		const ring = new Ring(name, options);
+		try {
+			await ring.#state.wait(options, Boolean(options.lazy));
+		} catch (error) {
+			ring.#connection.close();
+			throw error;
+		}
+		return ring;
+	}
+
+	get connected() { return this.#state.isConnected; }
+	get reconnects() { return this.#state.reconnects; }
+	hasQuorum() { return native.hasQuorum(this.#connection.handle) === 1; }
+
+	/** @param {api.WaitOptions} options */
+	async waitConnected(options = NO_OPTIONS) {
+		checkOptions(options);
+		await this.#state.wait(options, false);
+	}
+
+	/** @type {(id: number, what: string, limits: api.WaitOptions, result: Result) => Promise<void>} */
+	#follow(id, what, limits, result) {
+		if (typeof result !== 'number')
+			throw errorFrom(result);
+		return result === 0 ? resolved() : this.#connection.operations.wait(id, what, limits);
+	}
+
+	/** @type {api.Ring['publish']} */
+	publish(topic, data = '', options = NO_OPTIONS) {
+		try {
+			checkTopic(topic);
+			checkData('the data', data);
+			checkStart('publishing', options);
+
+			const id = this.#connection.newId();
+			return this.#follow(id, 'publishing', options, native.publish(this.#connection.handle, id,
+				topic, data, formatHeaders(options.headers), options.confirm ? native.MUX_CONFIRM : 0));
+		} catch (error) {
+			return rejected(error);
+		}
+	}
+
+	/** @returns {api.Mark} */
+	mark() {
+		const since = native.mark(this.#connection.handle);
+
+		return { flush: (options = NO_OPTIONS) => this.#flush(since, options) };
+	}
+
+	/** @type {(since: [number, number], options: api.WaitOptions) => Promise<void>} */
+	#flush(since, options) {
+		try {
+			checkStart('the flush', options);
+
+			const id = this.#connection.newId();
+			return this.#follow(id, 'the flush', options,
+				native.flush(this.#connection.handle, id, ...since));
+		} catch (error) {
+			return rejected(error);
+		}
+	}
+
+	/**
+	 * @overload
+	 * @param {api.Topic} topic
+	 * @param {api.MessageHandler} handler
+	 * @param {api.SubscribeOptions} [options]
+	 * @returns {Promise<api.Subscription>}
+	 */
+	/**
+	 * @overload
+	 * @param {api.Topic} topic
+	 * @param {api.SubscribeOptions} [options]
+	 * @returns {Promise<api.MessageIterator>}
+	 */
+	/**
+	 * @param {api.Topic} topic
+	 * @param {api.MessageHandler | api.SubscribeOptions} [second]
+	 * @param {api.SubscribeOptions} [third]
+	 */
+	async subscribe(topic, second, third) {
+		try {
+			if (typeof second !== 'function' && third === undefined)
+				return await this.#subscribe(topic, undefined, second);
+
+			checkType('the handler', 'function', second);
+			return await this.#subscribe(topic, /** @type {api.MessageHandler} */ (second), third);
+		} catch (error) {
+			return rejected(error);
+		}
+	}
+
+	/**
+	 * @param {api.Topic} topic
+	 * @param {api.MessageHandler | undefined} handler
+	 * @param {api.SubscribeOptions} options
+	 */
+	async #subscribe(topic, handler, options = NO_OPTIONS) {
+		checkTopic(topic);
+		checkStart('subscribing', options);
+		const { prefix, onGap } = options;
+		if (onGap !== undefined)
+			checkType('onGap', 'function', onGap);
+
+		const queue = new Queue(this.#connection, this.#connection.newId());
+		const inEffect = this.#follow(queue.id, 'subscribing', options,
+			native.subscribe(this.#connection.handle, queue.id, topic, prefix ? native.PREFIX : 0));
+		const subscription = handler ? new Subscription(queue, topic, handler, onGap, inEffect) :
+			new MessageIterator(queue, onGap);
+
+		try {
+			await inEffect;
+		} catch (error) {
+			subscription.unsubscribe();
+			throw error;
+		}
+		return subscription;
+	}
+
+	/** @type {api.Ring['call']} */
+	call(service, data = '', options = NO_OPTIONS) {
+		try {
+			checkType('the name of the service', 'string', service);
+			checkData('the data', data);
+			checkStart('the call', options);
+
+			const id = this.#connection.newId();
+			const result = native.call(this.#connection.handle, id, service, data,
+				formatHeaders(options.headers), callFlags(options), callTimeout(options));
+			if (typeof result !== 'number')
+				throw errorFrom(result);
+
+			// The library keeps the timeout.
+			return this.#connection.operations.wait(id, 'the call', { signal: options.signal }, true);
+		} catch (error) {
+			return rejected(error instanceof DmringError ? errorFrom(error, CallNotExecuted) : error);
+		}
+	}
+
+	/** @type {api.Ring['serve']} */
+	async serve(service, handler, options = NO_OPTIONS) {
+		checkType('the name of the service', 'string', service);
+		checkType('the handler', 'function', handler);
+		checkStart('offering the service', options);
+
+		return this.#services.serve(service, handler, options);
+	}
+
+	/** @param {api.WaitOptions} options */
+	async drain(options = NO_OPTIONS) {
+		checkStart('the drain', options);
+		const connection = this.#connection;
+		if (connection.isClosing && !this.#isDraining)
+			return this.close();
+
+		if (!this.#isDraining) {
+			this.#isDraining = true;
+			native.drain(connection.handle, nativeTimeout(options.timeout ?? DRAIN_TIMEOUT_MS));
+			for (const reader of connection.readers.values())
+				reader.onDrain();
+		}
+
+		const release = limit('the drain', { signal: options.signal }, (why) => connection.close(why));
+		this.closed.then(release);
+		if (connection.handlers.isInside)
+			return;
+
+		const error = await this.closed;
+		if (error)
+			throw error;
+	}
+
+	async close() {
+		this.#connection.close();
+		await this.closed;
+	}
+
+	[Symbol.asyncDispose]() {
+		return this.drain();
+	}
+}
+
+exports.connect = Ring.connect;

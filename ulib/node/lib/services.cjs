@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// Services, their requests, and the deadline that nested calls inherit
+'use strict';
+
+const { AsyncLocalStorage } = require('node:async_hooks');
+const { performance } = require('node:perf_hooks');
+const { clearTimeout, setTimeout } = require('node:timers');
+const { NO_OPTIONS, checkOptions, formatHeaders, isData, typeError } = require('./arguments.cjs');
+const { notify } = require('./context.cjs');
+const { CallError, DmringError, ERRNO, describe, errorFrom } = require('./errors.cjs');
+const { within } = require('./limits.cjs');
+const { native } = require('./native.cjs');
+const { Payload } = require('./records.cjs');
+
+/**
+ * @import * as api from '../api.cjs'
+ * @import { Connection } from './connection.cjs'
+ * @import { Records } from './records.cjs'
+ */
+
+/**
+ * Before Node.js 24, its first use slows every promise of the process. So only requests that have a
+ * deadline use it.
+ * @type {AsyncLocalStorage<Work>}
+ */
+const currentWork = new AsyncLocalStorage();
+
+/** The time that is left for a call from the current handler, or Infinity */
+function inheritedTimeout() {
+	const work = currentWork.getStore();
+
+	return work && !work.isEnded ? work.deadline - performance.now() : Infinity;
+}
+
+/** The deadline and the signal of a running handler */
+class Work {
+	isEnded = false;
+	/** @type {AbortController | undefined} */
+	#controller;
+	/** @type {NodeJS.Timeout | undefined} */
+	#timer;
+	#services;
+
+	/**
+	 * @param {Services} services
+	 * @param {number} timeout negative for none
+	 */
+	constructor(services, timeout) {
+		this.#services = services;
+		this.deadline = timeout < 0 ? Infinity : performance.now() + timeout;
+	}
+
+	get signal() {
+		if (!this.#controller) {
+			this.#controller = new AbortController();
+			if (!this.isEnded)
+				this.#arm();
+		}
+		return this.#controller.signal;
+	}
+
+	#arm() {
+		const { connection, abortable } = this.#services;
+		const left = this.deadline - performance.now();
+		const expire = () => this.abort(new DOMException('the request has expired', 'TimeoutError'));
+
+		abortable.add(this);
+		if (connection.isClosing)
+			this.abort(connection.closedError());
+		else if (left <= 0)
+			expire();
+		else if (left < Infinity)
+			this.#timer = setTimeout(expire, Math.ceil(left));
+	}
+
+	/** @param {Error} reason */
+	abort(reason) {
+		this.#disarm();
+		this.#controller?.abort(reason);
+	}
+
+	end() {
+		this.isEnded = true;
+		if (this.#controller)
+			this.#disarm();
+	}
+
+	#disarm() {
+		clearTimeout(this.#timer);
+		this.#services.abortable.delete(this);
+	}
+}
+
+/** @implements {api.Request} */
+class Request extends Payload {
+	#work;
+
+	/**
+	 * @param {Records} record
+	 * @param {Work} work
+	 */
+	constructor(record, work) {
+		super(record);
+		this.service = record.name;
+		this.oneWay = record.id === 0;
+		this.#work = work;
+	}
+
+	get signal() { return this.#work.signal; }
+	timeLeft() { return Math.max(this.#work.deadline - performance.now(), 0); }
+}
+
+/** @implements {api.Service} */
+class Service {
+	#withdraw;
+	/** @type {Promise<void> | undefined} */
+	#withdrawn;
+
+	/** @param {() => Promise<void>} withdraw */
+	constructor(withdraw) {
+		this.#withdraw = withdraw;
+	}
+
+	/** @param {api.WaitOptions} options */
+	async withdraw(options = NO_OPTIONS) {
+		checkOptions(options);
+		this.#withdrawn ??= this.#withdraw();
+		await within('withdrawing the service', options, this.#withdrawn);
+	}
+
+	[Symbol.asyncDispose]() {
+		return this.withdraw();
+	}
+}
+
+/**
+ * @param {any} reply what a handler has returned
+ * @returns {{ data: api.Data, headers?: api.Headers }}
+ */
+function checkReply(reply) {
+	if (reply === undefined || reply === null)
+		return { data: '' };
+	if (isData(reply))
+		return { data: reply };
+	if (isData(reply.data))
+		return reply;
+	throw typeError('the reply', 'a string, a Uint8Array, { data, headers } or nothing', reply);
+}
+
+/** The services of one connection */
+class Services {
+	/**
+	 * The running handlers that have asked for their signal
+	 * @type {Set<Work>}
+	 */
+	abortable = new Set();
+	/**
+	 * A withdrawn service stays, because its requests can still arrive.
+	 * @type {Map<string, { handler: api.RequestHandler, isOffered: boolean }>}
+	 */
+	#byName = new Map();
+	/** @type {Promise<unknown>} */
+	#lastChange = Promise.resolve();
+
+	/** @param {Connection} connection */
+	constructor(connection) {
+		this.connection = connection;
+	}
+
+	/** @type {(name: string, handler: api.RequestHandler, limits: api.WaitOptions) => Promise<Service>} */
+	async serve(name, handler, limits) {
+		const offered = this.#change(() => this.#offer(name, handler));
+		const withdraw = () => this.#change(() => this.#withdraw(name, offered));
+
+		try {
+			await within(`offering the service "${name}"`, limits, offered);
+		} catch (error) {
+			// After a timeout, the offer may still succeed.
+			withdraw().catch((cause) => this.connection.error(`cannot withdraw "${name}"`, cause));
+			throw error;
+		}
+		return new Service(withdraw);
+	}
+
+	/** @param {() => Promise<void>} change */
+	#change(change) {
+		const result = this.#lastChange.then(change);
+
+		this.#lastChange = Promise.allSettled([result]);
+		return result;
+	}
+
+	/** @type {(name: string, handler: api.RequestHandler) => Promise<void>} */
+	async #offer(name, handler) {
+		// Requests can arrive before the result. The library rejects a second offer.
+		const entry = { handler, isOffered: false };
+		if (!this.#byName.get(name)?.isOffered)
+			this.#byName.set(name, entry);
+
+		await this.connection.setService(name, true);
+		entry.isOffered = true;
+	}
+
+	/** @type {(name: string, offered: Promise<void>) => Promise<void>} */
+	async #withdraw(name, offered) {
+		const [{ status }] = await Promise.allSettled([offered]);
+		const entry = this.#byName.get(name);
+		if (status === 'rejected' || !entry || this.connection.isClosing)
+			return;
+
+		entry.isOffered = false;
+		await this.connection.setService(name, false).catch((error) => {
+			// A drain has withdrawn it already.
+			if (error.code !== 'ENOENT')
+				throw error;
+		});
+	}
+
+	/** @param {Records} record */
+	onRequest(record) {
+		const { capability } = record;
+		const work = new Work(this, record.value);
+		const request = new Request(record, work);
+		const handler = this.#byName.get(request.service)?.handler ?? unknownService;
+		const timed = work.deadline === Infinity ? handler :
+			() => currentWork.run(work, handler, request);
+
+		this.connection.handlers.run(timed, request, (isFailure, value) => {
+			work.end();
+			if (isFailure)
+				this.#refuse(capability, request, value);
+			else
+				this.#reply(capability, request, request.oneWay ? undefined : value);
+		});
+	}
+
+	/** @type {(capability: bigint, request: Request, reply: unknown) => void} */
+	#reply(capability, request, reply) {
+		if (this.connection.isClosing)
+			return;
+
+		try {
+			const { data, headers } = checkReply(reply);
+			const result = native.reply(this.connection.handle, capability, data,
+				formatHeaders(headers));
+			if (typeof result !== 'number')
+				throw errorFrom(result);
+		} catch (error) {
+			this.#refuse(capability, request, error);
+		}
+	}
+
+	/** @type {(capability: bigint, request: Request, error: unknown) => void} */
+	#refuse(capability, request, error) {
+		const { errno, message } = describe(error);
+
+		native.refuse(this.connection.handle, capability, errno, message,
+			Number(error instanceof CallError));
+		this.connection.error(`the handler of service "${request.service}" has failed`, error);
+	}
+
+	onClosing() {
+		// The listeners of a signal are the program's, so they must not run in the closer's context.
+		for (const work of this.abortable)
+			notify(() => work.abort(this.connection.closedError()));
+	}
+}
+
+/** @type {api.RequestHandler} */
+function unknownService({ service }) {
+	throw new DmringError(ERRNO.ENOENT, `the service "${service}" has no handler`);
+}
+
+module.exports = { Services, inheritedTimeout };

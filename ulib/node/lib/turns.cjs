@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// Fairness in the event loop. A chain of promises that never waits would starve timers and I/O.
+'use strict';
+
+// A test's fake timers replace the globals.
+const { performance } = require('node:perf_hooks');
+const { setImmediate } = require('node:timers');
+
+const TURN_MS = 1;
+const RESOLVED = Promise.resolve();
+
+let turnEnd = 0;
+/** @type {Promise<void> | undefined} */
+let waiting;
+
+/** Call this only directly from the event loop. */
+function beginTurn() {
+	turnEnd = performance.now() + TURN_MS;
+}
+
+function isTurnOver() {
+	return performance.now() > turnEnd;
+}
+
+/** @returns {Promise<void>} */
+function nextTurn() {
+	waiting ??= new Promise((resolve) => setImmediate(() => {
+		waiting = undefined;
+		beginTurn();
+		resolve();
+	}));
+	return waiting;
+}
+
+/** The result of an operation that has succeeded at once */
+function resolved() {
+	return isTurnOver() ? nextTurn() : RESOLVED;
+}
+
+/**
+ * The result of one that has failed at once, which a program may repeat in a loop
+ * @param {unknown} error
+ * @returns {Promise<never>}
+ */
+function rejected(error) {
+	return resolved().then(() => { throw error; });
+}
+
+module.exports = { beginTurn, isTurnOver, nextTurn, resolved, rejected };
