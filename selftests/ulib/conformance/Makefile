@@ -4,7 +4,7 @@
 # are programs. It omits Go and Node without their toolchains, which other tests do not need.
 
 TOP := ../../..
-OPTIONAL := $(foreach tool,go node,$(if $(shell command -v $(tool)),$(wildcard $(tool))))
+OPTIONAL := $(if $(shell $(TOP)/tools/go version 2>/dev/null),go) $(if $(shell command -v node),node)
 
 all: c++ $(OPTIONAL)
 
