@@ -13,7 +13,7 @@ set -u
 . "$(dirname "$0")/../lib/ktap.sh"
 
 declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck flake8 mypy syntax'
-	[javascript]='oxlint tsc')
+	[javascript]='oxlint eslint tsc')
 
 # report NAME: passes if stdin is empty; otherwise shows its start
 report() {

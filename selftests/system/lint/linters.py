@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 from collections import defaultdict
@@ -148,6 +149,23 @@ def oxlint(files: list[Path]) -> Iterator[str]:
         for finding in run(NODE_MODULES / ".bin/oxlint", "-f", "unix", "-A", "no-empty-file",
                            "-c", Path("tools/npm/oxlintrc.json").resolve(), cwd=copies):
             yield re.sub(r"^(\d+)\.\w+", lambda copy: str(files[int(copy[1])]), finding)
+
+
+def eslint(files: list[Path]) -> Iterator[str]:
+    """Checks numbered copies beside the npm packages. It cannot parse TypeScript."""
+    with tempfile.TemporaryDirectory() as copies:
+        Path(copies, "node_modules").symlink_to(NODE_MODULES)
+        shutil.copy("tools/npm/eslint.config.cjs", copies)
+        for number, path in enumerate(files):
+            if (suffix := javascript_suffix(path)).endswith("js"):
+                Path(copies, f"{number}{suffix}").write_text(sources.javascript(path), "utf-8")
+
+        name = "eslint"
+        for line in run(NODE_MODULES / ".bin/eslint", "--no-color", cwd=copies):
+            if copy := re.fullmatch(r"/.*/(\d+)\.\w+", line):
+                name = str(files[int(copy[1])])
+            elif not line.startswith("✖"):
+                yield f"{name}:{line.strip()}"
 
 
 def name_for_tsc(path: Path) -> str:
