@@ -73,7 +73,7 @@ export interface CallOptions extends WaitOptions {
 	inheritDeadline?: boolean | undefined;
 }
 
-/** A reply, or the content of a message or request. It stays valid, and the program may change it. */
+/** A reply, or the content of a message or request. The program may keep and change the data. */
 export interface Payload {
 	readonly data: Buffer;
 	readonly headers: Headers;
@@ -135,7 +135,7 @@ export interface RingEvents {
 	close: [error: DmringError | undefined];
 }
 
-/** A connection. It attaches again after an outage, and keeps the process alive until it is closed. */
+/** A connection. It survives outages, and keeps the process alive until it is closed. */
 export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	readonly name: string;
 	readonly connected: boolean;
@@ -155,12 +155,13 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	mark(): Mark;
 
 	/** Resolves when the subscription is in effect. `timeout` and `signal` limit only that wait. */
-	subscribe(topic: Topic, handler: MessageHandler, options?: SubscribeOptions): Promise<Subscription>;
+	subscribe(topic: Topic, handler: MessageHandler, options?: SubscribeOptions):
+		Promise<Subscription>;
 	subscribe(topic: Topic, options?: SubscribeOptions): Promise<MessageIterator>;
 
 	/** Rejects with a CallError. The server sees `timeout` as its deadline. */
 	call(service: string, data?: Data, options?: CallOptions): Promise<Payload>;
-	/** Handlers run concurrently. An exception is logged, and reaches the caller as a HandlerError. */
+	/** Handlers run concurrently. An exception is logged, and the caller gets a HandlerError. */
 	serve(service: string, handler: RequestHandler, options?: WaitOptions): Promise<Service>;
 
 	/**
@@ -173,10 +174,10 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 }
 
 /** Joins a ring. Unless it is `lazy`, it waits until the ring and the daemon exist. */
-export function connect(name: string, options?: ConnectOptions): Promise<Ring>;
+export declare function connect(name: string, options?: ConnectOptions): Promise<Ring>;
 
 /** Any failure except a wrong argument, which is a TypeError or a RangeError */
-export class DmringError extends Error {
+export declare class DmringError extends Error {
 	constructor(errno: number, message: string, options?: { cause?: unknown });
 	/** The name of the errno, such as "ETIMEDOUT" */
 	code: string;
@@ -185,13 +186,13 @@ export class DmringError extends Error {
 }
 
 /** Messages may be missing here. The code is EOVERFLOW. */
-export class GapError extends DmringError {}
+export declare class GapError extends DmringError {}
 
 /** One of the three kinds below. Only the kind tells whether the request has run. */
-export class CallError extends DmringError {}
+export declare class CallError extends DmringError {}
 /** The request has not run and never will, so it is safe to repeat. */
-export class CallNotExecuted extends CallError {}
+export declare class CallNotExecuted extends CallError {}
 /** The request may have run, or may still run. */
-export class CallOutcomeUnknown extends CallError {}
+export declare class CallOutcomeUnknown extends CallError {}
 /** The handler has failed. The code is that of its error, or EIO. */
-export class HandlerError extends CallError {}
+export declare class HandlerError extends CallError {}

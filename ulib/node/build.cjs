@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const path = require('node:path');
 
 const SOURCES = ['addon/connection.c', 'addon/exports.c', 'addon/values.c'];
-const LIBRARY = 'libdmring >= 1.4';
+const LIBRARY = 'dmring >= 1.4';
 
 /** @type {(problem: string) => never} */
 function fail(problem) {
@@ -33,12 +33,12 @@ function headerDirectory() {
 }
 
 function libraryFlags() {
-	const found = spawnSync(process.env.PKG_CONFIG ?? 'pkg-config', ['--cflags', '--libs', LIBRARY],
-		{ encoding: 'utf8' });
+	const found = spawnSync(process.env.PKG_CONFIG ?? 'pkg-config',
+		['--cflags', '--libs', LIBRARY], { encoding: 'utf8' });
 	if (found.error)
 		fail('pkg-config is missing; install it (Debian: pkg-config; Fedora: pkgconf-pkg-config)');
 	if (found.status !== 0)
-		fail(`pkg-config does not find ${LIBRARY}; install the package libdmring-dev, or run ` +
+		fail(`pkg-config does not find "${LIBRARY}"; install the package libdmring-dev, or run ` +
 			'"make install-userspace" in dmring\'s source. For another prefix, set PKG_CONFIG_PATH');
 
 	// The dynamic linker may not search the directory that pkg-config has found.

@@ -72,8 +72,8 @@ void dmring_args_begin(struct args *args, napi_env env, napi_callback_info info)
 napi_value dmring_args_end(struct args *args, napi_value result);
 napi_value dmring_arg(struct args *args);
 void dmring_arg_check(struct args *args, napi_status status);
-int64_t dmring_arg_number(struct args *args);
-uint64_t dmring_arg_bigint(struct args *args);
+__s64 dmring_arg_number(struct args *args);
+__u64 dmring_arg_bigint(struct args *args);
 struct bytes dmring_arg_bytes(struct args *args);
 const char *dmring_arg_string(struct args *args, const char *what);
 napi_value dmring_js_number(napi_env env, double number);

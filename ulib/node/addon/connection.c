@@ -61,7 +61,7 @@ static bool read_batch(struct connection *c)
 static void on_unread(uv_idle_t *unread)
 {
 	struct connection *c = unread->data;
-	uint64_t end = uv_hrtime() + TURN_NS;
+	__u64 end = uv_hrtime() + TURN_NS;
 
 	while (read_batch(c)) {
 		if (uv_hrtime() >= end) {

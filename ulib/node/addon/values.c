@@ -39,21 +39,23 @@ void dmring_arg_check(struct args *args, napi_status status)
 		args->error = dmring_fail(-EINVAL, "argument %d has the wrong type", args->next);
 }
 
-int64_t dmring_arg_number(struct args *args)
+__s64 dmring_arg_number(struct args *args)
 {
-	int64_t number = 0;
+	napi_value value = dmring_arg(args);
+	__s64 number = 0;
 
-	dmring_arg_check(args, napi_get_value_int64(args->env, dmring_arg(args), &number));
+	dmring_arg_check(args, napi_get_value_int64(args->env, value, (int64_t *)&number));
 	return number;
 }
 
-uint64_t dmring_arg_bigint(struct args *args)
+__u64 dmring_arg_bigint(struct args *args)
 {
 	napi_value value = dmring_arg(args);
-	uint64_t number = 0;
+	__u64 number = 0;
 	bool is_exact;
 
-	dmring_arg_check(args, napi_get_value_bigint_uint64(args->env, value, &number, &is_exact));
+	dmring_arg_check(args, napi_get_value_bigint_uint64(args->env, value, (uint64_t *)&number,
+							    &is_exact));
 	return number;
 }
 

@@ -41,7 +41,7 @@ function checkTopic(topic) {
 function checkCount(name, value) {
 	checkType(name, 'number', value);
 	if (!Number.isSafeInteger(value) || value < 0)
-		throw Object.assign(new RangeError(`${name} must be a whole number from 0, but is ${value}`),
+		throw Object.assign(new RangeError(`${name} must be an integer from 0, but is ${value}`),
 			{ code: 'ERR_OUT_OF_RANGE' });
 }
 

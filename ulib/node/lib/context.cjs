@@ -41,14 +41,15 @@ function notify(callback) {
 	}
 }
 
-let instances = 0;
+/** @typedef {(isFailure: boolean, value: unknown) => void} End */
 
 /** Runs the handlers of one ring, and knows whether the current code is part of one. */
 class Handlers {
+	static #count = 0;
 	#depth = 0;
-	#frame = `dmring handler (${++instances})`;
+	/** The name of #await in stack traces */
+	#frame = `dmring handler (${++Handlers.#count})`;
 
-	/** @type {(result: PromiseLike<unknown>, end: End) => Promise<void>} */
 	#await = Object.defineProperty(async (/** @type {PromiseLike<unknown>} */ result,
 		/** @type {End} */ end) => {
 		let isFailure = false, value;
@@ -63,7 +64,6 @@ class Handlers {
 
 	/**
 	 * Calls `end` with the handler's result or exception; at once, unless it returns a promise.
-	 * @typedef {(isFailure: boolean, value: unknown) => void} End
 	 * @template A
 	 * @param {(argument: A) => any} handler
 	 * @param {A} argument

@@ -31,9 +31,10 @@
  *   => Result} refuse
  * @property {(h: Handle, timeout: number) => Result} drain
  *
- * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' | 'STATE_ATTACHED' |
- *   `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' | 'OUTCOME_UNKNOWN' |
- *   'HANDLER_FAILED' | `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
+ * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' |
+ *   'STATE_ATTACHED' | `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' |
+ *   'OUTCOME_UNKNOWN' | 'HANDLER_FAILED' |
+ *   `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
  * } Constant
  */
 

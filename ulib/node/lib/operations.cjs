@@ -47,7 +47,7 @@ class Operations {
 	}
 
 	/**
-	 * Only the multiplexer knows what became of a cancelled operation, so its result is awaited too.
+	 * A cancelled operation also waits for its result, which tells what has become of it.
 	 * @type {(id: number, what: string, limits: WaitOptions, isCall?: boolean) => Promise<any>}
 	 */
 	wait(id, what, limits, isCall = false) {

@@ -50,9 +50,11 @@ class Records {
 
 	/** @param {number} field */
 	#u32(field) { return this.#view.getUint32(this.#at + field, IS_LITTLE); }
-	get #nameEnd() { return this.#at + NAME + this.#view.getUint16(this.#at + NAME_LEN, IS_LITTLE); }
+	/** @param {number} field */
+	#u16(field) { return this.#view.getUint16(this.#at + field, IS_LITTLE); }
+	get #nameEnd() { return this.#at + NAME + this.#u16(NAME_LEN); }
 
-	get type() { return this.#view.getUint16(this.#at + TYPE, IS_LITTLE); }
+	get type() { return this.#u16(TYPE); }
 	get id() { return this.#u32(ID_HIGH) * 2 ** 32 + this.#u32(ID_LOW); }
 	get capability() { return this.#view.getBigUint64(this.#at + ID, IS_LITTLE); }
 	get errno() { return this.#u32(ERROR) | 0; }
@@ -76,7 +78,6 @@ class Records {
 	}
 }
 
-/** @implements {api.Payload} */
 class Payload {
 	/** @param {Records} record */
 	constructor(record) {
@@ -88,7 +89,6 @@ class Payload {
 	json() { return JSON.parse(this.string()); }
 }
 
-/** @implements {api.Message} */
 class Message extends Payload {
 	/** Only for a topic that may not be UTF-8 */
 	#rawTopic;

@@ -54,10 +54,7 @@ function callTimeout({ timeout = Infinity, inheritDeadline = true }) {
 	return nativeTimeout(left);
 }
 
-/**
- * @extends {EventEmitter<api.RingEvents>}
- * @implements {api.Ring}
- */
+/** @extends {EventEmitter<api.RingEvents>} */
 class Ring extends EventEmitter {
 	#connection;
 	#services;
@@ -114,7 +111,10 @@ class Ring extends EventEmitter {
 		await this.#state.wait(options, false);
 	}
 
-	/** @type {(id: number, what: string, limits: api.WaitOptions, result: Result) => Promise<void>} */
+	/**
+	 * The promise of an operation that has just begun
+	 * @type {(id: number, what: string, limits: api.WaitOptions, result: Result) => Promise<void>}
+	 */
 	#follow(id, what, limits, result) {
 		if (typeof result !== 'number')
 			throw errorFrom(result);
@@ -129,8 +129,9 @@ class Ring extends EventEmitter {
 			checkStart('publishing', options);
 
 			const id = this.#connection.newId();
-			return this.#follow(id, 'publishing', options, native.publish(this.#connection.handle, id,
-				topic, data, formatHeaders(options.headers), options.confirm ? native.MUX_CONFIRM : 0));
+			const result = native.publish(this.#connection.handle, id, topic, data,
+				formatHeaders(options.headers), options.confirm ? native.MUX_CONFIRM : 0);
+			return this.#follow(id, 'publishing', options, result);
 		} catch (error) {
 			return rejected(error);
 		}
@@ -173,6 +174,7 @@ class Ring extends EventEmitter {
 	 * @param {api.Topic} topic
 	 * @param {api.MessageHandler | api.SubscribeOptions} [second]
 	 * @param {api.SubscribeOptions} [third]
+	 * @returns {Promise<api.Subscription | api.MessageIterator>}
 	 */
 	async subscribe(topic, second, third) {
 		try {
@@ -227,9 +229,11 @@ class Ring extends EventEmitter {
 				throw errorFrom(result);
 
 			// The library keeps the timeout.
-			return this.#connection.operations.wait(id, 'the call', { signal: options.signal }, true);
+			const limits = { signal: options.signal };
+			return this.#connection.operations.wait(id, 'the call', limits, true);
 		} catch (error) {
-			return rejected(error instanceof DmringError ? errorFrom(error, CallNotExecuted) : error);
+			const isMisuse = !(error instanceof DmringError);
+			return rejected(isMisuse ? error : errorFrom(error, CallNotExecuted));
 		}
 	}
 
@@ -256,8 +260,8 @@ class Ring extends EventEmitter {
 				reader.onDrain();
 		}
 
-		const release = limit('the drain', { signal: options.signal }, (why) => connection.close(why));
-		this.closed.then(release);
+		const { signal } = options;
+		this.closed.then(limit('the drain', { signal }, (error) => connection.close(error)));
 		if (connection.handlers.isInside)
 			return;
 

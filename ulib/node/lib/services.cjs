@@ -62,7 +62,7 @@ class Work {
 	#arm() {
 		const { connection, abortable } = this.#services;
 		const left = this.deadline - performance.now();
-		const expire = () => this.abort(new DOMException('the request has expired', 'TimeoutError'));
+		const expire = () => this.abort(new DOMException('the request expired', 'TimeoutError'));
 
 		abortable.add(this);
 		if (connection.isClosing)
@@ -91,7 +91,6 @@ class Work {
 	}
 }
 
-/** @implements {api.Request} */
 class Request extends Payload {
 	#work;
 
@@ -110,7 +109,6 @@ class Request extends Payload {
 	timeLeft() { return Math.max(this.#work.deadline - performance.now(), 0); }
 }
 
-/** @implements {api.Service} */
 class Service {
 	#withdraw;
 	/** @type {Promise<void> | undefined} */
@@ -167,7 +165,11 @@ class Services {
 		this.connection = connection;
 	}
 
-	/** @type {(name: string, handler: api.RequestHandler, limits: api.WaitOptions) => Promise<Service>} */
+	/**
+	 * @param {string} name
+	 * @param {api.RequestHandler} handler
+	 * @param {api.WaitOptions} limits
+	 */
 	async serve(name, handler, limits) {
 		const offered = this.#change(() => this.#offer(name, handler));
 		const withdraw = () => this.#change(() => this.#withdraw(name, offered));
@@ -260,7 +262,7 @@ class Services {
 	}
 
 	onClosing() {
-		// The listeners of a signal are the program's, so they must not run in the closer's context.
+		// The listeners of a signal must not run in the context of whoever closes.
 		for (const work of this.abortable)
 			notify(() => work.abort(this.connection.closedError()));
 	}

@@ -52,7 +52,8 @@ class Queue {
 			return undefined;
 
 		const record = this.#batches[0];
-		const item = record.type === native.MUX_GAP ? errorFrom(record, GapError) : new Message(record);
+		const isGap = record.type === native.MUX_GAP;
+		const item = isGap ? errorFrom(record, GapError) : new Message(record);
 		if (!record.advance())
 			this.#batches.shift();
 		return item;
@@ -77,7 +78,6 @@ class Queue {
 	}
 }
 
-/** @implements {api.Subscription} */
 class Subscription {
 	#queue;
 	#handler;
@@ -157,7 +157,6 @@ class Subscription {
 	}
 }
 
-/** @implements {api.MessageIterator} */
 class MessageIterator {
 	#queue;
 	#onGap;

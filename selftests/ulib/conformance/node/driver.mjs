@@ -15,7 +15,6 @@ const variable = new AsyncLocalStorage();
 /** Rings, subscriptions and abort controllers, by the ID of their command */
 const objects = new Map();
 const tasks = new Map();
-let lastTask = 0;
 
 const print = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
 const bytes = (base64) => Buffer.from(base64 ?? '', 'base64');
@@ -33,7 +32,8 @@ function describe(error) {
 }
 
 class Task {
-	number = ++lastTask;
+	static #count = 0;
+	number = ++Task.#count;
 	#commands = [];
 	#wake = () => {};
 

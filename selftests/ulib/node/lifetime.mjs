@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-only
+// Events, the log, drain and close
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { gate, test } from './rig.mjs';
+
+test('events report each change of the state', async (rig) => {
+	const ring = await rig.connect();
+	const events = [];
+	for (const name of ['connect', 'disconnect', 'close'])
+		ring.on(name, (error) => events.push([name, ring.connected, ring.reconnects, error?.code]));
+
+	await rig.killDaemon();
+	await Promise.all([once(ring, 'connect'), rig.startDaemon()]);
+	await ring.close();
+	assert.deepEqual(events, [['disconnect', false, 0, 'ENOTCONN'], ['connect', true, 1, undefined],
+		['close', false, 1, undefined]]);
+});
+
+test('the log is on stderr by default', async (rig) => {
+	const program = rig.program(`
+		await connect('missing', { lazy: true });
+		const ring = await connect('news');
+		await ring.subscribe('t', () => { throw new Error('boom'); });
+		await ring.publish('t');`);
+
+	assert.match(await program.errorLine(), /ring "missing": waiting to connect: ./);
+	assert.match(await program.errorLine(), /a handler of topic "t" has failed: Error: boom/);
+});
+
+test('a failing logger is an uncaught exception, and loses no request', async (rig) => {
+	const program = rig.program(`
+		process.on('uncaughtException', (error) => console.log(error.message));
+		const fail = () => { throw new Error('logger'); };
+		const ring = await connect('news', { logger: { warn: fail, error: fail }, maxRequests: 9 });
+		await ring.serve('s', fail);
+		await Promise.allSettled([1, 2, 3].map(() => ring.call('s')));
+		await ring.close();
+		console.log('answered');`);
+
+	for (const line of ['logger', 'logger', 'logger', 'answered'])
+		assert.equal(await program.line(), line);
+});
+
+test('a withdrawn service can be served again, and not twice', async (rig) => {
+	const ring = await rig.connect();
+	const service = await ring.serve('s', () => 'first');
+
+	await assert.rejects(ring.serve('s', () => 'second'), { code: 'EEXIST' });
+	assert.equal((await ring.call('s')).string(), 'first');
+
+	await service[Symbol.asyncDispose]();
+	await assert.rejects(ring.call('s'), { name: 'CallNotExecuted', code: 'ESRCH' });
+	await ring.serve('s', () => 'third');
+	await service.withdraw();
+	assert.equal((await ring.call('s')).string(), 'third');
+});
+
+test('a handler can await the drain', async (rig) => {
+	const client = await rig.connect();
+	const ways = [
+		(ring) => ring.drain(),
+		async (ring) => { await sleep(1); await Promise.all([ring.drain()]); },
+		(ring) => sleep(1).then(() => ring.drain()),
+	];
+
+	for (const drain of ways) {
+		const [server, reader] = [await rig.connect(), await rig.connect()];
+		await server.serve('stop', () => drain(server).then(() => 'stopping'));
+		await reader.subscribe('stop', () => drain(reader));
+
+		await client.publish('stop');
+		assert.equal((await client.call('stop')).string(), 'stopping');
+		assert.deepEqual(await Promise.all([server.closed, reader.closed]), [undefined, undefined]);
+	}
+});
+
+test('a loop can await the drain', async (rig) => {
+	const ring = await rig.connect();
+	const [loop, probe] = [await ring.subscribe('t'), await ring.subscribe('t')];
+	const texts = [];
+
+	await Promise.all([ring.publish('t', 'a'), ring.publish('t', 'b'), probe.next(), probe.next()]);
+	probe.unsubscribe();
+	for await (const message of loop) {
+		await ring.drain();
+		texts.push(message.string());
+	}
+	assert.deepEqual(texts, ['a', 'b']);
+});
+
+test('disposing waits for the handlers, also in a handler of another ring', async (rig) => {
+	const [server, other] = [await rig.connect(), await rig.connect()];
+	const started = gate();
+	let isFinished = false;
+
+	await server.serve('slow', async () => {
+		started.open();
+		await sleep(50);
+		isFinished = true;
+	});
+	await other.serve('dispose', async () => {
+		await started;
+		await server[Symbol.asyncDispose]();
+		return String(isFinished);
+	});
+
+	const [, reply] = await Promise.all([other.call('slow'), other.call('dispose')]);
+	assert.equal(reply.string(), 'true');
+});
+
+test('a signal ends a drain, and closes the ring', async (rig) => {
+	const ring = await rig.connect();
+	const started = gate();
+
+	await ring.serve('stuck', () => { started.open(); return gate(); });
+	const call = assert.rejects(ring.call('stuck'), { name: 'CallOutcomeUnknown' });
+	await started;
+	await assert.rejects(ring.drain({ signal: AbortSignal.timeout(5) }), { code: 'ETIMEDOUT' });
+	await call;
+	await assert.rejects(ring.publish('t'), { code: 'ENOTCONN' });
+});

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-2.0-only
+// A TypeScript program for package.sh. tsc also fails if it does not find an expected error.
+import { CallNotExecuted, connect, type Ring } from 'dmring';
+
+async function ask(ring: Ring): Promise<string> {
+	try {
+		return (await ring.call('upper', 'a', { signal: AbortSignal.timeout(60_000) })).string();
+	} catch (error) {
+		return error instanceof CallNotExecuted ? error.code : 'unknown';
+	}
+}
+
+export async function misuse(ring: Ring) {
+	// @ts-expect-error: an object is no data
+	await ring.publish('t', { a: 1 });
+	// @ts-expect-error: a number is no reply
+	await ring.serve('s', () => 7);
+	// @ts-expect-error: a subscription with a handler is no iterator
+	await (await ring.subscribe('t', () => {})).next();
+}
+
+await using ring = await connect('test', { private: true });
+ring.on('disconnect', (reason) => console.error(reason.code));
+await ring.serve('upper', async (request) => ({ data: request.string().toUpperCase() }));
+
+await using loop = await ring.subscribe('t');
+await ring.publish('t', await ask(ring));
+for await (const message of loop) {
+	console.log(message.topic, message.data.toString('hex'));
+	break;
+}
