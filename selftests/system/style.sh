@@ -14,7 +14,7 @@ set -u
 
 declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck flake8 mypy syntax'
 	[go]='gofmt go-vet staticcheck'
-	[javascript]='oxlint tsc')
+	[javascript]='oxlint eslint tsc')
 
 # report NAME: passes if stdin is empty; otherwise shows its start
 report() {
