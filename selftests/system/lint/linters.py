@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 from collections import defaultdict
@@ -14,6 +15,7 @@ import sources
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
 CHECKPATCH_BATCH = 20  # files for each process; the whole tree takes minutes of CPU time
+GO = Path(__file__).resolve().parents[3] / "tools/go"
 NODE_MODULES = CACHE / "npm/node_modules"
 PYTHON_PACKAGE = Path("ulib/python")
 
@@ -129,6 +131,26 @@ def mypy(files: list[Path]) -> Iterator[str]:
                        *(path.relative_to(top) for path in group), cwd=top)
 
 
+def gofmt(files: list[Path]) -> Iterator[str]:
+    for line in run(GO, "exec", "gofmt", "-s", "-l", "--", *files):
+        yield f'{line}:1: not formatted; run "gofmt -s -w"' if line.endswith(".go") else line
+
+
+def go_packages(files: list[Path], *command: str) -> Iterator[str]:
+    """Checks the package of each file. The tests use -race too, so they share the compiled code."""
+    for folder, _ in grouped(files, lambda path: str(path.parent)):
+        for line in run("env", "GOFLAGS=-race", GO, *command, ".", cwd=folder):
+            yield f"{folder}/{line.removeprefix('./')}"
+
+
+def go_vet(files: list[Path]) -> Iterator[str]:
+    return go_packages(files, "vet")
+
+
+def staticcheck(files: list[Path]) -> Iterator[str]:
+    return go_packages(files, "exec", "staticcheck")
+
+
 def javascript_suffix(path: Path) -> str:
     """The tools go by the suffix: .js is for browsers, and .mjs and .cjs are for Node.js."""
     if sources.language(path) == "html":
@@ -148,6 +170,23 @@ def oxlint(files: list[Path]) -> Iterator[str]:
         for finding in run(NODE_MODULES / ".bin/oxlint", "-f", "unix", "-A", "no-empty-file",
                            "-c", Path("tools/npm/oxlintrc.json").resolve(), cwd=copies):
             yield re.sub(r"^(\d+)\.\w+", lambda copy: str(files[int(copy[1])]), finding)
+
+
+def eslint(files: list[Path]) -> Iterator[str]:
+    """Checks numbered copies beside the npm packages. It cannot parse TypeScript."""
+    with tempfile.TemporaryDirectory() as copies:
+        Path(copies, "node_modules").symlink_to(NODE_MODULES)
+        shutil.copy("tools/npm/eslint.config.cjs", copies)
+        for number, path in enumerate(files):
+            if (suffix := javascript_suffix(path)).endswith("js"):
+                Path(copies, f"{number}{suffix}").write_text(sources.javascript(path), "utf-8")
+
+        name = "eslint"
+        for line in run(NODE_MODULES / ".bin/eslint", "--no-color", cwd=copies):
+            if copy := re.fullmatch(r"/.*/(\d+)\.\w+", line):
+                name = str(files[int(copy[1])])
+            elif not line.startswith("✖"):
+                yield f"{name}:{line.strip()}"
 
 
 def name_for_tsc(path: Path) -> str:
