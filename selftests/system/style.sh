@@ -12,7 +12,7 @@
 set -u
 . "$(dirname "$0")/../lib/ktap.sh"
 
-declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck flake8 mypy syntax'
+declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck actionlint flake8 mypy syntax'
 	[javascript]='oxlint tsc')
 
 # report NAME: passes if stdin is empty; otherwise shows its start
@@ -25,6 +25,12 @@ report() {
 lint() {
 	local linter
 	for linter in ${linters[$1]}; do
+		if [ "$linter" = actionlint ] && [ ! -e "${DMRING_CACHE:-/var/cache/dmring}/actionlint" ]; then
+			test_skip='Debian has no actionlint; install micromamba, and run "tools/setup check-all"'
+			verdict "$linter has no findings"
+			continue
+		fi
+
 		report "$linter has no findings" < <(
 			"$root/selftests/system/lint/run" -- "$linter" "${@:2}" 2>&1 || echo "status $?")
 	done

@@ -13,6 +13,7 @@ from pathlib import Path
 import sources
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
+ACTIONLINT = CACHE / "actionlint/bin/actionlint"
 CHECKPATCH_BATCH = 20  # files for each process; the whole tree takes minutes of CPU time
 NODE_MODULES = CACHE / "npm/node_modules"
 PYTHON_PACKAGE = Path("ulib/python")
@@ -106,6 +107,10 @@ def cppcheck(files: list[Path]) -> Iterator[str]:
 
 def shellcheck(files: list[Path]) -> Iterator[str]:
     return run("shellcheck", "-x", "-P", "SCRIPTDIR", "-f", "gcc", "--", *files)
+
+
+def actionlint(files: list[Path]) -> Iterator[str]:
+    return run(ACTIONLINT, "-oneline", "-no-color", "--", *files)
 
 
 def flake8(files: list[Path]) -> Iterator[str]:

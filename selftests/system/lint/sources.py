@@ -70,7 +70,9 @@ def sourced_names() -> set[str]:
 
 
 def language(path: Path) -> str:
-    """A key of SUFFIXES, or "unknown" for a script whose interpreter is not listed"""
+    """A key of SUFFIXES, "workflow", or "unknown" for a script whose interpreter is not listed"""
+    if path.parent == Path(".github/workflows") and path.suffix in (".yml", ".yaml"):
+        return "workflow"
     if declared := declared_language(path):
         return declared
     if "\0" in text(path):
