@@ -101,31 +101,45 @@ check-fresh:
 	cd $(TOP); tools/setup fresh
 	selftests/system/fresh
 
-check-debug:
+for-debug:
 	$(call prepare,debug)
 	selftests/harness/vm/debug-kernel
-	$(MAKE) $(J) -C selftests kmod-debug
-	KERNEL=debug selftests/run-all
+	$(MAKE) $(J) -C selftests test-programs kmod-debug
 
-check-kcsan:
+check-debug: for-debug
+	cd $(TOP); KERNEL=debug selftests/run-all
+
+for-kcsan:
 	$(call prepare,debug)
 	selftests/harness/vm/debug-kernel kcsan
 	$(MAKE) $(J) -C selftests test-programs kmod-kcsan
-	KERNEL=kcsan DMRING_SLOWER=6 SUITES=selftests/harness/vm/kcsan.suites selftests/run-all
+
+check-kcsan: for-kcsan
+	cd $(TOP); KERNEL=kcsan DMRING_SLOWER=6 SUITES=selftests/harness/vm/kcsan.suites selftests/run-all
 
 check-arm64:
 	cd $(TOP); tools/setup arm64
 	selftests/system/arm64
 
-# One at a time, because their guests need the whole machine. A failure does not stop the others.
-RELEASE_CHECKS := check-fresh check-all check-debug check-kcsan check-kernels check-arm64 check-compat \
-	check-install sim chaos
+# release-parts lists the parts. The next targets prepare some of them.
 check-release:
-	failed=
-	for target in $(RELEASE_CHECKS); do
-		$(MAKE) $$target LONG=1 || failed="$$failed $$target"
-	done
-	[ -z "$$failed" ] || { echo "$@: these targets failed:$$failed" >&2; exit 1; }
+	cd $(TOP); tools/setup native
+	set -f; exec selftests/check-release $(PARTS)
+
+for-release:
+	$(call prepare,check-all,programs)
+	$(MAKE) -C selftests daemon-address daemon-thread
+	tools/setup deb
+
+for-arm64:
+	cd $(TOP); tools/setup arm64
+	selftests/system/arm64 --names
+
+# The later stages use the packages and the disk of the first two, which must be of this commit.
+for-install:
+	cd $(TOP); tools/setup install
+	[ "$$(cat build/install/commit 2>/dev/null)" = "$$(git describe --always --dirty)" ] ||
+		selftests/system/install/run packages install
 
 # The module, and one with injected errors, for a debug kernel. They are built from copies, so
 # that kmod/dmring.ko stays as it is. cpio keeps the times of the files.
@@ -141,6 +155,9 @@ kmod-debug kmod-kcsan: kmod-%:
 ifneq ($(filter-out demo clean help,$(or $(MAKECMDGOALS),all)),)
 $(call need_plain_path,The tests and the kernel's build system,$(TOP))
 endif
+
+# The checks list the tracked files, and build the released commits.
+$(foreach goal,$(filter check%,$(MAKECMDGOALS)),$(call need_git,..,$(goal)))
 
 demo:
 	cd ..
@@ -227,15 +244,31 @@ coverage:
 	selftests/security/fuzz/run coverage
 
 SEEDS ?= 1000000
-sim:
-	$(TOP)/tools/setup build
-	$(MAKE) -s -C protocol/sim
-	protocol/sim/sim -n $(SEEDS)
-	protocol/sim/sim -r -n $(SEEDS)
-	protocol/sim/sim -r -m -n $(SEEDS)
-	protocol/sim/sim -i -n $$(($(SEEDS) / 500))
+sim: sim-schedules sim-large
+
+sim-schedules: simulators
+	$(MAKE) $(J) --output-sync sim-majority sim-ringd sim-protocol sim-tables sim-impaired
+
+sim-large: simulators
 	$(MAKE) -s -C protocol/sim check-large
-	$(MAKE) -s -C services/table/sim check SEEDS=$$(($(SEEDS) / 10))
+
+simulators:
+	$(TOP)/tools/setup build
+	$(MAKE) $(J) -s -C protocol/sim
+	$(MAKE) $(J) -s -C services/table/sim
+
+# $(call schedules,N): the options for an Nth of the schedules. Adjacent ranges stay adjacent.
+schedules = -s $$((($(or $(SEED),1) - 1) / $1 + 1)) -n $$(($(SEEDS) / $1))
+sim-protocol:
+	protocol/sim/sim $(call schedules,1)
+sim-ringd:
+	protocol/sim/sim -r $(call schedules,1)
+sim-majority:
+	protocol/sim/sim -r -m $(call schedules,1)
+sim-impaired:
+	protocol/sim/sim -i $(call schedules,500)
+sim-tables:
+	services/table/sim/sim $(call schedules,10)
 
 bench:
 	$(call prepare,bench)
@@ -278,10 +311,10 @@ help:
 	  make check-compat    released programs, files and hosts with today's code, at full size
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
-	  make check-release   all of these checks, the simulators and chaos; takes hours
+	  make check-release   all of these checks, the simulators and chaos; resumes where it stopped (PARTS=)
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
-	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEEDS=), a tenth of tables
+	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEED=, SEEDS=), a tenth of tables
 	  make chaos           five hosts, faults and an operator: 20 seeds of 5 minutes (SEED=, RUNS=, MINUTES=)
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
@@ -298,5 +331,7 @@ help:
 
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh check-release kmod-kcsan check-kcsan check-arm64 \
+	for-debug for-kcsan for-release for-arm64 for-install \
+	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-impaired sim-tables \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-http bench-redis bench-tables clean help

@@ -24,3 +24,7 @@ is_special = $(strip $(word 2,x$1x) $(foreach c,$(SPECIAL),$(findstring $c,$1)))
 need_plain_path = $(if $(call is_special,$2),$(error $1 cannot use the path "$2": it contains a \
 	space or one of $(SPECIAL). Use another directory. "make demo", "make userspace" and \
 	"make install-userspace" work in this one))
+
+# $(call need_git,TOP,TARGET) stops make if the tree at TOP is no checkout, as after a tarball.
+need_git = $(if $(wildcard $1/.git),,$(error "make $2" needs a git checkout, and this tree has no \
+	.git. Building, installing, "make demo" and "make deb" work without one))

@@ -7,7 +7,7 @@ from typing import NoReturn
 
 
 def die(message: str) -> NoReturn:
-    print(f"run-all: {message}", file=sys.stderr)
+    print(f"{os.path.basename(sys.argv[0])}: {message}", file=sys.stderr)
     sys.exit(2)
 
 
