@@ -14,6 +14,20 @@ int dmring_netlink_init(void);
 void dmring_netlink_exit(void);
 
 /*
+ * These attribute numbers are the same in the nests of all objects, so one parser serves them all.
+ */
+#define ATTR_RING	1
+#define ATTR_ID		2
+static_assert(DMRING_A_RING_NAME == ATTR_RING && DMRING_A_PEER_RING == ATTR_RING &&
+	      DMRING_A_MEMBER_RING == ATTR_RING && DMRING_A_VIEW_RING == ATTR_RING &&
+	      DMRING_A_SERVICE_RING == ATTR_RING && DMRING_A_STATUS_RING == ATTR_RING);
+static_assert(DMRING_A_RESERVATION_RING == ATTR_RING && DMRING_A_TOPIC_RING == ATTR_RING);
+static_assert(DMRING_A_PEER_NODE == ATTR_ID && DMRING_A_MEMBER_ID == ATTR_ID);
+static_assert(DMRING_A_MEMBER_MAX >= DMRING_A_PEER_MAX);
+static_assert(DMRING_A_AUTH_RING == ATTR_RING && DMRING_A_MEMBER_MAX >= DMRING_A_AUTH_MAX);
+static_assert(DMRING_A_EVENT_RING == ATTR_RING && DMRING_A_MEMBER_MAX >= DMRING_A_EVENT_MAX);
+
+/*
  * read.c: request parsing. The policy has been applied. Errors set a message in @extack.
  */
 
@@ -38,6 +52,23 @@ bool dmring_is_any_addr(const struct sockaddr_storage *addr);
 /* Parse RING_ADD or RING_SET. IDs are in the user namespace of @skb's socket. 0 or -errno. */
 int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 		       struct dmring_ring_config *cfg);
+
+/* Returns 0, or -EACCES if @ring hides its details from the socket @sk. */
+int dmring_check_visible(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack);
+/* Whether the sender of @request, which is in @net, may administer @ring */
+bool dmring_administers(const struct sk_buff *request, struct net *net,
+			const struct dmring_ring *ring);
+
+/*
+ * change.c: commands that change something. Each returns 0, or -errno with a message.
+ */
+
+int dmring_do_ring_add(struct sk_buff *skb, struct genl_info *info);
+int dmring_do_ring_set(struct sk_buff *skb, struct genl_info *info);
+int dmring_do_ring_del(struct sk_buff *skb, struct genl_info *info);
+/* The commands about a ring's peers, members, alerts and keys */
+int dmring_do_on_ring(struct sk_buff *skb, struct genl_info *info);
+int dmring_do_reservation_set(struct sk_buff *skb, struct genl_info *info);
 
 /*
  * show.c: replies about rings, peers and members, one message each
@@ -141,5 +172,16 @@ int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ri
 int dmring_containers_change(struct sk_buff *skb, struct genl_info *info);
 /* Dump them from number *@next on, and advance that. Returns 0 or -EMSGSIZE. */
 int dmring_containers_show(const struct dmring_show *s, u64 *next);
+
+/*
+ * dump.c: the callbacks of dumps, whose progress is in cb->ctx
+ */
+
+int dmring_dump_start_views(struct netlink_callback *cb);
+int dmring_dump_start_members(struct netlink_callback *cb);
+/* Fill one buffer. Both return its length, 0 at the end of the dump, or -errno. */
+int dmring_dump_rings(struct dmring_show *s, struct netlink_callback *cb);
+int dmring_dump_containers(const struct dmring_show *s, struct netlink_callback *cb);
+int dmring_dump_done(struct netlink_callback *cb);
 
 #endif /* _DMRING_NETLINK_H */

@@ -193,3 +193,20 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 		cfg->given |= tb[i] ? BIT_ULL(i) : 0;
 	return 0;
 }
+
+int dmring_check_visible(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack)
+{
+	if (!dmring_ring_is_hidden(ring, sk))
+		return 0;
+	dmring_extack(extack,
+		      "permission denied: you may not see the details of control ring \"%s\"",
+		      ring->cfg.name);
+	return -EACCES;
+}
+
+/* Nobody in a container administers the rings of its host. */
+bool dmring_administers(const struct sk_buff *request, struct net *net,
+			const struct dmring_ring *ring)
+{
+	return net_eq(net, ring->net) && netlink_ns_capable(request, net->user_ns, CAP_NET_ADMIN);
+}
