@@ -84,8 +84,10 @@ def read() -> list[Part]:
 
 
 def matches(part: Part, pattern: str) -> bool:
-    """A group's name selects its parts, and GROUP/SUITE selects the suite on every platform."""
-    names = (part.name, part.group.name, part.name.partition("@")[0])
+    """GROUP/SUITE selects the suite on every platform, and GROUP/SUITE@module on that one."""
+    names = [part.name, part.group.name, part.name.partition("@")[0]]
+    if part.kind not in ("", "native", "side"):
+        names.append(f"{part.name}@module")
     return any(fnmatchcase(name, pattern) for name in names)
 
 

@@ -182,6 +182,7 @@ t_suites() {
 
 	runs 0 'h h' --start-over all/h
 	runs 0 h --start-over '*@asan'
+	runs 0 'boot m' --start-over all/m@module
 }
 
 about[shared]='the suites of a shared guest pass only if the guest ends well'
