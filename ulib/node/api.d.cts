@@ -169,7 +169,10 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	 * `timeout` (30 s) or `signal`, it closes and rejects. In a handler, it resolves at once.
 	 */
 	drain(options?: WaitOptions): Promise<void>;
-	/** Closes at once. Whatever waits fails with ENOTCONN, and loops end. It never rejects. */
+	/**
+	 * Closes at once. Whatever waits fails with ENOTCONN, and loops end. It never rejects, and
+	 * waits at most 10 s for a stopped daemon.
+	 */
 	close(): Promise<void>;
 }
 

@@ -50,7 +50,7 @@ function libraryFlags() {
 function compile(library) {
 	const [compiler, ...options] = words(process.env.CC || 'cc');
 	const done = spawnSync(compiler, [...options, '-std=gnu11', '-O2', '-Wall', '-pthread', '-fPIC',
-		'-shared', '-fvisibility=hidden', ...words(process.env.CFLAGS),
+		'-shared', '-fvisibility=hidden', '-Wl,-z,nodelete', ...words(process.env.CFLAGS),
 		'-isystem', headerDirectory(), '-o', 'dmring.node', ...SOURCES,
 		...words(process.env.LDFLAGS), ...library], { cwd: __dirname, stdio: 'inherit' });
 

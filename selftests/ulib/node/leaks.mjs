@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'dmring';
-import { test, until } from './rig.mjs';
+import { TOP, test, until } from './rig.mjs';
 
 const heapSize = createRequire(import.meta.url)('./heap.node');
 const ROUNDS = 4;
@@ -64,4 +64,26 @@ test('1,000 connects and closes leave nothing behind', async (rig, context) => {
 		for (let i = 0; i < 250; i++)
 			await session();
 	})));
+});
+
+// This is how a worker ends, and how close() gives up on a stopped daemon.
+test('an abandoned job closes its connection', async () => {
+	const addon = createRequire(import.meta.url)(`${TOP}/ulib/node/dmring.node`);
+	const before = counts();
+	const open = (onJobEnd) => addon.open('news', 0, addon.KERNEL, 0, 0, () => {}, onJobEnd);
+	const jobs = [() => {}, (handle) => addon.setService(handle, 's', 1), addon.close];
+
+	for (let i = 0; i < 30; i++) {
+		addon.abandon(open(assert.fail));
+
+		let handle;
+		await new Promise((resolve) => { handle = open(resolve); });
+		jobs[i % jobs.length](handle);
+		await sleep(i % 2);
+		addon.abandon(handle);
+		addon.abandon(handle);
+		if (i % 10 === 0)
+			globalThis.gc();
+	}
+	await until(() => counts().every((count, i) => count <= before[i]));
 });

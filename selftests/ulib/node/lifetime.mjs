@@ -61,7 +61,7 @@ test('a handler can await the drain', async (rig) => {
 	const client = await rig.connect();
 	const ways = [
 		(ring) => ring.drain(),
-		async (ring) => { await sleep(1); await Promise.all([ring.drain()]); },
+		async (ring) => { await sleep(1); await Promise.all([ring.drain(), sleep(1)]); },
 		(ring) => sleep(1).then(() => ring.drain()),
 	];
 

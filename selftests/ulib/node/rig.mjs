@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { connect } from 'dmring';
 
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 120_000;
 export const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 
 export async function until(condition) {

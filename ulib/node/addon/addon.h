@@ -11,6 +11,7 @@
 #define NAPI_VERSION	8
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <dmring_mux.h>
 #include <node_api.h>
@@ -43,6 +44,8 @@ struct job {
 	int (*run)(struct connection *c);	/* NULL if there is no job */
 	pthread_t thread;
 	bool has_thread;
+	/* Set first by @thread if it reports its end, or by the loop if it abandons the job */
+	atomic_bool is_claimed;
 	/* These belong to @thread until it is joined. */
 	char *name;
 	int error;
@@ -63,8 +66,8 @@ struct connection {
 	int handles;			/* those of libuv that are not closed yet */
 	bool is_open;
 	bool is_closing;
-	bool is_exiting;		/* the environment ends, and runs no more JavaScript */
-	bool is_collected;		/* JavaScript has no reference any more */
+	bool is_abandoned;		/* JavaScript waits for no job any more */
+	atomic_int users;		/* the loop, JavaScript, and an abandoned job */
 };
 
 /* values.c */
@@ -86,5 +89,6 @@ napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_
 			    napi_value on_batch, napi_value on_job_end);
 int dmring_node_set_service(struct connection *c, const char *service, bool is_offered);
 void dmring_node_close(struct connection *c);
+void dmring_node_abandon(struct connection *c);
 
 #endif /* DMRING_NODE_ADDON_H */

@@ -3,8 +3,10 @@
  * The life of a multiplexer in an event loop
  *
  * A job opens it, and the loop then passes its records to JavaScript. dmring_node_close() or the
- * end of a worker thread stops that. After the current job, a last one closes the multiplexer. The
- * memory is freed when libuv and the garbage collector have both released it.
+ * end of a worker thread stops that. After the current job, a last one closes the multiplexer.
+ *
+ * A job can block for as long as the daemon is stopped, so the loop may abandon it. Its thread then
+ * closes the multiplexer. The addon is linked with "-z nodelete" for that thread.
  */
 #include <errno.h>
 #include <signal.h>
@@ -15,6 +17,12 @@
 #include "addon.h"
 
 #define TURN_NS		1000000		/* then timers and other I/O get their turn */
+
+static void put_connection(struct connection *c)
+{
+	if (atomic_fetch_sub(&c->users, 1) == 1)
+		free(c);
+}
 
 /* Without an async context, @callback inherits no AsyncLocalStorage. Its microtasks run too. */
 static void call_js(struct connection *c, napi_ref callback, napi_value arg)
@@ -125,11 +133,21 @@ static void *job_main(void *arg)
 
 	c->job.error = c->job.run(c);
 	snprintf(c->job.why, sizeof(c->job.why), "%s", dmring_why());
-	uv_async_send(&c->job_ended);
+
+	/* Pairs with abandon_job() */
+	if (!atomic_exchange(&c->job.is_claimed, true)) {
+		uv_async_send(&c->job_ended);
+		return NULL;
+	}
+
+	if (c->job.run != run_close)
+		run_close(c);
+	free(c->job.name);
+	put_connection(c);
 	return NULL;
 }
 
-/* on_job_end() follows in any case. */
+/* on_job_end() follows even after a failure, unless the job is abandoned. */
 static void job_start(struct connection *c, int (*run)(struct connection *c), const char *name)
 {
 	sigset_t all, old;
@@ -164,11 +182,7 @@ int dmring_node_set_service(struct connection *c, const char *service, bool is_o
 
 static void on_collected(napi_env env, void *data, void *hint)
 {
-	struct connection *c = data;
-
-	c->is_collected = true;
-	if (!c->handles)
-		free(c);
+	put_connection(data);
 }
 
 static void on_handle_closed(uv_handle_t *handle)
@@ -181,9 +195,31 @@ static void on_handle_closed(uv_handle_t *handle)
 
 	napi_delete_reference(c->env, c->on_batch);
 	napi_delete_reference(c->env, c->on_job_end);
-	if (c->is_collected)
-		free(c);
+	put_connection(c);
 	napi_remove_async_cleanup_hook(cleanup);
+}
+
+static void leave_loop(struct connection *c)
+{
+	uv_close((uv_handle_t *)&c->job_ended, on_handle_closed);
+	uv_close((uv_handle_t *)&c->unread, on_handle_closed);
+}
+
+/* If the job has ended already, on_job_end() goes on instead. */
+static void abandon_job(struct connection *c)
+{
+	if (!c->job.run || !c->job.has_thread)
+		return;
+
+	/* Pairs with job_main() */
+	atomic_fetch_add(&c->users, 1);
+	if (atomic_exchange(&c->job.is_claimed, true)) {
+		atomic_fetch_sub(&c->users, 1);
+		return;
+	}
+
+	pthread_detach(c->job.thread);
+	leave_loop(c);
 }
 
 void dmring_node_close(struct connection *c)
@@ -201,13 +237,18 @@ void dmring_node_close(struct connection *c)
 		job_start(c, run_close, "");
 }
 
+/* Close it in the background, and call JavaScript no more. */
+void dmring_node_abandon(struct connection *c)
+{
+	c->is_abandoned = true;
+	dmring_node_close(c);
+	abandon_job(c);
+}
+
 /* Node.js runs the loop until the hook is removed. */
 static void on_environment_end(napi_async_cleanup_hook_handle cleanup, void *data)
 {
-	struct connection *c = data;
-
-	c->is_exiting = true;
-	dmring_node_close(c);
+	dmring_node_abandon(data);
 }
 
 static void report_job(struct connection *c, const struct job *job)
@@ -215,7 +256,7 @@ static void report_job(struct connection *c, const struct job *job)
 	napi_handle_scope scope;
 	napi_value result;
 
-	if (c->is_exiting || napi_open_handle_scope(c->env, &scope) != napi_ok)
+	if (c->is_abandoned || napi_open_handle_scope(c->env, &scope) != napi_ok)
 		return;
 
 	result = dmring_js_result(c->env, job->error, job->why);
@@ -235,15 +276,15 @@ static void on_job_end(uv_async_t *job_ended)
 	job = c->job;
 	c->job.run = NULL;
 
-	if (job.run == run_close) {
-		uv_close((uv_handle_t *)&c->job_ended, on_handle_closed);
-		uv_close((uv_handle_t *)&c->unread, on_handle_closed);
-	} else if (c->is_closing) {
+	if (job.run == run_close)
+		leave_loop(c);
+	else if (c->is_closing)
 		job_start(c, run_close, "");
-	} else if (job.run == run_open && !job.error) {
+	else if (job.run == run_open && !job.error)
 		job.error = start_reading(c);
-	}
 
+	if (c->is_abandoned)
+		abandon_job(c);
 	report_job(c, &job);
 }
 
@@ -252,11 +293,10 @@ static void on_job_end(uv_async_t *job_ended)
 static bool link_to_js(struct connection *c, napi_value on_batch, napi_value on_end,
 		       napi_value *handle)
 {
-	if (napi_create_external(c->env, c, on_collected, NULL, handle) != napi_ok) {
-		c->is_collected = true;
+	if (napi_create_external(c->env, c, on_collected, NULL, handle) != napi_ok)
 		return false;
-	}
 
+	c->users++;
 	if (napi_create_reference(c->env, on_batch, 1, &c->on_batch) != napi_ok)
 		return false;
 	return napi_create_reference(c->env, on_end, 1, &c->on_job_end) == napi_ok;
@@ -295,6 +335,7 @@ napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_
 
 	c->env = env;
 	c->opts = *opts;
+	c->users = 1;
 	ret = add_to_loop(c);
 	if (ret) {
 		free(c);
@@ -302,7 +343,7 @@ napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_
 	}
 
 	if (!link_to_js(c, on_batch, on_job_end, &handle)) {
-		on_environment_end(c->cleanup, c);
+		dmring_node_abandon(c);
 		return dmring_js_result(env, -EINVAL, "");
 	}
 

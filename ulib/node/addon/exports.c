@@ -59,6 +59,16 @@ static napi_value js_close(napi_env env, napi_callback_info info)
 	return NULL;
 }
 
+static napi_value js_abandon(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+
+	if (c)
+		dmring_node_abandon(c);
+	return NULL;
+}
+
 static napi_value js_set_service(napi_env env, napi_callback_info info)
 {
 	struct args args;
@@ -258,6 +268,7 @@ static napi_value js_drain(napi_env env, napi_callback_info info)
 static const napi_property_descriptor functions[] = {
 	{ .utf8name = "open", .method = js_open },
 	{ .utf8name = "close", .method = js_close },
+	{ .utf8name = "abandon", .method = js_abandon },
 	{ .utf8name = "setService", .method = js_set_service },
 	{ .utf8name = "hasQuorum", .method = js_has_quorum },
 	{ .utf8name = "addHeader", .method = js_add_header },

@@ -2,6 +2,7 @@
 // The owner of a handle of the addon: opening, the dispatch of records, and closing
 'use strict';
 
+const { clearTimeout, setTimeout } = require('node:timers');
 const { Handlers, captureCleanContext, notify } = require('./context.cjs');
 const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
 const { native } = require('./native.cjs');
@@ -26,6 +27,9 @@ const { beginTurn } = require('./turns.cjs');
  *
  * @typedef {{ flags: number, scope: number, maxRequests: number, backlog: number }} Settings
  */
+
+// Closing can take as long as the daemon is stopped.
+const CLOSE_TIMEOUT_MS = 10_000;
 
 class Connection {
 	/** @type {Map<number, Reader>} */
@@ -106,12 +110,22 @@ class Connection {
 
 		this.isClosing = true;
 		native.close(this.handle);
-		this.#jobs.push(() => this.#setClosed(error));
+		const timer = setTimeout(() => this.#abandon(), CLOSE_TIMEOUT_MS);
+		this.#jobs.push(() => {
+			clearTimeout(timer);
+			this.#setClosed(error);
+		});
 
 		this.operations.abandon(error ?? this.closedError());
 		for (const reader of this.readers.values())
 			reader.onClose();
 		this.#owner.onClosing(error);
+	}
+
+	#abandon() {
+		native.abandon(this.handle);
+		for (const end of this.#jobs.splice(0))
+			end(this.closedError());
 	}
 
 	closedError() {

@@ -35,7 +35,8 @@ function isolated(callback, argument) {
  */
 function notify(callback) {
 	try {
-		isolated(callback, undefined);
+		// A connection can be closed before the addon's first callback.
+		(clean ? isolated : inNewResource)(callback, undefined);
 	} catch (error) {
 		process.nextTick(() => { throw error; });
 	}

@@ -13,6 +13,7 @@
  *   onBatch: (batch: Buffer | Failure) => void, onJobEnd: (result: Result) => void)
  *   => Handle | Failure} open
  * @property {(h: Handle) => void} close
+ * @property {(h: Handle) => void} abandon closes in the background; no callback follows
  * @property {(h: Handle, service: string, isOffered: number) => Result} setService
  * @property {(h: Handle) => Result} hasQuorum
  * @property {(headers: string, name: string, value: string) => string | Failure} addHeader
