@@ -78,21 +78,30 @@ def test_a_nested_call_ends_with_the_deadline(driver):
 def test_no_context_leaks_between_handlers(driver):
     driver.needs("context")
     client, server = driver.connect(), driver.connect()
-    sources = server.serve("s", hold=150), server.subscribe("t", hold=150)
+    requests, messages = server.serve("s", hold=10), server.subscribe("t", hold=1)
     driver.connect(max_requests=1).serve("stuck", hold=1)
     client.start_call("stuck")
 
-    # A timer or a callback of a nested call can capture the context, and then start other handlers.
-    for _ in range(150):
+    for _ in range(10):
         client.start_call("s")
-    client.start("publish", topic="t", count=150)
-    for source in sources:
-        for _ in range(150):
-            handler = source.next()
-            equal(handler.context, "")
-            server.within(handler).start("set", value="a user")
+    client.publish("t")
+    held = [requests.next() for _ in range(10)] + [messages.next()]
+    for handler in held:
+        handler.set("a user")
+
+    # The timers and callbacks of nested calls can capture the context. They must run while
+    # requests arrive, so another process sends those.
+    sender = driver.another().connect()
+    for _ in range(30):
+        for handler in held:
             server.within(handler).start_call("stuck", timeout=1)
-            handler.start_end()
+    for _ in range(500):
+        sender.start_call("s")
+    equal({requests.next().context for _ in range(500)}, {""})
+
+    held[-1].start_end()
+    client.publish("t")
+    equal(messages.next().context, "")
 
 
 def test_handlers_do_not_inherit_the_context_of_their_setup(driver):

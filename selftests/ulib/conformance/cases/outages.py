@@ -119,8 +119,9 @@ def test_a_stopped_daemon_blocks_no_other_task(driver):
     publish.result()
     call.fails(errno.ESRCH)
     for topic in b"t0", b"t9999":
-        ring.publish(topic)
-        equal(source.next().topic, topic)
+        # A subscription that has not waited for the daemon begins later, with a gap.
+        until(lambda: ring.publish(topic) and any(e.topic == topic for e in source.events.copy()),
+              f"a message of {topic}")
 
 
 def test_input_over_a_limit_does_not_wait_for_the_daemon(driver):
