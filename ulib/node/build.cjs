@@ -23,13 +23,17 @@ function words(text = '') {
 	return (text.match(/(\\.|\S)+/g) ?? []).map((word) => word.replace(/\\(.)/g, '$1'));
 }
 
-function headerDirectory() {
+function headerFlags() {
 	const prefixes = [process.env.npm_config_nodedir, path.join(process.execPath, '../..'), '/usr'];
 	const found = prefixes.flatMap((prefix) => prefix ? path.join(prefix, 'include/node') : [])
 		.find((directory) => fs.existsSync(path.join(directory, 'node_api.h')));
 
-	return found ?? fail('node_api.h is missing; install the headers of Node.js ' +
-		'(Debian: libnode-dev; Fedora: nodejs-devel)');
+	if (!found)
+		fail('node_api.h is missing; install the headers of Node.js (Debian: libnode-dev; ' +
+			'Fedora: nodejs-devel)');
+
+	// If Node.js uses a shared libuv, uv.h is one level higher.
+	return ['-isystem', found, '-idirafter', path.dirname(found)];
 }
 
 function libraryFlags() {
@@ -51,7 +55,7 @@ function compile(library) {
 	const [compiler, ...options] = words(process.env.CC || 'cc');
 	const done = spawnSync(compiler, [...options, '-std=gnu11', '-O2', '-Wall', '-pthread', '-fPIC',
 		'-shared', '-fvisibility=hidden', '-Wl,-z,nodelete', ...words(process.env.CFLAGS),
-		'-isystem', headerDirectory(), '-o', 'dmring.node', ...SOURCES,
+		...headerFlags(), '-o', 'dmring.node', ...SOURCES,
 		...words(process.env.LDFLAGS), ...library], { cwd: __dirname, stdio: 'inherit' });
 
 	if (done.error)
