@@ -4,7 +4,7 @@
 # The linters, the type checkers and the style rules. KTAP; a check passes if it prints nothing.
 # selftests/system/kernels checks the module's warnings.
 #
-#   style.sh [c|build|scripts|javascript]    the whole tree, or one group. The first two take minutes.
+#   style.sh [c|build|scripts|go|javascript] the whole tree, or one group. The first two take minutes.
 #   style.sh c-since COMMIT                  the group c, without the files that COMMIT has too
 #   style.sh FILE...                         the linters and the type checkers on these files
 #
@@ -13,6 +13,7 @@ set -u
 . "$(dirname "$0")/../lib/ktap.sh"
 
 declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck flake8 mypy syntax'
+	[go]='gofmt go-vet staticcheck'
 	[javascript]='oxlint tsc')
 
 # report NAME: passes if stdin is empty; otherwise shows its start
@@ -69,8 +70,8 @@ if [ "${1:-}" = c-since ]; then
 	finish
 	exit
 fi
-if [[ ! $* =~ ^(|c|build|scripts|javascript)$ ]]; then
-	for group in c scripts javascript; do
+if [[ ! $* =~ ^(|c|build|scripts|go|javascript)$ ]]; then
+	for group in c scripts go javascript; do
 		lint $group "$@"
 	done
 	finish
@@ -92,6 +93,9 @@ if [ "${1:-scripts}" = scripts ]; then
 	lint scripts
 	report "each function of the library has a manual page" < <(pages)
 	report "the text uses standard terms" < <(dialect)
+fi
+if [ "${1:-go}" = go ]; then
+	lint go
 fi
 if [ "${1:-javascript}" = javascript ]; then
 	lint javascript

@@ -14,6 +14,7 @@ import sources
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
 CHECKPATCH_BATCH = 20  # files for each process; the whole tree takes minutes of CPU time
+GO = Path(__file__).resolve().parents[3] / "tools/go"
 NODE_MODULES = CACHE / "npm/node_modules"
 PYTHON_PACKAGE = Path("ulib/python")
 
@@ -127,6 +128,26 @@ def mypy(files: list[Path]) -> Iterator[str]:
         top = PYTHON_PACKAGE if Path(folder).is_relative_to(PYTHON_PACKAGE) else Path()
         yield from run("env", f"MYPYPATH={search_path}", *command,
                        *(path.relative_to(top) for path in group), cwd=top)
+
+
+def gofmt(files: list[Path]) -> Iterator[str]:
+    for line in run(GO, "exec", "gofmt", "-s", "-l", "--", *files):
+        yield f'{line}:1: not formatted; run "gofmt -s -w"' if line.endswith(".go") else line
+
+
+def go_packages(files: list[Path], *command: str) -> Iterator[str]:
+    """Checks the package of each file. The tests use -race too, so they share the compiled code."""
+    for folder, _ in grouped(files, lambda path: str(path.parent)):
+        for line in run("env", "GOFLAGS=-race", GO, *command, ".", cwd=folder):
+            yield f"{folder}/{line.removeprefix('./')}"
+
+
+def go_vet(files: list[Path]) -> Iterator[str]:
+    return go_packages(files, "vet")
+
+
+def staticcheck(files: list[Path]) -> Iterator[str]:
+    return go_packages(files, "exec", "staticcheck")
 
 
 def javascript_suffix(path: Path) -> str:

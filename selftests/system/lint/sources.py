@@ -12,6 +12,7 @@ SUFFIXES = {
     "c++": ".cc .cpp .cxx .c++ .hh .hpp .hxx",
     "python": ".py .pyi .pyw",
     "shell": ".sh .bash .dash .ksh .bats",
+    "go": ".go",
     "javascript": ".js .jsx .mjs .cjs .ts .tsx .mts .cts",
     "html": ".html .htm .xhtml",
     "perl": ".pl .pm",

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+
+module dmring.invalid/resources
+
+go 1.21
+
+require dmring.invalid/dmring v0.0.0
+
+replace dmring.invalid/dmring => ../../../ulib/go
