@@ -2,6 +2,7 @@
 """What the handlers of requests and messages see, and how they run"""
 import errno
 
+from cases.calls import time_out_in_handler
 from cases.messages import numbers
 from ktap import equal
 
@@ -70,45 +71,59 @@ def test_a_nested_call_ends_with_the_deadline(driver):
     outer = server.serve("outer", hold=1000)
     driver.connect().serve("stuck", hold=1000)
 
-    # On a loaded machine, a request can expire before a handler has it.
-    for timeout in (100 << doubling for doubling in range(10)):
-        client.start_call("outer", timeout=timeout).fails(errno.ETIMEDOUT)
-        if outer.events:
-            break
-    server.within(outer.next()).start_call("stuck").fails(errno.ETIMEDOUT)
+    _, request = time_out_in_handler(client, "outer", outer)
+    server.within(request).start_call("stuck").fails(errno.ETIMEDOUT)
 
 
 def test_no_context_leaks_between_handlers(driver):
     driver.needs("context")
     client, server = driver.connect(), driver.connect()
-    requests, messages = server.serve("s", hold=20), server.subscribe("t", hold=20)
-    driver.connect().serve("other")
+    requests, messages = server.serve("s", hold=10), server.subscribe("t", hold=1)
+    driver.connect(max_requests=1).serve("stuck", hold=1)
+    client.start_call("stuck")
 
-    # Calls with a timeout set timers, and a timer captures the context.
-    for user in numbers(20):
-        call = client.start_call("s")
-        client.publish("t")
-        for handler in requests.next(), messages.next():
-            equal(handler.context, "")
-            handler.set(f"user {user}")
-            server.within(handler).call("other", timeout=HOUR)
-            server.within(handler).start_call("absent", timeout=1).fails()
-            handler.end()
-        call.result()
+    for _ in range(10):
+        client.start_call("s")
+    client.publish("t")
+    held = [requests.next() for _ in range(10)] + [messages.next()]
+    for handler in held:
+        handler.set("a user")
 
-    # The connection is its own client, in a task that has a context.
-    task = server.do("begin")
-    task.set("the client")
-    server.within(task).call("s")
-    server.within(task).publish("t")
-    equal((requests.next().context, messages.next().context), ("", ""))
+    # The timers and callbacks of nested calls can capture the context. They must run while
+    # requests arrive, so another process sends those.
+    sender = driver.another().connect()
+    for _ in range(30):
+        for handler in held:
+            server.within(handler).start_call("stuck", timeout=1)
+    for _ in range(500):
+        sender.start_call("s")
+    equal({requests.next().context for _ in range(500)}, {""})
+
+    held[-1].start_end()
+    client.publish("t")
+    equal(messages.next().context, "")
+
+
+def test_handlers_do_not_inherit_the_context_of_their_setup(driver):
+    driver.needs("context")
+    client = driver.connect()
+    task = client.do("begin")
+    task.set("the first user")
+
+    server = driver.connect(**{"in": task.task}).within(task)
+    requests, messages = server.serve("s"), server.subscribe("t")
+    for ring in client, server:
+        ring.call("s")
+        ring.publish("t")
+        equal((requests.next().context, messages.next().context), ("", ""))
 
 
 def test_the_error_of_a_request_handler_is_logged(driver):
     driver.needs("log")
     client, requests = driver.connect(), driver.connect().serve("s", hold=3)
 
-    for text, number, one_way in (("a bug", None, False), ("no database", errno.ECONNREFUSED, False),
+    for text, number, one_way in (("a bug", None, False),
+                                  ("no database", errno.ECONNREFUSED, False),
                                   ("a failed job", errno.ECONNREFUSED, True)):
         call = client.start_call("s", one_way=one_way)
         requests.next().end(fail=text, errno=number)

@@ -105,21 +105,23 @@ def test_calls_in_flight_and_during_an_outage(driver):
 
 def test_a_stopped_daemon_blocks_no_other_task(driver):
     ring, private = driver.connect(), driver.connect(private=True)
+    sender = driver.connect(send_only=True)     # those of `ring` may wait for its subscriptions
     private.serve("s")
     with daemon.stopped():
         source = ring.start("subscribe", topic="t", count=10_000, head=8)
-        publish = ring.start("publish", topic="big", count=8, size=MIB)
-        call = ring.start_call("absent")
+        publish = sender.start("publish", topic="big", count=8, size=MIB)
+        call = sender.start_call("absent", bytes(MIB))
         for _ in range(20):
             equal(private.call("s", "x").data, b"x")
-        assert publish.is_running() and source.is_running()
+        assert publish.is_running()
 
     source.result()
     publish.result()
     call.fails(errno.ESRCH)
     for topic in b"t0", b"t9999":
-        ring.publish(topic)
-        equal(source.next().topic, topic)
+        # A subscription that has not waited for the daemon begins later, with a gap.
+        until(lambda: ring.publish(topic) and any(e.topic == topic for e in source.events.copy()),
+              f"a message of {topic}")
 
 
 def test_input_over_a_limit_does_not_wait_for_the_daemon(driver):
