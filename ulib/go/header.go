@@ -43,5 +43,7 @@ func headerError(name string, errno syscall.Errno, limit int) *Error {
 	if errno == syscall.EMSGSIZE {
 		return &Error{Errno: errno, Text: fmt.Sprintf("the headers exceed %d bytes", limit)}
 	}
-	return &Error{Errno: errno, Text: fmt.Sprintf("header %.64q has an invalid name or value", name)}
+
+	text := fmt.Sprintf("header %.64q has an invalid name or value", name)
+	return &Error{Errno: errno, Text: text}
 }

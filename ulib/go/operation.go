@@ -25,8 +25,11 @@ type result struct {
 
 var resultChannels = sync.Pool{New: func() any { return make(chan result, 1) }}
 
-// begin calls start with a new ID, under the lock. After an error, nothing was sent.
-func (c *Conn) begin(ctx context.Context, start func(id uint64) (bool, *Error)) (operation, *Error) {
+// A starter passes an operation to the multiplexer, under Conn.mu.
+type starter func(id uint64) (isPending bool, err *Error)
+
+// begin calls start with a new ID. After an error, nothing was sent.
+func (c *Conn) begin(ctx context.Context, start starter) (operation, *Error) {
 	if ctx.Err() != nil {
 		return operation{}, contextError(ctx)
 	}
@@ -101,7 +104,7 @@ func (c *Conn) cancel(id uint64) {
 }
 
 // perform runs an operation that has no reply.
-func (c *Conn) perform(ctx context.Context, start func(id uint64) (bool, *Error)) *Error {
+func (c *Conn) perform(ctx context.Context, start starter) *Error {
 	op, err := c.begin(ctx, start)
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ const defaultDrainTimeout = 30 * time.Second
 //
 // The drain is limited by the deadline of ctx, or else to 30 seconds. After that, it returns
 // [context.DeadlineExceeded]. It returns [ErrLost] if messages may be lost. If ctx is cancelled,
-// Drain returns and the drain goes on; [Conn.Close] ends it. Further calls wait for the same drain.
+// Drain returns and the drain goes on. Further calls wait for the same drain.
 //
 // A handler cannot wait for itself. So in a handler, or with a handler's context, Drain only starts
 // the drain and returns nil. [Conn.Done] and [Conn.Err] tell the rest.
@@ -89,7 +89,8 @@ func (c *Conn) drainResult() *Error {
 
 // Close leaves the ring at once, and frees the connection. Accepted messages are still delivered,
 // and requests that no handler has got go to other servers. Whatever waits returns [ErrClosed].
-// Close cancels the contexts of the handlers, and does not wait for them.
+// Close cancels the contexts of the handlers, and does not wait for them. During a drain, it still
+// waits for the confirmation of messages, up to the drain's deadline.
 //
 // It may be called at any time, repeatedly, and from any goroutine. It always returns nil.
 func (c *Conn) Close() error {

@@ -72,7 +72,7 @@ func (c *Conn) subscribe(ctx context.Context, topic string, hasTopic bool, handl
 		option(&o)
 	}
 	if handler == nil && o.onGap != nil {
-		return nil, &Error{Errno: syscall.EINVAL, Text: "OnGap needs a handler; Next returns ErrGap"}
+		return nil, &Error{Errno: syscall.EINVAL, Text: "OnGap needs a handler"}
 	}
 
 	s := &Subscription{conn: c, topic: topic, handler: handler, onGap: o.onGap,
