@@ -14,6 +14,7 @@ export PATH=${DMRING_CACHE:-/var/cache/dmring}/go/root/bin:$root/host:$PATH
 export GOPROXY=off GOFLAGS='-modcacherw -buildvcs=false' GOTOOLCHAIN=local GIT_CONFIG_GLOBAL=$tmp/gitconfig
 export PKG_CONFIG_PATH=$tmp/prefix/lib/pkgconfig LD_LIBRARY_PATH=$tmp/prefix/lib
 export REPO=git.invalid/dmring.git
+export CCACHE_DISABLE=1	# this user may not write to the cache of the machine
 
 # example LANGUAGE NUMBER: prints that code block of the README
 example() {
