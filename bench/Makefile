@@ -5,7 +5,7 @@
 
 PACKAGES := libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench
-CLEAN := dmring-compare build out
+CLEAN := dmring-compare build out languages/go-end
 include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11 -Wno-unused-parameter

@@ -13,6 +13,8 @@ NATIVE_UNITS = {
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
     "delay": "median latency / 99th percentile, in ms",
     "cpu": "thousands of messages a second / µs of CPU time for each",
+    "all": "µs of CPU time for each message / thousands a second / median latency / "
+               "99th percentile, in µs",
     "hops": "link delays: the median / the first message",
     "tail": "link delays: the median / the 99th percentile",
     "bandwidth": "MB/s",
@@ -72,6 +74,11 @@ def rates(*numbers: int) -> dict[str, str]:
 RATES = rates(100, 1000, 10_000, 100_000)
 PACED_HOSTS = "managed3/1:2/64/topics/1/poisson"
 PACED_LOCAL = on("1:1/64/topics/1", {"Poisson": "poisson", "even": "even"})
+LANGUAGES = {language: {"dmring": language, "NATS cluster": f"{language}-nats"}
+             for language in ("go", "node")}
+LANGUAGE_CASES = on("managed3", {
+    "stream": "1:2/64/topics/1", "64 concurrent calls": "rt:64/64", "single calls": "rt/64",
+    "paced messages": "1:2/64/topics/1/even/1000"})
 
 # Host 1 is the sequencer, so host 2 has the longest way to it round the ring.
 LINK_MS = "10"
@@ -120,6 +127,7 @@ TABLES = {
         "1:1, one topic": "1:1/64/topics/1", "1:1, no topic": "1:1/64",
         "to two other hosts, one topic": "managed3/1:2/64/topics/1",
     }, {"dmring": "dmring-python", "pyzmq": "pyzmq"}, 150),
+    **{name: Table("all", LANGUAGE_CASES, columns, 800) for name, columns in LANGUAGES.items()},
     "idle": Table("percent", {
         "2 rings": "managed3/cpu/2", "2 rings with TLS": "encrypted3/cpu/2",
         "50 rings": "managed3/cpu/50", "200 blocking subscribers": "subscribers/blocking",
@@ -162,6 +170,7 @@ TABLES = {
     "module-memory": Table("module-memory", MEMBERS, {"module": "dmring"}, program="bench/idle"),
 }
 GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_UNITS],
+          "languages": list(LANGUAGES),
           "long-links": [name for name in TABLES if TABLES[name].delay == LINK_MS],
           "all-module": [name for name in TABLES if TABLES[name].unit not in NATIVE_UNITS]}
 # These need no server on the real hosts.

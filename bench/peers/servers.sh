@@ -2,11 +2,12 @@
 # shellcheck shell=bash
 #
 # Sourced by bench/guest. start_NAME sets up an alternative on $hosts hosts; 1 means no namespace.
-# Brokers are on the first host. All servers run until the guest shuts down.
+# A single broker is on the first host. All servers run until the guest shuts down.
 # shellcheck disable=SC2154
 
 cache=${DMRING_CACHE:-/var/cache/dmring}
 servers=$cache/peers/usr
+nats_server=${BENCH_NATS_SERVER:-$servers/sbin/nats-server}
 dir=/run/bench
 address=10.9.1.1
 ((hosts > 1)) || address=127.0.0.1
@@ -51,13 +52,32 @@ start_redis() {
 	wait_for_log redis 'ready to accept'
 }
 
-start_nats() {
-	local nats=("$servers/sbin/nats-server" -c "$dir/nats.conf" -a "$address")
-	make_certificate || return
+# Slow subscribers are not disconnected.
+configure_nats() {
 	printf '%s\n' 'max_pending: 512MB' 'write_deadline: "60s"' >$dir/nats.conf
+}
+
+start_nats() {
+	local nats=("$nats_server" -c "$dir/nats.conf" -a "$address")
+	make_certificate && configure_nats || return
 	serve 1 nats "${nats[@]}"
 	serve 1 nats-tls "${nats[@]}" -p 4223 --tls --tlscert $dir/tls.pem --tlskey $dir/tls.key
 	wait_for_log nats 'server is ready' && wait_for_log nats-tls 'server is ready'
+}
+
+# A server on each host, for bench/languages. The clients wait until the routes work.
+start_nats_cluster() {
+	local i routes
+	configure_nats || return
+	routes=$(seq "$hosts" | sed 's|.*|nats://10.9.1.&:6222|' | paste -sd,)
+
+	for i in $(seq "$hosts"); do
+		serve "$i" "nats-$i" "$nats_server" -c $dir/nats.conf -a 127.0.0.1 -p 4224 \
+			--cluster_name bench --cluster "nats://10.9.1.$i:6222" --routes "$routes"
+	done
+	for i in $(seq "$hosts"); do
+		wait_for_log "nats-$i" 'server is ready' || return
+	done
 }
 
 # Zenoh's segments stay out of the machine's /dev/shm.
@@ -115,4 +135,5 @@ start_peers() {
 	for peer in iceoryx redis nats tipc zenoh etcd; do
 		[[ $* != *[=,]$peer* ]] || "start_$peer" || return
 	done
+	[[ $* != *-nats* ]] || start_nats_cluster
 }

@@ -117,6 +117,7 @@ enum bench_trait {
 	BENCH_ONE_TOPIC = 128,
 	BENCH_QUEUES = 256,	/* a client's send never waits for it to read the replies */
 	BENCH_CROWDS = 512,	/* like BENCH_MANY_RECEIVERS, for a transport without a log */
+	BENCH_EVEN = 1024,	/* paces messages only with equal pauses */
 };
 
 /**
@@ -127,6 +128,7 @@ enum bench_trait {
  * @most: largest message, 0 for no limit (bytes)
  * @servers: the process names of its daemons or brokers, as a pattern for FNM_EXTMATCH; may be NULL
  * @exec: executes another program as the end, in place of all functions below; may be NULL
+ * @collect: with @exec, reads the latencies that the program writes after each round; may be NULL
  * @prepare: called before the processes are created; may be NULL
  * @cleanup: called after the processes have exited; may be NULL
  * @open: called in each process; all are open before the first message. May be NULL
@@ -149,6 +151,7 @@ struct bench_transport {
 	size_t most;
 	const char *servers;
 	void (*exec)(const struct bench_end *e);
+	int (*collect)(int fd, struct bench_samples *samples);
 	int (*prepare)(const struct bench_case *c, void **shared);
 	void (*cleanup)(const struct bench_case *c, void *shared);
 	int (*open)(struct bench_end *e);
@@ -167,6 +170,7 @@ struct bench_transport {
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
 	bench_connect, bench_connect_call, bench_epoll, bench_epoll_call,
 	bench_dmring_python, bench_pyzmq, bench_table,
+	bench_go, bench_go_nats, bench_node, bench_node_nats,
 	bench_dmring_call, bench_dmring_attach, bench_seqpacket, bench_tcp;
 extern const struct bench_transport BENCH_PEER bench_cyclone, bench_etcd, bench_iceoryx, bench_nats,
 	bench_nats_asap, bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq,

@@ -197,6 +197,7 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
 	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
 	       (!c->topics || t->traits & topic_traits) &&
+	       (!c->poisson || !(t->traits & BENCH_EVEN)) &&
 	       (!c->confirmed || t->confirm) &&
 	       (!one_machine || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & (BENCH_MANY_RECEIVERS | BENCH_CROWDS)) &&

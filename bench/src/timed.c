@@ -15,6 +15,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/wait.h>
@@ -137,6 +138,15 @@ static __u64 least_count(const struct bench_case *c)
 	return c->shape == BENCH_STREAM ? MAX(stream, COUNT_MIN) : COUNT_MIN;
 }
 
+/* A transport's collect() raises the old values. */
+static void forget_samples(struct run *r)
+{
+	struct bench_samples *s = &r->timing.samples;
+
+	memset(s->delay, 0, s->count * sizeof(*s->delay));
+	s->count = 0;
+}
+
 static void plan_next(struct run *r, const struct bench_case *c)
 {
 	double factor = (double)r->wanted_ns / r->timing.ns;
@@ -146,7 +156,7 @@ static void plan_next(struct run *r, const struct bench_case *c)
 		r->count = 0;
 		return;
 	}
-	r->timing.samples.count = 0;
+	forget_samples(r);
 	/*
 	 * The first message includes the set-up of connections, so ignore its time. Readers fault
 	 * in the pages of a large log only once, so get that done too.
@@ -173,7 +183,7 @@ static void plan_next_paced(struct run *r, const struct bench_case *c)
 		return;
 	}
 
-	r->timing.samples.count = 0;
+	forget_samples(r);
 	r->full_length = r->count > 1;
 	r->count = r->full_length ? count : count / GROWTH;
 }
@@ -219,10 +229,13 @@ enum { STEP_CLOSE = 0, STEP_OPEN = -1, STEP_CONNECT = -2 };
 
 static int ask_remote(struct party *p, __s64 step)
 {
+	const struct bench_transport *t = p->e->c->t;
 	char done;
 
 	if (write(p->remote, &step, sizeof(step)) < 0 || read(p->remote, &done, 1) != 1)
 		return bench_fail(0, "the process on %s failed", bench_address(p->e->c, p->e->nr));
+	if (step > 0 && t->collect)
+		return t->collect(p->remote, &p->r->timing.samples);
 
 	/* Otherwise its exit would overlap the next run. */
 	if (step == STEP_CLOSE) {

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Transports whose ends are the Go and Node.js programs of bench/languages
+ *
+ *	PROGRAM dmring|nats RING|URL NUMBER RECEIVERS SIZE IN_FLIGHT RATE WARM_UP
+ *
+ * The end whose NUMBER equals RECEIVERS is the sender. It makes calls if IN_FLIGHT is not 0, and
+ * otherwise publishes, at full speed if RATE is 0.
+ *
+ * The steps of timed.c arrive on stdin, and a byte on stdout confirms each. After a round, the
+ * number of latencies and their values in ns follow. All numbers are 64 bits, little-endian.
+ * In STEP_CONNECT, the ends warm up their runtimes with WARM_UP messages or concurrent calls.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "bench.h"
+
+#define NATS_URL	"nats://127.0.0.1:4224"	/* see start_nats_cluster() */
+#define WARM_UP_CALLS	20000
+#define WARM_UP_STREAM	200000	/* fills a ring's log once */
+
+#define SHAPES		(BENCH_CALLS | _BITUL(BENCH_STREAM) | _BITUL(BENCH_PACED))
+#define TRAITS		(BENCH_NETWORK | BENCH_ONE_SENDER | BENCH_ONE_TOPIC | BENCH_EVEN)
+
+static unsigned int in_flight(const struct bench_case *c)
+{
+	if (!bench_has_replies(c))
+		return 0;
+	return c->shape == BENCH_ROUNDTRIP ? 1 : c->batch;
+}
+
+static void exec_end(const struct bench_end *e)
+{
+	const struct bench_case *c = e->c;
+	bool is_go = c->t == &bench_go || c->t == &bench_go_nats;
+	bool is_nats = c->t == &bench_go_nats || c->t == &bench_node_nats;
+	char command[256];
+
+	snprintf(command, sizeof(command),
+		 "LD_LIBRARY_PATH=ulib exec bench/languages/%s-end %s %s %d %d %zu %u %u %d",
+		 is_go ? "go" : "node", is_nats ? "nats" : "dmring", is_nats ? NATS_URL : c->ring,
+		 e->nr, c->receivers, c->size, in_flight(c), c->rate,
+		 bench_has_replies(c) ? WARM_UP_CALLS : WARM_UP_STREAM);
+	execl("/bin/sh", "sh", "-c", command, NULL);
+}
+
+static bool read_all(int fd, void *data, size_t len)
+{
+	return !len || recv(fd, data, len, MSG_WAITALL) == (ssize_t)len;
+}
+
+static void raise_to(__s64 *shared, __s64 value)
+{
+	__s64 old = 0;
+
+	while (old < value && !__atomic_compare_exchange_n(shared, &old, value, false,
+							   __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+		;
+}
+
+/* All receivers report the same messages, and the last arrival counts. */
+static int collect(int fd, struct bench_samples *samples)
+{
+	__s64 delay[BENCH_DELAYS_MAX];
+	__u64 count, i;
+
+	if (!read_all(fd, &count, sizeof(count)) || count > BENCH_DELAYS_MAX ||
+	    !read_all(fd, delay, count * sizeof(*delay)))
+		return bench_fail(EPROTO, "cannot read the latencies of an end");
+
+	for (i = 0; i < count; i++)
+		raise_to(&samples->delay[i], delay[i]);
+	if (count)
+		__atomic_store_n(&samples->count, count, __ATOMIC_RELAXED);
+	return 0;
+}
+
+#define LANGUAGE(transport, processes) {	\
+	.name = transport,			\
+	.shapes = SHAPES,			\
+	.traits = TRAITS,			\
+	.servers = "@(" processes ")",		\
+	.exec = exec_end,			\
+	.collect = collect,			\
+}
+
+const struct bench_transport bench_go = LANGUAGE("go", "go-end|" BENCH_DMRING_SERVERS);
+const struct bench_transport bench_go_nats = LANGUAGE("go-nats", "go-end|nats-server");
+const struct bench_transport bench_node = LANGUAGE("node", "node-end|" BENCH_DMRING_SERVERS);
+const struct bench_transport bench_node_nats = LANGUAGE("node-nats", "node-end|nats-server");
