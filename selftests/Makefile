@@ -19,7 +19,7 @@ J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
 	$(if $(QUICK),,ulib/go) \
 	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
-	$(if $(QUICK),,ulib/conformance) ../examples ../ulib/python
+	$(if $(QUICK),,ulib/conformance system/chaos) ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
@@ -198,7 +198,7 @@ soak:
 # hosts within the default timeouts.
 chaos_guest = $(loaded) --mem 4096 --dilation 4 --env ORDER --env TIMELINE
 chaos:
-	$(call prepare,check,programs)
+	$(call prepare,chaos,programs)
 	[ "$(PLATFORM)" != module ] || selftests/system/compat client fc792a8b
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
 		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/harness/native/run) -- \

@@ -16,6 +16,7 @@ from ktap import ROOT, sh
 
 WINDOW_S = 10  # so long may an operation fail while "ringctl health" says HEALTHY
 VERDICT_S = 5
+NUMBERED = ("member.*", "*.go.*", "*.node.*")  # the histories that have numbered messages
 
 operations = Counter()
 
@@ -69,19 +70,26 @@ def singleton():
     return []
 
 
+def numbered(kind):
+    return [words for pattern in NUMBERED for words in records(pattern, kind)]
+
+
 def gaps():
     confirmed = defaultdict(set)
-    for sender, first, last in records("member.*", "confirmed"):
+    for sender, first, last in numbered("confirmed"):
         confirmed[sender].update(range(int(first), int(last) + 1))
-    for sender, first, last in records("member.*", "skipped"):
+    for sender, first, last in numbered("skipped"):
         if confirmed[sender].intersection(range(int(first), int(last) + 1)):
             yield f"a reader silently missed messages {first} to {last} of sender {sender}"
-    for sender, number in records("member.*", "repeated"):
+    for sender, number in numbered("repeated"):
         yield f"message {number} of sender {sender} arrived twice or late"
+    for pattern in NUMBERED:
+        if not any(records(pattern, "confirmed")) or not any(records(pattern, "got")):
+            yield f"no history {pattern} has a confirmed message, or none has a received one"
 
 
 def causal_order():
-    return causality.violations(list(HISTORY.glob("member.*")))
+    return causality.violations([path for pattern in NUMBERED for path in HISTORY.glob(pattern)])
 
 
 def healthy_periods(host):

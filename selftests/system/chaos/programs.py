@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Ordinary programs, which are paused, signalled and deployed during all other faults
 
-There is a subscriber, a publisher, a server and a client in C, in blocking Python and with asyncio.
-They are those of ../../ulib/connect, and have no recovery code.
+There is a subscriber, a publisher, a server and a client of each kind. None has recovery code.
+Those in C, in blocking Python and with asyncio are in ../../ulib/connect.
+
+Those in Go and Node.js take the same arguments and print the same lines. Their publishers also send
+and confirm numbered messages, which these publishers and subscribers read. For those messages, they
+print the history that member.py describes.
 """
 
 import contextlib
@@ -18,8 +22,12 @@ import cluster
 from cluster import HISTORY, START, event, now, send_signal
 from ktap import ROOT
 
-KINDS = ("c", "blocking", "asyncio")
+KINDS = ("c", "blocking", "asyncio", "go", "node")
 ROLES = ("subscriber", "publisher", "server", "client")
+PEER = ROOT / "selftests/ulib/connect/peer"
+HERE = Path(__file__).resolve().parent
+STARTS = {"c": PEER, "go": f"env LD_LIBRARY_PATH={ROOT}/ulib {HERE}/go/peer",
+          "node": f"node {HERE}/peer.mjs"}
 INTERVAL_S = 1
 SILENCE_S = 40  # A call to a host that has failed can take its whole timeout of 30 s.
 GROWTH_KIB = 16 << 10
@@ -41,10 +49,12 @@ class Program:
         return f"the {self.name} on {self.host}"
 
     def command(self, serial):
-        peer = ROOT / "selftests/ulib/connect/peer"
-        start = peer if self.kind == "c" else f"{cluster.PYTHON} {peer}.py {self.kind}"
+        start = STARTS.get(self.kind, f"{cluster.PYTHON} {PEER}.py {self.kind}")
         name = {"server": self.kind, "client": ",".join(KINDS)}.get(self.role, "news")
-        return f"{start} fleet {self.role} {name} >{HISTORY}/{self.name}.{serial}"
+
+        # Everything that a host starts at once has the same serial number.
+        return (f"env SENDER={next(cluster.serials)} {start} fleet {self.role} {name} "
+                f">{HISTORY}/{self.name}.{serial}")
 
     def has_exited(self, pid, status):
         allowed = (0, INCOMPLETE_DRAIN) if pid in self.deployed else ()
@@ -73,9 +83,11 @@ class Program:
 
 
 def create():
-    """The three programs of a role are on different hosts."""
-    for host, (role, kind) in zip(itertools.cycle(cluster.hosts), itertools.product(ROLES, KINDS)):
-        programs.append(Program(host, role, kind))
+    """The programs of a role are on different hosts, and so are those of a kind."""
+    assert (HERE / "go/peer").exists(), 'the Go and Node.js programs are missing; run "make chaos"'
+
+    for (i, role), (j, kind) in itertools.product(enumerate(ROLES), enumerate(KINDS)):
+        programs.append(Program(cluster.hosts[(i + j) % cluster.HOSTS], role, kind))
 
 
 def pause(program, pid, seconds):
