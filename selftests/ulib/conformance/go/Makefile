@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The driver for Go, with the race detector. The go command knows what is out of date.
+# The driver for Go. The race detector is too slow for an emulated guest, so the module gets a
+# driver without it. The go command knows what is out of date.
 
-driver:
-	../../../../tools/go build -race -o $@ .
+all: driver driver-race
+
+driver driver-race:
+	../../../../tools/go build $(if $(filter %-race,$@),-race) -o $@ .
 
 clean:
-	$(RM) driver
+	$(RM) driver driver-race
 
-.PHONY: driver clean
+.PHONY: all driver driver-race clean
