@@ -187,8 +187,10 @@ void host_lists_filter(struct json_object *host, struct json_object *snapshot, u
 
 	field_set_flag(host, "answered", true);
 	field_set_number(host, "time_ms", field_number(snapshot, "time_ms"));
-	if (role != SURVEY_READER)
+	if (role != SURVEY_READER) {
 		field_set_number(host, "max_lag_ms", field_number(snapshot, "max_lag_ms"));
+		field_set_number(host, "over_lag", field_number(snapshot, "over_lag"));
+	}
 
 	json_object_object_add(host, "totals", json_object_new_object());
 	json_object_object_add(host, "cut", json_object_new_array());

@@ -189,11 +189,14 @@ static int add_ring(const struct nlmsghdr *nlh, void *snapshot)
 	const struct nlattr *ring = mnl_nlmsg_get_payload_offset(nlh, sizeof(struct genlmsghdr));
 	const struct nlattr *stats = attr_find(ring, DMRING_A_RING_STATS);
 	const struct nlattr *lag = attr_find(stats, DMRING_A_STAT_MAX_LAG_MS);
+	const struct nlattr *over_lag = attr_find(stats, DMRING_A_STAT_LAGGING);
 
 	field_set_number(snapshot, "node", attr_find_u32(ring, DMRING_A_RING_NODE));
 	field_set_number(snapshot, "owner", attr_find_u32(ring, DMRING_A_RING_UID));
 	if (lag)
 		json_object_object_add(snapshot, "max_lag_ms", out_uint(NULL, lag));
+	if (over_lag)
+		json_object_object_add(snapshot, "over_lag", out_uint(NULL, over_lag));
 	return MNL_CB_OK;
 }
 

@@ -7,7 +7,8 @@
  *	"error"		why the ring cannot be listed; such a snapshot has nothing else
  *	"node"		this host's node ID; 0 unless the ring has network scope
  *	"owner"		user ID of the ring's owner
- *	"time_ms", "max_lag_ms", "totals", and the lists	see "survey" in ringd-client.h
+ *	"time_ms", "max_lag_ms", "over_lag", "totals", and the lists
+ *			see "survey" in ringd-client.h
  *	"worst"		an object: for each list that is cut, the worst of the omitted objects
  *
  * These functions log nothing, and may run in any thread.

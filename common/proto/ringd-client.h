@@ -54,6 +54,8 @@
  *			"error"	the same as a message
  *			"time_ms"	when the lists were made, on that host's monotonic clock
  *			"max_lag_ms"	the lag of its slowest reader; absent for a "reader"
+ *			"over_lag"	how many of its readers the limit on lag makes lossy;
+ *				absent for a "reader"
  *			"members", "links", "subscriptions", "services"
  *				the objects of "ringctl -s -j member|peer|topic|service show" on
  *				that host, as this user would get them there. So only an "admin"

@@ -61,7 +61,7 @@ static struct json_object *run_checks(const char *only)
 	check_rings(report, &conf, only);
 	check_managers(report);
 	if (!wants_metrics)
-		check_calls(report);
+		check_programs(report);
 	check_tables(report, &conf);
 	check_bootstrap(report);
 	check_functions(report);

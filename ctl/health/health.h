@@ -25,8 +25,8 @@ bool views_have_changed(struct json_object *report);
 /* The programs that a ringapp keeps restarting, and its blocked bypasses */
 void check_managers(struct json_object *report);
 
-/* The services whose recent calls have mostly failed */
-void check_calls(struct json_object *report);
+/* The services whose recent calls have mostly failed, and other hosts' readers that get gaps */
+void check_programs(struct json_object *report);
 
 /* The process ID of this host's member @id of @ring if a signal has stopped it, else 0 */
 pid_t find_stopped_member(const char *ring, __u32 id);

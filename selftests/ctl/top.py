@@ -189,6 +189,27 @@ def test_troubles_appear():
     has(sh("ringctl -s service show fleet all-hosts"), "3     fleet  slow", "service broken\n")
 
 
+def test_every_host_notices_a_reader_with_gaps():
+    """The reader on host 2 is as slow, but has chosen to be lossy."""
+    slowly = "while read -r line; do sleep 0.1; done"
+    start(2, f"ringctl recv fleet topic orders lossy | {slowly}")
+    slow = start(3, f"ringctl recv fleet topic orders | {slowly}")
+    until(lambda: sh("ringctl topic show fleet all-hosts").count("orders") == 2, "the readers")
+    start(4, "while seq -f %01000.0f 1000; do sleep 0.05; done | ringctl send fleet topic orders")
+
+    def notices(host):
+        report = json.loads(on(host, "-j health fleet", None))
+        texts = [n["text"].split(";")[0] for n in report["notices"] if "on lag" in n["text"]]
+        return report["health"], texts
+
+    for host, where in (1, "host 3"), (2, "host 3"), (3, "this host"):
+        text = f"readers on {where} that are over the limit on lag and miss messages: 1"
+        until(lambda: notices(host) == ("healthy", [text]), f"the notice on host {host}")
+
+    os.killpg(slow.pid, signal.SIGTERM)
+    until(lambda: notices(1) == ("healthy", []), "the end of the notice")
+
+
 def test_rare_delay_is_not_slow():
     """The dashboard has the same rule: the 99th percentile may reach a second."""
     start(3, "exec ringctl serve fleet service uneven sh -c 'read n; sleep $n'")

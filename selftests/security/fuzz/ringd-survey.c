@@ -127,6 +127,7 @@ static void check_hidden(struct json_object *host, enum survey_role role)
 		FUZZ_ASSERT(!json_object_object_get(o, "stats") &&
 			    !json_object_object_get(o, "busy") && field_number(o, "members"));
 	FUZZ_ASSERT(role == SURVEY_OWNER || !field_item(host, "subscriptions", 0));
+	FUZZ_ASSERT(role == SURVEY_OWNER || !json_object_object_get(host, "over_lag"));
 }
 
 static void check_response(enum survey_role role)

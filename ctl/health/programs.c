@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* "ringctl health": services that mostly fail, and readers of other hosts that miss messages */
+#include <stdlib.h>
+
+#include "common/health/service-stats.h"
+#include "common/proto/ringd-client.h"
+#include "common/util/nanoseconds.h"
+#include "health.h"
+
+/* The survey of each ring waits for a silent host, but a check must be quick during an outage. */
+#define SURVEYS_NS	NS_PER_S
+
+/* Returns NULL without ringd. */
+static struct json_object *survey_of(struct json_object *ring)
+{
+	struct json_object *survey;
+	char *why;
+
+	/* ringd has told the hosts, so it manages the ring and does not hang. */
+	if (!field(ring, "hosts", json_type_array))
+		return NULL;
+
+	if (ringd_survey(field_text(ring, "name"), 1U << SURVEY_SERVICES, &survey, &why)) {
+		free(why);
+		return NULL;
+	}
+	return survey;
+}
+
+/* health_check_ring() has reported the readers of this host. */
+static void check_other_readers(struct json_object *report, struct json_object *ring,
+				struct json_object *survey)
+{
+	const char *name = field_text(ring, "name");
+	char host_name[NAME_OF_HOST_SIZE];
+	struct json_object *host;
+
+	report_for_each(host, survey, "hosts") {
+		__u64 node = field_number(host, "node"), count = field_number(host, "over_lag");
+
+		if (count && node != field_number(ring, "node"))
+			report_notice(report, name,
+				      "readers on %s that are over the limit on lag and miss messages: %llu; see \"ringctl top %s\"",
+				      name_of_host(ring, node, host_name), count, name);
+	}
+}
+
+static void check_own_calls(struct json_object *report, const char *ring)
+{
+	struct json_object *services = service_stats_dump(request_dump, ring);
+	struct json_object *totals = json_object_new_object();
+
+	service_stats_total(totals, services);
+	service_stats_report(report, ring, totals);
+	json_object_put(totals);
+	json_object_put(services);
+}
+
+void check_programs(struct json_object *report)
+{
+	long long until = ns_now(CLOCK_MONOTONIC) + SURVEYS_NS;
+	struct json_object *ring, *survey, *totals;
+
+	report_for_each(ring, report, "rings") {
+		const char *name = field_text(ring, "name");
+
+		if (!*field_text(ring, "state") || name_is_control(name))
+			continue;
+
+		survey = ns_now(CLOCK_MONOTONIC) < until ? survey_of(ring) : NULL;
+		check_other_readers(report, ring, survey);
+
+		totals = field(survey, "services", json_type_object);
+		if (totals)
+			service_stats_report(report, name, totals);
+		else
+			check_own_calls(report, name);
+		json_object_put(survey);
+	}
+}
