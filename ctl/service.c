@@ -89,7 +89,21 @@ static int print_all_stats(struct json_object *services, const char *ring)
 	return output_commit();
 }
 
-static int show_with_stats(struct args *w)
+/* Like service_stats_dump(), without the statistics */
+static struct json_object *dump_offers(const char *ring)
+{
+	struct out out = { .fields = fields_service };
+
+	out_restart(&out);
+	if (!request_dump(DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, ring, out_add, out_restart,
+			  &out))
+		return out.list;
+
+	json_object_put(out.list);
+	return NULL;
+}
+
+static int show_this_host(struct args *w)
 {
 	struct json_object *services;
 	const char *ring;
@@ -98,12 +112,15 @@ static int show_with_stats(struct args *w)
 	if (args_last(w, &ring))
 		return STATUS_USAGE;
 
-	services = service_stats_dump(request_dump, ring);
+	services = cli_flags.stats ? service_stats_dump(request_dump, ring) : dump_offers(ring);
 	if (!services)
 		return STATUS_FAILED;
+	host_lists_sort_services(services);
 
 	status = ring ? STATUS_OK : request_report_hidden(NULL);
-	status = status ?: print_offers(services) ?: print_all_stats(services, ring);
+	status = status ?: print_offers(services);
+	if (!status && cli_flags.stats)
+		status = print_all_stats(services, ring);
 	json_object_put(services);
 	return status;
 }
@@ -128,9 +145,7 @@ static int service_show(struct args *w)
 {
 	if (survey_show_is_wanted(w))
 		return survey_show(w, SURVEY_SERVICES, print_sums);
-	if (cli_flags.stats)
-		return show_with_stats(w);
-	return request_table(w, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, fields_service);
+	return show_this_host(w);
 }
 
 static int replace_users(const char *ring, const char *service, const struct reservations *users)

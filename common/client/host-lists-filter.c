@@ -83,13 +83,19 @@ static void copy_objects(struct json_object *to, struct json_object *from, enum 
 	}
 }
 
-static int compare_offers(const void *left, const void *right)
+static int compare_services(const void *left, const void *right)
 {
 	struct json_object *const *a = left, *const *b = right;
+	const char *name_a = field_text(*a, "service"), *name_b = field_text(*b, "service");
 	__u64 node_a = field_number(*a, "node"), node_b = field_number(*b, "node");
 
-	return strcmp(field_text(*a, "service"), field_text(*b, "service")) ?:
-	       (node_a > node_b) - (node_a < node_b);
+	return strcmp(field_text(*a, "ring"), field_text(*b, "ring")) ?: !*name_a - !*name_b ?:
+	       strcmp(name_a, name_b) ?: (node_a > node_b) - (node_a < node_b);
+}
+
+void host_lists_sort_services(struct json_object *services)
+{
+	json_object_array_sort(services, compare_services);
 }
 
 /*
@@ -104,7 +110,7 @@ static size_t keep_offers(struct json_object *services)
 		if (!field_number(json_object_array_get_idx(services, i), "members"))
 			json_object_array_del_idx(services, i, 1);
 
-	json_object_array_sort(services, compare_offers);
+	host_lists_sort_services(services);
 	return before - json_object_array_length(services);
 }
 

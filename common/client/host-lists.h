@@ -45,6 +45,9 @@ struct json_object *host_lists_collect(const char *ring, unsigned int lists, siz
 void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
 		       enum survey_role role, uid_t uid);
 
+/* Sorts by ring, name and node. The nameless entry for all further services is last. */
+void host_lists_sort_services(struct json_object *services);
+
 /* Is @list in the @set "cut" or "hidden" of @host? */
 bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list);
 

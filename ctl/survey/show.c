@@ -74,6 +74,8 @@ static int print_text(struct json_object *survey, enum survey_list list)
 		add_rows(out.list, host, list);
 	if (list == SURVEY_SUBSCRIPTIONS)
 		json_object_array_sort(out.list, compare_subscriptions);
+	else if (list == SURVEY_SERVICES)
+		host_lists_sort_services(out.list);
 
 	status = out_end(&out);
 	free(fields);

@@ -210,6 +210,24 @@ def test_every_host_notices_a_reader_with_gaps():
     until(lambda: notices(1) == ("healthy", []), "the end of the notice")
 
 
+def test_services_are_sorted():
+    offers = [("tax", 4), ("tax", 2), ("cart", 5), ("mail", 1), ("cart", 3)]
+
+    for count, (name, host) in enumerate(offers, 1):
+        start(host, f"exec ringctl serve fleet service {name} cat")
+        until(lambda: sh("ringctl service show fleet").count("\nfleet ") == count, "the offer")
+
+    def rows(command):
+        found = re.findall(r"^(?:\d +)?fleet +(\w+) +(\d) ", sh(f"ringctl {command}"), re.M)
+        return [(name, int(node)) for name, node in found]
+
+    for command in "service show", "-s service show fleet", "service show fleet all-hosts":
+        until(lambda: len(rows(command)) == len(offers), "all offers")
+        equal(rows(command), sorted(offers))
+    listed = json.loads(sh("ringctl -j service show fleet"))
+    equal([(row["service"], row["node"]) for row in listed], sorted(offers))
+
+
 def test_rare_delay_is_not_slow():
     """The dashboard has the same rule: the 99th percentile may reach a second."""
     start(3, "exec ringctl serve fleet service uneven sh -c 'read n; sleep $n'")
