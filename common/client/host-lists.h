@@ -7,7 +7,8 @@
  *	"error"		why the ring cannot be listed; such a snapshot has nothing else
  *	"node"		this host's node ID; 0 unless the ring has network scope
  *	"owner"		user ID of the ring's owner
- *	"time_ms", "max_lag_ms", "totals", and the lists	see "survey" in ringd-client.h
+ *	"time_ms", "max_lag_ms", "over_lag", "totals", and the lists
+ *			see "survey" in ringd-client.h
  *	"worst"		an object: for each list that is cut, the worst of the omitted objects
  *
  * These functions log nothing, and may run in any thread.
@@ -43,6 +44,9 @@ struct json_object *host_lists_collect(const char *ring, unsigned int lists, siz
  */
 void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
 		       enum survey_role role, uid_t uid);
+
+/* Sorts by ring, name and node. The nameless entry for all further services is last. */
+void host_lists_sort_services(struct json_object *services);
 
 /* Is @list in the @set "cut" or "hidden" of @host? */
 bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list);
