@@ -7,6 +7,11 @@ import { test, until } from './rig.mjs';
 const STEP_MS = 0.25;
 const STEPS = 400;
 
+function spin(ms) {
+	for (const end = performance.now() + ms; performance.now() < end;)
+		continue;
+}
+
 /**
  * Each step takes STEP_MS, so a turn of a few milliseconds has few of them. A busy machine can only
  * lower that number.
@@ -20,8 +25,7 @@ async function expectShortTurns(start) {
 	const timer = setInterval(count, 1);
 
 	await start(() => {
-		for (const end = performance.now() + STEP_MS; performance.now() < end;)
-			continue;
+		spin(STEP_MS);
 		return ++steps < STEPS;
 	});
 	await until(() => steps >= STEPS);
@@ -99,4 +103,32 @@ test('a stopped daemon blocks neither the loop nor the pool of libuv', async (ri
 
 	await Promise.all(offers);
 	await Promise.all(rings.map((ring) => ring.close()));
+});
+
+test('handlers that fill whole turns take them in rotation', async (rig) => {
+	const ring = await rig.connect({ private: true });
+	const order = [];
+	const handlerOf = (name) => () => {
+		order.push(name);
+		spin(2);
+	};
+
+	await Promise.all([...'abc'].map((name) => ring.subscribe('t', handlerOf(name))));
+	await Promise.all(Array.from({ length: 30 }, () => ring.publish('t')));
+	await until(() => order.length === 90);
+
+	assert.equal(new Set(order.slice(30, 45)).size, 3, order.join(''));
+});
+
+test('a handler runs beside a loop that fills every turn', async (rig) => {
+	const ring = await rig.connect({ private: true });
+	let handled = 0;
+
+	await ring.subscribe('t', () => { handled++; spin(2); });
+	await Promise.all(Array.from({ length: 20 }, () => ring.publish('t')));
+	for (let i = 0; i < 200 && handled < 20; i++) {
+		spin(2);
+		await ring.publish('other');
+	}
+	assert.equal(handled, 20);
 });

@@ -9,7 +9,7 @@ const { GapError, errorFrom } = require('./errors.cjs');
 const { limit, throwIfAborted } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Message, Records } = require('./records.cjs');
-const { isTurnOver, nextTurn } = require('./turns.cjs');
+const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
 
 /**
  * @import * as api from '../api.cjs'
@@ -108,7 +108,7 @@ class Subscription {
 		// A drain waits only for a queue that has been read. The new one is still empty.
 		queue.shift();
 		// The program gets this object before the handler runs.
-		inEffect.then(nextTurn).then(this.#resume, discard);
+		inEffect.then(() => waitInLine(this.#resume), discard);
 	}
 
 	unsubscribe() {
@@ -139,7 +139,7 @@ class Subscription {
 		while (!this.#isBusy) {
 			if (isTurnOver()) {
 				this.#isBusy = true;
-				nextTurn().then(this.#resume);
+				waitInLine(this.#resume);
 				break;
 			}
 

@@ -12,6 +12,12 @@ const RESOLVED = Promise.resolve();
 let turnEnd = 0;
 /** @type {Promise<void> | undefined} */
 let waiting;
+/**
+ * The tasks that wait for a turn, oldest first
+ * @type {Set<() => void>}
+ */
+const line = new Set();
+let isLineScheduled = false;
 
 /** Call this only directly from the event loop. */
 function beginTurn() {
@@ -32,6 +38,32 @@ function nextTurn() {
 	return waiting;
 }
 
+/**
+ * Runs a task when those before it have had their turn. With nextTurn(), the first one would use up
+ * every turn, and all others would wake in vain.
+ * @param {() => void} task which does not throw
+ */
+function waitInLine(task) {
+	line.add(task);
+	if (!isLineScheduled)
+		setImmediate(runLine);
+	isLineScheduled = true;
+}
+
+function runLine() {
+	beginTurn();
+	for (const task of line) {
+		line.delete(task);
+		task();
+		if (isTurnOver())
+			break;
+	}
+
+	isLineScheduled = line.size > 0;
+	if (isLineScheduled)
+		setImmediate(runLine);
+}
+
 /** The result of an operation that has succeeded at once */
 function resolved() {
 	return isTurnOver() ? nextTurn() : RESOLVED;
@@ -46,4 +78,4 @@ function rejected(error) {
 	return resolved().then(() => { throw error; });
 }
 
-module.exports = { beginTurn, isTurnOver, nextTurn, resolved, rejected };
+module.exports = { beginTurn, isTurnOver, nextTurn, waitInLine, resolved, rejected };
