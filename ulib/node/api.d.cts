@@ -166,7 +166,7 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 
 	/**
 	 * Withdraws all services, finishes what has arrived, confirms all messages, and closes. After
-	 * `timeout` (30 s) or `signal`, it closes and rejects. In a handler, it resolves at once.
+	 * `timeout` (30 s) or `signal`, it closes and rejects. If a handler awaits it, it resolves early.
 	 */
 	drain(options?: WaitOptions): Promise<void>;
 	/**

@@ -63,6 +63,13 @@ test('a handler can await the drain', async (rig) => {
 		(ring) => ring.drain(),
 		async (ring) => { await sleep(1); await Promise.all([ring.drain(), sleep(1)]); },
 		(ring) => sleep(1).then(() => ring.drain()),
+		(ring) => Promise.race([sleep(1).then(() => ring.drain()), gate()]),
+		(ring) => new Promise((resolve) => setTimeout(() => ring.drain().then(resolve), 1)),
+		async (ring) => {
+			const drained = ring.drain();
+			await sleep(20);
+			await drained;
+		},
 	];
 
 	for (const drain of ways) {
@@ -74,6 +81,52 @@ test('a handler can await the drain', async (rig) => {
 		assert.equal((await client.call('stop')).string(), 'stopping');
 		assert.deepEqual(await Promise.all([server.closed, reader.closed]), [undefined, undefined]);
 	}
+});
+
+test('a drain that a handler starts and does not await waits for all handlers', async (rig) => {
+	const ring = await rig.connect();
+	const drained = gate();
+	let isFinished = false;
+
+	await ring.serve('slow', async () => {
+		await ring.call('stop');
+		await sleep(50);
+		isFinished = true;
+	});
+	await ring.serve('stop', () => void ring.drain().then(() => drained.open(isFinished)));
+	await ring.call('slow');
+	assert.equal(await drained, true);
+});
+
+test('a drain waits for a slow iteration of a loop', async (rig) => {
+	const ring = await rig.connect();
+	const [loop, probe] = [await ring.subscribe('t'), await ring.subscribe('t')];
+	const started = gate();
+
+	async function work() {
+		for await (const message of loop) {
+			started.open();
+			await sleep(1500);
+			await ring.publish('done', message.data, { confirm: true });
+		}
+	}
+
+	const worked = work();
+	await Promise.all([probe.next(), ring.publish('t'), started]);
+	await Promise.all([ring.drain(), worked]);
+});
+
+test('a drain does not wait for a loop that a gap has ended', async (rig) => {
+	const ring = await rig.connect();
+	const loop = await ring.subscribe('t');
+	const ended = assert.rejects(async () => {
+		for await (const message of loop)
+			assert.fail(message.string());
+	}, { name: 'GapError' });
+
+	await rig.killDaemon();
+	await Promise.all([once(ring, 'connect'), rig.startDaemon(), ended]);
+	await ring.drain();
 });
 
 test('a loop can await the drain', async (rig) => {

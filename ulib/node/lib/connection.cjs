@@ -37,6 +37,11 @@ class Connection {
 	operations = new Operations((id) => native.cancel(this.handle, id));
 	handlers = new Handlers();
 	isClosing = false;
+	/**
+	 * The functions that have awaited the drain
+	 * @type {Set<string>}
+	 */
+	drainWaiters = new Set();
 
 	/** @type {Handle} */
 	handle;

@@ -44,10 +44,9 @@ function notify(callback) {
 
 /** @typedef {(isFailure: boolean, value: unknown) => void} End */
 
-/** Runs the handlers of one ring, and knows whether the current code is part of one. */
+/** Runs the handlers of one ring, and recognises them in a stack trace. */
 class Handlers {
 	static #count = 0;
-	#depth = 0;
 	/** The name of #await in stack traces */
 	#frame = `dmring handler (${++Handlers.#count})`;
 
@@ -73,7 +72,6 @@ class Handlers {
 	run(handler, argument, end) {
 		let isFailure = false, value;
 
-		this.#depth++;
 		try {
 			value = isolated(handler, argument);
 			if (typeof value?.then === 'function')
@@ -81,24 +79,13 @@ class Handlers {
 		} catch (error) {
 			isFailure = true;
 			value = error;
-		} finally {
-			this.#depth--;
 		}
 		end(isFailure, value);
 	}
 
-	/**
-	 * True if a handler waits for the current code. V8's async stack trace lists the functions that
-	 * await it. An AsyncLocalStorage would slow every promise of the process before Node.js 24.
-	 */
-	get isInside() {
-		const { stackTraceLimit } = Error;
-
-		Reflect.set(Error, 'stackTraceLimit', Infinity);
-		const { stack } = new Error();
-		Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
-
-		return this.#depth > 0 || String(stack).includes(this.#frame);
+	/** @param {string[]} functions a result of callersOf() */
+	isAmong(functions) {
+		return functions.some((each) => each.startsWith(this.#frame));
 	}
 }
 

@@ -3,6 +3,7 @@
 'use strict';
 
 const { EventEmitter } = require('node:events');
+const { setTimeout: sleep } = require('node:timers/promises');
 const {
 	NO_OPTIONS, checkCount, checkData, checkOptions, checkTopic, checkType, formatHeaders,
 } = require('./arguments.cjs');
@@ -12,6 +13,7 @@ const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs
 const { limit, nativeTimeout, throwIfAborted } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Services, inheritedTimeout } = require('./services.cjs');
+const { callersOf } = require('./stack.cjs');
 const { State } = require('./state.cjs');
 const { MessageIterator, Queue, Subscription } = require('./subscriptions.cjs');
 const { rejected, resolved } = require('./turns.cjs');
@@ -22,6 +24,7 @@ const { rejected, resolved } = require('./turns.cjs');
  */
 
 const DRAIN_TIMEOUT_MS = 30_000;
+const DRAIN_CHECK_MS = 100;
 
 /** @type {(what: string, options: api.WaitOptions) => void} */
 function checkStart(what, options) {
@@ -262,8 +265,17 @@ class Ring extends EventEmitter {
 
 		const { signal } = options;
 		this.closed.then(limit('the drain', { signal }, (error) => connection.close(error)));
-		if (connection.handlers.isInside)
-			return;
+
+		// A handler cannot wait for itself. It may begin to await this promise at any time.
+		for (let delay = 0; !connection.isClosing; delay = DRAIN_CHECK_MS) {
+			await Promise.race([this.closed, sleep(delay, undefined, { ref: false })]);
+
+			const waiters = callersOf(Ring.prototype.drain);
+			if (connection.handlers.isAmong(waiters))
+				return;
+			for (const waiter of waiters)
+				connection.drainWaiters.add(waiter);
+		}
 
 		const error = await this.closed;
 		if (error)

@@ -9,6 +9,7 @@ const { GapError, errorFrom } = require('./errors.cjs');
 const { limit, throwIfAborted } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Message, Records } = require('./records.cjs');
+const { callersOf } = require('./stack.cjs');
 const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
 
 /**
@@ -18,8 +19,8 @@ const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
  * @typedef {IteratorResult<api.Message, undefined>} Step
  */
 
-// A loop may itself be waiting for the drain, so the drain waits only this long for its iteration.
-const LOOP_PATIENCE_MS = 1000;
+// How long a drain waits for the next read of an iterator, if there may never be one
+const PATIENCE_MS = 1000;
 /** @type {Step} */
 const DONE = Object.freeze({ done: true, value: undefined });
 
@@ -170,6 +171,11 @@ class MessageIterator {
 	/** @type {Error | undefined} */
 	#finalError;
 	#reads = 0;
+	/**
+	 * The function whose `for await` loop reads this iterator
+	 * @type {string | undefined}
+	 */
+	#loop;
 
 	/**
 	 * @param {Queue} queue
@@ -187,6 +193,7 @@ class MessageIterator {
 	}
 
 	[Symbol.asyncIterator]() {
+		[this.#loop] = callersOf(MessageIterator.prototype[Symbol.asyncIterator]);
 		return this;
 	}
 
@@ -230,12 +237,14 @@ class MessageIterator {
 
 	/** @param {GapError} gap */
 	async #handleGap(gap) {
-		if (!this.#onGap)
-			throw gap;
-
-		this.#runningOnGap = Promise.resolve(gap).then(this.#onGap);
+		this.#runningOnGap = this.#onGap ? Promise.resolve(gap).then(this.#onGap) :
+			Promise.reject(gap);
 		try {
 			await this.#runningOnGap;
+		} catch (error) {
+			// A loop ends now, and does not call return().
+			this.#loop = undefined;
+			throw error;
 		} finally {
 			this.#runningOnGap = undefined;
 			this.#wake();
@@ -281,13 +290,24 @@ class MessageIterator {
 		this.#wake();
 	}
 
+	/** A loop always reads again or unsubscribes, unless it waits for the drain itself. */
+	get #willRead() {
+		if (this.#waiters.size > 0)
+			return true;
+		return this.#loop !== undefined && !this.#queue.connection.drainWaiters.has(this.#loop);
+	}
+
 	#limitDrain() {
 		const reads = this.#reads;
 
 		setTimeout(() => {
-			if (this.#reads === reads && this.#waiters.size === 0 && !this.#queue.isEnded)
+			if (this.#queue.isEnded)
+				return;
+			if (this.#reads === reads && !this.#willRead)
 				this.#finish();
-		}, LOOP_PATIENCE_MS).unref();
+			else
+				this.#limitDrain();
+		}, PATIENCE_MS).unref();
 	}
 }
 
