@@ -170,8 +170,8 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	 */
 	drain(options?: WaitOptions): Promise<void>;
 	/**
-	 * Closes at once. Whatever waits fails with ENOTCONN, and loops end. It never rejects, and
-	 * waits at most 10 s for a stopped daemon.
+	 * Closes at once. Whatever waits fails with ENOTCONN, a drain too, and loops end. It never
+	 * rejects, and waits at most 10 s for a stopped daemon.
 	 */
 	close(): Promise<void>;
 }

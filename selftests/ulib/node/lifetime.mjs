@@ -174,3 +174,22 @@ test('a signal ends a drain, and closes the ring', async (rig) => {
 	await call;
 	await assert.rejects(ring.publish('t'), { code: 'ENOTCONN' });
 });
+
+test('a drain that is cut short fails, and always closes the ring', async (rig) => {
+	const ways = [
+		[(ring) => ring.drain({ signal: AbortSignal.abort() }), 'ECANCELED'],
+		[(ring) => Promise.all([ring.drain(), ring.close()]), 'ENOTCONN'],
+		[(ring) => Promise.all([ring.drain(), ring.drain({ timeout: 5 })]), 'ETIMEDOUT'],
+	];
+
+	for (const [drain, code] of ways) {
+		const ring = await rig.connect();
+		const started = gate();
+
+		await ring.serve('stuck', () => { started.open(); return gate(); });
+		await Promise.all([ring.call('stuck', '', { oneWay: true }), started]);
+		await assert.rejects(drain(ring), { code });
+		assert.equal(ring.connected, false);
+		assert.equal((await ring.closed).code, code);
+	}
+});

@@ -10,7 +10,7 @@ const {
 const { Connection } = require('./connection.cjs');
 const { notify } = require('./context.cjs');
 const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs');
-const { limit, nativeTimeout, throwIfAborted } = require('./limits.cjs');
+const { nativeTimeout, throwIfAborted, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Services, inheritedTimeout } = require('./services.cjs');
 const { callersOf } = require('./stack.cjs');
@@ -251,20 +251,13 @@ class Ring extends EventEmitter {
 
 	/** @param {api.WaitOptions} options */
 	async drain(options = NO_OPTIONS) {
-		checkStart('the drain', options);
+		checkOptions(options);
 		const connection = this.#connection;
-		if (connection.isClosing && !this.#isDraining)
-			return this.close();
 
-		if (!this.#isDraining) {
-			this.#isDraining = true;
-			native.drain(connection.handle, nativeTimeout(options.timeout ?? DRAIN_TIMEOUT_MS));
-			for (const reader of connection.readers.values())
-				reader.onDrain();
-		}
-
-		const { signal } = options;
-		this.closed.then(limit('the drain', { signal }, (error) => connection.close(error)));
+		// The library keeps the timeout of the first call, and says what was unfinished.
+		const limits = this.#isDraining ? options : { signal: options.signal };
+		this.#startDrain(options);
+		within('the drain', limits, this.closed).catch((error) => connection.close(error));
 
 		// A handler cannot wait for itself. It may begin to await this promise at any time.
 		for (let delay = 0; !connection.isClosing; delay = DRAIN_CHECK_MS) {
@@ -282,8 +275,20 @@ class Ring extends EventEmitter {
 			throw error;
 	}
 
+	/** @param {api.WaitOptions} options */
+	#startDrain({ timeout = DRAIN_TIMEOUT_MS }) {
+		if (this.#isDraining || this.#connection.isClosing)
+			return;
+
+		this.#isDraining = true;
+		native.drain(this.#connection.handle, nativeTimeout(timeout));
+		for (const reader of this.#connection.readers.values())
+			reader.onDrain();
+	}
+
 	async close() {
-		this.#connection.close();
+		this.#connection.close(!this.#isDraining ? undefined :
+			new DmringError(ERRNO.ENOTCONN, 'the ring was closed before its drain had finished'));
 		await this.closed;
 	}
 
