@@ -95,3 +95,16 @@ test('a loop throws the error that has ended its ring', async (rig) => {
 	await assert.rejects(ring.drain({ timeout: 20 }), { code: 'ETIME' });
 	await failed;
 });
+
+test('a gap in many subscriptions does not flood the log', async (rig) => {
+	const ring = await rig.connect();
+	const gaps = [];
+
+	await Promise.all(Array.from({ length: 100 }, (_, i) => ring.subscribe(`t${i}`, () => {})));
+	await ring.subscribe('last', () => {}, { onGap: (gap) => gaps.push(gap) });
+	await rig.killDaemon();
+	await until(() => gaps.length > 0);
+	// A busy machine may need several seconds, and each has a line.
+	const { length } = rig.log.filter((line) => /gap in topic/.test(line));
+	assert.ok(length >= 1 && length <= 10, `${length} lines`);
+});

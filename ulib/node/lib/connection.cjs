@@ -2,6 +2,7 @@
 // The owner of a handle of the addon: opening, the dispatch of records, and closing
 'use strict';
 
+const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { Handlers, captureCleanContext, notify } = require('./context.cjs');
 const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
@@ -30,6 +31,7 @@ const { beginTurn } = require('./turns.cjs');
 
 // Closing can take as long as the daemon is stopped.
 const CLOSE_TIMEOUT_MS = 10_000;
+const GAP_QUIET_MS = 1000;
 
 class Connection {
 	/** @type {Map<number, Reader>} */
@@ -46,6 +48,7 @@ class Connection {
 	/** @type {Handle} */
 	handle;
 	#lastId = 0;
+	#quietUntil = 0;
 	#logger;
 	#owner;
 
@@ -88,6 +91,18 @@ class Connection {
 	/** @param {string} text */
 	warn(text) {
 		notify(() => this.#logger.warn(`dmring: ring "${this.name}": ${text}`));
+	}
+
+	/**
+	 * An outage is a gap in every subscription, and there may be thousands.
+	 * @type {(label: string, gap: Error) => void}
+	 */
+	warnOfGap(label, { message }) {
+		if (performance.now() < this.#quietUntil)
+			return;
+
+		this.#quietUntil = performance.now() + GAP_QUIET_MS;
+		this.warn(`gap in ${label}, and possibly in others: ${message}; pass onGap to handle gaps`);
 	}
 
 	/** @type {(text: string, error: unknown) => void} */

@@ -99,8 +99,7 @@ class Subscription {
 		this.#queue = queue;
 		this.#handler = handler;
 		this.#label = topic === null ? 'messages without a topic' : `topic "${Buffer.from(topic)}"`;
-		this.#onGap = onGap ?? ((gap) => queue.connection.warn(
-			`gap in ${this.#label}: ${gap.message}; pass onGap to handle gaps`));
+		this.#onGap = onGap ?? ((gap) => queue.connection.warnOfGap(this.#label, gap));
 
 		const discard = () => queue.discard();
 		queue.connection.readers.set(queue.id,
