@@ -132,3 +132,21 @@ test('a handler runs beside a loop that fills every turn', async (rig) => {
 	}
 	assert.equal(handled, 20);
 });
+
+test('fake timers that are older than the package stop no message', async (rig) => {
+	// A test runner's set-up file runs before the test's imports.
+	const script = rig.script(`
+		const ring = await connect('news', { private: true });
+		await ring.subscribe('t', (message) => console.log(message.string()));
+		await ring.publish('t', 'handled');
+		await ring.drain({ timeout: 20_000 });`);
+	const program = rig.program(`
+		for (const name of Object.keys(require.cache))
+			delete require.cache[name];
+		for (const owner of [globalThis, require('node:timers'), require('node:timers/promises')])
+			owner.setImmediate = () => new Promise(() => {});
+		require('${script}');`);
+
+	assert.equal(await program.line(), 'handled');
+	assert.equal(await program.ended, 0);
+});

@@ -2,9 +2,9 @@
 // Fairness in the event loop. A chain of promises that never waits would starve timers and I/O.
 'use strict';
 
-// A test's fake timers replace the globals.
+// A test's fake timers replace the globals, and setImmediate() in Node's modules too.
 const { performance } = require('node:perf_hooks');
-const { setImmediate } = require('node:timers');
+const { scheduler } = require('node:timers/promises');
 
 const TURN_MS = 1;
 const RESOLVED = Promise.resolve();
@@ -30,11 +30,10 @@ function isTurnOver() {
 
 /** @returns {Promise<void>} */
 function nextTurn() {
-	waiting ??= new Promise((resolve) => setImmediate(() => {
+	waiting ??= scheduler.yield().then(() => {
 		waiting = undefined;
 		beginTurn();
-		resolve();
-	}));
+	});
 	return waiting;
 }
 
@@ -46,7 +45,7 @@ function nextTurn() {
 function waitInLine(task) {
 	line.add(task);
 	if (!isLineScheduled)
-		setImmediate(runLine);
+		scheduler.yield().then(runLine);
 	isLineScheduled = true;
 }
 
@@ -61,7 +60,7 @@ function runLine() {
 
 	isLineScheduled = line.size > 0;
 	if (isLineScheduled)
-		setImmediate(runLine);
+		scheduler.yield().then(runLine);
 }
 
 /** The result of an operation that has succeeded at once */
