@@ -166,12 +166,12 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 
 	/**
 	 * Withdraws all services, finishes what has arrived, confirms all messages, and closes. After
-	 * `timeout` (30 s) or `signal`, it closes and rejects. In a handler, it resolves at once.
+	 * `timeout` (30 s) or `signal`, it closes and rejects. If a handler awaits it, it resolves early.
 	 */
 	drain(options?: WaitOptions): Promise<void>;
 	/**
-	 * Closes at once. Whatever waits fails with ENOTCONN, and loops end. It never rejects, and
-	 * waits at most 10 s for a stopped daemon.
+	 * Closes at once. Whatever waits fails with ENOTCONN, a drain too, and loops end. It never
+	 * rejects, and waits at most 10 s for a stopped daemon.
 	 */
 	close(): Promise<void>;
 }

@@ -7,6 +7,11 @@ import { test, until } from './rig.mjs';
 const STEP_MS = 0.25;
 const STEPS = 400;
 
+function spin(ms) {
+	for (const end = performance.now() + ms; performance.now() < end;)
+		continue;
+}
+
 /**
  * Each step takes STEP_MS, so a turn of a few milliseconds has few of them. A busy machine can only
  * lower that number.
@@ -20,8 +25,7 @@ async function expectShortTurns(start) {
 	const timer = setInterval(count, 1);
 
 	await start(() => {
-		for (const end = performance.now() + STEP_MS; performance.now() < end;)
-			continue;
+		spin(STEP_MS);
 		return ++steps < STEPS;
 	});
 	await until(() => steps >= STEPS);
@@ -99,4 +103,50 @@ test('a stopped daemon blocks neither the loop nor the pool of libuv', async (ri
 
 	await Promise.all(offers);
 	await Promise.all(rings.map((ring) => ring.close()));
+});
+
+test('handlers that fill whole turns take them in rotation', async (rig) => {
+	const ring = await rig.connect({ private: true });
+	const order = [];
+	const handlerOf = (name) => () => {
+		order.push(name);
+		spin(2);
+	};
+
+	await Promise.all([...'abc'].map((name) => ring.subscribe('t', handlerOf(name))));
+	await Promise.all(Array.from({ length: 30 }, () => ring.publish('t')));
+	await until(() => order.length === 90);
+
+	assert.equal(new Set(order.slice(30, 45)).size, 3, order.join(''));
+});
+
+test('a handler runs beside a loop that fills every turn', async (rig) => {
+	const ring = await rig.connect({ private: true });
+	let handled = 0;
+
+	await ring.subscribe('t', () => { handled++; spin(2); });
+	await Promise.all(Array.from({ length: 20 }, () => ring.publish('t')));
+	for (let i = 0; i < 200 && handled < 20; i++) {
+		spin(2);
+		await ring.publish('other');
+	}
+	assert.equal(handled, 20);
+});
+
+test('fake timers that are older than the package stop no message', async (rig) => {
+	// A test runner's set-up file runs before the test's imports.
+	const script = rig.script(`
+		const ring = await connect('news', { private: true });
+		await ring.subscribe('t', (message) => console.log(message.string()));
+		await ring.publish('t', 'handled');
+		await ring.drain({ timeout: 20_000 });`);
+	const program = rig.program(`
+		for (const name of Object.keys(require.cache))
+			delete require.cache[name];
+		for (const owner of [globalThis, require('node:timers'), require('node:timers/promises')])
+			owner.setImmediate = () => new Promise(() => {});
+		require('${script}');`);
+
+	assert.equal(await program.line(), 'handled');
+	assert.equal(await program.ended, 0);
 });

@@ -2,9 +2,9 @@
 // Fairness in the event loop. A chain of promises that never waits would starve timers and I/O.
 'use strict';
 
-// A test's fake timers replace the globals.
+// A test's fake timers replace the globals, and setImmediate() in Node's modules too.
 const { performance } = require('node:perf_hooks');
-const { setImmediate } = require('node:timers');
+const { scheduler } = require('node:timers/promises');
 
 const TURN_MS = 1;
 const RESOLVED = Promise.resolve();
@@ -12,6 +12,12 @@ const RESOLVED = Promise.resolve();
 let turnEnd = 0;
 /** @type {Promise<void> | undefined} */
 let waiting;
+/**
+ * The tasks that wait for a turn, oldest first
+ * @type {Set<() => void>}
+ */
+const line = new Set();
+let isLineScheduled = false;
 
 /** Call this only directly from the event loop. */
 function beginTurn() {
@@ -24,12 +30,37 @@ function isTurnOver() {
 
 /** @returns {Promise<void>} */
 function nextTurn() {
-	waiting ??= new Promise((resolve) => setImmediate(() => {
+	waiting ??= scheduler.yield().then(() => {
 		waiting = undefined;
 		beginTurn();
-		resolve();
-	}));
+	});
 	return waiting;
+}
+
+/**
+ * Runs a task when those before it have had their turn. With nextTurn(), the first one would use up
+ * every turn, and all others would wake in vain.
+ * @param {() => void} task which does not throw
+ */
+function waitInLine(task) {
+	line.add(task);
+	if (!isLineScheduled)
+		scheduler.yield().then(runLine);
+	isLineScheduled = true;
+}
+
+function runLine() {
+	beginTurn();
+	for (const task of line) {
+		line.delete(task);
+		task();
+		if (isTurnOver())
+			break;
+	}
+
+	isLineScheduled = line.size > 0;
+	if (isLineScheduled)
+		scheduler.yield().then(runLine);
 }
 
 /** The result of an operation that has succeeded at once */
@@ -46,4 +77,4 @@ function rejected(error) {
 	return resolved().then(() => { throw error; });
 }
 
-module.exports = { beginTurn, isTurnOver, nextTurn, resolved, rejected };
+module.exports = { beginTurn, isTurnOver, nextTurn, waitInLine, resolved, rejected };
