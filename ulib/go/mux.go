@@ -63,7 +63,6 @@ static int mux_reply(struct dmring_mux *mux, __u64 cap, const char *data, size_t
 import "C"
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"strings"
@@ -109,7 +108,7 @@ type mux struct {
 	headers [C.DMRING_HEADERS_MAX + 1]byte
 }
 
-// A record is a struct dmring_mux_record in Go's memory.
+// A record is a struct dmring_mux_record. Its slices point into its batch.
 type record struct {
 	kind                int
 	id                  uint64
@@ -118,7 +117,7 @@ type record struct {
 	name, headers, data []byte
 }
 
-// A batch is a sequence of records in Go's memory.
+// A batch is a sequence of records.
 type batch []byte
 
 // next removes the first record. Appending to one of its slices cannot overwrite another.
@@ -139,6 +138,11 @@ func (b *batch) next() record {
 		headers: body[nameEnd:headersEnd:headersEnd],
 		data:    body[headersEnd:end:end],
 	}
+}
+
+// clone gives b its own memory. A program that keeps a payload must not keep a whole batch alive.
+func clone(b []byte) []byte {
+	return append([]byte{}, b...)
 }
 
 func chars(b []byte) *C.char {
@@ -234,23 +238,25 @@ func (m *mux) check(ret C.int) (isPending bool, err *Error) {
 	return ret > 0, nil
 }
 
-func (m *mux) copyBatch() batch {
+// lastBatch returns the library's memory.
+func (m *mux) lastBatch() batch {
 	records := unsafe.Slice((*byte)(m.batch.records), m.batch.size)
 	m.batch = C.struct_dmring_mux_batch{}
-	return bytes.Clone(records)
+	return records
 }
 
+// read returns a batch that is valid only until Conn.mu is released.
 func (m *mux) read() (b batch, hasMore bool, err *Error) {
 	hasMore, err = m.check(C.dmring_mux_read(m.c, &m.batch))
 	if err != nil {
 		return nil, false, err
 	}
-	return m.copyBatch(), hasMore, nil
+	return m.lastBatch(), hasMore, nil
 }
 
 func (m *mux) take(id uint64) batch {
 	C.dmring_mux_take(m.c, C.__u64(id), &m.batch)
-	return m.copyBatch()
+	return clone(m.lastBatch())
 }
 
 // encode returns h as a string of headers, which is valid until the next call.

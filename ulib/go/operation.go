@@ -53,7 +53,7 @@ func (c *Conn) begin(ctx context.Context, start starter) (operation, *Error) {
 
 // finishLocked handles a DMRING_MUX_RESULT.
 func (c *Conn) finishLocked(r *record) {
-	c.operations[r.id] <- result{r.failure(), r.value, r.headers, r.data}
+	c.operations[r.id] <- result{r.failure(), r.value, clone(r.headers), clone(r.data)}
 	delete(c.operations, r.id)
 }
 

@@ -142,11 +142,11 @@ func (c *Conn) startHandlerLocked(r *record) {
 	}
 
 	in := &invocation{
-		request:    Request{Service: s.name, Data: r.data, OneWay: r.id == 0},
+		request:    Request{Service: s.name, Data: clone(r.data), OneWay: r.id == 0},
 		ctx:        requestContext{parent: c.handlerContext},
 		handler:    s.handler,
 		capability: r.id,
-		headers:    r.headers,
+		headers:    clone(r.headers),
 	}
 	if r.value >= 0 {
 		in.ctx.deadline = time.Now().Add(time.Duration(r.value) * time.Millisecond)

@@ -12,10 +12,10 @@ import (
 	"syscall"
 )
 
+// A payload of this size is most of its batch, so a copy would free little.
+const largePayload = 64 << 10
+
 // A Message is a received message. It belongs to its receiver, and stays valid.
-//
-// Data shares its allocation with the messages that arrived together with it. Clone a small
-// payload before keeping it for long.
 type Message struct {
 	Topic  string // empty for a broadcast
 	Header Header // nil if there are no headers
@@ -185,6 +185,9 @@ func (s *Subscription) next(ctx context.Context) (*Message, *Error) {
 	}
 	if string(r.name) != s.lastTopic {
 		s.lastTopic = string(r.name)
+	}
+	if len(r.data) < largePayload {
+		r.data = clone(r.data)
 	}
 	return &Message{Topic: s.lastTopic, Header: parseHeader(r.headers), Data: r.data}, nil
 }
