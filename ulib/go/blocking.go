@@ -4,18 +4,28 @@
 
 package dmring
 
-import "context"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // A goroutine in a C function holds a thread, which the runtime never frees. This limits them for
 // the few functions that may block, such as an attach to a stalled daemon.
 var blockingCalls = make(chan struct{}, 8)
 
+// A call that takes longer waits for a stopped daemon. It must not delay other connections.
+const maxBlockingTurn = time.Second
+
 // block runs f, which may block in C.
 func block(f func()) {
 	blockingCalls <- struct{}{}
-	defer func() { <-blockingCalls }()
+	endTurn := sync.OnceFunc(func() { <-blockingCalls })
+	timer := time.AfterFunc(maxBlockingTurn, endTurn)
 
 	f()
+	timer.Stop()
+	endTurn()
 }
 
 // interruptible runs work, and returns its error through deliver. If ctx ends first, interruptible

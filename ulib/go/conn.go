@@ -24,6 +24,7 @@ type Conn struct {
 	cancelHandlers context.CancelCauseFunc
 	attached       chan struct{} // closed at the first attach
 	ended          chan struct{} // closed when end is set
+	left           chan struct{} // closed when Close has finished
 	closeOnce      sync.Once
 
 	// offering serializes the changes of services, and keeps mux open for them. It precedes mu.
@@ -116,6 +117,7 @@ func newConn(ring string, m *mux, logger *slog.Logger) *Conn {
 		mux:           m,
 		attached:      make(chan struct{}),
 		ended:         make(chan struct{}),
+		left:          make(chan struct{}),
 		operations:    map[uint64]chan result{},
 		subscriptions: map[uint64]*Subscription{},
 		services:      map[string]service{},

@@ -10,7 +10,10 @@ import (
 	"time"
 )
 
-const defaultDrainTimeout = 30 * time.Second
+const (
+	defaultDrainTimeout = 30 * time.Second
+	closeTimeout        = 3 * time.Second // as long as the library waits for a busy daemon
+)
 
 // Drain shuts the connection down without losing work, and then closes it. It withdraws all
 // services, and waits until the requests and messages that have arrived are handled, own calls have
@@ -28,26 +31,20 @@ func (c *Conn) Drain(ctx context.Context) error {
 		return nil
 	}
 
-	if !c.waitEnded(ctx) {
-		return contextError(ctx).in("drain", c.ring)
-	}
-
-	c.Close()
-	return c.drainResult().in("drain", c.ring)
-}
-
-func (c *Conn) waitEnded(ctx context.Context) bool {
 	select {
-	case <-c.ended:
-		return true
+	case <-c.left:
 	case <-ctx.Done():
+		select {
+		case <-c.left:
+		case <-time.After(graceAfter(ctx)):
+		}
 	}
 
 	select {
 	case <-c.ended:
-		return true
-	case <-time.After(graceAfter(ctx)):
-		return false
+		return c.drainResult().in("drain", c.ring)
+	default:
+		return contextError(ctx).in("drain", c.ring)
 	}
 }
 
@@ -65,11 +62,13 @@ func (c *Conn) startDrain(timeout time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.isDraining || c.end != nil {
+	if c.isDraining {
 		return
 	}
 	c.isDraining = true
-	c.mux.drain(timeout)
+	if c.end == nil {
+		c.mux.drain(timeout)
+	}
 
 	go func() {
 		<-c.ended
@@ -89,8 +88,8 @@ func (c *Conn) drainResult() *Error {
 
 // Close leaves the ring at once, and frees the connection. Accepted messages are still delivered,
 // and requests that no handler has got go to other servers. Whatever waits returns [ErrClosed].
-// Close cancels the contexts of the handlers, and does not wait for them. During a drain, it still
-// waits for the confirmation of messages, up to the drain's deadline.
+// Close cancels the contexts of the handlers, and does not wait for them, or for a drain. It
+// waits at most 3 seconds for dmring-host, and then finishes in the background.
 //
 // It may be called at any time, repeatedly, and from any goroutine. It always returns nil.
 func (c *Conn) Close() error {
@@ -98,12 +97,24 @@ func (c *Conn) Close() error {
 		c.stopUsingMux()
 		c.cancelHandlers(ErrClosed)
 		c.poller.Close()
-
-		c.offering.Lock()
-		defer c.offering.Unlock()
-		block(c.mux.close)
+		c.leave()
 	})
 	return nil
+}
+
+// leave frees the multiplexer. A stopped daemon can block that, or a Serve that still uses it.
+func (c *Conn) leave() {
+	defer close(c.left)
+
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	go func() {
+		defer cancel()
+		c.offering.Lock()
+		defer c.offering.Unlock()
+
+		block(c.mux.close)
+	}()
+	<-ctx.Done()
 }
 
 func (c *Conn) stopUsingMux() {
