@@ -108,7 +108,9 @@ struct dmring_mux_mark {
 int dmring_mux_open(struct dmring_mux **mux, const char *name,
 		    const struct dmring_opts *opts) DMRING_MUST_CHECK;
 
-/* [blocks] dmring_detach(). Pending operations end without a result. Stop polling first. */
+/* [blocks] dmring_detach(), but it does not wait for a drain. Pending operations end without a
+ * result. Stop polling first.
+ */
 void dmring_mux_close(struct dmring_mux *mux);
 
 /* Return the descriptor on which to wait for EPOLLIN, level-triggered or edge-triggered. It never

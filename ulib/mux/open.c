@@ -89,8 +89,9 @@ void dmring_mux_close(struct dmring_mux *mux)
 	dmring_mux_free_services(mux);
 	dmring_mux_close_output(mux);
 
+	/* dmring_detach() would first wait for the end of a drain. */
 	if (mux->r)
-		dmring_detach(mux->r);
+		mux->r->ops->free(mux->r, dmring_forked(mux->r->generation));
 	free(mux);
 }
 

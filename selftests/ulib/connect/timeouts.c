@@ -3,6 +3,8 @@
  * Timeouts end on time, with both kinds of handle. The obstacle stays for the whole test, so a
  * function that waits for it hangs. The log has the longest delay.
  */
+#include <dmring_mux.h>
+
 #include "helpers.h"
 
 #define TIMEOUT_MS	200
@@ -249,4 +251,19 @@ TEST_F(timeouts, a_reply_behind_blocked_requests_waits_only_for_the_daemon)
 	ASSERT_OK(dmring_wait(r, DMRING_WAIT_WRITE, 0, WAIT_MS));
 	ASSERT_OK(dmring_reply_wait(r, cap, "done", 4, WAIT_MS));
 	expect_next(client, DMRING_REC_REPLY, "done");
+}
+
+TEST(closing_a_multiplexer_does_not_wait_for_its_drain)
+{
+	struct dmring_mux *mux;
+
+	name_daemon();
+	start_daemon();
+	ASSERT_OK(dmring_mux_open(&mux, ring, NULL));
+
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(dmring_mux_publish(mux, 1, NULL, 0, "1", 1, NULL, 0));
+	dmring_mux_drain(mux, -1);
+	dmring_mux_close(mux);
+	signal_daemon(SIGKILL);
 }
