@@ -167,18 +167,22 @@ static __u64 queues_of(const struct process_member *m)
 	return load_relaxed(&m->paused) == DMRING_PAUSE_MESSAGES ? 2 : 1;
 }
 
-/*
- * Pick the next server with space, round-robin, and reserve the space. NULL if all are full. A
- * server's own one-way request ignores its limit, because a handler may be the sender.
- */
-struct process_member *dmring_process_choose_server(struct offer *o, const struct unicast *u)
+/* As on a kernel ring, the sender of a one-way request does not wait for a paused server. */
+static bool queues_job(const struct process_member *m, __u32 flags)
+{
+	return flags & DMRING_REQUEST_ONE_WAY && load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS;
+}
+
+static struct process_member *next_server(struct offer *o, const struct unicast *u, bool may_queue)
 {
 	struct server *s;
 
 	cds_list_for_each_entry(s, &o->servers, node) {
+		bool is_willing = takes_calls(s->m) || (may_queue && queues_job(s->m, u->flags));
+
 		if (s->m->r.id == u->from && !u->is_own)
 			continue;
-		if (!(u->is_own || takes_calls(s->m)) ||
+		if (!(u->is_own || is_willing) ||
 		    !dmring_process_take_space(s->m, cost(u->p.len), queues_of(s->m))) {
 			dmring_process_kick(s->m);
 			continue;
@@ -188,6 +192,15 @@ struct process_member *dmring_process_choose_server(struct offer *o, const struc
 		return s->m;
 	}
 	return NULL;
+}
+
+/*
+ * Pick the next server with space, round-robin, and reserve the space. NULL if all are full. A
+ * server's own one-way request ignores its limit, because a handler may be the sender.
+ */
+struct process_member *dmring_process_choose_server(struct offer *o, const struct unicast *u)
+{
+	return next_server(o, u, false) ?: next_server(o, u, true);
 }
 
 /* Reserve space at every server, or at none; returns whether it succeeded */
@@ -231,7 +244,7 @@ static bool would_accept(struct process_member *m, struct offer *o)
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m == m)
 			continue;
-		if ((each || takes_calls(s->m)) &&
+		if ((each || takes_calls(s->m) || queues_job(s->m, q->flags)) &&
 		    fits(s->m, load_relaxed(&s->m->load), cost(q->len), queues_of(s->m))) {
 			if (!each)
 				return true;

@@ -274,6 +274,29 @@ TEST_F(mux, running_jobs_count_for_the_limit)
 	dmring_mux_close(client);
 }
 
+TEST_F(mux, a_private_ring_takes_jobs_while_its_server_is_full)
+{
+	struct dmring_opts opts = { .scope = DMRING_PROCESS, .max_requests = 1 };
+	struct dmring_mux *server = open_mux(opts), *client = open_mux(opts);
+
+	ASSERT_OK(dmring_mux_offer(server, "job"));
+	for (int id = 1; id <= MANY; id++) {
+		call(client, id, "job", DMRING_REQUEST_ONE_WAY);
+		expect_end_of(client, id, 0);
+		if (id == 1)
+			expect(server, DMRING_MUX_REQUEST, 0);
+	}
+
+	for (int id = 2; id <= MANY; id++) {
+		read_all(server);
+		ASSERT_EQ(NULL, find(DMRING_MUX_REQUEST, 0));
+		ASSERT_OK(dmring_mux_reply(server, 0, "", 0, NULL));
+		expect(server, DMRING_MUX_REQUEST, 0);
+	}
+	dmring_mux_close(client);
+	dmring_mux_close(server);
+}
+
 TEST_F(mux, a_call_has_one_of_three_kinds_of_failure)
 {
 	struct dmring_mux_record *request, *result;
