@@ -54,7 +54,7 @@ struct output {
  * @all: @count of them
  * @busy: those that have records, or whose reader is working on some
  * @bytes: the size of all their records
- * @paused_at: when (ns) messages were last paused
+ * @paused_at: when (ns) the need for a pause was last checked
  * @review_at: when (ns) the lag is reported again; 0 if none is reported
  */
 struct queues {

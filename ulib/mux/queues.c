@@ -104,40 +104,49 @@ void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
 	}
 }
 
-static void drop_if_stuck(struct dmring_mux *m, __u64 now)
+static size_t queue_limit(const struct dmring_mux *m)
 {
-	struct queue *q, *largest = NULL;
-
-	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
-		if (!largest || records_size(&q->records) > records_size(&largest->records))
-			largest = q;
-	}
-
-	if (now - largest->moved_at < STUCK_NS || (m->queues.count == 1 && largest->has_reader))
-		return;
-
-	discard(m, largest);
-	add_gap(m, largest, STUCK_TEXT, now);
+	return m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
 }
 
-/*
- * A pause costs as much as many messages, so it lasts until a fast reader has taken half of them.
- * It also hides gaps, so it ends as soon as a slow reader has made any room.
- */
+/* A sole reader delays no other one. Only a drain has to get past a queue that was never read. */
+static bool is_stuck(const struct dmring_mux *m, const struct queue *q, __u64 now)
+{
+	if (m->queues.count == 1 && (q->has_reader || !m->drain.until))
+		return false;
+	return now - q->moved_at >= STUCK_NS;
+}
+
+/* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
+static void drop_stuck_queues(struct dmring_mux *m, __u64 now)
+{
+	size_t largest = 0;
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node)
+		largest = MAX(largest, records_size(&q->records));
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
+		if (records_size(&q->records) > largest / 2 && is_stuck(m, q, now)) {
+			discard(m, q);
+			add_gap(m, q, STUCK_TEXT, now);
+		}
+	}
+}
+
+void dmring_mux_resume_messages(struct dmring_mux *m)
+{
+	if (m->queues.bytes < queue_limit(m))
+		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
+}
+
 void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
 {
-	size_t limit = m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
-	struct queues *all = &m->queues;
+	if (m->queues.bytes >= queue_limit(m))
+		drop_stuck_queues(m, now);
 
-	if (all->bytes >= limit && (all->count > 1 || m->drain.until))
-		drop_if_stuck(m, now);
-
-	if (!(m->paused & DMRING_PAUSE_MESSAGES)) {
-		all->paused_at = now;
-		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, all->bytes >= limit);
-	} else if (all->bytes < (now - all->paused_at < RESUME_NS ? limit / 2 : limit)) {
-		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
-	}
+	m->queues.paused_at = now;
+	dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, m->queues.bytes >= queue_limit(m));
 }
 
 static void rest(struct dmring_mux *m, struct queue *q)
@@ -145,6 +154,7 @@ static void rest(struct dmring_mux *m, struct queue *q)
 	dmring_records_clear(&q->records, IDLE_BYTES);
 	cds_list_del_init(&q->busy_node);
 	q->is_awaited = true;
+	dmring_mux_resume_messages(m);
 	note_progress(m);
 }
 
@@ -163,7 +173,6 @@ static unsigned int remove_batch(struct queue *q, unsigned int max, struct dmrin
 	return count;
 }
 
-/* The queue of @batch has just moved, so regulating does not discard it. */
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch)
 {
 	__u64 now = now_ns();
@@ -178,8 +187,13 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 	note_batch(&q->pace, remove_batch(q, max, batch), now);
 	q->moved_at = now;
 	m->queues.bytes -= batch->size;
-	if (m->paused & DMRING_PAUSE_MESSAGES)
-		dmring_mux_regulate(m, now);
+
+	/*
+	 * A pause costs as much as many messages, so it lasts until a fast reader has taken half of
+	 * them. It also hides gaps, so it ends as soon as a slow reader has made any room.
+	 */
+	if (m->queues.bytes < queue_limit(m) / 2 || now - m->queues.paused_at >= RESUME_NS)
+		dmring_mux_resume_messages(m);
 }
 
 /* The ring's option "lag" and "ringctl member show" also count what waits here. */

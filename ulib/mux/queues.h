@@ -39,8 +39,10 @@ void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct part
 void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now);
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch);
 
-/* Pause or resume the messages, as the queues need it. */
+/* Pause or resume the messages, as the queues need it. Full ones are searched for stuck readers. */
 void dmring_mux_regulate(struct dmring_mux *m, __u64 now);
+/* End a pause if the queues have room. */
+void dmring_mux_resume_messages(struct dmring_mux *m);
 /* Do what is due, and set the timer. */
 void dmring_mux_review_queues(struct dmring_mux *m, __u64 now);
 /* Is a reader still going to handle records? */

@@ -144,7 +144,7 @@ void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id)
 		tell_ring(mux, &s->filter->key);
 	remove_subscription(mux, s);
 
-	dmring_mux_regulate(mux, now_ns());
+	dmring_mux_resume_messages(mux);
 	note_progress(mux);
 }
 

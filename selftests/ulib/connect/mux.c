@@ -212,6 +212,54 @@ TEST_F(mux, a_subscription_that_has_stopped_gets_a_gap_and_stops_no_other)
 	EXPECT_EQ(DMRING_MUX_GAP, take_large(self->mux, 1));
 }
 
+TEST_F(mux, all_subscriptions_that_have_stopped_get_their_gaps_together)
+{
+	int count = 2 * MANY, gaps = 0;
+
+	for (int id = 1; id <= count; id++)
+		subscribe(self->mux, id, "a", 0);
+	subscribe(self->mux, 1000, "b", 0);
+
+	complete(self->mux, 1001,
+		 dmring_mux_publish(self->mux, 1001, "a", 1, large, LARGE, NULL, 0));
+	complete(self->mux, 1002, dmring_mux_publish(self->mux, 1002, "b", 1, "1", 1, NULL, 0));
+	expect_messages(self->mux, 1000, "1 ");
+
+	for (int id = 1; id <= count; id++)
+		gaps += take_large(self->mux, id) == DMRING_MUX_GAP;
+	EXPECT_EQ(count, gaps);
+}
+
+static double cpu_seconds(void)
+{
+	struct timespec used;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+	return used.tv_sec + used.tv_nsec / 1e9;
+}
+
+/* A search of all queues for each reader would need a billion steps. */
+TEST_F(mux, full_queues_do_not_slow_their_readers)
+{
+	struct dmring_mux_batch batch;
+	int count = 50000;
+	double start;
+
+	for (int id = 1; id <= count; id++)
+		subscribe(self->mux, id, NULL, 0);
+	ASSERT_OK(dmring_send_wait(self->peer, large, 2000, WAIT_MS));
+	take(self->mux, 1);
+
+	start = cpu_seconds();
+	for (int id = 2; id <= count; id++) {
+		if (id % 2)
+			dmring_mux_take(self->mux, id, &batch);
+		else
+			dmring_mux_unsubscribe(self->mux, id);
+	}
+	EXPECT_LT((int)(cpu_seconds() - start), 2);
+}
+
 TEST_F(mux, blocked_messages_go_on_in_their_order)
 {
 	struct dmring_mux_mark mark;
