@@ -38,6 +38,7 @@
  * @timer: a timerfd, or -1
  * @timer_at: when (ns) it expires; 0 for never
  * @awaits_space: @set also reports that the connection is writable
+ * @may_hide_member: @timer or that report may have been ready since @set was last polled in full
  * @has_lost: a record is missing for lack of memory
  */
 struct output {
@@ -46,6 +47,7 @@ struct output {
 	int timer;
 	__u64 timer_at;
 	bool awaits_space;
+	bool may_hide_member;
 	bool has_lost;
 };
 

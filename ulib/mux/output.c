@@ -12,6 +12,7 @@
 #include "output.h"
 
 #define NS_PER_S	1000000000ULL
+#define SET_ENTRIES	3	/* dmring_fd(), the member and the timer */
 
 int dmring_mux_open_output(struct dmring_mux *m)
 {
@@ -64,10 +65,28 @@ void dmring_mux_wake_at(struct dmring_mux *m, __u64 at)
 		set_timer(&m->output, at);
 }
 
-void dmring_mux_expire_timer(struct dmring_mux *m, __u64 now)
+void dmring_mux_begin_read(struct dmring_mux *m, __u64 now)
 {
-	if (m->output.timer_at && m->output.timer_at <= now)
-		set_timer(&m->output, 0);
+	struct output *o = &m->output;
+	bool has_expired = o->timer_at && o->timer_at <= now;
+
+	if (has_expired)
+		set_timer(o, 0);
+	o->may_hide_member |= has_expired || o->awaits_space;
+}
+
+/*
+ * The module wakes a member once for each poll of its device. But a poll of the set ends at its
+ * first ready entry, and an edge-triggered binding does not poll again. epoll_wait() polls all.
+ */
+bool dmring_mux_may_wait(struct dmring_mux *m)
+{
+	struct epoll_event events[SET_ENTRIES];
+	struct output *o = &m->output;
+
+	if (o->may_hide_member)
+		o->may_hide_member = epoll_wait(o->set, events, SET_ENTRIES, 0) > 0;
+	return !o->may_hide_member;
 }
 
 /* Changing an entry allocates nothing, and so cannot fail. */

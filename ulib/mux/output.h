@@ -16,8 +16,10 @@ void dmring_mux_emit_text(struct dmring_mux *m, struct dmring_mux_record head, c
 
 /* Make the descriptor readable at @at (ns) or earlier. 0 has no effect. */
 void dmring_mux_wake_at(struct dmring_mux *m, __u64 at);
-/* Forget that time if it has come. Each later user of the timer must then ask again. */
-void dmring_mux_expire_timer(struct dmring_mux *m, __u64 now);
+/* This forgets that time if it has come, so each user of the timer must ask again. */
+void dmring_mux_begin_read(struct dmring_mux *m, __u64 now);
+/* Everything is read. Returns false if the binding must nevertheless read again before it waits. */
+bool dmring_mux_may_wait(struct dmring_mux *m);
 /* Set whether the descriptor is also readable when it is worth repeating a failed send. */
 void dmring_mux_await_space(struct dmring_mux *m, bool awaits_space);
 

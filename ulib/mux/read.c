@@ -172,14 +172,16 @@ static bool do_work(struct dmring_mux *m)
 	__u64 now = now_ns();
 	bool has_more;
 
-	dmring_mux_expire_timer(m, now);
+	dmring_mux_begin_read(m, now);
 	has_more = read_connection(m, now);
 	if (m->end)
 		return false;
 
 	observe_state(m);
 	advance(m, now);
-	return has_more && !m->end;
+	if (m->end)
+		return false;
+	return has_more || !dmring_mux_may_wait(m);
 }
 
 int dmring_mux_read(struct dmring_mux *mux, struct dmring_mux_batch *batch)

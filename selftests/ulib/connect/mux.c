@@ -3,6 +3,8 @@
  * The multiplexer of <dmring_mux.h>. The tests read only when its descriptor is readable, so a
  * missing wake-up is a failure. selftests/ulib/conformance tests it through Go and Node.js.
  */
+#include <sys/epoll.h>
+
 #include <dmring_mux.h>
 
 #include "helpers.h"
@@ -297,6 +299,47 @@ TEST_F(mux, a_lost_job_fails_each_flush_whose_mark_precedes_it)
 	EXPECT_EQ(-ECONNRESET, dmring_mux_flush(self->mux, 2, &before));
 	EXPECT_EQ(-ECONNRESET, dmring_mux_flush(self->mux, 3, &before));
 	complete(self->mux, 4, dmring_mux_flush(self->mux, 4, &after));
+}
+
+static void expect_request_by_edge(struct dmring_mux *mux, struct dmring *peer, int set)
+{
+	struct dmring_mux_record *request;
+	struct epoll_event event;
+
+	/* The confirmation follows the delivery of the request. */
+	ASSERT_OK(dmring_call_start(peer, "s", "", 0, 1, 0, -1));
+	publish(peer, "other", "");
+	ASSERT_OK(dmring_flush(peer, WAIT_MS));
+
+	while (!(request = find(DMRING_MUX_REQUEST, 0))) {
+		ASSERT_EQ(1, epoll_wait(set, &event, 1, WAIT_MS));
+		read_all(mux);
+	}
+	ASSERT_OK(dmring_mux_reply(mux, request->id, "", 0, NULL));
+	expect_next(peer, DMRING_REC_REPLY, "");
+}
+
+/* Go waits like this. A poll of the descriptor ends at the timer, before it reaches the device. */
+TEST_F(mux, an_expired_timer_hides_no_later_request_from_an_edge_triggered_poll)
+{
+	struct epoll_event event = { .events = EPOLLIN | EPOLLET };
+	int fd = dmring_mux_fd(self->mux), set = epoll_create1(0);
+
+	ASSERT_OK(dmring_mux_offer(self->mux, "s"));
+	ASSERT_EQ(0, epoll_ctl(set, EPOLL_CTL_ADD, fd, &event));
+
+	/* A message sets the timer, for the report of the lag. Until the connection's thread has
+	 * come to rest, its own look would hide the fault.
+	 */
+	subscribe(self->mux, 1, "a", 0);
+	for (int round = 0; round < 6; round++) {
+		publish(self->peer, "a", "1");
+		expect_messages(self->mux, 1, "1 ");
+		ASSERT_EQ(POLLIN, poll_events(fd, POLLIN, WAIT_MS));
+
+		expect_request_by_edge(self->mux, self->peer, set);
+		expect_request_by_edge(self->mux, self->peer, set);
+	}
 }
 
 TEST_F(mux, running_jobs_count_for_the_limit)
