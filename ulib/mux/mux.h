@@ -57,7 +57,7 @@ struct output {
  * @busy: those that have records, or whose reader is working on some
  * @bytes: the size of all their records
  * @paused_at: when (ns) the need for a pause was last checked
- * @review_at: when (ns) the lag is reported again; 0 if none is reported
+ * @review_at: when (ns) the lag and the stuck readers are checked again; 0 if there is no need
  */
 struct queues {
 	struct cds_list_head all;

@@ -14,7 +14,7 @@
 #define BATCH_RECORDS	512
 #define BATCH_BYTES	(64 << 10)
 
-#define STUCK_NS	1000000000ULL	/* as the ring's default for a reader that has stopped */
+#define STUCK_NS	750000000ULL	/* after 1 s, a default ring skips the whole connection */
 #define RESUME_NS	10000000ULL
 #define REVIEW_NS	250000000ULL
 
@@ -109,25 +109,35 @@ static size_t queue_limit(const struct dmring_mux *m)
 	return m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
 }
 
-/* A sole reader delays no other one. Only a drain has to get past a queue that was never read. */
-static bool is_stuck(const struct dmring_mux *m, const struct queue *q, __u64 now)
+static void review_by(struct queues *all, __u64 at)
 {
-	if (m->queues.count == 1 && (q->has_reader || !m->drain.until))
-		return false;
-	return now - q->moved_at >= STUCK_NS;
+	if (!all->review_at || at < all->review_at)
+		all->review_at = at;
+}
+
+/* A sole reader delays no other one. Only a drain has to get past a queue that was never read. */
+static bool delays_others(const struct dmring_mux *m, const struct queue *q)
+{
+	return m->queues.count > 1 || (m->drain.until && !q->has_reader);
 }
 
 /* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
 static void drop_stuck_queues(struct dmring_mux *m, __u64 now)
 {
+	struct queues *all = &m->queues;
 	size_t largest = 0;
 	struct queue *q;
 
-	cds_list_for_each_entry(q, &m->queues.busy, busy_node)
+	cds_list_for_each_entry(q, &all->busy, busy_node)
 		largest = MAX(largest, records_size(&q->records));
 
-	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
-		if (records_size(&q->records) > largest / 2 && is_stuck(m, q, now)) {
+	cds_list_for_each_entry(q, &all->busy, busy_node) {
+		if (records_size(&q->records) <= largest / 2 || !delays_others(m, q))
+			continue;
+
+		if (now < q->moved_at + STUCK_NS) {
+			review_by(all, q->moved_at + STUCK_NS);
+		} else {
 			discard(m, q);
 			add_gap(m, q, STUCK_TEXT, now);
 		}
@@ -142,8 +152,12 @@ void dmring_mux_resume_messages(struct dmring_mux *m)
 
 void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
 {
-	if (m->queues.bytes >= queue_limit(m))
+	size_t before = SIZE_MAX;
+
+	while (m->queues.bytes >= queue_limit(m) && m->queues.bytes < before) {
+		before = m->queues.bytes;
 		drop_stuck_queues(m, now);
+	}
 
 	m->queues.paused_at = now;
 	dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, m->queues.bytes >= queue_limit(m));
@@ -218,13 +232,13 @@ void dmring_mux_review_queues(struct dmring_mux *m, __u64 now)
 	struct queues *all = &m->queues;
 
 	if (all->review_at && all->review_at <= now) {
+		all->review_at = 0;
 		dmring_mux_regulate(m, now);
 		report_lag(m, now);
-		all->review_at = 0;
 	}
 
-	if (!all->review_at && all->bytes)
-		all->review_at = now + REVIEW_NS;
+	if (all->bytes)
+		review_by(all, now + REVIEW_NS);
 	dmring_mux_wake_at(m, all->review_at);
 }
 

@@ -214,6 +214,36 @@ TEST_F(mux, a_subscription_that_has_stopped_gets_a_gap_and_stops_no_other)
 	EXPECT_EQ(DMRING_MUX_GAP, take_large(self->mux, 1));
 }
 
+/* One reader stops just before the queues are full. Returns how long (ms) the other one waits. */
+static uint64_t wait_for_stuck_reader(void)
+{
+	struct dmring_mux *mux = open_mux((struct dmring_opts){ });
+	uint64_t stopped_at = 0, waited;
+
+	subscribe(mux, 1, "a", 0);
+	subscribe(mux, 2, "a", 0);
+	for (int i = 0; i < 66; i++) {
+		complete(mux, i + 3, dmring_mux_publish(mux, i + 3, "a", 1, large, LARGE, NULL, 0));
+		take_large(mux, 2);
+		if (i == 61) {
+			stopped_at = rig_ms();
+			take_large(mux, 1);
+		}
+	}
+
+	waited = rig_ms() - stopped_at;
+	dmring_mux_close(mux);
+	unseen_count = 0;
+	return waited;
+}
+
+/* Otherwise all subscriptions get a gap. The machine may be busy, so one success is enough. */
+TEST_F(mux, a_stuck_subscription_is_dropped_before_the_ring_skips_its_connection)
+{
+	for (int failures = 1; wait_for_stuck_reader() >= DMRING_DEFAULT_SLOW_MS; failures++)
+		ASSERT_LT(failures, 10);
+}
+
 TEST_F(mux, all_subscriptions_that_have_stopped_get_their_gaps_together)
 {
 	int count = 2 * MANY, gaps = 0;
