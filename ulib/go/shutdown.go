@@ -12,6 +12,7 @@ import (
 
 const (
 	defaultDrainTimeout = 30 * time.Second
+	readerCheckInterval = 100 * time.Millisecond
 	closeTimeout        = 3 * time.Second // as long as the library waits for a busy daemon
 )
 
@@ -69,11 +70,34 @@ func (c *Conn) startDrain(timeout time.Duration) {
 	if c.end == nil {
 		c.mux.drain(timeout)
 	}
+	go c.finishDrain()
+}
 
-	go func() {
-		<-c.ended
-		c.Close()
-	}()
+// finishDrain closes the connection at its end. Readers can be cancelled at any time until then.
+func (c *Conn) finishDrain() {
+	ticker := time.NewTicker(readerCheckInterval)
+	defer ticker.Stop()
+
+	for {
+		select {
+		case <-c.ended:
+			c.Close()
+			return
+		case <-ticker.C:
+			c.endAbandonedSubscriptions()
+		}
+	}
+}
+
+func (c *Conn) endAbandonedSubscriptions() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, s := range c.subscriptions {
+		if s.isAbandoned() {
+			s.unsubscribeLocked()
+		}
+	}
 }
 
 func (c *Conn) drainResult() *Error {

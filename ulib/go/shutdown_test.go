@@ -194,3 +194,37 @@ func TestADrainThatTimesOutCancelsTheHandlers(t *testing.T) {
 	matches(t, server.Err(), context.DeadlineExceeded)
 	matches(t, receive(t, call), dmring.ErrOutcomeUnknown)
 }
+
+// This is how the goroutines of an errgroup end after a signal.
+func TestADrainDoesNotWaitForACancelledReader(t *testing.T) {
+	reader, sender := pair(t)
+	sub, err := reader.Subscribe(background, "t", nil)
+	must(t, err)
+	must(t, errors.Join(sender.Publish(background, "t", nil), sender.Publish(background, "t", nil)))
+
+	ctx, cancel := context.WithCancel(background)
+	_, err = sub.Next(ctx)
+	must(t, err)
+	cancel()
+	_, err = sub.Next(ctx)
+	matches(t, err, context.Canceled)
+
+	must(t, receive(t, async(func() error { return reader.Drain(background) })))
+}
+
+func TestADrainWaitsForAReaderThatHasReturned(t *testing.T) {
+	reader, sender := pair(t)
+	sub, err := reader.Subscribe(background, "t", nil)
+	must(t, errors.Join(err, sender.Publish(background, "t", nil)))
+
+	ctx, cancel := context.WithCancel(background)
+	cancel()
+	_, err = sub.Next(ctx)
+	matches(t, err, context.Canceled)
+	_, err = sub.Next(background)
+	must(t, err)
+
+	ctx, cancel = context.WithTimeout(background, 500*time.Millisecond)
+	defer cancel()
+	matches(t, reader.Drain(ctx), context.DeadlineExceeded)
+}

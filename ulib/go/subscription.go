@@ -40,7 +40,8 @@ type Subscription struct {
 	ready   chan struct{} // has an element if the reader must look again
 	turn    chan struct{} // has an element while a call of Next is the reader
 
-	isStopped atomic.Bool // by Unsubscribe or Close
+	isStopped   atomic.Bool // by Unsubscribe or Close
+	isCancelled atomic.Bool // the last call of Next has ended with context.Canceled
 
 	// Only the reader uses these. With a handler, that is its goroutine.
 	records   batch
@@ -110,11 +111,14 @@ func (s *Subscription) beginLocked(id uint64, hasTopic bool, flags uint) (bool, 
 // Unsubscribe ends the subscription, and discards its unread messages. It does not wait for a
 // handler that has its message already, so a handler may call it. Further calls do nothing.
 func (s *Subscription) Unsubscribe() {
-	c := s.conn
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	s.conn.mu.Lock()
+	defer s.conn.mu.Unlock()
 
-	if c.subscriptions[s.id] == s {
+	s.unsubscribeLocked()
+}
+
+func (s *Subscription) unsubscribeLocked() {
+	if c := s.conn; c.subscriptions[s.id] == s {
 		delete(c.subscriptions, s.id)
 		c.mux.unsubscribe(s.id)
 		s.stop()
@@ -139,11 +143,17 @@ func (s *Subscription) wake() {
 // It returns [ErrGap] where messages may be missing, and can then be called again. It returns
 // [ErrClosed] after the end of the subscription or of its connection.
 //
-// A drain counts a message as handled at the next call of Next. So a program that has begun to read
-// must go on until ErrClosed, or unsubscribe.
+// A drain counts a message as handled at the next call of Next. So it waits until the reader gets
+// ErrClosed, unsubscribes, or is cancelled. In the last two cases, unread messages are discarded.
 func (s *Subscription) Next(ctx context.Context) (*Message, error) {
 	m, err := s.nextInTurn(ctx)
+	s.isCancelled.Store(err != nil && err.condition == context.Canceled)
 	return m, err.in("receive", s.topic)
+}
+
+// isAbandoned reports whether the reader was cancelled, and no other one has followed.
+func (s *Subscription) isAbandoned() bool {
+	return s.isCancelled.Load() && len(s.turn) == 0
 }
 
 func (s *Subscription) nextInTurn(ctx context.Context) (*Message, *Error) {
@@ -157,6 +167,7 @@ func (s *Subscription) nextInTurn(ctx context.Context) (*Message, *Error) {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
+		s.isCancelled.Store(false)
 		return s.next(ctx)
 	case <-ctx.Done():
 		return nil, contextError(ctx)
