@@ -14,7 +14,7 @@
 #define BATCH_RECORDS	512
 #define BATCH_BYTES	(64 << 10)
 
-#define STUCK_NS	1000000000ULL	/* as the ring's default for a reader that has stopped */
+#define STUCK_NS	750000000ULL	/* after 1 s, a default ring skips the whole connection */
 #define RESUME_NS	10000000ULL
 #define REVIEW_NS	250000000ULL
 
@@ -104,40 +104,63 @@ void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
 	}
 }
 
-static void drop_if_stuck(struct dmring_mux *m, __u64 now)
+static size_t queue_limit(const struct dmring_mux *m)
 {
-	struct queue *q, *largest = NULL;
-
-	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
-		if (!largest || records_size(&q->records) > records_size(&largest->records))
-			largest = q;
-	}
-
-	if (now - largest->moved_at < STUCK_NS || (m->queues.count == 1 && largest->has_reader))
-		return;
-
-	discard(m, largest);
-	add_gap(m, largest, STUCK_TEXT, now);
+	return m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
 }
 
-/*
- * A pause costs as much as many messages, so it lasts until a fast reader has taken half of them.
- * It also hides gaps, so it ends as soon as a slow reader has made any room.
- */
+static void review_by(struct queues *all, __u64 at)
+{
+	if (!all->review_at || at < all->review_at)
+		all->review_at = at;
+}
+
+/* A sole reader delays no other one. Only a drain has to get past a queue that was never read. */
+static bool delays_others(const struct dmring_mux *m, const struct queue *q)
+{
+	return m->queues.count > 1 || (m->drain.until && !q->has_reader);
+}
+
+/* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
+static void drop_stuck_queues(struct dmring_mux *m, __u64 now)
+{
+	struct queues *all = &m->queues;
+	size_t largest = 0;
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &all->busy, busy_node)
+		largest = MAX(largest, records_size(&q->records));
+
+	cds_list_for_each_entry(q, &all->busy, busy_node) {
+		if (records_size(&q->records) <= largest / 2 || !delays_others(m, q))
+			continue;
+
+		if (now < q->moved_at + STUCK_NS) {
+			review_by(all, q->moved_at + STUCK_NS);
+		} else {
+			discard(m, q);
+			add_gap(m, q, STUCK_TEXT, now);
+		}
+	}
+}
+
+void dmring_mux_resume_messages(struct dmring_mux *m)
+{
+	if (m->queues.bytes < queue_limit(m))
+		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
+}
+
 void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
 {
-	size_t limit = m->queues.count > 1 ? SHARED_BYTES : SOLE_BYTES;
-	struct queues *all = &m->queues;
+	size_t before = SIZE_MAX;
 
-	if (all->bytes >= limit && (all->count > 1 || m->drain.until))
-		drop_if_stuck(m, now);
-
-	if (!(m->paused & DMRING_PAUSE_MESSAGES)) {
-		all->paused_at = now;
-		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, all->bytes >= limit);
-	} else if (all->bytes < (now - all->paused_at < RESUME_NS ? limit / 2 : limit)) {
-		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
+	while (m->queues.bytes >= queue_limit(m) && m->queues.bytes < before) {
+		before = m->queues.bytes;
+		drop_stuck_queues(m, now);
 	}
+
+	m->queues.paused_at = now;
+	dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, m->queues.bytes >= queue_limit(m));
 }
 
 static void rest(struct dmring_mux *m, struct queue *q)
@@ -145,6 +168,7 @@ static void rest(struct dmring_mux *m, struct queue *q)
 	dmring_records_clear(&q->records, IDLE_BYTES);
 	cds_list_del_init(&q->busy_node);
 	q->is_awaited = true;
+	dmring_mux_resume_messages(m);
 	note_progress(m);
 }
 
@@ -163,7 +187,6 @@ static unsigned int remove_batch(struct queue *q, unsigned int max, struct dmrin
 	return count;
 }
 
-/* The queue of @batch has just moved, so regulating does not discard it. */
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch)
 {
 	__u64 now = now_ns();
@@ -178,8 +201,13 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 	note_batch(&q->pace, remove_batch(q, max, batch), now);
 	q->moved_at = now;
 	m->queues.bytes -= batch->size;
-	if (m->paused & DMRING_PAUSE_MESSAGES)
-		dmring_mux_regulate(m, now);
+
+	/*
+	 * A pause costs as much as many messages, so it lasts until a fast reader has taken half of
+	 * them. It also hides gaps, so it ends as soon as a slow reader has made any room.
+	 */
+	if (m->queues.bytes < queue_limit(m) / 2 || now - m->queues.paused_at >= RESUME_NS)
+		dmring_mux_resume_messages(m);
 }
 
 /* The ring's option "lag" and "ringctl member show" also count what waits here. */
@@ -204,13 +232,13 @@ void dmring_mux_review_queues(struct dmring_mux *m, __u64 now)
 	struct queues *all = &m->queues;
 
 	if (all->review_at && all->review_at <= now) {
+		all->review_at = 0;
 		dmring_mux_regulate(m, now);
 		report_lag(m, now);
-		all->review_at = 0;
 	}
 
-	if (!all->review_at && all->bytes)
-		all->review_at = now + REVIEW_NS;
+	if (all->bytes)
+		review_by(all, now + REVIEW_NS);
 	dmring_mux_wake_at(m, all->review_at);
 }
 

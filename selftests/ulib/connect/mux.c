@@ -214,6 +214,84 @@ TEST_F(mux, a_subscription_that_has_stopped_gets_a_gap_and_stops_no_other)
 	EXPECT_EQ(DMRING_MUX_GAP, take_large(self->mux, 1));
 }
 
+/* One reader stops just before the queues are full. Returns how long (ms) the other one waits. */
+static uint64_t wait_for_stuck_reader(void)
+{
+	struct dmring_mux *mux = open_mux((struct dmring_opts){ });
+	uint64_t stopped_at = 0, waited;
+
+	subscribe(mux, 1, "a", 0);
+	subscribe(mux, 2, "a", 0);
+	for (int i = 0; i < 66; i++) {
+		complete(mux, i + 3, dmring_mux_publish(mux, i + 3, "a", 1, large, LARGE, NULL, 0));
+		take_large(mux, 2);
+		if (i == 61) {
+			stopped_at = rig_ms();
+			take_large(mux, 1);
+		}
+	}
+
+	waited = rig_ms() - stopped_at;
+	dmring_mux_close(mux);
+	unseen_count = 0;
+	return waited;
+}
+
+/* Otherwise all subscriptions get a gap. The machine may be busy, so one success is enough. */
+TEST_F(mux, a_stuck_subscription_is_dropped_before_the_ring_skips_its_connection)
+{
+	for (int failures = 1; wait_for_stuck_reader() >= DMRING_DEFAULT_SLOW_MS; failures++)
+		ASSERT_LT(failures, 10);
+}
+
+TEST_F(mux, all_subscriptions_that_have_stopped_get_their_gaps_together)
+{
+	int count = 2 * MANY, gaps = 0;
+
+	for (int id = 1; id <= count; id++)
+		subscribe(self->mux, id, "a", 0);
+	subscribe(self->mux, 1000, "b", 0);
+
+	complete(self->mux, 1001,
+		 dmring_mux_publish(self->mux, 1001, "a", 1, large, LARGE, NULL, 0));
+	complete(self->mux, 1002, dmring_mux_publish(self->mux, 1002, "b", 1, "1", 1, NULL, 0));
+	expect_messages(self->mux, 1000, "1 ");
+
+	for (int id = 1; id <= count; id++)
+		gaps += take_large(self->mux, id) == DMRING_MUX_GAP;
+	EXPECT_EQ(count, gaps);
+}
+
+static double cpu_seconds(void)
+{
+	struct timespec used;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+	return used.tv_sec + used.tv_nsec / 1e9;
+}
+
+/* A search of all queues for each reader would need a billion steps. */
+TEST_F(mux, full_queues_do_not_slow_their_readers)
+{
+	struct dmring_mux_batch batch;
+	int count = 50000;
+	double start;
+
+	for (int id = 1; id <= count; id++)
+		subscribe(self->mux, id, NULL, 0);
+	ASSERT_OK(dmring_send_wait(self->peer, large, 2000, WAIT_MS));
+	take(self->mux, 1);
+
+	start = cpu_seconds();
+	for (int id = 2; id <= count; id++) {
+		if (id % 2)
+			dmring_mux_take(self->mux, id, &batch);
+		else
+			dmring_mux_unsubscribe(self->mux, id);
+	}
+	EXPECT_LT((int)(cpu_seconds() - start), 2);
+}
+
 TEST_F(mux, blocked_messages_go_on_in_their_order)
 {
 	struct dmring_mux_mark mark;
@@ -315,6 +393,29 @@ TEST_F(mux, running_jobs_count_for_the_limit)
 	ASSERT_OK(dmring_mux_reply(self->mux, 0, "", 0, NULL));
 	expect(self->mux, DMRING_MUX_REQUEST, 0);
 	dmring_mux_close(client);
+}
+
+TEST_F(mux, a_private_ring_takes_jobs_while_its_server_is_full)
+{
+	struct dmring_opts opts = { .scope = DMRING_PROCESS, .max_requests = 1 };
+	struct dmring_mux *server = open_mux(opts), *client = open_mux(opts);
+
+	ASSERT_OK(dmring_mux_offer(server, "job"));
+	for (int id = 1; id <= MANY; id++) {
+		call(client, id, "job", DMRING_REQUEST_ONE_WAY);
+		expect_end_of(client, id, 0);
+		if (id == 1)
+			expect(server, DMRING_MUX_REQUEST, 0);
+	}
+
+	for (int id = 2; id <= MANY; id++) {
+		read_all(server);
+		ASSERT_EQ(NULL, find(DMRING_MUX_REQUEST, 0));
+		ASSERT_OK(dmring_mux_reply(server, 0, "", 0, NULL));
+		expect(server, DMRING_MUX_REQUEST, 0);
+	}
+	dmring_mux_close(client);
+	dmring_mux_close(server);
 }
 
 TEST_F(mux, a_call_has_one_of_three_kinds_of_failure)
