@@ -206,6 +206,7 @@ struct blocked_send {
  * @taken: list of entries that are dequeued but not released
  * @taken_end: tail pointer of @taken
  * @cur: next entry to peek, NULL if it is still in the queue
+ * @searched: NULL, or an entry from @cur on. Up to it, there is no request or reply
  * @last: last peeked entry
  * @pos: stream position of @cur
  * @dropped_told: how many of @dropped were reported as a gap
@@ -259,6 +260,7 @@ struct process_member {
 	alignas(SIDE_ALIGN) struct queue_entry *taken;
 	struct queue_entry **taken_end;
 	struct queue_entry *cur;
+	struct queue_entry *searched;
 	struct queue_entry *last;
 	__u64 pos;
 	__u64 dropped_told;

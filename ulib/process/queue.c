@@ -44,13 +44,34 @@ static void take_all(struct process_member *m)
 	}
 }
 
+static bool is_private(__u16 type)
+{
+	return type == DMRING_REC_REQUEST || type == DMRING_REC_REPLY;
+}
+
+/* Calls go on while messages are paused, and must not search all of those each time. */
+static struct queue_entry **start_of_search(struct process_member *m, __u16 type)
+{
+	struct queue_entry **at = &m->taken;
+
+	if (!is_private(type))
+		m->searched = NULL;
+	if (m->searched)
+		at = &m->searched->next;
+	while (!m->searched && *at != m->cur)
+		at = &(*at)->next;
+
+	for (; is_private(type) && *at && !is_private((*at)->p->type); at = &(*at)->next)
+		m->searched = *at;
+	return at;
+}
+
 struct queue_entry *dmring_process_extract(struct process_member *m, __u16 type, __u64 ref)
 {
 	struct queue_entry **at, *entry;
 
 	take_all(m);
-	for (at = &m->taken; *at != m->cur; at = &(*at)->next)
-		;
+	at = start_of_search(m, type);
 	while (*at && ((*at)->p->type != type || (ref && unicast((*at)->p)->ref != ref)))
 		at = &(*at)->next;
 	entry = *at;

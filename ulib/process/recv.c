@@ -147,6 +147,13 @@ static int next_gap(struct process_member *m, struct dmring_msg *msg, enum dmrin
 	return 0;
 }
 
+static void pass(struct process_member *m, const struct queue_entry *entry)
+{
+	m->cur = entry->next;
+	if (m->searched == entry)
+		m->searched = NULL;
+}
+
 int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 			enum dmring_want want)
 {
@@ -155,7 +162,7 @@ int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 
 	check_deadlines(m);
 	while ((entry = current(m)) && !wanted(m, entry->p, want))
-		m->cur = entry->next;
+		pass(m, entry);
 	if (has_gap(m))
 		return next_gap(m, msg, want);
 	if (!entry)
@@ -163,7 +170,7 @@ int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 	describe(m, entry, msg);
 	m->pos++;
 	m->last = entry;
-	m->cur = entry->next;
+	pass(m, entry);
 	r->held++;
 	return 0;
 }
@@ -173,6 +180,7 @@ void dmring_process_unpeek(struct dmring *r)
 	struct process_member *m = process_member(r);
 
 	m->cur = m->last;
+	m->searched = NULL;
 	m->pos--;
 	r->held = 0;
 }
