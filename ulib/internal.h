@@ -473,6 +473,9 @@ int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, con
 /* Attach without services, and without the operations of host-ring.c */
 int dmring_attach_bare(struct dmring **r, const char *name, const struct dmring_opts *o);
 
+/* connection/control.c: the ring's option "lag" if it applies to the connection @r; else 0 */
+int dmring_conn_lag_limit_ms(struct dmring *r);
+
 /* Test and clear the flag that dmring_wake() sets */
 static inline bool dmring_woken(struct dmring *r)
 {

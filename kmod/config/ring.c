@@ -243,6 +243,7 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 		return err;
 	dmring_ring_lock(ring);
 	dmring_options_change(&ring->cfg, cfg);
+	dmring_ring_show_options(ring);
 	ring->slow.since = 0;
 	dmring_ring_unlock(ring);
 	dmring_ring_kick(ring, DMRING_WORK_ELECTION);

@@ -44,6 +44,12 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	smp_store_release(&ring->wake.views_shown, ring->wake.views_shown + 1);
 }
 
+void dmring_ring_show_options(struct dmring_ring *ring)
+{
+	lockdep_assert_held(&ring->lock);
+	WRITE_ONCE(ring->log.group->lag_ms, ring->cfg.lag_ms);
+}
+
 void dmring_ring_show_lease(struct dmring_ring *ring)
 {
 	struct dmring_group_page *group = ring->log.group;

@@ -254,6 +254,8 @@ u64 dmring_new_incarnation(void);
 
 /* Publish the view in the group page, which all members map. */
 void dmring_ring_show_view(struct dmring_ring *ring);
+/* Publish the options that the group page has. */
+void dmring_ring_show_options(struct dmring_ring *ring);
 /* Publish the quorum lease in the group page. Only the ring's thread calls this, once it runs. */
 void dmring_ring_show_lease(struct dmring_ring *ring);
 

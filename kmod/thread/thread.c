@@ -618,6 +618,7 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	dmring_ring_lock(ring);
 	dmring_ring_show_view(ring);
 	dmring_ring_show_lease(ring);
+	dmring_ring_show_options(ring);
 	ring->links.quorum_changes = ring->core.lease.changes;
 	dmring_ring_unlock(ring);
 	if (dmring_ring_is_network(ring))

@@ -286,6 +286,14 @@ static __u64 stable(struct dmring *r)
 	return answer(r, m ? m->ops->stable(m) : 0);
 }
 
+int dmring_conn_lag_limit_ms(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+	__u32 limit = c->kernel ? load_relaxed(&c->kernel->s.group->lag_ms) : 0;
+
+	return unlock_with(c, r->flags & DMRING_NO_LAG_LIMIT ? 0 : limit);
+}
+
 static void set_buffered(struct dmring *r, __u32 count, __u64 since)
 {
 	struct connection *c = lock_connection(r);

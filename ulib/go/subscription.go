@@ -29,7 +29,8 @@ type MessageHandler func(ctx context.Context, m *Message) error
 // A Subscription has a queue of the messages that match it. It is safe for concurrent use.
 //
 // A slow subscription delays the connection's others only when the queues are full, and then loses
-// nothing. If it has also stopped for 0.75 s, it gets a gap instead, and the others go on.
+// nothing. If it has also stopped for 0.75 s, or cannot keep the ring's limit on lag, it gets a gap
+// instead, and the others go on.
 type Subscription struct {
 	// These do not change after Subscribe.
 	conn    *Conn

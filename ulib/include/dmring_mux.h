@@ -151,7 +151,8 @@ void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id);
  * so a reader starts with this function. A subscription that does not exist is empty.
  *
  * When the queues are full, further messages wait as for any slow reader. But other subscriptions
- * do not wait for one that has stopped for 0.75 s. That one gets a gap instead.
+ * do not wait for one that has stopped for 0.75 s, or that cannot keep the ring's limit on lag.
+ * That one gets a gap instead.
  */
 void dmring_mux_take(struct dmring_mux *mux, __u64 id, struct dmring_mux_batch *batch);
 

@@ -4,6 +4,9 @@
  *
  * The queues let a fast reader overtake a slow one. When they are full, the connection is paused,
  * and is then a slow reader like any other.
+ *
+ * The ring skips a connection as a whole. So a queue that would cause that gets its gap here, and
+ * the other queues notice nothing.
  */
 #include "output.h"
 #include "queues.h"
@@ -17,8 +20,9 @@
 #define STUCK_NS	750000000ULL	/* after 1 s, a default ring skips the whole connection */
 #define RESUME_NS	10000000ULL
 #define REVIEW_NS	250000000ULL
+#define SAMPLE_NS	500000000ULL
 
-#define STUCK_TEXT	"messages were dropped, because this subscription was not read while others were"
+#define SLOW_TEXT	"messages were dropped, because this subscription is too slow"
 
 void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id)
 {
@@ -50,6 +54,8 @@ static void announce(struct dmring_mux *m, struct queue *q, __u64 now)
 	if (cds_list_empty(&q->busy_node)) {
 		cds_list_add_tail(&q->busy_node, &m->queues.busy);
 		q->moved_at = now;
+		q->record_ns = 0;
+		q->sampled = 0;
 	}
 
 	if (q->is_awaited)
@@ -121,9 +127,18 @@ static bool delays_others(const struct dmring_mux *m, const struct queue *q)
 	return m->queues.count > 1 || (m->drain.until && !q->has_reader);
 }
 
-/* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
-static void drop_stuck_queues(struct dmring_mux *m, __u64 now)
+/* Would a pause for the full queue @q end with a gap anyway? @limit_ns is that on lag, or 0. */
+static bool is_hopeless(struct dmring_mux *m, const struct queue *q, __u64 limit_ns)
 {
+	if (m->r->flags & DMRING_LOSSY)
+		return true;
+	return limit_ns && q->count * q->record_ns > limit_ns;
+}
+
+/* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
+static void skip_full_queues(struct dmring_mux *m, __u64 now)
+{
+	__u64 limit_ns = dmring_conn_lag_limit_ms(m->r) * 1000000ULL;
 	struct queues *all = &m->queues;
 	size_t largest = 0;
 	struct queue *q;
@@ -135,11 +150,11 @@ static void drop_stuck_queues(struct dmring_mux *m, __u64 now)
 		if (records_size(&q->records) <= largest / 2 || !delays_others(m, q))
 			continue;
 
-		if (now < q->moved_at + STUCK_NS) {
+		if (now < q->moved_at + STUCK_NS && !is_hopeless(m, q, limit_ns)) {
 			review_by(all, q->moved_at + STUCK_NS);
 		} else {
 			discard(m, q);
-			add_gap(m, q, STUCK_TEXT, now);
+			add_gap(m, q, SLOW_TEXT, now);
 		}
 	}
 }
@@ -156,7 +171,7 @@ void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
 
 	while (m->queues.bytes >= queue_limit(m) && m->queues.bytes < before) {
 		before = m->queues.bytes;
-		drop_stuck_queues(m, now);
+		skip_full_queues(m, now);
 	}
 
 	m->queues.paused_at = now;
@@ -187,10 +202,23 @@ static unsigned int remove_batch(struct queue *q, unsigned int max, struct dmrin
 	return count;
 }
 
+/* A sample is long, so that one delay of a fast reader does not make it look slow. */
+static void measure_reader(struct queue *q, unsigned int count, __u64 now)
+{
+	if (q->sampled && now - q->sampled_at >= SAMPLE_NS) {
+		q->record_ns = (now - q->sampled_at) / q->sampled;
+		q->sampled = 0;
+	}
+
+	if (!q->sampled)
+		q->sampled_at = now;
+	q->sampled += count;
+}
+
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch)
 {
 	__u64 now = now_ns();
-	unsigned int max = next_batch(&q->pace, now, BATCH_RECORDS);
+	unsigned int max = next_batch(&q->pace, now, BATCH_RECORDS), count;
 
 	q->has_reader = true;
 	if (!q->count) {
@@ -198,7 +226,9 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 		return;
 	}
 
-	note_batch(&q->pace, remove_batch(q, max, batch), now);
+	count = remove_batch(q, max, batch);
+	note_batch(&q->pace, count, now);
+	measure_reader(q, count, now);
 	q->moved_at = now;
 	m->queues.bytes -= batch->size;
 

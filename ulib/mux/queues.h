@@ -12,6 +12,8 @@
  * @busy_node: in the busy queues, or an empty list
  * @records: @count of them. The ID of each is the time (ns) of its arrival
  * @moved_at: when (ns) its reader last took records, or when it became busy
+ * @record_ns: how long its reader needs for a record; 0 if that is unknown, or if it keeps up
+ * @sampled: the records that it has taken since @sampled_at (ns), for the next such figure
  * @has_reader: it has been read
  * @is_awaited: its reader waits for DMRING_MUX_READY
  * @ends_with_gap: no message has followed the last gap
@@ -24,6 +26,9 @@ struct queue {
 	__u32 count;
 	__u64 moved_at;
 	struct pace pace;
+	__u64 record_ns;
+	__u64 sampled;
+	__u64 sampled_at;
 	bool has_reader;
 	bool is_awaited;
 	bool ends_with_gap;

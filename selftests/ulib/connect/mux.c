@@ -5,9 +5,11 @@
  */
 #include <sys/epoll.h>
 
+#include <libmnl/libmnl.h>
 #include <dmring_mux.h>
 
 #include "helpers.h"
+#include "ulib/clock.h"
 
 #define LARGE		(256 << 10)
 #define MANY		100	/* large messages: more than the queues or the log hold */
@@ -290,6 +292,70 @@ TEST_F(mux, full_queues_do_not_slow_their_readers)
 			dmring_mux_unsubscribe(self->mux, id);
 	}
 	EXPECT_LT((int)(cpu_seconds() - start), 2);
+}
+
+/* Subscription 1 reads one message every @pause_ms. Returns true if that was a gap. */
+static bool read_slowly(struct dmring_mux *mux, int pause_ms)
+{
+	static __u64 due;
+	struct dmring_mux_batch batch = { };
+
+	if (now_ns() >= due) {
+		dmring_mux_take(mux, 1, &batch);
+		due = deadline_in(pause_ms);
+	}
+	return batch.size && ((struct dmring_mux_record *)batch.records)->type == DMRING_MUX_GAP;
+}
+
+/* Subscription 2 must get each message. Returns true if subscription 1 has got a gap meanwhile. */
+static bool pass_message(struct dmring_mux *mux, struct dmring *peer, size_t len, int pause_ms)
+{
+	struct dmring_mux_batch batch = { };
+	bool has_gap = false;
+
+	ASSERT_OK(dmring_publish_wait(peer, "a", 1, large, len, WAIT_MS));
+	while (!batch.size) {
+		poll_events(dmring_mux_fd(mux), POLLIN, 10);
+		read_all(mux);
+		unseen_count = 0;
+
+		has_gap |= read_slowly(mux, pause_ms);
+		dmring_mux_take(mux, 2, &batch);
+	}
+
+	ASSERT_EQ(DMRING_MUX_MESSAGE, ((struct dmring_mux_record *)batch.records)->type);
+	return has_gap;
+}
+
+static void limit_lag(struct dmring_mux *mux, uint32_t ms)
+{
+	struct rig_req change;
+
+	rig_req_start(&change, DMRING_CMD_RING_SET, DMRING_A_RING, ring);
+	mnl_attr_put_u32(change.nlh, DMRING_A_RING_LAG_MS, ms);
+	ASSERT_EQ(0, rig_req_send(&change, NULL));
+
+	subscribe(mux, 1, "a", 0);
+	subscribe(mux, 2, "a", 0);
+}
+
+TEST_F(mux, the_limit_on_lag_drops_nothing_while_the_queues_have_room)
+{
+	__u64 end = deadline_in(1000);
+
+	limit_lag(self->mux, 100);
+	while (left_ms(end)) {
+		ASSERT_FALSE(pass_message(self->mux, self->peer, 8, 200));
+		usleep(10000);
+	}
+}
+
+/* The slow one is not stuck, but needs 14 minutes for a full queue. A pause would time this out. */
+TEST_F(mux, a_subscription_that_cannot_keep_that_limit_pauses_no_other)
+{
+	limit_lag(self->mux, 600000);
+	for (int i = 0; i < 3000; i++)
+		pass_message(self->mux, self->peer, 8192, 400);
 }
 
 TEST_F(mux, blocked_messages_go_on_in_their_order)
