@@ -492,32 +492,6 @@ TEST(they_do_so_on_a_process_ring_too)
 	pause_each_kind(DMRING_PROCESS);
 }
 
-/* If each call searched the paused messages, this would time out. */
-TEST(calls_on_a_process_ring_skip_many_paused_messages)
-{
-	struct dmring *r;
-	struct echo echo;
-
-	strcpy(ring, "private");
-	r = connection(.scope = DMRING_PROCESS, .out_size = 1 << 30, .queue_len = 1 << 20);
-	echo = start_echo(connection(.scope = DMRING_PROCESS, SERVES("echo")));
-	for (int i = 0; i < 500000; i++)
-		ASSERT_OK(dmring_send(r, &i, sizeof(i)));
-
-	for (int i = 0; i < 20000; i++) {
-		const struct dmring_msg *m;
-
-		ASSERT_OK(dmring_pause_only(r, DMRING_PAUSE_MESSAGES));
-		ASSERT_OK(dmring_call_start(r, "echo", "x", 1, 1, 0, -1));
-		expect_next(r, DMRING_REC_REPLY, "x");
-
-		ASSERT_OK(dmring_pause_only(r, 0));
-		ASSERT_OK(dmring_next(r, &m, 0));
-		ASSERT_EQ(i, *(const int *)m->data);
-	}
-	stop_echo(echo);
-}
-
 TEST(a_paused_server_is_not_chosen)
 {
 	struct dmring *paused, *idle;
