@@ -217,6 +217,28 @@ t_place() {
 	shows '^p/a +pending'
 }
 
+about[saved]='another machine continues from the saved results, and the latest result counts'
+t_saved() {
+	repository "$plain"
+	touch "$tmp"/{b,c}.fail
+	runs 1 'a b c'
+	rm "$tmp/b.fail"
+	runs 1 'b c'
+	runs 0 '' --save
+	commit
+
+	rm "$tmp/c.fail"
+	RELEASE_RECORD=$tmp/other runs 0 c
+	RELEASE_RECORD=$tmp/other shows '^p/b +passed .*earlier failures at this commit: 1'
+	touch "$tmp/a.fail"
+	RELEASE_RECORD=$tmp/other runs 1 a p/a
+	RELEASE_RECORD=$tmp/other runs 0 '' --save
+
+	shows '^p/a +failed .* s$'
+	shows "^p/c +passed +$(current) "
+	refused 2 'name none' $check --save p/a
+}
+
 about[tables]='errors in the table are reported, and the real table has none'
 t_tables() {
 	repository "$plain" "$plain"
@@ -224,7 +246,7 @@ t_tables() {
 	echo "${suites/suites/suites -gone}" >selftests/release-parts
 	refused 2 'omits the suite gone' $check --list
 
-	RELEASE_RECORD=$tmp/record refused 1 '^0 passed, .* [0-9]{3} pending' "$root/$check" --list
+	matches 'the real table' '^all/unit +(pending|passed|failed) ' "$(RELEASE_RECORD=$tmp/record "$root/$check" --list)"
 }
 
 teardown() {
