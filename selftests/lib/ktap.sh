@@ -221,7 +221,8 @@ stops() {
 
 # end_daemon PID: dmring-host looks for leaks only if it ends in order
 end_daemon() {
-	{ kill -TERM "$1"; kill -CONT "$1"; } 2>/dev/null
+	# A later SIGCONT could cancel the stop for which LeakSanitizer waits without a limit.
+	{ kill -CONT "$1"; kill -TERM "$1"; } 2>/dev/null
 	until_true 60 has_exited "$1" || bad 'dmring-host does not end'
 }
 

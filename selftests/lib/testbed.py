@@ -39,8 +39,9 @@ def send_signal(pids: Iterable[int], number: int) -> None:
 
 def end_daemon(daemon: "subprocess.Popen[str]") -> None:
     """dmring-host looks for leaks only if it ends in order."""
-    daemon.terminate()
+    # A later SIGCONT could cancel the stop for which LeakSanitizer waits without a limit.
     daemon.send_signal(signal.SIGCONT)
+    daemon.terminate()
     daemon.wait(TIMEOUT)
 
 
