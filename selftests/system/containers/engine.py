@@ -34,10 +34,21 @@ def background(command):
     return process
 
 
-def later(seconds, action):
-    timer = threading.Timer(seconds, action)
-    cleanup.callback(timer.cancel)
-    timer.start()
+class DelayQueue:
+    """Runs actions in the order of the calls. Two timers alone may fire in either order."""
+
+    def __init__(self):
+        self.last = None
+
+    def add(self, seconds, action):
+        def run(previous):
+            if previous:
+                previous.join()
+            action()
+
+        self.last = threading.Timer(seconds, run, [self.last])
+        cleanup.callback(self.last.cancel)
+        self.last.start()
 
 
 def plug(port, netns, prefixes, enter=""):
@@ -80,6 +91,7 @@ class NameServer:
     def __init__(self):
         self.lag = 4  # seconds
         self.records = {}
+        self.updates = DelayQueue()
         self.dir = Path("names").absolute()
         self.dir.mkdir()
         self.process = background(f"dnsmasq -d -C /dev/null --no-resolv --no-hosts --local=/#/ "
@@ -93,7 +105,7 @@ class NameServer:
             self.process.send_signal(signal.SIGHUP)
             self.records[address] = names
 
-        later(self.lag, apply)
+        self.updates.add(self.lag, apply)
 
     def lookup(self, name):
         return {address for address, names in self.records.copy().items() if name in names}

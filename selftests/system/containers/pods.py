@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml
 
-from engine import IPV4, Container, NameServer, Network, later
+from engine import IPV4, Container, DelayQueue, NameServer, Network
 from ktap import ROOT, sh, until
 
 PROXY_LAG = 2  # seconds until a cluster IP stops leading to a pod
@@ -57,10 +57,15 @@ class Cluster:
         self.prefixes = [IPV4]  # DNS has the addresses of the first
         self.has_delays = False  # obey initialDelaySeconds and preStop
         self.endpoints = {}
+        self.endpoint_updates = DelayQueue()
         self.voters = copy.deepcopy(objects("StatefulSet")[0])
         self.voter_container = self.voters["spec"]["template"]["spec"]["containers"][0]
         self.files = dict(objects("ConfigMap")[0]["data"])
         self.secrets = {"key": new_key(), "token": new_key()}
+
+    def set_endpoint(self, address, services):
+        """Takes effect after the lag."""
+        self.endpoint_updates.add(PROXY_LAG, lambda: self.endpoints.update({address: services}))
 
     def backends(self, service):
         """The pods that a client of the service may reach"""
@@ -131,7 +136,7 @@ class Pod:
                  if is_ready or service["spec"].get("publishNotReadyAddresses")]
         own = [f"{self.name}.{name}" for name in names if name == self.owner.get("serviceName")]
         self.cluster.names.set(self.network.address, [*filter(is_headless, names), *own])
-        later(PROXY_LAG, lambda: self.cluster.endpoints.update({self.network.address: names}))
+        self.cluster.set_endpoint(self.network.address, names)
 
     def passes(self, kind, index=0):
         probe = self.specs[index].get(f"{kind}Probe")
