@@ -153,9 +153,10 @@ TEST(flight_sends_in_an_outage_what_the_links_can_soon_carry)
 	CHECK(sent_in_outage(125000000) > 32 << 20);
 }
 
+/* On this link, the 2 MiB of a new stream would take over 3 s. */
 TEST(flight_remembers_a_narrow_link_in_the_next_view)
 {
-	start(1250000, 3, 4096);
+	start(625000, 3, 4096);
 	stream(10);
 
 	p.r.origin->stable_seq = p.r.origin->have_seq;
