@@ -241,12 +241,15 @@ t_saved() {
 
 about[tables]='errors in the table are reported, and the real table has none'
 t_tables() {
+	local listed
 	repository "$plain" "$plain"
 	refused 2 'two parts have the name p/a' $check --list
 	echo "${suites/suites/suites -gone}" >selftests/release-parts
 	refused 2 'omits the suite gone' $check --list
 
-	matches 'the real table' '^all/unit +(pending|passed|failed) ' "$(RELEASE_RECORD=$tmp/record "$root/$check" --list)"
+	listed=$(RELEASE_RECORD=$tmp/record "$root/$check" --list)
+	matches 'the real table' '^all/unit +(pending|passed|failed) ' "$listed"
+	matches 'the number of parts' '^[0-9]{3}$' "$(grep -cE '^[^# ]+/' <<<"$listed")"
 }
 
 teardown() {
