@@ -152,7 +152,7 @@ void bench_server_quit(struct bench_client *c, struct bench_server *s);
 struct bench_end {
 	struct bench_client *c;
 	const struct bench_server *server;
-	char topic[BENCH_NAME_SIZE];
+	char topic[BENCH_TOPIC_SIZE];
 	__u64 asked;
 	void *reply;
 	size_t reply_len;

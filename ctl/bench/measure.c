@@ -265,7 +265,7 @@ static int run_test(struct test *t, unsigned int rounds)
 	__u64 topic = t->res->test == BENCH_CALLS ? 0 : bench_new_id();
 	unsigned int done;
 
-	bench_name(t->end.topic, topic);
+	bench_topic_name(t->end.topic, topic);
 	bench_show_progress(t->res, 0, rounds);
 	for (at = t->targets; at < t->targets_end; at++)
 		if (bench_server_start(t->c, at->server, topic))

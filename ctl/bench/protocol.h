@@ -24,6 +24,8 @@
 #define BENCH_MAGIC		0xff62656e63680001ULL
 #define BENCH_STATUS		"ringctl bench serve "	/* followed by the service */
 #define BENCH_NAME_SIZE		sizeof("bench.0123456789abcdef")
+/* A topic travels with each message, so it has the same length as those of bench/compare. */
+#define BENCH_TOPIC_SIZE	sizeof("bench.01234")
 #define BENCH_TIMEOUT_MAX_MS	600000
 
 enum bench_op {
@@ -70,10 +72,21 @@ struct bench_round {
 	struct bench_samples samples;
 };
 
-/* Writes the name of a service or topic to @to, and returns @to. */
+/* Writes the name of a service to @to, and returns @to. */
 static inline char *bench_name(char to[BENCH_NAME_SIZE], __u64 id)
 {
 	snprintf(to, BENCH_NAME_SIZE, "bench.%016llx", id);
+	return to;
+}
+
+/* Writes the name of a topic to @to, and returns @to. It has the highest 25 bits of @id. */
+static inline char *bench_topic_name(char to[BENCH_TOPIC_SIZE], __u64 id)
+{
+	static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
+
+	memcpy(to, "bench.01234", BENCH_TOPIC_SIZE);
+	for (char *digit = strchr(to, '0'); *digit; digit++, id <<= 5)
+		*digit = digits[id >> 59];
 	return to;
 }
 

@@ -126,13 +126,14 @@ static int serve(struct session *s)
 /* Returns 0 or -errno. */
 static int open_session(struct session *s, const char *ring)
 {
-	char name[BENCH_NAME_SIZE];
+	char name[BENCH_NAME_SIZE], topic[BENCH_TOPIC_SIZE];
 	int err = bench_join(&s->r, ring, -1);
 
 	if (!err)
 		err = bench_load_init(&s->load, 0);
 	if (!err && s->start.topic)
-		err = dmring_subscribe(s->r, bench_name(name, s->start.topic), sizeof(name) - 1, 0);
+		err = dmring_subscribe(s->r, bench_topic_name(topic, s->start.topic),
+				       sizeof(topic) - 1, 0);
 	return err ?: dmring_offer(s->r, bench_name(name, s->start.session), NULL);
 }
 

@@ -103,7 +103,7 @@ t_bench_fails() {
 	done
 
 	long_bench client latency timeout 60
-	eventually 60 output_has 'bench\.' ringctl topic show r
+	eventually 60 output_has ' bench\.[0-9a-v]{5}$' ringctl topic show r
 	run 0 send r topic "${output##* }" count 1 size 64
 	exits 1 client
 	errors_are client 'server on node 0 failed: .*lost, repeated or reordered'
