@@ -93,8 +93,8 @@ def serve(name, command, ring="fleet"):
     start(4, f"while :; do echo | ringctl call {ring} service {name}; sleep 0.05; done")
 
 
-def stopped_reader(host, topic):
-    reader = start(host, f"exec ringctl recv fleet topic {topic}")
+def stopped_reader(host, topic, words=""):
+    reader = start(host, f"exec ringctl recv fleet topic {topic} {words}")
     until(lambda: topic in on(host, "topic show fleet"), "the subscription")
     reader.send_signal(signal.SIGSTOP)
     until(lambda: sh(f"ps -o state= -p {reader.pid}").strip() == "T", "the stop")
@@ -208,6 +208,17 @@ def test_every_host_notices_a_reader_with_gaps():
 
     os.killpg(slow.pid, signal.SIGTERM)
     until(lambda: notices(1) == ("healthy", []), "the end of the notice")
+
+
+def test_idle_cache_hides_no_reader():
+    """Like a cache between lookups, the first reader is lossy and has the most lag."""
+    cache = stopped_reader(2, "invalidations", "lossy")
+    until(lambda: [r for r in top()["readers"] if r["lag_ms"] > 1000], "the lag of the cache")
+    reader = stopped_reader(5, "news")
+
+    readers = until(lambda: len(found := top()["readers"]) == 2 and found, "both readers")
+    equal([r["pid"] for r in readers], [reader.pid, cache.pid])
+    assert readers[0]["lag_ms"] < readers[1]["lag_ms"], readers
 
 
 def test_services_are_sorted():
