@@ -65,18 +65,14 @@ static int compare_field(struct json_object *a, struct json_object *b, const cha
 	return (left > right) - (left < right);
 }
 
-/* Such a reader delays no sender, and has missed nothing. An idle cache is one for hours. */
-static bool is_harmless(struct json_object *reader)
-{
-	return field_flag(reader, "lossy") && !field_number(reader, "gaps");
-}
-
+/* A lossy reader delays no sender, and an idle cache may lag for hours. */
 static int compare_readers(const void *left, const void *right)
 {
 	struct json_object *const *a = left, *const *b = right;
 
-	return is_harmless(*a) - is_harmless(*b) ?: compare_field(*b, *a, "lag_ms") ?:
-	       compare_field(*a, *b, "node") ?: compare_field(*a, *b, "id");
+	return field_flag(*a, "lossy") - field_flag(*b, "lossy") ?:
+	       compare_field(*b, *a, "lag_ms") ?: compare_field(*a, *b, "node") ?:
+	       compare_field(*a, *b, "id");
 }
 
 void lagging_sort(struct json_object *list)

@@ -27,10 +27,7 @@ struct json_object;
  */
 void lagging_add(struct json_object *list, struct json_object *members, __u64 node, bool is_admin);
 
-/*
- * Puts the most lag first, but lossy readers without gaps last.
- * The order reveals nothing beyond the fields.
- */
+/* Puts the most lag first, but lossy readers last. The order reveals nothing beyond the fields. */
 void lagging_sort(struct json_object *list);
 
 /* Returns a new, sorted array with the lagging readers of all hosts in @survey. */

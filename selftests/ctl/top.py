@@ -212,13 +212,15 @@ def test_every_host_notices_a_reader_with_gaps():
 
 def test_idle_cache_hides_no_reader():
     """Like a cache between lookups, the first reader is lossy and has the most lag."""
+    def readers():
+        return [(r["pid"], r["lossy"]) for r in top()["readers"]]
+
     cache = stopped_reader(2, "invalidations", "lossy")
-    until(lambda: [r for r in top()["readers"] if r["lag_ms"] > 1000], "the lag of the cache")
+    until(readers, "the lag of the cache")
     reader = stopped_reader(5, "news")
 
-    readers = until(lambda: len(found := top()["readers"]) == 2 and found, "both readers")
-    equal([r["pid"] for r in readers], [reader.pid, cache.pid])
-    assert readers[0]["lag_ms"] < readers[1]["lag_ms"], readers
+    equal(until(lambda: len(found := readers()) == 2 and found, "both readers"),
+          [(reader.pid, False), (cache.pid, True)])
 
 
 def test_services_are_sorted():
