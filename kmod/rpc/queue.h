@@ -206,7 +206,7 @@ static inline void dmring_queue_begin_batch(struct dmring_ring *ring)
 	if (!ring->rpc)
 		return;
 
-	ring->rpc->stats.taking_at = 0;
+	ring->rpc->stats.taking_at = DMRING_STATS_NO_TIME;
 	if (unlikely(ring->rpc->queue.needs_log)) {
 		ring->rpc->queue.needs_log = false;
 		dmring_rpc_retry_queue(ring);

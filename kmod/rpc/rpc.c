@@ -37,6 +37,7 @@ static void init_stats(struct dmring_stats_table *t)
 	INIT_LIST_HEAD(&t->class[true].entries);
 	list_add(&t->other.node, &t->all);
 	t->taking = &t->other.counts;
+	t->taking_at = DMRING_STATS_NO_TIME;
 }
 
 static size_t stats_bytes(const struct dmring_stats_table *t)

@@ -28,7 +28,7 @@ struct dmring_service {
 	struct list_head offers;	/* its servers, in round-robin order */
 	char name[DMRING_NAME_SIZE];
 	u64 serial;			/* rises along rpc->services */
-	struct dmring_call_stats *stats;	/* of that name, or NULL if not yet known */
+	struct dmring_call_stats *stats;	/* of that name once it was_served, or NULL */
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
@@ -203,7 +203,7 @@ static inline u16 dmring_rpc_version(struct dmring_ring *ring)
 /* The time for the statistics (ns). The calls of one batch of the pump share a reading. */
 static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
 {
-	if (!ring->pump.is_running || !ring->rpc->stats.taking_at)
+	if (!ring->pump.is_running || ring->rpc->stats.taking_at == DMRING_STATS_NO_TIME)
 		ring->rpc->stats.taking_at = ktime_get_ns();
 	return ring->rpc->stats.taking_at;
 }

@@ -80,8 +80,12 @@ static void release(struct dmring_call *c)
 static noinline void end_slowly(struct dmring_ring *ring, struct dmring_call *c, u32 error,
 				u32 flags)
 {
-	u64 now = dmring_rpc_batch_time(ring);
+	u64 now;
 
+	if (!c->counts || flags & DMRING_REPLY_MORE)
+		return;
+
+	now = dmring_rpc_batch_time(ring);
 	if (!(flags & DMRING_REPLY_RING) || !is_left_to_client(c->flags, error))
 		count(c->counts, outcome_of(error, flags), 1, now - c->begun_at, now);
 	release(c);
@@ -92,18 +96,15 @@ void dmring_stats_ended(struct dmring_ring *ring, struct dmring_call *c, u32 err
 	u64 now = ring->rpc->stats.taking_at;
 	struct dmring_call_counts *counts = c->counts;
 
-	if (!counts || flags & DMRING_REPLY_MORE)
-		return;
-
-	/* Most concurrent calls succeed in a batch that has already read the clock. */
-	if (error || flags & DMRING_REPLY_RING || !ring->pump.is_running || !now ||
-	    now >= counts->period_end) {
+	/* Most concurrent calls succeed in a batch that has read the clock, within the period. */
+	if (error || flags & (DMRING_REPLY_RING | DMRING_REPLY_MORE) || !counts ||
+	    !ring->pump.is_running || now >= counts->period_end) {
 		end_slowly(ring, c, error, flags);
 		return;
 	}
 
-	count(counts, DMRING_SUCCEEDED, 1, now - c->begun_at, now);
 	release(c);
+	count(counts, DMRING_SUCCEEDED, 1, now - c->begun_at, now);
 }
 
 void dmring_stats_left(struct dmring_member *m)

@@ -17,6 +17,7 @@
 
 #define DMRING_STATS_BUCKETS	256U
 #define DMRING_STATS_PERIOD_NS	(3ULL * NSEC_PER_SEC)
+#define DMRING_STATS_NO_TIME	U64_MAX	/* the clock was not read; later than any period */
 
 /* In the order of their netlink attributes */
 enum dmring_outcome {
@@ -64,7 +65,7 @@ struct dmring_stats_table {
 	struct dmring_stats_class class[2];
 	struct dmring_call_stats other;	/* for the names without an entry; first in @all */
 	struct dmring_call_counts *taking;	/* of the request that is being taken */
-	u64 taking_at;			/* ns: see dmring_rpc_batch_time(); 0 if not read */
+	u64 taking_at;			/* ns: see dmring_rpc_batch_time() */
 	struct hlist_head by_name[DMRING_STATS_BUCKETS];
 };
 
@@ -89,7 +90,7 @@ bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *servic
 static inline bool dmring_stats_reselect(struct dmring_stats_table *t, struct dmring_call_stats *s,
 					 u64 now)
 {
-	if (!s || !s->was_served)
+	if (!s)
 		return false;
 
 	t->taking = &s->counts;

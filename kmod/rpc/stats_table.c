@@ -143,18 +143,17 @@ static noinline void promote_if_served(struct dmring_ring *ring, struct dmring_c
 bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *service, const char *name,
 			 u64 now)
 {
-	struct dmring_call_stats *s = service ? service->stats : NULL;
+	struct dmring_call_stats *s = dmring_stats_find(ring, name);
 	struct dmring_stats_table *t = &ring->rpc->stats;
 
 	/* A name needs validating only if it is new. */
-	s = s ?: dmring_stats_find(ring, name);
 	if (!s && !dmring_service_name_ok(name))
 		return false;
 
 	s = s ?: add(ring, name, now);
 	if (s && !s->was_served)
 		promote_if_served(ring, s);
-	if (service)
+	if (service && s && s->was_served)
 		service->stats = s;
 
 	t->taking = s ? &s->counts : &t->other.counts;
