@@ -13,6 +13,7 @@
 #include "common/proto/json-parse.h"
 #include "common/util/nanoseconds.h"
 #include "host-lists.h"
+#include "lagging.h"
 
 #define WORST_MAX	128	/* objects */
 #define DUMP_TRIES	5
@@ -26,9 +27,15 @@ const struct out_field *const host_lists_fields[SURVEY_LISTS] = {
 	[SURVEY_SERVICES] = fields_service,
 };
 
+/* The order is that of lagging_sort(), so that idle caches displace no other lagging reader. */
 static __u64 rank_member(const struct nlattr *member)
 {
-	return attr_find_u32(member, DMRING_A_MEMBER_LAG_MS);
+	const struct nlattr *lossy = attr_find(member, DMRING_A_MEMBER_LOSSY);
+	__u64 lag_ms = attr_find_u32(member, DMRING_A_MEMBER_LAG_MS);
+
+	if (lag_ms < LAGGING_MS || (lossy && mnl_attr_get_u8(lossy)))
+		return lag_ms;
+	return lag_ms + UINT32_MAX;
 }
 
 static __u64 count_of(const struct nlattr *calls, __u16 type)

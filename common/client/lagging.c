@@ -5,8 +5,6 @@
 #include "common/proto/json-parse.h"
 #include "lagging.h"
 
-#define LAGGING_MS	250	/* a shorter lag may be the scheduler's */
-
 static const char *const public_fields[] = { "id", "pid", "comm", "lossy", "no_echo", NULL };
 static const char *const admin_fields[] = { "lag_ms", "backlog", "gaps", NULL };
 

@@ -18,6 +18,8 @@
 
 struct json_object;
 
+#define LAGGING_MS	250	/* a shorter lag may be the scheduler's */
+
 /* The process name of "ringctl top", which is no lagging reader even if it is stopped */
 #define LAGGING_TOP_COMM	"ringctl-top"
 

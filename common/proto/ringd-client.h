@@ -65,7 +65,7 @@
  *				if that list is cut; see common/client/lagging.h
  *			"totals"	an object: for each list, its length on that host
  *			"cut"	the names of the lists that are incomplete because of their size.
- *				For an "admin", such a list keeps the members with the most lag,
+ *				For an "admin", such a list keeps the first lagging readers,
  *				and the services with the most failed calls.
  *			"hidden"	the names of the lists that the user may not see; these
  *				are empty

@@ -31,7 +31,7 @@ LIBRARY = f"""
 import ctypes, signal
 lib = ctypes.CDLL("{ktap.ROOT}/ulib/libdmring.so")
 size = ctypes.c_size_t
-NO_ECHO, SEND_ONLY = 1, 2
+NO_ECHO, SEND_ONLY, LOSSY = 1, 2, 0x1000000
 class Options(ctypes.Structure):
     _fields_ = [("size", size), ("flags", ctypes.c_uint32), ("rest", ctypes.c_char * 52)]
 def attach(flags=0):
@@ -93,8 +93,8 @@ def serve(name, command, ring="fleet"):
     start(4, f"while :; do echo | ringctl call {ring} service {name}; sleep 0.05; done")
 
 
-def stopped_reader(host, topic, words=""):
-    reader = start(host, f"exec ringctl recv fleet topic {topic} {words}")
+def stopped_reader(host, topic):
+    reader = start(host, f"exec ringctl recv fleet topic {topic}")
     until(lambda: topic in on(host, "topic show fleet"), "the subscription")
     reader.send_signal(signal.SIGSTOP)
     until(lambda: sh(f"ps -o state= -p {reader.pid}").strip() == "T", "the stop")
@@ -211,16 +211,21 @@ def test_every_host_notices_a_reader_with_gaps():
 
 
 def test_idle_cache_hides_no_reader():
-    """Like a cache between lookups, the first reader is lossy and has the most lag."""
+    """Like caches between lookups, the first readers are lossy and have the most lag."""
     def readers():
         return [(r["pid"], r["lossy"]) for r in top()["readers"]]
 
-    cache = stopped_reader(2, "invalidations", "lossy")
-    until(readers, "the lag of the cache")
-    reader = stopped_reader(5, "news")
+    caches = program(2, "import resource\nresource.setrlimit(7, (resource.getrlimit(7)[1],) * 2)\n"
+                        "for _ in range(1200): subscribe(attach(LOSSY), b'keys')\n"
+                        "publish(attach(SEND_ONLY), b'keys')\nsignal.pause()")
+    until(lambda: len(readers()) > 500, "the lag of the caches", pause=1)
+    reader = stopped_reader(2, "news")
 
-    equal(until(lambda: len(found := readers()) == 2 and found, "both readers"),
-          [(reader.pid, False), (cache.pid, True)])
+    # ringd may answer with a snapshot that is 250 ms old.
+    until(lambda: any(m["pid"] == reader.pid and m["lag_ms"] > 1500 for m in members(2)), "a lag")
+    found = until(lambda: len(found := readers()) > 500 and found, "an answer of host 2")
+    equal(found[:2], [(reader.pid, False), (caches.pid, True)])
+    assert len(found) < 1200, "the list of members is not cut"
 
 
 def test_services_are_sorted():
