@@ -87,12 +87,12 @@ def call(w, node, name, count, words=""):
 
 
 @contextlib.contextmanager
-def subscribed(w, topic):
+def subscribed(w, topic, words=""):
     def topics():
         return json.loads(w.hosts[5].run("ringctl -j topic show fleet"))
 
     until(lambda: not topics(), "the previous reader to leave")
-    with running(w, 5, f"ringctl recv fleet topic {shlex.quote(topic)}") as reader:
+    with running(w, 5, f"ringctl recv fleet topic {shlex.quote(topic)} {words}") as reader:
         until(topics, "the subscription")
         yield reader
 
@@ -427,6 +427,16 @@ def test_page_shows_each_trouble(w):
             until(lambda: re.search(r"host 4\t(no answer|dead)\t0\t–", page.text("#hosts")))
             says(page, "#sources", "calls from 4 of 5 hosts")
             capture(page, "silent")
+    page.close()
+
+
+@in_browser
+def test_page_marks_a_lossy_reader(w):
+    page = open_page(w)
+
+    with subscribed(w, "keys", "lossy") as reader:
+        make_lag(w, reader, "keys")
+        says(page, "#lagging", f"host 5\tringctl (lossy)\t{reader.pid}")
     page.close()
 
 

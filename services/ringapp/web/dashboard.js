@@ -330,7 +330,7 @@ function showLists(ring, members) {
 function showLagging(readers) {
 	byId("readers").hidden = !readers.length;
 	showTable("lagging", readers.map(m => ({
-		host: hostName(m.node), program: m.comm, pid: m.pid, member: m.id,
+		host: hostName(m.node), program: m.lossy ? `${m.comm} (lossy)` : m.comm, pid: m.pid, member: m.id,
 		lag: marked("warn", duration(1000 * m.lag_ms)), gaps: m.gaps,
 	})));
 }
