@@ -135,12 +135,11 @@ t_checks() {
 # Hosts 2 and 3 must outlive the module.
 start_cluster() {
 	local h
-	conf 3 quorum majority dead 3000
+	conf 3 quorum majority dead $((3000 * slower))
 	for h in 2 3; do
 		member $h "daemon$h" host/dmring-host serve @other
 		DMRING_HOST=@other eventually 60 on $h ringctl ring show
 		DMRING_HOST=@other ringd_start $h
-		DMRING_HOST=@other member $h "ledger$h" "$ledger" v $h
 	done
 
 	start_ringd="$ringd -c $tmp/conf -d $tmp/state1 >>$tmp/ringd1 2>&1 & echo \$! >$tmp/pid"
@@ -148,8 +147,12 @@ start_cluster() {
 	on 1 sh -c "$start_ringd"
 	defer sh -c "$stop_ringd"
 
-	member 1 ledger1 "$ledger" v 1
+	# On the debug kernel, programs that retry their attach would starve the first view change.
 	eventually 120 in_view 1 '1 2 3'
+	member 1 ledger1 "$ledger" v 1
+	for h in 2 3; do
+		DMRING_HOST=@other member $h "ledger$h" "$ledger" v $h
+	done
 	expect_progress ledger1
 }
 
