@@ -341,9 +341,10 @@ static struct dmring *limited_client(void)
 	struct dmring *r;
 
 	ASSERT_TRUE(rig_write_file(CGROUP "/small/cgroup.procs", "0"));
-	ASSERT_EQ(0, seteuid(BOB));
+	/* Memory is charged to the real user ID. */
+	ASSERT_EQ(0, setresuid(BOB, BOB, ROOT));
 	ASSERT_EQ(0, try_attach_with(&r, "r", opts));
-	ASSERT_EQ(0, seteuid(ROOT));
+	ASSERT_EQ(0, setresuid(ROOT, ROOT, ROOT));
 	ASSERT_TRUE(rig_write_file(CGROUP "/cgroup.procs", "0"));
 	start_calls(r, "large", LARGE_REPLIES / 2, 0, -1);
 	return r;
