@@ -27,7 +27,7 @@ const struct out_field *const host_lists_fields[SURVEY_LISTS] = {
 	[SURVEY_SERVICES] = fields_service,
 };
 
-/* The order is that of lagging_sort(), so that idle caches displace no other lagging reader. */
+/* The order is that of lagging_sort(), so that idle caches displace no lossless reader. */
 static __u64 rank_member(const struct nlattr *member)
 {
 	const struct nlattr *lossy = attr_find(member, DMRING_A_MEMBER_LOSSY);

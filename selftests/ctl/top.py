@@ -28,12 +28,14 @@ import ktap  # noqa: E402
 from ktap import equal, has, sh, until  # noqa: E402
 
 LIBRARY = f"""
-import ctypes, signal
+import ctypes, resource, signal
 lib = ctypes.CDLL("{ktap.ROOT}/ulib/libdmring.so")
 size = ctypes.c_size_t
 NO_ECHO, SEND_ONLY, LOSSY = 1, 2, 0x1000000
 class Options(ctypes.Structure):
     _fields_ = [("size", size), ("flags", ctypes.c_uint32), ("rest", ctypes.c_char * 52)]
+def allow_many_members():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 def attach(flags=0):
     handle, options = ctypes.c_void_p(), Options(ctypes.sizeof(Options), flags)
     assert not lib.dmring_attach(ctypes.byref(handle), b"fleet", ctypes.byref(options))
@@ -215,7 +217,7 @@ def test_idle_cache_hides_no_reader():
     def readers():
         return [(r["pid"], r["lossy"]) for r in top()["readers"]]
 
-    caches = program(2, "import resource\nresource.setrlimit(7, (resource.getrlimit(7)[1],) * 2)\n"
+    caches = program(2, "allow_many_members()\n"
                         "for _ in range(1200): subscribe(attach(LOSSY), b'keys')\n"
                         "publish(attach(SEND_ONLY), b'keys')\nsignal.pause()")
     until(lambda: len(readers()) > 500, "the lag of the caches", pause=1)
@@ -348,7 +350,7 @@ def test_million_topics():
 def test_long_lists_are_cut():
     """MEMBERS and TOPICS in the environment make the lists longer."""
     count, topics = int(os.environ.get("MEMBERS", 1200)), int(os.environ.get("TOPICS", 5000))
-    program(2, "import resource\nresource.setrlimit(7, (resource.getrlimit(7)[1],) * 2)\n"
+    program(2, "allow_many_members()\n"
                f"senders = [attach(SEND_ONLY) for _ in range({count - 1})]\nr = attach()\n"
                f"for i in range({topics}): subscribe(r, b'topic/%d' % i)\nsignal.pause()")
     until(lambda: survey("topic")[1].get("totals") == {"subscriptions": topics}, "all topics",
