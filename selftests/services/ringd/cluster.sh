@@ -92,7 +92,7 @@ key_step() {
 	set_keys "$@"
 	for h in 1 2 3; do
 		reload $h
-		matches "the log of host $h" "v: $pattern" "$(<"$tmp/ringd$h")"
+		expect_log $h "v: $pattern"
 		# Continue when the links are up again.
 		until_true 10 state_is $h v closed
 	done
