@@ -248,6 +248,7 @@ SEEDS ?= 1000000
 sim: sim-schedules sim-large
 
 sim-schedules: simulators
+	$(MAKE) $(J) -s -C protocol/sim tuned
 	$(MAKE) $(J) --output-sync sim-majority sim-ringd sim-protocol sim-tables sim-impaired
 
 sim-large: simulators
@@ -260,14 +261,15 @@ simulators:
 
 # $(call schedules,N): the options for an Nth of the schedules. Adjacent ranges stay adjacent.
 schedules = -s $$((($(or $(SEED),1) - 1) / $1 + 1)) -n $$(($(SEEDS) / $1))
+SIM = $(TOP)/build/sim-tuned/sim-tuned
 sim-protocol:
-	protocol/sim/sim $(call schedules,1)
+	$(SIM) $(call schedules,1)
 sim-ringd:
-	protocol/sim/sim -r $(call schedules,1)
+	$(SIM) -r $(call schedules,1)
 sim-majority:
-	protocol/sim/sim -r -m $(call schedules,1)
+	$(SIM) -r -m $(call schedules,1)
 sim-impaired:
-	protocol/sim/sim -i $(call schedules,500)
+	$(SIM) -i $(call schedules,500)
 sim-tables:
 	services/table/sim/sim $(call schedules,10)
 

@@ -48,6 +48,21 @@ check-large:
 	$(LARGE_OUT)/sim -h 128 $(LARGE)
 	$(LARGE_OUT)/sim -l -h 128 $(LARGE)
 
+# A build for long runs. With the profile of a short run, it takes about 30 % less time. The
+# ordinary build reports the warnings, because link-time optimisation adds false ones.
+TUNED_OUT := ../../../build/sim-tuned
+build_tuned = $(MAKE) -B OUT=$(TUNED_OUT) CFLAGS="$(CFLAGS) -O3 -flto=auto -w $1" all
+tuned: $(TUNED_OUT)/sim-tuned
+$(TUNED_OUT)/sim-tuned: $(OUT)/sim
+	rm -rf $(TUNED_OUT)
+	mkdir -p $(TUNED_OUT)
+	+$(call build_tuned,-fprofile-generate)
+	for options in '-n 300' '-r -n 300' '-r -m -n 300' '-i -n 5'; do \
+		output=$$($(TUNED_OUT)/sim $$options) || { echo "$$output"; exit 1; }; \
+	done
+	+$(call build_tuned,-fprofile-use)
+	mv $(TUNED_OUT)/sim $@
+
 mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mutants.list ./sim -n 3000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/coordinator.list ./sim -r -n 10000 -q
@@ -58,4 +73,4 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/zones.list ./sim -i -2 -z -n 1000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/hops.list ./sim -l -n 24 -q
 
-.PHONY: check-large mutants
+.PHONY: check-large tuned mutants
