@@ -120,8 +120,10 @@ static void send(struct daemon *from, u32 node, const u8 *data, u32 len)
 static void check_durable(struct daemon *d, const struct report *r)
 {
 	const struct persistent_state *disk = &d->disk;
-	bool has_promised = r->leader && r->live && r->phase == DMRING_PHASE_PREPARED &&
-			    !r->gave_up && r->number == disk->view.number + 1;
+	/* After "partition continue", a joiner's own view can have the number of the leader's. */
+	bool has_vote = r->live && !r->gave_up && !d->w->host[d->no].core.change.joins;
+	bool has_promised = has_vote && r->leader && r->phase == DMRING_PHASE_PREPARED &&
+			    r->number == disk->view.number + 1;
 
 	if (r->view.number != disk->view.number || r->cluster_id != disk->cluster_id)
 		return;
