@@ -120,6 +120,12 @@ def fill_pipe(reader):
     os.close(writer)
 
 
+def note_kill(pid):
+    # While a process exits, only root may read its descriptors.
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError, PermissionError):
+        killed_at.setdefault(Path(f"/proc/{pid}/fd/1").readlink().name, now())
+
+
 def send_signal(pids, number):
     with signal_lock:
         if number == signal.SIGSTOP:
@@ -128,9 +134,9 @@ def send_signal(pids, number):
             paused.difference_update(pids)
 
     for pid in pids:
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            if number == signal.SIGKILL:
-                killed_at.setdefault(Path(f"/proc/{pid}/fd/1").resolve().name, now())
+        if number == signal.SIGKILL:
+            note_kill(pid)
+        with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
 
 
