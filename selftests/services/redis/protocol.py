@@ -219,6 +219,7 @@ def test_pubsub_counts_the_whole_ring(w):
           [[[b"new%d" % n, 1], b"%d" % n] * 2 for n in range(8)])
     extra.process.signal("STOP")
     equal([asker.call("PUBSUB", "NUMSUB", "n.all")[1] for _ in range(3)], [3] * 3)
+    until(lambda: "does not answer" in w.three.process.output())
     equal(w.three.process.output().count("does not answer"), 1)
     extra.process.signal("CONT")
     until(lambda: asker.call("PUBSUB", "NUMSUB", "n.all")[1] == 4)
