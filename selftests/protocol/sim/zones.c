@@ -125,6 +125,10 @@ static void check_sides(const struct trial *t)
 	u128 base = latest_members(t->w), follower = latest_members(t->ring[FOLLOWER].w);
 	u16 a, b;
 
+	/* A drained host is only in a ring that needs it for the quorum. */
+	if (daemon_coordinator(t->w, t->victim)->leaves)
+		base &= ~HOST_BIT(t->victim) | follower;
+
 	for (a = 0; a < t->w->o.hosts; a++)
 		for (b = 0; b < t->w->o.hosts; b++)
 			if (base & ~follower & HOST_BIT(a) && follower & ~base & HOST_BIT(b) &&
