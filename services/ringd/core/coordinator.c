@@ -400,6 +400,10 @@ static void check_recovered(struct coordinator *c)
 
 	if (!c->degraded_at || !is_healthy(c))
 		return;
+	/* The links can return before the reports from the outage are replaced. */
+	if (outage_is_recent(c) && c->plan.action == PLAN_WAIT)
+		return;
+
 	for (i = 0; i < c->count; i++)
 		if (detector_state(c, i) == HOST_UNCERTAIN &&
 		    !votes_has(&c->votes, c->known[i].node))

@@ -14,15 +14,19 @@ static u64 silence_limit(const struct coordinator *c)
 	return max(c->cfg.dead / 4, 2 * detector_round_interval(c)) + 2 * c->lag;
 }
 
-/* The wait is no longer than the outage, so a voter that keeps stalling cannot prolong it. */
+/*
+ * The wait is no longer than the outage, so a voter that keeps stalling cannot prolong it. A short
+ * silence after a long outage does not end the earlier wait.
+ */
 static void note_outage(struct coordinator *c)
 {
 	struct outage *o = &c->outage;
 	u64 length = min(c->now - o->quorum_at, c->now - c->degraded_at + c->cfg.dead);
+	u64 left = outage_is_recent(c) ? o->at + o->wait - c->now : 0;
 	u16 i;
 
 	o->at = c->now;
-	o->wait = min(length, detector_reply_timeout(c));
+	o->wait = max(left, min(length, detector_reply_timeout(c)));
 
 	for (i = 0; i < c->count; i++)
 		if (c->known[i].probe.result != PROBE_OK)
