@@ -61,10 +61,13 @@ static u64 interval(const struct coordinator *c, u16 i)
 		return max(base, search_interval(c, k));
 	if (!k->outdated)
 		return rest_is_agreed(c, k) ? max(base, rest_interval(c)) : base;
-	/* Only the leader of a view change needs to see its steps. */
-	if (c->votes.k.phase != DMRING_PHASE_RUN && c->votes.leader)
-		return k->node == c->votes.leader ? 0 : base;
-	return i == c->plan.leader ? 0 : min(base, c->round);
+	if (c->votes.k.phase == DMRING_PHASE_RUN || !c->votes.leader)
+		return i == c->plan.leader ? 0 : min(base, c->round);
+	if (k->node == c->votes.leader)
+		return 0;
+
+	/* Only the leader needs to see the steps. A slow write must keep the others from leading. */
+	return report_of(c, c->self)->is_writing ? min(base, c->round) : base;
 }
 
 /* A host that sees no fault reports too rarely, unless it is asked to reply. */
