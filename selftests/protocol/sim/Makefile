@@ -17,11 +17,12 @@ RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 RARE_8 := 8722 11299 19965
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
-# Two disks on either side of the limit for a slow one
-RARE_PAIRS := 107 197 287
-# A follower that is faster than its base, failed paths that are found late, and a drain that
-# makes the ends of one neighbours
-RARE_ZONES := 93 222 240 294 361
+# Two disks on either side of the limit for a slow one (three seeds), a short silence after an
+# outage, links that return before the reports, and a second write after a long first one
+RARE_PAIRS := 107 197 287 183 908 1837
+# A follower that is faster than its base, failed paths that are found late, a drain that
+# makes the ends of one neighbours, and a slow disk that has missed the install step
+RARE_ZONES := 93 222 240 294 361 877
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 

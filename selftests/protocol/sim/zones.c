@@ -136,6 +136,22 @@ static void check_sides(const struct trial *t)
 				sim_fail(t->w, "the rings are on different sides", b + 1, "");
 }
 
+/* This also holds if the winners are no majority, unless a disk needs seconds for each write. */
+static void check_progress(const struct trial *t)
+{
+	const struct ring *base = &t->ring[BASE], *follower = &t->ring[FOLLOWER];
+	u128 kept = latest_members(base->w) & latest_members(follower->w) & ~t->troubled;
+	u16 i;
+
+	for (i = 0; i < t->w->o.hosts; i++)
+		if (t->w->host[i].write_time > SECOND)
+			return;
+
+	for (i = 0; i < t->w->o.hosts; i++)
+		if (kept & HOST_BIT(i) && base->ran_at[i] > follower->ran_at[i] + 2 * PAUSE_MAX)
+			sim_fail(t->w, "the follower stands still beside its base ring", i + 1, "");
+}
+
 /*
  * The network
  */
@@ -305,6 +321,7 @@ static void try_troubles(struct trial *t)
 	run_for(t, t->cut_at + CUT_TIME - 2 * STEP - w->now);
 
 	check_sides(t);
+	check_progress(t);
 	winners = find_winners(t);
 	if (2 * count_hosts(winners) > w->o.hosts)
 		for_each_ring(r, t)

@@ -307,9 +307,11 @@ static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	const struct report *r = report_of(c, i);
 
+	/* Other hosts may wait for this host's slow disk, although its own plan does without it. */
+	if (i != c->self && !may_take_part(c, p, i))
+		return false;
 	/* A host that cannot hear this one may never get the step, and is not waited for. */
-	if (!may_take_part(c, p, i) || report_same_view(&r->view, &p->base) ||
-	    report_misses(r, c->known[c->self].node))
+	if (report_same_view(&r->view, &p->base) || report_misses(r, c->known[c->self].node))
 		return false;
 	/* With quorum majority, a restarted host learns the view by itself. */
 	return can_install(p, r) ||
