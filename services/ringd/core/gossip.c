@@ -66,7 +66,7 @@ static u64 interval(const struct coordinator *c, u16 i)
 	if (k->node == c->votes.leader)
 		return 0;
 
-	/* Only the leader needs to see the steps. A slow write must keep the others from leading. */
+	/* Only the leader needs the steps. A slow write must keep the others from leading. */
 	return report_of(c, c->self)->is_writing ? min(base, c->round) : base;
 }
 
