@@ -28,6 +28,7 @@ PEER = ROOT / "selftests/ulib/connect/peer"
 HERE = Path(__file__).resolve().parent
 STARTS = {"c": PEER, "go": f"env LD_LIBRARY_PATH={ROOT}/ulib {HERE}/go/peer",
           "node": f"node {HERE}/peer.mjs"}
+PATTERN = "selftests/(ulib/connect|system/chaos|system/chaos/go)/peer"  # of all command lines
 INTERVAL_S = 1
 SILENCE_S = 40  # A call to a host that has failed can take its whole timeout of 30 s.
 GROWTH_KIB = 16 << 10

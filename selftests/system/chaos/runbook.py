@@ -7,6 +7,7 @@ import time
 
 import cluster
 import fleet
+import programs
 from cluster import DEFAULT_DEAD, KEY, TABLES, TMP, event, members, now
 from ktap import sh
 
@@ -57,7 +58,7 @@ class Operator:
         shown = json.loads(host.ctl(f"-j member show {ring}", 8).stdout or "[]")
 
         # An eviction is final, and the ordinary programs must never end.
-        ordinary = host.find("selftests/ulib/connect/peer")
+        ordinary = host.find(programs.PATTERN)
         shown = [m for m in shown if m["pid"] not in ordinary]
         for member in [m for m in shown if m["pid"] in pids or not pids][:1]:
             self.attempt(f"member evict {ring} {member['id']}", host)
