@@ -15,6 +15,8 @@ RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 # The same with protocol 8: two hosts that each miss a different host, twice, and a host
 # that has accepted the hosts of the next view with an earlier cut
 RARE_8 := 8722 11299 19965
+# A leader with a slow disk, whose first requests are lost
+RARE_9 := 196304
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
 # Two disks on either side of the limit for a slow one (three seeds), a short silence after an
@@ -33,6 +35,7 @@ check: all
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
 	for seed in $(RARE); do $(OUT)/sim -r -m -p 6 -s $$seed -n 1 || exit; done
 	for seed in $(RARE_8); do $(OUT)/sim -r -m -p 8 -s $$seed -n 1 || exit; done
+	for seed in $(RARE_9); do $(OUT)/sim -r -m -p 9 -s $$seed -n 1 || exit; done
 	for seed in $(RARE_MERGES); do $(OUT)/sim -r -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))

@@ -355,8 +355,11 @@ bool leader_run(struct coordinator *c)
 {
 	struct plan *p = &c->plan;
 
-	if (votes_wait(&c->votes))
+	/* No request is repeated meanwhile, so a host that has lost one is not deaf. */
+	if (votes_wait(&c->votes)) {
+		detector_forget_requests(c);
 		return true;
+	}
 
 	if (c->step == REQ_NONE)
 		rules_plan(c, p);
