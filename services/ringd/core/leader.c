@@ -145,6 +145,9 @@ static bool all_done(const struct coordinator *c)
 /* Has another leader obtained a higher promise from this host, or installed the view on it? */
 static bool is_preempted(const struct coordinator *c, const struct report *r)
 {
+	/* The requests for a first view have no cluster ID yet. */
+	if (r->cluster_id && !c->request.cluster_id)
+		return true;
 	if (r->cluster_id == c->request.cluster_id && r->view.number >= c->request.rec.number)
 		return true;
 	return r->number == c->request.rec.number &&
