@@ -476,6 +476,7 @@ static void hang_in_step(u8 step)
 {
 	start(HOSTS, true);
 	host(5)->r.leaves = true;
+	c->request.cluster_id = c->votes.disk.cluster_id;
 	c->request.rec = next_record();
 	c->attempt = c->request.rec.attempt;
 	c->step = step;
