@@ -502,6 +502,37 @@ TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_th
 	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
 }
 
+TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
+{
+	struct report *joiner;
+
+	start(HOSTS - 1, true);
+	c->plan.role[HOSTS - 1] = ROLE_JOINS;
+	for (u16 i = 0; i < HOSTS - 1; i++)
+		c->plan.role[i] = ROLE_STAYS;
+	c->request.cluster_id = c->votes.disk.cluster_id;
+	c->request.rec.number = 5;
+	c->request.rec.attempt = 3;
+	c->attempt = 3;
+	c->step = REQ_PREPARE;
+	c->step_at = c->now;
+	c->resend_at = NEVER;
+
+	joiner = &host(HOSTS)->r;
+	joiner->number = 5;
+	joiner->attempt = 3;
+	joiner->leader = 1;
+	joiner->phase = DMRING_PHASE_PREPARED;
+	joiner->write_ms = SLOW_WRITE_MS;
+	leader_run(c);
+	CHECK(c->step == REQ_PREPARE);
+
+	joiner->write_ms++;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 5 has a slow disk"));
+}
+
 /* The reports of releases before 1.4 have no write time. */
 TEST(a_writing_host_is_silent_only_towards_old_hosts)
 {

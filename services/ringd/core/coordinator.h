@@ -458,7 +458,7 @@ const char *describe_exclusion(const struct coordinator *c, const struct known_h
 void describe_attempt(const struct coordinator *c);
 
 /* Logs that the first attempt ended early because of the host at index @i. */
-void describe_failure(const struct coordinator *c, u16 i, bool is_lossy);
+void describe_failure(const struct coordinator *c, u16 i, const char *cause);
 
 /* Logs that host @node has an outdated state file. */
 void describe_rollback(const struct coordinator *c, u32 node);

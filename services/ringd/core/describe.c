@@ -82,7 +82,7 @@ void describe_attempt(const struct coordinator *c)
 	c->ops->log(c->host, text);
 }
 
-void describe_failure(const struct coordinator *c, u16 i, bool is_lossy)
+void describe_failure(const struct coordinator *c, u16 i, const char *cause)
 {
 	char text[COORDINATOR_TEXT_SIZE] = "";
 	u32 node = c->known[i].node;
@@ -94,14 +94,9 @@ void describe_failure(const struct coordinator *c, u16 i, bool is_lossy)
 	if (c->step == REQ_INSTALL)
 		describe_append(text, "no longer waiting for host %u to confirm view %u", node,
 				c->plan.number);
-	else if (is_lossy)
-		describe_append(text, "attempt %u at view %u failed: host %u loses packets",
-				c->attempt, c->plan.number, node);
 	else
-		describe_append(text,
-				"attempt %u at view %u failed: host %u did not complete the %s step",
-				c->attempt, c->plan.number, node,
-				c->step == REQ_FILL ? "fill" : "prepare");
+		describe_append(text, "attempt %u at view %u failed: host %u %s", c->attempt,
+				c->plan.number, node, cause);
 	c->ops->log(c->host, text);
 }
 

@@ -63,12 +63,18 @@ static u16 count_running(const struct coordinator *c)
 	return n;
 }
 
+/* The attempt has not stopped any host of the current view yet. */
+static bool is_harmless(const struct coordinator *c)
+{
+	return c->step == REQ_PREPARE && count_running(c) == c->plan.base.count;
+}
+
 /* A running ring is not stopped until the joining hosts have shown that they respond. */
 static bool awaits_joiners(const struct coordinator *c)
 {
 	u16 i;
 
-	if (c->step != REQ_PREPARE || count_running(c) != c->plan.base.count)
+	if (!is_harmless(c))
 		return false;
 	for (i = 0; i < c->count; i++)
 		if (c->plan.role[i] == ROLE_JOINS && !is_done(c, i))
@@ -197,8 +203,9 @@ static bool is_obstacle(const struct coordinator *c, u16 i)
 {
 	if (has_become_lossy(c, i))
 		return true;
+	/* If a joining host's promise was slow, the ring would be stopped for a fill that fails. */
 	if (is_done(c, i))
-		return false;
+		return is_harmless(c) && has_become_slow(c, i);
 
 	/* This also ends an install step, or a hung disk would keep the leader from a new plan. */
 	return has_become_slow(c, i) || detector_state(c, i) == HOST_MISSING ||
@@ -227,10 +234,22 @@ static u16 find_awaited(const struct coordinator *c)
 	return i;
 }
 
+/* What the log says about host @i, which has made the attempt fail */
+static const char *cause_of_failure(const struct coordinator *c, u16 i)
+{
+	if (has_become_lossy(c, i))
+		return "loses packets";
+	if (is_done(c, i))
+		return "has a slow disk";
+
+	return c->step == REQ_FILL ? "did not complete the fill step" :
+				     "did not complete the prepare step";
+}
+
 /* @i: the host that is the cause */
 static void abort_attempt(struct coordinator *c, u16 i)
 {
-	describe_failure(c, i, has_become_lossy(c, i));
+	describe_failure(c, i, cause_of_failure(c, i));
 	end_attempt(c, c->step == REQ_INSTALL);
 }
 
