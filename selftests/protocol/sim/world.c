@@ -251,9 +251,12 @@ static void step(struct world *w)
 /* ringd paces its datagrams by a round of N * N ms. A large ring needs several to recover. */
 static u64 extra_time(const struct world *w)
 {
-	/* A host that the quorum needs may have to learn a view, and to vote on two more. */
+	/*
+	 * A preempted attempt and two view changes take eight writes. A leader repeats no request
+	 * while it writes, so its write and that of another host may follow each other.
+	 */
 	if (w->o.f.disks)
-		return 12 * SIM_WRITE_MAX;
+		return 16 * SIM_WRITE_MAX;
 
 	return is_large(w) && w->o.shipped ? 8 * MS * w->o.hosts * w->o.hosts : 0;
 }
