@@ -274,6 +274,12 @@ static int install(void *host, u32 number, u32 attempt)
 	return host_install(host_of(host), number, attempt);
 }
 
+/* Lasting faults must be steady. A disk that crosses the limit is a reason for a view change. */
+static u64 write_jitter(struct world *w, u64 time)
+{
+	return w->o.lingers && w->quiet ? 0 : below(w, time / 8 + 1);
+}
+
 static int store(void *host, const struct persistent_state *m)
 {
 	struct daemon *d = host;
@@ -288,7 +294,7 @@ static int store(void *host, const struct persistent_state *m)
 
 	d->writing = *m;
 	d->writing_since = d->w->now;
-	d->written_at = d->w->now + time + below(d->w, time / 8 + 1);
+	d->written_at = d->w->now + time + write_jitter(d->w, time);
 	return -EINPROGRESS;
 }
 
