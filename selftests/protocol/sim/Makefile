@@ -15,9 +15,9 @@ RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 # The same with protocol 8: two hosts that each miss a different host, twice, and a host
 # that has accepted the hosts of the next view with an earlier cut
 RARE_8 := 8722 11299 19965
-# The same with protocol 9: a leader with a slow disk whose first requests are lost, and a leader
-# of the first view that another one has overtaken
-RARE_9 := 196304 221218
+# The same with protocol 9: a leader with a slow disk whose first requests are lost, a leader of the
+# first view that another one has overtaken, and a host with broken links that has the last record
+RARE_9 := 196304 221218 651098
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
 # Two disks on either side of the limit for a slow one (three seeds), a short silence after an

@@ -264,6 +264,57 @@ static struct dmring_view_record next_record(void)
 	return rec;
 }
 
+static void report_broken_link(u32 from, u32 to)
+{
+	struct report *r = &host(from)->r;
+
+	r->probe[r->probes++] = (struct probe_report){ to, PROBE_TIMEOUT, true };
+}
+
+/* Only host 2 has accepted a record, which omits it. Host 4 has broken links. */
+static struct dmring_view_record leave_record_undecided(void)
+{
+	struct dmring_view_record rec;
+
+	start(HOSTS, false);
+	host(2)->r.leaves = true;
+	rec = next_record();
+	rec.attempt = 4;
+
+	host(2)->r.leaves = false;
+	host(2)->r.accepted = rec;
+	host(2)->r.next_voters = c->plan.next_voters;
+	report_broken_link(4, 1);
+	report_broken_link(4, 3);
+	return rec;
+}
+
+TEST(an_attempt_proposes_the_later_record_of_a_host_with_broken_links)
+{
+	struct dmring_view_record later = leave_record_undecided(), proposed;
+
+	later.attempt++;
+	later.sequencer = 3;
+	host(4)->r.accepted = later;
+	host(4)->r.next_voters = c->plan.next_voters;
+
+	proposed = next_record();
+	CHECK(report_same_record(&proposed, &later) && proposed.sequencer == 3);
+}
+
+TEST(an_attempt_does_not_depend_on_the_only_host_that_has_accepted_its_record)
+{
+	struct dmring_view_record undecided = leave_record_undecided(), proposed;
+
+	host(4)->r.miss[host(4)->r.misses++] = 2;
+	impair(2, IMPAIRMENT_STALLS, 0);
+
+	rules_plan(c, &c->plan);
+	CHECK(c->plan.action == PLAN_CHANGE && !c->plan.role[1]);
+	CHECK(record_build(c, &c->plan, 6, &proposed));
+	CHECK(report_same_record(&proposed, &undecided));
+}
+
 TEST(the_sequencer_is_a_healthy_host_if_there_is_one)
 {
 	start(HOSTS, true);

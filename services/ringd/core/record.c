@@ -15,8 +15,7 @@ static bool disproves(const struct report *r, const struct dmring_view_record *r
 	return dmring_view_next_host(rec, r->node) && !report_same_record(&r->accepted, rec);
 }
 
-/* The voting participant that has accepted the record with the highest attempt, or NULL */
-static const struct report *find_last(const struct coordinator *c, const struct plan *p)
+const struct report *record_find_last(const struct coordinator *c, const struct plan *p)
 {
 	const struct report *best = NULL, *r;
 	u16 i;
@@ -34,7 +33,7 @@ static const struct report *find_last(const struct coordinator *c, const struct 
 /* Only participants can disprove the record: other hosts may still accept it. */
 const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p)
 {
-	const struct report *last = find_last(c, p);
+	const struct report *last = record_find_last(c, p);
 	u16 i;
 
 	for (i = 0; i < c->count && last && last->accepted.attempt & 1; i++)
@@ -111,12 +110,13 @@ static void build_new(const struct coordinator *c, const struct plan *p,
 	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
 }
 
-static bool is_last(const struct coordinator *c, const struct plan *p)
+/* The last accepted record is always safe. If the quorum has accepted none, any record is. */
+static bool is_safe(const struct coordinator *c, const struct plan *p)
 {
-	const struct report *last = find_last(c, p);
+	const struct report *last = record_find_last(c, p);
 
-	return last && report_same_record(&last->accepted, &p->rec) &&
-	       voters_same(&last->next_voters, &p->next_voters);
+	return !last || (report_same_record(&last->accepted, &p->rec) &&
+			 voters_same(&last->next_voters, &p->next_voters));
 }
 
 /* Such a host still promises, but every kernel would reject a record that lets it stay. */
@@ -135,8 +135,7 @@ bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt
 {
 	memset(rec, 0, sizeof(*rec));
 	if (p->rec.number) {
-		/* Proposing the last accepted record again is always safe. */
-		if (p->action == PLAN_CHANGE && !is_last(c, p))
+		if (p->action == PLAN_CHANGE && !is_safe(c, p))
 			return false;
 		*rec = p->rec;
 	} else {

@@ -303,6 +303,19 @@ static void propose_again(const struct coordinator *c, struct plan *p, struct me
 	drop_unreachable(c, p, m);
 }
 
+/* Hosts with broken links vote on an earlier record too. One of them may have a later record. */
+static void propose_last(const struct coordinator *c, struct plan *p, struct mesh *m,
+			 const struct report *undecided)
+{
+	const struct report *last;
+
+	propose_again(c, p, m, undecided);
+
+	last = record_find_last(c, p);
+	if (last && last != undecided)
+		propose_again(c, p, m, last);
+}
+
 static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	const struct report *r = report_of(c, i);
@@ -529,7 +542,7 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 	p->action = PLAN_CHANGE;
 	undecided = record_find_undecided(c, p);
 	if (undecided)
-		propose_again(c, p, &m, undecided);
+		propose_last(c, p, &m, undecided);
 	if (must_wait(c, p, unproven))
 		p->action = PLAN_WAIT;
 }
