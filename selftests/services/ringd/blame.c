@@ -522,8 +522,8 @@ TEST(a_host_that_is_always_late_still_collects_all_reports)
 
 TEST_HARNESS_MAIN
 
-/* Host 1 leads @step of a change without host 5. No host has completed it, and host 3 hangs. */
-static void hang_in_step(u8 step)
+/* Host 1 leads @step of a change without host 5. No host has completed it. */
+static void lead_step(u8 step)
 {
 	start(HOSTS, true);
 	host(5)->r.leaves = true;
@@ -533,6 +533,12 @@ static void hang_in_step(u8 step)
 	c->step = step;
 	c->step_at = c->now;
 	c->resend_at = NEVER;
+}
+
+/* The disk of host 3 hangs in @step. */
+static void hang_in_step(u8 step)
+{
+	lead_step(step);
 
 	host(3)->r.write_ms = 5000;
 	host(3)->r.is_writing = true;
@@ -551,6 +557,24 @@ TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_th
 {
 	hang_in_step(REQ_INSTALL);
 	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
+}
+
+TEST(a_host_that_dies_after_its_fill_ends_the_attempt_while_others_lack_messages)
+{
+	lead_step(REQ_FILL);
+	for (u32 node = 1; node <= HOSTS; node++)
+		if (node != 3)
+			host(node)->r.accepted = c->request.rec;
+	host(4)->missing_since = c->now;
+
+	host(3)->r.is_writing = true;
+	leader_run(c);
+	CHECK(c->step == REQ_FILL);
+
+	host(3)->r.is_writing = false;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 4 does not respond"));
 }
 
 TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)

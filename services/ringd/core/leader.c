@@ -198,14 +198,36 @@ static bool has_become_slow(const struct coordinator *c, u16 i)
 	return report_of(c, i)->write_ms > fresh.write_limit;
 }
 
+/* Does a host of the record still lack messages? One that writes has all, and will accept it. */
+static bool lacks_messages(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count && c->step == REQ_FILL; i++)
+		if (c->plan.role[i] == ROLE_STAYS && !is_done(c, i) && !report_of(c, i)->is_writing)
+			return true;
+	return false;
+}
+
+/* The participant at index @i has completed the step, but the attempt would still fail on it. */
+static bool is_later_obstacle(const struct coordinator *c, u16 i)
+{
+	/* After a slow promise of a joining host, the ring would be stopped in vain. */
+	if (is_harmless(c))
+		return has_become_slow(c, i);
+
+	/* The messages travel through all hosts of the record. */
+	return role_is_member(c->plan.role[i]) && detector_state(c, i) == HOST_MISSING &&
+	       lacks_messages(c);
+}
+
 /* The participant at index @i is missing, or will not complete the step. */
 static bool is_obstacle(const struct coordinator *c, u16 i)
 {
 	if (has_become_lossy(c, i))
 		return true;
-	/* If a joining host's promise was slow, the ring would be stopped for a fill that fails. */
 	if (is_done(c, i))
-		return is_harmless(c) && has_become_slow(c, i);
+		return is_later_obstacle(c, i);
 
 	/* This also ends an install step, or a hung disk would keep the leader from a new plan. */
 	return has_become_slow(c, i) || detector_state(c, i) == HOST_MISSING ||
@@ -240,7 +262,7 @@ static const char *cause_of_failure(const struct coordinator *c, u16 i)
 	if (has_become_lossy(c, i))
 		return "loses packets";
 	if (is_done(c, i))
-		return "has a slow disk";
+		return is_harmless(c) ? "has a slow disk" : "does not respond";
 
 	return c->step == REQ_FILL ? "did not complete the fill step" :
 				     "did not complete the prepare step";
