@@ -9,9 +9,17 @@
 
 struct world w;
 
+/* A failed check may have left a member with its locks held, so no member can be freed. */
+static void abandon_members(void)
+{
+	for_each_member(m)
+		m->phase = DOWN;
+}
+
 static bool fails(__u64 seed)
 {
 	if (setjmp(w.failed)) {
+		abandon_members();
 		printf("# replay with a trace: sim -t %llu\n", seed);
 		return true;
 	}
@@ -21,8 +29,10 @@ static bool fails(__u64 seed)
 
 static bool cases_fail(void)
 {
-	if (setjmp(w.failed))
+	if (setjmp(w.failed)) {
+		abandon_members();
 		return true;
+	}
 	cases_run();
 	return false;
 }
