@@ -30,8 +30,12 @@ $(OUT)/lib/%.o: $(TABLE)/%.c
 $(TOP)/ulib/libdmring-table.a: FORCE
 	$(MAKE) -C $(TOP) services/tables/lib
 
+# A write that ends after the bid, and raises the floor past the new epoch
+RARE := 78369
+
 check: $(OUT)/sim
 	$(OUT)/sim -n $(SEEDS)
+	$(OUT)/sim -s $(RARE) -n 1
 
 mutants:
 	../../../lib/mutants.sh services/table/sim/mutants.list ./sim -n $(SEEDS) -q

@@ -285,7 +285,8 @@ static int perform(struct dmt_disk *d, enum dmt_disk_action action)
 	case DMT_RAISE:
 		return raise_floor(d, false);
 	default:
-		return 0;
+		/* A late write may have raised the floor past the new epoch, which is a promise. */
+		return d->floor_unsynced ? set_floor(d, d->floor, true) : 0;
 	}
 }
 

@@ -119,7 +119,7 @@ enum dmt_disk_action {
 	DMT_STORE,	/* write and sync the offered state */
 	DMT_SETTLE,	/* write and sync dmt_floor_raised() */
 	DMT_RAISE,	/* write dmt_floor_raised() without a sync */
-	DMT_REST,
+	DMT_REST,	/* only sync the floor, if it has been raised without a sync */
 };
 
 /* @behind: the table file lacks the replica's latest state. @settle: the floor is due a sync. */
