@@ -522,17 +522,23 @@ TEST(a_host_that_is_always_late_still_collects_all_reports)
 
 TEST_HARNESS_MAIN
 
+/* Host 1 has just requested @step for c->request.rec, and repeats no request. */
+static void enter_step(u8 step)
+{
+	c->request.cluster_id = c->votes.disk.cluster_id;
+	c->attempt = c->request.rec.attempt;
+	c->step = step;
+	c->step_at = c->now;
+	c->resend_at = NEVER;
+}
+
 /* Host 1 leads @step of a change without host 5. No host has completed it. */
 static void lead_step(u8 step)
 {
 	start(HOSTS, true);
 	host(5)->r.leaves = true;
-	c->request.cluster_id = c->votes.disk.cluster_id;
 	c->request.rec = next_record();
-	c->attempt = c->request.rec.attempt;
-	c->step = step;
-	c->step_at = c->now;
-	c->resend_at = NEVER;
+	enter_step(step);
 }
 
 /* The disk of host 3 hangs in @step. */
@@ -585,13 +591,9 @@ TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
 	c->plan.role[HOSTS - 1] = ROLE_JOINS;
 	for (u16 i = 0; i < HOSTS - 1; i++)
 		c->plan.role[i] = ROLE_STAYS;
-	c->request.cluster_id = c->votes.disk.cluster_id;
 	c->request.rec.number = 5;
 	c->request.rec.attempt = 3;
-	c->attempt = 3;
-	c->step = REQ_PREPARE;
-	c->step_at = c->now;
-	c->resend_at = NEVER;
+	enter_step(REQ_PREPARE);
 
 	joiner = &host(HOSTS)->r;
 	joiner->number = 5;
