@@ -171,6 +171,7 @@ static void expect_shared_backlog(struct peer *c, uint32_t flags)
 	for (int i = 0; i < 100; i++)
 		peer_ask(c, i, 100, flags);
 	await_stat(1, DMRING_A_STAT_CALLS, 100);
+	await_stat(2, DMRING_A_STAT_SERVED, 2);
 
 	late = server_on(3, 2);
 	for (int i = 2; i < 100; i++)
