@@ -12,6 +12,7 @@
 #include "call-hosts.h"
 
 #define HELD_LANES	1024
+#define BACKLOG		100
 
 FIXTURE(queue) {
 	struct peer *client;
@@ -164,18 +165,34 @@ TEST_F(queue, expired_request_is_completed)
  * Limits
  */
 
+/* A request that has waited on another host for 100 ms may move, and is then overtaken. */
+static void finish_backlog(struct peer *s, struct peer *c, int from)
+{
+	bool is_done[BACKLOG] = {};
+
+	for (int i = from; i < BACKLOG; i++) {
+		struct record r = hosts == 1 || i == from ? take(s, i) : peer_next(s);
+
+		ASSERT_EQ(DMRING_REC_REQUEST, r.type);
+		ASSERT_LE(from, r.cookie);
+		ASSERT_GT(BACKLOG, r.cookie);
+		ASSERT_FALSE(is_done[r.cookie]);
+
+		is_done[r.cookie] = true;
+		finish(s, r, c);
+	}
+}
+
 static void expect_shared_backlog(struct peer *c, uint32_t flags)
 {
-	struct peer *first = server_on(2, 2), *late;
+	struct peer *first = server_on(2, 2);
 
-	for (int i = 0; i < 100; i++)
+	for (int i = 0; i < BACKLOG; i++)
 		peer_ask(c, i, 100, flags);
-	await_stat(1, DMRING_A_STAT_CALLS, 100);
+	await_stat(1, DMRING_A_STAT_CALLS, BACKLOG);
 	await_stat(2, DMRING_A_STAT_SERVED, 2);
 
-	late = server_on(3, 2);
-	for (int i = 2; i < 100; i++)
-		finish(late, take(late, i), c);
+	finish_backlog(server_on(3, 2), c, 2);
 	for (int i = 0; i < 2; i++)
 		finish(first, take(first, i), c);
 }
