@@ -1,116 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Whom host 1 of five excludes or makes the sequencer, in cases that the simulator's single
- * impaired host does not cause. The kernel, the meter and the other hosts are mocked.
+ * impaired host does not cause.
  */
-#include "idle.h"
-#include "services/ringd/core/internal.h"
-#include "../../lib/kself.h"
-
-#define HOSTS	5
-#define SECOND	(1000 * DMRING_NS_PER_MS)
-
-static struct persistent_state disk;
-static struct coordinator *c;
-static bool is_closed, is_fresh;
-static u64 probe_timeout;
-static u32 lost_successor, polls;
-static u32 reports_to[HOSTS + 1];
-static char last_line[COORDINATOR_TEXT_SIZE];
-
-static int get_view(void *host, struct kernel_view *k)
-{
-	polls++;
-	*k = (struct kernel_view){
-		.view = disk.view, .inc = 11, .closed = is_closed, .fresh = is_fresh,
-		.down[1] = lost_successor, .sequencer = 1,
-	};
-	return 0;
-}
-
-static void probe(void *host, u32 node, u64 timeout)
-{
-	probe_timeout = timeout;
-}
-
-static void report(void *host, u32 node, const struct report *r, bool want_reply)
-{
-	if (node <= HOSTS)
-		reports_to[node]++;
-}
-
-static void log_line(void *host, const char *line)
-{
-	snprintf(last_line, sizeof(last_line), "%s", line);
-}
-
-static u32 no_random(void *host)
-{
-	return 0;
-}
-
-static const struct coordinator_ops ops = {
-	.votes = { .get_view = get_view, .store = idle_store },
-	.report = report, .probe = probe, .log = log_line, .random = no_random,
-};
-
-static struct known_host *host(u32 node)
-{
-	return &c->known[node - 1];
-}
-
-static void hear(u32 node)
-{
-	struct report r = host(1)->r;
-
-	r.node = node;
-	r.inc = 10 + node;
-	r.live = !is_fresh && node <= disk.view.count;
-	coordinator_on_report(c, &r, false, c->now);
-}
-
-/* The hosts 1 to @in_view are in the view. All hosts vote, and are heard. */
-static void start(u16 in_view, bool closed)
-{
-	const struct coordinator_cfg cfg = {
-		.dead = DMRING_DEFAULT_DEAD_MS * DMRING_NS_PER_MS, .excludes_slow = true,
-		.voters = { HOSTS, { 1, 2, 3, 4, 5 } },
-	};
-
-	disk = (struct persistent_state){
-		.id = 7, .cluster_id = 5, .node = 1, .voters = cfg.voters,
-		.view = { .number = 4, .quorum = true, .count = in_view, .node = { 1, 2, 3, 4, 5 },
-			  .inc = { 11, 12, 13, 14, 15 } },
-	};
-	is_closed = closed;
-
-	c = malloc(coordinator_size(DMRING_HOSTS_MAX));
-	CHECK(!coordinator_init(c, DMRING_HOSTS_MAX, &cfg, &ops, NULL, &disk, 100 * SECOND));
-	coordinator_run(c, c->now);
-
-	for (u32 node = 2; node <= HOSTS; node++)
-		hear(node);
-}
-
-static void impair(u32 node, u8 kind, u64 seconds)
-{
-	const struct impairment verdict = { .node = node, .kind = kind };
-
-	blame_note(host(node), &verdict, false, c->now - seconds * SECOND);
-	blame_note(host(node), &verdict, false, c->now);
-}
-
-/* The node IDs of the next view as decimal digits, or 0 if no change is to begin */
-static u32 next_view(void)
-{
-	u32 digits = 0;
-
-	rules_plan(c, &c->plan);
-	for (u16 i = 0; i < c->count && c->plan.action == PLAN_CHANGE; i++)
-		if (role_is_member(c->plan.role[i]))
-			digits = 10 * digits + c->known[i].node;
-	return digits;
-}
+#include "five-hosts.h"
 
 TEST(an_exclusion_needs_a_second_observer_that_is_not_lossy)
 {
@@ -254,65 +147,6 @@ TEST(an_impaired_host_stays_if_the_quorum_needs_it)
 
 	impair(3, IMPAIRMENT_HEAVY_LOSS, 30);
 	CHECK(!next_view() && c->plan.action == PLAN_NONE && c->plan.role[2] == ROLE_STAYS);
-}
-
-static struct dmring_view_record next_record(void)
-{
-	struct dmring_view_record rec;
-
-	CHECK(next_view() && record_build(c, &c->plan, 3, &rec));
-	return rec;
-}
-
-static void report_broken_link(u32 from, u32 to)
-{
-	struct report *r = &host(from)->r;
-
-	r->probe[r->probes++] = (struct probe_report){ to, PROBE_TIMEOUT, true };
-}
-
-/* Only host 2 has accepted a record, which omits it. Host 4 has broken links. */
-static struct dmring_view_record leave_record_undecided(void)
-{
-	struct dmring_view_record rec;
-
-	start(HOSTS, false);
-	host(2)->r.leaves = true;
-	rec = next_record();
-	rec.attempt = 4;
-
-	host(2)->r.leaves = false;
-	host(2)->r.accepted = rec;
-	host(2)->r.next_voters = c->plan.next_voters;
-	report_broken_link(4, 1);
-	report_broken_link(4, 3);
-	return rec;
-}
-
-TEST(an_attempt_proposes_the_later_record_of_a_host_with_broken_links)
-{
-	struct dmring_view_record later = leave_record_undecided(), proposed;
-
-	later.attempt++;
-	later.sequencer = 3;
-	host(4)->r.accepted = later;
-	host(4)->r.next_voters = c->plan.next_voters;
-
-	proposed = next_record();
-	CHECK(report_same_record(&proposed, &later) && proposed.sequencer == 3);
-}
-
-TEST(an_attempt_does_not_depend_on_the_only_host_that_has_accepted_its_record)
-{
-	struct dmring_view_record undecided = leave_record_undecided(), proposed;
-
-	host(4)->r.miss[host(4)->r.misses++] = 2;
-	impair(2, IMPAIRMENT_STALLS, 0);
-
-	rules_plan(c, &c->plan);
-	CHECK(c->plan.action == PLAN_CHANGE && !c->plan.role[1]);
-	CHECK(record_build(c, &c->plan, 6, &proposed));
-	CHECK(report_same_record(&proposed, &undecided));
 }
 
 TEST(the_sequencer_is_a_healthy_host_if_there_is_one)
@@ -520,96 +354,6 @@ TEST(a_host_that_is_always_late_still_collects_all_reports)
 		CHECK(detector_state(c, i) == HOST_REACHABLE);
 }
 
-TEST_HARNESS_MAIN
-
-/* Host 1 has just requested @step for c->request.rec, and repeats no request. */
-static void enter_step(u8 step)
-{
-	c->request.cluster_id = c->votes.disk.cluster_id;
-	c->attempt = c->request.rec.attempt;
-	c->step = step;
-	c->step_at = c->now;
-	c->resend_at = NEVER;
-}
-
-/* Host 1 leads @step of a change without host 5. No host has completed it. */
-static void lead_step(u8 step)
-{
-	start(HOSTS, true);
-	host(5)->r.leaves = true;
-	c->request.rec = next_record();
-	enter_step(step);
-}
-
-/* The disk of host 3 hangs in @step. */
-static void hang_in_step(u8 step)
-{
-	lead_step(step);
-
-	host(3)->r.write_ms = 5000;
-	host(3)->r.is_writing = true;
-	leader_run(c);
-	CHECK(c->step == REQ_NONE);
-}
-
-TEST(a_failed_attempt_names_the_host_that_has_caused_it)
-{
-	hang_in_step(REQ_FILL);
-	CHECK(!strcmp(last_line,
-		      "attempt 3 at view 5 failed: host 3 did not complete the fill step"));
-}
-
-TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_the_view)
-{
-	hang_in_step(REQ_INSTALL);
-	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
-}
-
-TEST(a_host_that_dies_after_its_fill_ends_the_attempt_while_others_lack_messages)
-{
-	lead_step(REQ_FILL);
-	for (u32 node = 1; node <= HOSTS; node++)
-		if (node != 3)
-			host(node)->r.accepted = c->request.rec;
-	host(4)->missing_since = c->now;
-
-	host(3)->r.is_writing = true;
-	leader_run(c);
-	CHECK(c->step == REQ_FILL);
-
-	host(3)->r.is_writing = false;
-	leader_run(c);
-	CHECK(c->step == REQ_NONE);
-	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 4 does not respond"));
-}
-
-TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
-{
-	struct report *joiner;
-
-	start(HOSTS - 1, true);
-	c->plan.role[HOSTS - 1] = ROLE_JOINS;
-	for (u16 i = 0; i < HOSTS - 1; i++)
-		c->plan.role[i] = ROLE_STAYS;
-	c->request.rec.number = 5;
-	c->request.rec.attempt = 3;
-	enter_step(REQ_PREPARE);
-
-	joiner = &host(HOSTS)->r;
-	joiner->number = 5;
-	joiner->attempt = 3;
-	joiner->leader = 1;
-	joiner->phase = DMRING_PHASE_PREPARED;
-	joiner->write_ms = SLOW_WRITE_MS;
-	leader_run(c);
-	CHECK(c->step == REQ_PREPARE);
-
-	joiner->write_ms++;
-	leader_run(c);
-	CHECK(c->step == REQ_NONE);
-	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 5 has a slow disk"));
-}
-
 /* The reports of releases before 1.4 have no write time. */
 TEST(a_writing_host_is_silent_only_towards_old_hosts)
 {
@@ -721,3 +465,5 @@ TEST(a_writing_host_still_reports_a_lost_link)
 	coordinator_run(c, c->now + SECOND / 10);
 	CHECK(host(1)->r.down[1] == 2);
 }
+
+TEST_HARNESS_MAIN

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* A leader's attempt at a view change: which record it proposes, and when it gives up */
+#include "five-hosts.h"
+
+static void report_broken_link(u32 from, u32 to)
+{
+	struct report *r = &host(from)->r;
+
+	r->probe[r->probes++] = (struct probe_report){ to, PROBE_TIMEOUT, true };
+}
+
+/* Only host 2 has accepted a record, which omits it. Host 4 has broken links. */
+static struct dmring_view_record leave_record_undecided(void)
+{
+	struct dmring_view_record rec;
+
+	start(HOSTS, false);
+	host(2)->r.leaves = true;
+	rec = next_record();
+	rec.attempt = 4;
+
+	host(2)->r.leaves = false;
+	host(2)->r.accepted = rec;
+	host(2)->r.next_voters = c->plan.next_voters;
+	report_broken_link(4, 1);
+	report_broken_link(4, 3);
+	return rec;
+}
+
+TEST(an_attempt_proposes_the_later_record_of_a_host_with_broken_links)
+{
+	struct dmring_view_record later = leave_record_undecided(), proposed;
+
+	later.attempt++;
+	later.sequencer = 3;
+	host(4)->r.accepted = later;
+	host(4)->r.next_voters = c->plan.next_voters;
+
+	proposed = next_record();
+	CHECK(report_same_record(&proposed, &later) && proposed.sequencer == 3);
+}
+
+TEST(an_attempt_does_not_depend_on_the_only_host_that_has_accepted_its_record)
+{
+	struct dmring_view_record undecided = leave_record_undecided(), proposed;
+
+	host(4)->r.miss[host(4)->r.misses++] = 2;
+	impair(2, IMPAIRMENT_STALLS, 0);
+
+	rules_plan(c, &c->plan);
+	CHECK(c->plan.action == PLAN_CHANGE && !c->plan.role[1]);
+	CHECK(record_build(c, &c->plan, 6, &proposed));
+	CHECK(report_same_record(&proposed, &undecided));
+}
+
+/* Host 1 has just requested @step for c->request.rec, and repeats no request. */
+static void enter_step(u8 step)
+{
+	c->request.cluster_id = c->votes.disk.cluster_id;
+	c->attempt = c->request.rec.attempt;
+	c->step = step;
+	c->step_at = c->now;
+	c->resend_at = NEVER;
+}
+
+/* Host 1 leads @step of a change without host 5. No host has completed it. */
+static void lead_step(u8 step)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	c->request.rec = next_record();
+	enter_step(step);
+}
+
+/* The disk of host 3 hangs in @step. */
+static void hang_in_step(u8 step)
+{
+	lead_step(step);
+
+	host(3)->r.write_ms = 5000;
+	host(3)->r.is_writing = true;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+}
+
+TEST(a_failed_attempt_names_the_host_that_has_caused_it)
+{
+	hang_in_step(REQ_FILL);
+	CHECK(!strcmp(last_line,
+		      "attempt 3 at view 5 failed: host 3 did not complete the fill step"));
+}
+
+TEST(a_disk_that_hangs_in_the_install_step_neither_holds_the_leader_nor_fails_the_view)
+{
+	hang_in_step(REQ_INSTALL);
+	CHECK(!strcmp(last_line, "no longer waiting for host 3 to confirm view 5"));
+}
+
+TEST(a_host_that_dies_after_its_fill_ends_the_attempt_while_others_lack_messages)
+{
+	lead_step(REQ_FILL);
+	for (u32 node = 1; node <= HOSTS; node++)
+		if (node != 3)
+			host(node)->r.accepted = c->request.rec;
+	host(4)->missing_since = c->now;
+
+	host(3)->r.is_writing = true;
+	leader_run(c);
+	CHECK(c->step == REQ_FILL);
+
+	host(3)->r.is_writing = false;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 4 does not respond"));
+}
+
+TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
+{
+	struct report *joiner;
+
+	start(HOSTS - 1, true);
+	c->plan.role[HOSTS - 1] = ROLE_JOINS;
+	for (u16 i = 0; i < HOSTS - 1; i++)
+		c->plan.role[i] = ROLE_STAYS;
+	c->request.rec.number = 5;
+	c->request.rec.attempt = 3;
+	enter_step(REQ_PREPARE);
+
+	joiner = &host(HOSTS)->r;
+	joiner->number = 5;
+	joiner->attempt = 3;
+	joiner->leader = 1;
+	joiner->phase = DMRING_PHASE_PREPARED;
+	joiner->write_ms = SLOW_WRITE_MS;
+	leader_run(c);
+	CHECK(c->step == REQ_PREPARE);
+
+	joiner->write_ms++;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 5 has a slow disk"));
+}
+
+TEST_HARNESS_MAIN
