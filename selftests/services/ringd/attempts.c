@@ -27,30 +27,48 @@ static struct dmring_view_record leave_record_undecided(void)
 	return rec;
 }
 
+static void expect_proposal(const struct dmring_view_record *expected)
+{
+	struct dmring_view_record proposed;
+
+	rules_plan(c, &c->plan);
+	CHECK(c->plan.action == PLAN_CHANGE && record_build(c, &c->plan, 8, &proposed));
+	CHECK(report_same_record(&proposed, expected));
+}
+
+/* Only host 4 has accepted a later record, with host 3 as the sequencer. It lists host 1. */
+static void accept_later_record(struct dmring_view_record rec, u32 attempt)
+{
+	rec.attempt = attempt;
+	rec.sequencer = 3;
+	host(4)->r.accepted = rec;
+	host(4)->r.next_voters = c->plan.next_voters;
+}
+
 TEST(an_attempt_proposes_the_later_record_of_a_host_with_broken_links)
 {
-	struct dmring_view_record later = leave_record_undecided(), proposed;
+	accept_later_record(leave_record_undecided(), 6);
+	expect_proposal(&host(4)->r.accepted);
+}
 
-	later.attempt++;
-	later.sequencer = 3;
-	host(4)->r.accepted = later;
-	host(4)->r.next_voters = c->plan.next_voters;
+/* Its hosts may lack messages for ever, and no leader could discard it after an even attempt. */
+TEST(an_attempt_does_not_propose_a_later_record_that_was_never_installed)
+{
+	struct dmring_view_record undecided = leave_record_undecided();
 
-	proposed = next_record();
-	CHECK(report_same_record(&proposed, &later) && proposed.sequencer == 3);
+	accept_later_record(undecided, 5);
+	expect_proposal(&undecided);
 }
 
 TEST(an_attempt_does_not_depend_on_the_only_host_that_has_accepted_its_record)
 {
-	struct dmring_view_record undecided = leave_record_undecided(), proposed;
+	struct dmring_view_record undecided = leave_record_undecided();
 
 	host(4)->r.miss[host(4)->r.misses++] = 2;
 	impair(2, IMPAIRMENT_STALLS, 0);
 
-	rules_plan(c, &c->plan);
-	CHECK(c->plan.action == PLAN_CHANGE && !c->plan.role[1]);
-	CHECK(record_build(c, &c->plan, 6, &proposed));
-	CHECK(report_same_record(&proposed, &undecided));
+	expect_proposal(&undecided);
+	CHECK(!c->plan.role[1]);
 }
 
 /* Host 1 has just requested @step for c->request.rec, and repeats no request. */
@@ -114,7 +132,8 @@ TEST(a_host_that_dies_after_its_fill_ends_the_attempt_while_others_lack_messages
 	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 4 does not respond"));
 }
 
-TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
+/* Host 5 has promised an attempt that admits it. Returns its report. */
+static struct report *lead_admission(void)
 {
 	struct report *joiner;
 
@@ -131,6 +150,13 @@ TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
 	joiner->attempt = 3;
 	joiner->leader = 1;
 	joiner->phase = DMRING_PHASE_PREPARED;
+	return joiner;
+}
+
+TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
+{
+	struct report *joiner = lead_admission();
+
 	joiner->write_ms = SLOW_WRITE_MS;
 	leader_run(c);
 	CHECK(c->step == REQ_PREPARE);

@@ -243,9 +243,6 @@ void quorum_describe_missing(const struct coordinator *c, struct plan *p);
  * installed is the only possible one. The reachable hosts propose it again with an even attempt.
  */
 
-/* The voting participant that has accepted the record with the highest attempt, or NULL */
-const struct report *record_find_last(const struct coordinator *c, const struct plan *p);
-
 /* The report whose accepted record some host may have installed, or NULL */
 const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p);
 

@@ -15,7 +15,8 @@ static bool disproves(const struct report *r, const struct dmring_view_record *r
 	return dmring_view_next_host(rec, r->node) && !report_same_record(&r->accepted, rec);
 }
 
-const struct report *record_find_last(const struct coordinator *c, const struct plan *p)
+/* The voting participant that has accepted the record with the highest attempt, or NULL */
+static const struct report *find_last(const struct coordinator *c, const struct plan *p)
 {
 	const struct report *best = NULL, *r;
 	u16 i;
@@ -33,7 +34,7 @@ const struct report *record_find_last(const struct coordinator *c, const struct 
 /* Only participants can disprove the record: other hosts may still accept it. */
 const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p)
 {
-	const struct report *last = record_find_last(c, p);
+	const struct report *last = find_last(c, p);
 	u16 i;
 
 	for (i = 0; i < c->count && last && last->accepted.attempt & 1; i++)
@@ -110,10 +111,10 @@ static void build_new(const struct coordinator *c, const struct plan *p,
 	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
 }
 
-/* The last accepted record is always safe. If the quorum has accepted none, any record is. */
+/* A record that may have been installed is the only safe one. Without one, any record is safe. */
 static bool is_safe(const struct coordinator *c, const struct plan *p)
 {
-	const struct report *last = record_find_last(c, p);
+	const struct report *last = record_find_undecided(c, p);
 
 	return !last || (report_same_record(&last->accepted, &p->rec) &&
 			 voters_same(&last->next_voters, &p->next_voters));

@@ -303,7 +303,10 @@ static void propose_again(const struct coordinator *c, struct plan *p, struct me
 	drop_unreachable(c, p, m);
 }
 
-/* Hosts with broken links vote on an earlier record too. One of them may have a later record. */
+/*
+ * Hosts with broken links vote on an earlier record too, and one of them may have a later record.
+ * That is not adopted if it is disproved, because its hosts may be unable to complete it.
+ */
 static void propose_last(const struct coordinator *c, struct plan *p, struct mesh *m,
 			 const struct report *undecided)
 {
@@ -311,7 +314,7 @@ static void propose_last(const struct coordinator *c, struct plan *p, struct mes
 
 	propose_again(c, p, m, undecided);
 
-	last = record_find_last(c, p);
+	last = record_find_undecided(c, p);
 	if (last && last != undecided)
 		propose_again(c, p, m, last);
 }
