@@ -167,4 +167,17 @@ TEST(a_running_ring_is_not_stopped_for_a_joining_host_whose_promise_was_slow)
 	CHECK(!strcmp(last_line, "attempt 3 at view 5 failed: host 5 has a slow disk"));
 }
 
+TEST(a_failed_admission_does_not_hide_the_next_exclusion_from_the_log)
+{
+	lead_admission()->write_ms = SLOW_WRITE_MS + 1;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+
+	host(4)->r.leaves = true;
+	leader_run(c);
+	c->now = leader_due(c);
+	leader_run(c);
+	CHECK(c->step == REQ_PREPARE && strstr(last_line, "excluding host 4 (drained)"));
+}
+
 TEST_HARNESS_MAIN

@@ -28,6 +28,15 @@ static inline int get_view(void *host, struct kernel_view *k)
 	return 0;
 }
 
+static inline int prepare(void *host, u32 number, u32 attempt, bool joins)
+{
+	return 0;
+}
+
+static inline void request(void *host, u32 node, const struct step_request *req)
+{
+}
+
 static inline void probe(void *host, u32 node, u64 timeout)
 {
 	probe_timeout = timeout;
@@ -50,8 +59,8 @@ static inline u32 no_random(void *host)
 }
 
 static const struct coordinator_ops ops = {
-	.votes = { .get_view = get_view, .store = idle_store },
-	.report = report, .probe = probe, .log = log_line, .random = no_random,
+	.votes = { .get_view = get_view, .prepare = prepare, .store = idle_store },
+	.report = report, .request = request, .probe = probe, .log = log_line, .random = no_random,
 };
 
 static inline struct known_host *host(u32 node)

@@ -286,6 +286,7 @@ struct plan {
  * @resend_at: when to repeat @request to the hosts that have not completed it
  * @retry_at: back-off: no new attempt starts before this time
  * @tries: consecutive failed attempts
+ * @was_harmless: the last attempt failed before it had stopped the running ring
  * @attempt: number of this host's last attempt
  * @founding: see struct founding
  * @plan: the change in progress, or the reason for waiting
@@ -329,6 +330,7 @@ struct coordinator {
 	u64 resend_at;
 	u64 retry_at;
 	u32 tries;
+	bool was_harmless;
 	u32 attempt;
 	struct founding founding;
 	struct plan plan;

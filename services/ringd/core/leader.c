@@ -128,6 +128,11 @@ static u32 next_attempt(const struct coordinator *c)
 
 static void begin_attempt(struct coordinator *c)
 {
+	/* An exclusion is no retry of a failed admission. Retries are not logged. */
+	if (c->was_harmless && count_role(c, &c->plan, ROLE_STAYS) < c->plan.base.count)
+		c->tries = 0;
+	c->was_harmless = false;
+
 	describe_attempt(c);
 	detector_forget_requests(c);
 	c->attempt = next_attempt(c);
@@ -272,6 +277,7 @@ static const char *cause_of_failure(const struct coordinator *c, u16 i)
 static void abort_attempt(struct coordinator *c, u16 i)
 {
 	describe_failure(c, i, cause_of_failure(c, i));
+	c->was_harmless = is_harmless(c);
 	end_attempt(c, c->step == REQ_INSTALL);
 }
 
