@@ -39,6 +39,7 @@ check: $(OUT)/sim
 
 mutants:
 	../../../lib/mutants.sh services/table/sim/mutants.list ./sim -n $(SEEDS) -q
+	../../../lib/mutants.sh services/table/sim/rare.list ./sim -s $(RARE) -n 1 -q
 
 clean:
 	$(RM) -r $(OUT)/*.[od] $(OUT)/lib $(OUT)/sim
