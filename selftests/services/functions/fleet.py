@@ -41,10 +41,15 @@ class AgentHost(testbed.NetworkHost):
         self.start_daemon()
 
     def boot(self):
-        """The hosts' CLOCK_BOOTTIME values differ by days."""
+        """The hosts' CLOCK_BOOTTIME values differ by days.
+
+        In Linux 6.1, exec does not enter the new time namespace, and a process cannot start
+        threads until it has entered. nsenter does that without a fork.
+        """
         self.set_link("up")
         self.ringd = self.spawn(f"env NOTIFY_SOCKET=@none KEPT=yes "
                                 f"unshare --time --boottime {self.node * 100000} "
+                                f"nsenter --time=/proc/self/ns/time_for_children "
                                 f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
 
     def agent(self):
