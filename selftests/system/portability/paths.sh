@@ -15,7 +15,7 @@ tree="$tmp/$awkward \$HOME"
 copy_tree() {
 	mkdir -p "$tree/selftests/lib"
 	must cp -a "$root"/{Makefile,Documentation,common,ctl,host,include,services,tools,ulib} "$tree"
-	must env -C "$root" cp -a --parents examples/demo selftests/{Makefile,lib/nap.sh} "$tree"
+	must env -C "$root" cp -a --parents examples/demo selftests/{Makefile,harness/kselftest/rules.mk,lib/nap.sh} "$tree"
 	must env -C "$root" find kmod \( -name '*.[ch]' -o -name Kbuild \) -exec cp -a --parents -t "$tree" {} +
 }
 
