@@ -13,3 +13,4 @@ s/the name of a ring has no slash, blank or/the ring name must not contain a sla
 s/the name of the ring is missing or empty/the ring name is missing or empty/
 s/only the address is noted: who is on the ring is for a view to say/only the address was stored: adding or removing hosts now requires a view change/
 s/senders wait for member \.\*process/senders are blocked: member .*pid/
+s/owner, group, mode, dev can be set/owner, group, mode, lag, dev can be set/
