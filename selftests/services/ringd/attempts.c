@@ -60,6 +60,69 @@ TEST(an_attempt_does_not_propose_a_later_record_that_was_never_installed)
 	expect_proposal(&undecided);
 }
 
+/* With quorum majority, a host that has not accepted the record would only vote. */
+static void use_dynamic_quorum(void)
+{
+	c->cfg.voters.count = 0;
+	for (u32 node = 1; node <= HOSTS; node++) {
+		host(node)->r.voters.count = 0;
+		host(node)->r.next_voters.count = 0;
+		host(node)->r.wants = quorum_wanted(c);
+	}
+}
+
+/* Host 4 receives a message of host 2 that @rec omits, so its kernel would reject @rec. */
+static void fill_beyond_cut(const struct dmring_view_record *rec)
+{
+	host(4)->r.have[1] = rec->cut[1].seq + 1;
+}
+
+static void expect_new_record_without_host_4(void)
+{
+	struct dmring_view_record proposed;
+
+	rules_plan(c, &c->plan);
+	CHECK(c->plan.action == PLAN_CHANGE && !c->plan.rec.number);
+	CHECK(c->plan.role[3] == ROLE_VOTES && record_build(c, &c->plan, 7, &proposed));
+	CHECK(proposed.count == HOSTS - 1 && !dmring_view_next_host(&proposed, 4));
+}
+
+TEST(a_new_record_follows_if_a_disproved_one_has_taken_a_host_beyond_the_earlier_cut)
+{
+	struct dmring_view_record undecided = leave_record_undecided();
+
+	accept_later_record(undecided, 5);
+	use_dynamic_quorum();
+	fill_beyond_cut(&undecided);
+	expect_new_record_without_host_4();
+}
+
+TEST(a_new_record_follows_if_a_host_beyond_the_cut_disproves_the_last_one)
+{
+	struct dmring_view_record rec = leave_record_undecided();
+
+	rec.attempt = 3;
+	for (u32 node = 1; node <= HOSTS; node++)
+		if (node != 4)
+			host(node)->r.accepted = rec;
+
+	use_dynamic_quorum();
+	fill_beyond_cut(&rec);
+	expect_new_record_without_host_4();
+}
+
+TEST(an_attempt_ends_if_the_promises_show_that_its_record_is_obsolete)
+{
+	struct dmring_view_record undecided = leave_record_undecided(), proposed;
+
+	use_dynamic_quorum();
+	expect_proposal(&undecided);
+
+	accept_later_record(undecided, 5);
+	fill_beyond_cut(&undecided);
+	CHECK(!record_build(c, &c->plan, 8, &proposed));
+}
+
 TEST(an_attempt_does_not_depend_on_the_only_host_that_has_accepted_its_record)
 {
 	struct dmring_view_record undecided = leave_record_undecided();

@@ -247,6 +247,12 @@ void quorum_describe_missing(const struct coordinator *c, struct plan *p);
 const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p);
 
 /*
+ * No host has installed a record, and a kernel would reject the cut of @p->rec. After an even
+ * attempt, no leader could discard that record.
+ */
+bool record_is_obsolete(const struct coordinator *c, const struct plan *p);
+
+/*
  * Builds the record after all participants of @p have promised @attempt. Returns false if their
  * latest reports require a different record.
  */

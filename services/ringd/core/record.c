@@ -43,6 +43,27 @@ const struct report *record_find_undecided(const struct coordinator *c, const st
 	return last && !quorum_is_orphan(c, &last->accepted) ? last : NULL;
 }
 
+/* The fill step of a later attempt has given this host messages that @rec omits. */
+static bool is_beyond_cut(const struct report *r, const struct dmring_view_record *rec)
+{
+	u16 o;
+
+	for (o = 0; o < rec->cuts; o++)
+		if (r->have[o] > rec->cut[o].seq)
+			return true;
+	return false;
+}
+
+bool record_is_obsolete(const struct coordinator *c, const struct plan *p)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->role[i] == ROLE_STAYS && is_beyond_cut(report_of(c, i), &p->rec))
+			return !record_find_undecided(c, p);
+	return false;
+}
+
 /*
  * A new record
  */
@@ -136,7 +157,7 @@ bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt
 {
 	memset(rec, 0, sizeof(*rec));
 	if (p->rec.number) {
-		if (p->action == PLAN_CHANGE && !is_safe(c, p))
+		if (p->action == PLAN_CHANGE && (!is_safe(c, p) || record_is_obsolete(c, p)))
 			return false;
 		*rec = p->rec;
 	} else {

@@ -303,6 +303,21 @@ static void propose_again(const struct coordinator *c, struct plan *p, struct me
 	drop_unreachable(c, p, m);
 }
 
+/* Lets the hosts outside the plan vote, such as those with broken links. */
+static void add_voters(const struct coordinator *c, struct plan *p, const struct mesh *m)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		if (p->role[i] || !may_take_part(c, p, i) || !quorum_has_vote(p, report_of(c, i)))
+			continue;
+
+		p->role[i] = ROLE_VOTES;
+		if (mesh_has_conflict(m, p->role, i))
+			p->role[i] = ROLE_NONE;
+	}
+}
+
 /*
  * Hosts with broken links vote on an earlier record too, and one of them may have a later record.
  * That is not adopted if it is disproved, because its hosts may be unable to complete it.
@@ -310,6 +325,7 @@ static void propose_again(const struct coordinator *c, struct plan *p, struct me
 static void propose_last(const struct coordinator *c, struct plan *p, struct mesh *m,
 			 const struct report *undecided)
 {
+	struct plan fresh = *p;
 	const struct report *last;
 
 	propose_again(c, p, m, undecided);
@@ -317,6 +333,13 @@ static void propose_last(const struct coordinator *c, struct plan *p, struct mes
 	last = record_find_undecided(c, p);
 	if (last && last != undecided)
 		propose_again(c, p, m, last);
+	if (!record_is_obsolete(c, p))
+		return;
+
+	/* A new record needs the votes of the hosts that disprove the last one. */
+	add_voters(c, &fresh, m);
+	if (!record_find_undecided(c, &fresh))
+		*p = fresh;
 }
 
 static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
