@@ -150,6 +150,9 @@ bool mesh_is_failing(const struct mesh *m, u16 a, u16 b);
 /* Is host @i cut off from another host in @role? */
 bool mesh_has_conflict(const struct mesh *m, const u8 *role, u16 i);
 
+/* Can host @i take the role @wanted among the hosts in @role? @role is unchanged afterwards. */
+bool mesh_fits(const struct mesh *m, u8 *role, u16 i, u8 wanted);
+
 /* Drops the worst-connected hosts until the rest can share a view. Prefers those in @first. */
 void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first);
 

@@ -203,8 +203,7 @@ static bool drop_worst(const struct mesh *m, u8 *role, conflict_fn conflict)
 	return dropped;
 }
 
-/* Can host @i take the role @wanted among the hosts in @role? */
-static bool fits(const struct mesh *m, u8 *role, u16 i, u8 wanted)
+bool mesh_fits(const struct mesh *m, u8 *role, u16 i, u8 wanted)
 {
 	u8 was = role[i];
 	u16 conflicts;
@@ -225,7 +224,7 @@ void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first)
 		kept[i] = first[i] ? role[i] : ROLE_NONE;
 	drop_worst(m, kept, is_cut);
 	for (i = 0; i < m->count; i++)
-		if (!kept[i] && !fits(m, kept, i, role[i]))
+		if (!kept[i] && !mesh_fits(m, kept, i, role[i]))
 			role[i] = ROLE_NONE;
 	drop_worst(m, role, is_cut);
 }
@@ -262,7 +261,7 @@ bool mesh_search(const struct mesh *m, u8 *role, const bool *counts, u16 spare)
 	if (!search(m, kept, spare, &steps))
 		return false;
 	for (i = 0; i < m->count; i++)
-		if (!kept[i] && fits(m, kept, i, role[i]))
+		if (!kept[i] && mesh_fits(m, kept, i, role[i]))
 			kept[i] = role[i];
 	memcpy(role, kept, m->count);
 	return true;

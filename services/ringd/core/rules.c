@@ -312,9 +312,8 @@ static void add_voters(const struct coordinator *c, struct plan *p, const struct
 		if (p->role[i] || !may_take_part(c, p, i) || !quorum_has_vote(p, report_of(c, i)))
 			continue;
 
-		p->role[i] = ROLE_VOTES;
-		if (mesh_has_conflict(m, p->role, i))
-			p->role[i] = ROLE_NONE;
+		if (mesh_fits(m, p->role, i, ROLE_VOTES))
+			p->role[i] = ROLE_VOTES;
 	}
 }
 
