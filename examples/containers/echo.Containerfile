@@ -11,7 +11,7 @@ RUN cc -O2 -o /app/echo-server /app/echo.c $(pkg-config --cflags --libs dmring)
 FROM $BASE
 RUN apt-get update && apt-get install -y --no-install-recommends libmnl0 liburcu8 && \
     apt-get clean && rm -rf /var/lib/apt/lists/*
-COPY --from=build /usr/local/lib/libdmring.so.1 /usr/lib/
+COPY --from=build /usr/local/lib/libdmring.so.2 /usr/lib/
 COPY --from=build /app/echo-server /usr/local/bin/
 
 # The rings belong to the group 7700.

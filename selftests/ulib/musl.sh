@@ -63,7 +63,7 @@ ended lock
 succeeds has_lines 3 lock 'has the lock'
 verdict "a program uses a table"
 
-succeeds build_program load -include dlfcn.h -xc - <<<'int main(void) { return !dlopen("libdmring.so.1", RTLD_NOW); }'
+succeeds build_program load -include dlfcn.h -xc - <<<'int main(void) { return !dlopen("libdmring.so.2", RTLD_NOW); }'
 succeeds "${with_musl[@]}" "$tmp/load.musl"
 verdict "dlopen() loads the library, as Python does"
 

@@ -2,7 +2,7 @@
 /*
  * libdmring: forwarders to the table functions, which are in libdmring-table
  *
- * Released programs expect these functions in libdmring.so.1, and link with -ldmring alone. A
+ * Released programs expect these functions in libdmring.so.2, and link with -ldmring alone. A
  * program that imports them loads libdmring-table when it starts. Other callers, such as Python,
  * load it with their first call. A program that only sends messages never loads it.
  * A linker script in place of libdmring.so would not do: programs also pass that name to dlopen().
@@ -15,8 +15,8 @@
 
 #include "../internal.h"
 
-#define OWN_LIBRARY	"libdmring.so.1"
-#define TABLE_LIBRARY	"libdmring-table.so.1"
+#define OWN_LIBRARY	"libdmring.so.2"
+#define TABLE_LIBRARY	"libdmring-table.so.2"
 #define TABLE_VERSION	"DMRING_TABLE_1.2"
 
 /* Copy the directory of @library to @path, which has PATH_MAX bytes. */

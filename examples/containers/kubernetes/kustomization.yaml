@@ -5,7 +5,7 @@ resources: [config.yaml, voters.yaml, application.yaml]
 images:
   - name: dmring
     newName: dmring  # the name under which your cluster finds the image
-    newTag: 1.4.0
+    newTag: 2.0.0
   - name: dmring-echo
     newName: dmring-echo
     newTag: "1"
