@@ -18,6 +18,7 @@ TOP = Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path[:0] = [str(TOP / "ulib/python"), str(TOP / "selftests/lib")]
 ctypes.CDLL(str(TOP / "ulib/libdmring.so"))
+ctypes.CDLL(str(TOP / "ulib/libdmring-table.so"))
 
 import dmring  # noqa: E402
 from dmring import aio  # noqa: E402

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 #
 # The Python package "dmring": make, make install DESTDIR=. Building needs python3-cffi and
-# python3-dev. Running needs python3-cffi-backend and the library.
+# python3-dev. Running needs python3-cffi-backend, libdmring and libdmring-table.
 
 include ../../tools/quiet.mk
 
@@ -12,6 +12,7 @@ CC	?= cc
 CFLAGS	?= -O2 -g
 INSTALL	?= install
 ULIB	:= ..
+TABLES	:= ../../services/tables/lib
 
 # Debian's package directory under /usr, the local one under any other prefix
 PYTHONDIR ?= $(if $(filter /usr,$(PREFIX)),/usr/lib/python3/dist-packages,$(PREFIX)/lib/python3.$(shell \
@@ -25,11 +26,16 @@ build/_lib.c: build_lib.py
 	@mkdir -p build
 	$(QUIET_GEN)$(PYTHON) build_lib.py $@ >/dev/null
 
-dmring/_lib.abi3.so: build/_lib.c queue.h ring.h $(wildcard $(ULIB)/include/*.h) $(ULIB)/libdmring.so
-	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring -lurcu-bp
+dmring/_lib.abi3.so: build/_lib.c queue.h ring.h $(wildcard $(ULIB)/include/*.h) \
+		$(ULIB)/libdmring.so $(ULIB)/libdmring-table.so
+	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< \
+		-L$(ULIB) -ldmring-table -ldmring -lurcu-bp
 
 $(ULIB)/libdmring.so:
 	$(MAKE) -C $(ULIB) libdmring.so
+
+$(ULIB)/libdmring-table.so: | $(ULIB)/libdmring.so
+	$(MAKE) -C $(TABLES)
 
 install: all
 	$(INSTALL) -d $(call dest,$(PYTHONDIR))/dmring
