@@ -241,6 +241,16 @@ int conf_read_names(const char *path, struct conf *f);
 bool conf_is_empty(const char *path);
 
 /*
+ * trusted.c: Reading the configuration file, with a check of who can change it
+ */
+
+/*
+ * Like conf_read(). Also checks whether another user can change the file or @state_dir. That is an
+ * error if a ring has functions, because both then decide what runs as root. Else it is a warning.
+ */
+int conf_read_trusted(const char *path, const char *state_dir, struct conf *f);
+
+/*
  * like.c: "ring NAME like BASE": a ring that takes its hosts, key, quorum and ports from a base
  * ring
  */

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "log.h"
 #include "nanoseconds.h"
 #include "spawn.h"
 
@@ -247,15 +248,6 @@ pid_t spawn_program(const struct spawn_opts *opts)
 	return pid;
 }
 
-void spawn_exec(char *const *argv)
-{
-	char **env = filter_environment(environ, NULL);
-
-	if (env && install_fd(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO))
-		execvpe(argv[0], argv, env);
-	free(env);
-}
-
 static double monotonic_seconds(void)
 {
 	return ns_now(CLOCK_MONOTONIC) / 1e9;
@@ -266,6 +258,36 @@ void spawn_child_started(struct spawn_child *child, pid_t pid)
 	child->pid = MAX(pid, 0);
 	child->started = monotonic_seconds();
 	backoff_next(&child->backoff);
+}
+
+static __attribute((noreturn)) void exec_dmring_program(char *const *argv)
+{
+	char path[PATH_MAX], *program, **env;
+
+	/* While the disk hangs, this process must not keep the sockets and locks of its parent. */
+	closefrom(STDERR_FILENO + 1);
+
+	program = spawn_find_program(argv[0], path);
+	env = filter_environment(environ, NULL);
+	if (env && install_fd(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO))
+		execvpe(program, argv, env);
+
+	/* A full stderr must not keep this process from ending. */
+	log_queue_start();
+	log_err("cannot start %s: %m", program);
+	log_queue_close();
+	_exit(STATUS_FAILED);
+}
+
+void spawn_child_start(struct spawn_child *child, char *const *argv)
+{
+	pid_t pid = spawn_fork(SIGTERM);
+
+	if (!pid)
+		exec_dmring_program(argv);
+	if (pid < 0)
+		log_err("cannot start %s: %m", argv[0]);
+	spawn_child_started(child, pid);
 }
 
 bool spawn_child_reap(struct spawn_child *child, int *status)

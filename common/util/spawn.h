@@ -91,12 +91,6 @@ bool spawn_reset_priority(void);
 pid_t spawn_fork(int death_signal);
 
 /*
- * Replaces a child of spawn_fork() with a program, whose environment and stdin are as with
- * spawn_program(). Returns only on failure, with errno set.
- */
-void spawn_exec(char *const *argv);
-
-/*
  * Looks for the dmring program @name that was installed or built with the running one. Returns
  * @path, filled in, or @name if there is no such program. Either is suitable as argv[0].
  */
@@ -118,6 +112,12 @@ struct spawn_child {
 
 /* Records the result of spawn_program() or spawn_fork(). Preserves errno. */
 void spawn_child_started(struct spawn_child *child, pid_t pid);
+
+/*
+ * Starts the dmring program argv[0], which gets SIGTERM when the calling thread exits. Unlike
+ * spawn_program(), it does not wait until the program has been read from the disk. Logs errors.
+ */
+void spawn_child_start(struct spawn_child *child, char *const *argv);
 
 /* Returns true, once, if the child has exited. @status is for waitpid() and may be NULL. */
 bool spawn_child_reap(struct spawn_child *child, int *status);

@@ -128,7 +128,7 @@ static int run_parts(const struct options *o, int notify)
 			.stop_signal = SIGTERM, .stop_timeout = 15, .reloads = true,
 		},
 		[PART_FUNCTIONS] = {
-			"\"ringd -F\"", COMMAND("ringd", "-F", "-c", conf, "-d", dir),
+			"ringd-functions", COMMAND("ringd-functions", "-c", conf, "-d", dir),
 			.before_stop = COMMAND("ringctl", "shutdown", "functions"),
 			.stop_signal = SIGTERM, .stop_timeout = 100, .reloads = true,
 		},

@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "common/util/alloc.h"
+#include "common/util/files.h"
 #include "registry.h"
 
 struct config_key *config_key_new(const char *path)
@@ -66,4 +67,19 @@ void config_keys_free(struct config_key *list)
 		sodium_memzero(&k->file, sizeof(k->file));
 		free(k);
 	}
+}
+
+int config_keys_check(const struct conf *f)
+{
+	const struct conf_ring *ring;
+	char why[ERRMSG_SIZE];
+
+	/* ringd.service makes all files read-only, but only for ringd. */
+	if (sd_notify_is_service())
+		return STATUS_OK;
+
+	for (ring = f->first; ring; ring = ring->next)
+		if (ring->key && path_is_read_only(ring->key) && key_file_check(ring->key, why))
+			return log_ring(ring->name, "%s", why);
+	return STATUS_OK;
 }

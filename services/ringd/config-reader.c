@@ -18,7 +18,7 @@
 /**
  * struct config_reader - one reading of the file. ringd may exit during it.
  * @path: the file (invariant)
- * @state_dir: see config_file_read() (invariant)
+ * @state_dir: see conf_read_trusted() (invariant)
  * @wake_fd: an eventfd that announces @has_ended (invariant)
  * @thread: owns @status and @config until it is joined
  * @has_ended: joining @thread does not block
@@ -37,7 +37,7 @@ struct config_reader {
 
 int config_read(const char *path, const char *state_dir, struct config *config)
 {
-	int status = config_file_read(path, state_dir, &config->file);
+	int status = conf_read_trusted(path, state_dir, &config->file);
 
 	if (status)
 		return status;

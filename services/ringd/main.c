@@ -5,7 +5,7 @@
  * Each part uses only the parts below it:
  *
  *	ctl-*				requests from ringctl
- *	agents				the processes that run functions
+ *	functions-child			the process that runs the functions
  *	registry			the configured rings
  *	search, relocate		new addresses of other hosts, and of this one
  *	config-*			reading dmring.conf and its key files
@@ -23,6 +23,7 @@
  */
 #include <getopt.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,7 +57,7 @@ struct ringd {
 	struct daemon daemon;
 	struct registry registry;
 	struct ctl_socket ctl_socket;
-	struct agents agents;
+	struct functions_child functions;
 	bool rings_only;
 	int signals;
 	bool strict;	/* the option -e */
@@ -97,9 +98,11 @@ static void kernel_ready(void *arg)
 	}
 }
 
-static void want_agents(struct ringd *d)
+static void want_functions(struct ringd *d)
 {
-	agents_want(&d->agents, d->rings_only || d->stopping ? NULL : &d->registry.file);
+	bool runs_functions = !d->rings_only && !d->stopping;
+
+	functions_child_want(&d->functions, runs_functions ? d->registry.file.first : NULL);
 }
 
 /*
@@ -136,7 +139,7 @@ static void apply_reload(struct ringd *d)
 		registry_load(&d->registry, &config);
 	config_free(&config);
 
-	want_agents(d);
+	want_functions(d);
 	d->reload_by = loop_now() + RELOAD_TIMEOUT;
 }
 
@@ -186,7 +189,7 @@ static void signal_ready(void *arg)
 	} else if (info.ssi_signo != SIGCHLD) {
 		d->stopping = true;
 		d->leaving |= info.ssi_signo == SIGUSR1;
-		want_agents(d);
+		want_functions(d);
 	}
 }
 
@@ -288,14 +291,14 @@ static int run(struct ringd *d)
 
 	d->ready_at = loop_now() + READY_TIMEOUT;
 	start_rings(d);
-	want_agents(d);
+	want_functions(d);
 	/* Agents need their rings until they have exited. */
-	while (!d->stopping || d->agents.first) {
+	while (!d->stopping || d->functions.child.pid) {
 		registry_run(&d->registry);
 		if (check_start(d))
 			return STATUS_FAILED;
 
-		due = agents_run(&d->agents);
+		due = functions_child_run(&d->functions);
 		if (!d->reader && (d->reload_requested || d->ctl_socket.reload_requested))
 			begin_reload(d);
 		end_reload(d);
@@ -327,7 +330,7 @@ static int load_first_file(struct registry *reg)
 	int status = config_read(reg->path, reg->daemon->dir.path, &config);
 
 	if (!status)
-		status = config_file_has_unusable_key(&config.file);
+		status = config_keys_check(&config.file);
 	if (!status)
 		registry_load(reg, &config);
 
@@ -407,7 +410,7 @@ static const char usage[] =
 	"  -d DIR         state directory (default " DIR ")\n"
 	"  -e             exit if a ring cannot be created at the start\n"
 	"  -R             only manage the rings\n"
-	"  -F             only run the functions\n"
+	"  -F             only run the functions, as ringd-functions does\n"
 	"  -r             make the running ringd reload its configuration\n"
 	"  -h, --help     print this help\n"
 	"  -V, --version  print the version\n";
@@ -441,13 +444,15 @@ int main(int argc, char **argv)
 	}
 	if (mode == 'r')
 		return request_reload(dir);
+
+	functions_child_init(&d.functions, conf, dir);
+	if (mode == 'F')
+		return functions_child_exec(&d.functions);
+
 	host_resolve_path();
 	raise_priority();
 	log_queue_start();
-	d.agents = (struct agents){ .conf = conf, .dir = dir };
 	d.rings_only = mode == 'R';
-	if (mode == 'F')
-		return agents_main(&d.agents, block_signals());
 	if (set_up(&d, conf, dir))
 		return 1;
 

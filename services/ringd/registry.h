@@ -3,8 +3,7 @@
 #ifndef RINGD_REGISTRY_H
 #define RINGD_REGISTRY_H
 
-#include <signal.h>
-
+#include "common/util/spawn.h"
 #include "provision.h"
 #include "ring/ring.h"
 #include "state/state.h"
@@ -136,30 +135,32 @@ bool setup_ring(struct registry *reg, struct registry_entry *e, const struct con
 void setup_forget_id(struct registry *reg, const char *name);
 
 /*
- * agents.c: Supervision of one ringd-agent for each ring with functions. The agent is a separate
- * process, because other hosts declare a busy ringd dead.
+ * functions-child.c: The program ringd-functions, for a ringd without the option -R
  */
 
 /**
- * struct agents - the supervised agents
- * @conf: the configuration file
- * @dir: the state directory
- * @first: list of agents; NULL once none is configured and none is running
+ * struct functions_child - ringd-functions as a child of ringd
+ * @argv: its command
+ * @wanted: a ring has functions
+ * @child: its process
  */
-struct agents {
-	const char *conf;
-	const char *dir;
-	struct agent *first;
+struct functions_child {
+	char *argv[6];
+	bool wanted;
+	struct spawn_child child;
 };
 
-/* Sets the desired agents from @f; NULL means none. Stops other agents, and reloads the rest. */
-void agents_want(struct agents *all, const struct conf *f);
+/* Borrows the paths of the configuration file and of the state directory. */
+void functions_child_init(struct functions_child *f, const char *conf, const char *dir);
 
-/* Reaps and starts agents. Call it after SIGCHLD, and by the time that it returns (ns). */
-__u64 agents_run(struct agents *all);
+/* Replaces this process with the program. Returns an exit status after a logged failure. */
+int functions_child_exec(struct functions_child *f);
 
-/* The main loop of "ringd -F". @signals must be blocked. Returns the exit status. */
-int agents_main(struct agents *all, const sigset_t *signals);
+/* Reloads the child if a ring of the list @rings has functions, and otherwise stops it. */
+void functions_child_want(struct functions_child *f, const struct conf_ring *rings);
+
+/* Reaps and starts the child. Call it after SIGCHLD, and by the time that it returns (ns). */
+u64 functions_child_run(struct functions_child *f);
 
 /*
  * search.c: The search for the configured hosts that do not answer. It marks the names that the
@@ -196,19 +197,6 @@ void relocate_keep_ipv6(struct kernel *kernel, struct conf_ring *conf);
 void relocate_delete(struct provision *p, const struct conf_ring *conf);
 
 /*
- * config-file.c: Reading the configuration file, with a check of who can change it
- */
-
-/*
- * Like conf_read(). Also checks whether another user can change the file or @state_dir. That is an
- * error if a ring has functions, because both then decide what runs as root. Else it is a warning.
- */
-int config_file_read(const char *path, const char *state_dir, struct conf *f);
-
-/* Logs an error and returns true if a key file of @f is unusable, and cannot be corrected. */
-bool config_file_has_unusable_key(const struct conf *f);
-
-/*
  * config-keys.c: The key files of a configuration
  */
 
@@ -240,6 +228,9 @@ struct config_key *config_keys_find(struct config_key *list, const char *path);
 
 /* Takes the result of @again if that file was unusable. Only a reload changes a usable key. */
 void config_keys_retry(struct config_key *list, const struct config_key *again);
+
+/* Fails with a logged error if a key file of @f is unusable, and cannot be corrected. */
+int config_keys_check(const struct conf *f);
 
 /* Also wipes the keys. */
 void config_keys_free(struct config_key *list);

@@ -15,6 +15,7 @@ from ktap import ON_DAEMON, ROOT, sh
 TMP = Path("/run/functions")
 PROGRAMS = ("ctl/ringctl services/tables/cli/ringctl-table "
             "services/ringd/ringd services/ringapp/ringapp "
+            "services/functions/ringd-functions "
             "services/functions/ringd-agent services/functions/ringd-guard "
             "services/functions/ringctl-run selftests/services/functions/worker")
 WORKER = f"-- worker {TMP}"
@@ -52,14 +53,19 @@ class AgentHost(testbed.NetworkHost):
                                 f"nsenter --time=/proc/self/ns/time_for_children "
                                 f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
 
+    def agents_parent(self):
+        return until(lambda: pids(f"-P {self.ringd.pid}"), "ringd-functions")[0]
+
     def agent(self):
-        return until(lambda: pids(f"-P {self.ringd.pid}"), "an agent")[0]
+        return until(lambda: pids(f"-P {self.agents_parent()}"), "an agent")[0]
 
     def crash(self):
         self.set_link("down")
-        agent = self.agent()
+        parent, agent = self.agents_parent(), self.agent()
         self.ringd.send_signal(signal.SIGSTOP)
+        os.kill(parent, signal.SIGSTOP)
         os.kill(agent, signal.SIGKILL)
+        os.kill(parent, signal.SIGKILL)
         self.ringd.kill()
         self.ringd.wait()
         self.ctl("ring del fleet")

@@ -345,6 +345,17 @@ def test_nothing_outlives_its_manager():
     remove("deaf")
 
 
+def test_ringd_restarts_ringd_functions():
+    one.run("kept hosts 1 -- sleep 7004")
+    old, = until(lambda: pids("-fx 'sleep 7004'"), "an instance")
+    os.kill(one.agents_parent(), signal.SIGKILL)
+
+    one.wait_for_log("ringd-functions was killed by signal 9")
+    until(lambda: set(pids("-fx 'sleep 7004'")) - {old}, "a new instance")
+    assert not os.path.exists(f"/proc/{old}")
+    remove("kept")
+
+
 def test_at_most_one_in_a_partition():
     """The supervisor's host is partitioned, and all its processes but the worker are frozen."""
     def owners():

@@ -83,9 +83,10 @@ t_reserved() {
 	try_lookup fopen-u.reserved 'scope network insecure node 1 listen 10.9.0.1:7800 functions'
 }
 
-about[agent]='ringd keeps answering while the program of an agent is read from the disk'
+about[agent]='ringd keeps answering while ringd-functions is read from the disk'
 t_agent() {
-	try_lookup execvpe-ringd-agent 'scope network insecure node 1 listen 10.9.0.1:7800 functions'
+	try_lookup execvpe-ringd-functions \
+		'scope network insecure node 1 listen 10.9.0.1:7800 functions'
 	expect_log 1 'u: this host is now the supervisor'
 }
 

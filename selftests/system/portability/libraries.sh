@@ -10,7 +10,7 @@
 cd "$root" || exit
 
 binaries=(ulib/libdmring{,-table}.so ctl/ringctl host/dmring-host services/ringd/ringd services/ringapp/ringapp
-	services/tables/cli/ringctl-table services/functions/{ringd-agent,ringd-guard,ringctl-run})
+	services/tables/cli/ringctl-table services/functions/{ringd-{functions,agent,guard},ringctl-run})
 
 # imports_from PACKAGE: prints "VERSION SYMBOL" for each symbol that the binaries take from it
 imports_from() {

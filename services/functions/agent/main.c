@@ -2,7 +2,7 @@
 /*
  * Start-up and main loop of ringd-agent, which runs the functions of one ring on this host
  *
- * ringd starts it as "ringd-agent RING CONF DIR". See Documentation/internals/functions.rst.
+ * ringd-functions starts it. See Documentation/internals/functions.rst.
  */
 #include <fcntl.h>
 #include <sys/file.h>
@@ -176,8 +176,8 @@ static const char usage[] =
 	"Usage: ringd-agent RING CONF DIR\n"
 	"\n"
 	"Runs this host's instances of the functions of RING. CONF and DIR are ringd's\n"
-	"configuration file and state directory. ringd starts this program; use\n"
-	"\"ringctl run\" instead. See ringd-agent(8).\n";
+	"configuration file and state directory. ringd-functions starts this program;\n"
+	"use \"ringctl run\" instead. See ringd-agent(8).\n";
 
 int main(int argc, char **argv)
 {
@@ -188,7 +188,7 @@ int main(int argc, char **argv)
 		about_exit_if_asked(argv[1], "ringd-agent", usage);
 
 	if (argc != 4) {
-		log_err("this program is started by ringd; see ringd-agent(8)");
+		log_err("this program is started by ringd-functions; see ringd-agent(8)");
 		return STATUS_USAGE;
 	}
 	log_queue_start();

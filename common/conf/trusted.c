@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reading the configuration file, with a check of who can change it */
 #include <errno.h>
+#include <stdio.h>
 
 #include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "common/util/files.h"
-#include "common/util/key-file.h"
-#include "registry.h"
+#include "config.h"
 
 /* The file keeps its owner when that of its directory is corrected. */
 static int check_database(const char *state_dir, const char *ring, char *why)
@@ -19,7 +19,7 @@ static int check_database(const char *state_dir, const char *ring, char *why)
 	return err == -ENOENT ? 0 : err;
 }
 
-int config_file_read(const char *path, const char *state_dir, struct conf *f)
+int conf_read_trusted(const char *path, const char *state_dir, struct conf *f)
 {
 	char why[ERRMSG_SIZE];
 	int err = trusted_path_check("configuration file", path, why) ?:
@@ -35,19 +35,4 @@ int config_file_read(const char *path, const char *state_dir, struct conf *f)
 	if (err == -EPERM)
 		log_info("warning: %s", why);
 	return STATUS_OK;
-}
-
-bool config_file_has_unusable_key(const struct conf *f)
-{
-	const struct conf_ring *ring;
-	char why[ERRMSG_SIZE];
-
-	/* ringd.service makes all files read-only, but only for ringd. */
-	if (sd_notify_is_service())
-		return false;
-
-	for (ring = f->first; ring; ring = ring->next)
-		if (ring->key && path_is_read_only(ring->key) && key_file_check(ring->key, why))
-			return log_ring(ring->name, "%s", why);
-	return false;
 }
