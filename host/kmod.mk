@@ -18,6 +18,7 @@ SHIM_CFLAGS := -std=gnu11 -fno-strict-aliasing -fno-strict-overflow -fno-delete-
 # The module's own build checks these sources, with the kernel's choice of warnings.
 KMOD_CFLAGS := -include $(TOP)/host/shim/kmod.h -I$(SHIM_INCLUDE) -I$(src) -Wno-sign-compare \
 	-Wno-pointer-sign -Wno-type-limits -Wno-uninitialized -Werror=implicit-function-declaration
+KMOD_CFLAGS += -include $(src)/core/unaligned.h
 # At the end of a list, the loop variable points to no entry, and need not be aligned.
 KMOD_CFLAGS += -fno-sanitize=alignment
 # libdmring has functions with the same names.

@@ -21,6 +21,8 @@ u32 get_random_u32(void);
 u64 siphash_1u32(u32 value, const siphash_key_t *key);
 void blake2s(const u8 *key, size_t key_len, const u8 *in, size_t in_len, u8 *out, size_t out_len);
 
+int crypto_memneq(const void *a, const void *b, size_t size);
+
 /* See kmod/compat/tls.h. */
 #define dmring_mac_obstacle	blake2s_obstacle
 const char *blake2s_obstacle(void);

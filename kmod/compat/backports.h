@@ -14,6 +14,12 @@
 #error "this kernel cannot restrict netlink multicast groups; install its latest update"
 #endif
 
+#if HAVE_LINUX_UNALIGNED_H
+#include <linux/unaligned.h>
+#else
+#include <asm/unaligned.h>
+#endif
+
 #if !HAVE_HK_TYPE
 #define HK_TYPE_DOMAIN	HK_FLAG_DOMAIN
 #define HK_TYPE_KTHREAD	HK_FLAG_KTHREAD

@@ -14,8 +14,8 @@ export LC_ALL=C
 symbols=$1
 shift
 
-headers='crypto/blake2s.h linux/hrtimer.h linux/lockdep.h linux/mm.h linux/net.h linux/rbtree.h
-	linux/sched/isolation.h linux/uio.h net/genetlink.h net/tcp.h'
+headers='crypto/blake2s.h linux/etherdevice.h linux/hrtimer.h linux/lockdep.h linux/mm.h
+	linux/net.h linux/rbtree.h linux/sched/isolation.h linux/uio.h net/genetlink.h net/tcp.h'
 
 die() {
 	echo "dmring: cannot test the kernel's features: $*" >&2
@@ -57,6 +57,7 @@ declares HK_TYPE		HK_TYPE_DOMAIN			housekeeping_cpu
 declares HRTIMER_SETUP		hrtimer_setup			hrtimer_cancel
 declares ITER_SOURCE		ITER_SOURCE			iov_iter_kvec
 declares KERNEL_SENDPAGE	kernel_sendpage			kernel_sendmsg
+declares LINUX_UNALIGNED_H	__LINUX_UNALIGNED_H		get_unaligned_le16
 declares LOCKDEP_ASSERT		'define lockdep_assert'		'define lockdep_assert_held'
 declares LOCKDEP_NOT_HELD	lockdep_assert_not_held		lockdep_assert_held
 declares MAY_SPLIT		may_split			page_mkwrite

@@ -17,30 +17,23 @@ struct transcript {
 	u8 ends[2][DMRING_ENDPOINT_SIZE];
 };
 
-/* Compare two secrets in constant time, so that the time reveals nothing about them. */
-static bool same_secret(const u8 *a, const u8 *b)
+static bool has_key(const struct dmring_auth_cfg *cfg, const u8 *key)
 {
-	u8 differs = 0;
-	u32 i;
+	u8 i;
 
-	for (i = 0; i < DMRING_KEY_SIZE; i++) {
-		differs |= a[i] ^ b[i];
-		/* Keep the compiler from leaving the loop early. */
-		__asm__("" : "+r"(differs));
-	}
-	return !differs;
+	for (i = 0; i < cfg->keys; i++)
+		if (!crypto_memneq(cfg->key[i], key, DMRING_KEY_SIZE))
+			return true;
+	return false;
 }
 
 bool dmring_auth_keeps_keys(const struct dmring_auth_cfg *cfg, const struct dmring_auth_cfg *next)
 {
-	u8 i, j;
+	u8 i;
 
-	for (i = 0; i < cfg->keys; i++) {
-		for (j = 0; j < next->keys && !same_secret(cfg->key[i], next->key[j]); j++)
-			;
-		if (j == next->keys)
+	for (i = 0; i < cfg->keys; i++)
+		if (!has_key(next, cfg->key[i]))
 			return false;
-	}
 	return true;
 }
 
@@ -55,9 +48,9 @@ static void prove(const struct dmring_auth *a, const struct dmring_auth_host *ho
 	bool acceptor = own == (a->step == DMRING_AUTH_CHALLENGE);
 
 	memcpy(t.ring, host->ring, strnlen(host->ring, sizeof(t.ring)));
-	dmring_put32(t.host[acceptor].node, host->node);
+	put_unaligned_le32(host->node, t.host[acceptor].node);
 	memcpy(t.host[acceptor].nonce, a->seed.nonce, DMRING_NONCE_SIZE);
-	dmring_put32(t.host[!acceptor].node, a->peer);
+	put_unaligned_le32(a->peer, t.host[!acceptor].node);
 	memcpy(t.host[!acceptor].nonce, a->peer_nonce, DMRING_NONCE_SIZE);
 	/* In the first step, the connector does not know the acceptor's node ID and nonce yet. */
 	if (a->step == DMRING_AUTH_REQUEST)
@@ -91,7 +84,7 @@ static bool verify(const struct dmring_auth *a, const struct dmring_auth_host *h
 
 	for (i = 0; i < host->cfg->keys; i++) {
 		prove(a, host, false, host->cfg->key[i], expected);
-		valid |= same_secret(expected, proof);
+		valid |= !crypto_memneq(expected, proof, sizeof(expected));
 	}
 	return valid;
 }

@@ -10,6 +10,7 @@
 #define _DMRING_CORE_TYPES_H
 
 #ifdef __KERNEL__
+#include <crypto/algapi.h>
 #include <linux/errno.h>
 #include <linux/kernel.h>
 #include <linux/math64.h>
@@ -27,6 +28,8 @@
 #include <string.h>
 #include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
+
+#include "unaligned.h"
 
 typedef __u8 u8;
 typedef __u16 u16;
@@ -50,6 +53,9 @@ static inline u64 div_u64(u64 n, u32 by)
 {
 	return n / by;
 }
+
+/* A program that links auth.c supplies this comparison in constant time. */
+int crypto_memneq(const void *a, const void *b, size_t size);
 #endif
 
 #define DMRING_NS_PER_MS	1000000ULL

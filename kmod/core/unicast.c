@@ -37,17 +37,17 @@ u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p)
 {
 	buf[0] = p->kind;
 	buf[1] = p->flags;
-	dmring_put16(buf + 2, p->error);
-	dmring_put32(buf + 4, p->dest);
-	dmring_put32(buf + 8, p->from);
-	dmring_put32(buf + 12, p->member);
-	dmring_put64(buf + 16, p->no);
-	dmring_put64(buf + 24, p->arg);
+	put_unaligned_le16(p->error, buf + 2);
+	put_unaligned_le32(p->dest, buf + 4);
+	put_unaligned_le32(p->from, buf + 8);
+	put_unaligned_le32(p->member, buf + 12);
+	put_unaligned_le64(p->no, buf + 16);
+	put_unaligned_le64(p->arg, buf + 24);
 	memcpy(buf + 32, p->name, DMRING_NAME_SIZE);
 	if (p->headers && p->kind == DMRING_UNICAST_REQUEST)
-		dmring_put16(buf + REQUEST_HEADERS_AT, p->headers);
+		put_unaligned_le16(p->headers, buf + REQUEST_HEADERS_AT);
 	else if (p->headers)
-		dmring_put16(buf + REPLY_HEADERS_AT, p->headers);
+		put_unaligned_le16(p->headers, buf + REPLY_HEADERS_AT);
 	return DMRING_WIRE_UNICAST;
 }
 
@@ -55,12 +55,12 @@ static void get_fields(const u8 *buf, struct dmring_unicast *p)
 {
 	p->kind = buf[0];
 	p->flags = buf[1];
-	p->error = dmring_get16(buf + 2);
-	p->dest = dmring_get32(buf + 4);
-	p->from = dmring_get32(buf + 8);
-	p->member = dmring_get32(buf + 12);
-	p->no = dmring_get64(buf + 16);
-	p->arg = dmring_get64(buf + 24);
+	p->error = get_unaligned_le16(buf + 2);
+	p->dest = get_unaligned_le32(buf + 4);
+	p->from = get_unaligned_le32(buf + 8);
+	p->member = get_unaligned_le32(buf + 12);
+	p->no = get_unaligned_le64(buf + 16);
+	p->arg = get_unaligned_le64(buf + 24);
 	memcpy(p->name, buf + 32, DMRING_NAME_SIZE);
 	p->headers = 0;
 	p->len = 0;
@@ -69,8 +69,8 @@ static void get_fields(const u8 *buf, struct dmring_unicast *p)
 		p->headers = p->error;
 		p->error = 0;
 	} else if (p->kind == DMRING_UNICAST_REPLY) {
-		p->headers = dmring_get16(buf + REPLY_HEADERS_AT);
-		dmring_put16((u8 *)p->name + REPLY_HEADERS_AT - 32, 0);
+		p->headers = get_unaligned_le16(buf + REPLY_HEADERS_AT);
+		put_unaligned_le16(0, (u8 *)p->name + REPLY_HEADERS_AT - 32);
 	}
 }
 

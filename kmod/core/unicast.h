@@ -99,7 +99,7 @@ int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *w
 /* Returns the destination from a header that is not validated yet; 0 means all hosts. */
 static inline u32 dmring_unicast_dest(const u8 *buf)
 {
-	return dmring_get32(buf + 4);
+	return get_unaligned_le32(buf + 4);
 }
 
 /* Decode a header that was validated earlier. */

@@ -54,10 +54,10 @@ static __always_inline bool dmring_topic_is_named(const struct dmring_topic *top
 		return !memcmp(topic->name, name, topic->len);
 
 	/* Names mostly differ at their ends. */
-	if (dmring_get32(topic->name + last) != dmring_get32(name + last))
+	if (get_unaligned_le32(topic->name + last) != get_unaligned_le32(name + last))
 		return false;
 	for (at = 0; at < last; at += sizeof(u32))
-		if (dmring_get32(topic->name + at) != dmring_get32(name + at))
+		if (get_unaligned_le32(topic->name + at) != get_unaligned_le32(name + at))
 			return false;
 	return true;
 }

@@ -111,7 +111,7 @@ TEST_F(old, requests_keep_the_old_quota)
 	old_host_joins(&self->f);
 	len = fake_data(&self->f, buf, FAKE_NODE, self->f.seq + 1, head,
 			dmring_unicast_put(head, &p));
-	dmring_put16(buf + 36, DMRING_REC_UNICAST);
+	put_unaligned_le16(DMRING_REC_UNICAST, buf + 36);
 	ASSERT_EQ(0, fake_send(self->f.to, buf, len));
 	ASSERT_TRUE(rig_within(WAIT_MS,
 			       !system("ctl/ringctl service show " FAKE_RING " | grep -qw work")));

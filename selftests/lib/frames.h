@@ -32,8 +32,8 @@ static inline u32 frame_recode(const u8 *head, const struct dmring_frame *f, u8 
 
 	if (f->type == DMRING_FRAME_HELLO && !dmring_wire_get_hello(head, f->head, &hello, NULL)) {
 		dmring_wire_put_hello(to, &hello);
-		dmring_put16(to + 12, hello.version);
-		return dmring_get32(to);
+		put_unaligned_le16(hello.version, to + 12);
+		return get_unaligned_le32(to);
 	}
 	if (f->type == DMRING_FRAME_AUTH && !dmring_wire_get_auth(head, f->head, &auth, NULL))
 		return dmring_wire_put_auth(to, &auth);

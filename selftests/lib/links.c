@@ -165,7 +165,7 @@ static void make_seed(struct dmring_auth_seed *seed)
 	static u64 count;
 
 	*seed = (struct dmring_auth_seed){ .bound = true };
-	dmring_put64(seed->nonce, ++count);
+	put_unaligned_le64(++count, seed->nonce);
 }
 
 void links_connected(struct links *l, u64 now)
@@ -178,6 +178,12 @@ void links_connected(struct links *l, u64 now)
 	links_act(l, &l->out, &act);
 }
 
+/* The keys of tests are no secrets. */
+int crypto_memneq(const void *a, const void *b, size_t size)
+{
+	return !!memcmp(a, b, size);
+}
+
 void links_mac(u8 *out, const u8 *key, const u8 *data, u32 len)
 {
 	u64 state = 0;
@@ -188,7 +194,7 @@ void links_mac(u8 *out, const u8 *key, const u8 *data, u32 len)
 		state = next_random(&state);
 	}
 	for (i = 0; i < DMRING_KEY_SIZE; i += 8)
-		dmring_put64(out + i, next_random(&state));
+		put_unaligned_le64(next_random(&state), out + i);
 }
 
 void links_fail(struct links *l, struct end *e, int err)

@@ -39,9 +39,9 @@ static u32 queued_len(const struct dmring_channel *ch, u64 pos)
 	u8 len[4];
 
 	if ((pos & (ch->size - 1)) + sizeof(len) <= ch->size)
-		return dmring_get32(ch->queue + (pos & (ch->size - 1)));
+		return get_unaligned_le32(ch->queue + (pos & (ch->size - 1)));
 	queue_read(ch, pos, len, sizeof(len));
-	return dmring_get32(len);
+	return get_unaligned_le32(len);
 }
 
 /*
@@ -56,17 +56,17 @@ static u32 head_len(bool identify)
 /* Encode the header of a frame. Every frame acknowledges all records that were received. */
 static void put_head(struct dmring_channel *ch, u8 *buf, u32 len, u8 type, u64 ordered)
 {
-	dmring_put32(buf, len);
-	dmring_put32(buf + 4, type);
-	dmring_put32(buf + 8, type == DMRING_CHANNEL_RECORD ? ch->tail.seq : 0);
-	dmring_put32(buf + 12, ch->have);
-	dmring_put64(buf + 16, ordered);
+	put_unaligned_le32(len, buf);
+	put_unaligned_le32(type, buf + 4);
+	put_unaligned_le32(type == DMRING_CHANNEL_RECORD ? ch->tail.seq : 0, buf + 8);
+	put_unaligned_le32(ch->have, buf + 12);
+	put_unaligned_le64(ordered, buf + 16);
 	ch->owed = 0;
 }
 
 int dmring_channel_frame_len(const u8 *buf, char *why)
 {
-	u32 len = dmring_get32(buf);
+	u32 len = get_unaligned_le32(buf);
 
 	if (len >= DMRING_CHANNEL_HEAD && len <= DMRING_CHANNEL_FRAME_MAX)
 		return len;
@@ -95,14 +95,14 @@ static int decode_record(const u8 *buf, bool identify, struct dmring_channel_fra
 int dmring_channel_decode(const u8 *buf, u32 len, bool identify, struct dmring_channel_frame *f,
 			  char *why)
 {
-	u32 type = dmring_get32(buf + 4);
+	u32 type = get_unaligned_le32(buf + 4);
 
 	f->type = type & 0xff;
 	f->len = len;
 	f->head = type == DMRING_CHANNEL_RECORD ? head_len(identify) : DMRING_CHANNEL_HEAD;
-	f->seq = dmring_get32(buf + 8);
-	f->ack = dmring_get32(buf + 12);
-	f->ordered = dmring_get64(buf + 16);
+	f->seq = get_unaligned_le32(buf + 8);
+	f->ack = get_unaligned_le32(buf + 12);
+	f->ordered = get_unaligned_le64(buf + 16);
 	if (type == DMRING_CHANNEL_RECORD && len >= f->head)
 		return decode_record(buf, identify, f, why);
 	if (type == DMRING_CHANNEL_ACK && len == f->head && !f->seq)
@@ -136,7 +136,7 @@ void dmring_channel_peek(const struct dmring_channel *ch, u64 at, bool identify,
 	u8 buf[DMRING_CHANNEL_HEAD_MAX];
 
 	queue_read(ch, at, buf, head_len(identify));
-	dmring_channel_decode(buf, dmring_get32(buf), identify, f, NULL);
+	dmring_channel_decode(buf, get_unaligned_le32(buf), identify, f, NULL);
 }
 
 int dmring_channel_ack(struct dmring_channel *ch, u32 seq, char *why)
@@ -236,7 +236,7 @@ u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u3
 	if (p->kind == DMRING_UNICAST_REQUEST)
 		p->arg = ms_left(p->arg) | (u64)f->seq << 32;
 	else
-		dmring_put32((u8 *)p->name + REPLY_SEQ_AT, f->seq);
+		put_unaligned_le32(f->seq, (u8 *)p->name + REPLY_SEQ_AT);
 	p->no |= DMRING_RELAYED;
 	/* The ring's largest message shrinks when hosts join, so a record may no longer fit. */
 	if (p->len > max) {
@@ -269,7 +269,7 @@ static void fail_truncated(struct dmring_unicast *p)
 bool dmring_channel_receive_relay(struct dmring_channel *ch, struct dmring_unicast *p)
 {
 	bool request = p->kind == DMRING_UNICAST_REQUEST;
-	u32 seq = request ? p->arg >> 32 : dmring_get32((u8 *)p->name + REPLY_SEQ_AT);
+	u32 seq = request ? p->arg >> 32 : get_unaligned_le32((u8 *)p->name + REPLY_SEQ_AT);
 
 	if (seq != ch->have + 1)
 		return false;

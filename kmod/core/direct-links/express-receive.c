@@ -8,14 +8,15 @@
 
 static bool is_head_valid(const struct dmring_retain *r, const u8 *buf)
 {
-	bool has_results = dmring_get64(buf + EXPRESS_STABLE) ||
-			   dmring_get64(buf + EXPRESS_ORDERED);
+	bool has_results = get_unaligned_le64(buf + EXPRESS_STABLE) ||
+			   get_unaligned_le64(buf + EXPRESS_ORDERED);
 	u8 allowed = DMRING_EXPRESS_COMPLETE | DMRING_EXPRESS_URGENT, flags = buf[EXPRESS_FLAGS];
 
-	if (dmring_get16(buf + EXPRESS_FLAGS + 1) || dmring_get32(buf + EXPRESS_RECEIVED + 4))
+	if (get_unaligned_le16(buf + EXPRESS_FLAGS + 1) ||
+	    get_unaligned_le32(buf + EXPRESS_RECEIVED + 4))
 		return false;
 	if (!(flags & DMRING_EXPRESS_COMPLETE))
-		return !flags && !has_results && !dmring_get64(buf + EXPRESS_MARK);
+		return !flags && !has_results && !get_unaligned_le64(buf + EXPRESS_MARK);
 	if (r->one_hop)
 		return !(flags & ~allowed);
 	if (dmring_retain_is_sequencer(r))
@@ -104,7 +105,7 @@ static void update_stable(struct dmring_mesh *m)
 static int apply_on_sequencer(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
 			      char *why)
 {
-	u64 mark = dmring_get64(buf + EXPRESS_MARK);
+	u64 mark = get_unaligned_le64(buf + EXPRESS_MARK);
 
 	if (mark > x->mark)
 		return dmring_eproto(why, "EXPRESS confirms records that were never sent");
@@ -123,14 +124,14 @@ static int apply_on_sequencer(struct dmring_mesh *m, struct dmring_express_link 
 static int apply_from_sequencer(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
 				char *why)
 {
-	u64 ordered = dmring_get64(buf + EXPRESS_ORDERED);
-	u64 stable = dmring_get64(buf + EXPRESS_STABLE);
+	u64 ordered = get_unaligned_le64(buf + EXPRESS_ORDERED);
+	u64 stable = get_unaligned_le64(buf + EXPRESS_STABLE);
 	struct dmring_retain *r = &m->core->retain;
 
 	if (stable > dmring_core_own_seq(m->core) || ordered > r->order.have)
 		return dmring_eproto(why, "EXPRESS is ahead of the messages or their order");
 
-	x->mark = max(x->mark, dmring_get64(buf + EXPRESS_MARK));
+	x->mark = max(x->mark, get_unaligned_le64(buf + EXPRESS_MARK));
 	x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
 	if (buf[EXPRESS_FLAGS] & DMRING_EXPRESS_URGENT)
 		x->is_due = true;
@@ -143,8 +144,9 @@ static int apply_from_sequencer(struct dmring_mesh *m, struct dmring_express_lin
 static int apply_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
 			 char *why)
 {
-	u64 mark = dmring_get64(buf + EXPRESS_MARK), stable = dmring_get64(buf + EXPRESS_STABLE);
-	u64 covered = dmring_get64(buf + EXPRESS_COVERED);
+	u64 mark = get_unaligned_le64(buf + EXPRESS_MARK);
+	u64 stable = get_unaligned_le64(buf + EXPRESS_STABLE);
+	u64 covered = get_unaligned_le64(buf + EXPRESS_COVERED);
 	struct dmring_retain *r = &m->core->retain;
 
 	if (mark > dmring_core_own_seq(m->core) ||
@@ -168,7 +170,7 @@ static int apply_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, c
 static int apply_head(struct dmring_mesh *m, const struct dmring_express_frame *f, char *why)
 {
 	struct dmring_express_link *x = &f->peer->express;
-	u32 acked = dmring_get32(f->buf + EXPRESS_RECEIVED) - x->flow.acked;
+	u32 acked = get_unaligned_le32(f->buf + EXPRESS_RECEIVED) - x->flow.acked;
 
 	if (acked > x->flow.sent - x->flow.acked)
 		return dmring_eproto(why, "EXPRESS acknowledges bytes that were never sent");

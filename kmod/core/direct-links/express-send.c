@@ -458,9 +458,9 @@ static void put_progress(struct dmring_mesh *m, struct dmring_express_link *x, u
 		x->told_ordered = r->order.stable;
 	}
 
-	dmring_put64(buf + EXPRESS_MARK, x->mark);
-	dmring_put64(buf + EXPRESS_STABLE, x->told_stable);
-	dmring_put64(buf + EXPRESS_ORDERED, x->told_ordered);
+	put_unaligned_le64(x->mark, buf + EXPRESS_MARK);
+	put_unaligned_le64(x->told_stable, buf + EXPRESS_STABLE);
+	put_unaligned_le64(x->told_ordered, buf + EXPRESS_ORDERED);
 }
 
 /* This and put_one_hop() fill in the frame @buf, and return the length of its content. */
@@ -503,9 +503,9 @@ static u32 put_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, dmr
 		x->urged = c->retain.next;
 	}
 
-	dmring_put64(buf + EXPRESS_MARK, c->retain.origin[x->index].have_seq);
-	dmring_put64(buf + EXPRESS_STABLE, dmring_core_own_stable(c));
-	dmring_put64(buf + EXPRESS_COVERED, x->is_covered ? dmring_core_own_seq(c) : 0);
+	put_unaligned_le64(c->retain.origin[x->index].have_seq, buf + EXPRESS_MARK);
+	put_unaligned_le64(dmring_core_own_stable(c), buf + EXPRESS_STABLE);
+	put_unaligned_le64(x->is_covered ? dmring_core_own_seq(c) : 0, buf + EXPRESS_COVERED);
 	return len;
 }
 
@@ -514,7 +514,7 @@ static void put_flow(struct dmring_express_flow *f, u8 *buf, u32 len)
 	f->sent += dmring_express_flow_bytes(buf, len);
 	f->reported = f->received;
 	f->owed_since = 0;
-	dmring_put32(buf + EXPRESS_RECEIVED, f->received);
+	put_unaligned_le32(f->received, buf + EXPRESS_RECEIVED);
 }
 
 u32 dmring_express_put(struct dmring_mesh *m, struct dmring_mesh_peer *peer, dmring_copy_fn *copy,
@@ -535,7 +535,7 @@ u32 dmring_express_put(struct dmring_mesh *m, struct dmring_mesh_peer *peer, dmr
 		len += put_two_hops(m, x, copy, buf);
 
 	put_flow(&x->flow, buf, len);
-	dmring_put32(buf, len);
+	put_unaligned_le32(len, buf);
 	buf[4] = DMRING_CHANNEL_EXPRESS;
 	return len;
 }

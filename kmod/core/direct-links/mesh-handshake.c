@@ -27,24 +27,24 @@ static void put_open(const struct dmring_core *c, struct dmring_handshake *h)
 	u8 *buf = h->out + h->out_len;
 
 	memset(buf, 0, OPEN_SIZE);
-	dmring_put32(buf, OPEN_SIZE);
-	dmring_put32(buf + 4, DMRING_CHANNEL_OPEN);
-	dmring_put32(buf + 8, c->cfg.node);
-	dmring_put32(buf + 12, c->view.number);
-	dmring_put64(buf + 16, c->cfg.inc);
-	dmring_put32(buf + 24, h->peer->node);
-	dmring_put32(buf + 28, c->cfg.dead_ms);
+	put_unaligned_le32(OPEN_SIZE, buf);
+	put_unaligned_le32(DMRING_CHANNEL_OPEN, buf + 4);
+	put_unaligned_le32(c->cfg.node, buf + 8);
+	put_unaligned_le32(c->view.number, buf + 12);
+	put_unaligned_le64(c->cfg.inc, buf + 16);
+	put_unaligned_le32(h->peer->node, buf + 24);
+	put_unaligned_le32(c->cfg.dead_ms, buf + 28);
 	memcpy(buf + 32, c->cfg.name, strnlen(c->cfg.name, DMRING_NAME_SIZE - 1));
 	h->out_len += OPEN_SIZE;
 }
 
 static void get_open(const u8 *buf, struct open_frame *o)
 {
-	o->node = dmring_get32(buf + 8);
-	o->view = dmring_get32(buf + 12);
-	o->inc = dmring_get64(buf + 16);
-	o->dest = dmring_get32(buf + 24);
-	o->dead_ms = dmring_get32(buf + 28);
+	o->node = get_unaligned_le32(buf + 8);
+	o->view = get_unaligned_le32(buf + 12);
+	o->inc = get_unaligned_le64(buf + 16);
+	o->dest = get_unaligned_le32(buf + 24);
+	o->dead_ms = get_unaligned_le32(buf + 28);
 	memcpy(o->name, buf + 32, sizeof(o->name));
 }
 
@@ -72,7 +72,7 @@ void dmring_mesh_connected(struct dmring_mesh *m, struct dmring_handshake *h)
 
 int dmring_handshake_frame_len(const u8 *buf, char *why)
 {
-	u32 len = dmring_get32(buf);
+	u32 len = get_unaligned_le32(buf);
 
 	if (len > DMRING_WIRE_HDR && len <= DMRING_HANDSHAKE_MAX)
 		return len;
@@ -158,7 +158,7 @@ static int open_in(struct dmring_mesh *m, struct dmring_handshake *h, u64 now, c
 int dmring_mesh_handshake(struct dmring_mesh *m, struct dmring_handshake *h, u64 now,
 			  const u8 *buf, u32 len, char *why)
 {
-	u32 type = dmring_get32(buf + 4);
+	u32 type = get_unaligned_le32(buf + 4);
 	int err;
 
 	h->out_len = 0;

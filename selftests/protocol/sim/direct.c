@@ -85,7 +85,7 @@ static struct direct_link *new_link(struct host *h)
 		h->direct.links = max_t(u32, h->direct.links, l - h->direct.link + 1);
 
 		l->hs = (struct dmring_handshake){ .link = l };
-		dmring_put64(l->hs.auth.seed.nonce, any_number(h->w));
+		put_unaligned_le64(any_number(h->w), l->hs.auth.seed.nonce);
 		l->used = true;
 		l->up = false;
 		l->sending = false;

@@ -35,7 +35,7 @@ static void view_begins(struct host *h, const struct tag *tag)
 /* Destination of an RPC unicast, whose header follows the simulator's tag; 0 for all hosts */
 static u32 unicast_dest(const u8 *data)
 {
-	return dmring_get32(data + sizeof(struct tag) + 4);
+	return get_unaligned_le32(data + sizeof(struct tag) + 4);
 }
 
 /* Pass a delivered message or unicast to the members. */

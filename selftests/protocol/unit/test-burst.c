@@ -368,6 +368,6 @@ TEST(headers_need_a_message_that_holds_them_and_version_9)
 	c.sizes.version = DMRING_HEADERS_VERSION - 1;
 	CHECK(!receive_single(0));
 
-	dmring_put16(stream + 38, DMRING_HEADERS_FLAGS(48));
+	put_unaligned_le16(DMRING_HEADERS_FLAGS(48), stream + 38);
 	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
 }

@@ -141,7 +141,7 @@ static void unicast_in(u32 dest, bool brief, u32 len, u32 on)
 	join();
 	dmring_unicast_put(body, &p);
 	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER);
-	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + (brief ? DMRING_WIRE_UNICAST : len));
+	CHECK(get_unaligned_le32(buf) == DMRING_WIRE_DATA + (brief ? DMRING_WIRE_UNICAST : len));
 	/* Its cost includes the payload on every host. */
 	CHECK(rx.cost == dmring_cost(len, 0) && !rx.arrives);
 	if (!on) {
@@ -154,7 +154,7 @@ static void unicast_in(u32 dest, bool brief, u32 len, u32 on)
 	CHECK(rx.arrives == (dest == 2));
 	CHECK(dmring_core_deliver(&c, &rx) == 0 && dmring_core_body(&c, 0, len) == on);
 	CHECK(dmring_core_data(&c, 0, len, NULL, buf) == DMRING_WIRE_DATA);
-	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + on);
+	CHECK(get_unaligned_le32(buf) == DMRING_WIRE_DATA + on);
 	CHECK(!dmring_wire_get_data(buf, DMRING_WIRE_DATA, &d, why));
 	CHECK(d.type == DMRING_REC_UNICAST && d.len == len && d.brief == (on != len));
 	/* During a fill, a host that has the payload forwards it. */
@@ -243,7 +243,7 @@ TEST(core_unicasts_past_their_destination)
 	d = unicast(1000, true);
 	join();
 	dmring_wire_put_data(buf, &d);
-	dmring_put32(buf, dmring_get32(buf) + 1);
+	put_unaligned_le32(get_unaligned_le32(buf) + 1, buf);
 	check_closes(receive_frame(&c, DMRING_IN, buf), "invalid length, type or flags");
 }
 

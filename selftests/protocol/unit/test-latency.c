@@ -489,7 +489,7 @@ static int shared_on(u16 version, enum dmring_dir dir, struct dmring_shared_beat
 	CHECK(!!dmring_core_relays_to(&c, dir) == (version >= DMRING_SHARED_BEAT_VERSION));
 
 	dmring_wire_put_shared_beat(buf, 0, &b);
-	dmring_put32(buf, dmring_wire_put_shared_beats(buf, 1) + extra);
+	put_unaligned_le32(dmring_wire_put_shared_beats(buf, 1) + extra, buf);
 	return receive_frame(&c, dir, buf);
 }
 

@@ -95,7 +95,7 @@ static int pass(const struct side *from, struct side *to, struct dmring_handshak
 	const u8 *at = from->hs.out, *end = at + from->hs.out_len;
 	int ret = 0;
 
-	for (; !ret && at < end; at += dmring_get32(at))
+	for (; !ret && at < end; at += get_unaligned_le32(at))
 		ret = dmring_mesh_handshake(&to->mesh, h, NOW, at,
 					    dmring_handshake_frame_len(at, why), why);
 	return ret;
@@ -124,8 +124,9 @@ static int carry(struct side *from, struct side *to)
 	for (int i = 0; i < 2 && out.len[i]; i++)
 		end = (u8 *)memcpy(end, out.data[i], out.len[i]) + out.len[i];
 	dmring_mesh_sent(&from->mesh, from->peer);
-	for (at = wire; at < end && ret >= 0; at += dmring_get32(at), count += ret)
-		ret = dmring_mesh_decode(&to->mesh, to->peer, at, dmring_get32(at), &frame, why) ?:
+	for (at = wire; at < end && ret >= 0; at += get_unaligned_le32(at), count += ret)
+		ret = dmring_mesh_decode(&to->mesh, to->peer, at, get_unaligned_le32(at), &frame,
+					 why) ?:
 		      dmring_mesh_receive(&to->mesh, to->peer, &frame, why);
 	return ret < 0 ? ret : count;
 }
@@ -468,14 +469,14 @@ TEST(mesh_request_loses_its_headers_if_an_older_host_must_relay_it)
 
 	p = request_of(&a);
 	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 68);
-	CHECK(!p.headers && !dmring_get16(buf + 2));
+	CHECK(!p.headers && !get_unaligned_le16(buf + 2));
 
 	/* An older host checks only the first byte of a reply's name. */
 	p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_REPLY, .from = 2, .dest = 3, .no = CALL,
 	};
 	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 100);
-	CHECK(p.headers == 32 && !dmring_get16(buf + 2) && !buf[32]);
+	CHECK(p.headers == 32 && !get_unaligned_le16(buf + 2) && !buf[32]);
 }
 
 static bool accepts(struct dmring_unicast p, u32 headers, u32 len)

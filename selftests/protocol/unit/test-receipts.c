@@ -57,7 +57,7 @@ TEST(receipt_invalid_frames)
 	CHECK(!receipt_in(ORDER, 2) && receipt_in(ORDER, 3) && says(act.why, "RECEIPT is ahead"));
 
 	start();
-	dmring_put32(buf, dmring_wire_put_receipts(buf, 1) + 1);
+	put_unaligned_le32(dmring_wire_put_receipts(buf, 1) + 1, buf);
 	CHECK(receive_frame(&c, DMRING_IN, buf) && says(act.why, "invalid length"));
 	dmring_wire_put_receipts(buf, 0);
 	CHECK(dmring_wire_frame(buf, &f, why) && says(why, "invalid length"));

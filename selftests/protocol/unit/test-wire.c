@@ -224,14 +224,14 @@ TEST(wire_wrong_lengths)
 
 	for (kind = 0; kind < KINDS; kind++) {
 		u32 len = sample(kind, buf);
-		u32 good = dmring_get32(buf);
+		u32 good = get_unaligned_le32(buf);
 
-		dmring_put32(buf, good - 1);
+		put_unaligned_le32(good - 1, buf);
 		CHECK(kind == 1 || decode(buf, len));	/* REFUSE: a shorter text */
-		dmring_put32(buf, good + 1);
+		put_unaligned_le32(good + 1, buf);
 		CHECK(decode(buf, len));
 		for (i = 0; i < ARRAY_SIZE(lens); i++) {
-			dmring_put32(buf, lens[i]);
+			put_unaligned_le32(lens[i], buf);
 			CHECK(decode(buf, len));
 		}
 	}

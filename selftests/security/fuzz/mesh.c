@@ -65,7 +65,7 @@ static u8 *frame_of(struct fuzz_input block)
 {
 	u8 buf[4 + 255];
 
-	dmring_put32(buf, 4 + block.size);
+	put_unaligned_le32(4 + block.size, buf);
 	memcpy(buf + 4, block.data, block.size);
 	return fuzz_copy(buf, 4 + block.size);
 }
