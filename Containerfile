@@ -8,7 +8,7 @@ ARG BASE=debian:12-slim
 FROM $BASE AS runtime
 RUN apt-get update && \
     apt-get install -y --no-install-recommends libev4 libglib2.0-0 libjson-c5 libmnl0 \
-        libsodium23 libsqlite3-0 libssl3 liburcu8 && \
+        libsodium23 libsqlite3-0 libssl3 liburcu8 zlib1g && \
     apt-get clean && rm -rf /var/lib/apt/lists/*
 
 # Applications are compiled in this stage too; see examples/containers/echo.Containerfile.

@@ -12,7 +12,7 @@
 # fills in the builder, with the same compiler and paths.
 
 build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev
-	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev'
+	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
 # The release from which the test upgrades, and the library that only its packages need
 released=7715ffd4 released_dependencies=libjwt0
 previous=fc792a8b	# the release from which reload.sh upgrades
