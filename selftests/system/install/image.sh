@@ -6,16 +6,14 @@
 #
 #   $cache/base.img   Debian 12 with systemd, an older kernel 6.1 and a package mirror, but no dmring
 #   $cache/builder    the same tree plus the build dependencies
-#   $work/media.img   the packages, those of two releases, a clone, the guest-* scripts and a ccache; read-only
+#   $work/media.img   the packages, those of the previous release, a clone, the guest-* scripts and a ccache; read-only
 #
 # An emulated compiler needs minutes for the module. So the guests use a ccache that this machine
 # fills in the builder, with the same compiler and paths.
 
 build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev
 	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
-# The release from which the test upgrades, and the library that only its packages need
-released=7715ffd4 released_dependencies=libjwt0
-previous=fc792a8b	# the release from which reload.sh upgrades
+previous=$(<selftests/released-commit)	# the release from which the tests upgrade
 # /usr/lib/ccache has gcc, but cc only if ccache was configured after the compiler.
 ccache_settings='CC=gcc CCACHE_COMPILERCHECK=string:guest CCACHE_INODECACHE=1 CCACHE_MAXSIZE=200M
 CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,locale,time_macros'
@@ -134,7 +132,7 @@ make_base() {
 		--essential-hook="$(declare -f small_initramfs); small_initramfs \"\$1\"" \
 		--customize-hook='rm -f "$1"/var/cache/apt/archives/*.deb' \
 		--customize-hook="APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get -y --download-only install \
-			linux-image-amd64 $headers ${build_dependencies//$'\n'/} $released_dependencies" \
+			linux-image-amd64 $headers ${build_dependencies//$'\n'/}" \
 		bookworm "$new/root" "$new/sources" || return
 	prune_modules "$new/root" && fill_mirror "$new/root" "$1" && add_units "$new/root" &&
 		configure_root "$new/root" && mkfs.ext4 -q -d "$new/root" "$new/base.img" 6G || return
@@ -151,7 +149,7 @@ update_base() {
 	old=$(old_kernel "$new")
 	[ -n "$old" ] || { echo "apt lists fewer than two 6.1 kernels; run apt-get update"; return 1; }
 	stamp="$old $new $({
-		declare -p build_dependencies released_dependencies
+		declare -p build_dependencies
 		declare -f make_base prune_modules add_old_metapackage fill_mirror add_units configure_root small_initramfs
 	} | cksum)"
 	[ "$(cat "$cache/stamp" 2>/dev/null)" != "$stamp" ] || return 0
@@ -206,7 +204,7 @@ build_release() {
 # add_previous MEDIA: the packages of the previous release, and a program that is built with them
 add_previous() {
 	local tree=$work/previous deb
-	build_release $previous || return
+	build_release "$previous" || return
 	install -D -t "$1/previous" "$cache/$previous"/{dmring,libdmring1}*.deb || return
 
 	for deb in "$cache/$previous"/libdmring{-dev,1-core}_*.deb; do
@@ -219,9 +217,8 @@ add_previous() {
 fill_media() {
 	local media=$work/media
 	add_previous "$media" || return
-	build_release $released && install -D -t "$media/released" "$cache/$released"/{dmring,libdmring1}_*.deb &&
-		install -D -t "$media/build/deb" build/deb/*.deb &&
-		git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
+	install -D -t "$media/build/deb" build/deb/*.deb || return
+	git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
 	prebuild "$media" "$media"/previous/dmring-dkms_*.deb || return
 	prebuild "$media" build/deb/dmring-dkms_*.deb || return
 	echo "$ccache_settings CCACHE_DIR=/media/test/ccache CCACHE_READONLY=1 CCACHE_NOSTATS=1" \
