@@ -110,7 +110,7 @@ reload_under_load() {
 	passed "three hosts run $previous under load"
 
 	for host in "${hosts[@]}"; do
-		prints 'run: ringctl module reload' "$apt_install ./build/deb/dmring*.deb ./build/deb/libdmring1*.deb" "$host"
+		prints 'run: ringctl module reload' "$apt_install ./build/deb/dmring*.deb ./build/deb/libdmring2*.deb" "$host"
 		[ "$host" != 1 ] || reload_while_pinned
 		reload_host "$host"
 	done
