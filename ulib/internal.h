@@ -183,7 +183,6 @@ struct dmring {
  * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
  * @confirm: as dmring_confirm(); @first is 0 for dmring_flush(). NULL if messages cannot be lost
  * @accepted: as dmring_accepted()
- * @topic_room: DMRING_TOPIC_ROOM for a ring that allows DMRING_MSG_MAX
  * @next: peek at the next record, and count it in @held unless WANT_EVENT
  * @unpeek: undo the last @next; allowed only if nothing else is held
  * @check: check that all held records (with @last: the last one) are intact
@@ -198,7 +197,7 @@ struct dmring {
  * @set_buffered: as dmring_buffered_set(), with a time (ns); NULL if the scope shows no backlogs
  * @offer: offer @service and set *handle, or (with @end) withdraw it
  * @request: accept a request; the caller still has to call @submit
- * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other; NULL for none
+ * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other
  * @reply: accept a reply; the caller still has to call @submit
  * @set_calling: mark the start or end of dmring_call(). NULL if the scope never overwrites messages
  * @shared: test whether a pointer is into the log, which the ring may overwrite. NULL likewise
@@ -232,7 +231,6 @@ struct dmring_ops {
 	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 	int (*confirm)(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
 	__u64 (*accepted)(struct dmring *r);
-	__u32 (*topic_room)(struct dmring *r);
 	int (*next)(struct dmring *r, struct dmring_msg *m,
 		    enum dmring_want want);
 	void (*unpeek)(struct dmring *r);
@@ -260,7 +258,7 @@ struct dmring_ops {
 	int (*offer)(struct dmring *r, const char *service, bool end, __u32 *handle);
 	int (*request)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		       size_t len);
-	__u32 (*queue_flags)(struct dmring *r);
+	__u32 queue_flags;
 	int (*reply)(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 		     size_t len);
 	void (*set_calling)(struct dmring *r, bool calling);

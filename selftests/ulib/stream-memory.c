@@ -421,7 +421,6 @@ TEST(a_loss_is_reported_once)
 {
 	struct dmring *r = join("memory", .flags = DMRING_POLL);
 
-	kp->marks = DMRING_MARK_CONFIRMS;
 	CHECK(!dmring_send(r, "a", 1));
 	kp->lost = 1;
 	kp->discarded = 1;

@@ -367,8 +367,8 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 	} else if (!ret) {
 		found.confirmed_ns = boottime_ns();
 		found.lease_ms = DMRING_LEASE_MS(0);
+		found.fence_ms = DMRING_FENCE_MS(found.lease_ms);
 	}
-	found.fence_ms = found.fence_ms ?: DMRING_FENCE_MS(found.lease_ms);
 	if (q)
 		*q = found;
 	return ret;
@@ -410,7 +410,7 @@ uint32_t dmring_max_payload(struct dmring *r, size_t topic_len)
 {
 	size_t head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0, max = dmring_max_msg(r);
 
-	if (max == DMRING_MSG_MAX && head <= r->ops->topic_room(r))
+	if (max == DMRING_MSG_MAX && head <= DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX))
 		return max;
 	return max > head ? max - head : 0;
 }

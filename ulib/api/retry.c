@@ -39,7 +39,7 @@ static struct dmring_call_queue *get_queue(struct dmring *r)
 	if (!r->retry_queue)
 		return NULL;
 	dmring_queue_init(r->retry_queue, r, send_request);
-	r->retry_queue->flags = r->ops->queue_flags ? r->ops->queue_flags(r) : 0;
+	r->retry_queue->flags = r->ops->queue_flags;
 	return r->retry_queue;
 }
 

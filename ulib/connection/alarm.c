@@ -59,8 +59,7 @@ static struct pollfd alerts_of(const struct dmring_member *k)
 
 bool dmring_conn_has_alarm(const struct connection *c)
 {
-	return c->background.wake_fd >= 0 && c->kernel && dmring_member_knows_lag(c->kernel) &&
-	       alerts_of(c->kernel).fd >= 0;
+	return c->background.wake_fd >= 0 && c->kernel && alerts_of(c->kernel).fd >= 0;
 }
 
 void dmring_conn_await_alarm(struct connection *c, struct dmring_member *k, __u64 until)

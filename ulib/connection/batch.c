@@ -15,7 +15,7 @@
 
 static bool has_timer(const struct dmring_member *k)
 {
-	return k && !k->s.host && load_relaxed(&k->s.kernel->marks) & DMRING_MARK_LATER;
+	return k && !k->s.host;
 }
 
 /* If work has arrived since the last send, the time between may have been a sleep. */

@@ -57,10 +57,6 @@ int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p)
 
 	if (call->loop && dmring_loopback_skips_ring(c, call))
 		return -EAGAIN;
-	if (p->head.flags & DMRING_REQUEST_RECEIPT && c->kernel &&
-	    !dmring_member_has_receipts(c->kernel))
-		return dmring_fail(-EOPNOTSUPP,
-				   "the kernel module or dmring-host is too old to queue one-way requests; update it");
 
 	ret = c->member ? put_request(c, p, ring_flags(c, call)) : -EAGAIN;
 	return ret == -ENOTCONN ? -EAGAIN : ret;
@@ -272,7 +268,7 @@ static int send_one_way(struct dmring *r, const struct dmring_in_request *head, 
 	if (ret)
 		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
 
-	c->one_way_sent += c->kernel && dmring_member_has_receipts(c->kernel);
+	c->one_way_sent += !!c->kernel;
 	submit_unless_batching(c);
 	return unlock_with(c, 0);
 }

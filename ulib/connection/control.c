@@ -326,13 +326,6 @@ static __u32 max_msg(struct dmring *r)
 	return answer(r, m ? m->ops->max_msg(m) : DMRING_MSG_MAX);
 }
 
-static __u32 topic_room(struct dmring *r)
-{
-	struct dmring *m = pin_member(connection_of(r));
-
-	return answer(r, m ? m->ops->topic_room(m) : DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX));
-}
-
 static int in_office(struct dmring *r)
 {
 	struct dmring *m = ask(r);
@@ -370,7 +363,6 @@ void dmring_conn_control_ops(struct dmring_ops *ops)
 	ops->dropped = dropped;
 	ops->rejected = rejected;
 	ops->max_msg = max_msg;
-	ops->topic_room = topic_room;
 	ops->in_office = in_office;
 	ops->update_weight = update_weight;
 }

@@ -11,8 +11,6 @@
 #include "../kernel/wait.h"
 #include "scope.h"
 
-#define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */
-
 static int prepare(struct dmring *member, unsigned int call_limit)
 {
 	dmring_member(member)->s.user->call_limit = call_limit;
@@ -122,7 +120,7 @@ static void set_paused(struct dmring *member, unsigned int kinds, bool is_server
 	if (is_server && kinds == DMRING_PAUSE_MESSAGES && !send_only(k))
 		dmring_set_activity(k, DMRING_DOES_CALL);
 
-	if (is_paused == load_relaxed(&k->s.user->is_paused) || !dmring_member_knows_lag(k))
+	if (is_paused == load_relaxed(&k->s.user->is_paused))
 		return;
 	store_relaxed(&k->s.user->is_paused, is_paused);
 	dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL);
@@ -140,13 +138,6 @@ static __u64 room(struct dmring *member, size_t len)
 	return wanted == REPLY_BY_IOCTL ? DMRING_ROOM_REPLY : wanted;
 }
 
-static bool has_room_for_reply(struct dmring_member *k)
-{
-	if (k->s.host && !dmring_member_has_queues(k))
-		return !dmring_host_is_late(k->s.host, true);
-	return dmring_member_request_space(k, REPLY_BY_IOCTL) != -EAGAIN;
-}
-
 static bool has_room(struct dmring *member, __u64 need)
 {
 	struct dmring_member *k = dmring_member(member);
@@ -154,7 +145,7 @@ static bool has_room(struct dmring *member, __u64 need)
 	if (!accepts_messages(k))
 		return true;
 	if (need == DMRING_ROOM_REPLY)
-		return has_room_for_reply(k);
+		return dmring_member_request_space(k, REPLY_BY_IOCTL) != -EAGAIN;
 	if (need > k->s.a.in_size)
 		return dmring_member_request_space(k, need) != -EAGAIN;
 	return has_space(k, need);
@@ -216,24 +207,6 @@ static int spin(struct dmring_member *k, const struct sleep *s)
 	       dmring_host_spin(k->s.host, has_news, &(struct spinner){ k, s });
 }
 
-/* Without DMRING_ENTER_PRIVATE, a threshold hides the broadcasts, except while the log is full. */
-static void adapt_to_old_ring(struct dmring_member *k, const struct sleep *s,
-			      struct dmring_ioc_enter *e)
-{
-	__u64 threshold = e->flags & DMRING_ENTER_PRIVATE ? NONE : 0;
-	__u64 kicks = load_relaxed(&k->s.kernel->kick_at) & load_relaxed(&k->s.kernel->topic_kick);
-
-	store_relaxed(&k->s.user->wake_at, threshold);
-	store_relaxed(&k->s.user->topic_wake_at, threshold);
-	full_fence();	/* as in sleep_in_kernel() */
-	if (threshold && kicks != NONE && !send_only(k))
-		usleep(200);
-
-	e->flags &= ~(DMRING_ENTER_PRIVATE | DMRING_ENTER_ALONE | DMRING_ENTER_UNTIL);
-	e->flags |= DMRING_ENTER_READ;
-	e->timeout_ns = left_ms(earlier(s->until, deadline_in(OLD_SLICE_MS))) * 1000000LL;
-}
-
 static void describe_sleep(struct dmring_member *k, const struct sleep *s,
 			   struct dmring_ioc_enter *e)
 {
@@ -245,8 +218,6 @@ static void describe_sleep(struct dmring_member *k, const struct sleep *s,
 		e->flags |= DMRING_ENTER_WRITE | (s->is_alone ? DMRING_ENTER_ALONE : 0);
 		e->room = room_to_await(k, s->needs.room);
 	}
-	if (!dmring_member_has_queues(k))
-		adapt_to_old_ring(k, s, e);
 }
 
 static int sleep_in_ring(struct dmring *member, const struct sleep *s)

@@ -45,12 +45,9 @@ void dmring_loopback_remove(struct connection *c, struct own_call *call)
  * Getting calls back from the ring
  */
 
-/* An older ring does not say who the sender is. */
 static bool can_serve(const struct connection *c)
 {
-	if (!c->member || c->is_dormant || !left_ms(load_relaxed(&c->drain_until)))
-		return false;
-	return !c->kernel || dmring_member_has_receipts(c->kernel);
+	return c->member && !c->is_dormant && left_ms(load_relaxed(&c->drain_until));
 }
 
 /* The last server cannot refuse calls while it takes the backlog, so nobody may call it back. */

@@ -210,15 +210,13 @@ static int attach_member(struct connection *c, struct dmring **member, unsigned 
 /* A handle that does not reconnect behaves like one of dmring_attach(). */
 static __u32 prepare_requests(struct connection *c, struct dmring *member)
 {
-	__u32 flags = member->ops->queue_flags ? member->ops->queue_flags(member) : 0;
+	__u32 flags = member->ops->queue_flags;
 	unsigned int limit = c->opts.max_requests ?: ONE_WAY_LIMIT;
 	bool is_kernel = c->opts.scope == DMRING_KERNEL;
 
-	if (is_kernel && dmring_member_takes_reports(dmring_member(member)))
+	if (is_kernel)
 		flags |= DMRING_REQUEST_REPORTED;
 	if (c->r.flags & DMRING_NO_RECONNECT)
-		return flags;
-	if (is_kernel && !dmring_member_has_receipts(dmring_member(member)))
 		return flags;
 
 	if (is_kernel)

@@ -83,9 +83,6 @@ int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last)
 {
 	__u64 decided;
 
-	if (dmring_attached(k) && !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_CONFIRMS))
-		return dmring_fail(-EOPNOTSUPP,
-				   "the kernel module is too old to confirm messages; update it");
 	if (k->late_send)
 		dmring_member_settle(k);
 

@@ -68,7 +68,7 @@ static inline __u64 gap_end(const struct dmring_member *k, __u64 base)
 
 	read_fence();	/* pairs with the kernel's store-release of log_base */
 	end = load_relaxed(&k->s.kernel->gap_end);
-	return dmring_member_knows_lag(k) && end < base ? end : base;
+	return end < base ? end : base;
 }
 
 /* Move the cursor up to log_base, @base. Returns the size of the gap; ignored events make none. */

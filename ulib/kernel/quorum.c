@@ -7,13 +7,6 @@
 #include "../clock.h"
 #include "stream.h"
 
-static int unknown(const struct dmring_group_page *group)
-{
-	return dmring_fail(-EOPNOTSUPP, "cannot tell whether this host has a quorum: %s; update it",
-			   load_relaxed(&group->lease_ms) ? "a host has protocol version 5" :
-			   "the kernel module is too old");
-}
-
 int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q)
 {
 	struct dmring_member *k = dmring_member(r);
@@ -29,8 +22,6 @@ int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q)
 	q->fence_ms = load_relaxed(&group->fence_ms);
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	if (confirmed == DMRING_CONFIRMED_UNKNOWN)
-		return unknown(group);
 	if (confirmed == DMRING_CONFIRMED_NEVER)
 		return dmring_fail(-ENOLINK, NO_QUORUM_TEXT);
 	q->confirmed_ns = confirmed == DMRING_CONFIRMED_ALWAYS ? now :

@@ -18,30 +18,22 @@ int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *
 {
 	struct dmring_member *k = dmring_member(r);
 	struct dmring_ioc_offer o = { .flags = end ? DMRING_OFFER_END : 0 };
-	int ret;
 
 	if (!end && r->flags & DMRING_UNRESERVED)
 		o.flags = DMRING_OFFER_UNRESERVED;
 	memcpy(o.service, service, strlen(service));
-	ret = dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o);
-	/* The module of an earlier release rejects the flag, and has no reservations. */
-	if (ret && errno == EINVAL && o.flags == DMRING_OFFER_UNRESERVED) {
-		o.flags = 0;
-		ret = dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o);
-	}
-	if (ret)
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o))
 		return dmring_ioctl_error(k, o.why);
+
 	*handle = o.handle;
 	return 0;
 }
 
 bool dmring_member_withdraw_spare(struct dmring *r, const char *service, bool *has_heir)
 {
-	struct dmring_ioc_offer o = { .flags = DMRING_OFFER_END };
+	struct dmring_ioc_offer o = { .flags = DMRING_OFFER_END | DMRING_OFFER_IF_SPARE };
 	struct dmring_member *k = dmring_member(r);
 
-	if (dmring_member_has_queues(k))
-		o.flags |= DMRING_OFFER_IF_SPARE;
 	memcpy(o.service, service, strlen(service));
 	if (dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o) && errno == EBUSY)
 		return false;

@@ -271,8 +271,7 @@ static int ring_publish(struct dmring *r, const void *topic, size_t topic_len, c
 {
 	struct dmring_member *k = dmring_member(r);
 
-	return dmring_check_topics(k) ?:
-	       put_message(k, DMRING_REC_TOPIC, topic, topic_len, data, len, 0);
+	return put_message(k, DMRING_REC_TOPIC, topic, topic_len, data, len, 0);
 }
 
 static int ring_publish_with(struct dmring *r, const void *topic, size_t topic_len,
@@ -281,15 +280,7 @@ static int ring_publish_with(struct dmring *r, const void *topic, size_t topic_l
 	struct dmring_member *k = dmring_member(r);
 	__u16 type = topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA;
 	size_t headers_len = HEADERS_LEN(body->flags);
-	int ret = topic_len ? dmring_check_topics(k) : 0;
 
-	if (ret)
-		return ret;
-
-	/* An older module would reject the message, so it gets only the payload. */
-	if (!dmring_member_knows_headers(k))
-		return put_message(k, type, topic, topic_len, body->data, body->len - headers_len,
-				   0);
 	return put_message(k, type, topic, topic_len, body->data, body->len,
 			   DMRING_HEADERS_FLAGS(headers_len));
 }
@@ -318,10 +309,6 @@ static int send_large(struct dmring_member *k, __u16 type, unsigned long cmd, co
 {
 	if (!(k->r.flags & IN_CONNECTION))
 		return -EMSGSIZE;
-	if (!dmring_member_has_queues(k))
-		return dmring_fail(-EMSGSIZE,
-				   "the kernel module or dmring-host is too old for requests and replies over %u bytes; update it",
-				   DMRING_DIRECT_MAX);
 
 	why_clear();
 	return send_by_ioctl(k, type, cmd, arg);
@@ -336,30 +323,11 @@ static __attribute((noinline)) int request_by_ioctl(struct dmring_member *k,
 	return send_large(k, DMRING_REC_REQUEST, DMRING_IOC_REQUEST, &arg);
 }
 
-/* An older module would reject a request or a reply with these @flags. */
-static inline bool must_remove_headers(const struct dmring_member *k, __u32 flags)
-{
-	return flags & HEADERS_MASK && !dmring_member_knows_headers(k);
-}
-
-static __attribute((cold, noinline)) int
-request_without_headers(struct dmring *r, const struct dmring_in_request *q, const void *data,
-			size_t len)
-{
-	struct dmring_in_request bare = *q;
-
-	bare.flags &= ~HEADERS_MASK;
-	return r->ops->request(r, &bare, data, len - HEADERS_LEN(q->flags));
-}
-
 static int ring_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
 	int ret;
-
-	if (must_remove_headers(k, q->flags))
-		return request_without_headers(r, q, data, len);
 
 	ret = put_record(k, DMRING_REC_REQUEST, q, sizeof(*q), data, len);
 	if (!ret)
@@ -367,24 +335,11 @@ static int ring_request(struct dmring *r, const struct dmring_in_request *q, con
 	return ret == -EMSGSIZE ? request_by_ioctl(k, q, data, len) : ret;
 }
 
-static __u32 ring_queue_flags(struct dmring *r)
-{
-	int ret;
-
-	if (dmring_member_has_queues(dmring_member(r)))
-		return DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE;
-
-	/* The first flag was added together with dmring_wake(), which serves as the probe. */
-	ret = dmring_member_wake(r);
-	why_clear();
-	return ret == -EOPNOTSUPP ? 0 : DMRING_REQUEST_RETURN;
-}
-
 static int bypass_input(struct dmring_member *k, const struct dmring_ioc_reply *arg)
 {
 	int err;
 
-	if (k->r.flags & IN_CONNECTION && dmring_member_has_queues(k))
+	if (k->r.flags & IN_CONNECTION)
 		return send_by_ioctl(k, DMRING_REC_REPLY, DMRING_IOC_REPLY, arg);
 
 	/* This member cannot use DMRING_ROOM_REPLY, but its queue holds a reply for every call. */
@@ -417,20 +372,8 @@ static __attribute((noinline)) int reply_by_ioctl(struct dmring_member *k, int e
 	 */
 	if (err == -EAGAIN && (!(p->flags & DMRING_REPLY_MORE) ||
 			       (__s64)(k->request_end - k->in_head) > 0))
-		err = bypass_input(k, &arg);
-
-	/* An older module lacks this ioctl, so the reply has to wait for input space. */
-	return err == -ENOTTY ? -EAGAIN : err;
-}
-
-static __attribute((cold, noinline)) int
-reply_without_headers(struct dmring *r, const struct dmring_in_reply *p, const void *data,
-		      size_t len)
-{
-	struct dmring_in_reply bare = *p;
-
-	bare.flags &= ~HEADERS_MASK;
-	return r->ops->reply(r, &bare, data, len - HEADERS_LEN(p->flags));
+		return bypass_input(k, &arg);
+	return err;
 }
 
 static int ring_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
@@ -438,9 +381,6 @@ static int ring_reply(struct dmring *r, const struct dmring_in_reply *p, const v
 {
 	struct dmring_member *k = dmring_member(r);
 	int ret;
-
-	if (must_remove_headers(k, p->flags))
-		return reply_without_headers(r, p, data, len);
 
 	ret = put_record(k, DMRING_REC_REPLY, p, sizeof(*p), data, len);
 	return ret ? reply_by_ioctl(k, ret, p, data, len) : 0;
@@ -494,13 +434,6 @@ static __u64 ring_accepted(struct dmring *r)
 	return dmring_member(r)->tally.accepted;
 }
 
-static __u32 ring_topic_room(struct dmring *r)
-{
-	__u32 protocol = load_relaxed(&dmring_member(r)->s.group->protocol);
-
-	return DMRING_TOPIC_ROOM(DMRING_MSG_MAX, protocol);
-}
-
 static __u64 ring_stable(struct dmring *r)
 {
 	dmring_member_expect_stable(dmring_member(r));
@@ -545,10 +478,7 @@ static int ring_position(struct dmring *r, struct dmring_position *p)
 {
 	if (!dmring_slot_ioctl(&dmring_member(r)->s, DMRING_IOC_POSITION, p))
 		return 0;
-	if (errno != ENOTTY)
-		return io_error(dmring_member(r));
-	return dmring_fail(-EOPNOTSUPP,
-			   "the kernel module is too old for dmring_position_get(); update it");
+	return io_error(dmring_member(r));
 }
 
 static int ring_until(struct dmring *r)
@@ -569,7 +499,6 @@ const struct dmring_ops dmring_kernel_ops = {
 	.subscribe = dmring_member_subscribe,
 	.confirm = dmring_member_confirm,
 	.accepted = ring_accepted,
-	.topic_room = ring_topic_room,
 	.next = dmring_stream_next,
 	.unpeek = dmring_stream_unpeek,
 	.check = dmring_stream_check,
@@ -592,7 +521,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.in_office = dmring_member_in_office,
 	.offer = dmring_member_offer,
 	.request = ring_request,
-	.queue_flags = ring_queue_flags,
+	.queue_flags = DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE,
 	.reply = ring_reply,
 	.set_calling = ring_set_calling,
 	.shared = ring_shared,
@@ -640,12 +569,6 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 	k->r.fd = k->s.fd;
 	k->r.flags = o->flags;
 	k->r.id = k->s.a.id;
-
-	if (o->flags & DMRING_LOSSY && dmring_attached(k) && !dmring_member_knows_lag(k)) {
-		ring_free(&k->r, false);
-		return dmring_fail(-EOPNOTSUPP,
-				   "the kernel module or dmring-host is too old for a lossy member; update it");
-	}
 
 	show_flags(k->s.user, o->flags);
 	dmring_stream_init(k);

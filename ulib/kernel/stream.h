@@ -203,39 +203,13 @@ static inline bool dmring_attached(const struct dmring_member *k)
 	return load_acquire(&k->s.kernel->state) == DMRING_STATE_ATTACHED;
 }
 
-static inline bool dmring_member_has_queues(const struct dmring_member *k)
-{
-	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_QUEUES;
-}
-
-static inline bool dmring_member_knows_headers(const struct dmring_member *k)
-{
-	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_HEADERS;
-}
-
-static inline bool dmring_member_knows_lag(const struct dmring_member *k)
-{
-	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_LAG;
-}
-
-static inline bool dmring_member_has_receipts(const struct dmring_member *k)
-{
-	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_ONE_WAY;
-}
-
-static inline bool dmring_member_takes_reports(const struct dmring_member *k)
-{
-	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_REPORTS;
-}
-
 /*
  * One doorbell is enough until dmring-host has read it. Returns false if the caller has to ring.
  * The exchange pairs with the barrier in dmring_pump_submit().
  */
 static inline bool dmring_member_is_rung(struct dmring_member *k)
 {
-	return k->s.host && dmring_member_has_queues(k) &&
-	       __atomic_exchange_n(&k->s.user->is_rung, 1, __ATOMIC_SEQ_CST);
+	return k->s.host && __atomic_exchange_n(&k->s.user->is_rung, 1, __ATOMIC_SEQ_CST);
 }
 
 /*
@@ -312,9 +286,6 @@ static inline __u64 dmring_member_decided(const struct dmring_member *k)
 
 /* cause.c: dmring_ops.timed_out */
 int dmring_member_timed_out(struct dmring *r, const char *what);
-
-/* subscribe.c: 0 if the ring supports topics, else -EOPNOTSUPP with a message */
-int dmring_check_topics(const struct dmring_member *k);
 
 /* request.c: append the next part of the reply; -EAGAIN if it has not arrived */
 int dmring_member_poll_reply(struct dmring_member *k, struct dmring_response *a);

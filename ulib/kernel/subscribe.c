@@ -10,20 +10,6 @@
 
 #include "stream.h"
 
-int dmring_check_topics(const struct dmring_member *k)
-{
-	__u32 protocol = load_relaxed(&k->s.group->protocol);
-
-	if (protocol >= DMRING_TOPIC_PROTOCOL)
-		return 0;
-	if (!protocol)
-		return dmring_fail(-EOPNOTSUPP,
-				   "the kernel module is too old for topics; update it");
-	return dmring_fail(-EOPNOTSUPP,
-			   "a host of ring \"%s\" is too old for topics (protocol version %u); upgrade it",
-			   k->s.a.name, protocol);
-}
-
 static int ioctl_subscribe(struct dmring_member *k, const void *topic, size_t len, __u32 flags)
 {
 	struct dmring_ioc_subscribe s = { .flags = flags, .len = len };
@@ -38,10 +24,9 @@ static int ioctl_subscribe(struct dmring_member *k, const void *topic, size_t le
 int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
 	struct dmring_member *k = dmring_member(r);
-	bool mapped = load_acquire(&k->s.wanted);
-	int ret = mapped && flags & DMRING_SUBSCRIBE_END ? 0 : dmring_check_topics(k);
+	int ret = 0;
 
-	if (!ret && !mapped)
+	if (!load_acquire(&k->s.wanted))
 		ret = ioctl_subscribe(k, NULL, 0, DMRING_SUBSCRIBE_PREPARE) ?:
 		      dmring_slot_map_topics(&k->s);
 	return ret ?: ioctl_subscribe(k, topic, len, flags);

@@ -170,23 +170,12 @@ static __u64 wake_at(struct dmring_member *k, unsigned int what, size_t n)
 	return k->cur.log + (n < 1 ? 1 : n < limit ? n : limit);
 }
 
-/*
- * Use an absolute deadline, so that a pause (SIGSTOP, a debugger, the freezer) does not extend the
- * wait. An older module supports only relative timeouts.
- */
+/* With an absolute deadline, a pause (SIGSTOP, a debugger, the freezer) extends no wait. */
 static int ioctl_enter(struct dmring_member *k, struct dmring_ioc_enter *e)
 {
-	__s64 wait = e->timeout_ns;
-
-	if (wait > 0) {
+	if (e->timeout_ns > 0) {
 		e->flags |= DMRING_ENTER_UNTIL;
-		e->timeout_ns = now_ns() + wait;
-		if (!dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, e))
-			return 0;
-		if (errno != EINVAL)
-			return -1;
-		e->flags &= ~DMRING_ENTER_UNTIL;
-		e->timeout_ns = wait;
+		e->timeout_ns += now_ns();
 	}
 	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, e);
 }
@@ -361,10 +350,7 @@ int dmring_member_wake(struct dmring *r)
 
 	if (!dmring_slot_ioctl(&dmring_member(r)->s, DMRING_IOC_ENTER, &e))
 		return 0;
-	if (errno != EINVAL)
-		return io_error(dmring_member(r));
-	return dmring_fail(-EOPNOTSUPP,
-			   "the kernel module is too old for dmring_wake(); update it");
+	return io_error(dmring_member(r));
 }
 
 int dmring_member_wait_reply(struct dmring *r, struct dmring_response *a)

@@ -340,12 +340,6 @@ static __u64 process_none(struct dmring *r)
 	return 0;
 }
 
-static __u32 process_topic_room(struct dmring *r)
-{
-	(void)r;
-	return DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX);
-}
-
 static __u32 process_max_msg(struct dmring *r)
 {
 	(void)r;
@@ -389,7 +383,6 @@ static const struct dmring_ops process_ops = {
 	.timed_out = process_timed_out,
 	.rejected = process_none,
 	.accepted = process_sent,
-	.topic_room = process_topic_room,
 	.max_msg = process_max_msg,
 	.state = process_state,
 	.reason = process_reason,
