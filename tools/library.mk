@@ -39,6 +39,11 @@ merge_archives = cd $1 && if [ -e libdmring-core.a ]; then umask 022 && \
 		"$$([ ! -e libdmring-table.a ] || echo ADDLIB libdmring-table.a)" SAVE END | \
 	$(AR) -M && mv merged$$$$.a libdmring.a; else $(RM) libdmring.a; fi
 
+# $(call link_tables,DIR): "pkg-config --libs dmring" also links tables, if DIR has their library.
+link_tables = cd $1 && if [ -e pkgconfig/dmring.pc ]; then \
+	sed -i "s/^tables=.*/tables=$$([ ! -e libdmring-table.so ] || \
+		echo '-Wl,--as-needed -ldmring-table')/" pkgconfig/dmring.pc; fi
+
 all: $(SO) $(ARCHIVE) $(NAME).pc
 
 # A thread of the library can outlive its handle, so dlclose() must not unmap the code.
@@ -73,12 +78,14 @@ install-library: $(SO) $(ARCHIVE)
 	$(call merge_archives,$(call dest,$(LIBDIR)))
 	$(MAKE_PC) >$(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
 	chmod 644 $(call dest,$(LIBDIR))/pkgconfig/$(NAME).pc
+	$(call link_tables,$(call dest,$(LIBDIR)))
 
 # Also removes earlier versions of the library. Directories are removed only when they are empty.
 uninstall: uninstall-library
 uninstall-library:
 	$(RM) $(addprefix $(call dest,$(LIBDIR))/,$(SO)* $(ARCHIVE) pkgconfig/$(NAME).pc)
 	[ ! -d $(call dest,$(LIBDIR)) ] || { $(call merge_archives,$(call dest,$(LIBDIR))); }
+	[ ! -d $(call dest,$(LIBDIR)) ] || { $(call link_tables,$(call dest,$(LIBDIR))); }
 	rmdir --ignore-fail-on-non-empty $(call dest,$(LIBDIR))/pkgconfig 2>/dev/null || :
 
 clean:

@@ -14,9 +14,6 @@ PAGES := $(wildcard ../Documentation/man/man3/*.3)
 # Prints "FUNCTION.3 PAGE" for each further function in the NAME section of a page
 ALIASES = ../tools/man-aliases $(PAGES)
 
-# Only the shared library has the forwarders. A static link uses libdmring-table.a itself.
-$(SO).$(VERSION): compat/table-forwarders.o
-
 all: libdmring.a
 libdmring.a: $(ARCHIVE) $(wildcard libdmring-table.a)
 	$(QUIET_GEN)$(call merge_archives,.)

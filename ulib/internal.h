@@ -31,7 +31,6 @@
  *     attach       attach and detach
  *   connection/    dmring_connect(): a handle for many threads that replaces its member
  *   mux/           <dmring_mux.h>: a connection that the tasks of another language share
- *   compat/        forwarders to libdmring-table, in the shared library only
  *
  * struct dmring is the common head of all kinds of handle. The send side writes @open and the
  * scope's send state. The receive side writes @held. Attach and dispatch start/stop write the
@@ -381,15 +380,6 @@ extern const struct dmring_ops dmring_kernel_ops;
 
 /* kernel/host-ring.c: add what a handle of dmring_kernel_attach() needs if it uses dmring-host */
 void dmring_adapt_to_host(struct dmring *r);
-
-/* compat/table-forwarders.c: @target is the function @name of libdmring-table, or NULL; atomic */
-struct forwarder {
-	const char *name;
-	void *target;
-};
-
-/* The linker collects all forwarders in one section, and defines the bounds of that section. */
-extern struct forwarder __start_forwarders[], __stop_forwarders[];
 
 /* kernel/ballot.c */
 struct dmring_member;

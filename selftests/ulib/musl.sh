@@ -57,7 +57,7 @@ refused 1 'no ring|does not exist' "${with_musl[@]}" "$tmp/hello.musl" missing
 verdict "a program sends, receives and reports errors"
 
 must "$ringctl" ring add locks order safe
-succeeds build_program lock "$root/examples/lock.c" -ldmring
+succeeds build_program lock "$root/examples/lock.c" -L"$tmp/services/tables/lib" -ldmring-table -ldmring
 spawn lock "${with_musl[@]}" "$tmp/lock.musl"
 ended lock
 succeeds has_lines 3 lock 'has the lock'

@@ -23,8 +23,8 @@ embedded.so: $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc
 		$$($(PKG_CONFIG) --static --libs-only-other $(TOP)/ulib/dmring.pc) $(LDLIBS)
 
 # These have a sanitized library. One compiler run keeps their objects apart from the others.
-LIBRARY := $(filter-out $(TOP)/ulib/compat/% $(TOP)/ulib/python/% $(TOP)/ulib/go/% \
-	$(TOP)/ulib/node/%,$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
+LIBRARY := $(filter-out $(TOP)/ulib/python/% $(TOP)/ulib/go/% $(TOP)/ulib/node/%, \
+	$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
 restarts-thread: restarts.c event-loop.c lag.c
 members-address: members.c calls.c event-loop.c forks.c drains.c headers.c jobs.c lag.c \
 	loopback.c mux.c replies.c streaming.c

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 #
-# libdmring-table. It also needs the header of xxHash. Its public header is in ulib/include, because
-# libdmring forwards the same functions.
+# libdmring-table. It also needs the header of xxHash. Its public header is in ulib/include, with
+# the others.
 
 NAME := dmring-table
 ARCHIVE := libdmring-table.a
@@ -13,7 +13,7 @@ ULIB := $(TOP)/ulib
 CLEAN := $(ULIB)/libdmring-table.* $(ULIB)/libdmring.a
 
 override CFLAGS += -I$(TOP)
-# Calls within this library must not take a detour through libdmring's forwarders.
+# Calls within this library need no detour through the procedure linkage table.
 override LDFLAGS += -Wl,-Bsymbolic-functions
 
 # The reader of dmring.conf, which the programs share. Its objects are position-independent.
