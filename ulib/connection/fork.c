@@ -84,7 +84,7 @@ static void start_over(struct connection *c)
 	c->drained = 0;
 
 	/* A pre-fork server's parent is often evicted, because it does not read. */
-	c->is_final &= c->reason == DMRING_REASON_ADMIN && !(c->r.flags & DMRING_NO_RECONNECT);
+	c->is_final &= c->reason == DMRING_REASON_ADMIN;
 	c->error = 0;
 
 	/* After a failure, dmring_fd() tries again and reports it. */

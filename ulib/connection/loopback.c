@@ -19,7 +19,7 @@
 
 bool dmring_loopback_serves(struct connection *c, const char *service, __u32 *number)
 {
-	if (!c->loopback.is_promised && (c->drained || c->r.flags & DMRING_NO_RECONNECT))
+	if (!c->loopback.is_promised && c->drained)
 		return false;
 	return dmring_conn_find_service(c, service, number);
 }

@@ -207,24 +207,19 @@ static int attach_member(struct connection *c, struct dmring **member, unsigned 
 	return c->scope->prepare(*member, call_limit);
 }
 
-/* A handle that does not reconnect behaves like one of dmring_attach(). */
 static __u32 prepare_requests(struct connection *c, struct dmring *member)
 {
 	__u32 flags = member->ops->queue_flags;
 	unsigned int limit = c->opts.max_requests ?: ONE_WAY_LIMIT;
-	bool is_kernel = c->opts.scope == DMRING_KERNEL;
 
-	if (is_kernel)
+	if (c->opts.scope == DMRING_KERNEL) {
 		flags |= DMRING_REQUEST_REPORTED;
-	if (c->r.flags & DMRING_NO_RECONNECT)
-		return flags;
-
-	if (is_kernel)
 		dmring_member(member)->s.user->one_way_limit = limit;
+	}
 	return flags | DMRING_REQUEST_SELF;
 }
 
-/* Returns with both locks. With DMRING_NO_RECONNECT, a child's subscriptions begin at once. */
+/* Returns with both locks. */
 static int build_member(struct connection *c, struct dmring **member, bool is_dormant,
 			__u32 *queue_flags)
 {
@@ -243,8 +238,8 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 		dmring_conn_apply_changes(c, NULL, SIZE_MAX);
 	if (!ret)
 		ret = dmring_conn_begin_member(c, *member);
-	if (!ret && (!is_dormant || c->r.flags & DMRING_NO_RECONNECT))
-		ret = dmring_conn_restore(c, *member, !is_dormant);
+	if (!ret && !is_dormant)
+		ret = dmring_conn_restore(c, *member);
 
 	take_lock(&c->lock);
 	return ret;
@@ -289,7 +284,7 @@ void dmring_conn_resume(struct connection *c)
 	why_clear();
 	drop_lock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
-	ret = dmring_conn_restore(c, member, true);
+	ret = dmring_conn_restore(c, member);
 	take_lock(&c->lock);
 
 	if (!ret && c->member)

@@ -171,11 +171,11 @@ static bool is_worth_a_retry(const struct connection *c, const struct own_call *
 }
 
 /* A request may crash each server that runs it, so it is repeated only once. */
-static bool outlives_server(const struct connection *c, const struct own_call *call, int error)
+static bool outlives_server(const struct own_call *call, int error)
 {
 	if (!(call->queued.head.flags & DMRING_REQUEST_IDEMPOTENT))
 		return false;
-	if (call->first_error || call->has_parts || c->r.flags & DMRING_NO_RECONNECT)
+	if (call->first_error || call->has_parts)
 		return false;
 	return error == -EOWNERDEAD || error == -EHOSTDOWN;
 }
@@ -187,7 +187,7 @@ static bool retry(struct connection *c, struct own_call *call, const struct dmri
 		return true;
 	if (is_worth_a_retry(c, call, m))
 		return send_again(c, call);
-	if (!outlives_server(c, call, m->error))
+	if (!outlives_server(call, m->error))
 		return false;
 
 	call->first_error = m->error;

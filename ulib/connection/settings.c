@@ -371,13 +371,13 @@ int dmring_conn_apply_deferred(struct connection *c, struct dmring *member)
 	return restore_status(&c->settings, member);
 }
 
-int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_services)
+int dmring_conn_restore(struct connection *c, struct dmring *member)
 {
 	int ret = c->settings.is_deferring ? dmring_conn_apply_deferred(c, member) : 0;
 	struct setting *s;
 
 	cds_list_for_each_entry(s, &c->settings.all, node) {
-		if (!ret && (with_services || s->key.kind != SET_SERVICE))
+		if (!ret)
 			ret = restore_setting(c, member, s);
 	}
 	return ret;

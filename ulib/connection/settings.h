@@ -20,8 +20,8 @@ bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool 
 			      bool *has_heirs);
 /* Give a new @member the status and the ballot. */
 int dmring_conn_begin_member(struct connection *c, struct dmring *member);
-/* Give it the subscriptions that it lacks, and maybe the services. */
-int dmring_conn_restore(struct connection *c, struct dmring *member, bool with_services);
+/* Give it the subscriptions and services that it lacks. */
+int dmring_conn_restore(struct connection *c, struct dmring *member);
 /* Give it the changes that were deferred. */
 int dmring_conn_apply_deferred(struct connection *c, struct dmring *member);
 void dmring_conn_free_settings(struct connection *c);

@@ -73,6 +73,17 @@ TEST(a_connection_serves_itself_if_nobody_else_does)
 	}
 }
 
+TEST(a_connection_that_does_not_reconnect_serves_itself_too)
+{
+	struct dmring_result *call;
+	struct dmring *r;
+
+	add_ring();
+	r = connection(.services = (const char *[]){ "s", NULL }, .flags = DMRING_NO_RECONNECT);
+	call = begin(r, "s", "own");
+	answer(r, take(r, "own"), call);
+}
+
 TEST(own_calls_nest_beyond_every_limit)
 {
 	static struct dmring_result *calls[DMRING_CALLS_MAX + 10];
