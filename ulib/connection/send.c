@@ -68,13 +68,19 @@ static inline int become_sender(struct connection *c)
 	return s->count && pthread_equal(s->all->thread, pthread_self()) ? 0 : find_sender(s);
 }
 
-/* If the member is lost now, the next send or flush reports that. */
-static inline int after_message(struct connection *c, int ret, size_t len, bool rings)
+/* -ECONNRESET reports a loss to this thread, so its next flush must not. */
+static __attribute((cold)) int failed_message(struct connection *c, int ret, size_t len)
 {
 	if (ret == -ECONNRESET)
 		c->senders.all->first = 0;
+	return dmring_conn_failed_send(c, ret, len);
+}
+
+/* If the member is lost now, the next send or flush reports that. */
+static inline int after_message(struct connection *c, int ret, size_t len, bool rings)
+{
 	if (ret < 0)
-		return dmring_conn_failed_send(c, ret, len);
+		return failed_message(c, ret, len);
 
 	if (!c->senders.all->first)
 		c->senders.all->first = tally_of(c)->accepted;
@@ -145,10 +151,11 @@ static void discard(struct dmring *r)
 static int reserve(struct dmring *r, size_t len, void **buf)
 {
 	struct connection *c = lock_connection(r);
-	int ret = require_member(c) ?: c->member->ops->reserve(c->member, len, buf);
+	int ret = require_member(c) ?: become_sender(c) ?:
+		  c->member->ops->reserve(c->member, len, buf);
 
 	if (ret)
-		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
+		return unlock_with(c, failed_message(c, ret, len));
 	c->member->ops->discard(c->member);
 	drop_lock(&c->lock);
 

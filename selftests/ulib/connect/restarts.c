@@ -63,6 +63,24 @@ TEST(an_unconfirmed_message_is_reported_once)
 	EXPECT_EQ(0, dmring_confirm(sends, 2, 2, 0));
 }
 
+TEST(a_loss_that_a_reservation_reports_is_not_reported_again)
+{
+	struct dmring *r;
+	void *buf;
+
+	name_daemon();
+	start_daemon();
+	r = connection(.flags = DMRING_SEND_ONLY);
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(dmring_send(r, "lost", 4));
+	restart_daemon();
+	await_reconnects(r, 1);
+
+	EXPECT_EQ(-ECONNRESET, dmring_reserve(r, 4, &buf));
+	EXPECT_CONTAINS(dmring_why(), "may be lost");
+	EXPECT_EQ(0, dmring_flush(r, WAIT_MS));
+}
+
 TEST(an_evicted_cache_never_looks_up_to_date)
 {
 	static char bulk[16000];
