@@ -3,6 +3,7 @@
  * libdmring: beginning, awaiting and cancelling the calls of a connection
  */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "background.h"
 #include "batch.h"
@@ -15,6 +16,7 @@
 
 #define NEVER_OWN	(DMRING_REQUEST_OTHERS | DMRING_REQUEST_EACH)
 #define UNORDERED	(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE)
+#define READER_MS	250	/* for another thread to begin reading */
 
 /**
  * struct begun_call - a call of dmring_call_begin(); its request follows it
@@ -161,19 +163,41 @@ static inline bool send_at_once(struct connection *c, struct own_call *call)
 	return true;
 }
 
-/* Would the calling thread have to read its own request? In doubt, another thread does. */
-static __attribute((noinline)) bool is_only_reader(struct connection *c)
+/* Is the calling thread in a handler, and the only one that has ever read a request? */
+static bool is_only_handler(const struct connection *c)
 {
-	struct waiter *w;
+	return c->serving.readers == 1 && c->r.held &&
+	       pthread_equal(c->serving.reader, pthread_self());
+}
 
-	cds_list_for_each_entry(w, &c->waiters, node) {
-		if (w->needs.what & NEED_READ && w != &c->background.waiter)
-			return false;
+static bool has_other_reader(const struct connection *c)
+{
+	if (!c->has_read)
+		return c->loopback.is_promised;
+	return c->serving.readers > 1 || !pthread_equal(c->reader, pthread_self());
+}
+
+/*
+ * If no other server takes an own call, another thread has to read it. The program may have just
+ * started that thread, so the call waits a moment for its first read.
+ */
+static __attribute((noinline)) void await_reader(struct connection *c, struct own_call *call,
+						 struct waiter w)
+{
+	__u64 deadline = call->queued.head.deadline;
+	int step_ms = deadline ? MIN(left_ms(deadline) / 2 + 1, READER_MS) : READER_MS;
+
+	while (!has_other_reader(c) && left_ms(deadline)) {
+		w.deadline = deadline_in(step_ms);
+		if (dmring_conn_wait(c, &w) != -ETIMEDOUT)
+			return;
+
+		if (call->loop == LOOP_RETURNED && !has_other_reader(c)) {
+			call->queued.head.flags |= DMRING_REQUEST_OTHERS;
+			dmring_conn_fail_call(c, &call->queued, -ESRCH);
+			return;
+		}
 	}
-	if (c->serving.readers == 1 && c->r.held &&
-	    pthread_equal(c->serving.reader, pthread_self()))
-		return true;
-	return dmring_conn_is_only_thread();
 }
 
 static int call_and_wait(struct dmring *r, const struct dmring_in_request *head, const void *data,
@@ -189,7 +213,7 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 
 	init_call(c, &call, CALL_SYNC, head, data, len);
 	call.response = response;
-	if (call.loop && is_only_reader(c)) {
+	if (call.loop && is_only_handler(c) && !has_other_reader(c)) {
 		call.queued.head.flags |= DMRING_REQUEST_OTHERS;
 		call.loop = LOOP_NONE;
 	}
@@ -199,6 +223,9 @@ static int call_and_wait(struct dmring *r, const struct dmring_in_request *head,
 		return unlock_with(c, ret);
 
 	watch_if_own(c, &call);
+	if (call.loop)
+		await_reader(c, &call, w);
+
 	ret = dmring_conn_wait(c, &w);
 	if (!call.is_done)
 		dmring_conn_fail_call(c, &call.queued, ret);

@@ -337,7 +337,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @outage_at: when (ns) the reader gets a gap if there is still no member; 0 for never
  * @reads_in_outage: the program has tried to read since the last member was lost
  * @gap_causes: for dmring_gap_causes(). @merged_causes are those of the gaps that the next replaces
- * @has_read: the program has tried to read
+ * @has_read: the program has tried to read. @reader is the thread that has begun the latest read
  * @is_final: it will not attach again
  * @reason: DMRING_REASON_* of the last member
  * @error: why it is not attached, as -errno; @why has the message
@@ -384,6 +384,7 @@ struct connection {
 	unsigned int gap_causes;
 	unsigned int merged_causes;
 	bool has_read;
+	pthread_t reader;
 	bool is_final;
 	int reason;
 	int error;

@@ -42,6 +42,7 @@ static void forget_threads(struct connection *c)
 {
 	pthread_mutex_init(&c->settings_lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
+	c->reader = pthread_self();
 	c->needy = 0;
 	c->sleeper = NULL;
 	c->users = 0;

@@ -165,6 +165,7 @@ static bool is_all_paused(const struct connection *c)
 static inline int begin_read(struct connection *c)
 {
 	c->has_read = true;
+	c->reader = pthread_self();
 	if (c->is_restored)
 		return 0;
 

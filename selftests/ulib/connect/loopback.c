@@ -117,8 +117,14 @@ TEST(the_only_reader_does_not_wait_for_itself)
 	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
 	EXPECT_CONTAINS(dmring_why(), "cannot read while it waits");
 
-	/* The same in a handler of a program with other threads */
+	/* A thread that does not read this connection changes nothing, also after a read. */
 	echo = start_echo(connection());
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, WAIT_MS));
+	EXPECT_EQ(-ETIMEDOUT, next_within(r, 0));
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, WAIT_MS));
+	EXPECT_CONTAINS(dmring_why(), "cannot read while it waits");
+
+	/* The same in a handler. The failed calls have left no request behind. */
 	expect_result(begin_job(r), 0, "");
 	expect_next(r, DMRING_REC_REQUEST, "job");
 	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, -1));
