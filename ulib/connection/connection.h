@@ -18,6 +18,7 @@
  *   serving           the requests in progress, and their limit
  *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
+ *   unread            the requests that a withdrawn service has left
  *   state             losing the member
  *   intake            taking records from the member
  *   drain             the steps of a graceful shutdown

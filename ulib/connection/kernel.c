@@ -111,6 +111,21 @@ static void mark_end(struct dmring *member, struct place *p)
 	p->is_due = send_only(k);
 }
 
+static bool has_request(struct dmring *member, __u32 handle)
+{
+	struct dmring_member *k = dmring_member(member);
+	struct dmring_record found;
+
+	refresh_out(k);
+	for (__u64 at = k->cur.out; at != k->out_tail; at = found.after.out) {
+		if (dmring_stream_out(k, at, &found))
+			return false;
+		if (found.m.type == DMRING_REC_REQUEST && found.m.service == handle)
+			return true;
+	}
+	return false;
+}
+
 static void set_paused(struct dmring *member, unsigned int kinds, bool is_server)
 {
 	struct dmring_member *k = dmring_member(member);
@@ -258,6 +273,7 @@ const struct scope dmring_conn_kernel_scope = {
 	.free = free_record,
 	.read = read_record,
 	.mark_end = mark_end,
+	.has_request = has_request,
 	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,

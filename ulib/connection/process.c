@@ -126,6 +126,7 @@ const struct scope dmring_conn_process_scope = {
 	.free = free_record,
 	.read = read_record,
 	.mark_end = mark_end,
+	.has_request = dmring_process_has_request,
 	.pause = set_paused,
 	.room = room,
 	.has_room = has_room,

@@ -84,6 +84,7 @@ struct record {
  * @read: peek at the next record that precedes @before, which may be NULL. -EINPROGRESS: there is
  *        none, because @before or a record for @take is due
  * @mark_end: set @p to the place behind everything that has arrived
+ * @has_request: is a request to the service @handle unread?
  * @pause: tell the ring that the @kinds are paused. Only a server needs the change to be noticed
  * @room: what a wait for space must wait for, after the last send and for @len bytes
  * @has_room: test that
@@ -100,6 +101,7 @@ struct scope {
 	int (*free)(struct dmring *member, const struct record *taken);
 	int (*read)(struct dmring *member, const struct place *before, struct dmring_msg *m);
 	void (*mark_end)(struct dmring *member, struct place *p);
+	bool (*has_request)(struct dmring *member, __u32 handle);
 	void (*pause)(struct dmring *member, unsigned int kinds, bool is_server);
 	__u64 (*room)(struct dmring *member, size_t len);
 	bool (*has_room)(struct dmring *member, __u64 room);

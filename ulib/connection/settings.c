@@ -158,6 +158,18 @@ __u32 dmring_conn_service_number(const struct connection *c, __u32 handle)
 	return all->number_base + handle;
 }
 
+__u32 dmring_conn_service_handle(const struct connection *c, __u32 number)
+{
+	const struct settings *all = &c->settings;
+	size_t i;
+
+	for (i = 0; i < all->restored_count; i++) {
+		if (all->restored[i].number == number)
+			return all->restored[i].handle;
+	}
+	return number - all->number_base;
+}
+
 static void assign_number(struct connection *c, struct setting *s, __u32 handle)
 {
 	struct settings *all = &c->settings;

@@ -29,5 +29,7 @@ void dmring_conn_free_settings(struct connection *c);
 bool dmring_conn_find_service(struct connection *c, const char *service, __u32 *number);
 /* With either lock: the program's number for the member's @handle of a service */
 __u32 dmring_conn_service_number(const struct connection *c, __u32 handle);
+/* With either lock: the reverse. An earlier member's service gets a handle that is not in use. */
+__u32 dmring_conn_service_handle(const struct connection *c, __u32 number);
 
 #endif /* DMRING_CONNECTION_SETTINGS_H */

@@ -2,13 +2,14 @@
 /*
  * libdmring: the multiplexer of <dmring_mux.h>
  *
- * It is a user of a connection's public functions, and never waits in one of them.
+ * It owns a connection, and never waits in one of its functions except to offer or withdraw.
  *
  *   records         queues of records
  *   output          the records of dmring_mux_read(), and what the descriptor shows
  *   queues          the records of subscriptions, and their backpressure
  *   subscriptions   which queues get a message
  *   operations      messages, confirmations and calls that are pending
+ *   names           the names of the services
  *   services        requests, their limit and their answers
  *   read            dmring_mux_read(), the state and the drain
  *   open            the beginning and the end
@@ -99,21 +100,30 @@ struct operations {
 };
 
 /**
+ * struct names - the names of the services
+ * @change_lock: held during an offer or a withdrawal, which may block. Protects both lists
+ * @offered: those of the services that are offered
+ * @withdrawn: those of other services, whose requests may be unread
+ * @lock: protects @by_number and @offering. Taken after @change_lock
+ * @by_number: all names, in a tree for tsearch(3)
+ * @offering: the name of the latest dmring_offer(), which may still be running
+ */
+struct names {
+	pthread_mutex_t change_lock;
+	struct cds_list_head offered;
+	struct cds_list_head withdrawn;
+
+	pthread_mutex_t lock;
+	void *by_number;
+	char offering[DMRING_NAME_SIZE];
+};
+
+/**
  * struct services - the server's side
- * @offer_lock: held during dmring_offer(), which may block
- * @lock: protects @names, @count and @offering. Taken after @offer_lock
- * @names: by the number of the service; "" if unknown
- * @offering: the name for which dmring_offer() is running, or ""
  * @running: requests that the binding has got, and whose answers are not sent; at most @limit
  * @answers: those that wait for space, oldest first
  */
 struct services {
-	pthread_mutex_t offer_lock;
-	pthread_mutex_t lock;
-	char (*names)[DMRING_NAME_SIZE];
-	size_t count;
-	char offering[DMRING_NAME_SIZE];
-
 	size_t running;
 	size_t limit;
 	struct cds_list_head answers;
@@ -153,6 +163,7 @@ struct dmring_mux {
 	struct queues queues;
 	struct subscriptions subscriptions;
 	struct operations operations;
+	struct names names;
 	struct services services;
 	struct drain drain;
 };

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "names.h"
 #include "operations.h"
 #include "output.h"
 #include "services.h"
@@ -44,6 +45,7 @@ static void init(struct dmring_mux *m, const struct dmring_opts *o)
 	CDS_INIT_LIST_HEAD(&m->queues.busy);
 	for (int line = 0; line < LINES; line++)
 		CDS_INIT_LIST_HEAD(&m->operations.lines[line]);
+	dmring_mux_init_names(&m->names);
 	dmring_mux_init_services(m, o->max_requests);
 }
 
@@ -87,6 +89,7 @@ void dmring_mux_close(struct dmring_mux *mux)
 	dmring_mux_free_operations(mux);
 	dmring_mux_free_subscriptions(mux);
 	dmring_mux_free_services(mux);
+	dmring_mux_free_names(&mux->names);
 	dmring_mux_close_output(mux);
 
 	/* dmring_detach() would first wait for the end of a drain. */

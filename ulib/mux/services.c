@@ -5,8 +5,7 @@
  * The ring counts neither one-way requests nor those that have expired in their handler. So the
  * requests are also paused while the limit is reached. They then go to other servers, or wait.
  */
-#include <stdio.h>
-
+#include "names.h"
 #include "output.h"
 #include "services.h"
 
@@ -39,8 +38,6 @@ void dmring_mux_init_services(struct dmring_mux *m, size_t max_requests)
 {
 	struct services *s = &m->services;
 
-	pthread_mutex_init(&s->offer_lock, NULL);
-	pthread_mutex_init(&s->lock, NULL);
 	CDS_INIT_LIST_HEAD(&s->answers);
 	s->limit = max_requests ?: DEFAULT_LIMIT;
 }
@@ -51,83 +48,7 @@ void dmring_mux_free_services(struct dmring_mux *m)
 
 	while (first_answer(s))
 		free_answer(first_answer(s));
-	free(s->names);
-	pthread_mutex_destroy(&s->lock);
-	pthread_mutex_destroy(&s->offer_lock);
 }
-
-/*
- * Names. A connection never uses a service's number again.
- */
-
-/* With the lock */
-static bool remember_name(struct services *s, __u32 number)
-{
-	if (number >= s->count) {
-		typeof(s->names) names = reallocarray(s->names, number + 1, sizeof(*names));
-
-		if (!names)
-			return false;
-		memset(names + s->count, 0, (number + 1 - s->count) * sizeof(*names));
-		s->names = names;
-		s->count = number + 1;
-	}
-
-	strcpy(s->names[number], s->offering);
-	return true;
-}
-
-static int add_service(struct dmring_mux *m, const char *service)
-{
-	struct services *s = &m->services;
-	bool is_known;
-	__u32 number;
-	int ret;
-
-	pthread_mutex_lock(&s->lock);
-	snprintf(s->offering, sizeof(s->offering), "%s", service);
-	pthread_mutex_unlock(&s->lock);
-
-	ret = dmring_offer(m->r, service, &number);
-	if (ret)
-		return ret;
-
-	pthread_mutex_lock(&s->lock);
-	is_known = remember_name(s, number);
-	pthread_mutex_unlock(&s->lock);
-	if (is_known)
-		return 0;
-
-	dmring_withdraw(m->r, service);
-	return dmring_fail(-ENOMEM, "cannot offer service \"%s\": out of memory", service);
-}
-
-int dmring_mux_offer(struct dmring_mux *mux, const char *service)
-{
-	int ret;
-
-	pthread_mutex_lock(&mux->services.offer_lock);
-	ret = add_service(mux, service);
-	pthread_mutex_unlock(&mux->services.offer_lock);
-	return ret;
-}
-
-int dmring_mux_withdraw(struct dmring_mux *mux, const char *service)
-{
-	return dmring_withdraw(mux->r, service);
-}
-
-/* A request can arrive before dmring_offer() has returned its number. */
-static void copy_name(struct services *s, __u32 number, char *name)
-{
-	pthread_mutex_lock(&s->lock);
-	strcpy(name, number < s->count && *s->names[number] ? s->names[number] : s->offering);
-	pthread_mutex_unlock(&s->lock);
-}
-
-/*
- * Requests and answers
- */
 
 static void set_running(struct dmring_mux *m, size_t running)
 {
@@ -144,7 +65,7 @@ void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *requ
 		.name = name, .headers = dmring_headers(m->r, request), .data = request->data,
 	};
 
-	copy_name(&m->services, request->service, name);
+	dmring_mux_copy_name(&m->names, request->service, name);
 	p.head.name_len = strlen(name);
 	p.head.headers_len = strlen(p.headers);
 

@@ -356,6 +356,8 @@ bool dmring_process_queue_empty(struct process_member *m);
 struct queue_entry *dmring_process_dequeue(struct process_member *m);
 /* Remove the first unpeeked entry that has @type, and @ref unless that is 0; NULL if none does */
 struct queue_entry *dmring_process_extract(struct process_member *m, __u16 type, __u64 ref);
+/* Is a request to @service among the unpeeked entries? */
+bool dmring_process_has_request(struct dmring *r, __u32 service);
 /* Release all held and queued packets; no sender may still see the member */
 void dmring_process_drain(struct process_member *m);
 

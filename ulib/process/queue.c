@@ -85,6 +85,18 @@ struct queue_entry *dmring_process_extract(struct process_member *m, __u16 type,
 	return entry;
 }
 
+bool dmring_process_has_request(struct dmring *r, __u32 service)
+{
+	struct process_member *m = process_member(r);
+
+	take_all(m);
+	for (struct queue_entry *entry = m->cur; entry; entry = entry->next) {
+		if (entry->p->type == DMRING_REC_REQUEST && unicast(entry->p)->service == service)
+			return true;
+	}
+	return false;
+}
+
 static __u64 drop_type(struct process_member *m, __u16 type)
 {
 	struct queue_entry *entry;

@@ -3,6 +3,7 @@
  * The multiplexer of <dmring_mux.h>. The tests read only when its descriptor is readable, so a
  * missing wake-up is a failure. selftests/ulib/conformance tests it through Go and Node.js.
  */
+#include <malloc.h>
 #include <sys/epoll.h>
 
 #include <libmnl/libmnl.h>
@@ -435,6 +436,52 @@ TEST_F(mux, an_expired_timer_hides_no_later_request_from_an_edge_triggered_poll)
 
 		expect_request_by_edge(self->mux, self->peer, set);
 		expect_request_by_edge(self->mux, self->peer, set);
+	}
+}
+
+static void offer_and_withdraw(struct dmring_mux *mux, int count)
+{
+	char name[DMRING_NAME_SIZE];
+
+	for (int i = 0; i < count; i++) {
+		snprintf(name, sizeof(name), "temporary-%d", i);
+		ASSERT_OK(dmring_mux_offer(mux, name));
+		ASSERT_OK(dmring_mux_withdraw(mux, name));
+	}
+}
+
+static size_t heap_in_use(void)
+{
+	struct mallinfo2 heap = mallinfo2();
+
+	return heap.uordblks + heap.hblkhd;
+}
+
+TEST(a_withdrawn_service_keeps_its_name_only_for_its_unread_requests)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring_mux *mux = open_mux((struct dmring_opts){ .scope = scope });
+		struct dmring *client = connection(.scope = scope);
+		struct dmring_mux_record *request;
+		size_t before;
+
+		while (expect(mux, DMRING_MUX_STATE, 0)->value != DMRING_STATE_ATTACHED)
+			;
+		ASSERT_OK(dmring_mux_offer(mux, "first"));
+		expect_result(dmring_call_begin(client, "first", "job", 3, 0,
+						DMRING_REQUEST_ONE_WAY, WAIT_MS), 0, "");
+		ASSERT_OK(dmring_mux_withdraw(mux, "first"));
+
+		offer_and_withdraw(mux, 10);
+		before = heap_in_use();
+		offer_and_withdraw(mux, 1000);
+		EXPECT_LT(heap_in_use(), before + 8000);
+
+		request = expect(mux, DMRING_MUX_REQUEST, 0);
+		EXPECT_STREQ("first", strndupa((const char *)(request + 1), request->name_len));
+		EXPECT_STREQ("job", text_of(request));
+		dmring_mux_close(mux);
 	}
 }
 

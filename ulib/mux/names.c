@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the names of a multiplexer's services
+ *
+ * A request carries the number of its service, and the binding needs the name. Requests outlast
+ * the withdrawal of their service, so the name stays until they are read.
+ */
+#include <search.h>
+#include <stdio.h>
+
+#include "../connection/unread.h"
+#include "names.h"
+
+/* @number comes first, for compare_ids(). @node is in the offered or the withdrawn names. */
+struct name {
+	__u64 number;
+	struct cds_list_head node;
+	char text[DMRING_NAME_SIZE];
+};
+
+void dmring_mux_init_names(struct names *all)
+{
+	pthread_mutex_init(&all->change_lock, NULL);
+	pthread_mutex_init(&all->lock, NULL);
+	CDS_INIT_LIST_HEAD(&all->offered);
+	CDS_INIT_LIST_HEAD(&all->withdrawn);
+}
+
+static void forget(struct names *all, struct name *name)
+{
+	pthread_mutex_lock(&all->lock);
+	tdelete(name, &all->by_number, compare_ids);
+	pthread_mutex_unlock(&all->lock);
+
+	cds_list_del(&name->node);
+	free(name);
+}
+
+void dmring_mux_free_names(struct names *all)
+{
+	tdestroy(all->by_number, free);
+	pthread_mutex_destroy(&all->lock);
+	pthread_mutex_destroy(&all->change_lock);
+}
+
+/* Returns false if out of memory. */
+static bool remember(struct names *all, __u32 number)
+{
+	struct name *name = malloc(sizeof(*name));
+	bool is_added;
+
+	if (!name)
+		return false;
+	name->number = number;
+	strcpy(name->text, all->offering);
+
+	pthread_mutex_lock(&all->lock);
+	is_added = tsearch(name, &all->by_number, compare_ids);
+	pthread_mutex_unlock(&all->lock);
+
+	if (is_added)
+		cds_list_add(&name->node, &all->offered);
+	else
+		free(name);
+	return is_added;
+}
+
+static int offer(struct dmring_mux *m, const char *service)
+{
+	struct names *all = &m->names;
+	__u32 number;
+	int ret;
+
+	pthread_mutex_lock(&all->lock);
+	snprintf(all->offering, sizeof(all->offering), "%s", service);
+	pthread_mutex_unlock(&all->lock);
+
+	ret = dmring_offer(m->r, service, &number);
+	if (ret || remember(all, number))
+		return ret;
+
+	dmring_withdraw(m->r, service);
+	return dmring_fail(-ENOMEM, "cannot offer service \"%s\": out of memory", service);
+}
+
+int dmring_mux_offer(struct dmring_mux *mux, const char *service)
+{
+	int ret;
+
+	pthread_mutex_lock(&mux->names.change_lock);
+	ret = offer(mux, service);
+	pthread_mutex_unlock(&mux->names.change_lock);
+	return ret;
+}
+
+static int withdraw(struct dmring_mux *m, const char *service)
+{
+	int ret = dmring_withdraw(m->r, service);
+	struct names *all = &m->names;
+	struct name *name, *next;
+
+	if (ret)
+		return ret;
+
+	cds_list_for_each_entry_safe(name, next, &all->offered, node) {
+		if (!strcmp(name->text, service))
+			cds_list_move(&name->node, &all->withdrawn);
+	}
+
+	cds_list_for_each_entry_safe(name, next, &all->withdrawn, node) {
+		if (!dmring_conn_has_request(m->r, name->number))
+			forget(all, name);
+	}
+	return 0;
+}
+
+int dmring_mux_withdraw(struct dmring_mux *mux, const char *service)
+{
+	int ret;
+
+	pthread_mutex_lock(&mux->names.change_lock);
+	ret = withdraw(mux, service);
+	pthread_mutex_unlock(&mux->names.change_lock);
+	return ret;
+}
+
+/* A request can arrive before dmring_offer() has returned its number. */
+void dmring_mux_copy_name(struct names *all, __u32 number, char *to)
+{
+	struct name **found;
+
+	pthread_mutex_lock(&all->lock);
+	found = tfind(&(__u64){ number }, &all->by_number, compare_ids);
+	strcpy(to, found ? (*found)->text : all->offering);
+	pthread_mutex_unlock(&all->lock);
+}
