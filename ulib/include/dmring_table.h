@@ -210,7 +210,6 @@ int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, 
  * -EAGAIN       conflict; retry with a new transaction
  * -ETIMEDOUT    it could not be sent in time, as while most keepers are not running
  * -EROFS        most keepers cannot write to their disks
- * -EOPNOTSUPP   it has a time to live, but a process with an older library has the table open
  * -ENOLINK      the view is read-only; see dmring_reserve()
  * -EMSGSIZE     it exceeds the ring's largest message
  */
@@ -238,9 +237,7 @@ int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key
 			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
 			     int timeout_ms) DMRING_MUST_CHECK;
 
-/* Atomically delete all keys that start with @prefix, leases too. It fails with -EOPNOTSUPP as a
- * time to live does.
- */
+/* Atomically delete all keys that start with @prefix, leases too. */
 int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
 				int timeout_ms) DMRING_MUST_CHECK;
 
@@ -269,7 +266,6 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
  * Makes no system call.
  *
  * -ENOLCK      the lock is lost; stop working at once
- * -EOPNOTSUPP  as in dmring_quorum_get()
  */
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
 				uint64_t token);
@@ -364,7 +360,7 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 #define DMRING_KEEPER_COUNTS	0x2U	/* commits wait for a majority of these */
 #define DMRING_KEEPER_STORED	0x4U	/* it has stored the table since the last restore */
 #define DMRING_KEEPER_NOSYNC	0x8U	/* commits do not wait for any keeper */
-#define DMRING_KEEPER_LEGACY	0x10U	/* it does not report what it has stored */
+#define DMRING_KEEPER_LEGACY	0x10U	/* it uses @kept, and reports nothing */
 
 /**
  * struct dmring_table_keeper - the keeper of one host

@@ -91,15 +91,14 @@ static int check_owner(const struct dmt_entry *e, void *state)
 
 static void check_members(const struct dmt_state *s)
 {
-	unsigned int replicas = 0, legacy = 0;
+	unsigned int replicas = 0;
 	struct dmt_member *m;
 
 	cds_list_for_each_entry(m, &s->members, list) {
 		FUZZ_ASSERT(m->session && dmt_state_member(s, m->session) == m);
 		replicas += !!(m->flags & (DMT_SERVES | DMT_CLIENT));
-		legacy += !(m->flags & DMT_MODERN);
 	}
-	FUZZ_ASSERT(replicas == s->replicas && legacy == s->legacy);
+	FUZZ_ASSERT(replicas == s->replicas);
 	dmt_tree_each_lease(dmt_state_root(s), check_owner, (void *)s);
 }
 
@@ -136,7 +135,7 @@ static int check_loaded(const struct dmt_entry *e, void *arg)
 		return 0;
 	FUZZ_ASSERT(twin && twin->version == e->version && twin->owner == e->owner);
 	FUZZ_ASSERT(!dmt_compare(dmt_value(twin), dmt_value(e)));
-	FUZZ_ASSERT(!twin->expires == (!e->expires || o->dialect == DMT_FOR_LEGACY));
+	FUZZ_ASSERT(!twin->expires == !e->expires);
 	o->count++;
 	return 0;
 }

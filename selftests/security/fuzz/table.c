@@ -194,11 +194,11 @@ static void check_encoding(struct dmt_bytes bytes)
 }
 
 /* A joiner would get the same table, and would show the same part of it. */
-static void check_copy(const struct dmt_state *s, enum dmt_stream_kind dialect)
+static void check_copy(const struct dmt_state *s)
 {
-	struct dmt_encoder enc = { .dialect = dialect };
+	struct dmt_encoder enc;
 	struct dmt_state copy;
-	struct dmt_receiver intake = { .loader = { .state = &copy, .dialect = dialect } };
+	struct dmt_receiver intake = { .loader = { .state = &copy, .dialect = DMT_FOR_REPLICA } };
 	struct dmt_buf b = { 0 };
 
 	dmt_state_init(&copy);
@@ -208,13 +208,11 @@ static void check_copy(const struct dmt_state *s, enum dmt_stream_kind dialect)
 	dmt_write(&b, DMT_REC_END, 1);
 	FUZZ_ASSERT(dmt_receiver_add(&intake, (struct dmt_reader){ b.data, b.len }) == 1);
 	check_state(&copy);
-	check_same(enc.last, dmt_journal_head(&copy.store.journal), dialect);
-	FUZZ_ASSERT(copy.replicas == s->replicas && copy.legacy == s->legacy);
-	if (dialect == DMT_FOR_REPLICA) {
-		check_same_voters(&s->voters, &copy.voters);
-		FUZZ_ASSERT(dmt_published(dmt_state_arena(&copy))->version ==
-			    dmt_published(dmt_state_arena(s))->version);
-	}
+	check_same(enc.last, dmt_journal_head(&copy.store.journal), DMT_FOR_REPLICA);
+	FUZZ_ASSERT(copy.replicas == s->replicas);
+	check_same_voters(&s->voters, &copy.voters);
+	FUZZ_ASSERT(dmt_published(dmt_state_arena(&copy))->version ==
+		    dmt_published(dmt_state_arena(s))->version);
 	dmt_buf_free(&intake.rest);
 	dmt_buf_free(&b);
 	dmt_state_clear(&copy);
@@ -284,7 +282,7 @@ static int op_message(struct dmt_buf *b, struct fuzz_input *in)
 }
 
 /* Arguments: 1 for a bid, session, round, and the members of struct dmt_join */
-static void add_join(struct dmt_buf *b, struct fuzz_input *in, bool modern)
+static int op_join(struct dmt_buf *b, struct fuzz_input *in)
 {
 	struct dmt_join join;
 
@@ -292,21 +290,16 @@ static void add_join(struct dmt_buf *b, struct fuzz_input *in, bool modern)
 	join.rank = fuzz_byte(in) % 16;
 	join.node = fuzz_byte(in) % 4;
 	join.member = fuzz_byte(in) % 4;
-	join.flags = modern ? fuzz_number(in, 2) | DMT_MODERN : fuzz_byte(in) % 16;
+	join.flags = fuzz_number(in, 2);
 	join.attempt = fuzz_byte(in) % 4;
 	dmt_write_join(b, &join);
-}
-
-static int op_legacy_join(struct dmt_buf *b, struct fuzz_input *in)
-{
-	add_join(b, in, false);
 	return DMRING_REC_DATA;
 }
 
 /* Further arguments: the table's ID, version and floor, and the voters */
-static int op_join(struct dmt_buf *b, struct fuzz_input *in)
+static int op_join_with_bid(struct dmt_buf *b, struct fuzz_input *in)
 {
-	add_join(b, in, true);
+	op_join(b, in);
 	add_versions(b, in, 3);
 	add_voters(b, in);
 	return DMRING_REC_DATA;
@@ -350,24 +343,14 @@ static int op_stored(struct dmt_buf *b, struct fuzz_input *in)
 }
 
 /* The next piece of the copy that the replica waits for. Argument: a block of records */
-static int add_piece(struct dmt_buf *b, struct fuzz_input *in, enum dmt_type type)
+static int op_piece(struct dmt_buf *b, struct fuzz_input *in)
 {
 	const struct dmt_attempt *a = &mock.table->session.replica->attempt;
 
-	dmt_write_head(b, type, 'd', a->round);
+	dmt_write_head(b, DMT_COPY, 'd', a->round);
 	dmt_write(b, a->receiver.offset, 8);
 	add_records(b, in);
 	return DMRING_REC_DATA;
-}
-
-static int op_legacy_piece(struct dmt_buf *b, struct fuzz_input *in)
-{
-	return add_piece(b, in, DMT_COPY);
-}
-
-static int op_piece(struct dmt_buf *b, struct fuzz_input *in)
-{
-	return add_piece(b, in, DMT_STREAM);
 }
 
 /* Arguments: what, node, arg, arg2, and the set of hosts that stay */
@@ -450,23 +433,20 @@ static int op_compact(struct dmt_buf *b, struct fuzz_input *in)
 
 static int op_check_copies(struct dmt_buf *b, struct fuzz_input *in)
 {
-	if (live_replica()) {
-		check_copy(&live_replica()->state, DMT_FOR_REPLICA);
-		check_copy(&live_replica()->state, DMT_FOR_LEGACY);
-	}
+	if (live_replica())
+		check_copy(&live_replica()->state);
 	return 0;
 }
 
 static int (*const ops[FUZZ_OPS])(struct dmt_buf *b, struct fuzz_input *in) = {
 	[FUZZ_OP('b')] = op_bytes,
-	[FUZZ_OP('c')] = op_legacy_piece,
 	[FUZZ_OP('d')] = op_disk,
 	[FUZZ_OP('e')] = op_echo,
 	[FUZZ_OP('g')] = op_compact,
-	[FUZZ_OP('j')] = op_legacy_join,
+	[FUZZ_OP('j')] = op_join,
 	[FUZZ_OP('k')] = op_evict,
 	[FUZZ_OP('m')] = op_message,
-	[FUZZ_OP('n')] = op_join,
+	[FUZZ_OP('n')] = op_join_with_bid,
 	[FUZZ_OP('o')] = op_stored,
 	[FUZZ_OP('p')] = op_piece,
 	[FUZZ_OP('s')] = op_status,

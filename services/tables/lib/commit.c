@@ -287,9 +287,6 @@ static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __
 		ret = -EINPROGRESS;
 	if (ret > 0 && !outlasts_fence(t, req, session, deadline))
 		ret = -EINPROGRESS;
-	if (ret == -EOPNOTSUPP)
-		dmring_fail(ret,
-			    "a process with an older libdmring has the table open, and does not support this operation; update and restart it");
 	return ret == -EINPROGRESS ? explain_unknown(t, session) : ret;
 }
 

@@ -61,19 +61,23 @@ static void lose_source(struct dmring_table *t, const char *why)
 
 /* ---- the ring ---- */
 
-/* If the ring cannot report its quorum (-EOPNOTSUPP), the host is assumed to have one for ever. */
 static void check_quorum(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 	struct dmring_quorum quorum = { .generation = s->generation };
-	int ret = t->link.network ? dmring_quorum_get(t->link.ring, &quorum) : -EOPNOTSUPP;
+	int ret;
 
+	/* The only host of a ring cannot lose its quorum. */
+	if (!t->link.network) {
+		s->lease_end = ~0ULL;
+		return;
+	}
+
+	ret = dmring_quorum_get(t->link.ring, &quorum);
 	if (ret == -ENOTCONN)
 		return;		/* see dmt_check_ring() */
-	if (!ret)
-		s->lease_end = quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
-	else
-		s->lease_end = ret == -EOPNOTSUPP ? ~0ULL : 0;
+
+	s->lease_end = ret ? 0 : quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
 	if (quorum.generation != s->generation)
 		dmt_session_end(t, 0, "this host has only just joined the ring");
 	else if (ret == -ENOLINK && t->live)

@@ -16,7 +16,7 @@ static struct dmt_voters founded;
 static struct dmt_bid file(int host, __u64 began, __u64 version, unsigned int voters)
 {
 	struct dmt_bid b = {
-		.node = host, .flags = DMT_MODERN | DMT_CREATES | DMT_KEEPS | DMT_DISK, .id = 1,
+		.node = host, .flags = DMT_CREATES | DMT_KEEPS | DMT_DISK, .id = 1,
 		.version = version, .floor = version, .voters = { .born = BORN, .began = began },
 	};
 
@@ -69,9 +69,9 @@ static void stale_replica(void)
 {
 	struct dmt_bid replica = file(0, BORN, 105, 0), keeper = file(1, BORN, 110, ALL);
 
-	replica.flags = DMT_MODERN;
+	replica.flags = 0;
 	expect(elect(&replica, 1, 1000) == DMT_SALVAGE);
-	expect(dmt_must_give_way(&keeper, 1, &founded, false));
+	expect(dmt_must_give_way(&keeper, 1, &founded));
 }
 
 /* Only host 2 has stored the first commit, which gave the table its ID. */
@@ -84,8 +84,8 @@ static void discarded_first_commit(void)
 	b[0].id = 0;
 	b[1].id = 0;
 	other.voters.born = 500;
-	expect(elect(b, 2, 1) == DMT_RESTORE && !dmt_must_give_way(&b[2], 0, &founded, false));
-	expect(elect(b, 3, 1) == DMT_RESTORE && !dmt_must_give_way(&other, 0, &founded, false));
+	expect(elect(b, 2, 1) == DMT_RESTORE && !dmt_must_give_way(&b[2], 0, &founded));
+	expect(elect(b, 3, 1) == DMT_RESTORE && !dmt_must_give_way(&other, 0, &founded));
 	/* A new table would give way to host 2 for ever. */
 	b[0].flags |= DMT_OUTDATED;
 	b[1] = (struct dmt_bid){ .node = 1, .flags = b[1].flags };
@@ -122,7 +122,7 @@ static void older_table_wins(void)
 	struct dmt_bid old = file(0, BORN, 110, BIT(0)), new = file(1, 500, 510, BIT(1));
 
 	new.voters.born = 500;
-	expect(dmt_must_give_way(&old, 2, &new.voters, false));
+	expect(dmt_must_give_way(&old, 2, &new.voters));
 }
 
 static void nosync_waits_for_its_record(void)

@@ -26,7 +26,7 @@ void member_start(struct member *m, __u32 flags)
 	trace("start %d with flags %#x", number_of(m), flags);
 	*m = (struct member){
 		.host = m->host, .disk = m->disk, .phase = SEEKING, .flags = flags,
-		.link = { .name = "sim", .node = m->host, .flags = DMT_MODERN, .network = true },
+		.link = { .name = "sim", .node = m->host, .network = true },
 	};
 	/* A link without a handle rejects sends. The stubs in system.c never read the handle. */
 	m->link.ring = (struct dmring *)m;
@@ -189,7 +189,7 @@ static void seek(struct member *m)
 /* The live table answers the JOIN of @m. Its copy closes the round of all other members. */
 static void answer_join(struct member *m)
 {
-	if (m->bid.id && dmt_must_give_way(&m->bid, head()->id, &head()->voters, false)) {
+	if (m->bid.id && dmt_must_give_way(&m->bid, head()->id, &head()->voters)) {
 		trace_image("the table gives way to", number_of(m), &m->fallback);
 		w.totals.provisional += !!w.epoch[w.epochs].durable;
 		ring_end_table();

@@ -9,8 +9,8 @@
  * round in the meantime.
  *
  * A durable table has all acknowledged commits on its keepers' disks. After a grace period, its
- * election therefore waits only for holders of leases and for members with older libraries.
- * A keeper's client is awaited only while no bid has a state, because it proves that one exists.
+ * election therefore waits only for holders of leases. A keeper's client is awaited only while no
+ * bid has a state, because it proves that one exists.
  */
 #include <stdlib.h>
 #include <sys/param.h>
@@ -129,29 +129,6 @@ static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 		m->join.flags |= DMT_IMPATIENT;
 }
 
-/* Ignoring older libraries: @modern is set if a replica has the table, @keeper if a keeper runs. */
-struct donors {
-	bool modern;
-	bool keeper;
-};
-
-static void find_donors(const struct dmt_presence *p, void *arg)
-{
-	struct donors *found = arg;
-
-	found->modern |= p->loaded && p->role != DMT_ROLE_LEGACY;
-	found->keeper |= p->role == DMT_ROLE_KEEPER;
-}
-
-/* A copy from an older library lacks the voters. Leave it to a keeper, whose file has them. */
-bool dmt_needs_legacy_copy(const struct dmt_replica *r)
-{
-	struct donors found = { 0 };
-
-	return !dmt_status_survey(r->link, find_donors, &found) && !found.modern &&
-	       (r->disk || !found.keeper);
-}
-
 static int send_join(struct dmt_replica *r)
 {
 	struct dmt_msg m = { .type = DMT_JOIN, .ref = dmt_random() };
@@ -212,8 +189,7 @@ static void count_member(const struct dmt_presence *p, void *arg)
 {
 	struct census *c = arg;
 	const struct dmt_bid *bid = find_bid(&c->replica->round, p->session);
-	bool needed = p->leases || p->role == DMT_ROLE_LEGACY ||
-		      p->session == c->replica->session ||
+	bool needed = p->leases || p->session == c->replica->session ||
 		      (p->role == DMT_ROLE_CLIENT ? !c->has_state : !c->lenient);
 
 	c->leases |= p->leases;

@@ -242,28 +242,10 @@ static int serve(struct dmt_replica *r)
 	return r->server.due ? MIN(ret, POLL_MS) : ret;
 }
 
-/*
- * Sends READY for a tentative copy, which came from an older library. The caller has already set
- * the status to "loaded", so that later joiners do not take such a copy too. Returns like serve().
- */
-static int claim_copy(struct dmt_replica *r)
-{
-	struct dmt_attempt *a = &r->attempt;
-	int ret = 0;
-
-	if (a->tentative && !a->claimed)
-		ret = dmt_link_send_head(r->link, DMT_READY, r->session, 0);
-	a->claimed = a->tentative && !ret;
-	if (ret)
-		return ret;
-	return a->claimed && a->replayed == a->backlog.len ? POLL_MS : 0;
-}
-
 static int send_due(struct dmt_replica *r)
 {
 	struct dmt_presence self = {
-		.session = r->session, .socket = r->server.id,
-		.loaded = r->phase == DMT_LIVE || r->attempt.tentative,
+		.session = r->session, .socket = r->server.id, .loaded = r->phase == DMT_LIVE,
 		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
 	};
 	int ret = dmt_status_announce(r->link, self);
@@ -271,7 +253,7 @@ static int send_due(struct dmt_replica *r)
 	if (ret)
 		return ret;
 	if (r->phase == DMT_REPLAYING)
-		return claim_copy(r);
+		return 0;
 	if (r->listed)
 		return serve(r);
 	return dmt_join_advance(r) ?: POLL_MS;

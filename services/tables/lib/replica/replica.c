@@ -95,8 +95,7 @@ static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
 	int ret;
 
 	dmt_read_bid(m, &bid);
-	if (m->join.rank &&
-	    dmt_must_give_way(&bid, r->state.origin.id, &r->state.voters, r->state.legacy)) {
+	if (m->join.rank && dmt_must_give_way(&bid, r->state.origin.id, &r->state.voters)) {
 		dmt_replica_reset(r, DMT_LOST, 0, "restoring the table from a keeper's file");
 		return;
 	}
@@ -107,22 +106,6 @@ static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
 	if (!ret && dmt_state_donor(&r->state, &m->join) == r->session)
 		ret = dmt_donor_start(&r->donor, &r->state, m);
 	check_result(r, ret);
-}
-
-/*
- * A copy from an older library lacks the voters, so each joiner derives its own, and they may
- * differ. The joiner whose READY is delivered first keeps its copy. Every other one discards its
- * tentative copy, and asks again to get the copy of that first joiner.
- */
-static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
-{
-	const struct dmt_member *sender = dmt_state_member(&r->state, m->session);
-
-	dmt_state_ready(&r->state, m);
-	if (m->session == r->session)
-		r->attempt.tentative = false;
-	else if (r->attempt.tentative && sender && sender->flags & DMT_MODERN)
-		dmt_attempt_restart(r);
 }
 
 static void apply_stored(struct dmt_replica *r, const struct dmt_msg *m)
@@ -142,7 +125,7 @@ static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 	else if (m->type == DMT_GONE)
 		check_result(r, dmt_state_gone(&r->state, m));
 	else if (m->type == DMT_READY)
-		apply_ready(r, m);
+		dmt_state_ready(&r->state, m);
 	else
 		apply_stored(r, m);
 }
@@ -197,10 +180,8 @@ void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 	while (r->phase == DMT_REPLAYING && count--) {
 		if (r->attempt.replayed < r->attempt.backlog.len)
 			replay_one(r);
-		else if (!r->attempt.tentative)
-			go_live(r);
 		else
-			break;
+			go_live(r);
 	}
 }
 
@@ -208,8 +189,7 @@ void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 
 /*
  * Returns true if @m is a piece of the copy that this joiner uses. The first piece selects the
- * donor. A DMT_COPY from an older library lacks the voters and the times to live, so it is a last
- * resort.
+ * donor.
  */
 static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
 {
@@ -217,12 +197,10 @@ static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
 
 	if (r->phase > DMT_LOADING || !a->placed || m->ref != a->round)
 		return false;
-	if (!a->receiver.donor && (m->type == DMT_STREAM || a->takes_legacy)) {
+	if (!a->receiver.donor) {
 		a->receiver.donor = m->session;
 		a->receiver.loader = (struct dmt_loader){
-			.state = &r->state, .shared = r->server.id,
-			.known = r->fallback.rev ? dmt_root(r->fallback.rev) : NULL,
-			.dialect = m->type == DMT_STREAM ? DMT_FOR_REPLICA : DMT_FOR_LEGACY,
+			.state = &r->state, .dialect = DMT_FOR_REPLICA, .shared = r->server.id,
 		};
 	}
 	return a->receiver.donor == m->session;
@@ -241,9 +219,6 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 	r->phase = ret > 0 ? DMT_REPLAYING : DMT_LOADING;
 	dmt_attempt_extend(r);
 	dmt_replica_explain(r, "the table is still being copied");
-	r->attempt.tentative = ret > 0 && m->type == DMT_COPY;
-	if (r->attempt.tentative)
-		ret = dmt_state_recall_voters(&r->state, &r->bid);
 	if (ret == -ENOMEM)
 		out_of_memory(r);
 	else if (ret < 0)
@@ -306,7 +281,6 @@ static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
 	if (m->session != r->session || m->ref != r->attempt.round || r->phase == DMT_LIVE)
 		return false;
 	r->attempt.placed = true;
-	r->attempt.takes_legacy = dmt_needs_legacy_copy(r);
 	dmt_attempt_extend(r);
 	return true;
 }
@@ -321,7 +295,7 @@ static void deliver_message(struct dmt_replica *r, struct dmt_bytes bytes)
 				  "the table uses a newer format; update libdmring");
 	else if (ret)
 		r->skipped++;
-	else if (m.type == DMT_COPY || m.type == DMT_STREAM)
+	else if (m.type == DMT_COPY)
 		take_piece(r, &m);
 	else if (m.type == DMT_PROBE)
 		dmt_audit_probed(r, &m);

@@ -59,9 +59,6 @@ struct dmt_receiver {
  * struct dmt_attempt - one attempt to get a copy of the table; starts as all zeros
  * @round: the random number in the JOIN; 0 until the JOIN is sent
  * @placed: the JOIN has been delivered; the copy shows the table at that point
- * @takes_legacy: a copy from an older library is acceptable
- * @tentative: such a copy is loaded, but counts only if our READY is delivered first
- * @claimed: that READY has been sent
  * @deadline: the next piece must arrive by this time (ns)
  * @backlog: the messages and events that were delivered after the JOIN
  * @replayed: the number of bytes of @backlog that have been applied
@@ -69,9 +66,6 @@ struct dmt_receiver {
 struct dmt_attempt {
 	__u64 round;
 	bool placed;
-	bool takes_legacy;
-	bool tentative;
-	bool claimed;
 	__u64 deadline;
 	struct dmt_receiver receiver;
 	struct dmt_buf backlog;
@@ -208,8 +202,6 @@ void dmt_round_open(struct dmt_round *round, __u64 id);
 void dmt_round_add_bid(struct dmt_replica *r, const struct dmt_msg *m);
 /* Has a keeper of this host bid in the round? */
 bool dmt_round_has_local_keeper(const struct dmt_replica *r);
-/* Returns true if only older libraries have the table, and this member should take their copy. */
-bool dmt_needs_legacy_copy(const struct dmt_replica *r);
 /* Sends the next JOIN, BID or FOUND while the session is not listed. -ESRCH: no table exists. */
 int dmt_join_advance(struct dmt_replica *r);
 
@@ -223,7 +215,7 @@ void dmt_donor_cancel(struct dmt_donor *d, __u64 joiner);
 int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_link *l,
 		   __u64 session);
 
-/* Loads the body of a COPY or STREAM. Returns 1 if the copy is complete, 0, -EBADMSG or -ENOMEM. */
+/* Loads the body of a COPY. Returns 1 if the copy is complete, 0, -EBADMSG or -ENOMEM. */
 int dmt_receiver_add(struct dmt_receiver *in, struct dmt_reader piece);
 
 /* departures.c: a live replica calls this at least once a second. Returns errors of sending. */

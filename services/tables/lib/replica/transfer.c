@@ -42,7 +42,6 @@ int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct
 	c->joiner = join->session;
 	c->round = join->ref;
 	c->arena = dmt_arena_get(dmt_state_arena(s));
-	c->encoder.dialect = join->join.flags & DMT_MODERN ? DMT_FOR_REPLICA : DMT_FOR_LEGACY;
 	dmt_encode_state(&c->encoded, s, &c->encoder);
 	cds_list_add(&c->list, &d->copies);
 	return 0;
@@ -77,8 +76,7 @@ static int send_piece(struct copy *c, struct dmt_link *l, __u64 session)
 		c->complete = true;
 	}
 	len = MIN(len, c->encoded.len);
-	dmt_write_head(&msg, c->encoder.dialect == DMT_FOR_LEGACY ? DMT_COPY : DMT_STREAM, session,
-		       c->round);
+	dmt_write_head(&msg, DMT_COPY, session, c->round);
 	dmt_write(&msg, c->offset, 8);
 	dmt_buf_add(&msg, c->encoded.data, len);
 	ret = c->encoded.failed ? -ENOMEM : dmt_link_send(l, &msg);

@@ -28,7 +28,7 @@ struct dmt_ring_info {
 };
 
 enum dmt_role {
-	DMT_ROLE_LEGACY,	/* a handle of an older library, whose status has no role */
+	DMT_ROLE_NONE,		/* not announced yet */
 	DMT_ROLE_CLIENT,
 	DMT_ROLE_REPLICA,
 	DMT_ROLE_KEEPER,

@@ -12,7 +12,7 @@
 #include "link.h"
 
 static const char *const role_words[] = {
-	[DMT_ROLE_LEGACY] = "",
+	[DMT_ROLE_NONE] = "",
 	[DMT_ROLE_CLIENT] = DMT_STATUS_CLIENT,
 	[DMT_ROLE_REPLICA] = DMT_STATUS_REPLICA,
 	[DMT_ROLE_KEEPER] = DMT_STATUS_KEEPER,

@@ -51,7 +51,7 @@ void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid)
 	bid->id = dmt_read(&r, 8);
 	bid->version = dmt_read(&r, 8);
 	bid->floor = dmt_read(&r, 8);
-	if (!(m->join.flags & DMT_MODERN) || !dmt_voters_read(&r, &bid->voters))
+	if (!dmt_voters_read(&r, &bid->voters))
 		*bid = (struct dmt_bid){ .id = !!m->join.rank, .version = m->join.rank };
 	if (bid->version > DMT_VERSION_MAX || bid->floor > DMT_VERSION_MAX)
 		*bid = (struct dmt_bid){ 0 };
@@ -142,7 +142,8 @@ int dmt_parse(struct dmt_bytes bytes, struct dmt_msg *m)
 	if (m->type == DMT_JOIN || m->type == DMT_BID)
 		read_join(&r, &m->join);
 	m->body = r;
-	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_STORED)
+	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_STORED ||
+	    m->type == DMT_RESERVED)
 		return -EBADMSG;
 	return m->type != DMT_TXN || ops_valid(r) ? 0 : -EBADMSG;
 }

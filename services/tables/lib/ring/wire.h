@@ -17,21 +17,19 @@
 /* Calls return versions as int64_t, so a copy or a file with a higher version is rejected. */
 #define DMT_VERSION_MAX	0x4000000000000000ULL
 
-/* Older libraries (without DMT_MODERN) ignore the types after DMT_PROBE. */
 enum dmt_type {
 	DMT_TXN = 1,	/* a transaction; ref is the sender's number for it */
 	DMT_JOIN,	/* ref is a new, random round; a struct dmt_join follows */
-	DMT_COPY,	/* an offset and a piece of the table, for the joiner of round ref */
+	DMT_RESERVED,	/* invalid */
 	DMT_READY,	/* the sender can give copies; a non-zero ref only proves it alive */
 	DMT_GONE,	/* the session ref has ended */
 	DMT_BID,	/* the state that the sender could restore in round ref */
 	DMT_FOUND,	/* the sender has won round ref, and starts the table */
 	DMT_PROBE,	/* the session ref must answer with READY if it is alive */
-	DMT_STREAM,	/* like COPY, but with the records that older libraries lack */
+	DMT_COPY,	/* an offset and a piece of the table, for the joiner of round ref */
 	DMT_STORED,	/* a keeper has stored up to position ref; an epoch and errno follow */
 };
 
-/* Older libraries ignore a whole transaction if it has an operation after DMT_OP_DEL. */
 enum dmt_opcode {
 	DMT_OP_EXPECT = 1,	/* a condition: the key has the version in @number */
 	DMT_OP_RANGE,		/* a condition: the prefix has this newest version and count */
@@ -86,7 +84,7 @@ void dmt_write_head(struct dmt_buf *b, enum dmt_type type, __u64 session, __u64 
 void dmt_write_join(struct dmt_buf *b, const struct dmt_join *join);
 /* Appends @bid, which follows the struct dmt_join in a BID and in a keeper's JOIN. */
 void dmt_write_bid(struct dmt_buf *b, const struct dmt_bid *bid);
-/* If the message carries no bid, as those of older libraries, @bid is derived from m->join. */
+/* For a JOIN without a bid, @bid is derived from m->join. */
 void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid);
 void dmt_write_op(struct dmt_buf *b, const struct dmt_op *op);
 /*

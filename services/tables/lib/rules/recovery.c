@@ -18,6 +18,7 @@
 #define BLIND_GAP	0x40000000ULL	/* the same, if the clock is behind the versions */
 #define SCATTER		0x10000		/* varies the gap, so two salvages begin different epochs */
 #define CLOCK_SLACK	0x1000000ULL	/* versions may be this far ahead of the clock (µs) */
+#define ANY_BID		0		/* as the flags that a bid must have */
 
 static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 {
@@ -110,11 +111,10 @@ static bool outranks(const struct dmt_bid *b, __u64 id, const struct dmt_voters 
 	return own != other ? own > other : own == STORED && b->voters.born < voters->born;
 }
 
-bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters,
-		       bool legacy)
+bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
 {
 	return !dmt_is_same_table(b, id, voters) && outranks(b, id, voters) &&
-	       (!id || (b->flags & DMT_DISK && !legacy));
+	       (!id || b->flags & DMT_DISK);
 }
 
 /*
@@ -132,14 +132,19 @@ static bool is_newer(const struct dmt_bid *a, const struct dmt_bid *b)
 	return a->flags & DMT_DISK && !(b->flags & DMT_DISK);
 }
 
-/* Returns the newest bid that has one of @flags and is of the same table as @best. */
+static bool has_flags(const struct dmt_bid *b, __u32 flags)
+{
+	return (b->flags & flags) == flags;
+}
+
+/* Returns the newest bid that has all of @flags and is of the same table as @best. */
 static const struct dmt_bid *newest_like(const struct dmt_ballot *ballot, __u32 flags,
 					 const struct dmt_bid *best)
 {
 	const struct dmt_bid *b;
 
 	for_each_bid(b, ballot) {
-		if (b->flags & flags && dmt_is_same_table(b, best->id, &best->voters) &&
+		if (has_flags(b, flags) && dmt_is_same_table(b, best->id, &best->voters) &&
 		    is_newer(b, best))
 			best = b;
 	}
@@ -151,7 +156,7 @@ static const struct dmt_bid *newest_with(const struct dmt_ballot *ballot, __u32 
 	const struct dmt_bid *b, *best = NULL;
 
 	for_each_bid(b, ballot) {
-		if (!(b->flags & flags) || !b->version)
+		if (!has_flags(b, flags) || !b->version)
 			continue;
 		if (!best || outranks(b, best->id, &best->voters) ||
 		    (!outranks(best, b->id, &b->voters) && is_newer(b, best)))
@@ -165,27 +170,18 @@ static const struct dmt_bid *first_with(const struct dmt_ballot *ballot, __u32 f
 	const struct dmt_bid *b;
 
 	for_each_bid(b, ballot) {
-		if ((b->flags & flags) == flags)
+		if (has_flags(b, flags))
 			return b;
 	}
 	return NULL;
 }
 
-/*
- * A member with an older library (no DMT_MODERN) restores its own state whenever that has the
- * highest version. That cannot be prevented, so this library must pick the same winner.
- */
 static const struct dmt_bid *find_best(const struct dmt_ballot *ballot)
 {
-	const struct dmt_bid *b, *best = newest_with(ballot, DMT_DISK);
+	const struct dmt_bid *best = newest_with(ballot, DMT_DISK);
 
 	if (!best || !best->id || !dmt_is_durable(best))
-		best = newest_with(ballot, DMT_MODERN);
-	for_each_bid(b, ballot) {
-		if (!(b->flags & DMT_MODERN) && b->id &&
-		    (!best || !best->id || b->version > best->version))
-			best = b;
-	}
+		best = newest_with(ballot, ANY_BID);
 	return best;
 }
 
@@ -404,8 +400,8 @@ struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot)
 		return decide_creation(ballot);
 	if (decision.action < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
 		decision.action = DMT_SALVAGE;
-	if (decision.action == DMT_SALVAGE && best->flags & DMT_MODERN)
-		best = newest_like(ballot, DMT_MODERN, best);
+	if (decision.action == DMT_SALVAGE)
+		best = newest_like(ballot, ANY_BID, best);
 	decision.winner = best;
 	return decision;
 }

@@ -13,12 +13,12 @@
 
 #include "voters.h"
 
-/* Flags of a session in its JOIN and BID messages. Older libraries know only the first four. */
+/* Flags of a session in its JOIN and BID messages */
 #define DMT_CREATES	0x1U	/* may begin an empty table */
 #define DMT_KEEPS	0x2U	/* stores the table */
 #define DMT_IMPATIENT	0x4U	/* no longer waits for other keepers */
 #define DMT_SERVES	0x8U	/* has the table, and has announced that with READY */
-#define DMT_MODERN	0x10U	/* its library knows the flags below, STREAM and STORED */
+#define DMT_MODERN	0x10U	/* always sent, and never read: release 1.4 requires it */
 #define DMT_NO_COPY	0x20U	/* needs no copy: it has a replica, or reads its keeper's */
 #define DMT_CLIENT	0x40U	/* has no replica of its own */
 #define DMT_DISK	0x80U	/* a keeper that reports what it stores; it bids its file */
@@ -88,11 +88,9 @@ bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		       const struct dmt_voters *voters);
 /*
  * Returns true if the live table (@id, @voters) must be dropped, because the joining member @b has
- * a different table of higher rank, such as a stored one. @legacy: older libraries hold the live
- * table.
+ * a different table of higher rank, such as a stored one.
  */
-bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters,
-		       bool legacy);
+bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters);
 /* All members get the same winner from the same bids in the same order. */
 struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot);
 /* Computes the voters @v with which the winner begins the new epoch. @now is Unix time in µs. */

@@ -152,7 +152,8 @@ static void update_nosync(struct dmt_voters *v, __u64 version)
 	v->nosync_at = dmt_mark(v, version);
 }
 
-void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_voters *known)
+/* Gives a table, which is at @version, the voters that it had in the earlier state @known. */
+static void recall_voters(struct dmt_voters *v, __u64 version, const struct dmt_voters *known)
 {
 	const struct dmt_voter *k;
 
@@ -171,15 +172,14 @@ void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_vot
 }
 
 /*
- * Called when a keeper joins a table without voters. Either the table is new, or it was held only
- * by older libraries, which do not pass voters on. In that case the keeper's file (@stored) has
- * them.
+ * Called when a keeper joins a table without voters. Either the table is new, or it was restored
+ * from a state without voters. In that case the keeper's file (@stored) may have them.
  */
 static void take_first_voters(struct dmt_voters *v, __u64 version, __u32 node,
 			      const struct dmt_voters *stored)
 {
 	if (stored)
-		dmt_voters_recall(v, version, stored);
+		recall_voters(v, version, stored);
 	dmt_voters_add(v, node, DMT_VOTES);
 	v->changes++;
 	confirm_if_complete(v);
@@ -278,18 +278,6 @@ static void force_out(struct dmt_voters *v, __u64 version, struct dmt_voter *k)
 	end_change(v);
 	update_nosync(v, version);
 	advance(v);
-}
-
-void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node)
-{
-	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
-
-	if (!k)
-		return;
-	/* With a stored mark, promote() would make this keeper a voter again. */
-	k->stored = 0;
-	if (k->flags & COUNTS)
-		force_out(v, version, k);
 }
 
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node)

@@ -6,9 +6,8 @@
  * The voters are part of the replicated state: all replicas make the same calls in the same order.
  *
  * A *mark* is a position in the table's history: the version plus the number of changes of the
- * voters. Such a change cannot raise the version, because replicas of older libraries do not see
- * it. An *epoch* lasts from one restore of the table to the next, and is named by its first
- * version.
+ * voters. Such a change does not raise the version. An *epoch* lasts from one restore of the table
+ * to the next, and is named by its first version.
  */
 #ifndef DMT_RULES_VOTERS_H
 #define DMT_RULES_VOTERS_H
@@ -22,7 +21,7 @@
 #define DMT_VOTED	0x2U	/* is in the previous set, while the change is not durable */
 #define DMT_PRESENT	0x4U	/* is running, and has joined the table */
 #define DMT_PROMISED	0x8U	/* has recorded on its disk that this epoch exists */
-#define DMT_SILENT	0x10U	/* stores the table without reporting it, as older keepers do */
+#define DMT_SILENT	0x10U	/* stores the table without reporting it: the option "kept" */
 #define DMT_ASYNC	0x20U	/* had the option nosync when it last joined */
 
 /* dmt_voters.flags */
@@ -55,7 +54,7 @@ struct dmt_gap {
 /**
  * struct dmt_voters - the keepers of a table
  * @born: the table's first epoch, which identifies the table. It is 0 if the table has passed
- *        through a backup or an older library, which do not keep it
+ *        through a backup, a file of format 1 or the option "kept", which do not store it
  * @began: the current epoch
  * @salvaged: the version at which acknowledged commits may last have been lost
  * @changes: how often the set of voters or DMT_NOSYNC has changed in this epoch
@@ -111,10 +110,8 @@ __u64 dmt_voters_visible(const struct dmt_voters *v);
 /* Returns 0 if commits can become durable. -EROFS: disks fail; -EHOSTDOWN: keepers are missing. */
 int dmt_voters_stall(const struct dmt_voters *v);
 
-/* Initializes @v for a table that comes from an older library, which has no voters. */
+/* Initializes @v for a table that was stored without voters; see @born. */
 void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_origin *origin);
-/* Gives such a table, which is at @version, the voters that it had in the earlier state @known. */
-void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_voters *known);
 /* Sets @flags in the keeper on @node. An unknown keeper is added to the list if there is room. */
 void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags);
 /* Marks all keepers as absent. The caller then adds DMT_PRESENT to those that are running. */
@@ -131,8 +128,6 @@ void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter
  */
 void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 		       const struct dmt_voter *report);
-/* Removes the vote of the keeper on @node, which now runs an older library that never reports. */
-void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node);
 /* Removes a voter permanently. -ENOENT; -EBUSY: it is running or the last one; -EAGAIN */
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node);
 

@@ -37,8 +37,6 @@ static int check(const struct dmt_state *s, struct dmt_reader ops)
 			return -EAGAIN;
 		if (op.code == DMT_OP_FORGET)
 			return -EINVAL;
-		if (op.code > DMT_OP_DEL && s->legacy)
-			return -EOPNOTSUPP;
 	}
 	return count;
 }

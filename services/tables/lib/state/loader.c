@@ -46,15 +46,6 @@ static int make_room(struct dmt_loader *l, size_t bytes)
 	return close_revision(l) ?: dmt_store_reserve(store, 1, bytes);
 }
 
-static __u64 known_expiry(const struct dmt_loader *l, const struct dmring_entry *e)
-{
-	const struct dmt_entry *old = NULL;
-
-	if (l->known && l->known->soonest != DMT_NEVER)
-		old = dmt_tree_find(l->known, DMT_BYTES(e->key, e->key_len));
-	return old && old->version == e->version ? old->expires : 0;
-}
-
 int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 {
 	struct dmt_entry like = { .version = e->version, .owner = e->owner, .expires = l->expires };
@@ -63,7 +54,6 @@ int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 		return -EBADMSG;
 	if (make_room(l, e->key_len + e->len))
 		return -ENOMEM;
-	like.expires = like.expires ?: known_expiry(l, e);
 	dmt_journal_put(&l->state->store.journal, DMT_BYTES(e->key, e->key_len),
 			DMT_BYTES(e->value, e->len), &like);
 	l->expires = 0;
@@ -126,8 +116,6 @@ static int read_origin(struct dmt_loader *l, struct dmt_reader *r)
 	l->state->origin = origin;
 	l->state->origin_changed = true;
 	l->has_origin = true;
-	if (l->dialect == DMT_FOR_LEGACY)
-		l->version = version;
 	return 0;
 }
 
@@ -214,8 +202,6 @@ int dmt_load_end(struct dmt_loader *l)
 
 	if (!l->has_voters)
 		dmt_voters_from_origin(&s->voters, &s->origin);
-	if (!l->has_voters && l->dialect != DMT_FOR_FILE)
-		dmt_state_find_keepers(s);
 	if (l->expires || l->mark > dmt_mark(&s->voters, s->version))
 		return -EBADMSG;
 	l->version = s->version;

@@ -39,7 +39,6 @@ int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_jo
 		return -ENOMEM;
 	*m = (struct dmt_member){ .session = session, .node = join->node, .id = join->member };
 	set_flags(s, m, join->flags);
-	s->legacy += !(m->flags & DMT_MODERN);
 	cds_list_add_tail(&m->list, &s->members);
 	return 0;
 }
@@ -58,7 +57,8 @@ static const struct dmt_member *first_keeper_on(const struct dmt_state *s, __u32
 	return NULL;
 }
 
-void dmt_state_find_keepers(struct dmt_state *s)
+/* Updates in @s->voters which keepers are running, from the list of sessions. */
+static void find_keepers(struct dmt_state *s)
 {
 	struct dmt_member *m;
 
@@ -67,11 +67,6 @@ void dmt_state_find_keepers(struct dmt_state *s)
 		if (m->flags & DMT_KEEPS)
 			dmt_voters_add(&s->voters, m->node,
 				       DMT_PRESENT | (m->flags & DMT_DISK ? 0 : DMT_SILENT));
-	}
-	cds_list_for_each_entry(m, &s->members, list) {
-		if (m->flags & DMT_KEEPS && !(m->flags & DMT_MODERN) &&
-		    !first_keeper_on(s, m->node))
-			dmt_voters_downgrade(&s->voters, s->version, m->node);
 	}
 }
 
@@ -101,7 +96,7 @@ static void list_keepers(struct dmt_state *s)
 	}
 	s->origin_changed = true;
 	s->version++;
-	dmt_state_find_keepers(s);
+	find_keepers(s);
 }
 
 int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m)
@@ -163,7 +158,6 @@ static int remove_member(struct dmt_state *s, struct dmt_member *m, bool fenced)
 	int ret = end_leases(s, m, fenced || m->flags & DMT_GUARDED);
 	bool kept = m->flags & DMT_KEEPS;
 
-	s->legacy -= !(m->flags & DMT_MODERN);
 	s->departures++;
 	set_flags(s, m, 0);
 	cds_list_del(&m->list);
@@ -240,16 +234,6 @@ static void add_voter(struct dmt_state *s, const struct dmt_bid *bid)
 			bid->voters.hosts);
 }
 
-int dmt_state_recall_voters(struct dmt_state *s, const struct dmt_bid *known)
-{
-	if (known->flags & DMT_DISK)
-		add_voter(s, known);
-	else if (dmt_is_same_table(known, s->origin.id, &s->voters))
-		dmt_voters_recall(&s->voters, s->version, &known->voters);
-	dmt_state_find_keepers(s);
-	return dmt_state_seal(s, NULL);
-}
-
 /*
  * A listed session joins again when it switches between its own replica and its host's keeper. It
  * keeps its leases then. A new session first ends any earlier session of the same ring member,
@@ -285,47 +269,30 @@ void dmt_state_ready(struct dmt_state *s, const struct dmt_msg *m)
 
 /* ---- donors ---- */
 
-static bool serves(const struct dmt_member *m)
-{
-	return m->flags & DMT_SERVES;
-}
-
 bool dmt_member_is_donor(const struct dmt_member *m)
 {
-	return (m->flags & (HOLDS | DMT_MODERN | DMT_COPYING)) == (DMT_SERVES | DMT_MODERN);
+	return (m->flags & (HOLDS | DMT_COPYING)) == DMT_SERVES;
 }
 
 /*
- * Picks a donor among the sessions for which @may is true. The first attempt gets the oldest, which
- * is the likeliest to stay. Each further attempt gets the next one, in a cycle.
- */
-static const struct dmt_member *pick_donor(const struct dmt_state *s, __u32 attempt,
-					   bool (*may)(const struct dmt_member *m))
-{
-	unsigned int count = 0;
-	struct dmt_member *m;
-
-	cds_list_for_each_entry(m, &s->members, list)
-		count += may(m);
-	attempt = count ? attempt % count : 0;
-	cds_list_for_each_entry(m, &s->members, list) {
-		if (may(m) && !attempt--)
-			return m;
-	}
-	return NULL;
-}
-
-/*
- * An older library counts all sessions with DMT_SERVES as donors, and answers whenever it is next
- * among those. If it does so for an older joiner, no second copy is needed.
+ * The first attempt gets the oldest donor, which is the likeliest to stay. Each further attempt
+ * gets the next one, in a cycle.
  */
 __u64 dmt_state_donor(const struct dmt_state *s, const struct dmt_join *join)
 {
-	const struct dmt_member *m = pick_donor(s, join->attempt, serves);
+	unsigned int count = 0, skip;
+	struct dmt_member *m;
 
 	if (join->flags & DMT_NO_COPY)
 		return 0;
-	if (join->flags & DMT_MODERN || !m || m->flags & DMT_MODERN)
-		m = pick_donor(s, join->attempt, dmt_member_is_donor);
-	return m ? m->session : 0;
+
+	cds_list_for_each_entry(m, &s->members, list)
+		count += dmt_member_is_donor(m);
+	skip = count ? join->attempt % count : 0;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (dmt_member_is_donor(m) && !skip--)
+			return m->session;
+	}
+	return 0;
 }

@@ -3,9 +3,8 @@
  * The replicated state machine of a table
  *
  * Every replica gets the same messages and events in the same order. All must arrive at the same
- * entries and versions, even those with an older library. So neither may depend on a clock, a local
- * limit, the shape of a tree or the voters, which older libraries lack. That also holds for apply.c
- * and sessions.c.
+ * entries and versions. So neither may depend on a clock, a local limit or the shape of a tree.
+ * That also holds for apply.c and sessions.c.
  */
 #include <stdlib.h>
 #define XXH_INLINE_ALL

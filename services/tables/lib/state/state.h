@@ -35,7 +35,6 @@ struct dmt_member {
  * struct dmt_state - what all replicas agree on at each position in the ring's order
  * @members: the sessions, oldest first
  * @replicas: the number of sessions that hold the table
- * @legacy: the number of sessions with an older library (no DMT_MODERN)
  * @origin_changed: @origin differs from the last revision's. The fields from here on are local
  * @has_new_outcome: the outcome of a transaction was appended since the last publication
  * @departures: counts the sessions that have ended
@@ -49,7 +48,6 @@ struct dmt_state {
 	struct dmt_voters voters;
 	struct cds_list_head members;
 	unsigned int replicas;
-	unsigned int legacy;
 
 	bool origin_changed;
 	bool has_new_outcome;
@@ -98,21 +96,13 @@ int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m, bool local);
 
 /* sessions.c */
 struct dmt_member *dmt_state_member(const struct dmt_state *s, __u64 session);
-/*
- * Returns true if @m can give a complete copy of the table, with the voters and the times to live.
- */
+/* Returns true if @m can give a copy of the table. */
 bool dmt_member_is_donor(const struct dmt_member *m);
 /* Returns the session that must send a copy in answer to @join, or 0 for none. */
 __u64 dmt_state_donor(const struct dmt_state *s, const struct dmt_join *join);
 /* Adds a session from a copy of the table to the list, without the effects of a JOIN. */
 int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_join *join);
-/* Updates in @s->voters which keepers are running, from the list of sessions. */
-void dmt_state_find_keepers(struct dmt_state *s);
 
-/*
- * A copy from an older library lacks the voters. This restores them from our earlier state @known.
- */
-int dmt_state_recall_voters(struct dmt_state *s, const struct dmt_bid *known);
 /* Applies a JOIN. @bid describes the joiner's file, and is used only if the joiner has DMT_DISK. */
 int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *join,
 		   const struct dmt_bid *bid);
@@ -145,7 +135,6 @@ enum dmt_record {
 };
 
 enum dmt_stream_kind {
-	DMT_FOR_LEGACY,		/* a copy for an older library: only the kinds up to DMT_REC_END */
 	DMT_FOR_REPLICA,
 	DMT_FOR_FILE,		/* no sessions, leases or revisions; expiry in Unix time */
 };
@@ -176,16 +165,14 @@ struct dmt_encoder {
 bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len);
 void dmt_encode_origin(struct dmt_buf *b, const struct dmt_revision *rev);
 void dmt_encode_voters(struct dmt_buf *b, const struct dmt_voters *voters);
-/* Begins a copy of @s. The caller encodes *@enc next, and then DMT_REC_END. */
+/* Begins a copy of @s, and sets up *@enc. The caller encodes that next, and then DMT_REC_END. */
 void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_encoder *enc);
 /* Returns the offset (ms) from an expiry by our CLOCK_BOOTTIME to its value in the stream. */
 __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
 
 /**
- * struct dmt_loader - builds a state from records. The caller initializes the first five fields.
+ * struct dmt_loader - builds a state from records. The caller initializes the first four fields.
  * @shared: other processes may map the state's arenas
- * @known: an earlier tree of this table, or NULL. It supplies the times to live that a copy from an
- *         older library lacks
  * @clock_shift: replaces dmt_clock_shift(), unless it is 0
  * @has_origin: the record with the version and the origin has been read
  * @has_voters: the record with the voters has been read
@@ -198,7 +185,6 @@ struct dmt_loader {
 	struct dmt_state *state;
 	enum dmt_stream_kind dialect;
 	bool shared;
-	const struct dmt_node *known;
 	__u64 clock_shift;
 	bool has_origin;
 	bool has_voters;

@@ -26,7 +26,7 @@ static void encode_delete(struct dmt_buf *b, const struct dmt_entry *e)
 static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e,
 			 const struct dmt_encoder *enc)
 {
-	if (e->expires && enc->dialect != DMT_FOR_LEGACY) {
+	if (e->expires) {
 		dmt_write(b, DMT_REC_EXPIRY, 1);
 		dmt_write(b, e->expires + (enc->clock_shift ?: dmt_clock_shift(enc->dialect)), 8);
 	}
@@ -155,17 +155,19 @@ static void encode_fence(struct dmt_buf *b, const struct dmt_state *s)
 
 /*
  * A copy has the durable snapshot first, and then each later revision. The joiner can thus hide
- * from its readers what is not durable yet. An older library gets only the latest snapshot.
+ * from its readers what is not durable yet.
  */
 void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_encoder *enc)
 {
-	enc->last = dmt_journal_head(&s->store.journal);
-	enc->rev = enc->dialect == DMT_FOR_LEGACY ? enc->last : dmt_published(dmt_state_arena(s));
-	enc->root = dmt_root(enc->rev);
+	const struct dmt_revision *durable = dmt_published(dmt_state_arena(s));
+
+	*enc = (struct dmt_encoder){
+		.dialect = DMT_FOR_REPLICA, .root = dmt_root(durable), .rev = durable,
+		.last = dmt_journal_head(&s->store.journal),
+	};
+
 	dmt_encode_origin(b, enc->last);
 	encode_members(b, s);
-	if (enc->dialect == DMT_FOR_LEGACY)
-		return;
 	dmt_encode_voters(b, &s->voters);
 	encode_fence(b, s);
 	encode_revision(b, enc->rev);
