@@ -17,20 +17,6 @@ void member_cancel(struct member *m, struct confirmation *c)
 		g_queue_unlink(&m->confirmations, &c->link);
 }
 
-/* Returns -ETIMEDOUT while the outcome is open. An old module can only say that it has accepted. */
-static int outcome_of(struct member *m, const struct confirmation *c)
-{
-	static bool has_warned;
-	int err = dmring_confirm(m->r, c->first, c->last, 0);
-
-	if (err != -EOPNOTSUPP)
-		return err;
-	if (!has_warned)
-		log_err("%s", dmring_why());
-	has_warned = true;
-	return 0;
-}
-
 static void check_confirmations(struct member *m)
 {
 	char reason[2 * DMRING_WHY_SIZE];
@@ -38,7 +24,7 @@ static void check_confirmations(struct member *m)
 	int err;
 
 	while ((c = g_queue_peek_head(&m->confirmations))) {
-		err = outcome_of(m, c);
+		err = dmring_confirm(m->r, c->first, c->last, 0);
 		if (err == -ETIMEDOUT && now() < c->deadline) {
 			ev_io_start(EV_DEFAULT, &m->confirmable);
 			timer_set(&m->overdue, c->deadline - now());

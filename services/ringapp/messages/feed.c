@@ -13,7 +13,6 @@
 #include "messages.h"
 
 #define TRIM_S		5
-#define SUBSCRIBE_S	1	/* retry interval; topics fail while a host has an old version */
 #define RESTART_S	30	/* streams wait this long for dmring-host to restart */
 #define UNCOUNTED	"{\"count\":null}"
 
@@ -202,13 +201,6 @@ int feed_subscribe(void)
 	return subscribe() ?: mark_subscription();
 }
 
-/* Retries the subscription silently. A client that asks for a topic is told about the error. */
-static void on_subscribe(struct ev_loop *loop, struct ev_timer *w, int events)
-{
-	if (feed_state.member.r && feed_subscribe())
-		timer_set(w, SUBSCRIBE_S);
-}
-
 static int on_attached(struct member *m)
 {
 	bool wants_topics = feed_state.subscribed || !ringapp_opts.private_gateway;
@@ -221,8 +213,11 @@ static int on_attached(struct member *m)
 	feed_state.lacks_quorum = dmring_quorum_get(m->r, NULL) == -ENOLINK;
 	feed_state.subscribed = false;
 	feed_state.counts_topics = false;
-	if (wants_topics && subscribe())
-		timer_set(&feed_state.subscribe, SUBSCRIBE_S);
+
+	err = wants_topics ? subscribe() : 0;
+	if (err)
+		return err;
+
 	ev_timer_stop(EV_DEFAULT, &restart);
 	learn_topics();
 	reset();
@@ -262,7 +257,6 @@ void feed_init(const struct feed_ops *readers)
 
 	feed_state.member.ops = &ops;
 	feed_state.ops = readers;
-	ev_init(&feed_state.subscribe, on_subscribe);
 	ev_init(&restart, on_no_restart);
 	ev_init(&feed_state.trim, on_trim);
 	ev_init(&feed_state.changed, on_changed);

@@ -281,7 +281,6 @@ struct feed {
 	bool subscribed;		/* @member has subscribed to all topics */
 	bool counts_topics;		/* @at.topics is known, and so equal on all gateways */
 	bool lacks_quorum;		/* as the clients were told last */
-	struct ev_timer subscribe;
 	struct ev_timer trim;
 	struct ev_idle changed;		/* never started; invoke_soon() runs it */
 };

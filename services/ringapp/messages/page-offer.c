@@ -11,7 +11,7 @@
 #include "status/status.h"
 #include "messages.h"
 
-/* All pages together may offer this many names. A host of protocol version 5 has only 64. */
+/* All pages together may offer this many names. They count towards the limit of the host. */
 #define NAMES_MAX	16
 
 struct offer {

@@ -54,8 +54,8 @@ int rings_attach(int fd, struct dmring_ioc_attach *args)
 
 	if (err == -EBADF)
 		return -EPERM;
-	/* Fall back if an older module is still loaded, or if the monitor lacks CAP_NET_ADMIN. */
-	if (err == -ENOTTY || err == -EPERM)
+	/* The monitor may lack CAP_NET_ADMIN. */
+	if (err == -EPERM)
 		err = attach_as_monitor(fd, args);
 
 	/* ringapp keeps retrying while its ring is gone, so no timer is needed. */
