@@ -262,8 +262,7 @@ def test_command_line(w):
             (f"other open redis {address}", 1, "a gateway of ring fleet (Redis) uses it"),
             (f"fleet open listen {address}", 1, "a gateway of ring fleet (Redis) uses it")):
         assert text in guest.run(f"ringapp {words} 2>&1", status), words
-    # as in released versions, a ring may have this name
-    gateway = guest.gateway("redis open")
+    gateway = guest.gateway("ring redis open")
     assert "ring redis is at http" in gateway.process.output()
     gateway.process.stop()
 

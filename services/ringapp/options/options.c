@@ -248,32 +248,6 @@ static int count_words(const struct arg_spec *d)
 	return d->take == take_forward ? FORWARD_WORDS : 2;
 }
 
-/*
- * These keywords are newer than the first release, whose users may have a ring of that name. So
- * option_at() takes such a word as the ring's name if it is not used like an option.
- */
-static bool may_name_ring(const char *word)
-{
-	static const char *const keys[] = {
-		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
-		"ticket-key", "redis-early-reply", "open-port", "trusted-proxies", "no-via",
-		"buffer", "buffer-total", "health-host", "health-timeout", NULL,
-	};
-	g_autofree char *key = g_ascii_strdown(word, -1);
-
-	return g_strv_contains(keys, key);
-}
-
-static const struct arg_spec *option_at(const struct args *w, int i)
-{
-	const struct arg_spec *d = find_key(w->argv[i]);
-	bool has_value = i + 1 < w->argc && !find_key(w->argv[i + 1]);
-
-	if (d && may_name_ring(d->name) && !has_value && (!i || count_words(d) > 1))
-		return NULL;
-	return d;
-}
-
 /* Removes the ring name: the first argument that is neither a keyword nor a value. */
 static void take_ring(struct args *w)
 {
@@ -281,7 +255,7 @@ static void take_ring(struct args *w)
 	int i;
 
 	for (i = 0; i < w->argc; i += count_words(d)) {
-		d = option_at(w, i);
+		d = find_key(w->argv[i]);
 		if (!d)
 			break;
 		if (d->take == take_command || d->at == offsetof(struct ringapp_opts, ring))
