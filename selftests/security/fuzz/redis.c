@@ -44,7 +44,6 @@ static struct {
 	bool full;
 	__u64 accepted;
 	__u64 asked;		/* the cookie for which the other gateway owes a reply, or 0 */
-	bool is_wide;		/* the last query that the gateway got */
 	struct peer peers[CLIENTS];
 	struct member *reader, *sender, *census;
 	GTree *topics;		/* the reader's subscriptions */
@@ -123,8 +122,7 @@ int dmring_status_each(struct dmring *r, int (*fn)(const struct dmring_member_st
 		       void *arg)
 {
 	fn(&(struct dmring_member_status){ .text = "Redis gateway shop" }, arg);
-	return fn(&(struct dmring_member_status){ .text = "Redis gateway @0123456789abcdef",
-						  .state = mock.full }, arg);
+	return fn(&(struct dmring_member_status){ .text = "Redis gateway @0123456789abcdef" }, arg);
 }
 
 /* A gateway understands each query that it sends. */
@@ -143,7 +141,7 @@ void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 {
 	struct census_result t = { };
 
-	FUZZ_ASSERT(len <= CALL_MAX && census_result_add(&t, data, len, mock.is_wide));
+	FUZZ_ASSERT(len <= CALL_MAX && census_result_add(&t, data, len));
 	census_result_clear(&t);
 }
 
@@ -299,7 +297,6 @@ static void give_call(__u16 type, __u64 ref, int error, struct fuzz_input *in)
 	g_autoptr(GString) s = fuzz_string(in);
 	void *data = fuzz_copy(s->str, s->len);
 
-	mock.is_wide = g_ascii_isupper(s->str[0]);
 	give(mock.census, (struct dmring_msg){
 		.type = type, .ref = ref, .error = error, .data = data, .len = s->len,
 	});

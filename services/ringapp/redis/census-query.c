@@ -8,7 +8,6 @@
 struct input {
 	const char *at;
 	size_t left;
-	bool is_wide;
 };
 
 static const char *take(struct input *in, size_t len)
@@ -22,44 +21,38 @@ static const char *take(struct input *in, size_t len)
 
 static bool take_name(struct input *in, struct topic_key *key)
 {
-	const __u8 *len = (const __u8 *)take(in, 1 + in->is_wide);
+	const __u8 *len = (const __u8 *)take(in, 2);
 
 	if (!len)
 		return false;
-	key->len = in->is_wide ? len[0] << 8 | len[1] : len[0];
+	key->len = len[0] << 8 | len[1];
 	key->name = take(in, key->len);
 	return key->name && key->len <= CHANNEL_MAX;
 }
 
-static void put_name(GString *to, bool is_wide, const char *name, size_t len)
+void census_add_name(GString *to, const char *name, size_t len)
 {
-	if (is_wide)
-		g_string_append_c(to, len >> 8);
+	g_string_append_c(to, len >> 8);
 	g_string_append_c(to, len);
 	g_string_append_len(to, name, len);
 }
 
-void census_query_begin(GString *query, enum census_op op, enum channel_kind kind, bool is_wide)
+void census_query_begin(GString *query, enum census_op op, enum channel_kind kind)
 {
-	g_string_append_c(g_string_truncate(query, 0), is_wide ? g_ascii_toupper(op) : (char)op);
+	g_string_append_c(g_string_truncate(query, 0), op);
 	g_string_append_c(query, kind);
 }
 
-void census_query_add_name(GString *query, const char *name, size_t len)
-{
-	put_name(query, g_ascii_isupper(query->str[0]), name, len);
-}
-
-/* Returns false if the reply is full. Omits a channel that is unused or has too long a name. */
-static bool put_entry(GString *reply, size_t max, bool is_wide, const struct channel *ch)
+/* Returns false if the reply is full. Omits a channel that is unused. */
+static bool put_entry(GString *reply, size_t max, const struct channel *ch)
 {
 	guint32 count = GUINT32_TO_BE(ch->subscriptions.length);
 
-	if (!count || ch->key.len > census_name_max(is_wide))
+	if (!count)
 		return true;
 	if (reply->len + CENSUS_ENTRY_SIZE + ch->key.len > max)
 		return false;
-	put_name(reply, is_wide, ch->key.name, ch->key.len);
+	census_add_name(reply, ch->key.name, ch->key.len);
 	g_string_append_len(reply, (const char *)&count, sizeof(count));
 	return true;
 }
@@ -72,7 +65,7 @@ static int answer_count(GString *reply, size_t max, struct input in, struct topi
 		if (!take_name(&in, &key))
 			return -EINVAL;
 		ch = channels_find(&key);
-		if (ch && !put_entry(reply, max, in.is_wide, ch))
+		if (ch && !put_entry(reply, max, ch))
 			return -EMSGSIZE;
 	}
 	return 0;
@@ -87,7 +80,7 @@ static int answer_list(GString *reply, size_t max, struct input in, struct topic
 		return -EINVAL;
 	for (ch = channels_after(&after); ch; ch = channels_after(&ch->key))
 		if (glob_matches(pattern.name, pattern.len, ch->key.name, ch->key.len) &&
-		    !put_entry(reply, max, in.is_wide, ch))
+		    !put_entry(reply, max, ch))
 			break;
 	reply->str[0] = !!ch;
 	return ch && reply->len == 1 ? -EMSGSIZE : 0;
@@ -95,10 +88,10 @@ static int answer_list(GString *reply, size_t max, struct input in, struct topic
 
 int census_query_answer(GString *reply, size_t max, const char *query, size_t len)
 {
-	struct input in = { query, len, len && g_ascii_isupper(query[0]) };
+	struct input in = { query, len };
 	const char *head = take(&in, 2);
 	struct topic_key key = { .kind = head ? (unsigned char)head[1] : CHANNEL_KINDS };
-	char op = head ? g_ascii_tolower(head[0]) : 0;
+	char op = head ? head[0] : 0;
 
 	g_string_append_c(g_string_truncate(reply, 0), 0);
 	if (key.kind >= CHANNEL_KINDS || (op != CENSUS_COUNT && op != CENSUS_LIST))
@@ -121,9 +114,9 @@ static struct census_entry *entry_of(struct census_result *t, const struct topic
 	return e;
 }
 
-bool census_result_add(struct census_result *t, const char *reply, size_t len, bool is_wide)
+bool census_result_add(struct census_result *t, const char *reply, size_t len)
 {
-	struct input in = { reply, len, is_wide };
+	struct input in = { reply, len };
 	const char *continues = take(&in, 1), *bytes;
 	struct topic_key key = { .kind = t->kind };
 	struct census_entry *e = NULL;

@@ -13,13 +13,12 @@
 #include "redis.h"
 
 #define STATUS		"Redis gateway "	/* the status text; the service name follows */
-#define STATE_WIDE	1			/* the status state: it knows wide queries */
+#define STATE		1			/* with 0, release 1.4 sends another query format */
 #define PATIENCE	MAX(1, ringapp_opts.timeout / 30)	/* seconds, for each reply */
 #define SILENCE_MAX	(60 * PATIENCE)		/* a reply can be lost, so a query must end */
 
 struct gateway {
 	char service[DMRING_NAME_SIZE];
-	bool is_wide;
 	__u64 cookie;		/* of the last query that it was sent */
 };
 
@@ -62,7 +61,7 @@ static void add_reply(const char *data, size_t len)
 {
 	struct census_result *t = &count.result;
 
-	if (!census_result_add(t, data, len, current_gateway()->is_wide))
+	if (!census_result_add(t, data, len))
 		fail("a gateway sent an invalid reply");
 	else if (count.op == CENSUS_LIST && t->bytes > ringapp_opts.redis_buffer)
 		fail("the list exceeds \"redis-buffer\"; use a pattern");
@@ -78,12 +77,10 @@ static void put_names(GString *query, size_t max)
 
 	for (; count.next < count.names->len; count.next++) {
 		key = count.names->pdata[count.next];
-		if (key->len > census_name_max(current_gateway()->is_wide))
-			continue;
 		reply_len += CENSUS_ENTRY_SIZE + key->len;
 		if (reply_len > max && query->len > 2)
 			return;
-		census_query_add_name(query, key->name, key->len);
+		census_add_name(query, key->name, key->len);
 	}
 }
 
@@ -91,16 +88,14 @@ static void make_query(GString *query, size_t max)
 {
 	const struct topic_key *pattern, *last = count.result.last;
 
-	census_query_begin(query, count.op, count.result.kind, current_gateway()->is_wide);
+	census_query_begin(query, count.op, count.result.kind);
 	if (count.op == CENSUS_COUNT) {
 		put_names(query, max);
 		return;
 	}
 	pattern = count.names->pdata[0];
-	if (pattern->len > census_name_max(current_gateway()->is_wide))
-		fail("a gateway is too old for a pattern of this length; upgrade it");
-	census_query_add_name(query, pattern->name, pattern->len);
-	census_query_add_name(query, last ? last->name : "", last ? last->len : 0);
+	census_add_name(query, pattern->name, pattern->len);
+	census_add_name(query, last ? last->name : "", last ? last->len : 0);
 }
 
 /*
@@ -116,8 +111,6 @@ static bool ask(void)
 	int err;
 
 	make_query(query, max);
-	if (count.error)
-		return false;
 	gateway->cookie = ++cookies;
 	err = local ? census_query_answer(reply, max, query->str, query->len) :
 		      dmring_call_start(member.r, gateway->service, query->str, query->len,
@@ -217,7 +210,7 @@ static int on_attached(struct member *m)
 	g_autofree char *status = g_strconcat(STATUS, own_service, NULL);
 
 	return dmring_offer(m->r, own_service, NULL) ?:
-	       dmring_status_set(m->r, STATE_WIDE, 0, status);
+	       dmring_status_set(m->r, STATE, 0, status);
 }
 
 static void on_lost(struct member *m, const char *reason)
@@ -260,9 +253,9 @@ static bool contains(const GArray *gateways, const char *service)
 	return false;
 }
 
-static void add_gateway(const char *service, bool is_wide)
+static void add_gateway(const char *service)
 {
-	struct gateway gateway = { .is_wide = is_wide };
+	struct gateway gateway = {};
 
 	g_strlcpy(gateway.service, service, sizeof(gateway.service));
 	if (!contains(count.gateways, service) && !contains(silent, service))
@@ -275,7 +268,7 @@ static int on_status(const struct dmring_member_status *s, void *arg)
 	const char *service = s->text + strlen(STATUS);
 
 	if (g_str_has_prefix(s->text, STATUS) && service_is_process(service))
-		add_gateway(service, s->state >= STATE_WIDE);
+		add_gateway(service);
 	return 0;
 }
 
@@ -291,7 +284,7 @@ void census_start(enum census_op op, enum channel_kind kind, GPtrArray *names, c
 	count.next = 0;
 	count.deadline = now() + ringapp_opts.timeout;
 	count.result = (struct census_result){ .kind = kind };
-	add_gateway(own_service, true);
+	add_gateway(own_service);
 	err = error ? 0 : dmring_status_each(member.r, on_status, NULL);
 	if (error || err < 0)
 		fail(error ?: member_strerror(err));

@@ -189,24 +189,16 @@ unsigned int other_workers_count(const struct topic_key *channel, const struct t
 /*
  * census-query.c: The queries with which gateways count each other's subscriptions. No I/O.
  *
- * A name is a length byte and that many bytes. A query is an operation, an enum channel_kind, and
- * names. A reply is a byte that is 1 if a list continues, and entries. An entry is a name and its
- * number of subscribers, in four big-endian bytes.
- *
- * A wide query has its operation in upper case. There and in its reply, a name has two length
- * bytes, big-endian. Gateways before version 1.2 know no wide queries.
+ * A name is its length in two bytes, and that many bytes. A query is an operation, an enum
+ * channel_kind, and names. A reply is a byte that is 1 if a list continues, and entries. An entry
+ * is a name and its number of subscribers in four bytes. Numbers are big-endian.
  */
 
-#define CENSUS_ENTRY_SIZE	6	/* bytes of a wide entry, without its name */
-
-static inline size_t census_name_max(bool is_wide)
-{
-	return is_wide ? CHANNEL_MAX : G_MAXUINT8;
-}
+#define CENSUS_ENTRY_SIZE	6	/* bytes of an entry, without its name */
 
 enum census_op {
-	CENSUS_COUNT = 'c',	/* asks for the entries of those names that have subscribers */
-	CENSUS_LIST = 'l',	/* asks for the entries that match name 1 and follow name 2 */
+	CENSUS_COUNT = 'C',	/* asks for the entries of those names that have subscribers */
+	CENSUS_LIST = 'L',	/* asks for the entries that match name 1 and follow name 2 */
 };
 
 /* The sum of the gateways' replies. The caller sets @kind, and zeroes the other members. */
@@ -222,16 +214,16 @@ struct census_entry {
 	__u64 count;
 };
 
-void census_query_begin(GString *query, enum census_op op, enum channel_kind kind, bool is_wide);
+void census_query_begin(GString *query, enum census_op op, enum channel_kind kind);
 
-/* Appends a name to @query. @len is at most census_name_max(). */
-void census_query_add_name(GString *query, const char *name, size_t len);
+/* Appends a name to a query or a reply. @len is at most CHANNEL_MAX. */
+void census_add_name(GString *to, const char *name, size_t len);
 
 /* Answers @query in @reply, with at most @max bytes. Returns 0, -EINVAL or -EMSGSIZE. */
 int census_query_answer(GString *reply, size_t max, const char *query, size_t len);
 
 /* Adds one gateway's reply to @t. Returns false if the reply is invalid. */
-bool census_result_add(struct census_result *t, const char *reply, size_t len, bool is_wide);
+bool census_result_add(struct census_result *t, const char *reply, size_t len);
 
 void census_result_clear(struct census_result *t);
 
