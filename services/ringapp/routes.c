@@ -278,8 +278,8 @@ static void route_site(struct request *req, const char *service)
 }
 
 /*
- * In released versions, a request to NAME.localhost reaches the routes of the ring. Such a request
- * still does if it has one of their paths and NAME is not an HTTP application.
+ * NAME.localhost may also be a name for the gateway itself. So a request reaches the routes of the
+ * ring if it has one of their paths and NAME is not an HTTP application.
  */
 static bool is_for_the_ring(struct request *req, const struct route *r, const char *service)
 {

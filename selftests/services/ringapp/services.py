@@ -256,6 +256,6 @@ def test_services_get_the_trace_context(w):
 def test_plain_clients(w):
     seen = json.loads(w.guests[0].run("echo hi | ringctl call fleet service shop/ timeout 100"))
     equal((seen["line"], seen["sum"]), ("POST / HTTP/1.1", digest([b"hi"])))
-    # the exact text, because released gateways compare it
+    # the exact text, because gateways compare it
     assert ('this service speaks HTTP: put "/" behind its name, or ask a gateway' in
             w.guests[0].run("echo hi | ringctl call fleet service shop", 1))

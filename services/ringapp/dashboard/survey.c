@@ -116,16 +116,15 @@ static void set_name(__u32 node, const char *name)
 	json_object_object_add(facts.names, key, out_string(name, strnlen(name, HOST_NAME_MAX)));
 }
 
-/* Stores a host's name. An older ringapp answers without one, and is not asked again either. */
 static void on_name(struct call *c, const struct dmring_msg *msg)
 {
 	struct json_object *host = parse_reply(msg);
 
 	call_stop(c);
-	if (host)
+	if (host) {
 		g_hash_table_add(answered, GUINT_TO_POINTER(name_busy));
-	if (*field_text(host, "name"))
 		set_name(name_busy, field_text(host, "name"));
+	}
 	name_busy = 0;
 	json_object_put(host);
 }

@@ -88,7 +88,7 @@ static int send_new(struct dmring *r, struct sender *s, const struct page_comman
 
 /*
  * If only a part of a batch fits, the page may send the rest through another gateway. So a delayed
- * copy must not send that rest. Pages of earlier releases do not number their batches.
+ * copy must not send that rest. A batch without a number is not checked.
  *
  * Accepted messages need their confirmation. So an error is returned only if none was accepted.
  * Otherwise the page's next batch starts with the message that failed.

@@ -79,18 +79,18 @@ char *offer_state_subject(unsigned int state, const char *text);
 /* In a request, asks for a WebSocket or TCP; in a reply, offers a relay. */
 #define PART_RELAY	0x4
 #define PART_TRUNK	0x8	/* the request opens a trunk; see relay/trunk.c */
-/* In a first request, accepts partial replies, such as interim (1xx) responses. */
-#define PART_INTERIM	0x10
+#define PART_INTERIM	0x10	/* in a first request, accepts interim (1xx) responses */
+#define PART_AVOID	0x20	/* set in each first HTTP request; only release 1.4 reads it */
+
 /*
- * In a first request, lets a failing instance end the call with ETIMEDOUT, so that the ring avoids
- * it. Its response precedes that as a partial reply. Otherwise the text starts with KEEPS_FAILING.
+ * A failing instance ends the first call with ETIMEDOUT, so that the ring avoids it. Its response
+ * precedes that as a partial reply. Otherwise the error text starts with KEEPS_FAILING.
  */
-#define PART_AVOID	0x20
 #define KEEPS_FAILING	"it keeps failing: "
 
 /*
  * The error text for a request to an application's name without the slash. It is part of the wire
- * format and must not be reworded: released gateways compare it byte for byte.
+ * format and must not be reworded: gateways compare it byte for byte.
  */
 #define SPEAKS_HTTP	"this service speaks HTTP: put \"/\" behind its name, or ask a gateway"
 

@@ -31,8 +31,7 @@ struct exchange {
 	bool plain;		/* the caller is not a gateway, and sent only a body */
 	bool call_pending;		/* a call is waiting for its reply */
 	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
-	bool may_hold;		/* that is the first call, and it accepts partial replies */
-	bool may_avoid;		/* that is the first call, for TCP or with PART_AVOID */
+	bool is_first_call;	/* that is a gateway's first call, to the service's name */
 	bool is_at_fault;	/* the ring shall avoid this instance because of this request */
 	__u16 url;		/* errors_url(); 0 for TCP */
 	__u64 held;		/* the capability of the first call while it is kept open; or 0 */
@@ -92,15 +91,15 @@ static void reject(struct exchange *x, int error, const char *reason)
  */
 static void send_reply(struct exchange *x)
 {
-	bool holds = x->head_sent ? x->is_at_fault && x->may_avoid : x->may_hold;
+	bool is_http = !ringapp_opts_at_is_tcp();
+	bool holds = x->is_first_call && (x->head_sent ? x->is_at_fault : is_http);
 	const GString *data = server.reply;
 
 	if (holds && !dmring_reply_part(server.member->r, x->cap, data->str, data->len))
 		x->held = x->cap;
 	else
 		member_reply(server.member, x->cap, data->str, data->len);
-	x->may_hold = false;
-	x->may_avoid = false;
+	x->is_first_call = false;
 	if (!x->held || !x->head_sent)
 		return;
 
@@ -176,7 +175,7 @@ static void reply_error(struct exchange *x)
 	if (!x->head_sent && u->error != ECONNREFUSED)
 		x->is_at_fault = errors_note_failure(x->url);
 
-	if (x->is_at_fault && x->may_avoid)
+	if (x->is_at_fault && x->is_first_call)
 		reject(x, ETIMEDOUT, marked);
 	else
 		reject(x, u->error, u->reason);
@@ -332,8 +331,7 @@ static struct exchange *exchange_new(const struct part *p, char *cookie)
 	*x = (struct exchange){
 		.id = p->exchange && !find(p->exchange) ? p->exchange : random_id(),
 		.up = g_new0(struct upstream, 1), .plain = !p->head, .cookie = cookie,
-		.may_hold = p->flags & (PART_INTERIM | PART_AVOID),
-		.may_avoid = p->flags & PART_AVOID, .began = ev_now(EV_DEFAULT),
+		.is_first_call = p->head, .began = ev_now(EV_DEFAULT),
 	};
 	ev_init(&x->progress, on_progress);
 	ev_init(&x->due, on_due);
@@ -372,7 +370,6 @@ static void begin(const struct dmring_msg *msg, const struct head *h, const stru
 	} else {
 		x = exchange_new(p, cookie ? complete_cookie(cookie, *h) : NULL);
 		x->url = h ? errors_url(h) : 0;
-		x->may_avoid |= !h;
 		x->up->interim = p->flags & PART_INTERIM ? on_interim : NULL;
 		upstream_start(x->up, h, p->flags & PART_RELAY, &x->progress);
 		take_call(x, msg, p);

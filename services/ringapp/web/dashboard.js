@@ -256,11 +256,11 @@ function showLinks(ring, hosts) {
  * @returns {Row}
  */
 function withProblem(host) {
-	const { answered, why } = surveyed.get(host.node) ?? {};
+	const { answered } = surveyed.get(host.node) ?? {};
 
 	if (host.state !== "up")
 		return host;
-	if (answered === false && why !== "old")
+	if (answered === false)
 		return { ...host, state: "no answer" };
 	return host.problem ? { ...host, state: "degraded" } : host;
 }
@@ -593,13 +593,13 @@ async function get(path) {
 }
 
 /**
- * Asks the ringapps of the hosts that have no ringd, or one without surveys. It asks one at a time,
- * because a browser has few connections.
+ * Asks the ringapps of the hosts that have no ringd. It asks one at a time, because a browser has
+ * few connections.
  * @param {Record<string, Row[]>} all
  */
 async function queryHosts({ rings: [ring], hosts }) {
 	for (const { node, service } of hosts.filter(host => host.service && !host.self)) {
-		if (surveyed.has(node) && surveyed.get(node)?.why !== "old") {
+		if (surveyed.has(node)) {
 			reports.delete(node);
 			continue;
 		}
