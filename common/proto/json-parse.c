@@ -5,10 +5,12 @@
  * json-c checks the grammar, but changes data without an error. It keeps only the last of two
  * members with one name, ends a name at \u0000, accepts invalid UTF-8, and turns lone surrogates
  * and some surrogate pairs into U+FFFD. So the text is scanned first, and the pairs are decoded
- * here. jansson has none of these faults, but it lacks unsigned 64-bit integers.
+ * here. json-c also clamps large integers, and accepts NaN and Infinity; such text is rejected.
+ * jansson has none of these faults, but it lacks unsigned 64-bit integers.
  */
 #include <ctype.h>
 #include <limits.h>
+#include <math.h>
 #include <string.h>
 
 #include <json-c/json_visit.h>
@@ -131,7 +133,21 @@ static bool scan_punctuation(struct json_input *in, struct shape *s)
 	return true;
 }
 
-/* Numbers, true, false and null are left to json-c. */
+/* Returns true if the word from @at to @end is an integer that needs more than 64 bits. */
+static bool is_huge_integer(const char *at, const char *end)
+{
+	const char *limit = *at == '-' ? "-9223372036854775808" : "18446744073709551615";
+	const char *digit = at + (*at == '-');
+	size_t len = end - at;
+
+	while (digit < end && isdigit((unsigned char)*digit))
+		digit++;
+	if (digit < end || len < strlen(limit))
+		return false;
+	return len > strlen(limit) || memcmp(at, limit, len) > 0;
+}
+
+/* The syntax of numbers, true, false and null is left to json-c. */
 static bool scan_token(struct json_input *in, struct shape *s)
 {
 	const char *begin;
@@ -142,7 +158,9 @@ static bool scan_token(struct json_input *in, struct shape *s)
 	begin = in->at;
 	while (in->at < in->end && (isalnum((unsigned char)*in->at) || is_at(in, "+-.")))
 		in->at++;
-	return in->at > begin || scan_punctuation(in, s);
+	if (in->at == begin)
+		return scan_punctuation(in, s);
+	return !is_huge_integer(begin, in->at) || fail(in, "an integer is out of range");
 }
 
 /* Copies scanned text, with UTF-8 in place of surrogate pairs. The caller frees the result. */
@@ -216,14 +234,35 @@ static struct json_object *build(struct json_input *in, const char *begin)
 	return value;
 }
 
-static int count_member(struct json_object *value, int flags, struct json_object *parent,
-			const char *name, size_t *index, void *count)
+/* What json-c has built from the text */
+struct contents {
+	size_t members;
+	bool has_non_finite;
+};
+
+static int inspect(struct json_object *value, int flags, struct json_object *parent,
+		   const char *name, size_t *index, void *arg)
 {
-	(void)value;
+	struct contents *c = arg;
+
 	(void)parent;
 	(void)index;
-	*(size_t *)count += name && !(flags & JSON_C_VISIT_SECOND);
+	c->members += name && !(flags & JSON_C_VISIT_SECOND);
+	if (json_object_is_type(value, json_type_double))
+		c->has_non_finite |= !isfinite(json_object_get_double(value));
 	return JSON_C_VISIT_RETURN_CONTINUE;
+}
+
+static bool check_value(struct json_input *in, const struct shape *s, struct json_object *value)
+{
+	struct contents c = {};
+
+	json_c_visit(value, 0, inspect, &c);
+	if (c.has_non_finite)
+		return fail(in, "a number is not finite");
+	if (c.members != s->all_members && !(in->flags & JSON_ALLOW_DUPLICATES))
+		return fail(in, "an object has two members with the same name");
+	return true;
 }
 
 struct json_object *json_parse_next(struct json_input *in)
@@ -231,18 +270,17 @@ struct json_object *json_parse_next(struct json_input *in)
 	const char *begin = in->at;
 	struct json_object *value;
 	struct shape s = {};
-	size_t members = 0;
 
 	in->error = NULL;
 	do {
 		if (!scan_token(in, &s))
 			return NULL;
 	} while (s.depth);
+
 	value = build(in, begin);
-	json_c_visit(value, 0, count_member, &members);
-	if (!value || members == s.all_members || in->flags & JSON_ALLOW_DUPLICATES)
+	if (!value || check_value(in, &s, value))
 		return value;
-	fail(in, "an object has two members with the same name");
+
 	json_object_put(value);
 	return NULL;
 }

@@ -56,11 +56,11 @@ def held(ticket=None, **more):
     return {"X-Dmring-Ticket": ticket or sign(), **more}
 
 
-def sign_text(header, claims):
-    """Signs what no JWT library would."""
+def sign_text(header, claims, tail=b""):
+    """Signs what no JWT library would. The tail follows the base64 of the claims."""
     def coded(data):
         return base64.urlsafe_b64encode(data).rstrip(b"=")
-    text = coded(header.encode()) + b"." + coded(claims.encode())
+    text = coded(header.encode()) + b"." + coded(claims.encode()) + tail
     return (text + b"." + coded(hmac.digest(KEY.encode(), text, "sha256"))).decode()
 
 
@@ -81,7 +81,11 @@ def test_invalid_tickets(w):
             (sign_text('{"alg":"HS256"}', "[1]"), "not a JSON object"),
             (f"{head}.{sign(read=[{'prefix': ''}]).split('.')[1]}.{signature}", "HS256"),
             (sign_text('{"alg":"HS256"}', '{"exp":NaN}'), "HS256"), (sign()[:-1], "HS256"),
-            (sign(headers={"typ": "at+jwt"}), "HS256"), (sign(large=2**63), "HS256"),
+            (sign(headers={"typ": "at+jwt"}), "HS256"), (sign(large=2**64), "HS256"),
+            (sign(small=-2**63 - 1), "HS256"), (sign(float("inf")), "HS256"),
+            (sign_text('{"alg":"HS256"}', '{"exp":1e999}'), "HS256"),
+            (sign_text('{"alg":"HS256"}', exp + "\0x"), "HS256"),
+            (sign_text('{"alg":"HS256"}', exp.ljust(60), tail=b"A"), "HS256"),
             (sign() + "=", "not a signed JWT"), (sign(long="x" * 8192), "not a signed JWT"),
             (sign(headers={"crit": ["x"]}), "HS256"), (sign(read=["a\0b"]), "HS256"),
             (jwt.encode(RIGHTS, KEY), "no expiry"), (sign(exp="never"), "no expiry"),
@@ -95,6 +99,7 @@ def test_invalid_tickets(w):
     w.one.get("/fleet/shop/invalid", headers=held(), status=401, text='no "ticket-key"')
     equal(w.app.seen["/invalid"], 0)
     b.get("/fleet/shop/", headers=held(sign(aud=["x", "fleet"], nbf=1, sub="alice")))
+    b.get("/fleet/shop/", headers=held(sign(large=2**64 - 1, small=-2**63, fraction=1e30)))
     repeated = json.dumps({"exp": time.time() + 3000, **RIGHTS}).replace("{", '{"exp":1,', 1)
     b.get("/fleet/shop/", headers=held(sign_text('{"alg":"hs256"}', repeated)))
 

@@ -5,7 +5,6 @@
  * A token is HEADER.CLAIMS.SIGNATURE, with each of the three in base64url without padding. The
  * signature is verified first, so only text from a holder of the key reaches the JSON parser.
  */
-#include <math.h>
 #include <sodium.h>
 
 #include "common/proto/json-parse.h"
@@ -14,11 +13,6 @@
 #define SEGMENTS	3
 #define BASE64URL	G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_"
 #define VARIANT		sodium_base64_VARIANT_URLSAFE_NO_PADDING
-
-/* This pattern matches one lexical token of JSON (RFC 8259). Group 1 captures a number. */
-#define JSON_TOKEN	"\\G(?:[][{}:, \t\r\n]++|\"(?:[^\"\\\\\\x00-\\x1f]|\\\\.)*+\"|" \
-			"true|false|null|" \
-			"(-?(?:0|[1-9]\\d*+)(?:\\.\\d++)?(?:[eE][-+]?\\d++)?)(?![-\\d]))"
 
 bool jwt_is_well_formed(const char *text)
 {
@@ -49,54 +43,16 @@ static bool has_valid_signature(const char *text, const char *key)
 	       !sodium_memcmp(dot + 1, expected, strlen(expected));
 }
 
-static bool is_in_range(const char *number)
-{
-	if (number[strspn(number, "-0123456789")])
-		return isfinite(g_ascii_strtod(number, NULL));
-	return g_ascii_string_to_signed(number, 10, G_MININT64, G_MAXINT64, NULL, NULL);
-}
-
-/*
- * json-c accepts some text that is not JSON, and clamps numbers that are too large. For example, it
- * accepts NaN, and a token with that expiry time would never expire.
- */
-static bool has_only_json_tokens(const char *json)
-{
-	g_autoptr(GMatchInfo) match = NULL;
-	static GRegex *token;
-	int end = 0;
-
-	token = token ?: g_regex_new(JSON_TOKEN, G_REGEX_RAW, 0, NULL);
-	g_regex_match(token, json, 0, &match);
-	for (; g_match_info_matches(match); g_match_info_next(match, NULL)) {
-		g_autofree char *number = g_match_info_fetch(match, 1);
-
-		if (number && *number && !is_in_range(number))
-			return false;
-		g_match_info_fetch_pos(match, 0, NULL, &end);
-	}
-	return !json[end];
-}
-
-/*
- * Parses the segment at @text, or returns NULL. As in released versions, the JSON text ends at a
- * NUL byte, and base64 bits that fill no byte are ignored. libsodium would reject such bits, so the
- * segment is extended with zero bits to whole groups of four characters.
- */
+/* Parses the segment at @text, or returns NULL. */
 static struct json_object *parse_segment(const char *text)
 {
-	size_t len = strcspn(text, "."), extended_len = (len + 3) / 4 * 4;
-	g_autofree char *extended = g_strnfill(extended_len, 'A');
-	g_autofree char *json = g_malloc(extended_len);
+	size_t len = strcspn(text, "."), json_len;
+	g_autofree char *json = g_malloc(len);
 
-	memcpy(extended, text, len);
-	if (sodium_base642bin((unsigned char *)json, extended_len, extended, extended_len, NULL,
-			      NULL, NULL, VARIANT))
+	if (sodium_base642bin((unsigned char *)json, len, text, len, NULL, &json_len, NULL,
+			      VARIANT))
 		return NULL;
-	json[len * 3 / 4] = '\0';
-	if (!has_only_json_tokens(json))
-		return NULL;
-	return json_parse(json, strlen(json), JSON_ALLOW_DUPLICATES, NULL);
+	return json_parse(json, json_len, JSON_ALLOW_DUPLICATES, NULL);
 }
 
 /* "crit" lists extensions that the verifier must understand, and ringapp understands none. */
