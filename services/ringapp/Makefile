@@ -2,7 +2,7 @@
 #
 # ringapp, the HTTP gateway and sidecar.
 
-PACKAGES := libssl libcrypto glib-2.0 json-c libmnl libsodium liburcu-bp
+PACKAGES := libssl libcrypto glib-2.0 json-c libmnl libsodium liburcu-bp zlib
 BIN := ringapp
 PAGES := $(notdir $(wildcard ../../Documentation/man/ringapp*))
 include ../../tools/rules.mk

@@ -6,7 +6,7 @@
 HERE := selftests/security/fuzz
 OUT := build/fuzz
 TARGETS := $(notdir $(basename $(wildcard $(HERE)/*.c)))
-PACKAGES := libmnl json-c libsodium liburcu-bp sqlite3 glib-2.0 libssl libcrypto
+PACKAGES := libmnl json-c libsodium liburcu-bp sqlite3 glib-2.0 libssl libcrypto zlib
 
 CC := clang
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all

@@ -14,7 +14,7 @@
  * Covers: services/ringapp/protocol/[bhp]*.c services/ringapp/auth/[jt]*.c
  * Covers: services/ringapp/table/[joqs]*.c services/ringapp/table/table.c
  * Covers: services/ringapp/table/lock.c services/ringapp/forward/f*.c
- * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/util/[ct]*.c
+ * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/util/topic-map.c
  * Covers: services/ringapp/socket/wire.c services/ringapp/options/[ps]*.c
  * Covers: services/ringapp/relay/pipe.c services/ringapp/sidecar/[cer]*.c
  * Covers: services/ringapp/sidecar/upstream.c

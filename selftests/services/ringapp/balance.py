@@ -200,7 +200,8 @@ def test_bad_urls_with_ids_are_one_url(w):
         for n in range(5):
             w.one.get(f"/fleet/pool/raw/{quote(ERROR)}/f{n}?id={'x' * n}", status=500)
         mark = until(lambda: w.guests[0].run("ringctl status fleet").partition("errors ")[2])
-        assert not mark.startswith("ffff"), mark
+        # Other sidecars compare this value, which comes from the CRC-32 of "GET/raw/HTTP//".
+        assert mark.startswith("2c5a"), mark
 
 
 def test_bad_urls_exclude_nobody(w):

@@ -35,6 +35,20 @@ def test_streams_get_exactly_their_topics(w):
     expect(plain, ("plain", None), ("end", None))
 
 
+def test_event_ids_have_the_standard_crc32(w):
+    """Gateways compare each other's IDs. The sum covers the topic, and then the payload."""
+    plain, topical = w.one.events(), w.one.events("/fleet?topic=1234")
+    for text, crc in (("123456789", "cbf43926"), ("", "1"), ("a" * 100000, "1be2fa87")):
+        w.one.post(text)
+        plain.expect(text)
+        equal(plain.id.split("-")[3], crc)
+
+    for text, crc in (("56789", "cbf43926"), ("", "9be3e0a3")):
+        w.one.post(text, "fleet?topic=1234")
+        topical.expect(text)
+        equal(topical.id.split("-")[5], crc)
+
+
 def test_a_posted_message_keeps_its_trace_context(w):
     reader = w.guests[1].reader("fleet topic traced headers count 4")
     until(lambda: "traced" in w.guests[1].run("ringctl topic show fleet"), "the subscription")

@@ -7,6 +7,7 @@
  * ring's view, and the number of messages in that view, without and with a topic.
  */
 #include <stdio.h>
+#include <zlib.h>
 
 #include "options/options.h"
 #include "status/status.h"
@@ -118,7 +119,7 @@ static struct backlog_entry count(const struct dmring_msg *msg)
 {
 	size_t len;
 	const char *topic = dmring_topic(msg, &len);
-	__u32 sum = crc32_update(crc32_update(0, topic, len), msg->data, msg->len) ?: 1;
+	__u32 sum = crc32(crc32(0, (const Bytef *)topic, len), msg->data, msg->len) ?: 1;
 
 	if (!topic) {
 		feed_state.at.count++;

@@ -10,9 +10,9 @@
  * fails there too, that instance soon has the mark, and the avoidance ends.
  */
 #include <stdlib.h>
+#include <zlib.h>
 
 #include "options/options.h"
-#include "util/util.h"
 #include "sidecar.h"
 
 #define SERIES		3	/* consecutive errors */
@@ -37,7 +37,7 @@ static struct {
 /* The query, and segments with a digit, usually select an object for the same handler. */
 __u16 errors_url(const struct head *h)
 {
-	__u32 crc = crc32_update(0, h->verb, strlen(h->verb));
+	__u32 crc = crc32(0, (const Bytef *)h->verb, strlen(h->verb));
 	const char *at;
 	bool has_digit;
 	size_t len;
@@ -45,7 +45,7 @@ __u16 errors_url(const struct head *h)
 	for (at = h->target; *at == '/'; at += len) {
 		len = 1 + strcspn(at + 1, "/?");
 		has_digit = 1 + strcspn(at + 1, "/?" G_CSET_DIGITS) < len;
-		crc = crc32_update(crc, at, has_digit ? 1 : len);
+		crc = crc32(crc, (const Bytef *)at, has_digit ? 1 : len);
 	}
 	return 1 + crc % (SEVERAL - 1);
 }

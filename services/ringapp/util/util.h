@@ -8,11 +8,6 @@
 
 #include "common/ev/base.h"
 
-/* crc32.c: Checksums */
-
-/* Extends @crc, which is 0 at the start, with @data. Only the main thread may call this. */
-__u32 crc32_update(__u32 crc, const void *data, size_t len);
-
 /* journal.c: The state that the worker processes of one master show to each other */
 
 #define JOURNALS_MAX	64
