@@ -73,7 +73,7 @@ static void check_steps(struct dmt_arena *a)
 
 	for (; (next = dmt_get(&step->next)); step = next) {
 		FUZZ_ASSERT(next->seq > step->seq && next->version >= step->version);
-		FUZZ_ASSERT(next->mark >= step->mark);
+		FUZZ_ASSERT(next->position >= step->position);
 		published |= next == dmt_published(a);
 		for (__u32 i = 0; i < next->count; i++)
 			check_lookup(dmt_get(&next->change[i].entry), a);

@@ -336,7 +336,7 @@ static int op_stored(struct dmt_buf *b, struct fuzz_input *in)
 		return 0;
 	s = &live_replica()->state;
 	dmt_write_head(b, DMT_STORED, session,
-		       lag == 15 ? 0 : dmt_mark(&s->voters, s->version) - lag);
+		       lag == 15 ? 0 : dmt_position(&s->voters, s->version) - lag);
 	dmt_write(b, s->voters.began, 8);
 	dmt_write(b, fuzz_byte(in) == 'F' ? ENOSPC : 0, 2);
 	return DMRING_REC_DATA;

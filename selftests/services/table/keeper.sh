@@ -120,7 +120,7 @@ print("done"), signal.pause()' "$(ss -xap | grep "@dmring/[th].*pid=${pid[$1]},"
 	kill_member CONT "$1"
 }
 
-about[strangers]='neither a lingering socket nor a full backlog harms a keeper or a holder'
+about[strangers]='neither a lingering socket nor a full listen queue harms a keeper or a holder'
 t_strangers() {
 	new_ring
 	keeper "$tmp/db" 'kept in'

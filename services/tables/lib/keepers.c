@@ -4,7 +4,7 @@
 
 #include "table.h"
 
-static struct dmring_table_keeper describe(const struct dmt_voter *k, __u64 mark)
+static struct dmring_table_keeper describe(const struct dmt_voter *k, __u64 position)
 {
 	struct dmring_table_keeper shown = { .node = k->node };
 
@@ -13,7 +13,7 @@ static struct dmring_table_keeper describe(const struct dmt_voter *k, __u64 mark
 		      (k->flags & DMT_SILENT ? DMRING_KEEPER_LEGACY : 0) |
 		      (k->stored ? DMRING_KEEPER_STORED : 0);
 	shown.error = k->flags & DMT_PRESENT ? -k->error : 0;
-	shown.lag = k->stored && k->stored < mark ? mark - k->stored : 0;
+	shown.lag = k->stored && k->stored < position ? position - k->stored : 0;
 	return shown;
 }
 
@@ -30,7 +30,7 @@ int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *kee
 	dmt_arena_voters(snap.arena, &voters);
 	head = dmt_load(&snap.arena->header->head);
 	for (i = 0; i < MIN(max, voters.count); i++) {
-		keepers[i] = describe(&voters.voter[i], head->mark);
+		keepers[i] = describe(&voters.voter[i], head->position);
 		keepers[i].flags |= voters.flags & DMT_NOSYNC ? DMRING_KEEPER_NOSYNC : 0;
 	}
 	dmt_arena_put(snap.arena);

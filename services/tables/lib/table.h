@@ -30,7 +30,7 @@
 #include "replica/replica.h"
 
 #define DMT_UNKNOWN_TEXT	"the outcome is unknown: "
-/* marks a stale handle's transaction; real IDs are random */
+/* identifies a stale handle's transaction; real IDs are random */
 #define DMT_NO_SESSION		1
 /* 32 bits each; beyond 1,024 commits, some wake spuriously */
 #define DMT_COMMIT_FUTEXES	32

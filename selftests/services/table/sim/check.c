@@ -22,9 +22,9 @@ static int last_acknowledged(int commit, bool durable)
 	return commit;
 }
 
-static bool is_before(const struct image *i, __u64 began, __u64 mark)
+static bool is_before(const struct image *i, __u64 began, __u64 position)
 {
-	return i->voters.began != began ? i->voters.began < began : mark_of(i) < mark;
+	return i->voters.began != began ? i->voters.began < began : position_of(i) < position;
 }
 
 /* Of the sets of voters in @i: does @hosts have a majority, or else overlap every majority? */
@@ -94,7 +94,7 @@ static bool has_paid(const struct member *m)
 
 	return m->bid.floor >= debt->promised &&
 	       (!debt->table || (debt->table == table_of(&m->fallback) &&
-				 !is_before(&m->fallback, debt->began, debt->mark)));
+				 !is_before(&m->fallback, debt->began, debt->position)));
 }
 
 static bool is_exposed(const struct member *m)
@@ -102,7 +102,7 @@ static bool is_exposed(const struct member *m)
 	const struct dmt_floor *floor = &m->disk->floor;
 
 	if (m->bid.flags & DMT_OUTDATED || !floor->began ||
-	    (!m->cursor && is_before(&m->fallback, floor->began, floor->mark)))
+	    (!m->cursor && is_before(&m->fallback, floor->began, floor->position)))
 		return true;
 	for_each_member(witness) {
 		const struct dmt_voters *v = &witness->fallback.voters;
@@ -301,8 +301,8 @@ void check_replacement(const struct image *file, const struct image *live, bool 
 {
 	int commit = last_acknowledged(file->commit, false);
 	/* The file does not record the loss, and its commit looks like one that was in flight. */
-	bool unknown = (w.deceived || mark_of(file) < w.misjudged) &&
-		       dmt_mark(&file->voters, w.commit[commit].version) > file->voters.durable;
+	bool unknown = (w.deceived || position_of(file) < w.misjudged) &&
+		       dmt_position(&file->voters, w.commit[commit].version) > file->voters.durable;
 
 	w.totals.set_aside += set_aside;
 	if (!set_aside && !unknown && !contains(live->commit, commit))
@@ -355,7 +355,7 @@ bool must_restore(void)
 			continue;
 		if (best && table_of(file) != table_of(best))
 			return false;
-		if (!best || is_before(best, file->voters.began, mark_of(file)))
+		if (!best || is_before(best, file->voters.began, position_of(file)))
 			best = file;
 		intact |= w.disk[h].touched ? 0 : BIT(h);
 	}

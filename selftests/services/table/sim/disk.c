@@ -62,7 +62,7 @@ static void note_debt(struct disk *d, const struct report *r)
 	if (!r->voter.stored)
 		return;
 	d->debt.began = r->began;
-	d->debt.mark = r->voter.stored;
+	d->debt.position = r->voter.stored;
 }
 
 int disk_report(struct member *m, struct dmt_msg *stored)

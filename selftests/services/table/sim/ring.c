@@ -15,8 +15,8 @@ void trace_image(const char *what, int number, const struct image *i)
 		return;
 	printf("# %s %d: table %d epoch %d id %llu commit %d", what, number, table_of(i), i->epoch,
 	       i->id, i->commit);
-	printf(" version +%llu mark +%llu durable +%llu flags %#x", i->version - v->began,
-	       mark_of(i) - v->began, v->durable ? v->durable - v->began : 0, v->flags);
+	printf(" version +%llu position +%llu durable +%llu flags %#x", i->version - v->began,
+	       position_of(i) - v->began, v->durable ? v->durable - v->began : 0, v->flags);
 	dmt_for_each_voter(k, v)
 		printf(" %u:%#x+%llu", k->node, k->flags, k->stored ? k->stored - v->began : 0);
 	printf("\n");
@@ -55,11 +55,11 @@ static void end_step(const char *what, int number)
 	for (int i = step->published + 1; i <= w.steps; i++) {
 		const struct image *shown = &w.step[i].state;
 
-		if (mark_of(shown) > visible)
+		if (position_of(shown) > visible)
 			break;
 		step->published = i;
 		if (promises_durability(&step->state) &&
-		    mark_of(shown) != mark_of(&w.step[i - 1].state) &&
+		    position_of(shown) != position_of(&w.step[i - 1].state) &&
 		    (e->lossless || shown->version > e->began))
 			step->durable = shown->commit;
 	}

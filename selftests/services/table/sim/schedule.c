@@ -250,7 +250,7 @@ static void forget(struct member *m)
 	if (m->phase != DOWN || !is_writable() || !ring_forget(m->host))
 		return;
 	if (one_in(4)) {
-		w.misjudged = mark_of(head());
+		w.misjudged = position_of(head());
 		accept_loss();
 		return;
 	}

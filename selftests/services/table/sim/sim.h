@@ -99,7 +99,7 @@ struct report {
 struct debt {
 	int table;
 	__u64 began;
-	__u64 mark;
+	__u64 position;
 	__u64 promised;
 };
 
@@ -169,7 +169,7 @@ struct totals {
  * @cached: some keeper has had the option nosync
  * @deceived: an exempt rollback has decided an election
  * @replanted: the operator has put a backup on a disk
- * @misjudged: the mark at which the operator has last forced out a disk that still existed
+ * @misjudged: the position at which the operator has last forced out a disk that still existed
  */
 struct world {
 	__u64 random;
@@ -243,9 +243,9 @@ static inline struct image *head(void)
 	return &w.step[w.steps].state;
 }
 
-static inline __u64 mark_of(const struct image *i)
+static inline __u64 position_of(const struct image *i)
 {
-	return dmt_mark(&i->voters, i->version);
+	return dmt_position(&i->voters, i->version);
 }
 
 static inline int table_of(const struct image *i)

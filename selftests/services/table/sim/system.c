@@ -12,7 +12,7 @@ static const struct dmt_revision *revision_of(struct image *i)
 {
 	i->origin.id = i->id;
 	i->revision.version = i->version;
-	i->revision.mark = mark_of(i);
+	i->revision.position = position_of(i);
 	dmt_set(&i->revision.origin, &i->origin);
 	return &i->revision;
 }

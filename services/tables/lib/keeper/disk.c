@@ -58,7 +58,7 @@ static int report_locked(struct dmt_disk *d)
 	if (!d->session || d->offer.store != d->taken.store)
 		return 0;
 	dmt_write_head(&msg, DMT_STORED, d->session,
-		       has_stored_epoch(d) ? d->stored.snapshot.rev->mark : 0);
+		       has_stored_epoch(d) ? d->stored.snapshot.rev->position : 0);
 	dmt_write(&msg, d->taken.voters.began, 8);
 	dmt_write(&msg, -d->error, 2);
 	ret = dmt_link_send(d->link, &msg);
@@ -253,7 +253,7 @@ void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session
 	bool due;
 
 	pthread_mutex_lock(&d->lock);
-	due = offer->store != s->store.id || offer->snapshot.rev->mark != head->mark ||
+	due = offer->store != s->store.id || offer->snapshot.rev->position != head->position ||
 	      offer->voters.flags != s->voters.flags || d->session != session ||
 	      offer->snapshot.arena != dmt_state_arena(s);
 	dmt_snapshot_set(&offer->snapshot, dmt_state_arena(s), head);

@@ -28,7 +28,7 @@ struct image {
 	char magic[16];
 	__u64 version;
 	__u64 began;
-	__u64 mark;
+	__u64 position;
 	__u64 sum;
 };
 
@@ -61,7 +61,7 @@ int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 	if (!ret && read(fd, &image, sizeof(image)) == sizeof(image) &&
 	    image.sum == sum_of(&image) && le64toh(image.version) <= DMT_VERSION_MAX)
 		*floor = (struct dmt_floor){
-			le64toh(image.version), le64toh(image.began), le64toh(image.mark),
+			le64toh(image.version), le64toh(image.began), le64toh(image.position),
 		};
 	close(fd);
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
@@ -71,7 +71,7 @@ static int write_image(int fd, const struct dmt_floor *floor)
 {
 	struct image image = {
 		"dmring floor 1\n", htole64(floor->version), htole64(floor->began),
-		htole64(floor->mark), 0,
+		htole64(floor->position), 0,
 	};
 	ssize_t len;
 

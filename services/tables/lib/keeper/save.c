@@ -221,7 +221,7 @@ static bool follows_salvage(const struct dmt_disk *d)
 {
 	const struct dmt_voters *v = &d->taken.voters;
 
-	return d->floor.mark && d->floor.began < v->began && v->salvaged == v->began &&
+	return d->floor.position && d->floor.began < v->began && v->salvaged == v->began &&
 	       !(v->flags & DMT_NOSYNC);
 }
 
@@ -266,7 +266,8 @@ static bool needs_writing(const struct dmt_disk *d, bool settle)
 {
 	const struct dmt_offer *from = &d->stored, *to = &d->taken;
 
-	if (from->store != to->store || from->snapshot.rev->mark != to->snapshot.rev->mark ||
+	if (from->store != to->store ||
+	    from->snapshot.rev->position != to->snapshot.rev->position ||
 	    from->snapshot.arena != to->snapshot.arena || d->error || d->rewrite_at == REWRITE_NOW)
 		return true;
 	return settle && (memcmp(&from->voters, &to->voters, dmt_voters_size(&to->voters)) ||

@@ -3,8 +3,8 @@
  * Passing a keeper's arena (the table in shared memory) to the other processes of its host
  *
  * Any local user can reach an abstract socket. So the keeper receives nothing on its sockets: no
- * stranger can fill a backlog, or pass a descriptor that blocks in close(). All requests travel on
- * the ring, where they prove that their sender may read the table.
+ * stranger can fill a listen queue, or pass a descriptor that blocks in close(). All requests
+ * travel on the ring, where they prove that their sender may read the table.
  *
  * 1. The client binds a datagram socket to a random name, and sends JOIN with that name.
  * 2. The keeper sends an offer there: one end of a new connection, and a random round.

@@ -22,7 +22,7 @@ void dmt_replica_explain(struct dmt_replica *r, const char *fmt, ...)
 void dmt_attempt_clear(struct dmt_attempt *a)
 {
 	dmt_buf_free(&a->receiver.rest);
-	dmt_buf_free(&a->backlog);
+	dmt_buf_free(&a->postponed);
 	memset(a, 0, sizeof(*a));
 }
 

@@ -3,17 +3,15 @@
  * A replica's handling of the ring's messages and events
  *
  * A live replica applies them to its state at once. A joiner has sent JOIN, and a donor sends it a
- * copy of the table as of that JOIN. The joiner queues what is delivered meanwhile in a backlog,
- * replays it after the copy, and sends READY. If no replica is live, the members send BIDs, and the
- * winner starts the table with FOUND. A keeper is a replica that stores the table in a file. Voters
- * are the keepers that commits wait for.
+ * copy of the table as of that JOIN. The joiner postpones the records that arrive meanwhile,
+ * replays them after the copy, and sends READY. If no replica is live, the members send BIDs, and
+ * the winner starts the table with FOUND. A keeper is a replica that stores the table in a file.
+ * Voters are the keepers that commits wait for.
  */
 #include "replica.h"
 
-/*
- * A joiner starts over when its backlog exceeds this size plus four times the bytes copied so far.
- */
-#define BACKLOG_MAX	0x4000000
+/* A joiner starts over when it has postponed more than this, plus four times the bytes copied. */
+#define POSTPONED_MAX	0x4000000
 #define KEEPER_FIRST_MS	200	/* delays a JOIN, so that this host's keeper gets the copy first */
 
 static void out_of_memory(struct dmt_replica *r)
@@ -37,7 +35,7 @@ static void go_live(struct dmt_replica *r)
 	r->listed = r->state.version;
 }
 
-/* ---- input of the state machine, applied at once or from the backlog ---- */
+/* ---- input of the state machine, applied at once or in the replay ---- */
 
 /*
  * Handles the state machine's result @ret, and notices if this replica's own session was removed.
@@ -148,11 +146,11 @@ static void postpone(struct dmt_replica *r, unsigned int type, struct dmt_bytes 
 
 	if (!a->placed)
 		return;
-	dmt_write(&a->backlog, type, 1);
-	dmt_write_bytes(&a->backlog, bytes, 4);
-	if (a->backlog.failed) {
+	dmt_write(&a->postponed, type, 1);
+	dmt_write_bytes(&a->postponed, bytes, 4);
+	if (a->postponed.failed) {
 		out_of_memory(r);
-	} else if (a->backlog.len > BACKLOG_MAX + 4 * a->receiver.offset) {
+	} else if (a->postponed.len > POSTPONED_MAX + 4 * a->receiver.offset) {
 		dmt_replica_explain(r, "the table changes faster than it can be copied");
 		dmt_attempt_restart(r);
 	}
@@ -162,13 +160,13 @@ static void replay_one(struct dmt_replica *r)
 {
 	struct dmt_attempt *a = &r->attempt;
 	struct dmt_reader rest = {
-		.at = a->backlog.data + a->replayed, .left = a->backlog.len - a->replayed,
+		.at = a->postponed.data + a->replayed, .left = a->postponed.len - a->replayed,
 	};
 	unsigned int type = dmt_read(&rest, 1);
 	struct dmt_bytes bytes = dmt_read_bytes(&rest, 4);
 	struct dmt_msg m;
 
-	a->replayed = a->backlog.len - rest.left;
+	a->replayed = a->postponed.len - rest.left;
 	if (type == DMRING_REC_EVENT)
 		apply_event(r, bytes);
 	else if (!dmt_parse(bytes, &m))
@@ -178,7 +176,7 @@ static void replay_one(struct dmt_replica *r)
 void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 {
 	while (r->phase == DMT_REPLAYING && count--) {
-		if (r->attempt.replayed < r->attempt.backlog.len)
+		if (r->attempt.replayed < r->attempt.postponed.len)
 			replay_one(r);
 		else
 			go_live(r);
@@ -270,7 +268,7 @@ static void take_vote(struct dmt_replica *r, const struct dmt_msg *m)
 		take_found(r, m);
 }
 
-/* Returns true if @m is this joiner's own current JOIN. Its backlog starts after that message. */
+/* Returns true if @m is this joiner's own current JOIN. It postpones all that follows. */
 static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	dmt_round_open(&r->round, m->ref);

@@ -2,7 +2,7 @@
 /*
  * A replica, which applies the ring's messages to an arena. Only the table's thread uses it.
  *
- *   SEEKING --first piece--> LOADING --last piece--> REPLAYING --backlog applied--> LIVE
+ *   SEEKING --first piece--> LOADING --last piece--> REPLAYING --replay complete--> LIVE
  *      '--------------------------------its own FOUND--------------------------------^
  *
  * A joiner sends JOIN, and a live replica (the donor) sends it a copy in pieces. If no replica is
@@ -60,15 +60,15 @@ struct dmt_receiver {
  * @round: the random number in the JOIN; 0 until the JOIN is sent
  * @placed: the JOIN has been delivered; the copy shows the table at that point
  * @deadline: the next piece must arrive by this time (ns)
- * @backlog: the messages and events that were delivered after the JOIN
- * @replayed: the number of bytes of @backlog that have been applied
+ * @postponed: the messages and events that were delivered after the JOIN
+ * @replayed: the number of bytes of @postponed that have been applied
  */
 struct dmt_attempt {
 	__u64 round;
 	bool placed;
 	__u64 deadline;
 	struct dmt_receiver receiver;
-	struct dmt_buf backlog;
+	struct dmt_buf postponed;
 	size_t replayed;
 };
 
@@ -181,7 +181,7 @@ bool dmt_replica_may_leave(const struct dmt_replica *r);
 
 /* replica.c: handles one record from the ring. @type is DMRING_REC_DATA or DMRING_REC_EVENT. */
 void dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
-/* Applies up to @count records of the backlog, and goes live after the last one. */
+/* Applies up to @count postponed records, and goes live after the last one. */
 void dmt_replica_replay(struct dmt_replica *r, unsigned int count);
 
 /* attempt.c */

@@ -42,7 +42,7 @@ struct dmt_floor dmt_floor_raised(struct dmt_floor floor, const struct dmt_voter
 {
 	floor.version = version > floor.version ? version : floor.version;
 	floor.began = stored->began;
-	floor.mark = dmt_mark(stored, version);
+	floor.position = dmt_position(stored, version);
 	return floor;
 }
 
@@ -50,5 +50,5 @@ bool dmt_is_outdated(const struct dmt_floor *floor, const struct dmt_voters *sto
 {
 	if (!floor->began || floor->began > stored->began)
 		return true;
-	return floor->began == stored->began && floor->mark > dmt_mark(stored, version);
+	return floor->began == stored->began && floor->position > dmt_position(stored, version);
 }

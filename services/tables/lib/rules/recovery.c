@@ -211,7 +211,7 @@ static bool has_regressed(const struct dmt_ballot *ballot, const struct dmt_bid 
 			return true;
 		if (seen->stored && (k->voters.began < b->voters.began ||
 				     (k->voters.began == b->voters.began &&
-				      dmt_mark(&k->voters, k->version) < seen->stored)))
+				      dmt_position(&k->voters, k->version) < seen->stored)))
 			return true;
 	}
 	return false;
@@ -413,10 +413,10 @@ static __u64 first_version(const struct dmt_ballot *ballot, bool lossless, __u64
 	__u64 floor = 0;
 
 	for_each_bid(b, ballot) {
-		__u64 mark = dmt_mark(&b->voters, b->version);
+		__u64 position = dmt_position(&b->voters, b->version);
 
 		floor = b->floor > floor ? b->floor : floor;
-		floor = mark > floor ? mark : floor;
+		floor = position > floor ? position : floor;
 	}
 	if (lossless)
 		floor++;
@@ -430,7 +430,7 @@ static bool is_chosen(const struct dmt_ballot *ballot, const struct dmt_bid *bes
 {
 	struct voter_counts now = count_voters(ballot, best, DMT_VOTES);
 
-	return best->voters.durable >= dmt_mark(&best->voters, best->version) ||
+	return best->voters.durable >= dmt_position(&best->voters, best->version) ||
 	       (now.with_best >= dmt_majority(now.all) && !best->voters.joint_at);
 }
 

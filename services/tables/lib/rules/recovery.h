@@ -103,12 +103,12 @@ void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_decisi
  * struct dmt_floor - the contents of a keeper's floor file; all zero if that is missing or damaged
  * @version: the highest version that was stored, or the latest epoch that was promised
  * @began: the keeper's table file has reached at least this epoch; 0 if that is unknown
- * @mark: the table file has reached at least this position (dmt_mark()) in that epoch
+ * @position: the table file has reached at least this position (dmt_position()) in that epoch
  */
 struct dmt_floor {
 	__u64 version;
 	__u64 began;
-	__u64 mark;
+	__u64 position;
 };
 
 /* A keeper repeats these actions until one of the last three, or a failure. Then it reports. */

@@ -3,8 +3,8 @@
  * The voters of a table, and what a majority of them has on disk (sans-IO)
  *
  * A keeper stores the table in a file, and a voter is a keeper that counts towards the majority.
- * Keepers report their progress as marks, which are positions in the table's history. An epoch
- * lasts from one restore of the table to the next.
+ * Keepers report their progress as positions in the table's history. An epoch lasts from one
+ * restore of the table to the next.
  *
  * The voters change by joint consensus, as in Raft. Until a change is durable, every decision needs
  * a majority of the previous set (DMT_VOTED) and a majority of the new set (DMT_VOTES).
@@ -36,11 +36,11 @@ unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags)
 }
 
 /*
- * Returns true if a majority of the voters in @set has all @flags and has stored @mark. With
+ * Returns true if a majority of the voters in @set has all @flags and has stored @position. With
  * @healthy, a voter whose last write has failed does not count.
  */
 static bool set_agrees(const struct dmt_voters *v, unsigned int set, unsigned int flags,
-		       __u64 mark, bool healthy)
+		       __u64 position, bool healthy)
 {
 	unsigned int all = 0, good = 0;
 	const struct dmt_voter *k;
@@ -49,15 +49,17 @@ static bool set_agrees(const struct dmt_voters *v, unsigned int set, unsigned in
 		if (!(k->flags & set))
 			continue;
 		all++;
-		good += (k->flags & flags) == flags && k->stored >= mark && !(healthy && k->error);
+		good += (k->flags & flags) == flags && k->stored >= position &&
+			!(healthy && k->error);
 	}
 	return !all || good >= dmt_majority(all);
 }
 
-static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 mark, bool healthy)
+static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 position,
+			  bool healthy)
 {
-	return set_agrees(v, DMT_VOTES, flags, mark, healthy) &&
-	       set_agrees(v, DMT_VOTED, flags, mark, healthy);
+	return set_agrees(v, DMT_VOTES, flags, position, healthy) &&
+	       set_agrees(v, DMT_VOTED, flags, position, healthy);
 }
 
 /*
@@ -149,7 +151,7 @@ static void update_nosync(struct dmt_voters *v, __u64 version)
 		return;
 	v->flags ^= DMT_NOSYNC;
 	v->changes++;
-	v->nosync_at = dmt_mark(v, version);
+	v->nosync_at = dmt_position(v, version);
 }
 
 /* Gives a table, which is at @version, the voters that it had in the earlier state @known. */
@@ -211,7 +213,7 @@ static void begin_change(struct dmt_voters *v, __u64 version, struct dmt_voter *
 		k->flags |= k->flags & DMT_VOTES ? DMT_VOTED : 0;
 	changed->flags ^= DMT_VOTES;
 	v->changes++;
-	v->joint_at = dmt_mark(v, version);
+	v->joint_at = dmt_position(v, version);
 	update_nosync(v, version);
 }
 
@@ -256,7 +258,7 @@ void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 {
 	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, report->node);
 
-	if (!k || began != v->began || report->stored > dmt_mark(v, version))
+	if (!k || began != v->began || report->stored > dmt_position(v, version))
 		return;
 	k->error = report->error;
 	if (!k->error)

@@ -5,7 +5,7 @@
  * A *keeper* stores the table in a file. A *voter* is a keeper that counts towards the majority.
  * The voters are part of the replicated state: all replicas make the same calls in the same order.
  *
- * A *mark* is a position in the table's history: the version plus the number of changes of the
+ * A *position* is a place in the table's history: the version plus the number of changes of the
  * voters. Such a change does not raise the version. An *epoch* lasts from one restore of the table
  * to the next, and is named by its first version.
  */
@@ -36,7 +36,7 @@
 /**
  * struct dmt_voter - the keeper of one host
  * @error: the errno of its last attempt to write, or 0
- * @stored: the last mark of this epoch that it has reported, or 0
+ * @stored: the last position of this epoch that it has reported, or 0
  */
 struct dmt_voter {
 	__u32 node;
@@ -58,9 +58,9 @@ struct dmt_gap {
  * @began: the current epoch
  * @salvaged: the version at which acknowledged commits may last have been lost
  * @changes: how often the set of voters or DMT_NOSYNC has changed in this epoch
- * @joint_at: the mark of a change of the voters that is not durable yet, or 0
- * @nosync_at: the mark at which DMT_NOSYNC was set; the flag applies once that mark is durable
- * @durable: a majority has stored this mark
+ * @joint_at: the position of a change of the voters that is not durable yet, or 0
+ * @nosync_at: the position at which DMT_NOSYNC was set; the flag applies once that is durable
+ * @durable: a majority has stored this position
  * @hosts: the number of hosts of the ring, as seen by the last keeper that joined
  * @gap: the most recent restores, newest first; unused elements are zero
  */
@@ -92,7 +92,7 @@ static inline size_t dmt_voters_size(const struct dmt_voters *v)
 	return offsetof(struct dmt_voters, voter) + v->count * sizeof(*v->voter);
 }
 
-static inline __u64 dmt_mark(const struct dmt_voters *v, __u64 version)
+static inline __u64 dmt_position(const struct dmt_voters *v, __u64 version)
 {
 	return version + v->changes;
 }
@@ -105,7 +105,7 @@ static inline unsigned int dmt_majority(unsigned int count)
 const struct dmt_voter *dmt_voters_find(const struct dmt_voters *v, __u32 node);
 /* Returns the number of keepers that have all of @flags. */
 unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags);
-/* Returns the mark up to which readers may see the table. */
+/* Returns the position up to which readers may see the table. */
 __u64 dmt_voters_visible(const struct dmt_voters *v);
 /* Returns 0 if commits can become durable. -EROFS: disks fail; -EHOSTDOWN: keepers are missing. */
 int dmt_voters_stall(const struct dmt_voters *v);
@@ -124,7 +124,7 @@ void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter
 		     const struct dmt_voters *stored, unsigned int hosts);
 /*
  * Applies a keeper's @report on the epoch @began, while the table is at @version. A report with the
- * mark 0 says only that the keeper has recorded that the epoch exists.
+ * position 0 says only that the keeper has recorded that the epoch exists.
  */
 void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 		       const struct dmt_voter *report);

@@ -25,7 +25,7 @@ static int close_revision(struct dmt_loader *l)
 	if (s->origin_changed || !s->store.journal.origin)
 		dmt_journal_set_origin(&s->store.journal, &s->origin);
 	s->origin_changed = false;
-	if (dmt_store_append(&s->store, l->version, l->mark, NULL))
+	if (dmt_store_append(&s->store, l->version, l->position, NULL))
 		return -ENOMEM;
 	dmt_store_publish(&s->store, l->published);
 	return dmt_store_reserve(&s->store, 0, 0);
@@ -135,23 +135,24 @@ static int read_member(struct dmt_loader *l, struct dmt_reader *r)
 }
 
 /* Checks that a revision with these numbers may follow the open one. Watches rely on that order. */
-static bool may_precede(const struct dmt_loader *l, __u64 version, __u64 mark)
+static bool may_precede(const struct dmt_loader *l, __u64 version, __u64 position)
 {
 	const struct dmt_node *root = dmt_state_arena(l->state) ? dmt_state_root(l->state) : NULL;
 
-	return version >= l->version && mark >= l->mark && (!root || root->newest <= l->version);
+	return version >= l->version && position >= l->position &&
+	       (!root || root->newest <= l->version);
 }
 
 static int read_revision(struct dmt_loader *l, struct dmt_reader *r)
 {
 	bool first = !l->state->store.journal.arena;
 	__u64 version = dmt_read(r, 8);
-	__u64 mark = dmt_read(r, 8);
+	__u64 position = dmt_read(r, 8);
 
 	if (r->bad)
 		return -EAGAIN;
 	if (l->dialect != DMT_FOR_REPLICA || version > l->state->version ||
-	    !may_precede(l, version, mark))
+	    !may_precede(l, version, position))
 		return -EBADMSG;
 	if (first ? begin_store(l) : close_revision(l))
 		return -ENOMEM;
@@ -162,8 +163,8 @@ static int read_revision(struct dmt_loader *l, struct dmt_reader *r)
 	if (!first && dmt_store_reserve(&l->state->store, DMRING_MSG_MAX / PUT_MIN, DMRING_MSG_MAX))
 		return -ENOMEM;
 	l->version = version;
-	l->mark = mark;
-	l->published = first ? mark : l->published;
+	l->position = position;
+	l->published = first ? position : l->published;
 	return 0;
 }
 
@@ -202,12 +203,12 @@ int dmt_load_end(struct dmt_loader *l)
 
 	if (!l->has_voters)
 		dmt_voters_from_origin(&s->voters, &s->origin);
-	if (l->expires || l->mark > dmt_mark(&s->voters, s->version))
+	if (l->expires || l->position > dmt_position(&s->voters, s->version))
 		return -EBADMSG;
 	l->version = s->version;
-	l->mark = dmt_mark(&s->voters, s->version);
+	l->position = dmt_position(&s->voters, s->version);
 	if (l->dialect != DMT_FOR_REPLICA)
-		l->published = l->mark;
+		l->published = l->position;
 	if (close_revision(l))
 		return -ENOMEM;
 	root = dmt_state_root(s);

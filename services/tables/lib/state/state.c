@@ -36,9 +36,9 @@ void dmt_state_clear(struct dmt_state *s)
 int dmt_state_seal(struct dmt_state *s, const struct dmt_outcome *outcome)
 {
 	struct dmt_journal *j = &s->store.journal;
-	__u64 mark = dmt_mark(&s->voters, s->version);
+	__u64 position = dmt_position(&s->voters, s->version);
 
-	if (!outcome && mark == dmt_journal_head(j)->mark && !j->changes.len)
+	if (!outcome && position == dmt_journal_head(j)->position && !j->changes.len)
 		return 0;
 	if (!j->changes.len && dmt_store_reserve(&s->store, 0, 0))
 		return -ENOMEM;
@@ -46,7 +46,7 @@ int dmt_state_seal(struct dmt_state *s, const struct dmt_outcome *outcome)
 		dmt_journal_set_origin(j, &s->origin);
 	s->origin_changed = false;
 	s->has_new_outcome |= !!outcome;
-	return dmt_store_append(&s->store, s->version, mark, outcome);
+	return dmt_store_append(&s->store, s->version, position, outcome);
 }
 
 static int delete_entry(const struct dmt_entry *e, void *journal)

@@ -177,8 +177,8 @@ __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
  * @has_origin: the record with the version and the origin has been read
  * @has_voters: the record with the voters has been read
  * @version: the version of the revision that is being loaded; for a file, 0 until the end
- * @mark: the position (dmt_mark()) of that revision
- * @published: the mark up to which the loaded revisions are durable, and so visible
+ * @position: the position (dmt_position()) of that revision
+ * @published: the position up to which the loaded revisions are durable, and so visible
  * @expires: the expiry for the next entry, or 0
  */
 struct dmt_loader {
@@ -189,7 +189,7 @@ struct dmt_loader {
 	bool has_origin;
 	bool has_voters;
 	__u64 version;
-	__u64 mark;
+	__u64 position;
 	__u64 published;
 	__u64 expires;
 };

@@ -41,7 +41,7 @@ static void encode_revision(struct dmt_buf *b, const struct dmt_revision *rev)
 {
 	dmt_write(b, DMT_REC_REVISION, 1);
 	dmt_write(b, rev->version, 8);
-	dmt_write(b, rev->mark, 8);
+	dmt_write(b, rev->position, 8);
 }
 
 static bool is_left_out(const struct dmt_encoder *enc, const struct dmt_entry *e)
@@ -78,11 +78,11 @@ static void encode_change(struct dmt_encoder *enc, struct dmt_buf *b)
 
 static void begin_revision(struct dmt_encoder *enc, struct dmt_buf *b)
 {
-	__u64 mark = enc->rev->mark;
+	__u64 position = enc->rev->position;
 
 	enc->rev = dmt_load(&enc->rev->next);
 	enc->left = enc->rev->count;
-	if (enc->dialect == DMT_FOR_REPLICA && enc->rev->mark != mark)
+	if (enc->dialect == DMT_FOR_REPLICA && enc->rev->position != position)
 		encode_revision(b, enc->rev);
 }
 

@@ -64,7 +64,7 @@ struct dmt_outcome {
 /**
  * struct dmt_revision - a snapshot, and the changes since the previous one; only @next changes
  * @seq: numbers the revisions of one replica, and continues in its next arena
- * @mark: the position in the table's history, as keepers report it; see voters.h
+ * @position: the position in the table's history, as keepers report it; see voters.h
  * @bytes: the memory that the snapshot's entries take
  * @origin: points to a struct dmring_table_origin
  * @count: the number of elements in @change
@@ -72,7 +72,7 @@ struct dmt_outcome {
 struct dmt_revision {
 	__u64 seq;
 	__u64 version;
-	__u64 mark;
+	__u64 position;
 	__u64 bytes;
 	struct dmt_outcome outcome;
 	struct dmt_ptr next;

@@ -96,7 +96,7 @@ static int replay(struct dmt_compaction *c, const struct dmt_revision *rev)
 
 	if (size > dmt_journal_free_space(&c->to))
 		return -ENOSPC;
-	if (rev < c->recent && !rev->count && rev->mark == c->rev->mark)
+	if (rev < c->recent && !rev->count && rev->position == c->rev->position)
 		return 0;
 	if (dmt_origin(rev) != dmt_origin(c->rev))
 		dmt_journal_set_origin(&c->to, dmt_origin(rev));

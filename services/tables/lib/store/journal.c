@@ -102,7 +102,7 @@ int dmt_journal_append(struct dmt_journal *j, const struct dmt_revision *like)
 		return -ENOMEM;
 	rev = dmt_alloc(&j->heap, sizeof(*rev) + count * sizeof(*rev->change));
 	*rev = (struct dmt_revision){
-		.seq = like->seq, .version = like->version, .mark = like->mark,
+		.seq = like->seq, .version = like->version, .position = like->position,
 		.outcome = like->outcome, .bytes = j->bytes, .count = count,
 	};
 	dmt_set(&rev->root, dmt_journal_root(j));

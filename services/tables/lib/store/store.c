@@ -72,7 +72,7 @@ static void end_compaction(struct dmt_store *s)
 	struct dmt_compaction *c = &s->compaction;
 	struct dmt_header *to = c->to.arena->header;
 	const struct dmt_header *from = s->journal.arena->header;
-	__u64 mark = dmt_published(s->journal.arena)->mark, futexes = s->futexes;
+	__u64 position = dmt_published(s->journal.arena)->position, futexes = s->futexes;
 	struct dmt_journal old = s->journal;
 
 	to->status = from->status;
@@ -82,7 +82,7 @@ static void end_compaction(struct dmt_store *s)
 	s->compacted = dmt_journal_used(&s->journal);
 	c->to = old;
 	dmt_compaction_free(c);
-	dmt_store_publish(s, mark);
+	dmt_store_publish(s, position);
 	s->futexes = futexes;
 }
 
@@ -132,12 +132,12 @@ int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes)
 
 /* ---- publishing ---- */
 
-int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
+int dmt_store_append(struct dmt_store *s, __u64 version, __u64 position,
 		     const struct dmt_outcome *outcome)
 {
 	const struct dmt_revision *head = dmt_journal_head(&s->journal);
 	struct dmt_revision like = {
-		.seq = head ? head->seq + 1 : 1, .version = version, .mark = mark,
+		.seq = head ? head->seq + 1 : 1, .version = version, .position = position,
 	};
 
 	if (outcome)
@@ -145,19 +145,19 @@ int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
 	return dmt_journal_append(&s->journal, &like);
 }
 
-static const struct dmt_revision *last_up_to(const struct dmt_revision *rev, __u64 mark)
+static const struct dmt_revision *last_up_to(const struct dmt_revision *rev, __u64 position)
 {
 	const struct dmt_revision *next;
 
-	while ((next = dmt_get(&rev->next)) && next->mark <= mark)
+	while ((next = dmt_get(&rev->next)) && next->position <= position)
 		rev = next;
 	return rev;
 }
 
-void dmt_store_publish(struct dmt_store *s, __u64 mark)
+void dmt_store_publish(struct dmt_store *s, __u64 position)
 {
 	struct dmt_header *h = s->journal.arena->header;
-	const struct dmt_revision *rev = dmt_get(&h->published), *last = last_up_to(rev, mark);
+	const struct dmt_revision *rev = dmt_get(&h->published), *last = last_up_to(rev, position);
 	bool indexed = h->index.delta;
 
 	if (rev == last)

@@ -158,10 +158,10 @@ bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes);
 /* Provides that space, if necessary in a new arena. Call it before a revision's first change. */
 int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes);
 /* Appends the open revision. @outcome may be NULL. May return -ENOMEM. */
-int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
+int dmt_store_append(struct dmt_store *s, __u64 version, __u64 position,
 		     const struct dmt_outcome *outcome);
-/* Makes the revisions up to @mark visible to readers. */
-void dmt_store_publish(struct dmt_store *s, __u64 mark);
+/* Makes the revisions up to @position visible to readers. */
+void dmt_store_publish(struct dmt_store *s, __u64 position);
 /* Compacts or indexes for a short time, and may replace the arena. Returns 1 if work remains. */
 int dmt_store_work(struct dmt_store *s);
 
