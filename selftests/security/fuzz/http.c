@@ -57,7 +57,7 @@
 
 struct ringapp_opts ringapp_opts = {
 	.ring = "r", .tables = (char *[]){ "t", NULL }, .origins = (char *[]){ "http://o", NULL },
-	.body = 100000, .headers = 4096, .backlog = 2000, .connections = 8, .members = 1,
+	.body = 100000, .headers = 4096, .history = 2000, .connections = 8, .members = 1,
 	.streams = 256, .timeout = 30, .app_timeout = 60, .wait = 3, .keep = 60, .idle = 60,
 	.buffer = 10000, .buffer_total = 15000,
 	.service = "app", .at = "unix:/mock", .access_log = "/dev/null",
@@ -99,7 +99,7 @@ static struct {
 	bool authorized;	/* the gateway has no token, or the input may contain it */
 	bool may_be_public;	/* the input may name the site, or have a preflight */
 	bool busy;		/* something has happened in this round */
-	bool served;		/* see status/history.c */
+	bool served;		/* see status/served.c */
 	bool leased;		/* the gateway may have a lease, which it must end */
 	int commit_error;	/* of the next commit */
 	__u64 random;
@@ -552,9 +552,9 @@ int monitor_open_log(void) { return open(ringapp_opts.access_log, O_WRONLY); }
 int dmring_table_writable(struct dmring_table *t) { return 0; }
 int path_listen(const struct path *p, in_port_t *port) { abort(); }
 int path_connect(const struct path *p, in_port_t port) { abort(); }
-void history_note_server(const char *service, bool http) { mock.served = true; }
-bool history_expects_server(const char *service) { return mock.served; }
-bool history_is_application(const char *service) { return false; }
+void served_note(const char *service, bool http) { mock.served = true; }
+bool served_recently(const char *service) { return mock.served; }
+bool served_by_application(const char *service) { return false; }
 void traffic_record(const char *service, unsigned int status, double seconds) { }
 void traffic_record_truncated(const char *service, unsigned int status) { }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }

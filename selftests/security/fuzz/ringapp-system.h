@@ -334,7 +334,7 @@ int __wrap_getgrouplist(const char *user, gid_t primary, gid_t *groups, int *cou
 int lists_fork(void) { return new_fd(); }
 struct json_object *lists_ask_ringd(void) { return NULL; }
 int __wrap_socket(int family, int type, int protocol) { return new_fd(); }
-int __wrap_listen(int fd, int backlog) { return result(); }
+int __wrap_listen(int fd, int queue_len) { return result(); }
 int __wrap_accept4(int fd, void *at, socklen_t *len, int flags) { return new_fd(); }
 int __wrap_setsockopt(int fd, int level, int name, const void *v, socklen_t len) { return 0; }
 

@@ -16,7 +16,8 @@
  * Covers: services/ringapp/socket/claim.c services/ringapp/dashboard/[irv]*.c
  * Covers: common/health/crash-loop.c
  * Links: services/ringapp/options/[ps]*.c services/ringapp/util/random.c
- * Links: services/ringapp/status/[cht]*.c services/ringapp/protocol/service-name.c
+ * Links: services/ringapp/status/[ct]*.c services/ringapp/status/served.c
+ * Links: services/ringapp/protocol/service-name.c
  * Links: common/health/[cfrt]*.c common/proto/json-parse.c common/proto/ringd-status.c
  * Links: common/proto/ringd-client.c common/ev/json-util.c common/cli/[a-z]*.c
  * Links: ulib/delegate.c
@@ -342,7 +343,7 @@ static void op_traffic(void)
 	service[MIN(strlen(service), DMRING_NAME_SIZE - 1)] = '\0';
 	before = traffic_recent(service).requests;
 	if (kind)
-		history_note_server(service, kind == 2);
+		served_note(service, kind == 2);
 	traffic_record(service, status, 0.01);
 	FUZZ_ASSERT(kind != 2 || !service_is_plain(service) ||
 		    traffic_recent(service).requests == before + 1);

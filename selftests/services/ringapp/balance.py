@@ -195,13 +195,13 @@ def test_tcp_instance_that_fails_fast(w):
 
 
 def test_bad_urls_with_ids_are_one_url(w):
-    """So each other instance confirms the mark with its first error."""
+    """So each other instance confirms the digest with its first error."""
     with instances(w, WORK):
         for n in range(5):
             w.one.get(f"/fleet/pool/raw/{quote(ERROR)}/f{n}?id={'x' * n}", status=500)
-        mark = until(lambda: w.guests[0].run("ringctl status fleet").partition("errors ")[2])
+        digest = until(lambda: w.guests[0].run("ringctl status fleet").partition("errors ")[2])
         # Other sidecars compare this value, which comes from the CRC-32 of "GET/raw/HTTP//".
-        assert mark.startswith("2c5a"), mark
+        assert digest.startswith("2c5a"), digest
 
 
 def test_bad_urls_exclude_nobody(w):

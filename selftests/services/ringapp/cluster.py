@@ -218,7 +218,7 @@ def test_slow_service(w):
         equal((now["failing"], now["failures"]), (False, 0))
 
 
-def test_backlog(w):
+def test_service_queue(w):
     with serving(w, "stuck", "sleep 60"):
         w.hosts[2].run("seq 500 | ringctl send fleet service stuck")
         until(lambda: 0 < calls(w.one, "stuck").get("backlog", 0) < 500)

@@ -31,7 +31,7 @@ static struct {
 static struct {
 	struct json_object *survey;
 	struct json_object *calls;
-	struct json_object *totals;	/* lent */
+	struct json_object *totals;	/* not owned */
 	double time;
 } last;
 

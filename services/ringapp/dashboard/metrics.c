@@ -83,13 +83,13 @@ static const struct call_metric {
 };
 
 /* Each gateway has the same ring-wide figures, so they must not share a name with one host's. */
-struct call_scope {
+struct call_family {
 	const char *prefix;
 	const char *help;
 };
 
-static const struct call_scope of_host = { "dmring_service_", "this host" };
-static const struct call_scope of_whole_ring = {
+static const struct call_family of_host = { "dmring_service_", "this host" };
+static const struct call_family of_whole_ring = {
 	RINGWIDE, "all hosts; take the max over gateways, never the sum"
 };
 
@@ -286,54 +286,54 @@ static void add_call_latency(GString *to, const char *name, const struct called 
 }
 
 /* Also sets @name to the metric's full name. */
-static void describe_calls(GString *to, char name[NAME_SIZE], const struct call_scope *scope,
+static void describe_calls(GString *to, char name[NAME_SIZE], const struct call_family *family,
 			   const char *suffix, const char *help)
 {
-	g_autofree char *text = g_strdup_printf("%s (%s)", help, scope->help);
+	g_autofree char *text = g_strdup_printf("%s (%s)", help, family->help);
 
-	g_snprintf(name, NAME_SIZE, "%s%s", scope->prefix, suffix);
+	g_snprintf(name, NAME_SIZE, "%s%s", family->prefix, suffix);
 	describe(to, name, text);
 }
 
-static void add_call_series(GString *to, const struct call_scope *scope, const struct called *list,
-			    size_t count)
+static void add_call_series(GString *to, const struct call_family *family,
+			    const struct called *list, size_t count)
 {
 	const struct call_metric *m;
 	char name[NAME_SIZE];
 	size_t i;
 
 	for (m = of_calls; m < of_calls + G_N_ELEMENTS(of_calls); m++) {
-		describe_calls(to, name, scope, m->name, m->help);
+		describe_calls(to, name, family, m->name, m->help);
 		for (i = 0; i < count; i++)
 			sample_of(to, name, &list[i],
 				  G_STRUCT_MEMBER(__u64, &list[i].stats, m->offset), NULL, NULL);
 	}
 
-	describe_calls(to, name, scope, "errors_total", "Calls that have ended with an error");
+	describe_calls(to, name, family, "errors_total", "Calls that have ended with an error");
 	for (i = 0; i < count; i++)
 		for (int kind = 0; kind < SERVICE_ERRORS; kind++)
 			sample_of(to, name, &list[i], list[i].stats.errors[kind], "kind",
 				  service_error_names[kind]);
 
-	describe_calls(to, name, scope, "latency_seconds", "Time from a call to its reply");
+	describe_calls(to, name, family, "latency_seconds", "Time from a call to its reply");
 	for (i = 0; i < count; i++)
 		add_call_latency(to, name, &list[i]);
 }
 
 /* @totals is the result of service_stats_total(), or NULL. */
-static void add_totals(GString *to, const struct call_scope *scope, struct json_object *totals)
+static void add_totals(GString *to, const struct call_family *family, struct json_object *totals)
 {
 	g_autoptr(GArray) list = g_array_new(false, false, sizeof(struct called));
 	char name[NAME_SIZE];
 
-	describe_calls(to, name, scope, "stats_available", "Whether this client gets the calls");
+	describe_calls(to, name, family, "stats_available", "Whether this client gets the calls");
 	sample(to, name, !!totals, NULL);
 	if (!totals)
 		return;
 
 	g_array_set_clear_func(list, clear_called);
 	read_calls(list, totals);
-	add_call_series(to, scope, (const struct called *)list->data, list->len);
+	add_call_series(to, family, (const struct called *)list->data, list->len);
 }
 
 /* A client that gets this host's calls can add the hosts up itself, so no other host is asked. */
@@ -435,7 +435,7 @@ static void add_messages(GString *to)
 	       "Messages read in the last second");
 	single(to, "ringapp_posted_total", counters_all.posted, "Messages sent for clients");
 	single(to, "ringapp_missed_total", counters_all.missed, "Gaps reported to clients");
-	single(to, "ringapp_backlog_bytes", feed_state.backlog.bytes, "Size of the replay backlog");
+	single(to, "ringapp_backlog_bytes", feed_state.history.bytes, "Size of the history");
 	single(to, "ringapp_streams", counters_all.streams, "Open event streams");
 	single(to, "ringapp_page_members", counters_all.page_members, "Pages with a slot");
 }

@@ -166,7 +166,7 @@ void forward_fail(struct forward *f, enum outcome how, const char *reason)
 /* The other half of the request's time is for the application. */
 static bool may_wait(struct forward *f)
 {
-	if (!history_expects_server(f->req->service))
+	if (!served_recently(f->req->service))
 		return false;
 
 	if (!f->wait_until)
@@ -231,7 +231,7 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
 
 	if (no_server && f->stage == STAGE_FIRST && has_small_body(f) && may_fall_back(f)) {
-		if (f->has_target || history_is_application(f->req->service))
+		if (f->has_target || served_by_application(f->req->service))
 			prepare_probe(f);
 		else
 			prepare_plain(f);
@@ -240,8 +240,8 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 		return;
 	}
 	if (!no_server)
-		history_note_server(f->req->service,
-				    f->stage == STAGE_FIRST && !(msg->flags & DMRING_REPLY_RING));
+		served_note(f->req->service,
+			    f->stage == STAGE_FIRST && !(msg->flags & DMRING_REPLY_RING));
 	if ((how == OUTCOME_ABSENT && may_wait(f)) ||
 	    (how == OUTCOME_DIED && may_repeat(f, reason))) {
 		prepare_first(f);

@@ -21,7 +21,7 @@ static void respond(struct forward *f, unsigned int status, const char *type, __
 {
 	bool whole = !(p->flags & PART_MORE);
 
-	history_note_server(f->req->service, f->stage != STAGE_PLAIN);
+	served_note(f->req->service, f->stage != STAGE_PLAIN);
 	forward_count(f, status);
 	g_string_free(g_steal_pointer(&f->head), true);
 	if (status == HTTP_NO_CONTENT)

@@ -57,7 +57,7 @@ static void call_failed(struct opening *o, const struct dmring_msg *msg)
 	if (may_retry && (!o->wait_until || directory_is_being_replaced(o->service)))
 		o->wait_until = now() + ringapp_opts.wait;
 	if (may_retry && now() < MIN(o->wait_until, o->call.deadline) &&
-	    (!no_server || history_expects_server(o->service)))
+	    (!no_server || served_recently(o->service)))
 		call_retry(&o->call);
 	else
 		fail(o, reason);
@@ -82,7 +82,7 @@ static void on_reply(struct call *c, const struct dmring_msg *msg)
 		fail(o, member_strerror(err));
 		return;
 	}
-	history_note_server(o->service, true);
+	served_note(o->service, true);
 	tunnel_open(o->wire, o->service, &p, &o->share, &o->user, NULL);
 	finish(o);
 }

@@ -19,9 +19,9 @@ static bool same(const char *a, const char *b)
 
 static const char *authority_of(const char *origin)
 {
-	const char *mark = strstr(origin, "://");
+	const char *colon = strstr(origin, "://");
 
-	return mark ? mark + strlen("://") : NULL;
+	return colon ? colon + strlen("://") : NULL;
 }
 
 /* Does the option "origin" list @site, which is an origin or the value of the Host header? */

@@ -53,18 +53,18 @@ const char *request_header(const struct request *req, const char *name)
 const char *request_param(struct request *req, const char *name)
 {
 	g_autofree char *key = NULL;
-	const char *at, *end, *mark;
+	const char *at, *end, *equals;
 
 	for (at = req->query; at && *at; at = end + !!*end) {
 		end = strchrnul(at, '&');
-		mark = memchr(at, '=', end - at) ?: end;
+		equals = memchr(at, '=', end - at) ?: end;
 		g_free(key);
-		key = param_decode_text(at, mark - at);
+		key = param_decode_text(at, equals - at);
 		if (g_ascii_strcasecmp(key, name))
 			continue;
 
-		mark += mark < end;
-		req->params = g_slist_prepend(req->params, param_decode_text(mark, end - mark));
+		equals += equals < end;
+		req->params = g_slist_prepend(req->params, param_decode_text(equals, end - equals));
 		return req->params->data;
 	}
 	return NULL;

@@ -49,7 +49,7 @@ struct event_id event_mask(struct event_id id)
 }
 
 /* The text is a server-sent event. It always has an "id:" line, which precedes the data. */
-GBytes *event_mask_entry(const struct backlog_entry *e)
+GBytes *event_mask_entry(const struct history_entry *e)
 {
 	const char *text = g_bytes_get_data(e->text, NULL), *line = text, *rest;
 	size_t len = g_bytes_get_size(e->text);

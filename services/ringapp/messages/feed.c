@@ -2,7 +2,7 @@
 /*
  * The feed: the one member that reads the ring for all HTTP clients
  *
- * The feed formats each message as a server-sent event, and appends it to the backlog, from which
+ * The feed formats each message as a server-sent event, and appends it to the history, from which
  * clients read. It never waits, so no client can stall the ring. An event's ID is its position: the
  * ring's view, and the number of messages in that view, without and with a topic.
  */
@@ -22,8 +22,8 @@ static struct ev_timer restart;
 
 static void trim(void)
 {
-	backlog_trim(&feed_state.backlog, now() - ringapp_opts.keep, ringapp_opts.backlog);
-	if (feed_state.backlog.bytes)
+	history_trim(&feed_state.history, now() - ringapp_opts.keep, ringapp_opts.history);
+	if (feed_state.history.bytes)
 		timer_set(&feed_state.trim, TRIM_S);
 }
 
@@ -39,7 +39,7 @@ static void on_changed(struct ev_loop *loop, struct ev_idle *w, int events)
 }
 
 /* Adds the line "topic:" to the event. A browser's EventSource ignores this unknown field. */
-static void add_topic_field(GString *text, const struct backlog_entry *e)
+static void add_topic_field(GString *text, const struct history_entry *e)
 {
 	g_autofree char *coded = g_uri_escape_bytes((guint8 *)e->topic, e->topic_len, NULL);
 
@@ -47,7 +47,7 @@ static void add_topic_field(GString *text, const struct backlog_entry *e)
 }
 
 /* @data may point into the ring's log, so its copy counts only if it was not overwritten. */
-static int add(struct backlog_entry e, const char *type, const char *data, size_t len)
+static int add(struct history_entry e, const char *type, const char *data, size_t len)
 {
 	g_autoptr(GString) text = g_string_sized_new(len + 2 * EVENT_ID_SIZE);
 	char id[EVENT_ID_SIZE];
@@ -66,21 +66,21 @@ static int add(struct backlog_entry e, const char *type, const char *data, size_
 	}
 	e.text = g_bytes_new(text->str, text->len);
 	feed_state.ops->before(&e);
-	backlog_add(&feed_state.backlog, &e);
-	backlog_trim(&feed_state.backlog, 0, ringapp_opts.backlog);
+	history_add(&feed_state.history, &e);
+	history_trim(&feed_state.history, 0, ringapp_opts.history);
 	invoke_soon(&feed_state.changed);
 	return 0;
 }
 
 static int add_event(enum audience audience, const char *type, const char *json)
 {
-	return add((struct backlog_entry){ .audience = audience }, type, json, strlen(json));
+	return add((struct history_entry){ .audience = audience }, type, json, strlen(json));
 }
 
 static void reset(void)
 {
 	feed_state.ops->before(NULL);
-	backlog_reset(&feed_state.backlog, &feed_state.at);
+	history_reset(&feed_state.history, &feed_state.at);
 	invoke_soon(&feed_state.changed);
 }
 
@@ -115,7 +115,7 @@ static int mark_subscription(void)
 }
 
 /* Advances the position, and returns the message's entry without its text. */
-static struct backlog_entry count(const struct dmring_msg *msg)
+static struct history_entry count(const struct dmring_msg *msg)
 {
 	size_t len;
 	const char *topic = dmring_topic(msg, &len);
@@ -124,11 +124,11 @@ static struct backlog_entry count(const struct dmring_msg *msg)
 	if (!topic) {
 		feed_state.at.count++;
 		feed_state.at.sum = sum;
-		return (struct backlog_entry){ .audience = FOR_PLAIN };
+		return (struct history_entry){ .audience = FOR_PLAIN };
 	}
 	feed_state.at.topics++;
 	feed_state.at.topic_sum = sum;
-	return (struct backlog_entry){
+	return (struct history_entry){
 		.audience = FOR_TOPIC, .topic = g_memdup2(topic, len), .topic_len = len,
 	};
 }

@@ -153,8 +153,8 @@ const char *page_offer_admit(struct page_offers *all, const struct dmring_msg *r
  * The ring's recent messages, as HTTP clients receive them
  *
  * The feed is the one member that reads the ring for all clients. It formats each message as a
- * server-sent event, and appends the event to the backlog. Each client's event stream reads the
- * backlog at its own pace.
+ * server-sent event, and appends the event to the history. Each client's event stream reads the
+ * history at its own pace.
  */
 
 /* event-id.c: Event IDs: positions in the ring's message stream */
@@ -197,7 +197,7 @@ bool event_id_is_before(const struct event_id *a, const struct event_id *b);
 /* Are both epochs known, and different? */
 bool event_id_epochs_differ(const struct event_id *a, const struct event_id *b);
 
-/* backlog.c: The buffer of recent events. It does no I/O and reads no clock. */
+/* history.c: The buffer of recent events. It does no I/O and reads no clock. */
 
 /* The streams that receive an entry */
 enum audience {
@@ -207,7 +207,7 @@ enum audience {
 	FOR_SUBSCRIBERS,	/* streams that have any subscription */
 };
 
-struct backlog_entry {
+struct history_entry {
 	struct event_id id;
 	double time;
 	GBytes *text;
@@ -216,8 +216,8 @@ struct backlog_entry {
 	enum audience audience;
 };
 
-/* Zero it, then call backlog_reset(). The entries have the numbers @first to @next - 1. */
-struct backlog {
+/* Zero it, then call history_reset(). The entries have the numbers @first to @next - 1. */
+struct history {
 	GArray *entries;
 	size_t dropped;		/* number of dropped entries at the start of @entries */
 	__u64 first;
@@ -226,29 +226,29 @@ struct backlog {
 	struct event_id base;	/* the position before @first */
 };
 
-enum backlog_found {
-	BACKLOG_HERE,
-	BACKLOG_AHEAD,		/* this host has not reached the position yet */
-	BACKLOG_GONE,
+enum history_found {
+	HISTORY_HERE,
+	HISTORY_AHEAD,		/* this host has not reached the position yet */
+	HISTORY_GONE,
 };
 
 /* Restarts at @base after a gap. All earlier entry numbers, including b->next, become invalid. */
-void backlog_reset(struct backlog *b, const struct event_id *base);
+void history_reset(struct history *b, const struct event_id *base);
 
 /* Appends @e, and takes ownership of e->text and e->topic. */
-void backlog_add(struct backlog *b, const struct backlog_entry *e);
+void history_add(struct history *b, const struct history_entry *e);
 
 /* Drops entries older than @time, and the oldest entries until at most @bytes remain. */
-void backlog_trim(struct backlog *b, double time, size_t bytes);
+void history_trim(struct history *b, double time, size_t bytes);
 
-/* Returns entry @no, valid until the backlog changes. It requires b->first <= @no < b->next. */
-const struct backlog_entry *backlog_at(const struct backlog *b, __u64 no);
+/* Returns entry @no, valid until the history changes. It requires b->first <= @no < b->next. */
+const struct history_entry *history_at(const struct history *b, __u64 no);
 
 /* Returns the position before entry @no, which may be b->next. */
-const struct event_id *backlog_before(const struct backlog *b, __u64 no);
+const struct event_id *history_before(const struct history *b, __u64 no);
 
-/* With BACKLOG_HERE, *@no is the entry that follows @id. @topics is as for event_id_seen(). */
-enum backlog_found backlog_find(const struct backlog *b, const struct event_id *id, bool topics,
+/* With HISTORY_HERE, *@no is the entry that follows @id. @topics is as for event_id_seen(). */
+enum history_found history_find(const struct history *b, const struct event_id *id, bool topics,
 				__u64 *no);
 
 /* event-mask.c: Encryption of the checksums in event IDs, for clients with limited rights */
@@ -257,18 +257,18 @@ enum backlog_found backlog_find(const struct backlog *b, const struct event_id *
 struct event_id event_mask(struct event_id id);
 
 /* Returns a copy of the entry's text, with the encrypted ID. */
-GBytes *event_mask_entry(const struct backlog_entry *e);
+GBytes *event_mask_entry(const struct history_entry *e);
 
-/* feed.c: The member that reads the ring's messages into the backlog, for all clients */
+/* feed.c: The member that reads the ring's messages into the history, for all clients */
 
 /**
- * struct feed_ops - the readers of the backlog
- * @before: called before @e is added; or with NULL, before the backlog is reset
- * @changed: the backlog has changed; one call may stand for several changes
+ * struct feed_ops - the readers of the history
+ * @before: called before @e is added; or with NULL, before the history is reset
+ * @changed: the history has changed; one call may stand for several changes
  * @end: the ring was deleted or is no longer readable
  */
 struct feed_ops {
-	void (*before)(const struct backlog_entry *e);
+	void (*before)(const struct history_entry *e);
 	void (*changed)(void);
 	void (*end)(const char *reason);
 };
@@ -276,7 +276,7 @@ struct feed_ops {
 struct feed {
 	const struct feed_ops *ops;
 	struct member member;
-	struct backlog backlog;
+	struct history history;
 	struct event_id at;		/* position after the last message */
 	bool subscribed;		/* @member has subscribed to all topics */
 	bool counts_topics;		/* @at.topics is known, and so equal on all gateways */

@@ -60,7 +60,7 @@ static void put_name(const char *service)
 static bool is_application(const char *service)
 {
 	return service_may_speak_http(service) &&
-	       (history_is_application(service) || status_has_application(service));
+	       (served_by_application(service) || status_has_application(service));
 }
 
 static struct offer *find(const struct page_offers *all, const char *service)

@@ -2,9 +2,9 @@
 /*
  * GET /RING: the ring's messages as server-sent events
  *
- * One member, the feed, appends all messages to a backlog. Each client's stream has a cursor in the
- * backlog and reads at its own pace. An event's ID is its position in the ring's messages. A client
- * resumes from its last ID, and gets a "missed" event if that has left the backlog.
+ * One member, the feed, appends all messages to a history. Each client's stream has a cursor in the
+ * history and reads at its own pace. An event's ID is its position in the ring's messages. A client
+ * resumes from its last ID, and gets a "missed" event if that has left the history.
  *
  * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
@@ -22,7 +22,7 @@ struct stream {
 	struct filter filter;
 	struct event_id at;	/* the position before @no, or the one to resume from */
 	struct event_id last_sent;	/* the client's last event ID */
-	__u64 no;		/* the next backlog entry, unless @seeking or idle */
+	__u64 no;		/* the next history entry, unless @seeking or idle */
 	bool seeking;
 	struct ev_timer ahead;
 	struct page *page;	/* or NULL */
@@ -47,7 +47,7 @@ static bool has_topics(const struct stream *s)
 static void move_to(struct stream *s, __u64 no)
 {
 	s->no = no;
-	s->at = *backlog_before(&feed_state.backlog, no);
+	s->at = *history_before(&feed_state.history, no);
 }
 
 /* Encrypts or decrypts the checksums in @id, if the client has a ticket with limited rights. */
@@ -74,20 +74,20 @@ static void tell_position(struct stream *s)
 }
 
 /*
- * Moves a stream whose position is not in the backlog, and reports the missed messages. It goes to
- * the oldest entry if the whole backlog is known to be new to the client. Otherwise it goes to the
+ * Moves a stream whose position is not in the history, and reports the missed messages. It goes to
+ * the oldest entry if the whole history is known to be new to the client. Otherwise it goes to the
  * end, because no message may be delivered twice.
  */
 static void skip(struct stream *s, bool all_is_new)
 {
 	struct event_id from = event_id_seen(s->at, has_topics(s));
-	struct event_id to = event_id_seen(feed_state.backlog.base, has_topics(s));
+	struct event_id to = event_id_seen(feed_state.history.base, has_topics(s));
 	__s64 count = event_id_distance(&from, &to);
 	bool is_exact = count > 0 && from.topics == to.topics;
 	struct json_object *data;
 	char id[EVENT_ID_SIZE];
 
-	move_to(s, all_is_new || count >= 0 ? feed_state.backlog.first : feed_state.backlog.next);
+	move_to(s, all_is_new || count >= 0 ? feed_state.history.first : feed_state.history.next);
 	if (!count || (is_exact && !s->plain))
 		return;
 	data = json_object_new_object();
@@ -117,18 +117,18 @@ static void on_too_far_ahead(struct ev_loop *loop, struct ev_timer *w, int event
 
 static void seek(struct stream *s)
 {
-	enum backlog_found found = backlog_find(&feed_state.backlog, &s->at, has_topics(s), &s->no);
+	enum history_found found = history_find(&feed_state.history, &s->at, has_topics(s), &s->no);
 
-	s->seeking = found == BACKLOG_AHEAD;
+	s->seeking = found == HISTORY_AHEAD;
 	if (!s->seeking)
 		ev_timer_stop(EV_DEFAULT, &s->ahead);
 	else if (!ev_is_active(&s->ahead) && !ev_is_pending(&s->ahead))
 		timer_set(&s->ahead, AHEAD_S);
-	if (found == BACKLOG_GONE)
-		skip(s, s->at.view && s->at.view < feed_state.backlog.base.view);
+	if (found == HISTORY_GONE)
+		skip(s, s->at.view && s->at.view < feed_state.history.base.view);
 }
 
-static bool wants(const struct stream *s, const struct backlog_entry *e)
+static bool wants(const struct stream *s, const struct history_entry *e)
 {
 	switch (e->audience) {
 	case FOR_PLAIN:
@@ -145,11 +145,11 @@ static bool wants(const struct stream *s, const struct backlog_entry *e)
 /*
  * Makes a stream idle that has read everything. This runs again after each keep-alive comment. A
  * subscriber of a quiet topic then gets a recent ID, before other topics push its last ID out of
- * the backlog.
+ * the history.
  */
 static void become_idle(struct stream *s)
 {
-	move_to(s, feed_state.backlog.next);
+	move_to(s, feed_state.history.next);
 	if (s->end_reason) {
 		sse_end(&s->sse, s->end_reason);
 		return;
@@ -161,10 +161,10 @@ static void become_idle(struct stream *s)
 
 static GBytes *next_wanted(struct stream *s)
 {
-	const struct backlog_entry *e;
+	const struct history_entry *e;
 
-	while (s->queue == &busy && s->no < feed_state.backlog.next) {
-		e = backlog_at(&feed_state.backlog, s->no++);
+	while (s->queue == &busy && s->no < feed_state.history.next) {
+		e = history_at(&feed_state.history, s->no++);
 		s->at = e->id;
 		if (wants(s, e)) {
 			s->last_sent = s->at;
@@ -185,7 +185,7 @@ static GBytes *next_event(struct sse *sse)
 		sse_end(sse, s->end_reason);
 	else if (s->seeking)
 		seek(s);
-	if (s->queue == &busy && !s->seeking && s->no < feed_state.backlog.first)
+	if (s->queue == &busy && !s->seeking && s->no < feed_state.history.first)
 		skip(s, true);
 	return s->seeking || sse->queued ? NULL : next_wanted(s);
 }
@@ -210,7 +210,7 @@ static void begin(struct stream *s, struct request *req)
 	ev_init(&s->ahead, on_too_far_ahead);
 	s->seeking = last && last[0];
 	if (!s->seeking) {
-		move_to(s, feed_state.backlog.next);
+		move_to(s, feed_state.history.next);
 		tell_position(s);
 	} else {
 		s->at = event_id_read(&s->at, last) ? translate(s, s->at) : (struct event_id){};
@@ -303,7 +303,7 @@ static void make_busy(struct stream *s)
 {
 	if (s->queue == &busy)
 		return;
-	move_to(s, feed_state.backlog.next);
+	move_to(s, feed_state.history.next);
 	enqueue(s, &busy);
 }
 
@@ -318,7 +318,7 @@ static void on_match(struct filter *f)
 	make_busy(container_of(f, struct stream, filter));
 }
 
-static void before_change(const struct backlog_entry *e)
+static void before_change(const struct history_entry *e)
 {
 	if (e && e->audience == FOR_TOPIC) {
 		filter_each(e->topic, e->topic_len, on_match);

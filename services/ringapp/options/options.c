@@ -143,7 +143,7 @@ static const struct option_spec specs[] = {
 	       "bytes of all temporary files"),
 	OPTION("headers", args_set_bytes, headers, "BYTES", "48K",
 	       "maximum size of a request's headers"),
-	OPTION("backlog", args_set_bytes, backlog, "BYTES", "64M",
+	OPTION("backlog", args_set_bytes, history, "BYTES", "64M",
 	       "messages kept for reconnecting clients"),
 	OPTION("redis-buffer", args_set_bytes, redis_buffer, "BYTES", "32M",
 	       "unread output of a Redis client"),

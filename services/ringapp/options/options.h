@@ -52,7 +52,7 @@ struct ringapp_opts {
 	__u64 buffer;
 	__u64 buffer_total;
 	__u64 headers;
-	__u64 backlog;
+	__u64 history;		/* the option "backlog" */
 	__u64 redis_buffer;
 	bool redis_early_reply;
 	__u32 connections;

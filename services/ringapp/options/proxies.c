@@ -27,12 +27,12 @@ static bool read_address(struct addr *to, const char *text)
 static bool read_network(struct network *n, const char *text)
 {
 	g_autofree char *address = g_strndup(text, strcspn(text, "/"));
-	const char *mark = text + strlen(address);
+	const char *slash = text + strlen(address);
 
 	if (!read_address(&n->base, address))
 		return false;
 	n->bits = n->base.any.sa_family == AF_INET ? 32 : 128;
-	return !*mark || g_ascii_string_to_unsigned(mark + 1, 10, 0, n->bits, &n->bits, NULL);
+	return !*slash || g_ascii_string_to_unsigned(slash + 1, 10, 0, n->bits, &n->bits, NULL);
 }
 
 int proxies_take(struct args *w, const struct arg_spec *d, void *to)

@@ -68,11 +68,12 @@ static bool is_given(const GArray *sites, const char *host)
 }
 
 /* Stores an international host name in its ASCII form, because browsers send that form. */
-static int add(struct args *w, GArray *sites, const char *text, const char *mark)
+static int add(struct args *w, GArray *sites, const char *text, const char *equals)
 {
-	g_autofree char *given = g_strndup(text, mark - text - (mark > text && mark[-1] == '.'));
+	bool has_dot = equals > text && equals[-1] == '.';
+	g_autofree char *given = g_strndup(text, equals - text - has_dot);
 	g_autofree char *host = g_hostname_to_ascii(given);
-	struct site site = { .service = mark + 1 };
+	struct site site = { .service = equals + 1 };
 
 	if (!host || !g_regex_match_simple(HOST_PATTERN, host, G_REGEX_DOLLAR_ENDONLY, 0))
 		return args_invalid(w, text,

@@ -15,8 +15,8 @@
 #include "trunk.h"
 
 /* Marks a trunk's key; other call cookies are small. */
-#define KEY_MARK	0x4000000000000000ULL
-#define KEY_MASK	(KEY_MARK - 1)
+#define KEY_FLAG	0x4000000000000000ULL
+#define KEY_MASK	(KEY_FLAG - 1)
 #define ACK_SIZE	sizeof(__be32)
 #define WINDOW		(169 << 10)	/* the kernel buffers 181 KiB of replies for each call */
 #define PART_COST	256		/* the kernel's overhead for each part, at most */
@@ -293,7 +293,7 @@ static gboolean has_peer(void *key, void *trunk, void *peer)
 struct trunk *trunk_get(struct hub *h, __u64 peer)
 {
 	return g_hash_table_find(h->trunks, has_peer, &peer) ?:
-	       trunk_new(h, KEY_MARK | (random_id() & KEY_MASK), peer);
+	       trunk_new(h, KEY_FLAG | (random_id() & KEY_MASK), peer);
 }
 
 static struct trunk *find(const struct hub *h, __u64 key)
@@ -305,7 +305,7 @@ static void take_hello(struct hub *h, const struct part *p, __u64 cap)
 {
 	struct trunk *t = find(h, p->exchange);
 
-	if (!t && h->attach && h->id && (p->exchange & ~KEY_MASK) == KEY_MARK)
+	if (!t && h->attach && h->id && (p->exchange & ~KEY_MASK) == KEY_FLAG)
 		t = trunk_new(h, p->exchange, p->server);
 	if (!t || t->cap) {
 		member_refuse(h->member, cap, ESTALE, "unknown trunk");
@@ -319,7 +319,7 @@ bool hub_take(struct hub *h, const struct dmring_msg *msg)
 {
 	struct part p;
 
-	if (msg->type == DMRING_REC_REPLY && msg->ref & KEY_MARK) {
+	if (msg->type == DMRING_REC_REPLY && msg->ref & KEY_FLAG) {
 		if (find(h, msg->ref))
 			take_reply(find(h, msg->ref), msg);
 		return true;

@@ -169,14 +169,14 @@ static void count_answer(struct exchange *x)
 /* An application that drops its connections fails as fast as one that answers with an error. */
 static void reply_error(struct exchange *x)
 {
-	g_autofree char *marked = g_strconcat(KEEPS_FAILING, x->up->reason, NULL);
+	g_autofree char *reason = g_strconcat(KEEPS_FAILING, x->up->reason, NULL);
 	const struct upstream *u = x->up;
 
 	if (!x->head_sent && u->error != ECONNREFUSED)
 		x->is_at_fault = errors_note_failure(x->url);
 
 	if (x->is_at_fault && x->is_first_call)
-		reject(x, ETIMEDOUT, marked);
+		reject(x, ETIMEDOUT, reason);
 	else
 		reject(x, u->error, u->reason);
 }

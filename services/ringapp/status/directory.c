@@ -59,7 +59,7 @@ bool directory_is_application(const char *service)
 
 	service_of_http(name, service);
 	return service_may_speak_http(service) &&
-	       (history_is_application(service) || is_offered(name));
+	       (served_by_application(service) || is_offered(name));
 }
 
 bool directory_allows_any_origin(const char *service)

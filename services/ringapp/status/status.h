@@ -101,16 +101,16 @@ struct counters_second {
 /* @ago is 1 for the last full second, and at most COUNTERS_SECONDS. */
 struct counters_second counters_of_second(unsigned int ago);
 
-/* history.c: What this gateway remembers about the services that it has called */
+/* served.c: What this gateway remembers about the services that it has called */
 
 /* Records that a server of @service has taken a request, and whether it is an HTTP application. */
-void history_note_server(const char *service, bool http);
+void served_note(const char *service, bool http);
 
 /* Did @service have a server recently? It is then probably restarting, so requests should wait. */
-bool history_expects_server(const char *service);
+bool served_recently(const char *service);
 
 /* Has an HTTP application ever served this name? */
-bool history_is_application(const char *service);
+bool served_by_application(const char *service);
 
 /* traffic.c: The requests that this gateway has forwarded to each service */
 
@@ -159,7 +159,7 @@ extern const double traffic_bounds[TRAFFIC_BUCKETS];
 
 /*
  * Counts a request. @status is 499 if the client has left before the response. If a server has
- * answered, call history_note_server() first. Requests to internal names are ignored.
+ * answered, call served_note() first. Requests to internal names are ignored.
  */
 void traffic_record(const char *service, unsigned int status, double seconds);
 

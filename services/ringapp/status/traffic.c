@@ -36,7 +36,7 @@ static gboolean find_expendable(void *name, void *traffic, void *result)
 	int order = -1;
 
 	if (*best)
-		order = history_is_application(name) - history_is_application((*best)->service);
+		order = served_by_application(name) - served_by_application((*best)->service);
 	if (service_is_plain(name) && (order < 0 || (!order && t->slice < (*best)->slice)))
 		*best = t;
 	return false;
@@ -49,7 +49,7 @@ static bool make_space(const char *service)
 	if (!services || g_tree_nnodes(services) < SERVICES_MAX)
 		return true;
 	g_tree_foreach(services, find_expendable, &old);
-	if (history_is_application(old->service) && !history_is_application(service))
+	if (served_by_application(old->service) && !served_by_application(service))
 		return false;
 	return g_tree_remove(services, old->service);
 }
@@ -67,7 +67,7 @@ static struct traffic *add(const char *service)
 /* A client can ask for any name, so only a name that has had a server gets its own counters. */
 static struct traffic *admit(const char *service)
 {
-	if ((history_expects_server(service) || history_is_application(service)) &&
+	if ((served_recently(service) || served_by_application(service)) &&
 	    make_space(service))
 		return add(service);
 	return find(TRAFFIC_UNKNOWN) ?: add(TRAFFIC_UNKNOWN);

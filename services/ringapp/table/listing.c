@@ -51,7 +51,7 @@ struct json_object *listing_of_changes(const struct entries *changes, const GStr
 		if (e->key_len < prefix->len || memcmp(e->key, prefix->str, prefix->len))
 			continue;
 		cost += cost_of(e);
-		if (cost > ringapp_opts.backlog) {
+		if (cost > ringapp_opts.history) {
 			json_object_put(list);
 			return NULL;
 		}
@@ -76,9 +76,9 @@ static int list_entry(const struct dmring_entry *e, void *arg)
 	json_object_array_add(l->list, listing_entry_json(l->txn, e));
 	*l->held += cost;
 	all_held += cost;
-	if (*l->held > ringapp_opts.backlog)
+	if (*l->held > ringapp_opts.history)
 		return -E2BIG;
-	return all_held > LISTINGS * ringapp_opts.backlog ? -EBUSY : 0;
+	return all_held > LISTINGS * ringapp_opts.history ? -EBUSY : 0;
 }
 
 int listing_create(size_t *held, struct json_object *to, struct dmring_txn *txn,

@@ -136,15 +136,15 @@ int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_obj
 /* Limits the number of values before parsing, because json-c needs hundreds of bytes for each. */
 static bool has_few_values(const GString *text)
 {
-	size_t i, marks = 0;
+	size_t i, openers = 0;
 	bool quoted = false;
 
 	for (i = 0; i < text->len; i++) {
 		quoted ^= text->str[i] == '"';
-		marks += !quoted && strchr("[{,", text->str[i]);
+		openers += !quoted && strchr("[{,", text->str[i]);
 		i += text->str[i] == '\\';
 	}
-	return marks <= OPENERS_PER_OP * TABLE_OPS_MAX;
+	return openers <= OPENERS_PER_OP * TABLE_OPS_MAX;
 }
 
 struct json_object *table_ops_parse(const GString *text, const char **error)

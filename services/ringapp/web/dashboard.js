@@ -245,7 +245,7 @@ function showLinks(ring, hosts) {
 			"from": from.name, "to": to.name, "state": state ? badge(state) : null,
 			"round trip": link?.rtt_us ? `${(link.rtt_us / 1000).toFixed(2)} ms` : null,
 			"retransmissions": link?.retransmits,
-			"backlog": link?.backlog && `${Math.ceil(link.backlog / 1024)} KiB`,
+			"send queue": link?.backlog && `${Math.ceil(link.backlog / 1024)} KiB`,
 		};
 	}));
 }
@@ -387,7 +387,7 @@ function callColumns(service) {
 		"errors": service.calls && callErrors(service),
 		"p50": marked(slow ? "warn" : "", duration(p50_us)),
 		"p99": marked(slow ? "warn" : "", duration(p99_us)),
-		"backlog": marked(backlog ? "warn" : "", compact.format(backlog)),
+		"queue": marked(backlog ? "warn" : "", compact.format(backlog)),
 	};
 }
 

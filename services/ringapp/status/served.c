@@ -43,7 +43,7 @@ static struct service *add(const char *name)
 	return s;
 }
 
-void history_note_server(const char *service, bool http)
+void served_note(const char *service, bool http)
 {
 	struct service *s = find(service) ?: add(service);
 
@@ -51,14 +51,14 @@ void history_note_server(const char *service, bool http)
 	s->http |= http;
 }
 
-bool history_expects_server(const char *service)
+bool served_recently(const char *service)
 {
 	const struct service *s = find(service);
 
 	return s && now() < s->served + RECENT_S;
 }
 
-bool history_is_application(const char *service)
+bool served_by_application(const char *service)
 {
 	const struct service *s = find(service);
 
