@@ -24,6 +24,7 @@ sys.path[:0] = [str(TOP / "ulib/python"), str(TOP / "selftests/lib")]
 os.environ.update(PATH=f"{TOP}/ctl:{os.environ['PATH']}", PYTHONPATH=sys.path[0],
                   LD_LIBRARY_PATH=str(TOP / "ulib"))
 ctypes.CDLL(str(TOP / "ulib/libdmring.so"))
+ctypes.CDLL(str(TOP / "ulib/libdmring-table.so"))
 
 import dmring  # noqa: E402
 import testbed  # noqa: E402
