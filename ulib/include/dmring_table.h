@@ -7,8 +7,7 @@
  * private replica. The table exists as long as any handle is open, or a keeper has it in a file.
  * With keepers, a commit returns when most of them have it on disk.
  *
- * The functions are in libdmring-table: link with "pkg-config --libs dmring-table". With -ldmring
- * alone, the first call loads that library, or fails with -ELIBACC if it is not installed.
+ * The functions are in libdmring-table, which "pkg-config --libs dmring" links.
  *
  * Return values, sizes and timeouts are as in dmring.h; dmring_why() returns the error message.
  * Keys and values are arbitrary bytes and are copied. Keys sort as by memcmp(), shorter ones first.
