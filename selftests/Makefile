@@ -19,7 +19,7 @@ J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
 	$(if $(QUICK),,ulib/go) \
 	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
-	$(if $(QUICK),,ulib/conformance system/chaos) ../examples ../ulib/python
+	$(if $(QUICK),,ulib/conformance system/chaos system/compat) ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
@@ -90,9 +90,8 @@ check-kernels:
 	selftests/system/kernels boot $(KERNEL)
 
 check-compat:
-	$(call prepare,check-all,programs)
-	selftests/system/compat native
-	selftests/system/compat all
+	$(call prepare,check-all)
+	selftests/run-all compat-native compat
 
 check-install:
 	cd $(TOP); tools/setup install
@@ -157,7 +156,7 @@ ifneq ($(filter-out demo clean help,$(or $(MAKECMDGOALS),all)),)
 $(call need_plain_path,The tests and the kernel's build system,$(TOP))
 endif
 
-# The checks list the tracked files, and build the released commits.
+# The checks list the tracked files, and build the released commit.
 $(foreach goal,$(filter check%,$(MAKECMDGOALS)),$(call need_git,..,$(goal)))
 
 demo:
@@ -199,7 +198,7 @@ soak:
 chaos_guest = $(loaded) --mem 4096 --dilation 4 --env ORDER --env TIMELINE
 chaos:
 	$(call prepare,chaos,programs)
-	[ "$(PLATFORM)" != module ] || selftests/system/compat client fc792a8b
+	[ "$(PLATFORM)" != module ] || selftests/system/compat/run client
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
 		$(if $(filter module,$(PLATFORM)),$(chaos_guest),selftests/harness/native/run) -- \
 			selftests/system/chaos/run $$seed $$(($(MINUTES) * 60))
@@ -311,7 +310,7 @@ help:
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
 	  make check-arm64     a cross build, and short tests in arm64 guests
 	  make check-kernels   the module on Linux 5.10, 6.1, 6.12 and the newest kernel (KERNEL=: on one)
-	  make check-compat    released programs, files and hosts with today's code, at full size
+	  make check-compat    a rolling upgrade from the last release, and its programs with today's code
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
 	  make check-release   all of these checks, the simulators and chaos; resumes where it stopped (PARTS=)

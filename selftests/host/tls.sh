@@ -4,12 +4,9 @@
 # "encrypt tls" on the hosts of lib/netns.sh.
 #
 #	selftests/harness/native/run --load -- selftests/host/tls.sh [CASE…]
-#
-# tls-released.sh has further cases, which selftests/system/compat runs.
 
 . "$(dirname "$0")/../lib/ringd.sh"
 . "$here/../net/views.sh"
-. "$here/tls-released.sh"
 ringapp=$root/services/ringapp/ringapp
 python=(python3 -IS "$here/tls.py")
 each=800

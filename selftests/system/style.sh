@@ -55,8 +55,7 @@ pages() {
 # Words that nobody searches for; see Documentation/internals/style.rst
 dialect() {
 	git grep --untracked -InwiE 'lends?|anew|mend(s|ed)?|flaws?|nonsense|storeys?|taken back|in hand|under way|of its own accord' \
-		-- . ':!selftests/system/style.sh' ':!selftests/system/compat-messages.sed' \
-		':!COPYING'
+		-- . ':!selftests/system/style.sh' ':!COPYING'
 }
 
 # lint_c_since COMMIT: a file that has only moved is not new

@@ -28,9 +28,8 @@ DAEMON = "^[^ ]*dmring-host serve"
 LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/services/table/client"
-# On the module, the hosts start with the last release, whose programs cannot use dmring-host.
-RELEASED = ROOT / "build/compat-fc792a8b"
-NEW_OPTIONS = r" (slow-host|lag) \w+"  # which that release rejects
+# On the module, the hosts start with the programs of the last release.
+RELEASED = ROOT / f"build/released-{(ROOT / 'selftests/released-commit').read_text().strip()}"
 ENCRYPT = "encrypt tls" if ON_DAEMON else ""  # The module uses WireGuard.
 KEY = TMP / "dmring.key"
 DEFAULT_DEAD = int(re.findall(r"define DMRING_DEFAULT_DEAD_MS\s+(\d+)",
@@ -93,11 +92,6 @@ def timeline():
 
 def members():
     return [host for host in hosts if host.node]
-
-
-def is_upgraded():
-    """Verdicts of health count only then, because it cannot see the last release's hangs."""
-    return not any(host.is_old for host in hosts)
 
 
 def holders(host):
@@ -204,8 +198,6 @@ class SupervisedHost(testbed.NetworkHost):
     def configure(self):
         """The ring's line is the one that "ringctl init" has written."""
         line, = re.findall("(?m)^ring .*", (TMP / "dmring.conf").read_text())
-        if self.is_old:
-            line = re.sub(NEW_OPTIONS, "", line)
 
         nodes[self.node] = self
         (self.dir / "new").write_text(
@@ -281,15 +273,13 @@ class SupervisedHost(testbed.NetworkHost):
             process.wait()
 
     def note_view(self, line):
-        """The last release is known to exclude healthy hosts."""
         if now() < self.log_late_until:
             return
 
         if match := re.search(r"(\S+): starting the change to view (\d+)", line):
             proposed_at.setdefault((match[1], int(match[2])), now())
 
-        match = re.search(r"(\S+): view (\d+): hosts? (\d+(?:, \d+)*)", line)
-        if match and is_upgraded():
+        if match := re.search(r"(\S+): view (\d+): hosts? (\d+(?:, \d+)*)", line):
             listed = frozenset(nodes[int(node)] for node in match[3].split(","))
             views.append((now(), self, match[1], int(match[2]), listed))
 
@@ -321,8 +311,8 @@ class SupervisedHost(testbed.NetworkHost):
     def watch_health(self):
         last = None
         while has_load.is_set():
-            begin, counts, done = now(), is_upgraded(), self.ctl("health")
-            verdicts.append((self.number, begin, counts and done.returncode == 0, now()))
+            begin, done = now(), self.ctl("health")
+            verdicts.append((self.number, begin, done.returncode == 0, now()))
             problems = re.findall("(?m)^(?:HEALTHY|degraded|unavailable).*", done.stdout)[:1]
             if problems != last:
                 event(f"    {self} health: {''.join(problems) or 'no answer'}")
@@ -348,13 +338,15 @@ def create():
     if not ON_DAEMON:
         network.pin_firewall_hooks()
         sh(f"""set -e; mkdir {TMP}/released; cd {RELEASED}
-            cp linked/client ctl/ringctl services/ringd/ringd services/ringapp/ringapp \
+            cp {CLIENT.relative_to(ROOT)} ctl/ringctl services/ringd/ringd \
+                services/ringapp/ringapp services/tables/cli/ringctl-table \
                 $(find services/functions -type f -executable) {TMP}/released""")
     HISTORY.mkdir()
 
     switch = network.create()
     hosts.extend(SupervisedHost(number, is_old=not ON_DAEMON) for number in range(1, HOSTS + 1))
-    sh(f"ringctl init fleet {' '.join(host.name for host in hosts)} dir {TMP} {ENCRYPT}")
+    ringctl = "ringctl" if ON_DAEMON else TMP / "released/ringctl"
+    sh(f"{ringctl} init fleet {' '.join(host.name for host in hosts)} dir {TMP} {ENCRYPT}")
     for host in hosts:
         host.install()
     return switch

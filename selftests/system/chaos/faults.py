@@ -60,10 +60,10 @@ def daemon_restart(host, detail):
 
 @contextmanager
 def new_address(host, lag):
-    """The name follows `lag` seconds after the start. The last release would not try again."""
+    """The name follows `lag` seconds after the start."""
     with host.lock:
         host.power_off()
-        host.moves += cluster.is_upgraded()
+        host.moves += 1
     yield
     host.power_on()
     time.sleep(lag)
@@ -384,11 +384,6 @@ def play_rounds(background, random, end):
 
 
 def run(background, random, end):
-    """The last release is known to stall beside a lasting trouble."""
-    with cluster.excused.record():
-        while now() < end and not cluster.is_upgraded():
-            storm(random)
-
     background.start()
     try:
         play_rounds(background, random, end)

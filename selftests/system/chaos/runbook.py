@@ -165,12 +165,8 @@ class Operator:
         actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
                    self.change_dead, self.rotate_key, self.remove_and_add_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
+        actions += [self.upgrade for host in members() if host.is_old]
         deck = [self.rotate_key]  # Even the shortest run rotates the key.
-        # The upgrade comes first, because the last release fails some of the other procedures.
-        while not cluster.is_upgraded():
-            time.sleep(self.random.uniform(0, max(end - now(), 0) / 10))
-            self.upgrade()
-            self.count += 1
         while now() < end:
             if cluster.is_calm.is_set():
                 cluster.is_idle.set()
