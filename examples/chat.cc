@@ -67,7 +67,7 @@ int main(int argc, char **argv)
 
 	try {
 		std::string topic = std::string("chat.") + (argc == 4 ? argv[3] : "lobby");
-		dmr::ring ring = dmr::connect(argv[1], DMRING_NO_ECHO);
+		dmr::ring ring(argv[1], DMRING_NO_ECHO);
 
 		ring.subscribe(topic);
 		std::thread input(send_input, std::ref(ring), topic, argv[2]);

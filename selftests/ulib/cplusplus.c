@@ -7,12 +7,14 @@
 	TEST(name) { function(); }
 
 CXX_TEST(cxx_c_header, the_c_header_works)
-CXX_TEST(cxx_messages, messages_need_no_allocation)
+CXX_TEST(cxx_messages, messages_arrive_in_order)
 CXX_TEST(cxx_topics, topics)
 CXX_TEST(cxx_requests, requests_and_wake)
 CXX_TEST(cxx_pending_calls, calls_have_a_result_and_can_be_cancelled)
 CXX_TEST(cxx_kept_requests, a_request_can_be_kept_and_answered_later)
-CXX_TEST(cxx_kept_messages, a_message_of_a_connection_can_be_kept)
+CXX_TEST(cxx_kept_messages, a_message_can_be_kept)
+CXX_TEST(cxx_owned_messages, copies_and_moves_of_a_message_outlast_its_ring)
+CXX_TEST(cxx_owned_sender, a_message_owns_its_sender)
 CXX_TEST(cxx_deadlines, an_expired_deadline_times_out)
 CXX_TEST(cxx_outcomes, a_failed_call_throws_one_of_three_kinds)
 CXX_TEST(cxx_drain, a_drain_finishes_the_requests_that_have_arrived)

@@ -1,26 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// Tests of dmring.hpp: handles, allocation-free messages, topics, requests and errors
-#include <cstdlib>
-#include <new>
+// Tests of dmring.hpp: handles, messages, topics, requests and errors
 #include <thread>
 #include <type_traits>
 
 #include <dmring.hpp>
 #include "../lib/check.h"
-
-static std::size_t allocated;
-
-void *operator new(std::size_t size)
-{
-	allocated++;
-	if (void *p = std::malloc(size))
-		return p;
-	throw std::bad_alloc();
-}
-
-/* Inlined, they would look to the compiler like the wrong partners of operator new. */
-[[gnu::noinline]] void operator delete(void *p) noexcept { std::free(p); }
-[[gnu::noinline]] void operator delete(void *p, std::size_t) noexcept { std::free(p); }
 
 static dmring_opts opts(unsigned int flags, const char *const *services = nullptr)
 {
@@ -55,7 +39,6 @@ static int fails(dmr::ring &r, const char *service, const char *text)
 extern "C" void cxx_messages()
 {
 	dmr::ring a("messages", opts(0)), b = std::move(a), c("messages", opts(DMRING_SEND_ONLY));
-	std::size_t before = allocated;
 
 	static_assert(!std::is_copy_constructible_v<dmr::ring>);
 	static_assert(std::is_nothrow_move_constructible_v<dmr::ring>);
@@ -67,7 +50,6 @@ extern "C" void cxx_messages()
 	}
 	c.flush();
 	CHECK(!b.next(dmr::milliseconds(0)));
-	CHECK(allocated == before);
 }
 
 extern "C" void cxx_topics()
@@ -180,21 +162,20 @@ extern "C" void cxx_kept_requests()
 {
 	const char *const services[] = { "s", nullptr };
 
-	answer_later(dmr::connect("kept", opts(0, services)));
-	answer_later(dmr::ring("kept", opts(DMRING_CALLS, services)));
+	answer_later(dmr::ring("kept", opts(0, services)));
 }
 
 extern "C" void cxx_kept_messages()
 {
-	dmr::ring ring = dmr::connect("kept", opts(0));
-	dmr::mark mark = ring.mark();
+	dmr::ring ring("kept", opts(0));
+	dmr::mark start = ring.mark();
 
 	ring.subscribe_start("", 7, DMRING_PREFIX);
 	CHECK(ring.next()->ref == 7);
 	ring.publish("a", "one");
 	ring.publish("b", "two");
 	ring.send("");
-	ring.flush_since(mark);
+	ring.flush_since(start);
 
 	dmr::message first = ring.next();
 	std::string_view second = ring.next().text();
@@ -205,6 +186,60 @@ extern "C" void cxx_kept_messages()
 
 	ring.unsubscribe_start("a", 8);
 	CHECK(ring.next()->error == -ENOENT);
+}
+
+static bool is_numbered(const dmr::message &m, const std::string &number)
+{
+	return m && m.topic() == "topic " + number && m.text() == "text " + number &&
+	       m.headers().get("number") == number;
+}
+
+extern "C" void cxx_owned_messages()
+{
+	dmr::message first, copied, moved;
+
+	{
+		dmr::ring ring("owned", opts(0));
+
+		ring.subscribe("topic", DMRING_PREFIX);
+		for (int i = 0; i < 100; i++) {
+			const std::string number = std::to_string(i);
+
+			ring.publish("topic " + number, "text " + number, dmr::for_ever,
+				     {{"number", number}});
+			dmr::message m = ring.next();
+
+			CHECK(is_numbered(m, number));
+			if (i == 0)
+				first = dmr::message(m);
+			else if (i == 1)
+				copied = m;
+			else if (i == 2)
+				moved = std::move(m);
+		}
+		CHECK(is_numbered(first, "0"));
+	}
+
+	CHECK(is_numbered(first, "0") && is_numbered(copied, "1") && is_numbered(moved, "2"));
+}
+
+/* Only a kernel ring can identify senders, so this message is made by hand. */
+extern "C" void cxx_owned_sender()
+{
+	char text[] = "one";
+	dmring_ident sender = {};
+	dmring_msg m = {};
+
+	sender.pid = 7;
+	m.type = DMRING_REC_DATA;
+	m.data = text;
+	m.len = 3;
+	m.ident = &sender;
+	dmr::message kept(&m);
+
+	sender.pid = 8;
+	text[0] = 'x';
+	CHECK(kept->ident->pid == 7 && kept.text() == "one");
 }
 
 extern "C" void cxx_deadlines()
@@ -246,16 +281,16 @@ template <typename Call> static void expect_three_kinds(Call call)
 
 extern "C" void cxx_outcomes()
 {
-	dmr::ring connected = dmr::connect("kinds", opts(0)), attached("kinds", opts(DMRING_CALLS));
+	dmr::ring ring("kinds", opts(0));
 	char buf[8];
 
-	expect_three_kinds([&](const char *name) { return connected.call(name, ""); });
-	expect_three_kinds([&](const char *name) { return attached.call(name, "", buf, 8); });
+	expect_three_kinds([&](const char *name) { return ring.call(name, ""); });
+	expect_three_kinds([&](const char *name) { return ring.call(name, "", buf, 8); });
 }
 
 extern "C" void cxx_drain()
 {
-	dmr::ring server = dmr::connect("drain", opts(0)), client = dmr::connect("drain", opts(0));
+	dmr::ring server("drain", opts(0)), client("drain", opts(0));
 
 	server.offer("s");
 	CHECK(!server.next(dmr::milliseconds(0)) && !server.is_drained());
@@ -271,7 +306,6 @@ extern "C" void cxx_drain()
 	server.reply(server.next(), "own");
 	CHECK(own.get() == "own");
 
-	CHECK(thrown_by([] { dmr::ring("drain", opts(0)).drain(); }) == EOPNOTSUPP);
 	CHECK(thrown_by([] { return dmr::connect("a/b", opts(0)); }) == EINVAL);
 }
 
@@ -316,7 +350,7 @@ extern "C" void cxx_errors()
 {
 	try {
 		dmr::ring r("a/b", opts(0));
-		CHECK(!"attached");
+		CHECK(!"connected");
 	} catch (const std::system_error &e) {
 		CHECK(e.code() == std::errc::invalid_argument);
 		CHECK(std::string_view(e.what()).find("slash") != std::string_view::npos);

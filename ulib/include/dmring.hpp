@@ -2,7 +2,7 @@
 /*
  * libdmring for C++17: a thin wrapper of dmring.h, which has the full documentation
  *
- *	dmr::ring ring = dmr::connect("news");
+ *	dmr::ring ring("news");
  *	ring.send("hello");
  *	while (dmr::message m = ring.next())
  *		std::cout << m.text() << '\n';
@@ -11,9 +11,7 @@
  * receive timeout, a full buffer) are return values. All other failures throw dmr::error: code() is
  * the errno and what() the error message. A failed call throws one of its three subclasses.
  *
- * Threads: one thread at a time may receive, and any number may send and call meanwhile. The
- * constructors of dmr::ring use dmring_attach() instead. Such a handle allows one sender, does not
- * attach again, and allocates nothing for a received broadcast.
+ * Threads: one thread at a time may receive, and any number may send and call meanwhile.
  */
 #ifndef DMRING_HPP
 #define DMRING_HPP
@@ -155,9 +153,8 @@ private:
 };
 
 /*
- * A received message. It may be kept, copied and passed to other threads, so a request can be
- * answered later. The exception is a broadcast or an event on a handle of dmring_attach(), which is
- * a view that is valid until the next call of ring::next().
+ * A received message. It owns its data, which its copies share. It may be kept and passed to other
+ * threads, so a request can be answered later. A move leaves the source empty.
  */
 class message {
 public:
@@ -165,36 +162,29 @@ public:
 
 	message() = default;
 
-	/* Copies a request or a reply, and with @copies_all any message */
-	explicit message(const dmring_msg *m, bool copies_all = false, const char *headers = "") :
-		m_(m)
-	{
-		if (!m || !(copies_all || is_request() || is_reply()))
-			return;
+	/* Copies @m, and the text of dmring_headers(). Without @m, the message is empty */
+	explicit message(const dmring_msg *m, const char *headers = "") :
+		copy_(m ? std::make_shared<const copy>(*m, headers) : nullptr) {}
 
-		copy_ = std::make_shared<const copy>(*m, headers);
-		m_ = &copy_->m;
-	}
-
-	/* A move would leave the source with a pointer into a copy that it does not own. */
-	message(const message &) = default;
-	message &operator=(const message &) = default;
-
-	explicit operator bool() const { return m_; }
+	explicit operator bool() const { return copy_ != nullptr; }
 	/* All fields of struct dmring_msg */
-	const dmring_msg *operator->() const { return m_; }
-	std::string_view text() const { return {static_cast<const char *>(m_->data), m_->len}; }
+	const dmring_msg *operator->() const { return copy_ ? &copy_->m : nullptr; }
+
+	std::string_view text() const
+	{
+		return {static_cast<const char *>(copy_->m.data), copy_->m.len};
+	}
 
 	/* Empty if the message has no topic */
 	std::string_view topic() const
 	{
 		std::size_t len;
-		const char *name = dmring_topic(m_, &len);
+		const char *name = dmring_topic(&copy_->m, &len);
 
 		return {name, len};
 	}
 
-	/* Only a connection receives headers. They are valid as long as this message */
+	/* Valid as long as this message */
 	const dmr::headers &headers() const
 	{
 		static const dmr::headers none;
@@ -202,11 +192,11 @@ public:
 		return copy_ ? copy_->headers : none;
 	}
 
-	bool is_data() const { return m_->type == DMRING_REC_DATA; }
-	bool is_request() const { return m_->type == DMRING_REC_REQUEST; }
-	bool is_reply() const { return m_->type == DMRING_REC_REPLY; }
-	bool is_event() const { return m_->type == DMRING_REC_EVENT; }
-	const dmring_ev &event() const { return *static_cast<const dmring_ev *>(m_->data); }
+	bool is_data() const { return copy_->m.type == DMRING_REC_DATA; }
+	bool is_request() const { return copy_->m.type == DMRING_REC_REQUEST; }
+	bool is_reply() const { return copy_->m.type == DMRING_REC_REPLY; }
+	bool is_event() const { return copy_->m.type == DMRING_REC_EVENT; }
+	const dmring_ev &event() const { return *static_cast<const dmring_ev *>(copy_->m.data); }
 
 	/* When the client of a request stops waiting; clock::time_point::max() for never */
 	clock::time_point deadline() const
@@ -248,7 +238,6 @@ private:
 		}
 	};
 
-	const dmring_msg *m_ = nullptr;
 	std::shared_ptr<const copy> copy_;
 };
 
@@ -295,28 +284,45 @@ private:
 	std::unique_ptr<dmring_result, end> call_;
 };
 
-/* A point in the sequence of what a ring has sent; see ring::flush_since() */
+/* A flush position: a place in the sequence of what a ring has sent. See ring::flush_since() */
 struct mark {
 	std::uint64_t accepted = 0;
 	std::uint64_t one_way_losses = 0;
 };
 
+namespace detail {
+
+inline dmring_opts options(unsigned int flags)
+{
+	dmring_opts opts = {};
+
+	opts.size = sizeof(opts);
+	opts.flags = flags;
+	return opts;
+}
+
+} // namespace detail
+
+/* A connection. It joins a ring and stays in it; see dmring_connect(). */
 class ring {
 public:
-	/* @flags: as in struct dmring_opts. @services implies DMRING_CALLS */
-	explicit ring(const std::string &name, unsigned int flags = 0,
-		      std::initializer_list<const char *> services = {})
+	/* Waits up to @timeout for the ring */
+	ring(const std::string &name, const dmring_opts &opts, milliseconds timeout = {})
 	{
-		dmring_opts opts = {};
+		dmring *r;
 
-		opts.size = sizeof(opts);
-		opts.flags = flags | (services.size() ? DMRING_CALLS : 0);
-		attach(name, opts);
+		check(dmring_connect(&r, name.c_str(), &opts, to_ms(timeout)));
+		r_.reset(r);
+	}
+
+	/* @flags: as in struct dmring_opts */
+	explicit ring(const std::string &name, unsigned int flags = 0,
+		      std::initializer_list<const char *> services = {}) :
+		ring(name, detail::options(flags))
+	{
 		for (const char *service : services)
 			offer(service);
 	}
-
-	ring(const std::string &name, const dmring_opts &opts) { attach(name, opts); }
 
 	/* The C handle, for functions that this class does not wrap */
 	dmring *get() const { return r_.get(); }
@@ -376,7 +382,7 @@ public:
 	/* Waits until no failure can lose the messages sent so far; throws if that is unknown */
 	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), to_ms(timeout))); }
 
-	/* A task takes a mark before it sends, for flush_since() */
+	/* The present flush position. A task takes it before it sends, for flush_since() */
 	[[nodiscard]] dmr::mark mark() const
 	{
 		return {dmring_accepted(get()), dmring_one_way_losses(get())};
@@ -427,16 +433,15 @@ public:
 		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
 
-		last_ = m && is_connection_ ? message(m, true, dmring_headers(get(), m)) :
-					      message(m);
+		last_ = m ? message(m, dmring_headers(get(), m)) : message();
 		return last_;
 	}
 
 	void wake() { check(dmring_wake(get())); }
 
 	/*
-	 * Starts a graceful shutdown of a connection; a signal handler may call it. next() throws
-	 * ETIME if that takes longer than @timeout, and ECONNRESET if messages may be lost.
+	 * Starts a graceful shutdown; a signal handler may call it. next() throws ETIME if
+	 * that takes longer than @timeout, and ECONNRESET if messages may be lost.
 	 */
 	void drain(milliseconds timeout = for_ever) { check(dmring_drain(get(), to_ms(timeout))); }
 
@@ -458,7 +463,7 @@ public:
 	/* Stops serving. Requests that have arrived still need a reply */
 	void withdraw(const char *service) { check(dmring_withdraw(get(), service)); }
 
-	/* Begins a call on a connection. @flags and @cookie: as for dmring_call_begin() */
+	/* Begins a call. @flags and @cookie: as for dmring_call_begin() */
 	[[nodiscard]] pending_call call_begin(const char *service, std::string_view data,
 					      milliseconds timeout = for_ever,
 					      unsigned int flags = 0, std::uint64_t cookie = 0,
@@ -473,7 +478,7 @@ public:
 		return pending_call(call);
 	}
 
-	/* Synchronous RPC on a connection, for a reply of any length */
+	/* Synchronous RPC, for a reply of any length */
 	[[nodiscard]] std::string call(const char *service, std::string_view data,
 				       milliseconds timeout = for_ever, const headers &h = {})
 	{
@@ -507,7 +512,7 @@ public:
 	}
 
 	/* Replies to @request, at any time. The reply to a one-way request is discarded */
-	void reply(message request, std::string_view data, milliseconds timeout = for_ever,
+	void reply(const message &request, std::string_view data, milliseconds timeout = for_ever,
 		   const headers &h = {})
 	{
 		if (awaits_reply(request))
@@ -516,13 +521,13 @@ public:
 	}
 
 	/* Rejects @request with errno @err. Returns false if the send buffer is full */
-	[[nodiscard]] bool refuse(message request, int err)
+	[[nodiscard]] bool refuse(const message &request, int err)
 	{
 		return !awaits_reply(request) || done(dmring_refuse(get(), request->ref, err));
 	}
 
 	/* The same with the text @why for the client: one line, shorter than DMRING_WHY_SIZE */
-	[[nodiscard]] bool refuse(message request, int err, const char *why)
+	[[nodiscard]] bool refuse(const message &request, int err, const char *why)
 	{
 		return !awaits_reply(request) ||
 		       done(dmring_refuse_why(get(), request->ref, err, why));
@@ -532,19 +537,6 @@ private:
 	struct leave {
 		void operator()(dmring *r) const { dmring_detach(r); }
 	};
-
-	friend ring connect(const std::string &name, const dmring_opts &opts, milliseconds timeout);
-
-	explicit ring(std::unique_ptr<dmring, leave> r) : r_(std::move(r)), is_connection_(true) {}
-
-	void attach(const std::string &name, const dmring_opts &opts)
-	{
-		dmring *r;
-		int ret = dmring_attach(&r, name.c_str(), &opts);
-
-		r_.reset(r);
-		check(ret);
-	}
 
 	static bool awaits_reply(const message &m)
 	{
@@ -567,30 +559,22 @@ private:
 	}
 
 	std::unique_ptr<dmring, leave> r_;
-	bool is_connection_ = false;
 	bool is_drained_ = false;
 	message last_;	/* keeps next().text() valid until the next call */
 };
 
-/* Joins a ring and stays in it, see dmring_connect(). Waits up to @timeout for the ring */
+/* The constructor of ring, under the name that it has in the other languages */
 [[nodiscard]] inline ring connect(const std::string &name, const dmring_opts &opts,
 				  milliseconds timeout = {})
 {
-	dmring *r;
-
-	ring::check(dmring_connect(&r, name.c_str(), &opts, to_ms(timeout)));
-	return ring(std::unique_ptr<dmring, ring::leave>(r));
+	return ring(name, opts, timeout);
 }
 
 /* @flags: as in struct dmring_opts */
 [[nodiscard]] inline ring connect(const std::string &name, unsigned int flags = 0,
 				  milliseconds timeout = {})
 {
-	dmring_opts opts = {};
-
-	opts.size = sizeof(opts);
-	opts.flags = flags;
-	return connect(name, opts, timeout);
+	return ring(name, detail::options(flags), timeout);
 }
 
 } // namespace dmr
