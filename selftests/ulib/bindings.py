@@ -92,7 +92,7 @@ def test_requests() -> None:
             server.wake()
             thread.join()
         assert errno_of(client.call, "none") == errno.ESRCH
-        assert errno_of(client.call, "none", bytes(100000)) == errno.EMSGSIZE
+        assert errno_of(client.call, "none", bytes((1 << 20) + 1)) == errno.EMSGSIZE
 
 
 async def _many() -> None:

@@ -145,8 +145,8 @@ async def _handlers():
         return outcome
 
     outcomes = [    # of the handler, and the reply or the client's errno and text
-        (None, b""), ("é", "é".encode()), (bytes(60 << 10), bytes(60 << 10)),
-        (bytes(61 << 10), errno.EMSGSIZE, "61440"), (7, errno.EIO, "TypeError"),
+        (None, b""), ("é", "é".encode()), (bytes(1 << 20), bytes(1 << 20)),
+        (bytes((1 << 20) + 1), errno.EMSGSIZE, "1048576"), (7, errno.EIO, "TypeError"),
         (ValueError("no such\nuser"), errno.EIO, "ValueError: no such user"),
         (KeyError("é" * 200), errno.EIO, "éé"), (OSError("plain"), errno.EIO, "plain"),
         (OSError(errno.EDOM, "unlucky"), errno.EDOM, "unlucky"),

@@ -52,13 +52,35 @@ def test_the_readme_loop_survives_a_pause():
 
 
 def test_a_thread_calls_the_service_of_its_own_ring():
-    with dmring.Ring("news", services=["echo"]) as ring, connect() as client:
+    with dmring.connect("news", services=["echo"]) as ring, connect() as client:
         with fails(errno.ESRCH):
             ring.call("echo")
 
         in_thread(echo, ring)
         equal(client.call("echo", "the thread reads"), b"the thread reads")
         equal(ring.call("echo", "own"), b"own")
+
+
+def test_a_thread_serves_the_call_of_its_own_ring_beside_a_handler():
+    def count_members():
+        for request in ring:
+            ring.reply(request, str(ringctl("-j member show news").count('"id":')))
+
+    with connect("members") as ring:
+        ring.serve("upper", bytes.upper)
+        in_thread(count_members)
+        with connect() as client:
+            equal(client.call("members"), b"2")
+        equal(ring.call("members"), b"1")
+
+
+def test_the_constructor_connects():
+    with dmring.Ring("late", services=["echo"]) as server, dmring.Ring("late") as client:
+        in_thread(echo, server)
+        ringctl("ring add late")
+        server.wait_connected()
+        data = os.urandom(MIB)
+        equal(client.call("echo", data), data)
 
 
 def test_a_restart_is_survived_and_logged():
@@ -81,9 +103,6 @@ def test_a_restart_is_survived_and_logged():
 
 def test_it_waits_for_the_daemon():
     daemon.kill()
-    with raises(OSError):
-        dmring.Ring("news")
-
     with connect("echo") as server, connect() as client:
         equal(logged("not connected"), 2)
         with raises(TimeoutError, "dmring-host"):
@@ -117,20 +136,19 @@ def test_an_eviction_by_hand_is_final():
 
 
 def test_timeouts_with_a_stopped_daemon():
-    with connect() as new, dmring.Ring("news") as released, daemon.stopped():
-        for ring in new, released:
-            equal(ring.next(0.1), None)
-            with times_out():
-                ring.call("s", timeout=0.1)
-            with times_out():
-                ring.send("", 0.1, confirm=True)
-            with times_out():
-                ring.flush(0.1)
-            with times_out():
-                for _ in range(100):
-                    ring.publish("t", bytes(20000), 0.1)
-            with times_out():
-                ring.drain(0.1)
+    with dmring.connect("news") as ring, daemon.stopped():
+        equal(ring.next(0.1), None)
+        with times_out():
+            ring.call("s", timeout=0.1)
+        with times_out():
+            ring.send("", 0.1, confirm=True)
+        with times_out():
+            ring.flush(0.1)
+        with times_out():
+            for _ in range(100):
+                ring.publish("t", bytes(20000), 0.1)
+        with times_out():
+            ring.drain(0.1)
 
 
 def test_a_program_starts_and_ends_with_a_stopped_daemon():
@@ -146,7 +164,7 @@ def test_a_signal_loses_no_call_and_ctrl_c_ends_it():
             import dmring, signal
             signal.signal(signal.SIGUSR1, lambda *_: print("rotated"))
             signal.signal(signal.SIGINT, signal.default_int_handler)
-            ring = dmring.Ring("news")
+            ring = dmring.connect("news")
             print(ring.call("s").decode())
             try:
                 ring.call("s")
@@ -172,16 +190,15 @@ def test_a_child_that_publishes_does_not_serve():
         server.publish("t", "from the child")
         time.sleep(TIMEOUT)
 
-    for join in dmring.connect, dmring.Ring:
-        with join("news", services=["echo"]) as server, dmring.connect("news") as client:
-            client.subscribe("t")
-            in_thread(echo, server)
-            process = multiprocessing.get_context("fork").Process(target=child, daemon=True)
-            process.start()
-            equal(client.next().data, b"from the child")
-            equal([int(client.call("echo", str(i))) for i in range(20)], list(range(20)))
-            process.kill()
-            server.drain()
+    with dmring.connect("news", services=["echo"]) as server, dmring.connect("news") as client:
+        client.subscribe("t")
+        in_thread(echo, server)
+        process = multiprocessing.get_context("fork").Process(target=child, daemon=True)
+        process.start()
+        equal(client.next().data, b"from the child")
+        equal([int(client.call("echo", str(i))) for i in range(20)], list(range(20)))
+        process.kill()
+        server.drain()
 
 
 def test_large_requests_and_replies():
@@ -273,9 +290,8 @@ def test_a_drain_times_out():
 
 
 def test_a_str_is_one_service():
-    for join in dmring.connect, dmring.Ring:
-        with join("news", services="mail"):
-            equal([name for name in ("mail", *"mail") if is_served(name)], ["mail"])
+    with dmring.connect("news", services="mail"):
+        equal([name for name in ("mail", *"mail") if is_served(name)], ["mail"])
 
 
 def test_a_request_has_its_deadline():

@@ -42,14 +42,21 @@ class Gate(asyncio.Event):
 
 
 @in_loop
-async def test_a_restart_is_survived_or_logged():
-    with connect(echo) as server, connect() as client, aio.Ring("news") as released:
-        readers = [create_task(read_all(released)) for _ in range(4)]
-        daemon.kill()
-        await eventually(lambda: logged("not connected") == 2 and logged("no longer reading"))
-        for wait in *readers, released.call("s"):
+async def test_an_eviction_by_hand_is_final_and_logged():
+    with aio.connect("news") as ring:
+        readers = [create_task(read_all(ring)) for _ in range(4)]
+        ringctl("member evict news " + re.findall(r'"id":(\d+)', ringctl("-j member show news"))[0])
+        await eventually(lambda: logged("no longer reading"))
+        for wait in *readers, ring.call("s"):
             with fails(errno.ENOTCONN):
                 await wait
+
+
+@in_loop
+async def test_a_restart_is_survived_and_logged():
+    with connect(echo) as server, connect() as client:
+        daemon.kill()
+        await eventually(lambda: logged("not connected") == 2)
 
         daemon.start()
         await eventually(lambda: logged("now connected") == 2)
@@ -235,7 +242,7 @@ async def test_cancelled_calls_do_not_start():
 
 @in_loop
 async def test_expired_requests_are_skipped():
-    with connect(gate := Gate()), dmring.Ring("news") as pausing, connect() as client:
+    with connect(gate := Gate()), dmring.connect("news") as pausing, connect() as client:
         for _ in range(5):
             with times_out():
                 pausing.call("s", "expired", 0.02)
@@ -250,7 +257,7 @@ async def test_a_loop_that_never_waits_can_be_cancelled():
         for _ in range(100000):
             await function(*args)
 
-    with aio.Ring("news", messages=False) as ring:
+    with aio.connect("news", messages=False) as ring:
         for step in (ring.publish, "t", "", 5), (ring.send, ""), (ring.flush, 5):
             for turns in range(1, 5):
                 task = create_task(repeat(*step))
@@ -263,7 +270,7 @@ async def test_a_loop_that_never_waits_can_be_cancelled():
 
 @in_loop
 async def test_a_timeout_of_zero_tries_once():
-    with aio.Ring("news") as ring:
+    with aio.connect("news") as ring:
         await ring.flush(0)
         await ring.publish("t", "", 0)
         await ring.send("at once", 0)
@@ -272,7 +279,7 @@ async def test_a_timeout_of_zero_tries_once():
 
 @in_loop
 async def test_close_ends_all_readers_and_writers():
-    with aio.Ring("news") as ring:
+    with aio.connect("news") as ring:
         readers = gather(*(read_all(ring) for _ in range(4)))
         await asyncio.sleep(0)
     equal(await readers, [[]] * 4)
@@ -296,7 +303,7 @@ async def test_a_reader_that_calls_holds_the_sender_back():
         await asyncio.sleep(0.002)
         return data
 
-    with connect(slow), connect() as sender, aio.Ring("news") as ring:
+    with connect(slow), connect() as sender, aio.connect("news") as ring:
         sent, messages, task = 0, aiter(ring), create_task(stream())
         for read in range(300):
             equal(int(await ring.call("s", (await anext(messages)).data[:9])), read)
@@ -306,8 +313,8 @@ async def test_a_reader_that_calls_holds_the_sender_back():
 
 @in_loop
 async def test_a_reader_that_never_waits_is_not_evicted():
-    with aio.Ring("news") as ring:
-        program('import dmring\nring = dmring.Ring("news", messages=False)\n'
+    with aio.connect("news") as ring:
+        program('import dmring\nring = dmring.connect("news", messages=False)\n'
                 'for i in range(2000): ring.send(b"%-10000d" % i)')
         messages = aiter(ring)
         for i in range(2000):

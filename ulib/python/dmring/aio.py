@@ -309,8 +309,7 @@ class Ring(Member):
         An exception is logged. The client gets a HandlerError with its text, and with the errno of
         an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
         self._offer(service, Service(service, handler, request))
-        if self._connection.is_lasting:
-            self._connection.serve_self()
+        self._connection.serve_self()
         self._connection.pause(self._paused_requests())
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
@@ -524,4 +523,4 @@ class Ring(Member):
             self._announce(cookie)
 
 
-connect = Ring.connect
+connect = Ring

@@ -60,7 +60,7 @@ class Server(ServerBase):
 
         # The ring counts neither one-way requests nor those that have expired in their handler.
         self.places: Optional[Places] = None
-        if connection.is_lasting and connection.max_requests:
+        if connection.max_requests:
             self.places = Places(partial(asyncio.Semaphore, connection.max_requests),
                                  self._pause_if_full)
 

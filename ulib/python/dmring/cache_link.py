@@ -113,7 +113,7 @@ class Link:
             time.sleep(RESEND_PAUSE)
 
     def _subscribe(self) -> Ring:
-        ring = Ring.connect(self._ring_name, echo=False, lossy=True, backlog=BACKLOG)
+        ring = Ring(self._ring_name, echo=False, lossy=True, backlog=BACKLOG)
         try:
             ring.subscribe(self._topic)
         except BaseException:

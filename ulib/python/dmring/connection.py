@@ -27,7 +27,6 @@ LOST = -errno.ECONNRESET
 DRAINED = -errno.ESHUTDOWN
 DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
 DRAIN_SECONDS = 30
-STOPPED_MS = 5000
 TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
 QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
@@ -75,25 +74,22 @@ class Connection(Resource):
     """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
 
     def __init__(self, name: str, flags: int, process: bool, max_requests: int,
-                 backlog: int = 0) -> None:
+                 backlog: int) -> None:
         opts = ffi.new("struct dmring_opts *", {
-            "size": ffi.sizeof("struct dmring_opts"), "flags": flags | lib.DMRING_INTERRUPT,
+            "size": ffi.sizeof("struct dmring_opts"),
+            "flags": flags | lib.DMRING_LAZY | lib.DMRING_INTERRUPT,
             "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests,
             "backlog": backlog})
         process = private.redirect(opts)
 
         def connect() -> Any:
             handle = ffi.new("struct dmring **")
-            result = lib.dmring_connect(handle, encode_name(name), opts, 0)
-            while result == TIMED_OUT:      # Ring() has no timeout, so it outlasts a stopped daemon
-                result = lib.dmring_connect(handle, encode_name(name), opts, STOPPED_MS)
-            check(result)
+            check(lib.dmring_connect(handle, encode_name(name), opts, 0))
             return handle[0]
 
         self.name = name
         self.is_process = process
         self.max_requests = max_requests
-        self.is_lasting = not flags & lib.DMRING_NO_RECONNECT
         self.follows_fork = True
         self.paused = 0     # DMRING_PAUSE_*
         self._start_in_process()
@@ -263,18 +259,13 @@ class Connection(Resource):
             self.marks.settle(self.accepted())
         raise error
 
-    def _payload(self, data: Data) -> tuple[Any, int]:
-        buffer = as_buffer(data)
-        if not self.is_lasting and len(buffer) > lib.DMRING_DIRECT_MAX:
-            raise OSError(errno.EMSGSIZE, "the request or reply is too large (at most "
-                          f"{lib.DMRING_DIRECT_MAX} bytes); connect() allows 1 MiB")
-        return buffer, len(buffer)
-
     def reply(self, request: Message, data: Data, headers: Headers, timeout_ms: int) -> int:
         """Reply to the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0
-        return int(lib.dmring_reply_with(self.pointer or NULL, request.ref, *self._payload(data),
+
+        data = as_buffer(data)
+        return int(lib.dmring_reply_with(self.pointer or NULL, request.ref, data, len(data),
                                          timeout_ms, encode_headers(headers) if headers else NULL))
 
     def refuse(self, request: Message, error: int, why: str, timeout_ms: int) -> int:
@@ -296,13 +287,13 @@ class Connection(Resource):
         try:
             if self.pointer is None:
                 raise self.failure(-errno.EINVAL)
-            name, payload = encode_name(service), self._payload(data)
+            name, data = encode_name(service), as_buffer(data)
             text = encode_headers(headers) if headers else NULL
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
 
-        call = lib.dmring_call_begin_with(self.pointer or NULL, name, *payload, cookie, flags,
-                                          time_limit(timeout), text)
+        call = lib.dmring_call_begin_with(self.pointer or NULL, name, data, len(data), cookie,
+                                          flags, time_limit(timeout), text)
         if not call:
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import errno
-from typing import Any, Iterable, Optional, TypeVar
+from typing import Any, Iterable, Optional
 
 from dmring import private
 from dmring._lib import ffi, lib
@@ -13,8 +13,6 @@ from dmring.resource import Closing
 from dmring.router import Router
 from dmring.server import Service
 from dmring.subscription import key_of
-
-Self = TypeVar("Self", bound="Member")
 
 
 def _flags(messages: bool, echo: bool, events: bool, lossy: bool, lag_limit: bool) -> int:
@@ -32,19 +30,8 @@ class Member(Closing):
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
                  echo: bool = True, events: bool = False, process: bool = False,
-                 lossy: bool = False, lag_limit: bool = True) -> None:
-        """Attach to a ring once; prefer connect(), which has the same arguments.
-
-        This fails if the ring is missing, and does not survive an eviction or a restart.
-        Requests and replies have at most 60 KiB."""
-        flags = _flags(messages, echo, events, lossy, lag_limit) | lib.DMRING_NO_RECONNECT
-        self._open(Connection(name, flags, process, lib.DMRING_CALLS_MAX), services)
-
-    @classmethod
-    def connect(cls: type[Self], name: str, *, services: Iterable[str] = (), messages: bool = True,
-                echo: bool = True, events: bool = False, process: bool = False,
-                max_requests: Optional[int] = None, lossy: bool = False,
-                backlog: Optional[int] = None, lag_limit: bool = True) -> Self:
+                 max_requests: Optional[int] = None, lossy: bool = False,
+                 backlog: Optional[int] = None, lag_limit: bool = True) -> None:
         """Join a ring, and stay in it through evictions and restarts.
 
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
@@ -66,23 +53,19 @@ class Member(Closing):
         if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
             raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
 
-        flags = _flags(messages, echo, events, lossy, lag_limit) | lib.DMRING_LAZY
-        member = cls.__new__(cls)
-        member._open(Connection(name, flags, process, max_requests or 0, backlog or 0), services)
-        return member
-
-    def _open(self, connection: Connection, services: Iterable[str]) -> None:
-        self._connection = connection
-        self._router = Router(connection)
+        flags = _flags(messages, echo, events, lossy, lag_limit)
+        self._connection = Connection(name, flags, process, max_requests or 0, backlog or 0)
+        self._router = Router(self._connection)
         self._services: dict[str, bool] = {}        # whether each has a handler
         self._handled: dict[int, Service] = {}      # by number, also after withdraw()
+
         try:
             for service in [services] if isinstance(services, str) else services:
                 self._offer(service)
                 self._has_offered = True
             self._start()
         except BaseException:
-            connection.close()
+            self._connection.close()
             raise
         private.note_open(self)
 

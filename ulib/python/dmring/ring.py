@@ -233,20 +233,17 @@ class Ring(Member):
         is_handled = has_handler and dispatcher and dispatcher.pid == os.getpid()
         if not (is_handled or self._readers() - {green.current_task()}):
             return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
-        if dispatcher and not has_handler:      # it would take the call although no reader is free
-            flags |= lib.DMRING_REQUEST_OTHERS
 
         with dispatcher.places.released() if dispatcher else nullcontext():
-            try:
-                return self._call(flags, service, *args)
-            except CallNotExecuted as error:
-                if error.errno != errno.ESRCH:
-                    raise
+            # The dispatcher would take the call although no reader is free, so others come first.
+            if dispatcher and not has_handler:
+                try:
+                    return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
+                except CallNotExecuted as error:
+                    if error.errno != errno.ESRCH:
+                        raise
 
-            # Nor do the readers of Ring() get its own calls, or any member on an older host.
-            with Ring.connect(self._connection.name, messages=False,
-                              process=self._connection.is_process) as other:
-                return other._call(flags, service, *args)
+            return self._call(flags, service, *args)
 
     def _call(self, flags: int, service: str, data: Data, timeout: Optional[float],
               size: Optional[int], headers: Headers, as_message: bool) -> Any:
@@ -526,4 +523,4 @@ class Ring(Member):
         self._connection.check(result)
 
 
-connect = Ring.connect
+connect = Ring

@@ -303,7 +303,7 @@ class Router:
         has_offered: the Ring's own reader gets requests. has_handlers: serve() was called."""
         inbox, kinds = self.inbox, 0
         # A request that is taken before a reader wants it cannot go to another server.
-        if has_offered and self._connection.is_lasting and not has_handlers:
+        if has_offered and not has_handlers:
             if inbox.requests or not inbox.waiters:
                 kinds = REQUESTS if self.feeds else MESSAGES | REQUESTS
 

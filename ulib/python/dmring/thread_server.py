@@ -31,7 +31,7 @@ class Server(ServerBase):
         super().__init__(connection, services)
         self.running = 0
         self._write, self._on_change = write, on_change
-        self._limit = connection.is_lasting and connection.max_requests or THREADS
+        self._limit = connection.max_requests or THREADS
         self.places = Places(partial(threading.Semaphore, self._limit), self._pause_if_full)
         self._pool = Workers(sys.maxsize, start_plain_thread)   # is_full() limits it
 
