@@ -208,8 +208,6 @@ def test_large_requests_and_replies():
         equal(client.call("echo", data, float("inf")), data)
         with fails(errno.EMSGSIZE):
             client.call("echo", data + b"!")
-        with raises(OSError, "size=3"):
-            client.call("echo", "four", size=3)
 
 
 def test_expired_requests_are_skipped():

@@ -17,7 +17,7 @@ from dmring import green
 from dmring._lib import lib
 from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buffer, deadline,
                          encode_headers, failure, milliseconds)
-from dmring.call_errors import CallNotExecuted, CallOutcomeUnknown
+from dmring.call_errors import CallNotExecuted
 from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
                                POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, message_of, post,
                                reply_of, request_flags)
@@ -190,21 +190,19 @@ class Ring(Member):
         connection.check_end()
 
     @overload
-    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
-             size: Optional[int] = ..., *, idempotent: bool = ..., inherit_deadline: bool = ...,
-             one_way: bool = ..., each: bool = ..., headers: Headers = ...,
-             reply: Literal[False] = ...) -> bytes: ...
+    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ..., *,
+             idempotent: bool = ..., inherit_deadline: bool = ..., one_way: bool = ...,
+             each: bool = ..., headers: Headers = ..., reply: Literal[False] = ...) -> bytes: ...
 
     @overload
-    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
-             size: Optional[int] = ..., *, idempotent: bool = ..., inherit_deadline: bool = ...,
-             headers: Headers = ..., reply: Literal[True]) -> Message: ...
+    def call(self, service: str, data: Data = ..., timeout: Optional[float] = ..., *,
+             idempotent: bool = ..., inherit_deadline: bool = ..., headers: Headers = ...,
+             reply: Literal[True]) -> Message: ...
 
-    def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
-             size: Optional[int] = None, *, idempotent: bool = False,
-             inherit_deadline: bool = True, one_way: bool = False, each: bool = False,
-             headers: Headers = None, reply: bool = False) -> Any:
-        """Send a request and return the reply (RPC). A reply over size bytes raises EMSGSIZE.
+    def call(self, service: str, data: Data = b"", timeout: Optional[float] = None, *,
+             idempotent: bool = False, inherit_deadline: bool = True, one_way: bool = False,
+             each: bool = False, headers: Headers = None, reply: bool = False) -> Any:
+        """Send a request and return the reply (RPC).
 
         An idempotent request is repeated if its server dies or the connection is lost.
         An exception from a signal handler, such as KeyboardInterrupt, cancels the call.
@@ -224,8 +222,8 @@ class Ring(Member):
         if one_way:
             self._connection.job_marks.open(self._connection.job_losses() + 1)
         elif service in self._services:
-            return self._call_own(flags, service, data, timeout, size, headers, reply)
-        return self._call(flags, service, data, timeout, size, headers, reply)
+            return self._call_own(flags, service, data, timeout, headers, reply)
+        return self._call(flags, service, data, timeout, headers, reply)
 
     def _call_own(self, flags: int, service: str, *args: Any) -> Any:
         """Call a service that this Ring offers too. Another thread must be there to serve it."""
@@ -246,7 +244,7 @@ class Ring(Member):
             return self._call(flags, service, *args)
 
     def _call(self, flags: int, service: str, data: Data, timeout: Optional[float],
-              size: Optional[int], headers: Headers, as_message: bool) -> Any:
+              headers: Headers, as_message: bool) -> Any:
         cookie = next(self._cookies) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
@@ -254,7 +252,10 @@ class Ring(Member):
             while self._wait(cookie, deadline(LOOK_SECONDS), lib.dmring_call_wait, call):
                 if self._connection.closed and not self._outlasts_close(ring, service, flags):
                     raise self._connection.closed_during_call()
-            self._check_result(call, size)
+
+            self._connection.observe()
+            if call.error:
+                raise self._connection.error_of(call)
             return message_of(call) if as_message else reply_of(call)
         finally:
             if call:
@@ -372,14 +373,6 @@ class Ring(Member):
         self._write(end, self._connection.post, topic, data, encode_headers(headers), numbers)
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
-
-    def _check_result(self, call: Any, size: Optional[int]) -> None:
-        self._connection.observe()
-        if call.error:
-            raise self._connection.error_of(call)
-        if size is not None and call.len > size:
-            raise CallOutcomeUnknown(errno.EMSGSIZE,
-                                     f"the reply has {call.len} bytes, which exceeds size={size}")
 
     def _take(self, timeout_ms: int) -> Any:
         connection = self._connection
