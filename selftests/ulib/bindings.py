@@ -3,6 +3,7 @@
 """Tests of the Python package in process scope: messages, topics, requests, asyncio. KTAP."""
 import asyncio
 import contextlib
+import dataclasses
 import errno
 import io
 import logging
@@ -10,6 +11,8 @@ import os
 import signal
 import sys
 import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "ulib/python"))
@@ -62,10 +65,29 @@ def test_topics() -> None:
         a.unsubscribe(b"\0", prefix=True)
         b.publish(b"\0", b"late")
         data = dmring.Kind.DATA
-        assert [(m.topic, m) for m in iter(lambda: a.next(0), None)] == [
-            ("é".encode(), dmring.Message(data, b"1")),
-            (b"\0\xff\0", dmring.Message(data, b"2345")), (None, dmring.Message(data, b"6"))]
+        assert list(iter(lambda: a.next(0), None)) == [
+            dmring.Message(data, b"1", topic="é".encode()),
+            dmring.Message(data, b"2345", topic=b"\0\xff\0"), dmring.Message(data, b"6")]
         assert [b.next(0), b.next(0)] == [dmring.Message(data, b"6"), None]
+
+
+def test_message_fields() -> None:
+    """a request has each value in its own field; a copy keeps them, and none can be changed"""
+    with dmring.Ring("f", process=True) as server, dmring.Ring("f", process=True) as client, \
+            ThreadPoolExecutor() as pool:
+        number = [server.offer(name) for name in "abc"][-1]
+        began = time.monotonic()
+        call = pool.submit(client.call, "c", "text", 100, headers={"a": "1"})
+        request = server.next()
+        server.reply(request, "")
+        call.result()
+
+    for m in request, dataclasses.replace(request, ref=1):
+        assert type(m) is dmring.Message and m.kind is dmring.Kind.REQUEST and m.ref
+        assert (m.data, m.service, m.error, m.topic) == (b"text", number, 0, None)
+        assert m.headers == {"a": "1"} and began + 99 < m.deadline < time.monotonic() + 101
+    with ktap.raises(AttributeError):
+        request.data = b""
 
 
 def test_requests() -> None:

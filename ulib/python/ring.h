@@ -15,90 +15,64 @@
 
 /* The Python objects that make a message; invariant after bind() */
 static struct {
-	PyObject *new_tuple;
-	PyObject *plain_type;
-	PyObject *topic_type;
-	PyObject *topic_attribute;
-	PyObject *timed_type;
-	PyObject *deadline_attribute;
-	PyObject *headers_type;
-	PyObject *headers_attribute;
+	PyObject *type;
+	PyObject *fields;	/* a tuple of the names of its fields */
 	PyObject *kinds;	/* a tuple, indexed by DMRING_REC_* */
 } maker;
 
-static PyObject *new_message(PyObject *type, const struct dmring_msg *m, PyObject *data)
+/*
+ * Make a Message of the @count @values, and consume them. A NULL among them is an exception.
+ * The constructor of a frozen dataclass would take longer than the rest of a read.
+ */
+static PyObject *new_message(PyObject **values, size_t count)
 {
-	/* With a topic, these two are private to the library. */
-	unsigned int service = type == maker.topic_type ? 0 : m->service;
-	unsigned int flags = type == maker.topic_type ? 0 : m->flags;
-	PyObject *fields, *message;
+	PyObject *message = NULL;
+	size_t i;
 
-	fields = Py_BuildValue("OOKIIiO", PyTuple_GetItem(maker.kinds, m->type), data, m->ref,
-			       service, flags, -m->error, Py_False);
-	if (!fields)
-		return NULL;
+	if (!PyErr_Occurred())
+		message = PyType_GenericAlloc((PyTypeObject *)maker.type, 0);
 
-	message = PyObject_CallFunctionObjArgs(maker.new_tuple, type, fields, NULL);
-	Py_DECREF(fields);
+	for (i = 0; i < count; i++) {
+		PyObject *name = PyTuple_GetItem(maker.fields, i);
+
+		if (message && PyObject_GenericSetAttr(message, name, values[i]))
+			Py_CLEAR(message);
+		Py_XDECREF(values[i]);
+	}
 	return message;
 }
 
-/* A message of @type whose @attribute is @value. This consumes @value, which may be NULL. */
-static PyObject *new_message_with(PyObject *type, const struct dmring_msg *m, PyObject *data,
-				  PyObject *attribute, PyObject *value)
-{
-	PyObject *message = value ? new_message(type, m, data) : NULL;
-
-	if (message && PyObject_SetAttr(message, attribute, value))
-		Py_CLEAR(message);
-
-	Py_XDECREF(value);
-	return message;
-}
-
-/* By the clock of time.monotonic() */
+/* By the clock of time.monotonic(), or None */
 static PyObject *deadline_of(const struct dmring_msg *m)
 {
 	struct timespec now;
+
+	if (m->type != DMRING_REC_REQUEST || m->left_ms < 0)
+		Py_RETURN_NONE;
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	return PyFloat_FromDouble(now.tv_sec + now.tv_nsec / 1e9 + m->left_ms / 1e3);
 }
 
-/* The tuple comes last. It can start the garbage collector, whose finalizers may read. */
-static PyObject *copy_message(const struct dmring_msg *m, PyObject *plain_type)
+/* The Message is allocated last. It can start the garbage collector, whose finalizers may read. */
+static PyObject *copy_message(const struct dmring_msg *m, const char *headers)
 {
-	size_t len;
-	const char *topic = dmring_topic(m, &len);
-	PyObject *data = PyBytes_FromStringAndSize(m->data, m->len);
-	PyObject *message;
+	size_t topic_len;
+	const char *topic = dmring_topic(m, &topic_len);
+	PyObject *values[] = {
+		Py_XNewRef(PyTuple_GetItem(maker.kinds, m->type)),
+		PyBytes_FromStringAndSize(m->data, m->len),
+		PyLong_FromUnsignedLongLong(m->ref),
+		/* With a topic, these two are private to the library. */
+		PyLong_FromUnsignedLong(topic ? 0 : m->service),
+		PyLong_FromUnsignedLong(topic ? 0 : m->flags),
+		PyLong_FromLong(-m->error),
+		topic ? PyBytes_FromStringAndSize(topic, topic_len) : Py_NewRef(Py_None),
+		deadline_of(m),
+		PyBytes_FromString(headers),
+	};
 
-	if (!data)
-		return NULL;
-
-	if (topic)
-		message = new_message_with(maker.topic_type, m, data, maker.topic_attribute,
-					   PyBytes_FromStringAndSize(topic, len));
-	else if (m->type == DMRING_REC_REQUEST && m->left_ms >= 0)
-		message = new_message_with(maker.timed_type, m, data, maker.deadline_attribute,
-					   deadline_of(m));
-	else
-		message = new_message(plain_type, m, data);
-
-	Py_DECREF(data);
-	return message;
-}
-
-static PyObject *copy_with_headers(const struct dmring_msg *m, const char *headers)
-{
-	PyObject *text = PyBytes_FromString(headers);
-	PyObject *message = text ? copy_message(m, maker.headers_type) : NULL;
-
-	if (message && PyObject_SetAttr(message, maker.headers_attribute, text))
-		Py_CLEAR(message);
-
-	Py_XDECREF(text);
-	return message;
+	return new_message(values, Py_ARRAY_LENGTH(values));
 }
 
 /* Returns -1 with an exception. The first header of a name counts, as in dmring_header_get(). */
@@ -134,7 +108,6 @@ static PyObject *ring_parse_headers(PyObject *module, PyObject *text)
 static PyObject *ring_receive(PyObject *module, PyObject *args)
 {
 	const struct dmring_msg *m;
-	const char *headers;
 	PyThreadState *thread;
 	unsigned long address;
 	int timeout_ms, ret;
@@ -149,17 +122,13 @@ static PyObject *ring_receive(PyObject *module, PyObject *args)
 	if (ret)
 		return PyLong_FromLong(ret);
 
-	headers = dmring_headers((struct dmring *)address, m);
-	return *headers ? copy_with_headers(m, headers) : copy_message(m, maker.plain_type);
+	return copy_message(m, dmring_headers((struct dmring *)address, m));
 }
 
-/* bind() takes the members of maker, and keeps them for ever. */
+/* bind() takes the objects of maker, and keeps them for ever. */
 static PyObject *ring_bind(PyObject *module, PyObject *args)
 {
-	if (!PyArg_ParseTuple(args, "OOOOOOOOO", &maker.new_tuple, &maker.plain_type,
-			      &maker.topic_type, &maker.topic_attribute, &maker.timed_type,
-			      &maker.deadline_attribute, &maker.headers_type,
-			      &maker.headers_attribute, &maker.kinds))
+	if (!PyArg_ParseTuple(args, "OOO", &maker.type, &maker.fields, &maker.kinds))
 		return NULL;
 
 	Py_INCREF(args);

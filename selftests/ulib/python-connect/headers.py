@@ -27,7 +27,7 @@ def test_messages_have_headers():
 
     equal([(m.data, m.topic, m.headers) for m in got],
           [(b"1", None, TRACE), (b"2", b"t", LONGEST), (b"3", b"t", {}), (b"4", None, {})])
-    equal(got[0], dmring.Message(dmring.Kind.DATA, b"1"))
+    equal(got[3], dmring.Message(dmring.Kind.DATA, b"4"))
     equal(pickle.loads(pickle.dumps(got[0])).headers, TRACE)
 
 

@@ -38,7 +38,7 @@ class Request(RequestBase):
     async def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
         self._begin_answer()
         try:
-            await self._write(attempt, self._debt.address, *args)
+            await self._write(attempt, self._debt, *args)
         except BaseException:
             self._debt.is_open = True
             raise

@@ -8,6 +8,7 @@ import logging
 import math
 import os
 import time
+from dataclasses import dataclass, field
 from typing import Any, Mapping, NamedTuple, Optional, Union
 
 from dmring import _lib
@@ -38,66 +39,35 @@ class Event(NamedTuple):
     arg2: int
 
 
-class Message(NamedTuple):
-    """A copy of a struct dmring_msg; in a request, ref is the capability for the reply"""
+@dataclass(frozen=True, slots=True)
+class Message:
+    """A copy of a struct dmring_msg. It is immutable, because subscriptions share it.
+
+    ref: in a request, the capability for the reply.
+    service: in a request, the number from offer().
+    topic: None unless the message was sent with publish().
+    deadline: when the client of a request stops waiting, by time.monotonic(); None for never."""
+    # copy_message() in ring.h has these fields in the same order.
     kind: Kind
     data: bytes
     ref: int = 0
     service: int = 0
     flags: int = 0
     error: int = 0
-    own: bool = False
-
-    @property
-    def topic(self) -> Optional[bytes]:
-        """None unless the message was sent with publish()"""
-        return None
-
-    @property
-    def deadline(self) -> Optional[float]:
-        """When the client of a request stops waiting, by time.monotonic(); None for never"""
-        return None
+    topic: Optional[bytes] = None
+    deadline: Optional[float] = None
+    _headers: bytes = field(default=b"", repr=False)
 
     @property
     def headers(self) -> dict[str, str]:
         """A new dict of the sender's headers"""
-        return {}
+        return decode_headers(self._headers)
 
     def event(self) -> Event:
         """Decode a message of kind EVENT"""
         e = ffi.cast("struct dmring_ev *", ffi.from_buffer(self.data))
         text = ffi.string(lib.dmring_event_str(e.what)).decode()
         return Event(text, e.what, e.reason, e.node, e.arg, e.arg2)
-
-
-class HeadersMessage(Message):
-    """May have headers. Their text is outside the tuple, because programs unpack seven fields."""
-    _headers = b""
-
-    @property
-    def headers(self) -> dict[str, str]:
-        return decode_headers(self._headers)
-
-
-class TopicMessage(HeadersMessage):
-    """Keeps the topic outside the tuple too"""
-    _topic: Optional[bytes] = None      # _replace() does not copy it
-
-    @property
-    def topic(self) -> Optional[bytes]:
-        return self._topic
-
-    def __repr__(self) -> str:
-        return f"Message(topic={self._topic!r}, {super().__repr__().partition('(')[2]}"
-
-
-class TimedRequest(HeadersMessage):
-    """A request with a deadline, which is outside the tuple too"""
-    _deadline: Optional[float] = None
-
-    @property
-    def deadline(self) -> Optional[float]:
-        return self._deadline
 
 
 def has_expired(request: Message) -> bool:

@@ -9,13 +9,13 @@ from __future__ import annotations
 import _thread
 import errno
 import threading
-from typing import Any, Optional
+from dataclasses import fields
+from typing import Any, Optional, Protocol
 
 from dmring import _lib, private
 from dmring._lib import ffi, lib
-from dmring.base import (LOG, Data, Headers, HeadersMessage, Kind, Message, TimedRequest,
-                         TopicMessage, as_buffer, check, deadline, encode_headers, encode_name,
-                         failure, refusal_text, time_limit)
+from dmring.base import (LOG, Data, Headers, Kind, Message, as_buffer, check, deadline,
+                         encode_headers, encode_name, failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
 from dmring.marks import Marks
@@ -43,9 +43,19 @@ post = lib.ring_post
 
 lib.ring_add_functions()
 _KINDS = {kind.value: kind for kind in Kind}
-_lib.bind(tuple.__new__, Message, TopicMessage, "_topic", TimedRequest, "_deadline", HeadersMessage,
-          "_headers", tuple(map(_KINDS.get, range(max(Kind) + 1))))
+_lib.bind(Message, tuple(field.name for field in fields(Message)),
+          tuple(map(_KINDS.get, range(max(Kind) + 1))))
 _receive = _lib.receive
+
+
+class Address(Protocol):
+    """What the answer to a request needs of it"""
+
+    @property
+    def kind(self) -> Kind: ...
+
+    @property
+    def ref(self) -> int: ...
 
 
 def reply_of(call: Any) -> bytes:
@@ -56,9 +66,7 @@ def reply_of(call: Any) -> bytes:
 
 def message_of(call: Any) -> Message:
     """Copy the data and the headers of a struct dmring_result"""
-    message = HeadersMessage(REPLY, reply_of(call))
-    message._headers = ffi.string(call.headers)
-    return message
+    return Message(REPLY, reply_of(call), _headers=ffi.string(call.headers))
 
 
 def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
@@ -259,7 +267,7 @@ class Connection(Resource):
             self.marks.settle(self.accepted())
         raise error
 
-    def reply(self, request: Message, data: Data, headers: Headers, timeout_ms: int) -> int:
+    def reply(self, request: Address, data: Data, headers: Headers, timeout_ms: int) -> int:
         """Reply to the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0
@@ -268,7 +276,7 @@ class Connection(Resource):
         return int(lib.dmring_reply_with(self.pointer or NULL, request.ref, data, len(data),
                                          timeout_ms, encode_headers(headers) if headers else NULL))
 
-    def refuse(self, request: Message, error: int, why: str, timeout_ms: int) -> int:
+    def refuse(self, request: Address, error: int, why: str, timeout_ms: int) -> int:
         """Reject the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0

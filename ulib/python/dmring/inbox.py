@@ -23,7 +23,7 @@ Key = tuple[bytes, bool]    # of a subscription: its topic, and whether that is 
 
 
 def _size(message: Message) -> int:
-    return len(message.data) + len(getattr(message, "_headers", b""))
+    return len(message.data) + len(message._headers)
 
 
 class Inbox:

@@ -15,11 +15,12 @@ from dmring.connection import REQUEST, Connection
 
 
 class Debt:
-    """The answer that a server owes. It keeps neither the payload nor the Request alive."""
-    __slots__ = "address", "deadline", "is_open"
+    """The answer that a server owes. This Address keeps no payload and no Request alive."""
+    __slots__ = "ref", "deadline", "is_open"
+    kind = REQUEST
 
     def __init__(self, request: Message) -> None:
-        self.address = Message(REQUEST, b"", request.ref)
+        self.ref = request.ref
         self.deadline = request.deadline or math.inf
         self.is_open = True
 
@@ -56,7 +57,7 @@ class RequestBase:
         self.service = service
         self.deadline = message.deadline
         self.one_way = not message.ref
-        self._headers: bytes = getattr(message, "_headers", b"")
+        self._headers = message._headers
         self._debt = Debt(message)
         self._connection, self._write = connection, write
 
@@ -94,7 +95,7 @@ class Request(RequestBase):
     def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
         self._begin_answer()
         try:
-            self._write(attempt, self._debt.address, *args)
+            self._write(attempt, self._debt, *args)
         except BaseException:
             self._debt.is_open = True
             raise

@@ -348,7 +348,7 @@ class Ring(Member):
         while True:
             seconds = min(end - time.monotonic(), LOOK_SECONDS)
             result = attempt(*args, 0 if yields else milliseconds(seconds))
-            if result not in PENDING:
+            if type(result) is Message or result not in PENDING:    # saves slow comparisons
                 return result
             if seconds <= 0:
                 return TIMED_OUT
@@ -410,12 +410,12 @@ class Ring(Member):
         with self._connection.routing:
             if self._dispatcher:
                 self._dispatcher.accept(result)
-                return result if result in PENDING else DISPATCHED
+                return result if type(result) is int and result in PENDING else DISPATCHED
 
-            if result == -errno.EOVERFLOW:
-                self._router.remember(failure(-errno.EOVERFLOW))
-            elif not isinstance(result, int):
+            if not isinstance(result, int):
                 self._router.remember_message(result)
+            elif result == -errno.EOVERFLOW:
+                self._router.remember(failure(-errno.EOVERFLOW))
             return result
 
     def _take_directly(self, timeout_ms: int) -> Any:

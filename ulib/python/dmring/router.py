@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import errno
 import weakref
+from dataclasses import replace
 from functools import partial
 from itertools import islice
 from typing import Any, Callable, Optional
@@ -218,7 +219,7 @@ class Router:
         if gap and gap.strerror == SKIPPED:     # the size of any other gap is unknown
             data = bytearray(message.data)
             ffi.from_buffer("struct dmring_ev *", data).arg += discarded
-            message = message._replace(data=bytes(data))
+            message = replace(message, data=bytes(data))
 
         self.inbox.put(message)
         if gap:

@@ -52,7 +52,7 @@ class ServerBase:
 
         LOG.error('a request to service "%s" was dropped without an answer; return the reply, or '
                   "call reply() or refuse()", service)
-        refuse = partial(self._connection.refuse, debt.address, errno.EIO, DROPPED, 0)
+        refuse = partial(self._connection.refuse, debt, errno.EIO, DROPPED, 0)
         if refuse() in PENDING:
             _retries.submit(partial(_repeat, refuse))
 
