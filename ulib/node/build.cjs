@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const path = require('node:path');
 
 const SOURCES = ['addon/connection.c', 'addon/exports.c', 'addon/values.c'];
-const LIBRARY = 'dmring >= 1.4';
+const LIBRARY = 'dmring >= 2.0';
 
 /** @type {(problem: string) => never} */
 function fail(problem) {
