@@ -112,14 +112,14 @@ func ExampleConn_Flush() {
 	ctx, conn := context.Background(), connect()
 	defer conn.Close()
 
-	mark := conn.Mark()
+	start := conn.Mark()
 	for _, key := range []string{"a", "b", "c"} {
 		if err := conn.Publish(ctx, "invalidate", []byte(key)); err != nil {
 			log.Fatal(err)
 		}
 	}
 
-	switch err := conn.Flush(ctx, mark); {
+	switch err := conn.Flush(ctx, start); {
 	case err == nil:
 		fmt.Println("every host has all three")
 	case errors.Is(err, dmring.ErrLost):

@@ -311,14 +311,14 @@ func (m *mux) publish(id uint64, topic string, hasTopic bool, data []byte,
 		C.size_t(len(topic)), chars(data), C.size_t(len(data)), headers, C.uint(o.flags)))
 }
 
-type muxMark C.struct_dmring_mux_mark
+type muxPosition C.struct_dmring_mux_mark
 
-func (m *mux) mark() (mark muxMark) {
-	C.dmring_mux_mark(m.c, (*C.struct_dmring_mux_mark)(&mark))
-	return mark
+func (m *mux) position() (position muxPosition) {
+	C.dmring_mux_mark(m.c, (*C.struct_dmring_mux_mark)(&position))
+	return position
 }
 
-func (m *mux) flush(id uint64, since muxMark) (bool, *Error) {
+func (m *mux) flush(id uint64, since muxPosition) (bool, *Error) {
 	return m.check(C.dmring_mux_flush(m.c, C.__u64(id), (*C.struct_dmring_mux_mark)(&since)))
 }
 

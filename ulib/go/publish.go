@@ -39,13 +39,14 @@ func (c *Conn) publish(ctx context.Context, topic string, hasTopic bool, data []
 	})
 }
 
-// A Mark is a point in the sequence of what a connection has sent. The zero Mark is its start.
+// A Mark is a flush position: a place in the sequence of what a connection has sent. The zero Mark
+// is its start.
 type Mark struct {
-	conn  *Conn
-	point muxMark
+	conn     *Conn
+	position muxPosition
 }
 
-// Mark returns the present point. Take it before sending, and pass it to [Conn.Flush] afterwards.
+// Mark returns the present position. Take it before sending, and then pass it to [Conn.Flush].
 func (c *Conn) Mark() Mark {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -53,19 +54,19 @@ func (c *Conn) Mark() Mark {
 	if c.isClosed {
 		return Mark{conn: c}
 	}
-	return Mark{c, c.mux.mark()}
+	return Mark{c, c.mux.position()}
 }
 
-// Flush waits until no failure can lose the messages that any goroutine has sent since the mark.
+// Flush waits until no failure can lose the messages that any goroutine has sent since that Mark.
 // For many messages, that is much faster than [Confirm].
 //
-// It returns [ErrLost] if one of them may be lost, or if a one-way request was lost since the mark.
+// It returns [ErrLost] if one of them may be lost, or if a one-way request was lost since then.
 // Every Flush whose range covers a loss reports it.
 func (c *Conn) Flush(ctx context.Context, since Mark) error {
 	return c.perform(ctx, func(id uint64) (bool, *Error) {
 		if since.conn != nil && since.conn != c {
-			return false, &Error{Errno: syscall.EINVAL, Text: "the mark is from another connection"}
+			return false, &Error{Errno: syscall.EINVAL, Text: "the Mark is from another connection"}
 		}
-		return c.mux.flush(id, since.point)
+		return c.mux.flush(id, since.position)
 	}).in("flush", c.ring)
 }

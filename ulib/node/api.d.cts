@@ -120,10 +120,10 @@ export interface Service extends AsyncDisposable {
 	withdraw(options?: WaitOptions): Promise<void>;
 }
 
-/** A point in the sequence of what a ring has sent */
+/** A flush position: a place in the sequence of what a ring has sent */
 export interface Mark {
 	/**
-	 * Waits until all messages since the mark are confirmed, whoever has sent them.
+	 * Waits until all messages since this position are confirmed, whoever has sent them.
 	 * ECONNRESET: one of them, or a one-way request, may be lost.
 	 */
 	flush(options?: WaitOptions): Promise<void>;

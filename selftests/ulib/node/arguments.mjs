@@ -101,7 +101,8 @@ test('a wrong type rejects with a TypeError', async (rig) => {
 test('no argument crashes the addon, before or after close', async () => {
 	const addon = require(`${TOP}/ulib/node/dmring.node`);
 	const valid = {
-		hasQuorum: [], subscribe: [1, 't', 0], unsubscribe: [1], take: [1], mark: [], cancel: [1],
+		hasQuorum: [], subscribe: [1, 't', 0], unsubscribe: [1], take: [1], position: [],
+		cancel: [1],
 		publish: [1, 't', 'x', '', 0], flush: [1, 0, 0], call: [1, 's', 'x', '', 0, 0],
 		reply: [0n, 'x', ''], refuse: [0n, 5, 'why', 0], setService: ['s', 1], drain: [0],
 	};

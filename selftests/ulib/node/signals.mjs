@@ -10,12 +10,12 @@ const timers = () => process.getActiveResourcesInfo().filter((name) => name === 
 test('a signal or a timeout ends every wait for a missing daemon', async (rig) => {
 	const ring = await rig.connect();
 	const loop = await ring.subscribe('t', { onGap() {} });
-	const mark = ring.mark();
+	const start = ring.mark();
 	const waits = [
 		(options) => connect('news', { ...options, logger: rig.logger }),
 		(options) => ring.waitConnected(options),
 		(options) => ring.publish('t', '', { ...options, confirm: true }),
-		(options) => mark.flush(options),
+		(options) => start.flush(options),
 		(options) => ring.call('s', '', options),
 		(options) => loop.next(options),
 	];

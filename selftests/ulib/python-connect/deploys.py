@@ -24,7 +24,7 @@ JOBS, DEPLOYS, SHARE = 1000, 20, 5
 RINGCTL = f"{ROOT}/ctl/ringctl"
 os.environ.update(PYTHONPATH=f"{ROOT}/ulib/python", LD_LIBRARY_PATH=f"{ROOT}/ulib")
 
-# The backlog must outlast the deploys on a slow machine too. So after its share, a worker is busy
+# The queue must outlast the deploys on a slow machine too. So after its share, a worker is busy
 # with one job until its file "go" exists. Jobs take no time once the file "hurry" exists.
 WORK = f"""
 import itertools, os, signal, time

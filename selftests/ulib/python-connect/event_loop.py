@@ -324,7 +324,7 @@ async def test_a_reader_that_never_waits_is_not_evicted():
 
 
 @in_loop
-async def test_late_workers_share_the_backlog():
+async def test_late_workers_share_the_queue():
     async def work(ring, handler):
         async for request in ring:
             await ring.reply(request, await handler(request.data))
@@ -345,7 +345,7 @@ async def test_late_workers_share_the_backlog():
 
 
 @in_loop
-async def test_a_handler_that_blocks_leaves_the_backlog():
+async def test_a_handler_that_blocks_leaves_the_queue():
     worker = program("""
         import asyncio, time
         from dmring import aio

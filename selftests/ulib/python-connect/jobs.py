@@ -18,7 +18,7 @@ def connect(module=dmring, **options):
     return module.connect("news", messages=False, **options)
 
 
-def test_a_busy_thread_leaves_the_backlog_to_a_late_worker():
+def test_a_busy_thread_leaves_the_queue_to_a_late_worker():
     first, late, go_on = queue.SimpleQueue(), queue.SimpleQueue(), threading.Event()
     with connect(max_requests=1) as busy, connect() as other:
         busy.serve("s", lambda data: first.put(data) or go_on.wait(TIMEOUT) and None)
@@ -35,7 +35,7 @@ def test_a_busy_thread_leaves_the_backlog_to_a_late_worker():
 
 
 @in_loop
-async def test_a_busy_task_leaves_the_backlog_to_a_late_worker():
+async def test_a_busy_task_leaves_the_queue_to_a_late_worker():
     first, late, go_on = [], [], asyncio.Event()
 
     async def block(data):

@@ -166,19 +166,19 @@ static napi_value js_publish(napi_env env, napi_callback_info info)
 	return end(&args, c, ret);
 }
 
-static napi_value js_mark(napi_env env, napi_callback_info info)
+static napi_value js_position(napi_env env, napi_callback_info info)
 {
 	struct args args;
 	struct connection *c = begin(&args, env, info);
-	struct dmring_mux_mark mark = {};
+	struct dmring_mux_mark position = {};
 	napi_value pair = NULL;
 
 	if (!args.error)
-		dmring_mux_mark(c->mux, &mark);
+		dmring_mux_mark(c->mux, &position);
 
 	napi_create_array(env, &pair);
-	napi_set_element(env, pair, 0, dmring_js_number(env, mark.accepted));
-	napi_set_element(env, pair, 1, dmring_js_number(env, mark.one_way_losses));
+	napi_set_element(env, pair, 0, dmring_js_number(env, position.accepted));
+	napi_set_element(env, pair, 1, dmring_js_number(env, position.one_way_losses));
 	return pair;
 }
 
@@ -276,7 +276,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "unsubscribe", .method = js_unsubscribe },
 	{ .utf8name = "take", .method = js_take },
 	{ .utf8name = "publish", .method = js_publish },
-	{ .utf8name = "mark", .method = js_mark },
+	{ .utf8name = "position", .method = js_position },
 	{ .utf8name = "flush", .method = js_flush },
 	{ .utf8name = "call", .method = js_call },
 	{ .utf8name = "cancel", .method = js_cancel },

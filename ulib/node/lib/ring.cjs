@@ -142,7 +142,7 @@ class Ring extends EventEmitter {
 
 	/** @returns {api.Mark} */
 	mark() {
-		const since = native.mark(this.#connection.handle);
+		const since = native.position(this.#connection.handle);
 
 		return { flush: (options = NO_OPTIONS) => this.#flush(since, options) };
 	}

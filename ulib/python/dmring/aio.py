@@ -17,7 +17,7 @@ from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Coro
 from dmring._lib import lib
 from dmring.aio_changes import Changes
 from dmring.aio_loop import Timer, detached
-from dmring.aio_marks import FLUSHER, TaskMarks, calling_task, returns_coroutine
+from dmring.aio_positions import FLUSHER, TaskPositions, calling_task, returns_coroutine
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
@@ -66,9 +66,10 @@ class Ring(Member):
     def _start(self) -> None:
         connection = self._connection
         connection.follows_fork = False
-        connection.marks = TaskMarks(connection.accepted,
-                                     lambda first, last: connection.confirm(first, last, 0) != 0)
-        connection.job_marks = TaskMarks(connection.job_losses, lambda *_: True, stays_open=True)
+        connection.positions = TaskPositions(
+            connection.accepted, lambda first, last: connection.confirm(first, last, 0) != 0)
+        connection.job_positions = TaskPositions(connection.job_losses, lambda *_: True,
+                                                 stays_open=True)
 
         self._loop = asyncio.get_running_loop()
         self._fd = self._connection.check(lib.dmring_read_fd(self._r))
@@ -181,7 +182,7 @@ class Ring(Member):
         headers maps names to values, up to 4 KiB together; see Message.headers."""
         data = as_buffer(data)
         if not confirm:
-            self._mark()
+            self._open_position()
 
         result = TIMED_OUT if confirm or headers or self._changes.last else post(
             self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
@@ -193,7 +194,7 @@ class Ring(Member):
         """Like send(), but only the subscribers of the topic receive the message"""
         topic, data = as_buffer(topic), as_buffer(data)
         if not confirm:
-            self._mark()
+            self._open_position()
 
         result = TIMED_OUT if confirm or headers or self._changes.last else post(
             self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
@@ -262,7 +263,7 @@ class Ring(Member):
 
         if one_way:
             connection = self._connection
-            connection.job_marks.open(connection.job_losses() + 1, asyncio.current_task())
+            connection.job_positions.open(connection.job_losses() + 1, asyncio.current_task())
         elif service in self._services:
             if self._services[service] and self._server.places:
                 async with self._server.places.released():
@@ -384,12 +385,12 @@ class Ring(Member):
             await asyncio.sleep(0)
             self._yield_at = monotonic() + TURN_SECONDS
 
-    def _mark(self) -> None:
+    def _open_position(self) -> None:
         """The current task is about to send."""
-        marks, task = self._connection.marks, asyncio.current_task(self._loop)
-        mark = marks.get()
-        if mark.open_for is not marks.key or mark.owner is not task:
-            marks.open(self._connection.accepted() + 1, task)
+        positions, task = self._connection.positions, asyncio.current_task(self._loop)
+        position = positions.get()
+        if position.open_for is not positions.key or position.owner is not task:
+            positions.open(self._connection.accepted() + 1, task)
 
     async def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
                            confirm: bool, headers: Headers) -> None:

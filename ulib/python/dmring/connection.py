@@ -18,7 +18,7 @@ from dmring.base import (LOG, Data, Headers, Kind, Message, as_buffer, check, de
                          encode_headers, encode_name, failure, refusal_text, time_limit)
 from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
                                 call_error)
-from dmring.marks import Marks
+from dmring.positions import Positions
 from dmring.resource import Resource
 
 TIMED_OUT = -errno.ETIMEDOUT
@@ -112,7 +112,7 @@ class Connection(Resource):
         self.changing: threading.RLock = getattr(_thread, "RLock")()    # subscriptions and services
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
         self._is_lost = False                   # the log says so
-        self.marks, self.job_marks = Marks(), Marks(stays_open=True)
+        self.positions, self.job_positions = Positions(), Positions(stays_open=True)
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
         self.end: Optional[OSError] = None      # why nothing more can be read
 
@@ -237,16 +237,16 @@ class Connection(Resource):
 
     def flush_own(self, last: int, timeout_ms: int) -> int:
         """Like flush(), and report a loss of the caller's messages even if another caller has"""
-        result = self.flush(last, timeout_ms) or self.confirm(self.marks.first_unflushed(last),
-                                                              last, 0)
+        result = (self.flush(last, timeout_ms)
+                  or self.confirm(self.positions.first_unflushed(last), last, 0))
         if result not in (0, LOST):
             return result
 
         error = self.failure(result) if result else None    # settling replaces its message
-        self.marks.settle(last)
+        self.positions.settle(last)
         losses = self.job_losses()
-        if losses and self.job_marks.first_unflushed(losses) <= losses:
-            self.job_marks.settle(losses)
+        if losses and self.job_positions.first_unflushed(losses) <= losses:
+            self.job_positions.settle(losses)
             raise error or OSError(-LOST, "one-way requests may be lost: no server has taken them, "
                                    "or the connection was lost")
         if error:
@@ -264,7 +264,7 @@ class Connection(Resource):
 
         error = self.failure(result)
         if result == LOST:
-            self.marks.settle(self.accepted())
+            self.positions.settle(self.accepted())
         raise error
 
     def reply(self, request: Address, data: Data, headers: Headers, timeout_ms: int) -> int:

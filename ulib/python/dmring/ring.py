@@ -77,9 +77,9 @@ class Ring(Member):
         confirm=True also waits until the message can no longer be lost, like flush().
         headers maps names to values, up to 4 KiB together; see Message.headers."""
         connection, data = self._connection, as_buffer(data)
-        marks = connection.marks
-        if marks.get().open_for is not marks.key and not confirm:
-            marks.open(connection.accepted() + 1)
+        positions = connection.positions
+        if positions.get().open_for is not positions.key and not confirm:
+            positions.open(connection.accepted() + 1)
 
         result = TIMED_OUT if confirm or headers else post(
             connection.pointer or NULL, NULL, 0, data, len(data), 0)
@@ -93,9 +93,9 @@ class Ring(Member):
         if type(topic) is not bytes or type(data) is not bytes:     # saves two calls
             topic, data = as_buffer(topic), as_buffer(data)
 
-        marks = connection.marks
-        if marks.get().open_for is not marks.key and not confirm:
-            marks.open(connection.accepted() + 1)
+        positions = connection.positions
+        if positions.get().open_for is not positions.key and not confirm:
+            positions.open(connection.accepted() + 1)
 
         result = TIMED_OUT if confirm or headers else post(
             connection.pointer or NULL, topic, len(topic), data, len(data), 0)
@@ -220,7 +220,7 @@ class Ring(Member):
             timeout = inherited_timeout(service, timeout)
 
         if one_way:
-            self._connection.job_marks.open(self._connection.job_losses() + 1)
+            self._connection.job_positions.open(self._connection.job_losses() + 1)
         elif service in self._services:
             return self._call_own(flags, service, data, timeout, headers, reply)
         return self._call(flags, service, data, timeout, headers, reply)

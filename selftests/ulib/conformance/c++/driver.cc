@@ -45,7 +45,7 @@ struct connection {
 struct task {
 	std::deque<json> commands;
 	dmr::message request;
-	dmr::mark mark;
+	dmr::mark position;
 	dmr::error last_error{EIO, ""};
 };
 
@@ -66,13 +66,13 @@ static std::shared_ptr<dmr::ring> ring_of(const connection &c)
 	return c.ring;
 }
 
-static std::int64_t new_task(const dmr::message &request, dmr::mark mark = {})
+static std::int64_t new_task(const dmr::message &request, dmr::mark position = {})
 {
 	guard held(lock);
 	const std::int64_t number = tasks.size() + 1;
 
 	tasks[number].request = request;
-	tasks[number].mark = mark;
+	tasks[number].position = position;
 	return number;
 }
 
@@ -299,14 +299,14 @@ struct op {
 
 	void send(dmr::ring &ring, const std::string &data)
 	{
-		const dmr::mark mark = ring.mark();
+		const dmr::mark position = ring.mark();
 
 		if (command.has("topic"))
 			ring.publish(command.bytes("topic"), data, command.timeout(), command.headers());
 		else
 			ring.send(data, command.timeout(), command.headers());
 		if (command.number("confirm"))
-			ring.flush_since(mark, command.timeout());
+			ring.flush_since(position, command.timeout());
 	}
 
 	void publish()
@@ -438,7 +438,7 @@ struct op {
 		std::thread(run_task, number).detach();
 	}
 
-	void flush() { ring_of(c)->flush_since(t.mark, command.timeout()); }
+	void flush() { ring_of(c)->flush_since(t.position, command.timeout()); }
 	void ping() {}
 };
 

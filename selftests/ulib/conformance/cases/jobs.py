@@ -31,7 +31,7 @@ def test_a_large_one_way_request_reaches_each_server(driver):
         equal([server.take(1) for server in servers], [[payload]] * 2)
 
 
-def test_the_backlog_is_shared_and_survives_a_deploy(driver):
+def test_the_queue_is_shared_and_survives_a_deploy(driver):
     sender, old = driver.connect(), driver.connect(max_requests=1)
     jobs = old.serve("s", hold=1)
     for payload in numbers(60):
@@ -39,7 +39,7 @@ def test_the_backlog_is_shared_and_survives_a_deploy(driver):
     sender.close()
     running = jobs.next()
 
-    # A new worker takes the backlog, except for the few jobs that the old one has fetched.
+    # A new worker takes the queued jobs, except for the few that the old one has fetched.
     late = driver.connect(max_requests=1).serve("s")
     done = [running.data, *late.take(55)]
     equal(list(jobs.events), [])

@@ -62,13 +62,13 @@ func (t *task) perform(cmd *command) (object, error) {
 		return nil, cmd.conn().Close()
 	case "begin":
 		begun := newTask(t.ctx)
-		begun.mark = cmd.conn().Mark()
+		begun.position = cmd.conn().Mark()
 		go begun.run()
 		return object{"task": begun.number}, nil
 	case "set":
 		t.ctx = context.WithValue(t.ctx, variableKey{}, cmd.Value)
 	case "flush":
-		return nil, cmd.conn().Flush(ctx, t.mark)
+		return nil, cmd.conn().Flush(ctx, t.position)
 	default:
 		log.Fatalf("unknown command %q", cmd.Op)
 	}

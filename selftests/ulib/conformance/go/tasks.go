@@ -30,7 +30,7 @@ type task struct {
 	number    int
 	commands  chan *command
 	ctx       context.Context
-	mark      dmring.Mark
+	position  dmring.Mark
 	lastError error
 }
 

@@ -180,10 +180,10 @@ const OPERATIONS = {
 	cancel: ({ target }) => objects.get(target).abort(),
 	drain: (command, ring) => ring.drain(limitsOf(command)),
 	close: (command, ring) => ring.close(),
-	flush: (command, ring, result, task) => task.mark.flush(limitsOf(command)),
+	flush: (command, ring, result, task) => task.position.flush(limitsOf(command)),
 
 	begin(command, ring, result) {
-		const task = Object.assign(new Task(), { mark: ring.mark() });
+		const task = Object.assign(new Task(), { position: ring.mark() });
 
 		result.task = task.number;
 		variable.run(undefined, () => task.run());

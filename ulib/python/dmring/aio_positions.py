@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The marks of an aio.Ring, where a task may send or flush on behalf of another.
+"""The flush positions of an aio.Ring, where a task may send or flush on behalf of another.
 
 Nothing says which task waits for which. So if a sender has ended, or another task has flushed for
 it, its loss is reported once to each task that exists then. Each of those may flush in a new task,
@@ -16,7 +16,7 @@ from contextvars import ContextVar
 from typing import Any, Callable, TypeVar
 from weakref import WeakKeyDictionary
 
-from dmring.marks import Mark, Marks
+from dmring.positions import Position, Positions
 
 F = TypeVar("F", bound=Callable[..., Any])
 # The task that has called flush(). Another one may run the coroutine.
@@ -39,7 +39,7 @@ def returns_coroutine(function: F) -> F:
     return function
 
 
-class TaskMarks(Marks):
+class TaskPositions(Positions):
     """Use it only in the event loop.
 
     newest: returns the number of the last message. is_lost: tests a range of numbers."""
@@ -52,7 +52,7 @@ class TaskMarks(Marks):
         # Each of these is the first message that a flush answers for.
         self._for_all = math.inf
         self._for_task: WeakKeyDictionary[Any, float] = WeakKeyDictionary()
-        self._for_heirs: WeakKeyDictionary[Mark, int] = WeakKeyDictionary()
+        self._for_heirs: WeakKeyDictionary[Position, int] = WeakKeyDictionary()
         self._for_new_tasks: list[float] = []
 
     def adopt(self, first: int) -> None:
@@ -98,12 +98,12 @@ class TaskMarks(Marks):
         return self._for_task.get(task, math.inf)
 
     def _first_inherited(self) -> int:
-        mark = self._own()
-        return max(mark.first, self._for_heirs.get(mark, 1))
+        position = self._own()
+        return max(position.first, self._for_heirs.get(position, 1))
 
     def _is_heir(self) -> bool:
-        mark = self._own()
-        return bool(mark.open_for) and mark.owner is not asyncio.current_task()
+        position = self._own()
+        return bool(position.open_for) and position.owner is not asyncio.current_task()
 
     @staticmethod
     def _caller() -> Any:
