@@ -14,14 +14,12 @@ override LDLIBS += -lm
 
 ringctl: $(OBJS) $(LIBCOMMON) $(LIBCORE)
 
-# Version 1.0 installed ringctl in sbin, which comes first in root's PATH.
 install: install-completion
 install-completion:
 	install -D -m 644 ringctl.bash $(call dest,$(COMPLETION))
-	$(RM) $(call dest,$(SBINDIR))/ringctl
 
 uninstall: uninstall-completion
 uninstall-completion:
-	$(RM) $(call dest,$(COMPLETION)) $(call dest,$(SBINDIR))/ringctl
+	$(RM) $(call dest,$(COMPLETION))
 
 .PHONY: install-completion uninstall-completion

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl ports: what the firewall of each host must pass, according to a configuration file */
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/conf/config.h"
 #include "common/proto/functions.h"
@@ -52,48 +49,15 @@ static const char *link_interface(const struct conf_ring *ring)
 	return conf_has_tunnel(ring) ? RINGD_TUNNEL_PREFIX "*" : ring->dev;
 }
 
-static void add_ring(struct json_object *rows, const struct conf_ring *ring, const char *name,
-		     in_port_t port)
+static void add_ring(struct json_object *rows, const struct conf_ring *ring, in_port_t port)
 {
+	const char *name = ring->name;
 	in_port_t tunnel_port = ringd_tunnel_port(port);
 
 	add_rule(rows, name, (struct rule){ "udp", port, ring->dev, "membership", 0 });
 	if (conf_has_tunnel(ring))
 		add_rule(rows, name, (struct rule){ "udp", tunnel_port, NULL, "tunnel", 0 });
 	add_rule(rows, name, (struct rule){ "tcp", port, link_interface(ring), "links", 0 });
-}
-
-/*
- * The control ring uses its own ports only with hosts of protocol version 5. Only a running ringd
- * knows the hosts' versions. Without it, a ring that has run before may have old hosts.
- */
-static bool needs_control_ports(const struct conf_ring *ring)
-{
-	const char *dir = getenv("DMRING_RUN_DIR") ?: RINGD_STATE_DIR;
-	struct json_object *response;
-	char *why, state[PATH_MAX];
-	bool shares;
-
-	if (!ring->functions)
-		return false;
-	if (ringd_request("show", ring->name, 0, &response, &why)) {
-		free(why);
-		snprintf(state, sizeof(state), "%s/%s" CONTROL_SUFFIX ".state", dir, ring->name);
-		return !ring->majority && !access(state, F_OK);
-	}
-	shares = field_flag(response, "shares");
-	json_object_put(response);
-	return !shares;
-}
-
-static void add_port(struct json_object *rows, const struct conf_ring *ring, in_port_t port,
-		     bool with_control)
-{
-	char control[DMRING_NAME_SIZE];
-
-	add_ring(rows, ring, ring->name, port);
-	if (with_control)
-		add_ring(rows, ring, control_name(ring->name, control), ringd_control_port(port));
 }
 
 static in_port_t port_of(const char *text)
@@ -105,14 +69,13 @@ static in_port_t port_of(const char *text)
 static void add_ports(struct json_object *rows, const struct conf_ring *ring)
 {
 	const struct conf_host *h = ring->peers ?: ring->joins;
-	bool with_control = needs_control_ports(ring);
 
 	if (ring->self.text)
-		add_port(rows, ring, port_of(ring->self.text), with_control);
+		add_ring(rows, ring, port_of(ring->self.text));
 	else if (!h)
-		add_port(rows, ring, htons(CONF_DEFAULT_PORT), with_control);
+		add_ring(rows, ring, htons(CONF_DEFAULT_PORT));
 	for (; h && !ring->self.text; h = h->next)
-		add_port(rows, ring, port_of(h->text), with_control);
+		add_ring(rows, ring, port_of(h->text));
 	if (!conf_has_tls(ring))
 		add_rule(rows, ring->name, (struct rule){
 			"tcp", htons(BYPASS_PORT_FIRST), link_interface(ring), "bypass",

@@ -63,7 +63,6 @@ static bool has_value(struct json_object *ring, const char *field, const char *v
 	return !strcmp(json_object_get_string(json_object_object_get(ring, field)) ?: "", value);
 }
 
-/* A module of protocol version 5 reports no "auth". */
 static void extend_ring(struct json_object *ring)
 {
 	if (has_value(ring, "scope", names_scope[DMRING_SCOPE_NETWORK]) &&

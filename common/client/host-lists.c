@@ -182,11 +182,6 @@ static int add_list(struct collector *c, enum survey_list list, size_t budget)
 	struct dump d = { .list = list, .room = budget, .kept = json_object_new_array() };
 	int err = query(c, sources[list].cmd, NLM_F_DUMP, sources[list].object, add_object, &d);
 
-	/* An older kernel has no statistics of services. */
-	if (err == -EOPNOTSUPP && list == SURVEY_SERVICES)
-		err = query(c, DMRING_CMD_SERVICE_GET, NLM_F_DUMP, DMRING_A_SERVICE, add_object,
-			    &d);
-
 	end_dump(&d, budget / 4, c->snapshot);
 	return err;
 }

@@ -184,7 +184,6 @@ void health_add_crash_loop(struct json_object *report, struct json_object *ring,
  * @loaded: the number of those that have the table
  * @waiting: of those that do not have it yet
  * @failed: of those that have failed
- * @legacy: of those with an older library, which do not tell whether they are keepers
  * @keepers: the number of elements in @keeper
  * @keeper: the running keepers
  * @copies: the number of elements in @copy
@@ -196,7 +195,6 @@ struct table_census {
 	unsigned int loaded;
 	unsigned int waiting;
 	unsigned int failed;
-	unsigned int legacy;
 	unsigned int keepers;
 	struct {
 		__u32 node;

@@ -86,7 +86,7 @@ struct service_stats {
 
 /*
  * Returns the array that "ringctl -s -j service show @ring" prints, or NULL after a failure. @ring
- * may be NULL. With an older kernel, no object has "stats". @dump is usually request_dump().
+ * may be NULL. @dump is usually request_dump().
  */
 struct json_object *service_stats_dump(request_dump_fn dump, const char *ring);
 

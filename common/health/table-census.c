@@ -43,7 +43,6 @@ static void count_replica(const struct nlattr *nest, void *arg)
 	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)) &&
 	    !strstr(text, DMT_STATUS_CLIENT)) {
 		++*(loaded ? &c->loaded : &c->waiting);
-		c->legacy += !strstr(text, DMT_STATUS_KEEPER) && !strstr(text, DMT_STATUS_REPLICA);
 		if (strstr(text, DMT_STATUS_REPLICA))
 			add_copy(c, status);
 		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {

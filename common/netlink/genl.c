@@ -154,18 +154,6 @@ int nl_do(struct nlmsghdr *nlh, nl_fn fn, void *arg)
 	return status;
 }
 
-/* An older kernel has no statistics of services. If @nlh asks for them, ask for the rest. */
-static bool fall_back(struct nlmsghdr *nlh, int error)
-{
-	struct genlmsghdr *head = mnl_nlmsg_get_payload(nlh);
-
-	if (error != -EOPNOTSUPP || head->cmd != DMRING_CMD_SERVICE_STATS_GET)
-		return false;
-
-	head->cmd = DMRING_CMD_SERVICE_GET;
-	return true;
-}
-
 int nl_dump(struct nlmsghdr *nlh, nl_fn fn, void (*restart)(void *arg), void *arg)
 {
 	struct nl *nl = NULL;
@@ -178,8 +166,6 @@ int nl_dump(struct nlmsghdr *nlh, nl_fn fn, void (*restart)(void *arg), void *ar
 			return STATUS_FAILED;
 		restart(arg);
 		error = nl_try(nl, nlh, fn, arg);
-		if (fall_back(nlh, error))
-			error = -EINTR;
 	} while (error == -EINTR && ++tries < DUMP_TRIES);
 	if (error)
 		log_error(nl, error);
@@ -197,8 +183,8 @@ static int join_events(struct nl *nl, struct nl *lookup)
 	if (error)
 		return log_error(lookup, error);
 
-	/* The first group needs CAP_NET_ADMIN, and older modules lack it. */
-	if (!admin.group || netlink_join(&nl->link, admin.group))
+	/* The first group needs CAP_NET_ADMIN. */
+	if (netlink_join(&nl->link, admin.group))
 		error = netlink_join(&nl->link, lookup->family.group);
 	/* The controller announces a reloaded module. Its group has the number of its family. */
 	if (!error && !nl->link.is_host)

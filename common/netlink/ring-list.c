@@ -157,23 +157,6 @@ static void add_peer(const struct nlattr *nest, void *rings)
 		rings_add_peer(ring, nest, 0);
 }
 
-/* The module of an earlier release has no reservations. */
-static int read_reservations(struct rings *r)
-{
-	char buf[NL_REQUEST_SIZE];
-	struct nl *nl = nl_open();
-	int err;
-
-	if (!nl)
-		return STATUS_FAILED;
-	request_get(buf, DMRING_CMD_RESERVATION_GET, 0, DMRING_A_RESERVATION, NULL);
-	err = nl_try(nl, (void *)buf, rings_add_reservation, r);
-	nl_close(nl);
-	if (err && err != -EOPNOTSUPP)
-		return log_err("cannot read the reserved service names: %s", strerror(-err));
-	return STATUS_OK;
-}
-
 int rings_read(struct rings *r)
 {
 	char buf[NL_REQUEST_SIZE];
@@ -183,8 +166,14 @@ int rings_read(struct rings *r)
 	status = nl_dump((void *)buf, add_ring, restart_rings, r);
 	if (status)
 		return status;
+
 	request_get(buf, DMRING_CMD_PEER_GET, 0, DMRING_A_PEER, NULL);
-	return nl_dump((void *)buf, add_peer, restart_peers, r) ?: read_reservations(r);
+	status = nl_dump((void *)buf, add_peer, restart_peers, r);
+	if (status)
+		return status;
+
+	request_get(buf, DMRING_CMD_RESERVATION_GET, 0, DMRING_A_RESERVATION, NULL);
+	return nl_do((void *)buf, rings_add_reservation, r);
 }
 
 /* Callers look up the state's name. A state that only a newer module has counts as broken. */

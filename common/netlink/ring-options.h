@@ -61,13 +61,12 @@ struct nlmsghdr;
 
 /*
  * Completes a request to create a ring without "log", so that the largest message fits. The
- * kernel's own default is smaller, because released programs compare rings with it. The request
- * must end with its DMRING_A_RING, in a buffer of NL_REQUEST_SIZE bytes. @hosts is the expected
- * number of hosts, including this one.
+ * kernel's own default is smaller. The request must end with its DMRING_A_RING, in a buffer of
+ * NL_REQUEST_SIZE bytes. @hosts is the expected number of hosts, including this one.
  */
 void ring_options_add_sizes(struct nlmsghdr *nlh, unsigned int hosts);
 
-/* Could the existing ring @nest have been created without "log", by this release or an earlier? */
+/* Could the existing ring @nest have been created without "log", with either default? */
 bool ring_options_has_default_log(const struct nlattr *nest);
 
 /* For out_field.get_sub: the fields of the options on the line @f->bit */

@@ -79,7 +79,7 @@ static bool lacks_stored_rings(struct json_object *report)
 	return path && ringd_count_states(path) > 0;
 }
 
-/* ringd tells only its own user and root, and older versions tell nobody. */
+/* ringd tells only its own user and root. */
 static void check_failures(struct json_object *report, const struct conf *conf, const char *only)
 {
 	const struct subject ringd = { .kind = "program", .name = "ringd" };
@@ -90,7 +90,7 @@ static void check_failures(struct json_object *report, const struct conf *conf, 
 	if (err) {
 		if (err == -EACCES && !conf->first)
 			report_unchecked(report, "missing rings");
-		else if (err != -EINVAL && !only && lacks_stored_rings(report))
+		else if (!only && lacks_stored_rings(report))
 			report_problem(report, &ringd, UNAVAILABLE,
 				       "start ringd; if it is no longer used, delete $DMRING_RUN_DIR/*.state",
 				       "the network rings do not exist: %s", why);

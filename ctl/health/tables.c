@@ -218,7 +218,7 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		check_own_replica(report, s, &census);
 	else if (table_census_awaits_keepers(&census))
 		query_state(report, s);
-	if (!configured && census.loaded && !census.keepers && !census.legacy)
+	if (!configured && census.loaded && !census.keepers)
 		report_notice(report, s->name,
 			      "no keeper stores this table, so a restart can lose commits; to store it on disk, run \"ringctl table keep %s FILE\"",
 			      s->name);
@@ -229,7 +229,7 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 			       "table \"%s\" is not loaded: %s", s->name,
 			       census.waiting ? "its replicas wait for a keeper" :
 			       "it has no replica");
-	else if (configured && !configured->nosync && !census.keepers && !census.legacy)
+	else if (configured && !configured->nosync && !census.keepers)
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
 			       "writes to table \"%s\" fail: no keeper is running in the ring",
 			       s->name);

@@ -15,8 +15,7 @@
 #define MODPROBE	"/sbin/modprobe"
 #define INSMOD		"/sbin/insmod"
 #define RETRY_US	2000
-/* The open tables of release 1.3 wait only 5 s for their ring, so a failure must come earlier. */
-#define IDLE_NS		3000000000LL
+#define IDLE_NS		3000000000LL	/* for the next user of the module to close it */
 
 /* The kernel checks a module's signature and version before it finds the name in use. */
 static int check_accepted(char *file)
@@ -119,7 +118,7 @@ static int unload_and_load(const char **options)
 	return STATUS_OK;
 }
 
-/* An older module may lack the parameter. */
+/* The installed module may lack the parameter. */
 static int restore_parameter(const char *path, const char *value, const char *options)
 {
 	int fd, status = STATUS_OK;

@@ -74,23 +74,12 @@ static void mark_container(const struct nlattr *nest, void *list)
 int namespaces_read(struct namespace **list)
 {
 	char buf[NL_REQUEST_SIZE];
-	struct nl *nl;
-	int err;
 
 	*list = NULL;
 	if (add_files(list))
 		return STATUS_FAILED;
 
-	nl = nl_open();
-	if (!nl)
-		return STATUS_FAILED;
-	err = nl_try(nl, nl_begin(buf, DMRING_CMD_CONTAINER_GET, NLM_F_DUMP), mark_container, list);
-	nl_close(nl);
-
-	/* The module of an earlier release has no containers. */
-	if (err && err != -EOPNOTSUPP)
-		return log_err("cannot list the containers: %s", strerror(-err));
-	return STATUS_OK;
+	return nl_do(nl_begin(buf, DMRING_CMD_CONTAINER_GET, NLM_F_DUMP), mark_container, list);
 }
 
 void namespaces_free(struct namespace *list)

@@ -66,7 +66,7 @@ struct daemons {
 int daemons_find(struct daemons *d);
 int daemons_stop(const struct daemons *d);
 int daemons_start(const struct daemons *d);
-/* Makes the gateways run the installed program. An older one with a table keeps the module. */
+/* Makes the gateways run the installed program. */
 int daemons_renew_gateways(const struct daemons *d);
 
 /*

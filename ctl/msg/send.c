@@ -188,7 +188,7 @@ static int send_one(struct sender *s, const void *data, size_t len, __u64 number
 
 static int send_failed(struct sender *s, int ret)
 {
-	if (ret == -EINVAL || ret == -ENAMETOOLONG || (s->topic && ret == -EOPNOTSUPP))
+	if (ret == -EINVAL || ret == -ENAMETOOLONG)
 		return client_rejected("sending", ret);
 	return client_failed(s->r, "sending", ret);
 }
@@ -217,7 +217,7 @@ static int drain(struct sender *s)
 	return ret;
 }
 
-/* Waits until every host has the messages. A module that is too old cannot tell. */
+/* Waits until every host has the messages. */
 static int confirm(const struct sender *s)
 {
 	__s64 deadline = stop_deadline(OUTAGE_NS);
@@ -233,7 +233,7 @@ static int confirm(const struct sender *s)
 			return log_err("the messages are not confirmed, but may still arrive: %s",
 				       dmring_why());
 	}
-	return ret && ret != -EOPNOTSUPP ? client_rejected("sending", ret) : STATUS_OK;
+	return ret ? client_rejected("sending", ret) : STATUS_OK;
 }
 
 static int send_line(void *arg, const char *line, size_t len, __u64 number)
@@ -328,8 +328,7 @@ static int finish(struct sender *s, int status)
 	if (!status && ret)
 		status = send_failed(s, ret);
 	if (!status && dmring_rejected(s->r))
-		status = log_err("the ring rejected %llu messages%s", (__u64)dmring_rejected(s->r),
-				 s->topic ? "; a host may be too old for topics" : "");
+		status = log_err("the ring rejected %llu messages", (__u64)dmring_rejected(s->r));
 	if (!status)
 		status = confirm(s);
 	return !status && (s->undelivered || s->has_lost) ? STATUS_FAILED : status;

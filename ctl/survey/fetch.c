@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A survey from ringd, or else of this host alone */
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/health/service-stats.h"
@@ -9,7 +8,6 @@
 #include "survey.h"
 
 #define LOCAL_BUDGET	1048576	/* bytes of each list */
-#define UNKNOWN_COMMAND	"invalid request: unknown command"
 
 static struct json_object *failure(const char *error)
 {
@@ -56,8 +54,6 @@ static struct json_object *survey_this_host(const char *ring, unsigned int lists
 
 	if (*field_text(snapshot, "error"))
 		return snapshot;
-	if (!strncmp(why, UNKNOWN_COMMAND, strlen(UNKNOWN_COMMAND)))
-		why = "its ringd is too old to ask the other hosts";
 
 	survey = survey_of(ring, lists, snapshot);
 	if (field_number(snapshot, "node"))

@@ -2,7 +2,7 @@
 /*
  * libdmring: claims on the areas whose idle pages dmring-host discards
  *
- * host/server/trim.c describes the protocol. An older daemon ignores the claims.
+ * host/server/trim.c describes the protocol.
  */
 #include <poll.h>
 

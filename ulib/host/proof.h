@@ -4,7 +4,7 @@
  *
  * A server cannot always inspect its client, for example if the server runs in a container. So root
  * sends its first packet with the server's own PID as the sender. The kernel allows that only with
- * CAP_SYS_ADMIN over a PID namespace that contains the server. Older servers ignore the sender.
+ * CAP_SYS_ADMIN over a PID namespace that contains the server.
  */
 #ifndef DMRING_HOST_PROOF_H
 #define DMRING_HOST_PROOF_H

@@ -7,7 +7,7 @@
  * It then stands for an open /dev/dmring, or carries netlink messages as a netlink socket does.
  * The daemon closes a connection that violates the protocol.
  *
- * This is a released interface: any library from 1.2 on works with any daemon from 1.2 on. So the
+ * This is a released interface: any library from 1.4 on works with any daemon from 1.4 on. So the
  * version, the two structures and the numbers below never change. A new feature is a new operation
  * with a reply, or a new ioctl. An older daemon answers EOPNOTSUPP or ENOTTY and keeps the
  * connection, and the library must then do without. An older daemon ignores a new flag.

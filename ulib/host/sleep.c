@@ -58,7 +58,7 @@ static bool is_plain_wait(struct dmring_host_file *f, const struct dmring_ioc_en
 	return !load_relaxed(&f->user->wake_at) && !may_end_stream(f);
 }
 
-/* If the daemon is too old or descriptors are short, the member does without the socket. */
+/* If descriptors are short, the member does without the socket. */
 static int open_socket(struct dmring_host_file *f, __u64 deadline)
 {
 	struct call open = { .p.op = DMRING_HOST_WAKEUPS, .deadline = deadline };

@@ -111,9 +111,7 @@ static int check_disks(const struct model *m, __u64 version)
 		if (!(k->flags & DMRING_KEEPER_RUNNING))
 			continue;
 		hosts++;
-		/* The oldest keepers store the table, but do not report that. */
-		stored += k->flags & DMRING_KEEPER_LEGACY ||
-			  (k->flags & DMRING_KEEPER_STORED && version + k->lag <= (__u64)now);
+		stored += k->flags & DMRING_KEEPER_STORED && version + k->lag <= (__u64)now;
 		failed += !!k->error;
 		error = error ?: k->error;
 	}

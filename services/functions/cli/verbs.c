@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The commands of ringctl-run. Dispatch, help and completion come from the tables at the end.
- *
- * A function may already have the name of a new "run" verb; see run_rollback().
  */
 #include "common/cli/verb.h"
 #include "common/client/shutdown.h"
@@ -39,8 +37,7 @@ static int run_show(struct args *w)
 
 static int write_definition(struct session *s, struct batch *b, void *definition)
 {
-	g_autofree char *error = definition_check_agents(definition, b->model) ?:
-				 addresses_check(b->model, definition, NULL);
+	g_autofree char *error = addresses_check(b->model, definition, NULL);
 	const struct definition *d = definition;
 
 	if (error)
@@ -147,21 +144,8 @@ static int write_rollback(struct session *s, struct batch *b, void *arg)
 	return status;
 }
 
-/* With "-- COMMAND", this defines a function named "rollback", as earlier releases did. */
 static int run_rollback(struct args *w)
 {
-	int i;
-
-	for (i = 1; i < w->argc; i++) {
-		if (strcmp(w->argv[i], "--"))
-			continue;
-
-		/* verb_run() has copied the ring's name over the verb. */
-		*w->argv-- = (char *)"rollback";
-		w->argc++;
-		return run_define(w);
-	}
-
 	return parse_function(w) ?: args_end(w) ?: session_commit(&session, write_rollback, NULL);
 }
 

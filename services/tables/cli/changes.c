@@ -7,7 +7,6 @@
 #include "verbs.h"
 
 struct reading {
-	enum changes_view view;
 	struct dmring_txn *txn;
 	struct entries *list;
 };
@@ -16,21 +15,19 @@ static int read_entry(const struct dmring_entry *e, void *reading)
 {
 	const struct reading *r = reading;
 	struct dmring_entry change = *e;
-	__s64 ttl = r->view == CHANGES_VALUES ? dmring_txn_ttl(r->txn, e->key, e->key_len) : 0;
+	__s64 ttl = dmring_txn_ttl(r->txn, e->key, e->key_len);
 
 	if (ttl < 0)
 		return ttl;
 	CHANGE_TTL(&change) = ttl;
-	if (r->view == CHANGES_DELETIONS)
-		change = (struct dmring_entry){ .key = e->key, .key_len = e->key_len };
-	if (r->view == CHANGES_DELETIONS || !table_is_lock(e, ttl))
+	if (!table_is_lock(e, ttl))
 		entries_add(r->list, &change);
 	return 0;
 }
 
-int changes_read(const struct table_cmd *c, enum changes_view view, struct entries *list)
+int changes_read(const struct table_cmd *c, struct entries *list)
 {
-	struct reading r = { .view = view, .list = list };
+	struct reading r = { .list = list };
 	int ret = dmring_table_begin(c->table, &r.txn) ?:
 		  dmring_txn_each(r.txn, c->prefix, strlen(c->prefix), read_entry, &r);
 	int status = ret ? table_failed(c, ret) : STATUS_OK;
@@ -142,7 +139,7 @@ int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes)
 		}
 	}
 	if (parts > 1)
-		log_info("too large for one message of this ring; %s in %zu transactions",
-			 c->file ? "imported" : "deleted", parts);
+		log_info("too large for one message of this ring; imported in %zu transactions",
+			 parts);
 	return STATUS_OK;
 }

@@ -33,7 +33,7 @@ static int reject_partial(const struct table_cmd *c)
 static int make_equal(const struct table_cmd *c, const struct entries *new)
 {
 	struct entries old = { 0 }, changes = { 0 };
-	int status = changes_read(c, CHANGES_VALUES, &old);
+	int status = changes_read(c, &old);
 	size_t deleted = changes_find(&old, new, &changes);
 
 	entries_free(&old);

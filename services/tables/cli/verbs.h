@@ -160,13 +160,11 @@ int table_up(const char *path, bool strict);
  */
 #define CHANGE_TTL(e)	((e)->owner)
 
-enum changes_view {
-	CHANGES_VALUES,		/* the entries with their CHANGE_TTL(), except locks */
-	CHANGES_DELETIONS,	/* a deletion of each entry */
-};
-
-/* Appends the entries with c->prefix to @list, in key order. Returns the exit status. */
-int changes_read(const struct table_cmd *c, enum changes_view view, struct entries *list);
+/*
+ * Appends the entries with c->prefix to @list, in key order and with their CHANGE_TTL(). Locks are
+ * omitted. Returns the exit status.
+ */
+int changes_read(const struct table_cmd *c, struct entries *list);
 
 /*
  * Appends what turns @old into @new, which are sorted, to @changes. Each change is conditional on

@@ -60,18 +60,6 @@ int table_del(struct table_cmd *c)
 						    table_timeout_ms(c)));
 }
 
-static int del_one_by_one(const struct table_cmd *c)
-{
-	struct entries keys = { 0 };
-	int status;
-
-	log_info("table %s: a process with an older libdmring has it open, so %s", c->name,
-		 "the deletion is not atomic");
-	status = changes_read(c, CHANGES_DELETIONS, &keys) ?: changes_commit_in_parts(c, &keys);
-	entries_free(&keys);
-	return status ?: report_result(c, dmring_table_sync(c->table, table_timeout_ms(c)));
-}
-
 int table_del_prefix(struct table_cmd *c)
 {
 	__s64 ret;
@@ -85,7 +73,7 @@ int table_del_prefix(struct table_cmd *c)
 	if (ret)
 		return ret;
 	ret = dmring_table_del_prefix(c->table, c->prefix, strlen(c->prefix), table_timeout_ms(c));
-	return ret == -EOPNOTSUPP ? del_one_by_one(c) : report_result(c, ret);
+	return report_result(c, ret);
 }
 
 /*
