@@ -38,8 +38,8 @@ static bool read_line(const char *path, const char *prefix, char to[LINE_SIZE])
 static const char *outdated_program(const char *pid)
 {
 	static const char *const programs[] = {
-		"ringd", "ringd-agent", "ringd-guard", "ringapp", "ringctl", "ringctl-table",
-		"dmring-host", NULL
+		"ringd", "ringd-functions", "ringd-agent", "ringd-guard", "ringapp", "ringctl",
+		"ringctl-table", "dmring-host", NULL
 	};
 	char path[PATH_MAX], exe[PATH_MAX] = "", *name;
 	const char *const *p;
