@@ -4,6 +4,7 @@
 
 #include <json-c/json.h>
 
+#include "common/cli/deadline.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/nanoseconds.h"
@@ -78,7 +79,7 @@ int bootstrap_run(struct args *w)
 		return STATUS_USAGE;
 
 	stop_catch();
-	overdue_watch(stop_deadline(timeout), STATUS_FAILED);
+	deadline_set(stop_deadline(timeout));
 	if (send_order(ring, &p))
 		return STATUS_FAILED;
 	if (!p.exists)

@@ -2,6 +2,7 @@
 /* "ringctl host live" and "ringctl host ready": the probes for orchestrators */
 #include <string.h>
 
+#include "common/cli/deadline.h"
 #include "common/health/probe.h"
 #include "common/util/signals.h"
 #include "ringctl.h"
@@ -39,7 +40,7 @@ int probes_live(struct args *w)
 	if (args_end(w))
 		return STATUS_USAGE;
 
-	overdue_watch(stop_deadline(ATTEMPT_NS), STATUS_FAILED);
+	deadline_set(stop_deadline(ATTEMPT_NS));
 	return probe_live(request_dump, why) ? log_err("not live: %s", why) : STATUS_OK;
 }
 
@@ -53,7 +54,7 @@ int probes_ready(struct args *w)
 		return STATUS_USAGE;
 
 	retry = retry_until(stop_deadline(asked.timeout));
-	overdue_watch(stop_deadline(asked.timeout < 0 ? ATTEMPT_NS : asked.timeout), STATUS_FAILED);
+	deadline_set(stop_deadline(asked.timeout < 0 ? ATTEMPT_NS : asked.timeout));
 	log_set_hook(is_new_message);
 
 	while (probe_ready(request_dump, asked.ring, why))

@@ -10,6 +10,7 @@
 #include <dmring.h>
 #include <linux/dmring_netlink.h>
 
+#include "common/cli/deadline.h"
 #include "common/cli/verb.h"
 #include "common/client/attach.h"
 #include "common/netlink/genl.h"
@@ -197,8 +198,7 @@ static int ring_wait(struct args *w)
 	if (args_ring(w, &wait.name) || args_parse(w, wait_options, &wait))
 		return STATUS_USAGE;
 	stop_catch();
-	wait.deadline = stop_deadline(wait.timeout);
-	overdue_watch(wait.deadline, STATUS_FAILED);
+	wait.deadline = deadline_set(stop_deadline(wait.timeout));
 	do {
 		status = wait_created(&wait) ?: watch_ring(&wait);
 	} while (status == STATUS_DELETED);

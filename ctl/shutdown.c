@@ -17,6 +17,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
+#include "common/cli/deadline.h"
 #include "common/client/attach.h"
 #include "common/client/shutdown.h"
 #include "common/netlink/genl.h"
@@ -187,8 +188,7 @@ static int leave_rings(struct args *w)
 	if (args_parse(w, shutdown_options, &timeout))
 		return STATUS_USAGE;
 	stop_catch();
-	deadline = stop_deadline(timeout);
-	overdue_watch(deadline, STATUS_FAILED);
+	deadline = deadline_set(stop_deadline(timeout));
 	rings = shutdown_list_rings();
 	if (!rings)
 		return STATUS_FAILED;

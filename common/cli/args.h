@@ -171,19 +171,10 @@ bool retry_pause(struct retry *r, const char *why);
 
 /*
  * The timeout in ms for one exchange with another process: the time until @deadline, or @otherwise
- * if there is none. It is at least a second, so that "timeout 0" still gets one answer.
+ * if there is none. Unless dmring-host is stopped, it is at least a second, so that "timeout 0"
+ * still gets one answer.
  */
 int retry_exchange_ms(__s64 deadline, int otherwise);
-
-/*
- * From @deadline on, exit with @status, which is not 0, if dmring-host does not answer. A negative
- * @deadline has no effect. Flush the output first.
- */
-void overdue_watch(__s64 deadline, int status);
-void overdue_cancel(void);
-
-/* Makes another thread call @fn instead of logging the timeout. Call before overdue_watch(). */
-void overdue_set_report(void (*fn)(void));
 
 /*
  * Parsing and resolution of ADDR:PORT values

@@ -4,6 +4,7 @@
 
 #include "common/util/stdout.h"
 #include "args.h"
+#include "deadline.h"
 
 static bool starts_with(const struct args *w, const char *word)
 {
@@ -80,6 +81,7 @@ int dispatch_object(const struct object *objects, struct args *w)
 {
 	const struct object *o;
 	const char *name;
+	int status;
 
 	if (args_require(w, &name, "the object is missing; see \"ringctl help\""))
 		return STATUS_USAGE;
@@ -88,5 +90,8 @@ int dispatch_object(const struct object *objects, struct args *w)
 	if (!o)
 		return args_error(w, "unknown object \"%s\"; see \"ringctl help\"", name);
 
-	return dispatch_arguments(o, w);
+	status = dispatch_arguments(o, w);
+	if (status)
+		deadline_explain_failure();
+	return status;
 }

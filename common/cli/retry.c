@@ -2,6 +2,8 @@
 /* The option "timeout": waiting for a module, a ring or a daemon that is not there yet */
 #include <sys/param.h>
 
+#include <dmring.h>
+
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "args.h"
@@ -32,5 +34,9 @@ int retry_exchange_ms(__s64 deadline, int otherwise)
 {
 	int left = stop_ms_left(deadline);
 
-	return deadline < 0 ? otherwise : MAX(left, EXCHANGE_MIN_MS);
+	if (deadline < 0)
+		return otherwise;
+	if (left >= EXCHANGE_MIN_MS || dmring_host_stopped(dmring_host()))
+		return MAX(left, 1);
+	return EXCHANGE_MIN_MS;
 }

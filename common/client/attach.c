@@ -3,18 +3,20 @@
  * Attaching to a ring, waiting and error reporting for command-line clients
  */
 #include <poll.h>
+#include <sys/param.h>
 
 #include <dmring.h>
 #include <json-c/json.h>
 
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/netlink/format.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "attach.h"
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
-#define STOPPED_MS	5000		/* for a stopped daemon, unless overdue_watch() ends that */
+#define STOPPED_MS	5000		/* the longest attempt to connect to a stopped daemon */
 
 static struct dmring_opts opts_for(__u32 flags)
 {
@@ -41,19 +43,31 @@ static int join_until(typeof(dmring_attach) *join, struct dmring **r, const char
 	return ret ? client_rejected("attaching to the ring", ret) : STATUS_OK;
 }
 
+int client_attach_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
+{
+	struct dmring_opts timed = *opts;
+
+	timed.timeout_ms = deadline_timeout_ms();
+	return dmring_attach(r, name, &timed);
+}
+
 int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 deadline)
 {
 	const struct dmring_opts opts = opts_for(flags);
 
-	return join_until(dmring_attach, r, name, &opts, deadline);
+	return join_until(client_attach_once, r, name, &opts, deadline);
 }
 
 /* The library's own wait would neither print a notice nor see a stop signal. */
 int client_connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts)
 {
-	int ret = dmring_connect(r, name, opts, 0);
+	int ret = dmring_connect(r, name, opts, 0), left;
 
-	return ret == -ETIMEDOUT ? dmring_connect(r, name, opts, STOPPED_MS) : ret;
+	if (ret != -ETIMEDOUT)
+		return ret;
+
+	left = deadline_timeout_ms();
+	return dmring_connect(r, name, opts, left < 0 ? STOPPED_MS : MIN(left, STOPPED_MS));
 }
 
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,

@@ -42,6 +42,9 @@ static inline int client_attach(struct dmring **r, const char *name, __u32 flags
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline);
 
+/* dmring_attach() within the deadline of the command. Returns 0 or -errno. */
+int client_attach_once(struct dmring **r, const char *name, const struct dmring_opts *opts);
+
 /* dmring_connect() that waits only for a slow daemon, not for a missing ring. 0 or -errno. */
 int client_connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/cli/deadline.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
@@ -157,8 +158,7 @@ int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain
 	if (args_ring(w, &d.ring) || args_parse(w, host_drain_options, &d))
 		return STATUS_USAGE;
 	stop_catch();
-	d.deadline = stop_deadline(d.timeout);
-	overdue_watch(d.deadline, STATUS_FAILED);
+	d.deadline = deadline_set(stop_deadline(d.timeout));
 	if (check_member(control_name(d.ring, control), &d, &functions) ||
 	    (functions && move_instances(&d)))
 		return STATUS_FAILED;

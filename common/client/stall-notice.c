@@ -7,6 +7,7 @@
 
 #include <dmring.h>
 
+#include "common/cli/deadline.h"
 #include "common/netlink/format.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
@@ -65,12 +66,7 @@ void stall_notice_check(bool sending)
 
 	/* The next calls may replace the library's message. */
 	snprintf(cause, sizeof(cause), "%s", cause_of_timeout());
-	if (dmring_host_stopped(dmring_host())) {
-		log_info("dmring-host does not answer; is it stopped?");
-		return;
-	}
-
-	if (rings_get_state(NULL, ring, &now))
+	if (deadline_notice_stopped_host() || rings_get_state(NULL, ring, &now))
 		return;
 	if (now.why[0])
 		log_info("ring \"%s\" is %s: %s", ring, names_state[now.state], now.why);

@@ -8,6 +8,7 @@
 
 #include <dmring.h>
 
+#include "common/cli/deadline.h"
 #include "common/netlink/attr.h"
 #include "common/proto/ringd-client.h"
 #include "health.h"
@@ -91,6 +92,7 @@ static bool has_lease(const char *ring)
 {
 	const struct dmring_opts opts = {
 		.size = sizeof(opts), .flags = DMRING_SEND_ONLY | DMRING_UNWILLING,
+		.timeout_ms = deadline_timeout_ms(),
 	};
 	struct dmring *r;
 	int err;
@@ -204,7 +206,7 @@ static struct json_object *list_rings(request_dump_fn dump)
 static int explain_silence(char *why)
 {
 	if (dmring_host_stopped(dmring_host()))
-		return errmsg_set(why, -ETIMEDOUT, "dmring-host does not answer; is it stopped?");
+		return errmsg_set(why, -ETIMEDOUT, HOST_STOPPED);
 	return errmsg_set(why, -ETIMEDOUT, "ringd does not respond");
 }
 

@@ -12,6 +12,7 @@
 
 #include <dmring.h>
 
+#include "common/cli/deadline.h"
 #include "host.h"
 
 #define FNV_PRIME	0x100000001b3ULL
@@ -40,7 +41,7 @@ __u64 host_id(void)
 
 uid_t host_user(void)
 {
-	int fd = dmring_host() ? dmring_netlink_open() : -1;
+	int fd = dmring_host() ? dmring_netlink_open_timeout(deadline_timeout_ms()) : -1;
 	struct ucred peer;
 
 	if (fd < 0)

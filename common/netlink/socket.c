@@ -10,6 +10,7 @@
 #include <dmring.h>
 #include <linux/genetlink.h>
 
+#include "common/cli/deadline.h"
 #include "socket.h"
 #include "ulib/host/protocol.h"
 
@@ -34,6 +35,7 @@ int netlink_open_dmring(struct netlink *n)
 	int fd, err;
 
 	n->is_host = dmring_host();
+	n->has_timed_out = false;
 	if (!n->is_host) {
 		err = netlink_open(n, NETLINK_GENERIC);
 		if (err)
@@ -41,7 +43,7 @@ int netlink_open_dmring(struct netlink *n)
 				 strerror(-err));
 		return err;
 	}
-	fd = dmring_netlink_open();
+	fd = dmring_netlink_open_timeout(deadline_timeout_ms());
 	n->sock = fd < 0 ? NULL : mnl_socket_fdopen(fd);
 	if (n->sock)
 		return 0;
@@ -150,14 +152,29 @@ static ssize_t send_request(struct netlink *n, const struct nlmsghdr *nlh)
 	return mnl_socket_sendto(n->sock, nlh, nlh->nlmsg_len) < 0 ? -errno : 0;
 }
 
-/* The kernel has replied when the request returns. A signal could interrupt the daemon's reply. */
+static int time_out(struct netlink *n)
+{
+	n->has_timed_out = true;
+	snprintf(n->why, sizeof(n->why), "a netlink request to dmring-host has timed out");
+	return -ETIMEDOUT;
+}
+
+static ssize_t receive_from_host(struct netlink *n, void *buf, size_t size)
+{
+	int fd = mnl_socket_get_fd(n->sock), err = deadline_await_reply(fd, -1);
+
+	if (err)
+		return err == -ETIMEDOUT ? time_out(n) : err;
+	return host_result(n, TEMP_FAILURE_RETRY(recv(fd, buf, size, 0)));
+}
+
+/* The kernel has replied when the request returns. */
 static ssize_t receive_reply(struct netlink *n, void *buf, size_t size)
 {
 	ssize_t len;
 
 	if (n->is_host)
-		return host_result(n, TEMP_FAILURE_RETRY(recv(mnl_socket_get_fd(n->sock), buf, size,
-							      0)));
+		return receive_from_host(n, buf, size);
 	len = mnl_socket_recvfrom(n->sock, buf, size);
 	return len < 0 ? -errno : len;
 }
@@ -169,6 +186,9 @@ int netlink_call(struct netlink *n, struct nlmsghdr *nlh, mnl_cb_t cb, void *dat
 	char buf[REPLY_SIZE];
 	ssize_t len;
 	int rc;
+
+	if (n->has_timed_out)
+		return time_out(n);
 
 	nlh->nlmsg_seq = ++n->seq;
 	n->why[0] = '\0';

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Synchronous netlink requests
+ *
+ * Requests to dmring-host can fail with -ETIMEDOUT; see common/cli/deadline.h.
  */
 #ifndef COMMON_NETLINK_SOCKET_H
 #define COMMON_NETLINK_SOCKET_H
@@ -19,12 +21,14 @@
  * struct netlink - a netlink connection; initialize with zeros
  * @sock: NULL while closed
  * @is_host: @sock is a Unix socket to dmring-host, which carries netlink messages
+ * @has_timed_out: the rest of a reply may still arrive, so all further requests fail
  * @seq: sequence number of the last request
  * @why: the kernel's extack error or warning for the last request, or ""
  */
 struct netlink {
 	struct mnl_socket *sock;
 	bool is_host;
+	bool has_timed_out;
 	__u32 seq;
 	char why[256];
 };

@@ -13,6 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/cli/deadline.h"
 #include "common/netlink/host.h"
 #include "common/util/container.h"
 #include "common/util/log.h"
@@ -54,7 +55,7 @@ static int socket_path(struct sockaddr_un *to, const char *name)
 	return len < (int)sizeof(to->sun_path) ? 0 : -ENAMETOOLONG;
 }
 
-/* Root's own socket comes first. Other users cannot open it, and an old ringd does not have it. */
+/* Root's own socket comes first. Other users cannot open it. */
 static int connect_either(int fd, struct sockaddr_un *at, char **why)
 {
 	if (!socket_path(at, RINGD_ROOT_SOCKET) && !connect(fd, (void *)at, sizeof(*at)))
@@ -177,12 +178,15 @@ static int parse(const char *text, size_t len, struct json_object **response)
 	return -EBADMSG;
 }
 
-static int transact(int fd, struct json_object *request, struct json_object **response)
+/* ringd waits for dmring-host, so a stopped daemon silences it too. */
+static int transact(int fd, struct json_object *request, int ms, struct json_object **response)
 {
 	bool is_survey = !strcmp(field_text(request, "do"), "survey");
 	ssize_t len = send_request(fd, request);
 	char *text = NULL;
 
+	if (!len)
+		len = deadline_await_reply(fd, ms);
 	if (!len)
 		len = read_response(fd, &text, is_survey ? RINGD_RESPONSE_MAX : SHORT_MAX);
 	if (!len || len == -EPIPE)
@@ -219,7 +223,7 @@ static int exchange(struct json_object *request, int ms, struct json_object **re
 		fd = connect_socket(ms, why);
 		if (fd < 0)
 			return fd;
-		error = transact(fd, request, response);
+		error = transact(fd, request, ms, response);
 		close(fd);
 	} while (error == -ECONNRESET && ++tries < TRIES);
 	if (error)

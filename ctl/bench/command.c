@@ -3,6 +3,7 @@
  * ringctl bench: the command line, and the sequence of tests
  */
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/util/alloc.h"
 #include "common/util/nanoseconds.h"
 #include "common/util/signals.h"
@@ -73,13 +74,12 @@ static int run_client(const struct bench_options *o)
 	struct bench_client c = { .o = o };
 	int status, err;
 
-	overdue_watch(stop_deadline(o->timeout_ms * NS_PER_MS), STATUS_FAILED);
+	deadline_set(stop_deadline(o->timeout_ms * NS_PER_MS));
 	err = bench_join(&c.r, o->ring, deadline);
 	if (err)
 		return log_err("%s", bench_why(err));
 
 	status = check_size(&c) ?: bench_servers_find(&c, deadline);
-	overdue_cancel();
 	if (!status)
 		status = measure(&c);
 

@@ -13,6 +13,7 @@
 
 #include "common/bench/cpu-clocks.h"
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/client/attach.h"
 #include "common/util/nanoseconds.h"
 #include "bench.h"
@@ -122,7 +123,7 @@ static bool has_name(pid_t pid, const char *name, const void *wanted)
 /* The process ID is 0 if the daemon is in another PID namespace. */
 static int find_daemon(clockid_t *clock)
 {
-	int fd = dmring_netlink_open(), err;
+	int fd = dmring_netlink_open_timeout(deadline_timeout_ms()), err;
 	struct ucred peer;
 
 	if (fd < 0)

@@ -9,6 +9,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
+#include "common/client/attach.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/nanoseconds.h"
 #include "common/util/signals.h"
@@ -61,6 +62,23 @@ static int add_server(const struct dmring_member_status *status, void *client)
 	return 0;
 }
 
+/* On the connection, this would wait for a stopped dmring-host without a limit. */
+static int read_statuses(struct bench_client *c)
+{
+	const struct dmring_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_SEND_ONLY | DMRING_UNWILLING,
+	};
+	struct dmring *r;
+	int ret = client_attach_once(&r, c->o->ring, &opts);
+
+	if (ret)
+		return ret;
+
+	ret = dmring_status_each(r, add_server, c);
+	dmring_detach(r);
+	return ret;
+}
+
 /* Returns 0, or -errno with a message in @why. */
 static int list_servers(struct bench_client *c, char why[ERRMSG_SIZE])
 {
@@ -69,7 +87,7 @@ static int list_servers(struct bench_client *c, char why[ERRMSG_SIZE])
 	int ret;
 
 	c->count = 0;
-	ret = dmring_status_each(c->r, add_server, c);
+	ret = read_statuses(c);
 	if (ret < 0)
 		return errmsg_set(why, ret, "cannot look for servers: %s", bench_why(ret));
 

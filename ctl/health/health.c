@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl health: what is wrong on this host and in its rings, and what to do about it */
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/netlink/host.h"
@@ -52,20 +52,44 @@ static struct json_object *start_report(void)
 	return report;
 }
 
+/* Returns false if dmring-host is stopped. Each further check would only wait for its timeout. */
+static bool check_all(struct json_object *report, const struct conf *conf, const char *only)
+{
+	check_rings(report, conf, only);
+	if (deadline_host_timed_out())
+		return false;
+
+	check_managers(report);
+	if (!wants_metrics)
+		check_programs(report);
+	check_tables(report, conf);
+	check_bootstrap(report);
+	check_functions(report);
+	check_binaries(report);
+	return !deadline_host_timed_out();
+}
+
+static struct json_object *report_stopped_daemon(void)
+{
+	const struct subject daemon = { .kind = "program", .name = "dmring-host" };
+	struct json_object *report = start_report();
+
+	report_problem(report, &daemon, UNAVAILABLE, SEE_PAUSED, "dmring-host does not answer");
+	return report;
+}
+
+/* Returns NULL if dmring-host is stopped, because the findings are then wrong. */
 static struct json_object *run_checks(const char *only)
 {
 	struct json_object *report = start_report();
 	struct conf conf = { 0 };
 
 	read_conf(report, &conf);
-	check_rings(report, &conf, only);
-	check_managers(report);
-	if (!wants_metrics)
-		check_programs(report);
-	check_tables(report, &conf);
-	check_bootstrap(report);
-	check_functions(report);
-	check_binaries(report);
+	if (!check_all(report, &conf, only)) {
+		json_object_put(report);
+		report = NULL;
+	}
+
 	conf_free(&conf);
 	return report;
 }
@@ -76,26 +100,28 @@ static struct json_object *examine(const char *only)
 	struct json_object *report;
 
 	log_set_hook(keep_error);
+	deadline_set(stop_deadline(DAEMON_NS));
 	report = run_checks(only);
 
 	/* A host that was excluded meanwhile would seem to be in the ring without its programs. */
-	if (report_health(report) != HEALTHY && views_have_changed(report)) {
+	if (report && report_health(report) != HEALTHY && views_have_changed(report)) {
 		json_object_put(report);
 		report = run_checks(only);
 	}
 
 	log_set_hook(NULL);
-	return report;
+
+	/* The report has the cause, so stderr need not repeat it. */
+	deadline_set(-1);
+	return report ?: report_stopped_daemon();
 }
 
-/* Frees @report, and returns the exit status. A second caller waits until the process exits. */
-static int print_once(struct json_object *report)
+/* Frees @report, and returns the exit status. */
+static int print_report(struct json_object *report)
 {
-	static pthread_mutex_t printed = PTHREAD_MUTEX_INITIALIZER;
 	/* A collector must keep the metrics, whatever they say. */
 	int status = wants_metrics ? HEALTHY : report_health(report);
 
-	pthread_mutex_lock(&printed);
 	if (wants_metrics)
 		print_metrics(report);
 	else if (cli_flags.json)
@@ -105,16 +131,6 @@ static int print_once(struct json_object *report)
 
 	json_object_put(report);
 	return output_commit() ? UNAVAILABLE : status;
-}
-
-/* The main thread hangs in some request, so its findings are incomplete. */
-static void report_stopped_daemon(void)
-{
-	const struct subject daemon = { .kind = "program", .name = "dmring-host" };
-	struct json_object *report = start_report();
-
-	report_problem(report, &daemon, UNAVAILABLE, SEE_PAUSED, "dmring-host does not answer");
-	_exit(print_once(report));
 }
 
 static int health(struct args *w)
@@ -130,9 +146,7 @@ static int health(struct args *w)
 			return args_error(w, "unexpected argument \"%s\"", word);
 	}
 
-	overdue_set_report(report_stopped_daemon);
-	overdue_watch(stop_deadline(DAEMON_NS), UNAVAILABLE);
-	return print_once(examine(only));
+	return print_report(examine(only));
 }
 
 const struct verb health_verbs[] = {

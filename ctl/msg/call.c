@@ -8,6 +8,7 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/client/attach.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
@@ -85,7 +86,6 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 	if (call->error)
 		return report_error(c, call, number);
 
-	overdue_cancel();
 	stall_notice_reset();
 	if (c->shows_headers)
 		printf("%s\n", call->headers);
@@ -95,7 +95,7 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 static int call_line(void *arg, const char *line, size_t len, __u64 number)
 {
 	struct caller *c = arg;
-	__s64 deadline = stop_deadline(c->timeout);
+	__s64 deadline = deadline_set(stop_deadline(c->timeout));
 	size_t max = DMRING_MSG_MAX - header_space(c->headers);
 	struct dmring_result *call;
 	int status;
@@ -109,9 +109,7 @@ static int call_line(void *arg, const char *line, size_t len, __u64 number)
 	if (!call)
 		return client_failed(c->r, "calling", -ENOMEM);
 
-	overdue_watch(deadline, STATUS_FAILED);
 	status = finish(c, call, number);
-	overdue_cancel();
 	dmring_call_end(call);
 	return status;
 }
@@ -135,11 +133,10 @@ static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 
 	stop_catch();
 	stop_with_reader();
-	overdue_watch(stop_deadline(c->timeout), STATUS_FAILED);
+	deadline_set(stop_deadline(c->timeout));
 	if (client_connect(&c->r, name, DMRING_SEND_ONLY | DMRING_NO_RECONNECT, 0, attach_by))
 		return STATUS_FAILED;
 	l.fd = dmring_fd(c->r);
-	overdue_cancel();
 	status = lines_read(&l, c);
 	dmring_detach(c->r);
 	return !status && c->failed ? STATUS_FAILED : status;

@@ -20,6 +20,7 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/client/attach.h"
 #include "common/util/signals.h"
 #include "msg.h"
@@ -306,7 +307,7 @@ static int limit_wait(struct server *s)
 
 	/* The ring delivers the replies, and passes on unread requests, also after this exit. */
 	if (s->is_draining && !s->jobs && !s->is_drained && dmring_host_stopped(dmring_host())) {
-		log_err("cannot finish the drain: dmring-host does not answer; is it stopped?");
+		log_err("cannot finish the drain: " HOST_STOPPED);
 		return -EINTR;
 	}
 

@@ -28,7 +28,7 @@ static struct dmring_host_file *attach_raw(struct dmring_ioc_attach *args)
 
 	args->abi = DMRING_ABI;
 	strcpy(args->name, "r");
-	ASSERT_EQ(0, dmring_host_open(&f));
+	ASSERT_EQ(0, dmring_host_open(&f, -1));
 	ASSERT_EQ(0, dmring_host_ioctl(f, DMRING_IOC_ATTACH, args));
 	return f;
 }
@@ -98,7 +98,7 @@ static void flood_connections(void)
 static void ask_without_reading(void)
 {
 	struct dmring_host_packet request = { .op = DMRING_HOST_CHANNEL };
-	int i, fd = dmring_host_connect(DMRING_HOST_FILE);
+	int i, fd = dmring_host_connect(DMRING_HOST_FILE, -1);
 
 	for (i = 0; i < 1000 && send(fd, &request, sizeof(request), MSG_NOSIGNAL) > 0; i++)
 		request.op = DMRING_HOST_TOKEN;
@@ -107,7 +107,7 @@ static void ask_without_reading(void)
 
 static void send_garbage(void)
 {
-	int i, fd = dmring_host_connect(random() % 2);
+	int i, fd = dmring_host_connect(random() % 2, -1);
 	char garbage[200];
 
 	for (i = 0; i < (int)sizeof(garbage); i++)
@@ -188,7 +188,7 @@ TEST_F(host, a_lingering_socket_in_a_packet_holds_up_nobody)
 		.msg_iov = &(struct iovec){ &doorbell, sizeof(doorbell) }, .msg_iovlen = 1,
 		.msg_control = &control, .msg_controllen = sizeof(control),
 	};
-	int fd = dmring_host_connect(DMRING_HOST_FILE);
+	int fd = dmring_host_connect(DMRING_HOST_FILE, -1);
 	char path[32];
 	bool is_old;
 	long sent;

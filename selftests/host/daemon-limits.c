@@ -58,7 +58,7 @@ TEST_F(host, a_user_gets_only_its_memory)
 
 static int take_connection(void)
 {
-	int fd = dmring_host_connect(DMRING_HOST_FILE);
+	int fd = dmring_host_connect(DMRING_HOST_FILE, -1);
 
 	return fd < 0 ? fd : 0;
 }

@@ -38,7 +38,7 @@ int rig_open(void)
 
 	if (!dmring_host())
 		return rig_result(open("/dev/dmring", O_RDWR | O_CLOEXEC));
-	return dmring_host_open(&f) ?: remember(f);
+	return dmring_host_open(&f, -1) ?: remember(f);
 }
 
 int rig_file_of(struct dmring *r)

@@ -237,6 +237,8 @@ int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts
 	if (o.max_requests > DMRING_CALLS_MAX)
 		return dmring_fail(-ERANGE, "opts.max_requests is too large (at most %d)",
 				   DMRING_CALLS_MAX);
+	if (o.timeout_ms)
+		return dmring_fail(-EINVAL, "opts.timeout_ms needs dmring_attach()");
 
 	c = aligned_alloc(__alignof__(*c), sizeof(*c));
 	if (!c)

@@ -18,6 +18,14 @@
 #define LATE_NS			20000000	/* for the daemon to report a timeout */
 #define UNKNOWN_OP		0xffff	/* every daemon answers it, and does nothing else */
 #define DETACH_MS		2000	/* after that, closing the connection ends the membership */
+#define DETACH_STOPPED_MS	20	/* the same for a stopped daemon, with f->timeout_ms */
+
+/* Make the request @c, for which the caller has no timeout of its own. */
+static int call_with_timeout(struct dmring_host_file *f, struct call *c)
+{
+	c->give_up_at = deadline_in(f->timeout_ms);
+	return dmring_host_call(f, c);
+}
 
 /*
  * Descriptors for poll(2)
@@ -55,6 +63,7 @@ int dmring_host_poll_fd(struct dmring_host_file *f)
 	if (load_acquire(&f->watch) >= 0)
 		return f->watch;
 
+	c.give_up_at = deadline_in(f->timeout_ms);
 	err = dmring_host_lock(f, &c);
 	if (err)
 		return err;
@@ -154,7 +163,7 @@ void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int
 		c.is_brief = true;
 	}
 
-	if (set_errno(dmring_host_call(f, &c)))
+	if (set_errno(call_with_timeout(f, &c)))
 		return MAP_FAILED;
 	start = map_repeated(c.passed, c.p.len, len, prot);
 	uncancellable(close(c.passed));
@@ -370,13 +379,23 @@ static int read_statuses(struct dmring_host_file *f, struct dmring_ioc_statuses 
 		c.p.buffer = part.statuses;
 		c.p.len = part.count * sizeof(struct dmring_member_status);
 		c.out = (struct iovec){ (void *)(uintptr_t)c.p.buffer, c.p.len };
-		err = dmring_host_call(f, &c);
+		err = call_with_timeout(f, &c);
 		found += part.count;
 	} while (!err && part.count == STATUSES_PER_CALL && found < all->count);
 	memcpy(all->why, part.why, sizeof(all->why));
 	all->next = err ? all->next : part.next;
 	all->count = err ? all->count : found;
 	return err;
+}
+
+static int detach(struct dmring_host_file *f, struct call *c)
+{
+	/* Closing the connection could interrupt a message that counts as accepted. */
+	if (load_relaxed(&f->send_result) != -EINPROGRESS) {
+		c->deadline = deadline_in(DETACH_MS);
+		c->give_up_at = f->timeout_ms < 0 ? 0 : deadline_in(DETACH_STOPPED_MS);
+	}
+	return dmring_host_call(f, c);
 }
 
 static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg)
@@ -395,10 +414,7 @@ static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg
 			return -ENOTCONN;
 		return err;
 	case DMRING_IOC_DETACH:
-		/* Closing the connection could interrupt a message that counts as accepted. */
-		if (load_relaxed(&f->send_result) != -EINPROGRESS)
-			c.deadline = deadline_in(DETACH_MS);
-		return dmring_host_call(f, &c);
+		return detach(f, &c);
 	case DMRING_IOC_ENTER:
 		return enter(f, &c, arg);
 	case DMRING_IOC_SEND:
@@ -412,7 +428,7 @@ static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg
 	case DMRING_IOC_STATUSES:
 		return read_statuses(f, arg);
 	default:
-		return dmring_host_call(f, &c);
+		return call_with_timeout(f, &c);
 	}
 }
 
@@ -425,9 +441,9 @@ int dmring_host_ioctl(struct dmring_host_file *f, unsigned long cmd, void *arg)
  * Opening and closing
  */
 
-int dmring_host_open(struct dmring_host_file **to)
+int dmring_host_open(struct dmring_host_file **to, int timeout_ms)
 {
-	int fd = uncancellable(dmring_host_connect(DMRING_HOST_FILE));
+	int fd = uncancellable(dmring_host_connect(DMRING_HOST_FILE, timeout_ms));
 
 	if (fd < 0)
 		return fd;
@@ -438,8 +454,9 @@ int dmring_host_open(struct dmring_host_file **to)
 	}
 	**to = (struct dmring_host_file){
 		.fd = fd, .lock = PTHREAD_MUTEX_INITIALIZER, .channel = { -1, -1 }, .watch = -1,
-		.wakeups = -1, .alerts = -1,
+		.wakeups = -1, .alerts = -1, .timeout_ms = timeout_ms,
 	};
+	strcpy((*to)->name, dmring_host());	/* it has fitted into a socket address */
 	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(*to)->buffer_size, &(socklen_t){ sizeof(int) });
 	return 0;
 }
@@ -483,7 +500,7 @@ int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach
 		return -EBADF;
 	memcpy(c.p.token, unread.token, sizeof(c.p.token));
 	c.p.flags = DMRING_HOST_BY_TOKEN;
-	err = dmring_host_open(&own);
+	err = dmring_host_open(&own, -1);
 	if (err)
 		return err;
 	err = dmring_host_call(own, &c);

@@ -43,14 +43,6 @@ static int socket_error(struct dmring_host_file *f)
 	return errno == EPIPE || errno == ECONNRESET ? dmring_host_ended(f) : -errno;
 }
 
-static int await(int fd, short events, __u64 deadline)
-{
-	struct pollfd socket = { .fd = fd, .events = events };
-	int ready = TEMP_FAILURE_RETRY(poll(&socket, 1, left_ms(deadline)));
-
-	return ready < 0 ? -errno : ready ? 0 : -ETIMEDOUT;
-}
-
 /*
  * Requests without a reply
  */
@@ -130,7 +122,8 @@ int dmring_host_send(struct dmring_host_file *f, int fd, struct call *c)
 	int err = 0;
 
 	while (!err && sendmsg(fd, &msg, SEND_FLAGS) < 0)
-		err = errno == EAGAIN ? await(fd, POLLOUT, c->deadline) : socket_error(f);
+		err = errno == EAGAIN ? dmring_host_await(f->name, fd, POLLOUT, c) :
+					socket_error(f);
 	return err;
 }
 
@@ -168,8 +161,9 @@ static int read_late_reply(struct dmring_host_file *f)
 /* Wait until the daemon has dealt with whatever made an earlier call fail. */
 static int catch_up(struct dmring_host_file *f, const struct call *c)
 {
-	__u64 deadline = c->is_brief ? now_ns() : c->deadline;
-	int err = await(f->fd, f->owes_reply ? POLLIN : POLLOUT, deadline);
+	const struct call at_once = { .deadline = now_ns() };
+	int err = dmring_host_await(f->name, f->fd, f->owes_reply ? POLLIN : POLLOUT,
+				    c->is_brief ? &at_once : c);
 
 	if (err)
 		return err;
@@ -213,7 +207,7 @@ int dmring_host_lock(struct dmring_host_file *f, const struct call *c)
 
 int dmring_host_await_reply(struct dmring_host_file *f, struct call *c)
 {
-	if (!c->deadline || !await(f->fd, POLLIN, c->deadline))
+	if (!(c->deadline || c->give_up_at) || !dmring_host_await(f->name, f->fd, POLLIN, c))
 		return dmring_host_receive(f, f->fd, c, 0);
 
 	c->is_abandoned = true;

@@ -24,8 +24,9 @@
  * @p: the packet; @arg and @out follow it in the reply
  * @passed: the descriptor that came with the reply, or -1
  * @deadline: when the call fails with -ETIMEDOUT (ns), 0 for never
+ * @give_up_at: from then on, it also fails so if the daemon is stopped (ns); 0 for never
  * @is_brief: the caller must not block, so fail at once if the daemon is known to be late
- * @is_abandoned: the deadline has passed after the request was sent. The daemon still executes it
+ * @is_abandoned: the call has timed out after the request was sent. The daemon still executes it
  */
 struct call {
 	struct dmring_host_packet p;
@@ -33,9 +34,13 @@ struct call {
 	struct iovec out;
 	int passed;
 	__u64 deadline;
+	__u64 give_up_at;
 	bool is_brief;
 	bool is_abandoned;
 };
+
+/* probe.c: wait for @events on @fd, a connection to the daemon @name, within the limits of @c. */
+int dmring_host_await(const char *name, int fd, short events, const struct call *c);
 
 /* The daemon has ended: make the kernel page say "detached". Returns -ENOTCONN. */
 int dmring_host_ended(struct dmring_host_file *f);

@@ -12,6 +12,7 @@
 #include "packets.h"
 
 #define LOOK_MS		10
+#define CHECK_MS	20	/* between the checks of a wait */
 #define SILENT_MS	500
 #define BUSY_MS		5000	/* it may be in an endless loop */
 
@@ -64,7 +65,7 @@ static bool is_stopped(const char *name)
 		return false;
 
 	if (connect(fd, (struct sockaddr *)&address, len)) {
-		stopped = errno == EAGAIN;	/* its backlog is full */
+		stopped = errno == EAGAIN;	/* its listen queue is full */
 	} else {
 		shutdown(fd, SHUT_WR);
 		stopped = !await_answer(fd);
@@ -77,4 +78,30 @@ static bool is_stopped(const char *name)
 int dmring_host_stopped(const char *host)
 {
 	return host && *host && uncancellable(is_stopped(host));
+}
+
+static int poll_until(int fd, short events, __u64 deadline)
+{
+	struct pollfd socket = { .fd = fd, .events = events };
+	int ready = TEMP_FAILURE_RETRY(poll(&socket, 1, left_ms(deadline)));
+
+	return ready < 0 ? -errno : ready ? 0 : -ETIMEDOUT;
+}
+
+int dmring_host_await(const char *name, int fd, short events, const struct call *c)
+{
+	__u64 check_at = c->give_up_at;
+
+	while (check_at && (!c->deadline || check_at < c->deadline)) {
+		int err = poll_until(fd, events, check_at);
+
+		if (err != -ETIMEDOUT)
+			return err;
+
+		/* The event may occur during the check. */
+		if (dmring_host_stopped(name))
+			return poll_until(fd, events, now_ns());
+		check_at = deadline_in(CHECK_MS);
+	}
+	return poll_until(fd, events, c->deadline);
 }

@@ -8,10 +8,12 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "../internal.h"
@@ -83,16 +85,22 @@ static int open_device(struct dmring_slot *s, const char *device)
 }
 
 /* The daemon is used only if the environment names it, never because the device is missing. */
-static int open_slot(struct dmring_slot *s, const char *device)
+static int open_slot(struct dmring_slot *s, const struct dmring_opts *o)
 {
 	int ret;
 
-	if (device || !dmring_host())
-		return open_device(s, device ?: DEFAULT_DEVICE);
-	ret = dmring_host_open(&s->host);
+	if (o->device || !dmring_host())
+		return open_device(s, o->device ?: DEFAULT_DEVICE);
+
+	ret = dmring_host_open(&s->host, o->timeout_ms > 0 ? MIN(o->timeout_ms, INT_MAX) : -1);
 	if (!ret)
 		s->fd = s->host->fd;
 	return ret;
+}
+
+static const char *describe(const struct dmring_slot *s, int err)
+{
+	return s->host ? dmring_host_strerror(err) : dmring_strerror(err);
 }
 
 static int attach(struct dmring_slot *s)
@@ -128,8 +136,7 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 		return 0;
 	a->why[sizeof(a->why) - 1] = '\0';
 	if (!a->why[0])
-		return dmring_fail(err, "cannot attach to ring \"%s\": %s", name,
-				   dmring_strerror(err));
+		return dmring_fail(err, "cannot attach to ring \"%s\": %s", name, describe(s, err));
 	if (err == -ENOENT && !s->host)
 		return dmring_fail(err,
 				   "%s; each network namespace has its own rings (see \"ringctl container add\")",
@@ -148,7 +155,7 @@ static void *map_area(struct dmring_slot *s, const char *what, __u64 offset,
 	if (p != MAP_FAILED)
 		return p;
 	dmring_fail(-err, "cannot map the %s of ring \"%s\": %s", what, s->a.name,
-		    dmring_strerror(err));
+		    describe(s, -err));
 	errno = err;
 	return NULL;
 }
@@ -210,7 +217,7 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 	int ret;
 
 	memset(s, 0, sizeof(*s));
-	ret = open_slot(s, o->device);
+	ret = open_slot(s, o);
 	if (ret)
 		return ret;
 	ret = ioctl_attach(s, name, o);

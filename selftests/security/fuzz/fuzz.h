@@ -43,11 +43,13 @@ static inline __attribute__((noreturn)) void fuzz_fail(const char *file, int lin
 #pragma weak dmring_host_attach_other
 #pragma weak dmring_host_stopped
 #pragma weak dmring_netlink_open
+#pragma weak dmring_netlink_open_timeout
 struct dmring_ioc_attach;
 const char *dmring_host(void) { return NULL; }
 int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach *args) { abort(); }
 int dmring_host_stopped(const char *host) { return 0; }
 int dmring_netlink_open(void) { return dup(STDERR_FILENO); }
+int dmring_netlink_open_timeout(int timeout_ms) { return dmring_netlink_open(); }
 
 /* The unread part of an input. After its end, numbers are 0 and strings are empty. */
 struct fuzz_input {

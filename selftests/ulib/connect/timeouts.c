@@ -182,6 +182,32 @@ TEST_F(timeouts, a_connection_begins_and_ends_with_the_daemon_stopped)
 	ASSERT_OK(EXPECT_IN_TIME(dmring_detach(r)));
 }
 
+TEST_F(timeouts, a_member_begins_and_ends_with_the_daemon_stopped)
+{
+	const struct dmring_opts opts = { .size = sizeof(opts), .timeout_ms = TIMEOUT_MS };
+	struct dmring_position position;
+	struct dmring *r, *other;
+
+	EXPECT_EQ(-EINVAL, dmring_connect(&other, ring, &opts, 0));
+	ASSERT_OK(dmring_attach(&r, ring, &opts));
+
+	signal_daemon(SIGSTOP);
+	EXPECT_TIMEOUT(dmring_attach(&other, ring, &opts));
+	EXPECT_NE(NULL, strstr(dmring_why(), "does not answer"));
+	EXPECT_TIMEOUT(dmring_fd(r));
+	EXPECT_TIMEOUT(dmring_netlink_open_timeout(TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_subscribe(r, "t", 1, 0));
+	EXPECT_TIMEOUT(dmring_position_get(r, 0, &position));
+
+	/* The late reply is not taken for that of the next request. */
+	signal_daemon(SIGCONT);
+	EXPECT_EQ(-ENOENT, dmring_unsubscribe(r, "other", 5, 0));
+	EXPECT_LE(0, dmring_fd(r));
+
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(EXPECT_IN_TIME(dmring_detach(r)));
+}
+
 TEST_F(timeouts, a_call_ends_while_another_thread_reads)
 {
 	struct dmring *r = connection(SERVES("echo"));

@@ -58,7 +58,7 @@ static int check_function(const struct session *s)
 	return STATUS_OK;
 }
 
-#define ATTACH_MS	5000	/* for dmring-host, unless overdue_watch() ends that */
+#define ATTACH_MS	5000	/* the longest attempt to reach dmring-host */
 
 static int open_table(struct session *s)
 {
@@ -67,7 +67,9 @@ static int open_table(struct session *s)
 	int err;
 
 	do {
-		err = dmring_table_open(&s->model.table, s->control, &opts, ATTACH_MS);
+		int left = stop_ms_left(s->deadline);
+
+		err = dmring_table_open(&s->model.table, s->control, &opts, MIN(left, ATTACH_MS));
 	} while ((client_ring_is_missing(err) || err == -ETIMEDOUT) &&
 		 retry_pause(&retry, dmring_why()));
 	return err;

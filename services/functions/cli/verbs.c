@@ -2,6 +2,7 @@
 /*
  * The commands of ringctl-run. Dispatch, help and completion come from the tables at the end.
  */
+#include "common/cli/deadline.h"
 #include "common/cli/verb.h"
 #include "common/client/shutdown.h"
 #include "common/proto/functions.h"
@@ -103,8 +104,7 @@ static int run_wait(struct args *w)
 		session.function = args_next(w);
 	if (args_parse(w, wait_options, &timeout))
 		return STATUS_USAGE;
-	session.deadline = stop_deadline(timeout);
-	overdue_watch(session.deadline, STATUS_FAILED);
+	session.deadline = deadline_set(stop_deadline(timeout));
 	return session_open(&session) ?: wait_until_steady(&session);
 }
 
@@ -217,8 +217,7 @@ static int run_shutdown(struct args *w)
 	/* The stop of the host waits for this command. */
 	log_queue_start();
 	stop_catch();
-	overdue_watch(stop_deadline(timeout), STATUS_FAILED);
-	return shutdown_move_instances(stop_deadline(timeout));
+	return shutdown_move_instances(deadline_set(stop_deadline(timeout)));
 }
 
 static int run_health(struct args *w)

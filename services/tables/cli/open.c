@@ -23,6 +23,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
+#include "common/cli/deadline.h"
 #include "common/client/attach.h"
 #include "common/conf/config.h"
 #include "common/netlink/host.h"
@@ -52,9 +53,9 @@ int table_status(const struct table_cmd *c, enum table_status status)
 	return c->exitcodes ? (int)status : STATUS_FAILED;
 }
 
-void table_watch_overdue(const struct table_cmd *c)
+__s64 table_begin_wait(const struct table_cmd *c)
 {
-	overdue_watch(stop_deadline(c->timeout), table_status(c, TABLE_UNAVAILABLE));
+	return deadline_set(stop_deadline(c->timeout));
 }
 
 static int status_of(const struct table_cmd *c, int ret)
@@ -92,7 +93,7 @@ void table_notice_no_quorum(const char *name)
 	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
 	struct dmring *ring;
 
-	if (dmring_attach(&ring, name, &opts))
+	if (client_attach_once(&ring, name, &opts))
 		return;
 	if (dmring_quorum_get(ring, NULL) == -ENOLINK)
 		log_info("table %s: this host has no quorum; waiting", name);
@@ -133,16 +134,14 @@ static int open_once(struct table_cmd *c, __u32 flags, int timeout_ms)
 /* @needs_replica: the command cannot create the table */
 static int try_open(struct table_cmd *c, __u32 flags, bool needs_replica)
 {
-	__s64 deadline = stop_deadline(c->timeout);
+	__s64 deadline = table_begin_wait(c);
 	struct retry retry = retry_until(c->patient ? deadline : -1);
 	int ret;
 
-	table_watch_overdue(c);
 	do {
 		ret = open_once(c, flags, stop_ms_left(deadline));
 	} while ((client_ring_is_missing(ret) || (ret == -ESRCH && needs_replica)) &&
 		 retry_pause(&retry, dmring_why()));
-	overdue_cancel();
 	return ret;
 }
 
@@ -155,15 +154,8 @@ int table_open(struct table_cmd *c, __u32 flags)
 
 int table_close(struct table_cmd *c, int status)
 {
-	if (!c->table)
-		return status;
-
-	if (status) {
-		output_flush();
-		overdue_watch(stop_deadline(0), status);
-	}
-	dmring_table_close(c->table);
-	overdue_cancel();
+	if (c->table)
+		dmring_table_close(c->table);
 	return status;
 }
 
@@ -180,21 +172,8 @@ static bool should_be_kept(const char *name)
 	return kept;
 }
 
-static int read_rings(const struct table_cmd *c, struct rings *rings)
+static void describe_hosts(const struct ring *ring, struct table_hosts *hosts)
 {
-	int status;
-
-	table_watch_overdue(c);
-	status = rings_read(rings);
-	overdue_cancel();
-	return status;
-}
-
-int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
-{
-	struct rings rings = { 0 };
-	int status = read_rings(c, &rings);
-	const struct ring *ring = status ? NULL : rings_find(&rings, c->name);
 	const struct nlattr *in_view = ring ? attr_find(ring->nest, DMRING_A_RING_HOSTS) : NULL;
 	const struct nlattr *scope = ring ? attr_find(ring->nest, DMRING_A_RING_SCOPE) : NULL;
 	const struct peer *peer;
@@ -204,8 +183,20 @@ int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
 	for (peer = in_view ? ring->peers : NULL; peer; peer = peer->next)
 		peers++;
 	hosts->incomplete = peers && peers >= mnl_attr_get_u32(in_view);
+}
+
+int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
+{
+	struct rings rings = { 0 };
+	int status;
+
+	table_begin_wait(c);
+	status = rings_read(&rings);
+	if (!status)
+		describe_hosts(rings_find(&rings, c->name), hosts);
 	rings_free(&rings);
-	return status;
+
+	return status && deadline_host_timed_out() ? table_status(c, TABLE_UNAVAILABLE) : status;
 }
 
 /* Create no table while a host is absent: the new table would replace the one on that host. */

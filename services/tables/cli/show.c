@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "common/cli/deadline.h"
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
@@ -104,14 +105,19 @@ static int examine(struct table_cmd *c, struct json_object *state)
  */
 int table_show(struct table_cmd *c)
 {
-	struct json_object *state = json_object_new_object();
 	struct table_census census;
+	struct json_object *state;
 	int status;
 
-	table_watch_overdue(c);
+	table_begin_wait(c);
 	take_census(c->name, &census);
+	if (deadline_host_timed_out())
+		return table_status(c, TABLE_UNAVAILABLE);
+
 	if (table_census_awaits_keepers(&census) && !c->patient)
 		c->timeout = TABLE_EXPLAIN_MS * 1000000LL;
+
+	state = json_object_new_object();
 	field_set_text(state, "table", c->name);
 	status = examine(c, state);
 	if (status)

@@ -87,6 +87,8 @@ extern const struct verb table_verbs[];
 /* open.c */
 int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts);
 int table_timeout_ms(const struct table_cmd *c);
+/* Sets the deadline of the command for its next wait, and returns it. */
+__s64 table_begin_wait(const struct table_cmd *c);
 /* The exit status for @status */
 int table_status(const struct table_cmd *c, enum table_status status);
 /* Logs why a library call failed with @ret. */
@@ -94,8 +96,6 @@ int table_failed(const struct table_cmd *c, int ret);
 /* Logs that a command is waiting because this host has no quorum, if that is so. */
 void table_notice_no_quorum(const char *name);
 int table_open(struct table_cmd *c, __u32 flags);
-/* Calls overdue_watch() with the command's timeout. table_open() ends that. */
-void table_watch_overdue(const struct table_cmd *c);
 /* Closes the table if it is open, and returns @status. */
 int table_close(struct table_cmd *c, int status);
 /* Creates the table if necessary, and ensures that a replica outlives this process. */
