@@ -126,8 +126,10 @@ t_libraries() {
 	succeeds ctl send r topic chat.lobby <<<'bob: hi'
 	expect_output c++ '^bob: hi$'
 	kill_member KILL host1
-	report_end upper asyncio python recv monitor
-	exits 1 upper
+	report_end upper recv monitor
+	expect_output asyncio "$ENDED|$NOT_RUNNING"
+	expect_output python "$ENDED|$NOT_RUNNING"
+	exits 1 upper asyncio python
 	expect_output status "$ENDED|$NOT_RUNNING"
 	refused 1 "$NOT_RUNNING" as_user hello r
 	refused 1 "$NOT_RUNNING" ctl recv r
