@@ -38,6 +38,7 @@ def commit():
 def read():
     """A gap raises an error, and so does the loss of the quorum."""
     with dmring.Ring("fleet") as ring:
+        ring.wait_connected()
         say("attached", 0)
         for message in ring:
             say("received", 0, message.data.decode())
