@@ -51,8 +51,7 @@ TEST(conflicts)
 	assert_contains(mock_write_file("a.conf", "run r a address 192.0.2.9/24 -- x\n"
 					"run r b address 192.0.2.9/25 -- x"),
 			"\"a\" in a.conf:1 has the same address");
-	check_file("run r a address 192.0.2.9/24 -- x", "host 1 () is too old");
-	mock_put(KEY_HOST "1", "{\"format\":2,\"addresses\":[\"192.0.2.1\"]}");
+	mock_put(KEY_HOST "1", "{\"addresses\":[\"192.0.2.1\"]}");
 	check_file("run r a address 192.0.2.1/24 -- x", "configured on host 1");
 
 	/* The update of "typed" may still be rolled back. */
@@ -69,29 +68,6 @@ TEST(conflicts)
 	mock_commit(b);
 	check_file("run r b address 192.0.2.8/24 -- x", NULL);
 	mock_write_file("a.conf", NULL);
-}
-
-/* Agents of 488c9bd exit if the format is not 1. They must never see an address. */
-TEST(format_follows_addresses)
-{
-	struct batch stale;
-
-	mock_reset(1);
-	ASSERT_EQ(mock_update_format(), 1);
-	mock_define("a address 192.0.2.9/24 -- x");
-	ASSERT_EQ(model_entry(&mock.model, KEY_FORMAT)->format.version, 2);
-	mock_settle();
-	mock_define("a -- x");
-	ASSERT_EQ(mock_update_format(), 2);
-	mock_settle();
-
-	stale = *mock_begin();
-	batch_update_format(&stale);
-	mock_define("b address 192.0.2.9/24 -- x");
-	ASSERT_EQ(dmring_table_commit(stale.txn, -1), -EAGAIN);
-	mock_define("b -- x");
-	mock_settle();
-	ASSERT_EQ(mock_update_format(), 1);
 }
 
 TEST(no_rollback_for_several_instances)

@@ -105,11 +105,22 @@ TEST(status_entries)
 			"{\"state\":\"failed\",\"revision\":\"ab\",\"since\":17,\"restarts\":4,\"steady\":false,\"detail\":\"d\",\"failures\":3,\"failure\":\"f\"}");
 }
 
+/* Agents of release 1.4 write the lowest format that fits, so a correction would never end. */
+TEST(only_a_new_table_gets_a_format)
+{
+	mock_reset(1);
+	ASSERT_EQ(3, mock_init_format());
+
+	mock_put(KEY_FORMAT, "{\"version\":1}");
+	mock_define("a at unix:/s sticky -- x");
+	ASSERT_EQ(1, mock_init_format());
+}
+
 TEST(other_entries)
 {
 	const struct host_info host = { .name = "h", .files = "a", .fence = 9, .files_error = "e" };
 	const struct lock_info lock = { .node = 1, .session = 7, .lease = 2300 };
-	const struct table_format format = { .version = FORMAT_BASE };
+	const struct table_format format = { .version = 1 };
 	const struct alert alert = { .text = "t" };
 
 	assert_encoding(schema_host, &host,

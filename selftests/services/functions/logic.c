@@ -602,8 +602,7 @@ TEST(verbs_are_reserved)
 
 	for (v = verbs_run; v->name; v++) {
 		g_snprintf(line, sizeof(line), "run r %s -- x", v->name);
-		if (strcmp(v->name, "rollback"))
-			assert_contains(mock_write_file("a.conf", line), "it is a verb");
+		assert_contains(mock_write_file("a.conf", line), "it is a verb");
 	}
 	mock_write_file("a.conf", NULL);
 }

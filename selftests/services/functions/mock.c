@@ -91,11 +91,11 @@ void mock_define(const char *fmt, ...)
 	mock_commit(b);
 }
 
-__u64 mock_update_format(void)
+__u64 mock_init_format(void)
 {
 	struct batch *b = mock_begin();
 
-	batch_update_format(b);
+	batch_init_format(b);
 	mock_commit(b);
 	return model_entry(&mock.model, KEY_FORMAT)->format.version;
 }

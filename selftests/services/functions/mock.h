@@ -45,8 +45,8 @@ void mock_set_host(__u32 node, bool up);
 /* Like "ringctl run r ARGUMENTS" */
 __printf(1, 2) void mock_define(const char *fmt, ...);
 
-/* Updates the table's format as an agent does, and returns it. */
-__u64 mock_update_format(void);
+/* Gives the table a format as an agent does, and returns it. */
+__u64 mock_init_format(void);
 
 /* Writes a file of functions.d, or removes it if @text is NULL. Returns the parser's error. */
 const char *mock_write_file(const char *name, const char *text);

@@ -118,19 +118,19 @@ def test_release_that_fails_after_the_update():
 
 
 def test_rollback_verb():
-    """The function has the name of the verb, and nearly the largest definition."""
+    """The function has nearly the largest definition."""
     def define(word):
-        one.run(f"rollback count 2 hosts 1,{'x' * 1000} alert /{'x' * 1000} {QUICK} "
+        one.run(f"big count 2 hosts 1,{'x' * 1000} alert /{'x' * 1000} {QUICK} "
                 f"env PAD={'x' * 8000} -- sleep {word}")
         one.wait()
 
     define(7007)
-    has(two.run("rollback rollback", 1), "no previous definition")
+    has(two.run("rollback big", 1), "no previous definition")
     define(7008)
-    two.run("rollback rollback")
+    two.run("rollback big")
     two.wait()
     equal([len(pids(f"-fx 'sleep {word}'")) for word in (7007, 7008)], [2, 0])
-    remove("rollback")
+    remove("big")
 
 
 def test_options_of_offers():

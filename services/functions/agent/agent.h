@@ -395,11 +395,9 @@ void serve_start(void);
 
 /**
  * struct writer - a thread that runs one commit at a time; initialize with zeros
- * @confirmed: agent_boottime() just before the last successful commit was sent; valid while idle
- * @busy: atomic; while it is set, the thread owns @confirmed
+ * @busy: atomic; a commit is in flight
  */
 struct writer {
-	double confirmed;
 	int busy;
 	GThreadPool *thread;
 };
@@ -407,7 +405,7 @@ struct writer {
 /* If this returns true, the next model_update() reflects all of the writer's commits. */
 bool writer_is_idle(struct writer *w);
 
-/* Commits the batch and then wakes the agent. Aborts an empty batch unless @even_if_empty. */
-void writer_submit(struct writer *w, struct batch *b, bool even_if_empty);
+/* Commits the batch and then wakes the agent. Aborts an empty batch. */
+void writer_submit(struct writer *w, struct batch *b);
 
 #endif /* FUNCTIONS_AGENT_AGENT_H */

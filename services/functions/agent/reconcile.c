@@ -12,8 +12,6 @@
 
 /* Separate, so that a conflict in a supervisor's transaction cannot delay this host's */
 static struct writer host_writer, supervisor_writer;
-/* False while a host has protocol version 5. Empty commits then confirm the session instead. */
-static bool has_quorum_lease;
 static bool holds_locks;
 
 /*
@@ -39,7 +37,7 @@ static void register_host(struct batch *b, const struct conf_dir *conf)
 		.fence = round(1000 * lock_fence_time(agent_ctx.holder.lease)),
 	};
 
-	batch_update_format(b);
+	batch_init_format(b);
 	batch_lease(b, record_encode(schema_host, &host), KEY_HOST "%u", agent_ctx.holder.node);
 }
 
@@ -61,9 +59,6 @@ static void update_session(const struct dmring_table_info *info)
 		record_session(session);
 	}
 	holder->session = session;
-	/* The model is newer than the last commit, so the session was alive at that commit. */
-	if (!has_quorum_lease)
-		holder->confirmed = MAX(holder->confirmed, host_writer.confirmed);
 }
 
 /* Independent of commits, which a full ring can delay. */
@@ -74,7 +69,6 @@ static void renew_leases(void)
 
 	if (dmring_table_stat(agent_ctx.model.table, &info, sizeof(info)))
 		return;
-	has_quorum_lease = info.confirmed_ns;
 	if (info.session == holder->session)
 		holder->confirmed = MAX(holder->confirmed, info.confirmed_ns / 1e9);
 }
@@ -131,8 +125,7 @@ static void reconcile_host(const struct conf_dir *conf, bool stop_all,
 	result->instances = instances_reconcile(&b, stop_all);
 	holds_locks = lock_maintain(&agent_ctx.holder, &b, agent_boottime(), instances_need_lock);
 	result->synced = !holds_locks && !b.bytes;
-	writer_submit(&host_writer, &b, holds_locks && !has_quorum_lease &&
-		      agent_ctx.holder.confirmed + RENEW_S <= agent_boottime());
+	writer_submit(&host_writer, &b);
 }
 
 static bool is_supervisor(void)
@@ -152,7 +145,7 @@ static void supervise(struct supervisor *s, const struct conf_dir *conf)
 		lock_expire_orphans(&agent_ctx.model, &b, agent_boottime());
 		supervisor_step(s, &b, view, conf, agent_boottime());
 	}
-	writer_submit(&supervisor_writer, &b, false);
+	writer_submit(&supervisor_writer, &b);
 }
 
 struct reconcile_result reconcile_once(const struct conf_dir *conf, bool stop_all)

@@ -139,10 +139,9 @@ void reserve_names(GTree *instances)
 	err = send_wanted();
 	if (err && err != names.logged_err)
 		log_ring(agent_ctx.ring, "cannot reserve the names of functions: %s; retrying",
-			 err == -EOPNOTSUPP ? "the loaded module is too old" : g_strerror(-err));
+			 g_strerror(-err));
 	names.logged_err = err;
-	/* Save the names even with an old module. They then apply from the new module's start. */
-	if (err && err != -EOPNOTSUPP)
+	if (err)
 		return;
 	if (changed)
 		remember_wanted();

@@ -8,13 +8,10 @@
 /* A conflict or a lost session is not an error: the next batch starts from the table's state. */
 static void commit(void *txn, void *arg)
 {
-	double sent = agent_boottime();
 	__s64 ret = dmring_table_commit(txn, -1);
 	struct writer *w = arg;
 
-	if (ret > 0) {
-		w->confirmed = sent;
-	} else if (ret != -EAGAIN && ret != -EINPROGRESS) {
+	if (ret <= 0 && ret != -EAGAIN && ret != -EINPROGRESS) {
 		log_ring(agent_ctx.ring, "cannot write the functions' state: %s; retrying",
 			 member_strerror(ret));
 		g_usleep(RETRY_US);
@@ -28,11 +25,11 @@ bool writer_is_idle(struct writer *w)
 	return !g_atomic_int_get(&w->busy);
 }
 
-void writer_submit(struct writer *w, struct batch *b, bool even_if_empty)
+void writer_submit(struct writer *w, struct batch *b)
 {
 	g_autoptr(GError) error = NULL;
 
-	if (!b->bytes && !even_if_empty) {
+	if (!b->bytes) {
 		dmring_table_abort(b->txn);
 		return;
 	}

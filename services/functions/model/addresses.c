@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Detection of floating addresses that are taken, or that a host cannot support */
+/* Detection of floating addresses that are taken */
 #include "operations.h"
 
 bool addresses_conflict(const struct revision *a, const struct revision *b)
@@ -50,8 +50,6 @@ static char *check_hosts(const struct model *m, const struct definition *d)
 	const struct entry *e = NULL;
 
 	while ((e = model_next(m, KEY_HOST, e))) {
-		if (e->host.format < FORMAT_ADDRESSES)
-			return g_strdup_printf(AGENT_TOO_OLD, model_host_node(e), e->host.name);
 		if (contains(e->host.addresses, d->address.host))
 			return g_strdup_printf("it is configured on host %u (%s); %s",
 					       model_host_node(e), e->host.name,

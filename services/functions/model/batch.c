@@ -72,32 +72,11 @@ void batch_swap_function(struct batch *b, const char *name, const struct functio
 	batch_swap(b, record_encode(schema_function, spec), KEY_FUNCTION "%s", name);
 }
 
-static void write_format(struct batch *b, __u64 version)
+/* Each agent of release 1.4 keeps lowering the number. Raising it again would never end. */
+void batch_init_format(struct batch *b)
 {
-	const struct table_format format = { .version = version };
+	const struct table_format format = { .version = FORMAT_NEWEST };
 
-	batch_swap(b, record_encode(schema_format, &format), KEY_FORMAT);
-}
-
-/* The dependencies here and below make one of two concurrent calls fail. */
-void batch_require_format(struct batch *b, __u64 version)
-{
-	const struct entry *old = model_entry(b->model, KEY_FORMAT);
-
-	batch_depend(b, KEY_FORMAT);
-	b->format = MAX(b->format, version);
-	if (!old || old->format.version < b->format)
-		write_format(b, b->format);
-}
-
-void batch_update_format(struct batch *b)
-{
-	const struct entry *old = model_entry(b->model, KEY_FORMAT), *e = NULL;
-	__u64 version = FORMAT_BASE;
-
-	while ((e = model_next(b->model, KEY_REVISION, e)))
-		version = MAX(version, revision_format(&e->revision));
-	if (old && old->format.version > version)
-		batch_depend(b, KEY_REVISION);
-	write_format(b, version);
+	if (!model_entry(b->model, KEY_FORMAT))
+		batch_swap(b, record_encode(schema_format, &format), KEY_FORMAT);
 }

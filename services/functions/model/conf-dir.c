@@ -202,8 +202,7 @@ char *conf_dir_check(const struct conf_dir *conf, const struct model *m)
 		const struct definition *d = g_tree_node_value(node);
 
 		if (has_changed(d, m))
-			error = definition_check_agents(d, m) ?:
-				addresses_check(m, d, conf->definitions);
+			error = addresses_check(m, d, conf->definitions);
 	}
 	return error;
 }

@@ -9,9 +9,9 @@
 #define DURATION_MAX_MS	86400000
 #define URL_PATTERN	"^((https?://|unix:).|tcp://[^/?#@]+:([0-9]+|\\{port\\})/?$)"
 
-/* The verbs of "ringctl run", which cannot be function names. "rollback" was a name first. */
+/* The verbs of "ringctl run", which cannot be function names. */
 static const char *const reserved_names[] = {
-	"show", "hosts", "wait", "stop", "restart", "del", "rebalance", "help", NULL
+	"show", "hosts", "wait", "stop", "restart", "rollback", "del", "rebalance", "help", NULL
 };
 
 /*
@@ -277,18 +277,6 @@ void definition_free(void *definition)
 	g_free(d);
 }
 
-char *definition_check_agents(const struct definition *d, const struct model *m)
-{
-	const char *option = revision_offer_option(&d->revision);
-	const struct entry *e = NULL;
-
-	while (option && (e = model_next(m, KEY_HOST, e)))
-		if (e->host.format < FORMAT_OFFERS)
-			return g_strdup_printf("function \"%s\" cannot have \"%s\": " AGENT_TOO_OLD,
-					       d->name, option, model_host_node(e), e->host.name);
-	return NULL;
-}
-
 /* A rollback must neither revive a stopped revision, nor give one address to several instances. */
 static bool may_roll_back(const struct definition *d, const struct function_spec *old,
 			  const struct model *m)
@@ -307,8 +295,6 @@ void definition_store(const struct definition *d, struct batch *b)
 	if (!batch_has_room(b, strlen(json_text(d->revision.json)) + strlen(json_text(spec.json))))
 		return;
 
-	if (revision_format(&d->revision) > FORMAT_BASE)
-		batch_require_format(b, revision_format(&d->revision));
 	/* Repeating a definition after "restart" must not start another rolling update. */
 	if (old && revision_is_same(model_revision(b->model, d->name, old->revision), &d->revision))
 		spec.revision = old->revision;

@@ -95,13 +95,11 @@ GTree *model_tree_new(void (*free_value)(void *value));
  * @model: the snapshot that the writes are based on; at least as new as @txn
  * @txn: the caller of batch_begin() must commit or abort it
  * @bytes: size of the writes so far; 0 if the batch is empty
- * @format: the highest version that batch_require_format() was given
  */
 struct batch {
 	struct model *model;
 	struct dmring_txn *txn;
 	size_t bytes;
-	__u64 format;
 };
 
 /* Also updates the model. Returns 0 or an error of dmring_table_begin(). */
@@ -126,10 +124,7 @@ __printf(4, 5) void batch_write(struct batch *b, enum write_mode mode, struct js
 /* batch_swap() for the entry of the function @name */
 void batch_swap_function(struct batch *b, const char *name, const struct function_spec *spec);
 
-/* Raises the table's format to at least @version, which the following writes need. */
-void batch_require_format(struct batch *b, __u64 version);
-
-/* Sets the table's format to the lowest version that its contents allow. */
-void batch_update_format(struct batch *b);
+/* Gives a new table its format. */
+void batch_init_format(struct batch *b);
 
 #endif /* FUNCTIONS_MODEL_MODEL_H */

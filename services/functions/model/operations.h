@@ -32,13 +32,6 @@ void definition_free(void *definition);
 /* The previous definition of the existing function @name, for definition_free(); or NULL */
 struct definition *definition_previous(const struct model *m, const char *name);
 
-/* The format of a message, with a node ID and a host name */
-#define AGENT_TOO_OLD \
-	"the agent of host %u (%s) is too old; upgrade dmring there, and restart ringd-functions"
-
-/* Returns NULL if all agents support the options of the offer, or else a message to be freed. */
-char *definition_check_agents(const struct definition *d, const struct model *m);
-
 /* Creates or replaces the function. A stopped function starts again. */
 void definition_store(const struct definition *d, struct batch *b);
 

@@ -112,12 +112,11 @@ bool previous_load(struct definition *d, const struct model *m)
 	return d->revision.command && !is_current(d, m);
 }
 
-/* Meanwhile, another function may have taken the address, or an older agent may have started. */
+/* Meanwhile, another function may have taken the address. */
 static bool may_replace(const struct revision *old, const struct revision *current)
 {
 	return current && old->command && !revision_is_same(old, current) &&
-	       !strcmp(old->address, current->address) &&
-	       revision_format(old) <= revision_format(current);
+	       !strcmp(old->address, current->address);
 }
 
 bool previous_reinstate(const char *name, const char *reason, struct batch *b)

@@ -88,11 +88,8 @@ void record_refresh(const struct record_field *fields, void *record);
 
 /* The schema */
 
-/* Versions of the table's format. The table has the lowest one that its contents allow. */
-#define FORMAT_BASE		1
-#define FORMAT_ADDRESSES	2	/* a revision has an address; older agents ignore it */
-#define FORMAT_OFFERS		3	/* see revision_offer_option() */
-#define FORMAT_NEWEST		FORMAT_OFFERS
+/* The format of a new table. The formats 1 and 2 only lack options, so they need no migration. */
+#define FORMAT_NEWEST	3
 
 #define KEY_SIZE	96
 
@@ -183,10 +180,9 @@ struct revision {
 
 /**
  * struct previous - the definition that "rollback" returns to
- * @definition: array of a function_spec and its revision. Older supervisors would delete a
- *              KEY_REVISION entry, and it would keep the table's format high
- * @successor: hash of the revision that has replaced it, without "generation". An older release
- *             changes a function without updating this entry, which then does not apply
+ * @definition: array of a function_spec and its revision
+ * @successor: hash of the revision that has replaced it, without "generation". The entry applies
+ *             only to that revision; a stored table can have an outdated entry
  */
 struct previous {
 	struct json_object *json;
@@ -212,7 +208,7 @@ struct placement {
  * @files: hash of the definitions in functions.d
  * @fence: the fence time
  * @files_error: why functions.d cannot be applied, or ""
- * @format: the newest format that the agent supports; 0 stands for FORMAT_BASE
+ * @format: the newest format that the agent supports; only release 1.4 reads it
  * @addresses: array of the host's own IP addresses, as prefix.host
  */
 struct host_info {
@@ -314,22 +310,6 @@ static inline const char *revision_endpoint(const struct revision *r)
 static inline bool revision_is_tcp(const struct revision *r)
 {
 	return !g_ascii_strncasecmp(r->at, "tcp:", strlen("tcp:"));
-}
-
-/* The first option that needs FORMAT_OFFERS, or NULL. Older agents ignore it or cannot start it. */
-static inline const char *revision_offer_option(const struct revision *r)
-{
-	if (revision_is_tcp(r))
-		return "at tcp://";
-	return r->sticky ? "sticky" : r->any_origin ? "any-origin" : NULL;
-}
-
-/* The lowest format that may contain the revision */
-static inline __u64 revision_format(const struct revision *r)
-{
-	if (revision_offer_option(r))
-		return FORMAT_OFFERS;
-	return *r->address ? FORMAT_ADDRESSES : FORMAT_BASE;
 }
 
 /* Copies the floating address without its prefix length, or "". Returns @to. */
