@@ -53,9 +53,6 @@ struct conf_host {
 	bool stale;
 };
 
-/* The option "auth" */
-enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
-
 /**
  * struct conf_ring - a ring of the file
  * @next: in the order of the file
@@ -66,7 +63,8 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  *        created by hand, which is for "ringctl up".
  * @like: name of the base ring, or NULL. The file then gives no hosts; see like.c.
  * @base: that ring
- * @like_dev: set by ringd: the tunnel device of the base ring, if this ring has another
+ * @like_dev: set by ringd: the base ring's tunnel, if release 1.4 has given this ring another
+ * @is_control: set by ringd: it is the control ring of @base
  * @key: path of the key file, or NULL
  * @dev: the administrator's own tunnel device, or NULL
  * @announce: has "announce"
@@ -77,7 +75,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @functions: has "functions"
  * @has_table: the file has a "table" line for the ring
  * @manual_bootstrap: has "bootstrap manual"
- * @auth: when links must be authenticated
+ * @auth_required: has "auth required", which only repeats what "key" means
  * @base_node: set by ringd: this host's node ID on the base ring, or 0
  * @seen_hosts: set by ringd: the number of hosts in the last view of this ring or its base
  * @joins: the hosts to ask for admission, without this host
@@ -103,6 +101,7 @@ struct conf_ring {
 	const char *like;
 	const struct conf_ring *base;
 	const char *like_dev;
+	bool is_control;
 	const char *key;
 	const char *dev;
 	bool announce;
@@ -113,7 +112,7 @@ struct conf_ring {
 	bool functions;
 	bool has_table;
 	bool manual_bootstrap;
-	enum conf_auth auth;
+	bool auth_required;
 	__u32 base_node;
 	unsigned int seen_hosts;
 	struct conf_host *joins;

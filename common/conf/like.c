@@ -94,8 +94,6 @@ struct conf_ring conf_like_expand(const struct conf_ring *ring)
 	all.open = base->open;
 	all.majority = base->majority;
 	all.excludes_slow = base->excludes_slow;
-	/* Every host that knows "like" can authenticate its links. */
-	all.auth = base->key ? CONF_AUTH_REQUIRED : CONF_AUTH_AUTOMATIC;
 	all.joins = base->joins;
 	all.peers = base->peers;
 	all.self = base->self;

@@ -123,16 +123,17 @@ static int set_slow_host(struct args *w, const struct arg_spec *d, void *to)
 
 static int set_auth(struct args *w, const struct arg_spec *d, void *to)
 {
-	struct conf_ring *ring = to;
 	const char *word;
 
-	if (args_require(w, &word, "\"%s\" needs a value: optional or required", d->name))
+	if (args_require(w, &word, "\"%s\" needs a value: required", d->name))
 		return STATUS_USAGE;
-	ring->auth = strcasecmp(word, "optional") ? CONF_AUTH_REQUIRED : CONF_AUTH_OPTIONAL;
-	if (ring->auth == CONF_AUTH_REQUIRED && strcasecmp(word, "required"))
-		return args_invalid(w, word, "\"%s\": \"%s\" is neither optional nor required",
+	if (!strcasecmp(word, "optional"))
+		return args_error(w,
+				  "\"auth optional\" is no longer supported, because a ring with a key always authenticates its links; remove it when all hosts have release 1.4");
+	if (strcasecmp(word, "required"))
+		return args_invalid(w, word, "\"%s\": \"%s\" is invalid; expected required",
 				    d->name, word);
-	return STATUS_OK;
+	return args_set_true(w, d, to);
 }
 
 #define FIELD(member)	offsetof(struct conf_ring, member)
@@ -143,7 +144,7 @@ static const struct arg_spec ring_words[] = {
 	ARG("listen", set_addr, FIELD(self.text)),
 	ARG("dev", args_set_text, FIELD(dev)),
 	ARG("key", set_path, FIELD(key)),
-	ARG("auth", set_auth, FIELD(auth)),
+	ARG("auth", set_auth, FIELD(auth_required)),
 	ARG("join", set_joins, 0),
 	ARG("bootstrap", set_bootstrap, FIELD(manual_bootstrap)),
 	ARG("announce", set_announce, FIELD(announce)),
@@ -253,7 +254,7 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 {
 	bool insecure = attr_ring_flags(ring->nest) & DMRING_RING_INSECURE;
 
-	if (ring->auth == CONF_AUTH_REQUIRED && !ring->key)
+	if (ring->auth_required && !ring->key)
 		return args_error(w, "\"auth required\" needs \"key FILE\"");
 	if (ring->excludes_slow && !ring->majority)
 		return args_error(w,
@@ -282,12 +283,10 @@ static const char *find_tls_conflict(const struct conf_ring *ring)
 {
 	if (attr_ring_flags(ring->nest) & DMRING_RING_INSECURE)
 		return "insecure";
-	if (ring->dev)
-		return "dev";
-	return ring->auth == CONF_AUTH_OPTIONAL ? "auth optional" : NULL;
+	return ring->dev ? "dev" : NULL;
 }
 
-static int apply_tls(const struct args *w, struct conf_ring *ring)
+static int check_tls(const struct args *w, const struct conf_ring *ring)
 {
 	const char *conflict = find_tls_conflict(ring);
 
@@ -296,9 +295,6 @@ static int apply_tls(const struct args *w, struct conf_ring *ring)
 				  conflict);
 	if (!ring->key)
 		return args_error(w, "\"encrypt tls\" needs \"key FILE\"");
-
-	/* Every host that knows TLS can authenticate its links. */
-	ring->auth = CONF_AUTH_REQUIRED;
 	return STATUS_OK;
 }
 
@@ -328,7 +324,7 @@ static int parse_ring(const struct parser *c, struct args *w)
 
 	if (ring->like)
 		return check_like(w, ring);
-	if (conf_has_tls(ring) && apply_tls(w, ring))
+	if (conf_has_tls(ring) && check_tls(w, ring))
 		return STATUS_USAGE;
 	return check_managed(w, ring);
 }

@@ -19,9 +19,8 @@
  *		"since"		when that host became the leader
  *		"why"		reason for the last view change, or ""
  *		"waits"		list of messages about what the next view change waits for
- *		"auth"		why unauthenticated links are accepted, or ""
+ *		"auth"		why the links are not authenticated, or ""
  *		"quorum"	"majority" or "dynamic": the rule that is in force
- *		"shares"	no host needs ports of its own for the control ring
  *		"unsafe_bootstrap"	present if one host without state can found a second
  *				ring: the name of the ring that needs "bootstrap manual"
  *		"has_data"	the configuration has a table or functions for the ring
@@ -49,8 +48,8 @@
  *			"node", "addr", "state"	as for "show"
  *			"name"	as for "show", or ""
  *			"answered"	if false, the host has only "why" and "error" besides
- *			"why"	"silent": no answer. "slow": an incomplete answer. "old": its
- *				ringd has no surveys. "failed": it cannot list the ring.
+ *			"why"	"silent": no answer. "slow": an incomplete answer. "failed":
+ *				it cannot list the ring.
  *			"error"	the same as a message
  *			"time_ms"	when the lists were made, on that host's monotonic clock
  *			"max_lag_ms"	the lag of its slowest reader; absent for a "reader"
@@ -140,7 +139,7 @@ int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
 
 /*
  * The request "survey" for the set @lists. Blocks, and returns as ringd_request(). -EINVAL: ringd
- * does not manage the ring, or is too old.
+ * does not manage the ring.
  */
 int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **why);
 
@@ -195,12 +194,6 @@ static inline in_port_t ringd_shift_port(in_port_t port, int step)
 static inline in_port_t ringd_tunnel_port(in_port_t port)
 {
 	return ringd_shift_port(port, 10000);
-}
-
-/* The port of the control ring for functions */
-static inline in_port_t ringd_control_port(in_port_t port)
-{
-	return ringd_shift_port(port, 1000);
 }
 
 #endif /* COMMON_PROTO_RINGD_CLIENT_H */

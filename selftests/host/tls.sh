@@ -334,7 +334,7 @@ t_no_algorithms() {
 about[options]='contradictions are rejected, and a ring without a key says so'
 t_options() {
 	local h line='ring v scope network encrypt tls' add='ring add v scope network encrypt TLS' other
-	for other in insecure 'dev eth0' 'auth optional'; do
+	for other in insecure 'dev eth0'; do
 		refused 2 "contradicts \"${other% eth0}\"" ringctl ports - <<<"$line key /k $other"
 	done
 	refused 2 'needs "key FILE"' ringctl ports - <<<"$line"

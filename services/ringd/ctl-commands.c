@@ -13,6 +13,7 @@
 #include "ring/ring.h"
 
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"
+#define NO_KEY	"the ring has no key; add \"key FILE\" to dmring.conf"
 #define NEEDED \
 	"host %u cannot leave: the other hosts that are in the ring are no majority"
 #define NOT_RESPONDING \
@@ -169,12 +170,11 @@ static struct json_object *waits_of(const struct managed_ring *mr)
 static struct json_object *show(struct managed_ring *mr, u32 node)
 {
 	struct json_object *response = json_object_new_object(), *hosts = json_object_new_array();
+	const char *auth = keyring_own(&mr->secure->keys)->has_secret ? "" : NO_KEY;
 	const struct coordinator *c = mr->c;
-	char auth[COORDINATOR_TEXT_SIZE];
 	u16 i;
 
 	(void)node;
-	link_auth_describe(mr, auth);
 	for (i = 0; i < c->count; i++)
 		json_object_array_add(hosts, host_of(mr, i));
 	json_object_object_add(response, "ring", json_object_new_string(mr->name));
@@ -186,8 +186,6 @@ static struct json_object *show(struct managed_ring *mr, u32 node)
 	json_object_object_add(response, "auth", json_object_new_string(auth));
 	json_object_object_add(response, "hosts", hosts);
 	add_diagnosis(response, mr);
-	json_object_object_add(response, "shares",
-			       json_object_new_boolean(share_is_universal(mr->base ?: mr)));
 	return response;
 }
 
@@ -411,13 +409,13 @@ static struct json_object *run_with_followers(const struct command *cmd, struct 
 	if (!cmd->changes || cmd->run == bootstrap || has_failed(response))
 		return response;
 	for (f = mr->followers; f; f = f->next_follower) {
-		if (f->is_like)
+		if (!f->is_control)
 			continue;
 		json_object_put(response);
 		response = cmd->run(f, node);
 	}
 	for (f = mr->followers; f; f = f->next_follower)
-		if (f->is_like)
+		if (!f->is_control)
 			run_on_like(cmd, f, node, response);
 	return response;
 }

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The control ring of a ring with functions */
-#include <stdlib.h>
-
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
 #include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
-#include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "net/prober.h"
 #include "registry.h"
@@ -44,11 +41,14 @@ static struct nlattr *options(const char *name, const struct conf_ring *conf)
 {
 	char buf[NL_REQUEST_SIZE];
 	struct nlattr *nest = request_begin(buf, DMRING_CMD_RING_ADD, 0, DMRING_A_RING, name);
+	__u32 flags = attr_ring_flags(conf->nest) | DMRING_RING_NO_LISTENER;
+
+	if (has_reserved_ports())
+		flags |= DMRING_RING_RESVPORT;
 
 	inherit(buf, conf, RING(SCOPE));
 	inherit(buf, conf, RING(DEAD_MS));
-	mnl_attr_put_u32((void *)buf, RING(FLAGS), attr_ring_flags(conf->nest) |
-			 (has_reserved_ports() ? DMRING_RING_RESVPORT : 0));
+	mnl_attr_put_u32((void *)buf, RING(FLAGS), flags);
 	mnl_attr_put_u8((void *)buf, RING(ORDER), DMRING_ORDER_SAFE);
 	mnl_attr_put_u32((void *)buf, RING(MODE), 0600);
 	mnl_attr_put_u64((void *)buf, RING(LOG_SIZE), LOG_SIZE);
@@ -56,46 +56,10 @@ static struct nlattr *options(const char *name, const struct conf_ring *conf)
 	return attr_copy(nest);
 }
 
-static struct addr shifted(struct addr at)
+struct conf_ring functions_ring_derive(const char *name, const struct conf_ring *conf)
 {
-	if (at.len)
-		addr_set_port(&at, ringd_control_port(addr_port(&at)));
-	return at;
-}
-
-static struct conf_host *shifted_hosts(const struct conf_host *h)
-{
-	struct conf_host *first = NULL, **end = &first;
-
-	for (; h; h = h->next, end = &(*end)->next) {
-		conf_add_host(end, h->node, h->text, h->line);
-		(*end)->at = shifted(h->at);
-		(*end)->several = h->several;
-	}
-	return first;
-}
-
-void functions_ring_derive(struct conf_ring *control, const char *name,
-			   const struct conf_ring *conf)
-{
-	*control = *conf;
-	control->name = name;
-	control->nest = options(name, conf);
-	if (conf->key && !has_reserved_ports())
-		control->auth = CONF_AUTH_REQUIRED;
-	control->continues = false;
-	control->reserved = (struct reservations){ 0 };
-	control->like = conf->name;
-	control->self.at = shifted(conf->self.at);
-	control->peers = shifted_hosts(conf->peers);
-	control->joins = shifted_hosts(conf->joins);
-}
-
-void functions_ring_free(struct conf_ring *control)
-{
-	while (control->peers)
-		conf_del_host(&control->peers);
-	while (control->joins)
-		conf_del_host(&control->joins);
-	free(control->nest);
+	return (struct conf_ring){
+		.name = name, .line = conf->line, .nest = options(name, conf),
+		.like = conf->name, .base = conf, .is_control = true, .has_table = true,
+	};
 }

@@ -232,11 +232,12 @@ static int watch_threads(struct ringd *d)
 	return fd < 0 ? -errno : loop_watch(d->daemon.loop, fd, &w);
 }
 
-static int send_survey(void *registry, const char *ring, u32 node, const u8 *buf, size_t len)
+static void send_survey(void *registry, const char *ring, u32 node, const u8 *buf, size_t len)
 {
 	const struct registry_entry *e = registry_find(registry, ring);
 
-	return e && e->managed ? share_send_survey(e->managed, node, buf, len) : 0;
+	if (e && e->managed)
+		share_send(e->managed, node, buf, len);
 }
 
 /* Units ordered after ringd find its rings, except those that still wait for an address. */

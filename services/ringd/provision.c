@@ -60,15 +60,14 @@ static int reservation_cb(const struct nlmsghdr *nlh, void *have)
 	return MNL_CB_OK;
 }
 
-/* Returns false if the module is of an earlier release, which has no reservations. */
-static bool read_reservations(struct provision *p, const char *ring, struct rings *have)
+static void read_reservations(struct provision *p, const char *ring, struct rings *have)
 {
 	char buf[KERNEL_REQUEST_SIZE];
 	struct nlattr *nest = kernel_begin(p->kernel, buf, DMRING_CMD_RESERVATION_GET,
 					   DMRING_A_RESERVATION, ring);
 
 	((struct nlmsghdr *)buf)->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-	return kernel_request(p->kernel, buf, nest, reservation_cb, have) != -EOPNOTSUPP;
+	kernel_request(p->kernel, buf, nest, reservation_cb, have);
 }
 
 /*
@@ -92,6 +91,42 @@ static void set_flags(struct ring *ring, __u32 flags)
 	ring->nest = attr_copy(nest);
 }
 
+/*
+ * A control ring of release 1.4 has a listener of its own, possibly in a tunnel of its own. No host
+ * uses them, but a running ring cannot give them up.
+ */
+static void keep_own_listener(struct conf_ring *conf, const struct ring *have)
+{
+	const char *dev = attr_find_str(have->nest, RING(DEV));
+
+	if (!conf->like || attr_ring_flags(have->nest) & DMRING_RING_NO_LISTENER)
+		return;
+
+	conf->self.at = attr_addr(attr_find(have->nest, RING(LISTEN)));
+	if (dev && tunnel_is_of(conf->name, dev)) {
+		conf->like_dev = conf->dev;
+		conf->dev = dev;
+	}
+}
+
+/* Such a tunnel outlives its ring, and holds a port and the keys. */
+static void remove_own_tunnel(const struct conf_ring *conf)
+{
+	char errbuf[ERRMSG_SIZE];
+
+	if (conf->like && tunnel_remove_of(conf->name, errbuf))
+		log_ring(conf->name, "%s", errbuf);
+}
+
+/* A ring that was created outside ringd, or by release 1.4, keeps these flags as they are. */
+static __u32 choose_flags(const struct conf_ring *conf, const struct ring *have)
+{
+	__u32 kept = DMRING_RING_COORDINATED | DMRING_RING_NO_LISTENER;
+	__u32 flags = attr_ring_flags(conf->nest) | DMRING_RING_COORDINATED;
+
+	return have ? (flags & ~kept) | (attr_ring_flags(have->nest) & kept) : flags;
+}
+
 /* Peers are added later, as they are found. Only views decide which hosts are in the ring. */
 static void want(const struct provision *p, const struct conf_ring *conf, const struct ring *have,
 		 struct rings *to)
@@ -99,14 +134,14 @@ static void want(const struct provision *p, const struct conf_ring *conf, const 
 	struct conf_ring alone = *conf;
 
 	alone.peers = NULL;
+	if (have)
+		keep_own_listener(&alone, have);
+
 	desired_add_ring(&alone, p->from, to);
 	to->first->managed = false;
 	to->first->hosts = conf_count_hosts(conf);
-	/* A ring that was created outside ringd keeps its "coordinated" flag as it is. */
 	if (conf_is_network(conf))
-		set_flags(to->first, attr_ring_flags(to->first->nest) |
-			  (have ? attr_ring_flags(have->nest) & DMRING_RING_COORDINATED :
-			   DMRING_RING_COORDINATED));
+		set_flags(to->first, choose_flags(conf, have));
 }
 
 /* The agent maintains the names of functions. Until it has, those that it saved last apply. */
@@ -130,17 +165,6 @@ static void want_function_names(const struct provision *p, const struct conf_rin
  * Changes
  */
 
-/* A module or a dmring-host before 1.3 reports only that the flag of TLS is reserved. */
-static const char *explain(const struct provision *p, const char *ring, int err)
-{
-	const struct conf_ring *conf = conf_find_ring(p->file, ring);
-	const char *why = kernel_error(p->kernel, err);
-
-	if (conf && conf_has_tls(conf) && strstr(why, "reserved bit"))
-		return "\"encrypt tls\" needs dmring-host 1.3 or later; upgrade and restart it";
-	return why;
-}
-
 static int apply(struct provision *p, const struct step *s, const char *ring)
 {
 	int err = 0;
@@ -151,18 +175,10 @@ static int apply(struct provision *p, const struct step *s, const char *ring)
 	}
 	if (err)
 		log_ring(ring, "%s:%u: cannot configure the ring: %s", p->file->path, s->line,
-			 explain(p, ring, err));
+			 kernel_error(p->kernel, err));
 	else if (s->text)
 		log_ring(NULL, "%s", s->text);
 	return err;
-}
-
-/* A module of an earlier release cannot change all options. Its ring remains usable. */
-static bool is_fixed_option(const struct step *s, int err)
-{
-	const struct genlmsghdr *genl = mnl_nlmsg_get_payload(s->act);
-
-	return err == -EOPNOTSUPP && genl->cmd == DMRING_CMD_RING_SET;
 }
 
 static int apply_plan(struct provision *p, const struct plan *plan, const char *ring)
@@ -172,10 +188,8 @@ static int apply_plan(struct provision *p, const struct plan *plan, const char *
 
 	for (s = plan->first; s; s = s->next) {
 		err = apply(p, s, ring);
-		if (err && !is_fixed_option(s, err))
-			return err;
 		if (err)
-			p->rejected = true;
+			return err;
 	}
 	return 0;
 }
@@ -191,14 +205,19 @@ int provision_ring(struct provision *p, const struct conf_ring *conf,
 
 	nest = kernel_begin(p->kernel, buf, DMRING_CMD_RING_GET, DMRING_A_RING, conf->name);
 	err = kernel_request(p->kernel, buf, nest, ring_cb, &have);
+	if (err == -ENOENT)
+		remove_own_tunnel(conf);
+
 	want(p, conf, have.first, &wanted);
-	if (read_reservations(p, conf->name, &have))
-		want_function_names(p, conf, have.first ? NULL : names, wanted.first);
+	read_reservations(p, conf->name, &have);
+	want_function_names(p, conf, have.first ? NULL : names, wanted.first);
+
 	/* If an option cannot be changed, the ring stays as it was. */
 	if (plan_up(&plan, &wanted, &have, p->from, p->file->path))
 		p->rejected = true;
 	else
 		err = apply_plan(p, &plan, conf->name);
+
 	plan_free(&plan);
 	rings_free(&wanted);
 	rings_free(&have);

@@ -190,21 +190,16 @@ static void reconcile(struct registry *reg, struct conf_ring *conf, bool moved)
 	try_create(reg, conf);
 }
 
-static void reconcile_follower(struct registry *reg, struct conf_ring *conf, bool moved)
+static void reconcile_like(struct registry *reg, const struct conf_ring *conf, bool moved)
 {
 	const struct managed_ring *base = base_of(reg, conf);
+	struct conf_ring all = conf_like_expand(conf);
 
 	if (!base)
 		return;
-	conf->base_node = base->transport.node;
-	reconcile(reg, conf, moved);
-}
 
-static void reconcile_like(struct registry *reg, const struct conf_ring *conf, bool moved)
-{
-	struct conf_ring all = conf_like_expand(conf);
-
-	reconcile_follower(reg, &all, moved);
+	all.base_node = base->transport.node;
+	reconcile(reg, &all, moved);
 }
 
 static void reconcile_control(struct registry *reg, const struct conf_ring *conf, bool moved)
@@ -213,9 +208,9 @@ static void reconcile_control(struct registry *reg, const struct conf_ring *conf
 	struct conf_ring control;
 
 	get(reg, control_name(conf->name, name))->is_control = true;
-	functions_ring_derive(&control, name, conf);
-	reconcile_follower(reg, &control, moved);
-	functions_ring_free(&control);
+	control = functions_ring_derive(name, conf);
+	reconcile_like(reg, &control, moved);
+	free(control.nest);
 }
 
 /* Called once after each load of the configuration */
@@ -407,7 +402,7 @@ static void receive_if_due(struct registry *reg, u64 *due)
 		return;
 
 	for (e = reg->first; e; e = e->next) {
-		if (!e->managed || e->managed->is_like)
+		if (!e->managed || e->managed->base)
 			continue;
 
 		ring_check_write(e->managed);

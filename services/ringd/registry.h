@@ -289,12 +289,7 @@ void ring_files_drop(struct ring_files **f);
  * functions-ring.c: The private control ring of a ring with functions; see also ring/share.c
  */
 
-/*
- * Derives the configuration of the control ring from @conf, with the addresses resolved so far.
- * @control borrows @name and the strings of @conf until functions_ring_free().
- */
-void functions_ring_derive(struct conf_ring *control, const char *name,
-			   const struct conf_ring *conf);
-void functions_ring_free(struct conf_ring *control);
+/* The control ring of @conf, as a ring with "like". It borrows @name; the caller frees its nest. */
+struct conf_ring functions_ring_derive(const char *name, const struct conf_ring *conf);
 
 #endif /* RINGD_REGISTRY_H */

@@ -36,7 +36,7 @@ static bool get_listener(struct kernel *kernel, const struct conf_ring *conf, st
 {
 	struct kernel_ring has;
 
-	if (!conf_has_ports(conf) || conf->like || conf_has_tunnel(conf))
+	if (!conf_has_ports(conf) || conf_has_tunnel(conf))
 		return false;
 	if (kernel_ring_get(kernel, conf->name, &has))
 		return false;

@@ -25,20 +25,10 @@ static bool can_manage(struct registry *reg, const struct registry_entry *e, str
 }
 
 /* Let the kernel's ring use the listener and the device of @base. */
-static int place_on_base(const struct managed_ring *base, struct conf_ring *own, char *errbuf)
+static void place_on_base(const struct managed_ring *base, struct conf_ring *own)
 {
-	if (conf_has_ports(own)) {
-		own->like = base->transport.shares ? base->name : NULL;
-		own->like_dev = own->like && base->secure->has_tunnel ? base->secure->tunnel.name :
-									 NULL;
-		return 0;
-	}
-	if (!base->transport.shares)
-		return errmsg_set(errbuf, -EOPNOTSUPP,
-				  "the loaded module does not support \"like\"; load the current module, or reboot");
 	own->found = true;
 	secure_place(base->secure, own);
-	return 0;
 }
 
 /* The state file belongs to the old node ID, so it is deleted. */
@@ -72,7 +62,9 @@ static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_
 		return false;
 	own->self.node = ps->node;
 	own->seen_hosts = base ? base->c->votes.disk.view.count : ps->view.count;
-	if ((base && place_on_base(base, own, errbuf)) || !can_manage(reg, e, own, errbuf))
+	if (base)
+		place_on_base(base, own);
+	if (!can_manage(reg, e, own, errbuf))
 		return false;
 	if (!base || ps->node == base->transport.node)
 		return true;

@@ -23,7 +23,6 @@ struct daemon {
 	struct world *w;
 	u16 no;
 	bool up;
-	bool upgraded;	/* the host has protocol version 6 */
 	u32 life;	/* counts its starts */
 	u128 configured;	/* the voters in its file, see struct world */
 	u64 run_at;
@@ -348,23 +347,15 @@ static const struct meter_ops meter_ops = { send_meter, read_links, ping_tcp };
  * Starting, stopping and running the daemons
  */
 
-/* Like ringd, tell the kernel about a changed policy. */
+/* Like ringd, give the kernel the ring's key. */
 static void sync_auth(struct daemon *d)
 {
+	struct dmring_auth_cfg auth = { .mac = links_mac, .key = { "key" }, .keys = 1 };
 	struct host *h = host_of(d);
-	struct dmring_auth_cfg auth = {
-		.mac = links_mac, .key = { "key" }, .keys = d->upgraded,
-		.required = auth_policy_get(d->c) == AUTH_REQUIRED,
-	};
-	u16 i;
 
-	if (dmring_auth_mode(&auth) == dmring_auth_mode(&h->core.auth))
+	if (!d->w->o.has_key || h->core.auth.keys)
 		return;
-	if (h->core.auth.required)
-		sim_fail(d->w, "a host stops requiring authentication", d->no + 1, "");
-	for (i = 0; i < d->w->o.hosts && auth.required; i++)
-		if (!d->w->daemons->of[i].upgraded)
-			sim_fail(d->w, "a host of version 5 is locked out", i + 1, "");
+
 	links_set_auth(&h->links, &auth);
 	dmring_mesh_stop(&h->direct.mesh);
 	host_wake(h, d->w->now + 1);
@@ -406,8 +397,6 @@ void daemon_start(struct world *w, u16 no)
 	own.fifo = w->o.order == DMRING_ORDER_FIFO;
 	own.excludes_slow = w->o.excludes_slow;
 	own.partition_continue = w->o.parts;
-	d->upgraded |= w->o.upgrade && below(w, 4);
-	own.auth = d->upgraded ? AUTH_AUTOMATIC : AUTH_UNABLE;
 	own.voters = voters_of(d->configured);
 	d->life++;
 	interrupt_write(d);
@@ -619,21 +608,6 @@ void daemons_run(struct world *w)
 	}
 }
 
-bool daemons_are_exposed(const struct world *w)
-{
-	bool exposed = false;
-	u16 i;
-
-	for (i = 0; i < w->o.hosts; i++) {
-		const struct dmring_core *c = &w->host[i].core;
-
-		if (!w->daemons->of[i].upgraded)
-			return false;
-		exposed |= !c->auth.required || !c->in.authenticates || !c->out.authenticates;
-	}
-	return exposed;
-}
-
 bool daemons_wait(const struct world *w)
 {
 	u16 i;
@@ -664,7 +638,6 @@ void daemons_begin(struct world *w)
 		d->of[i].up = false;
 		d->of[i].written_at = SIM_NEVER;
 		w->host[i].write_time = w->o.write_time;
-		d->of[i].upgraded = false;
 	}
 }
 

@@ -10,7 +10,7 @@
 
 static bool quick;	/* stop at the first failure, without shrinking */
 static bool shipped;	/* use ringd's coordinators */
-static bool upgrade;	/* see struct sim_opts */
+static bool has_key;	/* see struct sim_opts */
 static bool majority;	/* the same */
 static bool impaired;	/* the same */
 static bool pairs;	/* the same */
@@ -105,7 +105,7 @@ static struct sim_opts options(u64 seed, u16 hosts)
 	o.f.departs = next_random(&rnd) % 2 * (next_random(&rnd) % 150);
 	o.f.lazy = next_random(&rnd) % 2 * (next_random(&rnd) % 4);
 	o.shipped = shipped;
-	o.upgrade = upgrade;
+	o.has_key = has_key;
 	o.version = version;
 	o.fresh = shipped && next_random(&rnd) % 2;
 	if (shipped) {
@@ -188,7 +188,7 @@ static bool try(struct world *w, struct sim_opts *o)
 	} else if (!o->trace && !quick) {
 		shrink(w, o);
 		printf("# replay with a trace: sim %s%s%s-p %u -t %llu; this smaller schedule also fails:\n",
-		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "",
+		       shipped ? "-r " : "", has_key ? "-u " : "", majority ? "-m " : "",
 		       version, o->seed);
 	}
 	describe(o);
@@ -217,7 +217,7 @@ static int usage(void)
 	       "  -l  no faults; count the link delays of single messages\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
-	       "  -u  with -r: hosts may be upgraded to authenticated links whenever they start\n");
+	       "  -u  with -r: the links are authenticated\n");
 	return 2;
 }
 
@@ -254,7 +254,7 @@ int main(int argc, char **argv)
 		else if (opt == 'm')
 			majority = true;
 		else if (opt == 'u')
-			upgrade = true;
+			has_key = true;
 		else if (opt == 'p')
 			version = atoi(optarg);
 		else if (opt == 'h')

@@ -673,8 +673,6 @@ u64 daemons_due(const struct world *w);
 void daemons_run(struct world *w);
 /* Are all running daemons waiting for quorum? */
 bool daemons_wait(const struct world *w);
-/* Have all hosts been upgraded, although some link may still be unauthenticated? */
-bool daemons_are_exposed(const struct world *w);
 const struct coordinator *daemon_coordinator(const struct world *w, u16 no);
 void daemon_start(struct world *w, u16 no);
 /* The host's kernel has an event for its daemon. */
@@ -791,7 +789,7 @@ struct sim_opts {
 	bool shipped;		/* use ringd's coordinators */
 	bool fresh;		/* they also form the ring */
 	bool lingers;		/* the last faults persist for seconds */
-	bool upgrade;		/* a host of version 5 may be upgraded whenever it starts */
+	bool has_key;		/* the links are authenticated */
 	u16 version;		/* the hosts' newest protocol version */
 	bool majority;		/* quorum majority, at least until the first edit */
 	bool impaired;		/* see impaired.c; only then do the meters run */

@@ -124,8 +124,8 @@ static bool answered(const struct world *w)
 
 static bool is_settled(const struct world *w)
 {
-	return coord_done(w) && delivered(w) && answered(w) && !daemons_are_exposed(w) &&
-	       !progress_voters_differ(w) && lease_all_held(w);
+	return coord_done(w) && delivered(w) && answered(w) && !progress_voters_differ(w) &&
+	       lease_all_held(w);
 }
 
 /* Lost disks held the votes needed for quorum. Only an administrator can recover from that. */
@@ -136,8 +136,6 @@ static bool is_lost(const struct world *w)
 
 static const char *unsettled(const struct world *w)
 {
-	if (coord_done(w) && daemons_are_exposed(w))
-		return "authentication";
 	if (coord_done(w) && progress_voters_differ(w))
 		return "voters";
 	if (coord_done(w) && !lease_all_held(w))

@@ -33,7 +33,7 @@ enum { RAW = 4, ANNOUNCED = 8, ELSEWHERE = 16, OLD = 32, SAME_COUNT = 64, RESTAR
 
 #define ROSTER		6	/* small, so that it fills */
 #define HEADER		76
-#define OLD_HEADER	56
+#define CLAIMED_AT	56
 
 static struct managed_ring ring, follower;
 static struct kernel_view view;
@@ -215,8 +215,7 @@ int __wrap_kernel_view_install(struct kernel *k, const char *name, u32 number, u
 	return 0;
 }
 
-int __wrap_kernel_auth_set(struct kernel *k, const char *name, const u8 *keys, unsigned int n,
-			   bool required)
+int __wrap_kernel_auth_set(struct kernel *k, const char *name, const u8 *keys, unsigned int n)
 {
 	return 0;
 }
@@ -246,7 +245,6 @@ static void start_coordinator(struct managed_ring *mr, u8 flags)
 	const struct coordinator_cfg cfg = {
 		.dead = 150 * DMRING_NS_PER_MS, .damp_min = DMRING_NS_PER_MS,
 		.damp_max = 1000 * DMRING_NS_PER_MS, .options = 1,
-		.auth = flags & RING_KEY ? AUTH_AUTOMATIC : AUTH_UNABLE,
 		.fifo = flags & RING_CONTINUES, .partition_continue = flags & RING_CONTINUES,
 		.voters = { flags & RING_MAJORITY ? 3 : 0, { 1, 2, 3 } },
 		.excludes_slow = flags & RING_MAJORITY,
@@ -274,7 +272,7 @@ static void start_follower(u8 flags)
 {
 	follower = (struct managed_ring){
 		.name = "c", .daemon = ring.daemon, .secure = ring.secure, .open = ring.open,
-		.is_like = true, .transport.node = 1,
+		.transport.node = 1,
 	};
 	share_attach(&follower, &ring);
 	hosts_apply_base(&follower.hosts);
@@ -297,12 +295,14 @@ static void start(u8 flags)
 	for (int i = 0; i < DMRING_HOSTS_MAX; i++)
 		reassembly.of[i].session = 0;
 	secure.stale = false;
+	secure.keys.of[0].has_secret = flags & RING_KEY;
 	ring = (struct managed_ring){
 		.name = "v", .daemon = &daemon, .secure = &secure, .open = flags & RING_OPEN,
+		.auth_stale = true,
 		.transport = {
 			.keys = &secure.keys, .node = 1, .id = flags & RING_RANDOM_ID ? 71 : 0,
 			.hosts = &ring_transport_ops, .arg = &ring, .session = 1,
-			.shares = true, .local = address(1), .reassembly = &reassembly,
+			.local = address(1), .reassembly = &reassembly,
 		},
 	};
 	transport_renew_nonce(&ring.transport);
@@ -324,14 +324,14 @@ static size_t put_header(u8 *buf, u8 flags, u32 node)
 
 	memset(buf, 0, HEADER);
 	buf[0] = 1;
-	buf[1] = (flags & OLD ? OLD_HEADER : HEADER) / 4;
-	buf[2] = !(flags & OLD);
+	buf[1] = HEADER / 4;
+	buf[2] = flags & OLD ? 1 : 3;
 	dmring_put32(buf + 8, node);
 	dmring_put32(buf + 12, flags & ANNOUNCED ? 0 : 1);
 	dmring_put64(buf + 16, 100 * node + !!(flags & RESTARTED));
 	dmring_put64(buf + 24, flags & SAME_COUNT ? count : ++count);
 	dmring_put64(buf + 40, host ? host->contact.nonce : ring.transport.nonce);
-	roaming_put_addr(buf + OLD_HEADER, &at);
+	roaming_put_addr(buf + CLAIMED_AT, &at);
 	return buf[1] * 4;
 }
 

@@ -30,14 +30,13 @@ static struct survey survey;
 static struct survey_ring ring;
 static u64 now;
 
-static int check_ask(void *arg, const char *name, u32 node, const u8 *buf, size_t len)
+static void check_ask(void *arg, const char *name, u32 node, const u8 *buf, size_t len)
 {
 	const struct transfer *t = &ring.round->of[0].transfer;
 	struct survey_message m;
 
 	FUZZ_ASSERT(!survey_message_get(buf, len, &m) && m.type == SURVEY_ASK && node == OTHER);
 	FUZZ_ASSERT(t->data ? survey_part_len(t->total, m.index) && !t->has[m.index] : !m.index);
-	return 0;
 }
 
 static void receive(const void *bytes, size_t len)

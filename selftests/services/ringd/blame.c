@@ -209,18 +209,6 @@ TEST(a_lossy_host_gets_time_to_connect_in_a_new_view)
 	CHECK(next_view() == 1245);
 }
 
-TEST(beside_an_old_host_the_first_host_remains_the_sequencer)
-{
-	start(HOSTS, true);
-	c->cfg.excludes_slow = false;
-	impair(1, IMPAIRMENT_STALLS, 30);
-	host(5)->r.moves_sequencer = false;
-	CHECK(!next_view());
-
-	host(5)->r.leaves = true;
-	CHECK(next_record().sequencer == 1);
-}
-
 TEST(two_attempts_at_the_same_view_have_the_same_sequencer)
 {
 	start(HOSTS, true);
@@ -354,23 +342,6 @@ TEST(a_host_that_is_always_late_still_collects_all_reports)
 		CHECK(detector_state(c, i) == HOST_REACHABLE);
 }
 
-/* The reports of releases before 1.4 have no write time. */
-TEST(a_writing_host_is_silent_only_towards_old_hosts)
-{
-	start(HOSTS, true);
-	host(2)->r.write_ms = 0;
-	memset(reports_to, 0, sizeof(reports_to));
-
-	host(1)->r.is_writing = true;
-	gossip_reply(c, 2);
-	gossip_reply(c, 3);
-	CHECK(!reports_to[2] && reports_to[3] == 1);
-
-	host(1)->r.is_writing = false;
-	gossip_reply(c, 2);
-	CHECK(reports_to[2] == 1);
-}
-
 /* The base ring hears the hosts up to @heard every second. The follower hears nobody. */
 static void pass_seconds(u32 seconds, struct coordinator *base, u32 heard)
 {
@@ -441,17 +412,6 @@ TEST(a_kernel_event_ends_the_rest)
 	coordinator_kernel_changed(c);
 	coordinator_run(c, c->now + SECOND / 10);
 	CHECK(c->degraded_at && reports_to[3]);
-}
-
-TEST(the_disks_of_old_hosts_count_as_fast)
-{
-	start(HOSTS, true);
-	for (u32 node = 1; node <= HOSTS; node++)
-		host(node)->r.write_ms = node == 3 ? 5000 : 0;
-
-	host(5)->r.leaves = true;
-	rules_plan(c, &c->plan);
-	CHECK(disk_limit(c, &c->plan) < 5000);
 }
 
 TEST(a_writing_host_still_reports_a_lost_link)

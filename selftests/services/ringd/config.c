@@ -369,7 +369,7 @@ TEST(a_ring_inherits_from_the_ring_that_it_is_like)
 	all = conf_like_expand(f.first);
 	CHECK(conf_is_managed(f.first) && conf_is_network(&all));
 	CHECK(!conf_has_ports(&all) && !conf_has_tunnel(&all) && !all.functions);
-	CHECK(!strcmp(all.key, "/k") && all.majority && all.auth == CONF_AUTH_REQUIRED);
+	CHECK(!strcmp(all.key, "/k") && all.majority);
 	CHECK(all.self.node == 1 && all.peers->node == 2);
 	CHECK(option(&all, DMRING_A_RING_DEAD_MS) == 500 && !option(&all, DMRING_A_RING_MODE));
 	CHECK(option(f.first->next, DMRING_A_RING_DEAD_MS) == 900);
@@ -414,6 +414,9 @@ TEST(invalid_lines_are_rejected)
 		{ RING "quorum 2", ":1: \"quorum\": \"2\" is neither majority nor dynamic" },
 		{ RING "quorum majority partition continue", "contradicts \"quorum majority\"" },
 		{ RING "quorum majority announce", ":1: \"quorum majority\" needs a \"peer\"" },
+		{ RING "auth required", ":1: \"auth required\" needs \"key FILE\"" },
+		{ RING "key /k auth optional", "remove it when all hosts have release 1.4" },
+		{ RING "key /k auth none", ":1: \"auth\": \"none\" is invalid; expected required" },
 		{ RING "partition", ":1: \"partition\" needs a value: stop or continue" },
 		{ RING "partition go", ":1: \"partition\": \"go\" is neither stop nor continue" },
 		{ "ring r scope network join a", ":1: the ring is not encrypted" },

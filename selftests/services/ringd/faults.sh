@@ -9,6 +9,7 @@
 #   faults.sh [TEST…]     runs all tests, or the named ones (without their "t_")
 #
 #   FAULT_SECONDS         how long each fault of a joining host lasts after it is diagnosed (0)
+# shellcheck disable=SC2317 # the cases are called by name
 
 . "$(dirname "$0")/../../lib/ringd.sh"
 . "$here/../../net/views.sh"
@@ -68,6 +69,29 @@ t_mtu() {
 	expect_output reader 'end$'
 }
 
+about[outdated]='a host with a ringd before release 1.4 is named with its upgrade step, and changes nothing'
+t_outdated() {
+	local votes singleton step='upgrade that host to release 1.4 first, then to 2.0'
+	must hosts_start 3
+	conf 3 keyed dead 1500 quorum majority functions
+	ringd_start 1 2
+	expect_ring '1 2'
+	start_singleton
+	watch 1
+	watch 2
+	votes=$(votes_of 1 v v.run)
+
+	LD_PRELOAD=$here/outdated.so ringd_start 3
+	is_harmless 'host 3 has a ringd older than release 1.4'
+	matches 'the hint' "$step" "$output"
+	equal 'lines in the log' 1 \
+		"$(grep -c "v: ignoring host 3 at 10.9.0.3:7700: .* than release 1.4; $step" "$tmp/ringd1")"
+
+	ringd_restart 3
+	expect_ring '1 2 3'
+	expect_health 1 '^HEALTHY'
+}
+
 about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
 t_joiner() {
 	local votes singleton
@@ -75,8 +99,6 @@ t_joiner() {
 	must hosts_start 3
 	conf 3 keyed dead 1500 quorum majority functions
 	ringd_start 1 2
-	expect_log 1 'rejecting unauthenticated links'
-	expect_log 2 'rejecting unauthenticated links'
 	expect_ring '1 2'
 	start_singleton
 	watch 1

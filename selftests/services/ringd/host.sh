@@ -93,23 +93,7 @@ fleet  udp       7700   -          membership  -
 fleet  udp       17700  -          tunnel      -
 fleet  tcp       7700   dmr-*      links       -
 fleet  tcp       27700  dmr-*      bypass      27763"
-own="\
-ring       protocol  port   interface  purpose     last_port
-fleet      udp       7700   -          membership  -
-fleet      udp       17700  -          tunnel      -
-fleet      tcp       7700   dmr-*      links       -
-fleet.run  udp       8700   -          membership  -
-fleet.run  udp       18700  -          tunnel      -
-fleet.run  tcp       8700   dmr-*      links       -
-fleet      tcp       27700  dmr-*      bypass      27763"
-equal "a new cluster" "$shared" "$(ports '' "${fleet[@]}")"
-: >"$tmp/fleet.run.state"
-equal "an existing cluster, without ringd" "$own" "$(ports '' "${fleet[@]}")"
-mock_start show '{"shares":true}' show '{"shares":false}' show '{}'
-equal "all hosts are new" "$shared" "$(ports '' "${fleet[@]}")"
-equal "a host is old" "$own" "$(ports '' "${fleet[@]}")"
-equal "this ringd is old" "$own" "$(ports '' "${fleet[@]}")"
-jobs_stop
+equal "a ring with functions" "$shared" "$(ports '' "${fleet[@]}")"
 equal "other kinds of rings" 'udp dport 7700 accept comment "dmring membership"
 tcp dport 7700 accept comment "dmring links"
 tcp dport 27700-27763 accept comment "dmring bypass"

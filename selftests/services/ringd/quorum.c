@@ -124,7 +124,9 @@ TEST(a_running_host_that_sends_no_report_blocks_the_first_view)
 		.id = 7, .node = 2,
 		.view = { .number = 1, .count = 3, .self = 1, .node = { 1, 2, 3 } },
 	};
-	const struct report r = { .node = 3, .view = m.view };
+	const struct report r = {
+		.node = 3, .view = m.view, .probes = 1, .probe = { { 2, PROBE_OK } },
+	};
 
 	start(&m, true);
 	seconds_pass();
@@ -232,37 +234,33 @@ TEST(a_host_that_has_accepted_a_later_view_has_no_vote_after_a_reboot)
 	CHECK(!c->known[c->self].r.gave_up);
 }
 
-/* Protocol version 5 reports no configured voters. */
-TEST(version_5_delays_quorum_majority_and_is_ignored_afterwards)
+TEST(a_host_with_other_voters_delays_quorum_majority)
 {
 	struct report r = { .node = 1, .cluster_id = 5, .live = true, .view = of_two.view };
-	const struct step_request req = { .step = REQ_PREPARE, .cluster_id = 5,
-					  .rec = { .number = 5, .attempt = 1 } };
-	struct persistent_state m = of_two;
 
-	start(&m, false);
+	start(&of_two, false);
+	r.wants = quorum_wanted(c);
 	c->cfg.voters = (struct voters){ 2, { 1, 2 } };
 	coordinator_on_report(c, &r, false, c->now);
 	CHECK(plan() == PLAN_NONE);
+
 	r.wants = voters_hash(&c->cfg.voters);
 	coordinator_on_report(c, &r, false, c->now);
 	coordinator_run(c, c->now);
 	CHECK(plan() == PLAN_CHANGE && c->plan.next_voters.count == 2);
-
-	m.voters = c->cfg.voters;
-	start(&m, false);
-	r.wants = 0;
-	coordinator_on_report(c, &r, false, c->now);
-	coordinator_on_request(c, 1, &req, c->now);
-	CHECK(!c->known[0].heard_at && !requested);
 }
 
 /* Host 3 has passed all probes. Its ringd then answers no request. */
+static const struct report probed_joiner = {
+	.node = 3, .view.number = 1, .probes = 2, .probe = { { 1, PROBE_OK }, { 2, PROBE_OK } },
+};
+
 /* Hosts 1 and 2 run, and host 3 wants to join. Returns when host 2 has sent a request. */
 static void await_request(const struct report *joiner)
 {
 	struct report member = { .node = 1, .cluster_id = 5, .live = true, .closed = true,
-				 .inc = 11, .view = of_two.view };
+				 .inc = 11, .view = of_two.view,
+				 .probes = 1, .probe = { { 3, PROBE_OK } } };
 	int runs;
 
 	closed = true;
@@ -278,7 +276,7 @@ static void await_request(const struct report *joiner)
 
 TEST(a_request_of_an_earlier_attempt_does_not_count_as_ignored)
 {
-	struct report joiner = { .node = 3, .view = { .number = 1 } };
+	struct report joiner = probed_joiner;
 
 	start(&of_two, false);
 	phase = DMRING_PHASE_PREPARED;
@@ -293,7 +291,7 @@ TEST(a_request_of_an_earlier_attempt_does_not_count_as_ignored)
 
 TEST(a_joining_host_is_prepared_before_the_running_hosts)
 {
-	struct report joiner = { .node = 3, .view = { .number = 1 } };
+	struct report joiner = probed_joiner;
 
 	start(&of_two, false);
 	await_request(&joiner);

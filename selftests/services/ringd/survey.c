@@ -21,7 +21,6 @@ static struct network {
 	int loss_percent;
 	u32 size;
 	u32 silent;
-	u32 old;
 	unsigned int asked;
 	unsigned int answered;
 	struct {
@@ -32,12 +31,10 @@ static struct network {
 
 static u8 pattern[SIZE_LIMIT + DMRING_HOSTS_MAX + 2];
 
-static int answer(void *arg, const char *ring, u32 node, const u8 *buf, size_t len)
+static void answer(void *arg, const char *ring, u32 node, const u8 *buf, size_t len)
 {
 	struct survey_message m;
 
-	if (node == net.old)
-		return -EOPNOTSUPP;
 	if (survey_message_get(buf, len, &m) || net.asked == QUEUE_SIZE)
 		abort();
 
@@ -48,7 +45,6 @@ static int answer(void *arg, const char *ring, u32 node, const u8 *buf, size_t l
 	m.data = pattern + node + (size_t)m.index * SURVEY_PART_SIZE;
 	net.queue[net.asked].at = net.now + net.delay;
 	net.queue[net.asked++].m = m;
-	return 0;
 }
 
 static void deliver(void)
@@ -129,13 +125,12 @@ TEST(requests_are_paced)
 	round_free(net.ring.round);
 }
 
-TEST(silent_and_old_hosts_are_marked)
+TEST(a_silent_host_is_reported)
 {
-	net = (struct network){ .size = 1000, .silent = 2, .old = 3 };
+	net = (struct network){ .size = 1000, .silent = 2 };
 	EXPECT_LT(run_round(3), 1000);
 	EXPECT_EQ(FETCH_SILENT, net.ring.round->of[0].state);
-	EXPECT_EQ(FETCH_OLD, net.ring.round->of[1].state);
-	EXPECT_EQ(1, count_intact());
+	EXPECT_EQ(2, count_intact());
 	round_free(net.ring.round);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The transport over loopback sockets: source addresses, segments and hosts of the previous version
+ * The transport over loopback sockets: source addresses, segments and hosts of unsupported releases
  *
  *   host 2 ---> tap ---> the test sends each datagram on, from an address of its choice ---> host 1
  */
@@ -11,12 +11,14 @@
 #include "services/ringd/net/transport.h"
 #include "../../lib/kself.h"
 
-#define OLD_HEADER	56
+#define FLAGS_AT	2	/* in the header of a datagram */
+#define CLAIMED_AT	56
 #define PAYLOAD_MAX	1232	/* of UDP in an IPv6 packet of 1280 bytes */
 
 struct host {
 	struct transport t;
 	struct contact other;
+	u32 outdated;
 };
 
 struct datagram {
@@ -37,7 +39,14 @@ static struct contact *find(void *arg, __u32 node)
 	return node == h->other.node ? &h->other : NULL;
 }
 
-static const struct transport_ops ops = { .find = find };
+static void note_outdated(void *arg, __u32 node, const struct addr *from)
+{
+	struct host *h = arg;
+
+	h->outdated = node;
+}
+
+static const struct transport_ops ops = { .find = find, .outdated = note_outdated };
 
 static struct addr address(u32 ip)
 {
@@ -113,18 +122,24 @@ static int deliver(const struct datagram *d, const struct transport *from)
 	return transport_receive(&one.t, received);
 }
 
-/* A short message of host 2, with the header of the previous version if @old */
-static const struct datagram *next_datagram(bool old)
+/* A short message of host 2, with the bits @flip inverted in byte @at of its header */
+static const struct datagram *next_changed(size_t at, u8 flip)
 {
 	static struct datagram d;
 
 	CHECK(capture(&d, 1) == 1);
-	if (!old)
-		return &d;
-	CHECK(key_decrypt(keyring_own(&keys), d.data, d.len) > OLD_HEADER);
-	d.data[1] = OLD_HEADER / 4;
-	d.len = key_encrypt(keyring_own(&keys), d.data, OLD_HEADER + 1, sizeof(d.data));
+	d.len = key_decrypt(keyring_own(&keys), d.data, d.len);
+	CHECK(d.len > CLAIMED_AT);
+
+	d.data[at] ^= flip;
+	d.len = key_encrypt(keyring_own(&keys), d.data, d.len, sizeof(d.data));
 	return &d;
+}
+
+/* With @is_hidden, it names a private source address that host 1 never sees. */
+static const struct datagram *next_datagram(bool is_hidden)
+{
+	return next_changed(CLAIMED_AT, is_hidden);
 }
 
 static bool is_at(const struct transport *t)
@@ -135,6 +150,22 @@ static bool is_at(const struct transport *t)
 static void let_time_pass(void)
 {
 	one.other.roaming.since -= ROAMING_DELAY;
+}
+
+/* Release 1.3 sets only the first of the two flags. */
+TEST(a_host_before_release_1_4_is_named_and_gets_no_reply)
+{
+	const struct datagram *d;
+	u8 reply;
+
+	begin(INADDR_LOOPBACK);
+	d = next_changed(FLAGS_AT, 0x02);
+	CHECK(!deliver(d, &stranger) && one.outdated == 2 && !one.t.undecryptable);
+	CHECK(recv(stranger.fd, &reply, 1, 0) < 0);
+
+	one.outdated = 0;
+	CHECK(!deliver(next_datagram(false), &stranger) && !one.outdated);
+	CHECK(recv(stranger.fd, &reply, 1, 0) == 1);
 }
 
 /*
@@ -189,7 +220,7 @@ TEST(a_host_on_a_wildcard_address_is_followed_at_once)
 	CHECK(addr_same(&one.other.at, &at));
 }
 
-TEST(a_host_of_the_previous_version_is_followed_when_its_old_address_is_silent)
+TEST(a_host_that_hides_its_address_is_not_moved_by_copies_or_replays)
 {
 	const struct datagram *d;
 	unsigned long restarts;
@@ -286,20 +317,6 @@ TEST(a_session_starts_with_small_packets)
 	deliver(&d, &two.t);
 	settle();
 	CHECK(send_directly(TRANSPORT_MAX) == TRANSPORT_MAX);
-}
-
-TEST(a_host_of_the_previous_version_gets_no_segments)
-{
-	static struct datagram d;
-
-	begin_session(INADDR_LOOPBACK);
-	one.other.session = 0;
-	two.other.echo = one.other.nonce;
-	CHECK(deliver(next_datagram(true), &two.t) == 1);
-	transport_send(&one.t, &one.other, message, 7000);
-	d.len = recv(two.t.fd, d.data, sizeof(d.data), 0);
-	d.len = key_decrypt(keyring_own(&keys), d.data, d.len);
-	CHECK(d.len == d.data[1] * 4 + 7000 && !memcmp(d.data + d.data[1] * 4, message, 7000));
 }
 
 TEST(the_longest_report_fits_into_a_message_of_the_base_ring)

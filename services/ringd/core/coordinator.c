@@ -98,7 +98,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
 	bool closed, leaves, leads, is_writing, may_rest;
-	u8 phase, auth;
+	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
 };
@@ -115,7 +115,6 @@ static struct digest digest_of(const struct report *r)
 	g.is_writing = r->is_writing;
 	g.may_rest = r->may_rest;
 	g.phase = r->phase;
-	g.auth = r->auth;
 	g.wants = r->wants;
 	g.view = r->view.number;
 	g.attempt = r->attempt;
@@ -146,19 +145,6 @@ static void note_view_change(struct coordinator *c, const struct report *r)
 	}
 }
 
-/* The other hosts should follow a new policy before they connect the links of the next view. */
-static void report_auth(struct coordinator *c, struct report *r)
-{
-	u16 i;
-
-	if (r->auth == auth_policy_get(c))
-		return;
-
-	r->auth = auth_policy_get(c);
-	for (i = 0; i < c->count; i++)
-		c->known[i].sent_at = 0;
-}
-
 /* Update this host's report from the last poll. */
 static void update_report(struct coordinator *c)
 {
@@ -181,7 +167,6 @@ static void update_report(struct coordinator *c)
 	r->reloads = c->now < c->reloads_until;
 	detector_excuse_links(c, r);
 	r->options = c->cfg.options;
-	report_auth(c, r);
 	r->wants = quorum_wanted(c);
 	is = digest_of(r);
 	changed = detector_list_missing(c, r);
@@ -270,21 +255,12 @@ static u64 batch_delay(const struct coordinator *c)
 	return c->step != REQ_NONE || c->plan.leader == c->self ? 0 : c->round / 4;
 }
 
-/* Protocol version 5 would lead by the dynamic rule, and drop the voters from the next view. */
-static bool is_too_old(const struct coordinator *c, const struct known_host *k)
-{
-	return k->too_old && votes_by_majority(&c->votes);
-}
-
 u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool want_reply, u64 now)
 {
 	int i = roster_add(c, r->node);
 
 	c->now = now;
-	if (i < 0 || i == c->self || !auth_policy_admits(c, &c->known[i], r->auth))
-		return c->due;
-	c->known[i].too_old = !r->wants;
-	if (is_too_old(c, &c->known[i]))
+	if (i < 0 || i == c->self)
 		return c->due;
 	if (is_significant(c, i, r))
 		c->due = min(c->due, now + batch_delay(c));
@@ -313,10 +289,6 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 void coordinator_on_request(struct coordinator *c, u32 from, const struct step_request *req,
 			    u64 now)
 {
-	u16 i = roster_index(c, from);
-
-	if (i < c->count && (c->known[i].rejected || is_too_old(c, &c->known[i])))
-		return;
 	c->now = now;
 	c->request_at = now;
 	/* A successful step has also polled the kernel. */
@@ -442,7 +414,6 @@ u64 coordinator_run(struct coordinator *c, u64 now)
 	outage_run(c);
 	detector_run(c);
 	at = leader_run(c) ? probe_run(c) : now;
-	auth_policy_run(c);
 	check_recovered(c);
 	/* A leader has also changed its own kernel. */
 	if (c->step != REQ_NONE)

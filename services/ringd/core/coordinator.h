@@ -20,7 +20,6 @@
  *	outage			times in which this host hears no quorum
  *	sides			a follower takes the side of its base ring
  *	sequencer		which host is the sequencer
- *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
  *	rest			idle followers report rarely
  *	describe		log messages
@@ -51,7 +50,6 @@
  * @partition_continue: every partition continues on its own, and they merge later
  * @excludes_slow: a host that stays impaired is excluded, although its links are up
  * @options: see struct report
- * @auth: enum auth_policy, as configured
  * @voters: the configured hosts with quorum majority, else none
  * @no_peers: the configuration has "join" or "announce" instead of a list of hosts
  */
@@ -65,7 +63,6 @@ struct coordinator_cfg {
 	bool partition_continue;
 	bool excludes_slow;
 	u8 options;
-	u8 auth;
 	struct voters voters;
 	bool no_peers;
 };
@@ -121,8 +118,6 @@ struct probe {
  * @reported_at: the same for this ring alone; 0 if the host may have restarted since then
  * @removed: it was removed permanently, and quorums do not count it
  * @non_reporting: it runs but does not take part, so it may have a ring without this host
- * @rejected: it cannot authenticate its links, so its messages are ignored
- * @too_old: its ringd does not know quorum majority
  * @missing_since: when it was declared missing, else 0
  * @asked_at: when this host began to send it prepare requests that it has not followed, else 0
  * @deaf_until: it sends reports but ignores requests, and counts as unreachable until this time
@@ -148,8 +143,6 @@ struct known_host {
 	u64 reported_at;
 	bool removed;
 	bool non_reporting;
-	bool rejected;
-	bool too_old;
 	u64 missing_since;
 	u64 asked_at;
 	u64 deaf_until;
@@ -465,9 +458,6 @@ void describe_failure(const struct coordinator *c, u16 i, const char *cause);
 /* Logs that host @node has an outdated state file. */
 void describe_rollback(const struct coordinator *c, u32 node);
 
-/* Logs that host @node is ignored because it cannot authenticate its links. */
-void describe_rejection(const struct coordinator *c, u32 node);
-
 /*
  * founding.c: When hosts without state may form a new ring
  */
@@ -576,29 +566,5 @@ void detector_forget_requests(struct coordinator *c);
 
 /* Has @k ignored these requests for so long that it counts as unreachable? */
 bool detector_is_deaf(const struct coordinator *c, const struct known_host *k);
-
-/*
- * auth-policy.c: The decision when a ring's links must be authenticated
- *
- * Hosts of protocol version 5 cannot authenticate links. A host therefore accepts unauthenticated
- * links until every host has reported that it needs none. From then on it requires authentication,
- * and stores that in its state file. Reports are encrypted, so only a host with the key can
- * influence the decision.
- */
-
-/* The current policy of this host. The caller configures the kernel accordingly. */
-enum auth_policy auth_policy_get(const struct coordinator *c);
-
-/* Decides, and stores a changed decision. Call after planning. */
-void auth_policy_run(struct coordinator *c);
-
-/*
- * Notes the policy in a report from host @k. Returns false if this host would reject its links. Its
- * reports and requests must then be ignored: a view with both hosts could not carry messages.
- */
-bool auth_policy_admits(struct coordinator *c, struct known_host *k, enum auth_policy policy);
-
-/* The node ID of a host that keeps this one from requiring authentication, or 0 */
-u32 auth_policy_waits_for(const struct coordinator *c);
 
 #endif /* RINGD_CORE_COORDINATOR_H */

@@ -109,13 +109,3 @@ void describe_rollback(const struct coordinator *c, u32 node)
 			node);
 	c->ops->log(c->host, text);
 }
-
-void describe_rejection(const struct coordinator *c, u32 node)
-{
-	char text[COORDINATOR_TEXT_SIZE] = "";
-
-	describe_append(text,
-			"ignoring host %u: it cannot authenticate its links; upgrade its ringd and module, or see \"auth\" in dmring.conf(5)",
-			node);
-	c->ops->log(c->host, text);
-}

@@ -106,7 +106,7 @@ u32 disk_next_slower(const struct coordinator *c, u32 ms)
 	return found;
 }
 
-/* The number of voters of @p with a time of at most @ms. Older releases count as fast. */
+/* The number of voters of @p with a time of at most @ms. */
 static u16 count_within(const struct coordinator *c, const struct plan *p, u32 ms)
 {
 	const struct known_host *k;

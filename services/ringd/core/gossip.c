@@ -11,13 +11,7 @@
 
 static void send_report(struct coordinator *c, struct known_host *k, bool want_reply)
 {
-	const struct report *own = report_of(c, c->self);
-	bool is_older = k->r.node && !k->r.write_ms;
-
-	/* A release before 1.4 would wait for this host's disk for as long as it hears reports. */
-	if (!own->is_writing || !is_older)
-		c->ops->report(c->host, k->node, own, want_reply);
-
+	c->ops->report(c->host, k->node, report_of(c, c->self), want_reply);
 	k->sent_at = c->now;
 	k->outdated = false;
 }

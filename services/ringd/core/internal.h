@@ -34,7 +34,7 @@ bool blame_breaks_ring(const struct coordinator *c, u16 i);
 
 /*
  * Must this host prevent the admission of the host at index @i? It then reports no probe of it.
- * That also stops a leader that has no verdict, because it is older or has just started.
+ * That also stops a leader that has no verdict, because it has just started.
  */
 bool blame_vetoes(const struct coordinator *c, u16 i);
 

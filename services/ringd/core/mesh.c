@@ -39,8 +39,7 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 
 	m->impaired[from] = host_is_impaired(c, from);
 
-	/* Protocol version 5 has no probes. */
-	memset(m->path[from], r->wants ? 0 : MESH_PROVEN, m->count);
+	memset(m->path[from], 0, m->count);
 	for (n = 0; n < r->misses; n++)
 		add_flag(m, c, from, r->miss[n], MESH_SILENT);
 	for (n = 0; n < r->silents && !c->known[from].missing_since; n++)

@@ -2,6 +2,10 @@
 /* Encoding and decoding of reports, requests and the meter's messages */
 #include "report.h"
 
+/* Constants in each report. Release 1.4 takes a host that lacks them for an older one. */
+#define AUTH_REQUIRED	3
+#define MOVES_SEQUENCER	1
+
 /* The same functions encode and decode, so the two directions cannot diverge. */
 struct codec {
 	u8 *at;
@@ -53,20 +57,6 @@ static inline void field(struct codec *w, void *x, size_t size, u32 bytes)
 static void flag(struct codec *w, bool *x)
 {
 	*x = number(w, !w->decoding && *x, 1);
-}
-
-/* A message of an older version ends here. */
-static bool has_ended(const struct codec *w)
-{
-	return w->decoding && w->at == w->end;
-}
-
-static void optional(struct codec *w, u8 *x)
-{
-	if (has_ended(w))
-		*x = 0;
-	else
-		NUMBER(w, *x, 1);
 }
 
 /* The length of a list with at most one entry per host */
@@ -149,13 +139,6 @@ static void quorum_and_probes(struct codec *w, struct report *r)
 {
 	u16 i;
 
-	if (has_ended(w)) {
-		r->wants = 0;
-		r->voters.count = 0;
-		r->next_voters.count = 0;
-		r->probes = 0;
-		return;
-	}
 	NUMBER(w, r->wants, 8);
 	voters(w, &r->voters);
 	voters(w, &r->next_voters);
@@ -178,14 +161,6 @@ static void node_list(struct codec *w, u16 *count, u32 *nodes)
 
 static void activity(struct codec *w, struct report *r)
 {
-	if (has_ended(w)) {
-		r->leads = false;
-		r->is_writing = false;
-		r->write_ms = 0;
-		r->may_rest = false;
-		return;
-	}
-
 	flag(w, &r->leads);
 	flag(w, &r->is_writing);
 	NUMBER(w, r->write_ms, 4);
@@ -217,21 +192,14 @@ static void report(struct codec *w, struct report *r)
 		NUMBER(w, r->have[i], 8);
 	record(w, &r->accepted, true);
 	node_list(w, &r->misses, r->miss);
-	optional(w, &r->options);
-	optional(w, &r->auth);
+	NUMBER(w, r->options, 1);
+	number(w, AUTH_REQUIRED, 1);
 	quorum_and_probes(w, r);
 
-	if (has_ended(w))
-		r->silents = 0;
-	else
-		node_list(w, &r->silents, r->silent);
-	optional(w, &r->reloads);
-	optional(w, &r->moves_sequencer);
-
-	if (has_ended(w))
-		r->cut_hash = 0;
-	else
-		NUMBER(w, r->cut_hash, 8);
+	node_list(w, &r->silents, r->silent);
+	NUMBER(w, r->reloads, 1);
+	number(w, MOVES_SEQUENCER, 1);
+	NUMBER(w, r->cut_hash, 8);
 	activity(w, r);
 }
 
@@ -245,11 +213,6 @@ static void step_request(struct codec *w, struct step_request *req)
 	w->bad |= req->step < REQ_PREPARE || req->step > REQ_INSTALL;
 	/* The number 0 would match the record that a host has not accepted. */
 	w->bad |= !req->rec.number;
-	if (has_ended(w)) {
-		req->voters.count = 0;
-		req->abstains = false;
-		return;
-	}
 	voters(w, &req->voters);
 	flag(w, &req->abstains);
 }
@@ -276,7 +239,7 @@ static void meter_message(struct codec *w, struct meter_message *m)
 {
 	NUMBER(w, m->type, 1);
 	flag(w, &m->alert);
-	flag(w, &m->blocked);
+	number(w, 0, 1);	/* unused; release 1.4 expects it */
 	NUMBER(w, m->number, 4);
 	NUMBER(w, m->time, 8);
 	NUMBER(w, m->rate, 4);

@@ -400,9 +400,7 @@ static void on_ping(struct meter *m, u32 from, const struct meter_path *p,
 
 static void on_pong(struct meter *m, struct meter_path *p, const struct meter_message *pong)
 {
-	bool is_timed = !pong->blocked && !is_late(m);
-
-	if (path_on_pong(m, p, pong, is_timed))
+	if (path_on_pong(m, p, pong, !is_late(m)))
 		alert(m);
 }
 

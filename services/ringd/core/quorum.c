@@ -158,9 +158,6 @@ static bool has_say(const struct coordinator *c, const struct plan *p, const str
 {
 	bool is_listed = !c->cfg.voters.count || voters_has(&c->cfg.voters, r->node);
 
-	/* Version 5 must not be in a view with voters. */
-	if (!r->wants)
-		return c->cfg.voters.count;
 	/* A host that is being removed keeps its old file. */
 	if (r->wants == WANTS_ANY || (r->leaves && !c->leaves && !is_listed))
 		return false;

@@ -14,7 +14,7 @@
 /**
  * struct kernel_view - the state of a ring in this host's kernel
  * @view: the current view; number 1 in a ring that has had no view change
- * @sequencer: node ID of the sequencer of @view; 0 before protocol version 8
+ * @sequencer: node ID of the sequencer of @view
  * @one_hop: express copies bypass the sequencer in @view
  * @fresh: the ring is coordinated, and has not entered a view yet
  * @closed: all links are up
@@ -51,14 +51,6 @@ struct kernel_view {
 	u64 next_inc;
 	struct dmring_view_record record;
 	u32 down[2];
-};
-
-/* How a host treats unauthenticated links; see coordinator.h. The values are sent in reports. */
-enum auth_policy {
-	AUTH_UNABLE,		/* it has no key, or only protocol version 5 */
-	AUTH_OPTIONAL,		/* the administrator keeps accepting them */
-	AUTH_AUTOMATIC,		/* it accepts them while another host needs them */
-	AUTH_REQUIRED,		/* it rejects them */
 };
 
 /**
@@ -108,9 +100,8 @@ struct probe_report {
  * @accepted: the record for a next view that the host has accepted; number 0 for none
  * @misses: entries in @miss
  * @miss: node IDs of the hosts that it cannot reach
- * @options: ring options that must be equal on all hosts; 0 if not reported
- * @auth: enum auth_policy
- * @wants: voters_hash() of the configured voters, or WANTS_ANY; 0 from protocol version 5
+ * @options: ring options that must be equal on all hosts
+ * @wants: voters_hash() of the configured voters, or WANTS_ANY
  * @voters: those of @view
  * @next_voters: those of @accepted
  * @probes: entries in @probe
@@ -118,11 +109,10 @@ struct probe_report {
  * @silents: entries in @silent
  * @silent: node IDs of the hosts that it has just stopped hearing; they move to @miss if that lasts
  * @reloads: not 0 if it has just begun a reload, which may reset its links and delay its reports
- * @moves_sequencer: not 0 if its ringd and its kernel support the rules of sequencer.c
  * @cut_hash: report_cut_hash() of the record that has installed @view, or 0 if that is unknown
  * @leads: it is leading an attempt
  * @is_writing: it waits for its disk, and repeats its last durable state meanwhile
- * @write_ms: how long a write of its state file takes, at least 1; 0 before release 1.4
+ * @write_ms: how long a write of its state file takes, at least 1
  * @may_rest: it may leave out reports to hosts that say so too; see rest.c
  */
 struct report {
@@ -148,7 +138,6 @@ struct report {
 	u16 misses;
 	u32 miss[DMRING_HOSTS_MAX];
 	u8 options;
-	u8 auth;
 	u64 wants;
 	struct voters voters;
 	struct voters next_voters;
@@ -157,7 +146,6 @@ struct report {
 	u16 silents;
 	u32 silent[DMRING_HOSTS_MAX];
 	u8 reloads;
-	u8 moves_sequencer;
 	u64 cut_hash;
 	bool leads;
 	bool is_writing;
@@ -217,7 +205,6 @@ enum meter_type { METER_PING = 1, METER_PONG, METER_TRAIN, METER_FINDINGS };
  * struct meter_message - a message between two meters. Unused members are 0.
  * @type: enum meter_type
  * @alert: in a ping: the sender has seen a sign of trouble
- * @blocked: in a pong: the sender has just waited for its disk; only before release 1.4
  * @number: of the ping or the train
  * @time: when the ping was sent, by its sender's clock (ns)
  * @rate: in a pong: the capacity from the ping's sender (kbit/s), or 0 if it is unknown
@@ -226,7 +213,6 @@ enum meter_type { METER_PING = 1, METER_PONG, METER_TRAIN, METER_FINDINGS };
 struct meter_message {
 	u8 type;
 	bool alert;
-	bool blocked;
 	u32 number;
 	u64 time;
 	u32 rate;

@@ -10,27 +10,6 @@
 /* How well a host suits the role, best first */
 enum fitness { FIT_STAYS, FIT_JOINS, FIT_RECOVERED, FIT_IMPAIRED, FIT_NO_MEMBER };
 
-/* Could a host of an earlier release lead an attempt? It would not call find_accepted(). */
-static bool has_old_host(const struct coordinator *c, const struct plan *p)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		if (!report_of(c, i)->moves_sequencer &&
-		    (p->role[i] ||
-		     dmring_view_index(&p->base, c->known[i].node) != DMRING_VIEW_NONE))
-			return true;
-	return false;
-}
-
-static enum fitness fitness_by_role(u8 role)
-{
-	if (!role_is_member(role))
-		return FIT_NO_MEMBER;
-
-	return role == ROLE_STAYS ? FIT_STAYS : FIT_JOINS;
-}
-
 static enum fitness fitness_of(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	u64 impaired_at = c->known[i].impaired_at;
@@ -42,18 +21,17 @@ static enum fitness fitness_of(const struct coordinator *c, const struct plan *p
 	if (impaired_at && c->now < impaired_at + PROBATION)
 		return FIT_RECOVERED;
 
-	return fitness_by_role(p->role[i]);
+	return p->role[i] == ROLE_STAYS ? FIT_STAYS : FIT_JOINS;
 }
 
 /* The roster index of the first of the fittest hosts */
 static u16 find_fittest(const struct coordinator *c, const struct plan *p)
 {
 	enum fitness fitness, best = FIT_NO_MEMBER;
-	bool by_role = has_old_host(c, p);
 	u16 i, found = 0;
 
 	for (i = 0; i < c->count; i++) {
-		fitness = by_role ? fitness_by_role(p->role[i]) : fitness_of(c, p, i);
+		fitness = fitness_of(c, p, i);
 		if (fitness < best) {
 			best = fitness;
 			found = i;
@@ -96,7 +74,6 @@ static bool is_calm(const struct coordinator *c)
 	       c->now >= c->backlog_at + CALM_TIME;
 }
 
-/* Only the kernel knows whether the ring's protocol version has copies of one hop. */
 static bool relays_copies(const struct coordinator *c, const struct plan *p)
 {
 	return dmring_copies_save_hops(p->base.count, c->cfg.fifo) && !c->votes.k.one_hop;
@@ -108,7 +85,7 @@ u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p)
 
 	if (i == c->count || !blame_is_lasting(c, &c->known[i]) || p->role[c->self] != ROLE_STAYS)
 		return c->count;
-	if (!relays_copies(c, p) || !is_calm(c) || has_old_host(c, p))
+	if (!relays_copies(c, p) || !is_calm(c))
 		return c->count;
 
 	return fitness_of(c, p, find_fittest(c, p)) == FIT_STAYS ? i : c->count;

@@ -340,14 +340,6 @@ int votes_set_founders(struct votes *v, const struct dmring_view *view)
 	return report_same_view(&ps.view, &v->disk.view) ? 0 : store(v, &ps);
 }
 
-int votes_store_auth(struct votes *v, bool required)
-{
-	struct persistent_state ps = v->disk;
-
-	ps.auth_required = required;
-	return store(v, &ps);
-}
-
 /* A joining host's record for a later view has replaced its vote on the next view. */
 static bool has_lost_vote(const struct persistent_state *ps)
 {
@@ -372,7 +364,6 @@ void votes_report(const struct votes *v, struct report *r)
 	r->inc = k->inc;
 	r->next_inc = k->next_inc;
 	r->ordered = k->ordered;
-	r->moves_sequencer = !!k->sequencer;
 	r->view = v->disk.view;
 	r->cut_hash = v->cut_hash;
 	memcpy(r->have, k->have, k->view.count * sizeof(*k->have));

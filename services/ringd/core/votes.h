@@ -27,7 +27,6 @@
  * @promised: the highest attempt promised for the view after @view
  * @accepted: the record that this host accepted last; number 0 for none
  * @next_cluster_id: cluster ID of @accepted
- * @auth_required: this host rejects unauthenticated links; see coordinator.h
  * @voters: those of @view
  * @next_voters: those of @accepted
  * @fill_voters: those of the record that the kernel is filling
@@ -41,7 +40,6 @@ struct persistent_state {
 	u32 promised;
 	struct dmring_view_record accepted;
 	u64 next_cluster_id;
-	bool auth_required;
 	struct voters voters;
 	struct voters next_voters;
 	struct voters fill_voters;
@@ -131,9 +129,6 @@ static inline bool votes_wait(const struct votes *v)
 {
 	return v->change.is_pending;
 }
-
-/* Stores persistent_state.auth_required. Returns 0, or the error of the disk. */
-int votes_store_auth(struct votes *v, bool required);
 
 /* Fills in the part of @r that comes from the kernel and the state file. */
 void votes_report(const struct votes *v, struct report *r);

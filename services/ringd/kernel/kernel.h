@@ -41,8 +41,6 @@ struct kernel {
  * @at: listening address
  * @dev: the device that the ring is bound to, or ""
  * @like: its base ring, or ""
- * @can_authenticate: the module has protocol version 6
- * @can_share: the module lets rings share a listener
  */
 struct kernel_ring {
 	u8 order;
@@ -57,8 +55,6 @@ struct kernel_ring {
 	struct addr at;
 	char dev[IFNAMSIZ];
 	char like[DMRING_NAME_SIZE];
-	bool can_authenticate;
-	bool can_share;
 };
 
 /**
@@ -67,7 +63,7 @@ struct kernel_ring {
  * @at: address
  * @in: enum dmring_link_state of the incoming link
  * @out: enum dmring_link_state of the outgoing link
- * @retransmits: TCP segments that were sent to it again. An older module reports no counters.
+ * @retransmits: TCP segments that were sent to it again
  * @carried: bytes that it has acknowledged
  * @backlog: bytes that wait for the link to it
  */
@@ -110,8 +106,7 @@ const char *kernel_error(const struct kernel *k, int err);
 int kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r);
 
 /* @keys: @count link keys of DMRING_KEY_SIZE bytes; this host uses the first */
-int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count,
-		    bool required);
+int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count);
 
 /* @cmd: DMRING_CMD_PEER_ADD, _SET or _DEL. @at: NULL for _DEL. @shared: it is the base ring's */
 int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const struct addr *at,

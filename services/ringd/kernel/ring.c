@@ -39,8 +39,6 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	r->uid = tb[RING(UID)] ? mnl_attr_get_u32(tb[RING(UID)]) : 0;
 	r->gid = tb[RING(GID)] ? mnl_attr_get_u32(tb[RING(GID)]) : 0;
 	r->mode = tb[RING(MODE)] ? mnl_attr_get_u32(tb[RING(MODE)]) : 0;
-	r->can_authenticate = tb[RING(AUTH)];
-	r->can_share = tb[RING(LIKE)];
 	r->at = (struct addr){ .len = 0 };
 	if (tb[RING(LISTEN)])
 		parse_addr(&r->at, tb[RING(LISTEN)]);
@@ -57,17 +55,18 @@ int kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r)
 	return kernel_request(k, buf, nest, ring_cb, r);
 }
 
-int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count,
-		    bool required)
+int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count)
 {
 	char buf[KERNEL_REQUEST_SIZE];
 	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_AUTH_SET, DMRING_A_AUTH, ring);
 	int err;
 
-	if (count)
+	if (count) {
 		mnl_attr_put((void *)buf, DMRING_A_AUTH_KEYS, count * DMRING_KEY_SIZE, keys);
-	if (required)
+		/* Without it, the module of release 1.4 also accepts unauthenticated links. */
 		mnl_attr_put((void *)buf, DMRING_A_AUTH_REQUIRED, 0, "");
+	}
+
 	err = kernel_request(k, buf, nest, NULL, NULL);
 	explicit_bzero(buf, sizeof(buf));
 	return err;

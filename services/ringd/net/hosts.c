@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Addresses of the other hosts of a ring */
 #include "common/conf/config.h"
-#include "common/proto/ringd-client.h"
 #include "hosts.h"
 
 /* The index of the first host whose node ID is at least @node */
@@ -157,28 +156,16 @@ void hosts_apply_base(struct hosts *h)
 	h->retry_at = 0;
 }
 
-void hosts_set_path(struct host *host, enum host_path path, const struct host *on_base)
-{
-	struct addr *own = &host->contact.at;
-
-	host->path = path;
-	host->base_at = on_base->in_kernel;
-	host->base_restarts = on_base->contact.restarts;
-	/* Only control rings have both paths. The base ring may have found the host first. */
-	if (path == PATH_OWN && !own->len && host->base_at.len) {
-		*own = host->base_at;
-		addr_set_port(own, ringd_control_port(addr_port(own)));
-	}
-}
-
 const struct addr *hosts_addr(const struct host *host)
 {
-	return host->path == PATH_OWN ? hosts_own_addr(host) : &host->base_at;
+	if (host->base_at.len)
+		return &host->base_at;
+	return host->mapped.len ? &host->mapped : &host->contact.at;
 }
 
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host)
 {
-	const struct hosts *via = host->path == PATH_OWN ? h : h->base;
+	const struct hosts *via = h->base ?: h;
 	const struct addr *outer = hosts_addr(host);
 	struct addr at = via->inside ? via->inside(via->tunnel, host->contact.node) : *outer;
 
@@ -191,24 +178,21 @@ int hosts_sync_one(const struct hosts *h, struct host *host, struct kernel *k, c
 {
 	const struct contact *c = &host->contact;
 	struct addr at = hosts_link_addr(h, host);
-	bool shared = host->path == PATH_SHARED;
 	int err;
 
-	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at, shared);
+	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at, h->base);
 	if (err == -EEXIST)
-		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at, shared);
+		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at, h->base);
 	if (!err)
 		host->in_kernel = *hosts_addr(host);
 	return err;
 }
 
-/* While the path is unknown, the kernel keeps the one that an earlier ringd has chosen. */
 static bool has_moved(const struct host *host)
 {
 	const struct addr *at = hosts_addr(host);
 
-	return host->path != PATH_UNKNOWN && !host->retired && at->len &&
-	       !addr_same(at, &host->in_kernel);
+	return !host->retired && at->len && !addr_same(at, &host->in_kernel);
 }
 
 bool hosts_have_moved(const struct hosts *h)

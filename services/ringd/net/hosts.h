@@ -11,9 +11,6 @@ struct conf_ring;
 #define HOST_NAME_SIZE	64
 #define HOST_FAULT_SIZE	160
 
-/* The ports at which a host is reached: the ring's own, or those of its base ring */
-enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
-
 /**
  * struct host - another host
  * @name: its name in the configuration file, or ""
@@ -22,8 +19,7 @@ enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
  * @mapped: behind NAT: the address that is assumed to lead to its listener; otherwise unset
  * @mapped_at: @contact.restarts when a probe of @mapped last passed
  * @in_kernel: the address that was last given to the kernel
- * @path: see enum host_path
- * @base_at: its address on the base ring
+ * @base_at: in a follower: its address on the base ring
  * @base_restarts: @contact.restarts on the base ring
  * @listed: the configuration file lists it
  * @retired: it was removed from this ring, and only the ring's followers still use it
@@ -36,6 +32,8 @@ enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
  * @key_logged: its unknown key has been logged
  * @probe_logged: the enum probe_result that was last logged for it
  * @bad_key_at: when its last datagram with an unknown key arrived (ns), else 0
+ * @outdated_at: when its last datagram of an unsupported release arrived (ns), else 0
+ * @log_outdated_at: rate limit: that is not logged again before this time
  * @fault: why it cannot take part, in its own words
  * @fault_at: when it last said so (ns), else 0
  * @differs: the OPTIONS_* bits in which its ring differs from this host's, see struct report
@@ -48,7 +46,6 @@ struct host {
 	struct addr mapped;
 	unsigned long mapped_at;
 	struct addr in_kernel;
-	enum host_path path;
 	struct addr base_at;
 	unsigned long base_restarts;
 	bool listed;
@@ -62,6 +59,8 @@ struct host {
 	bool key_logged;
 	u8 probe_logged;
 	u64 bad_key_at;
+	u64 outdated_at;
+	u64 log_outdated_at;
 	char fault[HOST_FAULT_SIZE];
 	u64 fault_at;
 	u8 differs;
@@ -108,17 +107,8 @@ void hosts_apply_base(struct hosts *h);
 /* Copies the host name of the configured address @text to @name; "" for an IP address or NULL. */
 void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text);
 
-/* @on_base: the same host on the base ring */
-void hosts_set_path(struct host *host, enum host_path path, const struct host *on_base);
-
 /* The address at which other hosts reach the host, outside any tunnel */
 const struct addr *hosts_addr(const struct host *host);
-
-/* The same for the ring's own ports, whatever the path */
-static inline const struct addr *hosts_own_addr(const struct host *host)
-{
-	return host->mapped.len ? &host->mapped : &host->contact.at;
-}
 
 /* The address at which the host's kernel accepts links */
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host);

@@ -20,15 +20,21 @@ static bool is_insecure(const struct conf_ring *conf)
 
 static const char *immutable_change(const struct kernel_ring *has, const struct conf_ring *conf)
 {
+	bool has_listener = !(has->flags & DMRING_RING_NO_LISTENER);
 	const struct addr *at = &conf->self.at;
 
-	if (conf_has_ports(conf) == !!(has->flags & DMRING_RING_NO_LISTENER) ||
-	    (!conf_has_ports(conf) && strcmp(conf->like, has->like)))
+	if (conf->like ? strcmp(conf->like, has->like) : !has_listener)
 		return "option \"like\"";
 	if (conf_has_tls(conf) != !!(has->flags & DMRING_RING_TLS))
 		return "option \"encrypt\"";
-	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev) ||
-	    is_insecure(conf) != !!(has->flags & DMRING_RING_INSECURE))
+	if (is_insecure(conf) != !!(has->flags & DMRING_RING_INSECURE))
+		return "tunnel";
+
+	/* A control ring of release 1.4 keeps its listener and its tunnel; see provision.c. */
+	if (conf->like && has_listener)
+		return NULL;
+
+	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev))
 		return "tunnel";
 	if (addr_port(at) != addr_port(&has->at))
 		return "port";
@@ -149,7 +155,7 @@ static int set_peers(struct secure *s, const struct hosts *h, char *errbuf)
 
 	for (i = 0; i < h->count; i++) {
 		const struct contact *c = &h->of[i].contact;
-		const struct addr *at = hosts_own_addr(&h->of[i]);
+		const struct addr *at = hosts_addr(&h->of[i]);
 
 		if (!at->len)
 			continue;

@@ -15,10 +15,9 @@
 
 #define VERSION		1
 #define HEADER_SIZE	76	/* bytes */
-#define HEADER_WITH_ID	56	/* header size of the version that added the ID */
-#define HEADER_MIN	48	/* header size of the oldest version */
-#define FLAG_SHARES	0x01	/* in byte 2 of the header */
-#define FLAG_SURVEYS	0x02
+#define HEADER_COMMON	12	/* bytes that all releases have; they end with the sender */
+#define FLAG_SHARES	0x01	/* in byte 2 of the header; release 1.4 tests it */
+#define FLAG_SURVEYS	0x02	/* set from release 1.4 on */
 #define ALL		0	/* receiver of an announcement */
 #define DATAGRAM_MAX	(HEADER_SIZE + TRANSPORT_MAX + KEY_OVERHEAD)
 #define SOCKET_BUFFER	4194304	/* socket buffer in each direction, in bytes */
@@ -134,9 +133,8 @@ void transport_close(struct transport *t)
 }
 
 /*
- * The datagram header. Byte 1 is its length in 4-byte words: later versions may append fields, and
- * older versions lack @id or @origin.claimed. @key is not sent; it is the key that decrypted the
- * datagram. Nor is @reassembles, which follows from the length.
+ * The datagram header. Byte 1 is its length in 4-byte words: later versions may append fields.
+ * @key is not sent; it is the key that decrypted the datagram.
  */
 struct header {
 	__u32 from;
@@ -145,11 +143,8 @@ struct header {
 	__u64 nonce;
 	__u64 echo;
 	__u64 id;
-	bool shares;
-	bool surveys;
 	struct origin origin;
 	unsigned int key;
-	bool reassembles;
 };
 
 static void put_header(u8 *buf, const struct header *h)
@@ -157,7 +152,7 @@ static void put_header(u8 *buf, const struct header *h)
 	memset(buf, 0, HEADER_SIZE);
 	buf[0] = VERSION;
 	buf[1] = HEADER_SIZE / 4;
-	buf[2] = FLAG_SURVEYS | (h->shares ? FLAG_SHARES : 0);
+	buf[2] = FLAG_SURVEYS | FLAG_SHARES;
 	dmring_put32(buf + 8, h->from);
 	dmring_put32(buf + 12, h->to);
 	dmring_put64(buf + 16, h->session);
@@ -171,23 +166,18 @@ static void put_header(u8 *buf, const struct header *h)
 /* @h is all zeros. Returns the offset of the message, or 0 if the header is invalid. */
 static size_t get_header(const u8 *buf, size_t len, struct header *h)
 {
-	size_t size = len < HEADER_MIN ? 0 : buf[1] * 4U;
+	size_t size = len < HEADER_SIZE ? 0 : buf[1] * 4U;
 
-	if (size < HEADER_MIN || size > len || buf[0] < VERSION)
+	if (size < HEADER_SIZE || size > len || buf[0] < VERSION)
 		return 0;
-	h->shares = buf[2] & FLAG_SHARES;
-	h->surveys = buf[2] & FLAG_SURVEYS;
 	h->from = dmring_get32(buf + 8);
 	h->to = dmring_get32(buf + 12);
 	h->session = dmring_get64(buf + 16);
 	h->origin.count = dmring_get64(buf + 24);
 	h->nonce = dmring_get64(buf + 32);
 	h->echo = dmring_get64(buf + 40);
-	if (size >= HEADER_WITH_ID)
-		h->id = dmring_get64(buf + 48);
-	h->reassembles = size >= HEADER_SIZE;
-	if (size >= HEADER_SIZE)
-		memcpy(h->origin.claimed, buf + 56, ORIGIN_BYTES);
+	h->id = dmring_get64(buf + 48);
+	memcpy(h->origin.claimed, buf + 56, ORIGIN_BYTES);
 	/* 0 means "not heard", and such a session would need no challenge. */
 	return h->session ? size : 0;
 }
@@ -237,7 +227,6 @@ static void send_datagram(const struct transport *t, const struct header *h, con
 		sendto(t->fd, buf, total, 0, &to->any, to->len);
 }
 
-/* An old version gets one datagram, which IP may fragment. */
 static void send_long(const struct transport *t, const struct header *h, const struct contact *to,
 		      const void *data, size_t len)
 {
@@ -246,8 +235,8 @@ static void send_long(const struct transport *t, const struct header *h, const s
 	size_t part;
 
 	/* A host without a session would drop the message and reply with a challenge. */
-	if (!to->reassembles) {
-		send_datagram(t, h, &to->at, data, to->session ? len : 0);
+	if (!to->session) {
+		send_datagram(t, h, &to->at, data, 0);
 		return;
 	}
 	for (i = 0; (part = segment_put(segment, data, len, i)); i++)
@@ -258,7 +247,7 @@ void transport_send(struct transport *t, const struct contact *to, const void *d
 {
 	struct header h = {
 		.from = t->node, .to = to->node, .session = t->session, .origin.count = ++t->count,
-		.nonce = to->nonce, .echo = to->echo, .id = t->id, .shares = t->shares,
+		.nonce = to->nonce, .echo = to->echo, .id = t->id,
 	};
 
 	if (!to->at.len)
@@ -336,9 +325,6 @@ static bool begin_session(struct transport *t, struct contact *c, const struct h
 	c->session = h->session;
 	c->count = 0;
 	c->nonce = random_number();
-	c->reassembles = h->reassembles;
-	c->shares = h->shares;
-	c->surveys = h->surveys;
 	c->roaming = (struct roaming){ .confirmed = 0 };
 	note_restart(t, c);
 	return true;
@@ -453,7 +439,6 @@ static size_t handle_payload(struct transport *t, const struct header *h, const 
 {
 	struct contact *c = find_sender(t, h);
 
-	/* With a short header, the buffer can hold more than the maximum message size. */
 	if (!c || len > TRANSPORT_MAX || !accept_datagram(t, c, h, !len))
 		return 0;
 	if (!segment_is(buf, len)) {
@@ -478,6 +463,17 @@ static ssize_t receive(int fd, u8 *buf, size_t size, struct addr *from)
 	return is_cut_off() ? 0 : len;
 }
 
+/* A ringd before release 1.4 gets no reply, so it takes this host for down. */
+static bool reject_outdated(const struct transport *t, const u8 *buf, ssize_t len,
+			    const struct addr *from)
+{
+	if (len < HEADER_COMMON || buf[2] & FLAG_SURVEYS)
+		return false;
+
+	t->hosts->outdated(t->arg, dmring_get32(buf + 8), from);
+	return true;
+}
+
 int transport_receive(struct transport *t, void *data)
 {
 	struct header h = { .from = 0 };
@@ -488,6 +484,9 @@ int transport_receive(struct transport *t, void *data)
 	if (len <= 0)
 		return len;
 	len = keyring_decrypt(t->keys, buf, len, &h.key);
+	if (reject_outdated(t, buf, len, &h.origin.source))
+		return 0;
+
 	at = len > 0 ? get_header(buf, len, &h) : 0;
 	if (at)
 		return handle_payload(t, &h, buf + at, len - at, data);
@@ -507,6 +506,8 @@ int transport_receive_announcement(struct transport *t, int fd)
 	if (len <= 0)
 		return len;
 	len = keyring_decrypt(t->keys, buf, len, &h.key);
+	if (reject_outdated(t, buf, len, &h.origin.source))
+		return 0;
 	if (len <= 0 || !get_header(buf, len, &h) || !is_from_other(t, &h, ALL))
 		return 0;
 	c = t->hosts->find(t->arg, h.from);

@@ -72,8 +72,8 @@ size_t segment_add(struct reassembly *r, u64 session, u64 count, const u8 *buf, 
  * Anybody who captures a datagram can send it from another address. Each datagram therefore has its
  * source address in the authenticated header, and a source that matches is followed at once.
  *
- * No source matches behind NAT, and old versions send no address. Such a host is followed only when
- * its datagrams have come from one new address for ROAMING_DELAY, and none from the current one.
+ * No source matches behind NAT. Such a host is followed only when its datagrams have come from one
+ * new address for ROAMING_DELAY, and none from the current one.
  */
 
 #define ROAMING_DELAY	(1000 * DMRING_NS_PER_MS)
@@ -82,7 +82,7 @@ size_t segment_add(struct reassembly *r, u64 session, u64 count, const u8 *buf, 
 /**
  * struct origin - where an authenticated datagram comes from
  * @source: the source address of its packet
- * @claimed: the source address in its header; all zeros if there is none
+ * @claimed: the source address in its header
  * @count: its sequence number
  */
 struct origin {
@@ -137,9 +137,6 @@ bool roaming_has_moved(struct roaming *r, const struct addr *at, const struct or
  * @echo: the value that this host must echo to it
  * @id: ID of its state file if its node ID is random, else 0
  * @key: index of the key that it sends with, once it has been heard
- * @reassembles: its ringd understands segments, see above
- * @shares: it lets other rings use the ports of this one, see ring/share.c
- * @surveys: its ringd answers a MESSAGE_SURVEY
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */
 struct contact {
@@ -155,9 +152,6 @@ struct contact {
 	__u64 echo;
 	__u64 id;
 	unsigned int key;
-	bool reassembles;
-	bool shares;
-	bool surveys;
 	unsigned long restarts;
 };
 
@@ -166,11 +160,13 @@ struct contact {
  * @find: returns the contact for a node ID, or NULL
  * @add: adds an unknown host that has proved it has the key and is live; may return NULL
  * @clash: this host's random node ID is in use by another host, and it can be notified
+ * @outdated: a datagram of a release before 1.4 was dropped; it may have been a replay
  */
 struct transport_ops {
 	struct contact *(*find)(void *arg, __u32 node);
 	struct contact *(*add)(void *arg, __u32 node);
 	void (*clash)(void *arg, const struct contact *c);
+	void (*outdated)(void *arg, __u32 node, const struct addr *from);
 };
 
 /**
@@ -178,7 +174,6 @@ struct transport_ops {
  * @keys: the ring's keys
  * @node: this host's node ID
  * @id: as in struct contact
- * @shares: as in struct contact
  * @hosts: callbacks
  * @arg: argument for the callbacks
  * @dev: the only device to send and receive on, or ""
@@ -200,7 +195,6 @@ struct transport {
 	const struct keyring *keys;
 	__u32 node;
 	__u64 id;
-	bool shares;
 	const struct transport_ops *hosts;
 	void *arg;
 	char dev[IFNAMSIZ];

@@ -5,7 +5,7 @@
 #include "common/conf/config.h"
 #include "ring.h"
 
-/* Running hosts of version 1.2 need up to 6 s to notice the new address of a name. */
+/* Running hosts need up to 6 s to notice the new address of a name. */
 #define SEED_WAIT	(7000 * DMRING_NS_PER_MS)
 
 /* The number of hosts that decide on the first view; see ring_create_state() */
@@ -57,7 +57,7 @@ static const struct dmring_view *find_listed_founders(const struct coordinator *
 	const struct known_host *k;
 
 	for (k = c->known; k < c->known + c->count; k++)
-		if (k->r.view.count && !k->r.cluster_id && k->r.wants && k->r.wants != WANTS_ANY)
+		if (k->r.view.count && !k->r.cluster_id && k->r.wants != WANTS_ANY)
 			return &k->r.view;
 	return NULL;
 }
@@ -94,9 +94,11 @@ static bool follower_may_run(struct managed_ring *mr)
 	/* Only a host of the base ring can have the follower already. */
 	c->founding.wait = hears_all(mr, &base->votes.k.view) ? 0 : base->founding.wait;
 
-	if (c->cfg.no_peers && (mr->is_like || base->founding.pooled))
-		return !adopt_founders(c, &base->votes);
-	return true;
+	/* A host of release 1.4 names the seeds as the founders of a control ring. */
+	if (mr->is_control && !base->founding.pooled)
+		return true;
+
+	return !c->cfg.no_peers || !adopt_founders(c, &base->votes);
 }
 
 bool bootstrap_may_run(struct managed_ring *mr)
@@ -125,7 +127,7 @@ bool bootstrap_is_rolling_out(const struct managed_ring *mr)
 {
 	const struct known_host *k;
 
-	if (!mr->is_like || !is_voter_in_view(&mr->base->c->votes, mr->transport.node))
+	if (!mr->base || !is_voter_in_view(&mr->base->c->votes, mr->transport.node))
 		return false;
 
 	for (k = mr->c->known; k < mr->c->known + mr->c->count; k++)

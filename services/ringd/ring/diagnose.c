@@ -77,7 +77,7 @@ void diagnose_send_fault(struct managed_ring *mr)
 	dmring_put32(buf + 2, mr->transport.node);
 	memcpy(buf + FAULT_HEADER, mr->fault, len);
 	for (i = 0; i < mr->hosts.count; i++)
-		share_send(mr, &mr->hosts.of[i], buf, FAULT_HEADER + len);
+		share_send(mr, mr->hosts.of[i].contact.node, buf, FAULT_HEADER + len);
 }
 
 void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
@@ -123,7 +123,7 @@ static bool check_fault(const struct subject *h, struct problem *p)
 
 static bool check_key(const struct subject *h, struct problem *p)
 {
-	const struct host *via = find_host(share_carrier(h->mr, h->host), h->k->node);
+	const struct host *via = find_host(share_carrier(h->mr), h->k->node);
 
 	if (!via || !is_current(h, via->bad_key_at))
 		return false;
@@ -132,21 +132,27 @@ static bool check_key(const struct subject *h, struct problem *p)
 	return true;
 }
 
+static bool check_release(const struct subject *h, struct problem *p)
+{
+	const struct host *via = find_host(share_carrier(h->mr), h->k->node);
+
+	if (!via || !is_current(h, via->outdated_at))
+		return false;
+
+	CAUSE(p, "%s has a ringd " OUTDATED_CAUSE, h->label);
+	HINT(p, OUTDATED_HINT);
+	return true;
+}
+
 static bool check_compatible(const struct subject *h, struct problem *p)
 {
 	if (h->host && h->host->differs & OPTIONS_TLS) {
 		CAUSE(p, "%s has a different \"encrypt\" setting", h->label);
-		HINT(p, "use \"encrypt tls\" on all hosts or on none; it needs dmring-host 1.3");
+		HINT(p, "use \"encrypt tls\" on all hosts or on none");
 	} else if (h->host && h->host->differs) {
 		CAUSE(p, "%s has a different \"order\" or \"identify\" setting", h->label);
 		HINT(p, "correct its file, reload, and run \"ringctl ring del %s\" there",
 		     h->mr->name);
-	} else if (h->k->rejected) {
-		CAUSE(p, "%s cannot authenticate its links", h->label);
-		HINT(p, "upgrade its ringd and module, or see \"auth\" in dmring.conf(5)");
-	} else if (h->k->too_old && (h->c->cfg.voters.count || votes_by_majority(&h->c->votes))) {
-		CAUSE(p, "the ringd of %s does not support \"quorum majority\"", h->label);
-		HINT(p, "upgrade it");
 	}
 	return p->cause[0];
 }
@@ -182,16 +188,11 @@ static bool check_drained(const struct subject *h, struct problem *p)
 static bool check_follower(const struct subject *h, struct problem *p)
 {
 	const struct managed_ring *base = h->mr->base;
-	const struct host *via = h->host && base ? find_host(base, h->k->node) : NULL;
 
-	if (!via || h->host->path != PATH_SHARED || ring_hears(h->mr, h->k->node) ||
-	    !ring_hears(base, h->k->node))
+	if (!base || !h->host || ring_hears(h->mr, h->k->node) || !ring_hears(base, h->k->node))
 		return false;
 	CAUSE(p, "%s runs ring \"%s\", but not ring \"%s\"", h->label, base->name, h->mr->name);
-	if (via->contact.shares)
-		HINT(p, "install the same dmring.conf there, and run \"systemctl reload ringd\"");
-	else
-		HINT(p, "upgrade its ringd and module, which do not support \"like\"");
+	HINT(p, "install the same dmring.conf there, and run \"systemctl reload ringd\"");
 	return true;
 }
 
@@ -360,11 +361,10 @@ static u16 count_failures(const struct managed_ring *mr, const struct known_host
 }
 
 static void describe_link(const struct subject *h, struct problem *p, enum probe_result result,
-			  u32 sender, const char *from)
+			  const char *from)
 {
-	const struct host *other = h->host ?: find_host(h->mr, sender);
-	in_port_t port = addr_port(addr_of(share_carrier(h->mr, other), h->k->node));
-	const char *dev = share_link_dev(h->mr, other);
+	in_port_t port = addr_port(addr_of(share_carrier(h->mr), h->k->node));
+	const char *dev = share_link_dev(h->mr);
 
 	if (result == PROBE_MTU) {
 		CAUSE(p, "small packets from %s reach %s, but full-size packets do not", from,
@@ -407,7 +407,7 @@ static bool check_links(const struct subject *h, struct problem *p)
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(h->mr, o, h->k);
 		if (result && result != PROBE_LOCAL && own >= count_failures(h->mr, o))
-			describe_link(h, p, result, o->node, label(other, h->mr, o->node));
+			describe_link(h, p, result, label(other, h->mr, o->node));
 	}
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(h->mr, h->k, o);
@@ -444,7 +444,7 @@ void diagnose_log_links(struct managed_ring *mr)
 			continue;
 		label(h.label, mr, h.k->node);
 		h.host = host;
-		describe_link(&h, &p, result, mr->transport.node, "this host");
+		describe_link(&h, &p, result, "this host");
 		log_ring(mr->name, "%s; %s", p.cause, p.hint);
 	}
 }
@@ -481,9 +481,9 @@ static bool examine_host(const struct managed_ring *mr, const struct known_host 
 			 struct problem *p)
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
-		check_fault, check_key, check_compatible, check_drained, check_follower,
-		check_silent, check_impaired, check_disk, check_deaf, check_links, check_outside,
-		check_voters,
+		check_fault, check_key, check_release, check_compatible, check_drained,
+		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
+		check_outside, check_voters,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
 	size_t i;

@@ -51,7 +51,7 @@ struct host *join_add_host(struct managed_ring *mr, u32 node)
 
 static void put_entry(u8 *at, const struct host *host)
 {
-	const struct addr *addr = hosts_own_addr(host);
+	const struct addr *addr = hosts_addr(host);
 	bool is_v4 = addr->any.sa_family == AF_INET;
 
 	memset(at, 0, ENTRY_SIZE);
@@ -101,7 +101,7 @@ void join_send_hosts(struct managed_ring *mr, const struct host *host)
 {
 	u8 buf[HEADER_SIZE + ENTRY_SIZE * DMRING_HOSTS_MAX];
 
-	if (mr->open && host->path == PATH_OWN)
+	if (mr->open && !mr->base)
 		transport_send(&mr->transport, &host->contact, buf, put_table(mr, buf));
 }
 

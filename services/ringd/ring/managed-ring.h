@@ -79,6 +79,9 @@ struct ring_status {
 #define BOOTSTRAP_HINT \
 	"if the ring is new, run \"ringctl ring bootstrap %s\" on one host; otherwise check the network"
 
+#define OUTDATED_CAUSE	"older than release 1.4"
+#define OUTDATED_HINT	"upgrade that host to release 1.4 first, then to 2.0"
+
 #define STATUS_LINE_SIZE	(COORDINATOR_TEXT_SIZE + 64)
 
 /* Writes "3 hosts, leader 1; WAIT REASON" into @line of STATUS_LINE_SIZE bytes. */
@@ -125,8 +128,8 @@ enum error_kind {
  * @followers: list of the rings that have this one as their base
  * @follower_count: their number
  * @next_follower: next in the list of @base
- * @is_like: it has "like", and so no ports of its own
- * @transport: UDP socket to the other hosts; closed with @is_like
+ * @is_control: it is the control ring of @base
+ * @transport: UDP socket to the other hosts; closed in a follower
  * @watch: watch on that socket
  * @at: this host's address
  * @host_name: this host's name in the configuration file, or ""
@@ -135,9 +138,7 @@ enum error_kind {
  * @prober: see prober.h
  * @probe_watch: watch on @prober
  * @resvport: links come from ports below 1024
- * @can_authenticate: the module has protocol version 6
  * @auth_stale: the kernel may not have the current link keys
- * @auth_required: the kernel was told to reject unauthenticated links
  * @open: hosts that the configuration does not list may join
  * @in_pool: this host has one of several addresses of a name in the "join" list
  * @founds_alone: the configuration lets one host without state found the ring beside the others
@@ -155,6 +156,7 @@ enum error_kind {
  * @log_key_at: rate limit: no host with an unknown key is logged before this time
  * @log_duplicate_at: the same for a duplicate node ID
  * @log_unlisted_at: the same for an unlisted host
+ * @log_outdated_at: the same for an unknown host with an unsupported release
  * @status: see struct ring_status
  * @meter: unused in a follower, which gets the verdicts of its base
  * @links: the counters of this ring's links, as they were last read
@@ -171,7 +173,7 @@ struct managed_ring {
 	u64 due;
 	bool deleted;
 	bool id_conflict;
-	bool is_like;
+	bool is_control;
 	char name[DMRING_NAME_SIZE];
 	struct daemon *daemon;
 	struct transport transport;
@@ -183,9 +185,7 @@ struct managed_ring {
 	struct prober prober;
 	struct watch probe_watch;
 	bool resvport;
-	bool can_authenticate;
 	bool auth_stale;
-	bool auth_required;
 	bool open;
 	bool in_pool;
 	bool founds_alone;
@@ -200,6 +200,7 @@ struct managed_ring {
 	u64 log_key_at;
 	u64 log_duplicate_at;
 	u64 log_unlisted_at;
+	u64 log_outdated_at;
 	struct ring_status status;
 	struct meter meter;
 	struct link_counters links;

@@ -109,9 +109,9 @@ static int install(void *arg, u32 number, u32 attempt)
 static int store(void *arg, const struct persistent_state *ps)
 {
 	struct managed_ring *mr = arg;
+	const struct hosts *addresses = mr->open && !mr->base ? &mr->hosts : NULL;
 	char errbuf[ERRMSG_SIZE] = "";
-	int err = state_begin_store(&mr->daemon->dir, mr->name, ps, mr->open ? &mr->hosts : NULL,
-				    errbuf);
+	int err = state_begin_store(&mr->daemon->dir, mr->name, ps, addresses, errbuf);
 
 	return err == -EINPROGRESS ? err : report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
 }
@@ -136,19 +136,11 @@ void ring_check_write(struct managed_ring *mr)
 	mr->due = coordinator_on_stored(mr->c, err, duration, loop_now());
 }
 
-static void send_to(struct managed_ring *mr, u32 node, const u8 *buf, u32 len)
-{
-	const struct host *host = hosts_find(&mr->hosts, node);
-
-	if (host)
-		share_send(mr, host, buf, len);
-}
-
 static void send_report(void *arg, u32 node, const struct report *r, bool want_reply)
 {
 	u8 buf[MESSAGE_MAX];
 
-	send_to(arg, node, buf, message_put_report(buf, r, want_reply));
+	share_send(arg, node, buf, message_put_report(buf, r, want_reply));
 }
 
 static void send_request(void *arg, u32 node, const struct step_request *req)
@@ -156,19 +148,19 @@ static void send_request(void *arg, u32 node, const struct step_request *req)
 	struct managed_ring *mr = arg;
 	u8 buf[MESSAGE_MAX];
 
-	send_to(mr, node, buf, message_put_request(buf, mr->c->votes.disk.node, req));
+	share_send(mr, node, buf, message_put_request(buf, mr->c->votes.disk.node, req));
 }
 
-/* Returns false if the path of a link to host @node is not known yet. */
+/* Returns false if host @node is unknown. */
 static bool find_link_path(struct managed_ring *mr, u32 node, struct probe_path *path)
 {
 	const struct host *host = hosts_find(&mr->hosts, node);
 
-	if (!host || host->path == PATH_UNKNOWN)
+	if (!host)
 		return false;
 
 	path->to = hosts_link_addr(&mr->hosts, host);
-	path->dev = share_link_dev(mr, host);
+	path->dev = share_link_dev(mr);
 	return true;
 }
 
@@ -188,7 +180,7 @@ static void end_probe(void *arg, u32 node, enum probe_result result)
 {
 	struct managed_ring *mr = arg;
 	struct host *host = hosts_find(&mr->hosts, node);
-	struct secure *secure = share_carrier(mr, host)->secure;
+	struct secure *secure = share_carrier(mr)->secure;
 
 	if (host && ring_hears(mr, node))
 		nat_note_probe(&mr->hosts, host, result);
@@ -228,7 +220,7 @@ static void send_meter(void *arg, u32 node, const struct meter_message *message)
 	struct managed_ring *mr = arg;
 	u8 buf[MESSAGE_MAX];
 
-	send_to(mr, node, buf, message_put_meter(buf, mr->transport.node, message));
+	share_send(mr, node, buf, message_put_meter(buf, mr->transport.node, message));
 }
 
 static bool ping_tcp(void *arg, u32 node, u32 number)
@@ -287,7 +279,7 @@ static bool options_differ(struct managed_ring *mr, const struct message *m)
 
 	if (!host || m->kind != MESSAGE_REPORT)
 		return host && host->differs;
-	other = m->report.options ? m->report.options ^ mr->c->cfg.options : 0;
+	other = m->report.options ^ mr->c->cfg.options;
 	if (other && !host->differs)
 		log_ring(mr->name,
 			 "host %u has a different \"%s\" setting and cannot share a ring with this host; on the misconfigured host, correct the configuration file, reload ringd and run \"ringctl ring del %s\"",
@@ -376,7 +368,25 @@ static struct contact *add_contact(void *arg, __u32 node)
 	return host ? &host->contact : NULL;
 }
 
-const struct transport_ops ring_transport_ops = { find_contact, add_contact, join_reject_id };
+static void note_outdated(void *arg, __u32 node, const struct addr *from)
+{
+	struct managed_ring *mr = arg;
+	struct host *host = hosts_find(&mr->hosts, node);
+	char at[ADDR_TEXT_SIZE];
+
+	if (host)
+		host->outdated_at = loop_now();
+
+	if (may_log(host ? &host->log_outdated_at : &mr->log_outdated_at))
+		log_ring(mr->name,
+			 "ignoring host %u at %s: its ringd is " OUTDATED_CAUSE "; " OUTDATED_HINT,
+			 node, addr_text(from, at));
+}
+
+const struct transport_ops ring_transport_ops = {
+	.find = find_contact, .add = add_contact, .clash = join_reject_id,
+	.outdated = note_outdated,
+};
 
 /* A host that has started a session or has moved lacks the earlier messages: send them again. */
 static void resend_to_restarted(struct managed_ring *mr)
@@ -406,7 +416,7 @@ static void dispatch(struct managed_ring *mr, const u8 *buf, size_t len)
 			       mr->hosts.count + 1, buf, len);
 	else if (!message_get(buf, len, &m))
 		handle_message(mr, &m);
-	else if (mr->open)
+	else if (mr->open && !mr->base)
 		join_handle_message(mr, buf, len);
 }
 
@@ -460,7 +470,7 @@ static void send_leave_requests(struct managed_ring *mr)
 		host->must_leave = ring_hears(mr, host->contact.node) &&
 				!is_leaving(mr, host->contact.node);
 		if (host->must_leave)
-			share_send(mr, host, leave, sizeof(leave));
+			share_send(mr, host->contact.node, leave, sizeof(leave));
 	}
 }
 
@@ -488,7 +498,7 @@ static void follow_device(struct managed_ring *mr)
 	char errbuf[ERRMSG_SIZE] = "";
 	int err;
 
-	if (mr->is_like || !transport_needs_rebind(&mr->transport))
+	if (mr->base || !transport_needs_rebind(&mr->transport))
 		return;
 	err = transport_rebind(&mr->transport, &mr->at, errbuf);
 	if (!err)
@@ -514,8 +524,7 @@ static bool cannot_discover(const struct managed_ring *mr)
  */
 static bool is_non_reporting(struct managed_ring *mr, const struct host *host)
 {
-	const struct host *via = host->path == PATH_OWN ? host :
-				 hosts_find(&mr->base->hosts, host->contact.node);
+	const struct host *via = mr->base ? hosts_find(&mr->base->hosts, host->contact.node) : host;
 
 	if (host->differs)
 		return host->formed;
@@ -638,6 +647,6 @@ const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node)
 	const struct host *host = hosts_find((struct hosts *)&mr->hosts, node);
 
 	if (node == mr->c->known[mr->c->self].node)
-		return &share_carrier(mr, NULL)->at;
+		return &share_carrier(mr)->at;
 	return host ? hosts_addr(host) : &none;
 }

@@ -120,26 +120,11 @@ void join_handle_message(struct managed_ring *mr, const u8 *buf, size_t len);
 struct host *join_add_host(struct managed_ring *mr, u32 node);
 
 /*
- * link-auth.c: Passing a ring's link keys, and the coordinator's authentication policy, to the
- * kernel
+ * link-auth.c: Passing a ring's link keys to the kernel
  */
 
-struct conf_ring;
-
-/*
- * Sets the coordinator's policy from @conf, after the keys were loaded. Returns 0, or
- * -EPROTONOSUPPORT with a message in @errbuf if the module is too old for that policy.
- */
-int link_auth_configure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf);
-
-/*
- * Updates the kernel after link_auth_configure(), or if the policy has changed. Returns 0, or a
- * negative errno with a message in kernel_error().
- */
+/* Acts only if @mr->auth_stale. Returns 0, or a negative errno with a message in kernel_error(). */
 int link_auth_sync(struct managed_ring *mr);
-
-/* Writes why the ring's links are not all authenticated, or "" if they are. */
-void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEXT_SIZE]);
 
 /*
  * measure.c: The runs of a base ring's meter, whose verdicts go to the coordinators
@@ -176,9 +161,7 @@ void prune_addresses(struct managed_ring *mr);
  * share.c: Followers: rings that use the hosts, the UDP socket, the tunnel and the listener of a
  * base ring
  *
- * A ring with "like" has nothing else. A control ring also has ports of its own, for hosts that
- * cannot share. Each pair of hosts uses one of the two paths. A follower has its own coordinator
- * and state file, so the choice of path has no effect on votes.
+ * These are the rings with "like", and control rings. Each has its own coordinator and state file.
  */
 
 /* @base must not be stopped before share_detach(). */
@@ -188,26 +171,23 @@ void share_detach(struct managed_ring *mr);
 /* Takes over the hosts, the addresses and the drain of the base ring, if there is one. */
 void share_follow(struct managed_ring *mr);
 
-/* The ring whose ports lead to @host: @mr or its base. NULL stands for this host. */
-const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host);
+/* The ring whose ports @mr uses */
+static inline const struct managed_ring *share_carrier(const struct managed_ring *mr)
+{
+	return mr->base ?: mr;
+}
 
-/* The device of the links to @host, or "" */
-const char *share_link_dev(const struct managed_ring *mr, const struct host *host);
+/* The device of the ring's links, or "" */
+const char *share_link_dev(const struct managed_ring *mr);
 
-/* Sends a message of any managed ring. */
-void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf, size_t len);
-
-/* Sends a MESSAGE_SURVEY to host @node. Returns as a survey_send_fn. */
-int share_send_survey(struct managed_ring *mr, u32 node, const u8 *buf, size_t len);
+/* Sends a message of any managed ring to host @node, if the ring has that host. */
+void share_send(struct managed_ring *mr, u32 node, const u8 *buf, size_t len);
 
 /* If this is a MESSAGE_SHARED: the follower that must handle what follows its header, or NULL */
 struct managed_ring *share_find_receiver(struct managed_ring *base, const u8 *buf, size_t len);
 
 /* Does a follower still have host @node? */
 bool share_needs_host(const struct managed_ring *base, u32 node);
-
-/* Can all hosts share this ring's ports? A silent host counts as old if old hosts are admitted. */
-bool share_is_universal(const struct managed_ring *base);
 
 /*
  * bootstrap.c: The settings of the founding rule in core/founding.c, and its part for followers

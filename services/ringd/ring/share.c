@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rings that use the hosts and ports of a base ring */
-#include <errno.h>
 #include <string.h>
 
 #include "core/report.h"
@@ -52,30 +51,18 @@ static void add_hosts(struct managed_ring *mr)
 			join_add_host(mr, from->contact.node);
 }
 
-/* Nothing is sent on a guess: a message on one path could overtake a later one on the other. */
-static enum host_path choose_path(const struct managed_ring *mr, const struct host *host,
-				  const struct host *from)
-{
-	if (mr->is_like)
-		return PATH_SHARED;
-	if (!mr->base->transport.shares)
-		return PATH_OWN;
-	if (from->contact.session)
-		return from->contact.shares ? PATH_SHARED : PATH_OWN;
-	return host->contact.session && !host->contact.shares ? PATH_OWN : PATH_UNKNOWN;
-}
-
 /* The address comes from the base ring's kernel, so its tunnel is ready for it. */
 static void follow_host(struct managed_ring *mr, struct host *host)
 {
 	static const struct host unknown;
 	const struct host *from = hosts_find(&mr->base->hosts, host->contact.node) ?: &unknown;
-	enum host_path path = choose_path(mr, host, from);
 
-	if (path == host->path && host->base_restarts == from->contact.restarts &&
+	if (host->base_restarts == from->contact.restarts &&
 	    !memcmp(&host->base_at, &from->in_kernel, sizeof(host->base_at)))
 		return;
-	hosts_set_path(host, path, from);
+
+	host->base_at = from->in_kernel;
+	host->base_restarts = from->contact.restarts;
 	coordinator_resend(mr->c, host->contact.node);
 	mr->due = 0;
 }
@@ -97,16 +84,9 @@ void share_follow(struct managed_ring *mr)
 	}
 }
 
-const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host)
+const char *share_link_dev(const struct managed_ring *mr)
 {
-	if (!mr->base || !mr->base->transport.shares || (host && host->path == PATH_OWN))
-		return mr;
-	return mr->base;
-}
-
-const char *share_link_dev(const struct managed_ring *mr, const struct host *host)
-{
-	mr = share_carrier(mr, host);
+	mr = share_carrier(mr);
 	return mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev;
 }
 
@@ -120,17 +100,6 @@ bool share_needs_host(const struct managed_ring *base, u32 node)
 	return false;
 }
 
-bool share_is_universal(const struct managed_ring *base)
-{
-	bool admits_old = !base->auth_required && !base->c->cfg.voters.count;
-	const struct host *host;
-
-	for (host = base->hosts.of; host < base->hosts.of + base->hosts.count; host++)
-		if (host->contact.session ? !host->contact.shares : admits_old)
-			return false;
-	return base->transport.shares;
-}
-
 /*
  * Messages
  */
@@ -140,7 +109,7 @@ static void send_shared(struct managed_ring *mr, u32 node, const u8 *message, si
 	const struct host *to = hosts_find(&mr->base->hosts, node);
 	u8 buf[TRANSPORT_MAX];
 
-	if (!to || !to->contact.shares || len > sizeof(buf) - SHARE_HEADER)
+	if (!to || !to->contact.session || len > sizeof(buf) - SHARE_HEADER)
 		return;
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_SHARED;
@@ -150,27 +119,17 @@ static void send_shared(struct managed_ring *mr, u32 node, const u8 *message, si
 	transport_send(&mr->base->transport, &to->contact, buf, SHARE_HEADER + len);
 }
 
-void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf, size_t len)
+void share_send(struct managed_ring *mr, u32 node, const u8 *buf, size_t len)
 {
-	if (host->path == PATH_SHARED)
-		send_shared(mr, host->contact.node, buf, len);
-	else if (host->path == PATH_OWN && !host->retired)
+	const struct host *host = hosts_find(&mr->hosts, node);
+
+	if (!host)
+		return;
+
+	if (mr->base)
+		send_shared(mr, node, buf, len);
+	else if (!host->retired)
 		transport_send(&mr->transport, &host->contact, buf, len);
-}
-
-int share_send_survey(struct managed_ring *mr, u32 node, const u8 *buf, size_t len)
-{
-	const struct host *host = hosts_find(&mr->hosts, node), *via = host;
-
-	if (host && host->path == PATH_SHARED)
-		via = hosts_find(&mr->base->hosts, node);
-	if (!via)
-		return 0;
-	if (via->contact.session && !via->contact.surveys)
-		return -EOPNOTSUPP;
-
-	share_send(mr, host, buf, len);
-	return 0;
 }
 
 /* An unknown name is normal: the hosts get a new line of the configuration one after another. */

@@ -79,12 +79,11 @@ static void apply_hosts(struct managed_ring *mr, const struct conf_ring *conf)
 {
 	mr->open = conf->open;
 	hosts_copy_name(mr->host_name, conf->self.text);
-	if (!mr->is_like)
-		hosts_apply_config(&mr->hosts, conf, mr->transport.node);
 
-	/* Only the base ring knows which hosts have answered at the addresses of "join". */
-	if (mr->is_like || (mr->base && !conf->peers))
+	if (mr->base)
 		hosts_apply_base(&mr->hosts);
+	else
+		hosts_apply_config(&mr->hosts, conf, mr->transport.node);
 }
 
 static void add_hosts_to_roster(struct managed_ring *mr)
@@ -158,8 +157,6 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 
 	if (err)
 		return err;
-	mr->can_authenticate = r.can_authenticate;
-	mr->transport.shares = r.can_share;
 	mr->resvport = r.flags & DMRING_RING_RESVPORT;
 	list_voters(mr, conf, &cfg);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
@@ -202,12 +199,11 @@ static void set_device(struct managed_ring *mr, const struct conf_ring *conf)
 }
 
 /* The kernel must have the keys before a request can install a view. */
-static int start_auth(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf)
+static int start_auth(struct managed_ring *mr, char *errbuf)
 {
-	int err = link_auth_configure(mr, conf, errbuf);
+	int err;
 
-	if (err)
-		return err;
+	mr->auth_stale = true;
 	err = link_auth_sync(mr);
 	if (!err)
 		return 0;
@@ -217,7 +213,7 @@ static int start_auth(struct managed_ring *mr, const struct conf_ring *conf, cha
 
 static int open_ports(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf)
 {
-	if (mr->is_like)
+	if (mr->base)
 		return 0;
 	return transport_open(&mr->transport, &mr->at, errbuf) ?:
 	       discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf) ?:
@@ -229,14 +225,14 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 {
 	int err;
 
-	mr->is_like = !conf_has_ports(conf);
+	mr->is_control = conf->is_control;
 	mr->at = conf->self.at;
 	mr->transport = (struct transport){
 		.keys = &mr->secure->keys, .node = ps->node, .id = conf->self.node ? 0 : ps->id,
 		.hosts = &ring_transport_ops, .arg = mr, .fd = -1,
 	};
 	set_device(mr, conf);
-	if (conf->open)
+	if (conf->open && !mr->base)
 		add_saved_addresses(mr, saved);
 	apply_hosts(mr, conf);
 	err = open_ports(mr, conf, errbuf);
@@ -247,7 +243,7 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 	if (!err)
 		bootstrap_configure(mr, conf);
 	if (!err)
-		err = start_auth(mr, conf, errbuf);
+		err = start_auth(mr, errbuf);
 	/* Other hosts treat this host as rebooted, even if only its ring is new. */
 	if (!err && !votes_live(&mr->c->votes))
 		err = secure_drop_sessions(mr->secure, errbuf);
@@ -315,7 +311,7 @@ static int move(struct managed_ring *mr, const struct addr *at, char *errbuf)
 int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf)
 {
 	struct kernel_ring r;
-	int err = read_ring(mr, &r, errbuf) ?: link_auth_configure(mr, conf, errbuf);
+	int err = read_ring(mr, &r, errbuf);
 	u16 i;
 
 	if (err)
@@ -325,6 +321,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	bootstrap_configure(mr, conf);
 	log_unlisted(mr);
 	add_hosts_to_roster(mr);
+	mr->auth_stale = true;
 	mr->secure->stale = true;
 	for (i = 0; i < mr->hosts.count; i++) {
 		mr->hosts.of[i].key_logged = false;
@@ -336,7 +333,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	list_voters(mr, conf, &mr->c->cfg);
 	mr->due = 0;
 	set_device(mr, conf);
-	if (mr->is_like)
+	if (mr->base)
 		mr->at = conf->self.at;
 	else if (!addr_same(&mr->at, &conf->self.at))
 		err = move(mr, &conf->self.at, errbuf);

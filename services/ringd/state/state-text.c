@@ -76,8 +76,6 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 	put(&at, "birth 0x%016llx\n", ps->cluster_id);
 	put_view(&at, &ps->view);
 	put(&at, "promised %u\n", ps->promised);
-	if (ps->auth_required)
-		put(&at, "auth 1\n");
 	if (ps->obsolete)
 		put(&at, "obsolete 0x%016llx\n", ps->obsolete);
 	put_voters(&at, "voter", &ps->voters);
@@ -87,7 +85,7 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 		put_voters(&at, "next-voter", &ps->next_voters);
 	}
 	for (i = 0; h && i < h->count; i++)
-		put_contact(&at, h->of[i].contact.node, hosts_own_addr(&h->of[i]));
+		put_contact(&at, h->of[i].contact.node, hosts_addr(&h->of[i]));
 	return at - text;
 }
 
@@ -135,12 +133,6 @@ static bool parse_host(struct persistent_state *ps, const u64 *n)
 static bool parse_promised(struct persistent_state *ps, const u64 *n)
 {
 	ps->promised = n[0];
-	return true;
-}
-
-static bool parse_auth(struct persistent_state *ps, const u64 *n)
-{
-	ps->auth_required = n[0];
 	return true;
 }
 
@@ -220,7 +212,6 @@ static const struct line {
 	{ "view", 3, parse_view },
 	{ "host", 2, parse_host },
 	{ "promised", 1, parse_promised },
-	{ "auth", 1, parse_auth },
 	{ "next", 8, parse_next },
 	{ "next-host", 3, parse_next_host },
 	{ "cut", 3, parse_cut },

@@ -44,7 +44,7 @@ struct snapshots {
 	} job;
 };
 
-enum fetch_state { FETCH_RUNNING, FETCH_DONE, FETCH_SILENT, FETCH_SLOW, FETCH_OLD };
+enum fetch_state { FETCH_RUNNING, FETCH_DONE, FETCH_SILENT, FETCH_SLOW };
 
 /**
  * struct fetch - the part of a round that concerns one host

@@ -17,7 +17,6 @@ static const struct {
 } failures[] = {
 	[FETCH_SILENT] = { "silent", "its ringd does not answer" },
 	[FETCH_SLOW] = { "slow", "its answer did not arrive in time" },
-	[FETCH_OLD] = { "old", "its ringd is too old to answer" },
 };
 
 static void add_services(struct json_object *sums, struct json_object *snapshot)

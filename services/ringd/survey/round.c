@@ -86,8 +86,7 @@ static void ask(struct survey *s, struct survey_ring *r, struct fetch *f, u64 no
 	u8 buf[SURVEY_HEADER];
 
 	transfer_ask(&f->transfer, now, &m);
-	if (s->send(s->arg, r->name, f->node, buf, survey_message_put(buf, &m)) == -EOPNOTSUPP)
-		f->state = FETCH_OLD;
+	s->send(s->arg, r->name, f->node, buf, survey_message_put(buf, &m));
 }
 
 /* Sends at most one request. Returns when to look again. */

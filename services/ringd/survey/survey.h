@@ -69,11 +69,8 @@ struct worker {
 	struct survey_text *result;
 };
 
-/*
- * Sends a message to host @node of @ring. Returns 0, also if the message may be lost, or
- * -EOPNOTSUPP if that host's ringd has no surveys.
- */
-typedef int (*survey_send_fn)(void *arg, const char *ring, u32 node, const u8 *buf, size_t len);
+/* Sends a message to host @node of @ring. It may be lost. */
+typedef void (*survey_send_fn)(void *arg, const char *ring, u32 node, const u8 *buf, size_t len);
 
 /**
  * struct survey - the surveys of all rings
