@@ -326,11 +326,11 @@ static size_t put_header(u8 *buf, u8 flags, u32 node)
 	buf[0] = 1;
 	buf[1] = HEADER / 4;
 	buf[2] = flags & OLD ? 1 : 3;
-	dmring_put32(buf + 8, node);
-	dmring_put32(buf + 12, flags & ANNOUNCED ? 0 : 1);
-	dmring_put64(buf + 16, 100 * node + !!(flags & RESTARTED));
-	dmring_put64(buf + 24, flags & SAME_COUNT ? count : ++count);
-	dmring_put64(buf + 40, host ? host->contact.nonce : ring.transport.nonce);
+	put_unaligned_le32(node, buf + 8);
+	put_unaligned_le32(flags & ANNOUNCED ? 0 : 1, buf + 12);
+	put_unaligned_le64(100 * node + !!(flags & RESTARTED), buf + 16);
+	put_unaligned_le64(flags & SAME_COUNT ? count : ++count, buf + 24);
+	put_unaligned_le64(host ? host->contact.nonce : ring.transport.nonce, buf + 40);
 	roaming_put_addr(buf + CLAIMED_AT, &at);
 	return buf[1] * 4;
 }

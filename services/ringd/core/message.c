@@ -24,9 +24,9 @@ static inline u64 number(struct codec *w, u64 value, u32 bytes)
 	}
 	if (w->decoding) {
 		memcpy(word, w->at, bytes);
-		value = dmring_get64(word);
+		value = get_unaligned_le64(word);
 	} else {
-		dmring_put64(word, value);
+		put_unaligned_le64(value, word);
 		memcpy(w->at, word, bytes);
 	}
 	w->at += bytes;

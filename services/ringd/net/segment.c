@@ -28,7 +28,7 @@ size_t segment_put(u8 *buf, const u8 *message, size_t len, unsigned int index)
 	memset(buf, 0, HEADER_SIZE);
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_SEGMENT;
-	dmring_put16(buf + 2, len);
+	put_unaligned_le16(len, buf + 2);
 	buf[4] = index;
 	memcpy(buf + HEADER_SIZE, message + index * PAYLOAD, part);
 	return HEADER_SIZE + part;
@@ -65,7 +65,7 @@ static struct partial *get(struct reassembly *r, u64 session, u64 count, u16 len
 size_t segment_add(struct reassembly *r, u64 session, u64 count, const u8 *buf, size_t len,
 		   u8 *message)
 {
-	size_t whole = dmring_get16(buf + 2), index = buf[4];
+	size_t whole = get_unaligned_le16(buf + 2), index = buf[4];
 	struct partial *p;
 
 	if (whole > MESSAGE_MAX || len - HEADER_SIZE != payload_len(whole, index))

@@ -153,13 +153,13 @@ static void put_header(u8 *buf, const struct header *h)
 	buf[0] = VERSION;
 	buf[1] = HEADER_SIZE / 4;
 	buf[2] = FLAG_SURVEYS | FLAG_SHARES;
-	dmring_put32(buf + 8, h->from);
-	dmring_put32(buf + 12, h->to);
-	dmring_put64(buf + 16, h->session);
-	dmring_put64(buf + 24, h->origin.count);
-	dmring_put64(buf + 32, h->nonce);
-	dmring_put64(buf + 40, h->echo);
-	dmring_put64(buf + 48, h->id);
+	put_unaligned_le32(h->from, buf + 8);
+	put_unaligned_le32(h->to, buf + 12);
+	put_unaligned_le64(h->session, buf + 16);
+	put_unaligned_le64(h->origin.count, buf + 24);
+	put_unaligned_le64(h->nonce, buf + 32);
+	put_unaligned_le64(h->echo, buf + 40);
+	put_unaligned_le64(h->id, buf + 48);
 	memcpy(buf + 56, h->origin.claimed, ORIGIN_BYTES);
 }
 
@@ -170,13 +170,13 @@ static size_t get_header(const u8 *buf, size_t len, struct header *h)
 
 	if (size < HEADER_SIZE || size > len || buf[0] < VERSION)
 		return 0;
-	h->from = dmring_get32(buf + 8);
-	h->to = dmring_get32(buf + 12);
-	h->session = dmring_get64(buf + 16);
-	h->origin.count = dmring_get64(buf + 24);
-	h->nonce = dmring_get64(buf + 32);
-	h->echo = dmring_get64(buf + 40);
-	h->id = dmring_get64(buf + 48);
+	h->from = get_unaligned_le32(buf + 8);
+	h->to = get_unaligned_le32(buf + 12);
+	h->session = get_unaligned_le64(buf + 16);
+	h->origin.count = get_unaligned_le64(buf + 24);
+	h->nonce = get_unaligned_le64(buf + 32);
+	h->echo = get_unaligned_le64(buf + 40);
+	h->id = get_unaligned_le64(buf + 48);
 	memcpy(h->origin.claimed, buf + 56, ORIGIN_BYTES);
 	/* 0 means "not heard", and such a session would need no challenge. */
 	return h->session ? size : 0;
@@ -470,7 +470,7 @@ static bool reject_outdated(const struct transport *t, const u8 *buf, ssize_t le
 	if (len < HEADER_COMMON || buf[2] & FLAG_SURVEYS)
 		return false;
 
-	t->hosts->outdated(t->arg, dmring_get32(buf + 8), from);
+	t->hosts->outdated(t->arg, get_unaligned_le32(buf + 8), from);
 	return true;
 }
 

@@ -74,7 +74,7 @@ void diagnose_send_fault(struct managed_ring *mr)
 	if (!has_fault(mr) || loop_now() < mr->fault_sent_at + SECOND)
 		return;
 	mr->fault_sent_at = loop_now();
-	dmring_put32(buf + 2, mr->transport.node);
+	put_unaligned_le32(mr->transport.node, buf + 2);
 	memcpy(buf + FAULT_HEADER, mr->fault, len);
 	for (i = 0; i < mr->hosts.count; i++)
 		share_send(mr, mr->hosts.of[i].contact.node, buf, FAULT_HEADER + len);
@@ -87,7 +87,7 @@ void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
 
 	if (len <= FAULT_HEADER)
 		return;
-	host = hosts_find(&mr->hosts, dmring_get32(buf + 2));
+	host = hosts_find(&mr->hosts, get_unaligned_le32(buf + 2));
 	if (!host)
 		return;
 	snprintf(host->fault, sizeof(host->fault), "%.*s", (int)(len - FAULT_HEADER),

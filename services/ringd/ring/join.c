@@ -55,8 +55,8 @@ static void put_entry(u8 *at, const struct host *host)
 	bool is_v4 = addr->any.sa_family == AF_INET;
 
 	memset(at, 0, ENTRY_SIZE);
-	dmring_put32(at, host->contact.node);
-	dmring_put16(at + 4, ntohs(addr_port(addr)));
+	put_unaligned_le32(host->contact.node, at);
+	put_unaligned_le16(ntohs(addr_port(addr)), at + 4);
 	at[6] = is_v4 ? 4 : 6;
 	if (is_v4)
 		memcpy(at + 8, &addr->v4.sin_addr, sizeof(addr->v4.sin_addr));
@@ -93,7 +93,7 @@ static size_t put_table(const struct managed_ring *mr, u8 *buf)
 
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_HOSTS;
-	dmring_put16(buf + 2, n);
+	put_unaligned_le16(n, buf + 2);
 	return HEADER_SIZE + ENTRY_SIZE * n;
 }
 
@@ -151,13 +151,13 @@ static struct addr get_entry_addr(const u8 *at)
 	else
 		addr_set_v6(&addr, v6, 0);
 
-	addr_set_port(&addr, htons(dmring_get16(at + 4)));
+	addr_set_port(&addr, htons(get_unaligned_le16(at + 4)));
 	return addr;
 }
 
 static void handle_entry(struct managed_ring *mr, const u8 *at)
 {
-	u32 node = dmring_get32(at);
+	u32 node = get_unaligned_le32(at);
 	struct host *host = node == mr->transport.node ? NULL : join_add_host(mr, node);
 	struct addr addr = get_entry_addr(at);
 
@@ -178,7 +178,7 @@ static void handle_entry(struct managed_ring *mr, const u8 *at)
 
 static void handle_table(struct managed_ring *mr, const u8 *buf, size_t len)
 {
-	u16 i, n = dmring_get16(buf + 2);
+	u16 i, n = get_unaligned_le16(buf + 2);
 
 	for (i = 0; i < n && HEADER_SIZE + ENTRY_SIZE * (i + 1U) <= len; i++)
 		handle_entry(mr, buf + HEADER_SIZE + ENTRY_SIZE * i);
@@ -193,8 +193,8 @@ void join_reject_id(void *arg, const struct contact *c)
 	u8 buf[CONFLICT_SIZE] = { MESSAGE_VERSION, MESSAGE_ID_CONFLICT };
 	struct managed_ring *mr = arg;
 
-	dmring_put64(buf + 4, c->id);
-	dmring_put64(buf + 12, mr->c->votes.disk.cluster_id);
+	put_unaligned_le64(c->id, buf + 4);
+	put_unaligned_le64(mr->c->votes.disk.cluster_id, buf + 12);
 	transport_send(&mr->transport, c, buf, sizeof(buf));
 }
 
@@ -202,9 +202,9 @@ void join_reject_id(void *arg, const struct contact *c)
 static void handle_id_conflict(struct managed_ring *mr, const u8 *buf)
 {
 	const struct votes *v = &mr->c->votes;
-	u64 cluster_id = dmring_get64(buf + 12);
+	u64 cluster_id = get_unaligned_le64(buf + 12);
 
-	if (dmring_get64(buf + 4) == mr->transport.id &&
+	if (get_unaligned_le64(buf + 4) == mr->transport.id &&
 	    (!votes_live(v) || (cluster_id && cluster_id < v->disk.cluster_id)))
 		mr->id_conflict = true;
 }

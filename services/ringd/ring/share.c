@@ -113,7 +113,7 @@ static void send_shared(struct managed_ring *mr, u32 node, const u8 *message, si
 		return;
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_SHARED;
-	dmring_put32(buf + NODE_AT, mr->transport.node);
+	put_unaligned_le32(mr->transport.node, buf + NODE_AT);
 	memcpy(buf + NAME_AT, mr->name, DMRING_NAME_SIZE);
 	memcpy(buf + SHARE_HEADER, message, len);
 	transport_send(&mr->base->transport, &to->contact, buf, SHARE_HEADER + len);
@@ -140,7 +140,7 @@ struct managed_ring *share_find_receiver(struct managed_ring *base, const u8 *bu
 
 	if (len <= SHARE_HEADER || buf[1] != MESSAGE_SHARED)
 		return NULL;
-	node = dmring_get32(buf + NODE_AT);
+	node = get_unaligned_le32(buf + NODE_AT);
 	for (f = base->followers; f; f = f->next_follower)
 		if (!memcmp(buf + NAME_AT, f->name, DMRING_NAME_SIZE))
 			return hosts_find(&f->hosts, node) ? f : NULL;

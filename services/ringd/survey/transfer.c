@@ -33,12 +33,12 @@ size_t survey_message_put(u8 *buf, const struct survey_message *m)
 	buf[1] = MESSAGE_SURVEY;
 	buf[2] = m->type;
 	buf[3] = m->lists;
-	dmring_put32(buf + 4, m->from);
-	dmring_put32(buf + 8, m->round);
-	dmring_put32(buf + 12, m->total);
-	dmring_put64(buf + 16, m->snapshot);
-	dmring_put16(buf + 24, m->index);
-	dmring_put16(buf + 26, 0);
+	put_unaligned_le32(m->from, buf + 4);
+	put_unaligned_le32(m->round, buf + 8);
+	put_unaligned_le32(m->total, buf + 12);
+	put_unaligned_le64(m->snapshot, buf + 16);
+	put_unaligned_le16(m->index, buf + 24);
+	put_unaligned_le16(0, buf + 26);
 
 	if (len)
 		memcpy(buf + SURVEY_HEADER, m->data, len);
@@ -58,9 +58,9 @@ int survey_message_get(const u8 *buf, size_t len, struct survey_message *m)
 		return -EPROTO;
 
 	*m = (struct survey_message){
-		.type = buf[2], .lists = buf[3], .from = dmring_get32(buf + 4),
-		.round = dmring_get32(buf + 8), .total = dmring_get32(buf + 12),
-		.snapshot = dmring_get64(buf + 16), .index = dmring_get16(buf + 24),
+		.type = buf[2], .lists = buf[3], .from = get_unaligned_le32(buf + 4),
+		.round = get_unaligned_le32(buf + 8), .total = get_unaligned_le32(buf + 12),
+		.snapshot = get_unaligned_le64(buf + 16), .index = get_unaligned_le16(buf + 24),
 		.data = buf + SURVEY_HEADER,
 	};
 	if (!m->from || m->type < SURVEY_ASK || m->type > SURVEY_PART)
