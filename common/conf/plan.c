@@ -389,14 +389,14 @@ static void change_peer(struct compare *c, const struct peer *peer, const struct
 	static const struct out_field addr = OUT("address", out_addr, PEER(ADDR));
 	const struct nlattr *from = attr_find(is->nest, PEER(ADDR));
 	const struct nlattr *to = attr_find(peer->nest, PEER(ADDR));
-	bool marked = attr_find(is->nest, PEER(CONF));
+	bool from_file = attr_find(is->nest, PEER(CONF));
 	char *text;
 
-	if (attr_same(from, to) && (marked || !ours))
+	if (attr_same(from, to) && (from_file || !ours))
 		return;
 	text = change_text(&addr, from, to);
 	add_step(c->plan, peer_request(free_addr ? DMRING_CMD_PEER_ADD : DMRING_CMD_PEER_SET, peer,
-				       ours || marked ? PEER_ATTRS : BIT(PEER(ADDR))),
+				       ours || from_file ? PEER_ATTRS : BIT(PEER(ADDR))),
 		 free_addr ? peer_request(DMRING_CMD_PEER_DEL, peer, 0) :
 			     peer_request(DMRING_CMD_PEER_SET, is, PEER_ATTRS), peer->line,
 		 "peer %u of ring %s: %s", peer->node, ring,

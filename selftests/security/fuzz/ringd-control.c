@@ -111,7 +111,7 @@ int __wrap_connect(int fd, const void *at, socklen_t len)
 	return 0;
 }
 
-int __wrap_listen(int fd, int backlog)
+int __wrap_listen(int fd, int queue_size)
 {
 	return 0;
 }

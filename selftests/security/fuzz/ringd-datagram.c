@@ -175,7 +175,7 @@ int __wrap_kernel_ring_get(struct kernel *k, const char *name, struct kernel_rin
 int __wrap_kernel_peers(struct kernel *k, const char *name,
 			void (*fn)(const struct kernel_peer *peer, void *arg), void *arg)
 {
-	fn(&(struct kernel_peer){ .node = 2, .carried = 1000 * count, .backlog = firewall }, arg);
+	fn(&(struct kernel_peer){ .node = 2, .carried = 1000 * count, .queued = firewall }, arg);
 	return 0;
 }
 

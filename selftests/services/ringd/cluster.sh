@@ -148,7 +148,7 @@ about[joins]='unlisted hosts join; a third of all hosts die at once and return (
 t_joins() {
 	local n=${RINGD_HOSTS:-6} h gone begin
 	# Traffic is all-to-all, and all hosts of this guest share one neighbour table
-	# and one packet backlog. A user namespace cannot enlarge them, and six hosts fit.
+	# and one packet input queue. A user namespace cannot enlarge them, and six hosts fit.
 	on_daemon || echo 16384 | tee /proc/sys/net/ipv4/neigh/default/gc_thresh{3,2,1} \
 		/proc/sys/net/core/netdev_max_backlog >/dev/null
 	must hosts_start "$n"
@@ -389,8 +389,8 @@ ms_to_view() {
 		"$tmp/monitor1"
 }
 
-about[backlog]='a drained host stays until the messages of a sender that has exited are delivered'
-t_backlog() {
+about[unsent]='a drained host stays until the messages of a sender that has exited are delivered'
+t_unsent() {
 	local accepted
 	ringd_form 2 log 64K slow block
 	receiver 1 recv1 -p -s 1 -c 100000 -t 300 v

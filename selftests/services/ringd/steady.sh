@@ -70,7 +70,7 @@ load() {
 	for h in $healthy; do
 		expect_output "lock$h" ^held
 		expect_output "steady$h" '^from '
-		wc -l <"$tmp/ringd$h" >"$tmp/mark$h"
+		wc -l <"$tmp/ringd$h" >"$tmp/position$h"
 	done
 }
 
@@ -90,7 +90,7 @@ repair() { succeeds wire set all both loss 0 tcp-loss 0 delay 0 rate 0; }
 # --- checks ---
 
 # log_of HOST: what its ringd has logged since "load"
-log_of() { tail -n "+$(($(<"$tmp/mark$1") + 1))" "$tmp/ringd$1"; }
+log_of() { tail -n "+$(($(<"$tmp/position$1") + 1))" "$tmp/ringd$1"; }
 
 # skips HOST SENDER: prints the messages that do not follow their predecessor
 skips() { awk -v s="$2" '$1 == "from" && $2 == s { if (n++ && $3 != last + 1) print; last = $3 }' "$tmp/steady$1"; }

@@ -4,7 +4,7 @@
 
 #define MS		DMRING_NS_PER_MS
 #define SLOW_PATIENCE	(20000 * MS)	/* twice the time for which the meter remembers a fault */
-#define FIRM_TIME	(2000 * MS)	/* congestion takes this long to show as a backlog */
+#define FIRM_TIME	(2000 * MS)	/* congestion takes this long to fill a send queue */
 #define RELAPSE_TIME	(3000 * MS)	/* a shorter recovery does not count */
 
 void blame_note(struct known_host *k, const struct impairment *verdict, bool is_tentative, u64 now)

@@ -259,7 +259,7 @@ struct plan {
  * @lag: recent scheduling delay of this process; other hosts may be as late
  * @entered_at: when this host entered its view
  * @closed_at: when all links of the ring were last seen to be up
- * @backlog_at: when the links of any host last had a lasting backlog
+ * @queued_at: when the links of any host last had a lasting send queue
  * @linked: the ring has been healthy in this view, so a link that is down has failed
  * @healed_at: when a missing host was last heard again; more hosts may be reachable now
  * @sped_up_at: when such a recovery last reset the report interval to its minimum
@@ -303,7 +303,7 @@ struct coordinator {
 	u64 lag;
 	u64 entered_at;
 	u64 closed_at;
-	u64 backlog_at;
+	u64 queued_at;
 	bool linked;
 	u64 healed_at;
 	u64 sped_up_at;

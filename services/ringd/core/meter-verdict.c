@@ -117,7 +117,7 @@ bool meter_apply(const struct meter *m, struct coordinator *c)
 
 	c->doubts_self = doubts_self;
 	if (verdict_bottleneck(m))
-		c->backlog_at = m->now;
+		c->queued_at = m->now;
 
 	for (k = c->known; k < c->known + c->count; k++) {
 		struct impairment verdict = verdict_on(m, k->node);

@@ -115,15 +115,15 @@ static void choose_paths(struct meter *m)
  * The kernel's links
  */
 
-/* A bottleneck has a backlog most of the time, and ends when it has none at all. */
+/* A bottleneck has a send queue most of the time, and ends when it has none at all. */
 static bool is_bottleneck(const struct meter *m)
 {
-	u32 i, backlogs = 0;
+	u32 i, queues = 0;
 
 	for (i = 0; i < METER_SAMPLES; i++)
-		backlogs += m->sample[i].links.backlog > 0;
+		queues += m->sample[i].links.queued > 0;
 
-	return backlogs >= (m->own.is_bottleneck ? 1 : METER_SAMPLES - 2);
+	return queues >= (m->own.is_bottleneck ? 1 : METER_SAMPLES - 2);
 }
 
 static u32 link_load(const struct meter *m)

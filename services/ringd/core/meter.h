@@ -102,12 +102,12 @@ struct meter_path {
  * struct link_counters - the sums over this host's links, in all rings of the meter
  * @retransmits: TCP segments that were sent again
  * @carried: bytes that the successors have acknowledged
- * @backlog: bytes that wait for a link
+ * @queued: bytes that wait for a link
  */
 struct link_counters {
 	u64 retransmits;
 	u64 carried;
-	u64 backlog;
+	u64 queued;
 };
 
 struct meter_ops {
@@ -141,10 +141,10 @@ struct observer {
  * @assist_until: the same because another host is alert
  * @tcp_alert_until: a TCP ping was lost, and each round has one for each path until then
  * @sample: the latest readings of the links, newest first
- * @saturated_at: when the ring last had a backlog that was no host's fault
+ * @saturated_at: when the ring last had a send queue that was no host's fault
  * @congested_at: the same on a slow network, where full queues can even cause heavy loss
  * @loaded_at: when the ring last carried too much for a host with a low capacity
- * @awaits_trains: there is a backlog, and it is not known yet whether the ring is saturated
+ * @awaits_trains: a send queue lasts, and it is not known yet whether the ring is saturated
  * @is_overloaded: most paths keep stalling, and fast pings would add to the load
  * @train_at: when the last train was sent
  * @trains: number of that train
@@ -214,7 +214,7 @@ bool meter_apply(const struct meter *m, struct coordinator *c);
 void verdict_add(struct meter *m, u32 node, const struct findings *findings);
 void verdict_expire(struct meter *m);
 
-/* The highest rate among the links that have a lasting backlog, or 0 if there is none */
+/* The highest rate among the links that have a lasting send queue, or 0 if there is none */
 u32 verdict_bottleneck(const struct meter *m);
 
 /* The highest rate that the links of an observer carry */

@@ -46,13 +46,13 @@ bool report_same_record(const struct dmring_view_record *a, const struct dmring_
 
 u64 report_view_hash(const struct dmring_view *v)
 {
-	u64 mark = v->number;
+	u64 hash = v->number;
 	u16 i;
 
 	/* Incarnations are random. Those of the first view may not be known to all hosts yet. */
 	for (i = 0; i < v->count; i++)
-		mark = 31 * mark + v->node[i] + (v->number == DMRING_VIEW_STATIC ? 0 : v->inc[i]);
-	return mark;
+		hash = 31 * hash + v->node[i] + (v->number == DMRING_VIEW_STATIC ? 0 : v->inc[i]);
+	return hash;
 }
 
 u64 report_cut_hash(const struct dmring_view_record *rec)

@@ -188,7 +188,7 @@ struct step_request {
 /**
  * struct findings - what a host has measured
  * @load: the rate that its links carry (kbit/s)
- * @is_bottleneck: they have a lasting backlog
+ * @is_bottleneck: they have a lasting send queue
  * @count: entries in @finding
  * @finding: the hosts to which its path is far worse than to the others
  */

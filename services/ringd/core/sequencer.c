@@ -4,7 +4,7 @@
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define VIEW_AGE	(10 * SECOND)	/* a younger view keeps its sequencer */
-#define CALM_TIME	SECOND		/* short, because each retransmission causes a backlog */
+#define CALM_TIME	SECOND		/* short, because each retransmission queues data */
 #define PROBATION	(600 * SECOND)	/* the role's own load may be what impairs a host */
 
 /* How well a host suits the role, best first */
@@ -67,11 +67,11 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 	return find_accepted(c, p, rec) ?: c->known[find_fittest(c, p)].node;
 }
 
-/* The fill step would carry a backlog over the bad link, and the leases could expire meanwhile. */
+/* The fill step would carry a send queue over the bad link, and the leases could expire. */
 static bool is_calm(const struct coordinator *c)
 {
 	return report_of(c, c->self)->closed && c->now >= c->entered_at + VIEW_AGE &&
-	       c->now >= c->backlog_at + CALM_TIME;
+	       c->now >= c->queued_at + CALM_TIME;
 }
 
 static bool relays_copies(const struct coordinator *c, const struct plan *p)

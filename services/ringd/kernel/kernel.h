@@ -65,7 +65,7 @@ struct kernel_ring {
  * @out: enum dmring_link_state of the outgoing link
  * @retransmits: TCP segments that were sent to it again
  * @carried: bytes that it has acknowledged
- * @backlog: bytes that wait for the link to it
+ * @queued: bytes that wait for the link to it
  */
 struct kernel_peer {
 	u32 node;
@@ -74,7 +74,7 @@ struct kernel_peer {
 	u8 out;
 	u64 retransmits;
 	u64 carried;
-	u64 backlog;
+	u64 queued;
 };
 
 int kernel_open(struct kernel *k);

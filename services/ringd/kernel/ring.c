@@ -112,7 +112,7 @@ static int peer_cb(const struct nlmsghdr *nlh, void *data)
 			else if (mnl_attr_get_type(attr) == PEER(CARRIED))
 				peer.carried = mnl_attr_get_u64(attr);
 			else if (mnl_attr_get_type(attr) == PEER(BACKLOG))
-				peer.backlog = mnl_attr_get_u64(attr);
+				peer.queued = mnl_attr_get_u64(attr);
 		}
 	p->fn(&peer, p->arg);
 	return MNL_CB_OK;

@@ -16,7 +16,7 @@ static void add_link(const struct kernel_peer *peer, void *arg)
 
 	sum->retransmits += peer->retransmits;
 	sum->carried += peer->carried;
-	sum->backlog += peer->backlog;
+	sum->queued += peer->queued;
 }
 
 /* @skips: for how many samples the result is kept if the ring is quiet */
@@ -35,7 +35,7 @@ static int refresh_links(struct managed_ring *mr, unsigned int skips)
 	if (err)
 		return err;
 
-	if (!links.backlog && links.carried - mr->links.carried < QUIET_BYTES)
+	if (!links.queued && links.carried - mr->links.carried < QUIET_BYTES)
 		mr->links_skips = skips;
 	mr->links = links;
 	return 0;
@@ -51,7 +51,7 @@ int measure_links(void *base, struct link_counters *sum)
 		err = refresh_links(f, min(mr->follower_count / QUIET_GROUP * 2, SKIPS_MAX));
 		sum->retransmits += f->links.retransmits;
 		sum->carried += f->links.carried;
-		sum->backlog += f->links.backlog;
+		sum->queued += f->links.queued;
 	}
 	return err;
 }
