@@ -65,13 +65,15 @@ ended ring recv call
 verdict 'commands wait for the module and the ring'
 
 expires 'nobody holds' table get t key
+spawn holder ringctl table hold t
 succeeds ringctl table put t key value timeout $long
 ended reader
 matches "the table" "^table t version" "$(<"$tmp/reader")"
 verdict 'a reader waits for the table'
 
 expires 'no agent of ring "f" responded' run f wait
-succeeds ringctl table put f.run format '{"version":1}'
+spawn functions ringctl table hold f.run
+succeeds ringctl table put f.run format '{"version":1}' timeout $long
 expires 'has no function "job"' run f wait job
 succeeds ringctl table put f.run function/job '{"stopped":true}'
 ended run

@@ -100,6 +100,11 @@ teardown() {
 	cleanup
 }
 
+hold_table() {	# [HOST]
+	start "holder${1:-}" ringctl table hold t
+	expect_output "holder${1:-}" holding
+}
+
 show_logs() { tail -n 8 ./* 2>/dev/null | sed 's/^/# /'; }
 
 about[libraries]='C, C++, Python, asyncio and ringctl exchange messages, and learn that the daemon has died'
@@ -107,6 +112,7 @@ t_libraries() {
 	host_start 1
 	succeeds ctl ring add r slow block
 	succeeds ctl ring add t order total
+	hold_table
 	succeeds ctl table put t first 1
 	serve_upper
 	start asyncio "${python[@]}" asynchronous
@@ -194,6 +200,7 @@ t_separate() {
 	for h in 1 2; do
 		host_start $h
 		succeeds ctl ring add t order total
+		hold_table $h
 		DMRING_HOST=$h/socket succeeds ctl table put t host $h
 	done
 	for h in 1 2; do
@@ -231,6 +238,7 @@ check_gateway() {
 add_rings() {
 	succeeds ctl ring add r "$@"
 	succeeds ctl ring add t order total "$@"
+	hold_table
 	succeeds ctl table put t first 1
 }
 

@@ -115,12 +115,12 @@ tcp.setsockopt(SOL_SOCKET, SO_LINGER, struct.pack("ii", 1, 3600))
 for _ in range(int(sys.argv[2])):
     with contextlib.suppress(OSError), socket(AF_UNIX, kind) as s:
         s.connect(name), send_fds(s, [b"x"], [tcp.fileno()]), tcp.close()
-print("done"), signal.pause()' "$(ss -xap | grep "@dmring/[th].*pid=${pid[$1]},")" "$2"
+print("done"), signal.pause()' "$(ss -xap | grep "@dmring/t.*pid=${pid[$1]},")" "$2"
 	expect_output stranger '^done'
 	kill_member CONT "$1"
 }
 
-about[strangers]='neither a lingering socket nor a full listen queue harms a keeper or a holder'
+about[strangers]='neither a lingering socket nor a full listen queue harms a keeper'
 t_strangers() {
 	new_ring
 	keeper "$tmp/db" 'kept in'
@@ -129,8 +129,5 @@ t_strangers() {
 	stranger keeper 5000
 	hold
 	reads_keeper holder || bad 'the holder keeps a private copy'
-	stranger holder 1
 	succeeds table get k
-	kill_member TERM holder
-	eventually 60 has_stopped "${pid[holder]}"
 }

@@ -27,6 +27,7 @@ takes_over() {
 about[command]='lock passes on input, signals and the exit status, and ends what the command leaves behind'
 t_command() {
 	new_ring mode 0666
+	hold
 	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
 	refused 127 'cannot run /missing' locked timeout 0 -- /missing
 	succeeds table put data x
@@ -54,6 +55,7 @@ about[killed]='whichever process of lock is killed, the job ends before the lock
 t_killed() {
 	local token=0 owner since
 	new_ring
+	hold
 	spawn job1 ringctl table lock v L unconfined -- "${job[@]}"
 	takes_over job1
 	spawn job2 ringctl table lock v L unconfined -- "${job[@]}"

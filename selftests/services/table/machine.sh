@@ -20,7 +20,7 @@ hold() {
 
 stored() { [[ $(table export file "$1" 2>&1) = *"$2"* ]]; }	# FILE TEXT
 
-about[tool]='put, get, del, list and watch without another replica; invalid commands are rejected'
+about[tool]='put, get, del, list and watch without a keeper; a write needs a replica; invalid commands are rejected'
 t_tool() {
 	local version
 	must ringctl ring add v
@@ -29,12 +29,13 @@ t_tool() {
 	new_ring
 	refused 1 'nobody holds' table get motd
 	spawn watch ringctl table watch v prefix m count 3
-	refused 0 'holding table v in the memory of process' table put other x
+	hold
+	succeeds table put other x
 	expect_output watch loaded
 	version=$(table put motd hello -j)
 	ringctl send v <<<'not for a table'
 	refused 1 'exists' table put motd no if absent
-	equal 'a second holder' '' "$(table put motd - if "${version//[^0-9]/}" <<<two 2>&1)"
+	equal 'the output' '' "$(table put motd - if "${version//[^0-9]/}" <<<two 2>&1)"
 	succeeds table del motd
 	ended watch
 	equal watch 'loaded,put "motd" "hello",put "motd" "two\n",del "motd"' \
@@ -55,6 +56,7 @@ t_json() {
   "base64:YmFzZTY0Og==": ""
 }'
 	new_ring log 64K
+	hold
 	refused 0 'imported in [0-9]+ transactions$' imports "{$(printf '"key %d": "a value",' {1..2000}) \"a\": 1}"
 	refused 0 'entries 2001 ' table show
 	succeeds imports "$text" replace
@@ -78,6 +80,7 @@ t_json() {
 # falls_behind RING-OPTION…
 falls_behind() {
 	new_ring log 64K "$@"
+	hold
 	succeeds table put k old
 	spawn watch ringctl table watch v prefix k
 	expect_output watch 'has "k" "old"'
@@ -91,6 +94,7 @@ falls_behind() {
 	expect_output watch 'has "k" "new"'
 	end_ring
 	expect_output watch 'the ring was deleted'
+	exits 1 holder
 }
 
 about[behind]='an evicted or skipped replica reports that it is stale and fetches a new copy'
@@ -328,6 +332,7 @@ keeps_lock() {
 about[stopped]='a stopped holder keeps its lock whatever else is written, with and without a keeper'
 t_stopped() {
 	new_ring log 64K slow evict 200
+	hold
 	succeeds table put k v
 	keeps_lock
 	keeper "$tmp/db" 'kept in'
@@ -389,14 +394,15 @@ t_large() {
 
 about[locks]='a lock is released when its owner is killed; the lock and ratelimit examples work'
 t_locks() {
-	local i
+	local i limiters=()
 	new_ring
 	equal lock 'has dies has dies has dies' "$("$root/examples/lock" v | cut -d' ' -f3 | paste -sd' ')"
-	succeeds table put held ''
+	hold
 	for i in 1 2 3 4; do
 		seq 30 | "$root/examples/ratelimit" v 50 3600 >"$tmp/passed$i" &
+		limiters+=($!)
 	done
-	wait
+	wait "${limiters[@]}"
 	equal 'lines passed' 50 "$(cat "$tmp"/passed? | wc -l)"
 }
 
@@ -406,6 +412,7 @@ has_committed() { [ "$(stat -c %s "$2")" -ge "$1" ]; }	# COUNT FILE
 run_with_fault() {
 	local n
 	new_ring
+	hold
 	succeeds table put bank/0 1000
 	touch "$tmp/progress" "$tmp/progress4"
 	for n in 1 2 3; do
@@ -420,6 +427,7 @@ run_with_fault() {
 	"$here/client" v final >"$tmp/history0"
 	out=$("$here/check-history" 1000 "$tmp"/history*)
 	note "${out##*$'\n'}"
+	stops holder
 	end_ring
 }
 

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # Tests of the verbs of "ringctl table" for prefixes, expiry, backups and keepers. They use ring "v"
-# of one machine, except for the last two, which use the three hosts of hosts.sh.
+# of one machine, except for the last one, which uses the three hosts of hosts.sh.
 
 expect_table() { equal "$1" "$2" "$(table export | tr -d ' \n')"; }	# WHEN JSON
 version_of() { table get "$1" -j | sed 's/^{"version":\([0-9]*\).*/\1/'; }
@@ -10,6 +10,7 @@ version_of() { table get "$1" -j | sed 's/^{"version":\([0-9]*\).*/\1/'; }
 about[prefix]='del and import touch only their prefix; the export of a prefix does not replace the whole table'
 t_prefix() {
 	new_ring
+	hold
 	succeeds imports '{"a/1": 1, "a/2": 2, "b": 3, "prefix": 4}'
 	table export prefix a/ >"$tmp/part"
 	refused 1 'export of a prefix' table import "$tmp/part" replace
@@ -66,17 +67,45 @@ t_backup() {
 	stops keeper
 	end_ring
 	new_ring
+	hold
 	succeeds table restore "$tmp/backup"
 	refused 0 '"key":"k","value":"old"\}.*"value":"x","ttl":[0-9]{4}\}' table list -j
 	must ringctl ring add staging order safe
+	spawn staging ringctl table hold staging
+	expect_output staging holding
 	refused 1 'holds table v' ringctl table restore staging "$tmp/backup"
 	succeeds ringctl table restore staging "$tmp/backup" from v
 	refused 0 '^old$' ringctl table get staging k
 }
 
+about[unheld]='a write without a keeper or another replica fails, and leaves no table and no process'
+t_unheld() {
+	local hint='nobody holds a replica; start a keeper with "ringctl table keep v FILE"'
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds table backup "$tmp/backup"
+	stops keeper
+
+	refused 82 "$hint" table put k v exitcodes
+	refused 1 "$hint" imports '{"k": "v"}'
+	refused 1 "$hint" table restore "$tmp/backup"
+	EDITOR=true refused 1 "$hint" table edit
+	refused 82 "$hint" table lock L exitcodes -- touch "$tmp/ran"
+	[ ! -e "$tmp/ran" ] || bad 'the command has run without a lock'
+	eventually 60 output_has '"members":0' ringctl -j ring show v
+
+	spawn early ringctl table put v k waited timeout $((60 * slower))
+	expect_output early 'still waiting: .*nobody holds'
+	keeper "$tmp/db" 'kept in'
+	ended early
+	expect_table 'after the wait' '{"k":"waited"}'
+	stops keeper
+}
+
 about[locked]='export, import and restore neither copy nor delete the lock of an HTTP client'
 t_locked() {
 	new_ring
+	hold
 	succeeds table put data 'token=1 ttl_ms=1 without a time to live'
 	succeeds table put lock 'token=1 ttl_ms=5000000 ' ttl 5000
 	succeeds table put session x ttl 5000
@@ -121,15 +150,4 @@ t_keepers() {
 	succeeds on 1 ringctl table forget v node 2 force
 	succeeds on 1 ringctl table put v k alone
 	expect_health 1 'only one disk stores' 1
-}
-
-about[absent]='a write creates no table while a host that may hold it is absent'
-t_absent() {
-	ringd_form 3 dead $((600 * slower))
-	hold_on 3
-	isolate 3
-	expect_ring '1 2'
-	refused 82 'an absent host may have one' on 1 ringctl table put v k v exitcodes
-	hold_on 1
-	succeeds on 1 ringctl table put v k v
 }

@@ -72,7 +72,7 @@ int table_edit(struct table_cmd *c)
 {
 	struct entries old = { 0 }, new = { 0 };
 	char path[PATH_MAX];
-	int status = table_open_to_write(c) ?: changes_read(c, &old) ?:
+	int status = table_open(c, 0) ?: changes_read(c, &old) ?:
 		     write_draft(path, &old);
 
 	if (!status) {

@@ -50,7 +50,7 @@ static int make_equal(const struct table_cmd *c, const struct entries *new)
 int table_import(struct table_cmd *c)
 {
 	struct entries new = { 0 };
-	int status = table_json_read(c->file, &new) ?: table_open_to_write(c);
+	int status = table_json_read(c->file, &new) ?: table_open(c, 0);
 
 	if (!status) {
 		keep_prefix(c, &new);
@@ -103,7 +103,7 @@ int table_restore(struct table_cmd *c)
 {
 	struct entries new = { 0 };
 	__u64 version;
-	int status = table_read_stored(c, add_stored, &new, &version) ?: table_open_to_write(c) ?:
+	int status = table_read_stored(c, add_stored, &new, &version) ?: table_open(c, 0) ?:
 		     advance(c, version) ?: make_equal(c, &new);
 
 	entries_free(&new);

@@ -22,6 +22,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "common/cli/deadline.h"
+#include "common/netlink/ring-list.h"
 #include "common/util/spawn.h"
 #include "verbs.h"
 
@@ -201,6 +206,27 @@ static int unlock(const struct lock *l, int status)
 	return status;
 }
 
+/* Sets @l->alone. */
+static int read_scope(struct lock *l)
+{
+	const struct nlattr *scope = NULL;
+	struct rings rings = { 0 };
+	const struct ring *ring;
+	int status;
+
+	table_begin_wait(l->cmd);
+	status = rings_read(&rings);
+	ring = status ? NULL : rings_find(&rings, l->cmd->name);
+	if (ring)
+		scope = attr_find(ring->nest, DMRING_A_RING_SCOPE);
+	l->alone = scope && mnl_attr_get_u8(scope) != DMRING_SCOPE_NETWORK;
+	rings_free(&rings);
+
+	if (status && deadline_host_timed_out())
+		return table_status(l->cmd, TABLE_UNAVAILABLE);
+	return status;
+}
+
 /* The owner renames itself, so that it survives "killall ringctl" and can still clean up. */
 static int run_owner(struct lock *l)
 {
@@ -208,8 +234,12 @@ static int run_owner(struct lock *l)
 
 	prctl(PR_SET_NAME, "dmring-lock");
 	sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
-	status = table_open(l->cmd, DMRING_TABLE_GUARDED) ?: acquire(l) ?:
+	status = table_open(l->cmd, DMRING_TABLE_GUARDED) ?: read_scope(l) ?: acquire(l) ?:
 		 unlock(l, run_command(l));
+
+	/* The owner does not return to the dispatcher. */
+	if (status)
+		deadline_explain_failure();
 	return table_close(l->cmd, status);
 }
 
@@ -277,30 +307,18 @@ static int run(struct lock *l)
 	return status;
 }
 
-/*
- * Opening the table may start a background replica. Do that before reaper_start(), so that the
- * replica is not killed with the command. Then close the handle: forking is safe only without
- * threads.
- */
+/* Only the owner opens the table: forking is safe only without threads. */
 int table_lock(struct table_cmd *c)
 {
 	struct lock l = {
 		.cmd = c, .wait_ms = c->patient ? table_timeout_ms(c) : -1, .parent = getpid(),
 		.opts = { .command = c->command, .unconfined = c->unconfined },
 	};
-	struct table_hosts hosts;
-	int status;
 
 	/* "timeout 0" is about other holders; opening the table always takes some time. */
 	if (!c->timeout) {
 		c->timeout = TABLE_TIMEOUT_NS;
 		c->patient = false;
 	}
-	status = table_open_to_write(c) ?: table_find_hosts(c, &hosts);
-	if (status)
-		return status;
-	l.alone = !hosts.network;
-	dmring_table_close(c->table);
-	c->table = NULL;
 	return reaper_start() ?: run(&l);
 }

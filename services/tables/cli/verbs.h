@@ -32,7 +32,6 @@ enum table_status {
  * @prefix: selects keys; "" for all
  * @has_prefix: the command has that option
  * @timeout: per wait, in ns. For "keep": the wait for other keepers, negative for no limit.
- * @open_flags: further flags for every dmring_table_open()
  * @patient: the command has the option "timeout", so it waits for a missing ring or table
  * @version: condition of a write
  * @ttl: option of put, in ns; 0 for none
@@ -57,7 +56,6 @@ struct table_cmd {
 	const char *prefix;
 	bool has_prefix;
 	__s64 timeout;
-	__u32 open_flags;
 	bool patient;
 	__u64 version;
 	__s64 ttl;
@@ -75,17 +73,10 @@ struct table_cmd {
 	struct dmring_table *table;
 };
 
-/* @network: the ring has scope network. @incomplete: a configured host is not in the view. */
-struct table_hosts {
-	bool network;
-	bool incomplete;
-};
-
 /* verbs.c */
 extern const struct verb table_verbs[];
 
 /* open.c */
-int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts);
 int table_timeout_ms(const struct table_cmd *c);
 /* Sets the deadline of the command for its next wait, and returns it. */
 __s64 table_begin_wait(const struct table_cmd *c);
@@ -98,8 +89,6 @@ void table_notice_no_quorum(const char *name);
 int table_open(struct table_cmd *c, __u32 flags);
 /* Closes the table if it is open, and returns @status. */
 int table_close(struct table_cmd *c, int status);
-/* Creates the table if necessary, and ensures that a replica outlives this process. */
-int table_open_to_write(struct table_cmd *c);
 int table_hold(struct table_cmd *c);
 
 /* stored.c: checks the keeper's file or backup c->file, of any format, then calls @fn for it */

@@ -50,7 +50,7 @@ int table_put(struct table_cmd *c)
 		return log_err("cannot read stdin: %m");
 	if (len > DMRING_TABLE_VALUE_MAX)
 		return log_err("the value is too long (at most %d bytes)", DMRING_TABLE_VALUE_MAX);
-	return table_open_to_write(c) ?: report_result(c, put(c, len));
+	return table_open(c, 0) ?: report_result(c, put(c, len));
 }
 
 int table_del(struct table_cmd *c)
