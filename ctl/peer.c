@@ -59,7 +59,7 @@ const struct verb peer_verbs[] = {
 	     .help = "Remove a peer.",
 	     .example = "ringctl peer del fleet node 2"),
 	VERB("show", "[NAME]", peer_show, .options = survey_show_options,
-	     .help = "Show the other hosts, and the state, round trip and backlog of links.",
+	     .help = "Show the other hosts, and the state, round trip and send queue of links.",
 	     .example = "ringctl peer show fleet"),
 	{ }
 };

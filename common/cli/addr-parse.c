@@ -151,7 +151,7 @@ static int read_v6(struct parser *r, struct addr *to)
 {
 	char *zone = strchr(r->host, '%');
 	struct in6_addr v6;
-	__u32 scope = 0;
+	__u32 scope_id = 0;
 
 	if (zone)
 		*zone++ = '\0';
@@ -159,10 +159,10 @@ static int read_v6(struct parser *r, struct addr *to)
 		return fail(r, "\"%s\" is not an IPv6 address", r->host);
 	if (zone && r->only_check)
 		return STATUS_OK;
-	if (zone && find_interface(r, zone, &scope))
+	if (zone && find_interface(r, zone, &scope_id))
 		return STATUS_USAGE;
-	addr_set_v6(to, v6, scope);
-	if (is_link_local(to) && !scope)
+	addr_set_v6(to, v6, scope_id);
+	if (is_link_local(to) && !scope_id)
 		return fail(r, "link-local \"%s\" needs an interface; write [%s%%INTERFACE]:PORT",
 			    r->text, r->host);
 	return STATUS_OK;

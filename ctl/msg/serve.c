@@ -4,7 +4,7 @@
  *
  * A single thread polls the ring, the commands' pipes, SIGCHLD and the stop signals. It dequeues a
  * request only when it may start another command. The member takes one more request for each
- * command, and a longer backlog waits in the ring for whichever server is free.
+ * command, and the others wait in the service's queue for whichever server is free.
  */
 #include <limits.h>
 #include <poll.h>

@@ -2,7 +2,7 @@
 /*
  * Counting the messages in the spool of "ringctl recv", for "ringctl member show"
  *
- * The spool has only bytes. A mark for each page of them costs nothing for each message, and is
+ * The spool has only bytes. A position for each page of them costs nothing for each message, and is
  * more exact than the pipe that follows.
  */
 #include <dmring.h>
@@ -10,17 +10,17 @@
 #include "common/util/nanoseconds.h"
 #include "msg.h"
 
-static struct spool_mark *mark_at(struct unprinted *u, size_t no)
+static struct spool_position *position_at(struct unprinted *u, size_t no)
 {
-	return &u->marks[no % SPOOL_MARKS];
+	return &u->positions[no % SPOOL_POSITIONS];
 }
 
 void unprinted_add(struct unprinted *u, __s64 end, __u64 count)
 {
-	struct spool_mark *last = u->next > u->first ? mark_at(u, u->next - 1) : NULL;
+	struct spool_position *last = u->next > u->first ? position_at(u, u->next - 1) : NULL;
 
 	if (!last || last->end / PIPE_BUF != end / PIPE_BUF) {
-		last = mark_at(u, u->next++);
+		last = position_at(u, u->next++);
 		last->since = ns_now(CLOCK_MONOTONIC);
 	}
 
@@ -34,8 +34,8 @@ void unprinted_show(struct unprinted *u)
 
 	u->is_shown = u->next > u->first;
 	if (u->is_shown) {
-		count = mark_at(u, u->next - 1)->count - u->printed;
-		age = ns_now(CLOCK_MONOTONIC) - mark_at(u, u->first)->since;
+		count = position_at(u, u->next - 1)->count - u->printed;
+		age = ns_now(CLOCK_MONOTONIC) - position_at(u, u->first)->since;
 	}
 
 	if (u->r)
@@ -44,10 +44,10 @@ void unprinted_show(struct unprinted *u)
 
 void unprinted_remove(struct unprinted *u, __s64 end)
 {
-	while (u->first < u->next && mark_at(u, u->first)->end <= end)
-		u->printed = mark_at(u, u->first++)->count;
+	while (u->first < u->next && position_at(u, u->first)->end <= end)
+		u->printed = position_at(u, u->first++)->count;
 
-	/* A reader that keeps up then uses only the first marks. */
+	/* A reader that keeps up then uses only the first positions. */
 	if (u->first == u->next) {
 		u->first = 0;
 		u->next = 0;

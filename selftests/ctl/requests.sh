@@ -198,8 +198,8 @@ t_drain() {
 	equal 'commands' + "$(<"$tmp/gate")"
 }
 
-about[backlog]='a new server takes over the backlog of a busy one'
-t_backlog() {
+about[queue]='a new server takes over the queue of a busy one'
+t_queue() {
 	new_ring
 	serve_gated
 	hold_calls call{1..5}

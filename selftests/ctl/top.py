@@ -301,7 +301,7 @@ def test_silent_host():
     os.kill(ringd, signal.SIGSTOP)
     try:
         until(lambda: [(h["node"], h["why"]) for h in top()["hosts"] if not h["answered"]] ==
-              [(3, "silent")], "the mark")
+              [(3, "silent")], "the silent host")
         has(sh("ringctl top fleet"), "(its ringd does not answer)")
         has(on(1, "member show fleet all-hosts", 1), "cannot show host 3")
     finally:

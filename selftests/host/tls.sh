@@ -272,7 +272,7 @@ t_stream() {
 	equal 'new connections' "$ups" "$(of_ring 1 v link_ups)"
 }
 
-about[meter]='the round trip, retransmissions and backlog of a link are measured'
+about[meter]='the round trip, retransmissions and send queue of a link are measured'
 t_meter() {
 	local link_delay=2
 	form 2 encrypt tls log 16M

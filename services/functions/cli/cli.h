@@ -53,7 +53,7 @@ void session_close(struct session *s);
 
 /*
  * Marks host @node as draining, and waits until it has no instances or s->deadline passes.
- * The mark is a lease: no instance is placed there until session_close().
+ * That entry is a lease: no instance is placed there until session_close().
  */
 int drain_instances(struct session *s, __u32 node);
 
