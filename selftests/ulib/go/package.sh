@@ -38,9 +38,9 @@ serves_python() {
 	# shellcheck disable=SC2016 # for the inner shell
 	refused 0 "^b'HELLO'$" timeout -k 5 90 dmring-host cluster 3 -- sh -ec '
 		dmring-host on 1 ./upper &
-		dmring-host on 2 env PYTHONPATH="$1" /usr/bin/python3 -B "$2"
+		dmring-host on 2 env LD_LIBRARY_PATH="$1" PYTHONPATH="$1/python" /usr/bin/python3 -B "$2"
 		kill $!
-		wait $!' sh "$root/ulib/python" "$tmp/client.py"
+		wait $!' sh "$root/ulib" "$tmp/client.py"
 }
 
 cat >"$tmp/client.py" <<'T'
