@@ -62,7 +62,7 @@ bool deadline_notice_stopped_host(void)
 		return false;
 
 	if (!is_logged)
-		log_info(HOST_STOPPED);
+		log_info("dmring-host does not answer; continue it (kill -CONT), or restart it");
 	is_logged = true;
 	return true;
 }
