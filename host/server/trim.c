@@ -11,7 +11,7 @@
  *	load is_trimming		load the claims, and discard the rest
  *	write, if it is clear		clear is_trimming
  *
- * An older library claims nothing, and keeps its pages. A false claim harms only its member.
+ * A member that claims nothing keeps its pages. A false claim harms only its member.
  */
 #include "shim/atomic.h"
 #include "shim/memory.h"

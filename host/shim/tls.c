@@ -139,7 +139,7 @@ static const char *explain_handshake(const struct tls *tls, int reason)
 	if (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE)
 		return "it rejects this host's TLS key; use the same key on all hosts";
 	if (reason == SSL_R_WRONG_VERSION_NUMBER)
-		return "it does not use TLS; all hosts need \"encrypt tls\" and dmring-host 1.3";
+		return "it does not use TLS; all hosts need \"encrypt tls\"";
 	return NULL;
 }
 

@@ -277,17 +277,11 @@ static int check_subscription(struct dmring_ioc_subscribe *args)
 
 static int check_subscriber(const struct dmring_member *m, struct dmring_ioc_subscribe *args)
 {
-	bool adds = !(args->flags & (DMRING_SUBSCRIBE_END | DMRING_SUBSCRIBE_PREPARE));
-
 	if (!dmring_member_reads(m))
 		return dmring_why(args->why, -EOPNOTSUPP, "a send-only member cannot subscribe");
 	if (!READ_ONCE(m->map.mapped))
 		return dmring_why(args->why, -EOPNOTSUPP,
 				  "a member that uses read(2) cannot subscribe; map its slot");
-	if (adds && READ_ONCE(m->ring->log.group->protocol) < DMRING_TOPIC_PROTOCOL)
-		return dmring_why(args->why, -EOPNOTSUPP,
-				  "cannot subscribe: a host of ring \"%s\" is too old for topics; upgrade it",
-				  m->ring->cfg.name);
 	return 0;
 }
 

@@ -272,7 +272,7 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 {
 	u8 head[DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX)] = { topic_len };
 	u32 max = READ_ONCE(m->slot.kern->max_msg);
-	u32 room = DMRING_TOPIC_ROOM(max, READ_ONCE(m->ring->log.group->protocol));
+	u32 room = DMRING_TOPIC_ROOM(max);
 	struct dmring_large l = {
 		.type = topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA, .data = data, .len = len,
 		.head = head, .head_len = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0,

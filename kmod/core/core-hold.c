@@ -54,7 +54,7 @@ void dmring_core_put_holder(const struct dmring_core *c, struct dmring_beat *b)
 
 	if (c->hold >= h.hold || h.hops + 1 >= c->view.count)
 		h = (struct dmring_holder){ .hold = c->hold };
-	if (!h.hold || !c->closed || dmring_core_version(c) < DMRING_HOLD_VERSION)
+	if (!h.hold || !c->closed)
 		return;
 
 	b->chain = h.hops + 1;
@@ -63,9 +63,7 @@ void dmring_core_put_holder(const struct dmring_core *c, struct dmring_beat *b)
 
 int dmring_core_holder_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	u16 end = c->sizes.version >= DMRING_HOLD_VERSION ? c->view.count : 1;
-
-	if (b->chain >= end || (b->final && !b->chain) || b->version)
+	if (b->chain >= c->view.count || (b->final && !b->chain) || b->version)
 		return dmring_eproto(why, "heartbeat from the successor is not empty");
 
 	c->next_holder = (struct dmring_holder){ .hops = b->chain };

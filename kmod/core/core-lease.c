@@ -27,20 +27,8 @@ static bool may_renew(const struct dmring_core *c)
 	return c->change.phase == DMRING_PHASE_RUN && c->view.quorum;
 }
 
-static bool lacks_laps(const struct dmring_core *c)
-{
-	return c->sizes.final && c->sizes.version < DMRING_LAP_VERSION;
-}
-
-static bool has_grants(const struct dmring_core *c)
-{
-	return c->sizes.final && c->sizes.version >= DMRING_GRANT_VERSION;
-}
-
 int dmring_core_lap_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	if (b->lap && (lacks_laps(c) || c->cfg.newest < DMRING_LAP_VERSION))
-		return dmring_eproto(why, "heartbeat has an unexpected lap");
 	if (max(b->log, b->rec) > (b->lap ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
 		return dmring_eproto(why, "heartbeat has an invalid lease");
 	c->lease.heard = (struct dmring_lap){ .number = b->lap, .wish = b->log, .grant = b->rec };
@@ -83,21 +71,19 @@ static void take_lap(struct dmring_core *c, struct dmring_lap lap, u64 now)
 {
 	u32 own = lap.number == 1 ? c->lease.longest : DMRING_LEASE_MS(c->cfg.dead_ms);
 
-	if (c->view.self ? lap.grant : has_grants(c)) {
-		lap.wish = max(lap.wish, own);
-		lap.grant = lap.grant ?: own;
-	}
+	lap.wish = max(lap.wish, own);
+	lap.grant = lap.grant ?: own;
 	c->lease.lap = lap;
 	c->lease.lap_at = now;
 }
 
-/* The current lap is complete. Without a grant, a host of the view is too old to know of grants. */
+/* The current lap is complete. */
 static void confirm(struct dmring_core *c)
 {
 	struct dmring_lease *l = &c->lease;
 
 	if (l->confirmed != l->lap_at)
-		l->ms = l->lap.grant ?: ~0U;
+		l->ms = l->lap.grant;
 	l->confirmed = l->lap_at;
 }
 
@@ -126,7 +112,7 @@ static u64 next_start(const struct dmring_core *c)
 	const struct dmring_lease *l = &c->lease;
 
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
-	    lacks_laps(c) || (l->lap.number && l->heard.number != l->lap.number))
+	    (l->lap.number && l->heard.number != l->lap.number))
 		return ~0ULL;
 	return l->lap.number < 2 ? 0 : align_lap(l->lap_at + lap_interval(c));
 }
@@ -157,7 +143,7 @@ static void lead_laps(struct dmring_core *c, u64 now)
 
 	if (l->lap.number && l->heard.number == l->lap.number) {
 		confirm(c);
-		next.grant = has_grants(c) ? l->heard.wish : 0;
+		next.grant = l->heard.wish;
 	}
 	if (now >= next_start(c))
 		take_lap(c, next, now);
@@ -180,9 +166,8 @@ static void follow_laps(struct dmring_core *c, u64 now)
 
 static void renew(struct dmring_core *c, u64 now)
 {
-	if (c->view.count == 1 || lacks_laps(c)) {
-		c->lease.confirmed = c->view.count == 1 ? DMRING_CONFIRMED_ALWAYS :
-							  DMRING_CONFIRMED_UNKNOWN;
+	if (c->view.count == 1) {
+		c->lease.confirmed = DMRING_CONFIRMED_ALWAYS;
 		c->lease.ms = ~0U;
 	} else if (!c->view.self) {
 		lead_laps(c, now);
@@ -197,7 +182,7 @@ static u64 expiry(const struct dmring_core *c)
 
 	if (confirmed == DMRING_CONFIRMED_NEVER)
 		return 0;
-	if (confirmed == DMRING_CONFIRMED_ALWAYS || confirmed == DMRING_CONFIRMED_UNKNOWN)
+	if (confirmed == DMRING_CONFIRMED_ALWAYS)
 		return ~0ULL;
 	return confirmed + c->lease.ms * DMRING_NS_PER_MS;
 }

@@ -19,8 +19,7 @@
 
 static bool is_running(const struct dmring_core *c)
 {
-	return c->closed && c->change.phase == DMRING_PHASE_RUN &&
-	       dmring_core_version(c) >= DMRING_SHARED_BEAT_VERSION;
+	return c->closed && c->change.phase == DMRING_PHASE_RUN;
 }
 
 /*
@@ -35,14 +34,10 @@ u32 dmring_core_relays_to(const struct dmring_core *c, enum dmring_dir dir)
 	return dmring_neighbour(c, dir);
 }
 
-int dmring_core_check_shared(const struct dmring_core *c, enum dmring_dir dir, const u8 *buf,
-			     u32 len, char *why)
+int dmring_core_check_shared(enum dmring_dir dir, const u8 *buf, u32 len, char *why)
 {
 	int i, count = dmring_wire_get_shared_beats(len, why);
 	struct dmring_shared_beat b;
-
-	if ((c->sizes.final ? c->sizes.version : c->cfg.newest) < DMRING_SHARED_BEAT_VERSION)
-		return dmring_eproto(why, "unexpected shared heartbeats");
 
 	for (i = 0; i < count; i++) {
 		dmring_wire_get_shared_beat(buf, i, &b);
@@ -102,7 +97,7 @@ static bool is_current(struct dmring_core *c, enum dmring_dir dir, u32 from,
 	u16 heard = c->lease.heard.number;
 
 	if (s->state != DMRING_SESSION_STREAM || c->change.phase == DMRING_PHASE_FILL ||
-	    dmring_core_version(c) < DMRING_SHARED_BEAT_VERSION)
+	    !c->sizes.final)
 		return false;
 	if (from != dmring_neighbour(c, dir) || b->inc != c->cfg.inc || b->view != c->view.number)
 		return false;

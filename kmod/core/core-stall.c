@@ -8,7 +8,6 @@
  *
  * After a stall, its positions are therefore only proposals. As with "order safe", it delivers a
  * record when all hosts know the position. A host that has prepared another view accepts none.
- * Hosts of all protocol versions acknowledge positions, so this needs no laps.
  */
 #include "core-internal.h"
 

@@ -2,10 +2,7 @@
 /* Encoding, decoding and validation of unicast headers. */
 #include "unicast.h"
 
-/*
- * Where the length of the headers is. A request has no errno. Older hosts forward this part of a
- * reply's unused name unchecked, so a transfer in pieces can go on when one of them joins.
- */
+/* The length of the headers replaces the errno of a request, and part of the name of a reply. */
 #define REQUEST_HEADERS_AT	2
 #define REPLY_HEADERS_AT	40
 

@@ -30,14 +30,14 @@ enum dmring_unicast_kind {
 
 #define DMRING_STATUS_GONE	1	/* the member has left */
 
-/* Flags of an offer, since DMRING_CAPACITY_VERSION */
+/* Flags of an offer */
 #define DMRING_SERVERS_LARGE	1	/* a server takes requests in fragments */
 #define DMRING_SERVERS_IDLE	2	/* a server has nothing to do */
-#define DMRING_SERVERS_PAUSED	4	/* all have paused; since DMRING_PAUSED_VERSION */
+#define DMRING_SERVERS_PAUSED	4	/* all have paused */
 
 /*
- * The subtype of a reply is in this byte of its unused name, which older hosts forward unchecked.
- * From DMRING_SUB_DATA on, the record is a "control": the client's host sends it about a request.
+ * The subtype of a reply is in this byte of its unused name. From DMRING_SUB_DATA on, the record
+ * is a "control": the client's host sends it about a request.
  */
 #define DMRING_SUB_AT		1
 /* With DMRING_SUB_DATA, this byte is 1 if the request is for each server of its destination. */

@@ -45,8 +45,6 @@ void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
  * then no longer counts those headers.
  */
 void dmring_append_flags(struct dmring_ring *ring, u16 flags);
-/* Remove the last @len bytes of that message. */
-void dmring_append_shorten(struct dmring_ring *ring, u32 len);
 
 /* Append a whole event. */
 void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *ident,

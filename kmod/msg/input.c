@@ -88,11 +88,9 @@ static u16 entry_flags(const struct dmring_member *m, u16 type)
 	return dmring_member_tracks_own(m) ? DMRING_ENTRY_NOTED : 0;
 }
 
-/* All hosts must deliver the same flags, so an older host in the ring prevents this one. */
 static bool is_write_only(const struct dmring_member *m, u16 type)
 {
-	return !m->proc.may_read && type == DMRING_REC_DATA &&
-	       dmring_core_version(&m->ring->core) >= DMRING_MISSED_PROTOCOL;
+	return !m->proc.may_read && type == DMRING_REC_DATA;
 }
 
 /* Count the last @count records of the log as sent by @m, and consume their input @in. */
@@ -111,18 +109,6 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	dmring_input_done(m, in);
 }
 
-/* Keep the headers of the message in ring->pump.fill if all hosts can. Returns its entry's flag. */
-static noinline u16 finish_headers(struct dmring_ring *ring, u16 flags)
-{
-	if (dmring_core_version(&ring->core) < DMRING_HEADERS_VERSION) {
-		dmring_append_shorten(ring, DMRING_HEADERS_LEN(flags));
-		return 0;
-	}
-
-	dmring_append_flags(ring, flags);
-	return DMRING_ENTRY_HEADERS;
-}
-
 /* Commit the member's message in ring->pump.fill, which is now completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
@@ -133,8 +119,10 @@ static void finish_message(struct dmring_ring *ring)
 		dmring_append_flags(ring, DMRING_REC_WRITE_ONLY);
 		flags |= DMRING_REC_WRITE_ONLY;
 	}
-	if (unlikely(fill->in.flags))
-		flags |= finish_headers(ring, fill->in.flags);
+	if (unlikely(fill->in.flags)) {
+		dmring_append_flags(ring, fill->in.flags);
+		flags |= DMRING_ENTRY_HEADERS;
+	}
 	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
 	count_sent(fill->m, &fill->in, 1);
 	dmring_append_commit(ring);
@@ -234,17 +222,7 @@ static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 	return 1;
 }
 
-static bool hosts_know(const struct dmring_ring *ring, u16 type)
-{
-	return type != DMRING_REC_TOPIC ||
-	       dmring_core_version(&ring->core) >= DMRING_TOPIC_PROTOCOL;
-}
-
-/*
- * Check that a message's topic is valid, and that all hosts know topics. The hosts have agreed on a
- * protocol version by now, because the ring grants no space before that.
- */
-static noinline int check_topic(const struct dmring_ring *ring, const struct dmring_input *in)
+static noinline int check_topic(const struct dmring_input *in)
 {
 	struct dmring_source src = in->src;
 	u8 len = 0;
@@ -253,7 +231,7 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 		dmring_source_take(&src, &len, 1);
 	if (!dmring_topic_head_ok(len, in->len - DMRING_HEADERS_LEN(in->flags)))
 		return -EINVAL;
-	return hosts_know(ring, DMRING_REC_TOPIC) ? 0 : -EOPNOTSUPP;
+	return 0;
 }
 
 /* Was this reply consumed already, when it overtook a blocked request? */
@@ -296,7 +274,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 	if (ret == -EINPROGRESS)
 		return 1;
 	if (!ret && in->type == DMRING_REC_TOPIC)
-		ret = check_topic(ring, in);
+		ret = check_topic(in);
 	if (ret) {
 		reject(m, in, ret);
 		dmring_batch_spend(batch, DMRING_BATCH_MIN);
@@ -326,7 +304,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	 * the direct links to the log. A rejected message has not done that.
 	 */
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
-	    m->rpc.has_ordered || is_write_only(m, type) || !hosts_know(ring, type))
+	    m->rpc.has_ordered || is_write_only(m, type))
 		return 0;
 	dmring_burst_init(b, type, quota, min_t(u64, batch->left, dmring_core_credit(&ring->core)));
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
@@ -405,8 +383,6 @@ static bool make_room(struct dmring_member *m, const struct dmring_large *l,
 	/* As in the pump, the kernel's pending events and announcements come first. */
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
-	if (!hosts_know(ring, l->type))
-		return false;
 	return (!needs_own_run(m, l->type) || has_free_run(m, &(u64){ 0 })) &&
 	       !dmring_append_follow(ring, &m->rpc.order, 0, batch) &&
 	       !dmring_flow_reserve(ring, l->head_len + l->len, batch);

@@ -169,20 +169,9 @@ int dmring_dump_start_views(struct netlink_callback *cb)
 	return 0;
 }
 
-/*
- * A member cannot be split across messages, and its service names can make it large. Ask for a
- * large buffer only if a ring has more names than protocol version 5 allowed. Older programs, which
- * read with small buffers, thus keep working on all other rings.
- */
+/* A member cannot be split either, and its service names can make it large. */
 int dmring_dump_start_members(struct netlink_callback *cb)
 {
-	struct dmring_ring *ring = NULL;
-
-	while ((ring = dmring_ring_next(sock_net(cb->skb->sk), ring))) {
-		dmring_ring_lock(ring);
-		if (ring->rpc && ring->rpc->announcer.names > DMRING_OFFERS_V5)
-			cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
-		dmring_ring_unlock(ring);
-	}
+	cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
 	return 0;
 }

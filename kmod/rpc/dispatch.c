@@ -45,17 +45,6 @@ static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dm
  * To other hosts
  */
 
-/* How much of @s another host would get now */
-static u32 len_to_send(struct dmring_ring *ring, const struct dmring_stored *s)
-{
-	return s->len - (dmring_rpc_sends_headers(ring) ? 0 : DMRING_CALL_HEADERS_LEN(s->flags));
-}
-
-static u32 headers_sent(const struct dmring_stored *s)
-{
-	return s->end == s->len ? DMRING_CALL_HEADERS_LEN(s->flags) : 0;
-}
-
 /* Fill @o with the next bytes of @s. dmring_dispatch_sending() completes the header. */
 static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 node,
 			 struct dmring_outgoing *o)
@@ -63,7 +52,7 @@ static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 
 	struct dmring_delivery d;
 
 	if (s->lane)
-		s->end = len_to_send(ring, s);
+		s->end = s->len;
 
 	dmring_stored_describe(ring, s, &d);
 	o->stored = s;
@@ -76,7 +65,7 @@ static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 
 	o->p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_REQUEST, .flags = d.flags & DMRING_REQUEST_FLAGS,
 		.dest = node, .from = ring->cfg.node,
-		.headers = dmring_is_large(s->end) ? 0 : headers_sent(s),
+		.headers = dmring_is_large(s->end) ? 0 : DMRING_CALL_HEADERS_LEN(s->flags),
 	};
 	memcpy(o->p.name, s->name, sizeof(o->p.name));
 }
@@ -118,7 +107,7 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 	if (s->done < s->end) {
 		dmring_exchange_control(&ring->rpc->exchange, s->call, DMRING_SUB_DATA, &o->p);
 		o->p.name[DMRING_EACH_AT] = s->is_copy;
-		o->p.headers = headers_sent(s);
+		o->p.headers = DMRING_CALL_HEADERS_LEN(s->flags);
 		list_move(&s->node, &ring->rpc->queue.sending);
 		return;
 	}
@@ -224,7 +213,7 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 	dmring_stored_describe(ring, s, &d);
 	choose(ring, s, &d, &pick);
 
-	if (pick.node && fits_unicasts(ring, len_to_send(ring, s))) {
+	if (pick.node && fits_unicasts(ring, s->len)) {
 		next_unicast(ring, s, pick.node, o);
 		return true;
 	}

@@ -21,8 +21,6 @@ int dmring_each_check(struct dmring_ring *ring, const struct dmring_service *ser
 
 	if (!h && !(service && service->members))
 		return -ESRCH;
-	if (h && dmring_rpc_version(ring) < DMRING_EACH_VERSION)
-		return -EMSGSIZE;
 
 	for (; h; h = dmring_offers_next(h))
 		if (!(h->flags & DMRING_SERVERS_LARGE))
@@ -93,8 +91,6 @@ u32 dmring_each_destination(struct dmring_ring *ring, struct dmring_stored *s)
 
 	if (!h || !h->members)
 		dmring_exchange_end(x, s->call, 0, 0);
-	else if (dmring_rpc_version(ring) < DMRING_EACH_VERSION)
-		dmring_exchange_end(x, s->call, EMSGSIZE, DMRING_REPLY_RING);
 	else if (dmring_exchange_may_send(x, h->node))
 		return h->node;
 	return 0;

@@ -17,7 +17,6 @@
 #define NAMES_PER_ENTRY	2U	/* names for each reservation, as in "shop" and "shop/" */
 #define NAMES_KEPT_MAX	16U	/* most names that are kept free for reservations */
 #define CHECK_BATCH	64U	/* offers that are checked without releasing the lock */
-#define OLD_HOST_CAUSE	" while a host of protocol version 5 is in the ring"
 
 /*
  * The rank says how specifically a reservation covers a name. The highest rank decides. A
@@ -212,16 +211,6 @@ static bool is_held_by(const struct dmring_service *service, const struct dmring
 	return !service->members && uid_eq(service->last_user, user->uid);
 }
 
-static bool has_old_host(struct dmring_ring *ring)
-{
-	return dmring_ring_is_network(ring) && dmring_rpc_version(ring) < DMRING_LIMITS_VERSION;
-}
-
-static u32 names_max(struct dmring_ring *ring)
-{
-	return has_old_host(ring) ? DMRING_OFFERS_V5 : DMRING_OFFERS_MAX;
-}
-
 /* The free entries of the table of names, not counting those kept free for reserved names */
 static u32 count_free(struct dmring_ring *ring)
 {
@@ -233,8 +222,8 @@ static u32 count_free(struct dmring_ring *ring)
 	kept = min(kept * NAMES_PER_ENTRY, NAMES_KEPT_MAX);
 	list_for_each_entry(service, &ring->rpc->services, node)
 		listed += service->listed;
-	used = ring->rpc->announcer.names - listed + max(kept, listed);
-	return names_max(ring) - min(used, names_max(ring));
+	used = ring->rpc->names - listed + max(kept, listed);
+	return DMRING_OFFERS_MAX - min(used, DMRING_OFFERS_MAX);
 }
 
 /*
@@ -245,18 +234,12 @@ static u32 count_free(struct dmring_ring *ring)
 static bool has_share(const struct dmring_member *m, const struct dmring_service *wanted)
 {
 	const struct dmring_rpc *rpc = m->ring->rpc;
-	u32 most = names_max(m->ring), held = 0;
 	const struct dmring_service *service;
+	u32 held = 0;
 
-	/*
-	 * A host of protocol version 5 divides a fixed table among all other hosts, so in a large
-	 * ring it stores fewer of our names.
-	 */
-	if (has_old_host(m->ring))
-		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&rpc->exchange));
 	list_for_each_entry(service, &rpc->services, node)
 		held += service != wanted && !service->listed && is_held_by(service, m->user);
-	return held < most && dmring_share_allows(held, most - held) &&
+	return held < DMRING_OFFERS_MAX && dmring_share_allows(held, DMRING_OFFERS_MAX - held) &&
 	       (wanted || dmring_share_allows(held, count_free(m->ring)));
 }
 
@@ -265,21 +248,19 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
 {
 	const char *obstacle = find_obstacle(m, service, args);
 	struct dmring_ring *ring = m->ring;
-	const char *cause = has_old_host(ring) ? OLD_HOST_CAUSE : "";
 
 	lockdep_assert_held(&ring->lock);
 	if (obstacle)
 		return dmring_why(args->why, -EACCES, "permission denied: cannot offer \"%s\": %s",
 				  args->service, obstacle);
-	if (!service && ring->rpc->announcer.names >= names_max(ring))
+	if (!service && ring->rpc->names >= DMRING_OFFERS_MAX)
 		return dmring_why(args->why, -ENOSPC,
-				  "cannot offer another service: this host has reached the limit of %u%s",
-				  names_max(ring), cause);
+				  "cannot offer another service: this host has reached the limit of %u",
+				  DMRING_OFFERS_MAX);
 	if (dmring_user_is_limited(ring, m) && !dmring_names_is_listed(ring, args->service) &&
 	    !has_share(m, service))
 		return dmring_why(args->why, -ENOSPC,
-				  "cannot offer another service: this user has its share of the host's %u names%s",
-				  names_max(ring),
-				  *cause ? cause : "; reserved names do not count");
+				  "cannot offer another service: this user has its share of the host's %u names; reserved names do not count",
+				  DMRING_OFFERS_MAX);
 	return 0;
 }

@@ -196,7 +196,7 @@ static void schedule_expiry(struct dmring_ring *ring, u64 since)
 
 /*
  * Until when is the reply worth keeping for a client that does not read (ns)? Without a deadline,
- * older programs rely on ENOBUFS for a stream, and for an output space that they have made small.
+ * an attached handle gets ENOBUFS for a stream, and for an output space that it has made small.
  */
 static u64 worth_until(const struct dmring_call *c, const struct record *r)
 {
@@ -479,7 +479,7 @@ static bool gets_headers(struct dmring_ring *ring, const struct dmring_call *c)
 {
 	if (dmring_call_is_ours(c))
 		return c->client && takes_headers(dmring_call_client(c));
-	return dmring_rpc_sends_headers(ring) && dmring_fragment_for_host(ring) >= DMRING_ALIGN;
+	return dmring_fragment_for_host(ring) >= DMRING_ALIGN;
 }
 
 /* Move the length of the headers from @reply to @o. Only a successful final reply has any. */

@@ -195,28 +195,13 @@ static __always_inline struct dmring_delivery delivery_of(const struct dmring_me
 	};
 }
 
-static noinline void headers_out(struct dmring_ring *ring, struct dmring_outgoing *o)
-{
-	u32 len = DMRING_CALL_HEADERS_LEN(o->req.flags);
-
-	if (dmring_rpc_sends_headers(ring)) {
-		o->p.headers = len;
-		return;
-	}
-
-	o->len -= len;
-	o->req.flags &= ~DMRING_CALL_HEADERS_MASK;
-}
-
 static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
 	o->p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_REQUEST, .flags = o->req.flags & DMRING_REQUEST_FLAGS,
-		.from = ring->cfg.node,
+		.from = ring->cfg.node, .headers = DMRING_CALL_HEADERS_LEN(o->req.flags),
 	};
 	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
-	if (unlikely(o->req.flags & DMRING_CALL_HEADERS_MASK))
-		headers_out(ring, o);
 }
 
 /* May a service get another entry of the call table? @service and @lane may be NULL. */

@@ -56,8 +56,8 @@ static bool is_served(struct dmring_ring *ring, const struct dmring_call *c)
 }
 
 /*
- * Older programs expect EOWNERDEAD from the last server, and from one that detaches without
- * withdrawing its offer. A withdrawal clears c->load.
+ * If the server is an attached handle, its calls end with EOWNERDEAD when it is the last one, or
+ * detaches without withdrawing its offer. A withdrawal clears c->load.
  */
 static bool may_move(const struct dmring_member *m, const struct dmring_call *c)
 {

@@ -60,7 +60,6 @@ static void init(struct dmring_rpc *rpc)
 {
 	INIT_LIST_HEAD(&rpc->services);
 	INIT_LIST_HEAD(&rpc->dirty_services);
-	INIT_LIST_HEAD(&rpc->withheld);
 	INIT_LIST_HEAD(&rpc->waiting);
 	INIT_LIST_HEAD(&rpc->table_waiters);
 	INIT_LIST_HEAD(&rpc->timed);
@@ -75,7 +74,6 @@ static void init(struct dmring_rpc *rpc)
 	rpc->check_at = U64_MAX;
 	rpc->starved_until = U64_MAX;
 	rpc->trim_at = U64_MAX;
-	rpc->announcer.version = DMRING_WIRE_NEWEST;
 }
 
 void dmring_rpc_init_member(struct dmring_member *m)
@@ -192,7 +190,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	if (!rpc)
 		return 0;
 	return sizeof(*rpc) + rpc->exchange.mem.bytes + stats_bytes(&rpc->stats) +
-	       rpc->announcer.names * sizeof(struct dmring_service) +
+	       rpc->names * sizeof(struct dmring_service) +
 	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
 }
 

@@ -24,7 +24,7 @@
 struct dmring_service {
 	struct list_head node;		/* rpc->services */
 	struct hlist_node hash_node;	/* rpc->by_name */
-	struct list_head dirty_node;	/* in rpc->dirty_services or rpc->withheld */
+	struct list_head dirty_node;	/* in rpc->dirty_services */
 	struct list_head offers;	/* its servers, in round-robin order */
 	char name[DMRING_NAME_SIZE];
 	u64 serial;			/* rises along rpc->services */
@@ -34,8 +34,6 @@ struct dmring_service {
 	u32 busy_announced;		/* requests being served, as last announced */
 	u32 capacity_announced;		/* the sum of the call limits, likewise */
 	u8 flags_announced;		/* DMRING_SERVERS_*, likewise */
-	bool exposed;			/* a host of protocol version 5 may know it */
-	bool withheld;			/* it is in rpc->withheld */
 	bool listed;			/* a reservation names it, not just a prefix */
 	kuid_t last_user;		/* the user of the server that was removed last */
 };
@@ -123,9 +121,8 @@ struct dmring_rpc {
 	struct dmring_outgoing out;	/* the unicast being taken from an input space */
 	struct list_head services;	/* oldest first */
 	u64 serial;			/* of the newest service or offer */
-	struct dmring_announcer announcer;	/* also counts the services */
+	u32 names;			/* the length of @services */
 	struct list_head dirty_services;	/* changed since their last announcement */
-	struct list_head withheld;	/* changed, but too many for a version 5 host */
 	struct list_head waiting;	/* members whose request waits for something else */
 	struct list_head table_waiters;	/* members that wait for a call entry or a quota */
 	struct list_head timed;		/* members that wait for log space, or for the queue */
@@ -189,17 +186,6 @@ static inline bool dmring_rpc_can_receive(struct dmring_ring *ring)
 	return false;
 }
 
-/*
- * The protocol version that decides the limits. While a view negotiates its version, nothing is
- * sent on the ring, and the previous version stays in force.
- */
-static inline u16 dmring_rpc_version(struct dmring_ring *ring)
-{
-	if (ring->core.sizes.final)
-		ring->rpc->announcer.version = dmring_core_version(&ring->core);
-	return ring->rpc->announcer.version;
-}
-
 /* The time for the statistics (ns). The calls of one batch of the pump share a reading. */
 static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
 {
@@ -210,12 +196,6 @@ static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
 
 /* How many were dropped in the last 275 to 550 s */
 u64 dmring_drops_recent(struct dmring_drops *drops);
-
-/* May headers go to another host? */
-static inline bool dmring_rpc_sends_headers(struct dmring_ring *ring)
-{
-	return dmring_rpc_version(ring) >= DMRING_HEADERS_VERSION;
-}
 
 /* Number of requests that the local servers are serving */
 u32 dmring_rpc_busy(const struct dmring_service *service);

@@ -74,9 +74,8 @@ static void service_changed(struct dmring_ring *ring, struct dmring_service *ser
 {
 	if (!dmring_ring_is_network(ring))
 		return;
-	if (list_empty(&service->dirty_node) || service->withheld)
+	if (list_empty(&service->dirty_node))
 		list_move_tail(&service->dirty_node, &ring->rpc->dirty_services);
-	service->withheld = false;
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
@@ -100,7 +99,7 @@ static void add_service(struct dmring_ring *ring, struct dmring_service *service
 	service->serial = ++rpc->serial;
 	list_add_tail(&service->node, &rpc->services);
 	hlist_add_head(&service->hash_node, bucket_of(rpc, service->name));
-	rpc->announcer.names++;
+	rpc->names++;
 }
 
 /*
@@ -109,23 +108,12 @@ static void add_service(struct dmring_ring *ring, struct dmring_service *service
  */
 static void put_service(struct dmring_ring *ring, struct dmring_service *service)
 {
-	struct dmring_service *next;
-
 	if (service->members || service->leaving || !list_empty(&service->dirty_node))
 		return;
 	list_del(&service->node);
 	hlist_del(&service->hash_node);
-	ring->rpc->announcer.names--;
+	ring->rpc->names--;
 	kfree(service);
-	/*
-	 * A host of protocol version 5 limits the names that we may announce. Try one withheld name
-	 * again, or all of them if they are within that limit now.
-	 */
-	list_for_each_entry_safe(service, next, &ring->rpc->withheld, dirty_node) {
-		service_changed(ring, service);
-		if (ring->rpc->announcer.names > DMRING_OFFERS_V5)
-			break;
-	}
 }
 
 /* The caller then retries the waiting requests, which may have to fail or go to another host. */
@@ -439,9 +427,8 @@ void dmring_services_describe(struct dmring_ring *ring, const struct dmring_serv
 	};
 	memcpy(p->name, service->name, sizeof(p->name));
 
-	if (dmring_core_version(&ring->core) >= DMRING_CAPACITY_VERSION)
-		describe_servers(service, p);
-	if (dmring_core_version(&ring->core) >= DMRING_PAUSED_VERSION && are_all_paused(service))
+	describe_servers(service, p);
+	if (are_all_paused(service))
 		p->flags |= DMRING_SERVERS_PAUSED;
 }
 
@@ -457,10 +444,9 @@ static bool is_significant(const struct dmring_service *service, const struct dm
 }
 
 /* Can the service that @p describes become idle without the kernel's noticing? */
-static bool needs_watching(const struct dmring_ring *ring, const struct dmring_unicast *p)
+static bool needs_watching(const struct dmring_unicast *p)
 {
-	return p->arg || (p->member && !(p->flags & DMRING_SERVERS_IDLE) &&
-			  dmring_core_version(&ring->core) >= DMRING_CAPACITY_VERSION);
+	return p->arg || (p->member && !(p->flags & DMRING_SERVERS_IDLE));
 }
 
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
@@ -476,8 +462,8 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 		struct dmring_unicast p;
 
 		dmring_services_describe(ring, service, &p);
-		busy |= needs_watching(ring, &p);
-		if (!service->withheld && is_significant(service, &p))
+		busy |= needs_watching(&p);
+		if (is_significant(service, &p))
 			service_changed(ring, service);
 	}
 	rpc->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
@@ -486,19 +472,9 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 
 struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 {
-	struct dmring_rpc *rpc = ring->rpc;
-	struct dmring_service *service, *next;
-
 	lockdep_assert_held(&ring->lock);
-	list_for_each_entry_safe(service, next, &rpc->dirty_services, dirty_node) {
-		dmring_rpc_version(ring);
-		if (dmring_offers_may_announce(&rpc->announcer, service->exposed, service->members))
-			return service;
-		list_move_tail(&service->dirty_node, &rpc->withheld);
-		service->withheld = true;
-		ring->stats.events_lost++;
-	}
-	return NULL;
+	return list_first_entry_or_null(&ring->rpc->dirty_services, struct dmring_service,
+					dirty_node);
 }
 
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service,
@@ -506,12 +482,10 @@ void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *
 {
 	lockdep_assert_held(&ring->lock);
 	list_del_init(&service->dirty_node);
-	service->exposed = dmring_offers_announced(&ring->rpc->announcer, service->exposed,
-						   service->members);
 	service->busy_announced = p->arg;
 	service->capacity_announced = p->no;
 	service->flags_announced = p->flags;
-	if (needs_watching(ring, p))
+	if (needs_watching(p))
 		dmring_services_busy(ring);
 	put_service(ring, service);
 }

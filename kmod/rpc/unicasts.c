@@ -115,18 +115,12 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
  */
 
 /*
- * Is a request to wait for the servers of @pick? An older host does not push its requests, so
- * waiting can change their order. Only a server's own limit justifies that. No client repeats a
- * one-way request, so that waits even for a full server.
+ * Is a request to wait for the servers of @pick? No client repeats a one-way request, so that waits
+ * even for a full server.
  */
-static bool should_wait(struct dmring_ring *ring, const struct dmring_unicast *p,
-			const struct dmring_pick *pick)
+static bool should_wait(const struct dmring_unicast *p, const struct dmring_pick *pick)
 {
-	if (p->no & DMRING_NO_QUEUES && dmring_call_no_is_paced(p->no))
-		return true;
-	if (dmring_rpc_version(ring) < DMRING_CAPACITY_VERSION)
-		return pick->is_limited;
-	return pick->is_busy || p->flags & DMRING_REQUEST_ONE_WAY;
+	return p->no & DMRING_NO_QUEUES || pick->is_busy || p->flags & DMRING_REQUEST_ONE_WAY;
 }
 
 static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const void *payload,
@@ -157,7 +151,7 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 
 	if (pick.err == ESRCH && c)
 		return dmring_exchange_unserved(&ring->rpc->exchange, c, p->name);
-	return pick.err == EAGAIN && should_wait(ring, p, &pick) ? DMRING_SERVE_LATER : pick.err;
+	return pick.err == EAGAIN && should_wait(p, &pick) ? DMRING_SERVE_LATER : pick.err;
 }
 
 /* The request @p has completed c->stored. */
@@ -288,11 +282,6 @@ static void due(void *ring)
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
-static u16 version(void *ring)
-{
-	return dmring_rpc_version(ring);
-}
-
 static void *alloc(void *ring, size_t size)
 {
 	return dmring_rpc_alloc(ring, size);
@@ -318,7 +307,6 @@ const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.retry = retry,
 	.arm_timer = arm_timer,
 	.due = due,
-	.version = version,
 	.alloc = alloc,
 	.free = release,
 };

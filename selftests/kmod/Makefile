@@ -14,4 +14,3 @@ crash-points: override LDFLAGS += -Wl,-z,now -Wl,--wrap=memcpy
 
 racers fuzz-mmap: bystanders.o
 call-order call-queue one-way reply-wait: call-peer.o
-old-host: $(call objects,selftests/net/fixtures/fake.c $(addprefix kmod/core/,wire.c unicast.c text.c))

@@ -29,7 +29,7 @@ struct peer {
 	uint32_t reply_len[COOKIES];	/* what has arrived of each reply */
 };
 
-/* A peer that uses nothing newer than version 1.2, and one that uses all that a connection does */
+/* A peer that behaves like an attached handle, and one that behaves like a connection */
 struct peer *peer_released(const char *ring);
 struct peer *peer_connected(const char *ring, uint32_t call_limit);
 void peer_leave(struct peer *p);

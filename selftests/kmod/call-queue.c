@@ -6,8 +6,7 @@
  *	host 1: clients ---+--- host 2: a server	each a network namespace
  *	                   '--- host 3: another server
  *
- * DMRING_RESTARTS    restarts in the test of a rolling deploy (100)
- * DMRING_OLD_DAEMON  dmring-host of version 1.2, for the tests of mixed rings
+ * DMRING_RESTARTS  restarts in the test of a rolling deploy (100)
  */
 #include "call-hosts.h"
 
@@ -609,71 +608,6 @@ TEST_F(queue, paused_client_is_held_back)
 	for (int i = 0; i < 3; i++)
 		expect_end(c, i, 0);
 	finish(s, take(s, 3), c);
-}
-
-/*
- * Rings with a host of protocol version 7
- */
-
-static bool start_mixed_ring(int old_node)
-{
-	const char *old = getenv("DMRING_OLD_DAEMON");
-
-	if (!old)
-		return false;
-
-	hosts = HOSTS;
-	add_host(old_node % HOSTS + 1, 0);
-	add_host((old_node + 1) % HOSTS + 1, 0);
-	setenv("DMRING_HOST_PROGRAM", old, 1);
-	add_host(old_node, 0);
-	ASSERT_EQ(0, rig_hosts_connect("r", HOSTS));
-	return true;
-}
-
-TEST(mixed_ring_with_an_old_client)
-{
-	struct peer *c, *s;
-	struct record r;
-
-	if (!start_mixed_ring(1))
-		SKIP(return, "DMRING_OLD_DAEMON is not set");
-
-	c = peer_released("r");
-	s = server_on(2, 2);
-	for (int i = 0; i < 20; i++)
-		peer_ask(c, i, 100, 0);
-	await_stat(2, DMRING_A_STAT_CALLS_OPEN, 20);
-	await_stat(2, DMRING_A_STAT_SERVED, 2);
-
-	for (int i = 0; i < 20; i++) {
-		r = take(s, i);
-		r.len = sizes[i % ARRAY_SIZE(sizes)];
-		finish(s, r, c);
-	}
-}
-
-TEST(mixed_ring_with_an_old_server)
-{
-	struct peer *c, *s;
-
-	if (!start_mixed_ring(2))
-		SKIP(return, "DMRING_OLD_DAEMON is not set");
-
-	c = peer_connected("r", 0);
-	s = server_on(2, RELEASED);
-	peer_ask(c, 1, DMRING_MSG_MAX, QUEUED);
-	expect_end(c, 1, EMSGSIZE);
-
-	/* The old host ignores a push and a cancellation. */
-	peer_ask(c, 2, 10, 0);
-	sync_with(c, 3);
-	peer_ask(c, 2, 0, DMRING_REQUEST_CANCEL);
-	finish(s, take(s, 2), c);
-	await_stat(2, DMRING_A_STAT_STALE, 0);
-
-	peer_leave(s);
-	roll(c, RELEASED);
 }
 
 TEST(private_wait)

@@ -13,7 +13,6 @@
 #   three-guests.sh [MESSAGES]
 #
 # DMRING_MODULE=FILE     selects another module
-# DMRING_OLD=DIRECTORY   guest 1 uses the module, ringctl and fixtures of that older tree
 
 . "$(dirname "$0")/../lib/guests.sh"
 
@@ -78,14 +77,7 @@ received() {
 plan 4
 must [ -x "$workload" -a -e "$VM_LOAD" ]
 must vm_net_start 3
-if [ -n "${DMRING_OLD:-}" ]; then
-	# The first two releases have this script under another name.
-	script=$DMRING_OLD/selftests/net/three-guests.sh
-	[ -e "$script" ] || script=$DMRING_OLD/selftests/net-guests.sh
-	VM_LOAD=$DMRING_OLD/kmod/dmring.ko must vm_start 1 "$script" --guest $each
-else
-	must vm_start 1 "$here/three-guests.sh" --guest $each
-fi
+must vm_start 1 "$here/three-guests.sh" --guest $each
 must vm_start 2 "$here/three-guests.sh" --guest $each
 must vm_start 3 "$here/three-guests.sh" --guest $each
 must until_true 300 all_said cut.ready

@@ -28,6 +28,7 @@ import struct
 import sys
 
 HELLO, REFUSE, AUTH, OPEN = 1, 2, 7, 32
+PROTOCOL = 10
 PORT = 600
 
 ring, view = (json.loads(text)[0] for text in sys.argv[1:3])
@@ -46,6 +47,7 @@ def frame(kind, body):
 
 def hello():
     hosts = {h["node"]: (int(h["incarnation"], 16), h["have"]) for h in view["hosts"]}
+    hosts[node] = (hosts[node][0], hosts[node][1] | PROTOCOL << 48)
     order = ["fifo", "total", "safe"].index(ring["order"])
     body = struct.pack("<4sHH32sIIQBBxxIIIQI4x", b"drng", 5, len(hosts), name, node, view["view"],
                        hosts[node][0], order, ring["identify"], ring["dead_ms"], ring["log"], 64,

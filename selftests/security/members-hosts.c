@@ -40,7 +40,7 @@ TEST_F(hosts, evicted_stranger_gets_no_remote_requests)
 	do {
 		ASSERT_EQ(0, rig_event(&watcher, &ev, WAIT_MS));
 	} while (ev.what != DMRING_EV_LEFT || ev.node != 2);
-	EXPECT_EQ(DMRING_REASON_ADMIN, ev.reason);
+	EXPECT_EQ(DMRING_REASON_RESERVED, ev.reason);
 }
 
 TEST_HARNESS_MAIN

@@ -1293,7 +1293,7 @@ operations:
           attributes: [ peer ]
     -
       name: member-get
-      doc: Show the members of one ring or of all, on this machine.
+      doc: Show the members of one ring or of all, on this machine. Read with a buffer of 32 KiB.
       attribute-set: dmring
       dump:
         request:

@@ -6,10 +6,7 @@
  */
 #include "channel.h"
 
-/*
- * A relayed reply carries its record number at this offset of the unused service name. A host of
- * protocol version 5 checks only that the first byte of that name is 0.
- */
+/* A relayed reply carries its record number at this offset of the unused service name. */
 #define REPLY_SEQ_AT	4
 
 /*
@@ -214,9 +211,7 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 }
 
 /*
- * Relaying. A host of protocol version 5 may join while records are queued, and must be able to
- * forward them. So a relayed unicast carries its extra data only in fields that such a host does
- * not check.
+ * Relaying. A relayed unicast carries its record number in spare parts of the ordinary header.
  */
 
 /* Returns the time @ns in ms, rounded up. 0 means no deadline, also if 32 bits are too few. */

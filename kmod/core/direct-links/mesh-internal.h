@@ -19,14 +19,14 @@ static inline void dmring_mesh_retry(const struct dmring_mesh *m)
 }
 
 /*
- * Returns true if direct links may be opened. The protocol version is known only after all hosts of
- * the view have connected in it. A peer that reports the same view number and incarnation is
+ * Returns true if direct links may be opened. The sizes are final only after all hosts of the
+ * view have connected in it. A peer that reports the same view number and incarnation is
  * therefore in the same view.
  */
 static inline bool dmring_mesh_may_link(const struct dmring_mesh *m)
 {
 	return m->core->change.phase == DMRING_PHASE_RUN && !m->exchange->view_due &&
-	       dmring_core_version(m->core) >= DMRING_MESH_VERSION;
+	       m->core->sizes.final;
 }
 
 /* Does every host have this ring record, and know its position? */

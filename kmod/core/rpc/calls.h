@@ -214,19 +214,11 @@ static inline bool dmring_calls_reserve(struct dmring_calls *t)
 struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd);
 /* Free a call, which must not be in any list. */
 void dmring_calls_del(struct dmring_calls *t, struct dmring_call *c);
-/*
- * Returns true if the client's host, which chose call number @no, returns credit for the reply
- * parts that it has consumed. Older hosts do not, and their call numbers have the top bit set.
- */
-static inline bool dmring_call_no_is_paced(u64 no)
-{
-	return !(no >> 63);
-}
 
-/* Has the remote client's host set @bit, one of DMRING_NO_*? The oldest hosts set any at random. */
+/* Has the remote client's host set @bit, one of DMRING_NO_*? */
 static inline bool dmring_call_peer_says(const struct dmring_call *c, u64 bit)
 {
-	return c->peer_no & bit && dmring_call_no_is_paced(c->peer_no);
+	return c->peer_no & bit;
 }
 
 /* Look up a call by number. Returns NULL if it does not exist. */

@@ -77,8 +77,7 @@ static u32 cost_of(u32 len)
 
 bool dmring_exchange_may_part(const struct dmring_call *c, u32 len)
 {
-	return c->unpaced || !dmring_call_no_is_paced(c->peer_no) || !c->ahead ||
-	       c->ahead + cost_of(len) <= DMRING_EXCHANGE_AHEAD;
+	return c->unpaced || !c->ahead || c->ahead + cost_of(len) <= DMRING_EXCHANGE_AHEAD;
 }
 
 void dmring_exchange_part_sent(struct dmring_call *c, u32 len)

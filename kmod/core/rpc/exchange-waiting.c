@@ -19,7 +19,6 @@
  * On the client's host
  */
 
-/* To an older host, a control looks like credit for a call that has ended, which it ignores. */
 void dmring_exchange_control(const struct dmring_exchange *x, const struct dmring_call *c,
 			     enum dmring_unicast_sub sub, struct dmring_unicast *p)
 {

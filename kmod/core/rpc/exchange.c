@@ -314,21 +314,13 @@ struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmri
 	return c;
 }
 
-/* Returns how many calls may be in flight to one host. */
-static u32 quota_of(const struct dmring_exchange *x)
-{
-	if (x->ops->version(x->ring) >= DMRING_LIMITS_VERSION)
-		return DMRING_EXCHANGE_QUOTA;
-	return DMRING_EXCHANGE_QUOTA_V5 / dmring_exchange_others(x);
-}
-
 /* Returns how many more calls may be sent to a host. @use is NULL if it has no counters. */
 static u32 quota_left(const struct dmring_exchange *x, const struct dmring_host_usage *use)
 {
-	u32 quota = quota_of(x);
-
 	/* Until the view record is delivered, it is unknown which calls in flight survive. */
-	return use && !x->view_due && use->sent < quota ? quota - use->sent : 0;
+	if (!use || x->view_due || use->sent >= DMRING_EXCHANGE_QUOTA)
+		return 0;
+	return DMRING_EXCHANGE_QUOTA - use->sent;
 }
 
 bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node)

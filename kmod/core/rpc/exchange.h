@@ -41,8 +41,6 @@
 #define DMRING_EXCHANGE_OWN	262144U
 /* Calls in flight from one host to another. Every host accepts this many from every other. */
 #define DMRING_EXCHANGE_QUOTA	32768U
-/* In a ring of version 5, a host's quota is this divided by the number of other hosts. */
-#define DMRING_EXCHANGE_QUOTA_V5	558U
 /* Entries that only report a failure to another host */
 #define DMRING_EXCHANGE_EXTRA	1024U
 
@@ -125,8 +123,6 @@ struct dmring_exchange_ops {
 	void (*arm_timer)(void *ring, u64 when);
 	/* A unicast for another host is pending; see dmring_exchange_due(). */
 	void (*due)(void *ring);
-	/* Return the protocol version that all hosts of the ring support. */
-	u16 (*version)(void *ring);
 	/* See struct dmring_memory. */
 	void *(*alloc)(void *ring, size_t size);
 	void (*free)(void *p);

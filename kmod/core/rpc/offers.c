@@ -255,28 +255,3 @@ const struct dmring_host_offer *dmring_offers_from(const struct dmring_offers *o
 		}
 	return h;
 }
-
-/*
- * Announcements of this host
- *
- * Once a host of protocol version 5 knows DMRING_OFFERS_V5 names of this host, it treats the
- * announcement of any other name as a protocol error, even a withdrawal. This host can have more
- * names if the old host joined later. Newer hosts know all those names and must learn when one is
- * withdrawn. So one of the old host's entries is then kept free, which lets a withdrawal pass.
- */
-
-bool dmring_offers_may_announce(const struct dmring_announcer *a, bool exposed, u32 members)
-{
-	bool keeps_one_free = members && a->names > DMRING_OFFERS_V5;
-
-	return a->version >= DMRING_LIMITS_VERSION || exposed ||
-	       a->exposed + keeps_one_free < DMRING_OFFERS_V5;
-}
-
-bool dmring_offers_announced(struct dmring_announcer *a, bool exposed, u32 members)
-{
-	bool now = members && a->version < DMRING_LIMITS_VERSION;
-
-	a->exposed += now - exposed;
-	return now;
-}

@@ -11,14 +11,9 @@
 #define DMRING_CORE_RPC_OFFERS_H
 
 #include "balance.h"
-#include "../versions.h"
 #include "memory.h"
 
 #define DMRING_OFFERS_BUCKETS	2048U
-
-/* A host of version 5 stores at most this many names for each host, and for all hosts together. */
-#define DMRING_OFFERS_V5	64U
-#define DMRING_OFFERS_V5_TOTAL	2048U
 
 /* The two lists that an offer is in */
 enum dmring_offer_list {
@@ -138,25 +133,5 @@ u32 dmring_offers_sent(const struct dmring_offers *o, const char *name);
  * An offer keeps its position, and a newer offer has a higher one.
  */
 const struct dmring_host_offer *dmring_offers_from(const struct dmring_offers *o, u64 *at);
-
-/**
- * struct dmring_announcer - this host's announcements
- * @version: protocol version of the ring
- * @names: this host's services, including those whose withdrawal is still to be announced
- * @exposed: how many of those a host of version 5 may know
- */
-struct dmring_announcer {
-	u16 version;
-	u32 names;
-	u32 exposed;
-};
-
-/*
- * dmring_offers_may_announce() returns true if a service with @members servers may be announced
- * now. @exposed says whether a host of version 5 may already know its name. Call
- * dmring_offers_announced() when the announcement is sent; it returns the new value of @exposed.
- */
-bool dmring_offers_may_announce(const struct dmring_announcer *a, bool exposed, u32 members);
-bool dmring_offers_announced(struct dmring_announcer *a, bool exposed, u32 members);
 
 #endif /* DMRING_CORE_RPC_OFFERS_H */

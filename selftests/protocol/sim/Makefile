@@ -8,16 +8,10 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../../lib/core.mk
 
 SEEDS ?= 10000
-# Rare schedules: a host that receives no datagrams, a broken link between new neighbours, a leader
-# that prepares only itself, and a link that breaks just after a probe. The notices of
-# protocol 7 would turn these seeds into other schedules.
-RARE := 41893 105272 12215 29318 35848 191315 9864 45717
-# The same with protocol 8: two hosts that each miss a different host, twice, and a host
-# that has accepted the hosts of the next view with an earlier cut
-RARE_8 := 8722 11299 19965
-# The same with protocol 9: a leader with a slow disk whose first requests are lost, a leader of the
-# first view that another one has overtaken, and a host with broken links that has the last record
-RARE_9 := 196304 221218 651098
+# Rare schedules: a leader with a slow disk whose first requests are lost, a leader of the first
+# view that another one has overtaken, and a host with broken links that has the last record.
+# Another protocol version could turn these seeds into other schedules.
+RARE := 196304 221218 651098
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
 # Two disks on either side of the limit for a slow one (three seeds), a short silence after an
@@ -34,9 +28,7 @@ check: all
 	$(OUT)/sim -h 16 -n $$(($(SEEDS) / 100))
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
-	for seed in $(RARE); do $(OUT)/sim -r -m -p 6 -s $$seed -n 1 || exit; done
-	for seed in $(RARE_8); do $(OUT)/sim -r -m -p 8 -s $$seed -n 1 || exit; done
-	for seed in $(RARE_9); do $(OUT)/sim -r -m -p 9 -s $$seed -n 1 || exit; done
+	for seed in $(RARE); do $(OUT)/sim -r -m -p 9 -s $$seed -n 1 || exit; done
 	for seed in $(RARE_MERGES); do $(OUT)/sim -r -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))

@@ -262,11 +262,6 @@ static void due(void *host)
 	calls_soon(h, h->w->now);
 }
 
-static u16 version(void *ring)
-{
-	return dmring_core_version(&((struct host *)ring)->core);
-}
-
 static void *alloc(void *ring, size_t size)
 {
 	(void)ring;
@@ -274,7 +269,7 @@ static void *alloc(void *ring, size_t size)
 }
 
 const struct dmring_exchange_ops calls_ops = {
-	.version = version, .alloc = alloc, .free = free,
+	.alloc = alloc, .free = free,
 	.store = queue_store, .push = queue_push, .requeue = queue_again, .release = queue_release,
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space,
@@ -436,8 +431,7 @@ static void announce(struct host *h)
 	name_of(service, p.name);
 	for (i = 0; i < SIM_MEMBERS; i++)
 		p.member += k->member[i].attached && k->member[i].serves & 1U << service;
-	if (version(h) >= DMRING_CAPACITY_VERSION)
-		p.no = p.member;
+	p.no = p.member;
 	k->dirty &= k->dirty - 1;
 	put_unicast(h, &p, NULL);
 }

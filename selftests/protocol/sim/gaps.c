@@ -6,8 +6,8 @@
  *
  *  - A reader that lacks a message is told of a gap. That happens after the message was sent, and
  *    before the reader gets a later message of the same host.
- *  - Readers need not be told of an unconfirmed message if its host has crashed, if its sender
- *    promises nothing before the confirmation, or if some host is too old for notices.
+ *  - Readers need not be told of an unconfirmed message if its host has crashed, or if its sender
+ *    promises nothing before the confirmation.
  *  - A confirmed message is missing only on a host that had to join the ring. If each partition may
  *    continue, it is confirmed only for its own partition.
  */
@@ -108,7 +108,7 @@ static const char *judge(const struct world *w, const struct reader *r, u64 id, 
 		return NULL;
 	if (is_safe)
 		return "a confirmed message is lost";
-	if (w->gaps.reader[m->boot].crashed || (m->confirms && !m->confirmed) || host_may_be_old(w))
+	if (w->gaps.reader[m->boot].crashed || (m->confirms && !m->confirmed))
 		return NULL;
 	return "a message is missing without a gap";
 }

@@ -225,6 +225,25 @@ static void end_connect(struct links *l)
 	host_wake(other, w->now + w->delay);
 }
 
+/* A ring has the newest version that all hosts of its view support. */
+static void check_version(const struct host *h)
+{
+	const struct dmring_view *v = &h->core.view;
+	u16 least = DMRING_WIRE_NEWEST;
+
+	for (u16 i = 0; i < v->count; i++) {
+		const struct dmring_core_cfg *cfg = &h->w->host[v->node[i] - 1].core.cfg;
+
+		/* That host has started again, perhaps with another release. */
+		if (cfg->inc != v->inc[i])
+			return;
+		least = min(least, cfg->newest);
+	}
+
+	if (h->core.sizes.version != least)
+		sim_fail(h->w, "the ring has the wrong protocol version", h->no + 1, "");
+}
+
 static void check_act(struct links *l, const struct dmring_act *act)
 {
 	struct host *h = host_of(l);
@@ -234,8 +253,10 @@ static void check_act(struct links *l, const struct dmring_act *act)
 		sim_fail(h->w, "protocol error", h->no + 1, act->why);
 	if (act->why[0] && act->err != -EAGAIN)
 		sim_trace(h->w, "host %u: %s", h->no + 1, act->why);
-	if (act->what & DMRING_ACT_CLOSED)
+	if (act->what & DMRING_ACT_CLOSED) {
 		sim_trace(h->w, "host %u: view %u is closed", h->no + 1, h->core.view.number);
+		check_version(h);
+	}
 }
 
 static void acted(struct links *l)
@@ -526,8 +547,7 @@ void host_send(struct host *h)
 			host_wake(h, w->now);
 			return;
 		}
-		if (topics_in_use(w) && dmring_core_version(&h->core) >= DMRING_TOPIC_PROTOCOL &&
-		    below(w, 2))
+		if (topics_in_use(w) && below(w, 2))
 			tag.unicast = UNICAST_TOPIC;
 		host_put(h, &tag, data, len);
 		h->next_len = 0;
@@ -555,20 +575,15 @@ static bool has_mixed_versions(const struct world *w)
 	return (w->o.seed & 12) == 12 && !w->o.counts_hops;
 }
 
-bool host_may_be_old(const struct world *w)
-{
-	return has_mixed_versions(w) || w->o.version < DMRING_MISSED_PROTOCOL;
-}
-
 /*
- * In a quarter of the schedules, a third of the boots start an earlier protocol version. The ring's
- * version then changes in both directions from view to view.
+ * In a quarter of the schedules, a third of the boots start release 1.4. The ring's version
+ * then changes in both directions from view to view.
  */
 static u16 newest_version(const struct world *w, u64 inc)
 {
 	if (!has_mixed_versions(w) || inc % 3)
 		return w->o.version;
-	return DMRING_WIRE_VERSION + inc / 6 % (w->o.version - DMRING_WIRE_VERSION);
+	return DMRING_WIRE_OLDEST;
 }
 
 void host_boot(struct world *w, u16 no)

@@ -92,7 +92,6 @@ static bool all_name(const struct world *w, u32 node)
 	return true;
 }
 
-/* Older hosts would reject a heartbeat that names a host. */
 static bool fill_and_blame(struct world *w)
 {
 	struct dmring_core *c = &w->laggard->core;
@@ -103,7 +102,7 @@ static bool fill_and_blame(struct world *w)
 
 	c->hold = DMRING_HOLD_LASTING;
 	world_run_until(w, w->now + 5 * STEP);
-	return all_name(w, dmring_core_version(c) >= DMRING_HOLD_VERSION ? c->cfg.node : 0);
+	return all_name(w, c->cfg.node);
 }
 
 static bool blame_nobody(struct world *w)

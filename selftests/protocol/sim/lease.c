@@ -66,8 +66,7 @@ void lease_check(const struct host *h)
 	u64 lease = DMRING_LEASE_MS(h->core.cfg.dead_ms) * MS;
 	struct world *w = h->w;
 
-	if (!is_in_ring(h) || h->superseded_at == SIM_NEVER || w->history.decree ||
-	    h->core.lease.confirmed == DMRING_CONFIRMED_UNKNOWN)
+	if (!is_in_ring(h) || h->superseded_at == SIM_NEVER || w->history.decree)
 		return;
 	if (h->core.lease.confirmed > h->superseded_at)
 		sim_fail(w, "a lease was renewed after a later view", h->no + 1, "");

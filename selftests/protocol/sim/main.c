@@ -123,8 +123,7 @@ static struct sim_opts options(u64 seed, u16 hosts)
 		o.f.drains = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 6;
 		o.f.edits = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 8;
 	}
-	/* The ringd of earlier releases writes synchronously. */
-	if (shipped && version > 8) {
+	if (shipped) {
 		o.write_time = 1 + next_random(&rnd) % (2 * MS);
 		o.f.disks = next_random(&rnd) % 8 ? 0 : next_random(&rnd) % 6;
 	}
@@ -210,7 +209,7 @@ static int usage(void)
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
-	       "  -p  the newest protocol version of the hosts, at least 6\n"
+	       "  -p  the newest protocol version of the hosts, 9 or 10\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -2  with -i: a slow disk or an outage instead, and a second trouble\n"
 	       "  -z  with -i -2: a partial partition instead, in a ring and its follower\n"
@@ -270,7 +269,7 @@ int main(int argc, char **argv)
 		first = trace;
 		count = 1;
 	}
-	if (version <= DMRING_WIRE_VERSION || version > DMRING_WIRE_NEWEST)
+	if (version < DMRING_WIRE_OLDEST || version > DMRING_WIRE_NEWEST)
 		return usage();
 
 	printf("KTAP version 1\n1..1\n");

@@ -35,7 +35,7 @@ bool queue_takes(struct host *h, struct member *m, const struct space_rec *l)
 	struct dmring_exchange *x = &h->calls.x;
 	struct dmring_call *c;
 
-	if (!s || l->load.call % 3 || dmring_core_version(&h->core) < DMRING_CAPACITY_VERSION)
+	if (!s || l->load.call % 3)
 		return false;
 
 	c = dmring_exchange_begin(x, m->attached ? &m->party : NULL, l->load.call, l->flags,

@@ -10,8 +10,7 @@ bool relay_is_used(const struct world *w)
 	if (w->base)
 		return w->base->o.seed % 4 == 3;
 
-	return w->o.seed % 3 == 0 && !w->o.impaired && !w->o.counts_hops &&
-	       w->o.version >= DMRING_SHARED_BEAT_VERSION;
+	return w->o.seed % 3 == 0 && !w->o.impaired && !w->o.counts_hops;
 }
 
 static u32 relays_to(struct host *h, enum dmring_dir dir)

@@ -606,8 +606,6 @@ void host_store(struct host *h, struct dmring_rx *rx, const u8 *body);
 void host_deliver(struct host *h);
 /* Sends the notice of a gap if it is due. Returns true if a record of @len bytes fits then. */
 bool host_has_space(struct host *h, u32 len);
-/* May a host of this schedule have a protocol version without notices? */
-bool host_may_be_old(const struct world *w);
 /* Add an own record, for which the window must have space. Returns its number. */
 u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len);
 /* The three steps; 0 or -errno. */

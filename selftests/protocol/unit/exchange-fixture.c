@@ -77,11 +77,6 @@ static void arm_timer(void *of, u64 when)
 	ring.looks++;
 }
 
-static u16 version(void *of)
-{
-	return ring.version;
-}
-
 static void *alloc(void *of, size_t size)
 {
 	return ring.no_memory ? NULL : malloc(size);
@@ -92,7 +87,7 @@ static const struct dmring_exchange_ops ops = {
 	.undelivered = undelivered,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .requeue = requeue, .release = release,
-	.due = nothing, .version = version, .alloc = alloc, .free = free,
+	.due = nothing, .alloc = alloc, .free = free,
 };
 
 void reset(void)
@@ -100,7 +95,6 @@ void reset(void)
 	u32 i;
 
 	memset(&ring, 0, sizeof(ring));
-	ring.version = DMRING_LIMITS_VERSION;
 	view.count = 2;
 	for (i = 0; i < DMRING_HOSTS_MAX; i++)
 		view.node[i] = HERE + i;

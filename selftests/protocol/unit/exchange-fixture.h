@@ -24,7 +24,6 @@ extern struct exchange_ring {
 	struct dmring_party party[3];
 	int serve, reply;
 	bool full, moves, no_memory;
-	u16 version;
 	u32 served, replies, told, error, end, missed, undelivered, wants, looks;
 	u64 deadline;
 } ring;

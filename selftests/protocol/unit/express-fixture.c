@@ -41,11 +41,11 @@ void star_connect(u16 i)
 	star_link(0, i);
 }
 
-static void close_ring(u8 order, u16 version)
+static void close_ring(u8 order)
 {
 	struct ring_opts o = {
 		.seed = 1, .hosts = STAR_HOSTS, .order = order, .pipe = 8192,
-		.log = { [0 ... STAR_HOSTS - 1] = 2 << 20 }, .newest = { version },
+		.log = { [0 ... STAR_HOSTS - 1] = 2 << 20 },
 	};
 
 	if (star.ring)
@@ -56,13 +56,14 @@ static void close_ring(u8 order, u16 version)
 	star.now = star.ring->now;
 }
 
-static void start(u8 order, u16 version)
+static void start(u8 order, bool one_hop)
 {
 	static const struct dmring_exchange_ops ops = { .retry = ignore, .due = ignore };
 	static struct dmring_exchange x[STAR_HOSTS];
 
-	close_ring(order, version);
+	close_ring(order);
 	for (u16 i = 0; i < STAR_HOSTS; i++) {
+		star_core(i)->retain.one_hop = one_hop;
 		x[i] = (struct dmring_exchange){ .ops = &ops, .ring = &star.ring->host[i].log };
 		dmring_mesh_init(&star.mesh[i], star_core(i), &x[i], schedule, STAR_QUEUE);
 		dmring_express_poll(&star.mesh[i], star.now);
@@ -73,12 +74,12 @@ static void start(u8 order, u16 version)
 
 void star_start(u8 order)
 {
-	start(order, order == DMRING_ORDER_FIFO ? DMRING_ONE_HOP_VERSION - 1 : 0);
+	start(order, false);
 }
 
 void star_start_one_hop(void)
 {
-	start(DMRING_ORDER_FIFO, 0);
+	start(DMRING_ORDER_FIFO, true);
 	for (u16 a = 1; a < STAR_HOSTS; a++)
 		for (u16 b = 1; b < a; b++)
 			star_link(a, b);

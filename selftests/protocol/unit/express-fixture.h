@@ -24,7 +24,7 @@ extern struct star {
 	u8 frame[2 * DMRING_EXPRESS_MAX];
 } star;
 
-/* With "order fifo", one host is too old for copies of one hop. */
+/* Copies pass through the sequencer; with "order fifo", as they do in a larger ring. */
 void star_start(u8 order);
 /* Instead, all hosts have links to each other. star_link() replaces one. */
 void star_start_one_hop(void);

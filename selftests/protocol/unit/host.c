@@ -94,7 +94,9 @@ int beat_on(enum dmring_dir dir, struct dmring_beat b)
 
 void beat_in(u16 chain, bool final)
 {
-	CHECK(!beat_on(DMRING_IN, (struct dmring_beat){ chain, final, 65536, c.rec }));
+	struct dmring_beat b = { chain, final, 65536, c.rec, DMRING_WIRE_NEWEST };
+
+	CHECK(!beat_on(DMRING_IN, b));
 }
 
 int order_in(struct dmring_order_frame runs)
@@ -154,6 +156,7 @@ void join(void)
 	CHECK(!greet(3, NULL) && act.what == (DMRING_ACT_UP | DMRING_ACT_PUMP));
 	beat_in(3, false);
 	CHECK(act.what == (DMRING_ACT_UP | DMRING_ACT_SIZES | DMRING_ACT_GATE | DMRING_ACT_CLOSED));
+	disable_copies(&c);
 }
 
 static void s_same_order(struct dmring_hello *h)
@@ -177,19 +180,11 @@ void disable_copies(struct dmring_core *core)
 	core->retain.one_hop = false;
 }
 
-void join_newest(void)
-{
-	struct dmring_core_cfg cfg = config(2);
-
-	join_cfg(&cfg, DMRING_WIRE_NEWEST);
-	disable_copies(&c);
-}
-
 void join_with_copies(void)
 {
 	struct dmring_core_cfg cfg = config(2);
 
 	cfg.order = DMRING_ORDER_SAFE;
-	join_cfg(&cfg, DMRING_EXPRESS_VERSION);
+	join_cfg(&cfg, DMRING_WIRE_NEWEST);
 	CHECK(c.retain.express);
 }

@@ -33,11 +33,10 @@ struct dmring_hello hello_from(struct dmring_core *core);
 int greet(u32 node, void (*spoil)(struct dmring_hello *h));
 /* An argument for greet(): the neighbour has a new incarnation. */
 void s_restart(struct dmring_hello *h);
-/* Bring up both links and close the ring. join() uses protocol version 5. */
+/* Bring up both links and close the ring. */
 void join(void);
-void join_newest(void);
 void join_cfg(const struct dmring_core_cfg *cfg, u16 version);
-/* Apply the rules of a ring of two hosts, or of one with an older host. join_newest() does so. */
+/* Apply the rules of a ring of two hosts. join() does so. */
 void disable_copies(struct dmring_core *core);
 /* The copies go through the sequencer, because this uses "order safe". */
 void join_with_copies(void);

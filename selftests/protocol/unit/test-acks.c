@@ -84,17 +84,14 @@ static int loan_out(u32 node)
 
 static void grant_to_first(void)
 {
-	join_newest();
+	join();
 	stream(1, epoch(), true);
 	CHECK(loan_out(2) == 1 && c.window.limit == kept());
 }
 
-TEST(loan_an_idle_host_grants_one_to_a_blocked_host_since_version_6)
+TEST(loan_an_idle_host_grants_one_to_a_blocked_host)
 {
 	join();
-	stream(1, 2 * epoch(), true);
-	CHECK(loan_out(2) == -1 && c.window.limit == c.sizes.window);
-	join_newest();
 	stream(1, 2 * epoch(), false);
 	CHECK(loan_out(2) == -1);
 	grant_to_first();
@@ -151,7 +148,7 @@ TEST(loan_is_returned_only_when_it_is_no_longer_used)
 {
 	u32 sent;
 
-	join_newest();
+	join();
 	CHECK(!ack_in(.node = 1, .loan = 2) && loan_out(1) == 2);
 	CHECK(!ack_in(.node = 3, .loan = 1) && loan_out(3) == 1);
 	sent = fill_window();
@@ -169,7 +166,7 @@ TEST(loan_is_returned_only_when_it_is_no_longer_used)
 /* After a recall, the borrower's want may overtake the data that it has sent on the loan. */
 TEST(loan_the_borrowers_want_may_exceed_a_window)
 {
-	join_newest();
+	join();
 	CHECK(!ack_in(.node = 1, .want = c.sizes.widest));
 	CHECK(ack_in(.node = 1, .want = c.sizes.widest + 1) == -EPROTO);
 }
@@ -179,13 +176,11 @@ TEST(loan_false_ones_cannot_overflow_the_log)
 	struct dmring_burst b;
 
 	join();
-	CHECK(ack_in(.node = 1, .loan = 2) && strstr(act.why, "loan"));
-	join_newest();
 	CHECK(ack_in(.node = 1, .loan = 9) && strstr(act.why, "loan"));
-	join_newest();
+	join();
 	CHECK(ack_in(.node = 1, .loan = 1) == -EPROTO);
 	/* Hosts 1 and 3 use loans that nobody gave. The last message still lacks its body. */
-	join_newest();
+	join();
 	while (c.retain.used + COST <= c.sizes.widest)
 		CHECK(!message_in(1));
 	while (c.retain.used < c.sizes.widest + c.sizes.window)
@@ -215,7 +210,7 @@ static void flush(void)
 /* A message of host 1 has been forwarded, and has become stable. */
 static void leave_ack_pending(void)
 {
-	join_newest();
+	join();
 	c.out.beat = 1000 * MS;
 	c.in.beat = 1000 * MS;
 	CHECK(!message_in(1));
@@ -329,11 +324,4 @@ TEST(origin_ignores_acks_only_while_nobody_waits)
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 	CHECK(!ignores_stable_after(DMRING_ACK_UNAWAITED - 1));
 	CHECK(!dmring_core_await(&c, dmring_core_next_no(&c)));
-}
-
-TEST(origin_does_not_send_that_flag_to_older_hosts)
-{
-	leave_ack_pending();
-	c.sizes.version = DMRING_DEFERRED_ACK_VERSION - 1;
-	CHECK(!ignores_stable_after(DMRING_ACK_UNAWAITED));
 }

@@ -168,7 +168,7 @@ static bool is_rejected(const char *text)
 
 TEST(burst_one_frame_carries_several_messages)
 {
-	join_newest();
+	join();
 	pack(1, DMRING_BURST_MAX, 100);
 	CHECK(!unpack() && burst.count == DMRING_BURST_MAX && burst.msg[2].at == 206);
 	CHECK(c.retain.origin[0].have_seq == 64 && c.retain.origin[0].have_cost == 64 * 128);
@@ -183,7 +183,7 @@ TEST(burst_one_frame_carries_several_messages)
 /* Bursts of one message have consecutive sequence numbers, as single messages do. */
 TEST(burst_is_not_predicted_as_a_message)
 {
-	join_newest();
+	join();
 	pack(1, 1, 0);
 	CHECK(!unpack());
 
@@ -205,30 +205,28 @@ TEST(burst_a_malformed_frame_is_rejected_as_a_whole)
 	d[4].type = DMRING_REC_UNICAST;
 	d[5].brief = true;
 	for (i = 0; i < ARRAY_SIZE(d); i++) {
-		join_newest();
+		join();
 		dmring_wire_put_data(stream, &d[i]);
 		CHECK(is_rejected(i < 2 ? "burst has an invalid length" : "type or flags"));
 	}
-	join_newest();
+	join();
 	pack(1, DMRING_BURST_MAX + 1, 0);
 	CHECK(is_rejected("message 65 of a burst"));
 }
 
-TEST(burst_a_frame_needs_version_6_new_messages_and_a_window)
+TEST(burst_a_frame_needs_a_running_view_new_messages_and_a_window)
 {
 	u64 seq = 1;
 
 	pack(1, 2, 0);
 	join();
-	CHECK(is_rejected("unexpected burst"));
-	join_newest();
 	c.change.phase = DMRING_PHASE_FILL;
 	CHECK(is_rejected("unexpected burst"));
-	join_newest();
+	join();
 	CHECK(!unpack());
 	pack(2, 2, 0);
 	CHECK(is_rejected("burst repeats message 2"));
-	join_newest();
+	join();
 	for (pack(seq, 50, 0); seq < SLOTS && !unpack(); pack(seq, 50, 0))
 		seq += 50;
 	CHECK(strstr(act.why, "window") && c.retain.used == (seq - 1) * DMRING_COST_MIN);
@@ -247,8 +245,6 @@ static u64 add_own(u32 count, u16 flags, u32 len)
 TEST(burst_only_short_messages_of_one_origin_share_a_frame)
 {
 	join();
-	CHECK(!dmring_core_packable(&c, add_own(2, 0, 0)));
-	join_newest();
 	CHECK(dmring_core_packable(&c, add_own(70, 0, 0)) == DMRING_BURST_MAX);
 	add_own(1, DMRING_ENTRY_UNICAST, 64);
 	CHECK(dmring_core_packable(&c, 67) == 3 && !dmring_core_packable(&c, 70));
@@ -261,7 +257,7 @@ TEST(burst_only_short_messages_of_one_origin_share_a_frame)
 
 TEST(burst_ends_at_another_record_inside_a_stream)
 {
-	join_newest();
+	join();
 	add_own(10, 0, 0);
 	pack(1, 2, 0);
 	CHECK(!unpack());
@@ -281,22 +277,17 @@ static void pack_topics(u64 seq, u32 count)
 	dmring_wire_put_data(stream, &d);
 }
 
-TEST(burst_of_topics_needs_version_8)
+TEST(burst_of_topics)
 {
-	join_newest();
+	join();
 	pack_topics(1, 3);
 	CHECK(!unpack() && c.retain.table[2].flags & DMRING_ENTRY_TOPIC);
 	CHECK(!dmring_core_index_burst(&c, &burst) && dmring_core_packable(&c, 0) == 3);
-
-	c.sizes.version = 7;
-	CHECK(!dmring_core_packable(&c, 0));
-	pack_topics(4, 3);
-	CHECK(is_rejected("unexpected burst of messages with a topic"));
 }
 
 TEST(burst_never_mixes_messages_with_and_without_a_topic)
 {
-	join_newest();
+	join();
 	pack(1, 40, 0);
 	CHECK(!unpack());
 	pack_topics(41, 40);
@@ -307,7 +298,7 @@ TEST(burst_never_mixes_messages_with_and_without_a_topic)
 
 TEST(burst_of_topics_is_freed_only_up_to_an_unread_message)
 {
-	join_newest();
+	join();
 	add_own(16, DMRING_ENTRY_TOPIC, 16);
 	index_all();
 	dmring_core_sent(&c, 15);
@@ -328,7 +319,7 @@ TEST(burst_never_has_messages_of_a_write_only_sender)
 
 	for (d.seq = 1; d.seq <= 2; d.seq++)
 		starts[d.seq] = d.seq * dmring_wire_put_data(stream + starts[d.seq - 1], &d);
-	join_newest();
+	join();
 	CHECK(receive_single(0) && receive_burst(1, starts[2]) == starts[1]);
 	CHECK(receive_single(starts[1]) && c.retain.table[1].flags & DMRING_REC_WRITE_ONLY);
 	CHECK(!dmring_core_packable(&c, 0));
@@ -348,14 +339,14 @@ static void make_stream_with_headers(u16 type)
 TEST(messages_with_headers_form_no_burst)
 {
 	make_stream_with_headers(DMRING_REC_DATA);
-	join_newest();
+	join();
 	CHECK(receive_single(0) && rx.data.len == 40 && DMRING_HEADERS_LEN(rx.data.flags) == 32);
 	CHECK(receive_burst(1, starts[2]) == starts[1]);
 	CHECK(receive_single(starts[1]) && c.retain.table[1].flags == DMRING_ENTRY_HEADERS);
 	CHECK(!dmring_core_packable(&c, 0));
 }
 
-TEST(headers_need_a_message_that_holds_them_and_version_9)
+TEST(headers_need_a_message_that_holds_them)
 {
 	char why[DMRING_WHY_SIZE];
 	struct dmring_data d;
@@ -364,10 +355,6 @@ TEST(headers_need_a_message_that_holds_them_and_version_9)
 	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
 
 	make_stream_with_headers(DMRING_REC_DATA);
-	join_newest();
-	c.sizes.version = DMRING_HEADERS_VERSION - 1;
-	CHECK(!receive_single(0));
-
 	put_unaligned_le16(DMRING_HEADERS_FLAGS(48), stream + 38);
 	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
 }

@@ -368,53 +368,6 @@ TEST_F(tables, offers_a_dump_during_changes)
 	CHECK(seen == 2 * DMRING_OFFERS_MAX);
 }
 
-#define NAMES	100
-
-/* Our services, and what a host of version 5 knows of them */
-static struct {
-	struct dmring_announcer a;
-	bool exposed[NAMES], known[NAMES];
-	u32 known_count;
-} ours;
-
-static bool tell(u32 i, u32 members)
-{
-	if (!dmring_offers_may_announce(&ours.a, ours.exposed[i], members))
-		return false;
-	ours.exposed[i] = dmring_offers_announced(&ours.a, ours.exposed[i], members);
-	if (ours.a.version >= DMRING_LIMITS_VERSION)
-		return true;
-	CHECK(ours.known[i] || ours.known_count < DMRING_OFFERS_V5);
-	ours.known_count += !!members - ours.known[i];
-	ours.known[i] = members;
-	return true;
-}
-
-static u32 tell_all(u16 version, u32 names)
-{
-	u32 i, told = 0;
-
-	ours.a.version = version;
-	ours.a.names = names;
-	for (i = 0; i < names; i++)
-		told += tell(i, 1);
-	return told;
-}
-
-TEST_F(tables, offers_a_host_of_version_5_joins)
-{
-	memset(&ours, 0, sizeof(ours));
-	CHECK(tell_all(6, NAMES) == NAMES && !ours.a.exposed);
-	CHECK(tell_all(5, NAMES) == 63 && tell_all(5, NAMES) == 63);
-	/* Newer hosts learn of every withdrawal. That of a known name makes room for another. */
-	CHECK(tell(99, 0) && !tell(98, 1) && tell(0, 0) && tell(98, 1) && !tell(97, 1));
-	CHECK(tell_all(6, NAMES) == NAMES && !ours.a.exposed);
-	memset(&ours, 0, sizeof(ours));
-	CHECK(tell_all(5, 64) == 64 && tell(5, 2));
-	ours.a.names++;
-	CHECK(!tell(64, 1) && !tell(64, 0) && tell(5, 0) && tell(64, 0));
-}
-
 static u8 wire[DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE];
 
 static bool accepts(const struct dmring_unicast *p, u32 len)

@@ -52,28 +52,6 @@ TEST(errors_a_rejection_takes_precedence)
 	CHECK(shows("host 1 was restarted"));
 }
 
-static int greet_version(u8 version)
-{
-	u32 len;
-
-	boot(&c, 2);
-	boot(&other, 1);
-	len = dmring_core_put_hello(&other, buf);
-	buf[12] = version;
-	CHECK(!dmring_core_hello_hdr(&c, buf, &f, &act));
-	return dmring_core_hello(&c, 0, &no_auth, buf, len, &act);
-}
-
-/* Both hosts produce the same message, with the older host first. */
-TEST(errors_incompatible_versions)
-{
-	CHECK(greet_version(4) == -EPROTONOSUPPORT && act.node == 1);
-	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 9"));
-	CHECK(act.what & DMRING_ACT_REFUSED && shows("host 1 has version 4, host 2 has version 9"));
-	CHECK(greet_version(10) == -EPROTONOSUPPORT);
-	CHECK(strstr(act.why, "host 2 has version 9, host 1 has version 10"));
-}
-
 /* Host 3 connects as if it were the predecessor, for example from a different view. */
 static int connect_as_3(u64 now)
 {

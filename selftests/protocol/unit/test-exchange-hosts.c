@@ -129,22 +129,13 @@ TEST_F(exchange_hosts, timeout_before_the_request_arrives)
 #define PART	60000U			/* bytes; the window holds two parts */
 #define FAR_NO	(1ULL << 62 | 77)
 
-/* Reply parts are flow-controlled, except to an older host that returns no credit. */
 TEST_F(exchange_hosts, reply_parts_wait_for_credit)
 {
-	const u64 older = 1ULL << 63 | 5, paced = 5;
+	const u64 paced = 5;
 	struct dmring_unicast p;
 	struct dmring_call *c;
 	u32 i;
 
-	request_of(FAR, older);
-	c = SERVER->calls[DMRING_CALL_SERVER].head;
-	for (i = 0; i < 10; i++) {
-		CHECK(dmring_exchange_may_part(c, PART));
-		dmring_exchange_part_sent(c, PART);
-		dmring_exchange_sent(&x, c, DMRING_REPLY_MORE);
-	}
-	dmring_exchange_sent(&x, c, 0);
 	request_of(FAR, paced);
 	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	dmring_exchange_reply_unicast(&x, c, 0, DMRING_REPLY_MORE, &p);
@@ -210,7 +201,6 @@ TEST_F(exchange_hosts, consumed_parts_return_credit)
 
 	c = remote_call(0, 0);
 	no = c->no;
-	CHECK(dmring_call_no_is_paced(no));
 	/* An older host expects no credit. */
 	part(no, 0);
 	CHECK(!next_credit());
@@ -351,19 +341,14 @@ TEST_F(exchange_hosts, a_host_exceeds_its_quota)
 	CHECK(ring.served == 2 * QUOTA + 1 && dmring_exchange_due(&x, &p) && p.no == 100000);
 }
 
-/* The size of the ring changes no quota, unless a host of version 5 is in it. */
-TEST_F(exchange_hosts, quota_by_protocol_version)
+/* The size of the ring changes no quota. */
+TEST_F(exchange_hosts, quota_in_the_largest_ring)
 {
 	struct dmring_host_usage *use;
 
 	view.count = DMRING_HOSTS_MAX;
 	use = dmring_exchange_use(&x, FAR);
 	use->sent = QUOTA - 1;
-	CHECK(dmring_exchange_may_send(&x, FAR));
-	ring.version = 5;
-	CHECK(!dmring_exchange_may_send(&x, FAR));
-	view.count = OTHERS + 1;
-	use->sent = 278;
 	CHECK(dmring_exchange_may_send(&x, FAR));
 	use->sent++;
 	CHECK(!dmring_exchange_may_send(&x, FAR));

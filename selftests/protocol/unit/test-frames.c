@@ -121,7 +121,7 @@ TEST(core_events_of_other_hosts)
 	departure_in(ev, "invalid event 9");
 	ev = left; ev.what = DMRING_EV_GAP;
 	departure_in(ev, "invalid event 64");
-	ev = left; ev.reason = DMRING_REASON_NETNS + 1;
+	ev = left; ev.reason = DMRING_REASON_RESERVED + 1;
 	departure_in(ev, "invalid departure event");
 	ev = left; ev.reason = DMRING_REASON_NONE;
 	departure_in(ev, "invalid departure event");
@@ -293,17 +293,18 @@ TEST(core_bad_heartbeats_and_acks)
 
 	join();
 	rec = c.rec;
-	beat_error(DMRING_IN, (struct dmring_beat){ 4, 0, 65536, rec, 0 }, "invalid sizes");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65535, rec, 0 }, "invalid sizes");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 65, 0 }, "invalid sizes");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 32768, 0 }, "is too small for");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 65536, 64, 0 },
+	beat_error(DMRING_IN, (struct dmring_beat){ 4, 0, 65536, rec, 10 }, "invalid sizes");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65535, rec, 10 }, "invalid sizes");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 65, 10 }, "invalid sizes");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 32768, 10 }, "is too small for");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 65536, 64, 10 },
 		   "contradicts the ring's sizes");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 0 },
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 10 },
 		   "contradicts the ring's sizes");
-	beat_error(DMRING_OUT, (struct dmring_beat){ 1, 0, 0, 0, 0 }, "is not empty");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 10 }, "protocol version 10");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "protocol version 4");
+	beat_error(DMRING_OUT, (struct dmring_beat){ 3, 0, 0, 0, 0 }, "is not empty");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 11 }, "protocol version 11");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 8 }, "protocol version 8");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 0 }, "protocol version 0");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "is not empty");
 	join();
 	check_closes(ack_in(.node = 1, .stable = 1), "ahead of that host's messages");

@@ -4,7 +4,7 @@
 
 TEST(gaps_a_notice_that_is_not_stable_is_repeated_after_the_next_join)
 {
-	join_newest();
+	join();
 	dmring_core_add_ring_event(&c);
 	dmring_core_notice_sent(&c);
 	c.change.joins = true;

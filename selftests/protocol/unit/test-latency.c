@@ -481,12 +481,12 @@ TEST(shared_heartbeats_that_are_stale_or_misdirected_are_ignored)
 	end();
 }
 
-static int shared_on(u16 version, enum dmring_dir dir, struct dmring_shared_beat b, u32 extra)
+static int shared_on(enum dmring_dir dir, struct dmring_shared_beat b, u32 extra)
 {
 	struct dmring_core_cfg cfg = config(2);
 
-	join_cfg(&cfg, version);
-	CHECK(!!dmring_core_relays_to(&c, dir) == (version >= DMRING_SHARED_BEAT_VERSION));
+	join_cfg(&cfg, DMRING_WIRE_OLDEST);
+	CHECK(dmring_core_relays_to(&c, dir));
 
 	dmring_wire_put_shared_beat(buf, 0, &b);
 	put_unaligned_le32(dmring_wire_put_shared_beats(buf, 1) + extra, buf);
@@ -501,10 +501,9 @@ TEST(shared_heartbeats_are_validated_by_the_base_ring)
 		{ .inc = 1, .lap = 1, .grant = DMRING_LEASE_MS(DMRING_DEAD_MAX) + 1 },
 	};
 
-	CHECK(!shared_on(9, DMRING_OUT, lap, 0) && !shared_on(9, DMRING_IN, answer, 0));
-	CHECK(shared_on(8, DMRING_OUT, lap, 0) == -EPROTO);
-	CHECK(shared_on(9, DMRING_OUT, lap, 1) == -EPROTO);
-	CHECK(shared_on(9, DMRING_IN, lap, 0) == -EPROTO);
+	CHECK(!shared_on(DMRING_OUT, lap, 0) && !shared_on(DMRING_IN, answer, 0));
+	CHECK(shared_on(DMRING_OUT, lap, 1) == -EPROTO);
+	CHECK(shared_on(DMRING_IN, lap, 0) == -EPROTO);
 	for (u32 i = 0; i < ARRAY_SIZE(bad); i++)
-		CHECK(shared_on(9, DMRING_OUT, bad[i], 0) == -EPROTO);
+		CHECK(shared_on(DMRING_OUT, bad[i], 0) == -EPROTO);
 }

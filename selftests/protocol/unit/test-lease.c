@@ -17,15 +17,15 @@ static u16 pass_lap(u16 lap, u64 now)
 	return b.lap;
 }
 
-static void close_ring(void (*join_ring)(void))
+static void close_ring(void)
 {
-	join_ring();
+	join();
 	dmring_core_lease_tick(&c, 10 * MS);
 }
 
 TEST(lease_counts_from_the_start_of_a_lap_so_a_late_lap_does_not_renew_it)
 {
-	close_ring(join_newest);
+	close_ring();
 	CHECK(pass_lap(1, 20 * MS) == 1 && c.lease.confirmed == 10 * MS);
 	CHECK(pass_lap(2, 30 * MS) == 2 && c.lease.confirmed == 20 * MS);
 	CHECK(!pass_lap(2, 900 * MS) && c.lease.confirmed == 20 * MS);
@@ -40,17 +40,17 @@ TEST(lease_counts_from_the_start_of_a_lap_so_a_late_lap_does_not_renew_it)
 
 TEST(lease_only_consecutive_laps_from_the_successor_count)
 {
-	close_ring(join_newest);
+	close_ring();
 	CHECK(pass_lap(7, 20 * MS) == 7 && pass_lap(65535, 30 * MS) == 65535);
 	CHECK(!pass_lap(0, 40 * MS) && c.lease.confirmed == 10 * MS);
 	CHECK(pass_lap(1, 50 * MS) == 1 && c.lease.confirmed == 30 * MS);
 	CHECK(beat_on(DMRING_IN, (struct dmring_beat){
-		.chain = 3, .log = 65536, .rec = c.rec, .version = 6, .lap = 1 }) == -EPROTO);
+		.chain = 3, .log = 65536, .rec = c.rec, .version = 9, .lap = 1 }) == -EPROTO);
 }
 
 TEST(lease_a_prepared_host_passes_no_lap_on)
 {
-	close_ring(join_newest);
+	close_ring();
 	CHECK(pass_lap(1, 20 * MS) == 1);
 	CHECK(!dmring_core_prepare(&c, 2, 1, false, 1, why));
 	CHECK(!pass_lap(2, 30 * MS) && c.lease.confirmed == 10 * MS);
@@ -58,14 +58,15 @@ TEST(lease_a_prepared_host_passes_no_lap_on)
 
 TEST(lease_a_longer_dead_timeout_applies_only_after_a_renewal)
 {
-	close_ring(join_newest);
+	close_ring();
 	CHECK(pass_lap(1, 20 * MS) == 1 && pass_lap(2, 30 * MS) == 2);
 	dmring_core_set_dead(&c, 60000);
 	CHECK(dmring_core_lease_tick(&c, 40 * MS) == 20 * MS + LEASE);
 	CHECK(dmring_core_lease_tick(&c, 9000 * MS) == ~0ULL && c.lease.changes == 1);
-	CHECK(pass_lap(3, 9100 * MS) == 3 && c.lease.ms == 122000);
+	CHECK(pass_lap(3, 9100 * MS) == 3 && c.lease.ms == 2300);
+	CHECK(pass_lap(4, 9150 * MS) == 4 && c.lease.ms == 122000);
 	dmring_core_set_dead(&c, 150);
-	CHECK(dmring_core_lease_tick(&c, 9200 * MS) == ~0ULL && c.lease.ms == 2300);
+	CHECK(dmring_core_lease_tick(&c, 9200 * MS) == 9100 * MS + LEASE && c.lease.ms == 2300);
 }
 
 /* Like pass_lap(), with a wish and a grant (ms). Returns the wish that the host passes on. */
@@ -78,7 +79,7 @@ static u32 pass_grant(u16 lap, u32 wish, u32 grant, u64 now)
 
 TEST(lease_a_longer_one_is_used_only_after_all_hosts_have_seen_its_grant)
 {
-	close_ring(join_newest);
+	close_ring();
 	dmring_core_set_dead(&c, 12000);
 	CHECK(pass_grant(5, 2300, 2300, 20 * MS) == 26000);
 	CHECK(pass_grant(6, 2300, 26000, 30 * MS) == 26000 && c.lease.ms == 2300);
@@ -91,7 +92,7 @@ TEST(lease_the_fence_covers_another_hosts_lease_until_that_has_ended)
 	u64 now = 100000 * MS, covered = now + DMRING_FENCE_MS(26000) * MS;
 	u16 lap = 6;
 
-	close_ring(join_newest);
+	close_ring();
 	CHECK(pass_grant(5, 2300, 26000, 20 * MS) == 2300 && c.lease.ms == 2300);
 	for (; now < covered; now += 100 * MS)
 		CHECK(pass_grant(lap++, 2300, 2300, now) == 2300 && c.lease.longest == 26000);
@@ -100,12 +101,4 @@ TEST(lease_the_fence_covers_another_hosts_lease_until_that_has_ended)
 	for (lap = 2; now < covered; now += 100 * MS)
 		pass_grant(lap++, 2300, 2300, now);
 	CHECK(pass_grant(lap, 2300, 2300, now + 1000 * MS) && c.lease.longest == 2300);
-}
-
-TEST(lease_unknown_while_a_host_has_version_5)
-{
-	close_ring(join);
-	CHECK(c.lease.confirmed == DMRING_CONFIRMED_UNKNOWN);
-	CHECK(dmring_core_lease_tick(&c, 60000 * MS) == ~0ULL && !c.lease.changes);
-	CHECK(beat_on(DMRING_OUT, (struct dmring_beat){ .lap = 1 }) == -EPROTO);
 }

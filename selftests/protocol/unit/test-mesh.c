@@ -191,10 +191,10 @@ TEST(mesh_if_both_hosts_open_a_direct_link_one_connection_wins)
 	CHECK(pass(&a, &b, &at_b) == 1 && b.peer->link == &at_b);
 }
 
-TEST(mesh_ring_of_version_5_has_no_direct_links)
+TEST(mesh_no_direct_link_before_the_ring_has_closed)
 {
 	start();
-	c.sizes.version = 5;
+	c.sizes.final = false;
 	CHECK(route(&a, 0) == DMRING_PATH_RING && !a.mesh.peers);
 }
 
@@ -411,7 +411,6 @@ static void relay(struct dmring_unicast *p, u32 max)
 	dmring_channel_peek_relay(&a.peer->ch, false, max, &frame);
 	CHECK(frame.p.len == (max < 100 ? 0 : 100));
 	dmring_unicast_put(buf, &frame.p);
-	/* Hosts of version 5 apply the same checks. */
 	CHECK(!dmring_unicast_get(buf, DMRING_WIRE_UNICAST, p, why));
 	again = *p;
 	CHECK(dmring_mesh_arrived(&b.mesh, p) && p->no == CALL);
@@ -440,8 +439,8 @@ TEST(mesh_channels_record_is_relayed_once_and_fails_if_it_no_longer_fits)
 	CHECK(p.flags == (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN) && p.error == EMSGSIZE);
 }
 
-/* Relay @p, with 100 bytes of which 32 are headers, through a ring of @version. */
-static void relay_headers(struct dmring_unicast *p, u16 version, u32 len)
+/* Relay @p, with 100 bytes of which 32 are headers. */
+static void relay_headers(struct dmring_unicast *p)
 {
 	struct dmring_unicast to_peer;
 	struct dmring_relay r;
@@ -452,30 +451,24 @@ static void relay_headers(struct dmring_unicast *p, u16 version, u32 len)
 	to_peer = request_of(&a);
 	on_ring(&a.sender, &to_peer);
 
-	c.sizes.version = version;
-	CHECK(dmring_mesh_next_relay(&a.mesh, &r) && r.f.p.len == len);
+	CHECK(dmring_mesh_next_relay(&a.mesh, &r) && r.f.p.len == 100);
 	dmring_unicast_put(buf, &r.f.p);
-	CHECK(!dmring_unicast_get(buf, DMRING_WIRE_UNICAST + len, p, why) && !p->error);
+	CHECK(!dmring_unicast_get(buf, DMRING_WIRE_UNICAST + 100, p, why) && !p->error);
 }
 
-TEST(mesh_request_loses_its_headers_if_an_older_host_must_relay_it)
+TEST(mesh_relayed_unicasts_keep_their_headers)
 {
 	struct dmring_unicast p;
 
 	start();
 	p = request_of(&a);
-	relay_headers(&p, DMRING_HEADERS_VERSION, 100);
+	relay_headers(&p);
 	CHECK(p.headers == 32);
 
-	p = request_of(&a);
-	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 68);
-	CHECK(!p.headers && !get_unaligned_le16(buf + 2));
-
-	/* An older host checks only the first byte of a reply's name. */
 	p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_REPLY, .from = 2, .dest = 3, .no = CALL,
 	};
-	relay_headers(&p, DMRING_HEADERS_VERSION - 1, 100);
+	relay_headers(&p);
 	CHECK(p.headers == 32 && !get_unaligned_le16(buf + 2) && !buf[32]);
 }
 

@@ -25,6 +25,7 @@ static void join_ordered(u8 order)
 	CHECK(!greet(1, spoil) && !greet(3, spoil));
 	beat_in(3, false);
 	CHECK(c.gate && c.closed);
+	disable_copies(&c);
 }
 
 static struct dmring_order_frame order_of(u64 from, u32 node, u32 count)
@@ -240,7 +241,6 @@ TEST(order_position_of_a_cause_splits_a_burst)
 	u64 no;
 
 	join_ordered(DMRING_ORDER_TOTAL);
-	c.sizes.version = DMRING_BURST_VERSION;
 	record_in(message(3, 1));
 	for (u64 seq = 1; seq <= 4; seq++)
 		record_in(message(1, seq));

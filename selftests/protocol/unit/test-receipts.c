@@ -76,7 +76,7 @@ TEST(receipt_frame_with_an_invalid_entry_changes_nothing)
 
 TEST(receipt_counts_only_from_the_predecessor_in_a_running_ring_with_copies)
 {
-	join_newest();
+	join();
 	CHECK(receipt_in(0, 0) && says(act.why, "unexpected RECEIPT"));
 	start();
 	CHECK(!receipt_in(0, 1) && receive_frame(&c, DMRING_OUT, buf) == -EPROTO);

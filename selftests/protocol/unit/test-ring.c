@@ -49,7 +49,7 @@ static void report(void)
 	CHECK(messages && full);
 }
 
-/* Some rings prove stability without receipts. The period of 11 is that of no other option. */
+/* Some rings have a host of release 1.4. The period of 11 is that of no other option. */
 static struct ring_opts options(u64 seed, u16 hosts)
 {
 	struct ring_opts o = { .seed = seed, .hosts = hosts, .max_msg = 2000, .pipe = 8192 };
@@ -58,7 +58,7 @@ static struct ring_opts options(u64 seed, u16 hosts)
 	for (i = 0; i < hosts; i++)
 		o.log[i] = 65536;
 	if (seed % 11 % 2)
-		o.newest[0] = DMRING_EXPRESS_VERSION - 1;
+		o.newest[0] = DMRING_WIRE_OLDEST;
 	return o;
 }
 
@@ -247,16 +247,16 @@ TEST_SLOW(ring_mixed_protocol_versions)
 
 		o.cuts = i % 2 ? 0 : 500;
 		for (k = 0; k < o.hosts; k++) {
-			o.newest[k] = 5 + rnd_below(&s, 3) + i % 3;
+			o.newest[k] = DMRING_WIRE_NEWEST - !rnd_below(&s, 4);
 			least = min(least, o.newest[k]);
 		}
 		r = ring_new(&o);
 		for (k = 0; k < o.hosts; k++)
-			CHECK(dmring_core_version(&r->host[k].core) == DMRING_WIRE_VERSION);
+			CHECK(!dmring_core_has_protocol_10(&r->host[k].core));
 		check_ok(ring_steps(r, 5000));
 		check_ok(ring_settle(r));
 		for (k = 0; k < o.hosts; k++)
-			CHECK(dmring_core_version(&r->host[k].core) == least);
+			CHECK(dmring_core_has_protocol_10(&r->host[k].core) == (least == 10));
 		CHECK(total_sent(r));
 		ring_free(r);
 	}

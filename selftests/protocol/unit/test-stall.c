@@ -142,7 +142,7 @@ TEST(stall_matters_only_to_the_sequencer_of_order_total)
 
 TEST(stall_ends_with_hosts_of_every_version)
 {
-	for (u16 version = DMRING_WIRE_VERSION; version <= DMRING_WIRE_NEWEST; version++) {
+	for (u16 version = DMRING_WIRE_OLDEST; version <= DMRING_WIRE_NEWEST; version++) {
 		struct ring *r = ring_new(&(struct ring_opts){
 			.seed = 1, .hosts = 3, .order = DMRING_ORDER_TOTAL, .pipe = 8192,
 			.max_msg = 100, .log = { 65536, 65536, 65536 }, .newest = { [1] = version },

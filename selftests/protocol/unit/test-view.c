@@ -265,6 +265,7 @@ static int greet_fill(u32 view, u32 attempt)
 	h.inc = 101;
 	h.view = view;
 	h.attempt = attempt;
+	h.newest = attempt ? 0 : DMRING_WIRE_NEWEST;
 	h.hosts[0].have = 3;
 	return dmring_core_hello(&c, 0, &no_auth, buf, dmring_wire_put_hello(buf, &h), &act);
 }
@@ -313,12 +314,27 @@ TEST(view_no_newest_version_in_hello_during_a_fill)
 	struct dmring_hello h;
 
 	prepared(DMRING_ORDER_FIFO);
-	c.cfg.newest = 6;
 	h = hello_from(&c);
-	CHECK(h.newest == 6 && h.hosts[1].have == 1);
+	CHECK(h.newest == 10 && h.hosts[1].have == 1);
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
 	h = hello_from(&c);
 	CHECK(!h.newest && h.hosts[1].have == 1);
+}
+
+/* Without that version, a neighbour offers none in its heartbeats. Final sizes always have one. */
+TEST(view_no_version_in_heartbeats_during_a_fill)
+{
+	struct dmring_view_record rec = record();
+	struct dmring_beat b = { .log = 65536 };
+
+	prepared(DMRING_ORDER_FIFO);
+	c.sizes.final = false;
+	b.rec = c.rec;
+	CHECK(!dmring_core_fill(&c, &rec, 0, why) && !greet_fill(1, 5));
+	CHECK(!beat_on(DMRING_IN, b) && c.in.state == DMRING_SESSION_STREAM);
+
+	b.final = true;
+	CHECK(beat_on(DMRING_IN, b) == -EPROTO && says(act.why, "protocol version 0"));
 }
 
 /* Messages beyond the cut and acks are protocol errors during a fill. */

@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests of the loans of protocol 8, which are most of a window and are granted at once. */
+/* Tests of loans, which are most of a window and are granted at once. */
 #include "host.h"
 
 #define COST	1024U
 #define LEN	(COST - 16)
 
-static void join_with_short_messages(u16 version)
+static void join_with_short_messages(void)
 {
 	struct dmring_core_cfg cfg = config(2);
 
 	cfg.max_msg = LEN;
-	join_cfg(&cfg, version);
+	join_cfg(&cfg, DMRING_WIRE_NEWEST);
 }
 
 TEST(wide_loan_is_granted_at_the_first_want)
 {
-	join_with_short_messages(DMRING_WIDE_LOAN_VERSION - 1);
-	CHECK(!ack_in(.node = 1, .want = 1) && !c.window.loan && c.sizes.loan < COST);
-
-	join_with_short_messages(DMRING_WIDE_LOAN_VERSION);
+	join_with_short_messages();
 	CHECK(!ack_in(.node = 1) && !c.window.loan);
 	CHECK(!ack_in(.node = 1, .want = 1) && c.window.loan == 1);
 	CHECK(c.window.limit == ALIGN(c.sizes.window / 4, 64));
@@ -26,7 +23,7 @@ TEST(wide_loan_is_granted_at_the_first_want)
 
 TEST(wide_loan_is_not_granted_by_a_sender)
 {
-	join_with_short_messages(DMRING_WIDE_LOAN_VERSION);
+	join_with_short_messages();
 	while (c.retain.used < c.sizes.window / 6)
 		dmring_core_add(&c, 0, 0, LEN);
 	CHECK(!ack_in(.node = 1, .want = 1) && !c.window.loan);
@@ -36,7 +33,7 @@ TEST(wide_loan_moves_to_a_second_sender_when_the_first_has_finished)
 {
 	u64 seq = 0;
 
-	join_with_short_messages(DMRING_WIDE_LOAN_VERSION);
+	join_with_short_messages();
 	CHECK(!ack_in(.node = 1, .want = 1) && !ack_in(.node = 2, .loan = 1));
 	while (c.retain.used < c.sizes.window)
 		record_in(message(1, ++seq));
@@ -65,7 +62,7 @@ static void fill_unread(void)
 
 TEST(wide_loan_ends_the_blame_on_a_reader_until_it_is_used_up)
 {
-	join_with_short_messages(DMRING_COVERED_VERSION);
+	join_with_short_messages();
 	disable_copies(&c);
 	fill_unread();
 	CHECK(dmring_core_slow(&c));
@@ -84,7 +81,7 @@ static void check_lender(u32 log, u16 hosts, u16 flags)
 	if (!s.window)
 		return;
 
-	dmring_window_share(&s, hosts, DMRING_WIDE_LOAN_VERSION);
+	dmring_window_share(&s, hosts);
 	CHECK(s.loan < s.window && s.window - s.loan >= largest);
 	CHECK(s.widest <= s.total && s.total + dmring_event_share(log) <= log);
 }

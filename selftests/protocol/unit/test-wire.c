@@ -249,7 +249,7 @@ static const struct patch patches[] = {
 	{ 0, 5, 1, "unknown flags" }, { 2, 5, 8, "unknown flags" }, { 2, 5, 2, "type or flags" },
 	{ 4, 6, 1, "unknown flags" },
 	{ 5, 7, 1, "unknown flags" }, { 0, 8, 0, "not a dmring host" },
-	{ 0, 12, 1, "host 3 has protocol version 1, but this host has version 9" },
+	{ 0, 12, 1, "host 3 has protocol version 1, but this host has version 10" },
 	{ 0, 14, 0, "for 0 hosts" }, { 0, 14, 2, "for 2 hosts" }, { 0, 15, 1, "for 259 hosts" },
 	{ 0, 16, 0, "invalid ring name" }, { 0, 17, '/', "invalid ring name" },
 	{ 0, 17, 7, "invalid ring name" }, { 0, 47, 'x', "invalid ring name" },

@@ -224,7 +224,7 @@ static void received(struct links *l, struct end *e)
 
 static void unpacked(struct links *l, struct end *e, const struct dmring_burst *b)
 {
-	FUZZ_ASSERT(e == &l->in && dmring_core_version(l->core) > DMRING_WIRE_VERSION);
+	FUZZ_ASSERT(e == &l->in);
 	FUZZ_ASSERT(b->count || l->core->retain.express);
 	if (!b->count)
 		return;
@@ -419,7 +419,7 @@ static void boot(struct host *h)
 		.log = LOG, .dead_ms = 1000, .order = ring.order, .network = true,
 		.max_msg = ring.flags & SMALL_MAX && h == hosts ? 200 : 0,
 		.identify = ring.flags & IDENTIFY, .coordinated = ring.flags & COORDINATED,
-		.newest = ring.flags & MIXED && h == hosts + 1 ? DMRING_WIRE_VERSION : 0,
+		.newest = ring.flags & MIXED && h == hosts + 1 ? DMRING_WIRE_OLDEST : 0,
 	};
 
 	h->links = (struct links){
@@ -538,7 +538,7 @@ static void op_messages(struct host *h, struct fuzz_input *in)
 static void op_burst(struct host *h, struct fuzz_input *in)
 {
 	u32 count = fuzz_byte(in), len = fuzz_byte(in);
-	bool has_topics = len & 1 && dmring_core_version(&h->core) >= DMRING_TOPIC_PROTOCOL;
+	bool has_topics = len & 1;
 	struct dmring_burst b;
 
 	dmring_burst_init(&b, has_topics ? DMRING_REC_TOPIC : DMRING_REC_DATA, count, LOG);

@@ -36,7 +36,6 @@ static struct {
 #define BUFFERS		0x04
 #define TOO_LARGE	0x08
 #define NO_MEMORY	0x10
-#define OLD_HOST	0x20
 #define QUEUES		0x40
 #define IN_CHANNEL	0x80
 
@@ -156,11 +155,6 @@ static void nothing(void *unused)
 {
 }
 
-static u16 version(void *unused)
-{
-	return ring.mood & OLD_HOST ? 5 : 6;
-}
-
 static void *alloc(void *unused, size_t size)
 {
 	return ring.mood & NO_MEMORY ? NULL : malloc(size);
@@ -171,7 +165,7 @@ static const struct dmring_exchange_ops exchange_ops = {
 	.store = store, .release = release, .push = push, .requeue = requeue,
 	.undelivered = undelivered,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
-	.arm_timer = arm_timer, .due = nothing, .version = version, .alloc = alloc, .free = free,
+	.arm_timer = arm_timer, .due = nothing, .alloc = alloc, .free = free,
 };
 
 /*

@@ -21,7 +21,7 @@ else
 	. "${0%/*}/guests.sh"
 fi
 work=$root/$1 services=$here/services.sh
-old_protocol=9 new_protocol=9
+old_protocol=9 new_protocol=10
 load=(ledger worker python)
 
 at() {	# HOST COMMAND…
