@@ -21,14 +21,12 @@
  * struct dmring_auth_cfg - how a host authenticates links
  * @mac: writes the keyed hash of @data to @out; @key and @out have DMRING_KEY_SIZE bytes
  * @key: this host proves with the first key, and accepts proofs with any
- * @keys: number of keys
- * @required: unauthenticated links are rejected; needs a key
+ * @keys: number of keys; with any key, all links are authenticated
  */
 struct dmring_auth_cfg {
 	void (*mac)(u8 *out, const u8 *key, const u8 *data, u32 len);
 	u8 key[DMRING_KEYS_MAX][DMRING_KEY_SIZE];
 	u8 keys;
-	bool required;
 };
 
 /**
@@ -81,19 +79,17 @@ struct dmring_auth_host {
 
 static inline enum dmring_auth_mode dmring_auth_mode(const struct dmring_auth_cfg *cfg)
 {
-	if (!cfg->keys)
-		return DMRING_AUTH_NONE;
-	return cfg->required ? DMRING_AUTH_REQUIRED : DMRING_AUTH_OPTIONAL;
+	return cfg->keys ? DMRING_AUTH_REQUIRED : DMRING_AUTH_NONE;
 }
 
 /*
  * Returns true if a connection may act as host @node. Either it has completed the exchange @a as
- * that host, or it has not begun one and none is required.
+ * that host, or the ring has no key.
  */
 static inline bool dmring_auth_admits(const struct dmring_auth *a,
 				      const struct dmring_auth_cfg *cfg, u32 node)
 {
-	return a->step == DMRING_AUTH_DONE ? a->peer == node : !a->step && !cfg->required;
+	return a->step == DMRING_AUTH_DONE ? a->peer == node : !cfg->keys;
 }
 
 /* Does @next accept every key of @cfg? */

@@ -65,8 +65,6 @@ struct dmring_sharing {
  * @err: cause of the last failure or rejection (negative errno), 0 if none
  * @why: error message for @err
  * @refused: the last handshake was rejected, by either end
- * @authenticates: the current connection began with AUTH
- * @wants_auth: OUT: the successor has rejected the last handshake because it lacked AUTH
  * @stalls: number of consecutive connections that stalled right after the HELLOs
  * @sharing: heartbeats that travel through the base ring
  */
@@ -74,8 +72,6 @@ struct dmring_session {
 	u8 dir;
 	u8 state;
 	bool refused;
-	bool authenticates;
-	bool wants_auth;
 	int err;
 	u64 dead;
 	u32 stalls;

@@ -32,8 +32,7 @@ static int read_auth(struct nlattr **tb, struct dmring_auth_cfg *auth,
 	}
 	if (keys)
 		auth->keys = nla_memcpy(auth->key, keys, sizeof(auth->key)) / DMRING_KEY_SIZE;
-	auth->required = nla_get_flag(tb[DMRING_A_AUTH_REQUIRED]);
-	if (auth->required && !auth->keys) {
+	if (tb[DMRING_A_AUTH_REQUIRED] && !auth->keys) {
 		dmring_extack(extack, "cannot require authentication without a key");
 		return -EINVAL;
 	}

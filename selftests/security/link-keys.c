@@ -53,7 +53,7 @@ TEST_F(keys, modes)
 {
 	EXPECT_EQ(DMRING_AUTH_NONE, mode());
 	EXPECT_EQ(0, set_keys(name, DMRING_KEY_SIZE, false));
-	EXPECT_EQ(DMRING_AUTH_OPTIONAL, mode());
+	EXPECT_EQ(DMRING_AUTH_REQUIRED, mode());
 	EXPECT_EQ(0, set_keys(name, 2 * DMRING_KEY_SIZE, true));
 	EXPECT_EQ(DMRING_AUTH_REQUIRED, mode());
 	EXPECT_EQ(0, set_keys(name, -1, false));
@@ -68,7 +68,7 @@ TEST_F(keys, invalid)
 	ASSERT_EQ(0, set_keys(name, DMRING_KEY_SIZE, false));
 	for (i = 0; i < ARRAY_SIZE(lengths); i++)
 		EXPECT_EQ(-EINVAL, set_keys(name, lengths[i], true));
-	EXPECT_EQ(DMRING_AUTH_OPTIONAL, mode());
+	EXPECT_EQ(DMRING_AUTH_REQUIRED, mode());
 	EXPECT_EQ(-ENOENT, set_keys("missing", DMRING_KEY_SIZE, true));
 	EXPECT_EQ(-EOPNOTSUPP, set_keys(add_ring(), DMRING_KEY_SIZE, true));
 }

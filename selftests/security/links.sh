@@ -36,7 +36,7 @@ stays_out() {
 	equal "links that came up on $2" "$ups" "$(of_ring 2 "$2" link_ups)"
 }
 
-plan 9
+plan 8
 must hosts_start 2
 for h in 1 2; do
 	must on $h sysctl -qw net.ipv4.ip_unprivileged_port_start=0
@@ -44,14 +44,13 @@ done
 
 conf 2 keyed dead 20000 functions
 ringd_start 1
-expect_shown v ' exposed: ' 1
-expect_shown v 'waiting for host 2, which is down, not upgraded' 1
+expect_shown v 'auth required' 1
 ringd_start 2
 expect_shown v 'state closed' 1 2
 expect_shown v.run 'state closed' 1 2
 expect_shown v 'auth required' 1 2
 lacks 'the ring on both hosts' exposed "$(shown 1 v) $(shown 2 v)"
-verdict 'exposed-until-all-can: ringctl warns until every host can authenticate'
+verdict 'key: a ring with a key requires authentication, without waiting for the other hosts'
 
 # The kernel log is rate-limited, so only the counter shows every rejection.
 refused=$(of_ring 2 v refused)
@@ -93,21 +92,6 @@ expect_shown v 'state closed' 1 2
 stays_out 1 v
 verdict 'restart: a host requires authentication after a reboot, and after the loss of its disk'
 
-conf 2 keyed dead 20000 auth optional
-reload 2
-expect_shown v ' exposed: ' 2
-expect_shown v 'dmring.conf has "auth optional"' 2
-equal 'with "auth optional"' 'plain: admitted' "$(pose 2 v plain)"
-# Host 1 still requires it, so host 2 must authenticate when it reconnects.
-on 2 ss -K -t >/dev/null
-expect_shown v 'state closed' 1 2
-conf 2 keyed dead 20000
-reload 2
-expect_shown v 'auth required' 2
-expect_shown v 'state closed' 1 2
-stays_out 2 v
-verdict 'optional: "auth optional" admits unauthenticated hosts until it is removed'
-
 lose_ring 1
 lose_ring 2
 rm -r "$tmp/state1"
@@ -116,5 +100,5 @@ ringd_start 1
 expect_shown v 'auth required' 1
 sed -i "s|key $tmp/key|insecure|" "$tmp/conf"
 refused 1 '"auth required" needs "key FILE"' try_reload 1
-verdict 'required: "auth required" does not wait for the other hosts, and needs a key'
+verdict 'required: "auth required" is accepted, and needs a key'
 finish

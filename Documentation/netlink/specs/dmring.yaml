@@ -54,7 +54,7 @@ definitions:
         doc: The ring has no key.
       -
         name: optional
-        doc: Links are authenticated if the neighbour requires it.
+        doc: Only release 1.4 reports this, for a key without the flag required.
       -
         name: required
         doc: All links are authenticated.
@@ -1010,7 +1010,7 @@ attribute-sets:
       -
         name: required
         type: flag
-        doc: Reject unauthenticated links.
+        doc: Reject unauthenticated links. Keys imply this, except in release 1.4.
   -
     name: status
     name-prefix: dmring-a-status-

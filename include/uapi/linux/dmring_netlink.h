@@ -54,7 +54,7 @@
  *               bytes as an event of this host; -EINVAL if it is missing or too long
  *   AUTH_SET    DMRING_A_AUTH { RING, KEYS, REQUIRED }: replaces the keys that authenticate links.
  *               No command returns them. Links that no longer qualify reconnect: unauthenticated
- *               ones with REQUIRED, and authenticated ones if a key was removed
+ *               ones if there is a key, and authenticated ones if a key was removed
  *   RESERVATION_SET DMRING_A_RESERVATION { RING, SOURCE, NAME, ENTRY { NAME, UID } }: atomically
  *               replaces the reservations of that source, or with NAME those of that name, by the
  *               entries. Members that serve a name that they may no longer offer are evicted
@@ -231,7 +231,7 @@ enum dmring_ring_state {
 /* Only DMRING_AUTH_REQUIRED keeps a process without the key from posing as a host. */
 enum dmring_auth_mode {
 	DMRING_AUTH_NONE,		/* no key */
-	DMRING_AUTH_OPTIONAL,		/* links are authenticated if the neighbour requires it */
+	DMRING_AUTH_OPTIONAL,		/* only release 1.4 reports this: a key without REQUIRED */
 	DMRING_AUTH_REQUIRED,		/* all links are authenticated */
 };
 
@@ -569,7 +569,7 @@ enum dmring_attr_auth {
 	DMRING_A_AUTH_RING,		/* string, ring name */
 	/* binary, one or two keys; absent for none. This host uses the first and accepts both. */
 	DMRING_A_AUTH_KEYS,
-	DMRING_A_AUTH_REQUIRED,		/* flag: reject unauthenticated links */
+	DMRING_A_AUTH_REQUIRED,		/* flag: KEYS imply it, except in release 1.4 */
 
 	__DMRING_A_AUTH_MAX
 };

@@ -62,7 +62,7 @@ void dmring_mesh_connected(struct dmring_mesh *m, struct dmring_handshake *h)
 	h->peer->state = DMRING_MESH_HANDSHAKE;
 	h->out_len = 0;
 	put_bytes(h, DMRING_WIRE_DIRECT, DMRING_WIRE_HDR);
-	if (!c->auth.keys || !(c->auth.required || h->peer->wants_auth)) {
+	if (!c->auth.keys) {
 		put_open(c, h);
 		return;
 	}

@@ -185,7 +185,7 @@ static int take_greeting(struct host *h, struct direct_link *l, u32 len, char *w
 
 	l->sent = 0;
 	l->up = ret > 0;
-	if (ret > 0 && h->core.auth.required && l->hs.auth.step != DMRING_AUTH_DONE)
+	if (ret > 0 && h->core.auth.keys && l->hs.auth.step != DMRING_AUTH_DONE)
 		sim_fail(h->w, "a direct link is not authenticated", h->no + 1, "");
 	if (ret > 0)
 		sim_trace(h->w, "host %u: direct link with host %u is up", h->no + 1,

@@ -12,9 +12,9 @@ static struct dmring_auth_seed seed;	/* of host 1's end */
 static u8 nonces;
 
 /* Each letter of @keys is a key. */
-static u32 set_keys(struct dmring_core *core, const char *keys, bool required)
+static u32 set_keys(struct dmring_core *core, const char *keys)
 {
-	struct dmring_auth_cfg auth = { .mac = links_mac, .required = required };
+	struct dmring_auth_cfg auth = { .mac = links_mac };
 
 	for (; *keys; keys++)
 		auth.key[auth.keys++][DMRING_KEY_SIZE - 1] = *keys;
@@ -25,8 +25,8 @@ static void boot_both(const char *keys1, const char *keys2)
 {
 	boot(&other, 1);
 	boot(&c, 2);
-	set_keys(&other, keys1, *keys1);
-	set_keys(&c, keys2, *keys2);
+	set_keys(&other, keys1);
+	set_keys(&c, keys2);
 }
 
 /* A new connection. Returns the frame that host 1 sends first. */
@@ -123,8 +123,7 @@ TEST(auth_hello_before_the_last_proof_is_rejected)
 	CHECK(!to_acceptor(other.out_auth.frame));
 	CHECK(to_acceptor(hello_of(&other)) == -EACCES);
 	CHECK(to_connector(hello_of(&c)) == -EACCES && other.out.state == DMRING_SESSION_WAIT);
-	set_keys(&c, "a", false);
-	CHECK(to_acceptor(hello_of(&other)) == -EACCES && c.in.state == DMRING_SESSION_IDLE);
+	CHECK(c.in.state == DMRING_SESSION_IDLE);
 }
 
 /* A stranger learns nothing, and cannot touch the link or its status. */
@@ -135,7 +134,7 @@ TEST(auth_a_stranger_does_not_affect_the_link)
 	CHECK(handshake() == -EACCES && !strstr(act.why, "view"));
 	CHECK(act.what == (DMRING_ACT_REFUSE | DMRING_ACT_CLOSE | DMRING_ACT_REFUSED));
 	CHECK(!c.in.refused && !c.in.why[0]);
-	set_keys(&other, "b", true);
+	set_keys(&other, "b");
 	CHECK(handshake() == -EKEYREJECTED && act.what == (DMRING_ACT_REFUSE | DMRING_ACT_CLOSE));
 }
 
@@ -207,21 +206,16 @@ TEST(auth_hello_must_come_from_the_authenticated_host)
 	CHECK(exchange_hellos() == -EACCES);
 }
 
-/* A host that does not require it yet starts without AUTH, as version 5 expects. */
-TEST(auth_an_optional_key_is_used_once_the_successor_requires_it)
+/* Release 1.4 may start with HELLO although it has a key. It sends AUTH after the rejection. */
+TEST(auth_a_host_is_admitted_when_it_returns_with_the_key)
 {
-	boot_both("", "a");
-	set_keys(&other, "a", false);
-	CHECK(handshake() == -EACCES);
-	dmring_core_put_refuse(&act, buf);
-	CHECK(to_connector(buf) == -EACCES && !(act.what & DMRING_ACT_REFUSED));
-	CHECK(!handshake() && c.in.authenticates);
-
 	boot_both("", "a");
 	CHECK(handshake() == -EACCES);
 	dmring_core_put_refuse(&act, buf);
 	CHECK(to_connector(buf) == -EACCES && act.what & DMRING_ACT_REFUSED);
-	CHECK(connect_with(true) == DMRING_ACT_HELLO);
+
+	set_keys(&other, "a");
+	CHECK(!handshake() && other.out.state == DMRING_SESSION_STREAM);
 }
 
 TEST(auth_auth_in_reply_to_hello_is_a_protocol_error)
@@ -231,21 +225,21 @@ TEST(auth_auth_in_reply_to_hello_is_a_protocol_error)
 	boot_both("a", "a");
 	connect_with(false);
 	memcpy(first, other.out_auth.frame, sizeof(first));
-	set_keys(&other, "a", false);
+	set_keys(&other, "");
 	CHECK(connect_with(false) == DMRING_ACT_HELLO && to_connector(first) == -EPROTO);
 }
 
 TEST(auth_a_change_of_keys_closes_the_links_that_no_longer_qualify)
 {
 	boot_both("", "");
-	CHECK(!set_keys(&c, "a", true) && !set_keys(&c, "a", false) && !handshake());
-	CHECK(!set_keys(&c, "b", false) && !set_keys(&other, "b", false));
-	CHECK(set_keys(&c, "b", true) == 1U << DMRING_IN);
-	CHECK(set_keys(&other, "b", true) == 1U << DMRING_OUT);
+	CHECK(!set_keys(&c, "a") && !set_keys(&c, "") && !handshake());
+	CHECK(!set_keys(&c, "") && !set_keys(&other, ""));
+	CHECK(set_keys(&c, "b") == 1U << DMRING_IN);
+	CHECK(set_keys(&other, "b") == 1U << DMRING_OUT);
 	CHECK(!handshake());
-	CHECK(!set_keys(&c, "bc", true) && !set_keys(&c, "cb", true) && !set_keys(&c, "cb", false));
-	CHECK(set_keys(&c, "c", true) == 1U << DMRING_IN);
-	CHECK(set_keys(&other, "", false) == 1U << DMRING_OUT);
+	CHECK(!set_keys(&c, "bc") && !set_keys(&c, "cb"));
+	CHECK(set_keys(&c, "c") == 1U << DMRING_IN);
+	CHECK(set_keys(&other, "") == 1U << DMRING_OUT);
 	CHECK(dmring_auth_mode(&c.auth) == DMRING_AUTH_REQUIRED);
 	CHECK(dmring_auth_mode(&other.auth) == DMRING_AUTH_NONE);
 }

@@ -133,7 +133,7 @@ static int carry(struct side *from, struct side *to)
 
 static void set_keys(struct side *s, const char *key)
 {
-	s->core->auth = (struct dmring_auth_cfg){ .mac = links_mac, .keys = 1, .required = true };
+	s->core->auth = (struct dmring_auth_cfg){ .mac = links_mac, .keys = 1 };
 	strcpy((char *)s->core->auth.key[0], key);
 }
 

@@ -389,14 +389,14 @@ static bool has_proved(const struct dmring_core *c, u32 node, const struct end *
 	return false;
 }
 
-/* A host that requires authentication has links only after a fresh proof by its neighbour. */
+/* A host with a key has links only after a fresh proof by its neighbour. */
 static void acted(struct links *l)
 {
 	const struct dmring_core *c = l->core;
 
-	if (c->auth.required && c->in.state >= DMRING_SESSION_HANDSHAKE)
+	if (c->auth.keys && c->in.state >= DMRING_SESSION_HANDSHAKE)
 		FUZZ_ASSERT(has_proved(c, dmring_core_pred(c), &l->in));
-	if (c->auth.required && c->out.state == DMRING_SESSION_STREAM)
+	if (c->auth.keys && c->out.state == DMRING_SESSION_STREAM)
 		FUZZ_ASSERT(has_proved(c, dmring_core_succ(c), &l->out));
 	pump(l);
 }
@@ -469,7 +469,7 @@ static void set_auth(struct host *h, const struct dmring_auth_cfg *auth)
 	links_act(&h->links, &h->links.out, &act[DMRING_OUT]);
 }
 
-/* Arguments: the set of hosts, the number of keys, the first key, and 1 if they are required */
+/* Arguments: the set of hosts, the number of keys, and the first key */
 static void op_keys(struct host *unused, struct fuzz_input *in)
 {
 	struct dmring_auth_cfg auth = { .mac = links_mac };
@@ -477,7 +477,6 @@ static void op_keys(struct host *unused, struct fuzz_input *in)
 
 	auth.keys = fuzz_byte(in) % 3;
 	first = fuzz_byte(in);
-	auth.required = fuzz_byte(in) % 2 && auth.keys;
 	for (u8 i = 0; i < auth.keys; i++)
 		memset(auth.key[i], (first + i) % KEYS, DMRING_KEY_SIZE);
 	for_each_host(h, set)

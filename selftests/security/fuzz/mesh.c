@@ -51,7 +51,7 @@ static void start(u8 options)
 	core.sizes.final = true;
 	core.gate = true;
 	core.auth = (struct dmring_auth_cfg){
-		.mac = links_mac, .keys = !!(options & 2), .required = options & 2,
+		.mac = links_mac, .keys = !!(options & 2),
 	};
 	x = (struct dmring_exchange){ .ops = &ops };
 	hs = (struct dmring_handshake){ .link = &hs };
@@ -80,7 +80,7 @@ static void greet(const u8 *buf)
 		ret = dmring_mesh_handshake(&mesh, &hs, now, buf, ret, why);
 	FUZZ_ASSERT(hs.out_len <= sizeof(hs.out));
 	FUZZ_ASSERT(ret <= 0 || (hs.peer->node == PEER && mesh.links == 1));
-	FUZZ_ASSERT(ret <= 0 || !core.auth.required || hs.auth.step == DMRING_AUTH_DONE);
+	FUZZ_ASSERT(ret <= 0 || !core.auth.keys || hs.auth.step == DMRING_AUTH_DONE);
 	if (ret < 0 && hs.peer)
 		dmring_mesh_down(&mesh, hs.peer, now, ret);
 	if (ret)
