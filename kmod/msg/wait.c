@@ -37,7 +37,7 @@ static void renew_marks(struct dmring_member *m, __poll_t mask)
 	if (!(mask & EPOLLIN))
 		dmring_member_mark(m, 0, DMRING_MARK_LOG);
 	if (!(mask & EPOLLPRI))
-		dmring_member_mark(m, 0, DMRING_MARK_OUT | DMRING_MARK_EVENT);
+		dmring_member_mark(m, 0, DMRING_MARK_OUT);
 }
 
 __poll_t dmring_poll(struct dmring_member *m)

@@ -342,7 +342,7 @@ TEST_F(reject, send_arguments)
 	struct rig_member m = {};
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
-	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = 8, .reserved = 1 };
+	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = 8, .flags = 1 };
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = m.at.max_msg + 1 };
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));

@@ -32,7 +32,7 @@
 #define WORDS		128	/* sampled of each area; the rest of a page is reserved */
 #define BITS		64
 #define TEXT		"the same"
-#define SLEEP_MARKS	(DMRING_MARK_LOG | DMRING_MARK_OUT | DMRING_MARK_EVENT)
+#define SLEEP_MARKS	(DMRING_MARK_LOG | DMRING_MARK_OUT)
 
 enum area { USER, KERNEL, GROUP, INDEX, LOG, OUTPUT, AREAS };
 

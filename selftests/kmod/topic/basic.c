@@ -91,7 +91,7 @@ TEST_F(topics, invalid_ioctls)
 	EXPECT_EQ(-ENAMETOOLONG, subscribe_raw(m, .len = DMRING_TOPIC_MAX + 1));
 	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = 0));
 	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = DMRING_TOPIC_MAX + 1));
-	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = 1, .reserved = 1));
+	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = 1, .flags = 1));
 	EXPECT_EQ(-EMSGSIZE, publish_raw(m, .topic_len = 1, .len = UINT32_MAX));
 }
 
