@@ -370,9 +370,9 @@ int kernel_bind(struct socket *sock, void *address, int len)
 	return syscall_result(bind(fd_of(sock), address, len));
 }
 
-int kernel_listen(struct socket *sock, int backlog)
+int kernel_listen(struct socket *sock, int listen_queue)
 {
-	return syscall_result(listen(fd_of(sock), backlog)) ?: watch(sock->sk, TCP_LISTEN);
+	return syscall_result(listen(fd_of(sock), listen_queue)) ?: watch(sock->sk, TCP_LISTEN);
 }
 
 int kernel_connect(struct socket *sock, void *address, int len, int flags)

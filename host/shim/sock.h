@@ -85,7 +85,7 @@ void sockets_set_cut(bool cut);
 int sock_create_kern(struct net *net, int family, int type, int protocol, struct socket **sock);
 void sock_release(struct socket *sock);
 int kernel_bind(struct socket *sock, void *address, int len);
-int kernel_listen(struct socket *sock, int backlog);
+int kernel_listen(struct socket *sock, int listen_queue);
 int kernel_accept(struct socket *listener, struct socket **sock, int flags);
 int kernel_connect(struct socket *sock, void *address, int len, int flags);
 int kernel_getsockname(struct socket *sock, struct sockaddr *address);

@@ -15,7 +15,7 @@
 #include "core-internal.h"
 
 #define SHARED_MAX	9
-#define BACKLOG_MAX	(32U << 10)	/* of a base ring; more could delay an answer */
+#define SEND_QUEUE_MAX	(32U << 10)	/* of a base ring; more could delay an answer */
 
 static bool is_running(const struct dmring_core *c)
 {
@@ -28,7 +28,7 @@ static bool is_running(const struct dmring_core *c)
 
 u32 dmring_core_relays_to(const struct dmring_core *c, enum dmring_dir dir)
 {
-	if (!is_running(c) || (dir == DMRING_OUT && dmring_core_fullest(c) > BACKLOG_MAX))
+	if (!is_running(c) || (dir == DMRING_OUT && dmring_core_fullest(c) > SEND_QUEUE_MAX))
 		return 0;
 
 	return dmring_neighbour(c, dir);

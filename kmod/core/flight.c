@@ -5,7 +5,7 @@
 #define LIMIT_MIN	(128U << 10)
 #define DRAINED_MIN	(32U << 10)
 #define GROWTH_MAX	4U		/* factor for one probe */
-#define MARKS_PER_LOAD	(DMRING_FLIGHT_MARKS / 2)
+#define POSITIONS_PER_LOAD	(DMRING_FLIGHT_POSITIONS / 2)
 
 /* A fast stream is limited by CPUs, which work in batches. So it may queue for longer. */
 #define SLACK_MIN_MS	5U
@@ -40,41 +40,41 @@ void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
  * Admitting messages
  */
 
-static struct dmring_flight_mark *mark_at(struct dmring_flight *f, u32 at)
+static struct dmring_flight_pos *pos_at(struct dmring_flight *f, u32 at)
 {
-	return &f->mark[at % DMRING_FLIGHT_MARKS];
+	return &f->pos[at % DMRING_FLIGHT_POSITIONS];
 }
 
 /*
- * The marks must be spread over all data in flight. Otherwise most of it would seem to become
+ * The positions must be spread over all data in flight. Otherwise most of it would seem to become
  * stable at once, and the links would idle between bursts.
  */
-static bool keeps_last_mark(struct dmring_flight *f, u32 load)
+static bool keeps_last_pos(struct dmring_flight *f, u32 load)
 {
-	u32 count = f->mark_tail - f->mark_head;
-	u64 step = mark_at(f, f->mark_tail - 1)->cost - mark_at(f, f->mark_tail - 2)->cost;
+	u32 count = f->pos_tail - f->pos_head;
+	u64 step = pos_at(f, f->pos_tail - 1)->cost - pos_at(f, f->pos_tail - 2)->cost;
 
-	return count < 2 || (count < DMRING_FLIGHT_MARKS && step >= load / MARKS_PER_LOAD);
+	return count < 2 || (count < DMRING_FLIGHT_POSITIONS && step >= load / POSITIONS_PER_LOAD);
 }
 
-static void add_mark(struct dmring_flight *f, u64 seq, u64 cost)
+static void add_pos(struct dmring_flight *f, u64 seq, u64 cost)
 {
-	if (keeps_last_mark(f, cost - f->stable_cost))
-		f->mark_tail++;
+	if (keeps_last_pos(f, cost - f->stable_cost))
+		f->pos_tail++;
 
-	*mark_at(f, f->mark_tail - 1) = (struct dmring_flight_mark){ seq, cost };
+	*pos_at(f, f->pos_tail - 1) = (struct dmring_flight_pos){ seq, cost };
 }
 
 static u32 measure_load(struct dmring_flight *f, const struct dmring_origin *own)
 {
 	u64 stable = own->stable_seq == own->have_seq ? own->have_cost : own->freed_cost;
 
-	while (f->mark_head != f->mark_tail && mark_at(f, f->mark_head)->seq <= own->stable_seq) {
-		stable = max(stable, mark_at(f, f->mark_head)->cost);
-		f->mark_head++;
+	while (f->pos_head != f->pos_tail && pos_at(f, f->pos_head)->seq <= own->stable_seq) {
+		stable = max(stable, pos_at(f, f->pos_head)->cost);
+		f->pos_head++;
 	}
 
-	/* A mark is too high if a smaller message has taken the place of the admitted one. */
+	/* A position is too high if a smaller message has taken the place of the admitted one. */
 	stable = min(stable, own->have_cost);
 	if (stable > f->stable_cost) {
 		f->stable_cost = stable;
@@ -104,7 +104,7 @@ enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f
 	if (measure_load(f, own) >= f->outage_limit)
 		return DMRING_FLIGHT_WAIT;
 
-	add_mark(f, own->have_seq + 1, own->have_cost + cost);
+	add_pos(f, own->have_seq + 1, own->have_cost + cost);
 	f->free_until = own->have_cost + cost + LIMIT_MIN / 8;
 	return DMRING_FLIGHT_SEND;
 }
@@ -135,7 +135,7 @@ enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
 	if (!f->probe.seq && load + cost >= full)
 		f->probe = (struct dmring_flight_probe){ own->have_seq + 1, now, load + cost };
 
-	add_mark(f, own->have_seq + 1, own->have_cost + cost);
+	add_pos(f, own->have_seq + 1, own->have_cost + cost);
 	f->free_until = min(own->have_cost + cost + full / 8, f->stable_cost + limit - 1);
 	return load + cost < full / 2 ? DMRING_FLIGHT_SEND : DMRING_FLIGHT_SEND_AND_ASK;
 }

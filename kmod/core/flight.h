@@ -18,10 +18,10 @@
 
 #include "retain.h"
 
-#define DMRING_FLIGHT_MARKS	32U
+#define DMRING_FLIGHT_POSITIONS	32U
 
-/* A place in this host's stream: a sequence number, and the total cost up to it */
-struct dmring_flight_mark {
+/* A position in this host's stream: a sequence number, and the total cost up to it */
+struct dmring_flight_pos {
 	u64 seq;
 	u64 cost;
 };
@@ -57,8 +57,8 @@ struct dmring_flight_excess {
  * @free_until: up to this total cost, messages need no call of dmring_flight_admit()
  * @limit: a message waits while so much is in flight
  * @outage_limit: replaces @limit while a link is down. It outlasts the view
- * @stable_cost: total cost of the stable messages, as far as @mark shows
- * @mark: a queue of places that are not stable yet, from @mark_head to @mark_tail
+ * @stable_cost: total cost of the stable messages, as far as @pos shows
+ * @pos: a queue of positions that are not stable yet, from @pos_head to @pos_tail
  * @base: the shortest round trip in this period, and in the one before; 0 for none
  * @period: the current period
  * @probes: how many have returned in it
@@ -69,9 +69,9 @@ struct dmring_flight {
 	u32 limit;
 	u32 outage_limit;
 	u64 stable_cost;
-	struct dmring_flight_mark mark[DMRING_FLIGHT_MARKS];
-	u32 mark_head;
-	u32 mark_tail;
+	struct dmring_flight_pos pos[DMRING_FLIGHT_POSITIONS];
+	u32 pos_head;
+	u32 pos_tail;
 
 	struct dmring_flight_probe probe;
 	struct dmring_flight_excess excess;

@@ -40,7 +40,7 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	INIT_LIST_HEAD(&ring->users);
 	INIT_LIST_HEAD(&ring->role.candidates);
 	INIT_LIST_HEAD(&ring->members.reading);
-	spin_lock_init(&ring->links.loan_lock);
+	spin_lock_init(&ring->links.shortcut_lock);
 	INIT_LIST_HEAD(&ring->members.polling);
 	INIT_LIST_HEAD(&ring->pump.stalled);
 	INIT_LIST_HEAD(&ring->pump.throttled);

@@ -103,7 +103,7 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch 
 
 /*
  * deliver.c: records from the predecessor, and view events. Only the ring's thread calls these, or
- * whoever has borrowed its links, or receives express copies.
+ * a user of the shortcut, or receives express copies.
  */
 
 /* Count a record that is not delivered, such as a duplicate. Takes ring->lock. */

@@ -85,8 +85,8 @@ bool dmring_flow_poll(struct dmring_ring *ring, u64 now);
 bool dmring_flow_apply_policy(struct dmring_ring *ring);
 
 /*
- * Ask the slowest reader to ring when it has read a quarter of its backlog. Returns true if it has
- * read that much already.
+ * Ask the slowest reader to ring when it has read a quarter of what is unread. Returns true if it
+ * has read that much already.
  */
 bool dmring_flow_request_kick(struct dmring_ring *ring);
 

@@ -55,7 +55,7 @@ bool dmring_reader_has_progressed(struct dmring_member *m)
 	       min(dmring_out_head(m), m->reader.out_end) > m->reader.out_head;
 }
 
-/* @is_fresh: the last sample was taken before the member's present backlog. */
+/* @is_fresh: the last sample was taken before the member's present unread records. */
 void dmring_reader_sample(struct dmring_member *m, bool is_fresh)
 {
 	u64 progress = progress_of(m);

@@ -248,7 +248,7 @@ static bool take_leaving_or_active(struct dmring_ring *ring, struct dmring_pump_
  * Deliver the records that an ORDER or ACK frame has released. Returns true if there may be more.
  * Delivery may free log space, which other hosts are waiting to hear about.
  */
-static bool index_backlog(struct dmring_ring *ring, struct dmring_pump_batch *batch)
+static bool index_released(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	u64 before = ring->log.next, first = dmring_core_first(&ring->core);
 	u64 delivered = ring->core.retain.order.delivered;
@@ -301,7 +301,7 @@ static bool take_and_charge(struct dmring_ring *ring, struct dmring_pump_batch *
 
 static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	bool more = index_backlog(ring, batch);
+	bool more = index_released(ring, batch);
 	bool next = true;
 
 	ring->pump.is_running = true;

@@ -128,7 +128,7 @@ static void skip_idle(struct dmring_member *m, u64 floor)
 
 /*
  * Skip the readers that pin the oldest record, where the policy allows it, by a quarter of their
- * backlog. With a smaller step, this would run again for each message.
+ * unread records. With a smaller step, this would run again for each message.
  *
  * All members that never read are skipped too, or this would run once for each of them. They move
  * further in a ring with more members, so that walking the list costs little for each record.
@@ -154,7 +154,7 @@ void dmring_skip_readers(struct dmring_ring *ring)
 	}
 }
 
-/* Skip the subscribers that pin the oldest record by a quarter of their backlog. */
+/* Skip the subscribers that pin the oldest record by a quarter of their unread records. */
 static void skip_subscribers(struct dmring_ring *ring)
 {
 	struct dmring_topics *t = ring->topics;

@@ -82,7 +82,7 @@ static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *li
 }
 
 /*
- * Receive and send on a link that the thread has marked busy. Returns 0 and clears that mark, or
+ * Receive and send on a link that the thread has marked busy. Returns 0 and clears that flag, or
  * returns an error and leaves the link busy, for the caller to close.
  */
 static int transfer(struct dmring_direct_link *link)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Round trip, retransmissions and backlog of the two links. The task that asks reads them from TCP
- * itself. So the figures are current, and the ring's thread is not woken for them.
+ * Round trip, retransmissions and send queue of the two links. The task that asks reads them from
+ * TCP itself. So the figures are current, and the ring's thread is not woken for them.
  *
  * Locking: meter->lock. The thread takes it only when a link connects or closes.
  */
@@ -97,7 +97,7 @@ void dmring_meter_stop(struct dmring_meter *meter, enum dmring_dir dir)
 }
 
 /* While the socket has room, the records in the log wait for the thread, and not for the link. */
-static u64 backlog(struct dmring_neighbours *nb)
+static u64 send_queue(struct dmring_neighbours *nb)
 {
 	u64 bytes = READ_ONCE(nb->meter.overflow);
 
@@ -124,7 +124,7 @@ static void read_peer(struct dmring_neighbours *nb, const struct dmring_meter_to
 	if (meter->link[DMRING_OUT].total == total) {
 		sample(meter, DMRING_OUT);
 		stats->rtt_us = meter->link[DMRING_OUT].rtt_us;
-		stats->backlog = backlog(nb);
+		stats->send_queue = send_queue(nb);
 	}
 
 	stats->retransmits = total->retransmits;

@@ -96,7 +96,7 @@ struct dmring_neighbours {
 	struct dmring_beat_relay relay;
 	struct dmring_meter meter;
 
-	/* private to the thread, or to whoever has borrowed the links; see shortcut.c */
+	/* private to the thread, or to a user of the shortcut; see shortcut.c */
 	u64 now;			/* the last clock reading in this pass (ns) */
 	u32 rnd;			/* a random number for this pass */
 	struct dmring_device device;	/* the device of the listener and its links, if any */
@@ -122,9 +122,9 @@ struct dmring_neighbours {
 	bool in_body;			/* the payload of @rx has not fully arrived */
 	bool acks_only;			/* only ACKs were received in this pass */
 	u32 moved;			/* bytes received and sent since the thread last slept */
-	struct task_struct *thread;	/* the lender of the links */
-	u64 wakes_at;			/* ns; while the links are lent, the thread's timer */
-	bool has_act;			/* a borrower has left @act for the thread to perform */
+	struct task_struct *thread;	/* the ring's thread */
+	u64 wakes_at;			/* ns; while the shortcut is open, the thread's timer */
+	bool has_act;			/* the shortcut has left @act for the thread */
 	struct dmring_act act;		/* scratch */
 	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* scratch */
 	struct dmring_frame frame;	/* header from the predecessor, while @in_known */
@@ -313,7 +313,7 @@ bool dmring_neighbours_send(struct dmring_neighbours *nb);
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
 /*
  * Under ring->lock: the second fills the empty output for the successor, unless the first has said
- * that it can wait. A borrower calls these too.
+ * that it can wait. The shortcut calls these too.
  */
 bool dmring_neighbours_defers(struct dmring_neighbours *nb);
 void dmring_neighbours_gather(struct dmring_neighbours *nb);
@@ -325,8 +325,8 @@ void dmring_neighbours_gather(struct dmring_neighbours *nb);
 /* Set the callbacks. Call this before dmring_neighbours_init(). */
 void dmring_shortcut_init(struct dmring_neighbours *nb, struct dmring_ring *ring);
 /* The thread calls the first before it sleeps until @until (ns), and the second afterwards. */
-void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until);
-void dmring_shortcut_reclaim(struct dmring_neighbours *nb);
+void dmring_shortcut_open(struct dmring_neighbours *nb, u64 until);
+void dmring_shortcut_close(struct dmring_neighbours *nb);
 
 /*
  * direct_links.c: opening, serving and closing direct links

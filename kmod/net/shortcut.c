@@ -4,12 +4,12 @@
  * transmits it in its own system call, and each further host delivers and forwards it in the
  * socket's callback. Express copies travel in the same way.
  *
- * While the thread sleeps on a healthy ring, its links are on loan. A borrower has the thread's
- * role in core.h. It handles only short input and output, and only messages, acks and the order.
- * When it meets anything else, or would have to wait, it ends the loan and wakes the thread. The
+ * While the thread sleeps on a healthy ring, the shortcut is open. Its user has the thread's role
+ * in core.h. It handles only short input and output, and only messages, acks and the order. When it
+ * meets anything else, or would have to wait, it closes the shortcut and wakes the thread. The
  * thread continues at the same byte.
  *
- * Locking: a borrower holds links.loan_lock with bottom halves disabled, so the thread never waits
+ * Locking: a user holds links.shortcut_lock with bottom halves disabled, so the thread never waits
  * long for it. It only tries that lock, ring->lock and the lock of the outgoing socket, because it
  * may have interrupted their holders. In a callback it also has the lock of the incoming socket.
  */
@@ -28,14 +28,14 @@
 			 BIT(DMRING_FRAME_ORDER) | BIT(DMRING_FRAME_RECEIPT))
 
 /*
- * The loan
+ * Opening and closing
  */
 
 /*
  * Without CONFIG_SMP, spin_trylock() would succeed even if the interrupted task had the lock. In a
  * user namespace, the work of the links must count against the thread's CPU budget.
  */
-static bool may_lend(const struct dmring_neighbours *nb)
+static bool may_open(const struct dmring_neighbours *nb)
 {
 	const struct dmring_ring *ring = nb->ring;
 
@@ -44,26 +44,26 @@ static bool may_lend(const struct dmring_neighbours *nb)
 	       !dmring_conn_sending(nb->out) && !nb->in_known && !nb->in_body;
 }
 
-void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until)
+void dmring_shortcut_open(struct dmring_neighbours *nb, u64 until)
 {
 	struct dmring_links *links = &nb->ring->links;
 
 	nb->wakes_at = until;
 	nb->thread = current;
-	if (nb->moved >= SHORTCUT_BYTES || !may_lend(nb))
+	if (nb->moved >= SHORTCUT_BYTES || !may_open(nb))
 		return;
-	spin_lock_bh(&links->loan_lock);
-	WRITE_ONCE(links->lent, nb);
-	spin_unlock_bh(&links->loan_lock);
+	spin_lock_bh(&links->shortcut_lock);
+	WRITE_ONCE(links->shortcut, nb);
+	spin_unlock_bh(&links->shortcut_lock);
 }
 
-void dmring_shortcut_reclaim(struct dmring_neighbours *nb)
+void dmring_shortcut_close(struct dmring_neighbours *nb)
 {
 	struct dmring_links *links = &nb->ring->links;
 
-	spin_lock_bh(&links->loan_lock);
-	WRITE_ONCE(links->lent, NULL);
-	spin_unlock_bh(&links->loan_lock);
+	spin_lock_bh(&links->shortcut_lock);
+	WRITE_ONCE(links->shortcut, NULL);
+	spin_unlock_bh(&links->shortcut_lock);
 	nb->moved = 0;
 	if (nb->has_act)
 		dmring_neighbours_act(nb, DMRING_IN, ktime_get_ns());
@@ -145,7 +145,7 @@ static bool take_input(struct dmring_neighbours *nb)
 }
 
 /*
- * Borrowing
+ * Using the shortcut
  */
 
 /* Send the express copies, and gather all pending output. Returns false if that is too much. */
@@ -178,7 +178,7 @@ static bool exchange(struct dmring_neighbours *nb, const struct sock *input,
 	bool is_done, is_last_hop;
 	u64 received, sent;
 
-	lockdep_assert_held(&ring->links.loan_lock);
+	lockdep_assert_held(&ring->links.shortcut_lock);
 	if (!spin_trylock(&ring->lock))
 		return false;
 
@@ -204,27 +204,28 @@ static bool exchange(struct dmring_neighbours *nb, const struct sock *input,
 }
 
 /*
- * Run exchange() if the links are on loan, and end the loan if it fails. Nothing may be exchanged
+ * Run exchange() if the shortcut is open, and close it if that fails. Nothing may be exchanged
  * once the thread is frozen for hibernation, because the memory image would not know of it.
  */
-static bool borrow(struct dmring_links *links, const struct sock *input, const struct sock *locked)
+static bool try_shortcut(struct dmring_links *links, const struct sock *input,
+			 const struct sock *locked)
 {
 	bool is_done;
 
-	if (!READ_ONCE(links->lent) || !spin_trylock_bh(&links->loan_lock))
+	if (!READ_ONCE(links->shortcut) || !spin_trylock_bh(&links->shortcut_lock))
 		return false;
-	is_done = links->lent && !freezing(links->lent->thread) &&
-		  exchange(links->lent, input, locked);
+	is_done = links->shortcut && !freezing(links->shortcut->thread) &&
+		  exchange(links->shortcut, input, locked);
 	if (!is_done)
-		WRITE_ONCE(links->lent, NULL);
-	spin_unlock_bh(&links->loan_lock);
+		WRITE_ONCE(links->shortcut, NULL);
+	spin_unlock_bh(&links->shortcut_lock);
 	return is_done;
 }
 
 /* Send in a member's task, or in a direct link's callback. Returns false if the thread has to. */
 static bool shortcut_send(struct dmring_ring *ring, const struct sock *locked)
 {
-	return borrow(&ring->links, NULL, locked);
+	return try_shortcut(&ring->links, NULL, locked);
 }
 
 /* The callback of all sockets of the ring. Only the predecessor's can do without the thread. */
@@ -235,7 +236,7 @@ static void shortcut_receive(struct dmring_waker *waker, struct sock *sk)
 	struct mem_cgroup *memcg = set_active_memcg(ring->memcg);
 
 	/* Waking needs a barrier that pairs with dmring_arm(). dmring_ring_unlock() has it. */
-	if (borrow(&ring->links, sk, NULL))
+	if (try_shortcut(&ring->links, sk, NULL))
 		dmring_wake(ring, DMRING_SENDER_WAKES);
 	else
 		dmring_ring_kick(ring, DMRING_WORK_LINK);

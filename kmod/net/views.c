@@ -210,7 +210,7 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
  * A view can be installed only after the previous view's event is delivered. That delivery ends the
  * calls to the hosts that left, and could not tell those calls from the ones of a later view.
  */
-static int check_backlog(const struct dmring_ring *ring, char *why)
+static int check_delivered(const struct dmring_ring *ring, char *why)
 {
 	if (!ring->rpc || !ring->rpc->exchange.view_due)
 		return 0;
@@ -249,7 +249,7 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 	dmring_ring_lock(ring);
 	err = dmring_core_check_install(&ring->core, req->number, req->attempt, why);
 	if (!err)
-		err = check_backlog(ring, why);
+		err = check_delivered(ring, why);
 	if (!err) {
 		len = build_view_event(&ring->core, event);
 		err = reclaim_space(nb, len, why);

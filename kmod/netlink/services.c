@@ -26,7 +26,7 @@ struct service_snapshot {
 	u32 busy;
 	bool is_listed;			/* false: omit it from the dump */
 	bool has_counts;
-	u32 backlog;
+	u32 queued;
 	struct dmring_call_counts counts;
 };
 
@@ -38,7 +38,7 @@ static void copy_here(struct dmring_ring *ring, const char *name,
 	snap->node = ring->cfg.node;
 	snap->members = service ? service->members : 0;
 	snap->busy = service ? dmring_rpc_busy(service) : 0;
-	snap->backlog = dmring_queue_count(ring, name);
+	snap->queued = dmring_queue_count(ring, name);
 }
 
 static bool copy_local(struct dmring_ring *ring, u64 *at, bool with_stats,
@@ -151,7 +151,7 @@ static int put_calls(struct sk_buff *skb, const struct service_snapshot *snap)
 	    put_count(skb, DMRING_A_CALLS_ONE_WAY, c->one_way) ||
 	    put_count(skb, DMRING_A_CALLS_DROPPED, c->dropped) ||
 	    put_count(skb, DMRING_A_CALLS_PENDING, c->pending) ||
-	    put_count(skb, DMRING_A_CALLS_BACKLOG, snap->backlog) ||
+	    put_count(skb, DMRING_A_CALLS_BACKLOG, snap->queued) ||
 	    put_count(skb, DMRING_A_CALLS_RECENT_CALLS, c->recent_calls[0] + c->recent_calls[1]) ||
 	    put_count(skb, DMRING_A_CALLS_RECENT_FAILURES,
 		      c->recent_failures[0] + c->recent_failures[1]))

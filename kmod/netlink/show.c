@@ -474,7 +474,8 @@ static int put_link_stats(const struct dmring_show *s, const struct peer_snapsho
 	if (s->admin &&
 	    nla_put_u64_64bit(s->skb, DMRING_A_PEER_CARRIED, stats->carried, DMRING_A_PEER_PAD))
 		return -EMSGSIZE;
-	return nla_put_u64_64bit(s->skb, DMRING_A_PEER_BACKLOG, stats->backlog, DMRING_A_PEER_PAD);
+	return nla_put_u64_64bit(s->skb, DMRING_A_PEER_BACKLOG, stats->send_queue,
+				 DMRING_A_PEER_PAD);
 }
 
 static int put_peer(const struct dmring_show *s, const struct dmring_ring *ring,
@@ -524,7 +525,7 @@ int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64
 #define SERVICE_BYTES	(DMRING_MEMBER_REPLY_MAX - SZ_1K)
 
 struct member_snapshot {
-	u64 backlog;
+	u64 unread;
 	u64 sent;
 	u64 dropped;
 	u64 gaps;
@@ -556,11 +557,11 @@ static void copy_reader(struct dmring_member *m, struct member_snapshot *snap)
 	snap->is_lossy = dmring_lag_is_lossy(m);
 
 	snap->buffered = READ_ONCE(m->slot.user->backlog);
-	snap->backlog = snap->buffered;
+	snap->unread = snap->buffered;
 	if (dmring_member_reads(m))
-		snap->backlog += m->ring->log.published - dmring_member_cursor(m);
+		snap->unread += m->ring->log.published - dmring_member_cursor(m);
 	if (m->subscriber)
-		snap->backlog += dmring_topics_backlog(m->subscriber);
+		snap->unread += dmring_topics_unread(m->subscriber);
 }
 
 static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m,
@@ -637,12 +638,12 @@ static int put_calls(const struct dmring_show *s, const struct member_snapshot *
 
 /*
  * Only administrators see these counters, because they could reveal who sent a message. That holds
- * even for the backlog: a sender with DMRING_ATTACH_NO_ECHO is the one member whose backlog its
- * message does not raise.
+ * even for the unread records: a sender with DMRING_ATTACH_NO_ECHO is the one member whose count
+ * its message does not raise.
  */
 static int put_counters(struct sk_buff *skb, const struct member_snapshot *snap)
 {
-	return nla_put_u64_64bit(skb, DMRING_A_MEMBER_BACKLOG, snap->backlog,
+	return nla_put_u64_64bit(skb, DMRING_A_MEMBER_BACKLOG, snap->unread,
 				 DMRING_A_MEMBER_PAD) ||
 	       nla_put_u32(skb, DMRING_A_MEMBER_BUFFERED, snap->buffered) ||
 	       nla_put_u32(skb, DMRING_A_MEMBER_LAG_MS, snap->lag_ms) ||

@@ -270,7 +270,7 @@ static int put_change(const struct dmring_show *s, const struct dmring_core *c)
  * Report whether members still have messages in their input spaces, because the view's counters do
  * not include those. Some wait for log space (BLOCKED), and some members have left (DEPARTED).
  */
-static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ring)
+static int put_pending_input(const struct dmring_show *s, const struct dmring_ring *ring)
 {
 	const struct dmring_members *members = &ring->members;
 	bool departed = !list_empty(&members->leaving) || !list_empty(&members->lingering);
@@ -293,7 +293,7 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 	if (!err) {
 		dmring_ring_lock(ring);
 		err = put_view(s, &ring->core) ?: put_change(s, &ring->core) ?:
-		      put_backlog(s, ring);
+		      put_pending_input(s, ring);
 		dmring_ring_unlock(ring);
 	}
 	return dmring_show_end(s, &m, err);

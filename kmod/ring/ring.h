@@ -10,7 +10,7 @@
  *   member->map.lock	excludes page faults while the mappings are revoked
  *   ring->grow_lock	the parts of a ring that are allocated at first use
  *   topics->lock	subscriptions
- *   links.loan_lock	a spinlock that disables bottom halves; see net/shortcut.c
+ *   links.shortcut_lock	a spinlock that disables bottom halves; see net/shortcut.c
  *   ring->lock		a spinlock: members, log, retention and pump
  * util/report.c, util/account.c, socket/device.c, net/meter.c, net/shared_beats.c and
  * net/shared_listener.c have locks of their own, and document how those nest.

@@ -67,7 +67,7 @@ struct dmring_link_stats {
 	u32 rtt_us;			/* 0 without a connection */
 	u64 retransmits;
 	u64 carried;
-	u64 backlog;
+	u64 send_queue;
 };
 
 /* ring->links: the connections to other hosts */
@@ -84,8 +84,8 @@ struct dmring_links {
 	u32 quorum_changes;		/* copy of core.lease.changes */
 
 	/* While the thread sleeps, others may use its links; see net/shortcut.c. */
-	spinlock_t loan_lock;
-	struct dmring_neighbours *lent;	/* NULL while they may not; written under @loan_lock */
+	spinlock_t shortcut_lock;
+	struct dmring_neighbours *shortcut;	/* NULL while closed; written under that lock */
 	/*
 	 * Sends, or returns false if the thread has to. @locked is the direct link's socket in
 	 * whose callback this runs, or NULL. Takes ring->lock. Invariant.

@@ -81,7 +81,7 @@ bool dmring_delivery_has_fragments(const struct dmring_offer *offer,
 }
 
 /*
- * @since: claims count from this pass on. @marks: ask servers to ring, and claim them. @probes: the
+ * @since: claims count from this pass on. @asks: ask servers to ring, and claim them. @probes: the
  * number of servers that were passed over
  */
 struct search {
@@ -90,7 +90,7 @@ struct search {
 	u64 since;
 	u32 need;
 	u32 probes;
-	bool marks;
+	bool asks;
 };
 
 static noinline bool has_space_if_shortened(const struct search *s,
@@ -200,7 +200,8 @@ static void claim(const struct dmring_delivery *d, struct dmring_member *m, enum
 }
 
 /* Like judge_and_ask(), and note what the request would wait for. */
-static noinline enum verdict mark(const struct search *s, const struct dmring_offer *offer)
+static noinline enum verdict judge_and_claim(const struct search *s,
+					     const struct dmring_offer *offer)
 {
 	enum verdict verdict = judge_and_ask(s, offer);
 
@@ -242,7 +243,7 @@ static __always_inline bool consider(struct search *s, struct dmring_offer *offe
 		return false;
 	}
 	s->best->err = EAGAIN;
-	if ((s->marks ? mark(s, offer) : judge(s, offer)) != FREE) {
+	if ((s->asks ? judge_and_claim(s, offer) : judge(s, offer)) != FREE) {
 		rank = rank < DMRING_RANK_FULL ? DMRING_RANK_FULL : DMRING_RANK_NONE;
 		offer = NULL;
 	}
@@ -290,8 +291,8 @@ void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *ser
 		s.since = U64_MAX;
 
 	search(&s, service);
-	s.marks = !pick->offer && pick->err == EAGAIN;
-	if (s.marks)
+	s.asks = !pick->offer && pick->err == EAGAIN;
+	if (s.asks)
 		search(&s, service);
 	ring->pump.cost += s.probes * OFFER_COST;
 }
@@ -330,7 +331,7 @@ void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_d
 	if (!(d->flags & DMRING_REQUEST_SELF) || !(d->flags & DMRING_REQUEST_ONE_WAY) || !d->sender)
 		return;
 
-	/* The sender's receipt follows the request into the same output space. */
+	/* The sender's handover follows the request into the same output space. */
 	if (d->flags & DMRING_REQUEST_RECEIPT && !d->in_pass) {
 		pick->err = dmring_delivery_probe(ring, d) ?: EAGAIN;
 		pick->is_busy = true;

@@ -109,7 +109,7 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	}
 
 	if (one_way)
-		dmring_receipts_refused(m, req, error);
+		dmring_handover_refused(m, req, error);
 	else
 		dmring_stats_refused(m, req->flags, error);
 	ring->rpc->exchange.begun++;
@@ -285,7 +285,7 @@ int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_delivery d = delivery_of(m, o, &ident);
 	struct dmring_stored *s;
 
-	if (!dmring_receipts_fit(ring, m, &o->req))
+	if (!dmring_handover_fit(ring, m, &o->req))
 		return DMRING_TAKEN_LATER;
 
 	s = lane_has_room(ring, m, &d, o->mode) ? dmring_stored_new(ring, m, &d, big) : NULL;
@@ -293,7 +293,7 @@ int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
 		return no_room(ring, m, o);
 
 	if (d.flags & DMRING_REQUEST_ONE_WAY)
-		dmring_receipts_taken(m, &o->req);
+		dmring_handover_taken(m, &o->req);
 	if (!dmring_queue_add(ring, s)) {
 		dmring_exchange_return(&ring->rpc->exchange, s->call);
 		return DMRING_TAKEN;
@@ -365,7 +365,7 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 		return no_server(ring, m, o, &pick);
 
 	if (d->flags & DMRING_REQUEST_ONE_WAY) {
-		dmring_receipts_taken(m, &o->req);
+		dmring_handover_taken(m, &o->req);
 	} else {
 		if (service_has_share(ring, service, NULL))
 			c = new_call(ring, m, &o->req);
@@ -412,7 +412,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 	if (dmring_delivery_each(ring, service, d))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 
-	dmring_receipts_taken(m, &o->req);
+	dmring_handover_taken(m, &o->req);
 	return DMRING_TAKEN;
 }
 
@@ -526,7 +526,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 		return o->mode ? no_room(ring, m, o) : request_later(m, until);
 
 	if (unlikely(o->req.flags & DMRING_REQUEST_RECEIPT)) {
-		if (!dmring_receipts_fit(ring, m, &o->req))
+		if (!dmring_handover_fit(ring, m, &o->req))
 			return DMRING_TAKEN_LATER;
 		o->req.deadline = 0;
 	}
@@ -590,11 +590,11 @@ int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 	bool queues = o->mode & DMRING_REQUEST_QUEUE;
 	struct dmring_call *c;
 
-	if (one_way && !dmring_receipts_fit(ring, m, &o->req))
+	if (one_way && !dmring_handover_fit(ring, m, &o->req))
 		return DMRING_TAKEN_LATER;
 
 	if (!o->p.dest) {
-		dmring_receipts_taken(m, &o->req);
+		dmring_handover_taken(m, &o->req);
 		use_payload(ring, m, o, NULL);
 		return DMRING_TAKEN_OUT;
 	}
@@ -604,7 +604,7 @@ int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 	if (!c)
 		return no_room(ring, m, o);
 	if (one_way)
-		dmring_receipts_taken(m, &o->req);
+		dmring_handover_taken(m, &o->req);
 
 	if (o->peer && m->attached) {
 		c->in_channel = true;

@@ -266,19 +266,19 @@ static inline u64 dmring_call_random(struct dmring_ring *ring)
 }
 
 /*
- * receipts.c: what the sender and the operator learn about one-way requests
+ * handover.c: what the sender and the operator learn about one-way requests
  */
 
-/* Does the receipt for @req fit? If not, the pump returns to @m when it has read. */
-bool dmring_receipts_fit(struct dmring_ring *ring, struct dmring_member *m,
+/* Does the handover for @req fit? If not, the pump returns to @m when it has read. */
+bool dmring_handover_fit(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req);
-/* The one-way request @req of @m is delivered, sent or queued. Its receipt fits. */
-void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_request *req);
+/* The one-way request @req of @m is delivered, sent or queued. Its handover fits. */
+void dmring_handover_taken(struct dmring_member *m, const struct dmring_in_request *req);
 /* @req has failed in the input of @m, which has been told. */
-void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_request *req,
+void dmring_handover_refused(struct dmring_member *m, const struct dmring_in_request *req,
 			     u32 error);
 /* Count and log a dropped request with these @flags. @name: its service, or NULL if unknown */
-void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
+void dmring_handover_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
 
 /*
  * replies.c: replies, and errors that end a request, for local clients

@@ -26,7 +26,7 @@ static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
 	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
 				  dmring_call_random(ring));
 	if (!c) {
-		dmring_receipts_dropped(ring, s->name, s->flags, EAGAIN);
+		dmring_handover_dropped(ring, s->name, s->flags, EAGAIN);
 		dmring_stored_free(ring, s);
 		return;
 	}

@@ -211,7 +211,7 @@ static void push(void *ring, struct dmring_call *c)
 
 static void requeue(void *ring, struct dmring_call *c)
 {
-	/* A backlog survives any number of deploys. Each return takes 100 ms, so it cannot spin. */
+	/* A queue survives any number of deploys. Each return takes 100 ms, so it cannot spin. */
 	if (c->stored->outlasts)
 		c->moves = 1;
 	dmring_queue_again(ring, c->stored);
@@ -253,7 +253,7 @@ static void missed(void *of, const struct dmring_unicast *p)
 	struct dmring_ring *ring = of;
 	struct dmring_member *m = dmring_member_of(ring, p->member);
 
-	dmring_receipts_dropped(ring, NULL, DMRING_REQUEST_EACH, p->error);
+	dmring_handover_dropped(ring, NULL, DMRING_REQUEST_EACH, p->error);
 	if (m && !dmring_replies_undelivered(m, p->arg, p->error, 0))
 		ring->stats.events_lost++;
 }
@@ -264,7 +264,7 @@ static void undelivered(void *ring, const struct dmring_call *c, u32 error)
 
 	/* A client cancels its request on purpose. */
 	if (error != ECANCELED || !c->stored || !c->stored->is_cancelled)
-		dmring_receipts_dropped(ring, name, c->flags, error);
+		dmring_handover_dropped(ring, name, c->flags, error);
 }
 
 static void retry(void *ring)

@@ -6,7 +6,7 @@
  * records the position of a one-way request, so a connection pays for a copy until it has seen it.
  *
  * Nothing tells the kernel when a one-way request is finished. So a server's limit applies to those
- * that it has not seen, and the rest of a backlog stays in the queue for whichever server is free.
+ * that it has not seen, and the other requests stay in the queue for whichever server is free.
  *
  * Locking: ring->lock.
  */

@@ -35,7 +35,7 @@ static bool overflows_queue(const struct dmring_congestion *c, const struct tcp_
 	       info->tcpi_rtt >= (u64)info->tcpi_min_rtt + MIN_QUEUE_DELAY_US;
 }
 
-/* Only the first link of a stream has a backlog. The others get no more than they can carry. */
+/* Only the first link of a stream has a send queue. The others get no more than they can carry. */
 static bool fills_short_path(const struct dmring_congestion *c, const struct tcp_info *info)
 {
 	u32 segments = info->tcpi_data_segs_out - c->segments;

@@ -29,7 +29,7 @@
 
 #define RING_PORTS	256	/* ring links use the highest privileged ports */
 #define DIRECT_PORTS	100	/* direct links share this many ports below those */
-#define SOCK_BACKLOG	128	/* all rings that share a listener can connect at once */
+#define LISTEN_QUEUE	128	/* all rings that share a listener can connect at once */
 #define ACK_BURST	16	/* prompt ACKs after a quiet period */
 #define ACK_PERIOD_NS	NSEC_PER_MSEC	/* one further prompt ACK is earned in this time */
 
@@ -180,7 +180,7 @@ static int bind_and_listen(struct dmring_listener *l, struct dmring_device *devi
 	 */
 	if (!err && !dmring_device_has(device, l->sock->sk))
 		err = -EADDRNOTAVAIL;
-	return err ?: kernel_listen(l->sock, SOCK_BACKLOG);
+	return err ?: kernel_listen(l->sock, LISTEN_QUEUE);
 }
 
 int dmring_listen(struct dmring_listener *l, struct dmring_device *device,

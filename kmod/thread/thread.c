@@ -501,7 +501,7 @@ static u64 thread_sleep(struct dmring_thread *t)
 	at = min3(at, t->coalesce_until, t->direct_next);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
 	if (dmring_ring_is_network(ring) && t->coalesce_until == DMRING_NEVER)
-		dmring_shortcut_lend(&t->nb, at);
+		dmring_shortcut_open(&t->nb, at);
 	prepare_to_wait(&ring->thread.wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->thread.work) && !kthread_should_stop()) {
 		if (at == U64_MAX)
@@ -511,7 +511,7 @@ static u64 thread_sleep(struct dmring_thread *t)
 	}
 	finish_wait(&ring->thread.wq, &wait);
 	if (dmring_ring_is_network(ring))
-		dmring_shortcut_reclaim(&t->nb);
+		dmring_shortcut_close(&t->nb);
 	return at;
 }
 

@@ -41,7 +41,7 @@ bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos)
 	return is_behind(s) && s->wanted.head < pos;
 }
 
-u64 dmring_topics_backlog(struct dmring_subscriber *s)
+u64 dmring_topics_unread(struct dmring_subscriber *s)
 {
 	lockdep_assert_held(&s->member->ring->lock);
 	return is_behind(s) ? dmring_wanted_count(&s->wanted, U64_MAX) : 0;

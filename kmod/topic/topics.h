@@ -169,18 +169,18 @@ void dmring_topics_left(struct dmring_member *m);
 /* The subscriber that pins the oldest record, if one does */
 struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring);
 /*
- * Ask @s to ring the doorbell (DMRING_IOC_SUBMIT) when it has read a quarter of the backlog.
+ * Ask @s to ring the doorbell (DMRING_IOC_SUBMIT) when it has read a quarter of what is unread.
  * Returns true if it has read that much already.
  */
 bool dmring_topics_request_kick(struct dmring_subscriber *s);
 /* Does @s have an unread message below position @pos? */
 bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos);
 /* The number of messages that @s has not read */
-u64 dmring_topics_backlog(struct dmring_subscriber *s);
+u64 dmring_topics_unread(struct dmring_subscriber *s);
 /* Drop the messages that @s has not read below position @pos. */
 void dmring_topics_skip(struct dmring_subscriber *s, u64 pos);
 
-/* The position that lies 1 / @parts of the way through the slowest subscriber's backlog */
+/* The position that lies 1 / @parts of the way through the slowest subscriber's unread part */
 static inline u64 dmring_topics_part(const struct dmring_topics *t, u32 parts)
 {
 	return t->least + max(div_u64(t->next - t->least, parts), 1ULL);

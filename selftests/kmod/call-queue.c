@@ -11,7 +11,7 @@
 #include "call-hosts.h"
 
 #define HELD_LANES	1024
-#define BACKLOG		100
+#define QUEUE_LEN	100
 
 FIXTURE(queue) {
 	struct peer *client;
@@ -165,16 +165,16 @@ TEST_F(queue, expired_request_is_completed)
  */
 
 /* A request that has waited on another host for 100 ms may move, and is then overtaken. */
-static void finish_backlog(struct peer *s, struct peer *c, int from)
+static void finish_queue(struct peer *s, struct peer *c, int from)
 {
-	bool is_done[BACKLOG] = {};
+	bool is_done[QUEUE_LEN] = {};
 
-	for (int i = from; i < BACKLOG; i++) {
+	for (int i = from; i < QUEUE_LEN; i++) {
 		struct record r = hosts == 1 || i == from ? take(s, i) : peer_next(s);
 
 		ASSERT_EQ(DMRING_REC_REQUEST, r.type);
 		ASSERT_LE(from, r.cookie);
-		ASSERT_GT(BACKLOG, r.cookie);
+		ASSERT_GT(QUEUE_LEN, r.cookie);
 		ASSERT_FALSE(is_done[r.cookie]);
 
 		is_done[r.cookie] = true;
@@ -182,28 +182,28 @@ static void finish_backlog(struct peer *s, struct peer *c, int from)
 	}
 }
 
-static void expect_shared_backlog(struct peer *c, uint32_t flags)
+static void expect_shared_queue(struct peer *c, uint32_t flags)
 {
 	struct peer *first = server_on(2, 2);
 
-	for (int i = 0; i < BACKLOG; i++)
+	for (int i = 0; i < QUEUE_LEN; i++)
 		peer_ask(c, i, 100, flags);
-	await_stat(1, DMRING_A_STAT_CALLS, BACKLOG);
+	await_stat(1, DMRING_A_STAT_CALLS, QUEUE_LEN);
 	await_stat(2, DMRING_A_STAT_SERVED, 2);
 
-	finish_backlog(server_on(3, 2), c, 2);
+	finish_queue(server_on(3, 2), c, 2);
 	for (int i = 0; i < 2; i++)
 		finish(first, take(first, i), c);
 }
 
-TEST_F(queue, late_worker_shares_the_backlog)
+TEST_F(queue, late_worker_shares_the_queue)
 {
-	expect_shared_backlog(self->client, QUEUED);
+	expect_shared_queue(self->client, QUEUED);
 }
 
-TEST_F(queue, late_worker_shares_the_backlog_of_a_released_client)
+TEST_F(queue, late_worker_shares_the_queue_of_a_released_client)
 {
-	expect_shared_backlog(self->released, 0);
+	expect_shared_queue(self->released, 0);
 }
 
 /* The server is busy with a request from its own host, which host 1 cannot know. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Hundreds of departures under traffic: many at once, at any point of a send, and with a large
- * backlog of input.
+ * lot of pending input.
  */
 #include "member-exit-rig.h"
 
@@ -209,7 +209,7 @@ static void *leave_with_many(void *arg)
 }
 
 /* Attached members get as many turns as departing ones. */
-TEST(departures_with_a_backlog)
+TEST(departures_with_pending_input)
 {
 	struct crowd c = { .name = add_ring() };
 	struct rig_member m = {};

@@ -414,7 +414,7 @@ TEST_F(file, mapped_while_reading)
 }
 
 /*
- * A detached member must not read its backlog. The log has moved on and may hold anything there,
+ * A detached member must not read on. The log has moved on and may hold anything there,
  * including a payload that looks like a record header.
  */
 TEST_F(file, nothing_to_read_once_detached)

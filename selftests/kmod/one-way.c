@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * One-way requests as jobs: backlogs, deploys, receipts, and large requests to each server. Each
+ * One-way requests as jobs: queues, deploys, handovers, and large requests to each server. Each
  * test runs on one host, and on three:
  *
  *	host 1: the sender, a worker ---+--- host 2: workers	each a network namespace
@@ -84,7 +84,7 @@ static void send_jobs(struct peer *sender, int count, uint32_t len, uint32_t fla
 	ASSERT_TRUE(rig_within(WAIT_MS, sender->m.kern->one_way_taken == taken));
 }
 
-TEST_F(jobs, backlog_waits_for_late_workers)
+TEST_F(jobs, queue_waits_for_late_workers)
 {
 	struct peer *first = worker_on(2), *late[2];
 
@@ -170,7 +170,7 @@ TEST_F(jobs, later_records_keep_their_order_and_do_not_wait)
 	EXPECT_EQ(91, stat_of(2, DMRING_A_STAT_SERVED));
 }
 
-TEST_F(jobs, backlog_and_calls_do_not_block_each_other)
+TEST_F(jobs, queue_and_calls_do_not_block_each_other)
 {
 	struct peer *w = worker_on(2), *c = peer_connected("r", 0);
 	struct record held;
@@ -187,7 +187,7 @@ TEST_F(jobs, backlog_and_calls_do_not_block_each_other)
 	EXPECT_EQ(101, work(w));
 }
 
-static void expect_receipt(struct peer *sender, uint64_t cookie, uint32_t len, uint32_t error)
+static void expect_handover(struct peer *sender, uint64_t cookie, uint32_t len, uint32_t error)
 {
 	struct record r;
 
@@ -198,16 +198,16 @@ static void expect_receipt(struct peer *sender, uint64_t cookie, uint32_t len, u
 	ASSERT_EQ(error, r.error);
 }
 
-TEST_F(jobs, receipts)
+TEST_F(jobs, handovers)
 {
 	struct peer *w;
 
-	expect_receipt(self->sender, 1, 10, ESRCH);
-	expect_receipt(self->sender, 2, DMRING_MSG_MAX, ESRCH);
+	expect_handover(self->sender, 1, 10, ESRCH);
+	expect_handover(self->sender, 2, DMRING_MSG_MAX, ESRCH);
 
 	w = worker_on(2);
 	for (int i = 0; i < 10; i++)
-		expect_receipt(self->sender, i, i < 8 ? 10 : DMRING_MSG_MAX, 0);
+		expect_handover(self->sender, i, i < 8 ? 10 : DMRING_MSG_MAX, 0);
 	for (int i = 0; i < 8; i++)
 		EXPECT_GT(10, work(w));
 	EXPECT_EQ(0, stat_of(1, DMRING_A_STAT_UNDELIVERED));

@@ -7,7 +7,7 @@
 #include "call-peer.h"
 
 #define CALLS		16	/* more replies of the largest size than the kernel queues */
-#define BACKLOG_MAX	256	/* likewise for requests */
+#define REQUESTS_MAX	256	/* likewise for requests */
 #define BLOCKED_MS	1000	/* tells a full queue from a late pump */
 
 FIXTURE(reply_wait) {
@@ -29,7 +29,7 @@ static void block_input(struct peer *p, const char *ring)
 	ASSERT_EQ(0, rig_ioctl(peer_connected(ring, 0)->m.fd, DMRING_IOC_OFFER, &offer));
 	memcpy(p->service, offer.service, sizeof(p->service));
 
-	for (int i = 0; i < BACKLOG_MAX && !err; i++) {
+	for (int i = 0; i < REQUESTS_MAX && !err; i++) {
 		peer_ask(p, i, DMRING_MSG_MAX, 0);
 		err = await_room(p, 0, BLOCKED_MS);
 	}

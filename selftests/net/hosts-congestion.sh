@@ -57,7 +57,7 @@ t_overflow() {
 	expect_figure 1 2 carried -gt $((carried + 50000))
 }
 
-about[lossless]='a long link with a backlog and no loss keeps BBR'
+about[lossless]='a long link with a send queue and no loss keeps BBR'
 t_lossless() {
 	start_with bbr || return 0
 
@@ -67,7 +67,7 @@ t_lossless() {
 	equal 'the algorithms' bbr "$(algorithms)"
 }
 
-about[short]='a short link with a backlog and no loss leaves BBR'
+about[short]='a short link with a send queue and no loss leaves BBR'
 t_short() {
 	start_with bbr 0.1 || return 0
 
@@ -76,7 +76,7 @@ t_short() {
 	eventually 60 output_has 'cubic|reno' ring_algorithm
 }
 
-about[onward]='so does a later link of that stream, which has no backlog'
+about[onward]='so does a later link of that stream, which has no send queue'
 t_onward() {
 	start_with bbr 0.1 || return 0
 

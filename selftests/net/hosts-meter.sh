@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of lib/netns.sh
 #
-# Tests of the round trip, retransmissions and backlog in "peer show". Sourced by hosts.sh.
+# Tests of the round trip, retransmissions and send queue in "peer show". Sourced by hosts.sh.
 # The long dead timeout keeps the links up while a test holds their packets back.
 
 # figure_is HOST PEER FIELD OPERATOR NUMBER: a condition, which prints the field for "eventually"
@@ -66,7 +66,7 @@ t_totals() {
 	equal 'carried to the predecessor' 0 "$(of_peer 1 m 3 carried)"
 }
 
-about[backlog]='only the link to a slow host has a backlog, which includes the log'
+about[backlog]='only the link to a slow host has a send queue, which includes the log'
 t_backlog() {
 	local link_delay=0.5
 	must hosts_start 3

@@ -173,7 +173,7 @@ static void reply_from(int host)
 }
 
 /* The position of the observer's own message shows how much of the log the hidden records took. */
-static uint64_t mark_log(void)
+static uint64_t advance_log(void)
 {
 	ASSERT_EQ(0, rig_send(&observer, TEXT, sizeof(TEXT)));
 	receive_message();
@@ -190,19 +190,19 @@ static bool is_confirmed(const struct dmring_kernel_page *kern)
 	return __atomic_load_n(&kern->stable, __ATOMIC_ACQUIRE) == kern->sent;
 }
 
-/* @mark is the number of the observer's last message. Returns that of the next one. */
-static uint64_t observe_round(void (*send_from)(int host), int host, uint64_t mark)
+/* @last is the number of the observer's last message. Returns that of the next one. */
+static uint64_t observe_round(void (*send_from)(int host), int host, uint64_t last)
 {
 	uint64_t out_head = observer.out_head, index[WORDS] = {}, next;
 	struct dmring_kernel_page kern;
 	struct dmring_group_page group;
 
 	send_from(host);
-	next = mark_log();
+	next = advance_log();
 	ASSERT_TRUE(rig_await(WAIT_MS, is_confirmed(observer.kern), usleep(100)));
 
-	for (int i = 0; i < WORDS && mark + i <= next; i++)
-		index[i] = index_entry(mark + i);
+	for (int i = 0; i < WORDS && last + i <= next; i++)
+		index[i] = index_entry(last + i);
 
 	kern = *observer.kern;
 	kern.marks &= ~SLEEP_MARKS;
@@ -221,11 +221,11 @@ static uint64_t observe_round(void (*send_from)(int host), int host, uint64_t ma
 
 static bool request_leaves_no_gap(int host)
 {
-	uint64_t first = index_entry(mark_log());
-	uint64_t second = index_entry(mark_log());
+	uint64_t first = index_entry(advance_log());
+	uint64_t second = index_entry(advance_log());
 
 	request_from(host);
-	return index_entry(mark_log()) - second == second - first;
+	return index_entry(advance_log()) - second == second - first;
 }
 
 static void start_members(void)
@@ -237,7 +237,7 @@ static void start_members(void)
 	ASSERT_EQ(0, rig_ioctl(observer.fd, DMRING_IOC_OFFER, &offer));
 
 	/* A member's message follows the announcement of its service. */
-	mark_log();
+	advance_log();
 	ASSERT_TRUE(rig_within(WAIT_MS, observer.kern->stable));
 
 	for (int host = 1; host < OBSERVER; host++) {
@@ -253,16 +253,16 @@ static bool reveals_host(void (*send_from)(int host), uint32_t ring_flags)
 {
 	const struct rig_conf conf = { .log = 1 << 20, .flags = ring_flags };
 	bool reveals = false;
-	uint64_t mark;
+	uint64_t last;
 	uint8_t coin;
 
 	ASSERT_EQ(0, rig_hosts_start("r", OBSERVER, conf));
 	start_members();
 
-	mark = mark_log();
+	last = advance_log();
 	for (long left = rig_knob("DMRING_ROUNDS", 1000); left; left--) {
 		ASSERT_EQ(sizeof(coin), getrandom(&coin, sizeof(coin), 0));
-		mark = observe_round(send_from, 1 + coin % 2, mark);
+		last = observe_round(send_from, 1 + coin % 2, last);
 	}
 
 	for (enum area area = 0; area < AREAS; area++)

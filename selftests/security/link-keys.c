@@ -11,7 +11,7 @@
 #include "../lib/fixture.h"
 
 #define OWNER	1000
-#define MARK	"secret!!"
+#define SECRET	"secret!!"
 
 static const char *name;
 
@@ -35,7 +35,7 @@ static int set_keys(const char *ring, int len, bool required)
 	int i;
 
 	for (i = 0; i < len; i++)
-		keys[i] = MARK[i % strlen(MARK)];
+		keys[i] = SECRET[i % strlen(SECRET)];
 	rig_req_start(&r, DMRING_CMD_AUTH_SET, DMRING_A_AUTH, ring);
 	if (len >= 0)
 		mnl_attr_put(r.nlh, DMRING_A_AUTH_KEYS, len, keys);
@@ -135,8 +135,8 @@ TEST_F(keys, cannot_be_read_back)
 	ASSERT_EQ(0, set_keys(name, 2 * DMRING_KEY_SIZE, true));
 	/* the ring, its peer and its view */
 	EXPECT_LE(3, search_dumps(name));
-	EXPECT_EQ(0, search_dumps(MARK));
-	EXPECT_EQ(0, count_containing(events, MARK));
+	EXPECT_EQ(0, search_dumps(SECRET));
+	EXPECT_EQ(0, count_containing(events, SECRET));
 	close(events);
 }
 

@@ -130,7 +130,8 @@
  * The ring is anonymous, so counters that could identify a sender need CAP_NET_ADMIN:
  * DMRING_A_RING_STATS, DMRING_A_PEER_HAVE, _STABLE and _CARRIED, DMRING_A_MEMBER_SENT and
  * _CARRIED*, and DMRING_A_PROXY_CARRIED*. The ring's owner also sees DMRING_A_RING_STATS.
- * A link's round trip, retransmissions and backlog are public, as TCP's own figures are in ss(8).
+ * A link's round trip, retransmissions and send queue are public, as TCP's own figures are in
+ * ss(8).
  *
  * A dump shows each object once if it exists throughout the dump. Objects added or removed
  * meanwhile may be missing. Process IDs are in the initial PID namespace. A ring's user and group

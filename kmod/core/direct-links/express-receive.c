@@ -16,7 +16,7 @@ static bool is_head_valid(const struct dmring_retain *r, const u8 *buf)
 	    get_unaligned_le32(buf + EXPRESS_RECEIVED + 4))
 		return false;
 	if (!(flags & DMRING_EXPRESS_COMPLETE))
-		return !flags && !has_results && !get_unaligned_le64(buf + EXPRESS_MARK);
+		return !flags && !has_results && !get_unaligned_le64(buf + EXPRESS_SYNC_POS);
 	if (r->one_hop)
 		return !(flags & ~allowed);
 	if (dmring_retain_is_sequencer(r))
@@ -81,7 +81,7 @@ static u64 confirmed_by_all(const struct dmring_mesh *m)
 	return missing ? 0 : least;
 }
 
-/* The limits on a link's backlog and its bytes in flight bound this loop. */
+/* The limits on a link's send queue and its bytes in flight bound this loop. */
 static void update_stable(struct dmring_mesh *m)
 {
 	struct dmring_retain *r = &m->core->retain;
@@ -105,17 +105,17 @@ static void update_stable(struct dmring_mesh *m)
 static int apply_on_sequencer(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
 			      char *why)
 {
-	u64 mark = get_unaligned_le64(buf + EXPRESS_MARK);
+	u64 sync_pos = get_unaligned_le64(buf + EXPRESS_SYNC_POS);
 
-	if (mark > x->mark)
+	if (sync_pos > x->sync_pos)
 		return dmring_eproto(why, "EXPRESS confirms records that were never sent");
 
 	x->is_behind = !(buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COMPLETE);
 	if (buf[EXPRESS_FLAGS] & DMRING_EXPRESS_URGENT)
 		dmring_core_await(m->core, dmring_core_next_no(m->core));
 
-	if (mark > x->confirmed) {
-		dmring_express_confirm(x, mark);
+	if (sync_pos > x->confirmed) {
+		dmring_express_confirm(x, sync_pos);
 		update_stable(m);
 	}
 	return 0;
@@ -131,7 +131,7 @@ static int apply_from_sequencer(struct dmring_mesh *m, struct dmring_express_lin
 	if (stable > dmring_core_own_seq(m->core) || ordered > r->order.have)
 		return dmring_eproto(why, "EXPRESS is ahead of the messages or their order");
 
-	x->mark = max(x->mark, get_unaligned_le64(buf + EXPRESS_MARK));
+	x->sync_pos = max(x->sync_pos, get_unaligned_le64(buf + EXPRESS_SYNC_POS));
 	x->is_covered = buf[EXPRESS_FLAGS] & DMRING_EXPRESS_COVERED;
 	if (buf[EXPRESS_FLAGS] & DMRING_EXPRESS_URGENT)
 		x->is_due = true;
@@ -144,12 +144,12 @@ static int apply_from_sequencer(struct dmring_mesh *m, struct dmring_express_lin
 static int apply_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, const u8 *buf,
 			 char *why)
 {
-	u64 mark = get_unaligned_le64(buf + EXPRESS_MARK);
+	u64 sync_pos = get_unaligned_le64(buf + EXPRESS_SYNC_POS);
 	u64 stable = get_unaligned_le64(buf + EXPRESS_STABLE);
 	u64 covered = get_unaligned_le64(buf + EXPRESS_COVERED);
 	struct dmring_retain *r = &m->core->retain;
 
-	if (mark > dmring_core_own_seq(m->core) ||
+	if (sync_pos > dmring_core_own_seq(m->core) ||
 	    max(stable, covered) > r->origin[x->index].have_seq)
 		return dmring_eproto(why, "EXPRESS is ahead of the messages");
 
@@ -159,8 +159,8 @@ static int apply_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, c
 		x->is_due = true;
 
 	dmring_retain_set_stable(r, x->index, stable);
-	if (mark > x->confirmed) {
-		x->confirmed = mark;
+	if (sync_pos > x->confirmed) {
+		x->confirmed = sync_pos;
 		dmring_retain_set_stable(r, r->self, confirmed_by_all(m));
 	}
 	return 0;

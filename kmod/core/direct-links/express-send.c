@@ -4,7 +4,7 @@
 
 #define IN_FLIGHT_MAX	(64U << 10)	/* bytes on one link; this bounds a slow path's queue */
 #define ACK_BYTES	(4U << 10)	/* so many are acknowledged at once */
-#define BACKLOG_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
+#define SEND_QUEUE_MAX	(512U << 10)	/* cost; a link catches up with no more than this */
 #define BURST_NS	(128 * DMRING_NS_PER_MS)	/* the budget that can be saved up */
 #define LINK_NS		512U		/* for each byte: 2 MB/s on one link */
 #define ONE_HOP_NS	128U		/* instead: 8 MB/s on all links, below 100 Mbit/s */
@@ -133,7 +133,7 @@ static void find_oldest(struct dmring_mesh *m)
 	if (dmring_express_orders(m))
 		return;
 
-	end = min_t(u64, m->core->retain.next, e->oldest + BACKLOG_MAX / DMRING_COST_MIN);
+	end = min_t(u64, m->core->retain.next, e->oldest + SEND_QUEUE_MAX / DMRING_COST_MIN);
 	while (e->oldest < end && !may_be_missing(m, e->oldest))
 		e->oldest++;
 }
@@ -161,7 +161,7 @@ static inline bool seek_missing(struct dmring_mesh *m, struct dmring_express_lin
 		x->position = r->order.stable;
 	}
 
-	if (!m->express.has_budget || dmring_retain_cost_from(r, x->next) > BACKLOG_MAX ||
+	if (!m->express.has_budget || dmring_retain_cost_from(r, x->next) > SEND_QUEUE_MAX ||
 	    x->flow.sent - x->flow.acked >= IN_FLIGHT_MAX)
 		return false;
 
@@ -170,7 +170,7 @@ static inline bool seek_missing(struct dmring_mesh *m, struct dmring_express_lin
 	if (fits_frame(r, x->next))
 		return true;
 
-	/* A mere ack is not worth sending a backlog to the sequencer. */
+	/* A mere ack is not worth sending a send queue to the sequencer. */
 	return (dmring_retain_is_sequencer(r) || has_own_missing(m)) &&
 	       cost_in_frame(m, x, x->next) <= DMRING_EXPRESS_COST;
 }
@@ -437,7 +437,7 @@ static inline u32 put_content(struct dmring_mesh *m, struct dmring_express_link 
 	}
 
 	if (dmring_retain_is_sequencer(r))
-		x->mark = x->next;
+		x->sync_pos = x->next;
 	return positions ? len + put_positions(m->core, x, positions, buf + len) : len;
 }
 
@@ -458,7 +458,7 @@ static void put_progress(struct dmring_mesh *m, struct dmring_express_link *x, u
 		x->told_ordered = r->order.stable;
 	}
 
-	put_unaligned_le64(x->mark, buf + EXPRESS_MARK);
+	put_unaligned_le64(x->sync_pos, buf + EXPRESS_SYNC_POS);
 	put_unaligned_le64(x->told_stable, buf + EXPRESS_STABLE);
 	put_unaligned_le64(x->told_ordered, buf + EXPRESS_ORDERED);
 }
@@ -503,7 +503,7 @@ static u32 put_one_hop(struct dmring_mesh *m, struct dmring_express_link *x, dmr
 		x->urged = c->retain.next;
 	}
 
-	put_unaligned_le64(c->retain.origin[x->index].have_seq, buf + EXPRESS_MARK);
+	put_unaligned_le64(c->retain.origin[x->index].have_seq, buf + EXPRESS_SYNC_POS);
 	put_unaligned_le64(dmring_core_own_stable(c), buf + EXPRESS_STABLE);
 	put_unaligned_le64(x->is_covered ? dmring_core_own_seq(c) : 0, buf + EXPRESS_COVERED);
 	return len;

@@ -69,7 +69,7 @@ struct dmring_express_flow {
  * @flow: flow control
  * @next: the peer has, or has been sent, all records before this number
  * @urged: @next after the last urgent frame
- * @mark: the sequencer's @next after its last frame; other hosts learn it from complete frames
+ * @sync_pos: the sequencer's @next after its last frame; other hosts learn it from complete frames
  * @position: on the sequencer: the order position that corresponds to @next
  * @is_behind: on the sequencer, or with one hop: the last frame of the peer was not complete
  * @confirmed: on the sequencer: the peer has all records before this number
@@ -88,7 +88,7 @@ struct dmring_express_link {
 	struct dmring_express_flow flow;
 	u64 next;
 	u64 urged;
-	u64 mark;
+	u64 sync_pos;
 
 	u64 position;
 	bool is_behind;

@@ -53,7 +53,7 @@ static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 /* Offsets in an EXPRESS frame */
 #define EXPRESS_FLAGS		5
 #define EXPRESS_RECEIVED	8
-#define EXPRESS_MARK		16
+#define EXPRESS_SYNC_POS	16
 #define EXPRESS_STABLE		24
 #define EXPRESS_ORDERED		32
 #define EXPRESS_COVERED		32	/* instead, with one hop */
@@ -85,10 +85,10 @@ static inline void dmring_express_trim(struct dmring_mesh *m)
 		m->express.oldest = max(m->express.oldest, dmring_retain_first_in_view(r));
 }
 
-/* The peer has the frames up to @mark. If that is all of them, it also has the skipped records. */
-static inline void dmring_express_confirm(struct dmring_express_link *x, u64 mark)
+/* The peer has the frames up to @sync_pos. If those are all, it also has the skipped records. */
+static inline void dmring_express_confirm(struct dmring_express_link *x, u64 sync_pos)
 {
-	x->confirmed = mark >= x->mark ? x->next : mark;
+	x->confirmed = sync_pos >= x->sync_pos ? x->next : sync_pos;
 }
 
 /* Returns the bytes of the frame @buf that its receiver has to acknowledge. */

@@ -95,7 +95,7 @@ static inline void dmring_load_rejected(struct dmring_call_load *l, u64 now)
  * @replies: the host's replies in that period, and in the one before
  *
  * The host gets as many calls as its servers take, and as many more as it answers in a period. A
- * backlog of slow jobs thus stays with its client, from where it can go to any host. For fast jobs,
+ * queue of slow jobs thus stays with its client, from where it can go to any host. For fast jobs,
  * the window doubles with each round trip.
  */
 struct dmring_call_window {

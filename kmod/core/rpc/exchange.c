@@ -365,7 +365,7 @@ static bool can_take(const struct dmring_host_offer *h, struct dmring_choice *ch
 	return true;
 }
 
-/* Calls and one-way requests have a window each, so that a backlog of one cannot stop the other. */
+/* Calls and one-way requests have a window each, so that a queue of one cannot stop the other. */
 static bool is_window_full(struct dmring_host_offer *h, const struct dmring_choice *choice)
 {
 	if (!choice->one_way)

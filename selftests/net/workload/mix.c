@@ -25,7 +25,7 @@
 enum kind { BROADCAST, TO_ONE, TO_EACH, CALL };
 
 /* What a server records about a request to one server, before it replies */
-struct receipt {
+struct delivery {
 	uint32_t server;	/* its sender number; 0: the request has not arrived */
 	uint32_t broadcasts;	/* that this server has sent */
 };
@@ -37,7 +37,7 @@ static struct {
 	uint32_t taken;			/* requests to one server that have been served */
 	uint32_t sent[MEMBERS];		/* for a sender, the number that it is going to send */
 	uint64_t digest[MEMBERS];	/* of the order of the broadcasts */
-	struct receipt receipt[];	/* by sender and number */
+	struct delivery delivery[];	/* by sender and number */
 } *shared;
 
 static uint32_t requests_to_one;
@@ -74,10 +74,10 @@ static enum kind delivered_as(const struct dmring_msg *m)
 
 static void serve(struct dmring *r, const struct dmring_msg *m, struct traffic_id id)
 {
-	struct receipt *receipt = &shared->receipt[id.sender * opt.count + id.number];
+	struct delivery *delivery = &shared->delivery[id.sender * opt.count + id.number];
 	static uint32_t served;
 
-	if (shared_add(&receipt->server, me))
+	if (shared_add(&delivery->server, me))
 		fail("request %u of sender %u was delivered twice", id.number, id.sender);
 	if (++served % 8 == 0 && m->ref) {
 		struct traffic_id own = { me, shared_add(&shared->sent[me], 1) };
@@ -85,19 +85,19 @@ static void serve(struct dmring *r, const struct dmring_msg *m, struct traffic_i
 		check(dmring_send_wait(r, message_make(own, TRAFFIC_MIN).iov_base, TRAFFIC_MIN,
 				       opt.seconds * 1000), "broadcast");
 	}
-	shared_store(&receipt->broadcasts, sent_by(me));
+	shared_store(&delivery->broadcasts, sent_by(me));
 	server_reply(r, m->ref, id, m->len);
 	shared_add(&shared->taken, 1);
 }
 
 static void on_reply(const struct dmring_msg *m)
 {
-	const struct receipt *receipt;
+	const struct delivery *delivery;
 
 	check(m->error, "complete a call");
 	client_check(&client, m);
-	receipt = &shared->receipt[me * opt.count + m->ref % opt.count];
-	if (traffic_missing(&ledger, receipt->server, shared_load(&receipt->broadcasts)))
+	delivery = &shared->delivery[me * opt.count + m->ref % opt.count];
+	if (traffic_missing(&ledger, delivery->server, shared_load(&delivery->broadcasts)))
 		fail("sender %u: reply %llu overtook a broadcast", me, m->ref);
 }
 
@@ -225,7 +225,7 @@ int verb_mix(void)
 {
 	int status;
 
-	shared = rig_shared(sizeof(*shared) + SENDERS * opt.count * sizeof(struct receipt));
+	shared = rig_shared(sizeof(*shared) + SENDERS * opt.count * sizeof(struct delivery));
 	for (struct traffic_id id = {}; id.sender < SENDERS; id.sender++) {
 		shared->sent[id.sender] = opt.count;
 		for (id.number = 0; id.number < opt.count; id.number++)

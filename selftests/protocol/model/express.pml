@@ -69,7 +69,7 @@ typedef host {
 /* Both ends of the direct link between a host and the sequencer */
 typedef direct {
 	byte shared;		/* host: set of the messages that have crossed the link */
-	byte mark;		/* host: the mark that it has yet to confirm, or 0 */
+	byte sync_pos;		/* host: the sync position that it has yet to confirm, or 0 */
 	byte next;		/* sequencer: log entries sent */
 	byte confirmed;		/* sequencer: log entries that the host has */
 	bool told_stable;	/* sequencer */
@@ -81,9 +81,9 @@ byte causes[HOSTS];		/* by message: what its origin had delivered */
 byte earlier[HOSTS];		/* by message: what any host had sent */
 byte cuts = CUTS;
 
-/* Frames refer to logs, which only grow. To the sequencer: copies, mark */
+/* Frames refer to logs, which only grow. To the sequencer: copies, sync position */
 chan inward[HOSTS] = [1] of { byte, byte };
-/* From it: copies, first position, mark, and whether the receiver's message is stable */
+/* From it: copies, first position, sync position, and whether the receiver's message is stable */
 chan outward[HOSTS] = [1] of { byte, byte, byte, bool };
 
 /* Scratch variables are not part of the state. */
@@ -245,10 +245,10 @@ inline take_copies(n, from)
 
 inline put_inward(n)
 {
-	set = (FAULT == 1 -> UNSHARED(n) & BIT(n) : (FAULT == 5 && x[n].mark -> 0 : UNSHARED(n)));
-	inward[n]!set, x[n].mark;
+	set = (FAULT == 1 -> UNSHARED(n) & BIT(n) : (FAULT == 5 && x[n].sync_pos -> 0 : UNSHARED(n)));
+	inward[n]!set, x[n].sync_pos;
 	x[n].shared = x[n].shared | set;
-	x[n].mark = 0
+	x[n].sync_pos = 0
 }
 
 inline take_inward(n)
@@ -289,7 +289,7 @@ inline take_outward(n)
 	}
 
 	x[n].shared = x[n].shared | set;
-	x[n].mark = (value > first -> value : x[n].mark);
+	x[n].sync_pos = (value > first -> value : x[n].sync_pos);
 	proved = (flag -> BIT(n) : 0);
 	set_stable(n);
 	check_rest(n)
@@ -304,7 +304,7 @@ inline cut(n)
 	od;
 
 	x[n].shared = (FAULT == 6 -> x[n].shared : 0);
-	x[n].mark = 0;
+	x[n].sync_pos = 0;
 	x[n].next = 0;
 	x[n].confirmed = 0;
 	x[n].told_stable = false;
@@ -316,7 +316,7 @@ active [HOSTS - 1] proctype link()
 	byte me = _pid - HOSTS + 1;
 
 end:	do
-	:: STEP(IS_FREE(inward[me]) && (IS_IN(me, UNSHARED(me)) || x[me].mark) -> put_inward(me))
+	:: STEP(IS_FREE(inward[me]) && (IS_IN(me, UNSHARED(me)) || x[me].sync_pos) -> put_inward(me))
 	:: STEP(!IS_FREE(inward[me]) -> take_inward(me))
 	:: STEP(IS_FREE(outward[me]) && HAS_NEWS(me) -> put_outward(me))
 	:: STEP(!IS_FREE(outward[me]) -> take_outward(me))

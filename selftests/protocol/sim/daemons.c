@@ -244,7 +244,7 @@ static int read_links(void *host, struct link_counters *links)
 
 	links->retransmits = h->retransmits;
 	links->carried = h->carried;
-	links->queued = net_backlog(h->w, &h->links.out);
+	links->queued = net_send_queue(h->w, &h->links.out);
 	return 0;
 }
 

@@ -254,7 +254,7 @@ static u32 copy_record(void *host, u64 no, u8 *buf)
 	return mock_log_frame(&((struct host *)host)->log, no, buf);
 }
 
-/* Take output only as the core announces it, so that a lost mark stalls the link. */
+/* Take output only as the core announces it, so that a lost flag stalls the link. */
 static void gather(struct host *h)
 {
 	struct dmring_mesh_peer *peer;

@@ -142,7 +142,7 @@ u64 net_arrives(const struct world *w, const struct end *e)
 	return max(p->seg[0].at, until);
 }
 
-u32 net_backlog(const struct world *w, const struct end *e)
+u32 net_send_queue(const struct world *w, const struct end *e)
 {
 	const struct pipe *p;
 	u32 i, len = 0;

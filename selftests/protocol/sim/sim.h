@@ -123,7 +123,7 @@ void net_cut(struct world *w, struct conn *c);
 /* Arrival time of the next bytes for this side, or SIM_NEVER */
 u64 net_arrives(const struct world *w, const struct end *e);
 /* The bytes from this side that wait for a rate limit or a retransmission */
-u32 net_backlog(const struct world *w, const struct end *e);
+u32 net_send_queue(const struct world *w, const struct end *e);
 void net_free(struct world *w);
 
 /*

@@ -34,7 +34,7 @@ static const struct patch {
 	{ 1, EXPRESS_ORDERED, 1, "header" },
 	{ 0, EXPRESS_RECEIVED, 1, "bytes that were never sent" },
 	{ 1, EXPRESS_RECEIVED + 3, 255, "bytes that were never sent" },
-	{ 1, EXPRESS_MARK, 1, "records that were never sent" },
+	{ 1, EXPRESS_SYNC_POS, 1, "records that were never sent" },
 	{ 0, EXPRESS_STABLE, 1, "ahead of the messages" },
 	{ 0, EXPRESS_ORDERED, 2, "ahead of the messages" },
 	{ 1, DATA, DMRING_WIRE_DATA + LEN + 1, "content at offset 40" },
@@ -60,7 +60,9 @@ TEST(express_each_invalid_field_has_its_error_message)
 
 TEST(express_incomplete_frame_has_only_flow_control)
 {
-	static const u8 fields[] = { EXPRESS_FLAGS, EXPRESS_MARK, EXPRESS_STABLE, EXPRESS_ORDERED };
+	static const u8 fields[] = {
+		EXPRESS_FLAGS, EXPRESS_SYNC_POS, EXPRESS_STABLE, EXPRESS_ORDERED,
+	};
 
 	star_start(DMRING_ORDER_TOTAL);
 	star.len = DMRING_EXPRESS_HEAD;

@@ -72,7 +72,7 @@ TEST(one_hop_ring_forwards_at_once_when_an_origin_loses_a_link)
 
 TEST(one_hop_numbers_must_not_be_ahead)
 {
-	static const u8 fields[] = { EXPRESS_MARK, EXPRESS_STABLE, EXPRESS_COVERED };
+	static const u8 fields[] = { EXPRESS_SYNC_POS, EXPRESS_STABLE, EXPRESS_COVERED };
 
 	for (u32 i = 0; i < ARRAY_SIZE(fields); i++) {
 		star_start_one_hop();

@@ -2,7 +2,7 @@
 /*
  * What the sender and the operator learn about one-way requests.
  *
- * A sender learns that the kernel has taken a request from a receipt, or else from a count in its
+ * A sender learns that the kernel has taken a request from a handover, or else from a count in its
  * kernel page. A failure is an event. The sender may ignore events or may have left, so the host
  * also counts and logs what it drops.
  *
@@ -18,7 +18,7 @@
  * For the sender
  */
 
-bool dmring_receipts_fit(struct dmring_ring *ring, struct dmring_member *m,
+bool dmring_handover_fit(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req)
 {
 	if (!(req->flags & DMRING_REQUEST_RECEIPT) || !m->attached ||
@@ -35,7 +35,7 @@ static void count_taken(struct dmring_member *m)
 	smp_store_release(&m->slot.kern->one_way_taken, m->slot.kern->one_way_taken + 1);
 }
 
-void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_request *req)
+void dmring_handover_taken(struct dmring_member *m, const struct dmring_in_request *req)
 {
 	m->ring->rpc->stats.taking->one_way++;
 	if (!m->attached)
@@ -47,15 +47,15 @@ void dmring_receipts_taken(struct dmring_member *m, const struct dmring_in_reque
 		count_taken(m);
 }
 
-void dmring_receipts_refused(struct dmring_member *m, const struct dmring_in_request *req,
+void dmring_handover_refused(struct dmring_member *m, const struct dmring_in_request *req,
 			     u32 error)
 {
-	/* A receipt with an error leaves the request to its sender. */
+	/* A handover with an error leaves the request to its sender. */
 	if (req->flags & DMRING_REQUEST_RECEIPT && m->attached)
 		return;
 
-	dmring_receipts_dropped(m->ring, req->service, req->flags, error);
-	dmring_receipts_taken(m, req);
+	dmring_handover_dropped(m->ring, req->service, req->flags, error);
+	dmring_handover_taken(m, req);
 }
 
 /*
@@ -90,7 +90,7 @@ static const char *cause_of(u32 error)
 	}
 }
 
-void dmring_receipts_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
+void dmring_handover_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
 {
 	struct dmring_drops *drops = &ring->rpc->drops;
 
