@@ -8,7 +8,7 @@
 
 #define HOSTS		3
 #define SLOW_MS		200
-#define RELEASED	(-1)	/* as a call limit: the server is a released program */
+#define ATTACHED	(-1)	/* as a call limit: the server is an attached handle */
 
 static int hosts;
 
@@ -47,7 +47,7 @@ static inline struct peer *server_on(int node, int limit)
 	struct peer *s;
 
 	on(node);
-	s = limit == RELEASED ? peer_released("r") : peer_connected("r", limit);
+	s = limit == ATTACHED ? peer_attached("r") : peer_connected("r", limit);
 	peer_offer(s, 0);
 	sync_with(s, 1);
 	return s;

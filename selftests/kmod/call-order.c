@@ -57,7 +57,7 @@ FIXTURE_SETUP(order)
 	if (hosts > 1)
 		ASSERT_EQ(0, rig_hosts_connect("r", hosts));
 
-	self->prober = peer_released("r");
+	self->prober = peer_attached("r");
 	self->witness = new_server(0);
 	self->idle = new_server(0);
 }
@@ -84,10 +84,10 @@ static void probe(FIXTURE_DATA(order) *self)
 static void queue_first(FIXTURE_DATA(order) *self, int waits_on)
 {
 	self->busy = new_server(1);
-	self->client = peer_released("r");
+	self->client = peer_attached("r");
 
 	on(waits_on);
-	ask(peer_released("r"), self->busy, HELD, CALL);
+	ask(peer_attached("r"), self->busy, HELD, CALL);
 	self->held = take(self->busy, HELD);
 
 	ask(self->client, self->busy, FIRST, CALL);

@@ -15,7 +15,7 @@ static const char *pattern(uint64_t cookie)
 	return bytes + cookie % SHIFTS;
 }
 
-struct peer *peer_released(const char *ring)
+struct peer *peer_attached(const char *ring)
 {
 	struct peer *p = calloc(1, sizeof(*p));
 
@@ -31,7 +31,7 @@ struct peer *peer_released(const char *ring)
 
 struct peer *peer_connected(const char *ring, uint32_t call_limit)
 {
-	struct peer *p = peer_released(ring);
+	struct peer *p = peer_attached(ring);
 
 	p->m.user->out_seen = 1;
 	p->m.user->reassembles = 1;

@@ -30,7 +30,7 @@ struct peer {
 };
 
 /* A peer that behaves like an attached handle, and one that behaves like a connection */
-struct peer *peer_released(const char *ring);
+struct peer *peer_attached(const char *ring);
 struct peer *peer_connected(const char *ring, uint32_t call_limit);
 void peer_leave(struct peer *p);
 void peer_offer(struct peer *p, uint32_t flags);

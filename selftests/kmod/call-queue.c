@@ -15,7 +15,7 @@
 
 FIXTURE(queue) {
 	struct peer *client;
-	struct peer *released;	/* another client */
+	struct peer *attached;	/* another client */
 };
 
 FIXTURE_VARIANT(queue) {
@@ -35,7 +35,7 @@ FIXTURE_SETUP(queue)
 		ASSERT_EQ(0, rig_hosts_connect("r", HOSTS));
 
 	self->client = peer_connected("r", 0);
-	self->released = peer_released("r");
+	self->attached = peer_attached("r");
 }
 
 FIXTURE_TEARDOWN(queue)
@@ -92,17 +92,17 @@ TEST_F(queue, all_sizes)
 		peer_ask(c, i, sizes[i], DMRING_REQUEST_ONE_WAY);
 		ASSERT_EQ(sizes[i], take(s, i).len);
 
-		peer_ask(self->released, i, 10, 0);
+		peer_ask(self->attached, i, 10, 0);
 		r = take(s, i);
 		r.len = sizes[i];
-		finish(s, r, self->released);
+		finish(s, r, self->attached);
 	}
 	await_stat(1, DMRING_A_STAT_CALLS_OPEN, 0);
 }
 
 TEST_F(queue, large_request_needs_a_server_that_reassembles)
 {
-	struct peer *old = server_on(2, RELEASED), *s;
+	struct peer *attached = server_on(2, ATTACHED), *s;
 
 	peer_ask(self->client, 1, DMRING_MSG_MAX, QUEUED);
 	expect_end(self->client, 1, EMSGSIZE);
@@ -112,13 +112,13 @@ TEST_F(queue, large_request_needs_a_server_that_reassembles)
 		peer_ask(self->client, i, 100000, QUEUED);
 	for (int i = 0; i < 3; i++)
 		finish(s, take(s, i), self->client);
-	EXPECT_FALSE(peer_has_output(old));
+	EXPECT_FALSE(peer_has_output(attached));
 }
 
 /* A short request follows each reply, so the server's space never has 55,000 bytes free by luck. */
 static void expect_turn(struct peer *s, struct peer *busy, uint32_t flags)
 {
-	struct peer *c = peer_released("r");
+	struct peer *c = peer_attached("r");
 	struct record r;
 	int next;
 
@@ -137,12 +137,12 @@ static void expect_turn(struct peer *s, struct peer *busy, uint32_t flags)
 
 TEST_F(queue, long_request_gets_its_turn)
 {
-	expect_turn(server_on(2, RELEASED), self->released, 0);
+	expect_turn(server_on(2, ATTACHED), self->attached, 0);
 }
 
 TEST_F(queue, long_request_that_must_not_block_gets_its_turn)
 {
-	expect_turn(server_on(2, RELEASED), self->released, DMRING_REQUEST_RETURN);
+	expect_turn(server_on(2, ATTACHED), self->attached, DMRING_REQUEST_RETURN);
 }
 
 TEST_F(queue, expired_request_is_completed)
@@ -155,9 +155,9 @@ TEST_F(queue, expired_request_is_completed)
 		expect_end(self->client, 1, ETIMEDOUT);
 	} while (!peer_has_output(s));
 
-	peer_ask(self->released, 2, 10, 0);
+	peer_ask(self->attached, 2, 10, 0);
 	EXPECT_EQ(200000, take(s, 1).len);
-	finish(s, take(s, 2), self->released);
+	finish(s, take(s, 2), self->attached);
 }
 
 /*
@@ -201,9 +201,9 @@ TEST_F(queue, late_worker_shares_the_queue)
 	expect_shared_queue(self->client, QUEUED);
 }
 
-TEST_F(queue, late_worker_shares_the_queue_of_a_released_client)
+TEST_F(queue, late_worker_shares_the_queue_of_an_attached_client)
 {
-	expect_shared_queue(self->released, 0);
+	expect_shared_queue(self->attached, 0);
 }
 
 /* The server is busy with a request from its own host, which host 1 cannot know. */
@@ -212,7 +212,7 @@ static struct peer *busy_server(struct record *held)
 	struct peer *s = server_on(2, 1);
 
 	on(2);
-	peer_ask(peer_released("r"), 999, 10, 0);
+	peer_ask(peer_attached("r"), 999, 10, 0);
 	on(1);
 	*held = take(s, 999);
 	return s;
@@ -224,9 +224,9 @@ TEST_F(queue, idle_worker_gets_what_waits_on_another_host)
 	struct peer *idle;
 
 	busy_server(&held);
-	peer_ask(self->released, 1, 10, 0);
+	peer_ask(self->attached, 1, 10, 0);
 	idle = server_on(3, 1);
-	finish(idle, take(idle, 1), self->released);
+	finish(idle, take(idle, 1), self->attached);
 }
 
 TEST_F(queue, limit_and_full_flag)
@@ -265,7 +265,7 @@ TEST_F(queue, hung_server_gets_no_pile)
 
 	on(2);
 	EXPECT_GE(2, rig_ring_stat("r", DMRING_A_STAT_SERVED));
-	peer_ask(self->released, 10, 10, 0);
+	peer_ask(self->attached, 10, 10, 0);
 	while (peer_next(s).cookie != 10)
 		;
 }
@@ -313,8 +313,8 @@ TEST_F(queue, message_does_not_overtake_a_waiting_request)
 
 	on(2);
 	ASSERT_EQ(0, rig_join(&reader, "r", 0));
-	peer_ask(self->released, 1, 10, 0);
-	ASSERT_EQ(0, rig_send(&self->released->m, "after", 5));
+	peer_ask(self->attached, 1, 10, 0);
+	ASSERT_EQ(0, rig_send(&self->attached->m, "after", 5));
 
 	/* On one host the message waits. Between hosts, the request exceeds the limit instead. */
 	if (hosts == 1) {
@@ -334,7 +334,7 @@ TEST_F(queue, message_does_not_overtake_a_waiting_request)
 
 TEST_F(queue, unseen_requests_move)
 {
-	struct peer *s = server_on(2, 0), *c = self->released, *next;
+	struct peer *s = server_on(2, 0), *c = self->attached, *next;
 	uint64_t moved = 0;
 
 	peer_ask(c, 0, 10, 0);
@@ -363,7 +363,7 @@ TEST_F(queue, unseen_requests_move)
 TEST_F(queue, unseen_one_way_request_waits_for_the_next_server)
 {
 	for (int node = 1; node <= 2; node++) {
-		struct peer *s = server_on(node, 0), *c = self->released, *next;
+		struct peer *s = server_on(node, 0), *c = self->attached, *next;
 
 		peer_ask(c, 1, 10, DMRING_REQUEST_ONE_WAY);
 		ASSERT_TRUE(rig_within(WAIT_MS, peer_has_output(s)));
@@ -382,17 +382,17 @@ TEST_F(queue, unseen_requests_move_to_another_host)
 {
 	struct peer *s = server_on(2, 0), *next;
 
-	peer_ask(self->released, 1, 5000, 0);
+	peer_ask(self->attached, 1, 5000, 0);
 	await_stat(2, DMRING_A_STAT_SERVED, 1);
 	next = server_on(3, 0);
 	on(2);
 	ASSERT_EQ(0, rig_evict("r", s->m.at.id));
-	finish(next, take(next, 1), self->released);
+	finish(next, take(next, 1), self->attached);
 
-	peer_ask(self->released, 2, 10, 0);
+	peer_ask(self->attached, 2, 10, 0);
 	ASSERT_TRUE(rig_within(WAIT_MS, peer_has_output(next)));
 	peer_leave(next);
-	EXPECT_EQ(DMRING_REPLY_RING, expect_end(self->released, 2, ESRCH).flags);
+	EXPECT_EQ(DMRING_REPLY_RING, expect_end(self->attached, 2, ESRCH).flags);
 }
 
 TEST_F(queue, request_moves_after_much_other_traffic)
@@ -449,7 +449,7 @@ static void serve_all(struct deploy *d, struct peer *s)
 
 static uint32_t size_of(const struct deploy *d, uint32_t cookie)
 {
-	return d->limit == RELEASED ? 10 : sizes[cookie * 2654435761U >> 29];
+	return d->limit == ATTACHED ? 10 : sizes[cookie * 2654435761U >> 29];
 }
 
 /*
@@ -489,7 +489,7 @@ static void restart(struct deploy *d, int which)
 		if (i == BURST / 2)
 			peer_offer(d->server[which], DMRING_OFFER_END);
 		peer_ask(d->client, d->asked, size_of(d, d->asked),
-			 d->limit == RELEASED ? 0 : QUEUED);
+			 d->limit == ATTACHED ? 0 : QUEUED);
 	}
 
 	serve_all(d, d->server[which]);
@@ -522,9 +522,9 @@ TEST_F(queue, rolling_restarts)
 	roll(self->client, 2);
 }
 
-TEST_F(queue, rolling_restarts_of_released_programs)
+TEST_F(queue, rolling_restarts_of_attached_handles)
 {
-	roll(self->released, RELEASED);
+	roll(self->attached, ATTACHED);
 }
 
 /*
@@ -533,7 +533,7 @@ TEST_F(queue, rolling_restarts_of_released_programs)
 
 static void pause_with_replies(struct peer *s, struct peer *paused, uint32_t len)
 {
-	struct peer *other = peer_released("r");
+	struct peer *other = peer_attached("r");
 	struct record r[20];
 
 	for (int i = 0; i < 20; i++) {
@@ -555,9 +555,9 @@ TEST_F(queue, paused_client_loses_nothing)
 {
 	struct peer *s = server_on(2, 0);
 
-	pause_with_replies(s, self->released, 40000);
-	self->released->timeout_ms = -1;
-	pause_with_replies(s, self->released, 40000);
+	pause_with_replies(s, self->attached, 40000);
+	self->attached->timeout_ms = -1;
+	pause_with_replies(s, self->attached, 40000);
 	pause_with_replies(s, self->client, DMRING_MSG_MAX);
 }
 
@@ -602,8 +602,8 @@ TEST_F(queue, paused_client_is_held_back)
 	back_up(s, c);
 	peer_ask(c, 3, 10, QUEUED);
 	sync_with(c, 2);
-	peer_ask(self->released, 4, 10, 0);
-	finish(s, take(s, 4), self->released);
+	peer_ask(self->attached, 4, 10, 0);
+	finish(s, take(s, 4), self->attached);
 
 	for (int i = 0; i < 3; i++)
 		expect_end(c, i, 0);
@@ -626,7 +626,7 @@ TEST(private_wait)
 	EXPECT_EQ(0, rig_enter(&c.m, DMRING_ENTER_PRIVATE, 0, WAIT_MS));
 	EXPECT_EQ(-ETIMEDOUT, rig_enter(&c.m, DMRING_ENTER_PRIVATE, 0, 0));
 
-	peer_offer(peer_released(ring), 0);
+	peer_offer(peer_attached(ring), 0);
 	peer_ask(&c, 1, 10, QUEUED);
 	EXPECT_EQ(0, rig_enter(&c.m, DMRING_ENTER_PRIVATE | DMRING_ENTER_SPIN, 0, -1));
 	EXPECT_TRUE(peer_has_output(&c));

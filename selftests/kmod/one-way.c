@@ -140,7 +140,7 @@ TEST_F(jobs, each_runs_once_through_deploys)
 /* The server's space holds less than half, and the sender does not wait for it. */
 TEST_F(jobs, full_server_and_departed_sender_lose_none)
 {
-	struct peer *s = server_on(2, RELEASED);
+	struct peer *s = server_on(2, ATTACHED);
 
 	for (int i = 0; i < 1000; i++)
 		peer_ask(self->sender, i, 100, ONE_WAY);
@@ -287,7 +287,7 @@ TEST_F(jobs, large_request_to_each_fails_if_a_server_cannot_take_it)
 {
 	struct peer *w = worker_on(1);
 
-	server_on(2, RELEASED);
+	server_on(2, ATTACHED);
 	send_jobs(self->sender, 1, DMRING_MSG_MAX, TO_EACH);
 	EXPECT_EQ(1, self->sender->m.kern->undelivered);
 	EXPECT_FALSE(peer_has_output(w));

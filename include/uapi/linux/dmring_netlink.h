@@ -34,8 +34,8 @@
  *   PEER_SET    the same for an existing peer; the link reconnects to the new address at once
  *   PEER_DEL    DMRING_A_PEER { RING, NODE }
  *   PEER_GET    dump, DMRING_A_PEER { RING } optional; returns DMRING_A_PEER
- *   MEMBER_GET  dump, DMRING_A_MEMBER { RING } optional; returns DMRING_A_MEMBER. Read the dump with
- *               a buffer of 32 KiB
+ *   MEMBER_GET  dump, DMRING_A_MEMBER { RING } optional; returns DMRING_A_MEMBER. Read the dump
+ *               with a buffer of 32 KiB
  *   MEMBER_EVICT DMRING_A_MEMBER { RING, ID }
  *   PROXY_ELECT DMRING_A_MEMBER { RING } to hold an election, { RING, ID } to make that member
  *               the proxy
