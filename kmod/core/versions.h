@@ -1,22 +1,55 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The versions of the protocol between hosts
+ * The versions of the protocol between hosts, and all that the rolling upgrade needs
  *
  * Release 1.4 has version 9, and this release has version 10. A ring uses the newest version that
  * all its hosts support. dmring_core_has_protocol_10() is the only test of that version.
+ *
+ * The following exists only because parts of release 1.4 run beside this release. It can go when
+ * 1.4 is no longer supported. Folders of services are below services/.
+ *
+ * For its hosts
+ *   core/core.h: dmring_core_wire_reason(), because they reject DMRING_REASON_RESERVED
+ *   DMRING_WIRE_HELLO_VERSION, below
+ *
+ * For its libraries
+ *   linux/dmring.h: the marks from DMRING_MARK_CONFIRMS on, without which they omit features
+ *   linux/dmring.h: dmring_group_page.protocol and DMRING_TOPIC_PROTOCOL, which they compare
+ *
+ * For its module and daemon
+ *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
+ *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
+ *
+ * For its ringd
+ *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
+ *       the meter's messages. Without them, it ignores a host or does not move the sequencer
+ *   ringd/net/transport.c: FLAG_SHARES, without which it sends a host no messages of followers
+ *   ringd/ring/bootstrap.c: follower_may_run() names the same founders of a control ring as it does
+ *   ringd/provision.c, ringd/net/secure.c, conf_ring.like_dev and DMRING_A_RING_LIKE_DEV: a control
+ *       ring that it has created keeps its own listener and tunnel until the module is reloaded
+ *
+ * For its agents and ringctl
+ *   functions/model/batch.c: batch_init_format() never corrects the format, which its agents lower
+ *   functions/model/schema.h: "format" in a host's entry, without which its ringctl rejects
+ *       addresses and offers
+ *
+ * For its table library
+ *   tables/lib/rules/recovery.h: DMT_MODERN, without which it takes a session for an older one
+ *
+ * For its ringapp
+ *   ringapp/protocol/ring.h: PART_AVOID, without which a sidecar does not report its own failure
+ *   ringapp/redis/census.c: STATE, without which a Redis gateway sends queries in another format
  */
 #ifndef _DMRING_CORE_VERSIONS_H
 #define _DMRING_CORE_VERSIONS_H
 
 /* The oldest and the newest supported version */
 #define DMRING_WIRE_OLDEST	9
-#ifndef DMRING_WIRE_NEWEST	/* tests override this to build newer hosts */
 #define DMRING_WIRE_NEWEST	10
-#endif
 
 /*
- * The version field of HELLO, as in release 1.4. Every older host accepts this value and answers,
- * so both ends learn why the link is rejected.
+ * The version field of HELLO, which release 1.4 sends too. Every older host accepts this value and
+ * answers, so both ends learn why the link is rejected.
  */
 #define DMRING_WIRE_HELLO_VERSION	5
 
