@@ -60,40 +60,6 @@ int crypto_memneq(const void *a, const void *b, size_t size);
 
 #define DMRING_NS_PER_MS	1000000ULL
 
-/* Little-endian accessors for unaligned data. Most compilers make one load or store of each. */
-static inline void dmring_put16(u8 *p, u16 v)
-{
-	p[0] = v & 0xff;
-	p[1] = v >> 8;
-}
-
-static inline void dmring_put32(u8 *p, u32 v)
-{
-	dmring_put16(p, v & 0xffff);
-	dmring_put16(p + 2, v >> 16);
-}
-
-static inline void dmring_put64(u8 *p, u64 v)
-{
-	dmring_put32(p, v & 0xffffffff);
-	dmring_put32(p + 4, v >> 32);
-}
-
-static inline u16 dmring_get16(const u8 *p)
-{
-	return p[0] | (u16)(p[1] << 8);
-}
-
-static inline u32 dmring_get32(const u8 *p)
-{
-	return dmring_get16(p) | ((u32)dmring_get16(p + 2) << 16);
-}
-
-static inline u64 dmring_get64(const u8 *p)
-{
-	return dmring_get32(p) | ((u64)dmring_get32(p + 4) << 32);
-}
-
 /*
  * Restore a 64-bit counter of which only the low half, @low, was stored. The counter must be at
  * most @end, and less than 2^32 below @end.
