@@ -99,7 +99,7 @@ static void keep_own_listener(struct conf_ring *conf, const struct ring *have)
 {
 	const char *dev = attr_find_str(have->nest, RING(DEV));
 
-	if (!conf->like || attr_ring_flags(have->nest) & DMRING_RING_NO_LISTENER)
+	if (!conf->is_control || attr_ring_flags(have->nest) & DMRING_RING_NO_LISTENER)
 		return;
 
 	conf->self.at = attr_addr(attr_find(have->nest, RING(LISTEN)));
@@ -114,7 +114,7 @@ static void remove_own_tunnel(const struct conf_ring *conf)
 {
 	char errbuf[ERRMSG_SIZE];
 
-	if (conf->like && tunnel_remove_of(conf->name, errbuf))
+	if (conf->is_control && tunnel_remove_of(conf->name, errbuf))
 		log_ring(conf->name, "%s", errbuf);
 }
 

@@ -31,7 +31,7 @@ static const char *immutable_change(const struct kernel_ring *has, const struct 
 		return "tunnel";
 
 	/* A control ring of release 1.4 keeps its listener and its tunnel; see provision.c. */
-	if (conf->like && has_listener)
+	if (conf->is_control && has_listener)
 		return NULL;
 
 	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev))
