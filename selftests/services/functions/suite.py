@@ -56,11 +56,17 @@ def test_help_and_completion():
 
 
 def test_control_links_are_for_root():
-    """A silent unprivileged connection stays open on the application ring only."""
-    for ring, status in (("fleet", 142), ("fleet.run", 1)):
-        address, port = json.loads(two.ctl(f"-j ring show {ring}"))[0]["listen"].rsplit(":", 1)
-        address = address.strip("[]")
-        sh(f"nsenter --net=/run/netns/h1 bash -c 'read -t 3 </dev/tcp/{address}/{port}'", status)
+    """A silent link that has named the control ring stays open only from a privileged port."""
+    address, port = json.loads(two.ctl("-j ring show fleet"))[0]["listen"].rsplit(":", 1)
+    (TMP / "link.py").write_text(f"""if True:
+        import select, socket, sys
+        link = socket.create_connection(("{address.strip('[]')}", {port}),
+                                        source_address=("", int(sys.argv[1])))
+        link.sendall(b"drngRING" + b"fleet.run".ljust(32, bytes(1)))
+        print("closed" if select.select([link], [], [], 3)[0] else "open")""")
+
+    for source, state in (300, "open"), (0, "closed"):
+        equal(sh(f"nsenter --net=/run/netns/h1 python3 {TMP}/link.py {source}").strip(), state)
 
 
 def test_rolling_update_under_load():
