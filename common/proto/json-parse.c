@@ -5,7 +5,7 @@
  * json-c checks the grammar, but changes data without an error. It keeps only the last of two
  * members with one name, ends a name at \u0000, accepts invalid UTF-8, and turns lone surrogates
  * and some surrogate pairs into U+FFFD. So the text is scanned first, and the pairs are decoded
- * here. json-c also clamps large integers, and accepts NaN and Infinity; such text is rejected.
+ * here. json-c also clamps large integers, and accepts NaN and Infinity; see JSON_CHECK_RANGE.
  * jansson has none of these faults, but it lacks unsigned 64-bit integers.
  */
 #include <ctype.h>
@@ -160,7 +160,9 @@ static bool scan_token(struct json_input *in, struct shape *s)
 		in->at++;
 	if (in->at == begin)
 		return scan_punctuation(in, s);
-	return !is_huge_integer(begin, in->at) || fail(in, "an integer is out of range");
+	if (in->flags & JSON_CHECK_RANGE && is_huge_integer(begin, in->at))
+		return fail(in, "an integer is out of range");
+	return true;
 }
 
 /* Copies scanned text, with UTF-8 in place of surrogate pairs. The caller frees the result. */
@@ -258,7 +260,7 @@ static bool check_value(struct json_input *in, const struct shape *s, struct jso
 	struct contents c = {};
 
 	json_c_visit(value, 0, inspect, &c);
-	if (c.has_non_finite)
+	if (in->flags & JSON_CHECK_RANGE && c.has_non_finite)
 		return fail(in, "a number is not finite");
 	if (c.members != s->all_members && !(in->flags & JSON_ALLOW_DUPLICATES))
 		return fail(in, "an object has two members with the same name");

@@ -12,12 +12,13 @@
 #define JSON_ALLOW_NUL		0x1	/* \u0000 in strings; never in the names of members */
 #define JSON_ALLOW_BYTES	0x2	/* strings keep invalid UTF-8, as in file names */
 #define JSON_ALLOW_DUPLICATES	0x4	/* of members with the same name, the last one counts */
+#define JSON_CHECK_RANGE	0x8	/* rejects NaN, Infinity, and integers beyond 64 bits */
 
 /**
  * struct json_input - text to parse
  * @at: the next byte
  * @end: the end of the text, which needs no NUL
- * @flags: JSON_ALLOW_*
+ * @flags: JSON_ALLOW_* and JSON_CHECK_RANGE
  * @error: a static message after a failure, otherwise NULL
  */
 struct json_input {

@@ -43,16 +43,16 @@ static bool has_valid_signature(const char *text, const char *key)
 	       !sodium_memcmp(dot + 1, expected, strlen(expected));
 }
 
-/* Parses the segment at @text, or returns NULL. */
+/* Parses the segment at @text, or returns NULL. An expiry of NaN would never pass. */
 static struct json_object *parse_segment(const char *text)
 {
+	g_autofree char *json = g_malloc(strlen(text));
 	size_t len = strcspn(text, "."), json_len;
-	g_autofree char *json = g_malloc(len);
 
 	if (sodium_base642bin((unsigned char *)json, len, text, len, NULL, &json_len, NULL,
 			      VARIANT))
 		return NULL;
-	return json_parse(json, json_len, JSON_ALLOW_DUPLICATES, NULL);
+	return json_parse(json, json_len, JSON_ALLOW_DUPLICATES | JSON_CHECK_RANGE, NULL);
 }
 
 /* "crit" lists extensions that the verifier must understand, and ringapp understands none. */
