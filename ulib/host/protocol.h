@@ -85,7 +85,7 @@ struct dmring_host_packet {
 	__u64 token[2];
 };
 
-/* connect.c has these for both sides. A name with a leading '@' is abstract. 0: it is too long. */
+/* protocol.c: for both sides. A name with a leading '@' is abstract. 0: it is too long. */
 socklen_t dmring_host_address(const char *name, struct sockaddr_un *address);
 struct dmring_host_clocks dmring_host_clocks(void);
 /* Read a small file of /proc as a string. It is empty if the file cannot be read. */
