@@ -8,8 +8,8 @@
  *
  * Covers: host/server/c[a-z]*.c host/server/file.c host/server/netlink.c host/server/watch.c
  * Covers: host/shim/genl*.c host/shim/nlattr.c host/shim/file.c
- * Links: host/server/trim.c host/shim/[a-z]*.c ulib/host/connect.c common/netlink/[rs][to]*.c
- * Links: common/netlink/attr.c common/util/[a-z]*.c
+ * Links: host/server/trim.c host/shim/[a-z]*.c ulib/host/protocol.c common/netlink/[rs][to]*.c
+ * Links: common/netlink/attr.c common/cli/deadline.c common/util/[a-z]*.c
  */
 #include <dirent.h>
 #include <signal.h>
