@@ -127,6 +127,8 @@ def attempt(way):
         conn.bind(("::", PORT))
         conn.connect((address.strip("[]"), int(port)))
         try:
+            if ring.get("like"):
+                conn.sendall(b"drngRING" + name.ljust(32, b"\0"))
             direct = way.startswith("direct-")
             conn.sendall(b"drngLINK" if direct else b"")
             WAYS[way.removeprefix("direct-")](conn)
