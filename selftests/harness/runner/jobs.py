@@ -24,8 +24,8 @@ class Job:
 def build(suites: list[Suite]) -> Job:
     daemons = [f"daemon-{name}" for platform, name in SANITIZERS.items()
                if any(suite.platform == platform for suite in suites)]
-    scope = ["QUICK=1"] if all(suite.tier == "quick" for suite in suites) else []
-    script = (f"make -s -C selftests test-programs {' '.join(scope + daemons)}"
+    quick = ["QUICK=1"] if all(suite.tier == "quick" for suite in suites) else []
+    script = (f"make -s -C selftests test-programs {' '.join(quick + daemons)}"
               " && echo ok 1 test programs")
     return Job(Suite("build", script, seconds=120), ["sh", "-c", script])
 

@@ -102,8 +102,8 @@ def healthy_periods(host):
 
 
 def silences(times, begin, end):
-    marks = [begin, *times[bisect.bisect(times, begin):bisect.bisect(times, end)], end]
-    return [(a, b) for a, b in itertools.pairwise(marks) if b - a > WINDOW_S]
+    points = [begin, *times[bisect.bisect(times, begin):bisect.bisect(times, end)], end]
+    return [(a, b) for a, b in itertools.pairwise(points) if b - a > WINDOW_S]
 
 
 def health():
