@@ -5,7 +5,6 @@
 
 # shellcheck source=selftests/lib/netns.sh
 . "${BASH_SOURCE[0]%/*}/../../lib/netns.sh"
-PATH=${PATH#"$root/ctl:"}
 logs=$tmp network=10.9.0 pause_ms=20
 init_options=(encrypt tls)	# The machine's own kernel may lack WireGuard.
 

@@ -10,8 +10,7 @@
 # The release's own tests run in that tree, and so find only what is installed.
 # shellcheck disable=SC2317 # cases are called by name
 
-. "$(dirname "$0")/../../lib/netns.sh"
-PATH=${PATH#"$root/ctl:"}
+. "$(dirname "$0")/../../lib/ktap.sh"
 source=$root/$1/source tree=$tmp/tree
 export CCACHE_DISABLE=1	# this user may not write to the cache of the machine
 
@@ -29,7 +28,7 @@ enter_tree() {
 	done
 }
 
-# passes SUITE ARGUMENT…: runs a suite of the release, and shows its results
+# passes SUITE ARGUMENT…: runs a suite of the release, and shows the names of its tests
 passes() {
 	"$@" >"$tmp/suite" 2>&1 || bad "$*: $(<"$tmp/suite")"
 	note "$(grep '^ok ' "$tmp/suite")"
@@ -91,7 +90,8 @@ about[go]='the programs in Go work with the current package, and with the releas
 t_go() {
 	local package
 	local -x PATH=${DMRING_CACHE:-/var/cache/dmring}/go/root/bin:$PATH GOCACHE=$tmp/cache
-	local -x GOPROXY=off GOFLAGS=-buildvcs=false GOTOOLCHAIN=local
+	# The cache is empty, and the standard library compiles faster without inlining.
+	local -x GOPROXY=off GOFLAGS='-buildvcs=false -gcflags=all=-l' GOTOOLCHAIN=local
 	must mkdir -p "$tmp/upper/examples"
 	must cd "$tmp/upper"
 	must cp "$source/ulib/go/example_test.go" examples
@@ -129,7 +129,7 @@ extract_configurations() {
 	sed -n 's/\\-/-/g; /^ring fleet.* key /,/^table /p' "$source/Documentation/man/dmring.conf.5" >manual
 	sed -n 's/^#   //p' "$source/debian/dmring.conf" >package
 	cp "$source/examples/containers/dmring.conf" compose
-	awk '/^  [^ ]*.conf: / { file = "kubernetes-" $1 } /^    [a-z]/ { print >file }' \
+	awk '/^  [^ ]*.conf: / { file = $1 } sub(/^    /, "") { print >file }' \
 		"$source/examples/containers/kubernetes/config.yaml"
 
 	# The machine's own kernel may lack WireGuard, and a user namespace may have no other user.
@@ -147,9 +147,23 @@ add_names_and_keys() {
 	(umask 077; ringctl key | tee /etc/dmring/key >/etc/dmring.key)
 }
 
+shown() { ringctl ring show "$1" | paste -sd' '; }	# RING
+
+# Each file has these two rings.
+expect_rings() {	# FILE
+	spawn daemon dmring-host serve "$DMRING_HOST"
+	eventually 60 ringctl ring show
+	spawn ringd ringd -e -c "$1" -d "$tmp/state-$1"
+
+	eventually 60 output_has '^ring fleet scope network order fifo .*mode 0660' shown fleet
+	eventually 60 output_has '^ring config scope network order safe .*mode 0660' shown config
+	stops ringd
+	stops daemon
+}
+
 about[configurations]='ringd creates the rings of each configuration file'
 t_configurations() {
-	local file ring
+	local file
 	add_names_and_keys
 	must mkdir "$tmp/files"
 	must cd "$tmp/files"
@@ -157,19 +171,10 @@ t_configurations() {
 	equal 'the number of files' 8 "$(find . -type f | wc -l)"
 
 	for file in *; do
-		# shellcheck disable=SC2016 # for the inner shell
-		spawn ringd dmring-host run -- sh -ec 'echo "$DMRING_HOST" >"$2.socket"; exec ringd -e -c "$1" -d "$2"' \
-			- "$file" "$tmp/$file"
-		while read -r -u 3 _ ring _; do
-			eventually 60 output_has "^ring $ring " shown "$tmp/$file.socket" "$ring"
-		done 3< <(grep '^ring ' "$file")
-		matches "$file" 'order safe .*mode 0660' "$(shown "$tmp/$file.socket" config | paste -sd' ')"
+		expect_rings "$file"
 		[ -z "$test_bad" ] || { note "$file: $(<"$tmp/ringd")"; return; }
-		stops ringd
 	done
 }
-
-shown() { DMRING_HOST=$(<"$1") ringctl ring show "$2"; }	# SOCKET-FILE RING
 
 teardown() {
 	cd "$root" || exit

@@ -111,8 +111,8 @@ show_logs() {
 # Each stage builds on the previous ones, so the first failure ends the script.
 passed() {
 	[ -z "$test_bad" ] || show_logs
-	verdict "$1"
 	note "after $SECONDS s"
+	verdict "$1"
 	must [ "$test_failed" = 0 ]
 }
 
@@ -160,15 +160,23 @@ install_on() {	# HOST
 	check_cluster is_only_outdated $old_protocol "host $1 has the current ringctl beside the released services"
 }
 
-# The rings stay, with the options that the released ringd gave them.
+# Release 1.4 gives the control ring a port of its own, which a running ring cannot give up.
+declare -A control_port=([released]=8700 [current]=7700)
+
+expect_control_port() {	# HOST RELEASE
+	matches 'the control ring' "listen [^ ]*:${control_port[$2]}( |\$)" "$(at "$1" ringctl ring show fleet.run)"
+}
+
 restart_ringd_on() {	# HOST
 	succeeds at "$1" "$services" restart ringd
 	succeeds at "$1" "$services" reload functions tables
+	expect_control_port "$1" released
 	check_cluster is_only_outdated $old_protocol "the current ringd of host $1 takes over the running rings"
 }
 
 reload_on() {	# HOST RELEASE PROTOCOL
 	reload_host "$1" "$2"
+	expect_control_port "$1" "$2"
 	check_cluster is_healthy "$3" "host $1 runs the $2 version, and the rings have protocol $3"
 }
 
