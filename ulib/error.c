@@ -12,7 +12,7 @@
 
 #include "internal.h"
 
-static __thread char why[256];
+static __thread char why[WHY_SIZE];
 __thread bool dmring_has_why;
 __thread const char *dmring_pinned_host;
 

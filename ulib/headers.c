@@ -152,7 +152,7 @@ int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const 
 /* The copy that a connection makes of a record has the text after the payload; see inbox.h. */
 const char *dmring_headers(struct dmring *r, const struct dmring_msg *m)
 {
-	if (!r || !(r->flags & IS_CONNECTION) || m->type == DMRING_REC_EVENT)
+	if (!r || !is_connection(r) || m->type == DMRING_REC_EVENT)
 		return "";
 	return (const char *)m->data + m->len;
 }

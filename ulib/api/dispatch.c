@@ -12,15 +12,13 @@
 #define _LGPL_SOURCE
 #include <errno.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 #include <urcu-bp.h>
 
-#include "../clock.h"
-#include "../internal.h"
+#include "../thread.h"
+#include "api.h"
 
 #define BATCH_MESSAGES	64		/* released together */
 #define BATCH_BYTES	(64U << 10)
@@ -71,16 +69,14 @@ static void report_overwrite(struct dmring_dispatch *d, __u64 pos)
 /* Handle one message; returns its length or -errno */
 static ssize_t handle_one(struct dmring_dispatch *d)
 {
-	const struct dmring_ops *ops = d->r->ops;
 	struct dmring_msg m;
 	int ret;
 
-	ret = ops->next(d->r, &m, d->r->flags & DMRING_EVENTS ?
-			WANT_ALL : WANT_GAPS);
+	ret = peek(d->r, &m, d->r->flags & DMRING_EVENTS ? WANT_ALL : WANT_GAPS);
 	if (ret)
 		return ret;
 	d->handler(d->r, &m, d->arg);
-	ret = ops->check(d->r, true);
+	ret = check_held(d->r, true);
 	if (ret == -EOVERFLOW)
 		report_overwrite(d, m.pos);
 	return ret == -ENOTCONN ? ret : (ssize_t)m.len;
@@ -102,7 +98,7 @@ static ssize_t handle_batch(struct dmring_dispatch *d)
 			break;
 		bytes += ret;
 	}
-	d->r->ops->consume(d->r);
+	consume(d->r);
 	return ret < 0 ? ret : 0;
 }
 
@@ -113,7 +109,7 @@ static void sleep_until_ready(struct dmring_dispatch *d)
 		{ .fd = d->wake, .events = POLLIN },
 	};
 
-	poll(fds, 2, d->r->ops->until ? d->r->ops->until(d->r) : -1);
+	poll(fds, 2, sleep_limit(d->r));
 }
 
 static void *run(void *arg)
@@ -127,10 +123,10 @@ static void *run(void *arg)
 		ret = handle_batch(d);
 		if (ret < 0 && ret != -EAGAIN)
 			break;
-		dmring_update_weight(d->r);
+		update_weight(d->r);
 		if (ret == -EAGAIN && !stopping(d)) {
 			/* The handler may have committed without submitting. */
-			d->r->ops->submit(d->r);
+			submit(d->r);
 			sleep_until_ready(d);
 		}
 	}
@@ -138,19 +134,6 @@ static void *run(void *arg)
 		d->handler(d->r, NULL, d->arg);
 	urcu_bp_unregister_thread();
 	return NULL;
-}
-
-/* Block all signals in the new thread, so that the program's own threads receive them. */
-int dmring_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg)
-{
-	sigset_t all, old;
-	int err;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	err = pthread_create(thread, NULL, fn, arg);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return err;
 }
 
 static int start(struct dmring_dispatch *d)
@@ -161,7 +144,7 @@ static int start(struct dmring_dispatch *d)
 	if (d->wake < 0)
 		return -errno;
 	store_release(&d->r->dispatch, d);
-	err = dmring_start_thread(&d->thread, run, d);
+	err = start_thread(&d->thread, run, d);
 	if (err) {
 		store_release(&d->r->dispatch, NULL);
 		close(d->wake);

@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: the receive loop (release, wait, peek) and its cancellation
+ * libdmring: dmring_next(), and the receive loop of a member: release, wait, peek
  *
- * Threads: the receive side. Any thread may call dmring_wake().
- *
- * Memory ordering: dmring_wake() stores @woken and then calls the scope's wake, which is a full
- * barrier. It pairs with dmring_wait(), which loads @woken after the scope's wait returns.
+ * Threads: the receive side.
  */
-#include <errno.h>
-
-#include "../clock.h"
-#include "../internal.h"
+#include "api.h"
 
 /* With DMRING_EVENTS, an overwritten message is reported by the next event instead of an error. */
 static int release_previous(struct dmring *r)
@@ -50,7 +44,7 @@ static int wait_once(struct dmring *r, __u64 end, int timeout_ms)
 	int left = timeout_ms > 0 ? left_ms(end) : timeout_ms, until, ret;
 
 	if (!left)
-		return dmring_doorbell(r) ? -ENOTCONN : -ETIMEDOUT;
+		return after_doorbell(r->ops->submit(r)) ?: -ETIMEDOUT;
 	until = dmring_retry_timeout(r);
 	ret = dmring_wait(r, DMRING_WAIT_READ, 1, min_timeout(left, until));
 	return ret == -ETIMEDOUT ? 0 : ret;
@@ -85,28 +79,18 @@ static inline int receive(struct dmring *r, int timeout_ms)
 
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {
-	int ret = dmring_may_receive(r);
+	int ret = may_receive(r);
 
 	if (!ret)
-		ret = r->ops->receive ? r->ops->receive(r, timeout_ms) : receive(r, timeout_ms);
+		ret = is_connection(r) ? dmring_connection_next(r, timeout_ms) :
+					 receive(r, timeout_ms);
 	*m = ret ? NULL : &r->msg;
 	return ret;
 }
 
 int dmring_until(struct dmring *r)
 {
-	int until = dmring_check_handle(r) || !r->ops->until ? -1 : r->ops->until(r);
+	int until = dmring_check_handle(r) ? -1 : sleep_limit(r);
 
 	return r ? min_timeout(until, dmring_retry_timeout(r)) : -1;
-}
-
-int dmring_wake(struct dmring *r)
-{
-	/* A signal handler must not clear the error message of the code that it interrupts. */
-	int ret = r && r->flags & IS_CONNECTION ? dmring_check_handle(r) : dmring_api_enter(r);
-
-	if (ret)
-		return ret;
-	store_release(&r->woken, true);
-	return r->ops->wake(r);
 }

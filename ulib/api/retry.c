@@ -4,8 +4,8 @@
  *
  * Threads: the receive side resends requests, so one thread must own both sides.
  */
-#include "call-queue.h"
-#include "../clock.h"
+#include "../call-queue.h"
+#include "api.h"
 
 struct copied_request {
 	struct dmring_queued queued;
@@ -75,7 +75,8 @@ int dmring_call_queue(struct dmring *r, const char *service, const void *data, s
 				   "cannot queue a one-way request; use dmring_call_start()");
 
 	dmring_init_request(&head, service, cookie, flags, timeout_ms);
-	return (r->ops->queue ?: queue_copy)(r, &head, data, len);
+	return is_connection(r) ? dmring_connection_call_queue(r, &head, data, len) :
+				  queue_copy(r, &head, data, len);
 }
 
 bool dmring_retry_requeue(struct dmring *r, const struct dmring_msg *m)

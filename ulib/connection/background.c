@@ -6,6 +6,7 @@
  * waits on behalf of a program that uses dmring_fd(), or whose calls are queued. Otherwise it
  * sleeps until the ring alerts it, and costs the program's messages nothing.
  */
+#include "../thread.h"
 #include "alarm.h"
 #include "background.h"
 #include "changes.h"
@@ -286,7 +287,7 @@ int dmring_conn_start(struct connection *c)
 		return 0;
 
 	dmring_conn_open_alarm(c);
-	err = dmring_start_thread(&c->background.thread, run, &c->r);
+	err = start_thread(&c->background.thread, run, &c->r);
 	if (err)
 		return dmring_fail(-ENOMEM, "cannot start the thread of the connection: %s",
 				   dmring_strerror(err));

@@ -14,7 +14,7 @@ static void show(struct connection *c)
 	struct item *first = first_item(&b->items);
 	__u64 since = first && !b->queued ? first->copied_at : b->queued_since;
 
-	c->member->ops->set_buffered(c->member, b->added - b->taken + b->queued, since);
+	c->ops->set_buffered(c->member, b->added - b->taken + b->queued, since);
 }
 
 void dmring_conn_set_queued(struct connection *c, __u32 count, __u64 since)

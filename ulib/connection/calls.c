@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "../arguments.h"
 #include "background.h"
 #include "batch.h"
+#include "entry.h"
 #include "inbox.h"
 #include "loopback.h"
 #include "ops.h"
@@ -37,7 +39,7 @@ static inline int put_request(struct connection *c, struct dmring_queued *p, __u
 	int ret;
 
 	p->head.flags = (flags | more_flags) & ~DMRING_REQUEST_OTHERS;
-	ret = c->member->ops->request(c->member, &p->head, p->data, p->len);
+	ret = c->ops->request(c->member, &p->head, p->data, p->len);
 	p->head.flags = flags;
 
 	if (!ret)
@@ -200,8 +202,8 @@ static __attribute((noinline)) void await_reader(struct connection *c, struct ow
 	}
 }
 
-static int call_and_wait(struct dmring *r, const struct dmring_in_request *head, const void *data,
-			 size_t len, struct dmring_response *response)
+int dmring_connection_call(struct dmring *r, const struct dmring_in_request *head, const void *data,
+			   size_t len, struct dmring_response *response)
 {
 	struct connection *c = lock_connection(r);
 	struct own_call call;
@@ -300,25 +302,18 @@ static int send_one_way(struct dmring *r, const struct dmring_in_request *head, 
 	return unlock_with(c, 0);
 }
 
-static int start(struct dmring *r, const struct dmring_in_request *head, const void *data,
-		 size_t len)
+int dmring_connection_call_start(struct dmring *r, const struct dmring_in_request *head,
+				 const void *data, size_t len)
 {
 	if (head->flags & DMRING_REQUEST_ONE_WAY)
 		return send_one_way(r, head, data, len);
 	return start_stream(r, head, data, len, send_in_order);
 }
 
-static int queue(struct dmring *r, const struct dmring_in_request *head, const void *data,
-		 size_t len)
+int dmring_connection_call_queue(struct dmring *r, const struct dmring_in_request *head,
+				 const void *data, size_t len)
 {
 	return start_stream(r, head, data, len, queue_call);
-}
-
-void dmring_conn_call_ops(struct dmring_ops *ops)
-{
-	ops->call = call_and_wait;
-	ops->request = start;
-	ops->queue = queue;
 }
 
 /*
@@ -393,7 +388,7 @@ static struct dmring_result *new_call(struct dmring *r, const char *service, con
 	if (!b)
 		return NULL;
 	memset(b, 0, sizeof(*b));
-	if (!r || !(r->flags & IS_CONNECTION)) {
+	if (!r || !is_connection(r)) {
 		set_result(b, error, DMRING_REPLY_RING);
 		return &b->result;
 	}

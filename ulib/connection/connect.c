@@ -5,10 +5,12 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "../arguments.h"
 #include "alarm.h"
 #include "background.h"
 #include "backlog.h"
 #include "changes.h"
+#include "entry.h"
 #include "fork.h"
 #include "inbox.h"
 #include "ops.h"
@@ -20,12 +22,10 @@
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
 #define ONE_TRY_MS	5000	/* how long a single attempt waits for a busy dmring-host */
 
-static struct dmring_ops connection_ops;	/* invariant after make_ops() */
-
 /* No other thread knows @c any more. */
 static void destroy(struct connection *c)
 {
-	c->r.ops->release(&c->r);
+	dmring_connection_release(&c->r);
 	dmring_conn_free_changes(c);
 	dmring_conn_free_settings(c);
 	dmring_conn_empty_inbox(c);
@@ -44,15 +44,17 @@ static void destroy(struct connection *c)
 	free(c);
 }
 
-/* @forked: the child comes from clone(2), which runs no handlers. Nothing is safe to touch then. */
-static int disconnect(struct dmring *r, bool forked)
+static void disconnect(struct connection *c)
 {
-	if (forked)
-		return 0;
+	dmring_conn_unregister(c);
+	dmring_conn_stop(c, destroy);
+}
 
-	dmring_conn_unregister(connection_of(r));
-	dmring_conn_stop(connection_of(r), destroy);
-	return 0;
+/* A child of clone(2) runs no fork handlers, so nothing is safe to touch there. */
+void dmring_connection_free(struct dmring *r)
+{
+	if (!dmring_forked(r->generation))
+		disconnect(connection_of(r));
 }
 
 static bool has_drained(struct connection *c, const struct waiter *w)
@@ -60,7 +62,7 @@ static bool has_drained(struct connection *c, const struct waiter *w)
 	return c->drained || dmring_conn_is_writable(c, &w->needs);
 }
 
-static void finish_drain(struct dmring *r)
+void dmring_connection_finish_drain(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 	struct waiter w = { .is_done = has_drained, .deadline = load_relaxed(&c->drain_until) };
@@ -72,27 +74,12 @@ static void finish_drain(struct dmring *r)
 	drop_lock(&c->lock);
 }
 
-static void make_ops(void)
-{
-	connection_ops.free = disconnect;
-	connection_ops.finish = finish_drain;
-	dmring_conn_send_ops(&connection_ops);
-	dmring_conn_receive_ops(&connection_ops);
-	dmring_conn_call_ops(&connection_ops);
-	dmring_conn_control_ops(&connection_ops);
-}
-
 static void init(struct connection *c, const struct dmring_opts *opts)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	bool is_process = opts->scope == DMRING_PROCESS;
-
-	pthread_once(&once, make_ops);
 	memset(c, 0, sizeof(*c));
-	c->r.ops = &connection_ops;
 	c->r.fd = -1;
 	c->r.flags = opts->flags | DMRING_CALLS | IS_CONNECTION;
-	c->scope = is_process ? &dmring_conn_process_scope : &dmring_conn_kernel_scope;
+	c->ops = backend_for(opts);
 	c->opts = *opts;
 	c->descriptor.ours = -1;
 	c->read_fd = (struct read_fd){ .set = -1, .member_fd = -1 };
@@ -216,7 +203,7 @@ static int give_up(struct connection *c, int error)
 	char why[WHY_SIZE];
 
 	snprintf(why, sizeof(why), "%s", dmring_why());
-	disconnect(&c->r, false);
+	disconnect(c);
 	return dmring_fail(error, "%s", why);
 }
 

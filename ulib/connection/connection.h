@@ -7,7 +7,6 @@
  * so a program never holds memory of a member.
  *
  *   futex             sleeping, and the lock
- *   kernel, process   what differs between the scopes (scope.h)
  *   alarm             how the ring wakes the background thread
  *   wake              waking the waiting threads
  *   descriptor        what dmring_fd() shows
@@ -29,7 +28,7 @@
  *   spill             filling the backlog after an alert
  *   reconnect         getting a new member
  *   background        the thread that attaches, and that waits on behalf of an event loop
- *   send, receive, calls, control   the operations of the handle (ops.h)
+ *   send, receive, calls, control   the functions that api/ calls (entry.h)
  *   fork, connect     its beginning and its end
  *
  * Calls only go upwards in this list. This header has the shared state. Each part declares its
@@ -41,14 +40,13 @@
 #ifndef DMRING_CONNECTION_H
 #define DMRING_CONNECTION_H
 
-#include "../api/call-queue.h"
+#include "../backend.h"
+#include "../call-queue.h"
 #include "../clock.h"
 #include "../kernel/stream.h"
 #include "futex.h"
-#include "scope.h"
 
 #define PAUSE_ALL	(DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS)
-#define WHY_SIZE	256
 #define LOOK_MS		500	/* between looks at what may not wake a waiting thread */
 
 struct connection;
@@ -317,7 +315,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
 /**
  * struct connection - the handle of dmring_connect()
  * @r: head common to all handles
- * @scope: invariant, as are @name, @opts and @host
+ * @ops: those of its members; invariant, as are @name, @opts and @host
  * @host: $DMRING_HOST at the time of dmring_connect(), or ""
  * @node: in the list of all connections; see fork.c
  * @reserved: the open reservation; the send side
@@ -329,7 +327,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @member: NULL while it is not attached. Signal handlers load it too
  * @kernel: the same, but NULL in process scope
  * @lost_member: a member that the background thread has yet to free
- * @checked_at: for scope.is_attached()
+ * @checked_at: for dmring_ops.is_attached
  * @members: how many it has had
  * @is_dormant: it was forked, or evicted for not reading. The program has not read since
  * @is_restored: @member has all settings, and may be read
@@ -360,7 +358,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  */
 struct connection {
 	struct dmring r;
-	const struct scope *scope;
+	const struct dmring_ops *ops;
 	char *name;
 	struct dmring_opts opts;
 	char *host;
@@ -448,7 +446,7 @@ static inline int check_connection(struct dmring *r, const char *function)
 {
 	int ret = dmring_api_enter(r);
 
-	if (ret || r->flags & IS_CONNECTION)
+	if (ret || is_connection(r))
 		return ret;
 	return dmring_fail(-EOPNOTSUPP, "%s() needs a handle of dmring_connect()", function);
 }
@@ -484,7 +482,7 @@ static inline struct dmring_tally *tally_of(struct connection *c)
 
 static inline __u64 room_for(struct connection *c, size_t len)
 {
-	return c->member ? c->scope->room(c->member, len) : DMRING_ALIGN;
+	return c->member ? c->ops->room(c->member, len) : DMRING_ALIGN;
 }
 
 #endif /* DMRING_CONNECTION_H */

@@ -7,7 +7,7 @@
 #include "background.h"
 #include "backlog.h"
 #include "changes.h"
-#include "ops.h"
+#include "entry.h"
 #include "serving.h"
 #include "settings.h"
 #include "state.h"
@@ -97,14 +97,14 @@ static int change(struct connection *c, enum setting_kind kind, const void *name
 	return end_change(c, ret);
 }
 
-static int subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
+int dmring_connection_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
 {
 	return change(connection_of(r), flags & DMRING_PREFIX ? SET_PREFIX : SET_TOPIC, topic, len,
 		      flags & DMRING_SUBSCRIBE_END, NULL);
 }
 
-static int start_subscribing(struct dmring *r, const void *topic, size_t len, unsigned int flags,
-			     __u64 cookie)
+int dmring_connection_subscribe_start(struct dmring *r, const void *topic, size_t len,
+				      unsigned int flags, __u64 cookie)
 {
 	struct connection *c = lock_connection(r);
 	int ret;
@@ -117,7 +117,7 @@ static int start_subscribing(struct dmring *r, const void *topic, size_t len, un
 	return unlock_with(c, ret);
 }
 
-static int offer(struct dmring *r, const char *service, bool end, __u32 *number)
+int dmring_connection_offer(struct dmring *r, const char *service, bool end, __u32 *number)
 {
 	int ret = change(connection_of(r), SET_SERVICE, service, strlen(service), end, number);
 	struct connection *c = lock_connection(r);
@@ -126,7 +126,7 @@ static int offer(struct dmring *r, const char *service, bool end, __u32 *number)
 	return unlock_with(c, ret);
 }
 
-static int set_status(struct dmring *r, __u32 state, __u32 progress, const char *text)
+int dmring_connection_status(struct dmring *r, __u32 state, __u32 progress, const char *text)
 {
 	struct dmring_member_status status = { .state = state, .progress = progress };
 	struct connection *c = connection_of(r);
@@ -136,7 +136,7 @@ static int set_status(struct dmring *r, __u32 state, __u32 progress, const char 
 	if (ret)
 		return ret;
 
-	ret = member ? dmring_status_set(member, state, progress, text) : 0;
+	ret = member ? c->ops->status(member, state, progress, text) : 0;
 	if (!ret || ret == -ENOTCONN) {
 		memcpy(status.text, text, strlen(text));
 		lock_connection(r);
@@ -147,7 +147,7 @@ static int set_status(struct dmring *r, __u32 state, __u32 progress, const char 
 	return end_change(c, ret);
 }
 
-static int set_ballot(struct dmring *r, bool is_willing, unsigned int weight)
+int dmring_connection_ballot(struct dmring *r, bool is_willing, unsigned int weight)
 {
 	struct connection *c = connection_of(r);
 	struct dmring *member;
@@ -156,7 +156,7 @@ static int set_ballot(struct dmring *r, bool is_willing, unsigned int weight)
 	if (ret)
 		return ret;
 
-	ret = member ? dmring_ballot(member, is_willing, weight) : 0;
+	ret = member ? c->ops->ballot(member, is_willing, weight) : 0;
 	if (!ret || ret == -ENOTCONN) {
 		lock_connection(r);
 		c->settings.has_ballot = true;
@@ -202,25 +202,26 @@ static int answer_or(struct dmring *r, int ret, int while_connecting)
 	return unlock_with(c, dmring_fail(c->is_final ? ret : while_connecting, "%s", c->why));
 }
 
-static int statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s, unsigned int max)
+int dmring_connection_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
+			       unsigned int max)
 {
 	struct dmring *m = ask(r);
 
 	return answer_or(r, m ? m->ops->statuses(m, next, s, max) : -ENOTCONN, -EAGAIN);
 }
 
-static int position(struct dmring *r, struct dmring_position *p)
+int dmring_connection_position(struct dmring *r, struct dmring_position *p)
 {
 	struct dmring *m = ask(r);
 
-	return answer_or(r, m ? dmring_position_get(m, p->view, p) : -ENOTCONN, -EAGAIN);
+	return answer_or(r, m ? m->ops->position(m, p) : -ENOTCONN, -EAGAIN);
 }
 
-static int resign(struct dmring *r)
+int dmring_connection_resign(struct dmring *r)
 {
 	struct dmring *m = ask(r);
 
-	return answer_or(r, m ? dmring_resign(m) : -ENOTCONN, -EPERM);
+	return answer_or(r, m ? m->ops->resign(m) : -ENOTCONN, -EPERM);
 }
 
 static __u64 count_reconnects(struct dmring *r)
@@ -234,7 +235,7 @@ static __u64 count_reconnects(struct dmring *r)
 
 uint64_t dmring_reconnects(struct dmring *r)
 {
-	return r && r->flags & IS_CONNECTION ? count_reconnects(r) : 0;
+	return r && is_connection(r) ? count_reconnects(r) : 0;
 }
 
 /* Its reader misses messages, and learns that only afterwards. */
@@ -246,16 +247,16 @@ static bool is_being_restored(struct dmring *r)
 }
 
 /* A new member has lost all that the last one held, and a new ring counts from the start. */
-static int quorum(struct dmring *r, struct dmring_quorum *q)
+int dmring_connection_quorum(struct dmring *r, struct dmring_quorum *q)
 {
 	struct dmring *m = ask(r);
-	int ret = m && !is_being_restored(r) ? dmring_quorum_get(m, q) : -ENOTCONN;
+	int ret = m && !is_being_restored(r) ? m->ops->quorum(m, q) : -ENOTCONN;
 
 	q->generation += count_reconnects(r) << 20;
 	return answer_or(r, ret, -ENOLINK);
 }
 
-static int state(struct dmring *r)
+int dmring_connection_state(struct dmring *r)
 {
 	int ret = answer_or(r, ask(r) ? 0 : -ENOTCONN, -EAGAIN);
 
@@ -263,7 +264,7 @@ static int state(struct dmring *r)
 	       ret == -EAGAIN ? DMRING_STATE_CONNECTING : DMRING_STATE_DETACHED;
 }
 
-static int reason(struct dmring *r)
+int dmring_connection_reason(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
@@ -272,21 +273,21 @@ static int reason(struct dmring *r)
 }
 
 /* The counters are those of the present member. */
-static __u64 sent(struct dmring *r)
+__u64 dmring_connection_sent(struct dmring *r)
 {
 	struct dmring *m = pin_member(connection_of(r));
 
 	return answer(r, m ? m->ops->sent(m) : 0);
 }
 
-static __u64 stable(struct dmring *r)
+__u64 dmring_connection_stable(struct dmring *r)
 {
 	struct dmring *m = pin_member(connection_of(r));
 
 	return answer(r, m ? m->ops->stable(m) : 0);
 }
 
-int dmring_conn_lag_limit_ms(struct dmring *r)
+int dmring_connection_lag_limit_ms(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 	__u32 limit = c->kernel ? load_relaxed(&c->kernel->s.group->lag_ms) : 0;
@@ -294,7 +295,7 @@ int dmring_conn_lag_limit_ms(struct dmring *r)
 	return unlock_with(c, r->flags & DMRING_NO_LAG_LIMIT ? 0 : limit);
 }
 
-static void set_buffered(struct dmring *r, __u32 count, __u64 since)
+void dmring_connection_set_buffered(struct dmring *r, __u32 count, __u64 since)
 {
 	struct connection *c = lock_connection(r);
 
@@ -303,66 +304,41 @@ static void set_buffered(struct dmring *r, __u32 count, __u64 since)
 	drop_lock(&c->lock);
 }
 
-static __u64 dropped(struct dmring *r)
+__u64 dmring_connection_dropped(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
-	__u64 count = c->member ? c->member->ops->dropped(c->member) + c->backlog.dropped : 0;
+	__u64 count = c->member ? c->ops->dropped(c->member) + c->backlog.dropped : 0;
 
 	drop_lock(&c->lock);
 	return count;
 }
 
-static __u64 rejected(struct dmring *r)
+__u64 dmring_connection_rejected(struct dmring *r)
 {
 	struct dmring *m = pin_member(connection_of(r));
 
 	return answer(r, m ? m->ops->rejected(m) : 0);
 }
 
-static __u32 max_msg(struct dmring *r)
+__u32 dmring_connection_max_msg(struct dmring *r)
 {
 	struct dmring *m = pin_member(connection_of(r));
 
 	return answer(r, m ? m->ops->max_msg(m) : DMRING_MSG_MAX);
 }
 
-static int in_office(struct dmring *r)
+int dmring_connection_in_office(struct dmring *r)
 {
 	struct dmring *m = ask(r);
 
-	return answer(r, m && dmring_in_office(m));
+	return answer(r, m && m->ops->in_office(m));
 }
 
-static void update_weight(struct dmring *r)
+void dmring_connection_update_weight(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
 	if (c->member)
-		dmring_update_weight(c->member);
+		update_member_weight(c->member);
 	drop_lock(&c->lock);
-}
-
-void dmring_conn_control_ops(struct dmring_ops *ops)
-{
-	ops->subscribe = subscribe;
-	ops->subscribe_start = start_subscribing;
-	ops->offer = offer;
-	ops->status = set_status;
-	ops->ballot = set_ballot;
-
-	ops->statuses = statuses;
-	ops->position = position;
-	ops->resign = resign;
-	ops->quorum = quorum;
-	ops->state = state;
-	ops->reason = reason;
-
-	ops->sent = sent;
-	ops->stable = stable;
-	ops->set_buffered = set_buffered;
-	ops->dropped = dropped;
-	ops->rejected = rejected;
-	ops->max_msg = max_msg;
-	ops->in_office = in_office;
-	ops->update_weight = update_weight;
 }

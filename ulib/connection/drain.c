@@ -96,7 +96,7 @@ static void mark_end(struct connection *c)
 	end->is_claimed = !c->is_restored;
 	end->place.after = c->backlog.added;
 	if (c->is_restored)
-		c->scope->mark_end(c->member, &end->place);
+		c->ops->find_end(c->member, &end->place);
 	dmring_conn_push(c, end, false);
 	c->drain_step = DRAIN_READING;
 }
@@ -152,7 +152,7 @@ int dmring_drain(struct dmring *r, int timeout_ms)
 {
 	__u64 none = 0;
 
-	if (!r || !(r->flags & IS_CONNECTION))
+	if (!r || !is_connection(r))
 		return check_connection(r, __func__);
 
 	compare_and_swap(&connection_of(r)->drain_until, &none,

@@ -58,7 +58,7 @@ static int keep_private(struct connection *c, const struct record *record)
 {
 	struct item *item;
 	int copied = copy_record(c, record, &item);
-	int ret = c->scope->free(c->member, record) ?: copied;
+	int ret = c->ops->remove(c->member, record) ?: copied;
 
 	if (ret) {
 		dmring_conn_free_item(c, item);
@@ -78,7 +78,7 @@ static int keep_private(struct connection *c, const struct record *record)
 static inline int take_private(struct connection *c)
 {
 	struct record record;
-	int ret = c->scope->take(c->member, &record);
+	int ret = c->ops->take(c->member, &record);
 
 	if (ret)
 		return ret;
@@ -126,7 +126,7 @@ static inline int release_record(struct connection *c, const struct record *reco
 {
 	if (record->m.type == DMRING_REC_EVENT && c->kernel)
 		return release_event(c->kernel) ? 0 : -EOVERFLOW;
-	return c->member->ops->release(c->member);
+	return c->ops->release(c->member);
 }
 
 inline int dmring_conn_take_in_turn(struct connection *c, struct record *record, struct item **item)
@@ -166,7 +166,7 @@ static inline int advance(struct connection *c, struct item *first)
 	if (has_backlog(c) && dmring_conn_take_backlog(c))
 		return 0;
 
-	ret = c->scope->read(c->member, first ? &first->place : NULL, &record.m);
+	ret = c->ops->read(c->member, first ? &first->place : NULL, &record.m);
 	if (ret != -EINPROGRESS)
 		return ret ?: keep_in_turn(c, &record);
 

@@ -31,7 +31,7 @@ static inline bool is_next(const struct connection *c, const struct item *first)
 
 /* Take all private records. Returns false if the inbox is too full for that. */
 bool dmring_conn_collect(struct connection *c);
-/* Copy and release @record, from scope.read(). *@item may become NULL, or a gap. 0 or -errno. */
+/* Copy and release @record, from dmring_ops.read. *@item may become NULL, or a gap. 0 or -errno. */
 int dmring_conn_take_in_turn(struct connection *c, struct record *record, struct item **item);
 /* The next item for the program, which stays in the inbox; or NULL */
 struct item *dmring_conn_fetch(struct connection *c);

@@ -92,7 +92,7 @@ static bool recall(struct connection *c, struct own_call *call)
 		return keep(c, call);
 
 	head.flags = DMRING_REQUEST_CANCEL;
-	if (is_call && c->kernel && c->member->ops->request(c->member, &head, NULL, 0))
+	if (is_call && c->kernel && c->ops->request(c->member, &head, NULL, 0))
 		return false;
 
 	cds_list_del(&call->loop_node);
@@ -125,7 +125,7 @@ static void recall_all(struct connection *c)
 	}
 
 	/* The next submit then notices that the member is lost. */
-	if (has_asked && dmring_doorbell(c->member))
+	if (has_asked && c->ops->submit(c->member) == -ENOTCONN)
 		store_relaxed(&c->is_unsubmitted, true);
 }
 
@@ -193,7 +193,7 @@ static void push_request(struct connection *c, struct own_call *call)
 	l->request->owner = &l->request;
 	l->request->deadline = m.ref ? call->queued.head.deadline : 0;
 	l->request->place.after = c->backlog.added;
-	c->scope->mark_end(c->member, &l->request->place);
+	c->ops->find_end(c->member, &l->request->place);
 	dmring_conn_push(c, l->request, false);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: the operations of a connection, in send.c, receive.c, calls.c and control.c */
+/* libdmring: what send.c, receive.c and calls.c share */
 #ifndef DMRING_CONNECTION_OPS_H
 #define DMRING_CONNECTION_OPS_H
 
@@ -15,12 +15,6 @@ static inline int timed_out_without_ring(const struct connection *c)
 
 /* dmring_call_queue.send */
 int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p);
-
-/* Each file fills in its operations, which take the lock themselves. */
-void dmring_conn_send_ops(struct dmring_ops *ops);
-void dmring_conn_receive_ops(struct dmring_ops *ops);
-void dmring_conn_call_ops(struct dmring_ops *ops);
-void dmring_conn_control_ops(struct dmring_ops *ops);
 /* The calling thread is about to send a one-way request. Returns 0 or -ENOMEM. */
 int dmring_conn_expect_losses(struct connection *c);
 

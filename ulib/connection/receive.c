@@ -7,6 +7,7 @@
 #include "backlog.h"
 #include "descriptor.h"
 #include "drain.h"
+#include "entry.h"
 #include "inbox.h"
 #include "intake.h"
 #include "loopback.h"
@@ -338,11 +339,11 @@ static __attribute((noinline)) int receive_any(struct connection *c, int timeout
 
 	w = waiter_for(c, can_read_or_is_woken, NEED_READ, timeout_ms);
 	if (c->member)
-		dmring_update_weight(c->member);
+		update_member_weight(c->member);
 	return read_item(c, &w, want, &c->r.msg);
 }
 
-static int receive(struct dmring *r, int timeout_ms)
+int dmring_connection_next(struct dmring *r, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
 
@@ -359,14 +360,14 @@ static int peek_locked(struct connection *c, struct dmring_msg *m, enum dmring_w
 	return ret == -ETIMEDOUT ? -EAGAIN : ret;
 }
 
-static int peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
+int dmring_connection_peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
 {
 	struct connection *c = lock_connection(r);
 
 	return unlock_with(c, peek_locked(c, m, want));
 }
 
-static void unpeek(struct dmring *r)
+void dmring_connection_unpeek(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 	struct item *item = last_held(c);
@@ -379,28 +380,15 @@ static void unpeek(struct dmring *r)
 	drop_lock(&c->lock);
 }
 
-/* A copy cannot be overwritten. */
-static int check(struct dmring *r, bool last)
-{
-	(void)r;
-	(void)last;
-	return 0;
-}
-
-static int release(struct dmring *r)
+void dmring_connection_release(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
 	release_held(c);
-	return unlock_with(c, 0);
+	drop_lock(&c->lock);
 }
 
-static void consume(struct dmring *r)
-{
-	release(r);
-}
-
-static int next_event(struct dmring *r, struct dmring_ev *ev)
+int dmring_connection_event(struct dmring *r, struct dmring_ev *ev)
 {
 	struct connection *c = lock_connection(r);
 	struct dmring_msg m;
@@ -449,7 +437,7 @@ static int await_either_room(struct connection *c, struct waiter *w)
 	return ret;
 }
 
-static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
+int dmring_connection_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
 	struct waiter w = waiter_for(c, can_read_or_is_woken, 0, timeout_ms);
@@ -476,14 +464,13 @@ static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_m
 	return unlock_with(c, ret);
 }
 
-static int wake(struct dmring *r)
+void dmring_connection_wake(struct dmring *r)
 {
 	dmring_conn_interrupt(connection_of(r));
-	return 0;
 }
 
 /* A stopped daemon cannot wake the background thread, which then misses a new timer. */
-static int until(struct dmring *r)
+int dmring_connection_until(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 	__u64 at = dmring_queue_due(&c->queue);
@@ -505,23 +492,18 @@ static int require_descriptor(struct connection *c)
 	return ret;
 }
 
-static int poll_fd(struct dmring *r)
+int dmring_connection_fd(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
 	return unlock_with(c, require_descriptor(c) ?: r->fd);
 }
 
-int dmring_read_fd(struct dmring *r)
+int dmring_connection_read_fd(struct dmring *r)
 {
-	struct connection *c;
-	int ret;
+	struct connection *c = lock_connection(r);
+	int ret = require_descriptor(c);
 
-	if (!r || !(r->flags & IS_CONNECTION) || dmring_forked(r->generation))
-		return dmring_fd(r);
-
-	c = lock_connection(r);
-	ret = require_descriptor(c);
 	if (!ret && c->read_fd.set < 0)
 		ret = dmring_conn_open_read_fd(c);
 	return unlock_with(c, ret ?: c->read_fd.set);
@@ -561,24 +543,9 @@ unsigned int dmring_gap_causes(struct dmring *r)
 {
 	struct connection *c;
 
-	if (dmring_check_handle(r) || !(r->flags & IS_CONNECTION))
+	if (dmring_check_handle(r) || !is_connection(r))
 		return 0;
 
 	c = lock_connection(r);
 	return unlock_with(c, c->gap_causes);
-}
-
-void dmring_conn_receive_ops(struct dmring_ops *ops)
-{
-	ops->receive = receive;
-	ops->next = peek;
-	ops->unpeek = unpeek;
-	ops->check = check;
-	ops->release = release;
-	ops->consume = consume;
-	ops->event = next_event;
-	ops->wait = wait_for;
-	ops->wake = wake;
-	ops->until = until;
-	ops->poll_fd = poll_fd;
 }

@@ -193,18 +193,18 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 }
 
 /* Without the lock */
-static int attach_member(struct connection *c, struct dmring **member, unsigned int call_limit)
+static int new_member(struct connection *c, struct dmring **member, unsigned int call_limit)
 {
 	struct dmring_opts opts = c->opts;
 	int ret;
 
 	opts.flags |= IN_CONNECTION | DMRING_CALLS;
-	ret = dmring_attach_bare(member, c->name, &opts);
+	ret = attach_member(member, c->name, &opts);
 	if (ret)
 		return ret;
 
 	dmring_conn_connect_alarm(c, *member);
-	return c->scope->prepare(*member, call_limit);
+	return c->ops->prepare(*member, call_limit);
 }
 
 static __u32 prepare_requests(struct connection *c, struct dmring *member)
@@ -228,7 +228,7 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 	int ret;
 
 	drop_lock(&c->lock);
-	ret = attach_member(c, member, call_limit);
+	ret = new_member(c, member, call_limit);
 	if (!ret)
 		*queue_flags = prepare_requests(c, *member);
 

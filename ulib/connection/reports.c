@@ -45,7 +45,7 @@ static bool put(struct connection *c, const struct report *r)
 {
 	if (!c->member || !(c->queue.flags & DMRING_REQUEST_REPORTED))
 		return false;
-	if (!c->member->ops->request(c->member, &r->head, &r->body, sizeof(r->body)))
+	if (!c->ops->request(c->member, &r->head, &r->body, sizeof(r->body)))
 		return true;
 
 	why_clear();
@@ -53,9 +53,9 @@ static bool put(struct connection *c, const struct report *r)
 }
 
 /* After a failure, the next submit notices that the member is lost. */
-static void ring(struct connection *c)
+static void ring_doorbell(struct connection *c)
 {
-	if (c->member && dmring_doorbell(c->member))
+	if (c->member && c->ops->submit(c->member) == -ENOTCONN)
 		store_relaxed(&c->is_unsubmitted, true);
 }
 
@@ -111,7 +111,7 @@ void dmring_report_result(struct connection *c, const struct own_call *call,
 
 	r = report_of(call, result);
 	if (put(c, &r))
-		ring(c);
+		ring_doorbell(c);
 	else
 		keep(c, &r);
 }
@@ -141,7 +141,7 @@ void dmring_report_flush(struct connection *c)
 	}
 
 	if (has_sent)
-		ring(c);
+		ring_doorbell(c);
 }
 
 void dmring_report_discard(struct connection *c)

@@ -7,6 +7,7 @@
 #include "background.h"
 #include "batch.h"
 #include "descriptor.h"
+#include "entry.h"
 #include "loopback.h"
 #include "ops.h"
 #include "serving.h"
@@ -77,56 +78,37 @@ static __attribute((cold)) int failed_message(struct connection *c, int ret, siz
 }
 
 /* If the member is lost now, the next send or flush reports that. */
-static inline int after_message(struct connection *c, int ret, size_t len, bool rings)
+static inline int after_message(struct connection *c, bool is_submitted, bool rings)
 {
-	if (ret < 0)
-		return failed_message(c, ret, len);
-
 	if (!c->senders.all->first)
 		c->senders.all->first = tally_of(c)->accepted;
+
 	if (!rings)
 		store_relaxed(&c->is_unsubmitted, true);
-	else if (!ret && dmring_message_doorbell(c->member))
+	else if (!is_submitted && c->ops->submit_later(c->member) == -ENOTCONN)
 		dmring_conn_lose(c);
 	return c->is_final ? dmring_conn_missing_member(c) : 0;
 }
 
-static int put_message(struct dmring *r, const void *data, size_t len, bool rings)
+static __always_inline int put_message(struct dmring *r, const void *topic, size_t topic_len,
+				       const void *data, size_t len, __u32 headers, bool rings)
 {
 	struct connection *c = lock_connection(r);
 	int ret = require_member(c) ?: become_sender(c) ?:
-		  c->member->ops->send(c->member, data, len);
+		  c->ops->send(c->member, topic, topic_len, data, len, headers);
 
-	return unlock_with(c, after_message(c, ret, len, rings));
+	if (ret < 0)
+		return unlock_with(c, failed_message(c, ret, topic_len ? 0 : len));
+	return unlock_with(c, after_message(c, ret, rings));
 }
 
-static int send_message(struct dmring *r, const void *data, size_t len)
+int dmring_connection_send(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			   size_t len, __u32 headers)
 {
-	return len > DMRING_MSG_MAX ? -EMSGSIZE : put_message(r, data, len, true);
+	return put_message(r, topic, topic_len, data, len, headers, needs_doorbell(r, topic_len));
 }
 
-static int publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-		   size_t len)
-{
-	struct connection *c = lock_connection(r);
-	int ret = require_member(c) ?: become_sender(c) ?:
-		  c->member->ops->publish(c->member, topic, topic_len, data, len);
-
-	return unlock_with(c, after_message(c, ret, 0, !(r->flags & DMRING_BATCH)));
-}
-
-static int publish_with(struct dmring *r, const void *topic, size_t topic_len,
-			const struct dmring_body *body)
-{
-	struct connection *c = lock_connection(r);
-	bool rings = !topic_len || !(r->flags & DMRING_BATCH);
-	int ret = require_member(c) ?: become_sender(c) ?:
-		  c->member->ops->publish_with(c->member, topic, topic_len, body);
-
-	return unlock_with(c, after_message(c, ret, topic_len ? 0 : body->len, rings));
-}
-
-static int submit(struct dmring *r)
+int dmring_connection_submit(struct dmring *r)
 {
 	struct connection *c = connection_of(r);
 
@@ -142,32 +124,32 @@ static int submit(struct dmring *r)
  * Reservations are private memory, because the member may be replaced before the commit.
  */
 
-static void discard(struct dmring *r)
+void dmring_connection_discard(struct dmring *r)
 {
 	free(connection_of(r)->reserved);
 	connection_of(r)->reserved = NULL;
 }
 
-static int reserve(struct dmring *r, size_t len, void **buf)
+int dmring_connection_reserve(struct dmring *r, size_t len, void **buf)
 {
 	struct connection *c = lock_connection(r);
 	int ret = require_member(c) ?: become_sender(c) ?:
-		  c->member->ops->reserve(c->member, len, buf);
+		  c->ops->reserve(c->member, len, buf);
 
 	if (ret)
 		return unlock_with(c, failed_message(c, ret, len));
-	c->member->ops->discard(c->member);
+	c->ops->discard(c->member);
 	drop_lock(&c->lock);
 
-	discard(r);
+	dmring_connection_discard(r);
 	c->reserved = malloc(len ?: 1);
 	*buf = c->reserved;
 	return *buf ? 0 : dmring_fail(-ENOMEM, "the reservation has failed: out of memory");
 }
 
-static int commit(struct dmring *r, size_t len)
+int dmring_connection_commit(struct dmring *r, size_t len)
 {
-	return put_message(r, connection_of(r)->reserved, len, false);
+	return put_message(r, NULL, 0, connection_of(r)->reserved, len, 0, false);
 }
 
 /* The client of a lost member's request has its error already, so that reply is simply late. */
@@ -181,7 +163,7 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 	if (p->cap & LOOPBACK_CAP) {
 		dmring_conn_reply_to_own(c, p, data, len);
 	} else if (c->member) {
-		int ret = c->member->ops->reply(c->member, p, data, len);
+		int ret = c->ops->reply(c->member, p, data, len);
 
 		if (ret != -ENOTCONN)
 			return ret;
@@ -199,7 +181,8 @@ static __attribute((cold)) int failed_reply(struct connection *c, __u64 cap, int
 	return dmring_conn_failed_send(c, ret, len);
 }
 
-static int reply(struct dmring *r, const struct dmring_in_reply *p, const void *data, size_t len)
+int dmring_connection_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
+			    size_t len)
 {
 	struct connection *c = lock_connection(r);
 	int ret = put_reply(c, p, data, len);
@@ -283,7 +266,7 @@ uint64_t dmring_one_way_losses(struct dmring *r)
 	struct connection *c;
 	__u64 count;
 
-	if (dmring_check_handle(r) || !(r->flags & IS_CONNECTION))
+	if (dmring_check_handle(r) || !is_connection(r))
 		return 0;
 
 	c = lock_connection(r);
@@ -337,7 +320,7 @@ static int flush(struct connection *c, __u64 last, int timeout_ms)
 	return report_undelivered(c) ?: ret;
 }
 
-static int confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
+int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
 
@@ -347,35 +330,19 @@ static int confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
 				      flush(c, last, timeout_ms));
 }
 
-static __u64 accepted(struct dmring *r)
+__u64 dmring_connection_accepted(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
-	__u64 count = c->member ? c->member->ops->accepted(c->member) : c->tally.accepted;
+	__u64 count = c->member ? c->ops->accepted(c->member) : c->tally.accepted;
 
 	drop_lock(&c->lock);
 	return count;
 }
 
-static int timed_out(struct dmring *r, const char *what)
+int dmring_connection_timed_out(struct dmring *r, const char *what)
 {
 	struct connection *c = lock_connection(r);
 
-	return unlock_with(c, c->member ? c->member->ops->timed_out(c->member, what) :
+	return unlock_with(c, c->member ? c->ops->timed_out(c->member, what) :
 					  timed_out_without_ring(c));
-}
-
-void dmring_conn_send_ops(struct dmring_ops *ops)
-{
-	ops->send = send_message;
-	ops->publish = publish;
-	ops->publish_with = publish_with;
-	ops->submit = submit;
-	ops->submit_later = submit;
-	ops->reserve = reserve;
-	ops->commit = commit;
-	ops->discard = discard;
-	ops->reply = reply;
-	ops->confirm = confirm;
-	ops->accepted = accepted;
-	ops->timed_out = timed_out;
 }

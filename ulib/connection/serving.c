@@ -202,5 +202,5 @@ void dmring_conn_show_paused(struct connection *c)
 	if (c->drain_step != DRAIN_NONE)
 		kinds &= ~DMRING_PAUSE_REQUESTS;
 	if (c->member)
-		c->scope->pause(c->member, kinds, c->settings.next_number);
+		c->ops->pause(c->member, kinds, c->settings.next_number);
 }

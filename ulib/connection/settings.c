@@ -327,10 +327,10 @@ static int restore_status(const struct settings *all, struct dmring *member)
 	int ret = 0;
 
 	if (all->has_ballot)
-		ret = dmring_ballot(member, all->is_willing, all->weight);
+		ret = member->ops->ballot(member, all->is_willing, all->weight);
 	if (!ret && all->has_status)
-		ret = dmring_status_set(member, all->status.state, all->status.progress,
-					all->status.text);
+		ret = member->ops->status(member, all->status.state, all->status.progress,
+					  all->status.text);
 	return ret;
 }
 

@@ -79,7 +79,7 @@ static int spill_one(struct connection *c, struct item **next, size_t limit)
 	else if (c->backlog.bytes >= limit || is_backlog_stale(c))
 		return -ENOBUFS;
 
-	ret = c->scope->read(c->member, *next ? &(*next)->place : NULL, &record.m);
+	ret = c->ops->read(c->member, *next ? &(*next)->place : NULL, &record.m);
 	if (ret != -EINPROGRESS || !*next)
 		return ret ?: keep(c, &record, limit);
 

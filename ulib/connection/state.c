@@ -56,7 +56,7 @@ static void save_tally(struct connection *c, const struct dmring_member *k)
 
 static void note_cause(struct connection *c)
 {
-	c->reason = c->member->ops->reason(c->member);
+	c->reason = c->ops->reason(c->member);
 	if (c->reason)
 		dmring_detached_error(c->kernel);
 
@@ -99,7 +99,7 @@ bool dmring_conn_has_taken(struct connection *c, __u64 count)
 
 __u64 dmring_conn_one_way_losses(struct connection *c)
 {
-	__u64 count = c->member ? c->scope->undelivered(c->member) : c->undelivered;
+	__u64 count = c->member ? c->ops->undelivered(c->member) : c->undelivered;
 
 	c->one_way_losses += count - c->undelivered;
 	c->undelivered = count;
@@ -165,5 +165,5 @@ bool dmring_conn_is_writable(struct connection *c, const struct needs *needs)
 {
 	if (c->is_final || (needs->what & NEED_CONFIRM && is_decided(c, needs->last)))
 		return true;
-	return needs->what & NEED_SPACE && c->member && c->scope->has_room(c->member, needs->room);
+	return needs->what & NEED_SPACE && c->member && c->ops->has_room(c->member, needs->room);
 }

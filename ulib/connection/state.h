@@ -23,7 +23,7 @@ static inline void check_member(struct connection *c)
 	if (c->kernel && !c->kernel->s.host && dmring_attached(c->kernel))
 		return;
 
-	if (c->member && !c->scope->is_attached(c->member, &c->checked_at))
+	if (c->member && !c->ops->is_attached(c->member, &c->checked_at))
 		dmring_conn_lose(c);
 }
 

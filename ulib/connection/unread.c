@@ -4,10 +4,10 @@
  *
  * They are in the member, in the inbox or with the program, or they are own calls.
  */
+#include "entry.h"
 #include "inbox.h"
 #include "results.h"
 #include "settings.h"
-#include "unread.h"
 
 static bool is_request_to(const struct connection *c, const struct item *item, __u32 number)
 {
@@ -53,10 +53,10 @@ static bool is_in_member(struct connection *c, __u32 number)
 	if (!c->member)
 		return false;
 	return c->settings.is_deferring ||
-	       c->scope->has_request(c->member, dmring_conn_service_handle(c, number));
+	       c->ops->has_request(c->member, dmring_conn_service_handle(c, number));
 }
 
-bool dmring_conn_has_request(struct dmring *r, __u32 number)
+bool dmring_connection_has_request(struct dmring *r, __u32 number)
 {
 	struct connection *c = lock_connection(r);
 

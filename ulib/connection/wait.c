@@ -29,7 +29,7 @@ void dmring_conn_submit(struct connection *c)
 
 	store_relaxed(&c->batch.is_deferred, false);
 	store_relaxed(&c->is_unsubmitted, false);
-	if (c->member && c->scope->submit(c->member))
+	if (c->member && c->ops->submit_shared(c->member) == -ENOTCONN)
 		dmring_conn_lose(c);
 }
 
@@ -186,14 +186,14 @@ static inline int sleep_for_all(struct connection *c, struct waiter *w)
 	if (s.needs.what & NEED_READ)
 		hand_member_to_background(c);
 
-	c->scope->arm(member, &s);
+	c->ops->arm(member, &s);
 	store_relaxed(&c->is_unsubmitted, false);
 	c->sleeper = w;
 	c->sleep = &s;
 	w->is_asleep = true;
 	drop_lock(&c->lock);
 
-	ret = c->scope->sleep(member, &s);
+	ret = c->ops->sleep(member, &s);
 
 	take_lock(&c->lock);
 	w->is_asleep = false;

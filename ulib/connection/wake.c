@@ -20,7 +20,7 @@ void dmring_conn_wake(struct connection *c, struct waiter *w)
 		return;
 
 	if (w == c->sleeper)
-		c->scope->kick(c->member ?: c->lost_member);
+		c->ops->kick(c->member ?: c->lost_member);
 	else if (w == &c->background.waiter)
 		dmring_conn_sound_alarm(c);
 	else
@@ -44,7 +44,7 @@ void dmring_conn_interrupt(struct connection *c)
 	set_woken(&c->background.waiter);
 	dmring_conn_sound_alarm(c);
 	if (member)
-		c->scope->kick(member);
+		c->ops->kick(member);
 
 	unpin_member(c);
 	errno = saved;

@@ -8,7 +8,7 @@
 #ifndef DMRING_STREAM_H
 #define DMRING_STREAM_H
 
-#include "../internal.h"
+#include "../backend.h"
 
 #define EVENT_QUEUE	32	/* capacity of the queue of skipped events; a power of two */
 
@@ -83,8 +83,9 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
 
 /**
  * struct dmring_member - the handle of a kernel ring
- * @r: head common to both scopes
+ * @r: head common to all handles
  * @s: slot; invariant after attach
+ * @has_watch: the program itself polls a member of dmring-host; see watch.c. Invariant
  * @rung_at: with dmring-host, the coarse time of the last doorbell for a message; relaxed
  * @submitted: in_tail at the last doorbell; both sides, relaxed. A stale value only causes a
  *             redundant doorbell
@@ -144,6 +145,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
 struct dmring_member {
 	struct dmring r;
 	struct dmring_slot s;
+	bool has_watch;
 	__u64 submitted;
 	__u64 rung_at;
 	bool reads_events;
@@ -268,8 +270,23 @@ static inline bool dmring_stream_has_deferred(const struct dmring_member *k)
 	return k->deferred && k->events.head != k->events.tail;
 }
 
+/* The operations of ballot.c, quorum.c, confirm.c, subscribe.c and request.c */
+int dmring_member_ballot(struct dmring *r, bool willing, unsigned int weight);
+void dmring_member_update_weight(struct dmring *r);
+int dmring_member_resign(struct dmring *r);
+int dmring_member_in_office(struct dmring *r);
+int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
+int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);
+int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const char *text);
+int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
+			   unsigned int max);
+
 /* confirm.c: whether the ioctl of k->late_send has ended. Its failure counts as a loss. */
 bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
+/* The kernel has counted a loss. Returns -ECONNRESET if the sender learns of it in no other way. */
+int dmring_member_report_loss(struct dmring_member *k);
 /* The number of the first message that a flush covers; @lost is the kernel's count */
 __u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost);
 /* Returns 0 if these messages are confirmed, -EAGAIN if they are in flight, or an error. */
@@ -289,5 +306,10 @@ int dmring_member_timed_out(struct dmring *r, const char *what);
 
 /* request.c: append the next part of the reply; -EAGAIN if it has not arrived */
 int dmring_member_poll_reply(struct dmring_member *k, struct dmring_response *a);
+/*
+ * Withdraw @service and return true, unless queued requests would then have no server.
+ * *@has_heir: another server will get the one-way requests that this member leaves unseen.
+ */
+bool dmring_member_withdraw_spare(struct dmring *r, const char *service, bool *has_heir);
 
 #endif /* DMRING_STREAM_H */

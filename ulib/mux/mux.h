@@ -27,8 +27,6 @@
 #include "pace.h"
 #include "records.h"
 
-#define MUX_WHY_SIZE	256
-
 /* The descriptor can miss a sender's turn if another one fails right then. */
 #define RETRY_MS	100
 
@@ -156,8 +154,8 @@ struct dmring_mux {
 	int state;
 	__u64 reconnects;
 	int end;
-	char end_why[MUX_WHY_SIZE];
-	char why[MUX_WHY_SIZE];
+	char end_why[WHY_SIZE];
+	char why[WHY_SIZE];
 
 	struct output output;
 	struct queues queues;

@@ -8,7 +8,7 @@
 #include <search.h>
 #include <stdio.h>
 
-#include "../connection/unread.h"
+#include "../connection/entry.h"
 #include "names.h"
 
 /* @number comes first, for compare_ids(). @node is in the offered or the withdrawn names. */
@@ -108,7 +108,7 @@ static int withdraw(struct dmring_mux *m, const char *service)
 	}
 
 	cds_list_for_each_entry_safe(name, next, &all->withdrawn, node) {
-		if (!dmring_conn_has_request(m->r, name->number))
+		if (!dmring_connection_has_request(m->r, name->number))
 			forget(all, name);
 	}
 	return 0;

@@ -4,6 +4,8 @@
  */
 #include <stdio.h>
 
+#include "../arguments.h"
+#include "../connection/entry.h"
 #include "names.h"
 #include "operations.h"
 #include "output.h"
@@ -52,7 +54,7 @@ static void init(struct dmring_mux *m, const struct dmring_opts *o)
 /* Closing clears the error message. */
 static int give_up(struct dmring_mux *m, int error)
 {
-	char why[MUX_WHY_SIZE];
+	char why[WHY_SIZE];
 
 	snprintf(why, sizeof(why), "%s", why_of(error));
 	dmring_mux_close(m);
@@ -94,7 +96,7 @@ void dmring_mux_close(struct dmring_mux *mux)
 
 	/* dmring_detach() would first wait for the end of a drain. */
 	if (mux->r)
-		mux->r->ops->free(mux->r, dmring_forked(mux->r->generation));
+		dmring_connection_free(mux->r);
 	free(mux);
 }
 

@@ -179,7 +179,7 @@ int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, si
 static void finish_change(struct dmring_mux *m, struct operation *op,
 			  const struct dmring_msg *reply)
 {
-	char why[MUX_WHY_SIZE];
+	char why[WHY_SIZE];
 
 	dmring_copy_text(why, sizeof(why), reply->data, reply->len);
 	finish(m, op, reply->error == -EEXIST ? 0 : reply->error, why);

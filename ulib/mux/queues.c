@@ -8,6 +8,7 @@
  * The ring skips a connection as a whole. So a queue that would cause that gets its gap here, and
  * the other queues notice nothing.
  */
+#include "../connection/entry.h"
 #include "output.h"
 #include "queues.h"
 
@@ -138,7 +139,7 @@ static bool is_hopeless(struct dmring_mux *m, const struct queue *q, __u64 limit
 /* A queue that is much smaller than the largest one is not the cause, and keeps its records. */
 static void skip_full_queues(struct dmring_mux *m, __u64 now)
 {
-	__u64 limit_ns = dmring_conn_lag_limit_ms(m->r) * 1000000ULL;
+	__u64 limit_ns = dmring_connection_lag_limit_ms(m->r) * 1000000ULL;
 	struct queues *all = &m->queues;
 	size_t largest = 0;
 	struct queue *q;

@@ -70,7 +70,7 @@ static void put_unicast(struct unicast *u)
 static void post(struct process_member *m, struct queue_entry *entry, struct unicast *u)
 {
 	dmring_process_enqueue(m, entry, &get_unicast(u)->p, false);
-	dmring_process_kick(m);
+	dmring_process_wake_reader(m);
 	dmring_process_signal(m);
 }
 

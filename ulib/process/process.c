@@ -249,7 +249,7 @@ static void free_forked(struct process_member *m)
 		close(m->space_fd);
 }
 
-static int process_free(struct dmring *r, bool forked)
+int dmring_process_free(struct dmring *r, bool forked)
 {
 	struct process_member *m = process_member(r);
 	int ret;
@@ -267,140 +267,11 @@ static int process_free(struct dmring *r, bool forked)
 	return 0;
 }
 
-/* ---- trivial operations ---- */
-
-static int send_to_all(struct dmring *r, const struct dmring_body *body)
-{
-	void *buf;
-	int ret = r->ops->reserve(r, body->len, &buf);
-
-	if (ret)
-		return ret;
-
-	if (body->len)
-		memcpy(buf, body->data, body->len);
-	process_member(r)->building->flags = body->flags;
-	ret = r->ops->commit(r, body->len);
-	if (ret)
-		r->ops->discard(r);
-	return ret;
-}
-
-static int process_send(struct dmring *r, const void *data, size_t len)
-{
-	return send_to_all(r, &(struct dmring_body){ .data = data, .len = len });
-}
-
-static int process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
-			   size_t len)
-{
-	const struct dmring_body body = { .data = data, .len = len };
-
-	return dmring_process_publish(r, topic, topic_len, &body);
-}
-
-static int process_publish_with(struct dmring *r, const void *topic, size_t topic_len,
-				const struct dmring_body *body)
-{
-	return topic_len ? dmring_process_publish(r, topic, topic_len, body) : send_to_all(r, body);
-}
-
-static int process_check(struct dmring *r, bool last)
-{
-	(void)r;
-	(void)last;
-	return 0;
-}
-
-static int process_release(struct dmring *r)
-{
-	dmring_process_consume(r);
-	return 0;
-}
-
-static __u64 process_sent(struct dmring *r)
-{
-	return load_relaxed(&process_member(r)->sent);
-}
-
-static int process_timed_out(struct dmring *r, const char *what)
-{
-	(void)r;
-	return dmring_fail(-ETIMEDOUT, "%s: the queue of a receiver is full", what);
-}
-
-static __u64 process_dropped(struct dmring *r)
-{
-	return load_relaxed(&process_member(r)->dropped);
-}
-
-static __u64 process_none(struct dmring *r)
-{
-	(void)r;
-	return 0;
-}
-
-static __u32 process_max_msg(struct dmring *r)
-{
-	(void)r;
-	return DMRING_MSG_MAX;
-}
-
-static int process_state(struct dmring *r)
-{
-	(void)r;
-	return DMRING_STATE_ATTACHED;
-}
-
-static int process_reason(struct dmring *r)
-{
-	(void)r;
-	return DMRING_REASON_NONE;
-}
-
-static const struct dmring_ops process_ops = {
-	.free = process_free,
-	.reserve = dmring_process_reserve,
-	.commit = dmring_process_commit,
-	.discard = dmring_process_discard,
-	.submit = dmring_process_submit,
-	.submit_later = dmring_process_submit,
-	.send = process_send,
-	.publish = process_publish,
-	.publish_with = process_publish_with,
-	.subscribe = dmring_process_subscribe,
-	.next = dmring_process_next,
-	.unpeek = dmring_process_unpeek,
-	.check = process_check,
-	.release = process_release,
-	.consume = dmring_process_consume,
-	.event = dmring_process_event,
-	.wait = dmring_process_wait,
-	.wake = dmring_process_wake,
-	.sent = process_sent,
-	.stable = process_sent,	/* a sent message is already in every queue */
-	.dropped = process_dropped,
-	.timed_out = process_timed_out,
-	.rejected = process_none,
-	.accepted = process_sent,
-	.max_msg = process_max_msg,
-	.state = process_state,
-	.reason = process_reason,
-	.until = dmring_process_until,
-	.offer = dmring_process_offer,
-	.request = dmring_process_request,
-	.reply = dmring_process_reply,
-	.wait_reply = dmring_process_wait_reply,
-	.status = dmring_process_status,
-	.statuses = dmring_process_statuses,
-};
-
 /* ---- attach ---- */
 
 static int init_member(struct process_member *m, const struct dmring_opts *o)
 {
 	memset(m, 0, sizeof(*m));
-	m->r.ops = &process_ops;
 	m->r.flags = o->flags;
 	m->max_bytes = o->out_size ? o->out_size : QUEUE_BYTES;
 	m->max_len = o->queue_len ? o->queue_len : QUEUE_LEN;
@@ -430,8 +301,7 @@ static int check_name(const char *name)
 	return 0;
 }
 
-int dmring_process_attach(struct dmring **r, const char *name,
-			  const struct dmring_opts *o)
+int dmring_process_attach(struct dmring **r, const char *name, const struct dmring_opts *o)
 {
 	struct process_member *m;
 	int ret = check_name(name);

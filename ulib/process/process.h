@@ -22,7 +22,7 @@
 #include <urcu/list.h>
 #include <urcu/wfcqueue.h>
 
-#include "../internal.h"
+#include "../backend.h"
 
 #define ONE_MESSAGE	0x10000000000ULL	/* @load: messages in high bits, bytes in low */
 #define EVENT_QUEUE_LEN	32	/* capacity of the queue of skipped events; a power of two */
@@ -329,6 +329,10 @@ static inline void put_members(struct process_ring *ring, struct snapshot *s)
 	urcu_bp_read_unlock();
 }
 
+/* process.c */
+int dmring_process_attach(struct dmring **r, const char *name, const struct dmring_opts *o);
+int dmring_process_free(struct dmring *r, bool forked);
+
 /* queue.c: discard the unread broadcasts. Returns their load. No record may be held. */
 __u64 dmring_process_drop_messages(struct process_member *m);
 
@@ -336,7 +340,7 @@ __u64 dmring_process_drop_messages(struct process_member *m);
 void dmring_process_put_packet(struct packet *p);
 void dmring_process_set_signal(struct process_member *m);
 void dmring_process_signal(struct process_member *m);
-void dmring_process_kick(struct process_member *m);
+void dmring_process_wake_reader(struct process_member *m);
 bool dmring_process_take_space(struct process_member *m, __u64 bytes, __u64 queues);
 void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry, struct packet *p,
 			    bool own);

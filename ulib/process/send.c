@@ -45,7 +45,7 @@ void dmring_process_signal(struct process_member *m)
 }
 
 /* Wake a reader regardless of its threshold, which a full queue can never reach */
-void dmring_process_kick(struct process_member *m)
+void dmring_process_wake_reader(struct process_member *m)
 {
 	store_relaxed(&m->kicked, 1);
 	full_fence();
@@ -104,7 +104,7 @@ static int take_space_all(struct process_member *from, struct snapshot *s,
 			__atomic_sub_fetch(&s->m[i]->load, ONE_MESSAGE + bytes,
 					   __ATOMIC_RELEASE);
 	}
-	dmring_process_kick(s->m[full]);
+	dmring_process_wake_reader(s->m[full]);
 	/* Another sender may be waiting for the space that was just returned. */
 	dmring_process_wake_senders(from->ring);
 	return -EAGAIN;
@@ -181,7 +181,7 @@ inline bool dmring_process_all_have_space(struct process_member *from, struct sn
 			continue;
 		space = fits(s->m[i], load_relaxed(&s->m[i]->load), cost(len), 1);
 		if (!space)
-			dmring_process_kick(s->m[i]);
+			dmring_process_wake_reader(s->m[i]);
 	}
 	return space;
 }

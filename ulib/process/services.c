@@ -184,7 +184,7 @@ static struct process_member *next_server(struct offer *o, const struct unicast 
 			continue;
 		if (!(u->is_own || is_willing) ||
 		    !dmring_process_take_space(s->m, cost(u->p.len), queues_of(s->m))) {
-			dmring_process_kick(s->m);
+			dmring_process_wake_reader(s->m);
 			continue;
 		}
 		cds_list_del(&s->node);
@@ -222,7 +222,7 @@ bool dmring_process_take_space_all(struct process_member *m, struct offer *o, __
 		if (s->m != m)
 			__atomic_sub_fetch(&s->m->load, ONE_MESSAGE + bytes, __ATOMIC_RELEASE);
 	}
-	dmring_process_kick(full->m);
+	dmring_process_wake_reader(full->m);
 	dmring_process_wake_senders(m->ring);
 	return false;
 }
@@ -249,7 +249,7 @@ static bool would_accept(struct process_member *m, struct offer *o)
 			if (!each)
 				return true;
 		} else {
-			dmring_process_kick(s->m);
+			dmring_process_wake_reader(s->m);
 			if (each)
 				return false;
 		}

@@ -6,12 +6,12 @@
  */
 #include <sys/param.h>
 
-#include "../kernel/cursor.h"
-#include "../kernel/record.h"
-#include "../kernel/wait.h"
-#include "scope.h"
+#include "connection.h"
+#include "cursor.h"
+#include "record.h"
+#include "wait.h"
 
-static int prepare(struct dmring *member, unsigned int call_limit)
+int dmring_member_prepare(struct dmring *member, unsigned int call_limit)
 {
 	dmring_member(member)->s.user->call_limit = call_limit;
 	dmring_member(member)->s.user->reassembles = 1;
@@ -30,7 +30,7 @@ static __attribute((noinline)) void check_host(struct dmring_member *k, __u64 *c
 	*checked_at = tick;
 }
 
-static bool is_attached(struct dmring *member, __u64 *checked_at)
+bool dmring_member_is_attached(struct dmring *member, __u64 *checked_at)
 {
 	struct dmring_member *k = dmring_member(member);
 
@@ -66,7 +66,7 @@ static __attribute((noinline)) int take_record(struct dmring_member *k, struct r
 	return 0;
 }
 
-static int take(struct dmring *member, struct record *to)
+int dmring_member_take(struct dmring *member, struct record *to)
 {
 	struct dmring_member *k = dmring_member(member);
 
@@ -74,7 +74,7 @@ static int take(struct dmring *member, struct record *to)
 	return k->cur.out == k->out_tail ? -EAGAIN : take_record(k, to);
 }
 
-static int free_record(struct dmring *member, const struct record *taken)
+int dmring_member_remove(struct dmring *member, const struct record *taken)
 {
 	struct dmring_member *k = dmring_member(member);
 
@@ -83,7 +83,7 @@ static int free_record(struct dmring *member, const struct record *taken)
 	return dmring_attached(k) ? 0 : -ENOTCONN;
 }
 
-static int read_record(struct dmring *member, const struct place *before, struct dmring_msg *m)
+int dmring_member_read(struct dmring *member, const struct place *before, struct dmring_msg *m)
 {
 	struct dmring_member *k = dmring_member(member);
 	int ret;
@@ -101,7 +101,7 @@ static int read_record(struct dmring *member, const struct place *before, struct
 	return ret;
 }
 
-static void mark_end(struct dmring *member, struct place *p)
+void dmring_member_find_end(struct dmring *member, struct place *p)
 {
 	struct dmring_member *k = dmring_member(member);
 
@@ -111,7 +111,7 @@ static void mark_end(struct dmring *member, struct place *p)
 	p->is_due = send_only(k);
 }
 
-static bool has_request(struct dmring *member, __u32 handle)
+bool dmring_member_has_request(struct dmring *member, __u32 handle)
 {
 	struct dmring_member *k = dmring_member(member);
 	struct dmring_record found;
@@ -126,7 +126,7 @@ static bool has_request(struct dmring *member, __u32 handle)
 	return false;
 }
 
-static void set_paused(struct dmring *member, unsigned int kinds, bool is_server)
+void dmring_member_pause(struct dmring *member, unsigned int kinds, bool is_server)
 {
 	struct dmring_member *k = dmring_member(member);
 	bool is_paused = is_server && kinds & DMRING_PAUSE_REQUESTS;
@@ -145,7 +145,7 @@ static void set_paused(struct dmring *member, unsigned int kinds, bool is_server
  * Waiting
  */
 
-static __u64 room(struct dmring *member, size_t len)
+__u64 dmring_member_room(struct dmring *member, size_t len)
 {
 	__u64 wanted = space_wanted(dmring_member(member), len);
 
@@ -153,7 +153,7 @@ static __u64 room(struct dmring *member, size_t len)
 	return wanted == REPLY_BY_IOCTL ? DMRING_ROOM_REPLY : wanted;
 }
 
-static bool has_room(struct dmring *member, __u64 need)
+bool dmring_member_has_room(struct dmring *member, __u64 need)
 {
 	struct dmring_member *k = dmring_member(member);
 
@@ -166,17 +166,17 @@ static bool has_room(struct dmring *member, __u64 need)
 	return has_space(k, need);
 }
 
-/* Concurrent calls thus share their doorbells. is_attached() notices a dead daemon. */
-static int submit(struct dmring *member)
+/* Concurrent calls thus share their doorbells. The connection notices a dead daemon. */
+int dmring_member_submit_shared(struct dmring *member)
 {
 	struct dmring_member *k = dmring_member(member);
 
 	if (k->in_tail != load_relaxed(&k->submitted) && dmring_member_is_rung(k))
 		store_relaxed(&k->submitted, k->in_tail);
-	return dmring_doorbell(member);
+	return dmring_member_submit(member);
 }
 
-static void arm(struct dmring *member, struct sleep *s)
+void dmring_member_arm(struct dmring *member, struct sleep *s)
 {
 	struct dmring_member *k = dmring_member(member);
 	bool reads = s->needs.what & NEED_READ && !send_only(k);
@@ -235,7 +235,7 @@ static void describe_sleep(struct dmring_member *k, const struct sleep *s,
 	}
 }
 
-static int sleep_in_ring(struct dmring *member, const struct sleep *s)
+int dmring_member_sleep(struct dmring *member, const struct sleep *s)
 {
 	struct dmring_member *k = dmring_member(member);
 	int ret = k->s.host ? spin(k, s) : -EAGAIN;
@@ -253,33 +253,15 @@ static int sleep_in_ring(struct dmring *member, const struct sleep *s)
 	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e) ? -errno : 0;
 }
 
-static __u64 undelivered(struct dmring *member)
+__u64 dmring_member_undelivered(struct dmring *member)
 {
 	return load_relaxed(&dmring_member(member)->s.kernel->undelivered);
 }
 
 /* If this fails, the member is detached, and that ends the sleep too. */
-static void kick(struct dmring *member)
+void dmring_member_kick(struct dmring *member)
 {
 	struct dmring_ioc_enter e = { .flags = DMRING_ENTER_WAKE };
 
 	dmring_slot_ioctl(&dmring_member(member)->s, DMRING_IOC_ENTER, &e);
 }
-
-const struct scope dmring_conn_kernel_scope = {
-	.prepare = prepare,
-	.is_attached = is_attached,
-	.take = take,
-	.free = free_record,
-	.read = read_record,
-	.mark_end = mark_end,
-	.has_request = has_request,
-	.pause = set_paused,
-	.room = room,
-	.has_room = has_room,
-	.submit = submit,
-	.arm = arm,
-	.sleep = sleep_in_ring,
-	.undelivered = undelivered,
-	.kick = kick,
-};

@@ -9,26 +9,26 @@
 #include <poll.h>
 
 #include "../clock.h"
-#include "../process/process.h"
-#include "scope.h"
+#include "connection.h"
+#include "process.h"
 
 #define SPACE_POLL_MS	1
 
 /* Clients poll a full server here, so only the limit of the options applies. */
-static int prepare(struct dmring *member, unsigned int call_limit)
+int dmring_process_prepare(struct dmring *member, unsigned int call_limit)
 {
 	(void)call_limit;
 	return dmring_process_open_space_fd(process_member(member));
 }
 
-static bool is_attached(struct dmring *member, __u64 *checked_at)
+bool dmring_process_is_attached(struct dmring *member, __u64 *checked_at)
 {
 	(void)member;
 	(void)checked_at;
 	return true;
 }
 
-static int take(struct dmring *member, struct record *to)
+int dmring_process_take(struct dmring *member, struct record *to)
 {
 	*to = (struct record){ };
 	to->packet = dmring_process_take_private(member, &to->m);
@@ -37,14 +37,14 @@ static int take(struct dmring *member, struct record *to)
 	return to->packet ? 0 : -EAGAIN;
 }
 
-static int free_record(struct dmring *member, const struct record *taken)
+int dmring_process_remove(struct dmring *member, const struct record *taken)
 {
 	(void)member;
 	dmring_process_put_packet(taken->packet);
 	return 0;
 }
 
-static int read_record(struct dmring *member, const struct place *before, struct dmring_msg *m)
+int dmring_process_read(struct dmring *member, const struct place *before, struct dmring_msg *m)
 {
 	int ret;
 
@@ -55,7 +55,7 @@ static int read_record(struct dmring *member, const struct place *before, struct
 	return ret == -EAGAIN && before ? -EINPROGRESS : ret;
 }
 
-static void mark_end(struct dmring *member, struct place *p)
+void dmring_process_find_end(struct dmring *member, struct place *p)
 {
 	struct process_member *m = process_member(member);
 
@@ -63,7 +63,7 @@ static void mark_end(struct dmring *member, struct place *p)
 	p->is_due = false;
 }
 
-static void set_paused(struct dmring *member, unsigned int kinds, bool is_server)
+void dmring_process_pause(struct dmring *member, unsigned int kinds, bool is_server)
 {
 	struct process_member *m = process_member(member);
 
@@ -75,18 +75,18 @@ static void set_paused(struct dmring *member, unsigned int kinds, bool is_server
 	dmring_process_wake_senders(m->ring);
 }
 
-static __u64 room(struct dmring *member, size_t len)
+__u64 dmring_process_room(struct dmring *member, size_t len)
 {
 	(void)member;
 	return len;
 }
 
-static bool has_room(struct dmring *member, __u64 len)
+bool dmring_process_has_room(struct dmring *member, __u64 len)
 {
 	return dmring_process_can_send(process_member(member), len);
 }
 
-static void arm(struct dmring *member, struct sleep *s)
+void dmring_process_arm(struct dmring *member, struct sleep *s)
 {
 	dmring_process_submit(member);
 	s->until = earlier(s->until, load_relaxed(&process_member(member)->next_deadline));
@@ -94,7 +94,7 @@ static void arm(struct dmring *member, struct sleep *s)
 		s->until = earlier(s->until, deadline_in(SPACE_POLL_MS));
 }
 
-static int sleep_in_ring(struct dmring *member, const struct sleep *s)
+int dmring_process_sleep(struct dmring *member, const struct sleep *s)
 {
 	struct pollfd fds[] = {
 		{ .fd = process_member(member)->space_fd, .events = POLLIN },
@@ -109,30 +109,12 @@ static int sleep_in_ring(struct dmring *member, const struct sleep *s)
 	return 0;
 }
 
-static __u64 undelivered(struct dmring *member)
+__u64 dmring_process_undelivered(struct dmring *member)
 {
 	return load_relaxed(&process_member(member)->undelivered);
 }
 
-static void kick(struct dmring *member)
+void dmring_process_kick(struct dmring *member)
 {
 	eventfd_write(process_member(member)->space_fd, 1);
 }
-
-const struct scope dmring_conn_process_scope = {
-	.prepare = prepare,
-	.is_attached = is_attached,
-	.take = take,
-	.free = free_record,
-	.read = read_record,
-	.mark_end = mark_end,
-	.has_request = dmring_process_has_request,
-	.pause = set_paused,
-	.room = room,
-	.has_room = has_room,
-	.submit = dmring_doorbell,
-	.arm = arm,
-	.sleep = sleep_in_ring,
-	.undelivered = undelivered,
-	.kick = kick,
-};

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: offering services, and replying to their requests
+ */
+#include "api.h"
+
+static int offer(struct dmring *r, const char *service, bool end, __u32 *handle)
+{
+	int ret = dmring_check_calls(r) ?: dmring_check_service(service);
+
+	if (ret)
+		return ret;
+	return is_connection(r) ? dmring_connection_offer(r, service, end, handle) :
+				  r->ops->offer(r, service, end, handle);
+}
+
+int dmring_offer(struct dmring *r, const char *service, __u32 *handle)
+{
+	__u32 unused;
+
+	return offer(r, service, false, handle ? handle : &unused);
+}
+
+int dmring_withdraw(struct dmring *r, const char *service)
+{
+	__u32 unused;
+
+	return offer(r, service, true, &unused);
+}
+
+/* A server need not know whether its client wants a reply. */
+static __attribute((cold)) int reply_to_nobody(const struct dmring *r)
+{
+	if (is_connection(r))
+		return 0;
+	return dmring_fail(-EINVAL, "cannot reply to a one-way request (capability 0)");
+}
+
+static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const void *data,
+		      size_t len)
+{
+	struct dmring_in_reply p = {
+		.cap = cap,
+		.error = error,
+		.flags = flags,
+	};
+	int ret = dmring_check_payload(r, len);
+
+	if (ret)
+		return ret;
+	if (!cap)
+		return reply_to_nobody(r);
+	if (is_connection(r))
+		return check_unreserved(r) ?: dmring_connection_reply(r, &p, data, len);
+
+	ret = begin_send(r);
+	if (ret)
+		return ret;
+
+	ret = r->ops->reply(r, &p, data, len);
+	end_send(r);
+	return ret ?: submit_unless_batching(r);
+}
+
+int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len)
+{
+	return send_reply(r, cap, 0, 0, data, len);
+}
+
+struct blocked_reply {
+	struct resend resend;
+	__u64 cap;
+	__u32 flags;
+	const void *data;
+};
+
+static int try_reply(struct dmring *r, const struct resend *s)
+{
+	const struct blocked_reply *p = container_of(s, struct blocked_reply, resend);
+
+	return send_reply(r, p->cap, 0, p->flags, p->data, s->len);
+}
+
+static inline int reply_or_wait(struct dmring *r, __u64 cap, __u32 flags, const void *data,
+				size_t len, int timeout_ms)
+{
+	int ret = send_reply(r, cap, 0, flags, data, len);
+	struct blocked_reply p;
+
+	if (ret != -EAGAIN)
+		return ret;
+
+	p = (struct blocked_reply){ { try_reply, len, deadline_in(timeout_ms) }, cap, flags, data };
+	return dmring_resend(r, &p.resend);
+}
+
+int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms)
+{
+	return reply_or_wait(r, cap, 0, data, len, timeout_ms);
+}
+
+int dmring_reply_with(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms,
+		      const char *headers)
+{
+	struct dmring_body body;
+	int ret = dmring_body_init(&body, data, len, headers);
+
+	if (!ret)
+		ret = reply_or_wait(r, cap, body.flags, body.data, body.len, timeout_ms);
+	dmring_body_free(&body);
+	return ret;
+}
+
+int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len)
+{
+	return send_reply(r, cap, 0, DMRING_REPLY_MORE, data, len);
+}
+
+int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
+{
+	int ret = why ? dmring_check_text("error message", why, DMRING_WHY_SIZE) : 0;
+
+	if (ret)
+		return ret;
+	if (!error || error < -ERRNO_MAX || error > ERRNO_MAX)
+		return dmring_fail(-EINVAL, "%d is not a valid errno (1 to 4095)", error);
+	return send_reply(r, cap, error < 0 ? -error : error, 0, why, why ? strlen(why) : 0);
+}
+
+int dmring_refuse(struct dmring *r, __u64 cap, int error)
+{
+	return dmring_refuse_why(r, cap, error, NULL);
+}
+

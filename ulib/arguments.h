@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: checks of arguments. Each returns 0, or -errno with an error message. */
+#ifndef DMRING_ARGUMENTS_H
+#define DMRING_ARGUMENTS_H
+
+#include "internal.h"
+
+/* Copy and check the arguments of a new handle, which may also have @more_flags. */
+int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, const char *name,
+		     __u32 more_flags);
+
+/* These three start a public function, as dmring_api_enter() does. The handle must allow calls. */
+int dmring_check_calls(struct dmring *r);
+int dmring_check_payload(struct dmring *r, size_t len);
+int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
+			 unsigned int flags);
+
+/* @size includes the terminating NUL. */
+int dmring_check_text(const char *what, const char *text, size_t size);
+int dmring_check_service(const char *service);
+
+/* Fill in @q from arguments that are checked. */
+void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
+			 unsigned int flags, int timeout_ms);
+/* Return the error of the failed call @a, with its message. */
+int dmring_call_error(const char *service, const struct dmring_response *a);
+
+#endif /* DMRING_ARGUMENTS_H */

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: the functions of a connection that api/ and mux/ call
+ *
+ * @r is a connection, and the arguments are checked. Each function takes the lock itself. Unless it
+ * has a comment, it is like the operation of backend.h or the public function that has its name.
+ */
+#ifndef DMRING_CONNECTION_ENTRY_H
+#define DMRING_CONNECTION_ENTRY_H
+
+#include "../backend.h"
+
+/* send.c */
+int dmring_connection_send(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			   size_t len, __u32 headers);
+int dmring_connection_submit(struct dmring *r);
+void dmring_connection_discard(struct dmring *r);
+int dmring_connection_reserve(struct dmring *r, size_t len, void **buf);
+int dmring_connection_commit(struct dmring *r, size_t len);
+int dmring_connection_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
+			    size_t len);
+int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+__u64 dmring_connection_accepted(struct dmring *r);
+int dmring_connection_timed_out(struct dmring *r, const char *what);
+
+/* receive.c */
+/* Release the previous record, and wait for the next one, which goes to r->msg. */
+int dmring_connection_next(struct dmring *r, int timeout_ms);
+int dmring_connection_peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want);
+void dmring_connection_unpeek(struct dmring *r);
+void dmring_connection_release(struct dmring *r);
+int dmring_connection_event(struct dmring *r, struct dmring_ev *ev);
+int dmring_connection_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
+void dmring_connection_wake(struct dmring *r);
+int dmring_connection_until(struct dmring *r);
+int dmring_connection_fd(struct dmring *r);
+int dmring_connection_read_fd(struct dmring *r);
+
+/* calls.c */
+/* Send a request, and collect its result in @response. */
+int dmring_connection_call(struct dmring *r, const struct dmring_in_request *head, const void *data,
+			   size_t len, struct dmring_response *response);
+int dmring_connection_call_start(struct dmring *r, const struct dmring_in_request *head,
+				 const void *data, size_t len);
+int dmring_connection_call_queue(struct dmring *r, const struct dmring_in_request *head,
+				 const void *data, size_t len);
+
+/* control.c */
+int dmring_connection_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+int dmring_connection_subscribe_start(struct dmring *r, const void *topic, size_t len,
+				      unsigned int flags, __u64 cookie);
+int dmring_connection_offer(struct dmring *r, const char *service, bool end, __u32 *number);
+int dmring_connection_status(struct dmring *r, __u32 state, __u32 progress, const char *text);
+int dmring_connection_ballot(struct dmring *r, bool is_willing, unsigned int weight);
+int dmring_connection_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
+			       unsigned int max);
+int dmring_connection_position(struct dmring *r, struct dmring_position *p);
+int dmring_connection_resign(struct dmring *r);
+int dmring_connection_quorum(struct dmring *r, struct dmring_quorum *q);
+int dmring_connection_state(struct dmring *r);
+int dmring_connection_reason(struct dmring *r);
+__u64 dmring_connection_sent(struct dmring *r);
+__u64 dmring_connection_stable(struct dmring *r);
+/* The ring's option "lag" if it applies to this connection; else 0 */
+int dmring_connection_lag_limit_ms(struct dmring *r);
+void dmring_connection_set_buffered(struct dmring *r, __u32 count, __u64 since);
+__u64 dmring_connection_dropped(struct dmring *r);
+__u64 dmring_connection_rejected(struct dmring *r);
+__u32 dmring_connection_max_msg(struct dmring *r);
+int dmring_connection_in_office(struct dmring *r);
+void dmring_connection_update_weight(struct dmring *r);
+
+/* unread.c: does the program hold a request to the withdrawn service, or can it still read one? */
+bool dmring_connection_has_request(struct dmring *r, __u32 number);
+
+/* connect.c. If dmring_drain() has begun a drain, wait for its end. */
+void dmring_connection_finish_drain(struct dmring *r);
+void dmring_connection_free(struct dmring *r);
+
+#endif /* DMRING_CONNECTION_ENTRY_H */
