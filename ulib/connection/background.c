@@ -147,7 +147,7 @@ static bool is_postponed(struct connection *c)
 
 static job_fn *next_job(struct connection *c)
 {
-	if (c->lost_member)
+	if (c->background.to_free)
 		return dmring_conn_free_lost_member;
 	if (is_postponed(c))
 		return NULL;
@@ -157,11 +157,11 @@ static job_fn *next_job(struct connection *c)
 		return withdraw_services;
 	if (c->drain_step == DRAIN_FETCHING && c->background.fetch_until <= now_ns())
 		return withdraw_services;
-	if (!c->member && !c->is_final && c->background.retry_at <= now_ns())
+	if (!c->member && !has_ended(c) && c->background.retry_at <= now_ns())
 		return dmring_conn_attach;
 	if (has_changes(c))
 		return apply_changes;
-	return c->member && !c->is_restored && !c->is_dormant ? dmring_conn_resume : NULL;
+	return c->state == CONN_RESTORING ? dmring_conn_resume : NULL;
 }
 
 static struct needs own_needs(struct connection *c)
@@ -175,7 +175,7 @@ static struct needs own_needs(struct connection *c)
 		needs.what |= NEED_REPLY;
 	if (!needs.what && is_member_polled(c))
 		needs.what = NEED_NOTICE;
-	return c->is_final ? (struct needs){ } : needs;
+	return has_ended(c) ? (struct needs){ } : needs;
 }
 
 static bool has_other_needs(struct connection *c)
@@ -219,7 +219,7 @@ static void watch(struct connection *c)
 
 	w->is_done = has_work;
 	w->needs = own_needs(c);
-	w->deadline = c->member || c->is_final ? deadline_in(LOOK_MS) : c->background.retry_at;
+	w->deadline = c->member || has_ended(c) ? deadline_in(LOOK_MS) : c->background.retry_at;
 	if (is_postponed(c))
 		w->deadline = c->background.postponed_until;
 	else if (c->drain_step == DRAIN_FETCHING)
@@ -255,9 +255,9 @@ static void step(struct connection *c)
 static void leave(struct connection *c)
 {
 	if (c->member)
-		c->lost_member = c->member;
+		c->background.to_free = c->member;
 	set_member(c, NULL);
-	if (c->lost_member)
+	if (c->background.to_free)
 		dmring_conn_free_lost_member(c);
 
 	c->background.has_stopped = true;
@@ -325,8 +325,8 @@ static bool has_attempted(struct connection *c, const struct waiter *w)
 	const struct attempt_waiter *since = container_of(w, struct attempt_waiter, waiter);
 
 	if (c->member)
-		return c->is_restored || c->is_dormant;
-	return c->is_final || c->background.attempts != since->attempts;
+		return c->state != CONN_RESTORING;
+	return has_ended(c) || c->background.attempts != since->attempts;
 }
 
 static int request_attempt(struct connection *c, __u64 deadline, typeof(dmring_conn_wait) *wait)
@@ -356,7 +356,7 @@ void dmring_conn_try_once(struct connection *c, __u64 deadline)
 
 int dmring_conn_missing_member(struct connection *c)
 {
-	if (!c->background.is_running && !c->is_final) {
+	if (!c->background.is_running && !has_ended(c)) {
 		int ret = dmring_conn_start(c);
 
 		if (ret)
@@ -364,19 +364,19 @@ int dmring_conn_missing_member(struct connection *c)
 		dmring_conn_await_attempt(c, deadline_in(FIRST_USE_MS));
 	}
 
-	if (c->is_final)
+	if (has_ended(c))
 		return dmring_fail(-ENOTCONN, "%s", c->why);
 	return c->member ? 0 : -EAGAIN;
 }
 
 void dmring_conn_rouse(struct connection *c)
 {
-	c->is_dormant = false;
+	note_event(c, ON_READ);
 	if (!c->member)
 		return;
 
 	dmring_conn_await_attempt(c, deadline_in(FIRST_USE_MS));
-	c->is_gap_late = c->member && !c->is_restored && c->owes_gap;
+	c->is_gap_late = c->state == CONN_RESTORING && c->owes_gap;
 }
 
 void dmring_conn_review(struct connection *c)

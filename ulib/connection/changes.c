@@ -78,7 +78,7 @@ static int final_result(struct connection *c, int ret)
 		check_member(c);
 		ret = 0;
 	}
-	return c->is_final ? dmring_fail(-ENOTCONN, "%s", c->why) : ret;
+	return has_ended(c) ? dmring_fail(-ENOTCONN, "%s", c->why) : ret;
 }
 
 static void announce(struct connection *c, struct change *change, int error)

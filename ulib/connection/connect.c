@@ -81,6 +81,7 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->r.flags = opts->flags | DMRING_CALLS | IS_CONNECTION;
 	c->ops = backend_for(opts);
 	c->opts = *opts;
+	c->state = CONN_CONNECTING;
 	c->descriptor.ours = -1;
 	c->read_fd = (struct read_fd){ .set = -1, .member_fd = -1 };
 	c->background.wake_fd = -1;
@@ -144,7 +145,7 @@ static int add_services(struct connection *c, const char *const *services)
 static bool has_attached(struct connection *c, const struct waiter *w)
 {
 	(void)w;
-	return c->members || c->is_final;
+	return c->members || has_ended(c);
 }
 
 /* A stalled log must not delay the timeout, and a closed pipe must not end the program. */
@@ -190,7 +191,7 @@ static int await_ring(struct connection *c, int timeout_ms)
 	else
 		dmring_conn_try_once(c, deadline_in(ONE_TRY_MS));
 
-	if (c->members || (c->r.flags & DMRING_LAZY && !c->is_final))
+	if (c->members || (c->r.flags & DMRING_LAZY && !has_ended(c)))
 		ret = 0;
 	else if (ret != -EINTR)
 		ret = dmring_fail(c->error ?: -ETIMEDOUT, "%s", c->why);

@@ -6,6 +6,7 @@
  * that member under one lock, and replaces it after a forced detach. Received records are copied,
  * so a program never holds memory of a member.
  *
+ *   lifecycle         the states, and their transitions
  *   futex             sleeping, and the lock
  *   alarm             how the ring wakes the background thread
  *   wake              waking the waiting threads
@@ -45,6 +46,7 @@
 #include "../clock.h"
 #include "../kernel/stream.h"
 #include "futex.h"
+#include "lifecycle.h"
 
 #define PAUSE_ALL	(DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS)
 #define LOOK_MS		500	/* between looks at what may not wake a waiting thread */
@@ -281,6 +283,7 @@ struct read_fd {
  * @is_idle: its last wait has timed out
  * @is_polling: it sleeps in poll(2); atomic
  * @wake_fd: an eventfd that ends such a sleep, or -1; invariant while the thread runs
+ * @to_free: a member that the connection has given up, or NULL
  * @attempts: number of finished attempts to attach or to restore
  * @fetch_until: the end (ns) of DRAIN_FETCHING
  * @one_way_until: one-way requests can postpone that end until this time (ns)
@@ -301,6 +304,7 @@ struct background {
 	bool is_polling;
 	int wake_fd;
 
+	struct dmring *to_free;
 	__u64 attempts;
 	__u64 fetch_until;
 	__u64 one_way_until;
@@ -324,20 +328,17 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @settings_lock: held while settings are applied to a member, which may block. Taken before @lock
  *
  * @lock protects all further fields.
- * @member: NULL while it is not attached. Signal handlers load it too
+ * @state: changed by note_event()
+ * @member: NULL in the states that have none. Signal handlers load it too
  * @kernel: the same, but NULL in process scope
- * @lost_member: a member that the background thread has yet to free
  * @checked_at: for dmring_ops.is_attached
  * @members: how many it has had
- * @is_dormant: it was forked, or evicted for not reading. The program has not read since
- * @is_restored: @member has all settings, and may be read
  * @owes_gap: the next restored member begins with a gap
  * @is_gap_late: restoring takes longer than a read that must not block can wait
  * @outage_at: when (ns) the reader gets a gap if there is still no member; 0 for never
  * @reads_in_outage: the program has tried to read since the last member was lost
  * @gap_causes: for dmring_gap_causes(). @merged_causes are those of the gaps that the next replaces
  * @has_read: the program has tried to read. @reader is the thread that has begun the latest read
- * @is_final: it will not attach again
  * @reason: DMRING_REASON_* of the last member
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
@@ -369,13 +370,11 @@ struct connection {
 	pthread_mutex_t settings_lock;
 
 	struct lock lock;
+	enum conn_state state;
 	struct dmring *member;
 	struct dmring_member *kernel;
-	struct dmring *lost_member;
 	__u64 checked_at;
 	__u64 members;
-	bool is_dormant;
-	bool is_restored;
 	bool owes_gap;
 	bool is_gap_late;
 	__u64 outage_at;
@@ -384,7 +383,6 @@ struct connection {
 	unsigned int merged_causes;
 	bool has_read;
 	pthread_t reader;
-	bool is_final;
 	int reason;
 	int error;
 	char why[WHY_SIZE];
@@ -451,11 +449,31 @@ static inline int check_connection(struct dmring *r, const char *function)
 	return dmring_fail(-EOPNOTSUPP, "%s() needs a handle of dmring_connect()", function);
 }
 
+static inline void note_event(struct connection *c, enum conn_event event)
+{
+	c->state = next_state(c->state, event);
+}
+
+static inline bool is_ready(const struct connection *c)
+{
+	return c->state == CONN_READY;
+}
+
+static inline bool is_dormant(const struct connection *c)
+{
+	return c->state == CONN_DORMANT || c->state == CONN_DORMANT_CONNECTING;
+}
+
+static inline bool has_ended(const struct connection *c)
+{
+	return c->state == CONN_ENDED;
+}
+
 static inline void set_member(struct connection *c, struct dmring *member)
 {
 	__atomic_store_n(&c->member, member, __ATOMIC_SEQ_CST);
 	c->kernel = member && c->opts.scope == DMRING_KERNEL ? dmring_member(member) : NULL;
-	c->is_restored = false;
+	note_event(c, member ? ON_ATTACHED : ON_LOST);
 }
 
 /* Keep c->member, or NULL, from being freed. Pairs with dmring_conn_free_lost_member(). */

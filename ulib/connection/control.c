@@ -109,7 +109,7 @@ int dmring_connection_subscribe_start(struct dmring *r, const void *topic, size_
 	struct connection *c = lock_connection(r);
 	int ret;
 
-	if (c->is_final)
+	if (has_ended(c))
 		return unlock_with(c, dmring_conn_missing_member(c));
 
 	ret = dmring_conn_start(c) ?: dmring_conn_queue_change(c, topic, len, flags, cookie);
@@ -177,7 +177,7 @@ static struct dmring *ask(struct dmring *r)
 	struct connection *c = lock_connection(r);
 
 	c->checked_at = 0;
-	if (!c->is_final)
+	if (!has_ended(c))
 		require_member(c);
 	drop_lock(&c->lock);
 	return pin_member(c);
@@ -199,7 +199,7 @@ static int answer_or(struct dmring *r, int ret, int while_connecting)
 		return ret;
 
 	check_member(lock_connection(r));
-	return unlock_with(c, dmring_fail(c->is_final ? ret : while_connecting, "%s", c->why));
+	return unlock_with(c, dmring_fail(has_ended(c) ? ret : while_connecting, "%s", c->why));
 }
 
 int dmring_connection_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
@@ -243,7 +243,7 @@ static bool is_being_restored(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
-	return unlock_with(c, !c->is_restored && !c->is_dormant);
+	return unlock_with(c, c->state == CONN_RESTORING);
 }
 
 /* A new member has lost all that the last one held, and a new ring counts from the start. */

@@ -34,7 +34,7 @@ int dmring_conn_open_descriptor(struct connection *c)
 	}
 	c->descriptor = (struct descriptor){ .ours = pair[1] };
 
-	if (c->is_final)
+	if (has_ended(c))
 		dmring_conn_show_hangup(c);
 	return 0;
 }

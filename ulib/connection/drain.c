@@ -93,9 +93,9 @@ static void mark_end(struct connection *c)
 	if (!dmring_conn_copy(c, &end, &m))
 		return;
 
-	end->is_claimed = !c->is_restored;
+	end->is_claimed = !is_ready(c);
 	end->place.after = c->backlog.added;
-	if (c->is_restored)
+	if (is_ready(c))
 		c->ops->find_end(c->member, &end->place);
 	dmring_conn_push(c, end, false);
 	c->drain_step = DRAIN_READING;

@@ -17,7 +17,7 @@ static inline bool is_readable(struct connection *c)
 {
 	if (load_relaxed(&c->drain_until) && dmring_conn_drain_result(c))
 		return true;
-	return dmring_conn_fetch(c) || c->is_final;
+	return dmring_conn_fetch(c) || has_ended(c);
 }
 
 /* Is a one-way request unread, or has one been read since c->serving.has_one_way was cleared? */

@@ -54,12 +54,9 @@ static void forget_threads(struct connection *c)
 }
 
 /* Its descriptors would keep the member of a dead parent alive. */
-static void leave_member_to_parent(struct connection *c)
+static void leave_member_to_parent(struct connection *c, struct dmring *member)
 {
-	struct dmring *member = c->member ?: c->lost_member;
-
 	set_member(c, NULL);
-	c->lost_member = NULL;
 	if (member)
 		member->ops->free(member, true);
 
@@ -78,14 +75,15 @@ static void leave_member_to_parent(struct connection *c)
 static void start_over(struct connection *c)
 {
 	c->r.generation = dmring_fork_generation();
-	c->is_dormant = true;
 	c->owes_gap = c->has_read || c->settings.subscriptions || has_changes(c);
 	c->drain_until = 0;
 	c->drain_step = DRAIN_NONE;
 	c->drained = 0;
 
 	/* A pre-fork server's parent is often evicted, because it does not read. */
-	c->is_final &= c->reason == DMRING_REASON_ADMIN;
+	if (c->reason != DMRING_REASON_ADMIN)
+		c->state = CONN_CONNECTING;
+	note_event(c, ON_SUSPENDED);
 	c->error = 0;
 
 	/* After a failure, dmring_fd() tries again and reports it. */
@@ -102,8 +100,10 @@ static void reset_all(void)
 
 	dmring_conn_threads = 0;
 	cds_list_for_each_entry(c, &connections, node) {
+		struct dmring *member = c->member ?: c->background.to_free;
+
 		forget_threads(c);
-		leave_member_to_parent(c);
+		leave_member_to_parent(c, member);
 		start_over(c);
 	}
 	unlock_all();

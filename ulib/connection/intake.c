@@ -203,7 +203,7 @@ static struct item *first_private(struct connection *c)
 {
 	struct item *item;
 
-	if (withheld(c) == PAUSE_ALL || !c->is_restored)
+	if (withheld(c) == PAUSE_ALL || !is_ready(c))
 		return first_reply(c);
 
 	cds_list_for_each_entry(item, &c->inbox.items, node) {
@@ -235,7 +235,7 @@ struct item *dmring_conn_fetch(struct connection *c)
 	if (withholds_messages(c))
 		return is_own_call_first(c) ? c->loopback.request : first_private(c);
 
-	while (c->is_restored) {
+	while (is_ready(c)) {
 		struct item *first;
 		int ret;
 

@@ -41,7 +41,7 @@ static inline struct item *fetch_again(struct connection *c)
 {
 	struct item *first = first_item(&c->inbox.items);
 
-	if (first && is_next(c, first) && c->is_restored && !withheld(c))
+	if (first && is_next(c, first) && is_ready(c) && !withheld(c))
 		return first;
 	return dmring_conn_fetch(c);
 }

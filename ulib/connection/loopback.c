@@ -47,7 +47,7 @@ void dmring_loopback_remove(struct connection *c, struct own_call *call)
 
 static bool can_serve(const struct connection *c)
 {
-	return c->member && !c->is_dormant && left_ms(load_relaxed(&c->drain_until));
+	return c->member && !is_dormant(c) && left_ms(load_relaxed(&c->drain_until));
 }
 
 /* The last server cannot refuse calls while it takes the backlog, so nobody may call it back. */
@@ -202,7 +202,7 @@ struct item *dmring_loopback_fetch(struct connection *c)
 	struct loopback *l = &c->loopback;
 	struct own_call *call;
 
-	if (l->is_paused || !c->is_restored)
+	if (l->is_paused || !is_ready(c))
 		return NULL;
 	if (l->is_promised && can_serve(c))
 		recall_all(c);

@@ -52,7 +52,7 @@ void dmring_conn_unpoll_member(struct connection *c)
 /* A thread that sleeps in the ring to read uses the same wake-ups. A dispatch thread has none. */
 static bool may_poll(const struct connection *c)
 {
-	if (!c->kernel || !c->is_restored)
+	if (!c->kernel || !is_ready(c))
 		return false;
 	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.dispatch))
 		return false;

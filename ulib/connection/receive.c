@@ -131,7 +131,7 @@ static int end_of_stream(struct connection *c)
 	int result = load_relaxed(&c->drain_until) ? dmring_conn_drain_result(c) : 0;
 
 	if (!result)
-		return c->is_final ? dmring_conn_missing_member(c) : -EAGAIN;
+		return has_ended(c) ? dmring_conn_missing_member(c) : -EAGAIN;
 
 	c->drained = result;
 	dmring_conn_wake_all(c);
@@ -167,12 +167,12 @@ static inline int begin_read(struct connection *c)
 {
 	c->has_read = true;
 	c->reader = pthread_self();
-	if (c->is_restored)
+	if (is_ready(c))
 		return 0;
 
-	if (c->is_dormant && !is_all_paused(c))
+	if (is_dormant(c) && !is_all_paused(c))
 		dmring_conn_rouse(c);
-	if (c->member || c->is_final)
+	if (c->member || has_ended(c))
 		return 0;
 
 	/* If the next attempt fails too, the reader may get its gap. */
@@ -187,7 +187,7 @@ static inline int begin_read(struct connection *c)
 /* Has a read nothing else to do than to take the next record of a kernel ring's member? */
 static inline bool reads_only_member(struct connection *c)
 {
-	if (!c->kernel || !c->is_restored || c->r.flags & DMRING_WEIGH)
+	if (!c->kernel || !is_ready(c) || c->r.flags & DMRING_WEIGH)
 		return false;
 	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.woken))
 		return false;
@@ -234,7 +234,7 @@ static int found_nothing(struct connection *c)
 	}
 
 	/* The dormant member has shown a quorum, so the program would think it is up to date. */
-	if (c->is_gap_late && !c->is_restored &&
+	if (c->is_gap_late && !is_ready(c) &&
 	    dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_RECONNECTED, true)) {
 		first_item(&c->inbox.items)->is_claimed = true;
 		c->is_gap_late = false;
@@ -485,7 +485,7 @@ static int require_descriptor(struct connection *c)
 	if (c->descriptor.ours < 0) {
 		ret = dmring_conn_open_descriptor(c);
 		/* Only a read ends dormancy. */
-		if (!ret && (c->is_dormant || is_readable(c)))
+		if (!ret && (is_dormant(c) || is_readable(c)))
 			dmring_conn_show_readable(c, true);
 		dmring_conn_review(c);
 	}
@@ -521,7 +521,7 @@ static int set_paused(struct dmring *r, unsigned int kinds, bool with_own_calls)
 
 	if (kinds)
 		hand_member_to_background(c);
-	if (c->is_dormant && !is_all_paused(c))
+	if (is_dormant(c) && !is_all_paused(c))
 		dmring_conn_show_readable(c, true);
 	dmring_conn_notify(c);
 	return unlock_with(c, 0);

@@ -35,7 +35,7 @@ static void free_member(struct dmring *member)
 
 void dmring_conn_free_lost_member(struct connection *c)
 {
-	struct dmring *member = c->lost_member;
+	struct dmring *member = c->background.to_free;
 
 	/* Pairs with pin_member(): whoever is not counted yet will not find this member. */
 	while (c->sleeper || __atomic_load_n(&c->users, __ATOMIC_SEQ_CST)) {
@@ -43,7 +43,7 @@ void dmring_conn_free_lost_member(struct connection *c)
 		usleep(1000);
 		take_lock(&c->lock);
 	}
-	c->lost_member = NULL;
+	c->background.to_free = NULL;
 
 	drop_lock(&c->lock);
 	free_member(member);
@@ -95,7 +95,7 @@ static void announce_outage(struct connection *c)
 	struct background *b = &c->background;
 
 	/* A program that reads only after the ring is back must not find this gap. */
-	if (!c->outage_at || !c->reads_in_outage || c->member || c->is_final)
+	if (!c->outage_at || !c->reads_in_outage || c->member || has_ended(c))
 		return;
 	if (left_ms(c->outage_at)) {
 		b->retry_at = earlier(b->retry_at, c->outage_at);
@@ -164,7 +164,7 @@ static int begin_reading(struct connection *c)
 
 	c->owes_gap = false;
 	c->is_gap_late = false;
-	c->is_restored = true;
+	note_event(c, ON_RESTORED);
 	return 0;
 }
 
@@ -220,7 +220,7 @@ static __u32 prepare_requests(struct connection *c, struct dmring *member)
 }
 
 /* Returns with both locks. */
-static int build_member(struct connection *c, struct dmring **member, bool is_dormant,
+static int build_member(struct connection *c, struct dmring **member, bool restores,
 			__u32 *queue_flags)
 {
 	unsigned int call_limit = c->serving.limit;
@@ -238,7 +238,7 @@ static int build_member(struct connection *c, struct dmring **member, bool is_do
 		dmring_conn_apply_changes(c, NULL, SIZE_MAX);
 	if (!ret)
 		ret = dmring_conn_begin_member(c, *member);
-	if (!ret && !is_dormant)
+	if (!ret && restores)
 		ret = dmring_conn_restore(c, *member);
 
 	take_lock(&c->lock);
@@ -259,19 +259,19 @@ static void conclude(struct connection *c, int error)
 
 void dmring_conn_attach(struct connection *c)
 {
-	bool is_dormant = c->is_dormant;
+	bool restores = !is_dormant(c);
 	struct dmring *member = NULL;
 	__u32 queue_flags = 0;
 	int ret;
 
 	why_clear();
-	ret = build_member(c, &member, is_dormant, &queue_flags);
+	ret = build_member(c, &member, restores, &queue_flags);
 	if (ret)
-		c->lost_member = member;
+		c->background.to_free = member;
 	else
 		adopt(c, member, queue_flags);
 
-	if (!ret && !is_dormant)
+	if (!ret && restores)
 		ret = begin_reading(c);
 	conclude(c, ret);
 }

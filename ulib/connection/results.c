@@ -259,7 +259,7 @@ void dmring_conn_break_calls(struct connection *c, bool all)
 		if (!all && outlives_member(c, p))
 			continue;
 
-		failure = own_failure(call_of(p), c->is_final ? -ENOTCONN : -ECONNRESET);
+		failure = own_failure(call_of(p), has_ended(c) ? -ENOTCONN : -ECONNRESET);
 		add_piece(c, call_of(p), &failure);
 	}
 

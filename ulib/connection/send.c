@@ -87,7 +87,7 @@ static inline int after_message(struct connection *c, bool is_submitted, bool ri
 		store_relaxed(&c->is_unsubmitted, true);
 	else if (!is_submitted && c->ops->submit_later(c->member) == -ENOTCONN)
 		dmring_conn_lose(c);
-	return c->is_final ? dmring_conn_missing_member(c) : 0;
+	return has_ended(c) ? dmring_conn_missing_member(c) : 0;
 }
 
 static __always_inline int put_message(struct dmring *r, const void *topic, size_t topic_len,
@@ -117,7 +117,7 @@ int dmring_connection_submit(struct dmring *r)
 
 	lock_connection(r);
 	dmring_conn_submit(c);
-	return unlock_with(c, c->is_final ? dmring_conn_missing_member(c) : 0);
+	return unlock_with(c, has_ended(c) ? dmring_conn_missing_member(c) : 0);
 }
 
 /*
@@ -169,7 +169,7 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 			return ret;
 		dmring_conn_lose(c);
 	}
-	return c->is_final ? dmring_conn_missing_member(c) : 0;
+	return has_ended(c) ? dmring_conn_missing_member(c) : 0;
 }
 
 /* The member knows only its last failed send, so the request keeps what its reply lacks. */
@@ -230,10 +230,10 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
-static bool is_final(struct connection *c, const struct waiter *w)
+static bool is_over(struct connection *c, const struct waiter *w)
 {
 	(void)w;
-	return c->is_final;
+	return has_ended(c);
 }
 
 /* The ring takes a request at once unless its queue is full, and wakes nobody for that. */
@@ -243,7 +243,7 @@ static int await_one_way(struct connection *c, int *timeout_ms)
 	int pause_ms = TAKEN_MS, ret = -ETIMEDOUT;
 
 	while (c->members == members && !dmring_conn_has_taken(c, count)) {
-		struct waiter w = waiter_for(c, is_final, 0, pause_ms);
+		struct waiter w = waiter_for(c, is_over, 0, pause_ms);
 
 		if (ret != -ETIMEDOUT)
 			return ret;

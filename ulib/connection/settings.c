@@ -109,7 +109,7 @@ static void mark_deferred(struct connection *c, struct setting *s)
 {
 	take_lock(&c->lock);
 	s->is_deferred = true;
-	c->is_restored = false;
+	note_event(c, ON_DEFERRED);
 	c->owes_gap |= s->key.kind != SET_SERVICE;
 	drop_lock(&c->lock);
 }

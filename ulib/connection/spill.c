@@ -112,7 +112,7 @@ static bool spill_some(struct connection *c)
 {
 	int ret;
 
-	if (!dmring_conn_collect(c) || !c->is_restored)
+	if (!dmring_conn_collect(c) || !is_ready(c))
 		return false;
 
 	ret = spill_batch(c);

@@ -67,7 +67,7 @@ static void note_cause(struct connection *c)
 
 void dmring_conn_end(struct connection *c)
 {
-	c->is_final = true;
+	note_event(c, ON_END);
 	dmring_conn_break_calls(c, true);
 	dmring_conn_show_hangup(c);
 	dmring_conn_wake_all(c);
@@ -76,7 +76,9 @@ void dmring_conn_end(struct connection *c)
 static void await_next_member(struct connection *c)
 {
 	/* Subscribing again at once would make the ring wait for the same reader again. */
-	c->is_dormant |= c->reason == DMRING_REASON_SLOW;
+	if (c->reason == DMRING_REASON_SLOW)
+		note_event(c, ON_SUSPENDED);
+
 	c->owes_gap = true;
 	if (!(c->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY)))
 		c->outage_at = deadline_in(OUTAGE_MS);
@@ -117,7 +119,7 @@ void dmring_conn_lose(struct connection *c)
 	dmring_conn_one_way_losses(c);
 
 	dmring_conn_unpoll_member(c);
-	c->lost_member = c->member;
+	c->background.to_free = c->member;
 	set_member(c, NULL);
 	detach_inbox(c);
 	dmring_conn_clear_backlog(c);
@@ -148,7 +150,7 @@ int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
 	dmring_conn_unflushed(c);
 	if (first > c->tally.doubtful)
 		return 0;
-	return dmring_fail(c->is_final ? -ENOTCONN : -ECONNRESET, "messages may be lost: %s",
+	return dmring_fail(has_ended(c) ? -ENOTCONN : -ECONNRESET, "messages may be lost: %s",
 			   c->why);
 }
 
@@ -163,7 +165,7 @@ static bool is_decided(struct connection *c, __u64 last)
 
 bool dmring_conn_is_writable(struct connection *c, const struct needs *needs)
 {
-	if (c->is_final || (needs->what & NEED_CONFIRM && is_decided(c, needs->last)))
+	if (has_ended(c) || (needs->what & NEED_CONFIRM && is_decided(c, needs->last)))
 		return true;
 	return needs->what & NEED_SPACE && c->member && c->ops->has_room(c->member, needs->room);
 }

@@ -57,7 +57,7 @@ static inline struct needs needs_of_all(struct connection *c)
 		if (needs_ring(w) && !load_relaxed(&w->is_woken))
 			add_needs(&all, &w->needs);
 	}
-	if (all.what & NEED_READ && (withholds_messages(c) || !c->is_restored))
+	if (all.what & NEED_READ && (withholds_messages(c) || !is_ready(c)))
 		narrow_reading(c, &all);
 	return all;
 }
@@ -161,7 +161,7 @@ static int doze(struct connection *c, struct waiter *w, __u64 until)
 
 static inline void plan_sleep(struct connection *c, struct waiter *w, struct sleep *s)
 {
-	bool is_narrowed = withholds_messages(c) || !c->is_restored;
+	bool is_narrowed = withholds_messages(c) || !is_ready(c);
 
 	s->needs = c->needy > 1 || is_narrowed ? needs_of_all(c) : w->needs;
 	s->until = earlier(w->deadline, next_timer(c));
@@ -234,7 +234,7 @@ static inline bool must_collect(struct connection *c, const struct waiter *w)
 	if (has_calls(c))
 		return true;
 	if (w->needs.what & NEED_READ)
-		return withholds_messages(c) || !c->is_restored;
+		return withholds_messages(c) || !is_ready(c);
 	return needs_ring(w);
 }
 

@@ -20,7 +20,7 @@ void dmring_conn_wake(struct connection *c, struct waiter *w)
 		return;
 
 	if (w == c->sleeper)
-		c->ops->kick(c->member ?: c->lost_member);
+		c->ops->kick(c->member ?: c->background.to_free);
 	else if (w == &c->background.waiter)
 		dmring_conn_sound_alarm(c);
 	else

@@ -9,7 +9,7 @@
  *   queues          the records of subscriptions, and their backpressure
  *   subscriptions   which queues get a message
  *   operations      messages, confirmations and calls that are pending
- *   names           the names of the services
+ *   names           the name for the number of a service
  *   services        requests, their limit and their answers
  *   read            dmring_mux_read(), the state and the drain
  *   open            the beginning and the end

@@ -65,7 +65,7 @@ static bool remember(struct names *all, __u32 number)
 	return is_added;
 }
 
-static int offer(struct dmring_mux *m, const char *service)
+static int add_service(struct dmring_mux *m, const char *service)
 {
 	struct names *all = &m->names;
 	__u32 number;
@@ -88,7 +88,7 @@ int dmring_mux_offer(struct dmring_mux *mux, const char *service)
 	int ret;
 
 	pthread_mutex_lock(&mux->names.change_lock);
-	ret = offer(mux, service);
+	ret = add_service(mux, service);
 	pthread_mutex_unlock(&mux->names.change_lock);
 	return ret;
 }
