@@ -51,16 +51,7 @@ int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, con
 	return copy_opts(to, from) ?: check_opts(to, name, FLAGS | more_flags);
 }
 
-int dmring_check_calls(struct dmring *r)
-{
-	int ret = dmring_api_enter(r);
-
-	if (!ret && !(r->flags & DMRING_CALLS))
-		ret = dmring_fail(-EOPNOTSUPP, "to use requests, attach with DMRING_CALLS");
-	return ret;
-}
-
-static int check_large(const struct dmring *r, size_t len)
+int dmring_check_large(const struct dmring *r, size_t len)
 {
 	if (!is_connection(r))
 		return dmring_fail(-EMSGSIZE,
@@ -71,13 +62,6 @@ static int check_large(const struct dmring *r, size_t len)
 				   "the request or reply is too large (at most %u bytes)",
 				   DMRING_MSG_MAX);
 	return 0;
-}
-
-int dmring_check_payload(struct dmring *r, size_t len)
-{
-	int ret = dmring_check_calls(r);
-
-	return !ret && len > DMRING_DIRECT_MAX ? check_large(r, len) : ret;
 }
 
 int dmring_check_text(const char *what, const char *text, size_t size)

@@ -9,9 +9,26 @@
 int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, const char *name,
 		     __u32 more_flags);
 
-/* These three start a public function, as dmring_api_enter() does. The handle must allow calls. */
-int dmring_check_calls(struct dmring *r);
-int dmring_check_payload(struct dmring *r, size_t len);
+/* A request or a reply has @len bytes, which is more than DMRING_DIRECT_MAX. */
+int dmring_check_large(const struct dmring *r, size_t len);
+
+/* This function and the next two start a public one, as dmring_api_enter() does. */
+static inline int dmring_check_calls(struct dmring *r)
+{
+	int ret = dmring_api_enter(r);
+
+	if (!ret && !(r->flags & DMRING_CALLS))
+		ret = dmring_fail(-EOPNOTSUPP, "to use requests, attach with DMRING_CALLS");
+	return ret;
+}
+
+static inline int dmring_check_payload(struct dmring *r, size_t len)
+{
+	int ret = dmring_check_calls(r);
+
+	return !ret && len > DMRING_DIRECT_MAX ? dmring_check_large(r, len) : ret;
+}
+
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags);
 

@@ -77,15 +77,27 @@ static inline int receive(struct dmring *r, int timeout_ms)
 	return ret == -EAGAIN ? wait_for_message(r, timeout_ms) : ret;
 }
 
-int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
+/* Not inlined, so that a connection does not pay for this stack frame */
+static __attribute((noinline)) int next_of_member(struct dmring *r, const struct dmring_msg **m,
+						  int timeout_ms)
 {
-	int ret = may_receive(r);
+	int ret = receive(r, timeout_ms);
 
 	if (!ret)
-		ret = is_connection(r) ? dmring_connection_next(r, timeout_ms) :
-					 receive(r, timeout_ms);
-	*m = ret ? NULL : &r->msg;
+		*m = &r->msg;
 	return ret;
+}
+
+int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
+{
+	int ret;
+
+	*m = NULL;
+	ret = may_receive(r);
+	if (ret)
+		return ret;
+	return is_connection(r) ? dmring_connection_next(r, m, timeout_ms) :
+				  next_of_member(r, m, timeout_ms);
 }
 
 int dmring_until(struct dmring *r)

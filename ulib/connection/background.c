@@ -45,9 +45,9 @@ static bool is_member_late(struct connection *c, bool is_repeat)
 		return false;
 
 	pin_member(c);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	is_late = dmring_host_is_late(file, is_repeat);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	unpin_member(c);
 	return is_late;
 }
@@ -59,9 +59,9 @@ static bool is_daemon_stopped(struct connection *c)
 	if (c->opts.scope != DMRING_KERNEL || c->opts.device)
 		return false;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	is_stopped = dmring_host_stopped(c->host);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	return is_stopped;
 }
 
@@ -99,11 +99,11 @@ static void withdraw_services(struct connection *c)
 	bool has_none;
 
 	only_spare &= !!c->kernel;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	has_none = dmring_conn_withdraw_all(c, member, only_spare, &has_heirs);
 	pthread_mutex_unlock(&c->settings_lock);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 
 	c->serving.has_heirs = has_heirs;
 	if (has_none)
@@ -129,11 +129,11 @@ static void apply_changes(struct connection *c)
 {
 	struct dmring *member = c->member;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	dmring_conn_apply_changes(c, c->settings.is_deferring ? NULL : member, CHANGES_AT_ONCE);
 	pthread_mutex_unlock(&c->settings_lock);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 
 	dmring_conn_update_descriptor(c);
 	if (has_alert(c))
@@ -409,7 +409,7 @@ void dmring_conn_stop(struct connection *c, void (*free)(struct connection *c))
 {
 	struct background *b = &c->background;
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	b->is_stopping = true;
 	b->free = free;
 	dmring_conn_break_calls(c, true);

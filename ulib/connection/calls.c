@@ -480,7 +480,7 @@ void dmring_call_cancel(struct dmring_result *result)
 		return;
 
 	cancel(lock_connection(&b->c->r), &b->call);
-	drop_lock(&b->c->lock);
+	pthread_mutex_unlock(&b->c->lock);
 }
 
 void dmring_call_end(struct dmring_result *result)
@@ -498,7 +498,7 @@ void dmring_call_end(struct dmring_result *result)
 
 		cancel(c, &b->call);
 		dmring_conn_free_item(c, b->call.reply);
-		drop_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
 	}
 	free(b);
 }

@@ -103,11 +103,11 @@ void dmring_conn_apply_changes(struct connection *c, struct dmring *member, size
 	struct change *change;
 	int ret;
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	for (; max && (change = first_change(c)); max--) {
-		drop_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
 		ret = apply(c, member, change);
-		take_lock(&c->lock);
+		pthread_mutex_lock(&c->lock);
 
 		ret = final_result(c, ret);
 		if (change->notice)
@@ -115,7 +115,7 @@ void dmring_conn_apply_changes(struct connection *c, struct dmring *member, size
 		free_change(change);
 		dmring_conn_notify(c);
 	}
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	why_clear();
 }

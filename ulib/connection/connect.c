@@ -40,6 +40,7 @@ static void destroy(struct connection *c)
 	free(c->host);
 	free(c->name);
 
+	pthread_mutex_destroy(&c->lock);
 	pthread_mutex_destroy(&c->settings_lock);
 	free(c);
 }
@@ -71,7 +72,7 @@ void dmring_connection_finish_drain(struct dmring *r)
 		w.needs = (struct needs){ .what = NEED_CONFIRM, .last = tally_of(c)->accepted };
 	if (w.deadline)
 		dmring_conn_wait(c, &w);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 static void init(struct connection *c, const struct dmring_opts *opts)
@@ -88,6 +89,7 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->serving.limit = opts->max_requests ?: FIRST_LIMIT;
 
 	pthread_mutex_init(&c->settings_lock, NULL);
+	pthread_mutex_init(&c->lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
 	CDS_INIT_LIST_HEAD(&c->inbox.items);
 	CDS_INIT_LIST_HEAD(&c->inbox.parked);
@@ -155,11 +157,11 @@ static void print_notice(struct connection *c)
 	char why[WHY_SIZE];
 
 	memcpy(why, c->why, sizeof(why));
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	if (poll(&log, 1, 0) == 1 && log.revents == POLLOUT)
 		dprintf(log.fd, "dmring: still waiting for ring \"%s\" after %d s: %s\n", c->name,
 			NOTICE_MS / 1000, why);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 }
 
 /* A program that hangs at its start has to say why, once. */

@@ -7,7 +7,7 @@
  * so a program never holds memory of a member.
  *
  *   lifecycle         the states, and their transitions
- *   futex             sleeping, and the lock
+ *   futex             sleeping
  *   alarm             how the ring wakes the background thread
  *   wake              waking the waiting threads
  *   descriptor        what dmring_fd() shows
@@ -49,6 +49,7 @@
 #include "lifecycle.h"
 
 #define PAUSE_ALL	(DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS)
+#define USERS_AWAITED	0x80000000U	/* the background thread waits until there is no user */
 #define LOOK_MS		500	/* between looks at what may not wake a waiting thread */
 
 struct connection;
@@ -324,7 +325,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @node: in the list of all connections; see fork.c
  * @reserved: the open reservation; the send side
  * @drain_until: the deadline (ns) of dmring_drain(), or 0; atomic
- * @users: threads that use @member without the lock, except @sleeper; atomic
+ * @users: threads that use @member without the lock, and USERS_AWAITED; atomic, and a futex
  * @settings_lock: held while settings are applied to a member, which may block. Taken before @lock
  *
  * @lock protects all further fields.
@@ -366,10 +367,10 @@ struct connection {
 	struct cds_list_head node;
 	void *reserved;
 	__u64 drain_until;
-	unsigned int users;
+	__u32 users;
 	pthread_mutex_t settings_lock;
 
-	struct lock lock;
+	pthread_mutex_t lock;
 	enum conn_state state;
 	struct dmring *member;
 	struct dmring_member *kernel;
@@ -428,14 +429,14 @@ static inline struct connection *connection_of(struct dmring *r)
 
 static inline struct connection *lock_connection(struct dmring *r)
 {
-	take_lock(&connection_of(r)->lock);
+	pthread_mutex_lock(&connection_of(r)->lock);
 	return connection_of(r);
 }
 
 /* Returns @result. */
 static inline int unlock_with(struct connection *c, int result)
 {
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return result;
 }
 
@@ -485,7 +486,8 @@ static inline struct dmring *pin_member(struct connection *c)
 
 static inline void unpin_member(struct connection *c)
 {
-	__atomic_sub_fetch(&c->users, 1, __ATOMIC_RELEASE);
+	if (__atomic_sub_fetch(&c->users, 1, __ATOMIC_RELEASE) == USERS_AWAITED)
+		dmring_futex_wake(&c->users);
 }
 
 static inline bool has_calls(struct connection *c)

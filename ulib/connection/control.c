@@ -34,16 +34,16 @@ static bool must_defer(struct connection *c)
 	if (!(c->r.flags & DMRING_LAZY))
 		return false;
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	return unlock_with(c, !c->settings.is_deferring && dmring_conn_is_host_stopped(c));
 }
 
 static void begin_deferring(struct connection *c)
 {
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	c->settings.is_deferring = true;
 	dmring_conn_wake(c, &c->background.waiter);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 /* Sets *@member, which may be NULL. Unless this fails, end_change() must follow. */
@@ -142,7 +142,7 @@ int dmring_connection_status(struct dmring *r, __u32 state, __u32 progress, cons
 		lock_connection(r);
 		c->settings.has_status = true;
 		c->settings.status = status;
-		drop_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
 	}
 	return end_change(c, ret);
 }
@@ -162,7 +162,7 @@ int dmring_connection_ballot(struct dmring *r, bool is_willing, unsigned int wei
 		c->settings.has_ballot = true;
 		c->settings.is_willing = is_willing;
 		c->settings.weight = weight;
-		drop_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
 	}
 	return end_change(c, ret);
 }
@@ -179,7 +179,7 @@ static struct dmring *ask(struct dmring *r)
 	c->checked_at = 0;
 	if (!has_ended(c))
 		require_member(c);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return pin_member(c);
 }
 
@@ -229,7 +229,7 @@ static __u64 count_reconnects(struct dmring *r)
 	struct connection *c = lock_connection(r);
 	__u64 members = c->members;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return members ? members - 1 : 0;
 }
 
@@ -301,7 +301,7 @@ void dmring_connection_set_buffered(struct dmring *r, __u32 count, __u64 since)
 
 	if (c->kernel)
 		dmring_conn_set_queued(c, count, since);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 __u64 dmring_connection_dropped(struct dmring *r)
@@ -309,7 +309,7 @@ __u64 dmring_connection_dropped(struct dmring *r)
 	struct connection *c = lock_connection(r);
 	__u64 count = c->member ? c->ops->dropped(c->member) + c->backlog.dropped : 0;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return count;
 }
 
@@ -340,5 +340,5 @@ void dmring_connection_update_weight(struct dmring *r)
 
 	if (c->member)
 		update_member_weight(c->member);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }

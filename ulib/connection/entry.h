@@ -24,8 +24,8 @@ __u64 dmring_connection_accepted(struct dmring *r);
 int dmring_connection_timed_out(struct dmring *r, const char *what);
 
 /* receive.c */
-/* Release the previous record, and wait for the next one, which goes to r->msg. */
-int dmring_connection_next(struct dmring *r, int timeout_ms);
+/* As dmring_next(), but a failure leaves *@m unchanged */
+int dmring_connection_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms);
 int dmring_connection_peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want);
 void dmring_connection_unpeek(struct dmring *r);
 void dmring_connection_release(struct dmring *r);
@@ -46,7 +46,8 @@ int dmring_connection_call_queue(struct dmring *r, const struct dmring_in_reques
 				 const void *data, size_t len);
 
 /* control.c */
-int dmring_connection_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+int dmring_connection_subscribe(struct dmring *r, const void *topic, size_t len,
+				unsigned int flags);
 int dmring_connection_subscribe_start(struct dmring *r, const void *topic, size_t len,
 				      unsigned int flags, __u64 cookie);
 int dmring_connection_offer(struct dmring *r, const char *service, bool end, __u32 *number);

@@ -26,7 +26,7 @@ static void lock_all(void)
 
 	pthread_mutex_lock(&connections_lock);
 	cds_list_for_each_entry(c, &connections, node)
-		take_lock(&c->lock);
+		pthread_mutex_lock(&c->lock);
 }
 
 static void unlock_all(void)
@@ -34,7 +34,7 @@ static void unlock_all(void)
 	struct connection *c;
 
 	cds_list_for_each_entry(c, &connections, node)
-		drop_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
 	pthread_mutex_unlock(&connections_lock);
 }
 

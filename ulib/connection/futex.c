@@ -27,9 +27,3 @@ void dmring_futex_wake(__u32 *word)
 {
 	syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1);
 }
-
-void dmring_lock_contended(struct lock *lock)
-{
-	while (__atomic_exchange_n(&lock->state, CONTENDED, __ATOMIC_ACQUIRE) != UNLOCKED)
-		dmring_futex_wait(&lock->state, CONTENDED, 0);
-}

@@ -343,13 +343,16 @@ static __attribute((noinline)) int receive_any(struct connection *c, int timeout
 	return read_item(c, &w, want, &c->r.msg);
 }
 
-int dmring_connection_next(struct dmring *r, int timeout_ms)
+int dmring_connection_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {
 	struct connection *c = lock_connection(r);
+	int ret = 0;
 
-	if (r->held == 1 && reads_only_member(c) && copy_message(c, last_held(c)))
-		return unlock_with(c, 0);
-	return unlock_with(c, receive_any(c, timeout_ms));
+	if (r->held != 1 || !reads_only_member(c) || !copy_message(c, last_held(c)))
+		ret = receive_any(c, timeout_ms);
+	if (!ret)
+		*m = &r->msg;
+	return unlock_with(c, ret);
 }
 
 static int peek_locked(struct connection *c, struct dmring_msg *m, enum dmring_want want)
@@ -377,7 +380,7 @@ void dmring_connection_unpeek(struct dmring *r)
 	item->place.is_due = true;
 	dmring_conn_push(c, item, true);
 	dmring_conn_update_descriptor(c);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 void dmring_connection_release(struct dmring *r)
@@ -385,7 +388,7 @@ void dmring_connection_release(struct dmring *r)
 	struct connection *c = lock_connection(r);
 
 	release_held(c);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 int dmring_connection_event(struct dmring *r, struct dmring_ev *ev)

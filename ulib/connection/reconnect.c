@@ -33,21 +33,31 @@ static void free_member(struct dmring *member)
 		usleep(retries.min_ms * 1000);
 }
 
+/* Without the lock. Pairs with pin_member(): whoever is not counted yet finds no member. */
+static void await_users(struct connection *c)
+{
+	__u32 users = __atomic_or_fetch(&c->users, USERS_AWAITED, __ATOMIC_SEQ_CST);
+
+	while (users != USERS_AWAITED) {
+		dmring_futex_wait(&c->users, users, 0);
+		users = load_acquire(&c->users);
+	}
+	__atomic_and_fetch(&c->users, ~USERS_AWAITED, __ATOMIC_RELAXED);
+}
+
 void dmring_conn_free_lost_member(struct connection *c)
 {
 	struct dmring *member = c->background.to_free;
 
-	/* Pairs with pin_member(): whoever is not counted yet will not find this member. */
-	while (c->sleeper || __atomic_load_n(&c->users, __ATOMIC_SEQ_CST)) {
-		drop_lock(&c->lock);
-		usleep(1000);
-		take_lock(&c->lock);
-	}
-	c->background.to_free = NULL;
+	pthread_mutex_unlock(&c->lock);
+	await_users(c);
+	pthread_mutex_lock(&c->lock);
 
-	drop_lock(&c->lock);
+	/* Until here, a child of fork() has to close the member's descriptors. */
+	c->background.to_free = NULL;
+	pthread_mutex_unlock(&c->lock);
 	free_member(member);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 }
 
 /* Is the ring, the daemon or the module missing, or did one of them end during the attempt? */
@@ -227,7 +237,7 @@ static int build_member(struct connection *c, struct dmring **member, bool resto
 	bool owes_gap = c->owes_gap;
 	int ret;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	ret = new_member(c, member, call_limit);
 	if (!ret)
 		*queue_flags = prepare_requests(c, *member);
@@ -241,7 +251,7 @@ static int build_member(struct connection *c, struct dmring **member, bool resto
 	if (!ret && restores)
 		ret = dmring_conn_restore(c, *member);
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	return ret;
 }
 
@@ -282,10 +292,10 @@ void dmring_conn_resume(struct connection *c)
 	int ret;
 
 	why_clear();
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	ret = dmring_conn_restore(c, member);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 
 	if (!ret && c->member)
 		ret = begin_reading(c);
@@ -299,10 +309,10 @@ void dmring_conn_catch_up(struct connection *c)
 	int ret;
 
 	why_clear();
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	pthread_mutex_lock(&c->settings_lock);
 	ret = dmring_conn_apply_deferred(c, member);
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 
 	c->settings.is_deferring = false;
 	conclude(c, ret);

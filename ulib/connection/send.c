@@ -139,7 +139,7 @@ int dmring_connection_reserve(struct dmring *r, size_t len, void **buf)
 	if (ret)
 		return unlock_with(c, failed_message(c, ret, len));
 	c->ops->discard(c->member);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	dmring_connection_discard(r);
 	c->reserved = malloc(len ?: 1);
@@ -271,7 +271,7 @@ uint64_t dmring_one_way_losses(struct dmring *r)
 
 	c = lock_connection(r);
 	count = dmring_conn_one_way_losses(c);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return count;
 }
 
@@ -335,7 +335,7 @@ __u64 dmring_connection_accepted(struct dmring *r)
 	struct connection *c = lock_connection(r);
 	__u64 count = c->member ? c->ops->accepted(c->member) : c->tally.accepted;
 
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return count;
 }
 

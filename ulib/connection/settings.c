@@ -83,7 +83,7 @@ static struct setting *create(struct connection *c, const struct key *key)
 		memcpy(s->name, key->name, key->len);
 	s->key = (struct key){ key->kind, s->name, key->len };
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	if (tsearch(s, &c->settings.tree, compare)) {
 		cds_list_add_tail(&s->node, &c->settings.all);
 		c->settings.subscriptions += key->kind != SET_SERVICE;
@@ -91,27 +91,27 @@ static struct setting *create(struct connection *c, const struct key *key)
 		free(s);
 		s = NULL;
 	}
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 	return s;
 }
 
 static void mark_ended(struct connection *c, struct setting *s)
 {
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	tdelete(s, &c->settings.tree, compare);
 	c->settings.subscriptions -= s->key.kind != SET_SERVICE;
 	s->is_ended = true;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 /* Reading resumes when a service has its number, or a subscription has its gap. */
 static void mark_deferred(struct connection *c, struct setting *s)
 {
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	s->is_deferred = true;
 	note_event(c, ON_DEFERRED);
 	c->owes_gap |= s->key.kind != SET_SERVICE;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 static void destroy(struct connection *c, struct setting *s)
@@ -119,9 +119,9 @@ static void destroy(struct connection *c, struct setting *s)
 	if (!s->is_ended)
 		mark_ended(c, s);
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	cds_list_del(&s->node);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	free(s);
 }
@@ -174,12 +174,12 @@ static void assign_number(struct connection *c, struct setting *s, __u32 handle)
 {
 	struct settings *all = &c->settings;
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	s->number = s->is_applied ? dmring_conn_service_number(c, handle) : all->next_number;
 	s->has_number = true;
 	if (s->number >= all->next_number)
 		all->next_number = s->number + 1;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 static int keep_number(struct connection *c, __u32 handle, __u32 number)
@@ -187,13 +187,13 @@ static int keep_number(struct connection *c, __u32 handle, __u32 number)
 	struct settings *all = &c->settings;
 	struct renumbered *more;
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	more = reallocarray(all->restored, all->restored_count + 1, sizeof(*more));
 	if (more) {
 		more[all->restored_count++] = (struct renumbered){ handle, number };
 		all->restored = more;
 	}
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	return more ? 0 : dmring_fail(-ENOMEM, "cannot restore the services: out of memory");
 }
@@ -269,11 +269,11 @@ static void retire(struct connection *c, struct setting *s)
 		return;
 	}
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	tdelete(s, &c->settings.tree, compare);
 	s->is_ended = true;
 	cds_list_move(&s->node, &c->settings.retired);
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 }
 
 /* Withdrawing an offer fails only if the member is lost, and then it has none. */
@@ -358,11 +358,11 @@ int dmring_conn_begin_member(struct connection *c, struct dmring *member)
 			destroy(c, s);
 	}
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	all->is_deferring = false;
 	all->number_base = all->next_number;
 	all->restored_count = 0;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	return restore_status(all, member);
 }

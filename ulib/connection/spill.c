@@ -129,8 +129,8 @@ void dmring_conn_spill(struct connection *c)
 
 	while (batches-- && spill_some(c)) {
 		dmring_conn_notify(c);
-		drop_lock(&c->lock);
-		take_lock(&c->lock);
+		pthread_mutex_unlock(&c->lock);
+		pthread_mutex_lock(&c->lock);
 	}
 
 	if (c->kernel)

@@ -145,14 +145,14 @@ static int doze(struct connection *c, struct waiter *w, __u64 until)
 	if (w == &c->background.waiter && dmring_conn_has_alarm(c))
 		alarmed = c->kernel;
 	w->is_asleep = true;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	if (alarmed)
 		dmring_conn_await_alarm(c, alarmed, until);
 	else
 		ret = dmring_futex_wait(&w->is_woken, 0, until);
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	w->is_asleep = false;
 	if (alarmed && c->kernel && !dmring_attached(c->kernel))
 		dmring_conn_lose(c);
@@ -178,7 +178,7 @@ static inline void plan_sleep(struct connection *c, struct waiter *w, struct sle
 
 static inline int sleep_for_all(struct connection *c, struct waiter *w)
 {
-	struct dmring *member = c->member;
+	struct dmring *member = pin_member(c);
 	struct sleep s;
 	int ret;
 
@@ -191,14 +191,15 @@ static inline int sleep_for_all(struct connection *c, struct waiter *w)
 	c->sleeper = w;
 	c->sleep = &s;
 	w->is_asleep = true;
-	drop_lock(&c->lock);
+	pthread_mutex_unlock(&c->lock);
 
 	ret = c->ops->sleep(member, &s);
 
-	take_lock(&c->lock);
+	pthread_mutex_lock(&c->lock);
 	w->is_asleep = false;
 	c->sleeper = NULL;
 	c->sleep = NULL;
+	unpin_member(c);
 	return ret;
 }
 

@@ -332,17 +332,18 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
  * The fast path of a connection. It holds no record, and so checks each one only after the copy.
  */
 
-/* @head: bytes before the payload that belong to the copy */
-static inline bool copy_payload(struct dmring_msg *m, size_t head, __u8 *buf, size_t size)
+/* Copy the @len bytes of the record at @from. The first @head of them precede the payload. */
+static inline bool copy_payload(struct dmring_msg *m, const __u8 *from, size_t head, size_t len,
+				__u8 *buf, size_t size)
 {
-	const __u8 *from = (const __u8 *)m->data - head;
-
-	if (head + m->len > size)
+	if (len > size)
 		return false;
 
+	m->type = DMRING_REC_DATA;
 	m->data = buf + head;
-	buf[head + m->len] = 0;
-	memcpy(buf, from, head + m->len);
+	m->len = len - head;
+	buf[len] = 0;
+	memcpy(buf, from + sizeof(struct dmring_rec), len);
 	return true;
 }
 
@@ -363,13 +364,20 @@ static inline bool copy_topic(struct dmring_member *k, struct dmring_msg *m, __u
 	const struct dmring_topic_entry *e = &k->s.topics[at & (k->s.a.index_size - 1)];
 	struct dmring_rec rec;
 	const __u8 *from = at < k->topic_tail ? record_at(k, load_relaxed(&e->pos), &rec) : NULL;
+	size_t topic_len;
 
 	if (!from || rec.flags || (__u32)load_relaxed(&e->after) != (__u32)k->cur.log)
 		return false;
 
-	describe(from, &rec, k->cur.log, m);
+	topic_len = load_relaxed(from + sizeof(rec));
+	if (!topic_len || DMRING_TOPIC_HEAD(topic_len) > rec.len)
+		return false;
+
+	memset(m, 0, sizeof(*m));
+	m->pos = k->cur.log;
+	m->service = topic_len;
 	m->own = !!(bits & DMRING_WANTED_OWN);
-	if (!dmring_take_topic(m) || !copy_payload(m, DMRING_TOPIC_HEAD(m->service), buf, size))
+	if (!copy_payload(m, from, DMRING_TOPIC_HEAD(topic_len), rec.len, buf, size))
 		return false;
 	if (check_topic_base(k, k->cur.topic) || !dmring_attached(k) ||
 	    load_relaxed(&k->s.kernel->topic_dropped) != k->topic_dropped)
@@ -392,8 +400,9 @@ static inline bool copy_log(struct dmring_member *k, struct dmring_msg *m, __u8 
 	if (k->r.flags & (DMRING_NO_ECHO | DMRING_OWN) && at_own(k))
 		return false;
 
-	describe(from, &rec, at, m);
-	if (!copy_payload(m, 0, buf, size) || check_base(k, at, &base))
+	memset(m, 0, sizeof(*m));
+	m->pos = at;
+	if (!copy_payload(m, from, 0, rec.len, buf, size) || check_base(k, at, &base))
 		return false;
 
 	k->cur.log = at + 1;
