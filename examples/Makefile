@@ -11,7 +11,7 @@ override CFLAGS += -std=gnu11 -Wall -Wextra -pthread
 CXXFLAGS ?= -O2 -g
 override CXXFLAGS += -std=c++17 -Wall -Wextra -pthread
 
-PROGS := hello bare echo workqueue cache board lock ratelimit loadavg
+PROGS := hello member bare echo workqueue cache board lock ratelimit loadavg
 CXXPROGS := chat
 
 ifneq ($(TREE),)

@@ -33,7 +33,7 @@ install:
 	$(ALIASES) | while read -r name page; do ln -sf $$page $(call dest,$(MANDIR))/man3/$$name || exit; done
 
 uninstall:
-	$(RM) $(addprefix $(call dest,$(INCLUDEDIR))/,dmring.h dmring.hpp dmring_mux.h dmring_table.h \
+	$(RM) $(addprefix $(call dest,$(INCLUDEDIR))/,$(notdir $(wildcard include/*.h*)) \
 		linux/dmring.h linux/dmring_netlink.h)
 	$(RM) $(addprefix $(call dest,$(MANDIR))/man3/,$(notdir $(PAGES)) $(shell $(ALIASES) | cut -d' ' -f1))
 	rmdir --ignore-fail-on-non-empty $(call dest,$(INCLUDEDIR))/linux $(call dest,$(MANDIR))/man3 2>/dev/null || :

@@ -57,6 +57,17 @@ t_hello() {
 	until_true 20 has_lines 2 hello '^hello$' || bad "hello received nothing from bare: $(cat "$tmp/hello")"
 }
 
+about[member]='member: a million numbers from another host add up, without a thread'
+t_member() {
+	ring
+	member 1 adder "$examples/member" r
+	eventually 20 output_has ' member' on 1 ringctl member show r
+	equal 'its threads' 1 "$(ps -o nlwp= -C member | tr -d ' ')"
+	succeeds on 2 "$examples/member" r 1000000
+	ended adder
+	equal 'the sum' 500000500000 "$(cat "$tmp/adder")"
+}
+
 about[work]='workqueue: each job completes and is reported once, despite killed workers and a cut link'
 t_work() {
 	local jobs=400
