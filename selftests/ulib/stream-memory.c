@@ -342,7 +342,7 @@ static int next_event(struct dmring *r)
 	return ret ?: m->type == DMRING_REC_EVENT ? ((const struct dmring_ev *)m->data)->what : 0;
 }
 
-TEST(a_quorum_event_overtakes_a_backlog)
+TEST(a_quorum_event_overtakes_unread_messages)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
 	struct dmring *r = join("memory", .flags = DMRING_EVENTS);

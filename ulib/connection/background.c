@@ -28,7 +28,7 @@
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
-#define ONE_WAY_MS	15000	/* the last server works so long on a backlog of one-way requests */
+#define ONE_WAY_MS	15000	/* the last server works so long on queued one-way requests */
 #define STOP_MS		3000	/* dmring_detach() waits so long for a busy dmring-host */
 #define ASK_MS		20	/* between checks whether dmring-host is stopped */
 #define CHANGES_AT_ONCE	64	/* between the thread's other duties */
@@ -71,7 +71,7 @@ bool dmring_conn_is_host_stopped(struct connection *c)
 }
 
 /*
- * The last server takes a backlog of calls at once. It takes one-way requests only as it gets to
+ * The last server takes all queued calls at once. It takes one-way requests only as it gets to
  * them, because the ring can keep those for its successor.
  */
 static void keep_fetching(struct connection *c)

@@ -148,7 +148,7 @@ struct serving {
 };
 
 /**
- * struct prefetch - the speed of a server that has a backlog
+ * struct prefetch - the speed of a server for which requests are queued
  * @count: the member takes at least so many requests, until @expires (ns)
  * @allowed_at: @count stays 0 until then (ns), because a request was slow
  * @began_at: when (ns) the program read its last call, if the next was waiting; else 0
@@ -185,7 +185,7 @@ struct batch {
  * @sent: those that are with the ring. @recalled has those that it was asked to return
  * @returned: those that wait for the program
  * @request: the request of @next, which is one of those, in the inbox; or NULL
- * @receipt: the cookie of a one-way request that the program has just read, or 0
+ * @handover: the cookie of a one-way request that the program has just read, or 0
  * @renew_at: when (ns) the ring may be asked again
  * @newest: the serial of the newest call when @renew_at was set. @overdue is its previous value
  * @is_promised: the program has called dmring_serve_self()
@@ -198,7 +198,7 @@ struct loopback {
 	struct cds_list_head returned;
 	struct own_call *next;
 	struct item *request;
-	__u64 receipt;
+	__u64 handover;
 	__u64 renew_at;
 	__u64 newest;
 	__u64 overdue;
@@ -343,7 +343,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @reason: DMRING_REASON_* of the last member
  * @error: why it is not attached, as -errno; @why has the message
  * @servers_by: until this time (ns), a service without servers is taken to be reconnecting too
- * @one_way_sent: the one-way requests without a receipt that @member has accepted
+ * @one_way_sent: the one-way requests without a handover that @member has accepted
  * @undelivered: how many failed one-way requests of @member @one_way_losses includes
  * @one_way_losses: for dmring_one_way_losses(). Some flush has reported @reported_losses of them
  * @tally: that of the last member, while there is none

@@ -4,7 +4,7 @@
  *
  *   DRAIN_NONE       the background thread withdraws the services. The ring then passes the
  *                    requests that are on their way to other servers
- *   DRAIN_FETCHING   only if there is no other server: the member takes the whole backlog first
+ *   DRAIN_FETCHING   only if there is no other server: the member takes the whole queue first
  *   DRAIN_SERVING    the program answers the requests that have arrived. Unread one-way requests
  *                    are left to the other servers, if there are any
  *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
@@ -85,7 +85,7 @@ static bool has_requests(struct connection *c)
 }
 
 /* Without memory, the next call tries again. */
-static void mark_end(struct connection *c)
+static void push_end(struct connection *c)
 {
 	struct dmring_msg m = { .type = REC_END, .data = "" };
 	struct item *end = NULL;
@@ -124,7 +124,7 @@ int dmring_conn_drain_result(struct connection *c)
 		return c->drained;
 
 	if (c->drain_step == DRAIN_SERVING && !has_requests(c))
-		mark_end(c);
+		push_end(c);
 	if (is_finished(c))
 		return dmring_conn_unflushed(c) <= tally_of(c)->doubtful ? -ECONNRESET : -ESHUTDOWN;
 	return left_ms(load_relaxed(&c->drain_until)) ? 0 : -ETIME;

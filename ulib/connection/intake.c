@@ -216,11 +216,11 @@ static struct item *first_private(struct connection *c)
 /* The sender of a one-way request goes on only now, when the program has started its handler. */
 static __attribute((noinline)) struct item *fetch_own_call(struct connection *c)
 {
-	struct dmring_in_reply receipt = { .cap = c->loopback.receipt };
+	struct dmring_in_reply handover = { .cap = c->loopback.handover };
 
-	c->loopback.receipt = 0;
-	if (receipt.cap)
-		dmring_conn_reply_to_own(c, &receipt, NULL, 0);
+	c->loopback.handover = 0;
+	if (handover.cap)
+		dmring_conn_reply_to_own(c, &handover, NULL, 0);
 	return dmring_loopback_fetch(c);
 }
 

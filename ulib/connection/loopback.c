@@ -50,7 +50,7 @@ static bool can_serve(const struct connection *c)
 	return c->member && !is_dormant(c) && left_ms(load_relaxed(&c->drain_until));
 }
 
-/* The last server cannot refuse calls while it takes the backlog, so nobody may call it back. */
+/* The last server cannot refuse calls while it empties the queue, so nobody may call it back. */
 bool dmring_loopback_skips_ring(const struct connection *c, const struct own_call *call)
 {
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
@@ -87,7 +87,7 @@ static bool recall(struct connection *c, struct own_call *call)
 	struct dmring_in_request head = call->queued.head;
 	bool is_call = !(head.flags & DMRING_REQUEST_ONE_WAY);
 
-	/* A kernel ring has a backlog for one-way requests, so their senders do not wait. */
+	/* A kernel ring has a queue for one-way requests, so their senders do not wait. */
 	if (!call->queued.is_sent && (is_call || !c->kernel))
 		return keep(c, call);
 
@@ -221,7 +221,7 @@ void dmring_loopback_start(struct connection *c)
 	call->loop = LOOP_SERVED;
 	cds_list_del_init(&call->loop_node);
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
-		c->loopback.receipt = call->queued.head.cookie;
+		c->loopback.handover = call->queued.head.cookie;
 }
 
 int dmring_serve_self(struct dmring *r)

@@ -3,9 +3,9 @@
  * libdmring: how many requests a fast server takes in advance
  *
  * With the limit of serving.c alone, a sequential server sleeps for every other request. So while
- * it has a backlog, it takes as many requests as it answers in WORK_NS. The prefetch ends when the
- * server becomes slow, or when the backlog ends. The background thread then returns the calls that
- * the program has not read, so that free servers get them.
+ * requests are queued, it takes as many as it answers in WORK_NS. The prefetch ends when the
+ * server becomes slow, or when the queue is empty. The background thread then returns the calls
+ * that the program has not read, so that free servers get them.
  */
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 /*
  * libdmring: the requests that the program of a connection is working on
  *
- * The member takes a limited number of requests, so that a backlog stays in the ring for whichever
+ * The member takes a limited number of requests, so that the others stay in the ring for whichever
  * server is free. The default limit is twice what the program has ever had in progress at once.
  * prefetch.c raises it for a fast server.
  */

@@ -13,7 +13,7 @@ int dmring_conn_add_setting(struct connection *c, struct dmring *member, enum se
 int dmring_conn_remove_setting(struct connection *c, struct dmring *member, enum setting_kind kind,
 			       const void *name, size_t len);
 /*
- * Returns false if @only_spare, for a kernel ring, has kept a service that has a backlog. Clears
+ * Returns false if @only_spare, for a kernel ring, has kept a service with queued requests. Clears
  * *@has_heirs unless other servers will get the unseen one-way requests of all withdrawn services.
  */
 bool dmring_conn_withdraw_all(struct connection *c, struct dmring *member, bool only_spare,

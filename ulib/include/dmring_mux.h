@@ -93,7 +93,7 @@ struct dmring_mux_batch {
 	size_t size;
 };
 
-/* A point in the sequence of what a multiplexer has sent; see dmring_mux_flush() */
+/* A flush position: a point in the sequence of what a multiplexer has sent */
 struct dmring_mux_mark {
 	__u64 accepted;
 	__u64 one_way_losses;
@@ -164,7 +164,7 @@ int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size
 		       const void *data, size_t len, const char *headers,
 		       unsigned int flags) DMRING_MUST_CHECK;
 
-/* Store the present point in @mark. */
+/* Store the present flush position in @mark. */
 void dmring_mux_mark(struct dmring_mux *mux, struct dmring_mux_mark *mark);
 
 /* Operation @id: wait until the messages from @since to this call are confirmed, whichever task has

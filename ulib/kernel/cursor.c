@@ -112,7 +112,7 @@ void dmring_stream_consume(struct dmring *r)
 	k->last = NONE;
 	if (k->held_topics)
 		consume_topics(k);
-	k->ev_mark = k->events.tail;
+	k->ev_released = k->events.tail;
 	k->gap_reported = 0;
 	r->held = 0;
 }
@@ -161,7 +161,7 @@ static int rewind_lost(struct dmring_member *k)
 	k->gap += k->gap_reported + (k->r.flags & DMRING_EVENTS ? skipped : 0);
 	k->gap_reason = DMRING_GAP_SLOW;
 	k->own.count = 0;
-	k->events.tail = k->ev_mark > k->events.head ? k->ev_mark : k->events.head;
+	k->events.tail = k->ev_released > k->events.head ? k->ev_released : k->events.head;
 	return -EOVERFLOW;
 }
 
@@ -173,7 +173,7 @@ int dmring_stream_release(struct dmring *r)
 	if (ret == -EOVERFLOW)
 		ret = rewind_lost(k);
 	dmring_stream_consume(r);
-	/* An urgent event must not wait for the backlog. */
+	/* An urgent event must not wait for the unread messages. */
 	if (k->cur.log < k->tail || k->cur.topic < k->topic_tail)
 		refresh_out(k);
 	return ret;

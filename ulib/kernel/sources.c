@@ -306,7 +306,7 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
 	bool is_empty, uncollected = false;
 	int ret;
 
-	/* A backlog of requests or replies needs no new look at the tails. */
+	/* Further unread requests or replies need no new look at the tails. */
 	if (k->cur.out != k->out_tail && k->cur.log >= k->tail && !peek_out(k, found))
 		return 0;
 

@@ -132,7 +132,7 @@ static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
  * @barrier: the header of the first record that a connection has moved out of the output space and
  *           not delivered, or NULL. Reading fails with -EINPROGRESS when that is due
  * @events: the skipped events
- * @ev_mark: the tail of @events at the last release
+ * @ev_released: the tail of @events at the last release
  * @deferred: dmring_call() has moved events to @events that the next read must still return
  * @doing: cached copy of the user page's activity, DMRING_DOES_*
  * @awaited: cookie of the request that dmring_call() waits for, 0 for none
@@ -186,7 +186,7 @@ struct dmring_member {
 	__u64 awaited_tail;
 	const struct dmring_rec *barrier;
 	struct dmring_events events;
-	__u64 ev_mark;
+	__u64 ev_released;
 	bool deferred;
 	__u32 doing;
 	__u64 awaited;

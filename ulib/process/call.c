@@ -275,25 +275,25 @@ static void record_blocked(struct process_member *m, const struct dmring_in_requ
 	strcpy(m->blocked.service, q->service);
 }
 
-/* A receipt needs no queue space, like a failure notice. @error is 0 or -ESRCH. */
-static void send_receipt(struct process_member *m, struct unicast *receipt, __u64 cookie, int error)
+/* A handover needs no queue space, like a failure notice. @error is 0 or -ESRCH. */
+static void send_handover(struct process_member *m, struct unicast *handover, __u64 cookie, int error)
 {
-	receipt->ref = cookie;
-	receipt->error = error;
-	receipt->flags = error ? DMRING_REPLY_RING : 0;
+	handover->ref = cookie;
+	handover->error = error;
+	handover->flags = error ? DMRING_REPLY_RING : 0;
 	__atomic_add_fetch(&m->load, ONE_MESSAGE + cost(0), __ATOMIC_ACQUIRE);
-	post(m, &receipt->entry, receipt);
+	post(m, &handover->entry, handover);
 }
 
 static int start_request(struct process_member *m, const struct dmring_in_request *q,
-			 struct unicast *u, struct unicast *receipt)
+			 struct unicast *u, struct unicast *handover)
 {
 	int ret;
 
 	pthread_mutex_lock(&m->ring->calls_lock);
 	ret = request_locked(m, q, u);
-	if (receipt && (!ret || ret == -ESRCH))
-		send_receipt(m, receipt, q->cookie, ret);
+	if (handover && (!ret || ret == -ESRCH))
+		send_handover(m, handover, q->cookie, ret);
 	else if (ret == -ESRCH)
 		send_failure(m, u, ESRCH, 0);
 	pthread_mutex_unlock(&m->ring->calls_lock);
@@ -305,16 +305,16 @@ int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, 
 			   size_t len)
 {
 	struct process_member *m = process_member(r);
-	bool wants_receipt = q->flags & DMRING_REQUEST_RECEIPT;
-	struct unicast *receipt = wants_receipt ? new_unicast(DMRING_REC_REPLY, NULL, 0) : NULL;
-	struct unicast *u = receipt || !wants_receipt ? new_request(m, q, data, len) : NULL;
-	int ret = u ? start_request(m, q, u, receipt) :
+	bool wants_handover = q->flags & DMRING_REQUEST_RECEIPT;
+	struct unicast *handover = wants_handover ? new_unicast(DMRING_REC_REPLY, NULL, 0) : NULL;
+	struct unicast *u = handover || !wants_handover ? new_request(m, q, data, len) : NULL;
+	int ret = u ? start_request(m, q, u, handover) :
 		      dmring_fail(-ENOMEM, "cannot send the request: out of memory");
 
 	if (u)
 		put_unicast(u);
-	if (receipt)
-		put_unicast(receipt);
+	if (handover)
+		put_unicast(handover);
 	record_blocked(m, q, len, ret);
 	return ret;
 }

@@ -175,7 +175,7 @@ struct blocked_send {
 
 /**
  * struct process_member - a member of an in-process ring
- * @r: head common to both scopes
+ * @r: head common to all handles
  * @ring: invariant, as are @max_bytes, @max_len and @max_requests
  * @rcu: for deferred freeing
  *

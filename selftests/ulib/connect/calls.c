@@ -180,7 +180,7 @@ TEST(expired_requests_are_skipped)
 	expect_next(server, DMRING_REC_REQUEST, "new");
 }
 
-TEST(a_new_worker_gets_the_backlog)
+TEST(a_new_worker_gets_the_queue)
 {
 	struct dmring_result *calls[100];
 	struct dmring *r, *busy;

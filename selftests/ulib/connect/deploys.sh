@@ -81,7 +81,7 @@ t_rolling() {
 	note "$(ids "$tmp"/client* | wc -l) calls"
 }
 
-about[last]='the last server finishes the backlog of another host before it ends'
+about[last]='the last server finishes the queue of another host before it ends'
 t_last() {
 	must hosts_start 2
 	succeeds ring_up r 2

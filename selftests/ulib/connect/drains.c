@@ -42,7 +42,7 @@ TEST(it_finishes_what_has_arrived)
 	}
 }
 
-TEST(the_last_server_finishes_the_backlog_within_its_limit)
+TEST(the_last_server_finishes_the_queue_within_its_limit)
 {
 	struct dmring_result *calls[20];
 	struct dmring *r, *client;

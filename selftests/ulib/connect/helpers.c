@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "helpers.h"
 
-#define MAX_BACKLOG	10000	/* requests */
+#define MAX_QUEUED	10000	/* requests */
 #define BLOCKED_MS	1000	/* without progress; longer than a busy daemon pauses */
 
 char ring[DMRING_NAME_SIZE];
@@ -142,7 +142,7 @@ void block_input(struct dmring *r, const char *service)
 {
 	static char data[1024 - sizeof(struct dmring_in_rec) - sizeof(struct dmring_in_request)];
 
-	for (int i = 0; i < MAX_BACKLOG; i++)
+	for (int i = 0; i < MAX_QUEUED; i++)
 		if (dmring_call_start(r, service, data, sizeof(data), i, 0, -1) == -EAGAIN &&
 		    dmring_wait(r, DMRING_WAIT_WRITE, 0, BLOCKED_MS) == -ETIMEDOUT)
 			return;

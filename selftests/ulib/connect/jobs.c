@@ -96,7 +96,7 @@ TEST(the_flush_of_another_thread_hides_no_failed_job)
 	}
 }
 
-TEST(a_late_worker_gets_the_backlog_of_a_sender_that_has_left)
+TEST(a_late_worker_gets_the_queue_of_a_sender_that_has_left)
 {
 	struct dmring *first, *sender;
 	__u64 done = 0;
@@ -129,7 +129,7 @@ TEST(a_drain_leaves_unread_jobs_to_the_other_workers)
 	work(new, JOBS, &done);
 }
 
-TEST(the_last_worker_finishes_the_backlog)
+TEST(the_last_worker_finishes_the_queue)
 {
 	struct dmring *r;
 	__u64 done = 0;
@@ -139,7 +139,7 @@ TEST(the_last_worker_finishes_the_backlog)
 	send_jobs(connection());
 
 	ASSERT_OK(dmring_drain(r, WAIT_MS));
-	rig_sleep(1000);	/* longer than a backlog of calls takes to arrive */
+	rig_sleep(1000);	/* longer than a queue of calls takes to arrive */
 	work(r, JOBS, &done);
 	EXPECT_EQ(-ESHUTDOWN, next_within(r, WAIT_MS));
 }

@@ -261,8 +261,8 @@ TEST(a_draining_server_takes_a_call_beside_its_own)
 	answer(r, cap, own);
 }
 
-/* Its successor might call back, and that call would wait behind the backlog. */
-TEST(the_last_server_keeps_its_own_calls_while_it_takes_the_backlog)
+/* Its successor might call back, and that call would wait behind the queue. */
+TEST(the_last_server_keeps_its_own_calls_while_it_takes_the_queue)
 {
 	struct dmring *client, *successor;
 	struct dmring_result *call;

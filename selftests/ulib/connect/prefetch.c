@@ -35,7 +35,7 @@ static void take_replies(void)
 }
 
 /* The first @slow calls take @work_us each. */
-static void serve_backlog(int slow, int work_us)
+static void serve_queue(int slow, int work_us)
 {
 	send_calls();
 	for (int i = 0; i < CALLS; i++) {
@@ -61,7 +61,7 @@ static int answer_all(struct dmring *r)
 	return count;
 }
 
-/* Returns how many calls of a new backlog a worker that starts later cannot get. */
+/* Returns how many calls of a new queue a worker that starts later cannot get. */
 static int count_taken(void)
 {
 	struct dmring *late;
@@ -85,7 +85,7 @@ static void speed_up(void)
 
 	do {
 		ASSERT_GT(ROUNDS, rounds++);
-		serve_backlog(0, 0);
+		serve_queue(0, 0);
 	} while (count_taken() <= 2);
 }
 
@@ -95,7 +95,7 @@ static void start_prefetching(void)
 	start(0);
 	speed_up();
 	for (int i = 0; i < 10; i++)
-		serve_backlog(0, 0);
+		serve_queue(0, 0);
 }
 
 TEST(a_server_takes_calls_in_advance_only_while_it_is_fast)
@@ -104,7 +104,7 @@ TEST(a_server_takes_calls_in_advance_only_while_it_is_fast)
 	ASSERT_EQ(2, count_taken());
 
 	speed_up();
-	serve_backlog(CALLS, SLOW_US);
+	serve_queue(CALLS, SLOW_US);
 	EXPECT_EQ(2, count_taken());
 }
 
@@ -125,10 +125,10 @@ TEST(a_slow_call_among_fast_ones_causes_a_back_off)
 {
 	start(0);
 	speed_up();
-	serve_backlog(1, STALL_US);
+	serve_queue(1, STALL_US);
 
 	for (int i = 0; i < 10; i++)
-		serve_backlog(0, 0);
+		serve_queue(0, 0);
 	EXPECT_EQ(2, count_taken());
 }
 
@@ -190,6 +190,6 @@ TEST(a_fast_server_keeps_its_max_requests)
 	start(3);
 
 	for (int i = 0; i < 10; i++)
-		serve_backlog(0, 0);
+		serve_queue(0, 0);
 	EXPECT_EQ(3, count_taken());
 }

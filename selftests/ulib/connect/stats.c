@@ -174,7 +174,7 @@ TEST(each_outcome_is_counted_once)
 	expect_stats("missing", &missing);
 }
 
-TEST(waiting_calls_are_the_backlog_and_their_wait_is_latency)
+TEST(waiting_calls_are_the_queue_and_their_wait_is_latency)
 {
 	struct service_stats seen = { .pending = 6, .backlog = 5 }, counted;
 	struct dmring_result *calls[6];

@@ -9,7 +9,7 @@
 
 #define TIMEOUT_MS	200
 #define SLACK_MS	2500	/* for a busy machine */
-#define BACKLOG		10000
+#define QUEUED		10000
 
 static char large[200000];
 static uint64_t longest_delay;
@@ -69,9 +69,9 @@ static int queued_call(struct dmring *r)
 {
 	const struct dmring_msg *m;
 
-	ASSERT_OK(dmring_call_queue(r, "s", "", 0, BACKLOG, 0, TIMEOUT_MS));
+	ASSERT_OK(dmring_call_queue(r, "s", "", 0, QUEUED, 0, TIMEOUT_MS));
 	ASSERT_OK(dmring_next(r, &m, WAIT_MS));
-	EXPECT_EQ(BACKLOG, m->ref);
+	EXPECT_EQ(QUEUED, m->ref);
 	return m->error;
 }
 
@@ -153,7 +153,7 @@ TEST_F(timeouts, behind_queued_calls)
 {
 	struct dmring *r = self->r;
 
-	for (int i = 0; i < BACKLOG; i++)
+	for (int i = 0; i < QUEUED; i++)
 		ASSERT_OK(dmring_call_queue(r, "s", large, 1000, i, 0, 600000 - i * 7919 % 100000));
 
 	EXPECT_TIMEOUT(queued_call(r));
