@@ -68,7 +68,7 @@ static int call(const char *service)
 	X(call("full"), 0, "")								\
 	X(call("full"), -EAGAIN, "")							\
 	X(dmring_call_queue(r, "full", "x", 1, 2, 0, -1), 0, "")			\
-	X(dmring_call(r, "full", "x", 1, buf, 1, 0), -ETIMEDOUT, "buffer space")	\
+	X(dmring_call(r, "full", "x", 1, buf, 1, 0), -ETIMEDOUT, "space to send")	\
 	X(dmring_call(r, "none", "x", 1, buf, 1, -1), -ESRCH, "nobody serves")		\
 	X(dmring_reply(r, cap, "x", 1), 0, "")						\
 	X(dmring_reply(r, cap, "x", 1), -ESTALE, "no such request")			\
