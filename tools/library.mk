@@ -63,7 +63,7 @@ $(ARCHIVE): $(OBJS)
 
 # The archives are position-independent too, so that a shared object can contain them.
 %.o: %.c $(TOP)/tools/library.mk
-	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -fno-semantic-interposition -MMD -MP -c -o $@ $<
+	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -fno-plt -fno-semantic-interposition -MMD -MP -c -o $@ $<
 
 $(NAME).pc: $(NAME).pc.in $(UAPI)/linux/dmring.h
 	$(QUIET_GEN)$(MAKE_PC) >$@

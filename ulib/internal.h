@@ -10,6 +10,7 @@
  *     mapping      the slot: open, attach, map, unmap
  *     cursor       the read positions
  *     sources      the next record: in the index, the topic index or the output space
+ *     copy         the fast path of a connection's reads
  *     stream       receiving, with gaps and events
  *     ballot       proxy election
  *     quorum       the quorum lease

@@ -2,7 +2,7 @@
 /*
  * libdmring: handing the records of a connection to the program
  */
-#include "../kernel/cursor.h"
+#include "../kernel/copy.h"
 #include "background.h"
 #include "backlog.h"
 #include "descriptor.h"
@@ -295,7 +295,7 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 }
 
 /* The fast path of a stream: copy the member's next message over @item. */
-static inline bool copy_message(struct connection *c, struct item *item)
+static __always_inline bool copy_message(struct connection *c, struct item *item)
 {
 	if (!dmring_stream_copy(c->kernel, &c->r.msg, item->data, item->capacity))
 		return false;

@@ -91,7 +91,7 @@ static inline int after_message(struct connection *c, bool is_submitted, bool ri
 }
 
 static __always_inline int put_message(struct dmring *r, const void *topic, size_t topic_len,
-				       const void *data, size_t len, __u32 headers, bool rings)
+				       const void *data, size_t len, __u32 headers, bool may_ring)
 {
 	struct connection *c = lock_connection(r);
 	int ret = require_member(c) ?: become_sender(c) ?:
@@ -99,13 +99,13 @@ static __always_inline int put_message(struct dmring *r, const void *topic, size
 
 	if (ret < 0)
 		return unlock_with(c, failed_message(c, ret, topic_len ? 0 : len));
-	return unlock_with(c, after_message(c, ret, rings));
+	return unlock_with(c, after_message(c, ret, may_ring && needs_doorbell(r, topic_len)));
 }
 
 int dmring_connection_send(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 			   size_t len, __u32 headers)
 {
-	return put_message(r, topic, topic_len, data, len, headers, needs_doorbell(r, topic_len));
+	return put_message(r, topic, topic_len, data, len, headers, true);
 }
 
 int dmring_connection_submit(struct dmring *r)

@@ -117,7 +117,7 @@ void dmring_stream_consume(struct dmring *r)
 	r->held = 0;
 }
 
-int dmring_stream_check(struct dmring *r, bool last)
+inline int dmring_stream_check(struct dmring *r, bool last)
 {
 	struct dmring_member *k = dmring_member(r);
 	__u64 pos = last ? k->last : k->first, base;

@@ -97,6 +97,23 @@ static inline __u64 pass_topic_base(struct dmring_member *k)
 	return skipped;
 }
 
+/* The first wanted position from @pos on, with its DMRING_WANTED* in *@bits; topic_tail for none */
+static inline __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int *bits)
+{
+	const __u64 *wanted = load_acquire(&k->s.wanted);
+
+	while (wanted && pos < k->topic_tail) {
+		__u64 word = load_relaxed(&wanted[DMRING_WANTED_WORD(pos, k->s.a.index_size)]) >>
+			     DMRING_WANTED_SHIFT(pos);
+
+		*bits = word;
+		if (word & DMRING_WANTED)
+			return pos;
+		pos = word ? pos + 1 : (pos | (DMRING_WANTED_PER_WORD - 1)) + 1;
+	}
+	return k->topic_tail;
+}
+
 /* Copy an event; returns false if it was overwritten during the copy */
 static inline bool copy_event(struct dmring_member *k, const struct dmring_record *found,
 			      struct dmring_ev *ev)
@@ -121,7 +138,9 @@ static inline int raise_gap(struct dmring_member *k, __u16 reason)
 /* cursor.c: a read position has reached the one for which the ring waits. */
 void dmring_stream_kick(struct dmring_member *k);
 
-/* sources.c: read the record at the output space cursor, if one exists and is due */
+/* sources.c: is the record at the index cursor an own message? */
+bool dmring_stream_at_own(struct dmring_member *k);
+/* Read the record at the output space cursor, if one exists and is due */
 int dmring_peek_out(struct dmring_member *k, struct dmring_record *found);
 /*
  * Read the next wanted message from the topic cursor on, and set *@at to its position. Returns 0,

@@ -25,13 +25,8 @@ static void *in_at(struct dmring_member *k)
 	return k->s.in + (k->in_tail & (k->s.a.in_size - 1));
 }
 
-static __u8 *payload_at(struct dmring_member *k)
-{
-	return (__u8 *)in_at(k) + sizeof(struct dmring_in_rec);
-}
-
-/* Write the header of the record at in_tail and publish it; the payload is already written. */
-static inline void publish_record(struct dmring_member *k, __u16 type, size_t len, __u16 flags)
+/* Write the header of the next record, and return the place of its payload. */
+static inline __u8 *add_record(struct dmring_member *k, __u16 type, size_t len, __u16 flags)
 {
 	struct dmring_in_rec *rec = in_at(k);
 
@@ -40,6 +35,12 @@ static inline void publish_record(struct dmring_member *k, __u16 type, size_t le
 	rec->flags = flags;
 	rec->reserved = 0;
 	k->in_tail += in_cost(len);
+	return (__u8 *)(rec + 1);
+}
+
+/* The payload is written, so the record is accepted. */
+static inline void publish_record(struct dmring_member *k)
+{
 	store_release(&k->s.user->in_tail, k->in_tail);
 }
 
@@ -49,7 +50,9 @@ int dmring_member_commit(struct dmring *r, size_t len)
 
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	publish_record(k, DMRING_REC_DATA, len, 0);
+
+	add_record(k, DMRING_REC_DATA, len, 0);
+	publish_record(k);
 	k->tally.accepted++;
 	return 0;
 }
@@ -165,25 +168,27 @@ static __attribute((noinline)) int reserve_slowly(struct dmring_member *k, size_
 	return ret;
 }
 
-/* Reserve space for a record of @len bytes; @limit is the largest allowed length. */
-static inline int reserve_space(struct dmring_member *k, size_t len, size_t limit)
+/* Can a record of @len bytes be written at once? @limit is the largest allowed length. */
+static inline bool fits_now(const struct dmring_member *k, size_t len, size_t limit)
 {
 	__u64 end = k->in_tail + in_cost(len);
 
-	if (!dmring_attached(k) || !accepts_messages(k) || len > limit ||
-	    end - k->in_head > k->s.a.in_size || end > k->in_claim)
+	return dmring_attached(k) && accepts_messages(k) && len <= limit &&
+	       end - k->in_head <= k->s.a.in_size && end <= k->in_claim;
+}
+
+static inline int reserve_space(struct dmring_member *k, size_t len, size_t limit)
+{
+	if (!fits_now(k, len, limit))
 		return reserve_slowly(k, len, limit);
 
 	k->shortfall = 0;
 	return 0;
 }
 
-/* Report a loss of earlier messages, if the kernel has counted a new one. */
-static inline int check_loss(struct dmring_member *k)
+static inline bool has_new_loss(const struct dmring_member *k)
 {
-	if (load_relaxed(&k->s.kernel->lost) == k->tally.lost)
-		return 0;
-	return dmring_member_report_loss(k);
+	return load_relaxed(&k->s.kernel->lost) != k->tally.lost;
 }
 
 static int too_large_for_input(size_t len)
@@ -195,7 +200,9 @@ static int too_large_for_input(size_t len)
 
 static inline int reserve_message(struct dmring_member *k, size_t len)
 {
-	return check_loss(k) ?: reserve_space(k, len, load_relaxed(&k->s.kernel->max_msg));
+	int ret = has_new_loss(k) ? dmring_member_report_loss(k) : 0;
+
+	return ret ?: reserve_space(k, len, load_relaxed(&k->s.kernel->max_msg));
 }
 
 int dmring_member_reserve(struct dmring *r, size_t len, void **buf)
@@ -205,7 +212,7 @@ int dmring_member_reserve(struct dmring *r, size_t len, void **buf)
 	if (ret)
 		return ret == -EMSGSIZE ? too_large_for_input(len) : ret;
 
-	*buf = payload_at(dmring_member(r));
+	*buf = (struct dmring_in_rec *)in_at(dmring_member(r)) + 1;
 	return 0;
 }
 
@@ -215,9 +222,8 @@ static inline size_t topic_head(size_t topic_len)
 }
 
 /* The ioctl also submits the message. */
-static __attribute((noinline)) int message_by_ioctl(struct dmring_member *k, const void *topic,
-						    size_t topic_len, const void *data, size_t len,
-						    __u16 flags)
+static int message_by_ioctl(struct dmring_member *k, const void *topic, size_t topic_len,
+			    const void *data, size_t len, __u16 flags)
 {
 	struct dmring_ioc_send send = { .data = (uintptr_t)data, .len = len, .flags = flags };
 	__u32 max = load_relaxed(&k->s.kernel->max_msg);
@@ -236,37 +242,48 @@ static __attribute((noinline)) int message_by_ioctl(struct dmring_member *k, con
 	return send_by_ioctl(k, DMRING_REC_DATA, DMRING_IOC_PUBLISH, &publish) ?: 1;
 }
 
-static __always_inline int put_message(struct dmring_member *k, const void *topic, size_t topic_len,
-				       const void *data, size_t len, __u16 flags)
+static __always_inline void write_message(struct dmring_member *k, const void *topic,
+					  size_t topic_len, const void *data, size_t len,
+					  __u16 flags)
 {
 	size_t head = topic_head(topic_len);
-	int ret = reserve_message(k, head + len);
+	__u8 *to = add_record(k, topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len, flags);
+
+	if (topic_len)
+		dmring_put_topic(to, topic, topic_len);
+	if (len)
+		memcpy(to + head, data, len);
+
+	publish_record(k);
+	k->tally.accepted++;
+}
+
+static __attribute((noinline)) int send_slowly(struct dmring_member *k, const void *topic,
+					       size_t topic_len, const void *data, size_t len,
+					       __u16 flags)
+{
+	int ret = reserve_message(k, topic_head(topic_len) + len);
 
 	if (ret == -EMSGSIZE)
 		return message_by_ioctl(k, topic, topic_len, data, len, flags);
-	if (ret)
-		return ret;
-
-	if (topic_len)
-		dmring_put_topic(payload_at(k), topic, topic_len);
-	if (len)
-		memcpy(payload_at(k) + head, data, len);
-
-	publish_record(k, topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len, flags);
-	k->tally.accepted++;
-	return 0;
+	if (!ret)
+		write_message(k, topic, topic_len, data, len, flags);
+	return ret;
 }
 
-/* The compiler reduces each copy of put_message() to what its kind of message needs. */
 int dmring_member_send(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len, __u32 headers)
 {
+	__u16 flags = DMRING_HEADERS_FLAGS(HEADERS_LEN(headers));
 	struct dmring_member *k = dmring_member(r);
 
-	if (!topic_len && !headers)
-		return put_message(k, NULL, 0, data, len, 0);
-	return put_message(k, topic, topic_len, data, len,
-			   DMRING_HEADERS_FLAGS(HEADERS_LEN(headers)));
+	if (has_new_loss(k) ||
+	    !fits_now(k, topic_head(topic_len) + len, load_relaxed(&k->s.kernel->max_msg)))
+		return send_slowly(k, topic, topic_len, data, len, flags);
+
+	k->shortfall = 0;
+	write_message(k, topic, topic_len, data, len, flags);
+	return 0;
 }
 
 /* Publish a record of @type: @head, and then @data. Inlined, so that @head_len is constant. */
@@ -280,11 +297,11 @@ static __always_inline int put_record(struct dmring_member *k, __u16 type, const
 	if (ret)
 		return ret;
 
-	buf = payload_at(k);
+	buf = add_record(k, type, head_len + len, 0);
 	memcpy(buf, head, head_len);
 	if (len)
 		memcpy(buf + head_len, data, len);
-	publish_record(k, type, head_len + len, 0);
+	publish_record(k);
 	return 0;
 }
 

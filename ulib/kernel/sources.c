@@ -153,7 +153,7 @@ static void find_own(struct dmring_member *k)
 }
 
 /* Whether the cursor is at an own message; if so, k->own is its run */
-static bool at_own(struct dmring_member *k)
+inline bool dmring_stream_at_own(struct dmring_member *k)
 {
 	if (k->own.count && k->cur.log >= k->own.first + k->own.count && k->own.first != NONE)
 		k->own.count = 0;
@@ -196,28 +196,11 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 		return invalid_record(k);
 	describe(from, &rec, at, &found->m);
 	describe_headers(k, &rec, &found->m);
-	found->m.own = k->r.flags & DMRING_OWN && at_own(k);
+	found->m.own = k->r.flags & DMRING_OWN && dmring_stream_at_own(k);
 	found->after = k->cur;
 	found->after.log = at + 1;
 	found->from = FROM_INDEX;
 	return rec.type == DMRING_REC_EVENT ? check_event(k, found) : 0;
-}
-
-/* The first wanted position from @pos on, with its DMRING_WANTED* in *@bits; topic_tail for none */
-static inline __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int *bits)
-{
-	const __u64 *wanted = load_acquire(&k->s.wanted);
-
-	while (wanted && pos < k->topic_tail) {
-		__u64 word = load_relaxed(&wanted[DMRING_WANTED_WORD(pos, k->s.a.index_size)]) >>
-			     DMRING_WANTED_SHIFT(pos);
-
-		*bits = word;
-		if (word & DMRING_WANTED)
-			return pos;
-		pos = word ? pos + 1 : (pos | (DMRING_WANTED_PER_WORD - 1)) + 1;
-	}
-	return k->topic_tail;
 }
 
 /* Read the message at position @at of the topic index; returns false if it is invalid */
@@ -278,7 +261,7 @@ static bool skip_own(struct dmring_member *k)
 {
 	__u64 end;
 
-	if (!(k->r.flags & DMRING_NO_ECHO) || !at_own(k))
+	if (!(k->r.flags & DMRING_NO_ECHO) || !dmring_stream_at_own(k))
 		return false;
 	end = k->own.first + k->own.count;
 	k->own.count = 0;
@@ -326,96 +309,4 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
 			return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
 	} while (is_empty || skip_own(k));
 	return peek_log(k, found);
-}
-
-/*
- * The fast path of a connection. It holds no record, and so checks each one only after the copy.
- */
-
-/* Copy the @len bytes of the record at @from. The first @head of them precede the payload. */
-static inline bool copy_payload(struct dmring_msg *m, const __u8 *from, size_t head, size_t len,
-				__u8 *buf, size_t size)
-{
-	if (len > size)
-		return false;
-
-	m->type = DMRING_REC_DATA;
-	m->data = buf + head;
-	m->len = len - head;
-	buf[len] = 0;
-	memcpy(buf, from + sizeof(struct dmring_rec), len);
-	return true;
-}
-
-/* As publish() does for all three positions */
-static inline void release_to(struct dmring_member *k, __u64 pos, __u64 *head, const __u64 *kick)
-{
-	dmring_set_activity(k, DMRING_DOES_READ);
-	store_release(head, pos);
-	full_fence();
-	if (pos >= load_relaxed(kick))
-		dmring_stream_kick(k);
-}
-
-static inline bool copy_topic(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
-{
-	unsigned int bits = 0;
-	__u64 at = next_wanted(k, k->cur.topic, &bits);
-	const struct dmring_topic_entry *e = &k->s.topics[at & (k->s.a.index_size - 1)];
-	struct dmring_rec rec;
-	const __u8 *from = at < k->topic_tail ? record_at(k, load_relaxed(&e->pos), &rec) : NULL;
-	size_t topic_len;
-
-	if (!from || rec.flags || (__u32)load_relaxed(&e->after) != (__u32)k->cur.log)
-		return false;
-
-	topic_len = load_relaxed(from + sizeof(rec));
-	if (!topic_len || DMRING_TOPIC_HEAD(topic_len) > rec.len)
-		return false;
-
-	memset(m, 0, sizeof(*m));
-	m->pos = k->cur.log;
-	m->service = topic_len;
-	m->own = !!(bits & DMRING_WANTED_OWN);
-	if (!copy_payload(m, from, DMRING_TOPIC_HEAD(topic_len), rec.len, buf, size))
-		return false;
-	if (check_topic_base(k, k->cur.topic) || !dmring_attached(k) ||
-	    load_relaxed(&k->s.kernel->topic_dropped) != k->topic_dropped)
-		return false;
-
-	k->cur.topic = at + 1;
-	k->rel.topic = at + 1;
-	release_to(k, at + 1, &k->s.user->topic_head, &k->s.kernel->topic_kick);
-	return true;
-}
-
-static inline bool copy_log(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
-{
-	__u64 at = k->cur.log, base;
-	struct dmring_rec rec;
-	const __u8 *from = at < k->tail ? log_record(k, at, &rec) : NULL;
-
-	if (!from || rec.flags || rec.type != DMRING_REC_DATA)
-		return false;
-	if (k->r.flags & (DMRING_NO_ECHO | DMRING_OWN) && at_own(k))
-		return false;
-
-	memset(m, 0, sizeof(*m));
-	m->pos = at;
-	if (!copy_payload(m, from, 0, rec.len, buf, size) || check_base(k, at, &base))
-		return false;
-
-	k->cur.log = at + 1;
-	k->rel.log = at + 1;
-	release_to(k, at + 1, &k->s.user->log_head, &k->s.kernel->kick_at);
-	return true;
-}
-
-bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size)
-{
-	if (k->gap || load_relaxed(&k->s.kernel->out_tail) != k->cur.out)
-		return false;
-	if (k->cur.topic < k->topic_tail)
-		return copy_topic(k, m, buf, size);
-	return copy_log(k, m, buf, size);
 }

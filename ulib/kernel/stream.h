@@ -243,12 +243,6 @@ int dmring_ioctl_error(struct dmring_member *k, const char *why);
 void dmring_stream_init(struct dmring_member *k);
 int dmring_stream_next(struct dmring *r, struct dmring_msg *m,
 		       enum dmring_want want);
-/*
- * If the next record is a plain message, copy it and its topic to @buf, describe the copy in @m,
- * and release it. @buf has @size bytes, and one more for a NUL. No record may be held. After false,
- * @m and @buf are undefined, and dmring_stream_next() finds out what is next.
- */
-bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m, __u8 *buf, size_t size);
 /* Set k->awaited_tail from @rec, which the ring may publish before the messages that it follows. */
 void dmring_stream_await(struct dmring_member *k, const struct dmring_rec *rec);
 void dmring_stream_unpeek(struct dmring *r);

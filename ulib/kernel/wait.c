@@ -68,7 +68,7 @@ int dmring_member_submit(struct dmring *r)
  * input space while the member fills the rest. A daemon that dies may leave DMRING_MARK_WAKEUP
  * clear or is_rung set. To notice its death, the member rings at least once in each clock tick.
  */
-static __attribute((noinline)) bool host_will_look(struct dmring_member *k)
+static bool host_will_look(struct dmring_member *k)
 {
 	__u64 used = load_relaxed(&k->s.user->in_tail) - load_relaxed(&k->s.kernel->in_head);
 	__u64 tick = clock_ns(CLOCK_MONOTONIC_COARSE);
@@ -87,14 +87,27 @@ static bool module_will_look(const struct dmring_member *k, __u64 tail)
 	       is_watched(k);
 }
 
+static inline int ring_unless(struct dmring_member *k, __u64 tail, bool will_look)
+{
+	if (!will_look)
+		return ring_doorbell(k, tail);
+	return dmring_attached(k) ? 0 : dmring_detached_error(k);
+}
+
+/* Not inlined, so that the module's users do not pay for this stack frame */
+static __attribute((noinline)) int submit_later_to_host(struct dmring_member *k, __u64 tail)
+{
+	return ring_unless(k, tail, host_will_look(k));
+}
+
 int dmring_member_submit_later(struct dmring *r)
 {
 	struct dmring_member *k = dmring_member(r);
 	__u64 tail = load_relaxed(&k->s.user->in_tail);
 
-	if (k->s.host ? !host_will_look(k) : !module_will_look(k, tail))
-		return ring_doorbell(k, tail);
-	return dmring_attached(k) ? 0 : dmring_detached_error(k);
+	if (k->s.host)
+		return submit_later_to_host(k, tail);
+	return ring_unless(k, tail, module_will_look(k, tail));
 }
 
 /*

@@ -36,11 +36,18 @@ static int after_read(struct dmring_member *k, int ret)
 	return dmring_attached(k) ? ret : dmring_detached_error(k);
 }
 
+/* Not inlined, so that the module's users do not pay for this stack frame */
+static __attribute((noinline)) int next_watched(struct dmring *r, struct dmring_msg *m,
+						enum dmring_want want)
+{
+	return after_read(dmring_member(r), dmring_stream_next(r, m, want));
+}
+
 int dmring_watch_next(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
 {
-	if (!dmring_member(r)->has_watch)
-		return dmring_stream_next(r, m, want);
-	return after_read(dmring_member(r), dmring_stream_next(r, m, want));
+	if (dmring_member(r)->has_watch)
+		return next_watched(r, m, want);
+	return dmring_stream_next(r, m, want);
 }
 
 int dmring_watch_event(struct dmring *r, struct dmring_ev *ev)
@@ -52,16 +59,17 @@ int dmring_watch_event(struct dmring *r, struct dmring_ev *ev)
 	return ret;
 }
 
-int dmring_watch_release(struct dmring *r)
+static __attribute((noinline)) int release_watched(struct dmring *r)
 {
-	int ret;
+	int ret = dmring_stream_release(r);
 
-	if (!dmring_member(r)->has_watch)
-		return dmring_stream_release(r);
-
-	ret = dmring_stream_release(r);
 	rearm_if_caught_up(dmring_member(r));
 	return ret;
+}
+
+int dmring_watch_release(struct dmring *r)
+{
+	return dmring_member(r)->has_watch ? release_watched(r) : dmring_stream_release(r);
 }
 
 void dmring_watch_consume(struct dmring *r)
