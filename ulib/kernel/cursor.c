@@ -73,7 +73,7 @@ __attribute((noinline)) void dmring_stream_kick(struct dmring_member *k)
 		store_relaxed(&k->s.user->is_rung, 0);
 }
 
-static void publish(struct dmring_member *k)
+static __always_inline void publish(struct dmring_member *k)
 {
 	bool log = k->cur.log != k->rel.log, out = k->cur.out != k->rel.out;
 	bool topic = k->cur.topic != k->rel.topic;
@@ -103,10 +103,8 @@ static void consume_topics(struct dmring_member *k)
 	k->held_topics = 0;
 }
 
-void dmring_stream_consume(struct dmring *r)
+static __always_inline void consume(struct dmring_member *k)
 {
-	struct dmring_member *k = dmring_member(r);
-
 	publish(k);
 	k->first = NONE;
 	k->last = NONE;
@@ -114,7 +112,12 @@ void dmring_stream_consume(struct dmring *r)
 		consume_topics(k);
 	k->ev_released = k->events.tail;
 	k->gap_reported = 0;
-	r->held = 0;
+	k->r.held = 0;
+}
+
+void dmring_stream_consume(struct dmring *r)
+{
+	consume(dmring_member(r));
 }
 
 inline int dmring_stream_check(struct dmring *r, bool last)
@@ -172,9 +175,11 @@ int dmring_stream_release(struct dmring *r)
 
 	if (ret == -EOVERFLOW)
 		ret = rewind_lost(k);
-	dmring_stream_consume(r);
+	consume(k);
+
 	/* An urgent event must not wait for the unread messages. */
 	if (k->cur.log < k->tail || k->cur.topic < k->topic_tail)
 		refresh_out(k);
+	rearm_if_caught_up(k);
 	return ret;
 }

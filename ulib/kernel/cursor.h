@@ -135,6 +135,17 @@ static inline int raise_gap(struct dmring_member *k, __u16 reason)
 	return -EOVERFLOW;
 }
 
+/*
+ * A member with a watch clears that descriptor itself; see watch.c. Clearing too often is harmless:
+ * the daemon signals again if there is something to read.
+ */
+static inline void rearm_if_caught_up(struct dmring_member *k)
+{
+	if (k->has_watch && load_relaxed(&k->s.host->watch) >= 0 && !k->r.held &&
+	    k->cur.log >= k->tail && k->cur.out == k->out_tail && k->cur.topic >= k->topic_tail)
+		dmring_host_rearm(k->s.host);
+}
+
 /* cursor.c: a read position has reached the one for which the ring waits. */
 void dmring_stream_kick(struct dmring_member *k);
 

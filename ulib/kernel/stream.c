@@ -162,6 +162,16 @@ static int walk(struct dmring_member *k, struct dmring_record *found,
 	return ret;
 }
 
+/* A read has failed with @ret. If records are held, the descriptor rightly stays readable. */
+static int failed_read(struct dmring_member *k, int ret)
+{
+	if (ret != -EAGAIN || !k->has_watch || k->r.held)
+		return ret;
+
+	dmring_host_rearm(k->s.host);
+	return dmring_attached(k) ? ret : dmring_detached_error(k);
+}
+
 /* Not inlined, so that the fast path does not pay for this stack frame */
 static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmring_msg *m,
 					    enum dmring_want want)
@@ -178,7 +188,7 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 	if (ret)
 		dmring_set_activity(k, DMRING_DOES_READ);
 	if (ret < 0)
-		return ret;
+		return failed_read(k, ret);
 	if (found.m.type == DMRING_REC_REQUEST && !dmring_claim_request(k, found.after.out))
 		return dmring_detached_error(k);
 	if (!ret) {
@@ -241,9 +251,8 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want 
 	return 0;
 }
 
-int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
+static int next_event(struct dmring_member *k, struct dmring_ev *ev)
 {
-	struct dmring_member *k = dmring_member(r);
 	struct dmring_record found;
 	int ret;
 
@@ -255,7 +264,7 @@ int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
 		*ev = k->events.ev[k->events.head++ % EVENT_QUEUE];
 		return 0;
 	}
-	if (r->held)
+	if (k->r.held)
 		return -EAGAIN;
 	do {
 		ret = walk(k, &found, WANT_EVENT);
@@ -266,7 +275,19 @@ int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
 		*ev = k->gap_ev;
 	else
 		advance(k, &found);
-	dmring_stream_consume(r);
+	dmring_stream_consume(&k->r);
+	return 0;
+}
+
+int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
+{
+	struct dmring_member *k = dmring_member(r);
+	int ret = next_event(k, ev);
+
+	if (ret)
+		return failed_read(k, ret);
+
+	rearm_if_caught_up(k);
 	return 0;
 }
 

@@ -6,8 +6,10 @@
  * poll(2) itself. A daemon that has died cannot detach its members, so the library looks for that
  * before it says that nothing has happened. A connection does both in its own way.
  *
- * Each operation here wraps that of a member without a watch.
+ * Each operation here wraps that of a member without a watch. Reading and releasing have no
+ * wrapper, for speed: they test has_watch themselves.
  */
+#include "cursor.h"
 #include "wait.h"
 #include "watch.h"
 
@@ -16,60 +18,6 @@ int dmring_watch_poll_fd(struct dmring *r)
 	struct dmring_member *k = dmring_member(r);
 
 	return k->has_watch ? dmring_host_poll_fd(k->s.host) : r->fd;
-}
-
-/* Clearing too often is harmless: the daemon signals again if there is something to read. */
-static void rearm_if_caught_up(struct dmring_member *k)
-{
-	if (k->has_watch && load_relaxed(&k->s.host->watch) >= 0 && !k->r.held &&
-	    k->cur.log >= k->tail && k->cur.out == k->out_tail && k->cur.topic >= k->topic_tail)
-		dmring_host_rearm(k->s.host);
-}
-
-/* A read has returned @ret. If records are held, the descriptor rightly stays readable. */
-static int after_read(struct dmring_member *k, int ret)
-{
-	if (ret != -EAGAIN || !k->has_watch || k->r.held)
-		return ret;
-
-	dmring_host_rearm(k->s.host);
-	return dmring_attached(k) ? ret : dmring_detached_error(k);
-}
-
-/* Not inlined, so that the module's users do not pay for this stack frame */
-static __attribute((noinline)) int next_watched(struct dmring *r, struct dmring_msg *m,
-						enum dmring_want want)
-{
-	return after_read(dmring_member(r), dmring_stream_next(r, m, want));
-}
-
-int dmring_watch_next(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
-{
-	if (dmring_member(r)->has_watch)
-		return next_watched(r, m, want);
-	return dmring_stream_next(r, m, want);
-}
-
-int dmring_watch_event(struct dmring *r, struct dmring_ev *ev)
-{
-	int ret = after_read(dmring_member(r), dmring_stream_event(r, ev));
-
-	if (!ret)
-		rearm_if_caught_up(dmring_member(r));
-	return ret;
-}
-
-static __attribute((noinline)) int release_watched(struct dmring *r)
-{
-	int ret = dmring_stream_release(r);
-
-	rearm_if_caught_up(dmring_member(r));
-	return ret;
-}
-
-int dmring_watch_release(struct dmring *r)
-{
-	return dmring_member(r)->has_watch ? release_watched(r) : dmring_stream_release(r);
 }
 
 void dmring_watch_consume(struct dmring *r)

@@ -6,9 +6,6 @@
 #include "../backend.h"
 
 int dmring_watch_poll_fd(struct dmring *r);
-int dmring_watch_next(struct dmring *r, struct dmring_msg *m, enum dmring_want want);
-int dmring_watch_event(struct dmring *r, struct dmring_ev *ev);
-int dmring_watch_release(struct dmring *r);
 void dmring_watch_consume(struct dmring *r);
 int dmring_watch_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
 int dmring_watch_wait_reply(struct dmring *r, struct dmring_response *a);
