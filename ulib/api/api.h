@@ -111,18 +111,18 @@ int dmring_request(struct dmring *r, const struct dmring_in_request *q, const vo
  * Receiving
  */
 
-/* dmring_api_enter() for a function that receives */
-static inline int may_receive(struct dmring *r)
+/*
+ * Start a function that receives, as dmring_api_enter() does. After false, the function returns
+ * dmring_cannot_receive(). With both calls in its last statements, it needs no stack frame.
+ */
+static inline bool may_receive(struct dmring *r)
 {
-	int ret = dmring_api_enter(r);
-
-	if (ret || !load_relaxed(&r->dispatch))
-		return ret;
-
-	/* With a constant result, the callers need not save their arguments. */
-	dmring_fail(-EBUSY, "cannot receive: a dispatch thread owns the handle");
-	return -EBUSY;
+	why_clear();
+	return r && !dmring_forked(r->generation) && !load_relaxed(&r->dispatch);
 }
+
+/* wait.c: return the error, with its message. */
+int dmring_cannot_receive(struct dmring *r) __attribute((cold));
 
 static inline int peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
 {

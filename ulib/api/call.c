@@ -174,8 +174,12 @@ static int call_alone(struct dmring *r, struct dmring_in_request *q, const void 
 		      struct dmring_response *a)
 {
 	void *copy;
-	int ret = may_receive(r) ?: copy_if_shared(r, &data, len, &copy);
+	int ret;
 
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
+
+	ret = copy_if_shared(r, &data, len, &copy);
 	if (ret)
 		return ret;
 

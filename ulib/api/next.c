@@ -90,12 +90,9 @@ static __attribute((noinline)) int next_of_member(struct dmring *r, const struct
 
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {
-	int ret;
-
 	*m = NULL;
-	ret = may_receive(r);
-	if (ret)
-		return ret;
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
 	return is_connection(r) ? dmring_connection_next(r, m, timeout_ms) :
 				  next_of_member(r, m, timeout_ms);
 }

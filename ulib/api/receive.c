@@ -6,7 +6,9 @@
 
 int dmring_peek(struct dmring *r, struct dmring_msg *m)
 {
-	return may_receive(r) ?: peek(r, m, r->flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA);
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
+	return peek(r, m, r->flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA);
 }
 
 int dmring_intact(struct dmring *r)
@@ -25,7 +27,9 @@ static inline int release(struct dmring *r)
 
 int dmring_release(struct dmring *r)
 {
-	return may_receive(r) ?: release(r);
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
+	return release(r);
 }
 
 static void unpeek(struct dmring *r)
@@ -56,11 +60,11 @@ static ssize_t copy_out(struct dmring *r, const struct dmring_msg *m, void *buf,
 
 ssize_t dmring_recv(struct dmring *r, void *buf, size_t size)
 {
-	ssize_t ret = may_receive(r);
 	struct dmring_msg m;
+	ssize_t ret;
 
-	if (ret)
-		return ret;
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
 	if (r->held)
 		return dmring_fail(-EBUSY, "peeked messages are still held; call dmring_release()");
 
@@ -77,10 +81,8 @@ ssize_t dmring_recv(struct dmring *r, void *buf, size_t size)
 
 int dmring_event(struct dmring *r, struct dmring_ev *ev)
 {
-	int ret = may_receive(r);
-
-	if (ret)
-		return ret;
+	if (!may_receive(r))
+		return dmring_cannot_receive(r);
 	return is_connection(r) ? dmring_connection_event(r, ev) : r->ops->event(r, ev);
 }
 

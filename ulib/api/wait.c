@@ -30,12 +30,20 @@ static int no_space(struct dmring *r)
 	return is_connection(r) ? dmring_connection_timed_out(r, what) : r->ops->timed_out(r, what);
 }
 
+int dmring_cannot_receive(struct dmring *r)
+{
+	return dmring_check_handle(r) ?:
+	       dmring_fail(-EBUSY, "cannot receive: a dispatch thread owns the handle");
+}
+
 int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
 {
-	int ret = what & DMRING_WAIT_READ ? may_receive(r) : dmring_api_enter(r);
+	int ret = dmring_api_enter(r);
 
 	if (ret)
 		return ret;
+	if (what & DMRING_WAIT_READ && load_relaxed(&r->dispatch))
+		return dmring_cannot_receive(r);
 	if (!what || what & ~(DMRING_WAIT_READ | DMRING_WAIT_WRITE))
 		return dmring_fail(-EINVAL,
 				   "nothing to wait for: pass DMRING_WAIT_READ, DMRING_WAIT_WRITE or both");
