@@ -48,7 +48,7 @@ $(PROGS): %: %.o librig.a $(addprefix $(TOP)/,$(LIBRARIES) ulib/libdmring-core.a
 
 # Libraries for LD_PRELOAD
 %.so: %.c
-	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
+	$(QUIET_LD)$(CC) -D_GNU_SOURCE -I$(TOP)/include/uapi $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
 
 obj/%.o: $(TOP)/%.c
 	mkdir -p $(@D)

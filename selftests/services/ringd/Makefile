@@ -3,9 +3,9 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
-PROGS := $(filter-out outdated slow-% tunnel-%,$(basename $(wildcard *.c)))
+PROGS := $(filter-out outdated% slow-% tunnel-%,$(basename $(wildcard *.c)))
 CHECKS := key state config ctl-socket transport join quorum blame attempts drain trains survey loop host.sh
-OTHER_FILES := outdated.so slow-names.so slow-requests.so
+OTHER_FILES := outdated.so outdated-module.so slow-names.so slow-requests.so
 SANITIZE ?= address,undefined
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core

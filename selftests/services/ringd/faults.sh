@@ -30,7 +30,8 @@ is_harmless() {
 		equal "events on host $h" '' "$(grep -Ev ' (member-|peer-add|proxy)' "$tmp/monitor$h")"
 	done
 	equal 'starts of the singleton' "$singleton" "$(cat "$tmp/starts")"
-	kill -0 "$singleton" || bad 'the singleton has ended'
+	# Its own process ID may belong to another namespace.
+	equal 'running singletons' 1 "$(pgrep -cxf 'sleep 100000')"
 }
 
 stop_third() {
@@ -69,8 +70,8 @@ t_mtu() {
 	expect_output reader 'end$'
 }
 
-about[outdated]='a host with a ringd before release 1.4 is named with its upgrade step, and changes nothing'
-t_outdated() {
+about[too_old]='a host with a ringd or a module before release 1.4 is named with its upgrade step, and changes nothing'
+t_too_old() {
 	local votes singleton step='upgrade that host to release 1.4 first, then to 2.0'
 	must hosts_start 3
 	conf 3 keyed dead 1500 quorum majority functions
@@ -87,7 +88,11 @@ t_outdated() {
 	equal 'lines in the log' 1 \
 		"$(grep -c "v: ignoring host 3 at 10.9.0.3:7700: .* than release 1.4; $step" "$tmp/ringd1")"
 
-	ringd_restart 3
+	ringd_kill 3
+	refused 1 'module or dmring-host is older than release 1.4; upgrade this host to release 1.4 first' \
+		on 3 env LD_PRELOAD="$here/outdated-module.so" "$ringd" -c "$tmp/conf" -d "$tmp/state3"
+
+	ringd_start 3
 	expect_ring '1 2 3'
 	expect_health 1 '^HEALTHY'
 }

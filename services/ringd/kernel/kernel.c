@@ -12,6 +12,25 @@
 #define EVENT_BUFFER	1048576	/* bytes */
 #define EVENT_SIZE	8192
 
+/*
+ * The other hosts would admit this one, and then reject its links, again and again. Release 1.4
+ * has added this command. Any other error of it says nothing about the release.
+ */
+static int check_release(struct kernel *k)
+{
+	char buf[KERNEL_REQUEST_SIZE];
+	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_SERVICE_STATS_GET, DMRING_A_SERVICE,
+					   "-");
+
+	((struct nlmsghdr *)buf)->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+	if (kernel_request(k, buf, nest, NULL, NULL) != -EOPNOTSUPP)
+		return 0;
+
+	strcpy(k->request.why,
+	       "the running module or dmring-host is older than release 1.4; upgrade this host to release 1.4 first, then to 2.0");
+	return -EOPNOTSUPP;
+}
+
 int kernel_open(struct kernel *k)
 {
 	int size = EVENT_BUFFER, err;
@@ -24,6 +43,11 @@ int kernel_open(struct kernel *k)
 		strcpy(k->request.why, NETLINK_NO_MODULE);
 	if (err)
 		return err;
+
+	err = check_release(k);
+	if (err)
+		return err;
+
 	setsockopt(kernel_fd(k), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
 	return netlink_join(&k->events, k->family.group);
 }
