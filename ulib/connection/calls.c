@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "../arguments.h"
+#include "../thread.h"
 #include "background.h"
 #include "batch.h"
 #include "entry.h"
@@ -165,23 +166,39 @@ static inline bool send_at_once(struct connection *c, struct own_call *call)
 	return true;
 }
 
-/* Is the calling thread in a handler, and the only one that has ever read a request? */
-static bool is_only_handler(const struct connection *c)
-{
-	return c->serving.readers == 1 && c->r.held &&
-	       pthread_equal(c->serving.reader, pthread_self());
-}
-
+/* May another thread read the request to an own service? That thread need not be reading now. */
 static bool has_other_reader(const struct connection *c)
 {
+	if (c->serving.readers > 1)
+		return true;
 	if (!c->has_read)
 		return c->loopback.is_promised;
-	return c->serving.readers > 1 || !pthread_equal(c->reader, pthread_self());
+	return c->reader != thread_id() && is_thread_alive(c->reader);
+}
+
+static bool has_waiting_reader(struct connection *c)
+{
+	struct waiter *w;
+
+	cds_list_for_each_entry(w, &c->waiters, node) {
+		if (w->needs.what & NEED_READ && w != &c->background.waiter)
+			return true;
+	}
+	return false;
+}
+
+/* Is it certain that no other thread will read? The only handler's thread reads all requests. */
+static __attribute((noinline)) bool is_only_reader(struct connection *c)
+{
+	if (c->serving.readers == 1 && c->r.held && c->reader == thread_id() &&
+	    pthread_equal(c->serving.reader, pthread_self()))
+		return true;
+	return !has_waiting_reader(c) && dmring_conn_is_only_thread();
 }
 
 /*
  * If no other server takes an own call, another thread has to read it. The program may have just
- * started that thread, so the call waits a moment for its first read.
+ * started that thread, so the call waits a moment for its first read. The thread may also exit.
  */
 static __attribute((noinline)) void await_reader(struct connection *c, struct own_call *call,
 						 struct waiter w)
@@ -189,7 +206,7 @@ static __attribute((noinline)) void await_reader(struct connection *c, struct ow
 	__u64 deadline = call->queued.head.deadline;
 	int step_ms = deadline ? MIN(left_ms(deadline) / 2 + 1, READER_MS) : READER_MS;
 
-	while (!has_other_reader(c) && left_ms(deadline)) {
+	while (left_ms(deadline)) {
 		w.deadline = deadline_in(step_ms);
 		if (dmring_conn_wait(c, &w) != -ETIMEDOUT)
 			return;
@@ -215,7 +232,7 @@ int dmring_connection_call(struct dmring *r, const struct dmring_in_request *hea
 
 	init_call(c, &call, CALL_SYNC, head, data, len);
 	call.response = response;
-	if (call.loop && is_only_handler(c) && !has_other_reader(c)) {
+	if (call.loop && is_only_reader(c)) {
 		call.queued.head.flags |= DMRING_REQUEST_OTHERS;
 		call.loop = LOOP_NONE;
 	}

@@ -383,7 +383,7 @@ struct connection {
 	unsigned int gap_causes;
 	unsigned int merged_causes;
 	bool has_read;
-	pthread_t reader;
+	pid_t reader;
 	int reason;
 	int error;
 	char why[WHY_SIZE];

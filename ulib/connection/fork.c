@@ -5,6 +5,7 @@
  * The child keeps the settings, and nothing else. It gets a thread and a member when it first uses
  * the connection, so a child that only calls exec costs the ring nothing.
  */
+#include "../thread.h"
 #include "alarm.h"
 #include "backlog.h"
 #include "changes.h"
@@ -42,7 +43,6 @@ static void forget_threads(struct connection *c)
 {
 	pthread_mutex_init(&c->settings_lock, NULL);
 	CDS_INIT_LIST_HEAD(&c->waiters);
-	c->reader = pthread_self();
 	c->needy = 0;
 	c->sleeper = NULL;
 	c->users = 0;
@@ -99,6 +99,7 @@ static void reset_all(void)
 	struct connection *c;
 
 	dmring_conn_threads = 0;
+	dmring_thread_id = 0;
 	cds_list_for_each_entry(c, &connections, node) {
 		struct dmring *member = c->member ?: c->background.to_free;
 

@@ -3,6 +3,7 @@
  * libdmring: handing the records of a connection to the program
  */
 #include "../kernel/copy.h"
+#include "../thread.h"
 #include "background.h"
 #include "backlog.h"
 #include "descriptor.h"
@@ -166,7 +167,7 @@ static bool is_all_paused(const struct connection *c)
 static inline int begin_read(struct connection *c)
 {
 	c->has_read = true;
-	c->reader = pthread_self();
+	c->reader = thread_id();
 	if (is_ready(c))
 		return 0;
 

@@ -131,6 +131,38 @@ TEST(the_only_reader_does_not_wait_for_itself)
 	stop_echo(echo);
 }
 
+static void *read_once(void *r)
+{
+	CHECK(next_within(r, 0) == -ETIMEDOUT);
+	return NULL;
+}
+
+TEST(a_call_does_not_wait_for_a_reader_that_has_exited)
+{
+	struct echo unrelated;
+	pthread_t reader;
+	struct dmring *r;
+
+	add_ring();
+	unrelated = start_echo(connection());
+	r = connection(SERVES("s"));
+	ASSERT_EQ(0, pthread_create(&reader, NULL, read_once, r));
+	ASSERT_EQ(0, pthread_join(reader, NULL));
+
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, WAIT_MS));
+	stop_echo(unrelated);
+}
+
+TEST(the_promise_of_the_only_thread_does_not_make_it_wait)
+{
+	struct dmring *r;
+
+	add_ring();
+	r = connection(SERVES("s"));
+	ASSERT_OK(dmring_serve_self(r));
+	EXPECT_EQ(-ESRCH, dmring_call(r, "s", "", 0, NULL, 0, WAIT_MS));
+}
+
 TEST(two_full_replicas_serve_their_own_calls)
 {
 	add_ring();
