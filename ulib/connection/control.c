@@ -243,7 +243,7 @@ static bool is_being_restored(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 
-	return unlock_with(c, c->state == CONN_RESTORING);
+	return unlock_with(c, !is_ready(c) && !is_dormant(c));
 }
 
 /* A new member has lost all that the last one held, and a new ring counts from the start. */
@@ -252,6 +252,8 @@ int dmring_connection_quorum(struct dmring *r, struct dmring_quorum *q)
 	struct dmring *m = ask(r);
 	int ret = m && !is_being_restored(r) ? m->ops->quorum(m, q) : -ENOTCONN;
 
+	if (!q->fence_ms)
+		q->fence_ms = DMRING_FENCE_MS(0);
 	q->generation += count_reconnects(r) << 20;
 	return answer_or(r, ret, -ENOLINK);
 }
