@@ -83,7 +83,7 @@ static inline int submit(struct dmring *r)
 }
 
 /* A member has accepted a request or a reply. With DMRING_BATCH, the program submits. */
-static inline int submit_unless_batching(struct dmring *r)
+static inline int submit_for_member(struct dmring *r)
 {
 	return r->flags & DMRING_BATCH ? 0 : after_doorbell(r->ops->submit(r));
 }

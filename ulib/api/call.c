@@ -32,7 +32,7 @@ static int put_request(struct dmring *r, const struct dmring_in_request *q, cons
 int dmring_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		   size_t len)
 {
-	return put_request(r, q, data, len) ?: submit_unless_batching(r);
+	return put_request(r, q, data, len) ?: submit_for_member(r);
 }
 
 static inline __attribute((always_inline)) int

@@ -59,7 +59,7 @@ static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const
 
 	ret = r->ops->reply(r, &p, data, len);
 	end_send(r);
-	return ret ?: submit_unless_batching(r);
+	return ret ?: submit_for_member(r);
 }
 
 int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len)

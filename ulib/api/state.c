@@ -59,7 +59,7 @@ uint32_t dmring_max_payload(struct dmring *r, size_t topic_len)
 {
 	size_t head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0, max = dmring_max_msg(r);
 
-	if (max == DMRING_MSG_MAX && head <= DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX))
+	if (head <= DMRING_TOPIC_ROOM(max))
 		return max;
 	return max > head ? max - head : 0;
 }

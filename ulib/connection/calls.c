@@ -12,8 +12,8 @@
 #include "entry.h"
 #include "inbox.h"
 #include "loopback.h"
-#include "ops.h"
 #include "results.h"
+#include "send.h"
 #include "state.h"
 #include "wait.h"
 

@@ -13,7 +13,7 @@
 #include "entry.h"
 #include "fork.h"
 #include "inbox.h"
-#include "ops.h"
+#include "send.h"
 #include "settings.h"
 #include "state.h"
 #include "wait.h"
@@ -228,7 +228,7 @@ int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts
 		return dmring_fail(-ERANGE, "opts.max_requests is too large (at most %d)",
 				   DMRING_CALLS_MAX);
 	if (o.timeout_ms)
-		return dmring_fail(-EINVAL, "opts.timeout_ms needs dmring_attach()");
+		return dmring_fail(-E2BIG, "opts.timeout_ms needs dmring_attach()");
 
 	c = aligned_alloc(__alignof__(*c), sizeof(*c));
 	if (!c)

@@ -9,7 +9,7 @@
 #include "descriptor.h"
 #include "entry.h"
 #include "loopback.h"
-#include "ops.h"
+#include "send.h"
 #include "serving.h"
 #include "state.h"
 #include "wait.h"

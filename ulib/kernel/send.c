@@ -229,8 +229,7 @@ static int message_by_ioctl(struct dmring_member *k, const void *topic, size_t t
 	__u32 max = load_relaxed(&k->s.kernel->max_msg);
 	struct dmring_ioc_publish publish;
 
-	/* A ring that allows the largest payload has further room for the topic. */
-	if (max < DMRING_MSG_MAX && topic_head(topic_len) + len > max)
+	if (topic_head(topic_len) + len > max + DMRING_TOPIC_ROOM(max))
 		return -EMSGSIZE;
 	if (!topic_len)
 		return send_by_ioctl(k, DMRING_REC_DATA, DMRING_IOC_SEND, &send) ?: 1;

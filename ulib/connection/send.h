@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: what send.c, receive.c and calls.c share */
-#ifndef DMRING_CONNECTION_OPS_H
-#define DMRING_CONNECTION_OPS_H
+/* libdmring: what messages, requests and waits for space share on a connection */
+#ifndef DMRING_CONNECTION_SEND_H
+#define DMRING_CONNECTION_SEND_H
 
 #include "connection.h"
 
@@ -18,4 +18,4 @@ int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p);
 /* The calling thread is about to send a one-way request. Returns 0 or -ENOMEM. */
 int dmring_conn_expect_losses(struct connection *c);
 
-#endif /* DMRING_CONNECTION_OPS_H */
+#endif /* DMRING_CONNECTION_SEND_H */
