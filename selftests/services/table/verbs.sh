@@ -80,7 +80,7 @@ t_backup() {
 
 about[unheld]='a write without a keeper or another replica fails, and leaves no table and no process'
 t_unheld() {
-	local hint='nobody holds a replica; start a keeper with "ringctl table keep v FILE"'
+	local hint='nobody holds a replica; start a keeper with "ringctl table keep v FILE" on each host, or .* "ringctl table hold v"'
 	new_ring
 	keeper "$tmp/db" 'kept in'
 	succeeds table backup "$tmp/backup"

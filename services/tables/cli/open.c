@@ -85,8 +85,8 @@ int table_failed(const struct table_cmd *c, int ret)
 		log_err("table %s is configured in %s, but no keeper is running; run \"%s\"",
 			c->name, CONF_DEFAULT, "systemctl restart dmring-tables");
 	else
-		log_err("%s; start a keeper with \"ringctl table keep %s FILE\"", dmring_why(),
-			c->name);
+		log_err("%s; start a keeper with \"ringctl table keep %s FILE\" on each host, or hold a table in memory with \"ringctl table hold %s\"",
+			dmring_why(), c->name, c->name);
 	return status_of(c, ret);
 }
 
