@@ -161,7 +161,7 @@ static void add_lagging(struct json_object *host, struct json_object *snapshot,
 	json_object_object_add(host, "lagging", list);
 }
 
-bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list)
+bool host_lists_names(struct json_object *host, const char *set, enum survey_list list)
 {
 	struct json_object *name;
 

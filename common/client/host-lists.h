@@ -49,7 +49,7 @@ void host_lists_filter(struct json_object *host, struct json_object *snapshot, u
 void host_lists_sort_services(struct json_object *services);
 
 /* Is @list in the @set "cut" or "hidden" of @host? */
-bool host_lists_marks(struct json_object *host, const char *set, enum survey_list list);
+bool host_lists_names(struct json_object *host, const char *set, enum survey_list list);
 
 /* Marks @host as one that has not answered. */
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error);

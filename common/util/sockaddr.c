@@ -14,10 +14,10 @@ void addr_set_v4(struct addr *to, struct in_addr v4)
 			     .len = sizeof(to->v4) };
 }
 
-void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope)
+void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope_id)
 {
 	*to = (struct addr){ .v6 = { .sin6_family = AF_INET6, .sin6_addr = v6,
-				     .sin6_scope_id = scope }, .len = sizeof(to->v6) };
+				     .sin6_scope_id = scope_id }, .len = sizeof(to->v6) };
 }
 
 bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from)

@@ -26,7 +26,7 @@ struct addr_list {
 
 /* These set the port to 0. */
 void addr_set_v4(struct addr *to, struct in_addr v4);
-void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope);
+void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope_id);
 
 /* The same from a struct sockaddr. Returns false for other address families. */
 bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from);

@@ -90,11 +90,11 @@ static int report_host(struct json_object *host, enum survey_list list)
 
 	if (!field_flag(host, "answered"))
 		return log_err("cannot show host %llu: %s", node, field_text(host, "error"));
-	if (host_lists_marks(host, "hidden", list))
+	if (host_lists_names(host, "hidden", list))
 		return log_err("cannot show the %s of host %llu: this needs the ring's owner",
 			       name, node);
 
-	if (host_lists_marks(host, "cut", list))
+	if (host_lists_names(host, "cut", list))
 		log_info("the list of host %llu is cut: %zu of %llu %s; run the command there for all",
 			 node, json_object_array_length(field(host, name, json_type_array)),
 			 field_number(field(host, "totals", json_type_object), name), name);

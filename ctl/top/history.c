@@ -100,9 +100,9 @@ static void add_entry(const char *key, struct json_object *host, struct json_obj
 					       json_object_get(service));
 
 	field_set_number(entry, "time_ms", field_number(host, "time_ms"));
-	field_set_flag(entry, "is_cut", host_lists_marks(host, "cut", SURVEY_SERVICES));
+	field_set_flag(entry, "is_cut", host_lists_names(host, "cut", SURVEY_SERVICES));
 	json_object_object_add(entry, "services", by_name);
-	if (!host_lists_marks(host, "cut", SURVEY_MEMBERS))
+	if (!host_lists_names(host, "cut", SURVEY_MEMBERS))
 		json_object_object_add(entry, "sent", sent_of(host));
 	json_object_object_add(to, key, entry);
 }
@@ -159,7 +159,7 @@ double history_send_rate(const struct history *h, struct json_object *host)
 
 	before = field(history_find(h, host_key(key, host), host, &seconds), "sent",
 		       json_type_object);
-	if (!before || host_lists_marks(host, "cut", SURVEY_MEMBERS))
+	if (!before || host_lists_names(host, "cut", SURVEY_MEMBERS))
 		return -1;
 
 	for (size_t i = 0; (member = field_item(host, "members", i)); i++) {

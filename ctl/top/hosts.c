@@ -74,7 +74,7 @@ static void note_cut(struct json_object *notes, struct json_object *survey, enum
 	unsigned int count = 0;
 
 	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
-		count += host_lists_marks(host, "cut", list);
+		count += host_lists_names(host, "cut", list);
 
 	if (count)
 		add_note(notes, "The list of %s is cut on %u host%s; the worst ones are kept.",

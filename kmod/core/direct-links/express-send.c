@@ -282,7 +282,7 @@ static void poll_links(struct dmring_mesh *m, u64 now)
 		/* A host that defers its output must learn at once that the cover has ended. */
 		peer->express.is_due |= is_sequencer && uncovered && peer->express.is_covered;
 		if (peer->express.is_due)
-			dmring_mesh_mark(m, &m->output, peer);
+			dmring_mesh_note(m, &m->output, peer);
 	}
 }
 
@@ -347,7 +347,7 @@ static void poll_one_hop(struct dmring_mesh *m, u64 now)
 
 		x->is_due |= x->is_covered && !e->covers;
 		if (x->is_due)
-			dmring_mesh_mark(m, &m->output, peer);
+			dmring_mesh_note(m, &m->output, peer);
 	}
 }
 

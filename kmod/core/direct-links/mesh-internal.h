@@ -5,7 +5,7 @@
 
 #include "mesh.h"
 
-static inline void dmring_mesh_mark(const struct dmring_mesh *m, struct dmring_peer_set *set,
+static inline void dmring_mesh_note(const struct dmring_mesh *m, struct dmring_peer_set *set,
 				    const struct dmring_mesh_peer *peer)
 {
 	u32 i = peer - m->peer;

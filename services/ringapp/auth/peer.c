@@ -64,8 +64,8 @@ static void look_up_groups(struct peer_user *user)
 static int find_socket(const struct addr *local, const struct addr *remote,
 		       struct inet_diag_msg *found)
 {
-	__u32 scope = remote->any.sa_family == AF_INET6 ? remote->v6.sin6_scope_id : 0;
-	int err = sock_diag_find(remote, local, scope ?: LOOPBACK_IFINDEX, found);
+	__u32 scope_id = remote->any.sa_family == AF_INET6 ? remote->v6.sin6_scope_id : 0;
+	int err = sock_diag_find(remote, local, scope_id ?: LOOPBACK_IFINDEX, found);
 
 	/* If there is no such connection, the kernel reports a listener on that port instead. */
 	if (err == -ENOENT || (!err && found->id.idiag_dport != addr_port(local)))

@@ -70,7 +70,7 @@ static struct sample take_sample(struct json_object *host)
 	struct sample s = {
 		.services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free),
 		.time_ms = field_number(host, "time_ms"),
-		.is_cut = host_lists_marks(host, "cut", SURVEY_SERVICES),
+		.is_cut = host_lists_names(host, "cut", SURVEY_SERVICES),
 	};
 	struct service_stats stats;
 	struct json_object *o;

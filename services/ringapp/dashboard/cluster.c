@@ -201,7 +201,7 @@ static void copy_list(struct json_object *to, struct json_object *host, const ch
  */
 static bool is_owner_of(struct json_object *host, unsigned int hidden)
 {
-	if (hidden & OUT_OWNER || host_lists_marks(host, "hidden", SURVEY_SUBSCRIPTIONS))
+	if (hidden & OUT_OWNER || host_lists_names(host, "hidden", SURVEY_SUBSCRIPTIONS))
 		return false;
 
 	return !(hidden & OUT_ADMIN) || strcmp(field_text(last.survey, "role"), "admin") ||
