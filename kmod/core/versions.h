@@ -10,7 +10,8 @@
  *
  * For its hosts
  *   core/core.h: dmring_core_wire_reason(), because they reject DMRING_REASON_RESERVED
- *   DMRING_WIRE_HELLO_VERSION, below
+ *   DMRING_WIRE_HELLO_VERSION, below, and core/wire.c: NEWEST_SHIFT, the place of the real version
+ *   core/core-receive.c: version_ok() accepts a BEAT without a version during a fill
  *
  * For its libraries
  *   linux/dmring.h: the marks from DMRING_MARK_CONFIRMS on, without which they omit features
@@ -23,7 +24,8 @@
  * For its ringd
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
  *       the meter's messages. Without them, it ignores a host or does not move the sequencer
- *   ringd/net/transport.c: FLAG_SHARES, without which it sends a host no messages of followers
+ *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
+ *       of followers and no surveys
  *   ringd/ring/bootstrap.c: follower_may_run() names the same founders of a control ring as it does
  *   ringd/provision.c, ringd/net/secure.c, conf_ring.like_dev and DMRING_A_RING_LIKE_DEV: a control
  *       ring that it has created keeps its own listener and tunnel until the module is reloaded

@@ -27,7 +27,7 @@ struct dmring_extack_buf {
 /* Set the message of @extack, which is NULL or in a struct dmring_extack_buf. Process context. */
 __printf(2, 3) void dmring_extack(struct netlink_ext_ack *extack, const char *fmt, ...);
 
-/* The message for an unknown ring name. Released versions of ringctl match its beginning. */
+/* The message for an unknown ring name. common/netlink/genl.c matches its beginning. */
 #define DMRING_NO_RING_FMT	"there is no ring \"%s\" here"
 
 /* Netlink policy of an attribute that only replies carry */
@@ -59,10 +59,7 @@ struct dmring_ntf_info {
 	const char *why;
 };
 
-/*
- * The family's multicast groups. The public one must stay last, because released clients may
- * subscribe to whichever group is last.
- */
+/* The family's multicast groups */
 enum dmring_event_group {
 	DMRING_GROUP_ADMIN,
 	DMRING_GROUP_PUBLIC,

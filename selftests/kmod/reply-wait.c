@@ -78,7 +78,7 @@ TEST_F(reply_wait, lasts_only_while_the_queue_of_replies_is_full)
 	EXPECT_EQ(-ETIMEDOUT, await_room(s, 0, 0));
 }
 
-/* Released programs may pass the same value to wait for one byte. */
+/* Programs may pass the same value to wait for one byte. */
 TEST_F(reply_wait, is_a_wait_for_input_space_without_reassembles)
 {
 	EXPECT_EQ(0, await_room(self->server, DMRING_ROOM_REPLY, 0));

@@ -214,7 +214,7 @@ static int by_poll(void *fd, unsigned int *n)
 	return poll(&(struct pollfd){ *(int *)fd, POLLIN, 0 }, 1, 0) ? by_read(fd, n) : -EAGAIN;
 }
 
-/* Released programs read without waiting what they have just sent. */
+/* Programs may read without waiting what they have just sent. */
 TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
 {
 	struct dmring *r = join(self->name);

@@ -57,7 +57,7 @@ TEST_F(topics, position_counts_up_to_the_first_subscription)
 	EXPECT_EQ(0, p.topics);
 }
 
-/* The raw interface of released programs: neither the index nor the descriptor shows anything. */
+/* A member without a subscription: neither the index nor the descriptor shows anything. */
 TEST_F(topics, other_members_see_no_change)
 {
 	struct rig_member old = {};

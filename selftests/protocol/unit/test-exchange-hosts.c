@@ -201,7 +201,7 @@ TEST_F(exchange_hosts, consumed_parts_return_credit)
 
 	c = remote_call(0, 0);
 	no = c->no;
-	/* An older host expects no credit. */
+	/* A part without the server's call number earns no credit. */
 	part(no, 0);
 	CHECK(!next_credit());
 	part(no, FAR_NO);

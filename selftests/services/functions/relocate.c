@@ -145,7 +145,7 @@ TEST(rebalance_tries_again_once)
 	assert_contains(mock_alert("a"), "on host 1: bad" MOVED);
 }
 
-/* An agent of 488c9bd reads "node" and "revision", and ignores other fields. */
+/* An agent reads "node" and "revision", which a move must leave as they are. */
 TEST(only_adds_fields)
 {
 	g_autofree char *expected = NULL;

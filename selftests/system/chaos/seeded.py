@@ -74,7 +74,7 @@ def replace_seed(random):
     time.sleep(lag)
     network.publish(seed)
 
-    # Without a table, "put" would create one in memory.
+    # "put" fails until the table exists.
     fleet.until(lambda: any(file.stat().st_size for file in seed.disk.glob("seeded.db.floor")),
                 "a table on the new seed", pause=0.05)
     fleet.until(lambda: not seed.ctl(f"table put seeded {key} 1").returncode, "the seed's commit")

@@ -2,7 +2,7 @@
 /* Moving instances away from hosts on which they keep failing */
 #include "scheduler.h"
 
-/* About 13 s. The limit also covers a supervisor of 488c9bd, which never moves the instance. */
+/* About 13 s */
 #define IMMINENT_FAILURES	8
 
 /* Marks the hosts on which an instance of @f is failing and none is steady. */
