@@ -174,6 +174,14 @@ restart_ringd_on() {	# HOST
 	check_cluster is_only_outdated $old_protocol "the current ringd of host $1 takes over the running rings"
 }
 
+# The package restarts ringd.
+install_released_on() {	# HOST
+	succeeds at "$1" ringctl host drain fleet timeout 120
+	succeeds at "$1" "$services" stop functions
+	install_release "$1" released
+	succeeds at "$1" "$services" restart ringd
+}
+
 reload_on() {	# HOST RELEASE PROTOCOL
 	reload_host "$1" "$2"
 	expect_control_port "$1" "$2"
@@ -252,7 +260,7 @@ install_on 3
 restart_ringd_on 3
 reload_on 3 current $new_protocol
 
-install_release 1 released
+install_released_on 1
 reload_on 1 released $old_protocol
 
 check_load

@@ -40,7 +40,11 @@ start() {
 	[ "$1" != ringd ] || await 'the start of ringd' ringctl host show config
 }
 
-stop() { send TERM "$1" && await "the end of $1" is_gone "$(pid_of "$1")"; }
+stop() {
+	is_gone "$(pid_of "$1")" || send TERM "$1" || return
+	await "the end of $1" is_gone "$(pid_of "$1")"
+}
+
 restart() { stop "$1" && start "$1"; }
 reload() { send HUP "$1"; }
 send() { kill "-$1" "$(pid_of "$2")"; }	# SIGNAL NAME
