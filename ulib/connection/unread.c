@@ -63,3 +63,9 @@ bool dmring_connection_has_request(struct dmring *r, __u32 number)
 	return unlock_with(c, is_copied(c, number) || is_called(c, number) ||
 			      is_in_member(c, number));
 }
+
+int dmring_has_request(struct dmring *r, __u32 number)
+{
+	return !dmring_check_handle(r) && is_connection(r) &&
+	       dmring_connection_has_request(r, number);
+}

@@ -4,10 +4,12 @@ package dmring_test
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"testing"
 
 	"dmring.invalid/dmring"
+	"dmring.invalid/dmring/dmringtest"
 )
 
 func liveBytes() int {
@@ -79,4 +81,90 @@ func TestARequestDoesNotHoldItsNeighbours(t *testing.T) {
 		}
 		return small
 	})
+}
+
+// serveBriefly serves and withdraws a service whose handler holds 100 KB.
+func serveBriefly(t *testing.T, c *dmring.Conn, name string) {
+	data := make([]byte, 100_000)
+	must(t, c.Serve(background, name, func(context.Context, *dmring.Request) ([]byte, error) {
+		return data, nil
+	}))
+	must(t, c.Withdraw(background, name))
+}
+
+func TestAWithdrawnServiceFreesItsHandler(t *testing.T) {
+	server, _ := pair(t)
+	count := 0
+
+	expectSmall(t, func() []byte {
+		count++
+		serveBriefly(t, server, fmt.Sprint("s", count))
+		return nil
+	})
+	runtime.KeepAlive(server)
+}
+
+func TestAnEndedSubscriptionFreesItsHandler(t *testing.T) {
+	conn, _ := pair(t)
+	count := 0
+
+	expectSmall(t, func() []byte {
+		count++
+		data := make([]byte, 100_000)
+		sub, err := conn.Subscribe(background, fmt.Sprint("t", count),
+			func(_ context.Context, m *dmring.Message) error {
+				copy(data, m.Data)
+				return nil
+			})
+		must(t, err)
+		sub.Unsubscribe()
+		return nil
+	})
+	runtime.KeepAlive(conn)
+}
+
+// A jobServer runs one job at a time. Its handler reports each, and then waits for release.
+type jobServer struct {
+	*dmring.Conn
+	jobs    chan string
+	release chan struct{}
+}
+
+func (s *jobServer) handle(_ context.Context, r *dmring.Request) ([]byte, error) {
+	s.jobs <- r.Service + " " + string(r.Data)
+	<-s.release
+	return nil, nil
+}
+
+func (s *jobServer) expect(t *testing.T, wanted string) {
+	t.Helper()
+	if job := receive(t, s.jobs); job != wanted {
+		t.Fatalf("the job is %q, not %q", job, wanted)
+	}
+}
+
+func sendJob(t *testing.T, c *dmring.Conn, data string) {
+	_, err := c.Call(background, "s", []byte(data), dmring.OneWay())
+	must(t, err)
+}
+
+// serverWithUnreadJob offers "s", and has not read the job "unread".
+func serverWithUnreadJob(t *testing.T, ring *dmringtest.Ring) *jobServer {
+	s := &jobServer{ring.Connect(dmring.MaxRequests(1)), make(chan string, 3), make(chan struct{})}
+	client := ring.Connect()
+	must(t, s.Serve(background, "s", s.handle))
+
+	sendJob(t, client, "running")
+	s.expect(t, "s running")
+	sendJob(t, client, "unread")
+	return s
+}
+
+func TestAnUnreadRequestKeepsItsHandler(t *testing.T) {
+	s := serverWithUnreadJob(t, dmringtest.NewRing(t))
+	must(t, s.Withdraw(background, "s"))
+	serveBriefly(t, s.Conn, "other")
+
+	close(s.release)
+	s.expect(t, "s unread")
 }

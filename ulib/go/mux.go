@@ -222,6 +222,11 @@ func (m *mux) setOffer(service string, isOffered bool) *Error {
 	return errorWithWhy(C.mux_set_offer(m.c, chars(name), C._Bool(isOffered), &why), &why)
 }
 
+// hasService also needs Conn.offering, so that it does not block.
+func (m *mux) hasService(service string) bool {
+	return C.dmring_mux_has_service(m.c, chars(append([]byte(service), 0))) != 0
+}
+
 func (m *mux) fd() int {
 	return int(C.dmring_mux_fd(m.c))
 }

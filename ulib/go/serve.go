@@ -33,7 +33,7 @@ type Request struct {
 // call, an errno that could mislead the caller is replaced.
 type Handler func(ctx context.Context, request *Request) (reply []byte, err error)
 
-// A service stays in Conn.services after Withdraw, because its requests can still arrive.
+// A service stays in Conn.services after Withdraw while its requests can still arrive.
 type service struct {
 	name      string
 	handler   Handler
@@ -97,7 +97,20 @@ func (c *Conn) withdraw(name string) *Error {
 	}
 
 	c.setService(name, service{name: name, handler: c.services[name].handler})
+	c.forgetWithdrawn()
 	return nil
+}
+
+// forgetWithdrawn needs c.offering. Under c.mu, each request that was read has its handler already.
+func (c *Conn) forgetWithdrawn() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for name, s := range c.services {
+		if !s.isOffered && !c.mux.hasService(name) {
+			delete(c.services, name)
+		}
+	}
 }
 
 func (c *Conn) setOffer(name string, isOffered bool) (err *Error) {

@@ -191,6 +191,12 @@ void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
 int dmring_mux_offer(struct dmring_mux *mux, const char *service) DMRING_MUST_CHECK;
 int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
 
+/* Return 1 if @service is offered, or had unread requests at the last withdrawal of any service.
+ * After 0, no later dmring_mux_read() has a request for it, so the binding can free its handler.
+ * [blocks] only while one of the two functions above runs. Any thread may call it.
+ */
+int dmring_mux_has_service(struct dmring_mux *mux, const char *service);
+
 /* Answer the request @cap. The answer waits here for space if necessary. After an error such as
  * -EMSGSIZE, the request is still unanswered, so pass that error to dmring_mux_refuse().
  */

@@ -39,6 +39,11 @@ int dmring_buffered_set(struct dmring *r, uint32_t count, uint64_t age_ms);
  */
 uint64_t dmring_one_way_losses(struct dmring *r);
 
+/* [any] Return 1 if the program holds a request to the withdrawn service that had @number, or can
+ * still read one; else 0. Returns 0 for a handle of dmring_attach().
+ */
+int dmring_has_request(struct dmring *r, __u32 number);
+
 /* [any] For libraries on top of libdmring: set or clear this thread's error message. dmring_fail()
  * returns @err, and truncates the message to 255 bytes. No argument may point into dmring_why().
  */

@@ -124,6 +124,28 @@ int dmring_mux_withdraw(struct dmring_mux *mux, const char *service)
 	return ret;
 }
 
+static bool has_name(struct cds_list_head *names, const char *service)
+{
+	struct name *name;
+
+	cds_list_for_each_entry(name, names, node) {
+		if (!strcmp(name->text, service))
+			return true;
+	}
+	return false;
+}
+
+int dmring_mux_has_service(struct dmring_mux *mux, const char *service)
+{
+	struct names *all = &mux->names;
+	bool is_known;
+
+	pthread_mutex_lock(&all->change_lock);
+	is_known = has_name(&all->withdrawn, service) || has_name(&all->offered, service);
+	pthread_mutex_unlock(&all->change_lock);
+	return is_known;
+}
+
 /* A request can arrive before dmring_offer() has returned its number. */
 void dmring_mux_copy_name(struct names *all, __u32 number, char *to)
 {

@@ -84,6 +84,7 @@ int dmring_host_stopped(const char *host);
 const char *dmring_why(void);
 const char *dmring_event_str(int what);
 uint64_t dmring_one_way_losses(struct dmring *r);
+int dmring_has_request(struct dmring *r, uint32_t number);
 uint64_t dmring_accepted(struct dmring *r);
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
 int dmring_flush(struct dmring *r, int timeout_ms);

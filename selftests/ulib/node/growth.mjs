@@ -32,6 +32,21 @@ const WORKLOADS = {
 		}));
 	},
 
+	async names() {
+		const ring = await connect('news');
+		let count = 0;
+
+		return async () => {
+			for (let i = 0; i < 500; i++) {
+				const name = `name-${count++}`;
+
+				await (await ring.serve(name, () => name)).withdraw();
+				await assert.rejects(ring.serve(name.padEnd(40, '-'), () => name));
+				(await ring.subscribe(name, () => name)).unsubscribe();
+			}
+		};
+	},
+
 	connects: () => () => Promise.all(Array.from({ length: 4 }, async () => {
 		for (let i = 0; i < 250; i++)
 			await session();

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { TOP, test, until } from './rig.mjs';
+import { TOP, gate, test, until } from './rig.mjs';
 
 const counts = () => ['task', 'fd'].map((kind) => readdirSync(`/proc/self/${kind}`).length);
 
@@ -26,6 +26,29 @@ test('10,000 concurrent calls leave nothing behind',
 
 test('1,000 connects and closes leave nothing behind',
 	(rig, context) => expectNoLeak(context, 'connects', 1000 * 24));
+
+test('500 services, failed offers and subscriptions leave nothing behind',
+	(rig, context) => expectNoLeak(context, 'names', 500 * 16));
+
+test('a withdrawn service keeps its handler for an unread request', async (rig) => {
+	const server = await rig.connect({ private: true, maxRequests: 1 });
+	const client = await rig.connect({ private: true });
+	const [jobs, release] = [[], gate()];
+	const service = await server.serve('s', (request) => {
+		jobs.push(request.string());
+		return release;
+	});
+
+	await client.call('s', 'running', { oneWay: true });
+	await until(() => jobs.length > 0);
+	await client.call('s', 'unread', { oneWay: true });
+	await service.withdraw();
+	await (await server.serve('other', () => {})).withdraw();
+
+	release.open();
+	await until(() => jobs.length + rig.log.length > 1);
+	assert.deepEqual([jobs, rig.log], [['running', 'unread'], []]);
+});
 
 // This is how a worker ends, and how close() gives up on a stopped daemon.
 test('an abandoned job closes its connection', async () => {

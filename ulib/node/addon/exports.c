@@ -81,6 +81,18 @@ static napi_value js_set_service(napi_env env, napi_callback_info info)
 	return end(&args, c, 0);
 }
 
+static napi_value js_has_service(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	const char *service = dmring_arg_string(&args, "the name of the service");
+	int ret = 0;
+
+	if (!args.error)
+		ret = dmring_mux_has_service(c->mux, service);
+	return end(&args, c, ret);
+}
+
 static napi_value js_has_quorum(napi_env env, napi_callback_info info)
 {
 	struct args args;
@@ -270,6 +282,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "close", .method = js_close },
 	{ .utf8name = "abandon", .method = js_abandon },
 	{ .utf8name = "setService", .method = js_set_service },
+	{ .utf8name = "hasService", .method = js_has_service },
 	{ .utf8name = "hasQuorum", .method = js_has_quorum },
 	{ .utf8name = "addHeader", .method = js_add_header },
 	{ .utf8name = "subscribe", .method = js_subscribe },

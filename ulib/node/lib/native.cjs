@@ -15,6 +15,7 @@
  * @property {(h: Handle) => void} close
  * @property {(h: Handle) => void} abandon closes in the background; no callback follows
  * @property {(h: Handle, service: string, isOffered: number) => Result} setService
+ * @property {(h: Handle, service: string) => Result} hasService blocks during setService()
  * @property {(h: Handle) => Result} hasQuorum
  * @property {(headers: string, name: string, value: string) => string | Failure} addHeader
  * @property {(h: Handle, id: number, topic: Topic, flags: number) => Result} subscribe

@@ -153,7 +153,7 @@ class Services {
 	 */
 	abortable = new Set();
 	/**
-	 * A withdrawn service stays, because its requests can still arrive.
+	 * A withdrawn service stays while its requests can still arrive.
 	 * @type {Map<string, { handler: api.RequestHandler, isOffered: boolean }>}
 	 */
 	#byName = new Map();
@@ -195,12 +195,19 @@ class Services {
 	/** @type {(name: string, handler: api.RequestHandler) => Promise<void>} */
 	async #offer(name, handler) {
 		// Requests can arrive before the result. The library rejects a second offer.
-		const entry = { handler, isOffered: false };
-		if (!this.#byName.get(name)?.isOffered)
-			this.#byName.set(name, entry);
+		const previous = this.#byName.get(name);
+		if (!previous?.isOffered)
+			this.#byName.set(name, { handler, isOffered: true });
 
-		await this.connection.setService(name, true);
-		entry.isOffered = true;
+		try {
+			await this.connection.setService(name, true);
+		} catch (error) {
+			if (previous)
+				this.#byName.set(name, previous);
+			else
+				this.#byName.delete(name);
+			throw error;
+		}
 	}
 
 	/** @type {(name: string, offered: Promise<void>) => Promise<void>} */
@@ -216,6 +223,15 @@ class Services {
 			if (error.code !== 'ENOENT')
 				throw error;
 		});
+		this.#forgetWithdrawn();
+	}
+
+	/** A batch is dispatched at once, so each request that was read has its handler already. */
+	#forgetWithdrawn() {
+		for (const [name, { isOffered }] of this.#byName) {
+			if (!isOffered && native.hasService(this.connection.handle, name) === 0)
+				this.#byName.delete(name);
+		}
 	}
 
 	/** @param {Records} record */

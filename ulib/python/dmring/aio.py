@@ -428,13 +428,13 @@ class Ring(Member):
             return True
         if readers.drainers:
             return readers.has_any(self._inbox)
-        if self._handled:
+        if self._handled.has_served:
             return self._has_iterated and (bool(readers.listener) or readers.has_any(self._inbox))
         return self._has_iterated or bool(self._router.plain)
 
     def _on_reader_done(self, task: Any) -> None:
         """Nobody may await the task, and the services and subscriptions go on without it."""
-        if self._connection.closed or not (self._handled or self._router.has_fed):
+        if self._connection.closed or not (self._handled.has_served or self._router.has_fed):
             return
 
         self._connection.pause(self._paused_requests())
@@ -443,7 +443,7 @@ class Ring(Member):
                       exc_info=task.exception())
 
     def _paused_by_inbox(self) -> int:
-        return self._router.paused_kinds(self._has_offered, bool(self._handled),
+        return self._router.paused_kinds(self._has_offered, self._handled.has_served,
                                          self._expects_reader)
 
     def _paused_requests(self) -> int:
@@ -502,7 +502,8 @@ class Ring(Member):
         if result == -errno.EOVERFLOW:
             self._router.put_gap(self._connection.failure(result))
         elif result not in PENDING and not self._connection.closed:
-            is_last = self._connection.end or not self._handled or result not in DRAIN_RESULTS
+            is_last = (self._connection.end or not self._handled.has_served
+                       or result not in DRAIN_RESULTS)
             self._connection.note_end(self._connection.failure(result))
             self._router.wake_all()
             if is_last:     # otherwise the last handlers may still call each other

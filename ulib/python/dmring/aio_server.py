@@ -17,7 +17,7 @@ from dmring.call_errors import refusal_for
 from dmring.connection import REQUESTS, TURN_SECONDS, Connection
 from dmring.places import Places
 from dmring.request import SERVING, RequestBase
-from dmring.server import ServerBase, Service
+from dmring.server import ServerBase, Service, Services
 
 QUICK_BATCH = 16
 TASKS_MAX = 2 * lib.DMRING_CALLS_MAX    # running handlers; the ring does not count all of them
@@ -51,7 +51,7 @@ RequestHandler = Callable[[Request], Awaitable[Optional[Data]]]
 class Server(ServerBase):
     """Runs a task for each request, and answers with its outcome"""
 
-    def __init__(self, connection: Connection, services: dict[int, Service],
+    def __init__(self, connection: Connection, services: Services,
                  writer: Writer) -> None:
         super().__init__(connection, services)
         self.tasks: set[Any] = set()

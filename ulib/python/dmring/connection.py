@@ -324,6 +324,10 @@ class Connection(Resource):
         """A reader then gets the end of a drain twice, and own calls in between."""
         self.check(lib.dmring_serve_self(self.pointer or NULL))
 
+    def has_request(self, number: int) -> bool:
+        """Does a request need the withdrawn service? That of take() counts until the next one."""
+        return bool(lib.dmring_has_request(self.pointer or NULL, number))
+
     def begin_drain(self, timeout: Optional[float]) -> float:
         """Return the deadline, which is that of the first call"""
         if self.drain_by is None:

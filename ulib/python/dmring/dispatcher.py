@@ -27,7 +27,7 @@ from dmring.connection import (DATA, LOOK_SECONDS, PENDING, POLL_SECONDS, REPLY,
 from dmring.inbox import Feed, Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
 from dmring.router import Router
-from dmring.server import Service
+from dmring.server import Services
 from dmring.thread_server import Server
 from dmring.threads import start_plain_thread
 from dmring.workers import Workers
@@ -38,7 +38,7 @@ FEED_THREADS = 256      # so many handlers of subscriptions can be stuck before 
 class Dispatcher:
     """Takes what the thread reads, and passes it on. It belongs to the process pid."""
 
-    def __init__(self, connection: Connection, router: Router, services: dict[int, Service],
+    def __init__(self, connection: Connection, router: Router, services: Services,
                  write: Callable[..., Any], has_offered: Callable[[], bool]) -> None:
         self.pid = os.getpid()
         self._connection, self._router, self._has_offered = connection, router, has_offered
@@ -138,7 +138,7 @@ class Dispatcher:
             read(POLL_SECONDS if connection.paused else LOOK_SECONDS)
 
     def _update_pause(self) -> None:
-        kinds = self._router.paused_kinds(self._has_offered(), bool(self._server.services),
+        kinds = self._router.paused_kinds(self._has_offered(), self._server.services.has_served,
                                           self._expects_reader)
         self._connection.pause(kinds | (REQUESTS if self._server.is_full() else 0))
 

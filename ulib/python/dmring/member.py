@@ -11,7 +11,7 @@ from dmring.base import Topic, encode_name
 from dmring.connection import Connection
 from dmring.resource import Closing
 from dmring.router import Router
-from dmring.server import Service
+from dmring.server import Service, Services
 from dmring.subscription import key_of
 
 
@@ -57,7 +57,7 @@ class Member(Closing):
         self._connection = Connection(name, flags, process, max_requests or 0, backlog or 0)
         self._router = Router(self._connection)
         self._services: dict[str, bool] = {}        # whether each has a handler
-        self._handled: dict[int, Service] = {}      # by number, also after withdraw()
+        self._handled = Services()
 
         try:
             for service in [services] if isinstance(services, str) else services:
@@ -94,7 +94,9 @@ class Member(Closing):
         """Stop serving the service, or raise FileNotFoundError.
 
         Requests that have arrived are still delivered, and need a reply."""
-        self._connection.check(lib.dmring_withdraw(self._r, encode_name(service)))
+        with self._connection.changing:
+            self._connection.check(lib.dmring_withdraw(self._r, encode_name(service)))
+            self._handled.withdraw(service, self._connection.has_request)
         self._services.pop(service, None)
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
@@ -123,10 +125,7 @@ class Member(Closing):
         number = ffi.new("uint32_t *")
         with self._connection.changing:     # the first request must find its handler
             self._connection.check(lib.dmring_offer(self._r, encode_name(service), number))
-            if handled:
-                self._handled[number[0]] = handled
-            else:
-                self._handled.pop(number[0], None)      # of a withdrawn service
+            self._handled.assign(number[0], handled)
 
         self._services[service] = handled is not None
         return int(number[0])

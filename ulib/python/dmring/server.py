@@ -7,7 +7,8 @@ import os
 import time
 import weakref
 from functools import partial
-from typing import Any, Callable, NamedTuple
+from itertools import filterfalse
+from typing import Any, Callable, NamedTuple, Optional
 
 from dmring.base import LOG
 from dmring.connection import PENDING, POLL_SECONDS, Connection
@@ -25,10 +26,37 @@ class Service(NamedTuple):
     wants_request: bool
 
 
+class Services(dict[int, Service]):
+    """The services that have a handler, by number. A withdrawn one stays for its unread requests.
+
+    has_served: there is or was one"""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.has_served = False
+        self._withdrawn: set[int] = set()
+
+    def assign(self, number: int, service: Optional[Service]) -> None:
+        """Note an offer, which may have the number of a withdrawn service"""
+        self._withdrawn.discard(number)
+        if service:
+            self[number] = service
+            self.has_served = True
+        else:
+            self.pop(number, None)
+
+    def withdraw(self, name: str, has_request: Callable[[int], bool]) -> None:
+        """Note a withdrawal, and forget the withdrawn services that no request needs"""
+        self._withdrawn.update(number for number, service in self.items() if service.name == name)
+        for number in list(filterfalse(has_request, self._withdrawn)):
+            self._withdrawn.remove(number)
+            del self[number]
+
+
 class ServerBase:
     """The handlers of a ring, and the requests that they have left for a later answer"""
 
-    def __init__(self, connection: Connection, services: dict[int, Service]) -> None:
+    def __init__(self, connection: Connection, services: Services) -> None:
         self.services = services
         self._connection = connection
         self._one_way = 0   # one-way requests that are taken and not finished

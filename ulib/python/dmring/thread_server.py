@@ -12,7 +12,7 @@ from dmring.call_errors import refusal_for
 from dmring.connection import Connection
 from dmring.places import Places
 from dmring.request import SERVING, Request
-from dmring.server import ServerBase, Service
+from dmring.server import ServerBase, Service, Services
 from dmring.threads import start_plain_thread
 from dmring.workers import Workers
 
@@ -26,7 +26,7 @@ class Server(ServerBase):
 
     running: how many have started and not ended; protected by Connection.routing"""
 
-    def __init__(self, connection: Connection, services: dict[int, Service],
+    def __init__(self, connection: Connection, services: Services,
                  write: Callable[..., Any], on_change: Callable[[], None]) -> None:
         super().__init__(connection, services)
         self.running = 0
