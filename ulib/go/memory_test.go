@@ -168,3 +168,23 @@ func TestAnUnreadRequestKeepsItsHandler(t *testing.T) {
 	close(s.release)
 	s.expect(t, "s unread")
 }
+
+func TestAServiceThatIsOfferedAgainKeepsItsHandler(t *testing.T) {
+	ring := dmringtest.NewRing(t)
+	s, other := serverWithUnreadJob(t, ring), ring.Connect()
+
+	// The other server lets the service keep its number.
+	must(t, other.Serve(background, "s", echo))
+	must(t, s.Withdraw(background, "s"))
+	must(t, s.Serve(background, "s", s.handle))
+	must(t, other.Withdraw(background, "s"))
+
+	close(s.release)
+	s.expect(t, "s unread")
+	must(t, s.Serve(background, "echo", echo))
+	must(t, receive(t, asyncCall(background, other, "echo")))
+
+	serveBriefly(t, s.Conn, "other")
+	sendJob(t, other, "new")
+	s.expect(t, "s new")
+}

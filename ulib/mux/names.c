@@ -43,26 +43,30 @@ void dmring_mux_free_names(struct names *all)
 	pthread_mutex_destroy(&all->change_lock);
 }
 
-/* Returns false if out of memory. */
+/*
+ * In process scope, a service keeps its number while any member offers it. So a withdrawn name may
+ * have @number already. Returns false if out of memory.
+ */
 static bool remember(struct names *all, __u32 number)
 {
 	struct name *name = malloc(sizeof(*name));
-	bool is_added;
+	struct name **found;
 
 	if (!name)
 		return false;
 	name->number = number;
+	CDS_INIT_LIST_HEAD(&name->node);
 	strcpy(name->text, all->offering);
 
 	pthread_mutex_lock(&all->lock);
-	is_added = tsearch(name, &all->by_number, compare_ids);
+	found = tsearch(name, &all->by_number, compare_ids);
 	pthread_mutex_unlock(&all->lock);
 
-	if (is_added)
-		cds_list_add(&name->node, &all->offered);
-	else
+	if (found)
+		cds_list_move(&(*found)->node, &all->offered);
+	if (!found || *found != name)
 		free(name);
-	return is_added;
+	return found;
 }
 
 static int add_service(struct dmring_mux *m, const char *service)
