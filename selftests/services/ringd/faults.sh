@@ -15,6 +15,18 @@
 . "$here/../../net/views.sh"
 each=${VIEWS_EACH:-400}
 
+# Sets the caller's "votes" and "singleton", which is_harmless compares.
+start_two_of_three() {
+	must hosts_start 3
+	conf 3 keyed dead 1500 quorum majority functions
+	ringd_start 1 2
+	expect_ring '1 2'
+	start_singleton
+	watch 1
+	watch 2
+	votes=$(votes_of 1 v v.run)
+}
+
 # is_harmless PATTERN: host 3 starts, hosts 1 and 2 name the cause, and nothing else happens to them
 is_harmless() {
 	local h
@@ -73,14 +85,7 @@ t_mtu() {
 about[too_old]='a host with a ringd or a module before release 1.4 is named with its upgrade step, and changes nothing'
 t_too_old() {
 	local votes singleton step='upgrade that host to release 1.4 first, then to 2.0'
-	must hosts_start 3
-	conf 3 keyed dead 1500 quorum majority functions
-	ringd_start 1 2
-	expect_ring '1 2'
-	start_singleton
-	watch 1
-	watch 2
-	votes=$(votes_of 1 v v.run)
+	start_two_of_three
 
 	LD_PRELOAD=$here/outdated.so ringd_start 3
 	is_harmless 'host 3 has a ringd older than release 1.4'
@@ -101,14 +106,7 @@ about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong
 t_joiner() {
 	local votes singleton
 	needs_guest WireGuard || return
-	must hosts_start 3
-	conf 3 keyed dead 1500 quorum majority functions
-	ringd_start 1 2
-	expect_ring '1 2'
-	start_singleton
-	watch 1
-	watch 2
-	votes=$(votes_of 1 v v.run)
+	start_two_of_three
 
 	(umask 077; ringctl key >"$tmp/key3")
 	sed "s|$tmp/key|&3|" "$tmp/conf" >"$tmp/conf3"
