@@ -16,8 +16,8 @@
  * back-off adds credits: one after that error, and twice as many each time that none follows. So
  * only a few requests bounce at a time, and servers that hold their requests are still filled.
  */
-#include "../backoff.h"
-#include "../clock.h"
+#include "backoff.h"
+#include "clock.h"
 #include "call-queue.h"
 
 #define INITIAL_CREDITS	64U

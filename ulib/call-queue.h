@@ -10,7 +10,7 @@
 #include <urcu/hlist.h>
 #include <urcu/list.h>
 
-#include "../internal.h"
+#include "internal.h"
 #include "timers.h"
 
 #define COOKIE_BUCKETS	1024U
