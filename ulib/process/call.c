@@ -276,7 +276,8 @@ static void record_blocked(struct process_member *m, const struct dmring_in_requ
 }
 
 /* A handover needs no queue space, like a failure notice. @error is 0 or -ESRCH. */
-static void send_handover(struct process_member *m, struct unicast *handover, __u64 cookie, int error)
+static void send_handover(struct process_member *m, struct unicast *handover, __u64 cookie,
+			  int error)
 {
 	handover->ref = cookie;
 	handover->error = error;
