@@ -17,7 +17,7 @@
  *
  * Covers: kmod/core/direct-links/express-*.c
  * Links: kmod/core/[a-z]*.c kmod/core/direct-links/[a-z]*.c kmod/core/rpc/[a-z]*.c
- * Links: selftests/lib/mock-log.c
+ * Links: selftests/lib/mock-log.c selftests/lib/links.c
  */
 #include "../../lib/mock-log.h"
 #include "fuzz.h"
