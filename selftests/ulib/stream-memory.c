@@ -119,6 +119,7 @@ static void raise_base(__u64 size)
 		base++;
 	if (base == kp->log_base)
 		return;
+	store_relaxed(&kp->gap_end, base);
 	store_release(&kp->log_base, base);
 	full_fence();
 }
