@@ -223,7 +223,7 @@ static u32 count_free(struct dmring_ring *ring)
 	list_for_each_entry(service, &ring->rpc->services, node)
 		listed += service->listed;
 	used = ring->rpc->names - listed + max(kept, listed);
-	return DMRING_OFFERS_MAX - min(used, DMRING_OFFERS_MAX);
+	return DMRING_OFFERS_MAX - min_t(u32, used, DMRING_OFFERS_MAX);
 }
 
 /*
