@@ -188,7 +188,7 @@ TEST_F(timeouts, a_member_begins_and_ends_with_the_daemon_stopped)
 	struct dmring_position position;
 	struct dmring *r, *other;
 
-	EXPECT_EQ(-EINVAL, dmring_connect(&other, ring, &opts, 0));
+	EXPECT_EQ(-E2BIG, dmring_connect(&other, ring, &opts, 0));
 	ASSERT_OK(dmring_attach(&r, ring, &opts));
 
 	signal_daemon(SIGSTOP);
