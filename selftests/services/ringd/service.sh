@@ -28,7 +28,8 @@ prepare() {
 	# A shutdown that stops all services, but not systemd itself
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >$units/off.target
 	ln -s /dev/null $units/network-online.target
-	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run} debian/build-for-kernel
+	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-{agent,functions,guard},ctl-run} \
+		debian/build-for-kernel
 	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl services/tables/cli/ringctl-table
 	for unit in ctl/*.service.in services/{*,tables/cli}/*.service.in; do
 		sed 's|@BINDIR@|/usr/local/bin|; s|@SBINDIR@|/usr/local/sbin|' "$unit" >"$units/$(basename "$unit" .in)"
