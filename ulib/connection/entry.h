@@ -71,9 +71,6 @@ __u32 dmring_connection_max_msg(struct dmring *r);
 int dmring_connection_in_office(struct dmring *r);
 void dmring_connection_update_weight(struct dmring *r);
 
-/* unread.c: does the program hold a request to the withdrawn service, or can it still read one? */
-bool dmring_connection_has_request(struct dmring *r, __u32 number);
-
 /* connect.c. If dmring_drain() has begun a drain, wait for its end. */
 void dmring_connection_finish_drain(struct dmring *r);
 void dmring_connection_free(struct dmring *r);

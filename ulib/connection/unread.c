@@ -56,16 +56,14 @@ static bool is_in_member(struct connection *c, __u32 number)
 	       c->ops->has_request(c->member, dmring_conn_service_handle(c, number));
 }
 
-bool dmring_connection_has_request(struct dmring *r, __u32 number)
-{
-	struct connection *c = lock_connection(r);
-
-	return unlock_with(c, is_copied(c, number) || is_called(c, number) ||
-			      is_in_member(c, number));
-}
-
 int dmring_has_request(struct dmring *r, __u32 number)
 {
-	return !dmring_check_handle(r) && is_connection(r) &&
-	       dmring_connection_has_request(r, number);
+	struct connection *c;
+
+	if (dmring_check_handle(r) || !is_connection(r))
+		return 0;
+
+	c = lock_connection(r);
+	return unlock_with(c, is_copied(c, number) || is_called(c, number) ||
+			      is_in_member(c, number));
 }

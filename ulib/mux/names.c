@@ -8,7 +8,6 @@
 #include <search.h>
 #include <stdio.h>
 
-#include "../connection/entry.h"
 #include "names.h"
 
 /* @number comes first, for compare_ids(). @node is in the offered or the withdrawn names. */
@@ -112,7 +111,7 @@ static int withdraw(struct dmring_mux *m, const char *service)
 	}
 
 	cds_list_for_each_entry_safe(name, next, &all->withdrawn, node) {
-		if (!dmring_connection_has_request(m->r, name->number))
+		if (!dmring_has_request(m->r, name->number))
 			forget(all, name);
 	}
 	return 0;
