@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# Stands in for systemctl on a host of rolling.sh. The commands are those of the units.
+# A mock of systemctl for a host of rolling.sh. The commands are those of the units.
 #
 #   services.sh start|stop|restart|reload UNIT…    UNIT is ringd, functions or tables
 #   services.sh run NAME COMMAND…                  starts any other program
