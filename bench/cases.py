@@ -138,8 +138,7 @@ TABLES = {
                      {"dmring": "table", "etcd": "etcd"}, 300),
     "redis": Table("rate", {
         "1 x 1": "1x1", "1 x 64": "1x64", "1 x 1,024": "1x1024", "50 x 16": "50x16",
-    }, {"Redis": "redis", "gateway": "gateway", "``redis-early-reply``": "early-reply"}, 250,
-        "bench/redis"),
+    }, {"Redis": "redis", "gateway": "gateway"}, 250, "bench/redis"),
 
     "module-topics": Table("instructions",
                            combine(PATHS | {"to two other hosts": "hosts3/1:2"}, TOPICS),

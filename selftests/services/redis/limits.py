@@ -170,14 +170,17 @@ def test_timeouts_and_connections(w):
 
 def test_full_ring_blocks_publishers(w):
     server = local(w, "full", "slow block log 64K", "timeout 1000")
-    hasty = w.guests[0].redis("full open timeout 1 redis-early-reply")
+    hasty = w.guests[0].redis("full open timeout 1")
     stuck = w.guests[0].reader("full topic c count 2001")
     until(lambda: "c" in w.guests[0].run("ringctl topic show full").split())
     stuck.signal("STOP")
     batches = [[b"%s%04d" % (name, n) + b"." * 500 for n in range(1000)] for name in (b"a", b"b")]
     publishers = [rig.later(publish_all, server.connect(), "c", batch) for batch in batches]
+    filler = hasty.connect()
+    filler.write(encode("PUBLISH", "d", "x" * 8000) * 20)
+    # A message that still fits is not confirmed in time, which ends its connection.
+    until(lambda: "the ring is full" in str(hasty.connect().call("PUBLISH", "d", "x" * 8000)))
     client = hasty.connect()
-    until(lambda: "the ring is full" in str(client.call("PUBLISH", "d", "x" * 8000)))
     client.write(b"multi\npublish d %s\necho later\nexec\n" % (b"x" * 8000))
     late, later = [client.read() for _ in range(4)][-1]
     equal(("the ring is full" in late, later), (True, b"later"))

@@ -201,17 +201,17 @@ def test_gateways_reply_only_to_safe_messages(w):
 
 
 def test_unconfirmed_messages_get_no_reply(w):
-    """A static ring waits for its hosts. With the option, the gateway replies nevertheless."""
+    """A static ring waits for its hosts."""
     rig.ring("static", w.guests)
     guest = w.guests[2]
-    strict, early = (guest.redis(f"static open {o}") for o in ("timeout 1", "redis-early-reply"))
+    assert "remove the word" in guest.run("timeout 60 ringapp static open redis-early-reply", 2)
+    strict = guest.redis("static open timeout 1")
     gateway, client = guest.gateway("static open timeout 1"), strict.connect()
     with guest.firewall("ip saddr { 10.77.0.1, 10.77.0.2 } drop"):
         client.write(encode("ECHO", "first") + encode("PUBLISH", "c", "m") + encode("ECHO", "last"))
         equal((client.read(), client.read()), (b"first", CLOSED))
         gateway.ask("POST", "/static", "m", status=504, text="outcome is unknown")
-        equal(early.connect().call("PUBLISH", "c", "m"), 0)
-    rig.together(rig.Process.stop, [strict.process, early.process, gateway.process])
+    rig.together(rig.Process.stop, [strict.process, gateway.process])
     rig.together(lambda g: g.run("ringctl ring del static"), w.guests)
 
 

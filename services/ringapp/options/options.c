@@ -83,11 +83,18 @@ static int take_command(struct args *w, const struct arg_spec *d, void *to)
 	return STATUS_OK;
 }
 
+static int reject_early_reply(struct args *w, const struct arg_spec *d, void *to)
+{
+	return args_error(w,
+			  "\"%s\" is no longer supported, because it could lose acknowledged messages; remove the word, and use pipelines for throughput",
+			  d->name);
+}
+
 /**
  * struct option_spec - one option, for the parser and for --help
  * @word: its keyword, parser, field and value syntax
  * @initial: its default, written as on the command line; or NULL
- * @help: its description
+ * @help: its description; NULL for a word that is only rejected
  */
 struct option_spec {
 	struct arg_spec word;
@@ -109,8 +116,7 @@ static const struct option_spec specs[] = {
 	       "HTTP gateway address (default " LISTEN ")"),
 	OPTION("redis", args_set_text, redis.name, "ADDR:PORT|PATH", NULL,
 	       "serve Redis pub/sub clients at this address"),
-	OPTION("redis-early-reply", args_set_true, redis_early_reply, "", NULL,
-	       "answer PUBLISH before all hosts have the message"),
+	{ .word = ARG("redis-early-reply", reject_early_reply, 0) },
 	REPEATED("site", site_take, sites, "HOST=SERVICE", NULL,
 		 "serve an application under a host name"),
 	REPEATED("forward", take_forward, forwards, "ADDR:PORT to SERVICE", NULL,
@@ -199,6 +205,9 @@ void ringapp_opts_print_help(void)
 	     "       ringapp --master|--reload SOCKET RING [OPTION...]\n\n"
 	     "HTTP and Redis gateway to a ring, and sidecar for HTTP applications.\n");
 	for (spec = specs; spec < SPECS_END; spec++) {
+		if (!spec->help)
+			continue;
+
 		printf("  %s %-*s %s", spec->word.name,
 		       MAX(HELP_WIDTH - (int)strlen(spec->word.name), 0), spec->word.value,
 		       spec->help);

@@ -54,7 +54,6 @@ struct ringapp_opts {
 	__u64 headers;
 	__u64 history;		/* the option "backlog" */
 	__u64 redis_buffer;
-	bool redis_early_reply;
 	__u32 connections;
 	__u32 members;
 	__u32 streams;

@@ -29,8 +29,7 @@ static struct client_queue waiting = {
 
 static struct client *turn;	/* the client that may publish although others wait */
 static size_t unread;		/* bytes published since the last submit_and_read() */
-static struct batch *open_batch;	/* NULL with "redis-early-reply" */
-static bool has_checked_quorum;	/* since the last publish_submit() */
+static struct batch *open_batch;	/* the messages since the last publish_submit(); or NULL */
 
 /*
  * Lets the waiting clients publish in turn. One that fills the ring again goes to the queue's end.
@@ -48,8 +47,8 @@ static void on_lost(struct member *m, const char *reason)
 	resume(m);
 }
 
-static struct member_ops sender_ops = {
-	.flags = DMRING_SEND_ONLY | DMRING_BATCH, .space = 128 << 10,
+static const struct member_ops sender_ops = {
+	.flags = DMRING_SEND_ONLY | DMRING_BATCH | DMRING_CONFIRMS, .space = 128 << 10,
 	.writable = resume, .lost = on_lost,
 };
 
@@ -119,9 +118,8 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 	} else if (err) {
 		reply_error(client_out(c), "%s %s", c->error_code, member_strerror(err));
 	} else {
-		if (!open_batch && !ringapp_opts.redis_early_reply)
+		if (!open_batch)
 			start_batch(c);
-		has_checked_quorum = true;
 		unread += RECORD_COST + channel->len + message.len;
 		counters_all.posted++;
 	}
@@ -134,7 +132,7 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
  */
 static bool is_cut_off(void)
 {
-	return !has_checked_quorum && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
+	return !open_batch && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
 }
 
 /* Attaches the sender. Returns why it cannot send on @channel, or NULL. */
@@ -142,7 +140,6 @@ static const char *prepare(const struct topic_key *channel)
 {
 	if (!name_is_valid(channel))
 		return ERR_NAME_LEN;
-	sender_ops.flags |= ringapp_opts.redis_early_reply ? 0 : DMRING_CONFIRMS;
 	if (member_attach(&sender, ringapp_opts.ring))
 		return sender.reason;
 	return is_cut_off() ? ERR_NO_QUORUM : NULL;
@@ -262,10 +259,9 @@ void publish_script(struct client *c, struct resp_words args)
  */
 void publish_submit(struct client *c)
 {
-	if (unread && (ringapp_opts.redis_early_reply || is_batch_full()))
+	if (is_batch_full())
 		submit_and_read(c);
 	if (open_batch)
 		member_confirm(&sender, &g_steal_pointer(&open_batch)->confirmation,
 			       ringapp_opts.timeout);
-	has_checked_quorum = false;
 }
