@@ -21,17 +21,39 @@
 #define SEPARATORS	" \t\r\n\v\f\"'"
 #define HINT		"; create a key with \"ringctl key\""
 
+static int check_mode(const struct stat *st, const char *what, const char *path, char *why)
+{
+	if (!(st->st_mode & 0007))
+		return 0;
+
+	return errmsg_set(why, -EPERM, "%s %s is accessible to all users; run \"chmod %s %s\"%s",
+			  what, path, st->st_mode & 0020 ? "g-w,o=" : "o=", path,
+			  path_mount_hint(path));
+}
+
+int key_file_check_access(const char *what, const char *path, char *why)
+{
+	struct stat st;
+
+	if (stat(path, &st))
+		return errmsg_set(why, -errno, "cannot open %s %s: %m", what, path);
+	if (check_mode(&st, what, path, why))
+		return -EPERM;
+
+	/* The pipe of a shell's process substitution has no path. */
+	if (S_ISFIFO(st.st_mode) && trusted_user(st.st_uid))
+		return 0;
+	return trusted_path_check(what, path, why);
+}
+
 static int check_file(const struct stat *st, const char *path, char *why)
 {
 	if (S_ISDIR(st->st_mode))
 		return errmsg_set(why, -EISDIR, "key file %s is a directory", path);
 	if (!S_ISREG(st->st_mode))
 		return errmsg_set(why, -EINVAL, "key file %s is not a regular file", path);
-	if (st->st_mode & 0007)
-		return errmsg_set(why, -EPERM,
-				  "key file %s is accessible to all users; run \"chmod %s %s\"%s",
-				  path, st->st_mode & 0020 ? "g-w,o=" : "o=", path,
-				  path_mount_hint(path));
+	if (check_mode(st, "key file", path, why))
+		return -EPERM;
 	if (st->st_size > FILE_MAX)
 		return errmsg_set(why, -EFBIG, "key file %s is larger than %u bytes", path,
 				  FILE_MAX);

@@ -28,6 +28,9 @@ int key_file_read(struct key_file *f, const char *path, char *why);
 /* The same, but it discards the keys. */
 int key_file_check(const char *path, char *why);
 
+/* Applies only those rules of access, to a file with another kind of secret. @what names it. */
+int key_file_check_access(const char *what, const char *path, char *why);
+
 /* Generates a key in the format of a key file, without a newline. */
 void key_file_generate(char text[KEY_TEXT_SIZE]);
 
