@@ -39,7 +39,7 @@ const struct object objects_all[] = {
 	OBJECT(container, "share rings with containers"),
 	OBJECT(module, "reload the kernel module"),
 	OBJECT(table, "use a key-value table", .external = true),
-	OBJECT(run, "keep programs running", .external = true, .command = true),
+	OBJECT(run, "keep programs running", .external = true),
 	OBJECT(logs, "print those programs' output", .external = true),
 	{ }
 };

@@ -63,32 +63,9 @@ int probes_ready(struct args *w);
  */
 
 /*
- * Replaces this process with ringctl-run, for "OBJECT [VERB] ARGUMENTS". @verb may be NULL.
+ * Replaces this process with ringctl-run, for "OBJECT VERB ARGUMENTS". @args has no flags.
  * Returns STATUS_FAILED if the program cannot be started.
  */
 int run_exec(char *object, char *verb, const struct args *args);
-
-/*
- * flags.c: Global flags, which may appear anywhere on the command line
- */
-
-/*
- * Moves the flags from @w into ctl. Returns an enum exit_status. These stay in @w: unknown flags
- * after the object, option values, the object's own flags, the command of "serve", and everything
- * after "--".
- */
-int flags_take(struct args *w);
-
-void flags_help(FILE *to);
-
-/* Prints the long flags that are valid with @o, which may be NULL, one per line. */
-void flags_complete(const struct object *o);
-
-/*
- * netns.c: ringctl --netns: entering a named network namespace
- */
-
-/* Returns an enum exit_status. */
-int netns_enter(const char *name);
 
 #endif /* CTL_RINGCTL_H */

@@ -28,8 +28,10 @@ static int need_value(struct args *w, const struct arg_spec *d, const char **to)
 static int bad_value(struct args *w, const struct arg_spec *d, const char *text,
 		     const char *expected)
 {
-	return args_invalid(w, text, "invalid value \"%s\" for \"%s\": expected %s", text, d->name,
-			    expected);
+	bool is_flag = *text == '-' && !isdigit((unsigned char)text[1]);
+
+	return args_invalid(w, text, "invalid value \"%s\" for \"%s\": expected %s%s", text,
+			    d->name, expected, is_flag ? "; put flags before the options" : "");
 }
 
 static int too_large(struct args *w, const struct arg_spec *d, const char *text, __u64 max)

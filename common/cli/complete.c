@@ -87,9 +87,21 @@ static void print_verbs(const struct object *o, struct args *w)
 		puts("help");
 }
 
+void complete_objects(const struct object *objects)
+{
+	const struct object *o;
+
+	for (o = objects; o->name; o++)
+		puts(o->name);
+	puts("help");
+}
+
 void complete_object(const struct object *o, struct args *w)
 {
 	const struct verb *v;
+
+	if (cli_flags.netns)
+		printf("NETNS=%s\n", cli_flags.netns);
 
 	if (o->before_verb && !pass_operand(o->before_verb, NULL, w))
 		return;

@@ -159,3 +159,31 @@ void help_object(const struct object *o, const struct verb *verb)
 		if (v->example)
 			printf("  %s\n", v->example);
 }
+
+/* Two columns let the overview fit a terminal of 24 lines. */
+static void print_summaries(const struct object *objects)
+{
+	const struct object *left, *right;
+	size_t count = 0, rows;
+
+	while (objects[count].name)
+		count++;
+	rows = (count + 1) / 2;
+
+	for (left = objects; left < objects + rows; left++) {
+		right = left + rows;
+		printf("  %-8s %-29s", left->name, left->summary ?: "");
+		if (right->name)
+			printf(" %-9s %s", right->name, right->summary ?: "");
+		putchar('\n');
+	}
+}
+
+void help_overview(const struct object *objects)
+{
+	puts("Usage: ringctl [FLAGS] OBJECT [VERB] [ARGUMENTS]");
+	print_summaries(objects);
+	flags_help();
+
+	puts("\n\"ringctl help OBJECT [VERB]\" gives options and examples. See also ringctl(8).");
+}

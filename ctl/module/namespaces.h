@@ -6,7 +6,8 @@
 #include <stdbool.h>
 #include <linux/types.h>
 
-#define NETNS_DIR	"/run/netns"	/* see ip-netns(8) */
+#include "common/cli/netns.h"
+
 #define NETNS_OWN	"/proc/self/ns/net"
 
 /**

@@ -33,6 +33,11 @@ t_syntax() {
 	usage 'configuration file is missing' up --configured
 	usage '-n needs .*namespace' -j -n
 	usage '--netns needs .*namespace' ring show r --netns
+	usage '-n is given twice' -n a ring show -n b
+	usage '-n is given twice' -n a table get r k -n b
+	usage 'unexpected.*"more"' help ring add more
+	usage 'unexpected.*"more"' help send more
+	usage 'unexpected.*"more"' table help get more
 	usage '"a/b" is not a valid name' --netns a/b ring show
 	usage '"[.][.]" is not a valid name' -n .. ring show
 	for command in '-n nowhere ring show' 'ring show r -n nowhere' 'up --netns nowhere -n x'; do
@@ -50,6 +55,29 @@ t_help() {
 		equal "recv r $word" "$(ringctl recv help)" "$(ringctl recv r $word)"
 	done
 	run 0 --version
+}
+
+about[values]='a value that looks like a flag is a value, also in the programs that ringctl starts'
+t_values() {
+	local word
+	for word in -h --help -V -j -n --; do
+		invalid $word mode octal ring add r mode $word
+		invalid $word 'member evict' 'whole number' member evict r $word
+		invalid $word lines 'whole number' logs r f lines $word
+		invalid $word timeout seconds run r wait f timeout $word
+	done
+
+	new_ring
+	for word in -h --help -V -j -n -- label; do
+		start_recv topic $word label count 1
+		run 0 send r TOPIC $word header "$word:$word" <<<"$word"
+		ended recv
+		printed recv "$word\t$word\n"
+
+		serve $word printf %s $word
+		answers 0 'x\n' "$word\n" call r service $word
+		stops server
+	done
 }
 
 about[options]='an invalid option of a ring, a peer or a view is named, with status 2'

@@ -4,7 +4,7 @@
  *
  * The input is a letter that selects the parser, a line of words, and the replies of a mock kernel.
  *
- * Covers: common/cli/[a-z]*.c common/util/invalid-char.c ctl/flags.c ctl/view.c
+ * Covers: common/cli/[a-z]*.c common/util/invalid-char.c ctl/view.c
  * Covers: common/netlink/format.c common/netlink/genl.c common/netlink/socket.c
  * Covers: common/netlink/ring-list.c common/util/trusted-path.c ctl/msg/lines.c
  * Covers: services/tables/lib/ring/netlink.c
@@ -59,6 +59,7 @@ const struct out_field ringd_status_fields[] = { OUT("leader", NULL, 0), { } };
 int __wrap_stop_poll(int fd, short events, int ms) { return replies.size ? 0 : -EINTR; }
 void __wrap_stop_catch(void) { }
 void __wrap_stop_with_reader(void) { }
+int __wrap_netns_enter(const char *name) { return STATUS_OK; }
 int __wrap_isatty(int fd) { return 0; }
 void stall_notice_begin(const char *ring) { }
 void stall_notice_check(bool progress) { }
@@ -123,12 +124,14 @@ static void check_printable(const char *text, size_t size)
 
 static int complete(struct args *w)
 {
-	const struct object *o = verb_find_object(objects_all, args_next(w) ?: "");
+	char *argv[WORDS + 3] = { "--complete" };
+	struct args line = *w;
 
-	flags_complete(o);
-	if (o)
-		complete_object(o, w);
-	return STATUS_OK;
+	memcpy(argv + 1, w->argv, w->argc * sizeof(*argv));
+	argv[w->argc + 1] = "";
+	line.argv = argv;
+	line.argc += 2;
+	return dispatch_command(objects_all, &line);
 }
 
 static int ringctl(struct args *w, bool completes)
@@ -138,9 +141,8 @@ static int ringctl(struct args *w, bool completes)
 	size_t size;
 	int status;
 
-	cli_flags = (struct cli_flags){ 0 };
 	stdout = open_memstream(&output, &size);
-	status = flags_take(w) ?: completes ? complete(w) : dispatch_object(objects_all, w);
+	status = completes ? complete(w) : dispatch_command(objects_all, w);
 	fclose(stdout);
 	stdout = real;
 	check_printable(output, size);

@@ -25,6 +25,40 @@ t_prefix() {
 	expect_table all '{}'
 }
 
+about[values]='a key, a value or a prefix may look like a flag or a keyword'
+t_values() {
+	local word
+	new_ring
+	hold
+	for word in -h --help -V -j -jp -n -- timeout prefix if; do
+		succeeds table put k "$word"
+		succeeds table put "$word" "$word" if absent
+		expect_table "put $word" "$(printf '"%s":"%s"\n' k "$word" "$word" "$word" | sort | paste -sd, | sed 's/.*/{&}/')"
+		equal "get $word" "$word" "$(table get "$word")"
+		matches "get $word -j" "\"key\":\"$word\"" "$(ringctl table -j get v "$word" timeout 60)"
+		matches "list $word" "^[0-9]+ \"$word\" \"$word\"\$" "$(table list prefix "$word")"
+		succeeds table del "$word"
+		equal "lock $word" "$word" "$(table lock "$word" unconfined -- printf %s "$word")"
+		succeeds table put "$word/1" x
+		succeeds table del prefix "$word"
+		succeeds table del k
+		expect_table "del $word" '{}'
+	done
+
+	# Flags and "--" may still precede a value.
+	succeeds table put -- -h -V
+	succeeds table put a -- -j
+	succeeds ringctl table put -- v b --
+	refused 0 '^\{"version"' table put -j c d
+	refused 2 'unknown option "more"' table put e -h more
+	refused 2 '"ttl" is given twice' table put e -h ttl 1 ttl 1
+	refused 0 '^Usage' ringctl table put --help
+	refused 0 '^Usage' table put e f --help
+	expect_table flags '{"-h":"-V","a":"-j","b":"--","c":"d"}'
+	refused 0 '^[0-9]+ "-h" "-V"$' table list prefix -- -h
+	refused 0 '^\{"version".*"value":"d"' table get -j c
+}
+
 about[resume]='an entry expires, a watch resumes, and exit statuses name the kind of failure'
 t_resume() {
 	local version

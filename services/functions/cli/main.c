@@ -4,10 +4,8 @@
  * "ringctl shutdown functions" and, on a ring with functions, "ringctl host drain". It is a
  * separate program so that ringctl does not need GLib.
  *
- * ringctl executes it as "ringctl-run FLAGS OBJECT ARGUMENTS", where FLAGS is "-", "-j" or "-jp".
+ * ringctl executes it with its own command line.
  */
-#include <string.h>
-
 #include "common/cli/about.h"
 #include "common/util/stdout.h"
 #include "cli.h"
@@ -21,15 +19,15 @@ static const char usage[] =
 
 int main(int argc, char **argv)
 {
-	struct args w = { .argc = argc - 2, .argv = argv + 2, .where = "" };
+	struct args w = { .argc = argc - 1, .argv = argv + 1, .where = "" };
 
-	about_exit_if_asked(argv[1], "ringctl-run", usage);
+	if (argc == 2)
+		about_exit_if_asked(argv[1], "ringctl-run", usage);
 
-	if (argc < 3) {
+	if (argc < 2) {
 		log_err("use \"ringctl run\" or \"ringctl logs\" instead; see ringctl-run(8)");
 		return STATUS_USAGE;
 	}
-	cli_flags.json = strchr(argv[1], 'j');
-	cli_flags.pretty = strchr(argv[1], 'p');
+
 	return output_open() ? STATUS_FAILED : output_close(verbs_dispatch(&w));
 }

@@ -284,8 +284,8 @@ static const struct verb verbs_health[] = {
 };
 
 static const struct object objects[] = {
-	{ .name = "run", .verbs = verbs_run, .before_verb = "NAME", .delegated = true },
-	{ .name = "logs", .verbs = verbs_logs, .delegated = true },
+	{ .name = "run", .verbs = verbs_run, .before_verb = "NAME" },
+	{ .name = "logs", .verbs = verbs_logs },
 	{ .name = "host", .verbs = verbs_host },
 	{ .name = "shutdown", .verbs = verbs_shutdown },
 	{ .name = "health", .verbs = verbs_health },
@@ -294,7 +294,7 @@ static const struct object objects[] = {
 
 int verbs_dispatch(struct args *w)
 {
-	int status = dispatch_object(objects, w);
+	int status = dispatch_command(objects, w);
 
 	session_close(&session);
 	return status;

@@ -3,7 +3,7 @@
  * Entry point of ringctl-table, which implements "ringctl table". It is a separate program so that
  * ringctl needs neither the table library nor SQLite.
  *
- * ringctl parses the global flags, and executes this program as "ringctl [-j|-jp] table ARGUMENTS".
+ * ringctl executes this program with its own command line.
  */
 #include <string.h>
 #include <sys/prctl.h>
@@ -15,7 +15,7 @@
 #include "verbs.h"
 
 static const struct object objects[] = {
-	{ .name = "table", .verbs = table_verbs, .delegated = true },
+	{ .name = "table", .verbs = table_verbs },
 	{ }
 };
 
@@ -23,11 +23,7 @@ static int run(struct args *w)
 {
 	if (w->argc == 2 && !strcmp(w->argv[0], TABLE_STATE_COMMAND))
 		return table_state_print(w->argv[1]);
-	if (w->argc && (!strcmp(w->argv[0], "-j") || !strcmp(w->argv[0], "-jp"))) {
-		cli_flags.json = true;
-		cli_flags.pretty = strchr(args_next(w), 'p');
-	}
-	return dispatch_object(objects, w);
+	return dispatch_command(objects, w);
 }
 
 static const char usage[] =
@@ -40,7 +36,8 @@ int main(int argc, char **argv)
 {
 	struct args w = { .argc = argc - 1, .argv = argv + 1, .where = "" };
 
-	about_exit_if_asked(argv[1], "ringctl-table", usage);
+	if (argc == 2)
+		about_exit_if_asked(argv[1], "ringctl-table", usage);
 
 	/* Process lists and "ringctl member show" name the command that the user has typed. */
 	prctl(PR_SET_NAME, "ringctl");

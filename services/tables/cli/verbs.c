@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl table: the verbs, and the parsing of their arguments */
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/cli/args.h"
@@ -187,28 +188,25 @@ static int put(struct args *w)
 	struct table_cmd c;
 
 	return parse_name(w, &c) ?: parse_key(w, &c) ?:
-	       args_require(w, &c.value,
-			    "the value is missing; write -- before a value that starts with -") ?:
+	       args_require(w, &c.value, "the value is missing") ?:
 	       run(w, put_options, &c, table_put);
 }
 
-static bool next_is(const struct args *w, const char *word)
+/* "prefix" may also be a key. It is one if the words after it are valid options. */
+static bool is_prefix_form(const struct args *w, const struct table_cmd *c)
 {
-	return w->argc && !strcmp(w->argv[0], word);
-}
+	struct table_cmd trial = *c;
+	struct args rest = *w;
+	char *why = NULL;
+	int status;
 
-/*
- * "prefix" may also be a key or a file name. It is taken as one if it is the last word, or if a
- * complete option of @d follows it.
- */
-static bool is_prefix_form(const struct args *w, const struct arg_spec *d)
-{
-	if (w->argc < 2 || !next_is(w, "prefix"))
+	if (strcmp(args_next(&rest) ?: "", "prefix"))
 		return false;
-	for (; d->name; d++)
-		if (!strcasecmp(d->name, w->argv[1]) && (w->argc > 2 || !*args_syntax(d)))
-			return false;
-	return true;
+
+	rest.why = &why;
+	status = args_parse(&rest, del_options, &trial);
+	free(why);
+	return status != STATUS_OK;
 }
 
 static int del(struct args *w)
@@ -217,23 +215,16 @@ static int del(struct args *w)
 
 	if (parse_name(w, &c))
 		return STATUS_USAGE;
-	if (is_prefix_form(w, del_options))
+	if (is_prefix_form(w, &c))
 		return run(w, del_prefix_options, &c, table_del_prefix);
 	return parse_key(w, &c) ?: run(w, del_options, &c, table_del);
 }
 
-/*
- * A "--" before the key protects a key that looks like a flag. The command follows the next "--".
- */
 static int lock(struct args *w)
 {
 	struct table_cmd c;
 
-	if (parse_name(w, &c))
-		return STATUS_USAGE;
-	if (next_is(w, "--"))
-		args_next(w);
-	return parse_key(w, &c) ?: run(w, lock_options, &c, table_lock);
+	return parse_name(w, &c) ?: parse_key(w, &c) ?: run(w, lock_options, &c, table_lock);
 }
 
 static int list(struct args *w)
@@ -268,8 +259,7 @@ static int import(struct args *w)
 	if (parse_name(w, &c))
 		return STATUS_USAGE;
 	c.file = "-";
-	if (w->argc && !next_is(w, "replace") && !next_is(w, "timeout") &&
-	    !next_is(w, "exitcodes") && !is_prefix_form(w, import_options))
+	if (w->argc && !args_find(import_options, w->argv[0]))
 		c.file = args_next(w);
 	return run(w, import_options, &c, table_import);
 }
@@ -337,7 +327,7 @@ const struct verb table_verbs[] = {
 	VERB("put", "NAME KEY VALUE|-", put, .options = put_options,
 	     .help = "Set KEY to VALUE, or with \"-\" to the contents of stdin.",
 	     .example = "ringctl table put config colour blue ttl 1h"),
-	VERB("del", "NAME KEY", del, .options = del_options,
+	VERB("del", "NAME KEY", del, .options = del_options, .selector = "prefix",
 	     .help = "Delete KEY. For several keys, replace KEY with: prefix TEXT, or prefix ''\n"
 		     "all.",
 	     .example = "ringctl table del config colour"),

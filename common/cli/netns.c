@@ -4,14 +4,16 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/netlink/host.h"
+#include <dmring.h>
+
 #include "common/util/log.h"
-#include "module/namespaces.h"
-#include "ringctl.h"
+#include "netns.h"
 
 static int enter(const char *path)
 {
@@ -37,9 +39,9 @@ int netns_enter(const char *name)
 		return STATUS_USAGE;
 	}
 	/* Only an abstract name leads to another daemon in each namespace. */
-	if (host_socket() && *host_socket() != '@')
+	if (dmring_host() && *dmring_host() != '@')
 		return log_err("cannot use --netns: DMRING_HOST selects %s in every namespace; %s",
-			       host_socket(), "change or unset it");
+			       dmring_host(), "change or unset it");
 	err = enter(path);
 	switch (err) {
 	case 0:
