@@ -127,7 +127,7 @@ static int print_new_lines(struct logs *l)
 }
 
 /* A host that does not reply is logged but does not end the command: it may come back. */
-static int follow_logs(struct logs *l)
+static int follow_logs(struct logs *l, int status)
 {
 	int err = 0;
 
@@ -138,9 +138,9 @@ static int follow_logs(struct logs *l)
 		err = model_update(&l->session->model);
 		if (err && err != -ESTALE)
 			return session_error(l->session, err);
-		print_new_lines(l);
+		status = print_new_lines(l);
 	}
-	return STATUS_OK;
+	return status;
 }
 
 int logs_print(struct session *s, __u32 lines, bool follow)
@@ -155,5 +155,5 @@ int logs_print(struct session *s, __u32 lines, bool follow)
 	l.cursors = json_object_new_object();
 	l.lines = g_ptr_array_new();
 	status = print_new_lines(&l);
-	return follow ? follow_logs(&l) : status;
+	return follow ? follow_logs(&l, status) : status;
 }
