@@ -251,6 +251,17 @@ def test_lasting_failure_raises_alert():
     remove("rare", "stranger")
 
 
+def test_alert_hook_of_another_user_is_not_run():
+    hook = TMP / "foreign-hook"
+    hook.write_text(f"#!/bin/sh\ntouch {TMP}/hook-ran\n")
+    hook.chmod(0o755)
+    os.chown(hook, 33, 33)
+    one.run(f"hooked count 2 hosts 1 user www-data alert {hook} -- false")
+    one.wait_for_log(f'cannot run the alert hook of "hooked": alert hook {hook} is not safe')
+    remove("hooked")
+    assert not (TMP / "hook-ran").exists()
+
+
 def test_failing_singleton_moves():
     """The program disappears from its host only."""
     log = TMP / "job.log"

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "common/netlink/genl.h"
+#include "common/util/files.h"
 #include "agent.h"
 
 #define HOOK_TIMEOUT_S	"60"
@@ -63,9 +64,17 @@ static void run_hook(const char *name, const struct alert *alert, bool raised)
 		"timeout", "-sKILL", HOOK_TIMEOUT_S, alert->command, agent_ctx.ring, name,
 		raised ? "raised" : "cleared", raised ? alert->text : "", NULL
 	};
-	pid_t pid = spawn_hook(argv);
+	char why[ERRMSG_SIZE];
 	struct hook *hook;
+	pid_t pid;
 
+	/* The hook runs as the agent's user, whatever user the function has. */
+	if (trusted_path_check("alert hook", alert->command, why)) {
+		log_ring(agent_ctx.ring, "cannot run the alert hook of \"%s\": %s", name, why);
+		return;
+	}
+
+	pid = spawn_hook(argv);
 	if (pid < 0) {
 		log_ring(agent_ctx.ring, "cannot run alert hook %s: cannot start timeout(1): %m",
 			 alert->command);
