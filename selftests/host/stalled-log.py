@@ -51,7 +51,7 @@ def test_host_works_and_stops() -> None:
 
     with stalled_log(one):
         ready(one, two, three)
-        one.ctl("run fleet job count 3 -- sh -c 'echo started; exec sleep 1234'")
+        one.ctl("run fleet job count 3 user root -- sh -c 'echo started; exec sleep 1234'")
         one.ctl(f"run fleet wait job timeout {ktap.TIMEOUT}")
 
         three.process.kill()

@@ -96,7 +96,7 @@ send_secrets() {
 	succeeds ctl 1 table put t key secret-commit
 	eventually 60 output_is secret-commit ctl 2 table get t key
 
-	eventually 60 ctl 1 run v job count 1 steady 0.1 -- env secret-function=1 sleep infinity
+	eventually 60 ctl 1 run v job count 1 steady 0.1 user root -- env secret-function=1 sleep infinity
 
 	send_bulk
 	member 2 web "$ringapp" v offer web at http://127.0.0.1:8000

@@ -326,7 +326,7 @@ def test_most_hosts_stop_at_once():
 
 def test_functions_move_before_the_stop():
     every = voters("quorum majority functions", "", gateway=False)
-    every[0].ctl("run fleet job count 1 -- sleep 1234")
+    every[0].ctl("run fleet job count 1 user root -- sleep 1234")
     every[0].ctl(f"run fleet wait job timeout {ktap.TIMEOUT}")
     old = until(lambda: sh("pgrep -xf 'sleep 1234'", None)).strip()
     environment = Path(f"/proc/{old}/environ").read_text()

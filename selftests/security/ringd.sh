@@ -96,7 +96,7 @@ what_runs_as_root() {
 	rm -r "$tmp/state1"
 	mkdir -m 755 "$tmp/state1"
 	mkdir -p "$d"
-	echo "run v f -- touch $tmp/ran" >"$d/f.conf"
+	echo "run v f user root -- touch $tmp/ran" >"$d/f.conf"
 	chown 65534 "$d/f.conf"
 	ringd_start 1
 	expect_log 1 "f.conf is not safe: .* run \"chown 0 $d/f.conf\""

@@ -13,7 +13,7 @@ override LDLIBS += -lev -lm
 LIBS := libfunctions.a $(LIBCOMMON_EV) $(LIBCOMMON) $(LIBDMRING)
 
 ringd-functions: agents.o $(LIBCOMMON) $(LIBCORE)
-ringd-agent: agent/main.o $(LIBS)
+ringd-agent: agent/main.o $(LIBS) $(LIBCORE)
 ringctl-run: cli/main.o $(LIBS)
 ringd-guard: guard.o libfunctions.a $(LIBCOMMON) $(LIBCORE)
 

@@ -99,14 +99,18 @@ static void set_user(const char *user)
 {
 	const struct passwd *pw = find_user(user);
 	char **env = environ;
+	bool switches;
 
 	if (!pw)
 		fail("no such user: %s", user);
-	if (*user && geteuid() && pw->pw_uid != geteuid())
+
+	switches = *user && pw->pw_uid != geteuid();
+	if (switches && geteuid())
 		fail("cannot switch to user %s: ringd does not run as root", user);
-	if (*user && !geteuid() &&
+	if (switches &&
 	    (initgroups(pw->pw_name, pw->pw_gid) || setgid(pw->pw_gid) || setuid(pw->pw_uid)))
 		fail("cannot switch to user %s: %m", user);
+
 	if (clearenv() || setenv("HOME", pw->pw_dir, 1) || setenv("USER", pw->pw_name, 1))
 		fail("cannot set the environment: %m");
 	for (; *env; env++)

@@ -191,7 +191,7 @@ static void supervise(struct model *m, const struct conf_dir *conf)
 
 	for (int step = 0; step < STEPS; step++) {
 		FUZZ_ASSERT(!batch_begin(&b, m));
-		g_free(conf_dir_check(conf, m));
+		g_free(conf_dir_check(conf, m, true));
 		if (!step && !conf->error)
 			conf_dir_apply(conf, &b);
 		else
@@ -265,7 +265,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	mock = (typeof(mock)){ { 0 }, file, reports, output, request };
 	while (in.size)
 		read_line(&in);
-	conf_dir_read(&conf, "functions.d", agent_ctx.ring);
+	conf_dir_read(&conf, "functions.d", agent_ctx.ring, (const char *[]){ "other", NULL });
 	supervise(&m, &conf);
 	model_check_format(&m);
 	g_tree_foreach(m.entries, check_row, NULL);

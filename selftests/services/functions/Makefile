@@ -11,7 +11,7 @@ override CPPFLAGS += -I$(TOP)/services/functions $(shell $(PKG_CONFIG) --cflags 
 override LDLIBS += $(shell $(PKG_CONFIG) --libs glib-2.0 json-c) -lev -lm
 
 all: worker wall-clock.so
-logic: addresses.o format.o mock.o offers.o relocate.o
+logic: addresses.o format.o mock.o offers.o relocate.o users.o
 
 worker: worker.o
 	$(QUIET_LD)$(CC) -pthread $(CFLAGS) $(LDFLAGS) -static -o $@ $<

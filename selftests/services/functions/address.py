@@ -34,7 +34,7 @@ def inside(host, command, status=0):
 
 
 def define(function, options):
-    one.run(f"{function} {options} {QUICK} -- {TMP}/serve")
+    one.run(f"{function} {options} {QUICK} user root -- {TMP}/serve")
 
 
 def place(host):
@@ -137,10 +137,10 @@ def test_address_is_no_source():
 
 
 def test_taken_addresses_are_rejected():
-    has(one.run("other address 10.9.0.9/25 -- true", 1), 'function "v4" has it')
-    has(one.run("other address FD09:0::9/64 -- true", 1), 'function "v6" has it')
-    has(one.run("other address 10.9.0.2/24 -- true", 1), "it is configured on host 2")
-    has(one.run("other address 10.9.0.7/24 count 2 -- true", 2), 'requires "count 1"')
+    has(one.run("other address 10.9.0.9/25 user root -- true", 1), 'function "v4" has it')
+    has(one.run("other address FD09:0::9/64 user root -- true", 1), 'function "v6" has it')
+    has(one.run("other address 10.9.0.2/24 user root -- true", 1), "it is configured on host 2")
+    has(one.run("other address 10.9.0.7/24 count 2 user root -- true", 2), 'requires "count 1"')
 
 
 def test_address_of_another_machine_is_left_alone():
@@ -240,7 +240,8 @@ def test_two_hosts_and_a_witness():
     two.set_link("nomaster")
     one.wait_for_agents(2)
     has(one.ctl("health", None), "warning: only two hosts")
-    has(one.run(f"v4 address {FLOATING['v4']} hosts 1,2 {QUICK} -- {TMP}/serve 2>&1"), "witness")
+    has(one.run(f"v4 address {FLOATING['v4']} hosts 1,2 {QUICK} user root -- {TMP}/serve 2>&1"),
+        "witness")
     equal(owners(IPS[0]), before)
     two.set_link("master br0")
     one.wait_for_agents(3)
@@ -270,7 +271,7 @@ def test_address_passes_to_another_function():
     one.run("slow address 10.9.0.9/24 hosts 2 steady 0.2 grace 600 "
             "-- sh -c 'trap \"\" TERM; exec sleep 7001'")
     one.wait()
-    one.run(f"slow count 2 hosts 2 {QUICK} -- sleep 7002")
+    one.run(f"slow count 2 hosts 2 {QUICK} user root -- sleep 7002")
     one.run("del slow")
     for host in (two, one):
         define("v4", f"address 10.9.0.9/24 hosts {host.node}")

@@ -36,7 +36,7 @@ static void check_file(const char *text, const char *part)
 	g_autofree char *error = NULL;
 
 	ASSERT_NULL(mock_write_file("a.conf", text));
-	error = conf_dir_check(&mock.conf, &mock.model);
+	error = conf_dir_check(&mock.conf, &mock.model, false);
 	if (part)
 		assert_contains(error, part);
 	else

@@ -23,7 +23,7 @@ from load import Load
 
 UPDATES = int(os.environ.get("UPDATES", 10))
 OVERLOAD = int(os.environ.get("OVERLOAD", 300))
-AT = f"dir {TMP}/servers at http://127.0.0.1:{{port}}"
+AT = f"user root dir {TMP}/servers at http://127.0.0.1:{{port}}"
 GUNICORN = "-- gunicorn -b 127.0.0.1:{port} shop:wsgi"
 DONE = (200, "done")
 skip_all_without_users()

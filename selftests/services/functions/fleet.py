@@ -18,7 +18,7 @@ PROGRAMS = ("ctl/ringctl services/tables/cli/ringctl-table "
             "services/functions/ringd-functions "
             "services/functions/ringd-agent services/functions/ringd-guard "
             "services/functions/ringctl-run selftests/services/functions/worker")
-WORKER = f"-- worker {TMP}"
+WORKER = f"user root -- worker {TMP}"
 # Most conditions start a process, which takes CPU time from the hosts.
 until = partial(ktap.until, seconds=180, pause=0.4)
 

@@ -141,9 +141,9 @@ TEST(rollback_counts_the_instances_that_remain)
 TEST(rolling_update)
 {
 	mock_reset(4);
-	mock_define("a count 4 dir / user u -- x");
+	mock_define("a count 4 dir / files 9 -- x");
 	mock_settle();
-	mock_define("a user u dir / count 4 -- x");
+	mock_define("a files 9 dir / count 4 -- x");
 	assert_replaces_singly(0);
 	mock_define("a count 4 -- y");
 	assert_replaces_singly(4);
@@ -556,12 +556,30 @@ TEST(invalid_files)
 		{ "run r a env X -- x", "NAME=VALUE" },
 		{ "run r a \u2014 x", "dash" },
 		{ "run r a -- x \xe4", "UTF-8" },
+		{ "run rr a -- x", "no ring \"rr\"" },
+		{ "run r a -- x 'y\u00a0z'", "no-break" },
+		{ "run r a env \"A=\\\" \\\n\u3000\" -- x", "no-break" },
+		{ "run r a -- x \033[0m", "colour code" },
 		{ "\nrun r a -- x\nrun r a -- y", "defined differently in a.conf:2" },
 	};
 	size_t i;
 
 	for (i = 0; i < G_N_ELEMENTS(cases); i++)
 		assert_contains(mock_write_file("a.conf", cases[i][0]), cases[i][1]);
+	mock_write_file("a.conf", NULL);
+}
+
+TEST(comments_end_with_their_line)
+{
+	const struct definition *d;
+
+	ASSERT_NULL(mock_write_file("a.conf",
+				    "run r a -- x '#' y#z\t# it's \\\nrun r b -- x\u00a0\\'"));
+	d = g_tree_lookup(mock.conf.definitions, "a");
+	ASSERT_STREQ("[\"x\",\"#\",\"y#z\"]", json_text(d->revision.command));
+	d = g_tree_lookup(mock.conf.definitions, "b");
+	ASSERT_TRUE(d);
+	ASSERT_STREQ("[\"x\",\"'\"]", json_text(d->revision.command));
 	mock_write_file("a.conf", NULL);
 }
 

@@ -7,6 +7,7 @@
 
 struct mock mock;
 
+static const char *const rings[] = { "r", "other", NULL };
 static unsigned int moves;	/* changes to the placement of instances that had a host */
 
 static void count_move(const char *key, const struct entry *old, const struct entry *new)
@@ -63,29 +64,37 @@ void mock_reset(unsigned int hosts)
 	*m = (struct model){ .changed = count_move };
 	ASSERT_EQ(dmring_table_open(&m->table, "t", &o, -1), 0);
 	supervisor_reset(&mock.supervisor);
-	conf_dir_read(&mock.conf, mock.dir, "r");
+	conf_dir_read(&mock.conf, mock.dir, "r", rings);
 	mock.view[0] = 0;
 	while (hosts)
 		mock_set_host(hosts--, true);
 }
 
+struct definition *mock_parse(const char *line)
+{
+	g_auto(GStrv) argv = NULL;
+	struct args w = { .where = "" };
+	struct definition *d;
+
+	ASSERT_TRUE(g_shell_parse_argv(line, &w.argc, &argv, NULL));
+	w.argv = argv;
+	d = definition_parse(&w);
+	ASSERT_TRUE(d);
+	return d;
+}
+
 void mock_define(const char *fmt, ...)
 {
 	g_autofree char *line = NULL;
-	struct args w = { .where = "" };
 	struct batch *b = mock_begin();
 	struct definition *d;
-	char **argv;
 	va_list args;
 
 	va_start(args, fmt);
 	line = g_strdup_vprintf(fmt, args);
 	va_end(args);
-	ASSERT_TRUE(g_shell_parse_argv(line, &w.argc, &argv, NULL));
-	w.argv = argv;
-	d = definition_parse(&w);
-	g_strfreev(argv);
-	ASSERT_TRUE(d);
+
+	d = mock_parse(line);
 	definition_store(d, b);
 	definition_free(d);
 	mock_commit(b);
@@ -111,7 +120,7 @@ const char *mock_write_file(const char *name, const char *text)
 	} else {
 		ASSERT_EQ(remove(path), 0);
 	}
-	conf_dir_read(&mock.conf, mock.dir, "r");
+	conf_dir_read(&mock.conf, mock.dir, "r", rings);
 	return mock.conf.error;
 }
 

@@ -10,7 +10,7 @@
  * struct mock - the state of the fixture
  * @view: 0-terminated node IDs that the supervisor sees on the control ring
  * @time: the mock clock
- * @dir: stands for functions.d; the ring is named "r"
+ * @dir: stands for functions.d; the ring is named "r", and the host also has "other"
  */
 struct mock {
 	struct model model;
@@ -42,7 +42,10 @@ void mock_put(const char *key, const char *json);
 /* Registers the host's agent with the current digest of functions.d, or removes the agent. */
 void mock_set_host(__u32 node, bool up);
 
-/* Like "ringctl run r ARGUMENTS" */
+/* The definition of "ringctl run r LINE", for definition_free() */
+struct definition *mock_parse(const char *line);
+
+/* Like "ringctl run r ARGUMENTS", but without its checks */
 __printf(1, 2) void mock_define(const char *fmt, ...);
 
 /* Gives the table a format as an agent does, and returns it. */

@@ -28,7 +28,7 @@ def settled(what, hosts):
 
 host.wait_for_agents(count)
 for number, percent in enumerate((50, 25, 15, 7, 3)):
-    host.run(f"f{number} count {instances * percent // 100} start 3000 -- sleep infinity")
+    host.run(f"f{number} count {instances * percent // 100} start 3000 user root -- sleep infinity")
     host.run("wait timeout 3000")
 before, old = settled("placed", count)
 lost.crash()

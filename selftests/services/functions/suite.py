@@ -46,6 +46,33 @@ def test_start_and_usage_errors():
     has(sh("nsenter --net=/run/netns/h1 -S 33 -G 33 ringctl run fleet x -- id", 1), "only root")
 
 
+def test_root_needs_its_word():
+    def users():
+        return sh("ps -o user= -p $(pgrep -d, -fx 'sleep 702.')").split()
+
+    has(one.run(f"who {QUICK} -- sleep 7020", 1), '"user root"')
+    one.run(f"who count 2 user www-data files 99 {QUICK} -- sleep 7021")
+    one.wait()
+    has(two.run("who -- sleep 7022", 1), 'lacks "user www-data"')
+    one.wait()
+    equal(users(), ["www-data"] * 2)
+
+    has(two.run(f"who user root {QUICK} -- sleep 7022 2>&1"), "that it omits: count, files;")
+    one.wait()
+    equal(users(), ["root"])
+    remove("who")
+
+
+def test_agent_does_not_start_a_new_function_without_user():
+    """These are the entries that ringctl of release 1.4 writes."""
+    revision = {"command": ["touch", f"{TMP}/as-root"], "start": 9000, "steady": 1, "grace": 1}
+    one.ctl("""table put fleet.run function/old '{"count":2,"revision":"a"}'""")
+    one.ctl(f"table put fleet.run revision/old/a '{json.dumps(revision)}'")
+    has(one.wait("old", 1), "the definition has no user")
+    assert not (TMP / "as-root").exists()
+    remove("old")
+
+
 def test_help_and_completion():
     has(sh("ringctl run help"), "ringctl run NAME wait [FUNCTION] [timeout SEC]\n",
         "[cpu PERCENT]", "[sticky]", "[any-origin]", "[env NAME=VALUE]...", " -- COMMAND...\n")
@@ -81,7 +108,7 @@ def test_rolling_update_under_load():
     two.run(f"{SHOP} env ANSWER=new {WORKER}")
     one.wait()
     equal([line.event for line in worklog.read(TMP / "shop.log")][3:], ["end", "start"] * 3)
-    two.run(f"{SHOP} start 1 -- sleep 1000")
+    two.run(f"{SHOP} start 1 user root -- sleep 1000")
     has(one.wait("shop", 1), "update rolled back: instance 1", "not ready after 1 s")
     until(lambda: len(worklog.starts(TMP / "shop.log")) == 7, "the old revision")
     equal(set(load.stop()), {(200, "old"), (200, "new")})
@@ -96,7 +123,7 @@ def test_release_that_answers_500():
     """That is a failure only if the release before it did better."""
     def release(version, status, result=0):
         one.run(f"errs {QUICK} version {version} start {6 if result else 120} "
-                f"at http://127.0.0.1:{{port}} -- perl {TMP}/errs.pl {status}")
+                f"at http://127.0.0.1:{{port}} user root -- perl {TMP}/errs.pl {status}")
         return one.wait("errs", result)
 
     (TMP / "errs.pl").write_text(r"""
@@ -111,7 +138,7 @@ def test_release_that_answers_500():
 
 def test_release_that_fails_after_the_update():
     for word in (7005, 7006):
-        one.run(f"late {QUICK} -- sleep {word}")
+        one.run(f"late {QUICK} user root -- sleep {word}")
         one.wait()
     for count in range(3):
         until(lambda: one.show("late")[0]["restarts"] == count, "a restart")
@@ -127,7 +154,7 @@ def test_rollback_verb():
     """The function has nearly the largest definition."""
     def define(word):
         one.run(f"big count 2 hosts 1,{'x' * 1000} alert /{'x' * 1000} {QUICK} "
-                f"env PAD={'x' * 8000} -- sleep {word}")
+                f"env PAD={'x' * 8000} user root -- sleep {word}")
         one.wait()
 
     define(7007)
@@ -202,7 +229,7 @@ def test_names_are_reserved():
     has((three.dir / "stranger").read_text(), "evicted", "reserved")
     has(sh(denied, 1), "reserved for another user")
     (TMP / "cart.log").chmod(0o666)
-    one.run(f"{cart} user www-data {WORKER}")
+    one.run(f"{cart} user www-data -- worker {TMP}")
     one.wait()
     until(lambda: [users(host) for host in hosts] == [[33]] * 3, "the new user")
     has(two.ctl("service show fleet"), "cart/")
@@ -228,7 +255,7 @@ def test_lasting_failure_raises_alert():
     (TMP / "alert").chmod(0o755)
     (one.dir / "alerts").touch()
     (one.dir / "bin/rare").symlink_to("/bin/sleep")
-    one.run(f"rare count 2 hosts 1,2 alert {TMP}/alert {QUICK} -- rare 1000")
+    one.run(f"rare count 2 hosts 1,2 alert {TMP}/alert {QUICK} user root -- rare 1000")
     one.run("stranger count 2 user no-such-user -- true")
     message = f"on host 2 ({socket.gethostname()}): no such command"
     one.wait_for_log(f"fleet rare raised instance 2 {message}; it was moved", "alerts")
@@ -267,7 +294,7 @@ def test_failing_singleton_moves():
     log = TMP / "job.log"
     for host in hosts:
         (host.dir / "bin/job").symlink_to(TMP / "bin/worker")
-    one.run(f"job {QUICK} -- job {TMP}")
+    one.run(f"job {QUICK} user root -- job {TMP}")
     one.wait()
     (one.dir / "bin/job").unlink()
     os.kill(pids("-x job")[0], signal.SIGKILL)
@@ -291,7 +318,7 @@ def test_children_inherit_no_preference():
         exit 1""")
     (TMP / "report").chmod(0o755)
     (one.dir / "inherited").touch()
-    one.run(f"heir count 2 hosts 1 alert {TMP}/report -- {TMP}/report")
+    one.run(f"heir count 2 hosts 1 alert {TMP}/report user root -- {TMP}/report")
     one.wait_for_log("raised:", "inherited")
     sh(f"chrt -o -p 0 {agent}")
     remove("heir")
@@ -302,7 +329,7 @@ def test_children_inherit_no_preference():
 def test_no_thread_of_a_manager_keeps_the_priority():
     needs_guest("a negative nice value")
     equal(sh(f"ps -o ni= -p {one.agent()}").split(), ["-10"])
-    one.run(f"humble hosts 1 count 2 {QUICK} -- sleep 7014")
+    one.run(f"humble hosts 1 count 2 {QUICK} user root -- sleep 7014")
     one.wait()
 
     nice = "ps -ewwL -o comm=,ni=,args= | awk '/^log-writer .* 7014$/ { print $2 }'"
@@ -312,7 +339,7 @@ def test_no_thread_of_a_manager_keeps_the_priority():
 
 def test_memory_limit_forbids_swap():
     needs_guest("cgroups")
-    one.run(f"small hosts 1 count 2 memory 64M {QUICK} -- sleep 7004")
+    one.run(f"small hosts 1 count 2 memory 64M {QUICK} user root -- sleep 7004")
     one.wait()
     swap = sh("cat /sys/fs/cgroup/fleet-1-small.1/memory.swap.max")
     remove("small")
@@ -332,7 +359,8 @@ def test_manager_of_a_root_function_is_unprivileged():
 
 def test_definitions_and_logs_are_for_root():
     """www-data is a member of the ring, but not the function's user."""
-    one.run(f"vault hosts 1 env KEY=hunter2 {QUICK} -- sh -c 'echo $KEY; exec sleep 7005'")
+    one.run(f"vault hosts 1 env KEY=hunter2 {QUICK} user root "
+            "-- sh -c 'echo $KEY; exec sleep 7005'")
     one.wait()
     until(lambda: sh(f"grep -rls hunter2 {one.dir}/state", None), "the keeper")
     www = "nsenter --net=/run/netns/h1 -S 33 -G 33"
@@ -346,10 +374,11 @@ def test_definitions_and_logs_are_for_root():
 
 
 def test_nothing_outlives_its_manager():
-    one.run("daemon -- setsid -f sleep 7001")
+    one.run("daemon user root -- setsid -f sleep 7001")
     has(one.wait("daemon", 1), "exit status 0")
     one.run("del daemon")
-    one.run(f"deaf {QUICK} -- sh -c 'trap \"\" TERM; setsid -f sleep 7002; exec sleep 7003'")
+    one.run(f"deaf {QUICK} user root "
+            "-- sh -c 'trap \"\" TERM; setsid -f sleep 7002; exec sleep 7003'")
     for victim in ("ringapp", "ringd-guard"):
         old, = until(lambda: pids("-fx 'sleep 7002'"), "a daemon")
         os.kill(pids(f"-of '^[^ ]*/{victim} .*7003'")[0], signal.SIGKILL)
@@ -363,7 +392,7 @@ def test_nothing_outlives_its_manager():
 
 
 def test_ringd_restarts_ringd_functions():
-    one.run("kept hosts 1 -- sleep 7004")
+    one.run("kept hosts 1 user root -- sleep 7004")
     old, = until(lambda: pids("-fx 'sleep 7004'"), "an instance")
     os.kill(one.agents_parent(), signal.SIGKILL)
 
@@ -443,7 +472,8 @@ def test_shutdown_of_all_hosts_keeps_the_voters():
 
 
 def test_shutdown_has_a_time_limit():
-    one.run("slow hosts 3 steady 0.2 grace 600 -- sh -c 'trap \"\" TERM; exec sleep 7006'")
+    one.run("slow hosts 3 steady 0.2 grace 600 user root "
+            "-- sh -c 'trap \"\" TERM; exec sleep 7006'")
     one.wait()
     has(three.ctl("shutdown functions timeout 2", 1), "slow/1", "could not move 1 instances")
     one.run("del slow")

@@ -54,7 +54,7 @@ stop_third() {
 }
 
 start_singleton() {
-	succeeds on 1 ringctl run v job -- sh -c "echo \$\$ >>$tmp/starts; exec sleep 100000"
+	succeeds on 1 ringctl run v job user root -- sh -c "echo \$\$ >>$tmp/starts; exec sleep 100000"
 	succeeds on 1 ringctl run v wait timeout 120
 	singleton=$(cat "$tmp/starts")
 }

@@ -73,7 +73,7 @@ starts() {
 	succeeds inside systemctl start ringd-functions
 	echo "$fleet" >/etc/dmring.conf
 	mkdir -p /etc/dmring/functions.d
-	echo 'run fleet a count 2 memory 64M -- sleep 7001' >/etc/dmring/functions.d/a.conf
+	echo 'run fleet a count 2 memory 64M user root -- sleep 7001' >/etc/dmring/functions.d/a.conf
 	succeeds inside systemctl enable --now ringd
 	succeeds ringctl ring wait fleet timeout 30
 	eventually 60 is_realtime
@@ -110,7 +110,7 @@ is_killed() {
 
 reloads() {
 	echo 'ring local' >>/etc/dmring.conf
-	echo 'run fleet a count 2 steady 0.1 -- sleep 7002' >/etc/dmring/functions.d/a.conf
+	echo 'run fleet a count 2 steady 0.1 user root -- sleep 7002' >/etc/dmring/functions.d/a.conf
 	succeeds inside systemctl reload ringd
 	succeeds ringctl ring show local
 	until_true 120 two_run 7002 || bad "$(ringctl run fleet show 2>&1)"
@@ -212,7 +212,7 @@ hosts_of_job() { on_two -j run fleet show job | grep -o '"host":[0-9]*' | cut -d
 shuts_down() {
 	local view
 	must add_second_host
-	succeeds on_two run fleet job count 2 steady 0.1 -- sleep 7003
+	succeeds on_two run fleet job count 2 steady 0.1 user root -- sleep 7003
 	succeeds on_two run fleet wait timeout 120
 	view=$(view)
 	succeeds inside systemctl restart ringd
@@ -228,7 +228,7 @@ shuts_down() {
 	ringctl ring del fleet && ringctl ring del fleet.run
 	succeeds inside systemctl start ringd
 	expect_two_agents
-	succeeds on_two run fleet job count 3 steady 0.1 -- sleep 7003
+	succeeds on_two run fleet job count 3 steady 0.1 user root -- sleep 7003
 	succeeds on_two run fleet wait timeout 120
 	equal 'after the reboot' '2 2 1' "$(hosts_of_job)"
 	stops second

@@ -96,7 +96,7 @@ t_merged_empty() {
 	keep_on 3
 	succeeds put_on 3 gone soon
 	succeeds on 3 ringctl table del v gone
-	succeeds ctl 1 run v winner -- sleep infinity
+	succeeds ctl 1 run v winner user root -- sleep infinity
 	eventually 60 output_has host/ on 3 ringctl table list v.run
 	merge_rings
 	eventually 60 stored "$tmp/db3" winner
@@ -110,15 +110,15 @@ about[merged_functions]='the functions of the losing ring are kept, even those t
 t_merged_functions() {
 	local file=$tmp/state3/v.run.db
 	two_rings functions
-	succeeds ctl 1 run v winner -- sleep infinity
-	succeeds ctl 3 run v early -- sleep infinity
+	succeeds ctl 1 run v winner user root -- sleep infinity
+	succeeds ctl 3 run v early user root -- sleep infinity
 	eventually 60 defines "$file" early
 
 	# The keeper has to rewrite a replaced file, and a directory blocks that.
 	mkdir "$file.new"
 	cp "$file" "$tmp/copy"
 	mv "$tmp/copy" "$file"
-	refused 1 'the change is in effect' ctl 3 run v late -- sleep infinity
+	refused 1 'the change is in effect' ctl 3 run v late user root -- sleep infinity
 	merge_rings
 	expect_alarm 'keeper on .* cannot write'
 	succeeds defines "$file" early

@@ -158,7 +158,7 @@ class Operator:
             self.found += [f"the definition of {name} is lost"] * ("no function" in done.stderr)
         else:
             name = f"job{next(cluster.serials)}"
-            done = self.attempt(f"run fleet {name} count 2 steady 0.2 -- sleep infinity")
+            done = self.attempt(f"run fleet {name} count 2 steady 0.2 user root -- sleep infinity")
             self.defined += [name] * (not done.returncode)
 
     def run(self, end):

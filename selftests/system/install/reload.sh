@@ -31,7 +31,7 @@ form_previous_cluster() {
 	each is_healthy
 
 	each runs 'echo OPTIONS=\"table config\" >/etc/default/ringapp-fleet; systemctl start ringapp@fleet'
-	runs 'ringctl run fleet idle count 2 -- sleep infinity' 1
+	runs 'ringctl run fleet idle count 2 user root -- sleep infinity' 1
 	is_steady 1
 }
 

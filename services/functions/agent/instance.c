@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* State machine of one instance on this host, across its restarts */
+#include <unistd.h>
+
 #include "agent.h"
 
 #define BACKOFF_MIN_S	0.1
@@ -245,8 +247,22 @@ void instance_wait(struct local_instance *in, const char *reason)
 		set_state(in, INSTANCE_WAITING, reason, 0);
 }
 
+/* ringctl of release 1.4 does not check its definitions, and an agent may join later as root. */
+static bool lacks_user(const struct local_instance *in)
+{
+	return !geteuid() && !*revision_of(in)->user &&
+	       !users_is_implicit_root(&agent_ctx.model, in->function);
+}
+
 void instance_start(struct local_instance *in, double deadline)
 {
+	if (lacks_user(in)) {
+		g_strlcpy(in->process.cause, "the definition " USERS_MISSING,
+			  sizeof(in->process.cause));
+		schedule_restart(in);
+		return;
+	}
+
 	in->was_steady = false;
 	in->answered_well &= is_on_trial(in);
 	in->process.launch.is_on_trial = in->answered_well;

@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 
 #include "common/cli/about.h"
+#include "common/conf/config.h"
 #include "common/ev/member.h"
 #include "common/proto/functions.h"
 #include "agent.h"
@@ -20,15 +21,35 @@
 #define OPEN_RETRY_US	250000
 
 static struct conf_dir conf;
+static const char *ringd_conf_path;
 static char *conf_path;
 static struct ev_timer timer;
 static timer_t watchdog;
 static int stopping;	/* atomic */
 
+/* The names of this host's rings with functions, for g_strfreev() */
+static char **read_ring_names(void)
+{
+	GPtrArray *names = g_ptr_array_new();
+	const struct conf_ring *ring;
+	struct conf f = { };
+
+	if (!conf_read(ringd_conf_path, &f))
+		for (ring = f.first; ring; ring = ring->next)
+			if (ring->functions)
+				g_ptr_array_add(names, g_strdup(ring->name));
+	conf_free(&f);
+
+	g_ptr_array_add(names, NULL);
+	return (char **)g_ptr_array_free(names, false);
+}
+
 static void reload(void)
 {
+	g_auto(GStrv) rings = read_ring_names();
+
 	agent_read_addresses();
-	conf_dir_read(&conf, conf_path, agent_ctx.ring);
+	conf_dir_read(&conf, conf_path, agent_ctx.ring, (const char *const *)rings);
 	if (conf.error)
 		log_ring(agent_ctx.ring, "%s: %s: %s", conf_path, conf.location, conf.error);
 }
@@ -196,7 +217,8 @@ int main(int argc, char **argv)
 	agent_ctx.ring = argv[1];
 	agent_ctx.dir = argv[3];
 	agent_ctx.control = g_strconcat(agent_ctx.ring, CONTROL_SUFFIX, NULL);
-	etc = g_path_get_dirname(argv[2]);
+	ringd_conf_path = argv[2];
+	etc = g_path_get_dirname(ringd_conf_path);
 	conf_path = g_build_filename(etc, CONF_DIR, NULL);
 	if (set_up_process() || lock_out_other_agents(agent_ctx.dir) || open_table() ||
 	    read_ring_settings())

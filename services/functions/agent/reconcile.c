@@ -30,14 +30,16 @@ static bool may_bootstrap(const struct dmring_table_info *info)
 
 static void register_host(struct batch *b, const struct conf_dir *conf)
 {
-	g_autofree char *error = conf_dir_check(conf, b->model);
+	g_autofree char *error = conf_dir_check(conf, b->model, !geteuid());
 	struct host_info host = {
 		.name = g_get_host_name(), .files = conf->digest, .files_error = error,
 		.format = FORMAT_NEWEST, .addresses = agent_ctx.addresses,
+		.unprivileged = geteuid(),
 		.fence = round(1000 * lock_fence_time(agent_ctx.holder.lease)),
 	};
 
 	batch_init_format(b);
+	users_record_implicit_root(b);
 	batch_lease(b, record_encode(schema_host, &host), KEY_HOST "%u", agent_ctx.holder.node);
 }
 

@@ -88,7 +88,7 @@ static void collect(GTree *instances)
 	g_tree_foreach(instances, want_instance, NULL);
 	while ((e = model_next(m, KEY_FUNCTION, e))) {
 		model_split_key(e->key, function);
-		want(function, model_revision(m, function, function_target(&e->function)));
+		want(function, model_target(m, function));
 	}
 }
 

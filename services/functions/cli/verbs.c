@@ -36,18 +36,49 @@ static int run_show(struct args *w)
 	       show_instances(&session);
 }
 
-static int write_definition(struct session *s, struct batch *b, void *definition)
+static int store_definition(const struct definition *d, struct batch *b)
 {
-	g_autofree char *error = addresses_check(b->model, definition, NULL);
-	const struct definition *d = definition;
+	g_autofree char *error = users_check(b->model, d, users_has_root_agent(b->model)) ?:
+				 addresses_check(b->model, d, NULL);
 
 	if (error)
 		return log_err("%s", error);
+
 	/* A concurrent definition may name the same address. */
 	if (*d->revision.address)
 		batch_depend(b, KEY_FUNCTION);
 	definition_store(d, b);
 	return STATUS_OK;
+}
+
+/* @omitted: the result of definition_list_omitted() in the last attempt to commit */
+struct update {
+	struct definition *definition;
+	char *omitted;
+};
+
+static int write_update(struct session *s, struct batch *b, void *arg)
+{
+	struct update *u = arg;
+
+	g_free(u->omitted);
+	u->omitted = definition_list_omitted(u->definition, b->model);
+	return store_definition(u->definition, b);
+}
+
+static int commit_definition(struct definition *d)
+{
+	struct update u = { .definition = d };
+	int status = session_commit(&session, write_update, &u);
+
+	if (!status && u.omitted)
+		log_info("the update resets the options that it omits: %s; to undo it, run \"ringctl run %s rollback %s\"",
+			 u.omitted, session.ring, d->name);
+	if (!status && d->function.count == 1 && model_count_agents(&session.model) == 2)
+		log_info("warning: " TWO_HOSTS_WARNING);
+
+	g_free(u.omitted);
+	return status;
 }
 
 /* "NAME list [FUNCTION]". The definition of a function named "list" also has "-- COMMAND". */
@@ -75,9 +106,8 @@ static int run_define(struct args *w)
 	d = parse_ring(w) ? NULL : definition_parse(w);
 	if (!d)
 		return STATUS_USAGE;
-	status = session_commit(&session, write_definition, d);
-	if (!status && d->function.count == 1 && model_count_agents(&session.model) == 2)
-		log_info("warning: " TWO_HOSTS_WARNING);
+
+	status = commit_definition(d);
 	definition_free(d);
 	return status;
 }
@@ -139,7 +169,7 @@ static int write_rollback(struct session *s, struct batch *b, void *arg)
 		return log_err("cannot roll back function \"%s\": %s", s->function,
 			       "no previous definition is stored; define the function again");
 
-	status = write_definition(s, b, d);
+	status = store_definition(d, b);
 	definition_free(d);
 	return status;
 }
@@ -257,7 +287,7 @@ const struct verb verbs_run[] = {
 	VERB(NULL, "FUNCTION", run_define, .get_options = definition_options,
 	     .help = "Keep COMMAND running on the hosts of the ring NAME, which needs the option\n"
 		     "\"functions\". A changed command starts a rolling update.",
-	     .example = "ringctl run fleet worker count 3 grace 30s -- /usr/local/bin/worker"),
+	     .example = "ringctl run fleet worker count 3 user www-data -- /usr/local/bin/worker"),
 	{ }
 };
 

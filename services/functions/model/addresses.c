@@ -34,23 +34,12 @@ static char *check_functions(const struct model *m, const struct definition *d, 
 	return NULL;
 }
 
-static bool contains(struct json_object *list, const char *text)
-{
-	struct json_object *item;
-	size_t i;
-
-	for (i = 0; list && (item = json_object_array_get_idx(list, i)); i++)
-		if (!strcmp(json_object_get_string(item), text))
-			return true;
-	return false;
-}
-
 static char *check_hosts(const struct model *m, const struct definition *d)
 {
 	const struct entry *e = NULL;
 
 	while ((e = model_next(m, KEY_HOST, e))) {
-		if (contains(e->host.addresses, d->address.host))
+		if (list_contains(e->host.addresses, d->address.host))
 			return g_strdup_printf("it is configured on host %u (%s); %s",
 					       model_host_node(e), e->host.name,
 					       "choose another, or remove it and reload ringd there");

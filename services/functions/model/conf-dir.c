@@ -8,9 +8,13 @@
 #include "common/util/files.h"
 #include "operations.h"
 
+#define QUOTED_SPACE	"a quoted text has a no-break or other typographic space; use an ASCII space"
+#define COLOUR_CODE	"the line has a terminal's colour code (U+001B); remove it"
+
 struct reader {
 	struct conf_dir *conf;
 	const char *ring;
+	const char *const *rings;
 	GHashTable *locations;	/* file and line of each definition, by function name */
 };
 
@@ -61,6 +65,9 @@ static void parse_args(struct reader *r, struct args *w)
 			     "the line must start with \"run RING FUNCTION\"");
 	else if (!strcmp(ring, r->ring))
 		d = definition_parse(w);
+	else if (!g_strv_contains(r->rings, ring))
+		args_error(w, "dmring.conf has no ring \"%s\" with \"functions\"; %s", ring,
+			   "correct the name, or remove the line");
 	if (d)
 		add_definition(r, d);
 }
@@ -79,22 +86,52 @@ static void parse_line(struct reader *r, const char *line)
 	}
 }
 
+/*
+ * Cuts the comment off @line, which is @raw with ASCII spaces. *@quote is the open quote, or 0.
+ * A quoted Unicode space may be meant literally or not, so it is an error. So is a colour code.
+ */
+static void scan_line(struct conf_dir *conf, char *line, const char *raw, char *quote)
+{
+	bool is_escaped = false, starts_word = !*quote;
+	size_t i;
+
+	for (i = 0; line[i] && !conf->error && !(starts_word && line[i] == '#'); i++) {
+		bool is_literal = *quote || is_escaped;
+
+		if (*quote ? line[i] != raw[i] : line[i] == '\033')
+			conf->error = g_strdup(*quote ? QUOTED_SPACE : COLOUR_CODE);
+
+		if (!is_escaped && line[i] == *quote)
+			*quote = 0;
+		else if (!is_literal && strchr("'\"", line[i]))
+			*quote = line[i];
+
+		starts_word = !is_literal && g_ascii_isspace(line[i]);
+		is_escaped = !is_escaped && *quote != '\'' && line[i] == '\\';
+	}
+	line[i] = '\0';
+}
+
 /* Consumes the next line of *@text and its continuation lines. Returns the number of lines. */
-static unsigned int next_line(char **text, GString *to)
+static unsigned int next_line(struct conf_dir *conf, char **text, GString *to)
 {
 	unsigned int lines = 0;
+	char *raw, quote = 0;
 	bool more = true;
-	char *line;
 
 	g_string_truncate(to, 0);
-	for (; more && (line = strsep(text, "\n")); lines++) {
+	for (; more && (raw = strsep(text, "\n")); lines++) {
+		g_autofree char *line = g_strdup(raw);
+
 		dmtext_unify_spaces(line);
-		if (*g_strstrip(line) == '#')
+		if (line[strspn(line, TEXT_SPACES)] == '#') {
 			more = to->len;
-		else
-			more = g_str_has_suffix(line, "\\");
-		if (*line != '#')
-			g_string_append_printf(to, "%.*s ", (int)strlen(line) - more, line);
+			continue;
+		}
+
+		scan_line(conf, line, raw, &quote);
+		more = g_str_has_suffix(g_strstrip(line), "\\");
+		g_string_append_printf(to, "%.*s ", (int)strlen(line) - more, line);
 	}
 	return lines;
 }
@@ -131,8 +168,9 @@ static void read_file(struct reader *r, const char *dir, const char *name)
 		r->conf->error = g_strdup("cannot read the file");
 	while (rest && !r->conf->error) {
 		set_location(r->conf, g_strdup_printf("%s:%u", name, number));
-		number += next_line(&rest, line);
-		parse_line(r, line->str);
+		number += next_line(r->conf, &rest, line);
+		if (!r->conf->error)
+			parse_line(r, line->str);
 	}
 }
 
@@ -168,7 +206,8 @@ static int collect_hash(void *name, void *value, void *hashes)
 	return 0;
 }
 
-void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring)
+void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring,
+		   const char *const *rings)
 {
 	GHashTable *locations = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, g_free);
 	struct json_object *hashes = json_object_new_object();
@@ -176,7 +215,7 @@ void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring)
 	g_clear_pointer(&conf->error, g_free);
 	g_clear_pointer(&conf->definitions, g_tree_unref);
 	conf->definitions = model_tree_new(definition_free);
-	read_dir(&(struct reader){ conf, ring, locations }, dir);
+	read_dir(&(struct reader){ conf, ring, rings, locations }, dir);
 	g_tree_foreach(conf->definitions, collect_hash, hashes);
 	json_hash(hashes, conf->digest);
 	json_object_put(hashes);
@@ -191,7 +230,7 @@ static bool has_changed(const struct definition *d, const struct model *m)
 	return !stored || strcmp(stored->file, d->function.file);
 }
 
-char *conf_dir_check(const struct conf_dir *conf, const struct model *m)
+char *conf_dir_check(const struct conf_dir *conf, const struct model *m, bool as_root)
 {
 	GTreeNode *node = g_tree_node_first(conf->definitions);
 	char *error = NULL;
@@ -202,7 +241,8 @@ char *conf_dir_check(const struct conf_dir *conf, const struct model *m)
 		const struct definition *d = g_tree_node_value(node);
 
 		if (has_changed(d, m))
-			error = addresses_check(m, d, conf->definitions);
+			error = users_check(m, d, as_root) ?:
+				addresses_check(m, d, conf->definitions);
 	}
 	return error;
 }

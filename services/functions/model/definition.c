@@ -240,6 +240,7 @@ static int parse_options(struct args *w, struct definition *d)
 	d->revision.command = command;
 	d->revision.env = env;
 	status = args_parse(w, &g_array_index(options, struct arg_spec, 0), d);
+	d->given = w->seen;
 	record_refresh(schema_revision, &d->revision);
 	d->function.revision = json_hash(d->revision.json, hash);
 	record_refresh(schema_function, &d->function);
@@ -262,6 +263,7 @@ struct definition *definition_previous(const struct model *m, const char *name)
 	struct definition *d = g_new0(struct definition, 1);
 
 	d->name = g_strdup(name);
+	d->is_previous = true;
 	if (!previous_load(d, m))
 		g_clear_pointer(&d, definition_free);
 	return d;
@@ -275,6 +277,54 @@ void definition_free(void *definition)
 	json_object_put(d->revision.json);
 	g_free(d->name);
 	g_free(d);
+}
+
+/* The values of variables may be secrets, so only their names are listed. */
+static void list_omitted_env(GString *to, struct json_object *old, struct json_object *new)
+{
+	struct json_object *item, *other;
+	size_t i, j, len;
+	const char *text;
+
+	for (i = 0; old && (item = json_object_array_get_idx(old, i)); i++) {
+		text = json_object_get_string(item);
+		len = strcspn(text, "=");
+
+		for (j = 0; new && (other = json_object_array_get_idx(new, j)); j++)
+			if (!strncmp(text, json_object_get_string(other), len + 1))
+				break;
+		if (!new || !other)
+			g_string_append_printf(to, ", env %.*s", (int)len, text);
+	}
+}
+
+static void list_omitted(GString *to, const struct definition *d, const struct record_field *fields,
+			 const void *old)
+{
+	const struct arg_spec *options = definition_options();
+	const struct record_field *f;
+
+	for (f = fields; f->name; f++) {
+		const struct arg_spec *opt = args_find(options, f->name);
+
+		if (opt && !opt->repeats && !(d->given & 1ULL << (opt - options)) &&
+		    !record_is_default(f, old))
+			g_string_append_printf(to, ", %s", f->name);
+	}
+}
+
+char *definition_list_omitted(const struct definition *d, const struct model *m)
+{
+	g_autoptr(GString) list = g_string_new("");
+	const struct revision *old = model_target(m, d->name);
+
+	if (!old)
+		return NULL;
+
+	list_omitted(list, d, schema_function, model_function(m, d->name));
+	list_omitted(list, d, schema_revision, old);
+	list_omitted_env(list, old->env, d->revision.env);
+	return list->len ? g_strdup(list->str + strlen(", ")) : NULL;
 }
 
 /* A rollback must neither revive a stopped revision, nor give one address to several instances. */
@@ -305,6 +355,7 @@ void definition_store(const struct definition *d, struct batch *b)
 		spec.stable = old->stable;
 	if (old && !*spec.file)
 		spec.file = old->file;
+	spec.unprivileged = !*d->revision.user && !users_has_root_agent(b->model);
 	batch_swap_function(b, d->name, &spec);
 	previous_store(d, b);
 }
@@ -320,7 +371,7 @@ void definition_stop(const char *name, struct batch *b)
 void definition_restart(const char *name, __u64 generation, struct batch *b)
 {
 	struct function_spec spec = *model_function(b->model, name);
-	const struct revision *target = model_revision(b->model, name, function_target(&spec));
+	const struct revision *target = model_target(b->model, name);
 	struct revision revision = target ? *target : (struct revision){ };
 	char hash[JSON_HASH_SIZE];
 	struct json_object *json;

@@ -116,6 +116,13 @@ const struct revision *model_revision(const struct model *m, const char *functio
 	return e ? &e->revision : NULL;
 }
 
+const struct revision *model_target(const struct model *m, const char *function)
+{
+	const struct function_spec *spec = model_function(m, function);
+
+	return spec ? model_revision(m, function, function_target(spec)) : NULL;
+}
+
 const struct instance_status *model_status(const struct model *m, __u32 node, const char *function,
 					   unsigned int number)
 {

@@ -37,6 +37,7 @@ struct entry {
 		struct turn turn;
 		struct alert alert;
 		struct rebalance rebalance;
+		struct implicit_root implicit_root;
 	};
 };
 
@@ -64,6 +65,7 @@ __printf(2, 3) struct entry *model_entry(const struct model *m, const char *fmt,
 const struct function_spec *model_function(const struct model *m, const char *name);
 const struct revision *model_revision(const struct model *m, const char *function,
 				      const char *hash);
+const struct revision *model_target(const struct model *m, const char *function);
 const struct instance_status *model_status(const struct model *m, __u32 node, const char *function,
 					   unsigned int number);
 

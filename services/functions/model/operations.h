@@ -14,12 +14,16 @@
 /*
  * A parsed definition. It owns @name and the JSON objects of both records.
  * @address: @revision.address, parsed
+ * @given: one bit for each entry of definition_options() that the user has written
+ * @is_previous: it comes from definition_previous()
  */
 struct definition {
 	char *name;
 	struct function_spec function;
 	struct revision revision;
 	struct prefix address;
+	__u64 given;
+	bool is_previous;
 };
 
 /* The options of a definition for help and completion, built from the field descriptors */
@@ -31,6 +35,9 @@ void definition_free(void *definition);
 
 /* The previous definition of the existing function @name, for definition_free(); or NULL */
 struct definition *definition_previous(const struct model *m, const char *name);
+
+/* Lists the stored function's options that @d omits, and thus resets. Free it. NULL for none. */
+char *definition_list_omitted(const struct definition *d, const struct model *m);
 
 /* Creates or replaces the function. A stopped function starts again. */
 void definition_store(const struct definition *d, struct batch *b);
@@ -69,6 +76,24 @@ bool addresses_conflict(const struct revision *a, const struct revision *b);
  * functions.d, which are about to be applied together with @d.
  */
 char *addresses_check(const struct model *m, const struct definition *d, GTree *files);
+
+/*
+ * users.c: The rule that a function runs as root only if its definition says so
+ */
+
+#define USERS_MISSING	"has no user; add \"user USER\", or \"user root\" to run it as root"
+
+/* Returns why @d must not be stored, to be freed; or NULL. @as_root: an agent runs as root. */
+char *users_check(const struct model *m, const struct definition *d, bool as_root);
+
+/* Whether an agent runs as root. Without any agent, that must be assumed. */
+bool users_has_root_agent(const struct model *m);
+
+/* Whether function @name was stored without "user" by an earlier release, and thus keeps root */
+bool users_is_implicit_root(const struct model *m, const char *name);
+
+/* Once for each table, records which of those functions have not run yet. */
+void users_record_implicit_root(struct batch *b);
 
 /*
  * alerts.c: Detection of lasting faults, which are stored as alerts in the table
@@ -113,14 +138,21 @@ struct conf_dir {
 	char *location;
 };
 
-/* Replaces @conf with the definitions for @ring in the .conf files of @dir. @dir need not exist. */
-void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring);
+/*
+ * Replaces @conf with the definitions for @ring in the .conf files of @dir. @dir need not exist.
+ * @rings: NULL-terminated names of this host's rings with functions; a line must name one of them
+ */
+void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring,
+		   const char *const *rings);
 
 /* Writes the definitions that have changed since they were last applied. */
 void conf_dir_apply(const struct conf_dir *conf, struct batch *b);
 
-/* Why the definitions cannot be applied to @m, for other hosts to show; or NULL. Free it. */
-char *conf_dir_check(const struct conf_dir *conf, const struct model *m);
+/*
+ * Why the definitions cannot be applied to @m, for other hosts to show; or NULL. Free it.
+ * @as_root: this host's agent runs as root
+ */
+char *conf_dir_check(const struct conf_dir *conf, const struct model *m, bool as_root);
 
 /*
  * rows.c: Status rows for "ringctl run" and the dashboard. No row reveals a command or an

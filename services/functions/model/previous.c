@@ -54,7 +54,7 @@ static bool is_current(const struct definition *d, const struct model *m)
 static struct json_object *choose(const struct model *m, const char *name)
 {
 	const struct function_spec *spec = model_function(m, name);
-	const struct revision *target = model_revision(m, name, function_target(spec));
+	const struct revision *target = model_target(m, name);
 	const struct previous *earlier = find(m, name);
 	struct json_object *pair;
 
@@ -112,11 +112,11 @@ bool previous_load(struct definition *d, const struct model *m)
 	return d->revision.command && !is_current(d, m);
 }
 
-/* Meanwhile, another function may have taken the address. */
+/* Another function may have taken the address meanwhile. A function never loses its "user". */
 static bool may_replace(const struct revision *old, const struct revision *current)
 {
 	return current && old->command && !revision_is_same(old, current) &&
-	       !strcmp(old->address, current->address);
+	       !strcmp(old->address, current->address) && (*old->user || !*current->user);
 }
 
 bool previous_reinstate(const char *name, const char *reason, struct batch *b)

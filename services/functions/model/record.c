@@ -51,6 +51,15 @@ static bool is_set(struct json_object *value)
 	return json_object_get_boolean(value);
 }
 
+bool record_is_default(const struct record_field *f, const void *record)
+{
+	struct json_object *value = encode_member(f, record);
+	bool is_default = f->initial ? json_object_get_uint64(value) == f->initial : !is_set(value);
+
+	json_object_put(value);
+	return is_default;
+}
+
 struct json_object *record_encode(const struct record_field *fields, const void *record)
 {
 	struct json_object *source = SOURCE(record), *json = json_copy(source), *value;
@@ -73,4 +82,15 @@ void record_refresh(const struct record_field *fields, void *record)
 
 	record_decode(fields, record, record_encode(fields, record));
 	json_object_put(old);
+}
+
+bool list_contains(struct json_object *list, const char *text)
+{
+	struct json_object *item;
+	size_t i;
+
+	for (i = 0; list && (item = json_object_array_get_idx(list, i)); i++)
+		if (!strcmp(json_object_get_string(item), text))
+			return true;
+	return false;
 }

@@ -21,6 +21,7 @@ const struct record_field schema_function[] = {
 	RECORD_FIELD(function_spec, file),
 	RECORD_FIELD(function_spec, halted),
 	RECORD_FIELD(function_spec, stopped),
+	RECORD_FIELD(function_spec, unprivileged),
 	{ }
 };
 
@@ -44,7 +45,7 @@ const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, table, OPTION(TEXT, "RINGS"),
 		     .help = "the tables that the program may use over HTTP"),
 	RECORD_FIELD(revision, user, OPTION(TEXT, "USER"),
-		     .help = "the user that runs the program (default root)"),
+		     .help = "the program's user; required if ringd runs as root"),
 	RECORD_FIELD(revision, dir, OPTION(PATH, "PATH"),
 		     .help = "the working directory (default /)"),
 	RECORD_FIELD(revision, version, OPTION(TEXT, "TEXT"),
@@ -97,6 +98,7 @@ const struct record_field schema_host[] = {
 	RECORD_FIELD(host_info, files_error),
 	RECORD_FIELD(host_info, format),
 	RECORD_FIELD(host_info, addresses),
+	RECORD_FIELD(host_info, unprivileged),
 	{ }
 };
 
@@ -139,6 +141,11 @@ const struct record_field schema_rebalance[] = {
 	{ }
 };
 
+const struct record_field schema_implicit_root[] = {
+	RECORD_FIELD(implicit_root, functions),
+	{ }
+};
+
 const struct record_field *schema_of_key(const char *key)
 {
 	static const struct {
@@ -156,6 +163,7 @@ const struct record_field *schema_of_key(const char *key)
 		{ KEY_TURN, schema_turn },
 		{ KEY_ALERT, schema_alert },
 		{ KEY_REBALANCE, schema_rebalance },
+		{ KEY_IMPLICIT_ROOT, schema_implicit_root },
 	};
 	size_t i;
 

@@ -74,6 +74,9 @@ struct record_field {
 /* Sets each numeric member to its default. */
 void record_set_defaults(const struct record_field *fields, void *record);
 
+/* Whether the member @f of @record has its default */
+bool record_is_default(const struct record_field *f, const void *record);
+
 /*
  * Fills @record from @json. Strings and arrays point into @json. A field that is missing or has
  * the wrong type becomes 0, false, "", or NULL for an array.
@@ -85,6 +88,9 @@ struct json_object *record_encode(const struct record_field *fields, const void 
 
 /* Replaces the JSON object that @record owns with its encoding, and points the members there. */
 void record_refresh(const struct record_field *fields, void *record);
+
+/* Whether the array @list, which may be NULL, has the string @text */
+bool list_contains(struct json_object *list, const char *text);
 
 /* The schema */
 
@@ -106,6 +112,7 @@ void record_refresh(const struct record_field *fields, void *record);
 #define KEY_ALERT	"alert/"	/* NAME			struct alert */
 #define KEY_DRAIN	"drain/"	/* NODE			empty object */
 #define KEY_REBALANCE	"rebalance"	/*			struct rebalance */
+#define KEY_IMPLICIT_ROOT "implicit-root" /*			struct implicit_root */
 
 #define COUNT_MAX		10000		/* instances of one function */
 #define REVISION_MAX		8192		/* bytes of JSON */
@@ -132,6 +139,7 @@ struct table_format {
  * @stable: hash of the last revision that worked
  * @file: hash of the function's line in functions.d, if it is defined there
  * @halted: why the update to @revision was rolled back; "" if it was not
+ * @unprivileged: it was defined without "user" while no agent ran as root
  */
 struct function_spec {
 	struct json_object *json;
@@ -143,6 +151,7 @@ struct function_spec {
 	const char *file;
 	const char *halted;
 	bool stopped;
+	bool unprivileged;
 };
 
 /**
@@ -210,6 +219,7 @@ struct placement {
  * @files_error: why functions.d cannot be applied, or ""
  * @format: the newest format that the agent supports; only release 1.4 reads it
  * @addresses: array of the host's own IP addresses, as prefix.host
+ * @unprivileged: the agent does not run as root
  */
 struct host_info {
 	struct json_object *json;
@@ -219,6 +229,7 @@ struct host_info {
 	const char *files_error;
 	__u64 format;
 	struct json_object *addresses;
+	bool unprivileged;
 };
 
 /**
@@ -276,9 +287,15 @@ struct rebalance {
 	bool started;
 };
 
+/* @functions: array of the names that had no "user" and no stable revision at the upgrade to 2.0 */
+struct implicit_root {
+	struct json_object *json;
+	struct json_object *functions;
+};
+
 extern const struct record_field schema_format[], schema_function[], schema_revision[],
 	schema_placement[], schema_host[], schema_status[], schema_lock[], schema_alert[],
-	schema_rebalance[], schema_previous[], schema_turn[];
+	schema_rebalance[], schema_previous[], schema_turn[], schema_implicit_root[];
 
 /* The descriptors for the value of @key, or NULL if it has no known fields */
 const struct record_field *schema_of_key(const char *key);

@@ -26,6 +26,19 @@ static bool roll_back_if_failed(const struct function *f, struct batch *b)
 	return reason;
 }
 
+/* Only release 1.4 stores such an update. Its agents would run it as root. */
+static bool roll_back_if_user_is_lost(const struct function *f, struct batch *b)
+{
+	const struct revision *stable = model_revision(b->model, f->name, f->spec->stable);
+	const struct revision *target = model_revision(b->model, f->name, f->target);
+
+	if (!stable || !target || !*stable->user || *target->user)
+		return false;
+
+	roll_back(f, b, "the new definition " USERS_MISSING);
+	return true;
+}
+
 /* A release may serve for a while before it fails. A minority may be the fault of its hosts. */
 static bool roll_back_if_regressed(const struct function *f, struct batch *b)
 {
@@ -120,7 +133,8 @@ void rollout_step(struct layout *l, struct function *f, struct batch *b)
 {
 	struct instance *in;
 
-	if (roll_back_if_failed(f, b) || roll_back_if_regressed(f, b))
+	if (roll_back_if_user_is_lost(f, b) || roll_back_if_failed(f, b) ||
+	    roll_back_if_regressed(f, b))
 		return;
 	promote_if_proven(f, b);
 	for (in = f->instances; in < f->instances + f->count; in++)
