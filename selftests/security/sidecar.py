@@ -327,6 +327,26 @@ def test_at_user_without_a_command():
     Process("ringapp r offer x at unix:x at-user no-one").prints("no such user: no-one")
 
 
+def test_first_listener_decides_the_user():
+    """The user outlasts a reload. The URL's password appears in no message."""
+    words = "master r offer pinned at http://a:secret@127.0.0.1:8045"
+    server, sidecar = app("tcp=127.0.0.1,8045", WWW), Process(f"ringapp --master {words}")
+    gateway.sees("pinned")
+    equal(Process(f"ringapp --reload {words}").child.wait(TIMEOUT), 0)
+    server.stop()
+    stranger = app("tcp=127.0.0.1,8045", STRANGER)
+    gateway.get("/r/pinned/login", status=503)
+    sidecar.prints(r'another user \(uid 65534\) listens at 127.0.0.1:8045; .* set "at-user"')
+    equal(Process(f"ringapp --reload {words}").child.wait(TIMEOUT), 1)
+    assert "GET" not in stranger.output() and "secret" not in sidecar.output()
+
+    stranger.stop()
+    app("tcp=127.0.0.1,8045", WWW)
+    gateway.sees("pinned")
+    gateway.get("/r/pinned/login", text="GET /login ")
+    equal(sidecar.stop(), 0)
+
+
 ESCAPES = """
     /.. /../private /a/../../private /..?query /%2e%2e/private /.%2E/private /..%2fprivate
     /%2e%2e%2Fprivate /a%2f..%2f..%2fprivate /..\\private /..%5cprivate //../private /..;/private

@@ -24,6 +24,7 @@
 #include "common/util/container.h"
 #include "common/util/linger.h"
 #include "monitor/monitor.h"
+#include "sidecar/sidecar.h"
 #include "socket/listen.h"
 #include "ulib/libc.h"
 #include "util/util.h"
@@ -206,7 +207,7 @@ static int apply(char **argv)
 	/* The parser reorders the words, and ringapp_opts points into them. */
 	g_auto(GStrv) words = g_strdupv(argv);
 	int status = ringapp_opts_parse(g_strv_length(words), words) ?: check_reload() ?:
-		     kept_want_all() ?: replace_worker();
+		     listener_share() ?: kept_want_all() ?: replace_worker();
 
 	kept_settle(!status);
 	g_strfreev(status ? argv : master.argv);

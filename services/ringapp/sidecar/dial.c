@@ -57,8 +57,7 @@ static void connect_failed(struct dial *d, int err)
 		d->error = g_strdup_printf("cannot resolve %s: %s", target_app.host,
 					   target_app.error);
 	else
-		d->error = g_strdup_printf("cannot connect to %s: %s",
-					   ringapp_opts_at_socket() ?: target_app.authority,
+		d->error = g_strdup_printf("cannot connect to %s: %s", target_name(),
 					   g_strerror(err));
 	fail(d);
 }

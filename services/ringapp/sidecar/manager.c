@@ -74,7 +74,7 @@ static void on_hung(struct ev_loop *loop, struct ev_timer *w, int events)
 	}
 
 	log_err("%s did not respond at %s for %g s (\"start\"); killing it",
-		ringapp_opts.command[0], ringapp_opts.at, ringapp_opts.start);
+		ringapp_opts.command[0], target_name(), ringapp_opts.start);
 	exchange_expire();
 	manager_signal(SIGKILL);
 }

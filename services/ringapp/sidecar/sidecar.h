@@ -42,6 +42,9 @@ extern struct target target_app;
 /* Parses "at", and reads "at-ca". Returns an exit status. */
 int target_setup(void);
 
+/* Returns the address for messages. Unlike the URL, it has no password. */
+const char *target_name(void);
+
 /*
  * Looks up the host name if its addresses are old, sooner if @failed. Only the first call blocks.
  */
@@ -90,6 +93,12 @@ void dial_stop(struct dial *d);
  * if @fd may be used, and otherwise the reason, which the caller frees.
  */
 char *listener_check(int fd, double opened);
+
+/*
+ * Keeps the first listener's user across reloads. The master calls it before it forks a worker.
+ * Returns an exit status.
+ */
+int listener_share(void);
 
 /* Forgets the users that the previous run of the program had switched to. */
 void listener_reset(void);

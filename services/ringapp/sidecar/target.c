@@ -63,6 +63,11 @@ void target_refresh(bool failed)
 	}
 }
 
+const char *target_name(void)
+{
+	return ringapp_opts_at_socket() ?: target_app.authority;
+}
+
 static bool is_valid(GUri *uri)
 {
 	const char *scheme = g_uri_get_scheme(uri), *host = g_uri_get_host(uri);
