@@ -3,7 +3,7 @@
 """An ordinary web application, unaware of dmring. The page that it serves joins the ring.
 
     ringapp fleet offer shop at http://127.0.0.1:8000 -- examples/web/shop.py
-    ringapp fleet check-clients    # on any host; then open http://127.0.0.1:7780/fleet/shop/
+    ringapp fleet    # on any host; then open http://127.0.0.1:7780/fleet/shop/
 """
 
 import html

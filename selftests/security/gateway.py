@@ -6,7 +6,9 @@
     page <--------------------- events ----- gateway =========+          '== ringctl serve
 """
 
+import base64
 import contextlib
+import hmac
 import http.client
 import http.server
 import itertools
@@ -21,6 +23,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -28,7 +31,7 @@ sys.path += [str(Path(__file__).resolve().parents[1] / name)
              for name in ("lib", "services/ringapp")]
 import ktap  # noqa: E402
 import resp  # noqa: E402
-from ktap import ROOT, TIMEOUT, equal, until  # noqa: E402
+from ktap import ROOT, TIMEOUT, equal, has, until  # noqa: E402
 
 TMP = Path(tempfile.mkdtemp())
 GROUP = 4100
@@ -36,6 +39,7 @@ GROUP = 4100
 ADMIN, OWNER, PRIMARY = (0, 0, []), (4001, 4001, []), (4002, GROUP, [])
 MEMBER, STRANGER, NAMELESS = (4003, 4003, [GROUP]), (4004, 4004, []), (4005, 4005, [])
 EVENTS = {"Accept": "text/event-stream"}
+UPGRADED = b"HTTP/1.1 101 Switching\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
 numbers = itertools.count(8100)
 processes = []
 
@@ -50,10 +54,11 @@ def new_ring(mode="0660", words=""):
     return name
 
 
-def start(*command):
+def start(*command, user=ADMIN):
     log = TMP / f"{next(numbers)}.log"
     with log.open("w") as out:
-        process = subprocess.Popen(command, stdout=out, stderr=out, umask=0)
+        process = subprocess.Popen(command, stdout=out, stderr=out, umask=0,
+                                   user=user[0], group=user[1], extra_groups=user[2])
     process.output = log.read_text
     processes.append(process)
     return process
@@ -73,16 +78,23 @@ def acting_as(user):
 
 
 class Gateway:
-    def __init__(self, ring, words="", listen="127.0.0.1:", command=()):
+    def __init__(self, ring, words="", listen="127.0.0.1:", command=(), master=False, user=ADMIN):
         """The port or file name is appended to listen. None selects a manager's own gateway."""
         self.ring = ring
         words += f" listen {listen}{next(numbers)}" if listen else ""
-        self.process = start(TMP / "ringapp", ring, *words.split(), *command)
+        self.words = [ring, *words.split(), *command]
+        self.master = TMP / f"master-{next(numbers)}"
+        self.process = start(TMP / "ringapp", *["--master", self.master] * master, *self.words,
+                             user=user)
         until(lambda: " is at " in self.process.output() or self.process.poll() is not None)
         found = re.search(r" is at (?:unix:(.*)|http://\[?(.*?)\]?:(\d+))$",
                           self.process.output(), re.M)
         assert found, self.process.output()
         self.address = found[1] or (found[2], int(found[3]))
+
+    def reload(self, *without):
+        words = [word for word in self.words if word not in without]
+        subprocess.run([TMP / "ringapp", "--reload", self.master, *words], check=True)
 
     def connect(self, user=ADMIN):
         family = (socket.AF_UNIX if isinstance(self.address, str) else
@@ -151,9 +163,17 @@ class Application(http.server.BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 3\r\n\r\napp")
 
+    def do_GET(self):
+        """An event stream or a WebSocket, which lasts until its client leaves"""
+        self.wfile.write(UPGRADED if self.headers["Upgrade"] else
+                         b"HTTP/1.0 200 OK\r\nContent-Type: text/event-stream\r\n\r\ndata: hi\n\n")
+        with contextlib.suppress(ConnectionResetError):
+            for line in self.rfile:
+                self.wfile.write(line)
+
 
 def start_application(ring):
-    server = http.server.HTTPServer(("127.0.0.1", 0), Application)
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Application)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     server.manager = start(TMP / "ringapp", ring, "offer", "shop", "at",
                            f"http://127.0.0.1:{server.server_port}")
@@ -185,7 +205,7 @@ def rights(gateway, user):
 
 def test_every_route_follows_the_mode():
     ring = new_ring(words="order safe")
-    gateway = Gateway(ring, "check-clients")
+    gateway = Gateway(ring)
     for mode, allowed in (("0660", ()), ("0664", ("any",)), ("0662", ("any", "w")),
                           ("0666", ("any", "w", "rw")), ("0600", ())):
         ringctl(f"ring set {ring} mode {mode}")
@@ -196,7 +216,7 @@ def test_every_route_follows_the_mode():
 
 def test_owner_and_groups_on_each_socket():
     ring = new_ring()
-    ipv4, unix = Gateway(ring, "check-clients"), Gateway(ring, "check-clients", f"{TMP}/")
+    ipv4, unix = Gateway(ring), Gateway(ring, "", f"{TMP}/")
     both = Gateway(ring, "check-clients open", "[::]:")
     port = both.address[1]
     for gateway, address in ((ipv4, ipv4.address), (unix, unix.address), (both, ("::1", port)),
@@ -215,7 +235,7 @@ def test_owner_and_groups_on_each_socket():
 
 def test_table_ring_has_its_own_mode():
     ring, table = new_ring("0606"), new_ring("0660", "order safe")
-    gateway = Gateway(ring, f"check-clients table {table}")
+    gateway = Gateway(ring, f"table {table}")
     equal([gateway.code("PUT", f"/{table}/?table/k", "v", user=user)
            for user in (MEMBER, STRANGER)], [201, 403])
     equal(gateway.code("GET", f"/{table}/?table/k", user=STRANGER), 403)
@@ -223,7 +243,7 @@ def test_table_ring_has_its_own_mode():
 
 def test_mode_change_reaches_open_connections():
     ring = new_ring()
-    gateway = Gateway(ring, "check-clients")
+    gateway = Gateway(ring)
     revoked, kept = (gateway.open("GET", "/RING", None, EVENTS, user) for user in (MEMBER, OWNER))
     connection = gateway.connect(MEMBER)
     for change, code in (("mode 0660", 204), ("group 4101", 403)):
@@ -280,12 +300,12 @@ def survives_a_lingering_socket(gateway, address):
 
 
 def test_lingering_socket_in_a_request():
-    gateway = Gateway(new_ring(), "check-clients", f"{TMP}/")
+    gateway = Gateway(new_ring(), "", f"{TMP}/")
     survives_a_lingering_socket(gateway, gateway.address)
 
 
 def test_lingering_socket_at_the_claim_of_a_port():
-    gateway = Gateway(new_ring(), "check-clients")
+    gateway = Gateway(new_ring())
     sockets = Path("/proc/net/unix").read_text()
     claim = re.search(f"@(dmring/port/.*/{gateway.ring})$", sockets, re.M)
     survives_a_lingering_socket(gateway, "\0" + claim[1])
@@ -306,22 +326,195 @@ def test_program_gateway_is_private():
           [403, 204])
 
 
+def secret_file(text, mode=0o600, path=None):
+    path = path or TMP / f"secret-{next(numbers)}"
+    path.write_text(text + "\n")
+    path.chmod(mode)
+    return path
+
+
 def test_wider_access_warns():
-    ring, token = new_ring(), TMP / "token"
-    token.write_text("secret\n")
-    for words, listen, mode, warning in (
-            ("", "127.0.0.1:", 0o600, 'add "check-clients"'),
-            ("", f"{TMP}/", 0o600, "write to the socket"),
-            ("open check-clients", "0.0.0.0:", 0o600, "every host"),
-            (f"token {token}", "127.0.0.1:", 0o644, "chmod o="),
-            (f"token {token} check-clients", "127.0.0.1:", 0o640, "")):
-        token.chmod(mode)
+    ring, token = new_ring(), secret_file("secret", 0o640)
+    for words, listen, warning, access in (
+            ("open", "127.0.0.1:", "every local user", "rw"),
+            ("open", f"{TMP}/", "every local user", "rw"),
+            ("open check-clients", "0.0.0.0:", "every host", ""),
+            ("check-clients", "127.0.0.1:", "", ""),
+            (f"token {token} check-clients", "127.0.0.1:", "", (200, 401, 401))):
         gateway = Gateway(ring, words, listen)
         warnings = re.findall("warning: .*", gateway.process.output())
         equal([warning in line for line in warnings], [True] if warning else [])
+        equal(rights(gateway, STRANGER), access)
     # A reverse proxy's user has permission on the ring, so that must not replace the token.
     equal(gateway.code("POST", "/RING", "m", user=OWNER), 401)
     equal(gateway.code("POST", "/RING?token=secret", "m", user=STRANGER), 204)
+
+
+def test_denial_names_the_remedy():
+    ring, port = new_ring("0600"), next(numbers)
+    gateway = Gateway(ring, f"forward 127.0.0.1:{port} to db")
+    has(gateway.ask("POST", "/RING", "m", user=STRANGER)[1], '"token FILE" or "open"')
+    with acting_as(STRANGER), contextlib.suppress(ConnectionResetError):
+        socket.create_connection(("127.0.0.1", port), TIMEOUT).recv(1)
+    has(gateway.process.output(), f'"db": permission denied: user {STRANGER[0]} needs write')
+
+
+def test_own_user_without_an_account_has_the_gateways_groups():
+    user = (NAMELESS[0], NAMELESS[1], [GROUP])
+    gateway = Gateway(new_ring(), user=user)
+    equal([rights(gateway, client) for client in (user, (4006, 4006, [GROUP]))], ["rw", ""])
+
+
+def test_secret_files_are_private():
+    (TMP / "shared").mkdir()
+    (TMP / "shared").chmod(0o777)
+    foreign = secret_file("s" * 32)
+    os.chown(foreign, *STRANGER[:2])
+    for path, remedy in ((secret_file("s" * 32, 0o644), "chmod o="), (foreign, "chown 0"),
+                         (secret_file("s" * 32, 0o660), "chmod go-w"),
+                         (secret_file("s" * 32, path=TMP / "shared/secret"), "chmod go-w")):
+        for option in ("token", "ticket-key"):
+            process = start(TMP / "ringapp", "r", option, path)
+            until(process.output)
+            has(process.output(), f"{option} file {path} is ")
+            has(process.output(), remedy)
+            equal(process.wait(TIMEOUT), 2)
+
+
+def start_shop(ring, words, **more):
+    start_application(ring)
+    gateway = Gateway(ring, f"site shop.example=shop {words}", **more)
+    until(lambda: gateway.code("POST", "/", "x", {"Host": "shop.example"}) == 200)
+    return gateway
+
+
+def test_visitors_reach_only_sites():
+    ring = new_ring(words="order safe")
+    for listen in ("127.0.0.1:", f"{TMP}/"):
+        gateway = start_shop(ring, "", listen=listen)
+        equal(rights(gateway, ADMIN), "rw")
+        # A proxy that leaves no trace
+        for _, args, _ in ROUTES:
+            status, text = gateway.ask(*args, user=MEMBER)
+            equal((args, status, '"expose-ring"' in text), (args, 404, True))
+        for name in ("X-Forwarded-For", "x-forwarded-proto", "Forwarded", "X-Real-IP", "Via"):
+            for host in ("127.0.0.1", "shop.localhost", "none.localhost"):
+                equal(gateway.code("POST", "/RING", "m", {"Host": host, name: "1.1 a"}), 404)
+        with gateway.connect().sock as sock:
+            sock.sendall(b"GET /?status HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n")
+            has(sock.recv(100), b" 404 ")
+
+    proxied = {"X-Forwarded-For": "192.0.2.7"}
+    gateway = start_shop(ring, "expose-ring")
+    equal([gateway.code("POST", "/RING", "m", proxied, user) for user in (MEMBER, STRANGER)],
+          [204, 403])
+    gateway = start_shop(ring, f"token {secret_file('secret')}")
+    equal([gateway.code("POST", path, "m", proxied) for path in ("/RING?token=secret", "/RING")],
+          [204, 401])
+
+
+def test_visitors_of_a_missing_application_reach_no_ring():
+    gateway, host = Gateway(new_ring(), "wait 0"), {"Host": "shop.localhost"}
+    equal([gateway.code("POST", "/RING", "m", {**host, **more})
+           for more in ({}, {"X-Forwarded-For": "192.0.2.7"})], [204, 503])
+
+
+def ticket_header(key):
+    def encode(data):
+        return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+    claims = {"exp": time.time() + 3600, "read": ["news"], "call": ["shop"]}
+    text = ".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256"}, claims))
+    signature = encode(hmac.digest(key.encode(), text.encode(), "sha256"))
+    return {"X-Dmring-Ticket": f"{text}.{signature}"}
+
+
+class Streams:
+    """An application's event stream and WebSocket"""
+
+    def __init__(self, gateway, path, headers, user=ADMIN):
+        self.events = gateway.open("GET", path, None, {**EVENTS, **headers}, user)
+        equal(next_event(self.events), ("message", "hi"))
+        connection = gateway.connect(user)
+        connection.request("GET", path.replace("RING", gateway.ring), None,
+                           {"Connection": "Upgrade", "Upgrade": "websocket", **headers})
+        self.socket = connection.sock.makefile("rwb")
+        has(b"".join(iter(self.socket.readline, b"\r\n")), b" 101 ")
+
+    def are_open(self):
+        self.socket.write(b"echo\n")
+        self.socket.flush()
+        equal(self.socket.readline(), b"echo\n")
+
+    def have_ended(self):
+        for stream in (self.events, self.socket):
+            with contextlib.suppress(ConnectionResetError, http.client.IncompleteRead):
+                stream.read()
+                raise AssertionError(f"{stream} has ended without an error")
+
+
+def test_replaced_secrets_end_their_streams():
+    ring, token, key = new_ring(words="order safe"), secret_file("old"), secret_file("k" * 32)
+    redis = resp.Server(("127.0.0.1", next(numbers)))
+    gateway = start_shop(ring, f"token {token} ticket-key {key} redis %s:%d" % redis.address,
+                         master=True)
+    old, new, ticket = {"X-Dmring-Token": "old"}, {"X-Dmring-Token": "new"}, ticket_header("k" * 32)
+    equal(gateway.code("PUT", "/RING/?table/k", "v", old), 201)
+    news, ticket_news = (gateway.open("GET", "/RING?topic=news", None, {**EVENTS, **headers})
+                         for headers in (old, ticket))
+    watch = gateway.open("GET", "/RING?table", None, {**EVENTS, **old})
+    with_token, with_ticket = (Streams(gateway, "/RING/shop/", h) for h in (old, ticket))
+    visitor = Streams(gateway, "/", {"Host": "shop.example"})
+    idle, fresh = gateway.connect(), gateway.connect()
+    idle.request("POST", f"/{ring}", "", old)
+    equal(idle.getresponse().read(), b"")
+    subscriber, publisher = redis.connect(), redis.connect()
+    equal([client.call("AUTH", "old") for client in (subscriber, publisher)], ["OK", "OK"])
+    subscriber.call("SUBSCRIBE", "news")
+
+    gateway.reload()
+    gateway.code("POST", "/RING?topic=news", "before", old)
+    lines = b"".join(iter(news.readline, b"data: before\n")).decode()
+    position = re.findall("^id: (.*)", lines, re.M)[-1]
+    equal(news.readline(), b"\n")
+    equal(next_event(ticket_news), ("message", "before"))
+    equal(subscriber.read(), [b"message", b"news", b"before"])
+    with_token.are_open()
+
+    secret_file("new", path=token)
+    gateway.reload()
+    equal(gateway.code("POST", "/RING?topic=news", "after", new), 204)
+    has(next_event(news)[1], "token or access options were replaced")
+    has(watch.read(), b"token or access options were replaced")
+    with_token.have_ended()
+    equal([subscriber.read(), publisher.read(), idle.sock.recv(1)], [resp.CLOSED] * 2 + [b""])
+    fresh.request("POST", f"/{ring}", "", old)
+    equal(fresh.getresponse().status, 503)
+    resumed = gateway.open("GET", "/RING?topic=news", None,
+                           {**EVENTS, **new, "Last-Event-ID": position})
+    equal([next_event(stream) for stream in (resumed, ticket_news)], [("message", "after")] * 2)
+    with_ticket.are_open()
+
+    secret_file("n" * 32, path=key)
+    gateway.reload()
+    has(next_event(ticket_news)[1], "ticket key was replaced")
+    with_ticket.have_ended()
+    visitor.are_open()
+
+
+def test_closing_a_gateway_ends_its_streams():
+    gateway = start_shop(new_ring(), "open", master=True)
+    stranger = Streams(gateway, "/RING/shop/", {}, STRANGER)
+    gateway.reload("open")
+    stranger.have_ended()
+
+
+def test_mode_change_ends_an_applications_streams():
+    gateway = start_shop(new_ring(), "expose-ring")
+    member, owner = (Streams(gateway, "/RING/shop/", {}, user) for user in (MEMBER, OWNER))
+    ringctl(f"ring set {gateway.ring} mode 0600")
+    member.have_ended()
+    owner.are_open()
 
 
 def test_control_ring_is_never_served():
@@ -336,7 +529,7 @@ def test_control_ring_is_never_served():
 
 
 def test_counters_are_as_private_as_in_the_kernel():
-    gateway = Gateway(new_ring("0666"))
+    gateway = Gateway(new_ring("0666"), "open")
     gateway.code("POST", "/RING", "counted")
     for user, stats, backlog in ((STRANGER, False, False), (OWNER, True, False),
                                  (ADMIN, True, True)):
@@ -345,7 +538,7 @@ def test_counters_are_as_private_as_in_the_kernel():
         equal({m[field] is not None for m in status["members"] for field in ("backlog", "dropped")},
               {backlog})
         equal(re.findall(r'"(incarnation|carried\w*|held|file)":', json.dumps(status)), [])
-    gateway = Gateway(gateway.ring, "check-clients")
+    gateway = Gateway(gateway.ring)
     equal(["dmring_messages_total" in gateway.ask("GET", "/metrics", user=user)[1]
            for user in (STRANGER, OWNER)], [False, True])
 
@@ -445,7 +638,7 @@ def redis_rights(server, user):
 def test_redis_follows_the_mode():
     ring = new_ring()
     for address in (("127.0.0.1", next(numbers)), f"{TMP}/redis"):
-        server = redis_gateway(ring, "check-clients", address)
+        server = redis_gateway(ring, "", address)
         for mode, allowed in (("0660", 0), ("0664", 1), ("0662", 2), ("0666", 6)):
             ringctl(f"ring set {ring} mode {mode}")
             equal((mode, redis_rights(server, STRANGER).split()),
@@ -463,11 +656,13 @@ def test_redis_follows_the_mode():
         server.process.terminate()
         equal(server.process.wait(), 0)
     assert not os.path.exists(address)
-    assert "every local user" in redis_gateway(ring, "", ("127.0.0.1", 6379)).process.output()
+    server = redis_gateway(ring, "open-port 6379", ("127.0.0.1", 6379))
+    has(server.process.output(), "every local user")
+    equal(set(redis_rights(server, STRANGER).split()), {"ok"})
 
 
 def test_redis_users_manage_only_their_connections():
-    server = redis_gateway(new_ring("0666"), "check-clients", ("127.0.0.1", next(numbers)))
+    server = redis_gateway(new_ring("0666"), "", ("127.0.0.1", next(numbers)))
     with acting_as(MEMBER):
         member = server.subscriber("a")
     with acting_as(STRANGER):

@@ -18,6 +18,7 @@
 #include "sidecar/sidecar.h"
 #include "status/status.h"
 #include "master.h"
+#include "recheck.h"
 #include "routes.h"
 #include "stopping.h"
 
@@ -38,6 +39,7 @@ static void on_order(struct ev_loop *loop, struct ev_io *w, int events)
 	if (order != ORDER_RETIRE)
 		ev_io_stop(loop, w);
 	stopping_take_order(order);
+	recheck_as_retired();
 }
 
 /* If the log cannot be reopened, the old file stays in use. */
@@ -46,6 +48,8 @@ static void on_other_signal(struct ev_loop *loop, struct ev_signal *w, int event
 	access_log_open();
 	if (ringapp_opts.command)
 		manager_signal(w->signum);
+	if (w->signum == SIGHUP && ringapp_opts_is_locked())
+		log_info("SIGHUP does not read the token or the ticket key again; restart ringapp to replace them");
 }
 
 static void catch_signals(void)
@@ -62,14 +66,19 @@ static void catch_signals(void)
 
 static struct listener http = { .at = &ringapp_opts.http }, redis = { .at = &ringapp_opts.redis };
 
+static bool has_clients(void)
+{
+	return http.at->name || redis.at->name || ringapp_opts.forward_count;
+}
+
 static int open_listener(struct listener *l)
 {
 	if (!l->at->name)
 		return STATUS_OK;
 	if (listen_open(l))
 		return STATUS_FAILED;
-	if (l != &http || !ringapp_opts.sites_only)
-		rights_warn_if_wider(l->at);
+	if (!ringapp_opts.token)
+		rights_warn_if_open(l->at, "ring", ringapp_opts.ring);
 	return STATUS_OK;
 }
 
@@ -83,10 +92,9 @@ static void log_address(const struct listener *l, const char *scheme)
 /* Opening the addresses may need privileges, which are dropped before a client is accepted. */
 static int open_gateways(void)
 {
-	bool has_clients = http.at->name || redis.at->name || ringapp_opts.forward_count;
 	g_autofree char *url = NULL;
 
-	if ((has_clients && status_init()) || open_listener(&http) || open_listener(&redis) ||
+	if ((has_clients() && status_init()) || open_listener(&http) || open_listener(&redis) ||
 	    ports_open() || access_log_open())
 		return STATUS_FAILED;
 	kept_close_rest();
@@ -97,6 +105,8 @@ static int open_gateways(void)
 static void start_gateways(void)
 {
 	ports_start();
+	if (has_clients())
+		recheck_start();
 	if (http.at->name) {
 		httpd_start(&http, routes_dispatch);
 		stream_init();
@@ -116,7 +126,7 @@ static int take_over_service(void)
 		ev_run(EV_DEFAULT, EVRUN_ONCE);
 	if (offer_get() != OFFER_SERVING)
 		return log_err("cannot reload: the application at %s fails its health check",
-			       ringapp_opts.at);
+			       target_name());
 	start_gateways();
 	return STATUS_OK;
 }
@@ -161,6 +171,8 @@ static int report_ready(int channel)
 	if (channel < 0)
 		return STATUS_OK;
 	ev_io_init(&orders, on_order, channel, EV_READ);
+	/* A message that is sent after a reload must not reach the holders of an old token. */
+	ev_set_priority(&orders, EV_MAXPRI);
 	ev_io_start(EV_DEFAULT, &orders);
 	return write(channel, "", 1) < 0 ? log_err("cannot reach the master: %m") : STATUS_OK;
 }
@@ -192,30 +204,26 @@ static int run(int channel)
 	return stopping_status();
 }
 
-/* Returns --help or --version if one precedes the command, and otherwise the first argument. */
-static const char *find_flag(char **args)
+static int flush_output(void)
 {
-	char **at;
-
-	for (at = args; *at && strcmp(*at, "--"); at++)
-		if (!strcmp(*at, "--help") || !strcmp(*at, "--version"))
-			return *at;
-	return *args;
+	if (fflush(stdout) || ferror(stdout))
+		return log_err("cannot write to standard output: %m");
+	return STATUS_OK;
 }
 
 int main(int argc, char **argv)
 {
-	const char *flag = find_flag(argv + 1);
+	const char *flag = ringapp_opts_find_flag(argc - 1, argv + 1);
 
 	/* Keep log lines intact when the managed program writes to the same stderr. */
 	setvbuf(stderr, NULL, _IOLBF, 0);
 	if (about_is_help(flag) || (argc == 2 && !strcmp(argv[1], "help"))) {
 		ringapp_opts_print_help();
-		return fflush(stdout) || ferror(stdout);
+		return flush_output();
 	}
 	if (about_is_version(flag)) {
 		about_print_version("ringapp");
-		return fflush(stdout) || ferror(stdout);
+		return flush_output();
 	}
 	if (argc > 3 && !strcmp(argv[1], "--reload"))
 		return master_reload(argv[2], argv + 3);

@@ -10,7 +10,8 @@
  * master exits without waiting for its workers. The master reads nothing from clients.
  *
  * The workers of all masters hold a shared lock on the file SOCKET.workers. The last master removes
- * that file, which tells the workers of its predecessors to stop, and waits for the lock.
+ * that file, which tells the workers of its predecessors to stop, and waits for the lock. The file
+ * holds the access rules of the current worker, so that earlier ones can end outdated access.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -180,12 +181,32 @@ static void order_all(char order)
 		send(w->channel, &order, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
+static void write_rules(void)
+{
+	int fd = open(master.lock_path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	struct rules rules;
+
+	rules_describe(&rules);
+	if (fd < 0 || write(fd, &rules, sizeof(rules)) != sizeof(rules))
+		log_err("cannot write %s: %m; a replaced token keeps its streams until ringapp stops",
+			master.lock_path);
+	if (fd >= 0)
+		close(fd);
+}
+
+bool master_read_rules(struct rules *to)
+{
+	return pread(master.lock, to, sizeof(*to), 0) == sizeof(*to);
+}
+
 static int replace_worker(void)
 {
 	int status = start_worker(master.workers + master.count);
 
 	if (status)
 		return status;
+
+	write_rules();
 	order_all(ORDER_RETIRE);
 	master.current = master.workers[master.count++].pid;
 	return STATUS_OK;

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MASTER_H
 #define RINGAPP_MASTER_H
 
-#include <stdbool.h>
+#include "auth/auth.h"
 
 /* The master's orders to a worker, one byte each. A worker also stops if the channel closes. */
 #define ORDER_RETIRE	'r'	/* accept no more clients, and exit after the last one */
@@ -18,6 +18,9 @@ int master_run(const char *path, char **argv, int (*work)(int channel));
 
 /* For a worker after ORDER_HAND_OVER: has a later master stopped without a successor? */
 bool master_has_stopped(void);
+
+/* For a worker: reads the access rules of the current one. Returns false if there are none yet. */
+bool master_read_rules(struct rules *to);
 
 /* Asks the master at @path to replace its worker with one that has the options @argv. */
 int master_reload(const char *path, char **argv);

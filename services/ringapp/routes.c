@@ -15,6 +15,8 @@
 #include "table/table.h"
 #include "routes.h"
 
+#define NO_SITE	"there is no site for this host name"
+
 /* Consumes "/NAME", and returns NAME for g_free(), or NULL if it is malformed or has "%2F". */
 static char *take_name(const char **path)
 {
@@ -279,12 +281,16 @@ static void route_site(struct request *req, const char *service)
 
 /*
  * NAME.localhost may also be a name for the gateway itself. So a request reaches the routes of the
- * ring if it has one of their paths and NAME is not an HTTP application.
+ * ring if it has one of their paths and NAME is not an HTTP application. Behind a reverse proxy,
+ * that would open the ring to an application's visitors while the application is down.
  */
 static bool is_for_the_ring(struct request *req, const struct route *r, const char *service)
 {
 	bool is_root = !req->path[1];
 	bool is_overview = is_root ? !!request_param(req, "status") : assets_exist(req->path);
+
+	if (ringapp_opts_hides_ring() && access_is_proxied(req))
+		return false;
 
 	return (find_table(r->ring) || !strcmp(req->path, "/metrics") || is_overview) &&
 	       !directory_is_application(service);
@@ -341,6 +347,29 @@ static bool is_probe(struct request *req)
 	return !local && (request_param(req, "live") || request_param(req, "ready"));
 }
 
+/*
+ * A site's visitor chooses the Host header, and a proxy such as HAProxy forwards it without a
+ * trace, as a user that may well have permission on the ring. But proxies do not run as root.
+ */
+static bool may_be_visitor(struct request *req)
+{
+	if (!ringapp_opts.sites || !ringapp_opts_hides_ring())
+		return false;
+	if (access_is_proxied(req))
+		return true;
+
+	peer_identify(req->user, request_fd(req), true);
+	return !rights_is_admin(req->user);
+}
+
+/* The response closes the connection, so the client's next attempt reaches the current worker. */
+static void reject_outdated(struct request *req)
+{
+	request_reject(req, HTTP_SERVICE_UNAVAILABLE,
+		       "the gateway's token or access options were replaced; repeat the request");
+	request_add_header(req, "Retry-After", "0");
+}
+
 void routes_dispatch(struct request *req)
 {
 	const char *site = site_find(ringapp_opts.sites, req->host);
@@ -352,7 +381,13 @@ void routes_dispatch(struct request *req)
 	else if (is_probe(req))
 		probes_respond(req);
 	else if (ringapp_opts.sites_only)
-		request_reject(req, HTTP_NOT_FOUND, "there is no site for this host name");
+		request_reject(req, HTTP_NOT_FOUND, NO_SITE);
+	else if (may_be_visitor(req))
+		request_reject(req, HTTP_NOT_FOUND,
+			       "%s; for other routes, give the gateway the option \"token FILE\" or \"expose-ring\"",
+			       NO_SITE);
+	else if (httpd_is_outdated())
+		reject_outdated(req);
 	else
 		route_unless_site(req, ticket);
 }

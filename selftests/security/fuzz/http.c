@@ -20,7 +20,7 @@
  * Covers: services/ringapp/sidecar/upstream.c
  * Links: services/ringapp/table/[a-z]*.c services/ringapp/status/counters.c
  * Links: services/ringapp/protocol/service-name.c services/ringapp/relay/[brt]*.c
- * Links: services/ringapp/auth/rights.c services/ringapp/socket/[amst]*.c
+ * Links: services/ringapp/auth/r*.c services/ringapp/socket/[amst]*.c
  * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/d*.c common/proto/entries.c
  * Links: services/ringapp/sidecar/pool.c ulib/headers.c
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
@@ -929,6 +929,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	FUZZ_ASSERT(!bind(fd, (void *)&world.gateway, sizeof(sa_family_t)) && !listen(fd, STEPS));
 	FUZZ_ASSERT(!getsockname(fd, (void *)&world.gateway, &world.gateway_len));
 	ringapp_opts.http.name = "";
+	ringapp_opts.http.is_open = true;
+	ringapp_opts.expose_ring = true;
 	listener.fd = fd;
 	listener.at = &ringapp_opts.http;
 	ev_set_invoke_pending_cb(EV_DEFAULT, invoke_pending);

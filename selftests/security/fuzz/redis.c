@@ -14,7 +14,7 @@
  * Links: services/ringapp/util/topic-map.c services/ringapp/util/random.c
  * Links: services/ringapp/util/journal.c
  * Links: services/ringapp/status/counters.c services/ringapp/protocol/service-name.c
- * Links: services/ringapp/auth/rights.c common/util/[a-z]*.c common/text/[a-z]*.c
+ * Links: services/ringapp/auth/r*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <unistd.h>
 
@@ -456,6 +456,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	ringapp_opts.token = fuzz_byte(&in) % 2 ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
+	ringapp_opts.redis.is_open = true;
 	mock.authorized = !ringapp_opts.token || memchr(data, 's', size) || memchr(data, '\\', size);
 	fuzz_run_ops(&in, ops, STEPS, settle);
 	finish();

@@ -117,6 +117,11 @@ char *__wrap_text_read(const char *path)
 	return g_strdelimit(g_strdelimit(strdup(path), "_", ' '), "/", '\n');
 }
 
+int __wrap_key_file_check_access(const char *what, const char *path, char *why)
+{
+	return strcmp(path, "public") ? 0 : errmsg_set(why, -EPERM, "%s is public", what);
+}
+
 int __wrap_getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
 		       struct addrinfo **to)
 {

@@ -134,8 +134,8 @@ def test_all_buffers_are_bounded(w):
 
 
 def test_replies_do_not_pile_up_before_auth(w):
-    (rig.OUT / "token").write_text("secret\n")
-    server = w.guests[0].redis(f"fleet token {rig.OUT}/token")
+    token = w.guests[0].secret("secret\n")
+    server = w.guests[0].redis(f"fleet token {token}")
     clients = [server.connect() for _ in range(20)]
     for client in clients:
         client.fails("NOAUTH", "PING")

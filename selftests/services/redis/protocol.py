@@ -233,8 +233,8 @@ def test_pubsub_counts_the_whole_ring(w):
 
 
 def test_token(w):
-    (rig.OUT / "token").write_text("secret\n")
-    server = w.guests[0].redis(f"fleet token {rig.OUT}/token idle 3000")
+    token = w.guests[0].secret("secret\n")
+    server = w.guests[0].redis(f"fleet token {token} idle 3000")
     client = server.connect()
     for command in (["PING"], ["PUBLISH", "a", "m"], ["SUBSCRIBE", "a"], ["PUBSUB", "NUMPAT"],
                     ["INFO"], ["HELLO", "3"]):

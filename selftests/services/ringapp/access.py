@@ -25,8 +25,8 @@ def test_bad_framing(w):
 
 
 def test_token_and_origins(w):
-    (rig.OUT / "token").write_text("# ours\r\n s3cret+/=\r\n", encoding="utf-16")
-    gateway = w.guests[0].gateway(f"fleet token {rig.OUT}/token origin https://friend.example/")
+    path = w.guests[0].secret("# ours\r\n s3cret+/=\r\n", "utf-16")
+    gateway = w.guests[0].gateway(f"fleet token {path} origin https://friend.example/")
     token = {"Authorization": "Bearer s3cret+/="}
     for path in ("/", "/?status", "/metrics", "/fleet", "/fleet/shop/", "/fleet?token=s3cret+/x"):
         gateway.get(path, status=401)
@@ -82,6 +82,8 @@ def test_command_lines(w):
     for args, error in (("", "no ring name"), ("fleet listen 10.77.0.1:80", '"token FILE"'),
                         ("fleet offer a", "must be used together"), ("fleet tokn x", '"tokn"'),
                         ("fleet offer a at 127.0.0.1:80", 'invalid URL "127.0.0.1:80"'),
+                        ("fleet timeout --help", "timeout"),
+                        ("fleet listen 10.77.0.1:80 site a=x expose-ring", '"token FILE"'),
                         ("fleet --", "command"), ("fleet offer a/b at http://x", 'name "a/b"'),
                         ("fleet body much", "much"), ("fleet origin example.org", "SCHEME"),
                         ("fleet token /dev/null", "0 words"), ("fleet site shop", "HOST=SERVICE"),
@@ -113,7 +115,7 @@ def test_help_matches_the_manual(w):
 
 def test_loopback_and_manual_examples(w):
     guest = w.guests[0]
-    gateways = [guest.start("ringapp fleet check-clients table config") for _ in range(2)]
+    gateways = [guest.start("ringapp fleet table config") for _ in range(2)]
     for gateway in gateways:
         gateway.prints("is at http://127.0.0.1:7780")
     assert "gateway of ring fleet" in guest.run("timeout 100 ringapp config 2>&1", 1)

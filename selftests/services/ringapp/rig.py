@@ -67,6 +67,13 @@ class Guest:
         finally:
             self.run("nft delete table inet wall")
 
+    def secret(self, text, encoding="utf-8"):
+        """Returns the path of a new file that only root can read or replace."""
+        name = f"secret-{next(numbers)}"
+        (OUT / name).write_text(text, encoding)
+        self.run(f"install -m 600 {OUT / name} /run")
+        return f"/run/{name}"
+
     def reader(self, words):
         """Starts a receiver whose output has only messages; stall notices go to another file."""
         return self.start(f"sh -c 'exec ringctl recv {words} 2>>{OUT}/readers.err'")

@@ -20,9 +20,8 @@ def seen(client, method, path, headers):
     return echoed["line"], dict(echoed["headers"])
 
 
-def token_file():
-    (rig.OUT / "secret").write_text("s3cret")
-    return rig.OUT / "secret"
+def token_file(w):
+    return w.guests[0].secret("s3cret")
 
 
 def test_public_site(w):
@@ -48,8 +47,22 @@ def test_public_site(w):
     gateway.process.stop()
 
 
+def test_visitors_behind_nginx(w):
+    """nginx runs as root here, and adds no header."""
+    guest = w.guests[0]
+    gateway = guest.start("ringapp fleet listen 127.0.0.1:7782 site shop.example=shop")
+    gateway.prints("is at http")
+    front = guest.nginx("""server { listen 80; proxy_set_header Host $host;
+                           location / { proxy_pass http://127.0.0.1:7782; } }""")
+    front.get("/x", headers={"Host": "shop.example"}, text="GET /x ")
+    for path in ("/?status", "/metrics", "/fleet/shop/", "/fleet/?table"):
+        front.get(path, headers={"Host": "127.0.0.1"}, status=404, text="no site")
+    assert "dmring_up" in guest.run("curl -s http://127.0.0.1:7782/metrics")
+    rig.together(rig.Process.stop, [front.process, gateway])
+
+
 def test_default_site(w):
-    gateway = w.guests[0].gateway(f"fleet site '*=shop' token {token_file()}")
+    gateway = w.guests[0].gateway(f"fleet site '*=shop' token {token_file(w)}")
     for host in ("anything", "other.localhost", "[::1]:80"):
         equal(seen(gateway, "GET", "/metrics", {"Host": host})[0], "GET /metrics HTTP/1.1")
     with gateway.send(b"GET /old HTTP/1.0\r\n\r\n") as sock:
@@ -78,7 +91,7 @@ def test_localhost_and_redirect(w):
 
 def test_any_origin(w):
     server = w.guests[1].start(f"ringapp fleet offer api at {w.app.url} any-origin")
-    gateway = w.guests[0].gateway(f"fleet token {token_file()} origin https://other.example")
+    gateway = w.guests[0].gateway(f"fleet token {token_file(w)} origin https://other.example")
     w.one.sees("api")
     token = {"X-Dmring-Token": "s3cret"}
     for client in (w.one, gateway):
@@ -118,7 +131,7 @@ def test_sticky_sessions(w):
 
 
 def test_token_cookie(w):
-    gateway = w.guests[0].gateway(f"fleet token {token_file()} origin '*'")
+    gateway = w.guests[0].gateway(f"fleet token {token_file(w)} origin '*'")
     header = gateway.ask("GET", "/fleet/shop/?token=s3cret").getheader("Set-Cookie")
     cookie, *attributes = header.split("; ")
     assert "s3cret" not in header and {"HttpOnly", "SameSite=Strict"} <= set(attributes)
@@ -176,7 +189,7 @@ def test_host_of_the_health_check(w):
 
 def test_logs(w):
     path = rig.OUT / "access.log"
-    gateway = w.guests[0].gateway(f"fleet token {token_file()} access-log {path} site a=shop")
+    gateway = w.guests[0].gateway(f"fleet token {token_file(w)} access-log {path} site a=shop")
     gateway.get("/big/5", headers={
         "Host": "a", "User-Agent": 'b"\xff', "Referer": "http://c/?token=s3cret"})
     gateway.get("/fleet/none/?a&token=s3cret", status=503)

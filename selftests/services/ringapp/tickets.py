@@ -11,7 +11,6 @@ import functools
 import hmac
 import http.client
 import json
-import subprocess
 import time
 import zlib
 
@@ -39,11 +38,14 @@ def set_up(w):
 
 @functools.cache
 def start_gateways(one, two, origin):
-    (rig.OUT / "ticket-key").write_text(f"# for tickets\n{KEY}\n")
-    (rig.OUT / "ticket-token").write_text(TOKEN["X-Dmring-Token"])
-    words = f"fleet ticket-key {rig.OUT}/ticket-key origin {origin} table config keep 3000"
-    return rig.together(lambda pair: pair[0].gateway(f"{words} timeout 100 {pair[1]}"), [
-        (one, f"token {rig.OUT}/ticket-token access-log {rig.OUT}/ticket-access.log "
+    def start(guest, words):
+        key = guest.secret(f"# for tickets\n{KEY}\n")
+        return guest.gateway(f"fleet ticket-key {key} origin {origin} table config keep 3000 "
+                             f"timeout 100 {words}")
+
+    token = one.secret(TOKEN["X-Dmring-Token"])
+    return rig.together(lambda pair: start(*pair), [
+        (one, f"token {token} access-log {rig.OUT}/ticket-access.log "
               "site shop.example=shop"),
         (two, "check-clients")])
 
@@ -119,17 +121,15 @@ def test_nobody_else_is_admitted(w):
 
 
 def test_command_lines(w):
-    set_up(w)
-    key = f"ticket-key {rig.OUT}/ticket-key"
-    for args, error in ((f"ticket-key {rig.OUT}/ticket-token", "at least 32"),
+    guest = w.guests[0]
+    key = f"ticket-key {guest.secret(KEY)}"
+    for args, error in ((f"ticket-key {guest.secret('short')}", "at least 32"),
                         ("ticket-key /dev/null", "0 words"), (f"{key} open", "together"),
-                        (f"{key} token {rig.OUT}/ticket-key", "must differ"),
+                        (f"{key} token {guest.secret(KEY)}", "must differ"),
                         (f"{key} listen 127.0.0.1:1 redis 127.0.0.1:2", '"token FILE"'),
                         (f"{key} listen 127.0.0.1:1 forward 127.0.0.1:2 to db", "TCP client"),
                         (f"{key} -- true", '"listen"')):
-        done = subprocess.run(["ringapp", "fleet", *args.split()], capture_output=True, text=True,
-                              timeout=ktap.TIMEOUT)
-        assert done.returncode == 2 and error in done.stderr, done
+        ktap.has(guest.run(f"timeout 100 ringapp fleet {args} 2>&1", 2), error)
 
 
 def test_other_routes_are_denied(w):

@@ -19,10 +19,10 @@ enum peer_kind {
 	PEER_LOCAL,
 };
 
-/* The identity of one connection's client. It consists of zeros before peer_identify(). */
+/* The identity of one connection's client. Set @at and zero the rest before peer_identify(). */
 struct peer_user {
 	enum peer_kind kind;
-	bool at_open_port;	/* it has connected to an endpoint that is open */
+	const struct endpoint *at;	/* where it has connected */
 	bool is_confined;	/* for peer_is_confined() */
 	__u32 unchecked_inode;	/* of its TCP socket, until @is_confined is known */
 	uid_t uid;		/* valid only with PEER_LOCAL */
@@ -75,7 +75,8 @@ int sock_diag_find(const struct addr *to, const struct addr *from, int device,
 
 /* What a client may do, whatever its protocol. The token is the gateway's shared secret. */
 
-#define RIGHTS_RECHECK_S	1	/* seconds between checks of a long-lived client */
+struct ring_access;
+struct ticket;
 
 /* What a client does on a ring */
 enum permission {
@@ -91,11 +92,14 @@ bool rights_is_token(const char *text, size_t len);
 /* May the client at the socket @fd do without the token? */
 bool rights_need_no_token(struct peer_user *user, int fd);
 
-/* Does the ring's mode decide who may use this gateway? */
-bool rights_are_checked(void);
+/* Does the ring's mode decide who may use @at? */
+bool rights_are_checked(const struct endpoint *at);
 
 /* Is the local @user root, or the user who runs both dmring-host and this gateway? */
 bool rights_is_admin(struct peer_user *user);
+
+/* Do the owner's permissions on @ring apply to the local @user? */
+bool rights_is_owner(const struct peer_user *user, const struct ring_access *ring);
 
 /*
  * Returns 0 if the client may do that on @ring. Otherwise returns -EACCES or -ENOENT, and a message
@@ -104,11 +108,34 @@ bool rights_is_admin(struct peer_user *user);
 int rights_check(struct peer_user *user, int fd, const char *ring, enum permission need,
 		 char **reason);
 
-/* Has the ring's owner, group or mode changed to exclude @user? Call status_refresh() first. */
-bool rights_are_revoked(struct peer_user *user, const char *ring, enum permission need);
+/*
+ * Has a client lost its access since it was admitted? Returns the static reason, or NULL. A client
+ * with a @ticket needs no permission on @ring, and neither does one whose @ring is NULL.
+ */
+const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, const char *ring,
+			   enum permission need);
 
-/* Logs a warning if @at admits users whom the ring's mode may exclude. */
-void rights_warn_if_wider(const struct endpoint *at);
+/* Warns if @at admits clients whom the ring's mode may exclude. @kind is "ring" or "service". */
+void rights_warn_if_open(const struct endpoint *at, const char *kind, const char *name);
+
+/* rules.c: The access rules of the current worker, by which a retired one finds its own replaced */
+
+/* The digest of all that decides whether a client of each kind is admitted */
+struct rules {
+	__u8 http[32];
+	__u8 redis[32];
+	__u8 tickets[32];
+};
+
+/* Describes the rules of ringapp_opts. */
+void rules_describe(struct rules *to);
+
+/* For a retired worker: takes note of the rules of the worker that now accepts the clients. */
+void rules_compare(const struct rules *current);
+
+/* Have the rules for the clients of @at, or else those for tickets, been replaced? */
+bool rules_are_replaced_at(const struct endpoint *at);
+bool rules_are_replaced_for_tickets(void);
 
 /* Tickets: signed JSON Web Tokens that limit a client to some topics and services */
 

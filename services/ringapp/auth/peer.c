@@ -50,13 +50,24 @@ static void identify_unix(struct peer_user *user, int fd)
 		set_groups(user, cred.gid, group_buffer, groups_len / sizeof(gid_t));
 }
 
+/* A container's user often has no entry, and gets its groups from the runtime. */
+static void take_own_groups(struct peer_user *user)
+{
+	int count = getgroups(G_N_ELEMENTS(group_buffer), group_buffer);
+
+	if (count >= 0)
+		set_groups(user, getegid(), group_buffer, count);
+}
+
 static void look_up_groups(struct peer_user *user)
 {
 	const struct passwd *entry = getpwuid(user->uid);
 	int count = G_N_ELEMENTS(group_buffer);
 	gid_t primary = entry ? entry->pw_gid : 0;
 
-	if (entry && getgrouplist(entry->pw_name, primary, group_buffer, &count) >= 0)
+	if (!entry && user->uid == geteuid())
+		take_own_groups(user);
+	else if (entry && getgrouplist(entry->pw_name, primary, group_buffer, &count) >= 0)
 		set_groups(user, primary, group_buffer, count);
 }
 

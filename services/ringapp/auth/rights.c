@@ -5,11 +5,8 @@
  * The gateway acts on the ring with its own permissions. So it must apply the ring's owner, group
  * and mode to its clients, as may_attach() in the module does to members.
  */
-#include <sys/stat.h>
-
 #include <sodium.h>
 
-#include "common/util/files.h"
 #include "status/status.h"
 #include "auth.h"
 
@@ -39,25 +36,33 @@ bool rights_need_no_token(struct peer_user *user, int fd)
 }
 
 /* With a token, the ring's mode is not checked: whoever has the token acts as the gateway. */
-bool rights_are_checked(void)
+bool rights_are_checked(const struct endpoint *at)
 {
-	return ringapp_opts.check_clients && !ringapp_opts.token;
+	return !ringapp_opts.token && (!at->is_open || ringapp_opts.check_clients);
 }
 
 bool rights_is_admin(struct peer_user *user)
 {
 	bool has_id = !user->uid || (ringapp_opts.is_admin && user->uid == ringapp_opts.uid);
 
-	return has_id && !peer_is_confined(user);
+	return user->kind == PEER_LOCAL && has_id && !peer_is_confined(user);
+}
+
+/* As in the module, a container's root does not own the rings that the host's root has created. */
+bool rights_is_owner(const struct peer_user *user, const struct ring_access *ring)
+{
+	return user->uid == ring->owner && (user->uid || !ring->has_default_owner);
 }
 
 /*
  * Returns the ring's mode, shifted so that the lowest digit applies to @user. Unknown groups get
- * what group and others share.
+ * what group and others share, and an unknown user what all users share.
  */
 static unsigned int bits_of(const struct peer_user *user, const struct ring_access *ring)
 {
-	if (user->uid == ring->owner)
+	if (user->kind != PEER_LOCAL)
+		return ring->mode >> 6 & ring->mode >> 3 & ring->mode;
+	if (rights_is_owner(user, ring))
 		return ring->mode >> 6;
 	if (!user->groups)
 		return ring->mode >> 3 & ring->mode;
@@ -92,83 +97,89 @@ static __printf(3, 4) int deny(char **reason, int err, const char *fmt, ...)
 	return err;
 }
 
-static int check_local(struct peer_user *user, const char *name, enum permission need,
-		       char **reason)
+/* "open" has no effect on local clients while "check-clients" is given. */
+static const char *name_remedies(void)
 {
-	const struct ring_access *ring = status_access(name);
-
-	/* Without a ring, the metrics and the dashboard still describe the gateway. */
-	if (!ring && (rights_is_admin(user) ||
-		      (user->uid == ringapp_opts.uid && need == MAY_INSPECT)))
-		return 0;
-	if (!ring)
-		return deny(reason, -ENOENT, "there is no ring \"%s\"", name);
-	if (is_allowed(user, ring, need))
-		return 0;
-	return deny(reason, -EACCES,
-		    "permission denied: user %u needs %s permission on ring \"%s\", which has owner %u, group %u and mode %04o%s",
-		    user->uid, needs[need], name, ring->owner, ring->group, ring->mode,
-		    user->is_confined ? "; the client may be in a container" : "");
+	return ringapp_opts.check_clients ? "\"token FILE\"" : "\"token FILE\" or \"open\"";
 }
 
-int rights_check(struct peer_user *user, int fd, const char *ring, enum permission need,
-		 char **reason)
+static int deny_user(const struct peer_user *user, const struct ring_access *ring,
+		     enum permission need, char **reason)
 {
-	if (!rights_are_checked())
-		return 0;
-	peer_identify(user, fd, true);
-	if (user->kind == PEER_REMOTE && (ringapp_opts.open || user->at_open_port))
-		return 0;
 	if (user->kind != PEER_LOCAL)
 		return deny(reason, -EACCES,
-			    "permission denied: cannot identify the local user of this connection");
+			    "permission denied: cannot identify the local user of this connection; keep it open until the reply, use a Unix socket, or give the gateway the option %s",
+			    name_remedies());
+
+	return deny(reason, -EACCES,
+		    "permission denied: user %u needs %s permission on ring \"%s\", which has owner %u, group %u and mode %04o%s; change the ring's group or mode, or give the gateway the option %s",
+		    user->uid, needs[need], ring->name, ring->owner, ring->group, ring->mode,
+		    user->is_confined ? "; the client may be in a container" : "", name_remedies());
+}
+
+/* Without a ring, the metrics and the dashboard still describe the gateway. */
+static bool needs_no_ring(struct peer_user *user, enum permission need)
+{
+	bool is_own = user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid;
+
+	return (is_own && need == MAY_INSPECT) || rights_is_admin(user);
+}
+
+static bool is_exempt(const struct peer_user *user)
+{
+	return user->kind == PEER_REMOTE && user->at->is_open;
+}
+
+int rights_check(struct peer_user *user, int fd, const char *name, enum permission need,
+		 char **reason)
+{
+	const struct ring_access *ring;
+
+	if (!rights_are_checked(user->at))
+		return 0;
+
+	peer_identify(user, fd, true);
+	if (is_exempt(user))
+		return 0;
+
 	status_refresh();
-	return check_local(user, ring, need, reason);
+	ring = status_access(name);
+	if (ring)
+		return is_allowed(user, ring, need) ? 0 : deny_user(user, ring, need, reason);
+
+	if (needs_no_ring(user, need))
+		return 0;
+	return deny(reason, -ENOENT, "there is no ring \"%s\"", name);
 }
 
-bool rights_are_revoked(struct peer_user *user, const char *name, enum permission need)
+const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, const char *name,
+			   enum permission need)
 {
-	const struct ring_access *ring = user->kind == PEER_LOCAL ? status_access(name) : NULL;
+	const struct ring_access *ring;
 
-	return ring && !is_allowed(user, ring, need);
+	if (ticket)
+		return rules_are_replaced_for_tickets() ? "the ticket key was replaced" : NULL;
+	if (!name)
+		return NULL;
+	if (rules_are_replaced_at(user->at))
+		return "the gateway's token or access options were replaced";
+	if (!rights_are_checked(user->at) || is_exempt(user))
+		return NULL;
+
+	status_refresh();
+	ring = status_access(name);
+	if (ring && !is_allowed(user, ring, need))
+		return "permission denied: the ring's owner, group or mode was changed";
+	return NULL;
 }
 
-static bool has_mode(const char *path, mode_t bits)
+void rights_warn_if_open(const struct endpoint *at, const char *kind, const char *name)
 {
-	struct stat st;
+	bool is_public = at->addr.len && !addr_is_loopback(&at->addr);
 
-	return !stat(path, &st) && st.st_mode & bits;
-}
-
-static void warn(const char *who, const char *advice)
-{
-	log_info("warning: %s can use ring %s with the permissions of user %u; %s", who,
-		 ringapp_opts.ring, ringapp_opts.uid, advice);
-}
-
-static void warn_if_public(const char *who, const char *path)
-{
-	g_autofree char *advice = NULL;
-
-	if (!path || !has_mode(path, 0006))
+	if (!at->is_open || (!is_public && rights_are_checked(at)))
 		return;
 
-	advice = g_strconcat("run \"chmod o=\" on that file", path_mount_hint(path), NULL);
-	warn(who, advice);
-}
-
-void rights_warn_if_wider(const struct endpoint *at)
-{
-	warn_if_public("every user who can open the token file", ringapp_opts.token_file);
-	warn_if_public("every user who can open the ticket key", ringapp_opts.ticket_file);
-	if (ringapp_opts.token)
-		return;
-	if (at->addr.len && !addr_is_loopback(&at->addr))
-		warn("every host that can connect", "use \"token FILE\" instead of \"open\"");
-	if (ringapp_opts.check_clients)
-		return;
-	if (at->addr.len)
-		warn("every local user", "add \"check-clients\" or \"token FILE\"");
-	else if (has_mode(at->name, 0022))
-		warn("every user who may write to the socket", "add \"check-clients\"");
+	log_info("warning: %s is open, so every %s that can connect uses %s %s with the permissions of user %u",
+		 at->name, is_public ? "host" : "local user", kind, name, ringapp_opts.uid);
 }

@@ -443,7 +443,9 @@ static void add_messages(GString *to)
 /* The snapshot itself asks no other host. */
 static struct json_object *snapshot_for(unsigned int hidden)
 {
-	return status_snapshot((rights_are_checked() ? hidden : 0) | STATUS_HIDE_CLUSTER);
+	bool is_checked = rights_are_checked(&ringapp_opts.http);
+
+	return status_snapshot((is_checked ? hidden : 0) | STATUS_HIDE_CLUSTER);
 }
 
 static void respond(struct request *req, struct json_object *all, unsigned int hidden)

@@ -11,42 +11,13 @@ struct copy {
 	bool trusted;		/* the client may be a reverse proxy, so its X-Forwarded-* stay */
 };
 
-/* Returns what follows @start in @name, or NULL. "_" counts as "-", as it does in CGI servers. */
-static const char *skip_start(const char *name, const char *start)
-{
-	for (; *start; start++, name++)
-		if (g_ascii_tolower(*name == '_' ? '-' : *name) != g_ascii_tolower(*start))
-			return NULL;
-	return name;
-}
-
-/* Is this a header with which a reverse proxy describes its client? Frameworks believe those. */
-static bool is_forwarded(const char *name)
-{
-	static const char *const others[] = {
-		"Forwarded", "Forwarded-For", "X-Forwarded", "X-Real-IP", "X-Client-IP",
-		"Client-IP", "True-Client-IP", "CF-Connecting-IP", "CF-Connecting-IPv6",
-		"Fastly-Client-IP", "Fly-Client-IP", "X-Cluster-Client-IP",
-		"X-Original-Forwarded-For", "X-Envoy-External-Address", NULL
-	};
-	const char *const *other, *rest;
-
-	for (other = others; *other; other++) {
-		rest = skip_start(name, *other);
-		if (rest && !*rest)
-			return true;
-	}
-
-	return skip_start(name, FORWARDED);
-}
-
 static bool is_ours(const struct copy *c, const struct message_field *f)
 {
 	if (ticket_is_in_field(f->name, f->value))
 		return true;
 	if ((c->req->has_token || c->req->ticket) && message_field_is(f, "Referer"))
 		return strstr(f->value, "token=");
-	if (is_forwarded(f->name))
+	if (head_is_forwarded(f->name))
 		return !c->trusted || strchr(f->name, '_') || message_field_is(f, FORWARDED "For");
 	return message_field_is(f, TOKEN_HEADER) ||
 	       (c->req->bearer && message_field_is(f, "Authorization"));

@@ -109,12 +109,17 @@ static void on_upgraded(struct request *req, struct wire *wire)
 }
 
 /* Ends a response of unknown length. If the response has not begun, this runs again in a second. */
+static void on_revoked(struct request *req, const char *reason)
+{
+	struct forward *f = req->state;
+
+	if (f->out && req->content_length == LENGTH_UNKNOWN && f->stage != STAGE_DONE)
+		forward_fail(f, OUTCOME_REJECTED, reason);
+}
+
 static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
 {
-	struct forward *f = w->data;
-
-	if (f->out && f->req->content_length == LENGTH_UNKNOWN && f->stage != STAGE_DONE)
-		forward_fail(f, OUTCOME_REJECTED, TICKET_EXPIRED);
+	on_revoked(w->data, TICKET_EXPIRED);
 }
 
 static void on_end(struct request *req)
@@ -169,7 +174,7 @@ static struct forward *forward_new(struct request *req, const char *path)
 	ev_init(&f->slow, on_slow);
 	ev_timer_init(&f->hangup, on_silence, 0, HANGUP_S);
 	if (req->ticket)
-		ticket_watch(req->ticket, on_ticket_expired, f);
+		ticket_watch(req->ticket, on_ticket_expired, req);
 	req->state = f;
 	return f;
 }
@@ -197,7 +202,7 @@ void forward_open(struct request *req, const char *service, const char *path)
 {
 	static const struct request_ops ops = {
 		.body = on_body, .read = forward_read, .hangup = on_hangup,
-		.upgraded = on_upgraded, .end = on_end,
+		.upgraded = on_upgraded, .revoked = on_revoked, .end = on_end,
 	};
 	int err = member_attach(&call_member, ringapp_opts.ring);
 	size_t max = err ? 0 : member_call_max(&call_member);

@@ -137,6 +137,9 @@ void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 
 unsigned int tunnel_count(void);
 
+/* Resets the tunnels whose clients have lost their access. */
+void tunnel_recheck(void);
+
 /* For a shutdown: pipe_drain() and pipe_reset() for all tunnels */
 void tunnel_drain(void);
 void tunnel_cut_all(void);

@@ -94,7 +94,7 @@ static const char *check(struct opening *o, char **reason)
 
 	if (connections > ringapp_opts.connections)
 		return "the limit \"connections\" is reached";
-	if (!o->user.at_open_port && !rights_need_no_token(&o->user, fd))
+	if (!o->user.at->is_open && !rights_need_no_token(&o->user, fd))
 		return "only the manager's user may connect; add \"open\" for all users";
 	if (rights_check(&o->user, fd, ringapp_opts.ring, MAY_SEND, reason))
 		return *reason;
@@ -109,7 +109,7 @@ static void admit(struct acceptor *a, int fd, const struct addr *peer)
 
 	o->service = container_of(a, struct port, acceptor)->service;
 	o->client = *peer;
-	o->user.at_open_port = a->listener->at->is_open;
+	o->user.at = a->listener->at;
 	o->wire = wire_new(fd, false);
 	o->wire->count = &connections;
 	connections++;
@@ -154,9 +154,7 @@ void ports_start(void)
 		p = &ports[i];
 		acceptor_start(&p->acceptor);
 		url = listen_url(&p->listener, "tcp");
-		if (!p->listener.at->is_open && !ringapp_opts.token && !ringapp_opts.check_clients)
-			log_info("warning: every local user can connect to service %s; add \"check-clients\"",
-				 p->service);
+		rights_warn_if_open(p->listener.at, "service", p->service);
 		log_info("service %s is at %s", p->service, url);
 		g_free(url);
 	}

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's end of WebSockets and forwarded TCP connections */
-#include "status/status.h"
 #include "forward.h"
 
 struct tunnel {
@@ -8,12 +7,11 @@ struct tunnel {
 	struct pipe pipe;
 	char service[DMRING_NAME_SIZE];
 	struct load_share share;
-	struct peer_user user;
+	struct peer_user user;	/* zeros if the client needs no permission */
 	struct ticket *ticket;	/* or NULL */
 };
 
 static GQueue all;
-static struct ev_timer recheck;
 
 static void on_closed(struct pipe *p, const char *reason)
 {
@@ -22,25 +20,25 @@ static void on_closed(struct pipe *p, const char *reason)
 	if (reason)
 		log_err("service \"%s\": reset a connection: %s", t->service, reason);
 	g_queue_unlink(&all, &t->link);
-	if (!all.length)
-		ev_timer_stop(EV_DEFAULT, &recheck);
 	load_leave(&t->share);
 	peer_forget(&t->user);
 	ticket_free(t->ticket);
 	g_free(t);
 }
 
-static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
+void tunnel_recheck(void)
 {
+	const char *reason;
 	GList *link, *next;
 	struct tunnel *t;
 
-	status_refresh();
 	for (link = all.head; link; link = next) {
 		next = link->next;
 		t = link->data;
-		if (rights_are_revoked(&t->user, ringapp_opts.ring, MAY_SEND))
-			pipe_reset(&t->pipe, "its user has lost the permission on the ring");
+		reason = rights_recheck(&t->user, t->ticket, t->user.at ? ringapp_opts.ring : NULL,
+					MAY_SEND);
+		if (reason)
+			pipe_reset(&t->pipe, reason);
 	}
 }
 
@@ -66,10 +64,6 @@ void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 		ticket_watch(ticket, on_ticket_expired, t);
 	t->link.data = t;
 	g_queue_push_tail_link(&all, &t->link);
-	if (all.length == 1 && rights_are_checked()) {
-		ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
-		ev_timer_start(EV_DEFAULT, &recheck);
-	}
 	pipe_start(&t->pipe, w, trunk_get(&call_hub, reply->server), reply->exchange, on_closed);
 }
 

@@ -211,6 +211,18 @@ bool access_check_site(struct request *req)
 	return true;
 }
 
+/* nginx's plain proxy_pass adds no header, but speaks HTTP/1.0. */
+bool access_is_proxied(const struct request *req)
+{
+	unsigned int i;
+
+	for (i = 0; i < req->head->count; i++)
+		if (head_is_forwarded(req->head->fields[i].name))
+			return true;
+
+	return req->head->is_1_0 || request_header(req, "Via");
+}
+
 bool access_is_from_the_web(const struct request *req)
 {
 	return !is_token_protected(req) && !ringapp_opts.open && !req->origin &&

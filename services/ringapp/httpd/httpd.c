@@ -24,6 +24,7 @@
 static struct {
 	struct acceptor acceptor;
 	void (*route)(struct request *req);
+	GQueue clients;
 	unsigned int connections;
 	unsigned int busy;
 	bool draining;
@@ -32,12 +33,14 @@ static struct {
 } httpd;
 
 struct client {
+	GList link;
 	struct wire *wire;
 	struct addr addr;
 	char ip[INET6_ADDRSTRLEN];
 	struct peer_user user;
 	struct request *request;	/* or NULL */
 	enum response_state response;	/* the state of the response to @request */
+	bool is_kept_alive;		/* it has had a response */
 	size_t scanned;			/* bytes of the next head that were searched for its end */
 	double linger_until;		/* when lingering ends; 0 until lingering begins */
 	struct ev_timer idle;		/* active while the gateway waits for the client */
@@ -65,6 +68,7 @@ static void forget(struct client *c)
 	if (c->request)
 		end_request(c);
 	ev_timer_stop(EV_DEFAULT, &c->idle);
+	g_queue_unlink(&httpd.clients, &c->link);
 	peer_forget(&c->user);
 	g_free(c);
 }
@@ -201,6 +205,7 @@ static bool finish(struct client *c)
 	if (req->content_length < 0 && !req->chunked)
 		wire_set_incomplete(c->wire, false);
 	end_request(c);
+	c->is_kept_alive = !closes;
 	if (closes)
 		begin_lingering(c);
 	else
@@ -286,6 +291,9 @@ static void admit(struct acceptor *a, int fd, const struct addr *peer)
 	}
 	c = g_new(struct client, 1);
 	*c = (struct client){ .wire = wire_new(fd, !a->listener->at->addr.len), .addr = *peer };
+	c->user.at = a->listener->at;
+	c->link.data = c;
+	g_queue_push_tail_link(&httpd.clients, &c->link);
 	inet_ntop(peer->any.sa_family, addr_bytes(peer), c->ip, sizeof(c->ip));
 	wire_set_owner(c->wire, run, c, ringapp_opts.headers);
 	c->wire->count = &httpd.connections;
@@ -299,6 +307,39 @@ void httpd_start(struct listener *l, void (*route)(struct request *req))
 	httpd.acceptor = (struct acceptor){ .listener = l, .admit = admit };
 	httpd.route = route;
 	acceptor_start(&httpd.acceptor);
+}
+
+bool httpd_is_outdated(void)
+{
+	return rules_are_replaced_at(&ringapp_opts.http) || rules_are_replaced_for_tickets();
+}
+
+static void recheck_request(struct request *req)
+{
+	const char *reason;
+
+	if (!req->ops || !req->ops->revoked)
+		return;
+
+	reason = rights_recheck(req->user, req->ticket, req->ring, req->need);
+	if (reason)
+		req->ops->revoked(req, reason);
+}
+
+/* The next request of an idle client may have the new token, which only the new worker knows. */
+void httpd_recheck(void)
+{
+	GList *link, *next;
+	struct client *c;
+
+	for (link = httpd.clients.head; link; link = next) {
+		next = link->next;
+		c = link->data;
+		if (c->request)
+			recheck_request(c->request);
+		else if (httpd_is_outdated() && c->is_kept_alive && !c->scanned)
+			drop(c);
+	}
 }
 
 void httpd_drain(bool is_ending)

@@ -22,6 +22,12 @@ bool httpd_is_ending(void);
 /* Returns 0 once no request is in flight, and none is likely to arrive after httpd_drain(). */
 unsigned int httpd_busy(void);
 
+/* Ends the streams whose clients have lost their access. */
+void httpd_recheck(void);
+
+/* Has another worker replaced the token, the ticket key or the access options of this one? */
+bool httpd_is_outdated(void);
+
 /* intake.c: Reading of a client's request */
 
 /*
@@ -92,6 +98,9 @@ void access_begin(struct request *req);
 bool access_is_foreign(const struct request *req);
 bool access_is_preflight(const struct request *req);
 
+/* Does the request show that it has passed a reverse proxy? Not every proxy leaves a trace. */
+bool access_is_proxied(const struct request *req);
+
 /* Does a browser show a page from another machine, while only loopback protects the gateway? */
 bool access_is_from_the_web(const struct request *req);
 
@@ -117,11 +126,6 @@ void access_add_headers(struct request *req);
  * valid. Call it only for requests that have the token, if one is needed.
  */
 bool permission_check(struct request *req, const char *ring, enum permission need);
-
-/*
- * Has the ring's mode changed so that permission_check() would fail? Call status_refresh() first.
- */
-bool permission_is_revoked(const struct request *req);
 
 /* Returns what this user may not see, as the argument of status_snapshot(). */
 unsigned int permission_hidden_fields(struct request *req);

@@ -16,25 +16,20 @@ bool permission_check(struct request *req, const char *ring, enum permission nee
 	return !err;
 }
 
-bool permission_is_revoked(const struct request *req)
-{
-	return req->ring && rights_are_revoked(req->user, req->ring, req->need);
-}
-
 static unsigned int hidden_by_role(struct request *req)
 {
 	const struct ring_access *ring;
 
 	if (ringapp_opts.token)
 		return 0;
-	peer_identify(req->user, request_fd(req), rights_are_checked());
+	peer_identify(req->user, request_fd(req), rights_are_checked(req->user->at));
 	if (req->user->kind != PEER_LOCAL)
 		return OUT_OWNER | OUT_ADMIN;
 	if (rights_is_admin(req->user))
 		return 0;
 	status_refresh();
 	ring = status_access(ringapp_opts.ring);
-	return ring && ring->owner == req->user->uid ? OUT_ADMIN : OUT_OWNER | OUT_ADMIN;
+	return ring && rights_is_owner(req->user, ring) ? OUT_ADMIN : OUT_OWNER | OUT_ADMIN;
 }
 
 unsigned int permission_hidden_fields(struct request *req)

@@ -26,6 +26,7 @@ struct request;
  *        request_wake()
  * @hangup: the client has closed its side of the connection. It may still read the response
  * @upgraded: takes over the connection after a response with status 101; @end follows
+ * @revoked: the client has lost its access, so a stream must end. It is called every second
  * @end: the request is about to be freed, with or without a response. No function of this header
  *       calls it directly
  */
@@ -34,6 +35,7 @@ struct request_ops {
 	ssize_t (*read)(struct request *req, char *buf, size_t size);
 	void (*hangup)(struct request *req);
 	void (*upgraded)(struct request *req, struct wire *wire);
+	void (*revoked)(struct request *req, const char *reason);
 	void (*end)(struct request *req);
 };
 

@@ -11,7 +11,6 @@
 
 static GQueue all;
 static struct ev_timer comment;
-static struct ev_timer recheck;
 
 bool sse_is_text(const char *data, size_t len)
 {
@@ -109,10 +108,8 @@ static void end(struct request *req)
 	struct sse *s = req->state;
 
 	g_queue_unlink(&all, &s->link);
-	if (!all.length) {
+	if (!all.length)
 		ev_timer_stop(EV_DEFAULT, &comment);
-		ev_timer_stop(EV_DEFAULT, &recheck);
-	}
 	counters_all.streams--;
 	g_bytes_unref(s->text);
 	if (s->queued)
@@ -134,29 +131,15 @@ static void on_comment(struct ev_loop *loop, struct ev_timer *w, int events)
 			g_string_append(sse_queue(link->data), ":\n");
 }
 
-static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
+static void on_revoked(struct request *req, const char *reason)
 {
-	GList *link;
-
-	status_refresh();
-	for (link = all.head; link; link = link->next)
-		if (permission_is_revoked(((struct sse *)link->data)->req))
-			sse_end(link->data, "permission denied: the ring was changed");
-}
-
-static void start_timers(void)
-{
-	ev_timer_init(&comment, on_comment, COMMENT_S, COMMENT_S);
-	ev_timer_start(EV_DEFAULT, &comment);
-	ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
-	if (rights_are_checked())
-		ev_timer_start(EV_DEFAULT, &recheck);
+	sse_end(req->state, reason);
 }
 
 bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 {
 	static const struct request_ops request_ops = {
-		.read = read_events, .hangup = on_hangup, .end = end,
+		.read = read_events, .hangup = on_hangup, .revoked = on_revoked, .end = end,
 	};
 
 	if (!request_set_handler(req, &request_ops, 0, 0))
@@ -167,8 +150,10 @@ bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 	s->link.data = s;
 	g_queue_push_tail_link(&all, &s->link);
 	counters_all.streams++;
-	if (all.length == 1)
-		start_timers();
+	if (all.length == 1) {
+		ev_timer_init(&comment, on_comment, COMMENT_S, COMMENT_S);
+		ev_timer_start(EV_DEFAULT, &comment);
+	}
 	request_stream(req, HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN);
 	req->closes = true;
 	/* No blank line follows. Some browsers would take it as an event and clear the last ID. */

@@ -5,9 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/util/files.h"
+#include "common/cli/about.h"
 #include "protocol/ring.h"
-#include "util/util.h"
 #include "options.h"
 
 #define LISTEN		"127.0.0.1:7780"
@@ -16,7 +15,6 @@
 #define BUFFER_MIN	(2 << 20)	/* a Redis client's buffer must hold the largest message */
 #define BUFFER_MAX	(1024 << 20)
 #define FORWARD_WORDS	4
-#define TICKET_KEY_MIN	32		/* bytes, as RFC 7518, section 3.2, demands for HS256 */
 #define SECONDS_MAX	86400
 #define APP_TIMEOUT_S	60		/* the default for an application's response, as in nginx */
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
@@ -127,16 +125,18 @@ static const struct option_spec specs[] = {
 	       "believe the X-Forwarded-* headers of these clients"),
 	OPTION("no-via", args_set_true, no_via, "", NULL,
 	       "do not add a Via header to requests"),
-	OPTION("check-clients", args_set_true, check_clients, "", NULL,
-	       "apply the ring's permissions to local clients"),
 	OPTION("token", args_set_text, token_file, "FILE", NULL,
 	       "require the token that is stored in FILE"),
 	OPTION("ticket-key", args_set_text, ticket_file, "FILE", NULL,
 	       "admit tickets that are signed with the key in FILE"),
 	OPTION("open", args_set_true, open, "", NULL,
-	       "allow access without a token"),
+	       "admit every client, whatever the ring's permissions"),
 	OPTION("open-port", take_list, open_ports, "PORT[,PORT...]", NULL,
 	       "the same, only for these \"forward\" and \"redis\" ports"),
+	OPTION("check-clients", args_set_true, check_clients, "", NULL,
+	       "open only to other hosts, not to local users"),
+	OPTION("expose-ring", args_set_true, expose_ring, "", NULL,
+	       "with sites, let a reverse proxy reach the ring too"),
 	OPTION("origin", take_list, origins, "URL[,URL...]", NULL,
 	       "other sites whose pages may use the gateway"),
 	OPTION("table", take_list, tables, "RING[,RING...]", NULL,
@@ -257,6 +257,19 @@ static int count_words(const struct arg_spec *d)
 	return d->take == take_forward ? FORWARD_WORDS : 2;
 }
 
+const char *ringapp_opts_find_flag(int argc, char **argv)
+{
+	const struct arg_spec *d;
+	int i;
+
+	for (i = 0; i < argc && strcmp(argv[i], "--"); i += d ? count_words(d) : 1) {
+		if (about_is_help(argv[i]) || about_is_version(argv[i]))
+			return argv[i];
+		d = find_key(argv[i]);
+	}
+	return NULL;
+}
+
 /* Removes the ring name: the first argument that is neither a keyword nor a value. */
 static void take_ring(struct args *w)
 {
@@ -277,60 +290,11 @@ static void take_ring(struct args *w)
 	args_next(w);
 }
 
-static bool is_ascii_word(const char *text)
+bool ringapp_opts_is_word(const char *text)
 {
 	while (g_ascii_isgraph(*text))
 		text++;
 	return !*text;
-}
-
-/* Reads the file's one word into *@to. @option names the file in messages. */
-static int read_secret(const struct args *w, const char *option, const char *path, char **to)
-{
-	char *text = text_read(path), *rest = text, *words[TEXT_WORDS + 1];
-	int n, count = 0;
-
-	if (!text)
-		return STATUS_FAILED;
-	while ((n = dmtext_split(&rest, words)) >= 0) {
-		if (n && !count)
-			*to = g_strdup(words[0]);
-		count += n;
-	}
-	free(text);
-	if (count != 1)
-		return args_error(w, "%s file %s has %d words, not 1; see \"ringctl key\"", option,
-				  path, count);
-	if (!is_ascii_word(*to))
-		return args_error(w, "%s file %s must contain only printable ASCII", option, path);
-	return STATUS_OK;
-}
-
-static int set_token(const struct args *w)
-{
-	if (ringapp_opts.token_file)
-		return read_secret(w, "token", ringapp_opts.token_file, &ringapp_opts.token);
-	/* Without a random token, every local user could reach the ring through this gateway. */
-	if (ringapp_opts.supervised || ringapp_opts.ticket_file ||
-	    (ringapp_opts.private_gateway && !ringapp_opts.open))
-		ringapp_opts.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
-	return STATUS_OK;
-}
-
-/* The key that signs tickets must be long, because a ticket's holder can guess it offline. */
-static int read_ticket_key(const struct args *w)
-{
-	const char *path = ringapp_opts.ticket_file;
-	int status = path ? read_secret(w, "ticket-key", path, &ringapp_opts.ticket_key) : 0;
-
-	if (!path || status)
-		return status;
-	if (strlen(ringapp_opts.ticket_key) < TICKET_KEY_MIN)
-		return args_error(w, "the key in %s needs at least %d bytes; see \"ringctl key\"",
-				  path, TICKET_KEY_MIN);
-	if (!g_strcmp0(ringapp_opts.ticket_key, ringapp_opts.token))
-		return args_error(w, "the key in %s must differ from the token", path);
-	return STATUS_OK;
 }
 
 static int check_tickets(const struct args *w)
@@ -415,20 +379,21 @@ static void fall_back_to_ipv4(struct addr *at)
 
 static int read_endpoint(const struct args *w, const char *key, struct endpoint *at)
 {
+	at->is_open = ringapp_opts.open;
 	if (!at->name || (strchr(at->name, '/') && !strstr(at->name, "://")))
 		return STATUS_OK;
 	if (addr_read(w, key, at->name, &at->addr))
 		return STATUS_USAGE;
 	fall_back_to_ipv4(&at->addr);
 
-	at->is_open = ringapp_opts.open || is_listed_as_open(at);
+	at->is_open |= is_listed_as_open(at);
 	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || at->is_open)
 		return STATUS_OK;
 	if (at != &ringapp_opts.http)
 		return args_error(w,
 				  "other hosts can reach %s; add \"token FILE\" or \"open-port %u\"",
 				  at->name, ntohs(addr_port(&at->addr)));
-	if (!ringapp_opts.sites)
+	if (!ringapp_opts.sites || ringapp_opts.expose_ring)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
 				  at->name);
 	ringapp_opts.sites_only = true;
@@ -444,6 +409,7 @@ static int check_listen(const struct args *w)
 	if (!http->name && ringapp_opts.command) {
 		ringapp_opts.private_gateway = true;
 		http->name = "a free port";
+		http->is_open = ringapp_opts.open;
 		addr_set_v4(&http->addr, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 		return STATUS_OK;
 	}
@@ -528,10 +494,10 @@ static int check_offer(const struct args *w)
 	if (!ringapp_opts.service != !ringapp_opts.at)
 		return args_error(w, "\"offer SERVICE\" and \"at URL\" must be used together");
 	if (ringapp_opts.health && (!ringapp_opts.at || ringapp_opts.health[0] != '/' ||
-				    !is_ascii_word(ringapp_opts.health)))
+				    !ringapp_opts_is_word(ringapp_opts.health)))
 		return args_error(w, "\"health\" requires \"at URL\" and a path such as /healthz");
 	if (ringapp_opts.health_host &&
-	    (!ringapp_opts.health || !is_ascii_word(ringapp_opts.health_host)))
+	    (!ringapp_opts.health || !ringapp_opts_is_word(ringapp_opts.health_host)))
 		return args_error(w, "\"health-host\" requires \"health\" and an ASCII host name");
 	if (!ringapp_opts.health_timeout)
 		return args_error(w, "\"health-timeout\" must be greater than 0");
@@ -595,5 +561,5 @@ int ringapp_opts_parse(int argc, char **argv)
 	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis) ||
 	    check_open_ports(&w) || check_forwards(&w) || check_tickets(&w))
 		return STATUS_USAGE;
-	return set_token(&w) ?: read_ticket_key(&w);
+	return secrets_read(&w);
 }

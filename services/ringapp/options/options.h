@@ -31,7 +31,8 @@ struct ringapp_opts {
 	struct endpoint redis;
 	bool private_gateway;	/* @http is a free loopback port, meant only for @command */
 	bool open;
-	bool check_clients;
+	bool check_clients;	/* an open endpoint is open only to other hosts */
+	bool expose_ring;
 	const char *token_file;
 	char *token;		/* the shared secret: from @token_file, random, or NULL */
 	const char *ticket_file;
@@ -85,6 +86,9 @@ extern struct ringapp_opts ringapp_opts;
 /* Fills in ringapp_opts, which then points into @argv. Logs errors and returns an exit status. */
 int ringapp_opts_parse(int argc, char **argv);
 
+/* Returns the first flag for the help or the version that is not an option's value, or NULL. */
+const char *ringapp_opts_find_flag(int argc, char **argv);
+
 void ringapp_opts_print_help(void);
 
 /* Does every client need a token or a ticket, even one of the gateway's own user? */
@@ -92,6 +96,15 @@ static inline bool ringapp_opts_is_locked(void)
 {
 	return ringapp_opts.token_file || ringapp_opts.ticket_file;
 }
+
+/* Must the gateway keep the visitors of sites, who have no credentials, from the ring's routes? */
+static inline bool ringapp_opts_hides_ring(void)
+{
+	return !ringapp_opts_is_locked() && !ringapp_opts.open && !ringapp_opts.expose_ring;
+}
+
+/* Does @text consist of printable ASCII without spaces? */
+bool ringapp_opts_is_word(const char *text);
 
 /* Is @ring the gateway's own ring, or that of one of its tables? */
 static inline bool ringapp_opts_serves(const char *ring)
@@ -106,6 +119,11 @@ const char *ringapp_opts_at_socket(void);
 
 /* Is the application a plain TCP server ("at tcp://...")? */
 bool ringapp_opts_at_is_tcp(void);
+
+/* secrets.c: The gateway's secrets */
+
+/* Sets the token and the ticket key in ringapp_opts. Logs errors and returns an exit status. */
+int secrets_read(const struct args *w);
 
 /* site.c: Sites. A site maps the Host header of a request directly to a service. */
 

@@ -84,6 +84,9 @@ bool head_is_target(const char *text);
 /* Does a field of this name always apply to one connection only (hop-by-hop)? */
 bool head_is_hop(const char *name);
 
+/* Is this a header with which a reverse proxy describes its client? Frameworks believe those. */
+bool head_is_forwarded(const char *name);
+
 /* Is @method GET or HEAD? */
 bool head_is_read_only(const char *method);
 

@@ -38,7 +38,7 @@ static void describe(GString *to, const struct client *c)
 /* Where the gateway tells its users apart, only root reaches the connections of other users. */
 static bool may_manage(struct client *c, const struct client *other)
 {
-	if (!rights_are_checked())
+	if (!rights_are_checked(c->user.at))
 		return true;
 	if (c->user.kind != PEER_LOCAL)
 		return other->user.kind == c->user.kind;

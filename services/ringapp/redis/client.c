@@ -265,7 +265,7 @@ struct client *client_new(int fd, const struct client_ops *ops)
 	c->id = ++ids;
 	c->connected = now();
 	c->error_code = "ERR";
-	c->user.at_open_port = ringapp_opts.redis.is_open;
+	c->user.at = &ringapp_opts.redis;
 	c->authorized = rights_need_no_token(&c->user, fd);
 	c->wait_link.data = c;
 	ev_init(&c->deadline, on_deadline);

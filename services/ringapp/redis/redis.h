@@ -19,6 +19,9 @@ void redis_stop(void);
 /* Returns the number of connections. */
 unsigned int redis_count(void);
 
+/* Disconnects the clients that have lost their access. */
+void redis_recheck(void);
+
 /* commands.c: The table of Redis commands */
 
 extern const struct client_ops commands_ops;

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway for Redis clients: accepting them, and withdrawing their access */
 #include "common/util/linger.h"
-#include "status/status.h"
 #include "redis.h"
 
 #define ERR_FULL	"-ERR max number of clients reached: see the option \"connections\"\r\n"
 #define OUTAGE_POLL_S	0.1
 
 static struct acceptor acceptor;
-static struct ev_timer recheck;
 static struct ev_timer outage;	/* active while connections are refused */
 
 /*
@@ -72,17 +70,21 @@ static void on_client(struct acceptor *a, int fd, const struct addr *peer)
 	linger_close(fd);
 }
 
-static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
+/* Each command is checked against the ring's mode, so a new mode concerns only subscribers. */
+void redis_recheck(void)
 {
+	const char *reason;
 	struct client *c;
 	GList *link;
 
-	status_refresh();
 	for (link = connections_all.head; link; link = link->next) {
 		c = client_of(link->data);
-		if (client_is_subscriber(c) &&
-		    rights_are_revoked(&c->user, ringapp_opts.ring, MAY_JOIN))
-			connection_drop(&c->conn, "its user has lost the permission on the ring");
+		if (!client_is_subscriber(c) && !rules_are_replaced_at(c->user.at))
+			continue;
+
+		reason = rights_recheck(&c->user, NULL, ringapp_opts.ring, MAY_JOIN);
+		if (reason)
+			connection_drop(&c->conn, reason);
 	}
 }
 
@@ -94,9 +96,6 @@ void redis_start(struct listener *l)
 	acceptor_start(&acceptor);
 	ev_timer_init(&outage, on_outage_poll, 0, OUTAGE_POLL_S);
 	check_ring();
-	ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
-	if (rights_are_checked())
-		ev_timer_start(EV_DEFAULT, &recheck);
 }
 
 unsigned int redis_count(void)

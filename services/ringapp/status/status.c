@@ -376,6 +376,7 @@ static void add_access(struct json_object *ring)
 
 	g_strlcpy(a->name, field_text(ring, "name"), sizeof(a->name));
 	a->owner = field_number(ring, "owner");
+	a->has_default_owner = field_flag(ring, "default_owner");
 	a->group = field_number(ring, "group");
 	a->mode = g_ascii_strtoull(field_text(ring, "mode"), NULL, 8);
 	g_tree_replace(accesses, a->name, a);

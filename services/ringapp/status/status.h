@@ -15,6 +15,7 @@ struct ring_access {
 	__u32 owner;
 	__u32 group;
 	__u32 mode;
+	bool has_default_owner;	/* the ring has no option "owner" */
 };
 
 /* Starts recording the ring's events. Returns an exit status. */
