@@ -8,6 +8,7 @@
 #include "helpers.h"
 
 #define MESSAGES	200
+#define PAUSE_MS	10
 #define RACES		3000
 
 static const struct dmring_msg *await_next(struct dmring *r)
@@ -52,7 +53,27 @@ static void exchange(struct dmring *sender, struct dmring *r, int count)
 	}
 }
 
-/* The first messages may still pass through the library's thread. */
+/* The descriptor is an epoll set, whose second entry belongs to the member. */
+static bool is_woken_by_ring(struct dmring *r)
+{
+	char path[64], line[256];
+	int entries = 0;
+	FILE *info;
+
+	snprintf(path, sizeof(path), "/proc/self/fdinfo/%d", dmring_read_fd(r));
+	info = fopen(path, "r");
+	ASSERT_NE(NULL, info);
+
+	while (fgets(line, sizeof(line), info))
+		entries += !strncmp(line, "tfd:", 4);
+	fclose(info);
+	return entries == 2;
+}
+
+/*
+ * With dmring-host, messages pass through the library's thread until it has slept in the ring once.
+ * A stream of messages can keep it from that, so there are pauses.
+ */
 static struct dmring *start_loop(struct dmring **sender)
 {
 	struct dmring *r;
@@ -61,6 +82,12 @@ static struct dmring *start_loop(struct dmring **sender)
 	r = connection();
 	*sender = attach(DMRING_SEND_ONLY);
 	ASSERT_OK(dmring_subscribe(r, "t", 1, 0));
+
+	for (int ms = 0; !is_woken_by_ring(r); ms += PAUSE_MS) {
+		ASSERT_GT(WAIT_MS, ms);
+		poll(NULL, 0, PAUSE_MS);
+		exchange(*sender, r, 1);
+	}
 
 	exchange(*sender, r, 20);
 	return r;
