@@ -312,8 +312,8 @@ def test_stop_is_no_failure():
 
 def test_most_hosts_stop_at_once():
     """With dynamic quorum. On loopback, the unlisted hosts need their IDs from the file."""
-    line = f"{RING} join 127.0.0.1:7001"
-    listed = voters("join 127.0.0.1:7001", "", gateway=False)
+    line = f"{RING} quorum dynamic join 127.0.0.1:7001"
+    listed = voters("quorum dynamic join 127.0.0.1:7001", "", gateway=False)
     others = [Up(n, f"{line} node {1000 + n} listen 127.0.0.1:{7000 + n}\n{PEERS}")
               for n in (4, 5, 6, 7)]
     stop(*ready(*(host.start() for host in others)))

@@ -8,6 +8,7 @@
 . "${BASH_SOURCE[0]%/*}/netns.sh"
 ringd=$root/services/ringd/ringd
 order=total
+quorum=dynamic	# empty for the default of dmring.conf
 
 # set_keys KEY…: writes the key file $tmp/key
 set_keys() { (umask 077; printf '%s\n' "$@" >"$tmp/key"); }
@@ -15,10 +16,11 @@ set_keys() { (umask 077; printf '%s\n' "$@" >"$tmp/key"); }
 # conf N OPTIONS…: writes the file for hosts 1 to N. The option "keyed" encrypts the ring with
 # $tmp/key, which is created if it does not exist. $port_step gives each host its own port.
 # The machine's own kernel may lack WireGuard, so on dmring-host the key only authenticates, unless
-# the options have "encrypt tls".
+# the options have "encrypt tls". $quorum is the rule, unless the options name one.
 conf() {
 	local h options
 	options="insecure $(small_log "${@:2}")"
+	[[ -z $quorum || $options = *quorum* ]] || options+=" quorum $quorum"
 	if [[ $options = *keyed* ]]; then
 		[ -e "$tmp/key" ] || set_keys "$(ringctl key)"
 		if ! on_daemon || [[ $options = *encrypt* ]]; then
@@ -124,6 +126,9 @@ expect_delivery() {
 
 # expect_log HOST PATTERN: waits for a line in the log of the running ringd
 expect_log() { expect_output "ringd$1" "$2"; }
+
+# founded_nothing HOST: no ring of the running ringd has had a view without another host
+founded_nothing() { lacks "log of host $1" 'view [0-9]+: host [0-9]+$' "$(<"$tmp/ringd$1")"; }
 
 # expect_states HOST "NODE:STATE…": waits until "ringctl host show" has these states
 expect_states() { eventually 60 output_is "$2" states "$1"; }

@@ -8,6 +8,7 @@
 . "${BASH_SOURCE[0]%/*}/../lib/ringd.sh"
 
 order=safe
+quorum=
 
 # start_cluster FORMAT HOST…: format 2 has a list of voters. In format 1, the hosts know only host 1,
 # so that they need the addresses in their state files without it.

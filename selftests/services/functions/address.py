@@ -25,7 +25,7 @@ from ktap import equal, has, sh
 FLOATING = {"v4": "10.9.0.9/24", "v6": "fd09::9/64"}
 IPS = [prefix.split("/")[0] for prefix in FLOATING.values()]
 QUICK = "steady 0.2 grace 0.3"
-hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1000")
+hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1000 quorum dynamic")
 watcher = subprocess.Popen(f"exec ip -o monitor address all-nsid >{TMP}/events", shell=True)
 
 

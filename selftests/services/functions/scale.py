@@ -10,7 +10,7 @@ from fleet import pids, until
 from ktap import equal
 
 count, instances = map(int, sys.argv[1:] or (32, 1000))
-lost, host, *others = fleet.create(count, "insecure dead 20000")
+lost, host, *others = fleet.create(count, "insecure dead 20000 quorum dynamic")
 
 
 def settled(what, hosts):

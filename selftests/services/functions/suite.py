@@ -19,7 +19,7 @@ from ktap import equal, has, needs_guest, sh, skip_all_without_users
 QUICK = "steady 0.2 grace 0.3"
 SHOP = "shop count 3 steady 0.5 at http://127.0.0.1:8000 health /up env PORT=8000"
 skip_all_without_users()
-hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1500")
+hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1500 quorum dynamic")
 
 
 def problems(host):

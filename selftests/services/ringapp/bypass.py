@@ -205,7 +205,7 @@ def test_firewall_and_stranger(w):
 def test_stays_in_the_tunnel(w):
     conf, port = rig.OUT / "sealed.conf", next(rig.numbers)
     needs_guest("WireGuard")
-    conf.write_text("ring sealed scope network key /run/sealed.key dead 30000\n" +
+    conf.write_text("ring sealed scope network key /run/sealed.key quorum dynamic dead 30000\n" +
                     "".join(f"peer sealed node {g.node} addr {g.addr}:{port}\n" for g in w.guests))
     rig.together(lambda g: g.run(f"umask 077; echo {'A' * 42}E= >/run/sealed.key"), w.guests)
     daemons = rig.together(lambda g: g.start(f"ringd -c {conf}"), w.guests)

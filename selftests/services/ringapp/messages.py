@@ -64,7 +64,7 @@ def test_unknown_event_ids(w):
 
 def test_resumes_across_a_view(w):
     conf = rig.OUT / "managed.conf"
-    conf.write_text("ring managed scope network order total insecure dead 30000\n" +
+    conf.write_text("ring managed scope network order total insecure quorum dynamic dead 30000\n" +
                     "".join(f"peer managed node {g.node} addr {g.addr}:7700\n" for g in w.guests))
     daemons = rig.together(lambda g: g.start(f"ringd -c {conf}"), w.guests)
     old = w.guests[0].gateway("managed open keep 3000")

@@ -38,7 +38,7 @@ def ringctl(w, words):
 def set_up():
     w = SimpleNamespace(hosts=[rig.Guest(node) for node in (1, 2, 3)], app=mock.Application())
     (OUT / "conf").write_text(
-        "ring fleet scope network insecure order total functions dead 10000\n" +
+        "ring fleet scope network insecure order total functions quorum dynamic dead 10000\n" +
         "".join(f"peer fleet node {g.node} addr {g.addr}:7700\n" for g in w.hosts))
     w.ringds = rig.together(start_ringd, w.hosts)
     until(lambda: ringctl(w, "run fleet -j hosts 2>&1; :").count('"role"') == 3, "agents", 600)

@@ -263,7 +263,7 @@ def test_shutdown_with_unread_requests(w):
 def test_host_is_cut_off(w):
     """Host 1 keeps the quorum, and resets at the view change. Host 2 notices only the silence."""
     conf, port = rig.OUT / "frail.conf", next(rig.numbers)
-    conf.write_text("ring frail scope network insecure dead 10000\n" +
+    conf.write_text("ring frail scope network insecure quorum dynamic dead 10000\n" +
                     "".join(f"peer frail node {g.node} addr {g.addr}:{port}\n" for g in w.guests))
     daemons = rig.together(lambda g: g.start(f"ringd -c {conf}"), w.guests)
     watcher = w.guests[0].gateway("frail open")

@@ -61,7 +61,7 @@ t_running() {
 about[late_seed]="the seed's own name is late: in a new ring, while it runs, and when it is replaced"
 t_late_seed() {
 	named_hosts 3
-	named_conf 0 join host-1
+	named_conf 0 join host-1 bootstrap auto
 	set_name host-1 99
 	start_rings 1 2 3
 	expect_log 1 'waiting for host 1'
@@ -100,7 +100,7 @@ t_pool() {
 	named_hosts 3
 	must host_readdress 1 11
 	set_name pool 1 2 3
-	named_conf 0 join pool functions
+	named_conf 0 join pool bootstrap auto functions
 	start_rings 1 2 3
 	expect_together 1 2 3 || return
 	eventually 60 output_has '^[0-9]+:in [0-9]+:in [0-9]+:in$' states 1
@@ -131,7 +131,7 @@ about[follower]='a new "like" ring forms beside a host without "peer" lines'
 t_follower() { add_follower quorum majority; }
 
 about[dynamic_follower]='the same with dynamic quorum'
-t_dynamic_follower() { add_follower; }
+t_dynamic_follower() { add_follower quorum dynamic; }
 
 about[several]='each peer has several addresses, of which the first is dead'
 t_several() {
@@ -267,7 +267,7 @@ t_mapped_peer() {
 about[mapped]='an unlisted host behind a mapping from port 7700 to 7700 sends from other UDP ports'
 t_mapped() {
 	named_hosts 4
-	named_conf 0 join host-1
+	named_conf 0 join host-1 bootstrap auto
 	recreate_container 7700
 }
 

@@ -153,7 +153,7 @@ t_joins() {
 		/proc/sys/net/core/netdev_max_backlog >/dev/null
 	must hosts_start "$n"
 	echo "ring v scope network order $order insecure dead 1500 join 10.9.0.1,10.9.0.2,10.9.0.3" \
-		>"$tmp/conf"
+		'bootstrap auto' >"$tmp/conf"
 	begin=$(ms_now)
 	# shellcheck disable=SC2046 # numbers
 	ringd_start $(seq "$n")
@@ -209,7 +209,7 @@ about[announce]='unlisted hosts discover each other, also late, except for one w
 t_announce() {
 	must hosts_start 4
 	(umask 077; ringctl key >"$tmp/key4")
-	conf 0 keyed announce dead 1500
+	conf 0 keyed announce bootstrap auto dead 1500
 	sed "s|$tmp/key|&4|" "$tmp/conf" >"$tmp/conf4"
 	unplug 3
 	ringd_start 1 2 3
@@ -547,7 +547,7 @@ t_renumbered() {
 about[relisted]='hosts keep their node IDs when the join list changes, and a new host joins through it'
 t_relisted() {
 	must hosts_start 3
-	conf 0 dead 1500 join 10.9.0.1,10.9.0.2
+	conf 0 dead 1500 join 10.9.0.1,10.9.0.2 bootstrap auto
 	ringd_start 1 2
 	expect_ring '1 2'
 	conf 0 dead 1500 join 10.9.0.2

@@ -107,7 +107,7 @@ t_changes() {
 	edit '2i peer v node 3 addr 10.9.0.3:7700' 1 2
 	expect_closed c 1 2 3
 
-	edit 's/dead 2000/dead 2500 quorum majority/' 1 2 3
+	edit 's/dead 2000/dead 2500/; s/quorum dynamic/quorum majority/' 1 2 3
 	expect_shown c 'dead_ms 2500' 1
 	eventually 60 output_has '"quorum":"majority"' ctl 1 -j health c
 
@@ -136,7 +136,7 @@ name_ring() {
 about[open]='many rings follow an insecure ring with discovery; only its listener leads to them'
 t_open() {
 	local r rings=${LIKE_RINGS:-12}
-	echo 'ring v scope network insecure announce dead 2000' >"$tmp/conf"
+	echo 'ring v scope network insecure announce bootstrap auto dead 2000' >"$tmp/conf"
 	start_behind_firewalls 2
 	expect_closed v 1 2
 	edit "1i $(seq -f 'ring c%g like v\n' -s '' "$rings")" 1
@@ -157,7 +157,7 @@ t_open() {
 
 about[partition]='a new ring on a base with discovery forms only on a majority of that base'
 t_partition() {
-	echo 'ring v scope network insecure announce dead 1000' >"$tmp/conf"
+	echo 'ring v scope network insecure announce bootstrap auto dead 1000' >"$tmp/conf"
 	start_behind_firewalls 3
 	expect_closed v 1 2 3
 	edit '1a ring c like v order safe' 3

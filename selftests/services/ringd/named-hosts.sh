@@ -103,6 +103,3 @@ expect_together() {
 		eventually 60 are_together "$ring" "$@"
 	done
 }
-
-# founded_nothing HOST: no ring of the running ringd has had a view without another host
-founded_nothing() { lacks "log of host $1" 'view [0-9]+: host [0-9]+$' "$(<"$tmp/ringd$1")"; }

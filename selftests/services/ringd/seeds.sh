@@ -55,7 +55,7 @@ about[replaced]='the only seed returns without state, at a new address or its ol
 t_replaced() {
 	local round address
 	named_hosts 3
-	named_conf 0 join host-1 functions
+	named_conf 0 join host-1 bootstrap auto functions
 	start_with_lock
 
 	for ((round = 1; round <= rounds; round++)); do
@@ -169,7 +169,7 @@ about[warning]='health warns if one host can found a second ring beside a table 
 t_warning() {
 	local warning='^notice: v: .*second ring.*bootstrap manual'
 	named_hosts 1
-	named_conf 0 announce
+	named_conf 0 announce bootstrap auto
 	start_rings 1
 	expect_together 1
 	lacks 'without a table' "$warning" "$(ctl 1 health)"
@@ -178,7 +178,7 @@ t_warning() {
 	expect_health 1 "$warning" 0
 	kill_member KILL replica
 
-	named_conf 0 announce functions
+	named_conf 0 announce functions bootstrap auto
 	reload 1
 	matches 'with functions' "$warning" "$(ctl 1 health v)"
 

@@ -17,7 +17,7 @@ set -u
 cd "$root" || exit
 units=/run/systemd/system log=/run/service-test
 
-fleet='ring fleet scope network insecure functions
+fleet='ring fleet scope network insecure functions quorum dynamic
 peer fleet node 1 addr 10.9.0.1:7700'
 
 # As after "make install": no unit is enabled.

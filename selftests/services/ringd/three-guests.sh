@@ -254,7 +254,7 @@ plan 5
 must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$root/services/ringd/ringd" ]
 note "seed $seed"
 must vm_net_start 3
-guests_conf order total insecure slow block dead $dead log 128K
+guests_conf quorum dynamic order total insecure slow block dead $dead log 128K
 for i in 1 2 3; do
 	boot $i
 done

@@ -13,7 +13,7 @@ has_hosts() {	# HOST COUNT
 two_rings() {	# RING-OPTION…
 	must hosts_start 3
 	isolate 3
-	echo "ring v scope network order $order insecure announce dead $((3000 * slower)) $*" >"$tmp/conf"
+	echo "ring v scope network order $order insecure announce bootstrap auto dead $((3000 * slower)) $*" >"$tmp/conf"
 	ringd_start 1 2 3
 	must until_true 60 attempt has_hosts 1 2
 	must until_true 60 attempt has_hosts 3 1

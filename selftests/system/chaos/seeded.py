@@ -24,7 +24,7 @@ failures = []
 class JoiningHost(cluster.SupervisedHost):
     def configure(self):
         (self.dir / "conf").write_text(f"ring seeded scope network key {TMP}/seeded.key {ENCRYPT} "
-                                       f"order safe join {hosts[0].name}\n")
+                                       f"order safe bootstrap auto join {hosts[0].name}\n")
 
     def commands(self):
         yield "ringd", f"ringd -c {self.dir}/conf -d {self.disk}"
