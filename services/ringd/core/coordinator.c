@@ -167,6 +167,7 @@ static void update_report(struct coordinator *c)
 	r->reloads = c->now < c->reloads_until;
 	detector_excuse_links(c, r);
 	r->options = c->cfg.options;
+	r->settings = c->cfg.settings;
 	r->wants = quorum_wanted(c);
 	is = digest_of(r);
 	changed = detector_list_missing(c, r);

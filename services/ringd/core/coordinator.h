@@ -50,6 +50,7 @@
  * @partition_continue: every partition continues on its own, and they merge later
  * @excludes_slow: a host that stays impaired is excluded, although its links are up
  * @options: see struct report
+ * @settings: see struct report
  * @voters: the configured hosts with quorum majority, else none
  * @no_peers: the configuration has "join" or "announce" instead of a list of hosts
  */
@@ -63,6 +64,7 @@ struct coordinator_cfg {
 	bool partition_continue;
 	bool excludes_slow;
 	u8 options;
+	struct settings settings;
 	struct voters voters;
 	bool no_peers;
 };

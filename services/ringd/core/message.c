@@ -167,6 +167,18 @@ static void activity(struct codec *w, struct report *r)
 	flag(w, &r->may_rest);
 }
 
+/* The report of release 1.4 ends before these. */
+static void settings(struct codec *w, struct settings *s)
+{
+	u8 i, sent = w->decoding && w->at == w->end ? 0 : number(w, s->count, 1);
+
+	s->count = min_t(u8, sent, SETTINGS);
+	for (i = 0; i < s->count; i++)
+		NUMBER(w, s->value[i], 4);
+	for (; i < sent; i++)
+		number(w, 0, 4);
+}
+
 static void report(struct codec *w, struct report *r)
 {
 	u16 i;
@@ -201,6 +213,7 @@ static void report(struct codec *w, struct report *r)
 	number(w, MOVES_SEQUENCER, 1);
 	NUMBER(w, r->cut_hash, 8);
 	activity(w, r);
+	settings(w, &r->settings);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

@@ -87,6 +87,27 @@ struct probe_report {
 	bool lasting;
 };
 
+/* The options that each host applies by itself, although they affect all. Only append to these. */
+enum setting {
+	SETTING_LAG,		/* ms */
+	SETTING_SLOW,		/* enum dmring_slow */
+	SETTING_SLOW_MS,	/* 0 without "slow evict" */
+	SETTING_PARTITION,	/* 1 for "continue" */
+	SETTING_SLOW_HOST,	/* 1 for "exclude" */
+	SETTING_RESERVE,	/* a hash of the reserved names */
+	SETTINGS
+};
+
+/**
+ * struct settings - a host's values of those options
+ * @count: entries in @value; 0 for a host of release 1.4
+ * @value: indexed by enum setting
+ */
+struct settings {
+	u8 count;
+	u32 value[SETTINGS];
+};
+
 /**
  * struct report - a host's state, as sent to the other hosts
  * @node: node ID
@@ -114,6 +135,7 @@ struct probe_report {
  * @is_writing: it waits for its disk, and repeats its last durable state meanwhile
  * @write_ms: how long a write of its state file takes, at least 1
  * @may_rest: it may leave out reports to hosts that say so too; see rest.c
+ * @settings: only for the diagnosis
  */
 struct report {
 	u32 node;
@@ -151,6 +173,7 @@ struct report {
 	bool is_writing;
 	u32 write_ms;
 	bool may_rest;
+	struct settings settings;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */

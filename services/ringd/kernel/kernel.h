@@ -34,6 +34,9 @@ struct kernel {
  * @flags: DMRING_RING_*
  * @node: this host's node ID
  * @dead_ms: dead timeout
+ * @lag_ms: limit on a reader's lag, or 0
+ * @slow: enum dmring_slow
+ * @slow_ms: the timeout of DMRING_SLOW_EVICT
  * @view: number of the current view
  * @uid: its owner
  * @gid: its group
@@ -48,6 +51,9 @@ struct kernel_ring {
 	u32 flags;
 	u32 node;
 	u32 dead_ms;
+	u32 lag_ms;
+	u8 slow;
+	u32 slow_ms;
 	u32 view;
 	u32 uid;
 	u32 gid;

@@ -35,6 +35,9 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	r->flags = tb[RING(FLAGS)] ? mnl_attr_get_u32(tb[RING(FLAGS)]) : 0;
 	r->node = tb[RING(NODE)] ? mnl_attr_get_u32(tb[RING(NODE)]) : 0;
 	r->dead_ms = tb[RING(DEAD_MS)] ? mnl_attr_get_u32(tb[RING(DEAD_MS)]) : 0;
+	r->lag_ms = tb[RING(LAG_MS)] ? mnl_attr_get_u32(tb[RING(LAG_MS)]) : 0;
+	r->slow = tb[RING(SLOW)] ? mnl_attr_get_u8(tb[RING(SLOW)]) : 0;
+	r->slow_ms = tb[RING(SLOW_MS)] ? mnl_attr_get_u32(tb[RING(SLOW_MS)]) : 0;
 	r->view = tb[RING(VIEW)] ? mnl_attr_get_u32(tb[RING(VIEW)]) : 0;
 	r->uid = tb[RING(UID)] ? mnl_attr_get_u32(tb[RING(UID)]) : 0;
 	r->gid = tb[RING(GID)] ? mnl_attr_get_u32(tb[RING(GID)]) : 0;

@@ -477,13 +477,25 @@ static bool check_voters(const struct subject *h, struct problem *p)
 	return true;
 }
 
+static bool check_settings(const struct subject *h, struct problem *p)
+{
+	char difference[SETTINGS_TEXT_SIZE];
+
+	if (!settings_differ(&h->k->r, &h->c->known[h->c->self].r, difference))
+		return false;
+
+	CAUSE(p, "%s has %s", h->label, difference);
+	HINT(p, "use the same setting on all hosts, and run \"systemctl reload ringd\"");
+	return true;
+}
+
 static bool examine_host(const struct managed_ring *mr, const struct known_host *k,
 			 struct problem *p)
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_release, check_compatible, check_drained,
 		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
-		check_outside, check_voters,
+		check_outside, check_voters, check_settings,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
 	size_t i;

@@ -139,6 +139,8 @@ enum error_kind {
  * @probe_watch: watch on @prober
  * @resvport: links come from ports below 1024
  * @auth_stale: the kernel may not have the current link keys
+ * @settings_stale: the kernel's options may have changed; see settings.c
+ * @settings_at: they are not read again before this time
  * @open: hosts that the configuration does not list may join
  * @in_pool: this host has one of several addresses of a name in the "join" list
  * @founds_alone: the configuration lets one host without state found the ring beside the others
@@ -186,6 +188,8 @@ struct managed_ring {
 	struct watch probe_watch;
 	bool resvport;
 	bool auth_stale;
+	bool settings_stale;
+	u64 settings_at;
 	bool open;
 	bool in_pool;
 	bool founds_alone;

@@ -547,6 +547,7 @@ static void mark_non_reporting(struct managed_ring *mr)
 void ring_kernel_changed(struct managed_ring *mr)
 {
 	coordinator_kernel_changed(mr->c);
+	mr->settings_stale = true;
 	mr->due = 0;
 }
 
@@ -585,6 +586,7 @@ void ring_run(struct managed_ring *mr)
 	send_leave_requests(mr);
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
+	settings_refresh(mr);
 
 	if (cannot_discover(mr) || !bootstrap_may_run(mr))
 		mr->due = loop_now() + RETRY_INTERVAL;

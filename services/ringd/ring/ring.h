@@ -237,4 +237,21 @@ bool ring_leave(struct managed_ring *mr);
 /* Stops managing a ring without followers. The kernel's ring remains; no host is notified. */
 void ring_stop(struct managed_ring *mr);
 
+/*
+ * settings.c: The options that all hosts of a ring should have in common
+ */
+
+#define SETTINGS_TEXT_SIZE	96
+
+/* Sets those that this host reports. */
+void settings_configure(struct managed_ring *mr, const struct conf_ring *conf,
+			const struct kernel_ring *r);
+
+/* Notices changes by "ringctl ring set". */
+void settings_refresh(struct managed_ring *mr);
+
+/* If they differ, writes the first difference as what the @other host "has". */
+bool settings_differ(const struct report *other, const struct report *own,
+		     char text[SETTINGS_TEXT_SIZE]);
+
 #endif /* RINGD_RING_RING_H */

@@ -175,6 +175,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	if (err)
 		return errmsg_set(errbuf, err, "cannot start the coordinator: %s", strerror(-err));
 	mr->c->base = mr->base ? mr->base->c : NULL;
+	settings_configure(mr, conf, &r);
 	add_hosts_to_roster(mr);
 	meter_init(&mr->meter, mr->c, &ring_meter_ops, mr);
 	return 0;
@@ -331,6 +332,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	mr->c->cfg.partition_continue = conf->continues;
 	mr->c->cfg.excludes_slow = conf->excludes_slow;
 	list_voters(mr, conf, &mr->c->cfg);
+	settings_configure(mr, conf, &r);
 	mr->due = 0;
 	set_device(mr, conf);
 	if (mr->base)
