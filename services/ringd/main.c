@@ -443,6 +443,10 @@ int main(int argc, char **argv)
 			return STATUS_USAGE;
 		}
 	}
+	if (optind < argc) {
+		log_err("unexpected argument \"%s\"; see \"ringd --help\"", argv[optind]);
+		return STATUS_USAGE;
+	}
 	if (mode == 'r')
 		return request_reload(dir);
 
