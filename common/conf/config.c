@@ -28,6 +28,13 @@ bool conf_is_network(const struct conf_ring *ring)
 	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
 }
 
+bool conf_is_ordered(const struct conf_ring *ring)
+{
+	const struct nlattr *order = attr_find(ring->nest, DMRING_A_RING_ORDER);
+
+	return order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO;
+}
+
 bool conf_has_ports(const struct conf_ring *ring)
 {
 	return conf_is_network(ring) && !(attr_ring_flags(ring->nest) & DMRING_RING_NO_LISTENER);

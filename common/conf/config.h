@@ -29,7 +29,7 @@ struct resolve;
  * struct conf_host - a peer of a ring, or an entry of its "join" list
  * @next: in the order of the file
  * @node: node ID; for "join" the position in the list, which is the ID if the file has no peers
- * @text: the address as in the file, "host-a:7700"; for "join" the port is optional
+ * @text: the address as in the file, "host-a:7700"; the port is optional
  * @at: the resolved address, always with a port; at.len is 0 while it is unresolved
  * @all: all addresses of a name that other hosts can use; only conf_resolve() fills it
  * @several: the name has several addresses, and not all of them are this host's
@@ -71,10 +71,14 @@ struct conf_host {
  * @open: has "announce" or "join": unlisted hosts may join
  * @excludes_slow: has "slow-host exclude"
  * @continues: has "partition continue": each partition keeps running
- * @majority: has "quorum majority"
+ * @majority: has "quorum majority", or an option that needs it
+ * @prefers_majority: the file leaves the rule open: a new ring gets quorum majority, and a stored
+ *        ring keeps its rule
+ * @names_quorum: has the option "quorum"
  * @functions: has "functions"
  * @has_table: the file has a "table" line for the ring
- * @manual_bootstrap: has "bootstrap manual"
+ * @manual_bootstrap: has "bootstrap manual", or implies it
+ * @names_bootstrap: has the option "bootstrap"
  * @auth_required: has "auth required", which only repeats what "key" means
  * @base_node: set by ringd: this host's node ID on the base ring, or 0
  * @seen_hosts: set by ringd: the number of hosts in the last view of this ring or its base
@@ -109,9 +113,12 @@ struct conf_ring {
 	bool excludes_slow;
 	bool continues;
 	bool majority;
+	bool prefers_majority;
+	bool names_quorum;
 	bool functions;
 	bool has_table;
 	bool manual_bootstrap;
+	bool names_bootstrap;
 	bool auth_required;
 	__u32 base_node;
 	unsigned int seen_hosts;
@@ -170,6 +177,9 @@ struct conf {
 bool conf_is_managed(const struct conf_ring *ring);
 
 bool conf_is_network(const struct conf_ring *ring);
+
+/* Does it have "order total" or "order safe", as a table needs? */
+bool conf_is_ordered(const struct conf_ring *ring);
 
 /* Is @word the keyword of an option on a "ring" line? */
 bool conf_is_ring_option(const char *word);
@@ -238,6 +248,34 @@ int conf_read_names(const char *path, struct conf *f);
 
 /* Does the file have nothing but comments? False, with a message, if it cannot be read. */
 bool conf_is_empty(const char *path);
+
+/*
+ * defaults.c: The options that a "ring" line implies. The parser calls these after the last line.
+ */
+
+void conf_infer_options(struct conf_ring *ring);
+
+/* Is a table of a cluster local only by omission? Logs that, and returns an enum exit_status. */
+int conf_check_local_table(const struct conf *f, const struct conf_ring *ring);
+
+/*
+ * ending.c: Detection of a truncated file
+ */
+
+/*
+ * Call before @f replaces @old, which is zeroed at the start. Logs an error if @f may be truncated,
+ * and returns an enum exit_status.
+ */
+int conf_check_reload(const struct conf *old, const struct conf *f);
+
+/* These log the two errors of that check, and return STATUS_FAILED. @what: "ring fleet" */
+int conf_reject_removal(const char *path, const char *what);
+int conf_reject_last_line(const char *path);
+
+/* For the parser: scan the text before it is split, and add each line. @item may be "". */
+void conf_ending_scan(struct conf_ending *end, const char *text);
+void conf_ending_add(struct conf_ending *end, const char *kind, const char *ring, const char *item);
+void conf_ending_free(struct conf_ending *end);
 
 /*
  * trusted.c: Reading the configuration file, with a check of who can change it

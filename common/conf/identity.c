@@ -325,10 +325,10 @@ static void resolve_peers(struct resolver *l, struct conf_ring *ring)
 	if (self->at.len)
 		refresh_self(l, self);
 	else
-		resolve_one(l, self, "listen", 0, NULL);
+		resolve_one(l, self, "listen", htons(CONF_DEFAULT_PORT), NULL);
 	for (h = ring->peers; h; h = h->next)
-		resolve_one(l, h, "addr", 0, known || (self->node && self->node != h->node) ? NULL :
-			    &l->local);
+		resolve_one(l, h, "addr", htons(CONF_DEFAULT_PORT),
+			    known || (self->node && self->node != h->node) ? NULL : &l->local);
 	if (!known)
 		find_self(l, ring);
 }

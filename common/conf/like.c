@@ -29,7 +29,7 @@ static int check_base(const struct conf *f, const struct conf_ring *ring,
 				   base->name, base->like, base->line);
 	if (!conf_is_network(base))
 		return conf_reject(f->path, ring->line,
-				   "\"like\": ring \"%s\" has no hosts; add \"scope network\" to line %u, or remove \"like\"",
+				   "\"like\": ring \"%s\" (line %u) has no hosts; add its \"peer\" lines, or remove \"like\"",
 				   base->name, base->line);
 	return STATUS_OK;
 }
@@ -93,6 +93,7 @@ struct conf_ring conf_like_expand(const struct conf_ring *ring)
 	all.dev = base->dev;
 	all.open = base->open;
 	all.majority = base->majority;
+	all.prefers_majority = base->prefers_majority && !ring->continues;
 	all.excludes_slow = base->excludes_slow;
 	all.joins = base->joins;
 	all.peers = base->peers;

@@ -2,7 +2,9 @@
 /*
  * Parser of the "ring", "peer", "reserve" and "table" lines of dmring.conf
  */
+#include <netdb.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +32,9 @@ struct parser {
 
 static int set_addr(struct args *w, const struct arg_spec *d, void *to)
 {
-	struct addr_spec ask = { .key = d->name, .text = w->argc ? w->argv[0] : "" };
+	struct addr_spec ask = {
+		.key = d->name, .text = w->argc ? w->argv[0] : "", .port = htons(CONF_DEFAULT_PORT),
+	};
 
 	return args_set_text(w, d, to) || addr_check(w, &ask) ? STATUS_USAGE : STATUS_OK;
 }
@@ -97,6 +101,7 @@ static int set_bootstrap(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
 
+	ring->names_bootstrap = true;
 	return set_choice(w, d, "auto", "manual", "manual", &ring->manual_bootstrap);
 }
 
@@ -111,6 +116,7 @@ static int set_quorum(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
 
+	ring->names_quorum = true;
 	return set_choice(w, d, "majority", "dynamic", "majority", &ring->majority);
 }
 
@@ -204,19 +210,19 @@ static int parse_names(struct args *w, struct conf_ring *ring)
 		if (!strcasecmp(word, "partition") && w->argc)
 			ring->continues = !strcasecmp(w->argv[0], "continue");
 		if (!strcasecmp(word, "quorum") && w->argc)
-			ring->majority = !strcasecmp(w->argv[0], "majority");
+			ring->majority |= !strcasecmp(w->argv[0], "majority");
+		if (!strcasecmp(word, "slow-host") && w->argc)
+			ring->majority |= !strcasecmp(w->argv[0], "exclude");
 	}
 	return STATUS_OK;
 }
 
 static int check_partition(const struct args *w, const struct conf_ring *ring)
 {
-	const struct nlattr *order = attr_find(ring->nest, DMRING_A_RING_ORDER);
-
 	if (ring->continues && ring->majority)
 		return args_error(w,
 				  "\"partition continue\" contradicts \"quorum majority\"; remove one of them");
-	if (ring->continues && order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO)
+	if (ring->continues && conf_is_ordered(ring))
 		return args_error(w,
 				  "\"partition continue\" requires \"order fifo\": partitions have no common order");
 	return STATUS_OK;
@@ -236,6 +242,11 @@ static const char *find_base_option(const struct args *w, const struct conf_ring
 	return attr_ring_flags(ring->nest) & DMRING_RING_INSECURE ? "insecure" : NULL;
 }
 
+static bool has_machine_scope(const struct conf_ring *ring)
+{
+	return attr_find(ring->nest, DMRING_A_RING_SCOPE) && !conf_is_network(ring);
+}
+
 static int check_like(const struct args *w, const struct conf_ring *ring)
 {
 	const char *option = find_base_option(w, ring);
@@ -244,7 +255,7 @@ static int check_like(const struct args *w, const struct conf_ring *ring)
 		return args_error(w,
 				  "a ring with \"like\" cannot have its own \"%s\"; remove it, or move it to the line of ring \"%s\"",
 				  option, ring->like);
-	if (attr_find(ring->nest, DMRING_A_RING_SCOPE) && !conf_is_network(ring))
+	if (has_machine_scope(ring))
 		return args_error(w, "\"like\" contradicts \"scope machine\"; remove one of them");
 	return check_partition(w, ring);
 }
@@ -261,11 +272,13 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 				  "\"slow-host exclude\" needs \"quorum majority\", so that an excluded host keeps its vote");
 	if (!conf_is_managed(ring))
 		return STATUS_OK;
-	if (!conf_is_network(ring))
-		return args_error(w, "\"%s\" requires \"scope network\"", ring->key ? "key" :
+	if (has_machine_scope(ring))
+		return args_error(w, "\"%s\" contradicts \"scope machine\"; remove one of them",
+				  ring->key ? "key" :
 				  ring->joins ? "join" : ring->announce ? "announce" :
 				  ring->manual_bootstrap ? "bootstrap" :
 				  ring->continues ? "partition" :
+				  ring->excludes_slow ? "slow-host" :
 				  ring->majority ? "quorum" : "functions");
 	if (check_partition(w, ring))
 		return STATUS_USAGE;
@@ -326,7 +339,19 @@ static int parse_ring(const struct parser *c, struct args *w)
 		return check_like(w, ring);
 	if (conf_has_tls(ring) && check_tls(w, ring))
 		return STATUS_USAGE;
+
+	ring->majority |= ring->excludes_slow && !ring->names_quorum && !ring->continues;
 	return check_managed(w, ring);
+}
+
+static bool is_same_address(const char *a, const char *b)
+{
+	char host_a[NI_MAXHOST], host_b[NI_MAXHOST];
+	in_port_t port_a = addr_split(a, htons(CONF_DEFAULT_PORT), host_a, sizeof(host_a));
+	in_port_t port_b = addr_split(b, htons(CONF_DEFAULT_PORT), host_b, sizeof(host_b));
+
+	/* A name in brackets stands for its IPv6 addresses. */
+	return port_a == port_b && (*a == '[') == (*b == '[') && !strcasecmp(host_a, host_b);
 }
 
 static int check_other(const struct parser *c, const struct conf_host *parsed,
@@ -336,7 +361,7 @@ static int check_other(const struct parser *c, const struct conf_host *parsed,
 		return conf_reject(c->conf->path, c->line,
 				   "node %u is already defined in line %u", parsed->node,
 				   other->line);
-	if (!strcasecmp(other->text, parsed->text))
+	if (is_same_address(other->text, parsed->text))
 		return conf_reject(c->conf->path, c->line,
 				   "node %u in line %u already has this address", other->node,
 				   other->line);
@@ -487,13 +512,23 @@ static int check_self(const struct conf *f, const struct conf_ring *ring)
 	return STATUS_OK;
 }
 
+static int check_scope(const struct conf *f, const struct conf_ring *ring)
+{
+	if (!ring->peers || !ring->nest || !has_machine_scope(ring))
+		return STATUS_OK;
+	return conf_reject(f->path, ring->peers->line,
+			   "this peer contradicts \"scope machine\" in line %u; remove one of them",
+			   ring->line);
+}
+
 /* Hosts that join or announce themselves are not known in advance, so they have no vote. */
 static int check_voters(const struct conf *f, const struct conf_ring *ring)
 {
 	if (!ring->majority || !ring->open || ring->peers)
 		return STATUS_OK;
 	return conf_reject(f->path, ring->line,
-			   "\"quorum majority\" needs a \"peer\" line for each host that votes");
+			   "\"%s\" needs a \"peer\" line for each host that votes",
+			   ring->names_quorum ? "quorum majority" : "slow-host exclude");
 }
 
 /* A misspelled ring would leave the name unprotected. */
@@ -508,9 +543,8 @@ static int check_reserved(const struct conf *f, const struct conf_ring *ring)
 static int check_table(const struct conf *f, const struct conf_ring *ring)
 {
 	const struct conf_table *table = ring->nest ? conf_find_table(f, ring->name) : NULL;
-	const struct nlattr *order = table ? attr_find(ring->nest, DMRING_A_RING_ORDER) : NULL;
 
-	if (!table || (order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO))
+	if (!table || conf_is_ordered(ring))
 		return STATUS_OK;
 	return conf_reject(f->path, table->line,
 			   "table \"%s\" needs an ordered ring: add \"order safe\" to line %u",
@@ -539,12 +573,15 @@ int conf_read(const char *path, struct conf *f)
 	int status = read_file(path, f, false);
 	struct conf_ring *ring;
 
-	for (ring = f->first; ring; ring = ring->next)
+	for (ring = f->first; ring && !status; ring = ring->next) {
 		ring->has_table = conf_find_table(f, ring->name);
+		conf_infer_options(ring);
+	}
 
 	for (ring = f->first; ring && !status; ring = ring->next)
 		status = check_self(f, ring) ?: check_reserved(f, ring) ?: check_table(f, ring) ?:
-			 check_control(f, ring) ?: check_voters(f, ring) ?: conf_like_link(f, ring);
+			 check_control(f, ring) ?: check_scope(f, ring) ?: check_voters(f, ring) ?:
+			 conf_like_link(f, ring) ?: conf_check_local_table(f, ring);
 	return status;
 }
 

@@ -7,7 +7,11 @@
 
 #define UNSAFE_BOOTSTRAP \
 	"a host that starts cut off and without state can found a second ring, which breaks " \
-	"locks, commits and singletons; add \"bootstrap manual\" to the \"ring\" line on all hosts"
+	"locks, commits and singletons; set \"bootstrap manual\" in the \"ring\" line on all hosts"
+
+#define KEEPS_DYNAMIC \
+	"the ring keeps its stored rule \"quorum dynamic\", with which removing a running host " \
+	"can split it; add \"quorum majority\" or \"quorum dynamic\" to the \"ring\" line"
 
 /* A rejected member is a problem at first, and then a notice. */
 #define REJECTION_PROBLEM_S	60
@@ -102,6 +106,8 @@ static void add_from_ringd(struct json_object *report, struct json_object *ring,
 		add_ringd_problem(report, ring, item);
 	health_check_rejection(report, ring, status);
 
+	if (field_flag(status, "keeps_dynamic"))
+		report_notice(report, field_text(ring, "name"), KEEPS_DYNAMIC);
 	if (*field_text(status, "unsafe_bootstrap"))
 		report_set_text(ring, "unsafe_bootstrap", field_text(status, "unsafe_bootstrap"));
 	if (field_flag(status, "has_data"))

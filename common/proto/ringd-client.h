@@ -21,6 +21,7 @@
  *		"waits"		list of messages about what the next view change waits for
  *		"auth"		why the links are not authenticated, or ""
  *		"quorum"	"majority" or "dynamic": the rule that is in force
+ *		"keeps_dynamic"	present if only the stored ring has that rule, not the file
  *		"unsafe_bootstrap"	present if one host without state can found a second
  *				ring: the name of the ring that needs "bootstrap manual"
  *		"has_data"	the configuration has a table or functions for the ring

@@ -134,7 +134,9 @@ static bool is_needed(const struct coordinator *c)
 
 static void add_diagnosis(struct json_object *response, const struct managed_ring *mr)
 {
-	const char *quorum = mr->c->votes.disk.voters.count ? "majority" : "dynamic";
+	const struct persistent_state *disk = &mr->c->votes.disk;
+	const struct voters *voters = disk->cluster_id ? &disk->voters : &mr->c->cfg.voters;
+	const char *quorum = voters->count ? "majority" : "dynamic";
 	struct json_object *problems = json_object_new_array();
 	const struct managed_ring *base = mr->base ?: mr;
 
@@ -144,6 +146,8 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 	json_object_object_add(response, "problems", problems);
 
 	json_object_object_add(response, "has_data", json_object_new_boolean(mr->has_data));
+	if (!mr->base && coordinator_keeps_dynamic(mr->c))
+		json_object_object_add(response, "keeps_dynamic", json_object_new_boolean(true));
 	if (base->founds_alone)
 		field_set_text(response, "unsafe_bootstrap", base->name);
 }

@@ -116,11 +116,11 @@ t_small() {
 	expect_log 2 'no peer of ring'
 }
 
-about[manual]='"bootstrap manual" founds a ring only on command, and a cut-off replacement waits'
+about[manual]='with "join", a ring is founded only on command, and a cut-off replacement waits'
 t_manual() {
 	local hint='run "ringctl ring bootstrap v"'
 	named_hosts 3
-	named_conf 0 join host-1 bootstrap manual functions
+	named_conf 0 join host-1 functions
 	start_rings 1 2 3
 	expect_log 1 "$hint"
 	[ -z "$test_bad" ] || return
@@ -182,9 +182,9 @@ t_warning() {
 	reload 1
 	matches 'with functions' "$warning" "$(ctl 1 health v)"
 
-	named_conf 0 announce functions bootstrap manual
+	named_conf 0 announce functions
 	reload 1
-	lacks 'with the option' "$warning" "$(ctl 1 health)"
+	lacks 'by default' "$warning" "$(ctl 1 health)"
 }
 
 run_cases "$@"

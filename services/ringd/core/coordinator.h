@@ -52,6 +52,7 @@
  * @options: see struct report
  * @settings: see struct report
  * @voters: the configured hosts with quorum majority, else none
+ * @keeps_dynamic: @voters apply only to a new ring, and to one that already has quorum majority
  * @no_peers: the configuration has "join" or "announce" instead of a list of hosts
  */
 struct coordinator_cfg {
@@ -66,6 +67,7 @@ struct coordinator_cfg {
 	u8 options;
 	struct settings settings;
 	struct voters voters;
+	bool keeps_dynamic;
 	bool no_peers;
 };
 
@@ -430,6 +432,9 @@ void coordinator_leave(struct coordinator *c);
  * voter of a running ring with quorum majority.
  */
 int coordinator_remove(struct coordinator *c, u32 node);
+
+/* Does the ring have dynamic quorum only because it is stored with that rule? */
+bool coordinator_keeps_dynamic(const struct coordinator *c);
 
 /*
  * blame.c: The meter's verdicts

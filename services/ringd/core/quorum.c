@@ -146,17 +146,33 @@ bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_reco
 	return true;
 }
 
+/* A follower takes the rule of its base ring, also if the follower is new. */
+bool coordinator_keeps_dynamic(const struct coordinator *c)
+{
+	const struct persistent_state *disk = &(c->base ?: c)->votes.disk;
+
+	return c->cfg.keeps_dynamic && disk->cluster_id && !disk->voters.count;
+}
+
+static const struct voters *configured_voters(const struct coordinator *c)
+{
+	static const struct voters none;
+
+	return coordinator_keeps_dynamic(c) ? &none : &c->cfg.voters;
+}
+
 u64 quorum_wanted(const struct coordinator *c)
 {
 	if (c->cfg.no_peers && !voters_has(&c->votes.disk.voters, c->votes.disk.node))
 		return WANTS_ANY;
-	return voters_hash(&c->cfg.voters);
+	return voters_hash(configured_voters(c));
 }
 
 /* Must the reporting host have the same configuration as this one before the voters change? */
 static bool has_say(const struct coordinator *c, const struct plan *p, const struct report *r)
 {
-	bool is_listed = !c->cfg.voters.count || voters_has(&c->cfg.voters, r->node);
+	const struct voters *configured = configured_voters(c);
+	bool is_listed = !configured->count || voters_has(configured, r->node);
 
 	/* A host that is being removed keeps its old file. */
 	if (r->wants == WANTS_ANY || (r->leaves && !c->leaves && !is_listed))
@@ -173,23 +189,44 @@ static bool is_agreed(const struct coordinator *c, const struct plan *p)
 		if (p->role[i] && c->known[i].r.wants != wants && has_say(c, p, &c->known[i].r))
 			return false;
 	/* A running ring keeps its rule until it can meet the new one. A new ring waits. */
-	return wants != WANTS_ANY &&
-	       (p->base.number == DMRING_VIEW_STATIC || holds_majority(c, p, &c->cfg.voters));
+	return wants != WANTS_ANY && (p->base.number == DMRING_VIEW_STATIC ||
+				      holds_majority(c, p, configured_voters(c)));
+}
+
+/* A new ring would keep dynamic quorum for good, only because its hosts list different peers. */
+static bool founders_vote(const struct coordinator *c, const struct plan *p)
+{
+	u64 dynamic = voters_hash(&(struct voters){ .count = 0 });
+	u16 i;
+
+	if (p->base.number != DMRING_VIEW_STATIC || !c->cfg.keeps_dynamic)
+		return false;
+
+	for (i = 0; i < c->count; i++)
+		if (p->role[i] && c->known[i].r.wants == dynamic)
+			return false;
+	return true;
 }
 
 void quorum_choose_voters(const struct coordinator *c, struct plan *p)
 {
 	struct voters *next = &p->next_voters;
-	u16 i;
+	const u32 *nodes;
+	u16 i, count;
 
 	if (is_agreed(c, p)) {
-		*next = c->cfg.voters;
+		*next = *configured_voters(c);
 		return;
 	}
+
 	next->count = 0;
-	for (i = 0; i < p->voters.count; i++)
-		if (!is_removed(c, p->voters.node[i]))
-			next->node[next->count++] = p->voters.node[i];
+	if (!p->voters.count && !founders_vote(c, p))
+		return;
+
+	count = list_voters(p, &nodes);
+	for (i = 0; i < count; i++)
+		if (!is_removed(c, nodes[i]))
+			next->node[next->count++] = nodes[i];
 }
 
 void quorum_describe_missing(const struct coordinator *c, struct plan *p)

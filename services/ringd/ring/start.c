@@ -100,13 +100,15 @@ static void add_hosts_to_roster(struct managed_ring *mr)
 static void list_voters(const struct managed_ring *mr, const struct conf_ring *conf,
 			struct coordinator_cfg *cfg)
 {
+	bool majority = conf->majority || conf->prefers_majority;
 	struct voters *v = &cfg->voters;
 	u32 self = conf->self.node ? mr->transport.node : 0;
 	const struct host *host;
 
-	cfg->no_peers = conf->open && !conf->peers && !conf->majority;
+	cfg->keeps_dynamic = conf->prefers_majority;
+	cfg->no_peers = conf->open && !conf->peers && !majority;
 	v->count = 0;
-	if (!conf->majority)
+	if (!majority)
 		return;
 	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++) {
 		if (self && self < host->contact.node) {
