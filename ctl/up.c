@@ -32,7 +32,6 @@ struct job {
 	__s64 deadline;
 	struct rings file;
 	struct rings kernel;
-	bool has_rings;		/* the file names at least one ring */
 	struct plan plan;
 };
 
@@ -185,7 +184,6 @@ static int read_kernel(struct job *j)
 {
 	int status = rings_read(&j->kernel);
 
-	j->has_rings = j->file.first;
 	skip_managed(j);
 	return status;
 }
@@ -197,13 +195,27 @@ static void free_job(struct job *j)
 	rings_free(&j->kernel);
 }
 
-/* A truncated or unfinished file would otherwise delete all rings that came from it. */
-static int check_empty(const struct job *j)
+static bool has_applied_before(const struct job *j)
 {
-	if (j->has_rings || !j->plan.first)
+	const struct ring *have;
+
+	for (have = j->kernel.first; have; have = have->next)
+		if (!strcmp(attr_find_str(have->nest, DMRING_A_RING_CONF) ?: "", j->from))
+			return true;
+	return false;
+}
+
+/* Only the kernel remembers the previous file, and not the order of its lines. */
+static int check_complete(const struct job *j, const struct conf_ending *end)
+{
+	if (end->is_marked || !j->plan.first || !strcmp(j->path, "-"))
 		return STATUS_OK;
-	return log_err("%s no longer defines any rings; \"ringctl down %s\" deletes its rings",
-		       j->path, j->path);
+
+	if (*j->plan.removed)
+		return conf_reject_removal(j->path, j->plan.removed);
+	if (end->lacks_newline && has_applied_before(j))
+		return conf_reject_last_line(j->path);
+	return STATUS_OK;
 }
 
 /* "up --configured CONF", the ExecCondition of dmring.service */
@@ -219,13 +231,16 @@ static int test_configured(struct args *w)
 
 static int apply(struct args *w)
 {
+	struct conf conf = { 0 };
 	struct job j = { 0 };
 	int status = parse_args(w, &j);
 
 	if (!status && !j.dry)
 		j.deadline = stop_deadline(BOOT_WAIT_NS);
 	if (!status)
-		status = desired_read(j.path, j.from, j.deadline, &j.file);
+		status = conf_read(j.path, &conf);
+	if (!status)
+		status = desired_add_all(&conf, j.from, j.deadline, &j.file);
 	if (!status) {
 		log_skipped(&j);
 		status = read_kernel(&j);
@@ -233,9 +248,11 @@ static int apply(struct args *w)
 	if (!status)
 		status = plan_up(&j.plan, &j.file, &j.kernel, j.from, j.path);
 	if (!status)
-		status = check_empty(&j);
+		status = check_complete(&j, &conf.ending);
 	if (!status)
 		status = execute(&j, apply_atomically);
+
+	conf_free(&conf);
 	free_job(&j);
 	return status;
 }
@@ -267,7 +284,8 @@ const struct verb up_verbs[] = {
 	VERB(NULL, "[-n|--configured] CONF", up,
 	     .help = "Create or change rings to match the file CONF, except those that need\n"
 		     "ringd. With -n or --dry-run, only print the changes. With --configured,\n"
-		     "only test whether the file has more than comments.",
+		     "only test whether the file has more than comments. To delete anything,\n"
+		     "the file must end with the line \"end\".",
 	     .example = "ringctl up -n /etc/dmring.conf"),
 	{ }
 };

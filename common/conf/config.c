@@ -159,6 +159,7 @@ void conf_free(struct conf *f)
 		free(ring->nest);
 		free(ring);
 	}
+	conf_ending_free(&f->ending);
 	free(f->text);
 	*f = (struct conf){ 0 };
 }

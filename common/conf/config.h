@@ -20,10 +20,12 @@
 
 #define CONF_DEFAULT	"/etc/dmring.conf"
 
+struct conf_entry;
 struct nlattr;
 struct resolve;
 
-#define CONF_DEFAULT_PORT	7700	/* default */
+#define CONF_DEFAULT_PORT	7700
+#define CONF_END_HINT		"add the line \"end\" at the end of the file"
 
 /**
  * struct conf_host - a peer of a ring, or an entry of its "join" list
@@ -156,11 +158,28 @@ struct conf_table {
 };
 
 /**
+ * struct conf_ending - what shows whether a later version of the file is complete
+ * @last_entry: list of the lines other than comments and "end", from the last to the first
+ * @last_line: the last line that is not blank, which may be a comment; NULL if there is none
+ * @is_unique: that text occurs only there
+ * @lacks_newline: that line is no comment, and has no newline
+ * @is_marked: the file ends with the line "end"
+ */
+struct conf_ending {
+	struct conf_entry *last_entry;
+	char *last_line;
+	bool is_unique;
+	bool lacks_newline;
+	bool is_marked;
+};
+
+/**
  * struct conf - a configuration file; initialize with zeros
  * @first: its rings, in the order of the file
  * @last: the last ring
  * @names: search tree of the rings
  * @tables: its tables
+ * @ending: see ending.c
  * @path: of the file
  * @text: its contents, which all names point into
  */
@@ -169,6 +188,7 @@ struct conf {
 	struct conf_ring *last;
 	void *names;
 	struct conf_table *tables;
+	struct conf_ending ending;
 	const char *path;
 	char *text;
 };

@@ -157,7 +157,7 @@ static int resolve_one(const struct conf *f, struct conf_ring *ring, __s64 retry
 	return status ? status : check_addrs(f->path, ring);
 }
 
-static int add_all(struct conf *f, const char *from, __s64 retry_until, struct rings *r)
+int desired_add_all(struct conf *f, const char *from, __s64 retry_until, struct rings *r)
 {
 	struct conf_ring *ring;
 	int status;
@@ -169,17 +169,6 @@ static int add_all(struct conf *f, const char *from, __s64 retry_until, struct r
 		desired_add_ring(ring, from, r);
 	}
 	return STATUS_OK;
-}
-
-int desired_read(const char *path, const char *from, __s64 retry_until, struct rings *r)
-{
-	struct conf f = { 0 };
-	int status = conf_read(path, &f);
-
-	if (!status)
-		status = add_all(&f, from, retry_until, r);
-	conf_free(&f);
-	return status;
 }
 
 int desired_read_names(const char *path, struct rings *r)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Parser of the "ring", "peer", "reserve" and "table" lines of dmring.conf
+ * Parser of the "ring", "peer", "reserve", "table" and "end" lines of dmring.conf
  */
 #include <netdb.h>
 #include <stddef.h>
@@ -328,6 +328,8 @@ static int parse_ring(const struct parser *c, struct args *w)
 	ring->self.line = c->line;
 	if (c->names)
 		return parse_names(w, ring);
+
+	conf_ending_add(&c->conf->ending, "ring", name, "");
 	w->more = ring_words;
 	w->more_to = ring;
 	if (ring_options_parse_add(w, buf))
@@ -371,6 +373,7 @@ static int check_other(const struct parser *c, const struct conf_host *parsed,
 static int parse_peer(const struct parser *c, struct args *w)
 {
 	struct conf_host parsed = { 0 }, *other;
+	char node[sizeof("node 4294967295")];
 	struct conf_ring *ring;
 	unsigned int n = 1;
 	const char *name;
@@ -385,6 +388,9 @@ static int parse_peer(const struct parser *c, struct args *w)
 		return conf_reject(c->conf->path, c->line,
 				   "ring \"%s\" has more than %u hosts", name, DMRING_HOSTS_MAX);
 	conf_add_host(&ring->peers, parsed.node, parsed.text, c->line);
+
+	snprintf(node, sizeof(node), "node %u", parsed.node);
+	conf_ending_add(&c->conf->ending, "peer", name, node);
 	return STATUS_OK;
 }
 
@@ -399,6 +405,7 @@ static int parse_reserve(const struct parser *c, struct args *w)
 		return STATUS_USAGE;
 	ring = conf_get_ring(c->conf, name);
 	ring->reserved_line = ring->reserved_line ?: c->line;
+	conf_ending_add(&c->conf->ending, "reserve", name, service);
 	return reservations_parse_users(w, service, &ring->reserved);
 }
 
@@ -416,7 +423,14 @@ static int parse_table(const struct parser *c, struct args *w)
 					   other->line);
 	c->conf->tables = must_alloc(sizeof(parsed));
 	*c->conf->tables = parsed;
+	conf_ending_add(&c->conf->ending, "table", parsed.name, "");
 	return STATUS_OK;
+}
+
+static int parse_end(const struct parser *c, struct args *w)
+{
+	c->conf->ending.is_marked = true;
+	return args_end(w);
 }
 
 /* The first word of a line */
@@ -428,6 +442,7 @@ static const struct kind {
 	{ "peer", parse_peer },
 	{ "reserve", parse_reserve },
 	{ "table", parse_table },
+	{ "end", parse_end },
 	{ }
 };
 
@@ -463,11 +478,16 @@ static int parse_line(const struct parser *c, struct args *w)
 
 	if (check_words(w))
 		return STATUS_USAGE;
+
+	/* Otherwise a file that is truncated after that line would count as complete. */
+	if (c->conf->ending.is_marked && !c->names)
+		return args_error(w, "this line follows \"end\"; move \"end\" to the last line");
+
 	word = args_next(w);
 	k = find_kind(word);
 	if (!k)
 		return args_error(w,
-				  "unknown keyword \"%s\"; expected ring, peer, reserve or table",
+				  "unknown keyword \"%s\"; expected ring, peer, reserve, table or end",
 				  word);
 	return k->parse(c, w);
 }
@@ -496,7 +516,11 @@ static int read_file(const char *path, struct conf *f, bool names)
 
 	f->path = path;
 	f->text = text_read(path);
-	return f->text ? read_lines(&c) : STATUS_FAILED;
+	if (!f->text)
+		return STATUS_FAILED;
+
+	conf_ending_scan(&f->ending, f->text);
+	return read_lines(&c);
 }
 
 /* Runs after parsing, because a "ring" line may follow its "peer" lines. */

@@ -71,6 +71,18 @@ __printf(5, 6) static struct step *add_step(struct plan *p, struct nlmsghdr *act
 	return s;
 }
 
+__printf(2, 3) static void note_removal(struct plan *p, const char *fmt, ...)
+{
+	va_list args;
+
+	if (*p->removed)
+		return;
+
+	va_start(args, fmt);
+	vsnprintf(p->removed, sizeof(p->removed), fmt, args);
+	va_end(args);
+}
+
 void plan_free(struct plan *p)
 {
 	struct step *s;
@@ -214,6 +226,17 @@ static void describe_reserved(struct compare *c, const char *ring, const struct 
 				 a->entry[i].name, ring, change, a->entry[i].uid);
 }
 
+static void note_unreserved(struct plan *p, const char *ring, const struct reservations *is,
+			    const struct reservations *to)
+{
+	unsigned int i;
+
+	for (i = 0; i < is->count; i++)
+		if (!reservations_contain(to, &is->entry[i]))
+			note_removal(p, "reserve %s %s user %u", ring, is->entry[i].name,
+				     is->entry[i].uid);
+}
+
 /* @have is NULL for a new ring. */
 static void change_reserved(struct compare *c, const struct ring *want, const struct ring *have)
 {
@@ -228,6 +251,7 @@ static void change_reserved(struct compare *c, const struct ring *want, const st
 			continue;
 		add_step(c->plan, reservations_request(want->name, source, NULL, to),
 			 reservations_request(want->name, source, NULL, is), want->line, NULL);
+		note_unreserved(c->plan, want->name, is, to);
 		describe_reserved(c, want->name, is, to, "no longer reserved");
 		describe_reserved(c, want->name, to, is, "reserved");
 	}
@@ -406,6 +430,7 @@ static void change_peer(struct compare *c, const struct peer *peer, const struct
 
 static void del_peer(struct compare *c, const struct peer *is, const char *ring)
 {
+	note_removal(c->plan, "peer %s node %u", ring, is->node);
 	add_step(c->plan, peer_request(DMRING_CMD_PEER_DEL, is, 0),
 		 peer_request(DMRING_CMD_PEER_ADD, is, PEER_ATTRS), 0,
 		 "peer %u of ring %s: deleted", is->node, ring);
@@ -456,6 +481,7 @@ static void del_ring(struct compare *c, const struct ring *have)
 	const struct peer *is;
 	int source;
 
+	note_removal(c->plan, "ring %s", have->name);
 	for (is = have->peers; is; is = is->next)
 		add_step(c->plan, NULL, peer_request(DMRING_CMD_PEER_ADD, is, PEER_ATTRS), 0, NULL);
 	add_step(c->plan, NULL, open_request(c, have), 0, NULL);

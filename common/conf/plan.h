@@ -5,7 +5,7 @@
 #ifndef COMMON_CONF_PLAN_H
 #define COMMON_CONF_PLAN_H
 
-#include <linux/types.h>
+#include <linux/dmring.h>
 
 struct nlattr;
 struct nlmsghdr;
@@ -32,10 +32,16 @@ struct step {
 	unsigned int line;
 };
 
-/* Initialize with zeros. */
+/**
+ * struct plan - initialize with zeros
+ * @first: its steps
+ * @last: the last step
+ * @removed: the first entry that the file no longer has, as in "peer fleet node 3", or ""
+ */
 struct plan {
 	struct step *first;
 	struct step *last;
+	char removed[3 * DMRING_NAME_SIZE];
 };
 
 /*
@@ -61,6 +67,7 @@ void plan_free(struct plan *p);
 #define ORIGIN_SIZE	8192	/* bytes: two concatenated paths */
 #define ORIGIN_RINGD	"ringd:"	/* prefix of the file name if ringd has created the ring */
 
+struct conf;
 struct conf_ring;
 
 /*
@@ -73,11 +80,11 @@ int desired_origin(const char *path, char *from);
 void desired_add_ring(const struct conf_ring *conf, const char *from, struct rings *r);
 
 /*
- * Reads the rings and peers of the file at @path ("-": stdin) and marks them as coming from @from.
+ * Adds the rings and peers of @f to @r, and marks them as coming from @from.
  * Rejects every error that can be found without the kernel. Lookups are retried until @retry_until.
  * Logs errors and returns an enum exit_status.
  */
-int desired_read(const char *path, const char *from, __s64 retry_until, struct rings *r);
+int desired_add_all(struct conf *f, const char *from, __s64 retry_until, struct rings *r);
 
 /* Reads only the names, for "ringctl down": see conf_read_names(). */
 int desired_read_names(const char *path, struct rings *r);

@@ -171,20 +171,25 @@ int check_gateway_reaches(const char *dir)
 }
 
 /* A part that is no longer needed keeps running: its reload stops its keepers or agents. */
-int check_configuration(const char *path, struct part parts[PARTS])
+int check_configuration(const char *path, struct conf *in_use, struct part parts[PARTS])
 {
 	const struct conf_ring *ring;
 	struct conf f = { 0 };
-	int status = conf_read(path, &f) ?: check_lines(&f);
+	int status = conf_read(path, &f) ?: conf_check_reload(in_use, &f) ?: check_lines(&f);
 
 	if (!status && parts[PART_GATEWAY].wanted)
 		status = check_gateway(&f, parts[PART_GATEWAY].argv + GATEWAY_PREFIX);
+	if (status) {
+		conf_free(&f);
+		return status;
+	}
 
-	for (ring = f.first; ring && !status; ring = ring->next) {
+	for (ring = f.first; ring; ring = ring->next) {
 		parts[PART_KEEPERS].wanted |= ring->has_table;
 		parts[PART_FUNCTIONS].wanted |= ring->functions;
 	}
 
-	conf_free(&f);
-	return status;
+	conf_free(in_use);
+	*in_use = f;
+	return STATUS_OK;
 }

@@ -138,8 +138,14 @@ static int run_parts(const struct options *o, int notify)
 			.resets_signals = true, .wanted = o->gateway[0],
 		},
 	};
+	struct conf in_use = { 0 };
+	int status = check_configuration(conf, &in_use, parts);
 
-	return check_configuration(conf, parts) ?: supervisor_run(parts, conf, notify);
+	if (!status)
+		status = supervisor_run(parts, &in_use, notify);
+
+	conf_free(&in_use);
+	return status;
 }
 
 static int check_sockets(const char *run_dir)

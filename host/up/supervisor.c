@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/signalfd.h>
 
+#include "common/conf/config.h"
 #include "common/util/nanoseconds.h"
 #include "up.h"
 
@@ -12,7 +13,7 @@
 /**
  * struct supervisor - the state of the host
  * @parts: PARTS programs
- * @conf: the configuration file
+ * @conf: the configuration that is in use
  * @notify: the socket for the programs' notifications
  * @signals: a signalfd
  * @helper: the running command of a part's before_stop, or 0
@@ -22,7 +23,7 @@
  */
 struct supervisor {
 	struct part *parts;
-	const char *conf;
+	struct conf *conf;
 	int notify;
 	int signals;
 	pid_t helper;
@@ -145,8 +146,8 @@ static void reload_parts(struct supervisor *s)
 {
 	const struct part *p;
 
-	if (check_configuration(s->conf, s->parts)) {
-		log_err("cannot reload %s; the old configuration stays", s->conf);
+	if (check_configuration(s->conf->path, s->conf, s->parts)) {
+		log_err("cannot reload %s; the old configuration stays", s->conf->path);
 		return;
 	}
 
@@ -244,7 +245,7 @@ static void stop(struct supervisor *s, struct part *p)
 		s->status = log_err("%s has failed while it stopped", p->name);
 }
 
-int supervisor_run(struct part parts[PARTS], const char *conf, int notify)
+int supervisor_run(struct part parts[PARTS], struct conf *conf, int notify)
 {
 	struct supervisor s = { .parts = parts, .conf = conf, .notify = notify };
 	int i;

@@ -46,8 +46,13 @@ struct part {
 	struct spawn_child child;
 };
 
-/* check.c: Checks the file @path and the files that it names, and marks the parts that it needs. */
-int check_configuration(const char *path, struct part parts[PARTS]);
+struct conf;
+
+/*
+ * check.c: Checks the file @path and the files that it names, and marks the parts that it needs.
+ * On success, the file replaces @in_use, which is zeroed at the start.
+ */
+int check_configuration(const char *path, struct conf *in_use, struct part parts[PARTS]);
 
 /* Checks that ringapp can use the sockets in @dir after it has given up its privileges. */
 int check_gateway_reaches(const char *dir);
@@ -65,7 +70,7 @@ char *notify_variable(void);
 pid_t notify_next_ready(int fd);
 
 /* supervisor.c: Runs @parts until a signal or a failed start. @notify is from notify_open(). */
-int supervisor_run(struct part parts[PARTS], const char *conf, int notify);
+int supervisor_run(struct part parts[PARTS], struct conf *conf, int notify);
 
 /* command.c */
 int command_up(struct args *w);

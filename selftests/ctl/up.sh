@@ -91,7 +91,7 @@ LC_ALL=C odd 'ring zw\xf6lf' '"zw.lf".*invalid UTF-8'
 odd '\x1b[1mring one' '"[?].1mring".*invisible.*U\+001B'
 odd "ring one $(seq -s ' ' 70)" 'more than 64 words'
 odd 'ring three slots' '"slots" needs a value'
-odd 'rang three' 'unknown keyword "rang".*ring, peer, reserve or table'
+odd 'rang three' 'unknown keyword "rang".*ring, peer, reserve, table or end'
 printf 'ring one\nring t\0wo\n' > nul
 refused 1 '^ringctl: nul:2: .*NUL byte' ringctl up -n nul
 printf 'ring one\n# two\rring two\n' > mixed
@@ -126,6 +126,7 @@ ring fleet $network mode 0660
 peer fleet node 2 addr 127.0.0.2:7701
 peer fleet node 3 addr 127.0.0.3:7701
 ring cache slots 16
+end
 CONF
 says "ring fleet: added
 peer 2 of ring fleet: added
@@ -207,7 +208,7 @@ navy 2 127.0.0.9:7702"
 ringctl peer add navy node 7 addr 127.0.0.7:7701
 # A peer added by hand stays.
 says "nothing to change" ringctl up conf
-echo "ring hand mode 0640" >> conf
+sed -i '$i ring hand mode 0640' conf
 # The file takes over a ring that it names.
 says "ring hand: mode 0600 → 0640, file none → $tmp/conf" ringctl up conf
 
@@ -224,8 +225,22 @@ navy 7 127.0.0.7:7701"
 cp before conf
 says "nothing to change" ringctl up conf
 
-: > conf
-refused 1 'conf no longer defines any rings.*"ringctl down conf"' ringctl up conf
+# Only the cuts after the last entry leave a file that can be applied, and it changes nothing.
+sed -i '$i reserve hand shop user 33' conf
+succeeds ringctl up conf
+cp conf before
+for ((size = $(stat -c %s before) - 1; size >= 0; size--)); do
+	head -c $size before > conf
+	! ringctl up -n conf > out 2> errors || equal "the first $size bytes" "nothing to change" "$(<out)"
+done
+refused 1 'conf no longer has "ring .*truncated.*add the line "end"' ringctl up conf
+sed '/^reserve/,$d' before > conf
+refused 1 'conf no longer has "reserve hand shop user 33"' ringctl up conf
+{ sed '$d; /^ring hand/d' before; printf 'ring hand mode 06'; } > conf
+refused 1 'conf ends in the middle of a line.*add a newline' ringctl up conf
+cp before conf
+says "nothing to change" ringctl up conf
+
 echo "ring by-pipe" | ringctl up - > out
 # Rings from stdin stay.
 says "ring other: added" sh -c 'echo ring other | ringctl up -'

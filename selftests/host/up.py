@@ -138,6 +138,35 @@ def test_reloads():
     assert b"magenta" in (host.dir / "config.db").read_bytes()
 
 
+def test_truncated_file_stops_nothing():
+    conf = f"{RING} node 1 listen 127.0.0.1:7001 functions\n{TABLE}"
+    host, = ready(Up(1, conf).start())
+    host.ctl(f"table put config colour magenta timeout {ktap.TIMEOUT}")
+    whole = (host.dir / "conf").read_text()
+
+    def children():
+        return sh(f"pgrep -f '^(ringd-agent|.*table up)' && ls {host.dir}/*.db")
+
+    def is_rejected(text, pid, message):
+        count = host.log().count(message)
+        (host.dir / "conf").write_text(text)
+        os.kill(pid, signal.SIGHUP)
+        until(lambda: host.log().count(message) > count, f"the rejection of {text!r}")
+
+    until(lambda: sh("pgrep ^ringd-agent", None), "the agent")
+    before = children()
+    for text in "", whole[:-3], whole[:whole.index("table")], whole[:whole.index(" functions")]:
+        is_rejected(text, host.process.pid, "the old configuration stays")
+        is_rejected(text, host.child(".*table up"), "keeping the current keepers")
+        is_rejected(text, host.child("ringd-functions"), "keeping the current agents")
+    equal(children(), before)
+    equal(host.ctl("table get config colour").strip(), "magenta")
+
+    host.configure(f"{conf.splitlines()[0]}\nend\n")
+    host.process.send_signal(signal.SIGHUP)
+    until(lambda: "ring config" not in host.ctl("ring show"), "the deletion of the ring")
+
+
 def test_unusable_configuration_ends_it():
     alone = f"{RING} node 1 listen 127.0.0.1:7001\n"
     cases = {
@@ -168,7 +197,7 @@ def test_gateway_needs_its_rings():
         has(Up(1, LOCAL).fails(f"--gateway {words}"), 'defines no ring "flet"')
 
     host, = ready(Up(1, LOCAL, gateway=True).start())
-    host.configure("ring fleet\n")
+    host.configure("ring fleet\nend\n")
     host.process.send_signal(signal.SIGHUP)
     until(lambda: "the old configuration stays" in host.log())
     equal(host.http("/?ready"), 200)

@@ -30,11 +30,13 @@ struct agent {
 /**
  * struct agents - all agents of this host
  * @conf: the configuration file
+ * @file: its contents that are in use
  * @dir: the state directory
  * @first: list of the agents that are wanted, or are still running
  */
 struct agents {
 	char *conf;
+	struct conf file;
 	char *dir;
 	struct agent *first;
 };
@@ -73,12 +75,18 @@ static void want_agents(struct agents *all, const struct conf_ring *rings)
 static int read_conf(struct agents *all)
 {
 	struct conf f = { 0 };
-	int status = conf_read_trusted(all->conf, all->dir, &f);
+	int status = conf_read_trusted(all->conf, all->dir, &f) ?:
+		     conf_check_reload(&all->file, &f);
 
-	if (!status)
-		want_agents(all, f.first);
-	conf_free(&f);
-	return status;
+	if (status) {
+		conf_free(&f);
+		return status;
+	}
+
+	want_agents(all, f.first);
+	conf_free(&all->file);
+	all->file = f;
+	return STATUS_OK;
 }
 
 static void supervise(const struct agents *all, struct agent *a)
@@ -136,6 +144,7 @@ static void run(struct agents *all, const sigset_t *signals)
 	want_agents(all, NULL);
 	while (all->first)
 		await_signal(signals, supervise_all(all));
+	conf_free(&all->file);
 }
 
 /* An agent inherits the blocked signals, so none is lost before it installs its handlers. */

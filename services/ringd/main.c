@@ -125,7 +125,7 @@ static void begin_reload(struct ringd *d)
 	d->reload_by = d->failed ? loop_now() : 0;
 }
 
-/* An invalid file changes nothing. */
+/* An invalid or truncated file changes nothing. */
 static void apply_reload(struct ringd *d)
 {
 	struct config config;
@@ -133,7 +133,8 @@ static void apply_reload(struct ringd *d)
 	if (!d->reader || !config_reader_has_ended(d->reader))
 		return;
 
-	d->failed = config_reader_finish(d->reader, &config);
+	d->failed = config_reader_finish(d->reader, &config) ||
+		    conf_check_reload(&d->registry.file, &config.file);
 	d->reader = NULL;
 	if (!d->failed)
 		registry_load(&d->registry, &config);

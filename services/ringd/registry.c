@@ -300,9 +300,21 @@ static void free_entry(struct registry *reg, struct registry_entry **at)
 	free(e);
 }
 
+/* A ring without an entry has left the file before ringd started, so no reload has checked that. */
 static bool is_kept(void *arg, const char *ring)
 {
-	return registry_find(arg, ring);
+	const struct registry *reg = arg;
+	const struct registry_entry *e = registry_find(reg, ring);
+
+	if (e)
+		return e->wanted || e->managed;
+	if (reg->file.ending.is_marked)
+		return false;
+
+	log_ring(ring,
+		 "the ring is no longer in %s, which may be truncated; to delete the ring, %s and reload",
+		 reg->path, CONF_END_HINT);
+	return true;
 }
 
 /* Followers need their base until they have left, too. */
@@ -321,18 +333,19 @@ static void remove_unconfigured(struct registry *reg)
 {
 	struct registry_entry **at = &reg->first, *e;
 
+	for (e = reg->first; e; e = e->next)
+		if (!e->wanted && e->managed && has_left(e->managed))
+			restart(reg, e);
+	provision_delete_others(&reg->provision, is_kept, reg);
+
 	reg->needs_prune = false;
 	while ((e = *at)) {
-		if (e->wanted) {
+		reg->needs_prune |= !e->wanted && e->managed;
+		if (e->wanted || e->managed)
 			at = &e->next;
-		} else if (e->managed && !has_left(e->managed)) {
-			reg->needs_prune = true;
-			at = &e->next;
-		} else {
+		else
 			free_entry(reg, at);
-		}
 	}
-	provision_delete_others(&reg->provision, is_kept, reg);
 }
 
 static void want(struct registry *reg, const struct conf_ring *conf)

@@ -5,6 +5,7 @@
  * The input is the file. It is also read as ringd's file of reserved names.
  *
  * Covers: common/text/[a-z]*.c common/conf/config.c common/conf/parse.c common/conf/identity.c
+ * Covers: common/conf/defaults.c common/conf/ending.c
  * Covers: services/tables/lib/ring/conf.c common/proto/reserved-file.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/[a-z]*.c
  * Links: ulib/delegate.c
@@ -153,7 +154,8 @@ static void check_names(const struct conf *f, const struct conf *names)
 	}
 	for (table = f->tables; table; table = table->next)
 		FUZZ_ASSERT(conf_find_table(names, table->name) && dmt_conf_keeps(table->name));
-	FUZZ_ASSERT(conf_is_empty("conf") == (!f->first && !f->tables));
+	FUZZ_ASSERT(conf_is_empty("conf") == (!f->first && !f->tables && !f->ending.is_marked));
+	FUZZ_ASSERT(!conf_check_reload(f, f));
 }
 
 static void mark_stale(struct conf_host *h)

@@ -312,6 +312,7 @@ t_file() {
 	expect_log 1 'conf:6:'
 	# Remove both rings from host 1.
 	sed 's/ log 2M//; /^peer/d; s/^ring v.*/ring other/; /ring m/d' "$tmp/good" >"$tmp/conf"
+	echo end >>"$tmp/conf"
 	kill_member HUP ringd1
 	eventually 30 fails on 1 ringctl ring show v
 	refused 1 'there is no ring' on 1 ringctl ring show m
@@ -332,7 +333,7 @@ t_file() {
 about[removed]='health does not count a running host that was removed, and gives it the right advice'
 t_removed() {
 	ringd_form 3 quorum majority
-	sed -i '/ node 3 /d' "$tmp/conf"
+	sed -i 's/.* node 3 .*/end/' "$tmp/conf"
 	reload 1 2
 	expect_health 1 ' 2 of 2 hosts' 0
 	expect_health 3 'stop its ringd'
@@ -487,12 +488,12 @@ t_moves() {
 	ip -n h1 link del dmr-v
 	expect_log 1 'dmr-v was deleted'
 	expect_ring '1 2 3'
-	sed -i 's/node 3 .*/node 4 addr nowhere.invalid:7700/' "$tmp/conf"
+	sed -i 's/node 3 .*/node 4 addr nowhere.invalid:7700\nend/' "$tmp/conf"
 	kill_member HUP ringd1 ringd2
 	expect_ring '1 2'
 	expect_log 1 'conf:4: cannot resolve "nowhere.invalid:7700"'
 	ringd_kill 3
-	echo 'ring other' >"$tmp/conf"
+	printf 'ring other\nend\n' >"$tmp/conf"
 	ringd_start 3
 	expect_log 3 'v: deleted the ring: it is no longer in '
 	succeeds has_no_tunnel 3

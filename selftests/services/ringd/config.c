@@ -18,6 +18,7 @@
 #include "../../lib/kself.h"
 
 #define MANY	8
+#define LOCAL	"ring r scope machine "
 
 /* This machine's addresses, "" at the end */
 static char here[MANY][INET6_ADDRSTRLEN];
@@ -378,6 +379,123 @@ TEST(a_ring_inherits_from_the_ring_that_it_is_like)
 	conf_free(&f);
 }
 
+TEST(a_short_file_implies_the_safe_options)
+{
+	static const struct {
+		const char *lines;
+		bool prefers_majority, majority, manual_bootstrap;
+	} files[] = {
+		{ "ring r key /k\npeer r node 1 addr a\npeer r node 2 addr b", true, false, false },
+		{ "peer r node 1 addr a\nring r insecure", true, false, false },
+		{ "ring r insecure node 1 listen a", true, false, false },
+		{ "ring r key /k slow-host exclude\npeer r node 1 addr a", false, true, false },
+		{ "ring r key /k quorum dynamic\npeer r node 1 addr a", false, false, false },
+		{ "ring r key /k partition continue join a", false, false, false },
+		{ "ring r key /k join a,b,c", false, false, true },
+		{ "ring r key /k announce", false, false, true },
+		{ "ring r key /k join a bootstrap auto", false, false, false },
+		{ "ring r key /k join a\npeer r node 1 addr a", true, false, true },
+		{ "ring r key /k join a node 2 listen b\npeer r node 1 addr a", true, false, false },
+	};
+	struct conf f = { 0 };
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(files); i++) {
+		save(files[i].lines);
+		CHECK(!conf_read(path, &f));
+		CHECK(conf_is_network(f.first));
+		CHECK(f.first->prefers_majority == files[i].prefers_majority);
+		CHECK(f.first->majority == files[i].majority);
+		CHECK(f.first->manual_bootstrap == files[i].manual_bootstrap);
+		conf_free(&f);
+	}
+}
+
+/* Would a reload of the first @len bytes of @text replace the file @was? */
+static bool is_reloaded(const char *was, const char *text, size_t len)
+{
+	struct conf old = { 0 }, f = { 0 };
+	int saved = dup(STDERR_FILENO), log = memfd_create("stderr", 0), status;
+
+	save(was);
+	CHECK(!conf_read(path, &old));
+	save(text);
+	CHECK(!truncate(path, len));
+
+	dup2(log, STDERR_FILENO);
+	status = conf_read(path, &f) ?: conf_check_reload(&old, &f);
+	dup2(saved, STDERR_FILENO);
+
+	close(log);
+	close(saved);
+	conf_free(&f);
+	conf_free(&old);
+	return !status;
+}
+
+#define BASE	"ring r key /k lag 3s mode 0660\n#\npeer r node 1 addr a:7701\n"
+#define PEER	"peer r node 2 addr 10.0.0.22\n"
+#define NAMES	"reserve r shop user 33\n#\nreserve r shop user 34 user 35\n"
+#define TABLE	"ring c like r order safe\ntable c keep /c.db keepers 3\n"
+
+TEST(no_truncated_file_is_reloaded)
+{
+	/* The file in use, the entries of its successor, and what follows them */
+	static const char *const files[][3] = {
+		{ BASE PEER TABLE, BASE PEER TABLE, "" },
+		{ BASE TABLE NAMES, BASE TABLE NAMES, "" },
+		{ BASE TABLE, BASE PEER NAMES TABLE, "" },
+		{ BASE PEER "#\n", BASE PEER, "#\n" },
+		{ BASE PEER "# Notes\n", BASE PEER, "# Notes\n" },
+		{ BASE PEER "end\n", BASE PEER, "end\n" },
+	};
+	char text[512];
+	size_t i, len;
+
+	for (i = 0; i < ARRAY_SIZE(files); i++) {
+		snprintf(text, sizeof(text), "%s%s", files[i][1], files[i][2]);
+		for (len = 0; len + 1 < strlen(files[i][1]); len++)
+			CHECK(!is_reloaded(files[i][0], text, len));
+		CHECK(is_reloaded(files[i][0], text, strlen(text)));
+	}
+}
+
+TEST(deliberate_removals_are_reloaded)
+{
+	static const char *const files[][2] = {
+		{ BASE PEER TABLE, BASE TABLE },
+		{ BASE PEER TABLE, BASE "ring c like r order safe\ntable c keep /c.db\n" },
+		{ BASE PEER "# Notes\n", BASE "# Notes\n" },
+		{ BASE PEER TABLE, BASE "end # of the file" },
+		{ BASE PEER TABLE, "end\n" },
+		{ BASE PEER "end\n", BASE PEER },
+		{ BASE PEER "ring local", BASE "ring local" },
+		{ "# No ring yet\n", BASE "ring local" },
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(files); i++)
+		CHECK(is_reloaded(files[i][0], files[i][1], strlen(files[i][1])));
+}
+
+TEST(a_table_is_local_on_request_or_if_it_is_stored)
+{
+	static const char *const files[] = {
+		BASE "ring c scope machine order safe\ntable c keep /none/c\n",
+		BASE "ring c order safe\ntable c keep /dev/null\n",
+		"ring r\nring c order safe\ntable c keep /none/c\n",
+	};
+	struct conf f = { 0 };
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(files); i++) {
+		save(files[i]);
+		CHECK(!conf_read(path, &f));
+		CHECK(!conf_is_network(conf_find_ring(&f, "c")));
+		conf_free(&f);
+	}
+}
+
 /* Captures stderr while an invalid file is parsed. */
 static void read_file(const char *lines, char *said, size_t size)
 {
@@ -402,12 +520,13 @@ TEST(invalid_lines_are_rejected)
 		const char *lines;
 		const char *says;
 	} files[] = {
-		{ "ring r key /k", ":1: \"key\" requires \"scope network\"" },
-		{ "ring r partition continue", ":1: \"partition\" requires \"scope network\"" },
+		{ LOCAL "key /k", ":1: \"key\" contradicts \"scope machine\"" },
+		{ LOCAL "partition continue", ":1: \"partition\" contradicts \"scope machine\"" },
+		{ LOCAL "\npeer r node 1 addr a", ":2: this peer contradicts \"scope machine\"" },
 		{ RING "partition continue order total",
 		  ":1: \"partition continue\" requires \"order fifo\"" },
-		{ "ring r quorum majority", ":1: \"quorum\" requires \"scope network\"" },
-		{ "ring r bootstrap manual", ":1: \"bootstrap\" requires \"scope network\"" },
+		{ LOCAL "quorum majority", ":1: \"quorum\" contradicts \"scope machine\"" },
+		{ LOCAL "bootstrap manual", ":1: \"bootstrap\" contradicts \"scope machine\"" },
 		{ RING "bootstrap yes", ":1: \"bootstrap\": \"yes\" is neither auto nor manual" },
 		{ "ring c like r bootstrap manual", "cannot have its own \"bootstrap\"" },
 		{ RING "quorum", ":1: \"quorum\" needs a value: majority or dynamic" },
@@ -425,7 +544,7 @@ TEST(invalid_lines_are_rejected)
 		{ "ring c like r", ":1: \"like\": ring \"r\" is not in" },
 		{ "ring c like r\npeer r node 1 addr a:1", ":1: \"like\": ring \"r\" is not in" },
 		{ "ring c like c", ":1: ring \"c\" cannot be like itself" },
-		{ "ring r\nring c like r", ":2: \"like\": ring \"r\" has no hosts" },
+		{ "ring r\nring c like r", ":2: \"like\": ring \"r\" (line 1) has no hosts" },
 		{ RING "\nring c like r\nring d like c",
 		  ":3: \"like\": ring \"c\" is itself like \"r\" (line 2)" },
 		{ RING "\nring c like r\npeer c node 1 addr a:1",
@@ -449,7 +568,16 @@ TEST(invalid_lines_are_rejected)
 		{ RING "key \"/k\"", ":1: \"key\": \"/k\" is not an absolute path" },
 		{ RING "\npeer r node 1 addr 10.1:7700",
 		  ":2: \"addr\": \"10.1\" is not an IPv4 address" },
-		{ RING "\npeer r node 1 addr host-a", ":2: \"addr\": \"host-a\" has no port" },
+		{ RING "\npeer r node 1 addr a\npeer r node 2 addr A:7700",
+		  ":3: node 1 in line 2 already has this address" },
+		{ RING "slow-host exclude quorum dynamic", "needs \"quorum majority\"" },
+		{ RING "slow-host exclude join a", ":1: \"slow-host exclude\" needs a \"peer\"" },
+		{ RING "\nend\nring c", ":3: this line follows \"end\"" },
+		{ RING "\nend now", ":2: unexpected argument \"now\"" },
+		{ "ring r key /k\npeer r node 1 addr a\nring c order safe\ntable c keep /none/c",
+		  ":3: each host would have its own table \"c\"; add \"like r\"" },
+		{ "table c keep /none/c\nring c order total\nring r key /k join a",
+		  ":2: each host would have its own table" },
 		{ RING "\npeer r node 1 addr a:1\npeer r node 1 addr b:1",
 		  ":3: node 1 is already defined in line 2" },
 		{ RING "node 1 listen 10.0.0.1:1\npeer r node 1 addr 10.0.0.2:1",

@@ -242,7 +242,7 @@ t_majority() {
 
 	# One host's file takes no vote away, but the operator can.
 	power_off 3
-	sed -i '/node [13] /d' "$tmp/conf"
+	sed -i '/node 1 /d; s/.*node 3 .*/end/' "$tmp/conf"
 	reload 2
 	expect_log 2 'no quorum for view 4: waiting for host 1 3$'
 	succeeds ctl 2 host remove v node 1

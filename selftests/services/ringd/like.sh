@@ -117,11 +117,11 @@ t_changes() {
 	expect_closed c 1 2 3
 	expect_delivery c 50 2 1
 
-	edit '/like/d' 3
+	edit 's/.* like .*/end/' 3
 	eventually 60 fails on 3 ringctl ring show c
 	expect_closed c 1 2
 	expect_closed v 1 2 3
-	edit d 1
+	edit '$!d; s/.*/end/' 1
 	eventually 60 fails on 1 ringctl ring show v
 	eventually 60 fails on 1 ringctl ring show c
 }

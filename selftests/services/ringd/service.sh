@@ -137,8 +137,9 @@ configure() {
 	{
 		echo "$fleet"
 		for table; do
-			printf 'ring %s order safe\ntable\302\240%s keep /var/lib/dmring/%s.db\n' "$table"{,,}
+			printf 'ring %s scope machine order safe\ntable\302\240%s keep /var/lib/dmring/%s.db\n' "$table"{,,}
 		done
+		echo end
 	} | iconv -f UTF-8 -t UTF-16 >/etc/dmring.conf
 }
 

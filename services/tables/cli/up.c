@@ -123,7 +123,7 @@ static int apply(struct keepers *all, const struct conf *f)
 static int load(struct keepers *all, const char *path)
 {
 	struct conf f = { 0 };
-	int status = conf_read(path, &f);
+	int status = conf_read(path, &f) ?: conf_check_reload(&all->conf, &f);
 
 	if (status)
 		conf_free(&f);
