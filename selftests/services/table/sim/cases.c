@@ -125,6 +125,19 @@ static void older_table_wins(void)
 	expect(dmt_must_give_way(&old, 2, &new.voters));
 }
 
+/* Each host also runs a keeper of a newer table, which is empty. */
+static void second_keepers(void)
+{
+	struct dmt_bid b[] = { file(0, BORN, 110, ALL), file(1, BORN, 110, ALL),
+			       file(0, 500, 510, ALL), file(1, 500, 510, ALL) };
+
+	for (int i = 2; i < 4; i++) {
+		b[i].id = 0;
+		b[i].voters.born = 500;
+	}
+	expect(elect(b, 4, 1) == DMT_RESTORE && founded.gap[0].resumed == 110);
+}
+
 static void nosync_waits_for_its_record(void)
 {
 	struct dmt_voters v = file(0, BORN, 110, BIT(0)).voters;
@@ -158,6 +171,7 @@ void cases_run(void)
 	twin_salvages();
 	promise_covers_file();
 	older_table_wins();
+	second_keepers();
 	nosync_waits_for_its_record();
 	forced_out();
 }

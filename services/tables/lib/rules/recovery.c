@@ -185,11 +185,15 @@ static const struct dmt_bid *find_best(const struct dmt_ballot *ballot)
 	return best;
 }
 
-static const struct dmt_bid *keeper_on(const struct dmt_ballot *ballot, __u32 node)
+/* A host may run several keepers. Only those with the table of @of count, or all if it is NULL. */
+static const struct dmt_bid *keeper_on(const struct dmt_ballot *ballot, __u32 node,
+				       const struct dmt_bid *of)
 {
 	const struct dmt_bid *b, *best = NULL;
 
 	for_each_bid(b, ballot) {
+		if (of && !dmt_is_same_table(b, of->id, &of->voters))
+			continue;
 		if (b->flags & DMT_KEEPS && b->node == node &&
 		    (!best || b->version > best->version))
 			best = b;
@@ -245,7 +249,7 @@ struct voter_counts {
 static void count_voter(struct voter_counts *t, const struct dmt_ballot *ballot,
 			const struct dmt_bid *best, __u32 node)
 {
-	const struct dmt_bid *k = keeper_on(ballot, node);
+	const struct dmt_bid *k = keeper_on(ballot, node, best) ?: keeper_on(ballot, node, NULL);
 	bool has_file = k && dmt_is_same_table(k, best->id, &best->voters);
 
 	t->all++;
@@ -292,7 +296,7 @@ static unsigned int count_keepers(const struct dmt_ballot *ballot, __u32 without
 	unsigned int n = 0;
 
 	for_each_bid(b, ballot)
-		n += b == keeper_on(ballot, b->node) && !(b->flags & without);
+		n += b == keeper_on(ballot, b->node, NULL) && !(b->flags & without);
 	return n;
 }
 
