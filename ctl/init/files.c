@@ -56,6 +56,11 @@ static void print_key(FILE *to, const struct init *in)
 	sodium_memzero(text, sizeof(text));
 }
 
+static void print_conf(FILE *to, const struct init *in)
+{
+	conf_print_template(to, &in->ring);
+}
+
 /* Writes what @print prints to the disk, and closes @fd. */
 static int fill(int fd, const char *path, void (*print)(FILE *to, const struct init *in),
 		const struct init *in)
@@ -99,7 +104,7 @@ static int create(const char *path, mode_t mode, void (*print)(FILE *to, const s
 static void print_appendix(FILE *to, const struct init *in)
 {
 	fputc('\n', to);
-	init_print_conf(to, in);
+	print_conf(to, in);
 }
 
 static int append_conf(const struct init *in)
@@ -126,7 +131,7 @@ static int write_both(const struct init *in)
 	if (is_packaged_file(in->conf))
 		status = append_conf(in);
 	else
-		status = create(in->conf, 0644, init_print_conf, in);
+		status = create(in->conf, 0644, print_conf, in);
 	if (status)
 		discard(in->key);
 	return status;

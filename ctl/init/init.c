@@ -53,7 +53,7 @@ static int fill_directory(const struct args *w, struct init *in)
 static int init_run(struct args *w)
 {
 	char why[ERRMSG_SIZE];
-	struct init in = { .has_tls = !init_is_for_module() };
+	struct init in = { .ring = { .key = in.key, .has_tls = !init_is_for_module() } };
 	int status;
 
 	if (init_parse(w, &in))

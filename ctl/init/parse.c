@@ -45,11 +45,11 @@ static int set_group(struct args *w, const struct arg_spec *d, void *to)
 	struct nlmsghdr unused[2];
 	struct init *in = to;
 
-	in->group = w->argc ? w->argv[0] : NULL;
+	in->ring.group = w->argc ? w->argv[0] : NULL;
 	if (args_put_group(w, d, mnl_nlmsg_put_header(unused)))
 		return STATUS_USAGE;
 
-	return init_check_word(w, "group", in->group);
+	return init_check_word(w, "group", in->ring.group);
 }
 
 static int set_encrypt(struct args *w, const struct arg_spec *d, void *to)
@@ -60,8 +60,8 @@ static int set_encrypt(struct args *w, const struct arg_spec *d, void *to)
 	if (args_require(w, &word, "\"%s\" needs a value: tls or wireguard", d->name))
 		return STATUS_USAGE;
 
-	in->has_tls = !strcasecmp(word, "tls");
-	if (in->has_tls || !strcasecmp(word, "wireguard"))
+	in->ring.has_tls = !strcasecmp(word, "tls");
+	if (in->ring.has_tls || !strcasecmp(word, "wireguard"))
 		return STATUS_OK;
 	return args_invalid(w, word, "\"%s\": \"%s\" is neither tls nor wireguard", d->name, word);
 }
@@ -78,21 +78,21 @@ const struct arg_spec init_options[] = {
 	{ }
 };
 
-static int parse_name(struct args *w, struct init *in)
+static int parse_name(struct args *w, struct conf_template *t)
 {
-	if (args_new_ring(w, &in->name))
+	if (args_new_ring(w, &t->name))
 		return STATUS_USAGE;
 
-	if (strlen(in->name) >= DMRING_NAME_SIZE || strchr(in->name, '/') || *in->name == '-')
-		return args_error(w, "invalid ring name \"%s\": use 1 to %d bytes, %s", in->name,
+	if (strlen(t->name) >= DMRING_NAME_SIZE || strchr(t->name, '/') || *t->name == '-')
+		return args_error(w, "invalid ring name \"%s\": use 1 to %d bytes, %s", t->name,
 				  DMRING_NAME_SIZE - 1, "without a slash or a leading -");
-	if (!fnmatch("*" DMRING_CONTROL_SUFFIX, in->name, 0))
+	if (!fnmatch("*" DMRING_CONTROL_SUFFIX, t->name, 0))
 		return args_error(w, "invalid ring name \"%s\": \"%s\" marks a control ring",
-				  in->name, DMRING_CONTROL_SUFFIX);
-	if (inet_pton(AF_INET, in->name, &(struct in_addr){ }) == 1)
-		return args_error(w, "the ring name is missing before the host %s", in->name);
+				  t->name, DMRING_CONTROL_SUFFIX);
+	if (inet_pton(AF_INET, t->name, &(struct in_addr){ }) == 1)
+		return args_error(w, "the ring name is missing before the host %s", t->name);
 
-	return init_check_word(w, "ring name", in->name);
+	return init_check_word(w, "ring name", t->name);
 }
 
 static bool is_host_name(const char *name)
@@ -102,12 +102,12 @@ static bool is_host_name(const char *name)
 }
 
 /* @text has the syntax of a "peer" line, but the port is optional. */
-static int parse_address(const struct args *w, const char *text, struct init_host *host)
+static int parse_address(const struct args *w, const char *text, struct template_host *host)
 {
 	const struct addr_spec spec = {
 		.key = "host", .text = text, .port = htons(CONF_DEFAULT_PORT),
 	};
-	char name[INIT_HOST_SIZE - 2];
+	char name[TEMPLATE_ADDR_SIZE - 2];
 	struct in6_addr v6;
 
 	if (addr_check(w, &spec))
@@ -129,9 +129,9 @@ static int parse_address(const struct args *w, const char *text, struct init_hos
 	return STATUS_OK;
 }
 
-static int parse_host(const struct args *w, const char *text, struct init_host *host)
+static int parse_host(const struct args *w, const char *text, struct template_host *host)
 {
-	char bracketed[INIT_HOST_SIZE];
+	char bracketed[TEMPLATE_ADDR_SIZE];
 
 	if (init_check_word(w, "host", text))
 		return STATUS_USAGE;
@@ -139,7 +139,7 @@ static int parse_host(const struct args *w, const char *text, struct init_host *
 		return args_error(w,
 				  "\"%s\" is a ring option; add it to the file afterwards, or write %s:%u for a host of that name",
 				  text, text, CONF_DEFAULT_PORT);
-	if (snprintf(bracketed, sizeof(bracketed), "[%s]", text) >= INIT_HOST_SIZE)
+	if (snprintf(bracketed, sizeof(bracketed), "[%s]", text) >= TEMPLATE_ADDR_SIZE)
 		return args_error(w, "host \"%s\" is too long", text);
 
 	/* An IPv6 address without a port needs no brackets. */
@@ -148,14 +148,14 @@ static int parse_host(const struct args *w, const char *text, struct init_host *
 
 static int add_host(const struct args *w, const char *text, struct init *in)
 {
-	struct init_host *other, *host = in->hosts + in->count;
+	struct template_host *other, *host = in->ring.hosts + in->ring.count;
 
-	if (in->count == DMRING_HOSTS_MAX)
+	if (in->ring.count == DMRING_HOSTS_MAX)
 		return args_error(w, "a ring has at most %d hosts", DMRING_HOSTS_MAX);
 	if (parse_host(w, text, host))
 		return STATUS_USAGE;
 
-	for (other = in->hosts; other < host; other++) {
+	for (other = in->ring.hosts; other < host; other++) {
 		if (strcasecmp(other->addr, host->addr))
 			continue;
 		if (other->port == host->port)
@@ -163,19 +163,19 @@ static int add_host(const struct args *w, const char *text, struct init *in)
 		in->shares_address = true;
 	}
 
-	in->count++;
+	in->ring.count++;
 	return STATUS_OK;
 }
 
 int init_parse(struct args *w, struct init *in)
 {
-	if (parse_name(w, in))
+	if (parse_name(w, &in->ring))
 		return STATUS_USAGE;
 
 	while (w->argc && !args_find(init_options, w->argv[0]))
 		if (add_host(w, args_next(w), in))
 			return STATUS_USAGE;
-	if (!in->count)
+	if (!in->ring.count)
 		return args_error(w, "the hosts are missing; list all of them after the ring name");
 
 	in->dir = ".";

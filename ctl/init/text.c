@@ -1,72 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* ringctl init: the text of the configuration file, and the next steps */
+/* ringctl init: the next steps */
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/conf/config.h"
-#include "common/conf/recommended.h"
 #include "init.h"
-
-static void begin_ring_line(FILE *to, const struct init *in)
-{
-	conf_print_recommended(to, in->name, in->key);
-	if (in->has_tls)
-		fputs(" encrypt tls", to);
-}
-
-static void end_ring_line(FILE *to, const struct init *in)
-{
-	if (in->group)
-		fprintf(to, " group %s mode 0660", in->group);
-	fputc('\n', to);
-}
-
-static void print_optional_layers(FILE *to, const struct init *in)
-{
-	const char *table = strcmp(in->name, "config") ? "config" : "settings";
-
-	fputs("\n# For a replicated key-value table on disk, uncomment these two lines.\n", to);
-	fprintf(to, "#ring %s like %s order safe", table, in->name);
-	end_ring_line(to, in);
-	fprintf(to, "#table %s keep /var/lib/dmring/%s.db\n", table, table);
-
-	fputs("\n# For \"ringctl run\", use this line instead of the first \"ring\" line.\n"
-	      "# Anyone who has the key can then run commands as root on every host.\n#", to);
-	begin_ring_line(to, in);
-	fputs(" functions", to);
-	end_ring_line(to, in);
-}
-
-void init_print_conf(FILE *to, const struct init *in)
-{
-	unsigned int i;
-
-	fputs("# Written by \"ringctl init\". All hosts use the same file; see dmring.conf(5).\n"
-	      "#\n"
-	      "# scope network      Messages also reach the other hosts.\n"
-	      "# key FILE           This key encrypts the traffic between the hosts.\n"
-	      "# auth required      Each link must prove that it knows the key.\n"
-	      "# quorum majority    The ring runs while more than half of its hosts do.\n"
-	      "# slow-host exclude  The ring runs without a host that stays far slower.\n"
-	      "# lag 3s             A reader that is 3 s behind with a full log gets a gap.\n"
-	      "#                    Without this option, all senders wait for it.\n", to);
-	if (in->has_tls)
-		fputs("# encrypt tls        Use TLS, not WireGuard. This needs dmring-host.\n", to);
-	if (in->group)
-		fputs("# group, mode        The users in this group may send and receive.\n", to);
-	else
-		fputs("#\n# To let other users use the ring, add \"group GROUP mode 0660\".\n", to);
-	begin_ring_line(to, in);
-	end_ring_line(to, in);
-
-	fputs("\n# The hosts. Each host finds itself here by its address.\n", to);
-	for (i = 0; i < in->count; i++)
-		fprintf(to, "peer %s node %u addr %s:%u\n", in->name, i + 1, in->hosts[i].addr,
-			in->hosts[i].port);
-
-	print_optional_layers(to, in);
-}
 
 /* Prints a part of a shell command, and quotes @word if necessary. */
 static void print_command(const char *before, const char *word, const char *after)
@@ -98,7 +37,7 @@ static void print_quorum(unsigned int hosts)
 
 static void print_encryption(const struct init *in)
 {
-	if (in->has_tls)
+	if (in->ring.has_tls)
 		puts("\nTLS encrypts the links, so all hosts must run dmring-host. If a host\n"
 		     "uses the kernel module, first remove \"encrypt tls\" from the file.");
 	else
@@ -109,7 +48,7 @@ static void print_encryption(const struct init *in)
 static void print_start_units(const struct init *in)
 {
 	puts("3. Start ringd on every host, as root:");
-	if (!in->has_tls)
+	if (!in->ring.has_tls)
 		puts("     systemctl enable --now ringd\n"
 		     "   On a host without the kernel module, run these commands instead:");
 
@@ -126,7 +65,7 @@ static void print_start_in_shell(const struct init *in)
 	print_command("     ringd -c ", in->conf, "");
 	print_command(" -d ", in->state, " &\n");
 
-	if (!in->has_tls && !geteuid())
+	if (!in->ring.has_tls && !geteuid())
 		puts("   To use the module, replace the first command with \"modprobe dmring\".");
 	puts("   \"dmring-host up\" runs all programs of a host instead; see its --help.");
 	puts("   For a system service, repeat \"ringctl init\" as root with \"dir /etc\".");
@@ -135,8 +74,8 @@ static void print_start_in_shell(const struct init *in)
 void init_print_steps(const struct init *in)
 {
 	printf("Wrote %s and %s.\n", in->key, in->conf);
-	printf("The ring's name is \"%s\".\n", in->name);
-	print_quorum(in->count);
+	printf("The ring's name is \"%s\".\n", in->ring.name);
+	print_quorum(in->ring.count);
 	print_encryption(in);
 
 	puts("\nNext steps:\n"
@@ -154,7 +93,7 @@ void init_print_steps(const struct init *in)
 		print_start_in_shell(in);
 
 	puts("4. Wait for the ring. Then receive on one host, and send on another:");
-	print_command("     ringctl ring wait ", in->name, " timeout 60\n");
-	print_command("     ringctl recv ", in->name, " count 1\n");
-	print_command("     echo hello | ringctl send ", in->name, "\n");
+	print_command("     ringctl ring wait ", in->ring.name, " timeout 60\n");
+	print_command("     ringctl recv ", in->ring.name, " count 1\n");
+	print_command("     echo hello | ringctl send ", in->ring.name, "\n");
 }

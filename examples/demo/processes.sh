@@ -30,14 +30,14 @@ hosts_prepare() {
 	trap clean_up EXIT
 }
 
-# The ring "demo" replaces the cluster's ring for a table. The logs must outlive the cluster.
+# The ring "demo" is added to the cluster's rings. The logs must outlive the cluster.
 hosts_configure() {
 	local id folder
 	platform='a dmring-host process on 127.0.0.1. "make demo-kernel" uses the module'
 	config=$DMRING_RUN_DIR/dmring.conf
 	for id in 1 2 3; do
 		folder=${DMRING_RUN_DIR%/*}/$id
-		sed -i "s/^ring config .*/ring demo like fleet $1/" "$folder/dmring.conf" &&
+		echo "ring demo like fleet $1" >>"$folder/dmring.conf" &&
 			dmring-host on $id ringd -r || return
 		ln "$folder/log" "$out/$id.journal" 2>/dev/null || ln -s "$folder/log" "$out/$id.journal" || return
 	done

@@ -26,12 +26,18 @@
 
 #define PATH_SIZE	108	/* bytes, as in the name of a socket */
 
+/* A host without ringd has no dmring.conf. This file in its folder then lists its keepers. */
+#define TABLES_FILE	"/tables.conf"
+
 /* directory.c. The result of host_file() is valid until the end of the enclosing block. */
 #define host_file(host, name)	directory_path((char [PATH_SIZE]) { }, host, name)
 char *directory_path(char *path, unsigned int host, const char *name);
 int directory_create(unsigned int hosts, void (*end_host)(unsigned int host));
 void directory_destroy(void);
 int directory_find(void);
+
+/* Creates a file that only this user can read. Returns NULL with errno set on failure. */
+FILE *directory_create_file(const char *path);
 int select_host(unsigned int host);
 
 /* help.c: answers "help", --help and --version. @w has the arguments after the command @name. */
@@ -41,7 +47,10 @@ void help_exit_if_asked(const char *name, const struct args *w);
 int host_start(unsigned int host, int death_signal);
 int host_control(const char *action, unsigned int host);
 void host_end(unsigned int host);
-int host_show_log(unsigned int host);
+
+/* Runs a command of ringctl that waits, and shows the host's log if it fails. */
+#define AWAIT_END	"timeout", "60", NULL
+int host_await(unsigned int host, char *const *argv);
 
 /* serve.c */
 int serve_parse(struct args *w, struct server_options *to);

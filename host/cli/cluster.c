@@ -4,12 +4,13 @@
 #include <poll.h>
 
 #include "cli.h"
-#include "common/conf/recommended.h"
+#include "common/conf/template.h"
 #include "common/util/key-file.h"
 
-#define HOSTS_MAX	128
+#define HOSTS_MAX	DMRING_HOSTS_MAX
 
-static unsigned int count, ports[HOSTS_MAX + 1];
+static unsigned int count;
+static struct conf_template fleet = { .name = "fleet", .has_tls = true };
 
 static int parse_number(struct args *w, const char *what, unsigned int *number)
 {
@@ -41,53 +42,74 @@ static int reserve_port(unsigned int *port, int tries)
 	return err ? reserve_port(port, tries - 1) : STATUS_OK;
 }
 
-static int write_key(const char *path)
+static int write_key(const char *path, const char *key)
 {
-	FILE *file = fopen(path, "we");
-	char key[KEY_TEXT_SIZE];
+	FILE *file = directory_create_file(path);
 
-	key_file_generate(key);
-	if (!file || fchmod(fileno(file), 0600) || fprintf(file, "%s\n", key) < 0 || fclose(file))
+	if (!file || fprintf(file, "%s\n", key) < 0 || fclose(file))
 		return log_err("cannot write %s: %m", path);
 	return STATUS_OK;
 }
 
-static int write_config(unsigned int host, const char *path, const char *key)
+/* The hosts share an address and a file system, so each has its own node ID and paths. */
+static int write_files(unsigned int host, const char *key)
 {
-	FILE *file = fopen(path, "we");
-	unsigned int peer;
+	const char *path = host_file(host, "/dmring.conf");
+	FILE *file = directory_create_file(path);
+	struct conf_template own = fleet;
 
-	if (!file || fchmod(fileno(file), 0600))
+	if (!file)
 		return log_err("cannot create %s: %m", path);
 
-	conf_print_recommended(file, "fleet", key);
-	fprintf(file, " order safe node %u encrypt tls\n", host);
-	fprintf(file, "ring config like fleet order safe\n");
-	for (peer = 1; peer <= count; peer++)
-		fprintf(file, "peer fleet node %u addr 127.0.0.1:%u\n", peer, ports[peer]);
-	return fclose(file) ? log_err("cannot write %s: %m", path) : STATUS_OK;
+	own.node = host;
+	own.key = host_file(host, "/dmring.key");
+	own.table_dir = host_file(host, "");
+	conf_print_template(file, &own);
+	if (fclose(file))
+		return log_err("cannot write %s: %m", path);
+
+	return write_key(own.key, key);
 }
 
-static int wait_for_ring(unsigned int host, char *ring)
+static int configure_hosts(void)
 {
-	char *const argv[] = { "ringctl", "ring", "wait", ring, "timeout", "60", NULL };
+	struct template_host *peer;
+	char key[KEY_TEXT_SIZE];
+	unsigned int host;
 
-	return select_host(host) || run_tool(argv) ? host_show_log(host) : STATUS_OK;
+	fleet.count = count;
+	for (peer = fleet.hosts; peer < fleet.hosts + count; peer++) {
+		strcpy(peer->addr, "127.0.0.1");
+		if (reserve_port(&peer->port, 100))
+			return STATUS_FAILED;
+	}
+
+	key_file_generate(key);
+	for (host = 1; host <= count; host++)
+		if (write_files(host, key))
+			return STATUS_FAILED;
+	return STATUS_OK;
+}
+
+static int wait_for_host(unsigned int host)
+{
+	if (select_host(host))
+		return STATUS_FAILED;
+
+	return host_await(host, (char *[]){ "ringctl", "ring", "wait", "fleet", AWAIT_END }) ?:
+	       host_await(host, (char *[]){ "ringctl", "host", "ready", AWAIT_END });
 }
 
 /* Leaves host 1 selected. */
-static int start_hosts(const char *key)
+static int start_hosts(void)
 {
-	int status = write_key(key);
+	int status = configure_hosts();
 	unsigned int host;
 
 	for (host = 1; host <= count && !status; host++)
-		status = reserve_port(&ports[host], 100);
-	for (host = 1; host <= count && !status; host++)
-		status = write_config(host, host_file(host, "/dmring.conf"), key) ?:
-			 host_start(host, SIGTERM);
+		status = host_start(host, SIGTERM);
 	for (host = count; host && !status; host--)
-		status = wait_for_ring(host, "fleet") ?: wait_for_ring(host, "config");
+		status = wait_for_host(host);
 	return status;
 }
 
@@ -135,7 +157,7 @@ static void prompt(bool is_terminal)
 	char path[PATH_MAX], line[LINE_MAX];
 
 	stop_catch();
-	puts("# The rings \"fleet\" and \"config\" are up. Select a host in another shell:");
+	puts("# The ring \"fleet\" and the table \"config\" are up. Select a host in any shell:");
 	for (host = 1; host <= count; host++)
 		printf("export DMRING_HOST=%s DMRING_RUN_DIR=%s  # host %u\n",
 		       host_file(host, "/host.sock"), host_file(host, ""), host);
@@ -157,8 +179,7 @@ int command_cluster(struct args *w)
 	int status = parse_number(w, "a number of hosts", &count) ?:
 		     accept_word(w, "--") ? STATUS_OK : args_end(w);
 
-	status = status ?: directory_create(count, host_end) ?:
-		 start_hosts(host_file(0, "/cluster.key"));
+	status = status ?: directory_create(count, host_end) ?: start_hosts();
 	if (!status && w->argc)
 		return run_and_destroy(w->argv);
 	if (!status)

@@ -109,6 +109,13 @@ int directory_create(unsigned int hosts, void (*end_host)(unsigned int host))
 	return hosts ? log_err("cannot create a directory in %s: %m", base) : link_programs();
 }
 
+FILE *directory_create_file(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	return fd < 0 ? NULL : fdopen(fd, "w");
+}
+
 void directory_destroy(void)
 {
 	if (cleaner > 0 && !kill(cleaner, SIGTERM))
@@ -124,7 +131,7 @@ int directory_find(void)
 	char why[ERRMSG_SIZE];
 
 	snprintf(directory, sizeof(directory), "%.*s", end ? (int)(end - folder) : 0, folder);
-	if (!end || access(host_file(0, "/cluster.key"), F_OK))
+	if (!end || access(host_file(1, "/dmring.conf"), F_OK))
 		return log_err("DMRING_RUN_DIR names no host of a running cluster; %s",
 			       "use an export line that \"dmring-host cluster\" has printed");
 	/* Another user may have created a directory of that name after the cluster has ended. */

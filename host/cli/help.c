@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The help of dmring-host and of its commands */
+#include <fnmatch.h>
+
 #include "cli.h"
 #include "common/cli/about.h"
+
+#define ENDS_FLAGS	"@(--|--gateway)"
+#define TAKES_VALUE	"@(-c|-d|--app-socket|--user-memory)"
 
 static const char overview[] =
 	"Usage: dmring-host COMMAND\n\n"
@@ -35,10 +40,10 @@ static const struct help {
 	HELP(run, "[-c FILE] [--] [PROGRAM...]",
 	     "Run PROGRAM or a shell with a private host, which ends with it.\n\n"
 	     "Options:\n"
-	     "  -c FILE  first create the rings of this configuration file",
+	     "  -c FILE  first create the rings and tables of this configuration file",
 	     "-c tests/dmring.conf -- pytest"),
 	HELP(cluster, "N [-- PROGRAM...]",
-	     "Start N private hosts that form the rings \"fleet\" and \"config\" on loopback.\n"
+	     "Start N private hosts with the ring \"fleet\" and the table \"config\".\n"
 	     "Run PROGRAM on host 1, or print how to select a host in another shell.",
 	     "3 -- ringctl host show fleet"),
 	HELP(on, "N PROGRAM...", "Run PROGRAM on host N of the selected cluster.",
@@ -77,11 +82,15 @@ static int count_own_arguments(const char *name, const struct args *w)
 
 void help_exit_if_asked(const char *name, const struct args *w)
 {
-	int i, own = count_own_arguments(name, w);
+	int i, own = MIN(count_own_arguments(name, w), w->argc);
 
 	about_exit_if_asked(strcmp(name, "help") ? name : "--help", "dmring-host",
 			    find_help(w->argc ? w->argv[0] : ""));
 
-	for (i = 0; i < w->argc && i < own && strcmp(w->argv[i], "--"); i++)
-		about_exit_if_asked(w->argv[i], "dmring-host", find_help(name));
+	for (i = 0; i < own && fnmatch(ENDS_FLAGS, w->argv[i], FNM_EXTMATCH); i++) {
+		if (fnmatch(TAKES_VALUE, w->argv[i], FNM_EXTMATCH))
+			about_exit_if_asked(w->argv[i], "dmring-host", find_help(name));
+		else
+			i++;
+	}
 }

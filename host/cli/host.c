@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A private host: a daemon in a session of its own and, in a cluster, ringd as its child
+ * A private host: a daemon in a session of its own, with its keepers and, in a cluster, ringd
  *
  * Two locks on the host's log let any process control the host, and cannot go stale. The flock()
- * lasts until both processes have ended. The daemon's record lock reveals its PID.
+ * lasts until all its processes have ended. The daemon's record lock reveals its PID.
  */
 #include "cli.h"
 
@@ -17,24 +17,41 @@ static int open_log(unsigned int host)
 	return open(host_file(host, "/log"), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-/* Returns false if the daemon is not running. */
+/* SIGKILL also hits the keepers, as a crash does. Returns false if the daemon is not running. */
 static bool signal_daemon(int log, int signo)
 {
 	struct flock lock = { .l_type = F_WRLCK };
 
-	return !fcntl(log, F_GETLK, &lock) && lock.l_pid > 0 && !kill(lock.l_pid, signo);
+	if (fcntl(log, F_GETLK, &lock) || lock.l_pid <= 0)
+		return false;
+	return !kill(signo == SIGKILL ? -lock.l_pid : lock.l_pid, signo);
 }
 
-static void start_ringd(void)
+static void start_child(char *const *argv, bool new_session)
 {
-	char *const argv[] = { "ringd", "-c", host_file(this_host, "/dmring.conf"),
-			       "-d", host_file(this_host, ""), NULL };
-	struct spawn_opts ringd = { argv, .death_signal = SIGKILL, .reset_signals = true };
+	struct spawn_opts child = {
+		argv, .death_signal = SIGKILL, .new_session = new_session, .reset_signals = true,
+	};
 	char path[PATH_MAX];
 
-	ringd.program = spawn_find_program("ringd", path);
-	if (!access(argv[2], F_OK) && spawn_program(&ringd) < 0)
-		exit(log_err("cannot execute ringd: %m"));
+	child.program = spawn_find_program(argv[0], path);
+	if (spawn_program(&child) < 0)
+		exit(log_err("cannot execute %s: %m", argv[0]));
+}
+
+/* ringd leaves the process group, because its guards must survive to stop the functions. */
+static void start_services(void)
+{
+	char *conf = host_file(this_host, "/dmring.conf"), *dir = host_file(this_host, "");
+	char *tables = host_file(this_host, TABLES_FILE);
+
+	if (!access(conf, F_OK)) {
+		start_child((char *[]){ "ringd", "-c", conf, "-d", dir, NULL }, true);
+		tables = conf;
+	}
+	if (!access(tables, F_OK))
+		start_child((char *[]){ "ringctl-table", "table", "up", tables, NULL }, false);
+
 	if (write(READY_FD, "", 1) != 1 || close(READY_FD))
 		exit(STATUS_FAILED);
 }
@@ -51,10 +68,11 @@ static int become_daemon(unsigned int host, int log, int ready)
 		return log_err("cannot start: %m");
 	unlink(host_file(host, "/cut"));
 	return select_host(host) ?: server_run(&(struct server_options){
-		host_file(host, "/host.sock"), USER_MEMORY_DEFAULT, true, .ready = start_ringd });
+		host_file(host, "/host.sock"), USER_MEMORY_DEFAULT, true,
+		.ready = start_services });
 }
 
-int host_show_log(unsigned int host)
+static int host_show_log(unsigned int host)
 {
 	char text[BUFSIZ];
 	int len, log = open_log(host);
@@ -83,6 +101,11 @@ int host_start(unsigned int host, int death_signal)
 	status = read(ready[0], &(char){ 0 }, 1) == 1 ? STATUS_OK : host_show_log(host);
 	close(ready[0]);
 	return status;
+}
+
+int host_await(unsigned int host, char *const *argv)
+{
+	return run_tool(argv) ? host_show_log(host) : STATUS_OK;
 }
 
 /* Kills the host. It cannot start again while @log is open. */

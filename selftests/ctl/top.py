@@ -277,21 +277,26 @@ def test_cancelled_calls_fail():
 
 
 def test_all_hosts():
-    reader = start(4, "exec ringctl recv config topic 'a b'")
-    until(lambda: "a b" in on(4, "topic show config"), "the subscription")
-    until(lambda: "4     config  1        false   a b" in on(1, "topic show config all-hosts"))
-    has(on(1, "peer show config all-hosts"), "host 5 ring config node 1 ")
-    until(lambda: f"host 4 ring config id 0 pid {reader.pid} " in
-          on(2, "member show config all-hosts"))
+    for host in range(1, 6):
+        sh(f"dmring-host on {host} sh -c 'echo ring spare like fleet >>$DMRING_RUN_DIR/dmring.conf;"
+           "ringd -r'")
+    on(4, "ring wait spare timeout 60")
 
-    equal(survey("topic", ring="config")[3]["subscriptions"],
-          json.loads(on(4, "-j topic show config")))
-    equal(list(survey("member", ring="config")[3]["members"][0]),
-          list(json.loads(on(4, "-s -j member show config"))[0]))
+    reader = start(4, "exec ringctl recv spare topic 'a b'")
+    until(lambda: "a b" in on(4, "topic show spare"), "the subscription")
+    until(lambda: "4     spare  1        false   a b" in on(1, "topic show spare all-hosts"))
+    has(on(1, "peer show spare all-hosts"), "host 5 ring spare node 1 ")
+    until(lambda: f"host 4 ring spare id 0 pid {reader.pid} " in
+          on(2, "member show spare all-hosts"))
 
-    equal(sh("ringctl topic show config 2>&1"), "ring  members  prefix  topic\n")
-    screen = Screen("exec ringctl topic show config")
-    until(lambda: "ringctl topic show config all-hosts" in screen.read(), "the hint")
+    equal(survey("topic", ring="spare")[3]["subscriptions"],
+          json.loads(on(4, "-j topic show spare")))
+    equal(list(survey("member", ring="spare")[3]["members"][0]),
+          list(json.loads(on(4, "-s -j member show spare"))[0]))
+
+    equal(sh("ringctl topic show spare 2>&1"), "ring  members  prefix  topic\n")
+    screen = Screen("exec ringctl topic show spare")
+    until(lambda: "ringctl topic show spare all-hosts" in screen.read(), "the hint")
     has(on(1, "member show none all-hosts", 1), 'no ring "none"')
     has(on(1, "top none", 1), 'no ring "none"')
 

@@ -46,6 +46,8 @@ t_usage() {
 	refused 2 'unknown command "walk"' "$host" walk
 	refused 2 '"-x"' "$host" run -x true
 	refused 2 'needs a file' "$host" run -c
+	refused 2 'needs a directory' "$host" up -c -h -d
+	refused 2 'user-memory' "$host" serve --user-memory -V "$tmp/socket"
 	refused 2 'number of hosts' "$host" cluster 0
 	refused 2 'number of hosts' "$host" cluster 3x
 	refused 2 '"true"' "$host" cluster 3 true
@@ -94,6 +96,57 @@ t_config() {
 	succeeds is_clean
 }
 
+about[tables]='run -c gives a table a keeper with a private file'
+t_tables() {
+	printf '%s\n' 'ring t order safe' "table t keep $tmp/real.db" >"$tmp/conf"
+	refused 0 'entries 1 replicas 1 keepers 1' "$host" run -c "$tmp/conf" \
+		sh -c 'ringctl table put t k v && ringctl table show t'
+	succeeds [ ! -e "$tmp/real.db" ]
+	refused 0 '^ring piped ' "$host" run -c <(echo 'ring piped') ringctl ring show
+	succeeds is_clean
+}
+
+about[production]='a cluster has the file of "ringctl init" with its table, which is stored at once'
+t_production() {
+	local dir peers
+	start_cluster cluster 3 /dev/null
+	succeeds on 1 table put config k v
+	refused 0 'keepers 3' on 2 table show config
+	refused 0 'order fifo' on 2 ring show fleet
+
+	dir=$(there printenv DMRING_RUN_DIR)
+	mapfile -t peers < <(awk '/^peer/ { print $NF }' "$dir/dmring.conf")
+	succeeds "$ringctl" init fleet "${peers[@]}" dir "$tmp/init" encrypt tls
+	equal 'the lines of host 1' \
+		"$(sed -En "s/^#(ring config|table)/\1/; s,$tmp/init|/var/lib/dmring,$dir,; /^[^#]/p" "$tmp/init/dmring.conf")" \
+		"$(sed -n '/^ring/s/ node 1//; /^[^#]/p' "$dir/dmring.conf")"
+	stops cluster
+	succeeds is_clean
+}
+
+# With an order, the host that is cut off could not deliver the message, nor any call behind it.
+about[isolated]='a host that is cut off still serves its own calls after a publish'
+t_isolated() {
+	start_cluster cluster 3 /dev/null
+	spawn server on 3 serve fleet service upper tr a-z A-Z
+	eventually 60 output_has ' upper ' on 3 service show fleet
+	succeeds there "$host" cut 3
+	eventually 60 output_has '^UNAVAILABLE' on 3 health
+	on 3 send fleet timeout 0 <<<hello &>/dev/null
+	refused 0 '^HELLO$' on 3 call fleet service upper timeout 30 <<<hello
+	kill_member KILL server
+	stops cluster
+}
+
+about[own_keepers]="keepers that a user starts beside the cluster's restore their table in the next cluster"
+t_own_keepers() {
+	local script='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/$n.db 2>$0/$n.log & all="$all $!"; done
+		for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/$n.log; do sleep 0.05; done"; done
+		ringctl table "$@" timeout 60; kill $all; wait; rm $0/?.log'
+	succeeds "$host" cluster 3 -- sh -c "$script" "$tmp" put config k stored
+	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$script" "$tmp" get config k
+}
+
 about[tmpdir]='a TMPDIR that is long, unsafe or has a space does no harm'
 t_tmpdir() {
 	local name
@@ -139,8 +192,6 @@ t_failover() {
 	local action
 	start_cluster cluster 3 /dev/null
 	refused 0 'auth required' on 2 ring show fleet
-	spawn keeper on 1 table hold config
-	expect_output keeper holding
 	for action in 'cut heal' 'kill start'; do
 		succeeds there "$host" "${action% *}" 3
 		eventually 60 host_is 3 away

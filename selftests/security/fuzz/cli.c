@@ -177,13 +177,14 @@ static int address(struct args *w, bool local)
 /* Each host that "ringctl init" accepts is one word, and is valid in a "peer" line. */
 static int init(struct args *w)
 {
-	char text[INIT_HOST_SIZE + sizeof(":65535")];
+	char text[TEMPLATE_ADDR_SIZE + sizeof(":65535")];
+	const struct template_host *h;
 	struct init parsed = { };
 
 	if (init_parse(w, &parsed))
 		return STATUS_USAGE;
 
-	for (const struct init_host *h = parsed.hosts; h < parsed.hosts + parsed.count; h++) {
+	for (h = parsed.ring.hosts; h < parsed.ring.hosts + parsed.ring.count; h++) {
 		snprintf(text, sizeof(text), "%s:%u", h->addr, h->port);
 		FUZZ_ASSERT(!strpbrk(text, " \t\r\n"));
 		FUZZ_ASSERT(!addr_check(w, &(struct addr_spec){ .key = "addr", .text = text }));
