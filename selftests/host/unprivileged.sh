@@ -279,13 +279,13 @@ gateway_outlives_daemon() {
 
 about[gateway]='HTTP, events, WebSocket, Redis, tables and a sidecar work, also after a restart of the daemon'
 t_gateway() {
-	local options=(check-clients)
+	local options=()
 	gateway_outlives_daemon "${user[@]}"
 }
 
 about[monitor]='the same when root starts ringapp, so that its monitor attaches for it'
 t_monitor() {
-	local options=()
+	local options=(open)
 	needs_two_users monitor || return
 	gateway_outlives_daemon env DMRING_HOST=1/socket
 }
