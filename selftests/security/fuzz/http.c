@@ -568,6 +568,7 @@ char *listener_check(int fd, double opened) { return NULL; }
 const char *ringapp_opts_at_socket(void) { return strchr(ringapp_opts.at, '/'); }
 bool ringapp_opts_at_is_tcp(void) { return false; }
 void target_refresh(bool failed) { }
+const char *target_name(void) { return ringapp_opts.at; }
 bool directory_is_application(const char *service) { return !strcmp(service, "app"); }
 bool directory_is_being_replaced(const char *service) { return false; }
 bool directory_allows_any_origin(const char *service) { return !strcmp(service, "ext"); }

@@ -149,7 +149,18 @@ int rights_check(struct peer_user *user, int fd, const char *name, enum permissi
 
 	if (needs_no_ring(user, need))
 		return 0;
-	return deny(reason, -ENOENT, "there is no ring \"%s\"", name);
+	return deny(reason, -ENOENT, "there is no ring \"%s\"%s", name,
+		    dmring_host() ? ", or dmring-host is not running" : "");
+}
+
+/* All clients are rechecked together. While dmring-host is down, each refresh logs an error. */
+static void refresh_for_all(void)
+{
+	static unsigned int iteration;
+
+	if (iteration != ev_iteration(EV_DEFAULT))
+		status_refresh();
+	iteration = ev_iteration(EV_DEFAULT);
 }
 
 const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, const char *name,
@@ -166,7 +177,7 @@ const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, 
 	if (!rights_are_checked(user->at) || is_exempt(user))
 		return NULL;
 
-	status_refresh();
+	refresh_for_all();
 	ring = status_access(name);
 	if (ring && !is_allowed(user, ring, need))
 		return "permission denied: the ring's owner, group or mode was changed";
