@@ -52,12 +52,22 @@ static bool permit(struct request *req, enum permission need)
 	return permission_check(req, ringapp_opts.ring, need);
 }
 
+/* Rejects the request and returns false if it has a parameter other than @flag, if there is one. */
+static bool has_only_flag(struct request *req, const char *flag)
+{
+	return request_take_params(req, (const struct param[]){ { .name = flag }, { } }, NULL);
+}
+
 /* The kernel shows the status to any user, but a gateway shows it only if it may attach. */
 static void respond_status(struct request *req)
 {
-	int err = member_attach(&call_member, ringapp_opts.ring);
 	struct json_object *all = NULL;
+	int err;
 
+	if (!has_only_flag(req, "status"))
+		return;
+
+	err = member_attach(&call_member, ringapp_opts.ring);
 	if (err != -EACCES)
 		all = status_snapshot(permission_hidden_fields(req));
 	if (all)
@@ -225,6 +235,8 @@ static void route_overview(struct request *req, bool root)
 		return;
 	if (root && request_param(req, "status"))
 		respond_status(req);
+	else if (!has_only_flag(req, NULL))
+		return;
 	else if (assets_exist(req->path))
 		assets_respond(req, HTTP_OK);
 	else
@@ -370,6 +382,12 @@ static void reject_outdated(struct request *req)
 	request_add_header(req, "Retry-After", "0");
 }
 
+static void route_probe(struct request *req)
+{
+	if (has_only_flag(req, request_param(req, "ready") ? "ready" : "live"))
+		probes_respond(req);
+}
+
 void routes_dispatch(struct request *req)
 {
 	const char *site = site_find(ringapp_opts.sites, req->host);
@@ -379,7 +397,7 @@ void routes_dispatch(struct request *req)
 	if (site)
 		route_site(req, site);
 	else if (is_probe(req))
-		probes_respond(req);
+		route_probe(req);
 	else if (ringapp_opts.sites_only)
 		request_reject(req, HTTP_NOT_FOUND, NO_SITE);
 	else if (may_be_visitor(req))

@@ -20,6 +20,7 @@ import messages
 import metrics
 import mock
 import pages
+import parameters
 import relays
 import retries
 import rig
@@ -51,8 +52,8 @@ def test_graceful_shutdown(w):
     ktap.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
-           retries, tickets, metrics, dashboard, stopping]
+modules = [messages, topics, parameters, services, syntax, sites, relays, access, manager, locks,
+           tables, pages, retries, tickets, metrics, dashboard, stopping]
 ktap.skip_all_without_users()
 tests = {name: test for name, test in ktap.select(*modules).items() if browser.is_wanted(test)}
 sys.exit(ktap.run(tests | ktap.find(), set_up()))

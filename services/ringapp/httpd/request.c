@@ -60,7 +60,7 @@ const char *request_param(struct request *req, const char *name)
 		equals = memchr(at, '=', end - at) ?: end;
 		g_free(key);
 		key = param_decode_text(at, equals - at);
-		if (g_ascii_strcasecmp(key, name))
+		if (strcmp(key, name))
 			continue;
 
 		equals += equals < end;
@@ -68,6 +68,15 @@ const char *request_param(struct request *req, const char *name)
 		return req->params->data;
 	}
 	return NULL;
+}
+
+bool request_take_params(struct request *req, const struct param *known, void *to)
+{
+	g_autofree char *error = params_parse(req->query, known, to, NULL);
+
+	if (error)
+		request_fail(req, -EINVAL, error);
+	return !error;
 }
 
 char *request_headers(const struct request *req, const char *name)

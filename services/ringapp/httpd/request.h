@@ -109,6 +109,9 @@ bool request_is(const struct request *req, const char *method);
 const char *request_header(const struct request *req, const char *name);
 const char *request_param(struct request *req, const char *name);
 
+/* Parses the query with params_parse(). Rejects the request and returns false if that fails. */
+bool request_take_params(struct request *req, const struct param *known, void *to);
+
 /* Returns all headers of that name, joined by commas, for g_free(); or NULL if there is none. */
 char *request_headers(const struct request *req, const char *name);
 

@@ -21,12 +21,20 @@ void stream_open(struct request *req);
 
 /* topic-query.c: The parameters "topic" and "prefix" of a query string */
 
+/* These add a struct topic_key to @keys, which is a GPtrArray that frees its elements. */
+bool topic_query_take_topic(void *keys, const GString *value);
+bool topic_query_take_prefix(void *keys, const GString *value);
+
+/* Entries for a list of struct param */
+#define PARAM_TOPIC \
+	{ "topic", topic_query_take_topic, "at most 255 bytes, and not empty", .repeats = true }
+#define PARAM_PREFIX	{ "prefix", topic_query_take_prefix, "at most 255 bytes", .repeats = true }
+
 /*
- * Returns an array, which the caller frees, with a struct topic_key for each "topic" and "prefix".
- * Returns NULL, and a static message in *@error, if a value is invalid. @query may be NULL. It ends
- * at a NUL, or after @len bytes.
+ * Parses a query of @len bytes that has only those parameters. Returns the array of their keys, or
+ * NULL and a message in *@error. The caller frees either.
  */
-GPtrArray *topic_query_parse(const char *query, size_t len, const char **error);
+GPtrArray *topic_query_parse(const char *query, size_t len, char **error);
 
 /* filter.c: The subscriptions of an event stream. No I/O. */
 

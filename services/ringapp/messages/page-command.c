@@ -66,10 +66,10 @@ static char *check_batch(const struct page_command *c, const struct ticket *t)
 static char *check_subscribe(const struct page_command *c, const struct ticket *t)
 {
 	g_autoptr(GPtrArray) keys = NULL;
-	const char *error;
+	char *error;
 
 	keys = topic_query_parse(c->data, c->len, &error);
-	return keys ? ticket_check_subscriptions(t, keys) : g_strdup(error);
+	return keys ? ticket_check_subscriptions(t, keys) : error;
 }
 
 char *page_command_check(const struct page_command *c, const struct ticket *t)

@@ -154,11 +154,11 @@ static int do_refuse(struct page *p, struct command *c)
 /* The command's data is a query string. Waking the stream sends the page an ID to resume from. */
 static int do_subscribe(struct page *p, struct command *c)
 {
-	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->reason);
+	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->denial);
 	int err = keys ? member_attach(&feed_state.member, ringapp_opts.ring) : -EINVAL;
 
 	if (err)
-		return fail(c, err, c->reason ?: feed_state.member.reason);
+		return fail(c, err, c->denial ?: feed_state.member.reason);
 	err = feed_subscribe();
 	if (err)
 		return err;
@@ -170,10 +170,10 @@ static int do_subscribe(struct page *p, struct command *c)
 
 static int do_unsubscribe(struct page *p, struct command *c)
 {
-	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->reason);
+	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->denial);
 
 	if (!keys)
-		return -EINVAL;
+		return fail(c, -EINVAL, c->denial);
 	filter_remove(p->filter, keys);
 	return 0;
 }

@@ -141,19 +141,35 @@ static void accept_body(struct request *req, const struct topic_key *topic)
 	req->state = p;
 }
 
+/* Returns an error message for a part of the request that a message cannot honor. */
+static const char *find_unsupported(const struct request *req, const GPtrArray *keys)
+{
+	const struct topic_key *first = keys->len ? keys->pdata[0] : NULL;
+
+	if (first && (keys->len > 1 || first->kind == DMRING_PREFIX))
+		return "a message has at most one \"topic\", and no \"prefix\"";
+	if (request_header(req, "If-Match") || request_header(req, "If-None-Match") ||
+	    request_header(req, "Content-Range"))
+		return "If-Match, If-None-Match and Content-Range do not apply to a message";
+	return NULL;
+}
+
 void post_open(struct request *req)
 {
-	g_autoptr(GPtrArray) keys = NULL;
+	g_autoptr(GPtrArray) keys = g_ptr_array_new_with_free_func(g_free);
 	g_autofree char *denial = NULL;
-	int err = member_attach(&sender, ringapp_opts.ring);
+	static const struct param params[] = { PARAM_TOPIC, PARAM_PREFIX, { } };
 	const struct topic_key *topic;
 	const char *error;
+	int err;
 
-	keys = topic_query_parse(req->query, G_MAXSIZE, &error);
-	topic = keys && keys->len ? keys->pdata[0] : NULL;
-	if (topic && (keys->len > 1 || topic->kind == DMRING_PREFIX))
-		error = "a message has at most one \"topic\", and no \"prefix\"";
+	if (!request_take_params(req, params, keys))
+		return;
+
+	topic = keys->len ? keys->pdata[0] : NULL;
+	error = find_unsupported(req, keys);
 	denial = ticket_check(req->ticket, TICKET_WRITE, topic ?: &(struct topic_key){});
+	err = member_attach(&sender, ringapp_opts.ring);
 	if (error)
 		request_fail(req, -EINVAL, error);
 	else if (denial)

@@ -278,20 +278,45 @@ static bool is_allowed(struct request *req, const GPtrArray *topics)
 	return !denial;
 }
 
+/* An empty ID means none, as in Last-Event-ID. begin() reads the value. */
+static bool check_after(void *to, const GString *value)
+{
+	struct event_id id;
+
+	return strlen(value->str) == value->len && (!value->len || event_id_read(&id, value->str));
+}
+
+static bool take_params(struct request *req, GPtrArray *topics)
+{
+	static const struct param params[] = {
+		PARAM_TOPIC, PARAM_PREFIX,
+		{ "after", check_after, .expected = "the ID of an event" },
+		{ .name = "page" }, { .name = "paused" }, { }
+	};
+
+	if (!request_take_params(req, params, topics))
+		return false;
+	if (!request_param(req, "paused") || request_param(req, "page"))
+		return true;
+
+	request_fail(req, -EINVAL, "the parameter \"paused\" requires \"page\"; remove it");
+	return false;
+}
+
 void stream_open(struct request *req)
 {
-	g_autoptr(GPtrArray) topics = NULL;
-	const char *error;
+	g_autoptr(GPtrArray) topics = g_ptr_array_new_with_free_func(g_free);
 	int err;
 
-	topics = topic_query_parse(req->query, G_MAXSIZE, &error);
-	if (topics && !is_allowed(req, topics))
+	if (!take_params(req, topics) || !is_allowed(req, topics))
 		return;
-	err = topics ? member_attach(&feed_state.member, ringapp_opts.ring) : -EINVAL;
+
+	err = member_attach(&feed_state.member, ringapp_opts.ring);
 	if (err) {
-		request_fail(req, err, error ?: feed_state.member.reason);
+		request_fail(req, err, feed_state.member.reason);
 		return;
 	}
+
 	err = topics->len ? feed_subscribe() : 0;
 	if (err)
 		request_fail(req, err, member_strerror(err));

@@ -2,38 +2,36 @@
 /* The parameters "topic" and "prefix" of a query string. Their values may have any bytes. */
 #include "messages.h"
 
-/* Decodes @value, and adds it to @keys. Returns an error message or NULL. */
-static const char *add(GPtrArray *keys, const char *value, unsigned int kind)
+static bool add(GPtrArray *keys, const GString *name, unsigned int kind)
 {
-	g_autoptr(GString) name = param_decode(value, strlen(value));
-	struct topic_key key;
+	struct topic_key key = { name->str, name->len, kind };
 
-	if (!name)
-		return "invalid topic: \"%\" needs two hexadecimal digits; write it as %25";
-
-	key = (struct topic_key){ name->str, name->len, kind };
 	if (key.len > DMRING_TOPIC_MAX)
-		return "the topic is too long: it may have 255 bytes";
-	if (!key.len && kind != DMRING_PREFIX)
-		return "the topic is empty";
+		return false;
+
 	g_ptr_array_add(keys, topic_key_alloc(sizeof(key), &key));
-	return NULL;
+	return true;
 }
 
-GPtrArray *topic_query_parse(const char *query, size_t len, const char **error)
+bool topic_query_take_topic(void *keys, const GString *value)
+{
+	return value->len && add(keys, value, 0);
+}
+
+bool topic_query_take_prefix(void *keys, const GString *value)
+{
+	return add(keys, value, DMRING_PREFIX);
+}
+
+GPtrArray *topic_query_parse(const char *query, size_t len, char **error)
 {
 	g_autoptr(GPtrArray) keys = g_ptr_array_new_with_free_func(g_free);
-	g_autofree char *copy = query ? g_strndup(query, strnlen(query, len)) : NULL;
-	char *rest = copy;
+	g_autofree char *text = g_strndup(query, len);
+	static const struct param params[] = { PARAM_TOPIC, PARAM_PREFIX, { } };
 
-	for (*error = NULL; rest && !*error;) {
-		char *value = strsep(&rest, "&"), *encoded = strsep(&value, "=");
-		g_autofree char *name = param_decode_text(encoded, strlen(encoded));
-
-		if (!strcmp(name, "topic"))
-			*error = add(keys, value ?: "", 0);
-		else if (!strcmp(name, "prefix"))
-			*error = add(keys, value ?: "", DMRING_PREFIX);
-	}
+	if (strlen(text) < len)
+		*error = g_strdup("the query contains a NUL byte; write it as %00");
+	else
+		*error = params_parse(text, params, keys, NULL);
 	return *error ? NULL : g_steal_pointer(&keys);
 }

@@ -211,7 +211,32 @@ size_t http2_from_server(struct http2 *h, const char *data, size_t len);
 /* Returns true, at most once, if the caller must now send HTTP2_GOAWAY to the client. */
 bool http2_take_goaway(struct http2 *h);
 
-/* param.c: Decoding of the name or the value of a query parameter. The caller frees the result. */
+/* param.c: The parameters of a query string */
+
+/**
+ * struct param - a parameter that a request may have; a list of them ends with zeros
+ * @name: its name, whose case matters
+ * @take: stores the decoded value, or returns false if that is invalid; NULL for a flag
+ * @expected: the valid values, for the error message
+ * @bit: optional; marks it as given
+ * @repeats: it may be given more than once
+ */
+struct param {
+	const char *name;
+	bool (*take)(void *to, const GString *value);
+	const char *expected;
+	unsigned int bit;
+	bool repeats;
+};
+
+/*
+ * Parses @query, which may be NULL, and passes @to to each @take. Adds each parameter's bit to
+ * *@given, unless that is NULL. Returns NULL, or an error message for g_free() if a parameter is
+ * unknown, repeated or malformed. Every request may have "token", which access control reads.
+ */
+char *params_parse(const char *query, const struct param *known, void *to, unsigned int *given);
+
+/* The next two functions decode a name or a value. The caller frees the result. */
 
 /* The result may have any bytes. Returns NULL if a "%" lacks its two hexadecimal digits. */
 GString *param_decode(const char *text, size_t len);

@@ -96,9 +96,10 @@ static void open_job(struct request *req, struct replica *r, const struct query 
 		     const struct job_kind *kind)
 {
 	static const struct request_ops ops = { .body = on_body, .end = on_end };
+	size_t body_max = request_is(req, "PUT") || request_is(req, "POST") ? kind->body_max : 0;
 	struct job *j;
 
-	if (!request_set_handler(req, &ops, kind->body_max, kind->body_max))
+	if (!request_set_handler(req, &ops, body_max, body_max))
 		return;
 	j = g_new(struct job, 1);
 	*j = (struct job){

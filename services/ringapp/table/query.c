@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The query of a table request. Unknown parameters are errors, so that none is silently ignored. */
+/* The query of a table request */
 #include <math.h>
 
 #include <dmring_table.h>
@@ -7,7 +7,6 @@
 #include "table.h"
 
 #define TABLE		"table"
-#define ENCODED		"percent-encoded; write \"%\" as %25"
 #define FENCING_TOKEN	"the lock's fencing token"
 
 /* The KEY of "?table/KEY" is written like a path, so its "+" is not a space. */
@@ -20,14 +19,18 @@ static bool take_key(struct query *q, const char *text)
 	return bytes;
 }
 
-static bool take_prefix(struct query *q, const GString *value)
+static bool take_prefix(void *to, const GString *value)
 {
+	struct query *q = to;
+
 	g_string_append_len(q->key, value->str, value->len);
 	return true;
 }
 
-static bool take_version(struct query *q, const GString *value)
+static bool take_version(void *to, const GString *value)
 {
+	struct query *q = to;
+
 	q->version = strlen(value->str) == value->len ? head_length(value->str) : -1;
 	return (__s64)q->version >= 0;
 }
@@ -47,39 +50,36 @@ __u64 query_ttl_ms(double seconds)
 	       llround(seconds * 1000) : 0;
 }
 
-static bool take_ttl(struct query *q, const GString *value)
+static bool take_ttl(void *to, const GString *value)
 {
+	struct query *q = to;
+
 	q->ttl_ms = query_ttl_ms(seconds_of(value));
 	return q->ttl_ms;
 }
 
-static bool take_wait(struct query *q, const GString *value)
+static bool take_wait(void *to, const GString *value)
 {
+	struct query *q = to;
+
 	q->wait = seconds_of(value);
 	return q->wait >= 0;
 }
 
-static bool take_nothing(struct query *q, const GString *value)
+static bool take_nothing(void *to, const GString *value)
 {
 	return !value->len;
 }
 
-/* These are the known parameters. One without a @take function ignores its value. */
-static const struct param {
-	const char *name;
-	unsigned int bit;
-	bool (*take)(struct query *q, const GString *value);
-	const char *expected;
-} params[] = {
-	{ "token", QUERY_TOKEN, NULL, NULL },
-	{ "sync", QUERY_SYNC, NULL, NULL },
-	{ "prefix", QUERY_PREFIX, take_prefix, ENCODED },
-	{ "after", QUERY_AFTER, take_version, "a version" },
-	{ "ttl", QUERY_TTL, take_ttl, QUERY_TTL_RANGE },
-	{ "wait", QUERY_WAIT, take_wait, "a number of seconds" },
-	{ "lock", QUERY_LOCK, take_nothing, "given without a value" },
-	{ "renew", QUERY_RENEW, take_version, FENCING_TOKEN },
-	{ "unlock", QUERY_UNLOCK, take_version, FENCING_TOKEN },
+static const struct param params[] = {
+	{ "sync", .bit = QUERY_SYNC },
+	{ "prefix", take_prefix, .bit = QUERY_PREFIX },
+	{ "after", take_version, "a version", .bit = QUERY_AFTER },
+	{ "ttl", take_ttl, QUERY_TTL_RANGE, .bit = QUERY_TTL },
+	{ "wait", take_wait, "a number of seconds", .bit = QUERY_WAIT },
+	{ "lock", take_nothing, "given without a value", .bit = QUERY_LOCK },
+	{ "renew", take_version, FENCING_TOKEN, .bit = QUERY_RENEW },
+	{ "unlock", take_version, FENCING_TOKEN, .bit = QUERY_UNLOCK },
 	{ }
 };
 
@@ -92,29 +92,6 @@ const char *query_name(unsigned int set)
 	return p->name;
 }
 
-static char *take_param(struct query *q, char *text)
-{
-	g_autoptr(GString) value = NULL;
-	g_autofree char *name = NULL;
-	const char *encoded = strsep(&text, "=");
-	const struct param *p = params;
-
-	name = param_decode_text(encoded, strlen(encoded));
-	while (p->name && strcmp(p->name, name))
-		p++;
-	if (!p->name)
-		return g_strdup_printf("unknown parameter \"%s\"; in a key, write \"&\" as %%26",
-				       encoded);
-	if (q->given & p->bit)
-		return g_strdup_printf("the parameter \"%s\" is given twice", name);
-	q->given |= p->bit;
-
-	value = param_decode(text ?: "", text ? strlen(text) : 0);
-	if (p->take && (!value || !p->take(q, value)))
-		return g_strdup_printf("the parameter \"%s\" must be %s", name, p->expected);
-	return NULL;
-}
-
 /* @text follows "table". Some HTTP libraries add "=" to a parameter without a value. */
 static char *take_target(struct query *q, const char *text)
 {
@@ -122,9 +99,9 @@ static char *take_target(struct query *q, const char *text)
 	/* Users of Consul write KEY?ttl=. Here that would name another key, which never expires. */
 	if (q->entry && strstr(text, "?ttl="))
 		return g_strdup("write \"&ttl=\"; in a key, write \"?\" as %3F");
-	if (q->entry)
-		return take_key(q, text + 1) ? NULL : g_strdup("the key must be " ENCODED);
-	if (text[0] && text[1])
+	if (q->entry && !take_key(q, text + 1))
+		return g_strdup("the key must be percent-encoded; write \"%\" as %25");
+	if (!q->entry && text[0] && text[1])
 		return g_strdup("the parameter \"table\" has no value; use ?table/KEY");
 	return NULL;
 }
@@ -136,12 +113,9 @@ bool query_is_for_table(const char *text)
 
 char *query_parse(struct query *q, const char *text)
 {
-	g_auto(GStrv) parts = g_strsplit(text, "&", 0);
-	char **part, *error;
+	g_autofree char *first = g_strndup(text, strcspn(text, "&"));
+	const char *rest = text + strlen(first);
 
 	*q = (struct query){ .key = g_string_new(NULL) };
-	error = take_target(q, parts[0] + strlen(TABLE));
-	for (part = parts + 1; *part && !error; part++)
-		error = **part ? take_param(q, *part) : NULL;
-	return error;
+	return take_target(q, first + strlen(TABLE)) ?: params_parse(rest, params, q, &q->given);
 }

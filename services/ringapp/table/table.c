@@ -3,8 +3,6 @@
 #include "httpd/httpd.h"
 #include "table.h"
 
-#define EVERYWHERE	(QUERY_TOKEN | QUERY_SYNC)
-
 /*
  * The first route that matches is taken. @needs is its required parameter, and @takes are optional.
  */
@@ -50,6 +48,11 @@ static const char *check_headers(const struct request *req, const struct query *
 		return "event streams require ?table; use ?table&prefix=KEY";
 	if (writes && request_header(req, "Content-Range"))
 		return "Content-Range is not supported; send the whole value";
+	if (writes && g_ascii_strcasecmp(request_header(req, "Content-Encoding") ?: "identity",
+					 "identity"))
+		return "a table cannot store Content-Encoding; remove the header";
+	if (writes && request_header(req, "X-Dmring-TTL"))
+		return "X-Dmring-TTL is only a header of responses; use &ttl=SEC";
 	if ((!q->entry || request_is(req, "POST")) &&
 	    (request_header(req, "If-Match") || (writes && request_header(req, "If-None-Match"))))
 		return "If-Match and If-None-Match require GET, PUT or DELETE of ?table/KEY";
@@ -59,7 +62,7 @@ static const char *check_headers(const struct request *req, const struct query *
 static void dispatch(struct request *req, const char *ring, const struct query *q)
 {
 	const struct route *route = find_route(req, q);
-	unsigned int stray = route ? q->given & ~(route->needs | route->takes | EVERYWHERE) : 0;
+	unsigned int stray = route ? q->given & ~(route->needs | route->takes | QUERY_SYNC) : 0;
 	struct replica *r;
 	int err;
 

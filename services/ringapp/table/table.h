@@ -171,15 +171,14 @@ void table_serve(struct request *req, const char *ring);
 #define QUERY_TTL_RANGE	"a number of seconds, from 0.001 to 10 years"
 
 /* These bits of query.given tell which parameters are present. */
-#define QUERY_TOKEN	0x001
-#define QUERY_SYNC	0x002
-#define QUERY_PREFIX	0x004
-#define QUERY_AFTER	0x008
-#define QUERY_TTL	0x010
-#define QUERY_WAIT	0x020
-#define QUERY_LOCK	0x040
-#define QUERY_RENEW	0x080
-#define QUERY_UNLOCK	0x100
+#define QUERY_SYNC	0x01
+#define QUERY_PREFIX	0x02
+#define QUERY_AFTER	0x04
+#define QUERY_TTL	0x08
+#define QUERY_WAIT	0x10
+#define QUERY_LOCK	0x20
+#define QUERY_RENEW	0x40
+#define QUERY_UNLOCK	0x80
 
 /**
  * struct query - a parsed query; absent parameters are 0
