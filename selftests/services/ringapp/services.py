@@ -246,8 +246,7 @@ def test_services_get_the_trace_context(w):
     server = w.guests[1].start("ringctl serve fleet service env sh -c 'printenv DMRING_HEADERS'")
     w.one.sees("env")
 
-    equal(w.one.ask("POST", "/fleet/env", "", trace).body.strip(),
-          b"traceparent: 00-ab\ntracestate: a=b")
+    w.one.ask("POST", "/fleet/env", "", trace, text="\ntraceparent: 00-ab\ntracestate: a=b\n")
     equal(w.one.ask("POST", "/fleet/env", bytes(60 << 10), trace).body.strip(), b"")
     assert ["traceparent", "00-ab"] in echo(w.one, "GET", "/", None, trace)["headers"]
     server.stop()
