@@ -21,6 +21,7 @@ import metrics
 import mock
 import pages
 import parameters
+import plain
 import relays
 import retries
 import rig
@@ -52,8 +53,8 @@ def test_graceful_shutdown(w):
     ktap.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-modules = [messages, topics, parameters, services, syntax, sites, relays, access, manager, locks,
-           tables, pages, retries, tickets, metrics, dashboard, stopping]
+modules = [messages, topics, parameters, services, plain, syntax, sites, relays, access, manager,
+           locks, tables, pages, retries, tickets, metrics, dashboard, stopping]
 ktap.skip_all_without_users()
 tests = {name: test for name, test in ktap.select(*modules).items() if browser.is_wanted(test)}
 sys.exit(ktap.run(tests | ktap.find(), set_up()))

@@ -144,5 +144,4 @@ void call_free(struct call *c)
 {
 	call_stop(c);
 	g_string_free(c->data, true);
-	g_free(c->headers);
 }

@@ -4,9 +4,9 @@
  *
  * The first call goes to "SERVICE/", which HTTP applications offer. Each call carries one part of
  * the request or response, and later calls go to the server that has replied. If there is no
- * application, the gateway falls back to a plain call: it sends only the body to "SERVICE". A web
- * page may offer that name too, and then also offers "/SERVICE". A probe calls that name first, to
- * keep an application's requests from a page. state.h has the stages.
+ * application, the gateway falls back to a plain call of "SERVICE". A web page may offer that name
+ * too, and then also offers "/SERVICE". A probe calls that name first, to keep an application's
+ * requests from a page. state.h has the stages.
  */
 #include "httpd/httpd.h"
 #include "status/status.h"
@@ -14,6 +14,7 @@
 #include "state.h"
 
 #define RUNS_MAX	4	/* attempts; a request that crashes servers must not crash all */
+#define IDEMPOTENCY_KEY	"Idempotency-Key"
 
 /* Returns the next bytes of the request body, at most *@len. They are valid until the next call. */
 static const char *peek_upload(struct forward *f, size_t *len)
@@ -44,21 +45,10 @@ static void write_part(struct forward *f, struct part p)
 	part_write(f->call.data, &p);
 }
 
-/* Is the whole body in req->body, as a plain server needs it? */
-static bool has_small_body(const struct forward *f)
-{
-	return f->req->complete && !spool_len(&f->upload);
-}
-
-/* An HTTP application finds the trace context in the forwarded head instead. */
 static void prepare_plain(struct forward *f)
 {
-	size_t room = f->req->capacity - MIN(f->req->capacity, f->req->body->len);
-
-	g_free(f->call.headers);
-	f->call.headers = request_trace_context(f->req, room);
-
 	f->stage = STAGE_PLAIN;
+	f->call.headers = f->plain.headers.text;
 	g_strlcpy(f->call.service, f->req->service, sizeof(f->call.service));
 	g_string_truncate(f->call.data, 0);
 	g_string_append_len(f->call.data, f->req->body->str, f->req->body->len);
@@ -78,7 +68,7 @@ static void prepare_first(struct forward *f)
 		prepare_plain(f);
 		return;
 	}
-	g_clear_pointer(&f->call.headers, g_free);
+	f->call.headers = NULL;
 	f->stage = STAGE_FIRST;
 	f->peer.exchange = random_id();
 	if (f->instance)
@@ -94,6 +84,11 @@ static void prepare_first(struct forward *f)
 
 void forward_call_first(struct forward *f)
 {
+	if (!service_may_speak_http(f->req->service) && !forward_plain_convert(f)) {
+		forward_plain_reject(f);
+		return;
+	}
+
 	f->started = now();
 	f->call.deadline = f->started + ringapp_opts.app_timeout;
 	prepare_first(f);
@@ -176,9 +171,16 @@ static bool may_wait(struct forward *f)
 	return now() < f->wait_until;
 }
 
+/* The gateway cannot know whether a plain server reads headers, so there the key does not count. */
+static bool is_idempotent(const struct forward *f)
+{
+	return head_is_read_only(f->req->method) ||
+	       (f->stage == STAGE_FIRST && request_header(f->req, IDEMPOTENCY_KEY));
+}
+
 static bool may_repeat(struct forward *f, const char *reason)
 {
-	if (!head_is_read_only(f->req->method) && !request_header(f->req, "Idempotency-Key"))
+	if (!is_idempotent(f))
 		return false;
 	g_free(f->died);
 	f->died = g_strdup(reason);
@@ -189,31 +191,24 @@ static bool may_repeat(struct forward *f, const char *reason)
 	return true;
 }
 
-/* The body is too large for a plain call. Responds with 413 if a plain server is the only kind. */
-static bool is_too_large(struct forward *f)
-{
-	g_auto(GStrv) names = status_service_names();
-
-	if (!g_strv_contains((const char *const *)names, f->req->service))
-		return false;
-	request_reject(f->req, HTTP_CONTENT_TOO_LARGE,
-		       "service \"%s\" is not an HTTP application and accepts at most %zu bytes",
-		       f->req->service, f->req->capacity);
-	return true;
-}
-
 static void give_up(struct forward *f, enum outcome how, const char *reason)
 {
+	g_autofree char *advice = NULL;
+
+	if (how == OUTCOME_DIED && !is_idempotent(f) && request_header(f->req, IDEMPOTENCY_KEY))
+		advice = g_strconcat(reason, "; only the client may repeat this request, ",
+				     "because the server is not an HTTP application", NULL);
+
 	if (f->died && (how == OUTCOME_ABSENT || how == OUTCOME_UNSENT))
 		forward_fail(f, OUTCOME_DIED, f->died);
 	else
-		forward_fail(f, how, reason);
+		forward_fail(f, how, advice ?: reason);
 }
 
 /* Requests by host name or from another origin may reach only HTTP applications. */
 static bool may_fall_back(const struct forward *f)
 {
-	return !f->req->on_site && !f->req->app_policy && !f->upgrades;
+	return !f->req->on_site && !f->req->app_policy;
 }
 
 /* The server in the client's cookie is gone. Any server may answer, and sets a new cookie. */
@@ -224,21 +219,56 @@ static void leave_instance(struct forward *f)
 	call_start(&f->call);
 }
 
+/* A web page gets only the body, so the rest of the request must have no meaning. */
+static bool may_reach_page(const struct forward *f)
+{
+	const struct request *req = f->req;
+
+	return (request_is(req, "POST") || request_is(req, "GET")) &&
+	       (!f->path[0] || !f->path[1]) && !req->query && !served_by_application(req->service);
+}
+
+/* An application that has answered before may be restarting, and would accept the request. */
+static bool has_only_plain_servers(struct forward *f)
+{
+	g_auto(GStrv) names = NULL;
+
+	if (served_by_application(f->req->service) && may_wait(f))
+		return false;
+
+	names = status_service_names();
+	return g_strv_contains((const char *const *)names, f->req->service);
+}
+
+/* No application offers the service. Returns true if the request is passed on or rejected. */
+static bool fall_back(struct forward *f)
+{
+	if (!forward_plain_convert(f)) {
+		if (f->died || !has_only_plain_servers(f))
+			return false;
+
+		forward_plain_reject(f);
+		return true;
+	}
+
+	if (may_reach_page(f))
+		prepare_plain(f);
+	else
+		prepare_probe(f);
+	if (access_check_link(f->req))
+		call_start(&f->call);
+	return true;
+}
+
 /* Handles a failed first call. Its data is still buffered, so another server can be tried. */
 static void first_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
 {
 	enum outcome how = outcome_of(msg, f->stage == STAGE_FIRST);
 	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
 
-	if (no_server && f->stage == STAGE_FIRST && has_small_body(f) && may_fall_back(f)) {
-		if (f->has_target || served_by_application(f->req->service))
-			prepare_probe(f);
-		else
-			prepare_plain(f);
-		if (access_check_link(f->req))
-			call_start(&f->call);
+	if (no_server && f->stage == STAGE_FIRST && may_fall_back(f) && fall_back(f))
 		return;
-	}
+
 	if (!no_server)
 		served_note(f->req->service,
 			    f->stage == STAGE_FIRST && !(msg->flags & DMRING_REPLY_RING));
@@ -246,7 +276,7 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 	    (how == OUTCOME_DIED && may_repeat(f, reason))) {
 		prepare_first(f);
 		call_retry(&f->call);
-	} else if (!no_server || has_small_body(f) || !may_fall_back(f) || !is_too_large(f)) {
+	} else {
 		give_up(f, how, reason);
 	}
 }
@@ -268,7 +298,7 @@ static void probe_ended(struct forward *f, const struct dmring_msg *msg)
 		call_retry(&f->call);
 	} else {
 		give_up(f, OUTCOME_ABSENT,
-			"no HTTP application offers it, and a page may not receive this request");
+			"no HTTP application offers it, and a page may not receive this request: it gets only GET and POST without a path or a query, and only for its own services");
 	}
 }
 

@@ -109,8 +109,10 @@ static void take_plain(struct forward *f, const struct dmring_msg *msg)
 	bool more = msg->flags & DMRING_REPLY_MORE;
 	struct part p = { .flags = more ? PART_MORE : 0, .data = msg->data, .len = msg->len };
 
-	if (!f->req->response)
+	if (!f->req->response) {
 		respond(f, HTTP_OK, TYPE_TEXT, more ? LENGTH_UNKNOWN : (__s64)p.len, &p);
+		ring_headers_report(&f->plain.headers, f->req);
+	}
 	take_data(f, &p);
 	if (more && f->out->len > PLAIN_MAX)
 		forward_fail(f, OUTCOME_REJECTED,

@@ -134,6 +134,7 @@ static void on_end(struct request *req)
 	call_free(&f->call);
 	spool_clear(&f->upload);
 	forward_free_response(f);
+	forward_plain_free(f);
 	if (f->head)
 		g_string_free(f->head, true);
 	g_free(f->instance);
@@ -164,7 +165,6 @@ static struct forward *forward_new(struct request *req, const char *path)
 	f->req = req;
 	f->path = path;
 	f->instance = instance_of(req);
-	f->has_target = (path[0] && path[1]) || req->query;
 	f->upgrades = request_is(req, "GET") && (req->length == LENGTH_NONE || !req->length) &&
 		      message_wants_websocket(req->head) && service_may_speak_http(req->service);
 	if (f->upgrades)

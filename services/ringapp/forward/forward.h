@@ -16,7 +16,7 @@
  * @reply: receives each part of the reply, or the error; never called from within call_start().
  *         It may start the next request or free the call
  * @data: the request
- * @headers: its headers for libdmring, or NULL; call_free() frees them
+ * @headers: its headers for libdmring, or NULL
  * @service: the destination
  * @deadline: on the clock of now()
  * @cookie: identifies the request in flight; 0 if there is none
@@ -26,7 +26,7 @@
 struct call {
 	void (*reply)(struct call *c, const struct dmring_msg *msg);
 	GString *data;
-	char *headers;
+	const char *headers;
 	char service[DMRING_NAME_SIZE];
 	double deadline;
 	__u64 cookie;

@@ -9,7 +9,7 @@
  * FIRST calls an HTTP application, and NEXT continues that exchange. Each call carries one part of
  * the request or response. The next part is requested once the client has consumed the previous
  * one, so each end buffers about two parts. RELAYED continues on a byte stream, a relay. PLAIN
- * sends only the body, to a server that does not speak HTTP. PROBE first makes sure that this
+ * makes one native call, to a server that does not speak HTTP. PROBE first makes sure that this
  * server is not a web page, which must not get the requests for an application.
  *
  * A slow client must not hold one of the application's workers. So FIRST begins only when the whole
@@ -19,6 +19,7 @@
 #ifndef RINGAPP_FORWARD_STATE_H
 #define RINGAPP_FORWARD_STATE_H
 
+#include "httpd/ring-headers.h"
 #include "socket/spool.h"
 #include "forward.h"
 
@@ -32,6 +33,14 @@ enum stage {
 	STAGE_DONE,
 };
 
+/* The request as a plain server gets it */
+struct plain {
+	bool is_tried;		/* forward_plain_convert() has set the other members */
+	struct ring_headers headers;
+	unsigned int status;	/* 0, or the HTTP status if the request cannot be converted */
+	char *error;		/* the message for @status */
+};
+
 struct forward {
 	struct request *req;
 	struct call call;
@@ -40,7 +49,7 @@ struct forward {
 	GString *head;		/* the request's encoded head; NULL once the response has begun */
 	char *instance;	/* the server in the client's "sticky" cookie, if it exists; or NULL */
 	bool upgrades;
-	bool has_target;	/* a path or a query follows the service's name */
+	struct plain plain;
 	const char *path;	/* what follows the service's name in req->path */
 	struct spool upload;	/* the part of the request body that precedes req->body */
 	size_t in_flight;	/* bytes of the request body in the call in flight */
@@ -71,6 +80,13 @@ void forward_call_failed(struct forward *f, const struct dmring_msg *msg);
 void forward_stop(struct forward *f);
 void forward_fail(struct forward *f, enum outcome how, const char *reason);
 void forward_count(const struct forward *f, unsigned int status);
+
+/* forward-plain.c: the conversion for a plain server */
+
+/* Sets f->plain, and returns false if that fails. forward_plain_reject() then tells the client. */
+bool forward_plain_convert(struct forward *f);
+void forward_plain_reject(struct forward *f);
+void forward_plain_free(struct forward *f);
 
 /* forward-reply.c: the response */
 void forward_take_reply(struct call *c, const struct dmring_msg *msg);

@@ -93,23 +93,6 @@ char *request_headers(const struct request *req, const char *name)
 	return values ? g_string_free(values, false) : NULL;
 }
 
-char *request_trace_context(const struct request *req, size_t room)
-{
-	size_t size = MIN(room, DMRING_HEADERS_MAX) / DMRING_ALIGN * DMRING_ALIGN + 1;
-	g_autofree char *parent = request_headers(req, "traceparent");
-	g_autofree char *state = parent ? request_headers(req, "tracestate") : NULL;
-	char text[DMRING_HEADERS_MAX + 1];
-
-	text[0] = 0;
-	if (!parent || dmring_header_add(text, size, "traceparent", parent))
-		return NULL;
-
-	/* The trace goes on without its state. */
-	if (state && dmring_header_add(text, size, "tracestate", state))
-		dmring_why_clear();
-	return g_strdup(text);
-}
-
 bool request_wants_events(const struct request *req)
 {
 	return request_is(req, "GET") &&

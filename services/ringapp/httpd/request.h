@@ -115,12 +115,6 @@ bool request_take_params(struct request *req, const struct param *known, void *t
 /* Returns all headers of that name, joined by commas, for g_free(); or NULL if there is none. */
 char *request_headers(const struct request *req, const char *name);
 
-/*
- * Returns the request's W3C trace context as headers for libdmring, for g_free(). @room is the
- * space (bytes) that the payload leaves. What is invalid or does not fit is left out.
- */
-char *request_trace_context(const struct request *req, size_t room);
-
 bool request_wants_events(const struct request *req);
 int request_fd(const struct request *req);
 

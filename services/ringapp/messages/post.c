@@ -3,12 +3,15 @@
  * POST /RING sends its body as one message, and responds when that can no longer be lost. While the
  * ring is full, requests wait in order.
  */
+#include "httpd/ring-headers.h"
 #include "status/status.h"
 #include "messages.h"
 
 struct post {
 	struct request *req;
 	struct topic_key *topic;	/* or NULL */
+	size_t max;			/* bytes of the body and the headers together */
+	struct ring_headers headers;
 	GList link;			/* link.data is set while the request is in @waiting */
 	struct ev_timer deadline;
 	struct confirmation confirmation;
@@ -30,35 +33,35 @@ static void on_end(struct request *req)
 
 	stop_waiting(p);
 	member_cancel(&sender, &p->confirmation);
+	ring_headers_clear(&p->headers);
 	g_free(p->topic);
 	g_free(p);
 }
 
 static int send_body(struct dmring *r, const struct post *p)
 {
-	g_autofree char *trace = NULL;
 	const GString *body = p->req->body;
 	const char *topic = p->topic ? p->topic->name : NULL;
-	size_t topic_len = p->topic ? p->topic->len : 0, max = dmring_max_payload(r, topic_len);
+	size_t topic_len = p->topic ? p->topic->len : 0;
 	int err;
 
-	trace = request_trace_context(p->req, max - MIN(max, body->len));
-	if (!trace)
+	if (!p->headers.text)
 		return topic ? dmring_publish(r, topic, topic_len, body->str, body->len) :
 			       dmring_send(r, body->str, body->len);
 
-	err = dmring_publish_with(r, topic, topic_len, body->str, body->len, 0, trace);
+	err = dmring_publish_with(r, topic, topic_len, body->str, body->len, 0, p->headers.text);
 	return err == -ETIMEDOUT ? -EAGAIN : err;
 }
 
 static void on_confirmed(struct confirmation *c, const char *error)
 {
-	struct request *req = container_of(c, struct post, confirmation)->req;
+	struct post *p = container_of(c, struct post, confirmation);
 
 	if (error)
-		request_fail(req, -EINPROGRESS, error);
+		request_fail(p->req, -EINPROGRESS, error);
 	else
-		request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
+		request_respond(p->req, HTTP_NO_CONTENT, NULL, "", 0);
+	ring_headers_report(&p->headers, p->req);
 }
 
 /* Returns false if the ring is full. */
@@ -112,10 +115,38 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 	stop_waiting(p);
 }
 
+/*
+ * Every subscriber gets the headers, so only those are passed on that cannot be credentials.
+ * Rejects the request and returns false if they do not fit.
+ */
+static bool take_headers(struct post *p)
+{
+	static const char *const names[] = {
+		"baggage", "content-encoding", "idempotency-key", "traceparent", "tracestate", NULL
+	};
+	g_autofree char *error = NULL;
+	const char *const *name;
+	unsigned int status;
+
+	for (name = names; *name; name++) {
+		g_autofree char *value = request_headers(p->req, *name);
+
+		if (value)
+			ring_headers_add(&p->headers, *name, value);
+	}
+
+	status = ring_headers_encode(&p->headers, p->max - p->req->body->len, &error);
+	if (status)
+		request_reject(p->req, status, "message not sent: %s", error);
+	return !status;
+}
+
 static void on_body(struct request *req)
 {
 	struct post *p = req->state;
 
+	if (!take_headers(p))
+		return;
 	if (!waiting.length && try_send(&sender, p))
 		return;
 	p->link.data = p;
@@ -135,6 +166,7 @@ static void accept_body(struct request *req, const struct topic_key *topic)
 		return;
 	p = g_new0(struct post, 1);
 	p->req = req;
+	p->max = max;
 	p->confirmation.done = on_confirmed;
 	p->topic = topic ? topic_key_alloc(sizeof(*topic), topic) : NULL;
 	ev_init(&p->deadline, on_deadline);
