@@ -2,12 +2,12 @@
 /* The configuration file of a new ring */
 #include <string.h>
 
+#include "config.h"
 #include "template.h"
 
 static void begin_ring_line(FILE *to, const struct conf_template *t)
 {
-	fprintf(to, "ring %s scope network key %s ", t->name, t->key);
-	fputs("auth required quorum majority slow-host exclude lag 3s", to);
+	fprintf(to, "ring %s key %s slow-host exclude lag 3s", t->name, t->key);
 	if (t->node)
 		fprintf(to, " node %u", t->node);
 	if (t->has_tls)
@@ -18,6 +18,14 @@ static void end_ring_line(FILE *to, const struct conf_template *t)
 {
 	if (t->group)
 		fprintf(to, " group %s mode 0660", t->group);
+	fputc('\n', to);
+}
+
+static void print_peer(FILE *to, const struct conf_template *t, unsigned int i)
+{
+	fprintf(to, "peer %s node %u addr %s", t->name, i + 1, t->hosts[i].addr);
+	if (t->hosts[i].port != CONF_DEFAULT_PORT)
+		fprintf(to, ":%u", t->hosts[i].port);
 	fputc('\n', to);
 }
 
@@ -53,10 +61,7 @@ void conf_print_template(FILE *to, const struct conf_template *t)
 
 	fputs("# Written by \"ringctl init\". All hosts use the same file; see dmring.conf(5).\n"
 	      "#\n"
-	      "# scope network      Messages also reach the other hosts.\n"
-	      "# key FILE           This key encrypts the traffic between the hosts.\n"
-	      "# auth required      Each link must prove that it knows the key.\n"
-	      "# quorum majority    The ring runs while more than half of its hosts do.\n"
+	      "# key FILE           This key encrypts and authenticates the links.\n"
 	      "# slow-host exclude  The ring runs without a host that stays far slower.\n"
 	      "# lag 3s             A reader that is 3 s behind with a full log gets a gap.\n"
 	      "#                    Without this option, all senders wait for it.\n", to);
@@ -69,10 +74,10 @@ void conf_print_template(FILE *to, const struct conf_template *t)
 	begin_ring_line(to, t);
 	end_ring_line(to, t);
 
-	fputs("\n# The hosts. Each host finds itself here by its address.\n", to);
+	fputs("\n# The hosts. Each host finds itself here by its address.\n"
+	      "# The ring runs while more than half of them do.\n", to);
 	for (i = 0; i < t->count; i++)
-		fprintf(to, "peer %s node %u addr %s:%u\n", t->name, i + 1, t->hosts[i].addr,
-			t->hosts[i].port);
+		print_peer(to, t, i);
 
 	print_table(to, t);
 	print_functions(to, t);

@@ -15,6 +15,7 @@
 /*
  * The Debian package installs debian/dmring.conf, which has only comments. The configuration is
  * appended to that file if nobody has edited it. selftests/ctl/init.sh checks these values.
+ * It is a conffile: after any change to it, an upgrade offers to overwrite each edited copy.
  */
 #define PACKAGED_SIZE	998
 #define PACKAGED_SHA256	"15791f595d3c4afbbfd9b086dd9de4e51be02b9f1e3215a9ba028a2097e01f39"

@@ -26,7 +26,9 @@ static void print_quorum(unsigned int hosts)
 	if (hosts == 1)
 		puts("One host is its own quorum: the ring stops when that host fails.");
 	else if (hosts == 2)
-		puts("With two hosts, the quorum needs both: the ring stops when either fails.");
+		puts("With two hosts, the quorum needs both: the ring stops when either fails.\n"
+		     "With \"quorum dynamic\" instead of \"slow-host exclude\", either can be shut\n"
+		     "down, and the first survives a failure of the second.");
 	else
 		printf("The ring has a quorum while %u of its %u hosts are connected.\n",
 		       hosts / 2 + 1, hosts);

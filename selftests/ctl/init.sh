@@ -15,10 +15,10 @@ about[files]='the files have the recommended options, each form of host, and saf
 t_files() {
 	mkdir "$dir"
 	(umask 0 && env -C "$dir" ringctl init r a.invalid 192.0.2.1:9 2001:DB8:0::1 '[::1]:8' group root) >"$tmp/out"
-	equal settings "ring r scope network key $key auth required quorum majority slow-host exclude lag 3s encrypt tls group root mode 0660
-peer r node 1 addr a.invalid:7700
+	equal settings "ring r key $key slow-host exclude lag 3s encrypt tls group root mode 0660
+peer r node 1 addr a.invalid
 peer r node 2 addr 192.0.2.1:9
-peer r node 3 addr [2001:db8::1]:7700
+peer r node 3 addr [2001:db8::1]
 peer r node 4 addr [::1]:8" "$(settings)"
 	equal modes '600 644' "$(stat -c %a "$key" "$conf" | xargs)"
 	equal 'bytes of the key' 32 "$(base64 -d "$key" | wc -c)"
@@ -118,7 +118,7 @@ t_packaged() {
 	cp "$packaged" "$conf"
 	succeeds init r a
 	succeeds cmp -n "$(wc -c <"$packaged")" "$packaged" "$conf"
-	matches settings '^peer r node 1 addr a:7700$' "$(settings)"
+	matches settings '^peer r node 1 addr a$' "$(settings)"
 }
 
 about[full_disk]='a full disk leaves nothing half-written'

@@ -181,6 +181,6 @@ about[other_side_slow]='the same if the host that reaches both sides has a slow 
 t_other_side_slow() { fsync_ms=600 try_other_side; }
 
 about[other_side_dynamic]='the same with dynamic quorum'
-t_other_side_dynamic() { try_other_side 's/quorum majority/quorum dynamic/; s/slow-host exclude//'; }
+t_other_side_dynamic() { try_other_side 's/slow-host exclude/quorum dynamic/'; }
 
 run_cases "$@"

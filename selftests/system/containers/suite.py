@@ -88,7 +88,7 @@ def test_capture_shows_unencrypted_payloads(cluster):
 
 def test_voters_have_the_recommended_options(cluster):
     sh(f"{ktap.ROOT}/ctl/ringctl init fleet 10.9.0.1 10.9.0.2 10.9.0.3 dir .")
-    options = re.search(r"(?m)^ring fleet .* key \S+ (.*)", Path("dmring.conf").read_text())[1]
+    options = re.search(r"(?m)^ring fleet key \S+ (.*)", Path("dmring.conf").read_text())[1]
     has((EXAMPLES / "dmring.conf").read_text(), options)
     for index in range(3):
         has(cluster.files[f"dmring-{index}.conf"], options)
