@@ -126,6 +126,13 @@ t_node() {
 # Writes one file for each configuration that the release shows.
 extract_configurations() {
 	sed -En 's/^    ((ring|peer) )/\1/p' "$source/Documentation/user/clusters.rst" >guide
+	# Other pages show single lines, which extend that file.
+	grep -hoE '^ +(ring [a-z]+ like|table [a-z]+ keep) .*|reserve fleet [a-z]+ user [a-z]+' \
+		"$source"/{README.md,Documentation/security.rst,Documentation/user/*.rst} | cat guide - |
+		awk '!seen[$1, $2, $4]++' >extended
+	matches 'the extended file' '^ +table jobs keep' "$(<extended)"
+	sed '/^ring fleet/s/$/ join host-1/' guide >seeded
+	sed '/^peer/d; s/ quorum majority slow-host exclude//' seeded >seed-only
 	sed -n 's/\\-/-/g; /^ring fleet.* key /,/^table /p' "$source/Documentation/man/dmring.conf.5" >manual
 	sed -n 's/^#   //p' "$source/debian/dmring.conf" >package
 	cp "$source/examples/containers/dmring.conf" compose
@@ -133,7 +140,7 @@ extract_configurations() {
 		"$source/examples/containers/kubernetes/config.yaml"
 
 	# The machine's own kernel may lack WireGuard, and a user namespace may have no other user.
-	sed -i '/^ring .* key /s/$/ encrypt tls/' guide manual
+	sed -i '/^ring .* key /s/$/ encrypt tls/' guide extended seeded seed-only manual
 	sed -Ei 's/ (user|group) [a-z-]+/ \1 root/' ./*
 }
 
@@ -168,7 +175,7 @@ t_configurations() {
 	must mkdir "$tmp/files"
 	must cd "$tmp/files"
 	extract_configurations
-	equal 'the number of files' 8 "$(find . -type f | wc -l)"
+	equal 'the number of files' 11 "$(find . -type f | wc -l)"
 
 	for file in *; do
 		expect_rings "$file"
