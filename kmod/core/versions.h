@@ -24,6 +24,7 @@
  * For its ringd
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
  *       the meter's messages. Without them, it ignores a host or does not move the sequencer
+ *   ringd/core/message.c: settings() accepts its reports, which end before that field
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
  *   ringd/ring/bootstrap.c: follower_may_run() names the same founders of a control ring as it does
