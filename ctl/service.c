@@ -117,7 +117,7 @@ static int show_this_host(struct args *w)
 		return STATUS_FAILED;
 	host_lists_sort_services(services);
 
-	status = ring ? STATUS_OK : request_report_hidden(NULL);
+	status = ring ? STATUS_OK : request_report_unreadable();
 	status = status ?: print_offers(services);
 	if (!status && cli_flags.stats)
 		status = print_all_stats(services, ring);

@@ -81,7 +81,7 @@ static int status(struct args *w)
 		args_next(w);
 	if (args_end(w))
 		return STATUS_USAGE;
-	if (!name && request_report_hidden(NULL))
+	if (!name && request_report_unreadable())
 		return STATUS_FAILED;
 	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS, name);
 	return again ? watch((void *)buf, &out) : show((void *)buf, &out);

@@ -153,7 +153,7 @@ static struct nlmsghdr *peer_request(__u8 cmd, const struct peer *peer, __u64 wh
 static __u64 all_options(void)
 {
 	const struct ring_option *o;
-	__u64 which = 0;
+	__u64 which = BIT(RING(DEFAULT_OWNER));
 
 	for (o = ring_options; o->word.name; o++)
 		if (o->format)
@@ -355,6 +355,36 @@ static __u64 without_limit(const struct ring *have, __u64 which)
 	return which & ~BIT(RING(SLOW_MS));
 }
 
+/*
+ * Returns the attributes to send if the file adds or removes "owner". Root's rights depend on that,
+ * even if the user ID stays the same. A module of release 1.4 does not record it.
+ */
+static __u64 owner_difference(const struct ring *want, const struct ring *have, __u64 which,
+			      char **text)
+{
+	static const struct out_field owner = OUT("owner", out_uint, RING(UID));
+	const struct nlattr *is = attr_find(have->nest, RING(DEFAULT_OWNER));
+	const struct nlattr *uid = attr_find(have->nest, RING(UID));
+	bool to_default = !attr_find(want->nest, RING(UID));
+
+	if (!is)
+		return 0;
+
+	if (!(which & BIT(RING(UID)))) {
+		if (mnl_attr_get_u8(is) == to_default)
+			return 0;
+
+		add_text(text, to_default ? change_text(&owner, uid, NULL) :
+					    change_text(&owner, NULL, uid));
+	}
+	return BIT(RING(UID)) | BIT(RING(DEFAULT_OWNER));
+}
+
+static __u64 without_default_owner(const struct ring *want, __u64 which)
+{
+	return attr_find(want->nest, RING(UID)) ? which & ~BIT(RING(DEFAULT_OWNER)) : which;
+}
+
 static void change_ring(struct compare *c, const struct ring *want, const struct ring *have)
 {
 	char *text;
@@ -371,8 +401,10 @@ static void change_ring(struct compare *c, const struct ring *want, const struct
 	/* first, because the new mode may admit more users */
 	change_reserved(c, want, have);
 	which = differences(c, want, have, OPTION_SET, &text);
+	which |= owner_difference(want, have, which, &text);
 	if (which)
-		add_step(c->plan, ring_request(DMRING_CMD_RING_SET, want, c->defaults, which),
+		add_step(c->plan, ring_request(DMRING_CMD_RING_SET, want, c->defaults,
+					       without_default_owner(want, which)),
 			 ring_request(DMRING_CMD_RING_SET, have, c->defaults,
 				      without_limit(have, which)),
 			 want->line, "ring %s: %s", want->name, text);

@@ -123,7 +123,8 @@ static int check_table(request_dump_fn dump, const struct lookup *l, bool has_ke
 	struct table_census census;
 	unsigned int i;
 
-	if (l->hidden)
+	/* A user who cannot read the ring cannot use its table, but may wait for its keeper. */
+	if (l->hidden || (field_flag(l->shown, "unreadable") && !has_keeper))
 		return 0;
 	if (table_census_take_with(dump, l->name, &census))
 		return errmsg_set(why, -EIO, "cannot read the statuses of ring \"%s\"", l->name);

@@ -101,4 +101,7 @@ typedef int (*request_dump_fn)(__u8 cmd, __u16 object, const char *ring, nl_fn f
 /* Logs which rings hide their details from the caller. Checks only @ring, unless it is NULL. */
 int request_report_hidden(const char *ring);
 
+/* Logs which rings a dump of all statuses or services omits. */
+int request_report_unreadable(void);
+
 #endif /* COMMON_NETLINK_GENL_H */

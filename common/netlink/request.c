@@ -81,6 +81,23 @@ int request_report_hidden(const char *ring)
 	return nl_do((void *)buf, report_hidden, (void *)ring);
 }
 
+static void report_unreadable(const struct nlattr *ring, void *arg)
+{
+	if (attr_find(ring, DMRING_A_RING_HIDDEN))
+		report_hidden(ring, arg);
+	else if (attr_find(ring, DMRING_A_RING_UNREADABLE))
+		log_info("you have no read permission on ring \"%s\"; it is omitted",
+			 attr_find_str(ring, DMRING_A_RING_NAME));
+}
+
+int request_report_unreadable(void)
+{
+	char buf[NL_REQUEST_SIZE];
+
+	request_get(buf, DMRING_CMD_RING_GET, 0, DMRING_A_RING, NULL);
+	return nl_do((void *)buf, report_unreadable, NULL);
+}
+
 int request_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
 		 void *arg)
 {

@@ -345,6 +345,7 @@ struct nlattr *ring_options_defaults(void)
 			mnl_attr_put_u64(nlh, o->word.at, o->initial);
 	}
 	mnl_attr_put_u32(nlh, RING(UID), getuid());
+	mnl_attr_put_u8(nlh, RING(DEFAULT_OWNER), 1);
 	mnl_attr_put_u32(nlh, RING(GID), getgid());
 	mnl_attr_nest_end(nlh, nest);
 	return attr_copy(nest);

@@ -73,7 +73,7 @@ void check_programs(struct json_object *report)
 		totals = field(survey, "services", json_type_object);
 		if (totals)
 			service_stats_report(report, name, totals);
-		else
+		else if (!field_flag(ring, "unreadable"))
 			check_own_calls(report, name);
 		json_object_put(survey);
 	}

@@ -244,6 +244,11 @@ void check_managers(struct json_object *report)
 	report_for_each(ring, report, "rings") {
 		if (!*field_text(ring, "state") || name_is_control(field_text(ring, "name")))
 			continue;
+		if (field_flag(ring, "unreadable")) {
+			report_unchecked(report, "managed programs");
+			continue;
+		}
+
 		check_each(report, ring, DMRING_CMD_STATUS_GET, DMRING_A_STATUS, fields_status,
 			   check_status);
 		check_each(report, ring, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, fields_service,

@@ -206,7 +206,7 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 {
 	struct table_census census;
 
-	if (table_census_take(s->name, &census)) {
+	if (field_flag(s->ring, "unreadable") || table_census_take(s->name, &census)) {
 		report_unchecked(report, "tables");
 		return;
 	}

@@ -90,6 +90,8 @@ static const struct ring_option options[] = {
 	{ OPTION(PROXY_TIMEOUT, proxy_timeout_ms, "proxy-timeout", SET | NETWORK),
 	  .def = DMRING_DEFAULT_PROXY_TIMEOUT_MS, RANGE(10, 3600000, " ms") },
 	{ OPTION(UID, uid, "owner", SET | CUSTOM), .policy.type = NLA_U32 },
+	{ OPTION(DEFAULT_OWNER, default_owner, "owner", SET | UNLISTED), .def = 1,
+	  .policy = NLA_POLICY_MAX(NLA_U8, 1) },
 	{ OPTION(GID, gid, "group", SET | CUSTOM), .policy.type = NLA_U32 },
 	{ OPTION(MODE, mode, "mode", SET | OCTAL), .def = DMRING_DEFAULT_MODE, RANGE(0, 0777, "") },
 	{ OPTION(LAG_MS, lag_ms, "lag", SET), .def = DMRING_DEFAULT_LAG_MS,

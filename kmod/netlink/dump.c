@@ -15,8 +15,6 @@
 #include "rpc/rpc.h"
 #include "util/report.h"
 
-typedef int (*show_fn)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
-
 static int show_ring(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
 {
 	return dmring_show_ring(s, ring);
@@ -28,16 +26,24 @@ static int show_one_view(const struct dmring_show *s, struct dmring_ring *ring, 
 	return dmring_ring_is_network(ring) ? dmring_show_view(s, ring) : 0;
 }
 
-static const show_fn dumps[DMRING_CMD_MAX + 1] = {
-	[DMRING_CMD_RING_GET] = show_ring,
-	[DMRING_CMD_PEER_GET] = dmring_show_peers,
-	[DMRING_CMD_MEMBER_GET] = dmring_show_members,
-	[DMRING_CMD_VIEW_GET] = show_one_view,
-	[DMRING_CMD_SERVICE_GET] = dmring_show_services,
-	[DMRING_CMD_STATUS_GET] = dmring_show_statuses,
-	[DMRING_CMD_RESERVATION_GET] = dmring_reservations_show,
-	[DMRING_CMD_TOPIC_GET] = dmring_show_topics,
-	[DMRING_CMD_SERVICE_STATS_GET] = dmring_show_service_stats,
+/**
+ * struct dump_kind - the objects of a command
+ * @show: appends the objects of one ring
+ * @check: returns an error if the requester may not see them; NULL if everybody may
+ */
+static const struct dump_kind {
+	int (*show)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+	int (*check)(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack);
+} kinds[DMRING_CMD_MAX + 1] = {
+	[DMRING_CMD_RING_GET] = { show_ring, NULL },
+	[DMRING_CMD_PEER_GET] = { dmring_show_peers, dmring_check_visible },
+	[DMRING_CMD_MEMBER_GET] = { dmring_show_members, dmring_check_visible },
+	[DMRING_CMD_VIEW_GET] = { show_one_view, dmring_check_visible },
+	[DMRING_CMD_SERVICE_GET] = { dmring_show_services, dmring_check_readable },
+	[DMRING_CMD_STATUS_GET] = { dmring_show_statuses, dmring_check_readable },
+	[DMRING_CMD_RESERVATION_GET] = { dmring_reservations_show, dmring_check_visible },
+	[DMRING_CMD_TOPIC_GET] = { dmring_show_topics, dmring_check_visible },
+	[DMRING_CMD_SERVICE_STATS_GET] = { dmring_show_service_stats, dmring_check_readable },
 };
 
 /**
@@ -46,16 +52,14 @@ static const show_fn dumps[DMRING_CMD_MAX + 1] = {
  * @only: serial of the only ring requested, 0 for all
  * @next: number of the next object in that ring
  * @why: error message, or NULL; netlink reads it until done()
- * @show: appends the objects of one ring; NULL until the request has been parsed
- * @details: the objects are details, which a control ring hides
+ * @kind: NULL until the request has been parsed
  */
 struct dump {
 	u64 serial;
 	u64 only;
 	u64 next;
 	const char *why;
-	show_fn show;
-	bool details;
+	const struct dump_kind *kind;
 };
 
 /*
@@ -78,7 +82,7 @@ static int read_filter(struct netlink_callback *cb, struct net *net, struct dump
 		if (IS_ERR(ring))
 			return PTR_ERR(ring);
 		d->only = ring->serial;
-		err = d->details ? dmring_check_visible(ring, NETLINK_CB(cb->skb).sk, extack) : 0;
+		err = d->kind->check ? d->kind->check(ring, NETLINK_CB(cb->skb).sk, extack) : 0;
 		dmring_ring_put(ring);
 		if (err)
 			return err;
@@ -92,8 +96,7 @@ static int dump_begin(struct netlink_callback *cb, struct net *net, struct dump 
 	const struct genlmsghdr *head = nlmsg_data(cb->nlh);
 	int err;
 
-	d->show = dumps[head->cmd];
-	d->details = head->cmd != DMRING_CMD_RING_GET;
+	d->kind = &kinds[head->cmd];
 	err = read_filter(cb, net, d, &ack.extack);
 	if (err && cb->extack) {
 		d->why = kstrdup(ack.extack._msg, GFP_KERNEL);
@@ -115,12 +118,12 @@ static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, stru
 
 	if (d->only && ring->serial != d->only)
 		return 0;
-	if (d->details && dmring_ring_is_hidden(ring, s->sk))
+	if (d->kind->check && d->kind->check(ring, s->sk, NULL))
 		return 0;
 	if (ring->serial != d->serial)
 		d->next = 0;
 	d->serial = ring->serial;
-	err = d->show(s, ring, &d->next);
+	err = d->kind->show(s, ring, &d->next);
 	if (err)
 		return err;
 	d->serial++;
@@ -145,7 +148,7 @@ int dmring_dump_rings(struct dmring_show *s, struct netlink_callback *cb)
 	int err = 0;
 
 	BUILD_BUG_ON(sizeof(*d) > sizeof(cb->ctx));
-	if (!d->show)
+	if (!d->kind)
 		err = dump_begin(cb, net, d);
 	if (err)
 		return err;

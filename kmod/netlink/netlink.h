@@ -55,6 +55,9 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 
 /* Returns 0, or -EACCES if @ring hides its details from the socket @sk. */
 int dmring_check_visible(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack);
+/* Returns 0, or -EACCES if @sk may not see what the members of @ring publish. */
+int dmring_check_readable(struct dmring_ring *ring, struct sock *sk,
+			  struct netlink_ext_ack *extack);
 /* Whether the sender of @request, which is in @net, may administer @ring */
 bool dmring_administers(const struct sk_buff *request, struct net *net,
 			const struct dmring_ring *ring);

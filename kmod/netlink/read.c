@@ -191,6 +191,10 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 	strscpy(cfg->name, name, sizeof(cfg->name));
 	for (i = 0; i <= DMRING_A_RING_MAX; i++)
 		cfg->given |= tb[i] ? BIT_ULL(i) : 0;
+
+	/* cfg->default_owner is 0, unless the request has set it. */
+	if (tb[DMRING_A_RING_UID])
+		cfg->given |= BIT_ULL(DMRING_A_RING_DEFAULT_OWNER);
 	return 0;
 }
 
@@ -200,6 +204,19 @@ int dmring_check_visible(struct dmring_ring *ring, struct sock *sk, struct netli
 		return 0;
 	dmring_extack(extack,
 		      "permission denied: you may not see the details of control ring \"%s\"",
+		      ring->cfg.name);
+	return -EACCES;
+}
+
+int dmring_check_readable(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack)
+{
+	int err = dmring_check_visible(ring, sk, extack);
+
+	if (err || dmring_ring_is_readable(ring, sk))
+		return err;
+
+	dmring_extack(extack,
+		      "permission denied: statuses and services need read permission on ring \"%s\"; join its group",
 		      ring->cfg.name);
 	return -EACCES;
 }

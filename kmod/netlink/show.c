@@ -57,6 +57,7 @@ static int put_addr(struct sk_buff *skb, u16 attr, const struct sockaddr_storage
 
 struct ring_snapshot {
 	struct dmring_ring_config cfg;
+	kuid_t owner;
 	u64 stat[DMRING_A_STAT_MAX + 1];
 	u64 mem;
 	u64 direct_mem;
@@ -197,6 +198,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->view = ring->core.view.number;
 	snap->max_msg = dmring_core_max_msg(&ring->core);
 	snap->cfg = ring->cfg;
+	snap->owner = dmring_ring_owner(ring);
 	snap->state = ring_state(ring);
 	snap->auth = dmring_auth_mode(&ring->core.auth);
 	strscpy(snap->why, ring->links.why, sizeof(snap->why));
@@ -211,7 +213,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 
 static bool may_see_stats(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
-	return s->admin || uid_eq(s->uid, snap->cfg.uid);
+	return s->admin || uid_eq(s->uid, snap->owner);
 }
 
 static void copy_ring(const struct dmring_show *s, struct dmring_ring *ring,
@@ -363,6 +365,8 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 		return err;
 	copy_ring(s, ring, &snap);
 	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s, &snap);
+	if (!err && !dmring_ring_is_readable(ring, s->sk))
+		err = nla_put_flag(s->skb, DMRING_A_RING_UNREADABLE);
 	if (!err && dmring_ring_is_hidden(ring, s->sk))
 		err = nla_put_flag(s->skb, DMRING_A_RING_HIDDEN);
 	else if (!err)
@@ -677,6 +681,7 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 {
 	/* The service names make the snapshot too large for the stack. */
 	struct member_snapshot *snap = kvmalloc(sizeof(*snap), GFP_KERNEL);
+	bool shows_services = dmring_ring_is_readable(ring, s->sk);
 	struct dmring_show_nest m;
 	int err = 0;
 
@@ -685,6 +690,9 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 	for (; *next < ring->cfg.slots; ++*next) {
 		if (!copy_member(ring, *next, snap))
 			continue;
+		if (!shows_services)
+			snap->offers = 0;
+
 		err = dmring_show_begin(s, DMRING_CMD_MEMBER_GET, DMRING_A_MEMBER, &m);
 		if (!err)
 			err = dmring_show_end(s, &m, put_member(s, ring, snap));

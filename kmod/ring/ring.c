@@ -163,37 +163,55 @@ static bool is_control(const struct dmring_ring *ring)
 	return dmring_name_is_control(ring->cfg.name);
 }
 
+/*
+ * Root creates most rings, and most containers run with its ID. So that ID alone owns a ring only
+ * if the administrator has said so.
+ */
+kuid_t dmring_ring_owner(const struct dmring_ring *ring)
+{
+	lockdep_assert_held(&ring->lock);
+	if (ring->cfg.default_owner && uid_eq(ring->cfg.uid, make_kuid(ring->user_ns, 0)))
+		return INVALID_UID;
+
+	return ring->cfg.uid;
+}
+
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)
 {
 	struct dmring_permission perm;
 
 	dmring_ring_lock(ring);
 	perm = (struct dmring_permission){
-		.uid = ring->cfg.uid, .gid = ring->cfg.gid, .mode = ring->cfg.mode,
+		.uid = dmring_ring_owner(ring), .gid = ring->cfg.gid, .mode = ring->cfg.mode,
 		.control_ns = is_control(ring) ? ring->user_ns : NULL,
 	};
 	dmring_ring_unlock(ring);
 	return perm;
 }
 
+bool dmring_ring_is_readable(struct dmring_ring *ring, struct sock *sk)
+{
+	struct dmring_permission perm = dmring_ring_permission(ring);
+
+	if (perm.control_ns && !net_eq(sock_net(sk), ring->net))
+		return false;
+
+	return dmring_socket_may_read(&perm, ring->net, sk);
+}
+
 bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk)
 {
-	struct dmring_permission perm;
-
-	if (!is_control(ring))
-		return false;
-	if (!net_eq(sock_net(sk), ring->net))
-		return true;
-
-	perm = dmring_ring_permission(ring);
-	return !dmring_socket_may_read(&perm, ring->net, sk);
+	return is_control(ring) && !dmring_ring_is_readable(ring, sk);
 }
 
 void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *info)
 {
+	/* An alert quotes a program, and events cannot be filtered by read permission. */
+	bool hide = is_control(ring) || info->what == DMRING_NTF_ALERT;
+
 	lockdep_assert_not_held(&ring->conf);
 	lockdep_assert_not_held(&ring->lock);
-	dmring_notify(ring->net, ring->containers, ring->cfg.name, is_control(ring), info);
+	dmring_notify(ring->net, ring->containers, ring->cfg.name, hide, info);
 }
 
 /*

@@ -53,6 +53,7 @@ struct dmring_ring_config {
 	u8 scope;
 	u8 order;
 	u8 slow;
+	u8 default_owner;	/* @uid is that of the creator, who has named no owner */
 	u32 mode;
 	u32 flags;
 	u32 node;
@@ -304,8 +305,12 @@ void dmring_ring_note_rejection(struct dmring_ring *ring, int err, const char *w
 
 bool dmring_name_is_control(const char *ring);
 
+/* The user who gets the owner's rights, or INVALID_UID for nobody. Needs ring->lock. */
+kuid_t dmring_ring_owner(const struct dmring_ring *ring);
 /* A consistent copy of the owner, group and mode. Takes ring->lock. */
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring);
+/* May the netlink socket @sk see what the members publish? Takes ring->lock. */
+bool dmring_ring_is_readable(struct dmring_ring *ring, struct sock *sk);
 /* Must the ring's details be hidden from the netlink socket @sk? Takes ring->lock. */
 bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk);
 /* Send an event to the netlink listeners. May sleep. */

@@ -34,7 +34,8 @@ static inline bool dmring_user_is_limited(const struct dmring_ring *ring,
 					  const struct dmring_member *m)
 {
 	lockdep_assert_held(&ring->lock);
-	return !m->proc.admin && (ring->cfg.mode & 0022 || !uid_eq(m->proc.fsuid, ring->cfg.uid));
+	return !m->proc.admin &&
+	       (ring->cfg.mode & 0022 || !uid_eq(m->proc.fsuid, dmring_ring_owner(ring)));
 }
 
 #endif /* _DMRING_RING_USER_H */

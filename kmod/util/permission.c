@@ -65,7 +65,8 @@ bool dmring_socket_may_read(const struct dmring_permission *perm, const struct n
 	read_lock_bh(&sk->sk_callback_lock);
 	file = sk->sk_socket ? sk->sk_socket->file : NULL;
 	allowed = file && (dmring_permission_of(perm, file->f_cred) & MAY_READ ||
-			   file_ns_capable(file, net->user_ns, CAP_NET_ADMIN));
+			   (net_eq(sock_net(sk), net) &&
+			    file_ns_capable(file, net->user_ns, CAP_NET_ADMIN)));
 	read_unlock_bh(&sk->sk_callback_lock);
 	return allowed;
 }

@@ -15,7 +15,7 @@ struct user_namespace;
 
 /* A copy of the options that decide about access */
 struct dmring_permission {
-	kuid_t uid;
+	kuid_t uid;	/* INVALID_UID if nobody has the owner's rights */
 	kgid_t gid;
 	u32 mode;
 	const struct user_namespace *control_ns;	/* of a control ring, or else NULL */
@@ -28,8 +28,9 @@ bool dmring_permission_excludes(const struct dmring_permission *perm, const stru
 unsigned int dmring_permission_of(const struct dmring_permission *perm, const struct cred *cred);
 
 /*
- * May the netlink socket @sk read a ring in @net? That needs read permission or CAP_NET_ADMIN. As
- * for a file, the credentials of the process that opened the socket count. Any task context.
+ * May the netlink socket @sk read a ring in @net? That needs read permission or CAP_NET_ADMIN,
+ * which does not count in a container. As for a file, the credentials of the process that opened
+ * the socket count. Any task context.
  */
 bool dmring_socket_may_read(const struct dmring_permission *perm, const struct net *net,
 			    struct sock *sk);

@@ -12,7 +12,7 @@
 
 start() {
 	must hosts_start 3
-	must on 1 ringctl ring add r order safe log 1M
+	must on 1 ringctl ring add r order safe log 1M owner root
 	must on 1 ringctl container add netns h2
 }
 
@@ -62,6 +62,19 @@ t_no_admin() {
 	expect_output pool 'memory limit'
 	succeeds on 1 ringctl container del netns h2
 	exits 1 pool
+}
+
+about[default_owner]="root without CAP_NET_ADMIN owns only rings with an explicit owner"
+t_default_owner() {
+	start
+	must on 1 ringctl ring add private log 1M
+	refused 1 'permission denied.*owner root' on 2 ringctl send private <<<hello
+	refused 1 'owner root' on 1 setpriv --bounding-set=-net_admin ringctl send private <<<hello
+	refused 1 'need read permission' on 2 ringctl status private
+
+	succeeds on 1 ringctl ring set private owner root
+	succeeds on 2 ringctl send private <<<hello
+	succeeds on 2 ringctl status private
 }
 
 has_seen_control_ring() { on 1 ringctl send r.run <<<hello && grep -q 'member-join' "$tmp/events"; }

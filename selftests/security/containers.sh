@@ -111,6 +111,58 @@ t_owner() {
 	succeeds ringctl send r <<<hello
 }
 
+about[default_owner]="a container's root owns root's ring only if the file says so"
+t_default_owner() {
+	local options=(--app-socket "$tmp/apps/socket")
+	local inside=("${app[@]}" "${container[@]}" ringctl)
+	host_start "${service[@]}"
+	configure() { echo "ring r order safe $1" >"$tmp/conf" && ringctl up "$tmp/conf"; }
+
+	succeeds configure ''
+	spawn keeper ringctl table keep r "$tmp/r.db"
+	expect_output keeper 'kept in'
+	succeeds ringctl table put r key secret
+	refused 1 "$DENIED.*owner root" "${inside[@]}" table get r key
+	refused 1 'needs its owner' "${inside[@]}" topic show r
+	lacks 'its counters' '"messages":[0-9]' "$("${inside[@]}" -j ring show r)"
+
+	refused 0 'owner none → 0' configure 'owner root'
+	equal 'the value' secret "$("${inside[@]}" table get r key)"
+	refused 0 'owner 0 → none' configure ''
+	refused 1 "$DENIED" "${inside[@]}" table get r key
+
+	succeeds configure 'owner 1001'
+	succeeds configure 'group 1001 mode 0660'
+	refused 1 "$DENIED" "${inside[@]}" table get r key
+	equal 'the value' secret "$("${app[@]}" setpriv --groups=1001 ringctl table get r key)"
+	lacks 'a repeated file' owner "$(configure 'group 1001 mode 0660' 2>&1)"
+}
+
+about[published]='statuses and service names need read permission'
+t_published() {
+	local command seen
+	host_start
+	succeeds ringctl ring add r group 1001 mode 0620
+	spawn server ringctl serve r service secret-service cat
+	spawn gateway ringapp r offer secret-status at http://127.0.0.1:1
+	eventually 60 output_has secret-service ringctl service show r
+	eventually 60 output_has secret-status ringctl status r
+
+	for command in {status,{,'-s '}'service show'}{,' r'} '-j member show' '-j health' '-j top r'; do
+		# shellcheck disable=SC2086 # a list of words
+		seen=$("${stranger[@]}" ringctl $command 2>&1)
+		lacks "ringctl $command" secret "$seen"
+	done
+	refused 1 'need read permission' "${stranger[@]}" ringctl status r
+	refused 0 'no read permission on ring "r"' "${stranger[@]}" ringctl status
+	lacks 'the health' "$DENIED" "$("${stranger[@]}" ringctl health 2>&1)"
+	succeeds "${stranger[@]}" ringctl host ready
+
+	succeeds ringctl ring set r mode 0640
+	refused 0 secret-status "${stranger[@]}" ringctl status r
+	refused 0 secret-service "${stranger[@]}" ringctl member show r
+}
+
 about[mount]="a read-only mount of the applications' directory outlasts a stop and a crash"
 t_mount() {
 	local signal options=(--app-socket "$tmp/new/socket")
@@ -284,7 +336,7 @@ t_redis() {
 about[keeper]="a program outside does not map the memory of a container's keeper"
 t_keeper() {
 	host_start
-	succeeds ringctl ring add t order total
+	succeeds ringctl ring add t order total owner root
 	spawn keeper "${own_pids[@]}" "${no_caps[@]}" ringctl table keep t "$tmp/t.db"
 	expect_output keeper 'kept in'
 	succeeds ringctl table put t key value

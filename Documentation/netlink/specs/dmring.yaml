@@ -432,6 +432,20 @@ attribute-sets:
         name: held-by
         type: u32
         doc: Node ID of another host whose reader holds the senders back. Replies only.
+      -
+        name: default-owner
+        type: u8
+        doc: >-
+          1 if the owner is the default. Root without CAP_NET_ADMIN is then not the owner. A request
+          with uid clears it, unless the request also has this attribute.
+        checks:
+          max: 1
+      -
+        name: unreadable
+        type: flag
+        doc: >-
+          Replies only. The requester has neither read permission nor CAP_NET_ADMIN. Dumps of
+          statuses and services fail with EACCES if they name the ring, and omit it otherwise.
   -
     name: proxy
     name-prefix: dmring-a-proxy-
@@ -1238,8 +1252,7 @@ operations:
       name: ring-set
       doc: >-
         Change slow, slow-ms, lag-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf, dev,
-        like or
-        like-dev of a ring.
+        like, like-dev or default-owner of a ring.
       attribute-set: dmring
       flags: [ admin-perm ]
       do:

@@ -20,10 +20,10 @@
  *
  *   RING_ADD    DMRING_A_RING { NAME, SCOPE, ORDER, NODE, LISTEN, LOG_SIZE, SLOTS, SLOW, SLOW_MS,
  *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE,
- *               LIKE_DEV, LAG_MS }
+ *               LIKE_DEV, LAG_MS, DEFAULT_OWNER }
  *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, LAG_MS, UID, GID, MODE,
- *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV }. If DEV, LIKE or
- *               LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
+ *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV, DEFAULT_OWNER }. If DEV,
+ *               LIKE or LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
  *   RING_GET    DMRING_A_RING { NAME } or a dump; returns DMRING_A_RING { all of the above,
  *               STATE, MEMBERS, HOSTS, VIEW, INCARNATION, MEM_RING, MEM_MEMBER, WHY, AUTH,
@@ -39,7 +39,9 @@
  *   MEMBER_EVICT DMRING_A_MEMBER { RING, ID }
  *   PROXY_ELECT DMRING_A_MEMBER { RING } to hold an election, { RING, ID } to make that member
  *               the proxy
- *   SERVICE_GET, STATUS_GET dumps, DMRING_A_SERVICE or _STATUS { RING } optional; return the same
+ *   SERVICE_GET, STATUS_GET dumps, DMRING_A_SERVICE or _STATUS { RING } optional; return the same.
+ *               They need read permission, as do the SERVICE attributes of a member. Without it,
+ *               a dump fails with -EACCES if it names the ring, and omits the ring otherwise
  *   TOPIC_GET   the same for DMRING_A_TOPIC: the subscriptions on this host, in the rings that the
  *               caller owns or administers
  *   VIEW_GET    DMRING_A_VIEW { RING } or a dump; returns DMRING_A_VIEW { RING, NUMBER, QUORUM,
@@ -314,6 +316,10 @@ enum dmring_attr_ring {
 	DMRING_A_RING_REJECTION_WHY,	/* string, its process and its cause */
 	DMRING_A_RING_LAG_MS,		/* u32, ms, 0..600000: limit on lag; default 0, for none */
 	DMRING_A_RING_HELD_BY,		/* u32, replies only: node ID of the host that WHY blames */
+	DMRING_A_RING_DEFAULT_OWNER,	/* u8, 1 if no owner was named: root then needs its
+					 * CAP_NET_ADMIN. UID without this attribute clears it
+					 */
+	DMRING_A_RING_UNREADABLE,	/* replies only; flag: the requester may not read */
 
 	__DMRING_A_RING_MAX
 };
@@ -659,7 +665,7 @@ enum dmring_ntf {
 	DMRING_NTF_BROKEN,
 	DMRING_NTF_VIEW,		/* VIEW, DURATION_MS, WHY: installed here */
 	DMRING_NTF_PEER_SET,		/* NODE */
-	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT */
+	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT; for administrators */
 	DMRING_NTF_NO_QUORUM,		/* this host's quorum lease has ended */
 	DMRING_NTF_QUORUM,		/* it has a lease again */
 };

@@ -40,6 +40,8 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	r->slow_ms = tb[RING(SLOW_MS)] ? mnl_attr_get_u32(tb[RING(SLOW_MS)]) : 0;
 	r->view = tb[RING(VIEW)] ? mnl_attr_get_u32(tb[RING(VIEW)]) : 0;
 	r->uid = tb[RING(UID)] ? mnl_attr_get_u32(tb[RING(UID)]) : 0;
+	if (!r->uid && tb[RING(DEFAULT_OWNER)] && mnl_attr_get_u8(tb[RING(DEFAULT_OWNER)]))
+		r->uid = -1;	/* root owns only rings with an explicit owner */
 	r->gid = tb[RING(GID)] ? mnl_attr_get_u32(tb[RING(GID)]) : 0;
 	r->mode = tb[RING(MODE)] ? mnl_attr_get_u32(tb[RING(MODE)]) : 0;
 	r->at = (struct addr){ .len = 0 };
