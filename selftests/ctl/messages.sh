@@ -108,7 +108,7 @@ t_status() {
 		"text": "half, gr\u00f6\u00dfe"}]' status r
 	holds '[(s["ring"], s["state"]) for s in a] == [("r", 1)]' status
 	matches 'the table' '^r +0 +[0-9]+ +1 +50 +half, gr.*e$' "$(ringctl status r | sed -n 2p)"
-	! needs_users || refused 0 half "${as_nobody[@]}" ringctl status r
+	! needs_users || refused 1 'need read permission' "${as_nobody[@]}" ringctl status r
 	# Invalid UTF-8 is replaced. The two invalid texts after it change nothing.
 	printf '4294967295 0 \377 \n0 0 a\tb\n0 0 %0200d\n' 0 >&$statuses
 	both_watchers_print 4294967295

@@ -58,7 +58,7 @@ t_call() {
 	holds "[(m['pid'], m['services'], m['calls'], m['held']) for m in a] ==
 		[(${pid[server]}, ['to upper'], 0, 0)]" member show r
 	refused 0 'services to upper' ringctl member show r
-	! needs_users || refused 0 'to upper' "${as_nobody[@]}" ringctl service show r
+	! needs_users || refused 1 'need read permission' "${as_nobody[@]}" ringctl service show r
 	unprivileged holds '{m[k] for m in a for k in ("backlog", "sent", "dropped", "rejected", "calls")} == {None}' \
 		member show r
 	unprivileged run 1 call "${upper[@]}"

@@ -92,6 +92,7 @@ TEST_F(control, lists_omit_it_and_say_so)
 {
 	size_t i;
 
+	ASSERT_EQ(0, rig_ring_mode(PUBLIC, 0604, 0, GROUP));
 	for (i = 0; i < ARRAY_SIZE(details); i++) {
 		EXPECT_EQ(0, run_ctl(AS_OTHER, details[i], ""));
 		EXPECT_TRUE(lists(PUBLIC) && !lists(CONTROL) && strstr(output, HIDDEN))
@@ -130,6 +131,10 @@ TEST_F(control, root_needs_net_admin)
 		"unshare -pf " NO_NET_ADMIN, "unshare -pf " NO_NET_ADMIN " unshare -Ur",
 	};
 	size_t i;
+
+	EXPECT_EQ(1, run_ctl(containers[0], "send </dev/null", PUBLIC));
+	EXPECT_CONTAINS(output, "\"owner root\"");
+	ASSERT_EQ(0, rig_ring_mode(PUBLIC, 0600, 0, GROUP));
 
 	for (i = 0; i < ARRAY_SIZE(containers); i++) {
 		EXPECT_EQ(0, run_ctl(containers[i], "send </dev/null", PUBLIC));
@@ -188,9 +193,9 @@ TEST_F(control, public_events_have_no_details)
 	int fd = rig_listen(1 << 20);
 
 	ASSERT_EQ(0, alert(CONTROL, "secret"));
-	ASSERT_EQ(0, alert(PUBLIC, "news"));
+	ASSERT_EQ(0, alert(PUBLIC, "secret"));
 	EXPECT_EQ(HAS(RING) | HAS(WHAT), next_alert(fd, CONTROL));
-	EXPECT_EQ(HAS(RING) | HAS(WHAT) | HAS(WHY), next_alert(fd, PUBLIC));
+	EXPECT_EQ(HAS(RING) | HAS(WHAT), next_alert(fd, PUBLIC));
 }
 
 /* Returns 0 or errno. */

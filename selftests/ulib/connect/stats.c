@@ -329,7 +329,7 @@ TEST(with_identify_a_reader_sees_that_too)
 	EXPECT_TRUE(nobody_sees_calls());
 
 	ASSERT_EQ(0, rig_ring_mode(ring, 0622, 0, 0));
-	EXPECT_FALSE(nobody_sees_calls());
+	EXPECT_EQ(0, system(NOBODY "ctl/ringctl -s service show r 2>&1 | grep -q 'need read'"));
 }
 
 TEST(samples_are_subtracted_unless_the_counters_have_restarted)
