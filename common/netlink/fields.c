@@ -105,7 +105,7 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("proxy", out_nest, RING(PROXY), .sub = fields_proxy),
 	OPTIONS(OPTION_LINE_LIMITS),
 	OPTIONS(OPTION_LINE_ACCESS),
-	OUT("default_owner", out_bool, RING(DEFAULT_OWNER), .flags = OUT_STATS),
+	OUT_PUBLIC("default_owner", out_bool, RING(DEFAULT_OWNER), .flags = OUT_STATS),
 	OUT("unreadable", out_flag, RING(UNREADABLE), .flags = OUT_STATS),
 	OUT_PUBLIC("mem_ring", out_uint, RING(MEM_RING), .flags = OUT_LINE),
 	OUT_PUBLIC("mem_member", out_uint, RING(MEM_MEMBER)),
