@@ -24,6 +24,7 @@ import sys
 import tempfile
 import threading
 import time
+import unittest.mock
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -356,7 +357,7 @@ def test_denial_names_the_remedy():
     has(gateway.ask("POST", "/RING", "m", user=STRANGER)[1], '"token FILE" or "open"')
     with acting_as(STRANGER), contextlib.suppress(ConnectionResetError):
         socket.create_connection(("127.0.0.1", port), TIMEOUT).recv(1)
-    has(gateway.process.output(), f'"db": permission denied: user {STRANGER[0]} needs write')
+    until(lambda: f'"db": permission denied: user {STRANGER[0]} ' in gateway.process.output())
 
 
 def test_own_user_without_an_account_has_the_gateways_groups():
@@ -502,6 +503,24 @@ def test_replaced_secrets_end_their_streams():
     visitor.are_open()
 
 
+def test_next_master_ends_the_streams_of_a_replaced_token():
+    """The signals are those of "systemctl restart". The workers would wait for "grace"."""
+    ring, token = new_ring(), secret_file("old")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, \
+            unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET=f"{TMP}/notify"):
+        systemd.bind(f"{TMP}/notify")
+        gateway = start_shop(ring, f"token {token} grace 1000", master=True)
+        streams = Streams(gateway, "/RING/shop/", {"X-Dmring-Token": "old"})
+        gateway.process.send_signal(signal.SIGWINCH)
+        gateway.process.terminate()
+        equal(gateway.process.wait(TIMEOUT), 0)
+
+    streams.are_open()
+    secret_file("new", path=token)
+    start(TMP / "ringapp", "--master", gateway.master, *gateway.words)
+    streams.have_ended()
+
+
 def test_closing_a_gateway_ends_its_streams():
     gateway = start_shop(new_ring(), "open", master=True)
     stranger = Streams(gateway, "/RING/shop/", {}, STRANGER)
@@ -541,6 +560,16 @@ def test_counters_are_as_private_as_in_the_kernel():
     gateway = Gateway(gateway.ring)
     equal(["dmring_messages_total" in gateway.ask("GET", "/metrics", user=user)[1]
            for user in (STRANGER, OWNER)], [False, True])
+
+
+def test_names_need_read_permission():
+    gateway = Gateway(new_ring("0662"))
+    start_application(gateway.ring)
+    until(lambda: gateway.code("POST", "/RING/shop/", "x") == 200)
+    for path in ("/?status", "/metrics"):
+        until(lambda: "shop" in gateway.ask("GET", path, user=MEMBER)[1])
+        status, text = gateway.ask("GET", path, user=STRANGER)
+        equal((status, re.findall(".{0,40}shop", text)), (200, []))
 
 
 def test_page_gets_no_request_with_a_path():

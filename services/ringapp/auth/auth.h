@@ -81,7 +81,7 @@ struct ticket;
 /* What a client does on a ring */
 enum permission {
 	MAY_INSPECT,	/* read the status, the metrics or the static files */
-	MAY_READ,	/* see the lists of other hosts, and the calls of services */
+	MAY_READ,	/* see statuses, services and the lists of other hosts */
 	MAY_SEND,	/* send messages and call services */
 	MAY_JOIN,	/* receive messages, offer services, or use the table */
 };

@@ -455,7 +455,8 @@ static void respond(struct request *req, struct json_object *all, unsigned int h
 	add_ring(text, all);
 	add_calls(text, field_item(all, "rings", 0), hidden);
 	add_requests(text);
-	add_services(text);
+	if (!(hidden & STATUS_HIDE_NAMES))
+		add_services(text);
 	add_messages(text);
 	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
 	g_string_free(text, true);

@@ -37,5 +37,5 @@ unsigned int permission_hidden_fields(struct request *req)
 	g_autofree char *reason = NULL;
 	int err = rights_check(req->user, request_fd(req), ringapp_opts.ring, MAY_READ, &reason);
 
-	return hidden_by_role(req) | (err ? STATUS_HIDE_CLUSTER : 0);
+	return hidden_by_role(req) | (err ? STATUS_HIDE_CLUSTER | STATUS_HIDE_NAMES : 0);
 }

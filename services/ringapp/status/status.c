@@ -263,6 +263,29 @@ static void add_list(struct json_object *all, const char *name, struct json_obje
 	json_object_object_add(all, name, list);
 }
 
+static void empty_list(struct json_object *o, const char *name)
+{
+	if (field(o, name, json_type_array))
+		json_object_object_add(o, name, json_object_new_array());
+}
+
+/* The review needs the names, because it remembers the services for all clients. */
+static void hide_names(struct json_object *all)
+{
+	struct json_object *health = field(all, "health", json_type_object), *member;
+	size_t i;
+
+	for (i = 0; (member = field_item(all, "members", i)); i++)
+		empty_list(member, "services");
+
+	empty_list(all, "services");
+	empty_list(all, "status");
+	empty_list(all, "events");
+	empty_list(health, "services");
+	empty_list(health, "problems");
+	empty_list(health, "notices");
+}
+
 struct json_object *status_snapshot(unsigned int hidden)
 {
 	struct json_object *rings = only_ours(DUMP(RING, fields_ring, NULL), "name");
@@ -287,6 +310,8 @@ struct json_object *status_snapshot(unsigned int hidden)
 	if (review)
 		review(all, hidden);
 	only_plain(services);
+	if (hidden & STATUS_HIDE_NAMES)
+		hide_names(all);
 	return all;
 }
 

@@ -24,10 +24,13 @@ int status_init(void);
 /* Leaves out the lists of other hosts and the calls of services, and does not ask for them. */
 #define STATUS_HIDE_CLUSTER	0x8000
 
+/* Leaves out the members' statuses and service names, and whatever quotes them. */
+#define STATUS_HIDE_NAMES	0x4000
+
 /*
  * Returns the response to "?status", see ringapp-http(7), or NULL if the ring does not exist.
  * @hidden has the flags, OUT_OWNER and OUT_ADMIN, of the fields to leave out, and
- * STATUS_HIDE_CLUSTER.
+ * STATUS_HIDE_*.
  */
 struct json_object *status_snapshot(unsigned int hidden);
 
