@@ -11,6 +11,7 @@
 #include "httpd/httpd.h"
 #include "redis/redis.h"
 #include "sidecar/sidecar.h"
+#include "table/table.h"
 #include "master.h"
 #include "stopping.h"
 
@@ -109,7 +110,7 @@ static double stop_gateway(void)
 	manager_signal(SIGKILL);
 	httpd_drain(true);
 	ports_stop();
-	redis_stop();
+	redis_retire();
 	return ringapp_opts.grace;
 }
 
@@ -118,7 +119,8 @@ static unsigned int gateway_busy(void)
 {
 	sse_end_all("the gateway is shutting down");
 	tunnel_drain();
-	return httpd_busy() + ports_busy() + tunnel_count() + hub_is_sending(&call_hub);
+	return redis_drain() + httpd_busy() + ports_busy() + tunnel_count() +
+	       hub_is_sending(&call_hub);
 }
 
 static unsigned int expire_gateway(void)
@@ -143,10 +145,13 @@ static void begin_step(const struct step *step)
 	stopping.step = step;
 	/* Tell systemd to wait, because "grace" may be longer than the unit's stop timeout. */
 	sd_notify_send("EXTEND_TIMEOUT_USEC=%.0f", (ringapp_opts.grace + EXIT_MARGIN_S) * 1e6);
-	if (step->begin)
+	if (step->begin) {
 		stopping.deadline = now() + step->begin();
-	else
-		ev_break(EV_DEFAULT, EVBREAK_ALL);
+		return;
+	}
+
+	replicas_report_unkept();
+	ev_break(EV_DEFAULT, EVBREAK_ALL);
 }
 
 static bool finish_step(const struct step *step)

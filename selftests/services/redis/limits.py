@@ -168,6 +168,13 @@ def test_timeouts_and_connections(w):
     equal(idle.read(), CLOSED)
 
 
+def is_full(server):
+    """Messages that still fit are not confirmed in time, which ends their connection."""
+    client = server.connect()
+    rig.later(client.write, encode("PUBLISH", "d", "x" * 8000) * 200)
+    return "the ring is full" in str(client.read())
+
+
 def test_full_ring_blocks_publishers(w):
     server = local(w, "full", "slow block log 64K", "timeout 1000")
     hasty = w.guests[0].redis("full open timeout 1")
@@ -176,10 +183,7 @@ def test_full_ring_blocks_publishers(w):
     stuck.signal("STOP")
     batches = [[b"%s%04d" % (name, n) + b"." * 500 for n in range(1000)] for name in (b"a", b"b")]
     publishers = [rig.later(publish_all, server.connect(), "c", batch) for batch in batches]
-    filler = hasty.connect()
-    filler.write(encode("PUBLISH", "d", "x" * 8000) * 20)
-    # A message that still fits is not confirmed in time, which ends its connection.
-    until(lambda: "the ring is full" in str(hasty.connect().call("PUBLISH", "d", "x" * 8000)))
+    until(lambda: is_full(hasty))
     client = hasty.connect()
     client.write(b"multi\npublish d %s\necho later\nexec\n" % (b"x" * 8000))
     late, later = [client.read() for _ in range(4)][-1]

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Every route of the gateway rejects the parts of a request that would have no effect."""
+"""The gateways reject the parts of a request that would have no effect."""
 
 import json
 
 from ktap import equal
 from pages import command_of
+from resp import CLOSED
 
 EVENTS = {"Accept": "text/event-stream"}
 ROUTES = (("POST", "/fleet?topic=a", {}), ("POST", "/fleet?", {}), ("GET", "/fleet?", EVENTS),
@@ -69,3 +70,18 @@ def test_headers_and_bodies_without_an_effect(w):
 
     equal(w.one.get(key), b"old")
     w.one.ask("DELETE", key, status=204)
+
+
+def test_a_redis_client_without_replies_notices_a_failure(w):
+    server = w.guests[0].redis()
+    for commands in (b'client reply off\npublish "" m\n', b"client reply skip\npublish c\n",
+                     b'client reply off\nmulti\npublish c m\nget k\nexec\n'):
+        client = server.connect()
+        client.write(commands + b"client reply on\n")
+        equal(client.read(), CLOSED)
+    server.process.prints("has turned replies off", 3)
+
+    client = server.connect()
+    client.fails("LIB-NAME", "CLIENT", "SETINFO", "colour", "red")
+    client.fails("each once", "CLIENT", "KILL", "ID", 1, "ID", 2)
+    server.process.stop()

@@ -6,6 +6,7 @@ import socket
 import time
 
 import rig
+from resp import CLOSED, encode
 from ktap import TIMEOUT, equal
 from relays import EVENTS, Server, event_stream, is_reset, websocket
 from services import OK, is_cut_off, raw
@@ -173,3 +174,30 @@ def test_http2_clients_are_sent_away(w):
             sock.close()
         equal(first.number("status"), 0)
         second.stop()
+
+
+def test_redis_publishers_get_their_replies(w):
+    """The signal comes while the message waits for its confirmation."""
+    rig.ring("late", w.guests)
+    guest = w.guests[0]
+    server = guest.redis("late open timeout 100")
+    publisher, subscriber, idle = server.connect(), server.subscriber("c"), server.connect()
+    with guest.firewall("ip saddr 10.77.0.2 drop"):
+        publisher.write(encode("ECHO", "read") + encode("PUBLISH", "c", "last"))
+        equal((publisher.read(), idle.call("PING")), (b"read", "PONG"))
+        server.process.signal("TERM")
+        equal(idle.read(), CLOSED)
+
+    equal((publisher.read(), publisher.read()), (1, CLOSED))
+    equal((subscriber.payloads(), server.process.number("status")), ([b"last"], 0))
+    rig.together(lambda g: g.run("ringctl ring del late"), w.guests)
+
+
+def test_the_loss_of_a_table_without_a_keeper_is_logged(w):
+    w.guests[0].run("ringctl ring add unkept order safe")
+    gateway = w.guests[0].gateway("unkept open")
+    gateway.ask("PUT", "/unkept/?table/key", "value", status=201)
+    gateway.process.stop()
+
+    gateway.process.prints('table "unkept" has no keeper, so its entries are lost;')
+    w.guests[0].run("ringctl ring del unkept")

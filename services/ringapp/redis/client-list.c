@@ -99,12 +99,12 @@ static bool take_filter(struct filter *f, struct resp_words *args)
 	if (!args->left)
 		return false;
 	if (resp_is(name, "id"))
-		return take_ids(f, args);
+		return !f->ids.left && take_ids(f, args);
 
 	value = resp_take(args);
-	if (resp_is(name, "type") && is_type(value))
+	if (resp_is(name, "type") && !f->type.data && is_type(value))
 		f->type = value;
-	else if (resp_is(name, "addr"))
+	else if (resp_is(name, "addr") && !f->addr.data)
 		f->addr = value;
 	else if (resp_is(name, "skipme") && (resp_is(value, "yes") || resp_is(value, "no")))
 		f->skips_self = resp_is(value, "yes");
@@ -125,8 +125,8 @@ static GPtrArray *select_clients(struct client *c, struct filter f, struct resp_
 	while (args.left) {
 		if (take_filter(&f, &args))
 			continue;
-		reply_error(client_out(c), "ERR syntax error: the filters are %s",
-			    "ID N..., TYPE NORMAL|PUBSUB, ADDR IP:PORT and SKIPME YES|NO");
+		client_error(c, "ERR syntax error: the filters are %s, each once",
+			     "ID N..., TYPE NORMAL|PUBSUB, ADDR IP:PORT and SKIPME YES|NO");
 		return NULL;
 	}
 
@@ -189,6 +189,6 @@ void client_list_kill(struct client *c, struct resp_words args)
 	else if (found->len)
 		reply_status(client_out(c), "OK");
 	else
-		reply_error(client_out(c), "ERR No such client");
+		client_error(c, "ERR No such client");
 	g_ptr_array_foreach(found, disconnect, c);
 }

@@ -9,14 +9,37 @@
 /* These limits apply before authentication. They are just enough for HELLO with a token. */
 static const struct resp_limits before_auth = { .words = 16, .word = 4096, .command = 16384 };
 
+static bool wants_reply(const struct client *c)
+{
+	return !c->is_muted && !c->skipped_replies;
+}
+
 GString *client_out(struct client *c)
 {
 	static GString *discarded;
 
-	if (c->multi.replies || (!c->is_muted && !c->skipped_replies))
+	if (c->multi.replies || wants_reply(c))
 		return client_push_out(c);
 	discarded = g_string_truncate(discarded ?: g_string_new(NULL), 0);
 	return discarded;
+}
+
+void client_error(struct client *c, const char *fmt, ...)
+{
+	g_autofree char *text = NULL;
+	va_list args;
+
+	va_start(args, fmt);
+	text = g_strdup_vprintf(fmt, args);
+	va_end(args);
+
+	if (wants_reply(c)) {
+		reply_error(client_out(c), "%s", text);
+	} else {
+		log_err("disconnected a Redis client that has turned replies off: %s",
+			make_printable(text));
+		connection_end(&c->conn);
+	}
 }
 
 void client_deliver(struct client *c, const GString *frame)
@@ -35,7 +58,7 @@ void client_end_transaction(struct client *c)
 
 	if (c->multi.commands)
 		g_string_free(c->multi.commands, true);
-	c->multi = (struct transaction){ };
+	c->multi = (struct multi){ };
 	if (!replies || c->conn.state != CONNECTION_OPEN)
 		return;
 	g_string_append_len(client_out(c), replies->str, replies->len);
@@ -57,7 +80,7 @@ bool client_permit(struct client *c, enum permission need)
 
 	if (!(c->permitted & 1 << need) &&
 	    rights_check(&c->user, c->conn.fd, ringapp_opts.ring, need, &reason)) {
-		reply_error(client_out(c), "NOPERM %s", reason);
+		client_error(c, "NOPERM %s", reason);
 		return false;
 	}
 	c->permitted |= 1 << need;
@@ -126,9 +149,9 @@ static void reject_too_large(struct client *c)
 	if (!c->authorized)
 		client_reject(c, "NOAUTH", ERR_NO_TOKEN);
 	else
-		reply_error(client_out(c),
-			    "ERR the command is too large: the limits are %u bytes for a string whatever the ring's \"log\", %u strings, and %llu bytes in all",
-			    DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
+		client_error(c,
+			     "ERR the command is too large: the limits are %u bytes for a string whatever the ring's \"log\", %u strings, and %llu bytes in all",
+			     DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
 }
 
 /*
@@ -229,8 +252,8 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 		client_reject(c, "ERR timed out waiting for",
 			      c->authorized ? "the rest of a command" : "AUTH");
 	} else if (c->conn.state == CONNECTION_OPEN) {
-		reply_error(client_out(c), "%s timed out after %g s: %s", c->error_code,
-			    ringapp_opts.timeout, c->queue->timeout_error);
+		client_error(c, "%s timed out after %g s: %s", c->error_code,
+			     ringapp_opts.timeout, c->queue->timeout_error);
 		advance(c, c->multi.replies);
 		client_retry(c);
 	}

@@ -124,7 +124,7 @@ struct client_queue {
 };
 
 /* The commands between MULTI and EXEC. All zeros outside a transaction. */
-struct transaction {
+struct multi {
 	GString *commands;	/* in RESP */
 	size_t count;
 	bool has_failed;	/* a command was rejected, so none will run */
@@ -150,7 +150,7 @@ struct client {
 	size_t command_len;
 	size_t progress;		/* parts that the current command did before it waited */
 	const char *error_code;		/* for a failure of the current command; usually ERR */
-	struct transaction multi;
+	struct multi multi;
 	bool is_muted;			/* by CLIENT REPLY OFF */
 	unsigned int skipped_replies;	/* commands that will get none, by CLIENT REPLY SKIP */
 	struct ev_timer deadline;	/* limits the wait for AUTH, for input, or in @queue */
@@ -183,6 +183,9 @@ static inline GString *client_push_out(struct client *c)
 {
 	return c->multi.replies ?: connection_output(&c->conn);
 }
+
+/* Replies with an error. A client that wants no reply is disconnected, so that it notices. */
+__printf(2, 3) void client_error(struct client *c, const char *fmt, ...);
 
 /* Sends a message of a subscription. Drops a client that is too slow. */
 void client_deliver(struct client *c, const GString *frame);

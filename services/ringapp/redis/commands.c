@@ -92,8 +92,7 @@ static const struct command *look_up(struct client *c, const struct command *tab
 	if (cmd->name && words->left >= cmd->min_args && words->left <= cmd->max_args)
 		return cmd;
 	if (cmd->name)
-		reply_error(client_out(c), "ERR wrong number of arguments for '%s' command",
-			    cmd->name);
+		client_error(c, "ERR wrong number of arguments for '%s' command", cmd->name);
 	else if (table == commands && is_http(name))
 		client_reject(c, "ERR", "this port speaks the Redis protocol, not HTTP");
 	else
@@ -108,14 +107,14 @@ static const struct command *look_up(struct client *c, const struct command *tab
 static bool is_allowed(struct client *c, const struct command *cmd)
 {
 	if (!c->authorized && !(cmd->flags & BEFORE_AUTH)) {
-		reply_error(client_out(c), "NOAUTH " ERR_NO_TOKEN);
+		client_error(c, "NOAUTH " ERR_NO_TOKEN);
 		return false;
 	}
 	if (client_is_subscriber(c) && !c->resp3 && !(cmd->flags & SUBSCRIBED) &&
 	    !c->multi.replies) {
-		reply_error(client_out(c),
-			    "ERR Can't execute '%s' on a subscribed RESP2 connection; use another connection",
-			    cmd->name);
+		client_error(c,
+			     "ERR Can't execute '%s' on a subscribed RESP2 connection; use another connection",
+			     cmd->name);
 		return false;
 	}
 	return !(cmd->flags & (SENDS | RECEIVES)) ||

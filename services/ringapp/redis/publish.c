@@ -116,7 +116,7 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 		member_wait_writable(&sender);
 		client_wait(c, &waiting);
 	} else if (err) {
-		reply_error(client_out(c), "%s %s", c->error_code, member_strerror(err));
+		client_error(c, "%s %s", c->error_code, member_strerror(err));
 	} else {
 		if (!open_batch)
 			start_batch(c);
@@ -156,7 +156,7 @@ static bool publish(struct client *c, const struct topic_key *channel, struct re
 	}
 	error = prepare(channel);
 	if (error)
-		reply_error(client_out(c), "%s %s", c->error_code, error);
+		client_error(c, "%s %s", c->error_code, error);
 	return !error && try_publish(c, channel, message);
 }
 
@@ -175,11 +175,11 @@ bool publish_check(struct client *c, struct resp_words args, enum channel_kind k
 	const char *error = prepare(&channel);
 
 	if (error)
-		reply_error(client_out(c), "ERR %s", error);
+		client_error(c, "ERR %s", error);
 	else if (resp_take(&args).len > max_size(&channel))
-		reply_error(client_out(c),
-			    "ERR the message is too large: the limit is %zu bytes; see the ring's \"log\"",
-			    max_size(&channel));
+		client_error(c,
+			     "ERR the message is too large: the limit is %zu bytes; see the ring's \"log\"",
+			     max_size(&channel));
 	else
 		return true;
 	return false;
@@ -238,8 +238,7 @@ void publish_script(struct client *c, struct resp_words args)
 	struct topic_key channel;
 
 	if (!is_laravels(script) || !resp_is(keys, "0")) {
-		reply_error(client_out(c),
-			    "ERR cannot run Lua: only publish/subscribe is supported");
+		client_error(c, "ERR cannot run Lua: only publish/subscribe is supported");
 		return;
 	}
 	/* For the code ERR, phpredis raises no exception, and Laravel ignores the result. */

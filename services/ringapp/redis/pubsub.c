@@ -82,9 +82,9 @@ void pubsub_list(struct client *c, struct resp_words args, enum channel_kind kin
 	struct resp_words pattern = args.left ? args : (struct resp_words){ "$1\r\n*\r\n", 1 };
 
 	if (resp_take(&args).len > CHANNEL_MAX)
-		reply_error(client_out(c), "ERR " ERR_NAME_LEN);
+		client_error(c, "ERR " ERR_NAME_LEN);
 	else if (is_counted(c) && failure)
-		reply_error(client_out(c), "ERR %s", failure);
+		client_error(c, "ERR %s", failure);
 	else if (is_counted(c))
 		reply_list(client_out(c), kind);
 	else if (take_turn(c))
@@ -108,7 +108,7 @@ static void reply_counts(GString *out, struct resp_words names, enum channel_kin
 void pubsub_count(struct client *c, struct resp_words names, enum channel_kind kind)
 {
 	if (is_counted(c) && failure)
-		reply_error(client_out(c), "ERR %s", failure);
+		client_error(c, "ERR %s", failure);
 	else if (is_counted(c))
 		reply_counts(client_out(c), names, kind);
 	else if (take_turn(c))

@@ -12,9 +12,14 @@
 /* Accepts clients on @l, which is open and must stay valid. */
 void redis_start(struct listener *l);
 
-/* Closes the listener, if the gateway was started. redis_stop() also closes all connections. */
+/* Closes the listener, if the gateway was started. */
 void redis_retire(void);
-void redis_stop(void);
+
+/*
+ * For a shutdown: runs no further commands. Returns the number of publishers that wait for a
+ * confirmation. Closes all connections when that is 0.
+ */
+unsigned int redis_drain(void);
 
 /* Returns the number of connections. */
 unsigned int redis_count(void);

@@ -109,13 +109,26 @@ void redis_retire(void)
 	acceptor_stop(&acceptor);
 }
 
-void redis_stop(void)
+/* Subscribers stay until the last confirmation, so they get each message that was acknowledged. */
+unsigned int redis_drain(void)
 {
+	unsigned int publishers = 0;
+	struct client *c;
 	GList *link;
 
-	redis_retire();
+	for (link = connections_all.head; link; link = link->next) {
+		c = client_of(link->data);
+		publishers += !!c->batches.length;
+		if (c->batches.length || !client_is_subscriber(c))
+			connection_end(&c->conn);
+	}
+	if (publishers)
+		return publishers;
+
+	channels_read();
 	connections_flush();
 	for (link = connections_all.head; link; link = link->next)
 		connection_drop(link->data, NULL);
 	connections_flush();
+	return 0;
 }

@@ -14,7 +14,7 @@ static void reply_ok(struct client *c)
 static bool authenticate(struct client *c, struct resp_string password)
 {
 	if (ringapp_opts.token && !rights_is_token(password.data, password.len)) {
-		reply_error(client_out(c), "WRONGPASS the password is not the gateway's token");
+		client_error(c, "WRONGPASS the password is not the gateway's token");
 		return false;
 	}
 	c->authorized = true;
@@ -37,9 +37,8 @@ static bool set_name(struct client *c, struct resp_string name)
 	while (n < name.len && g_ascii_isgraph(name.data[n]))
 		n++;
 	if (n < name.len || n > NAME_MAX_LEN) {
-		reply_error(client_out(c),
-			    "ERR a client's name may have %d ASCII characters, without spaces",
-			    NAME_MAX_LEN);
+		client_error(c, "ERR a client's name may have %d ASCII characters, without spaces",
+			     NAME_MAX_LEN);
 		return false;
 	}
 	g_free(c->name);
@@ -61,13 +60,13 @@ static bool take_hello_options(struct client *c, struct resp_words args)
 		} else if (resp_is(option, "setname") && args.left) {
 			name = resp_take(&args);
 		} else {
-			reply_error(client_out(c),
-				    "ERR Syntax error: use HELLO VERSION [AUTH USER TOKEN] [SETNAME NAME]");
+			client_error(c,
+				     "ERR Syntax error: use HELLO VERSION [AUTH USER TOKEN] [SETNAME NAME]");
 			return false;
 		}
 	}
 	if (!c->authorized)
-		reply_error(client_out(c), "NOAUTH " ERR_NO_TOKEN);
+		client_error(c, "NOAUTH " ERR_NO_TOKEN);
 	return c->authorized && (!name.data || set_name(c, name));
 }
 
@@ -101,7 +100,7 @@ void session_hello(struct client *c, struct resp_words args)
 	struct resp_string version = resp_take(&args);
 
 	if (chooses && !resp_is(version, "2") && !resp_is(version, "3")) {
-		reply_error(client_out(c), "NOPROTO unsupported protocol version; use 2 or 3");
+		client_error(c, "NOPROTO unsupported protocol version; use 2 or 3");
 		return;
 	}
 	if (!take_hello_options(c, args))
@@ -177,7 +176,7 @@ void session_select(struct client *c, struct resp_words args)
 	if (g_ascii_string_to_unsigned(number, 10, 0, G_MAXINT, NULL, NULL))
 		reply_ok(c);
 	else
-		reply_error(client_out(c), "ERR the database must be a number");
+		client_error(c, "ERR the database must be a number");
 }
 
 void session_quit(struct client *c, struct resp_words args)
@@ -220,7 +219,12 @@ void session_set_name(struct client *c, struct resp_words args)
 /* Libraries announce their name and version when they connect. The gateway keeps neither. */
 void session_set_info(struct client *c, struct resp_words args)
 {
-	reply_ok(c);
+	struct resp_string name = resp_take(&args);
+
+	if (resp_is(name, "lib-name") || resp_is(name, "lib-ver"))
+		reply_ok(c);
+	else
+		client_error(c, "ERR syntax error: use CLIENT SETINFO LIB-NAME or LIB-VER");
 }
 
 void session_set_reply(struct client *c, struct resp_words args)
@@ -228,7 +232,7 @@ void session_set_reply(struct client *c, struct resp_words args)
 	struct resp_string mode = resp_take(&args);
 
 	if (c->multi.commands) {
-		reply_error(client_out(c), "ERR CLIENT REPLY is not allowed in a transaction");
+		client_error(c, "ERR CLIENT REPLY is not allowed in a transaction");
 		c->multi.has_failed = true;
 		return;
 	}
@@ -238,7 +242,7 @@ void session_set_reply(struct client *c, struct resp_words args)
 		c->is_muted = resp_is(mode, "off");
 		c->skipped_replies = 0;
 	} else {
-		reply_error(client_out(c), "ERR syntax error: use CLIENT REPLY ON, OFF or SKIP");
+		client_error(c, "ERR syntax error: use CLIENT REPLY ON, OFF or SKIP");
 		return;
 	}
 	reply_ok(c);

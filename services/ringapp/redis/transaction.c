@@ -5,10 +5,10 @@
 void transaction_begin(struct client *c, struct resp_words args)
 {
 	if (c->multi.commands) {
-		reply_error(client_out(c), "ERR MULTI calls can not be nested");
+		client_error(c, "ERR MULTI calls can not be nested");
 		return;
 	}
-	c->multi = (struct transaction){ .commands = g_string_new(NULL) };
+	c->multi = (struct multi){ .commands = g_string_new(NULL) };
 	reply_status(client_out(c), "OK");
 }
 
@@ -27,7 +27,7 @@ void transaction_add(struct client *c, struct resp_words words)
 		reply_status(client_out(c), "QUEUED");
 		return;
 	}
-	reply_error(client_out(c), "ERR the transaction exceeds \"redis-buffer\"");
+	client_error(c, "ERR the transaction exceeds \"redis-buffer\"");
 	g_string_truncate(commands, 0);
 	c->multi.has_failed = true;
 }
@@ -35,11 +35,10 @@ void transaction_add(struct client *c, struct resp_words words)
 void transaction_execute(struct client *c, struct resp_words args)
 {
 	if (!c->multi.commands) {
-		reply_error(client_out(c), "ERR EXEC without MULTI");
+		client_error(c, "ERR EXEC without MULTI");
 	} else if (c->multi.has_failed) {
 		client_end_transaction(c);
-		reply_error(client_out(c),
-			    "EXECABORT Transaction discarded because of previous errors.");
+		client_error(c, "EXECABORT Transaction discarded because of previous errors.");
 	} else {
 		c->multi.replies = g_string_new(NULL);
 		c->multi.held = g_string_new(NULL);
@@ -52,6 +51,6 @@ void transaction_discard(struct client *c, struct resp_words args)
 	if (c->multi.commands)
 		reply_status(client_out(c), "OK");
 	else
-		reply_error(client_out(c), "ERR DISCARD without MULTI");
+		client_error(c, "ERR DISCARD without MULTI");
 	client_end_transaction(c);
 }

@@ -197,6 +197,26 @@ const char *replica_write_problem(const char *name)
 	return err == -EROFS || err == -EHOSTDOWN ? member_strerror(err) : NULL;
 }
 
+/* The other replicas may be stopping too, so even a table that has some is reported. */
+static void report_unkept(void *name, void *replica, void *unused)
+{
+	const struct replica *r = replica;
+	struct dmring_table_info info;
+
+	if (dmring_table_stat(r->table, &info, sizeof(info)) || info.keepers || !info.entries)
+		return;
+
+	log_err("table \"%s\" has no keeper, so its entries are lost%s; %s", r->name,
+		info.replicas > 1 ? " when its other replicas end too" : "",
+		"to store a table, run \"ringctl table keep\"");
+}
+
+void replicas_report_unkept(void)
+{
+	if (replicas)
+		g_hash_table_foreach(replicas, report_unkept, NULL);
+}
+
 int replica_find(struct replica **r, const char *name)
 {
 	int err;

@@ -58,6 +58,9 @@ void replica_put(struct replica *r);
 /* Returns why no write to table @name can become durable; otherwise, or if it is not open, NULL. */
 const char *replica_write_problem(const char *name);
 
+/* For a shutdown: logs each open table whose entries exist only in memory. */
+void replicas_report_unkept(void);
+
 /* Returns -ENOLINK, with dmring_why() set, if this host has no quorum. Otherwise returns 0. */
 int replica_check_quorum(struct replica *r);
 
