@@ -92,6 +92,15 @@ def test_a_post_runs_once_although_it_has_a_key(w):
         w.guests[1].run(f"kill {spare.pid} 2>/dev/null || true")
 
 
+def test_headers_of_an_unlisted_proxy_are_reported(w):
+    gateway = w.guests[0].gateway()
+    with serving(w, "proxied"):
+        response = gateway.ask("GET", "/fleet/proxied", None, {"X-Forwarded-Proto": "https"})
+    equal(headers_of(response)["x-forwarded-proto"], "http")
+    gateway.process.prints(f"ignoring the X-Forwarded-* headers of {rig.HERE}")
+    gateway.process.stop()
+
+
 def test_a_page_gets_no_method_that_it_cannot_see(w):
     events = w.one.events("/fleet?page")
     command_of(w.one, events)({"op": "offer", "service": "blind"})

@@ -57,6 +57,20 @@ static void add_client(const struct copy *c)
 	head_add(c->to, FORWARDED "For", chain ?: c->req->client_ip);
 }
 
+/* Behind an unlisted proxy, an application may redirect for ever. So log it, but once. */
+static void report_untrusted(const struct copy *c)
+{
+	static bool is_reported;
+
+	if (is_reported || c->trusted ||
+	    !(request_header(c->req, FORWARDED "For") || request_header(c->req, FORWARDED "Proto")))
+		return;
+
+	is_reported = true;
+	log_info("ignoring the X-Forwarded-* headers of %s; %s", c->req->client_ip,
+		 "if that is your reverse proxy, add it to \"trusted-proxies\"");
+}
+
 GString *forward_head(const struct request *req, const char *path)
 {
 	g_autofree char *prefix = path != req->path ? g_strndup(req->path, path - req->path) : NULL;
@@ -68,6 +82,7 @@ GString *forward_head(const struct request *req, const char *path)
 	};
 	unsigned int i;
 
+	report_untrusted(&c);
 	head_begin(c.to, req->method, target, req->length);
 	for (i = 0; i < req->head->count; i++)
 		copy_field(&c, &req->head->fields[i]);
