@@ -300,6 +300,17 @@ static void free_entry(struct registry *reg, struct registry_entry **at)
 	free(e);
 }
 
+/* The line of the base ring is complete, so "functions" was removed on purpose. */
+static bool has_lost_functions(const struct conf *file, const char *control)
+{
+	const struct conf_ring *conf = file->first;
+	char name[DMRING_NAME_SIZE];
+
+	while (conf && !(conf->nest && !strcmp(control_name(conf->name, name), control)))
+		conf = conf->next;
+	return conf && !file->ending.lacks_newline;
+}
+
 /* A ring without an entry has left the file before ringd started, so no reload has checked that. */
 static bool is_kept(void *arg, const char *ring)
 {
@@ -308,7 +319,7 @@ static bool is_kept(void *arg, const char *ring)
 
 	if (e)
 		return e->wanted || e->managed;
-	if (reg->file.ending.is_marked)
+	if (reg->file.ending.is_marked || has_lost_functions(&reg->file, ring))
 		return false;
 
 	log_ring(ring,

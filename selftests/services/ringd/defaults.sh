@@ -170,4 +170,22 @@ t_truncated() {
 	eventually 60 output_is '' on 1 ringctl ring show
 }
 
+about[functions]='a restart without "functions" deletes the control ring, unless that line is cut'
+t_functions() {
+	must hosts_start 1
+	write_conf 1 functions
+	member 1 ringd1 "$ringd" -R -c "$tmp/conf1" -d "$tmp/state1"
+	eventually 60 in_view 1 1 v.run
+
+	ringd_kill 1
+	printf 'peer v node 1 addr 10.9.0.1\nring v key %s insecure' "$tmp/key" >"$tmp/conf1"
+	start 1
+	expect_log 1 'v.run: the ring is no longer in .* truncated'
+
+	ringd_kill 1
+	echo >>"$tmp/conf1"
+	start 1
+	expect_log 1 'v.run: deleted the ring'
+}
+
 run_cases "$@"
