@@ -16,7 +16,7 @@ static void check_ring(struct json_object *report, struct json_object *ring,
 	struct json_object *status;
 	bool ok;
 
-	text = capture_output((char *[]){ program, "-j", "health", name, NULL }, &ok);
+	text = capture_output((char *[]){ program, "-j", "health", "--", name, NULL }, &ok);
 	status = ok ? json_parse(text, strlen(text), JSON_ALLOW_BYTES, NULL) : NULL;
 	if (status) {
 		health_check_agents(report, ring, control, status);
