@@ -70,6 +70,16 @@ def singleton():
     return []
 
 
+def quorums():
+    """The operator removes at most one host at a time."""
+    seen = {}
+    for _, host, ring, number, hosts in cluster.views:
+        if seen.setdefault((ring, number), hosts) != hosts:
+            yield f"view {number} of {ring} has both {set(seen[ring, number])} and {set(hosts)}"
+        if 2 * len(hosts) <= cluster.HOSTS - 1:
+            yield f"{host} has entered view {number} of {ring} with only {set(hosts)}"
+
+
 def numbered(kind):
     return [words for pattern in NUMBERED for words in records(pattern, kind)]
 

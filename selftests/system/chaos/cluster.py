@@ -21,7 +21,10 @@ from ktap import ON_DAEMON, ROOT, sh
 
 TMP = fleet.TMP
 HISTORY = TMP / "history"
-HOSTS = 5
+# The file of three hosts that has only a key and the peers, instead of that of "ringctl init"
+IS_SHORT = os.environ.get("CONF") == "short"
+HOSTS = 3 if IS_SHORT else 5
+PORT = "" if IS_SHORT else ":7700"
 TABLES = ("data", "locks", "idle")  # nothing but faults.audit() writes to the last one
 ORDER = os.environ.get("ORDER", "safe")  # of the tables' rings
 DAEMON = "^[^ ]*dmring-host serve"
@@ -196,14 +199,16 @@ class SupervisedHost(testbed.NetworkHost):
             os.pwrite(file.fileno(), struct.pack("q", value), 8 * index)
 
     def configure(self):
-        """The ring's line is the one that "ringctl init" has written."""
+        """The peers do not come last, because release 1.4 could not confirm their removal."""
         line, = re.findall("(?m)^ring .*", (TMP / "dmring.conf").read_text())
+        if IS_SHORT:
+            line = f"ring fleet key {KEY} {ENCRYPT}"
 
         nodes[self.node] = self
         (self.dir / "new").write_text(
             f"{line} functions {settings['options']}\n" +
-            "".join(f"ring {table} like fleet order {ORDER}\n" for table in TABLES) +
-            "".join(f"peer fleet node {h.node} addr {h.name}:7700\n" for h in members()))
+            "".join(f"peer fleet node {h.node} addr {h.name}{PORT}\n" for h in members()) +
+            "".join(f"ring {table} like fleet order {ORDER}\n" for table in TABLES))
         (self.dir / "new").rename(self.dir / "conf")
 
     def install(self):

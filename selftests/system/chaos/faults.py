@@ -305,7 +305,8 @@ def losing_zones(zones, since):
 def partial_partition(random, end):
     """The path between two zones fails. The remaining hosts still reach both."""
     hosts = random.sample(cluster.hosts, cluster.HOSTS)
-    left, right = hosts[:random.choice([1, 2, 2])], hosts[-random.choice([1, 2, 2]):]
+    sizes = [1, cluster.HOSTS // 2, cluster.HOSTS // 2]
+    left, right = hosts[:random.choice(sizes)], hosts[-random.choice(sizes):]
     await_healthy_hosts(end)
 
     since = now()
@@ -336,7 +337,7 @@ def await_calm(end):
 def calm_fault(kind, background, random, end):
     """One fault in a healthy cluster. Health is most likely to miss those that end no process.
     A disk may be erased only while the other disks are intact."""
-    victims = random.sample(cluster.hosts, random.choice([3, 5]))
+    victims = random.sample(cluster.hosts, random.choice([3, cluster.HOSTS]))
     background.stop()
     cluster.is_calm.set()
     if has_run := await_calm(end):
