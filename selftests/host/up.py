@@ -145,7 +145,7 @@ def test_truncated_file_stops_nothing():
     whole = (host.dir / "conf").read_text()
 
     def children():
-        return sh(f"pgrep -f '^(ringd-agent|.*table up)' && ls {host.dir}/*.db")
+        return sh(f"pgrep -f '^(ringd-agent|.*[t]able up)' && ls {host.dir}/*.db")
 
     def is_rejected(text, pid, message):
         count = host.log().count(message)

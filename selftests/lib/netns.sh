@@ -203,6 +203,7 @@ host_ring() {
 		for ((j = 1; j <= n; j++)); do
 			[ "$j" = "$i" ] || echo "peer $ring node $j addr $(address "$j")"
 		done
+		echo end
 	} >"$tmp/conf$i"
 	on "$i" ringctl up "$tmp/conf$i"
 }

@@ -56,11 +56,11 @@ service shop of ring r: reserved for user 33" "$(ringctl up conf 2>&1)"
 denied "reserved for another user" db.main
 equal "up again" "nothing to change" "$(ringctl up conf 2>&1)"
 succeeds ringctl service reserve r mine user 9
-printf '%s\n' 'ring r mode 0666' 'reserve r shop user nobody' >conf
+printf '%s\n' 'ring r mode 0666' 'reserve r shop user nobody' end >conf
 matches "up" "^service shop of ring r: no longer reserved for user 33" "$(ringctl up conf)"
 equal "changed" "mine 9 ringctl,shop 65534 file" "$(reserved)"
 refused 1 "reserved in another way" ringctl service release r shop
-printf '%s\n' 'ring r mode 0666' 'ring bad log 3' >conf
+printf '%s\n' 'ring r mode 0666' 'ring bad log 3' end >conf
 refused 1 "not applied" ringctl up conf
 equal "rolled back" "mine 9 ringctl,shop 65534 file" "$(reserved)"
 ringctl ring del r
@@ -94,7 +94,7 @@ verdict "up: a new ring admits users only after its reservations"
 
 spawn journal ringd -c "$tmp/conf" -d "$tmp/state"
 eventually 30 output_is "shop 33 file" reserved
-printf '%s\n' 'ring r mode 0666' 'reserve r cart user 33' >conf
+printf '%s\n' 'ring r mode 0666' 'reserve r cart user 33' end >conf
 kill_member HUP journal
 eventually 30 output_is "cart 33 file" reserved
 denied "reserved for another user" cart/

@@ -16,10 +16,12 @@ unset DMRING_RUN_DIR
 rejects() { refused 1 "$1" on 1 timeout 10 "$ringd" -c "$tmp/conf" -d "$tmp/state1" "${@:2}"; }
 
 stop() {	# HOST…: stops ringd, and deletes its rings and its state
-	local h
+	local h ring
 	ringd_kill "$@"
 	for h; do
-		on "$h" ringctl ring del v 2>/dev/null
+		for ring in $(on "$h" ringctl ring show | awk '/^ring / { print $2 }'); do
+			on "$h" ringctl ring del "$ring"
+		done
 		rm -rf "$tmp/state$h"
 	done
 }

@@ -279,6 +279,7 @@ t_switch() {
 	expect_voters '1 2 3' 1 2 3
 	matches 'ring show' ' quorum majority' "$(ctl 3 ring show v)"
 	conf 2 log 256K slow block dead 1500 quorum majority
+	echo end >>"$tmp/conf"
 	reload 1 2
 	expect_ring '1 2'
 	expect_voters '1 2' 1 2

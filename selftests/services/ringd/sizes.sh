@@ -10,6 +10,7 @@ set -u
 listed() {
 	printf '%s\n' 'ring v scope network insecure' "${@:2}"
 	seq "$1" | sed 's/.*/peer v node & addr 10.9.0.&:7700/'
+	echo end
 } >"$tmp/conf"
 
 # expect_size RING MIB

@@ -94,7 +94,7 @@ about[removed]='a ring can be removed while its state file hangs'
 t_removed() {
 	start
 	hang_in openat-u.state 'ring u like v'
-	conf 1
+	sed -i 's/^ring u .*/end/' "$tmp/conf"
 	reload 1
 	ended reload
 
