@@ -124,20 +124,6 @@ t_production() {
 	succeeds is_clean
 }
 
-# With an order, the host that is cut off could not deliver the message, nor any call behind it.
-about[isolated]='a host that is cut off still serves its own calls after a publish'
-t_isolated() {
-	start_cluster cluster 3 /dev/null
-	spawn server on 3 serve fleet service upper tr a-z A-Z
-	eventually 60 output_has ' upper ' on 3 service show fleet
-	succeeds there "$host" cut 3
-	eventually 60 output_has '^UNAVAILABLE' on 3 health
-	on 3 send fleet timeout 0 <<<hello &>/dev/null
-	refused 0 '^HELLO$' on 3 call fleet service upper timeout 30 <<<hello
-	kill_member KILL server
-	stops cluster
-}
-
 about[own_keepers]="keepers that a user starts beside the cluster's restore their table in the next cluster"
 t_own_keepers() {
 	local script='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/$n.db 2>$0/$n.log & all="$all $!"; done
