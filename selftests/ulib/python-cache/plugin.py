@@ -7,7 +7,7 @@ from pathlib import Path
 
 import dmring
 from ktap import ROOT, equal, has
-from rig import spawn
+from rig import ringctl, spawn
 
 ISOLATION = """
 import asyncio, errno, subprocess, sys, pytest, dmring
@@ -91,6 +91,86 @@ def test_module_level(dmring_ring, number):
     assert ring.next().data == number.encode() and "k" not in table
     table.put("k", "")
 """
+APP = """
+import dmring
+
+ring = dmring.connect("news")
+"""
+USES_APP = """
+import pytest, app
+
+@pytest.fixture(scope="module")
+def seeded():
+    app.ring.send("leak")
+
+def test_it(seeded, dmring_ring):
+    app.ring.send("leak")
+"""
+WIDER_SCOPE = """
+import atexit, pytest, dmring
+
+table, cache = dmring.Table("ledger", create=True), dmring.Cache("news", "c", str)
+cache.get("k")
+atexit.register(lambda: dmring.connect("news").send("leak", confirm=True))
+
+@pytest.fixture(scope="session")
+def ring():
+    table.put("leak", "")
+    cache.invalidate("leak")
+    with dmring.connect("news") as ring:
+        yield ring
+    dmring.connect("news").send("leak", confirm=True)
+
+@pytest.mark.parametrize("number", "12")
+def test_it(ring, dmring_ring, number):
+    ring.send(number)
+    assert ring.next(10).data == number.encode()
+"""
+LATE_THREAD = """
+import concurrent.futures, pytest, dmring
+
+pool = concurrent.futures.ThreadPoolExecutor(1)
+tables = []
+
+def test_starts_the_thread(dmring_ring):
+    pool.submit(lambda: dmring.connect("news").send("leak")).result()
+    tables.append(dmring.Table("ledger"))
+
+@pytest.mark.parametrize("job", [
+    lambda: dmring.connect("news").send("leak", confirm=True),
+    lambda: dmring.Table("ledger", create=True).put("leak", ""),
+    lambda: tables[0].put("leak", "")])
+def test_thread_goes_on(job):
+    with pytest.raises(PermissionError, match="end the thread in that test"):
+        pool.submit(job).result()
+"""
+CHILDREN = """
+import asyncio, multiprocessing, os, subprocess, sys, pytest, dmring
+
+ENV = dict(os.environ)
+SOURCE = "import dmring; dmring.connect('news').send('leak', confirm=True)"
+
+@pytest.mark.parametrize("env", [ENV, {k: v for k, v in ENV.items() if k != "DMRING_HOST"}])
+def test_own_environment(dmring_ring, env):
+    async def run():
+        child = await asyncio.create_subprocess_exec(sys.executable, "-Bc", SOURCE, env=env,
+                                                     stderr=subprocess.PIPE)
+        return (await child.communicate())[1]
+
+    assert b"use-dmring-host-run" in asyncio.run(run())
+
+def test_fork(dmring_ring):
+    with multiprocessing.get_context("fork").Pool(1) as pool:
+        pool.apply(exec, [SOURCE])
+"""
+EARLY_POOL = """
+import multiprocessing
+
+pool = multiprocessing.get_context("fork").Pool(1)
+
+def test_it(dmring_ring):
+    pool.apply(exec, ["import dmring; dmring.connect('news').send('leak', confirm=True)"])
+"""
 
 
 def start_pytest(*options, **files):
@@ -118,6 +198,35 @@ def test_connections_of_modules_need_the_option():
     files = {"conftest": CONFTEST, "test_on_import": ON_IMPORT}
     has(run_pytest(**files), "2 errors", '"missing" was opened before', "dmring_private = true")
     has(run_pytest("-o", "dmring_private=true", **files), "\n2 passed in")
+
+
+def isolated(*expected, **files):
+    """Neither the real ring nor its table may see anything of the tests."""
+    ringctl("ring add ledger order safe")
+    with dmring.Table("ledger", create=True) as table, dmring.connect("news") as real:
+        has(run_pytest(**files), *expected)
+        equal((real.next(0), table.get_prefix()), (None, []))
+
+
+def test_earlier_connection_to_a_real_ring_fails_the_test():
+    isolated("1 error", '"news" was opened before', "dmring_private = true", app=APP,
+             test_app=USES_APP)
+
+
+def test_wider_fixtures_and_exit_handlers_are_private():
+    isolated("\n2 passed in", test_scope=WIDER_SCOPE)
+
+
+def test_thread_that_outlives_its_test_gets_no_real_ring():
+    isolated("\n4 passed in", test_thread=LATE_THREAD)
+
+
+def test_children_get_no_real_ring():
+    isolated("\n3 passed in", test_children=CHILDREN)
+
+
+def test_earlier_pool_fails_the_test():
+    isolated("1 error", "was started before this test", "dmring_private", test_pool=EARLY_POOL)
 
 
 def test_waiting_test_says_so():

@@ -72,6 +72,7 @@ class TableBase(Reader, Renewable):
         timeout: for opening, and for each write; it can be changed later.
         process=True: use an in-process ring, which needs no kernel module.
         stale_ok=True: without quorum, reads return the last contents instead of failing."""
+        private.check_thread()
         self.name = name
         self.timeout = timeout
         self._opts = ffi.new("struct dmring_table_opts *", {
@@ -139,6 +140,8 @@ class TableBase(Reader, Renewable):
         return self._opened
 
     def _deadline(self) -> Optional[float]:
+        """Each write and each renewal starts with this call, in the program's own thread."""
+        private.check_thread()
         return None if self.timeout is None else time.monotonic() + self.timeout
 
     def _renew(self, end: Optional[float]) -> None:
@@ -167,8 +170,14 @@ class TableBase(Reader, Renewable):
             self._opened.is_renewable = True
 
     def _open(self, timeout: Optional[float]) -> Resource:
-        if not private.is_on or self._opts.scope == lib.DMRING_PROCESS:
+        if self._opts.scope == lib.DMRING_PROCESS:
             return self._open_with(self._opts, timeout)
+
+        if not private.is_on:
+            opened = self._open_with(self._opts, timeout)
+            if not private.is_on:
+                return opened
+            opened.close()      # a test has begun meanwhile
 
         opts = ffi.new("struct dmring_table_opts *", self._opts[0])
         opts.scope, opts.flags = lib.DMRING_PROCESS, opts.flags | lib.DMRING_TABLE_CREATE

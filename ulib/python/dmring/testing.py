@@ -9,24 +9,31 @@ pytest finds the plugin if pip has installed the package. Otherwise pass "-p dmr
 """
 from __future__ import annotations
 
+import atexit
+import functools
 import gc
+import inspect
+import multiprocessing
 import os
+import subprocess
 import threading
-import warnings
 import weakref
-from contextlib import ExitStack, contextmanager, nullcontext
-from typing import Any, Iterator
+from contextlib import ExitStack, nullcontext, suppress
+from typing import Any, Callable, Iterator, Optional
 
 import pytest
 
 from dmring import private
-from dmring.resource import renewables
+from dmring.connection import Connection
+from dmring.resource import _roots, renewables
 
+FIXTURE = "dmring_ring"
+HOST = "DMRING_HOST"
 OPTION = "dmring_private"
 REMEDY = f'set "{OPTION} = true" in the configuration of pytest'
 NOTICE_SECONDS = 3
 # A child process must not reach a real ring. With this path it fails at once, instead of waiting.
-NO_HOST = "/dev/null/the-rings-of-this-test-are-private-to-its-process"
+NO_HOST = "/dev/null/the-rings-of-this-test-are-private-to-its-process/use-dmring-host-run-instead"
 
 
 class Rings:
@@ -41,6 +48,10 @@ class Rings:
 
     def note_open(self, member: Any) -> None:
         """pytest shows the log only after a test, so a test that waits for ever would be silent."""
+        if private.is_on and not member._connection.is_process:
+            member._connection.close()      # another thread was connecting when the test began
+            pytest.fail(_too_early(member._connection), pytrace=False)
+
         self.members.add(member)
         if not member.connected:
             timer = threading.Timer(NOTICE_SECONDS, self._report_wait, [weakref.ref(member)])
@@ -64,15 +75,93 @@ class Rings:
                       f"dmring_ring, or {REMEDY}", file=self._terminal, flush=True)
 
 
-_runs: dict[pytest.Config, Rings] = {}
+class Isolation:
+    """Rings are private from the set-up of a test with the fixture until that of one without it.
+
+    So they are private also for fixtures of a wider scope, and for threads between two tests."""
+
+    def __init__(self) -> None:
+        self._patch: Optional[pytest.MonkeyPatch] = None
+        self._real_host = os.environ.get(HOST, "")
+        self._real_threads: set[threading.Thread] = set()
+        self._real_children: set[Any] = set()
+        self._private_children: weakref.WeakSet[Any] = weakref.WeakSet()
+
+    def begin(self) -> None:
+        """Make rings private, unless they are. A fixture may have selected another host since."""
+        if (host := os.environ.get(HOST, "")) != NO_HOST:
+            self._real_host, os.environ[HOST] = host, NO_HOST
+        if self._patch:
+            return
+
+        self._real_threads = set(threading.enumerate())
+        self._real_children = set(multiprocessing.active_children()) - set(self._private_children)
+        self._patch = pytest.MonkeyPatch()
+        self._patch.setattr(private, "is_on", True)
+        self._patch.setattr(subprocess.Popen, "__init__", self._isolated(subprocess.Popen.__init__))
+
+    def end(self) -> None:
+        """Make rings real again"""
+        if not self._patch:
+            return
+
+        # The package's own threads serve objects that later tests may use too.
+        private.threads.update(thread for thread in threading.enumerate()
+                               if thread not in self._real_threads and thread.name != "dmring")
+        self._private_children.update(set(multiprocessing.active_children()) - self._real_children)
+        self._patch.undo()
+        self._patch = None
+        self._restore_host()
+        _empty_caches_and_tables()
+
+    def close(self) -> None:
+        """The caller of pytest.main() gets real rings, but the tests' exit handlers do not."""
+        if self._patch:
+            atexit.register(self.begin)
+        self.end()
+
+    def prepare_test(self) -> None:
+        """Fail if anything that the test may use has a real ring"""
+        self.begin()
+        _empty_caches_and_tables()
+
+        if _real_connections():
+            gc.collect()
+        for connection in _real_connections():
+            pytest.fail(_too_early(connection), pytrace=False)
+
+        for child in self._real_children.intersection(multiprocessing.active_children()):
+            pytest.fail(f'process "{child.name}" was started before this test, so its rings are '
+                        f"not private; end it first, or {REMEDY}", pytrace=False)
+
+    def _restore_host(self) -> None:
+        if os.environ.get(HOST) != NO_HOST:
+            return
+
+        if self._real_host:
+            os.environ[HOST] = self._real_host
+        else:
+            del os.environ[HOST]
+
+    def _isolated(self, start: Callable[..., None]) -> Callable[..., None]:
+        """A child with its own environment would use the real host, or the kernel module."""
+        signature = inspect.signature(start)
+
+        @functools.wraps(start)
+        def start_isolated(*args: Any, **options: Any) -> None:
+            call = signature.bind(*args, **options)
+            given = call.arguments.get("env")
+            env = {os.fsdecode(name): os.fsdecode(value)
+                   for name, value in (os.environ if given is None else given).items()}
+
+            if env.get(HOST, "") in ("", self._real_host):
+                call.arguments["env"] = {**env, HOST: NO_HOST}
+            start(*call.args, **call.kwargs)
+
+        return start_isolated
 
 
-@contextmanager
-def _private_rings() -> Iterator[None]:
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(private, "is_on", True)
-        patch.setenv("DMRING_HOST", NO_HOST)
-        yield
+_runs: dict[pytest.Config, tuple[Rings, Isolation]] = {}
 
 
 def _start(config: pytest.Config) -> None:
@@ -81,13 +170,14 @@ def _start(config: pytest.Config) -> None:
 
     undo = ExitStack()
     config.add_cleanup(undo.close)
-    rings = _runs[config] = Rings(config)
+    rings, isolation = _runs[config] = Rings(config), Isolation()
     undo.callback(_runs.pop, config)
     undo.callback(rings.close)
+    undo.callback(isolation.close)
 
     undo.enter_context(pytest.MonkeyPatch.context()).setattr(private, "on_open", rings.note_open)
     if config.getini(OPTION):
-        undo.enter_context(_private_rings())
+        isolation.begin()
 
 
 def _empty_caches_and_tables() -> None:
@@ -97,22 +187,20 @@ def _empty_caches_and_tables() -> None:
         private.tables.popitem()[1].close()
 
 
-def _real_members(rings: Rings) -> list[Any]:
-    return [member for member in list(rings.members)
-            if not member._connection.closed and not member._connection.is_process]
+def _real_connections() -> list[Connection]:
+    """This includes those that are older than the plugin."""
+    return [root for root in list(_roots)
+            if isinstance(root, Connection) and not root.closed and not root.is_process]
 
 
-def _check_earlier_members(rings: Rings) -> None:
+def _too_early(connection: Connection) -> str:
     """A connection cannot move to another ring. A module has probably opened it on import."""
-    if _real_members(rings):
-        gc.collect()
+    return (f'a connection to ring "{connection.name}" was opened before this test, so it is not '
+            f'private; close it first, or {REMEDY}, with "-p dmring.testing" in addopts')
 
-    for member in _real_members(rings):
-        text = (f'a connection to ring "{member._connection.name}" was opened before this test, '
-                f"so it is not private; {REMEDY}")
-        if not member.connected:
-            pytest.fail(text, pytrace=False)
-        warnings.warn(text, pytest.PytestWarning)
+
+def _is_private(item: pytest.Item) -> bool:
+    return FIXTURE in getattr(item, "fixturenames", ()) or bool(item.config.getini(OPTION))
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -130,26 +218,34 @@ def pytest_configure(config: pytest.Config) -> None:
     _start(config)
 
 
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """This runs before the fixtures of all scopes."""
+    _, isolation = _runs[item.config]
+    if _is_private(item):
+        isolation.prepare_test()
+    else:
+        isolation.end()
+
+
 @pytest.fixture
 def dmring_ring(pytestconfig: pytest.Config) -> Iterator[str]:
     """The name of a private ring. During the test, every other name is a private ring too.
 
     Caches and tables start empty. Connections that the test leaves open are closed."""
-    rings = _runs[pytestconfig]
-    _empty_caches_and_tables()
-    _check_earlier_members(rings)
+    rings, isolation = _runs[pytestconfig]
+    isolation.prepare_test()    # the test may have called getfixturevalue()
     earlier = weakref.WeakSet(rings.members)
 
-    with _private_rings():
-        yield "test"
+    yield "test"
 
-        _empty_caches_and_tables()
-        for member in list(rings.members - earlier):
+    _empty_caches_and_tables()
+    for member in list(rings.members - earlier):
+        with suppress(ConnectionResetError):    # jobs are dropped with their servers
             member.close()
 
 
 @pytest.fixture(autouse=True)
 def _dmring_ring_first(request: pytest.FixtureRequest) -> None:
     """The test's other fixtures may connect, whatever their order."""
-    if "dmring_ring" in request.fixturenames or request.config.getini(OPTION):
-        request.getfixturevalue("dmring_ring")
+    if _is_private(request.node):
+        request.getfixturevalue(FIXTURE)
