@@ -279,7 +279,7 @@ t_health() {
 
 about[gateway]="a container's root neither bypasses a ring's mode at a gateway nor reloads it"
 t_gateway() {
-	local words=("$tmp/master" ring private check-clients listen "$tmp/http")
+	local words=("$tmp/master" ring private listen "$tmp/http")
 	local post=(curl -sS --fail-with-body --unix-socket "$tmp/http" -d hello http://localhost/private)
 	host_start
 	add_rings
@@ -311,9 +311,14 @@ about[gateway_port]="the same on a TCP port, for a container with the host's net
 t_gateway_port() {
 	host_start
 	add_rings
-	check_port "$DENIED.*in a container" ringapp private check-clients
-	check_port "$DENIED.*in a container" "${stranger[@]}" ringapp private check-clients
+	check_port "$DENIED.*in a container" ringapp private
+	check_port "$DENIED.*in a container" "${stranger[@]}" ringapp private
 	check_port token ringapp private -- sleep 600
+
+	# It does not own a ring without "owner" either.
+	succeeds ringctl ring del private
+	succeeds ringctl ring add private
+	check_port "$DENIED.*in a container" ringapp private
 }
 
 about[redis]="a container's root neither sees nor kills the Redis connections of other users"
@@ -321,7 +326,7 @@ t_redis() {
 	local redis=(redis-cli -s "$tmp/redis")
 	host_start
 	add_rings
-	spawn gateway ringapp public check-clients redis "$tmp/redis"
+	spawn gateway ringapp public redis "$tmp/redis"
 	eventually 60 output_has PONG "${redis[@]}" ping
 	must chmod 666 "$tmp/redis"
 	spawn subscriber "${stranger[@]}" "${redis[@]}" subscribe news
