@@ -38,6 +38,7 @@ static struct {
 	bool unlinked[2];	/* the sockets of "listen" and "redis" */
 	double now;
 	struct ev_io *watcher;	/* the last one that was started */
+	struct ev_io *subscription;	/* the watcher of the kernel's events */
 	struct json_object *events;
 	const struct dmring_delegate *delegate;
 } world;

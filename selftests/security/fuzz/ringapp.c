@@ -381,6 +381,8 @@ static void op_refresh(void)
 	struct json_object *event;
 
 	world.now += number() & 1;
+	if (ev_is_active(world.subscription))
+		ev_invoke(EV_DEFAULT, world.subscription, EV_READ);
 	status_refresh();
 	access = status_access(ringapp_opts.ring);
 	FUZZ_ASSERT(!access || !strcmp(access->name, ringapp_opts.ring));
@@ -625,6 +627,7 @@ static void find_events(void)
 	replies = (struct fuzz_input){ (const uint8_t *)ring, strlen(ring) };
 	ringapp_opts.ring = "r";
 	FUZZ_ASSERT(!status_init());
+	world.subscription = world.watcher;
 	all = status_snapshot(0);
 	world.events = field(all, "events", json_type_array);
 	FUZZ_ASSERT(world.events);

@@ -10,6 +10,7 @@
 #include "auth.h"
 
 #define OVERFLOW_UID	65534
+#define GROUPS_AGE_S	1
 
 /* In a user namespace, all unmapped users appear as OVERFLOW_UID, which then identifies nobody. */
 static bool may_be_unmapped(uid_t uid)
@@ -71,6 +72,27 @@ static void look_up_groups(struct peer_user *user)
 		set_groups(user, primary, group_buffer, count);
 }
 
+/* The user database costs several times as much as a request, and proxies connect for each one. */
+static void recall_groups(struct peer_user *user)
+{
+	static struct {
+		uid_t uid;
+		GArray *groups;
+		double expires;
+	} cache[16];
+	typeof(*cache) *entry = cache + user->uid % G_N_ELEMENTS(cache);
+
+	if (entry->uid != user->uid || now() >= entry->expires) {
+		look_up_groups(user);
+		g_clear_pointer(&entry->groups, g_array_unref);
+		entry->uid = user->uid;
+		entry->groups = g_steal_pointer(&user->groups);
+		entry->expires = now() + GROUPS_AGE_S;
+	}
+
+	user->groups = entry->groups ? g_array_ref(entry->groups) : NULL;
+}
+
 /* Finds the socket at the other end of a connection. Returns 0, -ESRCH or another -errno. */
 static int find_socket(const struct addr *local, const struct addr *remote,
 		       struct inet_diag_msg *found)
@@ -120,7 +142,7 @@ void peer_identify(struct peer_user *user, int fd, bool with_groups)
 	}
 	identify_tcp(user, fd, &local);
 	if (user->kind == PEER_LOCAL && with_groups)
-		look_up_groups(user);
+		recall_groups(user);
 }
 
 bool peer_is_confined(struct peer_user *user)

@@ -153,16 +153,6 @@ int rights_check(struct peer_user *user, int fd, const char *name, enum permissi
 		    dmring_host() ? ", or dmring-host is not running" : "");
 }
 
-/* All clients are rechecked together. While dmring-host is down, each refresh logs an error. */
-static void refresh_for_all(void)
-{
-	static unsigned int iteration;
-
-	if (iteration != ev_iteration(EV_DEFAULT))
-		status_refresh();
-	iteration = ev_iteration(EV_DEFAULT);
-}
-
 const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, const char *name,
 			   enum permission need)
 {
@@ -177,7 +167,7 @@ const char *rights_recheck(struct peer_user *user, const struct ticket *ticket, 
 	if (!rights_are_checked(user->at) || is_exempt(user))
 		return NULL;
 
-	refresh_for_all();
+	status_refresh();
 	ring = status_access(name);
 	if (ring && !is_allowed(user, ring, need))
 		return "permission denied: the ring's owner, group or mode was changed";

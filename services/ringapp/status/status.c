@@ -60,6 +60,7 @@ static int subscribe(void)
 		return STATUS_FAILED;
 
 	ev_io_init(&readable, on_readable, nl_fd(subscription), EV_READ);
+	ev_set_priority(&readable, EV_MAXPRI);
 	ev_io_start(EV_DEFAULT, &readable);
 	return STATUS_OK;
 }
@@ -408,18 +409,21 @@ static void add_access(struct json_object *ring)
 }
 
 /*
- * Reads pending events first, because an event about a ring expires the cache. The kernel sends
- * that event before it acknowledges the change, so no later request sees the old permissions.
+ * An event about a ring expires the cache. The kernel sends that event before it acknowledges the
+ * change, and the loop reads it before any request, so no later request sees the old permissions.
+ * Without events, the cache lasts for one iteration of the loop.
  */
 void status_refresh(void)
 {
 	struct json_object *rings, *ring;
+	static unsigned int iteration;
 	size_t i;
 
-	if (ev_is_active(&readable))
-		on_readable(EV_DEFAULT, &readable, EV_READ);
-	if (ev_is_active(&readable) && now() < accesses_expire)
+	if (now() < accesses_expire &&
+	    (ev_is_active(&readable) || iteration == ev_iteration(EV_DEFAULT)))
 		return;
+
+	iteration = ev_iteration(EV_DEFAULT);
 	accesses_expire = now() + ACCESS_AGE_S;
 	accesses = accesses ?: string_tree_new(g_free);
 	tree_clear(accesses);
