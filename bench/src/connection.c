@@ -62,7 +62,7 @@ static int connection_open(struct bench_end *e)
 
 static void connection_close(struct bench_end *e)
 {
-	dmring_detach(ring);
+	result(dmring_detach(ring), "detach");
 	free(reply);
 }
 

@@ -51,7 +51,12 @@ bool bench_is_interrupted(void);
  * SIGINT and SIGTERM then drain the connection. Returns 0, or -errno with dmring_why().
  */
 int bench_join(struct dmring **r, const char *ring, __s64 deadline);
-void bench_leave(struct dmring *r);
+
+/*
+ * Closes the connection. Returns the enum exit_status @status, or a failure if messages may be
+ * lost. After an earlier failure, which may be a timeout, it does not wait for them.
+ */
+int bench_leave(struct dmring *r, int status);
 
 /* Sets @l->stop after @ns, or at an interruption. NULL cancels that. */
 void bench_stop_after(struct bench_load *l, __s64 ns);

@@ -83,8 +83,7 @@ static int run_client(const struct bench_options *o)
 	if (!status)
 		status = measure(&c);
 
-	bench_leave(c.r);
-	return status;
+	return bench_leave(c.r, status);
 }
 
 /*

@@ -187,10 +187,14 @@ int bench_join(struct dmring **r, const char *ring, __s64 deadline)
 	return 0;
 }
 
-void bench_leave(struct dmring *r)
+int bench_leave(struct dmring *r, int status)
 {
+	if (dmring_linger(r, status ? 0 : DMRING_LINGER_MS) && !status)
+		status = log_err("%s", dmring_why());
+
 	connection = NULL;
 	dmring_detach(r);
+	return status;
 }
 
 const char *bench_why(int err)

@@ -36,7 +36,8 @@ static bool is_valid(const struct bench_request *start)
 
 static int run_child(struct server *s, const struct bench_request *start, pid_t parent, int ready)
 {
-	bench_leave(s->r);
+	if (bench_leave(s->r, STATUS_OK))
+		return STATUS_FAILED;
 	if (prctl(PR_SET_PDEATHSIG, SIGTERM) || getppid() != parent)
 		return STATUS_FAILED;
 
@@ -134,6 +135,5 @@ int bench_serve(const struct bench_options *o)
 	/* An inherited SIG_IGN would hide the ends of the sessions. */
 	signal(SIGCHLD, SIG_DFL);
 	status = announce(&s) ?: serve(&s);
-	bench_leave(s.r);
-	return status;
+	return bench_leave(s.r, status);
 }

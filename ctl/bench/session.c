@@ -150,7 +150,5 @@ int bench_session_run(const char *ring, const struct bench_request *start, int r
 	close(ready);
 
 	status = err ? STATUS_FAILED : serve(&s);
-	if (s.r)
-		bench_leave(s.r);
-	return status;
+	return s.r ? bench_leave(s.r, status) : status;
 }

@@ -20,6 +20,7 @@ CXX_TEST(cxx_outcomes, a_failed_call_throws_one_of_three_kinds)
 CXX_TEST(cxx_drain, a_drain_finishes_the_requests_that_have_arrived)
 CXX_TEST(cxx_headers, headers_are_sent_and_kept)
 CXX_TEST(cxx_call_headers, requests_and_replies_have_headers)
+CXX_TEST(cxx_close, closing_throws_a_loss_and_the_destructor_prints_it)
 CXX_TEST(cxx_errors, errors_are_thrown_with_their_message)
 
 TEST_HARNESS_MAIN

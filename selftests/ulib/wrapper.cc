@@ -2,6 +2,7 @@
 // Tests of dmring.hpp: handles, messages, topics, requests and errors
 #include <thread>
 #include <type_traits>
+#include <unistd.h>
 
 #include <dmring.hpp>
 #include "../lib/check.h"
@@ -344,6 +345,34 @@ extern "C" void cxx_call_headers()
 	server.reply(second, "two", dmr::for_ever, second.headers());
 	CHECK(call.get() == "one" && call.headers().get("b") == "1");
 	CHECK(client.next().headers().get("a") == "2");
+}
+
+static dmr::ring ring_with_lost_job()
+{
+	dmr::ring r("close", opts(0)), server("close", opts(0));
+
+	server.offer("s");
+	CHECK(r.call_start("s", "job", 1, DMRING_REQUEST_ONE_WAY));
+	return r;
+}
+
+extern "C" void cxx_close()
+{
+	dmr::ring r = ring_with_lost_job();
+	char log[256] = "";
+	int ends[2];
+
+	CHECK(thrown_by([&] { r.close(); }) == ECONNRESET);
+	CHECK(thrown_by([&] { r.close(); }) == 0);
+	CHECK(thrown_by([&] { r.send("late"); }) == EINVAL);
+
+	const int saved = dup(STDERR_FILENO);
+
+	CHECK(!pipe(ends) && dup2(ends[1], STDERR_FILENO) >= 0);
+	ring_with_lost_job();
+	CHECK(dup2(saved, STDERR_FILENO) >= 0 && !close(ends[1]));
+	CHECK(read(ends[0], log, sizeof(log) - 1) > 0);
+	CHECK(std::string_view(log).find("requests may be lost") != std::string_view::npos);
 }
 
 extern "C" void cxx_errors()

@@ -56,15 +56,16 @@ static int free_member(struct dmring *r, bool forked)
 }
 
 /* The dispatch thread does the work of a drain, so it stops only afterwards. */
-static int finish_work(struct dmring *r)
+static int finish_work(struct dmring *r, __u64 *drain_until)
 {
 	if (is_connection(r) && !dmring_in_dispatch(r))
-		dmring_connection_finish_drain(r);
+		*drain_until = dmring_connection_finish_drain(r);
 	return r->dispatch ? dmring_dispatch_stop(r) : 0;
 }
 
 int dmring_detach(struct dmring *r)
 {
+	__u64 drain_until = 0;
 	bool forked;
 	int ret;
 
@@ -73,12 +74,11 @@ int dmring_detach(struct dmring *r)
 		return dmring_fail(-EINVAL, "invalid argument: the handle is NULL");
 
 	forked = dmring_forked(r->generation);
-	ret = forked ? 0 : finish_work(r);
+	ret = forked ? 0 : finish_work(r, &drain_until);
 	if (ret)
 		return ret;
 	if (!is_connection(r))
 		return free_member(r, forked);
 
-	dmring_connection_free(r);
-	return 0;
+	return dmring_connection_close(r, drain_until ?: deadline_in(DMRING_LINGER_MS));
 }

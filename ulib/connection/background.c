@@ -393,13 +393,10 @@ static bool has_stopped(struct connection *c, const struct waiter *w)
 	return c->background.has_stopped;
 }
 
-/* An attempt to attach is not worth a wait, but an accepted record is worth any. */
+/* An attempt to attach is not worth a wait. */
 static int await_thread(struct connection *c)
 {
 	struct waiter w = { .is_done = has_stopped };
-
-	if (c->kernel && c->kernel->late_send && !load_relaxed(&c->drain_until))
-		return dmring_conn_wait(c, &w);
 
 	w.deadline = deadline_in(c->member ? STOP_MS : FIRST_USE_MS / 4);
 	return c->member ? wait_unless_stopped(c, &w) : dmring_conn_wait(c, &w);

@@ -51,28 +51,49 @@ static void disconnect(struct connection *c)
 	dmring_conn_stop(c, destroy);
 }
 
-/* A child of clone(2) runs no fork handlers, so nothing is safe to touch there. */
-void dmring_connection_free(struct dmring *r)
+/* Returns @error, and keeps its message. */
+static int give_up(struct connection *c, int error)
 {
-	if (!dmring_forked(r->generation))
-		disconnect(connection_of(r));
+	char why[WHY_SIZE];
+
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	disconnect(c);
+	return dmring_fail(error, "%s", why);
+}
+
+/* A child of clone(2) runs no fork handlers, so nothing is safe to touch there. */
+int dmring_connection_close(struct dmring *r, __u64 deadline)
+{
+	int ret;
+
+	if (dmring_forked(r->generation))
+		return 0;
+
+	do {
+		ret = dmring_linger(r, left_ms(deadline));
+	} while (ret == -EINTR);
+	if (ret)
+		return give_up(connection_of(r), ret);
+
+	disconnect(connection_of(r));
+	return 0;
 }
 
 static bool has_drained(struct connection *c, const struct waiter *w)
 {
-	return c->drained || dmring_conn_is_writable(c, &w->needs);
+	(void)w;
+	return c->drained || has_ended(c);
 }
 
-void dmring_connection_finish_drain(struct dmring *r)
+__u64 dmring_connection_finish_drain(struct dmring *r)
 {
 	struct connection *c = lock_connection(r);
 	struct waiter w = { .is_done = has_drained, .deadline = load_relaxed(&c->drain_until) };
 
-	if (!r->dispatch)
-		w.needs = (struct needs){ .what = NEED_CONFIRM, .last = tally_of(c)->accepted };
-	if (w.deadline)
+	if (w.deadline && r->dispatch)
 		dmring_conn_wait(c, &w);
 	pthread_mutex_unlock(&c->lock);
+	return w.deadline;
 }
 
 static void init(struct connection *c, const struct dmring_opts *opts)
@@ -198,16 +219,6 @@ static int await_ring(struct connection *c, int timeout_ms)
 	else if (ret != -EINTR)
 		ret = dmring_fail(c->error ?: -ETIMEDOUT, "%s", c->why);
 	return unlock_with(c, ret);
-}
-
-/* Returns @error, and keeps its message. */
-static int give_up(struct connection *c, int error)
-{
-	char why[WHY_SIZE];
-
-	snprintf(why, sizeof(why), "%s", dmring_why());
-	disconnect(c);
-	return dmring_fail(error, "%s", why);
 }
 
 int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts *opts,

@@ -20,6 +20,7 @@
  *   results           the ends of own calls
  *   unread            the requests that a withdrawn service has left
  *   state             losing the member
+ *   reported          the failures that the program knows of
  *   intake            taking records from the member
  *   drain             the steps of a graceful shutdown
  *   wait              one thread sleeps in the ring, and wakes the others
@@ -30,6 +31,7 @@
  *   reconnect         getting a new member
  *   background        the thread that attaches, and that waits on behalf of an event loop
  *   send, receive, calls, control   the functions that api/ calls (entry.h)
+ *   linger            waiting for what it has sent, before it closes
  *   fork, connect     its beginning and its end
  *
  * Calls only go upwards in this list. This header has the shared state. Each part declares its
@@ -214,6 +216,17 @@ struct senders {
 		__u64 next_loss; /* its flush fails from these one_way_losses on, or 0 */
 	} *all;			/* the latest sender comes first */
 	size_t count;
+};
+
+/**
+ * struct reported - what the program knows to be lost or unconfirmed
+ * @messages: the messages up to this number. Those that it was not told of are confirmed
+ * @one_way_sent: so many one-way requests, if the connection has had @member members
+ */
+struct reported {
+	__u64 messages;
+	__u64 one_way_sent;
+	__u64 member;
 };
 
 /**
@@ -411,6 +424,7 @@ struct connection {
 	int drained;
 
 	struct senders senders;
+	struct reported reported;
 	struct serving serving;
 	struct prefetch prefetch;
 	struct batch batch;

@@ -13,6 +13,7 @@
 #include "drain.h"
 #include "inbox.h"
 #include "intake.h"
+#include "reported.h"
 #include "serving.h"
 #include "state.h"
 #include "wake.h"
@@ -130,7 +131,7 @@ int dmring_conn_drain_result(struct connection *c)
 	return left_ms(load_relaxed(&c->drain_until)) ? 0 : -ETIME;
 }
 
-int dmring_conn_drain_error(const struct connection *c)
+int dmring_conn_drain_error(struct connection *c)
 {
 	static const char *const unfinished[] = {
 		[DRAIN_NONE] = "the services are not withdrawn yet",
@@ -140,9 +141,14 @@ int dmring_conn_drain_error(const struct connection *c)
 		[DRAIN_FLUSHING] = "calls are still in flight, or messages are unconfirmed",
 	};
 
-	if (c->drained == -ETIME)
+	if (c->drained == -ETIME) {
+		note_all_reported(c);
 		return dmring_fail(-ETIME, "the drain has timed out: %s",
 				   unfinished[c->drain_step]);
+	}
+
+	if (c->drained == -ECONNRESET)
+		note_reported_loss(c);
 	return dmring_fail(c->drained, "the connection is drained%s",
 			   c->drained == -ECONNRESET ? ", but sent messages may be lost" : "");
 }

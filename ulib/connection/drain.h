@@ -10,7 +10,7 @@ int dmring_conn_drain_result(struct connection *c);
 /* The program has read everything before the REC_END. */
 void dmring_conn_reach_end(struct connection *c);
 /* Return c->drained, with its message. */
-int dmring_conn_drain_error(const struct connection *c);
+int dmring_conn_drain_error(struct connection *c);
 
 /* Whether a read would return something */
 static inline bool is_readable(struct connection *c)

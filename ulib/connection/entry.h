@@ -71,8 +71,10 @@ __u32 dmring_connection_max_msg(struct dmring *r);
 int dmring_connection_in_office(struct dmring *r);
 void dmring_connection_update_weight(struct dmring *r);
 
-/* connect.c. If dmring_drain() has begun a drain, wait for its end. */
-void dmring_connection_finish_drain(struct dmring *r);
-void dmring_connection_free(struct dmring *r);
+/* connect.c */
+/* Wait until the dispatch thread has finished a drain. Returns its deadline (ns), or 0 for none. */
+__u64 dmring_connection_finish_drain(struct dmring *r);
+/* dmring_linger() until @deadline (ns) despite signals, and free the connection in any case */
+int dmring_connection_close(struct dmring *r, __u64 deadline);
 
 #endif /* DMRING_CONNECTION_ENTRY_H */

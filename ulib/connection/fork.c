@@ -62,6 +62,7 @@ static void leave_member_to_parent(struct connection *c, struct dmring *member)
 
 	c->tally = (struct dmring_tally){ };
 	c->senders.count = 0;
+	c->reported = (struct reported){ };
 	c->reported_losses = c->one_way_losses;
 	c->serving.count = 0;
 	c->serving.readers = 0;

@@ -9,6 +9,7 @@
 #include "descriptor.h"
 #include "entry.h"
 #include "loopback.h"
+#include "reported.h"
 #include "send.h"
 #include "serving.h"
 #include "state.h"
@@ -72,8 +73,10 @@ static inline int become_sender(struct connection *c)
 /* -ECONNRESET reports a loss to this thread, so its next flush must not. */
 static __attribute((cold)) int failed_message(struct connection *c, int ret, size_t len)
 {
-	if (ret == -ECONNRESET)
+	if (ret == -ECONNRESET) {
 		c->senders.all->first = 0;
+		note_reported_loss(c);
+	}
 	return dmring_conn_failed_send(c, ret, len);
 }
 
@@ -209,7 +212,7 @@ static bool is_decided(struct connection *c, const struct waiter *w)
 	return dmring_conn_is_writable(c, &w->needs);
 }
 
-static int await_outcome(struct connection *c, __u64 first, __u64 last, int timeout_ms)
+int dmring_conn_await_outcome(struct connection *c, __u64 first, __u64 last, int timeout_ms)
 {
 	struct waiter w = waiter_for(c, is_decided, NEED_CONFIRM, timeout_ms);
 	int ret = dmring_conn_outcome(c, first, last), waited;
@@ -230,6 +233,17 @@ static int await_outcome(struct connection *c, __u64 first, __u64 last, int time
 	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
+static int confirm(struct connection *c, __u64 first, __u64 last, int timeout_ms)
+{
+	int ret = dmring_conn_await_outcome(c, first, last, timeout_ms);
+
+	if (ret == -ETIMEDOUT || ret == -ETIME)
+		note_reported_timeout(c, first, last);
+	else if (ret == -ECONNRESET || ret == -ENOTCONN)
+		note_reported_loss(c);
+	return ret;
+}
+
 static bool is_over(struct connection *c, const struct waiter *w)
 {
 	(void)w;
@@ -237,7 +251,7 @@ static bool is_over(struct connection *c, const struct waiter *w)
 }
 
 /* The ring takes a request at once unless its queue is full, and wakes nobody for that. */
-static int await_one_way(struct connection *c, int *timeout_ms)
+int dmring_conn_await_one_way(struct connection *c, int *timeout_ms)
 {
 	__u64 count = c->one_way_sent, members = c->members, end = deadline_in(*timeout_ms);
 	int pause_ms = TAKEN_MS, ret = -ETIMEDOUT;
@@ -275,6 +289,22 @@ uint64_t dmring_one_way_losses(struct dmring *r)
 	return count;
 }
 
+int dmring_one_way_check(struct dmring *r, uint64_t losses)
+{
+	int ret = check_connection(r, __func__);
+	struct connection *c;
+
+	if (ret)
+		return ret;
+
+	c = lock_connection(r);
+	if (dmring_conn_one_way_losses(c) == losses)
+		return unlock_with(c, 0);
+
+	c->reported_losses = c->one_way_losses;
+	return unlock_with(c, dmring_fail(-ECONNRESET, ONE_WAY_LOST_TEXT));
+}
+
 int dmring_conn_expect_losses(struct connection *c)
 {
 	int ret = become_sender(c);
@@ -301,14 +331,17 @@ static int report_undelivered(struct connection *c)
 
 static int flush(struct connection *c, __u64 last, int timeout_ms)
 {
-	int ret = c->one_way_sent ? await_one_way(c, &timeout_ms) : 0;
+	int ret = c->one_way_sent ? dmring_conn_await_one_way(c, &timeout_ms) : 0;
 
+	if (ret == -ETIMEDOUT || ret == -ETIME)
+		note_all_reported(c);
 	if (!ret)
 		ret = become_sender(c);
 	if (ret)
 		return ret;
-	ret = await_outcome(c, earlier(c->senders.all->first, dmring_conn_unflushed(c)), last,
-			    timeout_ms);
+
+	ret = confirm(c, earlier(c->senders.all->first, dmring_conn_unflushed(c)), last,
+		      timeout_ms);
 	if (ret && ret != -ECONNRESET)
 		return ret;
 
@@ -326,7 +359,7 @@ int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int tim
 
 	check_member(c);
 	dmring_conn_submit(c);
-	return unlock_with(c, first ? await_outcome(c, first, last, timeout_ms) :
+	return unlock_with(c, first ? confirm(c, first, last, timeout_ms) :
 				      flush(c, last, timeout_ms));
 }
 

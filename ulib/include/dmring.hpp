@@ -7,9 +7,12 @@
  *	while (dmr::message m = ring.next())
  *		std::cout << m.text() << '\n';
  *
- * Destroying a handle leaves the ring. Handles are movable but not copyable. Expected outcomes (a
- * receive timeout, a full buffer) are return values. All other failures throw dmr::error: code() is
- * the errno and what() the error message. A failed call throws one of its three subclasses.
+ * Handles are movable but not copyable. Expected outcomes (a receive timeout, a full buffer) are
+ * return values. All other failures throw dmr::error: code() is the errno and what() the error
+ * message. A failed call throws one of its three subclasses.
+ *
+ * ring::close() confirms what was sent, and leaves the ring. So does the destructor, but it can
+ * report a loss only on stderr.
  *
  * Threads: one thread at a time may receive, and any number may send and call meanwhile.
  */
@@ -21,6 +24,7 @@
 #include <chrono>
 #include <climits>
 #include <cstdint>
+#include <cstdio>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -324,6 +328,19 @@ public:
 			offer(service);
 	}
 
+	/*
+	 * Waits up to @timeout until what was sent is confirmed, and leaves the ring in any case.
+	 * Throws ECONNRESET or ETIMEDOUT if something may be lost; see dmring_linger(3). No other
+	 * thread may be using the ring. Afterwards, close() does nothing, and all else throws.
+	 */
+	void close(milliseconds timeout = milliseconds(DMRING_LINGER_MS))
+	{
+		const auto r = std::move(r_);
+
+		if (r)
+			check(dmring_linger(r.get(), to_ms(timeout)));
+	}
+
 	/* The C handle, for functions that this class does not wrap */
 	dmring *get() const { return r_.get(); }
 	int fd() const { return dmring_fd(get()); }
@@ -393,8 +410,7 @@ public:
 	{
 		check(dmring_confirm(get(), since.accepted + 1, dmring_accepted(get()),
 				     to_ms(timeout)));
-		if (dmring_one_way_losses(get()) != since.one_way_losses)
-			throw error(ECONNRESET, "one-way requests may be lost");
+		check(dmring_one_way_check(get(), since.one_way_losses));
 	}
 
 	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */
@@ -535,7 +551,11 @@ public:
 
 private:
 	struct leave {
-		void operator()(dmring *r) const { dmring_detach(r); }
+		void operator()(dmring *r) const
+		{
+			if (dmring_detach(r))
+				std::fprintf(stderr, "dmring: %s\n", dmring_why());
+		}
 	};
 
 	static bool awaits_reply(const message &m)

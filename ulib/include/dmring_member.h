@@ -159,9 +159,15 @@ int dmring_attach(struct dmring **r, const char *name,
 		  const struct dmring_opts *opts);
 
 /* [sole] Stop the dispatch thread, leave the ring and free the handle. Accepted messages are still
- * delivered, and unread requests go to other servers. After dmring_drain(), it first waits for the
- * dispatch thread and for the confirmation. Fails without effect with -EDEADLK (called from a
- * dispatch handler) or -ENOMEM (process scope).
+ * delivered, and unread requests go to other servers.
+ *
+ * A connection first confirms what it has sent; see dmring_linger(). That takes at most
+ * DMRING_LINGER_MS. After dmring_drain(), it takes at most until the drain's deadline, and the
+ * dispatch thread finishes the drain first. A handle of dmring_attach() does not wait.
+ *
+ * -ECONNRESET, -ETIMEDOUT  as from dmring_linger(); the handle is freed nevertheless
+ * -EDEADLK  called from a dispatch handler; no effect
+ * -ENOMEM   only for a handle of dmring_attach() in process scope; no effect
  */
 int dmring_detach(struct dmring *r);
 
@@ -200,7 +206,7 @@ int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
  * dmring_commit() or dmring_discard().
  *
  * -EBUSY     a reservation is already open
- * -EAGAIN    the input space is full (backpressure)
+ * -EAGAIN    the input space is full (backpressure), or this host is drained
  * -EMSGSIZE  too large to reserve; dmring_send() still accepts up to dmring_max_msg() bytes
  * -ENOLINK   an administrator has installed a read-only view; ringd never does
  * -ECONNRESET  earlier messages may be lost, see dmring_flush(). The next call can succeed
@@ -232,7 +238,8 @@ int dmring_submit(struct dmring *r);
  * means that the message is accepted. The errors are those of dmring_reserve().
  *
  * Sending does not check the quorum. A host that is cut off accepts messages until its buffers are
- * full, and loses them if it is excluded. dmring_flush() tells whether they have arrived.
+ * full, and loses them if it is excluded. dmring_flush() tells whether they have arrived, and so
+ * does dmring_detach() on a connection.
  */
 int dmring_send(struct dmring *r, const void *data, size_t len);
 
@@ -267,7 +274,8 @@ int dmring_flush(struct dmring *r, int timeout_ms) DMRING_MUST_CHECK;
  * reports a loss on every call. EPOLLOUT refers to the last call that had to wait, for space too.
  *
  * A lost message normally causes a gap for the readers on other hosts. A program that tells nobody
- * that a message was sent until it is confirmed can spare them that, with DMRING_CONFIRMS.
+ * that a message was sent until it is confirmed can spare them that, with DMRING_CONFIRMS. Closing
+ * then does not wait for its messages.
  */
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last,
 		   int timeout_ms) DMRING_MUST_CHECK;

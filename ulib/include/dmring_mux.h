@@ -108,17 +108,17 @@ struct dmring_mux_mark {
 int dmring_mux_open(struct dmring_mux **mux, const char *name,
 		    const struct dmring_opts *opts) DMRING_MUST_CHECK;
 
-/* [blocks] dmring_detach(), but it does not wait for a drain. Pending operations end without a
- * result. Stop polling first.
+/* [blocks] dmring_detach(), with its results, but it does not wait for a drain. Pending operations
+ * end without a result. Stop polling first. For another bound, call dmring_linger() before it.
  */
-void dmring_mux_close(struct dmring_mux *mux);
+int dmring_mux_close(struct dmring_mux *mux);
 
 /* Return the descriptor on which to wait for EPOLLIN, level-triggered or edge-triggered. It never
  * changes, and @mux owns it. No other descriptor and no timer is needed.
  */
 int dmring_mux_fd(struct dmring_mux *mux);
 
-/* Return the connection, only for the functions that show its state or its limits. */
+/* Return the connection, only for dmring_linger() and for reading its state and limits. */
 struct dmring *dmring_mux_connection(struct dmring_mux *mux);
 
 /* Return the error message of the last function that has failed, unless that one blocks. It is

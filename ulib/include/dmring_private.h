@@ -39,6 +39,16 @@ int dmring_buffered_set(struct dmring *r, uint32_t count, uint64_t age_ms);
  */
 uint64_t dmring_one_way_losses(struct dmring *r);
 
+/* [any] Return 0 if that number is still @losses, or else -ECONNRESET. Pass this error to the
+ * program, because closing does not report it again.
+ */
+int dmring_one_way_check(struct dmring *r, uint64_t losses);
+
+/* [any] Wait as dmring_linger() does, but report nothing, so that a binding can wait in steps.
+ * Returns 1 if the wait must go on. After 0, dmring_linger() has its result at once.
+ */
+int dmring_linger_poll(struct dmring *r, int timeout_ms);
+
 /* [any] Return 1 if the program holds a request to the withdrawn service that had @number, or can
  * still read one; else 0. Returns 0 for a handle of dmring_attach().
  */

@@ -51,13 +51,29 @@ static void init(struct dmring_mux *m, const struct dmring_opts *o)
 	dmring_mux_init_services(m, o->max_requests);
 }
 
+/* Returns the result of closing the connection. */
+static int destroy(struct dmring_mux *m)
+{
+	struct dmring *r = m->r;
+
+	dmring_mux_free_operations(m);
+	dmring_mux_free_subscriptions(m);
+	dmring_mux_free_services(m);
+	dmring_mux_free_names(&m->names);
+	dmring_mux_close_output(m);
+	free(m);
+
+	/* dmring_detach() would wait as long as a drain may take. */
+	return r ? dmring_connection_close(r, deadline_in(DMRING_LINGER_MS)) : 0;
+}
+
 /* Closing clears the error message. */
 static int give_up(struct dmring_mux *m, int error)
 {
 	char why[WHY_SIZE];
 
 	snprintf(why, sizeof(why), "%s", why_of(error));
-	dmring_mux_close(m);
+	destroy(m);
 	return dmring_fail(error, "%s", why);
 }
 
@@ -86,18 +102,15 @@ int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmri
 	return 0;
 }
 
-void dmring_mux_close(struct dmring_mux *mux)
+int dmring_mux_close(struct dmring_mux *mux)
 {
-	dmring_mux_free_operations(mux);
-	dmring_mux_free_subscriptions(mux);
-	dmring_mux_free_services(mux);
-	dmring_mux_free_names(&mux->names);
-	dmring_mux_close_output(mux);
+	/* The connection has reported this loss, but only to the multiplexer. */
+	bool has_lost = !mux->end && mux->drain.result == -ECONNRESET;
+	int ret = destroy(mux);
 
-	/* dmring_detach() would first wait for the end of a drain. */
-	if (mux->r)
-		dmring_connection_free(mux->r);
-	free(mux);
+	if (ret || !has_lost)
+		return ret;
+	return dmring_fail(-ECONNRESET, "the connection is closed, but sent messages may be lost");
 }
 
 struct dmring *dmring_mux_connection(struct dmring_mux *mux)

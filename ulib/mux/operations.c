@@ -208,9 +208,7 @@ static int try_confirm(struct dmring_mux *m, const struct operation *op)
 {
 	int ret = dmring_confirm(m->r, op->first, op->last, 0);
 
-	if (ret || !op->is_flush || dmring_one_way_losses(m->r) == op->one_way_losses)
-		return ret;
-	return dmring_fail(-ECONNRESET, ONE_WAY_LOST_TEXT);
+	return ret || !op->is_flush ? ret : dmring_one_way_check(m->r, op->one_way_losses);
 }
 
 /* The connection rejects such a message, so it need not wait for its turn. */

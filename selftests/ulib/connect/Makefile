@@ -11,7 +11,8 @@ include ../../lib/programs.mk
 
 members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o \
 	loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
-restarts: cache.o changes.o plugins.o prefetch.o races.o timeouts.o helpers.o | embedded.so
+restarts: cache.o changes.o linger.o plugins.o prefetch.o races.o timeouts.o helpers.o \
+	| embedded.so
 stats: helpers.o $(TOP)/common/libdmcommon.a
 stats: override LDLIBS += -ljson-c
 

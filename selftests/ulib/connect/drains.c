@@ -135,3 +135,23 @@ TEST(detaching_waits_for_the_dispatch_thread)
 	EXPECT_TRUE(has_ended);
 	expect_result(call, 0, "last");
 }
+
+TEST(unread_messages_do_not_block_the_confirmation_at_closing)
+{
+	static char bulk[4000];
+	struct dmring *r;
+	int ret;
+
+	add_ring_with(&(struct rig_conf){ .log = 1 << 20, .slow = DMRING_SLOW_BLOCK });
+	r = connection(.backlog = 4096);
+	EXPECT_EQ(-ETIMEDOUT, next_within(r, 0));
+
+	do {
+		ret = dmring_send_wait(r, bulk, sizeof(bulk), 100);
+	} while (!ret && dmring_accepted(r) < 10000);
+	ASSERT_EQ(-ETIMEDOUT, ret);
+
+	ASSERT_OK(dmring_linger(r, WAIT_MS));
+	EXPECT_EQ(dmring_accepted(r), dmring_stable(r));
+	ASSERT_OK(dmring_detach(r));
+}

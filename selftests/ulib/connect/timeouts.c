@@ -290,6 +290,7 @@ TEST(closing_a_multiplexer_does_not_wait_for_its_drain)
 	signal_daemon(SIGSTOP);
 	ASSERT_OK(dmring_mux_publish(mux, 1, NULL, 0, "1", 1, NULL, 0));
 	dmring_mux_drain(mux, -1);
-	dmring_mux_close(mux);
+	EXPECT_EQ(-ETIMEDOUT, dmring_linger(dmring_mux_connection(mux), 0));
+	EXPECT_EQ(0, dmring_mux_close(mux));
 	signal_daemon(SIGKILL);
 }
