@@ -8,7 +8,9 @@ from cffi import FFI
 DECLARATIONS = """
 #define DMRING_NO_ECHO ...
 #define DMRING_SEND_ONLY ...
+#define DMRING_CONFIRMS ...
 #define DMRING_LAZY ...
+#define DMRING_LINGER_MS ...
 #define DMRING_INTERRUPT ...
 #define DMRING_CALLS_MAX ...
 #define DMRING_HEADERS_MAX ...
@@ -74,6 +76,8 @@ int dmring_state(struct dmring *r);
 uint64_t dmring_reconnects(struct dmring *r);
 int dmring_serve_self(struct dmring *r);
 int dmring_drain(struct dmring *r, int timeout_ms);
+int dmring_linger_poll(struct dmring *r, int timeout_ms);
+int dmring_linger(struct dmring *r, int timeout_ms);
 int dmring_detach(struct dmring *r);
 struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
@@ -118,6 +122,7 @@ int dmring_reply_with(struct dmring *r, uint64_t cap, const void *data, size_t l
 int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why);
 
 void ring_add_functions(void);
+int ring_fail_at_exit(void);
 int64_t ring_epoch(struct dmring *r);
 int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
                   size_t len, int timeout_ms);

@@ -11,6 +11,7 @@
 
 #include <Python.h>
 #include <time.h>
+#include <unistd.h>
 #include <dmring.h>
 
 /* The Python objects that make a message; invariant after bind() */
@@ -151,6 +152,26 @@ static void ring_add_functions(void)
 		PyModule_AddObject(module, functions[i].ml_name,
 				   PyCFunction_New(functions + i, NULL));
 	PyGILState_Release(gil);
+}
+
+/* The process that has called ring_fail_at_exit(). Its children inherit the handler. */
+static pid_t failed_process;
+
+static void exit_with_failure(void)
+{
+	if (getpid() != failed_process)
+		return;
+
+	fflush(NULL);
+	_exit(EXIT_FAILURE);
+}
+
+/* Python's own exit handlers cannot change the exit status. This one runs after them. */
+static int ring_fail_at_exit(void)
+{
+	if (__atomic_exchange_n(&failed_process, getpid(), __ATOMIC_RELAXED))
+		return 0;
+	return atexit(exit_with_failure) ? -ENOMEM : 0;
 }
 
 /* A number that changes when the connection is lost, and when it is back */

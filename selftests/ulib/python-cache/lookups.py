@@ -278,3 +278,20 @@ async def test_event_loop_never_waits():
         threading.Thread(target=lambda: gate.next_load().put("new")).start()
         while await a.aget("k") == "old":
             await asyncio.sleep(0.01)
+
+
+@in_loop
+async def test_closing_reports_a_cancelled_invalidation():
+    cancelled, timed_out = (dmring.Cache("news", "c", str, timeout=0.05) for _ in range(2))
+    equal((cancelled.get(1), timed_out.get(1)), ("1", "1"))
+
+    with daemon.stopped():
+        task = asyncio.create_task(cancelled.ainvalidate(1))
+        await asyncio.sleep(0)
+        task.cancel()
+        with mock.patch("dmring.linger.CLOSE_SECONDS", 0.05), raises(TimeoutError, "old value"):
+            cancelled.close()
+
+        with raises(TimeoutError):
+            await timed_out.ainvalidate(1)
+        timed_out.close()

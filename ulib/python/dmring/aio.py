@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import errno
 import itertools
+from contextlib import nullcontext
 from functools import partial
 from importlib import import_module
 from time import monotonic
@@ -30,6 +31,7 @@ from dmring.connection import (DATA, DRAIN_RESULTS, DRAIN_SECONDS, MESSAGES, NUL
                                message_of, post, reply_of, request_flags)
 from dmring.inbox import Inbox
 from dmring.lag import SAMPLE_SECONDS, LagMeter
+from dmring.linger import is_failure, logged
 from dmring.member import Member
 from dmring.request import inherited_timeout
 from dmring.server import Service
@@ -94,17 +96,19 @@ class Ring(Member):
     async def __aenter__(self) -> Ring:
         return self
 
-    async def __aexit__(self, kind: object, *_: object) -> None:
+    async def __aexit__(self, _: object, cause: object, *__: object) -> None:
         # The exception may come from a timeout, which a hopeless drain would delay.
-        is_hopeless = kind is not None and self._connection.is_daemon_stopped()
+        is_hopeless = cause is not None and self._connection.is_daemon_stopped()
         try:
             await self.drain(0 if is_hopeless else DRAIN_SECONDS)
-        except OSError as error:
-            if kind is None:
+        except BaseException as error:
+            self._abort()
+            if not (isinstance(error, OSError) and is_failure(cause)):
                 raise
             LOG.warning('cannot drain ring "%s": %s', self._connection.name, error)
-        finally:
-            self.close()
+
+        with logged() if is_failure(cause) else nullcontext():
+            await self.aclose()
 
     async def wait_connected(self, timeout: Optional[float] = None) -> None:
         """Wait until this member is in its ring. A TimeoutError says what is missing."""
@@ -135,8 +139,37 @@ class Ring(Member):
         if not connection.closed:
             await self._writer.write(end, connection.flush, connection.accepted())
 
+    async def aclose(self) -> None:
+        """Leave the ring without a drain. "async for" ends, calls fail, and handlers are cancelled.
+
+        It waits up to close_timeout until all sent messages are confirmed. If something may be
+        lost, it raises ConnectionResetError or TimeoutError, unless another method has raised that
+        already. The Ring is closed in any case."""
+        try:
+            self._connection.check_drain()
+        finally:
+            self._leave()
+            await self._linger()
+
     def close(self) -> None:
-        """Leave the ring at once. "async for" ends, calls fail, and handlers are cancelled."""
+        """Like aclose(), but the event loop is blocked while messages are unconfirmed"""
+        try:
+            self._connection.check_drain()
+        finally:
+            self._leave()
+            self._connection.closing.finish()
+
+    async def _linger(self) -> None:
+        closing = self._connection.closing
+        try:
+            for pause in closing.pauses():
+                await asyncio.sleep(pause)
+        except BaseException:
+            closing.abort()
+            raise
+        closing.finish()
+
+    def _leave(self) -> None:
         if not self._connection.closed:
             self._stop_reading()
             self._writer.wake()

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import _thread
 import asyncio
-import errno
 import inspect
+import math
 import threading
+import time
 from concurrent import futures
 from contextlib import contextmanager, suppress
 from typing import (Any, Awaitable, Callable, Generic, Iterator, NamedTuple, Optional, TypeVar,
                     Union, cast, overload)
 
-from dmring.cache_link import Link, Outbox
+from dmring.cache_link import Link, Outbox, unconfirmed
 from dmring.cache_store import EVERYTHING, Entry, Load, Store, tag_of
 from dmring.fork import notice_fork
-from dmring.resource import Closing, Renewable
+from dmring.linger import Confirming, logged
+from dmring.resource import Renewable
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -90,7 +92,7 @@ class _Local:
             return CacheStats(self._hits, self._misses, self._bypasses, len(self._store))
 
 
-class Cache(Closing, Renewable, Generic[K, V]):
+class Cache(Confirming, Renewable, Generic[K, V]):
     """A bounded cache in each process, whose keys any process on any host can invalidate.
 
         users = dmring.Cache("fleet", "users", load_user)
@@ -207,9 +209,22 @@ class Cache(Closing, Renewable, Generic[K, V]):
         return self._local.stats()
 
     def close(self) -> None:
-        """Leave the ring, and free the entries. Later calls raise OSError."""
+        """Leave the ring, and free the entries. Later calls raise OSError.
+
+        It waits up to 5 s for an invalidation whose caller was interrupted or cancelled, and then
+        raises TimeoutError. The end of the program waits too."""
+        self._close(time.monotonic())
+
+    def _abort(self) -> None:
+        with logged():
+            self._close(-math.inf)
+
+    def _close(self, began: float) -> None:
         self._is_closed = True
-        self._local.close()
+        try:
+            self._local.outbox.linger(began)
+        finally:
+            self._local.close()
 
     @property
     def _local(self) -> _Local:
@@ -247,22 +262,25 @@ class Cache(Closing, Renewable, Generic[K, V]):
             local.link.send([tag], self.timeout)
         except TimeoutError as error:
             local.outbox.add(tag)
-            raise _unconfirmed(local.link, error.strerror) from None
+            raise unconfirmed(local.link, error.strerror) from None
         except OSError:
             raise       # another attempt would fail too
         except BaseException:
-            local.outbox.add(tag)
+            local.outbox.unreported = local.outbox.add(tag)
             raise
 
     async def _ainvalidate(self, tag: bytes) -> None:
         local = self._local
         local.drop(tag)
 
+        sent = local.outbox.unreported = local.outbox.add(tag)
         try:
             async with asyncio.timeout(self.timeout):
-                await asyncio.wrap_future(local.outbox.add(tag))
+                await asyncio.wrap_future(sent)
         except TimeoutError:
-            raise _unconfirmed(local.link, 'see "ringctl health"') from None
+            if local.outbox.unreported is sent:
+                local.outbox.unreported = None
+            raise unconfirmed(local.link, 'see "ringctl health"') from None
 
 
 def _outcome(load: Load) -> Optional[Entry]:
@@ -270,8 +288,3 @@ def _outcome(load: Load) -> Optional[Entry]:
     if load.error:
         raise load.error
     return load.entry
-
-
-def _unconfirmed(link: Link, why: Optional[str]) -> TimeoutError:
-    return TimeoutError(errno.ETIMEDOUT, f"an invalidation of {link.name} is not confirmed yet, "
-                        f"so other processes may keep the old value; {why}")

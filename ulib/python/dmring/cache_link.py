@@ -9,10 +9,13 @@ from __future__ import annotations
 
 import _thread
 import errno
+import os
 import time
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
+from contextlib import suppress
 from typing import Callable, Collection, Optional
 
+from dmring import linger
 from dmring.base import LOG
 from dmring.cache_store import EVERYTHING, tag_of
 from dmring.ring import Ring
@@ -66,8 +69,8 @@ class Link:
                 self._ring = ring
 
     def close(self) -> None:
-        """Leave the ring for good"""
-        with self._lock:
+        """Leave the ring for good. Each send() reports its own outcome."""
+        with self._lock, suppress(ConnectionResetError, TimeoutError):
             self.is_closed = True
             if self._ring:
                 self._ring.close()
@@ -113,7 +116,7 @@ class Link:
             time.sleep(RESEND_PAUSE)
 
     def _subscribe(self) -> Ring:
-        ring = Ring(self._ring_name, echo=False, lossy=True, backlog=BACKLOG)
+        ring = Ring(self._ring_name, echo=False, lossy=True, backlog=BACKLOG, close_timeout=0)
         try:
             ring.subscribe(self._topic)
         except BaseException:
@@ -158,11 +161,20 @@ class Link:
             ring.flush(_time_left(end))
 
 
+def unconfirmed(link: Link, why: Optional[str]) -> TimeoutError:
+    """Return the exception for an invalidation that has timed out"""
+    return TimeoutError(errno.ETIMEDOUT, f"an invalidation of {link.name} is not confirmed yet, "
+                        f"so other processes may keep the old value; {why}")
+
+
 class Outbox:
     """Invalidations that a thread sends until they are confirmed. It ends when there are none."""
 
     def __init__(self, link: Link) -> None:
-        self._link = link
+        self._link, self._pid = link, os.getpid()
+        self.unreported: Optional[Future[None]] = None      # the last that no caller has seen fail
+        linger.senders.add(self)
+
         self._lock = getattr(_thread, "RLock")()    # protects the next three
         self._owed: set[bytes] = set()
         self._sent: Optional[Future[None]] = None   # the outcome of _owed
@@ -184,6 +196,15 @@ class Outbox:
         if must_start:
             self._start()
         return sent
+
+    def linger(self, began: float) -> None:
+        """Raise TimeoutError if the invalidation of an interrupted caller stays unconfirmed"""
+        sent, self.unreported = self.unreported, None
+        if not sent or self._pid != os.getpid():
+            return
+
+        if wait([sent], _time_left(began + linger.CLOSE_SECONDS)).not_done:
+            raise unconfirmed(self._link, 'see "ringctl health"')
 
     def _start(self) -> None:
         try:

@@ -12,7 +12,7 @@ import threading
 from dataclasses import fields
 from typing import Any, Optional, Protocol
 
-from dmring import _lib, private
+from dmring import _lib, linger, private
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Headers, Kind, Message, as_buffer, check, deadline,
                          encode_headers, encode_name, failure, refusal_text, time_limit)
@@ -82,7 +82,7 @@ class Connection(Resource):
     """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
 
     def __init__(self, name: str, flags: int, process: bool, max_requests: int,
-                 backlog: int) -> None:
+                 backlog: int, close_timeout: Optional[float]) -> None:
         opts = ffi.new("struct dmring_opts *", {
             "size": ffi.sizeof("struct dmring_opts"),
             "flags": flags | lib.DMRING_LAZY | lib.DMRING_INTERRUPT,
@@ -100,8 +100,10 @@ class Connection(Resource):
         self.max_requests = max_requests
         self.follows_fork = True
         self.paused = 0     # DMRING_PAUSE_*
+        self.closing = linger.Linger(close_timeout)
         self._start_in_process()
-        super().__init__("ring", connect, lib.dmring_detach, wake=lib.dmring_wake)
+        super().__init__("ring", connect, self.closing.free, wake=lib.dmring_wake)
+        linger.senders.add(self)
         self._address = int(ffi.cast("uintptr_t", self.pointer))
         self.observe()
 
@@ -115,6 +117,7 @@ class Connection(Resource):
         self.positions, self.job_positions = Positions(), Positions(stays_open=True)
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
         self.end: Optional[OSError] = None      # why nothing more can be read
+        self._is_end_unraised = False           # only the log has that error
 
     def leave_to_parent(self) -> None:
         """The library gives the child a member of its own."""
@@ -123,6 +126,30 @@ class Connection(Resource):
             self._start_in_process()
         else:
             super().leave_to_parent()
+
+    def close(self) -> None:
+        """Fail all further calls. closing.finish() must follow."""
+        if not self.closed:
+            self.closing.begin(self.pointer)
+        super().close()
+
+    def linger(self, began: float) -> None:
+        """The program ends. Its other threads may still use the connection."""
+        self.check_drain()
+        if not self.closed:
+            self.closing.wait(self.pointer, began)
+
+    def is_about_sent(self, error: OSError) -> bool:
+        """Does this error of a drain mean that sent messages may be lost?"""
+        last = self.accepted()
+        if error.errno in (errno.ETIME, errno.ETIMEDOUT):
+            return bool(last and self.confirm(last, last, 0))
+        return error.errno == -LOST
+
+    def check_drain(self) -> None:
+        """Raise such an error if nobody has got it. The library does not report it again."""
+        if self._is_end_unraised and self.end and not self.closed and self.is_about_sent(self.end):
+            self.check_end()
 
     def failure(self, result: int) -> OSError:
         """Convert the result of this thread's last call to an exception"""
@@ -339,11 +366,12 @@ class Connection(Resource):
         """The stream has ended. No reader may be there to raise the error, so it is logged."""
         if self.end:
             return
-        self.end = error
+        self.end, self._is_end_unraised = error, True
         if error.errno != -DRAINED:
             LOG.error('no longer reading or serving ring "%s": %s', self.name, error.strerror)
 
     def check_end(self) -> None:
         """Raise the error that has ended the stream, if any"""
         if self.end and self.end.errno != -DRAINED:
+            self._is_end_unraised = False
             raise type(self.end)(*self.end.args)

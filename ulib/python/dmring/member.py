@@ -9,29 +9,36 @@ from dmring import private
 from dmring._lib import ffi, lib
 from dmring.base import Topic, encode_name
 from dmring.connection import Connection
-from dmring.resource import Closing
+from dmring.linger import CLOSE_SECONDS, Confirming, logged
 from dmring.router import Router
 from dmring.server import Service, Services
 from dmring.subscription import key_of
 
 
-def _flags(messages: bool, echo: bool, events: bool, lossy: bool, lag_limit: bool) -> int:
+def _flags(messages: bool, echo: bool, events: bool, lossy: bool, lag_limit: bool,
+           confirms: bool) -> int:
     return int((0 if messages else lib.DMRING_SEND_ONLY)
                | (0 if echo or not messages else lib.DMRING_NO_ECHO)
                | (lib.DMRING_EVENTS if events else 0)
                | (lib.DMRING_LOSSY if lossy else 0)
+               | (lib.DMRING_CONFIRMS if confirms else 0)
                | (0 if lag_limit else lib.DMRING_NO_LAG_LIMIT))
 
 
-class Member(Closing):
-    """A member of a ring. As a context manager, it is closed on exit."""
+class Member(Confirming):
+    """A member of a ring. As a context manager, it is closed on exit.
+
+    If an exception leaves the block, a failure of close() is only logged. After a TimeoutError,
+    close() does not wait. A member that is never closed waits for its confirmations when it is
+    collected, or when the program ends. A failure is then logged, and the exit status is 1."""
 
     _has_offered = False    # the program itself reads requests
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
                  echo: bool = True, events: bool = False, process: bool = False,
                  max_requests: Optional[int] = None, lossy: bool = False,
-                 backlog: Optional[int] = None, lag_limit: bool = True) -> None:
+                 backlog: Optional[int] = None, lag_limit: bool = True, confirms: bool = False,
+                 close_timeout: Optional[float] = CLOSE_SECONDS) -> None:
         """Join a ring, and stay in it through evictions and restarts.
 
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
@@ -47,14 +54,19 @@ class Member(Closing):
         lossy=True: get a gap instead of slowing any sender.
         lag_limit=False: the ring's option "lag" does not apply; this member may slow all senders.
         backlog: the most memory in bytes for unread messages, before they slow the senders.
-            The default is from 1 to 8 MiB, and less with more members on this host."""
+            The default is from 1 to 8 MiB, and less with more members on this host.
+        confirms=True: promise to treat no message as sent until confirm=True or flush() has
+            confirmed it. A crash of this host then causes no gap elsewhere for this member's sake,
+            and only those two report a lost message.
+        close_timeout: how long close() waits for confirmations; None is no limit."""
         if backlog is not None and backlog < 1:
             raise ValueError("backlog must be a positive number of bytes, or None")
         if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
             raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
 
-        flags = _flags(messages, echo, events, lossy, lag_limit)
-        self._connection = Connection(name, flags, process, max_requests or 0, backlog or 0)
+        flags = _flags(messages, echo, events, lossy, lag_limit, confirms)
+        self._connection = Connection(name, flags, process, max_requests or 0, backlog or 0,
+                                      close_timeout)
         self._router = Router(self._connection)
         self._services: dict[str, bool] = {}        # whether each has a handler
         self._handled = Services()
@@ -66,12 +78,18 @@ class Member(Closing):
             self._start()
         except BaseException:
             self._connection.close()
+            self._connection.closing.finish()
             raise
         private.note_open(self)
 
     def _start(self) -> None:
         """Initialize the subclass"""
         raise NotImplementedError
+
+    def _abort(self) -> None:
+        self._connection.closing.seconds = 0
+        with logged():
+            self.close()
 
     @property
     def connected(self) -> bool:

@@ -290,20 +290,37 @@ class Ring(Member):
     def close(self) -> None:
         """Leave the ring after the calls in flight, and after a drain that has begun.
 
-        Sent messages are delivered. Calls to its own services fail."""
+        It waits up to close_timeout until all sent messages are confirmed. If something may be
+        lost, it raises ConnectionResetError or TimeoutError, unless another method has raised that
+        already. The Ring is closed in any case. Calls to its own services fail."""
         connection = self._connection
         try:
             is_drained = self._has_awaited_drain or (connection.end and not self._dispatcher)
             if connection.drain_by and not (is_drained or connection.closed):
                 self._await_drain(connection.drain_by, is_closing=True)
         except OSError as error:
+            if connection.is_about_sent(error):
+                raise
             LOG.warning('cannot drain ring "%s": %s', connection.name, error)
         finally:
-            connection.close()
+            self._leave()
+
+    def _leave(self) -> None:
+        closing = self._connection.closing
+        self._connection.close()
+        try:
             if self._green:
                 self._green.wake(READ)
             elif self._dispatcher and self._dispatcher.pid == os.getpid():
                 self._dispatcher.join(LOOK_SECONDS)     # its read keeps the member attached
+
+            if green.is_active():
+                for pause in closing.pauses():
+                    time.sleep(pause)
+        except BaseException:
+            closing.abort()
+            raise
+        closing.finish()
 
     def _loop(self, read: Callable[[], Optional[Message]]) -> Iterator[Message]:
         """read must be a new object, which then lives as long as the loop."""
