@@ -10,6 +10,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // A Conn is a connection to a ring. All its methods are safe for concurrent use, also in handlers.
@@ -18,6 +19,7 @@ type Conn struct {
 	// These do not change after Connect.
 	ring           string
 	logger         *slog.Logger // nil selects the default at the time of each record
+	closeTimeout   time.Duration
 	mux            *mux
 	poller         *os.File        // a duplicate of the multiplexer's descriptor
 	handlerContext context.Context // the parent of all handlers' contexts
@@ -41,6 +43,7 @@ type Conn struct {
 	outage        string        // why the connection is not attached
 	lastLog       chan struct{} // closed when the last record of logLater is written
 	end           *Error        // why the connection has ended, or nil
+	closeError    *Error        // what Close has found to be lost or unconfirmed, or nil
 	isDraining    bool
 	isDrained     bool // the end is a successful drain
 	isClosed      bool // mux must not be used
@@ -59,7 +62,7 @@ type State struct {
 // The environment variable DMRING_HOST selects a daemon. Without it, the kernel module is used.
 // The caller must end the connection with [Conn.Drain] or [Conn.Close].
 func Connect(ctx context.Context, ring string, options ...ConnectOption) (*Conn, error) {
-	var o connectOptions
+	o := connectOptions{closeTimeout: defaultCloseTimeout}
 	for _, option := range options {
 		option(&o)
 	}
@@ -95,25 +98,26 @@ func open(ctx context.Context, ring string, o *connectOptions) (*Conn, *Error) {
 			m, err = openMux(ring, o)
 		})
 		if !deliver(err) && err == nil {
-			block(m.close)
+			block(func() { m.close() })
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	c := newConn(ring, m, o.logger)
+	c := newConn(ring, m, o)
 	if err := c.startReader(); err != nil {
-		block(m.close)
+		block(func() { m.close() })
 		return nil, err
 	}
 	return c, nil
 }
 
-func newConn(ring string, m *mux, logger *slog.Logger) *Conn {
+func newConn(ring string, m *mux, o *connectOptions) *Conn {
 	c := &Conn{
 		ring:          ring,
-		logger:        logger,
+		logger:        o.logger,
+		closeTimeout:  o.closeTimeout,
 		mux:           m,
 		attached:      make(chan struct{}),
 		ended:         make(chan struct{}),

@@ -30,7 +30,8 @@
 // # Shutting down
 //
 // [Conn.Drain] finishes the work that has arrived, so that a deploy fails no call. [Conn.Close]
-// leaves at once.
+// does not wait for that. Both confirm the sent messages, and return an error if something may be
+// lost. Go has no exit handlers, so call one of them before main returns.
 //
 // # Testing
 //

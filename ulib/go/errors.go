@@ -87,6 +87,16 @@ func (e *Error) Timeout() bool {
 	return e.condition == context.DeadlineExceeded
 }
 
+// clone copies e, which may be nil.
+func (e *Error) clone() *Error {
+	if e == nil {
+		return nil
+	}
+
+	copied := *e
+	return &copied
+}
+
 // in completes e, which may be nil, before it leaves the package.
 func (e *Error) in(op, name string) error {
 	if e == nil {

@@ -29,6 +29,16 @@ static int mux_open(struct dmring_mux **mux, const char *name, struct dmring_opt
 	return keep_why(dmring_mux_open(mux, name, &opts), why);
 }
 
+static int mux_linger(struct dmring_mux *mux, int timeout_ms, struct why *why)
+{
+	return keep_why(dmring_linger(dmring_mux_connection(mux), timeout_ms), why);
+}
+
+static int mux_close(struct dmring_mux *mux, struct why *why)
+{
+	return keep_why(dmring_mux_close(mux), why);
+}
+
 static int mux_set_offer(struct dmring_mux *mux, const char *service, _Bool on, struct why *why)
 {
 	return keep_why(on ? dmring_mux_offer(mux, service) : dmring_mux_withdraw(mux, service), why);
@@ -77,6 +87,9 @@ const (
 	flagNoEcho   = C.DMRING_NO_ECHO
 	flagSendOnly = C.DMRING_SEND_ONLY
 	flagLossy    = C.DMRING_LOSSY
+	flagConfirms = C.DMRING_CONFIRMS
+
+	defaultCloseTimeout = C.DMRING_LINGER_MS * time.Millisecond
 
 	flagPrefix     = C.DMRING_PREFIX
 	flagConfirm    = C.DMRING_MUX_CONFIRM
@@ -206,9 +219,16 @@ func openMux(ring string, o *connectOptions) (*mux, *Error) {
 	return &mux{c: c}, nil
 }
 
-// close may block.
-func (m *mux) close() {
-	C.dmring_mux_close(m.c)
+// linger may block.
+func (m *mux) linger(timeout time.Duration) *Error {
+	var why C.struct_why
+	return errorWithWhy(C.mux_linger(m.c, milliseconds(timeout), &why), &why)
+}
+
+// close may block. It cannot fail if nothing was sent.
+func (m *mux) close() *Error {
+	var why C.struct_why
+	return errorWithWhy(C.mux_close(m.c, &why), &why)
 }
 
 // setOffer offers or withdraws a service. It may block.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"time"
 )
 
 // A ConnectOption is an option of [Connect].
@@ -17,6 +18,7 @@ type connectOptions struct {
 	flags                uint
 	maxRequests, backlog int
 	isLazy, isPrivate    bool
+	closeTimeout         time.Duration
 	logger               *slog.Logger
 }
 
@@ -42,6 +44,18 @@ func Lossy() ConnectOption {
 	return func(o *connectOptions) { o.flags |= flagLossy }
 }
 
+// Confirms promises that the program treats no message as sent until [Confirm] or [Conn.Flush] has
+// confirmed it. A crash of this host then causes no gap elsewhere for this connection's sake, and
+// only those two report a lost message.
+func Confirms() ConnectOption {
+	return func(o *connectOptions) { o.flags |= flagConfirms }
+}
+
+// CloseTimeout sets how long [Conn.Close] waits for confirmations. The default is 5 seconds.
+func CloseTimeout(d time.Duration) ConnectOption {
+	return func(o *connectOptions) { o.closeTimeout = d }
+}
+
 // MaxRequests limits the request handlers that run at a time to n, which is at most 1,024. Further
 // requests wait for whichever server is free. By default, the limit grows with the load.
 func MaxRequests(n int) ConnectOption {
@@ -60,8 +74,8 @@ func Private() ConnectOption {
 	return func(o *connectOptions) { o.isPrivate = true }
 }
 
-// Logger sets the log for outages, for errors and panics of handlers, and for gaps that nobody
-// handles. The default is [slog.Default].
+// Logger sets the log for outages, for errors and panics of handlers, for gaps that nobody
+// handles, and for a loss at [Conn.Close]. The default is [slog.Default].
 func Logger(l *slog.Logger) ConnectOption {
 	return func(o *connectOptions) { o.logger = l }
 }

@@ -13,7 +13,7 @@ import (
 const (
 	defaultDrainTimeout = 30 * time.Second
 	readerCheckInterval = 100 * time.Millisecond
-	closeTimeout        = 3 * time.Second // as long as the library waits for a busy daemon
+	leaveTimeout        = 3 * time.Second // as long as the library waits for a busy daemon
 )
 
 // Drain shuts the connection down without losing work, and then closes it. It withdraws all
@@ -105,40 +105,70 @@ func (c *Conn) drainResult() *Error {
 	defer c.mu.Unlock()
 
 	if c.isDrained {
-		return nil
+		return c.closeError.clone()
 	}
 	return c.endErrorLocked()
 }
 
-// Close leaves the ring at once, and frees the connection. Accepted messages are still delivered,
-// and requests that no handler has got go to other servers. Whatever waits returns [ErrClosed].
-// Close cancels the contexts of the handlers, and does not wait for them, or for a drain. It
-// waits at most 3 seconds for dmring-host, and then finishes in the background.
+// Close confirms what was sent, leaves the ring, and frees the connection. Whatever waits returns
+// [ErrClosed], and requests that no handler has got go to other servers. Close cancels the contexts
+// of the handlers, and does not wait for them, or for a drain.
 //
-// It may be called at any time, repeatedly, and from any goroutine. It always returns nil.
+// It returns [ErrLost] if something may be lost, and [context.DeadlineExceeded] if messages are
+// still unconfirmed after [CloseTimeout]. It logs that error too, because a deferred Close drops
+// it. What another method has reported is neither waited for nor reported again. Leaving then
+// waits at most 3 seconds for dmring-host, and finishes in the background.
+//
+// It may be called at any time, repeatedly, and from any goroutine. Later calls return nil.
 func (c *Conn) Close() error {
-	c.closeOnce.Do(func() {
-		c.stopUsingMux()
-		c.cancelHandlers(ErrClosed)
-		c.poller.Close()
-		c.leave()
-	})
-	return nil
+	var err *Error
+	c.closeOnce.Do(func() { err = c.close() })
+	if err != nil {
+		c.log(context.Background(), slog.LevelError, "dmring: closing has failed", "reason", err.Text)
+	}
+	return err.in("close", "")
+}
+
+func (c *Conn) close() *Error {
+	defer close(c.left)
+
+	c.stopUsingMux()
+	c.cancelHandlers(ErrClosed)
+	c.poller.Close()
+
+	var err *Error
+	deadline := time.Now().Add(c.closeTimeout)
+	block(func() { err = c.mux.linger(time.Until(deadline)) })
+	if late := c.leave(); err == nil {
+		err = late
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.closeError = err.clone()
+	return err
 }
 
 // leave frees the multiplexer. A stopped daemon can block that, or a Serve that still uses it.
-func (c *Conn) leave() {
-	defer close(c.left)
-
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+func (c *Conn) leave() *Error {
+	result := make(chan *Error, 1)
 	go func() {
-		defer cancel()
 		c.offering.Lock()
 		defer c.offering.Unlock()
 
-		block(c.mux.close)
+		block(func() { result <- c.mux.close() })
 	}()
-	<-ctx.Done()
+
+	timer := time.NewTimer(leaveTimeout)
+	defer timer.Stop()
+
+	select {
+	case err := <-result:
+		return err
+	case <-timer.C:
+		return nil
+	}
 }
 
 func (c *Conn) stopUsingMux() {
@@ -198,8 +228,7 @@ func (c *Conn) endLocked(reason *Error) {
 
 // endErrorLocked returns a copy of the reason for the end.
 func (c *Conn) endErrorLocked() *Error {
-	err := *c.end
-	return &err
+	return c.end.clone()
 }
 
 // closedErrorLocked returns the error of an operation that the end has prevented.
