@@ -35,6 +35,14 @@ export interface ConnectOptions extends WaitOptions {
 	sendOnly?: boolean | undefined;
 	/** Get a gap instead of slowing any sender. */
 	lossy?: boolean | undefined;
+	/**
+	 * Promise to treat no message as sent until `confirm` or a flush has confirmed it. A crash of
+	 * this host then causes no gap elsewhere for this connection's sake, and only those two report a
+	 * lost message.
+	 */
+	confirms?: boolean | undefined;
+	/** How long `close()` and the exit of the process wait for confirmations. The default is 5000. */
+	closeTimeout?: number | undefined;
 	/** Use a ring that exists only in this process, and needs no daemon. For tests. */
 	private?: boolean | undefined;
 	/** The most request handlers that run at once. By default, the limit grows with the load. */
@@ -135,7 +143,11 @@ export interface RingEvents {
 	close: [error: DmringError | undefined];
 }
 
-/** A connection. It survives outages, and keeps the process alive until it is closed. */
+/**
+ * A connection. It survives outages, and keeps the process alive until it is closed. If the process
+ * exits first, it waits for the confirmations. A failure is then logged, and an exit code of 0
+ * becomes 1.
+ */
 export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	readonly name: string;
 	readonly connected: boolean;
@@ -170,8 +182,11 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	 */
 	drain(options?: WaitOptions): Promise<void>;
 	/**
-	 * Closes at once. Whatever waits fails with ENOTCONN, a drain too, and loops end. It never
-	 * rejects, and waits at most 10 s for a stopped daemon.
+	 * Closes without a drain. Whatever waits fails with ENOTCONN, a drain too, and loops end.
+	 *
+	 * It waits up to `closeTimeout` until all sent messages are confirmed, and 5 s more for a
+	 * stopped daemon. If something may be lost, it logs that and rejects with ECONNRESET or
+	 * ETIMEDOUT, unless another method has reported it. The ring is closed in any case.
 	 */
 	close(): Promise<void>;
 }

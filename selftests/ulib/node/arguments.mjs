@@ -102,13 +102,14 @@ test('no argument crashes the addon, before or after close', async () => {
 	const addon = require(`${TOP}/ulib/node/dmring.node`);
 	const valid = {
 		hasQuorum: [], subscribe: [1, 't', 0], unsubscribe: [1], take: [1], position: [],
-		cancel: [1],
+		cancel: [1], linger: [0],
 		publish: [1, 't', 'x', '', 0], flush: [1, 0, 0], call: [1, 's', 'x', '', 0, 0],
 		reply: [0n, 'x', ''], refuse: [0n, 5, 'why', 0], setService: ['s', 1], drain: [0],
 	};
 	let onJobEnd, id = 1;
 	const job = () => new Promise((resolve) => { onJobEnd = resolve; });
-	const handle = addon.open('odd', 0, addon.PROCESS, 0, 0, () => {}, (result) => onJobEnd(result));
+	const handle = addon.open('odd', 0, addon.PROCESS, 0, 0, 0, () => {},
+		(result) => onJobEnd(result));
 	const tryAll = () => Object.entries(valid).forEach(([name, args]) => {
 		for (let at = 0; at <= args.length; at++) {
 			for (const odd of ODD) {

@@ -54,7 +54,7 @@ test('a withdrawn service keeps its handler for an unread request', async (rig) 
 test('an abandoned job closes its connection', async () => {
 	const addon = createRequire(import.meta.url)(`${TOP}/ulib/node/dmring.node`);
 	const before = counts();
-	const open = (onJobEnd) => addon.open('news', 0, addon.KERNEL, 0, 0, () => {}, onJobEnd);
+	const open = (onJobEnd) => addon.open('news', 0, addon.KERNEL, 0, 0, 0, () => {}, onJobEnd);
 	const jobs = [() => {}, (handle) => addon.setService(handle, 's', 1), addon.close];
 
 	for (let i = 0; i < 30; i++) {

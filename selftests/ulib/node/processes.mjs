@@ -7,7 +7,7 @@ import { test, until } from './rig.mjs';
 
 const TRAFFIC = `
 	const quiet = { warn() {}, error() {} };
-	const ring = await connect('news', { logger: quiet });
+	const ring = await connect('news', { logger: quiet, closeTimeout: 100 });
 	const repeat = async (step) => { for (;;) await step().catch(() => {}); };
 	await ring.serve('echo', async (request) => request.data);
 	await ring.subscribe('t', () => {});

@@ -17,7 +17,8 @@
 #include <node_api.h>
 #include <uv.h>
 
-#define MAX_ARGS	7
+#define MAX_ARGS	8
+#define WHY_SIZE	256	/* of the text of dmring_why() */
 
 /* The arguments of a call from JavaScript. After a bad one, @error is set and the rest is empty. */
 struct args {
@@ -49,7 +50,17 @@ struct job {
 	/* These belong to @thread until it is joined. */
 	char *name;
 	int error;
-	char why[256];
+	char why[WHY_SIZE];
+};
+
+/* The wait for confirmations at the end. The last job and the exit of the process may both ask. */
+struct last_wait {
+	int timeout_ms;		/* for the last job; not changed after its start */
+	bool is_reported;	/* JavaScript has asked for the result */
+	pthread_mutex_t lock;	/* protects the rest */
+	bool is_due;		/* the multiplexer was open, and nobody has waited yet */
+	int error;
+	char why[WHY_SIZE];
 };
 
 struct connection {
@@ -57,6 +68,7 @@ struct connection {
 	struct dmring_mux *mux;		/* written only by the jobs that open and close it */
 	struct dmring_opts opts;
 	struct job job;			/* one at a time */
+	struct last_wait linger;
 	napi_ref on_batch;
 	napi_ref on_job_end;
 	napi_async_cleanup_hook_handle cleanup;
@@ -86,9 +98,10 @@ napi_value dmring_js_batch(napi_env env, const struct dmring_mux_batch *batch);
 
 /* connection.c */
 napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
-			    napi_value on_batch, napi_value on_job_end);
+			    int linger_ms, napi_value on_batch, napi_value on_job_end);
 int dmring_node_set_service(struct connection *c, const char *service, bool is_offered);
-void dmring_node_close(struct connection *c);
+int dmring_node_linger(struct connection *c, int timeout_ms);
+void dmring_node_close(struct connection *c, int timeout_ms);
 void dmring_node_abandon(struct connection *c);
 
 #endif /* DMRING_NODE_ADDON_H */

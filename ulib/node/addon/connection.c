@@ -99,6 +99,7 @@ static int start_reading(struct connection *c)
 	c->readable.data = c;
 	c->handles++;
 	c->is_open = true;
+	c->linger.is_due = true;
 	uv_idle_start(&c->unread, on_unread);
 	return uv_poll_start(&c->readable, UV_READABLE, on_readable);
 }
@@ -120,11 +121,28 @@ static int run_withdraw(struct connection *c)
 	return dmring_mux_withdraw(c->mux, c->job.name);
 }
 
+/* Only the first call waits, and all get its result. Any thread may call it. */
+int dmring_node_linger(struct connection *c, int timeout_ms)
+{
+	struct last_wait *l = &c->linger;
+
+	pthread_mutex_lock(&l->lock);
+	if (l->is_due) {
+		l->error = dmring_linger(dmring_mux_connection(c->mux), timeout_ms);
+		snprintf(l->why, sizeof(l->why), "%s", dmring_why());
+		l->is_due = false;
+	}
+	pthread_mutex_unlock(&l->lock);
+
+	return l->error ? dmring_fail(l->error, "%s", l->why) : 0;
+}
+
 static int run_close(struct connection *c)
 {
-	if (c->mux)
-		dmring_mux_close(c->mux);
-	return 0;
+	int error = dmring_node_linger(c, c->linger.timeout_ms);
+	int ret = c->mux ? dmring_mux_close(c->mux) : 0;
+
+	return error ? dmring_fail(error, "%s", c->linger.why) : ret;
 }
 
 static void *job_main(void *arg)
@@ -164,8 +182,9 @@ static void job_start(struct connection *c, int (*run)(struct connection *c), co
 
 	/* Closing must not fail, so it blocks the event loop instead. */
 	c->job.has_thread = false;
-	c->job.error = run == run_close ? run_close(c) : -error;
-	snprintf(c->job.why, sizeof(c->job.why), "cannot start a thread: %s", strerror(error));
+	c->job.error = run == run_close ? run_close(c) :
+		       dmring_fail(-error, "cannot start a thread: %s", strerror(error));
+	snprintf(c->job.why, sizeof(c->job.why), "%s", dmring_why());
 	uv_async_send(&c->job_ended);
 }
 
@@ -222,12 +241,13 @@ static void abandon_job(struct connection *c)
 	leave_loop(c);
 }
 
-void dmring_node_close(struct connection *c)
+void dmring_node_close(struct connection *c, int timeout_ms)
 {
 	if (c->is_closing)
 		return;
 
 	c->is_closing = true;
+	c->linger.timeout_ms = timeout_ms;
 	if (c->is_open)
 		uv_close((uv_handle_t *)&c->readable, on_handle_closed);
 	c->is_open = false;
@@ -241,14 +261,19 @@ void dmring_node_close(struct connection *c)
 void dmring_node_abandon(struct connection *c)
 {
 	c->is_abandoned = true;
-	dmring_node_close(c);
+	dmring_node_close(c, c->linger.timeout_ms);
 	abandon_job(c);
 }
 
 /* Node.js runs the loop until the hook is removed. */
 static void on_environment_end(napi_async_cleanup_hook_handle cleanup, void *data)
 {
-	dmring_node_abandon(data);
+	struct connection *c = data;
+
+	/* A worker that is terminated runs no JavaScript that could report this. */
+	if (!c->linger.is_reported && dmring_node_linger(c, c->linger.timeout_ms))
+		fprintf(stderr, "dmring: %s\n", dmring_why());
+	dmring_node_abandon(c);
 }
 
 static void report_job(struct connection *c, const struct job *job)
@@ -324,7 +349,7 @@ static int add_to_loop(struct connection *c)
 
 /* Returns the handle, which JavaScript must close even if the job fails, or else a failure. */
 napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
-			    napi_value on_batch, napi_value on_job_end)
+			    int linger_ms, napi_value on_batch, napi_value on_job_end)
 {
 	struct connection *c = calloc(1, sizeof(*c));
 	napi_value handle;
@@ -336,6 +361,8 @@ napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_
 	c->env = env;
 	c->opts = *opts;
 	c->users = 1;
+	c->linger.timeout_ms = linger_ms;
+	pthread_mutex_init(&c->linger.lock, NULL);
 	ret = add_to_loop(c);
 	if (ret) {
 		free(c);

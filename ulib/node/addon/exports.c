@@ -33,6 +33,7 @@ static napi_value js_open(napi_env env, napi_callback_info info)
 	napi_value on_batch, on_job_end, handle = NULL;
 	struct args args;
 	const char *name;
+	int linger_ms;
 
 	dmring_args_begin(&args, env, info);
 	name = dmring_arg_string(&args, "the name of the ring");
@@ -40,11 +41,12 @@ static napi_value js_open(napi_env env, napi_callback_info info)
 	opts.scope = dmring_arg_number(&args);
 	opts.max_requests = dmring_arg_number(&args);
 	opts.backlog = dmring_arg_number(&args);
+	linger_ms = dmring_arg_number(&args);
 	on_batch = dmring_arg(&args);
 	on_job_end = dmring_arg(&args);
 
 	if (!args.error)
-		handle = dmring_node_open(env, name, &opts, on_batch, on_job_end);
+		handle = dmring_node_open(env, name, &opts, linger_ms, on_batch, on_job_end);
 	return dmring_args_end(&args, handle);
 }
 
@@ -54,9 +56,26 @@ static napi_value js_close(napi_env env, napi_callback_info info)
 	struct connection *c = begin(&args, env, info);
 
 	/* It need not be open yet. */
+	args.error = 0;
 	if (c)
-		dmring_node_close(c);
+		dmring_node_close(c, dmring_arg_number(&args));
 	return NULL;
+}
+
+/* It may be closing already. */
+static napi_value js_linger(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	int ret;
+
+	if (!c)
+		return dmring_args_end(&args, NULL);
+
+	args.error = 0;
+	c->linger.is_reported = true;
+	ret = dmring_node_linger(c, dmring_arg_number(&args));
+	return dmring_js_result(env, ret, dmring_why());
 }
 
 static napi_value js_abandon(napi_env env, napi_callback_info info)
@@ -280,6 +299,7 @@ static napi_value js_drain(napi_env env, napi_callback_info info)
 static const napi_property_descriptor functions[] = {
 	{ .utf8name = "open", .method = js_open },
 	{ .utf8name = "close", .method = js_close },
+	{ .utf8name = "linger", .method = js_linger },
 	{ .utf8name = "abandon", .method = js_abandon },
 	{ .utf8name = "setService", .method = js_set_service },
 	{ .utf8name = "hasService", .method = js_has_service },
@@ -309,7 +329,7 @@ static const struct {
 	CONSTANT(REQUEST_EACH), CONSTANT(REQUEST_IDEMPOTENT), CONSTANT(NOT_EXECUTED),
 	CONSTANT(OUTCOME_UNKNOWN), CONSTANT(HANDLER_FAILED), CONSTANT(MUX_CONFIRM),
 	CONSTANT(MUX_GAP), CONSTANT(MUX_READY), CONSTANT(MUX_RESULT), CONSTANT(MUX_REQUEST),
-	CONSTANT(MUX_STATE), CONSTANT(MUX_END),
+	CONSTANT(MUX_STATE), CONSTANT(MUX_END), CONSTANT(CONFIRMS), CONSTANT(LINGER_MS),
 };
 
 NAPI_MODULE_INIT()

@@ -6,6 +6,8 @@ const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { Handlers, captureCleanContext, notify } = require('./context.cjs');
 const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
+const { lingerAtExit } = require('./exit.cjs');
+const { nativeTimeout } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Operations } = require('./operations.cjs');
 const { Records } = require('./records.cjs');
@@ -26,11 +28,12 @@ const { beginTurn } = require('./turns.cjs');
  * @property {(record: Records) => void} onState
  * @property {(error: DmringError | undefined) => void} onClosing
  *
- * @typedef {{ flags: number, scope: number, maxRequests: number, backlog: number }} Settings
+ * @typedef {{ flags: number, scope: number, maxRequests: number, backlog: number,
+ *   closeTimeout: number }} Settings
  */
 
-// Closing can take as long as the daemon is stopped.
-const CLOSE_TIMEOUT_MS = 10_000;
+// After the confirmations, leaving can take as long as the daemon is stopped.
+const LEAVE_TIMEOUT_MS = 5000;
 const GAP_QUIET_MS = 1000;
 
 class Connection {
@@ -51,6 +54,13 @@ class Connection {
 	#quietUntil = 0;
 	#logger;
 	#owner;
+	#closeTimeout;
+	#ignoreExit;
+	/**
+	 * What closing has found to be lost or unconfirmed, until close() has thrown it
+	 * @type {DmringError | undefined}
+	 */
+	closeError;
 
 	/**
 	 * What to do at the end of each job that the addon has begun, oldest first
@@ -68,9 +78,10 @@ class Connection {
 	 * @param {Logger} logger
 	 * @param {Owner} owner
 	 */
-	constructor(name, { flags, scope, maxRequests, backlog }, logger, owner) {
+	constructor(name, { flags, scope, maxRequests, backlog, closeTimeout }, logger, owner) {
 		const handle = native.open(name, flags, scope, maxRequests, backlog,
-			(batch) => this.#onBatch(batch), (result) => this.#onJobEnd(result));
+			nativeTimeout(closeTimeout), (batch) => this.#onBatch(batch),
+			(result) => this.#onJobEnd(result));
 		if (handle.errno !== undefined)
 			throw errorFrom(handle);
 
@@ -78,6 +89,8 @@ class Connection {
 		this.handle = handle;
 		this.#logger = logger;
 		this.#owner = owner;
+		this.#closeTimeout = closeTimeout;
+		this.#ignoreExit = lingerAtExit((elapsed) => this.#onExit(elapsed));
 		this.#jobs.push((result) => {
 			if (typeof result !== 'number')
 				this.close(errorFrom(result));
@@ -123,17 +136,23 @@ class Connection {
 			throw errorFrom(result);
 	}
 
-	/** @param {DmringError} [error] what has ended the connection */
-	close(error) {
+	/**
+	 * @param {DmringError} [error] what has ended the connection
+	 * @param {number} timeout for the confirmation of what was sent
+	 */
+	close(error, timeout = this.#closeTimeout) {
 		if (this.isClosing)
 			return;
 
 		this.isClosing = true;
-		native.close(this.handle);
-		const timer = setTimeout(() => this.#abandon(), CLOSE_TIMEOUT_MS);
-		this.#jobs.push(() => {
+		native.close(this.handle, nativeTimeout(timeout));
+		const limit = nativeTimeout(timeout + LEAVE_TIMEOUT_MS);
+		const timer = limit < 0 ? undefined : setTimeout(() => this.#abandon(), limit);
+		this.#jobs.push((result) => {
 			clearTimeout(timer);
-			this.#setClosed(error);
+			this.#ignoreExit();
+			this.#noteLoss(result);
+			this.#setClosed(error ?? this.closeError);
 		});
 
 		this.operations.abandon(error ?? this.closedError());
@@ -142,10 +161,35 @@ class Connection {
 		this.#owner.onClosing(error);
 	}
 
+	/**
+	 * Nobody may await the end, so a loss is logged too.
+	 * @param {Result} result of closing
+	 */
+	#noteLoss(result) {
+		if (typeof result === 'number')
+			return;
+
+		this.closeError = errorFrom(result);
+		this.error('closing has failed', this.closeError);
+	}
+
+	/** @param {number} elapsed */
+	#onExit(elapsed) {
+		const timeout = nativeTimeout(this.#closeTimeout - elapsed);
+		const result = native.linger(this.handle, timeout);
+
+		if (typeof result !== 'number')
+			this.#logger.error(`dmring: ring "${this.name}" is open at exit:`, errorFrom(result));
+		return typeof result === 'number';
+	}
+
 	#abandon() {
+		const result = native.linger(this.handle, 0), closing = this.#jobs.pop();
+
 		native.abandon(this.handle);
 		for (const end of this.#jobs.splice(0))
 			end(this.closedError());
+		closing?.(result);
 	}
 
 	closedError() {

@@ -10,9 +10,10 @@
  *
  * @typedef {object} Functions open(), setService() and close() each end with a call of onJobEnd.
  * @property {(name: string, flags: number, scope: number, maxRequests: number, backlog: number,
- *   onBatch: (batch: Buffer | Failure) => void, onJobEnd: (result: Result) => void)
- *   => Handle | Failure} open
- * @property {(h: Handle) => void} close
+ *   closeTimeout: number, onBatch: (batch: Buffer | Failure) => void,
+ *   onJobEnd: (result: Result) => void) => Handle | Failure} open
+ * @property {(h: Handle, timeout: number) => void} close
+ * @property {(h: Handle, timeout: number) => Result} linger blocks; close() shares its one result
  * @property {(h: Handle) => void} abandon closes in the background; no callback follows
  * @property {(h: Handle, service: string, isOffered: number) => Result} setService
  * @property {(h: Handle, service: string) => Result} hasService blocks during setService()
@@ -35,7 +36,7 @@
  *
  * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' |
  *   'STATE_ATTACHED' | `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' |
- *   'OUTCOME_UNKNOWN' | 'HANDLER_FAILED' |
+ *   'OUTCOME_UNKNOWN' | 'HANDLER_FAILED' | 'CONFIRMS' | 'LINGER_MS' |
  *   `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
  * } Constant
  */

@@ -33,13 +33,18 @@ function checkStart(what, options) {
 }
 
 /** @param {api.ConnectOptions} options */
-function settingsOf({ noEcho, sendOnly, lossy, private: isPrivate, maxRequests = 0, backlog = 0 }) {
+function settingsOf({
+	noEcho, sendOnly, lossy, confirms, private: isPrivate, maxRequests = 0, backlog = 0,
+	closeTimeout = native.LINGER_MS,
+}) {
 	checkCount('maxRequests', maxRequests);
 	checkCount('backlog', backlog);
+	checkType('closeTimeout', 'number', closeTimeout);
 
 	const flags = (noEcho ? native.NO_ECHO : 0) | (sendOnly ? native.SEND_ONLY : 0) |
-		(lossy ? native.LOSSY : 0);
-	return { flags, scope: isPrivate ? native.PROCESS : native.KERNEL, maxRequests, backlog };
+		(lossy ? native.LOSSY : 0) | (confirms ? native.CONFIRMS : 0);
+	const scope = isPrivate ? native.PROCESS : native.KERNEL;
+	return { flags, scope, maxRequests, backlog, closeTimeout: Math.max(closeTimeout, 0) };
 }
 
 /** @param {api.CallOptions} options */
@@ -257,7 +262,7 @@ class Ring extends EventEmitter {
 		// The library keeps the timeout of the first call, and says what was unfinished.
 		const limits = this.#isDraining ? options : { signal: options.signal };
 		this.#startDrain(options);
-		within('the drain', limits, this.closed).catch((error) => connection.close(error));
+		within('the drain', limits, this.closed).catch((error) => connection.close(error, 0));
 
 		// A handler cannot wait for itself. It may begin to await this promise at any time.
 		for (let delay = 0; !connection.isClosing; delay = DRAIN_CHECK_MS) {
@@ -271,6 +276,8 @@ class Ring extends EventEmitter {
 		}
 
 		const error = await this.closed;
+		if (error === connection.closeError)
+			connection.closeError = undefined;
 		if (error)
 			throw error;
 	}
@@ -290,6 +297,11 @@ class Ring extends EventEmitter {
 		this.#connection.close(!this.#isDraining ? undefined :
 			new DmringError(ERRNO.ENOTCONN, 'the ring was closed before its drain had finished'));
 		await this.closed;
+
+		const error = this.#connection.closeError;
+		this.#connection.closeError = undefined;
+		if (error)
+			throw error;
 	}
 
 	[Symbol.asyncDispose]() {
