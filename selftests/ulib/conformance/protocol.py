@@ -126,9 +126,12 @@ class Connection:
     def serve(self, service, **fields):
         return self._add_source("serve", service=service, **fields)
 
-    def close(self):
+    def start_close(self):
         self.driver.connections.pop(self._fields["conn"], None)
-        self.do("close")
+        return self.start("close")
+
+    def close(self):
+        self.start_close().result()
 
     def _add_source(self, op, **fields):
         command = self.start(op, **fields)
@@ -190,9 +193,9 @@ class Driver:
     def logs(self, text):
         self.wait(lambda: any(text in line for line in self.log), f'"{text}" in the log')
 
-    def exit(self):
+    def exit(self, status=0):
         self.process.stdin.close()
-        equal(self.process.wait(timeout), 0)
+        equal(self.process.wait(timeout), status)
 
     def kill(self):
         self.process.kill()
@@ -257,6 +260,7 @@ class Language:
     def __init__(self, program):
         self.program = program
         self.may_lack = program.parent.name == "c++"
+        self.has_exit_hook = program.parent.name in ("python", "node")
         self._drivers = []
 
     def start_driver(self, enter=""):

@@ -38,6 +38,7 @@ struct connection {
 	std::thread reader;
 	std::map<std::int64_t, std::shared_ptr<source>> subscriptions, services;
 	std::size_t max_requests = 0, handlers = 0, jobs = 0;
+	dmr::milliseconds close_timeout{DMRING_LINGER_MS};
 	bool has_ended = false;
 	std::exception_ptr drain_error;
 };
@@ -277,10 +278,13 @@ struct op {
 		opts.size = sizeof(opts);
 		opts.flags = lazy | command.flag("no_echo", DMRING_NO_ECHO) |
 			     command.flag("send_only", DMRING_SEND_ONLY) |
-			     command.flag("lossy", DMRING_LOSSY);
+			     command.flag("lossy", DMRING_LOSSY) |
+			     command.flag("confirms", DMRING_CONFIRMS);
 		opts.scope = command.flag("private", DMRING_PROCESS);
 		opts.max_requests = c.max_requests = command.number("max_requests");
 		opts.backlog = command.number("backlog");
+		if (command.has("close_timeout"))
+			c.close_timeout = dmr::milliseconds(command.number("close_timeout"));
 
 		c.ring = std::make_shared<dmr::ring>(dmr::connect(command.text("ring"), opts,
 			lazy ? dmr::milliseconds(0) : command.timeout()));
@@ -419,7 +423,7 @@ struct op {
 			std::rethrow_exception(c.drain_error);
 	}
 
-	/* The last thread that uses the ring destroys it. */
+	/* If other threads still use the ring, the last one destroys it. */
 	void close()
 	{
 		guard held(lock);
@@ -428,6 +432,8 @@ struct op {
 		held.unlock();
 		ring->wake();
 		c.reader.join();
+		if (ring.use_count() == 1)
+			ring->close(c.close_timeout);
 	}
 
 	void begin()

@@ -63,3 +63,15 @@ def test_messages_and_calls_cross_hosts(driver):
         equal(reply.data, payload)
         client.call("s", "job", one_way=True)
         equal(requests.take(2), [payload, b"job"])
+
+
+def test_closing_fails_on_a_host_that_is_cut_off(driver):
+    with two_hosts() as hosts:
+        process = driver.another(hosts[0].enter())
+        early, late = process.connect(), process.connect(close_timeout=50)
+        early.publish("t", "confirmed")
+        early.close()
+
+        ip(["link set br0 down"])
+        late.publish("t", "only accepted")
+        has(late.start_close().fails(errno.ETIMEDOUT).text, "not all hosts have confirmed")

@@ -136,14 +136,14 @@ def test_input_over_a_limit_does_not_wait_for_the_daemon(driver):
 def test_a_program_exits_while_the_daemon_is_stopped(driver):
     for closes in False, True:
         process = driver.another()
-        ring = process.connect()
+        ring = process.connect(close_timeout=50)
         ring.subscribe("t")
         ring.serve("s")
 
         with daemon.stopped():
             ring.publish("t", "unconfirmed")
             if closes:
-                ring.close()
+                ring.start_close().fails(errno.ETIMEDOUT)
             else:
                 assert ring.start("publish", topic="t", count=8, size=MIB).is_running()
-            process.exit()
+            process.exit(int(driver.language.has_exit_hook and not closes))

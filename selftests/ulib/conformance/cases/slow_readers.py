@@ -100,13 +100,16 @@ def test_requests_and_replies_overtake_unread_messages(driver):
         client.serve("back")
         source = both.subscribe("t", hold=1, head=8)
         sender.publish("t")
-        source.next()
+        held = source.next()
 
         # A binding may end the backpressure with a gap, because the connection has other work.
         sender.start("publish", topic="t", count=FLOOD, size=SIZE, timeout=200).wait()
         for payload in numbers(20):
             equal(client.call("s", payload).data, payload)
             equal(both.call("back", payload).data, payload)
+
+        held.end()
+        sender.close()
 
 
 def test_messages_overtake_waiting_requests(driver):

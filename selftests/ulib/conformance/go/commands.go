@@ -82,6 +82,10 @@ func connect(ctx context.Context, cmd *command) error {
 	options = appendIf(options, cmd.SendOnly, dmring.SendOnly())
 	options = appendIf(options, cmd.Lossy, dmring.Lossy())
 	options = appendIf(options, cmd.Private, dmring.Private())
+	options = appendIf(options, cmd.Confirms, dmring.Confirms())
+	if ms := cmd.CloseTimeout; ms != nil {
+		options = append(options, dmring.CloseTimeout(time.Duration(*ms)*time.Millisecond))
+	}
 
 	conn, err := dmring.Connect(ctx, cmd.Ring, options...)
 	objects.Store(cmd.ID, conn)

@@ -28,6 +28,8 @@ type command struct {
 	SendOnly             bool `json:"send_only"`
 	MaxRequests          int  `json:"max_requests"`
 	Backlog              int
+	Confirms             bool
+	CloseTimeout         *int64 `json:"close_timeout"`
 
 	Topic                 *[]byte
 	Data                  []byte

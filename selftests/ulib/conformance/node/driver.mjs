@@ -122,6 +122,7 @@ const OPERATIONS = {
 			...limitsOf(command), lazy: command.lazy, noEcho: command.no_echo,
 			sendOnly: command.send_only, lossy: command.lossy, private: command.private,
 			maxRequests: command.max_requests, backlog: command.backlog,
+			confirms: command.confirms, closeTimeout: command.close_timeout,
 			logger: { warn: log, error: log },
 		}));
 	},

@@ -68,9 +68,11 @@ class Command:
         emit(id=self.id, **self.result)
 
     def connect(self, module):
+        bound = {} if self.close_timeout is None else {"close_timeout": self.close_timeout / 1000}
         objects[self.id] = module.connect(
             self.ring, messages=not self.send_only, echo=not self.no_echo, lossy=bool(self.lossy),
-            max_requests=self.max_requests, backlog=self.backlog, process=bool(self.private))
+            max_requests=self.max_requests, backlog=self.backlog, process=bool(self.private),
+            confirms=bool(self.confirms), **bound)
         return objects[self.id]
 
     def note_state(self):

@@ -155,7 +155,7 @@ OPS = {
     "call": do_call,
     "cancel": lambda c: objects[c.target].cancel(),
     "drain": lambda c: c.member.drain(c.timeout),
-    "close": lambda c: c.member.close(),
+    "close": lambda c: c.member.aclose(),
     "begin": do_begin,
     "set": lambda c: CONTEXT.set(c.value),
     "flush": lambda c: c.member.flush(c.timeout),
