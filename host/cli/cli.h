@@ -47,10 +47,7 @@ void help_exit_if_asked(const char *name, const struct args *w);
 int host_start(unsigned int host, int death_signal);
 int host_control(const char *action, unsigned int host);
 void host_end(unsigned int host);
-
-/* Runs a command of ringctl that waits, and shows the host's log if it fails. */
-#define AWAIT_END	"timeout", "60", NULL
-int host_await(unsigned int host, char *const *argv);
+int host_show_log(unsigned int host);
 
 /* serve.c */
 int serve_parse(struct args *w, struct server_options *to);
@@ -58,11 +55,14 @@ int command_serve(struct args *w);
 
 /* run.c and cluster.c */
 int exec_command(char *const *argv);
-int run_tool(char *const *argv);
 int run_and_destroy(char *const *argv);
 int command_run(struct args *w);
 int command_cluster(struct args *w);
 int command_for_host(const char *name, struct args *w);
+
+/* Runs a command of ringctl that waits, and shows the host's log if it fails. */
+#define AWAIT_END	"timeout", "60", NULL
+int await_host(unsigned int host, char *const *argv);
 
 /* Consumes the next argument if it is @word. */
 static inline bool accept_word(struct args *w, const char *word)

@@ -96,8 +96,8 @@ static int wait_for_host(unsigned int host)
 	if (select_host(host))
 		return STATUS_FAILED;
 
-	return host_await(host, (char *[]){ "ringctl", "ring", "wait", "fleet", AWAIT_END }) ?:
-	       host_await(host, (char *[]){ "ringctl", "host", "ready", AWAIT_END });
+	return await_host(host, (char *[]){ "ringctl", "ring", "wait", "fleet", AWAIT_END }) ?:
+	       await_host(host, (char *[]){ "ringctl", "host", "ready", AWAIT_END });
 }
 
 /* Leaves host 1 selected. */

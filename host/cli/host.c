@@ -72,7 +72,7 @@ static int become_daemon(unsigned int host, int log, int ready)
 		.ready = start_services });
 }
 
-static int host_show_log(unsigned int host)
+int host_show_log(unsigned int host)
 {
 	char text[BUFSIZ];
 	int len, log = open_log(host);
@@ -101,11 +101,6 @@ int host_start(unsigned int host, int death_signal)
 	status = read(ready[0], &(char){ 0 }, 1) == 1 ? STATUS_OK : host_show_log(host);
 	close(ready[0]);
 	return status;
-}
-
-int host_await(unsigned int host, char *const *argv)
-{
-	return run_tool(argv) ? host_show_log(host) : STATUS_OK;
 }
 
 /* Kills the host. It cannot start again while @log is open. */

@@ -32,9 +32,14 @@ static int run(char *const *argv, const sigset_t *signals)
 	return status;
 }
 
-int run_tool(char *const *argv)
+static int run_tool(char *const *argv)
 {
 	return run(argv, NULL) ? STATUS_FAILED : STATUS_OK;
+}
+
+int await_host(unsigned int host, char *const *argv)
+{
+	return run_tool(argv) ? host_show_log(host) : STATUS_OK;
 }
 
 /* Runs @argv and destroys the hosts. Returns the command's status, or dies of its signal. */
@@ -92,7 +97,7 @@ static int await_tables(const struct conf *f)
 	for (table = f->tables; table; table = table->next) {
 		char *const argv[] = { "ringctl", "table", "list", (char *)table->name, AWAIT_END };
 
-		if (gets_keeper(f, table) && host_await(1, argv))
+		if (gets_keeper(f, table) && await_host(1, argv))
 			return STATUS_FAILED;
 	}
 	return STATUS_OK;
