@@ -90,6 +90,15 @@
  *			"rollout"	this host votes in its base ring; another voter lacks it
  *	{"do":"failures","ring":""}
  *		"rings"		an object: for each configured ring, the cause if it does not exist
+ *	{"do":"keys","ring":""}
+ *		"rings"		the rings that have the option "key":
+ *			"name", "file"	its name, and its key file
+ *			"self"	this host, like an element of "hosts"; absent until the ring runs
+ *			"hosts"	the other hosts that may be part of the ring:
+ *				"node"	node ID
+ *				"uses"	ID of the key that it sends with; 0 if it is not heard
+ *				"other"	ID of its second key, or "uses" again if it has none;
+ *					0 if it is not heard, or runs release 1.4
  *	{"do":"reload","ring":""}
  *		Reloads the configuration file. The response, {}, follows the reload. If the reload
  *		had errors, "error" has the text that was logged.

@@ -5,6 +5,7 @@
  * A key is base64, so the file's encoding need not be known: UTF-16 and UTF-32 only add zero bytes
  * and a byte order mark to ASCII. Unlike text_read(), this leaves no copy of the key on the heap.
  */
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -17,8 +18,8 @@
 #include "key-file.h"
 #include "log.h"
 
-#define FILE_MAX	4096	/* bytes: keys and comments */
 #define SEPARATORS	" \t\r\n\v\f\"'"
+#define STDIN_NAME	"/dev/stdin"
 #define HINT		"; create a key with \"ringctl key\""
 
 static int check_mode(const struct stat *st, const char *what, const char *path, char *why)
@@ -54,9 +55,6 @@ static int check_file(const struct stat *st, const char *path, char *why)
 		return errmsg_set(why, -EINVAL, "key file %s is not a regular file", path);
 	if (check_mode(st, "key file", path, why))
 		return -EPERM;
-	if (st->st_size > FILE_MAX)
-		return errmsg_set(why, -EFBIG, "key file %s is larger than %u bytes", path,
-				  FILE_MAX);
 	return 0;
 }
 
@@ -70,7 +68,22 @@ static int open_failed(int error, const char *path, char *why)
 			  strerror(error), geteuid(), path, path_mount_hint(path));
 }
 
-/* Returns the number of bytes read, or a negative errno. */
+/* @text has room for KEY_FILE_MAX + 1 bytes. Returns the number of bytes, or a negative errno. */
+static ssize_t read_all(char *text, int fd, const char *path, char *why)
+{
+	ssize_t part, len = 0;
+
+	while (len <= KEY_FILE_MAX) {
+		part = read(fd, text + len, KEY_FILE_MAX + 1 - len);
+		if (part < 0)
+			return errmsg_set(why, -errno, "cannot read key file %s: %m", path);
+		if (!part)
+			return len;
+		len += part;
+	}
+	return errmsg_set(why, -EFBIG, "key file %s is larger than %u bytes", path, KEY_FILE_MAX);
+}
+
 static ssize_t read_text(char *text, const char *path, char *why)
 {
 	/* Checked before the file is opened, but reported after the more specific errors */
@@ -84,32 +97,38 @@ static ssize_t read_text(char *text, const char *path, char *why)
 		len = unsafe ?: open_failed(errno, path, why);
 	else
 		len = check_file(&st, path, why) ?: unsafe;
-	if (!len) {
-		len = read(fd, text, FILE_MAX);
-		if (len < 0)
-			len = errmsg_set(why, -errno, "cannot read key file %s: %m", path);
-	}
+	if (!len)
+		len = read_all(text, fd, path, why);
 	if (fd >= 0)
 		close(fd);
 	return len;
 }
 
-/* Reduces @text to a string of ASCII without comments. */
-static void strip_text(char *text, size_t len)
+/* Reduces @text to a string of ASCII, and moves its comments to @comments. */
+static void strip_text(char *text, size_t len, char *comments)
 {
 	bool comment = false;
 	char *to = text;
 	size_t i;
 
 	for (i = 0; i < len; i++) {
-		if (text[i] == '#')
+		if (!text[i])
+			continue;
+
+		if (text[i] == '#') {
 			comment = true;
-		else if (text[i] == '\n' || text[i] == '\r')
+		} else if (comment && (text[i] == '\n' || text[i] == '\r')) {
 			comment = false;
-		if (text[i])
-			*to++ = comment || (text[i] & 0x80) ? ' ' : text[i];
+			*comments++ = '\n';
+		}
+
+		if (comment)
+			*comments++ = text[i];
+		*to++ = comment || (text[i] & 0x80) ? ' ' : text[i];
 	}
+
 	*to = '\0';
+	strcpy(comments, comment ? "\n" : "");
 }
 
 /* Returns the decoded length, or -1. The final "=" is optional: copy and paste often loses it. */
@@ -121,7 +140,7 @@ static int decode(__u8 *to, const char *word)
 	size_t len, i;
 
 	for (i = 0; i < sizeof(variants) / sizeof(*variants); i++)
-		if (!sodium_base642bin(to, FILE_MAX, word, strlen(word), NULL, &len, NULL,
+		if (!sodium_base642bin(to, KEY_FILE_MAX, word, strlen(word), NULL, &len, NULL,
 				       variants[i]))
 			return len;
 	return -1;
@@ -144,7 +163,7 @@ static int add_key(struct key_file *f, const __u8 *key, const char *path, char *
 
 static int parse_word(struct key_file *f, const char *word, const char *path, char *why)
 {
-	__u8 bytes[FILE_MAX];
+	__u8 bytes[KEY_FILE_MAX];
 	int len = decode(bytes, word), error;
 
 	if (len < 0)
@@ -171,18 +190,45 @@ static int parse_text(struct key_file *f, char *text, const char *path, char *wh
 	return error;
 }
 
-int key_file_read(struct key_file *f, const char *path, char *why)
+static ssize_t read_stdin(char *text, char *why)
 {
-	char text[FILE_MAX + 1];
-	ssize_t len = read_text(text, path, why);
+	struct stat st;
+	int err = 0;
+
+	if (fstat(STDIN_FILENO, &st))
+		err = open_failed(errno, STDIN_NAME, why);
+	else if (S_ISREG(st.st_mode) && st.st_mode & 0007)
+		err = errmsg_set(why, -EPERM,
+				 "the file on stdin is accessible to all users, so its key is no secret"
+				 HINT);
+
+	return err ?: read_all(text, STDIN_FILENO, STDIN_NAME, why);
+}
+
+int key_file_read_commented(struct key_file *f, char comments[KEY_FILE_MAX + 2], const char *path,
+			    char *why)
+{
+	char text[KEY_FILE_MAX + 1];
+	ssize_t ret = path ? read_text(text, path, why) : read_stdin(text, why);
 
 	f->count = 0;
-	if (len < 0)
-		return len;
-	strip_text(text, len);
-	len = parse_text(f, text, path, why);
+	if (ret >= 0) {
+		strip_text(text, ret, comments);
+		ret = parse_text(f, text, path ?: STDIN_NAME, why);
+	}
+
 	sodium_memzero(text, sizeof(text));
-	return len;
+	return ret;
+}
+
+/* A comment may be a key that is no longer in use. */
+int key_file_read(struct key_file *f, const char *path, char *why)
+{
+	char comments[KEY_FILE_MAX + 2];
+	int err = key_file_read_commented(f, comments, path, why);
+
+	sodium_memzero(comments, sizeof(comments));
+	return err;
 }
 
 int key_file_check(const char *path, char *why)
@@ -199,6 +245,20 @@ void key_file_generate(char text[KEY_TEXT_SIZE])
 	__u8 key[KEY_SIZE];
 
 	randombytes_buf(key, sizeof(key));
-	sodium_bin2base64(text, KEY_TEXT_SIZE, key, sizeof(key), sodium_base64_VARIANT_ORIGINAL);
+	key_file_encode(text, key);
 	sodium_memzero(key, sizeof(key));
+}
+
+void key_file_encode(char text[KEY_TEXT_SIZE], const __u8 key[KEY_SIZE])
+{
+	sodium_bin2base64(text, KEY_TEXT_SIZE, key, KEY_SIZE, sodium_base64_VARIANT_ORIGINAL);
+}
+
+__u32 key_file_id(const __u8 key[KEY_SIZE])
+{
+	static const __u8 purpose[] = "dmring 1 key id";
+	__le32 hash[crypto_generichash_BYTES / sizeof(__le32)];
+
+	crypto_generichash((__u8 *)hash, sizeof(hash), purpose, sizeof(purpose) - 1, key, KEY_SIZE);
+	return le32toh(hash[0]) ?: 1;
 }

@@ -20,13 +20,17 @@
  * For its module and daemon
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
+ *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
+ *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
+ *       what is stable from the reports, and ringd/kernel/kernel.c joins one group less
  *
  * For its ringd
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
  *       the meter's messages. Without them, it ignores a host or does not move the sequencer
- *   ringd/core/message.c: settings() accepts its reports, which end before that field
+ *   ringd/core/message.c: report() accepts its reports, which end before the settings
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
+ *   ctl/key/hosts.c: HAS_OLD_RELEASE, because its datagrams do not name its second key
  *   ringd/ring/bootstrap.c: follower_may_run() names the same founders of a control ring as it does
  *   ringd/provision.c, ringd/net/secure.c, conf_ring.like_dev and DMRING_A_RING_LIKE_DEV: a control
  *       ring that it has created keeps its own listener and tunnel until the module is reloaded
@@ -35,6 +39,7 @@
  *   functions/model/batch.c: batch_init_format() never corrects the format, which its agents lower
  *   functions/model/schema.h: "format" in a host's entry, without which its ringctl rejects
  *       addresses and offers
+ *   functions/scheduler/rollout.c: roll_back_if_user_is_lost(), for updates that its ringctl stores
  *
  * For its table library
  *   tables/lib/rules/recovery.h: DMT_MODERN, without which it takes a session for an older one

@@ -120,6 +120,8 @@ while read -r object verb; do
 	matches "objects" "(^| )$object( |\$)" "$(offered "")"
 	[ -z "$verb" ] || matches "verbs of $object" "(^| )$verb( |\$)" "$(offered "$object" "")"
 	command=$object${verb:+ $verb}
+	# An object that is also a command offers its verbs, which have their own lines.
+	[ -n "$verb" ] || ! grep -q "^$object " "$tmp/manual" || continue
 	equal "keywords of $command" "$(sed -n "s/^$command:\(.\)/\1/p" "$tmp/manual" | sort)" \
 		"$(all_offered "$object" ${verb:+"$verb"} | grep '[a-z]' | sort -u)"
 done < <(sed -n 's/:$//p' "$tmp/manual")

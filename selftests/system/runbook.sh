@@ -30,6 +30,7 @@ prepare() {
 		#!/bin/sh
 		host=$1
 		shift
+		export DMRING_RUN_DIR="${0%/.bin/ssh}/run${host#host-}"
 		exec ip netns exec "h${host#host-}" "$@"
 	EOT
 	cat >"$bin/systemctl" <<-'EOT'

@@ -381,6 +381,7 @@ static const struct command {
 	{ "rings", false, NULL },
 	{ "reload", true, NULL },
 	{ "failures", true, NULL },	/* changes nothing, but the causes name files */
+	{ "keys", true, NULL },		/* the same */
 	{ }
 };
 
@@ -447,6 +448,8 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return denied(error_response(NOT_ADMIN, what));
 	if (!strcmp(what, "rings"))
 		return list_rings(reg, trusted);
+	if (!strcmp(what, "keys"))
+		return ctl_keys_list(reg);
 	if (!cmd->run && strcmp(what, "survey"))
 		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);

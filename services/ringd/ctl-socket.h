@@ -105,6 +105,9 @@ struct json_object *ctl_commands_run(struct registry *reg, struct client *c);
 /* @error: the error message, or NULL on success */
 struct json_object *ctl_commands_reload_response(const char *error);
 
+/* ctl-keys.c: the response to "keys" */
+struct json_object *ctl_keys_list(const struct registry *reg);
+
 /*
  * ctl-survey.c: The checks of a request for a survey
  */

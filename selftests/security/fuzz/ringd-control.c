@@ -10,7 +10,7 @@
  *   r TEXT          a client reads the rest of the input as ringd's response
  *
  * Covers: services/ringd/ctl-socket.c services/ringd/ctl-commands.c services/ringd/ctl-survey.c
- * Covers: common/proto/ringd-client.c common/proto/ringd-status.c
+ * Covers: services/ringd/ctl-keys.c common/proto/ringd-client.c common/proto/ringd-status.c
  * Links: services/ringd/core/[a-z]*.c services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
  * Links: kmod/core/view.c common/proto/json-parse.c

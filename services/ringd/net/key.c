@@ -64,6 +64,7 @@ int key_open(struct ring_key *k, const char *ring, const __u8 secret[KEY_SIZE], 
 	if (secret)
 		memcpy(k->secret, secret, KEY_SIZE);
 	k->has_secret = secret;
+	k->id = secret ? key_file_id(secret) : 0;
 	derive(k, for_datagrams, NO_NODE, k->datagram);
 	return 0;
 }

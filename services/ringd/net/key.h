@@ -23,12 +23,14 @@
  * @ring: ring name
  * @has_secret: false for a ring without a key
  * @secret: the secret from the key file
+ * @id: its key ID, or 0 without a secret
  * @datagram: the derived key for datagrams
  */
 struct ring_key {
 	char ring[DMRING_NAME_SIZE];
 	bool has_secret;
 	__u8 secret[KEY_SIZE];
+	__u32 id;
 	__u8 datagram[KEY_SIZE];
 };
 
@@ -66,8 +68,7 @@ bool key_verify(const struct ring_key *k, const void *buf, size_t len);
 
 /*
  * keyring.c: The keys of a ring: one key, or two during a key rotation. This host sends with one of
- * them, and
- * accepts both.
+ * them, and accepts both.
  */
 
 /**
@@ -95,6 +96,12 @@ void keyring_close(struct keyring *k);
 static inline const struct ring_key *keyring_own(const struct keyring *k)
 {
 	return &k->of[k->own];
+}
+
+/* The key that this host only accepts, or its own if it has only one */
+static inline const struct ring_key *keyring_other(const struct keyring *k)
+{
+	return &k->of[k->has[!k->own] ? !k->own : k->own];
 }
 
 /* Like key_decrypt(), with any of the keys. Sets @which to the index of the matching key. */

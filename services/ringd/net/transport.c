@@ -137,6 +137,7 @@ void transport_close(struct transport *t)
  * @key is not sent; it is the key that decrypted the datagram.
  */
 struct header {
+	__u32 other_key_id;
 	__u32 from;
 	__u32 to;
 	__u64 session;
@@ -153,6 +154,7 @@ static void put_header(u8 *buf, const struct header *h)
 	buf[0] = VERSION;
 	buf[1] = HEADER_SIZE / 4;
 	buf[2] = FLAG_SURVEYS | FLAG_SHARES;
+	put_unaligned_le32(h->other_key_id, buf + 4);
 	put_unaligned_le32(h->from, buf + 8);
 	put_unaligned_le32(h->to, buf + 12);
 	put_unaligned_le64(h->session, buf + 16);
@@ -170,6 +172,7 @@ static size_t get_header(const u8 *buf, size_t len, struct header *h)
 
 	if (size < HEADER_SIZE || size > len || buf[0] < VERSION)
 		return 0;
+	h->other_key_id = get_unaligned_le32(buf + 4);
 	h->from = get_unaligned_le32(buf + 8);
 	h->to = get_unaligned_le32(buf + 12);
 	h->session = get_unaligned_le64(buf + 16);
@@ -248,6 +251,7 @@ void transport_send(struct transport *t, const struct contact *to, const void *d
 	struct header h = {
 		.from = t->node, .to = to->node, .session = t->session, .origin.count = ++t->count,
 		.nonce = to->nonce, .echo = to->echo, .id = t->id,
+		.other_key_id = keyring_other(t->keys)->id,
 	};
 
 	if (!to->at.len)
@@ -355,6 +359,8 @@ static bool accept_datagram(struct transport *t, struct contact *c, const struct
 	c->count = h->origin.count;
 	c->echo = h->nonce;
 	c->key = h->key;
+	c->key_id = t->keys->of[h->key].id;
+	c->other_key_id = h->other_key_id;
 	c->id = h->id;
 	memcpy(c->claimed, h->origin.claimed, ORIGIN_BYTES);
 	/* An empty datagram is a challenge: reply with the echo. */

@@ -137,6 +137,8 @@ bool roaming_has_moved(struct roaming *r, const struct addr *at, const struct or
  * @echo: the value that this host must echo to it
  * @id: ID of its state file if its node ID is random, else 0
  * @key: index of the key that it sends with, once it has been heard
+ * @key_id: the ID of that key
+ * @other_key_id: the ID of its keyring_other(); 0 from release 1.4
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */
 struct contact {
@@ -152,6 +154,8 @@ struct contact {
 	__u64 echo;
 	__u64 id;
 	unsigned int key;
+	__u32 key_id;
+	__u32 other_key_id;
 	unsigned long restarts;
 };
 
