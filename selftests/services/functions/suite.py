@@ -212,6 +212,24 @@ def test_environment_limits_and_logs():
     equal(sh("find /sys/fs/cgroup -name 'fleet-*'"), "")
 
 
+def test_follower_that_misses_lines_fails():
+    """The function prints more than its buffer holds while the follower is stopped."""
+    one.run(f"flood hosts 1 count 1 {QUICK} user root -- sh -c 'echo first; "
+            f"until [ -e {TMP}/flood ]; do sleep 0.1; done; seq -f %01000g 999; exec sleep 7030'")
+    follower = one.spawn("ringctl logs fleet flood follow", "flood")
+    one.wait_for_log("first", "flood")
+    follower.send_signal(signal.SIGSTOP)
+    (TMP / "flood").touch()
+    until(lambda: "0999" in one.ctl("logs fleet flood lines 1"), "the last line")
+
+    follower.send_signal(signal.SIGCONT)
+    one.wait_for_log("0999", "flood")
+    follower.terminate()
+    equal(follower.wait(), 1)
+    has(one.log("flood"), "its buffer overflowed")
+    remove("flood")
+
+
 def test_names_are_reserved():
     """Host 3 runs no instance. The stranger is a full member: it is in the ring's group."""
     def users(host):

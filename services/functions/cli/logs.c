@@ -21,6 +21,7 @@
  * @cursors: the position in each agent's buffer, by service name
  * @lines: the lines fetched in this pass
  * @last: print only this many lines of a pass
+ * @has_missed: a host has dropped lines before they were fetched
  */
 struct logs {
 	struct session *session;
@@ -28,6 +29,7 @@ struct logs {
 	struct json_object *cursors;
 	GPtrArray *lines;
 	__u32 last;
+	bool has_missed;
 };
 
 /* Logs an error and returns NULL on failure. */
@@ -58,9 +60,12 @@ static void add_lines(struct logs *l, __u32 node, struct json_object *page)
 	struct json_object *line;
 	size_t i;
 
-	if (field_number(page, "missed"))
-		log_info("skipped %llu lines of host %u: its buffer overflowed; see its journal",
-			 field_number(page, "missed"), node);
+	if (field_number(page, "missed")) {
+		log_err("skipped %llu lines of host %u: its buffer overflowed; see its journal",
+			field_number(page, "missed"), node);
+		l->has_missed = true;
+	}
+
 	for (i = 0; (line = field_item(page, "lines", i)); i++) {
 		field_set_number(line, "host", node);
 		g_ptr_array_add(l->lines, json_object_get(line));
@@ -140,7 +145,7 @@ static int follow_logs(struct logs *l, int status)
 			return session_error(l->session, err);
 		status = print_new_lines(l);
 	}
-	return status;
+	return l->has_missed ? STATUS_FAILED : status;
 }
 
 int logs_print(struct session *s, __u32 lines, bool follow)
