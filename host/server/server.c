@@ -112,6 +112,10 @@ int server_run(const struct server_options *options)
 		return log_err("cannot catch signals: %m");
 
 	log_queue_start();
+	if (!user_is_admin(geteuid()))
+		log_info("warning: user %u cannot administer: %s; run as another user", geteuid(),
+			 "in a user namespace, that ID stands for all unmapped users");
+
 	accounts_init(options->user_memory);
 	status = scheduler_run(server_main, (void *)options) ?: accounts_exit();
 

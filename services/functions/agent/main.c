@@ -27,17 +27,20 @@ static struct ev_timer timer;
 static timer_t watchdog;
 static int stopping;	/* atomic */
 
-/* The names of this host's rings with functions, for g_strfreev() */
+/* Returns this host's rings with functions, for g_strfreev(). Warns if ours has no key. */
 static char **read_ring_names(void)
 {
 	GPtrArray *names = g_ptr_array_new();
 	const struct conf_ring *ring;
 	struct conf f = { };
 
-	if (!conf_read(ringd_conf_path, &f))
-		for (ring = f.first; ring; ring = ring->next)
-			if (ring->functions)
-				g_ptr_array_add(names, g_strdup(ring->name));
+	for (ring = conf_read(ringd_conf_path, &f) ? NULL : f.first; ring; ring = ring->next) {
+		if (ring->functions)
+			g_ptr_array_add(names, g_strdup(ring->name));
+		if (!ring->key && !strcmp(ring->name, agent_ctx.ring))
+			log_ring(agent_ctx.ring, "warning: %s; add \"key FILE\" to the ring",
+				 "anyone who can reach its port can run commands on this host");
+	}
 	conf_free(&f);
 
 	g_ptr_array_add(names, NULL);
