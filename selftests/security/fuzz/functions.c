@@ -275,6 +275,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		run_instance(&revision->revision);
 	g_tree_unref(m.entries);
 	g_tree_unref(conf.definitions);
+	g_free(conf.empty);
 	g_free(conf.error);
 	g_free(conf.location);
 	return 0;

@@ -583,6 +583,25 @@ TEST(comments_end_with_their_line)
 	mock_write_file("a.conf", NULL);
 }
 
+TEST(empty_file_deletes_nothing)
+{
+	g_autofree char *error = NULL;
+
+	mock_reset(1);
+	mock_write_file("a.conf", "");
+	ASSERT_NULL(conf_dir_check(&mock.conf, &mock.model, true));
+
+	mock_write_file("a.conf", "run r a user u -- x");
+	mock_set_host(1, true);
+	mock_settle();
+	mock_write_file("a.conf", "");
+	error = conf_dir_check(&mock.conf, &mock.model, true);
+	assert_contains(error, "a.conf is empty");
+
+	mock_write_file("a.conf", NULL);
+	ASSERT_NULL(conf_dir_check(&mock.conf, &mock.model, true));
+}
+
 TEST(files_must_match)
 {
 	static const char from_windows[] =

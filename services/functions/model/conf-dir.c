@@ -166,6 +166,9 @@ static void read_file(struct reader *r, const char *dir, const char *name)
 	set_location(r->conf, g_strdup(name));
 	if (!text && !r->conf->error)
 		r->conf->error = g_strdup("cannot read the file");
+	if (text && !*text && !r->conf->empty)
+		r->conf->empty = g_strdup(r->conf->location);
+
 	while (rest && !r->conf->error) {
 		set_location(r->conf, g_strdup_printf("%s:%u", name, number));
 		number += next_line(r->conf, &rest, line);
@@ -212,6 +215,7 @@ void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring,
 	GHashTable *locations = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, g_free);
 	struct json_object *hashes = json_object_new_object();
 
+	g_clear_pointer(&conf->empty, g_free);
 	g_clear_pointer(&conf->error, g_free);
 	g_clear_pointer(&conf->definitions, g_tree_unref);
 	conf->definitions = model_tree_new(definition_free);
@@ -230,6 +234,24 @@ static bool has_changed(const struct definition *d, const struct model *m)
 	return !stored || strcmp(stored->file, d->function.file);
 }
 
+static bool is_removed(const struct conf_dir *conf, const struct entry *function)
+{
+	return *function->function.file &&
+	       !g_tree_lookup(conf->definitions, function->key + strlen(KEY_FUNCTION));
+}
+
+/* A failed copy or a full disk leaves an empty file, which must not delete its functions. */
+static char *check_empty_file(const struct conf_dir *conf, const struct model *m)
+{
+	const struct entry *e = NULL;
+
+	while (conf->empty && (e = model_next(m, KEY_FUNCTION, e)))
+		if (is_removed(conf, e))
+			return g_strdup_printf("%s is empty; remove it to delete function \"%s\"",
+					       conf->empty, e->key + strlen(KEY_FUNCTION));
+	return NULL;
+}
+
 char *conf_dir_check(const struct conf_dir *conf, const struct model *m, bool as_root)
 {
 	GTreeNode *node = g_tree_node_first(conf->definitions);
@@ -244,7 +266,7 @@ char *conf_dir_check(const struct conf_dir *conf, const struct model *m, bool as
 			error = users_check(m, d, as_root) ?:
 				addresses_check(m, d, conf->definitions);
 	}
-	return error;
+	return error ?: check_empty_file(conf, m);
 }
 
 static int store_if_changed(void *name, void *definition, void *arg)
@@ -262,7 +284,6 @@ void conf_dir_apply(const struct conf_dir *conf, struct batch *b)
 
 	g_tree_foreach(conf->definitions, store_if_changed, b);
 	while ((e = model_next(b->model, KEY_FUNCTION, e)))
-		if (*e->function.file &&
-		    !g_tree_lookup(conf->definitions, e->key + strlen(KEY_FUNCTION)))
+		if (is_removed(conf, e))
 			batch_swap(b, NULL, "%s", e->key);
 }

@@ -128,12 +128,14 @@ void alerts_reset(struct alerts *a);
  * struct conf_dir - the contents of functions.d; initialize with zeros
  * @definitions: by name; each has its own hash in function.file
  * @digest: hash of all definitions, independent of their order and formatting
+ * @empty: name of a file without any text, or NULL
  * @error: the first error, or NULL. After an error, @definitions is incomplete
  * @location: file and line of @error. Only this goes into the table: @error may quote a secret
  */
 struct conf_dir {
 	GTree *definitions;
 	char digest[JSON_HASH_SIZE];
+	char *empty;
 	char *error;
 	char *location;
 };
