@@ -229,7 +229,7 @@ static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
 				  "permission denied: control ring \"%s\" is closed to applications and containers",
 				  ring->cfg.name);
 	if (!admin && !(may & MAY_WRITE) && !uid_valid(perm.uid) &&
-	    uid_eq(m->proc.fsuid, make_kuid(ring->user_ns, 0)))
+	    uid_eq(m->proc.fsuid, ring->cfg.root_uid))
 		return dmring_why(args->why, -EACCES,
 				  "permission denied: root without CAP_NET_ADMIN needs the group of ring \"%s\", or \"owner root\"",
 				  ring->cfg.name);

@@ -31,10 +31,12 @@ static int show_one_view(const struct dmring_show *s, struct dmring_ring *ring, 
  * @show: appends the objects of one ring
  * @check: returns an error if the requester may not see them; NULL if everybody may
  */
-static const struct dump_kind {
+struct dump_kind {
 	int (*show)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 	int (*check)(struct dmring_ring *ring, struct sock *sk, struct netlink_ext_ack *extack);
-} kinds[DMRING_CMD_MAX + 1] = {
+};
+
+static const struct dump_kind kinds[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_RING_GET] = { show_ring, NULL },
 	[DMRING_CMD_PEER_GET] = { dmring_show_peers, dmring_check_visible },
 	[DMRING_CMD_MEMBER_GET] = { dmring_show_members, dmring_check_visible },

@@ -189,6 +189,7 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 	if (err)
 		return err;
 	strscpy(cfg->name, name, sizeof(cfg->name));
+	cfg->root_uid = make_kuid(genl_info_net(info)->user_ns, 0);
 	for (i = 0; i <= DMRING_A_RING_MAX; i++)
 		cfg->given |= tb[i] ? BIT_ULL(i) : 0;
 

@@ -170,7 +170,7 @@ static bool is_control(const struct dmring_ring *ring)
 kuid_t dmring_ring_owner(const struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
-	if (ring->cfg.default_owner && uid_eq(ring->cfg.uid, make_kuid(ring->user_ns, 0)))
+	if (ring->cfg.default_owner && uid_eq(ring->cfg.uid, ring->cfg.root_uid))
 		return INVALID_UID;
 
 	return ring->cfg.uid;

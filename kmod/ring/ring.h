@@ -66,6 +66,7 @@ struct dmring_ring_config {
 	u32 proxy_timeout_ms;
 	u64 log_size;
 	kuid_t uid;
+	kuid_t root_uid;	/* user 0 of the ring's user namespace; invariant */
 	kgid_t gid;
 	struct sockaddr_storage listen;
 	char dev[IFNAMSIZ];	/* "" for none */
