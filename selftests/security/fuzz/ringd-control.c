@@ -14,7 +14,8 @@
  * Links: services/ringd/core/[a-z]*.c services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
  * Links: kmod/core/view.c common/proto/json-parse.c
- * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
+ * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
+ * Links: common/conf/config.c common/conf/ending.c
  * Links: common/text/[a-z]*.c
  * Links: services/ringd/survey/[a-z]*.c common/client/host-lists*.c common/health/[a-z]*.c
  * Links: common/client/lagging.c

@@ -10,7 +10,8 @@
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
- * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
+ * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
+ * Links: common/conf/config.c common/conf/ending.c
  * Links: common/text/[a-z]*.c common/proto/[a-z]*.c
  * Links: services/ringd/survey/[a-z]*.c common/client/host-lists*.c common/health/[a-z]*.c
  * Links: common/client/lagging.c
