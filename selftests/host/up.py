@@ -145,7 +145,9 @@ def test_truncated_file_stops_nothing():
     whole = (host.dir / "conf").read_text()
 
     def children():
-        return sh(f"pgrep -f '^(ringd-agent|.*[t]able up)' && ls {host.dir}/*.db")
+        """The keeper and the agent"""
+        parents = host.child(".*table up"), host.child("ringd-functions")
+        return [int(sh(f"pgrep -P {parent}")) for parent in parents]
 
     def is_rejected(text, pid, message):
         count = host.log().count(message)
