@@ -17,6 +17,7 @@
 struct monitor {
 	const char *ring;	/* NULL for all */
 	int status;
+	bool has_lost;
 };
 
 static bool is_about(const struct nlattr *event, const char *ring)
@@ -33,6 +34,7 @@ static void show_event(const struct nlattr *event, void *arg)
 {
 	struct monitor *m = arg;
 
+	m->has_lost |= !event;
 	if (!event)
 		log_err("some events were lost: they arrived faster than they could be printed, or the module was reloaded");
 	else if (is_about(event, m->ring))
@@ -49,7 +51,7 @@ static int monitor_run(struct monitor *m, struct nl *nl)
 		if (nl_events(nl, show_event, m))
 			return STATUS_FAILED;
 	}
-	return m->status;
+	return m->has_lost ? STATUS_FAILED : m->status;
 }
 
 static int monitor(struct args *w)

@@ -13,6 +13,7 @@
 #include "common/netlink/format.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
+#include "common/util/stdout.h"
 #include "attach.h"
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
@@ -92,7 +93,7 @@ int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_
 int client_failed(struct dmring *r, const char *what, int ret)
 {
 	if (ret == -EPIPE)
-		return STATUS_OK;
+		return log_err("%s is incomplete: " OUTPUT_READER_GONE, what);
 	if (ret == -ENOTCONN)
 		return log_err("no longer a member of the ring: %s",
 			       dmring_reason_str(dmring_reason(r)));

@@ -48,7 +48,7 @@ int client_attach_once(struct dmring **r, const char *name, const struct dmring_
 /* dmring_connect() that waits only for a slow daemon, not for a missing ring. 0 or -errno. */
 int client_connect_once(struct dmring **r, const char *name, const struct dmring_opts *opts);
 
-/* Logs that @what failed with @ret. Returns STATUS_FAILED, or STATUS_OK for a closed stdout. */
+/* Logs that @what failed with @ret. Returns STATUS_FAILED. */
 int client_failed(struct dmring *r, const char *what, int ret);
 
 /* Logs an error that dmring_why() explains, such as an invalid name. Returns STATUS_FAILED. */

@@ -34,6 +34,11 @@ void stop_with_reader(void)
 	output_fd = STDOUT_FILENO;
 }
 
+bool stop_follows_reader(void)
+{
+	return output_fd >= 0;
+}
+
 bool stop_reader_gone(void)
 {
 	return reader_gone;

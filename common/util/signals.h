@@ -16,6 +16,9 @@ void stop_catch(void);
 /* Waits also end when the reader of stdout closes it. For commands that print until then. */
 void stop_with_reader(void);
 
+/* Has stop_with_reader() been called? */
+bool stop_follows_reader(void);
+
 /* Has a wait seen that stdout was closed? */
 bool stop_reader_gone(void);
 

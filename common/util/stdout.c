@@ -100,15 +100,24 @@ bool output_closed(void)
 	return write_errno || stop_reader_gone();
 }
 
+/* A user who types "| head" needs no message. */
+static void log_write_error(void)
+{
+	if (write_errno != EPIPE)
+		log_err("cannot write the output: %s", strerror(write_errno));
+	else if (!isatty(STDERR_FILENO))
+		log_err("cannot write the output: " OUTPUT_READER_GONE);
+}
+
 int output_commit(void)
 {
 	output_flush();
-	if (!write_errno || write_errno == EPIPE)
+	if (!write_errno || (write_errno == EPIPE && stop_follows_reader()))
 		return STATUS_OK;
-	if (!logged) {
-		logged = true;
-		log_err("cannot write the output: %s", strerror(write_errno));
-	}
+
+	if (!logged)
+		log_write_error();
+	logged = true;
 	return STATUS_FAILED;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Checked output to stdout. A write error is logged once and ends the command with status 1.
- * A closed pipe ends it silently.
+ * After stop_with_reader(), a closed pipe is the regular end of an endless output. The command then
+ * decides whether it is incomplete.
  *
  * Commands print with stdio, and call output_commit() when the reader should see the output.
  */
@@ -9,6 +10,8 @@
 #define COMMON_UTIL_STDOUT_H
 
 #include <stdbool.h>
+
+#define OUTPUT_READER_GONE	"the reader of stdout has exited; let it read the whole output"
 
 /* Call first. Returns an enum exit_status. */
 int output_open(void);
@@ -19,7 +22,7 @@ int output_close(int status);
 /* Flushes stdout. Returns 0, or the errno of this or an earlier write. */
 int output_flush(void);
 
-/* Flushes stdout and logs a failure; a closed pipe is not one. Returns an enum exit_status. */
+/* Flushes stdout and logs a failure. Returns an enum exit_status. */
 int output_commit(void);
 
 /* Has a write failed, or has the reader closed stdout? */

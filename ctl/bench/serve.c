@@ -20,12 +20,20 @@ struct server {
 	const char *ring;
 	struct dmring *r;
 	unsigned int sessions;
+	int status;
 };
 
 static void reap(struct server *s)
 {
-	while (s->sessions && waitpid(-1, NULL, WNOHANG) > 0)
+	int result;
+
+	while (s->sessions && waitpid(-1, &result, WNOHANG) > 0) {
 		s->sessions--;
+		if (WIFSIGNALED(result))
+			log_err("a client's test was killed by signal %d", WTERMSIG(result));
+		if (result)
+			s->status = STATUS_FAILED;
+	}
 }
 
 static bool is_valid(const struct bench_request *start)
@@ -104,9 +112,9 @@ static int serve(struct server *s)
 		if (!err)
 			err = answer(s, m);
 		if (err && err != -ETIMEDOUT && err != -EOVERFLOW && !bench_is_interrupted())
-			log_err("cannot answer a client: %s", bench_why(err));
+			s->status = log_err("cannot answer a client: %s", bench_why(err));
 	}
-	return STATUS_OK;
+	return s->status;
 }
 
 static int announce(struct server *s)

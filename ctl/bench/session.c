@@ -149,6 +149,6 @@ int bench_session_run(const char *ring, const struct bench_request *start, int r
 		dprintf(ready, "%s", bench_why(err));
 	close(ready);
 
-	status = err ? STATUS_FAILED : serve(&s);
+	status = err ? log_err("cannot start a client's test: %s", bench_why(err)) : serve(&s);
 	return s.r ? bench_leave(s.r, status) : status;
 }

@@ -48,14 +48,14 @@ static int await(struct dmring_result *call)
 	}
 }
 
-static int print(const struct dmring_result *reply)
+static int print(const struct caller *c, const struct dmring_result *reply)
 {
 	const char *text = reply->data;
 
 	fwrite(text, 1, reply->len, stdout);
 	if (!reply->len || text[reply->len - 1] != '\n')
 		putchar('\n');
-	return output_commit();
+	return output_flush() == EPIPE ? client_failed(c->r, "calling", -EPIPE) : output_commit();
 }
 
 /* Returns STATUS_OK if the error affects only this request, so that the next one may succeed. */
@@ -89,7 +89,7 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 	stall_notice_reset();
 	if (c->shows_headers)
 		printf("%s\n", call->headers);
-	return print(call);
+	return print(c, call);
 }
 
 static int call_line(void *arg, const char *line, size_t len, __u64 number)
@@ -100,6 +100,9 @@ static int call_line(void *arg, const char *line, size_t len, __u64 number)
 	struct dmring_result *call;
 	int status;
 
+	if (output_closed())
+		return log_err("line %llu and the following ones were not sent: %s", number,
+			       OUTPUT_READER_GONE);
 	if (len > max)
 		return log_err("line %llu exceeds the maximum request size of %zu bytes", number,
 			       max);

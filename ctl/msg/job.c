@@ -124,7 +124,6 @@ void job_start(struct job *job, char **argv)
 		job_feed(job);
 		return;
 	}
-	log_err("cannot run \"%s\": %s", argv[0], strerror(err));
 	close_fd(&job->in);
 	close_fd(&job->out);
 	set_message(job, "the command cannot be run: %s", strerror(err));
@@ -161,8 +160,8 @@ void job_read(struct job *job)
 static int exit_error(struct job *job, int status)
 {
 	if (job->killed) {
-		if (job->killed == EINTR)
-			set_message(job, "the server was stopped");
+		set_message(job, "the command was killed because %s",
+			    job->killed == EINTR ? "the server was stopped" : "it timed out");
 		return job->killed;
 	}
 	if (WIFEXITED(status))

@@ -10,7 +10,6 @@
 #include "common/client/attach.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
-#include "common/util/stdout.h"
 #include "msg.h"
 
 #define CHUNK		(64U << 10)
@@ -39,7 +38,7 @@ static int emit_lines(struct reader *rd)
 
 	while ((newline = memchr(rd->buf + rd->scan, '\n', rd->end - rd->scan))) {
 		status = emit_line(rd, newline - rd->buf - rd->start);
-		if (status || output_closed())
+		if (status)
 			return status;
 		rd->start = newline - rd->buf + 1;
 		rd->scan = rd->start;
@@ -50,7 +49,10 @@ static int emit_lines(struct reader *rd)
 	return STATUS_OK;
 }
 
-/* Waits until stdin is readable, and meanwhile serves the caller's descriptor. */
+/*
+ * Waits until stdin is readable, and meanwhile serves the caller's descriptor. The exit of stdout's
+ * reader ends the input, but only once no input is pending.
+ */
 static int wait_input(struct reader *rd)
 {
 	struct pollfd at[STOP_FDS + 2] = {
@@ -59,12 +61,13 @@ static int wait_input(struct reader *rd)
 	};
 	int status = STATUS_OK;
 
-	while (!status && !output_closed() && !at[STOP_FDS].revents) {
+	while (!status && !rd->eof && !at[STOP_FDS].revents) {
 		int ms = rd->l->is_quiet ? INT_MAX : stall_notice_ms(INT_MAX);
 
 		if (stop_poll_all(at, STOP_FDS + 2, ms) == -EINTR)
 			return log_err("%s was interrupted by a signal and is incomplete",
 				       rd->l->what);
+		rd->eof = stop_reader_gone() && !at[STOP_FDS].revents;
 		if (!rd->l->is_quiet)
 			stall_notice_check(false);
 		if (at[STOP_FDS + 1].revents)
@@ -83,7 +86,7 @@ static int read_chunk(struct reader *rd)
 	rd->scan = rd->end;
 	rd->start = 0;
 	status = wait_input(rd);
-	if (status || output_closed())
+	if (status || rd->eof)
 		return status;
 	n = read(STDIN_FILENO, rd->buf + rd->end, BUF_SIZE - rd->end);
 	if (n < 0 && errno != EINTR && errno != EAGAIN)
@@ -101,7 +104,7 @@ int lines_read(const struct lines *l, void *arg)
 	rd.buf = malloc(BUF_SIZE);
 	if (!rd.buf)
 		return log_err("cannot read stdin: out of memory");
-	while (!status && !rd.eof && !output_closed()) {
+	while (!status && !rd.eof) {
 		status = read_chunk(&rd);
 		if (!status)
 			status = emit_lines(&rd);

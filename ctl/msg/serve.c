@@ -41,6 +41,8 @@ enum { AT_STOP, AT_RING = STOP_FDS, AT_CHILD, AT_JOBS };
  * @parallel: maximum number of jobs
  * @jobs: list of jobs, oldest first
  * @running: length of @jobs
+ * @started: number of jobs so far
+ * @failed: how many of those have failed or were killed
  * @child: signalfd for SIGCHLD
  * @blocked: why a reply could not be sent: -EAGAIN (no space) or -ENOLINK (no quorum); else 0
  * @is_draining: a stop signal has arrived
@@ -56,6 +58,8 @@ struct server {
 	__u64 parallel;
 	struct job *jobs;
 	unsigned int running;
+	__u64 started;
+	__u64 failed;
 	int child;
 	int blocked;
 	bool is_draining;
@@ -96,6 +100,7 @@ static int start_job(struct server *s, const struct dmring_msg *m)
 	if (!job)
 		return -ENOMEM;
 
+	job->number = ++s->started;
 	job->cap = m->ref;
 	job->deadline = stop_deadline(m->left_ms < 0 ? -1 : m->left_ms * NS_PER_MS);
 	job->timeout_error = ETIMEDOUT;
@@ -129,6 +134,14 @@ static int read_requests(struct server *s)
 
 	s->is_drained |= ret == -ESHUTDOWN;
 	return ret == -EAGAIN || ret == -ESHUTDOWN ? 0 : ret;
+}
+
+/* The sender of a one-way request learns nothing, so this may be the only trace of the job. */
+static void report_failure(struct server *s, const struct job *job, const char *why)
+{
+	s->failed++;
+	log_err("job %llu of service \"%s\" failed: %s (%s of %zu bytes for \"%s\")", job->number,
+		s->service, why, job->cap ? "call" : "one-way request", job->len, s->argv[0]);
 }
 
 /* ---- replies ---- */
@@ -175,6 +188,7 @@ static int expire(struct job *job)
 	return job->exited;
 }
 
+/* Returns 1 if the job is finished, 0 or a negative errno. */
 static int step(struct server *s, struct job *job, const struct pollfd *at)
 {
 	int ret;
@@ -183,8 +197,16 @@ static int step(struct server *s, struct job *job, const struct pollfd *at)
 		job_feed(job);
 	if (at[1].revents)
 		job_read(job);
+
 	ret = send_output(s, job);
-	return ret ? ret : expire(job);
+	if (ret < 0 || (!ret && !expire(job)))
+		return ret;
+
+	if (job->error)
+		report_failure(s, job, job->why);
+	else if (!ret && job->cap)
+		report_failure(s, job, "the reply could not be sent in time");
+	return 1;
 }
 
 static int step_all(struct server *s)
@@ -344,10 +366,23 @@ static int serve(struct server *s)
 	return ret;
 }
 
+static void abandon_jobs(struct server *s)
+{
+	struct job *job;
+
+	while ((job = s->jobs)) {
+		if (job->error)
+			report_failure(s, job, job->why);
+		else if (!job->exited || job->cap)
+			report_failure(s, job, "the server has ended before the job");
+		s->jobs = job->next;
+		job_free(job);
+	}
+}
+
 static int serve_ring(struct server *s, const char *name)
 {
 	size_t limit = 2 * s->parallel < DMRING_CALLS_MAX ? 2 * s->parallel : DMRING_CALLS_MAX;
-	struct job *job;
 	int ret, status;
 
 	if (client_connect(&s->r, name, DMRING_SEND_ONLY, limit, -1))
@@ -359,11 +394,12 @@ static int serve_ring(struct server *s, const char *name)
 		ret = serve(s);
 		status = ret ? client_failed(s->r, "serving", ret) : STATUS_OK;
 	}
-	while ((job = s->jobs)) {
-		s->jobs = job->next;
-		job_free(job);
-	}
+
+	abandon_jobs(s);
 	dmring_detach(s->r);
+	if (s->failed)
+		return log_err("%llu of %llu jobs have failed, so the exit status is 1", s->failed,
+			       s->started);
 	return status;
 }
 

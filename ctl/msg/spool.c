@@ -61,8 +61,10 @@ static void write_last(struct spool *s)
 	newline = memchr(from, '\n', s->len);
 	write_out(s, newline ? (size_t)(newline + 1 - from) : s->len);
 
-	if (s->len && !ferror(stdout) && !stop_reader_gone())
-		log_info("%zu bytes of received messages were not printed", s->len);
+	if (s->len && !ferror(stdout) && !stop_reader_gone()) {
+		log_err("%zu bytes of received messages were not printed", s->len);
+		s->is_cut = true;
+	}
 	s->len = 0;
 }
 

@@ -95,9 +95,10 @@ static int report_host(struct json_object *host, enum survey_list list)
 			       name, node);
 
 	if (host_lists_names(host, "cut", list))
-		log_info("the list of host %llu is cut: %zu of %llu %s; run the command there for all",
-			 node, json_object_array_length(field(host, name, json_type_array)),
-			 field_number(field(host, "totals", json_type_object), name), name);
+		return log_err("the list of host %llu is cut: %zu of %llu %s; %s", node,
+			       json_object_array_length(field(host, name, json_type_array)),
+			       field_number(field(host, "totals", json_type_object), name), name,
+			       "run the command there for all");
 	return STATUS_OK;
 }
 

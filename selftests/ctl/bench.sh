@@ -112,6 +112,11 @@ t_bench_fails() {
 
 	kill_member STOP server
 	reports 1 'server on node 0 does not answer' bench r timeout 1
+
+	kill_member CONT server
+	kill_member TERM server
+	exits 1 server
+	matches 'the server' "test was killed by signal 9" "$(<"$tmp/server")"
 }
 
 about[bench_signal]='a signal ends bench and its session, even while the server is stopped'
@@ -130,8 +135,9 @@ t_bench_signal() {
 	done
 
 	long_bench client latency timeout 60
-	stops server
-	exits 1 client
+	kill_member TERM server
+	exits 1 server client
+	errors_are server ready 'signal 9' 'signal 9' 'signal 9'
 	expect_members r 0
 }
 

@@ -49,6 +49,38 @@ t_messages() {
 	reports 1 'timed out.* 0 messages' recv r timeout 0.3
 }
 
+# overrun OPTION…: "recv" misses messages, and then gets the message "last"
+overrun() {
+	start_recv "$@"
+	kill_member STOP recv
+	run 0 send r count 3000 size 1000
+	kill_member CONT recv
+	expect_output recv 'messages were dropped'
+	run 0 send r <<<last
+	expect_output recv.out '^last$'
+}
+
+about[gaps]='recv exits with 1 after a gap, unless it is lossy'
+t_gaps() {
+	run 0 ring add r log 1M slow drop
+	overrun
+	kill_member TERM recv
+	exits 1 recv
+	matches 'the summary' 'incomplete .gaps: [1-9].*"lossy"' "$(<"$tmp/recv")"
+
+	overrun lossy
+	stops recv
+
+	start_recv count 1500 json
+	kill_member STOP recv
+	run 0 send r count 3000 size 1000
+	kill_member CONT recv
+	expect_output recv 'messages were dropped'
+	run 0 send r count 1500 size 1
+	exits 1 recv
+	equal 'the messages' 1500 "$(grep -c '"data"' "$tmp/recv.out")"
+}
+
 about[members]='a receiver is terminated, evicted, or stopped while it blocks a sender'
 t_members() {
 	new_ring

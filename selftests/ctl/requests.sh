@@ -9,6 +9,13 @@ serve() {
 	expect_servers r "$1" 1
 }
 
+# stop_failed PATTERN…: the server has logged these failed jobs and no other, and exits with 1
+stop_failed() {
+	kill_member TERM server
+	exits 1 server
+	errors_are server "$@" "$# of [0-9]+ jobs have failed"
+}
+
 # start_callers SERVICE NAME…: each sends one request
 start_callers() {
 	local name
@@ -89,20 +96,35 @@ t_refusals() {
 	answers 1 '0\n13\nkill\n0\n255\n' 'said 0\nsaid 0\n' call r service odd
 	errors_are last 'line 2: .*"odd" refused.*status 13$' 'line 3: .*"odd" refused.*signal 9' \
 		'line 5: .*"odd" refused.*status 255$'
-	stops server
+	stop_failed 'job 2 .*"odd".*status 13 [(]call of 2 bytes' 'job 3 .*signal 9' 'job 5 .*status 255'
 
 	serve lost ./no-such-command
 	answers 1 'a\n' '' call r service lost
 	errors_are last 'line 1: .*"lost" refused.*No such file'
-	stops server
-	errors_are server '"./no-such-command": No such file'
+	stop_failed 'No such file.*"./no-such-command"'
 
 	serve parts sh -c 'read -r n s; head -c "$n" /dev/zero | tr "\0" x; exit "$s"'
 	run 0 call r service parts <<<'1000000 0'
 	succeeds cmp "$tmp/last.out" <(head -c 1000000 /dev/zero | tr '\0' x; echo)
 	answers 1 '200000 5\n3 0\n' 'xxx\n' call r service parts
 	errors_are last 'line 1: .*"parts" refused.*status 5$'
-	stops server
+	stop_failed 'job 2 .*status 5'
+}
+
+about[failed_jobs]='serve logs each one-way job that fails or is killed, and then exits with 1'
+t_failed_jobs() {
+	new_ring
+	parallel=1 serve jobs sh -c 'read -r n; echo "$n" >>"$0"; [ "$n" != long ] || sleep 1000; exit "$n"' "$tmp/jobs"
+	answers 0 '0\n3\nlong\n' '' send r service jobs
+	expect_output jobs long
+	kill_member TERM server
+	eventually 60 fails output_has '"jobs"' ringctl -j member show r
+	stop_failed 'job 2 .*status 3 [(]one-way' 'job 3 .*killed because the server was stopped'
+
+	serve late sleep 1000
+	run 1 call r service late timeout $((2 * slower)) <<<a
+	expect_output server 'job 1'
+	stop_failed 'job 1 .*killed because it timed out'
 }
 
 about[parallel]='serve runs as many commands at a time as "parallel" says'
@@ -192,7 +214,7 @@ t_drain() {
 	serve_gated
 	hold_calls call{1,2}
 	start_drain
-	stops server
+	stop_failed 'job 1 .*server was stopped'
 	exits 1 call1
 	exits 1 call2
 	equal 'commands' + "$(<"$tmp/gate")"
@@ -220,7 +242,7 @@ t_serve_deleted() {
 	run 0 ring del r
 	exits 1 server
 	exits 1 call
-	errors_are server 'ring was deleted'
+	errors_are server 'ring was deleted' 'job 1 .*ended before the job' '1 of 1 jobs'
 	errors_are call 'ring was deleted'
 }
 

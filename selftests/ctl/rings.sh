@@ -194,6 +194,21 @@ t_monitor() {
 		[(e["member"], e["event"]) for e in lines if e["event"] in ("member-join", "member-leave")])'
 }
 
+about[lost_events]='monitor exits with 1 after it has lost events'
+t_lost_events() {
+	on_daemon || { test_skip='a guest needs too long to fill the socket'; return; }
+	new_ring
+	start monitor monitor r
+	eventually 60 subscribed "${pid[monitor]}"
+
+	kill_member STOP monitor
+	succeeds selftests/kmod/use-module visit r 3000
+	kill_member CONT monitor
+	expect_output monitor 'events were lost'
+	kill_member TERM monitor
+	exits 1 monitor
+}
+
 about[durations]='units are converted exactly, also in a file, and a bare number keeps its unit'
 t_durations() {
 	local pair

@@ -51,7 +51,7 @@ t_readers() {
 	new_ring
 	# The FIFO is an open stdin that never has data.
 	mkfifo "$tmp/open"
-	for command in 'recv r' 'recv r count 2' 'recv r service x' monitor 'monitor r' 'status r watch' \
+	for command in 'recv r' 'recv r service x' monitor 'monitor r' 'status r watch' \
 		'-j status watch' 'call r service x'; do
 		into_pipe true $command <>"$tmp/open"
 	done
@@ -67,6 +67,30 @@ t_readers() {
 		ended head
 		equal 'stdout and stderr' 1 "$(<"$tmp/head")"
 	done
+}
+
+# cut_short PATTERN READER ARGUMENT…: like into_pipe, but ringctl fails with that message
+cut_short() {
+	timeout $((60 * slower)) ringctl "${@:3}" 2>"$tmp/piped" | $2
+	equal "status of ringctl ${*:3}" 1 "${PIPESTATUS[0]}"
+	errors_are piped "$1.*reader of stdout has exited"
+}
+
+about[cut_short]='a command fails if its reader exits before its work is done'
+t_cut_short() {
+	local dead
+	new_ring
+	cut_short 'receiving is incomplete' true recv r count 2
+
+	serve same cat
+	cut_short '(not sent|incomplete)' 'read -r _' call r service same < <(seq 100000)
+	equal 'a complete call' 'a 0' "$({ ringctl call r service same <<<a | head -n 1; echo "${PIPESTATUS[0]}"; } | xargs)"
+	stops server
+
+	exec {dead}> >(true)
+	wait $!
+	refused 1 'write the output: the reader' eval "ringctl ring show >&$dead"
+	exec {dead}>&-
 }
 
 about[stalled]='a stalled reader does not prevent an exit on SIGTERM'
@@ -111,7 +135,7 @@ t_orphans() {
 	errors_are last 'line 2: .*"orphans" refused.*status 1$' 'line 4: .*"orphans" refused.*status 7$'
 	eventually 60 output_is 0 pgrep -c -P "$server"
 	kill -TERM "$server"
-	ended parent
+	exits 1 parent
 }
 
 about[notices]='a command that waits for a forming ring says why, once'

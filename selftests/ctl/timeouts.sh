@@ -32,9 +32,10 @@ waits() {
 # expires PATTERN ARGUMENT…: the command gives up before its default of 30 seconds. On a busy
 # machine, 0.3 s may end before the command has found the cause.
 expires() {
-	local command=(timeout -s KILL 28 ringctl "${@:2}" timeout) out
+	local command=(timeout -s KILL 28 ringctl "${@:2}" timeout) status=1 out
+	[ "$2" != table ] || status=82
 	out=$("${command[@]}" 0.3 2>&1)
-	[[ $? = 1 && $out =~ $1 ]] || refused 1 "$1" "${command[@]}" 10
+	[[ $? = "$status" && $out =~ $1 ]] || refused $status "$1" "${command[@]}" 10
 }
 
 # forming NAME PORT: creates a ring whose other host never answers

@@ -89,6 +89,10 @@ t_bound() {
 	equal 'the query after the return' 0 "$(field read3 quorum query)"
 	equal 'the generation' $(($(field read3 'no quorum' generation) + 1)) "$(field read3 quorum generation)"
 	equal 'events of the majority' 'attached attached' "$(events read1) $(events read2)"
+
+	kill_member TERM recv
+	exits 1 recv
+	matches 'ringctl recv' 'the output is incomplete' "$(<"$tmp/recv")"
 }
 
 about[daemons]='the lease needs no ringd, and ends on every host when no majority is left'

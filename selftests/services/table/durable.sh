@@ -188,8 +188,8 @@ t_alone() {
 	kill_member KILL keeper3
 	succeeds put_on 1 k two
 	stops keeper2
-	refused 1 'too few keepers are running' put_on 1 k one timeout "$slower"
-	refused 1 'too few keepers are running' timeout $((25 * slower)) ringctl -n h1 table lock v L timeout "$slower" -- true
+	refused 82 'too few keepers are running' put_on 1 k one timeout "$slower"
+	refused 82 'too few keepers are running' timeout $((25 * slower)) ringctl -n h1 table lock v L timeout "$slower" -- true
 	expect_value 1 k two
 	keepers_start 3
 	succeeds put_on 1 k again
@@ -244,6 +244,8 @@ t_daemons() {
 	restart_daemons 1 2 3
 	eventually 60 put_on 2 c third
 	expect_output watch third
+	kill_member TERM watch
+	exits 84 watch
 	equal 'the earlier commit' second "$(on 3 ringctl table get v b)"
 	eventually 60 stored "$tmp/db3" third
 }

@@ -39,6 +39,12 @@ three_keepers() {	# DEAD KEEPER-OPTION…
 
 at_ms() { sed -n "s/.*$2.* at //p" "$tmp/$1"; }	# NAME EVENT
 
+# is_cut_off COMMAND…: the status says that a write is not sent, or is sent and not confirmed
+is_cut_off() {
+	"$@"
+	[[ $? = 8[23] ]]
+}
+
 about[cut]='an isolated holder knows before the next one starts; reads, watches and commits there say why they fail'
 t_cut() {
 	three_hosts 600
@@ -49,13 +55,16 @@ t_cut() {
 	expect_output next waiting
 	expect_output watch '"lock" "" lease'
 	TMPDIR=$tmp EDITOR="ip -n sw link set p3 nomaster; echo '{\"k\": 0}' >" \
-		refused 1 'outcome is unknown|no quorum' on 3 ringctl table edit v timeout $((10 * slower))
+		refused 0 'outcome is unknown|no quorum' is_cut_off on 3 ringctl table edit v timeout $((10 * slower))
 	expect_output next held
 	(($(at_ms next held) > $(at_ms holder lost))) 2>/dev/null || bad "$(cat "$tmp/holder" "$tmp/next")"
 	matches 'the watch' stale "$(<"$tmp/watch")"
-	refused 1 'no quorum' on 3 ringctl table get v lock timeout 1
+	refused 82 'no quorum' on 3 ringctl table get v lock timeout 1
 	succeeds on 1 ringctl table put v k new
 	reconnect 3
 	expect_output watch 'has "k" "new"'
+	kill_member TERM watch
+	exits 84 watch
+	matches 'the watch' 'may have missed changes' "$(<"$tmp/watch")"
 	eventually 60 stored "$tmp/db3" new
 }

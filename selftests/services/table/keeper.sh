@@ -69,7 +69,7 @@ t_client() {
 	eventually 60 reads_keeper watch
 	kill_member STOP watch
 	stops keeper
-	refused 1 'has the table open but has not answered' table put k lost timeout 1
+	refused 82 'has the table open but has not answered' table put k lost timeout 1
 }
 
 is_small() {

@@ -31,7 +31,7 @@ t_command() {
 	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
 	refused 127 'cannot run /missing' locked timeout 0 -- /missing
 	succeeds table put data x
-	refused 1 'ordinary entry' table lock data timeout 0 -- true
+	refused 81 'ordinary entry' table lock data timeout 0 -- true
 	refused 2 'command is missing' locked --
 	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
 	succeeds job_has_ended
@@ -39,7 +39,7 @@ t_command() {
 	spawn first ringctl table lock v L -- sh -c 'trap "exit 9" TERM; echo "token $DMRING_FENCE"; sleep 999 & wait'
 	expect_output first token
 	matches 'the token' "\"version\":$(cut -d' ' -f2 "$tmp/first")," "$(table get L -j)"
-	refused 1 "held by \".* pid ${pid[first]}\"" locked timeout 0 -- true
+	refused 81 "held by \".* pid ${pid[first]}\"" locked timeout 0 -- true
 	refused 81 'held by' locked timeout 0 exitcodes -- true
 	kill_member TERM first
 	exits 9 first

@@ -27,21 +27,21 @@ t_tool() {
 	refused 1 'order fifo.*"order safe"' table put k v
 	end_ring
 	new_ring
-	refused 1 'nobody holds' table get motd
+	refused 82 'nobody holds' table get motd
 	spawn watch ringctl table watch v prefix m count 3
 	hold
 	succeeds table put other x
 	expect_output watch loaded
 	version=$(table put motd hello -j)
 	ringctl send v <<<'not for a table'
-	refused 1 'exists' table put motd no if absent
+	refused 81 'exists' table put motd no if absent
 	equal 'the output' '' "$(table put motd - if "${version//[^0-9]/}" <<<two 2>&1)"
 	succeeds table del motd
 	ended watch
 	equal watch 'loaded,put "motd" "hello",put "motd" "two\n",del "motd"' \
 		"$(cut -d' ' -f2- "$tmp/watch" | paste -sd,)"
 	equal get x "$(table get other)"
-	refused 1 'no key "motd"' table get motd
+	refused 80 'no key "motd"' table get motd
 	refused 0 '^\[\{"version":[0-9]+,"key":"other","value":"x"\}\]$' table list -j
 	refused 0 'entries 1 replicas 1 keepers 0' table show
 	refused 2 '1 to 1024 bytes' table put '' x
@@ -72,7 +72,7 @@ t_json() {
 		"$(table export | tr -d ' \n')"
 	succeeds imports $'\xef\xbb\xbf{"n": 123456789012345678901234 ,\r\n"o": 1.10}' replace
 	EDITOR='ringctl table put v p 1; sed -i s/\"o/\"q/' succeeds table edit
-	TMPDIR=$tmp EDITOR='ringctl table put v p 2; sed -i s/1/9/' refused 1 'another client' table edit
+	TMPDIR=$tmp EDITOR='ringctl table put v p 2; sed -i s/1/9/' refused 81 'another client' table edit
 	succeeds grep -q 9.10 "$tmp"/ringctl-*.json
 	equal edited '{"n":"123456789012345678901234","p":"2","q":"1.10"}' "$(table export | tr -d ' \n')"
 }
@@ -92,9 +92,10 @@ falls_behind() {
 	kill_member CONT watch
 	expect_output watch stale
 	expect_output watch 'has "k" "new"'
+	expect_output watch 'may have missed changes'
 	end_ring
 	expect_output watch 'the ring was deleted'
-	exits 1 holder
+	exits 82 holder
 }
 
 about[behind]='an evicted or skipped replica reports that it is stale and fetches a new copy'
@@ -119,9 +120,9 @@ t_kept() {
 	keeper "$file" 'kept in'
 	equal restored one "$(table get k)"
 	fill_disk "$tmp/disk"
-	refused 1 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
+	refused 83 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
 	expect_output keeper 'cannot write .*No space left on device; retrying'
-	refused 1 'table v: too few keepers can write.*No space left' table put k never
+	refused 82 'table v: too few keepers can write.*No space left' table put k never
 	equal 'with a full disk' one "$(table get k)"
 	rm "$tmp/disk/filler"
 	eventually 60 stored "$file" two
@@ -214,7 +215,7 @@ t_torn() {
 	refused 1 "not a table's file" table keep "$tmp/keeper"
 	refused 1 'holds table v, not w' ringctl table export w file "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
-	refused 1 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
+	refused 82 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
 	stops keeper
 	keeper "$tmp/torn" 'is damaged' wait 0
 	hold
@@ -256,7 +257,7 @@ t_copied() {
 	succeeds table put k first
 	cp "$tmp/db" "$tmp/copy"
 	kill_member STOP keeper
-	refused 1 'keeper of this host does not answer' table get k timeout 3
+	refused 82 'keeper of this host does not answer' table get k timeout 3
 	kill_member CONT keeper
 	succeeds stored "$tmp/copy" first
 	rm "$tmp/db"
@@ -326,7 +327,7 @@ keeps_lock() {
 	matches 'afterwards' '"lock" "" lease' "$(table list)"
 	equal 'the holder' '' "$(grep lost "$tmp/owner")"
 	kill_member KILL owner
-	refused 1 'no key' table get lock
+	refused 80 'no key' table get lock
 }
 
 about[stopped]='a stopped holder keeps its lock whatever else is written, with and without a keeper'

@@ -268,9 +268,9 @@ def test_commands_time_out(host):
     until(lambda: '"members":3' in sh("ringctl -j ring show r"), "the members")
     until(lambda: "other" in sh("ringctl service show r"), "the service")
 
-    def gives_up(child):
+    def gives_up(child, status=1):
         has(child.communicate("request\n", TIMEOUT)[0], "dmring-host does not answer")
-        equal(child.returncode, 1)
+        equal(child.returncode, status)
 
     with stopped(host.daemon):
         with in_time("serve"):
@@ -281,7 +281,7 @@ def test_commands_time_out(host):
                         "table show t {}", "table hold t {}", "table lock t L {} -- true",
                         "host ready {}", "shutdown rings {}"):
             with in_time(command := command.format("timeout 0.3")):
-                gives_up(host.spawn("ringctl " + command))
+                gives_up(host.spawn("ringctl " + command), 82 if "table" in command else 1)
         for child in running:
             gives_up(child)
 

@@ -62,7 +62,7 @@ t_values() {
 about[resume]='an entry expires, a watch resumes, and exit statuses name the kind of failure'
 t_resume() {
 	local version
-	refused 82 'ring' table get k exitcodes
+	refused 82 'ring' table get k
 	new_ring
 	keeper "$tmp/db" 'kept in'
 	refused 2 'must be from' table put k v ttl 0
@@ -74,10 +74,32 @@ t_resume() {
 	succeeds table put k new ttl 0.1 if "$version"
 	equal 'the watch' 'put "k" "new",del "k"' \
 		"$(timeout $((60 * slower)) ringctl table watch v from "$version" count 2 | cut -d' ' -f2- | paste -sd,)"
-	refused 84 'no longer known' table watch from 1 exitcodes
+	refused 84 'no longer known' table watch from 1
+	refused 80 'no key' table get k
 	refused 80 'no key' table get k exitcodes
-	refused 81 'does not exist' table put k v if present exitcodes
+	refused 81 'does not exist' table put k v if present
 	stops keeper
+}
+
+about[incomplete]='a watch or a list that lacks something does not exit with 0'
+t_incomplete() {
+	new_ring
+	hold
+	succeeds table put k old
+	spawn counted ringctl table watch v count 2
+	spawn endless ringctl table watch v
+	expect_output counted 'has "k"'
+	expect_output endless 'has "k"'
+	stops endless
+	kill_member TERM counted
+	exits 1 counted
+	matches 'the watch' 'ended before 2 changes: a signal' "$(<"$tmp/counted")"
+
+	# The value does not fit into a pipe.
+	succeeds table put large "$(printf %0100000d 0)"
+	refused 1 'reader of stdout has exited' bash -o pipefail -c 'ringctl table export v | true'
+	refused 1 'reader of stdout has exited' bash -o pipefail -c 'ringctl table watch v count 1 | true'
+	succeeds bash -o pipefail -c 'ringctl table watch v | true'
 }
 
 about[backup]='restore brings back a backup with higher versions; a damaged file changes nothing'
@@ -121,9 +143,9 @@ t_unheld() {
 	stops keeper
 
 	refused 82 "$hint" table put k v exitcodes
-	refused 1 "$hint" imports '{"k": "v"}'
-	refused 1 "$hint" table restore "$tmp/backup"
-	EDITOR=true refused 1 "$hint" table edit
+	refused 82 "$hint" imports '{"k": "v"}'
+	refused 82 "$hint" table restore "$tmp/backup"
+	EDITOR=true refused 82 "$hint" table edit
 	refused 82 "$hint" table lock L exitcodes -- touch "$tmp/ran"
 	[ ! -e "$tmp/ran" ] || bad 'the command has run without a lock'
 	eventually 60 output_has '"members":0' ringctl -j ring show v
@@ -164,7 +186,7 @@ t_keepers() {
 	refused 1 'keeper on host 3 is [0-9]+ versions behind' ctl 1 health v
 	kill_member KILL keeper2 keeper3
 	expect_keepers '^writes fail: too few keepers are running'
-	refused 1 'add "force"' on 1 ringctl table forget v node 3
+	refused 82 'add "force"' on 1 ringctl table forget v node 3
 	refused 2 '^unavailable: v: writes to table "v" fail' ctl 1 health v
 	refused 0 '^dmring_table_keeper_lag\{ring="v",node="3",host="host 3"\} [1-9]' ctl 1 health v --metrics
 	keeper_on 2

@@ -99,7 +99,7 @@ static int report_stop(const struct table_cmd *c, int ret, size_t done, size_t c
 	if (!done)
 		return status;
 	log_err("stopped after %zu of %zu changes; repeat the command", done, count);
-	return table_status(c, TABLE_OUTCOME_UNKNOWN);
+	return TABLE_OUTCOME_UNKNOWN;
 }
 
 /* Returns how many changes from @first on fit into @size by their keys and values; at least 1. */

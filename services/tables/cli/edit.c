@@ -65,7 +65,7 @@ static int commit_edit(const struct table_cmd *c, const struct entries *old, str
 	if (ret != -EAGAIN)
 		return ret < 0 ? table_failed(c, ret) : STATUS_OK;
 	log_err("table %s is unchanged: another client has written an edited key", c->name);
-	return table_status(c, TABLE_CONFLICT);
+	return TABLE_CONFLICT;
 }
 
 int table_edit(struct table_cmd *c)

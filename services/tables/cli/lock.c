@@ -69,7 +69,7 @@ static int report_holder(const struct table_cmd *c)
 
 	dmring_table_get(c->table, c->key, strlen(c->key), holder, sizeof(holder) - 1, NULL);
 	log_err("table %s: lock \"%s\" is held by \"%s\"", c->name, c->key, holder);
-	return table_status(c, TABLE_CONFLICT);
+	return TABLE_CONFLICT;
 }
 
 static void warn_of_data(const struct table_cmd *c)
@@ -131,7 +131,7 @@ static int start_guard(struct lock *l)
 	l->socket = fds[0];
 	if (!renew(l)) {
 		log_err("table %s: the command was not started: %s", l->cmd->name, dmring_why());
-		return table_status(l->cmd, TABLE_UNAVAILABLE);
+		return TABLE_UNAVAILABLE;
 	}
 	l->guard = spawn_fork(SIGKILL);
 	if (!l->guard)
@@ -223,7 +223,7 @@ static int read_scope(struct lock *l)
 	rings_free(&rings);
 
 	if (status && deadline_host_timed_out())
-		return table_status(l->cmd, TABLE_UNAVAILABLE);
+		return TABLE_UNAVAILABLE;
 	return status;
 }
 

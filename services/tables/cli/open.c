@@ -33,11 +33,6 @@ int table_timeout_ms(const struct table_cmd *c)
 	return c->timeout < 0 ? -1 : stop_ms_left(stop_deadline(c->timeout));
 }
 
-int table_status(const struct table_cmd *c, enum table_status status)
-{
-	return c->exitcodes ? (int)status : STATUS_FAILED;
-}
-
 __s64 table_begin_wait(const struct table_cmd *c)
 {
 	return deadline_set(stop_deadline(c->timeout));
@@ -47,9 +42,9 @@ static int status_of(const struct table_cmd *c, int ret)
 {
 	switch (-ret) {
 	case EINPROGRESS:
-		return table_status(c, TABLE_OUTCOME_UNKNOWN);
+		return TABLE_OUTCOME_UNKNOWN;
 	case ERANGE:
-		return table_status(c, TABLE_NO_HISTORY);
+		return TABLE_NO_HISTORY;
 	case EHOSTDOWN:
 	case ENOLINK:
 	case ENOTCONN:
@@ -57,10 +52,9 @@ static int status_of(const struct table_cmd *c, int ret)
 	case ESRCH:
 	case ESTALE:
 	case ETIMEDOUT:
-		return table_status(c, TABLE_UNAVAILABLE);
+		return TABLE_UNAVAILABLE;
 	}
-	return !c->table && client_ring_is_missing(ret) ? table_status(c, TABLE_UNAVAILABLE) :
-	       STATUS_FAILED;
+	return !c->table && client_ring_is_missing(ret) ? TABLE_UNAVAILABLE : STATUS_FAILED;
 }
 
 static bool should_be_kept(const char *name)

@@ -17,11 +17,15 @@
 
 #define CHECK_MS	1000	/* how often a watch checks whether the quorum is lost */
 
-/* Owned by the watch callback while it is registered. @left is the number of changes to print. */
+/*
+ * Owned by the watch callback while it is registered. @left is the number of changes to print.
+ * @has_gap: changes may have been missed.
+ */
 struct watcher {
 	const struct table_cmd *cmd;
 	__u64 left;
 	bool loaded;
+	bool has_gap;
 };
 
 /* A snapshot, and the JSON array of its entries */
@@ -102,7 +106,7 @@ static int print_value(struct dmring_txn *txn, const struct dmring_entry *e)
 static int report_missing(const struct table_cmd *c)
 {
 	log_err("table %s has no key \"%s\"", c->name, c->key);
-	return table_status(c, TABLE_NO_KEY);
+	return TABLE_NO_KEY;
 }
 
 int table_get(struct table_cmd *c)
@@ -198,12 +202,26 @@ static int print_present(const struct dmring_entry *e, void *event)
 	return output_closed();
 }
 
+static void note_gap(struct watcher *w, const struct dmring_table_event *ev)
+{
+	bool is_reload = ev->what == DMRING_TABLE_EV_LOADED && w->loaded;
+
+	if (!is_reload && ev->what != DMRING_TABLE_EV_MERGED)
+		return;
+
+	w->has_gap = true;
+	log_err("table %s: the watch may have missed changes before version %llu", w->cmd->name,
+		(unsigned long long)ev->version);
+}
+
 static void print_event(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	struct watcher *w = arg;
 
 	if (!w->left)
 		return;
+
+	note_gap(w, ev);
 	if (ev->what == DMRING_TABLE_EV_LOADED) {
 		w->loaded = true;
 		print_line("loaded", ev->version, NULL);
@@ -256,6 +274,24 @@ static int start_watch(const struct table_cmd *c, struct watcher *w)
 	return 0;
 }
 
+/* Fails if the output lacks a change. */
+static int check_watch(const struct watcher *w)
+{
+	const struct table_cmd *c = w->cmd;
+
+	if (output_commit())
+		return STATUS_FAILED;
+	if (c->count && (w->left || output_flush()))
+		return log_err("table %s: the watch has ended before %llu changes: %s", c->name,
+			       c->count, output_closed() ? OUTPUT_READER_GONE : "a signal arrived");
+	if (!w->has_gap)
+		return STATUS_OK;
+
+	log_err("table %s: the output is incomplete; accept the status %d if only the latest values matter",
+		c->name, TABLE_NO_HISTORY);
+	return TABLE_NO_HISTORY;
+}
+
 int table_watch(struct table_cmd *c)
 {
 	struct watcher w = { .cmd = c, .left = c->count ?: ~0ULL, .loaded = c->from };
@@ -273,5 +309,5 @@ int table_watch(struct table_cmd *c)
 	if (ret > 0)
 		ret = dmring_table_unwatch(c->table, ret) ?:
 		      dmring_table_stat(c->table, &info, sizeof(info));
-	return ret ? table_failed(c, ret) : output_commit();
+	return ret ? table_failed(c, ret) : check_watch(&w);
 }

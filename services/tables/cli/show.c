@@ -112,7 +112,7 @@ int table_show(struct table_cmd *c)
 	table_begin_wait(c);
 	take_census(c->name, &census);
 	if (deadline_host_timed_out())
-		return table_status(c, TABLE_UNAVAILABLE);
+		return TABLE_UNAVAILABLE;
 
 	if (table_census_awaits_keepers(&census) && !c->patient)
 		c->timeout = TABLE_EXPLAIN_MS * 1000000LL;

@@ -61,8 +61,8 @@ static int set_command(struct args *w, const struct arg_spec *d, void *to)
 #define AT(member)	offsetof(struct table_cmd, member)
 #define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC", \
 			    .help = "the time limit of each wait")
-#define CODES		ARG("exitcodes", args_set_true, AT(exitcodes), \
-			    .help = "tell failures apart by the statuses 80 to 84")
+#define CODES		ARG("exitcodes", args_bit, 0, \
+			    .help = "no effect; failures always have the statuses 80 to 84")
 #define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT", \
 			    .help = "only the keys that start with TEXT")
 #define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax, \

@@ -13,7 +13,7 @@
 
 #define TABLE_TIMEOUT_NS	30000000000LL
 
-/* Exit statuses with the option "exitcodes". Without it, all of them are STATUS_FAILED. */
+/* Exit statuses in addition to enum exit_status */
 enum table_status {
 	TABLE_NO_KEY = 80,
 	TABLE_CONFLICT,
@@ -44,7 +44,6 @@ enum table_status {
  * @all: option of del
  * @unconfined: option of lock
  * @nosync: option of keep
- * @exitcodes: exit with an enum table_status
  * @table: set once the table is open; closed when the command ends
  */
 struct table_cmd {
@@ -69,7 +68,6 @@ struct table_cmd {
 	bool force;
 	bool unconfined;
 	bool nosync;
-	bool exitcodes;
 	struct dmring_table *table;
 };
 
@@ -80,8 +78,6 @@ extern const struct verb table_verbs[];
 int table_timeout_ms(const struct table_cmd *c);
 /* Sets the deadline of the command for its next wait, and returns it. */
 __s64 table_begin_wait(const struct table_cmd *c);
-/* The exit status for @status */
-int table_status(const struct table_cmd *c, enum table_status status);
 /* Logs why a library call failed with @ret. */
 int table_failed(const struct table_cmd *c, int ret);
 /* Logs that a command is waiting because this host has no quorum, if that is so. */

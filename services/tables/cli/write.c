@@ -19,7 +19,7 @@ static int report_result(const struct table_cmd *c, __s64 ret)
 	if (ret == -EAGAIN && c->key) {
 		log_err("table %s is unchanged: key \"%s\" %s", c->name, c->key,
 			describe_failed_condition(c->version));
-		return table_status(c, TABLE_CONFLICT);
+		return TABLE_CONFLICT;
 	}
 	if (ret < 0)
 		return table_failed(c, ret);
@@ -86,7 +86,7 @@ static int require_majority(const struct table_cmd *c)
 		return STATUS_OK;
 	log_err("table %s: cannot forget a keeper while most are not running", c->name);
 	log_info("if they are gone for good, make sure that their files are too, and add \"force\"");
-	return table_status(c, TABLE_UNAVAILABLE);
+	return TABLE_UNAVAILABLE;
 }
 
 int table_forget(struct table_cmd *c)
