@@ -28,7 +28,7 @@ t_show() {
 	run 0 ring add r
 	holds '" ".join(a[0]) == "name scope order node state members hosts view proxy log slots max_msg "
 		"slow slow_ms dead_ms rotate proxy_timeout_ms owner group mode identify insecure "
-		"coordinated resvport mem_ring mem_member stats"' ring show r
+		"coordinated resvport default_owner unreadable mem_ring mem_member stats"' ring show r
 	output_holds last 'all(type(a[0][n]) is int for n in ("node", "members", "hosts", "view", "log", "mem_ring"))
 		and {"member", "pid", "term"} <= set(a[0]["proxy"]) and a[0]["proxy"]["member"] is None
 		and all(type(v) is int for v in a[0]["stats"].values())'
