@@ -69,7 +69,9 @@ t_values() {
 
 	new_ring
 	for word in -h --help -V -j -n -- label; do
-		start_recv topic $word label count 1
+		expect_topics r 0
+		start recv recv r topic $word label count 1 timeout 60
+		expect_topics r 1
 		run 0 send r TOPIC $word header "$word:$word" <<<"$word"
 		ended recv
 		printed recv "$word\t$word\n"
