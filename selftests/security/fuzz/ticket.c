@@ -93,7 +93,7 @@ static void verify_batch(const struct page_command *c, const struct ticket *t)
 static void verify_subscribe(const struct page_command *c, const struct ticket *t)
 {
 	g_autoptr(GPtrArray) keys = NULL;
-	const char *error;
+	char *error;
 
 	keys = topic_query_parse(c->data, c->len, &error);
 	FUZZ_ASSERT(keys);
