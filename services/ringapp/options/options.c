@@ -290,13 +290,6 @@ static void take_ring(struct args *w)
 	args_next(w);
 }
 
-bool ringapp_opts_is_word(const char *text)
-{
-	while (g_ascii_isgraph(*text))
-		text++;
-	return !*text;
-}
-
 static int check_tickets(const struct args *w)
 {
 	if (!ringapp_opts.ticket_file)
@@ -561,5 +554,5 @@ int ringapp_opts_parse(int argc, char **argv)
 	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis) ||
 	    check_open_ports(&w) || check_forwards(&w) || check_tickets(&w))
 		return STATUS_USAGE;
-	return secrets_read(&w);
+	return secrets_read(&w, &ringapp_opts);
 }

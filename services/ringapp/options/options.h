@@ -104,7 +104,12 @@ static inline bool ringapp_opts_hides_ring(void)
 }
 
 /* Does @text consist of printable ASCII without spaces? */
-bool ringapp_opts_is_word(const char *text);
+static inline bool ringapp_opts_is_word(const char *text)
+{
+	while (g_ascii_isgraph(*text))
+		text++;
+	return !*text;
+}
 
 /* Is @ring the gateway's own ring, or that of one of its tables? */
 static inline bool ringapp_opts_serves(const char *ring)
@@ -122,8 +127,8 @@ bool ringapp_opts_at_is_tcp(void);
 
 /* secrets.c: The gateway's secrets */
 
-/* Sets the token and the ticket key in ringapp_opts. Logs errors and returns an exit status. */
-int secrets_read(const struct args *w);
+/* Sets the token and the ticket key in @o. Logs errors and returns an exit status. */
+int secrets_read(const struct args *w, struct ringapp_opts *o);
 
 /* site.c: Sites. A site maps the Host header of a request directly to a service. */
 

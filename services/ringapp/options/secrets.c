@@ -44,38 +44,37 @@ static int read_secret(const struct args *w, const char *what, const char *path,
 	return status;
 }
 
-static int set_token(const struct args *w)
+static int set_token(const struct args *w, struct ringapp_opts *o)
 {
-	if (ringapp_opts.token_file)
-		return read_secret(w, "token file", ringapp_opts.token_file, &ringapp_opts.token);
+	if (o->token_file)
+		return read_secret(w, "token file", o->token_file, &o->token);
 	/* Without a random token, every local user could reach the ring through this gateway. */
-	if (ringapp_opts.supervised || ringapp_opts.ticket_file ||
-	    (ringapp_opts.private_gateway && !ringapp_opts.open))
-		ringapp_opts.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
+	if (o->supervised || o->ticket_file || (o->private_gateway && !o->open))
+		o->token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
 	return STATUS_OK;
 }
 
 /* The key that signs tickets must be long, because a ticket's holder can guess it offline. */
-static int read_ticket_key(const struct args *w)
+static int read_ticket_key(const struct args *w, struct ringapp_opts *o)
 {
-	const char *path = ringapp_opts.ticket_file;
+	const char *path = o->ticket_file;
 	int status;
 
 	if (!path)
 		return STATUS_OK;
 
-	status = read_secret(w, "ticket-key file", path, &ringapp_opts.ticket_key);
+	status = read_secret(w, "ticket-key file", path, &o->ticket_key);
 	if (status)
 		return status;
-	if (strlen(ringapp_opts.ticket_key) < TICKET_KEY_MIN)
+	if (strlen(o->ticket_key) < TICKET_KEY_MIN)
 		return args_error(w, "the key in %s needs at least %d bytes; see \"ringctl key\"",
 				  path, TICKET_KEY_MIN);
-	if (!g_strcmp0(ringapp_opts.ticket_key, ringapp_opts.token))
+	if (!g_strcmp0(o->ticket_key, o->token))
 		return args_error(w, "the key in %s must differ from the token", path);
 	return STATUS_OK;
 }
 
-int secrets_read(const struct args *w)
+int secrets_read(const struct args *w, struct ringapp_opts *o)
 {
-	return set_token(w) ?: read_ticket_key(w);
+	return set_token(w, o) ?: read_ticket_key(w, o);
 }
