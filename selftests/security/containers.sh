@@ -263,6 +263,7 @@ t_ringd() {
 	refused 1 "$DENIED" "${container[@]}" ringd -r
 	refused 1 "$DENIED" "${container[@]}" ringctl host show r.run
 	succeeds "${container[@]}" ringctl host show r
+	refused 1 "$DENIED" "${container[@]}" ringctl member show r all-hosts
 	stops ringd
 }
 
