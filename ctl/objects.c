@@ -33,7 +33,7 @@ const struct object objects_all[] = {
 	OBJECT(view, "show or change the host list"),
 	OBJECT(up, "apply a configuration file", .flags = up_flags),
 	{ .name = "down", .summary = "delete the rings of a file", .verbs = up_down_verbs },
-	OBJECT(key, "print a new secret key"),
+	OBJECT(key, "create or rotate a secret key"),
 	OBJECT(ports, "list ports for a firewall", .flags = ports_flags),
 	OBJECT(shutdown, "leave rings before a reboot"),
 	OBJECT(container, "share rings with containers"),
