@@ -106,7 +106,7 @@ const char *dmring_event_str(int what)
 static const char *const gaps[] = {
 	[DMRING_GAP_SLOW] = "messages were skipped because this member read too slowly",
 	[DMRING_GAP_VIEW] = "messages may be missing because this host was not in the ring",
-	[DMRING_GAP_MISSED] = "messages of another host may be missing because it was cut off",
+	[DMRING_GAP_MISSED] = "messages may be missing because their host failed or was cut off",
 	[DMRING_GAP_NO_QUORUM] = "messages may be missing because this host has no quorum",
 	[DMRING_GAP_RECONNECTED] = "messages may have been missed while the member was detached",
 	[DMRING_GAP_DISCONNECTED] = "messages may be missing until the connection is back",

@@ -88,6 +88,7 @@ const char *const names_ntf[] = {
 	[DMRING_NTF_ALERT] = "alert",
 	[DMRING_NTF_NO_QUORUM] = "no-quorum",
 	[DMRING_NTF_QUORUM] = "quorum",
+	[DMRING_NTF_UNCONFIRMED] = "unconfirmed",
 	NULL
 };
 

@@ -6,8 +6,8 @@
  *
  * The hosts that stay may have missed messages of the joining host, and only that host can know.
  * It sends them a *notice*, before any message of the new view. A host that was idle while it was
- * cut off sends none. Neither does one that has crashed, because it has forgotten its last
- * messages. Those were not confirmed, unless each partition may continue.
+ * cut off sends none. A host that has crashed has forgotten its last messages, so its coordinator
+ * remembers dmring_core_has_unconfirmed() for it.
  */
 #include "core-internal.h"
 
@@ -21,13 +21,17 @@ static bool has_staying_host(const struct dmring_view_record *rec)
 	return false;
 }
 
-bool dmring_core_has_gap(const struct dmring_core *c)
+static bool forms_ring(const struct dmring_core *c)
 {
 	const struct dmring_view_record *rec = &c->change.record;
-	bool forms_ring = dmring_core_lacks_view(c) && rec->number == DMRING_VIEW_STATIC + 1 &&
-			  !has_staying_host(rec);
 
-	return dmring_core_is_lossy(c) && !forms_ring;
+	return dmring_core_lacks_view(c) && rec->number == DMRING_VIEW_STATIC + 1 &&
+	       !has_staying_host(rec);
+}
+
+bool dmring_core_has_gap(const struct dmring_core *c)
+{
+	return dmring_core_is_lossy(c) && !forms_ring(c);
 }
 
 /*
@@ -57,38 +61,20 @@ static bool has_carried(const struct dmring_core *c)
 	return false;
 }
 
-/* Is an own message not stable, although its sender has promised its delivery to somebody? */
-static bool has_unstable_message(struct dmring_core *c, dmring_confirms_fn *confirms, void *arg)
+bool dmring_core_has_unconfirmed(const struct dmring_core *c)
 {
-	struct dmring_retain *r = &c->retain;
-	u64 left = dmring_core_own_seq(c) - dmring_core_own_stable(c), no = r->next;
-
-	while (left && no > dmring_retain_first_in_view(r)) {
-		const struct dmring_entry *e = dmring_retain_entry(r, --no);
-
-		if (e->origin != r->self)
-			continue;
-		if (!(e->flags & (DMRING_ENTRY_EVENT | DMRING_ENTRY_UNICAST)) &&
-		    !confirms(arg, e->sender))
-			return true;
-		left--;
-	}
-	return false;
+	return c->notice.due || c->notice.seq > dmring_core_own_stable(c);
 }
 
-void dmring_core_plan_notice(struct dmring_core *c, dmring_confirms_fn *confirms, void *arg)
+void dmring_core_plan_notice(struct dmring_core *c)
 {
 	struct dmring_notice *n = &c->notice;
 
 	n->carried |= has_carried(c);
 	if (c->change.joins) {
-		if (is_continued(c))
-			n->due |= n->seq > dmring_core_own_stable(c) ||
-				  has_unstable_message(c, confirms, arg);
-		else
-			n->due |= n->carried;
+		n->due |= is_continued(c) ? dmring_core_has_unconfirmed(c) : n->carried;
 		/* If all hosts join, each tells its own readers. */
-		n->due &= has_staying_host(&c->change.record);
+		n->due &= has_staying_host(&c->change.record) || forms_ring(c);
 		n->carried = false;
 	}
 	n->seq = 0;
@@ -97,5 +83,5 @@ void dmring_core_plan_notice(struct dmring_core *c, dmring_confirms_fn *confirms
 void dmring_core_notice_sent(struct dmring_core *c)
 {
 	c->notice.due = false;
-	c->notice.seq = dmring_core_own_seq(c);
+	dmring_core_note_unconfirmed(c);
 }

@@ -18,6 +18,7 @@
 #include "flow.h"
 #include "input.h"
 #include "rpc/direct_link.h"
+#include "unconfirmed.h"
 
 #define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
 
@@ -102,10 +103,13 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	m->send.count += count;
 	WRITE_ONCE(m->slot.kern->sent, m->send.count);
 	/* With scope machine there are no other hosts, so a message in the log is stable. */
-	if (!dmring_ring_is_network(m->ring))
+	if (!dmring_ring_is_network(m->ring)) {
 		WRITE_ONCE(m->slot.kern->stable, m->send.count);
-	else
+	} else {
+		if (m->send.is_unconfirmed)
+			dmring_core_note_unconfirmed(&m->ring->core);
 		dmring_input_await_stable(m);
+	}
 	dmring_input_done(m, in);
 }
 
@@ -257,6 +261,8 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		dmring_input_done(m, in);
 		return 1;
 	}
+	if (dmring_is_message(in->type))
+		dmring_unconfirmed_add(m);
 	if (!in->err && (!dmring_is_message(in->type) || m->rpc.has_ordered)) {
 		ret = take_rpc(ring, m, in, batch);
 		if (!dmring_is_message(in->type) || m->rpc.has_ordered)
@@ -413,6 +419,7 @@ static void commit_large(struct dmring_member *m, const struct dmring_large *l)
 		.src = { .base = l->head, .mask = U64_MAX }, .len = l->head_len + l->len,
 		.type = l->type, .flags = l->flags, .at = m->in.head, .next = m->in.head,
 	};
+	dmring_unconfirmed_add(m);
 	start_message(ring, m, &fill->in);
 	dmring_space_copy(ring->log.data, ring->log.size, fill->pos + fill->head, &fill->src, 0,
 			  l->head_len);

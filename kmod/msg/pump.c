@@ -32,6 +32,7 @@
 #include "rpc/direct_link.h"
 #include "streams.h"
 #include "topic/topics.h"
+#include "unconfirmed.h"
 #include "wait.h"
 
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
@@ -113,6 +114,8 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		dmring_member_leave_locked(m, DMRING_REASON_BADINPUT);
 	else if (ret > 0)
 		dmring_idset_set(&ring->active, m->id);
+	else if (unlikely(ring->unconfirmed.is_drained) && m->in.head == tail && !m->in.big)
+		dmring_unconfirmed_remove(m);
 	return 0;
 }
 
@@ -145,6 +148,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	/* No input is left, or only invalid input. */
 	if (ring->rpc)
 		dmring_unicasts_drained(ring, m);
+	dmring_unconfirmed_remove(m);
 	dmring_append_departure(ring, batch, m);
 	list_move(&m->node, &batch->done);
 	return 0;

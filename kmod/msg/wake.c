@@ -87,6 +87,10 @@ static bool can_write(const struct dmring_member *m)
 	space = READ_ONCE(m->wait.space_wanted);
 	if (space == DMRING_ROOM_REPLY && dmring_member_reassembles(m))
 		return true;
+	/* write(2) sends only messages. */
+	if (unlikely(dmring_ring_is_drained(m->ring)) &&
+	    (space == DMRING_ROOM_MESSAGE || !READ_ONCE(m->map.mapped)))
+		return false;
 	return dmring_has_input_space(m, space ?: READ_ONCE(m->in.size) / 4);
 }
 

@@ -172,13 +172,6 @@ static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 	}
 }
 
-static bool sender_confirms(void *ring, u32 sender)
-{
-	struct dmring_member *m = dmring_member_of(ring, sender);
-
-	return m && READ_ONCE(m->slot.user->confirms);
-}
-
 static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 len)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -196,7 +189,7 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 					 lost);
 		dmring_mesh_new_view(ring->mesh);
 	}
-	dmring_core_plan_notice(&ring->core, sender_confirms, ring);
+	dmring_core_plan_notice(&ring->core);
 	dmring_deliver_view(ring, event, len);
 	if (lost)
 		ring->stream.lost_no = ring->stream.view_no;

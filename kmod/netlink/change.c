@@ -135,6 +135,7 @@ static const struct ring_command ring_commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_PROXY_ELECT] = { DMRING_A_MEMBER, elect },
 	[DMRING_CMD_ALERT] = { DMRING_A_EVENT, publish_alert },
 	[DMRING_CMD_AUTH_SET] = { DMRING_A_AUTH, dmring_auth_set },
+	[DMRING_CMD_SENDERS_SET] = { DMRING_A_SENDERS, dmring_senders_set },
 };
 
 int dmring_do_on_ring(struct sk_buff *skb, struct genl_info *info)

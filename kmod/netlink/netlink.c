@@ -55,6 +55,13 @@ static const struct nla_policy auth_policy[] = {
 	[DMRING_A_AUTH_REQUIRED] = { .type = NLA_FLAG },
 };
 
+static const struct nla_policy senders_policy[] = {
+	[DMRING_A_SENDERS_RING] = { .type = NLA_NUL_STRING },
+	[DMRING_A_SENDERS_DRAINED] = NLA_POLICY_MAX(NLA_U8, 1),
+	[DMRING_A_SENDERS_NOTICE] = { .type = NLA_FLAG },
+	[DMRING_A_SENDERS_MISSED] = { .type = NLA_U32 },
+};
+
 static const struct nla_policy container_policy[] = {
 	[DMRING_A_CONTAINER_FD] = { .type = NLA_U32 },
 };
@@ -81,6 +88,7 @@ TOP_POLICY(reservation_name_top, RESERVATION, name_policy);
 TOP_POLICY(alert_top, EVENT, alert_policy);
 TOP_POLICY(auth_top, AUTH, auth_policy);
 TOP_POLICY(container_top, CONTAINER, container_policy);
+TOP_POLICY(senders_top, SENDERS, senders_policy);
 
 static const struct nla_policy empty_top[DMRING_A_MAX + 1];
 
@@ -286,6 +294,7 @@ static const do_fn commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_VIEW_INSTALL] = do_view_install,
 	[DMRING_CMD_ALERT] = dmring_do_on_ring,
 	[DMRING_CMD_AUTH_SET] = dmring_do_on_ring,
+	[DMRING_CMD_SENDERS_SET] = dmring_do_on_ring,
 	[DMRING_CMD_RESERVATION_SET] = dmring_do_reservation_set,
 	[DMRING_CMD_CONTAINER_ADD] = dmring_containers_change,
 	[DMRING_CMD_CONTAINER_DEL] = dmring_containers_change,
@@ -350,12 +359,15 @@ static const struct genl_ops dmring_ops[] = {
 	DO(CONTAINER_ADD, container_top),
 	DO(CONTAINER_DEL, container_top),
 	SHOW(SERVICE_STATS_GET, NULL, service_name_top),
+	DO(SENDERS_SET, senders_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {
 	[DMRING_GROUP_ADMIN] = { .name = DMRING_GENL_ADMIN_EVENTS,
 				 .flags = GENL_MCAST_CAP_NET_ADMIN },
 	[DMRING_GROUP_PUBLIC] = { .name = DMRING_GENL_EVENTS },
+	[DMRING_GROUP_COORDINATOR] = { .name = DMRING_GENL_COORDINATOR_EVENTS,
+				       .flags = GENL_MCAST_CAP_NET_ADMIN },
 };
 
 static struct genl_family dmring_family __ro_after_init = {

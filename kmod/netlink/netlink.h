@@ -138,6 +138,14 @@ int dmring_show_topics(const struct dmring_show *s, struct dmring_ring *ring, u6
 int dmring_auth_set(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack);
 
 /*
+ * senders.c: drains and lost messages
+ */
+
+/* Perform SENDERS_SET. @tb has passed the policy. Returns 0 or -errno. */
+int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb,
+		       struct netlink_ext_ack *extack);
+
+/*
  * view.c: view-change requests of a coordinator, and their replies
  */
 

@@ -185,6 +185,18 @@ static void copy_direct_links(const struct dmring_mesh *mesh, u64 *stat)
 	stat[DMRING_A_STAT_EXPRESS_COPIES] = mesh->express.copies;
 }
 
+/* The links of a drained host are down on purpose. */
+static void copy_why(struct dmring_ring *ring, struct ring_snapshot *snap)
+{
+	if (ring->unconfirmed.is_drained)
+		strscpy(snap->why, "this host is drained, and accepts no messages until it rejoins",
+			sizeof(snap->why));
+	else if (ring->links.why[0])
+		strscpy(snap->why, ring->links.why, sizeof(snap->why));
+	else
+		snap->held_by = dmring_flow_describe(ring, snap->why);
+}
+
 static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *snap)
 {
 	lockdep_assert_held(&ring->lock);
@@ -201,9 +213,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->owner = dmring_ring_owner(ring);
 	snap->state = ring_state(ring);
 	snap->auth = dmring_auth_mode(&ring->core.auth);
-	strscpy(snap->why, ring->links.why, sizeof(snap->why));
-	if (!snap->why[0])
-		snap->held_by = dmring_flow_describe(ring, snap->why);
+	copy_why(ring, snap);
 	copy_role(ring, snap);
 	if (ring->rpc)
 		copy_calls(ring->rpc, snap->stat);

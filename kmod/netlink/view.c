@@ -9,6 +9,7 @@
 #include <linux/slab.h>
 
 #include "config/config.h"
+#include "msg/unconfirmed.h"
 #include "netlink.h"
 #include "util/report.h"
 
@@ -282,6 +283,16 @@ static int put_pending_input(const struct dmring_show *s, const struct dmring_ri
 	return 0;
 }
 
+static int put_senders(const struct dmring_show *s, const struct dmring_ring *ring)
+{
+	if (ring->unconfirmed.is_drained && nla_put_flag(s->skb, VIEW(DRAINED)))
+		return -EMSGSIZE;
+	if (s->admin && (nla_put_u8(s->skb, VIEW(UNCONFIRMED), dmring_has_unconfirmed(ring)) ||
+			 PUT64(s->skb, VIEW(STABLE), dmring_core_own_stable(&ring->core))))
+		return -EMSGSIZE;
+	return 0;
+}
+
 int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 {
 	struct dmring_show_nest m;
@@ -293,7 +304,7 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 	if (!err) {
 		dmring_ring_lock(ring);
 		err = put_view(s, &ring->core) ?: put_change(s, &ring->core) ?:
-		      put_pending_input(s, ring);
+		      put_pending_input(s, ring) ?: put_senders(s, ring);
 		dmring_ring_unlock(ring);
 	}
 	return dmring_show_end(s, &m, err);

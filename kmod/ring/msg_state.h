@@ -35,6 +35,8 @@ struct dmring_member_send {
 	struct list_head poll_node;	/* in ring->members.polling */
 	struct list_head stall_node;	/* in ring->pump.stalled or .throttled */
 	bool is_throttled;		/* in the latter, if in either */
+	bool is_sender;			/* the pump has found a message; see msg/unconfirmed.c */
+	bool is_unconfirmed;		/* it counts in ring->unconfirmed.senders */
 	bool streamed;			/* has sent a stream since its last wait; a lockless hint */
 	struct hrtimer doorbell;	/* for DMRING_ENTER_LATER; lockless */
 };
@@ -137,6 +139,12 @@ struct dmring_stream {
 	u64 view_no;			/* record number of the last view event */
 	u64 view_end;			/* index position after that event; 0 in the first view */
 	u64 lost_no;			/* record number of the last view that lost messages */
+};
+
+/* ring->unconfirmed: see msg/unconfirmed.c. Protected by ring->lock. */
+struct dmring_unconfirmed {
+	u32 senders;			/* members whose next message could be lost unnoticed */
+	bool is_drained;		/* this host accepts no messages */
 };
 
 /* ring->slow: the readers that block senders, see msg/slow.c. Protected by ring->lock. */

@@ -36,7 +36,8 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	WRITE_ONCE(group->view, v->number);
 	WRITE_ONCE(group->hosts, v->count);
-	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
+	WRITE_ONCE(group->flags, (v->quorum ? 0 : DMRING_GROUP_NO_QUORUM) |
+		   (ring->unconfirmed.is_drained ? DMRING_GROUP_DRAINED : 0));
 	/* Keep showing the previous protocol version until the new view has agreed on one. */
 	if (ring->core.sizes.final || !group->protocol)
 		WRITE_ONCE(group->protocol, ring->core.sizes.version);

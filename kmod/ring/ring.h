@@ -196,6 +196,7 @@ struct dmring_ring {
 	bool dead;			/* the ring was deleted */
 	struct list_head users;		/* see user.h */
 	struct dmring_stream stream;
+	struct dmring_unconfirmed unconfirmed;
 	struct dmring_slow_state slow;
 	struct dmring_pump pump;
 	struct dmring_log log;
@@ -289,6 +290,11 @@ static inline const struct dmring_ident *dmring_ring_ident(const struct dmring_r
 static inline bool dmring_ring_has_quorum(const struct dmring_ring *ring)
 {
 	return !(READ_ONCE(ring->log.group->flags) & DMRING_GROUP_NO_QUORUM);
+}
+
+static inline bool dmring_ring_is_drained(const struct dmring_ring *ring)
+{
+	return READ_ONCE(ring->log.group->flags) & DMRING_GROUP_DRAINED;
 }
 
 /* Queue an event for this host's members. The pump appends it to the log. */

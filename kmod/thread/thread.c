@@ -476,6 +476,8 @@ static bool thread_pass(struct dmring_thread *t)
 	smp_mb();
 	/* Limit the wake-ups, because members may keep asking for more. The next pass goes on. */
 	dmring_wake(ring, ring->cfg.slots);
+	if (work & BIT(DMRING_WORK_UNCONFIRMED))
+		dmring_notify_coordinator(ring->net, ring->cfg.name, DMRING_NTF_UNCONFIRMED);
 	/* Joins and departures are reported only now, so that they do not delay the messages. */
 	if (work & BIT(DMRING_WORK_MEMBERS) && dmring_member_notify_pending(ring))
 		dmring_ring_kick(ring, DMRING_WORK_MEMBERS);

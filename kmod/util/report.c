@@ -112,6 +112,15 @@ void dmring_notify(struct net *net, struct xarray *containers, const char *ring,
 	up_read(&notify_sem);
 }
 
+void dmring_notify_coordinator(struct net *net, const char *ring, u8 what)
+{
+	const struct dmring_ntf_info info = { .what = what };
+
+	down_read(&notify_sem);
+	notify_group(net, DMRING_GROUP_COORDINATOR, ring, false, &info);
+	up_read(&notify_sem);
+}
+
 /* The text needs a buffer of our own. The kernel's has only 80 bytes, and none before Linux 6.2. */
 void dmring_extack(struct netlink_ext_ack *extack, const char *fmt, ...)
 {

@@ -63,6 +63,7 @@ struct dmring_ntf_info {
 enum dmring_event_group {
 	DMRING_GROUP_ADMIN,
 	DMRING_GROUP_PUBLIC,
+	DMRING_GROUP_COORDINATOR,
 };
 
 /*
@@ -76,5 +77,7 @@ void dmring_notify_set(const struct genl_family *family);
  */
 void dmring_notify(struct net *net, struct xarray *containers, const char *ring, bool hide,
 		   const struct dmring_ntf_info *info);
+/* Send the event @what, which concerns only the coordinator of @ring in @net. May sleep. */
+void dmring_notify_coordinator(struct net *net, const char *ring, u8 what);
 
 #endif /* _DMRING_UTIL_REPORT_H */

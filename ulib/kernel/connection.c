@@ -157,7 +157,7 @@ bool dmring_member_has_room(struct dmring *member, __u64 need)
 {
 	struct dmring_member *k = dmring_member(member);
 
-	if (!accepts_messages(k))
+	if (is_read_only(k))
 		return true;
 	if (need == DMRING_ROOM_REPLY)
 		return dmring_member_request_space(k, REPLY_BY_IOCTL) != -EAGAIN;

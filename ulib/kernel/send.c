@@ -153,7 +153,7 @@ static __attribute((noinline)) int reserve_slowly(struct dmring_member *k, size_
 
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	if (!accepts_messages(k))
+	if (is_read_only(k))
 		return dmring_fail(-ENOLINK, "cannot send: " NO_QUORUM_TEXT);
 	if (len > limit || in_cost(len) > k->s.a.in_size)
 		return -EMSGSIZE;
@@ -173,7 +173,7 @@ static inline bool fits_now(const struct dmring_member *k, size_t len, size_t li
 {
 	__u64 end = k->in_tail + in_cost(len);
 
-	return dmring_attached(k) && accepts_messages(k) && len <= limit &&
+	return dmring_attached(k) && !load_relaxed(&k->s.group->flags) && len <= limit &&
 	       end - k->in_head <= k->s.a.in_size && end <= k->in_claim;
 }
 
@@ -198,10 +198,21 @@ static int too_large_for_input(size_t len)
 			   len);
 }
 
+/* A drained host would lose the message. It behaves as if the input space were full. */
+static __attribute((cold)) int await_rejoin(struct dmring_member *k)
+{
+	int ret = dmring_member_request_space(k, UNTIL_REJOINED);
+
+	k->shortfall = ret == -EAGAIN ? UNTIL_REJOINED : 0;
+	return ret;
+}
+
 static inline int reserve_message(struct dmring_member *k, size_t len)
 {
 	int ret = has_new_loss(k) ? dmring_member_report_loss(k) : 0;
 
+	if (!ret && is_drained(k))
+		ret = await_rejoin(k);
 	return ret ?: reserve_space(k, len, load_relaxed(&k->s.kernel->max_msg));
 }
 

@@ -164,7 +164,7 @@ inline bool dmring_stream_at_own(struct dmring_member *k)
 
 /*
  * Raise the gap that precedes the event @found of the index, once. The gap of a view covers all
- * earlier messages, so the notices of other hosts in that view add none.
+ * earlier messages, so the notices of the hosts that join with it add none.
  */
 static int check_event(struct dmring_member *k, const struct dmring_record *found)
 {
@@ -175,11 +175,14 @@ static int check_event(struct dmring_member *k, const struct dmring_record *foun
 		return -EOVERFLOW;
 	if (ev.what == DMRING_EV_VIEW)
 		k->view_had_gap = ev.arg2 & DMRING_VIEW_GAP;
-	has_gap = k->view_had_gap ? ev.what == DMRING_EV_VIEW : ev.what == DMRING_EV_MISSED;
+	if (ev.what == DMRING_EV_MISSED)
+		has_gap = ev.arg || !k->view_had_gap;
+	else
+		has_gap = ev.what == DMRING_EV_VIEW && k->view_had_gap;
 	if (!has_gap || k->gap_event_end == found->after.log)
 		return 0;
 	k->gap_event_end = found->after.log;
-	return raise_gap(k, k->view_had_gap ? DMRING_GAP_VIEW : DMRING_GAP_MISSED);
+	return raise_gap(k, ev.what == DMRING_EV_VIEW ? DMRING_GAP_VIEW : DMRING_GAP_MISSED);
 }
 
 /* Read the record at the index cursor, which is before the tail */

@@ -127,7 +127,7 @@ static int ready(struct dmring_member *k, unsigned int what, size_t n)
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
 	return what & DMRING_WAIT_WRITE &&
-	       (!accepts_messages(k) || has_space(k, space_wanted(k, n)));
+	       (is_read_only(k) || has_space(k, space_wanted(k, n)));
 }
 
 /* Whether the ring's kernel thread is polling. It stops when idle or when no CPU is free. */

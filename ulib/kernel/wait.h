@@ -11,6 +11,8 @@
 #define BY_IOCTL	(2ULL * DMRING_SPACE_MAX)
 /* The shortfall of such a reply. It waits for earlier replies or dmring-host, never for input. */
 #define REPLY_BY_IOCTL	(BY_IOCTL + 1)
+/* The shortfall of a message on a drained host. Requests and replies do not wait for that. */
+#define UNTIL_REJOINED	(BY_IOCTL + 2)
 #define REPLY_POLL_MS	10	/* between checks whether that reply can be sent */
 
 /* Bytes of input space that a message occupies */
@@ -52,12 +54,19 @@ static inline __u32 room_to_await(const struct dmring_member *k, __u64 need)
 {
 	if (need == REPLY_BY_IOCTL)
 		return DMRING_ROOM_REPLY;
+	if (need == UNTIL_REJOINED)
+		return DMRING_ROOM_MESSAGE;
 	return need > load_relaxed(&k->s.a.in_size) ? DMRING_ALIGN : need;
 }
 
-static inline bool accepts_messages(const struct dmring_member *k)
+static inline bool is_read_only(const struct dmring_member *k)
 {
-	return !(load_relaxed(&k->s.group->flags) & DMRING_GROUP_NO_QUORUM);
+	return load_relaxed(&k->s.group->flags) & DMRING_GROUP_NO_QUORUM;
+}
+
+static inline bool is_drained(const struct dmring_member *k)
+{
+	return load_relaxed(&k->s.group->flags) & DMRING_GROUP_DRAINED;
 }
 
 static inline int io_error(struct dmring_member *k)

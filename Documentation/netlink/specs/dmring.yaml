@@ -157,6 +157,9 @@ definitions:
         name: no-quorum
         doc: This host's quorum lease has ended.
       - quorum
+      -
+        name: unconfirmed
+        doc: The view's attribute unconfirmed may have become 1. Only in the group coordinator.
   -
     type: enum
     name: view-phase
@@ -228,6 +231,10 @@ attribute-sets:
         name: container
         type: nest
         nested-attributes: container
+      -
+        name: senders
+        type: nest
+        nested-attributes: senders
   -
     name: ring
     name-prefix: dmring-a-ring-
@@ -937,6 +944,28 @@ attribute-sets:
         name: pad
         type: pad
   -
+    name: senders
+    name-prefix: dmring-a-senders-
+    enum-name: dmring-attr-senders
+    attributes:
+      -
+        name: ring
+        type: string
+      -
+        name: drained
+        type: u8
+        doc: With 1, this host accepts no messages. With 0, it accepts them again.
+        checks:
+          max: 1
+      -
+        name: notice
+        type: flag
+        doc: This host failed while it was unconfirmed. The readers of all hosts get a gap.
+      -
+        name: missed
+        type: u32
+        doc: Node ID of a host that failed so, and cannot tell. The readers of this host get a gap.
+  -
     name: container
     name-prefix: dmring-a-container-
     enum-name: dmring-attr-container
@@ -1207,6 +1236,20 @@ attribute-sets:
         name: one-hop
         type: flag
         doc: Express copies bypass the sequencer.
+      -
+        name: drained
+        type: flag
+        doc: This host accepts no messages.
+      -
+        name: unconfirmed
+        type: u8
+        doc: >-
+          1 if a failure of this host could lose a message whose sender does not confirm it. For
+          administrators only.
+      -
+        name: stable
+        type: u64
+        doc: This host's messages that all hosts are known to have. For administrators only.
   -
     name: view-host
     name-prefix: dmring-a-view-host-
@@ -1480,6 +1523,14 @@ operations:
           attributes: [ service ]
         reply:
           attributes: [ service ]
+    -
+      name: senders-set
+      doc: Stop this host's senders for a drain, or report that messages may be lost.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ senders ]
 
 mcast-groups:
   list:
@@ -1489,3 +1540,6 @@ mcast-groups:
     -
       name: events
       c-define-name: dmring-genl-events
+    -
+      name: coordinator
+      c-define-name: dmring-genl-coordinator-events

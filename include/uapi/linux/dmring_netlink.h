@@ -52,6 +52,9 @@
  *   VIEW_FILL   DMRING_A_VIEW { RING, NUMBER, ATTEMPT, PREV, SEQUENCER, QUORUM, ORDERED, BASE,
  *               HOST { NODE, INCARNATION, STAYS }, CUT { NODE, SEQ, REASON } }
  *   VIEW_INSTALL DMRING_A_VIEW { RING, NUMBER, ATTEMPT }
+ *   SENDERS_SET DMRING_A_SENDERS { RING, DRAINED, NOTICE, MISSED }, each optional but RING. NOTICE
+ *               gives the readers of all hosts a gap, and MISSED those of this host. -EOPNOTSUPP
+ *               for scope machine
  *   ALERT       DMRING_A_EVENT { RING, WHY }: publishes a text shorter than DMRING_WHY_SIZE
  *               bytes as an event of this host; -EINVAL if it is missing or too long
  *   AUTH_SET    DMRING_A_AUTH { RING, KEYS, REQUIRED }: replaces the keys that authenticate links.
@@ -148,6 +151,7 @@
 #define DMRING_GENL_VERSION	1
 #define DMRING_GENL_EVENTS	"events"
 #define DMRING_GENL_ADMIN_EVENTS "admin-events"
+#define DMRING_GENL_COORDINATOR_EVENTS "coordinator"	/* only DMRING_NTF_UNCONFIRMED */
 
 #define DMRING_CONTROL_SUFFIX	".run"	/* ends the name of a control ring */
 
@@ -180,6 +184,7 @@ enum dmring_cmd {
 	DMRING_CMD_CONTAINER_ADD,
 	DMRING_CMD_CONTAINER_DEL,
 	DMRING_CMD_SERVICE_STATS_GET,
+	DMRING_CMD_SENDERS_SET,
 
 	__DMRING_CMD_MAX
 };
@@ -200,6 +205,7 @@ enum dmring_attr {
 	DMRING_A_RESERVATION,		/* nested, dmring_attr_reservation */
 	DMRING_A_TOPIC,			/* nested, dmring_attr_topic */
 	DMRING_A_CONTAINER,		/* nested, dmring_attr_container */
+	DMRING_A_SENDERS,		/* nested, dmring_attr_senders */
 
 	__DMRING_A_MAX
 };
@@ -615,6 +621,9 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_BLOCKED,		/* flag: accepted input waits for space in the log */
 	DMRING_A_VIEW_DEPARTED,		/* flag: a departed member's input is not in the log yet */
 	DMRING_A_VIEW_ONE_HOP,		/* flag: express copies bypass the sequencer */
+	DMRING_A_VIEW_DRAINED,		/* flag: this host accepts no messages */
+	DMRING_A_VIEW_UNCONFIRMED,	/* u8, 1 if its failure could lose a message unnoticed */
+	DMRING_A_VIEW_STABLE,		/* u64, its messages that all hosts are known to have */
 
 	__DMRING_A_VIEW_MAX
 };
@@ -634,6 +643,18 @@ enum dmring_attr_view_host {
 };
 
 #define DMRING_A_VIEW_HOST_MAX (__DMRING_A_VIEW_HOST_MAX - 1)
+
+enum dmring_attr_senders {
+	DMRING_A_SENDERS_UNSPEC,
+	DMRING_A_SENDERS_RING,		/* string, ring name */
+	DMRING_A_SENDERS_DRAINED,	/* u8, 1 or 0: set or clear DMRING_GROUP_DRAINED */
+	DMRING_A_SENDERS_NOTICE,	/* flag: this host failed while it was UNCONFIRMED */
+	DMRING_A_SENDERS_MISSED,	/* u32, node id of a host that did so, and cannot tell */
+
+	__DMRING_A_SENDERS_MAX
+};
+
+#define DMRING_A_SENDERS_MAX (__DMRING_A_SENDERS_MAX - 1)
 
 enum dmring_attr_container {
 	DMRING_A_CONTAINER_UNSPEC,
@@ -668,6 +689,7 @@ enum dmring_ntf {
 	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT; for administrators */
 	DMRING_NTF_NO_QUORUM,		/* this host's quorum lease has ended */
 	DMRING_NTF_QUORUM,		/* it has a lease again */
+	DMRING_NTF_UNCONFIRMED,		/* DMRING_A_VIEW_UNCONFIRMED may have become 1 */
 };
 
 enum dmring_attr_event {

@@ -6,8 +6,8 @@
  *
  *  - A reader that lacks a message is told of a gap. That happens after the message was sent, and
  *    before the reader gets a later message of the same host.
- *  - Readers need not be told of an unconfirmed message if its host has crashed, or if its sender
- *    promises nothing before the confirmation.
+ *  - Readers need not be told of an unconfirmed message if its sender promises nothing before the
+ *    confirmation. If its host has crashed, they are told before that host's next message.
  *  - A confirmed message is missing only on a host that had to join the ring. If each partition may
  *    continue, it is confirmed only for its own partition.
  */
@@ -108,9 +108,22 @@ static const char *judge(const struct world *w, const struct reader *r, u64 id, 
 		return NULL;
 	if (is_safe)
 		return "a confirmed message is lost";
-	if (w->gaps.reader[m->boot].crashed || (m->confirms && !m->confirmed))
+	if (m->confirms && !m->confirmed)
+		return NULL;
+	/* A crash in a partition that has run apart also loses what was confirmed there. */
+	if (m->confirmed && w->gaps.reader[m->boot].crashed)
 		return NULL;
 	return "a message is missing without a gap";
+}
+
+/* @r got a message of @boot at @position. It follows all messages of that host's earlier boots. */
+static void note_next(const struct gaps *g, u32 *next, u32 boot, u32 position)
+{
+	u32 i;
+
+	for (i = 0; i <= boot; i++)
+		if (g->reader[i].node == g->reader[boot].node)
+			next[i] = position;
 }
 
 /* Walks the messages backwards, so that next[] has the position of each host's following one. */
@@ -125,12 +138,12 @@ static const char *check_reader(struct world *w, const struct reader *r, u32 *po
 		if (r->seen[i].kind == SEEN_MESSAGE)
 			position[r->seen[i].id] = i;
 	for (i = 0; i < w->gaps.readers; i++)
-		next[i] = is_done && !r->crashed ? r->count : NOWHERE;
+		next[i] = is_done && !r->crashed && !w->gaps.reader[i].crashed ? r->count : NOWHERE;
 	for (id = w->next_id; id > r->since; id--) {
 		const struct sent *m = &w->gaps.sent[id];
 
 		if (position[id] != NOWHERE)
-			next[m->boot] = position[id];
+			note_next(&w->gaps, next, m->boot, position[id]);
 		if (position[id] != NOWHERE || !m->is_message || next[m->boot] == NOWHERE)
 			continue;
 		w->gaps.missed++;

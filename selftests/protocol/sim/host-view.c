@@ -50,12 +50,6 @@ static int free_view_space(struct host *h, u32 len)
 	return -ENOSPC;
 }
 
-static bool sender_confirms(void *arg, u32 sender)
-{
-	(void)arg;
-	return sender == SIM_CONFIRMS;
-}
-
 int host_install(struct host *h, u32 number, u32 attempt)
 {
 	const struct dmring_view_record *rec = &h->core.change.record;
@@ -83,7 +77,7 @@ int host_install(struct host *h, u32 number, u32 attempt)
 		.id = i + 1, .view = dmring_core_has_gap(&h->core), .number = h->w->next_id,
 	};
 	gaps_install(h);
-	dmring_core_plan_notice(&h->core, sender_confirms, NULL);
+	dmring_core_plan_notice(&h->core);
 	members_install(h, rec);
 	host_log_put(h, dmring_core_install(&h->core, sizeof(tag), h->w->now), (const u8 *)&tag,
 		     sizeof(tag));

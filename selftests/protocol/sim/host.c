@@ -474,6 +474,8 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
 
 	compose(h, tag, sender, dmring_core_own_seq(&h->core) + 1, data, len);
 	no = dmring_core_add(&h->core, sender, flags_of(tag), len);
+	if (sender != SIM_CONFIRMS && h->w->gaps.sent[tag->id].is_message)
+		dmring_core_note_unconfirmed(&h->core);
 	if (sender == SIM_CONFIRMS || tag->id % 8 == 0)
 		dmring_core_await(&h->core, no + 1);
 	host_log_put(h, no, data, len);
@@ -497,6 +499,8 @@ static void send_burst(struct host *h, const struct tag *first)
 			data + b.msg[b.count - 1].at, b.msg[b.count - 1].len);
 	}
 	dmring_core_add_burst(&h->core, 0, 0, &b);
+	if (b.count)
+		dmring_core_note_unconfirmed(&h->core);
 	log_put_burst(h, &b, data);
 }
 
@@ -623,6 +627,8 @@ void host_boot(struct world *w, u16 no)
 	h->life = history_life(&w->history, no + 1, cfg.inc);
 	if (mock_log_init(&h->log, &h->core, &cfg, 0, 0, why))
 		sim_fail(w, "cannot initialise the core", no + 1, why);
+	if (h->owes_notice)
+		dmring_core_owe_notice(&h->core);
 }
 
 void host_crash(struct world *w, u16 no, bool silent)
@@ -637,6 +643,7 @@ void host_crash(struct world *w, u16 no, bool silent)
 	h->read_at = SIM_NEVER;
 	w->history.life[h->life].ended = true;
 	w->gaps.reader[h->boot].crashed = true;
+	h->owes_notice = dmring_core_has_unconfirmed(&h->core);
 	members_crash(h);
 	/* A silent crash drops all packets. Otherwise the peers see their connections reset. */
 	for (i = 0; i < w->o.hosts && silent; i++) {

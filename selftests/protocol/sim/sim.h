@@ -568,6 +568,7 @@ struct host {
 	u32 life;
 	u32 boot;		/* its reader in struct gaps */
 	u64 unconfirmed;	/* tag.id from which its messages may await their confirmation */
+	bool owes_notice;	/* its disk says that it crashed with unconfirmed messages */
 	struct dmring_core core;
 	struct mock_log log;
 	u64 run_at;		/* the link thread */

@@ -12,6 +12,6 @@ TEST(gaps_a_notice_that_is_not_stable_is_repeated_after_the_next_join)
 	c.change.record.host[0] = (struct dmring_next_host){
 		.node = c.view.node[0], .inc = c.view.inc[0], .stays = true,
 	};
-	dmring_core_plan_notice(&c, NULL, NULL);
+	dmring_core_plan_notice(&c);
 	CHECK(c.notice.due);
 }

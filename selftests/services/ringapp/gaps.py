@@ -30,7 +30,7 @@ while True:
 """
 NO_QUORUM = "messages may be missing because this host has no quorum"
 REJOINED = "messages may be missing because this host was not in the ring"
-OTHERS = "messages of another host may be missing because it was cut off"
+OTHERS = "messages may be missing because their host failed or was cut off"
 
 
 def python(guest, source, ring="fleet"):

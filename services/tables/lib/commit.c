@@ -97,7 +97,7 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	while ((ret = dmt_link_queue(&t->link, msg)) == -EAGAIN) {
 		if (!dmt_back_off(&ns, deadline))
 			return dmring_fail(-ETIMEDOUT,
-					   "the transaction was not sent: timed out while the ring was full");
+					   "the transaction was not sent: timed out while the ring was full, or this host drained");
 		if (!in_session(t, session))
 			return -ESTALE;
 	}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * SENDERS_SET: a coordinator stops this host's senders, or reports that senders have lost messages
+ *
+ * Locking: takes ring->lock.
+ */
+#include "msg/unconfirmed.h"
+#include "netlink.h"
+#include "util/report.h"
+
+static void report_missed(struct dmring_ring *ring, u32 node)
+{
+	const struct dmring_ev ev = { .what = DMRING_EV_MISSED, .node = node, .arg = 1 };
+
+	dmring_ring_event(ring, &ev);
+}
+
+int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
+{
+	if (!dmring_ring_is_network(ring)) {
+		dmring_extack(extack, "ring \"%s\" has scope machine: it has no other hosts",
+			      ring->cfg.name);
+		return -EOPNOTSUPP;
+	}
+
+	dmring_ring_lock(ring);
+	if (tb[DMRING_A_SENDERS_DRAINED])
+		dmring_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_DRAINED]));
+	if (tb[DMRING_A_SENDERS_NOTICE]) {
+		dmring_core_owe_notice(&ring->core);
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
+	}
+	if (tb[DMRING_A_SENDERS_MISSED])
+		report_missed(ring, nla_get_u32(tb[DMRING_A_SENDERS_MISSED]));
+	dmring_ring_unlock(ring);
+	return 0;
+}
