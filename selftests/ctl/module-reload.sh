@@ -175,6 +175,7 @@ t_cluster() {
 		expect_output ledger$h '^done'
 	done
 	eventually 60 awk -f "$ledger.awk" "$tmp"/ledger{1,2,3}
+	lacks 'the readers on the other hosts' '^gap' "$(cat "$tmp"/ledger{2,3})"
 
 	before=$(instance)
 	kill_member KILL ringd3 daemon3

@@ -262,6 +262,7 @@ int config_reader_finish(struct config_reader *r, struct config *config);
  * @state_why: see @state_err
  * @state: this host's state, unless @state_err is set
  * @hosts: the addresses in the state file
+ * @was_confirmed: see state_has_marker()
  * @names: the saved names of its functions
  */
 struct ring_files {
@@ -271,6 +272,7 @@ struct ring_files {
 	char state_why[ERRMSG_SIZE];
 	struct persistent_state state;
 	struct hosts hosts;
+	bool was_confirmed;
 	struct saved_names names;
 };
 

@@ -114,7 +114,19 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 	if (e->managed)
 		return !ring_reconfigure(e->managed, conf, errbuf);
 	e->managed = ring_start(reg->daemon, conf, &ps, &e->files->hosts, secure, base, errbuf);
+	if (e->managed)
+		losses_start(e->managed, e->files->was_confirmed);
 	return e->managed;
+}
+
+/* A marker that could not be written is written again when the ring starts. */
+static int end_writes(struct state_dir *dir, const char *ring, char *errbuf)
+{
+	char ignored[ERRMSG_SIZE];
+
+	if (state_end_mark(dir, ring, ignored) == -EINPROGRESS)
+		return -EINPROGRESS;
+	return state_end_store(dir, ring, errbuf);
 }
 
 /* A running ring needs no file, except to retry a key file that was unusable. */
@@ -128,7 +140,7 @@ static int begin_reading(struct registry *reg, struct registry_entry *e,
 	if (e->managed && !(lacks_key && e->backoff))
 		return 0;
 
-	err = e->managed ? 0 : state_end_store(&reg->daemon->dir, e->name, errbuf);
+	err = e->managed ? 0 : end_writes(&reg->daemon->dir, e->name, errbuf);
 	if (err)
 		return err;
 
@@ -150,6 +162,7 @@ static int get_files(struct registry *reg, struct registry_entry *e, const struc
 		return 0;
 
 	ring_files_drop(&e->files);
+	state_mark(&reg->daemon->dir, e->name, true);
 	return ring_create_state(reg->daemon, conf, errbuf);
 }
 

@@ -101,4 +101,36 @@ TEST_F(drain, waits_for_a_silent_ringd_only_on_the_predecessor)
 	EXPECT_TRUE(drain_is_done(&self->drain, self->c));
 }
 
+TEST_F(drain, waits_until_the_kernel_has_no_unconfirmed_message)
+{
+	struct kernel_view *k = &self->c->votes.k;
+
+	k->tracks_senders = true;
+	k->drained = true;
+	k->unconfirmed = true;
+	k->stable = SENT;
+	EXPECT_FALSE(drain_is_done(&self->drain, self->c));
+
+	k->unconfirmed = false;
+	k->have[SELF]++;
+	EXPECT_FALSE(drain_is_done(&self->drain, self->c));
+
+	/* Requests and events may follow for ever. */
+	k->stable++;
+	k->have[SELF]++;
+	EXPECT_TRUE(drain_is_done(&self->drain, self->c));
+}
+
+TEST_F(drain, stops_the_senders_until_the_host_is_in_a_running_view)
+{
+	const struct drain cancelled = { };
+
+	EXPECT_TRUE(drain_stops_senders(&self->drain, self->c, false));
+	EXPECT_FALSE(drain_stops_senders(&cancelled, self->c, true));
+
+	self->c->votes.k.closed = false;
+	EXPECT_TRUE(drain_stops_senders(&cancelled, self->c, true));
+	EXPECT_FALSE(drain_stops_senders(&cancelled, self->c, false));
+}
+
 TEST_HARNESS_MAIN

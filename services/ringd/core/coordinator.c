@@ -88,6 +88,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 	if (voters_has(&c->votes.disk.voters, node) && is_running(c))
 		return -EPERM;
 	c->known[i].removed = true;
+	roster_note_end(c, &c->known[i]);
 	return 0;
 }
 
@@ -97,7 +98,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
-	bool closed, leaves, leads, is_writing, may_rest;
+	bool closed, leaves, is_unconfirmed, leads, is_writing, may_rest;
 	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
@@ -111,6 +112,7 @@ static struct digest digest_of(const struct report *r)
 	memset(&g, 0, sizeof(g));
 	g.closed = r->closed;
 	g.leaves = r->leaves;
+	g.is_unconfirmed = r->is_unconfirmed;
 	g.leads = r->leads;
 	g.is_writing = r->is_writing;
 	g.may_rest = r->may_rest;
@@ -161,6 +163,7 @@ static void update_report(struct coordinator *c)
 	disk_report(c, r);
 	r->leads = c->step != REQ_NONE;
 	r->leaves = c->leaves;
+	r->is_unconfirmed = c->is_unconfirmed;
 	r->may_rest = c->may_rest;
 	if (c->votes.k.closed)
 		c->closed_at = c->now;
@@ -229,13 +232,14 @@ static void check_rollback(struct coordinator *c, struct known_host *k)
 }
 
 /* Flap damping is for the host that has failed, not for its replacement. */
-static void check_replacement(struct known_host *k, const struct report *r)
+static void check_replacement(struct coordinator *c, struct known_host *k, const struct report *r)
 {
 	if (!k->r.id || k->r.id == r->id)
 		return;
 
 	k->departures = 0;
 	k->damped_until = 0;
+	roster_note_end(c, k);
 }
 
 /* Could this report change what this host does? */
@@ -275,7 +279,7 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 	/* Probes of a drained host fail while it restarts. That says nothing about its links. */
 	if (c->known[i].r.leaves && !r->leaves)
 		probe_forget(&c->known[i].probe);
-	check_replacement(&c->known[i], r);
+	check_replacement(c, &c->known[i], r);
 	c->known[i].r = *r;
 	check_rollback(c, &c->known[i]);
 	c->known[i].heard_at = now;

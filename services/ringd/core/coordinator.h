@@ -275,6 +275,9 @@ struct plan {
  * @outage: see struct outage
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
+ * @is_unconfirmed: readers need a gap if this host fails; the caller sets it
+ * @missed: the latest host that has failed in that state, and will not say so itself. The caller
+ *	clears it when it has told this host's readers
  * @doubts_self: this host hears most other hosts badly, so the fault is probably its own
  * @needed_at: since when a view change has been needed, else 0
  * @step: enum change_step that this host has requested as leader
@@ -319,6 +322,11 @@ struct coordinator {
 	struct outage outage;
 	bool poll_ok;
 	bool leaves;
+	bool is_unconfirmed;
+	struct {
+		u32 node;
+		u64 inc;
+	} missed;
 	bool doubts_self;
 	u64 needed_at;
 	u8 step;
@@ -514,6 +522,9 @@ bool roster_needs(const struct coordinator *c, u16 i);
 
 /* Forgets the host at index @i, which must not be needed. If it returns, it is a new host. */
 void roster_forget(struct coordinator *c, u16 i);
+
+/* Host @k will not return with its disk, so it cannot report lost messages. */
+void roster_note_end(struct coordinator *c, struct known_host *k);
 
 /*
  * failure-detector.c: Failure detection and flap damping. Hosts are given by roster index.

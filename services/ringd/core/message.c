@@ -167,10 +167,9 @@ static void activity(struct codec *w, struct report *r)
 	flag(w, &r->may_rest);
 }
 
-/* The report of release 1.4 ends before these. */
 static void settings(struct codec *w, struct settings *s)
 {
-	u8 i, sent = w->decoding && w->at == w->end ? 0 : number(w, s->count, 1);
+	u8 i, sent = number(w, s->count, 1);
 
 	s->count = min_t(u8, sent, SETTINGS);
 	for (i = 0; i < s->count; i++)
@@ -213,7 +212,15 @@ static void report(struct codec *w, struct report *r)
 	number(w, MOVES_SEQUENCER, 1);
 	NUMBER(w, r->cut_hash, 8);
 	activity(w, r);
+
+	/* The report of release 1.4 ends here. */
+	if (w->decoding && w->at == w->end) {
+		r->settings.count = 0;
+		r->is_unconfirmed = false;
+		return;
+	}
 	settings(w, &r->settings);
+	flag(w, &r->is_unconfirmed);
 }
 
 static void step_request(struct codec *w, struct step_request *req)

@@ -22,6 +22,10 @@
  * @have: messages received from each host of @view
  * @blocked: accepted messages wait for space in the log, so @have does not count them
  * @departed: @have does not count all messages of a departed member yet
+ * @tracks_senders: the next three fields are valid; not with the module or daemon of release 1.4
+ * @drained: this host accepts no messages
+ * @unconfirmed: its failure could lose a message whose sender does not confirm it
+ * @stable: how many of its messages in @view all hosts are known to have
  * @ordered: position up to which the total order is known, 0 without total order
  * @phase: enum dmring_phase; the fields up to @record apply outside DMRING_PHASE_RUN
  * @gave_up: this host has given up its place in @view
@@ -42,6 +46,10 @@ struct kernel_view {
 	u64 have[DMRING_HOSTS_MAX];
 	bool blocked;
 	bool departed;
+	bool tracks_senders;
+	bool drained;
+	bool unconfirmed;
+	u64 stable;
 	u64 ordered;
 	u8 phase;
 	bool gave_up;
@@ -115,6 +123,7 @@ struct settings {
  * @cluster_id: identifies the ring by its first view; 0 before the first view
  * @live: the kernel is in @view; otherwise @view comes from the state file
  * @leaves: the host must not be in the next view
+ * @is_unconfirmed: see struct coordinator
  * @closed: see struct kernel_view, which also describes the fields not listed here
  * @leader: node ID of the host that requested @attempt
  * @promised: highest attempt promised for the view after @view, from the state file
@@ -143,6 +152,7 @@ struct report {
 	u64 cluster_id;
 	bool live;
 	bool leaves;
+	bool is_unconfirmed;
 	bool closed;
 	bool gave_up;
 	u8 phase;

@@ -73,8 +73,19 @@ bool roster_needs(const struct coordinator *c, u16 i)
 	       is_voter(k->node, &c->votes.disk.view, &c->votes.disk.accepted);
 }
 
+void roster_note_end(struct coordinator *c, struct known_host *k)
+{
+	if (!k->r.is_unconfirmed)
+		return;
+
+	c->missed.node = k->node;
+	c->missed.inc = k->r.inc;
+	k->r.is_unconfirmed = false;
+}
+
 void roster_forget(struct coordinator *c, u16 i)
 {
+	roster_note_end(c, &c->known[i]);
 	c->count--;
 	memmove(&c->known[i], &c->known[i + 1], (c->count - i) * sizeof(*c->known));
 	memmove(&c->plan.role[i], &c->plan.role[i + 1], c->count - i);

@@ -31,6 +31,16 @@ static int check_release(struct kernel *k)
 	return -EOPNOTSUPP;
 }
 
+/* The module and the daemon of release 1.4 lack this group. */
+static int join_coordinator_group(struct kernel *k)
+{
+	struct netlink_family family = { };
+	int err = netlink_find_family(&k->request, DMRING_GENL_NAME,
+				      DMRING_GENL_COORDINATOR_EVENTS, &family);
+
+	return err || !family.group ? err : netlink_join(&k->events, family.group);
+}
+
 int kernel_open(struct kernel *k)
 {
 	int size = EVENT_BUFFER, err;
@@ -49,7 +59,7 @@ int kernel_open(struct kernel *k)
 		return err;
 
 	setsockopt(kernel_fd(k), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
-	return netlink_join(&k->events, k->family.group);
+	return join_coordinator_group(k) ?: netlink_join(&k->events, k->family.group);
 }
 
 void kernel_close(struct kernel *k)

@@ -132,4 +132,19 @@ int kernel_view_prepare(struct kernel *k, const char *ring, u32 number, u32 atte
 int kernel_view_fill(struct kernel *k, const char *ring, const struct dmring_view_record *rec);
 int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 attempt);
 
+/**
+ * struct kernel_senders - what a coordinator tells the kernel about senders
+ * @drained: this host accepts no messages
+ * @notice: this host has failed with unconfirmed messages, so all readers get a gap
+ * @missed: node ID of another host that has done so and cannot tell, or 0
+ */
+struct kernel_senders {
+	bool drained;
+	bool notice;
+	u32 missed;
+};
+
+/* Only if kernel_view.tracks_senders */
+int kernel_senders_set(struct kernel *k, const char *ring, const struct kernel_senders *s);
+
 #endif /* RINGD_KERNEL_KERNEL_H */

@@ -104,33 +104,31 @@ static void parse_view_host(const struct nlattr *attr, struct kernel_view *v)
 	v->have[v->view.count++] = h.seq;
 }
 
-/* Parse an attribute of the pending view change. Returns false for any other attribute. */
-static bool parse_change(const struct nlattr *attr, struct kernel_view *v)
+static void parse_change(const struct nlattr *attr, struct kernel_view *v)
 {
 	switch (mnl_attr_get_type(attr)) {
 	case VIEW(PHASE):
 		v->phase = mnl_attr_get_u8(attr);
-		return true;
+		break;
 	case VIEW(PREPARED):
 		v->number = mnl_attr_get_u32(attr);
-		return true;
+		break;
 	case VIEW(ATTEMPT):
 		v->attempt = mnl_attr_get_u32(attr);
-		return true;
+		break;
 	case VIEW(GAVE_UP):
 		v->gave_up = true;
-		return true;
+		break;
 	case VIEW(COMPLETE):
 		v->complete = true;
-		return true;
+		break;
 	case VIEW(NEXT_INCARNATION):
 		v->next_inc = mnl_attr_get_u64(attr);
-		return true;
+		break;
 	case VIEW(RECORD):
 		parse_record(attr, &v->record);
-		return true;
+		break;
 	}
-	return false;
 }
 
 static void parse_view(const struct nlattr *attr, struct kernel_view *v)
@@ -169,14 +167,33 @@ static void parse_view(const struct nlattr *attr, struct kernel_view *v)
 	}
 }
 
+static void parse_senders(const struct nlattr *attr, struct kernel_view *v)
+{
+	switch (mnl_attr_get_type(attr)) {
+	case VIEW(DRAINED):
+		v->drained = true;
+		break;
+	case VIEW(UNCONFIRMED):
+		v->tracks_senders = true;
+		v->unconfirmed = mnl_attr_get_u8(attr);
+		break;
+	case VIEW(STABLE):
+		v->stable = mnl_attr_get_u64(attr);
+		break;
+	}
+}
+
 static int view_cb(const struct nlmsghdr *nlh, void *data)
 {
 	const struct nlattr *nest, *attr;
 
-	mnl_attr_for_each(nest, nlh, sizeof(struct genlmsghdr))
-		mnl_attr_for_each_nested(attr, nest)
-			if (!parse_change(attr, data))
-				parse_view(attr, data);
+	mnl_attr_for_each(nest, nlh, sizeof(struct genlmsghdr)) {
+		mnl_attr_for_each_nested(attr, nest) {
+			parse_view(attr, data);
+			parse_change(attr, data);
+			parse_senders(attr, data);
+		}
+	}
 	return MNL_CB_OK;
 }
 
@@ -297,5 +314,18 @@ int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 atte
 	struct nlattr *nest;
 
 	nest = begin_step(k, buf, DMRING_CMD_VIEW_INSTALL, ring, number, attempt);
+	return kernel_request(k, buf, nest, NULL, NULL);
+}
+
+int kernel_senders_set(struct kernel *k, const char *ring, const struct kernel_senders *s)
+{
+	char buf[KERNEL_REQUEST_SIZE];
+	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_SENDERS_SET, DMRING_A_SENDERS, ring);
+
+	mnl_attr_put_u8((void *)buf, DMRING_A_SENDERS_DRAINED, s->drained);
+	if (s->notice)
+		mnl_attr_put((void *)buf, DMRING_A_SENDERS_NOTICE, 0, NULL);
+	if (s->missed)
+		mnl_attr_put_u32((void *)buf, DMRING_A_SENDERS_MISSED, s->missed);
 	return kernel_request(k, buf, nest, NULL, NULL);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Draining: a host leaves its ring only after the other hosts have received its messages */
+/* Draining: a host stops its senders, and leaves when the other hosts have their messages */
 #include "managed-ring.h"
 
-/* Members that never stop sending must not keep the host on the ring. */
+/* A member that ignores the drain, as those of release 1.4 do, must not hold the host back. */
 #define SEND_GRACE	(5000 * DMRING_NS_PER_MS)
 
 void drain_begin(struct drain *d, u64 now)
@@ -20,6 +20,17 @@ bool drain_is_held(const struct coordinator *c, u16 i)
 	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
 }
 
+bool drain_stops_senders(const struct drain *d, const struct coordinator *c, bool are_stopped)
+{
+	const struct kernel_view *k = &c->votes.k;
+
+	if (d->since && !drain_is_held(c, c->self))
+		return true;
+
+	/* A host that has left would lose its new messages when it rejoins. */
+	return are_stopped && !(votes_live(&c->votes) && k->closed && k->phase == DMRING_PHASE_RUN);
+}
+
 /* The last own message that the host with roster index @i reports */
 static u64 received_by(const struct coordinator *c, u16 i)
 {
@@ -31,6 +42,8 @@ static u64 received_by(const struct coordinator *c, u16 i)
 }
 
 /*
+ * The module and the daemon of release 1.4 do not say what is stable.
+ *
  * The predecessor is the last host on the ring, but may be the first to get an express copy. So the
  * other hosts count too, unless their ringd is silent.
  */
@@ -67,11 +80,11 @@ bool drain_is_done(struct drain *d, const struct coordinator *c)
 	if (!votes_live(&c->votes) || c->plan.base.number > k->view.number)
 		return true;
 	count_sending(d, c);
-	more = k->departed || (in_grace && k->blocked);
-	if (more || d->more || in_grace || d->view != k->view.number) {
+	more = k->departed || (in_grace && (k->blocked || k->unconfirmed));
+	if (more || d->more || (in_grace && !k->drained) || d->view != k->view.number) {
 		d->view = k->view.number;
 		d->sent = k->have[k->view.self];
 	}
 	d->more = more;
-	return !more && stable(c) >= d->sent;
+	return !more && (k->tracks_senders ? k->stable : stable(c)) >= d->sent;
 }

@@ -12,7 +12,7 @@
 #include "state/state.h"
 #include "survey/survey.h"
 
-/* Draining: a host leaves its ring only after the other hosts have received its messages */
+/* Draining: a host stops its senders, and leaves when the other hosts have their messages */
 
 /**
  * struct drain - progress of a drain; initially all zeros
@@ -38,6 +38,9 @@ void drain_begin(struct drain *d, u64 now);
 /* The drain has started, but the coordinator has not announced the departure yet. */
 bool drain_waits(const struct drain *d, const struct coordinator *c);
 
+/* Must the kernel accept no messages now? @are_stopped: it accepts none at present */
+bool drain_stops_senders(const struct drain *d, const struct coordinator *c, bool are_stopped);
+
 /* May the host leave now? Call while drain_waits(), after @c has polled the kernel. */
 bool drain_is_done(struct drain *d, const struct coordinator *c);
 
@@ -52,6 +55,28 @@ bool drain_is_held(const struct coordinator *c, u16 i);
 struct departure {
 	u64 unblocked;
 	bool ended;
+};
+
+/**
+ * struct losses - the state of losses.c; initially all zeros
+ * @due: when the kernel is read again (ns); an event clears it
+ * @cleared_at: when the marker was last created (ns)
+ * @is_started: losses_start() was called
+ * @is_stored: the marker agrees with the coordinator's is_unconfirmed, or is being changed so
+ * @owes_notice: this host has failed without its marker, and the kernel has yet to learn that
+ * @is_drained: the kernel accepts no messages
+ * @kernel_error: the last result of the kernel, so that an error is logged once
+ * @disk_error: the same for the disk
+ */
+struct losses {
+	u64 due;
+	u64 cleared_at;
+	bool is_started;
+	bool is_stored;
+	bool owes_notice;
+	bool is_drained;
+	int kernel_error;
+	int disk_error;
 };
 
 /* View-change status and logging */
@@ -152,6 +177,7 @@ enum error_kind {
  * @due: when ring_run() is next due
  * @deleted: the kernel no longer has the ring
  * @drain: see struct drain
+ * @losses: see struct losses
  * @last_error: the last result of each enum error_kind, so that an error is logged once
  * @fault: the last error that kept this host from voting
  * @fault_sent_at: when the other hosts were last told about it
@@ -197,6 +223,7 @@ struct managed_ring {
 	bool full;
 	struct discovery discovery;
 	struct drain drain;
+	struct losses losses;
 	struct departure departure;
 	int last_error[ERROR_KINDS];
 	char fault[HOST_FAULT_SIZE];

@@ -13,6 +13,7 @@
 #include "state/state.h"
 
 #define RETRY_INTERVAL	(1000 * DMRING_NS_PER_MS)
+#define DRAIN_INTERVAL	(20 * DMRING_NS_PER_MS)
 #define LOG_INTERVAL	(60000 * DMRING_NS_PER_MS)
 #define UNKNOWN_KEY	"uses an unknown key; install the same key file on all hosts"
 
@@ -129,6 +130,7 @@ void ring_check_write(struct managed_ring *mr)
 	u64 duration = write_time(mr);
 	int err = state_end_store(&mr->daemon->dir, mr->name, errbuf);
 
+	losses_check_write(mr);
 	if (err == -EINPROGRESS || !mr->c->votes.write)
 		return;
 
@@ -548,6 +550,7 @@ void ring_kernel_changed(struct managed_ring *mr)
 {
 	coordinator_kernel_changed(mr->c);
 	mr->settings_stale = true;
+	mr->losses.due = 0;
 	mr->due = 0;
 }
 
@@ -561,7 +564,7 @@ static u64 coordinate(struct managed_ring *mr)
 	coordinator_kernel_changed(mr->c);
 	due = coordinator_run(mr->c, loop_now());
 	if (!drain_is_done(&mr->drain, mr->c))
-		return min(due, loop_now() + RETRY_INTERVAL / 10);
+		return min(due, loop_now() + DRAIN_INTERVAL);
 	coordinator_leave(mr->c);
 	return 0;
 }
@@ -588,15 +591,19 @@ void ring_run(struct managed_ring *mr)
 	mark_non_reporting(mr);
 	settings_refresh(mr);
 
+	/* The senders stop before a drain looks at them, and resume once this host is back. */
+	losses_run(mr);
 	if (cannot_discover(mr) || !bootstrap_may_run(mr))
 		mr->due = loop_now() + RETRY_INTERVAL;
 	else
 		mr->due = coordinate(mr);
+	losses_run(mr);
 
 	report_kernel_error(mr, ERROR_AUTH, link_auth_sync(mr));
 	diagnose_send_fault(mr);
 	diagnose_log_links(mr);
 	mr->due = min(mr->due, prober_due(&mr->prober));
+	mr->due = min(mr->due, mr->losses.due);
 	if (mr->secure->settle_at)
 		mr->due = min(mr->due, mr->secure->settle_at);
 	status_update(&mr->status, mr->c, mr->name);

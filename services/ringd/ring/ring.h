@@ -54,6 +54,22 @@ const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node);
 bool departure_step(struct managed_ring *mr, u64 elapsed);
 
 /*
+ * losses.c: Gaps for the messages that a host loses, and the kernel's part of a drain
+ */
+
+/* Call after ring_start(). @was_confirmed: the result of state_has_marker() */
+void losses_start(struct managed_ring *mr, bool was_confirmed);
+
+/* Brings the kernel and the marker up to date. Call it again at @mr->losses.due. */
+void losses_run(struct managed_ring *mr);
+
+/* Call when the write of any marker has ended. */
+void losses_check_write(struct managed_ring *mr);
+
+/* Call before the ring is no longer managed. */
+void losses_stop(struct managed_ring *mr);
+
+/*
  * diagnose.c: What is wrong with a ring and its hosts, and what to do about it
  */
 

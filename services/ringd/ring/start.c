@@ -352,6 +352,7 @@ bool ring_leave(struct managed_ring *mr)
 
 void ring_stop(struct managed_ring *mr)
 {
+	losses_stop(mr);
 	share_detach(mr);
 	discovery_stop(&mr->discovery);
 	prober_close(&mr->prober);

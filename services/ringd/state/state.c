@@ -23,6 +23,7 @@
 #define SUM		16	/* bytes of BLAKE2b */
 #define HEAD_MAX	160
 #define NAME_SIZE	(DMRING_NAME_SIZE + 16)
+#define MARKER		"%s.confirmed"
 #define REMEDY		"delete the file, and this host joins the ring as a new host"
 
 int state_open(struct state_dir *dir, const char *path, char *errbuf)
@@ -168,4 +169,33 @@ void state_delete(const struct state_dir *dir, const char *ring)
 
 	snprintf(file, sizeof(file), "%s.state", ring);
 	unlinkat(dir->fd, file, 0);
+}
+
+/*
+ * The marker. Its absence is the safe case, so a full disk or a lost write costs at most a gap.
+ */
+
+bool state_has_marker(const struct state_dir *dir, const char *ring)
+{
+	char file[NAME_SIZE];
+
+	snprintf(file, sizeof(file), MARKER, ring);
+	return !faccessat(dir->fd, file, F_OK, 0);
+}
+
+int state_set_marker(const struct state_dir *dir, const char *ring, bool exists, char *errbuf)
+{
+	char file[NAME_SIZE];
+	int failed;
+
+	snprintf(file, sizeof(file), MARKER, ring);
+	if (exists)
+		failed = mknodat(dir->fd, file, S_IFREG | 0600, 0) && errno != EEXIST;
+	else
+		failed = (unlinkat(dir->fd, file, 0) && errno != ENOENT) || fsync(dir->fd);
+
+	if (!failed)
+		return 0;
+	return errmsg_set(errbuf, -errno, "cannot %s %s/%s: %s", exists ? "create" : "delete",
+			  dir->path, file, strerror(errno));
 }

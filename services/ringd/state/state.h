@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The persistent state of a ring on this host: DIR/RING.state
+ * The persistent state of a ring on this host: DIR/RING.state, and the marker DIR/RING.confirmed
  *
  * Documentation/internals/ringd.rst describes the format. Every later ringd must read it.
  */
@@ -41,6 +41,12 @@ int state_load(const struct state_dir *dir, const char *ring, struct persistent_
 int state_store(const struct state_dir *dir, const char *ring, const struct persistent_state *ps,
 		const struct hosts *h, char *errbuf);
 
+/* Does the marker exist? It says that a failure of this host loses no message unnoticed. */
+bool state_has_marker(const struct state_dir *dir, const char *ring);
+
+/* Creates or deletes the marker. Only a deletion is durable at once. Returns as state_store(). */
+int state_set_marker(const struct state_dir *dir, const char *ring, bool exists, char *errbuf);
+
 /* Deletes the state file. The host then joins as a new host. */
 void state_delete(const struct state_dir *dir, const char *ring);
 
@@ -63,6 +69,12 @@ int state_end_store(struct state_dir *dir, const char *ring, char *errbuf);
 
 /* Starts state_delete() after the ring's write, if any. It then counts as the ring's write. */
 void state_forget(struct state_dir *dir, const char *ring);
+
+/* Starts state_set_marker() after its earlier calls. It does not count as the ring's write. */
+void state_mark(struct state_dir *dir, const char *ring, bool exists);
+
+/* Like state_end_store(), for the last state_mark() */
+int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf);
 
 /* Waits for all writes, and logs their errors. */
 void state_await_writes(struct state_dir *dir);

@@ -17,10 +17,13 @@
 #include "common/util/thread.h"
 #include "state.h"
 
+enum file { FILE_STATE, FILE_MARKER };
+
 /**
- * struct state_write - one write or deletion of a ring's state file
+ * struct state_write - one write or deletion of a ring's state file or marker
  * @next: in the list of @dir (the event loop)
- * @previous: for a deletion: the write that must end first, or NULL; the thread frees it
+ * @previous: the write that must end first, or NULL; the thread frees it
+ * @perform: writes or deletes the file, and returns the result
  * @began_at: when the thread began to write (ns), or 0
  * @ended_at: when it finished (ns), or 0
  * @err: the result; the thread owns it and @errbuf until it is joined
@@ -30,8 +33,10 @@
 struct state_write {
 	struct state_write *next;
 	struct state_write *previous;
+	int (*perform)(struct state_write *w);
 	const struct state_dir *dir;
 	char ring[DMRING_NAME_SIZE];
+	enum file file;
 	struct persistent_state state;
 	struct hosts hosts;
 	pthread_t thread;
@@ -41,12 +46,38 @@ struct state_write {
 	char errbuf[ERRMSG_SIZE];
 };
 
+static int store(struct state_write *w)
+{
+	return state_store(w->dir, w->ring, &w->state, &w->hosts, w->errbuf);
+}
+
+static int delete(struct state_write *w)
+{
+	state_delete(w->dir, w->ring);
+	return 0;
+}
+
+static int create_marker(struct state_write *w)
+{
+	return state_set_marker(w->dir, w->ring, true, w->errbuf);
+}
+
+static int delete_marker(struct state_write *w)
+{
+	return state_set_marker(w->dir, w->ring, false, w->errbuf);
+}
+
 static void *run(void *arg)
 {
 	struct state_write *w = arg;
 
+	/* The result of the previous write no longer matters. */
+	if (w->previous)
+		pthread_join(w->previous->thread, NULL);
+	free(w->previous);
+
 	w->began_at = ns_now(CLOCK_MONOTONIC);
-	w->err = state_store(w->dir, w->ring, &w->state, &w->hosts, w->errbuf);
+	w->err = w->perform(w);
 	w->ended_at = ns_now(CLOCK_MONOTONIC);
 
 	eventfd_write(w->dir->ended, 1);
@@ -63,6 +94,7 @@ int state_begin_store(struct state_dir *dir, const char *ring, const struct pers
 		return errmsg_set(errbuf, -ENOMEM, "cannot write %s/%s.state: out of memory",
 				  dir->path, ring);
 
+	w->perform = store;
 	w->dir = dir;
 	snprintf(w->ring, sizeof(w->ring), "%s", ring);
 	w->state = *ps;
@@ -81,18 +113,18 @@ int state_begin_store(struct state_dir *dir, const char *ring, const struct pers
 	return -EINPROGRESS;
 }
 
-static struct state_write **find(struct state_dir *dir, const char *ring)
+static struct state_write **find(struct state_dir *dir, const char *ring, enum file file)
 {
 	struct state_write **at = &dir->writes;
 
-	while (*at && strcmp((*at)->ring, ring))
+	while (*at && ((*at)->file != file || strcmp((*at)->ring, ring)))
 		at = &(*at)->next;
 	return at;
 }
 
 u64 state_write_time(struct state_dir *dir, const char *ring)
 {
-	const struct state_write *w = *find(dir, ring);
+	const struct state_write *w = *find(dir, ring, FILE_STATE);
 
 	if (!w || !w->began_at)
 		return 0;
@@ -114,50 +146,57 @@ static int join(struct state_write **at, char *errbuf)
 	return err;
 }
 
-int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
+static int take_result(struct state_write **at, char *errbuf)
 {
-	struct state_write **at = find(dir, ring);
-
 	if (!*at)
 		return 0;
 
 	return (*at)->ended_at ? join(at, errbuf) : -EINPROGRESS;
 }
 
-/* The result of the previous write no longer matters. */
-static void *run_deletion(void *arg)
+int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
 {
-	struct state_write *w = arg;
-
-	if (w->previous)
-		pthread_join(w->previous->thread, NULL);
-	free(w->previous);
-
-	w->began_at = ns_now(CLOCK_MONOTONIC);
-	state_delete(w->dir, w->ring);
-	w->ended_at = ns_now(CLOCK_MONOTONIC);
-
-	eventfd_write(w->dir->ended, 1);
-	return NULL;
+	return take_result(find(dir, ring, FILE_STATE), errbuf);
 }
 
-void state_forget(struct state_dir *dir, const char *ring)
+int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf)
 {
-	struct state_write **at = find(dir, ring), *w = must_alloc(sizeof(*w));
+	return take_result(find(dir, ring, FILE_MARKER), errbuf);
+}
 
+/* Start @perform after the file's current write, whose place it takes. */
+static void follow(struct state_dir *dir, const char *ring, enum file file,
+		   int (*perform)(struct state_write *w))
+{
+	struct state_write **at = find(dir, ring, file), *w = must_alloc(sizeof(*w));
+
+	w->perform = perform;
 	w->dir = dir;
 	snprintf(w->ring, sizeof(w->ring), "%s", ring);
+	w->file = file;
 	w->previous = *at;
 	w->next = *at ? (*at)->next : NULL;
 	*at = w;
 
-	if (!thread_start(&w->thread, run_deletion, w))
+	if (!thread_start(&w->thread, run, w))
 		return;
 
-	/* Without a thread, waiting is better than keeping the state of another node ID. */
-	run_deletion(w);
+	/* Without a thread, waiting is better than keeping a file that is wrong. */
+	run(w);
+	if (w->err)
+		log_err("%s", w->errbuf);
 	*at = w->next;
 	free(w);
+}
+
+void state_forget(struct state_dir *dir, const char *ring)
+{
+	follow(dir, ring, FILE_STATE, delete);
+}
+
+void state_mark(struct state_dir *dir, const char *ring, bool exists)
+{
+	follow(dir, ring, FILE_MARKER, exists ? create_marker : delete_marker);
 }
 
 void state_await_writes(struct state_dir *dir)

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Lost messages: readers get a gap if a host fails while it has unconfirmed senders
+ *
+ * The host's own disk remembers that, because the senders may start while it is cut off. The other
+ * hosts remember it from its reports, because it may return without its disk, or not at all.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "common/util/log.h"
+#include "core/coordinator.h"
+#include "ring.h"
+
+/* Short-lived senders cause at most one write in this time. */
+#define CLEAR_INTERVAL	(1000 * DMRING_NS_PER_MS)
+
+static int log_kernel_error(struct managed_ring *mr, int err)
+{
+	if (err && err != mr->losses.kernel_error && err != -ENOENT)
+		log_ring(mr->name, "cannot track lost messages in the kernel: %s; retrying",
+			 kernel_error(&mr->daemon->kernel, err));
+
+	mr->losses.kernel_error = err;
+	return err;
+}
+
+/* Returns 0, or -EINPROGRESS while the marker is being written. A failed write is repeated. */
+static int check_write(struct managed_ring *mr)
+{
+	char errbuf[ERRMSG_SIZE] = "";
+	int err = state_end_mark(&mr->daemon->dir, mr->name, errbuf);
+	struct losses *l = &mr->losses;
+
+	if (!err || err == -EINPROGRESS)
+		return err;
+
+	if (err != l->disk_error)
+		log_ring(mr->name, "%s; retrying", errbuf);
+	l->disk_error = err;
+	l->is_stored = false;
+	return 0;
+}
+
+static void store(struct managed_ring *mr, bool is_unconfirmed)
+{
+	state_mark(&mr->daemon->dir, mr->name, !is_unconfirmed);
+	mr->losses.is_stored = true;
+	mr->c->is_unconfirmed = is_unconfirmed;
+	if (!is_unconfirmed)
+		mr->losses.cleared_at = loop_now();
+}
+
+/* Only the step towards "unconfirmed" is urgent, and the last step of a drain. */
+static void update_marker(struct managed_ring *mr, const struct kernel_view *k)
+{
+	bool is_unconfirmed = k->unconfirmed || !k->tracks_senders;
+	bool is_writing = check_write(mr);
+	struct losses *l = &mr->losses;
+
+	if (l->is_stored && is_unconfirmed == mr->c->is_unconfirmed)
+		return;
+
+	if (is_unconfirmed || k->drained ||
+	    (!is_writing && loop_now() >= l->cleared_at + CLEAR_INTERVAL))
+		store(mr, is_unconfirmed);
+}
+
+/* The gap must follow the last message that the failed host has got through. */
+static bool is_missed_due(const struct coordinator *c, const struct kernel_view *k)
+{
+	u16 i = dmring_view_index(&k->view, c->missed.node);
+
+	return c->missed.node && (i == DMRING_VIEW_NONE || k->view.inc[i] != c->missed.inc);
+}
+
+static int tell_kernel(struct managed_ring *mr, const struct kernel_view *k)
+{
+	struct kernel_senders s = {
+		.drained = drain_stops_senders(&mr->drain, mr->c, k->drained),
+		.notice = mr->losses.owes_notice,
+		.missed = is_missed_due(mr->c, k) ? mr->c->missed.node : 0,
+	};
+	int err;
+
+	if (!k->tracks_senders || (s.drained == k->drained && !s.notice && !s.missed))
+		return 0;
+
+	err = kernel_senders_set(&mr->daemon->kernel, mr->name, &s);
+	if (err)
+		return err;
+
+	mr->losses.owes_notice = false;
+	if (s.missed)
+		mr->c->missed.node = 0;
+	return 1;
+}
+
+static int update(struct managed_ring *mr)
+{
+	struct kernel *kernel = &mr->daemon->kernel;
+	struct kernel_view k;
+	int ret;
+
+	ret = kernel_view_read(kernel, mr->name, &k) ?: tell_kernel(mr, &k);
+	if (ret > 0)
+		ret = kernel_view_read(kernel, mr->name, &k);
+	if (ret)
+		return ret;
+
+	mr->losses.is_drained = k.drained;
+	update_marker(mr, &k);
+	return 0;
+}
+
+void losses_start(struct managed_ring *mr, bool was_confirmed)
+{
+	mr->losses.is_started = true;
+	mr->losses.owes_notice = mr->c->votes.k.fresh && !was_confirmed;
+	losses_run(mr);
+}
+
+/* The kernel sends no event when the last unconfirmed message has become stable. */
+static bool is_settled(const struct managed_ring *mr)
+{
+	const struct losses *l = &mr->losses;
+
+	return l->is_stored && !l->kernel_error && !mr->c->is_unconfirmed;
+}
+
+void losses_run(struct managed_ring *mr)
+{
+	struct losses *l = &mr->losses;
+
+	if (loop_now() < l->due && !mr->drain.since && !l->is_drained && !mr->c->missed.node)
+		return;
+
+	log_kernel_error(mr, update(mr));
+	l->due = is_settled(mr) ? NEVER : loop_now() + CLEAR_INTERVAL;
+}
+
+void losses_check_write(struct managed_ring *mr)
+{
+	check_write(mr);
+	if (!mr->losses.is_stored)
+		mr->losses.due = min(mr->losses.due, loop_now() + CLEAR_INTERVAL);
+}
+
+void losses_stop(struct managed_ring *mr)
+{
+	if (!mr->losses.is_started || mr->deleted || update(mr))
+		return;
+
+	/* Nobody will notice a new sender. */
+	if (!mr->losses.is_drained && !mr->c->is_unconfirmed)
+		store(mr, true);
+}
