@@ -66,6 +66,17 @@ def test_a_loss_fails_the_program_however_it_ends():
             ends(process, *end)
 
 
+def test_a_thread_that_keeps_sending_does_not_fail_the_exit():
+    process = start("import threading\n"
+                    'ring = dmring.connect("news", messages=False, close_timeout=None)\n'
+                    "def flood():\n"
+                    "    while True: ring.send('more')\n"
+                    "threading.Thread(target=flood, daemon=True).start()\n"
+                    "send(ring)")
+    let_send(process)
+    equal((process.stderr.read(), process.wait()), ("", 0))
+
+
 def test_a_child_does_not_inherit_the_failure():
     process = start("import gc, os\n"
                     'send(dmring.connect("news", close_timeout=0)); gc.collect()\n'

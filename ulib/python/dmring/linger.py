@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import errno
 import math
 import time
 import weakref
@@ -10,7 +11,7 @@ from contextlib import contextmanager, nullcontext
 from typing import Any, Iterator, Optional, Protocol
 
 from dmring._lib import ffi, lib
-from dmring.base import LOG, check, milliseconds
+from dmring.base import LOG, check, milliseconds, time_limit
 from dmring.resource import Closing
 
 CLOSE_SECONDS: float = lib.DMRING_LINGER_MS / 1000
@@ -40,10 +41,13 @@ class Linger:
 
     def wait(self, ring: Any, began: float) -> None:
         """Raise OSError if something may be lost. Signal handlers run meanwhile."""
+        result = -errno.EINTR
         try:
-            while self._poll(ring, began, STEP_SECONDS):
-                pass
-            check(lib.dmring_linger(ring, 0))
+            while result == -errno.EINTR:
+                if not self._poll(ring, began, STEP_SECONDS):
+                    # Another thread may have sent since then.
+                    result = lib.dmring_linger(ring, time_limit(self._time_left(began)))
+            check(result)
         except BaseException:
             self.seconds = 0    # free() must not delay the exception
             raise
@@ -84,8 +88,11 @@ class Linger:
         finally:
             lib.dmring_detach(ring)
 
+    def _time_left(self, began: float) -> float:
+        return began + self.seconds - time.monotonic()
+
     def _poll(self, ring: Any, began: float, step: float) -> bool:
-        left = began + self.seconds - time.monotonic()
+        left = self._time_left(began)
         try:
             return left > 0 and bool(lib.dmring_linger_poll(ring, milliseconds(min(left, step))))
         finally:
