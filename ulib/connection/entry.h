@@ -20,6 +20,8 @@ int dmring_connection_commit(struct dmring *r, size_t len);
 int dmring_connection_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 			    size_t len);
 int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+/* The same with a timeout of 0. The program does not get -ETIMEDOUT, so closing still waits. */
+int dmring_connection_try_confirm(struct dmring *r, __u64 first, __u64 last);
 __u64 dmring_connection_accepted(struct dmring *r);
 int dmring_connection_timed_out(struct dmring *r, const char *what);
 

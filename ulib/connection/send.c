@@ -233,15 +233,21 @@ int dmring_conn_await_outcome(struct connection *c, __u64 first, __u64 last, int
 	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
-static int confirm(struct connection *c, __u64 first, __u64 last, int timeout_ms)
+/* The program gets @ret, which this returns. */
+static int report_outcome(struct connection *c, __u64 first, __u64 last, int ret)
 {
-	int ret = dmring_conn_await_outcome(c, first, last, timeout_ms);
-
 	if (ret == -ETIMEDOUT || ret == -ETIME)
 		note_reported_timeout(c, first, last);
 	else if (ret == -ECONNRESET || ret == -ENOTCONN)
 		note_reported_loss(c);
 	return ret;
+}
+
+static int confirm(struct connection *c, __u64 first, __u64 last, int timeout_ms)
+{
+	int ret = dmring_conn_await_outcome(c, first, last, timeout_ms);
+
+	return report_outcome(c, first, last, ret);
 }
 
 static bool is_over(struct connection *c, const struct waiter *w)
@@ -361,6 +367,18 @@ int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int tim
 	dmring_conn_submit(c);
 	return unlock_with(c, first ? confirm(c, first, last, timeout_ms) :
 				      flush(c, last, timeout_ms));
+}
+
+int dmring_connection_try_confirm(struct dmring *r, __u64 first, __u64 last)
+{
+	struct connection *c = lock_connection(r);
+	int ret;
+
+	check_member(c);
+	dmring_conn_submit(c);
+
+	ret = dmring_conn_await_outcome(c, first, last, 0);
+	return unlock_with(c, ret == -ETIMEDOUT ? ret : report_outcome(c, first, last, ret));
 }
 
 __u64 dmring_connection_accepted(struct dmring *r)

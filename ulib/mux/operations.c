@@ -6,6 +6,7 @@
  */
 #include <search.h>
 
+#include "../connection/entry.h"
 #include "operations.h"
 #include "output.h"
 #include "subscriptions.h"
@@ -206,7 +207,8 @@ static int try_send(struct dmring_mux *m, struct operation *op)
 
 static int try_confirm(struct dmring_mux *m, const struct operation *op)
 {
-	int ret = dmring_confirm(m->r, op->first, op->last, 0);
+	bool is_empty = op->first > op->last;
+	int ret = is_empty ? 0 : dmring_connection_try_confirm(m->r, op->first, op->last);
 
 	return ret || !op->is_flush ? ret : dmring_one_way_check(m->r, op->one_way_losses);
 }
@@ -415,6 +417,10 @@ void dmring_mux_cancel(struct dmring_mux *mux, __u64 id)
 
 	if (!op)
 		return;
+
+	/* The program gives up on these messages, so closing must not wait for them either. */
+	if (op->line == LINE_CONFIRMS)
+		dmring_connection_confirm(mux->r, op->first, op->last, 0);
 
 	abort_operation(mux, op, -ECANCELED, "the operation was cancelled");
 	wake_binding(mux);

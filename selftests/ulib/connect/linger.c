@@ -5,6 +5,8 @@
  */
 #include <sys/wait.h>
 
+#include <dmring_mux.h>
+
 #include "helpers.h"
 
 #define SLACK_MS	2500	/* for a busy machine */
@@ -108,6 +110,19 @@ TEST_F(linger, a_drain_sets_the_bound)
 	ASSERT_OK(dmring_drain(self->r, 10));
 	EXPECT_EQ(-ETIMEDOUT, dmring_detach(self->r));
 	EXPECT_GT(DMRING_LINGER_MS, rig_ms() - began);
+}
+
+TEST_F(linger, a_pending_confirmation_has_told_the_program_nothing)
+{
+	struct dmring_mux *mux;
+
+	ASSERT_OK(dmring_mux_open(&mux, ring, NULL));
+	signal_daemon(SIGSTOP);
+	ASSERT_EQ(DMRING_MUX_PENDING,
+		  dmring_mux_publish(mux, 1, NULL, 0, "", 0, NULL, DMRING_MUX_CONFIRM));
+
+	signal_daemon(SIGKILL);
+	EXPECT_EQ(-ECONNRESET, dmring_mux_close(mux));
 }
 
 TEST_F(linger, a_member_does_not_wait)
