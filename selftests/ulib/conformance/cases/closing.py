@@ -12,11 +12,14 @@ HOUR = 3600_000
 
 def test_closing_waits_for_the_confirmation(driver):
     source = driver.connect().subscribe("t")
-    ring = driver.connect(close_timeout=HOUR)
+    ring, impatient = driver.connect(close_timeout=HOUR), driver.connect(close_timeout=200)
     with daemon.stopped():
         ring.publish("t", count=3)
         close = ring.start_close()
-        assert all(close.is_running() for _ in range(20))
+
+        impatient.publish("other")
+        impatient.start_close().fails(errno.ETIMEDOUT)
+        assert close.is_running()
     close.result()
     equal(source.take(3), numbers(3))
 
