@@ -8,7 +8,7 @@ import math
 import time
 import weakref
 from contextlib import contextmanager, nullcontext
-from typing import Any, Iterator, Optional, Protocol
+from typing import Any, ContextManager, Iterator, Optional, Protocol
 
 from dmring._lib import ffi, lib
 from dmring.base import LOG, check, milliseconds, time_limit
@@ -83,10 +83,16 @@ class Linger:
     def free(self, ring: Any) -> None:
         """Nothing refers to the handle any more. Another thread may have sent during close()."""
         try:
-            with logged() if self._closed_at else _failing_the_program():
-                self.wait(ring, time.monotonic())
+            if lib.dmring_linger_poll(ring, 0):
+                with self._unattended():
+                    self.wait(ring, time.monotonic())
         finally:
-            lib.dmring_detach(ring)
+            if result := lib.dmring_detach(ring):
+                with self._unattended():
+                    check(result)
+
+    def _unattended(self) -> ContextManager[None]:
+        return logged() if self._closed_at else _failing_the_program()
 
     def _time_left(self, began: float) -> float:
         return began + self.seconds - time.monotonic()
