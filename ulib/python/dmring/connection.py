@@ -100,6 +100,7 @@ class Connection(Resource):
         self.max_requests = max_requests
         self.follows_fork = True
         self.paused = 0     # DMRING_PAUSE_*
+        self._has_sent_jobs = False
         self.closing = linger.Linger(close_timeout)
         self._start_in_process()
         super().__init__("ring", connect, self.closing.free, wake=lib.dmring_wake)
@@ -129,7 +130,7 @@ class Connection(Resource):
 
     def close(self) -> None:
         """Fail all further calls. closing.finish() must follow."""
-        if not self.closed:
+        if (self._has_sent_jobs or self.accepted()) and not self.closed:
             self.closing.begin(self.pointer)
         super().close()
 
@@ -326,6 +327,9 @@ class Connection(Resource):
             text = encode_headers(headers) if headers else NULL
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
+
+        if flags and flags & lib.DMRING_REQUEST_ONE_WAY:
+            self._has_sent_jobs = True
 
         call = lib.dmring_call_begin_with(self.pointer or NULL, name, data, len(data), cookie,
                                           flags, time_limit(timeout), text)
