@@ -8,15 +8,21 @@
 #include "netlink.h"
 #include "util/report.h"
 
-static void report_missed(struct dmring_ring *ring, u32 node)
+static int report_missed(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_MISSED, .node = node, .arg = 1 };
 
-	dmring_ring_event(ring, &ev);
+	if (dmring_ring_event(ring, &ev))
+		return 0;
+
+	dmring_extack(extack, "cannot report the gap yet: too many events wait for the log");
+	return -EAGAIN;
 }
 
 int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
 {
+	int err = 0;
+
 	if (!dmring_ring_is_network(ring)) {
 		dmring_extack(extack, "ring \"%s\" has scope machine: it has no other hosts",
 			      ring->cfg.name);
@@ -31,7 +37,7 @@ int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netl
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 	}
 	if (tb[DMRING_A_SENDERS_MISSED])
-		report_missed(ring, nla_get_u32(tb[DMRING_A_SENDERS_MISSED]));
+		err = report_missed(ring, nla_get_u32(tb[DMRING_A_SENDERS_MISSED]), extack);
 	dmring_ring_unlock(ring);
-	return 0;
+	return err;
 }

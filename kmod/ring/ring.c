@@ -138,7 +138,7 @@ void dmring_ring_note_rejection(struct dmring_ring *ring, int err, const char *w
 	dmring_ring_unlock(ring);
 }
 
-void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
+bool dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 {
 	u32 most = ev->what == DMRING_EV_PROXY ? DMRING_EVENTS_MAX / 2 : DMRING_EVENTS_MAX;
 
@@ -146,10 +146,11 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 	/* Members can cause proxy events at will, so keep half of the queue for other events. */
 	if (ring->events.local_tail - ring->events.local_head >= most) {
 		ring->stats.events_lost++;
-		return;
+		return false;
 	}
 	ring->events.local[ring->events.local_tail++ % DMRING_EVENTS_MAX] = *ev;
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
+	return true;
 }
 
 bool dmring_name_is_control(const char *ring)

@@ -297,8 +297,8 @@ static inline bool dmring_ring_is_drained(const struct dmring_ring *ring)
 	return READ_ONCE(ring->log.group->flags) & DMRING_GROUP_DRAINED;
 }
 
-/* Queue an event for this host's members. The pump appends it to the log. */
-void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev);
+/* Queue an event for this host's members, which the pump appends to the log. False: it is lost. */
+bool dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev);
 
 /*
  * Run @alloc, which adds a missing part to the ring, in the memory cgroup of the ring's creator.

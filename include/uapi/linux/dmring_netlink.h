@@ -54,7 +54,7 @@
  *   VIEW_INSTALL DMRING_A_VIEW { RING, NUMBER, ATTEMPT }
  *   SENDERS_SET DMRING_A_SENDERS { RING, DRAINED, NOTICE, MISSED }, each optional but RING. NOTICE
  *               gives the readers of all hosts a gap, and MISSED those of this host. -EOPNOTSUPP
- *               for scope machine
+ *               for scope machine. -EAGAIN (MISSED) too many events are queued: retry
  *   ALERT       DMRING_A_EVENT { RING, WHY }: publishes a text shorter than DMRING_WHY_SIZE
  *               bytes as an event of this host; -EINVAL if it is missing or too long
  *   AUTH_SET    DMRING_A_AUTH { RING, KEYS, REQUIRED }: replaces the keys that authenticate links.

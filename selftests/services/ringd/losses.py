@@ -32,8 +32,7 @@ from testbed import NetworkHost, add_bridge, send_signal  # noqa: E402
 DEAD_MS = 2000 if ON_DAEMON else 10000
 MEMBER = Path(__file__).with_name("losses-member.py")
 WORK = Path(tempfile.gettempdir()) / f"losses.{os.getpid()}"
-CONF = f"ring v insecure dead {DEAD_MS}\n" + "".join(
-    f"peer v node {node} addr 10.9.0.{node}\n" for node in (1, 2, 3))
+PEERS = "".join(f"peer v node {node} addr 10.9.0.{node}\n" for node in (1, 2, 3))
 
 
 class Host(NetworkHost):
@@ -90,9 +89,9 @@ class Host(NetworkHost):
 
 
 class Cluster:
-    def __init__(self):
+    def __init__(self, options):
         WORK.mkdir()
-        (WORK / "conf").write_text(CONF)
+        (WORK / "conf").write_text(f"ring v insecure dead {DEAD_MS} {options}\n{PEERS}")
         self.hosts = [Host(number) for number in (1, 2, 3)]
         self.readers, self.third = self.hosts[:2], self.hosts[2]
 
@@ -123,8 +122,8 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def cluster():
-    made = Cluster()
+def cluster(options=""):
+    made = Cluster(options)
     try:
         made.start_readers()
         yield made
@@ -198,6 +197,18 @@ def test_a_host_that_returns_without_its_disk_causes_one_gap():
         c.third.boot()
         for got in c.finish():
             equal((got.count("gap"), got[-1]), (1, "gap"))
+
+
+def test_a_crash_in_a_partition_that_continues_causes_one_gap():
+    with cluster("partition continue") as c:
+        c.third.set_link("down")
+        until(lambda: c.third.view() == 1, "a ring of the third host alone")
+        c.third.send("confirmed")
+        until(lambda: not c.third.marker.exists(), "the disk to know of the partition")
+
+        c.third.crash()
+        c.third.boot()
+        equal(c.finish(), [["gap"], ["gap"]])
 
 
 def test_a_drained_host_accepts_no_messages_until_it_rejoins():

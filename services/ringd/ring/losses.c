@@ -51,10 +51,19 @@ static void store(struct managed_ring *mr, bool is_unconfirmed)
 		mr->losses.cleared_at = loop_now();
 }
 
+/* With "partition continue", a confirmation says nothing about the absent hosts. */
+static bool may_lose(const struct coordinator *c, const struct kernel_view *k)
+{
+	if (c->cfg.partition_continue && k->view.number > DMRING_VIEW_STATIC &&
+	    k->view.count < c->count)
+		return true;
+	return k->unconfirmed || !k->tracks_senders;
+}
+
 /* Only the step towards "unconfirmed" is urgent, and the last step of a drain. */
 static void update_marker(struct managed_ring *mr, const struct kernel_view *k)
 {
-	bool is_unconfirmed = k->unconfirmed || !k->tracks_senders;
+	bool is_unconfirmed = may_lose(mr->c, k);
 	bool is_writing = check_write(mr);
 	struct losses *l = &mr->losses;
 
