@@ -119,6 +119,8 @@ TEST(a_pause_during_a_burst_costs_one_gap)
 	for (int i = 0; i < 1500; i++)
 		ASSERT_OK(dmring_publish_wait(sender, "t", 1, bulk, sizeof(bulk), WAIT_MS));
 	ASSERT_OK(dmring_flush(sender, WAIT_MS));
+	/* Until the connection has noticed its eviction, a read gets the backlog. */
+	await_reconnects(r, 1);
 	EXPECT_EQ(0, memcmp(held->data, "before", 6));
 
 	ASSERT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
