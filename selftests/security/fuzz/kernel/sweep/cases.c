@@ -110,6 +110,8 @@ const struct sweep_case sweep_cases[] = {
 	  "ioctl call=RESIGN error=EPERM", NETLINK(0) },
 	{ "alert", "ring; listen", "netlink cmd=ALERT @EVENT_WHY=0", "", NETLINK(0), CASE_REPEATS },
 	{ "auth set", PEER, "netlink cmd=AUTH_SET @AUTH_KEYS=1 @AUTH_REQUIRED=1", "", NETLINK(0) },
+	{ "senders set", NETWORK "attach", "netlink cmd=SENDERS_SET @SENDERS_DRAINED=1", "",
+	  NETLINK(0) },
 	{ "reservation set", "ring;" SERVER, RESERVE, OBJECTS(RESERVATION, 1) OBJECTS(MEMBER, 0),
 	  NETLINK(1), CASE_KVMALLOC },
 	{ "reservation set, one name", "ring;" RESERVE,
