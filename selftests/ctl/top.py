@@ -373,7 +373,7 @@ def test_long_lists_are_cut():
     host = until(lambda: next((h for h in survey("member")[1:2] if h["answered"]), None))
     equal((host["cut"], host["totals"]), (["members"], {"members": count + 1}))
     assert 100 < len(host["members"]) < count, len(host["members"])
-    has(sh("ringctl topic show fleet all-hosts 2>&1 >/dev/null"), f"of {topics + 1} subscr")
+    has(sh("ringctl topic show fleet all-hosts >/dev/null", 1), f"of {topics + 1} subscr")
     has(sh("ringctl top fleet"), "The list of members is cut on 1 host")
     ktap.note(f"peak memory of ringd: {peak_kib(ringd_of(1))} and {peak_kib(ringd_of(2))} KiB")
 

@@ -17,7 +17,7 @@ keepers_start() {	# HOST…
 # time out before it has learnt the reason.
 fails_because() {
 	output=$("${@:2}" 2>&1)
-	equal "the status of ${*:2}" 1 $?
+	equal "the status of ${*:2}" 82 $?
 	has_line "$1" <<<"$output"
 }
 
