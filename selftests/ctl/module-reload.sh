@@ -42,7 +42,7 @@ about[restores]='rings, names, parameters and containers return, and so do progr
 t_restores() {
 	local saved
 	start
-	must on 1 ringctl ring add r log 2M slow block mode 0660 group 33
+	must on 1 ringctl ring add r log 2M slow block mode 0660 owner 0 group 33
 	must on 1 ringctl service reserve r secret user 1000
 	must on 1 ringctl container add netns h2
 	echo 77 >$parameters/user_memory_mib
