@@ -130,6 +130,10 @@ int __wrap_state_begin_store(struct state_dir *dir, const char *name,
 	return 0;
 }
 
+void __wrap_state_mark(struct state_dir *dir, const char *name, bool exists)
+{
+}
+
 /*
  * Probes, which end before the next run
  */
@@ -164,6 +168,19 @@ int __wrap_tcp_pings_send(struct tcp_pings *t, u32 node, u32 number, const struc
 int __wrap_kernel_view_get(struct kernel *k, const char *name, struct kernel_view *v)
 {
 	*v = view;
+	return 0;
+}
+
+int __wrap_kernel_view_read(struct kernel *k, const char *name, struct kernel_view *v)
+{
+	*v = view;
+	v->tracks_senders = true;
+	return 0;
+}
+
+int __wrap_kernel_senders_set(struct kernel *k, const char *name, const struct kernel_senders *s)
+{
+	view.drained = s->drained;
 	return 0;
 }
 
