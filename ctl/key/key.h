@@ -21,7 +21,7 @@
 /**
  * struct key_state - the contents of a key file
  * @keys: the keys
- * @new_id: the ID of the new key if a rotation is under way, else 0
+ * @new_id: the ID of the new key during a rotation, else 0
  * @comments: the user's comments, as lines
  */
 struct key_state {
