@@ -23,6 +23,7 @@
 #define PATH_SIZE	64
 #define VALUE_SIZE	512
 #define LINES_MAX	256	/* that are read of a file; a container can have many mounts */
+#define NEXT_FDS	8	/* that are tried before all of a process are read */
 
 /* From Linux 6.5. The headers of Debian 12 lack it. */
 #ifndef SO_PEERPIDFD
@@ -240,18 +241,35 @@ bool container_confines_peer(int fd)
  * struct search - the search for a process that has a socket open
  * @link: what the socket's link in /proc/PID/fd reads
  * @uid: the socket's user; only that user's processes count
+ * @fd: the descriptor, once it is found
  * @is_blind: the descriptors of such a process are unreadable
  * @has_suspect: such a process is in a container with this network
  */
 struct search {
 	char link[PATH_SIZE];
 	uid_t uid;
+	int fd;
 	bool is_blind;
 	bool has_suspect;
 };
 
+/* Returns 0, -EACCES, or -ENOENT if the descriptor @fd is not the socket. */
+static int check_descriptor(struct search *s, const char *dir, int fd)
+{
+	char path[2 * PATH_SIZE], text[PATH_SIZE] = "";
+
+	snprintf(path, sizeof(path), "%s/fd/%d", dir, fd);
+	if (readlink(path, text, sizeof(text) - 1) < 0)
+		return errno == EACCES ? -EACCES : -ENOENT;
+	if (strcmp(text, s->link))
+		return -ENOENT;
+
+	s->fd = fd;
+	return 0;
+}
+
 /* Returns 0, -EACCES, or -ENOENT if the process has no such descriptor. */
-static int find_descriptor(const char *dir, const char *link)
+static int find_descriptor(struct search *s, const char *dir)
 {
 	char path[2 * PATH_SIZE];
 	struct dirent *entry;
@@ -263,17 +281,26 @@ static int find_descriptor(const char *dir, const char *link)
 	if (!fds)
 		return errno == EACCES ? -EACCES : -ENOENT;
 
-	while (err == -ENOENT && (entry = readdir(fds))) {
-		char text[PATH_SIZE] = "";
-
-		if (readlinkat(dirfd(fds), entry->d_name, text, sizeof(text) - 1) < 0)
-			err = errno == EACCES ? -EACCES : -ENOENT;
-		else if (!strcmp(text, link))
-			err = 0;
-	}
+	while (err == -ENOENT && (entry = readdir(fds)))
+		if (entry->d_name[0] != '.')
+			err = check_descriptor(s, dir, atoi(entry->d_name));
 
 	closedir(fds);
 	return err;
+}
+
+/*
+ * A client's next socket usually has the descriptor of its last one, @last, or a slightly higher
+ * one. Reading all descriptors takes milliseconds if it has thousands of connections.
+ */
+static bool has_socket_near(struct search *s, const char *dir, int last)
+{
+	int i;
+
+	for (i = 0; i < NEXT_FDS; i++)
+		if (!check_descriptor(s, dir, last + i))
+			return has_user(dir, s->uid);
+	return false;
 }
 
 static bool has_socket(struct search *s, const char *dir)
@@ -283,7 +310,7 @@ static bool has_socket(struct search *s, const char *dir)
 	if (!has_user(dir, s->uid))
 		return false;
 
-	err = find_descriptor(dir, s->link);
+	err = find_descriptor(s, dir);
 	if (err == -EACCES) {
 		s->is_blind = true;
 		s->has_suspect |= is_nested(dir) && is_confined_process(dir, s->uid) &&
@@ -319,11 +346,14 @@ static bool find_process(struct search *s, char dir[PATH_SIZE])
 bool container_confines_socket(unsigned int inode, unsigned int uid)
 {
 	static char dir[PATH_SIZE] = SELF;	/* the last client is likely to connect again */
+	static int last_fd;
 	struct search s = { .uid = uid };
 
 	snprintf(s.link, sizeof(s.link), "socket:[%u]", inode);
-	if (has_socket(&s, dir) || find_process(&s, dir))
+	if (has_socket_near(&s, dir, last_fd) || has_socket(&s, dir) || find_process(&s, dir)) {
+		last_fd = s.fd;
 		return is_confined_process(dir, uid);
+	}
 
 	/* As on a Unix socket, a process that /proc does not list is confined only as root. */
 	return s.is_blind ? s.has_suspect : !uid;
