@@ -49,6 +49,13 @@ def test_token_and_origins(w):
     seen = gateway.get("/fleet/shop/", text="Basic theirs",
                        headers={"X-Dmring-Token": "s3cret+/=", "Authorization": "Basic theirs"})
     assert b"s3cret" not in seen
+
+    seen = gateway.get("/fleet/shop/?token=s3cret+/=&token=theirs&token=s3cret%2B/=",
+                       headers={"Authorization": "Bearer  s3cret+/="}, text="GET /?token=theirs ")
+    assert b"s3cret" not in seen
+    for second in ("s3cret+/=", "other"):
+        gateway.ask("POST", f"/fleet?token=s3cret+/=&token={second}", "no", status=400,
+                    text='"token" is given twice')
     gateway.process.stop()
 
 

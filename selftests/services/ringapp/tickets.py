@@ -228,6 +228,13 @@ def test_senders_are_limited_for_each_ticket(w):
     events.close()
 
 
+def test_repeated_credentials(w):
+    a, _ = set_up(w)
+    a.ask("POST", f"/fleet?topic=inbox&dmring-ticket=stale&dmring-ticket={sign()}", "no",
+          status=400, text='"dmring-ticket" is given twice')
+    a.get("/config/?table&token=s3cret&token=other", status=400, text='"token" is given twice')
+
+
 def test_calls(w):
     a, _ = set_up(w)
     ticket = sign()

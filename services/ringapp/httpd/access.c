@@ -114,36 +114,13 @@ static bool is_token(const char *text)
 }
 
 /* A token has no spaces, so one that was pasted into a URL may keep its "+". */
-static bool is_token_param(const char *param, const char *end)
+static bool take_token_param(char *value, void *found)
 {
-	g_autofree char *value = NULL;
-
-	if (!g_str_has_prefix(param, "token="))
+	if (!is_token(g_strdelimit(value, " ", '+')))
 		return false;
 
-	param += strlen("token=");
-	value = param_decode_text(param, end - param);
-	return is_token(g_strdelimit(value, " ", '+'));
-}
-
-/* Accepts ?token=, as an EventSource cannot set headers. Removes it, so no application logs it. */
-static bool take_from_query(struct request *req)
-{
-	char *at, *end;
-
-	for (at = req->query; at && *at; at = end + !!*end) {
-		end = strchrnul(at, '&');
-		if (!is_token_param(at, end))
-			continue;
-		if (*end)
-			memmove(at, end + 1, strlen(end));
-		else if (at == req->query)
-			req->query = NULL;
-		else
-			at[-1] = '\0';
-		return true;
-	}
-	return false;
+	*(bool *)found = true;
+	return true;
 }
 
 static bool has_foreign_referer(const struct request *req)
@@ -170,13 +147,21 @@ static bool take_cookie(struct request *req)
 	return true;
 }
 
+static bool is_bearer_token(const char *auth)
+{
+	if (!auth || g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)))
+		return false;
+
+	auth += strlen(BEARER);
+	return is_token(auth + strspn(auth, " "));
+}
+
 static bool take_token(struct request *req)
 {
-	const char *auth = request_header(req, "Authorization");
+	req->bearer = is_bearer_token(request_header(req, "Authorization"));
 
-	req->bearer = auth && !g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)) &&
-		      is_token(auth + strlen(BEARER));
-	req->sets_cookie = take_from_query(req);
+	/* An EventSource cannot set headers. Any other "token" belongs to the application. */
+	request_take_credential(req, "token", take_token_param, &req->sets_cookie);
 	if (req->sets_cookie || req->bearer || is_token(request_header(req, TOKEN_HEADER)))
 		return true;
 	return take_cookie(req);

@@ -134,7 +134,8 @@ unsigned int permission_hidden_fields(struct request *req);
 
 #define TICKET_HEADER	"X-Dmring-Ticket"
 /* Not "ticket", which applications use for logins. */
-#define TICKET_PARAM	"dmring-ticket="
+#define TICKET_NAME	"dmring-ticket"
+#define TICKET_PARAM	TICKET_NAME "="
 
 /* Removes all tickets from req->query. Returns the client's ticket for g_free(), or NULL. */
 char *ticket_take(struct request *req);

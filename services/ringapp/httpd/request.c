@@ -70,9 +70,49 @@ const char *request_param(struct request *req, const char *name)
 	return NULL;
 }
 
+void request_take_credential(struct request *req, const char *name,
+			     bool (*take)(char *value, void *to), void *to)
+{
+	char *rest = req->query, *kept = req->query, *param;
+	size_t len = strlen(name);
+	unsigned int count = 0;
+
+	if (!rest || !strstr(rest, name))
+		return;
+
+	while ((param = strsep(&rest, "&"))) {
+		g_autofree char *value = NULL;
+		size_t size = strlen(param);
+
+		if (!strncmp(param, name, len) && param[len] == '=') {
+			value = param_decode_text(param + len + 1, size - len - 1);
+			count++;
+		}
+		if (value && take(value, to))
+			continue;
+
+		memmove(kept, param, size);
+		kept += size;
+		*kept++ = '&';
+	}
+
+	if (kept == req->query)
+		req->query = NULL;
+	else
+		kept[-1] = '\0';
+	if (count > 1)
+		req->repeated = name;
+}
+
+char *request_check_credentials(const struct request *req)
+{
+	return req->repeated ? g_strdup_printf(PARAM_TWICE, req->repeated) : NULL;
+}
+
 bool request_take_params(struct request *req, const struct param *known, void *to)
 {
-	g_autofree char *error = params_parse(req->query, known, to, NULL);
+	g_autofree char *error = request_check_credentials(req) ?:
+				 params_parse(req->query, known, to, NULL);
 
 	if (error)
 		request_fail(req, -EINVAL, error);

@@ -52,6 +52,7 @@ struct request {
 	char *path;		/* not percent-decoded */
 	char *query;	/* not percent-decoded; shares the memory of @path; NULL if absent */
 	GSList *params;		/* the strings that request_param() has returned */
+	const char *repeated;	/* the name of a credential that the query had twice; or NULL */
 	__s64 length;		/* the announced length of the body, or LENGTH_* */
 
 	const char *origin;	/* a foreign origin that may read the response */
@@ -108,6 +109,16 @@ bool request_is(const struct request *req, const char *method);
 /* Both return NULL if absent. Parameters are decoded; a parameter without a value is "". */
 const char *request_header(const struct request *req, const char *name);
 const char *request_param(struct request *req, const char *name);
+
+/*
+ * Passes the decoded value of each parameter @name to @take. Removes those that it accepts from the
+ * query, so that no application gets them.
+ */
+void request_take_credential(struct request *req, const char *name,
+			     bool (*take)(char *value, void *to), void *to);
+
+/* Returns NULL, or an error message for g_free() if such a parameter was repeated. */
+char *request_check_credentials(const struct request *req);
 
 /* Parses the query with params_parse(). Rejects the request and returns false if that fails. */
 bool request_take_params(struct request *req, const struct param *known, void *to);

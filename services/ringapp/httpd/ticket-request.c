@@ -2,39 +2,22 @@
 /* The ticket of an HTTP request. A ticket is a JSON Web Token that grants limited rights. */
 #include "httpd.h"
 
-/*
- * Removes all tickets from the query, and returns the last. An EventSource and a WebSocket must
- * send their ticket there, because they cannot set headers.
- */
-static char *take_from_query(struct request *req)
+static bool keep_last(char *value, void *last)
 {
-	char *rest = req->query, *to = req->query, *param, *ticket = NULL;
-	size_t len;
+	char **ticket = last;
 
-	while ((param = strsep(&rest, "&"))) {
-		len = strlen(param);
-		if (g_str_has_prefix(param, TICKET_PARAM)) {
-			g_free(ticket);
-			param += strlen(TICKET_PARAM);
-			ticket = param_decode_text(param, strlen(param));
-		} else {
-			memmove(to, param, len);
-			to += len;
-			*to++ = '&';
-		}
-	}
-	if (to == req->query)
-		req->query = NULL;
-	else
-		to[-1] = '\0';
-	return ticket;
+	g_free(*ticket);
+	*ticket = g_strdup(value);
+	return true;
 }
 
+/* An EventSource and a WebSocket must use the query, because they cannot set headers. */
 char *ticket_take(struct request *req)
 {
-	char *in_query = strstr(req->query ?: "", TICKET_PARAM) ? take_from_query(req) : NULL;
 	const char *in_header = request_header(req, TICKET_HEADER);
+	char *in_query = NULL;
 
+	request_take_credential(req, TICKET_NAME, keep_last, &in_query);
 	if (!in_header)
 		return in_query;
 	g_free(in_query);

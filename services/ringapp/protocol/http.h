@@ -213,6 +213,8 @@ bool http2_take_goaway(struct http2 *h);
 
 /* param.c: The parameters of a query string */
 
+#define PARAM_TWICE	"the parameter \"%s\" is given twice; remove one"
+
 /**
  * struct param - a parameter that a request may have; a list of them ends with zeros
  * @name: its name, whose case matters

@@ -82,7 +82,7 @@ static char *take_param(struct parser *parser, char *text)
 		return g_strdup_printf("unknown parameter \"%.40s\" for this request; %s", encoded,
 				       "correct or remove it, or write \"&\" in a key or value as %26");
 	if (g_slist_find(parser->seen, p))
-		return g_strdup_printf("the parameter \"%s\" is given twice; remove one", name);
+		return g_strdup_printf(PARAM_TWICE, name);
 
 	if (!p->repeats)
 		parser->seen = g_slist_prepend(parser->seen, (void *)p);

@@ -96,7 +96,7 @@ void table_serve(struct request *req, const char *ring)
 
 	if (!access_check_link(req))
 		return;
-	error = query_parse(&q, req->query);
+	error = query_parse(&q, req->query) ?: request_check_credentials(req);
 	problem = error ?: check_headers(req, &q);
 	if (problem)
 		request_fail(req, -EINVAL, problem);
