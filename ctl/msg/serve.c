@@ -483,6 +483,10 @@ static int serve_run(struct args *w)
 		return args_error(w, "\"parallel\" must be from 1 to %u", DMRING_CALLS_MAX);
 	if (parse_option(w, &serve_options[SERVICE], &s))
 		return STATUS_USAGE;
+
+	/* The other verbs that run a command need "--" before it. */
+	if (w->argc && !strcmp(w->argv[0], "--"))
+		args_next(w);
 	if (!w->argc)
 		return args_error(w, "the command is missing after the service name");
 	s.argv = w->argv;

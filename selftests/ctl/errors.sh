@@ -164,6 +164,7 @@ t_verbs() {
 	usage '"service" before "cat"' serve r cat
 	usage '"service" before "timeout"' serve r parallel 2 timeout 5 service s cat
 	usage 'command is missing' serve r service s
+	usage 'command is missing' serve r service s --
 	invalid many parallel 'whole number' serve r parallel many service s cat
 	usage '"parallel".* 1 to 1024' serve r parallel 0 service s cat
 	usage '"parallel".* 1 to 1024' serve r parallel 1025 service s cat

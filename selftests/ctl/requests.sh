@@ -56,7 +56,7 @@ about[call]='call prints one reply a line; the service is shown while it is offe
 t_call() {
 	local largest upper=(r service 'to upper')
 	new_ring
-	serve 'to upper' tr a-z A-Z
+	serve 'to upper' -- tr a-z A-Z
 	answers 0 'hello\nmore of it\n' 'HELLO\nMORE OF IT\n' call "${upper[@]}"
 	answers 0 'a\0b\n\n\377\376 last' 'A\0B\n\n\377\376 LAST\n' call "${upper[@]}" timeout 20
 	holds 'a == [{"ring": "r", "service": "to upper", "node": 0, "members": 1, "busy": 0}]' service show r
