@@ -14,6 +14,8 @@
 /* The ends of sentences about a host */
 #define USES_REMOVED_KEY \
 	"sends with a key that this step removes; finish \"ringctl key switch\" on all hosts"
+#define USES_NEW_KEY \
+	"already sends with it; finish this rotation with \"ringctl key switch\" and \"retire\""
 #define LACKS_KEY \
 	"does not accept the key that this host would use; finish \"ringctl key add\" on all hosts"
 #define HAS_OLD_RELEASE	"runs release 1.4, which does not report its keys; " FORCE_HINT
@@ -111,7 +113,7 @@ static bool is_harmless(struct key_ids from, struct key_ids to)
 static const char *find_obstacle(const struct key_change *c, struct key_ids host)
 {
 	if (host.uses && !key_ids_have(c->to, host.uses))
-		return USES_REMOVED_KEY;
+		return host.uses == c->new_id ? USES_NEW_KEY : USES_REMOVED_KEY;
 	if (key_ids_have(host, c->to.uses))
 		return NULL;
 	if (host.other)
@@ -183,6 +185,10 @@ int key_hosts_reload(const char *path)
 	json_object_put(response);
 
 	if (ringd_request_within("reload", "", 0, RELOAD_TIMEOUT_MS, &response, &error)) {
+		/* The log lines of ringd end with a newline. */
+		if (*error && error[strlen(error) - 1] == '\n')
+			error[strlen(error) - 1] = '\0';
+
 		log_err("key file %s is up to date, but the reload of ringd has failed: %s; %s",
 			path, error, "correct that, and repeat this command");
 		free(error);

@@ -74,12 +74,14 @@ int key_hosts_find_file(char path[PATH_MAX]);
  * @path: the key file
  * @from: the keys in that file
  * @to: the keys after the change
+ * @new_id: the new key of the rotation, or 0
  * @force: hosts whose keys are unknown do not prevent it
  */
 struct key_change {
 	const char *path;
 	struct key_ids from;
 	struct key_ids to;
+	__u32 new_id;
 	bool force;
 };
 

@@ -206,12 +206,11 @@ static int find_file(struct rotation *r)
 static int change_locked(const struct step *step, struct rotation *r, int lock)
 {
 	struct key_change c = { .path = r->path, .force = r->force };
-	__u32 new_id;
 
 	if (key_state_read(&r->state, r->path))
 		return STATUS_FAILED;
 	c.from = key_ids_of(&r->state.keys);
-	new_id = r->state.new_id;
+	c.new_id = r->state.new_id;
 
 	if (step->edit(r))
 		return STATUS_FAILED;
@@ -219,7 +218,7 @@ static int change_locked(const struct step *step, struct rotation *r, int lock)
 	if (!key_hosts_allow(&c, r->why))
 		return REFUSED;
 
-	r->changed = memcmp(&c.from, &c.to, sizeof(c.to)) || new_id != r->state.new_id;
+	r->changed = memcmp(&c.from, &c.to, sizeof(c.to)) || c.new_id != r->state.new_id;
 	return r->changed ? key_state_write(&r->state, r->path, lock) : STATUS_OK;
 }
 

@@ -58,7 +58,7 @@ t_traffic() {
 	refused 0 '^Nothing to change' add 1
 	succeeds step 2 switch
 	is_refused 1 'host 3 of ring "v" sends with a key that this step removes' retire force
-	is_refused 3 'sends with a key that this step removes' cancel
+	is_refused 3 'already sends with it; finish this rotation' cancel
 	succeeds step 3 switch
 
 	for h in 1 2 3 1; do
