@@ -156,6 +156,7 @@ const struct out_field fields_member[] = {
 	OUT_PUBLIC("weight", out_uint, MEMBER(WEIGHT)),
 	OUT_PUBLIC("willing", out_bool, MEMBER(WILLING)),
 	OUT_PUBLIC("services", out_str, MEMBER(SERVICE), .flags = OUT_EACH),
+	OUT_PUBLIC("more_services", optional_uint, MEMBER(MORE_SERVICES)),
 	OUT_PUBLIC("backlog", out_nullable, MEMBER(BACKLOG), .flags = OUT_ADMIN),
 	OUT_PUBLIC("no_echo", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_NO_ECHO),
 	OUT_PUBLIC("send_only", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_SEND_ONLY),

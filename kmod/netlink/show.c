@@ -646,6 +646,10 @@ static int put_calls(const struct dmring_show *s, const struct member_snapshot *
 		if (nla_put_string(s->skb, DMRING_A_MEMBER_SERVICE, snap->offer[i]))
 			return -EMSGSIZE;
 	}
+	if (i < snap->offers &&
+	    nla_put_u32(s->skb, DMRING_A_MEMBER_MORE_SERVICES, snap->offers - i))
+		return -EMSGSIZE;
+
 	return s->admin && (nla_put_u32(s->skb, DMRING_A_MEMBER_CALLS, snap->calls) ||
 			    nla_put_u32(s->skb, DMRING_A_MEMBER_HELD, snap->held));
 }

@@ -235,21 +235,31 @@ TEST_F(hosts, one_user_cannot_take_the_quota)
 	EXPECT_GE(QUOTA * 3 / 4, open_calls("r"));
 }
 
-/* How often does ringctl show a service whose name starts with "far-" or "a-name"? */
-static int names_in(const char *object)
+/* Returns the number that the pipeline @filter prints for the JSON of "ringctl OBJECT show". */
+static int count_in(const char *object, const char *filter)
 {
 	char command[128];
 	int count = -1;
 	FILE *out;
 
-	snprintf(command, sizeof(command),
-		 "ctl/ringctl -j %s show r | grep -oE '\"(far-|a-name)' | wc -l", object);
+	snprintf(command, sizeof(command), "ctl/ringctl -j %s show r | %s", object, filter);
 	out = popen(command, "r");
 	if (out && fscanf(out, "%d", &count) != 1)
 		count = -1;
 	if (out)
 		pclose(out);
 	return count;
+}
+
+/* How often does ringctl show a service whose name starts with "far-" or "a-name"? */
+static int names_in(const char *object)
+{
+	return count_in(object, "grep -oE '\"(far-|a-name)' | wc -l");
+}
+
+static int names_omitted(void)
+{
+	return count_in("member", "grep -oE 'more_services\":[0-9]+' | cut -d: -f2");
 }
 
 TEST_F(hosts, many_services)
@@ -261,11 +271,13 @@ TEST_F(hosts, many_services)
 	server = member(ROOT, "r");
 	EXPECT_EQ(1024, offer_many(server, "far-"));
 	EXPECT_EQ(1024, names_in("member"));
+	EXPECT_EQ(0, count_in("member", "grep -c more_services"));
 	on(1);
 	client = member(ROOT, "r");
 	EXPECT_EQ(1024, offer_many(client, "a-name-of-the-longest-kind-"));
 	EXPECT_CONTAINS(dmring_why(), "limit of 1024");
 	EXPECT_LT(800, names_in("member"));
+	EXPECT_EQ(1024, names_in("member") + names_omitted());
 	ASSERT_TRUE(rig_within(WAIT_MS, names_in("service") == 2048));
 	for (int i = 0; i < 1024; i++) {
 		snprintf(name, sizeof(name), "far-%d", i);

@@ -841,6 +841,10 @@ attribute-sets:
         name: lossy
         type: u8
         doc: It is lossy, by its own choice or by the limit on lag.
+      -
+        name: more-services
+        type: u32
+        doc: The number of its services whose names did not fit. Absent if it is 0.
   -
     name: service
     name-prefix: dmring-a-service-

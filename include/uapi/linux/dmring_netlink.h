@@ -465,6 +465,7 @@ enum dmring_attr_member {
 	DMRING_A_MEMBER_LAG_MS,		/* u32, ms, its oldest unread record is at least so old */
 	DMRING_A_MEMBER_GAPS,		/* u64, times that it was skipped */
 	DMRING_A_MEMBER_LOSSY,		/* u8, by its own choice or by the limit on lag */
+	DMRING_A_MEMBER_MORE_SERVICES,	/* u32, number of names that did not fit; absent if 0 */
 
 	__DMRING_A_MEMBER_MAX
 };
