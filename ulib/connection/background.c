@@ -171,6 +171,9 @@ static struct needs own_needs(struct connection *c)
 
 	if (d->ours >= 0 && !d->is_readable && !is_member_polled(c))
 		needs.what |= NEED_READ;
+	/* Each failed send would otherwise wake this thread, and with it the program's loop. */
+	if (d->blocked.what)
+		needs.what |= NEED_REPLY;
 	if (!cds_list_empty(&c->queue.waiting) || c->drain_step == DRAIN_FETCHING)
 		needs.what |= NEED_REPLY;
 	if (!needs.what && is_member_polled(c))

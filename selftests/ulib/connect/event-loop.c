@@ -10,6 +10,7 @@
 #define MESSAGES	200
 #define PAUSE_MS	10
 #define RACES		3000
+#define RETRIES		40
 
 static const struct dmring_msg *await_next(struct dmring *r)
 {
@@ -109,6 +110,23 @@ TEST(a_message_wakes_only_the_event_loop)
 
 	exchange(sender, r, MESSAGES);
 	EXPECT_GT(MESSAGES / 2, sleeps_of_other_threads() - before);
+}
+
+/* A loop repeats its send after each wake-up, so a failed send must not cause the next one. */
+TEST(a_blocked_send_does_not_wake_the_event_loop)
+{
+	struct dmring *sender, *r = start_loop(&sender);
+	int wakeups = 0;
+
+	ASSERT_OK(dmring_offer(attach(DMRING_SEND_ONLY | DMRING_CALLS), "deaf", 0));
+	block_input(r, "deaf");
+
+	for (int i = 0; i < RETRIES; i++) {
+		ASSERT_EQ(-ETIMEDOUT, next_within(r, 0));
+		ASSERT_EQ(-EAGAIN, dmring_send(r, "x", 1));
+		wakeups += !!poll_events(dmring_read_fd(r), POLLIN, PAUSE_MS);
+	}
+	EXPECT_GT(RETRIES / 4, wakeups);
 }
 
 TEST(the_read_fd_stays_readable_until_all_is_read)
