@@ -77,6 +77,7 @@ struct conf_host {
  * @prefers_majority: the file leaves the rule open: a new ring gets quorum majority, and a stored
  *        ring keeps its rule
  * @names_quorum: has the option "quorum"
+ * @names_scope: has the option "scope", and no "like"
  * @functions: has "functions"
  * @has_table: the file has a "table" line for the ring
  * @manual_bootstrap: has "bootstrap manual", or implies it
@@ -117,6 +118,7 @@ struct conf_ring {
 	bool majority;
 	bool prefers_majority;
 	bool names_quorum;
+	bool names_scope;
 	bool functions;
 	bool has_table;
 	bool manual_bootstrap;

@@ -15,11 +15,6 @@
 #define LOCAL_HINT \
 	"add \"like %s\" to share it between the hosts, or \"scope machine\" to keep it local"
 
-static bool has_scope(const struct conf_ring *ring)
-{
-	return attr_find(ring->nest, DMRING_A_RING_SCOPE);
-}
-
 static void add_network_scope(struct conf_ring *ring)
 {
 	char buf[NL_REQUEST_SIZE];
@@ -48,7 +43,8 @@ void conf_infer_options(struct conf_ring *ring)
 	if (!ring->nest || ring->like)
 		return;
 
-	if (!has_scope(ring) && (ring->peers || ring->self.text || conf_is_managed(ring)))
+	ring->names_scope = attr_find(ring->nest, DMRING_A_RING_SCOPE);
+	if (!ring->names_scope && (ring->peers || ring->self.text || conf_is_managed(ring)))
 		add_network_scope(ring);
 
 	/* With "partition continue", the file accepts that two rings run at once. */
@@ -61,13 +57,19 @@ void conf_infer_options(struct conf_ring *ring)
 		ring->manual_bootstrap = ring->open && !lists_several_hosts(ring);
 }
 
-static const struct conf_ring *find_base_ring(const struct conf *f)
+static const struct conf_ring *find_base_ring(const struct conf *f, const struct conf_ring *other)
 {
 	const struct conf_ring *ring = f->first;
 
-	while (ring && (ring->like || !conf_is_network(ring)))
+	while (ring && (ring == other || ring->like || !conf_is_network(ring)))
 		ring = ring->next;
 	return ring;
+}
+
+/* "key" or "listen" makes a network ring, but one without any other host. */
+static bool is_alone_by_omission(const struct conf_ring *ring)
+{
+	return !ring->names_scope && !ring->like && !ring->peers && !ring->open;
 }
 
 static bool is_new(const struct conf_table *table)
@@ -84,10 +86,10 @@ int conf_check_local_table(const struct conf *f, const struct conf_ring *ring)
 	const struct conf_table *table = conf_find_table(f, ring->name);
 	const struct conf_ring *base;
 
-	if (!ring->nest || has_scope(ring) || !conf_is_ordered(ring))
+	if (!ring->nest || !is_alone_by_omission(ring) || !conf_is_ordered(ring))
 		return STATUS_OK;
 
-	base = find_base_ring(f);
+	base = find_base_ring(f, ring);
 	if (!base)
 		return STATUS_OK;
 

@@ -578,6 +578,9 @@ TEST(invalid_lines_are_rejected)
 		  ":3: each host would have its own table \"c\"; add \"like r\"" },
 		{ "table c keep /none/c\nring c order total\nring r key /k join a",
 		  ":2: each host would have its own table" },
+		{ "ring c order safe key /k listen 0.0.0.0\ntable c keep /none/c\n"
+		  "ring r key /k\npeer r node 1 addr a:7701",
+		  ":1: each host would have its own table \"c\"; add \"like r\"" },
 		{ RING "\npeer r node 1 addr a:1\npeer r node 1 addr b:1",
 		  ":3: node 1 is already defined in line 2" },
 		{ RING "node 1 listen 10.0.0.1:1\npeer r node 1 addr 10.0.0.2:1",
