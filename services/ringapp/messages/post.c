@@ -110,8 +110,8 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 	struct post *p = container_of(w, struct post, deadline);
 
 	request_reject(p->req, HTTP_SERVICE_UNAVAILABLE,
-		       "message not sent: ring \"%s\" was full for %g s", ringapp_opts.ring,
-		       ringapp_opts.timeout);
+		       "message not sent: ring \"%s\" was full for %g s, or this host is drained; see \"ringctl health\"",
+		       ringapp_opts.ring, ringapp_opts.timeout);
 	stop_waiting(p);
 }
 
