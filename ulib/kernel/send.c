@@ -198,8 +198,13 @@ static int too_large_for_input(size_t len)
 			   len);
 }
 
+static inline bool message_fits_now(const struct dmring_member *k, size_t len)
+{
+	return !has_new_loss(k) && fits_now(k, len, load_relaxed(&k->s.kernel->max_msg));
+}
+
 /* A drained host would lose the message. It behaves as if the input space were full. */
-static __attribute((cold)) int await_rejoin(struct dmring_member *k)
+static int await_rejoin(struct dmring_member *k)
 {
 	int ret = dmring_member_request_space(k, UNTIL_REJOINED);
 
@@ -207,7 +212,7 @@ static __attribute((cold)) int await_rejoin(struct dmring_member *k)
 	return ret;
 }
 
-static inline int reserve_message(struct dmring_member *k, size_t len)
+static __attribute((noinline)) int reserve_message(struct dmring_member *k, size_t len)
 {
 	int ret = has_new_loss(k) ? dmring_member_report_loss(k) : 0;
 
@@ -218,12 +223,14 @@ static inline int reserve_message(struct dmring_member *k, size_t len)
 
 int dmring_member_reserve(struct dmring *r, size_t len, void **buf)
 {
-	int ret = reserve_message(dmring_member(r), len);
+	struct dmring_member *k = dmring_member(r);
+	int ret = message_fits_now(k, len) ? 0 : reserve_message(k, len);
 
 	if (ret)
 		return ret == -EMSGSIZE ? too_large_for_input(len) : ret;
 
-	*buf = (struct dmring_in_rec *)in_at(dmring_member(r)) + 1;
+	k->shortfall = 0;
+	*buf = (struct dmring_in_rec *)in_at(k) + 1;
 	return 0;
 }
 
@@ -287,8 +294,7 @@ int dmring_member_send(struct dmring *r, const void *topic, size_t topic_len, co
 	__u16 flags = DMRING_HEADERS_FLAGS(HEADERS_LEN(headers));
 	struct dmring_member *k = dmring_member(r);
 
-	if (has_new_loss(k) ||
-	    !fits_now(k, topic_head(topic_len) + len, load_relaxed(&k->s.kernel->max_msg)))
+	if (!message_fits_now(k, topic_head(topic_len) + len))
 		return send_slowly(k, topic, topic_len, data, len, flags);
 
 	k->shortfall = 0;
