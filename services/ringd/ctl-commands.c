@@ -146,7 +146,7 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 	json_object_object_add(response, "problems", problems);
 
 	json_object_object_add(response, "has_data", json_object_new_boolean(mr->has_data));
-	if (!mr->base && coordinator_keeps_dynamic(mr->c))
+	if (!mr->base && mr->c->cfg.voters.count && coordinator_keeps_dynamic(mr->c))
 		json_object_object_add(response, "keeps_dynamic", json_object_new_boolean(true));
 	if (base->founds_alone)
 		field_set_text(response, "unsafe_bootstrap", base->name);
