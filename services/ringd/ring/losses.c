@@ -75,12 +75,18 @@ static void update_marker(struct managed_ring *mr, const struct kernel_view *k)
 		store(mr, is_unconfirmed);
 }
 
-/* The gap must follow the last message that the failed host has got through. */
+/*
+ * The gap must follow the last message that the failed host has got through. During a view change,
+ * the kernel holds it back until just after the new view, which is before the host's next message.
+ */
 static bool is_missed_due(const struct coordinator *c, const struct kernel_view *k)
 {
 	u16 i = dmring_view_index(&k->view, c->missed.node);
 
-	return c->missed.node && (i == DMRING_VIEW_NONE || k->view.inc[i] != c->missed.inc);
+	if (!c->missed.node)
+		return false;
+	return k->phase != DMRING_PHASE_RUN || i == DMRING_VIEW_NONE ||
+	       k->view.inc[i] != c->missed.inc;
 }
 
 static int tell_kernel(struct managed_ring *mr, const struct kernel_view *k)
