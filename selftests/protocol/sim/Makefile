@@ -5,7 +5,23 @@
 NAME := sim
 CFLAGS ?= -O2 -g
 MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildcard $(COORDINATOR)/*.c)))
+# The last release, if the git history has it
+RELEASED := $(shell git rev-parse -q --verify "$$(cat ../../released-commit)^{commit}" 2>/dev/null)
+MORE_OBJS += $(if $(RELEASED),$(OUT)/released.o)
 include ../../lib/core.mk
+
+# That release's coordinator, on top of this tree's kernel. Only released_ringd stays visible.
+RELEASED_DIR = $(OUT)/released.tmp
+RELEASED_CFLAGS := -Ddmring_get64=get_unaligned_le64 '-Ddmring_put64(p,v)=put_unaligned_le64(v,p)' \
+	-Dcurrent_ringd=released_ringd -fno-lto -w
+$(OUT)/released.o: ringd.c daemon.h sim.h ../../released-commit $(wildcard $(CORE)/*.h $(CORE)/*/*.h ../../lib/*.h)
+	rm -rf $(RELEASED_DIR)
+	mkdir $(RELEASED_DIR)
+	git -C ../../.. archive $(RELEASED):services/ringd/core | tar -x -C $(RELEASED_DIR)
+	$(CC) -I$(RELEASED_DIR) $(filter-out -M%,$(ALL_CFLAGS)) $(RELEASED_CFLAGS) -r -nostdlib \
+		-o $(RELEASED_DIR)/all.o ringd.c $(RELEASED_DIR)/*.c
+	objcopy --keep-global-symbol=released_ringd $(RELEASED_DIR)/all.o $@
+	rm -r $(RELEASED_DIR)
 
 SEEDS ?= 10000
 # Rare schedules: a leader with a slow disk whose first requests are lost, a leader of the first

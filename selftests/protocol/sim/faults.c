@@ -14,30 +14,34 @@ static void cut_some(struct world *w)
 	net_cut(w, e->conn);
 }
 
-enum layer { LINKS = 1, DATAGRAMS = 2 };
-
 /* A firewall can pass the daemons' datagrams and block the links, or the reverse. */
 static u8 some_layers(struct world *w)
 {
-	u8 layers = w->o.shipped && below(w, 2) ? 1 + below(w, 2) : LINKS | DATAGRAMS;
+	u8 layers = w->o.shipped && below(w, 2) ? 1 + below(w, 2) : LAYERS_ALL;
 
-	if (layers != (LINKS | DATAGRAMS))
-		sim_trace(w, "only for %s:", layers == LINKS ? "links" : "datagrams");
+	if (layers != LAYERS_ALL)
+		sim_trace(w, "only for %s:", layers == LAYER_LINKS ? "links" : "datagrams");
 	return layers;
 }
 
-static void block(struct world *w, u16 from, u16 to, u8 layers, u64 until)
+void faults_block(struct world *w, u16 from, u16 to, u8 layers, u64 until)
 {
-	if (layers & LINKS)
+	if (layers & LAYER_LINKS)
 		w->blocked[from][to] = max(w->blocked[from][to], until);
-	if (layers & DATAGRAMS)
+	if (layers & LAYER_DATAGRAMS)
 		w->muted[from][to] = max(w->muted[from][to], until);
+}
+
+void faults_unblock(struct world *w)
+{
+	memset(w->blocked, 0, w->o.hosts * sizeof(*w->blocked));
+	memset(w->muted, 0, w->o.hosts * sizeof(*w->muted));
 }
 
 void faults_cut_path(struct world *w, u16 a, u16 b, u64 until)
 {
-	block(w, a, b, LINKS | DATAGRAMS, until);
-	block(w, b, a, LINKS | DATAGRAMS, until);
+	faults_block(w, a, b, LAYERS_ALL, until);
+	faults_block(w, b, a, LAYERS_ALL, until);
 }
 
 void faults_isolate(struct world *w, u16 no, u64 until)
@@ -59,7 +63,7 @@ static void block_one(struct world *w)
 		if (i == to || (from != to && i != from))
 			continue;
 		sim_trace(w, "traffic from host %u to host %u is blocked", i + 1, to + 1);
-		block(w, i, to, layers, until);
+		faults_block(w, i, to, layers, until);
 	}
 }
 
@@ -76,7 +80,7 @@ static void thin_out(struct world *w)
 	for (a = 0; a < w->o.hosts; a++)
 		for (b = 0; b < w->o.hosts; b++)
 			if (chain ? a > b + 1 || b > a + 1 : a != centre && b != centre)
-				block(w, a, b, layers, until);
+				faults_block(w, a, b, layers, until);
 }
 
 /* Partition the network into two or three parts. */
@@ -93,7 +97,7 @@ static void split(struct world *w)
 		sim_trace(w, "host %u is in part %u", a + 1, part[a]);
 		for (b = 0; b < w->o.hosts; b++)
 			if (part[a] != part[b])
-				block(w, a, b, layers, until);
+				faults_block(w, a, b, layers, until);
 	}
 }
 
@@ -142,6 +146,27 @@ void faults_boot(struct world *w, u16 no)
 	host_boot(w, no);
 	if (w->o.shipped)
 		faults_enlist(w, no);
+}
+
+void faults_change_release(struct world *w, u16 no)
+{
+	w->host[no].is_old = !w->host[no].is_old;
+	sim_trace(w, "host %u: is %s", no + 1, w->host[no].is_old ? "downgraded" : "upgraded");
+	if (below(w, 2)) {
+		daemon_start(w, no);
+		return;
+	}
+
+	host_crash(w, no, false);
+	faults_boot(w, no);
+}
+
+static void change_some_release(struct world *w)
+{
+	u16 no = below(w, w->o.hosts);
+
+	if (w->host[no].up)
+		faults_change_release(w, no);
 }
 
 static void lose_disk(struct world *w, u16 no)
@@ -252,7 +277,7 @@ void faults_inject(struct world *w)
 		{ f->crashes, crash_or_return }, { f->freezes, freeze },
 		{ f->readers, stop_reader }, { f->deaths, kill_coordinator },
 		{ f->drains, drain_or_resume }, { f->edits, edit_or_reload },
-		{ f->disks, change_disk },
+		{ f->disks, change_disk }, { f->upgrades, change_some_release },
 	};
 	u32 all = 0, n, i;
 
@@ -277,7 +302,8 @@ void faults_persist(struct world *w, u64 end)
 	w->fault_at = SIM_NEVER;
 	for (a = 0; a < w->o.hosts; a++)
 		for (b = 0; b < w->o.hosts; b++)
-			block(w, a, b, blocked(w, a, b) * LINKS | muted(w, a, b) * DATAGRAMS, end);
+			faults_block(w, a, b, blocked(w, a, b) * LAYER_LINKS |
+				     muted(w, a, b) * LAYER_DATAGRAMS, end);
 }
 
 void faults_stop(struct world *w)
@@ -288,8 +314,7 @@ void faults_stop(struct world *w)
 	w->calm = w->now;
 	w->fault_at = SIM_NEVER;
 	sim_trace(w, "faults stop");
-	memset(w->blocked, 0, sizeof(w->blocked));
-	memset(w->muted, 0, sizeof(w->muted));
+	faults_unblock(w);
 	for (i = 0; i < w->o.hosts; i++) {
 		struct host *h = &w->host[i];
 
@@ -300,7 +325,7 @@ void faults_stop(struct world *w)
 			daemon_reload(w, i);
 		}
 		h->frozen = 0;
-		h->write_time = w->o.write_time;
+		daemon_repair_disk(w, i);
 		h->reader_frozen = 0;
 		h->run_at = w->now;
 		h->read_at = w->now;

@@ -580,14 +580,14 @@ static bool has_mixed_versions(const struct world *w)
 }
 
 /*
- * In a quarter of the schedules, a third of the boots start release 1.4. The ring's version
- * then changes in both directions from view to view.
+ * In a quarter of the schedules, a third of the boots start a kernel of the oldest version. The
+ * ring's version then changes in both directions from view to view.
  */
-static u16 newest_version(const struct world *w, u64 inc)
+static u16 newest_version(const struct world *w, u16 no, u64 inc)
 {
-	if (!has_mixed_versions(w) || inc % 3)
-		return w->o.version;
-	return DMRING_WIRE_OLDEST;
+	if (w->host[no].is_old || (has_mixed_versions(w) && inc % 3 == 0))
+		return DMRING_WIRE_OLDEST;
+	return w->o.version;
 }
 
 void host_boot(struct world *w, u16 no)
@@ -599,7 +599,7 @@ void host_boot(struct world *w, u16 no)
 	};
 	char why[DMRING_WHY_SIZE];
 
-	cfg.newest = newest_version(w, cfg.inc);
+	cfg.newest = newest_version(w, no, cfg.inc);
 	sim_trace(w, "host %u: boots with protocol version %u", no + 1, cfg.newest);
 	h->w = w;
 	h->no = no;

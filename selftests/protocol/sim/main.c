@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
-#include "sim.h"
+#include "daemon.h"
 
 static bool quick;	/* stop at the first failure, without shrinking */
 static bool shipped;	/* use ringd's coordinators */
 static bool has_key;	/* see struct sim_opts */
 static bool majority;	/* the same */
+static bool aimed;	/* the same */
+static u8 releases;	/* the same */
 static bool impaired;	/* the same */
 static bool pairs;	/* the same */
 static bool zones;	/* the same */
@@ -72,6 +74,26 @@ static struct sim_opts impaired_options(u64 seed, u16 hosts)
 	return o;
 }
 
+static struct sim_opts aimed_options(u64 seed, u16 hosts)
+{
+	static const u16 sizes[] = { 3, 3, 3, 3, 3, 5, 5, 5, 5, 5, 5, 5, 2, 4, 4, 7 };
+	struct sim_opts o = {
+		.seed = seed, .log = SIM_LOG, .dead_ms = 100, .version = version, .shipped = true,
+		.aimed = true, .releases = releases, .has_key = has_key,
+	};
+	u64 rnd = ~seed * 0x5851f42d4c957f2dULL;
+
+	o.hosts = hosts ?: sizes[next_random(&rnd) % ARRAY_SIZE(sizes)];
+	o.order = next_random(&rnd) % 3;
+	o.majority = next_random(&rnd) % 4 || majority;
+	o.fresh = !(next_random(&rnd) % 16);
+	o.lingers = !(next_random(&rnd) % 128);
+	o.write_time = 1 + next_random(&rnd) % (4 * MS);
+	o.f.disks = !(next_random(&rnd) % 8);
+	o.f.late = next_random(&rnd) % 2 * (next_random(&rnd) % 30);
+	return o;
+}
+
 static struct sim_opts hops_options(u64 seed, u16 hosts)
 {
 	return (struct sim_opts){
@@ -81,8 +103,7 @@ static struct sim_opts hops_options(u64 seed, u16 hosts)
 	};
 }
 
-/* Derive a schedule's options from its seed. */
-static struct sim_opts options(u64 seed, u16 hosts)
+static struct sim_opts random_options(u64 seed, u16 hosts)
 {
 	u64 rnd = seed * 0x5851f42d4c957f2dULL + 1;
 	struct sim_opts o = {
@@ -127,22 +148,43 @@ static struct sim_opts options(u64 seed, u16 hosts)
 		o.write_time = 1 + next_random(&rnd) % (2 * MS);
 		o.f.disks = next_random(&rnd) % 8 ? 0 : next_random(&rnd) % 6;
 	}
+	o.releases = releases;
+	if (releases == RELEASES_MIXED)
+		o.f.upgrades = next_random(&rnd) % 6;
 	if (o.hosts > SIM_FEW_HOSTS)
 		adapt_to_large_ring(&o);
 	return o;
+}
+
+/* Derive a schedule's options from its seed. */
+static struct sim_opts options(u64 seed, u16 hosts)
+{
+	if (aimed)
+		return aimed_options(seed, hosts);
+	if (impaired)
+		return impaired_options(seed, hosts);
+
+	return counts_hops ? hops_options(seed, hosts) : random_options(seed, hosts);
 }
 
 static void describe(const struct sim_opts *o)
 {
 	static const char *const orders[] = { "fifo", "total", "safe" };
 
-	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u drains %u edits %u disks %u wipes %u\n",
+	if (o->aimed) {
+		printf("# seed %llu: %u hosts, order %s, quorum %s\n", o->seed, o->hosts,
+		       orders[o->order], o->majority ? "majority" : "dynamic");
+		return;
+	}
+
+	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u drains %u edits %u disks %u upgrades %u wipes %u\n",
 	       o->seed, o->hosts, orders[o->order], o->length / MS,
 	       !o->shipped ? "" : o->parts ? "partition continue;" :
 	       o->fresh ? "not yet formed;" : "formed;",
 	       o->f.cuts, o->f.blocks,
 	       o->f.splits, o->f.crashes, o->f.freezes, o->f.readers, o->f.deaths, o->f.late,
-	       o->f.departs, o->f.lazy, o->f.drains, o->f.edits, o->f.disks, o->f.wipes);
+	       o->f.departs, o->f.lazy, o->f.drains, o->f.edits, o->f.disks,
+	       o->f.upgrades, o->f.wipes);
 }
 
 /* Remove kinds of faults and shorten the schedule while it still fails. */
@@ -150,7 +192,7 @@ static void shrink(struct world *w, struct sim_opts *o)
 {
 	u32 *kinds[] = { &o->f.cuts, &o->f.blocks, &o->f.splits, &o->f.crashes, &o->f.freezes,
 			 &o->f.readers, &o->f.deaths, &o->f.late, &o->f.departs, &o->f.lazy,
-			 &o->f.drains, &o->f.edits, &o->f.disks };
+			 &o->f.drains, &o->f.edits, &o->f.disks, &o->f.upgrades };
 	struct sim_opts best = *o;
 	u32 i;
 
@@ -182,13 +224,12 @@ static bool try(struct world *w, struct sim_opts *o)
 	if (!error)
 		return false;
 	printf("# %s\n", error);
-	if (o->hosts > SIM_FEW_HOSTS || o->impaired || o->counts_hops) {
+	if (o->hosts > SIM_FEW_HOSTS || o->aimed || o->impaired || o->counts_hops) {
 		printf("# replay with a trace: add -t %llu\n", o->seed);
 	} else if (!o->trace && !quick) {
 		shrink(w, o);
-		printf("# replay with a trace: sim %s%s%s-p %u -t %llu; this smaller schedule also fails:\n",
-		       shipped ? "-r " : "", has_key ? "-u " : "", majority ? "-m " : "",
-		       version, o->seed);
+		printf("# replay with a trace: add -t %llu; this smaller schedule also fails:\n",
+		       o->seed);
 	}
 	describe(o);
 	return true;
@@ -204,12 +245,15 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmui2zl]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-p VERSION] [-vqrmuaxoi2zl]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
 	       "  -p  the newest protocol version of the hosts, 9 or 10\n"
+	       "  -a  faults between the steps of ringd's view changes\n"
+	       "  -x  with -a or -r: some hosts run the last release, and hosts change their release\n"
+	       "  -o  with -a or -r: all hosts run the last release\n"
 	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -2  with -i: a slow disk or an outage instead, and a second trouble\n"
 	       "  -z  with -i -2: a partial partition instead, in a ring and its follower\n"
@@ -229,7 +273,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmui2zl")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:p:vqrmuaxoi2zl")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -242,6 +286,12 @@ int main(int argc, char **argv)
 			quick = true;
 		else if (opt == 'r')
 			shipped = true;
+		else if (opt == 'a')
+			aimed = true;
+		else if (opt == 'x')
+			releases = RELEASES_MIXED;
+		else if (opt == 'o')
+			releases = RELEASES_OLD;
 		else if (opt == 'i')
 			impaired = true;
 		else if (opt == '2')
@@ -261,7 +311,7 @@ int main(int argc, char **argv)
 		else
 			return usage();
 	}
-	if (hosts > SIM_HOSTS)
+	if (hosts > (aimed ? SIM_FEW_HOSTS : SIM_HOSTS) || (releases && !aimed && !shipped))
 		return usage();
 	if (quick)
 		most = 1;
@@ -273,9 +323,13 @@ int main(int argc, char **argv)
 		return usage();
 
 	printf("KTAP version 1\n1..1\n");
+	if (releases && !&released_ringd) {
+		printf("ok 1 # SKIP the last release is not in the git history of this tree\n");
+		return 0;
+	}
+
 	for (i = first; i < first + count && failed < most; i++) {
-		struct sim_opts o = impaired ? impaired_options(i, hosts) :
-				    counts_hops ? hops_options(i, hosts) : options(i, hosts);
+		struct sim_opts o = options(i, hosts);
 
 		o.trace = trace;
 		o.messages = messages_too;
@@ -283,11 +337,13 @@ int main(int argc, char **argv)
 	}
 	printf("# %llu messages, %llu views installed, %llu steps; %.0f schedules a second\n",
 	       w->messages, w->views, w->steps, (i - first) / (seconds() - begin));
-	if (shipped)
+	if (shipped || aimed)
 		printf("# views settled at most %.0f ms after the last fault\n", w->slowest / 1e6);
-	if (majority)
+	if (majority || aimed)
 		printf("# a connected majority had a running view after at most %.0f ms\n",
 		       w->longest_stall / 1e6);
+	if (releases == RELEASES_MIXED)
+		printf("# %llu stalls of the last release ended with its upgrade\n", w->rescues);
 	printf("# requests: %llu ended with a reply, %llu without\n", w->replies, w->ends);
 	printf("# channels: %llu records arrived on a direct link, %llu were relayed\n", w->direct,
 	       w->relayed);

@@ -97,21 +97,15 @@ static bool is_running(const struct world *w, const struct dmring_view *v)
 	return true;
 }
 
-bool progress_is_due(const struct world *w)
+static bool is_healthy(const struct host *h)
 {
-	u128 up = 0;
-	u16 i;
-
-	for (i = 0; i < w->o.hosts; i++) {
-		if (is_closed(&w->host[i]) && is_running(w, &w->host[i].core.view))
-			return false;
-		up |= (u128)w->host[i].up << i;
-	}
-	return has_fixed_voters(w) &&
-	       has_connected_majority(w, up & w->configured, count_hosts(w->configured));
+	return h->up && h->write_time != SIM_WRITE_HANGS;
 }
 
-/* Dynamic quorum: is @h stalled although a majority of its view is up and connected? */
+/*
+ * Dynamic quorum: is @h stalled although a majority of its view is up and connected? A host that
+ * has voted for a next view is bound to that view's hosts.
+ */
 static bool could_continue(const struct world *w, const struct host *h)
 {
 	u128 all = 0;
@@ -121,22 +115,71 @@ static bool could_continue(const struct world *w, const struct host *h)
 		return false;
 	for (i = 0; i < w->o.hosts; i++)
 		if (w->host[i].up && report_same_view(&w->host[i].core.view, &h->core.view) &&
-		    !w->host[i].core.change.gave_up && !daemon_has_agreed(w, i))
+		    !w->host[i].core.change.gave_up && !daemon_disk(w, i)->accepted.number &&
+		    is_healthy(&w->host[i]))
 			all |= HOST_BIT(i);
 	return has_connected_majority(w, all, h->core.view.count);
 }
 
-void progress_check_lasting(struct world *w)
+static bool could_any_continue(const struct world *w)
 {
 	u16 i;
 
+	for (i = 0; i < w->o.hosts && !w->wiped && !w->o.parts && !w->o.majority; i++)
+		if (could_continue(w, &w->host[i]))
+			return true;
+	return false;
+}
+
+bool progress_is_due(const struct world *w)
+{
+	u128 healthy = 0;
+	u16 i;
+
+	for (i = 0; i < w->o.hosts; i++) {
+		if (is_closed(&w->host[i]) && is_running(w, &w->host[i].core.view))
+			return false;
+		healthy |= (u128)is_healthy(&w->host[i]) << i;
+	}
+	if (!has_fixed_voters(w))
+		return could_any_continue(w);
+
+	return has_connected_majority(w, healthy & w->configured, count_hosts(w->configured));
+}
+
+static bool is_beyond_cut(const struct host *h, const struct dmring_view_record *rec)
+{
+	u16 o;
+
+	if (!h->up || rec->number != h->core.view.number + 1 || rec->cuts != h->core.view.count ||
+	    !dmring_view_next_host(rec, h->no + 1))
+		return false;
+
+	for (o = 0; o < rec->cuts; o++)
+		if (h->core.retain.origin[o].have_seq > rec->cut[o].seq)
+			return true;
+	return false;
+}
+
+bool progress_has_passed_cut(const struct world *w)
+{
+	u16 a, b;
+
+	for (a = 0; a < w->o.hosts && w->o.shipped; a++)
+		for (b = 0; b < w->o.hosts; b++)
+			if (is_beyond_cut(&w->host[a], &daemon_disk(w, b)->accepted))
+				return true;
+	return false;
+}
+
+void progress_check_lasting(struct world *w)
+{
 	if (w->moved + VIEW_SETTLE > w->now)
 		sim_fail(w, "views keep changing on a stable network", 0, "");
 	if (progress_is_due(w))
 		sim_fail(w, "a connected majority has no running view", 0, "");
-	for (i = 0; i < w->o.hosts && !w->wiped && !w->o.parts && !w->o.majority; i++)
-		if (could_continue(w, &w->host[i]))
-			sim_fail(w, "a connected majority makes no progress", i + 1, "");
+	if (could_any_continue(w))
+		sim_fail(w, "a connected majority makes no progress", 0, "");
 }
 
 bool progress_voters_differ(const struct world *w)
@@ -144,7 +187,7 @@ bool progress_voters_differ(const struct world *w)
 	u16 i;
 
 	for (i = 0; i < w->o.hosts && w->o.shipped; i++)
-		if (daemon_voters(w, i) != w->configured)
+		if (daemon_disk(w, i)->voters != w->configured)
 			return true;
 	return false;
 }

@@ -7,13 +7,15 @@
  *	main	seeds, replay with a trace, shrinking
  *	world	one schedule: the clock and the end conditions
  *	faults	fault injection
+ *	aimed	schedules with faults between the steps of a view change
  *	impaired	schedules with one lossy, slow or stalling host
  *	pairs	schedules with a slow disk or an outage, and a second trouble
  *	hops	schedules that count link delays
  *	progress	the checker for quorums and their progress
  *	lease	the checker for quorum leases
  *	coord	adversarial view coordinators, which the kernel must withstand
- *	daemons	ringd's view coordinators
+ *	daemons	ringd's datagrams, disk and restarts
+ *	ringd	its view coordinator, of this tree or of the last release
  *	host-view	the steps of a view change on one host
  *	host	one host: log, reader, link thread
  *	calls	the module's side of RPC, around the core
@@ -564,6 +566,7 @@ struct host {
 	u16 no;			/* node ID - 1 */
 	bool up;
 	bool coordinated;	/* its hosts are set only by views */
+	bool is_old;		/* its next start of ringd or of the kernel is the last release */
 	u8 was;			/* state last reported to its daemon */
 	u32 life;
 	u32 boot;		/* its reader in struct gaps */
@@ -663,10 +666,17 @@ bool coord_done(const struct world *w);
  * daemons
  */
 
+/* ringd's state file; see struct persistent_state. The voters are bitmaps of hosts. */
+struct state_file {
+	u64 id, cluster_id, next_cluster_id, obsolete;
+	u32 node, promised;
+	struct dmring_view view;
+	struct dmring_view_record accepted;
+	u128 voters, next_voters, fill_voters;
+};
+
 struct daemons;
 void daemons_begin(struct world *w);
-/* Has the host agreed to a next view? It is then bound to that view's hosts. */
-bool daemon_has_agreed(const struct world *w, u16 no);
 void daemons_free(struct world *w);
 u64 daemons_due(const struct world *w);
 void daemons_run(struct world *w);
@@ -682,14 +692,24 @@ void daemon_reload(struct world *w, u16 no);
 void daemon_drain(struct world *w, u16 no);
 /* Restart the daemon if its host is drained. */
 void daemon_resume(struct world *w, u16 no);
-/* The voters of the host's last view, as a bitmap of hosts; 0 for dynamic quorum */
-u128 daemon_voters(const struct world *w, u16 no);
+const struct state_file *daemon_disk(const struct world *w, u16 no);
+/* The disk gets its usual speed, and ends a write that hangs. */
+void daemon_repair_disk(struct world *w, u16 no);
+/* Also drop the datagrams that are already on a path that is now muted. */
+void daemons_drop_muted(struct world *w);
 
 /*
  * faults
  */
 
+enum layer { LAYER_LINKS = 1, LAYER_DATAGRAMS = 2, LAYERS_ALL = 3 };
+
 void faults_inject(struct world *w);
+/* Drop the packets of @layers from host @from to host @to until the time @until. */
+void faults_block(struct world *w, u16 from, u16 to, u8 layers, u64 until);
+void faults_unblock(struct world *w);
+/* Upgrade or downgrade a running host: only its ringd, or also its kernel. */
+void faults_change_release(struct world *w, u16 no);
 /* Keep the current network faults until @end. */
 void faults_persist(struct world *w, u64 end);
 /* Repair all faults, and start all hosts. */
@@ -703,7 +723,10 @@ void faults_boot(struct world *w, u16 no);
 /* Start the daemon, with a coordinated ring that has no view yet. */
 void faults_enlist(struct world *w, u16 no);
 
-/* impaired: takes the place of the fault phase */
+/* aimed: takes the place of the fault phase */
+void aimed_run(struct world *w);
+
+/* impaired: the same */
 void impaired_run(struct world *w);
 
 /* pairs: the same */
@@ -723,8 +746,10 @@ void lagging_run(struct world *w);
 
 /* Check a view that a host is about to install. */
 void progress_check_view(struct world *w, const struct dmring_view_record *rec);
-/* With quorum majority: is a majority connected, and no view running? */
+/* Is a healthy majority connected, and no view running? */
 bool progress_is_due(const struct world *w);
+/* Has a host received messages beyond the cut of a record that some host has voted for? */
+bool progress_has_passed_cut(const struct world *w);
 /* Check the state after faults have persisted. */
 void progress_check_lasting(struct world *w);
 /* Do the voters differ from the configuration? */
@@ -771,8 +796,12 @@ struct faults {
 	u32 drains;		/* hosts that are drained, or resume */
 	u32 edits;		/* changes and reloads of the list of hosts and the quorum rule */
 	u32 disks;		/* disks that become slow, or recover */
+	u32 upgrades;		/* hosts that are upgraded or downgraded */
 	u32 wipes;		/* maximum number of crashes that also lose the disk */
 };
+
+/* Which hosts run ringd of the last release */
+enum releases { RELEASES_NEW, RELEASES_MIXED, RELEASES_OLD };
 
 struct sim_opts {
 	u64 seed;
@@ -791,6 +820,8 @@ struct sim_opts {
 	bool has_key;		/* the links are authenticated */
 	u16 version;		/* the hosts' newest protocol version */
 	bool majority;		/* quorum majority, at least until the first edit */
+	u8 releases;		/* enum releases */
+	bool aimed;		/* see aimed.c */
 	bool impaired;		/* see impaired.c; only then do the meters run */
 	bool pairs;		/* with @impaired: pairs.c takes its place */
 	bool zones;		/* with @pairs: zones.c takes its place */
@@ -801,6 +832,8 @@ struct sim_opts {
 
 #define SIM_REQUESTS	(4 * SIM_HOSTS)
 #define SIM_WRITE_MAX	(800 * MS)	/* of a slow disk in a random schedule */
+#define SIM_LASTING	(3600000 * MS)	/* longer than any schedule */
+#define SIM_WRITE_HANGS	SIM_LASTING
 #define VIEW_SETTLE	(2000 * MS)	/* time until views must stop changing */
 
 struct world {
@@ -833,6 +866,8 @@ struct world {
 	struct world *follower;		/* the reverse; this world owns it */
 	u16 voters;		/* hosts that may form the ring */
 	u128 configured;	/* the newest list of voters, as a bitmap; 0 for dynamic quorum */
+	u16 leader;		/* the host that has sent the last request for a step */
+	u64 rescues;		/* stalls of the last release that only an upgrade has ended */
 	u32 wiped;
 	u32 newest_view;	/* the highest number of an installed view with quorum */
 	u64 calm;		/* when the faults stopped */
@@ -901,6 +936,8 @@ void world_begin(struct world *w, const struct sim_opts *o);
 void world_end(struct world *w);
 /* The hosts that are in a view whose links are all up */
 u128 world_running_hosts(const struct world *w);
+/* Run the next step. If none is due before @end, advance the clock to @end and return false. */
+bool world_step_before(struct world *w, u64 end);
 /* Advance the clock to @end. */
 void world_run_until(struct world *w, u64 end);
 void world_free(struct world *w);

@@ -134,13 +134,20 @@ static bool is_lost(const struct world *w)
 	return w->wiped && (!w->o.majority || w->o.f.edits) && daemons_wait(w);
 }
 
+static const char *stalled_views(const struct world *w)
+{
+	return progress_has_passed_cut(w) ? "a host has passed the cut of a record" : "views";
+}
+
 static const char *unsettled(const struct world *w)
 {
 	if (coord_done(w) && progress_voters_differ(w))
 		return "voters";
 	if (coord_done(w) && !lease_all_held(w))
 		return "leases";
-	return !coord_done(w) ? "views" : delivered(w) ? "calls" : "messages";
+	if (!coord_done(w))
+		return stalled_views(w);
+	return delivered(w) ? "calls" : "messages";
 }
 
 /*
@@ -259,12 +266,47 @@ static u64 extra_time(const struct world *w)
 	return is_large(w) && w->o.shipped ? 8 * MS * w->o.hosts * w->o.hosts : 0;
 }
 
-static void await_recovery(struct world *w)
+/*
+ * Release 1.4 stalls for good if a host has passed the cut of a record that it proposes again. In a
+ * mixed ring, the upgrade of all its daemons must end that. Returns false if that is not the case.
+ */
+static bool rescue_by_upgrade(struct world *w)
+{
+	bool was_mixed = false;
+	u16 i;
+
+	if (w->failed || w->o.releases != RELEASES_MIXED || !progress_has_passed_cut(w))
+		return false;
+
+	for (i = 0; i < w->o.hosts; i++) {
+		if (!w->host[i].is_old)
+			continue;
+
+		sim_trace(w, "host %u: is upgraded to end the stall", i + 1);
+		w->host[i].is_old = false;
+		if (w->host[i].up)
+			daemon_start(w, i);
+		was_mixed = true;
+	}
+
+	w->rescues += was_mixed;
+	w->calm = w->now;
+	return was_mixed;
+}
+
+static void run_until_settled(struct world *w)
 {
 	u64 end = w->now + SETTLE + extra_time(w);
 
 	while (!w->failed && w->now < end && !is_settled(w) && !is_lost(w))
 		step(w);
+}
+
+static void await_recovery(struct world *w)
+{
+	run_until_settled(w);
+	if (!coord_done(w) && !is_lost(w) && rescue_by_upgrade(w))
+		run_until_settled(w);
 
 	if (!w->failed && !is_settled(w) && !is_lost(w))
 		sim_fail(w, "the ring does not settle", 0, unsettled(w));
@@ -284,12 +326,21 @@ static void send_in_last_view(struct world *w)
 	await_recovery(w);
 }
 
+bool world_step_before(struct world *w, u64 end)
+{
+	if (w->failed || next_time(w) >= end) {
+		w->now = max(w->now, end);
+		return false;
+	}
+
+	step(w);
+	return true;
+}
+
 void world_run_until(struct world *w, u64 end)
 {
-	while (!w->failed && next_time(w) < end)
-		step(w);
-
-	w->now = max(w->now, end);
+	while (world_step_before(w, end))
+		;
 }
 
 /* The faults persist until a connected majority has a running view. */
@@ -304,8 +355,13 @@ static void await_progress(struct world *w)
 	faults_persist(w, end + 1);
 	while (!w->failed && progress_is_due(w) && next_time(w) < end)
 		step(w);
+
+	if (progress_is_due(w) && rescue_by_upgrade(w)) {
+		await_progress(w);
+		return;
+	}
 	if (progress_is_due(w))
-		sim_fail(w, "a connected majority makes no progress in time", 0, "");
+		sim_fail(w, "a connected majority makes no progress in time", 0, stalled_views(w));
 	w->longest_stall = max(w->longest_stall, w->now - min(w->now, begin));
 }
 
@@ -336,7 +392,7 @@ static void set_voters(struct world *w, u16 voters)
 /* Start hosts that know only each other's node IDs. */
 static void start_fresh(struct world *w)
 {
-	bool all_vote = w->o.impaired || (w->o.majority && below(w, 2));
+	bool all_vote = w->o.impaired || w->o.aimed || (w->o.majority && below(w, 2));
 	u16 i;
 
 	set_voters(w, all_vote ? w->o.hosts : 1 + below(w, w->o.hosts));
@@ -366,7 +422,7 @@ static void start(struct world *w)
 	u32 nodes[SIM_HOSTS];
 	u16 i, n = w->o.hosts > 2 ? 2 + below(w, w->o.hosts - 1) : w->o.hosts;
 
-	if (is_large(w) || w->o.counts_hops || (w->o.majority && below(w, 2)))
+	if (is_large(w) || w->o.counts_hops || w->o.aimed || (w->o.majority && below(w, 2)))
 		n = w->o.hosts;
 	for (i = 0; i < w->o.hosts; i++) {
 		host_boot(w, i);
@@ -416,10 +472,13 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->gaps.readers = 0;
 	ledger_clear(w->ledger);
 	daemons_begin(w);
+	w->leader = 0;
 	w->wiped = 0;
 	w->newest_view = DMRING_VIEW_STATIC;
 	w->history.decree = o->parts;
 	w->moved = 0;
+	for (i = 0; i < o->hosts; i++)
+		w->host[i].owes_notice = false;
 	for (i = 0; i < SIM_COORDS; i++)
 		w->coord[i] = (struct coord){
 			.at = below(w, o->hosts), .run_at = w->now + below(w, 60 * MS),
@@ -433,12 +492,15 @@ void world_end(struct world *w)
 	for (i = 0; i < w->o.hosts; i++) {
 		links_close_all(&w->host[i].links);
 		direct_close_all(&w->host[i]);
+		w->host[i].in = (struct lane){ 0 };
+		w->host[i].out = (struct lane){ 0 };
 	}
 }
 
 static void try_lagging_reader(struct world *w)
 {
-	if (w->o.seed % 7 || w->o.hosts < 3 || w->o.log != SIM_LOG || w->o.impaired)
+	if (w->o.seed % 7 || w->o.hosts < 3 || w->o.log != SIM_LOG || w->o.impaired ||
+	    w->o.aimed)
 		return;
 	if (w->failed || w->wiped || !is_settled(w))
 		return;
@@ -447,9 +509,19 @@ static void try_lagging_reader(struct world *w)
 	await_recovery(w);
 }
 
+static void choose_releases(struct world *w)
+{
+	u16 i;
+
+	for (i = 0; i < w->o.hosts; i++)
+		w->host[i].is_old = w->o.releases == RELEASES_MIXED ? below(w, 2) :
+				    w->o.releases == RELEASES_OLD;
+}
+
 void world_begin(struct world *w, const struct sim_opts *o)
 {
 	reset(w, o);
+	choose_releases(w);
 	if (o->fresh)
 		start_fresh(w);
 	else
@@ -462,7 +534,9 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	u64 end;
 
 	world_begin(w, o);
-	if (o->zones)
+	if (o->aimed)
+		aimed_run(w);
+	else if (o->zones)
 		zones_run(w);
 	else if (o->pairs)
 		pairs_run(w);
@@ -473,7 +547,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	end = w->now + o->length;
 	while (!w->failed && w->now < end)
 		step(w);
-	if (o->majority && !o->zones)
+	if ((o->majority || o->aimed) && !o->zones)
 		await_progress(w);
 	if (o->lingers)
 		linger(w);
