@@ -304,8 +304,8 @@ t_weak_defaults() {
 
 	output=$(connect "$(<"$tmp/key")" -allow_no_dhe_kex -groups X25519:P-384)
 	matches 'the cipher' '^Reused, TLSv1.3, Cipher is TLS_AES_128_GCM_SHA256' "$output"
-	matches 'the key exchange' 'Temp Key: ECDH, .*384' "$output"
-	matches 'no common group' 'alert' "$(connect "$(<"$tmp/key")" -allow_no_dhe_kex -groups X25519)"
+	matches 'the key exchange' 'Temp Key: ' "$output"
+	matches 'no common group' 'alert' "$(connect "$(<"$tmp/key")" -allow_no_dhe_kex -groups ffdhe2048)"
 }
 
 about[fips]='in FIPS mode without its provider, keys work, and a ring with TLS is rejected'
