@@ -75,17 +75,6 @@ static void update_state(struct sock *sk)
 	sk->sk_state = info.tcpi_state;
 }
 
-/* An encrypted socket counts as connecting until its handshake is complete. */
-static void connect_tls(struct sock *sk)
-{
-	int err = tls_handshake(sk->tls);
-
-	if (err == -EAGAIN)
-		sk->sk_state = TCP_SYN_SENT;
-	else if (err)
-		tcp_abort(sk, sk->sk_err ?: -err);
-}
-
 /* Returns the @events that remain for the socket's owner. */
 static u32 pass_to_tls(struct sock *sk, u32 events)
 {
@@ -122,21 +111,23 @@ static void on_event(struct event_source *source, u32 events)
 {
 	struct sock *sk = container_of(source, struct sock, source);
 	bool ends = events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP);
-	bool connects = sk->sk_state == TCP_SYN_SENT;
 
 	if (is_cut)
 		return;
 
-	lock_sock(sk);
 	sk->has_ended |= ends;
+	if (sk->in_handshake) {
+		schedule_work(&sk->handshake);
+		return;
+	}
+
+	lock_sock(sk);
 	sk->has_input |= ends || events & EPOLLIN;
 	if (sk->tls)
 		events = pass_to_tls(sk, events);
 
-	if (ends || connects) {
+	if (ends || sk->sk_state == TCP_SYN_SENT) {
 		update_state(sk);
-		if (sk->tls && connects)
-			connect_tls(sk);
 		sk->sk_state_change(sk);
 	}
 
@@ -297,6 +288,38 @@ static const struct proto_ops tls_ops = {
 	.read_sock = tls_read_sock,
 };
 
+/* An outgoing socket counts as connecting until its handshake is complete. */
+static void end_handshake(struct sock *sk, int err)
+{
+	sk->in_handshake = false;
+	update_state(sk);
+	if (err)
+		tcp_abort(sk, sk->sk_err ?: -err);
+
+	sk->sk_state_change(sk);
+	sk->sk_data_ready(sk);
+}
+
+/*
+ * All rings reconnect at once when a host fails or returns. The worker yields between their
+ * handshakes, so requests and messages wait for one step at most.
+ */
+static void continue_handshake(struct work_struct *work)
+{
+	struct sock *sk = container_of(work, struct sock, handshake);
+	int err;
+
+	if (is_cut || !sk->in_handshake)
+		return;
+
+	lock_sock(sk);
+	tls_note_input(sk->tls, sk->has_ended);
+	err = tls_handshake(sk->tls);
+	if (err != -EAGAIN)
+		end_handshake(sk, err);
+	release_sock(sk);
+}
+
 int sock_start_tls(struct socket *sock, const char *ring, bool accepted)
 {
 	sock->sk->tls = tls_open(fd_of(sock), ring, accepted);
@@ -304,6 +327,7 @@ int sock_start_tls(struct socket *sock, const char *ring, bool accepted)
 		return -ENOMEM;
 
 	sock->ops = &tls_ops;
+	sock->sk->in_handshake = true;
 	return 0;
 }
 
@@ -346,6 +370,7 @@ static int adopt(int fd, int family, struct socket **sock)
 	new->sk.sk_family = family;
 	new->sk.sk_state = TCP_CLOSE;
 	new->sk.sk_socket = &new->socket;
+	INIT_WORK(&new->sk.handshake, continue_handshake);
 	list_add(&new->sk.node, &sockets);
 	*sock = &new->socket;
 	return 0;
@@ -360,6 +385,7 @@ void sock_release(struct socket *sock)
 {
 	order_acquire(&sock->sk->sk_lock.slock);
 	list_del(&sock->sk->node);
+	cancel_work(&sock->sk->handshake);
 	tls_close(sock->sk->tls);
 	event_close(&sock->sk->source);
 	kfree(container_of(sock, struct tcp_socket, socket));
@@ -411,6 +437,7 @@ void tcp_abort(struct sock *sk, int err)
 	sk->sk_state = TCP_CLOSE;
 	sk->has_ended = true;
 	sk->has_input = true;
+	sk->in_handshake = false;
 	if (sk->tls)
 		tls_note_input(sk->tls, true);
 

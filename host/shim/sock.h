@@ -12,6 +12,7 @@
 #include "lock.h"
 #include "netdev.h"
 #include "tls-session.h"
+#include "work.h"
 
 #define PROT_SOCK	1024	/* the first port that needs no privilege */
 #define SOCK_NOSPACE	0	/* a bit in socket.flags */
@@ -35,6 +36,8 @@ struct sock {
 	bool has_sent;			/* since tcp_ack_now(), so TCP may be delaying its ACKs */
 	int consumed;			/* bytes read that release_sock() has to remove */
 	struct tls *tls;		/* NULL unless encrypted; it then replaces @has_input */
+	bool in_handshake;		/* its events go to @handshake, not to its owner */
+	struct work_struct handshake;
 
 	int sk_family, sk_state, sk_err, sk_bound_dev_if, sk_allocation;
 	struct socket *sk_socket;

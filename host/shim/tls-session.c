@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * OpenSSL's settings for links. The system's configuration selects the providers and the groups of
- * the key exchange. It cannot change the version or the cipher, or turn the key exchange off.
+ * OpenSSL's settings for links. The system's configuration selects the providers. It cannot change
+ * the version, the cipher or the key exchange.
  */
 #include <openssl/ssl.h>
 
@@ -57,6 +57,28 @@ static int accept_key(struct ssl_st *ssl, const u8 *identity, size_t len,
 	return *session || choice->is_missing;
 }
 
+/*
+ * All rings reconnect at once when a host fails, so the cheap groups come first: P-384 costs 20
+ * times as much as X25519. The others are for peers that have no cheap one.
+ */
+static bool set_groups(SSL_CTX *new)
+{
+	static const char *const groups[] = {
+		"X25519MLKEM768", "X25519", "P-256", "X448", "P-384", "P-521",
+	};
+	char list[80] = "";
+	size_t i, len = 0;
+
+	/* OpenSSL rejects a whole list if its providers lack one of the groups. */
+	for (i = 0; i < ARRAY_SIZE(groups); i++)
+		if (SSL_CTX_set1_groups_list(new, groups[i]))
+			len += snprintf(list + len, sizeof(list) - len, "%s%s", len ? ":" : "",
+					groups[i]);
+
+	ERR_clear_error();
+	return SSL_CTX_set1_groups_list(new, list);
+}
+
 static bool configure(SSL_CTX *new)
 {
 	SSL_CTX_set_psk_use_session_callback(new, offer_key);
@@ -69,7 +91,7 @@ static bool configure(SSL_CTX *new)
 
 	return SSL_CTX_set_min_proto_version(new, TLS1_3_VERSION) &&
 	       SSL_CTX_set_max_proto_version(new, TLS1_3_VERSION) &&
-	       SSL_CTX_set_ciphersuites(new, SUITE_NAME);
+	       SSL_CTX_set_ciphersuites(new, SUITE_NAME) && set_groups(new);
 }
 
 const char *tls_session_obstacle(void)

@@ -41,7 +41,6 @@ struct tls *tls_open(int fd, const char *ring, bool accepted)
 	if (!tls)
 		return NULL;
 	tls->fd = fd;
-	tls->is_readable = accepted;
 	strscpy(tls->key.ring, ring, sizeof(tls->key.ring));
 
 	tls->ssl = tls_session_new(&tls->key, accepted);
@@ -215,11 +214,25 @@ static int step_handshake(struct tls *tls)
 int tls_handshake(struct tls *tls)
 {
 	OPENSSL_SECTION();
-	int err = tls->error ? -ECONNABORTED : 0;
+	int err = 0;
+
+	/* The first step makes a key. A later one may read the alert of a peer that has closed. */
+	if (tls->has_ended && SSL_get_state(tls->ssl) == TLS_ST_BEFORE)
+		return -ECONNRESET;
 
 	while (!err && !tls->is_established)
 		err = step_handshake(tls);
 	return err;
+}
+
+/* Returns 0 if the stream can carry data. */
+static int check_stream(const struct tls *tls)
+{
+	if (tls->error)
+		return -ECONNABORTED;
+	if (tls->is_established)
+		return 0;
+	return tls->has_ended ? -ECONNRESET : -EAGAIN;
 }
 
 /*
@@ -269,7 +282,7 @@ int tls_send(struct tls *tls, struct iovec *vec, size_t count)
 {
 	OPENSSL_SECTION();
 	const struct iovec *end = vec + count;
-	int taken = 0, err = tls_handshake(tls) ?: tls_flush(tls);
+	int taken = 0, err = check_stream(tls) ?: tls_flush(tls);
 
 	if (err)
 		return err;
@@ -297,13 +310,15 @@ static bool has_buffered_input(const struct tls *tls)
 
 bool tls_has_input(const struct tls *tls)
 {
+	if (!tls->is_established)
+		return check_stream(tls) != -EAGAIN;
 	return tls->is_readable || tls->error || tls->start < tls->end || has_buffered_input(tls);
 }
 
 /* Reads from one record. Returns the number of bytes, or an error. */
 static int decrypt(struct tls *tls, u8 *to, size_t size)
 {
-	int err = tls_handshake(tls);
+	int err = check_stream(tls);
 
 	if (!err && !has_buffered_input(tls))
 		err = fill(tls);

@@ -19,7 +19,10 @@ struct tls *tls_open(int fd, const char *ring, bool accepted);
 /* @tls may be NULL. */
 void tls_close(struct tls *tls);
 
-/* Continues the handshake. Returns 0 once it is complete. Sending and receiving also do this. */
+/*
+ * Continues the handshake. Returns 0 once it is complete; until then, no data is sent or received.
+ * Call it only after an event of the socket.
+ */
 int tls_handshake(struct tls *tls);
 
 /* Returns the number of bytes taken from @vec, which it changes. They may need tls_flush(). */

@@ -331,6 +331,65 @@ t_no_algorithms() {
 	succeeds on 1 ringctl ring add local
 }
 
+# --- the cost of handshakes ---
+
+# form_with_key_log: two hosts whose OpenSSL prefers an expensive group; see key-log.c
+form_with_key_log() {
+	local ring
+	openssl_conf 'ssl_conf = ssl' '[ssl]' 'system_default = all' '[all]' 'Groups = P-384:X25519'
+	OPENSSL_CONF=$tmp/openssl.cnf KEY_LOG=$tmp/keys LD_PRELOAD=$here/key-log.so \
+		ASAN_OPTIONS=verify_asan_link_order=0 must hosts_start 2
+	conf 2 encrypt tls "${common[@]}"
+	seq -f 'ring t%g like v log 1M' 10 >>"$tmp/conf"
+
+	ringd_start 1 2
+	for ring in v t{1..10}; do
+		eventually 60 in_view 1 '1 2' "$ring"
+	done
+}
+
+about[cheap]='links use a cheap key exchange, and still accept a peer that has none'
+t_cheap() {
+	form_with_key_log
+	equal 'the types of keys' X25519 "$(grep -oE '[^ ]+' "$tmp/keys" | sed 's/MLKEM768//' | sort -u)"
+	matches 'the other peer' 'Temp Key: ECDH, .*384' "$(connect "$(<"$tmp/key")" -groups P-384)"
+}
+
+# failed_connects HOST: the counter AttemptFails of TCP
+failed_connects() { on "$1" grep '^Tcp: [0-9]' /proc/net/snmp | cut -d' ' -f8; }
+has_failed_connects() { [ "$(failed_connects "$1")" -ge "$2" ]; }	# HOST COUNT
+
+about[refused]='a refused connection costs no key'
+t_refused() {
+	local keys
+	form_with_key_log
+	ringd_kill 1 2
+	daemon_stop 2
+	expect_why 1 'host 2: .*refused'
+
+	keys=$(wc -w <"$tmp/keys")
+	eventually 60 has_failed_connects 1 $(($(failed_connects 1) + 20))
+	equal 'the number of keys' "$keys" "$(wc -w <"$tmp/keys")"
+}
+
+about[yields]='the daemon looks for requests between any two handshakes'
+t_yields() {
+	local ring
+	form_with_key_log
+
+	# The hosts share the log, so only one daemon may write it.
+	ringd_kill 2
+	daemon_start 2
+	: >"$tmp/keys"
+	ringd_start 2
+	for ring in v t{1..10}; do
+		eventually 60 in_view 2 '1 2' "$ring"
+	done
+
+	succeeds has_lines 22 keys X25519
+	equal 'several keys in one turn' '' "$(awk 'NF > 1' "$tmp/keys")"
+}
+
 about[options]='contradictions are rejected, and a ring without a key says so'
 t_options() {
 	local h line='ring v scope network encrypt tls' add='ring add v scope network encrypt TLS' other
