@@ -17,7 +17,7 @@
 #define LOOKUP_TIME	(SECOND / 10)	/* most lookups take less */
 #define RESOLVE_GRACE	(2 * SECOND)	/* time for name servers to reply */
 #define ANNOUNCE_INTERVAL (SECOND / 10)
-#define RECEIVE_INTERVAL (SECOND / 20)
+#define BASE_INTERVAL	(SECOND / 500)
 
 struct registry_entry *registry_find(const struct registry *reg, const char *name)
 {
@@ -416,9 +416,10 @@ static void handle_deletion(struct registry *reg, struct registry_entry *e)
 /*
  * Each ring waits for several requests to the kernel. With a starved dmring-host, a pass through
  * all rings can take so long that the other hosts would exclude this one. So answer them meanwhile.
- * A vote in a view change is sent only when its write to the state file has ended.
+ * A vote in a view change is sent only when its write to the state file has ended. A base ring also
+ * runs, or each step of its view change would wait for a pass through its followers.
  */
-static void receive_if_due(struct registry *reg, u64 *due)
+static void serve_bases_if_due(struct registry *reg, u64 *due)
 {
 	struct registry_entry *e;
 
@@ -431,8 +432,10 @@ static void receive_if_due(struct registry *reg, u64 *due)
 
 		ring_check_write(e->managed);
 		ring_receive(e->managed);
+		if (e->managed->followers && e->managed->due <= loop_now())
+			ring_run(e->managed);
 	}
-	*due = loop_now() + RECEIVE_INTERVAL;
+	*due = loop_now() + BASE_INTERVAL;
 }
 
 static bool has_work(const struct managed_ring *mr, u64 now)
@@ -442,7 +445,7 @@ static bool has_work(const struct managed_ring *mr, u64 now)
 
 void registry_run(struct registry *reg)
 {
-	u64 now = loop_now(), receive_at = now + RECEIVE_INTERVAL;
+	u64 now = loop_now(), bases_at = now + BASE_INTERVAL;
 	struct registry_entry *e;
 
 	announce_reload(reg);
@@ -460,7 +463,7 @@ void registry_run(struct registry *reg)
 			restart_with_new_id(reg, e);
 
 		announce_reload(reg);
-		receive_if_due(reg, &receive_at);
+		serve_bases_if_due(reg, &bases_at);
 		now = loop_now();
 	}
 
