@@ -28,6 +28,9 @@
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
  *       the meter's messages. Without them, it ignores a host or does not move the sequencer
  *   ringd/core/message.c: report() accepts its reports, which end before the settings
+ *   ringd/core/report.h: step_request.abstains and .includes_vote, because its fill step is also
+ *       its vote. ringd/core/votes.c: fill_and_vote() follows such a leader
+ *   ringd/core/leader.c: next_attempt() skips the odd attempts, whose records it may discard
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
  *   ctl/key/hosts.c: HAS_OLD_RELEASE, because its datagrams do not name its second key

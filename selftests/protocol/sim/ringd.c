@@ -144,7 +144,7 @@ static struct persistent_state load(const struct state_file *f)
 		.id = f->id, .cluster_id = f->cluster_id, .node = f->node, .view = f->view,
 		.promised = f->promised, .accepted = f->accepted,
 		.next_cluster_id = f->next_cluster_id, .voters = voters_of(f->voters),
-		.next_voters = voters_of(f->next_voters), .fill_voters = voters_of(f->fill_voters),
+		.next_voters = voters_of(f->next_voters),
 		.obsolete = f->obsolete,
 	};
 }
@@ -155,7 +155,7 @@ static int store(void *host, const struct persistent_state *ps)
 		.id = ps->id, .cluster_id = ps->cluster_id, .node = ps->node, .view = ps->view,
 		.promised = ps->promised, .accepted = ps->accepted,
 		.next_cluster_id = ps->next_cluster_id, .voters = set_of(&ps->voters),
-		.next_voters = set_of(&ps->next_voters), .fill_voters = set_of(&ps->fill_voters),
+		.next_voters = set_of(&ps->next_voters),
 		.obsolete = ps->obsolete,
 	};
 

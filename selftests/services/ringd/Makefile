@@ -4,7 +4,7 @@
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
 PROGS := $(filter-out outdated% slow-% tunnel-%,$(basename $(wildcard *.c)))
-CHECKS := key state config ctl-socket transport join quorum blame attempts drain trains survey loop host.sh
+CHECKS := key state config ctl-socket transport join quorum blame attempts votes drain trains survey loop host.sh
 OTHER_FILES := outdated.so outdated-module.so slow-names.so slow-requests.so
 SANITIZE ?= address,undefined
 include ../../lib/programs.mk

@@ -215,7 +215,7 @@ TEST(two_attempts_at_the_same_view_have_the_same_sequencer)
 	host(5)->r.leaves = true;
 	host(3)->r.accepted = next_record();
 	impair(1, IMPAIRMENT_STALLS, 0);
-	CHECK(next_record().sequencer == 1 && !c->plan.rec.number);
+	CHECK(next_record().sequencer == 1);
 
 	host(4)->r.leaves = true;
 	CHECK(next_record().sequencer == 2);

@@ -125,7 +125,9 @@ static inline struct dmring_view_record next_record(void)
 {
 	struct dmring_view_record rec;
 
-	CHECK(next_view() && record_build(c, &c->plan, 3, &rec));
+	CHECK(next_view());
+	record_build(c, &c->plan, &rec);
+	rec.attempt = 4;
 	return rec;
 }
 

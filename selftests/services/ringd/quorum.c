@@ -99,7 +99,8 @@ TEST(the_last_remaining_host_of_a_view_can_be_removed)
 	seconds_pass();
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "waiting for host 1"));
 	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
-	CHECK(record_build(c, &c->plan, 3, &rec) && rec.count == 1 && rec.host[0].node == 2);
+	record_build(c, &c->plan, &rec);
+	CHECK(rec.count == 1 && rec.host[0].node == 2);
 }
 
 TEST(a_drained_host_is_not_silent_and_no_view_is_tried_if_all_are_drained)
@@ -111,7 +112,8 @@ TEST(a_drained_host_is_not_silent_and_no_view_is_tried_if_all_are_drained)
 
 	start(&of_two, false);
 	coordinator_on_report(c, &r, false, c->now);
-	CHECK(plan() == PLAN_CHANGE && record_build(c, &c->plan, 1, &rec));
+	CHECK(plan() == PLAN_CHANGE);
+	record_build(c, &c->plan, &rec);
 	CHECK(rec.count == 1 && rec.cut[0].node == 1 && !rec.cut[0].reason);
 	coordinator_leave(c);
 	coordinator_run(c, c->now);
@@ -214,10 +216,10 @@ TEST(a_host_that_cannot_hear_the_leader_is_not_waited_for)
 	r.view.number = 3;
 	start(&of_two, false);
 	coordinator_on_report(c, &r, false, c->now);
-	CHECK(plan() == PLAN_FINISH);
+	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "reports from all hosts"));
 	r.miss[r.misses++] = 2;
 	coordinator_on_report(c, &r, false, c->now);
-	CHECK(plan() != PLAN_FINISH);
+	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "no quorum"));
 }
 
 /* The record of view 7 has replaced whatever this host had accepted for view 5. */

@@ -71,13 +71,11 @@ TEST(stored_state_is_loaded_again)
 	CHECK(get("fleet.state", text, sizeof(text)) && !memcmp(text, "dmring-state 1 ", 15));
 	CHECK(again.view.self == 1 && !again.voters.count && !again.obsolete);
 	m.voters = (struct voters){ 3, { 1, 2, 7 } };
-	m.fill_voters = (struct voters){ 1, { 9 } };
 	m.obsolete = 1ULL << 63;
 	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
 	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf) && again.obsolete == m.obsolete);
 	CHECK(get("fleet.state", text, sizeof(text)) && !memcmp(text, "dmring-state 2 ", 15));
 	CHECK(voters_same(&again.voters, &m.voters));
-	CHECK(voters_same(&again.fill_voters, &m.fill_voters));
 }
 
 TEST(a_damaged_truncated_or_foreign_file_is_rejected)
@@ -87,7 +85,6 @@ TEST(a_damaged_truncated_or_foreign_file_is_rejected)
 	size_t len, i;
 
 	other.voters = (struct voters){ 3, { 1, 2, 7 } };
-	other.fill_voters = (struct voters){ 1, { 9 } };
 	other.obsolete = 1ULL << 63;
 	CHECK(!state_store(&state, "fleet", &other, NULL, errbuf));
 	len = get("fleet.state", text, sizeof(text));

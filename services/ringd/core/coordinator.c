@@ -98,7 +98,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
-	bool closed, leaves, is_unconfirmed, leads, is_writing, may_rest;
+	bool closed, complete, leaves, is_unconfirmed, leads, is_writing, may_rest;
 	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
@@ -111,6 +111,7 @@ static struct digest digest_of(const struct report *r)
 	/* Clear the padding: digests are compared with memcmp(). */
 	memset(&g, 0, sizeof(g));
 	g.closed = r->closed;
+	g.complete = r->complete;
 	g.leaves = r->leaves;
 	g.is_unconfirmed = r->is_unconfirmed;
 	g.leads = r->leads;
@@ -144,6 +145,9 @@ static void note_view_change(struct coordinator *c, const struct report *r)
 		c->tries = 0;
 		restore_voters(c);
 		detector_count_departures(c, &r->view, &c->votes.disk.view);
+		if (r->live && !votes_live(&c->votes) &&
+		    c->votes.disk.view.self != DMRING_VIEW_NONE)
+			describe_lost_place(c);
 	}
 }
 

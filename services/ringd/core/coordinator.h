@@ -4,14 +4,14 @@
  *
  * Each host runs one coordinator per ring, and any of them can lead a view change. Coordinators
  * exchange reports. When the hosts that could form the ring differ from the current view, the first
- * of them requests the kernel's three steps from all of them (protocol.rst). Every request can be
+ * of them requests the steps of a view change from all of them (protocol.rst). Every request can be
  * repeated. A leader can stop at any moment; the next host in line then starts over.
  *
  *	coordinator		timers and incoming messages
- *	leader			the three steps
+ *	leader			the steps: prepare, fill, vote and install
  *	rules			choice of the next view
  *	founding		when hosts without state may form a new ring
- *	record			the view record, given the earlier attempts
+ *	record			the record of an earlier attempt, or a new one
  *	quorum			who votes, and whether the votes are enough
  *	mesh			which hosts can share a view
  *	probe			when to test the links to another host
@@ -216,7 +216,7 @@ struct outage {
 
 enum role { ROLE_NONE, ROLE_STAYS, ROLE_JOINS, ROLE_VOTES };
 
-enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
+enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE };
 
 /**
  * struct plan - the next action on the view
@@ -227,7 +227,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @cut_hash: that of @base, from any host that knows it; see struct report
  * @number: number of the view to install
  * @next_voters: those of that view
- * @rec: the record to finish or to propose again; number 0 for none
+ * @rec: a record with dynamic quorum that may have been chosen; number 0 for none
  * @role: enum role of each host, by roster index
  * @slow_host: node ID of the host that is too slow for the view, or 0
  * @write_limit: hosts with a higher report.write_ms take no part
@@ -469,6 +469,12 @@ void describe_attempt(const struct coordinator *c);
 
 /* Logs that the first attempt ended early because of the host at index @i. */
 void describe_failure(const struct coordinator *c, u16 i, const char *cause);
+
+/* Logs that this host proposes the record that host @node has accepted. */
+void describe_earlier_record(const struct coordinator *c, u32 node);
+
+/* Logs that this host has stored a view that its kernel could not enter. */
+void describe_lost_place(const struct coordinator *c);
 
 /* Logs that host @node has an outdated state file. */
 void describe_rollback(const struct coordinator *c, u32 node);

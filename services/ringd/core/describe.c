@@ -59,7 +59,7 @@ static void add_relieved(const struct coordinator *c, char *text)
 {
 	u16 i = sequencer_to_relieve(c, &c->plan);
 
-	if (i < c->count && c->plan.role[i] == ROLE_STAYS && !c->plan.rec.number)
+	if (i < c->count && c->plan.role[i] == ROLE_STAYS)
 		describe_append(text, "; replacing host %u as the sequencer (%s)", c->known[i].node,
 				describe_exclusion(c, &c->known[i]));
 }
@@ -71,10 +71,7 @@ void describe_attempt(const struct coordinator *c)
 	if (c->tries)
 		return;
 	describe_append(text, "starting the change to view %u", c->plan.number);
-	if (c->plan.action == PLAN_FINISH)
-		describe_append(text, " for the hosts that missed it");
-	else
-		add_excluded(c, text);
+	add_excluded(c, text);
 	add_admitted(c, text);
 	add_relieved(c, text);
 	if (!voters_same(&c->plan.voters, &c->plan.next_voters))
@@ -90,13 +87,32 @@ void describe_failure(const struct coordinator *c, u16 i, const char *cause)
 	if (c->tries)
 		return;
 
-	/* In the last step, the view is already decided. */
-	if (c->step == REQ_INSTALL)
+	/* From the vote on, an attempt can succeed without a host. */
+	if (c->step >= REQ_VOTE)
 		describe_append(text, "no longer waiting for host %u to confirm view %u", node,
 				c->plan.number);
 	else
 		describe_append(text, "attempt %u at view %u failed: host %u %s", c->attempt,
 				c->plan.number, node, cause);
+	c->ops->log(c->host, text);
+}
+
+void describe_earlier_record(const struct coordinator *c, u32 node)
+{
+	char text[COORDINATOR_TEXT_SIZE] = "";
+
+	describe_append(text, "completing an earlier attempt at view %u, in which host %u voted",
+			c->plan.number, node);
+	c->ops->log(c->host, text);
+}
+
+void describe_lost_place(const struct coordinator *c)
+{
+	char text[COORDINATOR_TEXT_SIZE] = "";
+
+	describe_append(text,
+			"view %u was chosen in an attempt that this host cannot complete; it joins the next view, and its readers get a gap",
+			c->votes.disk.view.number);
 	c->ops->log(c->host, text);
 }
 

@@ -57,7 +57,7 @@ void disk_test(struct coordinator *c)
 	if (c->disk.used_at && c->now < c->disk.used_at + pause)
 		return;
 	/* The next vote would have to wait for the test. */
-	if (c->disk.used_at && c->plan.action >= PLAN_CHANGE && c->plan.role[c->self])
+	if (c->disk.used_at && c->plan.action == PLAN_CHANGE && c->plan.role[c->self])
 		return;
 
 	c->disk.used_at = c->now;

@@ -109,7 +109,7 @@ static void describe_missing_order(const struct coordinator *c, char *text)
 
 void founding_restrict(const struct coordinator *c, struct plan *p)
 {
-	if (ring_exists(c) || p->action == PLAN_FINISH)
+	if (ring_exists(c))
 		return;
 
 	if (founding_needs_order(c)) {

@@ -106,7 +106,7 @@ const struct report *founding_preferred(const struct coordinator *c);
 void founding_restrict(const struct coordinator *c, struct plan *p);
 
 /*
- * leader.c: Leading a view change through its three steps
+ * leader.c: Leading a view change through its steps
  */
 
 /*
@@ -141,17 +141,11 @@ struct mesh {
 /* @p: a plan that has the last view */
 void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *p);
 
-/* Only reports matter from now on, because the hosts are already bound to a record. */
-void mesh_ignore_links(struct mesh *m);
-
 /* Has the path between hosts @a and @b failed, or do both of them report first signs of that? */
 bool mesh_is_failing(const struct mesh *m, u16 a, u16 b);
 
 /* Is host @i cut off from another host in @role? */
 bool mesh_has_conflict(const struct mesh *m, const u8 *role, u16 i);
-
-/* Can host @i take the role @wanted among the hosts in @role? @role is unchanged afterwards. */
-bool mesh_fits(const struct mesh *m, u8 *role, u16 i, u8 wanted);
 
 /* Drops the worst-connected hosts until the rest can share a view. Prefers those in @first. */
 void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first);
@@ -239,27 +233,16 @@ void quorum_describe_missing(const struct coordinator *c, struct plan *p);
 
 /*
  * record.c: The view record
- *
- * Each voter first promises an attempt and then accepts the record. A record with an odd attempt is
- * new, and every host that it lists must accept it. It therefore cannot have been installed if a
- * listed host promises a higher attempt without having accepted it. A record that may have been
- * installed is the only possible one. The reachable hosts propose it again with an even attempt.
  */
-
-/* The report whose accepted record some host may have installed, or NULL */
-const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p);
 
 /*
- * No host has installed a record, and a kernel would reject the cut of @p->rec. After an even
- * attempt, no leader could discard that record.
+ * The voting participant that has accepted the record with the highest attempt, or NULL. Once a
+ * quorum has promised, no other record can have been chosen.
  */
-bool record_is_obsolete(const struct coordinator *c, const struct plan *p);
+const struct report *record_find_accepted(const struct coordinator *c, const struct plan *p);
 
-/*
- * Builds the record after all participants of @p have promised @attempt. Returns false if their
- * latest reports require a different record.
- */
-bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt,
+/* Builds a new record, without its attempt, from the promises of the participants of @p. */
+void record_build(const struct coordinator *c, const struct plan *p,
 		  struct dmring_view_record *rec);
 
 /*
@@ -269,8 +252,11 @@ bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt
 /* Computes the next action from the reports of the reachable hosts. */
 void rules_plan(const struct coordinator *c, struct plan *p);
 
-/* This host must store the last view of @p before it can vote or join. */
-bool rules_must_learn(const struct coordinator *c, const struct plan *p);
+/* This host must enter the last view of @p before it can vote or join. */
+bool rules_is_behind(const struct coordinator *c, const struct plan *p);
+
+/* The reporting host has accepted the record that was chosen for the last view. */
+bool rules_has_accepted_base(const struct plan *p, const struct report *r);
 
 /*
  * May the host at index @i lead @p? A host outside the last view would exclude the hosts that it
@@ -278,11 +264,8 @@ bool rules_must_learn(const struct coordinator *c, const struct plan *p);
  */
 bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i);
 
-/* @p lets host @i join because of an outdated report: the host is in the last view. */
+/* Host @i must stay instead of joining, or the reverse: @p was made from an outdated report. */
 bool rules_role_outdated(const struct coordinator *c, const struct plan *p, u16 i);
-
-/* The reporting host only votes for the record of @p, although the record lists it. */
-bool rules_abstains(const struct plan *p, const struct report *r);
 
 /*
  * sequencer.c: The choice of the sequencer, through which the express copies of all hosts pass

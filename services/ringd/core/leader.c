@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Leading a view change through its three steps */
+/*
+ * Leading a view change through its steps
+ *
+ *	prepare	all participants promise; the leader then chooses the record
+ *	fill	only for a new record: its hosts get its messages
+ *	vote	the participants store the record, which a quorum of them makes the chosen one
+ *	install	each host carries the record out, or gives up its place
+ */
 #include "internal.h"
 
 #define MS		DMRING_NS_PER_MS
-#define STEP_TIMEOUT	(500 * MS)	/* minimum time that a leader waits for a step */
 #define RESEND_INTERVAL	(15 * MS)
 #define RESEND_PAUSE_MAX (250 * MS)	/* one lost request must not cost a large ring its lease */
 #define TURN		(80 * MS)	/* after this, the next host in line may lead */
@@ -19,37 +25,57 @@ static void end_attempt(struct coordinator *c, bool done)
 			    (1 << min(c->tries, 5U));
 }
 
-/* Has the host at index @i completed the requested step? */
+static bool has_promised(const struct coordinator *c, const struct report *r)
+{
+	return r->number == c->plan.number && r->attempt == c->attempt &&
+	       r->leader == c->known[c->self].node;
+}
+
+static bool has_voted(const struct coordinator *c, const struct report *r)
+{
+	return r->accepted.number == c->plan.number && r->accepted.attempt == c->attempt;
+}
+
+/* A host that lacks the last view has no vote, and stores the record in the fill step. */
+static bool has_filled(const struct coordinator *c, const struct report *r)
+{
+	return has_voted(c, r) ||
+	       (has_promised(c, r) && r->complete && report_same_view(&r->view, &c->plan.base));
+}
+
+/* Has the host at index @i completed the requested step, or does the step not concern it? */
 static bool is_done(const struct coordinator *c, u16 i)
 {
-	const struct report *r = &c->known[i].r;
-	const struct dmring_view_record *rec = &c->request.rec;
+	const struct report *r = report_of(c, i);
 
 	if (c->step == REQ_PREPARE)
-		return r->number == rec->number && r->attempt == rec->attempt &&
-		       r->phase == DMRING_PHASE_PREPARED && r->leader == c->known[c->self].node;
+		return has_promised(c, r) && r->phase == DMRING_PHASE_PREPARED &&
+		       !rules_role_outdated(c, &c->plan, i);
 	if (c->step == REQ_FILL)
-		return r->accepted.number == rec->number && r->accepted.attempt == rec->attempt;
-	/* With dynamic quorum, a host that only votes stays in its kernel's view. */
-	return report_record_yields(rec, &r->view) ||
-	       (c->plan.role[i] == ROLE_VOTES && r->live && !c->plan.next_voters.count);
+		return !role_is_member(c->plan.role[i]) || has_filled(c, r);
+	if (c->step == REQ_VOTE)
+		return has_voted(c, r) || !report_same_view(&r->view, &c->plan.base);
+
+	/* A view replaces the vote. With dynamic quorum, only the hosts of the view store it. */
+	return !has_voted(c, r) ||
+	       (!c->request.voters.count && !dmring_view_next_host(&c->request.rec, r->node));
 }
 
 static void request_step(struct coordinator *c, u16 i)
 {
-	/* A host that missed the last install starts from the view that it reports. */
-	c->request.base = report_view_hash(c->plan.action == PLAN_FINISH ? &c->known[i].r.view :
-					   &c->plan.base);
-	c->request.joins = c->plan.role[i] == ROLE_JOINS || !c->known[i].r.live;
-	c->request.abstains = c->plan.role[i] == ROLE_VOTES &&
-			      rules_abstains(&c->plan, &c->known[i].r);
+	struct step_request *req = &c->request;
+	const struct report *r = report_of(c, i);
+
+	req->joins = c->plan.role[i] == ROLE_JOINS || !r->live;
+	req->abstains = c->step == REQ_VOTE && dmring_view_next_host(&req->rec, r->node) &&
+			!report_can_carry_out(r, &req->rec);
 	if (i != c->self) {
 		if (c->step == REQ_PREPARE)
 			detector_asked(c, &c->known[i]);
-		c->ops->request(c->host, c->known[i].node, &c->request);
+		c->ops->request(c->host, c->known[i].node, req);
 		return;
 	}
-	votes_handle_request(&c->votes, c->known[i].node, &c->request);
+	votes_handle_request(&c->votes, c->known[i].node, req);
 	c->poll_at = 0;
 }
 
@@ -108,7 +134,7 @@ static void begin_step(struct coordinator *c, u8 step)
 	request_step_from_all(c);
 }
 
-/* Odd for a new record, even for proposing an earlier record again */
+/* A leader of release 1.4 may discard the record of an odd attempt, so all attempts are even. */
 static u32 next_attempt(const struct coordinator *c)
 {
 	u32 last = c->request.rec.number == c->plan.number ? c->attempt : 0;
@@ -122,8 +148,7 @@ static u32 next_attempt(const struct coordinator *c)
 		if (r->view.number + 1 == c->plan.number)
 			last = max(last, r->promised);
 	}
-	last++;
-	return last % 2 == !c->plan.rec.number ? last : last + 1;
+	return (last | 1) + 1;
 }
 
 static void begin_attempt(struct coordinator *c)
@@ -137,6 +162,7 @@ static void begin_attempt(struct coordinator *c)
 	detector_forget_requests(c);
 	c->attempt = next_attempt(c);
 	c->request.cluster_id = c->plan.cluster_id;
+	c->request.base = report_view_hash(&c->plan.base);
 	c->request.voters = c->plan.next_voters;
 	c->request.rec.number = c->plan.number;
 	c->request.rec.attempt = c->attempt;
@@ -166,13 +192,13 @@ static bool is_preempted(const struct coordinator *c, const struct report *r)
 		(r->attempt == c->attempt && r->leader != c->known[c->self].node));
 }
 
-/* A new record's fill needs links between its hosts. Returns one that lacks some, or c->count. */
+/* The fill step needs links between the hosts. Returns one that lacks some, or c->count. */
 static u16 find_unlinked(const struct coordinator *c)
 {
 	struct mesh m;
 	u16 i;
 
-	if (c->step != REQ_FILL || c->plan.rec.number)
+	if (c->step != REQ_FILL)
 		return c->count;
 
 	mesh_build(&m, c, &c->plan);
@@ -203,17 +229,6 @@ static bool has_become_slow(const struct coordinator *c, u16 i)
 	return report_of(c, i)->write_ms > fresh.write_limit;
 }
 
-/* Does a host of the record still lack messages? One that writes has all, and will accept it. */
-static bool lacks_messages(const struct coordinator *c)
-{
-	u16 i;
-
-	for (i = 0; i < c->count && c->step == REQ_FILL; i++)
-		if (c->plan.role[i] == ROLE_STAYS && !is_done(c, i) && !report_of(c, i)->is_writing)
-			return true;
-	return false;
-}
-
 /* The participant at index @i has completed the step, but the attempt would still fail on it. */
 static bool is_later_obstacle(const struct coordinator *c, u16 i)
 {
@@ -221,9 +236,9 @@ static bool is_later_obstacle(const struct coordinator *c, u16 i)
 	if (is_harmless(c))
 		return has_become_slow(c, i);
 
-	/* The messages travel through all hosts of the record. */
-	return role_is_member(c->plan.role[i]) && detector_state(c, i) == HOST_MISSING &&
-	       lacks_messages(c);
+	/* The fill step needs all hosts of the record, because the messages travel through them. */
+	return c->step < REQ_VOTE && role_is_member(c->plan.role[i]) &&
+	       detector_state(c, i) == HOST_MISSING;
 }
 
 /* The participant at index @i is missing, or will not complete the step. */
@@ -237,7 +252,7 @@ static bool is_obstacle(const struct coordinator *c, u16 i)
 	/* This also ends an install step, or a hung disk would keep the leader from a new plan. */
 	return has_become_slow(c, i) || detector_state(c, i) == HOST_MISSING ||
 	       is_preempted(c, &c->known[i].r) || detector_is_deaf(c, &c->known[i]) ||
-	       (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i));
+	       (c->step < REQ_VOTE && rules_role_outdated(c, &c->plan, i));
 }
 
 /* The index of the first host that keeps the attempt from succeeding, or c->count */
@@ -273,19 +288,26 @@ static const char *cause_of_failure(const struct coordinator *c, u16 i)
 				     "did not complete the prepare step";
 }
 
-/* @i: the host that is the cause */
-static void abort_attempt(struct coordinator *c, u16 i)
+/* Host @i fails. Before the vote that ends the attempt; from then on, a quorum is enough. */
+static void give_up_on(struct coordinator *c, u16 i)
 {
 	describe_failure(c, i, cause_of_failure(c, i));
 	c->was_harmless = is_harmless(c);
-	end_attempt(c, c->step == REQ_INSTALL);
+	if (c->step != REQ_VOTE) {
+		end_attempt(c, c->step == REQ_INSTALL);
+		return;
+	}
+
+	c->plan.role[i] = ROLE_NONE;
+	if (quorum_spare_votes(c, &c->plan) < 0)
+		end_attempt(c, false);
 }
 
 static bool is_overdue(const struct coordinator *c)
 {
 	u64 since = max(c->step_at, c->disk.awaited_at);
 
-	return c->now - since > max(STEP_TIMEOUT, 4 * c->cfg.dead) + 2 * c->round;
+	return c->now - since > 2 * detector_reply_timeout(c) + 2 * c->round;
 }
 
 static void await_step(struct coordinator *c)
@@ -293,27 +315,44 @@ static void await_step(struct coordinator *c)
 	u16 i = find_obstacle(c);
 
 	if (i < c->count)
-		abort_attempt(c, i);
+		give_up_on(c, i);
 	else if (is_overdue(c))
-		abort_attempt(c, find_awaited(c));
+		give_up_on(c, find_awaited(c));
 	else if (c->now >= c->resend_at)
 		request_step_from_all(c);
 }
 
+/* All participants have promised. A record that a voter has accepted needs no fill step. */
+static void choose_record(struct coordinator *c)
+{
+	const struct report *voter = record_find_accepted(c, &c->plan);
+	struct step_request *req = &c->request;
+
+	if (voter) {
+		describe_earlier_record(c, voter->node);
+		req->rec = voter->accepted;
+		req->voters = voter->next_voters;
+	} else {
+		record_build(c, &c->plan, &req->rec);
+	}
+
+	req->rec.attempt = c->attempt;
+	begin_step(c, voter ? REQ_VOTE : REQ_FILL);
+}
+
 static void advance_attempt(struct coordinator *c)
 {
-	if (!all_done(c)) {
+	if (!all_done(c))
 		await_step(c);
-		return;
-	}
-	if (c->step == REQ_INSTALL)
+	else if (c->step == REQ_INSTALL)
 		end_attempt(c, true);
-	else if (c->step == REQ_FILL)
-		begin_step(c, REQ_INSTALL);
-	else if (record_build(c, &c->plan, c->attempt, &c->request.rec))
-		begin_step(c, REQ_FILL);
-	else
+	/* A participant may have lost its vote, or have entered a later view. */
+	else if (quorum_spare_votes(c, &c->plan) < 0)
 		end_attempt(c, false);
+	else if (c->step == REQ_PREPARE)
+		choose_record(c);
+	else
+		begin_step(c, c->step + 1);
 }
 
 /* The number of hosts that may lead before this one */
@@ -401,6 +440,19 @@ static u64 turn_at(const struct coordinator *c)
 	return max(max(c->needed_at, busy_at ? busy_at + TURN : 0) + wait, c->retry_at);
 }
 
+/* Enters the last view, which another host has reported. */
+static int catch_up(struct coordinator *c)
+{
+	const struct plan *p = &c->plan;
+
+	c->needed_at = 0;
+	c->poll_at = 0;
+	if (rules_has_accepted_base(p, report_of(c, c->self)))
+		return votes_carry_out(&c->votes);
+
+	return votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters, p->cut_hash);
+}
+
 bool leader_run(struct coordinator *c)
 {
 	struct plan *p = &c->plan;
@@ -419,13 +471,11 @@ bool leader_run(struct coordinator *c)
 		advance_attempt(c);
 		return c->step != REQ_NONE;
 	}
-	if (rules_must_learn(c, p)) {
-		votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters, p->cut_hash);
-		return false;
-	}
+	if (rules_is_behind(c, p))
+		return catch_up(c) == -EAGAIN;
 	if (p->action == PLAN_WAIT)
 		roster_add_voters(c, &p->base, &p->voters, &p->rec);
-	if (p->action < PLAN_CHANGE)
+	if (p->action != PLAN_CHANGE)
 		c->needed_at = 0;
 	else if (!c->needed_at)
 		c->needed_at = c->now;

@@ -116,15 +116,6 @@ void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *
 		trust_failures(m);
 }
 
-void mesh_ignore_links(struct mesh *m)
-{
-	u16 a, b;
-
-	for (a = 0; a < m->count; a++)
-		for (b = 0; b < m->count; b++)
-			m->path[a][b] &= ~MESH_BROKEN;
-}
-
 bool mesh_is_failing(const struct mesh *m, u16 a, u16 b)
 {
 	return (m->path[a][b] | m->path[b][a]) & (MESH_SILENT | MESH_BROKEN) ||
@@ -202,7 +193,8 @@ static bool drop_worst(const struct mesh *m, u8 *role, conflict_fn conflict)
 	return dropped;
 }
 
-bool mesh_fits(const struct mesh *m, u8 *role, u16 i, u8 wanted)
+/* Can host @i take the role @wanted among the hosts in @role? @role is unchanged afterwards. */
+static bool fits(const struct mesh *m, u8 *role, u16 i, u8 wanted)
 {
 	u8 was = role[i];
 	u16 conflicts;
@@ -223,7 +215,7 @@ void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first)
 		kept[i] = first[i] ? role[i] : ROLE_NONE;
 	drop_worst(m, kept, is_cut);
 	for (i = 0; i < m->count; i++)
-		if (!kept[i] && !mesh_fits(m, kept, i, role[i]))
+		if (!kept[i] && !fits(m, kept, i, role[i]))
 			role[i] = ROLE_NONE;
 	drop_worst(m, role, is_cut);
 }
@@ -260,7 +252,7 @@ bool mesh_search(const struct mesh *m, u8 *role, const bool *counts, u16 spare)
 	if (!search(m, kept, spare, &steps))
 		return false;
 	for (i = 0; i < m->count; i++)
-		if (!kept[i] && mesh_fits(m, kept, i, role[i]))
+		if (!kept[i] && fits(m, kept, i, role[i]))
 			kept[i] = role[i];
 	memcpy(role, kept, m->count);
 	return true;

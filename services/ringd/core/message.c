@@ -217,24 +217,51 @@ static void report(struct codec *w, struct report *r)
 	if (w->decoding && w->at == w->end) {
 		r->settings.count = 0;
 		r->is_unconfirmed = false;
+		r->complete = false;
 		return;
 	}
 	settings(w, &r->settings);
 	flag(w, &r->is_unconfirmed);
+	flag(w, &r->complete);
+}
+
+/* The steps on the wire. A later flag tells the vote from the fill. */
+enum { WIRE_PREPARE = 1, WIRE_RECORD, WIRE_INSTALL };
+
+static u8 wire_step(u8 step)
+{
+	if (step == REQ_PREPARE)
+		return WIRE_PREPARE;
+
+	return step == REQ_INSTALL ? WIRE_INSTALL : WIRE_RECORD;
 }
 
 static void step_request(struct codec *w, struct step_request *req)
 {
-	NUMBER(w, req->step, 1);
+	u8 step = number(w, w->decoding ? 0 : wire_step(req->step), 1);
+	bool is_vote = !w->decoding && req->step == REQ_VOTE;
+
 	flag(w, &req->joins);
 	NUMBER(w, req->cluster_id, 8);
 	NUMBER(w, req->base, 8);
-	record(w, &req->rec, req->step == REQ_FILL);
-	w->bad |= req->step < REQ_PREPARE || req->step > REQ_INSTALL;
+	record(w, &req->rec, step == WIRE_RECORD);
+	w->bad |= step < WIRE_PREPARE || step > WIRE_INSTALL;
 	/* The number 0 would match the record that a host has not accepted. */
 	w->bad |= !req->rec.number;
 	voters(w, &req->voters);
 	flag(w, &req->abstains);
+
+	/* The request of release 1.4 ends here. */
+	req->includes_vote = w->decoding && w->at == w->end;
+	if (req->includes_vote)
+		is_vote = req->abstains;
+	else
+		flag(w, &is_vote);
+
+	if (step == WIRE_RECORD)
+		req->step = is_vote ? REQ_VOTE : REQ_FILL;
+	else
+		req->step = step == WIRE_PREPARE ? REQ_PREPARE : REQ_INSTALL;
 }
 
 static void findings(struct codec *w, struct findings *f)

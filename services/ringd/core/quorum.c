@@ -37,31 +37,29 @@ static u8 role_of(const struct coordinator *c, const struct plan *p, u32 node)
 	return i < c->count ? p->role[i] : ROLE_NONE;
 }
 
+/* Sets *@nodes to the voters, and returns their number. Dynamic quorum lists the view's hosts. */
+static u16 list_voters(const struct plan *p, const u32 **nodes)
+{
+	*nodes = p->voters.count ? p->voters.node : p->base.node;
+	return p->voters.count ?: p->base.count;
+}
+
 bool quorum_lists(const struct plan *p, u32 node)
 {
-	if (!p->voters.count)
-		return dmring_view_index(&p->base, node) != DMRING_VIEW_NONE;
-	return voters_has(&p->voters, node);
+	const u32 *nodes;
+	u16 count = list_voters(p, &nodes);
+
+	return report_lists(nodes, count, node);
 }
 
 bool quorum_has_vote(const struct plan *p, const struct report *r)
 {
-	if (!p->voters.count)
-		return plan_has_host(p, r);
-	return !r->gave_up && report_same_view(&r->view, &p->base) &&
-	       voters_has(&p->voters, r->node);
+	return !r->gave_up && report_same_view(&r->view, &p->base) && quorum_lists(p, r->node);
 }
 
 static bool takes_part(const struct coordinator *c, const struct plan *p, u32 node)
 {
 	return role_of(c, p, node) && quorum_has_vote(p, &c->known[roster_index(c, node)].r);
-}
-
-/* Sets *@nodes to the voters, and returns their number. */
-static u16 list_voters(const struct plan *p, const u32 **nodes)
-{
-	*nodes = p->voters.count ? p->voters.node : p->base.node;
-	return p->voters.count ?: p->base.count;
 }
 
 /* The first view and quorum majority need more than half of the voters. */
@@ -116,24 +114,23 @@ static bool holds_majority(const struct coordinator *c, const struct plan *p,
 	return !v->count || 2 * members > v->count;
 }
 
-/* With dynamic quorum: will the view of @p->rec have a quorum once the participants accept it? */
+/* Only the hosts of @p->rec could vote on its successor. */
 static bool record_has_quorum(const struct coordinator *c, const struct plan *p)
 {
 	struct tally t = { .present = 0 };
-	u16 i;
+	u16 n, i;
 
-	for (i = 0; i < p->rec.count; i++)
-		tally_host(c, &t, p->rec.host[i].node, role_of(c, p, p->rec.host[i].node));
+	for (n = 0; n < p->rec.count; n++) {
+		i = roster_index(c, p->rec.host[n].node);
+		tally_host(c, &t, p->rec.host[n].node, i < c->count && detector_is_reachable(c, i));
+	}
 	return spare(&t) >= 0 || (c->cfg.partition_continue && t.present);
 }
 
 bool quorum_is_reached(const struct coordinator *c, const struct plan *p)
 {
-	if (quorum_spare_votes(c, p) < 0)
-		return false;
-	if (!p->rec.number)
-		return holds_majority(c, p, &p->next_voters);
-	return p->next_voters.count || record_has_quorum(c, p);
+	return quorum_spare_votes(c, p) >= 0 && holds_majority(c, p, &p->next_voters) &&
+	       (!p->rec.number || record_has_quorum(c, p));
 }
 
 bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_record *rec)

@@ -5,68 +5,19 @@
 /* Positions to skip when no host knows how many were used */
 #define LOST_SPAN	0x10000000000ULL
 
-/*
- * Records of earlier attempts
- */
-
-/* @rec lists this host, which has not accepted it. So @rec was not installed. */
-static bool disproves(const struct report *r, const struct dmring_view_record *rec)
+const struct report *record_find_accepted(const struct coordinator *c, const struct plan *p)
 {
-	return dmring_view_next_host(rec, r->node) && !report_same_record(&r->accepted, rec);
-}
-
-/* The voting participant that has accepted the record with the highest attempt, or NULL */
-static const struct report *find_last(const struct coordinator *c, const struct plan *p)
-{
-	const struct report *best = NULL, *r;
+	const struct report *last = NULL, *r;
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
 		r = report_of(c, i);
-		if (p->role[i] && quorum_has_vote(p, r) && r->accepted.number &&
-		    r->accepted.number == p->base.number + 1 &&
-		    (!best || r->accepted.attempt > best->accepted.attempt))
-			best = r;
+		if (p->role[i] && quorum_has_vote(p, r) && r->accepted.number == p->number &&
+		    (!last || r->accepted.attempt > last->accepted.attempt))
+			last = r;
 	}
-	return best;
-}
-
-/* Only participants can disprove the record: other hosts may still accept it. */
-const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p)
-{
-	const struct report *last = find_last(c, p);
-	u16 i;
-
-	for (i = 0; i < c->count && last && last->accepted.attempt & 1; i++)
-		if (p->role[i] && disproves(report_of(c, i), &last->accepted))
-			return NULL;
 	return last && !quorum_is_orphan(c, &last->accepted) ? last : NULL;
 }
-
-/* The fill step of a later attempt has given this host messages that @rec omits. */
-static bool is_beyond_cut(const struct report *r, const struct dmring_view_record *rec)
-{
-	u16 o;
-
-	for (o = 0; o < rec->cuts; o++)
-		if (r->have[o] > rec->cut[o].seq)
-			return true;
-	return false;
-}
-
-bool record_is_obsolete(const struct coordinator *c, const struct plan *p)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		if (p->role[i] == ROLE_STAYS && is_beyond_cut(report_of(c, i), &p->rec))
-			return !record_find_undecided(c, p);
-	return false;
-}
-
-/*
- * A new record
- */
 
 static void add_host(const struct report *r, u8 role, struct dmring_view_record *rec)
 {
@@ -108,11 +59,11 @@ static void add_cuts(const struct coordinator *c, const struct plan *p,
 			rec->cut[o].reason = DMRING_AWAY_SILENT;
 }
 
-static void build_new(const struct coordinator *c, const struct plan *p,
-		      struct dmring_view_record *rec)
+void record_build(const struct coordinator *c, const struct plan *p, struct dmring_view_record *rec)
 {
 	u16 i;
 
+	memset(rec, 0, sizeof(*rec));
 	rec->number = p->number;
 	rec->prev = p->number - 1;
 	rec->quorum = true;
@@ -130,41 +81,4 @@ static void build_new(const struct coordinator *c, const struct plan *p,
 		return;
 	}
 	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
-}
-
-/* A record that may have been installed is the only safe one. Without one, any record is safe. */
-static bool is_safe(const struct coordinator *c, const struct plan *p)
-{
-	const struct report *last = record_find_undecided(c, p);
-
-	return !last || (report_same_record(&last->accepted, &p->rec) &&
-			 voters_same(&last->next_voters, &p->next_voters));
-}
-
-/* Such a host still promises, but every kernel would reject a record that lets it stay. */
-static bool has_restarted_host(const struct coordinator *c, const struct plan *p)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		if (p->role[i] == ROLE_STAYS && !report_of(c, i)->live)
-			return true;
-	return false;
-}
-
-bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt,
-		  struct dmring_view_record *rec)
-{
-	memset(rec, 0, sizeof(*rec));
-	if (p->rec.number) {
-		if (p->action == PLAN_CHANGE && (!is_safe(c, p) || record_is_obsolete(c, p)))
-			return false;
-		*rec = p->rec;
-	} else {
-		if (record_find_undecided(c, p) || has_restarted_host(c, p))
-			return false;
-		build_new(c, p, rec);
-	}
-	rec->attempt = attempt;
-	return rec->count;
 }

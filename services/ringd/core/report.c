@@ -75,7 +75,22 @@ bool report_can_take(const struct report *r, const struct dmring_view_record *re
 	return h->inc == (h->stays ? r->inc : r->next_inc);
 }
 
-static bool contains(const u32 *nodes, u16 count, u32 node)
+bool report_can_carry_out(const struct report *r, const struct dmring_view_record *rec)
+{
+	u16 o;
+
+	if (!report_can_take(r, rec))
+		return false;
+	if (!dmring_view_next_host(rec, r->node)->stays)
+		return true;
+
+	for (o = 0; o < rec->cuts; o++)
+		if (r->have[o] != rec->cut[o].seq)
+			return false;
+	return r->ordered == rec->ordered;
+}
+
+bool report_lists(const u32 *nodes, u16 count, u32 node)
 {
 	u16 i;
 
@@ -87,12 +102,12 @@ static bool contains(const u32 *nodes, u16 count, u32 node)
 
 bool report_misses(const struct report *r, u32 node)
 {
-	return contains(r->miss, r->misses, node);
+	return report_lists(r->miss, r->misses, node);
 }
 
 bool report_lacks(const struct report *r, u32 node)
 {
-	return report_misses(r, node) || contains(r->silent, r->silents, node);
+	return report_misses(r, node) || report_lists(r->silent, r->silents, node);
 }
 
 const struct impairment *findings_about(const struct findings *f, u32 node)
@@ -107,7 +122,7 @@ const struct impairment *findings_about(const struct findings *f, u32 node)
 
 bool voters_has(const struct voters *v, u32 node)
 {
-	return contains(v->node, v->count, node);
+	return report_lists(v->node, v->count, node);
 }
 
 bool voters_same(const struct voters *a, const struct voters *b)

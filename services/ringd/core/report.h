@@ -155,6 +155,7 @@ struct report {
 	bool is_unconfirmed;
 	bool closed;
 	bool gave_up;
+	bool complete;
 	u8 phase;
 	u32 number;
 	u32 attempt;
@@ -192,7 +193,7 @@ struct report {
 #define OPTIONS_IDENTIFY	0x10
 #define OPTIONS_TLS	0x20
 
-enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_INSTALL };
+enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_VOTE, REQ_INSTALL };
 
 /**
  * struct step_request - a leader's request for one step; it can be duplicated, delayed or lost
@@ -200,9 +201,10 @@ enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_INSTALL };
  * @joins: for REQ_PREPARE: the receiver gives up its place and joins as a new host
  * @cluster_id: see struct report
  * @base: report_view_hash() of the view that ends
- * @rec: the record for REQ_FILL; other steps use only its number and attempt
- * @voters: for REQ_FILL: those of @rec
- * @abstains: for REQ_FILL: the receiver votes for @rec, and gives up its place in it
+ * @rec: the record for REQ_FILL and REQ_VOTE; other steps use only its number and attempt
+ * @voters: those of @rec
+ * @abstains: for REQ_VOTE to a host of release 1.4: it cannot carry out @rec
+ * @includes_vote: for REQ_FILL from a host of release 1.4: no REQ_VOTE follows
  */
 struct step_request {
 	u8 step;
@@ -212,6 +214,7 @@ struct step_request {
 	struct dmring_view_record rec;
 	struct voters voters;
 	bool abstains;
+	bool includes_vote;
 };
 
 #define METER_PATHS	4	/* the number of hosts that each host observes; see meter.h */
@@ -275,8 +278,14 @@ bool report_record_yields(const struct dmring_view_record *rec, const struct dmr
 /* Are the records equal, ignoring the attempt? */
 bool report_same_record(const struct dmring_view_record *a, const struct dmring_view_record *b);
 
-/* Can the kernel of the reporting host take its place in @rec? */
+/* Does @rec list the reporting host with the role and the incarnation that its kernel can have? */
 bool report_can_take(const struct report *r, const struct dmring_view_record *rec);
+
+/* Can that kernel also install @rec, without a message from another host? */
+bool report_can_carry_out(const struct report *r, const struct dmring_view_record *rec);
+
+/* Is @node among the @count node IDs at @nodes? */
+bool report_lists(const u32 *nodes, u16 count, u32 node);
 
 /* Does @r list host @node as unreachable? */
 bool report_misses(const struct report *r, u32 node);
@@ -317,6 +326,7 @@ enum message_kind {
 	MESSAGE_SHARED = 7,	/* a message of another ring, see ring/share.c */
 	MESSAGE_METER = 8,	/* see meter.h */
 	MESSAGE_SURVEY = 9,	/* see survey/transfer.c */
+	MESSAGE_REJECTION = 10,	/* a kernel has rejected a step, see ring/stall-report.c */
 	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
 };
 

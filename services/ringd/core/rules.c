@@ -82,27 +82,49 @@ static u64 find_cut_hash(const struct coordinator *c, const struct dmring_view *
 	return 0;
 }
 
+/*
+ * Hosts that have not entered the last view yet
+ */
+
 /* An earlier attempt may have had the same hosts, but fewer messages of the ending view. */
-static bool has_accepted_base(const struct plan *p, const struct report *r)
+bool rules_has_accepted_base(const struct plan *p, const struct report *r)
 {
 	return report_record_yields(&r->accepted, &p->base) && r->accepted.base == p->base.base &&
+	       voters_same(&r->next_voters, &p->voters) &&
 	       (!p->cut_hash || p->cut_hash == report_cut_hash(&r->accepted));
 }
 
-/* The host has accepted the last view, and needs only the install step. */
-static bool can_install(const struct plan *p, const struct report *r)
+/* The last view lists the host, and its state file shows that it has helped to make that view. */
+static bool has_taken_part(const struct plan *p, const struct report *r)
 {
-	return has_accepted_base(p, r) && report_can_take(r, &r->accepted);
+	const struct dmring_next_host *h = dmring_view_next_host(&r->accepted, r->node);
+	u16 i = dmring_view_index(&p->base, r->node);
+
+	if (i == DMRING_VIEW_NONE || !p->cluster_id)
+		return false;
+	if (r->accepted.number == p->base.number && h && h->inc == p->base.inc[i])
+		return true;
+
+	return r->cluster_id == p->cluster_id && r->promised &&
+	       r->view.number + 1 == p->base.number;
 }
 
-bool rules_must_learn(const struct coordinator *c, const struct plan *p)
+/*
+ * The host must enter the last view before it can vote or join. With dynamic quorum, a new or
+ * restored state file gives no vote: the ring may since have shrunk to hosts that are not heard.
+ */
+static bool is_behind(const struct plan *p, const struct report *r)
+{
+	return !report_same_view(&r->view, &p->base) && (p->voters.count || has_taken_part(p, r));
+}
+
+bool rules_is_behind(const struct coordinator *c, const struct plan *p)
 {
 	const struct report *r = report_of(c, c->self);
 
-	if (!p->voters.count || report_same_view(&r->view, &p->base) || can_install(p, r))
-		return false;
 	/* A host leaves its own ring only when it knows how much of that ring is left. */
-	return !r->cluster_id || r->cluster_id == p->cluster_id || !is_any_uncertain(c, &r->view);
+	return is_behind(p, r) && (!r->cluster_id || r->cluster_id == p->cluster_id ||
+				   rules_has_accepted_base(p, r) || !is_any_uncertain(c, &r->view));
 }
 
 /*
@@ -145,8 +167,7 @@ static u8 member_role(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	const struct report *r = report_of(c, i);
 
-	/* A host that joined before it has learned the last view would lose its vote. */
-	if (!may_take_part(c, p, i) || (p->voters.count && !report_same_view(&r->view, &p->base)))
+	if (!may_take_part(c, p, i) || is_behind(p, r))
 		return ROLE_NONE;
 	return plan_may_stay(p, r) ? ROLE_STAYS : ROLE_JOINS;
 }
@@ -253,122 +274,9 @@ static void call_up_reserve(const struct coordinator *c, struct plan *p, const s
 
 bool rules_role_outdated(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	return p->role[i] == ROLE_JOINS && plan_may_stay(p, report_of(c, i));
-}
+	bool may_stay = plan_may_stay(p, report_of(c, i));
 
-/*
- * Participants of an earlier record
- */
-
-/* A staying host that has not accepted the record may need messages from a host that is gone. */
-bool rules_abstains(const struct plan *p, const struct report *r)
-{
-	return p->action == PLAN_CHANGE && p->rec.number && p->next_voters.count && r->live &&
-	       dmring_view_next_host(&p->rec, r->node) &&
-	       !(report_same_record(&r->accepted, &p->rec) && report_can_take(r, &p->rec));
-}
-
-static u8 role_in_record(const struct plan *p, const struct report *r)
-{
-	if (!report_can_take(r, &p->rec) || rules_abstains(p, r))
-		return ROLE_VOTES;
-	return dmring_view_next_host(&p->rec, r->node)->stays ? ROLE_STAYS : ROLE_JOINS;
-}
-
-static bool takes_part_again(const struct plan *p, const struct report *r)
-{
-	if (p->voters.count && !report_same_view(&r->view, &p->base))
-		return false;
-	return quorum_has_vote(p, r) ||
-	       (report_can_take(r, &p->rec) && !rules_abstains(p, r)) ||
-	       (!r->live && report_same_record(&r->accepted, &p->rec));
-}
-
-/* Proposes the record that @last has accepted. Hosts take their place in it, or only vote. */
-static void propose_again(const struct coordinator *c, struct plan *p, struct mesh *m,
-			  const struct report *last)
-{
-	const struct report *r;
-	u16 i;
-
-	p->rec = last->accepted;
-	p->next_voters = last->next_voters;
-	for (i = 0; i < c->count; i++) {
-		r = report_of(c, i);
-		p->role[i] = ROLE_NONE;
-		if (may_take_part(c, p, i) && takes_part_again(p, r))
-			p->role[i] = role_in_record(p, r);
-	}
-	mesh_ignore_links(m);
-	drop_unreachable(c, p, m);
-}
-
-/* Lets the hosts outside the plan vote, such as those with broken links. */
-static void add_voters(const struct coordinator *c, struct plan *p, const struct mesh *m)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++) {
-		if (p->role[i] || !may_take_part(c, p, i) || !quorum_has_vote(p, report_of(c, i)))
-			continue;
-
-		if (mesh_fits(m, p->role, i, ROLE_VOTES))
-			p->role[i] = ROLE_VOTES;
-	}
-}
-
-/*
- * Hosts with broken links vote on an earlier record too, and one of them may have a later record.
- * That is not adopted if it is disproved, because its hosts may be unable to complete it.
- */
-static void propose_last(const struct coordinator *c, struct plan *p, struct mesh *m,
-			 const struct report *undecided)
-{
-	struct plan fresh = *p;
-	const struct report *last;
-
-	propose_again(c, p, m, undecided);
-
-	last = record_find_undecided(c, p);
-	if (last && last != undecided)
-		propose_again(c, p, m, last);
-	if (!record_is_obsolete(c, p))
-		return;
-
-	/* A new record needs the votes of the hosts that disprove the last one. */
-	add_voters(c, &fresh, m);
-	if (!record_find_undecided(c, &fresh))
-		*p = fresh;
-}
-
-static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
-{
-	const struct report *r = report_of(c, i);
-
-	/* Other hosts may wait for this host's slow disk, although its own plan does without it. */
-	if (i != c->self && !may_take_part(c, p, i))
-		return false;
-	/* A host that cannot hear this one may never get the step, and is not waited for. */
-	if (report_same_view(&r->view, &p->base) || report_misses(r, c->known[c->self].node))
-		return false;
-	/* With quorum majority, a restarted host learns the view by itself. */
-	return can_install(p, r) ||
-	       (!r->live && !p->voters.count && has_accepted_base(p, r));
-}
-
-/* Finds hosts that accepted the last view but missed its install step. */
-static bool find_laggards(const struct coordinator *c, struct plan *p)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++) {
-		p->role[i] = ROLE_NONE;
-		if (!is_laggard(c, p, i))
-			continue;
-		p->rec = report_of(c, i)->accepted;
-		p->role[i] = role_in_record(p, report_of(c, i));
-	}
-	return p->rec.number;
+	return role_is_member(p->role[i]) && may_stay != (p->role[i] == ROLE_STAYS);
 }
 
 /*
@@ -525,73 +433,77 @@ static bool blames_host(const struct coordinator *c, const struct plan *p)
 	return false;
 }
 
+/* The host will install the last view by itself, unless it cannot hear of it. */
+static bool is_installing(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	const struct report *r = report_of(c, i);
+
+	return may_take_part(c, p, i) && is_behind(p, r) && rules_has_accepted_base(p, r) &&
+	       report_can_carry_out(r, &r->accepted) && !report_misses(r, c->known[c->self].node);
+}
+
+/* Is the place of any host in the last view still open? */
+static bool awaits_reports(const struct coordinator *c, const struct plan *p)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (is_installing(c, p, i))
+			return true;
+	return is_any_uncertain(c, &p->base);
+}
+
 /* Returns true if the change must wait, with the reason in @p. */
 static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven)
 {
-	bool is_new = !p->rec.number, stays = count_role(c, p, ROLE_STAYS);
-	u32 unconfirmed = is_new ? find_unconfirmed(c, p) : 0;
+	bool stays = count_role(c, p, ROLE_STAYS);
+	u32 unconfirmed = find_unconfirmed(c, p);
 
+	if (awaits_reports(c, p))
+		describe_append(p->wait_reason, "waiting for reports from all hosts of view %u",
+				p->base.number);
 	/* If no host is running, a short wait avoids a second view change. */
-	if (is_new && unproven && !stays)
+	else if (unproven && !stays)
 		describe_append(p->wait_reason, "testing the links between the hosts");
 	else if (!quorum_is_reached(c, p))
 		quorum_describe_missing(c, p);
-	else if (is_new && !stays && !count_role(c, p, ROLE_JOINS))
+	else if (!stays && !count_role(c, p, ROLE_JOINS))
 		describe_append(p->wait_reason, "all hosts are leaving; view %u remains the last",
 				p->base.number);
 	else if (unconfirmed)
 		describe_append(p->wait_reason, "only this host does not hear host %u",
 				unconfirmed);
-	else if (is_new && outage_is_recent(c) && blames_host(c, p))
+	else if (outage_is_recent(c) && blames_host(c, p))
 		describe_append(p->wait_reason, "waiting for all hosts to return after an outage");
 	return p->wait_reason[0];
 }
 
-static void plan_change(const struct coordinator *c, struct plan *p)
+static void plan_within_limit(const struct coordinator *c, struct plan *p)
 {
-	const struct report *undecided;
+	const struct report *voter;
 	bool unproven;
 	struct mesh m;
 
-	p->number = p->base.number + 1;
-	p->slow_host = blame_slow_host(c, p);
-	mesh_build(&m, c, p);
-	if (!choose_hosts(c, p, &m, &unproven))
-		return;
-	p->action = PLAN_WAIT;
-	if (is_any_uncertain(c, &p->base)) {
-		describe_append(p->wait_reason, "waiting for reports from all hosts of view %u",
-				p->base.number);
-		return;
-	}
-	p->action = PLAN_CHANGE;
-	undecided = record_find_undecided(c, p);
-	if (undecided)
-		propose_last(c, p, &m, undecided);
-	if (must_wait(c, p, unproven))
-		p->action = PLAN_WAIT;
-}
-
-static void plan_within_limit(const struct coordinator *c, struct plan *p)
-{
 	p->action = PLAN_NONE;
 	p->rec.number = 0;
 	p->wait_reason[0] = '\0';
 	p->next_voters = p->voters;
 	p->opposes_base = false;
+	p->slow_host = blame_slow_host(c, p);
 
-	if (find_laggards(c, p)) {
-		p->action = PLAN_FINISH;
-		p->number = p->rec.number;
-	} else {
-		plan_change(c, p);
-	}
+	mesh_build(&m, c, p);
+	if (!choose_hosts(c, p, &m, &unproven))
+		return;
+
+	voter = record_find_accepted(c, p);
+	if (voter && !voter->next_voters.count)
+		p->rec = voter->accepted;
+	p->action = must_wait(c, p, unproven) ? PLAN_WAIT : PLAN_CHANGE;
 }
 
 static bool lacks_quorum(const struct coordinator *c, const struct plan *p)
 {
-	return p->action == PLAN_WAIT && !quorum_is_reached(c, p) &&
-	       !is_any_uncertain(c, &p->base);
+	return p->action == PLAN_WAIT && !quorum_is_reached(c, p) && !awaits_reports(c, p);
 }
 
 /* Plans again with the next slower disk. Returns false if there is none. */
@@ -663,10 +575,11 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 		return;
 	}
 	p->base = last->view;
+	p->number = p->base.number + 1;
 	p->cut_hash = find_cut_hash(c, &p->base);
 	p->voters = last->voters;
 	plan_with_fastest(c, p);
-	if (p->action != PLAN_FINISH && awaits_ring(c, p))
+	if (awaits_ring(c, p))
 		p->action = PLAN_WAIT;
 	founding_restrict(c, p);
 	find_leader(c, p);

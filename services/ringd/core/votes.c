@@ -88,13 +88,6 @@ void votes_test_disk(struct votes *v)
  * Views and votes
  */
 
-static int store_installed(struct votes *v, const struct persistent_state *ps)
-{
-	const struct dmring_view_record *rec = &v->disk.accepted;
-
-	return store_view(v, ps, report_record_yields(rec, &ps->view) ? report_cut_hash(rec) : 0);
-}
-
 /* Record a new view. The promises applied to the previous view. */
 static void enter(struct persistent_state *ps, const struct dmring_view *view, u64 cluster_id,
 		  const struct voters *voters)
@@ -102,44 +95,29 @@ static void enter(struct persistent_state *ps, const struct dmring_view *view, u
 	ps->view = *view;
 	ps->cluster_id = cluster_id;
 	ps->voters = *voters;
-	ps->fill_voters = *voters;
 	ps->promised = 0;
 	if (ps->accepted.number <= view->number)
 		ps->accepted.number = 0;
 }
 
 /* The kernel's view comes from the accepted record, unless it was installed by hand. */
-static void enter_kernel_view(const struct votes *v, struct persistent_state *ps)
+static int store_kernel_view(struct votes *v)
 {
-	const struct persistent_state *was = &v->disk;
+	const struct dmring_view_record *rec = &v->disk.accepted;
+	const struct dmring_view *view = &v->k.view;
+	struct persistent_state ps = v->disk;
 
-	if (was->accepted.number == v->k.view.number)
-		enter(ps, &v->k.view, was->next_cluster_id, &was->next_voters);
+	if (rec->number == view->number)
+		enter(&ps, view, v->disk.next_cluster_id, &v->disk.next_voters);
 	else
-		enter(ps, &v->k.view, was->cluster_id, &was->voters);
-	ps->obsolete = 0;
-}
+		enter(&ps, view, v->disk.cluster_id, &v->disk.voters);
+	ps.obsolete = 0;
 
-static void leave_kernel_view(const struct votes *v, struct persistent_state *ps)
-{
-	ps->obsolete = v->k.fresh ? 0 : report_view_hash(&v->k.view);
-}
-
-static bool is_newly_accepted(const struct votes *v)
-{
-	const struct dmring_view_record *rec = &v->k.record;
-
-	/* The kernel can still be filling a record from before the view that this host learned. */
-	if (!v->live && v->disk.voters.count && !v->leader)
-		return false;
-	return v->k.phase == DMRING_PHASE_FILL && v->k.complete &&
-	       (v->disk.accepted.number != rec->number || v->disk.accepted.attempt != rec->attempt);
+	return store_view(v, &ps, report_record_yields(rec, view) ? report_cut_hash(rec) : 0);
 }
 
 int votes_refresh(struct votes *v)
 {
-	struct persistent_state ps;
-	bool enters;
 	int err = v->ops->get_view(v->host, &v->k);
 
 	if (err)
@@ -148,19 +126,10 @@ int votes_refresh(struct votes *v)
 	if (votes_wait(v))
 		return -EINPROGRESS;
 
-	enters = votes_live(v) && !report_same_view(&v->k.view, &v->disk.view);
+	if (votes_live(v) && !report_same_view(&v->k.view, &v->disk.view))
+		return store_kernel_view(v);
 	/* After a failed write, retry. Until it works this host is silent, and gets excluded. */
-	if (!enters && !is_newly_accepted(v) && !v->store_failed)
-		return 0;
-	ps = v->disk;
-	if (enters)
-		enter_kernel_view(v, &ps);
-	if (is_newly_accepted(v)) {
-		ps.accepted = v->k.record;
-		ps.next_cluster_id = v->cluster_id;
-		ps.next_voters = ps.fill_voters;
-	}
-	return enters ? store_installed(v, &ps) : store(v, &ps);
+	return v->store_failed ? store(v, &v->disk) : 0;
 }
 
 int votes_init(struct votes *v, const struct votes_ops *ops, void *host,
@@ -170,9 +139,75 @@ int votes_init(struct votes *v, const struct votes_ops *ops, void *host,
 	v->ops = ops;
 	v->host = host;
 	v->disk = *ps;
-	v->cluster_id = ps->next_cluster_id;
 	return votes_refresh(v);
 }
+
+static int store_learned(struct votes *v, u64 cluster_id, const struct dmring_view *view,
+			 const struct voters *voters, u64 cut_hash)
+{
+	struct persistent_state ps = v->disk;
+
+	if (ps.next_cluster_id != cluster_id)
+		ps.accepted.number = 0;
+	enter(&ps, view, cluster_id, voters);
+	ps.view.self = dmring_view_index(view, ps.node);
+	if (ps.accepted.number == view->number + 1)
+		ps.promised = ps.accepted.attempt;
+	ps.obsolete = v->k.fresh ? 0 : report_view_hash(&v->k.view);
+
+	return store_view(v, &ps, cut_hash);
+}
+
+int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
+		const struct voters *voters, u64 cut_hash)
+{
+	/* A late step of an earlier view change must not take the host back. */
+	v->leader = 0;
+	return store_learned(v, cluster_id, view, voters, cut_hash);
+}
+
+/*
+ * The chosen record
+ */
+
+/* A kernel installs only the record that it has last been given. It has all messages of @rec. */
+static int install_in_kernel(struct votes *v, struct dmring_view_record rec)
+{
+	bool joins = !dmring_view_next_host(&rec, v->disk.node)->stays;
+	int err;
+
+	if (v->k.phase == DMRING_PHASE_FILL && report_same_record(&v->k.record, &rec))
+		return v->ops->install(v->host, rec.number, v->k.attempt);
+
+	rec.attempt = v->k.attempt + 1;
+	err = v->ops->prepare(v->host, rec.number, rec.attempt, joins);
+	if (!err)
+		err = v->ops->fill(v->host, &rec);
+	return err ?: v->ops->install(v->host, rec.number, rec.attempt);
+}
+
+int votes_carry_out(struct votes *v)
+{
+	const struct persistent_state *ps = &v->disk;
+	struct dmring_view view;
+	struct report own;
+	int err;
+
+	votes_report(v, &own);
+	if (report_can_carry_out(&own, &ps->accepted)) {
+		err = install_in_kernel(v, ps->accepted);
+		if (!err || err == -EAGAIN)
+			return err ?: votes_refresh(v);
+	}
+
+	dmring_view_from_record(&view, ps->node, &ps->accepted);
+	return store_learned(v, ps->next_cluster_id, &view, &ps->next_voters,
+			     report_cut_hash(&ps->accepted));
+}
+
+/*
+ * Requests
+ */
 
 /* Does the request decide on the successor of this host's last view? */
 static bool has_vote(const struct votes *v, const struct step_request *req)
@@ -213,7 +248,7 @@ static int prepare(struct votes *v, u32 from, const struct step_request *req)
 	const struct promise p = { from, req->rec.number, req->rec.attempt, req->joins };
 	int err = 0;
 
-	if (is_stale(v, req) || (req->joins && may_stay(v, req)))
+	if (req->joins && may_stay(v, req))
 		return -ESTALE;
 
 	if (has_vote(v, req))
@@ -221,74 +256,67 @@ static int prepare(struct votes *v, u32 from, const struct step_request *req)
 	return err ?: prepare_kernel(v, &p);
 }
 
-/* A host that has given up its place keeps its kernel's incarnation, but cannot stay. */
-static bool matches_kernel(const struct votes *v, const struct dmring_next_host *h)
+static bool is_prepared(const struct votes *v, const struct step_request *req)
 {
-	return h->stays ? h->inc == v->k.inc && votes_live(v) : h->inc == v->k.next_inc;
+	return req->rec.number == v->k.number && req->rec.attempt == v->k.attempt;
 }
 
-/*
- * Accept a record that omits this host, or lists its incarnation from before a restart. The kernel
- * has nothing to fill, but the vote counts.
- */
-static int accept_without_fill(struct votes *v, const struct step_request *req)
+static int vote(struct votes *v, const struct step_request *req)
 {
 	struct persistent_state ps = v->disk;
 
-	/* A joining host has no vote in the old view, but can accept the same record again. */
-	if (has_vote(v, req) ? req->rec.attempt != ps.promised :
-			     !report_same_record(&req->rec, &ps.accepted))
+	if (has_vote(v, req) ? req->rec.attempt != ps.promised : !is_prepared(v, req))
 		return -ESTALE;
+	if (ps.accepted.number == req->rec.number && ps.accepted.attempt == req->rec.attempt &&
+	    report_same_record(&ps.accepted, &req->rec))
+		return 0;
+
 	ps.accepted = req->rec;
-	ps.next_cluster_id = v->cluster_id;
 	ps.next_voters = req->voters;
-	if (req->abstains)
-		leave_kernel_view(v, &ps);
+	/* The cluster ID is the incarnation of the first host of the first view. */
+	ps.next_cluster_id = req->cluster_id ?: req->rec.host[0].inc;
 	return store(v, &ps);
 }
 
-/* The kernel's record has no voters, and the kernel may complete it after ringd has restarted. */
-static int fill_kernel(struct votes *v, const struct step_request *req)
-{
-	struct persistent_state ps = v->disk;
-	int err = 0;
-
-	if (req->rec.number != v->k.number || req->rec.attempt != v->k.attempt)
-		return -ESTALE;
-	ps.fill_voters = req->voters;
-	if (!voters_same(&ps.fill_voters, &v->disk.fill_voters))
-		err = store(v, &ps);
-	return err ?: v->ops->fill(v->host, &req->rec);
-}
-
+/*
+ * A host without a vote has stored no promise, so it stores the record now. With dynamic quorum,
+ * only that gives it its vote in the next view after a reboot.
+ */
 static int fill(struct votes *v, const struct step_request *req)
 {
-	const struct dmring_next_host *h = dmring_view_next_host(&req->rec, v->disk.node);
+	int err = 0;
 
-	/* The cluster ID is the incarnation of the first host of the first view. */
-	v->cluster_id = req->cluster_id ?: req->rec.host[0].inc;
-	if (req->abstains)
-		return accept_without_fill(v, req);
-	if (h && matches_kernel(v, h))
-		return fill_kernel(v, req);
-	return h && votes_live(v) ? -ESTALE : accept_without_fill(v, req);
+	if (!is_prepared(v, req))
+		return -ESTALE;
+
+	if (v->k.phase != DMRING_PHASE_FILL)
+		err = v->ops->fill(v->host, &req->rec);
+	return err || has_vote(v, req) ? err : vote(v, req);
+}
+
+/* A leader of release 1.4 repeats its request until the host has voted. */
+static int fill_and_vote(struct votes *v, const struct step_request *req)
+{
+	struct report own;
+	int err;
+
+	votes_report(v, &own);
+	if (!report_can_take(&own, &req->rec))
+		return vote(v, req);
+
+	/* The kernel rejects a cut that it has passed. */
+	err = fill(v, req) ?: votes_refresh(v);
+	return err == -EINVAL || (!err && v->k.complete) ? vote(v, req) : err;
 }
 
 static int install(struct votes *v, const struct step_request *req)
 {
-	struct persistent_state ps = v->disk;
-	struct dmring_view view;
+	const struct dmring_view_record *rec = &v->disk.accepted;
 
-	if (v->k.phase == DMRING_PHASE_FILL)
-		return v->ops->install(v->host, req->rec.number, req->rec.attempt);
-	/* With quorum majority, hosts that only vote may be the only ones to know the view. */
-	if ((votes_live(v) && !ps.next_voters.count) || ps.accepted.number != req->rec.number ||
-	    ps.accepted.attempt != req->rec.attempt)
+	if (rec->number != req->rec.number || rec->attempt != req->rec.attempt)
 		return -ESTALE;
-	leave_kernel_view(v, &ps);
-	dmring_view_from_record(&view, ps.node, &ps.accepted);
-	enter(&ps, &view, ps.next_cluster_id, &v->disk.next_voters);
-	return store_installed(v, &ps);
+
+	return votes_carry_out(v);
 }
 
 int votes_handle_request(struct votes *v, u32 from, const struct step_request *req)
@@ -298,34 +326,19 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 	/* The leader repeats its request. */
 	if (votes_wait(v))
 		return -EINPROGRESS;
+	/* Two hosts can lead at the same time with the same attempt number. */
+	if (is_stale(v, req) || (req->step != REQ_PREPARE && from != v->leader))
+		return -ESTALE;
 
 	if (req->step == REQ_PREPARE)
 		err = prepare(v, from, req);
-	/* Two hosts can lead at the same time with the same attempt number. */
-	else if (from != v->leader)
-		err = -ESTALE;
 	else if (req->step == REQ_FILL)
-		err = fill(v, req);
+		err = req->includes_vote ? fill_and_vote(v, req) : fill(v, req);
+	else if (req->step == REQ_VOTE)
+		err = vote(v, req);
 	else
 		err = install(v, req);
 	return err ?: votes_refresh(v);
-}
-
-int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
-		const struct voters *voters, u64 cut_hash)
-{
-	struct persistent_state ps = v->disk;
-
-	if (ps.next_cluster_id != cluster_id)
-		ps.accepted.number = 0;
-	enter(&ps, view, cluster_id, voters);
-	ps.view.self = dmring_view_index(view, ps.node);
-	if (ps.accepted.number == view->number + 1)
-		ps.promised = ps.accepted.attempt;
-	leave_kernel_view(v, &ps);
-	/* A late step of an earlier view change must not take the host back. */
-	v->leader = 0;
-	return store_view(v, &ps, cut_hash);
 }
 
 int votes_set_founders(struct votes *v, const struct dmring_view *view)
@@ -356,6 +369,7 @@ void votes_report(const struct votes *v, struct report *r)
 	r->live = votes_live(v);
 	r->closed = k->closed && !v->disk.obsolete;
 	r->gave_up = (k->gave_up && votes_live(v)) || has_lost_vote(&v->disk);
+	r->complete = k->complete;
 	r->phase = k->phase;
 	r->number = k->number;
 	r->attempt = k->attempt;

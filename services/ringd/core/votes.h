@@ -9,8 +9,9 @@
  * Writes run in the background. Until a change is durable, the functions here change nothing else,
  * and return -EINPROGRESS.
  *
- * With quorum majority, hosts outside the view vote too. Such a host first *learns* the last view:
- * it stores the view that another host reports, and then acts like a rebooted host of that view.
+ * A vote needs only the disk, so a host may be unable to carry out the record that is chosen. Such
+ * a host *learns* the view: it stores the view, and then acts like a rebooted host of that view.
+ * With quorum majority, so do the hosts outside the view.
  */
 #ifndef RINGD_CORE_VOTES_H
 #define RINGD_CORE_VOTES_H
@@ -29,7 +30,6 @@
  * @next_cluster_id: cluster ID of @accepted
  * @voters: those of @view
  * @next_voters: those of @accepted
- * @fill_voters: those of the record that the kernel is filling
  * @obsolete: report_view_hash() of a view that the kernel is in, but that this host has left; or 0
  */
 struct persistent_state {
@@ -42,7 +42,6 @@ struct persistent_state {
 	u64 next_cluster_id;
 	struct voters voters;
 	struct voters next_voters;
-	struct voters fill_voters;
 	u64 obsolete;
 };
 
@@ -88,7 +87,6 @@ struct votes {
 	struct state_change change;
 	u8 write;		/* enum write_kind of the write in flight */
 	struct kernel_view k;
-	u64 cluster_id;		/* cluster ID of the last record that was filled */
 	u64 cut_hash;		/* see struct report; a restart forgets it */
 	u32 leader;		/* node ID of the host that got the last promise */
 	bool store_failed;	/* the last write failed */
@@ -100,13 +98,19 @@ int votes_init(struct votes *v, const struct votes_ops *ops, void *host,
 	       const struct persistent_state *ps);
 
 /*
- * Reads the kernel's state. A newly accepted record or installed view is written to disk first.
- * After an error, the caller must not report any new state.
+ * Reads the kernel's state. A newly installed view is written to disk first. After an error, the
+ * caller must not report any new state.
  */
 int votes_refresh(struct votes *v);
 
 /* Runs the step that host @from requests. A rejection is no fault; the next report shows why. */
 int votes_handle_request(struct votes *v, u32 from, const struct step_request *req);
+
+/*
+ * The accepted record has been chosen. Installs it if the kernel can, and otherwise learns its
+ * view. Returns 0, or the error of the kernel or the disk.
+ */
+int votes_carry_out(struct votes *v);
 
 /* Stores a view that another host has reported. Returns 0, or the error of the disk. */
 int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,

@@ -79,7 +79,6 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 	if (ps->obsolete)
 		put(&at, "obsolete 0x%016llx\n", ps->obsolete);
 	put_voters(&at, "voter", &ps->voters);
-	put_voters(&at, "fill-voter", &ps->fill_voters);
 	if (ps->accepted.number) {
 		put_record(&at, &ps->accepted, ps->next_cluster_id);
 		put_voters(&at, "next-voter", &ps->next_voters);
@@ -191,11 +190,6 @@ static bool parse_voter(struct persistent_state *ps, const u64 *n)
 	return add_voter(&ps->voters, n[0]);
 }
 
-static bool parse_fill_voter(struct persistent_state *ps, const u64 *n)
-{
-	return add_voter(&ps->fill_voters, n[0]);
-}
-
 static bool parse_next_voter(struct persistent_state *ps, const u64 *n)
 {
 	return add_voter(&ps->next_voters, n[0]);
@@ -217,7 +211,6 @@ static const struct line {
 	{ "cut", 3, parse_cut },
 	{ "obsolete", 1, parse_obsolete },
 	{ "voter", 1, parse_voter },
-	{ "fill-voter", 1, parse_fill_voter },
 	{ "next-voter", 1, parse_next_voter },
 	{ }
 };

@@ -138,8 +138,7 @@ static int write_synced(int dir, const char *file, const char *text, size_t len)
 /* A ringd that does not know voters must not start with them: it would form a second quorum. */
 static unsigned int version_of(const struct persistent_state *ps)
 {
-	return ps->voters.count || ps->fill_voters.count ||
-	       (ps->accepted.number && ps->next_voters.count) ? 2 : 1;
+	return ps->voters.count || (ps->accepted.number && ps->next_voters.count) ? 2 : 1;
 }
 
 int state_store(const struct state_dir *dir, const char *ring, const struct persistent_state *ps,
