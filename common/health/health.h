@@ -42,8 +42,9 @@ struct json_object *report_find_node(struct json_object *o, const char *list, __
 /* Adds the entry of a healthy ring. */
 struct json_object *report_add_ring(struct json_object *report, const char *name);
 
-/* Adds a problem, and lowers the health of its ring and of the report. @cause is a format. */
-__printf(5, 6) void report_problem(struct json_object *report, const struct subject *s,
+/* Adds and returns a problem. Lowers the health of its ring and the report. @cause is a format. */
+__printf(5, 6)
+struct json_object *report_problem(struct json_object *report, const struct subject *s,
 				   enum health level, const char *hint, const char *cause, ...);
 
 bool report_has_problem(struct json_object *report, const char *kind, const char *name);

@@ -16,6 +16,7 @@
 
 #define RINGD_READY_MS	1500
 #define RINGD_LIVE_MS	3000
+#define NO_QUORUM	"ring \"%s\" has no quorum on this host"
 
 /**
  * struct lookup - the search for a ring in a dump
@@ -106,14 +107,18 @@ static bool has_lease(const char *ring)
 }
 
 /* The links are down during each view change, on all hosts at once. The lease outlasts that. */
-static int check_quorum(const struct lookup *l, char *why)
+static int check_quorum(const struct lookup *l, struct json_object *configured, char *why)
 {
 	const char *state = field_text(l->shown, "state");
 
 	if (!strcmp(state, names_state[DMRING_RING_UP]) ||
 	    !strcmp(state, names_state[DMRING_RING_CLOSED]) || has_lease(l->name))
 		return 0;
-	return errmsg_set(why, -ENOLINK, "ring \"%s\" has no quorum on this host", l->name);
+
+	if (*field_text(configured, "stall"))
+		return errmsg_set(why, -ENOLINK, NO_QUORUM ": %s; %s", l->name,
+				  field_text(configured, "stall"), field_text(configured, "hint"));
+	return errmsg_set(why, -ENOLINK, NO_QUORUM, l->name);
 }
 
 /* A rolling restart must not stop the next keeper before this host's keeper has the table. */
@@ -170,7 +175,9 @@ static int check_ring(request_dump_fn dump, const char *ring, struct json_object
 	if (!l.shown)
 		return errmsg_set(why, -ENOENT, "ring \"%s\" does not exist", ring);
 
-	err = check_quorum(&l, why) ?: check_table(dump, &l, field_flag(configured, "table"), why);
+	err = check_quorum(&l, configured, why);
+	if (!err)
+		err = check_table(dump, &l, field_flag(configured, "table"), why);
 	forget_ring(&l);
 	return err && awaits_rollout(dump, ring, configured) ? 0 : err;
 }

@@ -84,8 +84,8 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 	return ring;
 }
 
-void report_problem(struct json_object *report, const struct subject *s, enum health level,
-		    const char *hint, const char *cause, ...)
+struct json_object *report_problem(struct json_object *report, const struct subject *s,
+				   enum health level, const char *hint, const char *cause, ...)
 {
 	struct json_object *problem = report_append(field(report, "problems", json_type_array));
 	char text[1024];
@@ -102,6 +102,7 @@ void report_problem(struct json_object *report, const struct subject *s, enum he
 	report_set_text(problem, "name", s->name);
 	report_set_text(problem, "cause", text);
 	report_set_text(problem, "hint", hint);
+	return problem;
 }
 
 unsigned int report_hosts_in(struct json_object *ring)

@@ -50,16 +50,23 @@ static void add_ringd_problem(struct json_object *report, struct json_object *ri
 	enum health health = field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED;
 	struct subject s = { ring, "ring", field_text(ring, "name") };
 	char name[NAME_OF_HOST_SIZE];
+	struct json_object *added;
 
 	if (field_number(p, "node")) {
 		s.kind = "host";
 		s.name = name_of_host(ring, field_number(p, "node"), name);
 	}
-	if (is_known(report, &s))
+	if (is_known(report, &s)) {
 		report_lower(ring, health);
-	else
-		report_problem(report, &s, health, field_text(p, "hint"), "%s",
+		return;
+	}
+
+	added = report_problem(report, &s, health, field_text(p, "hint"), "%s",
 			       field_text(p, "cause"));
+	if (*field_text(p, "step")) {
+		report_set_text(added, "step", field_text(p, "step"));
+		field_set_number(added, "awaited", field_number(p, "awaited"));
+	}
 }
 
 /* This is no problem: the ring works, and its exit status must not change with an upgrade. */

@@ -29,6 +29,8 @@
  *			"node"	the host that it is about, or 0
  *			"unavailable"	the ring cannot deliver this host's messages
  *			"cause", "hint"	what is wrong, and the next step
+ *			"step", "awaited"	for a view change without progress: its step, and
+ *				the node ID of the host that it waits for
  *		"needed"	true if the rest of the view is no majority of the voters
  *		"hosts"		all known hosts, sorted by node ID:
  *			"node"	node ID
@@ -88,6 +90,7 @@
  *			"table"	the file has a keeper for it
  *			"drained"	this host is leaving it, or has left it
  *			"rollout"	this host votes in its base ring; another voter lacks it
+ *			"stall", "hint"	present if a view change makes no progress: the problem
  *	{"do":"failures","ring":""}
  *		"rings"		an object: for each configured ring, the cause if it does not exist
  *	{"do":"keys","ring":""}

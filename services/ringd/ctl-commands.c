@@ -118,6 +118,10 @@ static void add_problem(const struct problem *p, void *list)
 	json_object_object_add(problem, "unavailable", json_object_new_boolean(p->unavailable));
 	json_object_object_add(problem, "cause", json_object_new_string(p->cause));
 	json_object_object_add(problem, "hint", json_object_new_string(p->hint));
+	if (p->step) {
+		field_set_text(problem, "step", p->step);
+		field_set_number(problem, "awaited", p->awaited);
+	}
 	json_object_array_add(list, problem);
 }
 
@@ -139,7 +143,10 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 	const char *quorum = voters->count ? "majority" : "dynamic";
 	struct json_object *problems = json_object_new_array();
 	const struct managed_ring *base = mr->base ?: mr;
+	struct problem stall;
 
+	if (stall_describe(mr, &stall))
+		add_problem(&stall, problems);
 	diagnose_ring(mr, add_problem, problems);
 	json_object_object_add(response, "quorum", json_object_new_string(quorum));
 	json_object_object_add(response, "needed", json_object_new_boolean(is_needed(mr->c)));
@@ -345,6 +352,17 @@ static void add_rejection(struct json_object *to, const struct registry_entry *e
 		field_set_text(to, "rejected", trusted && e->error[0] ? e->error : SEE_RELOAD);
 }
 
+static void add_stall(struct json_object *to, const struct registry_entry *e)
+{
+	struct problem p;
+
+	if (!e || !e->managed || !stall_describe(e->managed, &p))
+		return;
+
+	field_set_text(to, "stall", p.cause);
+	field_set_text(to, "hint", p.hint);
+}
+
 static struct json_object *list_rings(const struct registry *reg, bool trusted)
 {
 	struct json_object *response = json_object_new_object(), *rings = json_object_new_array();
@@ -361,6 +379,7 @@ static struct json_object *list_rings(const struct registry *reg, bool trusted)
 		json_object_object_add(ring, "drained", json_object_new_boolean(drained));
 		json_object_object_add(ring, "rollout", json_object_new_boolean(rollout));
 		add_rejection(ring, e, trusted);
+		add_stall(ring, e);
 		json_object_array_add(rings, ring);
 	}
 

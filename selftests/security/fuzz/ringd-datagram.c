@@ -7,6 +7,7 @@
  *
  * Covers: services/ringd/core/[a-z]*.c services/ringd/ring/join.c
  * Covers: services/ringd/ring/diagnose.c services/ringd/ring/share.c
+ * Covers: services/ringd/ring/stall.c services/ringd/ring/stall-report.c
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
@@ -389,6 +390,14 @@ static void check_problem(const struct problem *p, void *arg)
 	FUZZ_ASSERT(p->cause[0] && p->hint[0] && !p->node == p->unavailable);
 }
 
+static void check_stall(const struct managed_ring *mr)
+{
+	struct problem p;
+
+	if (stall_describe(mr, &p))
+		FUZZ_ASSERT(p.step && p.awaited && p.hint[0]);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fuzz_input in = { data, size };
@@ -399,6 +408,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		measure_run(&ring);
 		ring_run(&ring);
 		check_tables();
+		check_stall(&ring);
 		diagnose_ring(&ring, check_problem, NULL);
 		diagnose_ring(&follower, check_problem, NULL);
 	}

@@ -3,9 +3,10 @@
 # Tests of ringd. "make check" runs those that need no guest.
 
 LIBRARIES := services/ringd/libringd.a common/libdmcommon.a
-PROGS := $(filter-out outdated% slow-% tunnel-%,$(basename $(wildcard *.c)))
-CHECKS := key state config ctl-socket transport join quorum blame attempts votes drain trains survey loop host.sh
-OTHER_FILES := outdated.so outdated-module.so slow-names.so slow-requests.so
+PROGS := $(filter-out outdated% rejected-% slow-% tunnel-%,$(basename $(wildcard *.c)))
+CHECKS := key state config ctl-socket transport join quorum blame attempts votes stall drain trains survey \
+	  loop host.sh
+OTHER_FILES := outdated.so outdated-module.so rejected-fill.so slow-names.so slow-requests.so
 SANITIZE ?= address,undefined
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
@@ -16,6 +17,7 @@ ringd = $(call objects,$(addprefix services/ringd/,$1))
 key: $(call ringd,net/key.c net/keyring.c) $(call objects,common/util/*.c)
 state: $(call ringd,state/state.c state/state-text.c state/writer.c)
 ctl-socket: $(call ringd,ctl-socket.c ctl-commands.c ring/status.c)
+stall: $(call ringd,ring/stall.c)
 drain: $(call ringd,ring/drain.c)
 survey: $(call ringd,survey/transfer.c survey/round.c)
 transport: $(call ringd,net/transport.c net/roaming.c net/segment.c)

@@ -9,12 +9,8 @@
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define SIGN_LIFETIME	(35 * SECOND)	/* a host of a large ring may send only every 30 s */
 #define FAULT_HEADER	6	/* MESSAGE_FAULT: version (1), kind (1), node ID (4), text */
-#define LABEL_SIZE	HOST_NAME_SIZE
 #define CANNOT_VOTE	"%s cannot vote: %s"
 #define SEE_PORTS	"; \"ringctl ports\" lists what must be open"
-
-#define CAUSE(p, ...)	snprintf((p)->cause, sizeof((p)->cause), __VA_ARGS__)
-#define HINT(p, ...)	snprintf((p)->hint, sizeof((p)->hint), __VA_ARGS__)
 
 /* The host that is being examined. @host is NULL for this host, and if its address is unknown. */
 struct subject {
@@ -22,7 +18,7 @@ struct subject {
 	const struct coordinator *c;
 	const struct known_host *k;
 	const struct host *host;
-	char label[LABEL_SIZE];
+	char label[HOST_NAME_SIZE];
 };
 
 static const struct host *find_host(const struct managed_ring *mr, u32 node)
@@ -44,15 +40,14 @@ static const struct addr *addr_of(const struct managed_ring *mr, u32 node)
 	return host ? hosts_addr(host) : &mr->at;
 }
 
-/* "host-c", or "host 3" */
-static const char *label(char text[LABEL_SIZE], const struct managed_ring *mr, u32 node)
+const char *diagnose_label(char text[HOST_NAME_SIZE], const struct managed_ring *mr, u32 node)
 {
 	const char *name = diagnose_host_name(mr, node);
 
 	if (*name)
-		snprintf(text, LABEL_SIZE, "%s", name);
+		snprintf(text, HOST_NAME_SIZE, "%s", name);
 	else
-		snprintf(text, LABEL_SIZE, "host %u", node);
+		snprintf(text, HOST_NAME_SIZE, "host %u", node);
 	return text;
 }
 
@@ -82,7 +77,7 @@ void diagnose_send_fault(struct managed_ring *mr)
 
 void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
 {
-	char name[LABEL_SIZE];
+	char name[HOST_NAME_SIZE];
 	struct host *host;
 
 	if (len <= FAULT_HEADER)
@@ -93,7 +88,8 @@ void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
 	snprintf(host->fault, sizeof(host->fault), "%.*s", (int)(len - FAULT_HEADER),
 		 buf + FAULT_HEADER);
 	if (!host->fault_at || loop_now() > host->fault_at + SIGN_LIFETIME)
-		log_ring(mr->name, CANNOT_VOTE, label(name, mr, host->contact.node), host->fault);
+		log_ring(mr->name, CANNOT_VOTE, diagnose_label(name, mr, host->contact.node),
+			 host->fault);
 	host->fault_at = loop_now();
 }
 
@@ -112,9 +108,20 @@ static bool is_current(const struct subject *h, u64 at)
 	return at > h->k->heard_at && loop_now() < at + SIGN_LIFETIME;
 }
 
+bool diagnose_cannot_vote(const struct managed_ring *mr, u32 node)
+{
+	u16 i = roster_index(mr->c, node);
+	const struct subject h = { .k = &mr->c->known[i], .host = find_host(mr, node) };
+
+	if (i == mr->c->self)
+		return has_fault(mr);
+
+	return i < mr->c->count && h.host && is_current(&h, h.host->fault_at);
+}
+
 static bool check_fault(const struct subject *h, struct problem *p)
 {
-	if (is_self(h) ? !has_fault(h->mr) : !h->host || !is_current(h, h->host->fault_at))
+	if (!diagnose_cannot_vote(h->mr, h->k->node))
 		return false;
 	CAUSE(p, CANNOT_VOTE, h->label, h->host ? h->host->fault : h->mr->fault);
 	HINT(p, "correct that; the host then joins by itself");
@@ -271,7 +278,7 @@ static void log_impairment(const struct managed_ring *mr, struct known_host *k)
 	struct subject h = { .mr = mr, .c = mr->c, .k = k };
 	struct problem p;
 
-	label(h.label, mr, k->node);
+	diagnose_label(h.label, mr, k->node);
 	k->impairment_logged = k->impairment.kind;
 
 	if (k->impairment.kind) {
@@ -302,7 +309,7 @@ static bool check_disk(const struct subject *h, struct problem *p)
 
 	CAUSE(p, "%s has a slow disk: a write of its state file takes %.1f s", h->label,
 	      h->k->r.write_ms / 1e3);
-	HINT(p, "check the load and the errors of the disk that has ringd's state directory there");
+	HINT(p, DISK_HINT);
 
 	if (dmring_view_index(&h->c->plan.base, h->k->node) == DMRING_VIEW_NONE)
 		describe_append(p->hint, "; the host joins again when it has recovered");
@@ -401,18 +408,18 @@ static bool check_links(const struct subject *h, struct problem *p)
 {
 	u16 own = count_failures(h->mr, h->k);
 	const struct known_host *o, *end = h->c->known + h->c->count;
-	char other[LABEL_SIZE];
+	char other[HOST_NAME_SIZE];
 	enum probe_result result;
 
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(h->mr, o, h->k);
 		if (result && result != PROBE_LOCAL && own >= count_failures(h->mr, o))
-			describe_link(h, p, result, label(other, h->mr, o->node));
+			describe_link(h, p, result, diagnose_label(other, h->mr, o->node));
 	}
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(h->mr, h->k, o);
 		if (result && (result == PROBE_LOCAL || own > count_failures(h->mr, o)))
-			describe_outgoing(h, p, result, label(other, h->mr, o->node));
+			describe_outgoing(h, p, result, diagnose_label(other, h->mr, o->node));
 	}
 	return p->cause[0];
 }
@@ -442,7 +449,7 @@ void diagnose_log_links(struct managed_ring *mr)
 		host->probe_logged = result;
 		if (!result || result == PROBE_LOCAL)
 			continue;
-		label(h.label, mr, h.k->node);
+		diagnose_label(h.label, mr, h.k->node);
 		h.host = host;
 		describe_link(&h, &p, result, "this host");
 		log_ring(mr->name, "%s; %s", p.cause, p.hint);
@@ -489,19 +496,22 @@ static bool check_settings(const struct subject *h, struct problem *p)
 	return true;
 }
 
-static bool examine_host(const struct managed_ring *mr, const struct known_host *k,
-			 struct problem *p)
+bool diagnose_host(const struct managed_ring *mr, u32 node, struct problem *p)
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_release, check_compatible, check_drained,
 		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
 		check_outside, check_voters, check_settings,
 	};
-	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
-	size_t i;
+	struct subject h = { .mr = mr, .c = mr->c, .host = find_host(mr, node) };
+	size_t i = roster_index(mr->c, node);
 
-	*p = (struct problem){ .node = k->node };
-	label(h.label, mr, k->node);
+	if (i == mr->c->count)
+		return false;
+
+	h.k = &mr->c->known[i];
+	*p = (struct problem){ .node = node };
+	diagnose_label(h.label, mr, node);
 	for (i = 0; i < ARRAY_SIZE(checks); i++)
 		if (checks[i](&h, p))
 			return true;
@@ -519,17 +529,30 @@ bool diagnose_is_expected(const struct managed_ring *mr, u16 i)
  * The ring
  */
 
+const char *diagnose_interruption(const struct coordinator *c)
+{
+	const struct kernel_view *k = &c->votes.k;
+
+	if (!votes_live(&c->votes) || c->plan.base.number > k->view.number)
+		return "this host is not in the ring";
+	if (k->phase != DMRING_PHASE_RUN)
+		return "the view is changing";
+
+	return k->closed ? NULL : "a link is down";
+}
+
 static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 {
 	const struct coordinator *c = mr->c;
-	const struct kernel_view *k = &c->votes.k;
-	bool outside = !votes_live(&c->votes) || c->plan.base.number > k->view.number;
+	const char *interruption = diagnose_interruption(c);
+	bool waits = c->poll_ok && c->plan.wait_reason[0];
+
+	/* Beside a stall, only the reason for a wait adds anything: it names all missing hosts. */
+	if (!interruption || (!waits && stall_obstacle(&mr->stall, loop_now())))
+		return false;
 
 	*p = (struct problem){ .unavailable = true };
-	if (!outside && k->closed && k->phase == DMRING_PHASE_RUN)
-		return false;
-	CAUSE(p, "%s", c->plan.wait_reason[0] ? c->plan.wait_reason :
-		       outside ? "this host is not in the ring" : "a link is down");
+	CAUSE(p, "%s", waits ? c->plan.wait_reason : interruption);
 	if (mr->base && founding_needs_order(mr->base->c))
 		HINT(p, BOOTSTRAP_HINT, mr->base->name);
 	else if (founding_needs_order(c))
@@ -550,6 +573,6 @@ void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct proble
 	if (examine_ring(mr, &p))
 		fn(&p, arg);
 	for (i = 0; i < mr->c->count; i++)
-		if (diagnose_is_expected(mr, i) && examine_host(mr, &mr->c->known[i], &p))
+		if (diagnose_is_expected(mr, i) && diagnose_host(mr, mr->c->known[i].node, &p))
 			fn(&p, arg);
 }

@@ -9,6 +9,7 @@
 #include "net/secure.h"
 #include "net/tcp-ping.h"
 #include "net/transport.h"
+#include "stall.h"
 #include "state/state.h"
 #include "survey/survey.h"
 
@@ -186,6 +187,9 @@ enum error_kind {
  * @log_unlisted_at: the same for an unlisted host
  * @log_outdated_at: the same for an unknown host with an unsupported release
  * @status: see struct ring_status
+ * @stall: see struct stall
+ * @stall_logged: the start of the last stall that was logged
+ * @rejection_sent_at: when the other hosts were last told that the kernel rejects a step
  * @meter: unused in a follower, which gets the verdicts of its base
  * @links: the counters of this ring's links, as they were last read
  * @links_skips: so many samples of the meter use them again
@@ -233,6 +237,9 @@ struct managed_ring {
 	u64 log_unlisted_at;
 	u64 log_outdated_at;
 	struct ring_status status;
+	struct stall stall;
+	u64 stall_logged;
+	u64 rejection_sent_at;
 	struct meter meter;
 	struct link_counters links;
 	unsigned int links_skips;

@@ -58,6 +58,14 @@ static int report_kernel_error(struct managed_ring *mr, enum error_kind kind, in
 	return report_error_once(mr, kind, err, kernel_error(&mr->daemon->kernel, err));
 }
 
+/* A stale request has only been overtaken by another attempt. */
+static int report_step(struct managed_ring *mr, enum stall_step step, int err)
+{
+	if (err && err != -ESTALE)
+		stall_note_rejection(mr, step, kernel_error(&mr->daemon->kernel, err));
+	return report_kernel_error(mr, ERROR_STEP, err);
+}
+
 static int get_view(void *arg, struct kernel_view *v)
 {
 	struct managed_ring *mr = arg;
@@ -72,7 +80,7 @@ static int prepare(void *arg, u32 number, u32 attempt, bool joins)
 	struct managed_ring *mr = arg;
 	int err = kernel_view_prepare(&mr->daemon->kernel, mr->name, number, attempt, joins);
 
-	return report_kernel_error(mr, ERROR_STEP, err);
+	return report_step(mr, STALL_PREPARE, err);
 }
 
 /* A host that has just found the leader may not have contacted this host yet. */
@@ -96,7 +104,7 @@ static int fill(void *arg, const struct dmring_view_record *rec)
 
 	if (err && mr->open && !knows_all(mr, rec))
 		return -EAGAIN;
-	return report_kernel_error(mr, ERROR_STEP, err);
+	return report_step(mr, STALL_FILL, err);
 }
 
 static int install(void *arg, u32 number, u32 attempt)
@@ -104,7 +112,7 @@ static int install(void *arg, u32 number, u32 attempt)
 	struct managed_ring *mr = arg;
 	int err = kernel_view_install(&mr->daemon->kernel, mr->name, number, attempt);
 
-	return report_kernel_error(mr, ERROR_STEP, err);
+	return report_step(mr, STALL_INSTALL, err);
 }
 
 static int store(void *arg, const struct persistent_state *ps)
@@ -413,6 +421,8 @@ static void dispatch(struct managed_ring *mr, const u8 *buf, size_t len)
 		ring_drain(mr, 0);
 	else if (len > 1 && buf[1] == MESSAGE_FAULT)
 		diagnose_receive_fault(mr, buf, len);
+	else if (len > 1 && buf[1] == MESSAGE_REJECTION)
+		stall_receive_rejection(mr, buf, len);
 	else if (len > 1 && buf[1] == MESSAGE_SURVEY)
 		survey_receive(&mr->daemon->survey, mr->name, mr->transport.node,
 			       mr->hosts.count + 1, buf, len);
@@ -607,6 +617,7 @@ void ring_run(struct managed_ring *mr)
 	if (mr->secure->settle_at)
 		mr->due = min(mr->due, mr->secure->settle_at);
 	status_update(&mr->status, mr->c, mr->name);
+	stall_run(mr);
 	for (follower = mr->followers; follower; follower = follower->next_follower)
 		share_follow(follower);
 }

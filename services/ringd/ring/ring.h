@@ -79,17 +79,39 @@ void losses_stop(struct managed_ring *mr);
  * @unavailable: the ring cannot deliver this host's messages
  * @cause: what is wrong
  * @hint: the next step
+ * @step: the step in which a view change makes no progress, or NULL for another problem
+ * @awaited: the host that @step waits for
  */
 struct problem {
 	u32 node;
 	bool unavailable;
 	char cause[2 * COORDINATOR_TEXT_SIZE];
 	char hint[COORDINATOR_TEXT_SIZE];
+	const char *step;
+	u32 awaited;
 };
+
+#define CAUSE(p, ...)	snprintf((p)->cause, sizeof((p)->cause), __VA_ARGS__)
+#define HINT(p, ...)	snprintf((p)->hint, sizeof((p)->hint), __VA_ARGS__)
+
+#define DISK_HINT \
+	"check the load and the errors of the disk that has ringd's state directory there"
 
 /* Calls @fn for each problem: at most one for the ring, and one for each host. */
 void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct problem *p, void *arg),
 		   void *arg);
+
+/* Why the ring cannot deliver this host's messages, or NULL if it can */
+const char *diagnose_interruption(const struct coordinator *c);
+
+/* Describes the problem of host @node. Returns false if it has none. */
+bool diagnose_host(const struct managed_ring *mr, u32 node, struct problem *p);
+
+/* Does host @node say that it cannot vote? */
+bool diagnose_cannot_vote(const struct managed_ring *mr, u32 node);
+
+/* Writes "host-c" or "host 3" to @text, and returns @text. */
+const char *diagnose_label(char text[HOST_NAME_SIZE], const struct managed_ring *mr, u32 node);
 
 /* Logs each lasting failure of this host's probes once. */
 void diagnose_log_links(struct managed_ring *mr);
@@ -105,6 +127,20 @@ bool diagnose_is_expected(const struct managed_ring *mr, u16 i);
 /* A host that cannot vote sends no reports. It tells the other hosts why, once a second. */
 void diagnose_send_fault(struct managed_ring *mr);
 void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len);
+
+/*
+ * stall-report.c: What is told about a view change that makes no progress; stall.h finds the cause
+ */
+
+/* Call after the coordinator has run. Logs each stall once. */
+void stall_run(struct managed_ring *mr);
+
+/* Returns false unless a view change has made no progress for STALL_TIME. */
+bool stall_describe(const struct managed_ring *mr, struct problem *p);
+
+/* This host's kernel has rejected @step. If that lasts, the other hosts are told once a second. */
+void stall_note_rejection(struct managed_ring *mr, enum stall_step step, const char *reason);
+void stall_receive_rejection(struct managed_ring *mr, const u8 *buf, size_t len);
 
 /*
  * join.c: Admission of hosts that the configuration file does not list
