@@ -25,11 +25,11 @@ with_disk() {
 	HARDWARE=$tmp/hardware$1 LD_PRELOAD=$here/../table/hardware.so "${@:2}"
 }
 
-# set_fsync MS HOST…
+# set_fsync MS HOST…: with -1, each fsync hangs until the next call
 set_fsync() {
 	local h
 	for h in "${@:2}"; do
-		perl -e 'print pack("q3", 0, shift, 0)' "$1" 1<>"$tmp/hardware$h"
+		perl -e 'print pack("q3", 0, shift, 0)' -- "$1" 1<>"$tmp/hardware$h"
 	done
 }
 

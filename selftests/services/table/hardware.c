@@ -2,7 +2,8 @@
 /*
  * A library for LD_PRELOAD that gives a process a wrong wall clock and a bad disk. The file
  * $HARDWARE holds a struct hardware, which a test may change at any time. As on a copy-on-write
- * file system, a full disk also rejects a write that only overwrites.
+ * file system, a full disk also rejects a write that only overwrites. While the delay is negative,
+ * fsync() hangs.
  */
 #include <dlfcn.h>
 #include <err.h>
@@ -70,7 +71,12 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
 
 int fsync(int fd)
 {
-	usleep(hardware->sync_delay_ms * 1000);
+	int64_t delay_ms;
+
+	while ((delay_ms = hardware->sync_delay_ms) < 0)
+		usleep(1000);
+	usleep(delay_ms * 1000);
+
 	if (!hardware->directory_sync_fails || !(fcntl(fd, F_GETFL) & O_DIRECTORY))
 		return syscall(SYS_fsync, fd);
 	errno = EIO;
