@@ -20,7 +20,8 @@ static const char *const stage_names[STAGES] = {
 /**
  * struct trial - one schedule
  * @mark: for each host and stage, a value that changes whenever the host passes that stage
- * @passed: for each stage, the hosts that have passed it since the last fault
+ * @passed: for each stage, the hosts that have passed it in @attempt
+ * @attempt: the highest one that any host has promised
  * @stage: the one at which the next fault aims
  * @victims: the hosts that the last fault has hit
  */
@@ -28,6 +29,7 @@ struct trial {
 	struct world *w;
 	u64 mark[SIM_FEW_HOSTS][STAGES];
 	u128 passed[STAGES];
+	u64 attempt;
 	enum change_stage stage;
 	u128 victims;
 };
@@ -67,6 +69,11 @@ static void watch_host(struct trial *t, const struct host *h)
 	u64 attempt = attempt_mark(c->change.number, c->change.attempt);
 	bool fills = c->change.phase == DMRING_PHASE_FILL, complete = dmring_core_complete(c);
 
+	if (disk->promised && promise > t->attempt) {
+		t->attempt = promise;
+		memset(t->passed, 0, sizeof(t->passed));
+	}
+
 	note(t, h->no, PROMISED, promise, disk->promised);
 	note(t, h->no, FILL_BEGUN, fills ? attempt : 0, fills);
 	note(t, h->no, PARTLY_FILLED, count_received(c), fills && !complete);
@@ -82,12 +89,6 @@ static void watch(struct trial *t)
 	for (i = 0; i < t->w->o.hosts; i++)
 		if (t->w->host[i].up)
 			watch_host(t, &t->w->host[i]);
-}
-
-static void forget_stages(struct trial *t)
-{
-	watch(t);
-	memset(t->passed, 0, sizeof(t->passed));
 }
 
 /* Have @count hosts passed @stage? A smaller change never gets so far, so a later stage counts. */
@@ -131,27 +132,28 @@ static u16 pick(struct world *w, u128 set)
 	return no;
 }
 
-/* Mostly the hosts that the step still waits for, or those that have failed before */
 static u128 some_pool(const struct trial *t)
 {
-	u128 awaited = t->passed[PROMISED] & ~t->passed[t->stage];
-	u128 pools[] = {
-		awaited, awaited, awaited, t->victims, t->victims, t->passed[t->stage],
-		HOST_BIT(t->w->leader), 0,
-	};
+	struct world *w = t->w;
+	u128 passed = t->passed[t->stage], leader = HOST_BIT(w->leader);
+	u128 pools[] = { passed & ~leader, t->passed[PROMISED] & ~passed, leader, passed, 0 };
 
-	return pools[below(t->w, ARRAY_SIZE(pools))];
+	/* A host that has failed and returned tends to fail again. */
+	if (t->victims & t->passed[PROMISED] && below(w, 2))
+		return t->victims;
+
+	return pools[below(w, below(w, 2) ? 2 : ARRAY_SIZE(pools))];
 }
 
 /* One host, or the largest minority: the rest is then a quorum that needs each of its hosts. */
 static u128 some_victims(const struct trial *t)
 {
 	struct world *w = t->w;
-	u32 count = below(w, 2) ? 1 : max(1, (w->o.hosts - 1) / 2);
+	u32 count = !below(w, 4) ? 1 : max(1, (w->o.hosts - 1) / 2);
 	u128 left = first_hosts(w->o.hosts), pool = some_pool(t);
 
 	while (count--)
-		left &= ~HOST_BIT(pick(w, pool & left ?: left));
+		left &= ~HOST_BIT(pick(w, pool & left ?: t->passed[PROMISED] & left ?: left));
 	return first_hosts(w->o.hosts) & ~left;
 }
 
@@ -167,8 +169,6 @@ static void block_between(struct world *w, u128 from, u128 to, u8 layers)
 		for (b = 0; b < w->o.hosts; b++)
 			if (a != b && from & HOST_BIT(a) && to & HOST_BIT(b))
 				faults_block(w, a, b, layers, w->now + SIM_LASTING);
-	if (below(w, 4))
-		daemons_drop_muted(w);
 }
 
 static void cut_layers(struct world *w, u128 victims, u128 others, u8 layers)
@@ -321,6 +321,9 @@ static void inject(struct trial *t, bool is_first)
 	sim_trace(w, "fault: %s hosts %s", f->name, hosts_text(victims).text);
 	if (f->hit_set)
 		f->hit_set(w, victims);
+	/* What the victims have just sent mostly arrives, so the others go on to the next step. */
+	daemons_drop_muted(w, below(w, 8) ? victims : first_hosts(w->o.hosts));
+
 	for (i = 0; i < w->o.hosts && f->hit_host; i++)
 		if (victims & HOST_BIT(i) && w->host[i].up)
 			f->hit_host(&w->host[i]);
@@ -350,7 +353,7 @@ static void send_some(struct world *w)
 	u16 i, n;
 
 	for (i = 0; i < w->o.hosts; i++)
-		for (n = below(w, 5); n && w->host[i].up; n--)
+		for (n = below(w, 8); n && w->host[i].up; n--)
 			host_send(&w->host[i]);
 }
 
@@ -358,6 +361,7 @@ static void start_change(struct trial *t)
 {
 	struct world *w = t->w;
 	u64 end = w->now + 4 * STALL;
+	u16 i;
 
 	/* With quorum majority, a first change stores the voters. */
 	while (!coord_done(w) || progress_voters_differ(w))
@@ -366,32 +370,31 @@ static void start_change(struct trial *t)
 
 	send_some(w);
 	world_run_until(w, w->now + below(w, 4 * w->delay));
-	if (!below(w, 4))
+	for (i = below(w, w->o.hosts); i; i--)
 		slow_link(&w->host[below(w, w->o.hosts)]);
 
+	watch(t);
+	memset(t->passed, 0, sizeof(t->passed));
 	inject(t, true);
 	send_some(w);
 }
 
 static bool await_promise(struct trial *t, u64 time)
 {
-	u64 end = t->w->now + time;
+	u64 end = t->w->now + time, last = t->attempt;
 
-	while (!t->passed[PROMISED] && world_step_before(t->w, end))
+	while (t->attempt == last && world_step_before(t->w, end))
 		watch(t);
-
-	memset(t->passed + FILL_BEGUN, 0, sizeof(t->passed) - sizeof(*t->passed));
-	return t->passed[PROMISED];
+	return t->attempt != last;
 }
 
-/* Some faults are healed early. Without a quorum, only that leads to another attempt. */
-static bool await_attempt(struct trial *t, bool is_first)
+/* Without a quorum, only the healing leads to another attempt. Some faults are healed earlier. */
+static bool await_attempt(struct trial *t)
 {
 	struct world *w = t->w;
-	bool persists = is_first || (progress_is_due(w) && below(w, 2));
+	u64 time = progress_is_due(w) ? 2 * STALL : STALL / 2 + below(w, STALL / 2);
 
-	forget_stages(t);
-	if (await_promise(t, persists ? STALL : below(w, STALL / 2)))
+	if (await_promise(t, below(w, 8) ? time : below(w, time)))
 		return true;
 
 	heal(w);
@@ -402,10 +405,10 @@ static bool await_attempt(struct trial *t, bool is_first)
 static enum change_stage some_stage(struct world *w, bool is_last)
 {
 	static const enum change_stage early[] = {
-		PROMISED, FILL_BEGUN, FILL_BEGUN, PARTLY_FILLED, FILLED, FILLED, VOTED, VOTED,
+		PROMISED, PROMISED, PROMISED, FILL_BEGUN, FILL_BEGUN, PARTLY_FILLED, FILLED, VOTED,
 	}, last[] = {
-		PROMISED, FILL_BEGUN, PARTLY_FILLED, PARTLY_FILLED, PARTLY_FILLED, FILLED, VOTED,
-		INSTALLED,
+		PROMISED, FILL_BEGUN, PARTLY_FILLED, PARTLY_FILLED, PARTLY_FILLED, PARTLY_FILLED,
+		FILLED, VOTED, VOTED, INSTALLED,
 	};
 
 	if (is_last || !below(w, 8))
@@ -413,13 +416,22 @@ static enum change_stage some_stage(struct world *w, bool is_last)
 	return early[below(w, ARRAY_SIZE(early))];
 }
 
+/* The first promise is mostly the leader's own. */
+static u32 some_count(const struct trial *t)
+{
+	u32 hosts = t->w->o.hosts;
+
+	if (!below(t->w, 4))
+		return 1 + below(t->w, hosts);
+	return t->stage == PROMISED ? hosts / 2 + 1 : 1 + below(t->w, hosts / 2);
+}
+
 static void aim(struct trial *t, bool is_last)
 {
 	struct world *w = t->w;
-	u32 count = 1 + below(w, below(w, 2) ? w->o.hosts / 2 : w->o.hosts);
 
 	t->stage = some_stage(w, is_last);
-	if (await_stage(t, t->stage, count))
+	if (await_stage(t, t->stage, some_count(t)))
 		sim_trace(w, "hosts %s have %s", hosts_text(t->passed[t->stage]).text,
 			  stage_names[t->stage]);
 
@@ -431,7 +443,7 @@ static void aim(struct trial *t, bool is_last)
 
 void aimed_run(struct world *w)
 {
-	u32 aims = below(w, 8) ? 2 + below(w, AIMS_MAX - 1) : 1;
+	u32 aims = below(w, 2) ? 2 : 1 + below(w, AIMS_MAX);
 	struct trial t = { .w = w };
 	u32 i;
 
@@ -447,7 +459,7 @@ void aimed_run(struct world *w)
 	for (i = 0; i < aims && !w->failed; i++) {
 		bool hits_same_attempt = i && !below(w, 8);
 
-		if (!hits_same_attempt && !await_attempt(&t, !i))
+		if (!hits_same_attempt && !await_attempt(&t))
 			break;
 
 		aim(&t, i == aims - 1);

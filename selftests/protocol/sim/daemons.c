@@ -118,7 +118,7 @@ static void send_meter(void *host, u32 node, const struct meter_message *message
 	daemon_send(d, node, buf, message_put_meter(buf, d->no + 1, message));
 }
 
-void daemons_drop_muted(struct world *w)
+void daemons_drop_muted(struct world *w, u128 to)
 {
 	struct daemons *d = w->daemons;
 	u32 i, count = d->count;
@@ -127,7 +127,7 @@ void daemons_drop_muted(struct world *w)
 	for (i = 0; i < count; i++) {
 		struct datagram *m = d->datagram[i];
 
-		if (!m->probed && muted(w, m->from, m->to))
+		if (!m->probed && to & HOST_BIT(m->to) && muted(w, m->from, m->to))
 			free(m);
 		else
 			push(d, m);

@@ -152,7 +152,7 @@ void faults_change_release(struct world *w, u16 no)
 {
 	w->host[no].is_old = !w->host[no].is_old;
 	sim_trace(w, "host %u: is %s", no + 1, w->host[no].is_old ? "downgraded" : "upgraded");
-	if (below(w, 2)) {
+	if (!w->host[no].is_old && below(w, 2)) {
 		daemon_start(w, no);
 		return;
 	}

@@ -138,14 +138,17 @@ static u128 set_of(const struct voters *v)
 	return set;
 }
 
+/* Only release 1.4 stores the voters of the record that its kernel is filling. */
 static struct persistent_state load(const struct state_file *f)
 {
 	return (struct persistent_state){
 		.id = f->id, .cluster_id = f->cluster_id, .node = f->node, .view = f->view,
 		.promised = f->promised, .accepted = f->accepted,
 		.next_cluster_id = f->next_cluster_id, .voters = voters_of(f->voters),
-		.next_voters = voters_of(f->next_voters),
-		.obsolete = f->obsolete,
+		.next_voters = voters_of(f->next_voters), .obsolete = f->obsolete,
+#ifdef RELEASED
+		.fill_voters = voters_of(f->fill_voters),
+#endif
 	};
 }
 
@@ -155,8 +158,10 @@ static int store(void *host, const struct persistent_state *ps)
 		.id = ps->id, .cluster_id = ps->cluster_id, .node = ps->node, .view = ps->view,
 		.promised = ps->promised, .accepted = ps->accepted,
 		.next_cluster_id = ps->next_cluster_id, .voters = set_of(&ps->voters),
-		.next_voters = set_of(&ps->next_voters),
-		.obsolete = ps->obsolete,
+		.next_voters = set_of(&ps->next_voters), .obsolete = ps->obsolete,
+#ifdef RELEASED
+		.fill_voters = set_of(&ps->fill_voters),
+#endif
 	};
 
 	return daemon_store(host, &f);

@@ -695,8 +695,8 @@ void daemon_resume(struct world *w, u16 no);
 const struct state_file *daemon_disk(const struct world *w, u16 no);
 /* The disk gets its usual speed, and ends a write that hangs. */
 void daemon_repair_disk(struct world *w, u16 no);
-/* Also drop the datagrams that are already on a path that is now muted. */
-void daemons_drop_muted(struct world *w);
+/* Drop the datagrams that are on their way to the hosts @to, if their path is muted. */
+void daemons_drop_muted(struct world *w, u128 to);
 
 /*
  * faults
@@ -708,7 +708,7 @@ void faults_inject(struct world *w);
 /* Drop the packets of @layers from host @from to host @to until the time @until. */
 void faults_block(struct world *w, u16 from, u16 to, u8 layers, u64 until);
 void faults_unblock(struct world *w);
-/* Upgrade or downgrade a running host: only its ringd, or also its kernel. */
+/* Upgrade or downgrade a running host. An upgrade may replace only its ringd. */
 void faults_change_release(struct world *w, u16 no);
 /* Keep the current network faults until @end. */
 void faults_persist(struct world *w, u64 end);
