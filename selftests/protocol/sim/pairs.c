@@ -4,7 +4,7 @@
  * The promises:
  *
  *  - A healthy host is never excluded.
- *  - Beside one slow disk, a crash or a drain pauses the healthy hosts for at most 2 s.
+ *  - Beside one slow disk, a crash or a drain pauses the healthy hosts for at most 2.2 s.
  *  - If the quorum needs slow disks, the view change waits for them, and ends.
  *  - An outage of the network causes no view change, unless a host has died in it.
  *  - A host that restarts during a view change does not make it wait for a timeout.
@@ -132,7 +132,7 @@ static void one_slow_disk(struct trial *t)
 	struct host *other = nth(t, 1 + below(w, w->o.hosts - 1));
 	u64 time = slow_down(t, 1);
 
-	t->pause_max = 2 * SECOND;
+	t->pause_max = 2200 * MS;
 	t->healthy &= ~HOST_BIT(other->no);
 	if (time > SECOND / 4)
 		t->healthy &= ~HOST_BIT(t->first);

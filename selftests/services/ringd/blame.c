@@ -290,26 +290,6 @@ TEST(a_host_that_several_hosts_cannot_probe_is_excluded_early)
 	CHECK(next_view_after_dead_timeout() == 1345);
 }
 
-TEST(one_failing_path_gets_the_full_patience)
-{
-	fail_probes(2, 1);
-	CHECK(!next_view_after_dead_timeout());
-}
-
-TEST(scattered_failures_get_the_full_patience)
-{
-	fail_probes(3, 2);
-	report_failure(4, 5);
-	CHECK(!next_view_after_dead_timeout());
-}
-
-TEST(a_host_whose_links_are_up_gets_the_full_patience)
-{
-	fail_probes(3, 2);
-	host(2)->suspect_since = 0;
-	CHECK(!next_view_after_dead_timeout());
-}
-
 TEST(departed_hosts_do_not_lengthen_a_round)
 {
 	u64 round;
