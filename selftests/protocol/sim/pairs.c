@@ -90,7 +90,7 @@ static void crash(struct trial *t, struct host *h, u64 silence)
 /* A write has two fsyncs. */
 static u64 slow_down(struct trial *t, u16 count)
 {
-	static const u32 fsync_ms[] = { 100, 220, 240, 350, 600, 2000, 10000 };
+	static const u32 fsync_ms[] = { 100, 290, 310, 450, 600, 2000, 10000 };
 	u64 time = 2 * MS * fsync_ms[below(t->w, ARRAY_SIZE(fsync_ms))];
 
 	while (count--) {
@@ -143,7 +143,7 @@ static void one_slow_disk(struct trial *t)
 	}
 	crash(t, other, below(w, 2) * 3 * SECOND);
 	run_for(t, 3 * SECOND + below(w, 3 * SECOND));
-	if (time > SECOND / 2)
+	if (time > SLOW_WRITE_MS * MS)
 		expect_named(t, nth(t, 0), true);
 
 	faults_boot(w, other->no);
@@ -169,7 +169,7 @@ static void uneven_disks(struct trial *t)
 	u16 i;
 
 	for (i = 0; i < t->w->o.hosts; i++)
-		nth(t, i)->write_time = (i ? 250 : 600) * MS;
+		nth(t, i)->write_time = (i ? 300 : 700) * MS;
 
 	t->pause_max = 3 * SECOND;
 	crash(t, nth(t, 1), 0);

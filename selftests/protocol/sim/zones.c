@@ -12,6 +12,9 @@
  *  - No winner has waited for more than PAUSE_MAX in either ring.
  *
  * If the quorum needs a slow disk, that takes longer. Both rings still end up on the same side.
+ *
+ * Other schedules have no second trouble, but more kinds of cuts, and all disks take up to
+ * ORDINARY_WRITE. No winner may then lose its quorum lease in either ring.
  */
 #include "coordinator.h"
 #include "sim.h"
@@ -21,20 +24,25 @@
 #define PAUSE_MAX	(4 * SECOND)
 #define REST_TIME	(9 * SECOND)	/* until a resting follower relies on its base ring */
 #define CUT_TIME	(12 * SECOND)
+#define ORDINARY_WRITE	(600 * MS)	/* two calls of fsync() */
 
 enum { BASE, FOLLOWER, RINGS };
+
+enum cut { CUT_BOTH_WAYS, CUT_ONE_WAY, CUT_LINKS, CUT_PARTITION, CUT_KINDS };
 
 /**
  * struct ring - what the hosts have experienced in one ring
  * @ran_at: when the view of each host last ran
  * @pause: the longest time for which it did not
  * @excluded: the hosts that were missing from a view
+ * @expired: the hosts that were without a quorum lease
  */
 struct ring {
 	struct world *w;
 	u64 ran_at[SIM_HOSTS];
 	u64 pause[SIM_HOSTS];
 	u128 excluded;
+	u128 expired;
 };
 
 /**
@@ -43,6 +51,7 @@ struct ring {
  * @victim: the host with the second trouble
  * @troubled: that host, and the one with a slow disk
  * @cut_at: when the network fails
+ * @cut: how the path between the zones fails
  * @outage: for how long all of it fails, or 0 if only the path between two zones does
  */
 struct trial {
@@ -51,6 +60,7 @@ struct trial {
 	u16 victim;
 	u128 troubled;
 	u64 cut_at;
+	enum cut cut;
 	u64 outage;
 };
 
@@ -81,6 +91,8 @@ static void observe(struct ring *r)
 		r->pause[i] = max(r->pause[i], w->now - (r->ran_at[i] ?: w->now));
 		if (!(host_members(&w->host[i]) & ~running) || blocked(w, i, i))
 			r->ran_at[i] = w->now;
+		if (dmring_quorum_is_lost(w->host[i].core.lease.changes))
+			r->expired |= HOST_BIT(i);
 	}
 }
 
@@ -156,10 +168,18 @@ static void check_progress(const struct trial *t)
  * The network
  */
 
-static void cut_pair(struct world *w, u16 a, u16 b)
+static void cut_pair(struct world *w, u16 a, u16 b, enum cut cut)
 {
-	sim_trace(w, "the path between hosts %u and %u fails", a + 1, b + 1);
+	sim_trace(w, "the path between hosts %u and %u fails%s", a + 1, b + 1,
+		  cut == CUT_ONE_WAY ? " one way" : cut == CUT_LINKS ? " for links" : "");
 	faults_cut_path(w, a, b, w->now + CUT_TIME);
+
+	if (cut == CUT_ONE_WAY)
+		w->blocked[b][a] = 0;
+	if (cut == CUT_ONE_WAY || cut == CUT_LINKS)
+		w->muted[b][a] = 0;
+	if (cut == CUT_LINKS)
+		w->muted[a][b] = 0;
 }
 
 static void shuffle(struct world *w, u16 *order)
@@ -179,11 +199,14 @@ static void cut_zones(struct trial *t)
 	u16 left = 1 + below(t->w, hosts / 2), right = 1 + below(t->w, hosts / 2);
 	struct ring *r;
 
+	if (t->cut == CUT_PARTITION)
+		right = hosts - left;
+
 	shuffle(t->w, order);
 	for_each_ring(r, t)
 		for (a = 0; a < left; a++)
 			for (b = max_t(u16, left, hosts - right); b < hosts; b++)
-				cut_pair(r->w, order[a], order[b]);
+				cut_pair(r->w, order[a], order[b], t->cut);
 }
 
 static void cut_all(struct trial *t)
@@ -328,6 +351,44 @@ static void try_troubles(struct trial *t)
 			check(t, r, winners);
 }
 
+/*
+ * Ordinary disks
+ */
+
+/* The disks are alike or differ, and ringd has not seen their speed yet. */
+static void load_disks(struct trial *t)
+{
+	/* A write has a jitter of an eighth. */
+	u64 longest = ORDINARY_WRITE * 8 / 9, time;
+	bool are_alike = below(t->w, 2);
+	struct ring *r;
+	u16 i;
+
+	for (i = 0; i < t->w->o.hosts; i++) {
+		time = are_alike ? longest : 1 + below(t->w, longest);
+		sim_trace(t->w, "host %u: a write takes %llu ms", i + 1, time / MS);
+		for_each_ring(r, t)
+			r->w->host[i].write_time = time;
+	}
+}
+
+static void try_ordinary_disks(struct trial *t)
+{
+	struct ring *r;
+	u128 winners;
+
+	load_disks(t);
+	t->cut = below(t->w, CUT_KINDS);
+	t->cut_at = t->w->now + STEP;
+	run_for(t, CUT_TIME / 2);
+
+	winners = latest_members(t->w);
+	for_each_ring(r, t)
+		if (r->expired & winners)
+			sim_fail(r->w, "a winner has lost its lease", 0,
+				 hosts_text(r->expired & winners).text);
+}
+
 void zones_run(struct world *w)
 {
 	struct trial t = { .w = w, .victim = below(w, w->o.hosts) };
@@ -350,7 +411,10 @@ void zones_run(struct world *w)
 	run_for(&t, 4 * SECOND + below(w, SECOND));
 	if (relay_is_used(follower))
 		run_for(&t, REST_TIME);
-	try_troubles(&t);
+	if (w->o.seed % 7 == 6)
+		try_ordinary_disks(&t);
+	else
+		try_troubles(&t);
 
 	if (follower->failed)
 		sim_fail(w, "the follower has failed", 0, follower->failed);

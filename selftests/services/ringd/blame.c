@@ -256,38 +256,48 @@ TEST(the_packet_size_is_blamed_only_if_small_packets_keep_passing)
 	CHECK(reported_after(1, PROBE_MTU) == PROBE_MTU);
 }
 
-static void report_failure(u32 from, u32 to)
+static void fail_probe_of_host_2(void)
 {
-	struct report *r = &host(from)->r;
-
-	r->probe[r->probes++] = (struct probe_report){ .node = to, .result = PROBE_TIMEOUT };
-}
-
-/* The link to host 2 is down, a probe of it has failed, and so has one from @from to @to. */
-static void fail_probes(u32 from, u32 to)
-{
-	start(HOSTS, false);
-	coordinator_run(c, c->now);
-
-	host(2)->suspect_since = c->now;
 	host(2)->probe.began_at = c->now;
 	coordinator_on_probe(c, 2, PROBE_TIMEOUT, c->now);
-	probe_list(c, &host(1)->r);
-	report_failure(from, to);
 }
 
-static u32 next_view_after_dead_timeout(void)
+static u32 next_view_after(u64 time)
 {
-	probe_run(c);
-	c->now += c->cfg.dead;
+	c->now += time;
 	probe_list(c, &host(1)->r);
 	return next_view();
 }
 
-TEST(a_host_that_several_hosts_cannot_probe_is_excluded_early)
+TEST(a_path_is_broken_after_two_probes_and_about_the_dead_timeout)
 {
-	fail_probes(3, 2);
-	CHECK(next_view_after_dead_timeout() == 1345);
+	start(HOSTS, false);
+	coordinator_run(c, c->now);
+
+	fail_probe_of_host_2();
+	fail_probe_of_host_2();
+	CHECK(!next_view_after(c->cfg.dead / 2));
+	CHECK(next_view_after(c->cfg.dead) == 1345);
+}
+
+TEST(one_failed_probe_excludes_nobody)
+{
+	start(HOSTS, false);
+	coordinator_run(c, c->now);
+
+	fail_probe_of_host_2();
+	CHECK(!next_view_after(4 * c->cfg.dead));
+}
+
+TEST(a_silent_host_is_missed_early_only_if_its_probe_fails)
+{
+	start(HOSTS, false);
+	coordinator_run(c, c->now);
+
+	fail_probe_of_host_2();
+	c->now += c->cfg.dead;
+	detector_run(c);
+	CHECK(host(2)->missing_since && !host(3)->missing_since);
 }
 
 TEST(departed_hosts_do_not_lengthen_a_round)

@@ -8,8 +8,10 @@
 #
 #   DISKS     the trials of the case "disk", as HOST:FSYNC_MS:stops or …:dies (3:600:stops 1:2000:dies)
 #   OUTAGES   the seconds of each outage (1 2 2 3)
+#   CUTS      the trials of the case "zone_locks", as FSYNC_MS:ZONE:ZONE[:one-way|tcp]. A zone has a
+#             digit for each host (150:12:34 150:2:3 150:45:12:one-way)
 #
-# The notes have the times that were seen. No check depends on them.
+# The notes have the times that were seen. No check depends on them, except through the locks.
 
 set -u
 # shellcheck source=selftests/services/ringd/steady.sh
@@ -17,8 +19,9 @@ set -u
 
 # start [SED]: the expression edits the file
 start() {
-	must hosts_start 5
-	succeeds ringctl init v 10.9.0.{1..5} dir "$tmp"
+	must hosts_start "$count"
+	# shellcheck disable=SC2046 # addresses
+	succeeds ringctl init v $(seq -f 10.9.0.%g "$count") dir "$tmp"
 	sed "${1:-}" "$tmp/dmring.conf" >"$tmp/conf"
 	echo 'ring t like v order safe' >>"$tmp/conf"
 	start_cluster
@@ -52,7 +55,7 @@ try_disk() {	# HOST FSYNC_MS stops|dies
 	expect_flow
 
 	for h in $healthy $1; do
-		[ "$2" -le 250 ] || expect_health "$h" "(host $1|10.9.0.$1) has a slow disk"
+		[ "$2" -le 325 ] || expect_health "$h" "(host $1|10.9.0.$1) has a slow disk"
 	done
 	bring_up $other
 	set_fsync 0 "$1"
@@ -155,6 +158,67 @@ t_zones() {
 	eventually 60 is_on_one_side
 	between_zones heal_link
 	eventually 120 all_rings_have "$all"
+}
+
+# drop_from ZONE ZONE [MATCH]: the hosts of the second zone drop the packets of the first
+drop_from() {
+	local h
+	for h in $(fold -w1 <<<"$2"); do
+		drop_input "$h" "ip saddr { $(sed 's/./10.9.0.&,/g' <<<"$1") } ${3:-}"
+	done
+}
+
+cut_zones() {	# ZONE ZONE [one-way|tcp]
+	local match=''
+	[ "${3:-}" != tcp ] || match='meta l4proto tcp'
+	drop_from "$1" "$2" "$match"
+	[ "${3:-}" = one-way ] || drop_from "$2" "$1" "$match"
+}
+
+hosts_of_view() { on "$1" ringctl -j view show v | grep -oE '"node":[0-9]+' | cut -d: -f2 | paste -sd' '; }
+
+# Sets $healthy to the hosts of a smaller view that both rings have
+has_winners() {
+	local h
+	for h in $all; do
+		healthy=$(hosts_of_view "$h")
+		[ "$healthy" != "$all" ] && in_view "$h" "$healthy" v && in_view "$h" "$healthy" t && return
+	done
+}
+
+try_cut() {	# FSYNC_MS ZONE ZONE [HOW]
+	local h
+	load none
+	# shellcheck disable=SC2086 # numbers
+	set_fsync "$1" $all
+
+	cut_zones "${@:2}"
+	eventually 60 has_winners
+	expect_views "$healthy"
+	expect_flow
+	expect_unharmed
+	note "fsync of $1 ms, cut ${*:2}: hosts $healthy win"
+
+	healthy=$all
+	unload 2>/dev/null
+	for h in $all; do
+		succeeds on "$h" nft flush ruleset
+		set_fsync 0 "$h"
+		# This resets the flap damping.
+		ringd_kill "$h"
+		with_disk "$h" ringd_start "$h"
+	done
+	expect_views "$all"
+}
+
+about[zone_locks]='with ordinary disks, the hosts that win a zone cut keep their locks'
+t_zone_locks() {
+	local trial
+	start
+	for trial in ${CUTS:-150:12:34 150:2:3 150:45:12:one-way}; do
+		# shellcheck disable=SC2086 # the fields
+		try_cut ${trial//:/ }
+	done
 }
 
 # Only hosts 3, 4 and 5 have the ring "u" at first, and only hosts 1, 2 and 5 are in the base ring.

@@ -18,7 +18,7 @@
  *	blame			which impaired hosts stay out of the view; meter.h finds them
  *	disk			which disks a view change waits for
  *	outage			times in which this host hears no quorum
- *	sides			a follower takes the side of its base ring
+ *	sides			which side of a partial partition continues
  *	sequencer		which host is the sequencer
  *	gossip			when to send this host's report, and to which hosts
  *	rest			idle followers report rarely
@@ -36,7 +36,7 @@
 #include "votes.h"
 
 #define COORDINATOR_TEXT_SIZE	256
-#define SLOW_WRITE_MS		500U	/* two such writes and a crash fit into 2 s */
+#define SLOW_WRITE_MS		650U	/* a lease has room for a zone cut and two such writes */
 #define NEVER			(~0ULL)	/* as a time */
 
 /**
@@ -93,7 +93,6 @@ struct coordinator_ops {
  * @next_at: no test begins before this time
  * @failing_since: when the first of the consecutive failed tests began
  * @failures: number of those tests
- * @singled_out_at: since when all failures in the view have pointed to this host, else 0
  * @large_losses: number of the latest tests in a row that have lost only their full-size packet
  * @running: a test is in flight
  * @result: enum probe_result of the last test
@@ -105,7 +104,6 @@ struct probe {
 	u64 next_at;
 	u64 failing_since;
 	u32 failures;
-	u64 singled_out_at;
 	u32 large_losses;
 	bool running;
 	u8 result;

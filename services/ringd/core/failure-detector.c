@@ -4,8 +4,8 @@
  *
  * While all links are up, the kernels' heartbeats show that all hosts are alive, and reports are
  * rare. Otherwise all hosts report often, and a silent host is declared missing: at once if the
- * kernels of both its neighbours have lost their links to it, soon if one has, and otherwise after
- * enough time for its daemon to restart.
+ * kernels of both its neighbours have lost their links to it, soon if one has or if a probe fails
+ * too, and otherwise after enough time for its daemon to restart.
  *
  * A host that misses another may itself be at fault. So an exclusion needs a second observer.
  */
@@ -183,12 +183,16 @@ static bool is_change_begun(const struct coordinator *c)
 	return false;
 }
 
-/* The silence timeout for a host about which there is no other evidence */
-static u64 silence_timeout(const struct coordinator *c, u32 node)
+/* The silence timeout for a host to which no link is down */
+static u64 silence_timeout(const struct coordinator *c, const struct known_host *k)
 {
-	u64 timeout = max(detector_reply_timeout(c), 3 * detector_round_interval(c));
+	/* The kernel of a host whose ringd is only late would accept a probe. */
+	bool fails_probe = votes_has(&c->votes, k->node) && probe_failed(k->probe.result) &&
+			   !is_reloading(c, k->node);
+	u64 timeout = fails_probe ? c->cfg.dead / 2 : detector_reply_timeout(c);
 
-	if (c->degraded_at && !is_in_ring(c, node))
+	timeout = max(timeout, 3 * detector_round_interval(c));
+	if (c->degraded_at && !is_in_ring(c, k->node))
 		return timeout;
 	/* The links do not show that the host has stopped the ring for a view change. */
 	if (c->degraded_at && is_change_begun(c))
@@ -245,7 +249,7 @@ static void check_host(struct coordinator *c, u16 i)
 	k->suspect_since = lost ? k->suspect_since ?: c->now : 0;
 	/* Probes were less frequent before the last speed-up, so earlier silence does not count. */
 	quiet = min(silence(c, k), c->now - c->sped_up_at);
-	if (is_gone(c, k) || quiet > silence_timeout(c, k->node) + 2 * c->lag ||
+	if (is_gone(c, k) || quiet > silence_timeout(c, k) + 2 * c->lag ||
 	    (lost && min(quiet, c->now - k->suspect_since) > link_loss_timeout(c, i, lost)))
 		k->missing_since = k->missing_since ?: c->now;
 }
@@ -283,7 +287,7 @@ void detector_recovered(struct coordinator *c, struct known_host *k)
 	detector_answered(k);
 	/* Rate-limited: otherwise one flapping host would prevent all failure detection. */
 	if (c->degraded_at &&
-	    c->now - max(c->degraded_at, c->sped_up_at) > 2 * silence_timeout(c, k->node))
+	    c->now - max(c->degraded_at, c->sped_up_at) > 2 * silence_timeout(c, k))
 		c->sped_up_at = c->now;
 }
 
@@ -336,14 +340,13 @@ static bool confirms(const struct coordinator *c, u16 observer, const struct kno
 
 bool detector_misses_reachable(const struct coordinator *c, const struct report *observer)
 {
-	u16 n, i;
+	u16 i;
 
-	for (n = 0; n < observer->misses; n++) {
-		i = roster_index(c, observer->miss[n]);
-		if (i < c->count && i != c->self && detector_is_reachable(c, i) &&
-		    votes_has(&c->votes, observer->miss[n]))
+	for (i = 0; i < c->count && (observer->misses || observer->silents); i++)
+		if (i != c->self && detector_is_reachable(c, i) &&
+		    votes_has(&c->votes, c->known[i].node) &&
+		    report_lacks(observer, c->known[i].node))
 			return true;
-	}
 	return false;
 }
 

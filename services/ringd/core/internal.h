@@ -189,6 +189,9 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result);
 /* Lists the results in this host's report @r. Returns true if the list changed. */
 bool probe_list(const struct coordinator *c, struct report *r);
 
+/* The result that @r has for host @node */
+enum probe_result probe_reported(const struct report *r, u32 node);
+
 /* Do the reports have the same results? */
 bool probe_same(const struct report *a, const struct report *b);
 
@@ -279,13 +282,13 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 u16 sequencer_to_relieve(const struct coordinator *c, const struct plan *p);
 
 /*
- * sides.c: A follower takes the side of its base ring. Both functions return 0 for a base ring.
+ * sides.c: The choice between the sides of a partial partition
  */
 
-/* Is the host at index @i outside the base ring, and cut off from a host inside? */
+/* Is the host at index @i outside this follower's base ring, and cut off from a host inside? */
 bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i);
 
-/* For how long @p must wait (ns), because it would exclude a host that the base ring may keep */
+/* For how long @p must wait (ns), because another host or the base ring chooses the side first */
 u64 sides_wait(const struct coordinator *c, const struct plan *p);
 
 #endif /* RINGD_CORE_INTERNAL_H */

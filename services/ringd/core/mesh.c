@@ -76,7 +76,7 @@ static bool is_silence_known(const struct coordinator *c)
 {
 	u64 since = max(max(c->degraded_at, c->closed_at), c->outage.at);
 
-	return c->degraded_at && c->now > since + detector_reply_timeout(c) + c->cfg.dead / 4;
+	return c->degraded_at && c->now > since + 3 * c->cfg.dead / 4 + 2 * c->round;
 }
 
 static bool has_verdict(const struct mesh *m, const struct coordinator *c, u16 a, u16 b)
@@ -87,7 +87,7 @@ static bool has_verdict(const struct mesh *m, const struct coordinator *c, u16 a
 		return false;
 
 	return m->path[a][b] & MESH_SILENT ||
-	       (m->path[a][b] & m->path[b][a] & MESH_QUIET && is_silence_known(c));
+	       (m->path[a][b] & MESH_QUIET && fails_both_ways(m, a, b) && is_silence_known(c));
 }
 
 static bool is_broken_in_view(const struct mesh *m, const struct coordinator *c,

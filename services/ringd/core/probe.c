@@ -5,18 +5,16 @@
 
 #define MS		DMRING_NS_PER_MS
 #define TIMEOUT_MIN	(250 * MS)
-#define PATIENCE_MIN	(1000 * MS)
 #define PATIENCE_MAX	(7000 * MS)
-#define SETTLE		(200 * MS)	/* a view change takes links down for a moment */
 #define STAGGER		(100 * MS)
 #define FEW_HOSTS	16
 #define CROWDING_STEP	(200 * MS)	/* for each further host */
 #define MTU_PROBES	4		/* random loss also hits a handshake in so many probes */
 
-/* How long probes must fail before a host is excluded for it */
+/* How long probes must fail before a host is excluded for it. The quorum lease runs meanwhile. */
 static u64 patience(const struct coordinator *c)
 {
-	return min(max(PATIENCE_MIN, 2 * c->cfg.dead), PATIENCE_MAX);
+	return min(max(3 * TIMEOUT_MIN, c->cfg.dead), PATIENCE_MAX);
 }
 
 /*
@@ -33,13 +31,7 @@ static u64 crowding(const struct coordinator *c)
 
 static u64 lasting_at(const struct coordinator *c, const struct probe *p)
 {
-	u64 at = p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
-
-	if (!p->failures || !p->singled_out_at)
-		return at;
-
-	/* The ring stands still. The full patience would use up most of the quorum lease. */
-	return min(at, p->singled_out_at + patience(c) / 3 + 2 * p->duration + 2 * c->lag);
+	return p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
 }
 
 static bool stays(const struct coordinator *c, u16 i)
@@ -47,46 +39,29 @@ static bool stays(const struct coordinator *c, u16 i)
 	return i < c->count && plan_may_stay(&c->plan, &c->known[i].r);
 }
 
-/**
- * struct failures - the failing probes between the hosts of the view
- * @count: their number
- * @from: those of each host, by roster index
- * @to: those to each host
+/*
+ * All hosts test both ends of a failing link of the view, to find the faulty end. A silent host
+ * needs no such test.
  */
-struct failures {
-	u16 count;
-	u16 from[DMRING_HOSTS_MAX];
-	u16 to[DMRING_HOSTS_MAX];
-};
-
-static void count_failures(const struct coordinator *c, struct failures *f)
+static void find_suspects(const struct coordinator *c, bool *is_suspect)
 {
 	const struct report *r;
 	u16 i, n, to;
 
 	for (i = 0; i < c->count; i++) {
+		if (c->known[i].suspect_since && detector_is_reachable(c, i))
+			is_suspect[i] = true;
+
 		r = &c->known[i].r;
 		for (n = 0; n < r->probes && !c->known[i].missing_since; n++) {
 			to = roster_index(c, r->probe[n].node);
 			if (!probe_failed(r->probe[n].result) || !stays(c, i) || !stays(c, to))
 				continue;
-			f->count++;
-			f->from[i]++;
-			f->to[to]++;
+
+			is_suspect[i] = true;
+			is_suspect[to] = true;
 		}
 	}
-}
-
-/* All hosts test both ends of a failing link, to find the faulty end. */
-static bool is_suspect(const struct failures *f, u16 i)
-{
-	return f->from[i] || f->to[i];
-}
-
-/* A link to host @i is down, several hosts fail to probe it, and no other path fails. */
-static bool is_singled_out(const struct coordinator *c, const struct failures *f, u16 i)
-{
-	return c->known[i].suspect_since && f->to[i] > 1 && f->from[i] + f->to[i] == f->count;
 }
 
 /* The last view lists the host's running kernel, even if the host has not installed it yet. */
@@ -99,14 +74,14 @@ static bool is_listed(const struct coordinator *c, u16 i)
 	return at != DMRING_VIEW_NONE && (base->inc[at] == r->inc || stays(c, i));
 }
 
-static bool has_probed_self(const struct coordinator *c, const struct report *r)
+enum probe_result probe_reported(const struct report *r, u32 node)
 {
 	u16 n;
 
 	for (n = 0; n < r->probes; n++)
-		if (r->probe[n].node == c->known[c->self].node)
-			return true;
-	return false;
+		if (r->probe[n].node == node)
+			return r->probe[n].result;
+	return PROBE_NONE;
 }
 
 /* The time of the first probe. @joins: one of the two hosts is outside the view. */
@@ -115,10 +90,11 @@ static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect
 	const struct known_host *k = &c->known[i];
 	u64 at = k->probe.needed_at;
 
+	/* A view change takes links down for a moment. */
 	if (!joins && !suspect)
-		at += SETTLE + 2 * c->round;
+		at += c->cfg.dead / 4 + 2 * c->round;
 	/* WireGuard handshakes that cross both fail, so the lower node ID goes first. */
-	if (joins && i < c->self && k->r.wants && !has_probed_self(c, &k->r))
+	if (joins && i < c->self && k->r.wants && !probe_reported(&k->r, c->known[c->self].node))
 		at += STAGGER;
 	return at;
 }
@@ -133,12 +109,15 @@ static u64 repeat_at(const struct coordinator *c, u16 i)
 	return p->next_at + max(TIMEOUT_MIN, 2 * detector_interval(c, i)) + 2 * crowding(c);
 }
 
-/* The first probe is short, to find faults early. The second one must suit a slow path. */
+/* The first two probes share the patience. Later ones must suit a slow path. */
 static u64 timeout_of(const struct coordinator *c, const struct probe *p)
 {
-	u64 least = p->failures ? patience(c) - (p->failures == 1) * TIMEOUT_MIN : TIMEOUT_MIN;
+	u64 least = TIMEOUT_MIN;
 
-	return max(least, min(2 * p->duration + crowding(c), PATIENCE_MAX));
+	if (p->failures)
+		least = p->failures == 1 ? patience(c) - TIMEOUT_MIN : 2 * patience(c);
+
+	return min(max(least, 2 * p->duration + crowding(c)), PATIENCE_MAX);
 }
 
 static void begin(struct coordinator *c, struct known_host *k)
@@ -184,7 +163,7 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 	}
 	p->needed_at = p->needed_at ?: c->now;
 	at = max(first_at(c, i, joins, suspect), repeat_at(c, i));
-	if (p->running || !detector_is_reachable(c, i))
+	if (p->running || (joins && !detector_is_reachable(c, i)))
 		return NEVER;
 	if (at > c->now)
 		return at;
@@ -195,20 +174,17 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 
 u64 probe_run(struct coordinator *c)
 {
-	struct failures f = { 0 };
+	bool is_suspect[DMRING_HOSTS_MAX] = { 0 };
 	u64 next = NEVER, lasts;
 	u16 i;
 
-	count_failures(c, &f);
+	find_suspects(c, is_suspect);
 	for (i = 0; i < c->count; i++) {
-		struct probe *p = &c->known[i].probe;
-
 		if (i == c->self)
 			continue;
 
-		next = min(next, run_host(c, i, is_suspect(&f, i) || is_suspect(&f, c->self)));
-		p->singled_out_at = is_singled_out(c, &f, i) ? p->singled_out_at ?: c->now : 0;
-		lasts = lasting_at(c, p);
+		next = min(next, run_host(c, i, is_suspect[i] || is_suspect[c->self]));
+		lasts = lasting_at(c, &c->known[i].probe);
 		if (lasts > c->now)
 			next = min(next, lasts);
 	}

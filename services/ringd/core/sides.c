@@ -1,16 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A follower takes the side of its base ring
+ * The choice between the sides of a partial partition
  *
- * If the path between two zones fails, either can form a view with the hosts that reach both. A
- * host is of use only in all of its rings. So the base ring chooses first, and a follower that has
- * ended up on the other side changes over. The quorum of each ring stays its own.
+ * If the path between two zones fails, either can form a view with the hosts that reach both, the
+ * bridges. One quorum lease has room for only one attempt, so the choice is made once:
+ *
+ *  - A bridge leads. Leaders in both zones would compete for the bridges' promises.
+ *  - A host is of use only in all of its rings. So a follower takes the side of its base ring as
+ *    soon as that has begun its attempt, and both wait for the disks at the same time.
+ *
+ * A follower that has still ended up on the other side changes over. The quorum of each ring stays
+ * its own.
  */
 #include "internal.h"
 
+static bool is_planned(const struct coordinator *base, u32 node)
+{
+	u16 i = roster_index(base, node);
+
+	return i < base->count && role_is_member(base->plan.role[i]);
+}
+
+/* The host whose attempt @c has agreed to, even if the promise is not durable yet; or 0 */
+static u32 current_leader(const struct coordinator *c)
+{
+	const struct votes *v = &c->votes;
+
+	if (votes_wait(v) && v->change.promise.leader)
+		return v->change.promise.leader;
+
+	return v->k.phase == DMRING_PHASE_RUN ? 0 : v->leader;
+}
+
+/* Is the host at index @i in the view that the base ring is changing to, or else in its last one? */
 static bool is_in_base(const struct coordinator *c, u16 i)
 {
-	return dmring_view_index(&c->base->plan.base, c->known[i].node) != DMRING_VIEW_NONE;
+	const struct coordinator *base = c->base;
+
+	if (base->plan.action == PLAN_CHANGE && is_planned(base, current_leader(base)))
+		return is_planned(base, c->known[i].node);
+
+	return dmring_view_index(&base->plan.base, c->known[i].node) != DMRING_VIEW_NONE;
 }
 
 /* A view change of the follower discards its evidence, so that of the base ring counts too. */
@@ -21,7 +51,7 @@ static bool are_apart(const struct coordinator *c, const struct mesh *m, u16 out
 	if (mesh_is_failing(m, outside, inside))
 		return true;
 
-	return i < c->base->count && report_misses(report_of(c->base, i), c->known[outside].node);
+	return i < c->base->count && report_lacks(report_of(c->base, i), c->known[outside].node);
 }
 
 bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i)
@@ -74,7 +104,7 @@ static u64 time_for_disks(const struct coordinator *c)
 	return max(c->base->disk.awaited_at, c->needed_at) - c->needed_at;
 }
 
-u64 sides_wait(const struct coordinator *c, const struct plan *p)
+static u64 wait_for_base(const struct coordinator *c, const struct plan *p)
 {
 	u16 i;
 
@@ -89,4 +119,35 @@ u64 sides_wait(const struct coordinator *c, const struct plan *p)
 			return c->cfg.dead;
 	}
 	return 0;
+}
+
+static bool is_reached_by_participant(const struct coordinator *c, const struct plan *p, u32 node)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->role[i] == ROLE_STAYS && probe_reported(report_of(c, i), node) == PROBE_OK)
+			return true;
+	return false;
+}
+
+/* This host still leads in the end, because the bridge may see no fault. */
+static u64 wait_for_bridge(const struct coordinator *c, const struct plan *p)
+{
+	const struct known_host *k;
+
+	/* This host is already making the choice. */
+	if (c->base && c->base->step != REQ_NONE)
+		return 0;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (k->missing_since && votes_has(&c->votes, k->node) &&
+		    is_reached_by_participant(c, p, k->node))
+			return detector_reply_timeout(c);
+	return 0;
+}
+
+u64 sides_wait(const struct coordinator *c, const struct plan *p)
+{
+	return wait_for_base(c, p) + wait_for_bridge(c, p);
 }
