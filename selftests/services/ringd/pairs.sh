@@ -162,9 +162,10 @@ t_zones() {
 
 # drop_from ZONE ZONE [MATCH]: the hosts of the second zone drop the packets of the first
 drop_from() {
-	local h
+	local h sources
+	sources=$(fold -w1 <<<"$1" | sed 's/^/10.9.0./' | paste -sd,)
 	for h in $(fold -w1 <<<"$2"); do
-		drop_input "$h" "ip saddr { $(sed 's/./10.9.0.&,/g' <<<"$1") } ${3:-}"
+		drop_input "$h" "ip saddr { $sources } ${3:-}"
 	done
 }
 

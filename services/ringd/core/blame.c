@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What follows for a view when the meter has found a host to be impaired */
 #include "internal.h"
+#include "meter.h"
 
-#define MS		DMRING_NS_PER_MS
-#define SLOW_PATIENCE	(20000 * MS)	/* twice the time for which the meter remembers a fault */
-#define FIRM_TIME	(2000 * MS)	/* congestion takes this long to fill a send queue */
-#define RELAPSE_TIME	(3000 * MS)	/* a shorter recovery does not count */
+#define FIRM_TIME	(2 * METER_SECOND)	/* until congestion fills a send queue */
 
 void blame_note(struct known_host *k, const struct impairment *verdict, bool is_tentative, u64 now)
 {
 	k->impairment = *verdict;
 	if (!verdict->kind) {
-		if (now > k->impaired_at + RELAPSE_TIME)
+		if (now > k->impaired_at + METER_GRACE)
 			k->impaired_since = 0;
 		return;
 	}
@@ -31,9 +29,10 @@ bool blame_is_firm(const struct known_host *k)
 	return k->impairment.kind && !k->missing_since && k->impaired_at >= k->firm_at;
 }
 
+/* The verdict on a short fault lasts for as long as the meter remembers that fault. */
 bool blame_is_lasting(const struct coordinator *c, const struct known_host *k)
 {
-	return blame_is_firm(k) && c->now >= k->impaired_since + SLOW_PATIENCE;
+	return blame_is_firm(k) && c->now >= k->impaired_since + 2 * METER_MEMORY;
 }
 
 static bool is_inside(const struct plan *p, const struct known_host *k)

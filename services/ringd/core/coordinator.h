@@ -37,6 +37,8 @@
 
 #define COORDINATOR_TEXT_SIZE	256
 #define SLOW_WRITE_MS		650U	/* a lease has room for a zone cut and two such writes */
+#define PROBE_TIME		(250 * DMRING_NS_PER_MS) /* all timeouts allow for such a path */
+#define TUNNEL_TIME		(7000 * DMRING_NS_PER_MS) /* WireGuard retries after 5 s */
 #define NEVER			(~0ULL)	/* as a time */
 
 /**

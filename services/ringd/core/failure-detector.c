@@ -13,20 +13,18 @@
 
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
-#define FAST_PROBE	(250 * MS)	/* the fixed timeouts allow for such a path */
-#define RESTART_TIME	(1000 * MS)	/* of a daemon */
-#define JUST_HEARD	(150 * MS)	/* a longer time slows the reaction to most crashes */
 #define DEAF_TIMEOUTS	3		/* time for other leaders to reach the same verdict */
-#define DEPARTED_AFTER	(2000 * MS)
-#define DEPARTED_STEP	(200 * MS)	/* more for each host of the view */
-/* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
-#define LINK_TIME	(1200 * MS)
-#define LINK_LIMIT	(7000 * MS)	/* WireGuard retries after 5 s */
+#define LINK_TIME	(1200 * MS)	/* for new links; the kernel connects once a second */
 
 /* Reports are all-to-all, so the interval grows with the ring. */
+static u64 idle_interval_of(u16 hosts)
+{
+	return max(1000 * MS, 100 * MS * hosts);
+}
+
 u64 detector_idle_interval(const struct coordinator *c)
 {
-	return max(1000 * MS, 100 * MS * c->count);
+	return idle_interval_of(c->count);
 }
 
 /*
@@ -196,7 +194,7 @@ static u64 silence_timeout(const struct coordinator *c, const struct known_host 
 		return timeout;
 	/* The links do not show that the host has stopped the ring for a view change. */
 	if (c->degraded_at && is_change_begun(c))
-		return max(timeout, RESTART_TIME);
+		return max(timeout, detector_idle_interval(c));
 	return 5 * detector_idle_interval(c);
 }
 
@@ -216,8 +214,8 @@ static u64 link_loss_timeout(const struct coordinator *c, u16 i, u32 lost)
 		return max(2 * interval, c->cfg.dead);
 	if (lost == 1)
 		return max(interval + interval / 2, c->cfg.dead / 4);
-	/* Links can also break abruptly while the host is healthy. */
-	if (c->now - c->known[i].heard_at < (expects_stalls(c) ? c->cfg.dead : JUST_HEARD))
+	/* Links also break while a host is healthy. A longer time would slow most failovers. */
+	if (c->now - c->known[i].heard_at < c->cfg.dead / (expects_stalls(c) ? 1 : 5))
 		return max(2 * interval, expects_stalls(c) ? c->cfg.dead / 10 : 0);
 	return interval + interval / 4;
 }
@@ -232,7 +230,7 @@ static bool has_departed(const struct coordinator *c, const struct known_host *k
 /* Each view change restarts the other timeouts, so they never end while hosts come and go. */
 static bool is_gone(const struct coordinator *c, const struct known_host *k)
 {
-	u64 timeout = DEPARTED_AFTER + DEPARTED_STEP * c->votes.disk.view.count;
+	u64 timeout = 5 * idle_interval_of(c->votes.disk.view.count) / 2;
 
 	return has_departed(c, k) && c->now >= k->heard_at + timeout;
 }
@@ -264,7 +262,7 @@ static bool is_in_round(const struct coordinator *c, u16 i)
 
 void detector_run(struct coordinator *c)
 {
-	u64 n = 0, slowest = FAST_PROBE;
+	u64 n = 0, slowest = PROBE_TIME;
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
@@ -274,7 +272,7 @@ void detector_run(struct coordinator *c)
 		slowest = max(slowest, c->known[i].probe.duration);
 	}
 	/* A probe takes two round trips. On a slow path, leaders would preempt each other. */
-	c->round = n * n * MS + (slowest - FAST_PROBE) / 2;
+	c->round = n * n * MS + (slowest - PROBE_TIME) / 2;
 	for (i = 0; i < c->count; i++)
 		if (i != c->self)
 			check_host(c, i);
@@ -397,7 +395,7 @@ static bool is_unlinked(const struct coordinator *c, const struct known_host *o)
 
 	return c->degraded_at && votes_live(&c->votes) && k->phase == DMRING_PHASE_RUN &&
 	       c->now - max(max(c->degraded_at, down_since), o->known_since) >
-	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
+	       max(TUNNEL_TIME, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
 	       (k->down[0] == o->node || k->down[1] == o->node) &&
 	       o->r.phase == DMRING_PHASE_RUN && report_same_view(&o->r.view, &k->view);
 }

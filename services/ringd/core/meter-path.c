@@ -3,7 +3,6 @@
 #include "meter.h"
 
 #define NS_PER_US	1000
-#define PATH_TIMEOUT	(3 * METER_SECOND)
 #define TRAIN_MIN	3		/* datagrams that must arrive */
 #define GAP_SHARE	12		/* datagrams for each gap that is ignored */
 #define RATE_MAX	(10 * METER_FAST)
@@ -37,8 +36,8 @@ struct ping_stats path_stats(const struct meter *m, const struct ping_series *pi
 bool path_is_up(const struct meter *m, const struct meter_path *p)
 {
 	/* With extreme loss, few round trips succeed although the host is still heard. */
-	return p->answered_at && m->now - p->heard_at < PATH_TIMEOUT &&
-	       m->now - p->answered_at < METER_WINDOW * METER_SECOND;
+	return p->answered_at && m->now - p->heard_at < METER_GRACE &&
+	       m->now - p->answered_at < METER_MEMORY;
 }
 
 /* The shortest of the latest round trips, or 0 */

@@ -2,8 +2,6 @@
 /* The announcements of all observers, and the hosts on which they agree */
 #include "meter.h"
 
-#define LIFETIME	(3 * METER_SECOND)	/* of an announcement */
-
 static void remove_observer(struct meter *m, u16 i)
 {
 	m->observer[i] = m->observer[--m->observers];
@@ -28,7 +26,7 @@ void verdict_expire(struct meter *m)
 	u16 i;
 
 	for (i = m->observers; i--;)
-		if (m->now - m->observer[i].heard_at > LIFETIME)
+		if (m->now - m->observer[i].heard_at > METER_GRACE)
 			remove_observer(m, i);
 }
 

@@ -14,7 +14,6 @@
 #define ALERT_TIME	(4000 * MS)
 #define ASSIST_TIME	(1000 * MS)
 #define ANNOUNCE_INTERVAL (500 * MS)
-#define MISSING_GRACE	(3000 * MS)	/* a lossy host is often missing for a moment */
 #define TCP_RTT_MAX	500000		/* us; a late answer to a TCP ping looks like a loss */
 
 #define TRAIN_INTERVAL	(400 * MS)
@@ -73,9 +72,10 @@ static struct meter_path *find_path(struct meter *m, u32 node)
 	return NULL;
 }
 
+/* A lossy host is often missing for a moment. */
 static bool is_running(const struct meter *m, const struct known_host *k)
 {
-	return k->heard_at && (!k->missing_since || m->now < k->missing_since + MISSING_GRACE);
+	return k->heard_at && (!k->missing_since || m->now < k->missing_since + METER_GRACE);
 }
 
 /* Lists the other hosts that are running, in the ring's order from this one on. */
@@ -268,7 +268,7 @@ static void run_trains(struct meter *m)
 	u64 pause = max(TRAIN_INTERVAL, pace(m, TRAIN_MIN * TRAIN_PACKET));
 
 	if (!rate || (!low && rate >= METER_FAST)) {
-		if (m->now > m->train_at + METER_WINDOW * METER_SECOND)
+		if (m->now > m->train_at + METER_MEMORY)
 			forget_capacities(m);
 		m->routine_trains = 0;
 		return;

@@ -25,6 +25,8 @@
 
 #define METER_SECOND	(1000 * DMRING_NS_PER_MS)
 #define METER_WINDOW	10	/* seconds of statistics */
+#define METER_MEMORY	(METER_WINDOW * METER_SECOND)
+#define METER_GRACE	(3 * METER_SECOND)	/* a shorter break in any evidence does not count */
 #define METER_TRAINS	3	/* trains from which a capacity is estimated */
 #define METER_GAPS	4	/* the most gaps in a train that are put down to scheduling */
 #define METER_SAMPLES	8	/* readings of the links that show a bottleneck */

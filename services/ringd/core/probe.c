@@ -3,18 +3,23 @@
 #include "internal.h"
 #include "meter.h"
 
-#define MS		DMRING_NS_PER_MS
-#define TIMEOUT_MIN	(250 * MS)
-#define PATIENCE_MAX	(7000 * MS)
-#define STAGGER		(100 * MS)
 #define FEW_HOSTS	16
-#define CROWDING_STEP	(200 * MS)	/* for each further host */
 #define MTU_PROBES	4		/* random loss also hits a handshake in so many probes */
 
-/* How long probes must fail before a host is excluded for it. The quorum lease runs meanwhile. */
-static u64 patience(const struct coordinator *c)
+static bool stays(const struct coordinator *c, u16 i)
 {
-	return min(max(3 * TIMEOUT_MIN, c->cfg.dead), PATIENCE_MAX);
+	return i < c->count && plan_may_stay(&c->plan, &c->known[i].r);
+}
+
+/*
+ * How long the probes of host @i must fail to count. Within the view, the quorum lease runs
+ * meanwhile. Any other path may be slower than the first probe allows.
+ */
+static u64 patience(const struct coordinator *c, u16 i)
+{
+	u64 time = max(3 * PROBE_TIME, c->cfg.dead);
+
+	return min(stays(c, i) && stays(c, c->self) ? time : 2 * time, TUNNEL_TIME);
 }
 
 /*
@@ -26,17 +31,14 @@ static u64 crowding(const struct coordinator *c)
 	if (votes_live(&c->votes) || c->count <= FEW_HOSTS)
 		return 0;
 
-	return (c->count - FEW_HOSTS) * CROWDING_STEP;
+	return (c->count - FEW_HOSTS) * PROBE_TIME;
 }
 
-static u64 lasting_at(const struct coordinator *c, const struct probe *p)
+static u64 lasting_at(const struct coordinator *c, u16 i)
 {
-	return p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
-}
+	const struct probe *p = &c->known[i].probe;
 
-static bool stays(const struct coordinator *c, u16 i)
-{
-	return i < c->count && plan_may_stay(&c->plan, &c->known[i].r);
+	return p->failures < 2 ? NEVER : p->failing_since + patience(c, i) + 2 * c->lag;
 }
 
 /*
@@ -95,7 +97,7 @@ static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect
 		at += c->cfg.dead / 4 + 2 * c->round;
 	/* WireGuard handshakes that cross both fail, so the lower node ID goes first. */
 	if (joins && i < c->self && k->r.wants && !probe_reported(&k->r, c->known[c->self].node))
-		at += STAGGER;
+		at += PROBE_TIME / 2;
 	return at;
 }
 
@@ -106,24 +108,22 @@ static u64 repeat_at(const struct coordinator *c, u16 i)
 
 	if (p->result != PROBE_OK)
 		return p->next_at;
-	return p->next_at + max(TIMEOUT_MIN, 2 * detector_interval(c, i)) + 2 * crowding(c);
+	return p->next_at + max(PROBE_TIME, 2 * detector_interval(c, i)) + 2 * crowding(c);
 }
 
-/* The first two probes share the patience. Later ones must suit a slow path. */
-static u64 timeout_of(const struct coordinator *c, const struct probe *p)
+/* The first probe is short, to find faults early. The second one must suit a slow path. */
+static u64 timeout_of(const struct coordinator *c, u16 i)
 {
-	u64 least = TIMEOUT_MIN;
+	const struct probe *p = &c->known[i].probe;
+	u64 least = p->failures ? patience(c, i) - (p->failures == 1) * PROBE_TIME : PROBE_TIME;
 
-	if (p->failures)
-		least = p->failures == 1 ? patience(c) - TIMEOUT_MIN : 2 * patience(c);
-
-	return min(max(least, 2 * p->duration + crowding(c)), PATIENCE_MAX);
+	return max(least, min(2 * p->duration + crowding(c), TUNNEL_TIME));
 }
 
 static void begin(struct coordinator *c, struct known_host *k)
 {
 	struct probe *p = &k->probe;
-	u64 timeout = timeout_of(c, p);
+	u64 timeout = timeout_of(c, k - c->known);
 
 	p->running = true;
 	p->began_at = c->now;
@@ -184,7 +184,7 @@ u64 probe_run(struct coordinator *c)
 			continue;
 
 		next = min(next, run_host(c, i, is_suspect[i] || is_suspect[c->self]));
-		lasts = lasting_at(c, &c->known[i].probe);
+		lasts = lasting_at(c, i);
 		if (lasts > c->now)
 			next = min(next, lasts);
 	}
@@ -241,7 +241,7 @@ bool probe_list(const struct coordinator *c, struct report *r)
 
 	for (k = c->known; k < c->known + c->count; k++) {
 		struct probe_report is = {
-			k->node, k->probe.result, c->now >= lasting_at(c, &k->probe)
+			k->node, k->probe.result, c->now >= lasting_at(c, k - c->known)
 		};
 
 		/* Each host is in one list at most, which bounds the size of a report. */

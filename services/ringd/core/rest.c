@@ -8,14 +8,13 @@
  */
 #include "internal.h"
 
-#define REST_AFTER	(5000 * DMRING_NS_PER_MS)	/* until then, a change is repeated */
 #define REST_FACTOR	10	/* idle intervals from one report or poll to the next */
-#define REST_REPORTS	5	/* the base ring replaces so many reports */
+#define REST_REPORTS	5	/* repetitions of a change; reports that the base ring replaces */
 
 static bool is_resting(const struct coordinator *c)
 {
 	return c->may_rest && !c->degraded_at && c->plan.action == PLAN_NONE &&
-	       c->now >= c->changed_at + REST_AFTER;
+	       c->now >= c->changed_at + REST_REPORTS * detector_idle_interval(c);
 }
 
 u64 rest_interval(const struct coordinator *c)

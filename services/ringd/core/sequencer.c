@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Which host is the sequencer of the next view, and when that alone is worth a view change */
 #include "internal.h"
+#include "meter.h"
 
-#define SECOND		(1000 * DMRING_NS_PER_MS)
-#define VIEW_AGE	(10 * SECOND)	/* a younger view keeps its sequencer */
-#define CALM_TIME	SECOND		/* short, because each retransmission queues data */
-#define PROBATION	(600 * SECOND)	/* the role's own load may be what impairs a host */
+#define CALM_TIME	METER_SECOND		/* short, because each retransmission queues data */
+#define PROBATION	(600 * METER_SECOND)	/* the role's own load may be what impairs a host */
 
 /* How well a host suits the role, best first */
 enum fitness { FIT_STAYS, FIT_JOINS, FIT_RECOVERED, FIT_IMPAIRED, FIT_NO_MEMBER };
@@ -70,7 +69,7 @@ u32 sequencer_choose(const struct coordinator *c, const struct plan *p,
 /* The fill step would carry a send queue over the bad link, and the leases could expire. */
 static bool is_calm(const struct coordinator *c)
 {
-	return report_of(c, c->self)->closed && c->now >= c->entered_at + VIEW_AGE &&
+	return report_of(c, c->self)->closed && c->now >= c->entered_at + METER_MEMORY &&
 	       c->now >= c->queued_at + CALM_TIME;
 }
 

@@ -32,7 +32,7 @@ static u32 current_leader(const struct coordinator *c)
 	return v->k.phase == DMRING_PHASE_RUN ? 0 : v->leader;
 }
 
-/* Is the host at index @i in the view that the base ring is changing to, or else in its last one? */
+/* Is the host at index @i in the view to which the base ring is changing, else in its last? */
 static bool is_in_base(const struct coordinator *c, u16 i)
 {
 	const struct coordinator *base = c->base;
