@@ -7,7 +7,7 @@
  *
  *  - A bridge leads. Leaders in both zones would compete for the bridges' promises.
  *  - A host is of use only in all of its rings. So a follower takes the side of its base ring as
- *    soon as that has begun its attempt, and both wait for the disks at the same time.
+ *    soon as that ring's attempt waits for the disks, and both write at the same time.
  *
  * A follower that has still ended up on the other side changes over. The quorum of each ring stays
  * its own.
@@ -32,12 +32,26 @@ static u32 current_leader(const struct coordinator *c)
 	return v->k.phase == DMRING_PHASE_RUN ? 0 : v->leader;
 }
 
+/* An attempt can fail, and the next one take the other side. That risk pays only with writes. */
+static bool is_attempt_writing(const struct coordinator *base)
+{
+	u16 i;
+
+	if (base->plan.action != PLAN_CHANGE || !is_planned(base, current_leader(base)))
+		return false;
+
+	for (i = 0; i < base->count; i++)
+		if (role_is_member(base->plan.role[i]) && report_of(base, i)->is_writing)
+			return true;
+	return false;
+}
+
 /* Is the host at index @i in the view to which the base ring is changing, else in its last? */
 static bool is_in_base(const struct coordinator *c, u16 i)
 {
 	const struct coordinator *base = c->base;
 
-	if (base->plan.action == PLAN_CHANGE && is_planned(base, current_leader(base)))
+	if (is_attempt_writing(base))
 		return is_planned(base, c->known[i].node);
 
 	return dmring_view_index(&base->plan.base, c->known[i].node) != DMRING_VIEW_NONE;
