@@ -31,6 +31,7 @@
  *   ringd/core/report.h: step_request.abstains and .includes_vote, because its fill step is also
  *       its vote. ringd/core/votes.c: fill_and_vote() follows such a leader
  *   ringd/core/leader.c: next_attempt() skips the odd attempts, whose records it may discard
+ *   ringd/core/rules.c: is_awaited_by_1_4(), without which it never admits a drained host again
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
  *   ctl/key/hosts.c: HAS_OLD_RELEASE, because its datagrams do not name its second key

@@ -203,4 +203,51 @@ TEST(a_failed_admission_does_not_hide_the_next_exclusion_from_the_log)
 	CHECK(c->step == REQ_PREPARE && strstr(last_line, "excluding host 4 (drained)"));
 }
 
+/* With dynamic quorum, host 1 has restarted. Returns a plan whose last view comes from @rec. */
+static struct plan miss_install(const struct dmring_view_record *rec)
+{
+	struct plan p = { .cluster_id = c->votes.disk.cluster_id };
+
+	dmring_view_from_record(&p.base, 2, rec);
+	host(1)->r.live = false;
+	return p;
+}
+
+TEST(a_promise_gives_a_founder_its_vote_in_the_first_view)
+{
+	struct dmring_view_record rec;
+	struct plan p;
+
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	rec = next_record();
+	rec.number = DMRING_VIEW_STATIC + 1;
+	p = miss_install(&rec);
+
+	host(1)->r.cluster_id = 0;
+	host(1)->r.view.number = DMRING_VIEW_STATIC;
+	CHECK(!rules_is_behind(c, &p));
+
+	host(1)->r.promised = rec.attempt;
+	CHECK(rules_is_behind(c, &p));
+}
+
+TEST(a_drained_host_stores_the_view_without_it_after_its_restart)
+{
+	struct dmring_view_record rec;
+	struct plan p;
+
+	start(HOSTS, true);
+	host(1)->r.leaves = true;
+	rec = next_record();
+	p = miss_install(&rec);
+	CHECK(!rules_is_behind(c, &p));
+
+	host(1)->r.accepted = rec;
+	CHECK(rules_is_behind(c, &p));
+
+	host(1)->r.live = true;
+	CHECK(!rules_is_behind(c, &p));
+}
+
 TEST_HARNESS_MAIN

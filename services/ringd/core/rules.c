@@ -105,8 +105,15 @@ static bool has_taken_part(const struct plan *p, const struct report *r)
 	if (r->accepted.number == p->base.number && h && h->inc == p->base.inc[i])
 		return true;
 
-	return r->cluster_id == p->cluster_id && r->promised &&
+	/* A promise for the first view precedes the cluster ID. */
+	return (!r->cluster_id || r->cluster_id == p->cluster_id) && r->promised &&
 	       r->view.number + 1 == p->base.number;
+}
+
+/* Release 1.4 waits for a restarted host that has voted for the view, even for its own drain. */
+static bool is_awaited_by_1_4(const struct plan *p, const struct report *r)
+{
+	return !r->live && report_record_yields(&r->accepted, &p->base);
 }
 
 /*
@@ -115,7 +122,8 @@ static bool has_taken_part(const struct plan *p, const struct report *r)
  */
 static bool is_behind(const struct plan *p, const struct report *r)
 {
-	return !report_same_view(&r->view, &p->base) && (p->voters.count || has_taken_part(p, r));
+	return !report_same_view(&r->view, &p->base) &&
+	       (p->voters.count || has_taken_part(p, r) || is_awaited_by_1_4(p, r));
 }
 
 bool rules_is_behind(const struct coordinator *c, const struct plan *p)
