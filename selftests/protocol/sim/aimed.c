@@ -238,6 +238,11 @@ static void restart_ringd(struct host *h)
 	daemon_start(h->w, h->no);
 }
 
+static void drain(struct host *h)
+{
+	daemon_drain(h->w, h->no);
+}
+
 static void pause_host(struct host *h)
 {
 	h->frozen = h->w->now + below(h->w, 400 * MS);
@@ -278,6 +283,7 @@ static const struct fault {
 	{ "cut traffic to", 2, STARTS_CHANGE, cut_incoming },
 	{ "crash", 3, STARTS_CHANGE, .hit_host = crash },
 	{ "reboot", 3, STARTS_CHANGE, .hit_host = reboot },
+	{ "drain", 3, STARTS_CHANGE, .hit_host = drain },
 	{ "pause", 1, ANY_SCHEDULE, .hit_host = pause_host },
 	{ "restart ringd of", 3, ANY_SCHEDULE, .hit_host = restart_ringd },
 	{ "slow the link of", 1, ANY_SCHEDULE, .hit_host = slow_link },
@@ -339,6 +345,9 @@ static void heal(struct world *w)
 	for (i = 0; i < w->o.hosts; i++) {
 		if (!w->host[i].up)
 			faults_boot(w, i);
+		if (daemon_is_drained(w, i) && w->o.releases == RELEASES_MIXED)
+			faults_change_release(w, i);
+		daemon_resume(w, i);
 		daemon_repair_disk(w, i);
 		host_wake(&w->host[i], w->now);
 	}

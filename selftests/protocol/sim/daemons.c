@@ -217,11 +217,24 @@ u64 daemon_write_time(const struct daemon *d)
 	return min(d->w->now, d->written_at) - d->writing_since;
 }
 
+static void trace_disk(const struct daemon *d)
+{
+	const struct state_file *f = &d->disk;
+
+	if (!d->w->o.trace)
+		return;
+
+	sim_trace(d->w, "host %u: stores view %u, voters %s, promise %u, vote %u.%u", d->no + 1,
+		  f->view.number, hosts_text(f->voters).text, f->promised, f->accepted.number,
+		  f->accepted.number ? f->accepted.attempt : 0);
+}
+
 static void end_write(struct daemon *d)
 {
 	u64 duration = daemon_write_time(d);
 
 	d->disk = d->writing;
+	trace_disk(d);
 	d->written_at = SIM_NEVER;
 	d->run_at = d->ringd->on_stored(d, duration);
 }
@@ -331,9 +344,14 @@ void daemon_drain(struct world *w, u16 no)
 	d->run_at = w->now;
 }
 
+bool daemon_is_drained(const struct world *w, u16 no)
+{
+	return w->daemons->of[no].leaves;
+}
+
 void daemon_resume(struct world *w, u16 no)
 {
-	if (!w->daemons->of[no].leaves)
+	if (!daemon_is_drained(w, no))
 		return;
 	sim_trace(w, "host %u: resumes", no + 1);
 	daemon_start(w, no);

@@ -116,7 +116,7 @@ static bool could_continue(const struct world *w, const struct host *h)
 	for (i = 0; i < w->o.hosts; i++)
 		if (w->host[i].up && report_same_view(&w->host[i].core.view, &h->core.view) &&
 		    !w->host[i].core.change.gave_up && !daemon_disk(w, i)->accepted.number &&
-		    is_healthy(&w->host[i]))
+		    is_healthy(&w->host[i]) && !daemon_is_drained(w, i))
 			all |= HOST_BIT(i);
 	return has_connected_majority(w, all, h->core.view.count);
 }
@@ -147,29 +147,40 @@ bool progress_is_due(const struct world *w)
 	return has_connected_majority(w, healthy & w->configured, count_hosts(w->configured));
 }
 
-static bool is_beyond_cut(const struct host *h, const struct dmring_view_record *rec)
+static enum misfit compare_with_cut(const struct host *h, const struct dmring_view_record *rec)
 {
+	enum misfit worst = MISFIT_NONE;
 	u16 o;
 
 	if (!h->up || rec->number != h->core.view.number + 1 || rec->cuts != h->core.view.count ||
 	    !dmring_view_next_host(rec, h->no + 1))
-		return false;
+		return MISFIT_NONE;
 
-	for (o = 0; o < rec->cuts; o++)
+	for (o = 0; o < rec->cuts; o++) {
 		if (h->core.retain.origin[o].have_seq > rec->cut[o].seq)
-			return true;
-	return false;
+			return MISFIT_BEYOND;
+		if (h->core.retain.origin[o].have_seq < rec->cut[o].seq)
+			worst = MISFIT_SHORT;
+	}
+	return worst;
 }
 
-bool progress_has_passed_cut(const struct world *w)
+enum misfit progress_find_misfit(const struct world *w)
 {
+	enum misfit worst = MISFIT_NONE;
 	u16 a, b;
 
-	for (a = 0; a < w->o.hosts && w->o.shipped; a++)
-		for (b = 0; b < w->o.hosts; b++)
-			if (is_beyond_cut(&w->host[a], &daemon_disk(w, b)->accepted))
-				return true;
-	return false;
+	for (a = 0; a < w->o.hosts && w->o.shipped; a++) {
+		const struct state_file *f = daemon_disk(w, a);
+
+		for (b = 0; b < w->o.hosts; b++) {
+			enum misfit found = compare_with_cut(&w->host[b], &f->accepted);
+
+			if (found == MISFIT_BEYOND || !f->next_voters)
+				worst = max(worst, found);
+		}
+	}
+	return worst;
 }
 
 void progress_check_lasting(struct world *w)

@@ -690,6 +690,7 @@ void daemon_forget(struct world *w, u16 no, u16 voters);
 /* The daemon reads w->configured, as after a reload. */
 void daemon_reload(struct world *w, u16 no);
 void daemon_drain(struct world *w, u16 no);
+bool daemon_is_drained(const struct world *w, u16 no);
 /* Restart the daemon if its host is drained. */
 void daemon_resume(struct world *w, u16 no);
 const struct state_file *daemon_disk(const struct world *w, u16 no);
@@ -748,8 +749,14 @@ void lagging_run(struct world *w);
 void progress_check_view(struct world *w, const struct dmring_view_record *rec);
 /* Is a healthy majority connected, and no view running? */
 bool progress_is_due(const struct world *w);
-/* Has a host received messages beyond the cut of a record that some host has voted for? */
-bool progress_has_passed_cut(const struct world *w);
+
+/*
+ * Release 1.4 cannot complete a record that has a vote if one of its hosts has messages beyond the
+ * cut. With dynamic quorum, the same is true if a host lacks messages that it can no longer get.
+ */
+enum misfit { MISFIT_NONE, MISFIT_SHORT, MISFIT_BEYOND };
+
+enum misfit progress_find_misfit(const struct world *w);
 /* Check the state after faults have persisted. */
 void progress_check_lasting(struct world *w);
 /* Do the voters differ from the configuration? */

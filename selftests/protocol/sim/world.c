@@ -136,7 +136,9 @@ static bool is_lost(const struct world *w)
 
 static const char *stalled_views(const struct world *w)
 {
-	return progress_has_passed_cut(w) ? "a host has passed the cut of a record" : "views";
+	if (progress_find_misfit(w) == MISFIT_BEYOND)
+		return "a host has passed the cut of a record";
+	return "views";
 }
 
 static const char *unsettled(const struct world *w)
@@ -267,15 +269,15 @@ static u64 extra_time(const struct world *w)
 }
 
 /*
- * Release 1.4 stalls for good if a host has passed the cut of a record that it proposes again. In a
- * mixed ring, the upgrade of all its daemons must end that. Returns false if that is not the case.
+ * A leader of release 1.4 may stall on a record; see enum misfit. In a mixed ring, the upgrade of
+ * all daemons must end that. Returns false if the ring is not in that state.
  */
 static bool rescue_by_upgrade(struct world *w)
 {
 	bool was_mixed = false;
 	u16 i;
 
-	if (w->failed || w->o.releases != RELEASES_MIXED || !progress_has_passed_cut(w))
+	if (w->failed || w->o.releases != RELEASES_MIXED || !progress_find_misfit(w))
 		return false;
 
 	for (i = 0; i < w->o.hosts; i++) {
@@ -294,19 +296,19 @@ static bool rescue_by_upgrade(struct world *w)
 	return was_mixed;
 }
 
-static void run_until_settled(struct world *w)
+static void run_until_settled(struct world *w, u64 end)
 {
-	u64 end = w->now + SETTLE + extra_time(w);
-
 	while (!w->failed && w->now < end && !is_settled(w) && !is_lost(w))
 		step(w);
 }
 
 static void await_recovery(struct world *w)
 {
-	run_until_settled(w);
-	if (!coord_done(w) && !is_lost(w) && rescue_by_upgrade(w))
-		run_until_settled(w);
+	u64 end = w->now + SETTLE + extra_time(w);
+
+	run_until_settled(w, w->now + VIEW_SETTLE / 2);
+	rescue_by_upgrade(w);
+	run_until_settled(w, end);
 
 	if (!w->failed && !is_settled(w) && !is_lost(w))
 		sim_fail(w, "the ring does not settle", 0, unsettled(w));
