@@ -6,39 +6,24 @@
  * hosts remember it from its reports, because it may return without its disk, or not at all.
  */
 #include <errno.h>
-#include <string.h>
 
-#include "common/util/log.h"
 #include "core/coordinator.h"
 #include "ring.h"
 
 /* Short-lived senders cause at most one write in this time. */
 #define CLEAR_INTERVAL	(1000 * DMRING_NS_PER_MS)
 
-static int log_kernel_error(struct managed_ring *mr, int err)
-{
-	if (err && err != mr->losses.kernel_error && err != -ENOENT)
-		log_ring(mr->name, "cannot track lost messages in the kernel: %s; retrying",
-			 kernel_error(&mr->daemon->kernel, err));
-
-	mr->losses.kernel_error = err;
-	return err;
-}
-
 /* Returns 0, or -EINPROGRESS while the marker is being written. A failed write is repeated. */
 static int check_write(struct managed_ring *mr)
 {
 	char errbuf[ERRMSG_SIZE] = "";
 	int err = state_end_mark(&mr->daemon->dir, mr->name, errbuf);
-	struct losses *l = &mr->losses;
 
 	if (!err || err == -EINPROGRESS)
 		return err;
 
-	if (err != l->disk_error)
-		log_ring(mr->name, "%s; retrying", errbuf);
-	l->disk_error = err;
-	l->is_stored = false;
+	errors_report(mr, ERROR_MARKER, err, errbuf);
+	mr->losses.is_stored = false;
 	return 0;
 }
 
@@ -135,23 +120,22 @@ void losses_start(struct managed_ring *mr, bool was_confirmed)
 	losses_run(mr);
 }
 
-/* The kernel sends no event when the last unconfirmed message has become stable. */
-static bool is_settled(const struct managed_ring *mr)
-{
-	const struct losses *l = &mr->losses;
-
-	return l->is_stored && !l->kernel_error && !mr->c->is_unconfirmed;
-}
-
 void losses_run(struct managed_ring *mr)
 {
 	struct losses *l = &mr->losses;
+	bool is_settled;
+	int err;
 
 	if (loop_now() < l->due && !mr->drain.since && !l->is_drained && !mr->c->missed.node)
 		return;
 
-	log_kernel_error(mr, update(mr));
-	l->due = is_settled(mr) ? NEVER : loop_now() + CLEAR_INTERVAL;
+	err = update(mr);
+	if (err != -ENOENT)
+		errors_report_kernel(mr, ERROR_LOSSES, err);
+
+	/* The kernel sends no event when the last unconfirmed message has become stable. */
+	is_settled = !err && l->is_stored && !mr->c->is_unconfirmed;
+	l->due = is_settled ? NEVER : loop_now() + CLEAR_INTERVAL;
 }
 
 void losses_check_write(struct managed_ring *mr)

@@ -66,8 +66,6 @@ struct departure {
  * @is_stored: the marker agrees with the coordinator's is_unconfirmed, or is being changed so
  * @owes_notice: this host has failed without its marker, and the kernel has yet to learn that
  * @is_drained: the kernel accepts no messages
- * @kernel_error: the last result of the kernel, so that an error is logged once
- * @disk_error: the same for the disk
  */
 struct losses {
 	u64 due;
@@ -76,8 +74,6 @@ struct losses {
 	bool is_stored;
 	bool owes_notice;
 	bool is_drained;
-	int kernel_error;
-	int disk_error;
 };
 
 /* View-change status and logging */
@@ -143,6 +139,8 @@ enum error_kind {
 	ERROR_PROBE,
 	ERROR_TCP_PING,
 	ERROR_NEIGHBOUR,
+	ERROR_LOSSES,
+	ERROR_MARKER,
 	ERROR_KINDS
 };
 

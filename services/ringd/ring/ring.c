@@ -23,47 +23,12 @@ static const u8 leave[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
  * Callbacks of the coordinator
  */
 
-/* Log an error unless it repeats the last one of its kind. Returns @err. */
-static int report_error_once(struct managed_ring *mr, enum error_kind kind, int err,
-			     const char *detail)
-{
-	static const struct {
-		const char *before, *after;
-	} texts[] = {
-		[ERROR_VIEW] = { "cannot read the ring's view from the kernel: ", "" },
-		[ERROR_STEP] = { "the kernel rejected a step of the view change: ", "" },
-		[ERROR_STATE_FILE] = { "", "; this host cannot vote" },
-		[ERROR_PEER] = { "cannot set the address of a host in the kernel: ", "" },
-		[ERROR_TUNNEL] = { "", "; retrying" },
-		[ERROR_AUTH] = { "cannot set the link keys in the kernel: ", "; retrying" },
-		[ERROR_PROBE] = { "cannot test the link to another host: ", "; retrying" },
-		[ERROR_TCP_PING] = { "cannot measure the loss of TCP packets: ", "; retrying" },
-		[ERROR_TRANSPORT] = { "cannot reach the other hosts: ", "" },
-	};
-
-	if (err == -EAGAIN || err == -ESTALE)
-		return err;
-	if (err && err != mr->last_error[kind])
-		log_ring(mr->name, "%s%s%s", texts[kind].before, *detail ? detail : strerror(-err),
-			 texts[kind].after);
-	if (err && (kind == ERROR_VIEW || kind == ERROR_STATE_FILE))
-		snprintf(mr->fault, sizeof(mr->fault), "%s%s", texts[kind].before,
-			 *detail ? detail : strerror(-err));
-	mr->last_error[kind] = err;
-	return err;
-}
-
-static int report_kernel_error(struct managed_ring *mr, enum error_kind kind, int err)
-{
-	return report_error_once(mr, kind, err, kernel_error(&mr->daemon->kernel, err));
-}
-
 /* A stale request has only been overtaken by another attempt. */
 static int report_step(struct managed_ring *mr, enum stall_step step, int err)
 {
 	if (err && err != -ESTALE)
 		stall_note_rejection(mr, step, kernel_error(&mr->daemon->kernel, err));
-	return report_kernel_error(mr, ERROR_STEP, err);
+	return errors_report_kernel(mr, ERROR_STEP, err);
 }
 
 static int get_view(void *arg, struct kernel_view *v)
@@ -72,7 +37,7 @@ static int get_view(void *arg, struct kernel_view *v)
 	int err = kernel_view_get(&mr->daemon->kernel, mr->name, v);
 
 	mr->deleted |= err == -ENOENT;
-	return report_kernel_error(mr, ERROR_VIEW, err);
+	return errors_report_kernel(mr, ERROR_VIEW, err);
 }
 
 static int prepare(void *arg, u32 number, u32 attempt, bool joins)
@@ -122,7 +87,7 @@ static int store(void *arg, const struct persistent_state *ps)
 	char errbuf[ERRMSG_SIZE] = "";
 	int err = state_begin_store(&mr->daemon->dir, mr->name, ps, addresses, errbuf);
 
-	return err == -EINPROGRESS ? err : report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
+	return err == -EINPROGRESS ? err : errors_report(mr, ERROR_STATE_FILE, err, errbuf);
 }
 
 static u64 write_time(void *arg)
@@ -142,7 +107,7 @@ void ring_check_write(struct managed_ring *mr)
 	if (err == -EINPROGRESS || !mr->c->votes.write)
 		return;
 
-	report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
+	errors_report(mr, ERROR_STATE_FILE, err, errbuf);
 	mr->due = coordinator_on_stored(mr->c, err, duration, loop_now());
 }
 
@@ -182,8 +147,8 @@ static void start_probe(void *arg, u32 node, u64 timeout)
 	if (!find_link_path(mr, node, &path))
 		return coordinator_on_probe(mr->c, node, PROBE_NONE, mr->c->now);
 
-	report_error_once(mr, ERROR_PROBE,
-			  prober_start(&mr->prober, node, &path, loop_now() + timeout), "");
+	errors_report(mr, ERROR_PROBE,
+		      prober_start(&mr->prober, node, &path, loop_now() + timeout), "");
 }
 
 static void end_probe(void *arg, u32 node, enum probe_result result)
@@ -246,7 +211,7 @@ static bool ping_tcp(void *arg, u32 node, u32 number)
 	/* Pings are frequent, so a success does not let the same error be logged again. */
 	err = tcp_pings_send(&mr->tcp_pings, node, number, &path);
 	if (err)
-		report_error_once(mr, ERROR_TCP_PING, err, "");
+		errors_report(mr, ERROR_TCP_PING, err, "");
 	return !err;
 }
 
@@ -495,10 +460,10 @@ static void sync_addresses(struct managed_ring *mr)
 	if (loop_now() < mr->hosts.retry_at || !(mr->secure->stale || hosts_have_moved(&mr->hosts)))
 		return;
 	err = secure_sync_tunnel(mr->secure, &mr->hosts, errbuf);
-	report_error_once(mr, ERROR_TUNNEL, err, errbuf);
+	errors_report(mr, ERROR_TUNNEL, err, errbuf);
 	if (!err) {
 		err = hosts_sync_kernel(&mr->hosts, &mr->daemon->kernel, mr->name);
-		if (report_kernel_error(mr, ERROR_PEER, err) == -EADDRINUSE)
+		if (errors_report_kernel(mr, ERROR_PEER, err) == -EADDRINUSE)
 			prune_addresses(mr);
 	}
 	mr->hosts.retry_at = err ? loop_now() + RETRY_INTERVAL : 0;
@@ -515,7 +480,7 @@ static void follow_device(struct managed_ring *mr)
 	err = transport_rebind(&mr->transport, &mr->at, errbuf);
 	if (!err)
 		err = loop_watch(mr->daemon->loop, mr->transport.fd, &mr->watch);
-	report_error_once(mr, ERROR_TRANSPORT, err, errbuf);
+	errors_report(mr, ERROR_TRANSPORT, err, errbuf);
 }
 
 bool ring_has_host(const struct managed_ring *mr, u32 node)
@@ -609,7 +574,7 @@ void ring_run(struct managed_ring *mr)
 		mr->due = coordinate(mr);
 	losses_run(mr);
 
-	report_kernel_error(mr, ERROR_AUTH, link_auth_sync(mr));
+	errors_report_kernel(mr, ERROR_AUTH, link_auth_sync(mr));
 	diagnose_send_fault(mr);
 	diagnose_log_links(mr);
 	mr->due = min(mr->due, prober_due(&mr->prober));

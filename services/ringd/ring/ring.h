@@ -47,6 +47,16 @@ bool ring_has_left(const struct managed_ring *mr);
 const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node);
 
 /*
+ * errors.c: Logging the errors of operations that a ring keeps retrying
+ */
+
+/* Logs @err unless it is 0, or repeats the last result of its kind. @detail may be "". */
+int errors_report(struct managed_ring *mr, enum error_kind kind, int err, const char *detail);
+
+/* The same with the kernel's message. Both return @err. */
+int errors_report_kernel(struct managed_ring *mr, enum error_kind kind, int err);
+
+/*
  * departure.c: The departure of a host that stops
  */
 
