@@ -101,12 +101,24 @@ static void restart(struct registry *reg, struct registry_entry *e)
 {
 	while (e->managed->followers)
 		restart(reg, registry_find(reg, e->managed->followers->name));
+	e->is_drained = e->managed->drain.is_ordered;
 	ring_stop(e->managed);
 	e->managed = NULL;
 	ring_files_drop(&e->files);
 	e->created = false;
+	e->rejected = false;
 	e->retry_at = 0;
 	reg->reconcile_at = 0;
+}
+
+static void set_removed(struct registry_entry *e, bool is_removed)
+{
+	e->is_removed = is_removed;
+	if (!e->managed)
+		return;
+
+	e->managed->drain.is_removed = is_removed;
+	drain_follow(e->managed);
 }
 
 static void try_create(struct registry *reg, struct conf_ring *conf)
@@ -133,6 +145,12 @@ static void try_create(struct registry *reg, struct conf_ring *conf)
 		return;
 
 	e->rejected = !e->created || reg->provision.rejected;
+
+	/* If the running ring cannot take a restored line, the removal makes room for a new one. */
+	if (!e->rejected)
+		set_removed(e, false);
+	if (e->managed && e->is_drained)
+		ring_drain(e->managed, 0);
 
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
 	e->retry_at = now + e->backoff;
@@ -318,7 +336,7 @@ static bool is_kept(void *arg, const char *ring)
 	const struct registry_entry *e = registry_find(reg, ring);
 
 	if (e)
-		return e->wanted || e->managed;
+		return (e->wanted && !e->is_removed) || e->managed;
 	if (reg->file.ending.is_marked || has_lost_functions(&reg->file, ring))
 		return false;
 
@@ -329,30 +347,32 @@ static bool is_kept(void *arg, const char *ring)
 }
 
 /* Followers need their base until they have left, too. */
-static bool has_left(struct managed_ring *mr)
+static bool has_left(const struct managed_ring *mr)
 {
-	bool left = ring_leave(mr);
-	struct managed_ring *f;
+	const struct managed_ring *f = mr->followers;
 
-	for (f = mr->followers; f; f = f->next_follower)
-		left &= ring_leave(f);
-	return left;
+	while (f && leave_has_ended(f))
+		f = f->next_follower;
+	return !f && leave_has_ended(mr);
 }
 
-/* Delete unconfigured rings, as soon as the other hosts continue without this one. */
+/* Delete removed rings, as soon as the other hosts continue without this one. */
 static void remove_unconfigured(struct registry *reg)
 {
 	struct registry_entry **at = &reg->first, *e;
 
 	for (e = reg->first; e; e = e->next)
-		if (!e->wanted && e->managed && has_left(e->managed))
+		if (e->is_removed && e->managed && has_left(e->managed))
 			restart(reg, e);
 	provision_delete_others(&reg->provision, is_kept, reg);
 
 	reg->needs_prune = false;
 	while ((e = *at)) {
-		reg->needs_prune |= !e->wanted && e->managed;
-		if (e->wanted || e->managed)
+		if (!e->managed)
+			e->is_removed = false;
+		reg->needs_prune |= e->is_removed;
+
+		if (e->wanted || e->managed || e->is_drained)
 			at = &e->next;
 		else
 			free_entry(reg, at);
@@ -396,6 +416,10 @@ void registry_load(struct registry *reg, struct config *config)
 	}
 	for (conf = reg->file.first; conf; conf = conf->next)
 		want(reg, conf);
+	for (e = reg->first; e; e = e->next)
+		if (!e->wanted)
+			set_removed(e, true);
+
 	reg->reconcile_at = 0;
 	reg->names_at = loop_now() + RESOLVE_GRACE;
 	reg->needs_prune = true;
@@ -505,7 +529,7 @@ bool registry_all_created(const struct registry *reg)
 {
 	const struct registry_entry *e = reg->first;
 
-	while (e && (e->created || !e->wanted))
+	while (e && ((e->created && !e->is_removed) || !e->wanted))
 		e = e->next;
 	return !e;
 }
@@ -523,7 +547,7 @@ bool registry_has_failed(const struct registry *reg)
 {
 	const struct registry_entry *e = reg->first;
 
-	while (e && !e->rejected)
+	while (e && (!e->rejected || e->is_removed))
 		e = e->next;
 	return e;
 }

@@ -26,6 +26,8 @@ struct config {
  * @name: ring name
  * @created: the kernel has the ring as configured
  * @wanted: the ring is in the configuration file
+ * @is_removed: it has been missing from the file, and no later line has been applied to it
+ * @is_drained: an operator has drained an earlier @managed, which holds for later ones too
  * @is_control: it is the control ring of another ring
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
@@ -41,6 +43,8 @@ struct registry_entry {
 	char name[DMRING_NAME_SIZE];
 	bool created;
 	bool wanted;
+	bool is_removed;
+	bool is_drained;
 	bool is_control;
 	struct managed_ring *managed;
 	u64 retry_at;
@@ -105,7 +109,7 @@ bool registry_awaits_disk(const struct registry *reg);
 /* Does the kernel have all configured rings? */
 bool registry_all_created(const struct registry *reg);
 
-/* Has any ring failed to be configured? Waiting for an address is not a failure. */
+/* Has any ring failed to be configured? Waiting for an address or a removal is no failure. */
 bool registry_has_failed(const struct registry *reg);
 
 /* The name of a ring that cannot be created until an administrator acts, or NULL */

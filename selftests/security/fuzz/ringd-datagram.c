@@ -7,6 +7,7 @@
  *
  * Covers: services/ringd/core/[a-z]*.c services/ringd/ring/join.c
  * Covers: services/ringd/ring/diagnose.c services/ringd/ring/share.c
+ * Covers: services/ringd/ring/leave.c
  * Covers: services/ringd/ring/stall.c services/ringd/ring/stall-report.c
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c

@@ -46,7 +46,7 @@ FIXTURE_SETUP(drain)
 	ASSERT_EQ(0, coordinator_init(self->c, HOSTS, &cfg, &ops, NULL, &state, 1));
 
 	coordinator_run(self->c, 1);
-	drain_begin(&self->drain, 1);
+	self->drain.since = 1;
 }
 
 FIXTURE_TEARDOWN(drain)

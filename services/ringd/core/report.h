@@ -327,7 +327,9 @@ enum message_kind {
 	MESSAGE_METER = 8,	/* see meter.h */
 	MESSAGE_SURVEY = 9,	/* see survey/transfer.c */
 	MESSAGE_REJECTION = 10,	/* a kernel has rejected a step, see ring/stall-report.c */
-	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
+	MESSAGE_LEAVE = 200,	/* the receiver must leave the ring, see ring/leave.c */
+	MESSAGE_IS_LISTED = 201,	/* does the receiver's file list the sender again? */
+	MESSAGE_LISTED = 202,	/* the answer, if it does */
 };
 
 /**

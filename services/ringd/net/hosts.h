@@ -28,7 +28,9 @@ struct conf_ring;
  * @key: the key that the tunnel was configured for
  * @reported: the last session from which a report arrived
  * @table_sent: @contact.restarts when it was last sent the table of hosts
- * @must_leave: it must be asked to leave the ring
+ * @must_leave: an operator has drained it, and it does not report that yet
+ * @omits_self: its configuration file does not list this host
+ * @queried_at: when it was last asked whether that still holds (ns)
  * @key_logged: its unknown key has been logged
  * @probe_logged: the enum probe_result that was last logged for it
  * @bad_key_at: when its last datagram with an unknown key arrived (ns), else 0
@@ -56,6 +58,8 @@ struct host {
 	u64 reported;
 	unsigned long table_sent;
 	bool must_leave;
+	bool omits_self;
+	u64 queried_at;
 	bool key_logged;
 	u8 probe_logged;
 	u64 bad_key_at;

@@ -77,7 +77,7 @@ static bool has_ended(struct managed_ring *mr, u64 elapsed)
 bool departure_step(struct managed_ring *mr, u64 elapsed)
 {
 	/* Followers are drained with their base. */
-	if (!mr->base && !mr->drain.since && !awaits_unlisted(mr, elapsed))
+	if (!mr->base && !mr->drain.is_ordered && !awaits_unlisted(mr, elapsed))
 		ring_drain(mr, 0);
 
 	if (!mr->departure.ended)

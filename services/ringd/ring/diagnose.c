@@ -179,12 +179,19 @@ static bool check_drained(const struct subject *h, struct problem *p)
 {
 	const char *removed = is_self(h) && is_any_silent(h->c) ?
 			      "if the others have removed it, stop its ringd; otherwise, " : "";
+	u32 omitter = is_self(h) ? drain_find_omitter(h->mr) : 0;
 
 	if (!h->k->r.leaves)
 		return false;
 	if (h->c->plan.voters.count && role_is_member(h->c->plan.role[h->k - h->c->known])) {
 		CAUSE(p, "%s is being drained, but the majority needs it", h->label);
 		HINT(p, "%sbring another host back first", removed);
+		return true;
+	}
+	if (omitter) {
+		CAUSE(p, "%s is drained, because host %u does not list it", h->label, omitter);
+		HINT(p, "%srestore its \"peer\" line on host %u, and reload ringd there", removed,
+		     omitter);
 		return true;
 	}
 	CAUSE(p, "%s is drained", h->label);

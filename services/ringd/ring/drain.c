@@ -1,13 +1,43 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Draining: a host stops its senders, and leaves when the other hosts have their messages */
+#include "common/util/log.h"
 #include "managed-ring.h"
 
 /* A member that ignores the drain, as those of release 1.4 do, must not hold the host back. */
 #define SEND_GRACE	(5000 * DMRING_NS_PER_MS)
 
-void drain_begin(struct drain *d, u64 now)
+/* The file of a host that is itself being removed is outdated. */
+u32 drain_find_omitter(const struct managed_ring *mr)
 {
-	d->since = d->since ?: now;
+	const struct managed_ring *base = mr->base ?: mr;
+	const struct host *host;
+
+	for (host = base->hosts.of; host < base->hosts.of + base->hosts.count; host++)
+		if (host->omits_self && (host->listed || base->open))
+			return host->contact.node;
+	return 0;
+}
+
+static bool has_reason(const struct managed_ring *mr)
+{
+	if (mr->drain.is_ordered || mr->drain.is_removed)
+		return true;
+	return mr->base ? has_reason(mr->base) : drain_find_omitter(mr);
+}
+
+void drain_follow(struct managed_ring *mr)
+{
+	if (has_reason(mr) == !!mr->drain.since)
+		return;
+
+	if (mr->drain.since) {
+		log_ring(mr->name, "this host is no longer drained");
+		mr->drain = (struct drain){ 0 };
+		mr->c->leaves = false;
+	} else {
+		mr->drain.since = loop_now();
+	}
+	mr->due = 0;
 }
 
 bool drain_waits(const struct drain *d, const struct coordinator *c)

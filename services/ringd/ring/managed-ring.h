@@ -15,9 +15,13 @@
 
 /* Draining: a host stops its senders, and leaves when the other hosts have their messages */
 
+struct managed_ring;
+
 /**
- * struct drain - progress of a drain; initially all zeros
- * @since: when the host was asked to leave (ns), else 0
+ * struct drain - reasons and progress of a drain; initially all zeros
+ * @is_ordered: an operator or a signal has asked this host to leave, which is final
+ * @is_removed: the ring is being removed from this host
+ * @since: when the drain began (ns), else 0
  * @polled_at: when drain_is_done() was last called (ns)
  * @sending: for how long members have been able to send during the drain (ns)
  * @view: number of the view that @sent refers to
@@ -25,6 +29,8 @@
  * @more: at the last call, further messages had to enter the log
  */
 struct drain {
+	bool is_ordered;
+	bool is_removed;
 	u64 since;
 	u64 polled_at;
 	u64 sending;
@@ -33,8 +39,14 @@ struct drain {
 	bool more;
 };
 
-/* Starts the drain. Further calls have no effect. */
-void drain_begin(struct drain *d, u64 now);
+/*
+ * Starts or cancels the drain. A host is drained exactly while it has a reason: one of struct
+ * drain, a drain of the base ring, or another host whose file omits it.
+ */
+void drain_follow(struct managed_ring *mr);
+
+/* The node ID of a host whose file omits this host, or 0 */
+u32 drain_find_omitter(const struct managed_ring *mr);
 
 /* The drain has started, but the coordinator has not announced the departure yet. */
 bool drain_waits(const struct drain *d, const struct coordinator *c);

@@ -36,20 +36,18 @@ static bool drop(struct managed_ring *mr, u32 node)
 	return true;
 }
 
-/* A live host has a vote and messages in flight, so it must leave through a view change. */
-static void remove_unlisted(struct managed_ring *mr, struct host *host)
+/* A live host has a vote and messages in flight, so it stays until it has left; see leave.c. */
+static void remove_unlisted(struct managed_ring *mr, u32 node)
 {
-	u32 node = host->contact.node;
 	u16 i = roster_index(mr->c, node);
 
 	/* With quorum majority, only a view change takes a vote away, never one host's file. */
 	if (voters_has(&mr->c->votes.disk.voters, node))
-		host->must_leave = true;
-	else if (coordinator_remove(mr->c, node) != -EBUSY ||
-		 (mr->c->known[i].r.leaves && !votes_has(&mr->c->votes, node)))
+		return;
+
+	if (coordinator_remove(mr->c, node) != -EBUSY ||
+	    (mr->c->known[i].r.leaves && !votes_has(&mr->c->votes, node)))
 		drop(mr, node);
-	else
-		host->must_leave = true;
 }
 
 static bool is_listed(struct managed_ring *mr, u32 node)
@@ -117,7 +115,7 @@ void prune_hosts(struct managed_ring *mr)
 		if (mr->hosts.of[i].retired)
 			drop(mr, mr->hosts.of[i].contact.node);
 		else if (!mr->hosts.of[i].listed && !mr->open)
-			remove_unlisted(mr, &mr->hosts.of[i]);
+			remove_unlisted(mr, mr->hosts.of[i].contact.node);
 
 	for (i = mr->c->count; i--;)
 		if (can_forget(mr, i) && drop(mr, mr->c->known[i].node))

@@ -17,8 +17,6 @@
 #define LOG_INTERVAL	(60000 * DMRING_NS_PER_MS)
 #define UNKNOWN_KEY	"uses an unknown key; install the same key file on all hosts"
 
-static const u8 leave[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
-
 /*
  * Callbacks of the coordinator
  */
@@ -382,8 +380,8 @@ static void dispatch(struct managed_ring *mr, const u8 *buf, size_t len)
 {
 	struct message m;
 
-	if (len >= sizeof(leave) && !memcmp(buf, leave, sizeof(leave)))
-		ring_drain(mr, 0);
+	if (leave_is_message(buf, len))
+		leave_receive(mr, buf, len);
 	else if (len > 1 && buf[1] == MESSAGE_FAULT)
 		diagnose_receive_fault(mr, buf, len);
 	else if (len > 1 && buf[1] == MESSAGE_REJECTION)
@@ -424,32 +422,8 @@ void ring_receive(void *arg)
 }
 
 /*
- * Leaving
+ * Running
  */
-
-static bool is_leaving(const struct managed_ring *mr, u32 node)
-{
-	u16 i = roster_index(mr->c, node);
-
-	return i < mr->c->count && mr->c->known[i].r.leaves;
-}
-
-/* Repeat the request until the host reports that it is leaving. */
-static void send_leave_requests(struct managed_ring *mr)
-{
-	struct host *host;
-	u16 i;
-
-	for (i = 0; i < mr->hosts.count; i++) {
-		host = &mr->hosts.of[i];
-		if (!host->must_leave)
-			continue;
-		host->must_leave = ring_hears(mr, host->contact.node) &&
-				!is_leaving(mr, host->contact.node);
-		if (host->must_leave)
-			share_send(mr, host->contact.node, leave, sizeof(leave));
-	}
-}
 
 /* Update the tunnel first: the kernel connects to a new address at once. Failures are retried. */
 static void sync_addresses(struct managed_ring *mr)
@@ -561,7 +535,8 @@ void ring_run(struct managed_ring *mr)
 	nat_update(&mr->hosts);
 	prober_run(&mr->prober, end_probe, mr);
 	sync_addresses(mr);
-	send_leave_requests(mr);
+	leave_send_requests(mr);
+	drain_follow(mr);
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
 	settings_refresh(mr);
@@ -583,47 +558,10 @@ void ring_run(struct managed_ring *mr)
 		mr->due = min(mr->due, mr->secure->settle_at);
 	status_update(&mr->status, mr->c, mr->name);
 	stall_run(mr);
-	for (follower = mr->followers; follower; follower = follower->next_follower)
+	for (follower = mr->followers; follower; follower = follower->next_follower) {
 		share_follow(follower);
-}
-
-int ring_drain(struct managed_ring *mr, u32 node)
-{
-	struct host *host = hosts_find(&mr->hosts, node);
-
-	mr->due = 0;
-	if (!node || node == mr->c->known[mr->c->self].node) {
-		drain_begin(&mr->drain, loop_now());
-		return 0;
+		drain_follow(follower);
 	}
-	if (!host || !ring_hears(mr, node))
-		return -EHOSTDOWN;
-	host->must_leave = true;
-	return 0;
-}
-
-bool ring_all_leaving(const struct managed_ring *mr)
-{
-	const struct dmring_view *last = &mr->c->plan.base;
-	u16 i;
-
-	for (i = 0; i < last->count; i++)
-		if (!is_leaving(mr, last->node[i]))
-			return false;
-	return last->count;
-}
-
-bool ring_has_left(const struct managed_ring *mr)
-{
-	const struct coordinator *c = mr->c;
-	u32 self = c->known[c->self].node;
-	const struct known_host *k;
-
-	for (k = c->known; k < c->known + c->count; k++)
-		if (k->heard_at && k->r.view.number > c->votes.k.view.number &&
-		    dmring_view_index(&k->r.view, self) == DMRING_VIEW_NONE)
-			return true;
-	return c->votes.k.view.count == 1 || ring_all_leaving(mr);
 }
 
 const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node)

@@ -28,20 +28,8 @@ void ring_check_write(struct managed_ring *mr);
 /* Does the work that is due. */
 void ring_run(struct managed_ring *mr);
 
-/*
- * Makes host @node, or this host for 0, leave the ring until its ringd is restarted.
- * Returns 0, or -EHOSTDOWN if the host is not responding.
- */
-int ring_drain(struct managed_ring *mr, u32 node);
-
 /* Is host @node in the current view? */
 bool ring_has_host(const struct managed_ring *mr, u32 node);
-
-/* Are all hosts of the last view leaving? Then no further view is installed. */
-bool ring_all_leaving(const struct managed_ring *mr);
-
-/* True if all hosts are leaving, or a later view omits this host. Its kernel is not notified. */
-bool ring_has_left(const struct managed_ring *mr);
 
 /* The address of a host, which may be this one. Its length is 0 if it is unknown. */
 const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node);
@@ -55,6 +43,32 @@ int errors_report(struct managed_ring *mr, enum error_kind kind, int err, const 
 
 /* The same with the kernel's message. Both return @err. */
 int errors_report_kernel(struct managed_ring *mr, enum error_kind kind, int err);
+
+/*
+ * leave.c: Leaving a ring: the requests between hosts, and the end of a leave
+ */
+
+/*
+ * Makes host @node, or this host for 0, leave the ring until its ringd is restarted.
+ * Returns 0, or -EHOSTDOWN if the host is not responding.
+ */
+int ring_drain(struct managed_ring *mr, u32 node);
+
+/* Repeats the orders, asks unlisted hosts to leave, and asks whether this host is listed again. */
+void leave_send_requests(struct managed_ring *mr);
+
+/* Handles a message for which leave_is_message() is true. */
+bool leave_is_message(const u8 *buf, size_t len);
+void leave_receive(struct managed_ring *mr, const u8 *buf, size_t len);
+
+/* Are all hosts of the last view leaving? Then no further view is installed. */
+bool ring_all_leaving(const struct managed_ring *mr);
+
+/* True if all hosts are leaving, or a later view omits this host. Its kernel is not notified. */
+bool ring_has_left(const struct managed_ring *mr);
+
+/* Is this host drained, and has it left or waited long enough for that? */
+bool leave_has_ended(const struct managed_ring *mr);
 
 /*
  * departure.c: The departure of a host that stops
@@ -207,7 +221,7 @@ void measure_receive(struct managed_ring *mr, const struct message *m);
  */
 
 /*
- * Unless the ring accepts unlisted hosts, drains those that respond and removes those that do not.
+ * Unless the ring accepts unlisted hosts, removes those that have left or do not respond.
  * Forgets unlisted hosts that have been missing for long, or sooner if the roster is full.
  */
 void prune_hosts(struct managed_ring *mr);
@@ -230,7 +244,7 @@ void prune_addresses(struct managed_ring *mr);
 void share_attach(struct managed_ring *mr, struct managed_ring *base);
 void share_detach(struct managed_ring *mr);
 
-/* Takes over the hosts, the addresses and the drain of the base ring, if there is one. */
+/* Takes over the hosts and the addresses of the base ring, if there is one. */
 void share_follow(struct managed_ring *mr);
 
 /* The ring whose ports @mr uses */
@@ -292,9 +306,6 @@ struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *c
  * a message in @errbuf; the caller must then retry.
  */
 int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf);
-
-/* Drains this host. Call it repeatedly until it returns true: the host has left, or timed out. */
-bool ring_leave(struct managed_ring *mr);
 
 /* Stops managing a ring without followers. The kernel's ring remains; no host is notified. */
 void ring_stop(struct managed_ring *mr);

@@ -78,10 +78,6 @@ void share_follow(struct managed_ring *mr)
 		add_hosts(mr);
 	for (i = 0; i < mr->hosts.count; i++)
 		follow_host(mr, &mr->hosts.of[i]);
-	if (mr->base->drain.since && !mr->drain.since) {
-		drain_begin(&mr->drain, loop_now());
-		mr->due = 0;
-	}
 }
 
 const char *share_link_dev(const struct managed_ring *mr)

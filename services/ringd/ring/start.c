@@ -15,7 +15,6 @@
 #define FORM_WAIT	(2000 * DMRING_NS_PER_MS)
 #define DAMP_MIN	(5000 * DMRING_NS_PER_MS)
 #define DAMP_MAX	(300000 * DMRING_NS_PER_MS)
-#define LEAVE_TIMEOUT	(10000 * DMRING_NS_PER_MS)	/* then leave without a new view */
 
 /*
  * The initial state of a new host. The listed hosts may form the ring, or any host if none is
@@ -342,12 +341,6 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	else if (!addr_same(&mr->at, &conf->self.at))
 		err = move(mr, &conf->self.at, errbuf);
 	return err ?: discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf);
-}
-
-bool ring_leave(struct managed_ring *mr)
-{
-	ring_drain(mr, 0);
-	return ring_has_left(mr) || loop_now() > mr->drain.since + LEAVE_TIMEOUT;
 }
 
 void ring_stop(struct managed_ring *mr)
