@@ -227,6 +227,7 @@ static int put_view(const struct dmring_show *s, const struct dmring_core *c)
 
 	if (nla_put_u32(skb, VIEW(NUMBER), v->number) ||
 	    nla_put_u32(skb, VIEW(SEQUENCER), v->node[c->retain.order.sequencer]) ||
+	    nla_put_u32(skb, VIEW(CAPACITY), dmring_core_capacity(c)) ||
 	    (c->retain.one_hop && nla_put_flag(skb, VIEW(ONE_HOP))) ||
 	    (v->quorum && nla_put_flag(skb, VIEW(QUORUM))))
 		return -EMSGSIZE;

@@ -1254,6 +1254,10 @@ attribute-sets:
         name: stable
         type: u64
         doc: This host's messages that all hosts are known to have. For administrators only.
+      -
+        name: capacity
+        type: u32
+        doc: The most hosts that a view can have with this host's log and largest message.
   -
     name: view-host
     name-prefix: dmring-a-view-host-

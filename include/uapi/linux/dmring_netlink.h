@@ -625,6 +625,7 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_DRAINED,		/* flag: this host accepts no messages */
 	DMRING_A_VIEW_UNCONFIRMED,	/* u8, 1 if its failure could lose a message unnoticed */
 	DMRING_A_VIEW_STABLE,		/* u64, its messages that all hosts are known to have */
+	DMRING_A_VIEW_CAPACITY,		/* u32, the most hosts that this host's log supports */
 
 	__DMRING_A_VIEW_MAX
 };

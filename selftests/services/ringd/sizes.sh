@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The default log grows with the number of hosts. Only host 1 runs.
+# The default log grows with the number of hosts, and a log that is too small stops no ring.
 
 set -u
 . "$(dirname "$0")/../../lib/ringd.sh"
@@ -63,5 +63,33 @@ t_open() {
 	expect_size v 64
 	expect_size t 64
 }
+
+# The log of $1 supports three hosts, and that of the other hosts four.
+expect_no_fourth_host() {
+	local h before
+	must hosts_start 4
+	conf 4 quorum majority log 8M max 900K
+	sed 's/log 8M/log 4M/' "$tmp/conf" >"$tmp/small"
+
+	for h in 1 2 3 4; do
+		if [ "$h" = 4 ]; then
+			expect_ring '1 2 3'
+			before=$(votes_of 1 v)
+		fi
+		conf_file=$tmp/$([ "$h" = "$1" ] && echo small || echo conf) ringd_start "$h"
+	done
+
+	for h in 1 4; do
+		expect_health "$h" "cannot join: the log of host $1 supports only 3 hosts"
+	done
+	expect_delivery v 100 1 2 3
+	equal 'votes of host 1' "$before" "$(votes_of 1 v)"
+}
+
+about[small_inside]='a ring is not stopped for a host that the log of one of its hosts has no room for'
+t_small_inside() { expect_no_fourth_host 2; }
+
+about[small_outside]='a ring is not stopped for a host whose own log is too small'
+t_small_outside() { expect_no_fourth_host 4; }
 
 run_cases "$@"

@@ -218,11 +218,13 @@ static void report(struct codec *w, struct report *r)
 		r->settings.count = 0;
 		r->is_unconfirmed = false;
 		r->complete = false;
+		r->capacity = 0;
 		return;
 	}
 	settings(w, &r->settings);
 	flag(w, &r->is_unconfirmed);
 	flag(w, &r->complete);
+	NUMBER(w, r->capacity, 2);
 }
 
 /* The steps on the wire. A later flag tells the vote from the fill. */

@@ -15,6 +15,7 @@
  * struct kernel_view - the state of a ring in this host's kernel
  * @view: the current view; number 1 in a ring that has had no view change
  * @sequencer: node ID of the sequencer of @view
+ * @capacity: the most hosts that this host's log supports; 0 with release 1.4
  * @one_hop: express copies bypass the sequencer in @view
  * @fresh: the ring is coordinated, and has not entered a view yet
  * @closed: all links are up
@@ -39,6 +40,7 @@
 struct kernel_view {
 	struct dmring_view view;
 	u32 sequencer;
+	u16 capacity;
 	bool one_hop;
 	bool fresh;
 	bool closed;
@@ -156,6 +158,7 @@ struct report {
 	bool closed;
 	bool gave_up;
 	bool complete;
+	u16 capacity;
 	u8 phase;
 	u32 number;
 	u32 attempt;
@@ -298,6 +301,12 @@ bool voters_same(const struct voters *a, const struct voters *b);
 
 /* Never 0 or WANTS_ANY */
 u64 voters_hash(const struct voters *v);
+
+/* Is the log of the reporting host large enough for a view of @hosts hosts? */
+static inline bool report_supports(const struct report *r, u16 hosts)
+{
+	return !r->capacity || hosts <= r->capacity;
+}
 
 static inline bool probe_failed(u8 result)
 {

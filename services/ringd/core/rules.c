@@ -215,6 +215,32 @@ static void drop_unreachable(const struct coordinator *c, struct plan *p, const 
 		memcpy(p->role, all, c->count);
 }
 
+/* The joining host to leave out because a log is too small for @hosts hosts, or c->count */
+static u16 find_excess(const struct coordinator *c, const struct plan *p, u16 hosts)
+{
+	u16 i, last = c->count, smallest = c->count;
+	const struct report *r;
+
+	for (i = 0; i < c->count; i++) {
+		r = report_of(c, i);
+		if (p->role[i] == ROLE_JOINS)
+			last = i;
+		if (role_is_member(p->role[i]) && !report_supports(r, hosts) &&
+		    (smallest == c->count || r->capacity <= report_of(c, smallest)->capacity))
+			smallest = i;
+	}
+	return smallest == c->count || p->role[smallest] == ROLE_JOINS ? smallest : last;
+}
+
+/* A kernel would reject the record only after the ring has been stopped for it. */
+static void drop_excess(const struct coordinator *c, struct plan *p)
+{
+	u16 i, hosts = count_role(c, p, ROLE_STAYS) + count_role(c, p, ROLE_JOINS);
+
+	while ((i = find_excess(c, p, hosts--)) < c->count)
+		p->role[i] = ROLE_NONE;
+}
+
 /* Gives the hosts the @wanted roles, as far as possible. Returns true if probes are outstanding. */
 static bool assign_roles(const struct coordinator *c, struct plan *p, const struct mesh *m,
 			 const u8 *wanted)
@@ -224,6 +250,7 @@ static bool assign_roles(const struct coordinator *c, struct plan *p, const stru
 	memcpy(p->role, wanted, c->count);
 	drop_unreachable(c, p, m);
 	unproven = mesh_drop_unproven(m, p->role);
+	drop_excess(c, p);
 	quorum_choose_voters(c, p);
 	return unproven;
 }

@@ -370,6 +370,7 @@ void votes_report(const struct votes *v, struct report *r)
 	r->closed = k->closed && !v->disk.obsolete;
 	r->gave_up = (k->gave_up && votes_live(v)) || has_lost_vote(&v->disk);
 	r->complete = k->complete;
+	r->capacity = k->capacity;
 	r->phase = k->phase;
 	r->number = k->number;
 	r->attempt = k->attempt;

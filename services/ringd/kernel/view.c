@@ -155,6 +155,9 @@ static void parse_view(const struct nlattr *attr, struct kernel_view *v)
 	case VIEW(SEQUENCER):
 		v->sequencer = mnl_attr_get_u32(attr);
 		break;
+	case VIEW(CAPACITY):
+		v->capacity = mnl_attr_get_u32(attr);
+		break;
 	case VIEW(ONE_HOP):
 		v->one_hop = true;
 		break;

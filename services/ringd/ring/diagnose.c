@@ -463,6 +463,32 @@ void diagnose_log_links(struct managed_ring *mr)
 	}
 }
 
+/* A log of the host itself, or of a host in the view, is too small for one more host. */
+static bool check_capacity(const struct subject *h, struct problem *p)
+{
+	const struct coordinator *c = h->c;
+	const struct known_host *k;
+	u16 i, hosts = 1;
+
+	if (role_is_member(c->plan.role[h->k - c->known]))
+		return false;
+
+	for (i = 0; i < c->count; i++)
+		hosts += role_is_member(c->plan.role[i]);
+	for (k = c->known; k < c->known + c->count; k++) {
+		if ((k != h->k && !role_is_member(c->plan.role[k - c->known])) ||
+		    report_supports(&k->r, hosts))
+			continue;
+
+		CAUSE(p, "%s cannot join: the log of host %u supports only %u hosts", h->label,
+		      k->node, k->r.capacity);
+		HINT(p, "raise \"log\" or lower \"max\" there, reload, and run \"ringctl ring del %s\"",
+		     h->mr->name);
+		return true;
+	}
+	return false;
+}
+
 static bool check_outside(const struct subject *h, struct problem *p)
 {
 	const struct coordinator *c = h->c;
@@ -508,7 +534,7 @@ bool diagnose_host(const struct managed_ring *mr, u32 node, struct problem *p)
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_release, check_compatible, check_drained,
 		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
-		check_outside, check_voters, check_settings,
+		check_capacity, check_outside, check_voters, check_settings,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .host = find_host(mr, node) };
 	size_t i = roster_index(mr->c, node);
