@@ -51,6 +51,7 @@ struct mem_cgroup *account_for(unsigned int gfp);
 long si_mem_available(void);
 
 /* vmalloc.c. The memory is always zeroed. */
+#define HAVE_VMALLOC_GFP_SCOPE	0
 void *__vmalloc(size_t bytes, unsigned int gfp);
 void vfree(const void *memory);
 

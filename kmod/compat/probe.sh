@@ -15,7 +15,8 @@ symbols=$1
 shift
 
 headers='crypto/blake2s.h linux/etherdevice.h linux/hrtimer.h linux/lockdep.h linux/mm.h
-	linux/net.h linux/rbtree.h linux/sched/isolation.h linux/uio.h net/genetlink.h net/tcp.h'
+	linux/net.h linux/rbtree.h linux/sched/isolation.h linux/uio.h linux/vmalloc.h
+	net/genetlink.h net/tcp.h'
 
 die() {
 	echo "dmring: cannot test the kernel's features: $*" >&2
@@ -65,6 +66,7 @@ declares NLA_STRSCPY		nla_strscpy			nla_strcmp
 declares RB_ADD			rb_add				rb_link_node
 declares SK_USE_TASK_FRAG	sk_use_task_frag		sk_allocation
 declares VM_FLAGS_SET		vm_flags_set			vm_insert_page
+declares VMALLOC_GFP_SCOPE	memalloc_apply_gfp_scope	vfree_atomic
 declares TCP_SEND_ACK_FLAGS	'void __tcp_send_ack\([^,)]*,[^,)]*,[^)]*' 'void __tcp_send_ack'
 declares GENL_GROUP_FLAGS	'genl_multicast_group \{.* flags' 'genl_multicast_group \{.* name'
 exports	 INT_ACTIVE_MEMCG	int_active_memcg		kfree

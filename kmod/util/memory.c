@@ -11,18 +11,17 @@
 #include <linux/vmalloc.h>
 
 #include "compat/area.h"
+#include "compat/vmalloc.h"
 #include "core/text.h"
 #include "memory.h"
 
 #define RESERVE_BYTES	(16U << 20)	/* of the host's available memory; no block takes them */
+#define BLOCK_GFP	(GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN)
 
 /*
- * As for a BPF map, __GFP_RETRY_MAYFAIL makes the pages fail instead of starting the OOM killer.
- * vmalloc() does not apply the flag to its page tables, but those come from the reserve.
+ * Even an allocation that fails takes all memory first, so other tasks would start the OOM killer.
+ * So could the block's page tables, but for the reserve.
  */
-#define BLOCK_GFP	(GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
-
-/* Even a vmalloc() that fails takes all memory first, so other tasks would start the OOM killer. */
 static bool host_can_spare(size_t bytes)
 {
 	return si_mem_available() >= (bytes + RESERVE_BYTES) >> PAGE_SHIFT;
@@ -36,7 +35,7 @@ int dmring_block_alloc(struct dmring_block *block, struct dmring_account *accoun
 	if (err)
 		return err;
 
-	mem = host_can_spare(bytes) ? __vmalloc(bytes, BLOCK_GFP) : NULL;
+	mem = host_can_spare(bytes) ? vmalloc_may_fail(bytes, BLOCK_GFP) : NULL;
 	if (!mem) {
 		dmring_uncharge(account, bytes);
 		return -ENOMEM;

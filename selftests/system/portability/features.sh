@@ -22,7 +22,7 @@ backport() {
 
 build() { make -s -C "$kerneldir/" M="$tmp/kmod" KCFLAGS="-g0 -include $tmp/backport.h" "${1:-core/text.o}"; }
 
-plan 5
+plan 6
 git ls-files kmod include | cpio -pdm --quiet "$tmp"
 
 backport </dev/null
@@ -44,6 +44,15 @@ static inline void vm_flags_clear(struct vm_area_struct *vma, unsigned long flag
 C
 succeeds build chardev/mmap.o
 verdict "an update that adds vm_flags_set() is noticed"
+
+# Only compat/ may call the functions whose flags Linux 6.19 and 7.0 restrict.
+backport <<<'unsigned int memalloc_apply_gfp_scope(unsigned int gfp_mask);'
+succeeds build util/memory.o
+imports=$(nm -u "$tmp/kmod/util/memory.o")
+matches 'the imports' ' vmap' "$imports"
+lacks 'the imports' __vmalloc "$imports"
+equal 'other calls' '' "$(git grep -E '\b(__vmalloc|vmalloc_huge)\w*\(' kmod ':!kmod/compat')"
+verdict "a kernel that restricts the flags of __vmalloc() gets no call of it"
 
 backport <<<'#include <no/such/header.h>'
 refused 2 'the preprocessor has failed' build
