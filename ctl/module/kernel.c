@@ -49,37 +49,77 @@ int kernel_check(char **options)
 	return check_accepted(file);
 }
 
-/*
- * A connection closes the device when its ring is deleted, and opens it for a moment at each
- * attempt to return. So this retries often, and for as long as the users become fewer.
- */
-static int unload(void)
-{
-	char text[VALUE_SIZE];
-	int users, fewest = INT_MAX;
-	__s64 deadline = -1;
-
-	while (syscall(SYS_delete_module, "dmring", O_NONBLOCK)) {
-		if (errno != EWOULDBLOCK)
-			return -errno;
-
-		users = atoi(system_read(MODULE_DIR "/refcnt", text));
-		if (users < fewest) {
-			fewest = users;
-			deadline = stop_deadline(IDLE_NS);
-		}
-		if (!stop_ms_left(deadline))
-			return -EWOULDBLOCK;
-		usleep(RETRY_US);
-	}
-	return 0;
-}
-
-static dev_t device_number(void)
+dev_t kernel_device(void)
 {
 	struct stat st;
 
 	return stat(DEVICE, &st) ? 0 : st.st_rdev;
+}
+
+/* The gate is itself a user, so it has to open just before the attempt. */
+static int try_unload(int *gate)
+{
+	if (*gate >= 0)
+		close(*gate);
+	*gate = -1;
+
+	if (!syscall(SYS_delete_module, "dmring", O_NONBLOCK))
+		return 0;
+	if (errno != EWOULDBLOCK)
+		return -errno;
+
+	*gate = gate_close();
+	return -EWOULDBLOCK;
+}
+
+static int count_users(int gate)
+{
+	char text[VALUE_SIZE];
+
+	return atoi(system_read(MODULE_DIR "/refcnt", text)) - (gate >= 0);
+}
+
+/* Retries for as long as the users become fewer. Returns 0 or a negative errno. */
+static int unload_when_unused(int *gate)
+{
+	int users, fewest = INT_MAX, err;
+	__s64 deadline = -1;
+
+	do {
+		users = count_users(*gate);
+		err = users > 0 ? -EWOULDBLOCK : try_unload(gate);
+		if (users < fewest) {
+			fewest = users;
+			deadline = stop_deadline(IDLE_NS);
+		}
+		usleep(RETRY_US);
+	} while (err == -EWOULDBLOCK && stop_ms_left(deadline));
+	return err;
+}
+
+static bool may_wait_longer(dev_t device, __s64 deadline)
+{
+	if (stop_ms_left(deadline) && !stop_requested())
+		return !holders_check_progress(device);
+
+	holders_log(device);
+	return false;
+}
+
+static int unload_behind_gate(dev_t device, __s64 timeout)
+{
+	__s64 deadline = stop_deadline(timeout);
+	int gate = gate_close(), err;
+
+	do {
+		err = unload_when_unused(&gate);
+	} while (err == -EWOULDBLOCK && may_wait_longer(device, deadline));
+	if (gate >= 0)
+		close(gate);
+
+	if (err == -EWOULDBLOCK)
+		return log_err("cannot unload the module: it is in use");
+	return err ? log_err("cannot unload the module: %s", strerror(-err)) : STATUS_OK;
 }
 
 /* No check can try modprobe's options before the old module is gone. *@options: those in effect */
@@ -98,24 +138,18 @@ static int load_installed(const char **options)
 	return STATUS_FAILED;
 }
 
-static int unload_and_load(const char **options)
+static int unload_and_load(const char **options, __s64 timeout)
 {
-	dev_t device = device_number();
-	int err = unload();
+	dev_t device = kernel_device();
+	int status = unload_behind_gate(device, timeout);
 
-	if (err == -EWOULDBLOCK) {
-		holders_log(device);
-		log_err("cannot unload the module: it is in use; stop those processes, and repeat the command");
-		return STATUS_FAILED;
-	}
-	if (err)
-		return log_err("cannot unload the module: %s", strerror(-err));
+	if (!status)
+		status = load_installed(options);
+	status |= gate_restore_node();
 
-	if (load_installed(options))
-		return STATUS_FAILED;
-	if (device_number() != device)
+	if (!status && kernel_device() != device)
 		log_info(DEVICE " has a new device number; restart the containers that use it");
-	return STATUS_OK;
+	return status;
 }
 
 /* The installed module may lack the parameter. */
@@ -134,7 +168,7 @@ static int restore_parameter(const char *path, const char *value, const char *op
 	return status;
 }
 
-int kernel_replace(const char *options)
+int kernel_replace(const char *options, __s64 timeout)
 {
 	char (*values)[VALUE_SIZE];
 	glob_t files = { 0 };
@@ -146,7 +180,7 @@ int kernel_replace(const char *options)
 	for (i = 0; i < files.gl_pathc; i++)
 		system_read(files.gl_pathv[i], values[i]);
 
-	status = unload_and_load(&options);
+	status = unload_and_load(&options, timeout);
 	for (i = 0; i < files.gl_pathc; i++)
 		status |= restore_parameter(files.gl_pathv[i], values[i], options);
 

@@ -26,7 +26,7 @@
 #define TIMEOUT_NS	120000000000LL
 #define OR_FORCE	"; add \"force\" to reload anyway"
 
-/* @timeout: for the drain, and again for the return (ns). @options: see kernel_check(). */
+/* @timeout: for each of the drain, the unloading and the return (ns). @options: kernel_check() */
 struct reload {
 	__s64 timeout;
 	bool force;
@@ -38,7 +38,7 @@ struct reload {
 
 static const struct arg_spec reload_options[] = {
 	ARG("timeout", args_set_seconds, offsetof(struct reload, timeout),
-	    .help = "for the drain, and again for the return (default 2min)"),
+	    .help = "for each of drain, unloading and return (default 2min)"),
 	ARG("force", args_set_true, offsetof(struct reload, force),
 	    .help = "go on if a ring cannot be left cleanly or restored"),
 	ARG("stop", args_set_text, offsetof(struct reload, daemons.stop), .value = "COMMAND",
@@ -48,10 +48,15 @@ static const struct arg_spec reload_options[] = {
 	{ }
 };
 
-static int check_rings(const struct reload *r)
+/* With "force", a holder may be one of the daemons, which replace() stops. */
+static int check_unforced(const struct reload *r)
 {
-	int status = saved_check(&r->saved);
+	int status;
 
+	if (holders_check(kernel_device()))
+		return log_err("the module is in use; nothing was changed");
+
+	status = saved_check(&r->saved);
 	for (const struct shutdown_ring *ring = r->joined; *ring->name; ring++)
 		if (ring->is_needed)
 			status = log_err("ring \"%s\" has no majority without this host",
@@ -74,7 +79,7 @@ static int check(struct reload *r)
 	r->joined = shutdown_list_rings();
 	if (!r->joined)
 		return STATUS_FAILED;
-	return r->force ? STATUS_OK : check_rings(r);
+	return r->force ? STATUS_OK : check_unforced(r);
 }
 
 /* The drain of a ring includes its control ring, and the rings that are "like" it. */
@@ -125,10 +130,12 @@ static int replace(const struct reload *r)
 	}
 
 	status |= daemons_stop(&r->daemons);
+	if (!status && holders_check(kernel_device()))
+		status = log_err("the module is in use; no ring was deleted");
 	if (!status)
 		status = saved_delete_rings(&r->saved);
 	if (!status)
-		status = kernel_replace(r->options);
+		status = kernel_replace(r->options, r->timeout);
 	return status;
 }
 

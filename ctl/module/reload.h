@@ -29,11 +29,41 @@ int system_run(char *const *argv, bool new_session);
 char *system_read(const char *path, char to[VALUE_SIZE]);
 
 /*
- * holders.c: The processes that keep the module loaded
+ * process.c: Whether another process can run
  */
 
-/* Logs each process that has the device with this number open or mapped. */
+/* A process has the last of these states that one of its threads has. */
+enum process_state {
+	PROCESS_TRACED,		/* a debugger has stopped it, or it has ended */
+	PROCESS_ASLEEP,
+	PROCESS_RUNNABLE,	/* also in an uninterruptible wait */
+	PROCESS_STOPPED,
+	PROCESS_FROZEN,
+};
+
+enum process_state process_state(pid_t pid);
+/* Returns 0 if the process has ended. */
+__s64 process_cpu_ns(pid_t pid);
+
+/*
+ * holders.c: The processes that have the device with a given number open or mapped
+ */
+
+/* Fails if a holder would not close the device after the deletion of the rings. */
+int holders_check(dev_t device);
+/* After that deletion: fails if there is a holder that does not merely wait for a CPU. */
+int holders_check_progress(dev_t device);
+/* Logs all holders, after the timeout. */
 void holders_log(dev_t device);
+
+/*
+ * gate.c: Keeping programs from opening the device
+ */
+
+/* Returns a descriptor that is a user of the module, or -1. Closing it opens the gate. */
+int gate_close(void);
+/* Call it after gate_close(), when a module is loaded for good. */
+int gate_restore_node(void);
 
 /*
  * kernel.c: Replacing the loaded module
@@ -41,8 +71,13 @@ void holders_log(dev_t device);
 
 /* Checks that the kernel accepts the installed module. *@options: modprobe's, for free() */
 int kernel_check(char **options);
-/* Returns with a module loaded, if possible. Parameters keep their values unless in @options. */
-int kernel_replace(const char *options);
+/* Returns the number of the device, or 0. */
+dev_t kernel_device(void);
+/*
+ * Returns with a module loaded, if possible. Parameters keep their values unless in @options.
+ * Programs that wait for a CPU have @timeout ns to close the device.
+ */
+int kernel_replace(const char *options, __s64 timeout);
 
 /*
  * daemons.c: Stopping and starting ringd, the keepers and the functions

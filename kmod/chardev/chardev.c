@@ -23,15 +23,37 @@
 #include "rpc/requests.h"
 #include "topic/topics.h"
 
-static int ring_open(struct inode *inode, struct file *file)
-{
-	struct dmring_member *m;
+/*
+ * The file with O_EXCL. While it is open, the users of the module can only become fewer. Only
+ * ring_open() sets it, and misc_open() serializes those calls.
+ */
+static struct file *exclusive_file;
 
+static int check_open(const struct file *file)
+{
 	if ((file->f_mode & (FMODE_READ | FMODE_WRITE)) != (FMODE_READ | FMODE_WRITE))
 		return -EACCES;
+	if (file->f_flags & O_EXCL && !capable(CAP_NET_ADMIN))
+		return -EPERM;
+
+	/* This is also the error while the module is not loaded, so connections keep trying. */
+	return READ_ONCE(exclusive_file) ? -ENODEV : 0;
+}
+
+static int ring_open(struct inode *inode, struct file *file)
+{
+	int err = check_open(file);
+	struct dmring_member *m;
+
+	if (err)
+		return err;
+
 	m = dmring_member_open(file->f_mapping);
 	if (IS_ERR(m))
 		return PTR_ERR(m);
+
+	if (file->f_flags & O_EXCL)
+		WRITE_ONCE(exclusive_file, file);
 	dmring_pump_open(m);
 	file->private_data = m;
 	file->f_mode |= FMODE_NOWAIT;
@@ -46,6 +68,9 @@ static int ring_release(struct inode *inode, struct file *file)
 		dmring_pump_leave(m, dmring_member_exit_reason());
 	dmring_pump_close(m);
 	dmring_member_release(m);
+
+	if (READ_ONCE(exclusive_file) == file)
+		WRITE_ONCE(exclusive_file, NULL);
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 
 . "$(dirname "$0")/../lib/ringd.sh"
 ledger=$root/selftests/ulib/connect/ledger
+idle=$root/selftests/ulib/connect/idle
 installed=$tmp/root/lib/modules/$(uname -r)/dmring.ko
 parameters=/sys/module/dmring/parameters
 export MODPROBE_OPTIONS="-d $tmp/root"
@@ -84,15 +85,73 @@ t_gateway() {
 	eventually 60 "${curl[@]}"
 }
 
-about[pinned]='a program that keeps the device open is named, and the host is restored'
+# new_cgroup: creates $cgroup
+new_cgroup() {
+	cgroup=/sys/fs/cgroup/programs
+	echo +cpu >/sys/fs/cgroup/cgroup.subtree_control
+	must mkdir $cgroup
+	defer eventually 60 rmdir $cgroup
+}
+
+about[throttled]='connections with a CPU limit release the module, also with a device node of their own'
+t_throttled() {
+	start
+	new_cgroup
+	must on 1 ringctl ring add r log 1M
+	must cp -a /dev/dmring "$tmp/node"
+	member 1 program "$idle" r "$tmp/node" 200 0
+	expect_output program attached 120
+	echo "${pid[program]}" >$cgroup/cgroup.procs
+	echo 10000 100000 >$cgroup/cpu.max
+
+	refused 0 'back in service' ctl 1 module reload timeout $((120 * slower))
+	succeeds was_reloaded
+	echo max >$cgroup/cpu.max
+	eventually 120 members_are 1 r 200
+}
+
+# expect_refusal NAME CAUSE: the reload names that process, and leaves the member "receiver" alone
+expect_refusal() {
+	refused 1 "process ${pid[$1]} \\(.*\\) keeps /dev/dmring open: $2" ctl 1 module reload
+	refused 1 'no ring was deleted' ctl 1 module reload force
+	succeeds ctl 1 send r <<<"$2"
+	expect_output receiver "$2"
+}
+
+about[pinned]='a program that cannot close the device is named before a ring is deleted'
 t_pinned() {
+	start
+	new_cgroup
+	must on 1 ringctl ring add r log 1M
+	member 1 receiver ringctl recv r
+	member 1 program "$idle" r /dev/dmring 1 0
+	eventually 60 members_are 1 r 2
+
+	kill -STOP "${pid[program]}"
+	expect_refusal program 'it is stopped'
+	kill -CONT "${pid[program]}"
+
+	echo "${pid[program]}" >$cgroup/cgroup.procs
+	echo 1 >$cgroup/cgroup.freeze
+	eventually 60 grep -qx 'frozen 1' $cgroup/cgroup.events
+	expect_refusal program 'its cgroup is frozen'
+	echo 0 >$cgroup/cgroup.freeze
+
+	spawn holder sleep infinity 3<>/dev/dmring
+	expect_refusal holder 'it is not attached'
+	succeeds fails was_reloaded
+}
+
+about[deaf]='a member that ignores the deletion of its ring is named, and the host is restored'
+t_deaf() {
 	start
 	must on 1 ringctl ring add r log 1M
 	member 1 program "$ledger" r 1
-	spawn holder sleep infinity 3<>/dev/dmring
+	member 1 holder "$idle" r /dev/dmring 0 1
 	expect_progress program
+	expect_output holder attached
 
-	refused 1 "process ${pid[holder]} \\(sleep\\) keeps" ctl 1 module reload
+	refused 1 "process ${pid[holder]} \\(.*\\) keeps .* ignores the deletion" ctl 1 module reload
 	succeeds fails was_reloaded
 	expect_progress program
 }

@@ -518,8 +518,22 @@ TEST_F(reject, all_after_eviction)
 	rig_leave(&m);
 }
 
+static int open_exclusively_as_nobody(void *unused)
+{
+	return rig_drop(65534) ?: -rig_result(open("/dev/dmring", O_RDWR | O_EXCL));
+}
+
 TEST_F(reject, open_modes)
 {
+	int exclusive = open("/dev/dmring", O_RDWR | O_EXCL);
+
+	ASSERT_GE(exclusive, 0);
+	EXPECT_EQ(-ENODEV, rig_result(open("/dev/dmring", O_RDWR)));
+	EXPECT_EQ(-ENODEV, rig_result(open("/dev/dmring", O_RDWR | O_EXCL)));
+	close(exclusive);
+	EXPECT_EQ(0, close(open("/dev/dmring", O_RDWR)));
+	EXPECT_EQ(EPERM, rig_in_child(open_exclusively_as_nobody, NULL));
+
 	EXPECT_EQ(-EACCES, rig_result(open("/dev/dmring", O_RDONLY)));
 	EXPECT_EQ(-EACCES, rig_result(open("/dev/dmring", O_WRONLY)));
 }

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # Tests of dmring_connect(). "members" runs on both platforms. "restarts" stops and kills a daemon
-# of its own. "peer" is a program for selftests/system/chaos and deploys.sh, and "ledger" one for
-# reloads of the module. "stats" tests the statistics of services on two hosts.
+# of its own. "peer" is a program for selftests/system/chaos and deploys.sh. "ledger" and "idle" are
+# for reloads of the module. "stats" tests the statistics of services on two hosts.
 
-PROGS := members restarts peer ledger stats
+PROGS := members restarts peer ledger idle stats
 SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
