@@ -7,6 +7,7 @@
 #include "platform.h"
 #include "server.h"
 #include "shim/crypto.h"
+#include "shim/memory.h"
 #include "shim/module.h"
 #include "shim/sock.h"
 #include "shim/text.h"
@@ -87,7 +88,7 @@ static void serve(const struct server_options *options)
 
 static int server_main(void *options)
 {
-	int status, err = worker_start();
+	int status, err = worker_start() ?: reclaim_start();
 
 	if (err)
 		return log_err("cannot start: out of memory");
@@ -97,6 +98,7 @@ static int server_main(void *options)
 		serve(options);
 	if (!err)
 		module_unload();
+	reclaim_stop();
 	worker_stop();
 	return status;
 }

@@ -66,6 +66,7 @@ void kfree(const void *memory)
 	header = (const struct allocation *)memory - 1;
 	alignment = alignment_for(header->bytes);
 	account_return_bytes(header->account, alignment + header->bytes);
+	reclaim_note_freed(alignment + header->bytes);
 	free((void *)memory - alignment);
 }
 

@@ -26,6 +26,11 @@ void *kmalloc(size_t bytes, unsigned int gfp);
 void kfree(const void *memory);
 char *kstrdup(const char *text, unsigned int gfp);
 
+/* reclaim.c: returning freed memory to the system. Starting returns 0 or -ENOMEM. */
+int reclaim_start(void);
+void reclaim_stop(void);
+void reclaim_note_freed(size_t bytes);
+
 #define kzalloc(bytes, gfp)		kmalloc(bytes, (gfp) | __GFP_ZERO)
 #define kvmalloc			kmalloc
 #define kvzalloc			kzalloc

@@ -75,34 +75,56 @@ void rhashtable_remove_fast(struct rhashtable *table, struct rhash_head *head,
 		resize(table, table->size / 2);
 }
 
-static uintptr_t free_slot(u32 next_free)
-{
-	return 2 * (uintptr_t)next_free + 1;
-}
+/* A node is freed with its last entry, so an array does not keep the memory of its peak. */
+struct xa_node {
+	unsigned long used;	/* a bit for each slot */
+	void *slots[BITS_PER_LONG];
+};
 
 static int grow(struct xarray *array)
 {
 	u32 size = max_t(u32, 2 * array->size, SIZE_MIN);
-	uintptr_t *slots = reallocarray(array->slots, size, sizeof(*slots));
+	struct xa_node **nodes = reallocarray(array->nodes, size, sizeof(*nodes));
 
-	if (!slots)
+	if (!nodes)
 		return -ENOMEM;
-	array->slots = slots;
-	for (; array->size < size; array->size++)
-		slots[array->size] = free_slot(array->size + 1);
+
+	array->nodes = nodes;
+	while (array->size < size)
+		nodes[array->size++] = NULL;
 	return 0;
+}
+
+static unsigned long used_slots(const struct xarray *array, u32 nr)
+{
+	return nr < array->size && array->nodes[nr] ? array->nodes[nr]->used : 0;
+}
+
+static u32 lowest_free_index(struct xarray *array)
+{
+	while (!~used_slots(array, array->full))
+		array->full++;
+
+	return array->full * BITS_PER_LONG + __ffs(~used_slots(array, array->full));
 }
 
 int xarray_add(struct xarray *array, void *entry, u32 last_index)
 {
-	u32 index = array->free;
+	u32 index = lowest_free_index(array), nr = index / BITS_PER_LONG;
+	struct xa_node *node;
 
 	if (index > last_index)
 		return -ENOSPC;
-	if (index == array->size && grow(array))
+	if (nr == array->size && grow(array))
 		return -ENOMEM;
-	array->free = array->slots[index] / 2;
-	array->slots[index] = (uintptr_t)entry;
+
+	node = array->nodes[nr] ?: calloc(1, sizeof(*node));
+	if (!node)
+		return -ENOMEM;
+
+	array->nodes[nr] = node;
+	node->slots[index % BITS_PER_LONG] = entry;
+	node->used |= BIT(index % BITS_PER_LONG);
 	order_release(array);
 	return index;
 }
@@ -110,20 +132,29 @@ int xarray_add(struct xarray *array, void *entry, u32 last_index)
 void *xarray_find(struct xarray *array, unsigned long *index)
 {
 	order_acquire(array);
-	for (; *index < array->size; ++*index)
-		if (!(array->slots[*index] & 1))
-			return (void *)array->slots[*index];
+	for (; *index / BITS_PER_LONG < array->size; ++*index)
+		if (used_slots(array, *index / BITS_PER_LONG) & BIT(*index % BITS_PER_LONG))
+			return array->nodes[*index / BITS_PER_LONG]->slots[*index % BITS_PER_LONG];
 	return NULL;
 }
 
 void xa_erase(struct xarray *array, unsigned long index)
 {
-	array->slots[index] = free_slot(array->free);
-	array->free = index;
+	u32 nr = index / BITS_PER_LONG;
+
+	array->full = min(array->full, nr);
+	array->nodes[nr]->used &= ~BIT(index % BITS_PER_LONG);
+	if (array->nodes[nr]->used)
+		return;
+
+	free(array->nodes[nr]);
+	array->nodes[nr] = NULL;
 }
 
 void xa_destroy(struct xarray *array)
 {
-	free(array->slots);
+	while (array->size--)
+		free(array->nodes[array->size]);
+	free(array->nodes);
 	*array = (struct xarray){ };
 }

@@ -37,14 +37,13 @@ int rhashtable_insert_fast(struct rhashtable *table, struct rhash_head *head,
 void rhashtable_remove_fast(struct rhashtable *table, struct rhash_head *head,
 			    struct rhashtable_params params);
 
-/* An index that was freed is reused first, even if it is not the lowest free one. */
 struct xarray {
-	uintptr_t *slots;	/* an entry, or 2 * (the next free index) + 1 */
-	u32 size;		/* slots */
-	u32 free;		/* the first free index; @size if there is none */
+	struct xa_node **nodes;	/* each has the entries of a range; NULL if there are none */
+	u32 size;		/* of @nodes */
+	u32 full;		/* so many of the first nodes are known to be full */
 };
 
-/* Stores @entry, which must be an even address. Returns its index, -ENOSPC or -ENOMEM. */
+/* Stores @entry at the lowest free index. Returns that index, -ENOSPC or -ENOMEM. */
 int xarray_add(struct xarray *array, void *entry, u32 last_index);
 /* Returns the first entry at or after *@index and updates *@index, or returns NULL. */
 void *xarray_find(struct xarray *array, unsigned long *index);

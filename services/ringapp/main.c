@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Start-up of ringapp, the gateway and sidecar */
-#include <malloc.h>
 #include <stdio.h>
 
 #include "common/cli/about.h"
@@ -21,8 +20,6 @@
 #include "recheck.h"
 #include "routes.h"
 #include "stopping.h"
-
-#define HEAP_SPARE	(1024 << 10)
 
 static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events)
 {
@@ -186,11 +183,10 @@ static int run(int channel)
 	status = ringapp_opts.at ? target_setup() : STATUS_OK;
 	if (status)
 		return status;
-	/* Without spare heap, malloc would return a bulk transfer's buffers after each burst. */
-	mallopt(M_TRIM_THRESHOLD, HEAP_SPARE);
 	program_raise_file_limit();
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
 		return log_err("cannot create the event loop: %m");
+	heap_start_trimming();
 	catch_signals();
 	if (open_gateways())
 		return STATUS_FAILED;

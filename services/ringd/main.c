@@ -38,6 +38,7 @@
 #include "common/cli/about.h"
 #include "common/netlink/host.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/heap.h"
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
 #include "ctl-socket.h"
@@ -45,6 +46,7 @@
 #include "util/loop.h"
 
 #define DIR	RINGD_STATE_DIR
+#define HEAP_SPARE	(128 << 10)	/* a survey of many services takes several MiB */
 #define EXIT_HOST_ENDED	3	/* unlike 1 and 2, it lets systemd restart ringd */
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
@@ -456,6 +458,7 @@ int main(int argc, char **argv)
 		return functions_child_exec(&d.functions);
 
 	host_resolve_path();
+	heap_limit_spare(HEAP_SPARE);
 	raise_priority();
 	log_queue_start();
 	d.rings_only = mode == 'R';

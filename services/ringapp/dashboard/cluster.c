@@ -63,10 +63,25 @@ static void end_wait(void)
 		done();
 }
 
+static void forget_survey(void)
+{
+	g_clear_pointer(&last.survey, json_object_put);
+	g_clear_pointer(&last.calls, json_object_put);
+	last.totals = NULL;
+}
+
+static void on_outdated(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	forget_survey();
+}
+
 static void on_survey(struct work *work)
 {
-	json_object_put(last.survey);
-	json_object_put(last.calls);
+	static struct ev_timer outdated;
+
+	forget_survey();
+	ev_set_cb(&outdated, on_outdated);
+	timer_set(&outdated, OUTDATED_S);
 
 	last.survey = query.result;
 	last.calls = call_rates_update(last.survey);
@@ -88,11 +103,6 @@ static void start_query(struct ev_loop *loop, struct ev_timer *w, int events)
 
 void cluster_refresh(struct json_object *ring)
 {
-	if (now() > last.time + OUTDATED_S) {
-		g_clear_pointer(&last.survey, json_object_put);
-		g_clear_pointer(&last.calls, json_object_put);
-		last.totals = NULL;
-	}
 	if (query.busy || ev_is_active(&query.delay) || ev_is_pending(&query.delay))
 		return;
 

@@ -98,4 +98,7 @@ struct worker_pool {
 /* Queues @work from the main thread. Returns false if the pool cannot start even one thread. */
 bool work_start(struct worker_pool *pool, struct work *work);
 
+/* heap.c: from now on, the event loop returns freed memory to the system every few seconds. */
+void heap_start_trimming(void);
+
 #endif /* RINGAPP_UTIL_UTIL_H */
