@@ -232,6 +232,26 @@ TEST(a_promise_gives_a_founder_its_vote_in_the_first_view)
 	CHECK(rules_is_behind(c, &p));
 }
 
+TEST(a_joining_host_has_its_vote_although_it_has_stored_a_later_attempt_after_a_restart)
+{
+	struct dmring_view_record rec;
+	struct plan p;
+
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	rec = next_record();
+	p = miss_install(&rec);
+
+	host(1)->r.cluster_id = 0;
+	host(1)->r.view.number = DMRING_VIEW_STATIC;
+	host(1)->r.accepted = rec;
+	host(1)->r.accepted.host[0].inc++;
+	CHECK(rules_is_behind(c, &p));
+
+	host(1)->r.cluster_id = p.cluster_id + 1;
+	CHECK(!rules_is_behind(c, &p));
+}
+
 TEST(a_drained_host_stores_the_view_without_it_after_its_restart)
 {
 	struct dmring_view_record rec;

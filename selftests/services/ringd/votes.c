@@ -165,4 +165,11 @@ TEST(a_leader_of_release_1_4_gets_the_vote_of_a_host_beyond_the_cut)
 	expect_view_5(false);
 }
 
+TEST(a_leader_of_release_1_4_gets_an_earlier_vote_again_without_the_messages)
+{
+	start(6);
+	CHECK(!request(REQ_VOTE, 2) && !send_step(REQ_PREPARE, 4, true));
+	CHECK(!send_step(REQ_FILL, 4, true) && v.disk.accepted.attempt == 4);
+}
+
 TEST_HARNESS_MAIN

@@ -97,17 +97,14 @@ bool rules_has_accepted_base(const struct plan *p, const struct report *r)
 /* The last view lists the host, and its state file shows that it has helped to make that view. */
 static bool has_taken_part(const struct plan *p, const struct report *r)
 {
-	const struct dmring_next_host *h = dmring_view_next_host(&r->accepted, r->node);
-	u16 i = dmring_view_index(&p->base, r->node);
-
-	if (i == DMRING_VIEW_NONE || !p->cluster_id)
+	if (!p->cluster_id || dmring_view_index(&p->base, r->node) == DMRING_VIEW_NONE)
 		return false;
-	if (r->accepted.number == p->base.number && h && h->inc == p->base.inc[i])
-		return true;
+	/* A new host has no cluster ID yet. A host of another ring has its own view numbers. */
+	if (r->cluster_id && r->cluster_id != p->cluster_id)
+		return report_record_yields(&r->accepted, &p->base);
 
-	/* A promise for the first view precedes the cluster ID. */
-	return (!r->cluster_id || r->cluster_id == p->cluster_id) && r->promised &&
-	       r->view.number + 1 == p->base.number;
+	return r->accepted.number == p->base.number ||
+	       (r->promised && r->view.number + 1 == p->base.number);
 }
 
 /* Release 1.4 waits for a restarted host that has voted for the view, even for its own drain. */

@@ -306,7 +306,11 @@ static int fill_and_vote(struct votes *v, const struct step_request *req)
 
 	/* The kernel rejects a cut that it has passed. */
 	err = fill(v, req) ?: votes_refresh(v);
-	return err == -EINVAL || (!err && v->k.complete) ? vote(v, req) : err;
+	if (err)
+		return err == -EINVAL ? vote(v, req) : err;
+
+	/* That leader takes an earlier vote for proof that the fill can complete. */
+	return v->k.complete || report_same_record(&v->disk.accepted, &req->rec) ? vote(v, req) : 0;
 }
 
 static int install(struct votes *v, const struct step_request *req)
