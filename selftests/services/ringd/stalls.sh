@@ -221,20 +221,25 @@ t_causes() {
 	lacks 'health afterwards' 'no progress' "$(ctl 2 health)"
 }
 
-about[admission]='a host outside the view, and the hosts inside, say why it is not admitted'
-t_admission() {
+about[rejection]='the ring runs without a host whose kernel rejects the fill, whether it stays or joins'
+t_rejection() {
+	local h
 	start
+	: >"$tmp/reject3"
 	power_off 5
+	expect_views '1 2 4'
+
+	ringd_kill 3
+	start_ringd 3
+	expect_log 3 'v: the kernel rejected a step'
+	for h in 1 3; do
+		expect_health $h 'v: host 3 is held back, because its kernel has rejected a view change'
+	done
+	expect_views '1 2 4'
+	expect_delivery v 100 1 2 4
+
+	rm "$tmp/reject3"
 	expect_views '1 2 3 4'
-
-	: >"$tmp/reject5"
-	must host_start 5
-	start_ringd 5
-	expect_stall '5 4 1' '[a-z]+' v 'fill step waits for host 5: its kernel rejects the step' 'ring del v'
-
-	rm "$tmp/reject5"
-	expect_views "$all"
-	expect_health 5 ^HEALTHY 0
 }
 
 run_cases "$@"

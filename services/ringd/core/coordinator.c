@@ -98,7 +98,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
-	bool closed, complete, leaves, is_unconfirmed, leads, is_writing, may_rest;
+	bool closed, complete, leaves, holds_back, is_unconfirmed, leads, is_writing, may_rest;
 	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants;
@@ -113,6 +113,7 @@ static struct digest digest_of(const struct report *r)
 	g.closed = r->closed;
 	g.complete = r->complete;
 	g.leaves = r->leaves;
+	g.holds_back = r->holds_back;
 	g.is_unconfirmed = r->is_unconfirmed;
 	g.leads = r->leads;
 	g.is_writing = r->is_writing;
@@ -151,6 +152,21 @@ static void note_view_change(struct coordinator *c, const struct report *r)
 	}
 }
 
+/* Each attempt with a kernel that rejects its record stops the ring, so the pauses grow. */
+static void update_hold(struct coordinator *c)
+{
+	if (c->holds_until && c->now >= c->holds_until)
+		c->votes.fill_failed = false;
+
+	if (!c->votes.fill_failed) {
+		c->holds_until = 0;
+		c->hold = is_running(c) ? 0 : c->hold;
+	} else if (!c->holds_until) {
+		c->hold = min(max(2 * c->hold, c->cfg.damp_min), c->cfg.damp_max);
+		c->holds_until = c->now + c->hold;
+	}
+}
+
 /* Update this host's report from the last poll. */
 static void update_report(struct coordinator *c)
 {
@@ -165,6 +181,8 @@ static void update_report(struct coordinator *c)
 		memcpy(r->down, c->votes.k.down, sizeof(r->down));
 	}
 	disk_report(c, r);
+	update_hold(c);
+	r->holds_back = c->holds_until;
 	r->leads = c->step != REQ_NONE;
 	r->leaves = c->leaves;
 	r->is_unconfirmed = c->is_unconfirmed;

@@ -271,6 +271,8 @@ struct plan {
  * @round: time allowed for an all-to-all exchange of reports
  * @request_at: when the last request from another leader arrived
  * @reloads_until: until when its reports say that it reloads
+ * @hold: for how long this host has last held back; 0 once it has run in a view again
+ * @holds_until: when it ends holding back, or 0
  * @disk: see struct disk
  * @outage: see struct outage
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
@@ -318,6 +320,8 @@ struct coordinator {
 	u64 round;
 	u64 request_at;
 	u64 reloads_until;
+	u64 hold;
+	u64 holds_until;
 	struct disk disk;
 	struct outage outage;
 	bool poll_ok;

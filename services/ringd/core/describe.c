@@ -18,6 +18,8 @@ const char *describe_exclusion(const struct coordinator *c, const struct known_h
 		return "drained";
 	if (k->missing_since)
 		return "not responding";
+	if (k->r.holds_back)
+		return "kernel error";
 	if (impairment_is_loss(&k->impairment))
 		return "packet loss";
 	if (disk_is_slow(c, &k->r))

@@ -219,12 +219,14 @@ static void report(struct codec *w, struct report *r)
 		r->is_unconfirmed = false;
 		r->complete = false;
 		r->capacity = 0;
+		r->holds_back = false;
 		return;
 	}
 	settings(w, &r->settings);
 	flag(w, &r->is_unconfirmed);
 	flag(w, &r->complete);
 	NUMBER(w, r->capacity, 2);
+	flag(w, &r->holds_back);
 }
 
 /* The steps on the wire. A later flag tells the vote from the fill. */

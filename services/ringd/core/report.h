@@ -125,6 +125,7 @@ struct settings {
  * @cluster_id: identifies the ring by its first view; 0 before the first view
  * @live: the kernel is in @view; otherwise @view comes from the state file
  * @leaves: the host must not be in the next view
+ * @holds_back: its kernel has recently rejected a record, so it should stay out of the next view
  * @is_unconfirmed: see struct coordinator
  * @closed: see struct kernel_view, which also describes the fields not listed here
  * @leader: node ID of the host that requested @attempt
@@ -154,6 +155,7 @@ struct report {
 	u64 cluster_id;
 	bool live;
 	bool leaves;
+	bool holds_back;
 	bool is_unconfirmed;
 	bool closed;
 	bool gave_up;

@@ -162,6 +162,8 @@ static enum reserve reserve_of(const struct coordinator *c, const struct plan *p
 		return RESERVE_LOSSY;
 	if (c->known[i].node == p->slow_host)
 		return RESERVE_SLOW;
+	if (r->holds_back)
+		return RESERVE_DAMPED;
 	if (plan_may_stay(p, r))
 		return RESERVE_NONE;
 

@@ -271,6 +271,7 @@ static int vote(struct votes *v, const struct step_request *req)
 	    report_same_record(&ps.accepted, &req->rec))
 		return 0;
 
+	v->fill_failed = false;
 	ps.accepted = req->rec;
 	ps.next_voters = req->voters;
 	/* The cluster ID is the incarnation of the first host of the first view. */
@@ -291,6 +292,8 @@ static int fill(struct votes *v, const struct step_request *req)
 
 	if (v->k.phase != DMRING_PHASE_FILL)
 		err = v->ops->fill(v->host, &req->rec);
+	v->fill_failed = err && err != -EAGAIN && err != -ESTALE;
+
 	return err || has_vote(v, req) ? err : vote(v, req);
 }
 

@@ -489,6 +489,16 @@ static bool check_capacity(const struct subject *h, struct problem *p)
 	return false;
 }
 
+static bool check_held_back(const struct subject *h, struct problem *p)
+{
+	if (!h->k->r.holds_back)
+		return false;
+
+	CAUSE(p, "%s is held back, because its kernel has rejected a view change", h->label);
+	HINT(p, "see \"journalctl -u ringd\" there, and then run \"systemctl restart ringd\"");
+	return true;
+}
+
 static bool check_outside(const struct subject *h, struct problem *p)
 {
 	const struct coordinator *c = h->c;
@@ -534,7 +544,7 @@ bool diagnose_host(const struct managed_ring *mr, u32 node, struct problem *p)
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_release, check_compatible, check_drained,
 		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
-		check_capacity, check_outside, check_voters, check_settings,
+		check_capacity, check_held_back, check_outside, check_voters, check_settings,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .host = find_host(mr, node) };
 	size_t i = roster_index(mr->c, node);
