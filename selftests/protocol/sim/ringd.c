@@ -269,7 +269,7 @@ static void reload(struct daemon *d)
 
 static void leave(struct daemon *d)
 {
-	coordinator_leave(d->c);
+	coordinator_set_leaving(d->c, true);
 }
 
 static bool waits(const struct daemon *d)

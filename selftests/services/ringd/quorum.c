@@ -115,7 +115,7 @@ TEST(a_drained_host_is_not_silent_and_no_view_is_tried_if_all_are_drained)
 	CHECK(plan() == PLAN_CHANGE);
 	record_build(c, &c->plan, &rec);
 	CHECK(rec.count == 1 && rec.cut[0].node == 1 && !rec.cut[0].reason);
-	coordinator_leave(c);
+	coordinator_set_leaving(c, true);
 	coordinator_run(c, c->now);
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "all hosts are leaving"));
 }

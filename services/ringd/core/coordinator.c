@@ -72,9 +72,9 @@ void coordinator_announce_reload(struct coordinator *c, u64 now)
 			gossip_reply(c, c->known[i].node);
 }
 
-void coordinator_leave(struct coordinator *c)
+void coordinator_set_leaving(struct coordinator *c, bool leaves)
 {
-	c->leaves = true;
+	c->leaves = leaves;
 }
 
 int coordinator_remove(struct coordinator *c, u32 node)

@@ -434,8 +434,8 @@ u64 coordinator_run(struct coordinator *c, u64 now);
 /* Call before a reload, so that the other hosts do not take the reset of its links for a crash. */
 void coordinator_announce_reload(struct coordinator *c, u64 now);
 
-/* Announces that this host is leaving the ring. */
-void coordinator_leave(struct coordinator *c);
+/* Announces that this host is leaving the ring, or takes that back. */
+void coordinator_set_leaving(struct coordinator *c, bool leaves);
 
 /*
  * Declares a host permanently lost. Quorums do not count it until it is heard again. With quorum

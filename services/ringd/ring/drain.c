@@ -33,7 +33,7 @@ void drain_follow(struct managed_ring *mr)
 	if (mr->drain.since) {
 		log_ring(mr->name, "this host is no longer drained");
 		mr->drain = (struct drain){ 0 };
-		mr->c->leaves = false;
+		coordinator_set_leaving(mr->c, false);
 	} else {
 		mr->drain.since = loop_now();
 	}

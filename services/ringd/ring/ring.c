@@ -514,7 +514,7 @@ static u64 coordinate(struct managed_ring *mr)
 	due = coordinator_run(mr->c, loop_now());
 	if (!drain_is_done(&mr->drain, mr->c))
 		return min(due, loop_now() + DRAIN_INTERVAL);
-	coordinator_leave(mr->c);
+	coordinator_set_leaving(mr->c, true);
 	return 0;
 }
 
