@@ -34,8 +34,9 @@ RARE_MERGES := 35440 43849
 # outage, links that return before the reports, and a second write after a long first one
 RARE_PAIRS := 107 197 287 183 908 1837
 # A follower that is faster than its base, failed paths that are found late, a drain that
-# makes the ends of one neighbours, and a slow disk that has missed the install step
-RARE_ZONES := 93 222 240 294 361 877
+# makes the ends of one neighbours, a slow disk that has missed the install step, a base ring whose
+# second attempt takes the other side, and a drain before the first reports after an outage
+RARE_ZONES := 93 222 240 294 361 877 89 1135
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 

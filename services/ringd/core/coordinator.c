@@ -400,7 +400,7 @@ static void check_recovered(struct coordinator *c)
 	if (!c->degraded_at || !is_healthy(c))
 		return;
 	/* The links can return before the reports from the outage are replaced. */
-	if (outage_is_recent(c) && c->plan.action == PLAN_WAIT)
+	if (c->outage.lasts || (outage_is_recent(c) && c->plan.action == PLAN_WAIT))
 		return;
 
 	for (i = 0; i < c->count; i++)
