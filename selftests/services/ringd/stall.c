@@ -253,12 +253,14 @@ TEST(a_new_view_ends_the_stall_once_its_hosts_have_entered_it)
 	CHECK(!is_stalled());
 }
 
-TEST(a_rejection_is_named_while_it_is_repeated)
+TEST(a_rejection_is_named_until_it_is_old_or_another_host_is_the_obstacle)
 {
 	const struct obstacle o = { .step = STALL_FILL, .cause = STALL_REJECTED, .node = 3 };
 
 	need_change();
 	all_promise(2);
+	all_fill(1);
+	promise(3, 2);
 	pass(SECOND);
 	CHECK(!stall_add_rejection(&stall, &o, c->now));
 
@@ -267,7 +269,14 @@ TEST(a_rejection_is_named_while_it_is_repeated)
 	pass(STALL_TIME - TICK);
 	CHECK(names(STALL_FILL, STALL_REJECTED, 3));
 	pass(TICK);
-	CHECK(names(STALL_FILL, STALL_IGNORED, 1));
+	CHECK(names(STALL_FILL, STALL_IGNORED, 3));
+
+	CHECK(stall_add_rejection(&stall, &o, c->now));
+	host(3)->r.phase = DMRING_PHASE_FILL;
+	host(3)->r.complete = true;
+	host(4)->r.is_writing = true;
+	pass(STALL_LASTING + TICK);
+	CHECK(names(STALL_VOTE, STALL_DISK, 4));
 }
 
 TEST(pauses_between_failed_admissions_do_not_end_the_stall)

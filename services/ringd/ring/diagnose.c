@@ -588,7 +588,7 @@ static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 {
 	const struct coordinator *c = mr->c;
 	const char *interruption = diagnose_interruption(c);
-	bool waits = c->poll_ok && c->plan.wait_reason[0];
+	bool waits = c->poll_ok && !votes_wait(&c->votes) && c->plan.wait_reason[0];
 
 	/* Beside a stall, only the reason for a wait adds anything: it names all missing hosts. */
 	if (!interruption || (!waits && stall_obstacle(&mr->stall, loop_now())))

@@ -10,7 +10,8 @@
 #define STALL \
 	"the change to view %u has made no progress for %llu s: the %s step waits for %s: %.*s"
 #define REJECTED_HINT \
-	"correct that, or run \"ringctl ring del %s\" there; the host then joins again, with a gap"
+	"correct that; or run \"ringctl ring del %s\" there, so that the host joins again with a " \
+	"gap; or stop its ringd, if the other hosts are a quorum"
 #define ABSENT_HINT \
 	"run \"ringctl health\" there; if its state is lost, see \"ringctl host remove\""
 
@@ -114,9 +115,12 @@ static void explain(const struct managed_ring *mr, const struct obstacle *o, str
 	}
 }
 
-/* These causes are only symptoms. The diagnosis of the host may have the reason. */
-static bool is_symptom(enum stall_cause cause)
+/* Is @cause only a symptom? The diagnosis of host @node may then have the reason. */
+static bool is_symptom(const struct managed_ring *mr, enum stall_cause cause, u32 node)
 {
+	if (diagnose_cannot_vote(mr, node))
+		return true;
+
 	return cause != STALL_REJECTED && cause != STALL_DISK && cause != STALL_STARVED;
 }
 
@@ -132,7 +136,7 @@ bool stall_describe(const struct managed_ring *mr, struct problem *p)
 
 	*p = (struct problem){ .step = step_names[o->step], .awaited = choose_host(mr, o) };
 	p->unavailable = diagnose_interruption(mr->c);
-	if (!is_symptom(o->cause) || !diagnose_host(mr, p->awaited, &detail))
+	if (!is_symptom(mr, o->cause, p->awaited) || !diagnose_host(mr, p->awaited, &detail))
 		explain(mr, o, &detail);
 
 	CAUSE(p, STALL, stall_view(mr->c, o), stall_duration(&mr->stall, now) / SECOND, p->step,

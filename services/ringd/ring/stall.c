@@ -372,16 +372,25 @@ bool stall_add_rejection(struct stall *s, const struct obstacle *o, u64 now)
 	return true;
 }
 
+/* A rejection explains what the reports show, until they have shown another cause for a while. */
+static bool is_rejected(const struct stall *s, u64 now)
+{
+	const struct sighting *rejection = &s->rejection, *chief = &s->chief;
+
+	if (!rejection->what.node || now >= rejection->to + STALL_TIME)
+		return false;
+	if (chief->what.node == rejection->what.node && chief->what.cause != STALL_DISK)
+		return true;
+
+	return chief->to < max(chief->from, rejection->to) + STALL_LASTING;
+}
+
 const struct obstacle *stall_obstacle(const struct stall *s, u64 now)
 {
 	if (stall_duration(s, now) < STALL_TIME)
 		return NULL;
 
-	/* A rejection explains whatever the reports show meanwhile. */
-	if (s->rejection.what.node && now < s->rejection.to + STALL_TIME)
-		return &s->rejection.what;
-
-	return &s->chief.what;
+	return is_rejected(s, now) ? &s->rejection.what : &s->chief.what;
 }
 
 u32 stall_view(const struct coordinator *c, const struct obstacle *o)
