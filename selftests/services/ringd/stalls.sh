@@ -172,6 +172,15 @@ expect_stall() {
 	done
 }
 
+# The gateway gives up root's privileges, and must still reach ringd's socket.
+start_gateway() {
+	chmod 755 "$tmp" "$tmp/state2"
+	DMRING_RUN_DIR=$tmp/state2 member 2 gateway "$root/services/ringapp/ringapp" v listen 127.0.0.1:8080
+	eventually 60 dashboard_has '"health":"healthy"'
+}
+
+dashboard_has() { output_has "$1" on 2 curl -sS 'http://127.0.0.1:8080/v/?status'; }	# PATTERN
+
 # starve HOST: each TCP connection to HOST stops after its first packets, which is enough for a probe
 starve() { drop_input "$1" 'meta l4proto tcp ct bytes > 20000'; }
 
@@ -189,17 +198,16 @@ about[causes]='each host names the step, the host and the remedy, as one fault f
 t_causes() {
 	small_disk "$tmp/state3" 256k
 	start
-	member 1 heard1 ringctl recv v
-	eventually 20 members_are 1 v 1
+	start_gateway
 	break_host_3
 
-	expect_stall '1 2' unavailable v 'prepare step waits for host 3: the ringd of host 3 does not answer' 'host is up'
+	expect_stall 2 unavailable v 'prepare step waits for host 3: the ringd of host 3 does not answer' 'host is up'
 	expect_stall 5 unavailable t 'prepare step waits for host 1: the ringd of host 1 does not answer' 'host is up'
 	expect_log 2 "v: $STALL: the prepare step waits for host 3"
 
 	reconnect 3
 	expect_stall '1 2 3' unavailable v 'prepare step waits for host 3: a write of its state file' 'the disk'
-	expect_stall '1 2 3' unavailable t 'prepare step waits for host 3: a write of its state file' 'the disk'
+	expect_stall 1 unavailable t 'prepare step waits for host 3: a write of its state file' 'the disk'
 
 	# The writes that hang must not free the space of the old files.
 	succeeds ln "$tmp/state3/v.state" "$tmp/state3/v.kept"
@@ -210,8 +218,10 @@ t_causes() {
 
 	rm "$tmp/state3/filler"
 	expect_stall '1 2 3' unavailable v 'fill step waits for host 3: its kernel rejects the step: .*sequencer' 'ring del v'
+	[ -z "$test_bad" ] || return
 	matches JSON '"ring":"v","kind":"ring",[^}]*"step":"fill","awaited":3\}' "$(ctl 2 -j health)"
 	refused 1 "^ringctl: not ready: .*$STALL: the fill step waits for host 3: .*ring del v" ctl 2 host ready ring v
+	eventually 60 dashboard_has "$STALL: the fill step waits for host 3: its kernel rejects"
 
 	rm "$tmp/reject3"
 	expect_stall '1 2 3' unavailable v 'fill step waits for host 1: .* missing messages from host 3$' firewalls
