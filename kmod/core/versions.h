@@ -20,6 +20,7 @@
  * For its module and daemon
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
+ *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL
  *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
  *       what is stable from the reports, and ringd/kernel/kernel.c joins one group less

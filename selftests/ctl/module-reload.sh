@@ -93,21 +93,21 @@ new_cgroup() {
 	defer eventually 60 rmdir $cgroup
 }
 
-about[throttled]='connections with a CPU limit release the module, also with a device node of their own'
+# With this limit, the connections stand still for several seconds at a time.
+about[throttled]='the reload waits for connections with a CPU limit'
 t_throttled() {
 	start
 	new_cgroup
 	must on 1 ringctl ring add r log 1M
-	must cp -a /dev/dmring "$tmp/node"
-	member 1 program "$idle" r "$tmp/node" 200 0
-	expect_output program attached 120
+	member 1 program "$idle" r /dev/dmring 3 0
+	expect_output program attached
 	echo "${pid[program]}" >$cgroup/cgroup.procs
-	echo 10000 100000 >$cgroup/cpu.max
+	echo 1000 1000000 >$cgroup/cpu.max
 
 	refused 0 'back in service' ctl 1 module reload timeout $((120 * slower))
 	succeeds was_reloaded
 	echo max >$cgroup/cpu.max
-	eventually 120 members_are 1 r 200
+	eventually 60 members_are 1 r 3
 }
 
 # expect_refusal NAME CAUSE: the reload names that process, and leaves the member "receiver" alone
@@ -142,6 +142,15 @@ t_pinned() {
 	succeeds fails was_reloaded
 }
 
+# Like a container, it has a device node of its own.
+open_until_refused() {
+	cp -a /dev/dmring "$tmp/node"
+	for _ in {1..1000}; do
+		: 3<>"$tmp/node" || return
+		sleep 0.1
+	done
+}
+
 about[deaf]='a member that ignores the deletion of its ring is named, and the host is restored'
 t_deaf() {
 	start
@@ -150,9 +159,11 @@ t_deaf() {
 	member 1 holder "$idle" r /dev/dmring 0 1
 	expect_progress program
 	expect_output holder attached
+	spawn opener open_until_refused
 
 	refused 1 "process ${pid[holder]} \\(.*\\) keeps .* ignores the deletion" ctl 1 module reload
 	succeeds fails was_reloaded
+	expect_output opener 'No such device'
 	expect_progress program
 }
 
