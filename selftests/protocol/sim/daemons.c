@@ -281,6 +281,13 @@ const struct state_file *daemon_disk(const struct world *w, u16 no)
 	return &w->daemons->of[no].disk;
 }
 
+const struct state_file *daemon_last_write(const struct world *w, u16 no)
+{
+	const struct daemon *d = &w->daemons->of[no];
+
+	return d->written_at == SIM_NEVER ? &d->disk : &d->writing;
+}
+
 static void choose_release(struct daemon *d)
 {
 	const struct ringd_ops *ringd = host_of(d)->is_old ? &released_ringd : &current_ringd;

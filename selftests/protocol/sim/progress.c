@@ -4,6 +4,7 @@
  *
  *  - No two installed views have the same number, unless an administrator or a lost disk caused it.
  *  - With quorum majority, each view has a majority of the configured hosts.
+ *  - No record is installed before its staying hosts have all its messages.
  *  - No host joins unless its links to all hosts of the view have been tested.
  *  - A connected majority gets a running view.
  */
@@ -27,6 +28,41 @@ static void check_probed(struct world *w, const struct dmring_view_record *rec)
 				sim_fail(w, "a view has an untested link", a->node, "");
 }
 
+static enum misfit compare_with_cut(const struct host *h, const struct dmring_view_record *rec)
+{
+	enum misfit worst = MISFIT_NONE;
+	u16 o;
+
+	if (!h->up || rec->number != h->core.view.number + 1 || rec->cuts != h->core.view.count ||
+	    !dmring_view_next_host(rec, h->no + 1))
+		return MISFIT_NONE;
+
+	for (o = 0; o < rec->cuts; o++) {
+		if (h->core.retain.origin[o].have_seq > rec->cut[o].seq)
+			return MISFIT_BEYOND;
+		if (h->core.retain.origin[o].have_seq < rec->cut[o].seq)
+			worst = MISFIT_SHORT;
+	}
+	return worst;
+}
+
+/* Only a later attempt may cost a host its place. Release 1.4 also votes during the fill step. */
+static void check_filled(struct world *w, const struct dmring_view_record *rec)
+{
+	const struct dmring_next_host *next;
+
+	if (w->o.releases != RELEASES_NEW || w->history.decree)
+		return;
+
+	for (next = rec->host; next < rec->host + rec->count; next++) {
+		const struct host *h = &w->host[next->node - 1];
+
+		if (next->stays && next->inc == h->core.cfg.inc &&
+		    compare_with_cut(h, rec) == MISFIT_SHORT)
+			sim_fail(w, "a view is installed before its fill ends", next->node, "");
+	}
+}
+
 void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 {
 	const struct history *y = &w->history;
@@ -36,6 +72,7 @@ void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 	if (!w->o.shipped)
 		return;
 	check_probed(w, rec);
+	check_filled(w, rec);
 	for (i = 0; i < y->records && !y->decree; i++)
 		if (y->record[i].number == rec->number && history_differ(&y->record[i], rec))
 			sim_fail(w, "two quorums have installed different views", 0, "");
@@ -145,24 +182,6 @@ bool progress_is_due(const struct world *w)
 		return could_any_continue(w);
 
 	return has_connected_majority(w, healthy & w->configured, count_hosts(w->configured));
-}
-
-static enum misfit compare_with_cut(const struct host *h, const struct dmring_view_record *rec)
-{
-	enum misfit worst = MISFIT_NONE;
-	u16 o;
-
-	if (!h->up || rec->number != h->core.view.number + 1 || rec->cuts != h->core.view.count ||
-	    !dmring_view_next_host(rec, h->no + 1))
-		return MISFIT_NONE;
-
-	for (o = 0; o < rec->cuts; o++) {
-		if (h->core.retain.origin[o].have_seq > rec->cut[o].seq)
-			return MISFIT_BEYOND;
-		if (h->core.retain.origin[o].have_seq < rec->cut[o].seq)
-			worst = MISFIT_SHORT;
-	}
-	return worst;
 }
 
 enum misfit progress_find_misfit(const struct world *w)

@@ -8,6 +8,7 @@
  *	world	one schedule: the clock and the end conditions
  *	faults	fault injection
  *	aimed	schedules with faults between the steps of a view change
+ *	aimed-faults	the faults of those schedules
  *	impaired	schedules with one lossy, slow or stalling host
  *	pairs	schedules with a slow disk or an outage, and a second trouble
  *	hops	schedules that count link delays
@@ -694,6 +695,8 @@ bool daemon_is_drained(const struct world *w, u16 no);
 /* Restart the daemon if its host is drained. */
 void daemon_resume(struct world *w, u16 no);
 const struct state_file *daemon_disk(const struct world *w, u16 no);
+/* The same, or the content of the write in flight */
+const struct state_file *daemon_last_write(const struct world *w, u16 no);
 /* The disk gets its usual speed, and ends a write that hangs. */
 void daemon_repair_disk(struct world *w, u16 no);
 /* Drop the datagrams that are on their way to the hosts @to, if their path is muted. */
@@ -723,6 +726,17 @@ void faults_isolate(struct world *w, u16 no, u64 until);
 void faults_boot(struct world *w, u16 no);
 /* Start the daemon, with a coordinated ring that has no view yet. */
 void faults_enlist(struct world *w, u16 no);
+
+/*
+ * aimed-faults
+ */
+
+/* Inject a random fault. @is_first: it must start a view change. */
+void aimed_hit(struct world *w, u128 victims, bool is_first);
+void aimed_slow_link(struct host *h);
+/* No link carries data until the time @until, as if TCP had backed off. */
+void aimed_stall_links(struct world *w, u64 until);
+void aimed_heal(struct world *w);
 
 /* aimed: takes the place of the fault phase */
 void aimed_run(struct world *w);
