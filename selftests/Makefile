@@ -248,7 +248,7 @@ sim: sim-schedules sim-large
 
 sim-schedules: simulators
 	$(MAKE) $(J) -s -C protocol/sim tuned
-	$(MAKE) $(J) --output-sync sim-majority sim-ringd sim-protocol sim-tables sim-impaired
+	$(MAKE) $(J) --output-sync sim-majority sim-ringd sim-protocol sim-aimed sim-mixed sim-tables sim-impaired
 
 sim-large: simulators
 	$(MAKE) -s -C protocol/sim check-large
@@ -267,6 +267,12 @@ sim-ringd:
 	$(SIM) -r $(call schedules,1)
 sim-majority:
 	$(SIM) -r -m $(call schedules,1)
+sim-aimed:
+	$(SIM) -a $(call schedules,5)
+sim-mixed:
+	$(SIM) -a -x $(call schedules,20)
+	$(SIM) -r -x $(call schedules,100)
+	$(SIM) -r -m -x $(call schedules,100)
 sim-impaired:
 	$(SIM) -i $(call schedules,500)
 sim-tables:
@@ -334,6 +340,6 @@ help:
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh check-release kmod-kcsan check-kcsan check-arm64 \
 	for-debug for-kcsan for-release for-arm64 for-install \
-	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-impaired sim-tables \
+	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-aimed sim-mixed sim-impaired sim-tables \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-http bench-redis bench-tables clean help

@@ -13,7 +13,7 @@ include ../../lib/core.mk
 # That release's coordinator, on top of this tree's kernel. Only released_ringd stays visible.
 RELEASED_DIR = $(OUT)/released.tmp
 RELEASED_CFLAGS := -Ddmring_get64=get_unaligned_le64 '-Ddmring_put64(p,v)=put_unaligned_le64(v,p)' \
-	-Dcurrent_ringd=released_ringd -fno-lto -w
+	-DRELEASED -Dcurrent_ringd=released_ringd -fno-lto -w
 $(OUT)/released.o: ringd.c daemon.h sim.h ../../released-commit $(wildcard $(CORE)/*.h $(CORE)/*/*.h ../../lib/*.h)
 	rm -rf $(RELEASED_DIR)
 	mkdir $(RELEASED_DIR)
@@ -37,6 +37,8 @@ RARE_PAIRS := 107 197 287 183 908 1837
 # makes the ends of one neighbours, a slow disk that has missed the install step, a base ring whose
 # second attempt takes the other side, and a drain before the first reports after an outage
 RARE_ZONES := 93 222 240 294 361 877 89 1135
+# The aimed schedules must find the stall of release 1.4.
+STALL_OF_1_4 := a host has passed the cut of a record
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
@@ -48,6 +50,11 @@ check: all
 	for seed in $(RARE); do $(OUT)/sim -r -m -p 9 -s $$seed -n 1 || exit; done
 	for seed in $(RARE_MERGES); do $(OUT)/sim -r -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
+	$(OUT)/sim -a -n $$(($(SEEDS) / 2))
+	$(OUT)/sim -a -x -n $$(($(SEEDS) / 4))
+	$(OUT)/sim -r -x -n $$(($(SEEDS) / 8))
+	$(OUT)/sim -r -m -x -n $$(($(SEEDS) / 8))
+	$(OUT)/sim -a -o -q -n 10000 | grep -e '$(STALL_OF_1_4)' -e SKIP
 	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
 	$(OUT)/sim -i -2 -n $$(($(SEEDS) / 10))
 	for seed in $(RARE_PAIRS); do $(OUT)/sim -i -2 -s $$seed -n 1 || exit; done
@@ -74,7 +81,7 @@ $(TUNED_OUT)/sim-tuned: $(OUT)/sim
 	rm -rf $(TUNED_OUT)
 	mkdir -p $(TUNED_OUT)
 	+$(call build_tuned,-fprofile-generate)
-	for options in '-n 300' '-r -n 300' '-r -m -n 300' '-i -n 5'; do \
+	for options in '-n 300' '-r -n 300' '-r -m -n 300' '-a -n 300' '-a -x -n 100' '-i -n 5'; do \
 		output=$$($(TUNED_OUT)/sim $$options) || { echo "$$output"; exit 1; }; \
 	done
 	+$(call build_tuned,-fprofile-use)
@@ -84,6 +91,8 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mutants.list ./sim -n 3000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/coordinator.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/majority.list ./sim -r -m -n 8000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/aimed.list ./sim -a -n 5000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mixed.list ./sim -a -x -n 5000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/pairs.list ./sim -i -2 -n 300 -q
