@@ -34,13 +34,6 @@ static bool is_wanted(struct managed_ring *mr, u32 node)
 	return base->open || (host && host->listed);
 }
 
-static void send_order(struct managed_ring *mr, u32 node)
-{
-	static const u8 order[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
-
-	share_send(mr, node, order, sizeof(order));
-}
-
 static void send_message(struct managed_ring *mr, u32 node, enum message_kind kind)
 {
 	u8 buf[MESSAGE_SIZE] = { MESSAGE_VERSION, kind };
@@ -50,18 +43,28 @@ static void send_message(struct managed_ring *mr, u32 node, enum message_kind ki
 }
 
 /* A request is repeated until the host reports that it is leaving. */
-static void repeat_request(struct managed_ring *mr, struct host *host)
+static bool is_request_open(const struct managed_ring *mr, u32 node)
+{
+	return ring_hears(mr, node) && !is_leaving(mr, node);
+}
+
+/* The first order goes out in any case. The host may be leaving for a reason that can end. */
+static void repeat_order(struct managed_ring *mr, struct host *host)
+{
+	static const u8 order[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
+
+	if (!host->must_leave)
+		return;
+
+	share_send(mr, host->contact.node, order, sizeof(order));
+	host->must_leave = is_request_open(mr, host->contact.node);
+}
+
+static void repeat_omission(struct managed_ring *mr, const struct host *host)
 {
 	u32 node = host->contact.node;
 
-	if (!host->must_leave && (host->listed || mr->open))
-		return;
-
-	if (!ring_hears(mr, node) || is_leaving(mr, node))
-		host->must_leave = false;
-	else if (host->must_leave)
-		send_order(mr, node);
-	else if (!is_wanted(mr, node))
+	if (!host->listed && !is_wanted(mr, node) && is_request_open(mr, node))
 		send_message(mr, node, MESSAGE_LEAVE);
 }
 
@@ -79,7 +82,8 @@ void leave_send_requests(struct managed_ring *mr)
 	struct host *host;
 
 	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++) {
-		repeat_request(mr, host);
+		repeat_order(mr, host);
+		repeat_omission(mr, host);
 		repeat_query(mr, host);
 	}
 }
@@ -122,8 +126,6 @@ int ring_drain(struct managed_ring *mr, u32 node)
 	if (!host || !ring_hears(mr, node))
 		return -EHOSTDOWN;
 
-	/* The host may already be leaving, but for a reason that a reload can end. */
-	send_order(mr, node);
 	host->must_leave = true;
 	mr->due = 0;
 	return 0;
