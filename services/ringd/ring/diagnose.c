@@ -482,7 +482,8 @@ static bool check_capacity(const struct subject *h, struct problem *p)
 
 		CAUSE(p, "%s cannot join: the log of host %u supports only %u hosts", h->label,
 		      k->node, k->r.capacity);
-		HINT(p, "raise \"log\" or lower \"max\" there, reload, and run \"ringctl ring del %s\"",
+		HINT(p,
+		     "raise \"log\" or lower \"max\" there, reload, and run \"ringctl ring del %s\"",
 		     h->mr->name);
 		return true;
 	}
