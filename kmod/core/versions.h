@@ -31,8 +31,8 @@
  *   ringd/core/message.c: report() accepts its reports, which end before the settings
  *   ringd/core/report.h: step_request.abstains and .includes_vote, because its fill step is also
  *       its vote. ringd/core/votes.c: fill_and_vote() follows such a leader
- *   ringd/core/leader.c: next_attempt() skips the odd attempts, whose records it may discard
- *   ringd/core/rules.c: is_awaited_by_1_4(), without which it never admits a drained host again
+ *   ringd/core/upgrade.c and report.is_1_4: its tentative attempts, and the hosts that it waits for
+ *   ringd/state/state-text.c: "fill-voter", without which a downgrade in a fill loses the voters
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
  *   ctl/key/hosts.c: HAS_OLD_RELEASE, because its datagrams do not name its second key

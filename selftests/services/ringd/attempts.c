@@ -75,12 +75,15 @@ TEST(the_promises_decide_on_the_record_whatever_the_hosts_have_received)
 	struct dmring_view_record earlier = get_promises(), later = earlier;
 
 	later.cut[1].seq++;
-	vote(2, earlier, 1);
-	vote(5, later, 3);
+	c->attempt = 6;
+	for (u32 node = 1; node <= HOSTS; node++)
+		promise(node);
+	vote(2, earlier, 2);
+	vote(5, later, 4);
 	host(4)->r.have[1] = 9;
 
 	leader_run(c);
-	CHECK(c->step == REQ_VOTE && c->request.rec.attempt == 4);
+	CHECK(c->step == REQ_VOTE && c->request.rec.attempt == 6);
 	CHECK(report_same_record(&c->request.rec, &later));
 }
 
@@ -120,6 +123,84 @@ TEST(the_vote_fails_without_a_quorum)
 	for (int run = 0; run < 3; run++)
 		leader_run(c);
 	CHECK(c->step == REQ_NONE && c->tries == 1);
+}
+
+TEST(a_host_that_has_restarted_its_ringd_before_its_vote_is_asked_in_a_new_attempt)
+{
+	lead_step(REQ_VOTE);
+	for (u32 node = 1; node <= HOSTS; node++) {
+		promise(node);
+		if (node != 4)
+			vote(node, c->request.rec, c->attempt);
+	}
+
+	host(4)->r.leader = 0;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE && c->tries == 1);
+}
+
+/* With dynamic quorum, no other participant may store the view. */
+TEST(a_host_without_a_vote_is_asked_to_accept_an_earlier_record_that_lists_it)
+{
+	lead_step(REQ_VOTE);
+	for (u32 node = 1; node <= HOSTS; node++)
+		if (node != 4)
+			vote(node, c->request.rec, c->attempt);
+
+	host(4)->r.view.number = DMRING_VIEW_STATIC;
+	leader_run(c);
+	CHECK(c->step == REQ_VOTE);
+}
+
+/* Host 1 begins an attempt at a view without host 5. */
+static void begin_beside_1_4(void)
+{
+	host(3)->r.is_1_4 = true;
+	c->step = REQ_NONE;
+	leader_run(c);
+	c->now = max(c->now, leader_due(c));
+	leader_run(c);
+	CHECK(c->step == REQ_PREPARE);
+
+	for (u32 node = 1; node <= HOSTS; node++)
+		promise(node);
+}
+
+TEST(the_early_vote_of_a_host_of_release_1_4_does_not_end_the_fill)
+{
+	lead_step(REQ_FILL);
+	vote(3, c->request.rec, 3);
+
+	begin_beside_1_4();
+	leader_run(c);
+	CHECK(c->step == REQ_FILL && c->attempt == 5);
+}
+
+TEST(a_record_that_release_1_4_may_have_installed_gets_an_even_attempt)
+{
+	lead_step(REQ_FILL);
+	begin_beside_1_4();
+	for (u32 node = 1; node <= 4; node++)
+		vote(node, c->request.rec, 3);
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
+
+	begin_beside_1_4();
+	leader_run(c);
+	CHECK(c->step == REQ_VOTE && c->attempt == 6);
+}
+
+TEST(an_odd_attempt_needs_the_votes_of_all_its_hosts)
+{
+	lead_step(REQ_VOTE);
+	c->attempt = 5;
+	for (u32 node = 1; node <= HOSTS; node++)
+		if (node != 4)
+			vote(node, c->request.rec, c->attempt);
+
+	host(4)->missing_since = c->now;
+	leader_run(c);
+	CHECK(c->step == REQ_NONE);
 }
 
 static void hang_disk_of_host_3(void)

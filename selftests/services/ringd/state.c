@@ -62,7 +62,7 @@ static bool is_rejected(const char *expected)
 TEST(stored_state_is_loaded_again)
 {
 	struct persistent_state m = sample_state(3), again;
-	char text[64];
+	char text[1024] = "";
 
 	CHECK(state_load(&state, "fleet", &again, NULL, errbuf) == -ENOENT);
 	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
@@ -76,6 +76,7 @@ TEST(stored_state_is_loaded_again)
 	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf) && again.obsolete == m.obsolete);
 	CHECK(get("fleet.state", text, sizeof(text)) && !memcmp(text, "dmring-state 2 ", 15));
 	CHECK(voters_same(&again.voters, &m.voters));
+	CHECK(strstr(text, "\nfill-voter 1\nfill-voter 2\nfill-voter 7\n"));
 }
 
 TEST(a_damaged_truncated_or_foreign_file_is_rejected)

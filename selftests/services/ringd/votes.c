@@ -147,6 +147,14 @@ TEST(a_host_keeps_its_place_while_its_readers_delay_the_install)
 	expect_view_5(true);
 }
 
+TEST(a_host_whose_kernel_fails_to_install_gives_up_its_place_and_holds_back)
+{
+	start(7);
+	install_error = -ENOMEM;
+	CHECK(!request(REQ_VOTE, 2) && !request(REQ_INSTALL, 2) && v.fill_failed);
+	expect_view_5(false);
+}
+
 TEST(a_leader_of_release_1_4_gets_the_vote_when_the_fill_is_complete)
 {
 	start(6);

@@ -22,6 +22,7 @@
  *	sequencer		which host is the sequencer
  *	gossip			when to send this host's report, and to which hosts
  *	rest			idle followers report rarely
+ *	upgrade			view changes beside hosts of release 1.4
  *	describe		log messages
  *	failure-detector	reachability and flap damping
  *	roster			the table of known hosts
@@ -222,7 +223,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE };
  * struct plan - the next action on the view
  * @action: enum plan_action
  * @cluster_id: see struct report
- * @base: the last view that was installed
+ * @base: the last view that was chosen
  * @voters: those of @base
  * @cut_hash: that of @base, from any host that knows it; see struct report
  * @number: number of the view to install
@@ -471,7 +472,7 @@ const char *describe_exclusion(const struct coordinator *c, const struct known_h
 /* Logs the start of a view change and its cause. Retries are not logged. */
 void describe_attempt(const struct coordinator *c);
 
-/* Logs that the first attempt ended early because of the host at index @i. */
+/* Logs that the host at index @i has failed the first attempt. No @cause: it still succeeds. */
 void describe_failure(const struct coordinator *c, u16 i, const char *cause);
 
 /* Logs that this host proposes the record that host @node has accepted. */

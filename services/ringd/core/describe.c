@@ -89,8 +89,7 @@ void describe_failure(const struct coordinator *c, u16 i, const char *cause)
 	if (c->tries)
 		return;
 
-	/* From the vote on, an attempt can succeed without a host. */
-	if (c->step >= REQ_VOTE)
+	if (!cause)
 		describe_append(text, "no longer waiting for host %u to confirm view %u", node,
 				c->plan.number);
 	else

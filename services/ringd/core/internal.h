@@ -291,4 +291,21 @@ bool sides_is_opposite(const struct coordinator *c, const struct mesh *m, u16 i)
 /* For how long @p must wait (ns), because another host or the base ring chooses the side first */
 u64 sides_wait(const struct coordinator *c, const struct plan *p);
 
+/*
+ * upgrade.c: View changes beside hosts of release 1.4
+ */
+
+/* A quorum is not enough for the record of @attempt: all its hosts must accept it. */
+bool upgrade_is_tentative(u32 attempt);
+
+/* May @c->plan have this @attempt? @is_new: it proposes a new record. */
+bool upgrade_allows(const struct coordinator *c, u32 attempt, bool is_new);
+
+/* @rec is tentative, and one of its hosts takes part in @p without having accepted it. */
+bool upgrade_discards(const struct coordinator *c, const struct plan *p,
+		      const struct dmring_view_record *rec);
+
+/* Release 1.4 waits for a restarted host to store any view that it has voted for. */
+bool upgrade_awaits(const struct plan *p, const struct report *r);
+
 #endif /* RINGD_CORE_INTERNAL_H */

@@ -47,6 +47,7 @@ static bool has_filled(const struct coordinator *c, const struct report *r)
 static bool is_done(const struct coordinator *c, u16 i)
 {
 	const struct report *r = report_of(c, i);
+	bool is_listed = dmring_view_next_host(&c->request.rec, r->node);
 
 	if (c->step == REQ_PREPARE)
 		return has_promised(c, r) && r->phase == DMRING_PHASE_PREPARED &&
@@ -54,11 +55,10 @@ static bool is_done(const struct coordinator *c, u16 i)
 	if (c->step == REQ_FILL)
 		return !role_is_member(c->plan.role[i]) || has_filled(c, r);
 	if (c->step == REQ_VOTE)
-		return has_voted(c, r) || !report_same_view(&r->view, &c->plan.base);
+		return has_voted(c, r) || (!is_listed && !quorum_has_vote(&c->plan, r));
 
 	/* A view replaces the vote. With dynamic quorum, only the hosts of the view store it. */
-	return !has_voted(c, r) ||
-	       (!c->request.voters.count && !dmring_view_next_host(&c->request.rec, r->node));
+	return !has_voted(c, r) || (!is_listed && !c->request.voters.count);
 }
 
 static void request_step(struct coordinator *c, u16 i)
@@ -134,7 +134,6 @@ static void begin_step(struct coordinator *c, u8 step)
 	request_step_from_all(c);
 }
 
-/* A leader of release 1.4 may discard the record of an odd attempt, so all attempts are even. */
 static u32 next_attempt(const struct coordinator *c)
 {
 	u32 last = c->request.rec.number == c->plan.number ? c->attempt : 0;
@@ -148,7 +147,7 @@ static u32 next_attempt(const struct coordinator *c)
 		if (r->view.number + 1 == c->plan.number)
 			last = max(last, r->promised);
 	}
-	return (last | 1) + 1;
+	return last + (upgrade_allows(c, last + 1, !record_find_accepted(c, &c->plan)) ? 1 : 2);
 }
 
 static void begin_attempt(struct coordinator *c)
@@ -284,23 +283,35 @@ static const char *cause_of_failure(const struct coordinator *c, u16 i)
 	if (is_done(c, i))
 		return is_harmless(c) ? "has a slow disk" : "does not respond";
 
+	if (c->step == REQ_VOTE)
+		return "did not vote";
+
 	return c->step == REQ_FILL ? "did not complete the fill step" :
 				     "did not complete the prepare step";
 }
 
-/* Host @i fails. Before the vote that ends the attempt; from then on, a quorum is enough. */
+/* A host that has only restarted its ringd, or promised another leader, must keep its place. */
+static bool may_do_without(const struct coordinator *c, u16 i)
+{
+	return c->step == REQ_VOTE && !upgrade_is_tentative(c->attempt) &&
+	       (has_promised(c, report_of(c, i)) || !detector_is_reachable(c, i));
+}
+
+/* Host @i fails. That ends the attempt, unless a quorum can vote without it. */
 static void give_up_on(struct coordinator *c, u16 i)
 {
-	describe_failure(c, i, cause_of_failure(c, i));
+	const char *cause = cause_of_failure(c, i);
+	bool succeeds = c->step == REQ_INSTALL;
+
 	c->was_harmless = is_harmless(c);
-	if (c->step != REQ_VOTE) {
-		end_attempt(c, c->step == REQ_INSTALL);
-		return;
+	if (may_do_without(c, i)) {
+		c->plan.role[i] = ROLE_NONE;
+		succeeds = quorum_spare_votes(c, &c->plan) >= 0;
 	}
 
-	c->plan.role[i] = ROLE_NONE;
-	if (quorum_spare_votes(c, &c->plan) < 0)
-		end_attempt(c, false);
+	describe_failure(c, i, succeeds ? NULL : cause);
+	if (!succeeds || c->step == REQ_INSTALL)
+		end_attempt(c, succeeds);
 }
 
 static bool is_overdue(const struct coordinator *c)
@@ -327,6 +338,11 @@ static void choose_record(struct coordinator *c)
 {
 	const struct report *voter = record_find_accepted(c, &c->plan);
 	struct step_request *req = &c->request;
+
+	if (!upgrade_allows(c, c->attempt, !voter)) {
+		end_attempt(c, false);
+		return;
+	}
 
 	if (voter) {
 		describe_earlier_record(c, voter->node);

@@ -214,7 +214,8 @@ static void report(struct codec *w, struct report *r)
 	activity(w, r);
 
 	/* The report of release 1.4 ends here. */
-	if (w->decoding && w->at == w->end) {
+	r->is_1_4 = w->decoding && w->at == w->end;
+	if (r->is_1_4) {
 		r->settings.count = 0;
 		r->is_unconfirmed = false;
 		r->complete = false;

@@ -114,17 +114,19 @@ static bool holds_majority(const struct coordinator *c, const struct plan *p,
 	return !v->count || 2 * members > v->count;
 }
 
-/* Only the hosts of @p->rec could vote on its successor. */
+/* Only the hosts of @p->rec could vote on its successor, and one must hear that it is chosen. */
 static bool record_has_quorum(const struct coordinator *c, const struct plan *p)
 {
 	struct tally t = { .present = 0 };
+	bool has_participant = false;
 	u16 n, i;
 
 	for (n = 0; n < p->rec.count; n++) {
 		i = roster_index(c, p->rec.host[n].node);
 		tally_host(c, &t, p->rec.host[n].node, i < c->count && detector_is_reachable(c, i));
+		has_participant |= role_of(c, p, p->rec.host[n].node);
 	}
-	return spare(&t) >= 0 || (c->cfg.partition_continue && t.present);
+	return has_participant && (spare(&t) >= 0 || c->cfg.partition_continue);
 }
 
 bool quorum_is_reached(const struct coordinator *c, const struct plan *p)
@@ -235,4 +237,8 @@ void quorum_describe_missing(const struct coordinator *c, struct plan *p)
 	for (i = 0; i < count; i++)
 		if (!takes_part(c, p, nodes[i]))
 			describe_append(p->wait_reason, " %u", nodes[i]);
+
+	for (i = 0; p->rec.number && i < p->rec.count; i++)
+		if (!quorum_lists(p, p->rec.host[i].node) && !role_of(c, p, p->rec.host[i].node))
+			describe_append(p->wait_reason, " %u", p->rec.host[i].node);
 }

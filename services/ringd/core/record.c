@@ -16,7 +16,10 @@ const struct report *record_find_accepted(const struct coordinator *c, const str
 		    (!last || r->accepted.attempt > last->accepted.attempt))
 			last = r;
 	}
-	return last && !quorum_is_orphan(c, &last->accepted) ? last : NULL;
+	if (!last || quorum_is_orphan(c, &last->accepted))
+		return NULL;
+
+	return upgrade_discards(c, p, &last->accepted) ? NULL : last;
 }
 
 static void add_host(const struct report *r, u8 role, struct dmring_view_record *rec)

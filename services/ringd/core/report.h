@@ -148,6 +148,7 @@ struct settings {
  * @write_ms: how long a write of its state file takes, at least 1
  * @may_rest: it may leave out reports to hosts that say so too; see rest.c
  * @settings: only for the diagnosis
+ * @is_1_4: its ringd has release 1.4; this is not sent
  */
 struct report {
 	u32 node;
@@ -190,6 +191,7 @@ struct report {
 	u32 write_ms;
 	bool may_rest;
 	struct settings settings;
+	bool is_1_4;
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */

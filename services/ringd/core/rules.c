@@ -107,12 +107,6 @@ static bool has_taken_part(const struct plan *p, const struct report *r)
 	       (r->promised && r->view.number + 1 == p->base.number);
 }
 
-/* Release 1.4 waits for a restarted host that has voted for the view, even for its own drain. */
-static bool is_awaited_by_1_4(const struct plan *p, const struct report *r)
-{
-	return !r->live && report_record_yields(&r->accepted, &p->base);
-}
-
 /*
  * The host must enter the last view before it can vote or join. With dynamic quorum, a new or
  * restored state file gives no vote: the ring may since have shrunk to hosts that are not heard.
@@ -120,7 +114,7 @@ static bool is_awaited_by_1_4(const struct plan *p, const struct report *r)
 static bool is_behind(const struct plan *p, const struct report *r)
 {
 	return !report_same_view(&r->view, &p->base) &&
-	       (p->voters.count || has_taken_part(p, r) || is_awaited_by_1_4(p, r));
+	       (p->voters.count || has_taken_part(p, r) || upgrade_awaits(p, r));
 }
 
 bool rules_is_behind(const struct coordinator *c, const struct plan *p)
@@ -237,7 +231,7 @@ static void drop_excess(const struct coordinator *c, struct plan *p)
 	u16 i, hosts = count_role(c, p, ROLE_STAYS) + count_role(c, p, ROLE_JOINS);
 
 	while ((i = find_excess(c, p, hosts--)) < c->count)
-		p->role[i] = ROLE_NONE;
+		p->role[i] = plan_has_host(p, report_of(c, i)) ? ROLE_VOTES : ROLE_NONE;
 }
 
 /* Gives the hosts the @wanted roles, as far as possible. Returns true if probes are outstanding. */

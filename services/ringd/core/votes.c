@@ -142,8 +142,8 @@ int votes_init(struct votes *v, const struct votes_ops *ops, void *host,
 	return votes_refresh(v);
 }
 
-static int store_learned(struct votes *v, u64 cluster_id, const struct dmring_view *view,
-			 const struct voters *voters, u64 cut_hash)
+int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
+		const struct voters *voters, u64 cut_hash)
 {
 	struct persistent_state ps = v->disk;
 
@@ -155,15 +155,9 @@ static int store_learned(struct votes *v, u64 cluster_id, const struct dmring_vi
 		ps.promised = ps.accepted.attempt;
 	ps.obsolete = v->k.fresh ? 0 : report_view_hash(&v->k.view);
 
-	return store_view(v, &ps, cut_hash);
-}
-
-int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
-		const struct voters *voters, u64 cut_hash)
-{
 	/* A late step of an earlier view change must not take the host back. */
 	v->leader = 0;
-	return store_learned(v, cluster_id, view, voters, cut_hash);
+	return store_view(v, &ps, cut_hash);
 }
 
 /*
@@ -198,11 +192,12 @@ int votes_carry_out(struct votes *v)
 		err = install_in_kernel(v, ps->accepted);
 		if (!err || err == -EAGAIN)
 			return err ?: votes_refresh(v);
+		v->fill_failed = true;
 	}
 
 	dmring_view_from_record(&view, ps->node, &ps->accepted);
-	return store_learned(v, ps->next_cluster_id, &view, &ps->next_voters,
-			     report_cut_hash(&ps->accepted));
+	return votes_learn(v, ps->next_cluster_id, &view, &ps->next_voters,
+			   report_cut_hash(&ps->accepted));
 }
 
 /*
@@ -271,7 +266,6 @@ static int vote(struct votes *v, const struct step_request *req)
 	    report_same_record(&ps.accepted, &req->rec))
 		return 0;
 
-	v->fill_failed = false;
 	ps.accepted = req->rec;
 	ps.next_voters = req->voters;
 	/* The cluster ID is the incarnation of the first host of the first view. */
@@ -297,6 +291,19 @@ static int fill(struct votes *v, const struct step_request *req)
 	return err || has_vote(v, req) ? err : vote(v, req);
 }
 
+static bool is_beyond_cut(const struct report *r, const struct dmring_view_record *rec)
+{
+	u16 o;
+
+	if (!dmring_view_next_host(rec, r->node)->stays)
+		return false;
+
+	for (o = 0; o < rec->cuts; o++)
+		if (r->have[o] > rec->cut[o].seq)
+			return true;
+	return r->ordered > rec->ordered;
+}
+
 /* A leader of release 1.4 repeats its request until the host has voted. */
 static int fill_and_vote(struct votes *v, const struct step_request *req)
 {
@@ -304,13 +311,12 @@ static int fill_and_vote(struct votes *v, const struct step_request *req)
 	int err;
 
 	votes_report(v, &own);
-	if (!report_can_take(&own, &req->rec))
+	if (!report_can_take(&own, &req->rec) || is_beyond_cut(&own, &req->rec))
 		return vote(v, req);
 
-	/* The kernel rejects a cut that it has passed. */
 	err = fill(v, req) ?: votes_refresh(v);
 	if (err)
-		return err == -EINVAL ? vote(v, req) : err;
+		return err;
 
 	/* That leader takes an earlier vote for proof that the fill can complete. */
 	return v->k.complete || report_same_record(&v->disk.accepted, &req->rec) ? vote(v, req) : 0;

@@ -79,6 +79,7 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 	if (ps->obsolete)
 		put(&at, "obsolete 0x%016llx\n", ps->obsolete);
 	put_voters(&at, "voter", &ps->voters);
+	put_voters(&at, "fill-voter", &ps->voters);
 	if (ps->accepted.number) {
 		put_record(&at, &ps->accepted, ps->next_cluster_id);
 		put_voters(&at, "next-voter", &ps->next_voters);
