@@ -399,6 +399,8 @@ static void check_recovered(struct coordinator *c)
 
 	if (!c->degraded_at || !is_healthy(c))
 		return;
+	restore_voters(c);
+
 	/* The links can return before the reports from the outage are replaced. */
 	if (c->outage.lasts || (outage_is_recent(c) && c->plan.action == PLAN_WAIT))
 		return;
@@ -409,7 +411,6 @@ static void check_recovered(struct coordinator *c)
 			return;
 	c->degraded_at = 0;
 	c->linked = true;
-	restore_voters(c);
 }
 
 /* The time of the next run. @at: when the next report is due */
