@@ -93,7 +93,7 @@ new_cgroup() {
 	defer eventually 60 rmdir $cgroup
 }
 
-# With this limit, the connections stand still for several seconds at a time.
+# The limit makes the connections stand still for longer than the reload waits for an idle program.
 about[throttled]='the reload waits for connections with a CPU limit'
 t_throttled() {
 	start
@@ -104,9 +104,13 @@ t_throttled() {
 	echo "${pid[program]}" >$cgroup/cgroup.procs
 	echo 1000 1000000 >$cgroup/cpu.max
 
-	refused 0 'back in service' ctl 1 module reload timeout $((120 * slower))
-	succeeds was_reloaded
+	spawn reload ctl 1 module reload
+	eventually 120 fails members_are 1 r 3
+	sleep 8
 	echo max >$cgroup/cpu.max
+
+	ended reload
+	succeeds was_reloaded
 	eventually 60 members_are 1 r 3
 }
 
