@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Returning the memory of departed clients to the system */
+#include <malloc.h>
+
 #include "common/util/heap.h"
 #include "common/util/nanoseconds.h"
 #include "util.h"
@@ -36,7 +38,7 @@ void heap_start_trimming(void)
 	static struct ev_timer timer;
 
 	/* Without spare heap, malloc would return a bulk transfer's buffers after each burst. */
-	heap_limit_spare(SPARE_BYTES);
+	mallopt(M_TRIM_THRESHOLD, SPARE_BYTES);
 
 	ev_set_cb(&timer, on_timer);
 	timer_set(&timer, 0);
