@@ -241,6 +241,20 @@ TEST(a_host_that_dies_after_its_fill_ends_the_attempt_while_others_lack_messages
 	CHECK(!strcmp(last_line, "attempt 4 at view 5 failed: host 4 does not respond"));
 }
 
+TEST(no_attempt_begins_while_another_participant_leads)
+{
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	host(3)->r.leads = true;
+	leader_run(c);
+	CHECK(c->plan.action == PLAN_CHANGE && leader_due(c) == NEVER);
+
+	host(3)->r.leads = false;
+	c->now = leader_due(c);
+	leader_run(c);
+	CHECK(c->step == REQ_PREPARE);
+}
+
 /* Host 5 has promised an attempt that admits it. Returns its report. */
 static struct report *lead_admission(void)
 {

@@ -13,8 +13,6 @@
 #define RESEND_INTERVAL	(15 * MS)
 #define RESEND_PAUSE_MAX (250 * MS)	/* one lost request must not cost a large ring its lease */
 #define TURN		(80 * MS)	/* after this, the next host in line may lead */
-#define JOIN_DELAY	(40 * MS)	/* batches hosts that join at about the same time */
-#define JOINER_DELAY	(500 * MS)	/* a joining host lets the view's hosts lead first */
 
 static void end_attempt(struct coordinator *c, bool done)
 {
@@ -401,31 +399,12 @@ static bool is_forming(const struct coordinator *c)
 	       (c->cfg.discovery || n < c->plan.base.count);
 }
 
-/* Another host leads a change without this one, probably because it hears this one badly. */
-static bool is_being_excluded(const struct coordinator *c)
-{
-	const struct known_host *k;
-
-	if (c->votes.k.phase != DMRING_PHASE_RUN)
-		return false;
-
-	for (k = c->known; k < c->known + c->count; k++)
-		if (c->plan.role[k - c->known] == ROLE_STAYS && k->r.phase != DMRING_PHASE_RUN &&
-		    k->r.number == c->plan.number && k->r.leader &&
-		    k->r.leader != c->known[c->self].node)
-			return true;
-	return false;
-}
-
-/*
- * A step can take longer than a turn. So a host that has had its attempt lets that of another host
- * end. Otherwise two leaders could preempt each other for ever.
- */
-static bool must_yield(const struct coordinator *c)
+/* A step can take longer than a turn, so leaders would otherwise preempt each other. */
+static bool is_led_by_other(const struct coordinator *c)
 {
 	u16 i;
 
-	for (i = 0; i < c->count && c->tries; i++)
+	for (i = 0; i < c->count; i++)
 		if (i != c->self && c->plan.role[i] && report_of(c, i)->leads)
 			return true;
 	return false;
@@ -437,22 +416,17 @@ static u64 turn_at(const struct coordinator *c)
 	u64 wait = leader_rank(c) * (max(TURN, c->cfg.dead / 2) + 2 * c->round + 2 * c->lag);
 	u64 busy_at = max(c->request_at, c->disk.awaited_at);
 
-	if (!c->needed_at || !rules_may_lead(c, &c->plan, c->self) || must_yield(c))
+	if (!c->needed_at || !rules_may_lead(c, &c->plan, c->self) || is_led_by_other(c))
 		return NEVER;
-	/* A new host needs one round to contact all other hosts. */
+	/* A new host needs one round to contact all other hosts, and more may be starting. */
 	if (blocks_no_host(c))
-		wait += JOIN_DELAY + c->round;
-	/* The other hosts do not notice a leader that awaits the joining hosts. */
-	if (count_running(c) == c->plan.base.count)
-		wait += leader_rank(c) * JOINER_DELAY / 2;
+		wait += TURN / 2 + c->round;
 	/* Such a host still leads in the end, because no other host may be able to. */
-	if (host_is_lossy(c, c->self) || is_being_excluded(c))
+	if (host_is_lossy(c, c->self))
 		wait += c->cfg.dead;
 	wait += sides_wait(c, &c->plan);
 	if (is_forming(c))
 		wait += c->cfg.form_wait;
-	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)
-		wait += JOINER_DELAY;
 	return max(max(c->needed_at, busy_at ? busy_at + TURN : 0) + wait, c->retry_at);
 }
 
