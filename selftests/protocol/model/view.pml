@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Model of a view change, without windows, sizes and connections. In the old view all hosts form a
- * ring, host 0 is the sequencer, and each host sends SENDS messages at any time; see order.pml.
+ * Model of the kernel's steps of a view change, without windows, sizes and connections. The
+ * coordinators here have no stored state; votes.pml has the rules by which ringd chooses a record.
+ *
+ * In the old view all hosts form a ring, host 0 is the sequencer, and each host sends SENDS
+ * messages at any time; see order.pml.
  * ATTEMPTS coordinators with increasing attempt numbers run concurrently and at any speed:
  *
  *	prepare	a host that has promised only lower attempts promises this one, stops,
