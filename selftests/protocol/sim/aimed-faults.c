@@ -157,7 +157,7 @@ static const struct fault *some_fault(struct world *w, bool is_first)
 	return f;
 }
 
-void aimed_hit(struct world *w, u128 victims, bool is_first)
+u128 aimed_hit(struct world *w, u128 victims, bool is_first)
 {
 	const struct fault *f = some_fault(w, is_first);
 	u16 i;
@@ -168,6 +168,11 @@ void aimed_hit(struct world *w, u128 victims, bool is_first)
 	for (i = 0; i < w->o.hosts && f->hit_host; i++)
 		if (victims & HOST_BIT(i) && w->host[i].up)
 			f->hit_host(&w->host[i]);
+
+	/* Either end may be blamed for a path. */
+	if (f->hit_set == cut_path)
+		return first_hosts(w->o.hosts);
+	return f->hit_host == restart_ringd ? 0 : victims;
 }
 
 void aimed_stall_links(struct world *w, u64 until)

@@ -192,7 +192,7 @@ static void inject(struct trial *t, bool is_first)
 	struct world *w = t->w;
 
 	t->victims = some_victims(t);
-	aimed_hit(w, t->victims, is_first);
+	w->unharmed &= ~aimed_hit(w, t->victims, is_first);
 	daemons_drop_muted(w, drops_sent_datagrams(t) ? first_hosts(w->o.hosts) : t->victims);
 }
 
@@ -221,6 +221,7 @@ static void start_change(struct trial *t)
 	for (i = below(w, w->o.hosts); i; i--)
 		aimed_slow_link(&w->host[below(w, w->o.hosts)]);
 
+	progress_note_places(w);
 	watch(t);
 	memset(t->passed, 0, sizeof(t->passed));
 	inject(t, true);
@@ -292,6 +293,7 @@ static void aim(struct trial *t, bool is_last)
 	if (t->stage == PARTLY_FILLED && !t->passed[INREACTIONED] && below(w, 4)) {
 		t->stalls_until = w->now + REACTION / 2 + below(w, REACTION / 2);
 		aimed_stall_links(w, t->stalls_until);
+		w->unharmed = 0;
 	}
 }
 
@@ -319,5 +321,8 @@ void aimed_run(struct world *w)
 		aim(&t, i == aims - 1);
 	}
 
+	/* A second interruption may cost any host its place, and so may a late datagram. */
+	if (i > 1 || !w->quiet)
+		w->unharmed = 0;
 	world_run_until(w, t.stalls_until);
 }

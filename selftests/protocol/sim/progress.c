@@ -7,6 +7,7 @@
  *  - No record is installed before its staying hosts have all its messages.
  *  - No host joins unless its links to all hosts of the view have been tested.
  *  - A connected majority gets a running view.
+ *  - One interrupted attempt costs no host of a healthy majority its place.
  */
 #include "report.h"
 #include "sim.h"
@@ -210,6 +211,24 @@ void progress_check_lasting(struct world *w)
 		sim_fail(w, "a connected majority has no running view", 0, "");
 	if (could_any_continue(w))
 		sim_fail(w, "a connected majority makes no progress", 0, "");
+}
+
+void progress_note_places(struct world *w)
+{
+	u16 i;
+
+	w->unharmed = world_running_hosts(w);
+	for (i = 0; i < w->o.hosts; i++)
+		w->place[i] = w->host[i].core.cfg.inc;
+}
+
+void progress_check_places(struct world *w)
+{
+	u16 i;
+
+	for (i = 0; i < w->o.hosts && 2 * count_hosts(w->unharmed) > w->o.hosts; i++)
+		if (w->unharmed & HOST_BIT(i) && w->host[i].core.cfg.inc != w->place[i])
+			sim_fail(w, "a healthy host has lost its place", i + 1, "");
 }
 
 bool progress_voters_differ(const struct world *w)

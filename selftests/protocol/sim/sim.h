@@ -731,8 +731,11 @@ void faults_enlist(struct world *w, u16 no);
  * aimed-faults
  */
 
-/* Inject a random fault. @is_first: it must start a view change. */
-void aimed_hit(struct world *w, u128 victims, bool is_first);
+/*
+ * Inject a random fault. @is_first: it must start a view change. Returns the hosts that it may cost
+ * their places in the ring.
+ */
+u128 aimed_hit(struct world *w, u128 victims, bool is_first);
 void aimed_slow_link(struct host *h);
 /* No link carries data until the time @until, as if TCP had backed off. */
 void aimed_stall_links(struct world *w, u64 until);
@@ -771,6 +774,9 @@ bool progress_is_due(const struct world *w);
 enum misfit { MISFIT_NONE, MISFIT_SHORT, MISFIT_BEYOND };
 
 enum misfit progress_find_misfit(const struct world *w);
+/* From now on, the hosts of w->unharmed must keep their incarnations if they are a majority. */
+void progress_note_places(struct world *w);
+void progress_check_places(struct world *w);
 /* Check the state after faults have persisted. */
 void progress_check_lasting(struct world *w);
 /* Do the voters differ from the configuration? */
@@ -889,6 +895,8 @@ struct world {
 	u128 configured;	/* the newest list of voters, as a bitmap; 0 for dynamic quorum */
 	u16 leader;		/* the host that has sent the last request for a step */
 	u64 rescues;		/* stalls of the last release that only an upgrade has ended */
+	u128 unharmed;		/* see progress_note_places() */
+	u64 place[SIM_HOSTS];	/* their incarnations */
 	u32 wiped;
 	u32 newest_view;	/* the highest number of an installed view with quorum */
 	u64 calm;		/* when the faults stopped */

@@ -353,7 +353,8 @@ static void await_progress(struct world *w)
 
 	for (i = 0; i < w->o.hosts; i++)
 		begin = max(begin, w->host[i].frozen);
-	end = begin + PROGRESS + extra_time(w);
+	/* Aimed faults can leave a record to complete first, so the majority needs two changes. */
+	end = begin + (w->o.aimed ? 2 : 1) * PROGRESS + extra_time(w);
 	faults_persist(w, end + 1);
 	while (!w->failed && progress_is_due(w) && next_time(w) < end)
 		step(w);
@@ -475,6 +476,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	ledger_clear(w->ledger);
 	daemons_begin(w);
 	w->leader = 0;
+	w->unharmed = 0;
 	w->wiped = 0;
 	w->newest_view = DMRING_VIEW_STATIC;
 	w->history.decree = o->parts;
@@ -562,6 +564,7 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	    w->moved > w->calm + VIEW_SETTLE + extra_time(w))
 		sim_fail(w, "views keep changing after the last fault", 0, "");
 	w->slowest = max(w->slowest, w->wiped ? 0 : w->moved - min(w->moved, w->calm));
+	progress_check_places(w);
 	try_lagging_reader(w);
 	error = history_check(&w->history, o->order, w->text, sizeof(w->text));
 	if (!error && !w->failed)
