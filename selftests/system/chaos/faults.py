@@ -169,7 +169,7 @@ def clock_step(host, detail):
 # Each fault, with the values from which its detail is drawn
 FAULTS = [
     (power_cut, [""]), (kill, list(PROGRAMS)), (pause, ["", *PROGRAMS]), (cut, [""]),
-    (one_way_loss, range(1, 6)), (full_disk, [""]), (slow_disk, [100, 1000]),
+    (one_way_loss, range(1, cluster.HOSTS + 1)), (full_disk, [""]), (slow_disk, [100, 1000]),
     (clock_step, [-18000, 0, 18000]), (new_address, [0, 3]), *[(daemon_restart, [""])] * 2,
 ]
 LASTING_FAULTS = [(bad_link, LOSSES), (bad_link, SLOW_LINKS), (freezes, [0.1, 0.4])]
