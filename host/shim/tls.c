@@ -137,6 +137,8 @@ static const char *explain_handshake(const struct tls *tls, int reason)
 		return "it has a different TLS key; use the same key on all hosts";
 	if (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE)
 		return "it rejects this host's TLS key; use the same key on all hosts";
+	if (reason == SSL_R_NO_SUITABLE_KEY_SHARE)
+		return "it has no common TLS group; add X25519 to \"Groups\" in its openssl.cnf";
 	if (reason == SSL_R_WRONG_VERSION_NUMBER)
 		return "it does not use TLS; all hosts need \"encrypt tls\"";
 	return NULL;

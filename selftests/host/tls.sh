@@ -306,6 +306,7 @@ t_weak_defaults() {
 	matches 'the cipher' '^Reused, TLSv1.3, Cipher is TLS_AES_128_GCM_SHA256' "$output"
 	matches 'the key exchange' 'Temp Key: ' "$output"
 	matches 'no common group' 'alert' "$(connect "$(<"$tmp/key")" -allow_no_dhe_kex -groups ffdhe2048)"
+	eventually 60 output_has 'add X25519 to "Groups"' daemon_log 1
 }
 
 about[fips]='in FIPS mode without its provider, keys work, and a ring with TLS is rejected'
