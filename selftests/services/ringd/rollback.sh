@@ -126,6 +126,8 @@ t_forgotten() {
 	apply '/node 3/d' 1 2
 	expect_log 1 'ignoring host 3'
 	expect_log 2 'ignoring host 3'
+	expect_health 3 'ringd of host 1 does not answer'
+	expect_health 3 'restore its "peer" line on host [12]'
 
 	restore 1 2
 	expect_all

@@ -10,6 +10,7 @@
 #define SIGN_LIFETIME	(35 * SECOND)	/* a host of a large ring may send only every 30 s */
 #define FAULT_HEADER	6	/* MESSAGE_FAULT: version (1), kind (1), node ID (4), text */
 #define CANNOT_VOTE	"%s cannot vote: %s"
+#define RESTORE_PEER	"restore its \"peer\" line on host %u, and reload ringd there"
 #define SEE_PORTS	"; \"ringctl ports\" lists what must be open"
 
 /* The host that is being examined. @host is NULL for this host, and if its address is unknown. */
@@ -186,12 +187,13 @@ static bool check_drained(const struct subject *h, struct problem *p)
 	if (h->c->plan.voters.count && role_is_member(h->c->plan.role[h->k - h->c->known])) {
 		CAUSE(p, "%s is being drained, but the majority needs it", h->label);
 		HINT(p, "%sbring another host back first", removed);
+		if (omitter)
+			describe_append(p->hint, ", or " RESTORE_PEER, omitter);
 		return true;
 	}
 	if (omitter) {
 		CAUSE(p, "%s is drained, because host %u does not list it", h->label, omitter);
-		HINT(p, "%srestore its \"peer\" line on host %u, and reload ringd there", removed,
-		     omitter);
+		HINT(p, "%s" RESTORE_PEER, removed, omitter);
 		return true;
 	}
 	CAUSE(p, "%s is drained", h->label);
