@@ -198,6 +198,8 @@ static bool check_drained(const struct subject *h, struct problem *p)
 	}
 	CAUSE(p, "%s is drained", h->label);
 	HINT(p, "%sto let it join again, run \"systemctl restart ringd\" there", removed);
+	if (!is_self(h))
+		describe_append(p->hint, ", or restore its \"peer\" line if a file lacks it");
 	return true;
 }
 
