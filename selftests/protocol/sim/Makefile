@@ -92,7 +92,7 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/coordinator.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/aimed.list ./sim -a -n 5000 -q
-	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mixed.list ./sim -a -x -n 5000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mixed.list ./sim -a -x -n 12000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/pairs.list ./sim -i -2 -n 300 -q

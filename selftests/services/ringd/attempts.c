@@ -365,4 +365,39 @@ TEST(a_drained_host_stores_the_view_without_it_after_its_restart)
 	CHECK(!rules_is_behind(c, &p));
 }
 
+TEST(a_host_of_release_1_4_is_told_to_abstain_only_if_it_has_other_messages)
+{
+	lead_step(REQ_VOTE);
+	for (u32 node = 1; node <= HOSTS; node++) {
+		promise(node);
+		if (node != 4)
+			vote(node, c->request.rec, c->attempt);
+	}
+
+	for (u64 have = 0; have <= 1; have++) {
+		host(4)->r.have[1] = have;
+		c->resend_at = c->now;
+		leader_run(c);
+		CHECK(c->step == REQ_VOTE && c->request.abstains == have);
+	}
+}
+
+TEST(a_record_with_the_same_hosts_but_another_cut_is_not_the_chosen_one)
+{
+	struct dmring_view_record rec;
+	struct plan p;
+
+	start(HOSTS, true);
+	host(5)->r.leaves = true;
+	rec = next_record();
+	p = miss_install(&rec);
+	p.cut_hash = report_cut_hash(&rec);
+
+	host(1)->r.accepted = rec;
+	CHECK(rules_has_accepted_base(&p, &host(1)->r));
+
+	host(1)->r.accepted.cut[1].seq++;
+	CHECK(!rules_has_accepted_base(&p, &host(1)->r));
+}
+
 TEST_HARNESS_MAIN

@@ -19,6 +19,7 @@ static const struct dmring_view_record record = {
 static struct kernel_view kernel;
 static struct votes v;
 static int install_error;
+static bool abstains;
 
 static int get_view(void *host, struct kernel_view *k)
 {
@@ -69,7 +70,7 @@ static int send_step(u8 step, u32 attempt, bool is_from_1_4)
 {
 	struct step_request req = {
 		.step = step, .cluster_id = 5, .base = report_view_hash(&initial.view),
-		.rec = record, .voters = initial.voters,
+		.rec = record, .voters = initial.voters, .abstains = abstains,
 	};
 	static struct message m;
 	u8 buf[MESSAGE_MAX];
@@ -178,6 +179,14 @@ TEST(a_leader_of_release_1_4_gets_an_earlier_vote_again_without_the_messages)
 	start(6);
 	CHECK(!request(REQ_VOTE, 2) && !send_step(REQ_PREPARE, 4, true));
 	CHECK(!send_step(REQ_FILL, 4, true) && v.disk.accepted.attempt == 4);
+}
+
+TEST(a_leader_of_release_1_4_gets_the_vote_of_an_abstaining_host_without_a_fill)
+{
+	start(6);
+	abstains = true;
+	CHECK(!send_step(REQ_FILL, 2, true) && v.disk.accepted.number == 5);
+	CHECK(kernel.phase == DMRING_PHASE_PREPARED);
 }
 
 TEST_HARNESS_MAIN
