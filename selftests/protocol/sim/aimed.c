@@ -246,6 +246,8 @@ static bool await_attempt(struct trial *t)
 	if (await_promise(t, below(w, 8) ? time : below(w, time)))
 		return true;
 
+	/* Probes that span the healing fail on some paths only, and may blame either end. */
+	w->unharmed = 0;
 	aimed_heal(w);
 	return await_promise(t, 2 * REACTION);
 }
