@@ -109,11 +109,18 @@ static bool may_wait_longer(dev_t device, __s64 deadline)
 static int unload_behind_gate(dev_t device, __s64 timeout)
 {
 	__s64 deadline = stop_deadline(timeout);
-	int gate = gate_close(), err;
+	int gate = -1, err;
 
-	do {
+	/* A gateway's monitor closes its descriptor only when the gateway has opened a new one. */
+	err = unload_when_unused(&gate);
+	if (err == -EWOULDBLOCK && gate < 0)
+		gate = gate_close();
+
+	while (err == -EWOULDBLOCK) {
 		err = unload_when_unused(&gate);
-	} while (err == -EWOULDBLOCK && may_wait_longer(device, deadline));
+		if (err == -EWOULDBLOCK && !may_wait_longer(device, deadline))
+			break;
+	}
 	if (gate >= 0)
 		close(gate);
 
