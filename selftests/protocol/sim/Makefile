@@ -30,6 +30,8 @@ SEEDS ?= 10000
 RARE := 196304 221218 651098
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
+# A restart of ringd just after an install, and a host of release 1.4 that lacks the chosen record
+RARE_MIXED := 6751 12542
 # Two disks on either side of the limit for a slow one (three seeds), a short silence after an
 # outage, links that return before the reports, and a second write after a long first one
 RARE_PAIRS := 107 197 287 183 908 1837
@@ -52,6 +54,7 @@ check: all
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -a -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -a -x -n $$(($(SEEDS) / 4))
+	for seed in $(RARE_MIXED); do $(OUT)/sim -a -x -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -x -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -r -m -x -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -a -o -q -n 10000 | grep -e '$(STALL_OF_1_4)' -e SKIP

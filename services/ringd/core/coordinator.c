@@ -35,6 +35,7 @@ int coordinator_init(struct coordinator *c, u16 capacity, const struct coordinat
 	c->capacity = capacity;
 	c->founding.since = now;
 	c->now = now;
+	c->entered_at = now;
 	err = votes_init(&c->votes, &ops->votes, host, ps);
 	if (err && err != -EINPROGRESS)
 		return err;

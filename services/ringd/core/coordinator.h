@@ -262,7 +262,7 @@ struct plan {
  * @run_at: when coordinator_run() was last called
  * @due: when coordinator_run() is next due
  * @lag: recent scheduling delay of this process; other hosts may be as late
- * @entered_at: when this host entered its view
+ * @entered_at: when this host entered its view; for an older view, when the coordinator started
  * @closed_at: when all links of the ring were last seen to be up
  * @queued_at: when the links of any host last had a lasting send queue
  * @linked: the ring has been healthy in this view, so a link that is down has failed

@@ -305,6 +305,9 @@ bool upgrade_allows(const struct coordinator *c, u32 attempt, bool is_new);
 bool upgrade_discards(const struct coordinator *c, const struct plan *p,
 		      const struct dmring_view_record *rec);
 
+/* With dynamic quorum, the reporting host would never store the view of @rec by itself. */
+bool upgrade_misses_view(const struct report *r, const struct dmring_view_record *rec);
+
 /* Release 1.4 waits for a restarted host to store any view that it has voted for. */
 bool upgrade_awaits(const struct plan *p, const struct report *r);
 

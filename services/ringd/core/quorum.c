@@ -114,16 +114,25 @@ static bool holds_majority(const struct coordinator *c, const struct plan *p,
 	return !v->count || 2 * members > v->count;
 }
 
+static bool will_store(const struct coordinator *c, const struct plan *p, u32 node)
+{
+	u16 i = roster_index(c, node);
+
+	if (i == c->count || !detector_is_reachable(c, i))
+		return false;
+
+	return p->role[i] || !upgrade_misses_view(report_of(c, i), &p->rec);
+}
+
 /* Only the hosts of @p->rec could vote on its successor, and one must hear that it is chosen. */
 static bool record_has_quorum(const struct coordinator *c, const struct plan *p)
 {
 	struct tally t = { .present = 0 };
 	bool has_participant = false;
-	u16 n, i;
+	u16 n;
 
 	for (n = 0; n < p->rec.count; n++) {
-		i = roster_index(c, p->rec.host[n].node);
-		tally_host(c, &t, p->rec.host[n].node, i < c->count && detector_is_reachable(c, i));
+		tally_host(c, &t, p->rec.host[n].node, will_store(c, p, p->rec.host[n].node));
 		has_participant |= role_of(c, p, p->rec.host[n].node);
 	}
 	return has_participant && (spare(&t) >= 0 || c->cfg.partition_continue);

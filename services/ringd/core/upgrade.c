@@ -44,6 +44,11 @@ bool upgrade_discards(const struct coordinator *c, const struct plan *p,
 	return false;
 }
 
+bool upgrade_misses_view(const struct report *r, const struct dmring_view_record *rec)
+{
+	return r->is_1_4 && !report_same_record(&r->accepted, rec);
+}
+
 bool upgrade_awaits(const struct plan *p, const struct report *r)
 {
 	return !r->live && report_record_yields(&r->accepted, &p->base);

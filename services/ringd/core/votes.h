@@ -90,7 +90,7 @@ struct votes {
 	u64 cut_hash;		/* see struct report; a restart forgets it */
 	u32 leader;		/* node ID of the host that got the last promise */
 	bool store_failed;	/* the last write failed */
-	bool fill_failed;	/* the kernel has rejected the last record; the caller may clear it */
+	bool fill_failed;	/* the kernel has rejected a record; the caller may clear it */
 	bool live;		/* see votes_live() */
 };
 
