@@ -78,7 +78,7 @@ static inline void hear(u32 node)
 	coordinator_on_report(c, &r, false, c->now);
 }
 
-/* The hosts 1 to @in_view are in the view. All hosts vote, and are heard. */
+/* The hosts 1 to @in_view have long been in the view. All hosts vote, and are heard. */
 static inline void start(u16 in_view, bool closed)
 {
 	const struct coordinator_cfg cfg = {
@@ -95,6 +95,7 @@ static inline void start(u16 in_view, bool closed)
 
 	c = malloc(coordinator_size(DMRING_HOSTS_MAX));
 	CHECK(!coordinator_init(c, DMRING_HOSTS_MAX, &cfg, &ops, NULL, &disk, 100 * SECOND));
+	c->entered_at = 0;
 	coordinator_run(c, c->now);
 
 	for (u32 node = 2; node <= HOSTS; node++)
