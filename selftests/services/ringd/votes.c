@@ -113,6 +113,18 @@ TEST(a_complete_fill_is_no_vote)
 	expect_view_5(true);
 }
 
+TEST(a_promise_that_a_restart_has_kept_from_the_kernel_is_given_once_more)
+{
+	start(7);
+	v.disk.promised = 4;
+	CHECK(!request(REQ_PREPARE, 4) && kernel.attempt == 4);
+	CHECK(request(REQ_PREPARE, 4) == -ESTALE);
+
+	/* After a reboot, some leader may have counted it. */
+	kernel = (struct kernel_view){ .view = initial.view, .fresh = true };
+	CHECK(!votes_refresh(&v) && request(REQ_PREPARE, 4) == -ESTALE);
+}
+
 TEST(a_host_does_not_vote_below_its_promise)
 {
 	start(7);

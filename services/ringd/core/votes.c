@@ -238,6 +238,17 @@ static int store_promise(struct votes *v, const struct promise *p)
 	return err;
 }
 
+static bool is_prepared(const struct votes *v, const struct step_request *req)
+{
+	return req->rec.number == v->k.number && req->rec.attempt == v->k.attempt;
+}
+
+/* ringd has restarted between the write and the kernel's step, so no leader has this promise. */
+static bool is_promise_unused(const struct votes *v, const struct step_request *req)
+{
+	return req->rec.attempt == v->disk.promised && votes_live(v) && !is_prepared(v, req);
+}
+
 static int prepare(struct votes *v, u32 from, const struct step_request *req)
 {
 	const struct promise p = { from, req->rec.number, req->rec.attempt, req->joins };
@@ -246,14 +257,9 @@ static int prepare(struct votes *v, u32 from, const struct step_request *req)
 	if (req->joins && may_stay(v, req))
 		return -ESTALE;
 
-	if (has_vote(v, req))
+	if (has_vote(v, req) && !is_promise_unused(v, req))
 		err = store_promise(v, &p);
 	return err ?: prepare_kernel(v, &p);
-}
-
-static bool is_prepared(const struct votes *v, const struct step_request *req)
-{
-	return req->rec.number == v->k.number && req->rec.attempt == v->k.attempt;
 }
 
 static int vote(struct votes *v, const struct step_request *req)
