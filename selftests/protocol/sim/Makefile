@@ -31,7 +31,7 @@ RARE := 196304 221218 651098
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
 # A restart of ringd just after an install, and a host of release 1.4 that lacks the chosen record
-RARE_MIXED := 6751 12542
+RARE_MIXED := 6751 12542 44605
 # Two disks on either side of the limit for a slow one (three seeds), a short silence after an
 # outage, links that return before the reports, and a second write after a long first one
 RARE_PAIRS := 107 197 287 183 908 1837

@@ -304,7 +304,7 @@ static void give_up_on(struct coordinator *c, u16 i)
 	c->was_harmless = is_harmless(c);
 	if (may_do_without(c, i)) {
 		c->plan.role[i] = ROLE_NONE;
-		succeeds = quorum_spare_votes(c, &c->plan) >= 0;
+		succeeds = quorum_is_reached(c, &c->plan);
 	}
 
 	describe_failure(c, i, succeeds ? NULL : cause);
@@ -351,6 +351,8 @@ static void choose_record(struct coordinator *c)
 	}
 
 	req->rec.attempt = c->attempt;
+	if (!req->voters.count)
+		c->plan.rec = req->rec;
 	begin_step(c, voter ? REQ_VOTE : REQ_FILL);
 }
 
