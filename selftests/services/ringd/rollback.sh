@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# A change of dmring.conf that is taken back, or changed again, while hosts leave because of it
+# A change of dmring.conf that is reverted, or changed again, while hosts leave because of it
 #
 #   host 1 --- host 2 --- host 3     each with its own copy of the ring "v" and its follower "c"
 #
