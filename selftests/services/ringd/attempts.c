@@ -99,29 +99,28 @@ TEST(no_record_is_chosen_if_the_hosts_that_have_promised_have_lost_their_votes)
 	CHECK(c->step == REQ_NONE);
 }
 
-TEST(the_vote_needs_only_a_quorum)
+/* The hosts 1 to @voters vote, and the others go missing. Each run gives up on one host. */
+static void vote_with_only(u32 voters)
 {
 	lead_step(REQ_VOTE);
-	for (u32 node = 1; node <= 3; node++)
+	for (u32 node = 1; node <= voters; node++)
 		vote(node, c->request.rec, c->attempt);
-	host(4)->missing_since = c->now;
-	host(5)->missing_since = c->now;
+	for (u32 node = voters + 1; node <= HOSTS; node++)
+		host(node)->missing_since = c->now;
 
 	for (int run = 0; run < 3; run++)
 		leader_run(c);
+}
+
+TEST(the_vote_needs_only_a_quorum)
+{
+	vote_with_only(3);
 	CHECK(c->step == REQ_INSTALL);
 }
 
 TEST(the_vote_fails_without_a_quorum)
 {
-	lead_step(REQ_VOTE);
-	for (u32 node = 1; node <= 2; node++)
-		vote(node, c->request.rec, c->attempt);
-	for (u32 node = 3; node <= HOSTS; node++)
-		host(node)->missing_since = c->now;
-
-	for (int run = 0; run < 3; run++)
-		leader_run(c);
+	vote_with_only(2);
 	CHECK(c->step == REQ_NONE && c->tries == 1);
 }
 
