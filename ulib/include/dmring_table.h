@@ -55,6 +55,7 @@ extern "C" {
 #define DMRING_TABLE_GUARDED	0x40U	/* work outlives the handle: fence the locks it leaves */
 #define DMRING_TABLE_NO_RECONNECT 0x80U	/* the handle ends with its ring or its daemon */
 #define DMRING_TABLE_MERGE	0x100U	/* watches may get DMRING_TABLE_EV_MERGED */
+#define DMRING_TABLE_LOCAL_READS 0x200U	/* reads never wait, and may lag; STALE_OK implies this */
 
 /* Flag of a put: delete the entry when this handle is closed, dies or becomes stale */
 #define DMRING_TABLE_LEASE	0x1U
@@ -82,6 +83,7 @@ struct dmring_txn;
  * @wait_ms: after this time, a keeper that waits for other keepers accepts the loss of their
  *           commits. 0 or less: it waits forever
  * @keepers: for a keeper, the number of hosts that have one; 0 stands for all hosts of the ring
+ * @read_timeout_ms: the longest wait of a read; 0 selects 10 s, and a negative value no limit
  */
 struct dmring_table_opts {
 	size_t size;
@@ -94,6 +96,7 @@ struct dmring_table_opts {
 	void *log_arg;
 	long wait_ms;
 	size_t keepers;
+	long read_timeout_ms;
 };
 
 /**
@@ -134,7 +137,13 @@ int dmring_table_open(struct dmring_table **t, const char *name,
  */
 int dmring_table_close(struct dmring_table *t);
 
-/* ---- reading: local, without a lock or a system call ---- */
+/* ---- reading ---- */
+
+/*
+ * A read sees all commits that were acknowledged before it began, on any host. It usually takes no
+ * lock and makes no system call. Otherwise it waits as dmring_table_catch_up() does, and fails with
+ * -ETIMEDOUT after dmring_table_opts.read_timeout_ms. Reads in a watch callback never wait.
+ */
 
 /* Copy at most @size bytes of the value to @buf, and return the value's full length. @version may
  * be NULL. -ENOENT: the key does not exist.
@@ -148,9 +157,29 @@ ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len
 int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,
 		      dmring_entry_fn *fn, void *arg);
 
+/* ---- reading in an event loop ---- */
+
+/* Wait until local reads of @key see all commits that were acknowledged before this call. With a
+ * @key_len of 0, that holds for all keys. A timeout of 0 never blocks and sends nothing.
+ *
+ * -EAGAIN     the timeout is 0, and the call would have to wait
+ * -ETIMEDOUT, -ESTALE
+ */
+int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_len,
+			  int timeout_ms) DMRING_MUST_CHECK;
+
+/* Local reads: as dmring_table_get() and dmring_table_begin(), but they never wait. They see whole
+ * transactions, in order, and the handle's own commits.
+ */
+ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			       size_t size, uint64_t *version);
+int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn) DMRING_MUST_CHECK;
+
 /* ---- waiting; both return the replica's version, or -ETIMEDOUT ---- */
 
-/* Wait until reads see all that was committed anywhere before this call. That needs a quorum. */
+/* Make a round trip on the ring, after which the handle's unknown outcomes are final, and local
+ * reads see all earlier commits. Unlike a read, it waits while the handle is stale.
+ */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms);
 
 /* Wait until the replica is not stale and its version differs from @version. Sends nothing. */
@@ -159,7 +188,8 @@ int64_t dmring_table_wait(struct dmring_table *t, uint64_t version, int timeout_
 /* ---- transactions ---- */
 
 /* Begin an optimistic transaction; it takes no locks. It reads a snapshot of the table plus its own
- * writes. The caller owns *@txn until dmring_table_commit() or dmring_table_abort().
+ * writes. Taking the snapshot is a read of all keys. The caller owns *@txn until
+ * dmring_table_commit() or dmring_table_abort().
  */
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn) DMRING_MUST_CHECK;
 

@@ -161,7 +161,8 @@ static int open_table(void)
 {
 	struct dmring_table_opts opts = {
 		.size = sizeof(opts),
-		.flags = DMRING_TABLE_NOWAIT | DMRING_TABLE_UNFENCED | DMRING_TABLE_NO_RECONNECT,
+		.flags = DMRING_TABLE_NOWAIT | DMRING_TABLE_UNFENCED | DMRING_TABLE_NO_RECONNECT |
+			 MODEL_TABLE_FLAGS,
 	};
 	int ret, logged = 0;
 

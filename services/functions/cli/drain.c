@@ -105,10 +105,11 @@ static int wait_until_empty(struct model *m, __u32 node, __s64 deadline)
  */
 static int open_table(struct session *s)
 {
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = MODEL_TABLE_FLAGS };
 	int err;
 
 	do {
-		err = dmring_table_open(&s->model.table, s->control, NULL,
+		err = dmring_table_open(&s->model.table, s->control, &opts,
 					MIN(session_timeout_ms(s), SESSION_TIMEOUT_MS));
 	} while (err == -ETIMEDOUT && s->deadline >= 0 && stop_ms_left(s->deadline) &&
 		 !stop_requested());

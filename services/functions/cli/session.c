@@ -62,7 +62,9 @@ static int check_function(const struct session *s)
 
 static int open_table(struct session *s)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
+	struct dmring_table_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT | MODEL_TABLE_FLAGS,
+	};
 	struct retry retry = retry_until(s->deadline);
 	int err;
 

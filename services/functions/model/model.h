@@ -11,6 +11,12 @@
 
 #include "schema.h"
 
+/*
+ * Agents follow the table in their event loop, and commands sync where they must. A read lease would
+ * only delay the control ring's failover.
+ */
+#define MODEL_TABLE_FLAGS	DMRING_TABLE_LOCAL_READS
+
 /**
  * struct entry - one table entry, valid until a model_update() changes it
  * @value: a JSON object; empty if the stored value is not an object

@@ -162,6 +162,7 @@ static int probe(struct dmring_table *t, int timeout_ms, struct json_object *sta
 
 int table_state_print(const char *name)
 {
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_LOCAL_READS };
 	struct table_census census;
 	struct json_object *state;
 	struct dmring_table *t;
@@ -171,7 +172,7 @@ int table_state_print(const char *name)
 		return STATUS_FAILED;
 	timeout_ms = census.loaded ? OPEN_MS : TABLE_EXPLAIN_MS;
 	state = json_object_new_object();
-	ret = dmring_table_open(&t, name, NULL, timeout_ms) ?: probe(t, timeout_ms, state);
+	ret = dmring_table_open(&t, name, &opts, timeout_ms) ?: probe(t, timeout_ms, state);
 	if (ret && ret != -EACCES && ret != -EPERM)
 		table_state_set_unavailable(state, &census);
 	if (t)

@@ -15,6 +15,7 @@
  * release semantics. await() loads the futex and then the result, both with acquire semantics.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
+#include <stdio.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/futex.h>
@@ -26,7 +27,7 @@
 
 /**
  * struct dmt_commit - a commit in flight, on its thread's stack; protected by the table's lock
- * @barrier: the transaction is empty, and no earlier commit of this handle has an unknown outcome
+ * @barrier: the transaction is empty, and need not decide an unknown outcome of this handle
  * @about_voters: the transaction only removes a keeper, so the entries do not affect its outcome
  * @queued: the ring has accepted the transaction's message
  * @version: the table's version after the transaction; 0 until the transaction is applied
@@ -72,12 +73,12 @@ static bool in_session(struct dmring_table *t, __u64 session)
 	return load_relaxed(&t->live) == session;
 }
 
-static bool enlist(struct dmring_table *t, struct dmt_commit *c, __u64 session)
+static bool enlist(struct dmring_table *t, struct dmt_commit *c, bool is_read, __u64 session)
 {
 	pthread_mutex_lock(&t->lock);
 	if (t->live == session && t->connected) {
 		c->number = ++t->last_commit;
-		c->barrier &= !t->unsure;
+		c->barrier &= is_read || !t->unsure;
 		cds_list_add_tail(&c->list, &t->commits);
 	}
 	pthread_mutex_unlock(&t->lock);
@@ -157,7 +158,7 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 	};
 	int ret;
 
-	if (!enlist(t, &c, session))
+	if (!enlist(t, &c, req->is_read, session))
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
 	/*
@@ -192,10 +193,10 @@ static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
  * that has reached them all (is stable). But rejoining a ring also marks all messages as stable, so
  * a last round trip proves that the session has survived.
  */
-static bool confirm(struct dmring_table *t, __u64 session, __u64 deadline)
+static bool confirm(struct dmring_table *t, bool is_read, __u64 session, __u64 deadline)
 {
 	struct dmt_buf msg = { 0 };
-	const struct dmt_request empty = { .msg = &msg };
+	const struct dmt_request empty = { .msg = &msg, .is_read = is_read };
 	bool certain = round_trip(t, &empty, session, deadline) > 0;
 	int i;
 
@@ -241,7 +242,7 @@ static int wait_until_clear(struct dmring_table *t, const struct dmt_request *re
 	long ns = 0;
 	int ret;
 
-	while (!(ret = dmt_wait_connected(t, deadline, session))) {
+	while (!(ret = dmt_wait_connected(t, req->is_read, deadline, session))) {
 		ret = find_obstacle(t, req, sent, why);
 		if (!ret)
 			return 0;
@@ -283,7 +284,7 @@ static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __
 	__s64 ret = round_trip(t, req, session, deadline);
 
 	if (load_relaxed(&t->link.tentative) && (ret > 0 || ret == -EAGAIN) &&
-	    !confirm(t, session, deadline))
+	    !confirm(t, req->is_read, session, deadline))
 		ret = -EINPROGRESS;
 	if (ret > 0 && !outlasts_fence(t, req, session, deadline))
 		ret = -EINPROGRESS;
@@ -308,6 +309,26 @@ int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 
 		ret = attempt(t, req, session, deadline);
 	} while (ret == -ESTALE);
 	return ret;
+}
+
+/* An empty transaction has no effect, so it is repeated after an unknown outcome. */
+int64_t dmt_sync(struct dmring_table *t, bool is_read, __u64 deadline)
+{
+	struct dmt_buf msg = { 0 };
+	const struct dmt_request empty = { .msg = &msg, .is_read = is_read };
+	char why[DMT_WHY_SIZE];
+	long ns = 0;
+	__s64 ret;
+
+	do {
+		ret = dmt_submit(t, &empty, deadline);
+	} while (ret == -EINPROGRESS && dmt_back_off(&ns, deadline));
+	dmt_buf_free(&msg);
+	if (ret != -EINPROGRESS)
+		return ret;
+
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	return dmring_fail(-ETIMEDOUT, "%s", why + strlen(DMT_UNKNOWN_TEXT));
 }
 
 /* ---- the table's thread ---- */

@@ -52,7 +52,7 @@ static void replace_arena(struct dmring_table *t, struct dmt_arena *arena, bool 
 	dmt_set_readable(t, arena);
 	pthread_mutex_lock(&t->lock);
 	t->arena = dmt_arena_get(arena);
-	/* Publish the session after its arena; pairs with dmring_table_begin(). */
+	/* Publish the session after its arena; pairs with dmring_table_begin_local(). */
 	store_release(&t->live, t->session.id);
 	t->ring_generation = t->session.generation;
 	t->connected = true;

@@ -154,7 +154,7 @@ static int64_t try_lock(struct contender *c)
 {
 	__u64 session = load_relaxed(&c->table->live);
 	struct dmring_txn *txn;
-	__s64 ret = dmring_table_begin(c->table, &txn) ?: await_turn(c, txn->snap);
+	__s64 ret = dmring_table_begin_local(c->table, &txn) ?: await_turn(c, txn->snap);
 
 	if (!ret)
 		ret = check_daemon(c);
@@ -169,7 +169,7 @@ static int64_t try_lock(struct contender *c)
 
 static int64_t wait_for_change(struct contender *c, __u64 version)
 {
-	bool is_held = dmring_table_get(c->table, c->key.data, c->key.len, NULL, 0, NULL) >= 0;
+	bool is_held = dmring_table_get_local(c->table, c->key.data, c->key.len, NULL, 0, NULL) >= 0;
 	__u64 until = is_held && !c->cancelled ? 0 : deadline_in(is_held ? CANCEL_MS : POLL_MS);
 
 	if (!until || (c->deadline && c->deadline < until))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Reads outside of transactions, and snapshots
+ * Local reads outside of transactions, and snapshots
  *
- * A reader loads the handle's arena under RCU, so dmring_table_get() takes no lock or reference.
+ * A reader loads the handle's arena under RCU, so a lookup takes no lock or reference.
  */
 #define _LGPL_SOURCE
 #include <stdlib.h>
@@ -109,13 +109,19 @@ static inline const struct dmt_revision *callback_revision(const struct dmring_t
 	return rev && dmt_in_callback == t ? rev : NULL;
 }
 
-static int unreadable(struct dmring_table *t)
+int dmt_unreadable_locked(const struct dmring_table *t)
+{
+	if (t->error)
+		return dmring_fail(t->error, "%s", t->why);
+	return dmring_fail(-ESTALE, "this handle is stale: %s", t->why);
+}
+
+int dmt_unreadable(struct dmring_table *t)
 {
 	int ret;
 
 	pthread_mutex_lock(&t->lock);
-	ret = t->error ? dmring_fail(t->error, "%s", t->why) :
-			 dmring_fail(-ESTALE, "this handle is stale: %s", t->why);
+	ret = dmt_unreadable_locked(t);
 	pthread_mutex_unlock(&t->lock);
 	return ret;
 }
@@ -131,7 +137,7 @@ int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap)
 	urcu_bp_read_lock();
 	take(t, load_acquire(&t->readable), snap);
 	read_unlock();
-	return snap->arena ? 0 : unreadable(t);
+	return snap->arena ? 0 : dmt_unreadable(t);
 }
 
 void dmt_snapshot_last(struct dmring_table *t, struct dmt_snapshot *snap)
@@ -152,8 +158,8 @@ static inline ssize_t copy_out(const struct dmt_entry *e, void *buf, size_t size
 	return e->len;
 }
 
-ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
-			 size_t size, uint64_t *version)
+ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			       size_t size, uint64_t *version)
 {
 	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
 	struct dmt_bytes wanted = { key, key_len };
@@ -169,7 +175,7 @@ ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len
 		ret = copy_out(rev ? dmt_tree_find(dmt_root(rev), wanted) :
 				      dmt_index_find(arena->header, wanted), buf, size, version);
 	read_unlock();
-	return arena ? ret : unreadable(t);
+	return arena ? ret : dmt_unreadable(t);
 }
 
 struct walk {
@@ -185,16 +191,15 @@ static int show(const struct dmt_entry *e, void *arg)
 	return dmt_is_ticket(e) ? 0 : walk->fn(&shown, walk->arg);
 }
 
-int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,
-		      dmring_entry_fn *fn, void *arg)
+int dmt_each_local(struct dmring_table *t, struct dmt_bytes prefix, dmring_entry_fn *fn, void *arg)
 {
 	struct walk walk = { fn, arg };
 	struct dmt_snapshot snap;
-	int ret = dmt_usable(t) ?: dmt_check_prefix(prefix_len) ?: dmt_snapshot_take(t, &snap);
+	int ret = dmt_snapshot_take(t, &snap);
 
 	if (ret)
 		return ret;
-	ret = dmt_tree_each(dmt_root(snap.rev), DMT_BYTES(prefix, prefix_len), show, &walk);
+	ret = dmt_tree_each(dmt_root(snap.rev), prefix, show, &walk);
 	dmt_arena_put(snap.arena);
 	return ret;
 }
@@ -239,5 +244,5 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 	dmt_arena_put(snap.arena);
 	memset(info, 0, size);
 	memcpy(info, &found, MIN(size, sizeof(found)));
-	return ret ? unreadable(t) : 0;
+	return ret ? dmt_unreadable(t) : 0;
 }

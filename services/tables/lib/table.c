@@ -10,7 +10,9 @@
 #define KEEPER_FLAGS	(DMRING_TABLE_NOSYNC | DMRING_TABLE_DAMAGED)
 #define FLAGS		(DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT | DMRING_TABLE_STALE_OK | \
 			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | DMRING_TABLE_MERGE | \
-			 DMRING_TABLE_NO_RECONNECT | KEEPER_FLAGS)
+			 DMRING_TABLE_NO_RECONNECT | DMRING_TABLE_LOCAL_READS | KEEPER_FLAGS)
+
+#define READ_TIMEOUT_MS		10000
 
 /* The least times that a running dmring-host gets to attach or detach a handle */
 #define DAEMON_MS		250
@@ -37,6 +39,9 @@ static int read_opts(struct dmring_table_opts *to, const struct dmring_table_opt
 		return dmring_fail(-EINVAL, "unknown flags %#x", to->flags & ~FLAGS);
 	if (to->flags & KEEPER_FLAGS && !to->file)
 		return dmring_fail(-EINVAL, "flags %#x need opts.file", to->flags & KEEPER_FLAGS);
+
+	if (to->flags & DMRING_TABLE_STALE_OK)
+		to->flags |= DMRING_TABLE_LOCAL_READS;
 	return 0;
 }
 
@@ -53,6 +58,7 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 	}
 	*t->in_opener = true;
 	t->opts.flags = o->flags;
+	t->opts.read_timeout_ms = MIN(MAX(o->read_timeout_ms, -1), INT_MAX) ?: READ_TIMEOUT_MS;
 	t->log = o->log;
 	t->log_arg = o->log_arg;
 	t->keeps = o->file || o->kept;

@@ -16,6 +16,7 @@
  *   5 read       snapshots for readers       wait                      blocking calls
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
+ *     catch-up   linearizable reads
  *   8 rejoin     attaching again
  *   9 thread     the event loop              txn                       transactions
  *  10 table      open and close              lock, backup, keepers     built on transactions
@@ -85,7 +86,7 @@ struct dmt_session {
  * @calling: the revision that a running watch callback reads, or NULL; atomic, set under
  *           @watch_lock
  * @in_opener: points to true, or to false after fork(); the fields down to @link are invariant
- * @opts: the caller's options; only the flags are kept
+ * @opts: the caller's options; only the flags and the read timeout are kept
  * @log: with @log_arg, from those options. Closing clears it, under @watch_lock
  * @keeps: the handle stores the table, and so always has its own replica
  * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
@@ -179,6 +180,8 @@ struct dmring_txn {
 /**
  * struct dmt_request - a transaction that is ready to be sent
  * @session: the only session in which the transaction may commit; 0 for any
+ * @is_read: the transaction is empty, and serves a read. It fails once the handle is stale, and does
+ *           not wait for the handle's unknown outcomes
  * @writes: the transaction changes entries, so it needs the keepers
  * @leases: the transaction takes a lease
  * @locks: an array with dmt_fence_bit() of each lock that the transaction takes
@@ -186,6 +189,7 @@ struct dmring_txn {
 struct dmt_request {
 	struct dmt_buf *msg;
 	__u64 session;
+	bool is_read;
 	bool writes;
 	bool leases;
 	struct dmt_buf locks;
@@ -220,6 +224,11 @@ static inline int dmt_check_key(size_t len)
 extern __thread const struct dmring_table *dmt_in_callback __attribute((visibility("hidden")));
 /* Like dmt_usable(), for blocking functions: it also fails in a watch callback of @t. */
 int dmt_may_wait(const struct dmring_table *t);
+/* Returns the error of a read on a handle that is stale or has ended, and sets the message. */
+int dmt_unreadable(struct dmring_table *t);
+int dmt_unreadable_locked(const struct dmring_table *t);
+/* Like dmring_table_each(), but never waits. */
+int dmt_each_local(struct dmring_table *t, struct dmt_bytes prefix, dmring_entry_fn *fn, void *arg);
 /* Takes a reference to the snapshot that this thread reads now. If it fails, *@snap is empty. */
 int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap);
 /*
@@ -233,8 +242,11 @@ void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena);
 void dmt_kick(struct dmring_table *t);
 /* Sleeps with exponential back-off; *@ns starts as 0. Returns false if @deadline has passed. */
 bool dmt_back_off(long *ns, __u64 deadline);
-/* Waits until commits can be sent, and sets *@session. A failure sets the error message. */
-int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session);
+/*
+ * Waits until commits can be sent, and sets *@session. With @needs_live, it fails with -ESTALE
+ * instead of waiting for a new session. A failure sets the error message.
+ */
+int dmt_wait_connected(struct dmring_table *t, bool needs_live, __u64 deadline, __u64 *session);
 /* Waits until the status shows that @session may own leases. -ESTALE: it is not connected. */
 int dmt_wait_leases_shown(struct dmring_table *t, __u64 session, __u64 deadline);
 /* Implements dmring_table_wait(), with a deadline in place of the timeout. */
@@ -272,6 +284,8 @@ static inline bool dmt_is_fenced(const struct dmt_arena *arena, unsigned int bit
 
 /* commit.c: sends @req and waits for it. The results are those of dmring_table_commit(). */
 int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
+/* Commits an empty transaction. @is_read: see struct dmt_request. Returns a version, or -errno. */
+int64_t dmt_sync(struct dmring_table *t, bool is_read, __u64 deadline);
 /* For the table's thread: collect the outcomes in the arena, then complete the durable commits. */
 void dmt_collect_outcomes(struct dmring_table *t);
 void dmt_finish_commits(struct dmring_table *t);
@@ -279,6 +293,9 @@ void dmt_finish_commits(struct dmring_table *t);
 void dmt_abandon_commits(struct dmring_table *t);
 /* Sends the transactions that committing threads have queued for a group commit. */
 void dmt_flush_commits(struct dmring_table *t);
+
+/* catch-up.c: does what the handle's options require before a read of @key, or of all keys. */
+int dmt_before_read(struct dmring_table *t, struct dmt_bytes key);
 
 /* watch.c, with watch_lock held: report the newly published changes, or the handle's state. */
 void dmt_watches_follow(struct dmring_table *t);

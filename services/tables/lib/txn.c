@@ -7,7 +7,6 @@
  * delivers it.
  */
 #include <search.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "table.h"
@@ -59,7 +58,7 @@ static void release(struct dmring_txn *txn)
 	dmt_buf_free(&txn->msg);
 }
 
-int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
+int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn)
 {
 	int ret = dmt_usable(t);
 
@@ -75,6 +74,14 @@ int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
 		*txn = NULL;
 	}
 	return ret;
+}
+
+int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
+{
+	int ret = dmt_usable(t) ?: dmt_before_read(t, DMT_EMPTY);
+
+	*txn = NULL;
+	return ret ?: dmring_table_begin_local(t, txn);
 }
 
 void dmring_table_abort(struct dmring_txn *txn)
@@ -503,22 +510,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 	return dmt_check_prefix(prefix_len) ?: dmt_commit_op(t, &op, timeout_ms);
 }
 
-/* Commits an empty transaction. That has no effect, so it is repeated after an unknown outcome. */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 {
-	__u64 deadline = deadline_in(timeout_ms);
-	char why[DMT_WHY_SIZE];
-	struct dmring_txn txn;
-	long ns = 0;
-	__s64 ret;
-
-	init(&txn, t);
-	do {
-		ret = commit(&txn, deadline);
-	} while (ret == -EINPROGRESS && dmt_back_off(&ns, deadline));
-	release(&txn);
-	if (ret != -EINPROGRESS)
-		return ret;
-	snprintf(why, sizeof(why), "%s", dmring_why());
-	return dmring_fail(-ETIMEDOUT, "%s", why + strlen(DMT_UNKNOWN_TEXT));
+	return dmt_may_wait(t) ?: dmt_sync(t, false, deadline_in(timeout_ms));
 }

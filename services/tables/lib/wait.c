@@ -51,15 +51,18 @@ static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 	return !pthread_cond_timedwait(&t->changed, &t->lock, &at);
 }
 
-int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session)
+int dmt_wait_connected(struct dmring_table *t, bool needs_live, __u64 deadline, __u64 *session)
 {
 	int ret = 0;
 
 	pthread_mutex_lock(&t->lock);
-	while (!t->error && !t->connected && sleep_locked(t, deadline))
+	while (!t->error && !t->connected && (t->live || !needs_live) && sleep_locked(t, deadline))
 		;
+
 	*session = t->live;
-	if (!t->connected)
+	if (needs_live && !t->live)
+		ret = dmt_unreadable_locked(t);
+	else if (!t->connected)
 		ret = dmring_fail(t->error ?: -ETIMEDOUT, "%s", t->why);
 	pthread_mutex_unlock(&t->lock);
 	return ret;
