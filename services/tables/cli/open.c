@@ -173,7 +173,7 @@ static int hold_until_stopped(struct table_cmd *c)
 /* A table that dmring.conf assigns to a keeper is not created: the stored one would replace it. */
 int table_hold(struct table_cmd *c)
 {
-	__u32 create = should_be_kept(c->name) ? 0 : DMRING_TABLE_CREATE;
+	__u32 create = should_be_kept(c->name) ? 0 : DMRING_TABLE_MEMORY;
 	int status = table_open(c, create | DMRING_TABLE_NO_RECONNECT);
 
 	if (status)

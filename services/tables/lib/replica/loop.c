@@ -35,7 +35,7 @@ static int load_kept(struct dmt_replica *r, const struct dmring_table_kept *kept
 
 static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 {
-	r->flags = (o->flags & DMRING_TABLE_CREATE ? DMT_CREATES : 0) |
+	r->flags = (o->flags & (DMRING_TABLE_CREATE | DMRING_TABLE_MEMORY) ? DMT_CREATES : 0) |
 		   (o->file || o->kept ? DMT_KEEPS : 0) |
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
