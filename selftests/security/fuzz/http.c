@@ -101,6 +101,7 @@ static struct {
 	bool busy;		/* something has happened in this round */
 	bool served;		/* see status/served.c */
 	bool leased;		/* the gateway may have a lease, which it must end */
+	unsigned int catch_ups;
 	int commit_error;	/* of the next commit */
 	__u64 random;
 	__u64 parked;		/* the last call to a server that the input plays */
@@ -425,8 +426,21 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t len, struct d
 	return check_key(key, len) ?: find(key, len) ? 0 : -ENOENT;
 }
 
-ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t len, void *buf,
-			 size_t size, uint64_t *version)
+/* The replica lags for every other read. A read that waits gets the error of the next commit. */
+int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t len, int timeout_ms)
+{
+	int64_t result;
+
+	free(fuzz_copy(key, len));
+	if (!timeout_ms)
+		return mock.catch_ups++ % 2 ? 0 : -EAGAIN;
+
+	result = commit();
+	return MIN(result, 0);
+}
+
+ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t len, void *buf,
+			       size_t size, uint64_t *version)
 {
 	if (version)
 		*version = find(key, len) ? entry.version : 0;
@@ -528,7 +542,7 @@ int64_t dmring_table_wait(struct dmring_table *t, uint64_t v, int ms) { return e
 int dmring_table_open(struct dmring_table **t, const char *name, const struct dmring_table_opts *o,
 		      int timeout_ms) { return guarded(0); }
 int dmring_table_close(struct dmring_table *t) { return 0; }
-int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn) { return 0; }
+int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn) { return 0; }
 void dmring_table_abort(struct dmring_txn *txn) { }
 int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms) { return commit(); }
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms) { return entry.version; }

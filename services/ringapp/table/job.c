@@ -78,6 +78,7 @@ static void on_body(struct request *req)
 				       TABLE_OPS_MAX, error ? ": " : "", error ?: "");
 			return;
 		}
+		j->t.commits = !table_ops_only_read(j->ops);
 	}
 	j->running = true;
 	transaction_start(&j->t);
@@ -88,7 +89,7 @@ static void on_end(struct request *req)
 	struct job *j = req->state;
 
 	j->req = NULL;
-	if (!j->running)
+	if (!j->running || transaction_cancel(&j->t))
 		free_job(j);
 }
 
@@ -105,13 +106,15 @@ static void open_job(struct request *req, struct replica *r, const struct query 
 	*j = (struct job){
 		.t.replica = replica_get(r), .t.run = kind->run, .t.call = kind->call,
 		.t.done = on_done, .t.commits = !head_is_read_only(req->method),
-		.t.syncs = q->given & QUERY_SYNC, .kind = kind, .req = req, .query = *q,
+		.t.syncs = q->given & QUERY_SYNC, .t.is_local = q->given & QUERY_LOCAL,
+		.kind = kind, .req = req, .query = *q,
 		.value = g_string_new(NULL), .puts = request_is(req, "PUT"),
 		.match = request_headers(req, "If-Match"),
 		.none_match = request_headers(req, "If-None-Match"),
 		.json = q->entry ? NULL : json_object_new_object(),
 	};
 	j->query.key = g_string_new_len(q->key->str, q->key->len);
+	j->t.key = q->entry ? j->query.key : NULL;
 	req->state = j;
 }
 
@@ -154,7 +157,7 @@ static int look_up(struct job *j, struct dmring_txn *txn, struct dmring_entry *e
 
 	if (!j->puts || j->match || j->none_match)
 		return dmring_txn_get(txn, key->str, key->len, e);
-	len = dmring_table_get(j->t.replica->table, key->str, key->len, NULL, 0, NULL);
+	len = dmring_table_get_local(j->t.replica->table, key->str, key->len, NULL, 0, NULL);
 	if (len < 0 && len != -ENOENT)
 		return len;
 	e->version = len < 0 ? DMRING_TABLE_ABSENT : DMRING_TABLE_PRESENT;

@@ -133,6 +133,16 @@ int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_obj
 	return result;
 }
 
+bool table_ops_only_read(struct json_object *ops)
+{
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(ops); i++)
+		if (strcmp(field_text(json_object_array_get_idx(ops, i), "op"), "get"))
+			return false;
+	return true;
+}
+
 /* Limits the number of values before parsing, because json-c needs hundreds of bytes for each. */
 static bool has_few_values(const GString *text)
 {

@@ -73,6 +73,7 @@ static bool take_nothing(void *to, const GString *value)
 
 static const struct param params[] = {
 	{ "sync", .bit = QUERY_SYNC },
+	{ "local-reads", .bit = QUERY_LOCAL },
 	{ "prefix", take_prefix, .bit = QUERY_PREFIX },
 	{ "after", take_version, "a version", .bit = QUERY_AFTER },
 	{ "ttl", take_ttl, QUERY_TTL_RANGE, .bit = QUERY_TTL },

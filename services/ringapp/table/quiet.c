@@ -90,7 +90,7 @@ bool quiet_since(struct replica *r, const GString *prefix, __u64 version)
 	if (version < all->since || version > all->until || has_deletion(all, prefix, version))
 		return false;
 
-	if (dmring_table_begin(r->table, &txn))
+	if (dmring_table_begin_local(r->table, &txn))
 		return false;
 	err = dmring_txn_each(txn, prefix->str, prefix->len, check_not_newer, &version);
 	dmring_table_abort(txn);

@@ -20,7 +20,7 @@ static void free_change(void *arg)
 /* Returns why the replica is stale. The event has no reason, but the error of a read has one. */
 static char *why_stale(struct dmring_table *t)
 {
-	return g_strdup(member_strerror(dmring_table_get(t, "-", 1, NULL, 0, NULL)));
+	return g_strdup(member_strerror(dmring_table_get_local(t, "-", 1, NULL, 0, NULL)));
 }
 
 /* Adds @ev to *@pending. Returns the change when it is complete; otherwise NULL. */

@@ -10,13 +10,15 @@
 
 #define UNREAD_MAX	(1024 * 1024)	/* bytes of unread changes per client */
 #define SKIPPED_MAX	(64 * 1024)	/* bytes of other prefixes' changes between two IDs */
+#define RETRY_S		0.25		/* the pause after a first read has failed */
 
 struct table_stream {
 	struct sse sse;
 	struct replica_watcher watcher;
-	struct transaction t;	/* a first transaction, which waits for a readable replica */
-	bool starting;		/* @t is running */
-	bool closed;
+	struct transaction t;	/* a first read, which waits until the replica has caught up */
+	struct ev_timer retry;	/* repeats @t */
+	bool starting;		/* @t has not succeeded yet */
+	bool has_failed;	/* the client knows that @t has failed */
 	GString *prefix;
 	__u64 version;		/* the client's version; 0 if it needs a snapshot */
 	size_t listed;
@@ -69,7 +71,7 @@ static GBytes *send_all(struct sse *sse)
 	if (s->version || s->starting)
 		return NULL;
 	data = json_object_new_object();
-	err = dmring_table_begin(s->t.replica->table, &txn);
+	err = dmring_table_begin_local(s->t.replica->table, &txn);
 	if (!err) {
 		s->version = dmring_txn_version(txn);
 		err = listing_create(&s->listed, data, txn, s->prefix);
@@ -136,9 +138,8 @@ static void resume(struct table_stream *s)
 	}
 }
 
-static int read_version(struct transaction *t, struct dmring_txn *txn)
+static int read_nothing(struct transaction *t, struct dmring_txn *txn)
 {
-	t->version = dmring_txn_version(txn);
 	return 0;
 }
 
@@ -150,20 +151,32 @@ static void free_stream(struct table_stream *s)
 	g_free(s);
 }
 
-/* An error is sent as an event, because an EventSource does not reconnect after an error status. */
+static void on_retry(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	transaction_start(&container_of(timer, struct table_stream, retry)->t);
+}
+
+/*
+ * An error is sent as an event, because an EventSource does not reconnect after an error status.
+ * The replica may be readable and yet lag, so no snapshot is sent until a read has succeeded.
+ */
+static void retry_start(struct table_stream *s)
+{
+	if (!s->has_failed)
+		send_gap(s, "stale", s->t.reason);
+	s->has_failed = true;
+	timer_set(&s->retry, RETRY_S);
+}
+
 static void on_started(struct transaction *t)
 {
 	struct table_stream *s = container_of(t, struct table_stream, t);
 
-	if (s->closed) {
-		free_stream(s);
-		return;
-	}
 	/* Discard the changes from opening the table, which on_change() ignores while starting. */
 	replica_flush(t->replica);
-	s->starting = false;
+	s->starting = t->result;
 	if (t->result)
-		send_gap(s, "stale", t->reason);
+		retry_start(s);
 	else if (s->version)
 		resume(s);
 	request_wake(s->sse.req);
@@ -175,9 +188,9 @@ static void closed(struct sse *sse)
 
 	g_queue_unlink(&s->t.replica->watchers, &s->watcher.link);
 	listing_done(&s->listed);
-	s->closed = true;
-	if (!s->starting)
-		free_stream(s);
+	transaction_cancel(&s->t);
+	ev_timer_stop(EV_DEFAULT, &s->retry);
+	free_stream(s);
 }
 
 /* Has this replica not reached @version yet? The client may know it from another gateway. */
@@ -194,11 +207,13 @@ static void open_at(struct request *req, struct replica *r, const struct query *
 	struct table_stream *s = g_new(struct table_stream, 1);
 
 	*s = (struct table_stream){
-		.t.replica = replica_get(r), .t.run = read_version, .t.done = on_started,
-		.t.syncs = q->given & QUERY_SYNC || is_behind(r, version),
+		.t.replica = replica_get(r), .t.run = read_nothing, .t.done = on_started,
+		.t.syncs = q->given & QUERY_SYNC,
+		.t.is_local = q->given & QUERY_LOCAL && !is_behind(r, version),
 		.prefix = g_string_new_len(q->key->str, q->key->len), .version = version,
 		.watcher.changed = on_change, .starting = true,
 	};
+	ev_init(&s->retry, on_retry);
 	if (!sse_open(&s->sse, req, &ops)) {
 		free_stream(s);
 		return;

@@ -14,14 +14,14 @@ static const struct route {
 	unsigned int takes;
 	void (*open)(struct request *req, struct replica *r, const struct query *q);
 } routes[] = {
-	{ true, false, "GET", 0, 0, job_open_entry },
+	{ true, false, "GET", 0, QUERY_LOCAL, job_open_entry },
 	{ true, false, "PUT", 0, QUERY_TTL, job_open_entry },
 	{ true, false, "DELETE", 0, 0, job_open_entry },
 	{ true, false, "POST", QUERY_LOCK, QUERY_TTL | QUERY_WAIT, lock_open },
 	{ true, false, "POST", QUERY_RENEW, 0, job_open_held_lock },
 	{ true, false, "POST", QUERY_UNLOCK, 0, job_open_held_lock },
-	{ false, true, "GET", 0, QUERY_PREFIX | QUERY_AFTER, table_stream_open },
-	{ false, false, "GET", 0, QUERY_PREFIX, job_open_table },
+	{ false, true, "GET", 0, QUERY_PREFIX | QUERY_AFTER | QUERY_LOCAL, table_stream_open },
+	{ false, false, "GET", 0, QUERY_PREFIX | QUERY_LOCAL, job_open_table },
 	{ false, false, "POST", 0, 0, job_open_table },
 	{ false, false, "DELETE", QUERY_PREFIX, 0, job_open_del_prefix },
 	{ }
@@ -74,6 +74,11 @@ static void dispatch(struct request *req, const char *ring, const struct query *
 		request_reject(req, HTTP_BAD_REQUEST,
 			       "the parameter \"%s\" does not apply to this request",
 			       query_name(stray));
+		return;
+	}
+	if (q->given & QUERY_SYNC && q->given & QUERY_LOCAL) {
+		request_reject(req, HTTP_BAD_REQUEST,
+			       "\"sync\" and \"local-reads\" exclude each other; remove one");
 		return;
 	}
 	err = replica_find(&r, ring);

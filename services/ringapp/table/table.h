@@ -29,11 +29,34 @@ struct deletions {
 	__u64 until;
 };
 
+/**
+ * struct catch_up - the reads that wait for a replica
+ * @work: the current round; its worker owns @syncs, @result and @reason
+ * @waiters: struct catch_up_waiter, oldest first
+ * @round: the number of the last round that has begun
+ * @is_running: that round has not ended
+ * @syncs: that round is a sync, which also outlasts a time in which the replica is stale
+ * @next_syncs: the same for the next round
+ * @result: 0 or -errno
+ * @reason: the error message, or NULL
+ */
+struct catch_up {
+	struct work work;
+	GQueue waiters;
+	__u64 round;
+	bool is_running;
+	bool syncs;
+	bool next_syncs;
+	int result;
+	char *reason;
+};
+
 struct replica {
 	char *name;
 	struct dmring_table *table;	/* invariant; usable by any thread */
 	struct member member;	/* attached only to learn whether the host has a quorum */
 	GQueue watchers;
+	struct catch_up catch_up;
 	struct deletions deletions;
 	struct change *pending;	/* the incomplete change; the table's thread owns it */
 	GAsyncQueue *changes;		/* carries changes from the table's thread to the loop */
@@ -87,20 +110,42 @@ void quiet_forget(struct deletions *all);
 /* Like replica_is_quiet(), but it misses the deletions that have not been noted yet. */
 bool quiet_since(struct replica *r, const GString *prefix, __u64 version);
 
+/* catch-up.c: The wait of reads for a replica that lags. Only the loop calls these functions. */
+
+/* The owner sets @done, and zeroes the rest. */
+struct catch_up_waiter {
+	GList link;
+	__u64 round;
+	void (*done)(struct catch_up_waiter *w, int result, const char *reason);
+};
+
+/*
+ * Calls w->done, possibly at once, when local reads see all commits that were acknowledged before
+ * this call. The result is that of dmring_table_catch_up(), or with @syncs of dmring_table_sync().
+ */
+void catch_up_wait(struct replica *r, struct catch_up_waiter *w, bool syncs);
+
+/* Ends the wait without calling w->done. Returns false if @w was not waiting. */
+bool catch_up_cancel(struct replica *r, struct catch_up_waiter *w);
+
 /* transaction.c: Transactions for clients. Whatever may block runs in a worker thread. */
 
 /* transaction.run returns this if a precondition is not met. The transaction is then aborted. */
 #define TRANSACTION_DECLINED	1
 
 /**
- * struct transaction - owned by a worker from transaction_start() until @done is called
- * @work: runs the transaction in a worker thread
+ * struct transaction - owned by transaction.c from transaction_start() until @done is called
+ * @work: runs a transaction that commits in a worker thread
+ * @waiter: makes a read wait for the replica
+ * @timer: ends that wait at @deadline
  * @replica: the table
  * @run: reads and writes, possibly several times; returns 0, TRANSACTION_DECLINED or -errno
  * @call: replaces @run with library calls that commit; runs once, and returns -errno on failure
  * @done: called in the loop thread, possibly from within transaction_start()
- * @commits: false for a read-only transaction on the local replica
- * @syncs: first wait until the replica has caught up with all commits
+ * @key: the only key that @run reads, or NULL
+ * @commits: false for a read, which runs in the loop once the replica has all earlier commits
+ * @is_local: the read accepts a replica that lags
+ * @syncs: begin with dmring_table_sync()
  * @deadline: on the clock of now()
  * @result: the result of @run, or the error of the commit
  * @version: the table's version after the commit
@@ -108,11 +153,15 @@ bool quiet_since(struct replica *r, const GString *prefix, __u64 version);
  */
 struct transaction {
 	struct work work;
+	struct catch_up_waiter waiter;
+	struct ev_timer timer;
 	struct replica *replica;
 	int (*run)(struct transaction *t, struct dmring_txn *txn);
 	__s64 (*call)(struct transaction *t);
 	void (*done)(struct transaction *t);
+	const GString *key;
 	bool commits;
+	bool is_local;
 	bool syncs;
 	double deadline;
 	int result;
@@ -122,6 +171,9 @@ struct transaction {
 
 void transaction_start(struct transaction *t);
 int transaction_left_ms(const struct transaction *t);
+
+/* Ends a read that is waiting, without calling t->done. Returns false for any other transaction. */
+bool transaction_cancel(struct transaction *t);
 
 /* Writes an entry, which expires unless @ttl_ms is 0. */
 int transaction_put(struct dmring_txn *txn, const GString *key, const GString *value, __u64 ttl_ms);
@@ -158,6 +210,9 @@ const char *listing_strerror(int err);
 int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_object *ops,
 		  struct json_object *to);
 
+/* Is each of @ops a "get"? */
+bool table_ops_only_read(struct json_object *ops);
+
 /*
  * Returns NULL unless @text is exactly one JSON array of at most TABLE_OPS_MAX elements.
  * *@error is the parser's message, or NULL.
@@ -182,6 +237,7 @@ void table_serve(struct request *req, const char *ring);
 #define QUERY_LOCK	0x20
 #define QUERY_RENEW	0x40
 #define QUERY_UNLOCK	0x80
+#define QUERY_LOCAL	0x100
 
 /**
  * struct query - a parsed query; absent parameters are 0
