@@ -132,6 +132,8 @@ TABLE_DECLARATIONS = """
 #define DMRING_TABLE_CREATE ...
 #define DMRING_TABLE_STALE_OK ...
 #define DMRING_TABLE_MERGE ...
+#define DMRING_TABLE_MEMORY ...
+#define DMRING_TABLE_LOCAL_READS ...
 #define DMRING_TABLE_LEASE ...
 #define DMRING_TABLE_ABSENT ...
 #define DMRING_TABLE_PRESENT ...
@@ -153,6 +155,7 @@ struct dmring_entry {
     ...;
 };
 struct dmring_table_info {
+    uint64_t version;
     uint64_t session;
     uint64_t losses;
     ...;
@@ -163,8 +166,9 @@ int dmring_table_open(struct dmring_table **t, const char *name,
                       const struct dmring_table_opts *opts, int timeout_ms);
 int dmring_table_close(struct dmring_table *t);
 int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size);
-ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
-                         size_t size, uint64_t *version);
+ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+                               size_t size, uint64_t *version);
+int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_len, int timeout_ms);
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms);
 int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
                             const void *value, size_t len, uint64_t version, unsigned int flags,
@@ -181,7 +185,7 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
                                  const int *cancelled);
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
                                 uint64_t token);
-int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn);
+int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn);
 int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms);
 void dmring_table_abort(struct dmring_txn *txn);
 uint64_t dmring_txn_version(const struct dmring_txn *txn);
@@ -207,6 +211,8 @@ struct queue {
     int fd;
     ...;
 };
+ssize_t table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+                      size_t size, uint64_t *version);
 int batch_list(struct batch *b, struct dmring_txn *txn, const void *prefix, size_t len);
 struct queue *queue_new(struct dmring_table *table, size_t limit);
 int queue_start(struct queue *q, const void *prefix, size_t len, uint64_t version);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The table callbacks of the Python package; part of dmring._lib
+ * The table helpers of the Python package; part of dmring._lib
  *
- * They only copy entries into a buffer. A callback in Python would make the table's thread wait
+ * The callbacks only copy entries into a buffer. One in Python would make the table's thread wait
  * for the GIL, and would lose a KeyboardInterrupt.
  */
 #ifndef DMRING_PYTHON_QUEUE_H
@@ -68,6 +68,15 @@ struct queue {
 static void log_to_stderr(const char *text, void *arg)
 {
 	dprintf(STDERR_FILENO, "dmring: %s\n", text);
+}
+
+/* dmring_table_get(), but -EAGAIN instead of a wait. A second call from Python would cost more. */
+static ssize_t table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			     size_t size, uint64_t *version)
+{
+	int ret = dmring_table_catch_up(t, key, key_len, 0);
+
+	return ret ?: dmring_table_get_local(t, key, key_len, buf, size, version);
 }
 
 static int batch_add(struct batch *b, const struct dmring_entry *e, uint64_t version, bool more)

@@ -246,12 +246,13 @@ def test_functions_time_out(host):
             "sync": table.sync,
         }
         table.timeout, other = 0.3, dmring.Table("t")
+        watch = other.watch_prefix()
         with stopped(host.daemon):
             for name, call in calls.items():
                 with in_time(name):
                     assert isinstance(pool.submit(call).exception(LATE), dmring.TableError)
             with in_time("watch"):
-                equal(other.watch_prefix().next(0.3), None)
+                equal(watch.next(0.3), None)
             with in_time("close"):
                 other.close()
         table.timeout = TIMEOUT

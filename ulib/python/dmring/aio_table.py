@@ -4,21 +4,33 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+from concurrent import futures
 from contextlib import asynccontextmanager, closing, suppress
 from functools import partial
 from typing import (Any, AsyncIterator, Awaitable, Callable, Generator, Optional, TypeVar, Union,
                     cast)
 
 from dmring._lib import lib
-from dmring.errors import ConditionFailed
+from dmring.catch_up import Wait, catch_up, timed_out
+from dmring.errors import ConditionFailed, NoSuchKey, TimedOut
 from dmring.fork import notice_fork
 from dmring.lock import UNWIND_SECONDS, LockBase
 from dmring.table import TableBase
-from dmring.transaction import Text, Transaction
+from dmring.transaction import Entry, Text, Transaction
 from dmring.watch import Change, WatchBase
 
 T = TypeVar("T")
 READ_BATCH = 64     # changes returned before yielding to the event loop
+PLAIN_SECONDS = 0.25    # the longest wait of a plain read; it outlasts the planned stop of a host
+PLAIN_HINT = "a plain read must not block the event loop for longer; use \"await table.aget()\""
+
+
+def _in_event_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
 
 
 class Watch(WatchBase):
@@ -84,8 +96,17 @@ class Lock(LockBase):
 
 
 class Table(TableBase):
-    """dmring.Table for asyncio. Open it with "async with" or "await". Reads never wait, so they
-    are plain methods. The outcome of a write that is cancelled is unknown."""
+    """dmring.Table for asyncio. Open it with "async with" or "await". The outcome of a write
+    that is cancelled is unknown.
+
+    aget(), aentry(), aget_prefix(), attl() and transactions let the loop run while they wait. The
+    plain reads see the same commits. If they must wait, they hold up the loop for at most 0.25 s,
+    and then raise Unavailable until the replica has caught up. With local_reads, they never wait.
+    """
+
+    def _start_in_process(self) -> None:
+        super()._start_in_process()
+        self._overdue: Optional[futures.Future[None]] = None    # the wait of a failed plain read
 
     def __await__(self) -> Generator[Any, None, Table]:
         return self.__aenter__().__await__()
@@ -103,7 +124,68 @@ class Table(TableBase):
 
     async def _run(self, job: Callable[[], T]) -> T:
         notice_fork()
-        return await asyncio.wrap_future(self._workers.submit(job))
+        result = await asyncio.wrap_future(self._workers.submit(job))
+        self._overdue = None    # the table works again, even if that wait has yet to return
+        return result
+
+    def _wait_to_read(self, key: bytes) -> None:
+        seconds = self.timeout
+        is_limited = _in_event_loop() and (seconds is None or seconds > PLAIN_SECONDS)
+        if is_limited and self._overdue and not self._overdue.done():
+            raise timed_out(self.name, PLAIN_SECONDS, PLAIN_HINT)
+
+        future = self._waits.submit(catch_up, self._table, seconds)
+        if futures.wait([future], PLAIN_SECONDS if is_limited else seconds).done:
+            future.result()
+        elif is_limited:
+            self._overdue = future
+            raise timed_out(self.name, PLAIN_SECONDS, PLAIN_HINT)
+        else:
+            future.cancel()
+            raise timed_out(self.name, seconds)
+
+    async def _wait(self, wait: Optional[Wait]) -> None:
+        if not wait:
+            return
+
+        seconds = self.timeout
+        try:
+            async with asyncio.timeout(seconds):
+                await asyncio.wrap_future(self._waits.submit(wait, self._table, seconds))
+        except TimedOut:
+            raise
+        except TimeoutError:
+            raise timed_out(self.name, seconds) from None
+
+    async def aget(self, key: Text, default: Optional[bytes] = None) -> Optional[bytes]:
+        """Return the value, or default if the key does not exist"""
+        await self._wait_if_lagging(key)
+        try:
+            return self._value(key, lib.dmring_table_get_local)
+        except NoSuchKey:
+            return default
+
+    async def aentry(self, key: Text) -> Entry:
+        """Return the value with its version. Raises NoSuchKey."""
+        await self._wait_if_lagging(key)
+        with closing(Transaction(self._table)) as txn:
+            return txn.entry(key)
+
+    async def aget_prefix(self, prefix: Text = b"") -> list[Entry]:
+        """Return the entries of one snapshot whose keys start with prefix, in key order"""
+        await self._wait_if_lagging(b"")
+        with closing(Transaction(self._table)) as txn:
+            return txn.get_prefix(prefix)
+
+    async def attl(self, key: Text) -> Optional[float]:
+        """Return the seconds until the entry expires, or None if it does not. Raises NoSuchKey."""
+        await self._wait_if_lagging(key)
+        with closing(Transaction(self._table)) as txn:
+            return txn.ttl(key)
+
+    async def _wait_if_lagging(self, key: Text) -> None:
+        if self._lags(key):
+            await self._wait(catch_up)
 
     async def put(self, key: Text, value: Text, *, ttl: Optional[float] = None,
                   lease: bool = False, if_version: Optional[int] = None) -> int:
@@ -119,20 +201,20 @@ class Table(TableBase):
         return await self._run(self._delete_prefix(prefix, everything))
 
     async def sync(self) -> int:
-        """Wait until reads see all that was committed anywhere before this call"""
+        """As dmring.Table.sync()"""
         return await self._run(self._job(lib.dmring_table_sync))
 
     @asynccontextmanager
     async def transaction(self) -> AsyncIterator[Transaction]:
         """As dmring.Table.transaction()"""
-        await self._run(self._catch_up())
+        await self._wait(self._transaction_wait())
         with closing(Transaction(self._table)) as txn:
             yield txn
             await self._run(self._commit(txn))
 
     async def transact(self, function: Callable[[Transaction], Union[Awaitable[T], T]]) -> T:
         """As dmring.Table.transact(); function may be a coroutine function"""
-        await self._run(self._catch_up())
+        await self._wait(self._transaction_wait())
         pauses = self._pauses()
         while True:
             await asyncio.sleep(next(pauses))
@@ -147,8 +229,8 @@ class Table(TableBase):
                 return cast(T, result)
 
     def watch_prefix(self, prefix: Text = b"", *, since: int = 0) -> Watch:
-        """As dmring.Table.watch_prefix()"""
-        return Watch(self._table, prefix, since or self.version)
+        """As dmring.Table.watch_prefix(); a plain read, unless the handle has reached since"""
+        return Watch(self._table, prefix, self._watch_start(since))
 
     def lock(self, key: Text, value: Text = b"", *, timeout: Optional[float] = None) -> Lock:
         """Return a lock for "async with". timeout: how long to wait for other holders."""

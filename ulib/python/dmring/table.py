@@ -2,6 +2,7 @@
 """The blocking interface of tables, and the base class that it shares with aio.Table."""
 from __future__ import annotations
 
+import abc
 import errno
 import random
 import threading
@@ -11,8 +12,9 @@ from contextlib import closing, contextmanager
 from functools import partial
 from typing import Any, Callable, Iterator, Optional, TypeVar
 
-from dmring import private
+from dmring import green, private
 from dmring._lib import ffi, lib
+from dmring.catch_up import SharedWaits, Wait, catch_up, recover, timed_out
 from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.fork import find_uwsgi, notice_fork
 from dmring.hold import Claim, Turns
@@ -65,33 +67,40 @@ class TableBase(Reader, Renewable):
     """The reads of a table, and its writes as jobs for a worker thread"""
 
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
-                 process: bool = False, stale_ok: bool = False) -> None:
+                 process: bool = False, stale_ok: bool = False, local_reads: bool = False,
+                 memory: bool = False) -> None:
         """Open the table on a ring of order safe or total.
 
         create=True: create an empty table if none exists.
-        timeout: for opening, and for each write; it can be changed later.
+        memory=True: without keepers, create a table in memory, which can lose commits.
+        timeout: for opening, and for each read and write; it can be changed later.
         process=True: use an in-process ring, which needs no kernel module.
-        stale_ok=True: without quorum, reads return the last contents instead of failing."""
+        local_reads=True: reads outside of transactions never wait, and may miss recent commits.
+        stale_ok=True: the same, and without quorum they return the last contents."""
         private.check_thread()
         self.name = name
         self.timeout = timeout
+        self._is_local = local_reads or stale_ok
+        self._get = lib.dmring_table_get_local if self._is_local else lib.table_try_get
         self._opts = ffi.new("struct dmring_table_opts *", {
             "size": ffi.sizeof("struct dmring_table_opts"),
             "flags": (create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK |
-                      lib.DMRING_TABLE_MERGE),
+                      local_reads * lib.DMRING_TABLE_LOCAL_READS |
+                      memory * lib.DMRING_TABLE_MEMORY | lib.DMRING_TABLE_MERGE),
             "scope": lib.DMRING_PROCESS if process else 0, "log": _log_function()})
         self._opened: Optional[Resource] = None
         super().__init__()
 
     def _start_in_process(self) -> None:
         self._workers = Workers()
+        self._waits = SharedWaits()
         self._turns: weakref.WeakValueDictionary[bytes, Turns] = weakref.WeakValueDictionary()
         self._turns_lock = threading.RLock()
 
     @property
     def version(self) -> int:
         """The table's version, which each change increases"""
-        with closing(Transaction(self._table)) as txn:
+        with self._snapshot() as txn:
             return txn.version
 
     @property
@@ -101,27 +110,34 @@ class TableBase(Reader, Renewable):
         return int(self._info().losses)
 
     def __getitem__(self, key: Text) -> bytes:
+        return self._value(key, self._get)
+
+    def _value(self, key: Text, get: Callable[..., int]) -> bytes:
         size = 256
         while True:
             buf = ffi.new("char[]", size)
-            length = found(lib.dmring_table_get(self._table.get(), *sized(key), buf, size,
-                                                ffi.NULL), key)
-            if length <= size:
+            length = get(self._table.get(), *sized(key), buf, size, ffi.NULL)
+            if 0 <= length <= size:
                 return bytes(ffi.buffer(buf, length))
-            size = length
+
+            if length == -errno.EAGAIN:
+                self._wait_to_read(encode(key))
+            else:
+                size = found(length, key)
+            get = lib.dmring_table_get_local
 
     def entry(self, key: Text) -> Entry:
-        with closing(Transaction(self._table)) as txn:
+        with self._snapshot(key) as txn:
             return txn.entry(key)
 
     def get_prefix(self, prefix: Text = b"") -> list[Entry]:
         """Return the entries of one snapshot whose keys start with prefix, in key order"""
-        with closing(Transaction(self._table)) as txn:
+        with self._snapshot() as txn:
             return txn.get_prefix(prefix)
 
     def ttl(self, key: Text) -> Optional[float]:
         """Return the seconds until the entry expires, or None if it does not. Raises NoSuchKey."""
-        with closing(Transaction(self._table)) as txn:
+        with self._snapshot(key) as txn:
             return txn.ttl(key)
 
     def close(self) -> None:
@@ -138,6 +154,32 @@ class TableBase(Reader, Renewable):
         if self._opened.is_renewable:
             self._renew(self._deadline())
         return self._opened
+
+    def _lags(self, key: Text = b"") -> bool:
+        """Must a read of the key, or of all keys, wait? Raises Unavailable on a stale handle."""
+        if self._is_local:
+            return False
+
+        result = catch_up(self._table, 0, encode(key))
+        return result == -errno.EAGAIN or bool(check(result))
+
+    @abc.abstractmethod
+    def _wait_to_read(self, key: bytes) -> None:
+        """Block until a local read of the key, or with b"" of all keys, sees all earlier commits"""
+
+    def _snapshot(self, key: Text = b"") -> closing[Transaction]:
+        if self._lags(key):
+            self._wait_to_read(encode(key))
+        return closing(Transaction(self._table))
+
+    def _watch_start(self, since: int) -> int:
+        """A version that was seen through another handle may be ahead of this one."""
+        if not since:
+            return self.version
+
+        if self._info().version < since and self._lags():
+            self._wait_to_read(b"")
+        return since
 
     def _deadline(self) -> Optional[float]:
         """Each write and each renewal starts with this call, in the program's own thread."""
@@ -227,12 +269,12 @@ class TableBase(Reader, Renewable):
             raise ValueError("the prefix is empty; pass everything=True to delete every key")
         return self._job(lib.dmring_table_del_prefix, *sized(prefix))
 
-    def _catch_up(self) -> Job:
+    def _transaction_wait(self) -> Optional[Wait]:
         """A transaction must see all earlier commits, even if it only reads or raises an exception.
         With stale_ok, a stale handle serves its last contents instead."""
         if self._opts.flags & lib.DMRING_TABLE_STALE_OK and not self._info().session:
-            return lambda: 0
-        return self._job(lib.dmring_table_sync)
+            return None
+        return recover if catch_up(self._table, 0) else None
 
     def _commit(self, txn: Transaction) -> Job:
         """A transaction that was rolled back is left at that, unless the table was closed."""
@@ -261,12 +303,30 @@ class Table(TableBase, Closing):
 
     Keys and values are bytes; a str is encoded as UTF-8. Writes return the table's new version.
     They raise ConditionFailed, Unavailable or OutcomeUnknown. The outcome of a write that a signal
-    handler interrupts is unknown too. Reads raise Unavailable on a host without quorum."""
+    handler interrupts is unknown too.
+
+    A read sees all commits that were acknowledged before it began, on any host. It rarely has to
+    wait for that. It raises Unavailable on a host without quorum, and after the timeout."""
 
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
-                 process: bool = False, stale_ok: bool = False) -> None:
-        super().__init__(name, create=create, timeout=timeout, process=process, stale_ok=stale_ok)
+                 process: bool = False, stale_ok: bool = False, local_reads: bool = False,
+                 memory: bool = False) -> None:
+        super().__init__(name, create=create, timeout=timeout, process=process, stale_ok=stale_ok,
+                         local_reads=local_reads, memory=memory)
         self._opened = self._wait_for(partial(self._open, timeout))
+
+    def _wait_to_read(self, key: bytes) -> None:
+        # A wait that greenlets share must cover all keys.
+        self._wait(catch_up if green.is_active() else partial(catch_up, key=key))
+
+    def _wait(self, wait: Optional[Wait]) -> None:
+        if not wait:
+            return
+
+        if not green.is_active():
+            self._wait_for(self._timed(partial(wait, self._table)))
+        elif not self._waits.run_in_greenlet(wait, self._table, self.timeout):
+            raise timed_out(self.name, self.timeout)
 
     def put(self, key: Text, value: Text, *, ttl: Optional[float] = None, lease: bool = False,
             if_version: Optional[int] = None) -> int:
@@ -286,14 +346,14 @@ class Table(TableBase, Closing):
         return self._wait_for(self._delete_prefix(prefix, everything))
 
     def sync(self) -> int:
-        """Wait until reads see all that was committed anywhere before this call"""
+        """Make unknown outcomes final, and wait until local reads see all earlier commits"""
         return self._wait_for(self._job(lib.dmring_table_sync))
 
     @contextmanager
     def transaction(self) -> Iterator[Transaction]:
         """Commit at the end of the block, unless it raises an exception. A block that writes
         raises ConditionFailed if anything that it has read has changed by then."""
-        self._wait_for(self._catch_up())
+        self._wait(self._transaction_wait())
         with closing(Transaction(self._table)) as txn:
             yield txn
             self._wait_for(self._commit(txn))
@@ -301,7 +361,7 @@ class Table(TableBase, Closing):
     def transact(self, function: Callable[[Transaction], T]) -> T:
         """Call function in a new transaction until that commits, and return its result.
         Only conflicts are retried, until the timeout. Any other exception is passed on."""
-        self._wait_for(self._catch_up())
+        self._wait(self._transaction_wait())
         pauses = self._pauses()
         while True:
             time.sleep(next(pauses))
@@ -314,10 +374,9 @@ class Table(TableBase, Closing):
                 return result
 
     def watch_prefix(self, prefix: Text = b"", *, since: int = 0) -> Watch:
-        """Watch the keys that start with prefix, from now on or after the version since. If that
-        version was seen through another handle, call sync() first. Raises HistoryLost if the
-        changes are no longer known."""
-        return Watch(self._table, prefix, since or self.version)
+        """Watch the keys that start with prefix, from now on or after the version since, which
+        any host may have seen. Raises HistoryLost if the changes are no longer known."""
+        return Watch(self._table, prefix, self._watch_start(since))
 
     def lock(self, key: Text, value: Text = b"", *, timeout: Optional[float] = None,
              on_lost: Optional[Callable[[], object]] = None) -> Lock:

@@ -59,7 +59,7 @@ def records(batch: Any) -> Iterator[tuple[Entry, bool, bool]]:
 
 
 class Reader(abc.ABC):
-    """The reads that tables and transactions share. They are local, and never wait."""
+    """The reads that tables and transactions share"""
 
     # Otherwise, Python would iterate by calling __getitem__() with numbers.
     __iter__ = None
@@ -98,7 +98,7 @@ class Transaction(Reader):
     def __init__(self, table: Resource) -> None:
         def begin() -> Any:
             txn = ffi.new("struct dmring_txn **")
-            check(lib.dmring_table_begin(table.get(), txn))
+            check(lib.dmring_table_begin_local(table.get(), txn))
             return txn[0]
 
         self._table = table
@@ -151,7 +151,7 @@ class Transaction(Reader):
     def _commit(self, timeout_ms: int) -> int:
         held = self._table.get()
         try:
-            # The snapshot follows a sync, so without a write nothing can conflict.
+            # The snapshot has all earlier commits, so without a write nothing can conflict.
             if self._writes:
                 self.version = check(lib.dmring_table_commit(self._txn.disown(), timeout_ms))
             return self.version
