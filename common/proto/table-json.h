@@ -12,6 +12,8 @@
 
 #include <dmring_table.h>
 
+#include "common/text/table-lock.h"
+
 /*
  * entries.c: A growing array of table entries that owns their keys and values
  */
@@ -64,13 +66,10 @@ void table_json_end(const struct table_writer *w);
 /* Reads the document at @path ("-" for stdin) into a sorted list. Returns an enum exit_status. */
 int table_json_read(const char *path, struct entries *list);
 
-/* The lock of an HTTP client: an entry with a time to live, whose value has this format */
-
-#define TABLE_LOCK_FORMAT	"token=%llu ttl_ms=%llu "	/* followed by the request's body */
-
+/* Is the value of @e that of an HTTP client's lock? */
 static inline bool table_lock_parse(const struct dmring_entry *e, __u64 *token, __u64 *ttl_ms)
 {
-	return sscanf(e->value, TABLE_LOCK_FORMAT, token, ttl_ms) == 2;
+	return table_lock_scan(e->value, e->len, token, ttl_ms);
 }
 
 /* Is @e, which expires in @left_ms or never, a lease or such a lock? Those are not data. */

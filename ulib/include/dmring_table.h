@@ -242,6 +242,8 @@ int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, 
  * -EROFS        most keepers cannot write to their disks
  * -ENOLINK      the view is read-only; see dmring_reserve()
  * -EMSGSIZE     it exceeds the ring's largest message
+ * -ENOLCK       it writes in the section of a lock that is lost; do not retry. See "locks" below
+ * -EBUSY        it puts a key that is a held lock
  */
 int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms) DMRING_MUST_CHECK;
 
@@ -251,8 +253,8 @@ void dmring_table_abort(struct dmring_txn *txn);
 /* Single-write transactions, with the results of dmring_table_commit(). They wait while the replica
  * is stale. @version is a condition as in dmring_txn_expect(), or DMRING_TABLE_ANY.
  *
- * To take a lock, put with DMRING_TABLE_ABSENT and DMRING_TABLE_LEASE. The result is the lock's
- * fencing token.
+ * A put with DMRING_TABLE_ABSENT and DMRING_TABLE_LEASE excludes others as a lock does, and returns
+ * a fencing token. Unlike dmring_table_lock(), it begins no section and does not protect its key.
  */
 int64_t dmring_table_put(struct dmring_table *t, const void *key, size_t key_len,
 			 const void *value, size_t len, int timeout_ms) DMRING_MUST_CHECK;
@@ -273,13 +275,27 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 
 /* ---- locks ---- */
 
+/*
+ * A lock guards the writes in its section. They commit only while the lock is held, and otherwise
+ * fail with -ENOLCK. A section belongs to one thread, and covers all handles of the table.
+ *
+ * dmring_table_lock() begins a section for the calling thread. It ends with the unlock, or with the
+ * handle. For a lost lock, it also ends when the thread gets -ENOLCK from
+ * dmring_table_lock_until(), or calls dmring_table_lock() again; dmring_table_lock(3) has details.
+ *
+ * A variable DMRING_LOCK_<token>=<table>/<key> in the environment guards all writes of the handles
+ * that are opened with it. "ringctl table lock" sets that for its command.
+ */
+#define DMRING_TABLE_LOCK_ENV	"DMRING_LOCK_"
+
 /* Wait up to @timeout_ms for the key to be absent, and create it as a lease. Returns the fencing
  * token. To unlock, pass that to dmring_table_del_if(), or close the handle. If the last holder was
  * cut off, the call returns only when that holder has had time to stop. Contenders get the lock in
- * the order of their calls. A put through @t updates the value, and the lock and its token stay.
+ * the order of their calls. Nobody can put the key while the lock is held.
  * The commit that takes a free lock gets at least 0.5 s, or 10 s with a timeout of 0.
  *
  * -EAGAIN       somebody else still holds the lock
+ * -EEXIST       the key has data, or has got some during the wait
  * -EINPROGRESS  the handle may hold the lock; close it
  * Other errors are those of dmring_table_commit().
  */
@@ -299,6 +315,23 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
  */
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
 				uint64_t token);
+
+/* Change the value of a lock that @t holds. The token stays. The results are those of
+ * dmring_table_commit(), with -ENOLCK in place of -EAGAIN.
+ */
+int64_t dmring_table_lock_update(struct dmring_table *t, const void *key,
+				 size_t key_len, uint64_t token, const void *value, size_t len,
+				 int timeout_ms) DMRING_MUST_CHECK;
+
+/* Begin a section of the calling thread, for a lock that any thread, process or HTTP client holds.
+ * It ends only with dmring_table_lock_leave(), or when @t is closed. Sections nest.
+ */
+int dmring_table_lock_enter(struct dmring_table *t, const void *key, size_t key_len,
+			    uint64_t token) DMRING_MUST_CHECK;
+
+/* End the calling thread's newest section of that lock, if there is one. The lock stays held. */
+void dmring_table_lock_leave(struct dmring_table *t, const void *key, size_t key_len,
+			     uint64_t token);
 
 /* ---- watching ---- */
 

@@ -463,6 +463,17 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
 	return result;
 }
 
+int dmring_table_lock_enter(struct dmring_table *t, const void *key, size_t key_len,
+			    uint64_t token)
+{
+	return check_key(key, key_len);
+}
+
+void dmring_table_lock_leave(struct dmring_table *t, const void *key, size_t key_len,
+			     uint64_t token)
+{
+}
+
 int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
 			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
 			     int timeout_ms)

@@ -30,11 +30,6 @@ static void inject(struct dmring_table *t, struct dmt_buf *msg)
 	dmt_buf_free(msg);
 }
 
-static void make_stale(struct dmring_table *t)
-{
-	CHECK(!dmt_link_send_head(&t->link, DMT_GONE, 1, info(t).session));
-}
-
 static void in_threads(void *(*fn)(void *), void *arg, void **results)
 {
 	pthread_t threads[THREADS];
@@ -338,7 +333,9 @@ static void *take_turn(void *letter)
 static bool has_tickets(struct dmring_table *t, __u32 count)
 {
 	struct dmring_txn *txn = begin(t);
-	bool has = dmt_tree_summary(dmt_root(txn->snap.rev), DMT_TICKETS).count == count;
+	const struct dmt_node *root = dmt_root(txn->snap.rev);
+	__u32 marks = dmt_tree_summary(root, (struct dmt_bytes){ S(DMT_MARK_PREFIX) }).count;
+	bool has = dmt_tree_summary(root, DMT_TICKETS).count == marks + count;
 
 	dmring_table_abort(txn);
 	return has;
@@ -366,32 +363,6 @@ TEST(locks_are_granted_in_order_and_a_stopped_contender_is_passed)
 	for (int i = 0; i < 5; i++)
 		pthread_join(threads[i], NULL);
 	leave(t, NULL);
-}
-
-static void *update_lock(void *t)
-{
-	for (int i = 0; i < 20; i++)
-		put(t, "k", "two");
-	return NULL;
-}
-
-TEST(a_holder_updates_its_lock_but_never_makes_it_permanent)
-{
-	struct dmring_table *a = join(CREATE), *b = join(0);
-	int64_t token = dmring_table_lock(a, S("k"), S(""), 0);
-
-	in_threads(update_lock, a, NULL);
-	CHECK(dmring_table_lock_until(a, S("k"), token) > 0 && holds(b, "k=two "));
-	CHECK(dmring_table_del_if(a, S("k"), token, LONG) > 0);
-	put(a, "k", "ordinary");
-	CHECK(dmring_table_del(a, S("k"), LONG) > 0 && dmring_table_lock(a, S("k"), S(""), 0) > 0);
-	CHECK(dmring_table_lock_until(a, S("k"), token) == -ENOLCK);
-	CHECK(dmring_table_del(b, S("k"), LONG) > 0 && holds(a, ""));
-	CHECK(dmring_table_put(a, S("k"), S("late"), LONG) == -ENOLCK);
-	CHECK(dmring_table_lock(a, S("k"), S(""), 0) > 0 && put(a, "k", "three"));
-	leave(a, NULL);
-	CHECK(holds(b, ""));
-	leave(b, NULL);
 }
 
 static int is_live(const struct dmring_member_status *s, void *arg)

@@ -69,6 +69,11 @@ static inline struct dmring_table_info info(struct dmring_table *t)
 	return i;
 }
 
+static inline void make_stale(struct dmring_table *t)
+{
+	CHECK(!dmt_link_send_head(&t->link, DMT_GONE, 1, info(t).session));
+}
+
 static inline int print(const struct dmring_entry *e, void *text)
 {
 	sprintf(strchr(text, 0), "%s=%s ", e->key, e->value ?: "-");

@@ -114,7 +114,12 @@ static __s64 take(struct transaction *t)
 
 	w->needs_undo = token > 0 || token == -EINPROGRESS;
 	w->token = MAX(token, 0);
-	return token < 0 ? token : replace_lease(w);
+	if (token < 0)
+		return token;
+
+	/* This thread goes on to serve other clients. */
+	dmring_table_lock_leave(t->replica->table, w->key->str, w->key->len, token);
+	return replace_lease(w);
 }
 
 /*

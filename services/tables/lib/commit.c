@@ -24,6 +24,7 @@
 #include "table.h"
 
 #define FUTEX_BITS	32
+#define CHECK_MS	20	/* between calls of dmt_request.check */
 
 /**
  * struct dmt_commit - a commit in flight, on its thread's stack; protected by the table's lock
@@ -234,6 +235,30 @@ static int find_obstacle(struct dmring_table *t, const struct dmt_request *req, 
 	return ret;
 }
 
+/* Waits until commits can be sent, or until the check of a request that is not yet @sent fails. */
+static int wait_connected(struct dmring_table *t, const struct dmt_request *req, bool sent,
+			  __u64 deadline, __u64 *session)
+{
+	int ret;
+
+	if (sent || !req->check)
+		return dmt_wait_connected(t, req->is_read, deadline, session);
+
+	for (;;) {
+		bool is_last = deadline && left_ms(deadline) <= CHECK_MS;
+
+		ret = req->check(t);
+		if (ret)
+			return ret;
+
+		ret = dmt_wait_connected(t, false, is_last ? deadline : deadline_in(CHECK_MS),
+					 session);
+		if (ret != -ETIMEDOUT || is_last)
+			return ret;
+		dmring_why_clear();
+	}
+}
+
 /* Waits until nothing blocks @req. A disk error (-EROFS) fails at once, as it needs an operator. */
 static int wait_until_clear(struct dmring_table *t, const struct dmt_request *req, bool sent,
 			    __u64 deadline, __u64 *session)
@@ -242,7 +267,7 @@ static int wait_until_clear(struct dmring_table *t, const struct dmt_request *re
 	long ns = 0;
 	int ret;
 
-	while (!(ret = dmt_wait_connected(t, req->is_read, deadline, session))) {
+	while (!(ret = wait_connected(t, req, sent, deadline, session))) {
 		ret = find_obstacle(t, req, sent, why);
 		if (!ret)
 			return 0;

@@ -1,113 +1,109 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The locks that a handle has taken and not released
+ * Recognizing a held lock in a snapshot
  *
- * The table knows a lock only as a lease, and its token as that lease's version. A holder that
- * updates the value changes the version, so the handle remembers the token itself.
+ * The replicas know a lock only as a lease. So each transaction that writes a lock also writes its
+ * mark, a hidden lease. An entry is a lock if its mark has the same version. The first version is
+ * the lock's token. An update changes the version, so it stores the token as the mark's value.
+ *
+ * The lock of an HTTP client is an entry that expires, and has the token in its value.
  */
-#include <stdlib.h>
-#include <sys/param.h>
+#include <stdio.h>
 
+#include "common/text/table-lock.h"
 #include "table.h"
 
-/* Protected by the table's lock. @token is 0 while the handle takes a lost lock again. */
-struct held {
-	struct cds_hlist_node node;
-	__u64 token;
-	size_t len;
-	__u8 key[];
-};
-
-static struct cds_hlist_head *bucket(struct dmring_table *t, struct dmt_bytes key)
+struct dmt_bytes dmt_mark_key(char to[DMT_MARK_SIZE], struct dmt_bytes key)
 {
-	return &t->held[dmt_lock_hash(key) % ARRAY_SIZE(t->held)];
+	return DMT_BYTES(to, snprintf(to, DMT_MARK_SIZE, DMT_MARK_PREFIX "%016llx",
+				      dmt_lock_hash(key)));
 }
 
-static struct held *find_locked(struct dmring_table *t, struct dmt_bytes key)
+__u64 dmt_expiring_token(struct dmt_bytes value)
 {
-	struct held *h;
+	__u64 token, ttl_ms;
 
-	cds_hlist_for_each_entry_2(h, bucket(t, key), node) {
-		if (!dmt_compare(DMT_BYTES(h->key, h->len), key))
-			return h;
+	return table_lock_scan(value.data, value.len, &token, &ttl_ms) ? token : 0;
+}
+
+__u64 dmt_lock_token(const struct dmt_node *root, const struct dmt_entry *e)
+{
+	const struct dmt_entry *mark;
+	char name[DMT_MARK_SIZE];
+	struct dmt_reader value;
+
+	if (e && e->expires)
+		return dmt_expiring_token(dmt_value(e));
+	if (!e || !e->owner)
+		return 0;
+
+	mark = dmt_tree_find(root, dmt_mark_key(name, dmt_key(e)));
+	if (!mark || mark->version != e->version)
+		return 0;
+
+	value = (struct dmt_reader){ .at = dmt_value(mark).data, .left = mark->len };
+	return dmt_read(&value, 8) ?: e->version;
+}
+
+/* A lease without a mark is a lock of release 1.4, or one that a program has put itself. */
+static bool is_held_with(const struct dmt_node *root, const struct dmt_entry *e, __u64 token)
+{
+	if (!e || !token)
+		return false;
+	return (e->owner && e->version == token) || dmt_lock_token(root, e) == token;
+}
+
+struct dmt_held dmt_held_find(struct dmring_table *t, struct dmt_bytes key, __u64 token)
+{
+	struct dmt_held found = { 0 };
+	const struct dmt_entry *e;
+	struct dmt_snapshot snap;
+
+	dmt_snapshot_last(t, &snap);
+	if (!snap.arena)
+		return found;
+
+	e = dmt_tree_find(dmt_root(snap.rev), key);
+	found.is_known = snap.rev->version >= token;
+	if (is_held_with(dmt_root(snap.rev), e, token)) {
+		found.version = e->version;
+		found.owner = e->owner;
 	}
-	return NULL;
-}
 
-/* Returns the version of the entry @key if it is a lease of this handle, and otherwise 0. */
-static __u64 own_version_locked(const struct dmring_table *t, struct dmt_bytes key)
-{
-	const struct dmt_node *root = t->live ? dmt_root(dmt_published(t->arena)) : NULL;
-	const struct dmt_entry *e = dmt_tree_find(root, key);
-
-	return e && e->owner == t->live ? e->version : 0;
-}
-
-struct dmt_held dmt_held_get(struct dmring_table *t, struct dmt_bytes key)
-{
-	struct dmt_held found;
-	const struct held *h;
-
-	pthread_mutex_lock(&t->lock);
-	h = find_locked(t, key);
-	found = (struct dmt_held){ h, h ? h->token : 0, own_version_locked(t, key) };
-	pthread_mutex_unlock(&t->lock);
+	dmt_arena_put(snap.arena);
 	return found;
 }
 
-/* Another thread may have taken the lock again already, if this one has lost it at once. */
-int dmt_held_add(struct dmring_table *t, struct dmt_bytes key, __u64 token)
+__u64 dmt_own_version(struct dmring_table *t, struct dmt_bytes key, __u64 token)
 {
-	struct held *old, *h = malloc(sizeof(*h) + key.len);
+	struct dmt_held held;
 
-	if (!h)
-		return dmring_fail(-EINPROGRESS, DMT_UNKNOWN_TEXT "out of memory");
-	*h = (struct held){ .token = token, .len = key.len };
-	memcpy(h->key, key.data, key.len);
-	pthread_mutex_lock(&t->lock);
-	old = find_locked(t, key);
-	if (old)
-		old->token = MAX(old->token, token);
-	else
-		cds_hlist_add_head(&h->node, bucket(t, key));
-	store_relaxed(&t->has_locked, true);
-	pthread_mutex_unlock(&t->lock);
-	if (old)
-		free(h);
+	if (!load_relaxed(&t->lock_session))
+		return 0;
+
+	held = dmt_held_find(t, key, token);
+	return held.owner && held.owner == load_relaxed(&t->live) ? held.version : 0;
+}
+
+/* The quorum's loss shows here before the table's thread has ended the session. */
+int dmt_confirm_session(struct dmring_table *t, struct dmring_quorum *quorum, __u64 *session)
+{
+	struct dmring_table_info info;
+	char why[DMT_WHY_SIZE];
+	int ret;
+
+	ret = dmt_link_quorum(&t->link, quorum);
+	if (ret == -ENOLINK || ret == -ENOTCONN) {
+		snprintf(why, sizeof(why), "%s",
+			 ret == -ENOLINK ? dmring_end_str(ret) : dmring_why());
+		return dmring_fail(-ENOLCK, "the lock is lost: %s", why);
+	}
+	if (ret)
+		return ret;
+
+	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
+		return dmring_fail(-ENOLCK, DMT_SESSION_ENDED_TEXT);
+
+	*session = info.session;
 	return 0;
-}
-
-void dmt_held_void(struct dmring_table *t, struct dmt_bytes key)
-{
-	struct held *h;
-
-	pthread_mutex_lock(&t->lock);
-	h = find_locked(t, key);
-	if (h && !own_version_locked(t, key))
-		h->token = 0;
-	pthread_mutex_unlock(&t->lock);
-}
-
-void dmt_held_remove(struct dmring_table *t, struct dmt_bytes key, __u64 token)
-{
-	struct held *h;
-
-	pthread_mutex_lock(&t->lock);
-	h = find_locked(t, key);
-	if (h && h->token <= token) {
-		cds_hlist_del(&h->node);
-		free(h);
-	}
-	pthread_mutex_unlock(&t->lock);
-}
-
-void dmt_held_free(struct dmring_table *t)
-{
-	struct held *h, *next;
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(t->held); i++) {
-		cds_hlist_for_each_entry_safe_2(h, next, &t->held[i], node)
-			free(h);
-	}
 }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Locks. A lock is a lease on a key that did not exist, so it ends with its holder's session.
+ * held.c explains its mark, and section.c how it guards its holder's writes.
  *
  * A contender that has to wait writes a ticket: a lease whose key starts with DMT_TICKET_PREFIX and
  * a hash of the lock's key. The ticket with the lowest version is next. Tickets only make the order
  * fair. Mutual exclusion never depends on them, so programs that ignore them are safe too.
  */
+#include <endian.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -79,22 +81,36 @@ static int check_daemon(const struct contender *c)
 			   "cannot take the lock: dmring-host does not answer; is it stopped?");
 }
 
+/* Writes the lock and its mark. @token is 0 for a new lock. The commit reports any error. */
+static void put_lock(struct dmring_txn *txn, struct dmt_bytes key, struct dmt_bytes value,
+		     __u64 token)
+{
+	char name[DMT_MARK_SIZE];
+	struct dmt_bytes mark = dmt_mark_key(name, key);
+	__u64 stored = htole64(token);
+
+	txn->is_lock_op = true;
+	dmring_txn_put(txn, key.data, key.len, value.data, value.len, DMRING_TABLE_LEASE);
+	dmring_txn_put(txn, mark.data, mark.len, &stored, sizeof(stored), DMRING_TABLE_LEASE);
+}
+
 /* Commits and frees @txn. Returns the token, or -EAGAIN if somebody else was faster. */
 static int64_t take(struct contender *c, struct dmring_txn *txn)
 {
+	__u64 session = txn->session;
 	__s64 token;
 
-	dmt_held_void(c->table, c->key);
-	txn->takes_lock = true;
 	/* The commit reports the errors of these calls. */
 	dmring_txn_expect(txn, c->key.data, c->key.len, DMRING_TABLE_ABSENT);
-	dmring_txn_put(txn, c->key.data, c->key.len, c->value.data, c->value.len,
-		       DMRING_TABLE_LEASE);
+	put_lock(txn, c->key, c->value, 0);
 	if (c->has_ticket)
 		dmring_txn_del(txn, c->ticket, TICKET_LEN);
+
 	token = dmring_table_commit(txn, commit_ms(c));
 	c->has_ticket &= token < 0;
-	return token < 0 ? token : dmt_held_add(c->table, c->key, token) ?: token;
+	if (token > 0 || token == -EINPROGRESS)
+		store_relaxed(&c->table->lock_session, session);
+	return token;
 }
 
 static int ticket_ms(const struct contender *c)
@@ -149,12 +165,44 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 						ticket_ms(c)));
 }
 
+/* Any lease may be a lock that a program has put itself. */
+static bool has_data(const struct contender *c)
+{
+	const struct dmt_entry *e;
+	struct dmt_snapshot snap;
+	bool found;
+
+	dmt_snapshot_last(c->table, &snap);
+	e = snap.arena ? dmt_tree_find(dmt_root(snap.rev), c->key) : NULL;
+	found = e && !e->owner && !dmt_lock_token(dmt_root(snap.rev), e);
+	dmt_arena_put(snap.arena);
+	return found;
+}
+
+/* Nobody would release such a key. It may have been deleted already, so catch up first. */
+static int reject_data(const struct contender *c)
+{
+	int ret;
+
+	if (!has_data(c))
+		return 0;
+
+	ret = dmring_table_catch_up(c->table, c->key.data, c->key.len, commit_ms(c));
+	if (ret || !has_data(c))
+		return ret;
+
+	return dmring_fail(-EEXIST, "cannot lock \"%.*s\": the key has data; %s",
+			   (int)MIN(c->key.len, 60), (const char *)c->key.data,
+			   "use a key of its own for the lock, or delete the entry");
+}
+
 /* An unknown outcome is retried if the session has ended, because any lease has ended with it. */
 static int64_t try_lock(struct contender *c)
 {
 	__u64 session = load_relaxed(&c->table->live);
-	struct dmring_txn *txn;
-	__s64 ret = dmring_table_begin_local(c->table, &txn) ?: await_turn(c, txn->snap);
+	struct dmring_txn *txn = NULL;
+	__s64 ret = reject_data(c) ?: dmring_table_begin_local(c->table, &txn) ?:
+		    await_turn(c, txn->snap);
 
 	if (!ret)
 		ret = check_daemon(c);
@@ -169,7 +217,8 @@ static int64_t try_lock(struct contender *c)
 
 static int64_t wait_for_change(struct contender *c, __u64 version)
 {
-	bool is_held = dmring_table_get_local(c->table, c->key.data, c->key.len, NULL, 0, NULL) >= 0;
+	const struct dmt_bytes key = c->key;
+	bool is_held = dmring_table_get_local(c->table, key.data, key.len, NULL, 0, NULL) >= 0;
 	__u64 until = is_held && !c->cancelled ? 0 : deadline_in(is_held ? CANCEL_MS : POLL_MS);
 
 	if (!until || (c->deadline && c->deadline < until))
@@ -221,7 +270,13 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
 	snprintf(c.ticket, sizeof(c.ticket), DMT_TICKET_PREFIX "%016llx%016llx",
 		 dmt_lock_hash(c.key), dmt_random());
 	ret = contend(&c);
-	return ret > 0 ? ret : withdraw(&c, ret);
+
+	dmt_sections_move_on(t, c.key);
+	if (ret < 0)
+		return withdraw(&c, ret);
+	if (dmt_section_begin(t, c.key, ret, true))
+		return dmring_fail(-EINPROGRESS, DMT_UNKNOWN_TEXT "out of memory");
+	return ret;
 }
 
 int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
@@ -230,34 +285,69 @@ int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_le
 	return dmring_table_lock_unless(t, key, key_len, value, len, timeout_ms, NULL);
 }
 
-static int check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token)
+/* Returns the version of the lock's entry if @t holds it, and fills in @quorum. -ENOLCK */
+static __s64 check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token,
+			 struct dmring_quorum *quorum)
 {
-	struct dmring_table_info info;
 	struct dmt_held held;
+	__u64 session;
+	int ret = dmt_confirm_session(t, quorum, &session);
 
-	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
-		return dmring_fail(-ENOLCK, "the lock is lost: this handle's session has ended");
-	held = dmt_held_get(t, key);
-	if (held.version && token && (held.version == token || held.token == token))
-		return 0;
-	return dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
+	if (ret)
+		return ret;
+
+	held = dmt_held_find(t, key, token);
+	if (held.owner != session)
+		return dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
+	return held.version;
 }
 
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
 				uint64_t token)
 {
 	struct dmring_quorum quorum = { 0 };
-	int ret = dmt_usable(t) ?: dmt_check_key(key_len) ?: dmt_link_quorum(&t->link, &quorum);
-	char why[DMT_WHY_SIZE];
+	__s64 ret = dmt_usable(t) ?: dmt_check_key(key_len) ?:
+		    check_owner(t, DMT_BYTES(key, key_len), token, &quorum);
 
-	if (ret == -ENOLINK || ret == -ENOTCONN) {
-		snprintf(why, sizeof(why), "%s",
-			 ret == -ENOLINK ? dmring_end_str(ret) : dmring_why());
-		return dmring_fail(-ENOLCK, "the lock is lost: %s", why);
-	}
+	if (ret == -ENOLCK)
+		dmt_section_report_loss(t, DMT_BYTES(key, key_len), token);
+	return ret < 0 ? ret : (__s64)(quorum.confirmed_ns + quorum.lease_ms * 1000000LL);
+}
+
+static __s64 update_once(struct dmring_table *t, struct dmt_bytes key, __u64 token,
+			 struct dmt_bytes value, __u64 deadline)
+{
+	struct dmring_quorum quorum = { 0 };
+	__s64 version = check_owner(t, key, token, &quorum);
+	struct dmring_txn *txn;
+	int ret;
+
+	if (version < 0)
+		return version;
+
+	ret = dmring_table_begin_local(t, &txn);
 	if (ret)
 		return ret;
 
-	return check_owner(t, DMT_BYTES(key, key_len), token) ?:
-	       quorum.confirmed_ns + quorum.lease_ms * 1000000LL;
+	dmring_txn_expect(txn, key.data, key.len, version);
+	put_lock(txn, key, value, token);
+	return dmring_table_commit(txn, left_ms(deadline));
+}
+
+/* After a conflict or the end of the session, the next attempt finds out if the lock is lost. */
+int64_t dmring_table_lock_update(struct dmring_table *t, const void *key,
+				 size_t key_len, uint64_t token, const void *value, size_t len,
+				 int timeout_ms)
+{
+	__u64 deadline = deadline_in(timeout_ms);
+	__s64 ret = dmt_may_wait(t) ?: dmt_check_key(key_len);
+
+	if (ret)
+		return ret;
+
+	do {
+		ret = update_once(t, DMT_BYTES(key, key_len), token, DMT_BYTES(value, len),
+				  deadline);
+	} while (ret == -EAGAIN || ret == -ESTALE);
+	return ret;
 }

@@ -87,7 +87,6 @@ static int release(void *table)
 	struct dmring_table *t = table;
 	int ret = dmt_link_close(&t->link);
 
-	dmt_held_free(t);
 	dmt_arena_put(t->readable);
 	dmt_arena_put(t->arena);
 	munmap(t->in_opener, sizeof(*t->in_opener));
@@ -192,6 +191,8 @@ int dmring_table_open(struct dmring_table **t, const char *name,
 	if (ret)
 		return ret;
 	ret = o.flags & DMRING_TABLE_NOWAIT ? 0 : dmring_table_wait(new, 0, left_ms(deadline));
+	if (ret >= 0)
+		ret = dmt_sections_inherit(new);
 	if (ret < 0)
 		return keep_why(ret, close_unused, new);
 	*t = new;
@@ -209,6 +210,7 @@ int dmring_table_close(struct dmring_table *t)
 		return dmt_link_close(&t->link);
 	if (ret)
 		return ret;
+	dmt_sections_free(t);
 	dmt_watches_free(t);
 	return close_within(t, DMT_LINGER_MS + DAEMON_MS);
 }

@@ -16,12 +16,12 @@
  *   5 read       snapshots for readers       wait                      blocking calls
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
- *     catch-up   linearizable reads
+ *     catch-up   linearizable reads        held, section, write      the rules of locks
  *   8 rejoin     attaching again
  *   9 thread     the event loop              txn                       transactions
  *  10 table      open and close              lock, backup, keepers     built on transactions
  *
- * Lock order: watch_lock, lock, link.lock.
+ * Lock order: watch_lock, the list of sections, lock, link.lock.
  */
 #ifndef DMT_TABLE_H
 #define DMT_TABLE_H
@@ -31,6 +31,7 @@
 #include "replica/replica.h"
 
 #define DMT_UNKNOWN_TEXT	"the outcome is unknown: "
+#define DMT_SESSION_ENDED_TEXT	"the lock is lost: this handle's session has ended"
 /* identifies a stale handle's transaction; real IDs are random */
 #define DMT_NO_SESSION		1
 /* 32 bits each; beyond 1,024 commits, some wake spuriously */
@@ -89,6 +90,8 @@ struct dmt_session {
  * @opts: the caller's options; only the flags and the read timeout are kept
  * @log: with @log_arg, from those options. Closing clears it, under @watch_lock
  * @keeps: the handle stores the table, and so always has its own replica
+ * @inherits_locks: the environment names a lock of this table; set before the open returns
+ * @lock_session: the session in which the handle has last taken a lock, or 0; atomic
  * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
  * @sleeping: 1 plus the index of the arena's futex on which the thread sleeps, or 0; atomic
  * @kicked: the thread must check the handle again before it sleeps; atomic
@@ -108,8 +111,6 @@ struct dmt_session {
  * @leases_wanted: the session in which a commit takes a lease, or 0; also read without the lock
  * @leases_shown: the session for which the handle's status shows that, or 0
  * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
- * @held: a hash table of the locks that the handle has taken; see held.c
- * @has_locked: @held has had an entry; also read without the lock
  * @error: why the handle has ended, or 0
  * @why: the error message that explains why the handle is stale or has ended
  * @watch_lock: protects @watches and @last_watch. @arena, @live and @error change under both locks.
@@ -124,6 +125,8 @@ struct dmring_table {
 	bool keeps;
 	pthread_t thread;
 	struct dmt_link link;
+	bool inherits_locks;
+	__u64 lock_session;
 	__u64 close_by;
 	unsigned int sleeping;
 	bool kicked;
@@ -144,8 +147,6 @@ struct dmring_table {
 	__u64 leases_wanted;
 	__u64 leases_shown;
 	bool flush_due;
-	struct cds_hlist_head held[256];
-	bool has_locked;
 	int error;
 	char why[DMT_WHY_SIZE];
 
@@ -163,7 +164,7 @@ struct dmring_table {
  * @msg: the message so far: a header, and the conditions
  * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
  * @all_writes: a list of all writes, including replaced ones, for freeing them
- * @takes_lock: the transaction is that of dmring_table_lock()
+ * @is_lock_op: the transaction takes, updates or releases a lock, so write.c does not check it
  * @error: the error of the first write or condition that has failed
  */
 struct dmring_txn {
@@ -173,18 +174,19 @@ struct dmring_txn {
 	struct dmt_buf msg;
 	void *writes;
 	struct dmt_write *all_writes;
-	bool takes_lock;
+	bool is_lock_op;
 	int error;
 };
 
 /**
  * struct dmt_request - a transaction that is ready to be sent
  * @session: the only session in which the transaction may commit; 0 for any
- * @is_read: the transaction is empty, and serves a read. It fails once the handle is stale, and does
- *           not wait for the handle's unknown outcomes
+ * @is_read: the transaction is empty, and serves a read. It fails once the handle is stale, and
+ *           does not wait for the handle's unknown outcomes
  * @writes: the transaction changes entries, so it needs the keepers
  * @leases: the transaction takes a lease
  * @locks: an array with dmt_fence_bit() of each lock that the transaction takes
+ * @check: polled while the transaction cannot be sent; an error ends that wait. May be NULL
  */
 struct dmt_request {
 	struct dmt_buf *msg;
@@ -193,6 +195,7 @@ struct dmt_request {
 	bool writes;
 	bool leases;
 	struct dmt_buf locks;
+	int (*check)(struct dmring_table *t);
 };
 
 /* Starts a public function: clears the error message, and checks that this process may use @t. */
@@ -254,27 +257,52 @@ int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline);
 /* Returns 0 if commits can become durable. Otherwise returns -errno, and explains it in @why. */
 int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE]);
 
+/* Programs do not see a lock's mark, as it has the prefix of tickets. It is in no lock's queue. */
+#define DMT_MARK_PREFIX		DMT_TICKET_PREFIX "held/"
+#define DMT_MARK_SIZE		(sizeof(DMT_MARK_PREFIX) + 16)
+
 /**
- * struct dmt_held - what a handle knows about one key as a lock
- * @is_lock: the handle has taken the key with dmring_table_lock(), and has not released it
- * @token: the token that it got then
- * @version: the entry's version if that is a lease of the handle now, and otherwise 0
+ * struct dmt_held - what a handle's last snapshot shows of the lock with one token
+ * @is_known: the snapshot is not older than the lock
+ * @version: the version of the lock's entry, or 0 if the token does not hold the lock
+ * @owner: the holder's session, or 0 for a lock that expires
  */
 struct dmt_held {
-	bool is_lock;
-	__u64 token;
+	bool is_known;
 	__u64 version;
+	__u64 owner;
 };
 
-/* held.c */
-struct dmt_held dmt_held_get(struct dmring_table *t, struct dmt_bytes key);
-/* Returns 0, or -EINPROGRESS if memory runs out. */
-int dmt_held_add(struct dmring_table *t, struct dmt_bytes key, __u64 token);
-/* If the lock is lost, this makes sure that its token does not match the key's next lease. */
-void dmt_held_void(struct dmring_table *t, struct dmt_bytes key);
-/* Forgets the lock, unless it has a later token than @token. */
-void dmt_held_remove(struct dmring_table *t, struct dmt_bytes key, __u64 token);
-void dmt_held_free(struct dmring_table *t);
+/* held.c: writes the key of the mark of lock @key to @to, and returns it. */
+struct dmt_bytes dmt_mark_key(char to[DMT_MARK_SIZE], struct dmt_bytes key);
+/* Returns the token if @e, which may be NULL, is a held lock. Otherwise returns 0. */
+__u64 dmt_lock_token(const struct dmt_node *root, const struct dmt_entry *e);
+/* The same for the @value of an entry that expires */
+__u64 dmt_expiring_token(struct dmt_bytes value);
+struct dmt_held dmt_held_find(struct dmring_table *t, struct dmt_bytes key, __u64 token);
+/* Returns the version of the lock's entry if @t holds it with @token, and otherwise 0. */
+__u64 dmt_own_version(struct dmring_table *t, struct dmt_bytes key, __u64 token);
+/* Fills in its arguments if the handle still has its leases. -ENOLCK, with an error message. */
+int dmt_confirm_session(struct dmring_table *t, struct dmring_quorum *quorum, __u64 *session);
+
+/* section.c: these two return 0, or -errno with an error message. */
+int dmt_section_begin(struct dmring_table *t, struct dmt_bytes key, __u64 token, bool is_automatic);
+int dmt_sections_inherit(struct dmring_table *t);
+/*
+ * Returns -ENOLCK if a lock that guards this thread's writes through @t is lost. Otherwise appends
+ * a condition for each to @conditions, unless that is NULL. @is_current: @t has seen all of them.
+ */
+int dmt_sections_check(struct dmring_table *t, bool is_current, struct dmt_buf *conditions);
+/* If deleting @key on condition @version is an unlock, ends the section and returns its token. */
+__u64 dmt_section_unlock(struct dmring_table *t, struct dmt_bytes key, __u64 version);
+/* Call this when dmring_table_lock_until() tells the program of a loss. */
+void dmt_section_report_loss(struct dmring_table *t, struct dmt_bytes key, __u64 token);
+/* Call this when the thread has tried to lock @key: it has given up the losses that it knows. */
+void dmt_sections_move_on(struct dmring_table *t, struct dmt_bytes key);
+void dmt_sections_free(struct dmring_table *t);
+
+/* write.c: dmt_submit() under the rules of locks. Every write of a program goes through this. */
+int64_t dmt_submit_write(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
 
 /* Returns true if the locks with this dmt_fence_bit() must wait for their last holders. */
 static inline bool dmt_is_fenced(const struct dmt_arena *arena, unsigned int bit)

@@ -245,18 +245,12 @@ static int remember(struct dmring_txn *txn, int ret)
 	return ret;
 }
 
-static struct dmt_held find_lock(struct dmring_table *t, struct dmt_bytes key)
-{
-	return load_relaxed(&t->has_locked) ? dmt_held_get(t, key) : (struct dmt_held){ 0 };
-}
-
 /* For its holder, a lock's token stands for the entry's version, which updates have changed. */
 static void expect(struct dmring_txn *txn, struct dmt_bytes key, __u64 version)
 {
-	struct dmt_held held = find_lock(txn->table, key);
 	struct dmt_op op = {
 		.code = DMT_OP_EXPECT, .key = key,
-		.number = held.token && held.token == version ? held.version ?: version : version,
+		.number = dmt_own_version(txn->table, key, version) ?: version,
 	};
 
 	dmt_write_op(&txn->msg, &op);
@@ -302,25 +296,9 @@ static int store_write(struct dmring_txn *txn, const struct dmt_op *op)
 	return at ? 0 : -ENOMEM;
 }
 
-/* A holder's put updates its lock. As an ordinary entry, the key would block the lock for ever. */
-static int keep_lock(struct dmring_txn *txn, struct dmt_op *op)
-{
-	struct dmt_held held = find_lock(txn->table, op->key);
-
-	if (!held.is_lock || txn->takes_lock ||
-	    (op->code != DMT_OP_PUT && op->code != DMT_OP_LEASE))
-		return 0;
-	if (!held.version)
-		return dmring_fail(-ENOLCK, "cannot update the lock: it is lost; take it again");
-	op->code = DMT_OP_LEASE;
-	expect(txn, op->key, held.version);
-	return 0;
-}
-
 static int add_write(struct dmring_txn *txn, struct dmt_op op)
 {
-	int ret = usable(txn) ?: dmt_check_key(op.key.len) ?: check_write(&op) ?:
-		  keep_lock(txn, &op);
+	int ret = usable(txn) ?: dmt_check_key(op.key.len) ?: check_write(&op);
 
 	if (!ret && store_write(txn, &op))
 		ret = dmring_fail(-ENOMEM, "cannot add to the transaction: out of memory");
@@ -362,6 +340,12 @@ struct encoding {
 	bool fenced;
 };
 
+/* Is @key that of a ticket or a mark? */
+static bool is_hidden(struct dmt_bytes key)
+{
+	return key.len >= DMT_TICKETS.len && !memcmp(key.data, DMT_TICKETS.data, DMT_TICKETS.len);
+}
+
 static void encode_write(const void *node, VISIT visit, void *encoding)
 {
 	const struct dmt_op *op = *(void *const *)node;
@@ -372,22 +356,20 @@ static void encode_write(const void *node, VISIT visit, void *encoding)
 		return;
 	dmt_write_op(enc->request.msg, op);
 	enc->request.leases |= op->code == DMT_OP_LEASE;
-	if (op->code != DMT_OP_LEASE || !enc->fenced)
+	if (op->code != DMT_OP_LEASE || !enc->fenced || is_hidden(op->key))
 		return;
 	bit = dmt_fence_bit(op->key);
 	dmt_buf_add(&enc->request.locks, &bit, sizeof(bit));
 }
 
-/* Deleting its key or giving it a time to live releases a lock. A lost one is released anyway. */
-static void forget_locks(struct dmring_txn *txn)
+/* A holder may release its lock in the transaction that has its last writes. */
+static void end_sections(struct dmring_txn *txn)
 {
 	const struct dmt_write *write;
 
 	for (write = txn->all_writes; write; write = write->next) {
-		struct dmt_held held = find_lock(txn->table, write->op.key);
-
-		if (held.is_lock && !held.version && write->op.code != DMT_OP_LEASE)
-			dmt_held_remove(txn->table, write->op.key, held.token);
+		if (write->op.code == DMT_OP_DEL)
+			dmt_section_unlock(txn->table, write->op.key, DMRING_TABLE_ANY);
 	}
 }
 
@@ -409,9 +391,14 @@ static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 		     !(txn->table->opts.flags & DMRING_TABLE_UNFENCED);
 	twalk_r(txn->writes, encode_write, &enc);
 	txn->msg.failed |= enc.request.locks.failed;
-	ret = dmt_submit(txn->table, &enc.request, deadline);
+	if (txn->is_lock_op)
+		ret = dmt_submit(txn->table, &enc.request, deadline);
+	else
+		ret = dmt_submit_write(txn->table, &enc.request, deadline);
 	dmt_buf_free(&enc.request.locks);
-	forget_locks(txn);
+
+	if (ret > 0)
+		end_sections(txn);
 	return ret;
 }
 
@@ -429,27 +416,50 @@ static int64_t write_once(struct dmring_table *t, struct dmt_op op, __u64 versio
 	__s64 ret;
 
 	init(&txn, t);
+	txn.is_lock_op = is_hidden(op.key);
 	ret = dmring_txn_expect(&txn, op.key.data, op.key.len, version) ?: add_write(&txn, op) ?:
 	      commit(&txn, deadline);
 	release(&txn);
 	return ret;
 }
 
-/* A write to a lock is repeated if only another update by its holder has come first. */
 static int64_t write_if(struct dmring_table *t, struct dmt_op op, __u64 version, int timeout_ms)
 {
-	__u64 deadline = deadline_in(timeout_ms);
-	struct dmt_held before, after;
-	__s64 ret = dmt_usable(t) ?: dmt_check_key(op.key.len);
+	return dmt_usable(t) ?: write_once(t, op, version, deadline_in(timeout_ms));
+}
 
-	if (ret)
-		return ret;
-	after = find_lock(t, op.key);
+/* The locks of the thread's other sections do not matter, or losing one would leak this one. */
+static int64_t unlock_once(struct dmring_table *t, struct dmt_bytes key, __u64 version,
+			   __u64 deadline)
+{
+	char name[DMT_MARK_SIZE];
+	struct dmt_bytes mark = dmt_mark_key(name, key);
+	struct dmring_txn txn;
+	__s64 ret;
+
+	init(&txn, t);
+	txn.is_lock_op = true;
+	/* The commit reports the errors of these calls. */
+	dmring_txn_expect(&txn, key.data, key.len, version);
+	dmring_txn_del(&txn, key.data, key.len);
+	dmring_txn_del(&txn, mark.data, mark.len);
+
+	ret = commit(&txn, deadline);
+	release(&txn);
+	return ret;
+}
+
+/* An unlock is repeated if only an update of the lock has come first. */
+static int64_t unlock(struct dmring_table *t, struct dmt_bytes key, __u64 token, __u64 deadline)
+{
+	__u64 tried, version = dmt_own_version(t, key, token) ?: token;
+	__s64 ret;
+
 	do {
-		before = after;
-		ret = write_once(t, op, version, deadline);
-		after = ret == -EAGAIN ? find_lock(t, op.key) : (struct dmt_held){ 0 };
-	} while (after.token && after.token == before.token && after.version > before.version);
+		tried = version;
+		ret = unlock_once(t, key, tried, deadline);
+		version = dmt_own_version(t, key, token);
+	} while (ret == -EAGAIN && version > tried);
 	return ret;
 }
 
@@ -474,8 +484,21 @@ int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key
 int64_t dmring_table_del_if(struct dmring_table *t, const void *key,
 			    size_t key_len, uint64_t version, int timeout_ms)
 {
-	return write_if(t, (struct dmt_op){ .code = DMT_OP_DEL, .key = { key, key_len } }, version,
-			timeout_ms);
+	struct dmt_op op = { .code = DMT_OP_DEL, .key = { key, key_len } };
+	__s64 ret = dmt_may_wait(t) ?: dmt_check_key(key_len);
+	__u64 token;
+
+	if (ret)
+		return ret;
+
+	token = dmt_section_unlock(t, op.key, version);
+	if (!token && !dmt_own_version(t, op.key, version))
+		return write_if(t, op, version, timeout_ms);
+
+	ret = unlock(t, op.key, token ?: version, deadline_in(timeout_ms));
+	if (ret == -EAGAIN && version == DMRING_TABLE_ANY)
+		return dmring_fail(-ENOLCK, "the lock is lost, so its key was not deleted");
+	return ret;
 }
 
 int64_t dmring_table_put(struct dmring_table *t, const void *key, size_t key_len,
@@ -497,7 +520,7 @@ int64_t dmt_commit_op(struct dmring_table *t, const struct dmt_op *op, int timeo
 
 	dmt_write_head(&msg, DMT_TXN, 0, 0);
 	dmt_write_op(&msg, op);
-	ret = dmt_may_wait(t) ?: dmt_submit(t, &request, deadline_in(timeout_ms));
+	ret = dmt_may_wait(t) ?: dmt_submit_write(t, &request, deadline_in(timeout_ms));
 	dmt_buf_free(&msg);
 	return ret;
 }

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The rules of locks for a transaction that writes
+ *
+ * - It commits only while the locks of the thread's sections are held.
+ * - It does not put a value over a held lock.
+ * - If it deletes a lock, it deletes the lock's mark too.
+ *
+ * The replicas know nothing of these rules. The handle looks at its own copy of the table, and
+ * appends ordinary operations to the message. Their conditions fail if that copy was outdated. The
+ * copy is current after such a conflict, so the handle looks again.
+ */
+#include "table.h"
+
+#define EXTRA_BYTES_MAX	8000
+
+/**
+ * struct plan - what the rules make of a transaction, in one snapshot
+ * @is_current: the handle has seen all commits that were acknowledged before the call
+ * @root: the snapshot
+ * @extra: the operations to append
+ * @is_guarded: the thread is in a section
+ */
+struct plan {
+	struct dmring_table *table;
+	const struct dmt_request *request;
+	bool is_current;
+	const struct dmt_node *root;
+	struct dmt_buf extra;
+	bool is_guarded;
+};
+
+static struct dmt_reader ops_of(const struct dmt_buf *msg)
+{
+	return (struct dmt_reader){
+		.at = msg->data + DMT_HEAD_SIZE, .left = msg->len - DMT_HEAD_SIZE,
+	};
+}
+
+static bool is_put(const struct dmt_op *op)
+{
+	return op->code == DMT_OP_PUT || op->code == DMT_OP_LEASE || op->code == DMT_OP_EXPIRING;
+}
+
+static void delete_mark(struct plan *p, const struct dmt_entry *lock)
+{
+	char name[DMT_MARK_SIZE];
+	struct dmt_op op = { .code = DMT_OP_DEL, .key = dmt_mark_key(name, dmt_key(lock)) };
+
+	dmt_write_op(&p->extra, &op);
+}
+
+/* A gateway turns a lease into a lock that expires, and renews that. Both keep the token. */
+static int plan_key(struct plan *p, const struct dmt_op *op)
+{
+	const struct dmt_entry *e = dmt_tree_find(p->root, op->key);
+	__u64 token = dmt_lock_token(p->root, e);
+
+	if (!token)
+		return 0;
+	if (is_put(op) && (op->code != DMT_OP_EXPIRING || dmt_expiring_token(op->value) != token))
+		return dmring_fail(-EBUSY, "cannot put \"%.60s\": the key is a held lock; %s",
+				   e->data, "use another key for data, or update the value through the lock");
+
+	if (e->owner)
+		delete_mark(p, e);
+	return 0;
+}
+
+struct prefix_walk {
+	struct plan *plan;
+	struct dmt_bytes prefix;
+};
+
+/* A mark that stays is harmless, and ends with its session. So the message need not grow much. */
+static int plan_lease_in_prefix(const struct dmt_entry *e, void *arg)
+{
+	const struct prefix_walk *walk = arg;
+
+	if (dmt_has_prefix(e, walk->prefix) && dmt_lock_token(walk->plan->root, e))
+		delete_mark(walk->plan, e);
+	return walk->plan->extra.len > EXTRA_BYTES_MAX;
+}
+
+static int plan_op(struct plan *p, const struct dmt_op *op)
+{
+	if (is_put(op) || op->code == DMT_OP_DEL)
+		return plan_key(p, op);
+
+	if (op->code == DMT_OP_DEL_PREFIX)
+		dmt_tree_each_lease(p->root, plan_lease_in_prefix,
+				    &(struct prefix_walk){ p, op->key });
+	return 0;
+}
+
+/*
+ * A single put has taken no snapshot, so the key may be a lock that the handle has not seen yet.
+ * A condition finds that out without a round trip of its own.
+ */
+static void expect_no_new_lock(struct plan *p)
+{
+	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_op op;
+
+	if (!dmt_read_op(&ops, &op) || ops.left || !is_put(&op) || dmt_tree_find(p->root, op.key))
+		return;
+
+	dmt_write_op(&p->extra, &(struct dmt_op){
+		.code = DMT_OP_EXPECT, .key = op.key, .number = DMRING_TABLE_ABSENT });
+}
+
+static int plan_writes(struct plan *p)
+{
+	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_op op;
+	int ret = 0;
+
+	if (!p->is_current)
+		expect_no_new_lock(p);
+	if (!p->root || (!p->root->leased && p->root->soonest == DMT_NEVER))
+		return 0;
+
+	while (!ret && dmt_read_op(&ops, &op))
+		ret = plan_op(p, &op);
+	return ret;
+}
+
+/* Fills p->extra, which must be empty. Returns 0, -ENOLCK or -EBUSY. */
+static int make_plan(struct plan *p)
+{
+	struct dmt_snapshot snap;
+	int ret;
+
+	dmring_why_clear();
+	ret = dmt_sections_check(p->table, p->is_current, &p->extra);
+	if (ret)
+		return ret;
+	p->is_guarded = p->extra.len;
+
+	dmt_snapshot_last(p->table, &snap);
+	p->root = snap.arena ? dmt_root(snap.rev) : NULL;
+	ret = plan_writes(p);
+	dmt_arena_put(snap.arena);
+	return ret;
+}
+
+static int check_sections(struct dmring_table *t)
+{
+	return dmt_sections_check(t, false, NULL);
+}
+
+static __s64 submit_plan(const struct plan *p, __u64 deadline)
+{
+	struct dmt_request request = *p->request;
+	size_t len = request.msg->len;
+	__s64 ret;
+
+	if (p->extra.len)
+		dmt_buf_add(request.msg, p->extra.data, p->extra.len);
+	request.msg->failed |= p->extra.failed;
+	request.check = p->is_guarded ? check_sections : NULL;
+
+	ret = dmt_submit(p->table, &request, deadline);
+	request.msg->len = len;
+	return ret;
+}
+
+/*
+ * Before a put is rejected, a round trip shows whether the lock is still held. It carries the
+ * caller's conditions, because one that fails is the better explanation.
+ */
+static __s64 submit_conditions(const struct plan *p, __u64 deadline)
+{
+	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_buf msg = { 0 };
+	const struct dmt_request request = {
+		.msg = &msg, .session = p->request->session,
+		.check = p->is_guarded ? check_sections : NULL,
+	};
+	struct dmt_op op;
+	__s64 ret;
+
+	dmring_why_clear();
+	dmt_write_head(&msg, DMT_TXN, 0, 0);
+	while (dmt_read_op(&ops, &op)) {
+		if (op.code == DMT_OP_EXPECT || op.code == DMT_OP_RANGE)
+			dmt_write_op(&msg, &op);
+	}
+
+	ret = dmt_submit(p->table, &request, deadline);
+	dmt_buf_free(&msg);
+	return ret;
+}
+
+static bool is_same_buf(const struct dmt_buf *a, const struct dmt_buf *b)
+{
+	return a->len == b->len && (!a->len || !memcmp(a->data, b->data, a->len));
+}
+
+/* Plans again after a conflict. Returns -EAGAIN if the caller's own conditions have caused it. */
+static int revise_plan(struct plan *p)
+{
+	struct dmt_buf failed = p->extra;
+	int ret;
+
+	p->extra = (struct dmt_buf){ 0 };
+	p->is_current = true;
+	ret = make_plan(p);
+	if (!ret && is_same_buf(&failed, &p->extra))
+		ret = -EAGAIN;
+
+	dmt_buf_free(&failed);
+	return ret;
+}
+
+/* Returns 0 if the lock has been released meanwhile. */
+static int confirm_rejection(struct plan *p, __u64 deadline)
+{
+	__s64 outcome = submit_conditions(p, deadline);
+	int ret;
+
+	if (outcome < 0 && outcome != -EAGAIN)
+		return outcome;
+
+	p->extra.len = 0;
+	p->is_current = true;
+	ret = make_plan(p);
+	if (ret == -ENOLCK || outcome != -EAGAIN)
+		return ret;
+
+	dmring_why_clear();
+	return -EAGAIN;
+}
+
+static __s64 follow_rules(struct plan *p, __u64 deadline)
+{
+	__s64 ret = make_plan(p);
+
+	for (;;) {
+		if (ret == -EBUSY)
+			ret = confirm_rejection(p, deadline);
+		if (ret)
+			return ret;
+
+		ret = submit_plan(p, deadline);
+		if (ret != -EAGAIN || !p->extra.len)
+			return ret;
+
+		ret = revise_plan(p);
+	}
+}
+
+int64_t dmt_submit_write(struct dmring_table *t, const struct dmt_request *req, __u64 deadline)
+{
+	struct plan p = { .table = t, .request = req };
+	__s64 ret;
+
+	if (!req->writes || req->msg->failed)
+		return dmt_submit(t, req, deadline);
+
+	ret = follow_rules(&p, deadline);
+	dmt_buf_free(&p.extra);
+	return ret;
+}
