@@ -174,6 +174,9 @@ static int take_notice(struct dmt_client *c)
 		dmt_arena_put(arena);
 		return -EPROTONOSUPPORT;
 	}
+
+	arena->is_1_4 = !(notice.flags & DMT_NOTICE_LONG);
+
 	dmt_arena_put(c->arena);
 	c->arena = arena;
 	c->joined = notice;

@@ -189,7 +189,7 @@ void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const s
 	}
 	c->is_proven = true;
 	c->joined = (struct dmt_notice){
-		DMT_LAYOUT, s->version, dmt_journal_head(&s->store.journal)->seq,
+		DMT_LAYOUT, s->version, dmt_journal_head(&s->store.journal)->seq, DMT_NOTICE_LONG,
 	};
 	c->due = true;
 }

@@ -26,12 +26,16 @@
  * struct dmt_notice - a message to a client. It carries an arena, or else ends the session.
  * @version: the table's version when the client's JOIN was delivered
  * @seq: the sequence number of the last revision at that time; in an offer, the round
+ * @flags: DMT_NOTICE_LONG. The notice of a keeper of release 1.4 ends before this field
  */
 struct dmt_notice {
 	__u64 layout;
 	__u64 version;
 	__u64 seq;
+	__u64 flags;
 };
+
+#define DMT_NOTICE_LONG	0x1
 
 /**
  * struct dmt_server - the keeper's side; only the replica's thread uses it

@@ -129,12 +129,14 @@ struct dmt_header {
 /**
  * struct dmt_arena - a mapping of an arena; invariant except for @refs, which is atomic
  * @fd: the memfd, if this process writes the arena and others may map it; otherwise -1
+ * @is_1_4: a keeper of release 1.4 writes the arena
  */
 struct dmt_arena {
 	struct dmt_header *header;
 	size_t size;
 	unsigned int refs;
 	int fd;
+	bool is_1_4;
 };
 
 /* A revision, with a reference that keeps its @arena mapped. Both are NULL if there is none. */
