@@ -1,0 +1,228 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Three hosts with a table and its clients, and a service manager that keeps them running"""
+
+import itertools
+import os
+import signal
+import struct
+import time
+from collections import Counter
+from pathlib import Path
+
+import ktap
+import testbed
+from ktap import ON_DAEMON, ROOT, sh
+
+TMP = Path("/run/linearizable")
+HERE = Path(__file__).resolve().parent
+WIRE = ROOT / "selftests/harness/wire/wire"
+RELEASED = ROOT / f"build/released-{(ROOT / 'selftests/released-commit').read_text().strip()}"
+MUTANT = os.environ.get("MUTANT")  # a folder with another daemon and another C client
+PAUSE_US = 20000 if ON_DAEMON else 100000  # the mean between two operations of a client
+RESTART_S = 0.5
+
+SERVERS = ("daemon", "ringd", "keeper", "gateway")
+INTERFACES = ("c", "python", "asyncio", "http")
+CLIENTS = ("reader", *INTERFACES)  # The reader is a fast C client that never waits for a commit.
+CLIENT_BUG = 3  # the exit status after an error that the interface does not document
+
+hosts = []
+histories = []
+crashes = []
+events = []
+serials = itertools.count(1)
+
+
+def event(text):
+    """The time is that of the histories."""
+    events.append(f"{time.monotonic_ns()} {text}")
+
+
+def wire(setting):
+    sh(f"exec {WIRE} set {setting}")
+
+
+class History:
+    """The file of one client process. `is_exempt`: its reads go through the released library."""
+
+    def __init__(self, host, client, is_exempt):
+        self.host, self.client, self.is_exempt = host, client, is_exempt
+        self.serial, self.offset = next(serials), 0
+        self.path = TMP / f"history/{client}.h{host.number}.{self.serial}"
+        self.path.touch()
+        histories.append(self)
+
+    def follow(self):
+        """Adds the new successes to the host's counts."""
+        with open(self.path, "rb") as file:
+            file.seek(self.offset)
+            text = file.read().rpartition(b"\n")
+
+        self.offset += len(text[0] + text[1])
+        versions = [line.split()[2] for line in text[0].splitlines() if line.startswith(b"ok")]
+        self.host.successes[self.client] += len(versions)
+        self.host.commits += len(versions) - versions.count(b"0")
+
+
+class TableHost(testbed.NetworkHost):
+    """`services` are those that it has, `held` those that a fault keeps down, and `released` those
+    that run the last release. Its clients only read while the file `quiet` exists."""
+
+    def __init__(self, number):
+        super().__init__(number, TMP / f"h{number}")
+        self.address, self.quiet = f"10.9.0.{number}", self.dir / "quiet"
+        self.services = [name for name in SERVERS + CLIENTS if ON_DAEMON or name != "daemon"]
+        self.held, self.released, self.keeper_options = Counter(), set(), ""
+        self.processes, self.started_at, self.histories = {}, {}, {}
+        self.successes, self.commits = Counter(), 0
+
+        self.set_sync_delay(0)
+        self.power_on()
+
+    def __repr__(self):
+        return f"host {self.number}"
+
+    def set_sync_delay(self, ms):
+        """The file is a struct hardware of ../../services/table/hardware.c."""
+        descriptor = os.open(self.dir / "hardware", os.O_WRONLY | os.O_CREAT)
+        os.write(descriptor, struct.pack("3q", 0, ms, 0))
+        os.close(descriptor)
+
+    def power_on(self):
+        self.create_namespace(f"{self.address}/24", on_bridge=False)
+
+    def power_off(self):
+        self.delete_namespace()
+        for name in list(self.processes):
+            self.stop(name)
+
+    def tree(self, name):
+        return RELEASED if name in self.released else ROOT
+
+    def program(self, name, path):
+        return f"{MUTANT}/{Path(path).name}" if MUTANT else self.tree(name) / path
+
+    def server_command(self, name):
+        tree = self.tree(name)
+        return {
+            "daemon": f"{self.program(name, 'host/dmring-host')} serve $DMRING_HOST "
+                      f">/run/native/logs/$$ 2>&1",
+            "ringd": f"{tree}/services/ringd/ringd -c {TMP}/dmring.conf -d {self.run_dir}",
+            "keeper": f"env HARDWARE={self.dir}/hardware PATH={tree}/services/tables/cli "
+                      f"LD_PRELOAD={ROOT}/selftests/services/table/hardware.so {tree}/ctl/ringctl "
+                      f"table keep data {self.dir}/data.db {self.keeper_options}",
+            "gateway": f"{tree}/services/ringapp/ringapp fleet listen 127.0.0.1:7780 table data",
+        }[name]
+
+    def client_command(self, name, arguments):
+        tree = self.tree(name)
+        program = f"PYTHONPATH={tree}/ulib/python python3 -B {HERE}/client.py {name}"
+        if name in ("reader", "c"):
+            program = self.program(name, HERE.relative_to(ROOT) / "client")
+        return f"env LD_LIBRARY_PATH={tree}/ulib {program} {arguments}"
+
+    def new_history(self, name):
+        library_user = "gateway" if name == "http" else name
+        self.histories[name] = History(self, name, library_user in self.released)
+        return self.histories[name]
+
+    def start(self, name):
+        if name in SERVERS:
+            command = self.server_command(name)
+        else:
+            history = self.new_history(name)
+            pace = f"{PAUSE_US // 8} /" if name == "reader" else f"{PAUSE_US} {self.quiet}"
+            command = self.client_command(name, f"{history.serial} {pace} >>{history.path}")
+
+        self.processes[name] = self.spawn(command, f"{name}.log")
+        self.started_at[name] = time.monotonic()
+
+    def send(self, names, number):
+        for name in self.processes.keys() & names:
+            self.processes[name].send_signal(number)
+
+    def stop(self, name, number=signal.SIGKILL):
+        """Another fault may have paused the process."""
+        self.send([name], signal.SIGCONT)
+        self.send([name], number)
+        if process := self.processes.get(name):
+            process.wait(ktap.TIMEOUT)
+            self.reap(name)
+
+    def reap(self, name):
+        status = self.processes.pop(name).returncode
+        if status < 0 and -status not in (signal.SIGKILL, signal.SIGTERM) or \
+           status == CLIENT_BUG and name in CLIENTS:
+            crashes.append(f"{self}: {name}: status {status}: {self.log(f'{name}.log')[-600:]}")
+
+    def supervise(self):
+        """Does what systemd does with Restart=always."""
+        for name in self.services:
+            if name in self.processes and self.processes[name].poll() is not None:
+                self.reap(name)
+            if name not in self.processes and not self.held[name] and \
+               time.monotonic() > self.started_at.get(name, 0) + RESTART_S:
+                self.start(name)
+
+        for history in self.histories.values():
+            history.follow()
+
+    def list_table(self):
+        """Adds a listing of the whole table to the histories. Returns whether that has worked."""
+        path = self.new_history("reader").path
+        sh(f"{self.enter()} {self.client_command('reader', f'>>{path}')}", None)
+        return "\nok " in path.read_text()
+
+
+def until(fact, what):
+    """All waits go through this function, because it also runs the service manager."""
+    def supervised():
+        for host in hosts:
+            host.supervise()
+        return fact()
+
+    return ktap.until(supervised, what, seconds=3 * ktap.TIMEOUT if not ON_DAEMON else ktap.TIMEOUT)
+
+
+def wait(seconds, fact=lambda: False):
+    """Waits for that time, or until the fact is true."""
+    end = time.monotonic() + seconds
+    until(lambda: fact() or time.monotonic() > end, "the time to pass")
+
+
+def commits_on(some, count):
+    """Returns the fact that each of these hosts has made so many more commits."""
+    goals = {host: host.commits + count for host in some}
+    return lambda: all(host.commits >= goal for host, goal in goals.items())
+
+
+def successes_on(some, count):
+    """Returns the fact that each client of these hosts has had so many more successes."""
+    goals = {(host, name): host.successes[name] + count for host in some for name in CLIENTS}
+    return lambda: all(host.successes[name] >= goal for (host, name), goal in goals.items())
+
+
+def await_recovery():
+    until(commits_on(hosts, 3), "commits on all hosts")
+    until(successes_on(hosts, 3), "successes of all clients")
+
+
+def create(order, ringctl):
+    """The hosts have the file of "ringctl init". They start with the next wait."""
+    (TMP / "history").mkdir(parents=True)
+    sh(f"{WIRE} start 0.5 2>{TMP}/wire.log")
+    hosts.extend(TableHost(number) for number in (1, 2, 3))
+
+    encryption = "encrypt tls" if ON_DAEMON else ""  # The module uses WireGuard.
+    sh(f"{ringctl} init fleet {' '.join(host.address for host in hosts)} dir {TMP} {encryption}")
+    conf = TMP / "dmring.conf"
+    lines = [line for line in conf.read_text().splitlines() if line.startswith(("ring", "peer"))]
+    conf.write_text("\n".join([*lines, f"ring data like fleet order {order}\n"]))
+
+
+def destroy():
+    """The daemons end in order, so that they look for leaks."""
+    for host in hosts:
+        for name in reversed(host.services):
+            host.stop(name, signal.SIGTERM if name == "daemon" else signal.SIGKILL)
+    sh(f"ip -all netns del; {WIRE} stop")
