@@ -147,6 +147,7 @@ struct conf_ring {
  * @wait: timeout for the other keepers (ns); negative for none
  * @keepers: the number of hosts that have a keeper; 0 for all
  * @nosync: commits do not wait for the disks
+ * @local_reads: the keeper asks for no read lease
  * @line: of the file
  */
 struct conf_table {
@@ -156,6 +157,7 @@ struct conf_table {
 	__s64 wait;
 	__u32 keepers;
 	bool nosync;
+	bool local_reads;
 	unsigned int line;
 };
 

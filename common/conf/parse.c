@@ -184,6 +184,7 @@ static const struct arg_spec table_words[] = {
 	ARG("keepers", args_set_u32, offsetof(struct conf_table, keepers)),
 	ARG("wait", args_set_seconds, offsetof(struct conf_table, wait)),
 	ARG("nosync", args_set_true, offsetof(struct conf_table, nosync)),
+	ARG("local-reads", args_set_true, offsetof(struct conf_table, local_reads)),
 	{ }
 };
 

@@ -35,7 +35,7 @@ static void on_start(struct ev_loop *loop, struct ev_timer *w, int events)
 	char path[PATH_MAX], *argv[] = {
 		spawn_find_program("ringctl", path), "table", "keep", "--",
 		(char *)agent_ctx.control, keeper.file, "wait", G_STRINGIFY(KEEPER_WAIT_S),
-		"nosync", NULL
+		"nosync", "local-reads", NULL
 	};
 	struct spawn_opts opts = { .argv = argv, .death_signal = SIGKILL, .reset_signals = true };
 	pid_t pid = spawn_program(&opts);

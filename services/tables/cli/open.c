@@ -127,7 +127,7 @@ static int open_once(struct table_cmd *c, __u32 flags, int timeout_ms)
 	return ret;
 }
 
-int table_open(struct table_cmd *c, __u32 flags)
+static int open_table(struct table_cmd *c, __u32 flags)
 {
 	__s64 deadline = table_begin_wait(c);
 	struct retry retry = retry_until(c->patient ? deadline : -1);
@@ -138,6 +138,12 @@ int table_open(struct table_cmd *c, __u32 flags)
 	} while ((client_ring_is_missing(ret) || ret == -ESRCH) &&
 		 retry_pause(&retry, dmring_why()));
 	return ret ? table_failed(c, ret) : STATUS_OK;
+}
+
+/* Opening makes a round trip on the ring, so a command's reads need no other, and no read lease. */
+int table_open(struct table_cmd *c, __u32 flags)
+{
+	return open_table(c, flags | DMRING_TABLE_LOCAL_READS);
 }
 
 int table_close(struct table_cmd *c, int status)
@@ -174,7 +180,8 @@ static int hold_until_stopped(struct table_cmd *c)
 int table_hold(struct table_cmd *c)
 {
 	__u32 create = should_be_kept(c->name) ? 0 : DMRING_TABLE_MEMORY;
-	int status = table_open(c, create | DMRING_TABLE_NO_RECONNECT);
+	__u32 reads = c->local_reads ? DMRING_TABLE_LOCAL_READS : 0;
+	int status = open_table(c, create | reads | DMRING_TABLE_NO_RECONNECT);
 
 	if (status)
 		return status;

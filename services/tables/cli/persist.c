@@ -109,6 +109,7 @@ static int open_keeper(struct table_cmd *c)
 	struct dmring_table_opts opts = {
 		.size = sizeof(opts), .file = c->file, .log = log_message, .log_arg = c,
 		.flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT |
+			 (c->local_reads ? DMRING_TABLE_LOCAL_READS : 0) |
 			 (c->nosync ? DMRING_TABLE_NOSYNC : 0),
 		.wait_ms = table_timeout_ms(c) ?: 1, .keepers = c->keepers,
 	};

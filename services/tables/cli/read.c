@@ -256,15 +256,15 @@ static bool keep_waiting(const struct table_cmd *c, int ms)
 }
 
 /*
- * Returns the watch's ID, 0 after a signal, or -errno. The version c->from may have been read on
- * another host, which can be ahead of this one.
+ * Returns the watch's ID, 0 after a signal, or -errno. Once the table is open, it has reached
+ * c->from, even if that version was read on another host.
  */
 static int start_watch(const struct table_cmd *c, struct watcher *w)
 {
 	__s64 ret;
 
 	do {
-		ret = c->from ? dmring_table_sync(c->table, CHECK_MS) : 0;
+		ret = c->from ? dmring_table_wait(c->table, 0, CHECK_MS) : 0;
 		if (ret >= 0)
 			ret = dmring_table_watch_from(c->table, c->prefix, strlen(c->prefix),
 						      c->from, print_event, w);

@@ -39,6 +39,7 @@ static int run_keeper(const struct conf_table *table)
 	struct table_cmd c = {
 		.name = table->name, .file = table->file, .timeout = table->wait,
 		.keepers = table->keepers, .nosync = table->nosync,
+		.local_reads = table->local_reads,
 	};
 	int status = table_keep(&c);
 
@@ -67,7 +68,8 @@ static const struct conf_table *find_unchanged(const struct conf *f, const struc
 	const struct conf_table *new = conf_find_table(f, old->name);
 
 	return new && !strcmp(new->file, old->file) && new->wait == old->wait &&
-	       new->keepers == old->keepers && new->nosync == old->nosync ? new : NULL;
+	       new->keepers == old->keepers && new->nosync == old->nosync &&
+	       new->local_reads == old->local_reads ? new : NULL;
 }
 
 /* Waits for the stopped keepers, because their successors may need the same files. */

@@ -65,10 +65,12 @@ static int set_command(struct args *w, const struct arg_spec *d, void *to)
 			    .help = "no effect; failures always have the statuses 80 to 84")
 #define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT", \
 			    .help = "only the keys that start with TEXT")
+#define LOCAL_READS	ARG("local-reads", args_set_true, AT(local_reads), \
+			    .help = "ask for no read lease, which delays the exclusion of a host")
 #define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax, \
 			    .help = "only if the key has this version or state")
 
-static const struct arg_spec hold_options[] = { TIMEOUT, { } };
+static const struct arg_spec hold_options[] = { TIMEOUT, LOCAL_READS, { } };
 static const struct arg_spec plain_options[] = { TIMEOUT, CODES, { } };
 static const struct arg_spec range_options[] = { PREFIX, TIMEOUT, CODES, { } };
 static const struct arg_spec del_options[] = { IF("VERSION|present"), TIMEOUT, CODES, { } };
@@ -122,7 +124,7 @@ static const struct arg_spec keep_options[] = {
 		    "only they have"),
 	ARG("nosync", args_set_true, AT(nosync),
 	    .help = "do not let commits wait for this keeper's disk"),
-	{ }
+	LOCAL_READS, { }
 };
 
 static const struct arg_spec export_options[] = {

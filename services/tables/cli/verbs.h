@@ -44,6 +44,7 @@ enum table_status {
  * @all: option of del
  * @unconfined: option of lock
  * @nosync: option of keep
+ * @local_reads: option of keep and hold
  * @table: set once the table is open; closed when the command ends
  */
 struct table_cmd {
@@ -68,6 +69,7 @@ struct table_cmd {
 	bool force;
 	bool unconfined;
 	bool nosync;
+	bool local_reads;
 	struct dmring_table *table;
 };
 
@@ -82,6 +84,7 @@ __s64 table_begin_wait(const struct table_cmd *c);
 int table_failed(const struct table_cmd *c, int ret);
 /* Logs that a command is waiting because this host has no quorum, if that is so. */
 void table_notice_no_quorum(const char *name);
+/* Reads of the handle never wait. They see all commits from before this call. */
 int table_open(struct table_cmd *c, __u32 flags);
 /* Closes the table if it is open, and returns @status. */
 int table_close(struct table_cmd *c, int status);
