@@ -271,6 +271,7 @@ int rig_ring_add(const char *name, const struct rig_conf *conf)
 	put_number(&r, DMRING_A_RING_NODE, conf->node);
 	put_number(&r, DMRING_A_RING_ROTATE, conf->rotate_s);
 	put_number(&r, DMRING_A_RING_PROXY_TIMEOUT, conf->proxy_ms);
+	put_number(&r, DMRING_A_RING_DEAD_MS, conf->dead_ms);
 	return rig_req_send(&r, NULL);
 }
 

@@ -33,6 +33,7 @@ struct rig_conf {
 	uint32_t max_msg;
 	uint32_t rotate_s;
 	uint32_t proxy_ms;	/* proxy-timeout */
+	uint32_t dead_ms;
 	uint32_t order;		/* enum dmring_order */
 	uint32_t node;		/* not zero: scope network, insecure */
 	uint32_t addr;		/* IPv4 listen address, in host byte order like @port */
