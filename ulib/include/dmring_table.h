@@ -206,7 +206,7 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_len,
 		    dmring_entry_fn *fn, void *arg);
 
-/* Return the time until the entry expires (ms, up to a second too long), or 0 for never.
+/* Return the time until the entry expires (ms, at least 1), or 0 for never.
  * It counts as a read, with the errors of dmring_txn_get().
  */
 int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len);
@@ -222,8 +222,9 @@ int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, cons
 		   size_t len, unsigned int flags);
 int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len);
 
-/* Write an entry that is deleted after @ttl_ms, unless it is written again before. -EINVAL: @ttl_ms
- * is not from 1 to DMRING_TABLE_TTL_MAX.
+/* Write an entry that expires @ttl_ms after the commit, unless it is written again before. Reads
+ * and conditions then take it for absent, even while its deletion cannot commit.
+ * -EINVAL: @ttl_ms is not from 1 to DMRING_TABLE_TTL_MAX.
  */
 int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
 		       size_t len, uint64_t ttl_ms);

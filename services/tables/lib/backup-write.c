@@ -4,16 +4,20 @@
 
 #include "table.h"
 
-static int write_snapshot(struct dmt_file *f, const struct dmt_revision *rev)
+static int write_snapshot(struct dmt_file *f, struct dmt_snapshot snap)
 {
-	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(rev) };
+	const struct dmt_revision *rev = snap.rev;
+	struct dmt_encoder all = {
+		.dialect = DMT_FOR_FILE, .root = dmt_root(rev), .now = dmt_arena_now(snap.arena),
+		.clock_ahead = snap.arena->clock_ahead / 1000000,
+	};
 	struct dmt_voters nobody = { .began = dmt_origin(rev)->began, .flags = DMT_CONFIRMED };
 
 	return dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
 	       dmt_file_end(f, rev, &nobody, NULL);
 }
 
-int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path)
+int dmt_backup_write(struct dmt_snapshot snap, const char *name, const char *path)
 {
 	bool is_new = access(path, F_OK);
 	struct dmt_file f;
@@ -21,7 +25,7 @@ int dmt_backup_write(const struct dmt_revision *rev, const char *name, const cha
 
 	ret = dmt_file_open(&f, path, name, true);
 	if (!ret)
-		ret = write_snapshot(&f, rev);
+		ret = write_snapshot(&f, snap);
 
 	if (ret && is_new && *f.path)
 		unlink(f.path);

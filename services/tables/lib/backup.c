@@ -8,23 +8,23 @@ int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
 
 	if (ret)
 		return ret;
-	return dmt_backup_write(txn->snap.rev, txn->table->link.name, path);
+	return dmt_backup_write(txn->snap, txn->table->link.name, path);
 }
 
 struct walk {
 	dmring_stored_fn *fn;
 	void *arg;
-	__u64 now;
 };
 
 static int show(const struct dmt_entry *e, void *arg)
 {
 	struct dmring_entry shown = dmt_entry_show(e, false);
 	const struct walk *walk = arg;
+	__u64 now = e->expires ? boottime_ns() / 1000000 : 0;
 
-	if (e->expires && e->expires <= walk->now)
+	if (dmt_is_expired(e, now))
 		return 0;
-	return walk->fn(&shown, e->expires ? e->expires - walk->now : 0, walk->arg);
+	return walk->fn(&shown, e->expires - now, walk->arg);
 }
 
 static int check_header(const char *path, const char *name)
@@ -38,7 +38,7 @@ static int check_header(const char *path, const char *name)
 
 int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored_fn *fn, void *arg)
 {
-	struct walk walk = { fn, arg, boottime_ns() / 1000000 };
+	struct walk walk = { fn, arg };
 	struct dmt_state s;
 	struct dmt_file f;
 	__s64 ret;

@@ -109,6 +109,33 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	return ret == -ENOTCONN ? 0 : ret;
 }
 
+struct sender {
+	struct dmring_table *table;
+	__u64 session;
+	__u64 deadline;
+};
+
+static int send_unawaited(struct dmt_buf *msg, void *sender)
+{
+	const struct sender *s = sender;
+	int ret;
+
+	dmt_write_head(msg, DMT_TXN, s->session, 0);
+	ret = send_by(s->table, msg, s->session, s->deadline);
+	dmt_link_flush(&s->table->link);
+	return ret;
+}
+
+static int purge(struct dmring_table *t, const struct dmt_request *req, __u64 session,
+		 __u64 deadline)
+{
+	struct sender s = { t, session, deadline };
+
+	if (req->msg->failed || !req->msg->len)
+		return 0;
+	return dmt_purge(t, dmt_ops_of(req->msg), send_unawaited, &s);
+}
+
 /*
  * Group commit. If an earlier commit is in flight, the table's thread will wake up for its outcome.
  * That thread then flushes all queued messages with one system call and one packet. The same holds
@@ -306,8 +333,12 @@ static int explain_unknown(struct dmring_table *t, __u64 session)
 static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 		       __u64 deadline)
 {
-	__s64 ret = round_trip(t, req, session, deadline);
+	__s64 ret = purge(t, req, session, deadline);
 
+	if (ret)
+		return ret;
+
+	ret = round_trip(t, req, session, deadline);
 	if (load_relaxed(&t->link.tentative) && (ret > 0 || ret == -EAGAIN) &&
 	    !confirm(t, req->is_read, session, deadline))
 		ret = -EINPROGRESS;

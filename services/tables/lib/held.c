@@ -63,7 +63,7 @@ struct dmt_held dmt_held_find(struct dmring_table *t, struct dmt_bytes key, __u6
 	if (!snap.arena)
 		return found;
 
-	e = dmt_tree_find(dmt_root(snap.rev), key);
+	e = dmt_view_find(dmt_view_of(snap), key);
 	found.is_known = snap.rev->version >= token;
 	if (is_held_with(dmt_root(snap.rev), e, token)) {
 		found.version = e->version;

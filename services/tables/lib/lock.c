@@ -146,7 +146,7 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 	const struct dmt_node *root = dmt_root(snap.rev);
 	const struct dmt_entry *next = next_ticket(c, root);
 	const struct dmt_entry *own = dmt_tree_find(root, DMT_BYTES(c->ticket, TICKET_LEN));
-	bool is_free = !dmt_tree_find(root, c->key);
+	bool is_free = !dmt_view_find(dmt_view_of(snap), c->key);
 
 	if (is_free && dmring_table_writable(c->table) == -EHOSTDOWN)
 		return left_ms(c->deadline) ? -EAGAIN : -ETIMEDOUT;
@@ -173,7 +173,7 @@ static bool has_data(const struct contender *c)
 	bool found;
 
 	dmt_snapshot_last(c->table, &snap);
-	e = snap.arena ? dmt_tree_find(dmt_root(snap.rev), c->key) : NULL;
+	e = dmt_view_find(dmt_view_of(snap), c->key);
 	found = e && !e->owner && !dmt_lock_token(dmt_root(snap.rev), e);
 	dmt_arena_put(snap.arena);
 	return found;

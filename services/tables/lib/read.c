@@ -147,6 +147,19 @@ void dmt_snapshot_last(struct dmring_table *t, struct dmt_snapshot *snap)
 	pthread_mutex_unlock(&t->lock);
 }
 
+/* @rev is NULL for the published revision. */
+static inline const struct dmt_entry *look_up(const struct dmt_arena *arena,
+					      const struct dmt_revision *rev, struct dmt_bytes key)
+{
+	const struct dmt_entry *e;
+
+	if (rev)
+		e = dmt_tree_find(dmt_root(rev), key);
+	else
+		e = dmt_index_find(arena->header, key);
+	return dmt_unless_expired(arena, e);
+}
+
 static inline ssize_t copy_out(const struct dmt_entry *e, void *buf, size_t size, uint64_t *version)
 {
 	if (version)
@@ -172,8 +185,7 @@ ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t k
 	arena = load_acquire(&t->readable);
 	rev = callback_revision(t);
 	if (arena)
-		ret = copy_out(rev ? dmt_tree_find(dmt_root(rev), wanted) :
-				      dmt_index_find(arena->header, wanted), buf, size, version);
+		ret = copy_out(look_up(arena, rev, wanted), buf, size, version);
 	read_unlock();
 	return arena ? ret : dmt_unreadable(t);
 }
@@ -199,7 +211,7 @@ int dmt_each_local(struct dmring_table *t, struct dmt_bytes prefix, dmring_entry
 
 	if (ret)
 		return ret;
-	ret = dmt_tree_each(dmt_root(snap.rev), prefix, show, &walk);
+	ret = dmt_view_each(dmt_view_of(snap), prefix, show, &walk);
 	dmt_arena_put(snap.arena);
 	return ret;
 }
@@ -209,7 +221,7 @@ static void describe_table(struct dmt_snapshot snap, struct dmring_table_info *i
 	const struct dmt_status *status = &snap.arena->header->status;
 
 	info->version = snap.rev->version;
-	info->entries = dmt_tree_count(dmt_root(snap.rev)) -
+	info->entries = dmt_view_count(dmt_view_of(snap)) -
 			dmt_tree_summary(dmt_root(snap.rev), DMT_TICKETS).count;
 	info->keepers = dmt_origin(snap.rev)->keepers;
 	info->skipped = load_relaxed(&status->skipped);

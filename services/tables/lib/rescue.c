@@ -164,7 +164,7 @@ static int ensure_file(struct dmt_rescue *r, const char *name)
 	if (!r->table.rev)
 		return access(path, F_OK) && errno == ENOENT;
 
-	ret = dmt_backup_write(r->table.rev, name, path);
+	ret = dmt_backup_write(r->table, name, path);
 	if (!ret)
 		dmt_snapshot_set(&r->table, NULL, NULL);
 	else if (ret == -ENOENT)

@@ -14,6 +14,7 @@
  *   3 keeper/    the file and its thread; sharing the arena
  *   4 replica/   joining, electing, applying, publishing
  *   5 read       snapshots for readers       wait                      blocking calls
+ *     purge      expired entries in conditions
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
  *     catch-up   linearizable reads        held, section, write      the rules of locks
@@ -160,6 +161,7 @@ struct dmring_table {
 /**
  * struct dmring_txn - a transaction; belongs to the thread that uses it
  * @snap: the snapshot that it reads; empty in a transaction that only writes one key
+ * @view: @snap without the entries that had expired when it was taken
  * @session: the handle's session when @snap was taken
  * @msg: the message so far: a header, and the conditions
  * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
@@ -170,6 +172,7 @@ struct dmring_table {
 struct dmring_txn {
 	struct dmring_table *table;
 	struct dmt_snapshot snap;
+	struct dmt_view view;
 	__u64 session;
 	struct dmt_buf msg;
 	void *writes;
@@ -310,6 +313,14 @@ static inline bool dmt_is_fenced(const struct dmt_arena *arena, unsigned int bit
 	return load_relaxed(&arena->header->status.fence[bit / 64]) >> bit % 64 & 1;
 }
 
+/* Sends @msg without waiting for an outcome. Its header has no session yet. Returns 0 or -errno. */
+typedef int dmt_send_fn(struct dmt_buf *msg, void *arg);
+/*
+ * purge.c: deletes the expired entries that the conditions among @ops cover. The handle must have
+ * had a table. Returns 0, or the first error of @send.
+ */
+int dmt_purge(struct dmring_table *t, struct dmt_reader ops, dmt_send_fn *send, void *arg);
+
 /* commit.c: sends @req and waits for it. The results are those of dmring_table_commit(). */
 int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
 /* Commits an empty transaction. @is_read: see struct dmt_request. Returns a version, or -errno. */
@@ -361,8 +372,8 @@ void dmt_session_update(struct dmring_table *t);
 /* rejoin.c: returns true if the handle is on its ring. Otherwise it may sleep; call it again. */
 bool dmt_check_ring(struct dmring_table *t);
 
-/* backup-write.c: writes @rev of the table @name. Returns 0, or -errno with an error message. */
-int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path);
+/* backup-write.c: writes @snap of the table @name. Returns 0, or -errno with an error message. */
+int dmt_backup_write(struct dmt_snapshot snap, const char *name, const char *path);
 
 /* rescue.c, for the table's thread: call this before the handle moves on to @next. -ENOMEM */
 int dmt_rescue_begin(struct dmring_table *t, struct dmt_arena *next);

@@ -72,8 +72,11 @@ int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn)
 	if (ret) {
 		dmring_table_abort(*txn);
 		*txn = NULL;
+		return ret;
 	}
-	return ret;
+
+	(*txn)->view = dmt_view_of((*txn)->snap);
+	return 0;
 }
 
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
@@ -106,8 +109,9 @@ const struct dmring_table_origin *dmring_txn_origin(const struct dmring_txn *txn
 int dmring_txn_diff(const struct dmring_txn *from, const struct dmring_txn *to,
 		    dmring_entry_fn *fn, void *arg)
 {
-	return usable(to) ?: dmt_tree_diff(from ? dmt_root(from->snap.rev) : NULL,
-					   dmt_root(to->snap.rev), fn, arg);
+	const struct dmt_view empty = { 0 };
+
+	return usable(to) ?: dmt_view_diff(from ? from->view : empty, to->view, fn, arg);
 }
 
 static int compare_writes(const void *a, const void *b)
@@ -128,7 +132,7 @@ static int find(struct dmring_txn *txn, struct dmt_bytes key, const struct dmt_e
 		*e = &(*write)->entry;
 		return (*write)->op.code == DMT_OP_DEL ? -ENOENT : 0;
 	}
-	*e = dmt_tree_find(dmt_root(txn->snap.rev), key);
+	*e = dmt_view_find(txn->view, key);
 	op.number = *e ? (*e)->version : DMRING_TABLE_ABSENT;
 	dmt_write_op(&txn->msg, &op);
 	return *e ? 0 : -ENOENT;
@@ -145,11 +149,7 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 	return ret;
 }
 
-/*
- * Expiries are on the clock of the arena's writer, which may be in another time namespace. So the
- * writer's heartbeat serves as the current time. An uncommitted write (version 0) stores the time
- * left.
- */
+/* An uncommitted write (version 0) stores the time left. An expiry was rounded up by 1 ms. */
 int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len)
 {
 	const struct dmt_entry *e;
@@ -158,7 +158,7 @@ int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len)
 
 	if (ret || !e->expires)
 		return ret;
-	now = e->version ? load_relaxed(&txn->snap.arena->header->status.heartbeat) : 0;
+	now = e->version ? dmt_arena_now(txn->snap.arena) + 1 : 0;
 	return e->expires > now ? e->expires - now : 1;
 }
 
@@ -208,7 +208,7 @@ static void select_write(const void *node, VISIT visit, void *merge)
 
 static void expect_range(struct dmring_txn *txn, struct dmt_bytes prefix)
 {
-	struct dmt_summary seen = dmt_tree_summary(dmt_root(txn->snap.rev), prefix);
+	struct dmt_summary seen = dmt_view_summary(txn->view, prefix);
 	struct dmt_op op = {
 		.code = DMT_OP_RANGE, .key = prefix, .number = seen.newest, .count = seen.count,
 	};
@@ -229,8 +229,7 @@ int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_le
 	if (m.writes.failed)
 		ret = dmring_fail(-ENOMEM, "cannot list the keys: out of memory");
 	else
-		ret = dmt_tree_each(dmt_root(txn->snap.rev), m.prefix, merge_up_to, &m) ?:
-		      merge_up_to(NULL, &m);
+		ret = dmt_view_each(txn->view, m.prefix, merge_up_to, &m) ?: merge_up_to(NULL, &m);
 	dmt_buf_free(&m.writes);
 	return ret;
 }

@@ -159,16 +159,17 @@ static void report_merged(struct dmring_table *t, struct watch *w, const struct 
 void dmt_watches_merge(struct dmring_table *t, const struct dmt_revision *old)
 {
 	const struct dmt_revision *rev = t->session.shown, *last = dmt_published(t->arena);
+	struct dmt_view before = { .root = dmt_root(old) }, after;
 	struct watch *w;
 
 	while (rev != last && rev->version < MAX(old->version, dmt_origin(last)->began))
 		rev = dmt_load(&rev->next);
+	after = dmt_view_of((struct dmt_snapshot){ t->arena, rev });
 
 	cds_list_for_each_entry(w, &t->watches, list) {
 		struct difference d = { .watch = w, .version = rev->version };
 
-		if (w->needs_load ||
-		    dmt_tree_diff(dmt_root(old), dmt_root(rev), add_difference, &d))
+		if (w->needs_load || dmt_view_diff(before, after, add_difference, &d))
 			report_state(t, w);
 		else
 			report_merged(t, w, rev, &d.events);

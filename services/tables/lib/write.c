@@ -17,7 +17,7 @@
 /**
  * struct plan - what the rules make of a transaction, in one snapshot
  * @is_current: the handle has seen all commits that were acknowledged before the call
- * @root: the snapshot
+ * @view: the snapshot
  * @extra: the operations to append
  * @is_guarded: the thread is in a section
  */
@@ -25,22 +25,10 @@ struct plan {
 	struct dmring_table *table;
 	const struct dmt_request *request;
 	bool is_current;
-	const struct dmt_node *root;
+	struct dmt_view view;
 	struct dmt_buf extra;
 	bool is_guarded;
 };
-
-static struct dmt_reader ops_of(const struct dmt_buf *msg)
-{
-	return (struct dmt_reader){
-		.at = msg->data + DMT_HEAD_SIZE, .left = msg->len - DMT_HEAD_SIZE,
-	};
-}
-
-static bool is_put(const struct dmt_op *op)
-{
-	return op->code == DMT_OP_PUT || op->code == DMT_OP_LEASE || op->code == DMT_OP_EXPIRING;
-}
 
 static void delete_mark(struct plan *p, const struct dmt_entry *lock)
 {
@@ -53,12 +41,13 @@ static void delete_mark(struct plan *p, const struct dmt_entry *lock)
 /* A gateway turns a lease into a lock that expires, and renews that. Both keep the token. */
 static int plan_key(struct plan *p, const struct dmt_op *op)
 {
-	const struct dmt_entry *e = dmt_tree_find(p->root, op->key);
-	__u64 token = dmt_lock_token(p->root, e);
+	const struct dmt_entry *e = dmt_view_find(p->view, op->key);
+	__u64 token = dmt_lock_token(p->view.root, e);
 
 	if (!token)
 		return 0;
-	if (is_put(op) && (op->code != DMT_OP_EXPIRING || dmt_expiring_token(op->value) != token))
+	if (dmt_op_is_put(op) &&
+	    (op->code != DMT_OP_EXPIRING || dmt_expiring_token(op->value) != token))
 		return dmring_fail(-EBUSY, "cannot put \"%.60s\": the key is a held lock; %s",
 				   e->data, "use another key for data, or update the value through the lock");
 
@@ -77,18 +66,18 @@ static int plan_lease_in_prefix(const struct dmt_entry *e, void *arg)
 {
 	const struct prefix_walk *walk = arg;
 
-	if (dmt_has_prefix(e, walk->prefix) && dmt_lock_token(walk->plan->root, e))
+	if (dmt_has_prefix(e, walk->prefix) && dmt_lock_token(walk->plan->view.root, e))
 		delete_mark(walk->plan, e);
 	return walk->plan->extra.len > EXTRA_BYTES_MAX;
 }
 
 static int plan_op(struct plan *p, const struct dmt_op *op)
 {
-	if (is_put(op) || op->code == DMT_OP_DEL)
+	if (dmt_op_is_put(op) || op->code == DMT_OP_DEL)
 		return plan_key(p, op);
 
 	if (op->code == DMT_OP_DEL_PREFIX)
-		dmt_tree_each_lease(p->root, plan_lease_in_prefix,
+		dmt_tree_each_lease(p->view.root, plan_lease_in_prefix,
 				    &(struct prefix_walk){ p, op->key });
 	return 0;
 }
@@ -99,10 +88,11 @@ static int plan_op(struct plan *p, const struct dmt_op *op)
  */
 static void expect_no_new_lock(struct plan *p)
 {
-	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_reader ops = dmt_ops_of(p->request->msg);
 	struct dmt_op op;
 
-	if (!dmt_read_op(&ops, &op) || ops.left || !is_put(&op) || dmt_tree_find(p->root, op.key))
+	if (!dmt_read_op(&ops, &op) || ops.left || !dmt_op_is_put(&op) ||
+	    dmt_view_find(p->view, op.key))
 		return;
 
 	dmt_write_op(&p->extra, &(struct dmt_op){
@@ -111,13 +101,13 @@ static void expect_no_new_lock(struct plan *p)
 
 static int plan_writes(struct plan *p)
 {
-	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_reader ops = dmt_ops_of(p->request->msg);
 	struct dmt_op op;
 	int ret = 0;
 
 	if (!p->is_current)
 		expect_no_new_lock(p);
-	if (!p->root || (!p->root->leased && p->root->soonest == DMT_NEVER))
+	if (!p->view.root || (!p->view.root->leased && p->view.root->soonest == DMT_NEVER))
 		return 0;
 
 	while (!ret && dmt_read_op(&ops, &op))
@@ -138,7 +128,7 @@ static int make_plan(struct plan *p)
 	p->is_guarded = p->extra.len;
 
 	dmt_snapshot_last(p->table, &snap);
-	p->root = snap.arena ? dmt_root(snap.rev) : NULL;
+	p->view = dmt_view_of(snap);
 	ret = plan_writes(p);
 	dmt_arena_put(snap.arena);
 	return ret;
@@ -171,7 +161,7 @@ static __s64 submit_plan(const struct plan *p, __u64 deadline)
  */
 static __s64 submit_conditions(const struct plan *p, __u64 deadline)
 {
-	struct dmt_reader ops = ops_of(p->request->msg);
+	struct dmt_reader ops = dmt_ops_of(p->request->msg);
 	struct dmt_buf msg = { 0 };
 	const struct dmt_request request = {
 		.msg = &msg, .session = p->request->session,

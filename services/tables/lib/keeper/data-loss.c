@@ -14,7 +14,7 @@ struct comparison {
 
 static bool is_data(const struct dmt_entry *e)
 {
-	return !e->owner && (!e->expires || e->expires > boottime_ns() / 1000000);
+	return !e->owner && !dmt_is_expired(e, boottime_ns() / 1000000);
 }
 
 static int is_lost_write(const struct dmt_entry *e, void *comparison)

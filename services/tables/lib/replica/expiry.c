@@ -3,7 +3,8 @@
  * Timers of a replica: the expiry of entries, and the end of a fence
  *
  * Each replica counts a time to live on its own clock. One of them then deletes the entry with an
- * ordinary conditional transaction, so the entry expires at the same point in the order everywhere.
+ * ordinary conditional transaction, so the entry is gone at the same point in the order everywhere.
+ * Until then, readers hide the entry; see store/view.c and purge.c.
  * A fence blocks the locks of a vanished holder until that holder has had time to stop.
  */
 #include <sys/param.h>
@@ -35,13 +36,10 @@ struct expiry_txn {
 
 static int add_deletion(const struct dmt_entry *e, void *arg)
 {
-	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = dmt_key(e), .number = e->version };
 	struct expiry_txn *b = arg;
 	size_t before = b->msg.len;
 
-	dmt_write_op(&b->msg, &op);
-	op.code = DMT_OP_DEL;
-	dmt_write_op(&b->msg, &op);
+	dmt_write_deletion(&b->msg, e);
 	if (b->msg.len <= b->max || before == DMT_HEAD_SIZE)
 		return 0;
 	b->msg.len = before;

@@ -79,6 +79,19 @@ struct dmt_op {
 	__u32 count;
 };
 
+static inline bool dmt_op_is_put(const struct dmt_op *op)
+{
+	return op->code == DMT_OP_PUT || op->code == DMT_OP_LEASE || op->code == DMT_OP_EXPIRING;
+}
+
+/* Returns the operations of the transaction in @msg, which has at least a header. */
+static inline struct dmt_reader dmt_ops_of(const struct dmt_buf *msg)
+{
+	return (struct dmt_reader){
+		.at = msg->data + DMT_HEAD_SIZE, .left = msg->len - DMT_HEAD_SIZE,
+	};
+}
+
 /* Writes the header. If @b already holds a message, only its header is overwritten. */
 void dmt_write_head(struct dmt_buf *b, enum dmt_type type, __u64 session, __u64 ref);
 void dmt_write_join(struct dmt_buf *b, const struct dmt_join *join);

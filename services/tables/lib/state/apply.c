@@ -114,3 +114,12 @@ int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m, bool local)
 		return -ENOMEM;
 	return dmt_state_seal(s, local ? &outcome : NULL);
 }
+
+void dmt_write_deletion(struct dmt_buf *b, const struct dmt_entry *e)
+{
+	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = dmt_key(e), .number = e->version };
+
+	dmt_write_op(b, &op);
+	op.code = DMT_OP_DEL;
+	dmt_write_op(b, &op);
+}

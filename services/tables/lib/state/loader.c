@@ -73,12 +73,11 @@ static int read_entry(struct dmt_loader *l, struct dmt_reader *r)
 
 static int read_expiry(struct dmt_loader *l, struct dmt_reader *r)
 {
-	__s64 expires = dmt_read(r, 8) - (l->clock_shift ?: dmt_clock_shift(l->dialect));
+	__u64 expires = dmt_read(r, 8) - (l->clock_shift ?: dmt_clock_shift(l->dialect));
 
 	if (r->bad)
 		return -EAGAIN;
-	/* A time that is out of range becomes 1, so the entry has already expired. */
-	l->expires = expires > 0 && (__u64)expires < DMT_NEVER ? expires : 1;
+	l->expires = dmt_valid_expiry(expires);
 	return 0;
 }
 

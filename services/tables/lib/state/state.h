@@ -94,6 +94,9 @@ int dmt_state_found(struct dmt_state *s, struct dmt_snapshot old, const struct d
  */
 int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m, bool local);
 
+/* Appends the operations that delete @e, on the condition that it is unchanged. */
+void dmt_write_deletion(struct dmt_buf *b, const struct dmt_entry *e);
+
 /* sessions.c */
 struct dmt_member *dmt_state_member(const struct dmt_state *s, __u64 session);
 /* Returns true if @m can give a copy of the table. */
@@ -145,11 +148,12 @@ enum dmt_stream_kind {
  * @rev: the range begins after this revision; it advances during encoding
  * @last: the last revision of the range
  * @clock_shift: replaces dmt_clock_shift(), unless it is 0
+ * @clock_ahead: the arena's clock is this far ahead of this process's (ms)
+ * @now: entries that have expired at this time are left out; 0 for none
  * @entry: the last entry of @root that is encoded
  * @left: the number of changes of @rev that are not encoded yet
  *
- * The caller initializes the fields up to @clock_shift, and keeps the arena mapped. Any thread may
- * encode.
+ * The caller initializes the fields up to @now, and keeps the arena mapped. Any thread may encode.
  */
 struct dmt_encoder {
 	enum dmt_stream_kind dialect;
@@ -157,6 +161,8 @@ struct dmt_encoder {
 	const struct dmt_revision *rev;
 	const struct dmt_revision *last;
 	__u64 clock_shift;
+	__s64 clock_ahead;
+	__u64 now;
 	const struct dmt_entry *entry;
 	__u32 left;
 };

@@ -27,8 +27,10 @@ static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e,
 			 const struct dmt_encoder *enc)
 {
 	if (e->expires) {
+		__u64 shift = enc->clock_shift ?: dmt_clock_shift(enc->dialect);
+
 		dmt_write(b, DMT_REC_EXPIRY, 1);
-		dmt_write(b, e->expires + (enc->clock_shift ?: dmt_clock_shift(enc->dialect)), 8);
+		dmt_write(b, e->expires - enc->clock_ahead + shift, 8);
 	}
 	dmt_write(b, DMT_REC_ENTRY, 1);
 	dmt_write(b, e->version, 8);
@@ -46,7 +48,7 @@ static void encode_revision(struct dmt_buf *b, const struct dmt_revision *rev)
 
 static bool is_left_out(const struct dmt_encoder *enc, const struct dmt_entry *e)
 {
-	return e->owner && enc->dialect == DMT_FOR_FILE;
+	return (e->owner && enc->dialect == DMT_FOR_FILE) || dmt_is_expired(e, enc->now);
 }
 
 struct piece {

@@ -130,6 +130,8 @@ struct dmt_header {
  * struct dmt_arena - a mapping of an arena; invariant except for @refs, which is atomic
  * @fd: the memfd, if this process writes the arena and others may map it; otherwise -1
  * @is_1_4: a keeper of release 1.4 writes the arena
+ * @clock_ahead: how far the writer's CLOCK_BOOTTIME is ahead of this process's (ns), because their
+ *               time namespaces differ; unknown with @is_1_4
  */
 struct dmt_arena {
 	struct dmt_header *header;
@@ -137,6 +139,7 @@ struct dmt_arena {
 	unsigned int refs;
 	int fd;
 	bool is_1_4;
+	__s64 clock_ahead;
 };
 
 /* A revision, with a reference that keeps its @arena mapped. Both are NULL if there is none. */
@@ -183,6 +186,17 @@ static inline const struct dmt_revision *dmt_published(const struct dmt_arena *a
 static inline const struct dmring_table_origin *dmt_origin(const struct dmt_revision *rev)
 {
 	return dmt_get(&rev->origin);
+}
+
+/*
+ * Returns the time by the clock of dmt_entry.expires (ms). The heartbeat is up to a second behind,
+ * so it hides no entry too early.
+ */
+static inline __u64 dmt_arena_now(const struct dmt_arena *a)
+{
+	if (a->is_1_4)
+		return load_relaxed(&a->header->status.heartbeat);
+	return (boottime_ns() + a->clock_ahead) / 1000000;
 }
 
 /* Returns the index of the futex that changes when a commit of @session has its outcome. */

@@ -37,10 +37,18 @@ int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u
 			       from.arena->header->secret))
 		return -ENOMEM;
 	c->rev = from.rev;
+	c->clock_ahead = from.arena->clock_ahead / 1000000;
 	c->to.bytes = from.rev->bytes;
 	dmt_journal_set_origin(&c->to, dmt_origin(from.rev));
 	push(c, dmt_root(from.rev), &c->to.arena->header->root);
 	return 0;
+}
+
+static __u64 on_own_clock(const struct dmt_compaction *c, __u64 time)
+{
+	if (!time || time == DMT_NEVER)
+		return time;
+	return dmt_valid_expiry(time - c->clock_ahead);
 }
 
 static void copy_node(struct dmt_compaction *c, struct subtree s)
@@ -48,11 +56,15 @@ static void copy_node(struct dmt_compaction *c, struct subtree s)
 	const struct dmt_entry *e = dmt_get(&s.from->entry);
 	size_t size = dmt_entry_size(e->key_len, e->len);
 	struct dmt_node *n = dmt_alloc(&c->to.heap, sizeof(*n));
+	struct dmt_entry *copy = memcpy(dmt_alloc(&c->to.heap, size), e, size);
 	int i;
 
 	*n = *s.from;
+	n->soonest = on_own_clock(c, n->soonest);
+	copy->expires = on_own_clock(c, e->expires);
+
 	dmt_set(s.to, n);
-	dmt_set(&n->entry, memcpy(dmt_alloc(&c->to.heap, size), e, size));
+	dmt_set(&n->entry, copy);
 	for (i = 0; i < 2; i++)
 		push(c, dmt_get(&s.from->child[i]), &n->child[i]);
 }

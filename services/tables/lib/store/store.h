@@ -73,12 +73,14 @@ int dmt_journal_append(struct dmt_journal *j, const struct dmt_revision *like);
  * @to: the new arena
  * @nodes: a stack of subtrees that are still to be copied
  * @rev: the last revision of the old arena that @to contains, once @nodes is empty
+ * @clock_ahead: the expiries of the copied tree are this far ahead of this process's clock (ms)
  * @recent: revisions before this one are dropped if they only record a transaction's outcome
  */
 struct dmt_compaction {
 	struct dmt_journal to;
 	struct dmt_buf nodes;
 	const struct dmt_revision *rev;
+	__s64 clock_ahead;
 	const struct dmt_revision *recent;
 };
 

@@ -322,68 +322,7 @@ int dmt_tree_each_expired(const struct dmt_node *n, __u64 now, dmt_entry_fn *fn,
 	if (!n || n->soonest > now)
 		return 0;
 	ret = dmt_tree_each_expired(child(n, 0), now, fn, arg);
-	if (!ret && (entry_of(n)->expires ?: DMT_NEVER) <= now)
+	if (!ret && dmt_is_expired(entry_of(n), now))
 		ret = fn(entry_of(n), arg);
 	return ret ?: dmt_tree_each_expired(child(n, 1), now, fn, arg);
-}
-
-/* A comparison of two trees for the keys strictly between @low and @high. NULL is no bound. */
-struct diff {
-	const struct dmt_node *from, *to;
-	const struct dmt_entry *low, *high;
-	dmring_entry_fn *fn;
-	void *arg;
-};
-
-static const struct dmt_node *narrow(const struct dmt_node *n, const struct diff *d)
-{
-	while (n) {
-		if (d->low && dmt_compare(dmt_key(entry_of(n)), dmt_key(d->low)) <= 0)
-			n = child(n, 1);
-		else if (d->high && dmt_compare(dmt_key(entry_of(n)), dmt_key(d->high)) >= 0)
-			n = child(n, 0);
-		else
-			break;
-	}
-	return n;
-}
-
-static int diff_key(const struct diff *d, struct dmt_bytes key)
-{
-	const struct dmt_entry *old = dmt_tree_find(d->from, key), *new = dmt_tree_find(d->to, key);
-	struct dmring_entry shown = dmt_entry_show(new ?: old, !new);
-
-	if (old == new || dmt_is_ticket(new ?: old) ||
-	    (old && new && old->version == new->version &&
-	     !dmt_compare(dmt_value(old), dmt_value(new))))
-		return 0;
-	return d->fn(&shown, d->arg);
-}
-
-/*
- * Splits the range at the root with the higher priority. Both trees are then split in the same
- * places, so a subtree that they share is reached in both at once and is skipped.
- */
-static int diff_range(struct diff d)
-{
-	const struct dmt_entry *pivot;
-	struct diff left;
-
-	d.from = narrow(d.from, &d);
-	d.to = narrow(d.to, &d);
-	if (d.from == d.to)
-		return 0;
-	pivot = entry_of(d.to ?: d.from);
-	if (d.from && entry_of(d.from)->hash > pivot->hash)
-		pivot = entry_of(d.from);
-	left = d;
-	left.high = pivot;
-	d.low = pivot;
-	return diff_range(left) ?: diff_key(&d, dmt_key(pivot)) ?: diff_range(d);
-}
-
-int dmt_tree_diff(const struct dmt_node *from, const struct dmt_node *to, dmring_entry_fn *fn,
-		  void *arg)
-{
-	return diff_range((struct diff){ .from = from, .to = to, .fn = fn, .arg = arg });
 }

@@ -79,6 +79,45 @@ static inline __u32 dmt_tree_count(const struct dmt_node *n)
 	return n ? n->count : 0;
 }
 
+/* Converts the result of a change of clocks. A time that is out of range has already passed. */
+static inline __u64 dmt_valid_expiry(__u64 time)
+{
+	return time && time < DMT_NEVER ? time : 1;
+}
+
+static inline bool dmt_is_expired(const struct dmt_entry *e, __u64 now)
+{
+	return e->expires && e->expires <= now;
+}
+
+/* Returns @e, or NULL if @e is NULL or has expired. Only an entry with an expiry costs a clock. */
+static inline const struct dmt_entry *dmt_unless_expired(const struct dmt_arena *a,
+							 const struct dmt_entry *e)
+{
+	return e && e->expires && e->expires <= dmt_arena_now(a) ? NULL : e;
+}
+
+/* A tree without the entries that have expired at @now */
+struct dmt_view {
+	const struct dmt_node *root;
+	__u64 now;
+};
+
+/* Returns what a reader sees of @snap now. It reads the clock only if an entry can expire. */
+static inline struct dmt_view dmt_view_of(struct dmt_snapshot snap)
+{
+	struct dmt_view v = { .root = snap.rev ? dmt_root(snap.rev) : NULL };
+
+	if (v.root && v.root->soonest != DMT_NEVER)
+		v.now = dmt_arena_now(snap.arena);
+	return v;
+}
+
+static inline bool dmt_view_hides(struct dmt_view v)
+{
+	return v.root && v.root->soonest <= v.now;
+}
+
 typedef int dmt_entry_fn(const struct dmt_entry *e, void *arg);
 
 __u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key);
@@ -115,7 +154,12 @@ int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key, dmt_entr
 			void *arg);
 int dmt_tree_each_lease(const struct dmt_node *n, dmt_entry_fn *fn, void *arg);
 int dmt_tree_each_expired(const struct dmt_node *n, __u64 now, dmt_entry_fn *fn, void *arg);
-int dmt_tree_diff(const struct dmt_node *from, const struct dmt_node *to, dmring_entry_fn *fn,
-		  void *arg);
+
+/* view.c: these are like the functions for trees, but leave out the expired entries. */
+const struct dmt_entry *dmt_view_find(struct dmt_view v, struct dmt_bytes key);
+__u32 dmt_view_count(struct dmt_view v);
+struct dmt_summary dmt_view_summary(struct dmt_view v, struct dmt_bytes prefix);
+int dmt_view_each(struct dmt_view v, struct dmt_bytes prefix, dmt_entry_fn *fn, void *arg);
+int dmt_view_diff(struct dmt_view from, struct dmt_view to, dmring_entry_fn *fn, void *arg);
 
 #endif /* DMT_STORE_TREE_H */
