@@ -37,17 +37,4 @@ struct hrtimer {
 #define hrtimer_try_to_cancel(timer)		((void)(timer))
 #define hrtimer_cancel(timer)			((void)(timer))
 
-enum tk_offsets { TK_OFFS_BOOT };
-
-/*
- * Converts to CLOCK_BOOTTIME. That clock is read first, so a delay between the two readings makes
- * the result too early. A quorum lease then ends too early, which is safe.
- */
-static inline ktime_t ktime_mono_to_any(ktime_t time, enum tk_offsets offset)
-{
-	ktime_t boottime = ns_now(CLOCK_BOOTTIME);
-
-	return time + boottime - ktime_get();
-}
-
 #endif /* HOST_SHIM_CLOCK_H */

@@ -63,7 +63,7 @@ void dmring_core_put_holder(const struct dmring_core *c, struct dmring_beat *b)
 
 int dmring_core_holder_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	if (b->chain >= c->view.count || (b->final && !b->chain) || b->version)
+	if (b->chain >= c->view.count || (b->final && !b->chain))
 		return dmring_eproto(why, "heartbeat from the successor is not empty");
 
 	c->next_holder = (struct dmring_holder){ .hops = b->chain };

@@ -27,11 +27,26 @@ static bool may_renew(const struct dmring_core *c)
 	return c->change.phase == DMRING_PHASE_RUN && c->view.quorum;
 }
 
+void dmring_core_note_lap(struct dmring_core *c, const struct dmring_lap *lap, u64 at)
+{
+	if (lap->number != c->lease.heard.number)
+		c->lease.heard_at = at;
+	c->lease.heard = *lap;
+}
+
 int dmring_core_lap_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	if (max(b->log, b->rec) > (b->lap ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
+	const struct dmring_lap lap = {
+		.number = b->lap, .reads = b->version, .wish = b->log, .grant = b->rec,
+	};
+
+	if (max(lap.wish, lap.grant) > (lap.number ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
 		return dmring_eproto(why, "heartbeat has an invalid lease");
-	c->lease.heard = (struct dmring_lap){ .number = b->lap, .wish = b->log, .grant = b->rec };
+	if (lap.reads && (!lap.number || c->cfg.newest == DMRING_WIRE_OLDEST))
+		return dmring_eproto(why, "heartbeat has an invalid read lease");
+
+	/* The caller's time may precede the arrival, so the next tick notes the time. */
+	dmring_core_note_lap(c, &lap, ~0ULL);
 	return 0;
 }
 
@@ -40,7 +55,9 @@ struct dmring_beat dmring_core_lap_beat(struct dmring_core *c)
 	const struct dmring_lap *lap = &c->lease.lap;
 
 	c->lease.sent = lap->number;
-	return (struct dmring_beat){ .lap = lap->number, .log = lap->wish, .rec = lap->grant };
+	return (struct dmring_beat){
+		.lap = lap->number, .version = lap->reads, .log = lap->wish, .rec = lap->grant,
+	};
 }
 
 void dmring_core_cover_lease(struct dmring_core *c, u32 ms)
@@ -73,6 +90,7 @@ static void take_lap(struct dmring_core *c, struct dmring_lap lap, u64 now)
 
 	lap.wish = max(lap.wish, own);
 	lap.grant = lap.grant ?: own;
+	dmring_core_take_reads(c, &lap, now);
 	c->lease.lap = lap;
 	c->lease.lap_at = now;
 }
@@ -85,6 +103,8 @@ static void confirm(struct dmring_core *c)
 	if (l->confirmed != l->lap_at)
 		l->ms = l->lap.grant;
 	l->confirmed = l->lap_at;
+	c->reads.is_confirmed = true;
+	c->reads.is_promised = l->lap.reads & DMRING_LAP_PROMISE;
 }
 
 /*
@@ -102,10 +122,15 @@ static u64 align_lap(u64 at)
 	return div_u64(at, LAP_MS * DMRING_NS_PER_MS) * LAP_MS * DMRING_NS_PER_MS;
 }
 
+/* The other hosts need two consecutive laps for a lease, so these follow without a rest. */
+static bool is_urgent(const struct dmring_core *c)
+{
+	return c->lease.lap.number < 2 || dmring_core_awaits_promise(c);
+}
+
 /*
  * Returns the time at which this host starts the next lap, or ~0 if it must not. Only the first
- * host of the view starts laps. It starts the first two without a pause, because the other hosts
- * need two consecutive laps for a lease.
+ * host of the view starts laps.
  */
 static u64 next_start(const struct dmring_core *c)
 {
@@ -114,7 +139,7 @@ static u64 next_start(const struct dmring_core *c)
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
 	    (l->lap.number && l->heard.number != l->lap.number))
 		return ~0ULL;
-	return l->lap.number < 2 ? 0 : align_lap(l->lap_at + lap_interval(c));
+	return is_urgent(c) ? 0 : align_lap(l->lap_at + lap_interval(c));
 }
 
 /*
@@ -126,7 +151,7 @@ static u64 next_poll(const struct dmring_core *c, u64 now)
 	const struct dmring_lease *l = &c->lease;
 	u64 at;
 
-	if (!c->in.sharing.has_shared || c->view.self || !may_renew(c) || l->lap.number < 2)
+	if (!c->in.sharing.has_shared || c->view.self || !may_renew(c) || is_urgent(c))
 		return ~0ULL;
 	/* The end of a hold must not wait. */
 	if (c->next_holder.hold)
@@ -140,13 +165,19 @@ static void lead_laps(struct dmring_core *c, u64 now)
 {
 	struct dmring_lease *l = &c->lease;
 	struct dmring_lap next = { .number = dmring_next_lap(l->lap.number) };
+	u64 rest = 0;
 
 	if (l->lap.number && l->heard.number == l->lap.number) {
 		confirm(c);
 		next.grant = l->heard.wish;
+		l->heard_at = min(l->heard_at, now - l->clock_offset);
+		rest = now - l->clock_offset - l->heard_at;
 	}
-	if (now >= next_start(c))
-		take_lap(c, next, now);
+	if (now < next_start(c))
+		return;
+
+	next.reads = dmring_core_start_reads(c, rest);
+	take_lap(c, next, now);
 }
 
 /*
@@ -216,6 +247,7 @@ u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 	 */
 	l->ms = min(l->ms, DMRING_LEASE_MS(c->cfg.dead_ms));
 	count_change(c, now);
+	dmring_core_note_fill(c, now);
 
 	due = next_poll(c, now);
 	l->polls = due != ~0ULL;

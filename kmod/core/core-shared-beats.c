@@ -41,7 +41,7 @@ int dmring_core_check_shared(enum dmring_dir dir, const u8 *buf, u32 len, char *
 
 	for (i = 0; i < count; i++) {
 		dmring_wire_get_shared_beat(buf, i, &b);
-		if (!b.inc || b.lap > (dir == DMRING_OUT ? 0xffffU : 0) ||
+		if (!b.inc || (b.lap && dir != DMRING_OUT) || (b.reads && !b.lap) ||
 		    max(b.wish, b.grant) > (b.lap ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
 			return dmring_eproto(why, "shared heartbeat %d is invalid", i);
 	}
@@ -80,6 +80,7 @@ bool dmring_core_share_beat(struct dmring_core *c, enum dmring_dir dir, u32 rela
 	*b = (struct dmring_shared_beat){
 		.inc = c->view.inc[dmring_view_index(&c->view, relays_to)], .view = c->view.number,
 		.beats = s->sharing.sent, .lap = lap.lap, .wish = lap.log, .grant = lap.rec,
+		.reads = lap.version,
 	};
 
 	s->sharing.needs_answer = dir == DMRING_IN;
@@ -110,6 +111,9 @@ static bool is_current(struct dmring_core *c, enum dmring_dir dir, u32 from,
 void dmring_core_shared_beat(struct dmring_core *c, enum dmring_dir dir, u32 from, u64 at,
 			     const struct dmring_shared_beat *b)
 {
+	const struct dmring_lap lap = {
+		.number = b->lap, .reads = b->reads, .wish = b->wish, .grant = b->grant,
+	};
 	struct dmring_session *s = dmring_link(c, dir);
 
 	/* Even a late answer shows that the base ring relays in both directions. */
@@ -123,9 +127,7 @@ void dmring_core_shared_beat(struct dmring_core *c, enum dmring_dir dir, u32 fro
 	if (dir == DMRING_IN)
 		return;
 
-	c->lease.heard = (struct dmring_lap){
-		.number = b->lap, .wish = b->wish, .grant = b->grant,
-	};
+	dmring_core_note_lap(c, &lap, at);
 	c->next_holder = (struct dmring_holder){ .hold = DMRING_HOLD_NONE };
 }
 

@@ -11,6 +11,7 @@
  * For its hosts
  *   core/core.h: dmring_core_wire_reason(), because they reject DMRING_REASON_RESERVED
  *   DMRING_WIRE_HELLO_VERSION, below, and core/wire.c: NEWEST_SHIFT, the place of the real version
+ *   core/core-lease.c: dmring_core_lap_heard() rejects read leases as they do, in the simulator
  *   core/core-receive.c: version_ok() accepts a BEAT without a version during a fill
  *
  * For its libraries
@@ -20,10 +21,12 @@
  * For its module and daemon
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
+ *   ulib/kernel/mapping.c: attach_with_fallback(), because they reject DMRING_ATTACH_READ_LEASE
  *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL
  *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
- *       what is stable from the reports, and ringd/kernel/kernel.c joins one group less
+ *       what is stable from the reports, ringd/kernel/kernel.c joins one group less, and
+ *       ringd/core/votes.c omits DMRING_A_VIEW_ALL_PREPARED
  *
  * For its ringd
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in

@@ -79,6 +79,22 @@ const struct dmring_next_host *dmring_view_next_host(const struct dmring_view_re
 	return NULL;
 }
 
+bool dmring_view_has_left(const struct dmring_view_record *rec, u32 node)
+{
+	const struct dmring_next_host *h = dmring_view_next_host(rec, node);
+
+	return !h || !h->stays;
+}
+
+u16 dmring_view_count_staying(const struct dmring_view_record *rec)
+{
+	u16 i, count = 0;
+
+	for (i = 0; i < rec->count; i++)
+		count += rec->host[i].stays;
+	return count;
+}
+
 int dmring_view_check_record(const struct dmring_view_record *rec, char *why)
 {
 	u32 last = 0;

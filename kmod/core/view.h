@@ -143,6 +143,12 @@ int dmring_view_check_next(const struct dmring_view *v, const struct dmring_view
 const struct dmring_next_host *dmring_view_next_host(const struct dmring_view_record *rec,
 						     u32 node);
 
+/* Is host @node of the ending view absent from the record, or back as a new incarnation? */
+bool dmring_view_has_left(const struct dmring_view_record *rec, u32 node);
+
+/* Returns the number of hosts in the record that stay. */
+u16 dmring_view_count_staying(const struct dmring_view_record *rec);
+
 /* Returns the index of host @node in the view, or DMRING_VIEW_NONE. */
 u16 dmring_view_index(const struct dmring_view *v, u32 node);
 

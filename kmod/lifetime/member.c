@@ -308,6 +308,13 @@ static int check_room(const struct dmring_ring *ring, const struct dmring_member
 	return 0;
 }
 
+/* The ring's thread reads the count in its next pass. */
+static void count_lease_asker(struct dmring_ring *ring, const struct dmring_member *m, int change)
+{
+	if (m->flags & DMRING_ATTACH_READ_LEASE)
+		WRITE_ONCE(ring->members.lease_askers, ring->members.lease_askers + change);
+}
+
 /* Make @m a member of @ring. check_room() must have passed since the ring was locked. */
 static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 {
@@ -350,6 +357,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kref_get(&m->ref);
 	list_add_tail(&m->joined_node, &ring->events.joined);
 	ring->members.count++;
+	count_lease_asker(ring, m, 1);
 	rcu_assign_pointer(ring->members.table[id], m);
 	/*
 	 * Set this last, when wakers can already find @m. The member may start to wait as soon as
@@ -501,6 +509,7 @@ static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
 	if (ring->members.watched == m)
 		WRITE_ONCE(ring->members.watched, NULL);
 	ring->members.count--;
+	count_lease_asker(ring, m, -1);
 	m->user->members--;
 	if (ring->slow.reader == m)
 		ring->slow.reader = NULL;

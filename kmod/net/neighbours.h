@@ -368,7 +368,7 @@ void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link
  * Update the lease. Call this after receiving, and after each change of the configuration or view.
  * @now is CLOCK_MONOTONIC (ns).
  */
-void dmring_quorum_update(struct dmring_neighbours *nb, u64 now);
+void dmring_quorum_update(struct dmring_neighbours *nb);
 
 /*
  * views.c: view changes

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The quorum lease: the time until which this host may assume that it has a quorum. This file runs
- * the core's timer, publishes the lease, and reports when the quorum is lost or regained.
+ * the core's timer, publishes the lease and the read lease, and reports when the quorum is lost or
+ * regained.
  *
  * Members compare the published time with their own clock. So they notice the end of the lease even
  * if the ring's thread runs late.
@@ -70,14 +71,24 @@ static u64 watch_stall(struct dmring_ring *ring, u64 boottime)
 	return due;
 }
 
-void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
+/* Returns when the next call is due (CLOCK_BOOTTIME). */
+static u64 run_timer(struct dmring_ring *ring, u64 now, u64 boottime)
+{
+	ring->core.reads.is_wanted = READ_ONCE(ring->members.lease_askers);
+	ring->core.lease.clock_offset = boottime - now;
+	return dmring_core_lease_tick(&ring->core, boottime);
+}
+
+void dmring_quorum_update(struct dmring_neighbours *nb)
 {
 	struct dmring_ring *ring = nb->ring;
-	u64 boottime = ktime_mono_to_any(now, TK_OFFS_BOOT);
-	u64 due = dmring_core_lease_tick(&ring->core, boottime);
+	u64 now = ktime_get_ns();
+	u64 boottime = ktime_get_boottime_ns();
+	u64 due = run_timer(ring, now, boottime);
 	u32 reported = ring->links.quorum_changes, changes = ring->core.lease.changes;
 
 	dmring_ring_show_lease(ring);
+	dmring_ring_show_read_lease(ring);
 	dmring_shared_beats_follow_lease(nb);
 	if (reported != changes || (nb->quorum_retry && now >= nb->quorum_retry))
 		notify_members(nb, now);

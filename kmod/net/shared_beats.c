@@ -180,7 +180,7 @@ void dmring_shared_beats_follow_lease(struct dmring_neighbours *nb)
  */
 
 static void deliver_locked(struct dmring_neighbours *base, enum dmring_dir dir,
-			   const struct dmring_shared_beat *beat)
+			   const struct dmring_shared_beat *beat, u64 at)
 {
 	struct dmring_neighbours *nb;
 
@@ -192,7 +192,7 @@ static void deliver_locked(struct dmring_neighbours *base, enum dmring_dir dir,
 			continue;
 
 		box->beat = *beat;
-		box->at = base->now;
+		box->at = at;
 		WRITE_ONCE(box->peer, base->act.node);
 		/* An answer can wait for the follower's next heartbeat. */
 		if (dir == DMRING_OUT && !nb->follower.polls)
@@ -205,11 +205,13 @@ void dmring_shared_beats_deliver(struct dmring_neighbours *base, enum dmring_dir
 {
 	int i, count = dmring_wire_get_shared_beats(len, base->act.why);
 	struct dmring_shared_beat beat;
+	/* Not base->now: a read lease needs a time that does not precede the arrival. */
+	u64 now = ktime_get_ns();
 
 	for (i = 0; i < count; i++) {
 		dmring_wire_get_shared_beat(frame, i, &beat);
 		spin_lock(lock_of(base));
-		deliver_locked(base, dir, &beat);
+		deliver_locked(base, dir, &beat, now);
 		spin_unlock(lock_of(base));
 	}
 }

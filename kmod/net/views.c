@@ -38,6 +38,8 @@ static int prepare(struct dmring_neighbours *nb, const struct dmring_view_reques
 		nb->rx.what = DMRING_RX_DISCARD;
 	if (!err && ring->mesh)
 		dmring_mesh_stop(ring->mesh);
+	/* End the read lease before a coordinator can see that this host has prepared. */
+	dmring_ring_show_read_lease(ring);
 	dmring_ring_unlock(ring);
 	return err;
 }
@@ -72,14 +74,6 @@ static int reclaim_space(struct dmring_neighbours *nb, u32 len, char *why)
 	return -EAGAIN;
 }
 
-/* Is this host of the ending view absent from the next one, or back as a new incarnation? */
-static bool has_left(const struct dmring_view_record *rec, u32 node)
-{
-	const struct dmring_next_host *h = dmring_view_next_host(rec, node);
-
-	return !h || !h->stays;
-}
-
 /* Build the view event for members, with its list of hosts. Returns its length. */
 static u32 build_view_event(const struct dmring_core *core, u8 *buf)
 {
@@ -101,7 +95,7 @@ static u32 build_view_event(const struct dmring_core *core, u8 *buf)
 			.what = rec->host[i].stays ? DMRING_HOST_STAYED : DMRING_HOST_JOINED,
 		};
 	for (i = 0; i < rec->cuts; i++)
-		if (has_left(rec, rec->cut[i].node))
+		if (dmring_view_has_left(rec, rec->cut[i].node))
 			*h++ = (struct dmring_ev_host){
 				.node = rec->cut[i].node, .what = DMRING_HOST_LEFT,
 				.reason = rec->cut[i].reason,
@@ -139,11 +133,7 @@ static void report_lost(struct dmring_member *m)
  */
 static bool is_majority(const struct dmring_view_record *rec)
 {
-	u16 i, stay = 0;
-
-	for (i = 0; i < rec->count; i++)
-		stay += rec->host[i].stays;
-	return 2 * stay > rec->cuts;
+	return 2 * dmring_view_count_staying(rec) > rec->cuts;
 }
 
 /*
@@ -172,12 +162,21 @@ static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 	}
 }
 
-static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 len)
+static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 len,
+			   bool all_prepared)
 {
 	struct dmring_ring *ring = nb->ring;
 	bool lost = dmring_core_is_lossy(&ring->core);
 
 	lockdep_assert_held(&ring->lock);
+	dmring_core_exclude_readers(&ring->core, all_prepared);
+	dmring_ring_show_read_lease(ring);
+	/*
+	 * A sender that sees its message confirmed must also see excluded_until. Pairs with the
+	 * library's load-acquire of dmring_kernel_page.stable.
+	 */
+	smp_wmb();
+
 	/*
 	 * Raise the generation before appending the view event. A member that has read the event
 	 * must see the new generation.
@@ -213,6 +212,20 @@ static int check_delivered(const struct dmring_ring *ring, char *why)
 	return -EAGAIN;
 }
 
+/* A host that the view excludes must not read any more when the view delivers its first message. */
+static int check_read_leases(struct dmring_ring *ring, bool all_prepared, char *why)
+{
+	u64 at = dmring_core_may_install_at(&ring->core, all_prepared);
+
+	lockdep_assert_held(&ring->lock);
+	if (ktime_get_boottime_ns() >= at)
+		return 0;
+
+	ring->links.install_at = at;
+	return dmring_why(why, -EAGAIN,
+			  "cannot install the view yet: an excluded host may still have a read lease; ask again");
+}
+
 /*
  * Tell netlink listeners of the new view: how long the change took, and which hosts left and
  * joined, as far as they fit in the text.
@@ -240,7 +253,10 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 	int err;
 
 	dmring_ring_lock(ring);
+	ring->links.install_at = 0;
 	err = dmring_core_check_install(&ring->core, req->number, req->attempt, why);
+	if (!err)
+		err = check_read_leases(ring, req->all_prepared, why);
 	if (!err)
 		err = check_delivered(ring, why);
 	if (!err) {
@@ -248,7 +264,7 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 		err = reclaim_space(nb, len, why);
 	}
 	if (!err)
-		install_locked(nb, event, len);
+		install_locked(nb, event, len, req->all_prepared);
 	dmring_ring_unlock(ring);
 	if (err)
 		return err;

@@ -6,6 +6,7 @@
  * Locking: the whole reply is built under ring->lock. A coordinator compares the replies of several
  * hosts, so each must be a consistent snapshot.
  */
+#include <linux/ktime.h>
 #include <linux/slab.h>
 
 #include "config/config.h"
@@ -47,7 +48,8 @@ const struct nla_policy dmring_view_policy[VIEW(MAX) + 1] = {
 	[VIEW(BASE)] = { .type = NLA_U64 },
 	[VIEW(HOST)] = NLA_POLICY_NESTED(host_policy),
 	[VIEW(CUT)] = NLA_POLICY_NESTED(cut_policy),
-	[VIEW(PHASE) ... VIEW(MAX)] = DMRING_POLICY_READ_ONLY,
+	[VIEW(PHASE) ... VIEW(INSTALL_WAIT)] = DMRING_POLICY_READ_ONLY,
+	[VIEW(ALL_PREPARED)] = { .type = NLA_FLAG },
 };
 
 /*
@@ -131,7 +133,7 @@ static int check_attrs(u8 step, struct nlattr **tb, struct netlink_ext_ack *exta
 		[DMRING_VIEW_FILL] = { "fill", STEP | BIT(VIEW(PREV)) | BIT(VIEW(SEQUENCER)) |
 				       BIT(VIEW(QUORUM)) | BIT(VIEW(ORDERED)) |
 				       BIT(VIEW(BASE)) | BIT(VIEW(HOST)) | BIT(VIEW(CUT)) },
-		[DMRING_VIEW_INSTALL] = { "install", STEP },
+		[DMRING_VIEW_INSTALL] = { "install", STEP | BIT(VIEW(ALL_PREPARED)) },
 	};
 	u16 i;
 
@@ -161,6 +163,7 @@ int dmring_view_do(struct dmring_ring *ring, u8 step, const struct nlattr *nest,
 	req.number = u32_of(tb, VIEW(NUMBER));
 	req.attempt = u32_of(tb, VIEW(ATTEMPT));
 	req.joins = tb[VIEW(JOIN)];
+	req.all_prepared = tb[VIEW(ALL_PREPARED)];
 	if (step == DMRING_VIEW_FILL) {
 		rec = kzalloc(sizeof(*rec), GFP_KERNEL);
 		if (!rec)
@@ -294,6 +297,16 @@ static int put_senders(const struct dmring_show *s, const struct dmring_ring *ri
 	return 0;
 }
 
+static int put_install_wait(const struct dmring_show *s, const struct dmring_ring *ring)
+{
+	u64 now = ktime_get_boottime_ns(), at = ring->links.install_at;
+
+	if (now >= at || ring->core.change.phase != DMRING_PHASE_FILL)
+		return 0;
+
+	return nla_put_u32(s->skb, VIEW(INSTALL_WAIT), div_u64(at - now, NSEC_PER_MSEC) + 1);
+}
+
 int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 {
 	struct dmring_show_nest m;
@@ -305,7 +318,8 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 	if (!err) {
 		dmring_ring_lock(ring);
 		err = put_view(s, &ring->core) ?: put_change(s, &ring->core) ?:
-		      put_pending_input(s, ring) ?: put_senders(s, ring);
+		      put_pending_input(s, ring) ?: put_senders(s, ring) ?:
+		      put_install_wait(s, ring);
 		dmring_ring_unlock(ring);
 	}
 	return dmring_show_end(s, &m, err);

@@ -70,6 +70,27 @@ void dmring_ring_show_lease(struct dmring_ring *ring)
 	smp_store_release(&group->confirmed, lease->confirmed);
 }
 
+static void show_time(__u64 *word, u64 time)
+{
+	if (*word == time)
+		return;
+
+	/*
+	 * A member that sees a lease must also see the view and the order that preceded it. Pairs
+	 * with the library's load-acquire of the same word.
+	 */
+	smp_store_release(word, time);
+}
+
+void dmring_ring_show_read_lease(struct dmring_ring *ring)
+{
+	struct dmring_group_page *group = ring->log.group;
+
+	show_time(&group->excluded_until, dmring_core_excluded_until(&ring->core));
+	show_time(&group->current_until, dmring_core_current_until(&ring->core));
+	show_time(&group->read_until, dmring_core_read_until(&ring->core));
+}
+
 /*
  * Hash the hosts' incarnations, the random numbers that change when a host restarts. Members get
  * this hash, because only administrators may see the numbers. Returns 0 if one is unknown.

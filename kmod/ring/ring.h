@@ -86,6 +86,7 @@ struct dmring_members {
 	struct dmring_member __rcu **table;	/* indexed by member ID; also read under RCU */
 	unsigned long *used;		/* bitmap of the IDs in use */
 	u32 count;			/* attached members */
+	u32 lease_askers;		/* with _READ_LEASE; also read without the lock */
 	u32 next_sender;		/* generation for the next member's m->sender */
 	struct list_head all;		/* attached members, oldest first */
 	struct list_head reading;	/* those that are not send-only, by rising reader.floor */
@@ -261,6 +262,8 @@ void dmring_ring_show_view(struct dmring_ring *ring);
 void dmring_ring_show_options(struct dmring_ring *ring);
 /* Publish the quorum lease in the group page. Only the ring's thread calls this, once it runs. */
 void dmring_ring_show_lease(struct dmring_ring *ring);
+/* The same for the read lease, and for the end of those of excluded hosts */
+void dmring_ring_show_read_lease(struct dmring_ring *ring);
 
 /*
  * The epoch of @view for struct dmring_position, or 0 if it is unknown. It differs between two

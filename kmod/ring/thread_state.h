@@ -83,6 +83,7 @@ struct dmring_links {
 	struct dmring_link_status out;	/* to the successor */
 	char why[DMRING_RING_WHY];	/* why the ring is not healthy, or "" */
 	u32 quorum_changes;		/* copy of core.lease.changes */
+	u64 install_at;			/* CLOCK_BOOTTIME; when a delayed install can succeed */
 
 	/* While the thread sleeps, others may use its links; see net/shortcut.c. */
 	spinlock_t shortcut_lock;
@@ -106,6 +107,7 @@ enum dmring_view_step {
 struct dmring_view_request {
 	u8 step;			/* enum dmring_view_step */
 	bool joins;			/* for PREPARE: this host joins with the new view */
+	bool all_prepared;		/* for INSTALL: DMRING_A_VIEW_ALL_PREPARED */
 	u32 number;
 	u32 attempt;
 	const struct dmring_view_record *rec;	/* for FILL: the proposed view */

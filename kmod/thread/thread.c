@@ -439,7 +439,7 @@ static void do_config(struct dmring_thread *t)
 	else
 		t->config_err = dmring_neighbours_config(&t->nb, t->config_why);
 	if (dmring_ring_is_network(t->ring))
-		dmring_quorum_update(&t->nb, ktime_get_ns());
+		dmring_quorum_update(&t->nb);
 	complete(&t->config_done);
 }
 
@@ -620,6 +620,7 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	dmring_ring_lock(ring);
 	dmring_ring_show_view(ring);
 	dmring_ring_show_lease(ring);
+	dmring_ring_show_read_lease(ring);
 	dmring_ring_show_options(ring);
 	ring->links.quorum_changes = ring->core.lease.changes;
 	dmring_ring_unlock(ring);

@@ -438,6 +438,26 @@ static void tick(struct links *l, enum dmring_dir dir, struct end *e)
 	links_act(l, e, &act);
 }
 
+u64 links_lease_time(const struct links *l, u64 time)
+{
+	return l->drift ? time * (100 + l->drift) / 100 : time;
+}
+
+u64 links_true_time(const struct links *l, u64 time)
+{
+	u64 rate = 100 + l->drift;
+
+	return l->drift && time != ~0ULL ? (time * 100 + rate - 1) / rate : time;
+}
+
+static void tick_lease(struct links *l)
+{
+	u64 now = links_lease_time(l, *l->now);
+
+	l->core->lease.clock_offset = now - *l->now;
+	l->lease_due = links_true_time(l, dmring_core_lease_tick(l->core, now));
+}
+
 void links_tick(struct links *l)
 {
 	u32 i;
@@ -448,7 +468,7 @@ void links_tick(struct links *l)
 			links_close(l, &l->pend[i]);
 	tick(l, DMRING_IN, &l->in);
 	tick(l, DMRING_OUT, &l->out);
-	l->lease_due = dmring_core_lease_tick(l->core, *l->now);
+	tick_lease(l);
 }
 
 static void repeat(bool (*step)(struct links *l, struct end *e), struct links *l, struct end *e,
@@ -475,7 +495,7 @@ void links_follow(struct links *l)
 {
 	u32 i;
 
-	l->lease_due = dmring_core_lease_tick(l->core, *l->now);
+	tick_lease(l);
 	if (l->core->in.state == DMRING_SESSION_IDLE)
 		links_close(l, &l->in);
 	if (l->core->out.state == DMRING_SESSION_IDLE || l->core->out.state == DMRING_SESSION_WAIT)

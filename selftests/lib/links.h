@@ -70,6 +70,7 @@ struct links {
 	void *host;		/* the owner */
 	struct dmring_core *core;
 	const u64 *now;
+	int drift;		/* the clock of the lease is this many per cent fast */
 	u64 lease_due;		/* when links_tick() is due for the lease */
 	u64 *rnd;
 	struct end in, out, pend[LINKS_PENDING];
@@ -102,6 +103,9 @@ void links_act(struct links *l, struct end *e, const struct dmring_act *act);
 
 /* Run the timers. */
 void links_tick(struct links *l);
+/* Convert a time to the clock of the lease, and back. */
+u64 links_lease_time(const struct links *l, u64 time);
+u64 links_true_time(const struct links *l, u64 time);
 
 /* After a view-change step: close the abandoned links and retry early connections. */
 void links_follow(struct links *l);

@@ -51,6 +51,7 @@ extern "C" {
 #define DMRING_UNWILLING	DMRING_ATTACH_UNWILLING	/* not a proxy candidate: dmring_ballot() */
 #define DMRING_OWN		DMRING_ATTACH_OWN	/* set dmring_msg.own */
 #define DMRING_CALLS		DMRING_ATTACH_CALLS	/* send or serve requests (RPC) */
+#define DMRING_READ_LEASE	DMRING_ATTACH_READ_LEASE /* exclusions wait for read leases */
 #define DMRING_EVENTS		0x10000U	/* receive events among the messages */
 #define DMRING_WEIGH		0x20000U	/* derive the election weight from CPU load */
 /* Batch requests, replies and dmring_publish(): dmring_submit() or dmring_wait() submits them */

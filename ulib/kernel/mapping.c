@@ -112,6 +112,19 @@ static int attach(struct dmring_slot *s)
 	return dmring_delegation->attach(s->fd, &s->a);
 }
 
+/* The module and the daemon of release 1.4 reject the flag. They grant no read lease. */
+static int attach_with_fallback(struct dmring_slot *s)
+{
+	int err = attach(s);
+
+	if (err != -EINVAL || !(s->a.flags & DMRING_ATTACH_READ_LEASE))
+		return err;
+
+	s->a.flags &= ~DMRING_ATTACH_READ_LEASE;
+	memset(s->a.why, 0, sizeof(s->a.why));
+	return attach(s);
+}
+
 static int ioctl_attach(struct dmring_slot *s, const char *name,
 			const struct dmring_opts *o)
 {
@@ -131,7 +144,7 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 	if (!a->in_size && o->flags & DMRING_CALLS)
 		a->in_size = CALLS_SPACE;
 	strcpy(a->name, name);
-	err = attach(s);
+	err = attach_with_fallback(s);
 	if (!err)
 		return 0;
 	a->why[sizeof(a->why) - 1] = '\0';

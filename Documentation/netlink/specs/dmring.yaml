@@ -110,7 +110,7 @@ definitions:
     name: attach-flags
     name-prefix: dmring-attach-
     header: linux/dmring.h
-    entries: [ no-echo, send-only, poll, unwilling, own, calls ]
+    entries: [ no-echo, send-only, poll, unwilling, own, calls, read-lease ]
   -
     type: enum
     name: reason
@@ -1258,6 +1258,16 @@ attribute-sets:
         name: capacity
         type: u32
         doc: The most hosts that a view can have with this host's log and largest message.
+      -
+        name: install-wait
+        type: u32
+        doc: For how many ms read leases delay the install that was last rejected.
+      -
+        name: all-prepared
+        type: flag
+        doc: >-
+          For view-install. Every host that could have a read lease has prepared this view, so the
+          install waits for none.
   -
     name: view-host
     name-prefix: dmring-a-view-host-

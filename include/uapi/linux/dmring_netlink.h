@@ -626,6 +626,9 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_UNCONFIRMED,	/* u8, 1 if its failure could lose a message unnoticed */
 	DMRING_A_VIEW_STABLE,		/* u64, its messages that all hosts are known to have */
 	DMRING_A_VIEW_CAPACITY,		/* u32, the most hosts that this host's log supports */
+	DMRING_A_VIEW_INSTALL_WAIT,	/* u32, ms for which read leases delay the install */
+	/* VIEW_INSTALL only */
+	DMRING_A_VIEW_ALL_PREPARED,	/* flag: no host has a read lease; see protocol.rst */
 
 	__DMRING_A_VIEW_MAX
 };

@@ -458,6 +458,16 @@ static void collect_report(struct coord *k, const struct host *h)
 				     c->retain.order.stable : c->retain.order.have);
 }
 
+static bool have_all_prepared(const struct coord *k)
+{
+	u16 i;
+
+	for (i = 0; i < k->rec.cuts; i++)
+		if (!((k->stay | k->join) & HOST_BIT(k->rec.cut[i].node - 1)))
+			return false;
+	return true;
+}
+
 void coord_request(struct world *w, struct request *q)
 {
 	struct coord *k = &w->coord[q->coord];
@@ -474,7 +484,7 @@ void coord_request(struct world *w, struct request *q)
 	else if (q->step == STEP_FILL)
 		err = host_fill(h, &q->rec);
 	else
-		err = host_install(h, q->rec.number, q->rec.attempt);
+		err = host_install(h, q->rec.number, q->rec.attempt, same && have_all_prepared(k));
 	if (!same)
 		return;
 	if (err) {

@@ -50,7 +50,7 @@ static int free_view_space(struct host *h, u32 len)
 	return -ENOSPC;
 }
 
-int host_install(struct host *h, u32 number, u32 attempt)
+int host_install(struct host *h, u32 number, u32 attempt, bool all_prepared)
 {
 	const struct dmring_view_record *rec = &h->core.change.record;
 	struct history *y = &h->w->history;
@@ -59,6 +59,8 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	u32 i;
 	int err = dmring_core_check_install(&h->core, number, attempt, why);
 
+	if (!err)
+		err = reads_check_install(h, all_prepared, why);
 	if (!err)
 		err = free_view_space(h, sizeof(tag));
 	sim_trace(h->w, "host %u: install view %u attempt %u: %s", h->no + 1, number, attempt,
@@ -76,6 +78,7 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	tag = (struct tag){
 		.id = i + 1, .view = dmring_core_has_gap(&h->core), .number = h->w->next_id,
 	};
+	dmring_core_exclude_readers(&h->core, all_prepared);
 	gaps_install(h);
 	dmring_core_plan_notice(&h->core);
 	members_install(h, rec);
@@ -85,6 +88,7 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	h->w->moved = h->w->now;
 	follow(h);
 	lease_note_install(h, h->core.change.joins);
+	reads_note_install(h);
 	return 0;
 }
 

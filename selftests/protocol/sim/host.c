@@ -45,6 +45,7 @@ static void dispatch(struct host *h, u64 no, const struct tag *tag)
 	u32 len;
 
 	lease_check_delivery(h);
+	reads_note_delivery(h, tag);
 	history_message(&h->w->history, h->life, tag);
 	gaps_read(h, tag->unicast == UNICAST_NOTICE ? SEEN_NOTICE : SEEN_MESSAGE, tag->id);
 	if (tag->actor)
@@ -404,6 +405,7 @@ void host_run(struct host *h)
 		return;
 	}
 	lease_note_stall(h);
+	reads_ask(h);
 	dmring_express_poll(&h->direct.mesh, w->now);
 	links_run(&h->links, LINKS_ALL);
 	if (h->core.stall.is_watched)
@@ -624,6 +626,7 @@ void host_boot(struct world *w, u16 no)
 	memset(h->relay, 0, sizeof(h->relay));
 	members_boot(h);
 	gaps_boot(h);
+	reads_boot(h);
 	h->life = history_life(&w->history, no + 1, cfg.inc);
 	if (mock_log_init(&h->log, &h->core, &cfg, 0, 0, why))
 		sim_fail(w, "cannot initialise the core", no + 1, why);

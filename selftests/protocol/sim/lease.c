@@ -11,7 +11,7 @@
 #include "sim.h"
 
 /* A static ring without peers is a ring of its own. */
-static bool is_in_ring(const struct host *h)
+bool lease_is_in_ring(const struct host *h)
 {
 	return h->up && (h->core.view.count > 1 || h->core.view.number != DMRING_VIEW_STATIC);
 }
@@ -63,12 +63,12 @@ void lease_check_delivery(const struct host *h)
 
 void lease_check(const struct host *h)
 {
-	u64 lease = DMRING_LEASE_MS(h->core.cfg.dead_ms) * MS;
+	u64 lease = links_true_time(&h->links, DMRING_LEASE_MS(h->core.cfg.dead_ms) * MS);
 	struct world *w = h->w;
 
-	if (!is_in_ring(h) || h->superseded_at == SIM_NEVER || w->history.decree)
+	if (!lease_is_in_ring(h) || h->superseded_at == SIM_NEVER || w->history.decree)
 		return;
-	if (h->core.lease.confirmed > h->superseded_at)
+	if (h->core.lease.confirmed > links_lease_time(&h->links, h->superseded_at))
 		sim_fail(w, "a lease was renewed after a later view", h->no + 1, "");
 	if (has_quorum(h) && h->frozen + MS < w->now && h->superseded_at + lease + MS < w->now)
 		sim_fail(w, "a host has a quorum one lease after a later view", h->no + 1, "");

@@ -83,6 +83,10 @@ static int get_view(void *host, struct kernel_view *k)
 	k->record.number = 0;
 	if (k->phase == DMRING_PHASE_FILL)
 		k->record = c->change.record;
+#ifndef RELEASED
+	k->tracks_senders = true;
+	k->install_wait = reads_install_wait(h);
+#endif
 	k->down[0] = c->in.state == DMRING_SESSION_STREAM ? 0 : dmring_core_pred(c);
 	k->down[1] = c->out.state == DMRING_SESSION_STREAM ? 0 : dmring_core_succ(c);
 	return 0;
@@ -107,11 +111,20 @@ static int fill(void *host, const struct dmring_view_record *rec)
 	return host_fill(host_of(host), rec);
 }
 
-static int install(void *host, u32 number, u32 attempt)
+static int install(void *host, u32 number, u32 attempt, bool all_prepared)
 {
 	provoke_fault(host_of(host)->w);
-	return host_install(host_of(host), number, attempt);
+	return host_install(host_of(host), number, attempt, all_prepared);
 }
+
+#ifdef RELEASED
+static int released_install(void *host, u32 number, u32 attempt)
+{
+	return install(host, number, attempt, false);
+}
+
+#define install released_install
+#endif
 
 /*
  * The state file

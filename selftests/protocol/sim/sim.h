@@ -581,6 +581,8 @@ struct host {
 	u64 write_time;		/* of its daemon's state file; 0 for a synchronous write */
 	u64 reader_frozen;	/* the reader is paused until then */
 	u64 superseded_at;	/* when any host first installed a later view */
+	u64 outdated_at;	/* from then on, a host of a later view need not wait for it */
+	u64 install_at;		/* when its delayed install can succeed */
 	u64 ran_at;		/* when the link thread last ran */
 	u32 next_len;
 	struct lane in, out;
@@ -616,7 +618,7 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len);
 /* The three steps; 0 or -errno. */
 int host_prepare(struct host *h, u32 number, u32 attempt, bool joins);
 int host_fill(struct host *h, const struct dmring_view_record *rec);
-int host_install(struct host *h, u32 number, u32 attempt);
+int host_install(struct host *h, u32 number, u32 attempt, bool all_prepared);
 /* The hosts of the view of @h */
 u128 host_members(const struct host *h);
 
@@ -786,6 +788,7 @@ bool progress_voters_differ(const struct world *w);
  * lease
  */
 
+bool lease_is_in_ring(const struct host *h);
 /* The host has just installed its view. */
 void lease_note_install(struct host *h, bool joined);
 /* The host is about to run. Tell history.c if it was replaced as the sequencer during a stall. */
@@ -793,6 +796,23 @@ void lease_note_stall(struct host *h);
 void lease_check_delivery(const struct host *h);
 void lease_check(const struct host *h);
 bool lease_all_held(const struct world *w);
+
+/*
+ * reads
+ */
+
+/* Returns the longest time for which read leases can delay a view change in this schedule. */
+u64 reads_longest_delay(const struct world *w);
+void reads_boot(struct host *h);
+/* Let the host's members ask for read leases, or stop asking. */
+void reads_ask(struct host *h);
+/* Like the module's check before an install. Returns 0 or -EAGAIN. */
+int reads_check_install(struct host *h, bool all_prepared, char *why);
+/* Returns DMRING_A_VIEW_INSTALL_WAIT. */
+u32 reads_install_wait(const struct host *h);
+void reads_note_install(struct host *h);
+void reads_note_delivery(struct host *h, const struct tag *tag);
+void reads_check(const struct host *h);
 
 /*
  * relay
@@ -899,6 +919,7 @@ struct world {
 	u64 place[SIM_HOSTS];	/* their incarnations */
 	u32 wiped;
 	u32 newest_view;	/* the highest number of an installed view with quorum */
+	u64 visible;		/* with order safe: the highest position delivered anywhere */
 	u64 calm;		/* when the faults stopped */
 	u64 moved;		/* when the last view was installed */
 	u64 slowest;		/* longest time from @calm to @moved */

@@ -216,6 +216,7 @@ static void run_hosts(struct world *w)
 			observe(w, h);
 		}
 		lease_check(h);
+		reads_check(h);
 	}
 }
 
@@ -256,7 +257,7 @@ static void step(struct world *w)
 }
 
 /* ringd paces its datagrams by a round of N * N ms. A large ring needs several to recover. */
-static u64 extra_time(const struct world *w)
+static u64 ringd_time(const struct world *w)
 {
 	/*
 	 * A preempted attempt and two view changes take eight writes. A leader repeats no request
@@ -266,6 +267,11 @@ static u64 extra_time(const struct world *w)
 		return 16 * SIM_WRITE_MAX;
 
 	return is_large(w) && w->o.shipped ? 8 * MS * w->o.hosts * w->o.hosts : 0;
+}
+
+static u64 extra_time(const struct world *w)
+{
+	return ringd_time(w) + reads_longest_delay(w);
 }
 
 /*
@@ -479,6 +485,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->unharmed = 0;
 	w->wiped = 0;
 	w->newest_view = DMRING_VIEW_STATIC;
+	w->visible = 0;
 	w->history.decree = o->parts;
 	w->moved = 0;
 	for (i = 0; i < o->hosts; i++)

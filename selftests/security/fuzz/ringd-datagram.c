@@ -224,7 +224,8 @@ int __wrap_kernel_view_fill(struct kernel *k, const char *name,
 	return 0;
 }
 
-int __wrap_kernel_view_install(struct kernel *k, const char *name, u32 number, u32 attempt)
+int __wrap_kernel_view_install(struct kernel *k, const char *name, u32 number, u32 attempt,
+			       bool all_prepared)
 {
 	struct dmring_view next;
 

@@ -209,7 +209,7 @@ static void view(void)
 		    v.record.cuts <= DMRING_HOSTS_MAX);
 	kernel_view_prepare(&kernel, "v", v.number, v.attempt, v.gave_up);
 	kernel_view_fill(&kernel, "v", &v.record);
-	kernel_view_install(&kernel, "v", v.number, v.attempt);
+	kernel_view_install(&kernel, "v", v.number, v.attempt, v.gave_up);
 }
 
 static struct wg wg;

@@ -48,7 +48,7 @@ static int fill(void *host, const struct dmring_view_record *rec)
 	return 0;
 }
 
-static int install(void *host, u32 number, u32 attempt)
+static int install(void *host, u32 number, u32 attempt, bool all_prepared)
 {
 	CHECK(kernel.phase == DMRING_PHASE_FILL && attempt == kernel.attempt);
 	CHECK(kernel.have[2] == 7);

@@ -218,6 +218,8 @@ static bool poll_kernel(struct coordinator *c)
 
 		if (err != -EINPROGRESS)
 			c->poll_ok = !err;
+		if (!err && c->votes.k.install_wait)
+			c->leases_end_at = c->now + c->votes.k.install_wait * MS;
 		c->poll_at = c->now + POLL_INTERVAL;
 	}
 	if (c->poll_ok)

@@ -287,6 +287,7 @@ struct plan {
  * @request: the request for @step
  * @step_at: when @step began
  * @resend_at: when to repeat @request to the hosts that have not completed it
+ * @leases_end_at: until when read leases have last delayed an install on this host
  * @retry_at: back-off: no new attempt starts before this time
  * @tries: consecutive failed attempts
  * @was_harmless: the last attempt failed before it had stopped the running ring
@@ -338,6 +339,7 @@ struct coordinator {
 	struct step_request request;
 	u64 step_at;
 	u64 resend_at;
+	u64 leases_end_at;
 	u64 retry_at;
 	u32 tries;
 	bool was_harmless;

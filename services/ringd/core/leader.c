@@ -161,6 +161,7 @@ static void begin_attempt(struct coordinator *c)
 	c->request.cluster_id = c->plan.cluster_id;
 	c->request.base = report_view_hash(&c->plan.base);
 	c->request.voters = c->plan.next_voters;
+	c->request.all_prepared = false;
 	c->request.rec.number = c->plan.number;
 	c->request.rec.attempt = c->attempt;
 	begin_step(c, REQ_PREPARE);
@@ -314,9 +315,10 @@ static void give_up_on(struct coordinator *c, u16 i)
 
 static bool is_overdue(const struct coordinator *c)
 {
-	u64 since = max(c->step_at, c->disk.awaited_at);
+	/* The other hosts wait for read leases about as long as this one. */
+	u64 since = max(max(c->step_at, c->disk.awaited_at), c->leases_end_at);
 
-	return c->now - since > 2 * detector_reply_timeout(c) + 2 * c->round;
+	return c->now > since + 2 * detector_reply_timeout(c) + 2 * c->round;
 }
 
 static void await_step(struct coordinator *c)
@@ -329,6 +331,25 @@ static void await_step(struct coordinator *c)
 		give_up_on(c, find_awaited(c));
 	else if (c->now >= c->resend_at)
 		request_step_from_all(c);
+}
+
+/*
+ * Have all hosts given up their read leases? A host that stays knows the leases of earlier views.
+ * Without one, any known host may still have such a lease.
+ */
+static bool have_all_prepared(const struct coordinator *c)
+{
+	bool any_stays = dmring_view_count_staying(&c->request.rec);
+	const struct plan *p = &c->plan;
+	u16 i, prepared = 0;
+
+	for (i = 0; i < c->count; i++) {
+		if (p->role[i])
+			prepared += dmring_view_index(&p->base, c->known[i].node) != DMRING_VIEW_NONE;
+		else if (!any_stays)
+			return false;
+	}
+	return prepared == p->base.count;
 }
 
 /* All participants have promised. A record that a voter has accepted needs no fill step. */
@@ -351,6 +372,7 @@ static void choose_record(struct coordinator *c)
 	}
 
 	req->rec.attempt = c->attempt;
+	req->all_prepared = have_all_prepared(c);
 	if (!req->voters.count)
 		c->plan.rec = req->rec;
 	begin_step(c, voter ? REQ_VOTE : REQ_FILL);
@@ -445,6 +467,16 @@ static int catch_up(struct coordinator *c)
 	return votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters, p->cut_hash);
 }
 
+/* The record is chosen, so the install needs no new request. Returns true if it has ended. */
+static bool repeat_install(struct coordinator *c)
+{
+	if (!c->votes.must_install || c->now < c->leases_end_at)
+		return false;
+
+	c->poll_at = 0;
+	return votes_carry_out(&c->votes) != -EAGAIN;
+}
+
 bool leader_run(struct coordinator *c)
 {
 	struct plan *p = &c->plan;
@@ -454,6 +486,9 @@ bool leader_run(struct coordinator *c)
 		detector_forget_requests(c);
 		return true;
 	}
+
+	if (repeat_install(c))
+		return false;
 
 	if (c->step == REQ_NONE)
 		rules_plan(c, p);
@@ -476,9 +511,17 @@ bool leader_run(struct coordinator *c)
 	return true;
 }
 
+static u64 install_due(const struct coordinator *c)
+{
+	if (!c->votes.must_install)
+		return NEVER;
+
+	return c->now < c->leases_end_at ? c->leases_end_at : c->now + RESEND_INTERVAL;
+}
+
 u64 leader_due(const struct coordinator *c)
 {
 	if (c->step == REQ_NONE)
-		return turn_at(c);
-	return all_done(c) ? c->now : c->resend_at;
+		return min(turn_at(c), install_due(c));
+	return all_done(c) ? c->now : min(c->resend_at, install_due(c));
 }

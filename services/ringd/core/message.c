@@ -258,10 +258,13 @@ static void step_request(struct codec *w, struct step_request *req)
 
 	/* The request of release 1.4 ends here. */
 	req->includes_vote = w->decoding && w->at == w->end;
-	if (req->includes_vote)
+	if (req->includes_vote) {
 		is_vote = req->abstains;
-	else
+		req->all_prepared = false;
+	} else {
 		flag(w, &is_vote);
+		flag(w, &req->all_prepared);
+	}
 
 	if (step == WIRE_RECORD)
 		req->step = is_vote ? REQ_VOTE : REQ_FILL;

@@ -35,6 +35,7 @@
  * @attempt: attempt at the prepared view
  * @next_inc: the incarnation under which this host would join
  * @record: the record in DMRING_PHASE_FILL; otherwise its number is 0
+ * @install_wait: for how long (ms) read leases delay the install that it has rejected
  * @down: node IDs of the neighbours to which the link is down, 0 for none
  */
 struct kernel_view {
@@ -60,6 +61,7 @@ struct kernel_view {
 	u32 attempt;
 	u64 next_inc;
 	struct dmring_view_record record;
+	u32 install_wait;
 	u32 down[2];
 };
 
@@ -212,6 +214,7 @@ enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_VOTE, REQ_INSTALL };
  * @voters: those of @rec
  * @abstains: for REQ_VOTE to a host of release 1.4: it cannot carry out @rec
  * @includes_vote: for REQ_FILL from a host of release 1.4: no REQ_VOTE follows
+ * @all_prepared: after REQ_PREPARE: every host that could have a read lease has given it up
  */
 struct step_request {
 	u8 step;
@@ -222,6 +225,7 @@ struct step_request {
 	struct voters voters;
 	bool abstains;
 	bool includes_vote;
+	bool all_prepared;
 };
 
 #define METER_PATHS	4	/* the number of hosts that each host observes; see meter.h */

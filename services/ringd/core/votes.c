@@ -61,9 +61,13 @@ static int prepare_kernel(struct votes *v, const struct promise *p)
 {
 	int err = v->ops->prepare(v->host, p->number, p->attempt, p->joins);
 
-	if (!err)
-		v->leader = p->leader;
-	return err;
+	if (err)
+		return err;
+
+	v->leader = p->leader;
+	v->all_prepared = 0;
+	v->must_install = false;
+	return 0;
 }
 
 void votes_on_stored(struct votes *v, int err)
@@ -126,6 +130,8 @@ int votes_refresh(struct votes *v)
 	if (votes_wait(v))
 		return -EINPROGRESS;
 
+	if (v->k.phase != DMRING_PHASE_FILL)
+		v->must_install = false;
 	if (votes_live(v) && !report_same_view(&v->k.view, &v->disk.view))
 		return store_kernel_view(v);
 	/* After a failed write, retry. Until it works this host is silent, and gets excluded. */
@@ -157,6 +163,8 @@ int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
 
 	/* A late step of an earlier view change must not take the host back. */
 	v->leader = 0;
+	v->all_prepared = 0;
+	v->must_install = false;
 	return store_view(v, &ps, cut_hash);
 }
 
@@ -168,16 +176,17 @@ int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
 static int install_in_kernel(struct votes *v, struct dmring_view_record rec)
 {
 	bool joins = !dmring_view_next_host(&rec, v->disk.node)->stays;
+	bool all_prepared = v->all_prepared == rec.number && v->k.tracks_senders;
 	int err;
 
 	if (v->k.phase == DMRING_PHASE_FILL && report_same_record(&v->k.record, &rec))
-		return v->ops->install(v->host, rec.number, v->k.attempt);
+		return v->ops->install(v->host, rec.number, v->k.attempt, all_prepared);
 
 	rec.attempt = v->k.attempt + 1;
 	err = v->ops->prepare(v->host, rec.number, rec.attempt, joins);
 	if (!err)
 		err = v->ops->fill(v->host, &rec);
-	return err ?: v->ops->install(v->host, rec.number, rec.attempt);
+	return err ?: v->ops->install(v->host, rec.number, rec.attempt, all_prepared);
 }
 
 int votes_carry_out(struct votes *v)
@@ -187,9 +196,11 @@ int votes_carry_out(struct votes *v)
 	struct report own;
 	int err;
 
+	v->must_install = false;
 	votes_report(v, &own);
 	if (report_can_carry_out(&own, &ps->accepted)) {
 		err = install_in_kernel(v, ps->accepted);
+		v->must_install = err == -EAGAIN;
 		if (!err || err == -EAGAIN)
 			return err ?: votes_refresh(v);
 		v->fill_failed = true;
@@ -348,6 +359,10 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 	/* Two hosts can lead at the same time with the same attempt number. */
 	if (is_stale(v, req) || (req->step != REQ_PREPARE && from != v->leader))
 		return -ESTALE;
+
+	/* This stays true: a host that has prepared never returns to the ending view. */
+	if (req->all_prepared)
+		v->all_prepared = req->rec.number;
 
 	if (req->step == REQ_PREPARE)
 		err = prepare(v, from, req);

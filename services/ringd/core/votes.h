@@ -51,7 +51,7 @@ struct votes_ops {
 	int (*get_view)(void *host, struct kernel_view *k);
 	int (*prepare)(void *host, u32 number, u32 attempt, bool joins);
 	int (*fill)(void *host, const struct dmring_view_record *rec);
-	int (*install)(void *host, u32 number, u32 attempt);
+	int (*install)(void *host, u32 number, u32 attempt, bool all_prepared);
 	/* Returns 0 only if @ps is durable. After -EINPROGRESS, coordinator_on_stored() follows. */
 	int (*store)(void *host, const struct persistent_state *ps);
 };
@@ -89,6 +89,8 @@ struct votes {
 	struct kernel_view k;
 	u64 cut_hash;		/* see struct report; a restart forgets it */
 	u32 leader;		/* node ID of the host that got the last promise */
+	u32 all_prepared;	/* the last view for which a request had that flag */
+	bool must_install;	/* the kernel has told this host to repeat the install step */
 	bool store_failed;	/* the last write failed */
 	bool fill_failed;	/* the kernel has rejected a record; the caller may clear it */
 	bool live;		/* see votes_live() */

@@ -130,7 +130,8 @@ int kernel_view_read(struct kernel *k, const char *ring, struct kernel_view *v);
 int kernel_view_get(struct kernel *k, const char *ring, struct kernel_view *v);
 int kernel_view_prepare(struct kernel *k, const char *ring, u32 number, u32 attempt, bool joins);
 int kernel_view_fill(struct kernel *k, const char *ring, const struct dmring_view_record *rec);
-int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 attempt);
+int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 attempt,
+			bool all_prepared);
 
 /**
  * struct kernel_senders - what a coordinator tells the kernel about senders

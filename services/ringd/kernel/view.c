@@ -128,6 +128,9 @@ static void parse_change(const struct nlattr *attr, struct kernel_view *v)
 	case VIEW(RECORD):
 		parse_record(attr, &v->record);
 		break;
+	case VIEW(INSTALL_WAIT):
+		v->install_wait = mnl_attr_get_u32(attr);
+		break;
 	}
 }
 
@@ -311,12 +314,15 @@ int kernel_view_fill(struct kernel *k, const char *ring, const struct dmring_vie
 	return err == -EALREADY ? 0 : err;
 }
 
-int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 attempt)
+int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 attempt,
+			bool all_prepared)
 {
 	char buf[KERNEL_REQUEST_SIZE];
 	struct nlattr *nest;
 
 	nest = begin_step(k, buf, DMRING_CMD_VIEW_INSTALL, ring, number, attempt);
+	if (all_prepared)
+		mnl_attr_put((void *)buf, VIEW(ALL_PREPARED), 0, NULL);
 	return kernel_request(k, buf, nest, NULL, NULL);
 }
 

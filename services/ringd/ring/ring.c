@@ -70,10 +70,10 @@ static int fill(void *arg, const struct dmring_view_record *rec)
 	return report_step(mr, STALL_FILL, err);
 }
 
-static int install(void *arg, u32 number, u32 attempt)
+static int install(void *arg, u32 number, u32 attempt, bool all_prepared)
 {
 	struct managed_ring *mr = arg;
-	int err = kernel_view_install(&mr->daemon->kernel, mr->name, number, attempt);
+	int err = kernel_view_install(&mr->daemon->kernel, mr->name, number, attempt, all_prepared);
 
 	return report_step(mr, STALL_INSTALL, err);
 }
