@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import faulthandler
 import gc
+import importlib.util
 import itertools
 import os
 import signal
@@ -55,6 +56,20 @@ def add_one(txn):
     count = int(txn.get("count", b"0")) + 1
     txn.put("count", str(count))
     return count
+
+
+def elsewhere(call, *arguments):
+    """Call it in a thread that is in no lock's block"""
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(call, *arguments).result()
+
+
+def refuses_writes(table):
+    for write in (lambda: table.put("count", "1"), lambda: table.put("count", "1", ttl=100),
+                  lambda: table.delete("count"), lambda: table.delete_prefix("c"),
+                  lambda: table.transact(add_one)):
+        with raises(dmring.LockLost):
+            write()
 
 
 def test_entries():
@@ -194,7 +209,7 @@ def test_lost_locks():
         told = threading.Event()
         with raises(dmring.LockLost, "deleted"), a.lock("lock", on_lost=told.set) as lock:
             assert not lock.wait_lost(0)
-            b.delete("lock")
+            elsewhere(b.delete, "lock")
             assert lock.wait_lost() and told.wait()
             with raises(dmring.LockLost):
                 a.put("lock", "late")
@@ -206,6 +221,90 @@ def test_lost_locks():
         assert seen == [True] and b.lock("lock").acquire()
         with raises(dmring.LockLost, "closed"):
             lock.check()
+
+
+def test_guarded_writes():
+    """all writes in the block of a lost lock fail, through any handle of its table; others work"""
+    def helper():
+        with lock.guard():
+            refuses_writes(a)
+        return a.put("helper", "")
+
+    with two_handles() as (a, b), two_handles() as (other, _):
+        with raises(dmring.LockLost), a.lock("lock") as lock:
+            assert a.transact(add_one) == 1 and b.transact(add_one) == 2
+            elsewhere(b.delete, "lock")
+            elsewhere(a.put, "count", "10")
+            refuses_writes(a)
+            refuses_writes(b)
+            with a.lock("inner"):
+                refuses_writes(a)
+            assert "inner" not in a and elsewhere(helper) and other.put("count", "1")
+            with b.lock("lock"):
+                assert b.transact(add_one) == 11
+                refuses_writes(a)
+        assert a.transact(add_one) == 12
+
+
+def test_locks_without_a_block():
+    """acquire() guards until a release in any thread, the next acquisition or the table's close"""
+    with two_handles() as (a, b):
+        for end in (lambda: elsewhere(release), lambda: a.lock("lock").acquire(), a.close):
+            def release():
+                with raises(dmring.LockLost):
+                    lock.release()
+
+            elsewhere(b.delete, "lock")
+            lock = a.lock("lock")
+            assert lock.acquire() and elsewhere(b.delete, "lock")
+            refuses_writes(b)
+            end()
+            assert b.put("count", "1")
+
+
+def test_locks_and_data():
+    """nobody puts a held lock, its value changes through the lock, and data cannot be locked"""
+    with two_handles() as (a, b):
+        with a.lock("order/7") as lock:
+            for put in a.put, lambda *entry: elsewhere(b.put, *entry):
+                with raises(dmring.KeyInUse, "is a held lock"):
+                    put("order/7", "paid")
+            with raises(dmring.KeyInUse):
+                a.transact(lambda txn: txn.put("order/7", txn["order/7"] + b"paid"))
+            lock.update("busy")
+            assert b["order/7"] == b"busy" and a.put("count", "1")
+        assert "order/7" not in b and a.put("order/7", "paid")
+        with raises(dmring.KeyInUse, "has data"):
+            b.lock("order/7").acquire()
+        assert a["order/7"] == b"paid"
+
+
+def test_greenlets():
+    """gevent: a lost lock fails the greenlets of its block, and no others"""
+    if not importlib.util.find_spec("gevent"):
+        raise ktap.Skip("gevent is not installed")
+    done = subprocess.run([sys.executable, "-c", """if True:
+        from gevent import monkey
+        monkey.patch_all()
+        from concurrent.futures import ThreadPoolExecutor
+        import gevent, gevent.event, dmring
+
+        def put(key):
+            lost.wait()
+            try:
+                return t.put(key, "") and key
+            except dmring.LockLost:
+                return "lost"
+
+        t, lost = dmring.Table("t", create=True, process=True), gevent.event.Event()
+        lock, before = t.lock("lock"), gevent.spawn(put, "before")
+        lock.acquire()
+        inside, thread = gevent.spawn(put, "inside"), ThreadPoolExecutor().submit(put, "thread")
+        t.delete("lock")
+        lost.set()
+        print(before.get(), inside.get(), thread.result(), put("holder"))
+        """], env=os.environ | {"PYTHONPATH": str(PACKAGE)}, capture_output=True, check=False)
+    assert (done.stdout, done.stderr) == (b"before lost thread lost\n", b""), done
 
 
 def test_readme_recipes():
@@ -328,6 +427,36 @@ async def test_asyncio_locks(a, b):
         assert a.entry("lock").version == lock.token
     with raises(asyncio.CancelledError):
         await holder
+
+
+@in_asyncio
+async def test_asyncio_guarded_writes(a, b):
+    """asyncio: the tasks of a block fail after its lock is lost, but not after it is released"""
+    async def put_later(key):
+        await go.wait()
+        return await b.put(key, "")
+
+    async def hold():
+        async with a.lock("lock") as lock:
+            await lock.update("busy")
+            tasks.append(asyncio.create_task(put_later("orphan")))
+            inside.set()
+            await asyncio.Event().wait()
+
+    go, inside = asyncio.Event(), asyncio.Event()
+    async with a.lock("lock"):
+        tasks = [asyncio.create_task(put_later("background"))]
+    holder = asyncio.create_task(hold())
+    await inside.wait()
+    assert await b.aget("lock") == b"busy" and await a.delete("lock")
+    with raises(dmring.LockLost):
+        await holder
+
+    go.set()
+    assert await tasks[0] and await put_later("unrelated")
+    with raises(dmring.LockLost):
+        await tasks[1]
+    assert [entry.key for entry in await a.aget_prefix()] == [b"background", b"unrelated"]
 
 
 @contextlib.contextmanager

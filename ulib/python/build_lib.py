@@ -183,6 +183,12 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t key_len,
                                  const void *value, size_t len, int timeout_ms,
                                  const int *cancelled);
+int64_t dmring_table_lock_update(struct dmring_table *t, const void *key, size_t key_len,
+                                 uint64_t token, const void *value, size_t len, int timeout_ms);
+int dmring_table_lock_enter(struct dmring_table *t, const void *key, size_t key_len,
+                            uint64_t token);
+void dmring_table_lock_leave(struct dmring_table *t, const void *key, size_t key_len,
+                             uint64_t token);
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
                                 uint64_t token);
 int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn);

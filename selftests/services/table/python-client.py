@@ -20,6 +20,15 @@ def fails(kind, call, *arguments):
     sys.exit(f"{call.__name__} returned {result} instead of raising {kind.__name__}")
 
 
+async def fails_without_lock(*tables):
+    """The host stays cut off, so a write that waited for its return would time out."""
+    for table in tables:
+        try:
+            sys.exit(f"a write without the lock returned {await table.put('token', '0')}")
+        except dmring.LockLost:
+            pass
+
+
 async def holder():
     async with aio.Table("v", timeout=120) as table, aio.Table("v", stale_ok=True) as stale:
         watch = table.watch_prefix("none")
@@ -30,6 +39,7 @@ async def holder():
                     await asyncio.Event().wait()
                 finally:
                     stopped.touch()
+                    await fails_without_lock(table, stale)
         except dmring.LockLost:
             pass
         try:

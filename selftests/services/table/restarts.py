@@ -137,6 +137,32 @@ def test_table_in_memory_survives(host):
     assert survive_under_load(host) > 0
 
 
+def test_writes_under_a_lock_fail_through_a_restart(host):
+    def add_ten(txn):
+        txn.put("count", str(int(txn["count"]) + 10))
+
+    host.keep()
+    with dmring.Table("t", timeout=None) as table, dmring.Table("t", timeout=None) as second, \
+            ThreadPoolExecutor(1) as pool:
+        with raises(dmring.LockLost), table.lock("L") as lock:
+            table.put("count", "0")
+            host.daemon.kill()
+            host.daemon.wait()
+            lock.wait_lost()
+            unrelated = pool.submit(table.transact, add_ten)
+            for handle in table, second:
+                with raises(dmring.LockLost):
+                    handle.put("count", "1")
+                with raises(dmring.LockLost):
+                    handle.transact(add_ten)
+
+            host.start()
+            unrelated.result()
+            with raises(dmring.LockLost):
+                table.put("count", "1")
+        equal(table["count"], b"10")
+
+
 def test_lock_of_a_paused_holder_is_fenced(host):
     host.keep()
     holder = host.python('with t.lock("L") as lock: print("ready"), input(), lock.check()')

@@ -16,14 +16,14 @@ __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch", "connect"]
 __all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
-            "Subscription"]
+            "Subscription", "KeyInUse"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 __all__ += ["Cache", "CacheStats"]
 
 if TYPE_CHECKING:
     from dmring.cache import Cache, CacheStats
-    from dmring.errors import (ConditionFailed, HistoryLost, LockLost, NoSuchKey, OutcomeUnknown,
-                               TableError, Unavailable)
+    from dmring.errors import (ConditionFailed, HistoryLost, KeyInUse, LockLost, NoSuchKey,
+                               OutcomeUnknown, TableError, Unavailable)
     from dmring.lock import Lock
     from dmring.table import ABSENT, PRESENT, Table
     from dmring.transaction import Entry, Transaction

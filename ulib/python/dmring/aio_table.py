@@ -80,6 +80,10 @@ class Lock(LockBase):
         self._earlier_cancels = self._task.cancelling() if self._task else 0
         return self
 
+    async def update(self, value: Text) -> None:
+        """As dmring.Lock.update()"""
+        await self._update(value)
+
     def _cancel(self) -> None:
         if self._task and self._held().lost.is_set() and not self._cancelled:
             self._cancelled = self._task.cancel()
@@ -234,4 +238,4 @@ class Table(TableBase):
 
     def lock(self, key: Text, value: Text = b"", *, timeout: Optional[float] = None) -> Lock:
         """Return a lock for "async with". timeout: how long to wait for other holders."""
-        return Lock(self._claim(key, value), timeout)
+        return Lock(self._claim(key, value), lambda call: self._run(self._timed(call)), timeout)

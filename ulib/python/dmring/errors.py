@@ -35,12 +35,18 @@ class LockLost(TableError):
     """The lock is no longer held. Stop the work that it guards."""
 
 
+class KeyInUse(TableError):
+    """Nothing was changed: the key of a put is a held lock, or that of a lock has data."""
+
+
 class HistoryLost(TableError):
     """A watch has missed changes. Read the keys again, and start a new watch."""
 
 
 CLASSES: dict[int, type[TableError]] = {
     errno.EAGAIN: ConditionFailed,
+    errno.EBUSY: KeyInUse,
+    errno.EEXIST: KeyInUse,
     errno.EINPROGRESS: OutcomeUnknown,
     errno.ENOLCK: LockLost,
     errno.ENOLINK: Unavailable,

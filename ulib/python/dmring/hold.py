@@ -11,7 +11,7 @@ import math
 import threading
 import time
 from concurrent.futures import Future
-from contextlib import closing, suppress
+from contextlib import closing
 from typing import Any, Callable, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
@@ -49,8 +49,9 @@ class Turns:
 
 
 class Claim(NamedTuple):
-    """What to lock"""
+    """What to lock. name is equal for all handles of one table."""
     table: Resource
+    name: object
     key: bytes
     value: bytes
     turns: Turns
@@ -69,19 +70,19 @@ class Hold:
         # A caller that is cancelled must not cancel the work.
         self.acquired.set_running_or_notify_cancel()
         self.released.set_running_or_notify_cancel()
-        self._table, self._key, self._value, self._turns = claim
+        self.table, self.name, self.key, self._value, self._turns = claim
         self._deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         self._on_lost = on_lost
-        self._token = 0
+        self.token = 0
         self._why: Optional[str] = None
         self._lock = threading.RLock()      # protects _why, and is held while on_lost runs
-        self._table.add(self)
+        self.table.add(self)
 
     def check(self) -> None:
         """Raise LockLost unless the lock is held now"""
         try:
-            check(lib.dmring_table_lock_until(self._table.get(), self._key, len(self._key),
-                                              self._token))
+            check(lib.dmring_table_lock_until(self.table.get(), self.key, len(self.key),
+                                              self.token))
         except LockLost:
             raise
         except OSError as error:
@@ -89,12 +90,24 @@ class Hold:
         if self._why:
             raise LockLost(errno.ENOLCK, self._why)
 
+    def is_held(self) -> bool:
+        """As check(), without the exception"""
+        try:
+            self.check()
+        except LockLost:
+            return False
+        return True
+
+    def update(self, value: bytes, timeout_ms: int) -> int:
+        """Change the lock's value, and return the library's result"""
+        self.check()
+        return int(lib.dmring_table_lock_update(self.table.get(), self.key, len(self.key),
+                                                self.token, value, len(value), timeout_ms))
+
     def let_go(self) -> None:
         """End the wait for the lock, or release it"""
         self._unwanted.set()
         self._cancelled[0] = 1
-        if self._why:
-            self._forget()
 
     def close(self) -> None:
         """The table is about to be closed, which passes the lock on"""
@@ -110,14 +123,14 @@ class Hold:
                 self.acquired.set_result(0)
                 return
         try:
-            self._token = self._acquire()
+            self.token = self._acquire()
         except Exception as error:      # pylint: disable=broad-except
             self._fail(self.acquired, error)
             return
-        if not self._token:
+        if not self.token:
             self._turns.leave(self)
-        self.acquired.set_result(self._token)
-        if self._token:
+        self.acquired.set_result(self.token)
+        if self.token:
             self._monitor()
             self._release()
 
@@ -128,8 +141,8 @@ class Hold:
         return self._unwanted.is_set() or time.monotonic() >= self._deadline
 
     def _fail(self, future: Future[Any], error: Exception) -> None:
-        unsure = bool(self._token) or isinstance(error, OutcomeUnknown)
-        if unsure and not self._token:
+        unsure = bool(self.token) or isinstance(error, OutcomeUnknown)
+        if unsure and not self.token:
             error = Unavailable(errno.ENOLINK, f"cannot take the lock: {error.args[1]}")
         future.set_exception(error)
         try:
@@ -141,8 +154,8 @@ class Hold:
     def _acquire(self) -> int:
         left = None if math.isinf(self._deadline) else max(0, self._deadline - time.monotonic())
         try:
-            return check(lib.dmring_table_lock_unless(
-                self._table.get(), self._key, len(self._key), self._value, len(self._value),
+            token = check(lib.dmring_table_lock_unless(
+                self.table.get(), self.key, len(self.key), self._value, len(self._value),
                 milliseconds(left), self._cancelled))
         except OSError as error:
             if error.errno not in (errno.EAGAIN, errno.ECANCELED):
@@ -150,6 +163,10 @@ class Hold:
             if error.errno == errno.ECANCELED and not self._unwanted.is_set():
                 raise OSError(errno.ENOTCONN, "the table is closed") from None
             return 0
+
+        # The section belongs to the caller. Under gevent, all greenlets share this thread.
+        lib.dmring_table_lock_leave(self.table.pointer or ffi.NULL, self.key, len(self.key), token)
+        return token
 
     def _monitor(self) -> None:
         try:
@@ -161,7 +178,7 @@ class Hold:
 
     def _lose(self, why: str) -> None:
         with self._lock:
-            if self._why or not self._token or self._unwanted.is_set():
+            if self._why or not self.token or self._unwanted.is_set():
                 return
             self._why = why
             self.lost.set()
@@ -169,26 +186,20 @@ class Hold:
                 if self._on_lost:
                     self._on_lost()
             except Exception:       # pylint: disable=broad-except
-                LOG.exception("on_lost of the lock %r failed", self._key)
+                LOG.exception("on_lost of the lock %r failed", self.key)
 
-    def _delete(self, version: int, ms: int = RELEASE_MS) -> None:
-        check(lib.dmring_table_del_if(self._table.get(), self._key, len(self._key), version, ms))
-
-    def _forget(self) -> None:
-        """Puts of a lost lock's key fail until its holder lets go. Any delete ends that."""
-        if self._unwanted.is_set():
-            with suppress(OSError):
-                self._delete(self._token, 0)
+    def _delete(self, version: int) -> None:
+        check(lib.dmring_table_del_if(self.table.get(), self.key, len(self.key), version,
+                                      RELEASE_MS))
 
     def _release(self) -> None:
         try:
             self.check()
-            self._delete(self._token)
+            self._delete(self.token)
         except ConditionFailed:
             self._fail(self.released, LockLost(
                 errno.ENOLCK, "the lock is lost: its key was deleted or replaced"))
         except OSError as error:
-            self._forget()
             self._fail(self.released, error)
         else:
             self._turns.leave(self)
@@ -199,13 +210,13 @@ class Hold:
         Returns False to be called again."""
         info = ffi.new("struct dmring_table_info *")
         try:
-            check(lib.dmring_table_stat(self._table.get(), info, ffi.sizeof(info[0])))
+            check(lib.dmring_table_stat(self.table.get(), info, ffi.sizeof(info[0])))
             if not info.session:
                 return True
-            if not self._token:
-                check(lib.dmring_table_sync(self._table.get(), RELEASE_MS))
-            with closing(Transaction(self._table)) as txn:
-                entry = txn.entry(self._key)
+            if not self.token:
+                check(lib.dmring_table_sync(self.table.get(), RELEASE_MS))
+            with closing(Transaction(self.table)) as txn:
+                entry = txn.entry(self.key)
             if entry.owner == info.session:
                 self._delete(entry.version)
         except OSError as error:

@@ -5,30 +5,52 @@ from __future__ import annotations
 import errno
 from concurrent.futures import Future, wait
 from contextlib import contextmanager
-from typing import Callable, Iterator, Optional
+from functools import partial
+from typing import Any, Callable, Iterator, Optional
 
 from dmring.errors import ConditionFailed, LockLost
 from dmring.hold import Claim, Hold
+from dmring.section import Section
 from dmring.threads import start_thread
+from dmring.transaction import Text, encode
 
 UNWIND_SECONDS = 1      # how long an exception waits for the release
+# Runs a call of the library as the table runs its writes; for asyncio, it returns a coroutine
+Runner = Callable[[Callable[[int], int]], Any]
 
 
 class LockBase:
     """What the blocking and the asyncio lock share. Give each thread or task its own.
 
+    While the lock is held, the writes of its thread or task to the table commit only under the
+    lock, and raise LockLost once it is lost. So do those of the tasks and greenlets that it starts.
+
     token is the fencing token of the last acquisition. Pass it to the guarded resource, which
     must reject lower tokens: a process that is stopped cannot learn of a loss in time."""
 
-    def __init__(self, claim: Claim, timeout: Optional[float]) -> None:
+    def __init__(self, claim: Claim, run: Runner, timeout: Optional[float]) -> None:
         self.token = 0
+        self._run = run
         self._claim = claim
         self._timeout = timeout
         self._hold: Optional[Hold] = None
+        self._section: Optional[Section] = None
 
     def check(self) -> None:
         """Raise LockLost unless the lock is held at this moment. Makes no system call."""
         self._held().check()
+
+    @contextmanager
+    def guard(self) -> Iterator[None]:
+        """Guard the writes of this block too. Use it in other threads that do the lock's work."""
+        section = Section(self._held(), is_block=True)
+        try:
+            yield
+        finally:
+            section.leave()
+
+    def _update(self, value: Text) -> Any:
+        return self._run(partial(self._held().update, encode(value)))
 
     def _held(self) -> Hold:
         if not self._hold:
@@ -36,7 +58,8 @@ class LockBase:
         return self._hold
 
     @contextmanager
-    def _acquiring(self, on_lost: Optional[Callable[[], object]]) -> Iterator[Future[int]]:
+    def _acquiring(self, on_lost: Optional[Callable[[], object]],
+                   is_block: bool = True) -> Iterator[Future[int]]:
         """The block waits for the future. Raises ConditionFailed if the lock stays held."""
         self._claim.table.get()
         if self._hold:
@@ -49,6 +72,7 @@ class LockBase:
             if not self.token:
                 raise ConditionFailed(errno.EAGAIN, "the lock is held by somebody else")
             hold.check()
+            self._section = Section(hold, is_block)
         except BaseException:
             hold.let_go()
             self._hold = None
@@ -56,6 +80,10 @@ class LockBase:
 
     def _let_go(self) -> Future[None]:
         hold, self._hold = self._held(), None
+        if self._section:
+            self._section.end()
+            self._section = None
+
         if self._claim.table.inherited:
             hold.released = Future()
             hold.released.set_exception(
@@ -69,15 +97,16 @@ class Lock(LockBase):
     """A blocking lock; see Table.lock(). As a context manager, it raises ConditionFailed if the
     timeout passes, and LockLost at the end of a block during which it was lost."""
 
-    def __init__(self, claim: Claim, timeout: Optional[float],
+    def __init__(self, claim: Claim, run: Runner, timeout: Optional[float],
                  on_lost: Optional[Callable[[], object]]) -> None:
-        super().__init__(claim, timeout)
+        super().__init__(claim, run, timeout)
         self._on_lost = on_lost
 
     def acquire(self) -> bool:
         """Wait for the lock. Returns False if it is still held when the timeout passes."""
         try:
-            self.__enter__()
+            with self._acquiring(self._on_lost, is_block=False) as acquired:
+                acquired.result()
         except ConditionFailed:
             return False
         return True
@@ -85,6 +114,10 @@ class Lock(LockBase):
     def release(self) -> None:
         """Raises LockLost if the lock was lost. After other errors, a thread keeps trying."""
         self._let_go().result()
+
+    def update(self, value: Text) -> None:
+        """Change the value of the lock's key. The token stays. Raises LockLost."""
+        self._update(value)
 
     def wait_lost(self, timeout: Optional[float] = None) -> bool:
         """Sleep until the lock is lost. Returns False if the timeout passes first."""

@@ -17,9 +17,10 @@ from dmring._lib import ffi, lib
 from dmring.catch_up import SharedWaits, Wait, catch_up, recover, timed_out
 from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.fork import find_uwsgi, notice_fork
-from dmring.hold import Claim, Turns
+from dmring.hold import Claim, Hold, Turns
 from dmring.lock import Lock
 from dmring.resource import Closing, Renewable, Resource
+from dmring.section import guarded, holds_of
 from dmring.base import LOG, milliseconds
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
@@ -58,6 +59,17 @@ def _time_left(end: Optional[float]) -> Optional[float]:
     if left <= 0:
         raise TimedOut(errno.ETIMEDOUT, "timed out behind other calls to the table")
     return left
+
+
+def _recover_unless_lost(holds: list[Hold], table: Resource, timeout_ms: int) -> int:
+    """A transaction under a lost lock could not commit, so it need not wait for the table."""
+    result = catch_up(table, timeout_ms)
+    if result != -errno.ESTALE:
+        return result
+
+    for hold in holds:
+        hold.check()
+    return recover(table, timeout_ms)
 
 
 ffi.def_extern("table_log")(_log_loss)
@@ -254,33 +266,49 @@ class TableBase(Reader, Renewable):
     def _job(self, function: Callable[..., int], *arguments: object) -> Job:
         return self._timed(lambda ms: function(self._table.get(), *arguments, ms))
 
+    @property
+    def _full_name(self) -> object:
+        return self.name, self._opts.scope
+
+    def _guarded(self, write: Callable[[int], int]) -> Job:
+        """Call this in the program's own context, which has the locks."""
+        holds = holds_of(self._full_name)
+        return self._timed(partial(guarded, holds, write) if holds else write)
+
+    def _write(self, function: Callable[..., int], *arguments: object) -> Job:
+        return self._guarded(lambda ms: function(self._table.get(), *arguments, ms))
+
     def _put(self, key: Text, value: Text, ttl: Optional[float], lease: bool,
              if_version: Optional[int]) -> Job:
         entry = *sized(key), *sized(value), _condition(if_version)
         if ttl is None:
-            return self._job(lib.dmring_table_put_if, *entry, lease * lib.DMRING_TABLE_LEASE)
-        return self._job(lib.dmring_table_put_ttl, *entry, ttl_ms(ttl, lease))
+            return self._write(lib.dmring_table_put_if, *entry, lease * lib.DMRING_TABLE_LEASE)
+        return self._write(lib.dmring_table_put_ttl, *entry, ttl_ms(ttl, lease))
 
     def _delete(self, key: Text, if_version: Optional[int]) -> Job:
-        return self._job(lib.dmring_table_del_if, *sized(key), _condition(if_version))
+        return self._write(lib.dmring_table_del_if, *sized(key), _condition(if_version))
 
     def _delete_prefix(self, prefix: Text, everything: bool) -> Job:
         if not prefix and not everything:
             raise ValueError("the prefix is empty; pass everything=True to delete every key")
-        return self._job(lib.dmring_table_del_prefix, *sized(prefix))
+        return self._write(lib.dmring_table_del_prefix, *sized(prefix))
 
     def _transaction_wait(self) -> Optional[Wait]:
         """A transaction must see all earlier commits, even if it only reads or raises an exception.
         With stale_ok, a stale handle serves its last contents instead."""
         if self._opts.flags & lib.DMRING_TABLE_STALE_OK and not self._info().session:
             return None
-        return recover if catch_up(self._table, 0) else None
+        if not catch_up(self._table, 0):
+            return None
+
+        holds = holds_of(self._full_name)
+        return partial(_recover_unless_lost, holds) if holds else recover
 
     def _commit(self, txn: Transaction) -> Job:
         """A transaction that was rolled back is left at that, unless the table was closed."""
         if txn.closed and not self._table.closed:
             return lambda: txn.version
-        return self._timed(txn._commit)
+        return self._guarded(txn._commit)
 
     def _pauses(self) -> Iterator[float]:
         """The randomized pauses after conflicts. The first is 0."""
@@ -294,7 +322,7 @@ class TableBase(Reader, Renewable):
         self._table.get()
         with self._turns_lock:
             turns = self._turns.setdefault(encode(key), Turns())
-        return Claim(self._table, encode(key), encode(value), turns)
+        return Claim(self._table, self._full_name, encode(key), encode(value), turns)
 
 
 class Table(TableBase, Closing):
@@ -302,8 +330,9 @@ class Table(TableBase, Closing):
     again when it first uses it. It inherits no lock, lease, watch or transaction.
 
     Keys and values are bytes; a str is encoded as UTF-8. Writes return the table's new version.
-    They raise ConditionFailed, Unavailable or OutcomeUnknown. The outcome of a write that a signal
-    handler interrupts is unknown too.
+    They raise ConditionFailed, Unavailable or OutcomeUnknown; also LockLost under a lost lock, and
+    KeyInUse for a put of a held lock. The outcome of a write that a signal handler interrupts is
+    unknown too.
 
     A read sees all commits that were acknowledged before it began, on any host. It rarely has to
     wait for that. It raises Unavailable on a host without quorum, and after the timeout."""
@@ -381,8 +410,10 @@ class Table(TableBase, Closing):
     def lock(self, key: Text, value: Text = b"", *, timeout: Optional[float] = None,
              on_lost: Optional[Callable[[], object]] = None) -> Lock:
         """Return a lock, for "with" or acquire(). The key has the value while the lock is held.
+        Acquiring it raises KeyInUse if the key has data.
 
         timeout: how long to wait for other holders.
         on_lost: called in another thread when the lock is lost. If this host was cut off, the
         next holder starts 0.4 s later at the earliest."""
-        return Lock(self._claim(key, value), timeout, on_lost)
+        return Lock(self._claim(key, value), lambda call: self._wait_for(self._timed(call)),
+                    timeout, on_lost)
