@@ -27,7 +27,8 @@ static void *do_del(void *call)
 {
 	struct call *c = call;
 
-	c->result = dmring_table_del_if(c->t, S(c->key), c->token ?: DMRING_TABLE_ANY, LONG);
+	c->result = dmring_table_del_if(c->t, S(c->key), (__u64)c->token ?: DMRING_TABLE_ANY,
+					LONG);
 	return NULL;
 }
 
@@ -191,6 +192,17 @@ TEST(a_handle_that_has_not_seen_an_unlock_may_put_the_key)
 	lag(b, a);
 	CHECK(dmring_table_del_if(a, S("L"), token, LONG) > 0);
 	CHECK(try_put(b, "L") > 0 && holds(a, "L=late pause=other "));
+	leave(b, a);
+}
+
+TEST(a_handle_that_has_not_seen_an_unlock_gets_the_lock_at_once)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+	int64_t token = take(a, "L");
+
+	lag(b, a);
+	CHECK(dmring_table_del_if(a, S("L"), token, LONG) > 0);
+	CHECK(dmring_table_lock(b, S("L"), S(""), 0) > token);
 	leave(b, a);
 }
 

@@ -165,30 +165,38 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 						ticket_ms(c)));
 }
 
+enum key_use { KEY_FREE, KEY_HELD, KEY_DATA };
+
 /* Any lease may be a lock that a program has put itself. */
-static bool has_data(const struct contender *c)
+static enum key_use find_use(const struct contender *c)
 {
+	enum key_use use = KEY_FREE;
 	const struct dmt_entry *e;
 	struct dmt_snapshot snap;
-	bool found;
 
 	dmt_snapshot_last(c->table, &snap);
 	e = dmt_view_find(dmt_view_of(snap), c->key);
-	found = e && !e->owner && !dmt_lock_token(dmt_root(snap.rev), e);
+	if (e)
+		use = e->owner || dmt_lock_token(dmt_root(snap.rev), e) ? KEY_HELD : KEY_DATA;
 	dmt_arena_put(snap.arena);
-	return found;
+	return use;
 }
 
-/* Nobody would release such a key. It may have been deleted already, so catch up first. */
-static int reject_data(const struct contender *c)
+/*
+ * The call fails if the key has data, or is still held when the time is up. The key may have been
+ * deleted through another host, so the handle catches up first.
+ */
+static int check_key(const struct contender *c)
 {
+	enum key_use use = find_use(c);
 	int ret;
 
-	if (!has_data(c))
+	if (use == KEY_FREE || (use == KEY_HELD && left_ms(c->deadline)))
 		return 0;
 
-	ret = dmring_table_catch_up(c->table, c->key.data, c->key.len, commit_ms(c));
-	if (ret || !has_data(c))
+	ret = check_daemon(c) ?:
+	      dmring_table_catch_up(c->table, c->key.data, c->key.len, commit_ms(c));
+	if (ret || find_use(c) != KEY_DATA)
 		return ret;
 
 	return dmring_fail(-EEXIST, "cannot lock \"%.*s\": the key has data; %s",
@@ -201,7 +209,7 @@ static int64_t try_lock(struct contender *c)
 {
 	__u64 session = load_relaxed(&c->table->live);
 	struct dmring_txn *txn = NULL;
-	__s64 ret = reject_data(c) ?: dmring_table_begin_local(c->table, &txn) ?:
+	__s64 ret = check_key(c) ?: dmring_table_begin_local(c->table, &txn) ?:
 		    await_turn(c, txn->snap);
 
 	if (!ret)
