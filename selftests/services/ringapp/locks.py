@@ -76,6 +76,75 @@ def test_a_lock_works_through_any_gateway(w):
     w.one.ask("POST", "/config/?table/job&lock", status=501, text="keeper")
 
 
+def test_a_lock_guards_the_writes_that_name_it(w):
+    def writes(held, status=None):
+        for client, method, target, body in (
+                (a, "PUT", "/count", "1"), (b, "PUT", "/count&ttl=1000", "1"),
+                (a, "POST", "", json.dumps([{"op": "put", "key": "count/2", "value": "1"}])),
+                (b, "DELETE", "/count", None), (a, "DELETE", "&prefix=count", None)):
+            response = client.ask(method, f"{JOBS}{target}{held}", body, status=status)
+            assert response.status < 300 or b"is lost" in response.body, response.body
+            equal(response.status < 300, not status)
+
+    _, a, b = set_up(w.guests[0])
+    outer, inner = lock(a, "out%26er")[0], lock(b, "inner")[0]
+    both = f"&held={outer}:out%26er&held={inner}:inner"
+    ask(a, f"inner&renew={inner}")
+    writes(both)
+
+    b.ask("DELETE", JOBS + "/out%26er", status=204)
+    successor = lock(b, "out%26er")[0]
+    b.ask("PUT", f"{JOBS}/count&held={successor}:out%26er", "10", status=201)
+    writes(both, 412)
+    writes(f"&held={successor + 2 ** 40}:inner", 412)
+    equal(a.get(JOBS + "/count"), b"10")
+    writes("")
+
+    for bad in "held=5", "held=5:", "held=0:k", "held=:k", "&".join(["held=5:k"] * 9):
+        a.ask("PUT", f"{JOBS}/count&{bad}", "1", status=400, text="TOKEN:KEY")
+
+
+def test_locks_and_data_do_not_share_a_key(w):
+    _, a, b = set_up(w.guests[0])
+    token = lock(a, "order", body="alice")[0]
+    b.ask("PUT", JOBS + "/order", "paid", status=423, text="is a held lock")
+    ask(b, f"order&renew={token}", body="bob")
+    equal(a.get(JOBS + "/order").decode(), f"token={token} ttl_ms=1000000 bob")
+    ask(a, f"order&unlock={token}", 204)
+
+    a.ask("PUT", JOBS + "/order", "paid", status=201)
+    ask(b, "order&lock&wait=1000", 422, text="the key has data")
+    ask(a, f"order&unlock={token}", 412)
+    equal(b.get(JOBS + "/order"), b"paid")
+
+
+@in_browser
+def test_a_page_writes_under_its_locks(w):
+    _, a, _ = set_up(w.guests[0])
+    page = Page(a.url + "/metrics")
+    statuses = page.run("""
+        const { withLock } = await import("/dmring.js"), statuses = [];
+        const all = lock => [
+            () => lock.put("p/1", "1"), () => lock.put("p/2", "2", { ttl: 1000 }),
+            () => lock.delete("p/1"), () => lock.deletePrefix("p/2"),
+            () => lock.transact([{ op: "put", key: "p/3", value: `${statuses.length}` }]),
+        ];
+
+        await withLock("jobs", "p&outer", outer => withLock("jobs", "p&inner", async inner => {
+            await inner.update("bob");
+            for (const write of all(inner))
+                statuses.push(await write().then(() => 0));
+            await outer.delete("p&outer");
+            for (const write of all(inner))
+                statuses.push(await write().catch(error => error.status));
+        }, { ttl: 1000, within: outer }), { ttl: 1000 });
+        return statuses;""")
+    equal(statuses, [0] * 5 + [412] * 5)
+    equal([(e["key"], e["value"]) for e in json.loads(a.get(JOBS + "&prefix=p/"))["entries"]],
+          [("p/3", "4")])
+    page.close()
+
+
 def test_holders_take_turns(w):
     holders = []
 

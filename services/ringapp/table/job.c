@@ -41,7 +41,7 @@ static void free_job(struct job *j)
 	replica_put(j->t.replica);
 	listing_done(&j->listed);
 	g_free(j->t.reason);
-	g_string_free(j->query.key, true);
+	query_clear(&j->query);
 	g_string_free(j->value, true);
 	g_free(j->match);
 	g_free(j->none_match);
@@ -58,7 +58,7 @@ static void on_done(struct transaction *t)
 	if (!j->req)
 		free_job(j);
 	else if (t->result < 0)
-		request_fail(j->req, t->result, listing_strerror(t->result) ?: t->reason);
+		transaction_fail(t, j->req);
 	else
 		j->kind->answer(j);
 }
@@ -68,7 +68,7 @@ static void on_body(struct request *req)
 	struct job *j = req->state;
 	const char *error;
 
-	if (j->puts)
+	if (j->puts || j->query.given & QUERY_RENEW)
 		g_string_append_len(j->value, req->body->str, req->body->len);
 	if (request_is(req, "POST") && !j->query.entry) {
 		j->ops = table_ops_parse(req->body, &error);
@@ -107,13 +107,14 @@ static void open_job(struct request *req, struct replica *r, const struct query 
 		.t.replica = replica_get(r), .t.run = kind->run, .t.call = kind->call,
 		.t.done = on_done, .t.commits = !head_is_read_only(req->method),
 		.t.syncs = q->given & QUERY_SYNC, .t.is_local = q->given & QUERY_LOCAL,
-		.kind = kind, .req = req, .query = *q,
+		.kind = kind, .req = req,
 		.value = g_string_new(NULL), .puts = request_is(req, "PUT"),
 		.match = request_headers(req, "If-Match"),
 		.none_match = request_headers(req, "If-None-Match"),
 		.json = q->entry ? NULL : json_object_new_object(),
 	};
-	j->query.key = g_string_new_len(q->key->str, q->key->len);
+	query_copy(&j->query, q);
+	j->t.held = j->query.held;
 	j->t.key = q->entry ? j->query.key : NULL;
 	req->state = j;
 }
@@ -219,6 +220,18 @@ void job_open_entry(struct request *req, struct replica *r, const struct query *
 
 /* ---- a lock that the client holds ---- */
 
+/* A body replaces the description of the holder. */
+static int renew(struct job *j, struct dmring_txn *txn, const struct dmring_entry *e)
+{
+	g_autoptr(GString) value = NULL;
+
+	if (!j->value->len)
+		return dmring_txn_put_ttl(txn, e->key, e->key_len, e->value, e->len, j->ttl);
+
+	value = lock_value(j->query.version, j->ttl, j->value);
+	return transaction_put(txn, j->query.key, value, j->ttl);
+}
+
 static int run_held_lock(struct transaction *t, struct dmring_txn *txn)
 {
 	struct job *j = container_of(t, struct job, t);
@@ -232,7 +245,7 @@ static int run_held_lock(struct transaction *t, struct dmring_txn *txn)
 		return TRANSACTION_DECLINED;
 	if (j->query.given & QUERY_UNLOCK)
 		return dmring_txn_del(txn, e.key, e.key_len);
-	return dmring_txn_put_ttl(txn, e.key, e.key_len, e.value, e.len, j->ttl);
+	return renew(j, txn, &e);
 }
 
 static void answer_held_lock(struct job *j)
@@ -249,7 +262,9 @@ static void answer_held_lock(struct job *j)
 
 void job_open_held_lock(struct request *req, struct replica *r, const struct query *q)
 {
-	static const struct job_kind kind = { .run = run_held_lock, .answer = answer_held_lock };
+	static const struct job_kind kind = {
+		.run = run_held_lock, .answer = answer_held_lock, .body_max = LOCK_BODY_MAX,
+	};
 
 	open_job(req, r, q, &kind);
 }

@@ -78,7 +78,7 @@ static int list_entry(const struct dmring_entry *e, void *arg)
 	all_held += cost;
 	if (*l->held > ringapp_opts.history)
 		return -E2BIG;
-	return all_held > LISTINGS * ringapp_opts.history ? -EBUSY : 0;
+	return all_held > LISTINGS * ringapp_opts.history ? -EUSERS : 0;
 }
 
 int listing_create(size_t *held, struct json_object *to, struct dmring_txn *txn,
@@ -101,5 +101,5 @@ const char *listing_strerror(int err)
 {
 	if (err == -E2BIG)
 		return "the listing exceeds the \"backlog\" limit; use a longer prefix";
-	return err == -EBUSY ? "too many large listings are being read; try again" : NULL;
+	return err == -EUSERS ? "too many large listings are being read; try again" : NULL;
 }

@@ -16,7 +16,6 @@
 #include "httpd/httpd.h"
 #include "table.h"
 
-#define BODY_MAX	1024
 #define TTL_MS		10000	/* a lock's time to live without the parameter "ttl" */
 #define THREADS_MAX	32	/* waiters for one key that have a thread; the others follow */
 #define POLL_S		1.0	/* interval to look for departed clients, and to retry undo() */
@@ -59,6 +58,14 @@ __u64 lock_ttl_ms(const struct dmring_entry *e, __u64 token)
 	return table_lock_parse(e, &holder, &ttl_ms) && holder == token ? ttl_ms : 0;
 }
 
+GString *lock_value(__u64 token, __u64 ttl_ms, const GString *body)
+{
+	GString *value = g_string_new(NULL);
+
+	g_string_printf(value, TABLE_LOCK_FORMAT, token, ttl_ms);
+	return g_string_append_len(value, body->str, body->len);
+}
+
 void lock_respond(struct request *req, __u64 token, __u64 held_ms)
 {
 	g_autofree char *text = g_strdup_printf("{\"token\":%llu,\"held\":%llu.%03llu}\n", token,
@@ -83,16 +90,14 @@ static int check_keepers(struct transaction *t)
 
 static __s64 replace_lease(struct waiter *w)
 {
-	g_autoptr(GString) value = g_string_new(NULL);
+	g_autoptr(GString) value = lock_value(w->token, w->ttl_ms, w->body);
 
-	g_string_printf(value, TABLE_LOCK_FORMAT, w->token, w->ttl_ms);
-	g_string_append_len(value, w->body->str, w->body->len);
 	w->held_ms = (__u64)((now() - w->arrived) * 1000) + w->ttl_ms;
 	return dmring_table_put_ttl(w->t.replica->table, w->key->str, w->key->len, value->str,
 				    value->len, w->token, w->ttl_ms, transaction_left_ms(&w->t));
 }
 
-/* Returns the token, or -errno. A refusal is checked again, because the replica may lag. */
+/* Returns the token, or -errno. */
 static __s64 wait_for_lease(struct waiter *w)
 {
 	struct dmring_table *table = w->t.replica->table;
@@ -100,11 +105,7 @@ static __s64 wait_for_lease(struct waiter *w)
 					     MAX(w->deadline - now(), 0) * 1000, &w->cancelled);
 
 	w->t.deadline = now() + ringapp_opts.timeout;
-	if (ret != -EAGAIN)
-		return ret;
-	ret = dmring_table_sync(table, transaction_left_ms(&w->t));
-	return ret < 0 ? ret : dmring_table_lock_unless(table, w->key->str, w->key->len, "", 0, 0,
-							&w->cancelled);
+	return ret;
 }
 
 static __s64 take(struct transaction *t)
@@ -216,7 +217,7 @@ static void on_taken(struct transaction *t)
 		w->needs_undo = false;
 		lock_respond(take_request(w), w->token, w->held_ms);
 	} else if (w->req && t->result != -EAGAIN) {
-		request_fail(take_request(w), t->result, t->reason);
+		transaction_fail(t, take_request(w));
 	} else if (w->req && now() >= w->deadline) {
 		reject_busy(w);
 	}
@@ -286,7 +287,7 @@ void lock_open(struct request *req, struct replica *r, const struct query *q)
 	static const struct request_ops ops = { .body = on_body, .end = on_end };
 	struct waiter *w;
 
-	if (!request_set_handler(req, &ops, BODY_MAX, BODY_MAX))
+	if (!request_set_handler(req, &ops, LOCK_BODY_MAX, LOCK_BODY_MAX))
 		return;
 	w = g_new(struct waiter, 1);
 	*w = (struct waiter){

@@ -8,6 +8,7 @@
 
 #define TABLE		"table"
 #define FENCING_TOKEN	"the lock's fencing token"
+#define HELD_FORMAT	"TOKEN:KEY of a lock, for at most " G_STRINGIFY(QUERY_HELD_MAX) " locks"
 
 /* The KEY of "?table/KEY" is written like a path, so its "+" is not a space. */
 static bool take_key(struct query *q, const char *text)
@@ -66,6 +67,32 @@ static bool take_wait(void *to, const GString *value)
 	return q->wait >= 0;
 }
 
+static void clear_held(void *held)
+{
+	g_string_free(((struct held_lock *)held)->key, true);
+}
+
+/* @value is "TOKEN:KEY". */
+static bool take_held(void *to, const GString *value)
+{
+	size_t digits = strspn(value->str, "0123456789");
+	g_autofree char *number = g_strndup(value->str, digits);
+	struct held_lock held = { .token = head_length(number) };
+	struct query *q = to;
+
+	if ((__s64)held.token <= 0 || value->str[digits] != ':' || value->len == digits + 1)
+		return false;
+
+	if (!q->held) {
+		q->held = g_array_new(false, false, sizeof(held));
+		g_array_set_clear_func(q->held, clear_held);
+	}
+
+	held.key = g_string_new_len(value->str + digits + 1, value->len - digits - 1);
+	g_array_append_val(q->held, held);
+	return q->held->len <= QUERY_HELD_MAX;
+}
+
 static bool take_nothing(void *to, const GString *value)
 {
 	return !value->len;
@@ -81,6 +108,7 @@ static const struct param params[] = {
 	{ "lock", take_nothing, "given without a value", .bit = QUERY_LOCK },
 	{ "renew", take_version, FENCING_TOKEN, .bit = QUERY_RENEW },
 	{ "unlock", take_version, FENCING_TOKEN, .bit = QUERY_UNLOCK },
+	{ "held", take_held, HELD_FORMAT, .bit = QUERY_HELD, .repeats = true },
 	{ }
 };
 
@@ -119,4 +147,18 @@ char *query_parse(struct query *q, const char *text)
 
 	*q = (struct query){ .key = g_string_new(NULL) };
 	return take_target(q, first + strlen(TABLE)) ?: params_parse(rest, params, q, &q->given);
+}
+
+void query_copy(struct query *to, const struct query *from)
+{
+	*to = *from;
+	to->key = g_string_new_len(from->key->str, from->key->len);
+	if (to->held)
+		g_array_ref(to->held);
+}
+
+void query_clear(struct query *q)
+{
+	g_string_free(q->key, true);
+	g_clear_pointer(&q->held, g_array_unref);
 }

@@ -15,15 +15,15 @@ static const struct route {
 	void (*open)(struct request *req, struct replica *r, const struct query *q);
 } routes[] = {
 	{ true, false, "GET", 0, QUERY_LOCAL, job_open_entry },
-	{ true, false, "PUT", 0, QUERY_TTL, job_open_entry },
-	{ true, false, "DELETE", 0, 0, job_open_entry },
+	{ true, false, "PUT", 0, QUERY_TTL | QUERY_HELD, job_open_entry },
+	{ true, false, "DELETE", 0, QUERY_HELD, job_open_entry },
 	{ true, false, "POST", QUERY_LOCK, QUERY_TTL | QUERY_WAIT, lock_open },
 	{ true, false, "POST", QUERY_RENEW, 0, job_open_held_lock },
 	{ true, false, "POST", QUERY_UNLOCK, 0, job_open_held_lock },
 	{ false, true, "GET", 0, QUERY_PREFIX | QUERY_AFTER | QUERY_LOCAL, table_stream_open },
 	{ false, false, "GET", 0, QUERY_PREFIX | QUERY_LOCAL, job_open_table },
-	{ false, false, "POST", 0, 0, job_open_table },
-	{ false, false, "DELETE", QUERY_PREFIX, 0, job_open_del_prefix },
+	{ false, false, "POST", 0, QUERY_HELD, job_open_table },
+	{ false, false, "DELETE", QUERY_PREFIX, QUERY_HELD, job_open_del_prefix },
 	{ }
 };
 
@@ -107,5 +107,5 @@ void table_serve(struct request *req, const char *ring)
 		request_fail(req, -EINVAL, problem);
 	else
 		dispatch(req, ring, &q);
-	g_string_free(q.key, true);
+	query_clear(&q);
 }

@@ -146,6 +146,7 @@ bool catch_up_cancel(struct replica *r, struct catch_up_waiter *w);
  * @commits: false for a read, which runs in the loop once the replica has all earlier commits
  * @is_local: the read accepts a replica that lags
  * @syncs: begin with dmring_table_sync()
+ * @held: the locks under which it commits, as in struct query; may be NULL
  * @deadline: on the clock of now()
  * @result: the result of @run, or the error of the commit
  * @version: the table's version after the commit
@@ -163,6 +164,7 @@ struct transaction {
 	bool commits;
 	bool is_local;
 	bool syncs;
+	const GArray *held;
 	double deadline;
 	int result;
 	__u64 version;
@@ -170,6 +172,8 @@ struct transaction {
 };
 
 void transaction_start(struct transaction *t);
+/* Responds to @req with the error of @t. */
+void transaction_fail(const struct transaction *t, struct request *req);
 int transaction_left_ms(const struct transaction *t);
 
 /* Ends a read that is waiting, without calling t->done. Returns false for any other transaction. */
@@ -238,12 +242,22 @@ void table_serve(struct request *req, const char *ring);
 #define QUERY_RENEW	0x40
 #define QUERY_UNLOCK	0x80
 #define QUERY_LOCAL	0x100
+#define QUERY_HELD	0x200
+
+#define QUERY_HELD_MAX	8	/* locks that one request may name */
+
+/* A lock that the client holds, and under which its write must commit */
+struct held_lock {
+	__u64 token;
+	GString *key;
+};
 
 /**
  * struct query - a parsed query; absent parameters are 0
  * @entry: the query names one key
  * @given: the parameters that are present, as QUERY_* bits
- * @key: the key or the prefix; the caller frees it
+ * @key: the key or the prefix
+ * @held: the values of "held", as struct held_lock; NULL if there is none
  * @version: the value of "after", or the fencing token of "renew" and "unlock"
  * @ttl_ms: the value of "ttl"
  * @wait: the value of "wait"
@@ -252,6 +266,7 @@ struct query {
 	bool entry;
 	unsigned int given;
 	GString *key;
+	GArray *held;
 	__u64 version;
 	__u64 ttl_ms;
 	double wait;
@@ -260,8 +275,10 @@ struct query {
 /* Does the query string @text, which may be NULL, address a table? */
 bool query_is_for_table(const char *text);
 
-/* Returns NULL, or an error message that the caller frees. Sets q->key in both cases. */
+/* Returns NULL, or an error message that the caller frees. Call query_clear() in both cases. */
 char *query_parse(struct query *q, const char *text);
+void query_copy(struct query *to, const struct query *from);
+void query_clear(struct query *q);
 
 /* Returns the name of the first parameter in the set @params, which must not be empty. */
 const char *query_name(unsigned int params);
@@ -280,6 +297,11 @@ void job_open_table(struct request *req, struct replica *r, const struct query *
 void job_open_del_prefix(struct request *req, struct replica *r, const struct query *q);
 
 /* lock.c: Locks for HTTP clients */
+
+#define LOCK_BODY_MAX	1024
+
+/* Returns the value of a lock's entry, which the caller frees. Any thread may call this. */
+GString *lock_value(__u64 token, __u64 ttl_ms, const GString *body);
 
 /* Waits for the lock, and takes it. */
 void lock_open(struct request *req, struct replica *r, const struct query *q);

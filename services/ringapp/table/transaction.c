@@ -27,6 +27,18 @@ int transaction_put(struct dmring_txn *txn, const GString *key, const GString *v
 	return dmring_txn_put(txn, key->str, key->len, value->str, value->len, 0);
 }
 
+void transaction_fail(const struct transaction *t, struct request *req)
+{
+	if (t->result == -ENOLCK)
+		request_reject(req, HTTP_PRECONDITION_FAILED, "%s", t->reason);
+	else if (t->result == -EBUSY)
+		request_reject(req, HTTP_LOCKED, "%s", t->reason);
+	else if (t->result == -EEXIST)
+		request_reject(req, HTTP_UNPROCESSABLE_CONTENT, "%s", t->reason);
+	else
+		request_fail(req, t->result, listing_strerror(t->result) ?: t->reason);
+}
+
 /* Saves the error message before the next library call overwrites it. */
 static int save_error(struct transaction *t, __s64 result)
 {
@@ -105,11 +117,31 @@ static int run_with_retries(struct transaction *t)
 	return -ETIMEDOUT;
 }
 
+/* Runs @t in the sections of the client's locks, from the one with index @next on. */
+static int run_under_locks(struct transaction *t, unsigned int next)
+{
+	struct dmring_table *table = t->replica->table;
+	const struct held_lock *held;
+	int result;
+
+	if (!t->held || next == t->held->len)
+		return run_with_retries(t);
+
+	held = &g_array_index(t->held, struct held_lock, next);
+	result = dmring_table_lock_enter(table, held->key->str, held->key->len, held->token);
+	if (result)
+		return save_error(t, result);
+
+	result = run_under_locks(t, next + 1);
+	dmring_table_lock_leave(table, held->key->str, held->key->len, held->token);
+	return result;
+}
+
 static void run_in_worker(struct work *work)
 {
 	struct transaction *t = container_of(work, struct transaction, work);
 
-	t->result = run_with_retries(t);
+	t->result = run_under_locks(t, 0);
 }
 
 static void on_work_done(struct work *work)

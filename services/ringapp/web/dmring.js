@@ -1103,9 +1103,13 @@ class Lock {
 	 * @param {Gateway} gateway
 	 * @param {string} key
 	 * @param {number} ttl - seconds
+	 * @param {Lock} [outer] - a lock of the same table, which guards this one's writes too
 	 */
-	constructor(gateway, key, ttl) {
+	constructor(gateway, key, ttl, outer) {
 		this._gateway = gateway;
+		this._key = key;
+		/** @type {Lock[]} */
+		this._guards = [...outer?._guards ?? [], this];
 		this._path = `?table/${encodeURIComponent(key)}&`;
 		this._ttl = ttl;
 		this._quarterMs = ttl * 250;
@@ -1124,6 +1128,62 @@ class Lock {
 		if (performance.now() >= this._until.monotonic || Date.now() >= this._until.date)
 			this._expire();
 		return !this.signal.aborted;
+	}
+
+	/**
+	 * Writes an entry. Like all writes of a lock, it is rejected with status 412 if that is lost.
+	 * @param {string} key
+	 * @param {BodyInit} value
+	 * @param {{ttl?: number}} [options] - seconds
+	 */
+	async put(key, value, { ttl } = {}) {
+		const expiry = ttl === undefined ? "" : `&ttl=${ttl}`;
+
+		await this._write("PUT", `/${encodeURIComponent(key)}${expiry}`, value);
+	}
+
+	/**
+	 * Deletes an entry, if it exists.
+	 * @param {string} key
+	 */
+	async delete(key) {
+		await this.transact([{ op: "del", key }]);
+	}
+
+	/** @param {string} prefix */
+	async deletePrefix(prefix) {
+		await this._write("DELETE", `&prefix=${encodeURIComponent(prefix)}`);
+	}
+
+	/**
+	 * Runs a list of operations as one transaction, and returns the gateway's response.
+	 * @param {object[]} ops - see ringapp-table(7)
+	 */
+	async transact(ops) {
+		return (await this._write("POST", "", JSON.stringify(ops))).json();
+	}
+
+	/**
+	 * Changes the description of the holder in the lock's value.
+	 * @param {string} holder - not empty
+	 */
+	async update(holder) {
+		await this._request(`renew=${this.token}`, { body: holder });
+	}
+
+	/**
+	 * A write is not aborted with the lock, because its outcome would then be unknown.
+	 * @param {string} method
+	 * @param {string} target - follows "?table"
+	 * @param {BodyInit} [body]
+	 */
+	_write(method, target, body) {
+		const lost = this._guards.find(lock => !lock.held);
+		const held = this._guards.map(lock => `&held=${lock.token}:${encodeURIComponent(lock._key)}`);
+
+		if (lost)
+			throw new RingError(`cannot write: ${lost.signal.reason.message}`, 412);
+		return this._gateway.request(`?table${target}${held.join("")}`, { method, body });
 	}
 
 	_expire() {
@@ -1196,11 +1256,12 @@ class Lock {
  * @param {string} table
  * @param {string} key
  * @param {(lock: Lock) => T | Promise<T>} work
- * @param {Options & {ttl?: number, wait?: number, holder?: string}} [options] - times in seconds
+ * @param {Options & {ttl?: number, wait?: number, holder?: string, within?: Lock}} [options] -
+ * times in seconds
  */
 export async function withLock(table, key, work, options = {}) {
-	const { ttl = 10, wait = Infinity, holder = "" } = options;
-	const lock = new Lock(new Gateway(table, options), key, ttl);
+	const { ttl = 10, wait = Infinity, holder = "", within } = options;
+	const lock = new Lock(new Gateway(table, options), key, ttl, within);
 
 	await lock._acquire(wait, holder);
 	try {
