@@ -168,6 +168,7 @@ t_locked() {
 	refused 0 'without their time to live: 1;' table export
 	equal export 'data session' "$(table export 2>/dev/null | cut -sd'"' -f2 | xargs)"
 	succeeds table backup "$tmp/backup"
+	succeeds table del lock
 	succeeds table put lock 'token=2 ttl_ms=5000000 ' ttl 5000
 	succeeds imports '{}' replace
 	succeeds table restore "$tmp/backup"
