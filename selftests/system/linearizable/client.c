@@ -21,7 +21,6 @@
 
 #include "common/util/nanoseconds.h"
 
-#define S(text)		(text), strlen(text)
 #define ONE_OF(array)	((array)[rand() % (sizeof(array) / sizeof(*(array)))])
 #define KEYS		8		/* of a generation */
 #define GENERATION_NS	4000000000ULL
@@ -106,7 +105,7 @@ static int log_entry(const struct dmring_entry *e, void *unused)
 static int read_key(const char *key, uint64_t *version)
 {
 	struct text value = { };
-	ssize_t ret = dmring_table_get(table, S(key), value.s, TEXT_SIZE - 1, version);
+	ssize_t ret = dmring_table_get(table, key, strlen(key), value.s, TEXT_SIZE - 1, version);
 
 	if (ret == -ENOENT)
 		*version = DMRING_TABLE_ABSENT;
@@ -127,13 +126,13 @@ static int read_snapshot(struct dmring_txn **txn)
 
 	if (rand() % 8 == 0) {
 		printf(" l:%s", prefix.s);
-		ret = dmring_txn_each(*txn, S(prefix.s), log_entry, NULL);
+		ret = dmring_txn_each(*txn, prefix.s, strlen(prefix.s), log_entry, NULL);
 	} else {
 		for (int nth = rand() % 3; nth >= 0 && !ret; nth--) {
 			struct text key = key_of(nth);
 			struct dmring_entry e = { .key = key.s, .value = "" };
 
-			ret = dmring_txn_get(*txn, S(key.s), &e);
+			ret = dmring_txn_get(*txn, key.s, strlen(key.s), &e);
 			if (!ret || ret == -ENOENT)
 				ret = log_entry(&e, NULL);
 		}
@@ -158,7 +157,7 @@ static void list(void)
 {
 	begin("list");
 	printf(" l:%s", prefix.s);
-	end_read(dmring_table_each(table, S(prefix.s), log_entry, NULL));
+	end_read(dmring_table_each(table, prefix.s, strlen(prefix.s), log_entry, NULL));
 }
 
 static void snapshot(void)
@@ -173,13 +172,15 @@ static void snapshot(void)
 /* An empty @value deletes the key. */
 static void write_key(const char *key, const char *value, uint64_t condition)
 {
+	size_t key_len = strlen(key), len = strlen(value);
+
 	printf(" w:%s:%s", key, value);
 	end_line();
 
-	if (*value)
-		end(dmring_table_put_if(table, S(key), S(value), condition, 0, TIMEOUT_MS));
+	if (len)
+		end(dmring_table_put_if(table, key, key_len, value, len, condition, 0, TIMEOUT_MS));
 	else
-		end(dmring_table_del_if(table, S(key), condition, TIMEOUT_MS));
+		end(dmring_table_del_if(table, key, key_len, condition, TIMEOUT_MS));
 }
 
 static void put(void)
@@ -223,11 +224,11 @@ static void transaction(void)
 	}
 
 	/* The commit reports the errors of these calls. */
-	dmring_txn_put(txn, S(keys[1].s), S(value.s), 0);
+	dmring_txn_put(txn, keys[1].s, strlen(keys[1].s), value.s, strlen(value.s), 0);
 	if (deletes)
-		dmring_txn_del(txn, S(keys[0].s));
+		dmring_txn_del(txn, keys[0].s, strlen(keys[0].s));
 	else
-		dmring_txn_put(txn, S(keys[0].s), S(value.s), 0);
+		dmring_txn_put(txn, keys[0].s, strlen(keys[0].s), value.s, strlen(value.s), 0);
 
 	printf(" w:%s:%s w:%s:%s", keys[1].s, value.s, keys[0].s, deletes ? "" : value.s);
 	end_line();

@@ -28,6 +28,7 @@ CLIENT_BUG = 3  # the exit status after an error that the interface does not doc
 
 hosts = []
 histories = []
+judged = Counter()  # the successes through the current library, by client and kind
 crashes = []
 events = []
 serials = itertools.count(1)
@@ -36,6 +37,8 @@ serials = itertools.count(1)
 def event(text):
     """The time is that of the histories."""
     events.append(f"{time.monotonic_ns()} {text}")
+    if "TIMELINE" in os.environ:
+        ktap.note(events[-1])
 
 
 def wire(setting):
@@ -47,21 +50,25 @@ class History:
 
     def __init__(self, host, client, is_exempt):
         self.host, self.client, self.is_exempt = host, client, is_exempt
-        self.serial, self.offset = next(serials), 0
+        self.serial, self.offset, self.kind = next(serials), 0, ""
         self.path = TMP / f"history/{client}.h{host.number}.{self.serial}"
         self.path.touch()
         histories.append(self)
 
     def follow(self):
-        """Adds the new successes to the host's counts."""
-        with open(self.path, "rb") as file:
+        """Counts the successes in the new lines."""
+        with open(self.path, encoding="ascii") as file:
             file.seek(self.offset)
-            text = file.read().rpartition(b"\n")
+            lines = [line for line in file if line.endswith("\n")]
+        self.offset += sum(map(len, lines))
 
-        self.offset += len(text[0] + text[1])
-        versions = [line.split()[2] for line in text[0].splitlines() if line.startswith(b"ok")]
-        self.host.successes[self.client] += len(versions)
-        self.host.commits += len(versions) - versions.count(b"0")
+        for line in lines:
+            word, _, *rest = line.split(maxsplit=3)
+            if word == "ok":
+                self.host.successes[self.client] += 1
+                self.host.commits += rest[0] != "0"
+                judged[self.client, self.kind] += not self.is_exempt
+            self.kind = word
 
 
 class TableHost(testbed.NetworkHost):
