@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The benchmarks. Each transport is one file that defines a struct bench_transport.
-# dmring-compare is not part of "all": it needs the libraries that "tools/setup bench" installs.
+# dmring-compare and store-bench are not part of "all": they need what "tools/setup bench" installs.
 
 PACKAGES := libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench
-CLEAN := dmring-compare build out languages/go-end
+CLEAN := dmring-compare store-bench store-bench-released build out languages/go-end
 include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11 -Wno-unused-parameter
@@ -13,6 +13,17 @@ override LDLIBS += -lm
 
 dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
+
+# The tests' copy of the last release is less optimized than this tree, so it is of no use here.
+build/released/ulib/libdmring.a: $(TOP)/selftests/released-commit
+	$(RM) -r build/released && mkdir -p build/released
+	git -C $(TOP) archive $(file <$<) | tar -x -C build/released
+	$(MAKE) -C build/released userspace
+
+store-bench: $(LIBDMRING)
+store-bench-released: build/released/ulib/libdmring.a
+store-bench store-bench-released: $(filter store/%,$(OBJS))
+	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS) -lnghttp2
 
 # Zenoh is optional, because Debian does not have it.
 ZENOH := $(wildcard $(or $(DMRING_CACHE),/var/cache/dmring)/zenoh)
@@ -22,7 +33,7 @@ PEERS := $(filter-out $(if $(ZENOH),,peers/zenoh.o),$(filter peers/%,$(OBJS))) b
 # Symbols are bound once, and not in each of thousands of processes.
 dmring-compare: $(filter src/%,$(OBJS)) $(PEERS) $(LIBCOMMON) $(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
-		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lddsc -lnghttp2 \
+		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lddsc \
 		$(if $(ZENOH),$(ZENOH_LIBS))
 
 build/idl/sample.c: peers/sample.idl

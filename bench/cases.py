@@ -11,6 +11,7 @@ NATIVE_UNITS = {
     "time": "µs for each message",
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
+    "reads": "mean / 99th percentile, in µs",
     "delay": "median latency / 99th percentile, in ms",
     "cpu": "thousands of messages a second / µs of CPU time for each",
     "all": "µs of CPU time for each message / thousands a second / median latency / "
@@ -39,6 +40,7 @@ class Table(NamedTuple):
     runs: int = 7               # for each median of a native table
 
 
+STORES = "bench/stores"
 CONNECTED = {"dmring": "connect,connect-call"}
 ATTACHED = {"attached": "dmring,dmring-call"}
 OURS = CONNECTED | ATTACHED | {"batches": "dmring-batch"}
@@ -134,8 +136,14 @@ TABLES = {
         "200 subscribers in event loops": "subscribers/epoll",
     }, {name: name for name in ("dmring-host", "ringd", "together")}, 1000, "bench/idle"),
     "memory": Table("memory", MEMBERS, {"dmring-host": "dmring"}, program="bench/idle"),
-    "commits": Table("rate", {"1 client": "safe3/commit:1/64", "32 clients": "safe3/commit:32/64"},
-                     {"dmring": "table", "etcd": "etcd"}, 300),
+    "reads": Table("reads", on("managedsafe3", {
+        "no commits": "read", "commits to 1,000 keys": "read:1000", "commits to one key": "read:1",
+    }), {"C": "table", "C, local reads": "table-local", "Python": "table-python",
+         "HTTP": "table-http", "etcd": "etcd"}, 1500, STORES, runs=3),
+    "commits": Table("rate", on("managedsafe3", {
+        "put, 1 client": "put:1", "put, 32 clients": "put:32",
+        "update, 1 client": "update:1", "update, 32 clients": "update:32",
+    }), {"dmring": "table", "release 1.4": "table-released", "etcd": "etcd"}, 700, STORES),
     "redis": Table("rate", {
         "1 x 1": "1x1", "1 x 64": "1x64", "1 x 1,024": "1x1024", "50 x 16": "50x16",
     }, {"Redis": "redis", "gateway": "gateway"}, 250, "bench/redis"),
@@ -170,6 +178,7 @@ TABLES = {
 }
 GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_UNITS],
           "languages": list(LANGUAGES),
+          "tables": ["reads", "commits"],
           "long-links": [name for name in TABLES if TABLES[name].delay == LINK_MS],
           "all-module": [name for name in TABLES if TABLES[name].unit not in NATIVE_UNITS]}
 # These need no server on the real hosts.

@@ -291,7 +291,8 @@ bench-redis:
 	bench/compare redis
 
 bench-tables:
-	$(call prepare,vm)
+	$(call prepare,bench)
+	bench/compare tables
 	bench/tables
 
 clean:
@@ -334,7 +335,7 @@ help:
 	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
 	  make bench-http      ringapp against two hops of nginx, natively
 	  make bench-redis     the Redis gateway against a Redis server, natively
-	  make bench-tables    instructions of table reads and commits, by table size
+	  make bench-tables    table reads and commits beside etcd, natively; then their instructions, by table size
 	T
 
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \

@@ -172,7 +172,7 @@ extern const struct bench_transport bench_dmring, bench_dmring_batch,
 	bench_dmring_python, bench_pyzmq, bench_table,
 	bench_go, bench_go_nats, bench_node, bench_node_nats,
 	bench_dmring_call, bench_dmring_attach, bench_seqpacket, bench_tcp;
-extern const struct bench_transport BENCH_PEER bench_cyclone, bench_etcd, bench_iceoryx, bench_nats,
+extern const struct bench_transport BENCH_PEER bench_cyclone, bench_iceoryx, bench_nats,
 	bench_nats_asap, bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq,
 	bench_zeromq_call;
 
@@ -181,9 +181,6 @@ int bench_fail(int err, const char *format, ...)
 	__printf(2, 3);
 
 __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
-
-/* commits.c: the key that this end writes. It has BENCH_KEY_LEN bytes. */
-const char *bench_key(const struct bench_end *e);
 
 /* tcp.c: connect to @port on the host of end @nr. Returns a socket, or -errno. */
 int bench_tcp_connect(const struct bench_case *c, int nr, int port);

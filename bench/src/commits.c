@@ -10,7 +10,7 @@
 
 static struct dmring_table *table;
 
-const char *bench_key(const struct bench_end *e)
+static const char *key_of(const struct bench_end *e)
 {
 	static char key[BENCH_KEY_LEN + 1];
 
@@ -32,7 +32,7 @@ static void table_close(struct bench_end *e)
 
 static int table_put(struct bench_end *e, const void *data, size_t len)
 {
-	__s64 ret = dmring_table_put(table, bench_key(e), BENCH_KEY_LEN, data, len, TIMEOUT_MS);
+	__s64 ret = dmring_table_put(table, key_of(e), BENCH_KEY_LEN, data, len, TIMEOUT_MS);
 
 	return ret < 0 ? bench_fail(-ret, "put: %s", dmring_why()) : 0;
 }

@@ -29,7 +29,7 @@ static const struct bench_transport *const transports[] = {
 	&bench_dmring_attach, &bench_dmring_python, &bench_table,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
 	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call, &bench_nats_asap,
-	&bench_cyclone, &bench_zenoh, &bench_pyzmq, &bench_etcd,
+	&bench_cyclone, &bench_zenoh, &bench_pyzmq,
 	&bench_go, &bench_go_nats, &bench_node, &bench_node_nats,
 };
 

@@ -1,33 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * etcd: each client has a gRPC connection to the server on its own host, and puts its own key.
- * The request is encoded by hand, so the client costs less than one with a gRPC library.
- */
-#include <errno.h>
-#include <stdio.h>
-#include <sys/socket.h>
+/* store-bench: a minimal gRPC client, which costs less than one with a gRPC library */
+#include <arpa/inet.h>
+#include <netinet/tcp.h>
+#include <string.h>
+#include <sys/param.h>
 
+#include <linux/types.h>
 #include <nghttp2/nghttp2.h>
 
-#include "peer.h"
+#include "store.h"
 
-#define PORT		2379
-#define VALUE_MAX	127	/* its length takes one byte */
 #define GRPC_HEAD	5	/* a flag, and the length in big-endian order */
-#define FIELD_KEY	0x0a	/* protobuf tags of a PutRequest */
-#define FIELD_VALUE	0x12
 
 static nghttp2_session *session;
 static int server;
 
-/* The call in progress */
-static __u8 body[GRPC_HEAD + 2 + BENCH_KEY_LEN + 2 + VALUE_MAX];
-static size_t body_len, body_sent;
+/* The call in progress. Both bodies start with GRPC_HEAD. */
+static struct message sending, received;
+static size_t sent;
 static bool succeeded;
 
-static int result(ssize_t ret)
+static ssize_t must(ssize_t ret)
 {
-	return ret < 0 ? bench_fail(0, "etcd: %s", nghttp2_strerror(ret)) : 0;
+	if (ret < 0)
+		errx(1, "gRPC: %s", nghttp2_strerror(ret));
+	return ret;
+}
+
+static void append(struct message *m, const void *data, size_t len)
+{
+	if (len > sizeof(m->data) - m->len)
+		errx(1, "gRPC: a message is too long");
+
+	memcpy(m->data + m->len, data, len);
+	m->len += len;
 }
 
 static int on_header(nghttp2_session *s, const nghttp2_frame *frame, const __u8 *name,
@@ -38,41 +44,44 @@ static int on_header(nghttp2_session *s, const nghttp2_frame *frame, const __u8 
 	return 0;
 }
 
+static int on_data(nghttp2_session *s, __u8 flags, __s32 stream, const __u8 *data, size_t len,
+		   void *arg)
+{
+	append(&received, data, len);
+	return 0;
+}
+
 static ssize_t read_body(nghttp2_session *s, __s32 stream, __u8 *to, size_t room, __u32 *flags,
 			 nghttp2_data_source *source, void *arg)
 {
-	size_t len = MIN(room, body_len - body_sent);
+	size_t len = MIN(room, sending.len - sent);
 
-	memcpy(to, body + body_sent, len);
-	body_sent += len;
-	if (body_sent == body_len)
+	memcpy(to, sending.data + sent, len);
+	sent += len;
+	if (sent == sending.len)
 		*flags |= NGHTTP2_DATA_FLAG_EOF;
 	return len;
 }
 
-static int etcd_open(struct bench_end *e)
+void grpc_open(const char *address, int port)
 {
+	struct sockaddr_in to = {
+		.sin_family = AF_INET, .sin_port = htons(port),
+		.sin_addr.s_addr = inet_addr(address),
+	};
 	nghttp2_session_callbacks *callbacks;
-	int err;
 
-	server = bench_tcp_connect(e->c, e->nr, PORT);
-	err = MIN(server, 0) ?: result(nghttp2_session_callbacks_new(&callbacks));
-	if (err)
-		return err;
+	server = socket(AF_INET, SOCK_STREAM, 0);
+	if (server < 0 || setsockopt(server, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int)) ||
+	    connect(server, &to, sizeof(to)))
+		err(1, "cannot connect to %s:%d", address, port);
 
+	must(nghttp2_session_callbacks_new(&callbacks));
 	nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
-	err = result(nghttp2_session_client_new(&session, callbacks, NULL));
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+	must(nghttp2_session_client_new(&session, callbacks, NULL));
 	nghttp2_session_callbacks_del(callbacks);
-	return err ?: result(nghttp2_submit_settings(session, 0, NULL, 0));
-}
-
-static void add_field(__u8 tag, const void *data, size_t len)
-{
-	body[body_len++] = tag;
-	body[body_len++] = len;
-	memcpy(body + body_len, data, len);
-	body_len += len;
-	body[GRPC_HEAD - 1] = body_len - GRPC_HEAD;
+	must(nghttp2_submit_settings(session, 0, NULL, 0));
 }
 
 static nghttp2_nv header(const char *name, const char *value)
@@ -80,68 +89,64 @@ static nghttp2_nv header(const char *name, const char *value)
 	return (nghttp2_nv){ (__u8 *)name, (__u8 *)value, strlen(name), strlen(value), 0 };
 }
 
-/* Returns the ID of the stream, or an error of nghttp2. */
-static int submit_put(const char *key, const void *value, size_t len)
+/* Returns the ID of the stream. */
+static int submit(const char *path, const struct message *request)
 {
 	const nghttp2_data_provider provider = { .read_callback = read_body };
 	const nghttp2_nv headers[] = {
 		header(":method", "POST"), header(":scheme", "http"), header(":authority", "etcd"),
-		header(":path", "/etcdserverpb.KV/Put"), header("content-type", "application/grpc"),
+		header(":path", path), header("content-type", "application/grpc"),
 		header("te", "trailers"),
 	};
+	const __u8 head[GRPC_HEAD] = { 0, 0, 0, request->len >> 8, request->len };
 
 	succeeded = false;
-	body_sent = 0;
-	body_len = GRPC_HEAD;
-	add_field(FIELD_KEY, key, BENCH_KEY_LEN);
-	add_field(FIELD_VALUE, value, len);
-	return nghttp2_submit_request(session, NULL, headers, ARRAY_SIZE(headers), &provider, NULL);
+	received.len = 0;
+	sending.len = 0;
+	sent = 0;
+	append(&sending, head, GRPC_HEAD);
+	append(&sending, request->data, request->len);
+
+	return must(nghttp2_submit_request(session, NULL, headers,
+					   sizeof(headers) / sizeof(*headers), &provider, NULL));
 }
 
 /* All pending frames go out in one write. */
-static int write_frames(void)
+static void write_frames(void)
 {
+	struct message out = { 0 };
 	const __u8 *frame;
-	ssize_t len, used = 0;
-	__u8 out[4096];
+	size_t len;
 
-	while ((len = nghttp2_session_mem_send(session, &frame)) > 0) {
-		if (used + len > (ssize_t)sizeof(out))
-			return bench_fail(EMSGSIZE, "etcd: send");
-		memcpy(out + used, frame, len);
-		used += len;
-	}
+	while ((len = must(nghttp2_session_mem_send(session, &frame))))
+		append(&out, frame, len);
 
-	if (used && send(server, out, used, MSG_NOSIGNAL) != used)
-		return bench_fail(errno, "etcd: send");
-	return result(len);
+	if (out.len && send(server, out.data, out.len, MSG_NOSIGNAL) != (ssize_t)out.len)
+		err(1, "gRPC: cannot send");
 }
 
-static int read_frames(void)
+static void read_frames(void)
 {
 	__u8 in[4096];
 	ssize_t len = recv(server, in, sizeof(in), 0);
 
 	if (len <= 0)
-		return bench_fail(len ? errno : EPIPE, "etcd: receive");
-	return result(nghttp2_session_mem_recv(session, in, len));
+		errx(1, "gRPC: the server has closed the connection");
+	must(nghttp2_session_mem_recv(session, in, len));
 }
 
-static int etcd_put(struct bench_end *e, const void *data, size_t len)
+void grpc_call(const char *path, const struct message *request, struct message *reply)
 {
-	int stream = submit_put(bench_key(e), data, len), err;
+	int stream = submit(path, request);
 
 	do {
-		err = result(stream) ?: write_frames() ?: read_frames();
-	} while (!err && nghttp2_session_find_stream(session, stream));
-	return err || succeeded ? err : bench_fail(0, "etcd has rejected a put");
-}
+		write_frames();
+		read_frames();
+	} while (nghttp2_session_find_stream(session, stream));
 
-const struct bench_transport bench_etcd = {
-	.name = "etcd",
-	.shapes = _BITUL(BENCH_COMMITS),
-	.traits = BENCH_NETWORK,
-	.most = VALUE_MAX,
-	.open = etcd_open,
-	.send = etcd_put,
-};
+	if (!succeeded || received.len < GRPC_HEAD)
+		errx(1, "gRPC: the server has rejected %s", path);
+
+	reply->len = 0;
+	append(reply, received.data + GRPC_HEAD, received.len - GRPC_HEAD);
+}
