@@ -123,7 +123,7 @@ class TableHost(testbed.NetworkHost):
 
     def client_command(self, name, arguments):
         tree = self.tree(name)
-        program = f"PYTHONPATH={tree}/ulib/python python3 -B {HERE}/client.py {name}"
+        program = f"PYTHONPATH={tree}/ulib/python /usr/bin/python3 {HERE}/client.py {name}"
         if name in ("reader", "c"):
             program = self.program(name, HERE.relative_to(ROOT) / "client")
         return f"env LD_LIBRARY_PATH={tree}/ulib {program} {arguments}"
