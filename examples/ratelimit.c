@@ -3,7 +3,7 @@
  * A rate limiter shared by any number of processes on any hosts
  *
  * Together, the processes copy at most LIMIT lines from stdin to stdout in each window of SECONDS.
- * Dropping a line sends no message.
+ * Dropping a line is a read, which usually sends no message.
  *
  *   ringctl ring add limits order safe
  *   yes a | ratelimit limits 5 1 & yes b | ratelimit limits 5 1
