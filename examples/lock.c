@@ -52,6 +52,9 @@ static void work(const char *ring, int worker)
 	for (int i = 0; i < 10; i++)
 		step(t, token);
 
+	/* A write to the table needs no check: it fails with -ENOLCK if the lock is lost. */
+	check(dmring_table_put(t, "done", 4, "yes", 3, 30000));
+
 	/* A worker that stays alive unlocks with dmring_table_del_if(t, "lock", 4, token, -1). */
 	dprintf(STDOUT_FILENO, "worker %d dies\n", worker);
 	raise(SIGKILL);

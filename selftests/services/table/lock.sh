@@ -31,7 +31,7 @@ t_command() {
 	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
 	refused 127 'cannot run /missing' locked timeout 0 -- /missing
 	succeeds table put data x
-	refused 81 'ordinary entry' table lock data timeout 0 -- true
+	refused 81 'the key has data' table lock data -- true
 	refused 2 'command is missing' locked --
 	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
 	succeeds job_has_ended
@@ -49,6 +49,36 @@ t_command() {
 	exits 137 broken
 	expect_output broken 'killed: the lock is lost'
 	succeeds job_has_ended
+}
+
+about[guarded]="the writes of lock's command commit only under the lock, and nobody puts its key"
+t_guarded() {
+	local inherited python=(env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" python3 -Bc)
+	new_ring
+	hold
+	succeeds locked -- ringctl table lock v inner unconfined -- ringctl table put v n 1
+	refused 81 'the key is a held lock' locked -- ringctl table put v L paid
+
+	spawn holder ringctl table lock v L -- sh -c 'env | grep ^DMRING_LOCK_; exec sleep 999'
+	expect_output holder '^DMRING_LOCK_.*=v/L$'
+	inherited=$(<"$tmp/holder")
+	refused 81 'the key is a held lock' table put L paid
+	succeeds env "$inherited" ringctl table put v n 2
+	succeeds table del L
+	exits 137 holder
+
+	# These stand for processes that write just before they are killed.
+	succeeds table put n 10
+	refused 85 'the lock "L" is lost' env "$inherited" ringctl table put v n 3
+	refused 85 'is lost' env "$inherited" ringctl table put v n 3 ttl 100
+	refused 85 'is lost' env "$inherited" ringctl table del v n
+	refused 85 'is lost' env "$inherited" ringctl table del v prefix n
+	refused 85 'is lost' env "$inherited" ringctl table import v - <<<'{"n": "3"}'
+	refused 1 'LockLost' env "$inherited" "${python[@]}" 'import dmring; dmring.Table("v").put("n", "3")'
+	refused 0 '^10$' env "$inherited" ringctl table get v n
+
+	succeeds env "${inherited%=*}=other/L" ringctl table put v n 11
+	refused 1 'DMRING_LOCK_0=v/L names no lock' env DMRING_LOCK_0=v/L ringctl table put v n 3
 }
 
 about[killed]='whichever process of lock is killed, the job ends before the lock is released'

@@ -19,13 +19,18 @@ t_evicted() {
 	keeper "$tmp/evicted.db" 'kept in'
 	spawn holder env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" python3 -Buc \
 		'import dmring
-with dmring.Table("v").lock("L") as lock: print("held"), lock.wait_lost()'
+table = dmring.Table("v")
+with table.lock("L") as lock:
+    print("held"), lock.wait_lost()
+    try: table.put("k", "late")
+    except dmring.LockLost: print("refused")'
 	expect_output holder '^held'
 	since=$(ms_now)
 	for id in $(ringctl -j member show v | grep -oE "\"id\":[0-9]+[^}]*\"pid\":${pid[holder]}\\b" | tr ':,' '  ' | cut -d' ' -f2); do
 		succeeds ringctl member evict v "$id"
 	done
 	expect_output holder 'LockLost.*administrator'
+	expect_output holder '^refused'
 	succeeds locked -- true
 	(($(ms_now) - since >= 2000)) || bad 'the lock passed on within the lease of its holder'
 }

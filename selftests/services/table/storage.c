@@ -259,6 +259,21 @@ TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
 	leave(client, keeper);
 }
 
+TEST(a_write_under_a_lock_fails_before_and_after_a_restore)
+{
+	struct dmring_table *keeper = keep(), *client = join(0);
+
+	CHECK(dmring_table_lock(client, S("lock"), S(""), LONG) > 0);
+	put(client, "k", "1");
+	leave(keeper, NULL);
+	EVENTUALLY(!info(client).session);
+	CHECK(dmring_table_put(client, S("k"), S("2"), -1) == -ENOLCK);
+
+	keeper = keep();
+	CHECK(holds(client, "k=1 ") && dmring_table_put(client, S("k"), S("2"), -1) == -ENOLCK);
+	leave(client, keeper);
+}
+
 TEST(a_keeper_receives_nothing_and_sends_its_arena_only_after_a_proof)
 {
 	struct dmt_msg join_7 = {

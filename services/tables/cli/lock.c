@@ -72,26 +72,12 @@ static int report_holder(const struct table_cmd *c)
 	return TABLE_CONFLICT;
 }
 
-static void warn_of_data(const struct table_cmd *c)
-{
-	struct dmring_txn *txn;
-	struct dmring_entry e;
-
-	if (!dmring_table_begin(c->table, &txn) &&
-	    !dmring_txn_get(txn, c->key, strlen(c->key), &e) &&
-	    !table_is_lock(&e, dmring_txn_ttl(txn, e.key, e.key_len)))
-		log_info("table %s: \"%s\" is an ordinary entry; it blocks the lock until it is deleted",
-			 c->name, c->key);
-	dmring_table_abort(txn);
-}
-
 static int acquire(struct lock *l)
 {
 	char host[HOST_NAME_MAX + 1] = "", holder[sizeof(host) + 32];
 	struct table_cmd *c = l->cmd;
 	__s64 ret;
 
-	warn_of_data(c);
 	gethostname(host, sizeof(host) - 1);
 	snprintf(holder, sizeof(holder), "%s pid %d", host, l->parent);
 	ret = dmring_table_lock(c->table, c->key, strlen(c->key), holder, strlen(holder),
@@ -99,6 +85,10 @@ static int acquire(struct lock *l)
 	l->token = ret;
 	if (ret == -EAGAIN)
 		return report_holder(c);
+	if (ret == -EEXIST) {
+		table_failed(c, ret);
+		return TABLE_CONFLICT;
+	}
 	/* An unknown outcome counts as a timeout, because closing the handle releases the lock. */
 	if (ret == -EINPROGRESS)
 		ret = -ETIMEDOUT;
@@ -119,14 +109,23 @@ static bool renew(struct lock *l)
 	return true;
 }
 
-static int start_guard(struct lock *l)
+/* With these variables, the command's writes to the table commit only under the lock. */
+static int export_lock(const struct lock *l)
 {
-	char token[24];
-	int fds[2];
+	char token[24], name[sizeof(DMRING_TABLE_LOCK_ENV) + sizeof(token)];
+	char value[NAME_MAX + DMRING_TABLE_KEY_MAX];
 
 	snprintf(token, sizeof(token), "%llu", l->token);
-	if (setenv(TOKEN_ENV, token, 1) ||
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
+	snprintf(name, sizeof(name), DMRING_TABLE_LOCK_ENV "%s", token);
+	snprintf(value, sizeof(value), "%s/%s", l->cmd->name, l->cmd->key);
+	return setenv(TOKEN_ENV, token, 1) ?: setenv(name, value, 1);
+}
+
+static int start_guard(struct lock *l)
+{
+	int fds[2];
+
+	if (export_lock(l) || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
 		return log_err("cannot run %s: %m", *l->opts.command);
 	l->socket = fds[0];
 	if (!renew(l)) {

@@ -45,6 +45,8 @@ static int status_of(const struct table_cmd *c, int ret)
 		return TABLE_OUTCOME_UNKNOWN;
 	case ERANGE:
 		return TABLE_NO_HISTORY;
+	case ENOLCK:
+		return TABLE_LOCK_LOST;
 	case EHOSTDOWN:
 	case ENOLINK:
 	case ENOTCONN:

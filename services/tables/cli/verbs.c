@@ -62,7 +62,7 @@ static int set_command(struct args *w, const struct arg_spec *d, void *to)
 #define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC", \
 			    .help = "the time limit of each wait")
 #define CODES		ARG("exitcodes", args_bit, 0, \
-			    .help = "no effect; failures always have the statuses 80 to 84")
+			    .help = "no effect; failures always have the statuses 80 to 85")
 #define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT", \
 			    .help = "only the keys that start with TEXT")
 #define LOCAL_READS	ARG("local-reads", args_set_true, AT(local_reads), \

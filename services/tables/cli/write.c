@@ -21,6 +21,10 @@ static int report_result(const struct table_cmd *c, __s64 ret)
 			describe_failed_condition(c->version));
 		return TABLE_CONFLICT;
 	}
+	if (ret == -EBUSY) {
+		table_failed(c, ret);
+		return TABLE_CONFLICT;
+	}
 	if (ret < 0)
 		return table_failed(c, ret);
 	if (cli_flags.json)
