@@ -229,6 +229,16 @@ int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len);
 int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
 		       size_t len, uint64_t ttl_ms);
 
+/* Make the commit also delete each entry with @prefix that @txn does not write, except leases and
+ * locks. That includes entries written after the snapshot, so this adds no condition. Entries with
+ * @prefix that are put with their present value keep their versions. Reads in @txn are unaffected.
+ * -EINVAL: @txn already replaces a prefix.
+ */
+int dmring_txn_replace(struct dmring_txn *txn, const void *prefix, size_t prefix_len);
+
+/* Make the commit raise the table's version to at least @version, before its writes get theirs */
+int dmring_txn_advance(struct dmring_txn *txn, uint64_t version);
+
 /* Commit @txn, and free it even on failure. Returns the table's version after the transaction.
  * Local reads see that version when the call returns.
  *
@@ -242,7 +252,7 @@ int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, 
  * -ETIMEDOUT    it could not be sent in time, as while most keepers are not running
  * -EROFS        most keepers cannot write to their disks
  * -ENOLINK      the view is read-only; see dmring_reserve()
- * -EMSGSIZE     it exceeds the ring's largest message
+ * -EMSGSIZE     it exceeds 4 GiB, or the ring's largest message beside a handle of release 1.4
  * -ENOLCK       it writes in the section of a lock that is lost; do not retry. See "locks" below
  * -EBUSY        it puts a key that is a held lock
  */

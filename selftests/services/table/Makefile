@@ -3,16 +3,17 @@
 # Tests of tables. "make check" and "make sanitize" run those that need no kernel module.
 
 TABLE := services/tables/lib
-PROGS := process locks storage expiry client
+PROGS := process locks storage expiry parts client
 OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
 UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c \
 	$(TABLE)/*.c $(TABLE)/*/*.c common/text/*.c
-CHECKS := process locks storage expiry 'check-history --self-test'
+CHECKS := process locks storage expiry parts 'check-history --self-test'
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
 
 expiry: override LDFLAGS += -Wl,--wrap=dmt_expire
+parts: override LDFLAGS += -Wl,--wrap=dmt_link_queue,--wrap=dmt_write_join
 
 all: hardware.so
 hardware.so: override CFLAGS += -D_FILE_OFFSET_BITS=64

@@ -90,10 +90,6 @@ TEST(sizes_at_and_over_the_limits_binary_keys)
 	CHECK(!dmring_txn_put(txn, S("half"), S("x"), 0));
 	CHECK(dmring_txn_put(txn, S("k"), big, sizeof(big), 0) == -EMSGSIZE);
 	CHECK(dmring_table_commit(txn, LONG) == -EMSGSIZE);
-	txn = begin(a);
-	for (int i = 1; i < 10; i++)
-		CHECK(!dmring_txn_put(txn, big, i, big, DMRING_TABLE_VALUE_MAX, 0));
-	CHECK(dmring_table_commit(txn, LONG) == -EMSGSIZE && strstr(dmring_why(), "split"));
 	CHECK(dmring_table_put(a, S(""), S("x"), LONG) == -EINVAL);
 	CHECK(dmring_table_put(a, big, DMRING_TABLE_KEY_MAX + 1, S("x"), LONG) == -ENAMETOOLONG);
 	CHECK(holds(a, ""));

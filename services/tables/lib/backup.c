@@ -71,7 +71,7 @@ int64_t dmring_table_advance(struct dmring_table *t, uint64_t version, int timeo
 	struct dmt_op op = { .code = DMT_OP_ADVANCE, .key = DMT_EMPTY, .number = version };
 	__s64 now = dmring_table_wait(t, 0, timeout_ms);
 
-	if (version >> 53)
-		return dmring_fail(-EINVAL, "the version must be below 2^53");
+	if (dmt_check_version(version))
+		return -EINVAL;
 	return now < 0 || (__u64)now >= version ? now : dmt_commit_op(t, &op, timeout_ms);
 }

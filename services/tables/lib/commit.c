@@ -28,7 +28,7 @@
 
 /**
  * struct dmt_commit - a commit in flight, on its thread's stack; protected by the table's lock
- * @barrier: the transaction is empty, and need not decide an unknown outcome of this handle
+ * @barrier: the message has no effect, and need not decide an unknown outcome of this handle
  * @about_voters: the transaction only removes a keeper, so the entries do not affect its outcome
  * @queued: the ring has accepted the transaction's message
  * @version: the table's version after the transaction; 0 until the transaction is applied
@@ -129,11 +129,12 @@ static int send_unawaited(struct dmt_buf *msg, void *sender)
 static int purge(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 		 __u64 deadline)
 {
+	const struct dmt_buf *txn = req->whole ?: req->msg;
 	struct sender s = { t, session, deadline };
 
-	if (req->msg->failed || !req->msg->len)
+	if (txn->failed || !txn->len || req->is_unfinished)
 		return 0;
-	return dmt_purge(t, dmt_ops_of(req->msg), send_unawaited, &s);
+	return dmt_purge(t, dmt_ops_of(txn), send_unawaited, &s);
 }
 
 /*
@@ -180,15 +181,15 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 {
 	struct dmt_buf *msg = req->msg;
 	struct dmt_commit c = {
-		.barrier = msg->len <= DMT_HEAD_SIZE,
-		.about_voters = msg->len > DMT_HEAD_SIZE &&
+		.barrier = msg->len <= DMT_HEAD_SIZE || req->is_unfinished,
+		.about_voters = !req->whole && msg->len > DMT_HEAD_SIZE &&
 				msg->data[DMT_HEAD_SIZE] == DMT_OP_FORGET,
 	};
 	int ret;
 
 	if (!enlist(t, &c, req->is_read, session))
 		return -ESTALE;
-	dmt_write_head(msg, DMT_TXN, session, c.number);
+	dmt_write_head(msg, req->whole ? DMT_PART : DMT_TXN, session, c.number);
 	/*
 	 * Announce the lease after enlist(): review_leases() withdraws it while no commit is
 	 * listed.
@@ -258,6 +259,9 @@ static int find_obstacle(struct dmring_table *t, const struct dmt_request *req, 
 		strcpy(why, "the lock's last holder may be cut off, and has not had time to stop");
 		ret = -EBUSY;
 	}
+	/* That keeper would skip the message, and so give it no outcome. */
+	if (!sent && t->arena->is_1_4 && (req->whole || req->replaces))
+		ret = -EPROTONOSUPPORT;
 	pthread_mutex_unlock(&t->lock);
 	return ret;
 }
@@ -296,8 +300,8 @@ static int wait_until_clear(struct dmring_table *t, const struct dmt_request *re
 
 	while (!(ret = wait_connected(t, req, sent, deadline, session))) {
 		ret = find_obstacle(t, req, sent, why);
-		if (!ret)
-			return 0;
+		if (!ret || ret == -EPROTONOSUPPORT)
+			return ret;
 		if (ret == -EROFS || !dmt_back_off(&ns, deadline))
 			return dmring_fail(ret == -EROFS ? ret : -ETIMEDOUT, "%s", why);
 	}
@@ -347,7 +351,7 @@ static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __
 	return ret == -EINPROGRESS ? explain_unknown(t, session) : ret;
 }
 
-int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline)
+int64_t dmt_submit_message(struct dmring_table *t, const struct dmt_request *req, __u64 deadline)
 {
 	__u64 session;
 	__s64 ret;
@@ -377,7 +381,7 @@ int64_t dmt_sync(struct dmring_table *t, bool is_read, __u64 deadline)
 	__s64 ret;
 
 	do {
-		ret = dmt_submit(t, &empty, deadline);
+		ret = dmt_submit_message(t, &empty, deadline);
 	} while (ret == -EINPROGRESS && dmt_back_off(&ns, deadline));
 	dmt_buf_free(&msg);
 	if (ret != -EINPROGRESS)

@@ -18,6 +18,7 @@
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
  *     catch-up   linearizable reads        held, section, write      the rules of locks
+ *     parts      large transactions
  *   8 rejoin     attaching again
  *   9 thread     the event loop              txn                       transactions
  *  10 table      open and close              lock, backup, keepers     built on transactions
@@ -93,6 +94,7 @@ struct dmt_session {
  * @keeps: the handle stores the table, and so always has its own replica
  * @inherits_locks: the environment names a lock of this table; set before the open returns
  * @lock_session: the session in which the handle has last taken a lock, or 0; atomic
+ * @sends_parts: a thread is sending a transaction in parts; atomic
  * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
  * @sleeping: 1 plus the index of the arena's futex on which the thread sleeps, or 0; atomic
  * @kicked: the thread must check the handle again before it sleeps; atomic
@@ -128,6 +130,7 @@ struct dmring_table {
 	struct dmt_link link;
 	bool inherits_locks;
 	__u64 lock_session;
+	bool sends_parts;
 	__u64 close_by;
 	unsigned int sleeping;
 	bool kicked;
@@ -166,6 +169,7 @@ struct dmring_table {
  * @msg: the message so far: a header, and the conditions
  * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
  * @all_writes: a list of all writes, including replaced ones, for freeing them
+ * @replaced: the prefix of dmring_txn_replace(), if @replaces
  * @is_lock_op: the transaction takes, updates or releases a lock, so write.c does not check it
  * @error: the error of the first write or condition that has failed
  */
@@ -177,12 +181,17 @@ struct dmring_txn {
 	struct dmt_buf msg;
 	void *writes;
 	struct dmt_write *all_writes;
+	struct dmt_buf replaced;
+	bool replaces;
 	bool is_lock_op;
 	int error;
 };
 
 /**
  * struct dmt_request - a transaction that is ready to be sent
+ * @whole: if @msg is a PART, the transaction that it is a part of; otherwise NULL
+ * @is_unfinished: @msg is a PART, but not the last one
+ * @replaces: the transaction has DMT_OP_REPLACE
  * @session: the only session in which the transaction may commit; 0 for any
  * @is_read: the transaction is empty, and serves a read. It fails once the handle is stale, and
  *           does not wait for the handle's unknown outcomes
@@ -193,6 +202,9 @@ struct dmring_txn {
  */
 struct dmt_request {
 	struct dmt_buf *msg;
+	const struct dmt_buf *whole;
+	bool is_unfinished;
+	bool replaces;
 	__u64 session;
 	bool is_read;
 	bool writes;
@@ -224,6 +236,11 @@ static inline int dmt_check_prefix(size_t len)
 static inline int dmt_check_key(size_t len)
 {
 	return len ? dmt_check_prefix(len) : dmring_fail(-EINVAL, "the key is empty");
+}
+
+static inline int dmt_check_version(__u64 version)
+{
+	return version >> 53 ? dmring_fail(-EINVAL, "the version must be below 2^53") : 0;
 }
 
 /* read.c: the table whose watch callback this thread is running, or NULL */
@@ -321,8 +338,11 @@ typedef int dmt_send_fn(struct dmt_buf *msg, void *arg);
  */
 int dmt_purge(struct dmring_table *t, struct dmt_reader ops, dmt_send_fn *send, void *arg);
 
-/* commit.c: sends @req and waits for it. The results are those of dmring_table_commit(). */
-int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
+/*
+ * commit.c: like dmt_submit(), but for one message. -EMSGSIZE: it is too large. A part has the
+ * further results of dmt_parts_add().
+ */
+int64_t dmt_submit_message(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
 /* Commits an empty transaction. @is_read: see struct dmt_request. Returns a version, or -errno. */
 int64_t dmt_sync(struct dmring_table *t, bool is_read, __u64 deadline);
 /* For the table's thread: collect the outcomes in the arena, then complete the durable commits. */
@@ -332,6 +352,12 @@ void dmt_finish_commits(struct dmring_table *t);
 void dmt_abandon_commits(struct dmring_table *t);
 /* Sends the transactions that committing threads have queued for a group commit. */
 void dmt_flush_commits(struct dmring_table *t);
+
+/*
+ * parts.c: sends @req and waits for it. The results are those of dmring_table_commit(), and
+ * -EPROTONOSUPPORT if it replaces a prefix beside a session of release 1.4.
+ */
+int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
 
 /* catch-up.c: does what the handle's options require before a read of @key, or of all keys. */
 int dmt_before_read(struct dmring_table *t, struct dmt_bytes key);

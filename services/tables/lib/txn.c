@@ -56,6 +56,7 @@ static void release(struct dmring_txn *txn)
 	if (txn->snap.arena && *txn->table->in_opener)
 		dmt_arena_put(txn->snap.arena);
 	dmt_buf_free(&txn->msg);
+	dmt_buf_free(&txn->replaced);
 }
 
 int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn)
@@ -331,12 +332,48 @@ int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len)
 	return add_write(txn, (struct dmt_op){ .code = DMT_OP_DEL, .key = { key, key_len } });
 }
 
+static int set_replaced(struct dmring_txn *txn, struct dmt_bytes prefix)
+{
+	if (txn->replaces)
+		return dmring_fail(-EINVAL, "a transaction can replace only one prefix");
+
+	txn->replaces = true;
+	dmt_buf_add(&txn->replaced, prefix.data, prefix.len);
+	if (txn->replaced.failed)
+		return dmring_fail(-ENOMEM, "cannot add to the transaction: out of memory");
+	return 0;
+}
+
+int dmring_txn_replace(struct dmring_txn *txn, const void *prefix, size_t prefix_len)
+{
+	int ret = usable(txn) ?: dmt_check_prefix(prefix_len);
+
+	if (!ret)
+		ret = set_replaced(txn, DMT_BYTES(prefix, prefix_len));
+	return remember(txn, ret);
+}
+
+int dmring_txn_advance(struct dmring_txn *txn, uint64_t version)
+{
+	struct dmt_op op = { .code = DMT_OP_ADVANCE, .key = DMT_EMPTY, .number = version };
+	int ret = usable(txn) ?: dmt_check_version(version);
+
+	if (!ret)
+		dmt_write_op(&txn->msg, &op);
+	return remember(txn, ret);
+}
+
 /* ---- committing ---- */
 
-/* @fenced: the transaction's leases are locks, so it must wait for earlier holders to stop. */
+/*
+ * @fenced: the transaction's leases are locks, so it must wait for earlier holders to stop.
+ * @present: puts that change nothing in this tree are left out, if their keys have @prefix.
+ */
 struct encoding {
 	struct dmt_request request;
 	bool fenced;
+	const struct dmt_node *present;
+	struct dmt_bytes prefix;
 };
 
 /* Is @key that of a ticket or a mark? */
@@ -351,7 +388,7 @@ static void encode_write(const void *node, VISIT visit, void *encoding)
 	struct encoding *enc = encoding;
 	unsigned int bit;
 
-	if (!is_in_order(visit))
+	if (!is_in_order(visit) || dmt_put_changes_nothing(enc->present, enc->prefix, op))
 		return;
 	dmt_write_op(enc->request.msg, op);
 	enc->request.leases |= op->code == DMT_OP_LEASE;
@@ -372,11 +409,75 @@ static void end_sections(struct dmring_txn *txn)
 	}
 }
 
+/* Appends the writes to the transaction's message, and commits that. */
+static __s64 submit(struct dmring_txn *txn, struct encoding enc, __u64 deadline)
+{
+	__s64 ret;
+
+	twalk_r(txn->writes, encode_write, &enc);
+	txn->msg.failed |= enc.request.locks.failed;
+
+	if (txn->is_lock_op)
+		ret = dmt_submit(txn->table, &enc.request, deadline);
+	else
+		ret = dmt_submit_write(txn->table, &enc.request, deadline);
+
+	dmt_buf_free(&enc.request.locks);
+	return ret;
+}
+
+static struct dmt_bytes replaced_prefix(const struct dmring_txn *txn)
+{
+	return txn->replaced.len ? DMT_BYTES(txn->replaced.data, txn->replaced.len) : DMT_EMPTY;
+}
+
+static int delete_unless_written(const struct dmt_entry *e, void *arg)
+{
+	struct dmt_op op = { .code = DMT_OP_DEL, .key = dmt_key(e) };
+	struct dmring_txn *txn = arg;
+
+	if (dmt_is_data(e) && !tfind(&op, &txn->writes, compare_writes))
+		dmt_write_op(&txn->msg, &op);
+	return 0;
+}
+
+/* Release 1.4 lacks DMT_OP_REPLACE. This has the same effect, but conflicts with any change. */
+static __s64 submit_difference(struct dmring_txn *txn, struct encoding enc, __u64 deadline)
+{
+	enc.present = txn->view.root;
+	enc.prefix = replaced_prefix(txn);
+
+	dmring_why_clear();
+	expect_range(txn, enc.prefix);
+	dmt_view_each(txn->view, enc.prefix, delete_unless_written, txn);
+	return submit(txn, enc, deadline);
+}
+
+static __s64 submit_replacement(struct dmring_txn *txn, struct encoding enc, __u64 deadline)
+{
+	struct dmt_op op = { .code = DMT_OP_REPLACE, .key = replaced_prefix(txn) };
+	struct encoding replacing = enc;
+	size_t len = txn->msg.len;
+	__s64 ret;
+
+	replacing.request.replaces = true;
+	dmt_write_op(&txn->msg, &op);
+	ret = submit(txn, replacing, deadline);
+	if (ret != -EPROTONOSUPPORT && ret != -EMSGSIZE)
+		return ret;
+
+	txn->msg.len = len;
+	return submit_difference(txn, enc, deadline);
+}
+
 /* A lease counts as a lock if its transaction has a condition, such as that the key is absent. */
 static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 {
 	struct encoding enc = {
-		.request = { .msg = &txn->msg, .session = txn->session, .writes = txn->writes },
+		.request = {
+			.msg = &txn->msg, .session = txn->session,
+			.writes = txn->writes || txn->replaces,
+		},
 	};
 	__s64 ret = dmt_may_wait(txn->table);
 
@@ -388,13 +489,10 @@ static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 				   dmring_strerror(txn->error));
 	enc.fenced = txn->msg.len > DMT_HEAD_SIZE &&
 		     !(txn->table->opts.flags & DMRING_TABLE_UNFENCED);
-	twalk_r(txn->writes, encode_write, &enc);
-	txn->msg.failed |= enc.request.locks.failed;
-	if (txn->is_lock_op)
-		ret = dmt_submit(txn->table, &enc.request, deadline);
+	if (txn->replaces)
+		ret = submit_replacement(txn, enc, deadline);
 	else
-		ret = dmt_submit_write(txn->table, &enc.request, deadline);
-	dmt_buf_free(&enc.request.locks);
+		ret = submit(txn, enc, deadline);
 
 	if (ret > 0)
 		end_sections(txn);

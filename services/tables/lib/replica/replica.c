@@ -116,7 +116,7 @@ static void apply_stored(struct dmt_replica *r, const struct dmt_msg *m)
 
 static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 {
-	if (m->type == DMT_TXN)
+	if (m->type == DMT_TXN || m->type == DMT_PART)
 		apply_txn(r, m);
 	else if (m->type == DMT_JOIN)
 		apply_join(r, m);

@@ -50,6 +50,7 @@ int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct
 static void free_copy(struct copy *c)
 {
 	cds_list_del(&c->list);
+	dmt_encoder_free(&c->encoder);
 	dmt_arena_put(c->arena);
 	dmt_buf_free(&c->encoded);
 	free(c);

@@ -76,6 +76,7 @@ int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_tabl
 	pthread_mutex_init(&l->ring_lock, NULL);
 	l->scope = o->scope;
 	l->flags = DMT_MODERN | (o->flags & DMRING_TABLE_GUARDED ? DMT_GUARDED : 0);
+	l->flags |= DMT_ASSEMBLES;
 	l->name = strdup(name ?: "");
 	l->device = o->device ? strdup(o->device) : NULL;
 	l->daemon = daemon ? strdup(daemon) : NULL;

@@ -66,7 +66,7 @@ struct dmt_presence {
  * @new_until: until then (ns), handles of an earlier ring with this name may not have returned
  * @rejoined_at: when @ring was last replaced (ns), or 0
  * @daemon: the socket of dmring-host if the ring is one of its, or else NULL
- * @flags: the flags that every JOIN and BID gets: DMT_MODERN, and perhaps DMT_GUARDED
+ * @flags: the flags that every JOIN and BID gets, such as DMT_MODERN
  * @network: the ring has scope network; atomic, like @node and @tentative
  * @tentative: the ring has order total, so a delivered message may still be lost with this host
  * @awaits_keeper: the caller asked to create the table, but DMT_CONF names a keeper that will

@@ -60,6 +60,22 @@ void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid)
 	bid->flags = m->join.flags;
 }
 
+void dmt_write_part(struct dmt_buf *b, struct dmt_part part)
+{
+	dmt_write(b, part.offset, 8);
+	dmt_write(b, part.total, 8);
+}
+
+static void read_part(struct dmt_reader *r, struct dmt_part *part)
+{
+	part->offset = dmt_read(r, 8);
+	part->total = dmt_read(r, 8);
+
+	if (part->total > DMT_PARTS_MAX || part->offset > part->total ||
+	    r->left > part->total - part->offset || (part->total && !r->left))
+		r->bad = true;
+}
+
 /* The fields that follow the key in each kind of operation */
 #define NUMBER	0x1
 #define COUNT	0x2
@@ -75,6 +91,7 @@ static const __u8 fields[] = {
 	[DMT_OP_DEL_PREFIX] = ANY_KEY,
 	[DMT_OP_ADVANCE] = NUMBER | ANY_KEY,
 	[DMT_OP_FORGET] = COUNT | ANY_KEY,
+	[DMT_OP_REPLACE] = ANY_KEY,
 };
 
 void dmt_write_op(struct dmt_buf *b, const struct dmt_op *op)
@@ -117,7 +134,7 @@ bool dmt_read_op(struct dmt_reader *r, struct dmt_op *op)
 	return !r->bad;
 }
 
-static bool ops_valid(struct dmt_reader r)
+bool dmt_ops_valid(struct dmt_reader r)
 {
 	struct dmt_op op;
 
@@ -141,9 +158,11 @@ int dmt_parse(struct dmt_bytes bytes, struct dmt_msg *m)
 		return -EPROTONOSUPPORT;
 	if (m->type == DMT_JOIN || m->type == DMT_BID)
 		read_join(&r, &m->join);
+	if (m->type == DMT_PART)
+		read_part(&r, &m->part);
 	m->body = r;
-	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_STORED ||
+	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_PART ||
 	    m->type == DMT_RESERVED)
 		return -EBADMSG;
-	return m->type != DMT_TXN || ops_valid(r) ? 0 : -EBADMSG;
+	return m->type != DMT_TXN || dmt_ops_valid(r) ? 0 : -EBADMSG;
 }

@@ -16,6 +16,9 @@
 #define DMT_HEAD_SIZE	24
 /* Calls return versions as int64_t, so a copy or a file with a higher version is rejected. */
 #define DMT_VERSION_MAX	0x4000000000000000ULL
+/* The most bytes of operations in a transaction, and in all unfinished ones together */
+#define DMT_PARTS_MAX	0x100000000ULL
+#define DMT_PART_HEAD	(DMT_HEAD_SIZE + 16)
 
 enum dmt_type {
 	DMT_TXN = 1,	/* a transaction; ref is the sender's number for it */
@@ -28,6 +31,7 @@ enum dmt_type {
 	DMT_PROBE,	/* the session ref must answer with READY if it is alive */
 	DMT_COPY,	/* an offset and a piece of the table, for the joiner of round ref */
 	DMT_STORED,	/* a keeper has stored up to position ref; an epoch and errno follow */
+	DMT_PART,	/* like DMT_TXN, but with a struct dmt_part of the operations */
 };
 
 enum dmt_opcode {
@@ -40,6 +44,7 @@ enum dmt_opcode {
 	DMT_OP_DEL_PREFIX,	/* prefix */
 	DMT_OP_ADVANCE,		/* raises the table's version to at least @number */
 	DMT_OP_FORGET,		/* removes the keeper on node @count; must be the only operation */
+	DMT_OP_REPLACE,		/* deletes the data with this prefix that no later put writes */
 };
 
 /**
@@ -62,12 +67,22 @@ struct dmt_join {
 	};
 };
 
-/* A parsed message. @join is set only for JOIN and BID. @body holds the remaining bytes. */
+/*
+ * Where the bytes of a PART belong among the @total bytes of a transaction's operations. A @total
+ * of 0 withdraws the earlier parts.
+ */
+struct dmt_part {
+	__u64 offset;
+	__u64 total;
+};
+
+/* A parsed message. @join is for JOIN and BID, and @part for PART. @body holds the other bytes. */
 struct dmt_msg {
 	enum dmt_type type;
 	__u64 session;
 	__u64 ref;
 	struct dmt_join join;
+	struct dmt_part part;
 	struct dmt_reader body;
 };
 
@@ -99,12 +114,14 @@ void dmt_write_join(struct dmt_buf *b, const struct dmt_join *join);
 void dmt_write_bid(struct dmt_buf *b, const struct dmt_bid *bid);
 /* For a JOIN without a bid, @bid is derived from m->join. */
 void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid);
+void dmt_write_part(struct dmt_buf *b, struct dmt_part part);
 void dmt_write_op(struct dmt_buf *b, const struct dmt_op *op);
 /*
  * Returns false after the last operation. A malformed operation also returns false, and sets
  * r->bad.
  */
 bool dmt_read_op(struct dmt_reader *r, struct dmt_op *op);
+bool dmt_ops_valid(struct dmt_reader r);
 
 /*
  * Parses and validates a whole message. Returns -EBADMSG if it is not a valid table message, and

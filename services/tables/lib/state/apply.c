@@ -2,7 +2,27 @@
 /*
  * Applying a transaction to the replicated state: check all its conditions, then do all its writes
  */
+#include "common/text/table-lock.h"
 #include "state.h"
+
+bool dmt_is_data(const struct dmt_entry *e)
+{
+	__u64 token, ttl_ms;
+
+	if (e->owner)
+		return false;
+	return !e->expires || !table_lock_scan(dmt_value(e).data, e->len, &token, &ttl_ms);
+}
+
+bool dmt_put_changes_nothing(const struct dmt_node *root, struct dmt_bytes prefix,
+			     const struct dmt_op *op)
+{
+	const struct dmt_entry *e = op->code == DMT_OP_PUT ? dmt_tree_find(root, op->key) : NULL;
+
+	if (!e || e->owner || e->expires || !dmt_has_prefix(e, prefix))
+		return false;
+	return !dmt_compare(dmt_value(e), op->value);
+}
 
 static bool key_holds(const struct dmt_state *s, const struct dmt_op *op)
 {
@@ -37,6 +57,8 @@ static int check(const struct dmt_state *s, struct dmt_reader ops)
 			return -EAGAIN;
 		if (op.code == DMT_OP_FORGET)
 			return -EINVAL;
+		if (op.code == DMT_OP_REPLACE && !dmt_state_assembles(s))
+			return -EPROTONOSUPPORT;
 	}
 	return count;
 }
@@ -48,6 +70,42 @@ static void delete_prefix(struct dmt_journal *j, struct dmt_bytes prefix)
 	dmt_journal_del(j, prefix);
 	while ((e = dmt_tree_after(dmt_journal_root(j), prefix)) && dmt_has_prefix(e, prefix))
 		dmt_journal_del(j, dmt_key(e));
+}
+
+/* A walk through the entries and the puts, which are both in key order. @put is the next put. */
+struct sweep {
+	struct dmt_journal *journal;
+	struct dmt_reader ops;
+	struct dmt_op put;
+	bool has_put;
+};
+
+static void next_put(struct sweep *sw)
+{
+	do {
+		sw->has_put = dmt_read_op(&sw->ops, &sw->put);
+	} while (sw->has_put && !dmt_op_is_put(&sw->put));
+}
+
+static int delete_unless_put(const struct dmt_entry *e, void *sweep)
+{
+	struct sweep *sw = sweep;
+
+	while (sw->has_put && dmt_compare(sw->put.key, dmt_key(e)) < 0)
+		next_put(sw);
+
+	if (dmt_is_data(e) && (!sw->has_put || dmt_compare(sw->put.key, dmt_key(e))))
+		dmt_journal_del(sw->journal, dmt_key(e));
+	return 0;
+}
+
+/* The walk uses the last revision, whose nodes the deletions do not change. */
+static void delete_others(struct dmt_journal *j, struct dmt_bytes prefix, struct dmt_reader ops)
+{
+	struct sweep sw = { .journal = j, .ops = ops };
+
+	next_put(&sw);
+	dmt_tree_each(dmt_root(dmt_journal_head(j)), prefix, delete_unless_put, &sw);
 }
 
 static void put(struct dmt_state *s, const struct dmt_op *op, struct dmt_member *sender,
@@ -67,16 +125,23 @@ static void put(struct dmt_state *s, const struct dmt_op *op, struct dmt_member 
 static void write_all(struct dmt_state *s, struct dmt_reader ops, struct dmt_member *sender)
 {
 	struct dmt_journal *j = &s->store.journal;
-	struct dmt_op op;
+	struct dmt_op op, replace = { 0 };
 
 	while (dmt_read_op(&ops, &op)) {
-		if (op.code == DMT_OP_DEL)
+		if (op.code == DMT_OP_REPLACE)
+			replace = op;
+		if (replace.code && dmt_put_changes_nothing(dmt_state_root(s), replace.key, &op))
+			continue;
+
+		if (op.code == DMT_OP_REPLACE)
+			delete_others(j, op.key, ops);
+		else if (op.code == DMT_OP_DEL)
 			dmt_journal_del(j, op.key);
 		else if (op.code == DMT_OP_DEL_PREFIX)
 			delete_prefix(j, op.key);
 		else if (op.code == DMT_OP_ADVANCE)
 			s->version = op.number > s->version ? op.number : s->version;
-		else if (op.code >= DMT_OP_PUT)
+		else if (dmt_op_is_put(&op))
 			put(s, &op, sender, s->version + 1);
 	}
 	if (!j->changes.len && !j->changes.failed)
@@ -103,12 +168,28 @@ static int execute(struct dmt_state *s, struct dmt_reader ops, struct dmt_member
 	return 0;
 }
 
+static int take_part(struct dmt_state *s, const struct dmt_msg *m, struct dmt_member *sender)
+{
+	int ret = dmt_parts_add(s, sender, m);
+	struct dmt_reader ops;
+
+	if (ret <= 0)
+		return ret;
+
+	ops = (struct dmt_reader){ .at = sender->parts->ops.data, .left = sender->parts->ops.len };
+	ret = dmt_ops_valid(ops) ? execute(s, ops, sender) : -EBADMSG;
+	dmt_parts_drop(sender);
+	return ret;
+}
+
 int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m, bool local)
 {
 	struct dmt_member *sender = dmt_state_member(s, m->session);
 	struct dmt_outcome outcome = { m->session, m->ref, -EAGAIN };
 
-	if (sender)
+	if (sender && m->type == DMT_PART)
+		outcome.error = take_part(s, m, sender);
+	else if (sender)
 		outcome.error = execute(s, m->body, sender);
 	if (outcome.error == -ENOMEM)
 		return -ENOMEM;

@@ -6,8 +6,6 @@
  */
 #include "state.h"
 
-#define PUT_MIN	8	/* the fewest bytes that a put takes in a transaction's message */
-
 static int begin_store(struct dmt_loader *l)
 {
 	struct dmt_store *store = &l->state->store;
@@ -32,8 +30,8 @@ static int close_revision(struct dmt_loader *l)
 }
 
 /*
- * The table's size is not known in advance. If the arena is full, close the open revision, because
- * only closed revisions can move to a larger arena.
+ * The table's size is not known in advance, and only an arena with a revision can grow. So the
+ * first snapshot may become several revisions. Later ones stay whole, as watches report them.
  */
 static int make_room(struct dmt_loader *l, size_t bytes)
 {
@@ -43,7 +41,9 @@ static int make_room(struct dmt_loader *l, size_t bytes)
 		return -ENOMEM;
 	if (dmt_store_has_room(store, 1, bytes))
 		return 0;
-	return close_revision(l) ?: dmt_store_reserve(store, 1, bytes);
+	if (l->position == l->published && close_revision(l))
+		return -ENOMEM;
+	return dmt_store_reserve(store, 1, bytes);
 }
 
 int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
@@ -155,12 +155,6 @@ static int read_revision(struct dmt_loader *l, struct dmt_reader *r)
 		return -EBADMSG;
 	if (first ? begin_store(l) : close_revision(l))
 		return -ENOMEM;
-	/*
-	 * Watches report a revision as one transaction, so make_room() must not split it. Reserve
-	 * the space for the largest transaction that fits into a message.
-	 */
-	if (!first && dmt_store_reserve(&l->state->store, DMRING_MSG_MAX / PUT_MIN, DMRING_MSG_MAX))
-		return -ENOMEM;
 	l->version = version;
 	l->position = position;
 	l->published = first ? position : l->published;
@@ -182,6 +176,22 @@ static int read_fence_word(struct dmt_loader *l, struct dmt_reader *r)
 	l->state->fence[word] |= dmt_read(r, 8);
 	l->state->fence_raised = true;
 	return r->bad ? -EAGAIN : 0;
+}
+
+static int read_part(struct dmt_loader *l, struct dmt_reader *r)
+{
+	struct dmt_member *m = dmt_state_member(l->state, dmt_read(r, 8));
+	__u64 total = dmt_read(r, 8);
+	struct dmt_bytes bytes = dmt_read_bytes(r, 4);
+
+	if (r->bad)
+		return -EAGAIN;
+	if (!m || !bytes.len || bytes.len >= total || total > DMT_PARTS_MAX)
+		return -EBADMSG;
+	if (m->parts && (m->parts->total != total || m->parts->ops.len >= total - bytes.len))
+		return -EBADMSG;
+
+	return dmt_parts_append(m, total, bytes);
 }
 
 static int find_owner(const struct dmt_entry *e, void *state)
@@ -236,6 +246,7 @@ int dmt_load_record(struct dmt_loader *l, struct dmt_reader *r)
 		[DMT_REC_REVISION] = read_revision,
 		[DMT_REC_VOTERS] = read_voters,
 		[DMT_REC_FENCE] = read_fence_word,
+		[DMT_REC_PART] = read_part,
 	};
 	unsigned int kind = dmt_read(r, 1);
 

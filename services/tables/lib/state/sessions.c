@@ -161,6 +161,7 @@ static int remove_member(struct dmt_state *s, struct dmt_member *m, bool fenced)
 	s->departures++;
 	set_flags(s, m, 0);
 	cds_list_del(&m->list);
+	dmt_parts_drop(m);
 	free(m);
 	if (kept)
 		list_keepers(s);
@@ -234,6 +235,14 @@ static void add_voter(struct dmt_state *s, const struct dmt_bid *bid)
 			bid->voters.hosts);
 }
 
+static void drop_all_parts(struct dmt_state *s)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list)
+		dmt_parts_drop(m);
+}
+
 /*
  * A listed session joins again when it switches between its own replica and its host's keeper. It
  * keeps its leases then. A new session first ends any earlier session of the same ring member,
@@ -250,6 +259,8 @@ int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *jo
 	else if (end_session_of(s, join->node, join->member, true) ||
 		 dmt_state_add_member(s, session, join))
 		return -ENOMEM;
+	if (!(join->flags & DMT_ASSEMBLES))
+		drop_all_parts(s);
 	if (join->flags & DMT_DISK)
 		add_voter(s, bid);
 	if (!m && join->flags & DMT_KEEPS)

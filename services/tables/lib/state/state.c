@@ -27,8 +27,10 @@ void dmt_state_clear(struct dmt_state *s)
 {
 	struct dmt_member *m, *next;
 
-	cds_list_for_each_entry_safe(m, next, &s->members, list)
+	cds_list_for_each_entry_safe(m, next, &s->members, list) {
+		dmt_parts_drop(m);
 		free(m);
+	}
 	dmt_store_free(&s->store);
 	dmt_state_init(s);
 }

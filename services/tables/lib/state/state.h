@@ -15,7 +15,21 @@
 #include "../store/store.h"
 
 /**
+ * struct dmt_parts - the start of a transaction that is being sent in parts
+ * @refs: the references, from its session and from the copies that are being encoded
+ * @total: the length of all its operations
+ * @ops: the bytes that have been delivered; they are only appended to
+ */
+struct dmt_parts {
+	unsigned int refs;
+	__u64 session;
+	__u64 total;
+	struct dmt_buf ops;
+};
+
+/**
  * struct dmt_member - a session that has joined the table
+ * @parts: its unfinished transaction, or NULL
  * @leases: the session may own leases
  * @suspected: the last audit found no status of this session on the ring; not replicated
  * @present: the running audit has found its status; not replicated
@@ -26,6 +40,7 @@ struct dmt_member {
 	__u32 node;
 	__u32 id;
 	__u32 flags;
+	struct dmt_parts *parts;
 	bool leases;
 	bool suspected;
 	bool present;
@@ -89,13 +104,28 @@ int dmt_state_found(struct dmt_state *s, struct dmt_snapshot old, const struct d
 		    bool shared);
 
 /*
- * apply.c: applies a transaction. With @local, its sender reads this replica's arena, so the
+ * apply.c: applies a TXN or a PART. With @local, its sender reads this replica's arena, so the
  * outcome is recorded there. A rejected transaction is no error: the result is 0 or -ENOMEM.
  */
 int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m, bool local);
 
+/* Returns false for a lease and for the lock of an HTTP client, which DMT_OP_REPLACE spares. */
+bool dmt_is_data(const struct dmt_entry *e);
+/* Returns true if @op puts what the tree @root already has under @prefix, as a plain entry. */
+bool dmt_put_changes_nothing(const struct dmt_node *root, struct dmt_bytes prefix,
+			     const struct dmt_op *op);
 /* Appends the operations that delete @e, on the condition that it is unchanged. */
 void dmt_write_deletion(struct dmt_buf *b, const struct dmt_entry *e);
+
+/* parts.c: returns true if all sessions know DMT_PART and DMT_OP_REPLACE. */
+bool dmt_state_assembles(const struct dmt_state *s);
+/* Adds the part @m. Returns 1 if @sender->parts is then complete, 0, or -errno. */
+int dmt_parts_add(const struct dmt_state *s, struct dmt_member *sender, const struct dmt_msg *m);
+/* Appends @bytes to the transaction of @m, without any check. May return -ENOMEM. */
+int dmt_parts_append(struct dmt_member *m, __u64 total, struct dmt_bytes bytes);
+/* Forgets the unfinished transaction of @m, if it has one. */
+void dmt_parts_drop(struct dmt_member *m);
+void dmt_parts_put(struct dmt_parts *parts);
 
 /* sessions.c */
 struct dmt_member *dmt_state_member(const struct dmt_state *s, __u64 session);
@@ -135,6 +165,7 @@ enum dmt_record {
 	DMT_REC_REVISION,	/* starts a revision; the records that follow are its changes */
 	DMT_REC_VOTERS,
 	DMT_REC_FENCE,
+	DMT_REC_PART,		/* further bytes of a session's unfinished transaction */
 };
 
 enum dmt_stream_kind {
@@ -152,6 +183,7 @@ enum dmt_stream_kind {
  * @now: entries that have expired at this time are left out; 0 for none
  * @entry: the last entry of @root that is encoded
  * @left: the number of changes of @rev that are not encoded yet
+ * @unfinished: in a copy, the transactions whose parts are not encoded yet; see stream.c
  *
  * The caller initializes the fields up to @now, and keeps the arena mapped. Any thread may encode.
  */
@@ -165,14 +197,19 @@ struct dmt_encoder {
 	__u64 now;
 	const struct dmt_entry *entry;
 	__u32 left;
+	struct dmt_buf unfinished;
 };
 
 /* Appends records until @b has at least @len bytes. Returns true if nothing is left to encode. */
 bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len);
 void dmt_encode_origin(struct dmt_buf *b, const struct dmt_revision *rev);
 void dmt_encode_voters(struct dmt_buf *b, const struct dmt_voters *voters);
-/* Begins a copy of @s, and sets up *@enc. The caller encodes that next, and then DMT_REC_END. */
+/*
+ * Begins a copy of @s, and sets up *@enc. The replica's thread encodes that next, and then
+ * DMT_REC_END. If it stops earlier, it calls dmt_encoder_free().
+ */
 void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_encoder *enc);
+void dmt_encoder_free(struct dmt_encoder *enc);
 /* Returns the offset (ms) from an expiry by our CLOCK_BOOTTIME to its value in the stream. */
 __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
 

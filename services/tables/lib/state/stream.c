@@ -6,6 +6,8 @@
  */
 #include "state.h"
 
+#define PART_RECORD_MAX	16000	/* bytes of operations in one DMT_REC_PART */
+
 /*
  * A file stores expiries in Unix time. A copy has the time left, plus a bias to keep it positive.
  */
@@ -88,6 +90,46 @@ static void begin_revision(struct dmt_encoder *enc, struct dmt_buf *b)
 		encode_revision(b, enc->rev);
 }
 
+/* The bytes of @parts from @next up to @end are still to be encoded. It holds a reference. */
+struct unfinished {
+	struct dmt_parts *parts;
+	size_t next;
+	size_t end;
+};
+
+static struct unfinished *last_unfinished(const struct dmt_encoder *enc)
+{
+	return (struct unfinished *)(enc->unfinished.data + enc->unfinished.len) - 1;
+}
+
+static void drop_last_unfinished(struct dmt_encoder *enc)
+{
+	dmt_parts_put(last_unfinished(enc)->parts);
+	enc->unfinished.len -= sizeof(struct unfinished);
+}
+
+static void encode_part(struct dmt_encoder *enc, struct dmt_buf *b)
+{
+	struct unfinished *u = last_unfinished(enc);
+	size_t len = MIN(u->end - u->next, PART_RECORD_MAX);
+
+	dmt_write(b, DMT_REC_PART, 1);
+	dmt_write(b, u->parts->session, 8);
+	dmt_write(b, u->parts->total, 8);
+	dmt_write_bytes(b, DMT_BYTES(u->parts->ops.data + u->next, len), 4);
+
+	u->next += len;
+	if (u->next == u->end)
+		drop_last_unfinished(enc);
+}
+
+void dmt_encoder_free(struct dmt_encoder *enc)
+{
+	while (enc->unfinished.len)
+		drop_last_unfinished(enc);
+	dmt_buf_free(&enc->unfinished);
+}
+
 bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len)
 {
 	struct piece piece = { enc, b, len };
@@ -97,14 +139,17 @@ bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len)
 				encode_until_full, &piece))
 		return false;
 	enc->root = NULL;
-	while (enc->left || enc->rev != enc->last) {
+	while (enc->left || enc->rev != enc->last || enc->unfinished.len) {
 		if (b->len >= len)
 			return false;
 		if (enc->left)
 			encode_change(enc, b);
-		else
+		else if (enc->rev != enc->last)
 			begin_revision(enc, b);
+		else
+			encode_part(enc, b);
 	}
+	dmt_encoder_free(enc);
 	return true;
 }
 
@@ -155,6 +200,23 @@ static void encode_fence(struct dmt_buf *b, const struct dmt_state *s)
 	}
 }
 
+/* Parts that are delivered later reach the joiner as messages. */
+static void list_unfinished(struct dmt_encoder *enc, const struct dmt_state *s)
+{
+	const struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		struct unfinished u = { .parts = m->parts };
+
+		if (!m->parts)
+			continue;
+
+		u.end = m->parts->ops.len;
+		dmt_buf_add(&enc->unfinished, &u, sizeof(u));
+		m->parts->refs += !enc->unfinished.failed;
+	}
+}
+
 /*
  * A copy has the durable snapshot first, and then each later revision. The joiner can thus hide
  * from its readers what is not durable yet.
@@ -167,6 +229,9 @@ void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_e
 		.dialect = DMT_FOR_REPLICA, .root = dmt_root(durable), .rev = durable,
 		.last = dmt_journal_head(&s->store.journal),
 	};
+
+	list_unfinished(enc, s);
+	b->failed |= enc->unfinished.failed;
 
 	dmt_encode_origin(b, enc->last);
 	encode_members(b, s);

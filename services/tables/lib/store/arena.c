@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -13,7 +12,6 @@
 
 #include "arena.h"
 
-#define ARENA_MAX	MIN((__u64)INT32_MAX * DMT_ALIGN, SIZE_MAX / 2)
 /* Readers get the writer's descriptor. The seals keep them from writing or resizing the arena. */
 #define SEALS		(F_SEAL_FUTURE_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
 
@@ -52,7 +50,7 @@ struct dmt_arena *dmt_arena_create(__u64 size, bool shared)
 {
 	struct dmt_arena *a;
 
-	if (size > ARENA_MAX)
+	if (size > DMT_ARENA_MAX)
 		return NULL;
 	a = shared ? create_shared(size) : NULL;
 	return a ?: map(size, PROT_READ | PROT_WRITE, -1);
@@ -64,7 +62,7 @@ struct dmt_arena *dmt_arena_map(int fd)
 	struct stat st;
 
 	if (!fstat(fd, &st) && (__u64)st.st_size >= sizeof(*a->header) &&
-	    (__u64)st.st_size <= ARENA_MAX)
+	    (__u64)st.st_size <= DMT_ARENA_MAX)
 		a = map(st.st_size, PROT_READ, fd);
 	close(fd);
 	return a;

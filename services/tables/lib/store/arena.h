@@ -13,6 +13,8 @@
 #ifndef DMT_STORE_ARENA_H
 #define DMT_STORE_ARENA_H
 
+#include <sys/param.h>
+
 #include "../rules/voters.h"
 
 /*
@@ -20,6 +22,7 @@
  */
 #define DMT_LAYOUT	1
 #define DMT_ALIGN	8
+#define DMT_ARENA_MAX	MIN((__u64)INT32_MAX * DMT_ALIGN, SIZE_MAX / 2)
 #define DMT_SECRET_SIZE	136
 #define DMT_FUTEXES	64
 #define DMT_FENCE_WORDS	64

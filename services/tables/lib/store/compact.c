@@ -30,11 +30,14 @@ static void push(struct dmt_compaction *c, const struct dmt_node *from, struct d
 		dmt_buf_add(&c->nodes, &subtree, sizeof(subtree));
 }
 
-int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u64 extra,
-			 bool shared)
+int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u64 need,
+			 __u64 spare, bool shared)
 {
-	if (dmt_journal_create(&c->to, dmt_live_size(from.rev) + extra + SPACE_MIN, shared,
-			       from.arena->header->secret))
+	__u64 size = dmt_live_size(from.rev) + need + SPACE_MIN;
+
+	if (size < DMT_ARENA_MAX)
+		size = MIN(size + spare, DMT_ARENA_MAX);
+	if (dmt_journal_create(&c->to, size, shared, from.arena->header->secret))
 		return -ENOMEM;
 	c->rev = from.rev;
 	c->clock_ahead = from.arena->clock_ahead / 1000000;
@@ -88,14 +91,8 @@ static void replay_changes(struct dmt_journal *to, const struct dmt_revision *re
 {
 	const struct dmt_change *change;
 
-	for (change = rev->change; change < rev->change + rev->count; change++) {
-		const struct dmt_entry *e = dmt_get(&change->entry);
-
-		if (change->deleted)
-			dmt_journal_del(to, dmt_key(e));
-		else
-			dmt_journal_put(to, dmt_key(e), dmt_value(e), e);
-	}
+	for (change = rev->change; change < rev->change + rev->count; change++)
+		dmt_journal_repeat(to, dmt_get(&change->entry), change->deleted);
 }
 
 static int replay(struct dmt_compaction *c, const struct dmt_revision *rev)

@@ -37,9 +37,9 @@ __u64 dmt_journal_need(const struct dmt_journal *j, size_t puts, size_t bytes)
 	__u64 nodes = dmt_tree_count(dmt_journal_root(j)) + puts;
 	__u64 changes = j->changes.len / sizeof(struct change) + nodes + puts;
 
-	return bytes + puts * dmt_entry_size(DMT_ALIGN, 0) + nodes * sizeof(struct dmt_node) +
-	       changes * sizeof(struct dmt_change) + sizeof(struct dmt_revision) +
-	       sizeof(*j->origin);
+	return bytes + (__u64)puts * dmt_entry_size(DMT_ALIGN, 0) +
+	       nodes * sizeof(struct dmt_node) + changes * sizeof(struct dmt_change) +
+	       sizeof(struct dmt_revision) + sizeof(*j->origin);
 }
 
 static size_t size_of(const struct dmt_entry *e)
@@ -72,6 +72,24 @@ void dmt_journal_del(struct dmt_journal *j, struct dmt_bytes key)
 		return;
 	j->bytes -= size_of(dmt_tree_remove(&j->heap, &j->arena->header->root, key));
 	dmt_buf_add(&j->changes, &change, sizeof(change));
+}
+
+void dmt_journal_repeat(struct dmt_journal *j, const struct dmt_entry *e, bool deleted)
+{
+	if (deleted)
+		dmt_journal_del(j, dmt_key(e));
+	else
+		dmt_journal_put(j, dmt_key(e), dmt_value(e), e);
+}
+
+void dmt_journal_repeat_open(struct dmt_journal *j, const struct dmt_journal *from)
+{
+	const struct change *changes = (void *)from->changes.data;
+	size_t i;
+
+	for (i = 0; i < from->changes.len / sizeof(*changes); i++)
+		dmt_journal_repeat(j, changes[i].entry, changes[i].deleted);
+	j->changes.failed |= from->changes.failed;
 }
 
 void dmt_journal_set_origin(struct dmt_journal *j, const struct dmring_table_origin *origin)

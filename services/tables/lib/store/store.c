@@ -21,7 +21,7 @@ int dmt_store_create(struct dmt_store *s, struct dmt_snapshot from, bool shared)
 	*s = (struct dmt_store){ .id = dmt_random(), .shared = shared };
 	if (!from.arena)
 		return dmt_journal_create(&s->journal, EMPTY_SIZE, shared, NULL);
-	if (dmt_compaction_begin(c, from, 2 * dmt_live_size(from.rev), shared) ||
+	if (dmt_compaction_begin(c, from, 0, 2 * dmt_live_size(from.rev), shared) ||
 	    dmt_compaction_copy(c, SIZE_MAX) < 0)
 		return -ENOMEM;
 	s->journal = c->to;
@@ -57,13 +57,12 @@ static int begin_compaction(struct dmt_store *s, __u64 need)
 	const struct dmt_journal *j = &s->journal;
 	const struct dmt_revision *recent = oldest_recent(j), *published = dmt_published(j->arena);
 	struct dmt_snapshot from = { j->arena, recent < published ? recent : published };
-	__u64 later = j->heap.next - (__u8 *)from.rev;
+	__u64 later = j->heap.next - (__u8 *)from.rev, open = j->heap.next - j->heap.frozen;
 
 	dmt_compaction_free(&s->compaction);
 	s->compaction.recent = recent;
-	return dmt_compaction_begin(&s->compaction, from,
-				    later + need + 2 * dmt_live_size(dmt_journal_head(j)),
-				    s->shared);
+	return dmt_compaction_begin(&s->compaction, from, later + need,
+				    2 * dmt_live_size(dmt_journal_head(j)) + open, s->shared);
 }
 
 /* Switches to the new arena. The old one stays valid for readers that have not moved yet. */
@@ -75,6 +74,7 @@ static void end_compaction(struct dmt_store *s)
 	__u64 position = dmt_published(s->journal.arena)->position, futexes = s->futexes;
 	struct dmt_journal old = s->journal;
 
+	dmt_journal_repeat_open(&c->to, &s->journal);
 	to->status = from->status;
 	to->complete_from = c->recent->seq;
 	s->journal = c->to;

@@ -62,6 +62,9 @@ __u64 dmt_journal_need(const struct dmt_journal *j, size_t puts, size_t bytes);
 void dmt_journal_put(struct dmt_journal *j, struct dmt_bytes key, struct dmt_bytes value,
 		     const struct dmt_entry *like);
 void dmt_journal_del(struct dmt_journal *j, struct dmt_bytes key);
+/* These repeat a change from another arena, or all changes of the open revision of @from. */
+void dmt_journal_repeat(struct dmt_journal *j, const struct dmt_entry *e, bool deleted);
+void dmt_journal_repeat_open(struct dmt_journal *j, const struct dmt_journal *from);
 void dmt_journal_set_origin(struct dmt_journal *j, const struct dmring_table_origin *origin);
 /* Appends the open revision, with the numbers and the outcome of @like. May return -ENOMEM. */
 int dmt_journal_append(struct dmt_journal *j, const struct dmt_revision *like);
@@ -87,9 +90,12 @@ struct dmt_compaction {
 /* Returns the bytes that a compacted copy of @rev takes, with its index. */
 __u64 dmt_live_size(const struct dmt_revision *rev);
 
-/* Starts from @from, which the caller keeps mapped, with @extra free bytes. May return -ENOMEM. */
-int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u64 extra,
-			 bool shared);
+/*
+ * Starts from @from, which the caller keeps mapped. The new arena has @need free bytes, and up to
+ * @spare more. May return -ENOMEM.
+ */
+int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u64 need,
+			 __u64 spare, bool shared);
 /* Copies up to @nodes nodes. Returns 1 if the snapshot is complete, 0 if not, or -ENOMEM. */
 int dmt_compaction_copy(struct dmt_compaction *c, size_t nodes);
 /* Replays up to @revs later revisions. Returns 1 if none is left, 0, -ENOMEM or -ENOSPC. */
@@ -157,7 +163,7 @@ void dmt_store_free(struct dmt_store *s);
 
 /* Returns true if the arena has the space that dmt_journal_need() asks for. */
 bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes);
-/* Provides that space, if necessary in a new arena. Call it before a revision's first change. */
+/* Provides that space, if necessary in a new arena, to which the open revision moves. */
 int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes);
 /* Appends the open revision. @outcome may be NULL. May return -ENOMEM. */
 int dmt_store_append(struct dmt_store *s, __u64 version, __u64 position,
