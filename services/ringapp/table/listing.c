@@ -18,12 +18,12 @@ static struct json_object *entry_json(const struct dmring_entry *e)
 	return o;
 }
 
-/* Rounds down to seconds, because dmring_txn_ttl() may report up to a second too much. */
+/* Rounds up to seconds, as ringctl does. */
 __u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e)
 {
 	__s64 ms = dmring_txn_ttl(txn, e->key, e->key_len);
 
-	return ms > 0 ? MAX(ms / 1000, 1) : 0;
+	return ms > 0 ? (ms + 999) / 1000 : 0;
 }
 
 struct json_object *listing_entry_json(struct dmring_txn *txn, const struct dmring_entry *e)
