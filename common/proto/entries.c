@@ -21,6 +21,12 @@ void entries_add(struct entries *list, const struct dmring_entry *e)
 	list->at[list->count++] = copy;
 }
 
+int entries_collect(const struct dmring_entry *e, void *list)
+{
+	entries_add(list, e);
+	return 0;
+}
+
 static int compare(const void *left, const void *right)
 {
 	const struct dmring_entry *a = left, *b = right;

@@ -6,6 +6,8 @@
  * numbers exactly as written.
  */
 #include <string.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include <sodium/utils.h>
 
@@ -17,8 +19,9 @@
 
 #define BASE64		1	/* libsodium's variant with '+', '/' and padding */
 #define SPACES		" \t\r\n"
-/* Follows the export of a prefix. A member would be taken for an entry by other readers. */
-#define PARTIAL		"    "
+#define VALUE		"value"
+#define EXPIRES		"expires"
+#define DAY_MS		86400000	/* by which the exporting host's clock may be ahead */
 
 /* Parser state. @key and @value belong to the current member. */
 struct parser {
@@ -35,6 +38,35 @@ static void *must(void *allocated)
 	if (!allocated)
 		exit(log_err("cannot convert the table: out of memory"));
 	return allocated;
+}
+
+static __u64 unix_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return now.tv_sec * 1000ULL + now.tv_nsec / 1000000;
+}
+
+struct dmring_entry table_entry_with_ttl(const struct dmring_entry *e, __u64 ttl_ms)
+{
+	struct dmring_entry copy = *e;
+
+	ENTRY_EXPIRES(&copy) = ttl_ms ? unix_ms() + ttl_ms : 0;
+	return copy;
+}
+
+__s64 table_entry_ttl(const struct dmring_entry *e)
+{
+	__u64 now;
+
+	if (!ENTRY_EXPIRES(e))
+		return 0;
+
+	now = unix_ms();
+	if (ENTRY_EXPIRES(e) <= now)
+		return -1;
+	return MIN(ENTRY_EXPIRES(e) - now, DMRING_TABLE_TTL_MAX);
 }
 
 /*
@@ -92,14 +124,17 @@ int table_json_write(const struct dmring_entry *e, void *writer)
 		return 0;
 	fputs(w->count++ ? ",\n  " : "{\n  ", w->to);
 	table_json_print(w->to, table_json_key(e));
-	fputs(": ", w->to);
+	fputs(ENTRY_EXPIRES(e) ? ": {\"" VALUE "\": " : ": ", w->to);
 	table_json_print(w->to, table_json_value(e));
+	if (ENTRY_EXPIRES(e))
+		fprintf(w->to, ", \"" EXPIRES "\": %llu.%03llu}", ENTRY_EXPIRES(e) / 1000,
+			ENTRY_EXPIRES(e) % 1000);
 	return 0;
 }
 
 void table_json_end(const struct table_writer *w)
 {
-	fprintf(w->to, "%s\n}%s\n", w->count ? "" : "{", *w->prefix ? PARTIAL : "");
+	fprintf(w->to, "%s\n}\n", w->count ? "" : "{");
 }
 
 /*
@@ -172,19 +207,52 @@ static int parse_key(struct parser *p, size_t *len)
 	return status || *len ? status : fail(p, "a key cannot be empty");
 }
 
-/* Numbers, true and false are stored as text, exactly as written. */
-static int store_value(struct parser *p, struct json_object *value, const char *begin, size_t *len)
+/* Returns the string that has the bytes of @value, which is @value unless they are in base64. */
+static struct json_object *string_of(struct json_object *value)
 {
-	bool encoded = *begin == '{' && json_object_object_length(value) == 1;
-	struct json_object *text = encoded ? json_object_object_get(value, TABLE_BINARY) : value;
+	if (json_object_is_type(value, json_type_string))
+		return value;
+	if (json_object_is_type(value, json_type_object) && json_object_object_length(value) == 1)
+		return field(value, TABLE_BINARY, json_type_string);
+	return NULL;
+}
 
-	if (json_object_is_type(text, json_type_string)) {
-		*len = json_object_get_string_len(text);
-		return store_bytes(p, p->value, len, json_object_get_string(text), encoded);
-	}
-	*len = p->at - begin;
+static int store_string(struct parser *p, struct json_object *value, size_t *len)
+{
+	struct json_object *text = string_of(value);
+
+	*len = json_object_get_string_len(text);
+	return store_bytes(p, p->value, len, json_object_get_string(text), text != value);
+}
+
+static int store_expiring(struct parser *p, struct json_object *object, struct dmring_entry *e)
+{
+	struct json_object *value = json_object_object_get(object, VALUE);
+	struct json_object *time = field(object, EXPIRES, json_type_double) ?:
+				   field(object, EXPIRES, json_type_int);
+	double ms = json_object_get_double(time) * 1000;
+
+	if (!time || !string_of(value) || json_object_object_length(object) != 2)
+		return fail(p, "expected {\"value\": STRING, \"expires\": UNIX-SECONDS}");
+	if (!(ms >= 1 && ms <= unix_ms() + DMRING_TABLE_TTL_MAX + DAY_MS))
+		return fail(p, "\"expires\" must be in seconds since 1970, and at most 10 years ahead");
+
+	ENTRY_EXPIRES(e) = ms + 0.5;
+	return store_string(p, value, &e->len);
+}
+
+/* Numbers, true and false are stored as text, exactly as written. */
+static int store_value(struct parser *p, struct json_object *value, const char *begin,
+		       struct dmring_entry *e)
+{
+	if (string_of(value))
+		return store_string(p, value, &e->len);
+	if (json_object_object_get_ex(value, EXPIRES, NULL))
+		return store_expiring(p, value, e);
+
+	e->len = p->at - begin;
 	if (value && *begin != '{' && *begin != '[')
-		return store_bytes(p, p->value, len, begin, false);
+		return store_bytes(p, p->value, &e->len, begin, false);
 	p->at = begin;
 	return fail(p, "a value cannot be null, an array or an object; use a string");
 }
@@ -201,7 +269,7 @@ static int parse_member(struct parser *p, struct entries *list)
 	if (!accept_char(p, ':') || !peek(p))
 		return fail(p, "expected a colon and a value");
 	begin = p->at;
-	status = parse_token(p, &value) ?: store_value(p, value, begin, &e.len);
+	status = parse_token(p, &value) ?: store_value(p, value, begin, &e);
 	json_object_put(value);
 	if (!status)
 		entries_add(list, &e);
@@ -219,7 +287,6 @@ static int parse_object(struct parser *p, struct entries *list)
 			return STATUS_FAILED;
 	if (!accept_char(p, '}'))
 		return fail(p, "expected a comma or a closing brace");
-	list->partial = !strncmp(p->at, PARTIAL, strlen(PARTIAL));
 	peek(p);
 	return p->at == p->end ? STATUS_OK : fail(p, "unexpected text after the JSON object");
 }

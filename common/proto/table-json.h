@@ -3,6 +3,7 @@
  * Import and export of a table as a JSON document: one object with one member per entry
  *
  * A value that is not UTF-8 text is {"base64": "..."}. A key that is not is "base64:...".
+ * The value of an entry that expires is wrapped: {"value": ..., "expires": UNIX-SECONDS}.
  */
 #ifndef COMMON_PROTO_TABLE_JSON_H
 #define COMMON_PROTO_TABLE_JSON_H
@@ -18,15 +19,16 @@
  * entries.c: A growing array of table entries that owns their keys and values
  */
 
-/* Initialize with zeros. @partial: they are from an export of one prefix */
+/* Initialize with zeros. */
 struct entries {
 	struct dmring_entry *at;
 	size_t count;
-	bool partial;
 };
 
 /* Appends a copy of @e, whose value may be NULL. Exits the process if out of memory. */
 void entries_add(struct entries *list, const struct dmring_entry *e);
+/* The same as a dmring_entry_fn */
+int entries_collect(const struct dmring_entry *e, void *list);
 
 /* Sorts by key. Returns an entry whose key occurs twice, or NULL. */
 const struct dmring_entry *entries_sort(struct entries *list);
@@ -44,7 +46,15 @@ void entries_free(struct entries *list);
 #define TABLE_BINARY		"base64"
 #define TABLE_BINARY_KEY	TABLE_BINARY ":"
 
+/* A document has no leases, so the field for an owner holds the expiry: Unix time in ms, or 0. */
+#define ENTRY_EXPIRES(e)	((e)->owner)
+
 struct json_object;
+
+/* Returns a copy of @e that expires @ttl_ms from now, or never if that is 0. */
+struct dmring_entry table_entry_with_ttl(const struct dmring_entry *e, __u64 ttl_ms);
+/* The reverse: returns the time that @e has left (ms), 0 for no limit, or -1 if it has expired. */
+__s64 table_entry_ttl(const struct dmring_entry *e);
 
 /* State of an export. It includes the entries with @prefix. */
 struct table_writer {
@@ -59,7 +69,7 @@ struct json_object *table_json_value(const struct dmring_entry *e);
 /* Prints @object on one line and frees it. */
 void table_json_print(FILE *to, struct json_object *object);
 
-/* A dmring_entry_fn for a struct table_writer. The caller checks the stream for write errors. */
+/* Writes @e and its ENTRY_EXPIRES() to a struct table_writer. The caller checks the stream. */
 int table_json_write(const struct dmring_entry *e, void *writer);
 void table_json_end(const struct table_writer *w);
 

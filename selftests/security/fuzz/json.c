@@ -75,6 +75,7 @@ static void check_export(const struct entries *list)
 
 		FUZZ_ASSERT(e->key_len && e->key_len <= DMRING_TABLE_KEY_MAX);
 		FUZZ_ASSERT(before && before->len == e->len);
+		FUZZ_ASSERT(ENTRY_EXPIRES(before) == ENTRY_EXPIRES(e));
 		FUZZ_ASSERT(!memcmp(before->value, e->value, e->len));
 	}
 	entries_free(&again);

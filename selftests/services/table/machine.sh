@@ -57,9 +57,9 @@ t_json() {
 }'
 	new_ring log 64K
 	hold
-	refused 0 'imported in [0-9]+ transactions$' imports "{$(printf '"key %d": "a value",' {1..2000}) \"a\": 1}"
+	succeeds imports "{$(printf '"key %d": "a value",' {1..2000}) \"a\": 1}"
 	refused 0 'entries 2001 ' table show
-	succeeds imports "$text" replace
+	succeeds imports "$text" replace all
 	refused 1 'stdin:2: no comma' imports $'{"b": "1",\n}'
 	refused 1 '"b" is given twice' imports '{"b": "1", "b": "2"}'
 	refused 1 'use a string' imports '{"b": [1]}'
@@ -67,10 +67,10 @@ t_json() {
 	refused 1 'not valid UTF-8' imports $'{"b": "\xed\xa0\x80"}'
 	refused 1 'the same name' imports '{"b": {"base64": "AA==", "base64": "AQ=="}}'
 	equal export "$text" "$(table export)"
-	succeeds imports '{"\ud876\udc00": "\ud836\udc00", "\ud876\udc01": "\\ud876"}' replace
+	succeeds imports '{"\ud876\udc00": "\ud836\udc00", "\ud876\udc01": "\\ud876"}' replace all
 	equal pairs $'{"\xf0\xad\xa0\x80":"\xf0\x9d\xa0\x80","\xf0\xad\xa0\x81":"\\\\ud876"}' \
 		"$(table export | tr -d ' \n')"
-	succeeds imports $'\xef\xbb\xbf{"n": 123456789012345678901234 ,\r\n"o": 1.10}' replace
+	succeeds imports $'\xef\xbb\xbf{"n": 123456789012345678901234 ,\r\n"o": 1.10}' replace all
 	EDITOR='ringctl table put v p 1; sed -i s/\"o/\"q/' succeeds table edit
 	TMPDIR=$tmp EDITOR='ringctl table put v p 2; sed -i s/1/9/' refused 81 'another client' table edit
 	succeeds grep -q 9.10 "$tmp"/ringctl-*.json

@@ -4,7 +4,7 @@
 # Tests of the verbs of "ringctl table" for prefixes, expiry, backups and keepers. They use ring "v"
 # of one machine, except for the last one, which uses the three hosts of hosts.sh.
 
-expect_table() { equal "$1" "$2" "$(table export | tr -d ' \n')"; }	# WHEN JSON
+expect_table() { equal "$1" "$2" "$(table export | tr -d ' \n' | sed 's/"expires":[0-9.]*/T/g')"; }	# WHEN JSON
 version_of() { table get "$1" -j | sed 's/^{"version":\([0-9]*\).*/\1/'; }
 
 about[prefix]='del and import touch only their prefix; the export of a prefix does not replace the whole table'
@@ -13,7 +13,7 @@ t_prefix() {
 	hold
 	succeeds imports '{"a/1": 1, "a/2": 2, "b": 3, "prefix": 4}'
 	table export prefix a/ >"$tmp/part"
-	refused 1 'export of a prefix' table import "$tmp/part" replace
+	refused 1 'would delete keys' table import "$tmp/part" replace
 	refused 0 'skipped: 1' imports '{"a/2": 5, "a/3": 6, "c": 7}' prefix a/ replace
 	expect_table import '{"a/2":"5","a/3":"6","b":"3","prefix":"4"}'
 	succeeds table del prefix if present
@@ -116,9 +116,9 @@ t_backup() {
 	version=$(version_of k)
 	head -c -1 "$tmp/backup" >"$tmp/short"
 	refused 1 'cannot read' table restore "$tmp/short"
-	expect_table damaged '{"extra":"1","k":"new","t":"x"}'
+	expect_table damaged '{"extra":"1","k":"new","t":{"value":"x",T}}'
 	succeeds table restore "$tmp/backup"
-	expect_table restored '{"k":"old","t":"x"}'
+	expect_table restored '{"k":"old","t":{"value":"x",T}}'
 	(($(version_of k) > version)) || bad 'the version has gone back'
 	stops keeper
 	end_ring
@@ -165,12 +165,11 @@ t_locked() {
 	succeeds table put data 'token=1 ttl_ms=1 without a time to live'
 	succeeds table put lock 'token=1 ttl_ms=5000000 ' ttl 5000
 	succeeds table put session x ttl 5000
-	refused 0 'without their time to live: 1;' table export
-	equal export 'data session' "$(table export 2>/dev/null | cut -sd'"' -f2 | xargs)"
+	equal export 'data session' "$(table export | cut -sd'"' -f2 | xargs)"
 	succeeds table backup "$tmp/backup"
 	succeeds table del lock
 	succeeds table put lock 'token=2 ttl_ms=5000000 ' ttl 5000
-	succeeds imports '{}' replace
+	succeeds imports '{}' replace all force
 	succeeds table restore "$tmp/backup"
 	refused 0 '^token=2 ' table get lock
 }

@@ -22,8 +22,12 @@ static int write_draft(char path[PATH_MAX], const struct entries *list)
 	w.to = fd < 0 ? NULL : fdopen(fd, "w");
 	if (!w.to)
 		return log_err("cannot create %s: %m", path);
-	for (i = 0; i < list->count; i++)
-		table_json_write(&list->at[i], &w);
+	for (i = 0; i < list->count; i++) {
+		struct dmring_entry e = list->at[i];
+
+		ENTRY_EXPIRES(&e) = 0;
+		table_json_write(&e, &w);
+	}
 	table_json_end(&w);
 	failed = ferror(w.to);
 	if (!fclose(w.to) && !failed)
@@ -42,6 +46,7 @@ static int run_editor(const char *path)
 	return STATUS_OK;
 }
 
+/* The draft shows no expiry. An entry keeps its own, unless the user has given it one. */
 static void keep_ttls(const struct entries *old, struct entries *new)
 {
 	const struct dmring_entry *was;
@@ -49,7 +54,8 @@ static void keep_ttls(const struct entries *old, struct entries *new)
 
 	for (i = 0; i < new->count; i++) {
 		was = entries_find(old, &new->at[i]);
-		CHANGE_TTL(&new->at[i]) = was ? CHANGE_TTL(was) : 0;
+		if (was && !ENTRY_EXPIRES(&new->at[i]))
+			ENTRY_EXPIRES(&new->at[i]) = ENTRY_EXPIRES(was);
 	}
 }
 
@@ -72,7 +78,7 @@ int table_edit(struct table_cmd *c)
 {
 	struct entries old = { 0 }, new = { 0 };
 	char path[PATH_MAX];
-	int status = table_open(c, 0) ?: changes_read(c, &old) ?:
+	int status = table_open(c, 0) ?: changes_each(c, entries_collect, &old) ?:
 		     write_draft(path, &old);
 
 	if (!status) {

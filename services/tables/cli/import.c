@@ -1,11 +1,139 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* ringctl table import, backup and restore */
+/*
+ * ringctl table export, import, backup and restore
+ *
+ * An import or a restore is one transaction, whatever its size.
+ */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "common/util/stdout.h"
 #include "common/util/files.h"
+#include "common/util/signals.h"
+#include "common/util/stdout.h"
 #include "verbs.h"
+
+#define BYTES_PER_MS	1000	/* the rate at which a large transaction extends the timeout */
+#define ENTRY_BYTES	90	/* what an entry takes beside its key and value */
+
+/**
+ * struct load - the entries of an import or a restore
+ * @entries: sorted, and with their ENTRY_EXPIRES()
+ * @version: of the restored file, or 0
+ * @others: the number of keys in the table that c->replace deletes
+ * @expired: the number of @entries that were left out, because they had expired
+ */
+struct load {
+	struct entries entries;
+	__u64 version;
+	size_t others;
+	size_t expired;
+};
+
+/* Passes the entries of a file to @fn, as changes_each() does those of a table. */
+struct stored_walk {
+	dmring_entry_fn *fn;
+	void *arg;
+};
+
+static int pass_stored(const struct dmring_entry *e, uint64_t ttl_ms, void *arg)
+{
+	struct dmring_entry change = table_entry_with_ttl(e, ttl_ms);
+	const struct stored_walk *walk = arg;
+
+	return table_is_lock(e, ttl_ms) ? 0 : walk->fn(&change, walk->arg);
+}
+
+static int each_stored(const struct table_cmd *c, dmring_entry_fn *fn, void *arg, __u64 *version)
+{
+	return table_read_stored(c, pass_stored, &(struct stored_walk){ fn, arg }, version);
+}
+
+int table_export(struct table_cmd *c)
+{
+	struct table_writer writer = { .to = stdout, .prefix = c->prefix };
+	__u64 version;
+	int status;
+
+	if (c->file)
+		status = each_stored(c, table_json_write, &writer, &version);
+	else
+		status = table_open(c, DMRING_TABLE_STALE_OK) ?:
+			 changes_each(c, table_json_write, &writer);
+	if (status)
+		return status;
+
+	table_json_end(&writer);
+	return output_commit();
+}
+
+static int count_if_other(const struct dmring_entry *e, void *load)
+{
+	struct load *l = load;
+	const struct dmring_entry *new = entries_find(&l->entries, e);
+
+	l->others += !new || table_entry_ttl(new) < 0;
+	return 0;
+}
+
+static int commit_timeout_ms(const struct table_cmd *c, const struct entries *list)
+{
+	__u64 bytes = 0;
+	size_t i;
+
+	for (i = 0; i < list->count; i++)
+		bytes += list->at[i].key_len + list->at[i].len + ENTRY_BYTES;
+	return MIN(table_timeout_ms(c) + bytes / BYTES_PER_MS, INT_MAX);
+}
+
+/* The commit reports the errors of the transaction's earlier calls. */
+static __s64 commit_once(const struct table_cmd *c, struct load *l)
+{
+	struct dmring_txn *txn;
+	int ret = changes_begin(c, &txn);
+	size_t i;
+
+	if (ret)
+		return ret;
+
+	if (l->version)
+		dmring_txn_advance(txn, l->version);
+	if (c->replace)
+		dmring_txn_replace(txn, c->prefix, strlen(c->prefix));
+
+	l->expired = 0;
+	for (i = 0; i < l->entries.count; i++)
+		l->expired += !changes_put(txn, &l->entries.at[i]);
+
+	return dmring_table_commit(txn, commit_timeout_ms(c, &l->entries));
+}
+
+/* There is a conflict only after the handle was stale, or beside a handle of release 1.4. */
+static int commit(const struct table_cmd *c, struct load *l)
+{
+	__s64 ret, deadline = stop_deadline(c->timeout);
+
+	do {
+		ret = commit_once(c, l);
+	} while ((ret == -EAGAIN || ret == -ESTALE) && stop_ms_left(deadline));
+
+	if (ret == -EAGAIN) {
+		log_err("table %s is unchanged: each attempt conflicted with another write",
+			c->name);
+		return TABLE_CONFLICT;
+	}
+	if (ret < 0)
+		return table_failed(c, ret);
+
+	if (l->expired)
+		log_info("entries of %s that have expired are skipped: %zu", text_name(c->file),
+			 l->expired);
+	if (l->others)
+		log_info("table %s: keys deleted because %s does not have them: %zu", c->name,
+			 text_name(c->file), l->others);
+	return STATUS_OK;
+}
 
 static void keep_prefix(const struct table_cmd *c, struct entries *list)
 {
@@ -23,40 +151,68 @@ static void keep_prefix(const struct table_cmd *c, struct entries *list)
 	list->count = kept;
 }
 
-static int reject_partial(const struct table_cmd *c)
+/* A document does not show whether it was filtered, so only the command line gives the scope. */
+static int check_deletions(const struct table_cmd *c, const struct load *l)
 {
-	log_err("table %s is unchanged: %s is the export of a prefix", c->name, text_name(c->file));
-	return log_err("add \"prefix TEXT\", or \"prefix ''\" to delete all other keys");
+	if (!c->has_prefix && !c->all) {
+		log_err("table %s is unchanged: \"replace\" would delete keys that %s does not have: %zu",
+			c->name, text_name(c->file), l->others);
+		return log_err("add \"prefix TEXT\" to replace one prefix, or \"all\" for the whole table");
+	}
+
+	if (!l->entries.count && !c->force) {
+		log_err("table %s is unchanged: %s has no entry%s; keys to delete: %zu",
+			c->name, text_name(c->file), *c->prefix ? " with that prefix" : "",
+			l->others);
+		return log_err("check the input, or add \"force\"");
+	}
+	return STATUS_OK;
 }
 
-/* Makes the entries with c->prefix equal to @new, except locks. */
-static int make_equal(const struct table_cmd *c, const struct entries *new)
+static int plan_replacement(struct table_cmd *c, struct load *l)
 {
-	struct entries old = { 0 }, changes = { 0 };
-	int status = changes_read(c, &old);
-	size_t deleted = changes_find(&old, new, &changes);
+	int status = changes_each(c, count_if_other, l);
 
-	entries_free(&old);
-	if (!status && deleted && new->partial && !c->has_prefix)
-		status = reject_partial(c);
-	status = status ?: changes_commit_in_parts(c, &changes);
-	if (!status && deleted)
-		log_info("table %s: keys deleted because %s does not have them: %zu", c->name,
-			 text_name(c->file), deleted);
-	entries_free(&changes);
-	return status;
+	if (status)
+		return status;
+	if (l->others)
+		return check_deletions(c, l);
+
+	/* A command that may delete nothing must also spare the keys that are created meanwhile. */
+	c->replace = (c->has_prefix || c->all) && (l->entries.count || c->force);
+	return STATUS_OK;
+}
+
+static int check_options(const struct table_cmd *c)
+{
+	if (c->all && *c->prefix)
+		log_err("\"all\" cannot be combined with a prefix");
+	else if ((c->all || c->force) && !c->replace)
+		log_err("\"%s\" needs \"replace\"", c->all ? "all" : "force");
+	else
+		return STATUS_OK;
+	return STATUS_USAGE;
+}
+
+static int import(struct table_cmd *c, struct load *l)
+{
+	int status = check_options(c) ?: table_json_read(c->file, &l->entries) ?: table_open(c, 0);
+
+	if (status)
+		return status;
+
+	keep_prefix(c, &l->entries);
+	if (c->replace)
+		status = plan_replacement(c, l);
+	return status ?: commit(c, l);
 }
 
 int table_import(struct table_cmd *c)
 {
-	struct entries new = { 0 };
-	int status = table_json_read(c->file, &new) ?: table_open(c, 0);
+	struct load l = { 0 };
+	int status = import(c, &l);
 
-	if (!status) {
-		keep_prefix(c, &new);
-		status = c->replace ? make_equal(c, &new) : changes_commit_in_parts(c, &new);
-	}
-	entries_free(&new);
+	entries_free(&l.entries);
 	return status;
 }
 
@@ -81,31 +237,18 @@ int table_backup(struct table_cmd *c)
 	return status ?: output_commit();
 }
 
-static int add_stored(const struct dmring_entry *e, uint64_t ttl_ms, void *list)
-{
-	struct dmring_entry change = *e;
-
-	CHANGE_TTL(&change) = ttl_ms;
-	if (!table_is_lock(e, ttl_ms))
-		entries_add(list, &change);
-	return 0;
-}
-
-static int advance(const struct table_cmd *c, __u64 version)
-{
-	__s64 ret = dmring_table_advance(c->table, version, table_timeout_ms(c));
-
-	return ret < 0 ? table_failed(c, ret) : STATUS_OK;
-}
-
 /* The whole file is read first, so that a damaged one changes nothing. */
 int table_restore(struct table_cmd *c)
 {
-	struct entries new = { 0 };
-	__u64 version;
-	int status = table_read_stored(c, add_stored, &new, &version) ?: table_open(c, 0) ?:
-		     advance(c, version) ?: make_equal(c, &new);
+	struct load l = { 0 };
+	int status = each_stored(c, entries_collect, &l.entries, &l.version);
 
-	entries_free(&new);
+	c->replace = true;
+	if (!status)
+		status = table_open(c, 0) ?: changes_each(c, count_if_other, &l);
+	if (!status)
+		status = commit(c, &l);
+
+	entries_free(&l.entries);
 	return status;
 }

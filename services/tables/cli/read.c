@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl table get, list, watch and export
+ * ringctl table get, list and watch
  *
  * Opening the table is a barrier, so these commands see all earlier commits.
  */
@@ -32,13 +32,6 @@ struct watcher {
 struct listing {
 	struct dmring_txn *txn;
 	struct json_object *array;
-};
-
-/* @txn: the snapshot of a live table. @expiring: exported entries that have a time to live */
-struct export {
-	struct table_writer writer;
-	struct dmring_txn *txn;
-	size_t expiring;
 };
 
 /* @event and @e may be NULL */
@@ -159,41 +152,6 @@ int table_list(struct table_cmd *c)
 		out_json(l.array);
 	json_object_put(l.array);
 	return status ?: output_commit();
-}
-
-static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *export)
-{
-	struct export *x = export;
-	size_t before = x->writer.count;
-
-	if (!table_is_lock(e, ttl_ms))
-		table_json_write(e, &x->writer);
-	x->expiring += ttl_ms && x->writer.count > before;
-	return 0;
-}
-
-static int export_live_entry(const struct dmring_entry *e, void *export)
-{
-	const struct export *x = export;
-	__s64 ms = dmring_txn_ttl(x->txn, e->key, e->key_len);
-
-	return ms < 0 ? ms : export_entry(e, ms, export);
-}
-
-int table_export(struct table_cmd *c)
-{
-	struct export x = { .writer = { .to = stdout, .prefix = c->prefix } };
-	__u64 version;
-	int status = c->file ? table_read_stored(c, export_entry, &x, &version) :
-		     walk(c, &x.txn, export_live_entry, &x);
-
-	if (status)
-		return status;
-	table_json_end(&x.writer);
-	if (x.expiring)
-		log_info("table %s: entries exported without their time to live: %zu; %s", c->name,
-			 x.expiring, "\"ringctl table backup\" keeps it");
-	return output_commit();
 }
 
 static int print_present(const struct dmring_entry *e, void *event)

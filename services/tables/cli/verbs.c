@@ -143,7 +143,11 @@ static const struct arg_spec restore_options[] = {
 static const struct arg_spec import_options[] = {
 	PREFIX,
 	ARG("replace", args_set_true, AT(replace),
-	    .help = "also delete the entries that are not imported"),
+	    .help = "also delete the entries that are not imported; needs \"prefix\" or \"all\""),
+	ARG("all", args_set_true, AT(all),
+	    .help = "replace the whole table"),
+	ARG("force", args_set_true, AT(force),
+	    .help = "replace even if the input has no entry"),
 	TIMEOUT, CODES, { }
 };
 
@@ -352,7 +356,7 @@ const struct verb table_verbs[] = {
 	     .help = "Print the entries as one JSON object.",
 	     .example = "ringctl table export config >saved.json"),
 	VERB("import", "NAME [FILE]", import, .options = import_options,
-	     .help = "Write the entries of a JSON object from FILE or stdin.",
+	     .help = "Write the entries of a JSON object from FILE or stdin, in one transaction.",
 	     .example = "ringctl table import config saved.json"),
 	VERB("backup", "NAME FILE", backup, .options = plain_options,
 	     .help = "Write a snapshot of the table to FILE.",

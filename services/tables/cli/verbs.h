@@ -42,7 +42,7 @@ enum table_status {
  * @command: what lock runs
  * @count: number of changes to watch, 0 for no limit
  * @replace: option of import
- * @all: option of del
+ * @all: option of del and import
  * @unconfined: option of lock
  * @nosync: option of keep
  * @local_reads: option of keep and hold
@@ -110,7 +110,6 @@ int table_state_print(const char *name);
 int table_get(struct table_cmd *c);
 int table_list(struct table_cmd *c);
 int table_watch(struct table_cmd *c);
-int table_export(struct table_cmd *c);
 
 /* show.c */
 int table_show(struct table_cmd *c);
@@ -122,6 +121,7 @@ int table_del_prefix(struct table_cmd *c);
 int table_forget(struct table_cmd *c);
 
 /* import.c */
+int table_export(struct table_cmd *c);
 int table_import(struct table_cmd *c);
 int table_backup(struct table_cmd *c);
 int table_restore(struct table_cmd *c);
@@ -145,29 +145,25 @@ int table_up(const char *path, bool strict);
  */
 
 /*
- * A change is never a lease, so the field for a lease's owner holds its time to live in ms, or 0.
- */
-#define CHANGE_TTL(e)	((e)->owner)
-
-/*
- * Appends the entries with c->prefix to @list, in key order and with their CHANGE_TTL(). Locks are
+ * Calls @fn for the entries with c->prefix, in key order and with their ENTRY_EXPIRES(). Locks are
  * omitted. Returns the exit status.
  */
-int changes_read(const struct table_cmd *c, struct entries *list);
+int changes_each(const struct table_cmd *c, dmring_entry_fn *fn, void *arg);
 
 /*
  * Appends what turns @old into @new, which are sorted, to @changes. Each change is conditional on
- * the key's version in @old. Returns the number of deletions.
+ * the key's version in @old.
  */
-size_t changes_find(const struct entries *old, const struct entries *new, struct entries *changes);
+void changes_find(const struct entries *old, const struct entries *new, struct entries *changes);
+
+/* Waits until the table can be written, and begins a transaction. Returns 0 or -errno. */
+int changes_begin(const struct table_cmd *c, struct dmring_txn **txn);
+
+/* Puts @e with its ENTRY_EXPIRES(). Returns false instead if that time has passed. */
+bool changes_put(struct dmring_txn *txn, const struct dmring_entry *e);
 
 /* Commits the changes in one transaction. The results are those of dmring_table_commit(). */
 __s64 changes_commit(const struct table_cmd *c, const struct dmring_entry *change, size_t count);
-
-/*
- * Commits without conditions, in as few transactions as the ring allows. Returns the exit status.
- */
-int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
 
 /*
  * guard.c: Process control for "ringctl table lock": the guard that enforces the deadline, and the
