@@ -75,9 +75,9 @@ static void clear_held(void *held)
 /* @value is "TOKEN:KEY". */
 static bool take_held(void *to, const GString *value)
 {
-	size_t digits = strspn(value->str, "0123456789");
-	g_autofree char *number = g_strndup(value->str, digits);
+	g_autofree char *number = g_strndup(value->str, strspn(value->str, "0123456789"));
 	struct held_lock held = { .token = head_length(number) };
+	size_t digits = strlen(number);
 	struct query *q = to;
 
 	if ((__s64)held.token <= 0 || value->str[digits] != ':' || value->len == digits + 1)

@@ -49,7 +49,8 @@ static int plan_key(struct plan *p, const struct dmt_op *op)
 	if (dmt_op_is_put(op) &&
 	    (op->code != DMT_OP_EXPIRING || dmt_expiring_token(op->value) != token))
 		return dmring_fail(-EBUSY, "cannot put \"%.60s\": the key is a held lock; %s",
-				   e->data, "use another key for data, or update the value through the lock");
+				   e->data,
+				   "use another key for data, or update the value through the lock");
 
 	if (e->owner)
 		delete_mark(p, e);

@@ -273,7 +273,9 @@ class TableBase(Reader, Renewable):
     def _guarded(self, write: Callable[[int], int]) -> Job:
         """Call this in the program's own context, which has the locks."""
         holds = holds_of(self._full_name)
-        return self._timed(partial(guarded, holds, write) if holds else write)
+        if holds:
+            write = partial(guarded, holds, write)
+        return self._timed(write)
 
     def _write(self, function: Callable[..., int], *arguments: object) -> Job:
         return self._guarded(lambda ms: function(self._table.get(), *arguments, ms))
