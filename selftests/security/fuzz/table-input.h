@@ -97,6 +97,10 @@ static void add_record(struct dmt_buf *b, struct fuzz_input *in)
 		dmt_write(b, fuzz_byte(in), 1);
 	} else if (type == DMT_REC_VOTERS) {
 		add_voters(b, in);
+	} else if (type == DMT_REC_PART) {
+		add_versions(b, in, 2);
+		dmt_write(b, 1, 4);
+		dmt_write(b, fuzz_byte(in), 1);
 	} else if (type == DMT_REC_FENCE) {
 		dmt_write(b, fuzz_byte(in), 1);
 		add_versions(b, in, 1);

@@ -193,6 +193,23 @@ static void check_encoding(struct dmt_bytes bytes)
 	dmt_buf_free(&again);
 }
 
+static void check_same_parts(const struct dmt_state *s, const struct dmt_state *copy)
+{
+	const struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		const struct dmt_parts *b = dmt_state_member(copy, m->session)->parts;
+		const struct dmt_parts *a = m->parts;
+
+		FUZZ_ASSERT(!a == !b);
+		if (!a)
+			continue;
+		FUZZ_ASSERT(a->total == b->total && a->ops.len == b->ops.len);
+		FUZZ_ASSERT(a->ops.len < a->total);
+		FUZZ_ASSERT(!memcmp(a->ops.data, b->ops.data, a->ops.len));
+	}
+}
+
 /* A joiner would get the same table, and would show the same part of it. */
 static void check_copy(const struct dmt_state *s)
 {
@@ -210,6 +227,7 @@ static void check_copy(const struct dmt_state *s)
 	check_state(&copy);
 	check_same(enc.last, dmt_journal_head(&copy.store.journal), DMT_FOR_REPLICA);
 	FUZZ_ASSERT(copy.replicas == s->replicas);
+	check_same_parts(s, &copy);
 	check_same_voters(&s->voters, &copy.voters);
 	FUZZ_ASSERT(dmt_published(dmt_state_arena(&copy))->version ==
 		    dmt_published(dmt_state_arena(s))->version);
@@ -305,15 +323,14 @@ static int op_join_with_bid(struct dmt_buf *b, struct fuzz_input *in)
 	return DMRING_REC_DATA;
 }
 
-/* Arguments: session, number, and a block with an opcode, a key and a version for each operation */
-static int op_transaction(struct dmt_buf *b, struct fuzz_input *in)
+/* Argument: a block with an opcode, a key and a version for each operation */
+static void add_operations(struct dmt_buf *b, struct fuzz_input *in)
 {
 	__u64 now = live_replica() ? live_replica()->state.version : 0;
 	struct fuzz_input block;
 
-	add_head(b, DMT_TXN, in);
 	for (block = fuzz_block(in); block.size;) {
-		struct dmt_op op = { .code = fuzz_byte(&block) % 16 % (DMT_OP_FORGET + 1) };
+		struct dmt_op op = { .code = fuzz_byte(&block) % 16 % (DMT_OP_REPLACE + 1) };
 		__u8 key = fuzz_byte(&block), age = fuzz_byte(&block) % 16;
 
 		op.key = DMT_BYTES(&key, !!key);
@@ -323,6 +340,32 @@ static int op_transaction(struct dmt_buf *b, struct fuzz_input *in)
 			    op.code == DMT_OP_ADVANCE ? now + age - 4 : age ? now - age % 4 : 0;
 		dmt_write_op(b, &op);
 	}
+}
+
+/* Arguments: session, number, and the operations */
+static int op_transaction(struct dmt_buf *b, struct fuzz_input *in)
+{
+	add_head(b, DMT_TXN, in);
+	add_operations(b, in);
+	return DMRING_REC_DATA;
+}
+
+/* Arguments: session, number, where the part starts and ends, and all operations */
+static int op_part(struct dmt_buf *b, struct fuzz_input *in)
+{
+	struct dmt_buf all = { 0 };
+	size_t start, end;
+
+	add_head(b, DMT_PART, in);
+	start = fuzz_byte(in);
+	end = fuzz_byte(in);
+	add_operations(&all, in);
+
+	end = MIN(end, all.len);
+	dmt_write_part(b, (struct dmt_part){ start, all.len });
+	if (start < end)
+		dmt_buf_add(b, all.data + start, end - start);
+	dmt_buf_free(&all);
 	return DMRING_REC_DATA;
 }
 
@@ -439,6 +482,7 @@ static int op_check_copies(struct dmt_buf *b, struct fuzz_input *in)
 }
 
 static int (*const ops[FUZZ_OPS])(struct dmt_buf *b, struct fuzz_input *in) = {
+	[FUZZ_OP('a')] = op_part,
 	[FUZZ_OP('b')] = op_bytes,
 	[FUZZ_OP('d')] = op_disk,
 	[FUZZ_OP('e')] = op_echo,
