@@ -99,8 +99,8 @@ struct record {
  * @commit: accept the open reservation
  * @discard: cancel the open reservation
  * @send: accept a message of up to DMRING_MSG_MAX bytes, whose topic may be empty. @headers is
- *        HEADERS_FLAGS(). Returns 1 if it is also submitted, or else 0 or -errno. -EMSGSIZE has no
- *        message. After -EAGAIN, a wait for space waits for this message
+ *        HEADERS_FLAGS() or DMRING_REC_WATERMARK. Returns 1 if it is also submitted, or else 0 or
+ *        -errno. -EMSGSIZE has no message. After -EAGAIN, a wait for space waits for this message
  * @submit: ring the doorbell
  * @submit_later: like @submit, but the kernel may find the messages by itself
  * @confirm: as dmring_confirm(); @first is 0 for dmring_flush()
@@ -132,6 +132,7 @@ struct record {
  * @update_weight: derive the election weight from the CPU load, if an update is due
  * @position: fill in the position for p->view
  * @quorum: fill in the zeroed @q, as dmring_quorum_get()
+ * @group: fill in the zeroed @group, as dmring_group_get(); NULL if the back end has none
  *
  * From @ballot to @reason, the others are those of the public functions with the same names.
  * Only a connection uses the rest, because its threads share the member:
@@ -195,6 +196,7 @@ struct dmring_ops {
 	void (*update_weight)(struct dmring *r);
 	int (*position)(struct dmring *r, struct dmring_position *p);
 	int (*quorum)(struct dmring *r, struct dmring_quorum *q);
+	void (*group)(struct dmring *r, struct dmring_group *group);
 	int (*ballot)(struct dmring *r, bool willing, unsigned int weight);
 	int (*resign)(struct dmring *r);
 	int (*in_office)(struct dmring *r);

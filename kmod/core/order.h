@@ -58,6 +58,7 @@ struct dmring_queue {
  * @sequencer: index of the sequencer in the view
  * @table: provided by the caller
  * @have: the order is known up to this position
+ * @event_end: the position after the last ring event or view that has one
  * @link: sent to the successor up to this position
  * @stable: known to every host up to this position
  * @floor: @stable when the link to the successor began to connect
@@ -76,6 +77,7 @@ struct dmring_ordering {
 	u16 sequencer;
 	struct dmring_place *table;
 	u64 have;
+	u64 event_end;
 	u64 link;
 	u64 stable;
 	u64 floor;

@@ -10,6 +10,7 @@
  *
  * For its hosts
  *   core/core.h: dmring_core_wire_reason(), because they reject DMRING_REASON_RESERVED
+ *   core/core.h: dmring_core_has_watermarks(), because they reject DMRING_REC_WATERMARK
  *   DMRING_WIRE_HELLO_VERSION, below, and core/wire.c: NEWEST_SHIFT, the place of the real version
  *   core/core-lease.c: dmring_core_lap_heard() rejects read leases as they do, in the simulator
  *   core/core-receive.c: version_ok() accepts a BEAT without a version during a fill
@@ -22,6 +23,7 @@
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
  *   ulib/kernel/mapping.c: attach_with_fallback(), because they reject DMRING_ATTACH_READ_LEASE
+ *   linux/dmring.h: DMRING_MARK_WATERMARK, without which each read of a table is a round trip
  *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL
  *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
@@ -51,6 +53,8 @@
  *
  * For its table library
  *   tables/lib/rules/recovery.h: DMT_MODERN, without which it takes a session for an older one
+ *   tables/lib/rules/recovery.h: DMT_WATERMARKS, because its keepers send none
+ *   tables/lib/keeper/server.h: dmt_notice.flags, because its arenas have no dmt_progress
  *
  * For its ringapp
  *   ringapp/protocol/ring.h: PART_AVOID, without which a sidecar does not report its own failure

@@ -345,7 +345,8 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kern->state = DMRING_STATE_ATTACHED;
 	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP | DMRING_MARK_CONFIRMS |
 		      DMRING_MARK_QUEUES | DMRING_MARK_LAG | DMRING_MARK_HEADERS |
-		      DMRING_MARK_ONE_WAY | DMRING_MARK_LATER | DMRING_MARK_REPORTS;
+		      DMRING_MARK_ONE_WAY | DMRING_MARK_LATER | DMRING_MARK_REPORTS |
+		      DMRING_MARK_WATERMARK;
 	/* Set this before others can find @m. Pairs with dmring_member_attached(). */
 	smp_store_release(&m->ring, ring);
 	list_add_tail(&m->node, &ring->members.all);

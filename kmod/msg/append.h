@@ -41,8 +41,8 @@ void dmring_append_commit(struct dmring_ring *ring);
 void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 
 /*
- * Set DMRING_REC_WRITE_ONLY or the length of headers in the message that has been begun. Its length
- * then no longer counts those headers.
+ * Set DMRING_REC_WRITE_ONLY, DMRING_REC_WATERMARK or the length of headers in the message that has
+ * been begun. Its length then no longer counts those headers.
  */
 void dmring_append_flags(struct dmring_ring *ring, u16 flags);
 

@@ -113,6 +113,20 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	dmring_input_done(m, in);
 }
 
+/* Returns the flags that the sender's headers or watermark add to the record's table entry. */
+static noinline u16 apply_sender_flags(struct dmring_ring *ring, const struct dmring_fill *fill)
+{
+	if (fill->in.flags != DMRING_REC_WATERMARK) {
+		dmring_append_flags(ring, fill->in.flags);
+		return DMRING_ENTRY_HEADERS;
+	}
+	if (is_write_only(fill->m, fill->type) || !dmring_core_has_watermarks(&ring->core))
+		return 0;
+
+	dmring_append_flags(ring, DMRING_REC_WATERMARK);
+	return DMRING_REC_WATERMARK;
+}
+
 /* Commit the member's message in ring->pump.fill, which is now completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
@@ -123,10 +137,8 @@ static void finish_message(struct dmring_ring *ring)
 		dmring_append_flags(ring, DMRING_REC_WRITE_ONLY);
 		flags |= DMRING_REC_WRITE_ONLY;
 	}
-	if (unlikely(fill->in.flags)) {
-		dmring_append_flags(ring, fill->in.flags);
-		flags |= DMRING_ENTRY_HEADERS;
-	}
+	if (unlikely(fill->in.flags))
+		flags |= apply_sender_flags(ring, fill);
 	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
 	count_sent(fill->m, &fill->in, 1);
 	dmring_append_commit(ring);

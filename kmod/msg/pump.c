@@ -431,6 +431,7 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 	bool direct = dmring_direct_has_output(ring), begins;
 
 	batch->kick |= linked && half_window_waits(ring);
+	dmring_ring_show_order(ring);
 	spin_unlock(&ring->lock);
 
 	/* Publish the records before looking for sleepers. Pairs with dmring_arm(). */

@@ -15,6 +15,7 @@
 #include <linux/mm.h>
 
 #include "compat/area.h"
+#include "core/unaligned.h"
 #include "core/view.h"
 #include "log.h"
 
@@ -74,6 +75,7 @@ void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec
 {
 	struct dmring_ev ev = event_of(log, rec);
 
+	log->event_end = log->next;
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
 }
@@ -109,4 +111,36 @@ void dmring_log_publish(struct dmring_log *log)
 	log->published_counts = log->next_counts;
 	/* Pairs with the readers' load-acquire of index_tail. */
 	smp_store_release(&log->group->index_tail, log->next);
+}
+
+void dmring_log_raise_watermark(struct dmring_log *log, const struct dmring_rec *rec)
+{
+	u8 number[sizeof(u64)];
+	struct dmring_source src = {
+		log->data, dmring_log_payload(rec) + rec->len - sizeof(number), log->size - 1
+	};
+
+	dmring_source_take(&src, number, sizeof(number));
+	log->watermark = max(log->watermark, get_unaligned_le64(number));
+}
+
+/* A needless store would take the cache line away from every reader. */
+static void show(__u64 *word, u64 value)
+{
+	if (*word == value)
+		return;
+
+	/* After the view and index_tail. Pairs with the load-acquire of each word in readers. */
+	smp_store_release(word, value);
+}
+
+void dmring_log_show_order(struct dmring_log *log, const struct dmring_ordering *order)
+{
+	struct dmring_group_page *group = log->group;
+
+	show(&group->event_end, order->delivered < order->event_end ? U64_MAX : log->event_end);
+	show(&group->watermark, log->watermark);
+	show(&group->known, order->have);
+	if (log->published == log->next)
+		show(&group->delivered, order->delivered);
 }

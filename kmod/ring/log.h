@@ -6,6 +6,7 @@
 #ifndef _DMRING_RING_LOG_H
 #define _DMRING_RING_LOG_H
 
+#include "core/order.h"
 #include "core/window.h"
 #include "slot.h"
 
@@ -31,6 +32,8 @@ struct dmring_log {
 	u64 tail;		/* position of the next record; starts at @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
+	u64 event_end;		/* index position after the last event */
+	u64 watermark;		/* the highest that was appended in this view */
 	struct dmring_index_counts published_counts;
 	struct dmring_index_counts next_counts;
 };
@@ -98,5 +101,10 @@ static inline void dmring_log_enter(struct dmring_log *log, u32 at)
 /* Add the messages of @b to the index. They must be the last records of the log. */
 void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b);
 void dmring_log_publish(struct dmring_log *log);
+
+/* Note the number at the end of the message @rec; see DMRING_REC_WATERMARK. */
+void dmring_log_raise_watermark(struct dmring_log *log, const struct dmring_rec *rec);
+/* Publish in the group page how far this host knows and has delivered @order. */
+void dmring_log_show_order(struct dmring_log *log, const struct dmring_ordering *order);
 
 #endif /* _DMRING_RING_LOG_H */

@@ -103,6 +103,7 @@ struct dmring_fill {
 	u32 head;			/* bytes of header and identity before the payload */
 	u32 len;			/* bytes of payload */
 	u16 type;
+	bool has_watermark;		/* it has DMRING_REC_WATERMARK */
 	u32 done;			/* bytes of payload that are copied */
 	struct dmring_input in;		/* the input being consumed; kept while @active */
 };

@@ -235,11 +235,22 @@ static inline void dmring_ring_lock(struct dmring_ring *ring) __acquires(&ring->
 }
 
 /*
+ * Call this before each release of ring->lock. No frame leaves while the lock is held, so local
+ * readers know of a position before any other host can deliver its record.
+ */
+static inline void dmring_ring_show_order(struct dmring_ring *ring)
+{
+	if (!dmring_retain_is_fifo(&ring->core.retain))
+		dmring_log_show_order(&ring->log, &ring->core.retain.order);
+}
+
+/*
  * All code but the pump must release ring->lock with this function. A sender that finds the lock
  * taken sets its bit in ring->active and returns. It relies on the holder to notice that bit.
  */
 static inline void dmring_ring_unlock(struct dmring_ring *ring) __releases(&ring->lock)
 {
+	dmring_ring_show_order(ring);
 	spin_unlock(&ring->lock);
 	/* Release the lock before reading ring->active. Pairs with dmring_idset_set(). */
 	smp_mb();

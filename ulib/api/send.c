@@ -151,6 +151,11 @@ int dmring_send(struct dmring *r, const void *data, size_t len)
 	return dmring_api_enter(r) ?: try_send(r, NULL, 0, data, len, 0);
 }
 
+int dmring_send_watermark(struct dmring *r, const void *data, size_t len)
+{
+	return dmring_api_enter(r) ?: try_send(r, NULL, 0, data, len, DMRING_REC_WATERMARK);
+}
+
 int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms)
 {
 	return dmring_api_enter(r) ?: send_or_wait(r, NULL, 0, data, len, 0, timeout_ms);

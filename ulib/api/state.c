@@ -95,6 +95,13 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 	return ret;
 }
 
+void dmring_group_get(struct dmring *r, struct dmring_group *group)
+{
+	*group = (struct dmring_group){ 0 };
+	if (!dmring_check_handle(r) && !is_connection(r) && r->ops->group)
+		r->ops->group(r, group);
+}
+
 /*
  * The status
  */

@@ -60,6 +60,28 @@ int dmring_has_request(struct dmring *r, __u32 number);
 int dmring_fail(int err, const char *fmt, ...) __attribute((cold, format(printf, 2, 3)));
 void dmring_why_clear(void);
 
+/**
+ * struct dmring_group - where a member sees how far its host has got; valid until it detaches
+ * @page: the group page, for any thread
+ * @position: [recv] the index position after the last record that the member has received
+ * @boottime_offset: add this to the page's times to get those of this process (ns)
+ */
+struct dmring_group {
+	const struct dmring_group_page *page;
+	const __u64 *position;
+	__s64 boottime_offset;
+};
+
+/* [any] Fill in *@group. It is all zero for a connection and in process scope. With a module or
+ * daemon of release 1.4, it has only the offset.
+ */
+void dmring_group_get(struct dmring *r, struct dmring_group *group);
+
+/* [send] As dmring_send(), with DMRING_REC_WATERMARK. The member must have a dmring_group.page, and
+ * the message must fit into its input space.
+ */
+int dmring_send_watermark(struct dmring *r, const void *data, size_t len);
+
 /* ---- for tools ---- */
 
 /* [any] Return the socket of the dmring-host that this process uses, or NULL if it uses the kernel

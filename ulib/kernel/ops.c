@@ -180,6 +180,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.update_weight = dmring_member_update_weight,
 	.position = ring_position,
 	.quorum = dmring_watch_quorum,
+	.group = dmring_member_group,
 	.ballot = dmring_member_ballot,
 	.resign = dmring_member_resign,
 	.in_office = dmring_watch_in_office,

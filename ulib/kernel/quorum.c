@@ -31,3 +31,15 @@ int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q)
 		return dmring_fail(-ENOLINK, NO_QUORUM_TEXT);
 	return 0;
 }
+
+void dmring_member_group(struct dmring *r, struct dmring_group *group)
+{
+	const struct dmring_member *k = dmring_member(r);
+
+	group->boottime_offset = k->s.kernel->boottime_offset;
+	if (!(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_WATERMARK))
+		return;
+
+	group->page = k->s.group;
+	group->position = &k->cur.log;
+}

@@ -291,7 +291,7 @@ static __attribute((noinline)) int send_slowly(struct dmring_member *k, const vo
 int dmring_member_send(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len, __u32 headers)
 {
-	__u16 flags = DMRING_HEADERS_FLAGS(HEADERS_LEN(headers));
+	__u16 flags = DMRING_HEADERS_FLAGS(HEADERS_LEN(headers)) | (headers & DMRING_REC_WATERMARK);
 	struct dmring_member *k = dmring_member(r);
 
 	if (!message_fits_now(k, topic_head(topic_len) + len))

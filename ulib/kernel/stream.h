@@ -270,6 +270,7 @@ void dmring_member_update_weight(struct dmring *r);
 int dmring_member_resign(struct dmring *r);
 int dmring_member_in_office(struct dmring *r);
 int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
+void dmring_member_group(struct dmring *r, struct dmring_group *group);
 int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
 int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);

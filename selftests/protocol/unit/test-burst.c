@@ -358,3 +358,39 @@ TEST(headers_need_a_message_that_holds_them)
 	put_unaligned_le16(DMRING_HEADERS_FLAGS(48), stream + 38);
 	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
 }
+
+static void make_stream_with_watermarks(u16 type, u32 len, u16 more)
+{
+	struct dmring_data d = {
+		.node = 1, .view = 1, .inc = 101, .type = type, .len = len,
+		.flags = DMRING_REC_WATERMARK | more,
+	};
+
+	for (d.seq = 1; d.seq <= 2; d.seq++)
+		starts[d.seq] = d.seq * (dmring_wire_put_data(stream + starts[d.seq - 1], &d) + len);
+}
+
+/* A burst has no flag for that. A later host would miss the watermark, and serve a stale read. */
+TEST(messages_with_watermarks_form_no_burst)
+{
+	make_stream_with_watermarks(DMRING_REC_DATA, 8, 0);
+	join();
+	CHECK(receive_single(0) && receive_burst(1, starts[2]) == starts[1]);
+	CHECK(receive_single(starts[1]) && c.retain.table[1].flags == DMRING_REC_WATERMARK);
+	CHECK(!dmring_core_packable(&c, 0));
+}
+
+TEST(a_watermark_needs_a_plain_message_that_holds_it)
+{
+	char why[DMRING_WHY_SIZE];
+	struct dmring_data d;
+
+	make_stream_with_watermarks(DMRING_REC_DATA, 7, 0);
+	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
+
+	make_stream_with_watermarks(DMRING_REC_TOPIC, 24, 0);
+	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
+
+	make_stream_with_watermarks(DMRING_REC_DATA, 8, DMRING_REC_WRITE_ONLY);
+	CHECK(dmring_wire_get_data(stream, DMRING_WIRE_DATA, &d, why) == -EPROTO);
+}
