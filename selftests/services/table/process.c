@@ -6,8 +6,6 @@
  *   handle b --+-- ring "t" -- a plain member, which sends invalid messages
  *   ...      --'
  */
-#include <semaphore.h>
-
 #include "tables.h"
 
 #define THREADS		8
@@ -38,26 +36,6 @@ static void in_threads(void *(*fn)(void *), void *arg, void **results)
 		CHECK(!pthread_create(&threads[i], NULL, fn, arg));
 	for (int i = 0; i < THREADS; i++)
 		pthread_join(threads[i], results ? &results[i] : NULL);
-}
-
-/* A callback that blocks stops its replica. */
-static sem_t paused, resume;
-
-static void block_replica(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
-{
-	if (ev->what != DMRING_TABLE_EV_PUT)
-		return;
-	sem_post(&paused);
-	sem_wait(&resume);
-}
-
-static void pause_replica(struct dmring_table *t)
-{
-	sem_init(&paused, 0, 0);
-	sem_init(&resume, 0, 0);
-	CHECK(dmring_table_watch(t, S("pause"), block_replica, NULL) > 0);
-	CHECK(dmring_table_put(t, S("pause"), S(""), 0) == -EINPROGRESS);
-	sem_wait(&paused);
 }
 
 TEST(versions_and_conditional_writes)
@@ -455,7 +433,7 @@ TEST(no_empty_table_is_created_while_a_replica_is_stopped)
 	b = join(CREATE | NOWAIT);
 	EVENTUALLY(dmring_table_wait(b, 0, SHORT) == -ETIMEDOUT &&
 		   strstr(dmring_why(), "answered"));
-	sem_post(&resume);
+	resume_replica();
 	CHECK(holds(b, "pause= "));
 	leave(a, b);
 }
@@ -467,7 +445,7 @@ TEST(a_stopped_donor_is_skipped)
 	pause_replica(a);
 	c = join(0);
 	CHECK(holds(c, "pause= "));
-	sem_post(&resume);
+	resume_replica();
 	leave(a, b);
 	leave(c, NULL);
 }

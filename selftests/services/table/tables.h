@@ -3,6 +3,8 @@
 #ifndef SELFTESTS_TABLE_TABLES_H
 #define SELFTESTS_TABLE_TABLES_H
 
+#include <semaphore.h>
+
 #include "table.h"
 #include "../../lib/kself.h"
 #include "../../lib/rig-process.h"
@@ -72,6 +74,32 @@ static inline struct dmring_table_info info(struct dmring_table *t)
 static inline void make_stale(struct dmring_table *t)
 {
 	CHECK(!dmt_link_send_head(&t->link, DMT_GONE, 1, info(t).session));
+}
+
+/* A callback that blocks stops its replica. */
+static sem_t replica_paused, replica_resumed;
+
+static inline void block_replica(struct dmring_table *t, const struct dmring_table_event *ev,
+				 void *arg)
+{
+	if (ev->what != DMRING_TABLE_EV_PUT)
+		return;
+	sem_post(&replica_paused);
+	sem_wait(&replica_resumed);
+}
+
+static inline void pause_replica(struct dmring_table *t)
+{
+	sem_init(&replica_paused, 0, 0);
+	sem_init(&replica_resumed, 0, 0);
+	CHECK(dmring_table_watch(t, S("pause"), block_replica, NULL) > 0);
+	CHECK(dmring_table_put(t, S("pause"), S(""), 0) == -EINPROGRESS);
+	sem_wait(&replica_paused);
+}
+
+static inline void resume_replica(void)
+{
+	sem_post(&replica_resumed);
 }
 
 static inline int print(const struct dmring_entry *e, void *text)

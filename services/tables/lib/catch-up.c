@@ -1,26 +1,131 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Linearizable reads: waiting until the handle's arena shows all acknowledged commits */
+/*
+ * Linearizable reads: waiting until the handle's arena shows all acknowledged commits
+ *
+ * A read first makes the local check of fresh.h. If the arena's writer is behind, the read waits
+ * for it briefly. If that does not help, or the host has no read lease, it makes a round trip.
+ */
 #include <stdio.h>
+#include <sys/param.h>
 
-#include "table.h"
+#include "base/rcu.h"
+#include "fresh.h"
+
+#define PATIENCE_MS	50	/* a read waits this long for the writer, and then syncs */
+#define SLICE_MS	1	/* the writer wakes readers only when it publishes a revision */
+
+enum verdict {
+	FRESH,
+	BEHIND,		/* the writer has yet to reach the target */
+	UNKNOWN,	/* only a round trip can tell */
+};
+
+/* The futex on which a read waits. @arena holds a reference if it is not NULL. */
+struct sleep {
+	struct dmt_arena *arena;
+	__u32 seen;
+};
+
+static bool is_still_valid(const struct dmring_table *t, const struct dmt_target *to)
+{
+	return load_acquire(&t->link.group) == to->group && load_acquire(&t->live) == to->session &&
+	       dmt_is_same_view(to);
+}
+
+/* Call under RCU. With BEHIND, it fills in *@sleep unless that is NULL. */
+static enum verdict compare(struct dmring_table *t, struct dmt_target *to, struct dmt_bytes key,
+			    struct sleep *sleep)
+{
+	struct dmt_arena *arena = load_acquire(&t->readable);
+	__u32 seen;
+
+	if (!arena || arena->is_1_4)
+		return UNKNOWN;
+
+	/* Load the futex before the news that it announces; pairs with dmt_arena_notify(). */
+	seen = sleep ? load_acquire(&arena->header->futex[0]) : 0;
+	if (dmt_has_reached(arena, to, key))
+		return FRESH;
+
+	if (sleep)
+		*sleep = (struct sleep){ dmt_arena_get(arena), seen };
+	return BEHIND;
+}
+
+static enum verdict check_first(struct dmring_table *t, struct dmt_target *to, struct dmt_bytes key)
+{
+	enum verdict verdict;
+
+	dmt_read_lock();
+	verdict = dmt_aim(t, to) ? compare(t, to, key, NULL) : UNKNOWN;
+	dmt_read_unlock();
+	return verdict;
+}
+
+static enum verdict check_or_sleep(struct dmring_table *t, struct dmt_target *to,
+				   struct dmt_bytes key)
+{
+	enum verdict verdict;
+	struct sleep sleep;
+
+	dmt_read_lock();
+	verdict = is_still_valid(t, to) ? compare(t, to, key, &sleep) : UNKNOWN;
+	dmt_read_unlock();
+	if (verdict != BEHIND)
+		return verdict;
+
+	dmt_arena_wait(sleep.arena, 0, sleep.seen, SLICE_MS);
+	dmt_arena_put(sleep.arena);
+	return BEHIND;
+}
+
+static enum verdict wait_for_writer(struct dmring_table *t, struct dmt_target *to,
+				    struct dmt_bytes key, __u64 deadline)
+{
+	__u64 end = MIN(deadline_in(PATIENCE_MS), deadline ?: ~0ULL);
+	enum verdict verdict;
+
+	__atomic_add_fetch(&t->link.waiting_reads, 1, __ATOMIC_SEQ_CST);
+	do {
+		verdict = check_or_sleep(t, to, key);
+	} while (verdict == BEHIND && left_ms(end));
+	__atomic_sub_fetch(&t->link.waiting_reads, 1, __ATOMIC_RELAXED);
+	return verdict;
+}
+
+static int sync_for_read(struct dmring_table *t, __u64 deadline)
+{
+	__s64 ret = dmt_sync(t, true, deadline);
+	char why[DMT_WHY_SIZE];
+
+	if (ret != -ETIMEDOUT)
+		return MIN(ret, 0);
+
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	return dmring_fail(ret, "cannot read the table's latest commits: %s", why);
+}
 
 static int catch_up(struct dmring_table *t, struct dmt_bytes key, int timeout_ms)
 {
-	char why[DMT_WHY_SIZE];
-	__s64 ret;
+	struct dmt_target to;
+	enum verdict verdict = check_first(t, &to, key);
+	__u64 deadline;
 
-	(void)key;
+	if (verdict == UNKNOWN) {
+		dmt_check_attached(t);
+		verdict = check_first(t, &to, key);
+	}
+	if (verdict == FRESH)
+		return 0;
 	if (!load_relaxed(&t->live))
 		return dmt_unreadable(t);
 	if (!timeout_ms)
 		return -EAGAIN;
 
-	ret = dmt_sync(t, true, deadline_in(timeout_ms));
-	if (ret != -ETIMEDOUT)
-		return ret < 0 ? ret : 0;
-
-	snprintf(why, sizeof(why), "%s", dmring_why());
-	return dmring_fail(ret, "cannot read the table's latest commits: %s", why);
+	deadline = deadline_in(timeout_ms);
+	if (verdict == BEHIND)
+		verdict = wait_for_writer(t, &to, key, deadline);
+	return verdict == FRESH ? 0 : sync_for_read(t, deadline);
 }
 
 int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_len, int timeout_ms)
@@ -30,20 +135,31 @@ int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_le
 	return ret ?: dmt_check_prefix(key_len) ?: catch_up(t, DMT_BYTES(key, key_len), timeout_ms);
 }
 
+static bool reads_locally(const struct dmring_table *t)
+{
+	return t->opts.flags & DMRING_TABLE_LOCAL_READS ||
+	       (load_relaxed(&t->calling) && dmt_in_callback == t);
+}
+
 int dmt_before_read(struct dmring_table *t, struct dmt_bytes key)
 {
-	if (t->opts.flags & DMRING_TABLE_LOCAL_READS || dmt_in_callback == t)
-		return 0;
-	return catch_up(t, key, t->opts.read_timeout_ms);
+	return reads_locally(t) ? 0 : catch_up(t, key, t->opts.read_timeout_ms);
 }
 
 ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
 			 size_t size, uint64_t *version)
 {
-	int ret = dmt_usable(t) ?: dmt_check_key(key_len) ?:
-		  dmt_before_read(t, DMT_BYTES(key, key_len));
+	struct dmt_bytes wanted = { key, key_len };
+	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
 
-	return ret ?: dmring_table_get_local(t, key, key_len, buf, size, version);
+	if (ret)
+		return ret;
+
+	ret = reads_locally(t) ? -EAGAIN : dmt_get_if_fresh(t, wanted, buf, size, version);
+	if (ret != -EAGAIN)
+		return ret;
+
+	return dmt_before_read(t, wanted) ?: dmt_get_local(t, wanted, buf, size, version);
 }
 
 int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,

@@ -4,12 +4,10 @@
  *
  * A reader loads the handle's arena under RCU, so a lookup takes no lock or reference.
  */
-#define _LGPL_SOURCE
-#include <stdlib.h>
 #include <sys/param.h>
-#include <urcu-bp.h>
 
-#include "table.h"
+#include "base/rcu.h"
+#include "fresh.h"
 
 __thread const struct dmring_table *dmt_in_callback;
 
@@ -22,70 +20,9 @@ int dmt_may_wait(const struct dmring_table *t)
 	return ret;
 }
 
-/*
- * ThreadSanitizer needs an address to which it can attach the ordering of readers and reclaimers.
- */
-static char readers;
-
-static inline void read_unlock(void)
+static void put_arena(void *arena)
 {
-	tsan_release(&readers);
-	urcu_bp_read_unlock();
-}
-
-struct retired {
-	struct rcu_head rcu;
-	struct dmt_arena *arena;
-};
-
-static void put_retired(struct rcu_head *head)
-{
-	struct retired *old = caa_container_of(head, struct retired, rcu);
-
-	tsan_acquire(&readers);
-	dmt_arena_put(old->arena);
-	free(old);
-}
-
-/*
- * Selects the call_rcu() helper thread that all tables of this process share. liburcu's default
- * helper may have been started before a fork(), and then does not exist in this process.
- * Returns false if memory runs out.
- */
-static bool use_own_helper(void)
-{
-	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	static struct call_rcu_data **helper;
-	bool found;
-
-	pthread_mutex_lock(&lock);
-	if (!helper)
-		helper = dmt_map_wipe_on_fork(sizeof(*helper));
-	found = helper;
-	if (found && !*helper)
-		*helper = urcu_bp_create_call_rcu_data(0, -1);
-	if (found)
-		urcu_bp_set_thread_call_rcu_data(*helper);
-	pthread_mutex_unlock(&lock);
-	return found;
-}
-
-/*
- * Drops the reference to @arena after an RCU grace period. The table's thread should not wait for
- * that: a reader may be preempted, or may belong to a thread that fork() has left behind.
- */
-static void retire(struct dmt_arena *arena)
-{
-	struct retired *old = use_own_helper() ? malloc(sizeof(*old)) : NULL;
-
-	if (!old) {
-		urcu_bp_synchronize_rcu();
-		dmt_arena_put(arena);
-		return;
-	}
-	old->arena = arena;
-	tsan_release(&readers);
-	urcu_bp_call_rcu(&old->rcu, put_retired);
+	dmt_arena_put(arena);
 }
 
 void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
@@ -97,7 +34,7 @@ void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
 	store_release(&t->readable, dmt_arena_get(arena));
 	/* A handle that is being closed has no readers. */
 	if (old && !load_acquire(&t->close_by))
-		retire(old);
+		dmt_retire(put_arena, old);
 	else
 		dmt_arena_put(old);
 }
@@ -134,9 +71,9 @@ static void take(const struct dmring_table *t, struct dmt_arena *arena, struct d
 
 int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap)
 {
-	urcu_bp_read_lock();
+	dmt_read_lock();
 	take(t, load_acquire(&t->readable), snap);
-	read_unlock();
+	dmt_read_unlock();
 	return snap->arena ? 0 : dmt_unreadable(t);
 }
 
@@ -171,23 +108,42 @@ static inline ssize_t copy_out(const struct dmt_entry *e, void *buf, size_t size
 	return e->len;
 }
 
+ssize_t dmt_get_local(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+		      uint64_t *version)
+{
+	const struct dmt_revision *rev;
+	const struct dmt_arena *arena;
+	ssize_t ret;
+
+	dmt_read_lock();
+	arena = load_acquire(&t->readable);
+	rev = callback_revision(t);
+	ret = arena ? copy_out(look_up(arena, rev, key), buf, size, version) : 0;
+	dmt_read_unlock();
+	return arena ? ret : dmt_unreadable(t);
+}
+
+ssize_t dmt_get_if_fresh(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+			 uint64_t *version)
+{
+	const struct dmt_arena *arena;
+	ssize_t ret = -EAGAIN;
+	struct dmt_target to;
+
+	dmt_read_lock();
+	arena = dmt_aim(t, &to) ? load_acquire(&t->readable) : NULL;
+	if (arena && dmt_has_reached(arena, &to, key))
+		ret = copy_out(look_up(arena, NULL, key), buf, size, version);
+	dmt_read_unlock();
+	return ret;
+}
+
 ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,
 			       size_t size, uint64_t *version)
 {
-	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
-	struct dmt_bytes wanted = { key, key_len };
-	const struct dmt_arena *arena;
-	const struct dmt_revision *rev;
+	int ret = dmt_usable(t) ?: dmt_check_key(key_len);
 
-	if (ret)
-		return ret;
-	urcu_bp_read_lock();
-	arena = load_acquire(&t->readable);
-	rev = callback_revision(t);
-	if (arena)
-		ret = copy_out(look_up(arena, rev, wanted), buf, size, version);
-	read_unlock();
-	return arena ? ret : dmt_unreadable(t);
+	return ret ?: dmt_get_local(t, DMT_BYTES(key, key_len), buf, size, version);
 }
 
 struct walk {

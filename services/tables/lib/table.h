@@ -15,6 +15,7 @@
  *   4 replica/   joining, electing, applying, publishing
  *   5 read       snapshots for readers       wait                      blocking calls
  *     purge      expired entries in conditions
+ *     fresh      the local check
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena      follow                    passing on revisions
  *     catch-up   linearizable reads        held, section, write      the rules of locks
@@ -88,6 +89,8 @@ struct dmt_session {
  * @readable: @arena while reads are allowed, otherwise NULL; holds a reference; protected by RCU
  * @calling: the revision that a running watch callback reads, or NULL; atomic, set under
  *           @watch_lock
+ * @attached_until: until then (ns of CLOCK_BOOTTIME), no table runs on a ring that has replaced the
+ *                  handle's; atomic
  * @in_opener: points to true, or to false after fork(); the fields down to @link are invariant
  * @opts: the caller's options; only the flags and the read timeout are kept
  * @log: with @log_arg, from those options. Closing clears it, under @watch_lock
@@ -121,6 +124,7 @@ struct dmt_session {
 struct dmring_table {
 	struct dmt_arena *readable;
 	const struct dmt_revision *calling;
+	__u64 attached_until;
 	bool *in_opener;
 	struct dmring_table_opts opts;
 	void (*log)(const char *text, void *arg);
@@ -250,6 +254,12 @@ int dmt_may_wait(const struct dmring_table *t);
 /* Returns the error of a read on a handle that is stale or has ended, and sets the message. */
 int dmt_unreadable(struct dmring_table *t);
 int dmt_unreadable_locked(const struct dmring_table *t);
+/* Like dmring_table_get_local(), without checks of the arguments */
+ssize_t dmt_get_local(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+		      uint64_t *version);
+/* The same, but fails with -EAGAIN unless the local check succeeds. Not for a watch callback. */
+ssize_t dmt_get_if_fresh(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+			 uint64_t *version);
 /* Like dmring_table_each(), but never waits. */
 int dmt_each_local(struct dmring_table *t, struct dmt_bytes prefix, dmring_entry_fn *fn, void *arg);
 /* Takes a reference to the snapshot that this thread reads now. If it fails, *@snap is empty. */

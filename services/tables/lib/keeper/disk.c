@@ -52,16 +52,20 @@ static bool has_stored_epoch(const struct dmt_disk *d)
 /* Sends STORED with the lock held, so that no report can follow dmt_disk_withdraw(). */
 static int report_locked(struct dmt_disk *d)
 {
+	__u64 position = has_stored_epoch(d) ? d->stored.snapshot.rev->position : 0;
 	struct dmt_buf msg = { 0 };
 	int ret;
 
 	if (!d->session || d->offer.store != d->taken.store)
 		return 0;
-	dmt_write_head(&msg, DMT_STORED, d->session,
-		       has_stored_epoch(d) ? d->stored.snapshot.rev->position : 0);
+
+	dmt_write_head(&msg, DMT_STORED, d->session, position);
 	dmt_write(&msg, d->taken.voters.began, 8);
 	dmt_write(&msg, -d->error, 2);
-	ret = dmt_link_send(d->link, &msg);
+	/* A promise can make the start of the epoch visible. */
+	dmt_write(&msg, position ?: d->taken.voters.began, 8);
+
+	ret = dmt_link_send_watermark(d->link, &msg);
 	dmt_buf_free(&msg);
 	d->in_flight = !ret;
 	return ret;

@@ -127,15 +127,17 @@ static int receive_one(struct dmt_replica *r, int timeout_ms)
 	int ret = dmring_next(r->link->reader, &m, timeout_ms);
 
 	/* Only users who may read the table may change it, or ask for it. */
-	if (ret || m->flags & DMRING_REC_WRITE_ONLY)
+	if (!ret && m->flags & DMRING_REC_WRITE_ONLY)
+		return dmring_intact(r->link->reader);
+	if (ret)
 		return ret;
+
 	copy->len = 0;
 	dmt_buf_add(copy, m->data, m->len);
 	ret = copy->failed ? -ENOMEM : dmring_intact(r->link->reader);
 	if (!ret)
 		dmt_replica_deliver(r, m->type, DMT_BYTES(copy->data, copy->len));
-	/* An overwritten message is no error here: the next record is a DMRING_EV_GAP. */
-	return ret == -EOVERFLOW ? 0 : ret;
+	return ret;
 }
 
 /*
@@ -149,6 +151,8 @@ static void receive(struct dmt_replica *r, int timeout_ms)
 		ret = receive_one(r, i ? 0 : timeout_ms);
 	if (ret == -ENOTCONN)
 		reattach(r);
+	else if (ret == -EOVERFLOW)
+		dmt_replica_missed(r);
 	else if (ret && ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR)
 		dmt_replica_reset(r, DMT_LOST, ret, dmring_strerror(ret));
 }
@@ -218,9 +222,9 @@ static void publish(struct dmt_replica *r)
 	if (r->disk)
 		dmt_disk_offer(r->disk, s, r->listed ? r->session : 0);
 	dmt_fence_update(r);
-	dmt_store_publish(&s->store, dmt_voters_visible(&s->voters));
+	dmt_publish_revisions(r);
 	publish_status(r);
-	if (r->server.count)
+	if (r->server.count || load_relaxed(&r->link->waiting_reads))
 		dmt_arena_notify(dmt_state_arena(s), s->store.futexes);
 	s->store.futexes = 0;
 	dmt_server_update(&r->server, s);

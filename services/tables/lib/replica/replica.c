@@ -321,6 +321,11 @@ static void deliver_change(struct dmt_replica *r, struct dmt_bytes bytes)
 		postpone(r, DMRING_REC_EVENT, bytes);
 }
 
+void dmt_replica_missed(struct dmt_replica *r)
+{
+	dmt_replica_reset(r, DMT_GAP, 0, "this replica has missed messages");
+}
+
 static void deliver_event(struct dmt_replica *r, struct dmt_bytes bytes)
 {
 	const struct dmring_ev *ev = bytes.data;
@@ -328,7 +333,7 @@ static void deliver_event(struct dmt_replica *r, struct dmt_bytes bytes)
 
 	/* Other gaps concern no agreed message, or come with the view that is handled below. */
 	if (ev->what == DMRING_EV_GAP && ev->reason == DMRING_GAP_SLOW)
-		dmt_replica_reset(r, DMT_GAP, 0, "this replica has missed messages");
+		dmt_replica_missed(r);
 	else if (is_view && !(ev->arg2 & DMRING_VIEW_QUORUM))
 		dmt_replica_reset(r, DMT_LOST, 0, dmring_end_str(ENOLINK));
 	else if (is_view && ev->arg2 & DMRING_VIEW_JOINED)

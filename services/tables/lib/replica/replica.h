@@ -181,8 +181,13 @@ bool dmt_replica_may_leave(const struct dmt_replica *r);
 
 /* replica.c: handles one record from the ring. @type is DMRING_REC_DATA or DMRING_REC_EVENT. */
 void dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
+/* Drops the table, because the kernel has overwritten a message that this replica had not read. */
+void dmt_replica_missed(struct dmt_replica *r);
 /* Applies up to @count postponed records, and goes live after the last one. */
 void dmt_replica_replay(struct dmt_replica *r, unsigned int count);
+
+/* progress.c: publishes the durable revisions of a live replica, and how far it has read. */
+void dmt_publish_revisions(struct dmt_replica *r);
 
 /* attempt.c */
 void dmt_replica_explain(struct dmt_replica *r, const char *fmt, ...)

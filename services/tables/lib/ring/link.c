@@ -2,11 +2,11 @@
 /* The connection of a table handle to its ring: attaching, and sending the table's messages */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <linux/dmring_netlink.h>
 
+#include "../base/rcu.h"
 #include "link.h"
-
-#define NEW_RING_MS	(5 * DMT_REJOIN_MS)
 
 /*
  * A table needs a total order, but a ring of process scope orders only the messages of each sender.
@@ -26,7 +26,12 @@ int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
 
 static void replace_reader(struct dmt_link *l, struct dmring *reader)
 {
+	struct dmring_group group = { 0 };
 	struct dmring *old = l->reader;
+
+	if (reader)
+		dmring_group_get(reader, &group);
+	l->reader_position = group.position;
 
 	pthread_mutex_lock(&l->lock);
 	l->reader = reader;
@@ -52,7 +57,7 @@ void dmt_link_detach_reader(struct dmt_link *l)
 
 static int check_ring(struct dmt_link *l)
 {
-	struct dmt_ring_info info = { .age_ms = NEW_RING_MS };
+	struct dmt_ring_info info = { .age_ms = DMT_NEW_RING_MS };
 	int ret = dmt_ring_info(l->name, &info);
 
 	if (ret)
@@ -64,7 +69,7 @@ static int check_ring(struct dmt_link *l)
 	store_relaxed(&l->node, info.node);
 	store_relaxed(&l->network, info.scope == DMRING_SCOPE_NETWORK);
 	store_relaxed(&l->tentative, l->network && info.order != DMRING_ORDER_SAFE);
-	l->new_until = info.age_ms < NEW_RING_MS ? deadline_in(NEW_RING_MS - info.age_ms) : 0;
+	l->new_until = deadline_in(DMT_NEW_RING_MS - MIN(info.age_ms, DMT_NEW_RING_MS));
 	return 0;
 }
 
@@ -82,10 +87,37 @@ int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_tabl
 	l->daemon = daemon ? strdup(daemon) : NULL;
 	if (!l->name || (o->device && !l->device) || (daemon && !l->daemon))
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+	if (l->scope != DMRING_PROCESS) {
+		l->attach_flags = o->flags & DMRING_TABLE_LOCAL_READS ? 0 : DMRING_READ_LEASE;
+		return 0;
+	}
+
+	l->process_page = dmt_process_page_get(l->name);
+	if (!l->process_page)
+		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
 
 	l->awaits_keeper = l->scope != DMRING_PROCESS && o->flags & DMRING_TABLE_CREATE &&
 			   !o->kept && !o->file && dmt_conf_keeps(l->name);
 	return 0;
+}
+
+static void use_group_page_locked(struct dmt_link *l)
+{
+	struct dmring_group group = { 0 };
+
+	if (l->ring) {
+		dmring_group_get(l->ring, &group);
+		store_relaxed(&l->boottime_offset, group.boottime_offset);
+	}
+
+	l->flags = group.page ? l->flags | DMT_WATERMARKS : l->flags & ~DMT_WATERMARKS;
+	/* Pairs with dmt_aim(). */
+	store_release(&l->group, l->process_page ?: group.page);
+}
+
+static void detach_retired(void *ring)
+{
+	dmring_detach(ring);
 }
 
 static void replace_ring(struct dmt_link *l, struct dmring *ring)
@@ -95,11 +127,13 @@ static void replace_ring(struct dmt_link *l, struct dmring *ring)
 	pthread_mutex_lock(&l->lock);
 	pthread_mutex_lock(&l->ring_lock);
 	l->ring = ring;
+	use_group_page_locked(l);
 	pthread_mutex_unlock(&l->ring_lock);
 	pthread_mutex_unlock(&l->lock);
 
+	/* Readers may still use its group page. */
 	if (old)
-		dmring_detach(old);
+		dmt_retire(detach_retired, old);
 	if (ring && l->why_left)
 		l->rejoined_at = now_ns();
 }
@@ -121,7 +155,7 @@ int dmt_link_open(struct dmt_link *l)
 	char why[DMT_WHY_SIZE];
 	struct dmring *ring;
 	/* A commit succeeds only when its message has come back, so no loss is silent. */
-	int ret = dmt_link_attach(l, &ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
+	int ret = dmt_link_attach(l, &ring, DMRING_SEND_ONLY | DMRING_CONFIRMS | l->attach_flags);
 
 	if (ret)
 		return ret;
@@ -142,12 +176,23 @@ int dmt_link_close(struct dmt_link *l)
 	free(l->name);
 	free(l->device);
 	free(l->daemon);
+	if (l->process_page)
+		dmt_process_page_put(l->process_page);
 	if (l->reader)
 		dmring_detach(l->reader);
 	return l->ring ? dmring_detach(l->ring) : 0;
 }
 
-int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
+static int send_locked(struct dmt_link *l, const struct dmt_buf *msg, bool has_watermark)
+{
+	if (!l->ring)
+		return has_left(l);
+	if (has_watermark && l->flags & DMT_WATERMARKS)
+		return dmring_send_watermark(l->ring, msg->data, msg->len);
+	return dmring_send(l->ring, msg->data, msg->len);
+}
+
+static int send_message(struct dmt_link *l, const struct dmt_buf *msg, bool has_watermark)
 {
 	pthread_mutex_t *lock = l->scope == DMRING_PROCESS ? &process_order : &l->lock;
 	int ret;
@@ -155,13 +200,23 @@ int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
 	if (msg->failed)
 		return dmring_fail(-ENOMEM, "cannot send to the table's ring: out of memory");
 	pthread_mutex_lock(lock);
-	ret = l->ring ? dmring_send(l->ring, msg->data, msg->len) : has_left(l);
+	ret = send_locked(l, msg, has_watermark);
 	if (ret == -EMSGSIZE)
 		dmring_fail(ret,
 			    "the transaction (%zu bytes) exceeds the ring's largest message (%u bytes); split it, or give the ring a larger log",
 			    msg->len, dmring_max_msg(l->ring));
 	pthread_mutex_unlock(lock);
 	return ret;
+}
+
+int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
+{
+	return send_message(l, msg, false);
+}
+
+int dmt_link_send_watermark(struct dmt_link *l, const struct dmt_buf *msg)
+{
+	return send_message(l, msg, true);
 }
 
 int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
@@ -241,6 +296,16 @@ __u64 dmt_link_count(struct dmt_link *l, uint64_t (*get)(struct dmring *r))
 	count = l->ring ? get(l->ring) : 0;
 	pthread_mutex_unlock(&l->ring_lock);
 	return count;
+}
+
+bool dmt_link_is_attached(struct dmt_link *l)
+{
+	bool is_attached;
+
+	pthread_mutex_lock(&l->ring_lock);
+	is_attached = l->ring && dmring_state(l->ring) == DMRING_STATE_ATTACHED;
+	pthread_mutex_unlock(&l->ring_lock);
+	return is_attached;
 }
 
 bool dmt_link_is_stable(struct dmt_link *l)

@@ -17,6 +17,8 @@
 #define DMT_CONF	"/etc/dmring.conf"
 /* A handle that has lost its ring tries to attach this often. */
 #define DMT_REJOIN_MS	50
+/* No table starts on a younger ring. Handles of an earlier ring may yet return, or still read. */
+#define DMT_NEW_RING_MS	(5 * DMT_REJOIN_MS)
 
 /* What the kernel reports about a ring. @hosts is the number of hosts in the current view. */
 struct dmt_ring_info {
@@ -60,6 +62,11 @@ struct dmt_presence {
  *        NULL between dmt_link_leave() and the next dmt_link_open()
  * @why_left: why the last member was detached, or NULL; static text, set before @ring is cleared
  * @reader: the member that the replica reads, or NULL; belongs to the table's thread
+ * @reader_position: points to the index position that @reader has reached, or is NULL
+ * @group: the group page of @ring, or NULL if it is of no use; protected by RCU
+ * @boottime_offset: converts the times of @group; atomic
+ * @process_page: in process scope, the page that serves as @group; invariant
+ * @waiting_reads: the number of threads that wait for the arena's writer; atomic
  * @status: the status that @ring has published last
  * @unshared: for the next @status; belongs to the table's thread
  * @lease_session: the session for which @status shows leases, or 0
@@ -67,6 +74,7 @@ struct dmt_presence {
  * @rejoined_at: when @ring was last replaced (ns), or 0
  * @daemon: the socket of dmring-host if the ring is one of its, or else NULL
  * @flags: the flags that every JOIN and BID gets, such as DMT_MODERN
+ * @attach_flags: further flags of @ring
  * @network: the ring has scope network; atomic, like @node and @tentative
  * @tentative: the ring has order total, so a delivered message may still be lost with this host
  * @awaits_keeper: the caller asked to create the table, but DMT_CONF names a keeper that will
@@ -77,6 +85,11 @@ struct dmt_link {
 	struct dmring *ring;
 	const char *why_left;
 	struct dmring *reader;
+	const __u64 *reader_position;
+	const struct dmring_group_page *group;
+	__s64 boottime_offset;
+	struct dmring_group_page *process_page;
+	unsigned int waiting_reads;
 	struct dmt_presence status;
 	int unshared;
 	__u64 lease_session;
@@ -88,6 +101,7 @@ struct dmt_link {
 	__u32 scope;
 	__u32 node;
 	__u32 flags;
+	__u32 attach_flags;
 	bool network;
 	bool tentative;
 	bool awaits_keeper;
@@ -101,6 +115,12 @@ int dmt_ring_info(const char *name, struct dmt_ring_info *info);
 /* Returns the number of other hosts that are configured for the ring, or -errno. */
 int dmt_ring_peers(const char *name);
 
+/* process.c: returns a reference to the page of the table @name, or NULL if memory runs out. */
+struct dmring_group_page *dmt_process_page_get(const char *name);
+void dmt_process_page_put(struct dmring_group_page *page);
+/* Call this before a replica publishes the revision at @position. */
+void dmt_process_page_raise(struct dmring_group_page *page, __u64 position);
+
 /* Call dmt_link_close() even if dmt_link_init() fails. */
 int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
 /* Attaches the session's member. On success, that replaces a member that has lost its ring. */
@@ -113,6 +133,8 @@ int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
 
 /* Any thread may send. These functions never block, and return the results of dmring_send(). */
 int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg);
+/* The same for a message that ends with a watermark */
+int dmt_link_send_watermark(struct dmt_link *l, const struct dmt_buf *msg);
 /* Like dmt_link_send(), but on a network ring the message may stay until dmt_link_flush(). */
 int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg);
 void dmt_link_flush(struct dmt_link *l);
@@ -123,6 +145,8 @@ int dmt_link_send_join(struct dmt_link *l, const struct dmt_msg *m, const struct
 /* For any thread: dmring_quorum_get(), and a getter such as dmring_sent() */
 int dmt_link_quorum(struct dmt_link *l, struct dmring_quorum *quorum);
 __u64 dmt_link_count(struct dmt_link *l, uint64_t (*get)(struct dmring *r));
+/* For any thread: is the session's member still on its ring? This asks dmring-host. */
+bool dmt_link_is_attached(struct dmt_link *l);
 /* Has every host received all that this member has sent? */
 bool dmt_link_is_stable(struct dmt_link *l);
 /* Wakes the table's thread if it is waiting for a message from @reader. */

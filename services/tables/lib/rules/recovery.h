@@ -27,6 +27,7 @@
 #define DMT_OUTDATED	0x400U	/* its file may be older than one that it had before */
 #define DMT_COPYING	0x800U	/* waits for a copy */
 #define DMT_GUARDED	0x1000U	/* when it ends, even by a crash, its locks stay blocked a while */
+#define DMT_WATERMARKS	0x4000U	/* each of its STORED messages has DMRING_REC_WATERMARK */
 #define DMT_ASSEMBLES	0x8000U	/* knows DMT_PART and DMT_OP_REPLACE, unlike release 1.4 */
 
 /**

@@ -104,6 +104,16 @@ struct dmt_status {
 };
 
 /**
+ * struct dmt_progress - how far the writer has read the ring; each word is atomic
+ * @position: it has applied the records before this index position, and published what is durable
+ * @has_watermarks: until the next event, no commit beyond the ring's watermark becomes visible
+ */
+struct dmt_progress {
+	__u64 position;
+	__u64 has_watermarks;
+};
+
+/**
  * struct dmt_header - the start of an arena; the revisions form a list from @first to @head
  * @index: a struct dmt_index of the entries of @published, or NULL while there is none
  * @published: the last revision that is durable, and so may be read
@@ -114,6 +124,7 @@ struct dmt_status {
  * @notices: counts the messages that the writer has sent to its readers' sockets
  * @futex: readers sleep on these words. Word 0 changes with every published revision. Each other
  *         word changes when a commit of one of its sessions ends; see dmt_futex_of()
+ * @progress: does not exist with dmt_arena.is_1_4
  */
 struct dmt_header {
 	struct dmt_ptr index;
@@ -127,6 +138,7 @@ struct dmt_header {
 	__u64 tombstone[5];
 	__u32 futex[DMT_FUTEXES];
 	struct dmt_status status;
+	struct dmt_progress progress;
 };
 
 /**

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Publishing revisions together with the replica's progress, on which the local check relies */
+#include <sys/param.h>
+
+#include "replica.h"
+
+/*
+ * Must each further commit be reported with a watermark before it becomes visible? That holds if a
+ * majority of the voters runs and sends watermarks, because any other majority overlaps that one.
+ */
+static bool has_watermarks(const struct dmt_state *s)
+{
+	const struct dmt_member *m;
+
+	if (dmt_voters_visible(&s->voters) == ~0ULL || s->voters.flags & DMT_NOSYNC ||
+	    dmt_voters_stall(&s->voters))
+		return false;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_DISK && !(m->flags & DMT_WATERMARKS))
+			return false;
+	}
+	return true;
+}
+
+/* Store both after the published revision. They pair with the loads in fresh.h and fresh.c. */
+static void publish_progress(struct dmt_replica *r)
+{
+	struct dmt_progress *p = &dmt_state_arena(&r->state)->header->progress;
+
+	store_release(&p->has_watermarks, r->link->process_page || has_watermarks(&r->state));
+	if (r->link->reader_position)
+		store_release(&p->position, *r->link->reader_position);
+}
+
+void dmt_publish_revisions(struct dmt_replica *r)
+{
+	struct dmt_state *s = &r->state;
+	__u64 visible = dmt_voters_visible(&s->voters);
+
+	if (r->link->process_page)
+		dmt_process_page_raise(r->link->process_page,
+				       MIN(visible, dmt_journal_head(&s->store.journal)->position));
+
+	dmt_store_publish(&s->store, visible);
+	publish_progress(r);
+}
