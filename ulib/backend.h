@@ -133,6 +133,9 @@ struct record {
  * @position: fill in the position for p->view
  * @quorum: fill in the zeroed @q, as dmring_quorum_get()
  * @group: fill in the zeroed @group, as dmring_group_get(); NULL if the back end has none
+ * @caught_up: as dmring_caught_up()
+ * @excluded_until: when the read leases of the excluded hosts end (ns of CLOCK_BOOTTIME); 0 if
+ *                  they have ended
  *
  * From @ballot to @reason, the others are those of the public functions with the same names.
  * Only a connection uses the rest, because its threads share the member:
@@ -197,6 +200,8 @@ struct dmring_ops {
 	int (*position)(struct dmring *r, struct dmring_position *p);
 	int (*quorum)(struct dmring *r, struct dmring_quorum *q);
 	void (*group)(struct dmring *r, struct dmring_group *group);
+	int (*caught_up)(struct dmring *r, const void *topic, size_t len, __u64 *mark);
+	__u64 (*excluded_until)(struct dmring *r);
 	int (*ballot)(struct dmring *r, bool willing, unsigned int weight);
 	int (*resign)(struct dmring *r);
 	int (*in_office)(struct dmring *r);

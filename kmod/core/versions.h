@@ -24,6 +24,7 @@
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
  *   ulib/kernel/mapping.c: attach_with_fallback(), because they reject DMRING_ATTACH_READ_LEASE
  *   linux/dmring.h: DMRING_MARK_WATERMARK, without which each read of a table is a round trip
+ *   ulib/kernel/visible.c: may_be_excluded() uses the quorum lease, because they have no other
  *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL
  *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads

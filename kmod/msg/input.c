@@ -102,10 +102,7 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	m->send.last_no = dmring_core_next_no(&m->ring->core);
 	m->send.count += count;
 	WRITE_ONCE(m->slot.kern->sent, m->send.count);
-	/* With scope machine there are no other hosts, so a message in the log is stable. */
-	if (!dmring_ring_is_network(m->ring)) {
-		WRITE_ONCE(m->slot.kern->stable, m->send.count);
-	} else {
+	if (dmring_ring_is_network(m->ring)) {
 		if (m->send.is_unconfirmed)
 			dmring_core_note_unconfirmed(&m->ring->core);
 		dmring_input_await_stable(m);
@@ -127,21 +124,33 @@ static noinline u16 apply_sender_flags(struct dmring_ring *ring, const struct dm
 	return DMRING_REC_WATERMARK;
 }
 
+/* With scope machine there are no other hosts, so a message in the log is stable. */
+static void confirm_locally(struct dmring_member *m)
+{
+	if (dmring_ring_is_network(m->ring))
+		return;
+
+	/* Its subscribers can see it first. Pairs with the sender's load-acquire of stable. */
+	smp_store_release(&m->slot.kern->stable, m->send.count);
+}
+
 /* Commit the member's message in ring->pump.fill, which is now completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->pump.fill;
-	u16 flags = entry_flags(fill->m, fill->type);
+	struct dmring_member *m = fill->m;
+	u16 flags = entry_flags(m, fill->type);
 
-	if (is_write_only(fill->m, fill->type)) {
+	if (is_write_only(m, fill->type)) {
 		dmring_append_flags(ring, DMRING_REC_WRITE_ONLY);
 		flags |= DMRING_REC_WRITE_ONLY;
 	}
 	if (unlikely(fill->in.flags))
 		flags |= apply_sender_flags(ring, fill);
-	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
-	count_sent(fill->m, &fill->in, 1);
+	dmring_core_add(&ring->core, m->sender, flags, fill->len);
+	count_sent(m, &fill->in, 1);
 	dmring_append_commit(ring);
+	confirm_locally(m);
 }
 
 void dmring_input_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
@@ -334,6 +343,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	count_sent(m, &all, b->count);
 	dmring_batch_spend(batch, b->cost);
 	dmring_append_deliver_burst(ring, m);
+	confirm_locally(m);
 	return b->count;
 }
 

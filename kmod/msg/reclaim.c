@@ -44,7 +44,8 @@ static void credit_stable(struct dmring_ring *ring, u32 sender, u32 count)
 	if (!m)
 		return;
 	m->send.stable += count;
-	WRITE_ONCE(m->slot.kern->stable, m->send.stable);
+	/* Local subscribers can see the messages first. Pairs with the sender's load-acquire. */
+	smp_store_release(&m->slot.kern->stable, m->send.stable);
 	dmring_member_touch(m);
 }
 

@@ -79,6 +79,7 @@ static int prepare_ring(struct dmring_ring *ring)
 	}
 
 	dmring_ring_lock(ring);
+	dmring_topics_init_due(ring, t);
 	/* Initialize @t before publishing it. Pairs with dmring_topics_of(). */
 	smp_store_release(&ring->topics, t);
 	dmring_ring_unlock(ring);

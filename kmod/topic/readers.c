@@ -135,37 +135,11 @@ static __always_inline bool offer_all(struct dmring_ring *ring, const u8 *name, 
 	return any;
 }
 
-/*
- * Return the length of the record's topic. The sender may have changed the header during the copy
- * into the log. An invalid header gives length 0. All hosts have the same bytes, so all of them
- * ignore that message.
- */
-static u32 topic_length(const struct dmring_log *log, const struct dmring_rec *rec)
-{
-	u8 len = log->data[dmring_log_payload(rec) & (log->size - 1)];
-
-	return dmring_topic_head_ok(len, rec->len) ? len : 0;
-}
-
-/* Members cannot write to the log, so only a name that wraps around its end needs a copy. */
-static const u8 *topic_name(struct dmring_ring *ring, const struct dmring_rec *rec, u32 len)
-{
-	const struct dmring_log *log = &ring->log;
-	u32 at = (dmring_log_payload(rec) + 1) & (log->size - 1);
-
-	if (likely(at + len <= log->size))
-		return log->data + at;
-
-	dmring_source_take(&(struct dmring_source){ log->data, at, log->size - 1 },
-			   ring->topics->name, len);
-	return ring->topics->name;
-}
-
 void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
 	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, false);
-	u32 i, len = topic_length(&ring->log, rec);
+	u32 i, len = dmring_topic_length(&ring->log, rec);
 	struct dmring_topics *t = ring->topics;
 	const u8 *name;
 	bool any;
@@ -175,7 +149,7 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	if (!len || !t)
 		return;
 
-	name = topic_name(ring, rec, len);
+	name = dmring_topic_name(ring, rec, len);
 	any = offer_all(ring, name, len, false, e->sender);
 	for (i = 0; i < t->length_count && t->lengths[i] <= len; i++)
 		any |= offer_all(ring, name, t->lengths[i], true, e->sender);

@@ -76,6 +76,20 @@ struct dmring_topic_class {
 	u32 subscriptions;
 };
 
+/**
+ * struct dmring_topics_due - the state of due.c; record numbers. Protected by ring->lock.
+ * @seen: the records before this one were looked at
+ * @waiting: the shown records before this one are delivered
+ * @end: follows the last record that was shown
+ * @end_pos: the value that was shown for that record
+ */
+struct dmring_topics_due {
+	u64 seen;
+	u64 waiting;
+	u64 end;
+	u64 end_pos;
+};
+
 struct dmring_topics {
 	struct dmring_topic_entry *index;	/* invariant; as long as the group index */
 	struct dmring_block block;	/* invariant; the memory of @index */
@@ -97,6 +111,7 @@ struct dmring_topics {
 	u64 view_end;			/* @next at the last view event */
 	struct list_head behind;	/* all subscribers with unread messages, and some without */
 	struct dmring_subscriber *slowest;	/* the one at @least, or NULL */
+	struct dmring_topics_due due;
 
 	/* lockless, see msg/wake.c */
 	u64 scanned;			/* the ring's state when all armed members were checked */
@@ -107,6 +122,33 @@ static inline struct dmring_topics *dmring_topics_of(const struct dmring_ring *r
 {
 	/* Pairs with prepare_ring(). */
 	return smp_load_acquire(&ring->topics);
+}
+
+/*
+ * Return the length of the record's topic. The sender may have changed the header during the copy
+ * into the log. An invalid header gives length 0. All hosts have the same bytes, so all of them
+ * ignore that message.
+ */
+static inline u32 dmring_topic_length(const struct dmring_log *log, const struct dmring_rec *rec)
+{
+	u8 len = log->data[dmring_log_payload(rec) & (log->size - 1)];
+
+	return dmring_topic_head_ok(len, rec->len) ? len : 0;
+}
+
+/* Members cannot write to the log, so only a name that wraps around its end needs a copy. */
+static inline const u8 *dmring_topic_name(struct dmring_ring *ring, const struct dmring_rec *rec,
+					  u32 len)
+{
+	const struct dmring_log *log = &ring->log;
+	u32 at = (dmring_log_payload(rec) + 1) & (log->size - 1);
+
+	if (likely(at + len <= log->size))
+		return log->data + at;
+
+	dmring_source_take(&(struct dmring_source){ log->data, at, log->size - 1 },
+			   ring->topics->name, len);
+	return ring->topics->name;
 }
 
 /*
@@ -184,6 +226,27 @@ void dmring_topics_skip(struct dmring_subscriber *s, u64 pos);
 static inline u64 dmring_topics_part(const struct dmring_topics *t, u32 parts)
 {
 	return t->least + max(div_u64(t->next - t->least, parts), 1ULL);
+}
+
+/*
+ * due.c: the messages that wait for their delivery
+ */
+
+/* Call this before @t becomes the ring's topics. */
+void dmring_topics_init_due(struct dmring_ring *ring, struct dmring_topics *t);
+void __dmring_topics_show_due(struct dmring_ring *ring);
+
+/* Call this after records were appended or delivered, and before the unlock. */
+static inline void dmring_topics_show_due(struct dmring_ring *ring)
+{
+	const struct dmring_retain *r = &ring->core.retain;
+	const struct dmring_topics *t = ring->topics;
+
+	if (!t)
+		return;
+	if (!dmring_retain_is_fifo(r) || r->order.delivered != r->next ||
+	    t->due.waiting != t->due.end)
+		__dmring_topics_show_due(ring);
 }
 
 #endif /* _DMRING_TOPIC_TOPICS_H */

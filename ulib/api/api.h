@@ -9,6 +9,7 @@
  *   state      the counters, the quorum, the status and the proxy election
  *   send       messages and their confirmation
  *   subscribe  subscriptions
+ *   visible    messages that no subscriber can miss unknowingly
  *   receive    peeking, copying, and events
  *   serve      services and replies
  *   call       requests

@@ -31,6 +31,7 @@
  *   reconnect         getting a new member
  *   background        the thread that attaches, and that waits on behalf of an event loop
  *   send, receive, calls, control   the functions that api/ calls (entry.h)
+ *   visible           whether it has read all confirmed messages
  *   linger            waiting for what it has sent, before it closes
  *   fork, connect     its beginning and its end
  *

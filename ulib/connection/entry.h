@@ -73,6 +73,11 @@ __u32 dmring_connection_max_msg(struct dmring *r);
 int dmring_connection_in_office(struct dmring *r);
 void dmring_connection_update_weight(struct dmring *r);
 
+/* visible.c */
+int dmring_connection_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark);
+/* -ECONNRESET: an earlier member has sent message @first. */
+int dmring_connection_excluded_until(struct dmring *r, __u64 first, __u64 *until);
+
 /* connect.c */
 /* Wait until the dispatch thread has finished a drain. Returns its deadline (ns), or 0 for none. */
 __u64 dmring_connection_finish_drain(struct dmring *r);

@@ -278,6 +278,10 @@ int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const ch
 int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			   unsigned int max);
 
+/* The operations of visible.c */
+int dmring_member_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark);
+__u64 dmring_member_excluded_until(struct dmring *r);
+
 /* confirm.c: whether the ioctl of k->late_send has ended. Its failure counts as a loss. */
 bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
 /* The kernel has counted a loss. Returns -ECONNRESET if the sender learns of it in no other way. */

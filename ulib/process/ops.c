@@ -93,6 +93,16 @@ static int process_quorum(struct dmring *r, struct dmring_quorum *q)
 	return 0;
 }
 
+static int process_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark)
+{
+	return dmring_process_has_unread(process_member(r)) ? -EAGAIN : 0;
+}
+
+static __u64 process_excluded_until(struct dmring *r)
+{
+	return 0;
+}
+
 static int process_resign(struct dmring *r)
 {
 	return dmring_fail(-EOPNOTSUPP, "a ring of scope process has no proxy");
@@ -180,6 +190,8 @@ const struct dmring_ops dmring_process_ops = {
 	.update_weight = process_update_weight,
 	.position = process_position,
 	.quorum = process_quorum,
+	.caught_up = process_caught_up,
+	.excluded_until = process_excluded_until,
 	.ballot = process_ballot,
 	.resign = process_resign,
 	.in_office = process_in_office,

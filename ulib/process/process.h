@@ -366,6 +366,8 @@ bool dmring_process_has_request(struct dmring *r, __u32 service);
 void dmring_process_drain(struct process_member *m);
 
 /* recv.c */
+/* Is there a record or a gap that was not peeked? */
+bool dmring_process_has_unread(struct process_member *m);
 int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 			enum dmring_want want);
 void dmring_process_unpeek(struct dmring *r);

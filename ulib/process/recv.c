@@ -18,6 +18,11 @@ static bool has_gap(const struct process_member *m)
 	return m->r.flags & DMRING_LOSSY && load_relaxed(&m->dropped) != m->dropped_told;
 }
 
+bool dmring_process_has_unread(struct process_member *m)
+{
+	return has_gap(m) || m->cur || !dmring_process_queue_empty(m);
+}
+
 /*
  * The queue was seen empty, so make the descriptor unreadable. A failed read means that a sender's
  * write is still pending; the member then stays signalled.
@@ -231,10 +236,8 @@ static bool readable(struct process_member *m, size_t n)
 {
 	__u64 len;
 
-	if (has_gap(m))
-		return true;
-	if (n < 2)
-		return m->cur || !dmring_process_queue_empty(m);
+	if (n < 2 || has_gap(m))
+		return dmring_process_has_unread(m);
 	len = load_relaxed(&m->load) / ONE_MESSAGE;
 	return len - m->r.held >= n ||
 	       __atomic_exchange_n(&m->kicked, 0, __ATOMIC_SEQ_CST);

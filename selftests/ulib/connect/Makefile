@@ -2,9 +2,10 @@
 #
 # Tests of dmring_connect(). "members" runs on both platforms. "restarts" stops and kills a daemon
 # of its own. "peer" is a program for selftests/system/chaos and deploys.sh. "ledger" and "idle" are
-# for reloads of the module. "stats" tests the statistics of services on two hosts.
+# for reloads of the module. "stats" tests the statistics of services on two hosts, and
+# "visible" the functions for caches on three.
 
-PROGS := members restarts peer ledger idle stats
+PROGS := members restarts peer ledger idle stats visible
 SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
@@ -13,8 +14,8 @@ members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o
 	loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o linger.o plugins.o prefetch.o races.o timeouts.o helpers.o \
 	| embedded.so
-stats: helpers.o $(TOP)/common/libdmcommon.a
-stats: override LDLIBS += -ljson-c
+stats visible: helpers.o $(TOP)/common/libdmcommon.a
+stats visible: override LDLIBS += -ljson-c
 
 $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc &: $(TOP)/ulib/libdmring-core.a
 	$(MAKE) -C $(TOP)/ulib
