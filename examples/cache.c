@@ -8,8 +8,9 @@
  * Invalidations have their own topic, so the ring's other members do not receive them.
  *
  * The pattern: subscribe first, load values on demand, apply the invalidations before each lookup,
- * and start again with an empty cache after a gap. Without a quorum or a daemon, bypass the cache.
- * Do not keep a value that was invalidated while it was loaded. Threads may share get() and set().
+ * and start again with an empty cache after a gap. Unless dmring_caught_up() succeeds, bypass the
+ * cache. Do not keep a value that was invalidated while it was loaded. Once set() has succeeded, no
+ * get() on any host returns the old value. Threads may share both functions.
  */
 #include <err.h>
 #include <errno.h>
@@ -27,7 +28,9 @@
 #define SLOTS		1024
 #define KEY_SIZE	32
 #define VALUE_SIZE	96
-#define TIMEOUT_MS	500
+#define TIMEOUT_MS	2000
+#define RETRY_MS	50
+#define TURN_MS		100	/* how long a lookup waits for an invalidation's turn */
 
 /* It protects the cache, and lets one thread at a time read the ring. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -113,14 +116,18 @@ static void drop(const char *key, size_t len)
 	}
 }
 
-/* Drop what other caches have changed. After a gap, that may be everything. It needs the lock. */
-static void apply_invalidations(void)
+/*
+ * Drop what other caches have changed. After a gap, that may be everything. It waits up to
+ * @timeout_ms for the first message, and needs the lock.
+ */
+static void apply_invalidations(int timeout_ms)
 {
 	const struct dmring_msg *m;
 	size_t len;
 	int ret;
 
-	while ((ret = dmring_next(ring, &m, 0)) != -ETIMEDOUT) {
+	while ((ret = dmring_next(ring, &m, timeout_ms)) != -ETIMEDOUT) {
+		timeout_ms = 0;
 		if (ret == -EOVERFLOW)
 			drop(NULL, 0);
 		else if (ret)
@@ -130,39 +137,57 @@ static void apply_invalidations(void)
 	}
 }
 
+/* Returns true if the cache has applied all confirmed invalidations. It needs the lock. */
+static bool catch_up(void)
+{
+	__u64 mark = 0;
+	int ret;
+
+	for (int attempt = 0; attempt < TURN_MS; attempt++) {
+		ret = dmring_caught_up(ring, TOPIC, strlen(TOPIC), &mark);
+		if (!ret)
+			return true;
+
+		/* Only a repetition can mean that an invalidation still waits for its turn. */
+		apply_invalidations(attempt && ret == -EAGAIN ? 1 : 0);
+		if (ret != -EAGAIN)
+			break;
+	}
+	return false;
+}
+
 static void get(const char *key, char value[VALUE_SIZE])
 {
-	/* Ask first. If the host has a quorum now, its stream already has any earlier gap. */
-	bool has_quorum = !dmring_quorum_get(ring, NULL);
 	struct slot *slot = slot_of(key, strlen(key)), before;
+	bool is_current;
 
 	pthread_mutex_lock(&lock);
-	apply_invalidations();
+	is_current = catch_up();
 	before = *slot;
 	pthread_mutex_unlock(&lock);
 
-	if (has_quorum && !strcmp(before.key, key)) {
+	if (is_current && !strcmp(before.key, key)) {
 		strcpy(value, before.value);
 		return;
 	}
 	read_value(key, value, VALUE_SIZE);
 
 	pthread_mutex_lock(&lock);
-	if (has_quorum && slot->invalidations == before.invalidations) {
+	if (is_current && slot->invalidations == before.invalidations) {
 		strcpy(slot->key, key);
 		strcpy(slot->value, value);
 	}
 	pthread_mutex_unlock(&lock);
 }
 
-/* Returns true when every host has the invalidation. Other threads cannot hide its loss. */
+/* Returns true when no cache can miss the invalidation. Other threads cannot hide its loss. */
 static bool invalidate(const char *key, size_t len)
 {
 	unsigned long long first = dmring_accepted(ring) + 1;
 
 	if (dmring_publish_wait(ring, TOPIC, strlen(TOPIC), key, len, TIMEOUT_MS))
 		return false;
-	return !dmring_confirm(ring, first, dmring_accepted(ring), TIMEOUT_MS);
+	return !dmring_confirm_visible(ring, first, dmring_accepted(ring), TIMEOUT_MS);
 }
 
 /* Write the value first. After false, other caches may keep the old one: invalidate them again. */
@@ -181,17 +206,17 @@ static bool set(const char *key, const char *value)
 static void read_ring(void)
 {
 	pthread_mutex_lock(&lock);
-	apply_invalidations();
+	apply_invalidations(0);
 	pthread_mutex_unlock(&lock);
 }
 
-/* Repeat the invalidation until it can no longer be lost. */
+/* Repeat the invalidation until it has taken effect. */
 static void set_everywhere(const char *key, const char *value)
 {
 	bool is_confirmed = set(key, value);
 
 	while (!is_confirmed) {
-		usleep(TIMEOUT_MS * 1000);
+		usleep(RETRY_MS * 1000);
 		read_ring();
 		is_confirmed = invalidate(key, strlen(key) + 1);
 	}

@@ -23,7 +23,7 @@ def write_value(key: str, value: str) -> None:
 
 
 def main(ring: str) -> None:
-    """Without a timeout, "set" waits until every host has the invalidation."""
+    """Without a timeout, "set" waits until no cache can return the old value."""
     cache = dmring.Cache(ring, "cache.invalidate", read_value, timeout=None)
 
     for words in (line.rstrip("\n").split(" ", 2) for line in sys.stdin):

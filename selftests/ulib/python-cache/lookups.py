@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import errno
+import json
 import queue
 import threading
 import time
@@ -11,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import dmring
-from dmring import cache_store
+from dmring import cache_link, cache_store
 from ktap import ROOT, TIMEOUT, equal, raises, sh, until
 from rig import LATE, daemon, eventually, fails, in_loop, logged, program, ringctl, says, times_out
 
@@ -197,6 +198,31 @@ def test_bypass_without_a_daemon():
     daemon.start()
 
 
+def test_view_change_only_bypasses():
+    ringctl("ring add wide scope network insecure node 1 listen 127.0.0.1:7000")
+    with dmring.Cache("wide", "c", Source()) as cache:
+        until(lambda: is_cached(cache, "k"), "the cache")
+        before = cache.get("k")
+
+        host = json.loads(ringctl("-j view prepare wide number 2 attempt 1"))[0]["hosts"][0]
+        assert not is_cached(cache, "k")
+
+        ringctl(f"view fill wide number 2 attempt 1 prev 1 hosts 1:{host['incarnation']}:stays "
+                f"cut 1:{host['have']} quorum")
+        ringctl("view install wide number 2 attempt 1")
+        until(lambda: cache.get("k") == before, "the old entry")
+        equal(logged("is bypassed"), 0)
+
+
+def test_dead_daemon_ends_the_hits_of_an_idle_cache():
+    with two_caches(Source()) as (a, b):
+        before = a.get("k")
+        daemon.kill()
+        daemon.start()
+        b.invalidate("k")
+        assert a.get("k") > before
+
+
 def test_failed_invalidation_is_sent_later():
     with two_caches(Source(), timeout=0.1) as (a, b):
         before = b.get("first"), b.get("second")
@@ -278,6 +304,24 @@ async def test_event_loop_never_waits():
         threading.Thread(target=lambda: gate.next_load().put("new")).start()
         while await a.aget("k") == "old":
             await asyncio.sleep(0.01)
+
+
+@in_loop
+async def test_lookup_waits_for_the_turn_of_an_invalidation():
+    def undelivered():
+        return mock.patch.object(cache_link._CacheRing, "caught_up", return_value=-errno.EAGAIN)
+
+    with two_caches(Source()) as (a, _):
+        before = await a.aget("k")
+        with mock.patch.object(cache_link, "TURN_SECONDS", TIMEOUT), undelivered() as asked:
+            waiting = asyncio.create_task(a.aget("k"))
+            await eventually(lambda: asked.call_count > 10)
+            assert not waiting.done()
+        equal(await waiting, before)
+
+        with undelivered():
+            assert a.get("k") > before
+        equal((a.get("k"), a.stats.bypasses, logged("is bypassed")), (before, 1, 0))
 
 
 @in_loop

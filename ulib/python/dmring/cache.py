@@ -13,7 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import (Any, Awaitable, Callable, Generic, Iterator, NamedTuple, Optional, TypeVar,
                     Union, cast, overload)
 
-from dmring.cache_link import Link, Outbox, unconfirmed
+from dmring.cache_link import Link, Lookup, Outbox, Trust, unconfirmed
 from dmring.cache_store import EVERYTHING, Entry, Load, Store, tag_of
 from dmring.fork import notice_fork
 from dmring.linger import Confirming, logged
@@ -22,6 +22,7 @@ from dmring.resource import Renewable
 K = TypeVar("K")
 V = TypeVar("V")
 TOPIC_MAX = 255     # bytes
+TURN_PAUSE = 0.0002     # seconds between the attempts of a lookup that gets Trust.SOON
 
 
 class CacheStats(NamedTuple):
@@ -43,13 +44,20 @@ class _Local:
         self._store = store
         self._hits = self._misses = self._bypasses = 0
 
-    def look_up(self, key: Any, caller: object) -> tuple[Union[Entry, Load], bool]:
-        """Return an entry or a load, and whether the caller must run that load"""
+    def look_up(self, key: Any, caller: object,
+                lookup: Lookup) -> tuple[Union[Entry, Load, None], bool]:
+        """Return an entry or a load, and whether the caller must run that load.
+
+        After None, the caller must pause and try again."""
         tag = tag_of(key)
         self.link.check_open()
 
         with self._lock:
-            if not self.link.catch_up(self._store.drop):
+            trust = self.link.catch_up(self._store.drop, lookup)
+            if trust is not Trust.YES:
+                if trust is Trust.SOON:
+                    return None, False
+
                 self._bypasses += 1
                 return self._store.begin(tag, key, caller, may_store=False), True
 
@@ -100,8 +108,8 @@ class Cache(Confirming, Renewable, Generic[K, V]):
         users.invalidate(7)         # after the change is committed; or await users.ainvalidate(7)
 
     Threads, greenlets and event loops may share a Cache. A child of fork() starts with an empty
-    one. It empties itself where invalidations may be missing. Without a quorum or a daemon, each
-    lookup calls the loader."""
+    one. It empties itself where invalidations may be missing. While its host cannot know that it
+    gets all of them, each lookup calls the loader."""
 
     @overload
     def __init__(self, ring: str, topic: str, loader: Callable[[K], Awaitable[V]], *,
@@ -122,7 +130,7 @@ class Cache(Confirming, Renewable, Generic[K, V]):
         maxsize: the most entries. The least recently used one makes room.
         ttl: the seconds for which a value is used, from the start of its load. This limits the
             harm of a writer that dies before it has invalidated. None is no limit.
-        timeout: the seconds that an invalidation waits for its confirmation."""
+        timeout: the seconds that an invalidation waits until it takes effect."""
         if not 1 <= len(topic.encode()) <= TOPIC_MAX:
             raise ValueError(f"the topic of a cache must have 1 to {TOPIC_MAX} bytes")
         if not callable(loader):
@@ -143,14 +151,17 @@ class Cache(Confirming, Renewable, Generic[K, V]):
 
         Concurrent lookups of a key share one call of the loader, and its exception, for the first
         5 s of that call. A value is not stored if its key was invalidated during the load."""
-        local = self._local
+        local, lookup = self._local, Lookup()
         if local.link.must_connect():
             local.link.connect()
 
         while True:
-            found, must_load = local.look_up(key, threading.get_ident())
+            found, must_load = local.look_up(key, threading.get_ident(), lookup)
             if isinstance(found, Entry):
                 return cast(V, found.value)
+            if found is None:
+                time.sleep(TURN_PAUSE)
+                continue
 
             if must_load:
                 with local.loading(found):
@@ -162,14 +173,17 @@ class Cache(Confirming, Renewable, Generic[K, V]):
 
     async def aget(self, key: K) -> V:
         """Like get(), for asyncio. A loader that is no coroutine function runs in a thread."""
-        local = self._local
+        local, lookup = self._local, Lookup()
         if local.link.must_connect():
             await asyncio.to_thread(local.link.connect)
 
         while True:
-            found, must_load = local.look_up(key, asyncio.current_task())
+            found, must_load = local.look_up(key, asyncio.current_task(), lookup)
             if isinstance(found, Entry):
                 return cast(V, found.value)
+            if found is None:
+                await asyncio.sleep(TURN_PAUSE)
+                continue
 
             if must_load:
                 with local.loading(found):
@@ -184,8 +198,8 @@ class Cache(Confirming, Renewable, Generic[K, V]):
     def invalidate(self, key: K) -> None:
         """Remove the key from all caches with this topic. Commit the change of its value first.
 
-        When this returns, this cache has dropped the key, and every host in the ring has the
-        invalidation. No lookup anywhere that starts a quorum lease later returns the old value.
+        No lookup that starts after this has returned gets the old value, in any process on any
+        host. If a host has just failed, this waits until that host has stopped using its entries.
 
         After TimeoutError or an interruption, this cache has dropped the key, but others may keep
         it. A thread then goes on sending the invalidation, until close() or the process's end."""

@@ -4,10 +4,13 @@
 No thread reads it: each lookup applies what has arrived. So a lookup is also right after a pause,
 and under a server that runs no threads between requests. The member is lossy, and an idle process
 therefore gets a gap instead of delaying the senders.
+
+dmring_caught_up(3) has the rules that make an invalidation take effect before its call returns.
 """
 from __future__ import annotations
 
 import _thread
+import enum
 import errno
 import os
 import time
@@ -16,8 +19,10 @@ from contextlib import suppress
 from typing import Callable, Collection, Optional
 
 from dmring import linger
-from dmring.base import LOG
+from dmring._lib import ffi, lib
+from dmring.base import LOG, deadline
 from dmring.cache_store import EVERYTHING, tag_of
+from dmring.connection import NULL, POLL_SECONDS, TIMED_OUT
 from dmring.ring import Ring
 from dmring.threads import start_thread
 
@@ -26,10 +31,61 @@ BACKLOG = 256 << 10     # bytes
 OWED_MAX = 1000         # more unsent keys are replaced by one invalidation of all keys
 CONNECT_PAUSE = 1       # seconds between attempts after an error such as EACCES
 RESEND_PAUSE = 0.05
+TURN_SECONDS = 0.1      # how long a lookup waits for an invalidation's place in a total order
 
 
-def _time_left(end: Optional[float]) -> Optional[float]:
-    return None if end is None else max(end - time.monotonic(), 0)
+class Trust(enum.Enum):
+    """May a lookup use the entries?"""
+    YES = enum.auto()
+    NO = enum.auto()
+    SOON = enum.auto()      # an invalidation has arrived, and waits for its turn
+
+
+class Lookup:
+    """What the attempts of one lookup share"""
+    mark = 0                # for dmring_caught_up()
+    _gives_up_at: Optional[float] = None
+
+    def may_wait(self) -> bool:
+        """The time runs from the first call."""
+        if self._gives_up_at is None:
+            self._gives_up_at = deadline(TURN_SECONDS)
+        return time.monotonic() < self._gives_up_at
+
+
+class _CacheRing(Ring):
+    """A Ring with the library's two functions for caches"""
+
+    def _start(self) -> None:
+        super()._start()
+        self._mark = ffi.new("unsigned long long *")
+
+    def caught_up(self, topic: bytes, lookup: Lookup) -> int:
+        """Return 0, -EAGAIN or -ENOLINK. The caller serializes the calls."""
+        connection, mark = self._connection, self._mark
+        mark[0] = lookup.mark
+        result: int = lib.dmring_caught_up(connection.pointer or NULL, topic, len(topic), mark)
+        lookup.mark = mark[0]
+
+        if result and result not in (-errno.EAGAIN, -errno.ENOLINK):
+            raise connection.failure(result)
+        return result
+
+    def publish_visibly(self, topic: bytes, tags: Collection[bytes], end: float) -> None:
+        """Return when no subscriber can be caught up without these messages"""
+        connection = self._connection
+        first, numbers = connection.accepted() + 1, [0, 0]
+        for tag in tags:
+            self._write(end, connection.post, topic, tag, b"", numbers)
+        self._write(end, connection.confirm, first, numbers[1])
+
+        # No descriptor reports the end of this wait, and a greenlet must not sleep in the library.
+        while True:
+            result = lib.dmring_confirm_visible(connection.pointer or NULL, first, numbers[1], 0)
+            if result != TIMED_OUT or time.monotonic() >= end:
+                break
+            time.sleep(POLL_SECONDS)
+        connection.check(result)
 
 
 class Link:
@@ -43,7 +99,7 @@ class Link:
 
         # Protects the next three. gevent does not replace this lock.
         self._lock = getattr(_thread, "RLock")()
-        self._ring: Optional[Ring] = None
+        self._ring: Optional[_CacheRing] = None
         self._error = OSError(errno.ENOTCONN, "it is not connected yet")
         self._retry_at = 0.0
 
@@ -80,43 +136,42 @@ class Link:
         if self.is_closed:
             raise OSError(errno.ENOTCONN, f"{self.name} is closed")
 
-    def catch_up(self, drop: Callable[[bytes], None]) -> bool:
-        """Pass the tags that have arrived to drop. Returns False if the entries may be outdated.
+    def catch_up(self, drop: Callable[[bytes], None], lookup: Lookup) -> Trust:
+        """Pass the tags that have arrived to drop.
 
         This never waits. The caller serializes the calls."""
         try:
             ring = self._connected()
-            # Ask first. If the host has a quorum now, the stream already has any earlier gap.
-            has_quorum = ring.has_quorum()
-            is_current = self._read(ring, drop)
+            trust = self._read(ring, drop, lookup)
+            # The read lease also lapses in each view change, which is no outage.
+            if trust is Trust.NO and not ring.has_quorum():
+                return self._bypass(drop, "this host has no quorum, or the ring is missing")
         except OSError as error:
             return self._bypass(drop, error.strerror)
         except BaseException:
             drop(EVERYTHING)    # KeyboardInterrupt, for example, may have swallowed a message
             raise
 
-        if not has_quorum:
-            return self._bypass(drop, "this host has no quorum, or the ring is missing")
-        if self._is_bypassed:
+        if self._is_bypassed and trust is Trust.YES:
             self._is_bypassed = False
             LOG.warning("%s is in use again", self.name)
-        return is_current
+        return trust
 
     def send(self, tags: Collection[bytes], timeout: Optional[float]) -> None:
-        """Repeat the invalidations until they can no longer be lost"""
-        end = None if timeout is None else time.monotonic() + timeout
+        """Repeat the invalidations until no lookup can miss them"""
+        end = deadline(timeout)
         self.connect()
 
         while True:
             try:
-                return self._publish(self._connected(), tags, end)
+                return self._connected().publish_visibly(self._topic, tags, end)
             except ConnectionResetError as error:
-                if _time_left(end) == 0:
+                if time.monotonic() >= end:
                     raise TimeoutError(errno.ETIMEDOUT, error.strerror) from None
             time.sleep(RESEND_PAUSE)
 
-    def _subscribe(self) -> Ring:
-        ring = Ring(self._ring_name, echo=False, lossy=True, backlog=BACKLOG, close_timeout=0)
+    def _subscribe(self) -> _CacheRing:
+        ring = _CacheRing(self._ring_name, echo=False, lossy=True, backlog=BACKLOG, close_timeout=0)
         try:
             ring.subscribe(self._topic)
         except BaseException:
@@ -124,41 +179,45 @@ class Link:
             raise
         return ring
 
-    def _connected(self) -> Ring:
+    def _connected(self) -> _CacheRing:
         self.check_open()
         if not self._ring:
             raise OSError(*self._error.args)
         return self._ring
 
-    def _read(self, ring: Ring, drop: Callable[[bytes], None]) -> bool:
+    def _read(self, ring: _CacheRing, drop: Callable[[bytes], None], lookup: Lookup) -> Trust:
+        empty_reads = 0
         for _ in range(READ_MAX):
-            try:
-                message = ring.next(timeout=0)
-            except OSError as error:
-                if error.errno != errno.EOVERFLOW:
-                    raise
-                drop(EVERYTHING)
-                continue
+            result = ring.caught_up(self._topic, lookup)
+            if not result:
+                return Trust.YES
 
-            if message is None:
-                return True
-            if message.topic == self._topic:
-                drop(tag_of(message.data))
-        return False
+            # A read that returns nothing may still have passed events, so one does not suffice.
+            empty_reads = 0 if self._apply_next(ring, drop) else empty_reads + 1
+            if empty_reads == 2:
+                return Trust.SOON if result == -errno.EAGAIN and lookup.may_wait() else Trust.NO
+        return Trust.NO
 
-    def _bypass(self, drop: Callable[[bytes], None], why: Optional[str]) -> bool:
+    def _apply_next(self, ring: Ring, drop: Callable[[bytes], None]) -> bool:
+        """Returns False if there was nothing to read."""
+        try:
+            message = ring.next(timeout=0)
+        except OSError as error:
+            if error.errno != errno.EOVERFLOW:
+                raise
+            drop(EVERYTHING)
+            return True
+
+        if message is not None and message.topic == self._topic:
+            drop(tag_of(message.data))
+        return message is not None
+
+    def _bypass(self, drop: Callable[[bytes], None], why: Optional[str]) -> Trust:
         drop(EVERYTHING)
         if not self._is_bypassed:
             self._is_bypassed = True
             LOG.warning("%s is bypassed: %s", self.name, why)
-        return False
-
-    def _publish(self, ring: Ring, tags: Collection[bytes], end: Optional[float]) -> None:
-        is_single = len(tags) == 1
-        for tag in tags:
-            ring.publish(self._topic, tag, _time_left(end), confirm=is_single)
-        if not is_single:
-            ring.flush(_time_left(end))
+        return Trust.NO
 
 
 def unconfirmed(link: Link, why: Optional[str]) -> TimeoutError:
@@ -203,7 +262,7 @@ class Outbox:
         if not sent or self._pid != os.getpid():
             return
 
-        if wait([sent], _time_left(began + linger.CLOSE_SECONDS)).not_done:
+        if wait([sent], max(began + linger.CLOSE_SECONDS - time.monotonic(), 0)).not_done:
             raise unconfirmed(self._link, 'see "ringctl health"')
 
     def _start(self) -> None:
