@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""run 3 caches [FAULTS [SEED]]: the example caches under random cuts, kills and pauses.
+"""run 3 caches [FAULTS [SEED]]: the example caches under cuts, kills, stops and pauses.
 
-Each host runs the caches in C, in Python and for redis-py, and one more cache that writes. All are
-asked for all keys again and again. No answer may be older than the bound of the manual allows.
-Each key changes less often than that bound, so a later update cannot hide a missed one.
+There is a ring of each order. On each ring, each host runs the caches in C and in Python, and one
+more cache that writes. As soon as a write has returned, all caches are asked for its key. They are
+also asked for all keys again and again. No answer may be older than a write that had returned.
+
+One ring also has the cache for redis-py, which only has a bound in seconds. Each key changes less
+often than that, so a later update cannot hide a missed one.
 """
 
+import itertools
+import queue
 import random
 import signal
 import subprocess
@@ -18,29 +23,56 @@ import rig
 import testbed
 from ktap import equal, note, until
 
-FAULTS, SEED = [int(word) for word in sys.argv[1:]] + [12, 1][len(sys.argv) - 1:]
-LEASE = 3.4  # seconds, with the default "dead"
-EXAMPLES, VALUES = ktap.ROOT / "examples", rig.OUT / "values"
+FAULTS, SEED = [int(word) for word in sys.argv[1:]] + [18, 1][len(sys.argv) - 1:]
+QUORUM_LEASE = 3.4  # seconds, with the default "dead"
+EXAMPLES = ktap.ROOT / "examples"
 ENV = f"env PYTHONPATH={ktap.ROOT}/ulib/python LD_LIBRARY_PATH={ktap.ROOT}/ulib"
-# The command and the bound of each kind
-KINDS = {"C": (f"{EXAMPLES}/cache fleet", LEASE), "Python": (f"{EXAMPLES}/cache.py fleet", LEASE),
-         "redis-py": (f"{EXAMPLES}/redis/cache.py redis://127.0.0.1", LEASE + 1)}
+# The command of each kind, and how old an answer may be if it reads or writes
+KINDS = {"C": ("cache {}", 0), "Python": ("cache.py {}", 0),
+         "redis-py": ("redis/cache.py redis://127.0.0.1", QUORUM_LEASE + 1)}
+# The kinds of cache on each ring, which is named after its order
+RINGS = {"fifo": ["C", "Python", "redis-py"], "total": ["Python", "C"], "safe": ["C", "Python"]}
 KEYS = {node: [f"h{node}k{n}" for n in range(50)] for node in (1, 2, 3)}
-WRITE_PAUSE, READ_PAUSE = 0.15, 0.4
+WRITE_PAUSE, READ_PAUSE = 0.15, 0.5
 
-written = {key: 0 for keys in KEYS.values() for key in keys}
-confirmed = {key: [] for key in written}  # the values whose "set" has returned, with that time
-stalest = dict.fromkeys(KINDS, 0.0)
+stale = []
 counts = dict.fromkeys(("answers", "updates"), 0)
 is_writing = True
 
 
+class Values:
+    """The files that the caches of one ring share"""
+
+    def __init__(self, ring):
+        self.ring, self.directory = ring, rig.OUT / ring
+        self.written = {key: 0 for keys in KEYS.values() for key in keys}
+        # For each "set" that has returned: its value, that time, and the bound of its writer
+        self.confirmed = {key: [(0, 0, 0)] for key in self.written}
+        self.readers = []
+
+        ktap.sh(f"mkdir -m 777 {self.directory}")
+        for key in self.written:
+            (self.directory / key).write_text("0")
+
+    def is_confirmed(self, key):
+        return self.confirmed[key][-1][0] == self.written[key]
+
+    def change_silently(self):
+        for key in self.written:
+            self.written[key] += 1
+            (self.directory / key).write_text(str(self.written[key]))
+
+
 class Cache:
-    def __init__(self, guest, kind):
-        self.kind = kind
-        command = guest.command(f"exec {ENV} {KINDS[kind][0]} {VALUES} <&3 2>>{rig.OUT}/errors")
+    def __init__(self, guest, kind, values):
+        self.name, self.values = f"{kind} on host {guest.node} of ring {values.ring}", values
+        program, self.bound = KINDS[kind]
+        command = guest.command(f"exec {ENV} {EXAMPLES}/{program.format(values.ring)} "
+                                f"{values.directory} <&3 2>>{rig.OUT}/errors")
         self.process = subprocess.Popen(["sh", "-c", 'exec "$@" 3<&0', "sh", *command], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.changed = queue.SimpleQueue()      # the keys to ask for at once
+        self.sweeps, self.sweep_at = 0, 0.0
         self.is_current = False
 
     def get(self, keys, before=""):
@@ -48,22 +80,36 @@ class Cache:
         print(before + "\n".join(f"get {key}" for key in keys), file=self.process.stdin, flush=True)
         return [int(self.process.stdout.readline()) for _ in keys]
 
-    def read(self):
+    def check(self, keys):
         asked = time.monotonic()
-        values = dict(zip(written, self.get(written)))
-        for key, value in values.items():
-            outdated = next((at for newer, at in confirmed[key] if newer > value), asked)
-            stalest[self.kind] = max(stalest[self.kind], asked - outdated)
-        counts["answers"] += len(values)
-        self.is_current = values == written
-        time.sleep(READ_PAUSE)
+        answers = dict(zip(keys, self.get(keys)))
+        for key, value in answers.items():
+            for newer, at, bound in self.values.confirmed[key]:
+                if newer > value and asked - at > max(bound, self.bound):
+                    stale.append(f"{self.name}: {key} is {value}, {asked - at:.4f} s after {newer}")
+        counts["answers"] += len(keys)
+        return answers
+
+    def read(self):
+        if time.monotonic() >= self.sweep_at:
+            self.is_current = self.check(list(self.values.written)) == self.values.written
+            self.sweeps, self.sweep_at = self.sweeps + 1, time.monotonic() + READ_PAUSE
+
+        try:
+            self.check([self.changed.get(timeout=max(self.sweep_at - time.monotonic(), 0))])
+        except queue.Empty:
+            pass
 
     def write(self, keys):
-        if is_writing:
-            key = min(keys, key=lambda key: confirmed[key][-1:] and confirmed[key][-1][1] or 0)
-            written[key] += 1
-            self.get([key], f"set {key} {written[key]}\n")
-            confirmed[key].append((written[key], time.monotonic()))
+        """The oldest key is next. So a new writer first repeats what a killed one has left."""
+        values = self.values
+        key = min(keys, key=lambda key: values.confirmed[key][-1][1])
+        if is_writing or not values.is_confirmed(key):
+            values.written[key] += 1
+            self.get([key], f"set {key} {values.written[key]}\n")
+            values.confirmed[key].append((values.written[key], time.monotonic(), self.bound))
+            for reader in values.readers:
+                reader.changed.put(key)
             counts["updates"] += 1
         time.sleep(WRITE_PAUSE)
 
@@ -79,28 +125,51 @@ class Cache:
 
 
 class CacheGuest(rig.Guest):
+    def __init__(self, node, all_values):
+        super().__init__(node)
+        self.all_values = all_values
+
     def start_ringd(self):
         self.ringd = self.start(f"ringd -c {rig.OUT}/caches.conf")
 
-    def forget_failures(self):
-        """From its third failure on, ringd delays the return of a host, for up to 5 minutes."""
+    def restart_ringd(self):
         self.ringd.stop()
         self.start_ringd()
 
     def start_all(self):
         self.start_ringd()
-        self.start("ringapp fleet open redis 127.0.0.1:6379")
-        self.readers = [Cache(self, kind) for kind in KINDS]
-        for cache in self.readers:
-            cache.repeat(cache.read)
-        writer = Cache(self, list(KINDS)[self.node - 1])
+        self.start("ringapp fifo open redis 127.0.0.1:6379")
+        self.readers = []
+        for values in self.all_values:
+            self.start_caches(values, RINGS[values.ring])
+
+    def start_caches(self, values, kinds):
+        for kind in kinds:
+            reader = Cache(self, kind, values)
+            self.readers.append(reader)
+            values.readers.append(reader)
+            reader.repeat(reader.read)
+
+        writer = Cache(self, kinds[(self.node - 1) % len(kinds)], values)
         writer.repeat(writer.write, KEYS[self.node])
 
-    def is_in_ring(self):
-        return '"hosts":3' in self.run("ringctl -j ring show | grep '\"closed\"' || true")
+    def is_in_rings(self):
+        shown = self.run("ringctl -j ring show || true")
+        return shown.count('"closed"') == shown.count('"hosts":3') == len(RINGS)
+
+    def await_sweeps(self):
+        """Waits until each cache has been asked for all keys, from now on."""
+        sweeps = {cache: cache.sweeps for cache in self.readers}
+        until(lambda: all(cache.sweeps > before + 1 for cache, before in sweeps.items()), "answers")
 
     def cut(self, seconds):
         with self.firewall("ip saddr 10.77.0.0/29 drop"):
+            time.sleep(seconds)
+
+    def reset(self, seconds):
+        """The other hosts learn of this cut at once, and exclude the host while it has a lease."""
+        with self.firewall("ip saddr 10.77.0.0/29 meta l4proto tcp reject with tcp reset; "
+                           "ip saddr 10.77.0.0/29 reject"):
             time.sleep(seconds)
 
     def kill(self, seconds):
@@ -108,6 +177,11 @@ class CacheGuest(rig.Guest):
         time.sleep(seconds / 4)
         rig.order(f"boot {self.node}")
         self.start_all()
+
+    def drain(self, seconds):
+        rig.together(lambda ring: self.run(f"ringctl host drain {ring}"), RINGS)
+        time.sleep(seconds)
+        self.restart_ringd()
 
     def pause(self, seconds, pattern="."):
         named = map(int, ktap.sh(f"pgrep '{pattern}'").split())
@@ -121,39 +195,59 @@ class CacheGuest(rig.Guest):
         self.pause(seconds, "dmring-host|ringapp")
 
 
-def test_no_cache_stays_stale():
-    global is_writing
-    ktap.sh(f"mkdir -m 777 {VALUES}")
-    for key in written:
-        (VALUES / key).write_text("0")
-    hosts, dice = [CacheGuest(node) for node in KEYS], random.Random(SEED)
-    (rig.OUT / "caches.conf").write_text(
-        "ring fleet scope network insecure quorum majority\n" +
-        "".join(f"peer fleet node {h.node} addr {h.addr}:7700\n" for h in hosts))
+def start_hosts(all_values):
+    hosts = [CacheGuest(node, all_values) for node in KEYS]
+    (rig.OUT / "caches.conf").write_text("".join(
+        f"ring {ring} scope network insecure quorum majority order {ring}\n" +
+        "".join(f"peer {ring} node {h.node} addr {h.addr}:{port}\n" for h in hosts)
+        for port, ring in enumerate(RINGS, 7700)))
     rig.together(CacheGuest.start_all, hosts)
-    for fault in range(1, FAULTS + 1):
-        host = dice.choice(hosts)
-        if fault % 5 == 0:
-            rig.together(CacheGuest.forget_failures, hosts)
-        until(host.is_in_ring, "the ring")
-        time.sleep(dice.uniform(0, 1))
-        dice.choice([host.cut, host.cut, host.kill, host.pause, host.pause_ring])(
-            dice.uniform(0.1, LEASE + 1.7))
-    calm = time.monotonic()
-    until(lambda: all(times and times[-1][1] > calm for times in confirmed.values()), "updates")
+    return hosts
+
+
+def cause_faults(hosts):
+    """The first faults are short, and have a fixed order."""
+    dice = random.Random(SEED)
+    faults = [CacheGuest.reset, CacheGuest.pause_ring, CacheGuest.cut, CacheGuest.drain,
+              CacheGuest.pause, CacheGuest.kill]
+    fixed = zip(faults, itertools.cycle(reversed(hosts)), itertools.repeat(1.5))
+    for number in range(FAULTS):
+        fault, host, seconds = next(fixed, None) or (dice.choice(faults), dice.choice(hosts),
+                                                     dice.uniform(0.1, QUORUM_LEASE + 1.7))
+        # From its third failure on, ringd delays the return of a host, for up to 5 minutes.
+        if number % 5 == 4:
+            rig.together(CacheGuest.restart_ringd, hosts)
+        for each in hosts:
+            until(each.is_in_rings, "the rings")
+        host.await_sweeps()
+
+        fault(host, seconds)
+        note(f"{fault.__name__} of host {host.node} for {seconds:.1f} s: {len(stale)} stale")
+
+
+def test_no_lookup_is_stale():
+    global is_writing
+    all_values = [Values(ring) for ring in RINGS]
+    hosts = start_hosts(all_values)
+    cause_faults(hosts)
+
+    for host in hosts:
+        until(host.is_in_rings, "the rings")
     is_writing = False
+    until(lambda: all(each.is_confirmed(key) for each in all_values for key in each.written),
+          "the last updates")
+    rig.together(CacheGuest.await_sweeps, hosts)
+    note(f"{FAULTS} faults, {counts}")
+    equal(stale[:10], [])
+
     caches = [cache for host in hosts for cache in host.readers]
     until(lambda: all(cache.is_current for cache in caches), "current values")
-    note(f"{FAULTS} faults, {counts}; the stalest answers (s): {stalest}")
-    equal([kind for kind in KINDS if stalest[kind] > KINDS[kind][1]], [])
 
     # A cache that always reads the file would pass too. Without an invalidation, it must not.
-    for key in written:
-        written[key] += 1
-        (VALUES / key).write_text(str(written[key]))
-    before = counts["answers"]
-    until(lambda: counts["answers"] > before + 3 * len(caches) * len(written))
-    equal({cache.kind for cache in caches if not cache.is_current}, set(KINDS))
+    for values in all_values:
+        values.change_silently()
+    rig.together(CacheGuest.await_sweeps, hosts)
+    until(lambda: not any(cache.is_current for cache in caches), "hits")
 
 
 sys.exit(ktap.run(ktap.find()))

@@ -4,9 +4,9 @@
 
     readers and writers --HTTP--> gunicorn, uWSGI and uvicorn on each host --> files with versions
 
-Start it with "dmring-host cluster 3". No answer may be older than the manual's bound allows.
+Start it with "dmring-host cluster 3". No answer may be older than a change that had returned.
 A key changes twice in a row, so that the second invalidation overlaps the loads after the first.
-It then rests for twice the bound, so that a later change cannot hide a stale entry.
+It then rests for some seconds, so that a later change cannot hide a stale entry.
 """
 import contextlib
 import itertools
@@ -30,7 +30,7 @@ sys.path.append(str(HERE.parents[1] / "lib"))
 from ktap import ROOT, TIMEOUT, equal, note, run, select, sh, until  # noqa: E402
 from web import Site  # noqa: E402
 
-LEASE = 3.4     # seconds, with the default "dead"
+LEASE = 3.4     # the quorum lease in seconds, with the default "dead"
 RETURN = 400    # seconds; ringd delays the return of a host that has failed often
 KEYS = [f"k{number}" for number in range(8)]
 READERS, WRITERS = 2, 2     # for each server, and in all
@@ -111,7 +111,7 @@ class Checker:
         self.servers = servers
         self.confirmed = {key: [] for key in KEYS}      # when, for each version from 1 on
         self.stale = []
-        self.stalest = self.slowest = 0.0
+        self.slowest = 0.0
         self.is_over = threading.Event()
 
     def read(self, server):
@@ -127,9 +127,8 @@ class Checker:
 
     def judge(self, server, key, version, asked):
         age = asked - next(iter(self.confirmed[key][version:]), asked)
-        self.stalest = max(self.stalest, age)
-        if age > LEASE:
-            self.stale.append(f"{server}: version {version} of {key}, {age:.1f} s too old")
+        if age > 0:
+            self.stale.append(f"{server}: version {version} of {key}, {age:.3f} s too old")
 
     def write(self, keys):
         for key in itertools.cycle(keys):
@@ -174,8 +173,8 @@ class Checker:
         for work in works:
             work.result()
         note(f"{sum(len(server.answers) for server in self.servers) * len(KEYS)} reads, "
-             f"{sum(map(len, self.confirmed.values()))} changes; the stalest read was "
-             f"{self.stalest:.2f} s old, and the slowest request took {self.slowest:.1f} s")
+             f"{sum(map(len, self.confirmed.values()))} changes; "
+             f"the slowest request took {self.slowest:.1f} s")
 
 
 @contextlib.contextmanager
@@ -235,7 +234,7 @@ def test_no_stale_read_and_no_hang():
         for fault, host in itertools.product((deploy, cut, restart, pause), SERVERS):
             fault(host, [server for server in checker.servers if server.host == host])
             checker.await_changes()
-            note(f"after {fault.__name__} of host {host}: {checker.stalest:.2f} s")
+            note(f"after {fault.__name__} of host {host}: {len(checker.stale)} stale reads")
     equal(checker.stale[:10], [])
 
 
