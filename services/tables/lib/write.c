@@ -17,6 +17,7 @@
 /**
  * struct plan - what the rules make of a transaction, in one snapshot
  * @is_current: the handle has seen all commits that were acknowledged before the call
+ * @arena: that of the snapshot, or NULL if the handle has never had the table
  * @view: the snapshot
  * @extra: the operations to append
  * @is_guarded: the thread is in a section
@@ -25,10 +26,20 @@ struct plan {
 	struct dmring_table *table;
 	const struct dmt_request *request;
 	bool is_current;
+	const struct dmt_arena *arena;
 	struct dmt_view view;
 	struct dmt_buf extra;
 	bool is_guarded;
 };
+
+/* The index is much faster than the tree. It may be newer than the snapshot; that is harmless. */
+static const struct dmt_entry *look_up(const struct plan *p, struct dmt_bytes key)
+{
+	const struct dmt_entry *e = p->arena ? dmt_index_find(p->arena->header, key) : NULL;
+
+	/* An entry that may be a lock must be of the same snapshot as its mark. */
+	return e && (e->owner || e->expires) ? dmt_view_find(p->view, key) : e;
+}
 
 static void delete_mark(struct plan *p, const struct dmt_entry *lock)
 {
@@ -41,7 +52,7 @@ static void delete_mark(struct plan *p, const struct dmt_entry *lock)
 /* A gateway turns a lease into a lock that expires, and renews that. Both keep the token. */
 static int plan_key(struct plan *p, const struct dmt_op *op)
 {
-	const struct dmt_entry *e = dmt_view_find(p->view, op->key);
+	const struct dmt_entry *e = look_up(p, op->key);
 	__u64 token = dmt_lock_token(p->view.root, e);
 
 	if (!token)
@@ -92,8 +103,7 @@ static void expect_no_new_lock(struct plan *p)
 	struct dmt_reader ops = dmt_ops_of(p->request->msg);
 	struct dmt_op op;
 
-	if (!dmt_read_op(&ops, &op) || ops.left || !dmt_op_is_put(&op) ||
-	    dmt_view_find(p->view, op.key))
+	if (!dmt_read_op(&ops, &op) || ops.left || !dmt_op_is_put(&op) || look_up(p, op.key))
 		return;
 
 	dmt_write_op(&p->extra, &(struct dmt_op){
@@ -129,6 +139,7 @@ static int make_plan(struct plan *p)
 	p->is_guarded = p->extra.len;
 
 	dmt_snapshot_last(p->table, &snap);
+	p->arena = snap.arena;
 	p->view = dmt_view_of(snap);
 	ret = plan_writes(p);
 	dmt_arena_put(snap.arena);
