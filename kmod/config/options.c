@@ -101,6 +101,7 @@ static const struct ring_option options[] = {
 	  .policy.type = NLA_NUL_STRING },
 	{ OPTION(LIKE_DEV, like_dev, "like-dev", SET | NETWORK | CUSTOM | UNLISTED),
 	  .policy.type = NLA_NUL_STRING },
+	{ OPTION(NOTE, note, "note", SET | UNLISTED), .policy.type = NLA_U64 },
 	{ OPTION(CONF, conf_path, "file", SET | CUSTOM | UNLISTED), .policy.type = NLA_NUL_STRING },
 	{ }
 };
@@ -306,8 +307,12 @@ static void copy_option(void *to, const void *from, size_t size)
 void dmring_options_change(struct dmring_ring_config *cfg, const struct dmring_ring_config *from)
 {
 	const struct ring_option *o;
+	u64 note = cfg->note;
 
 	for (o = options; o->attr; o++)
 		if (o->traits & SET && dmring_given(from, o->attr))
 			copy_option((u8 *)cfg + o->offset, (const u8 *)from + o->offset, o->size);
+
+	/* The note only grows, so its writers need no lock in common. */
+	cfg->note = max(cfg->note, note);
 }

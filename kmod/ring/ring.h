@@ -65,6 +65,7 @@ struct dmring_ring_config {
 	u32 rotate_s;
 	u32 proxy_timeout_ms;
 	u64 log_size;
+	u64 note;		/* has a meaning only in user space */
 	kuid_t uid;
 	kuid_t root_uid;	/* user 0 of the ring's user namespace; invariant */
 	kgid_t gid;

@@ -453,6 +453,12 @@ attribute-sets:
         doc: >-
           Replies only. The requester has neither read permission nor CAP_NET_ADMIN. Dumps of
           statuses and services fail with EACCES if they name the ring, and omit it otherwise.
+      -
+        name: note
+        type: u64
+        doc: >-
+          A number that the kernel only holds for user space; default 0. A request with a lower
+          number than the ring's leaves it unchanged.
   -
     name: proxy
     name-prefix: dmring-a-proxy-
@@ -1313,7 +1319,7 @@ operations:
       name: ring-set
       doc: >-
         Change slow, slow-ms, lag-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf, dev,
-        like, like-dev or default-owner of a ring.
+        like, like-dev, default-owner or note of a ring.
       attribute-set: dmring
       flags: [ admin-perm ]
       do:

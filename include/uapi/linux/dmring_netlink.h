@@ -20,10 +20,10 @@
  *
  *   RING_ADD    DMRING_A_RING { NAME, SCOPE, ORDER, NODE, LISTEN, LOG_SIZE, SLOTS, SLOW, SLOW_MS,
  *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE,
- *               LIKE_DEV, LAG_MS, DEFAULT_OWNER }
+ *               LIKE_DEV, LAG_MS, DEFAULT_OWNER, NOTE }
  *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, LAG_MS, UID, GID, MODE,
- *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV, DEFAULT_OWNER }. If DEV,
- *               LIKE or LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
+ *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV, DEFAULT_OWNER, NOTE }.
+ *               If DEV, LIKE or LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
  *   RING_GET    DMRING_A_RING { NAME } or a dump; returns DMRING_A_RING { all of the above,
  *               STATE, MEMBERS, HOSTS, VIEW, INCARNATION, MEM_RING, MEM_MEMBER, WHY, AUTH,
@@ -326,6 +326,7 @@ enum dmring_attr_ring {
 					 * CAP_NET_ADMIN. UID without this attribute clears it
 					 */
 	DMRING_A_RING_UNREADABLE,	/* replies only; flag: the requester may not read */
+	DMRING_A_RING_NOTE,		/* u64, only for user space; never lowered; default 0 */
 
 	__DMRING_A_RING_MAX
 };
