@@ -281,7 +281,7 @@ static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 		mnl_attr_put_u32(nlh, RING(MODE), 0);
 		which &= ~BIT(RING(MODE));
 	}
-	put_attrs(nlh, ring->nest, which | BIT(RING(NAME)));
+	put_attrs(nlh, ring->nest, which | BIT(RING(NAME)) | BIT(RING(NOTE)));
 	mnl_attr_nest_end(nlh, nest);
 	ring_options_add_sizes(nlh, ring->hosts);
 	return memcpy(must_alloc(nlh->nlmsg_len), nlh, nlh->nlmsg_len);

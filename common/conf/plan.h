@@ -6,6 +6,7 @@
 #define COMMON_CONF_PLAN_H
 
 #include <linux/dmring.h>
+#include "common/text/origin.h"
 
 struct nlattr;
 struct nlmsghdr;
@@ -65,7 +66,6 @@ void plan_free(struct plan *p);
  */
 
 #define ORIGIN_SIZE	8192	/* bytes: two concatenated paths */
-#define ORIGIN_RINGD	"ringd:"	/* prefix of the file name if ringd has created the ring */
 
 struct conf;
 struct conf_ring;

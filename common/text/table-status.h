@@ -11,6 +11,8 @@
 #define DMT_STATUS_KEEPER	" keeper"	/* and the name of its socket */
 #define DMT_STATUS_LEASES	" leases"	/* while it may own some */
 #define DMT_STATUS_UNSHARED	" unshared "	/* and the errno for which it is no client */
+/* The progress of a keeper is this while a majority has not stored the table, and otherwise 0. */
+#define DMT_STATUS_UNSTORED	1
 
 #define DMT_STATUS_FAILED	"table failed"
 

@@ -43,6 +43,7 @@ int config_read(const char *path, const char *state_dir, struct config *config)
 		return status;
 
 	config->keys = config_keys_read(&config->file);
+	config->records = table_records_read(&config->file, state_dir);
 	return provision_origin(path, config->origin);
 }
 
@@ -51,6 +52,8 @@ void config_free(struct config *config)
 	conf_free(&config->file);
 	config_keys_free(config->keys);
 	config->keys = NULL;
+	table_records_free(config->records);
+	config->records = NULL;
 }
 
 static void *run(void *arg)

@@ -84,9 +84,14 @@ static void handle_event(const char *ring, void *arg)
 	struct ringd *d = arg;
 	struct registry_entry *e;
 
-	for (e = d->registry.first; e; e = e->next)
-		if (e->managed && (!ring || !strcmp(e->name, ring)))
+	for (e = d->registry.first; e; e = e->next) {
+		if (ring && strcmp(e->name, ring))
+			continue;
+
+		table_record_ring_changed(e);
+		if (e->managed)
 			ring_kernel_changed(e->managed);
+	}
 }
 
 static void kernel_ready(void *arg)

@@ -60,21 +60,11 @@ static int reservation_cb(const struct nlmsghdr *nlh, void *have)
 	return MNL_CB_OK;
 }
 
-static void read_reservations(struct provision *p, const char *ring, struct rings *have)
-{
-	char buf[KERNEL_REQUEST_SIZE];
-	struct nlattr *nest = kernel_begin(p->kernel, buf, DMRING_CMD_RESERVATION_GET,
-					   DMRING_A_RESERVATION, ring);
-
-	((struct nlmsghdr *)buf)->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-	kernel_request(p->kernel, buf, nest, reservation_cb, have);
-}
-
 /*
  * Desired state
  */
 
-static void set_flags(struct ring *ring, __u32 flags)
+static void set_attr(struct ring *ring, __u16 type, size_t len, const void *value)
 {
 	char buf[NL_REQUEST_SIZE];
 	struct nlmsghdr *nlh = nl_begin(buf, DMRING_CMD_RING_ADD, 0);
@@ -82,13 +72,18 @@ static void set_flags(struct ring *ring, __u32 flags)
 	const struct nlattr *attr;
 
 	mnl_attr_for_each_nested(attr, ring->nest)
-		if (mnl_attr_get_type(attr) != RING(FLAGS))
+		if (mnl_attr_get_type(attr) != type)
 			mnl_attr_put(nlh, mnl_attr_get_type(attr), mnl_attr_get_payload_len(attr),
 				     mnl_attr_get_payload(attr));
-	mnl_attr_put_u32(nlh, RING(FLAGS), flags);
+	mnl_attr_put(nlh, type, len, value);
 	mnl_attr_nest_end(nlh, nest);
 	free(ring->nest);
 	ring->nest = attr_copy(nest);
+}
+
+static void set_flags(struct ring *ring, __u32 flags)
+{
+	set_attr(ring, RING(FLAGS), sizeof(flags), &flags);
 }
 
 /*
@@ -195,7 +190,7 @@ static int apply_plan(struct provision *p, const struct plan *plan, const char *
 }
 
 int provision_ring(struct provision *p, const struct conf_ring *conf,
-		   const struct saved_names *names)
+		   const struct saved_names *names, u64 note)
 {
 	struct rings wanted = { 0 }, have = { 0 };
 	char buf[KERNEL_REQUEST_SIZE];
@@ -209,7 +204,10 @@ int provision_ring(struct provision *p, const struct conf_ring *conf,
 		remove_own_tunnel(conf);
 
 	want(p, conf, have.first, &wanted);
-	read_reservations(p, conf->name, &have);
+	if (!have.first && note && p->kernel->has_notes)
+		set_attr(wanted.first, RING(NOTE), sizeof(note), &note);
+	kernel_dump(p->kernel, DMRING_CMD_RESERVATION_GET, DMRING_A_RESERVATION, conf->name,
+		    reservation_cb, &have);
 	want_function_names(p, conf, have.first ? NULL : names, wanted.first);
 
 	/* If an option cannot be changed, the ring stays as it was. */

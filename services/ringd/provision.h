@@ -38,9 +38,10 @@ void provision_init(struct provision *p, struct kernel *kernel, const struct con
  * Creates the ring, or changes the existing ring. Logs each change. If an option cannot be changed,
  * logs that and leaves the ring as it is. Returns 0 if the ring exists now, else an exit status.
  * @names: those of the functions of a ring that starts, else NULL
+ * @note: a new ring has this note from its first moment
  */
 int provision_ring(struct provision *p, const struct conf_ring *conf,
-		   const struct saved_names *names);
+		   const struct saved_names *names, u64 note);
 
 /* Deletes a ring. Returns 0 or a negative errno. */
 int provision_delete(struct provision *p, const char *ring);

@@ -152,6 +152,7 @@ static void try_create(struct registry *reg, struct conf_ring *conf)
 	if (e->managed && e->is_drained)
 		ring_drain(e->managed, 0);
 
+	table_record_ring_changed(e);
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
 	e->retry_at = now + e->backoff;
 	if (e->created && e->managed)
@@ -372,6 +373,8 @@ static void remove_unconfigured(struct registry *reg)
 			e->is_removed = false;
 		reg->needs_prune |= e->is_removed;
 
+		if (!e->wanted && !e->managed)
+			table_record_forget(reg->daemon, e);
 		if (e->wanted || e->managed || e->is_drained)
 			at = &e->next;
 		else
@@ -379,17 +382,28 @@ static void remove_unconfigured(struct registry *reg)
 	}
 }
 
-static void want(struct registry *reg, const struct conf_ring *conf)
+static void want_one(struct registry *reg, const char *name, const struct stored_record *records,
+		     bool has_keeper)
+{
+	struct registry_entry *e = get(reg, name);
+
+	e->wanted = true;
+	table_record_load(e, records, has_keeper);
+}
+
+static void want(struct registry *reg, const struct conf_ring *conf,
+		 const struct stored_record *records)
 {
 	char name[DMRING_NAME_SIZE];
 
-	get(reg, conf->name)->wanted = true;
+	want_one(reg, conf->name, records, conf->has_table);
 	if (conf->functions)
-		get(reg, control_name(conf->name, name))->wanted = true;
+		want_one(reg, control_name(conf->name, name), records, false);
 }
 
 void registry_load(struct registry *reg, struct config *config)
 {
+	struct stored_record *records = config->records;
 	const struct conf_ring *conf;
 	struct registry_entry *e;
 
@@ -415,7 +429,8 @@ void registry_load(struct registry *reg, struct config *config)
 		ring_files_drop(&e->files);
 	}
 	for (conf = reg->file.first; conf; conf = conf->next)
-		want(reg, conf);
+		want(reg, conf, records);
+	table_records_free(records);
 	for (e = reg->first; e; e = e->next)
 		if (!e->wanted)
 			set_removed(e, true);
@@ -474,6 +489,8 @@ void registry_run(struct registry *reg)
 
 	announce_reload(reg);
 	for (e = reg->first; e; e = e->next) {
+		if (e->record.due && e->record.due <= now)
+			table_record_run(reg->daemon, e);
 		if (!has_work(e->managed, now))
 			continue;
 
@@ -505,6 +522,7 @@ void registry_check_disk(struct registry *reg)
 	for (e = reg->first; e; e = e->next) {
 		if (e->managed)
 			ring_check_write(e->managed);
+		table_record_check_write(reg->daemon, e);
 		if (e->awaits_disk)
 			reg->reconcile_at = 0;
 	}
@@ -516,6 +534,8 @@ u64 registry_due(const struct registry *reg)
 	u64 at = reg->reconcile_at;
 
 	for (e = reg->first; e; e = e->next) {
+		if (e->record.due)
+			at = min(at, e->record.due);
 		if (!e->managed)
 			continue;
 

@@ -13,11 +13,35 @@
  * @file: the parsed configuration
  * @origin: its name, see provision_origin()
  * @keys: its key files
+ * @records: the stored records of its rings' tables
  */
 struct config {
 	struct conf file;
 	char origin[DMRING_CONF_SIZE];
 	struct config_key *keys;
+	struct stored_record *records;
+};
+
+/**
+ * struct table_record - the record of a ring's table (common/text/table-record.h); times in ns
+ * @value: the record for the kernel and the other hosts
+ * @saved: the record in the file; 0 after a failed write
+ * @saving: the record that is being written, or 0. It joins @value when the write has ended
+ * @has_failed: the last write has failed
+ * @is_fifo: the ring cannot have a table
+ * @due: when to look at the ring next, or 0
+ * @looked_at: when that was last done
+ * @watch_until: until then, a member that has just attached may turn out to be a keeper
+ */
+struct table_record {
+	u64 value;
+	u64 saved;
+	u64 saving;
+	bool has_failed;
+	bool is_fifo;
+	u64 due;
+	u64 looked_at;
+	u64 watch_until;
 };
 
 /**
@@ -34,6 +58,7 @@ struct config {
  * @backoff: the current back-off delay (ns)
  * @awaits_disk: the attempt continues when a thread has read or written the ring's files
  * @files: the files of the current attempt, or NULL
+ * @record: what the ring remembers about its table
  * @transient: the last attempt has failed for a reason that can end by itself
  * @rejected: the last attempt has failed, or has not applied all options
  * @error: why the last attempt to create the ring has failed, or ""
@@ -51,6 +76,7 @@ struct registry_entry {
 	u64 backoff;
 	bool awaits_disk;
 	struct ring_files *files;
+	struct table_record record;
 	bool transient;
 	bool rejected;
 	char error[ERRMSG_SIZE];
@@ -137,6 +163,35 @@ bool setup_ring(struct registry *reg, struct registry_entry *e, const struct con
 
 /* Deletes the ring @name from the kernel, and its state file, so that it can get a new node ID. */
 void setup_forget_id(struct registry *reg, const char *name);
+
+/*
+ * table-record.c: Remembering that a ring's table has keepers
+ */
+
+struct stored_record {
+	struct stored_record *next;
+	char ring[DMRING_NAME_SIZE];
+	u64 value;
+};
+
+/* Returns a list with the records of all rings of @f and their control rings. Waits for the disk. */
+struct stored_record *table_records_read(const struct conf *f, const char *dir);
+void table_records_free(struct stored_record *list);
+
+/* Call after each load of the configuration. @has_keeper: the file has one for the ring. */
+void table_record_load(struct registry_entry *e, const struct stored_record *list, bool has_keeper);
+
+/* Call when the ring has been set up, and when the kernel has sent an event for it. */
+void table_record_ring_changed(struct registry_entry *e);
+
+/* Call at @e->record.due. */
+void table_record_run(struct daemon *daemon, struct registry_entry *e);
+
+/* Call when any thread has ended its work on a disk. */
+void table_record_check_write(struct daemon *daemon, struct registry_entry *e);
+
+/* The ring has been removed from the configuration, so a later ring of its name is a new one. */
+void table_record_forget(struct daemon *daemon, struct registry_entry *e);
 
 /*
  * functions-child.c: The program ringd-functions, for a ringd without the option -R

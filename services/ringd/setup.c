@@ -106,7 +106,8 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 	if (!secure)
 		return false;
 	secure_place(secure, &own);
-	if (provision_ring(&reg->provision, &own, e->managed ? NULL : &e->files->names)) {
+	if (provision_ring(&reg->provision, &own, e->managed ? NULL : &e->files->names,
+			   e->record.value)) {
 		if (!e->managed)
 			secure_close(secure);
 		return false;
@@ -114,9 +115,12 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 	if (e->managed)
 		return !ring_reconfigure(e->managed, conf, errbuf);
 	e->managed = ring_start(reg->daemon, conf, &ps, &e->files->hosts, secure, base, errbuf);
-	if (e->managed)
-		losses_start(e->managed, e->files->was_confirmed);
-	return e->managed;
+	if (!e->managed)
+		return false;
+
+	e->managed->c->cfg.note = e->record.value;
+	losses_start(e->managed, e->files->was_confirmed);
+	return true;
 }
 
 /* A marker that could not be written is written again when the ring starts. */
@@ -179,7 +183,7 @@ bool setup_ring(struct registry *reg, struct registry_entry *e, const struct con
 
 	e->error[0] = '\0';
 	if (!conf_is_network(conf))
-		return !provision_ring(&reg->provision, conf, NULL);
+		return !provision_ring(&reg->provision, conf, NULL, e->record.value);
 
 	created = !err && manage(reg, e, conf, base, errbuf);
 	ring_files_drop(&e->files);

@@ -102,7 +102,7 @@ struct digest {
 	bool closed, complete, leaves, holds_back, is_unconfirmed, leads, is_writing, may_rest;
 	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
-	u64 wants;
+	u64 wants, note;
 };
 
 static struct digest digest_of(const struct report *r)
@@ -121,6 +121,7 @@ static struct digest digest_of(const struct report *r)
 	g.may_rest = r->may_rest;
 	g.phase = r->phase;
 	g.wants = r->wants;
+	g.note = r->note;
 	g.view = r->view.number;
 	g.attempt = r->attempt;
 	g.accepted = r->accepted.number;
@@ -194,6 +195,7 @@ static void update_report(struct coordinator *c)
 	detector_excuse_links(c, r);
 	r->options = c->cfg.options;
 	r->settings = c->cfg.settings;
+	r->note = c->cfg.note;
 	r->wants = quorum_wanted(c);
 	is = digest_of(r);
 	changed = detector_list_missing(c, r);

@@ -54,6 +54,7 @@
  * @excludes_slow: a host that stays impaired is excluded, although its links are up
  * @options: see struct report
  * @settings: see struct report
+ * @note: see struct report
  * @voters: the configured hosts with quorum majority, else none
  * @keeps_dynamic: @voters apply only to a new ring, and to one that already has quorum majority
  * @no_peers: the configuration has "join" or "announce" instead of a list of hosts
@@ -69,6 +70,7 @@ struct coordinator_cfg {
 	bool excludes_slow;
 	u8 options;
 	struct settings settings;
+	u64 note;
 	struct voters voters;
 	bool keeps_dynamic;
 	bool no_peers;

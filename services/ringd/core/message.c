@@ -217,6 +217,7 @@ static void report(struct codec *w, struct report *r)
 	r->is_1_4 = w->decoding && w->at == w->end;
 	if (r->is_1_4) {
 		r->settings.count = 0;
+		r->note = 0;
 		r->is_unconfirmed = false;
 		r->complete = false;
 		r->capacity = 0;
@@ -228,6 +229,7 @@ static void report(struct codec *w, struct report *r)
 	flag(w, &r->complete);
 	NUMBER(w, r->capacity, 2);
 	flag(w, &r->holds_back);
+	NUMBER(w, r->note, 8);
 }
 
 /* The steps on the wire. A later flag tells the vote from the fill. */

@@ -150,6 +150,7 @@ struct settings {
  * @write_ms: how long a write of its state file takes, at least 1
  * @may_rest: it may leave out reports to hosts that say so too; see rest.c
  * @settings: only for the diagnosis
+ * @note: the ring's note on that host (DMRING_A_RING_NOTE); each host adopts the highest
  * @is_1_4: its ringd has release 1.4; this is not sent
  */
 struct report {
@@ -193,6 +194,7 @@ struct report {
 	u32 write_ms;
 	bool may_rest;
 	struct settings settings;
+	u64 note;
 	bool is_1_4;
 };
 

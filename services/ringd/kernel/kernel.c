@@ -38,6 +38,7 @@ static int join_coordinator_group(struct kernel *k)
 	int err = netlink_find_family(&k->request, DMRING_GENL_NAME,
 				      DMRING_GENL_COORDINATOR_EVENTS, &family);
 
+	k->has_notes = family.group;
 	return err || !family.group ? err : netlink_join(&k->events, family.group);
 }
 
@@ -122,6 +123,15 @@ int kernel_request(struct kernel *k, void *buf, struct nlattr *nest, mnl_cb_t cb
 {
 	mnl_attr_nest_end(buf, nest);
 	return netlink_call(&k->request, buf, cb, data);
+}
+
+int kernel_dump(struct kernel *k, u8 cmd, u16 object, const char *ring, mnl_cb_t cb, void *data)
+{
+	char buf[KERNEL_REQUEST_SIZE];
+	struct nlattr *nest = kernel_begin(k, buf, cmd, object, ring);
+
+	((struct nlmsghdr *)buf)->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+	return kernel_request(k, buf, nest, cb, data);
 }
 
 const char *kernel_error(const struct kernel *k, int err)

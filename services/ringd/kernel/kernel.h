@@ -20,11 +20,13 @@
  * @request: socket for requests
  * @events: socket for notifications
  * @family: dmring's generic netlink family
+ * @has_notes: rings have DMRING_A_RING_NOTE, which release 1.4 lacks
  */
 struct kernel {
 	struct netlink request;
 	struct netlink events;
 	struct netlink_family family;
+	bool has_notes;
 };
 
 /**
@@ -41,6 +43,7 @@ struct kernel {
  * @uid: its owner
  * @gid: its group
  * @mode: its permissions
+ * @note: its note, or 0
  * @at: listening address
  * @dev: the device that the ring is bound to, or ""
  * @like: its base ring, or ""
@@ -58,6 +61,7 @@ struct kernel_ring {
 	u32 uid;
 	u32 gid;
 	u32 mode;
+	u64 note;
 	struct addr at;
 	char dev[IFNAMSIZ];
 	char like[DMRING_NAME_SIZE];
@@ -110,6 +114,12 @@ const char *kernel_error(const struct kernel *k, int err);
  */
 
 int kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r);
+
+/* Does nothing without @k->has_notes. */
+int kernel_ring_raise_note(struct kernel *k, const char *ring, u64 note);
+
+/* Passes each message of the dump @cmd, such as DMRING_CMD_STATUS_GET, to @cb. */
+int kernel_dump(struct kernel *k, u8 cmd, u16 object, const char *ring, mnl_cb_t cb, void *data);
 
 /* @keys: @count link keys of DMRING_KEY_SIZE bytes; this host uses the first */
 int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count);

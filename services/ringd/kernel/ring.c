@@ -44,6 +44,7 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 		r->uid = -1;	/* root owns only rings with an explicit owner */
 	r->gid = tb[RING(GID)] ? mnl_attr_get_u32(tb[RING(GID)]) : 0;
 	r->mode = tb[RING(MODE)] ? mnl_attr_get_u32(tb[RING(MODE)]) : 0;
+	r->note = tb[RING(NOTE)] ? mnl_attr_get_u64(tb[RING(NOTE)]) : 0;
 	r->at = (struct addr){ .len = 0 };
 	if (tb[RING(LISTEN)])
 		parse_addr(&r->at, tb[RING(LISTEN)]);
@@ -58,6 +59,19 @@ int kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r)
 	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_RING_GET, DMRING_A_RING, ring);
 
 	return kernel_request(k, buf, nest, ring_cb, r);
+}
+
+int kernel_ring_raise_note(struct kernel *k, const char *ring, u64 note)
+{
+	char buf[KERNEL_REQUEST_SIZE];
+	struct nlattr *nest;
+
+	if (!k->has_notes)
+		return 0;
+
+	nest = kernel_begin(k, buf, DMRING_CMD_RING_SET, DMRING_A_RING, ring);
+	mnl_attr_put_u64((void *)buf, RING(NOTE), note);
+	return kernel_request(k, buf, nest, NULL, NULL);
 }
 
 int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count)
@@ -127,9 +141,6 @@ int kernel_peers(struct kernel *k, const char *ring,
 		 void (*fn)(const struct kernel_peer *peer, void *arg), void *arg)
 {
 	struct peers p = { .fn = fn, .arg = arg };
-	char buf[KERNEL_REQUEST_SIZE];
-	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_PEER_GET, DMRING_A_PEER, ring);
 
-	((struct nlmsghdr *)buf)->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-	return kernel_request(k, buf, nest, peer_cb, &p);
+	return kernel_dump(k, DMRING_CMD_PEER_GET, DMRING_A_PEER, ring, peer_cb, &p);
 }

@@ -262,6 +262,17 @@ static bool options_differ(struct managed_ring *mr, const struct message *m)
 	return other;
 }
 
+/* The kernel must have the note before this host enters a view with the host that has sent it. */
+static void adopt_note(struct managed_ring *mr, u64 note)
+{
+	if (note <= mr->c->cfg.note)
+		return;
+
+	if (!errors_report_kernel(mr, ERROR_NOTE,
+				  kernel_ring_raise_note(&mr->daemon->kernel, mr->name, note)))
+		mr->c->cfg.note = note;
+}
+
 static void handle_message(struct managed_ring *mr, const struct message *m)
 {
 	const struct host *host = hosts_find(&mr->hosts, m->from);
@@ -279,6 +290,7 @@ static void handle_message(struct managed_ring *mr, const struct message *m)
 		coordinator_on_request(mr->c, m->from, &m->request, loop_now());
 	} else {
 		note_restart(mr, &m->report);
+		adopt_note(mr, m->report.note);
 		due = coordinator_on_report(mr->c, &m->report, m->want_reply, loop_now());
 	}
 	mr->due = min(mr->due, due);

@@ -76,6 +76,10 @@ void state_mark(struct state_dir *dir, const char *ring, bool exists);
 /* Like state_end_store(), for the last state_mark() */
 int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf);
 
+/* The same pair for record_file_store() */
+void state_save_record(struct state_dir *dir, const char *ring, u64 record);
+int state_end_record(struct state_dir *dir, const char *ring, char *errbuf);
+
 /* Waits for all writes, and logs their errors. */
 void state_await_writes(struct state_dir *dir);
 

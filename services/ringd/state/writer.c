@@ -11,16 +11,17 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "common/proto/record-file.h"
 #include "common/util/alloc.h"
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
 #include "common/util/thread.h"
 #include "state.h"
 
-enum file { FILE_STATE, FILE_MARKER };
+enum file { FILE_STATE, FILE_MARKER, FILE_RECORD };
 
 /**
- * struct state_write - one write or deletion of a ring's state file or marker
+ * struct state_write - one write or deletion of a ring's state file, marker or record
  * @next: in the list of @dir (the event loop)
  * @previous: the write that must end first, or NULL; the thread frees it
  * @perform: writes or deletes the file, and returns the result
@@ -39,6 +40,7 @@ struct state_write {
 	enum file file;
 	struct persistent_state state;
 	struct hosts hosts;
+	u64 record;
 	pthread_t thread;
 	atomic_ullong began_at;
 	atomic_ullong ended_at;
@@ -65,6 +67,11 @@ static int create_marker(struct state_write *w)
 static int delete_marker(struct state_write *w)
 {
 	return state_set_marker(w->dir, w->ring, false, w->errbuf);
+}
+
+static int store_record(struct state_write *w)
+{
+	return record_file_store(w->dir->path, w->ring, w->record, w->errbuf);
 }
 
 static void *run(void *arg)
@@ -166,7 +173,7 @@ int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf)
 
 /* Start @perform after the file's current write, whose place it takes. */
 static void follow(struct state_dir *dir, const char *ring, enum file file,
-		   int (*perform)(struct state_write *w))
+		   int (*perform)(struct state_write *w), u64 record)
 {
 	struct state_write **at = find(dir, ring, file), *w = must_alloc(sizeof(*w));
 
@@ -174,6 +181,7 @@ static void follow(struct state_dir *dir, const char *ring, enum file file,
 	w->dir = dir;
 	snprintf(w->ring, sizeof(w->ring), "%s", ring);
 	w->file = file;
+	w->record = record;
 	w->previous = *at;
 	w->next = *at ? (*at)->next : NULL;
 	*at = w;
@@ -191,12 +199,22 @@ static void follow(struct state_dir *dir, const char *ring, enum file file,
 
 void state_forget(struct state_dir *dir, const char *ring)
 {
-	follow(dir, ring, FILE_STATE, delete);
+	follow(dir, ring, FILE_STATE, delete, 0);
 }
 
 void state_mark(struct state_dir *dir, const char *ring, bool exists)
 {
-	follow(dir, ring, FILE_MARKER, exists ? create_marker : delete_marker);
+	follow(dir, ring, FILE_MARKER, exists ? create_marker : delete_marker, 0);
+}
+
+void state_save_record(struct state_dir *dir, const char *ring, u64 record)
+{
+	follow(dir, ring, FILE_RECORD, store_record, record);
+}
+
+int state_end_record(struct state_dir *dir, const char *ring, char *errbuf)
+{
+	return take_result(find(dir, ring, FILE_RECORD), errbuf);
 }
 
 void state_await_writes(struct state_dir *dir)
