@@ -14,8 +14,5 @@ libdmcommon.a: $(filter-out ev/%,$(OBJS))
 libdmcommon-ev.a: $(filter ev/%,$(OBJS))
 	$(archive)
 
-# libdmring-table contains these.
-text/%.o: override CFLAGS += -fPIC -fvisibility=hidden
-
 ev/%.o: override CFLAGS += $(EV_CFLAGS)
 ev/%.o: override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags glib-2.0)

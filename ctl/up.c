@@ -16,6 +16,7 @@
 #include "common/netlink/genl.h"
 #include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
+#include "common/netlink/ring-note.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
@@ -218,6 +219,31 @@ static int check_complete(const struct job *j, const struct conf_ending *end)
 	return STATUS_OK;
 }
 
+/* Programs that start before the keeper then wait for it. */
+static int announce_keeper(const char *ring)
+{
+	struct ring_note note;
+
+	if (ring_note_get(ring, &note))
+		return STATUS_FAILED;
+	if (!note.exists || dmt_record_stage(note.value) != DMT_STAGE_UNKEPT)
+		return STATUS_OK;
+	return ring_note_raise(ring, dmt_record_reach(note.value, DMT_STAGE_CONFIGURED));
+}
+
+static int announce_keepers(struct job *j, const struct conf *conf)
+{
+	const struct conf_ring *ring;
+
+	for (ring = conf->first; ring; ring = ring->next) {
+		if (!ring->has_table || !ring->nest || rings_get(&j->file, ring->name)->managed)
+			continue;
+		if (announce_keeper(ring->name))
+			return STATUS_FAILED;
+	}
+	return STATUS_OK;
+}
+
 /* "up --configured CONF", the ExecCondition of dmring.service */
 static int test_configured(struct args *w)
 {
@@ -251,6 +277,8 @@ static int apply(struct args *w)
 		status = check_complete(&j, &conf.ending);
 	if (!status)
 		status = execute(&j, apply_atomically);
+	if (!status && !j.dry)
+		status = announce_keepers(&j, &conf);
 
 	conf_free(&conf);
 	free_job(&j);

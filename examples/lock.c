@@ -39,7 +39,7 @@ static void step(struct dmring_table *t, long long token)
 
 static void work(const char *ring, int worker)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_MEMORY };
 	struct dmring_table *t;
 	long long token;
 

@@ -74,7 +74,7 @@ static int take(struct dmring_table *t, long limit, long seconds)
 
 int main(int argc, char **argv)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_MEMORY };
 	struct dmring_table *t;
 	char *line = NULL;
 	size_t size;

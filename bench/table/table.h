@@ -55,7 +55,9 @@ static inline void *must_calloc(size_t count, size_t size)
 
 static inline struct dmring_table *open_table(const char *ring)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
+	struct dmring_table_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_TABLE_MEMORY | DMRING_TABLE_CREATE,
+	};
 	struct dmring_table *t;
 
 	must(dmring_table_open(&t, ring, &opts, PATIENCE_MS));

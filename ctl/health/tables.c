@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "common/conf/config.h"
+#include "common/netlink/ring-note.h"
 #include "common/proto/json-parse.h"
 #include "common/text/table-status.h"
 #include "common/util/spawn.h"
@@ -174,6 +175,8 @@ static void check_control_disks(struct json_object *report, const struct subject
 		return;
 
 	check_backups(report, s, &census);
+	if (table_census_awaits_keepers(&census))
+		query_state(report, s);
 	if (!table_census_is_kept_on(&census, field_number(s->ring, "node")))
 		return;
 
@@ -200,6 +203,29 @@ static void check_own_replica(struct json_object *report, const struct subject *
 		query_state(report, s);
 }
 
+static bool is_recorded(const char *ring)
+{
+	struct ring_note note;
+
+	return !ring_note_get(ring, &note) && dmt_record_stage(note.value) == DMT_STAGE_STORED;
+}
+
+/* Its keepers may have been started by hand, or on other hosts. Returns true for a problem. */
+static bool check_absent_keepers(struct json_object *report, const struct subject *s)
+{
+	char hint[256];
+
+	if (!strcmp(field_text(s->ring, "order"), "fifo") || !is_recorded(s->name))
+		return false;
+
+	snprintf(hint, sizeof(hint),
+		 "start its keepers; to give up the stored table, run \"ringctl table reset %s\"",
+		 s->name);
+	report_problem(report, s, UNAVAILABLE, hint,
+		       "table \"%s\" is stored on disk, but no keeper is running", s->name);
+	return true;
+}
+
 /* A loaded table is opened only through this host's keeper; otherwise that would copy it. */
 static void check_replicas(struct json_object *report, const struct subject *s,
 			   const struct conf_table *configured)
@@ -218,6 +244,8 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		check_own_replica(report, s, &census);
 	else if (table_census_awaits_keepers(&census))
 		query_state(report, s);
+	if (!configured && !census.keepers && check_absent_keepers(report, s))
+		return;
 	if (!configured && census.loaded && !census.keepers)
 		report_notice(report, s->name,
 			      "no keeper stores this table, so a restart can lose commits; to store it on disk, run \"ringctl table keep %s FILE\"",

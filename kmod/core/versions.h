@@ -18,6 +18,7 @@
  * For its libraries
  *   linux/dmring.h: the marks from DMRING_MARK_CONFIRMS on, without which they omit features
  *   linux/dmring.h: dmring_group_page.protocol and DMRING_TOPIC_PROTOCOL, which they compare
+ *   dmring_private.h: dmring_delegate.open_conf, which their programs set
  *
  * For its module and daemon
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
@@ -30,6 +31,8 @@
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
  *       what is stable from the reports, ringd/kernel/kernel.c joins one group less, and
  *       ringd/core/votes.c omits DMRING_A_VIEW_ALL_PREPARED
+ *   ringd/kernel/kernel.h: has_notes, tables/lib/ring/link.h: has_record, and ring_note.exists,
+ *       because they lack DMRING_A_RING_NOTE
  *
  * For its ringd
  *   ringd/core/message.c: AUTH_REQUIRED and MOVES_SEQUENCER in each report, and an unused byte in
@@ -56,6 +59,7 @@
  *   tables/lib/rules/recovery.h: DMT_MODERN, without which it takes a session for an older one
  *   tables/lib/rules/recovery.h: DMT_WATERMARKS, because its keepers send none
  *   tables/lib/keeper/server.h: dmt_notice.flags, because its arenas have no dmt_progress
+ *   tables/lib/session.c: is_substitute(), because it creates a table without reading the record
  *
  * For its ringapp
  *   ringapp/protocol/ring.h: PART_AVOID, without which a sidecar does not report its own failure

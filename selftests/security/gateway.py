@@ -206,7 +206,7 @@ def rights(gateway, user):
 
 def test_every_route_follows_the_mode():
     ring = new_ring(words="order safe")
-    gateway = Gateway(ring)
+    gateway = Gateway(ring, f"memory-table {ring}")
     for mode, allowed in (("0660", ()), ("0664", ("any",)), ("0662", ("any", "w")),
                           ("0666", ("any", "w", "rw")), ("0600", ())):
         ringctl(f"ring set {ring} mode {mode}")
@@ -236,7 +236,7 @@ def test_owner_and_groups_on_each_socket():
 
 def test_table_ring_has_its_own_mode():
     ring, table = new_ring("0606"), new_ring("0660", "order safe")
-    gateway = Gateway(ring, f"table {table}")
+    gateway = Gateway(ring, f"memory-table {table}")
     equal([gateway.code("PUT", f"/{table}/?table/k", "v", user=user)
            for user in (MEMBER, STRANGER)], [201, 403])
     equal(gateway.code("GET", f"/{table}/?table/k", user=STRANGER), 403)
@@ -457,8 +457,8 @@ class Streams:
 def test_replaced_secrets_end_their_streams():
     ring, token, key = new_ring(words="order safe"), secret_file("old"), secret_file("k" * 32)
     redis = resp.Server(("127.0.0.1", next(numbers)))
-    gateway = start_shop(ring, f"token {token} ticket-key {key} redis %s:%d" % redis.address,
-                         master=True)
+    gateway = start_shop(ring, f"memory-table {ring} token {token} ticket-key {key} "
+                         "redis %s:%d" % redis.address, master=True)
     old, new, ticket = {"X-Dmring-Token": "old"}, {"X-Dmring-Token": "new"}, ticket_header("k" * 32)
     equal(gateway.code("PUT", "/RING/?table/k", "v", old), 201)
     news, ticket_news = (gateway.open("GET", "/RING?topic=news", None, {**EVENTS, **headers})

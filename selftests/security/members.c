@@ -78,7 +78,7 @@ static void forge_commit(uid_t uid)
 TEST(write_only_cannot_use_the_table)
 {
 	const struct dmring_table_opts create = {
-		.size = sizeof(create), .flags = DMRING_TABLE_CREATE,
+		.size = sizeof(create), .flags = DMRING_TABLE_MEMORY,
 	};
 	struct dmring_table *t, *bob;
 

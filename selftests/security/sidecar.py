@@ -93,7 +93,8 @@ def test_root_gateway_drops_privileges():
     notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     notify.bind(f"{TMP}/private/notify")
     notify.settimeout(TIMEOUT)
-    process = Process("ringapp own listen 127.0.0.1:80 table notes token private/token grace 500",
+    process = Process("ringapp own listen 127.0.0.1:80 memory-table notes token private/token "
+                      "grace 500",
                       NOTIFY_SOCKET=f"{TMP}/private/notify")
     equal(notify.recv(100), b"READY=1")
     check_left_root(process.pid)
@@ -113,10 +114,10 @@ def test_root_gateway_drops_privileges():
 
 def test_table_of_an_unreadable_configuration():
     """An empty table must not take the place of one whose keeper has not started yet."""
-    sh("ringctl ring add kept order safe && umask 077 && echo 'table kept' >/etc/dmring.conf")
-    Process("ringapp kept listen 127.0.0.1:81 timeout 0.3").prints("is at")
+    sh("umask 077 && printf 'ring kept order safe\\ntable kept keep /kept.db\\n' "
+       f">{TMP}/private/kept && ringctl up {TMP}/private/kept")
+    Process("ringapp kept listen 127.0.0.1:81 memory-table kept timeout 0.3").prints("is at")
     response = rig.Client("127.0.0.1", 81).ask("PUT", "/kept/?table/key", "value", status=None)
-    os.unlink("/etc/dmring.conf")
     assert response.status >= 500, response.status
 
 

@@ -40,7 +40,7 @@ cat >"$tmp/shop.py" <<'T'
 import dmring
 
 ring = dmring.connect("shop", messages=False)
-table = dmring.Table("shop", create=True)
+table = dmring.Table("shop", memory=True)
 
 def application(request, start):
     path = request["PATH_INFO"]

@@ -121,7 +121,7 @@ def test_a_child_attaches_again():
 
 
 def test_a_child_opens_a_table_again():
-    with dmring.Table("news", create=True) as table, table.lock("lock") as lock:
+    with dmring.Table("news", memory=True) as table, table.lock("lock") as lock:
         table.put("key", "parent")
 
         def child():

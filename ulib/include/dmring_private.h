@@ -108,9 +108,9 @@ int dmring_netlink_open_timeout(int timeout_ms);
 /**
  * struct dmring_delegate - the library's privileged steps, for a program with privilege separation
  * @attach: has a privileged process call dmring_delegate_attach() on @fd; returns its result
- * @open_conf: opens /etc/dmring.conf for reading; returns a descriptor or a negative errno
+ * @open_conf: unused, and may be NULL; release 1.4 has called it
  *
- * Both may be called from any thread, including a table's thread.
+ * @attach may be called from any thread, including a table's thread.
  */
 struct dmring_delegate {
 	int (*attach)(int fd, struct dmring_ioc_attach *args);

@@ -46,7 +46,7 @@ extern "C" {
 #define DMRING_TABLE_TTL_MAX	315576000000ULL	/* ms; ten years */
 
 /* dmring_table_opts.flags */
-#define DMRING_TABLE_CREATE	0x1U	/* create an empty table if no replica exists */
+#define DMRING_TABLE_CREATE	0x1U	/* let the keepers create or restore the table */
 #define DMRING_TABLE_NOWAIT	0x2U	/* do not wait; the replica is stale until it has a copy */
 #define DMRING_TABLE_STALE_OK	0x4U	/* a stale replica serves its old contents, if any */
 #define DMRING_TABLE_UNFENCED	0x8U	/* the program itself waits for cut-off lock holders */
@@ -122,10 +122,14 @@ struct dmring_entry {
 typedef int dmring_entry_fn(const struct dmring_entry *e, void *arg);
 
 /* Open the table on ring @name, and wait up to @timeout_ms for a copy. The caller owns *@t until
- * dmring_table_close(); it is NULL on failure. @opts may be NULL. If /etc/dmring.conf configures a
- * keeper for the table, DMRING_TABLE_CREATE waits for the keeper instead of creating the table.
+ * dmring_table_close(); it is NULL on failure. @opts may be NULL.
  *
- * -ESRCH       no replica of the table exists
+ * A missing table is created by a keeper with DMRING_TABLE_CREATE, or by a handle with
+ * DMRING_TABLE_MEMORY if the ring has no keepers. A table that keepers have stored is never created
+ * again, until "ringctl table reset". Other handles with DMRING_TABLE_CREATE wait for the keepers.
+ * In scope DMRING_PROCESS, that flag creates the table.
+ *
+ * -ESRCH       no replica of the table exists. With DMRING_TABLE_CREATE: it has no keepers either
  * -EPROTOTYPE  the ring has order fifo
  * -ETIMEDOUT, and the errors of dmring_attach()
  */

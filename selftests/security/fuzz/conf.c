@@ -16,7 +16,7 @@
 #include "common/conf/config.h"
 #include "common/netlink/attr.h"
 #include "common/proto/functions.h"
-#include "services/tables/lib/ring/link.h"
+#include "common/proto/record-file.h"
 #include "fuzz.h"
 #include "mock-names.h"
 
@@ -153,7 +153,7 @@ static void check_names(const struct conf *f, const struct conf *names)
 		FUZZ_ASSERT(other && (!conf_is_managed(ring) || conf_is_managed(other)));
 	}
 	for (table = f->tables; table; table = table->next)
-		FUZZ_ASSERT(conf_find_table(names, table->name) && dmt_conf_keeps(table->name));
+		FUZZ_ASSERT(conf_find_table(names, table->name));
 	FUZZ_ASSERT(conf_is_empty("conf") == (!f->first && !f->tables && !f->ending.is_marked));
 	FUZZ_ASSERT(!conf_check_reload(f, f));
 }
@@ -193,11 +193,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	content = fuzz_text(&in, FUZZ_REST, &content_len);
 	conf_read_names("conf", &names);
-	if (conf_read("conf", &f))
-		dmt_conf_keeps("t");
-	else
+	if (!conf_read("conf", &f))
 		check_valid(&f, &names, size % 2);
 	reserved_file_load("state", "v", &reserved);
+	FUZZ_ASSERT(dmt_record_reset_at(record_file_load("state", "v")) < 100000000000000000ULL);
 	check_reservations(&reserved);
 	reservations_free(&reserved);
 	conf_free(&names);

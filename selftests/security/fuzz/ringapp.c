@@ -98,9 +98,8 @@ static void check_dump(int fd)
 
 static void check_reply(const struct monitor_msg *request)
 {
-	bool returns_fd = request->op == MONITOR_DUMP || request->op == MONITOR_OPEN_CONF ||
-			  request->op == MONITOR_CONNECT || request->op == MONITOR_OPEN_LOG ||
-			  request->op == MONITOR_SURVEY;
+	bool returns_fd = request->op == MONITOR_DUMP || request->op == MONITOR_CONNECT ||
+			  request->op == MONITOR_OPEN_LOG || request->op == MONITOR_SURVEY;
 	struct monitor_msg reply;
 	int fd;
 
@@ -209,7 +208,6 @@ static void use_monitor(bool with_privileges)
 
 static void op_open(void)
 {
-	close_result(world.delegate->open_conf());
 	close_result(monitor_connect());
 	if (!privileged)
 		return;

@@ -154,11 +154,6 @@ int __wrap_dmt_notice_show(struct dmring **notice, const struct dmt_link *l, con
 	return 0;
 }
 
-bool __wrap_dmt_conf_keeps(const char *name)
-{
-	return false;
-}
-
 int __wrap_dmt_ring_info(const char *name, struct dmt_ring_info *info)
 {
 	*info = (struct dmt_ring_info){
@@ -613,7 +608,7 @@ static int open_table(void)
 	struct dmring_table_kept kept = { .next = next_kept, .wait_ms = 1000, .origin.keepers = 1 };
 	struct dmring_table_opts opts = {
 		.size = sizeof(opts), .wait_ms = 5000,
-		.flags = DMRING_TABLE_NOWAIT | (mock.flags & CREATE ? DMRING_TABLE_CREATE : 0) |
+		.flags = DMRING_TABLE_NOWAIT | (mock.flags & CREATE ? DMRING_TABLE_MEMORY : 0) |
 			 (mock.flags & STALE_OK ? DMRING_TABLE_STALE_OK : 0),
 	};
 

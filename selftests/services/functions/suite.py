@@ -188,6 +188,7 @@ def test_options_of_offers():
 def test_environment_limits_and_logs():
     needs_guest("cgroups")
     two.ctl("ring add notes order safe mode 0666")
+    holder = two.spawn("ringctl table hold notes", "holder")
     one.run(f"""talk count 2 hosts 2,3 user www-data dir /tmp env 'A=x y' env B=2 files 77 {QUICK} \
         table notes memory 64M cpu 90 tasks 50 \
         -- sh -c 'cd /sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)
@@ -208,6 +209,7 @@ def test_environment_limits_and_logs():
     notes = f"nsenter --net=/run/netns/h2 -S 33 busybox wget -Y off -qO- {url}/notes/?table"
     until(lambda: '"entries"' in sh(notes, None), "the table")
     remove("talk")
+    holder.terminate()
     two.ctl("ring del notes")
     equal(sh("find /sys/fs/cgroup -name 'fleet-*'"), "")
 

@@ -195,7 +195,7 @@ def test_redis_publishers_get_their_replies(w):
 
 def test_the_loss_of_a_table_without_a_keeper_is_logged(w):
     w.guests[0].run("ringctl ring add unkept order safe")
-    gateway = w.guests[0].gateway("unkept open")
+    gateway = w.guests[0].gateway("unkept open memory-table unkept")
     gateway.ask("PUT", "/unkept/?table/key", "value", status=201)
     gateway.process.stop()
 

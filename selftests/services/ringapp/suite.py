@@ -41,7 +41,7 @@ def set_up():
     rig.ring("config", world.guests, "order safe")
     world.shop = world.guests[1].start(f"ringapp fleet offer shop at {world.app.url}")
     world.one, world.two = rig.together(
-        lambda g: g.gateway("fleet open table config timeout 100 keep 3000"), world.guests)
+        lambda g: g.gateway("fleet open memory-table config timeout 100 keep 3000"), world.guests)
     world.one.sees("shop")
     return world
 

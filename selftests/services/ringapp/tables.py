@@ -172,7 +172,7 @@ def test_a_stream_resumes(w):
 def test_a_host_without_quorum_says_so(w):
     """A stalled machine also ends this ring's short lease, so the set-up is repeated."""
     port, table = rig.ring("cut", w.guests, "order safe", dead=1000), "/cut/?table"
-    gateway = w.guests[0].gateway("cut open timeout 1000")
+    gateway = w.guests[0].gateway("cut open memory-table cut timeout 1000")
 
     def is_served():
         return gateway.ask("PUT", table + "/k", "v", status=None).status < 300

@@ -7,7 +7,7 @@ PROGS := process reads locks storage expiry parts client
 OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
 UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c \
-	$(TABLE)/*.c $(TABLE)/*/*.c common/text/*.c
+	$(TABLE)/*.c $(TABLE)/*/*.c
 CHECKS := process reads locks storage expiry parts 'check-history --self-test'
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)

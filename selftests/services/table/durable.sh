@@ -39,7 +39,7 @@ t_replaced() {
 	rm "$tmp"/db3*
 	keepers_start 3
 	member 3 early "$here/client" v create
-	waits 3 'keeper on every host'
+	waits 3 'missing or damaged'
 	keepers_start 1 2
 	expect_output early 'entries 1'
 	expect_output keeper3 'kept in'
@@ -58,6 +58,7 @@ t_fewer() {
 	three_hosts 3000
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db[123]*
+	eventually 60 on 1 ringctl table reset v
 	keeper_on 1 keepers 2
 	waits 1 'keeper on every host'
 	keeper_on 2
@@ -70,21 +71,19 @@ t_fewer() {
 	expect_value 1 k first
 }
 
-about[created]='a table that a program creates before the keepers start gives way to the stored one'
+about[created]='nobody creates a table while the keepers of the stored one are down'
 t_created() {
 	three_hosts 3000
 	succeeds put_on 1 k precious
 	eventually 60 stored "$tmp/db1" precious
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db3*
-	hold_on 3
-	succeeds put_on 3 k early
-	keepers_start 3
-	expect_output keeper3 'kept in'
+	refused 82 'has keepers, but none is running' on 3 ringctl table hold v
+	keeper_on 3 wait 0
+	waits 3 'missing or damaged'
 	keepers_start 1 2
-	expect_output keeper1 'kept in'
 	expect_value 3 k precious
-	until_true 60 stored "$tmp/db3.superseded-1" early || bad "the early write is not kept: $(<"$tmp/keeper3")"
+	none_is_set_aside
 }
 
 about[older]='a keeper that stopped last, or whose file was put back, does not outvote newer files'
@@ -140,7 +139,7 @@ t_rollback() {
 	stops keeper{1..3}
 	truncate -s 200 "$tmp"/db[123]
 	keepers_start 1 2 3
-	waits 1 'is damaged, and no running keeper has another'
+	waits 1 'or damaged, and no running keeper has another'
 }
 
 has_acknowledged() { [ "$(cat "$tmp"/count? | wc -l)" -ge "$1" ]; }

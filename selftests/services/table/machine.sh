@@ -157,15 +157,12 @@ t_boot() {
 	local file=$tmp/full/db
 	small_disk "$tmp/full" 256k
 	new_ring
-	spawn early configured '# table v keep /db\n\ntable vv keep /db\n' "$here/client" v create
-	expect_output early 'entries 0'
-	ended early
 	keeper "$file" 'kept in'
 	succeeds table put k old
 	stops keeper
 	fill_disk "$tmp/full"
-	spawn early configured 'ring v order safe\r\n Table\tv keep /db' "$here/client" v create
-	expect_output early 'waiting for the keeper'
+	spawn early "$here/client" v create
+	expect_output early 'has keepers, but none is running'
 	keeper "$file" 'retrying|kept in'
 	expect_output early 'entries 1'
 	rm "$tmp/full/filler"
@@ -174,30 +171,17 @@ t_boot() {
 	stops keeper
 }
 
-# waits_for_keeper FILE: with FILE as dmring.conf, a program waits until "table up" starts the keeper
-waits_for_keeper() {
-	spawn early configured "$(od -An -vto1 "$1" | tr -d '\n' | sed 's/ /\\/g')" "$here/client" v create
-	expect_output early 'waiting for the keeper'
-	spawn up ringctl table up "$1"
-	expect_output up 'kept in'
+about[conf]='a program waits for the first start of a configured keeper, without reading the file'
+t_conf() {
+	printf 'ring v order safe\ntable v keep %s\n' "$tmp/conf.db" >"$tmp/v.conf"
+	succeeds ringctl up "$tmp/v.conf"
+	spawn early "$here/client" v create
+	expect_output early 'has keepers, but none is running'
+	refused 82 'has keepers, but none is running' table hold
+	spawn up ringctl table up "$tmp/v.conf"
+	expect_output early 'entries 0'
 	ended early
 	stops up
-}
-
-about[conf]='the library and "table up" find a keeper in the same configuration files'
-t_conf() {
-	local text
-	new_ring
-	printf 'ring v order safe\ntable\302\240v keep %s\n' "$tmp/nbsp.db" >"$tmp/nbsp.conf"
-	waits_for_keeper "$tmp/nbsp.conf"
-	printf 'ring v order safe\r\ntable v keep %s\r\n' "$tmp/utf16.db" | iconv -t UTF-16 >"$tmp/utf16.conf"
-	waits_for_keeper "$tmp/utf16.conf"
-	# The programs reject these files, so no keeper starts. The library must still not create the table.
-	for text in '\377\376#\0\0\334\n\0t\0a\0b\0l\0e\0 \0v\0' '\240table v keep /db' 'table \342\200\213v keep /db'; do
-		spawn early configured "$text" "$here/client" v create
-		expect_output early 'waiting for the keeper'
-		kill_member KILL early
-	done
 	echo 'ring v order safe' >"$tmp/no-tables.conf"
 	succeeds timeout $((20 * slower)) ringctl table up "$tmp/no-tables.conf"
 }
@@ -215,11 +199,11 @@ t_torn() {
 	refused 1 "not a table's file" table keep "$tmp/keeper"
 	refused 1 'holds table v, not w' ringctl table export w file "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
-	refused 82 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
-	stops keeper
-	keeper "$tmp/torn" 'is damaged' wait 0
-	hold
+	refused 82 'or damaged, and no running keeper' table put k wrong timeout $((5 * slower))
+	succeeds table reset
 	expect_output keeper 'now .*torn.damaged-1'
+	spawn other ringctl table keep v "$tmp/other.db"
+	expect_output other 'kept in'
 	succeeds table put k other
 	stops keeper
 	succeeds stored "$tmp/torn" other
@@ -300,10 +284,13 @@ t_versions() {
 	cp "$tmp/backup" "$tmp/db"
 	session 'old file and old clock'
 	rm "$tmp/db"
+	succeeds table reset
 	session 'no file and old clock'
 	matches 'the keeper' 'without a majority of intact files; it is empty' "$(<"$tmp/keeper")"
 	must date -s '+2 hours' >/dev/null
 	rm "$tmp"/db*
+	end_ring
+	new_ring
 	session 'every disk lost'
 	must date -s '-1 hour' >/dev/null
 }

@@ -103,7 +103,7 @@ def write_until(table, prefix, done, acknowledged):
 
 def survive_under_load(host):
     done, keys = threading.Event(), []
-    with dmring.Table("t", create=True) as a, dmring.Table("t") as b, ThreadPoolExecutor() as pool:
+    with dmring.Table("t", memory=True) as a, dmring.Table("t") as b, ThreadPoolExecutor() as pool:
         watch = b.watch_prefix()
         watched = pool.submit(lambda: list(iter(lambda: watch.next(TIMEOUT).key, b"end")))
         writers = [pool.submit(write_until, t, n, done, keys) for n, t in enumerate([a, a, b])]
@@ -178,7 +178,7 @@ def test_lock_of_a_paused_holder_is_fenced(host):
 
 
 def test_late_handle_saves_its_commits(host):
-    with dmring.Table("t", create=True) as table:
+    with dmring.Table("t", memory=True) as table:
         table.put("old", "1")
         behind, ahead = (host.python('print("ready")\nwhile 1: print(t.put(input(), ""))')
                          for _ in range(2))
@@ -195,14 +195,14 @@ def test_late_handle_saves_its_commits(host):
 
 
 def test_handle_learns_that_its_table_was_created_again(host):
-    with dmring.Table("t", create=True) as table:
+    with dmring.Table("t", memory=True) as table:
         table.put("old", "1")
         holder = host.python('print("ready"), input(); import time\n'
                              'while not t.losses: time.sleep(0.01)\n'
                              't.sync(), print(t.losses, t.get("old"))')
     with stopped(holder):
         host.restart()
-        new = dmring.Table("t", create=True)
+        new = dmring.Table("t", memory=True)
         new.put("new", "1")     # an empty table would give way
     with new:
         has(holder.communicate("\n", TIMEOUT)[0], "has lost commits", "t.superseded-1", "1 None")
@@ -210,12 +210,12 @@ def test_handle_learns_that_its_table_was_created_again(host):
 
 
 def test_commit_of_an_exited_writer_is_reported_as_lost(host):
-    with dmring.Table("t", create=True) as table:
+    with dmring.Table("t", memory=True) as table:
         table.put("old", "1")
         reader = host.python('print("ready"), input(); t.sync(), print(t.losses, t.get("old"))')
     with stopped(reader):
         host.restart()
-        with dmring.Table("t", create=True) as writer:
+        with dmring.Table("t", memory=True) as writer:
             writer.put("new", "1")
     has(reader.stdout.readline(), 'table "t" may have lost commits', "ringctl table keep t FILE")
     has(sh("ringctl health t"), "notice: t: no keeper stores this table")
@@ -223,7 +223,7 @@ def test_commit_of_an_exited_writer_is_reported_as_lost(host):
 
 
 def test_evicted_watch_catches_up(host):
-    with dmring.Table("t", create=True) as table:
+    with dmring.Table("t", memory=True) as table:
         table.put("k/gone", "1")
         watcher = host.python('w = t.watch_prefix("k/"); print("ready")\n'
                               'print([w.next()[:2] for _ in range(3)])')
@@ -247,7 +247,7 @@ def test_transactions_that_only_read_are_fresh(host):
                 async with other.transaction() as txn:
                     equal(int(txn["k"]), n)
 
-    with dmring.Table("t", create=True) as writer, dmring.Table("t") as reader:
+    with dmring.Table("t", memory=True) as writer, dmring.Table("t") as reader:
         asyncio.run(check(writer, reader))
         reader.timeout = 0.2
         with stopped(host.daemon), raises(TimeoutError):
@@ -255,7 +255,7 @@ def test_transactions_that_only_read_are_fresh(host):
 
 
 def test_functions_time_out(host):
-    with dmring.Table("t", create=True) as table, ThreadPoolExecutor() as pool:
+    with dmring.Table("t", memory=True) as table, ThreadPoolExecutor() as pool:
         calls = {
             "open": lambda: dmring.Table("t", timeout=0.3),
             "put": lambda: table.put("k", "v"),

@@ -136,11 +136,13 @@ t_backup() {
 
 about[unheld]='a write without a keeper or another replica fails, and leaves no table and no process'
 t_unheld() {
-	local hint='nobody holds a replica; start a keeper with "ringctl table keep v FILE" on each host, or .* "ringctl table hold v"'
+	local hint='nobody holds a replica; add "table v keep FILE" to dmring.conf, or .* "ringctl table hold"'
 	new_ring
 	keeper "$tmp/db" 'kept in'
 	succeeds table backup "$tmp/backup"
 	stops keeper
+	end_ring
+	new_ring
 
 	refused 82 "$hint" table put k v exitcodes
 	refused 82 "$hint" imports '{"k": "v"}'

@@ -62,6 +62,9 @@ t_examples() {
 	examples_pass all work cache chat count loadavg echo errors
 
 	succeeds ringctl ring add t order safe
+	# The changelog names this step: these programs no longer create a table in memory.
+	spawn keeper ringctl table keep t "$tmp/t.db"
+	expect_output keeper 'kept in'
 	equal 'the holders of the lock' 'has dies has dies has dies' "$(examples/lock t | cut -d' ' -f3 | paste -sd' ')"
 	equal 'the admitted lines' 20 "$(seq 30 | examples/ratelimit t 20 3600 | wc -l)"
 }

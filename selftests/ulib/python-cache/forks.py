@@ -49,7 +49,7 @@ APPLICATION = """
 import os, dmring
 
 ring = dmring.connect("news", messages=False)
-table = dmring.Table("t", create=True)
+table = dmring.Table("t", memory=True)
 table.put("started", "yes")
 cache = dmring.Cache("news", "values", table.get)
 cache.get("started")
@@ -94,7 +94,7 @@ def test_tables_are_opened_again():
             in_child(os.fork, lambda: table["depth"])
             return table["depth"]
 
-        table, other = dmring.Table("t", create=True), asyncio.run(open_table())
+        table, other = dmring.Table("t", memory=True), asyncio.run(open_table())
         table.put("a", "1")
         watch = table.watch_prefix()
         for check in (lambda: table["a"], lambda: table.put("a", "2") and table["a"],

@@ -79,7 +79,7 @@ CONFTEST = """
 import dmring
 
 ring = dmring.connect("missing")
-table = dmring.Table("config", process=not ring.connected, create=True)
+table = dmring.Table("config", process=not ring.connected, memory=True)
 """
 ON_IMPORT = """
 import pytest
@@ -109,7 +109,7 @@ def test_it(seeded, dmring_ring):
 WIDER_SCOPE = """
 import atexit, pytest, dmring
 
-table, cache = dmring.Table("ledger", create=True), dmring.Cache("news", "c", str)
+table, cache = dmring.Table("ledger", memory=True), dmring.Cache("news", "c", str)
 cache.get("k")
 atexit.register(lambda: dmring.connect("news").send("leak", confirm=True))
 
@@ -138,7 +138,7 @@ def test_starts_the_thread(dmring_ring):
 
 @pytest.mark.parametrize("job", [
     lambda: dmring.connect("news").send("leak", confirm=True),
-    lambda: dmring.Table("ledger", create=True).put("leak", ""),
+    lambda: dmring.Table("ledger", memory=True).put("leak", ""),
     lambda: tables[0].put("leak", "")])
 def test_thread_goes_on(job):
     with pytest.raises(PermissionError, match="end the thread in that test"):
@@ -203,7 +203,7 @@ def test_connections_of_modules_need_the_option():
 def isolated(*expected, **files):
     """Neither the real ring nor its table may see anything of the tests."""
     ringctl("ring add ledger order safe")
-    with dmring.Table("ledger", create=True) as table, dmring.connect("news") as real:
+    with dmring.Table("ledger", memory=True) as table, dmring.connect("news") as real:
         has(run_pytest(**files), *expected)
         equal((real.next(0), table.get_prefix()), (None, []))
 

@@ -60,11 +60,6 @@ static int attach(int fd, struct dmring_ioc_attach *args)
 	return err;
 }
 
-static int open_conf(void)
-{
-	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_OPEN_CONF });
-}
-
 static void on_exit_status(struct ev_loop *loop, struct ev_io *w, int events)
 {
 	int status;
@@ -76,7 +71,7 @@ static void on_exit_status(struct ev_loop *loop, struct ev_io *w, int events)
 
 void monitor_use(int channel, int exits, bool privileged)
 {
-	static const struct dmring_delegate delegate = { .attach = attach, .open_conf = open_conf };
+	static const struct dmring_delegate delegate = { .attach = attach };
 
 	monitor.channel = channel;
 	monitor.privileged = privileged;

@@ -16,7 +16,6 @@
 enum monitor_op {
 	MONITOR_ATTACH,		/* attach the descriptor as @attach says */
 	MONITOR_DUMP,		/* returns a file with the netlink dump of the command @value */
-	MONITOR_OPEN_CONF,	/* returns /etc/dmring.conf */
 	MONITOR_CONNECT,	/* returns a connection to the Unix socket of "at" */
 	MONITOR_UNLINK,		/* remove the Unix socket of "listen", or of "redis" if @value */
 	MONITOR_START,		/* start the program */

@@ -11,17 +11,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/conf/config.h"
 #include "common/util/container.h"
 #include "options/options.h"
 #include "internal.h"
-
-static int open_conf(void)
-{
-	int fd = open(CONF_DEFAULT, O_RDONLY | O_CLOEXEC);
-
-	return fd < 0 ? -errno : fd;
-}
 
 /* Whoever may write to the log's directory must not make root append to another file later. */
 int serve_open_log(bool is_first)
@@ -77,8 +69,6 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 		return fd < 0 ? fd : rings_attach(fd, &msg->attach);
 	case MONITOR_DUMP:
 		return rings_dump(msg->value, msg->attach.name);
-	case MONITOR_OPEN_CONF:
-		return open_conf();
 	case MONITOR_CONNECT:
 		return serve_connect_application();
 	case MONITOR_UNLINK:

@@ -141,6 +141,8 @@ static const struct option_spec specs[] = {
 	       "other sites whose pages may use the gateway"),
 	OPTION("table", take_list, tables, "RING[,RING...]", NULL,
 	       "additional rings, served only as tables"),
+	OPTION("memory-table", take_list, memory_tables, "RING[,RING...]", NULL,
+	       "like table; without keepers, create tables that can lose writes"),
 	OPTION("body", args_set_bytes, body, "BYTES", "1G",
 	       "maximum size of a request body"),
 	OPTION("buffer", args_set_bytes, buffer, "BYTES", "64M",
@@ -525,6 +527,24 @@ static int check_not_control(const struct args *w, const char *ring)
 			  ring, CONTROL_SUFFIX);
 }
 
+/* A table in memory is served like any other. */
+static void add_memory_tables(void)
+{
+	char **name, **all = ringapp_opts.tables;
+
+	for (name = ringapp_opts.memory_tables; name && *name; name++) {
+		size_t count = all ? g_strv_length(all) : 0;
+
+		if (ringapp_opts_serves(*name))
+			continue;
+
+		all = g_renew(char *, all, count + 2);
+		all[count] = g_strdup(*name);
+		all[count + 1] = NULL;
+		ringapp_opts.tables = all;
+	}
+}
+
 static int check_rings(const struct args *w)
 {
 	char **table;
@@ -536,6 +556,8 @@ static int check_rings(const struct args *w)
 		return args_invalid(w, ringapp_opts.ring,
 				    "invalid ring name \"%s\": use 1 to %d bytes, %s",
 				    ringapp_opts.ring, DMRING_NAME_SIZE - 1, "no \"/\" or space");
+
+	add_memory_tables();
 	for (table = ringapp_opts.tables; table && *table; table++)
 		if (check_not_control(w, *table))
 			return STATUS_USAGE;

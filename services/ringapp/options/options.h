@@ -39,6 +39,7 @@ struct ringapp_opts {
 	char *ticket_key;	/* the key that signs tickets (JSON Web Tokens) */
 	char **origins;
 	char **tables;
+	char **memory_tables;
 	char **open_ports;
 	GArray *sites;		/* an array of struct site; or NULL */
 	GArray *proxies;	/* for proxies_include(); or NULL */

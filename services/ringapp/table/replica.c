@@ -2,6 +2,7 @@
 /*
  * The gateway's replicas: local copies of tables, whose changes it passes to watchers in the loop
  */
+#include "options/options.h"
 #include "table.h"
 
 #define ENTRY_BYTES	64	/* estimated size of an event without its key and value */
@@ -164,10 +165,20 @@ void replica_put(struct replica *r)
 	g_rc_box_release_full(r, release);
 }
 
+static bool may_be_in_memory(const char *name)
+{
+	const char *const *names = (const char *const *)ringapp_opts.memory_tables;
+
+	return names && g_strv_contains(names, name);
+}
+
+/* The handle waits if the table has keepers. Otherwise it ends, and the next request tries again. */
 static int add_replica(const char *name)
 {
 	const struct dmring_table_opts opts = {
-		.size = sizeof(opts), .flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT,
+		.size = sizeof(opts),
+		.flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT |
+			 (may_be_in_memory(name) ? DMRING_TABLE_MEMORY : 0),
 	};
 	struct dmring_table *table;
 	struct replica *r;

@@ -15,7 +15,6 @@
 #include "common/cli/args.h"
 #include "common/cli/deadline.h"
 #include "common/client/attach.h"
-#include "common/conf/config.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
@@ -59,30 +58,13 @@ static int status_of(const struct table_cmd *c, int ret)
 	return !c->table && client_ring_is_missing(ret) ? TABLE_UNAVAILABLE : STATUS_FAILED;
 }
 
-static bool should_be_kept(const char *name)
-{
-	struct conf f = { 0 };
-	bool kept;
-
-	/* The valid lines of an invalid file still count. */
-	if (!access(CONF_DEFAULT, R_OK))
-		conf_read_names(CONF_DEFAULT, &f);
-	kept = conf_find_table(&f, name);
-	conf_free(&f);
-	return kept;
-}
-
 int table_failed(const struct table_cmd *c, int ret)
 {
-	if (ret != -ESRCH)
+	if (ret == -ESRCH)
+		log_err("%s", dmring_why());
+	else
 		log_err("table %s: %s", c->name,
 			*dmring_why() ? dmring_why() : dmring_strerror(ret));
-	else if (should_be_kept(c->name))
-		log_err("table %s is configured in %s, but no keeper is running; run \"%s\"",
-			c->name, CONF_DEFAULT, "systemctl restart dmring-tables");
-	else
-		log_err("%s; start a keeper with \"ringctl table keep %s FILE\" on each host, or hold a table in memory with \"ringctl table hold %s\"",
-			dmring_why(), c->name, c->name);
 	return status_of(c, ret);
 }
 
@@ -178,12 +160,10 @@ static int hold_until_stopped(struct table_cmd *c)
 	return ret ? table_failed(c, ret) : STATUS_OK;
 }
 
-/* A table that dmring.conf assigns to a keeper is not created: the stored one would replace it. */
 int table_hold(struct table_cmd *c)
 {
-	__u32 create = should_be_kept(c->name) ? 0 : DMRING_TABLE_MEMORY;
 	__u32 reads = c->local_reads ? DMRING_TABLE_LOCAL_READS : 0;
-	int status = open_table(c, create | reads | DMRING_TABLE_NO_RECONNECT);
+	int status = open_table(c, DMRING_TABLE_MEMORY | reads | DMRING_TABLE_NO_RECONNECT);
 
 	if (status)
 		return status;

@@ -72,8 +72,7 @@ static int check_original(const struct table_cmd *c, struct table_file *f, __u32
 		return log_err("cannot open %s: %s", f->path, f->why);
 	if (!ret)
 		return preserve_original(c);
-	log_err("%s is damaged (%s); waiting for a copy from another replica; %s", f->path, f->why,
-		"move the file away to start empty");
+	log_err("%s is damaged (%s); waiting for a copy from another replica", f->path, f->why);
 	*flags |= DMRING_TABLE_DAMAGED;
 	return STATUS_OK;
 }
@@ -122,7 +121,7 @@ static int open_keeper(struct table_cmd *c)
 }
 
 /* Logs why the table is unavailable, once that has lasted a while. */
-static int run_until_stopped(struct table_cmd *c)
+static int run_until_stopped(struct table_cmd *c, struct table_record *record)
 {
 	char logged[256] = "";
 	unsigned int waits = 0;
@@ -132,6 +131,7 @@ static int run_until_stopped(struct table_cmd *c)
 		ret = dmring_table_wait(c->table, 0, 0);
 		if (ret < 0 && ret != -ETIMEDOUT)
 			return table_failed(c, ret);
+		table_record_save(c, record, ret > 0);
 		waits = ret < 0 || dmring_table_writable(c->table) ? waits + 1 : 0;
 		if (waits > QUIET_WAITS && strncmp(logged, dmring_why(), sizeof(logged) - 1))
 			log_message(dmring_why(), c);
@@ -144,12 +144,14 @@ static int run_until_stopped(struct table_cmd *c)
 
 int table_keep(struct table_cmd *c)
 {
+	struct table_record record;
 	int status, ret;
 
 	log_queue_start();
 	stop_catch();
 	allow_many_clients();
-	status = open_keeper(c) ?: run_until_stopped(c);
+	status = table_record_restore(c, &record) ?: open_keeper(c) ?:
+		 run_until_stopped(c, &record);
 	ret = c->table ? dmring_table_close(c->table) : 0;
 	c->table = NULL;
 	return ret ? table_failed(c, ret) : status;

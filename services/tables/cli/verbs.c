@@ -295,6 +295,11 @@ static int forget(struct args *w)
 	return run_named(w, forget_options, table_forget);
 }
 
+static int reset(struct args *w)
+{
+	return run_named(w, (const struct arg_spec[]){ { } }, table_reset);
+}
+
 static int hold(struct args *w)
 {
 	return run_named(w, hold_options, table_hold);
@@ -368,8 +373,12 @@ const struct verb table_verbs[] = {
 	     .help = "Stop counting the keeper of a lost host. Never use that keeper's file\n"
 		     "again.",
 	     .example = "ringctl table forget config node 3"),
+	VERB("reset", "NAME", reset,
+	     .help = "Give up a stored table that is not running, so that it can start empty.",
+	     .example = "ringctl table reset config"),
 	VERB("hold", "NAME", hold, .options = hold_options,
-	     .help = "Hold a replica in memory until a signal arrives.",
+	     .help = "Hold a replica in memory until a signal arrives. Without keepers, this\n"
+		     "creates a table that can lose commits.",
 	     .example = "ringctl table hold config"),
 	VERB("keep", "NAME FILE", keep, .options = keep_options,
 	     .help = "Run a keeper, which stores the table in FILE.",

@@ -5,6 +5,7 @@
 #ifndef TABLES_CLI_VERBS_H
 #define TABLES_CLI_VERBS_H
 
+#include <limits.h>
 #include <signal.h>
 
 #include "common/cli/verb.h"
@@ -90,6 +91,28 @@ int table_open(struct table_cmd *c, __u32 flags);
 /* Closes the table if it is open, and returns @status. */
 int table_close(struct table_cmd *c, int status);
 int table_hold(struct table_cmd *c);
+
+/* record.c */
+int table_reset(struct table_cmd *c);
+
+/**
+ * struct table_record - a keeper's file with the record of its table
+ * @dir: the file's directory; empty if there is none, or if ringd stores the record
+ * @saved: the record in the file
+ * @error: the result of the last write
+ * @is_settled: the file says that the live table is stored
+ */
+struct table_record {
+	char dir[PATH_MAX];
+	__u64 saved;
+	int error;
+	bool is_settled;
+};
+
+/* Initializes @r, and gives the kernel the record from before the reboot. */
+int table_record_restore(const struct table_cmd *c, struct table_record *r);
+/* Call regularly. @is_live: the keeper has the table. */
+void table_record_save(const struct table_cmd *c, struct table_record *r, bool is_live);
 
 /* stored.c: checks the keeper's file or backup c->file, of any format, then calls @fn for it */
 int table_read_stored(const struct table_cmd *c, dmring_stored_fn *fn, void *arg, __u64 *version);

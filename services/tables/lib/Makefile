@@ -16,13 +16,7 @@ override CFLAGS += -I$(TOP)
 # Calls within this library need no detour through the procedure linkage table.
 override LDFLAGS += -Wl,-Bsymbolic-functions
 
-# The reader of dmring.conf, which the programs share. Its objects are position-independent.
-TEXT := $(patsubst %.c,%.o,$(wildcard $(TOP)/common/text/*.c))
-$(TEXT): %.o: %.c $(wildcard $(TOP)/common/text/*.h)
-	$(MAKE) -C $(TOP)/common text/$(@F)
-
-$(ARCHIVE): $(TEXT)
-$(SO).$(VERSION): $(TEXT) $(ULIB)/libdmring.so
+$(SO).$(VERSION): $(ULIB)/libdmring.so
 
 $(ULIB)/libdmring.so:
 	$(MAKE) -C $(ULIB)

@@ -153,6 +153,9 @@ static void start_replica(struct dmring_table *t)
 	struct dmring_table_opts opts = t->opts;
 	int ret;
 
+	/* A handle that has had the table waits for its return, however long that takes. */
+	if (t->arena && t->link.scope != DMRING_PROCESS)
+		opts.flags &= ~DMRING_TABLE_CREATE;
 	opts.flags |= t->arena ? DMRING_TABLE_NOWAIT : 0;
 	ret = dmt_replica_create(&s->replica, &t->link, &opts);
 	if (ret) {
@@ -256,6 +259,13 @@ static bool continues(const struct dmring_table *t, const struct dmt_revision *r
 	return t->live && dmt_origin(dmt_published(t->arena))->began == dmt_origin(rev)->began;
 }
 
+/* A library of release 1.4 creates a table in memory while the keepers of the real one are down. */
+static bool is_substitute(const struct dmring_table *t, const struct dmt_status *status)
+{
+	return dmt_record_stage(t->link.record) == DMT_STAGE_STORED &&
+	       !load_relaxed(&status->voters.count);
+}
+
 /*
  * Returns true if the handle may switch to @src. The source must have published everything up to
  * the JOIN, so that reads see all earlier commits. It must not be behind the current arena either.
@@ -269,7 +279,7 @@ static bool is_ready(struct dmring_table *t, const struct source *src)
 
 	if (!t->session.lease_end)
 		return false;
-	if (load_relaxed(&status->voters.flags) & DMT_READABLE &&
+	if (load_relaxed(&status->voters.flags) & DMT_READABLE && !is_substitute(t, status) &&
 	    (rev->version >= src->version || stall == -EROFS || stall == -EHOSTDOWN) &&
 	    (!continues(t, rev) || rev->version >= dmt_published(t->arena)->version))
 		return true;

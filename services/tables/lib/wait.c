@@ -165,7 +165,7 @@ int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE])
 	if (stall == -ESHUTDOWN)
 		strcpy(why, "the keeper of this host is stopping");
 	else if (stall == -EHOSTDOWN)
-		strcpy(why, "no keeper is running; start the one in " DMT_CONF);
+		strcpy(why, "no keeper is running; see \"systemctl status dmring-tables\"");
 	else
 		strcpy(why, "the keepers have fallen behind; check their disks");
 	dmt_arena_voters(arena, &voters);

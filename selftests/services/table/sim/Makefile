@@ -12,7 +12,8 @@ CFLAGS ?= -O2 -g
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -Wno-unused-parameter -MMD -MP \
 	      -D_GNU_SOURCE -I$(TABLE) -I$(TOP) -I$(TOP)/ulib/include \
 	      -I$(TOP)/include/uapi $(CFLAGS) -U_FORTIFY_SOURCE -Werror=missing-prototypes
-TESTED := rules/voters rules/recovery rules/disk-actions replica/election keeper/disk keeper/save
+TESTED := rules/voters rules/recovery rules/disk-actions replica/election replica/record keeper/disk \
+	  keeper/load keeper/save
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c)) $(TESTED:%=$(OUT)/lib/%.o)
 
 # The simulator's own functions replace those of the same name in the libraries.

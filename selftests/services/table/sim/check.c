@@ -62,7 +62,7 @@ static bool has_old_era(const struct member *m)
 {
 	const struct disk *d = m->disk;
 
-	if (d && is_of_old_era(&d->file))
+	if (d && (is_of_old_era(&d->file) || (d->unmounted && is_of_old_era(&d->hidden))))
 		return true;
 	if (m->phase == DOWN)
 		return false;
@@ -216,6 +216,17 @@ static void check_nobody_is_skipped(void)
 	}
 }
 
+/* A bid tells what its host's record was when it was sent. */
+static void check_creation(const struct dmt_ballot *ballot)
+{
+	for (size_t i = 0; i < ballot->count; i++) {
+		const struct member *m = member_of(ballot->bid[i]);
+
+		if (dmt_record_stage(m->record) == DMT_STAGE_STORED)
+			fail("(f) a table is created although host %d remembers one", m->host);
+	}
+}
+
 void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *decision)
 {
 	const struct member *winner = member_of(decision->winner);
@@ -235,6 +246,8 @@ void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *
 	      number_of(winner), w.epochs, e->began);
 	if (!winner->disk || !dmt_is_durable(decision->winner))
 		check_nobody_is_skipped();
+	if (decision->action == DMT_CREATE)
+		check_creation(ballot);
 	if (w.forked)
 		end_fork();
 	check_ruling(e, decision->action, winner, flags);
@@ -341,6 +354,14 @@ void check_history(void)
 bool must_commit(void)
 {
 	return w.listed && covers(head(), w.listed, true);
+}
+
+void check_nothing_is_left(void)
+{
+	for_each_host(h) {
+		if (w.disk[h].file.version && !w.disk[h].damaged && !dmt_record_reset_at(w.record[h]))
+			fail("(d) disk %d has the table, but only a reset ends the wait", h);
+	}
 }
 
 bool must_restore(void)

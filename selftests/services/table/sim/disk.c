@@ -2,7 +2,7 @@
 /*
  * A keeper's files, below the real disk thread of keeper/disk.c and keeper/save.c. That thread is a
  * coroutine here. It yields when it sleeps, and before and after each write. It wakes at random,
- * whatever its timeout is. Files are lost only while their keeper is down.
+ * whatever its timeout is. Files are lost only while their keeper is down, but can return any time.
  */
 #include <ucontext.h>
 
@@ -99,6 +99,7 @@ int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync
 	if (d->full && !d->floor.version)
 		return -ENOSPC;
 	d->floor = *floor;
+	d->unmounted = false;
 	if (sync)
 		d->synced = *floor;
 	suspend();
@@ -139,6 +140,18 @@ int dmt_file_load(struct dmt_file *f, struct dmt_state *s)
 	return d->damaged ? -EBADMSG : 0;
 }
 
+bool dmt_file_is_missing(const char *path)
+{
+	return !dmt_file_signature(path);
+}
+
+__u64 dmt_file_signature(const char *path)
+{
+	const struct disk *d = w.running->disk;
+
+	return d->file.version || d->damaged ? 1 + d->mounts : 0;
+}
+
 int dmt_file_begin(struct dmt_file *f, bool rewrite)
 {
 	w.running->disk->rewrites = rewrite;
@@ -162,6 +175,7 @@ int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
 	d->touched |= d->floor.began > taken->voters.began;
 	image_copy(&d->file, taken);
 	d->damaged = false;
+	d->unmounted = false;
 	trace_image("disk", d - w.disk, taken);
 	suspend();
 	return 0;
@@ -174,9 +188,11 @@ int dmt_file_settle(struct dmt_file *f)
 }
 
 int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool write) { return 0; }
+void dmt_file_close(struct dmt_file *f) { }
 int dmt_sync_before_reading(int fd, const char *path) { return 0; }
 int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc) { return 0; }
 int dmt_file_stamp(struct dmt_file *f) { return 0; }
+bool dmt_file_is_replaced(const struct dmt_file *f) { return false; }
 bool dmt_file_is_lost(const struct dmt_file *f) { return false; }
 void dmt_disk_announce_backups(struct dmt_disk *d) { }
 

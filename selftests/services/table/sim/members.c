@@ -18,7 +18,7 @@ static void renew_session(struct member *m)
 void member_start(struct member *m, __u32 flags)
 {
 	struct dmring_table_opts options = {
-		.flags = DMRING_TABLE_NOWAIT | (flags & DMT_CREATES ? DMRING_TABLE_CREATE : 0) |
+		.flags = DMRING_TABLE_NOWAIT | (flags & DMT_CREATES ? DMRING_TABLE_MEMORY : 0) |
 			 (flags & DMT_UNSYNCED ? DMRING_TABLE_NOSYNC : 0),
 		.file = m->disk ? "simulated" : NULL,
 	};
@@ -160,6 +160,7 @@ static void note_bid(struct member *m, const struct dmt_msg *msg)
 {
 	const struct dmt_revision *stored = m->replica->fallback.rev;
 
+	m->record = w.record[m->host];
 	if (m->disk || msg->type == DMT_JOIN)
 		dmt_read_bid(msg, &m->bid);
 	if (m->disk && stored)
@@ -171,7 +172,8 @@ static void seek(struct member *m)
 	struct dmt_msg msg;
 
 	m->replica->patience_ms = m->flags & DMT_IMPATIENT ? 0 : -1;
-	m->link.awaits_keeper = !m->disk && w.keepers & BIT(m->host);
+	if (w.keepers & BIT(m->host))
+		w.record[m->host] = dmt_record_reach(w.record[m->host], DMT_STAGE_CONFIGURED);
 	sent.len = 0;
 	if (dmt_join_advance(m->replica))
 		fail("member %d gives up: %s", number_of(m), m->replica->why);

@@ -222,3 +222,12 @@ bool ring_forget(int host)
 	end_step(ret ? "cannot forget" : "forget", host);
 	return !ret && !s->voters.joint_at;
 }
+
+__u64 ring_record(int host)
+{
+	for_each_host(h) {
+		if (w.quorum && w.view & BIT(host) && w.view & BIT(h))
+			w.record[host] = MAX(w.record[host], w.record[h]);
+	}
+	return w.record[host];
+}

@@ -82,6 +82,17 @@ static void start_replica(void)
 		member_start(&w.member[HOSTS], one_in(2) ? DMT_CREATES : 0);
 }
 
+/* ringd sees the status of a keeper whose table a majority has stored. */
+static void note_keeper(void)
+{
+	struct member *m = any_keeper();
+	const struct dmt_voters *v = &w.step[m->cursor].state.voters;
+
+	if (w.has_ringd && m->phase == LIVE && v->flags & DMT_READABLE &&
+	    dmt_voters_count(v, DMT_VOTES))
+		w.record[m->host] = dmt_record_reach(ring_record(m->host), DMT_STAGE_STORED);
+}
+
 static void rejoin_ring(void)
 {
 	unsigned int view = w.view | (one_in(2) ? ALL_HOSTS : BIT(below(w.hosts)));
@@ -173,6 +184,7 @@ static struct disk *touch_disk(const char *how)
 		return NULL;
 	trace("disk %d: %s", m->host, how);
 	m->disk->touched = true;
+	m->disk->unmounted = false;
 	return m->disk;
 }
 
@@ -195,6 +207,40 @@ static void lose_disk(void)
 		return;
 	erase(d, kind != 3, kind == 0 || kind == 3);
 	d->damaged = kind == 2 || (kind == 3 && d->damaged);
+}
+
+static void unmount_disk(void)
+{
+	struct disk *d = touch_disk("unmounted");
+
+	if (!d || d->damaged)
+		return;
+
+	image_copy(&d->hidden, &d->file);
+	d->hidden_floor = d->floor;
+	erase(d, true, true);
+	d->unmounted = true;
+}
+
+/* A keeper that has written anything since then has got a copy, and its old files are lost. */
+static void mount_disk(struct member *m)
+{
+	struct disk *d = m->disk;
+
+	if (!d->unmounted || m->phase == LIVE || (m->phase != DOWN && m->replica->disk->offer.store))
+		return;
+
+	trace("disk %d: mounted", m->host);
+	image_copy(&d->file, &d->hidden);
+	d->floor = d->hidden_floor;
+	d->synced = d->floor;
+	d->unmounted = false;
+	d->mounts++;
+}
+
+static void mount_any_disk(void)
+{
+	mount_disk(any_keeper());
 }
 
 static void copy_disk(void)
@@ -270,6 +316,26 @@ static void remove_keeper(void)
 	forget(m);
 }
 
+/* "ringctl table reset" */
+static void reset_on(int host)
+{
+	if (!w.quorum || !(w.view & BIT(host)))
+		return;
+	for_each_member(m) {
+		if (m->phase == LIVE && is_on_ring(m))
+			return;
+	}
+
+	trace("reset on host %d", host);
+	w.record[host] = dmt_record_reset(ring_record(host), w.now - w.behind[host]);
+	accept_loss();
+}
+
+static void reset(void)
+{
+	reset_on(below(w.hosts));
+}
+
 static void lose_patience(void)
 {
 	struct member *m = any_keeper();
@@ -290,7 +356,8 @@ static const struct event {
 	{ partition, 8, 2 }, { evict, 8, 3 }, { stop_member, 16, 2 }, { slow_disk, 24, 2 },
 	{ fill_disks, 4, 4 }, { step_clock_back, 8, 2 }, { lose_disk, 24, 2 },
 	{ copy_disk, 16, 1 }, { roll_back, 24, 3 }, { use_backup, 8, 8 }, { add_keeper, 8, 2 },
-	{ remove_keeper, 12, 3 }, { lose_patience, 12, 5 },
+	{ remove_keeper, 12, 3 }, { lose_patience, 12, 5 }, { note_keeper, 100 },
+	{ unmount_disk, 24, 3 }, { mount_any_disk, 24 }, { reset, 4, 5 },
 };
 
 static void run_events(void)
@@ -382,15 +449,14 @@ static void calm_with_operator(void)
 	for_each_host(h)
 		start_keeper(&w.member[h]);
 	come_to_rest();
-	for_each_host(h) {
-		if (!w.listed && w.disk[h].damaged) {
-			member_kill(&w.member[h]);
-			w.disk[h].damaged = false;
-			start_keeper(&w.member[h]);
-		}
+	for_each_host(h)
 		w.member[h].flags |= DMT_IMPATIENT;
-	}
 	come_to_rest();
+	if (!w.listed) {
+		check_nothing_is_left();
+		reset_on(0);
+		come_to_rest();
+	}
 	expect_commit();
 	if (dmt_voters_count(&head()->voters, DMT_VOTES) != (unsigned int)w.hosts ||
 	    head()->voters.joint_at)
@@ -413,6 +479,7 @@ static void set_up(__u64 seed)
 	w.hosts = sizes[below(ARRAY_SIZE(sizes))];
 	w.keepers = one_in(3) ? 1 + below(ALL_HOSTS) : ALL_HOSTS;
 	w.dynamic = one_in(2);
+	w.has_ringd = one_in(2);
 	w.now = 1000000000 * SECOND;
 	options.nosync = one_in(8);
 	options.odd = one_in(6) ? 2 + below(4) : 0;

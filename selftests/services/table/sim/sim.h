@@ -107,6 +107,8 @@ struct debt {
  * struct disk - a host's files
  * @synced: the floor that a power cut may leave
  * @touched: by a fault, since the keeper has last brought both files up to date
+ * @unmounted: the keeper sees an empty directory; @hidden and @hidden_floor are the real files
+ * @mounts: how often they have come back
  * @loaded: what the running keeper has found in @file at its start
  * @rewrites: the keeper is writing a new file, instead of appending
  * @settles: the keeper has begun to sync both files since it last slept
@@ -122,6 +124,10 @@ struct disk {
 	bool full;
 	bool slow;
 	bool touched;
+	bool unmounted;
+	int mounts;
+	struct image hidden;
+	struct dmt_floor hidden_floor;
 
 	struct image loaded;
 	bool rewrites;
@@ -137,6 +143,7 @@ enum phase { DOWN, SEEKING, LIVE };
  * @flags: DMT_CREATES, DMT_UNSYNCED and DMT_IMPATIENT
  * @cursor: the last step that it has applied. It remains the offer to the disk.
  * @end: the step after which it loses the table; 0 while the table lists it
+ * @record: that of its host when it has sent @bid
  * @has_bid: the last election has counted its @bid, which describes @fallback
  */
 struct member {
@@ -147,6 +154,7 @@ struct member {
 	bool stopped;
 	int cursor;
 	int end;
+	__u64 record;
 	bool has_bid;
 	struct image fallback;
 	struct dmt_bid bid;
@@ -169,6 +177,8 @@ struct totals {
  * @cached: some keeper has had the option nosync
  * @deceived: an exempt rollback has decided an election
  * @replanted: the operator has put a backup on a disk
+ * @has_ringd: it raises the records when it sees a stored table
+ * @record: of each host. The hosts of a view with a quorum share the highest.
  * @misjudged: the position at which the operator has last forced out a disk that still existed
  */
 struct world {
@@ -183,6 +193,8 @@ struct world {
 	int sessions, copies, era, skips;
 	bool forked, cached, deceived, replanted;
 	__u64 misjudged;
+	bool has_ringd;
+	__u64 record[HOSTS];
 	int steps, epochs, commits;
 
 	struct totals totals;
@@ -272,6 +284,8 @@ void ring_commit(void);
 void ring_report(struct member *m);
 /* Returns whether no majority could agree to it */
 bool ring_forget(int host);
+/* The record that a member on @host reads */
+__u64 ring_record(int host);
 void ring_view(unsigned int hosts);
 void trace_image(const char *what, int number, const struct image *i);
 
@@ -301,6 +315,8 @@ void check_report(const struct member *m, const struct report *r);
 void check_store(const struct image *taken);
 void check_replacement(const struct image *file, const struct image *live, bool set_aside);
 void check_history(void);
+/* All keepers run and accept a loss, but the table waits. */
+void check_nothing_is_left(void);
 /* With the keepers that run now: must the live table commit, or must the table be restored? */
 bool must_commit(void);
 bool must_restore(void);

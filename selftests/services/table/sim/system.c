@@ -50,13 +50,15 @@ int dmring_send(struct dmring *ring, const void *data, size_t len)
 int dmt_ring_info(const char *name, struct dmt_ring_info *info)
 {
 	info->hosts = __builtin_popcount(w.view);
+	info->note = ring_record(w.running->host);
+	info->has_note = true;
+	info->is_managed = true;
 	return 0;
 }
 
 int dmt_ring_peers(const char *name) { return w.hosts - 1; }
 __u64 dmt_random(void) { return 1 + below(INT_MAX); }
 uint32_t dmring_id(struct dmring *ring) { return 1; }
-bool dmt_conf_keeps(const char *name) { return false; }
 bool dmt_link_is_stable(struct dmt_link *l) { return true; }
 int dmt_link_attach_reader(struct dmt_link *l) { return 0; }
 

@@ -15,32 +15,6 @@
 #define RESEND_MS	10
 #define NOSYNC_MS	50	/* the pause after a failed write, and after each nosync write */
 
-static int read_kept(struct dmt_loader *l, const struct dmring_table_kept *kept)
-{
-	struct dmring_entry e = { 0 };
-	int ret = 0;
-
-	if (kept->version > DMT_VERSION_MAX || kept->origin.began > DMT_VERSION_MAX ||
-	    kept->origin.keepers > DMRING_HOSTS_MAX)
-		return -EBADMSG;
-	l->state->version = kept->version;
-	l->state->origin = kept->origin;
-	while (!ret && (ret = kept->next(&e, kept->arg)) > 0)
-		ret = e.owner ? 0 : dmt_load_entry(l, &e);
-	return ret ?: dmt_load_end(l);
-}
-
-int dmt_load_kept(struct dmt_state *s, const struct dmring_table_kept *kept)
-{
-	struct dmt_loader loader = { .state = s, .dialect = DMT_FOR_FILE, .has_origin = true };
-	int ret = kept->origin.id ? read_kept(&loader, kept) : 0;
-
-	if (ret)
-		return dmring_fail(ret, "cannot load the stored table: %s", dmring_strerror(ret));
-	s->voters.flags |= DMT_CONFIRMED;
-	return 0;
-}
-
 /* ---- the thread ---- */
 
 static bool has_stored_epoch(const struct dmt_disk *d)
@@ -77,7 +51,8 @@ static void log_result(struct dmt_disk *d, bool changed)
 	const struct dmt_voter *self = dmt_voters_find(&d->taken.voters, node);
 
 	if (d->error)
-		dmt_disk_log(d, "cannot write %s: %s; retrying", d->file.path, d->file.why);
+		dmt_disk_log(d, "cannot write %s: %s; retrying", d->is_open ? d->file.path : d->path,
+			     d->file.why);
 	else if (has_stored_epoch(d) && self && self->flags & DMT_VOTES &&
 		 !d->taken.voters.joint_at && (changed || strncmp(d->logged, "kept", 4)))
 		dmt_disk_log(d, "kept in %s", d->file.path);
@@ -88,8 +63,10 @@ static bool work(struct dmt_disk *d, bool settle, bool has_unsaved)
 {
 	bool had_backups = d->may_have_backups;
 	int before = d->error;
-	int ret = has_unsaved ? dmt_disk_complete(d) : 0;
+	int ret = dmt_disk_prepare_file(d);
 
+	if (!ret && has_unsaved)
+		ret = dmt_disk_complete(d);
 	if (!ret)
 		ret = dmt_disk_save(d, settle);
 	d->error = ret;
@@ -113,6 +90,15 @@ static void pause_locked(struct dmt_disk *d, __u64 deadline)
 		sleep_locked(d, deadline);
 }
 
+static void look_for_file_locked(struct dmt_disk *d)
+{
+	d->busy = true;
+	pthread_mutex_unlock(&d->lock);
+	dmt_disk_look_for_file(d);
+	pthread_mutex_lock(&d->lock);
+	d->busy = false;
+}
+
 static void run_once_locked(struct dmt_disk *d)
 {
 	bool report = d->due, settle = d->stop || !left_ms(d->settle_at);
@@ -121,6 +107,8 @@ static void run_once_locked(struct dmt_disk *d)
 	d->due = false;
 	if (settle)
 		d->settle_at = deadline_in(SETTLE_MS);
+	if (settle && !d->stop && !d->stored.snapshot.rev)
+		look_for_file_locked(d);
 	if (!d->offer.store)
 		return;
 	dmt_offer_copy(&d->taken, &d->offer);
@@ -139,7 +127,8 @@ static void *run(void *disk)
 {
 	struct dmt_disk *d = disk;
 
-	dmt_disk_announce_backups(d);
+	if (d->is_open)
+		dmt_disk_announce_backups(d);
 
 	pthread_mutex_lock(&d->lock);
 	while (!d->stop) {
@@ -156,50 +145,6 @@ static void *run(void *disk)
 
 /* ---- opening and closing ---- */
 
-static void take_loaded(struct dmt_disk *d, const struct dmt_state *s)
-{
-	struct dmt_arena *arena = dmt_state_arena(s);
-
-	if (!arena)
-		return;
-	dmt_snapshot_set(&d->stored.snapshot, arena, dmt_published(arena));
-	d->stored.voters = s->voters;
-	d->flags = dmt_is_outdated(&d->floor, &s->voters, s->version) ? DMT_OUTDATED : 0;
-}
-
-static int load_file(struct dmt_disk *d, struct dmt_state *s, const char *path)
-{
-	int ret = dmt_sync_before_reading(d->file.synced.fd, d->file.path);
-
-	ret = ret ? dmt_file_fail(&d->file, ret, NULL) : dmt_file_load(&d->file, s);
-	if (ret != -EBADMSG)
-		return ret ? dmring_fail(ret, "cannot open %s: %s", path, d->file.why) : 0;
-	dmt_state_clear(s);
-	d->flags = DMT_DAMAGED;
-	dmt_disk_log(d, "%s is damaged (%s); waiting for a copy from another replica; %s", path,
-		     d->file.why, "move the file away to start empty");
-	return 0;
-}
-
-static int load(struct dmt_disk *d, const struct dmring_table_opts *o)
-{
-	int ret = dmt_file_open(&d->file, o->file, d->link->name, true) ?:
-		  dmt_floor_read(&d->file, &d->floor);
-	struct dmt_state s;
-
-	if (ret)
-		return dmring_fail(ret, "cannot open %s: %s", o->file, d->file.why);
-	dmt_state_init(&s);
-	if (o->flags & DMRING_TABLE_DAMAGED)
-		d->flags = DMT_DAMAGED;
-	else
-		ret = o->kept ? dmt_load_kept(&s, o->kept) : load_file(d, &s, o->file);
-	if (!ret)
-		take_loaded(d, &s);
-	dmt_state_clear(&s);
-	return ret;
-}
-
 static void destroy(struct dmt_disk *d)
 {
 	dmt_arena_put(d->offer.snapshot.arena);
@@ -207,7 +152,8 @@ static void destroy(struct dmt_disk *d)
 	dmt_arena_put(d->stored.snapshot.arena);
 	dmt_arena_put(d->unsaved.snapshot.arena);
 	dmt_notice_withdraw(&d->notice);
-	dmt_file_close(&d->file);
+	if (d->is_open)
+		dmt_file_close(&d->file);
 	free(d);
 }
 
@@ -224,7 +170,7 @@ int dmt_disk_open(struct dmt_disk **disk, struct dmt_link *link, const struct dm
 	d->settle_at = deadline_in(0);
 	pthread_mutex_init(&d->lock, NULL);
 	dmt_cond_init(&d->changed);
-	ret = load(d, o) ?: dmt_start_thread(&d->thread, run, d);
+	ret = dmt_disk_load(d, o) ?: dmt_start_thread(&d->thread, run, d);
 	if (ret)
 		destroy(d);
 	else
@@ -243,7 +189,7 @@ int dmt_disk_close(struct dmt_disk *d)
 	pthread_join(d->thread, NULL);
 	ret = d->error;
 	if (ret)
-		dmring_fail(ret, "%s lacks the latest changes: %s", d->file.path, d->file.why);
+		dmring_fail(ret, "%s lacks the latest changes: %s", d->path, d->file.why);
 	destroy(d);
 	return ret;
 }
@@ -310,6 +256,16 @@ void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *
 	dmt_disk_describe_locked(d, bid);
 	dmt_snapshot_set(snapshot, d->stored.snapshot.arena, d->stored.snapshot.rev);
 	pthread_mutex_unlock(&d->lock);
+}
+
+__u64 dmt_disk_record(struct dmt_disk *d)
+{
+	bool is_gone;
+
+	pthread_mutex_lock(&d->lock);
+	is_gone = d->floor.position && !d->stored.snapshot.rev;
+	pthread_mutex_unlock(&d->lock);
+	return is_gone ? DMT_STAGE_STORED : DMT_STAGE_UNKEPT;
 }
 
 void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s)

@@ -73,12 +73,18 @@ struct dmt_file {
 /* With @write, creates a missing file and locks it. Call dmt_file_close() even after a failure. */
 int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool write);
 void dmt_file_close(struct dmt_file *f);
+/* Is there no file at @path? A file that cannot be examined is not missing. */
+bool dmt_file_is_missing(const char *path);
+/* Returns a number that changes with the file at @path; 0 if that is missing or empty. */
+__u64 dmt_file_signature(const char *path);
 /* Sets f->why to @why, or to the description of @error if @why is NULL. Returns @error. */
 int dmt_file_fail(struct dmt_file *f, int error, const char *why);
 /* Returns the checksum of the block at @head. @before is the checksum of the previous block. */
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before);
 /* Returns true if somebody else has deleted, replaced, truncated or overwritten the file. */
 bool dmt_file_is_lost(const struct dmt_file *f);
+/* Returns true if its path names another file that is not empty, as after a mount. */
+bool dmt_file_is_replaced(const struct dmt_file *f);
 /* Removes an unfinished commit, with which the file would be rejected as a backup. */
 int dmt_file_trim(struct dmt_file *f);
 
@@ -122,6 +128,7 @@ struct dmt_offer {
 /**
  * struct dmt_disk - a keeper's file and its thread
  * @link: invariant, as are the fields down to @thread
+ * @path: of the file, as the program has given it
  * @lock: protects the fields down to @flags. Only the disk thread changes @floor; it reads @stored
  *        and @floor without the lock
  * @offer: the replica's latest state
@@ -134,6 +141,9 @@ struct dmt_offer {
  *           disk thread changes it
  * @flags: DMT_DAMAGED or DMT_OUTDATED, if that describes the file
  * @file: this and all further fields belong to the disk thread
+ * @is_open: @file is open. A missing file of a stored table is created only for a copy
+ * @loaded: dmt_file_signature() when the file was last loaded
+ * @seen: the same when the thread last looked for the file
  * @taken: the disk thread's copy of @offer, which it is storing
  * @rewrite_at: the length (bytes) at which the file is compacted by writing a new one
  * @stamped_shift: dmt_clock_shift() at the last check of the time in the file's header
@@ -146,6 +156,7 @@ struct dmt_offer {
  */
 struct dmt_disk {
 	struct dmt_link *link;
+	char path[PATH_MAX];
 	void (*log)(const char *text, void *arg);
 	void *log_arg;
 	pthread_t thread;
@@ -164,6 +175,9 @@ struct dmt_disk {
 	__u32 flags;
 
 	struct dmt_file file;
+	bool is_open;
+	__u64 loaded;
+	__u64 seen;
 	struct dmt_offer taken;
 	__u64 rewrite_at;
 	__u64 stamped_shift;
@@ -187,7 +201,7 @@ int dmt_disk_open(struct dmt_disk **d, struct dmt_link *link, const struct dmrin
 int dmt_disk_close(struct dmt_disk *d);
 
 /*
- * For the replica's thread, as are the next five: offers @s, to be reported in the name of
+ * For the replica's thread, as are the next six: offers @s, to be reported in the name of
  * @session.
  */
 void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session);
@@ -199,10 +213,21 @@ void dmt_disk_withdraw(struct dmt_disk *d);
  * Describes the file for a restore: sets *@snapshot, and all of @bid except the session and node.
  */
 void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *snapshot);
+/* Returns the record that the files prove: a floor file remembers a table file that is gone. */
+__u64 dmt_disk_record(struct dmt_disk *d);
 /* @s was restored from @snapshot. If the file holds that snapshot, the thread can append to it. */
 void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s);
 /* Call this before the first offer of @s, which may be a different table than the last offer. */
 void dmt_disk_switch(struct dmt_disk *d, const struct dmt_state *s);
+
+/* load.c: loads o->file, or o->kept in its place, before the thread starts. Sets the message. */
+int dmt_disk_load(struct dmt_disk *d, const struct dmring_table_opts *o);
+/* For the disk thread, while d->stored is empty: loads a file that has appeared or changed. */
+void dmt_disk_look_for_file(struct dmt_disk *d);
+/* For the disk thread: opens or creates the file, and loads it. Errors are in d->file.why. */
+int dmt_disk_reopen(struct dmt_disk *d);
+/* The same before a write, if the file is not open, or has appeared since it was found empty */
+int dmt_disk_prepare_file(struct dmt_disk *d);
 
 /* save.c, for the disk thread */
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...) __attribute((format(printf, 2, 3)));

@@ -60,6 +60,27 @@ int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool w
 	return write ? lock(f, fd, f->path) : 0;
 }
 
+bool dmt_file_is_missing(const char *path)
+{
+	return access(path, F_OK) && errno == ENOENT;
+}
+
+__u64 dmt_file_signature(const char *path)
+{
+	struct stat st;
+	__u64 facts[5];
+
+	if (stat(path, &st) || !st.st_size)
+		return 0;
+
+	facts[0] = st.st_dev;
+	facts[1] = st.st_ino;
+	facts[2] = st.st_size;
+	facts[3] = st.st_ctim.tv_sec;
+	facts[4] = st.st_ctim.tv_nsec;
+	return XXH3_64bits(facts, sizeof(facts)) | 1;
+}
+
 static int cut_tail(struct dmt_file *f)
 {
 	f->size = f->synced.length;
@@ -94,6 +115,13 @@ bool dmt_file_is_lost(const struct dmt_file *f)
 
 	return !is_at(f->synced.fd, f->path, &st) || (__u64)st.st_size < f->synced.length ||
 	       ((__u64)st.st_size != f->size && !f->tail) || !has_last_block(&f->synced);
+}
+
+bool dmt_file_is_replaced(const struct dmt_file *f)
+{
+	struct stat st;
+
+	return dmt_file_signature(f->path) && !is_at(f->synced.fd, f->path, &st);
 }
 
 int dmt_file_trim(struct dmt_file *f)

@@ -235,6 +235,14 @@ static bool notice_loss(struct dmt_disk *d)
 	return true;
 }
 
+/* A file that has taken the place of this keeper's own may have other data, which need a backup. */
+static int write_over(struct dmt_disk *d)
+{
+	int ret = dmt_file_is_replaced(&d->file) ? dmt_disk_reopen(d) : 0;
+
+	return ret ?: write_taken(d);
+}
+
 /*
  * Check the file before writing, because the new commit would hide that somebody has changed it.
  * Check it again afterwards, because a commit to a deleted file must not be reported as stored.
@@ -245,9 +253,9 @@ static int store(struct dmt_disk *d)
 
 	if (d->stored.store == d->taken.store)
 		notice_loss(d);
-	ret = write_taken(d);
+	ret = d->stored.store == d->taken.store ? write_taken(d) : write_over(d);
 	if (!ret && notice_loss(d))
-		ret = write_taken(d);
+		ret = write_over(d);
 	if (ret)
 		return ret;
 	if (follows_salvage(d))

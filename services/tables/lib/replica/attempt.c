@@ -65,7 +65,8 @@ void dmt_replica_fall_back_on(struct dmt_replica *r, struct dmt_arena *arena)
 	r->bid.version = r->fallback.rev->version;
 	r->bid.floor = ((const struct dmt_revision *)dmt_load(&arena->header->head))->version;
 	r->bid.voters = voters;
-	r->flags |= DMT_CREATES;
+	if (!voters.count)
+		r->flags |= DMT_CREATES;
 }
 
 void dmt_replica_reset(struct dmt_replica *r, enum dmt_break how, int error, const char *why)

@@ -21,6 +21,8 @@
 #define SETTLE_MS	250
 /* how long a durable table waits for members that it does not need */
 #define GRACE_MS	2000
+/* how long DMRING_TABLE_CREATE waits for a first keeper that no record announces */
+#define FIRST_KEEPER_MS	1000
 /* how long a table in memory waits for its other handles after the loss of its ring */
 #define RETURN_MS	1000
 
@@ -112,21 +114,31 @@ static int count_hosts(const struct dmt_link *l)
 }
 
 /* Updates r->bid and r->fallback, and fills in the sender's description in the JOIN or BID @m. */
-static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
+static int describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 {
-	if (r->disk)
+	int ret = dmt_record_read(r);
+	__u64 record = r->link->record;
+
+	if (ret)
+		return ret;
+
+	r->bid.flags = 0;
+	if (r->disk) {
 		dmt_disk_bid(r->disk, &r->bid, &r->fallback);
+		record = MAX(record, dmt_disk_record(r->disk));
+	}
 	r->bid.voters.hosts = r->keepers ? MIN(r->keepers, (size_t)hosts) : (size_t)hosts;
 	r->bid.node = r->link->node;
-	r->bid.flags |= r->flags & DMT_UNSYNCED;
+	r->bid.flags |= r->flags;
+	dmt_bid_apply_record(&r->bid, record);
+
 	m->session = r->session;
 	m->join.rank = r->bid.id ? r->bid.version : 0;
 	m->join.attempt = r->attempts;
-	m->join.flags = r->flags | r->bid.flags;
-	if (r->link->awaits_keeper || r->bid.flags & DMT_DAMAGED)
-		m->join.flags &= ~DMT_CREATES;
+	m->join.flags = r->bid.flags;
 	if (r->flags & DMT_KEEPS && has_waited(r, r->patience_ms))
 		m->join.flags |= DMT_IMPATIENT;
+	return 0;
 }
 
 static int send_join(struct dmt_replica *r)
@@ -137,7 +149,9 @@ static int send_join(struct dmt_replica *r)
 
 	if (hosts < 0)
 		return hosts;
-	describe(r, &m, hosts);
+	ret = describe(r, &m, hosts);
+	if (ret)
+		return ret;
 	m.join.flags |= live ? DMT_NO_COPY | DMT_SERVES : DMT_COPYING;
 	m.join.rank = live ? 0 : m.join.rank;
 	ret = dmt_link_send_join(r->link, &m, r->disk ? &r->bid : NULL);
@@ -152,9 +166,10 @@ static int send_bid(struct dmt_replica *r, int hosts)
 {
 	struct dmt_msg m = { .type = DMT_BID, .ref = r->round.id };
 	struct dmt_buf *sent = &r->round.sent, now = { 0 };
-	int ret = 0;
+	int ret = describe(r, &m, hosts);
 
-	describe(r, &m, hosts);
+	if (ret)
+		return ret;
 	dmt_write_join(&now, &m.join);
 	dmt_write_bid(&now, &r->bid);
 	if (now.failed || now.len != sent->len || memcmp(now.data, sent->data, now.len)) {
@@ -201,6 +216,26 @@ static void count_member(const struct dmt_presence *p, void *arg)
 		c->silent = *p;
 }
 
+/* No keeper has bid, and the table cannot be created. Returns -ESRCH if that ends the handle. */
+static int explain_absence(struct dmt_replica *r, bool is_stored)
+{
+	const struct dmt_link *l = r->link;
+	bool has_keepers = is_stored || dmt_record_stage(l->record) != DMT_STAGE_UNKEPT;
+
+	if (has_keepers)
+		dmt_replica_explain(r,
+				    "table \"%s\" has keepers, but none is running; start them, see \"systemctl status dmring-tables\"; to give up the stored table, run \"ringctl table reset %s\"",
+				    l->name, l->name);
+	else
+		dmt_replica_explain(r,
+				    "table \"%s\" does not exist: nobody holds a replica; add \"table %s keep FILE\" to dmring.conf, or ask for a table in memory: DMRING_TABLE_MEMORY, memory=True, memory-table or \"ringctl table hold\"",
+				    l->name, l->name);
+
+	if (!r->expects_keeper)
+		return r->waits ? 0 : -ESRCH;
+	return has_keepers || !l->has_record || !has_waited(r, FIRST_KEEPER_MS) ? 0 : -ESRCH;
+}
+
 static int explain_decision(struct dmt_replica *r, const struct dmt_decision *v)
 {
 	if (v->action == DMT_AWAIT_KEEPER) {
@@ -209,22 +244,17 @@ static int explain_decision(struct dmt_replica *r, const struct dmt_decision *v)
 				    v->node);
 	} else if (v->action == DMT_AWAIT_DISK) {
 		dmt_replica_explain(r,
-				    "the file on host %u is missing, damaged or old, and too few are intact; put it back, or accept the loss with the keeper's option \"wait\"",
-				    v->node);
+				    "the file on host %u is missing, damaged or old, and too few are intact; put it back, accept the loss with the keeper's option \"wait\", or start empty with \"ringctl table reset %s\"",
+				    v->node, r->link->name);
 	} else if (v->action == DMT_AWAIT_HOSTS) {
 		dmt_replica_explain(r,
 				    "waiting for a keeper on every host, because any may have the table on disk; if only some hosts have one, give each keeper the option \"keepers\"");
 	} else if (v->action == DMT_AWAIT_REPAIR) {
 		dmt_replica_explain(r,
-				    "the file on host %u is damaged, and no running keeper has another; put a backup in its place, or move it away",
-				    v->node);
-	} else if (r->link->awaits_keeper) {
-		dmt_replica_explain(r, "waiting for the keeper configured in %s; %s", DMT_CONF,
-				    "see \"systemctl status dmring-tables\"");
+				    "the file on host %u is missing or damaged, and no running keeper has another; mount its disk, put the file back, start the other keepers, or start empty with \"ringctl table reset %s\"",
+				    v->node, r->link->name);
 	} else {
-		dmt_replica_explain(r, "table \"%s\" does not exist: nobody holds a replica",
-				    r->link->name);
-		return r->waits ? 0 : -ESRCH;
+		return explain_absence(r, v->action == DMT_AWAIT_START);
 	}
 	return 0;
 }

@@ -33,13 +33,22 @@ static int load_kept(struct dmt_replica *r, const struct dmring_table_kept *kept
 	return ret;
 }
 
+/* A table of process scope cannot outlive the process, so that scope already asks for memory. */
+static bool may_create(const struct dmring_table_opts *o, const struct dmt_link *link)
+{
+	if (o->flags & DMRING_TABLE_MEMORY)
+		return true;
+	return o->flags & DMRING_TABLE_CREATE &&
+	       (o->file || o->kept || link->scope == DMRING_PROCESS);
+}
+
 static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 {
-	r->flags = (o->flags & (DMRING_TABLE_CREATE | DMRING_TABLE_MEMORY) ? DMT_CREATES : 0) |
+	r->flags = (may_create(o, r->link) ? DMT_CREATES : 0) |
 		   (o->file || o->kept ? DMT_KEEPS : 0) |
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
-	r->needs_keeper = r->link->scope != DMRING_PROCESS && dmt_conf_keeps(r->link->name);
+	r->expects_keeper = o->flags & DMRING_TABLE_CREATE && !(r->flags & DMT_KEEPS);
 	r->keepers = o->keepers;
 	if (o->file)
 		r->patience_ms = o->wait_ms ?: -1;
@@ -61,11 +70,12 @@ int dmt_replica_create(struct dmt_replica **replica, struct dmt_link *link,
 	dmt_state_init(&r->state);
 	CDS_INIT_LIST_HEAD(&r->donor.copies);
 	dmt_server_open(&r->server, o->file);
+	*replica = r;
+
 	if (o->file)
-		ret = dmt_disk_open(&r->disk, link, o);
+		ret = dmt_record_read(r) ?: dmt_disk_open(&r->disk, link, o);
 	else if (o->kept)
 		ret = load_kept(r, o->kept);
-	*replica = r;
 	return ret ?: dmt_link_attach_reader(link);
 }
 
@@ -178,7 +188,7 @@ static int find_stall(struct dmt_replica *r)
 	int stall = dmt_voters_stall(&s->voters);
 	bool hangs = keepers_hang(r, stall ? 0 : pending);
 
-	if (r->needs_keeper && !s->voters.count)
+	if (dmt_record_stage(r->link->record) != DMT_STAGE_UNKEPT && !s->voters.count)
 		return -EHOSTDOWN;
 	if (stall)
 		return stall;
@@ -219,7 +229,7 @@ static void publish(struct dmt_replica *r)
 {
 	struct dmt_state *s = &r->state;
 
-	if (r->disk)
+	if (r->disk && !dmt_record_is_awaited(r))
 		dmt_disk_offer(r->disk, s, r->listed ? r->session : 0);
 	dmt_fence_update(r);
 	dmt_publish_revisions(r);
@@ -251,6 +261,7 @@ static int send_due(struct dmt_replica *r)
 	struct dmt_presence self = {
 		.session = r->session, .socket = r->server.id, .loaded = r->phase == DMT_LIVE,
 		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
+		.unstored = r->disk && !dmt_replica_is_stored(r),
 	};
 	int ret = dmt_status_announce(r->link, self);
 
@@ -258,9 +269,11 @@ static int send_due(struct dmt_replica *r)
 		return ret;
 	if (r->phase == DMT_REPLAYING)
 		return 0;
-	if (r->listed)
-		return serve(r);
-	return dmt_join_advance(r) ?: POLL_MS;
+	if (!r->listed)
+		return dmt_join_advance(r) ?: POLL_MS;
+
+	ret = serve(r);
+	return dmt_record_update(r) ?: ret;
 }
 
 /* Sends pending messages, and compacts or indexes. Returns how long the replica may sleep (ms). */

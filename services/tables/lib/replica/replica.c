@@ -31,6 +31,7 @@ static void go_live(struct dmt_replica *r)
 	dmt_attempt_clear(&r->attempt);
 	dmt_snapshot_set(&r->fallback, NULL, NULL);
 	r->bid = (struct dmt_bid){ 0 };
+	r->was_written = r->state.origin.id;
 	r->phase = DMT_LIVE;
 	r->listed = r->state.version;
 }

@@ -96,7 +96,7 @@ struct dmt_round {
 /**
  * struct dmt_replica - the state of a replica; times are in ns
  * @flags: DMT_CREATES, DMT_KEEPS and DMT_UNSYNCED
- * @needs_keeper: DMT_CONF names a keeper for this table, so commits wait while none is known
+ * @expects_keeper: it does not create the table, but waits if the ring has keepers for it
  * @waits: if no table exists, keep looking instead of failing with -ESRCH
  * @patience_ms: how long a keeper waits for the other keepers; negative for no limit
  * @keepers: the number of hosts that have a keeper; 0 for all
@@ -113,6 +113,8 @@ struct dmt_round {
  * @bid: describes @fallback
  * @attempts: the number of failed attempts to get a copy in this session
  * @seeking_since: when the first JOIN was delivered in this session and view, or 0
+ * @was_written: the table already had a commit when this replica got it
+ * @record_by: when a keeper stops waiting for ringd to record the table, or 0
  * @ready_due: a READY message still has to be sent
  * @audit_at: when to look next for sessions whose members have vanished
  * @probes: the number of PROBE messages that were sent and have not been delivered
@@ -127,7 +129,7 @@ struct dmt_round {
 struct dmt_replica {
 	struct dmt_link *link;
 	__u32 flags;
-	bool needs_keeper;
+	bool expects_keeper;
 	bool waits;
 	int patience_ms;
 	size_t keepers;
@@ -153,6 +155,8 @@ struct dmt_replica {
 	struct dmt_round round;
 	__u64 seeking_since;
 	struct dmt_donor donor;
+	bool was_written;
+	__u64 record_by;
 	bool ready_due;
 	__u64 audit_at;
 	unsigned int probes;
@@ -209,6 +213,15 @@ void dmt_round_add_bid(struct dmt_replica *r, const struct dmt_msg *m);
 bool dmt_round_has_local_keeper(const struct dmt_replica *r);
 /* Sends the next JOIN, BID or FOUND while the session is not listed. -ESRCH: no table exists. */
 int dmt_join_advance(struct dmt_replica *r);
+
+/* record.c: brings r->link->record and the kernel's record up to date. Returns 0 or -errno. */
+int dmt_record_read(struct dmt_replica *r);
+/* Has a majority of the voters stored the table of this replica? */
+bool dmt_replica_is_stored(const struct dmt_replica *r);
+/* Gets a stored table recorded. Returns -EAGAIN while it waits for ringd, or another -errno. */
+int dmt_record_update(struct dmt_replica *r);
+/* Must this keeper store nothing more until the new table is recorded? */
+bool dmt_record_is_awaited(const struct dmt_replica *r);
 
 /* transfer.c: starts a copy of the current state @s for the sender of @join. May return -ENOMEM. */
 int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct dmt_msg *join);

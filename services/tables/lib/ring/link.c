@@ -95,9 +95,6 @@ int dmt_link_init(struct dmt_link *l, const char *name, const struct dmring_tabl
 	l->process_page = dmt_process_page_get(l->name);
 	if (!l->process_page)
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
-
-	l->awaits_keeper = l->scope != DMRING_PROCESS && o->flags & DMRING_TABLE_CREATE &&
-			   !o->kept && !o->file && dmt_conf_keeps(l->name);
 	return 0;
 }
 

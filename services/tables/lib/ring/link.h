@@ -14,19 +14,27 @@
 
 #include "wire.h"
 
-#define DMT_CONF	"/etc/dmring.conf"
 /* A handle that has lost its ring tries to attach this often. */
 #define DMT_REJOIN_MS	50
 /* No table starts on a younger ring. Handles of an earlier ring may yet return, or still read. */
 #define DMT_NEW_RING_MS	(5 * DMT_REJOIN_MS)
 
-/* What the kernel reports about a ring. @hosts is the number of hosts in the current view. */
+/**
+ * struct dmt_ring_info - what the kernel reports about a ring
+ * @note: the table's record
+ * @hosts: the number of hosts in the current view
+ * @has_note: false with the module or the daemon of release 1.4
+ * @is_managed: ringd has created the ring
+ */
 struct dmt_ring_info {
+	__u64 note;
 	__u32 node;
 	__u32 hosts;
 	__u32 age_ms;
 	__u8 scope;
 	__u8 order;
+	bool has_note;
+	bool is_managed;
 };
 
 enum dmt_role {
@@ -41,6 +49,7 @@ enum dmt_role {
  * @socket: the ID in the name of a keeper's socket; 0 for other roles
  * @unshared: the errno with which sharing the memory of its host's keeper has failed, or 0
  * @loaded: the handle has a replica with the current table
+ * @unstored: it is a keeper, and a majority has not stored the table; never parsed
  * @leases: the handle may own leases, or may not have noticed yet that it lost them
  */
 struct dmt_presence {
@@ -51,6 +60,7 @@ struct dmt_presence {
 	enum dmt_role role;
 	int unshared;
 	bool loaded;
+	bool unstored;
 	bool leases;
 };
 
@@ -72,12 +82,14 @@ struct dmt_presence {
  * @lease_session: the session for which @status shows leases, or 0
  * @new_until: until then (ns), handles of an earlier ring with this name may not have returned
  * @rejoined_at: when @ring was last replaced (ns), or 0
+ * @record: the highest record of the table that is known (common/text/table-record.h)
  * @daemon: the socket of dmring-host if the ring is one of its, or else NULL
  * @flags: the flags that every JOIN and BID gets, such as DMT_MODERN
  * @attach_flags: further flags of @ring
  * @network: the ring has scope network; atomic, like @node and @tentative
  * @tentative: the ring has order total, so a delivered message may still be lost with this host
- * @awaits_keeper: the caller asked to create the table, but DMT_CONF names a keeper that will
+ * @has_record: the kernel can hold a record
+ * @has_recorder: ringd keeps the record
  */
 struct dmt_link {
 	pthread_mutex_t lock;
@@ -95,6 +107,7 @@ struct dmt_link {
 	__u64 lease_session;
 	__u64 new_until;
 	__u64 rejoined_at;
+	__u64 record;
 	char *name;
 	char *device;
 	char *daemon;
@@ -104,16 +117,16 @@ struct dmt_link {
 	__u32 attach_flags;
 	bool network;
 	bool tentative;
-	bool awaits_keeper;
+	bool has_record;
+	bool has_recorder;
 };
-
-/* conf.c: returns true if DMT_CONF is readable and configures a keeper for table @name. */
-bool dmt_conf_keeps(const char *name);
 
 /* netlink.c: returns 0, or -errno and sets the error message. */
 int dmt_ring_info(const char *name, struct dmt_ring_info *info);
 /* Returns the number of other hosts that are configured for the ring, or -errno. */
 int dmt_ring_peers(const char *name);
+/* Raises the ring's note to at least @note. Returns 0 or -errno; -EPERM without CAP_NET_ADMIN. */
+int dmt_ring_raise_note(const char *name, __u64 note);
 
 /* process.c: returns a reference to the page of the table @name, or NULL if memory runs out. */
 struct dmring_group_page *dmt_process_page_get(const char *name);

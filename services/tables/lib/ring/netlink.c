@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Netlink queries about a table's ring: its order, its scope and its hosts */
+/* Netlink queries about a table's ring: its order, its scope, its hosts and its note */
 #include <unistd.h>
 
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 #include <linux/genetlink.h>
 
+#include "common/text/origin.h"
 #include "link.h"
 
 union packet {
@@ -37,15 +38,23 @@ static ssize_t receive(int nl, union packet *p)
 	return -1;
 }
 
-/* Sends the request @p, and calls @fn for each attribute of the reply, which overwrites @p. */
-static int ask(int nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+/* Sends the request @p. The reply overwrites it. */
+static int transact(int nl, union packet *p)
 {
 	ssize_t len = send(nl, p, p->head.nlmsg_len, MSG_NOSIGNAL);
 
 	if (len >= 0)
 		len = receive(nl, p);
-	if (len < 0 || mnl_cb_run(p, len, 0, 0, NULL, NULL) < 0)
-		return -errno;
+	return len < 0 || mnl_cb_run(p, len, 0, 0, NULL, NULL) < 0 ? -errno : 0;
+}
+
+/* The same, and calls @fn for each attribute of the reply. */
+static int ask(int nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+{
+	int ret = transact(nl, p);
+
+	if (ret)
+		return ret;
 	return mnl_attr_parse(&p->head, GENL_HDRLEN, fn, arg) < 0 ? -EPROTO : 0;
 }
 
@@ -70,6 +79,12 @@ static int take_field(const struct nlattr *attr, void *arg)
 		info->scope = mnl_attr_get_u8(attr);
 	else if (mnl_attr_get_type(attr) == DMRING_A_RING_ORDER)
 		info->order = mnl_attr_get_u8(attr);
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_CONF)
+		info->is_managed = !strncmp(mnl_attr_get_str(attr), ORIGIN_RINGD,
+					    strlen(ORIGIN_RINGD));
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_NOTE)
+		info->note = mnl_attr_get_u64(attr);
+	info->has_note |= mnl_attr_get_type(attr) == DMRING_A_RING_NOTE;
 	return MNL_CB_OK;
 }
 
@@ -104,6 +119,22 @@ static int get_ring(int nl, const char *name, void *info)
 
 	return begin_for_ring(nl, &p, DMRING_CMD_RING_GET, DMRING_A_RING, DMRING_A_RING_NAME,
 			      name) ?: ask(nl, &p, take_ring, info);
+}
+
+/* The nest with the ring's name ends the request, so it can be extended. */
+static int set_note(int nl, const char *name, void *note)
+{
+	union packet p;
+	int ret = begin_for_ring(nl, &p, DMRING_CMD_RING_SET, DMRING_A_RING, DMRING_A_RING_NAME,
+				 name);
+
+	if (ret)
+		return ret;
+
+	mnl_attr_put_u64(&p.head, DMRING_A_RING_NOTE, *(__u64 *)note);
+	mnl_attr_nest_end(&p.head, mnl_nlmsg_get_payload_offset(&p.head, GENL_HDRLEN));
+	p.head.nlmsg_flags |= NLM_F_ACK;
+	return transact(nl, &p);
 }
 
 static int count_message(const struct nlmsghdr *head, void *count)
@@ -152,4 +183,9 @@ int dmt_ring_peers(const char *name)
 	int count = 0;
 
 	return with_socket(count_peers, name, &count) ?: count;
+}
+
+int dmt_ring_raise_note(const char *name, __u64 note)
+{
+	return with_socket(set_note, name, &note);
 }

@@ -10,6 +10,9 @@
  * A restore begins a new epoch, which is named by its first version (voters.began). A keeper
  * promises an epoch by recording it as its floor. A salvage is a restore that may lose acknowledged
  * commits. A cache is a table whose keepers all have the option nosync.
+ *
+ * Empty disks cannot show that a table has existed, so each host has a record of it. Once a record
+ * says that keepers have stored the table, nobody creates it again until an operator resets it.
  */
 #include "recovery.h"
 
@@ -19,6 +22,7 @@
 #define SCATTER		0x10000		/* varies the gap, so two salvages begin different epochs */
 #define CLOCK_SLACK	0x1000000ULL	/* versions may be this far ahead of the clock (µs) */
 #define ANY_BID		0		/* as the flags that a bid must have */
+#define RESET_MAX	(1ULL << 52)	/* a later time is invalid, and would exhaust the versions */
 
 static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 {
@@ -115,6 +119,51 @@ bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voter
 {
 	return !dmt_is_same_table(b, id, voters) && outranks(b, id, voters) &&
 	       (!id || b->flags & DMT_DISK);
+}
+
+/* A backup in the place of a keeper's file lists no voters. An operator has put it there. */
+static bool predates(const struct dmt_bid *b, __u64 reset_at)
+{
+	if (b->flags & DMT_DISK && !b->voters.count)
+		return false;
+	return (b->voters.born ?: b->voters.began) < reset_at;
+}
+
+/* A reset voids all earlier tables, and a stored table voids those that were only in memory. */
+static bool is_void(const struct dmt_bid *b, __u64 record)
+{
+	if (b->flags & DMT_RESET)
+		return predates(b, dmt_record_reset_at(record));
+	return b->flags & DMT_RECORDED && !(b->flags & DMT_KEEPS) && !b->voters.count;
+}
+
+void dmt_bid_apply_record(struct dmt_bid *b, __u64 record)
+{
+	enum dmt_stage stage = dmt_record_stage(record);
+	__u64 reset_at = dmt_record_reset_at(record);
+
+	if (stage != DMT_STAGE_UNKEPT && !(b->flags & DMT_KEEPS))
+		b->flags &= ~DMT_CREATES;
+	if (stage == DMT_STAGE_STORED)
+		b->flags |= DMT_RECORDED;
+	else if (reset_at)
+		b->flags = (b->flags & ~DMT_DAMAGED) | DMT_RESET;
+
+	if (is_void(b, record)) {
+		b->id = 0;
+		b->version = 0;
+		b->flags &= ~DMT_OUTDATED;
+		b->voters = (struct dmt_voters){ .hosts = b->voters.hosts };
+	}
+
+	if (stage == DMT_STAGE_STORED && b->flags & DMT_DISK && !b->version)
+		b->flags |= DMT_DAMAGED;
+	if (b->flags & DMT_DAMAGED)
+		b->flags &= ~DMT_CREATES;
+
+	/* The next table begins after the reset, whatever the clock of its founder says. */
+	if (b->floor < reset_at && reset_at < RESET_MAX)
+		b->floor = reset_at;
 }
 
 /*
@@ -380,6 +429,16 @@ static struct dmt_decision decide_creation(const struct dmt_ballot *ballot)
 	return decision;
 }
 
+/* No member has the table that keepers have stored. */
+static struct dmt_decision wait_for_files(const struct dmt_ballot *ballot)
+{
+	const struct dmt_bid *keeper = first_with(ballot, DMT_DISK);
+
+	if (!keeper)
+		return (struct dmt_decision){ .action = DMT_AWAIT_START };
+	return (struct dmt_decision){ .action = DMT_AWAIT_REPAIR, .node = keeper->node };
+}
+
 static bool is_any_written(const struct dmt_ballot *ballot)
 {
 	const struct dmt_bid *b;
@@ -394,12 +453,13 @@ static bool is_any_written(const struct dmt_ballot *ballot)
 struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot)
 {
 	const struct dmt_bid *best = find_best(ballot);
+	bool is_recorded = first_with(ballot, DMT_RECORDED);
 	struct dmt_decision decision;
 
 	if (!best)
-		return decide_creation(ballot);
+		return is_recorded ? wait_for_files(ballot) : decide_creation(ballot);
 	decision = decide(ballot, best);
-	if (!is_any_written(ballot) &&
+	if (!is_any_written(ballot) && !is_recorded &&
 	    (decision.action != DMT_RESTORE || !(best->flags & DMT_DISK)))
 		return decide_creation(ballot);
 	if (decision.action < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
@@ -522,4 +582,7 @@ void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_decisi
 		keep_voters(&best->voters, v);
 	else
 		appoint_voters(ballot, v);
+	/* Even while it is empty, the new table must not give way to a file from before the reset. */
+	if (decision->action == DMT_CREATE && v->count && first_with(ballot, DMT_RESET))
+		v->flags |= DMT_WRITTEN | DMT_CONFIRMED;
 }

@@ -11,6 +11,7 @@
 #ifndef DMT_RULES_RECOVERY_H
 #define DMT_RULES_RECOVERY_H
 
+#include "common/text/table-record.h"
 #include "voters.h"
 
 /* Flags of a session in its JOIN and BID messages */
@@ -23,12 +24,14 @@
 #define DMT_CLIENT	0x40U	/* has no replica of its own */
 #define DMT_DISK	0x80U	/* a keeper that reports what it stores; it bids its file */
 #define DMT_UNSYNCED	0x100U	/* a keeper with the option nosync */
-#define DMT_DAMAGED	0x200U	/* its file is unreadable */
+#define DMT_DAMAGED	0x200U	/* its file is unreadable, or is missing from a stored table */
 #define DMT_OUTDATED	0x400U	/* its file may be older than one that it had before */
 #define DMT_COPYING	0x800U	/* waits for a copy */
 #define DMT_GUARDED	0x1000U	/* when it ends, even by a crash, its locks stay blocked a while */
+#define DMT_RECORDED	0x2000U	/* its host's record says that keepers have stored the table */
 #define DMT_WATERMARKS	0x4000U	/* each of its STORED messages has DMRING_REC_WATERMARK */
 #define DMT_ASSEMBLES	0x8000U	/* knows DMT_PART and DMT_OP_REPLACE, unlike release 1.4 */
+#define DMT_RESET	0x10000U	/* its host's record has a reset, and no stored table since then */
 
 /**
  * struct dmt_bid - the state that a member could restore
@@ -65,7 +68,8 @@ enum dmt_recovery_action {
 	DMT_AWAIT_KEEPER,	/* the keeper on @node may have a newer state */
 	DMT_AWAIT_DISK,		/* the keeper on @node has lost its file; too few are intact */
 	DMT_AWAIT_HOSTS,	/* a host without a running keeper may have the table */
-	DMT_AWAIT_REPAIR,	/* only the damaged file on @node may have the table */
+	DMT_AWAIT_REPAIR,	/* only a missing or damaged file, as on @node, may have it */
+	DMT_AWAIT_START,	/* keepers have stored the table, but none is running */
 	DMT_CREATE,
 	DMT_RESTORE,		/* a majority of intact disks has every acknowledged commit */
 	DMT_SALVAGE,		/* restore the newest known state; commits may be lost */
@@ -93,6 +97,11 @@ bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
  * a different table of higher rank, such as a stored one.
  */
 bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters);
+/*
+ * Adjusts the bid @b to the @record of its host (common/text/table-record.h). Each member does this
+ * before it sends a bid, so that all members decide from the same facts.
+ */
+void dmt_bid_apply_record(struct dmt_bid *b, __u64 record);
 /* All members get the same winner from the same bids in the same order. */
 struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot);
 /* Computes the voters @v with which the winner begins the new epoch. @now is Unix time in µs. */
