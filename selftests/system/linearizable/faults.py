@@ -6,6 +6,7 @@ from contextlib import ExitStack, contextmanager
 from functools import partial
 
 import hosts
+import ktap
 from hosts import CLIENTS, SERVERS, event, wire
 from ktap import ON_DAEMON, ROOT, sh
 
@@ -90,6 +91,22 @@ def behind_paused_clients(host):
 
 
 @contextmanager
+def quick_restart(host):
+    """The new daemon lets the other hosts commit before the old one's read lease has ended. The
+    clients return at that moment, and read before their library's thread has seen the old one end."""
+    with paused([*CLIENTS, "gateway", "keeper"], host):
+        host.stop("ringd")
+        host.stop("daemon")
+        host.start("daemon")
+        ktap.until(host.has_daemon, "the new daemon", pause=0.001)
+
+        hosts.wait(0)
+        others = set(hosts.hosts) - {host}
+        hosts.wait(EXCLUSION_S, hosts.commits_on(others, 1), pause=0.002)
+    yield
+
+
+@contextmanager
 def silenced(some):
     loud = [host for host in some if not host.quiet.exists()]
     for host in loud:
@@ -140,6 +157,7 @@ FAULTS = {
 if ON_DAEMON:
     FAULTS |= {
         "pause-daemon": partial(while_idle, partial(paused, ["daemon"])),
+        "quick-restart": quick_restart,
         "kill-daemon": partial(stopped, ["daemon"]),
         "stop-daemon": partial(stopped, ["daemon"], number=signal.SIGTERM),
     }

@@ -103,6 +103,9 @@ class TableHost(testbed.NetworkHost):
         for name in list(self.processes):
             self.stop(name)
 
+    def has_daemon(self):
+        return "@dmring\n" in Path(f"/proc/{self.processes['daemon'].pid}/net/unix").read_text()
+
     def tree(self, name):
         return RELEASED if name in self.released else ROOT
 
@@ -181,20 +184,20 @@ class TableHost(testbed.NetworkHost):
         return "\nok " in path.read_text()
 
 
-def until(fact, what):
+def until(fact, what, pause=0.05):
     """All waits go through this function, because it also runs the service manager."""
     def supervised():
         for host in hosts:
             host.supervise()
         return fact()
 
-    return ktap.until(supervised, what, seconds=3 * ktap.TIMEOUT if not ON_DAEMON else ktap.TIMEOUT)
+    return ktap.until(supervised, what, pause=pause)
 
 
-def wait(seconds, fact=lambda: False):
+def wait(seconds, fact=lambda: False, pause=0.05):
     """Waits for that time, or until the fact is true."""
     end = time.monotonic() + seconds
-    until(lambda: fact() or time.monotonic() > end, "the time to pass")
+    until(lambda: fact() or time.monotonic() > end, "the time to pass", pause)
 
 
 def commits_on(some, count):
