@@ -184,7 +184,7 @@ TEST(the_conditions_are_checked_at_the_last_part)
 
 static int time_out(void)
 {
-	return -ETIMEDOUT;
+	return dmring_fail(-ETIMEDOUT, "the ring is full");
 }
 
 TEST(an_abandoned_transaction_has_no_effect_and_frees_its_parts)
@@ -194,6 +194,7 @@ TEST(an_abandoned_transaction_has_no_effect_and_frees_its_parts)
 
 	rig.hook = time_out;
 	CHECK(dmring_table_commit(begin_large(t, 'a'), LONG) == -ETIMEDOUT);
+	CHECK(!strcmp(dmring_why(), "the ring is full"));
 	CHECK(!keeps_parts(other, t) && holds(other, "k=old "));
 	CHECK(dmring_table_commit(begin_large(t, 'b'), LONG) == version + 1);
 	CHECK(has_large(other, 'b', version + 1) && info(other).entries == COUNT + 1);
@@ -434,6 +435,25 @@ TEST(a_copy_does_not_split_a_large_revision_that_is_not_durable_yet)
 	CHECK(dmt_tree_count(dmt_state_root(&copy)) == count);
 	dmt_state_clear(&s);
 	dmt_state_clear(&copy);
+}
+
+TEST(a_keeper_shows_life_while_it_applies_a_large_transaction)
+{
+	struct dmt_buf b = { 0 };
+	struct dmt_state s;
+	struct dmt_msg m;
+
+	found_with_two_sessions(&s);
+	s.store.watched = dmt_arena_get(dmt_state_arena(&s));
+	dmt_write_head(&b, DMT_TXN, 1, 0);
+	for (__u32 i = 0; i < COUNT; i++)
+		dmt_write_op(&b, &(struct dmt_op){ .code = DMT_OP_PUT, .key = { &i, sizeof(i) } });
+
+	CHECK(!dmt_parse(DMT_BYTES(b.data, b.len), &m) && !dmt_state_txn(&s, &m, false));
+	CHECK(s.store.watched->header->status.heartbeat);
+	dmt_buf_free(&b);
+	dmt_arena_put(s.store.watched);
+	dmt_state_clear(&s);
 }
 
 int main(int argc, char **argv)

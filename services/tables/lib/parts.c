@@ -92,7 +92,7 @@ static __s64 send_parts(struct transfer *x)
 }
 
 /* If this cannot be sent, the parts end with the session, or with its next large transaction. */
-static void withdraw(struct transfer *x)
+static int withdraw(struct transfer *x, int error)
 {
 	__u64 session = load_relaxed(&x->table->live);
 	char why[DMT_WHY_SIZE];
@@ -101,8 +101,10 @@ static void withdraw(struct transfer *x)
 	x->msg.len = 0;
 	dmt_write_head(&x->msg, DMT_PART, session, 0);
 	dmt_write_part(&x->msg, (struct dmt_part){ 0 });
-	if (session && dmt_link_send(&x->table->link, &x->msg))
-		dmring_fail(-EAGAIN, "%s", why);
+	if (session)
+		dmt_link_send(&x->table->link, &x->msg);
+
+	return dmring_fail(error, "%s", why);
 }
 
 static bool take_turn(struct dmring_table *t, __u64 deadline)
@@ -128,7 +130,7 @@ static __s64 submit_in_parts(struct dmring_table *t, const struct dmt_request *r
 
 	ret = send_parts(&x);
 	if (ret < 0)
-		withdraw(&x);
+		ret = withdraw(&x, ret);
 
 	store_release(&t->sends_parts, false);
 	dmt_buf_free(&x.msg);
@@ -155,6 +157,6 @@ int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 
 		return ret;
 
 	return dmring_fail(-EMSGSIZE,
-			   "the transaction (%llu bytes) exceeds the ring's largest message, and a keeper or program of release 1.4 has the table open; upgrade and restart it, or split the transaction",
+			   "the transaction (%llu bytes) exceeds the ring's largest message, and a keeper or program of release 1.4 has the table open; upgrade and restart it first",
 			   len);
 }

@@ -73,8 +73,15 @@ static bool is_awaited_here(const struct dmt_replica *r, const struct dmt_msg *m
 
 static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
 {
+	int ret;
+
 	r->expiring &= m->session != r->session || m->ref;
-	if (dmt_state_txn(&r->state, m, is_awaited_here(r, m)))
+
+	r->state.store.watched = r->server.arena;
+	ret = dmt_state_txn(&r->state, m, is_awaited_here(r, m));
+	r->state.store.watched = NULL;
+
+	if (ret)
 		out_of_memory(r);
 }
 

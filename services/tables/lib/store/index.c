@@ -13,6 +13,7 @@
 #include "store.h"
 
 #define FILL_SLICE	4096	/* entries */
+#define APPLY_MAX	65536	/* changes; after a larger revision, a new index is filled */
 #define SLOTS_MIN	64
 
 /* Returns the entry with @key, or NULL. *@at is the slot at which the search has ended. */
@@ -122,7 +123,7 @@ bool dmt_index_apply(struct dmt_index *index, const struct dmt_header *h,
 	__u64 slots = index->used - index->count + dmt_tree_count(dmt_root(rev)) + rev->count;
 	__u32 i;
 
-	if (slots > index->mask / 2)
+	if (slots > index->mask / 2 || rev->count > APPLY_MAX)
 		return false;
 	for (i = 0; i < rev->count; i++)
 		apply_change(index, h, &rev->change[i]);

@@ -12,7 +12,9 @@
 #define HISTORY		0x100000	/* bytes of recent revisions that compaction keeps */
 #define EMPTY_SIZE	(16 << 20)	/* bytes of address space */
 #define SLICE_NODES	16384
+#define STEP_NODES	16
 #define SLICE_REVS	512
+#define PUT_BYTES	64	/* a guess at the size of a put in a transaction */
 
 int dmt_store_create(struct dmt_store *s, struct dmt_snapshot from, bool shared)
 {
@@ -107,10 +109,20 @@ static bool has_shrunk(const struct dmt_journal *j)
 	       dmt_journal_used(j) > 3 * dmt_live_size(published) + 2 * GARBAGE_MIN;
 }
 
+/* A compaction would copy both a large transaction that is not published and what it replaces. */
+static bool has_much_pending(const struct dmt_journal *j)
+{
+	const struct dmt_revision *published = dmt_published(j->arena);
+
+	return (__u8 *)dmt_journal_head(j) - (__u8 *)published > GARBAGE_MIN;
+}
+
 static bool is_compaction_due(const struct dmt_store *s)
 {
 	__u64 live = dmt_live_size(dmt_journal_head(&s->journal));
 
+	if (has_much_pending(&s->journal))
+		return false;
 	return dmt_journal_used(&s->journal) - s->compacted > live + GARBAGE_MIN ||
 	       dmt_journal_free_space(&s->journal) < live || has_shrunk(&s->journal);
 }
@@ -122,12 +134,34 @@ bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes)
 
 int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes)
 {
+	int ret;
+
 	if (dmt_store_has_room(s, puts, bytes))
 		return 0;
-	if (begin_compaction(s, dmt_journal_need(&s->journal, puts, bytes)) ||
-	    compact(s, SIZE_MAX, SIZE_MAX) < 0)
-		return -ENOMEM;
-	return 0;
+
+	ret = begin_compaction(s, dmt_journal_need(&s->journal, puts, bytes));
+	while (!ret) {
+		ret = compact(s, STEP_NODES, 1);
+		dmt_store_step(s);
+	}
+	return ret < 0 ? -ENOMEM : 0;
+}
+
+/* Compacting now frees the old arena before the parts and the new entries need their memory. */
+void dmt_store_prepare(struct dmt_store *s, __u64 bytes)
+{
+	const struct dmt_journal *j = &s->journal;
+	__u64 live = dmt_live_size(dmt_journal_head(j));
+	__u64 need = bytes + dmt_journal_need(j, bytes / PUT_BYTES, 0);
+
+	if (bytes < GARBAGE_MIN || need + 2 * live > DMT_ARENA_MAX)
+		return;
+	if (need <= dmt_journal_free_space(j) && dmt_journal_used(j) < 3 * live / 2 + GARBAGE_MIN)
+		return;
+
+	/* The guess may be too high. dmt_store_reserve() reports a real lack of memory. */
+	if (begin_compaction(s, need))
+		dmt_compaction_free(&s->compaction);
 }
 
 /* ---- publishing ---- */

@@ -129,7 +129,8 @@ struct dmt_index *dmt_index_init(void *memory, __u32 entries);
 /* Adds the next few entries of the tree @root. Returns true if the index is complete. */
 bool dmt_index_fill(struct dmt_index *index, const struct dmt_node *root);
 /*
- * Applies the changes of @rev while readers cannot see the index. Returns false if it is too small.
+ * Applies the changes of @rev while readers cannot see the index. Returns false if it must be
+ * replaced instead.
  */
 bool dmt_index_apply(struct dmt_index *index, const struct dmt_header *h,
 		     const struct dmt_revision *rev);
@@ -144,6 +145,8 @@ bool dmt_index_apply(struct dmt_index *index, const struct dmt_header *h,
  * @index: the hash index, which may still be incomplete; or NULL
  * @compacted: the bytes that were in use after the last compaction
  * @futexes: a bit set of the arena's futexes whose waiters have news and are not woken yet
+ * @watched: while a transaction is applied, the arena that a keeper's clients have; or NULL
+ * @steps: counts the calls of dmt_store_step()
  */
 struct dmt_store {
 	struct dmt_journal journal;
@@ -153,7 +156,16 @@ struct dmt_store {
 	struct dmt_compaction compaction;
 	size_t compacted;
 	__u64 futexes;
+	struct dmt_arena *watched;
+	unsigned int steps;
 };
+
+/* Call this for each step of long work, so that clients do not take their keeper for stopped. */
+static inline void dmt_store_step(struct dmt_store *s)
+{
+	if (s->watched && !(++s->steps % 256))
+		dmt_arena_beat(s->watched);
+}
 
 /*
  * Creates a store whose first revision is a copy of @from. If @from is empty, it has no revision.
@@ -165,6 +177,8 @@ void dmt_store_free(struct dmt_store *s);
 bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes);
 /* Provides that space, if necessary in a new arena, to which the open revision moves. */
 int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes);
+/* Announces a transaction of @bytes, so that dmt_store_work() makes room for it. */
+void dmt_store_prepare(struct dmt_store *s, __u64 bytes);
 /* Appends the open revision. @outcome may be NULL. May return -ENOMEM. */
 int dmt_store_append(struct dmt_store *s, __u64 version, __u64 position,
 		     const struct dmt_outcome *outcome);
