@@ -3,7 +3,7 @@
 # Tests of tables. "make check" and "make sanitize" run those that need no kernel module.
 
 TABLE := services/tables/lib
-PROGS := process reads locks storage expiry parts client
+PROGS := process reads locks storage expiry parts client reader
 OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
 UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c \

@@ -294,7 +294,7 @@ TEST(a_keeper_receives_nothing_and_sends_its_arena_only_after_a_proof)
 	CHECK(!dmt_link_open(&dead));
 	CHECK(!dmt_link_send_join(&dead, &join_7, NULL));
 	c.keeper = id;
-	EVENTUALLY(!dmt_client_check(&c, &mute) && !c.keeper);
+	EVENTUALLY(!dmt_client_check(&c, &mute, false) && !c.keeper);
 	CHECK(send(c.fd, "", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
 	put(other, "k", "secret");
 	CHECK(recv(c.fd, &id, sizeof(id), MSG_DONTWAIT) < 0 && errno == EAGAIN);

@@ -503,6 +503,18 @@ void dmt_abandon_commits(struct dmring_table *t)
 	finish_all(t, true);
 }
 
+bool dmt_has_writes_in_flight(struct dmring_table *t)
+{
+	const struct dmt_commit *c;
+	bool found = false;
+
+	pthread_mutex_lock(&t->lock);
+	cds_list_for_each_entry(c, &t->commits, list)
+		found |= !c->barrier;
+	pthread_mutex_unlock(&t->lock);
+	return found;
+}
+
 void dmt_flush_commits(struct dmring_table *t)
 {
 	pthread_mutex_lock(&t->lock);

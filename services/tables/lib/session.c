@@ -19,6 +19,8 @@
 #define LAG_MAX_MS	15000	/* a handle without a source becomes stale after this time */
 #define RESTART_MAX_MS	5000	/* the longest wait for a keeper to restart; see below */
 #define ENTRIES_PER_MS	10
+#define BYTES_PER_MS	20000
+#define SILENT_MS	400	/* reads wait at least this long for a keeper that makes no progress */
 
 static bool has_passed(__u64 since, __u64 ms)
 {
@@ -169,16 +171,31 @@ static void start_replica(struct dmring_table *t)
 	dmt_replica_fall_back_on(s->replica, t->arena);
 }
 
+/* How long it is worth delaying reads and commits (ms), to spare this process a copy of the table */
+static __u64 cost_of_copy(const struct dmring_table *t)
+{
+	return MIN(dmt_live_size(dmt_published(t->arena)) / BYTES_PER_MS, RESTART_MAX_MS);
+}
+
 /*
  * After losing the keeper, wait for its restart before starting a private replica. Otherwise every
- * client would copy the table at each restart. The wait grows with the size of the table.
+ * client would copy the table at each restart. The wait is longer while it delays nobody.
  */
-static bool expects_restart(const struct dmring_table *t)
+static bool expects_restart(struct dmring_table *t)
 {
-	__u32 entries = t->arena ? dmt_tree_count(dmt_root(dmt_published(t->arena))) : 0;
+	const struct dmt_session *s = &t->session;
+	bool is_needed;
+	__u64 ms;
 
-	return t->session.lost_at &&
-	       !has_passed(t->session.lost_at, MIN(entries / ENTRIES_PER_MS, RESTART_MAX_MS));
+	if (!s->lost_at || now_ns() < s->avoid_until)
+		return false;
+
+	pthread_mutex_lock(&t->lock);
+	is_needed = t->blocked;
+	pthread_mutex_unlock(&t->lock);
+
+	ms = MIN(dmt_tree_count(dmt_root(dmt_published(t->arena))) / ENTRIES_PER_MS, RESTART_MAX_MS);
+	return !has_passed(s->lost_at, is_needed ? MIN(ms, cost_of_copy(t)) : ms);
 }
 
 /* While this host's keeper is getting a copy, delay the replica's JOIN: one copy serves both. */
@@ -413,6 +430,22 @@ static void lose_keeper(struct dmring_table *t, int error)
 }
 
 /*
+ * Waiting reads give up on a silent keeper early. A write in flight keeps the handle there, because
+ * only that keeper can still tell its outcome.
+ */
+static int check_client(struct dmring_table *t)
+{
+	struct dmt_client *c = &t->session.client;
+	bool is_urgent = t->session.source && load_relaxed(&t->link.waiting_reads);
+	int ret = dmt_client_check(c, &t->link, is_urgent);
+
+	if (!ret && is_urgent && c->silent_ms >= SILENT_MS + cost_of_copy(t) &&
+	    !dmt_has_writes_in_flight(t))
+		return -ETIMEDOUT;
+	return ret;
+}
+
+/*
  * The keeper has only the outcomes of commits after the client's JOIN. So switch to the keeper only
  * when the private replica has reached that JOIN, and has supplied all earlier outcomes.
  */
@@ -420,7 +453,7 @@ static void check_keeper(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 	struct dmt_client *c = &s->client;
-	int ret = dmt_client_check(c, &t->link);
+	int ret = check_client(t);
 
 	if (ret) {
 		lose_keeper(t, ret);

@@ -111,6 +111,7 @@ struct dmt_session {
  * @ring_generation: the ring's generation when the session @live began
  * @copies: how often the handle has loaded the table
  * @waiters: the number of threads that wait for the table's version to change
+ * @blocked: the number of threads that wait for @connected
  * @commits: the list of struct dmt_commit that wait for their outcome
  * @last_commit: the number of the latest commit
  * @unsure: the number of the latest commit whose outcome is still unknown, or 0
@@ -149,6 +150,7 @@ struct dmring_table {
 	__u32 ring_generation;
 	__u64 copies;
 	unsigned int waiters;
+	unsigned int blocked;
 	struct cds_list_head commits;
 	__u64 last_commit;
 	__u64 unsure;
@@ -360,6 +362,8 @@ void dmt_collect_outcomes(struct dmring_table *t);
 void dmt_finish_commits(struct dmring_table *t);
 /* Ends all commits in flight with -EINPROGRESS, because their outcomes will never be known. */
 void dmt_abandon_commits(struct dmring_table *t);
+/* Is a commit in flight whose outcome matters? It would become unknown without its source. */
+bool dmt_has_writes_in_flight(struct dmring_table *t);
 /* Sends the transactions that committing threads have queued for a group commit. */
 void dmt_flush_commits(struct dmring_table *t);
 

@@ -56,8 +56,10 @@ int dmt_wait_connected(struct dmring_table *t, bool needs_live, __u64 deadline, 
 	int ret = 0;
 
 	pthread_mutex_lock(&t->lock);
+	t->blocked++;
 	while (!t->error && !t->connected && (t->live || !needs_live) && sleep_locked(t, deadline))
 		;
+	t->blocked--;
 
 	*session = t->live;
 	if (needs_live && !t->live)

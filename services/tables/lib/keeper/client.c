@@ -8,6 +8,7 @@
 
 #define TIMEOUT_MS	5000	/* a keeper that shows no life for this long counts as stopped */
 #define CHECK_MS	500	/* poll the socket, because a killed keeper wakes nobody */
+#define URGENT_MS	50
 #define OVERFLOW_UID	65534	/* the default ID of all users that a user namespace does not map */
 
 /* Returns this process's user ID as the parent user namespace sees it. */
@@ -197,25 +198,47 @@ static bool shows_life(struct dmt_client *c, struct dmt_link *l)
 	return c->heartbeat != before;
 }
 
-int dmt_client_check(struct dmt_client *c, struct dmt_link *l)
+static bool has_unread_records(const struct dmt_client *c, const struct dmt_link *l)
+{
+	return l->group && c->arena && !c->arena->is_1_4 &&
+	       load_relaxed(&c->arena->header->progress.position) <
+	       load_relaxed(&l->group->index_tail);
+}
+
+/* Count the checks and not the time, because a pause of the whole machine is no fault of the keeper. */
+static void watch_keeper(struct dmt_client *c, struct dmt_link *l, bool is_due)
+{
+	bool is_alive = shows_life(c, l);
+
+	if (is_alive)
+		c->deadline = deadline_in(TIMEOUT_MS);
+
+	if (is_alive || !has_unread_records(c, l))
+		c->silent_ms = 0;
+	else if (is_due)
+		c->silent_ms += URGENT_MS;
+}
+
+int dmt_client_check(struct dmt_client *c, struct dmt_link *l, bool is_urgent)
 {
 	/* Load the count before reading the socket; pairs with announce_notices(). */
 	__u32 notices = c->arena ? load_acquire(&c->arena->header->notices) : 0;
-	int ret;
+	int ret, left = left_ms(c->check_at), interval = is_urgent ? URGENT_MS : CHECK_MS;
 
-	if (c->arena && notices == c->notices && left_ms(c->check_at))
+	if (c->arena && notices == c->notices && left && left <= interval)
 		return 0;
+
 	c->notices = notices;
 	ret = c->keeper ? take_offer(c) : take_notice(c);
 	if ((!ret || ret == -EAGAIN) && c->is_join_due)
 		ret = send_join(c, l);
+
 	/*
 	 * After a notice, check again at once: the count in a new arena does not cover earlier
 	 * notices.
 	 */
-	c->check_at = deadline_in(ret ? CHECK_MS : 0);
-	if (shows_life(c, l))
-		c->deadline = deadline_in(TIMEOUT_MS);
+	c->check_at = deadline_in(ret ? interval : 0);
+	watch_keeper(c, l, !left);
 	if (ret && ret != -EAGAIN)
 		return ret;
 	return left_ms(c->deadline) ? 0 : -ETIMEDOUT;

@@ -82,6 +82,7 @@ bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session);
  * @notices: the count of notices in the arena's header when the socket was last read
  * @heartbeat: the keeper's heartbeat in the arena's header at that time
  * @deadline: the keeper must send its first notice, or its next heartbeat, by this time (ns)
+ * @silent_ms: the keeper has had unread records, and no heartbeat, for at least this long
  * @check_at: when to read the socket at the latest (ns)
  */
 struct dmt_client {
@@ -95,6 +96,7 @@ struct dmt_client {
 	__u32 notices;
 	__u64 heartbeat;
 	__u64 deadline;
+	unsigned int silent_ms;
 	__u64 check_at;
 };
 
@@ -103,7 +105,8 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket, _
 void dmt_client_close(struct dmt_client *c);
 /*
  * Reads the next notice. -ESTALE: the session has ended. -ECONNRESET: the keeper has disconnected.
+ * With @is_urgent, checks are due more often.
  */
-int dmt_client_check(struct dmt_client *c, struct dmt_link *l);
+int dmt_client_check(struct dmt_client *c, struct dmt_link *l, bool is_urgent);
 
 #endif /* DMT_KEEPER_SERVER_H */
