@@ -11,22 +11,12 @@
  */
 #include "core-internal.h"
 
-static bool has_staying_host(const struct dmring_view_record *rec)
-{
-	u16 i;
-
-	for (i = 0; i < rec->count; i++)
-		if (rec->host[i].stays)
-			return true;
-	return false;
-}
-
 static bool forms_ring(const struct dmring_core *c)
 {
 	const struct dmring_view_record *rec = &c->change.record;
 
 	return dmring_core_lacks_view(c) && rec->number == DMRING_VIEW_STATIC + 1 &&
-	       !has_staying_host(rec);
+	       !dmring_view_count_staying(rec);
 }
 
 bool dmring_core_has_gap(const struct dmring_core *c)
@@ -63,7 +53,9 @@ static bool has_carried(const struct dmring_core *c)
 
 bool dmring_core_has_unconfirmed(const struct dmring_core *c)
 {
-	return c->notice.due || c->notice.seq > dmring_core_own_stable(c);
+	const struct dmring_notice *n = &c->notice;
+
+	return n->due || n->is_undecided || n->seq > dmring_core_own_stable(c);
 }
 
 void dmring_core_plan_notice(struct dmring_core *c)
@@ -74,9 +66,10 @@ void dmring_core_plan_notice(struct dmring_core *c)
 	if (c->change.joins) {
 		n->due |= is_continued(c) ? dmring_core_has_unconfirmed(c) : n->carried;
 		/* If all hosts join, each tells its own readers. */
-		n->due &= has_staying_host(&c->change.record) || forms_ring(c);
+		n->due &= dmring_view_count_staying(&c->change.record) || forms_ring(c);
 		n->carried = false;
 	}
+	n->is_undecided = !c->change.record.quorum && dmring_core_has_unconfirmed(c);
 	n->seq = 0;
 }
 
