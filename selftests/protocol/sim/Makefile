@@ -97,6 +97,7 @@ mutants:
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/aimed.list ./sim -a -n 5000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/mixed.list ./sim -a -x -n 12000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/gaps.list ./sim -r -n 10000 -q
+	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/reads.list ./sim -r -m -n 3000 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/impaired.list ./sim -i -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/pairs.list ./sim -i -2 -n 300 -q
 	EACH=$(EACH) ../../lib/mutants.sh protocol/sim/zones.list ./sim -i -2 -z -n 1000 -q

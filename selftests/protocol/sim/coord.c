@@ -463,7 +463,7 @@ static bool have_all_prepared(const struct coord *k)
 	u16 i;
 
 	for (i = 0; i < k->rec.cuts; i++)
-		if (!((k->stay | k->join) & HOST_BIT(k->rec.cut[i].node - 1)))
+		if (!(k->stay & HOST_BIT(k->rec.cut[i].node - 1)))
 			return false;
 	return true;
 }

@@ -648,6 +648,7 @@ void host_crash(struct world *w, u16 no, bool silent)
 	w->gaps.reader[h->boot].crashed = true;
 	h->owes_notice = dmring_core_has_unconfirmed(&h->core);
 	members_crash(h);
+	reads_crash(h);
 	/* A silent crash drops all packets. Otherwise the peers see their connections reset. */
 	for (i = 0; i < w->o.hosts && silent; i++) {
 		w->blocked[no][i] = w->now + 300 * MS;

@@ -6,7 +6,7 @@
  *  - When a host of a later view has waited for its excluded_until, current_until is over.
  *  - Where no member asks, no view that was running delays an exclusion.
  *
- * The readers of a paused host keep running, as they do beside a stopped daemon.
+ * The readers of a paused or crashed host keep running, as they do beside a daemon.
  */
 #include "sim.h"
 
@@ -40,6 +40,21 @@ void reads_boot(struct host *h)
 
 	h->outdated_at = SIM_NEVER;
 	h->install_at = 0;
+}
+
+/* The readers of a lone host look for their daemon, because their lease never ends. */
+void reads_crash(struct host *h)
+{
+	const struct dmring_core *c = &h->core;
+
+	if (c->view.count == 1 || !dmring_core_current_until(c))
+		return;
+
+	h->old_page = (struct old_page){
+		.view = c->view.number, .known = c->retain.order.have,
+		.current_until = true_time(h, dmring_core_current_until(c)),
+		.read_until = true_time(h, dmring_core_read_until(c)),
+	};
 }
 
 /* Either all hosts ask, or one at a time, with periods in which none does. */
@@ -81,15 +96,21 @@ void reads_note_install(struct host *h)
 {
 	struct world *w = h->w;
 	u64 waited = max(w->now, true_time(h, dmring_core_excluded_until(&h->core)));
+	u32 number = h->core.view.number;
 	struct host *other;
 
 	h->outdated_at = h->superseded_at;
 	if (!h->core.view.quorum)
 		return;
 
-	for (other = w->host; other < w->host + w->o.hosts; other++)
-		if (other->core.view.number < h->core.view.number)
+	for (other = w->host; other < w->host + w->o.hosts; other++) {
+		const struct old_page *old = &other->old_page;
+
+		if (other->core.view.number < number)
 			other->outdated_at = min(other->outdated_at, waited);
+		if (old->view < number && waited < old->current_until && !w->history.decree)
+			sim_fail(w, "a crashed host's lease outlasts the wait", other->no + 1, "");
+	}
 }
 
 /*
@@ -101,7 +122,11 @@ void reads_check(const struct host *h)
 	const struct dmring_core *c = &h->core;
 	struct world *w = h->w;
 
-	if (!lease_is_in_ring(h) || w->history.decree)
+	if (w->history.decree)
+		return;
+	if (h->old_page.known < w->visible && w->now < h->old_page.read_until)
+		sim_fail(w, "a read beside a crashed daemon misses a message", h->no + 1, "");
+	if (!lease_is_in_ring(h))
 		return;
 
 	if (c->retain.order.have < w->visible && w->now < true_time(h, dmring_core_read_until(c)))

@@ -562,6 +562,13 @@ struct relay {
 	struct relayed queue[8];
 };
 
+/* The group page that a crashed daemon has left to its readers; see reads.c */
+struct old_page {
+	u32 view;
+	u64 known;
+	u64 current_until, read_until;
+};
+
 struct host {
 	struct world *w;
 	u16 no;			/* node ID - 1 */
@@ -588,6 +595,7 @@ struct host {
 	struct lane in, out;
 	u64 retransmits, carried;	/* of the ring's two links, as in the kernel */
 	struct earlier earlier;
+	struct old_page old_page;
 	struct links links;
 	struct relay relay[2];	/* by enum dmring_dir */
 	struct calls calls;
@@ -804,6 +812,7 @@ bool lease_all_held(const struct world *w);
 /* Returns the longest time for which read leases can delay a view change in this schedule. */
 u64 reads_longest_delay(const struct world *w);
 void reads_boot(struct host *h);
+void reads_crash(struct host *h);
 /* Let the host's members ask for read leases, or stop asking. */
 void reads_ask(struct host *h);
 /* Like the module's check before an install. Returns 0 or -EAGAIN. */

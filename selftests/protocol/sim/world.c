@@ -488,8 +488,10 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->visible = 0;
 	w->history.decree = o->parts;
 	w->moved = 0;
-	for (i = 0; i < o->hosts; i++)
+	for (i = 0; i < o->hosts; i++) {
 		w->host[i].owes_notice = false;
+		w->host[i].old_page = (struct old_page){ 0 };
+	}
 	for (i = 0; i < SIM_COORDS; i++)
 		w->coord[i] = (struct coord){
 			.at = below(w, o->hosts), .run_at = w->now + below(w, 60 * MS),

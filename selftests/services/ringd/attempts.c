@@ -53,6 +53,29 @@ static struct dmring_view_record get_promises(void)
 	return other;
 }
 
+TEST(a_leaving_host_gives_up_its_read_lease_with_its_promise)
+{
+	get_promises();
+	leader_run(c);
+	CHECK(c->step == REQ_FILL && c->request.all_prepared);
+}
+
+TEST(a_restarted_host_cannot_give_up_its_old_read_lease)
+{
+	get_promises();
+	host(5)->r.live = false;
+	leader_run(c);
+	CHECK(c->step == REQ_FILL && !c->request.all_prepared);
+}
+
+TEST(a_host_that_takes_no_part_keeps_its_read_lease)
+{
+	get_promises();
+	c->plan.role[4] = ROLE_NONE;
+	leader_run(c);
+	CHECK(c->step == REQ_FILL && !c->request.all_prepared);
+}
+
 TEST(a_new_record_is_filled_before_any_host_is_asked_to_vote)
 {
 	get_promises();

@@ -48,10 +48,13 @@ static int fill(void *host, const struct dmring_view_record *rec)
 	return 0;
 }
 
+static bool is_all_prepared, got_all_prepared;	/* in the requests, and in the kernel */
+
 static int install(void *host, u32 number, u32 attempt, bool all_prepared)
 {
 	CHECK(kernel.phase == DMRING_PHASE_FILL && attempt == kernel.attempt);
 	CHECK(kernel.have[2] == 7);
+	got_all_prepared = all_prepared;
 	if (install_error)
 		return install_error;
 
@@ -65,18 +68,19 @@ static int store(void *host, const struct persistent_state *ps)
 	return 0;
 }
 
-/* Sends the request through the wire format. That of release 1.4 lacks the last byte. */
+/* Sends the request through the wire format. That of release 1.4 lacks the last two bytes. */
 static int send_step(u8 step, u32 attempt, bool is_from_1_4)
 {
 	struct step_request req = {
 		.step = step, .cluster_id = 5, .base = report_view_hash(&initial.view),
 		.rec = record, .voters = initial.voters, .abstains = abstains,
+		.all_prepared = is_all_prepared,
 	};
 	static struct message m;
 	u8 buf[MESSAGE_MAX];
 
 	req.rec.attempt = attempt;
-	CHECK(!message_get(buf, message_put_request(buf, 1, &req) - is_from_1_4, &m));
+	CHECK(!message_get(buf, message_put_request(buf, 1, &req) - 2 * is_from_1_4, &m));
 	return votes_handle_request(&v, 1, &m.request);
 }
 
@@ -100,6 +104,27 @@ static void expect_view_5(bool keeps_place)
 	CHECK(v.disk.view.number == 5 && v.disk.view.count == 2 && v.disk.voters.count == 3);
 	CHECK(v.cut_hash == report_cut_hash(&record));
 	CHECK(votes_live(&v) == keeps_place && kernel.view.number == (keeps_place ? 5 : 4));
+}
+
+/* Returns what the kernel is told if only the request for the vote has the flag. */
+static bool install_after_word(bool is_kernel_1_4)
+{
+	start(7);
+	kernel.tracks_senders = !is_kernel_1_4;
+	CHECK(!request(REQ_FILL, 2));
+
+	is_all_prepared = true;
+	CHECK(!request(REQ_VOTE, 2));
+	is_all_prepared = false;
+
+	CHECK(!votes_carry_out(&v));
+	return got_all_prepared;
+}
+
+TEST(a_host_that_misses_the_install_request_still_knows_that_all_have_prepared)
+{
+	CHECK(install_after_word(false));
+	CHECK(!install_after_word(true));
 }
 
 TEST(a_complete_fill_is_no_vote)

@@ -334,21 +334,20 @@ static void await_step(struct coordinator *c)
 }
 
 /*
- * Have all hosts given up their read leases? A host that stays knows the leases of earlier views.
- * Without one, any known host may still have such a lease.
+ * Has the prepare step ended the read leases of all hosts? A restarted host does not count, because
+ * the members of its old daemon may still see the old lease.
  */
 static bool have_all_prepared(const struct coordinator *c)
 {
-	bool any_stays = dmring_view_count_staying(&c->request.rec);
 	const struct plan *p = &c->plan;
 	u16 i, prepared = 0;
 
-	for (i = 0; i < c->count; i++) {
-		if (p->role[i])
-			prepared += dmring_view_index(&p->base, c->known[i].node) != DMRING_VIEW_NONE;
-		else if (!any_stays)
-			return false;
-	}
+	/* Only a host that stays knows the leases of earlier views. A lone host's has no end. */
+	if (!dmring_view_count_staying(&c->request.rec))
+		return c->count == 1;
+
+	for (i = 0; i < c->count; i++)
+		prepared += p->role[i] && plan_may_stay(p, report_of(c, i));
 	return prepared == p->base.count;
 }
 
