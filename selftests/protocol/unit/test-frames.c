@@ -305,7 +305,7 @@ TEST(core_bad_heartbeats_and_acks)
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 11 }, "protocol version 11");
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 8 }, "protocol version 8");
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 0 }, "protocol version 0");
-	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "is not empty");
+	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "invalid read lease");
 	join();
 	check_closes(ack_in(.node = 1, .stable = 1), "ahead of that host's messages");
 	join();

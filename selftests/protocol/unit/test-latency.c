@@ -497,7 +497,7 @@ TEST(shared_heartbeats_are_validated_by_the_base_ring)
 {
 	const struct dmring_shared_beat lap = { .inc = 1, .lap = 1, .wish = 3400, .grant = 3400 };
 	const struct dmring_shared_beat answer = { .inc = 1 }, bad[] = {
-		{ .lap = 1 }, { .inc = 1, .lap = 0x10000 }, { .inc = 1, .wish = 1 },
+		{ .lap = 1 }, { .inc = 1, .reads = 1 }, { .inc = 1, .wish = 1 },
 		{ .inc = 1, .lap = 1, .grant = DMRING_LEASE_MS(DMRING_DEAD_MAX) + 1 },
 	};
 

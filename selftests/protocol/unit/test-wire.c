@@ -262,7 +262,7 @@ static const struct patch patches[] = {
 	{ 2, 16, 0, "no incarnation or no sequence" },
 	{ 2, 32, 101, "type or flags" }, { 2, 36, 2, "event has an invalid length (100 bytes)" },
 	{ 2, 36, 3, "type or flags" },
-	{ 2, 38, 1, "type or flags" }, { 2, 38, 8, "type or flags" }, { 3, 38, 0, "type or flags" },
+	{ 2, 38, 1, "type or flags" }, { 2, 38, 2, "type or flags" }, { 3, 38, 0, "type or flags" },
 	{ 2, 39, 0xff, "type or flags" }, { 3, 52, 4, "does not match the origin" },
 	{ 4, 8, 0, "(0 entries" }, { 4, 8, 1, "(1 entries" }, { 4, 8, 129, "(129 entries" },
 	{ 4, 10, 1, "unknown flags" }, { 4, 15, 1, "unknown flags" },
