@@ -15,7 +15,6 @@
 #include <linux/mm.h>
 
 #include "compat/area.h"
-#include "core/unaligned.h"
 #include "core/view.h"
 #include "log.h"
 
