@@ -13,7 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import (Any, Awaitable, Callable, Generic, Iterator, NamedTuple, Optional, TypeVar,
                     Union, cast, overload)
 
-from dmring.cache_link import Link, Lookup, Outbox, Trust, unconfirmed
+from dmring.cache_link import PENDING, TRUSTED, Link, Lookup, Outbox, unconfirmed
 from dmring.cache_store import EVERYTHING, Entry, Load, Store, tag_of
 from dmring.fork import notice_fork
 from dmring.linger import Confirming, logged
@@ -22,7 +22,7 @@ from dmring.resource import Renewable
 K = TypeVar("K")
 V = TypeVar("V")
 TOPIC_MAX = 255     # bytes
-TURN_PAUSE = 0.0002     # seconds between the attempts of a lookup that gets Trust.SOON
+TURN_PAUSE = 0.0002     # seconds between the attempts of a lookup that gets PENDING
 
 
 class CacheStats(NamedTuple):
@@ -54,10 +54,9 @@ class _Local:
 
         with self._lock:
             trust = self.link.catch_up(self._store.drop, lookup)
-            if trust is not Trust.YES:
-                if trust is Trust.SOON:
-                    return None, False
-
+            if trust is PENDING:
+                return None, False
+            if trust is not TRUSTED:
                 self._bypasses += 1
                 return self._store.begin(tag, key, caller, may_store=False), True
 

@@ -36,9 +36,12 @@ TURN_SECONDS = 0.1      # how long a lookup waits for an invalidation's place in
 
 class Trust(enum.Enum):
     """May a lookup use the entries?"""
-    YES = enum.auto()
-    NO = enum.auto()
-    SOON = enum.auto()      # an invalidation has arrived, and waits for its turn
+    TRUSTED = enum.auto()
+    UNTRUSTED = enum.auto()
+    PENDING = enum.auto()   # an invalidation has arrived, and waits for its turn
+
+
+TRUSTED, UNTRUSTED, PENDING = Trust     # these save slow lookups in each hit
 
 
 class Lookup:
@@ -144,7 +147,7 @@ class Link:
             ring = self._connected()
             trust = self._read(ring, drop, lookup)
             # The read lease also lapses in each view change, which is no outage.
-            if trust is Trust.NO and not ring.has_quorum():
+            if trust is UNTRUSTED and not ring.has_quorum():
                 return self._bypass(drop, "this host has no quorum, or the ring is missing")
         except OSError as error:
             return self._bypass(drop, error.strerror)
@@ -152,7 +155,7 @@ class Link:
             drop(EVERYTHING)    # KeyboardInterrupt, for example, may have swallowed a message
             raise
 
-        if self._is_bypassed and trust is Trust.YES:
+        if self._is_bypassed and trust is TRUSTED:
             self._is_bypassed = False
             LOG.warning("%s is in use again", self.name)
         return trust
@@ -190,13 +193,13 @@ class Link:
         for _ in range(READ_MAX):
             result = ring.caught_up(self._topic, lookup)
             if not result:
-                return Trust.YES
+                return TRUSTED
 
             # A read that returns nothing may still have passed events, so one does not suffice.
             empty_reads = 0 if self._apply_next(ring, drop) else empty_reads + 1
             if empty_reads == 2:
-                return Trust.SOON if result == -errno.EAGAIN and lookup.may_wait() else Trust.NO
-        return Trust.NO
+                return PENDING if result == -errno.EAGAIN and lookup.may_wait() else UNTRUSTED
+        return UNTRUSTED
 
     def _apply_next(self, ring: Ring, drop: Callable[[bytes], None]) -> bool:
         """Returns False if there was nothing to read."""
@@ -217,7 +220,7 @@ class Link:
         if not self._is_bypassed:
             self._is_bypassed = True
             LOG.warning("%s is bypassed: %s", self.name, why)
-        return Trust.NO
+        return UNTRUSTED
 
 
 def unconfirmed(link: Link, why: Optional[str]) -> TimeoutError:
