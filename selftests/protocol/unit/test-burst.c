@@ -366,8 +366,11 @@ static void make_stream_with_watermarks(u16 type, u32 len, u16 more)
 		.flags = DMRING_REC_WATERMARK | more,
 	};
 
-	for (d.seq = 1; d.seq <= 2; d.seq++)
-		starts[d.seq] = d.seq * (dmring_wire_put_data(stream + starts[d.seq - 1], &d) + len);
+	for (d.seq = 1; d.seq <= 2; d.seq++) {
+		u32 head = dmring_wire_put_data(stream + starts[d.seq - 1], &d);
+
+		starts[d.seq] = d.seq * (head + len);
+	}
 }
 
 /* A burst has no flag for that. A later host would miss the watermark, and serve a stale read. */

@@ -17,7 +17,6 @@
 
 #include "base/base.h"
 
-#define S(text)		(text), strlen(text)
 #define LONG_MS		60000
 
 static struct dmring_table *table;
@@ -35,8 +34,8 @@ static void block(struct dmring_table *t, const struct dmring_table_event *ev, v
 
 static const char *block_thread(const char *key)
 {
-	if (dmring_table_watch(table, S(key), block, NULL) < 0 ||
-	    dmring_table_put(table, S(key), S(""), 0) != -EINPROGRESS)
+	if (dmring_table_watch(table, key, strlen(key), block, NULL) < 0 ||
+	    dmring_table_put(table, key, strlen(key), "", 0, 0) != -EINPROGRESS)
 		return dmring_why();
 
 	while (!load_acquire(&is_blocked))
@@ -47,7 +46,7 @@ static const char *block_thread(const char *key)
 static const char *get(const char *key)
 {
 	static char value[100];
-	ssize_t len = dmring_table_get(table, S(key), value, sizeof(value) - 1, NULL);
+	ssize_t len = dmring_table_get(table, key, strlen(key), value, sizeof(value) - 1, NULL);
 
 	if (len < 0)
 		return dmring_strerror(len);
@@ -58,7 +57,7 @@ static const char *get(const char *key)
 
 static const char *check(const char *key)
 {
-	int ret = dmring_table_catch_up(table, S(key), 0);
+	int ret = dmring_table_catch_up(table, key, strlen(key), 0);
 
 	if (ret == -EAGAIN)
 		return "waits";
@@ -73,7 +72,9 @@ static const char *run(const char *command, const char *key, const char *value)
 		return check(key);
 	if (!strcmp(command, "block"))
 		return block_thread(key);
-	return dmring_table_put(table, S(key), S(value), 0) == -EINPROGRESS ? "sent" : dmring_why();
+	if (dmring_table_put(table, key, strlen(key), value, strlen(value), 0) != -EINPROGRESS)
+		return dmring_why();
+	return "sent";
 }
 
 int main(int argc, char **argv)

@@ -10,7 +10,8 @@
 static struct dmring_table *join_impatiently(__u32 flags)
 {
 	struct dmring_table_opts o = {
-		.size = sizeof(o), .flags = flags, .scope = DMRING_PROCESS, .read_timeout_ms = SHORT,
+		.size = sizeof(o), .flags = flags, .scope = DMRING_PROCESS,
+		.read_timeout_ms = SHORT,
 	};
 	struct dmring_table *t;
 
@@ -138,7 +139,8 @@ static bool may_read(struct dmt_state *s, __u64 watermark, __u64 event_end, cons
 	struct dmring_group_page page = { .event_end = event_end };
 	struct dmt_target to = { .group = &page, .watermark = watermark };
 
-	return dmt_has_reached_watermark(dmt_state_arena(s)->header, &to, DMT_BYTES(key, strlen(key)));
+	return dmt_has_reached_watermark(dmt_state_arena(s)->header, &to,
+					 DMT_BYTES(key, strlen(key)));
 }
 
 TEST(the_watermark_spares_only_keys_that_no_visible_commit_can_have_changed)

@@ -12,8 +12,8 @@
 #include "schema.h"
 
 /*
- * Agents follow the table in their event loop, and commands sync where they must. A read lease would
- * only delay the control ring's failover.
+ * Agents follow the table in their event loop, and commands sync where they must. A read lease
+ * would only delay the control ring's failover.
  */
 #define MODEL_TABLE_FLAGS	DMRING_TABLE_LOCAL_READS
 

@@ -3,7 +3,7 @@
 #include "fresh.h"
 
 #define CHANGES_MAX	256	/* a read looks for its key among this many pending changes */
-/* No other ring of the same name can have a table for this long after the handle's ring has ended. */
+/* For this long after the handle's ring has ended, no ring of the same name has a table. */
 #define ATTACHED_MS	(DMT_NEW_RING_MS * 3 / 4)
 
 static bool changes_key(const struct dmt_revision *rev, struct dmt_bytes key)

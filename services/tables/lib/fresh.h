@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The local check: does a handle's arena show every commit that was acknowledged before a read began?
+ * The local check: does a handle's arena show every commit that was acknowledged before a read?
  *
  * A commit becomes visible through one record of the ring. With order safe, every host of the view
  * knows that record's position before any host delivers it. So the arena is fresh if no view has

@@ -20,7 +20,7 @@
 #define RESTART_MAX_MS	5000	/* the longest wait for a keeper to restart; see below */
 #define ENTRIES_PER_MS	10
 #define BYTES_PER_MS	20000
-#define SILENT_MS	400	/* reads wait at least this long for a keeper that makes no progress */
+#define SILENT_MS	400	/* reads wait at least this long for a silent keeper */
 
 static bool has_passed(__u64 since, __u64 ms)
 {
@@ -171,7 +171,7 @@ static void start_replica(struct dmring_table *t)
 	dmt_replica_fall_back_on(s->replica, t->arena);
 }
 
-/* How long it is worth delaying reads and commits (ms), to spare this process a copy of the table */
+/* How long reads and commits are delayed (ms), to spare this process a copy of the table */
 static __u64 cost_of_copy(const struct dmring_table *t)
 {
 	return MIN(dmt_live_size(dmt_published(t->arena)) / BYTES_PER_MS, RESTART_MAX_MS);
@@ -194,8 +194,8 @@ static bool expects_restart(struct dmring_table *t)
 	is_needed = t->blocked;
 	pthread_mutex_unlock(&t->lock);
 
-	ms = MIN(dmt_tree_count(dmt_root(dmt_published(t->arena))) / ENTRIES_PER_MS, RESTART_MAX_MS);
-	return !has_passed(s->lost_at, is_needed ? MIN(ms, cost_of_copy(t)) : ms);
+	ms = dmt_tree_count(dmt_root(dmt_published(t->arena))) / ENTRIES_PER_MS;
+	return !has_passed(s->lost_at, MIN(ms, is_needed ? cost_of_copy(t) : RESTART_MAX_MS));
 }
 
 /* While this host's keeper is getting a copy, delay the replica's JOIN: one copy serves both. */

@@ -205,7 +205,7 @@ static bool has_unread_records(const struct dmt_client *c, const struct dmt_link
 	       load_relaxed(&l->group->index_tail);
 }
 
-/* Count the checks and not the time, because a pause of the whole machine is no fault of the keeper. */
+/* Count checks and not time, because a pause of the whole machine is no fault of the keeper. */
 static void watch_keeper(struct dmt_client *c, struct dmt_link *l, bool is_due)
 {
 	bool is_alive = shows_life(c, l);
