@@ -41,7 +41,8 @@ class Trust(enum.Enum):
     PENDING = enum.auto()   # an invalidation has arrived, and waits for its turn
 
 
-TRUSTED, UNTRUSTED, PENDING = Trust     # these save slow lookups in each hit
+# These save slow lookups in each hit.
+TRUSTED, UNTRUSTED, PENDING = Trust.TRUSTED, Trust.UNTRUSTED, Trust.PENDING
 
 
 class Lookup:
