@@ -19,7 +19,7 @@ import threading  # noqa: E402
 from functools import partial  # noqa: E402
 
 import dmring  # noqa: E402
-from dmring import aio  # noqa: E402
+from dmring import aio, aio_table  # noqa: E402
 from ktap import TIMEOUT, equal, has, raises, sh  # noqa: E402
 
 WAITING = 200   # reads; more than a table has workers
@@ -144,6 +144,11 @@ async def asyncio_waits():
             assert not any(read.done() for read in reads)
 
         equal(set(await asyncio.gather(*reads)), {b"blue"})
+
+        # A plain read waits in the loop again. A busy machine must not end that wait.
+        table.timeout, aio_table.PLAIN_SECONDS = None, TIMEOUT
+        equal(await table.aget("k"), b"blue")
+        equal(table["k"], b"blue")
 
 
 async def asyncio_paused_keeper():

@@ -30,7 +30,9 @@ def set_up():
     rig.ring("kept", w.hosts, "order safe")
     w.port = rig.ring("total", w.hosts[:2])
 
-    w.keepers = [host.start("ringctl table keep kept /run/kept.db") for host in w.hosts]
+    w.keepers = [host.start("ringctl table keep kept /run/kept.db") for host in w.hosts[:2]]
+    conf = w.hosts[2].secret("ring kept order safe\ntable kept keep /run/kept.db local-reads\n")
+    w.keepers.append(w.hosts[2].start(f"ringctl table up {conf}"))
     for keeper in w.keepers:
         keeper.prints("kept in")
     w.hosts[0].start("ringctl table hold total local-reads").prints("holding")
