@@ -91,6 +91,14 @@ check_backup() {
 	same_as backup.expected restored_entries
 }
 
+check_export() {
+	keep new.db || return
+	succeeds table import "$copy/export.json"
+	refused 1 'would delete keys' table import "$copy/prefix.json" replace
+	succeeds table import "$copy/prefix.json" prefix l replace
+	same_as expected restored_entries
+}
+
 # With the clock set back, only the floor can keep the versions from going back.
 check_floor() {
 	set_clock -3600
@@ -203,6 +211,7 @@ if [ $# = 0 ]; then
 	fails_if_damaged 7715ffd4/table-2 stopped_table halve earlier.db
 	fails_if_damaged 7715ffd4/table-2 backup flip backup first
 	fails_if_damaged 7715ffd4/table-2 floor halve table.db.floor
+	fails_if_damaged 384cf925/export-1 export halve export.json
 	fails_if_damaged 488c9bd/functions-1 functions flip v.run.db www-data
 	fails_if_damaged 7715ffd4/functions-3 functions flip v.run.db sticky
 fi

@@ -82,6 +82,18 @@ write_table() {
 	save "$tmp"/table.db*
 }
 
+# Format 1 has no times to live.
+write_export() {
+	start_keeper
+	put_entries
+	[ "$format" = 1 ] || succeeds table put expires later ttl 1050000
+	entries | without_versions >"$sample/expected"
+
+	[ "$format" = 1 ] || succeeds table put expired meanwhile ttl 600
+	table export >"$sample/export.json"
+	table export prefix l >"$sample/prefix.json"
+}
+
 define() {	# FUNCTION ARGUMENT…
 	succeeds ctl 1 run v "$@"
 	echo "${@@Q}" >>"$sample/definitions"
