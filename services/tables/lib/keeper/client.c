@@ -163,7 +163,7 @@ static int take_offer(struct dmt_client *c)
 	return is_trusted(sender.uid, sender.pid) ? 0 : -EPERM;
 }
 
-static int take_notice(struct dmt_client *c)
+static int take_notice(struct dmt_client *c, const struct dmt_link *l)
 {
 	struct dmt_notice notice = { 0 };
 	int fd = receive_notice(c->fd, &notice, NULL);
@@ -177,6 +177,8 @@ static int take_notice(struct dmt_client *c)
 	}
 
 	arena->is_1_4 = !(notice.flags & DMT_NOTICE_LONG);
+	if (!arena->is_1_4)
+		arena->clock_ahead = notice.boottime_offset - l->boottime_offset;
 
 	dmt_arena_put(c->arena);
 	c->arena = arena;
@@ -229,7 +231,7 @@ int dmt_client_check(struct dmt_client *c, struct dmt_link *l, bool is_urgent)
 		return 0;
 
 	c->notices = notices;
-	ret = c->keeper ? take_offer(c) : take_notice(c);
+	ret = c->keeper ? take_offer(c) : take_notice(c, l);
 	if ((!ret || ret == -EAGAIN) && c->is_join_due)
 		ret = send_join(c, l);
 

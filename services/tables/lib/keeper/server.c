@@ -176,7 +176,8 @@ static void add_client(struct dmt_server *srv, const struct dmt_msg *join)
 	srv->count++;
 }
 
-void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const struct dmt_msg *join)
+void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const struct dmt_link *l,
+		      const struct dmt_msg *join)
 {
 	struct client *c = find_client(srv, join->session);
 
@@ -190,6 +191,7 @@ void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const s
 	c->is_proven = true;
 	c->joined = (struct dmt_notice){
 		DMT_LAYOUT, s->version, dmt_journal_head(&s->store.journal)->seq, DMT_NOTICE_LONG,
+		l->boottime_offset,
 	};
 	c->due = true;
 }

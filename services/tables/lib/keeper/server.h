@@ -27,12 +27,14 @@
  * @version: the table's version when the client's JOIN was delivered
  * @seq: the sequence number of the last revision at that time; in an offer, the round
  * @flags: DMT_NOTICE_LONG. The notice of a keeper of release 1.4 ends before this field
+ * @boottime_offset: what the keeper's time namespace adds to CLOCK_BOOTTIME (ns)
  */
 struct dmt_notice {
 	__u64 layout;
 	__u64 version;
 	__u64 seq;
 	__u64 flags;
+	__s64 boottime_offset;
 };
 
 #define DMT_NOTICE_LONG	0x1
@@ -63,7 +65,7 @@ socklen_t dmt_server_address(struct sockaddr_un *at, __u64 id);
 void dmt_server_open(struct dmt_server *srv, bool wanted);
 void dmt_server_close(struct dmt_server *srv);
 /* Admits the local client that has sent @join. Call it after applying @join to @s. */
-void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s,
+void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const struct dmt_link *l,
 		      const struct dmt_msg *join);
 /* Sends a new arena to the clients, and disconnects those whose sessions have ended. */
 void dmt_server_update(struct dmt_server *srv, const struct dmt_state *s);

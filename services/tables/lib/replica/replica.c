@@ -92,7 +92,7 @@ static void admit_joiner(struct dmt_replica *r, const struct dmt_msg *m)
 		r->attempt.round = 0;
 	}
 	if (r->server.id && m->join.flags & DMT_CLIENT && m->join.node == r->link->node)
-		dmt_server_admit(&r->server, &r->state, m);
+		dmt_server_admit(&r->server, &r->state, r->link, m);
 }
 
 static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
