@@ -57,6 +57,9 @@
  *
  * For its table library
  *   tables/lib/rules/recovery.h: DMT_MODERN, without which it takes a session for an older one
+ *   tables/lib/rules/recovery.h: DMT_ASSEMBLES, because it skips parts and replacements. While a
+ *       session lacks the flag, tables/lib/txn.c: submit_difference() stands in for a replacement
+ *   tables/lib/store/arena.h: dmt_arena.is_1_4, because its keeper's notice has no clock
  *   tables/lib/rules/recovery.h: DMT_WATERMARKS, because its keepers send none
  *   tables/lib/keeper/server.h: dmt_notice.flags, because its arenas have no dmt_progress
  *   tables/lib/session.c: is_substitute(), because it creates a table without reading the record

@@ -12,7 +12,7 @@ CHECKS := process reads locks storage expiry parts 'check-history --self-test'
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
 
-expiry: override LDFLAGS += -Wl,--wrap=dmt_expire
+expiry: override LDFLAGS += -Wl,--wrap=dmt_expire,--wrap=dmt_client_connect
 parts: override LDFLAGS += -Wl,--wrap=dmt_link_queue,--wrap=dmt_write_join
 
 all: hardware.so

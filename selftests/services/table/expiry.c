@@ -2,7 +2,8 @@
 /*
  * Tests of entries that have expired and are not deleted yet, in process scope
  *
- * The replicas' timers are disabled here, so only a transaction can delete an entry.
+ * The replicas' timers are disabled here, so only a transaction can delete an entry. Each handle
+ * has a replica of its own.
  */
 #include "tables.h"
 
@@ -11,6 +12,11 @@
 int __wrap_dmt_expire(struct dmt_replica *r)
 {
 	return INT_MAX;
+}
+
+int __wrap_dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket, __u64 session)
+{
+	return -ECONNREFUSED;
 }
 
 static bool is_visible(struct dmring_table *t, const char *key)
@@ -217,6 +223,47 @@ TEST(a_backup_lacks_an_expired_entry)
 	dmt_file_close(&f);
 	dmt_state_clear(&s);
 	leave(t, NULL);
+}
+
+static struct dmring_table *keep(const char *path)
+{
+	struct dmring_table_opts o = { .size = sizeof(o), .scope = DMRING_PROCESS, .file = path };
+	struct dmring_table *t;
+
+	ASSERT_EQ(0, dmring_table_open(&t, "t", &o, LONG)) TH_LOG("%s", dmring_why());
+	return t;
+}
+
+/* Makes the entry expire later in @t's replica, as if that had applied its commit late. */
+static void delay_expiry(struct dmring_table *t, const char *key)
+{
+	struct dmring_txn *txn = begin(t);
+	const struct dmt_entry *e = dmt_tree_find(txn->view.root, DMT_BYTES(key, strlen(key)));
+
+	((struct dmt_entry *)e)->expires += HOUR;
+	dmring_table_abort(txn);
+}
+
+TEST(a_copy_from_a_late_replica_does_not_bring_an_entry_back)
+{
+	char dir[] = "/tmp/dmring-table.XXXXXX", path[64], command[80];
+	struct dmring_table *late = join(CREATE), *keeper;
+
+	CHECK(mkdtemp(dir));
+	sprintf(path, "%s/db", dir);
+	keeper = keep(path);
+	put_expired(keeper, "k");
+	put(keeper, "other", "1");
+	delay_expiry(late, "k");
+	CHECK(is_visible(late, "k"));
+
+	leave(keeper, NULL);
+	keeper = keep(path);
+	CHECK(holds(keeper, "other=1 ") && is_stored(keeper, "k"));
+
+	leave(keeper, late);
+	sprintf(command, "rm -r %s", dir);
+	CHECK(!system(command));
 }
 
 TEST_HARNESS_MAIN

@@ -52,6 +52,8 @@ struct dmt_extent {
  * @open: the part written so far, with the current commit; in a rewrite, it is of the new file
  * @clock_shift: the file's own clock minus CLOCK_BOOTTIME (ms). Its times of expiry are by that
  *               clock, which starts as the wall clock, but does not follow its steps
+ * @written_at: when the loaded file's clock was last recorded, by CLOCK_BOOTTIME (ms), or 0. What
+ *              had expired then has expired, whatever the wall clock did; invariant after loading
  * @floor_fd: the descriptor of the floor file, or -1
  * @block: the block that is being filled, including its header
  */
@@ -65,6 +67,7 @@ struct dmt_file {
 	__u64 in_header;
 	struct dmt_extent open;
 	__u64 clock_shift;
+	__u64 written_at;
 	int floor_fd;
 	struct dmt_buf block;
 	char why[128];

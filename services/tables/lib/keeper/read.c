@@ -160,8 +160,13 @@ static void read_clock(struct dmt_file *f)
 		return;
 	own = dmt_read(&r, 8);
 	wall = dmt_read(&r, 8);
-	if (dmt_read(&r, 8) == XXH3_64bits_withSeed(bytes, 16, f->in_header))
-		f->clock_shift = own + (now > wall ? now - wall : 0) - boottime_ns() / 1000000;
+	if (dmt_read(&r, 8) != XXH3_64bits_withSeed(bytes, 16, f->in_header))
+		return;
+
+	f->clock_shift = own + (now > wall ? now - wall : 0) - boottime_ns() / 1000000;
+	/* A time of 1 stands for any time before the boot; see dmt_valid_expiry(). */
+	if ((__s64)(own - f->clock_shift) > 1)
+		f->written_at = own - f->clock_shift;
 }
 
 static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *state)

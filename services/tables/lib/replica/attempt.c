@@ -71,8 +71,10 @@ void dmt_replica_fall_back_on(struct dmt_replica *r, struct dmt_arena *arena)
 
 void dmt_replica_reset(struct dmt_replica *r, enum dmt_break how, int error, const char *why)
 {
-	if (r->phase == DMT_LIVE)
+	if (r->phase == DMT_LIVE) {
+		r->live_until = boottime_ns() / 1000000;
 		dmt_replica_fall_back_on(r, dmt_state_arena(&r->state));
+	}
 	if (r->disk)
 		dmt_disk_withdraw(r->disk);
 	if (why)

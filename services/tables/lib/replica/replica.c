@@ -212,6 +212,19 @@ static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
 	return a->receiver.donor == m->session;
 }
 
+/*
+ * Returns what readers on this host have seen last. A keeper has that from its file, where a wrong
+ * wall clock may have counted the time since then.
+ */
+static struct dmt_view last_seen(const struct dmt_replica *r)
+{
+	struct dmt_view v = dmt_view_of(r->fallback);
+
+	if (r->disk)
+		v.now = r->live_until ?: r->disk->file.written_at;
+	return v;
+}
+
 static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	int ret;
@@ -221,6 +234,7 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 		r->donor.in_flight--;
 	if (!is_awaited(r, m))
 		return;
+	r->attempt.receiver.loader.earlier = last_seen(r);
 	ret = dmt_receiver_add(&r->attempt.receiver, m->body);
 	r->phase = ret > 0 ? DMT_REPLAYING : DMT_LOADING;
 	dmt_attempt_extend(r);

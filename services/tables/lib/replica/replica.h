@@ -111,6 +111,7 @@ struct dmt_round {
  * @why: the error message that explains why the replica is not live
  * @fallback: the state that this member could restore while it is not live
  * @bid: describes @fallback
+ * @live_until: when the replica last lost its table, by CLOCK_BOOTTIME (ms), or 0
  * @attempts: the number of failed attempts to get a copy in this session
  * @seeking_since: when the first JOIN was delivered in this session and view, or 0
  * @was_written: the table already had a commit when this replica got it
@@ -150,6 +151,7 @@ struct dmt_replica {
 	struct dmt_state state;
 	struct dmt_snapshot fallback;
 	struct dmt_bid bid;
+	__u64 live_until;
 	struct dmt_attempt attempt;
 	__u32 attempts;
 	struct dmt_round round;

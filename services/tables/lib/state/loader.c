@@ -46,6 +46,17 @@ static int make_room(struct dmt_loader *l, size_t bytes)
 	return dmt_store_reserve(store, 1, bytes);
 }
 
+static bool had_expired(const struct dmt_loader *l, const struct dmring_entry *e)
+{
+	const struct dmt_entry *old;
+
+	if (!l->expires || !dmt_view_hides(l->earlier))
+		return false;
+
+	old = dmt_tree_find(l->earlier.root, DMT_BYTES(e->key, e->key_len));
+	return old && old->version == e->version && dmt_is_expired(old, l->earlier.now);
+}
+
 int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 {
 	struct dmt_entry like = { .version = e->version, .owner = e->owner, .expires = l->expires };
@@ -54,6 +65,9 @@ int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 		return -EBADMSG;
 	if (make_room(l, e->key_len + e->len))
 		return -ENOMEM;
+
+	if (had_expired(l, e))
+		like.expires = 1;
 	dmt_journal_put(&l->state->store.journal, DMT_BYTES(e->key, e->key_len),
 			DMT_BYTES(e->value, e->len), &like);
 	l->expires = 0;

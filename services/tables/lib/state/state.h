@@ -214,9 +214,10 @@ void dmt_encoder_free(struct dmt_encoder *enc);
 __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
 
 /**
- * struct dmt_loader - builds a state from records. The caller initializes the first four fields.
+ * struct dmt_loader - builds a state from records. The caller initializes the first five fields.
  * @shared: other processes may map the state's arenas
  * @clock_shift: replaces dmt_clock_shift(), unless it is 0
+ * @earlier: entries that have expired there stay so, even if the stream's writer counts later
  * @has_origin: the record with the version and the origin has been read
  * @has_voters: the record with the voters has been read
  * @version: the version of the revision that is being loaded; for a file, 0 until the end
@@ -229,6 +230,7 @@ struct dmt_loader {
 	enum dmt_stream_kind dialect;
 	bool shared;
 	__u64 clock_shift;
+	struct dmt_view earlier;
 	bool has_origin;
 	bool has_voters;
 	__u64 version;
