@@ -16,10 +16,21 @@
  */
 #include "core-internal.h"
 
-/* Returns the time that the read lease of another host can last on this host's clock. */
+#define READ_LEASE_MIN_MS	600U
+
+/*
+ * Returns the length (ns) of the read lease for a quorum lease of @lease_ms. A confirmed time gets
+ * two laps old, and this is at least three laps.
+ */
+static u64 read_lease(u32 lease_ms)
+{
+	return max(READ_LEASE_MIN_MS, lease_ms / 6) * DMRING_NS_PER_MS;
+}
+
+/* Returns how long that can last on another host's clock, with the drift of DMRING_FENCE_MS(). */
 static u64 fence(u32 lease_ms)
 {
-	return DMRING_READ_FENCE_MS((u64)lease_ms) * DMRING_NS_PER_MS;
+	return read_lease(lease_ms) * 5 / 4;
 }
 
 /*
@@ -91,7 +102,7 @@ u64 dmring_core_current_until(const struct dmring_core *c)
 	if (!c->reads.is_confirmed)
 		return 0;
 
-	return l->confirmed + DMRING_READ_LEASE_MS(l->ms) * DMRING_NS_PER_MS;
+	return l->confirmed + read_lease(l->ms);
 }
 
 u64 dmring_core_read_until(const struct dmring_core *c)

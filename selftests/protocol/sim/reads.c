@@ -21,15 +21,7 @@ static u64 true_time(const struct host *h, u64 time)
 	return links_true_time(&h->links, time);
 }
 
-u64 reads_longest_delay(const struct world *w)
-{
-	u64 fence = DMRING_READ_FENCE_MS(DMRING_LEASE_MS(w->o.dead_ms)) * MS;
-
-	/* Even without askers, a host that has joined may have to wait. Its clock may be slow. */
-	return fence * 10 / 9;
-}
-
-/* The clocks have the extreme rates that DMRING_READ_FENCE_MS() allows for. */
+/* The clocks have the extreme rates that DMRING_FENCE_MS() allows for. */
 void reads_boot(struct host *h)
 {
 	bool is_fast = h->w->o.seed / 13 >> h->no % 8 & 1;

@@ -809,8 +809,9 @@ bool lease_all_held(const struct world *w);
  * reads
  */
 
-/* Returns the longest time for which read leases can delay a view change in this schedule. */
-u64 reads_longest_delay(const struct world *w);
+/* The wait for a read lease, on a slow clock. Even without askers, a joining host may wait. */
+#define SIM_READ_WAIT	(750 * MS * 10 / 9)
+
 void reads_boot(struct host *h);
 void reads_crash(struct host *h);
 /* Let the host's members ask for read leases, or stop asking. */

@@ -271,7 +271,7 @@ static u64 ringd_time(const struct world *w)
 
 static u64 extra_time(const struct world *w)
 {
-	return ringd_time(w) + reads_longest_delay(w);
+	return ringd_time(w) + SIM_READ_WAIT;
 }
 
 /*
