@@ -400,7 +400,8 @@ t_large() {
 		hosts "1:$inc,$(list_of 128 :77 | cut -d, -f2-)" cut "$(list_of 128 :0)"
 	equal 'cuts in "view show"' 128 "$(on 1 ringctl -j view show v | grep -o '"messages"' | wc -l)"
 	equal 'cuts in a dump' 128 "$(on 1 ringctl -j view show | grep -o '"messages"' | wc -l)"
-	succeeds on 1 ringctl view install v number 9 attempt 1
+	# No host stays, so the install waits for the read leases of the old view.
+	eventually 60 on 1 ringctl view install v number 9 attempt 1
 	equal 'hosts of the view' 128 "$(of_ring 1 v hosts)"
 	expect_output recv1 '^view 9' 10
 	equal 'hosts in the view event' "$(seq -f +%g 128)" "$(grep '^view 9' "$tmp/recv1" | grep -oE '[+][0-9]+')"
@@ -434,7 +435,7 @@ all_join() {
 			quorum hosts "${list#,}"
 	done
 	for h; do
-		succeeds on "$h" ringctl view install v number "$n" attempt 7
+		eventually 60 on "$h" ringctl view install v number "$n" attempt 7
 	done
 }
 

@@ -51,7 +51,7 @@ static uint32_t any_flags(void)
 {
 	if (one_in(2))
 		return BIT(below(6));
-	return below(64) | (one_in(2) ? DMRING_ATTACH_CALLS : 0) | (one_in(8) ? BIT(31) : 0);
+	return below(128) | (one_in(2) ? DMRING_ATTACH_CALLS : 0) | (one_in(8) ? BIT(31) : 0);
 }
 
 static uint32_t any_argument(enum key key)

@@ -198,7 +198,10 @@ static bool are_complete(const struct step *s)
 	return !p.incomplete;
 }
 
-/* A host that installs stops serving the others' fill, so all of them must be complete first. */
+/*
+ * A host that installs stops serving the others' fill, so all of them must be complete first.
+ * value=N: unless N is 0, the install may have to wait for read leases.
+ */
 int step_install(const struct step *s)
 {
 	struct plan p = { };
@@ -209,6 +212,8 @@ int step_install(const struct step *s)
 	rig_await(step_patience(FILL_MS), are_complete(s), rig_sleep(10));
 	for_each_host(host, ARG(s, HOSTS)) {
 		begin(s, &r, DMRING_CMD_VIEW_INSTALL, p.prepared, p.attempt);
+		if (!ARG(s, VALUE))
+			mnl_attr_put(r.nlh, VIEW(ALL_PREPARED), 0, "");
 		ret = send_step(s, &r, DMRING_CMD_VIEW_INSTALL, host) ?: ret;
 	}
 	return ret;
