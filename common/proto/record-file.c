@@ -47,7 +47,8 @@ static bool parse(const char *line, __u64 *record)
 
 static __u64 assume_stored(const char *ring, const char *path, const char *why)
 {
-	log_ring(ring, "cannot read %s: %s; assuming that keepers have stored the table", path, why);
+	log_ring(ring, "cannot read %s: %s; assuming that keepers have stored the table", path,
+		 why);
 	return DMT_STAGE_STORED;
 }
 

@@ -11,8 +11,9 @@
 #define DMT_STATUS_KEEPER	" keeper"	/* and the name of its socket */
 #define DMT_STATUS_LEASES	" leases"	/* while it may own some */
 #define DMT_STATUS_UNSHARED	" unshared "	/* and the errno for which it is no client */
-/* The progress of a keeper is this while a majority has not stored the table, and otherwise 0. */
+/* The progress says whether most keepers have stored the table. It is 0 in release 1.4. */
 #define DMT_STATUS_UNSTORED	1
+#define DMT_STATUS_STORED	2
 
 #define DMT_STATUS_FAILED	"table failed"
 

@@ -211,18 +211,24 @@ static bool is_recorded(const char *ring)
 }
 
 /* Its keepers may have been started by hand, or on other hosts. Returns true for a problem. */
-static bool check_absent_keepers(struct json_object *report, const struct subject *s)
+static bool check_absent_keepers(struct json_object *report, const struct subject *s,
+				 const struct table_census *census)
 {
 	char hint[256];
+	unsigned int i;
 
+	for (i = 0; i < census->keepers; i++)
+		if (census->keeper[i].loaded)
+			return false;
 	if (!strcmp(field_text(s->ring, "order"), "fifo") || !is_recorded(s->name))
 		return false;
 
 	snprintf(hint, sizeof(hint),
-		 "start its keepers; to give up the stored table, run \"ringctl table reset %s\"",
-		 s->name);
+		 "%s; to give up the stored table, run \"ringctl table reset %s\"",
+		 census->keepers ? "see the logs of its keepers" : "start its keepers", s->name);
 	report_problem(report, s, UNAVAILABLE, hint,
-		       "table \"%s\" is stored on disk, but no keeper is running", s->name);
+		       "table \"%s\" is stored on disk, but no keeper %s", s->name,
+		       census->keepers ? "has loaded it" : "is running");
 	return true;
 }
 
@@ -244,7 +250,7 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		check_own_replica(report, s, &census);
 	else if (table_census_awaits_keepers(&census))
 		query_state(report, s);
-	if (!configured && !census.keepers && check_absent_keepers(report, s))
+	else if ((!configured || census.keepers) && check_absent_keepers(report, s, &census))
 		return;
 	if (!configured && census.loaded && !census.keepers)
 		report_notice(report, s->name,

@@ -62,7 +62,8 @@
  *   tables/lib/store/arena.h: dmt_arena.is_1_4, because its keeper's notice has no clock
  *   tables/lib/rules/recovery.h: DMT_WATERMARKS, because its keepers send none
  *   tables/lib/keeper/server.h: dmt_notice.flags, because its arenas have no dmt_progress
- *   tables/lib/session.c: is_substitute(), because it creates a table without reading the record
+ *   tables/lib/session.c: is_substitute(), and replica/record.c: dmt_record_check_donors(),
+ *       because it creates a table without reading the record
  *
  * For its ringapp
  *   ringapp/protocol/ring.h: PART_AVOID, without which a sidecar does not report its own failure

@@ -174,7 +174,7 @@ struct stored_record {
 	u64 value;
 };
 
-/* Returns a list with the records of all rings of @f and their control rings. Waits for the disk. */
+/* Returns the records of all rings of @f and of their control rings. Waits for the disk. */
 struct stored_record *table_records_read(const struct conf *f, const char *dir);
 void table_records_free(struct stored_record *list);
 

@@ -172,7 +172,7 @@ static bool may_be_in_memory(const char *name)
 	return names && g_strv_contains(names, name);
 }
 
-/* The handle waits if the table has keepers. Otherwise it ends, and the next request tries again. */
+/* The handle waits if the table has keepers. If not, it ends, and the next request retries. */
 static int add_replica(const char *name)
 {
 	const struct dmring_table_opts opts = {

@@ -56,13 +56,14 @@ int table_reset(struct table_cmd *c)
 	if (status)
 		return status;
 	if (!note.exists)
-		return log_err("cannot reset table %s: the module or dmring-host has release 1.4; finish the upgrade",
-			       c->name);
+		return log_err("cannot reset table %s: this host has release 1.4; %s", c->name,
+			       "reload the module, or restart dmring-host");
 
 	if (ring_note_raise(c->name, dmt_record_reset(note.value, ns_now(CLOCK_REALTIME) / 1000)))
 		return STATUS_FAILED;
 
-	printf("table %s is reset; it starts empty, and keepers set their old files aside\n", c->name);
+	printf("table %s is reset; it starts empty, and keepers set their old files aside\n",
+	       c->name);
 	return output_commit();
 }
 

@@ -51,8 +51,7 @@ static void log_result(struct dmt_disk *d, bool changed)
 	const struct dmt_voter *self = dmt_voters_find(&d->taken.voters, node);
 
 	if (d->error)
-		dmt_disk_log(d, "cannot write %s: %s; retrying", d->is_open ? d->file.path : d->path,
-			     d->file.why);
+		dmt_disk_log(d, "cannot write %s: %s; retrying", d->path, d->file.why);
 	else if (has_stored_epoch(d) && self && self->flags & DMT_VOTES &&
 		 !d->taken.voters.joint_at && (changed || strncmp(d->logged, "kept", 4)))
 		dmt_disk_log(d, "kept in %s", d->file.path);

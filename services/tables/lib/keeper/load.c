@@ -65,6 +65,14 @@ static int read_file(struct dmt_disk *d, struct dmt_state *s, bool *is_damaged)
 	return 0;
 }
 
+static int read_instead(struct dmt_disk *d, struct dmt_state *s,
+			const struct dmring_table_kept *kept)
+{
+	int ret = dmt_load_kept(s, kept);
+
+	return ret ? dmt_file_fail(&d->file, ret, dmring_why()) : 0;
+}
+
 /* With @kept or @is_damaged, the table file is not read. After a failure, it is closed. */
 static int load(struct dmt_disk *d, const struct dmring_table_kept *kept, bool is_damaged)
 {
@@ -79,8 +87,8 @@ static int load(struct dmt_disk *d, const struct dmring_table_kept *kept, bool i
 
 	if (!ret && !is_damaged && !kept)
 		ret = read_file(d, &s, &is_damaged);
-	else if (!ret && !is_damaged && (ret = dmt_load_kept(&s, kept)))
-		dmt_file_fail(&d->file, ret, dmring_why());
+	else if (!ret && !is_damaged)
+		ret = read_instead(d, &s, kept);
 
 	if (ret)
 		dmt_file_close(&d->file);
@@ -97,7 +105,7 @@ int dmt_disk_load(struct dmt_disk *d, const struct dmring_table_opts *o)
 	int ret;
 
 	if (snprintf(d->path, sizeof(d->path), "%s", o->file) >= (int)sizeof(d->path))
-		return dmring_fail(-ENAMETOOLONG, "cannot open the table's file: its path is too long");
+		return dmring_fail(-ENAMETOOLONG, "the path of the table's file is too long");
 
 	if (dmt_record_stage(d->link->record) == DMT_STAGE_STORED && !o->kept && !is_damaged &&
 	    dmt_file_is_missing(d->path)) {

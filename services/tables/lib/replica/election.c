@@ -150,6 +150,8 @@ static int send_join(struct dmt_replica *r)
 	if (hosts < 0)
 		return hosts;
 	ret = describe(r, &m, hosts);
+	if (!ret && !live)
+		ret = dmt_record_check_donors(r);
 	if (ret)
 		return ret;
 	m.join.flags |= live ? DMT_NO_COPY | DMT_SERVES : DMT_COPYING;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/text/table-status.h"
 #include "replica.h"
 
 #define RETRY_MS	10
@@ -261,7 +262,7 @@ static int send_due(struct dmt_replica *r)
 	struct dmt_presence self = {
 		.session = r->session, .socket = r->server.id, .loaded = r->phase == DMT_LIVE,
 		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
-		.unstored = r->disk && !dmt_replica_is_stored(r),
+		.storage = dmt_replica_is_stored(r) ? DMT_STATUS_STORED : DMT_STATUS_UNSTORED,
 	};
 	int ret = dmt_status_announce(r->link, self);
 

@@ -8,6 +8,7 @@
  */
 #include <sys/param.h>
 
+#include "common/text/table-status.h"
 #include "replica.h"
 
 /* A new table stores no commit for this long, unless ringd has written the record. */
@@ -80,4 +81,37 @@ int dmt_record_update(struct dmt_replica *r)
 bool dmt_record_is_awaited(const struct dmt_replica *r)
 {
 	return r->link->has_recorder && !r->was_written && is_unrecorded(r);
+}
+
+/* @any: some member has a table. @stored: one of them has a table with keepers. */
+struct donors {
+	bool any;
+	bool stored;
+};
+
+static void count_donor(const struct dmt_presence *p, void *arg)
+{
+	struct donors *donors = arg;
+
+	donors->any |= p->loaded;
+	if (p->role == DMT_ROLE_KEEPER || p->storage == DMT_STATUS_STORED)
+		donors->stored |= p->loaded;
+}
+
+int dmt_record_check_donors(struct dmt_replica *r)
+{
+	struct donors donors = { 0 };
+	int ret;
+
+	if (!r->disk || !(r->bid.flags & DMT_RECORDED) || r->bid.version)
+		return 0;
+
+	ret = dmt_status_survey(r->link, count_donor, &donors);
+	if (ret || !donors.any || donors.stored)
+		return ret;
+
+	dmt_replica_explain(r,
+			    "this keeper's file is missing or damaged, and only programs without a keeper have a table; mount its disk, put the file back, or stop them and run \"ringctl table reset %s\"",
+			    r->link->name);
+	return -EHOSTDOWN;
 }

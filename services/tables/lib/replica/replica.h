@@ -224,6 +224,11 @@ bool dmt_replica_is_stored(const struct dmt_replica *r);
 int dmt_record_update(struct dmt_replica *r);
 /* Must this keeper store nothing more until the new table is recorded? */
 bool dmt_record_is_awaited(const struct dmt_replica *r);
+/*
+ * Call before a JOIN. -EHOSTDOWN: the JOIN would make this keeper store a table from memory in
+ * place of the stored one, whose file it lacks.
+ */
+int dmt_record_check_donors(struct dmt_replica *r);
 
 /* transfer.c: starts a copy of the current state @s for the sender of @join. May return -ENOMEM. */
 int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct dmt_msg *join);

@@ -49,7 +49,7 @@ enum dmt_role {
  * @socket: the ID in the name of a keeper's socket; 0 for other roles
  * @unshared: the errno with which sharing the memory of its host's keeper has failed, or 0
  * @loaded: the handle has a replica with the current table
- * @unstored: it is a keeper, and a majority has not stored the table; never parsed
+ * @storage: DMT_STATUS_STORED or DMT_STATUS_UNSTORED; 0 for a client, and in release 1.4
  * @leases: the handle may own leases, or may not have noticed yet that it lost them
  */
 struct dmt_presence {
@@ -59,8 +59,8 @@ struct dmt_presence {
 	__u32 member;
 	enum dmt_role role;
 	int unshared;
+	__u32 storage;
 	bool loaded;
-	bool unstored;
 	bool leases;
 };
 

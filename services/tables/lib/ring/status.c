@@ -30,7 +30,7 @@ static int publish(struct dmt_link *l, struct dmt_presence p)
 	snprintf(text, sizeof(text), DMT_STATUS_SESSION "%016llx%s%s%s%s",
 		 (unsigned long long)p.session, role_words[p.role], socket,
 		 p.leases ? DMT_STATUS_LEASES : "", unshared);
-	ret = dmring_status_set(l->ring, p.loaded, p.unstored ? DMT_STATUS_UNSTORED : 0, text);
+	ret = dmring_status_set(l->ring, p.loaded, p.storage, text);
 	if (!ret)
 		l->status = p;
 	return ret;
@@ -43,7 +43,7 @@ int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
 	p.leases = old->leases;
 	p.unshared = p.role == DMT_ROLE_REPLICA ? l->unshared : 0;
 	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded ||
-	    p.unshared != old->unshared || p.unstored != old->unstored)
+	    p.unshared != old->unshared || p.storage != old->storage)
 		return publish(l, p);
 	return 0;
 }
@@ -93,6 +93,7 @@ static int survey_one(const struct dmring_member_status *s, void *arg)
 		p.role--;
 	if (p.role == DMT_ROLE_KEEPER)
 		p.socket = strtoull(text, (char **)&text, 16);
+	p.storage = s->progress;
 	p.leases = skip(&text, DMT_STATUS_LEASES);
 	survey->fn(&p, survey->arg);
 	return 0;

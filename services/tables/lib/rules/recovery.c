@@ -22,7 +22,7 @@
 #define SCATTER		0x10000		/* varies the gap, so two salvages begin different epochs */
 #define CLOCK_SLACK	0x1000000ULL	/* versions may be this far ahead of the clock (µs) */
 #define ANY_BID		0		/* as the flags that a bid must have */
-#define RESET_MAX	(1ULL << 52)	/* a later time is invalid, and would exhaust the versions */
+#define RESET_MAX	0x10000000000000ULL	/* µs; a later reset would exhaust the versions */
 
 static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 {
@@ -582,7 +582,7 @@ void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_decisi
 		keep_voters(&best->voters, v);
 	else
 		appoint_voters(ballot, v);
-	/* Even while it is empty, the new table must not give way to a file from before the reset. */
+	/* Even an empty table must not give way to a file from before the reset. */
 	if (decision->action == DMT_CREATE && v->count && first_with(ballot, DMT_RESET))
 		v->flags |= DMT_WRITTEN | DMT_CONFIRMED;
 }

@@ -31,7 +31,7 @@
 #define DMT_RECORDED	0x2000U	/* its host's record says that keepers have stored the table */
 #define DMT_WATERMARKS	0x4000U	/* each of its STORED messages has DMRING_REC_WATERMARK */
 #define DMT_ASSEMBLES	0x8000U	/* knows DMT_PART and DMT_OP_REPLACE, unlike release 1.4 */
-#define DMT_RESET	0x10000U	/* its host's record has a reset, and no stored table since then */
+#define DMT_RESET	0x10000U	/* its host's record ends with a reset */
 
 /**
  * struct dmt_bid - the state that a member could restore
