@@ -30,7 +30,7 @@ ready_or_rejected() {
 	[ -z "$test_bad" ]
 }
 is_ready_or_rejected() { grep -qE "$REJECTED" "$tmp/$1" || "${@:2}"; }
-REJECTED='checksum|truncated|incomplete|corrupt|malformed|damaged'
+REJECTED='checksum|truncated|incomplete|corrupt|malformed|damaged|content is invalid'
 
 # --- ringd's state. Host 1 stays away, so only the stored view gives the others a quorum. ---
 
@@ -47,6 +47,24 @@ check_state() {
 	expect_ring '2 3'
 	equal 'the view' $(($(<"$copy/view") + 1)) "$(of_ring 2 v view)"
 	same_as expected state_facts
+}
+
+# --- the record of a table. A reset must continue from its time, although the clock is earlier. ---
+
+check_record() {
+	local reset_at
+
+	reset_at=$(cut -d' ' -f5 "$copy/v.table")
+	set_clock -1000
+	must hosts_start 1
+	must install -D -m 600 "$copy/v.table" "$tmp/state1/v.table"
+	echo 'ring v order safe' >"$tmp/conf"
+	ringd_start 1
+	ready_or_rejected ringd1 attempt on 1 ringctl ring show v || return
+
+	refused 82 'has keepers, but none is running' on 1 ringctl table hold v
+	succeeds on 1 ringctl table reset v
+	eventually 60 grep -qs " unkept reset $((reset_at + 1))$" "$tmp/state1/v.table"
 }
 
 # --- tables ---
@@ -212,6 +230,7 @@ if [ $# = 0 ]; then
 	fails_if_damaged 7715ffd4/table-2 backup flip backup first
 	fails_if_damaged 7715ffd4/table-2 floor halve table.db.floor
 	fails_if_damaged 384cf925/export-1 export halve export.json
+	fails_if_damaged 52f8c0e2/record-1 record halve v.table
 	fails_if_damaged 488c9bd/functions-1 functions flip v.run.db www-data
 	fails_if_damaged 7715ffd4/functions-3 functions flip v.run.db sticky
 fi

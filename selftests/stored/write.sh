@@ -33,6 +33,17 @@ write_state() {
 	state_facts >"$sample/expected"
 }
 
+# A table is reset once, and then stored.
+write_record() {
+	must hosts_start 1
+	echo 'ring v order safe' >"$tmp/conf"
+	ringd_start 1
+	eventually 60 on 1 ringctl table reset v
+	member 1 keeper ringctl table keep v "$tmp/table.db"
+	eventually 60 grep -qs ' stored ' "$tmp/state1/v.table"
+	save "$tmp/state1/v.table"
+}
+
 start_keeper() {
 	must ringctl ring add v order safe
 	spawn keeper ringctl table keep v "$tmp/table.db"

@@ -5,6 +5,7 @@
 
 MISSING='missing or damaged.*"ringctl table reset v"'
 NO_KEEPER='has keepers, but none is running'
+outsider=(setpriv --reuid 1000 --regid 1000 --clear-groups)
 
 open_with() {	# PYTHON-ARGUMENTS
 	LD_LIBRARY_PATH=$root/ulib PYTHONPATH=$root/ulib/python \
@@ -66,15 +67,14 @@ t_unlisted() {
 	succeeds stored "$tmp/db.superseded-1" precious
 }
 
-about[outsiders]='users who cannot use a table neither set nor clear its record'
+about[outsiders]='a user who may write to a table still cannot reset it'
 t_outsiders() {
-	local nobody=(setpriv --reuid 1000 --regid 1000 --clear-groups)
 	needs_users || return
 	new_ring mode 0666
 	keeper "$tmp/db" 'kept in'
 	succeeds table put k precious
 	stops keeper
-	refused 1 'permi|root' "${nobody[@]}" ringctl table reset v
+	refused 1 'permi|root' "${outsider[@]}" ringctl table reset v
 	refused 82 "$NO_KEEPER" table hold
 }
 
@@ -199,4 +199,46 @@ t_mounted_late() {
 	succeeds table put k new
 	succeeds stored "$tmp/late.db.superseded-1" precious
 	succeeds stored "$tmp/late.db" new
+}
+
+# The flag 2 is DMRING_SEND_ONLY.
+CLAIM='import ctypes, signal, struct, sys
+lib, ring = ctypes.CDLL(sys.argv[1]), ctypes.c_void_p()
+assert not lib.dmring_attach(ctypes.byref(ring), sys.argv[2].encode(), struct.pack("NI68x", 80, 2))
+assert not lib.dmring_status_set(ring, 1, 0, b"table session 0000000000000001 keeper 0000000000000001")
+print("claimed", flush=True), signal.pause()'
+
+about[status]='ringd records the status of a keeper of release 1.4, but not from a user who may only write'
+t_status() {
+	local ring
+	needs_users || return
+	must hosts_start 1
+	printf 'ring v order safe mode 0662\nring w order safe mode 0666\n' >"$tmp/conf"
+	ringd_start 1
+	must until_true 60 attempt on 1 ringctl ring show w
+	for ring in v w; do
+		member 1 "claim$ring" "${outsider[@]}" python3 -c "$CLAIM" "$root/ulib/libdmring.so" $ring
+		expect_output "claim$ring" claimed
+	done
+
+	eventually 60 grep -qs ' stored ' "$tmp/state1/w.table"
+	kill_member KILL claimv
+	refused 82 'nobody holds' on 1 ringctl table get v k
+}
+
+about[functions]='the table of functions waits for its file too'
+t_functions() {
+	must hosts_start 1
+	set_keys "$(ringctl key)"
+	conf 1 key "$tmp/key" functions
+	ringd_start 1
+	eventually 60 on 1 ringctl table get v.run format
+	eventually 60 grep -qs ' stored ' "$tmp/state1/v.run.table"
+	stops ringd1
+	rm "$tmp"/state1/v.run.db*
+
+	ringd_start 1
+	eventually 60 output_has "${MISSING/reset v/reset v.run}" ctl 1 health
+	succeeds on 1 ringctl table reset v.run
+	eventually 120 on 1 ringctl table get v.run format
 }

@@ -161,6 +161,57 @@ static void forced_out(void)
 	expect(elect(b, 2, 1000) == DMT_RESTORE && dmt_is_superseded(&alone, 1, 1001, &founded));
 }
 
+static struct dmt_bid under_record(struct dmt_bid b, __u64 reset_at, enum dmt_stage stage)
+{
+	dmt_bid_apply_record(&b, dmt_record_reach(reset_at << DMT_STAGE_BITS, stage));
+	return b;
+}
+
+static struct dmt_bid empty_disk(int host)
+{
+	return (struct dmt_bid){ .node = host, .flags = DMT_CREATES | DMT_KEEPS | DMT_DISK };
+}
+
+/* One host that remembers the table is enough, and the option wait does not overrule it. */
+static void remembered(void)
+{
+	struct dmt_bid program = { .node = 2, .flags = DMT_CREATES };
+	struct dmt_bid b[] = { empty_disk(0), empty_disk(1), empty_disk(2) };
+
+	expect(elect(b, 3, 1) == DMT_CREATE && elect(&program, 1, 1) == DMT_CREATE);
+	b[0].flags |= DMT_IMPATIENT;
+	b[2] = under_record(program, 0, DMT_STAGE_STORED);
+	expect(elect(b, 3, 1) == DMT_AWAIT_REPAIR && elect(&b[2], 1, 1) == DMT_AWAIT_START);
+
+	b[0] = under_record(program, 0, DMT_STAGE_CONFIGURED);
+	expect(elect(b, 1, 1) == DMT_NO_TABLE);
+
+	b[0] = file(0, BORN, 110, 0);
+	b[0].flags = DMT_CREATES;
+	b[0] = under_record(b[0], 0, DMT_STAGE_STORED);
+	expect(elect(b, 1, 1) == DMT_AWAIT_START);
+
+	/* Members of release 1.4 wait for a damaged file. */
+	expect(under_record(empty_disk(0), 0, DMT_STAGE_STORED).flags & DMT_DAMAGED);
+}
+
+/* The founder's clock is behind that of the host of the reset. */
+static void after_reset(void)
+{
+	struct dmt_bid old = file(0, BORN, 110, ALL), b[3];
+	__u64 reset_at = 1ULL << 40;
+
+	for (int h = 0; h < 3; h++)
+		b[h] = under_record(file(h, BORN, 110, ALL), reset_at, DMT_STAGE_UNKEPT);
+	expect(elect(b, 3, 1) == DMT_CREATE && founded.born > reset_at);
+
+	old.voters.flags = DMT_CONFIRMED;
+	expect(!dmt_must_give_way(&old, 0, &founded));
+	expect(under_record(old, BORN, DMT_STAGE_UNKEPT).version == 110);
+	expect(under_record(old, reset_at, DMT_STAGE_STORED).version == 110);
+	expect(under_record(file(0, BORN, 110, 0), reset_at, DMT_STAGE_UNKEPT).version == 110);
+}
+
 void cases_run(void)
 {
 	later_promise();
@@ -174,4 +225,6 @@ void cases_run(void)
 	second_keepers();
 	nosync_waits_for_its_record();
 	forced_out();
+	remembered();
+	after_reset();
 }

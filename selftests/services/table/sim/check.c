@@ -359,7 +359,8 @@ bool must_commit(void)
 void check_nothing_is_left(void)
 {
 	for_each_host(h) {
-		if (w.disk[h].file.version && !w.disk[h].damaged && !dmt_record_reset_at(w.record[h]))
+		if (w.disk[h].file.version && !w.disk[h].damaged &&
+		    !dmt_record_reset_at(w.record[h]))
 			fail("(d) disk %d has the table, but only a reset ends the wait", h);
 	}
 }

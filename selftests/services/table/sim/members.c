@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "common/text/table-status.h"
 #include "sim.h"
 
 static struct dmt_buf sent;	/* the JOIN, BID or FOUND that the running member has just sent */
@@ -120,6 +121,13 @@ int member_send(struct dmt_bytes message)
 	return 0;
 }
 
+bool has_stored_table(const struct member *m)
+{
+	const struct dmt_voters *v = &w.step[m->cursor].state.voters;
+
+	return m->phase == LIVE && v->flags & DMT_READABLE && dmt_voters_count(v, DMT_VOTES);
+}
+
 int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
 		      void *arg)
 {
@@ -129,6 +137,7 @@ int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *
 				.session = m->replica->session, .node = m->host,
 				.role = m->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
 				.loaded = m->phase == LIVE,
+				.storage = has_stored_table(m) ? DMT_STATUS_STORED : 0,
 			}, arg);
 	}
 	return 0;
@@ -170,12 +179,14 @@ static void note_bid(struct member *m, const struct dmt_msg *msg)
 static void seek(struct member *m)
 {
 	struct dmt_msg msg;
+	int ret;
 
 	m->replica->patience_ms = m->flags & DMT_IMPATIENT ? 0 : -1;
 	if (w.keepers & BIT(m->host))
 		w.record[m->host] = dmt_record_reach(w.record[m->host], DMT_STAGE_CONFIGURED);
 	sent.len = 0;
-	if (dmt_join_advance(m->replica))
+	ret = dmt_join_advance(m->replica);
+	if (ret && ret != -EHOSTDOWN)
 		fail("member %d gives up: %s", number_of(m), m->replica->why);
 	if (dmt_parse(DMT_BYTES(sent.data, sent.len), &msg))
 		return;		/* it has sent nothing */

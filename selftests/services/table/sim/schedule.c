@@ -86,10 +86,8 @@ static void start_replica(void)
 static void note_keeper(void)
 {
 	struct member *m = any_keeper();
-	const struct dmt_voters *v = &w.step[m->cursor].state.voters;
 
-	if (w.has_ringd && m->phase == LIVE && v->flags & DMT_READABLE &&
-	    dmt_voters_count(v, DMT_VOTES))
+	if (w.has_ringd && has_stored_table(m))
 		w.record[m->host] = dmt_record_reach(ring_record(m->host), DMT_STAGE_STORED);
 }
 
@@ -227,7 +225,8 @@ static void mount_disk(struct member *m)
 {
 	struct disk *d = m->disk;
 
-	if (!d->unmounted || m->phase == LIVE || (m->phase != DOWN && m->replica->disk->offer.store))
+	if (!d->unmounted || m->phase == LIVE ||
+	    (m->phase != DOWN && m->replica->disk->offer.store))
 		return;
 
 	trace("disk %d: mounted", m->host);
@@ -449,6 +448,8 @@ static void calm_with_operator(void)
 	for_each_host(h)
 		start_keeper(&w.member[h]);
 	come_to_rest();
+	if (w.listed == BIT(HOSTS))
+		member_kill(&w.member[HOSTS]);
 	for_each_host(h)
 		w.member[h].flags |= DMT_IMPATIENT;
 	come_to_rest();

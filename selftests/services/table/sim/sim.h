@@ -296,6 +296,7 @@ void member_free(struct member *m);
 /* Apply up to @count steps, or try to get the table */
 void member_run(struct member *m, int count);
 void member_go_live(struct member *m);
+bool has_stored_table(const struct member *m);
 void member_see_view(struct member *m);
 int member_send(struct dmt_bytes message);
 
