@@ -83,7 +83,7 @@ class TableBase(Reader, Renewable):
                  memory: bool = False) -> None:
         """Open the table on a ring of order safe or total.
 
-        create=True: create an empty table if none exists.
+        create=True: wait for the keepers to create the table; with process=True, create it.
         memory=True: without keepers, create a table in memory, which can lose commits.
         timeout: for opening, and for each read and write; it can be changed later.
         process=True: use an in-process ring, which needs no kernel module.
