@@ -223,6 +223,9 @@ void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const str
 /* Call this before the first offer of @s, which may be a different table than the last offer. */
 void dmt_disk_switch(struct dmt_disk *d, const struct dmt_state *s);
 
+/* log.c: passes a message to the program, unless it repeats the last one. */
+void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...) __attribute((format(printf, 2, 3)));
+
 /* load.c: loads o->file, or o->kept in its place, before the thread starts. Sets the message. */
 int dmt_disk_load(struct dmt_disk *d, const struct dmring_table_opts *o);
 /* For the disk thread, while d->stored is empty: loads a file that has appeared or changed. */
@@ -233,7 +236,6 @@ int dmt_disk_reopen(struct dmt_disk *d);
 int dmt_disk_prepare_file(struct dmt_disk *d);
 
 /* save.c, for the disk thread */
-void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...) __attribute((format(printf, 2, 3)));
 void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from);
 void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid);
 /* Stores d->taken if the rules allow that yet. @settle: also sync the header and the floor file. */

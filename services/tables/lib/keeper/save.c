@@ -8,7 +8,6 @@
  * noticed.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -21,19 +20,6 @@
 #define REWRITE_NOW	1	/* a value of dmt_disk.rewrite_at that every file exceeds */
 #define STEP_MS	500	/* a change of the wall clock that counts as a step */
 #define SHRINK_MS	60000	/* between attempts to shrink the file, which may lack the space */
-
-void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
-{
-	char text[sizeof(d->logged)];
-	va_list args;
-
-	va_start(args, fmt);
-	vsnprintf(text, sizeof(text), fmt, args);
-	va_end(args);
-	if (d->log && strcmp(text, d->logged))
-		d->log(text, d->log_arg);
-	strcpy(d->logged, text);
-}
 
 void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from)
 {
