@@ -93,7 +93,7 @@ def behind_paused_clients(host):
 @contextmanager
 def quick_restart(host):
     """The new daemon lets the other hosts commit before the old one's read lease has ended. The
-    clients return at that moment, and read before their library's thread has seen the old one end."""
+    clients return at that moment, and read before their library has noticed the restart."""
     with paused([*CLIENTS, "gateway", "keeper"], host):
         host.stop("ringd")
         host.stop("daemon")
