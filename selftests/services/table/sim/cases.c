@@ -29,10 +29,14 @@ static struct dmt_bid file(int host, __u64 began, __u64 version, unsigned int vo
 
 static enum dmt_recovery_action elect(const struct dmt_bid *bid, size_t count, __u64 now)
 {
-	const struct dmt_bid *bids[] = { bid, bid + (count > 1), bid + count - 1 };
+	const struct dmt_bid *bids[MEMBERS];
 	struct dmt_ballot ballot = { bids, count, 3, 3, true };
-	struct dmt_decision decision = dmt_recovery_decide(&ballot);
+	struct dmt_decision decision;
 
+	for (size_t i = 0; i < count; i++)
+		bids[i] = &bid[i];
+
+	decision = dmt_recovery_decide(&ballot);
 	if (decision.action >= DMT_CREATE)
 		dmt_recovery_found(&ballot, &decision, now, &founded);
 	return decision.action;
