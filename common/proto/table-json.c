@@ -235,7 +235,7 @@ static int store_expiring(struct parser *p, struct json_object *object, struct d
 	if (!time || !string_of(value) || json_object_object_length(object) != 2)
 		return fail(p, "expected {\"value\": STRING, \"expires\": UNIX-SECONDS}");
 	if (!(ms >= 1 && ms <= unix_ms() + DMRING_TABLE_TTL_MAX + DAY_MS))
-		return fail(p, "\"expires\" must be in seconds since 1970, and at most 10 years ahead");
+		return fail(p, "the expiry must be in seconds since 1970, and within 10 years");
 
 	ENTRY_EXPIRES(e) = ms + 0.5;
 	return store_string(p, value, &e->len);

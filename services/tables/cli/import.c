@@ -157,7 +157,7 @@ static int check_deletions(const struct table_cmd *c, const struct load *l)
 	if (!c->has_prefix && !c->all) {
 		log_err("table %s is unchanged: \"replace\" would delete keys that %s does not have: %zu",
 			c->name, text_name(c->file), l->others);
-		return log_err("add \"prefix TEXT\" to replace one prefix, or \"all\" for the whole table");
+		return log_err("add \"prefix TEXT\" for one prefix, or \"all\" for all keys");
 	}
 
 	if (!l->entries.count && !c->force) {
