@@ -573,6 +573,11 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 	return 0;
 }
 
+/* Without a group page, no message has a watermark. */
+void dmring_group_get(struct dmring *r, struct dmring_group *g) { *g = (struct dmring_group){ }; }
+int dmring_send_watermark(struct dmring *r, const void *data, size_t len) { abort(); }
+
+int dmring_state(struct dmring *r) { return DMRING_STATE_ATTACHED; }
 int dmring_intact(struct dmring *r) { return 0; }
 int dmring_submit(struct dmring *r) { return 0; }
 int dmring_wake(struct dmring *r) { return 0; }
