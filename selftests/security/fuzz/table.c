@@ -238,7 +238,16 @@ static int note_version(const struct dmring_entry *e, void *versions)
 	return 0;
 }
 
-/* The events are in order, and add up to what the callback reads. */
+/* Reads hide an expired entry before the watch reports its deletion. */
+static int note_expired(const struct dmt_entry *e, void *versions)
+{
+	struct dmring_entry shown = dmt_entry_show(e, false);
+
+	FUZZ_ASSERT(e->key_len != 1 || !((__u64 *)versions)[(__u8)*e->data]);
+	return note_version(&shown, versions);
+}
+
+/* The events are in order, and add up to what the callback reads and what has expired. */
 static void watch(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	bool changed = ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL;
@@ -252,6 +261,7 @@ static void watch(struct dmring_table *t, const struct dmring_table_event *ev, v
 		return;
 	mock.watched = ev->version;
 	FUZZ_ASSERT(!dmring_table_each(t, "", 0, note_version, read));
+	dmt_tree_each_expired(dmt_root(t->calling), mock.now / 1000000, note_expired, read);
 	FUZZ_ASSERT(!changed || !memcmp(read, mock.mirror, sizeof(read)));
 	memcpy(mock.mirror, read, sizeof(read));
 }
