@@ -2,13 +2,12 @@
 /*
  * Fuzz target: dmring.conf, from its encoding to the identification of this host
  *
- * The input is the file. It is also read as ringd's file of reserved names.
+ * The input is the file. It is also read as ringd's files of reserved names and of a record.
  *
  * Covers: common/text/[a-z]*.c common/conf/config.c common/conf/parse.c common/conf/identity.c
  * Covers: common/conf/defaults.c common/conf/ending.c
- * Covers: services/tables/lib/ring/conf.c common/proto/reserved-file.c
+ * Covers: common/proto/record-file.c common/proto/reserved-file.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/[a-z]*.c
- * Links: ulib/delegate.c
  */
 #include <arpa/inet.h>
 #include <ifaddrs.h>

@@ -13,6 +13,7 @@
  * Covers: services/ringd/ctl-keys.c common/proto/ringd-client.c common/proto/ringd-status.c
  * Links: services/ringd/core/[a-z]*.c services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
+ * Links: common/proto/record-file.c
  * Links: kmod/core/view.c common/proto/json-parse.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
  * Links: common/conf/config.c common/conf/ending.c

@@ -12,6 +12,7 @@
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
+ * Links: common/proto/record-file.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
  * Links: common/conf/config.c common/conf/ending.c
  * Links: common/text/[a-z]*.c common/proto/[a-z]*.c
