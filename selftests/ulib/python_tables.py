@@ -8,6 +8,7 @@
 """
 import asyncio
 import contextlib
+import contextvars
 import faulthandler
 import gc
 import importlib.util
@@ -61,7 +62,7 @@ def add_one(txn):
 def elsewhere(call, *arguments):
     """Call it in a thread that is in no lock's block"""
     with ThreadPoolExecutor(1) as pool:
-        return pool.submit(call, *arguments).result()
+        return contextvars.Context().run(pool.submit, call, *arguments).result()
 
 
 def refuses_writes(table):
@@ -246,6 +247,29 @@ def test_guarded_writes():
         assert a.transact(add_one) == 12
 
 
+def test_guarded_threads():
+    """the threads and jobs that a block starts are guarded; a pool's other jobs are not"""
+    def write_late():
+        go.wait()
+        refuses_writes(a)
+        refused.set()
+
+    go, refused = threading.Event(), threading.Event()
+    with two_handles() as (a, b), ThreadPoolExecutor(1) as old, ThreadPoolExecutor(1) as new:
+        assert old.submit(a.put, "count", "10").result()
+        with raises(dmring.LockLost), a.lock("lock"):
+            thread = threading.Thread(target=write_late, daemon=True)
+            thread.start()
+            elsewhere(b.delete, "lock")
+            jobs = [pool.submit(refuses_writes, a) for pool in (old, new)]
+            assert [job.exception() for job in jobs] == [None, None]
+
+        go.set()
+        thread.join()
+        assert refused.is_set()
+        assert [pool.submit(a.transact, add_one).result() for pool in (old, new)] == [11, 12]
+
+
 def test_locks_without_a_block():
     """acquire() guards until a release in any thread, the next acquisition or the table's close"""
     with two_handles() as (a, b):
@@ -304,7 +328,7 @@ def test_greenlets():
         lost.set()
         print(before.get(), inside.get(), thread.result(), put("holder"))
         """], env=os.environ | {"PYTHONPATH": str(PACKAGE)}, capture_output=True, check=False)
-    assert (done.stdout, done.stderr) == (b"before lost thread lost\n", b""), done
+    assert (done.stdout, done.stderr) == (b"before lost lost lost\n", b""), done
 
 
 def test_readme_recipes():
@@ -457,6 +481,17 @@ async def test_asyncio_guarded_writes(a, b):
     with raises(dmring.LockLost):
         await tasks[1]
     assert [entry.key for entry in await a.aget_prefix()] == [b"background", b"unrelated"]
+
+
+@in_asyncio
+async def test_asyncio_writes_beside_a_release(a, b):
+    """asyncio: a release fails no write that a task of the block has in flight"""
+    for turn in range(30):
+        async with a.lock("lock"):
+            puts = [asyncio.create_task(b.put(f"{turn}/{i}", "")) for i in range(20)]
+            await asyncio.sleep(0)
+        await asyncio.gather(*puts)
+    assert len(await a.aget_prefix()) == 600
 
 
 @contextlib.contextmanager

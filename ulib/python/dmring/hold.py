@@ -10,9 +10,9 @@ import logging
 import math
 import threading
 import time
-from concurrent.futures import Future
-from contextlib import closing
-from typing import Any, Callable, NamedTuple, Optional
+from concurrent.futures import Future, wait
+from contextlib import closing, contextmanager
+from typing import Any, Callable, Iterator, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, LockLost, OutcomeUnknown, Unavailable, check
@@ -76,6 +76,8 @@ class Hold:
         self.token = 0
         self._why: Optional[str] = None
         self._lock = threading.RLock()      # protects _why, and is held while on_lost runs
+        self._writes = 0                    # those in flight that the release waits for
+        self._writes_changed = threading.Condition()    # protects _writes
         self.table.add(self)
 
     def check(self) -> None:
@@ -90,13 +92,25 @@ class Hold:
         if self._why:
             raise LockLost(errno.ENOLCK, self._why)
 
-    def is_held(self) -> bool:
-        """As check(), without the exception"""
+    @contextmanager
+    def writing(self, timeout_ms: int) -> Iterator[bool]:
+        """Keep a write of another thread or task from overlapping the release, which would fail it.
+        The value says whether the lock still guards the write."""
+        with self._writes_changed:
+            is_first = not self._unwanted.is_set()
+            self._writes += is_first
+
+        if not is_first:
+            wait([self.released], None if timeout_ms < 0 else timeout_ms / 1000)
+            yield not self.released.done() or bool(self.released.exception())
+            return
+
         try:
-            self.check()
-        except LockLost:
-            return False
-        return True
+            yield True
+        finally:
+            with self._writes_changed:
+                self._writes -= 1
+                self._writes_changed.notify()
 
     def update(self, value: bytes, timeout_ms: int) -> int:
         """Change the lock's value, and return the library's result"""
@@ -195,6 +209,8 @@ class Hold:
     def _release(self) -> None:
         try:
             self.check()
+            with self._writes_changed:
+                self._writes_changed.wait_for(lambda: not self._writes, RELEASE_MS / 1000)
             self._delete(self.token)
         except ConditionFailed:
             self._fail(self.released, LockLost(

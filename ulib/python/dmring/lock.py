@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 from concurrent.futures import Future, wait
 from contextlib import contextmanager
+from contextvars import Context
 from functools import partial
 from typing import Any, Callable, Iterator, Optional
 
@@ -23,7 +24,8 @@ class LockBase:
     """What the blocking and the asyncio lock share. Give each thread or task its own.
 
     While the lock is held, the writes of its thread or task to the table commit only under the
-    lock, and raise LockLost once it is lost. So do those of the tasks and greenlets that it starts.
+    lock, and raise LockLost once it is lost. So do those of the threads, tasks and greenlets that
+    it starts, and of the jobs that it submits to a ThreadPoolExecutor.
 
     token is the fencing token of the last acquisition. Pass it to the guarded resource, which
     must reject lower tokens: a process that is stopped cannot learn of a loss in time."""
@@ -42,7 +44,7 @@ class LockBase:
 
     @contextmanager
     def guard(self) -> Iterator[None]:
-        """Guard the writes of this block too. Use it in other threads that do the lock's work."""
+        """Guard the writes of this block too. Use it in older threads that do the lock's work."""
         section = Section(self._held(), is_block=True)
         try:
             yield
@@ -66,7 +68,7 @@ class LockBase:
             raise RuntimeError("the lock object is in use; give each thread or task its own")
         hold = self._hold = Hold(self._claim, self._timeout, on_lost)
         try:
-            start_thread(hold.run)
+            Context().run(start_thread, hold.run)       # on_lost is in no section
             yield hold.acquired
             self.token = hold.acquired.result()
             if not self.token:

@@ -3,14 +3,19 @@
 
 The library ties a lock's section to a thread, but writes run in worker threads. So a context
 variable has the sections, and a worker enters them for the time of one write.
+
+Only a task inherits the context by itself. From the first lock on, this module also passes the
+sections on to new threads, to the jobs of executors, and to greenlets.
 """
 from __future__ import annotations
 
 import errno
 import sys
 import threading
-from concurrent.futures import Future
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack
 from contextvars import Context, ContextVar
+from functools import cache, partial, wraps
 from typing import Any, Callable
 
 from dmring._lib import lib
@@ -21,7 +26,7 @@ _sections: ContextVar[tuple[Section, ...]] = ContextVar("dmring_sections", defau
 
 
 class Section:
-    """From its creation, this guards the current context and the tasks that start in it.
+    """From its creation, this guards the current context and all work that starts in it.
 
     is_block: a "with" statement will end it. Otherwise the program may never release the lock, so
     the section also ends when the table is closed, or when the context takes the lock again."""
@@ -29,7 +34,8 @@ class Section:
     def __init__(self, hold: Hold, is_block: bool) -> None:
         self.hold = hold
         self._is_block = is_block
-        self._is_over = False       # also for the tasks that have inherited it
+        self._is_over = False       # also for the work that has inherited it
+        _follow_threads()
         _follow_greenlets()
 
         others = (s for s in _sections.get() if s.is_active and not s._gives_way_to(hold))
@@ -56,15 +62,15 @@ class Section:
         return True
 
     def end(self) -> None:
-        """Call this before the release. Tasks that outlive a lost lock stay guarded."""
-        if not self.leave():
+        """Call this before the release. Work that outlives the block stays guarded, unless the
+        release succeeds."""
+        if self.leave():
+            self.hold.released.add_done_callback(self._end_if_released)
+        else:
             self._is_over = True
-        elif self.hold.is_held():
-            self._is_over = True
-            self.hold.released.add_done_callback(self._resume_if_lost)
 
-    def _resume_if_lost(self, released: Future[None]) -> None:
-        self._is_over = not isinstance(released.exception(), LockLost)
+    def _end_if_released(self, released: Future[None]) -> None:
+        self._is_over = not released.exception()
 
 
 def holds_of(name: object) -> list[Hold]:
@@ -74,15 +80,16 @@ def holds_of(name: object) -> list[Hold]:
 
 def guarded(holds: list[Hold], write: Callable[[int], int], timeout_ms: int) -> int:
     """Call write in the library's sections of these locks"""
-    entered: list[tuple[Any, bytes, int, int]] = []     # also keeps the tables open
-    try:
+    with ExitStack() as stack:
         for hold in holds:
-            entered.append((_table_of(hold), hold.key, len(hold.key), hold.token))
-            check(lib.dmring_table_lock_enter(*entered[-1]))
-        return write(timeout_ms)
-    finally:
-        while entered:
-            lib.dmring_table_lock_leave(*entered.pop())
+            if not stack.enter_context(hold.writing(timeout_ms)):
+                continue
+
+            lock = _table_of(hold), hold.key, len(hold.key), hold.token     # keeps the table open
+            check(lib.dmring_table_lock_enter(*lock))
+            stack.callback(lib.dmring_table_lock_leave, *lock)
+        result = write(timeout_ms)
+    return result
 
 
 def _table_of(hold: Hold) -> Any:
@@ -92,6 +99,38 @@ def _table_of(hold: Hold) -> Any:
         raise LockLost(errno.ENOLCK, f"the lock is lost: {error.strerror}") from None
 
 
+def _run_in(sections: tuple[Section, ...], work: Callable[..., Any], /, *args: Any,
+            **kwargs: Any) -> Any:
+    undo = _sections.set(sections)
+    try:
+        return work(*args, **kwargs)
+    finally:
+        _sections.reset(undo)
+
+
+@cache
+def _follow_threads() -> None:
+    """Python has no hook for either call. Outside of sections, both work as before."""
+    start, submit = threading.Thread.start, ThreadPoolExecutor.submit
+
+    @wraps(start)
+    def start_in_sections(thread: threading.Thread) -> None:
+        if sections := _sections.get():
+            setattr(thread, "run", partial(_run_in, sections, thread.run))
+        start(thread)
+
+    @wraps(submit)
+    def submit_in_sections(pool: ThreadPoolExecutor, work: Any, /, *args: Any,
+                           **kwargs: Any) -> Any:
+        if sections := _sections.get():
+            work = partial(_run_in, sections, work)
+        # A thread that the pool starts now will also serve others.
+        return _run_in((), submit, pool, work, *args, **kwargs)
+
+    setattr(threading.Thread, "start", start_in_sections)
+    setattr(ThreadPoolExecutor, "submit", submit_in_sections)
+
+
 def _follow_greenlets() -> None:
     """Unlike a task, a greenlet starts with an empty context. gevent keeps each callback once."""
     if gevent := sys.modules.get("gevent"):
@@ -99,9 +138,7 @@ def _follow_greenlets() -> None:
 
 
 def _pass_on(greenlet: Any) -> None:
-    """A patched thread inherits nothing, like a real one: it may be a pool's, and serve others."""
-    runs_for = getattr(getattr(greenlet, "_run", None), "__self__", None)
-    if not _sections.get() or isinstance(runs_for, threading.Thread):
+    if not _sections.get():
         return
 
     context = greenlet.gr_context.copy() if greenlet.gr_context else Context()
