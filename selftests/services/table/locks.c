@@ -349,6 +349,21 @@ TEST(nobody_puts_a_held_lock)
 	leave(b, NULL);
 }
 
+TEST(puts_that_do_not_wait_are_applied_in_order)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+
+	pause_replica(a);
+	CHECK(dmring_table_put(a, S("j"), S("1"), 0) == -EINPROGRESS);
+	CHECK(dmring_table_put(a, S("j"), S("2"), SHORT) == -EINPROGRESS);
+	put(b, "k", "1");
+	CHECK(dmring_table_put(a, S("k"), S("2"), 0) == -EINPROGRESS);
+	resume_replica();
+
+	CHECK(holds(a, "j=2 k=2 pause= "));
+	leave(a, b);
+}
+
 TEST(a_key_with_data_cannot_be_locked)
 {
 	struct dmring_table *a = join(CREATE), *b = join(0);

@@ -17,6 +17,7 @@
 /**
  * struct plan - what the rules make of a transaction, in one snapshot
  * @is_current: the handle has seen all commits that were acknowledged before the call
+ * @deadline: of the call
  * @arena: that of the snapshot, or NULL if the handle has never had the table
  * @view: the snapshot
  * @extra: the operations to append
@@ -26,6 +27,7 @@ struct plan {
 	struct dmring_table *table;
 	const struct dmt_request *request;
 	bool is_current;
+	__u64 deadline;
 	const struct dmt_arena *arena;
 	struct dmt_view view;
 	struct dmt_buf extra;
@@ -94,6 +96,12 @@ static int plan_op(struct plan *p, const struct dmt_op *op)
 	return 0;
 }
 
+/* A caller that does not wait for outcomes is gone when a conflict calls for another attempt. */
+static bool is_pipelined(const struct plan *p)
+{
+	return !left_ms(p->deadline) || load_relaxed(&p->table->unsure);
+}
+
 /*
  * A single put has taken no snapshot, so the key may be a lock that the handle has not seen yet.
  * A condition finds that out without a round trip of its own.
@@ -116,7 +124,7 @@ static int plan_writes(struct plan *p)
 	struct dmt_op op;
 	int ret = 0;
 
-	if (!p->is_current)
+	if (!p->is_current && !is_pipelined(p))
 		expect_no_new_lock(p);
 	if (!p->view.root || (!p->view.root->leased && p->view.root->soonest == DMT_NEVER))
 		return 0;
@@ -151,7 +159,7 @@ static int check_sections(struct dmring_table *t)
 	return dmt_sections_check(t, false, NULL);
 }
 
-static __s64 submit_plan(const struct plan *p, __u64 deadline)
+static __s64 submit_plan(const struct plan *p)
 {
 	struct dmt_request request = *p->request;
 	size_t len = request.msg->len;
@@ -162,7 +170,7 @@ static __s64 submit_plan(const struct plan *p, __u64 deadline)
 	request.msg->failed |= p->extra.failed;
 	request.check = p->is_guarded ? check_sections : NULL;
 
-	ret = dmt_submit(p->table, &request, deadline);
+	ret = dmt_submit(p->table, &request, p->deadline);
 	request.msg->len = len;
 	return ret;
 }
@@ -171,7 +179,7 @@ static __s64 submit_plan(const struct plan *p, __u64 deadline)
  * Before a put is rejected, a round trip shows whether the lock is still held. It carries the
  * caller's conditions, because one that fails is the better explanation.
  */
-static __s64 submit_conditions(const struct plan *p, __u64 deadline)
+static __s64 submit_conditions(const struct plan *p)
 {
 	struct dmt_reader ops = dmt_ops_of(p->request->msg);
 	struct dmt_buf msg = { 0 };
@@ -189,7 +197,7 @@ static __s64 submit_conditions(const struct plan *p, __u64 deadline)
 			dmt_write_op(&msg, &op);
 	}
 
-	ret = dmt_submit(p->table, &request, deadline);
+	ret = dmt_submit(p->table, &request, p->deadline);
 	dmt_buf_free(&msg);
 	return ret;
 }
@@ -216,9 +224,9 @@ static int revise_plan(struct plan *p)
 }
 
 /* Returns 0 if the lock has been released meanwhile. */
-static int confirm_rejection(struct plan *p, __u64 deadline)
+static int confirm_rejection(struct plan *p)
 {
-	__s64 outcome = submit_conditions(p, deadline);
+	__s64 outcome = submit_conditions(p);
 	int ret;
 
 	if (outcome < 0 && outcome != -EAGAIN)
@@ -234,17 +242,17 @@ static int confirm_rejection(struct plan *p, __u64 deadline)
 	return -EAGAIN;
 }
 
-static __s64 follow_rules(struct plan *p, __u64 deadline)
+static __s64 follow_rules(struct plan *p)
 {
 	__s64 ret = make_plan(p);
 
 	for (;;) {
 		if (ret == -EBUSY)
-			ret = confirm_rejection(p, deadline);
+			ret = confirm_rejection(p);
 		if (ret)
 			return ret;
 
-		ret = submit_plan(p, deadline);
+		ret = submit_plan(p);
 		if (ret != -EAGAIN || !p->extra.len)
 			return ret;
 
@@ -254,13 +262,13 @@ static __s64 follow_rules(struct plan *p, __u64 deadline)
 
 int64_t dmt_submit_write(struct dmring_table *t, const struct dmt_request *req, __u64 deadline)
 {
-	struct plan p = { .table = t, .request = req };
+	struct plan p = { .table = t, .request = req, .deadline = deadline };
 	__s64 ret;
 
 	if (!req->writes || req->msg->failed)
 		return dmt_submit(t, req, deadline);
 
-	ret = follow_rules(&p, deadline);
+	ret = follow_rules(&p);
 	dmt_buf_free(&p.extra);
 	return ret;
 }
