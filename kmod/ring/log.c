@@ -70,11 +70,24 @@ static struct dmring_ev event_of(const struct dmring_log *log, const struct dmri
 	return ev;
 }
 
+/* A needless store would take the cache line away from every reader. */
+static void show(__u64 *word, u64 value)
+{
+	if (*word == value)
+		return;
+
+	/* After the earlier stores to the page. Pairs with the load-acquire in readers. */
+	smp_store_release(word, value);
+}
+
 void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec)
 {
 	struct dmring_ev ev = event_of(log, rec);
 
 	log->event_end = log->next;
+	/* A higher value stands for an undelivered event; dmring_log_show_order() lowers it. */
+	show(&log->group->event_end, max(log->group->event_end, log->event_end));
+
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
 }
@@ -121,16 +134,8 @@ void dmring_log_raise_watermark(struct dmring_log *log, const struct dmring_rec 
 
 	dmring_source_take(&src, number, sizeof(number));
 	log->watermark = max(log->watermark, get_unaligned_le64(number));
-}
-
-/* A needless store would take the cache line away from every reader. */
-static void show(__u64 *word, u64 value)
-{
-	if (*word == value)
-		return;
-
-	/* After the view and index_tail. Pairs with the load-acquire of each word in readers. */
-	smp_store_release(word, value);
+	/* Do not wait for the unlock: a local reader can act on the message before that. */
+	show(&log->group->watermark, log->watermark);
 }
 
 void dmring_log_show_order(struct dmring_log *log, const struct dmring_ordering *order)

@@ -90,6 +90,58 @@ TEST_F(order, the_page_has_the_highest_watermark)
 	}
 }
 
+#define RISING	20000
+
+/* Message N after index position @start has the watermark N. */
+struct rising {
+	const struct dmring_group_page *group;
+	uint64_t start;
+	bool has_ended;
+	bool was_late;
+};
+
+static void *watch_rising(void *arg)
+{
+	struct rising *r = arg;
+
+	while (!__atomic_load_n(&r->has_ended, __ATOMIC_RELAXED)) {
+		uint64_t tail = __atomic_load_n(&r->group->index_tail, __ATOMIC_ACQUIRE);
+
+		if (__atomic_load_n(&r->group->watermark, __ATOMIC_ACQUIRE) < tail - r->start)
+			r->was_late = true;
+	}
+	return NULL;
+}
+
+/* One reader may act on the message at once, while another one relies on the watermark. */
+TEST(a_watermark_is_shown_before_its_message)
+{
+	const struct rig_conf conf = { .order = DMRING_ORDER_SAFE };
+	struct rig_member m = {};
+	struct rising rising;
+	pthread_t watcher;
+
+	ASSERT_EQ(0, rig_ring_add("r", &conf));
+	ASSERT_EQ(0, rig_join(&m, "r", DMRING_ATTACH_SEND_ONLY));
+	ASSERT_EQ(0, send_number(&m, DMRING_REC_WATERMARK, 1, 8));
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, m.group->watermark == 1 &&
+			       m.group->index_tail > m.group->event_end));
+
+	rising = (struct rising){ .group = m.group, .start = m.group->index_tail - 1 };
+	watcher = start_thread(watch_rising, &rising);
+	for (uint64_t number = 2; number <= RISING; number++)
+		ASSERT_TRUE(rig_within(RIG_WAIT_MS,
+				       !send_number(&m, DMRING_REC_WATERMARK, number, 8)));
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, m.group->watermark == RISING));
+	__atomic_store_n(&rising.has_ended, true, __ATOMIC_RELAXED);
+	join_thread(watcher);
+
+	EXPECT_FALSE(rising.was_late);
+	EXPECT_EQ(rising.start + RISING, m.group->index_tail);
+	rig_leave(&m);
+	EXPECT_EQ(0, rig_ring_del("r"));
+}
+
 TEST_F(order, a_watermark_needs_eight_bytes_and_no_headers)
 {
 	struct rig_member *m = &self->sender;

@@ -67,6 +67,22 @@ lone_keeper() {
 	expect_output keeper1 'kept in'
 }
 
+about[one_machine]='a ring of one machine serves no read from the memory of a keeper that was replaced'
+t_one_machine() {
+	must hosts_start 1
+	lone_keeper
+	reader_on 1
+	succeeds put_on 1 k old
+	equal 'the callback' blocked "$(ask 1 block other)"
+	eventually 60 answers fresh 1 check k
+
+	kill_member KILL keeper1
+	keeper_on 1
+	succeeds put_on 1 k new timeout 60
+	equal 'the check' waits "$(ask 1 check k)"
+	kill_member KILL reader1
+}
+
 about[successor]='a lone host, whose lease never ends, serves no read from a ring that was replaced'
 t_successor() {
 	must hosts_start 1
