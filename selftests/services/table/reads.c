@@ -169,4 +169,29 @@ TEST(the_watermark_spares_only_keys_that_no_visible_commit_can_have_changed)
 	dmt_state_clear(&s);
 }
 
+/* Position 3 can become durable through any later report, and a view resets the watermark. */
+TEST(a_report_of_an_earlier_view_counts_like_the_watermark)
+{
+	struct dmt_link link = { .reader_position = &(__u64){ 10 } };
+	struct dmt_replica r = { .link = &link };
+	struct dmt_state *s = &r.state;
+
+	dmt_state_init(s);
+	CHECK(!dmt_store_create(&s->store, (struct dmt_snapshot){ 0 }, false));
+	append(s, "z", true);
+	append(s, "a", true);
+	append(s, "k", true);
+	append(s, "z", true);
+	dmt_voters_add(&s->voters, 1, DMT_VOTES | DMT_PRESENT);
+	dmt_voters_add(&s->voters, 2, DMT_VOTES | DMT_PRESENT);
+	s->voters.voter[0].stored = 3;
+	s->voters.voter[1].stored = 1;
+	s->voters.durable = 1;
+	dmt_publish_revisions(&r);
+
+	CHECK(may_read(s, 0, 10, "z"));
+	CHECK(!may_read(s, 0, 10, "k"));
+	dmt_state_clear(s);
+}
+
 TEST_HARNESS_MAIN

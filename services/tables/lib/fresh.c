@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The parts of the local check (fresh.h) that a read of an idle table does not need */
+#include <sys/param.h>
+
 #include "fresh.h"
 
 #define CHANGES_MAX	256	/* a read looks for its key among this many pending changes */
@@ -34,17 +36,18 @@ static bool may_change(const struct dmt_header *h, struct dmt_bytes key, __u64 p
 
 /*
  * A commit is visible only after a keeper has reported it, so none beyond the watermark is. After a
- * departure, however, other keepers may count, and so the writer must have seen every event.
+ * departure, however, other keepers may count, and so the writer must have seen every event. A view
+ * resets the watermark, but the reports from before it still count towards a majority.
  */
 bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_target *to,
 			       struct dmt_bytes key)
 {
-	/* Both pair with publish_progress(). */
+	/* The loads of the progress pair with publish_progress(). */
 	if (load_acquire(&h->progress.position) < load_acquire(&to->group->event_end) ||
 	    !load_acquire(&h->progress.has_watermarks))
 		return false;
 
-	return !may_change(h, key, to->watermark);
+	return !may_change(h, key, MAX(to->watermark, load_acquire(&h->progress.reported)));
 }
 
 /* The page of a ring that has ended no longer changes, and a lone host's lease never expires. */

@@ -23,11 +23,22 @@ static bool has_watermarks(const struct dmt_state *s)
 	return true;
 }
 
-/* Store both after the published revision. They pair with the loads in fresh.h and fresh.c. */
+static __u64 highest_report(const struct dmt_voters *v)
+{
+	const struct dmt_voter *k;
+	__u64 highest = 0;
+
+	dmt_for_each_voter(k, v)
+		highest = MAX(highest, k->stored);
+	return highest;
+}
+
+/* Store these after the published revision. They pair with the loads in fresh.h and fresh.c. */
 static void publish_progress(struct dmt_replica *r)
 {
 	struct dmt_progress *p = &dmt_state_arena(&r->state)->header->progress;
 
+	store_release(&p->reported, highest_report(&r->state.voters));
 	store_release(&p->has_watermarks, r->link->process_page || has_watermarks(&r->state));
 	if (r->link->reader_position)
 		store_release(&p->position, *r->link->reader_position);

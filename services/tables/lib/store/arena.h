@@ -106,11 +106,14 @@ struct dmt_status {
 /**
  * struct dmt_progress - how far the writer has read the ring; each word is atomic
  * @position: it has applied the records before this index position, and published what is durable
- * @has_watermarks: until the next event, no commit beyond the ring's watermark becomes visible
+ * @has_watermarks: until the next event, no commit beyond both the ring's watermark and @reported
+ *                  becomes visible
+ * @reported: the highest position that any keeper has reported, also in earlier views
  */
 struct dmt_progress {
 	__u64 position;
 	__u64 has_watermarks;
+	__u64 reported;
 };
 
 /**
