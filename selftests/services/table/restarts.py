@@ -249,9 +249,9 @@ def test_transactions_that_only_read_are_fresh(host):
 
     with dmring.Table("t", memory=True) as writer, dmring.Table("t") as reader:
         asyncio.run(check(writer, reader))
-        reader.timeout = 0.2
-        with stopped(host.daemon), raises(TimeoutError):
-            reader.transact(lambda txn: txn["k"])
+        reader.sync()
+        with stopped(host.daemon):
+            equal(reader.transact(lambda txn: txn["k"]), b"199")
 
 
 def test_functions_time_out(host):
