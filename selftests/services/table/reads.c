@@ -99,6 +99,38 @@ TEST(local_reads_never_wait)
 	leave(a, b);
 }
 
+static bool has_shown_old_stall;
+
+void __real_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
+void __wrap_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
+
+void __wrap_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes)
+{
+	const struct dmt_arena *arena = dmt_state_arena(&r->state);
+
+	if (r->phase == DMT_LIVE && arena->header->status.stall &&
+	    dmt_published(arena) != dmt_journal_head(&r->state.store.journal))
+		store_relaxed(&has_shown_old_stall, true);
+	__real_dmt_replica_deliver(r, type, bytes);
+}
+
+/* During a stall, a client's sync returns as soon as it is applied, with what is published. */
+TEST(the_end_of_a_stall_is_published_before_the_next_message)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+
+	pause_replica(b);
+	store_relaxed(&b->arena->header->status.stall, -EHOSTDOWN);
+	put(a, "k", "new");
+	CHECK(dmring_table_sync(a, LONG) > 0);
+	resume_replica();
+
+	CHECK(has_value(dmring_table_get, b, "new"));
+	CHECK(dmring_table_sync(b, LONG) > 0);
+	CHECK(!load_relaxed(&has_shown_old_stall));
+	leave(a, b);
+}
+
 static void read_in_callback(struct dmring_table *t, const struct dmring_table_event *ev, void *ok)
 {
 	if (ev->what == DMRING_TABLE_EV_PUT)

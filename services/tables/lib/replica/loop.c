@@ -152,13 +152,29 @@ static int receive_one(struct dmt_replica *r, int timeout_ms)
 }
 
 /*
+ * While the arena shows a stall, a client's sync returns as soon as it is applied; see result_of().
+ * All that is durable by then must be published.
+ */
+static bool must_publish(const struct dmt_replica *r)
+{
+	const struct dmt_arena *arena = dmt_state_arena(&r->state);
+	const struct dmt_revision *next;
+
+	if (r->phase != DMT_LIVE || !arena->header->status.stall)
+		return false;
+
+	next = dmt_get(&dmt_published(arena)->next);
+	return next && next->position <= dmt_voters_visible(&r->state.voters);
+}
+
+/*
  * Stops at a break in the sequence (r->broken), which the handle must see before further messages.
  */
 static void receive(struct dmt_replica *r, int timeout_ms)
 {
 	int i, ret = 0;
 
-	for (i = 0; i < DMT_RECEIVE_MAX && !ret && !r->broken; i++)
+	for (i = 0; i < DMT_RECEIVE_MAX && !ret && !r->broken && !must_publish(r); i++)
 		ret = receive_one(r, i ? 0 : timeout_ms);
 	if (ret == -ENOTCONN)
 		reattach(r);
