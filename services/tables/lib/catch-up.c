@@ -12,7 +12,7 @@
 #include "fresh.h"
 
 #define PATIENCE_MS	50	/* a read waits this long for the writer, and then syncs */
-#define SLICE_MS	1	/* the writer wakes readers only when it publishes a revision */
+#define SLICE_MS	1	/* nobody wakes a read for a new arena or a new view */
 
 enum verdict {
 	FRESH,
@@ -42,8 +42,8 @@ static enum verdict compare(struct dmring_table *t, struct dmt_target *to, struc
 	if (!arena || arena->is_1_4)
 		return UNKNOWN;
 
-	/* Load the futex before the news that it announces; pairs with dmt_arena_notify(). */
-	seen = sleep ? load_acquire(&arena->header->futex[0]) : 0;
+	/* Load the futex before the news that it announces; pairs with dmt_futex_notify(). */
+	seen = sleep ? load_acquire(&arena->header->progress.futex) : 0;
 	if (dmt_has_reached(arena, to, key))
 		return FRESH;
 
@@ -74,7 +74,7 @@ static enum verdict check_or_sleep(struct dmring_table *t, struct dmt_target *to
 	if (verdict != BEHIND)
 		return verdict;
 
-	dmt_arena_wait(sleep.arena, 0, sleep.seen, SLICE_MS);
+	dmt_futex_wait(&sleep.arena->header->progress.futex, sleep.seen, SLICE_MS);
 	dmt_arena_put(sleep.arena);
 	return BEHIND;
 }

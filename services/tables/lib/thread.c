@@ -62,7 +62,7 @@ static void sleep_on_futex(struct dmring_table *t, int timeout_ms)
 	full_fence();
 	if (!load_relaxed(&t->kicked) && t->session.source && arena == t->arena &&
 	    !load_relaxed(&t->close_by))
-		dmt_arena_wait(arena, futex, seen,
+		dmt_futex_wait(&arena->header->futex[futex], seen,
 			       MIN(timeout_ms, left_ms(t->session.client.check_at)));
 	store_relaxed(&t->sleeping, 0);
 	dmt_arena_put(arena);

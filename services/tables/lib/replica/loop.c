@@ -251,7 +251,7 @@ static void publish(struct dmt_replica *r)
 	dmt_fence_update(r);
 	dmt_publish_revisions(r);
 	publish_status(r);
-	if (r->server.count || load_relaxed(&r->link->waiting_reads))
+	if (r->server.count)
 		dmt_arena_notify(dmt_state_arena(s), s->store.futexes);
 	s->store.futexes = 0;
 	dmt_server_update(&r->server, s);

@@ -55,4 +55,8 @@ void dmt_publish_revisions(struct dmt_replica *r)
 
 	dmt_store_publish(&s->store, visible);
 	publish_progress(r);
+
+	/* Clients cannot write to the arena, so they cannot say whether a read waits. */
+	if (r->server.count || load_relaxed(&r->link->waiting_reads))
+		dmt_futex_notify(&dmt_state_arena(s)->header->progress.futex);
 }

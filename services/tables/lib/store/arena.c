@@ -111,25 +111,32 @@ void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters)
 	dmt_copy_words(voters, &a->header->status.voters, sizeof(*voters));
 }
 
+static void wake(const __u32 *futex)
+{
+	syscall(SYS_futex, futex, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+}
+
 void dmt_arena_wake(const struct dmt_arena *a, unsigned int futex)
 {
-	syscall(SYS_futex, &a->header->futex[futex], FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+	wake(&a->header->futex[futex]);
+}
+
+void dmt_futex_notify(__u32 *futex)
+{
+	/* Publish the news before the futex changes; pairs with the waiter's load-acquire. */
+	store_release(futex, *futex + 1);
+	wake(futex);
 }
 
 void dmt_arena_notify(struct dmt_arena *a, __u64 futexes)
 {
-	for (; futexes; futexes &= futexes - 1) {
-		unsigned int futex = __builtin_ctzll(futexes);
-
-		/* Publish the news before the futex changes; pairs with sleep_on_futex(). */
-		store_release(&a->header->futex[futex], a->header->futex[futex] + 1);
-		dmt_arena_wake(a, futex);
-	}
+	for (; futexes; futexes &= futexes - 1)
+		dmt_futex_notify(&a->header->futex[__builtin_ctzll(futexes)]);
 }
 
-void dmt_arena_wait(const struct dmt_arena *a, unsigned int futex, __u32 seen, int timeout_ms)
+void dmt_futex_wait(const __u32 *futex, __u32 seen, int timeout_ms)
 {
 	struct __kernel_old_timespec time = { timeout_ms / 1000, timeout_ms % 1000 * 1000000 };
 
-	syscall(SYS_futex, &a->header->futex[futex], FUTEX_WAIT, seen, &time, NULL, 0);
+	syscall(SYS_futex, futex, FUTEX_WAIT, seen, &time, NULL, 0);
 }

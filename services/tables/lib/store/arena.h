@@ -109,11 +109,13 @@ struct dmt_status {
  * @has_watermarks: until the next event, no commit beyond both the ring's watermark and @reported
  *                  becomes visible
  * @reported: the highest position that any keeper has reported, also in earlier views
+ * @futex: reads that wait sleep on this word, which changes after the others
  */
 struct dmt_progress {
 	__u64 position;
 	__u64 has_watermarks;
 	__u64 reported;
+	__u32 futex;
 };
 
 /**
@@ -249,7 +251,9 @@ void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters);
 void dmt_arena_notify(struct dmt_arena *a, __u64 futexes);
 /* Wakes the waiters of @futex without changing it, so that a read-only mapping suffices. */
 void dmt_arena_wake(const struct dmt_arena *a, unsigned int futex);
+/* Only for the writer: increments @futex, a word of the header, and wakes its waiters. */
+void dmt_futex_notify(__u32 *futex);
 /* Sleeps until a wake-up or the timeout, unless @futex no longer has the value @seen. */
-void dmt_arena_wait(const struct dmt_arena *a, unsigned int futex, __u32 seen, int timeout_ms);
+void dmt_futex_wait(const __u32 *futex, __u32 seen, int timeout_ms);
 
 #endif /* DMT_STORE_ARENA_H */
