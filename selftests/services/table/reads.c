@@ -101,8 +101,7 @@ TEST(local_reads_never_wait)
 
 static bool has_shown_old_stall;
 
-void __real_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
-void __wrap_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
+typeof(dmt_replica_deliver) __real_dmt_replica_deliver;
 
 void __wrap_dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes)
 {
