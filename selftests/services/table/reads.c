@@ -187,7 +187,7 @@ TEST(the_watermark_spares_only_keys_that_no_visible_commit_can_have_changed)
 	append(&s, "k", false);
 	dmt_store_publish(&s.store, 1);
 	progress = &dmt_state_arena(&s)->header->progress;
-	*progress = (struct dmt_progress){ .position = 10, .has_watermarks = true };
+	*progress = (struct dmt_progress){ .position = 10, .covered = 4 };
 
 	CHECK(may_read(&s, 1, 10, "") && may_read(&s, 2, 10, "k") && may_read(&s, 4, 10, "z"));
 	CHECK(!may_read(&s, 2, 10, "") && !may_read(&s, 2, 10, "a"));
@@ -195,8 +195,11 @@ TEST(the_watermark_spares_only_keys_that_no_visible_commit_can_have_changed)
 	CHECK(!may_read(&s, 5, 10, "z"));	/* the writer has not applied that position */
 	CHECK(!may_read(&s, 1, 11, "z"));	/* nor the last event */
 
-	progress->has_watermarks = false;
-	CHECK(!may_read(&s, 1, 10, "z"));
+	progress->covered = 3;			/* position 4 may have changed the voters */
+	CHECK(may_read(&s, 3, 10, "z") && !may_read(&s, 4, 10, "z"));
+
+	progress->covered = 0;
+	CHECK(!may_read(&s, 0, 10, "z"));
 	dmt_state_clear(&s);
 }
 

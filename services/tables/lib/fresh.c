@@ -42,9 +42,14 @@ static bool may_change(const struct dmt_header *h, struct dmt_bytes key, __u64 p
 bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_target *to,
 			       struct dmt_bytes key)
 {
+	__u64 covered;
+
 	/* The loads of the progress pair with publish_progress(). */
-	if (load_acquire(&h->progress.position) < load_acquire(&to->group->event_end) ||
-	    !load_acquire(&h->progress.has_watermarks))
+	if (load_acquire(&h->progress.position) < load_acquire(&to->group->event_end))
+		return false;
+
+	covered = load_acquire(&h->progress.covered);
+	if (!covered || covered < to->watermark)
 		return false;
 
 	return !may_change(h, key, MAX(to->watermark, load_acquire(&h->progress.reported)));

@@ -23,6 +23,14 @@ static bool has_watermarks(const struct dmt_state *s)
 	return true;
 }
 
+/* A later revision may change the voters, for example to a set that waits for no disk. */
+static __u64 covered_position(const struct dmt_replica *r)
+{
+	if (!r->link->process_page && !has_watermarks(&r->state))
+		return 0;
+	return dmt_journal_head(&r->state.store.journal)->position;
+}
+
 static __u64 highest_report(const struct dmt_voters *v)
 {
 	const struct dmt_voter *k;
@@ -39,7 +47,7 @@ static void publish_progress(struct dmt_replica *r)
 	struct dmt_progress *p = &dmt_state_arena(&r->state)->header->progress;
 
 	store_release(&p->reported, highest_report(&r->state.voters));
-	store_release(&p->has_watermarks, r->link->process_page || has_watermarks(&r->state));
+	store_release(&p->covered, covered_position(r));
 	if (r->link->reader_position)
 		store_release(&p->position, *r->link->reader_position);
 }

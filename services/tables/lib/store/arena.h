@@ -106,14 +106,14 @@ struct dmt_status {
 /**
  * struct dmt_progress - how far the writer has read the ring; each word is atomic
  * @position: it has applied the records before this index position, and published what is durable
- * @has_watermarks: until the next event, no commit beyond both the ring's watermark and @reported
- *                  becomes visible
+ * @covered: until the next event, and while the ring's watermark is at most this position, no
+ *           commit beyond both that watermark and @reported is visible; 0 if that may not hold
  * @reported: the highest position that any keeper has reported, also in earlier views
  * @futex: reads that wait sleep on this word, which changes after the others
  */
 struct dmt_progress {
 	__u64 position;
-	__u64 has_watermarks;
+	__u64 covered;
 	__u64 reported;
 	__u32 futex;
 };
