@@ -85,9 +85,11 @@ static enum verdict wait_for_writer(struct dmring_table *t, struct dmt_target *t
 	__u64 end = MIN(deadline_in(PATIENCE_MS), deadline ?: ~0ULL);
 	enum verdict verdict;
 
+	__atomic_add_fetch(&t->link.waiting_reads, 1, __ATOMIC_SEQ_CST);
 	do {
 		verdict = check_or_sleep(t, to, key);
 	} while (verdict == BEHIND && left_ms(end));
+	__atomic_sub_fetch(&t->link.waiting_reads, 1, __ATOMIC_RELAXED);
 	return verdict;
 }
 
@@ -103,24 +105,11 @@ static int sync_for_read(struct dmring_table *t, __u64 deadline)
 	return dmring_fail(ret, "cannot read the table's latest commits: %s", why);
 }
 
-static int wait_or_sync(struct dmring_table *t, enum verdict verdict, struct dmt_target *to,
-			struct dmt_bytes key, __u64 deadline)
-{
-	if (verdict == BEHIND)
-		verdict = wait_for_writer(t, to, key, deadline);
-
-	/* The keeper may have died, which the table's thread notices only when it looks. */
-	if (verdict == BEHIND)
-		dmt_kick(t);
-
-	return verdict == FRESH ? 0 : sync_for_read(t, deadline);
-}
-
 static int catch_up(struct dmring_table *t, struct dmt_bytes key, int timeout_ms)
 {
 	struct dmt_target to;
 	enum verdict verdict = check_first(t, &to, key);
-	int ret;
+	__u64 deadline;
 
 	if (verdict == UNKNOWN) {
 		dmt_check_attached(t);
@@ -133,10 +122,10 @@ static int catch_up(struct dmring_table *t, struct dmt_bytes key, int timeout_ms
 	if (!timeout_ms)
 		return -EAGAIN;
 
-	__atomic_add_fetch(&t->link.waiting_reads, 1, __ATOMIC_SEQ_CST);
-	ret = wait_or_sync(t, verdict, &to, key, deadline_in(timeout_ms));
-	__atomic_sub_fetch(&t->link.waiting_reads, 1, __ATOMIC_RELAXED);
-	return ret;
+	deadline = deadline_in(timeout_ms);
+	if (verdict == BEHIND)
+		verdict = wait_for_writer(t, &to, key, deadline);
+	return verdict == FRESH ? 0 : sync_for_read(t, deadline);
 }
 
 int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_len, int timeout_ms)

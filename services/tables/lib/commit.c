@@ -12,10 +12,11 @@
  * preempt the table's thread in turn.
  *
  * Memory ordering: the table's thread stores the result and then changes the futex, both with
- * release semantics. await() loads the futex and then the result, both with acquire semantics.
+ * release semantics. sleep_until() loads the futex and then the result, both with acquire semantics.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/futex.h>
@@ -24,6 +25,7 @@
 #include "table.h"
 
 #define FUTEX_BITS	32
+#define LATE_MS		100
 #define CHECK_MS	20	/* between calls of dmt_request.check */
 
 /**
@@ -56,7 +58,7 @@ static __u32 bit_of(const struct dmt_commit *c)
 	return 1U << c->number % FUTEX_BITS;
 }
 
-static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
+static void sleep_until(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
 	struct __kernel_old_timespec at = { deadline / 1000000000, deadline % 1000000000 };
 	__u32 *futex = &t->futex[futex_of(c)], seen;
@@ -67,6 +69,19 @@ static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 dead
 			    bit_of(c)) && errno != EINTR && errno != EAGAIN)
 			return;
 	}
+}
+
+/* The keeper may have died or stopped, which the table's thread notices only when it looks. */
+static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
+{
+	sleep_until(t, c, MIN(deadline_in(LATE_MS), deadline ?: ~0ULL));
+	if (load_acquire(&c->result) || !left_ms(deadline))
+		return;
+
+	if (__atomic_add_fetch(&t->late_commits, 1, __ATOMIC_RELAXED) == 1)
+		dmt_kick(t);
+	sleep_until(t, c, deadline);
+	__atomic_sub_fetch(&t->late_commits, 1, __ATOMIC_RELAXED);
 }
 
 static bool in_session(struct dmring_table *t, __u64 session)
@@ -501,18 +516,6 @@ void dmt_finish_commits(struct dmring_table *t)
 void dmt_abandon_commits(struct dmring_table *t)
 {
 	finish_all(t, true);
-}
-
-bool dmt_has_writes_in_flight(struct dmring_table *t)
-{
-	const struct dmt_commit *c;
-	bool found = false;
-
-	pthread_mutex_lock(&t->lock);
-	cds_list_for_each_entry(c, &t->commits, list)
-		found |= !c->barrier;
-	pthread_mutex_unlock(&t->lock);
-	return found;
 }
 
 void dmt_flush_commits(struct dmring_table *t)

@@ -20,7 +20,7 @@
 #define RESTART_MAX_MS	5000	/* the longest wait for a keeper to restart; see below */
 #define ENTRIES_PER_MS	10
 #define BYTES_PER_MS	20000
-#define SILENT_MS	400	/* reads wait at least this long for a silent keeper */
+#define SILENT_MS	400	/* the shortest wait for a silent keeper */
 
 static bool has_passed(__u64 since, __u64 ms)
 {
@@ -429,18 +429,14 @@ static void lose_keeper(struct dmring_table *t, int error)
 		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");
 }
 
-/*
- * Waiting reads give up on a silent keeper early. A write in flight keeps the handle there, because
- * only that keeper can still tell its outcome.
- */
+/* The handle gives up on a silent keeper early if a read or a commit waits for it. */
 static int check_client(struct dmring_table *t)
 {
 	struct dmt_client *c = &t->session.client;
-	bool is_urgent = t->session.source && load_relaxed(&t->link.waiting_reads);
+	bool is_urgent = t->session.source && load_relaxed(&t->late_commits);
 	int ret = dmt_client_check(c, &t->link, is_urgent);
 
-	if (!ret && is_urgent && c->silent_ms >= SILENT_MS + cost_of_copy(t) &&
-	    !dmt_has_writes_in_flight(t))
+	if (!ret && is_urgent && c->silent_ms >= SILENT_MS + cost_of_copy(t))
 		return -ETIMEDOUT;
 	return ret;
 }

@@ -101,6 +101,7 @@ struct dmt_session {
  * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
  * @sleeping: 1 plus the index of the arena's futex on which the thread sleeps, or 0; atomic
  * @kicked: the thread must check the handle again before it sleeps; atomic
+ * @late_commits: the number of commits and syncs that have waited unusually long; atomic
  * @losses: see struct dmring_table_info; atomic, and written only by the table's thread
  * @futex: the words on which commits wait; atomic, and written only by the table's thread
  * @lock: protects the fields down to @why
@@ -139,6 +140,7 @@ struct dmring_table {
 	__u64 close_by;
 	unsigned int sleeping;
 	bool kicked;
+	unsigned int late_commits;
 	__u64 losses;
 	__u32 futex[DMT_COMMIT_FUTEXES];
 
@@ -362,8 +364,6 @@ void dmt_collect_outcomes(struct dmring_table *t);
 void dmt_finish_commits(struct dmring_table *t);
 /* Ends all commits in flight with -EINPROGRESS, because their outcomes will never be known. */
 void dmt_abandon_commits(struct dmring_table *t);
-/* Is a commit in flight whose outcome matters? It would become unknown without its source. */
-bool dmt_has_writes_in_flight(struct dmring_table *t);
 /* Sends the transactions that committing threads have queued for a group commit. */
 void dmt_flush_commits(struct dmring_table *t);
 

@@ -76,7 +76,7 @@ struct dmt_presence {
  * @group: the group page of @ring, or NULL if it is of no use; protected by RCU
  * @boottime_offset: converts the times of @group; atomic
  * @process_page: in process scope, the page that serves as @group; invariant
- * @waiting_reads: the number of threads that wait in a read; atomic
+ * @waiting_reads: the number of reads that wait for the arena's writer; atomic
  * @status: the status that @ring has published last
  * @unshared: for the next @status; belongs to the table's thread
  * @lease_session: the session for which @status shows leases, or 0
