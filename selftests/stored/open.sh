@@ -230,7 +230,7 @@ if [ $# = 0 ]; then
 	fails_if_damaged 7715ffd4/table-2 backup flip backup first
 	fails_if_damaged 7715ffd4/table-2 floor halve table.db.floor
 	fails_if_damaged 384cf925/export-1 export halve export.json
-	fails_if_damaged 52f8c0e2/record-1 record halve v.table
+	fails_if_damaged a119a930/record-1 record halve v.table
 	fails_if_damaged 488c9bd/functions-1 functions flip v.run.db www-data
 	fails_if_damaged 7715ffd4/functions-3 functions flip v.run.db sticky
 fi
