@@ -98,7 +98,8 @@ t_container() {
 	eventually 60 reads_keeper watch
 	stops keeper
 	chmod 711 "$tmp" && install -d -o 1001 "$tmp/home"
-	spawn keeper "${as_user[@]/1000/1001}" ringctl table keep v "$tmp/home/db" wait 0
+	must install -o 1001 -m 600 "$tmp/db" "$tmp/db.floor" "$tmp/home"
+	spawn keeper "${as_user[@]/1000/1001}" ringctl table keep v "$tmp/home/db"
 	eventually 60 output_has '^copy node [0-9]+ member [0-9]+ reason "the keeper runs neither' table show
 }
 
