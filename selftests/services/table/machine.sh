@@ -120,7 +120,7 @@ t_kept() {
 	keeper "$file" 'kept in'
 	equal restored one "$(table get k)"
 	fill_disk "$tmp/disk"
-	refused 83 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
+	refused 83 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" all replace
 	expect_output keeper 'cannot write .*No space left on device; retrying'
 	refused 82 'table v: too few keepers can write.*No space left' table put k never
 	equal 'with a full disk' one "$(table get k)"
