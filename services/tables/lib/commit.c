@@ -12,7 +12,7 @@
  * preempt the table's thread in turn.
  *
  * Memory ordering: the table's thread stores the result and then changes the futex, both with
- * release semantics. sleep_until() loads the futex and then the result, both with acquire semantics.
+ * release semantics. sleep_until() acquires the futex and then the result.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdio.h>
