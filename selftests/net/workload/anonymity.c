@@ -93,6 +93,15 @@ static void mask_log(__u8 *log)
 	printf(" read %llu %llu marks %x\n", user->log_head, user->out_head, kernel->marks);
 }
 
+/* The leases follow the clock, whoever sends. */
+static void mask_times(struct dmring_group_page *group)
+{
+	group->confirmed = 0;
+	group->current_until = 0;
+	group->read_until = 0;
+	group->excluded_until = 0;
+}
+
 static void dump_areas(const char *path)
 {
 	static __u8 copy[AREA_MAX] __attribute__((aligned(8)));
@@ -106,7 +115,7 @@ static void dump_areas(const char *path)
 		if (a == area_of(DMRING_MAP_LOG))
 			mask_log(copy);
 		if (a == area_of(DMRING_MAP_GROUP))
-			((struct dmring_group_page *)copy)->confirmed = 0;
+			mask_times((struct dmring_group_page *)copy);
 		if (!file || fwrite(copy, 1, len, file) != len || fflush(file))
 			fail("cannot write %s: %m", path);
 		bytes += len;
