@@ -6,6 +6,7 @@
 """
 import asyncio
 import contextlib
+import contextvars
 import ctypes
 import json
 import os
@@ -149,7 +150,7 @@ def test_writes_under_a_lock_fail_through_a_restart(host):
             host.daemon.kill()
             host.daemon.wait()
             lock.wait_lost()
-            unrelated = pool.submit(table.transact, add_ten)
+            unrelated = contextvars.Context().run(pool.submit, table.transact, add_ten)
             for handle in table, second:
                 with raises(dmring.LockLost):
                     handle.put("count", "1")
