@@ -20,6 +20,12 @@ int __wrap_dmt_link_quorum(struct dmt_link *l, struct dmring_quorum *quorum)
 	abort();
 }
 
+/* Nothing here reads the table. */
+bool __wrap_dmt_link_is_attached(struct dmt_link *l)
+{
+	abort();
+}
+
 const char *__wrap_dmring_end_str(int error)
 {
 	abort();
