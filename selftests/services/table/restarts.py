@@ -12,6 +12,7 @@ import json
 import os
 import signal
 import socket
+import subprocess
 import sys
 import tempfile
 import threading
@@ -162,6 +163,23 @@ def test_writes_under_a_lock_fail_through_a_restart(host):
             with raises(dmring.LockLost):
                 table.put("count", "1")
         equal(table["count"], b"10")
+
+
+def test_a_thread_locks_after_the_main_thread_has_ended(host):
+    host.keep()
+    program = """if True:
+        import dmring, threading
+
+        def work():
+            threading.main_thread().join()
+            with dmring.Table("t") as table, table.lock("L"):
+                table.put("k", "late")
+
+        threading.Thread(target=work).start()"""
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TIMEOUT)
+
+    with dmring.Table("t") as table:
+        equal(table["k"], b"late")
 
 
 def test_lock_of_a_paused_holder_is_fenced(host):

@@ -12,7 +12,7 @@ from __future__ import annotations
 import errno
 import sys
 import threading
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import ExitStack
 from contextvars import Context, ContextVar
 from functools import cache, partial, wraps
@@ -36,6 +36,7 @@ class Section:
         self._is_block = is_block
         self._is_over = False       # also for the work that has inherited it
         _follow_threads()
+        _follow_executors()
         _follow_greenlets()
 
         others = (s for s in _sections.get() if s.is_active and not s._gives_way_to(hold))
@@ -110,14 +111,26 @@ def _run_in(sections: tuple[Section, ...], work: Callable[..., Any], /, *args: A
 
 @cache
 def _follow_threads() -> None:
-    """Python has no hook for either call. Outside of sections, both work as before."""
-    start, submit = threading.Thread.start, ThreadPoolExecutor.submit
+    """Python has no hook for this. Outside of sections, a thread starts as before."""
+    start = threading.Thread.start
 
     @wraps(start)
     def start_in_sections(thread: threading.Thread) -> None:
         if sections := _sections.get():
             setattr(thread, "run", partial(_run_in, sections, thread.run))
         start(thread)
+
+    setattr(threading.Thread, "start", start_in_sections)
+
+
+@cache
+def _follow_executors() -> None:
+    try:
+        from concurrent.futures import ThreadPoolExecutor
+    except RuntimeError:
+        return      # The main thread has ended, so the program cannot have an executor either.
+
+    submit = ThreadPoolExecutor.submit
 
     @wraps(submit)
     def submit_in_sections(pool: ThreadPoolExecutor, work: Any, /, *args: Any,
@@ -127,7 +140,6 @@ def _follow_threads() -> None:
         # A thread that the pool starts now will also serve others.
         return _run_in((), submit, pool, work, *args, **kwargs)
 
-    setattr(threading.Thread, "start", start_in_sections)
     setattr(ThreadPoolExecutor, "submit", submit_in_sections)
 
 
