@@ -87,9 +87,9 @@ class Gateway:
         self.master = TMP / f"master-{next(numbers)}"
         self.process = start(TMP / "ringapp", *["--master", self.master] * master, *self.words,
                              user=user)
-        until(lambda: " is at " in self.process.output() or self.process.poll() is not None)
-        found = re.search(r" is at (?:unix:(.*)|http://\[?(.*?)\]?:(\d+))$",
-                          self.process.output(), re.M)
+        address = re.compile(r" is at (?:unix:(.*)|http://\[?(.*?)\]?:(\d+))$", re.M)
+        until(lambda: address.search(self.process.output()) or self.process.poll() is not None)
+        found = address.search(self.process.output())
         assert found, self.process.output()
         self.address = found[1] or (found[2], int(found[3]))
 
