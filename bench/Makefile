@@ -8,7 +8,7 @@ UNINSTALLED := dmring-bench table-bench
 CLEAN := dmring-compare store-bench store-bench-released build out languages/go-end
 include ../tools/rules.mk
 
-override CFLAGS += -std=gnu11 -Wno-unused-parameter
+override CFLAGS += -std=gnu2x -Wno-unused-parameter
 override LDLIBS += -lm
 
 dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)

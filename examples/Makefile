@@ -7,9 +7,9 @@ PKG_CONFIG ?= pkg-config
 TREE ?= $(patsubst %/ulib/include/dmring.h,%,$(wildcard ../ulib/include/dmring.h))
 
 CFLAGS ?= -O2 -g
-override CFLAGS += -std=gnu11 -Wall -Wextra -pthread
+override CFLAGS += -std=gnu2x -Wall -Wextra -pthread
 CXXFLAGS ?= -O2 -g
-override CXXFLAGS += -std=c++17 -Wall -Wextra -pthread
+override CXXFLAGS += -std=c++23 -Wall -Wextra -pthread
 
 PROGS := hello member bare echo workqueue cache board lock ratelimit loadavg
 CXXPROGS := chat

@@ -24,7 +24,7 @@ SONAME := $(SO).$(firstword $(subst ., ,$(VERSION)))
 OBJS := $(SRCS:.c=.o)
 
 CFLAGS ?= -O2 -g
-override CFLAGS += -std=gnu11 -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
+override CFLAGS += -std=gnu2x -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
 	-I$(TOP)/ulib/include -I$(UAPI) $(shell $(PKG_CONFIG) --cflags $(PACKAGES))
 
 # pkg-config splits its values as the shell does.

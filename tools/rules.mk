@@ -31,7 +31,7 @@ LIBCOMMON := $(TOP)/common/libdmcommon.a
 LIBCOMMON_EV := $(TOP)/common/libdmcommon-ev.a
 
 CFLAGS ?= -O2 -g
-override CFLAGS += -Wall -Wextra
+override CFLAGS += -std=gnu2x -Wall -Wextra
 override CPPFLAGS += -I. -I$(TOP) -I$(TOP)/include/uapi -I$(TOP)/ulib/include -D_GNU_SOURCE -MMD -MP
 override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags $(PACKAGES))
 override LDLIBS += -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(PACKAGES)) -pthread

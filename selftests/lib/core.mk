@@ -7,7 +7,7 @@
 CORE ?= ../../../kmod/core
 COORDINATOR ?= ../../../services/ringd/core
 OUT ?= .
-ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP $(MORE_CFLAGS) \
+ALL_CFLAGS := -std=gnu2x -Wall -Wextra -Wno-missing-field-initializers -MMD -MP $(MORE_CFLAGS) \
 	-I$(CORE) -I$(COORDINATOR) -I../../../include/uapi $(CFLAGS)
 
 CORE_SRCS := $(sort $(wildcard $(CORE)/*.c $(CORE)/*/*.c))

@@ -28,7 +28,7 @@ override CPPFLAGS += -D_GNU_SOURCE -I$(TOP) -I$(TOP)/include/uapi -I$(TOP)/ulib/
 override LDLIBS += -lmnl -lurcu-bp
 WARNINGS := -Wall -Wextra -Wno-unused-parameter
 SANITIZER = $(if $(SANITIZE),-O1 -fsanitize=$(SANITIZE) -fno-sanitize-recover=all -Wno-tsan)
-COMPILE = $(CC) $(CPPFLAGS) -std=gnu11 $(WARNINGS) -pthread $(CFLAGS) $(SANITIZER) -c -o $@
+COMPILE = $(CC) $(CPPFLAGS) -std=gnu2x $(WARNINGS) -pthread $(CFLAGS) $(SANITIZER) -c -o $@
 
 # $(call objects,PATTERN...): the objects of sources in other folders, named from the top of the tree
 objects = $(patsubst $(TOP)/%.c,obj/%.o,$(wildcard $(addprefix $(TOP)/,$1)))
@@ -44,7 +44,7 @@ $(PROGS): %: %.o librig.a $(addprefix $(TOP)/,$(LIBRARIES) ulib/libdmring-core.a
 	$(QUIET_CC)$(COMPILE) $<
 
 %.o: %.cc
-	$(QUIET_CC)$(CXX) $(CPPFLAGS) -std=c++17 $(WARNINGS) -pthread $(CXXFLAGS) -c -o $@ $<
+	$(QUIET_CC)$(CXX) $(CPPFLAGS) -std=c++23 $(WARNINGS) -pthread $(CXXFLAGS) -c -o $@ $<
 
 # Libraries for LD_PRELOAD
 %.so: %.c

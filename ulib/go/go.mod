@@ -3,4 +3,4 @@
 // The module is published nowhere. No host can have a name in the domain "invalid" (RFC 2606).
 module dmring.invalid/dmring
 
-go 1.21
+go 1.27

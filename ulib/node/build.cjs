@@ -53,7 +53,7 @@ function libraryFlags() {
 /** @param {string[]} library the compiler's flags for libdmring */
 function compile(library) {
 	const [compiler, ...options] = words(process.env.CC || 'cc');
-	const done = spawnSync(compiler, [...options, '-std=gnu11', '-O2', '-Wall', '-pthread', '-fPIC',
+	const done = spawnSync(compiler, [...options, '-std=gnu2x', '-O2', '-Wall', '-pthread', '-fPIC',
 		'-shared', '-fvisibility=hidden', '-Wl,-z,nodelete', ...words(process.env.CFLAGS),
 		...headerFlags(), '-o', 'dmring.node', ...SOURCES,
 		...words(process.env.LDFLAGS), ...library], { cwd: __dirname, stdio: 'inherit' });

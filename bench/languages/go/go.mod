@@ -3,7 +3,7 @@
 // The linters use this file, and so need no download. The build uses nats.mod.
 module dmring.invalid/bench
 
-go 1.21
+go 1.27
 
 require dmring.invalid/dmring v0.0.0
 

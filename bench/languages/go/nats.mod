@@ -2,7 +2,7 @@
 
 module dmring.invalid/bench
 
-go 1.26.0
+go 1.27
 
 require (
 	dmring.invalid/dmring v0.0.0

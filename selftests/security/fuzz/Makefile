@@ -10,7 +10,7 @@ PACKAGES := libmnl json-c libsodium liburcu-bp sqlite3 glib-2.0 libssl libcrypto
 
 CC := clang
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all
-CFLAGS := -std=gnu11 -gline-tables-only -fno-strict-aliasing \
+CFLAGS := -std=gnu2x -gline-tables-only -fno-strict-aliasing \
 	-Wall -Wno-pointer-type-mismatch -Wno-c2x-extensions
 # A build that only replays inputs needs no optimization and no coverage, and takes a third as long.
 ifndef REPLAY

@@ -31,7 +31,7 @@ restarts-thread: restarts.c event-loop.c lag.c
 members-address: members.c calls.c event-loop.c forks.c drains.c headers.c jobs.c lag.c \
 	loopback.c mux.c replies.c streaming.c
 $(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) librig.a
-	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu11 -pthread -g1 \
+	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu2x -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)
 
 all: $(if $(QUICK),,$(SANITIZED_PROGS))

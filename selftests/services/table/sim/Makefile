@@ -9,7 +9,7 @@ OUT ?= .
 SEEDS ?= 10000
 CFLAGS ?= -O2 -g
 # A fortified _longjmp() rejects a jump to another stack. A stub must still have a prototype.
-ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -Wno-unused-parameter -MMD -MP \
+ALL_CFLAGS := -std=gnu2x -Wall -Wextra -Wno-missing-field-initializers -Wno-unused-parameter -MMD -MP \
 	      -D_GNU_SOURCE -I$(TABLE) -I$(TOP) -I$(TOP)/ulib/include \
 	      -I$(TOP)/include/uapi $(CFLAGS) -U_FORTIFY_SOURCE -Werror=missing-prototypes
 TESTED := rules/voters rules/recovery rules/disk-actions replica/election replica/record keeper/disk \

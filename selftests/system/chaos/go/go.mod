@@ -2,7 +2,7 @@
 
 module dmring.invalid/chaos
 
-go 1.21
+go 1.27
 
 require dmring.invalid/dmring v0.0.0
 

@@ -12,7 +12,7 @@ SHIM_INCLUDE := $(TOP)/host/build/include
 include $(TOP)/host/kmod.mk
 .DEFAULT_GOAL := $(if $(filter .,$(OUT)),check,programs)
 
-COMPILE = $(CC) -std=gnu11 -MMD -MP -D_GNU_SOURCE -I$(TOP) -I$(TOP)/ulib/include \
+COMPILE = $(CC) -std=gnu2x -MMD -MP -D_GNU_SOURCE -I$(TOP) -I$(TOP)/ulib/include \
 	-I$(TOP)/include/uapi $(CFLAGS) -c -o $@ $<
 LIBCORE := $(TOP)/ulib/libdmring-core.a
 TABLE_OBJS := $(patsubst $(TABLE)/%.c,$(OUT)/table/%.o,$(wildcard $(TABLE)/*.c $(TABLE)/*/*.c))
