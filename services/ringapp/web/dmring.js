@@ -11,14 +11,15 @@
  */
 
 /** @typedef {string | Uint8Array} Data - text if it is UTF-8, unless attached with `binary` */
+/** @typedef {Uint8Array<ArrayBuffer>} Bytes - not in shared memory, which fetch() rejects */
 /** @typedef {(data: Data) => unknown} Server - its result, awaited, is the reply */
 /** @typedef {string | (() => string | Promise<string>)} TicketSource */
 /** @typedef {{url?: string | URL, token?: string, ticket?: TicketSource, binary?: boolean}} Options */
 /** @typedef {{page: string, gateway: string, max: number}} Session */
-/** @typedef {{bytes: Uint8Array, topic: Uint8Array}} Message - the topic may be empty */
+/** @typedef {{bytes: Bytes, topic: Bytes}} Message - the topic may be empty */
 /** @typedef {{resolve: () => void, reject: (e: unknown) => void}} Pending */
 /** @typedef {Message & Pending} Outgoing */
-/** @typedef {string | Uint8Array | Blob | FormData | URLSearchParams | ReadableStream} Content */
+/** @typedef {string | Bytes | Blob | FormData | URLSearchParams | ReadableStream} Content */
 /** @typedef {{type: string, id?: string, topic?: string, data: string[]}} StreamEvent */
 /** @typedef {(data: Data, topic: Data) => void} Subscriber */
 
@@ -130,7 +131,7 @@ function contentOf(data) {
 /**
  * Returns the bytes that fetch() would send, or JSON. The result is a function if they must be read.
  * @param {unknown} data
- * @returns {Uint8Array | (() => Promise<Uint8Array>)}
+ * @returns {Bytes | (() => Promise<Bytes>)}
  */
 function bytesOf(data) {
 	const content = contentOf(data) ?? JSON.stringify(data) ?? "";
@@ -176,7 +177,7 @@ function topicBytes(topic, least = 1) {
 	return bytes;
 }
 
-/** @param {Uint8Array} bytes */
+/** @param {Bytes} bytes */
 function toPercent(bytes) {
 	return Array.from(bytes, byte => "%" + byte.toString(16).padStart(2, "0")).join("");
 }
@@ -187,7 +188,7 @@ function fromPercent(text) {
 		part => part.length > 1 ? parseInt(part.slice(1), 16) : part.charCodeAt(0));
 }
 
-/** @param {Uint8Array} bytes */
+/** @param {Bytes} bytes */
 function textIfValid(bytes) {
 	try {
 		return decoder.decode(bytes);
@@ -214,7 +215,7 @@ function backOff(failures) {
 /**
  * Replaces EventSource, which cannot send a token in a header, hides the reason for a rejection,
  * and does not detect a stalled connection.
- * @param {ReadableStream<Uint8Array>} body
+ * @param {ReadableStream<Bytes>} body
  * @param {(event: StreamEvent) => void} take
  * @param {() => void} alive
  */
@@ -364,7 +365,7 @@ class Gateway {
 	 * Commands are idempotent, but only within that process.
 	 * @param {Session} session
 	 * @param {object} args
-	 * @param {Uint8Array[]} [data]
+	 * @param {Bytes[]} [data]
 	 */
 	async command(session, args, data = []) {
 		const body = new Blob([JSON.stringify({ page: session.page, ...args }), "\n", ...data]);
@@ -388,7 +389,7 @@ class Gateway {
 	 * reject a delayed copy.
 	 * @param {Session} session
 	 * @param {object} args
-	 * @param {Uint8Array[]} [data]
+	 * @param {Bytes[]} [data]
 	 */
 	change(session, args, data) {
 		return this.command(session, { ...args, change: ++this.changes }, data);
@@ -418,7 +419,7 @@ class Outbox {
 
 	/**
 	 * A message that must be read first, such as a Blob, delays the later ones.
-	 * @param {Uint8Array} topic
+	 * @param {Bytes} topic
 	 * @param {unknown} data
 	 * @param {Pending} pending
 	 */
@@ -552,7 +553,7 @@ class Subscriptions {
 	}
 
 	/**
-	 * @param {Uint8Array} topic
+	 * @param {Bytes} topic
 	 * @param {boolean} prefix
 	 */
 	static key(topic, prefix) {
@@ -585,7 +586,7 @@ class Subscriptions {
 
 	/**
 	 * As with events, a subscriber's exception does not affect the others.
-	 * @param {Uint8Array} topic
+	 * @param {Bytes} topic
 	 * @param {Data} data
 	 */
 	deliver(topic, data) {
@@ -825,7 +826,7 @@ class Ring {
 		});
 	}
 
-	/** @param {Uint8Array} bytes */
+	/** @param {Bytes} bytes */
 	_data(bytes) {
 		return this._binary ? bytes : textIfValid(bytes);
 	}
@@ -1103,13 +1104,13 @@ class Lock {
 	 * @param {Gateway} gateway
 	 * @param {string} key
 	 * @param {number} ttl - seconds
-	 * @param {Lock} [outer] - a lock of the same table, which guards this one's writes too
+	 * @param {Lock[]} outer - locks of the same table, which guard this one's writes too
 	 */
 	constructor(gateway, key, ttl, outer) {
 		this._gateway = gateway;
 		this._key = key;
 		/** @type {Lock[]} */
-		this._guards = [...outer?._guards ?? [], this];
+		this._guards = [...outer, this];
 		this._path = `?table/${encodeURIComponent(key)}&`;
 		this._ttl = ttl;
 		this._quarterMs = ttl * 250;
@@ -1261,7 +1262,7 @@ class Lock {
  */
 export async function withLock(table, key, work, options = {}) {
 	const { ttl = 10, wait = Infinity, holder = "", within } = options;
-	const lock = new Lock(new Gateway(table, options), key, ttl, within);
+	const lock = new Lock(new Gateway(table, options), key, ttl, within?._guards ?? []);
 
 	await lock._acquire(wait, holder);
 	try {

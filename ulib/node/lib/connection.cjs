@@ -238,4 +238,4 @@ class Connection {
 	}
 }
 
-module.exports = { Connection };
+exports.Connection = Connection;

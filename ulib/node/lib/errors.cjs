@@ -55,7 +55,12 @@ function describe(error) {
 	}
 }
 
-module.exports = {
-	ERRNO, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
-	errorFrom, describe,
-};
+exports.ERRNO = ERRNO;
+exports.DmringError = DmringError;
+exports.GapError = GapError;
+exports.CallError = CallError;
+exports.CallNotExecuted = CallNotExecuted;
+exports.CallOutcomeUnknown = CallOutcomeUnknown;
+exports.HandlerError = HandlerError;
+exports.errorFrom = errorFrom;
+exports.describe = describe;

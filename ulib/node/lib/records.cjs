@@ -105,4 +105,6 @@ class Message extends Payload {
 	}
 }
 
-module.exports = { Records, Payload, Message };
+exports.Records = Records;
+exports.Payload = Payload;
+exports.Message = Message;
