@@ -201,7 +201,7 @@ def name_for_tsc(path: Path) -> str:
 
 def target_for_tsc(path: Path) -> str:
     if javascript_suffix(path).startswith((".m", ".c")):
-        return "--target es2022 --module nodenext"
+        return "--target esnext --module nodenext --types node"
     return "--target es2021 --module es2022 --moduleDetection force --typeRoots none"
 
 
