@@ -2,6 +2,7 @@
 
 // Package dmring makes a Go program a member of a ring, for publish/subscribe and RPC between the
 // hosts of a cluster without a broker. It calls libdmring through cgo, and runs on Linux.
+// Elsewhere and without cgo, it compiles, and [Connect] returns [errors.ErrUnsupported].
 //
 // [Connect] returns a [Conn], which any number of goroutines may share. Goroutines that wait in
 // this package hold no operating system thread.

@@ -75,13 +75,15 @@ import "C"
 import (
 	"fmt"
 	"math"
+	"os"
 	"strings"
 	"syscall"
 	"time"
 	"unsafe"
 )
 
-// This is the only file that calls C. It converts types; <dmring_mux.h> has the rules.
+// This file converts types; <dmring_mux.h> has the rules. Only files that call C have the build
+// constraint above. unsupported.go repeats the names that other files use.
 
 const (
 	flagNoEcho   = C.DMRING_NO_ECHO
@@ -121,18 +123,6 @@ type mux struct {
 	headers [C.DMRING_HEADERS_MAX + 1]byte
 }
 
-// A record is a struct dmring_mux_record. Its slices point into its batch.
-type record struct {
-	kind                int
-	id                  uint64
-	errno               syscall.Errno
-	value               int
-	name, headers, data []byte
-}
-
-// A batch is a sequence of records.
-type batch []byte
-
 // next removes the first record. Appending to one of its slices cannot overwrite another.
 func (b *batch) next() record {
 	head := (*C.struct_dmring_mux_record)(unsafe.Pointer(&(*b)[0]))
@@ -151,11 +141,6 @@ func (b *batch) next() record {
 		headers: body[nameEnd:headersEnd:headersEnd],
 		data:    body[headersEnd:end:end],
 	}
-}
-
-// clone gives b its own memory. A program that keeps a payload must not keep a whole batch alive.
-func clone(b []byte) []byte {
-	return append([]byte{}, b...)
 }
 
 func chars(b []byte) *C.char {
@@ -247,8 +232,20 @@ func (m *mux) hasService(service string) bool {
 	return C.dmring_mux_has_service(m.c, chars(append([]byte(service), 0))) != 0
 }
 
-func (m *mux) fd() int {
-	return int(C.dmring_mux_fd(m.c))
+// pollable duplicates the descriptor, because a File closes its own. The runtime polls only a
+// non-blocking one.
+func (m *mux) pollable() (*os.File, error) {
+	fd := C.dmring_mux_fd(m.c)
+	dup, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(fd), syscall.F_DUPFD_CLOEXEC, 0)
+	if errno != 0 {
+		return nil, errno
+	}
+
+	if err := syscall.SetNonblock(int(dup), true); err != nil {
+		syscall.Close(int(dup))
+		return nil, err
+	}
+	return os.NewFile(dup, "dmring"), nil
 }
 
 func (m *mux) hasQuorum() bool {

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 
-//go:build linux && cgo
-
 package dmring
 
 import (
 	"errors"
-	"os"
 	"syscall"
 )
 
 // startReader starts the connection's one goroutine. It waits for the multiplexer in the runtime's
 // poller, and passes the records to other goroutines.
 func (c *Conn) startReader() *Error {
-	poller, err := pollableCopy(c.mux.fd())
+	poller, err := c.mux.pollable()
 	if err != nil {
 		return systemError("cannot duplicate the descriptor", err)
 	}
@@ -40,21 +37,6 @@ func (c *Conn) startReader() *Error {
 		c.endLocked(systemError("cannot poll the descriptor", err))
 	}()
 	return nil
-}
-
-// pollableCopy duplicates fd, because a File closes its descriptor. The runtime polls only a
-// non-blocking one.
-func pollableCopy(fd int) (*os.File, error) {
-	dup, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(fd), syscall.F_DUPFD_CLOEXEC, 0)
-	if errno != 0 {
-		return nil, errno
-	}
-
-	if err := syscall.SetNonblock(int(dup), true); err != nil {
-		syscall.Close(int(dup))
-		return nil, err
-	}
-	return os.NewFile(dup, "dmring"), nil
 }
 
 func systemError(text string, err error) *Error {

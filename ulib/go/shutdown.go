@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 
-//go:build linux && cgo
-
 package dmring
 
 import (

@@ -4,17 +4,21 @@
 # nothing, so that the other tests can be built. The suite "go" then fails.
 
 GO := ../../../tools/go
-TESTS := dmring.test dmringtest.test resources.test
+TESTS := dmring.test dmringtest.test resources.test no-cgo.test
 
 all: $(if $(shell $(GO) version 2>/dev/null),$(TESTS))
 
 dmring.test: PACKAGE := dmring.invalid/dmring
 dmringtest.test: PACKAGE := dmring.invalid/dmring/dmringtest
 resources.test: PACKAGE := .
+no-cgo.test: PACKAGE := dmring.invalid/dmring
+
+BUILD = $(GO) test -race
+no-cgo.test: BUILD = $(GO) exec env CGO_ENABLED=0 go test
 
 # The go command knows what is out of date. In parallel, it would compile the same packages twice.
 $(TESTS):
-	$(GO) test -race -vet=off -c -o $@ $(PACKAGE)
+	$(BUILD) -vet=off -c -o $@ $(PACKAGE)
 
 clean:
 	$(RM) $(TESTS)

@@ -83,8 +83,12 @@ refused 1 'not a dynamic executable' ldd upper
 serves_python
 verdict 'so does a static program'
 
-for setting in CGO_ENABLED=0 GOOS=darwin; do
-	refused 1 'needs Linux and cgo.*HTTP gateway or the Redis gateway' env $setting go build dmring.invalid/dmring
+manual=$(go doc -all dmring.invalid/dmring)
+for setting in GOOS=darwin GOOS=windows CGO_ENABLED=0; do
+	succeeds env $setting go build -o upper
+	succeeds env $setting go vet dmring.invalid/dmring dmring.invalid/dmring/dmringtest
+	equal "the API with $setting" "$manual" "$(env $setting go doc -all dmring.invalid/dmring)"
 done
-verdict 'a build without cgo, or for another system, names the gateways'
+refused 1 'built without cgo.*HTTP gateway or the Redis gateway' ./upper
+verdict 'for other systems and without cgo, the whole API compiles, and Connect names the remedy'
 finish

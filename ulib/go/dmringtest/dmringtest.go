@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 
-//go:build linux && cgo
-
 // Package dmringtest gives tests private rings, which need no daemon and no kernel module.
 //
 //	func TestUpper(t *testing.T) {
