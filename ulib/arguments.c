@@ -4,6 +4,7 @@
  */
 #include "arguments.h"
 #include "clock.h"
+#include "failure.h"
 
 #define FLAGS	(DMRING_ATTACH_FLAGS | DMRING_EVENTS | DMRING_WEIGH | DMRING_BATCH | \
 		 DMRING_UNRESERVED | DMRING_CONFIRMS | DMRING_LOSSY | DMRING_NO_LAG_LIMIT)
@@ -113,6 +114,13 @@ void dmring_init_request(struct dmring_in_request *q, const char *service, __u64
 	q->deadline = timeout_ms < 0 ? 0 : now_ns() + timeout_ms * 1000000ULL;
 	q->flags = flags;
 	memcpy(q->service, service, strlen(service));
+}
+
+void dmring_response_fail(struct dmring_response *a, const struct dmring_msg *m)
+{
+	dmring_failure_summary(a->why, sizeof(a->why), m->data, m->len);
+	if (a->failure && !(m->flags & DMRING_REPLY_RING))
+		dmring_failure_parse(a->failure, m->error, m->data, m->len);
 }
 
 int dmring_call_error(const char *service, const struct dmring_response *a)

@@ -16,12 +16,33 @@ static __thread char why[WHY_SIZE];
 __thread bool dmring_has_why;
 __thread const char *dmring_pinned_host;
 
+/* The length of @text without a last UTF-8 character that is incomplete */
+static size_t whole_characters(const char *text, size_t len)
+{
+	for (size_t back = 1; back <= 3 && back <= len; back++) {
+		__u8 byte = text[len - back];
+		size_t needed = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1;
+
+		if ((byte & 0xc0) != 0x80)
+			return needed > back ? len - back : len;
+	}
+	return len;
+}
+
+void dmring_mark_cut(char *text, size_t size)
+{
+	size_t len = strnlen(text, size - sizeof(DMRING_CUT_MARK));
+
+	memcpy(text + whole_characters(text, len), DMRING_CUT_MARK, sizeof(DMRING_CUT_MARK));
+}
+
 int dmring_fail(int err, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(why, sizeof(why), fmt, ap);
+	if (vsnprintf(why, sizeof(why), fmt, ap) >= (int)sizeof(why))
+		dmring_mark_cut(why, sizeof(why));
 	va_end(ap);
 	dmring_has_why = true;
 	return err;
@@ -42,8 +63,11 @@ void dmring_copy_text(char *to, size_t size, const char *from, size_t len)
 	size_t i;
 
 	for (i = 0; i < len && i + 1 < size; i++)
-		to[i] = (unsigned char)from[i] < ' ' || from[i] == 0x7f ? '?' : from[i];
+		to[i] = (unsigned char)from[i] < ' ' || from[i] == 0x7f ? ' ' : from[i];
 	to[i] = '\0';
+
+	if (i < len)
+		dmring_mark_cut(to, size);
 }
 
 static const char *const reasons[] = {
@@ -166,6 +190,8 @@ const char *dmring_strerror(int err)
 {
 	const char *text = strerrordesc_np(err < 0 ? -err : err);
 
+	if (err == DMRING_EAPPLICATION || err == -DMRING_EAPPLICATION)
+		return "application error";
 	return text ? text : "unknown error";
 }
 

@@ -119,18 +119,29 @@ void dmring_headers_sanitize(char *text)
 		*text = 0;
 }
 
-int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const char *headers)
+static int check_headers(const char *headers, size_t text_len)
 {
-	size_t text_len = headers ? valid_end(headers) - headers : 0;
-	size_t padded = (text_len + DMRING_ALIGN - 1) / DMRING_ALIGN * DMRING_ALIGN;
-
-	*b = (struct dmring_body){ .data = data, .len = len };
 	if (headers && headers[text_len])
 		return dmring_fail(-EINVAL,
 				   "invalid header at byte %zu: expected \"NAME: VALUE\" and a newline; use dmring_header_add()",
 				   text_len);
-	if (text_len > DMRING_HEADERS_MAX)
-		return too_long(text_len, DMRING_HEADERS_MAX);
+	return text_len > DMRING_HEADERS_MAX ? too_long(text_len, DMRING_HEADERS_MAX) : 0;
+}
+
+int dmring_check_headers(const char *headers)
+{
+	return headers ? check_headers(headers, valid_end(headers) - headers) : 0;
+}
+
+int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const char *headers)
+{
+	size_t text_len = headers ? valid_end(headers) - headers : 0;
+	size_t padded = (text_len + DMRING_ALIGN - 1) / DMRING_ALIGN * DMRING_ALIGN;
+	int ret = check_headers(headers, text_len);
+
+	*b = (struct dmring_body){ .data = data, .len = len };
+	if (ret)
+		return ret;
 	/* The caller rejects a payload that is too large by itself. */
 	if (!text_len || len > DMRING_MSG_MAX)
 		return 0;

@@ -31,6 +31,9 @@ struct dmring_body {
 	char *copy;
 };
 
+/* @headers may be NULL. Returns 0, -EINVAL or -EMSGSIZE. */
+int dmring_check_headers(const char *headers);
+
 /* @headers may be NULL. Returns 0, -EINVAL, -EMSGSIZE or -ENOMEM; @b may be freed in any case. */
 int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const char *headers);
 

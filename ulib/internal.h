@@ -4,7 +4,7 @@
  *
  * Layers, lowest first:
  *
- *   (top level)    error messages, checks of arguments, headers, the queue of calls, clocks
+ *   (top level)    error messages, checks of arguments, headers, failures, queued calls, clocks
  *   host/          the system calls of /dev/dmring, as requests to dmring-host
  *   kernel/        the back end for a mapped slot, of the module or of dmring-host
  *     mapping      the slot: open, attach, map, unmap
@@ -81,6 +81,7 @@
  * @expires: time (ns) at which the caller stops waiting; 0 for never
  * @len: total length of all parts, including bytes that did not fit into @buf
  * @headers: the caller's buffer for the headers, or NULL. Only a connection fills it
+ * @failure: the caller's buffer for a handler's failure, or NULL
  * @headers_len: the bytes of headers that have arrived, with their padding
  * @flags: DMRING_REPLY_* of the last part
  * @error: 0 or -errno, from the last part
@@ -95,15 +96,22 @@ struct dmring_response {
 	__u64 expires;
 	size_t len;
 	char *headers;
+	struct dmring_failure *failure;
 	__u32 headers_len;
 	__u32 flags;
 	int error;
 	bool retained;
-	char why[DMRING_WHY_SIZE];
+	char why[WHY_SIZE];
 };
 
-/* Copy untrusted text to a printable string; control characters become '?' */
+/* End the string @text, whose buffer has @size bytes, with DMRING_CUT_MARK. */
+void dmring_mark_cut(char *text, size_t size);
+
+/* Copy untrusted text to a string of one line. Control characters become spaces. */
 void dmring_copy_text(char *to, size_t size, const char *from, size_t len);
+
+/* arguments.c: keep what the failed reply @m says */
+void dmring_response_fail(struct dmring_response *a, const struct dmring_msg *m);
 
 /* Append one part of a reply */
 static inline void dmring_response_add(struct dmring_response *a, const struct dmring_msg *m)
@@ -117,7 +125,7 @@ static inline void dmring_response_add(struct dmring_response *a, const struct d
 	a->flags = m->flags;
 	a->error = m->error;
 	if (m->error)
-		dmring_copy_text(a->why, sizeof(a->why), m->data, m->len);
+		dmring_response_fail(a, m);
 }
 
 /* Keep the sides two cache lines apart, because CPUs prefetch lines in pairs. */

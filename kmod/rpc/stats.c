@@ -12,7 +12,8 @@
 static enum dmring_outcome outcome_of(u32 error, u32 flags)
 {
 	if (!(flags & DMRING_REPLY_RING))
-		return error ? DMRING_HANDLER_ERROR : DMRING_SUCCEEDED;
+		return error && error != DMRING_EAPPLICATION ? DMRING_HANDLER_ERROR :
+							       DMRING_SUCCEEDED;
 	if (error == ETIMEDOUT)
 		return DMRING_TIMED_OUT;
 	if (error == ECANCELED)

@@ -233,7 +233,7 @@ static int check_args(const struct dmring_call_args *args)
 {
 	size_t i;
 
-	if (!args || args->size < sizeof(*args) || args->reserved)
+	if (!args || args->size < offsetof(struct dmring_call_args, failure) || args->reserved)
 		return dmring_fail(-EINVAL, "invalid args: set its size, and zero the rest");
 
 	for (i = sizeof(*args); i < args->size; i++) {
@@ -270,6 +270,10 @@ ssize_t dmring_call_with(struct dmring *r, const char *service, const void *data
 		return ret;
 
 	a.headers = args->reply_headers;
+	a.failure = args->size >= sizeof(*args) ? args->failure : NULL;
+	if (a.failure)
+		dmring_failure_parse(a.failure, 0, NULL, 0);
+
 	ret = call_with_headers(r, service, data, len, args->headers, timeout_ms, &a);
 	if (ret && !a.error)
 		a.flags |= DMRING_REPLY_RING;

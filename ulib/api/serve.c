@@ -2,6 +2,7 @@
 /*
  * libdmring: offering services, and replying to their requests
  */
+#include "../failure.h"
 #include "api.h"
 
 static int offer(struct dmring *r, const char *service, bool end, __u32 *handle)
@@ -116,15 +117,55 @@ int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len)
 	return send_reply(r, cap, 0, DMRING_REPLY_MORE, data, len);
 }
 
-int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
+/* A member's input space may be too small for the whole payload. The client marks the cut. */
+static int send_failure(struct dmring *r, __u64 cap, const struct failure_reply *f)
 {
-	int ret = why ? dmring_check_text("error message", why, DMRING_WHY_SIZE) : 0;
+	size_t len = f->len;
+	int ret;
+
+	while ((ret = send_reply(r, cap, f->error, 0, f->payload, len)) == -EMSGSIZE &&
+	       len / 2 >= DMRING_WHY_SIZE)
+		len /= 2;
+	return ret;
+}
+
+struct blocked_failure {
+	struct resend resend;
+	__u64 cap;
+	struct failure_reply reply;
+};
+
+static int try_failure(struct dmring *r, const struct resend *s)
+{
+	const struct blocked_failure *p = container_of(s, struct blocked_failure, resend);
+
+	return send_failure(r, p->cap, &p->reply);
+}
+
+int dmring_refuse_with(struct dmring *r, __u64 cap, int error, const char *code, const char *text,
+		       int timeout_ms, const char *headers)
+{
+	struct blocked_failure p;
+	int ret = dmring_failure_encode(&p.reply, error, code, text, headers);
 
 	if (ret)
 		return ret;
-	if (!error || error < -ERRNO_MAX || error > ERRNO_MAX)
-		return dmring_fail(-EINVAL, "%d is not a valid errno (1 to 4095)", error);
-	return send_reply(r, cap, error < 0 ? -error : error, 0, why, why ? strlen(why) : 0);
+
+	ret = send_failure(r, cap, &p.reply);
+	if (ret != -EAGAIN)
+		return ret;
+
+	p.resend = (struct resend){ try_failure, p.reply.len, deadline_in(timeout_ms) };
+	p.cap = cap;
+	return dmring_resend(r, &p.resend);
+}
+
+int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
+{
+	struct failure_reply reply;
+	int ret = dmring_failure_encode(&reply, error, NULL, why, NULL);
+
+	return ret ?: send_failure(r, cap, &reply);
 }
 
 int dmring_refuse(struct dmring *r, __u64 cap, int error)

@@ -25,12 +25,14 @@
  * struct begun_call - a call of dmring_call_begin(); its request follows it
  * @result: what the program has; filled in by the first wait that finds the call done
  * @c: NULL if the call has failed before it was queued
+ * @failure: the details of a handler's failure, or NULL
  */
 struct begun_call {
 	struct dmring_result result;
 	struct connection *c;
 	struct own_call call;
 	struct dmring_response response;
+	struct dmring_failure *failure;
 	char why[WHY_SIZE];
 };
 
@@ -342,6 +344,20 @@ static struct begun_call *begun_of(struct dmring_result *result)
 	return container_of(result, struct begun_call, result);
 }
 
+/* Without memory, the result has only its error message. */
+static void set_failure(struct begun_call *b, const struct dmring_msg *reply)
+{
+	b->failure = malloc(sizeof(*b->failure));
+	b->result.data = b->why;
+	if (b->failure) {
+		dmring_failure_parse(b->failure, reply->error, reply->data, reply->len);
+		b->result.data = b->failure->text;
+		b->result.headers = b->failure->headers;
+		b->result.code = b->failure->code;
+	}
+	b->result.len = strlen(b->result.data);
+}
+
 /* The message is this thread's. */
 static void set_result(struct begun_call *b, int error, __u32 flags)
 {
@@ -351,10 +367,12 @@ static void set_result(struct begun_call *b, int error, __u32 flags)
 		snprintf(b->why, sizeof(b->why), "%s",
 			 *dmring_why() ? dmring_why() : dmring_strerror(error));
 	b->result = (struct dmring_result){
-		.error = error, .flags = flags, .why = b->why,
+		.error = error, .flags = flags, .why = b->why, .code = "",
 		.data = reply ? reply->m.data : "", .len = reply ? reply->m.len : 0,
 		.headers = reply ? dmring_headers(&b->c->r, &reply->m) : "",
 	};
+	if (error && reply)
+		set_failure(b, &reply->m);
 	why_clear();
 }
 
@@ -517,5 +535,6 @@ void dmring_call_end(struct dmring_result *result)
 		dmring_conn_free_item(c, b->call.reply);
 		pthread_mutex_unlock(&c->lock);
 	}
+	free(b->failure);
 	free(b);
 }

@@ -163,6 +163,9 @@ static inline int put_reply(struct connection *c, const struct dmring_in_reply *
 		return dmring_fail(-EPERM,
 				   "cannot reply: the request belongs to the parent process; reply there");
 
+	if (p->error && dmring_conn_is_too_late(c, p->cap))
+		return has_ended(c) ? dmring_conn_missing_member(c) : 0;
+
 	if (p->cap & LOOPBACK_CAP) {
 		dmring_conn_reply_to_own(c, p, data, len);
 	} else if (c->member) {

@@ -135,6 +135,21 @@ void dmring_conn_end_serving(struct connection *c, __u64 cap)
 		s->all[i] = s->all[i + 1];
 }
 
+/*
+ * A handler that gives up at the deadline races with the ring's timer, so its client would get one
+ * of two errors at random. The timers of event loops can fire up to 1 ms early.
+ */
+bool dmring_conn_is_too_late(const struct connection *c, __u64 cap)
+{
+	const struct serving *s = &c->serving;
+
+	for (unsigned int i = 0; i < s->count; i++) {
+		if (s->all[i].cap == cap)
+			return s->all[i].deadline && s->all[i].deadline <= deadline_in(1);
+	}
+	return true;
+}
+
 unsigned int dmring_conn_count_from_ring(const struct connection *c)
 {
 	unsigned int i, count = 0;

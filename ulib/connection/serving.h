@@ -11,6 +11,8 @@
 /* Claim a request for the program. Returns 0, -ETIMEDOUT, -ENOTCONN or -ENOMEM. */
 int dmring_conn_begin_serving(struct connection *c, struct item *request);
 void dmring_conn_end_serving(struct connection *c, __u64 cap);
+/* Whether the client of @cap is to get its timeout, instead of a handler's failure */
+bool dmring_conn_is_too_late(const struct connection *c, __u64 cap);
 /* How many calls of other members are in progress */
 unsigned int dmring_conn_count_from_ring(const struct connection *c);
 /* max_requests holds back the own calls to @service up to this serial, which may be 0. */

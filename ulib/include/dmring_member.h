@@ -415,8 +415,8 @@ int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len);
 int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len);
 int dmring_refuse(struct dmring *r, __u64 cap, int error);
 
-/* [send] Like dmring_refuse(), with an error message shorter than DMRING_WHY_SIZE bytes. After
- * dmring_call(), the client finds it in dmring_why(). Other clients find it in the reply's data.
+/* [send] Like dmring_refuse(), with a text, which is cut to 4 KiB. After dmring_call(), the client
+ * finds its start in dmring_why(). See also dmring_refuse_with() in <dmring.h>.
  */
 int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why);
 

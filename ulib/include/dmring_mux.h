@@ -39,7 +39,8 @@ extern "C" {
 #define DMRING_MUX_READY	3	/* subscription @id has records again */
 /*
  * Operation @id has ended with @error. The data is the error message, or the reply of a call. For
- * a call, @value is the result of dmring_outcome().
+ * a call, @value is the result of dmring_outcome(). With DMRING_HANDLER_FAILED, the name is the
+ * code of the failure or empty, and the headers and the data are its headers and its text.
  */
 #define DMRING_MUX_RESULT	4
 /*
@@ -85,8 +86,8 @@ struct dmring_mux_record {
 };
 
 /* Consecutive records. Those of dmring_mux_take() are valid only until the next call with their
- * multiplexer. Those of dmring_mux_read() also outlast dmring_mux_reply(), dmring_mux_refuse() and
- * dmring_mux_why().
+ * multiplexer. Those of dmring_mux_read() also outlast dmring_mux_reply(), dmring_mux_fail(),
+ * dmring_mux_refuse() and dmring_mux_why().
  */
 struct dmring_mux_batch {
 	const void *records;
@@ -203,10 +204,17 @@ int dmring_mux_has_service(struct dmring_mux *mux, const char *service);
 int dmring_mux_reply(struct dmring_mux *mux, __u64 cap, const void *data, size_t len,
 		     const char *headers) DMRING_MUST_CHECK;
 
-/* Answer the request @cap with @error, of either sign; one that is no errno becomes EIO. @why is
- * UTF-8, and is cut to fit. If @is_nested, the error is that of a call that the handler has made.
- * Its errno is then replaced unless it is a timeout, so that no client takes it for its own.
+/* Answer the request @cap as dmring_refuse_with() does, and otherwise as dmring_mux_reply(). An
+ * @error that is no errno becomes EIO. @text is UTF-8.
+ *
+ * If @is_nested, the error is that of a call that the handler has made. The client must not take it
+ * for the answer to its own call. So it becomes EREMOTEIO unless it is a timeout, even if it was an
+ * application error, and @code is left out. Do not pass the headers of that error.
  */
+int dmring_mux_fail(struct dmring_mux *mux, __u64 cap, int error, const char *code,
+		    const char *text, const char *headers, int is_nested) DMRING_MUST_CHECK;
+
+/* The same without a code and headers, which cannot fail. DMRING_EAPPLICATION becomes EIO. */
 void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char *why,
 		       int is_nested);
 

@@ -391,9 +391,11 @@ static void finish_call(struct dmring_mux *m, struct operation *op, int error, c
 	p.head.value = dmring_outcome(call->error, call->flags);
 	p.headers = call->headers;
 	p.head.headers_len = strlen(call->headers);
+	p.name = call->code;
+	p.head.name_len = strlen(call->code);
 
 	/* A server that rejects a request may give its own text. */
-	p.data = is_cut ? why : call->error && !call->len ? call->why : call->data;
+	p.data = is_cut ? why : call->error && !call->len && !*call->code ? call->why : call->data;
 	p.head.len = p.data == call->data ? call->len : strlen(p.data);
 	dmring_mux_emit(m, &p);
 	forget(m, op);

@@ -11,11 +11,12 @@
 
 #define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
 
-/* A reply, or a rejection with @error whose text is @data. @copy has the memory of its parts. */
+/* A reply, or a failure with @error and @code whose text is @data. @copy has their memory. */
 struct answer {
 	struct cds_list_head node;
 	__u64 cap;
 	int error;
+	const char *code;
 	const void *data;
 	size_t len;
 	const char *headers;
@@ -88,7 +89,7 @@ static int try_answer(struct dmring_mux *m, const struct answer *a)
 		return 0;
 
 	if (a->error)
-		ret = dmring_refuse_why(m->r, a->cap, a->error, a->data);
+		ret = dmring_refuse_with(m->r, a->cap, a->error, a->code, a->data, 0, a->headers);
 	else
 		ret = dmring_reply_with(m->r, a->cap, a->data, a->len, 0, a->headers);
 	return ret == -ESTALE || ret == -ENOTCONN ? 0 : ret;
@@ -102,8 +103,8 @@ static bool must_repeat(int ret)
 
 static int keep_answer(struct dmring_mux *m, const struct answer *from)
 {
-	const char *headers = from->headers ?: "";
-	struct answer *a = malloc(sizeof(*a) + from->len + strlen(headers) + 1);
+	const char *headers = from->headers ?: "", *code = from->code ?: "";
+	struct answer *a = malloc(sizeof(*a) + from->len + strlen(headers) + strlen(code) + 2);
 
 	if (!a)
 		return dmring_fail(-ENOMEM, "cannot answer the request: out of memory");
@@ -111,6 +112,7 @@ static int keep_answer(struct dmring_mux *m, const struct answer *from)
 	*a = *from;
 	a->data = from->len ? memcpy(a->copy, from->data, from->len) : NULL;
 	a->headers = strcpy(a->copy + from->len, headers);
+	a->code = strcpy(a->copy + from->len + strlen(headers) + 1, code);
 	cds_list_add_tail(&a->node, &m->services.answers);
 
 	wake_binding(m);
@@ -136,35 +138,32 @@ int dmring_mux_reply(struct dmring_mux *mux, __u64 cap, const void *data, size_t
 	return dmring_mux_result(mux, answer(mux, &a));
 }
 
-/* Cut @why between two characters, and make it one line. */
-static void fit_text(char *to, const char *why)
-{
-	size_t len = strnlen(why, DMRING_WHY_SIZE - 1);
-
-	while (len && (why[len] & 0xc0) == 0x80)
-		len--;
-	for (size_t i = 0; i < len; i++)
-		to[i] = (unsigned char)why[i] < ' ' || why[i] == 0x7f ? ' ' : why[i];
-	to[len] = '\0';
-}
-
 /* A client that sees only the errno would take ESRCH, for example, to mean that nothing has run. */
 static int errno_for_client(int error, bool is_nested)
 {
-	if (!error || error < -ERRNO_MAX || error > ERRNO_MAX)
-		return -EIO;
-	return is_nested && abs(error) != ETIMEDOUT ? -EREMOTEIO : error;
+	if (is_nested)
+		return error == ETIMEDOUT || error == -ETIMEDOUT ? -ETIMEDOUT : -EREMOTEIO;
+	return !error || error < -ERRNO_MAX || error > ERRNO_MAX ? -EIO : error;
+}
+
+int dmring_mux_fail(struct dmring_mux *mux, __u64 cap, int error, const char *code,
+		    const char *text, const char *headers, int is_nested)
+{
+	struct answer a = {
+		.cap = cap, .error = errno_for_client(error, is_nested), .data = text ?: "",
+		.code = is_nested ? NULL : code, .headers = headers,
+	};
+
+	a.len = strlen(a.data) + 1;
+	return dmring_mux_result(mux, answer(mux, &a));
 }
 
 void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char *why,
 		       int is_nested)
 {
-	char text[DMRING_WHY_SIZE];
-	struct answer a = { .cap = cap, .error = errno_for_client(error, is_nested), .data = text };
-
-	fit_text(text, why ?: "");
-	a.len = strlen(text) + 1;
-	if (!answer(mux, &a))
+	if (!is_nested && (error == DMRING_EAPPLICATION || error == -DMRING_EAPPLICATION))
+		error = EIO;
+	if (!dmring_mux_fail(mux, cap, error, NULL, why, NULL, is_nested))
 		return;
 
 	/* Only memory can be lacking. The client gets its error when the connection ends. */

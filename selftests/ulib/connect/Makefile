@@ -10,8 +10,8 @@ SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
 
-members: acks.o batches.o calls.o event-loop.o forks.o drains.o headers.o jobs.o lag.o \
-	loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
+members: acks.o batches.o calls.o event-loop.o failures.o forks.o drains.o headers.o jobs.o \
+	lag.o loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o linger.o plugins.o prefetch.o races.o timeouts.o helpers.o \
 	| embedded.so
 stats visible: helpers.o $(TOP)/common/libdmcommon.a
@@ -28,8 +28,8 @@ embedded.so: $(TOP)/ulib/libdmring.a $(TOP)/ulib/dmring.pc
 LIBRARY := $(filter-out $(TOP)/ulib/python/% $(TOP)/ulib/go/% $(TOP)/ulib/node/%, \
 	$(wildcard $(TOP)/ulib/*.[ch] $(TOP)/ulib/*/*.[ch]))
 restarts-thread: restarts.c event-loop.c lag.c
-members-address: members.c calls.c event-loop.c forks.c drains.c headers.c jobs.c lag.c \
-	loopback.c mux.c replies.c streaming.c
+members-address: members.c calls.c event-loop.c failures.c forks.c drains.c headers.c jobs.c \
+	lag.c loopback.c mux.c replies.c streaming.c
 $(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) librig.a
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu2x -pthread -g1 \
 		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)

@@ -548,7 +548,7 @@ TEST_F(mux, a_call_has_one_of_three_kinds_of_failure)
 	dmring_mux_refuse(self->mux, request->id, ESRCH, strcat(why, "\xc3\xa4"), true);
 	result = expect_end_of(self->mux, 2, -EREMOTEIO);
 	EXPECT_EQ(DMRING_HANDLER_FAILED, result->value);
-	EXPECT_STREQ(strndup(why, DMRING_WHY_SIZE - 2), text_of(result));
+	EXPECT_STREQ(why, text_of(result));
 
 	call(self->mux, 3, "own", 0);
 	expect(self->mux, DMRING_MUX_REQUEST, 0);
