@@ -18,6 +18,7 @@ package: library
 
 library:
 	$(MAKE) -C $(TOP)/ulib
+	$(MAKE) -C $(TOP)/services/tables/lib
 
 clean:
 	for dir in c++ $(OPTIONAL); do $(MAKE) -C $$dir clean; done

@@ -18,6 +18,7 @@
 #include <thread>
 
 #include "json.hh"
+#include "tables.hh"
 
 using guard = std::unique_lock<std::mutex>;
 
@@ -102,6 +103,14 @@ static json run_task(std::int64_t number)
 					 command.text("fail").c_str());
 		return command;
 	}
+}
+
+void steer(json event)
+{
+	const std::int64_t number = new_task({});
+
+	event.set("task", number).print();
+	run_task(number);
 }
 
 /* Prints the event of a handler. Returns its task, or 0 */
@@ -473,7 +482,8 @@ static void execute(const json &command, task &t)
 
 	held.unlock();
 	try {
-		std::invoke(ops.at(command.text("op")), op{ command, c, t, result });
+		if (!perform_on_table(command, result))
+			std::invoke(ops.at(command.text("op")), op{ command, c, t, result });
 	} catch (const dmr::error &e) {
 		t.last_error = e;
 		result.set("error", json().set("text", e.what()).set("errno", e.code().value())

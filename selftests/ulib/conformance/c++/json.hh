@@ -64,6 +64,13 @@ public:
 		return add(name, json_object_new_string(value.c_str()));
 	}
 
+	void append(const char *name, const json &element)
+	{
+		if (!has(name))
+			add(name, json_object_new_array());
+		json_object_array_add(field(name), json_object_get(element.object_.get()));
+	}
+
 	json &set_bytes(const char *name, std::string_view data)
 	{
 		char *encoded = g_base64_encode(reinterpret_cast<const guchar *>(data.data()),

@@ -12,6 +12,7 @@ from functools import partial
 
 import dmring
 from common import CONTEXT, POLL_SECONDS, Command, greet, objects, task_numbers
+from tables import Blocking
 
 mailboxes = {}
 for_main_thread = queue.SimpleQueue()
@@ -138,6 +139,8 @@ OPS = {
     "begin": do_begin,
     "set": lambda c: CONTEXT.set(c.value),
     "flush": lambda c: c.member.flush(c.timeout),
+    **Blocking(in_thread, new_task, run_task).ops(),
+    "cancel_lock": lambda c: OPS["cancel"](c),
 }
 
 
@@ -157,7 +160,7 @@ def on_signal(*_):
 def call_until_signal(command):
     try:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGUSR1])
-        do_call(command)
+        OPS[command.op](command)
     finally:
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
 

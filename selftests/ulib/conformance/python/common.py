@@ -13,7 +13,10 @@ import dmring
 
 POLL_SECONDS = 0.02
 KINDS = {dmring.CallNotExecuted: "not_executed", dmring.CallOutcomeUnknown: "unknown",
-         dmring.HandlerError: "handler"}
+         dmring.HandlerError: "handler", dmring.ConditionFailed: "conflict",
+         dmring.Unavailable: "unavailable", dmring.OutcomeUnknown: "unknown",
+         dmring.LockLost: "lock_lost", dmring.KeyInUse: "key_in_use",
+         dmring.HistoryLost: "history_lost"}
 CONTEXT = contextvars.ContextVar("context", default="")
 task_numbers = itertools.count(1)
 objects = {}    # connections and subscriptions, by the ID of their command

@@ -12,6 +12,7 @@ from functools import partial
 
 from common import CONTEXT, POLL_SECONDS, Command, greet, objects, task_numbers
 from dmring import aio
+from tables import InLoop
 
 mailboxes = {}
 running = set()     # the event loop has only weak references to tasks
@@ -159,6 +160,8 @@ OPS = {
     "begin": do_begin,
     "set": lambda c: CONTEXT.set(c.value),
     "flush": lambda c: c.member.flush(c.timeout),
+    **InLoop(lambda work, *args: in_task(work(*args)), new_task, run_task).ops(),
+    "cancel_lock": lambda c: OPS["cancel"](c),
 }
 
 
