@@ -18,7 +18,14 @@ exempt_units() {
 		}' dbus.service.in {ctl,host,services/*,services/*/*}/*.service.in
 }
 
-plan 2
+# advice KERNEL: the package that the kernel hook names if that kernel has no headers
+advice() {
+	sed "s|/usr/sbin/dkms|/bin/true|; s|/var/lib/dkms/dmring|$tmp|; s|/lib/modules|$tmp|
+		s|/etc/dkms|$tmp|; s|dpkg-query|false|" debian/build-for-kernel |
+		sh -s "$1" 2>&1 | sed 's/.*apt install //'
+}
+
+plan 3
 
 equal 'the exempt units' 'dbus.service dmring-host.service ringd-functions.service' "$(exempt_units | xargs)"
 verdict 'needrestart leaves the rings and the functions running'
@@ -29,5 +36,13 @@ matches 'the command' "^ExecStart=.* --app-socket /run/$mounted/socket " "$unit"
 matches 'the directories' "^RuntimeDirectory=.* $mounted$" "$unit"
 matches 'their lifetime' '^RuntimeDirectoryPreserve=yes$' "$unit"
 verdict "the manual mounts the applications' directory, which the unit never removes"
+
+for kernel in 6.1.0-18 6.5.0-0.deb12.4 5.10.0-0.bpo.9 6.12.38+deb13 6.12.9+bpo 6.1.0-rc3; do
+	for flavour in amd64 cloud-arm64; do
+		equal "the advice for $kernel" "linux-headers-$flavour" "$(advice "$kernel-$flavour")"
+	done
+done
+equal 'the advice for i386' linux-headers-686-pae "$(advice 6.1.0-18-686-pae)"
+verdict "the kernel hook names the headers' metapackage"
 
 finish
