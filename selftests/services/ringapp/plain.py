@@ -121,3 +121,17 @@ def test_a_message_keeps_its_baggage_and_key(w):
     equal(response.getheader("X-Dmring-Omitted"), "tracestate")
     equal(reader.number("status"), 0)
     equal(reader.output(), "baggage: a=1\nidempotency-key: k\n\n1\n\n2\n")
+
+
+def test_a_message_keeps_the_context_of_any_tracer(w):
+    context = {"b3": "1-2-1", "Sentry-Trace": "3-4", "uber-trace-id": "5:6:0:1",
+               "uberctx-user": "7", "X-Amzn-Trace-Id": "Root=8", "X-B3-TraceId": "9",
+               "X-Datadog-Trace-Id": "10", "X-Request-Id": "11"}
+    reader = w.guests[1].reader("fleet topic traced headers count 1")
+    until(lambda: "traced" in w.guests[1].run("ringctl topic show fleet"), "the subscription")
+    response = w.one.ask("POST", "/fleet?topic=traced", "1",
+                         {**context, "X-Api-Key": "secret", "uberctx-large": "v" * 4096}, 204)
+
+    equal(response.getheader("X-Dmring-Omitted"), "uberctx-large")
+    equal(reader.number("status"), 0)
+    equal(reader.output(), "".join(f"{n.lower()}: {v}\n" for n, v in context.items()) + "\n1\n")

@@ -55,6 +55,23 @@ static bool is_automatic(const char *name)
 	       g_str_has_prefix(name, "sec-") || g_str_has_prefix(name, "x-forwarded-");
 }
 
+bool ring_header_is_trace(const char *name)
+{
+	static const char *const names[] = {
+		"b3", "grpc-trace-bin", "jaeger-baggage", "jaeger-debug-id", "sentry-trace",
+		"traceparent", "tracestate", "uber-trace-id", "x-amzn-trace-id",
+		"x-cloud-trace-context", "x-correlation-id", "x-request-id", NULL
+	};
+	static const char *const prefixes[] = {
+		"ot-baggage-", "ot-tracer-", "uberctx-", "x-b3-", "x-datadog-", NULL
+	};
+
+	for (const char *const *prefix = prefixes; *prefix; prefix++)
+		if (g_str_has_prefix(name, *prefix))
+			return true;
+	return g_strv_contains(names, name);
+}
+
 /* A request without a method and a path means "POST /", as a native call does. */
 static enum rank rank_of(const char *name, const char *value)
 {
@@ -62,7 +79,7 @@ static enum rank rank_of(const char *name, const char *value)
 		return strcmp(value, "POST") ? RANK_REQUIRED : RANK_CONTEXT;
 	if (!strcmp(name, RING_HEADER_PATH))
 		return strcmp(value, "/") ? RANK_REQUIRED : RANK_CONTEXT;
-	if (!strcmp(name, "traceparent") || !strcmp(name, "tracestate"))
+	if (ring_header_is_trace(name))
 		return RANK_CONTEXT;
 
 	return is_automatic(name) ? RANK_AUTOMATIC : RANK_REQUIRED;

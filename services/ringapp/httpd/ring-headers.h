@@ -17,6 +17,9 @@ struct ring_headers {
 	GString *omitted;	/* the names of the optional fields that did not fit */
 };
 
+/* Does a tracing system propagate its context in this field? @name is in lower case. */
+bool ring_header_is_trace(const char *name);
+
 /* The values of a repeated name are joined, because the bindings show only the first. */
 void ring_headers_add(struct ring_headers *h, const char *name, const char *value);
 

@@ -115,24 +115,28 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 	stop_waiting(p);
 }
 
-/*
- * Every subscriber gets the headers, so only those are passed on that cannot be credentials.
- * Rejects the request and returns false if they do not fit.
- */
-static bool take_headers(struct post *p)
+/* Every subscriber gets the headers, so only those are passed on that cannot be credentials. */
+static bool is_passed_on(const char *name)
 {
 	static const char *const names[] = {
-		"baggage", "content-encoding", "idempotency-key", "traceparent", "tracestate", NULL
+		"baggage", "content-encoding", "idempotency-key", NULL
 	};
+
+	return g_strv_contains(names, name) || ring_header_is_trace(name);
+}
+
+/* Rejects the request and returns false if the headers do not fit. */
+static bool take_headers(struct post *p)
+{
+	const struct message *head = p->req->head;
 	g_autofree char *error = NULL;
-	const char *const *name;
 	unsigned int status;
 
-	for (name = names; *name; name++) {
-		g_autofree char *value = request_headers(p->req, *name);
+	for (const struct message_field *f = head->fields; f < head->fields + head->count; f++) {
+		g_autofree char *name = g_ascii_strdown(f->name, f->name_len);
 
-		if (value)
-			ring_headers_add(&p->headers, *name, value);
+		if (is_passed_on(name))
+			ring_headers_add(&p->headers, name, f->value);
 	}
 
 	status = ring_headers_encode(&p->headers, p->max - p->req->body->len, &error);
