@@ -13,12 +13,9 @@
 /* Length of the character at @text, or 0 if its first byte must be escaped */
 static size_t plain_len(const char *text, size_t left)
 {
-	const unsigned char *at = (const unsigned char *)text;
-
-	if (*at < ' ' || *at == 0x7f || *at == '\\')
+	if (*text == '\\' || utf8_control_len(text, left))
 		return 0;
-	/* U+0080 to U+009F are control characters too. */
-	return *at == 0xc2 && left > 1 && at[1] < 0xa0 ? 0 : utf8_char_len(text, left);
+	return utf8_char_len(text, left);
 }
 
 char *topic_escape(char to[TOPIC_TEXT_SIZE], const char *topic, size_t len)

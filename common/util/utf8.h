@@ -4,24 +4,45 @@
 #define COMMON_UTIL_UTF8_H
 
 #include <stddef.h>
+#include <string.h>
 
 /* The length of the character at @text, which has @left > 0 bytes; 0 if it is not valid UTF-8 */
 size_t utf8_char_len(const char *text, size_t left);
 
+/*
+ * The length of the control character at @text, which has @left > 0 bytes; 0 if there is none.
+ * Terminals take U+009B as the start of an escape sequence. The bidirectional controls reorder the
+ * rest of a line, and U+2028 and U+2029 end it.
+ */
+static inline size_t utf8_control_len(const char *text, size_t left)
+{
+	const unsigned char *at = (const unsigned char *)text;
+	unsigned int c;
+
+	if (*at < 0x80)
+		return *at < ' ' || *at == 0x7f;
+	if (left < 2 || (at[1] & 0xc0) != 0x80)
+		return 0;
+
+	if ((*at & 0xe0) == 0xc0) {
+		c = (*at & 0x1f) << 6 | (at[1] & 0x3f);
+		return (c >= 0x80 && c <= 0x9f) || c == 0x61c ? 2 : 0;
+	}
+	if (*at != 0xe2 || left < 3 || (at[2] & 0xc0) != 0x80)
+		return 0;
+
+	c = 0x2000 | (at[1] & 0x3f) << 6 | (at[2] & 0x3f);
+	return c == 0x200e || c == 0x200f || (c >= 0x2028 && c <= 0x202e) ||
+	       (c >= 0x2066 && c <= 0x2069) ? 3 : 0;
+}
+
 /* Replaces control characters with '?' in place, so that untrusted text is safe to print. */
 static inline char *make_printable(char *text)
 {
-	unsigned char *at;
+	char *end = text + strlen(text);
 
-	for (at = (unsigned char *)text; *at; at++) {
-		/* U+0080 to U+009F: terminals take U+009B as the start of an escape sequence */
-		if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] <= 0x9f) {
-			*at++ = '?';
-			*at = '?';
-		} else if (*at < ' ' || *at == 0x7f) {
-			*at = '?';
-		}
-	}
+	for (char *at = text; at < end; at++)
+		memset(at, '?', utf8_control_len(at, end - at));
 	return text;
 }
 

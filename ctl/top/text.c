@@ -3,6 +3,7 @@
  * The report as text. Names come last in each row: the terminal then clips a long one, and no width
  * of a character has to be known.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "top.h"
@@ -39,6 +40,16 @@ static void end_line(const struct page *p)
 		fputc(' ', p->to);
 }
 
+/* NO_COLOR forbids only colours, so bold text still marks a trouble. */
+static const char *allowed_style(const char *style)
+{
+	const char *no_color = getenv("NO_COLOR");
+
+	if (!no_color || !*no_color)
+		return style;
+	return !strcmp(style, RED) || !strcmp(style, YELLOW) ? BOLD : style;
+}
+
 /* Returns false if the screen is full. The last line gets no newline, which would scroll. */
 static bool begin_line(struct page *p, const char *style)
 {
@@ -47,7 +58,7 @@ static bool begin_line(struct page *p, const char *style)
 
 	end_line(p);
 	if (p->rows)
-		fprintf(p->to, "\033[m%s\033[2K%s", p->used ? "\r\n" : "", style);
+		fprintf(p->to, "\033[m%s\033[2K%s", p->used ? "\r\n" : "", allowed_style(style));
 	else if (p->used)
 		fputc('\n', p->to);
 

@@ -276,6 +276,33 @@ def test_cancelled_calls_fail():
     until(lambda: 'service "hung" mostly fails' in sh("ringctl health fleet", None), "the notice")
 
 
+def test_bidirectional_controls_are_not_printed():
+    """U+202E would show the rest of its line backwards."""
+    controls = "\u061c\u200e\u200f\u2028\u202a\u202e\u2066\u2069"
+    start(3, f"exec ringctl serve fleet service 'a{controls}\u05d0' false")
+    start(4, f"while sleep 0.05; do echo | ringctl call fleet service 'a{controls}\u05d0'; "
+             "echo | ringctl send fleet topic 'b\u202e\u05d0'; done")
+
+    service = "a" + "?" * len(controls.encode()) + "\u05d0"
+    for command, texts in (("top fleet", [service, "b\\xe2\\x80\\xae\u05d0"]),
+                           ("health fleet", [service]), ("service show fleet", [service]),
+                           ("-s service show fleet all-hosts", [service])):
+        def output():
+            text = on(4, command, None)
+            assert not set(text) & set(controls), (command, ascii(text))
+            return text
+
+        until(lambda: all(text in output() for text in texts), command)
+
+
+def test_no_color():
+    serve("broken", "false")
+    for value, has_colour in ("", True), ("1", False):
+        screen = Screen(f"NO_COLOR={value} exec ringctl top fleet")
+        screen.shows(r"^failing ")
+        equal(bool(re.search(r"\033\[(\d+;)*3\dm", screen.read())), has_colour)
+
+
 def test_all_hosts():
     for host in range(1, 6):
         sh(f"dmring-host on {host} sh -c 'echo ring spare like fleet >>$DMRING_RUN_DIR/dmring.conf;"

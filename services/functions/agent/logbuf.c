@@ -2,6 +2,7 @@
 /* Log buffers for the output of this host's instances */
 #include <unistd.h>
 
+#include "common/util/utf8.h"
 #include "agent.h"
 
 #define BUFFER_BYTES	(256 << 10)	/* per function */
@@ -93,11 +94,11 @@ void logbuf_delete(const char *function)
 static void add_sanitized(const struct source *s, const char *raw, size_t len)
 {
 	g_autofree char *text = g_utf8_make_valid(raw, len - (len && raw[len - 1] == '\r'));
-	char *at;
+	char *end = text + strlen(text);
 
-	for (at = text; *at; at = g_utf8_next_char(at))
-		if (*at != '\t' && g_unichar_iscntrl(g_utf8_get_char(at)))
-			memset(at, '?', g_utf8_next_char(at) - at);
+	for (char *at = text; at < end; at++)
+		if (*at != '\t')
+			memset(at, '?', utf8_control_len(at, end - at));
 	logbuf_add(s->function, s->number, text);
 }
 
