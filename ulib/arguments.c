@@ -7,7 +7,8 @@
 #include "failure.h"
 
 #define FLAGS	(DMRING_ATTACH_FLAGS | DMRING_EVENTS | DMRING_WEIGH | DMRING_BATCH | \
-		 DMRING_UNRESERVED | DMRING_CONFIRMS | DMRING_LOSSY | DMRING_NO_LAG_LIMIT)
+		 DMRING_UNRESERVED | DMRING_CONFIRMS | DMRING_LOSSY | DMRING_NO_LAG_LIMIT | \
+		 DMRING_FOREIGN_NAMES)
 
 /* A caller built against a newer header must leave the unknown fields zero. */
 static int copy_opts(struct dmring_opts *to, const struct dmring_opts *from)

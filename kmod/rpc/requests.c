@@ -490,12 +490,12 @@ static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 }
 
 /* Returns false if @name is invalid. */
-static bool select_stats(struct dmring_ring *ring, struct dmring_service *service, const char *name,
-			 u64 now)
+static bool select_stats(const struct dmring_member *m, struct dmring_service *service,
+			 const char *name, u64 now)
 {
-	if (service && dmring_stats_reselect(&ring->rpc->stats, service->stats, now))
+	if (service && dmring_stats_reselect(&m->ring->rpc->stats, service->stats, now))
 		return true;
-	return dmring_stats_select(ring, service, name, now);
+	return dmring_stats_select(m, service, name, now);
 }
 
 static int take_request(struct dmring_ring *ring, struct dmring_member *m,
@@ -510,7 +510,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 
 	now = o->req.deadline ? ktime_get_ns() : dmring_rpc_batch_time(ring);
 	service = dmring_services_find(ring, o->req.service);
-	if (!select_stats(ring, service, o->req.service, now))
+	if (!select_stats(m, service, o->req.service, now))
 		return -EINVAL;
 	if (o->mode & DMRING_REQUEST_REPORT)
 		return dmring_stats_report(m, &o->req, &o->body, o->len) ?: DMRING_TAKEN;

@@ -64,6 +64,7 @@ struct dmring_stats_table {
 	u64 serial;			/* of the newest entry */
 	struct dmring_stats_class class[2];
 	struct dmring_call_stats other;	/* for the names without an entry; first in @all */
+	struct dmring_call_counts unlisted;	/* for has_foreign_names; nobody reads it */
 	struct dmring_call_counts *taking;	/* of the request that is being taken */
 	u64 taking_at;			/* ns: see dmring_rpc_batch_time() */
 	struct hlist_head by_name[DMRING_STATS_BUCKETS];
@@ -80,11 +81,11 @@ struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);
 
 /*
- * A request or report for @name is being taken: set table->taking. @service is the local service of
- * that name, or NULL. Returns false if the name is invalid.
+ * A request or report of @m for @name is being taken: set table->taking. @service is the local
+ * service of that name, or NULL. Returns false if the name is invalid.
  */
-bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *service, const char *name,
-			 u64 now);
+bool dmring_stats_select(const struct dmring_member *m, struct dmring_service *service,
+			 const char *name, u64 now);
 
 /* The same without a lookup, for the entry @s that a local service has noted, or NULL */
 static inline bool dmring_stats_reselect(struct dmring_stats_table *t, struct dmring_call_stats *s,

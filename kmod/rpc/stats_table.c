@@ -6,6 +6,9 @@
  * their own, and cannot displace a real service. A full class replaces only an idle name that
  * nobody serves. All further names share one entry.
  *
+ * A gateway calls whatever name a web client invents. Monitoring would keep each of those for ever,
+ * so such a member adds only names that are served.
+ *
  * Locking: ring->lock.
  */
 #include "requests.h"
@@ -140,15 +143,22 @@ static noinline void promote_if_served(struct dmring_ring *ring, struct dmring_c
 	join_class(t, s, true);
 }
 
-bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *service, const char *name,
-			 u64 now)
+bool dmring_stats_select(const struct dmring_member *m, struct dmring_service *service,
+			 const char *name, u64 now)
 {
+	struct dmring_ring *ring = m->ring;
 	struct dmring_call_stats *s = dmring_stats_find(ring, name);
 	struct dmring_stats_table *t = &ring->rpc->stats;
 
 	/* A name needs validating only if it is new. */
 	if (!s && !dmring_service_name_ok(name))
 		return false;
+
+	t->taking_at = now;
+	if (!s && READ_ONCE(m->slot.user->has_foreign_names) && !is_served(ring, name)) {
+		t->taking = &t->unlisted;
+		return true;
+	}
 
 	s = s ?: add(ring, name, now);
 	if (s && !s->was_served)
@@ -157,6 +167,5 @@ bool dmring_stats_select(struct dmring_ring *ring, struct dmring_service *servic
 		service->stats = s;
 
 	t->taking = s ? &s->counts : &t->other.counts;
-	t->taking_at = now;
 	return true;
 }

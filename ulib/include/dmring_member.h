@@ -60,6 +60,7 @@ extern "C" {
 #define DMRING_CONFIRMS		0x100000U	/* confirms every message: dmring_confirm() */
 #define DMRING_LOSSY		0x1000000U	/* get a gap instead of slowing any sender */
 #define DMRING_NO_LAG_LIMIT	0x2000000U	/* the ring's option "lag" does not apply */
+#define DMRING_FOREIGN_NAMES	0x8000000U	/* calls for others: count no unserved name */
 
 /* dmring_opts.scope */
 #define DMRING_KERNEL		0	/* a kernel ring, created with ringctl */

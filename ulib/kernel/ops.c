@@ -16,6 +16,7 @@ static void show_flags(struct dmring_user_page *user, __u32 flags)
 	user->ignores_stable = !user->confirms;
 	user->out_seen = 1;
 	user->ignores_events = !(flags & DMRING_EVENTS);
+	user->has_foreign_names = !!(flags & DMRING_FOREIGN_NAMES);
 
 	if (flags & DMRING_LOSSY)
 		user->loss = DMRING_LOSS_ALWAYS;

@@ -156,6 +156,28 @@ def test_metrics_equal_the_callers_counts(w):
     equal(total(both, "errors_total", "nobody", kind="no_server"), 1)
 
 
+def test_invented_names_add_no_series(w):
+    """More names than a host's table holds, of which the last is too long for an application"""
+    def services(gateway):
+        text = gateway.get("/metrics", headers=TOKEN).decode()
+        return set(re.findall(r'^dmring_\w*service_.*[{,]service="([^"]*)"', text, re.M))
+
+    ktap.needs_users()
+    ringwide = w.hosts[2].gateway(before="setpriv --reuid 4002 --regid 4100 --clear-groups")
+    for name in [f"a{n}.php" for n in range(150)] + ["a" * 27 + ".php"]:
+        w.one.get(f"/fleet/{name}/", headers=TOKEN, status=503)
+
+    # A program's mistake is still named. It also shows that the survey is recent.
+    call(w, 1, "misspelt", 5)
+    for gateway in w.one, ringwide:
+        found = until(lambda: "misspelt" in (names := services(gateway)) and names)
+        equal([name for name in found if name.endswith(".php") or name == "@other"], [])
+
+    rows = json.loads(w.hosts[1].run("ringctl -j top fleet"))["services"]
+    equal([r for r in rows if ".php" in r["service"] or not r["service"]], [])
+    ringwide.process.stop()
+
+
 def test_http_requests_are_no_failed_calls(w):
     """A gateway looks for an HTTP application before it calls a native server."""
     with serving(w, "plain", "cat"), \

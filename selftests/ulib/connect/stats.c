@@ -278,6 +278,23 @@ TEST(distinct_names_displace_no_service)
 	EXPECT_EQ(UNSERVED_MAX + 3, json_object_array_length(services_on(1)));
 }
 
+TEST(a_gateway_adds_only_served_names)
+{
+	struct service_stats seen = {};
+	struct dmring *gateway;
+
+	start((struct rig_conf){}, 0);
+	gateway = attach(DMRING_CALLS | DMRING_SEND_ONLY | DMRING_FOREIGN_NAMES);
+	ASSERT_EQ(-ESRCH, dmring_call(gateway, "invented", "", 0, NULL, 0, WAIT_MS));
+	ASSERT_EQ(-ETIMEDOUT, dmring_call(gateway, "work", "", 0, NULL, 0, SHORT_MS));
+
+	seen.calls = 1;
+	seen.timeouts = 1;
+	expect_stats("work", &seen);
+	expect_stats("invented", &(struct service_stats){});
+	expect_stats("", &(struct service_stats){});
+}
+
 static bool has_notice(void)
 {
 	struct json_object *report = run("ctl/ringctl -j health r");

@@ -62,7 +62,8 @@ static void on_lost(struct member *m, const char *reason)
 }
 
 static const struct member_ops caller_ops = {
-	.flags = MEMBER_CALLS, .space = 256 << 10, .message = on_reply, .lost = on_lost,
+	.flags = MEMBER_CALLS | DMRING_FOREIGN_NAMES, .space = 256 << 10,
+	.message = on_reply, .lost = on_lost,
 };
 
 struct member call_member = { .ops = &caller_ops };

@@ -15,7 +15,9 @@
 #define TIMEOUT_MS	10000
 #define SPACE		(64 << 10)
 
-static const struct member_ops ops = { .flags = MEMBER_CALLS, .space = SPACE };
+static const struct member_ops ops = {
+	.flags = MEMBER_CALLS | DMRING_FOREIGN_NAMES, .space = SPACE,
+};
 static struct member member = { .ops = &ops };
 
 /* Errors are ignored. Without the cancellation, the server ends the request at its deadline. */

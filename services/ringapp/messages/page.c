@@ -97,7 +97,8 @@ static void on_page_lost(struct member *m, const char *reason)
 
 /* DMRING_UNRESERVED keeps a page from offering the names reserved for the gateway's user. */
 static const struct member_ops page_ops = {
-	.flags = MEMBER_CALLS | DMRING_UNWILLING | DMRING_UNRESERVED, .space = 64 << 10,
+	.flags = MEMBER_CALLS | DMRING_UNWILLING | DMRING_UNRESERVED | DMRING_FOREIGN_NAMES,
+	.space = 64 << 10,
 	.message = on_request, .lost = on_page_lost,
 };
 
