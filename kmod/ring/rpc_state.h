@@ -25,6 +25,7 @@ struct dmring_member_rpc {
 	u32 call_limit;			/* from the user page, at its last turn or refusal */
 	bool is_full;			/* a request has found that flag in the user page */
 	u32 is_paused;			/* from the user page, at its last turn */
+	u32 offer_limits_serial;	/* the same */
 	u64 call_claim;			/* the last pass in which a request waited for its limit */
 	u64 space_claim;		/* the last pass in which one waited for its space */
 	struct dmring_stored *incoming;	/* the request that it is getting in fragments, or NULL */

@@ -29,6 +29,7 @@
 enum verdict {
 	FREE,
 	NO_SHARE,	/* it has too many calls for this service */
+	OFFER_FULL,	/* this service is at its entry of offer_limits */
 	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
 	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
 	ENOUGH_UNSEEN,	/* the same for its one_way_limit */
@@ -146,13 +147,34 @@ static noinline enum verdict judge_one_way(const struct search *s, struct dmring
 	return FREE;
 }
 
+/* A pushed request, and one to each server, cannot wait for another server. */
+static __always_inline bool ignores_pause(const struct dmring_delivery *d)
+{
+	return d->is_pushed || d->is_unlimited || d->flags & DMRING_REQUEST_EACH;
+}
+
+static noinline bool is_offer_full(const struct dmring_delivery *d,
+				   const struct dmring_offer *offer)
+{
+	if (ignores_pause(d))
+		return false;
+	if (offer->is_full)
+		return true;
+	return !(d->flags & DMRING_REQUEST_ONE_WAY) && offer->load.calls >= offer->call_limit;
+}
+
 /* While replies to a server's own calls wait for its space, new requests would starve them. */
 static __always_inline enum verdict judge(const struct search *s, const struct dmring_offer *offer)
 {
 	struct dmring_member *m = offer->member;
-	enum verdict verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? judge_one_way(s, m) :
-								      judge_calls(s, offer);
+	enum verdict verdict;
 
+	/* This comes first, because it claims nothing that the other services need. */
+	if (unlikely(offer->call_limit) && is_offer_full(s->d, offer))
+		return OFFER_FULL;
+
+	verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? judge_one_way(s, m) :
+							 judge_calls(s, offer);
 	if (verdict != FREE)
 		return verdict;
 
@@ -161,9 +183,7 @@ static __always_inline enum verdict judge(const struct search *s, const struct d
 		return CLOSED;
 	}
 
-	/* A pushed request, and one to each server, cannot wait for another server. */
-	if (unlikely(m->rpc.is_paused) && !s->d->is_pushed && !s->d->is_unlimited &&
-	    !(s->d->flags & DMRING_REQUEST_EACH))
+	if (unlikely(m->rpc.is_paused) && !ignores_pause(s->d))
 		return CLOSED;
 
 	if (m->rpc.incoming || m->rpc.space_claim >= s->since)
@@ -194,7 +214,7 @@ static void claim(const struct dmring_delivery *d, struct dmring_member *m, enum
 			m->rpc.call_claim = pass;
 	} else if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND) {
 		m->rpc.call_claim = pass;
-	} else if (verdict != FREE && verdict != NO_SHARE) {
+	} else if (verdict != FREE && verdict != NO_SHARE && verdict != OFFER_FULL) {
 		m->rpc.space_claim = pass;
 	}
 }
@@ -206,7 +226,7 @@ static noinline enum verdict judge_and_claim(const struct search *s,
 	enum verdict verdict = judge_and_ask(s, offer);
 
 	s->best->is_limited |= verdict == AT_LIMIT || verdict == ENOUGH_UNSEEN ||
-			       verdict == CLOSED || verdict == BEHIND;
+			       verdict == CLOSED || verdict == BEHIND || verdict == OFFER_FULL;
 	s->best->is_busy |= s->best->is_limited || verdict == CLAIMED;
 	s->best->is_busy |= verdict == NO_SPACE && s->d->payload.len > SHORT_MAX;
 
@@ -565,12 +585,53 @@ static void note_pause(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_rpc_retry(ring);
 }
 
+static void read_offer_limit(struct dmring_ring *ring, struct dmring_offer *offer)
+{
+	const struct dmring_offer_limit *limits = offer->member->slot.user->offer_limits;
+	int i;
+
+	offer->call_limit = 0;
+	offer->is_full = false;
+	for (i = 0; i < DMRING_OFFER_LIMITS; i++) {
+		u16 calls = READ_ONCE(limits[i].calls);
+
+		if (!calls)
+			break;
+		if (READ_ONCE(limits[i].handle) != offer->handle)
+			continue;
+
+		offer->call_limit = calls;
+		offer->is_full = READ_ONCE(limits[i].is_full);
+		break;
+	}
+	ring->pump.cost += OFFER_COST + i * sizeof(*limits);
+}
+
+/* If the member is changing the entries right now, a further serial follows. */
+static void note_offer_limits(struct dmring_ring *ring, struct dmring_member *m)
+{
+	/* Pairs with the member's store-release. */
+	u32 serial = smp_load_acquire(&m->slot.user->offer_limits_serial);
+	struct dmring_offer *offer;
+
+	if (serial == m->rpc.offer_limits_serial)
+		return;
+
+	m->rpc.offer_limits_serial = serial;
+	list_for_each_entry(offer, &m->rpc.offers, member_node)
+		read_offer_limit(ring, offer);
+
+	dmring_services_limit_changed(ring);
+	dmring_rpc_retry(ring);
+}
+
 struct dmring_stored *dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	lockdep_assert_held(&ring->lock);
 	note_pause(ring, m);
+	note_offer_limits(ring, m);
 	if (limit > m->rpc.call_limit)
 		dmring_services_limit_changed(ring);
 	if (limit != m->rpc.call_limit || (m->rpc.is_full && !READ_ONCE(m->slot.user->is_full))) {

@@ -218,6 +218,7 @@ static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
 {
 	return m->rpc.call_limit != READ_ONCE(m->slot.user->call_limit) || m->rpc.is_full ||
 	       m->rpc.is_paused != READ_ONCE(m->slot.user->is_paused) ||
+	       m->rpc.offer_limits_serial != READ_ONCE(m->slot.user->offer_limits_serial) ||
 	       m->rpc.incoming || !list_empty(&m->rpc.unseen);
 }
 

@@ -48,6 +48,8 @@ struct dmring_offer {
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
 	bool takes_headers;		/* a copy, which the member cannot change */
+	bool is_full;			/* from offer_limits, at the member's last turn */
+	u16 call_limit;			/* the same; 0 for none */
 	struct dmring_call_load load;	/* the calls that it holds for this service */
 };
 

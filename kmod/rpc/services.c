@@ -252,6 +252,8 @@ static bool is_needed(const struct dmring_offer *offer)
 		return true;
 	if (!dmring_ring_is_network(m->ring))
 		return false;
+	if (offer->is_full || (offer->call_limit && offer->load.calls >= offer->call_limit))
+		return true;
 
 	return (limit && m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit) ||
 	       dmring_unseen_is_at_limit(m);
@@ -396,11 +398,13 @@ static void describe_servers(const struct dmring_service *service, struct dmring
 	list_for_each_entry(offer, &service->offers, node) {
 		u32 limit = READ_ONCE(offer->member->slot.user->call_limit);
 
+		if (offer->call_limit && (!limit || offer->call_limit < limit))
+			limit = offer->call_limit;
 		all_limited &= limit > 0;
 		capacity += min_t(u32, limit, DMRING_CALLS_MAX);
 		if (dmring_member_reassembles(offer->member))
 			p->flags |= DMRING_SERVERS_LARGE;
-		if (is_idle(offer->member))
+		if (!offer->is_full && is_idle(offer->member))
 			p->flags |= DMRING_SERVERS_IDLE;
 	}
 
@@ -412,7 +416,7 @@ static bool are_all_paused(const struct dmring_service *service)
 	const struct dmring_offer *offer;
 
 	list_for_each_entry(offer, &service->offers, node)
-		if (!offer->member->rpc.is_paused)
+		if (!offer->member->rpc.is_paused && !offer->is_full)
 			return false;
 	return service->members;
 }

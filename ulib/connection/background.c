@@ -19,6 +19,7 @@
 #include "reconnect.h"
 #include "reports.h"
 #include "results.h"
+#include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
 #include "spill.h"
@@ -88,6 +89,7 @@ static void keep_fetching(struct connection *c)
 	dmring_conn_set_limit(c, DMRING_CALLS_MAX);
 	dmring_conn_set_full(c, false);
 	dmring_conn_show_paused(c);
+	dmring_conn_show_service_limits(c);
 }
 
 static void withdraw_services(struct connection *c)

@@ -137,14 +137,29 @@ static bool has_result(struct connection *c, const struct waiter *w)
 	return w->call->is_done;
 }
 
+static int timed_out(struct connection *c, const struct own_call *call, __u32 flags)
+{
+	struct dmring_response timeout = { .error = -ETIMEDOUT, .flags = flags };
+	const char *service = call->queued.head.service;
+
+	if (!call->queued.is_sent && !c->member)
+		return dmring_fail(-ETIMEDOUT, "request to service \"%s\" was not sent in time: %s",
+				   service, c->why);
+	if (dmring_conn_lacks_quorum(c))
+		return dmring_fail(-ETIMEDOUT,
+				   "request to service \"%s\" has timed out: " NO_QUORUM_TEXT "%s",
+				   service,
+				   flags & DMRING_REPLY_UNKNOWN ? "; the outcome is unknown" : "");
+	return dmring_call_error(service, &timeout);
+}
+
 /* Returns the error of the failed call, with its message. */
-static int error_of(const struct connection *c, const struct own_call *call)
+static int error_of(struct connection *c, const struct own_call *call)
 {
 	const char *service = call->queued.head.service;
 
-	if (call->response->error == -ETIMEDOUT && !call->queued.is_sent && !c->member)
-		return dmring_fail(-ETIMEDOUT, "request to service \"%s\" was not sent in time: %s",
-				   service, c->why);
+	if (call->response->error == -ETIMEDOUT && call->response->flags & DMRING_REPLY_RING)
+		return timed_out(c, call, call->response->flags);
 	if (call->response->error == -ESRCH && call->response->flags & DMRING_REPLY_RING &&
 	    call->queued.head.flags & DMRING_REQUEST_OTHERS)
 		return dmring_fail(-ESRCH,
@@ -488,6 +503,14 @@ int dmring_call_wait(struct dmring_result *result, int timeout_ms)
 	if (!result->why)
 		set_result(b, response->error ? error_of(b->c, &b->call) : 0, response->flags);
 	return unlock_with(b->c, 0);
+}
+
+int dmring_connection_call_timed_out(struct dmring_result *result)
+{
+	struct begun_call *b = begun_of(result);
+	struct connection *c = lock_connection(&b->c->r);
+
+	return unlock_with(c, timed_out(c, &b->call, DMRING_REPLY_RING));
 }
 
 /* If the input space is full, the ring is not told. The result says that the outcome is unknown. */

@@ -35,6 +35,7 @@ static void destroy(struct connection *c)
 	free(c->queue.timers.heap);
 	free(c->senders.all);
 	free(c->serving.all);
+	free(c->limits.all);
 	free(c->reserved);
 	free((char *)c->opts.device);
 	free(c->host);

@@ -15,6 +15,7 @@
  *   inbox             the copies of received records
  *   backlog           the copies of messages that a slow program has not asked for yet
  *   settings          subscriptions, services, status and ballot
+ *   service-limits    the limits of single services
  *   serving           the requests in progress, and their limit
  *   loopback          the calls that the connection serves itself
  *   results           the ends of own calls
@@ -138,6 +139,7 @@ struct serving {
 		__u64 last_call;	/* the serial of the newest own call when it was read */
 		__u32 service;
 		bool is_blocked;	/* its reply has failed for lack of DMRING_ROOM_REPLY */
+		bool is_aside;		/* it has had to wait for a place of its service */
 	} *all;			/* oldest first */
 	unsigned int count;
 	unsigned int capacity;
@@ -148,6 +150,17 @@ struct serving {
 	bool has_heirs;		/* in a drain: other servers will get the unread one-way requests */
 	unsigned int readers;	/* threads that have read a request: 0, 1, or 2 for several */
 	pthread_t reader;	/* the latest of them */
+};
+
+/* The services that have a limit of their own. @full of them have no free place. */
+struct limits {
+	struct service_limit {
+		__u32 service;
+		unsigned int places;
+		bool is_full;
+	} *all;			/* NULL if there has never been one */
+	unsigned int count;
+	unsigned int full;
 };
 
 /**
@@ -427,6 +440,7 @@ struct connection {
 	struct senders senders;
 	struct reported reported;
 	struct serving serving;
+	struct limits limits;
 	struct prefetch prefetch;
 	struct batch batch;
 	struct loopback loopback;

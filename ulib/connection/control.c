@@ -258,6 +258,13 @@ int dmring_connection_quorum(struct dmring *r, struct dmring_quorum *q)
 	return answer_or(r, ret, -ENOLINK);
 }
 
+bool dmring_connection_lacks_quorum(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	return unlock_with(c, dmring_conn_lacks_quorum(c));
+}
+
 int dmring_connection_state(struct dmring *r)
 {
 	int ret = answer_or(r, ask(r) ? 0 : -ENOTCONN, -EAGAIN);

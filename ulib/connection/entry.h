@@ -46,6 +46,8 @@ int dmring_connection_call_start(struct dmring *r, const struct dmring_in_reques
 				 const void *data, size_t len);
 int dmring_connection_call_queue(struct dmring *r, const struct dmring_in_request *head,
 				 const void *data, size_t len);
+/* Set the error message for a timeout of the begun call @result, and return -ETIMEDOUT. */
+int dmring_connection_call_timed_out(struct dmring_result *result);
 
 /* control.c */
 int dmring_connection_subscribe(struct dmring *r, const void *topic, size_t len,
@@ -60,6 +62,8 @@ int dmring_connection_statuses(struct dmring *r, __u64 *next, struct dmring_memb
 int dmring_connection_position(struct dmring *r, struct dmring_position *p);
 int dmring_connection_resign(struct dmring *r);
 int dmring_connection_quorum(struct dmring *r, struct dmring_quorum *q);
+/* Has it a member whose host has no quorum? This makes no system call. */
+bool dmring_connection_lacks_quorum(struct dmring *r);
 int dmring_connection_state(struct dmring *r);
 int dmring_connection_reason(struct dmring *r);
 __u64 dmring_connection_sent(struct dmring *r);
@@ -72,6 +76,14 @@ __u64 dmring_connection_rejected(struct dmring *r);
 __u32 dmring_connection_max_msg(struct dmring *r);
 int dmring_connection_in_office(struct dmring *r);
 void dmring_connection_update_weight(struct dmring *r);
+
+/* service-limits.c; @service is a number of dmring_offer() */
+/* Let the ring pass at most @places calls at a time, or any number if that is 0. 0 or -ENOMEM. */
+int dmring_connection_limit_service(struct dmring *r, __u32 service, unsigned int places);
+/* While a service with a limit is full, its requests go to other servers, or wait in the ring. */
+void dmring_connection_set_service_full(struct dmring *r, __u32 service, bool is_full);
+/* The request @cap waits for a place, so it must not hold back an own call. */
+void dmring_connection_set_aside(struct dmring *r, __u64 cap);
 
 /* visible.c */
 int dmring_connection_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark);

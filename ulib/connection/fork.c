@@ -67,6 +67,10 @@ static void leave_member_to_parent(struct connection *c, struct dmring *member)
 	c->serving.count = 0;
 	c->serving.readers = 0;
 	c->serving.is_inherited = true;
+	c->limits.full = 0;
+	for (unsigned int i = 0; i < c->limits.count; i++)
+		c->limits.all[i].is_full = false;
+
 	dmring_conn_break_calls(c, true);
 	dmring_conn_mute_changes(c);
 	dmring_conn_empty_inbox(c);

@@ -7,6 +7,7 @@
  * when the program asks for the next one, from the backlog or else from the member.
  */
 #include "backlog.h"
+#include "descriptor.h"
 #include "inbox.h"
 #include "intake.h"
 #include "loopback.h"
@@ -70,6 +71,10 @@ static int keep_private(struct connection *c, const struct record *record)
 		if (is_urgent(item))
 			item->place.after = 0;
 		dmring_conn_push(c, item, false);
+
+		/* A paused event loop does not get the event, but must look at the state. */
+		if (is_urgent(item) && withholds_messages(c))
+			dmring_conn_show_readable(c, true);
 	}
 	return ret;
 }

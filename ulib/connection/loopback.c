@@ -108,6 +108,8 @@ static bool must_recall(const struct connection *c, const struct own_call *call)
 {
 	if (c->paused & DMRING_PAUSE_REQUESTS || c->drain_step == DRAIN_FETCHING)
 		return true;
+	if (c->limits.full)
+		return true;
 	if (!c->serving.count)
 		return false;
 	return c->opts.max_requests || call->queued.serial <= c->loopback.overdue;

@@ -13,6 +13,7 @@
 #include "descriptor.h"
 #include "inbox.h"
 #include "reconnect.h"
+#include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
 #include "state.h"
@@ -175,6 +176,7 @@ static int begin_reading(struct connection *c)
 	c->owes_gap = false;
 	c->is_gap_late = false;
 	note_event(c, ON_RESTORED);
+	dmring_conn_show_service_limits(c);
 	return 0;
 }
 

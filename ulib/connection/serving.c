@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "inbox.h"
+#include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
 
@@ -162,7 +163,7 @@ unsigned int dmring_conn_count_from_ring(const struct connection *c)
 /* A request that was read before a call began may be waiting for that call, so it cannot count. */
 __u64 dmring_conn_last_held_call(struct connection *c, __u32 service)
 {
-	unsigned int places = c->opts.max_requests, i;
+	unsigned int places = dmring_conn_places(c, service), i;
 	struct serving *s = &c->serving;
 
 	if (!places || s->count < places)
@@ -170,7 +171,7 @@ __u64 dmring_conn_last_held_call(struct connection *c, __u32 service)
 
 	forget_expired(s);
 	for (i = s->count; i--;) {
-		places -= s->all[i].service == service;
+		places -= s->all[i].service == service && !s->all[i].is_aside;
 		if (!places)
 			return s->all[i].last_call;
 	}

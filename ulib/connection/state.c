@@ -131,6 +131,15 @@ void dmring_conn_lose(struct connection *c)
 		await_next_member(c);
 }
 
+bool dmring_conn_lacks_quorum(struct connection *c)
+{
+	struct dmring_quorum q;
+
+	if (c->kernel)
+		return dmring_member_quorum(c->member, &q) == -ENOLINK;
+	return c->member && c->ops->quorum(c->member, &q) == -ENOLINK;
+}
+
 __u64 dmring_conn_unflushed(struct connection *c)
 {
 	return dmring_tally_unflushed(tally_of(c),

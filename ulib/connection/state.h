@@ -13,6 +13,8 @@ void dmring_conn_end(struct connection *c);
 bool dmring_conn_is_writable(struct connection *c, const struct needs *needs);
 /* As dmring_member_outcome(), with or without a member */
 int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last);
+/* Is there a member whose host has no quorum? This may change the thread's error message. */
+bool dmring_conn_lacks_quorum(struct connection *c);
 __u64 dmring_conn_unflushed(struct connection *c);
 /* Has the ring taken the first @count one-way requests of the member? True without a member. */
 bool dmring_conn_has_taken(struct connection *c, __u64 count);

@@ -8,7 +8,8 @@
  * records to its tasks.
  *
  * Threads: one thread at a time may use a multiplexer, and it need not be the same one. Functions
- * that may block are tagged [blocks], and no other one does. A child of fork() must not use it.
+ * that may block are tagged [blocks], and no other one does. A child of fork() first calls
+ * dmring_mux_forked().
  *
  * IDs: the binding names each subscription and operation with a number from 1 to 2^53 - 1, and uses
  * no number twice. An operation returns -errno, 0 if it is complete, or DMRING_MUX_PENDING. Exactly
@@ -45,13 +46,15 @@ extern "C" {
 #define DMRING_MUX_RESULT	4
 /*
  * A request for the service with that name. @id is its capability, which may use all 64 bits, or 0
- * if it is one-way. @value is the time until its deadline in ms, or negative if it has none. Start
- * its handler at once, and answer it exactly once, even if it is one-way or has expired.
+ * if it is one-way; see also dmring_mux_offer_with(). @value is the time until its deadline in ms,
+ * or negative if it has none. Start its handler at once, and answer it exactly once, even if it is
+ * one-way or has expired.
  */
 #define DMRING_MUX_REQUEST	5
 /*
  * The first record, and one after each change. @value is DMRING_STATE_ATTACHED or
  * DMRING_STATE_CONNECTING, and the data says why for the latter. @id is dmring_reconnects().
+ * While it is attached and its host has no quorum, @error is -ENOLINK, and the data says so.
  */
 #define DMRING_MUX_STATE	6
 /*
@@ -85,6 +88,27 @@ struct dmring_mux_record {
 	__u32 len;
 };
 
+/* Return the sender of a message or a request, or NULL unless the ring has "identify". It is the
+ * last part of @record.
+ */
+static inline const struct dmring_ident *dmring_mux_sender(const struct dmring_mux_record *record)
+{
+	size_t at = record->size - sizeof(struct dmring_ident);
+
+	if (at < sizeof(*record) + record->name_len + record->headers_len + record->len)
+		return NULL;
+	return (const struct dmring_ident *)((const char *)record + at);
+}
+
+/* The top bits of the ID of a one-way request. No capability has them. */
+#define DMRING_MUX_ONE_WAY	0x3000000000000000ULL
+
+/* Return whether the DMRING_MUX_REQUEST with @id is one-way. */
+static inline int dmring_mux_is_one_way(__u64 id)
+{
+	return !id || id >> 60 == DMRING_MUX_ONE_WAY >> 60;
+}
+
 /* Consecutive records. Those of dmring_mux_take() are valid only until the next call with their
  * multiplexer. Those of dmring_mux_read() also outlast dmring_mux_reply(), dmring_mux_fail(),
  * dmring_mux_refuse() and dmring_mux_why().
@@ -103,8 +127,9 @@ struct dmring_mux_mark {
 /* [blocks] dmring_connect() with DMRING_LAZY. It tries once, and DMRING_MUX_STATE tells the rest.
  * The caller owns *@mux until dmring_mux_close(). @opts may be NULL, and must have no services and
  * none of DMRING_EVENTS, DMRING_BATCH and DMRING_NO_RECONNECT. Its max_requests also limits the
- * running handlers of one-way and expired requests. A ring in process scope is private to the
- * process, and by default takes messages of every size. dmring_why() has the error message.
+ * running handlers of one-way requests. The handler of an expired request no longer counts. A ring
+ * in process scope is private to the process, and by default takes messages of every size.
+ * dmring_why() has the error message.
  */
 int dmring_mux_open(struct dmring_mux **mux, const char *name,
 		    const struct dmring_opts *opts) DMRING_MUST_CHECK;
@@ -113,6 +138,16 @@ int dmring_mux_open(struct dmring_mux **mux, const char *name,
  * end without a result. Stop polling first. For another bound, call dmring_linger() before it.
  */
 int dmring_mux_close(struct dmring_mux *mux);
+
+/* Call this in a child of fork(), before any function but dmring_mux_close(). No thread may have
+ * been inside @mux during the fork, except to offer, to withdraw or to wait. It does nothing in the
+ * process that has last used @mux. After an error, only close @mux.
+ *
+ * The child keeps the subscriptions, the services and the number of the descriptor. Operations,
+ * requests, records and a drain stay with the parent. The child subscribes and serves from its
+ * first dmring_mux_read() on, and its subscriptions then get a gap.
+ */
+int dmring_mux_forked(struct dmring_mux *mux) DMRING_MUST_CHECK;
 
 /* Return the descriptor on which to wait for EPOLLIN, level-triggered or edge-triggered. It never
  * changes, and @mux owns it. No other descriptor and no timer is needed.
@@ -146,6 +181,9 @@ int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, si
 
 /* End subscription @id if it exists, and discard its records. */
 void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id);
+
+/* The same if the binding also discards @unhandled messages that it has taken. */
+void dmring_mux_discard(struct dmring_mux *mux, __u64 id, size_t unhandled);
 
 /* Remove the next records of subscription @id, and store them in @batch. Call it again when they
  * are handled. A slow reader gets one at a time. Only an empty batch leads to a DMRING_MUX_READY,
@@ -185,6 +223,9 @@ int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const
  */
 void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
 
+/* The same with -ETIMEDOUT, for a timeout of the binding. The result names the cause. */
+void dmring_mux_expire(struct dmring_mux *mux, __u64 id);
+
 /* [blocks] dmring_offer() and dmring_withdraw(). Any threads may call these two, even while another
  * one uses @mux. Requests can arrive before the former returns, and after the latter has returned.
  * dmring_why() has the error message.
@@ -192,9 +233,18 @@ void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
 int dmring_mux_offer(struct dmring_mux *mux, const char *service) DMRING_MUST_CHECK;
 int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
 
+/* [blocks] dmring_mux_offer(), with at most @max_requests running handlers of @service, or 0 for no
+ * limit of its own. Further requests go to other servers or wait, and the other services go on.
+ * Own calls are limited as in dmring_serve_self(). -ERANGE: over DMRING_CALLS_MAX.
+ *
+ * Each one-way request of @service has an ID to answer with; see dmring_mux_is_one_way().
+ */
+int dmring_mux_offer_with(struct dmring_mux *mux, const char *service,
+			  size_t max_requests) DMRING_MUST_CHECK;
+
 /* Return 1 if @service is offered, or had unread requests at the last withdrawal of any service.
  * After 0, no later dmring_mux_read() has a request for it, so the binding can free its handler.
- * [blocks] only while one of the two functions above runs. Any thread may call it.
+ * [blocks] only while one of the functions above runs. Any thread may call it.
  */
 int dmring_mux_has_service(struct dmring_mux *mux, const char *service);
 
@@ -219,8 +269,13 @@ void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char 
 		       int is_nested);
 
 /* dmring_drain(). DMRING_MUX_END follows when all requests are answered, all operations have ended,
- * the subscriptions that have a reader are empty, and all messages are confirmed. Its error is
- * -ETIME after @timeout_ms, and -ECONNRESET if messages may be lost. Only the first call counts.
+ * the subscriptions that have a reader are empty, and all messages are confirmed. Only the first
+ * call counts. The errors of that record are:
+ *
+ * -ETIME       @timeout_ms has passed. The data names the service, topic or call that is not done
+ * -ECONNRESET  sent messages may be lost
+ * -ENOMSG      received messages are unread: their subscription has ended during the drain, or has
+ *              no reader. The data has their number
  */
 void dmring_mux_drain(struct dmring_mux *mux, int timeout_ms);
 

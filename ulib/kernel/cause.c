@@ -8,11 +8,15 @@ int dmring_member_timed_out(struct dmring *r, const char *what)
 {
 	const struct dmring_group_page *group = dmring_member(r)->s.group;
 	__u32 whom = load_relaxed(&group->wait_for);
+	struct dmring_quorum quorum;
 
 	if (load_relaxed(&group->flags) & DMRING_GROUP_DRAINED)
 		return dmring_fail(-ETIMEDOUT,
 				   "%s: this host is drained, and accepts no messages until it rejoins the ring",
 				   what);
+
+	if (dmring_member_quorum(r, &quorum) == -ENOLINK)
+		return dmring_fail(-ETIMEDOUT, "%s: " NO_QUORUM_TEXT, what);
 
 	switch (load_relaxed(&group->wait_cause)) {
 	case DMRING_CAUSE_READER:

@@ -10,9 +10,11 @@
  *   subscriptions   which queues get a message
  *   operations      messages, confirmations and calls that are pending
  *   names           the name for the number of a service
- *   services        requests, their limit and their answers
- *   read            dmring_mux_read(), the state and the drain
- *   open            the beginning and the end
+ *   places          requests, and how many of their handlers run at once
+ *   services        the answers to requests
+ *   drain           the drain, and the last record
+ *   read            dmring_mux_read() and the state
+ *   open            the beginning, fork() and closing
  *
  * Calls only go upwards in this list. The binding serializes its calls, which protects all fields
  * that do not name a lock.
@@ -29,6 +31,8 @@
 
 /* The descriptor can miss a sender's turn if another one fails right then. */
 #define RETRY_MS	100
+
+#define QUEUE_TEXT_SIZE	96	/* for the name of a queue in an error message */
 
 /**
  * struct output - what the binding sees
@@ -97,33 +101,62 @@ struct operations {
 	__u64 serial;
 };
 
+/* A service as the binding has offered it. @limit is 0 for none. */
+struct offered {
+	char name[DMRING_NAME_SIZE];
+	__u32 number;
+	unsigned int limit;
+	bool has_ids;		/* its one-way requests have IDs */
+};
+
 /**
  * struct names - the names of the services
  * @change_lock: held during an offer or a withdrawal, which may block. Protects both lists
  * @offered: those of the services that are offered
  * @withdrawn: those of other services, whose requests may be unread
- * @lock: protects @by_number and @offering. Taken after @change_lock
+ * @offers: the length of @offered. Read without a lock
+ * @lock: protects @by_number, its entries and @offering. Taken after @change_lock
  * @by_number: all names, in a tree for tsearch(3)
- * @offering: the name of the latest dmring_offer(), which may still be running
+ * @offering: the service of the latest dmring_offer(), which may still be running
  */
 struct names {
 	pthread_mutex_t change_lock;
 	struct cds_list_head offered;
 	struct cds_list_head withdrawn;
+	size_t offers;
 
 	pthread_mutex_t lock;
 	void *by_number;
-	char offering[DMRING_NAME_SIZE];
+	struct offered offering;
+};
+
+/**
+ * struct places - the requests whose answers are not sent
+ * @services: those that have such requests. @full of them have no free place
+ * @started: the requests that the binding has got, oldest first
+ * @taken: how many of them have a place. At @limit, the requests are paused
+ * @expired: how many of them have none
+ * @waiting_bytes: the size of the other requests. dmring_mux_withdraw() reads it without a lock
+ * @expires_at: no request expires before this time (ns); 0 for never
+ * @one_ways: how many one-way requests have got an ID
+ */
+struct places {
+	struct cds_list_head services;
+	size_t full;
+	struct cds_list_head started;
+	size_t taken;
+	size_t limit;
+	size_t expired;
+	size_t waiting_bytes;
+	__u64 expires_at;
+	__u64 one_ways;
 };
 
 /**
  * struct services - the server's side
- * @running: requests that the binding has got, and whose answers are not sent; at most @limit
  * @answers: those that wait for space, oldest first
  */
 struct services {
-	size_t running;
-	size_t limit;
 	struct cds_list_head answers;
 	struct pace pace;
 };
@@ -133,26 +166,32 @@ struct services {
  * @until: the deadline (ns); 0 if no drain has begun
  * @result: the connection's, or 0
  * @first: the number of the first message that this result does not cover
+ * @discarded: the messages that no reader will get. The first were those of @discarded_from
  */
 struct drain {
 	__u64 until;
 	int result;
 	__u64 first;
+	size_t discarded;
+	char discarded_from[QUEUE_TEXT_SIZE];
 };
 
 /**
  * struct dmring_mux - a multiplexer
  * @r: its connection; invariant
+ * @generation: that of the process to which all other fields belong; see dmring_forked()
  * @paused: DMRING_PAUSE_*
- * @state: that of the last DMRING_MUX_STATE, or -1. @reconnects is its count
+ * @state: that of the last DMRING_MUX_STATE, or -1. @reconnects and @lacks_quorum are its too
  * @end: after DMRING_MUX_END, the error of all operations; @end_why has its message
  * @why: for dmring_mux_why()
  */
 struct dmring_mux {
 	struct dmring *r;
+	__u64 generation;
 	unsigned int paused;
 	int state;
 	__u64 reconnects;
+	bool lacks_quorum;
 	int end;
 	char end_why[WHY_SIZE];
 	char why[WHY_SIZE];
@@ -162,6 +201,7 @@ struct dmring_mux {
 	struct subscriptions subscriptions;
 	struct operations operations;
 	struct names names;
+	struct places places;
 	struct services services;
 	struct drain drain;
 };

@@ -8,19 +8,25 @@
 #include <search.h>
 #include <stdio.h>
 
+#include "../connection/entry.h"
 #include "names.h"
 
 /* @number comes first, for compare_ids(). @node is in the offered or the withdrawn names. */
 struct name {
 	__u64 number;
 	struct cds_list_head node;
-	char text[DMRING_NAME_SIZE];
+	struct offered offer;
 };
 
-void dmring_mux_init_names(struct names *all)
+void dmring_mux_reset_name_locks(struct names *all)
 {
 	pthread_mutex_init(&all->change_lock, NULL);
 	pthread_mutex_init(&all->lock, NULL);
+}
+
+void dmring_mux_init_names(struct names *all)
+{
+	dmring_mux_reset_name_locks(all);
 	CDS_INIT_LIST_HEAD(&all->offered);
 	CDS_INIT_LIST_HEAD(&all->withdrawn);
 }
@@ -55,10 +61,11 @@ static bool remember(struct names *all, __u32 number)
 		return false;
 	name->number = number;
 	CDS_INIT_LIST_HEAD(&name->node);
-	strcpy(name->text, all->offering);
 
 	pthread_mutex_lock(&all->lock);
 	found = tsearch(name, &all->by_number, compare_ids);
+	if (found)
+		(*found)->offer = all->offering;
 	pthread_mutex_unlock(&all->lock);
 
 	if (found)
@@ -68,32 +75,58 @@ static bool remember(struct names *all, __u32 number)
 	return found;
 }
 
-static int add_service(struct dmring_mux *m, const char *service)
+static int add_service(struct dmring_mux *m, const char *service, unsigned int limit, bool has_ids)
 {
 	struct names *all = &m->names;
 	__u32 number;
 	int ret;
 
 	pthread_mutex_lock(&all->lock);
-	snprintf(all->offering, sizeof(all->offering), "%s", service);
+	all->offering = (struct offered){ .limit = limit, .has_ids = has_ids };
+	snprintf(all->offering.name, sizeof(all->offering.name), "%s", service);
 	pthread_mutex_unlock(&all->lock);
 
 	ret = dmring_offer(m->r, service, &number);
-	if (ret || remember(all, number))
+	if (ret)
 		return ret;
 
+	if (!dmring_connection_limit_service(m->r, number, limit) && remember(all, number)) {
+		store_relaxed(&all->offers, all->offers + 1);
+		return 0;
+	}
+
+	dmring_connection_limit_service(m->r, number, 0);
 	dmring_withdraw(m->r, service);
 	return dmring_fail(-ENOMEM, "cannot offer service \"%s\": out of memory", service);
 }
 
-int dmring_mux_offer(struct dmring_mux *mux, const char *service)
+static int offer(struct dmring_mux *m, const char *service, unsigned int limit, bool has_ids)
 {
 	int ret;
 
-	pthread_mutex_lock(&mux->names.change_lock);
-	ret = add_service(mux, service);
-	pthread_mutex_unlock(&mux->names.change_lock);
+	pthread_mutex_lock(&m->names.change_lock);
+	ret = add_service(m, service, limit, has_ids);
+	pthread_mutex_unlock(&m->names.change_lock);
 	return ret;
+}
+
+int dmring_mux_offer(struct dmring_mux *mux, const char *service)
+{
+	return offer(mux, service, 0, false);
+}
+
+int dmring_mux_offer_with(struct dmring_mux *mux, const char *service, size_t max_requests)
+{
+	if (max_requests > DMRING_CALLS_MAX)
+		return dmring_fail(-ERANGE, "the limit of the service is too large (at most %d)",
+				   DMRING_CALLS_MAX);
+	return offer(mux, service, max_requests, true);
+}
+
+/* The connection holds a request until after it has begun to wait for a place. */
+static bool may_have_request(struct dmring_mux *m, const struct name *name)
+{
+	return dmring_has_request(m->r, name->number) || load_relaxed(&m->places.waiting_bytes);
 }
 
 static int withdraw(struct dmring_mux *m, const char *service)
@@ -106,13 +139,17 @@ static int withdraw(struct dmring_mux *m, const char *service)
 		return ret;
 
 	cds_list_for_each_entry_safe(name, next, &all->offered, node) {
-		if (!strcmp(name->text, service))
+		if (!strcmp(name->offer.name, service))
 			cds_list_move(&name->node, &all->withdrawn);
 	}
+	store_relaxed(&all->offers, all->offers - 1);
 
 	cds_list_for_each_entry_safe(name, next, &all->withdrawn, node) {
-		if (!dmring_has_request(m->r, name->number))
-			forget(all, name);
+		if (may_have_request(m, name))
+			continue;
+
+		dmring_connection_limit_service(m->r, name->number, 0);
+		forget(all, name);
 	}
 	return 0;
 }
@@ -132,7 +169,7 @@ static bool has_name(struct cds_list_head *names, const char *service)
 	struct name *name;
 
 	cds_list_for_each_entry(name, names, node) {
-		if (!strcmp(name->text, service))
+		if (!strcmp(name->offer.name, service))
 			return true;
 	}
 	return false;
@@ -150,12 +187,13 @@ int dmring_mux_has_service(struct dmring_mux *mux, const char *service)
 }
 
 /* A request can arrive before dmring_offer() has returned its number. */
-void dmring_mux_copy_name(struct names *all, __u32 number, char *to)
+void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to)
 {
 	struct name **found;
 
 	pthread_mutex_lock(&all->lock);
 	found = tfind(&(__u64){ number }, &all->by_number, compare_ids);
-	strcpy(to, found ? (*found)->text : all->offering);
+	*to = found ? (*found)->offer : all->offering;
+	to->number = number;
 	pthread_mutex_unlock(&all->lock);
 }

@@ -7,7 +7,9 @@
 
 void dmring_mux_init_names(struct names *all);
 void dmring_mux_free_names(struct names *all);
-/* Copy the name of the service that has @number to @to, which has DMRING_NAME_SIZE bytes. */
-void dmring_mux_copy_name(struct names *all, __u32 number, char *to);
+/* In a child of fork(), where a thread of the parent may have held the locks */
+void dmring_mux_reset_name_locks(struct names *all);
+/* Copy the offer of the service that has @number to @to. */
+void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to);
 
 #endif /* DMRING_MUX_NAMES_H */

@@ -9,6 +9,8 @@
 #include "names.h"
 #include "operations.h"
 #include "output.h"
+#include "places.h"
+#include "queues.h"
 #include "services.h"
 #include "subscriptions.h"
 
@@ -48,7 +50,8 @@ static void init(struct dmring_mux *m, const struct dmring_opts *o)
 	for (int line = 0; line < LINES; line++)
 		CDS_INIT_LIST_HEAD(&m->operations.lines[line]);
 	dmring_mux_init_names(&m->names);
-	dmring_mux_init_services(m, o->max_requests);
+	dmring_mux_init_places(m, o->max_requests);
+	CDS_INIT_LIST_HEAD(&m->services.answers);
 }
 
 /* Returns the result of closing the connection. */
@@ -97,20 +100,72 @@ int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmri
 	if (ret)
 		return give_up(m, ret);
 
+	m->generation = m->r->generation;
 	wake_binding(m);
 	*mux = m;
 	return 0;
 }
 
+static bool is_inherited(const struct dmring_mux *m)
+{
+	return m->generation != m->r->generation;
+}
+
+/* The connection has done the same, in its handler of fork(). */
+static void leave_work_to_parent(struct dmring_mux *m)
+{
+	m->generation = m->r->generation;
+	dmring_mux_reset_name_locks(&m->names);
+	dmring_mux_free_operations(m);
+	dmring_mux_free_services(m);
+	dmring_mux_free_places(m);
+	dmring_mux_reset_queues(m);
+
+	m->drain = (struct drain){ };
+	m->end = 0;
+	m->state = -1;
+}
+
+int dmring_mux_forked(struct dmring_mux *mux)
+{
+	int ret;
+
+	if (!is_inherited(mux))
+		return 0;
+
+	leave_work_to_parent(mux);
+	dmring_mux_set_paused(mux, DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS, false);
+
+	ret = dmring_mux_reset_output(mux);
+	if (!ret)
+		wake_binding(mux);
+	return dmring_mux_result(mux, ret);
+}
+
 int dmring_mux_close(struct dmring_mux *mux)
 {
-	/* The connection has reported this loss, but only to the multiplexer. */
-	bool has_lost = !mux->end && mux->drain.result == -ECONNRESET;
-	int ret = destroy(mux);
+	size_t unstarted;
+	bool has_lost;
+	int ret;
 
-	if (ret || !has_lost)
-		return ret;
-	return dmring_fail(-ECONNRESET, "the connection is closed, but sent messages may be lost");
+	if (is_inherited(mux))
+		leave_work_to_parent(mux);
+
+	/* The connection has reported this loss, but only to the multiplexer. */
+	has_lost = !mux->end && mux->drain.result == -ECONNRESET;
+	unstarted = dmring_mux_free_places(mux);
+	if (mux->end == -ETIME)
+		unstarted = 0;	/* the drain has named their service */
+
+	ret = destroy(mux);
+	if (!ret && has_lost)
+		return dmring_fail(-ECONNRESET,
+				   "the connection is closed, but sent messages may be lost");
+	if (!ret && unstarted)
+		return dmring_fail(-ECONNRESET,
+				   "closing has lost one-way requests that waited for a handler (%zu); drain first",
+				   unstarted);
+	return ret;
 }
 
 struct dmring *dmring_mux_connection(struct dmring_mux *mux)

@@ -5,11 +5,14 @@
  * Each one is first tried with the caller's arguments. Only one that has to wait is copied.
  */
 #include <search.h>
+#include <stdio.h>
 
 #include "../connection/entry.h"
 #include "operations.h"
 #include "output.h"
 #include "subscriptions.h"
+
+#define AFTER_CHANGE_TEXT	"timed out waiting for earlier subscriptions"
 
 /**
  * struct operation - an operation
@@ -331,7 +334,10 @@ static int start_call(struct dmring_mux *m, const struct operation *args)
 {
 	bool waits = (first_in(m, LINE_UNSENT_CALLS) || follows_change(m, args)) &&
 		     args->len <= DMRING_MSG_MAX;
-	struct operation bare = { .id = args->id, .line = LINE_UNSENT_CALLS };
+	struct operation bare = {
+		.id = args->id, .line = LINE_UNSENT_CALLS, .name = args->name,
+		.name_len = args->name_len,
+	};
 	struct operation *op = keep(m, waits ? args : &bare);
 	int ret;
 
@@ -366,12 +372,19 @@ static void retry_calls(struct dmring_mux *m, __u64 now)
 
 	cds_list_for_each_entry_safe(op, next, &m->operations.lines[LINE_UNSENT_CALLS], node) {
 		if (op->deadline && op->deadline <= now)
-			finish(m, op, -ETIMEDOUT, "timed out waiting for earlier subscriptions");
+			finish(m, op, -ETIMEDOUT, AFTER_CHANGE_TEXT);
 		else if (follows_change(m, op))
 			dmring_mux_wake_at(m, op->deadline);
 		else if (begin_call(m, op, op))
 			finish(m, op, -ENOMEM, dmring_why());
 	}
+}
+
+const char *dmring_mux_called_service(struct dmring_mux *m)
+{
+	struct operation *op = first_in(m, LINE_CALLS) ?: first_in(m, LINE_UNSENT_CALLS);
+
+	return op ? op->name : NULL;
 }
 
 /* A call that has not ended is cancelled, and gets @error with the message @why. */
@@ -413,19 +426,51 @@ static void abort_operation(struct dmring_mux *m, struct operation *op, int erro
 		finish(m, op, error, why);
 }
 
+static void give_up(struct dmring_mux *m, struct operation *op, int error, const char *why)
+{
+	/* The program gives up on these messages, so closing must not wait for them either. */
+	if (op->line == LINE_CONFIRMS)
+		dmring_connection_confirm(m->r, op->first, op->last, 0);
+
+	abort_operation(m, op, error, why);
+	wake_binding(m);
+}
+
 void dmring_mux_cancel(struct dmring_mux *mux, __u64 id)
 {
 	struct operation *op = find_operation(mux, id);
 
+	if (op)
+		give_up(mux, op, -ECANCELED, "the operation was cancelled");
+}
+
+/* Set this thread's error message to what @op is waiting for. Returns -ETIMEDOUT. */
+static int timed_out(struct dmring_mux *m, const struct operation *op)
+{
+	if (op->line == LINE_CONFIRMS)
+		return dmring_connection_timed_out(m->r, UNCONFIRMED_TEXT);
+	if (op->line == LINE_CALLS)
+		return dmring_connection_call_timed_out(op->call);
+	if (op->line == LINE_CHANGES)
+		return dmring_fail(-ETIMEDOUT,
+				   "the subscription is not in effect yet; dmring-host may be stopped");
+	if (op->line == LINE_UNSENT_CALLS || follows_change(m, op))
+		return dmring_fail(-ETIMEDOUT, AFTER_CHANGE_TEXT);
+	if (op->is_flush)
+		return dmring_connection_timed_out(m->r, "earlier messages are not sent yet");
+	return dmring_connection_timed_out(m->r, "the message was not sent in time");
+}
+
+void dmring_mux_expire(struct dmring_mux *mux, __u64 id)
+{
+	struct operation *op = find_operation(mux, id);
+	char why[WHY_SIZE];
+
 	if (!op)
 		return;
 
-	/* The program gives up on these messages, so closing must not wait for them either. */
-	if (op->line == LINE_CONFIRMS)
-		dmring_connection_confirm(mux->r, op->first, op->last, 0);
-
-	abort_operation(mux, op, -ECANCELED, "the operation was cancelled");
-	wake_binding(mux);
+	snprintf(why, sizeof(why), "%s", why_of(timed_out(mux, op)));
+	give_up(mux, op, -ETIMEDOUT, why);
 }
 
 void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply)

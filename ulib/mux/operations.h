@@ -10,6 +10,8 @@ static inline bool has_operations(const struct dmring_mux *m)
 	return m->operations.by_id;
 }
 
+/* Return the service of the oldest call that has not ended, or NULL. */
+const char *dmring_mux_called_service(struct dmring_mux *m);
 /* Take a DMRING_REC_REPLY of the connection. */
 void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply);
 /* Repeat what is waiting. Returns true if something needs space or a confirmation. */

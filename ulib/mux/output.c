@@ -37,6 +37,16 @@ void dmring_mux_close_output(struct dmring_mux *m)
 	dmring_records_clear(&m->output.records, 0);
 }
 
+/* The connection has replaced the set, under the same number. */
+int dmring_mux_reset_output(struct dmring_mux *m)
+{
+	bool had_timer = m->output.timer >= 0;
+
+	dmring_mux_close_output(m);
+	m->output = (struct output){ .set = m->output.set, .timer = -1 };
+	return had_timer ? dmring_mux_open_output(m) : 0;
+}
+
 void dmring_mux_emit(struct dmring_mux *m, const struct parts *p)
 {
 	if (!dmring_records_add(&m->output.records, p))

@@ -8,6 +8,8 @@
 /* Returns 0 or -errno. */
 int dmring_mux_open_output(struct dmring_mux *m);
 void dmring_mux_close_output(struct dmring_mux *m);
+/* In a child of fork(): drop the records, and replace the parent's timer. Returns 0 or -errno. */
+int dmring_mux_reset_output(struct dmring_mux *m);
 
 /* Add a record for dmring_mux_read(). Outside of that, the caller also wakes the binding. */
 void dmring_mux_emit(struct dmring_mux *m, const struct parts *p);

@@ -8,6 +8,8 @@
  * The ring skips a connection as a whole. So a queue that would cause that gets its gap here, and
  * the other queues notice nothing.
  */
+#include <stdio.h>
+
 #include "../connection/entry.h"
 #include "output.h"
 #include "queues.h"
@@ -17,6 +19,8 @@
 #define IDLE_BYTES	4096		/* what an empty queue keeps */
 #define BATCH_RECORDS	512
 #define BATCH_BYTES	(64 << 10)
+
+#define SHOWN_TOPIC	64
 
 #define STUCK_NS	750000000ULL	/* after 1 s, a default ring skips the whole connection */
 #define RESUME_NS	10000000ULL
@@ -154,6 +158,7 @@ static void skip_full_queues(struct dmring_mux *m, __u64 now)
 		if (now < q->moved_at + STUCK_NS && !is_hopeless(m, q, limit_ns)) {
 			review_by(all, q->moved_at + STUCK_NS);
 		} else {
+			q->skipped += q->count - !!q->skipped;	/* without the earlier gap */
 			discard(m, q);
 			add_gap(m, q, SLOW_TEXT, now);
 		}
@@ -222,6 +227,7 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 	unsigned int max = next_batch(&q->pace, now, BATCH_RECORDS), count;
 
 	q->has_reader = true;
+	q->skipped = 0;
 	if (!q->count) {
 		rest(m, q);
 		return;
@@ -273,13 +279,72 @@ void dmring_mux_review_queues(struct dmring_mux *m, __u64 now)
 	dmring_mux_wake_at(m, all->review_at);
 }
 
-bool dmring_mux_has_busy_reader(struct dmring_mux *m)
+void dmring_mux_reset_queues(struct dmring_mux *m)
+{
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.all, node) {
+		discard(m, q);
+		cds_list_del_init(&q->busy_node);
+		q->is_awaited = q->has_reader;
+		q->skipped = 0;
+	}
+	m->queues.review_at = 0;
+}
+
+/*
+ * What a drain needs
+ */
+
+const struct queue *dmring_mux_busy_reader(struct dmring_mux *m)
 {
 	struct queue *q;
 
 	cds_list_for_each_entry(q, &m->queues.busy, busy_node) {
 		if (q->has_reader)
-			return true;
+			return q;
 	}
-	return false;
+	return NULL;
+}
+
+/* A topic is any bytes, and an error message is one line of text. */
+void dmring_mux_describe_queue(const struct queue *q, char *text)
+{
+	char topic[SHOWN_TOPIC + 1] = "";
+
+	if (!q->topic) {
+		strcpy(text, "the messages without a topic");
+		return;
+	}
+
+	for (size_t i = 0; i < MIN(q->topic_len, SHOWN_TOPIC); i++)
+		topic[i] = q->topic[i] >= ' ' && q->topic[i] <= '~' ? q->topic[i] : '?';
+	snprintf(text, QUEUE_TEXT_SIZE, "topic \"%s%s\"", topic,
+		 q->topic_len > SHOWN_TOPIC ? "..." : "");
+}
+
+void dmring_mux_count_discarded(struct dmring_mux *m, const struct queue *q, size_t taken)
+{
+	const struct dmring_mux_record *r;
+	size_t count = taken + q->skipped;
+
+	if (!m->drain.until || q->is_spare)
+		return;
+
+	for (size_t at = q->records.head; at < q->records.tail; at += r->size) {
+		r = (const struct dmring_mux_record *)(q->records.data + at);
+		count += r->type == DMRING_MUX_MESSAGE;
+	}
+
+	if (!m->drain.discarded)
+		dmring_mux_describe_queue(q, m->drain.discarded_from);
+	m->drain.discarded += count;
+}
+
+void dmring_mux_count_unread(struct dmring_mux *m)
+{
+	struct queue *q;
+
+	cds_list_for_each_entry(q, &m->queues.busy, busy_node)
+		dmring_mux_count_discarded(m, q, 0);
 }

@@ -14,6 +14,9 @@
  * @moved_at: when (ns) its reader last took records, or when it became busy
  * @record_ns: how long its reader needs for a record; 0 if that is unknown, or if it keeps up
  * @sampled: the records that it has taken since @sampled_at (ns), for the next such figure
+ * @skipped: the records that were dropped here since its reader last took any
+ * @topic: for error messages: @topic_len bytes, or NULL for the messages without a topic
+ * @is_spare: the program need not read it, so a drain does not count its messages as discarded
  * @has_reader: it has been read
  * @is_awaited: its reader waits for DMRING_MUX_READY
  * @ends_with_gap: no message has followed the last gap
@@ -29,6 +32,10 @@ struct queue {
 	__u64 record_ns;
 	__u64 sampled;
 	__u64 sampled_at;
+	size_t skipped;
+	const char *topic;
+	size_t topic_len;
+	bool is_spare;
 	bool has_reader;
 	bool is_awaited;
 	bool ends_with_gap;
@@ -50,7 +57,16 @@ void dmring_mux_regulate(struct dmring_mux *m, __u64 now);
 void dmring_mux_resume_messages(struct dmring_mux *m);
 /* Do what is due, and set the timer. */
 void dmring_mux_review_queues(struct dmring_mux *m, __u64 now);
-/* Is a reader still going to handle records? */
-bool dmring_mux_has_busy_reader(struct dmring_mux *m);
+/* In a child of fork(): empty all queues. Their readers start again with dmring_mux_take(). */
+void dmring_mux_reset_queues(struct dmring_mux *m);
+
+/* Return a queue whose reader is still going to handle records, or NULL. */
+const struct queue *dmring_mux_busy_reader(struct dmring_mux *m);
+/* Store a name for @q in @text, which has QUEUE_TEXT_SIZE bytes. */
+void dmring_mux_describe_queue(const struct queue *q, char *text);
+/* Nobody will get the messages of @q, and @taken further ones. A drain has to report that. */
+void dmring_mux_count_discarded(struct dmring_mux *m, const struct queue *q, size_t taken);
+/* The same for all queues, at the end of a drain */
+void dmring_mux_count_unread(struct dmring_mux *m);
 
 #endif /* DMRING_MUX_QUEUES_H */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: dmring_mux_read(), the state of a multiplexer, and its drain
+ * libdmring: dmring_mux_read(), and the state of a multiplexer
  */
-#include <stdio.h>
-
+#include "../connection/entry.h"
+#include "drain.h"
 #include "operations.h"
 #include "output.h"
+#include "places.h"
 #include "queues.h"
 #include "services.h"
 #include "subscriptions.h"
@@ -15,87 +16,46 @@
 #define READ_BYTES	(256 << 10)
 #define READ_REQUESTS	16
 
-static void end(struct dmring_mux *m, int error, const char *why)
+#define QUORUM_MS	250	/* between looks for a missing quorum */
+
+static void emit_state(struct dmring_mux *m)
 {
-	struct dmring_mux_record head = { .type = DMRING_MUX_END, .error = error };
+	struct dmring_mux_record head = {
+		.type = DMRING_MUX_STATE, .id = m->reconnects, .value = m->state,
+		.error = m->lacks_quorum ? -ENOLINK : 0,
+	};
 
-	m->end = error ?: -ESHUTDOWN;
-	snprintf(m->end_why, sizeof(m->end_why), "%s", why);
-
-	dmring_mux_end_operations(m);
-	dmring_mux_emit_text(m, head, error ? m->end_why : "");
-	dmring_mux_await_space(m, false);
+	if (m->state != DMRING_STATE_ATTACHED)
+		dmring_mux_emit_text(m, head, why_of(-ENOTCONN));
+	else
+		dmring_mux_emit_text(m, head, m->lacks_quorum ? NO_QUORUM_TEXT : "");
 }
 
 static void observe_state(struct dmring_mux *m)
 {
-	struct dmring_mux_record head = { .type = DMRING_MUX_STATE, .id = dmring_reconnects(m->r) };
+	bool lacks_quorum = dmring_connection_lacks_quorum(m->r);
+	__u64 reconnects = dmring_reconnects(m->r);
+	int state = m->state;
+
+	/* No event follows a lease that has ended while dmring-host was stopped. */
+	if (lacks_quorum)
+		dmring_mux_wake_at(m, deadline_in(QUORUM_MS));
 
 	/* dmring_state() may need a system call. */
-	if (m->state == DMRING_STATE_ATTACHED && head.id == m->reconnects && !dmring_reason(m->r))
+	if (state != DMRING_STATE_ATTACHED || reconnects != m->reconnects || dmring_reason(m->r))
+		state = dmring_state(m->r);
+	if (state == DMRING_STATE_DETACHED)
 		return;
 
-	head.value = dmring_state(m->r);
-	if (head.value == DMRING_STATE_DETACHED)
-		return;
-	if (head.value == m->state && head.id == m->reconnects)
+	lacks_quorum &= state == DMRING_STATE_ATTACHED;
+	if (state == m->state && reconnects == m->reconnects && lacks_quorum == m->lacks_quorum)
 		return;
 
-	m->state = head.value;
-	m->reconnects = head.id;
-	dmring_mux_emit_text(m, head, m->state == DMRING_STATE_ATTACHED ? "" : why_of(-ENOTCONN));
+	m->state = state;
+	m->reconnects = reconnects;
+	m->lacks_quorum = lacks_quorum;
+	emit_state(m);
 }
-
-/*
- * The drain. The connection does not know of the handlers of messages and one-way requests. They
- * may still send and call after its result.
- */
-
-void dmring_mux_drain(struct dmring_mux *mux, int timeout_ms)
-{
-	if (mux->drain.until)
-		return;
-
-	dmring_drain(mux->r, timeout_ms);
-	mux->drain.until = deadline_in(timeout_ms < 0 ? INT_MAX : timeout_ms);
-	wake_binding(mux);
-}
-
-static void note_drained(struct dmring_mux *m, int result)
-{
-	if (m->drain.result)
-		return;
-
-	m->drain.result = result;
-	m->drain.first = dmring_accepted(m->r) + 1;
-}
-
-/* Returns true if it waits for a confirmation. */
-static bool finish_drain(struct dmring_mux *m, __u64 now)
-{
-	bool is_busy = m->services.running || has_operations(m) || dmring_mux_has_busy_reader(m);
-	int ret = is_busy ? -EAGAIN :
-		  dmring_confirm(m->r, m->drain.first, dmring_accepted(m->r), 0);
-
-	if (is_pending(ret) && now < m->drain.until) {
-		dmring_mux_wake_at(m, m->drain.until);
-		return !is_busy;
-	}
-
-	if (is_busy)
-		end(m, -ETIME, "the drain has timed out: a handler or a call is still busy");
-	else if (is_pending(ret))
-		end(m, -ETIME, "the drain has timed out: messages are unconfirmed");
-	else if (ret || m->drain.result == -ECONNRESET)
-		end(m, -ECONNRESET, "the connection is drained, but sent messages may be lost");
-	else
-		end(m, 0, "the connection is drained");
-	return false;
-}
-
-/*
- * Reading
- */
 
 /* Returns true if the connection may have further records. */
 static bool take_error(struct dmring_mux *m, int error, __u64 now)
@@ -105,13 +65,13 @@ static bool take_error(struct dmring_mux *m, int error, __u64 now)
 		return true;
 	}
 
-	if (error == -ESHUTDOWN || error == -ECONNRESET) {
-		note_drained(m, error);
-		return true;
+	if (error == -ESHUTDOWN || error == -ECONNRESET || error == -ETIME) {
+		dmring_mux_note_drained(m, error);
+		return !m->end;
 	}
 
 	if (!is_pending(error))
-		end(m, error, why_of(error));
+		dmring_mux_end(m, error, why_of(error));
 	return false;
 }
 
@@ -159,11 +119,12 @@ static void advance(struct dmring_mux *m, __u64 now)
 	bool needs_space = dmring_mux_retry_answers(m);
 
 	needs_space |= dmring_mux_retry_operations(m, now);
+	dmring_mux_review_places(m, now);
 	dmring_mux_review_queues(m, now);
 	dmring_mux_wake_at(m, deadline_in(dmring_until(m->r)));
 
 	if (m->drain.result)
-		needs_space |= finish_drain(m, now);
+		needs_space |= dmring_mux_finish_drain(m, now);
 	dmring_mux_await_space(m, needs_space && !m->end);
 }
 

@@ -42,16 +42,19 @@ static __u8 *put(__u8 *to, const void *from, size_t len)
 size_t dmring_records_add(struct records *q, const struct parts *p)
 {
 	struct dmring_mux_record head = p->head;
+	size_t end = roundup(sizeof(head) + head.name_len + head.headers_len + head.len,
+			     RECORD_ALIGN);
 	__u8 *to;
 
-	head.size = roundup(sizeof(head) + head.name_len + head.headers_len + head.len,
-			    RECORD_ALIGN);
+	head.size = end + (p->sender ? sizeof(*p->sender) : 0);
 	if (q->tail + head.size > q->capacity && !make_room(q, head.size))
 		return 0;
 
 	/* A program may see the padding. */
 	to = q->data + q->tail;
-	memset(to + head.size - RECORD_ALIGN, 0, RECORD_ALIGN);
+	memset(to + end - RECORD_ALIGN, 0, RECORD_ALIGN);
+	if (p->sender)
+		memcpy(to + end, p->sender, sizeof(*p->sender));
 	q->tail += head.size;
 
 	to = put(to, &head, sizeof(head));

@@ -21,7 +21,15 @@ struct parts {
 	const void *name;
 	const char *headers;
 	const void *data;
+	const struct dmring_ident *sender;
 };
+
+static inline struct parts parts_of(const struct dmring_mux_record *r)
+{
+	const char *name = (const char *)(r + 1), *headers = name + r->name_len;
+
+	return (struct parts){ *r, name, headers, headers + r->headers_len, dmring_mux_sender(r) };
+}
 
 static inline size_t records_size(const struct records *q)
 {

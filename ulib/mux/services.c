@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: the requests that the handlers of a multiplexer work on
- *
- * The ring counts neither one-way requests nor those that have expired in their handler. So the
- * requests are also paused while the limit is reached. They then go to other servers, or wait.
+ * libdmring: the answers to the requests that the handlers of a multiplexer work on
  */
-#include "names.h"
 #include "output.h"
+#include "places.h"
 #include "services.h"
-
-#define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
 
 /* A reply, or a failure with @error and @code whose text is @data. @copy has their memory. */
 struct answer {
@@ -35,14 +30,6 @@ static void free_answer(struct answer *a)
 	free(a);
 }
 
-void dmring_mux_init_services(struct dmring_mux *m, size_t max_requests)
-{
-	struct services *s = &m->services;
-
-	CDS_INIT_LIST_HEAD(&s->answers);
-	s->limit = max_requests ?: DEFAULT_LIMIT;
-}
-
 void dmring_mux_free_services(struct dmring_mux *m)
 {
 	struct services *s = &m->services;
@@ -51,41 +38,12 @@ void dmring_mux_free_services(struct dmring_mux *m)
 		free_answer(first_answer(s));
 }
 
-static void set_running(struct dmring_mux *m, size_t running)
-{
-	m->services.running = running;
-	dmring_mux_set_paused(m, DMRING_PAUSE_REQUESTS, running >= m->services.limit);
-}
-
-void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *request)
-{
-	char name[DMRING_NAME_SIZE];
-	struct parts p = {
-		.head = { .type = DMRING_MUX_REQUEST, .id = request->ref, .len = request->len },
-		.head.value = request->left_ms,
-		.name = name, .headers = dmring_headers(m->r, request), .data = request->data,
-	};
-
-	dmring_mux_copy_name(&m->names, request->service, name);
-	p.head.name_len = strlen(name);
-	p.head.headers_len = strlen(p.headers);
-
-	dmring_mux_emit(m, &p);
-	set_running(m, m->services.running + 1);
-}
-
-static void end_request(struct dmring_mux *m)
-{
-	set_running(m, m->services.running - 1);
-	note_progress(m);
-}
-
 /* Returns 0 also if nobody waits for the answer any more. */
 static int try_answer(struct dmring_mux *m, const struct answer *a)
 {
 	int ret;
 
-	if (!a->cap)
+	if (dmring_mux_is_one_way(a->cap))
 		return 0;
 
 	if (a->error)
@@ -126,7 +84,7 @@ static int answer(struct dmring_mux *m, const struct answer *a)
 	if (must_repeat(ret))
 		return keep_answer(m, a);
 	if (!ret)
-		end_request(m);
+		dmring_mux_end_request(m, a->cap);
 	return ret;
 }
 
@@ -188,7 +146,7 @@ bool dmring_mux_retry_answers(struct dmring_mux *m)
 		if (ret)
 			dmring_mux_refuse(m, cap, ret, why_of(ret), false);
 		else
-			end_request(m);
+			dmring_mux_end_request(m, cap);
 	}
 	return false;
 }

@@ -117,6 +117,8 @@ int dmring_mux_add_subscription(struct dmring_mux *m, __u64 id, const void *topi
 		return -ENOMEM;
 	}
 
+	s->queue.topic = topic ? s->filter->topic : NULL;
+	s->queue.topic_len = key.len;
 	cds_list_add_tail(&s->node, &s->filter->subscriptions);
 	return 0;
 }
@@ -132,12 +134,14 @@ static void tell_ring(struct dmring_mux *m, const struct key *key)
 	dmring_mux_result(m, dmring_unsubscribe_start(m->r, key->topic, key->len, flags, 0));
 }
 
-void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id)
+void dmring_mux_discard(struct dmring_mux *mux, __u64 id, size_t unhandled)
 {
 	struct subscription *s = find_subscription(&mux->subscriptions, id);
 
 	if (!s)
 		return;
+
+	dmring_mux_count_discarded(mux, &s->queue, unhandled);
 
 	/* Then it is the only one of its filter. */
 	if (s->node.next == s->node.prev)
@@ -146,6 +150,11 @@ void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id)
 
 	dmring_mux_resume_messages(mux);
 	note_progress(mux);
+}
+
+void dmring_mux_unsubscribe(struct dmring_mux *mux, __u64 id)
+{
+	dmring_mux_discard(mux, id, 0);
 }
 
 void dmring_mux_take(struct dmring_mux *mux, __u64 id, struct dmring_mux_batch *batch)
@@ -173,7 +182,7 @@ void dmring_mux_deliver(struct dmring_mux *m, const struct dmring_msg *msg, __u6
 {
 	struct parts p = {
 		.head = { .type = DMRING_MUX_MESSAGE, .id = now, .len = msg->len },
-		.headers = dmring_headers(m->r, msg), .data = msg->data,
+		.headers = dmring_headers(m->r, msg), .data = msg->data, .sender = msg->ident,
 	};
 	size_t len;
 

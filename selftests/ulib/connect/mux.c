@@ -95,6 +95,14 @@ static struct dmring_mux_record *expect_end_of(struct dmring_mux *mux, __u64 id,
 	return result;
 }
 
+static void expect_end(struct dmring_mux *mux, int error, const char *text)
+{
+	struct dmring_mux_record *end = expect(mux, DMRING_MUX_END, 0);
+
+	EXPECT_EQ(error, end->error);
+	EXPECT_NE(NULL, strstr(text_of(end), text)) TH_LOG("%s", text_of(end));
+}
+
 static void complete(struct dmring_mux *mux, __u64 id, int ret)
 {
 	ASSERT_GE(ret, 0) TH_LOG("%s", dmring_mux_why(mux));
@@ -585,5 +593,152 @@ TEST_F(mux, a_drain_times_out_while_a_job_runs)
 	expect(self->mux, DMRING_MUX_REQUEST, 0);
 
 	dmring_mux_drain(self->mux, 200);
-	EXPECT_EQ(-ETIME, expect(self->mux, DMRING_MUX_END, 0)->error);
+	expect_end(self->mux, -ETIME, "service \"job\" has 1 unfinished request");
+}
+
+TEST_F(mux, a_drain_counts_the_messages_that_it_discards)
+{
+	subscribe(self->mux, 1, "left", 0);
+	subscribe(self->mux, 2, "never read", 0);
+	subscribe(self->mux, 3, "last", 0);
+	for (int i = 0; i < 3; i++) {
+		publish(self->peer, "left", "x");
+		publish(self->peer, "never read", "x");
+	}
+	publish(self->peer, "last", "x");
+	expect_messages(self->mux, 3, "x ");
+
+	dmring_mux_drain(self->mux, WAIT_MS);
+	dmring_mux_discard(self->mux, 1, 10);
+	dmring_mux_unsubscribe(self->mux, 3);
+	expect_end(self->mux, -ENOMSG, "16 unread messages, first those of topic \"left\"");
+}
+
+static void send_job(struct dmring *r, const char *service, const char *text)
+{
+	expect_result(dmring_call_begin(r, service, text, strlen(text), 0, DMRING_REQUEST_ONE_WAY,
+					WAIT_MS), 0, "");
+}
+
+static struct dmring_mux_record *expect_request(struct dmring_mux *mux, const char *text)
+{
+	struct dmring_mux_record *request = expect(mux, DMRING_MUX_REQUEST, 0);
+
+	ASSERT_STREQ(text, text_of(request));
+	return request;
+}
+
+static void reply(struct dmring_mux *mux, const struct dmring_mux_record *request)
+{
+	ASSERT_OK(dmring_mux_reply(mux, request->id, "ok", 2, NULL));
+}
+
+/* The first two jobs arrive together, so the second one waits in the multiplexer. */
+static struct dmring_mux_record *fill_mail(struct dmring_mux *mux, struct dmring *peer)
+{
+	struct dmring_mux_record *first;
+	struct dmring_result *call;
+
+	ASSERT_OK(dmring_mux_offer_with(mux, "mail", 1));
+	ASSERT_OK(dmring_mux_offer_with(mux, "stock", 0));
+	send_job(peer, "mail", "1");
+	send_job(peer, "mail", "2");
+	first = expect_request(mux, "1");
+
+	call = begin(peer, "stock", "s");
+	reply(mux, expect_request(mux, "s"));
+	expect_result(call, 0, "ok");
+	return first;
+}
+
+TEST_F(mux, a_job_that_waits_for_a_place_outlasts_the_withdrawal)
+{
+	struct dmring_mux_record *first = fill_mail(self->mux, self->peer);
+
+	EXPECT_TRUE(first->id && dmring_mux_is_one_way(first->id));
+	ASSERT_OK(dmring_mux_withdraw(self->mux, "mail"));
+	EXPECT_EQ(1, dmring_mux_has_service(self->mux, "mail"));
+
+	reply(self->mux, first);
+	reply(self->mux, expect_request(self->mux, "2"));
+	ASSERT_OK(dmring_mux_withdraw(self->mux, "stock"));
+	EXPECT_EQ(0, dmring_mux_has_service(self->mux, "mail"));
+}
+
+TEST_F(mux, closing_reports_a_job_that_waits_for_a_place)
+{
+	struct dmring_mux *mux = open_mux((struct dmring_opts){ });
+
+	fill_mail(mux, self->peer);
+	EXPECT_EQ(-ECONNRESET, dmring_mux_close(mux));
+	EXPECT_NE(NULL, strstr(dmring_why(), "one-way requests that waited for a handler (1)"));
+}
+
+TEST_F(mux, the_limit_of_a_service_outlasts_a_reconnect)
+{
+	struct dmring_result *calls[3];
+	struct dmring_mux_record *held;
+	struct echo other;
+
+	ASSERT_OK(dmring_mux_offer_with(self->mux, "s", 1));
+	ASSERT_OK(dmring_mux_offer_with(self->mux, "idle", 0));
+	recreate_ring();
+	while (expect(self->mux, DMRING_MUX_STATE, 0)->id != 1)
+		;
+	await_reconnects(self->peer, 1);
+
+	for (int i = 0; i < 3; i++)
+		calls[i] = begin(self->peer, "s", "x");
+	held = expect_request(self->mux, "x");
+
+	other = start_echo(connection(SERVES("s")));
+	expect_result(calls[1], 0, "x");
+	expect_result(calls[2], 0, "x");
+	reply(self->mux, held);
+	expect_result(calls[0], 0, "ok");
+	stop_echo(other);
+}
+
+/* The child is a server with a free place, and has nothing of the parent's work. */
+static int serve_in_child(void *mux)
+{
+	struct dmring_mux_batch batch;
+
+	unseen_count = 0;
+	ASSERT_OK(dmring_mux_forked(mux));
+	dmring_mux_take(mux, 1, &batch);
+	ASSERT_EQ(0, batch.size);
+
+	ASSERT_EQ(DMRING_MUX_GAP, ((const struct dmring_mux_record *)take(mux, 1).records)->type);
+	complete(mux, 10, dmring_mux_publish(mux, 10, "a", 1, "child", 5, NULL, 0));
+	expect_messages(mux, 1, "child ");
+
+	reply(mux, expect_request(mux, "for the child"));
+	ASSERT_EQ(NULL, find(DMRING_MUX_RESULT, 2));
+	return -dmring_mux_close(mux);
+}
+
+TEST_F(mux, a_child_keeps_the_settings_and_leaves_the_work_to_the_parent)
+{
+	struct dmring *stuck = connection(SERVES("stuck"));
+	struct dmring_mux_record *held;
+	struct dmring_result *first;
+	pid_t child;
+
+	subscribe(self->mux, 1, "a", 0);
+	ASSERT_OK(dmring_mux_offer_with(self->mux, "s", 1));
+	publish(self->peer, "a", "parent");
+	first = begin(self->peer, "s", "for the parent");
+	held = expect_request(self->mux, "for the parent");
+	call(self->mux, 2, "stuck", 0);
+
+	child = rig_child(serve_in_child, self->mux);
+	expect_messages(self->mux, 1, "parent child ");
+	expect_result(begin(self->peer, "s", "for the child"), 0, "ok");
+	EXPECT_EQ(0, rig_wait(child));
+
+	reply(self->mux, held);
+	expect_result(first, 0, "ok");
+	ASSERT_OK(dmring_reply(stuck, expect_next(stuck, DMRING_REC_REQUEST, "")->ref, "", 0));
+	expect_end_of(self->mux, 2, 0);
 }

@@ -1,0 +1,366 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the places that limit how many handlers of a multiplexer run at once
+ *
+ * A handler has a place of the connection, and one of its service. It keeps them until it answers,
+ * or until its request expires: it may be waiting for a request that needs those places.
+ *
+ * The ring does not count one-way requests. So it is told while all places are taken, and further
+ * requests go to other servers, or wait in the ring. Those that were on their way wait here.
+ */
+#include "../connection/entry.h"
+#include "../timers.h"
+#include "names.h"
+#include "output.h"
+#include "places.h"
+
+#define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
+#define EXPIRED_MAX	(2 * DMRING_CALLS_MAX)	/* handlers that never return cost memory */
+#define WAITING_BYTES	(16 << 20)
+
+/**
+ * struct service - a service that has unanswered requests
+ * @node: in the busy services
+ * @offer: as its latest request has found it
+ * @requests: how many are unanswered
+ * @taken: how many of them have a place
+ * @waiting: those that have not started, oldest first
+ * @is_full: what the connection was told
+ */
+struct service {
+	struct cds_list_head node;
+	struct offered offer;
+	size_t requests;
+	size_t taken;
+	struct cds_list_head waiting;
+	bool is_full;
+};
+
+/**
+ * struct request - an unanswered request
+ * @node: in the started requests, or in the waiting ones of @service
+ * @deadline: in ns; 0 for never
+ * @record: its copy while it waits
+ */
+struct request {
+	struct cds_list_head node;
+	__u64 id;
+	__u64 deadline;
+	struct service *service;
+	bool has_place;
+	struct records record;
+};
+
+void dmring_mux_init_places(struct dmring_mux *m, size_t max_requests)
+{
+	CDS_INIT_LIST_HEAD(&m->places.services);
+	CDS_INIT_LIST_HEAD(&m->places.started);
+	m->places.limit = max_requests ?: DEFAULT_LIMIT;
+}
+
+static bool is_full(const struct service *s)
+{
+	return s->offer.limit && s->taken >= s->offer.limit;
+}
+
+/* In a drain, the ring no longer keeps the limits of services. */
+static bool must_pause(struct dmring_mux *m)
+{
+	const struct places *all = &m->places;
+
+	if (all->taken >= all->limit || all->expired >= EXPIRED_MAX)
+		return true;
+	if (!all->full)
+		return false;
+	return all->full >= load_relaxed(&m->names.offers) || m->drain.until ||
+	       all->waiting_bytes >= WAITING_BYTES;
+}
+
+/* Tell the connection of a change in @s, and free @s if it is idle. */
+static void update(struct dmring_mux *m, struct service *s)
+{
+	if (s->is_full != is_full(s)) {
+		s->is_full = !s->is_full;
+		m->places.full += s->is_full ? 1 : -1;
+		dmring_connection_set_service_full(m->r, s->offer.number, s->is_full);
+	}
+	dmring_mux_set_paused(m, DMRING_PAUSE_REQUESTS, must_pause(m));
+
+	if (s->requests)
+		return;
+	cds_list_del(&s->node);
+	free(s);
+}
+
+static void note_deadline(struct places *all, const struct request *r)
+{
+	all->expires_at = earlier(all->expires_at, r->deadline);
+}
+
+static void take_place(struct places *all, struct request *r)
+{
+	cds_list_add_tail(&r->node, &all->started);
+	r->has_place = true;
+	r->service->taken++;
+	all->taken++;
+	note_deadline(all, r);
+}
+
+static void leave_place(struct places *all, struct request *r)
+{
+	r->has_place = false;
+	r->service->taken--;
+	all->taken--;
+}
+
+static void end_wait(struct places *all, struct request *r)
+{
+	cds_list_del(&r->node);
+	store_relaxed(&all->waiting_bytes, all->waiting_bytes - records_size(&r->record));
+	dmring_records_clear(&r->record, 0);
+}
+
+static void free_request(struct request *r)
+{
+	r->service->requests--;
+	free(r);
+}
+
+/*
+ * New requests
+ */
+
+/* A service that is offered again shares its places with the handlers of the earlier offer. */
+static struct service *find_service(struct dmring_mux *m, __u32 number)
+{
+	struct offered offer;
+	struct service *s;
+
+	dmring_mux_find_offer(&m->names, number, &offer);
+	cds_list_for_each_entry(s, &m->places.services, node) {
+		if (strcmp(s->offer.name, offer.name))
+			continue;
+
+		m->places.full -= s->is_full && s->offer.number != number;
+		s->is_full &= s->offer.number == number;
+		s->offer = offer;
+		return s;
+	}
+
+	s = malloc(sizeof(*s));
+	if (!s)
+		return NULL;
+
+	*s = (struct service){ .offer = offer };
+	CDS_INIT_LIST_HEAD(&s->waiting);
+	cds_list_add_tail(&s->node, &m->places.services);
+	return s;
+}
+
+static void begin_wait(struct dmring_mux *m, struct request *r, const struct parts *p)
+{
+	struct places *all = &m->places;
+	size_t size = dmring_records_add(&r->record, p);
+
+	if (!size) {
+		m->output.has_lost = true;
+		free_request(r);
+		return;
+	}
+
+	cds_list_add_tail(&r->node, &r->service->waiting);
+	store_relaxed(&all->waiting_bytes, all->waiting_bytes + size);
+	note_deadline(all, r);
+	dmring_connection_set_aside(m->r, r->id);
+}
+
+/* The connection limits its own calls, because only it knows which handlers may wait for them. */
+static bool must_wait(struct service *s, const struct dmring_msg *request)
+{
+	if (request->ref && request->flags & DMRING_REQUEST_SELF)
+		return false;
+	return is_full(s) || !cds_list_empty(&s->waiting);
+}
+
+static void admit(struct dmring_mux *m, struct request *r, const struct dmring_msg *request)
+{
+	const char *name = r->service->offer.name, *headers = dmring_headers(m->r, request);
+	struct parts p = {
+		.head = { .type = DMRING_MUX_REQUEST, .id = r->id, .value = request->left_ms,
+			  .name_len = strlen(name), .headers_len = strlen(headers),
+			  .len = request->len },
+		.name = name, .headers = headers, .data = request->data, .sender = request->ident,
+	};
+
+	if (must_wait(r->service, request)) {
+		begin_wait(m, r, &p);
+		return;
+	}
+
+	dmring_mux_emit(m, &p);
+	take_place(&m->places, r);
+}
+
+void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *request)
+{
+	struct request *r = malloc(sizeof(*r));
+	struct service *s = r ? find_service(m, request->service) : NULL;
+
+	if (!s) {
+		free(r);
+		m->output.has_lost = true;
+		return;
+	}
+
+	*r = (struct request){ .id = request->ref, .service = s };
+	if (r->id)
+		r->deadline = deadline_in(request->left_ms);
+	else if (s->offer.has_ids)
+		r->id = DMRING_MUX_ONE_WAY | ++m->places.one_ways;
+
+	s->requests++;
+	admit(m, r, request);
+	update(m, s);
+}
+
+/*
+ * Freeing places
+ */
+
+static void end_started(struct dmring_mux *m, struct request *r)
+{
+	struct service *s = r->service;
+
+	if (r->has_place)
+		leave_place(&m->places, r);
+	else
+		m->places.expired--;
+	cds_list_del(&r->node);
+	free_request(r);
+
+	if (!cds_list_empty(&s->waiting))
+		wake_binding(m);
+	update(m, s);
+}
+
+void dmring_mux_end_request(struct dmring_mux *m, __u64 id)
+{
+	struct request *r;
+
+	cds_list_for_each_entry(r, &m->places.started, node) {
+		if (r->id == id) {
+			end_started(m, r);
+			break;
+		}
+	}
+	note_progress(m);
+}
+
+static bool has_expired(const struct request *r, __u64 now)
+{
+	return r->deadline && r->deadline <= now;
+}
+
+static void expire_started(struct places *all, __u64 now)
+{
+	struct request *r;
+
+	cds_list_for_each_entry(r, &all->started, node) {
+		if (!has_expired(r, now)) {
+			note_deadline(all, r);
+		} else if (r->has_place) {
+			leave_place(all, r);
+			all->expired++;
+		}
+	}
+}
+
+/* Their callers have got the timeout from the ring. */
+static void expire_waiting(struct places *all, struct service *s, __u64 now)
+{
+	struct request *r, *next;
+
+	cds_list_for_each_entry_safe(r, next, &s->waiting, node) {
+		if (has_expired(r, now)) {
+			end_wait(all, r);
+			free_request(r);
+		} else {
+			note_deadline(all, r);
+		}
+	}
+}
+
+static void start_waiting(struct dmring_mux *m, struct service *s)
+{
+	while (!cds_list_empty(&s->waiting) && !is_full(s)) {
+		struct request *r = container_of(s->waiting.next, struct request, node);
+		struct parts p = parts_of(first_record(&r->record));
+
+		if (r->deadline)
+			p.head.value = left_ms(r->deadline);
+		dmring_mux_emit(m, &p);
+
+		end_wait(&m->places, r);
+		take_place(&m->places, r);
+	}
+}
+
+void dmring_mux_review_places(struct dmring_mux *m, __u64 now)
+{
+	struct places *all = &m->places;
+	bool is_due = all->expires_at && all->expires_at <= now;
+	struct service *s, *next;
+
+	if (is_due) {
+		all->expires_at = 0;
+		expire_started(all, now);
+	}
+
+	if (is_due || all->waiting_bytes || all->full) {
+		cds_list_for_each_entry_safe(s, next, &all->services, node) {
+			if (is_due)
+				expire_waiting(all, s, now);
+			start_waiting(m, s);
+			update(m, s);
+		}
+	}
+
+	if (all->full || all->taken >= all->limit)
+		dmring_mux_wake_at(m, all->expires_at);
+}
+
+const char *dmring_mux_busy_service(struct dmring_mux *m, size_t *count)
+{
+	struct service *s;
+
+	if (cds_list_empty(&m->places.services))
+		return NULL;
+
+	s = container_of(m->places.services.next, struct service, node);
+	*count = s->requests;
+	return s->offer.name;
+}
+
+size_t dmring_mux_free_places(struct dmring_mux *m)
+{
+	struct places *all = &m->places;
+	struct service *s, *next_service;
+	struct request *r, *next;
+	size_t one_ways = 0;
+
+	cds_list_for_each_entry_safe(r, next, &all->started, node)
+		free(r);
+
+	cds_list_for_each_entry_safe(s, next_service, &all->services, node) {
+		cds_list_for_each_entry_safe(r, next, &s->waiting, node) {
+			one_ways += dmring_mux_is_one_way(r->id);
+			end_wait(all, r);
+			free(r);
+		}
+		free(s);
+	}
+
+	*all = (struct places){ .limit = all->limit, .one_ways = all->one_ways };
+	dmring_mux_init_places(m, all->limit);
+	return one_ways;
+}
