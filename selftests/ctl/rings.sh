@@ -169,7 +169,7 @@ about[monitor]='monitor prints each event of a ring that closes, breaks, changes
 t_monitor() {
 	ring_two_begins
 	start monitor -n h1 -j monitor two
-	eventually 60 subscribed "${pid[monitor]}"
+	eventually 60 is_monitoring "${pid[monitor]}"
 	run 0 -n h2 peer add two node 1 addr 10.9.0.1:5000
 	succeeds ring_closed two 2 30
 	run 0 -n h2 ring del two
@@ -199,7 +199,7 @@ t_lost_events() {
 	on_daemon || { test_skip='a guest needs too long to fill the socket'; return; }
 	new_ring
 	start monitor monitor r
-	eventually 60 subscribed "${pid[monitor]}"
+	eventually 60 is_monitoring "${pid[monitor]}"
 
 	kill_member STOP monitor
 	succeeds selftests/kmod/use-module visit r 3000

@@ -12,7 +12,7 @@ t_full() {
 		stdout=/dev/full reports 1 "$full" $command
 	done
 	stdout=/dev/full start monitor monitor r
-	eventually 60 subscribed "${pid[monitor]}"
+	eventually 60 is_monitoring "${pid[monitor]}"
 	run 0 ring set r mode 0600
 	exits 1 monitor
 	errors_are monitor "$full"

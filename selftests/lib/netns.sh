@@ -295,17 +295,25 @@ subscribed() {
 }
 
 # is_polling PID: tests whether PID sleeps in poll() or ppoll(). The daemon's groups are not visible
-# from outside, but ringctl polls only after it has joined one.
+# from outside, but ringctl polls after it has joined one.
 is_polling() {
 	local number
 	{ read -r number _ <"/proc/$1/syscall"; } 2>/dev/null &&
 		[[ $HOSTTYPE,$number =~ ^(x86_64,(7|271)|aarch64,73)$ ]]
 }
 
+# is_monitoring PID: tests whether "ringctl monitor" waits for events. Before it has subscribed, it
+# also polls for the daemon's replies, but with a timeout.
+is_monitoring() {
+	local timeout
+	subscribed "$1" && { read -r _ _ _ timeout _ <"/proc/$1/syscall"; } 2>/dev/null &&
+		is_polling "$1" && [[ $timeout =~ ^0x(f{8,}|0)$ ]]
+}
+
 # watch HOST [RING]: starts "ringctl monitor", and waits until it subscribes; output: $tmp/monitorHOST
 watch() {
 	member "$1" "monitor$1" ringctl monitor "${@:2}"
-	until_true 30 subscribed "${pid[monitor$1]}" ||
+	until_true 30 is_monitoring "${pid[monitor$1]}" ||
 		bad "the monitor on host $1 did not subscribe: $(cat "$tmp/monitor$1")"
 }
 
