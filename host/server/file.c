@@ -8,6 +8,7 @@
 #include <linux/dmring.h>
 
 #include "connection.h"
+#include "life.h"
 #include "shim/crypto.h"
 #include "shim/memory.h"
 #include "shim/process.h"
@@ -204,6 +205,12 @@ static long do_watch(struct open_file *open, struct request *r, enum watch_kind 
 	return min(r->fd, 0);
 }
 
+static long do_life(struct request *r)
+{
+	r->fd = life_export(&r->p.len);
+	return min(r->fd, 0);
+}
+
 static long do_token(struct open_file *open, struct request *r)
 {
 	get_random_bytes(open->token, sizeof(open->token));
@@ -233,6 +240,8 @@ static long do_call(struct caller *caller, struct request *r)
 		return do_watch(caller->open, r, WATCH_ALERTS);
 	case DMRING_HOST_TOKEN:
 		return do_token(caller->open, r);
+	case DMRING_HOST_LIFE:
+		return do_life(r);
 	default:
 		return -EOPNOTSUPP;
 	}
@@ -246,7 +255,8 @@ static void handle_call(struct caller *caller, struct request *r)
 		r->len = 0;
 	connection_reply(caller->connection, &r->p, sizeof(r->p) + r->len, r->fd);
 	/* An area keeps its memfd. */
-	if (r->fd >= 0 && r->p.op != DMRING_HOST_MMAP && r->p.op != DMRING_HOST_STAGING)
+	if (r->fd >= 0 && r->p.op != DMRING_HOST_MMAP && r->p.op != DMRING_HOST_STAGING &&
+	    r->p.op != DMRING_HOST_LIFE)
 		close(r->fd);
 }
 

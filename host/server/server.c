@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <sys/signalfd.h>
 
+#include "life.h"
 #include "listener.h"
 #include "platform.h"
 #include "server.h"
@@ -84,6 +85,7 @@ static void serve(const struct server_options *options)
 	/* The rings go first, so that their members are told the reason. */
 	net_destroy();
 	connections_end_all();
+	life_end();
 }
 
 static int server_main(void *options)

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <linux/futex.h>
 #include <unistd.h>
 
 #include "packets.h"
@@ -100,6 +101,14 @@ void dmring_host_check(struct dmring_host_file *f)
 		dmring_host_ended(f);
 }
 
+void dmring_host_check_life(struct dmring_host_file *f)
+{
+	if (!f->life)
+		dmring_host_check(f);
+	else if (!(load_acquire(f->life) & FUTEX_TID_MASK))
+		dmring_host_ended(f);
+}
+
 void dmring_host_rearm(struct dmring_host_file *f)
 {
 	int watch = load_acquire(&f->watch);
@@ -170,6 +179,21 @@ void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int
 	if (start != MAP_FAILED)
 		note_mapping(f, offset, start);
 	return start;
+}
+
+void dmring_host_map_life(struct dmring_host_file *f)
+{
+	struct call c = { .p.op = DMRING_HOST_LIFE };
+	size_t len = sysconf(_SC_PAGESIZE);
+	void *start;
+
+	if (call_with_timeout(f, &c))
+		return;
+
+	start = map_repeated(c.passed, len, len, PROT_READ);
+	uncancellable(close(c.passed));
+	if (start != MAP_FAILED)
+		f->life = start;
 }
 
 /*

@@ -61,6 +61,7 @@ enum dmring_host_op {
 	DMRING_HOST_TOKEN,	/* reply: @token, with which another process can attach it */
 	DMRING_HOST_WAKEUPS,	/* reply: a stream socket; see dmring_user_page.is_asleep */
 	DMRING_HOST_ALERTS,	/* reply: a stream socket with a byte for each EPOLLRDBAND */
+	DMRING_HOST_LIFE,	/* reply: a memfd of @len with the daemon's robust futex */
 };
 
 /* dmring_host_packet.flags */
