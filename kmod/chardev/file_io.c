@@ -55,7 +55,7 @@ static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 	}
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
 		dmring_member_pass_own(m);
-	if (m->reader.cursor >= m->ring->log.published)
+	if (m->reader.cursor >= m->ring->log.published || dmring_member_skips_index(m))
 		return -EAGAIN;
 	*no = m->reader.cursor;
 	*rec = *dmring_log_rec(&m->ring->log, *no);

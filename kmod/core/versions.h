@@ -23,7 +23,8 @@
  * For its module and daemon
  *   linux/dmring_netlink.h: DMRING_A_AUTH_REQUIRED, without which they admit hosts that have no
  *       key, and DMRING_AUTH_OPTIONAL, which they then report. ringd/kernel/ring.c sends the flag
- *   ulib/kernel/mapping.c: attach_with_fallback(), because they reject DMRING_ATTACH_READ_LEASE
+ *   ulib/kernel/mapping.c: attach_with_fallback(), because they reject the flags in NEW_FLAGS.
+ *       ulib/cache/trust.c then ignores the messages without a topic
  *   linux/dmring.h: DMRING_MARK_WATERMARK, without which each read of a table is a round trip
  *   ulib/kernel/visible.c: may_be_excluded() uses the quorum lease, because they have no other
  *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL

@@ -315,6 +315,17 @@ static void count_lease_asker(struct dmring_ring *ring, const struct dmring_memb
 		WRITE_ONCE(ring->members.lease_askers, ring->members.lease_askers + change);
 }
 
+/* The list is sorted by floor, and the search for the slowest reader ends at the highest one. */
+static void add_reader(struct dmring_ring *ring, struct dmring_member *m)
+{
+	if (dmring_member_skips_index(m)) {
+		m->reader.floor = U64_MAX;
+		list_add_tail(&m->reader.node, &ring->members.reading);
+	} else {
+		list_add(&m->reader.node, &ring->members.reading);
+	}
+}
+
 /* Make @m a member of @ring. check_room() must have passed since the ring was locked. */
 static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 {
@@ -352,7 +363,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	list_add_tail(&m->node, &ring->members.all);
 	list_add_tail(&m->election.candidate->node, &ring->role.candidates);
 	if (dmring_member_reads(m))
-		list_add(&m->reader.node, &ring->members.reading);
+		add_reader(ring, m);
 	if (m->flags & DMRING_ATTACH_POLL)
 		list_add_tail(&m->send.poll_node, &ring->members.polling);
 	kref_get(&m->ref);

@@ -143,6 +143,8 @@ void dmring_skip_readers(struct dmring_ring *ring)
 
 	list_for_each_entry_safe(m, next, &ring->members.reading, reader.node) {
 		ring->pump.cost += DMRING_READER_COST;
+		if (dmring_member_skips_index(m))
+			continue;
 		if (dmring_reader_only_sends(m, now)) {
 			skip_idle(m, floor);
 			continue;

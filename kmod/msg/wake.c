@@ -36,6 +36,8 @@ static bool can_read(const struct dmring_member *m)
 	u64 head = READ_ONCE(m->reader.cursor);
 	u64 at = 0;
 
+	if (dmring_member_skips_index(m))
+		return READ_ONCE(m->slot.user->log_head) < READ_ONCE(m->ring->log.group->last_gap);
 	if (READ_ONCE(m->map.mapped)) {
 		head = READ_ONCE(m->slot.user->log_head);
 		at = READ_ONCE(m->slot.user->wake_at);

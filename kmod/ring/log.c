@@ -88,6 +88,8 @@ void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec
 	/* A higher value stands for an undelivered event; dmring_log_show_order() lowers it. */
 	show(&log->group->event_end, max(log->group->event_end, log->event_end));
 
+	if (dmring_log_follows_gap(log, rec))
+		show(&log->group->last_gap, log->next);
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
 }

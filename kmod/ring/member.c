@@ -74,6 +74,8 @@ u64 dmring_member_log_head(const struct dmring_member *m)
 	u64 head = smp_load_acquire(&m->slot.user->log_head);
 
 	lockdep_assert_held(&m->ring->lock);
+	if (dmring_member_skips_index(m))
+		return m->ring->log.published;
 	if (!READ_ONCE(m->map.mapped))
 		return m->reader.cursor;
 	return head <= m->ring->log.published ? head : 0;

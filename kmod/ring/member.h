@@ -252,6 +252,12 @@ static inline bool dmring_member_reads(const struct dmring_member *m)
 	return !(m->flags & DMRING_ATTACH_SEND_ONLY);
 }
 
+/* It never reads the index, so its cursor is always at the end, and pins nothing. */
+static inline bool dmring_member_skips_index(const struct dmring_member *m)
+{
+	return m->flags & DMRING_ATTACH_TOPICS_ONLY;
+}
+
 /* Mark the member as a reader: it has asked for messages. Any context. */
 static inline void dmring_member_set_reader(struct dmring_member *m)
 {

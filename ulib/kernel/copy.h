@@ -105,7 +105,7 @@ static __always_inline bool dmring_stream_copy(struct dmring_member *k, struct d
 		return false;
 	if (k->cur.topic < k->topic_tail)
 		return copy_topic(k, m, buf, size);
-	return copy_log(k, m, buf, size);
+	return !skips_index(k) && copy_log(k, m, buf, size);
 }
 
 #endif /* DMRING_KERNEL_COPY_H */

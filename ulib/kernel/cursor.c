@@ -120,6 +120,21 @@ void dmring_stream_consume(struct dmring *r)
 	consume(dmring_member(r));
 }
 
+void dmring_stream_skip(struct dmring_member *k)
+{
+	/* In this order, all that the kernel has counted as dropped is before the tail. */
+	pass_topic_base(k);
+	dmring_stream_refresh(k);
+
+	k->cur.log = k->tail;
+	if (k->cur.topic < k->topic_tail)
+		k->cur.topic = k->topic_tail;
+	k->gap = 0;
+	k->gap_reason = DMRING_GAP_SLOW;
+	k->view_had_gap = false;
+	dmring_stream_consume(&k->r);
+}
+
 inline int dmring_stream_check(struct dmring *r, bool last)
 {
 	struct dmring_member *k = dmring_member(r);

@@ -18,6 +18,18 @@ static inline bool send_only(const struct dmring_member *k)
 	return !k->s.index;
 }
 
+/* The index is not kept for such a member, so it must never look at an entry. */
+static inline bool skips_index(const struct dmring_member *k)
+{
+	return k->s.a.flags & DMRING_ATTACH_TOPICS_ONLY;
+}
+
+/* For such a member: does an event from the cursor on announce a gap? */
+static inline bool has_gap_ahead(const struct dmring_member *k)
+{
+	return load_acquire(&k->s.group->last_gap) > k->cur.log;
+}
+
 /* A page that the kernel has unmapped reads as zero. Such a tail is behind the cursor: ignore it */
 static inline void refresh_out(struct dmring_member *k)
 {
@@ -148,6 +160,9 @@ static inline void rearm_if_caught_up(struct dmring_member *k)
 
 /* cursor.c: a read position has reached the one for which the ring waits. */
 void dmring_stream_kick(struct dmring_member *k);
+
+/* Move to the end of both indexes, and forget any gap. No record may be held. */
+void dmring_stream_skip(struct dmring_member *k);
 
 /* sources.c: is the record at the index cursor an own message? */
 bool dmring_stream_at_own(struct dmring_member *k);

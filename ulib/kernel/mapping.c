@@ -22,6 +22,7 @@
 static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");
 
 #define CALLS_SPACE	(64U << 10)	/* default of both spaces with DMRING_CALLS */
+#define NEW_FLAGS	(DMRING_ATTACH_READ_LEASE | DMRING_ATTACH_TOPICS_ONLY)
 
 /*
  * Fork detection. This page holds a generation number, and the kernel zeroes it in every child
@@ -112,15 +113,15 @@ static int attach(struct dmring_slot *s)
 	return dmring_delegation->attach(s->fd, &s->a);
 }
 
-/* The module and the daemon of release 1.4 reject the flag. They grant no read lease. */
+/* The module and the daemon of release 1.4 grant no read lease, and deliver the index to all. */
 static int attach_with_fallback(struct dmring_slot *s)
 {
 	int err = attach(s);
 
-	if (err != -EINVAL || !(s->a.flags & DMRING_ATTACH_READ_LEASE))
+	if (err != -EINVAL || !(s->a.flags & NEW_FLAGS))
 		return err;
 
-	s->a.flags &= ~DMRING_ATTACH_READ_LEASE;
+	s->a.flags &= ~NEW_FLAGS;
 	memset(s->a.why, 0, sizeof(s->a.why));
 	return attach(s);
 }
@@ -240,6 +241,8 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 		ret = -errno;
 	if (ret)
 		dmring_slot_close(s, false);
+	else if (s->host && s->a.flags & DMRING_ATTACH_TOPICS_ONLY)
+		dmring_host_map_life(s->host);
 	return ret;
 }
 
@@ -319,6 +322,7 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 	}
 	if (s->host && !forked) {
 		dmring_host_unmap(s->host);
+		unmap(s->host->life, page);
 		/* A delegate may hold a copy of the connection, and closes it at POLLHUP. */
 		shutdown(s->host->fd, SHUT_RDWR);
 	}

@@ -206,6 +206,16 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 	return rec.type == DMRING_REC_EVENT ? check_event(k, found) : 0;
 }
 
+/* Pass all entries of the index. Their gap then precedes the messages with a topic among them. */
+static int pass_index(struct dmring_member *k)
+{
+	if (has_gap_ahead(k))
+		raise_gap(k, DMRING_GAP_MISSED);
+
+	k->cur.log = k->tail;
+	return -EOVERFLOW;
+}
+
 /* Read the message at position @at of the topic index; returns false if it is invalid */
 static inline bool read_topic(struct dmring_member *k, __u64 at, struct dmring_msg *m)
 {
@@ -311,5 +321,5 @@ int dmring_peek_record(struct dmring_member *k, struct dmring_record *found)
 		if (is_empty && !(uncollected && collect_streams(k)))
 			return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
 	} while (is_empty || skip_own(k));
-	return peek_log(k, found);
+	return skips_index(k) ? pass_index(k) : peek_log(k, found);
 }

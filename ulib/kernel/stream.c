@@ -220,7 +220,7 @@ static __attribute((noinline)) int next_topic(struct dmring_member *k, struct dm
 /* Without unread topics: the index position up to which all records are in the log, and not own */
 static __u64 plain_end(const struct dmring_member *k)
 {
-	if (k->cur.out != k->out_tail || k->gap || k->barrier)
+	if (k->cur.out != k->out_tail || k->gap || k->barrier || skips_index(k))
 		return 0;
 	if (!(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)))
 		return k->tail;

@@ -53,7 +53,9 @@ static bool has_unread(struct dmring_member *k)
 {
 	const struct dmring_kernel_page *kernel = k->s.kernel;
 
-	if (k->gap || load_acquire(&k->s.group->index_tail) > k->cur.log)
+	if (k->gap)
+		return true;
+	if (skips_index(k) ? has_gap_ahead(k) : load_acquire(&k->s.group->index_tail) > k->cur.log)
 		return true;
 	if (load_acquire(&kernel->topic_tail) > k->cur.topic)
 		return true;
@@ -74,7 +76,7 @@ int dmring_member_caught_up(struct dmring *r, const void *topic, size_t len, __u
 
 	/* The pages of a detached member prove nothing, and a dead daemon detaches nobody. */
 	if (!ret && k->s.host)
-		dmring_host_check(k->s.host);
+		dmring_host_check_life(k->s.host);
 	read_fence();
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);

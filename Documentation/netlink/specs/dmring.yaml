@@ -110,7 +110,7 @@ definitions:
     name: attach-flags
     name-prefix: dmring-attach-
     header: linux/dmring.h
-    entries: [ no-echo, send-only, poll, unwilling, own, calls, read-lease ]
+    entries: [ no-echo, send-only, poll, unwilling, own, calls, read-lease, topics-only ]
   -
     type: enum
     name: reason
