@@ -4,7 +4,8 @@
 
 NAME := dmring
 ARCHIVE := libdmring-core.a
-SRCS := $(sort $(wildcard *.c host/*.c kernel/*.c process/*.c api/*.c connection/*.c mux/*.c))
+SRCS := $(sort $(wildcard *.c host/*.c kernel/*.c process/*.c api/*.c connection/*.c mux/*.c \
+	cache/*.c))
 PACKAGES := liburcu-bp
 CLEAN := libdmring.a commit.stamp
 include ../tools/library.mk

@@ -26,6 +26,7 @@
  *   connection/    dmring_connect(): a handle for many threads that replaces its member
  *   api/           the public functions that take either kind of handle; see api.h
  *   mux/           <dmring_mux.h>: a connection that the tasks of another language share
+ *   cache/         <dmring_cache.h>: the rules of a cache, for all languages
  *
  * A member is a handle of a back end, and has the operations of backend.h. A connection owns one.
  *

@@ -89,6 +89,16 @@ bool dmring_conn_take_backlog(struct connection *c)
 	return !is_stale;
 }
 
+void dmring_conn_skip_backlog(struct connection *c)
+{
+	if (!has_backlog(c))
+		return;
+
+	discard_all(c);
+	show(c);
+	store_relaxed(&c->kernel->s.user->has_backlog_room, 1);
+}
+
 void dmring_conn_clear_backlog(struct connection *c)
 {
 	discard_all(c);

@@ -20,6 +20,8 @@ void dmring_conn_set_queued(struct connection *c, __u32 count, __u64 since);
 void dmring_conn_add_backlog(struct connection *c, struct item *item, __u64 now);
 /* Move its first item to the inbox. Returns false if the member has a gap to report instead. */
 bool dmring_conn_take_backlog(struct connection *c);
+/* The program wants none of its items. */
+void dmring_conn_skip_backlog(struct connection *c);
 /* The member is gone, and so are its unread messages. */
 void dmring_conn_clear_backlog(struct connection *c);
 

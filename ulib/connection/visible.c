@@ -2,9 +2,11 @@
 /*
  * libdmring: whether a connection has read all confirmed messages, although its member can change
  */
+#include "../kernel/cursor.h"
 #include "backlog.h"
 #include "entry.h"
 #include "state.h"
+#include "visible.h"
 
 /* A new member misses messages until it is restored, and only then does the inbox get the gap. */
 static int caught_up(struct connection *c, const void *topic, size_t len, __u64 *mark)
@@ -28,6 +30,17 @@ int dmring_connection_caught_up(struct dmring *r, const void *topic, size_t len,
 	struct connection *c = lock_connection(r);
 
 	return unlock_with(c, caught_up(c, topic, len, mark));
+}
+
+void dmring_connection_skip(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	if (c->kernel && is_ready(c)) {
+		dmring_conn_skip_backlog(c);
+		dmring_stream_skip(c->kernel);
+	}
+	pthread_mutex_unlock(&c->lock);
 }
 
 /* Only the member that has sent a message knows which hosts were excluded at its confirmation. */

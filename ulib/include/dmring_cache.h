@@ -52,8 +52,9 @@ extern "C" {
 /* Pause for @wait_ms, which may be 0, and repeat the call with the same structure. */
 #define DMRING_CACHE_WAIT	4
 
-/* dmring_cache_lookup.flags: repeat a call whose HIT or JOIN is of no use, and get neither again */
-#define DMRING_CACHE_RELOAD	1U
+/* dmring_cache_lookup.flags */
+#define DMRING_CACHE_RELOAD	1U	/* repeat a call whose HIT or JOIN is of no use */
+#define DMRING_CACHE_ONLY_HIT	2U	/* any other result is WAIT, and is not counted */
 
 /* dmring_cache_lookup.pending */
 #define DMRING_CACHE_COLLECT	1U	/* dmring_cache_collect() has slots */
@@ -80,7 +81,7 @@ struct dmring_cache_opts {
 /**
  * struct dmring_cache_lookup - one lookup; set it to zero before the first call
  * @now_ns: the time for the ttl, if the program has a clock of its own; 0 selects CLOCK_BOOTTIME
- * @flags: 0 or DMRING_CACHE_RELOAD
+ * @flags: 0, DMRING_CACHE_RELOAD or DMRING_CACHE_ONLY_HIT
  * @slot: result: the place of the value
  * @load: result of DMRING_CACHE_LOAD: the number for dmring_cache_finish(), from 1 to 2^53 - 1
  * @wait_ms: result of DMRING_CACHE_JOIN and DMRING_CACHE_WAIT
