@@ -38,9 +38,9 @@ extern "C" {
 /* The records of dmring_table_mux_read() */
 #define DMRING_TABLE_MUX_RESULT	1	/* of operation @id: @version, or @error and its message */
 #define DMRING_TABLE_MUX_READY	2	/* watch @id has records again */
-#define DMRING_TABLE_MUX_LOST	3	/* the lock of operation @id is lost; the data says why */
-#define DMRING_TABLE_MUX_LOG	4	/* a warning for the log; an error if @error is set */
-#define DMRING_TABLE_MUX_END	5	/* the last record: the table is closed, or has not opened */
+#define DMRING_TABLE_MUX_LOST	3	/* the lock of operation @id is lost, with a message */
+#define DMRING_TABLE_MUX_LOG	4	/* a warning for the log, or an error with @error */
+#define DMRING_TABLE_MUX_END	5	/* the last record, after closing or a failed open */
 
 /*
  * The records of dmring_table_mux_take(). If @id is not 0, all changes up to that version have been
@@ -144,7 +144,7 @@ int dmring_table_mux_catch_up(struct dmring_table_mux *mux, __u64 id) DMRING_MUS
 /* Operation @id: dmring_table_sync() */
 int dmring_table_mux_sync(struct dmring_table_mux *mux, __u64 id) DMRING_MUST_CHECK;
 
-/* dmring_table_get(), but -EAGAIN in place of a wait. It is the three steps above in one call. */
+/* dmring_table_get(), but -EAGAIN in place of a wait. After that wait, read locally. */
 ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
 			     size_t size, uint64_t *version);
 
@@ -159,13 +159,13 @@ int dmring_txn_list(struct dmring_txn *txn, const void *prefix, size_t len,
 /* Operation @id: dmring_table_put_if(), or dmring_table_put_ttl() if @ttl_ms is not 0 */
 int dmring_table_mux_put(struct dmring_table_mux *mux, __u64 id,
 			 const struct dmring_table_guard *guard, const void *key, size_t key_len,
-			 const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
+			 const void *value, size_t len, __u64 version, __u64 ttl_ms,
 			 unsigned int flags) DMRING_MUST_CHECK;
 
 /* Operation @id: dmring_table_del_if(), or dmring_table_del_prefix(), which ignores @version */
 int dmring_table_mux_del(struct dmring_table_mux *mux, __u64 id,
 			 const struct dmring_table_guard *guard, const void *key, size_t key_len,
-			 uint64_t version, unsigned int flags) DMRING_MUST_CHECK;
+			 __u64 version, unsigned int flags) DMRING_MUST_CHECK;
 
 /* Operation @id, before each attempt of a transaction that has had so many @conflicts. It pauses
  * after repeated conflicts, and catches up. Like a write, it waits while the handle is stale. It
@@ -189,10 +189,11 @@ int dmring_table_mux_commit(struct dmring_table_mux *mux, __u64 id,
  *
  * A watch queues 4 MiB, plus one transaction. It takes the rest from the table's history when it is
  * read. If that no longer has the changes, it fails with -ERANGE. With DMRING_TABLE_MUX_CONTENTS,
- * it gets a RELOAD instead, which is also its first record unless it can resume at @since.
+ * it gets a RELOAD instead, which is also its first record unless it can resume at @since. Such a
+ * watch can begin on a stale handle, with a result of 0 and a STALE.
  */
 int dmring_table_mux_watch(struct dmring_table_mux *mux, __u64 id, const void *prefix, size_t len,
-			   uint64_t since, unsigned int flags) DMRING_MUST_CHECK;
+			   __u64 since, unsigned int flags) DMRING_MUST_CHECK;
 
 /* Move the records of watch @id to @batch, and pass batch->records to free() afterwards. Only an
  * empty batch leads to a READY, so a reader starts with this function. A watch that does not exist
@@ -207,8 +208,9 @@ void dmring_table_mux_unwatch(struct dmring_table_mux *mux, __u64 id);
 /* ---- locks ---- */
 
 /* Operation @id: dmring_table_lock(). It has no unknown outcome: after an error, it leaves no lock
- * behind. The contenders of one multiplexer take turns in the order of their calls. Unless this
- * function itself fails, the caller owns *@hold until dmring_table_hold_free().
+ * behind. Unless it is a try, it waits through outages. The contenders of one multiplexer take
+ * turns in the order of their calls. Unless this function itself fails, the caller owns *@hold
+ * until dmring_table_hold_free().
  *
  * If the lock is lost before its unlock begins, a LOST follows within 50 ms. If this host was cut
  * off, the next holder starts 0.4 s later at the earliest.

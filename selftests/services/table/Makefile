@@ -3,12 +3,12 @@
 # Tests of tables. "make check" and "make sanitize" run those that need no kernel module.
 
 TABLE := services/tables/lib
-PROGS := process reads locks storage expiry parts client reader
+PROGS := mux process reads locks storage expiry parts client reader
 OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
 UNDER_TEST := ulib/*.c ulib/api/*.c ulib/kernel/*.c ulib/process/*.c \
 	$(TABLE)/*.c $(TABLE)/*/*.c
-CHECKS := process reads locks storage expiry parts 'check-history --self-test'
+CHECKS := mux process reads locks storage expiry parts 'check-history --self-test'
 include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
 

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include <dmring_table_mux.h>
+
 #include "base/rcu.h"
 #include "fresh.h"
 
@@ -146,20 +148,34 @@ int dmt_before_read(struct dmring_table *t, struct dmt_bytes key)
 	return reads_locally(t) ? 0 : catch_up(t, key, t->opts.read_timeout_ms);
 }
 
-ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
-			 size_t size, uint64_t *version)
+static inline ssize_t get(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+			  bool may_wait, uint64_t *version)
 {
-	struct dmt_bytes wanted = { key, key_len };
-	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
+	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key.len);
 
 	if (ret)
 		return ret;
+	if (reads_locally(t))
+		return dmt_get_local(t, key, buf, size, version);
 
-	ret = reads_locally(t) ? -EAGAIN : dmt_get_if_fresh(t, wanted, buf, size, version);
+	ret = dmt_get_if_fresh(t, key, buf, size, version);
 	if (ret != -EAGAIN)
 		return ret;
 
-	return dmt_before_read(t, wanted) ?: dmt_get_local(t, wanted, buf, size, version);
+	ret = catch_up(t, key, may_wait ? t->opts.read_timeout_ms : 0);
+	return ret ?: dmt_get_local(t, key, buf, size, version);
+}
+
+ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			 size_t size, uint64_t *version)
+{
+	return get(t, DMT_BYTES(key, key_len), buf, size, true, version);
+}
+
+ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			     size_t size, uint64_t *version)
+{
+	return get(t, DMT_BYTES(key, key_len), buf, size, false, version);
 }
 
 int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,

@@ -12,7 +12,7 @@
  * preempt the table's thread in turn.
  *
  * Memory ordering: the table's thread stores the result and then changes the futex, both with
- * release semantics. sleep_until() acquires the futex and then the result.
+ * release semantics. sleep_once() acquires the futex and then the result.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdio.h>
@@ -26,7 +26,7 @@
 
 #define FUTEX_BITS	32
 #define LATE_MS		100
-#define CHECK_MS	20	/* between calls of dmt_request.check */
+#define CHECK_MS	20	/* between looks at dmt_request.check and dmt_interrupt */
 
 /**
  * struct dmt_commit - a commit in flight, on its thread's stack; protected by the table's lock
@@ -58,7 +58,7 @@ static __u32 bit_of(const struct dmt_commit *c)
 	return 1U << c->number % FUTEX_BITS;
 }
 
-static void sleep_until(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
+static void sleep_once(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
 	struct __kernel_old_timespec at = { deadline / 1000000000, deadline % 1000000000 };
 	__u32 *futex = &t->futex[futex_of(c)], seen;
@@ -71,11 +71,18 @@ static void sleep_until(struct dmring_table *t, const struct dmt_commit *c, __u6
 	}
 }
 
+static void sleep_until(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
+{
+	do {
+		sleep_once(t, c, dmt_wake_at(deadline, CHECK_MS));
+	} while (!load_acquire(&c->result) && dmt_has_time(deadline));
+}
+
 /* The keeper may have died or stopped, which the table's thread notices only when it looks. */
 static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
 	sleep_until(t, c, MIN(deadline_in(LATE_MS), deadline ?: ~0ULL));
-	if (load_acquire(&c->result) || !left_ms(deadline))
+	if (load_acquire(&c->result) || !dmt_has_time(deadline))
 		return;
 
 	if (__atomic_add_fetch(&t->late_commits, 1, __ATOMIC_RELAXED) == 1)
@@ -299,7 +306,7 @@ static int wait_connected(struct dmring_table *t, const struct dmt_request *req,
 
 		ret = dmt_wait_connected(t, false, is_last ? deadline : deadline_in(CHECK_MS),
 					 session);
-		if (ret != -ETIMEDOUT || is_last)
+		if (ret != -ETIMEDOUT || is_last || dmt_is_interrupted())
 			return ret;
 		dmring_why_clear();
 	}

@@ -81,7 +81,7 @@ static __s64 send_parts(struct transfer *x)
 	__s64 ret;
 
 	do {
-		if (!left_ms(x->deadline))
+		if (!dmt_has_time(x->deadline))
 			return timed_out(x);
 
 		ret = send_part(x);

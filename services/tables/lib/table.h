@@ -23,6 +23,7 @@
  *   8 rejoin     attaching again
  *   9 thread     the event loop              txn                       transactions
  *  10 table      open and close              lock, backup, keepers     built on transactions
+ *  11 mux/       the interface for bindings, in which nothing blocks
  *
  * Lock order: watch_lock, the list of sections, lock, link.lock.
  */
@@ -179,6 +180,7 @@ struct dmring_table {
  * @all_writes: a list of all writes, including replaced ones, for freeing them
  * @replaced: the prefix of dmring_txn_replace(), if @replaces
  * @is_lock_op: the transaction takes, updates or releases a lock, so write.c does not check it
+ * @is_read_only: the program has only read, so the snapshot alone decides the outcome
  * @error: the error of the first write or condition that has failed
  */
 struct dmring_txn {
@@ -192,6 +194,7 @@ struct dmring_txn {
 	struct dmt_buf replaced;
 	bool replaces;
 	bool is_lock_op;
+	bool is_read_only;
 	int error;
 };
 
@@ -277,6 +280,8 @@ void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena);
 
 /* wait.c: wakes the table's thread, so that it notices new watches, waiters or a close. */
 void dmt_kick(struct dmring_table *t);
+/* Call this after setting the dmt_interrupt of a thread that may wait for @t. */
+void dmt_wake_interrupted(struct dmring_table *t);
 /* Sleeps with exponential back-off; *@ns starts as 0. Returns false if @deadline has passed. */
 bool dmt_back_off(long *ns, __u64 deadline);
 /*

@@ -77,6 +77,7 @@ int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn)
 	}
 
 	(*txn)->view = dmt_view_of((*txn)->snap);
+	(*txn)->is_read_only = true;
 	return 0;
 }
 
@@ -237,10 +238,17 @@ int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_le
 
 /* ---- writing ---- */
 
-/* Records the first error, so that the commit fails even if the caller has ignored that error. */
+/*
+ * Ends each write and condition. It records the first error, so that the commit fails even if the
+ * caller has ignored that error.
+ */
 static int remember(struct dmring_txn *txn, int ret)
 {
-	if (txn && !txn->error)
+	if (!txn)
+		return ret;
+
+	txn->is_read_only = false;
+	if (!txn->error)
 		txn->error = ret;
 	return ret;
 }

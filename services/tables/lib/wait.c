@@ -6,15 +6,22 @@
 
 #define BACKOFF_MIN_NS	100000
 #define BACKOFF_MAX_NS	20000000
+#define INTERRUPT_MS	100	/* nobody can wake a thread that is still opening its handle */
 
-bool dmt_back_off(long *ns, __u64 deadline)
+static void pause_longer(long *ns)
 {
 	struct timespec time = { .tv_nsec = *ns ?: BACKOFF_MIN_NS };
 
-	if (!left_ms(deadline))
-		return false;
 	nanosleep(&time, NULL);
 	*ns = time.tv_nsec * 2 < BACKOFF_MAX_NS ? time.tv_nsec * 2 : time.tv_nsec;
+}
+
+bool dmt_back_off(long *ns, __u64 deadline)
+{
+	if (!dmt_has_time(deadline))
+		return false;
+
+	pause_longer(ns);
 	return true;
 }
 
@@ -36,19 +43,29 @@ void dmt_kick(struct dmring_table *t)
 		dmt_snapshot_last(t, &snap);
 		dmt_arena_wake(snap.arena, futex - 1);
 		dmt_arena_put(snap.arena);
-		if (!dmt_back_off(&ns, deadline))
+		if (!left_ms(deadline))
 			break;
+		pause_longer(&ns);
 	}
 }
 
 /* Waits for a change of the handle. Returns false if @deadline has passed. */
 static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 {
-	struct timespec at = {
-		deadline ? (time_t)(deadline / 1000000000) : INT_MAX, deadline % 1000000000,
-	};
+	__u64 wake = dmt_wake_at(deadline, INTERRUPT_MS);
+	struct timespec at = { wake ? (time_t)(wake / 1000000000) : INT_MAX, wake % 1000000000 };
 
-	return !pthread_cond_timedwait(&t->changed, &t->lock, &at);
+	if (dmt_is_interrupted())
+		return false;
+	return !pthread_cond_timedwait(&t->changed, &t->lock, &at) || wake != deadline;
+}
+
+/* Taking the lock makes sure that the thread is either asleep or sees its flag. */
+void dmt_wake_interrupted(struct dmring_table *t)
+{
+	pthread_mutex_lock(&t->lock);
+	pthread_cond_broadcast(&t->changed);
+	pthread_mutex_unlock(&t->lock);
 }
 
 int dmt_wait_connected(struct dmring_table *t, bool needs_live, __u64 deadline, __u64 *session)

@@ -6,6 +6,8 @@
 
 #include "base.h"
 
+__thread const bool *dmt_interrupt;
+
 __u64 dmt_random(void)
 {
 	__u64 n;

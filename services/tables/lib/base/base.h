@@ -28,6 +28,30 @@ void dmt_cond_init(pthread_cond_t *cond);
 /* Starts a thread with all signals blocked. Returns 0, or -errno and sets the error message. */
 int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
 
+/*
+ * A flag that another thread sets to end this thread's waits as if their time was up; atomic. It is
+ * NULL in a program's own threads.
+ */
+extern __thread const bool *dmt_interrupt __attribute((visibility("hidden")));
+
+static inline bool dmt_is_interrupted(void)
+{
+	return dmt_interrupt && load_relaxed(dmt_interrupt);
+}
+
+static inline bool dmt_has_time(__u64 deadline)
+{
+	return left_ms(deadline) && !dmt_is_interrupted();
+}
+
+/* Returns when a sleep must end. A thread that can be interrupted wakes up after @ms. */
+static inline __u64 dmt_wake_at(__u64 deadline, int ms)
+{
+	__u64 at = dmt_interrupt ? deadline_in(ms) : 0;
+
+	return at && (!deadline || at < deadline) ? at : deadline;
+}
+
 #define DMT_ABANDONED	1
 
 /* A wait for the dmring-host at @daemon ends at @busy, or from @stopped on if that is stopped. */

@@ -60,10 +60,11 @@ static bool await(struct job *j, __u64 deadline, bool is_last)
 
 static bool await_within(struct job *j, struct dmt_limit limit)
 {
-	__u64 next = limit.stopped;
+	__u64 next = dmt_wake_at(limit.stopped, ASK_MS);
 
 	while (!await(j, next, false)) {
-		if (!left_ms(limit.busy) || dmring_host_stopped(limit.daemon))
+		if (!dmt_has_time(limit.busy) ||
+		    (!left_ms(limit.stopped) && dmring_host_stopped(limit.daemon)))
 			return await(j, next, true);
 		next = deadline_in(ASK_MS);
 	}
