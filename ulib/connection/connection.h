@@ -49,6 +49,7 @@
 #include "../call-queue.h"
 #include "../clock.h"
 #include "../kernel/stream.h"
+#include "../process/connection.h"
 #include "futex.h"
 #include "lifecycle.h"
 
@@ -526,7 +527,17 @@ static inline bool has_calls(struct connection *c)
 
 static inline struct dmring_tally *tally_of(struct connection *c)
 {
-	return c->kernel ? &c->kernel->tally : &c->tally;
+	if (c->kernel)
+		return &c->kernel->tally;
+	return c->member ? dmring_process_tally(c->member) : &c->tally;
+}
+
+/* The number of messages whose fate is decided. Without a member, that is all of them. */
+static inline __u64 decided_of(struct connection *c)
+{
+	if (c->kernel)
+		return dmring_member_decided(c->kernel);
+	return c->member ? c->ops->stable(c->member) : UINT64_MAX;
 }
 
 static inline __u64 room_for(struct connection *c, size_t len)

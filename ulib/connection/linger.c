@@ -18,9 +18,7 @@ static bool owes_messages(struct connection *c)
 
 static bool awaits_messages(struct connection *c)
 {
-	if (!c->kernel || !owes_messages(c))
-		return false;
-	return dmring_member_decided(c->kernel) < tally_of(c)->accepted;
+	return owes_messages(c) && decided_of(c) < tally_of(c)->accepted;
 }
 
 static bool awaits_one_way(struct connection *c)
@@ -41,11 +39,13 @@ static bool must_wait(struct connection *c)
  */
 static void stop_reading(struct connection *c)
 {
-	store_relaxed(&c->kernel->s.user->loss, DMRING_LOSS_ALWAYS);
 	c->paused = PAUSE_ALL;
 	dmring_conn_show_paused(c);
+	if (!c->kernel)
+		return;
 
 	/* The ring looks at its readers again. This fails only for a detached member. */
+	store_relaxed(&c->kernel->s.user->loss, DMRING_LOSS_ALWAYS);
 	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
 }
 

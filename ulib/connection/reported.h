@@ -21,9 +21,9 @@ static inline void note_reported_timeout(struct connection *c, __u64 first, __u6
 {
 	__u64 known = c->reported.messages;
 
-	if (!c->kernel || tally_of(c)->doubtful > known)
+	if (!c->member || tally_of(c)->doubtful > known)
 		return;
-	if (first <= MAX(known, dmring_member_decided(c->kernel)) + 1)
+	if (first <= MAX(known, decided_of(c)) + 1)
 		c->reported.messages = MAX(known, last);
 }
 

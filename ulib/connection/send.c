@@ -233,7 +233,7 @@ int dmring_conn_await_outcome(struct connection *c, __u64 first, __u64 last, int
 	if (!timeout_ms)
 		show_blocked(c, &w.needs);
 	return waited && waited != -ETIMEDOUT ? waited :
-	       dmring_member_timed_out(c->member, UNCONFIRMED_TEXT);
+	       c->ops->timed_out(c->member, UNCONFIRMED_TEXT);
 }
 
 /* The program gets @ret, which this returns. */

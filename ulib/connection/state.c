@@ -142,8 +142,13 @@ bool dmring_conn_lacks_quorum(struct connection *c)
 
 __u64 dmring_conn_unflushed(struct connection *c)
 {
-	return dmring_tally_unflushed(tally_of(c),
-				      c->kernel ? load_relaxed(&c->kernel->s.kernel->lost) : 0);
+	__u64 lost = 0;
+
+	if (c->kernel)
+		lost = load_relaxed(&c->kernel->s.kernel->lost);
+	else if (c->member)
+		lost = dmring_process_lost(c->member);
+	return dmring_tally_unflushed(tally_of(c), lost);
 }
 
 int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
@@ -154,6 +159,8 @@ int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
 		if (ret != -ENOTCONN)
 			return ret;
 		dmring_conn_lose(c);
+	} else if (c->member) {
+		return dmring_process_outcome(c->member, first, last);
 	}
 
 	dmring_conn_unflushed(c);
@@ -165,11 +172,9 @@ int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
 
 static bool is_decided(struct connection *c, __u64 last)
 {
-	if (!c->kernel)
-		return true;
-
-	dmring_member_expect_stable(c->kernel);
-	return dmring_member_decided(c->kernel) >= last;
+	if (c->kernel)
+		dmring_member_expect_stable(c->kernel);
+	return decided_of(c) >= last;
 }
 
 bool dmring_conn_is_writable(struct connection *c, const struct needs *needs)

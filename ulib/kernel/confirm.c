@@ -16,25 +16,6 @@
 #include "../clock.h"
 #include "stream.h"
 
-static void see_losses(struct dmring_tally *t, __u64 lost)
-{
-	if (lost == t->lost)
-		return;
-
-	if (t->lost != UNCOUNTED_LOSS)
-		t->cause = NULL;
-	t->lost = lost;
-	t->doubtful = t->accepted;
-	/* A minority that was given a quorum can lose messages that an earlier flush confirmed. */
-	t->flushed = 0;
-}
-
-__u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost)
-{
-	see_losses(t, lost);
-	return t->flushed + 1;
-}
-
 static int loss_error(const struct dmring_member *k, const char *start)
 {
 	bool is_rejected = k->tally.lost == load_relaxed(&k->s.kernel->discarded);
@@ -61,7 +42,7 @@ bool dmring_member_settle(struct dmring_member *k)
 
 int dmring_member_report_loss(struct dmring_member *k)
 {
-	see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
+	dmring_tally_see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
 	if (k->r.flags & (DMRING_EVENTS | DMRING_CONFIRMS) || load_relaxed(&k->reads_events))
 		return 0;
 	k->tally.flushed = k->tally.doubtful;
@@ -88,7 +69,7 @@ int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last)
 
 	dmring_member_expect_stable(k);
 	decided = dmring_member_decided(k);
-	see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
+	dmring_tally_see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
 	if (first <= k->tally.doubtful)
 		return loss_error(k, "messages");
 	if (decided >= last)

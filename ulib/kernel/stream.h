@@ -9,6 +9,7 @@
 #define DMRING_STREAM_H
 
 #include "../backend.h"
+#include "../tally.h"
 
 #define EVENT_QUEUE	32	/* capacity of the queue of skipped events; a power of two */
 
@@ -53,33 +54,6 @@ struct dmring_record {
 	enum dmring_source from;
 	bool due;		/* all records before it have been read */
 };
-
-/**
- * struct dmring_tally - the fate of a program's messages. A connection passes it to its next member
- * @accepted: number of accepted messages
- * @base: how many of those the kernel will never count
- * @lost: the kernel's count of lost messages, as far as the send side has seen it
- * @doubtful: @accepted when @lost last changed; the outcome of all these messages is unknown
- * @flushed: the outcome of so many messages was reported by dmring_flush() or by a failed send
- * @cause: the cause of the last loss, or NULL if the kernel has counted that
- */
-struct dmring_tally {
-	__u64 accepted;
-	__u64 base;
-	__u64 lost;
-	__u64 doubtful;
-	__u64 flushed;
-	const char *cause;
-};
-
-#define UNCOUNTED_LOSS	(~0ULL)
-
-/* Report a loss that the kernel has not counted, as if it had. */
-static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
-{
-	t->lost = UNCOUNTED_LOSS;
-	t->cause = cause;
-}
 
 /**
  * struct dmring_member - the handle of a kernel ring
@@ -286,8 +260,6 @@ __u64 dmring_member_excluded_until(struct dmring *r);
 bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
 /* The kernel has counted a loss. Returns -ECONNRESET if the sender learns of it in no other way. */
 int dmring_member_report_loss(struct dmring_member *k);
-/* The number of the first message that a flush covers; @lost is the kernel's count */
-__u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost);
 /* Returns 0 if these messages are confirmed, -EAGAIN if they are in flight, or an error. */
 int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last);
 /* From now on, the other hosts are to acknowledge the messages of @k at once. */

@@ -40,7 +40,7 @@ struct call {
 
 /* ---- unicasts ---- */
 
-static struct unicast *new_unicast(__u16 type, const void *data, size_t len)
+struct unicast *dmring_process_new_unicast(__u16 type, const void *data, size_t len)
 {
 	struct unicast *u = malloc(sizeof(*u) + len);
 
@@ -55,6 +55,11 @@ static struct unicast *new_unicast(__u16 type, const void *data, size_t len)
 	return u;
 }
 
+static struct unicast *new_empty_reply(void)
+{
+	return dmring_process_new_unicast(DMRING_REC_REPLY, NULL, 0);
+}
+
 static struct unicast *get_unicast(struct unicast *u)
 {
 	__atomic_add_fetch(&u->p.refs, 1, __ATOMIC_RELAXED);
@@ -66,8 +71,7 @@ static void put_unicast(struct unicast *u)
 	dmring_process_put_packet(&u->p);
 }
 
-/* Queue a reference for @m and wake it regardless of its threshold. The space is reserved. */
-static void post(struct process_member *m, struct queue_entry *entry, struct unicast *u)
+void dmring_process_post(struct process_member *m, struct queue_entry *entry, struct unicast *u)
 {
 	dmring_process_enqueue(m, entry, &get_unicast(u)->p, false);
 	dmring_process_wake_reader(m);
@@ -85,8 +89,8 @@ static struct unicast *new_failure(const struct dmring_in_request *q)
 	if (q->flags & DMRING_REQUEST_RECEIPT)
 		ev.arg = 0;
 	if (q->flags & DMRING_REQUEST_ONE_WAY)
-		return new_unicast(DMRING_REC_EVENT, &ev, sizeof(ev));
-	failure = new_unicast(DMRING_REC_REPLY, NULL, 0);
+		return dmring_process_new_unicast(DMRING_REC_EVENT, &ev, sizeof(ev));
+	failure = new_empty_reply();
 	if (failure)
 		failure->ref = q->cookie;
 	return failure;
@@ -95,7 +99,7 @@ static struct unicast *new_failure(const struct dmring_in_request *q)
 static struct unicast *new_request(struct process_member *m, const struct dmring_in_request *q,
 				   const void *data, size_t len)
 {
-	struct unicast *u = new_unicast(DMRING_REC_REQUEST, data, len);
+	struct unicast *u = dmring_process_new_unicast(DMRING_REC_REQUEST, data, len);
 
 	if (!u)
 		return NULL;
@@ -130,7 +134,7 @@ static void send_failure(struct process_member *to, struct unicast *request, int
 		failure->flags = DMRING_REPLY_RING | flags;
 	}
 	__atomic_add_fetch(&to->load, ONE_MESSAGE + cost(failure->p.len), __ATOMIC_ACQUIRE);
-	post(to, &failure->entry, failure);
+	dmring_process_post(to, &failure->entry, failure);
 	put_unicast(failure);
 }
 
@@ -211,7 +215,7 @@ static int begin_call(struct process_member *m, struct offer *o, struct unicast 
 	cds_list_add_tail(&c->of_client, &m->pending);
 	assign_server(c, to);
 	set_deadline(m, u);
-	post(to, &u->entry, u);
+	dmring_process_post(to, &u->entry, u);
 	return 0;
 }
 
@@ -221,7 +225,7 @@ static int send_to_one(struct offer *o, struct unicast *u)
 
 	if (!to)
 		return -EAGAIN;
-	post(to, &u->entry, u);
+	dmring_process_post(to, &u->entry, u);
 	return 0;
 }
 
@@ -241,7 +245,7 @@ static int send_to_each(struct process_member *m, struct offer *o, struct unicas
 		return -EAGAIN;
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m != m)
-			post(s->m, entry++, u);
+			dmring_process_post(s->m, entry++, u);
 	}
 	return 0;
 }
@@ -283,7 +287,7 @@ static void send_handover(struct process_member *m, struct unicast *handover, __
 	handover->error = error;
 	handover->flags = error ? DMRING_REPLY_RING : 0;
 	__atomic_add_fetch(&m->load, ONE_MESSAGE + cost(0), __ATOMIC_ACQUIRE);
-	post(m, &handover->entry, handover);
+	dmring_process_post(m, &handover->entry, handover);
 }
 
 static int start_request(struct process_member *m, const struct dmring_in_request *q,
@@ -307,7 +311,7 @@ int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, 
 {
 	struct process_member *m = process_member(r);
 	bool wants_handover = q->flags & DMRING_REQUEST_RECEIPT;
-	struct unicast *handover = wants_handover ? new_unicast(DMRING_REC_REPLY, NULL, 0) : NULL;
+	struct unicast *handover = wants_handover ? new_empty_reply() : NULL;
 	struct unicast *u = handover || !wants_handover ? new_request(m, q, data, len) : NULL;
 	int ret = u ? start_request(m, q, u, handover) :
 		      dmring_fail(-ENOMEM, "cannot send the request: out of memory");
@@ -338,7 +342,7 @@ static int reply_locked(struct process_member *m, __u64 cap, struct unicast *u)
 		return 0;
 	}
 	u->ref = c->request->cookie;
-	post(c->client, &u->entry, u);
+	dmring_process_post(c->client, &u->entry, u);
 	if (!(u->flags & DMRING_REPLY_MORE))
 		del_call(c);
 	return 0;
@@ -348,7 +352,7 @@ int dmring_process_reply(struct dmring *r, const struct dmring_in_reply *p, cons
 			 size_t len)
 {
 	struct process_member *m = process_member(r);
-	struct unicast *u = new_unicast(DMRING_REC_REPLY, data, len);
+	struct unicast *u = dmring_process_new_unicast(DMRING_REC_REPLY, data, len);
 	int ret;
 
 	if (!u)
@@ -416,7 +420,7 @@ static void reroute(struct process_member *m, struct queue_entry *entry)
 		assign_server(c, to);
 	}
 	if (to)
-		post(to, entry, u);
+		dmring_process_post(to, entry, u);
 	else if (c)
 		fail_call(c, EOWNERDEAD, 0);
 	else if (!u->ref)

@@ -9,7 +9,6 @@
 #include <poll.h>
 
 #include "../clock.h"
-#include "connection.h"
 #include "process.h"
 
 #define SPACE_POLL_MS	1
@@ -90,7 +89,7 @@ void dmring_process_arm(struct dmring *member, struct sleep *s)
 {
 	dmring_process_submit(member);
 	s->until = earlier(s->until, load_relaxed(&process_member(member)->next_deadline));
-	if (s->needs.what & NEED_SPACE)
+	if (s->needs.what & NEED_WRITE)
 		s->until = earlier(s->until, deadline_in(SPACE_POLL_MS));
 }
 

@@ -4,6 +4,7 @@
 #define DMRING_PROCESS_CONNECTION_H
 
 #include "../backend.h"
+#include "../tally.h"
 
 int dmring_process_prepare(struct dmring *member, unsigned int call_limit);
 bool dmring_process_is_attached(struct dmring *member, __u64 *checked_at);
@@ -18,5 +19,12 @@ void dmring_process_arm(struct dmring *member, struct sleep *s);
 int dmring_process_sleep(struct dmring *member, const struct sleep *s);
 __u64 dmring_process_undelivered(struct dmring *member);
 void dmring_process_kick(struct dmring *member);
+
+/* faults.c */
+struct dmring_tally *dmring_process_tally(struct dmring *member);
+/* The number of the member's messages that a test has lost */
+__u64 dmring_process_lost(struct dmring *member);
+/* Returns 0 if these messages are confirmed, -EAGAIN if they wait for the quorum, or -ECONNRESET */
+int dmring_process_outcome(struct dmring *member, __u64 first, __u64 last);
 
 #endif /* DMRING_PROCESS_CONNECTION_H */

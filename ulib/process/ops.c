@@ -3,11 +3,10 @@
  * libdmring: process scope: the table of operations, and those that have little to do
  *
  * An in-process ring has no other hosts and no log. So a sent message is in every queue at once,
- * and nothing is overwritten.
+ * and nothing is overwritten. Only a test can delay or lose one; see faults.c.
  */
 #define _LGPL_SOURCE
 #include "../clock.h"
-#include "connection.h"
 #include "process.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -44,16 +43,6 @@ static int process_send(struct dmring *r, const void *topic, size_t topic_len, c
 	return send_to_all(r, &body);
 }
 
-static int process_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
-{
-	return 0;
-}
-
-static int process_timed_out(struct dmring *r, const char *what)
-{
-	return dmring_fail(-ETIMEDOUT, "%s: the queue of a receiver is full", what);
-}
-
 static int process_check(struct dmring *r, bool last)
 {
 	return 0;
@@ -87,14 +76,19 @@ static int process_position(struct dmring *r, struct dmring_position *p)
 
 static int process_quorum(struct dmring *r, struct dmring_quorum *q)
 {
-	q->confirmed_ns = boottime_ns();
 	q->lease_ms = DMRING_LEASE_MS(0);
 	q->fence_ms = DMRING_FENCE_MS(q->lease_ms);
+	if (is_cut_off(process_member(r)))
+		return dmring_fail(-ENOLINK, NO_QUORUM_TEXT);
+
+	q->confirmed_ns = boottime_ns();
 	return 0;
 }
 
 static int process_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark)
 {
+	if (is_cut_off(process_member(r)))
+		return dmring_fail(-ENOLINK, "messages may be missing: " NO_QUORUM_TEXT);
 	return dmring_process_has_unread(process_member(r)) ? -EAGAIN : 0;
 }
 
@@ -124,7 +118,7 @@ static int process_in_office(struct dmring *r)
 
 static __u64 process_sent(struct dmring *r)
 {
-	return load_relaxed(&process_member(r)->sent);
+	return load_relaxed(&process_member(r)->tally.accepted);
 }
 
 static __u64 process_dropped(struct dmring *r)
@@ -163,8 +157,8 @@ const struct dmring_ops dmring_process_ops = {
 	.send = process_send,
 	.submit = dmring_process_submit,
 	.submit_later = dmring_process_submit,
-	.confirm = process_confirm,
-	.timed_out = process_timed_out,
+	.confirm = dmring_process_confirm,
+	.timed_out = dmring_process_timed_out,
 
 	.next = dmring_process_next,
 	.unpeek = dmring_process_unpeek,
@@ -197,7 +191,7 @@ const struct dmring_ops dmring_process_ops = {
 	.in_office = process_in_office,
 	.accepted = process_sent,
 	.sent = process_sent,
-	.stable = process_sent,
+	.stable = dmring_process_stable,
 	.dropped = process_dropped,
 	.rejected = process_rejected,
 	.max_msg = process_max_msg,

@@ -39,6 +39,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <dmring_testing.h>
 
 #include "process.h"
 
@@ -89,6 +90,7 @@ static struct process_ring *create_ring(const char *name, __u64 generation)
 	pthread_mutex_init(&ring->status_lock, NULL);
 	CDS_INIT_LIST_HEAD(&ring->statuses);
 	pthread_mutex_init(&ring->topics_lock, NULL);
+	pthread_mutex_init(&ring->faults_lock, NULL);
 	ring->generation = generation;
 	strcpy(ring->name, name);
 	cds_list_add(&ring->node, &rings);
@@ -126,6 +128,7 @@ static void drop_ring_if_empty(struct process_ring *ring)
 	pthread_mutex_destroy(&ring->calls_lock);
 	pthread_mutex_destroy(&ring->status_lock);
 	pthread_mutex_destroy(&ring->topics_lock);
+	pthread_mutex_destroy(&ring->faults_lock);
 	free(ring->topics.buckets);
 	free(ring->snapshot);
 	free(ring);
@@ -180,6 +183,7 @@ static int join_locked(struct process_member *m, const char *name, __u64 generat
 		return -ENOMEM;
 	}
 	m->ring = ring;
+	m->is_cut_off = ring->is_cut_off;
 	m->r.id = ring->next_id++;
 	replace(ring, s, NULL, m);
 	return 0;
@@ -219,6 +223,7 @@ static void leave_locked(struct process_member *m, struct snapshot *s)
 {
 	struct process_ring *ring = m->ring;
 
+	dmring_process_end_stall(m);
 	dmring_process_end_calls(m);
 	dmring_process_clear_status(m);
 	dmring_process_unsubscribe_all(m);
@@ -279,6 +284,7 @@ static int init_member(struct process_member *m, const struct dmring_opts *o)
 	m->space_fd = -1;
 	m->want = 1;
 	m->taken_end = &m->taken;
+	m->stalled_end = &m->stalled;
 	CDS_INIT_LIST_HEAD(&m->pending);
 	CDS_INIT_LIST_HEAD(&m->serving);
 	CDS_INIT_LIST_HEAD(&m->with_status);
@@ -326,4 +332,35 @@ int dmring_process_attach(struct dmring **r, const char *name, const struct dmri
 	}
 	*r = &m->r;
 	return 0;
+}
+
+/* ---- faults ---- */
+
+static int inject_locked(const char *name, int fault)
+{
+	struct process_ring *ring = find_ring(name, dmring_fork_generation());
+
+	if (ring)
+		return dmring_process_inject_locked(ring, fault);
+	if (fault == DMRING_FAULT_RECOVERY)
+		return 0;
+	return dmring_fail(-ENOENT,
+			   "cannot inject the fault: nothing is connected to a private ring \"%s\"; connect first",
+			   name);
+}
+
+int dmring_inject(const char *name, int fault)
+{
+	int ret;
+
+	why_clear();
+	if (!name)
+		return dmring_fail(-EINVAL, "cannot inject the fault: the ring's name is NULL");
+	if (fault < DMRING_FAULT_GAP || fault > DMRING_FAULT_RECOVERY)
+		return dmring_fail(-EINVAL, "cannot inject the unknown fault %d", fault);
+
+	pthread_mutex_lock(&rings_lock);
+	ret = inject_locked(name, fault);
+	pthread_mutex_unlock(&rings_lock);
+	return ret;
 }

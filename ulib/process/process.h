@@ -11,6 +11,7 @@
  *   services.c       services, and the choice of a server
  *   call.c           requests and replies
  *   status.c         member status
+ *   faults.c         injected faults, and confirmations
  */
 #ifndef LIBDMRING_PROCESS_PROCESS_H
 #define LIBDMRING_PROCESS_PROCESS_H
@@ -23,6 +24,8 @@
 #include <urcu/wfcqueue.h>
 
 #include "../backend.h"
+#include "../tally.h"
+#include "connection.h"
 
 #define ONE_MESSAGE	0x10000000000ULL	/* @load: messages in high bits, bytes in low */
 #define EVENT_QUEUE_LEN	32	/* capacity of the queue of skipped events; a power of two */
@@ -32,7 +35,7 @@ struct packet;
 /* A packet's entry in one member's queue */
 struct queue_entry {
 	struct cds_wfcq_node node;
-	struct queue_entry *next;	/* in the list of dequeued entries */
+	struct queue_entry *next;	/* in the list of dequeued or of stalled entries */
 	struct packet *p;
 	bool own;		/* this is the sender's own queue */
 };
@@ -135,6 +138,9 @@ struct topic_table {
  * @topics_lock: protects all subscriptions; nests inside rings_lock
  * @topics: topics_lock
  * @name: invariant
+ * @is_cut_off: the ring has no quorum; rings_lock
+ * @loses_message: the next message is lost; atomic
+ * @faults_lock: protects the stalled entries of all members
  */
 struct process_ring {
 	struct cds_list_head node;
@@ -153,6 +159,9 @@ struct process_ring {
 	pthread_mutex_t topics_lock;
 	struct topic_table topics;
 	char name[DMRING_NAME_SIZE];
+	bool is_cut_off;
+	bool loses_message;
+	pthread_mutex_t faults_lock;
 };
 
 /**
@@ -181,7 +190,8 @@ struct blocked_send {
  *
  * Send side:
  * @building: the open reservation
- * @sent: number of accepted messages; other threads may read it
+ * @tally: the accepted messages; other threads may read their number
+ * @lost: how many of them a test has lost
  * @unsubmitted: messages were committed, but their receivers have not been woken
  * @audience: the result of the last search for subscribers, or NULL; private, and has no @members
  * @audience_size: capacity of @audience
@@ -193,6 +203,7 @@ struct blocked_send {
  * @dropped: messages that a lossy member has missed; atomic
  * @undelivered: counts its DMRING_EV_UNDELIVERED; atomic
  * @tail: tail of the queue
+ * @is_cut_off: new messages and requests go to @stalled; written under faults_lock
  *
  * Receive side, shared with senders:
  * @head: head of the queue
@@ -225,6 +236,11 @@ struct blocked_send {
  * @with_status: node in the ring's statuses, or empty
  * @status: this member's status
  *
+ * Protected by the ring's faults_lock:
+ * @stalled: list of entries that wait for the quorum
+ * @stalled_end: tail pointer of @stalled
+ * @confirmed: the number of accepted messages when @is_cut_off was set; relaxed
+ *
  * Protected by the ring's topics_lock:
  * @subscriptions: list of this member's subscriptions
  * @found_in: the last search that found this member, so that it gets a message only once
@@ -238,7 +254,8 @@ struct process_member {
 	struct rcu_head rcu;
 
 	alignas(SIDE_ALIGN) struct packet *building;
-	__u64 sent;
+	struct dmring_tally tally;
+	__u64 lost;
 	bool unsubmitted;
 	int space_fd;
 	struct snapshot *audience;
@@ -249,6 +266,7 @@ struct process_member {
 	__u64 dropped;
 	__u64 undelivered;
 	struct cds_wfcq_tail tail;
+	bool is_cut_off;
 
 	alignas(SIDE_ALIGN) struct __cds_wfcq_head head;
 	unsigned int signalled;
@@ -277,6 +295,10 @@ struct process_member {
 	struct cds_list_head with_status;
 	struct dmring_member_status status;
 
+	struct queue_entry *stalled;
+	struct queue_entry **stalled_end;
+	__u64 confirmed;
+
 	struct cds_list_head subscriptions;
 	__u64 found_in;
 };
@@ -284,6 +306,18 @@ struct process_member {
 static inline struct process_member *process_member(struct dmring *r)
 {
 	return container_of(r, struct process_member, r);
+}
+
+/* Pairs with begin_stall() and dmring_process_end_stall() */
+static inline bool is_cut_off(const struct process_member *m)
+{
+	return load_acquire(&m->is_cut_off);
+}
+
+/* Pairs with dmring_process_stable() */
+static inline void count_message(struct process_member *m)
+{
+	store_release(&m->tally.accepted, m->tally.accepted + 1);
 }
 
 static inline __u64 cost(size_t len)
@@ -408,6 +442,10 @@ int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 
 bool dmring_process_can_request(struct process_member *m);
 
 /* call.c */
+/* Returns a packet with one reference, or NULL */
+struct unicast *dmring_process_new_unicast(__u16 type, const void *data, size_t len);
+/* Queue a reference for @m and wake it regardless of its threshold. The space is reserved. */
+void dmring_process_post(struct process_member *m, struct queue_entry *entry, struct unicast *u);
 int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			   size_t len);
 int dmring_process_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
@@ -423,5 +461,29 @@ int dmring_process_statuses(struct dmring *r, __u64 *next, struct dmring_member_
 			    unsigned int max);
 /* On detach: remove the member's status */
 void dmring_process_clear_status(struct process_member *m);
+
+/* faults.c; see also connection.h */
+int dmring_process_inject_locked(struct process_ring *ring, int fault);
+/* Returns false if @entry need not wait for the quorum */
+bool dmring_process_stall(struct process_member *m, struct queue_entry *entry);
+/* Queue the stalled entries. This wakes nobody. */
+void dmring_process_end_stall(struct process_member *m);
+int dmring_process_lose_message(struct process_member *from);
+int dmring_process_report_loss(struct process_member *m);
+__u64 dmring_process_stable(struct dmring *r);
+int dmring_process_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+int dmring_process_timed_out(struct dmring *r, const char *what);
+
+/* Before a message. Returns -ECONNRESET if the sender learns of a loss in no other way. */
+static inline int check_losses_of(struct process_member *m)
+{
+	return m->lost == m->tally.lost ? 0 : dmring_process_report_loss(m);
+}
+
+/* Returns 1 if the sender's next message is to be lost, 0 if not, or -ENOMEM */
+static inline int loses_message(struct process_member *from)
+{
+	return load_relaxed(&from->ring->loses_message) ? dmring_process_lose_message(from) : 0;
+}
 
 #endif /* LIBDMRING_PROCESS_PROCESS_H */

@@ -72,10 +72,25 @@ static void queue_event(struct process_member *m, const void *ev)
 	memcpy(&m->ev[m->ev_tail++ % EVENT_QUEUE_LEN], ev, sizeof(m->ev[0]));
 }
 
+/* Is the event in @p a gap that a reader without events must see? */
+static bool is_gap(const struct process_member *m, const struct packet *p, enum dmring_want want)
+{
+	const struct dmring_ev *ev = (const struct dmring_ev *)p->data;
+
+	if (p->type != DMRING_REC_EVENT || want == WANT_ALL || want == WANT_EVENT)
+		return false;
+	if (m->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY))
+		return ev->what == DMRING_EV_GAP && want == WANT_GAPS;
+	return ev->what == DMRING_EV_GAP || ev->what == DMRING_EV_NO_QUORUM;
+}
+
 /* Queue unwanted events, and skip late replies to dmring_call() */
 static bool wanted(struct process_member *m, struct packet *p, enum dmring_want want)
 {
 	if (p->type == DMRING_REC_EVENT && want != WANT_ALL && want != WANT_EVENT) {
+		if (is_gap(m, p, want))
+			return true;
+
 		queue_event(m, p->data);
 		return false;
 	}
@@ -132,17 +147,13 @@ static void make_gap(struct process_member *m)
 	release_space(m, load);
 }
 
-/* Nothing after a gap is read until the held records are released. */
-static int next_gap(struct process_member *m, struct dmring_msg *msg, enum dmring_want want)
+/* Report m->gap in the form that @want selects. */
+static int report_gap(struct process_member *m, struct dmring_msg *msg, enum dmring_want want)
 {
-	if (m->r.held)
-		return -EAGAIN;
-
-	make_gap(m);
 	if (want == WANT_DATA) {
 		if (m->r.flags & DMRING_EVENTS)
 			queue_event(m, &m->gap);
-		return dmring_gap_error(DMRING_GAP_SLOW);
+		return dmring_gap_error(m->gap.reason);
 	}
 
 	*msg = (struct dmring_msg){
@@ -159,6 +170,33 @@ static void pass(struct process_member *m, const struct queue_entry *entry)
 		m->searched = NULL;
 }
 
+/* Nothing after a gap is read until the held records are released. */
+static int next_gap(struct process_member *m, struct dmring_msg *msg, enum dmring_want want)
+{
+	if (m->r.held)
+		return -EAGAIN;
+
+	make_gap(m);
+	return report_gap(m, msg, want);
+}
+
+static int next_injected_gap(struct process_member *m, struct dmring_msg *msg,
+			     enum dmring_want want)
+{
+	if (m->r.held)
+		return -EAGAIN;
+
+	memcpy(&m->gap, m->cur->p->data, sizeof(m->gap));
+	if (m->gap.what == DMRING_EV_NO_QUORUM) {
+		queue_event(m, &m->gap);
+		m->gap = (struct dmring_ev){ DMRING_EV_GAP, DMRING_GAP_NO_QUORUM, .arg = 1 };
+	}
+
+	pass(m, m->cur);
+	dmring_process_consume(&m->r);
+	return report_gap(m, msg, want);
+}
+
 int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 			enum dmring_want want)
 {
@@ -172,6 +210,9 @@ int dmring_process_next(struct dmring *r, struct dmring_msg *msg,
 		return next_gap(m, msg, want);
 	if (!entry)
 		return -EAGAIN;
+	if (is_gap(m, entry->p, want))
+		return next_injected_gap(m, msg, want);
+
 	describe(m, entry, msg);
 	m->pos++;
 	m->last = entry;

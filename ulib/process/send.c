@@ -118,6 +118,9 @@ void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry,
 	entry->own = own;
 	entry->next = NULL;
 	cds_wfcq_node_init(&entry->node);
+	if (is_cut_off(m) && dmring_process_stall(m, entry))
+		return;
+
 	tsan_release(entry);
 	cds_wfcq_enqueue(&m->head, &m->tail, &entry->node);
 }
@@ -199,7 +202,10 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 {
 	struct process_member *m = process_member(r);
 	struct packet *p;
+	int ret = check_losses_of(m);
 
+	if (ret)
+		return ret;
 	if (len > DMRING_MSG_MAX)
 		return dmring_fail(-EMSGSIZE, "a message of %zu bytes is too large (at most %u)",
 				   len, DMRING_MSG_MAX);
@@ -217,21 +223,30 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 	return 0;
 }
 
+static int deliver_to_all(struct process_member *m)
+{
+	struct snapshot *s = get_members(m->ring);
+	int ret = dmring_process_deliver(m, s, m->building);
+
+	put_members(m->ring, s);
+	return ret;
+}
+
 int dmring_process_commit(struct dmring *r, size_t len)
 {
 	struct process_member *m = process_member(r);
-	struct snapshot *s;
 	int ret;
 
 	m->building->len = len;
-	s = get_members(m->ring);
-	ret = dmring_process_deliver(m, s, m->building);
-	put_members(m->ring, s);
-	if (ret)
+	ret = loses_message(m) ?: deliver_to_all(m);
+	if (ret < 0)
 		return ret;
+
+	if (ret)
+		dmring_process_discard(r);
 	m->building = NULL;
 	store_release(&m->unsubmitted, true);
-	store_relaxed(&m->sent, m->sent + 1);
+	count_message(m);
 	return 0;
 }
 
