@@ -59,8 +59,9 @@ test('received data is the reader\'s own, and stays valid', async (rig) => {
 	}
 	await ring.close();
 
-	// Node.js either copies the memory or refuses.
-	await Promise.allSettled(kept.map(async (data) => structuredClone(0, { transfer: [data.buffer] })));
+	// Transferring a payload must not take the memory of its neighbours.
+	for (let i = 0; i < kept.length; i += 2)
+		kept[i] = Buffer.from(structuredClone(kept[i].buffer, { transfer: [kept[i].buffer] }));
 	globalThis.gc();
 	kept.forEach((data, i) => assert.deepEqual(data, Buffer.alloc(100, `${i} `)));
 });

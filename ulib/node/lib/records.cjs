@@ -3,7 +3,6 @@
 'use strict';
 
 const { endianness } = require('node:os');
-const { markAsUntransferable } = require('node:worker_threads');
 
 /** @import * as api from '../api.cjs' */
 
@@ -11,6 +10,8 @@ const IS_LITTLE = endianness() === 'LE';
 // The offsets in struct dmring_mux_record
 const SIZE = 0, TYPE = 4, NAME_LEN = 6, ID = 8, ERROR = 16, VALUE = 20, HEADERS_LEN = 24, LEN = 28;
 const NAME = 32;
+// V8 keeps so many bytes in its own heap, which is fast, until native code touches them.
+const ON_HEAP_MAX = 64;
 const [ID_LOW, ID_HIGH] = IS_LITTLE ? [ID, ID + 4] : [ID + 4, ID];
 
 /** @type {api.Headers} */
@@ -36,8 +37,6 @@ class Records {
 
 	/** @param {Buffer} bytes */
 	constructor(bytes) {
-		// The payloads share this memory, like the Buffers of Node's own pool.
-		markAsUntransferable(bytes.buffer);
 		this.#bytes = bytes;
 		this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 	}
@@ -60,7 +59,7 @@ class Records {
 	get errno() { return this.#u32(ERROR) | 0; }
 	get value() { return this.#u32(VALUE) | 0; }
 	get name() { return this.#bytes.toString('utf8', this.#at + NAME, this.#nameEnd); }
-	get rawName() { return this.#bytes.subarray(this.#at + NAME, this.#nameEnd); }
+	get rawName() { return this.#copy(this.#at + NAME, this.#u16(NAME_LEN)); }
 	get message() { return this.data.toString(); }
 
 	get headers() {
@@ -71,10 +70,23 @@ class Records {
 		return parseHeaders(this.#bytes.toString('utf8', this.#nameEnd, this.#nameEnd + length));
 	}
 
-	get data() {
-		const start = this.#nameEnd + this.#u32(HEADERS_LEN);
+	get data() { return this.#copy(this.#nameEnd + this.#u32(HEADERS_LEN), this.#u32(LEN)); }
 
-		return this.#bytes.subarray(start, start + this.#u32(LEN));
+	/**
+	 * A view, or a Buffer of Node's pool, would keep other messages alive, and be unaligned.
+	 * @type {(start: number, length: number) => Buffer}
+	 */
+	#copy(start, length) {
+		const bytes = this.#bytes, copy = Buffer.allocUnsafeSlow(length);
+
+		if (length > ON_HEAP_MAX) {
+			bytes.copy(copy, 0, start, start + length);
+			return copy;
+		}
+
+		for (let i = 0; i < length; i++)
+			copy[i] = bytes[start + i];
+		return copy;
 	}
 }
 
