@@ -43,8 +43,11 @@ export interface ConnectOptions extends WaitOptions {
 	confirms?: boolean | undefined;
 	/** How long `close()` and the exit of the process wait for confirmations. The default is 5000. */
 	closeTimeout?: number | undefined;
-	/** Use a ring that exists only in this process, and needs no daemon. For tests. */
-	private?: boolean | undefined;
+	/**
+	 * Use a ring that needs no daemon, for tests. Each thread has its own rings, and so has each
+	 * test file of Jest or Vitest. With 'process', all threads share the ring.
+	 */
+	private?: boolean | 'process' | undefined;
 	/** The most request handlers that run at once. By default, the limit grows with the load. */
 	maxRequests?: number | undefined;
 	/** The library's memory for unread messages, in bytes */
@@ -193,6 +196,18 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 
 /** Joins a ring. Unless it is `lazy`, it waits until the ring and the daemon exist. */
 export declare function connect(name: string, options?: ConnectOptions): Promise<Ring>;
+
+/**
+ * - `gap`: each subscription gets a gap.
+ * - `lost-message`: the next message reaches nobody. Subscriptions get a gap, and its sender an error.
+ * - `no-quorum`: messages and requests are accepted, but neither delivered nor confirmed.
+ * - `recovery`: the quorum returns, and what has waited is delivered.
+ */
+export type Fault = 'gap' | 'lost-message' | 'no-quorum' | 'recovery';
+
+/** Injects a fault into a private ring. It throws ENOENT if nothing is connected to that ring. */
+export declare function inject(name: string, fault: Fault,
+	options?: { private?: true | 'process' | undefined }): void;
 
 /** Any failure except a wrong argument, which is a TypeError or a RangeError */
 export declare class DmringError extends Error {

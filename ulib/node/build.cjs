@@ -7,6 +7,9 @@ const fs = require('node:fs');
 const path = require('node:path');
 
 const SOURCES = ['addon/connection.c', 'addon/exports.c', 'addon/values.c'];
+const ADDON = path.join(__dirname, 'dmring.node');
+// The workers of a cluster may all build at once, and none may load half a file.
+const OUTPUT = `${ADDON}.${require('node:crypto').randomUUID()}`;
 const LIBRARY = 'dmring >= 2.0';
 
 /** @type {(problem: string) => never} */
@@ -55,7 +58,7 @@ function compile(library) {
 	const [compiler, ...options] = words(process.env.CC || 'cc');
 	const done = spawnSync(compiler, [...options, '-std=gnu2x', '-O2', '-Wall', '-pthread', '-fPIC',
 		'-shared', '-fvisibility=hidden', '-Wl,-z,nodelete', ...words(process.env.CFLAGS),
-		...headerFlags(), '-o', 'dmring.node', ...SOURCES,
+		...headerFlags(), '-o', OUTPUT, ...SOURCES,
 		...words(process.env.LDFLAGS), ...library], { cwd: __dirname, stdio: 'inherit' });
 
 	if (done.error)
@@ -63,7 +66,22 @@ function compile(library) {
 			'Fedora: gcc)');
 	if (done.status !== 0)
 		fail('the C compiler has failed; see its messages above');
+
+	fs.renameSync(OUTPUT, ADDON);
 }
 
+function checkWritable() {
+	try {
+		fs.accessSync(__dirname, fs.constants.W_OK);
+	} catch {
+		fail(`this user cannot write to ${__dirname}; build it as the user who has installed it`);
+	}
+}
+
+// Elsewhere, the package installs without the addon, and connect() says why it cannot work.
+if (process.platform !== 'linux')
+	process.exit(0);
+
+checkWritable();
 // The Makefile passes the flags for the library of the checkout.
 compile(process.argv.length > 2 ? process.argv.slice(2) : libraryFlags());

@@ -7,4 +7,6 @@ import './iterators.mjs';
 import './event-loop.mjs';
 import './lifetime.mjs';
 import './processes.mjs';
+import './payloads.mjs';
+import './private.mjs';
 import './leaks.mjs';

@@ -50,10 +50,10 @@ test('process.exit() in the middle of traffic does not crash', async (rig) => {
 		assert.equal(await rig.program(source).ended, 7, source);
 });
 
-test('a worker shares a private ring with the main thread', async (rig) => {
-	const ring = await rig.connect({ private: true });
+test('a worker can share a private ring with the main thread', async (rig) => {
+	const ring = await rig.connect({ private: 'process' });
 	const worker = await startWorker(rig, `
-		const ring = await connect('news', { private: true });
+		const ring = await connect('news', { private: 'process' });
 		await ring.serve('stop', () => { ring.drain(); return 'worker'; });`);
 	const exited = once(worker, 'exit');
 

@@ -2,6 +2,7 @@
 /* The functions and constants that JavaScript sees */
 #include <errno.h>
 #include <stdio.h>
+#include <dmring_testing.h>
 
 #include "addon.h"
 
@@ -296,6 +297,21 @@ static napi_value js_drain(napi_env env, napi_callback_info info)
 	return end(&args, c, 0);
 }
 
+static napi_value js_inject(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	const char *name;
+	int fault;
+
+	dmring_args_begin(&args, env, info);
+	name = dmring_arg_string(&args, "the name of the ring");
+	fault = dmring_arg_number(&args);
+
+	if (!args.error)
+		args.error = dmring_inject(name, fault);
+	return dmring_args_end(&args, dmring_js_number(env, 0));
+}
+
 static const napi_property_descriptor functions[] = {
 	{ .utf8name = "open", .method = js_open },
 	{ .utf8name = "close", .method = js_close },
@@ -316,6 +332,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "reply", .method = js_reply },
 	{ .utf8name = "refuse", .method = js_refuse },
 	{ .utf8name = "drain", .method = js_drain },
+	{ .utf8name = "inject", .method = js_inject },
 };
 
 #define CONSTANT(name)	{ #name, DMRING_##name }
@@ -330,6 +347,8 @@ static const struct {
 	CONSTANT(OUTCOME_UNKNOWN), CONSTANT(HANDLER_FAILED), CONSTANT(MUX_CONFIRM),
 	CONSTANT(MUX_GAP), CONSTANT(MUX_READY), CONSTANT(MUX_RESULT), CONSTANT(MUX_REQUEST),
 	CONSTANT(MUX_STATE), CONSTANT(MUX_END), CONSTANT(CONFIRMS), CONSTANT(LINGER_MS),
+	CONSTANT(FAULT_GAP), CONSTANT(FAULT_LOST_MESSAGE), CONSTANT(FAULT_NO_QUORUM),
+	CONSTANT(FAULT_RECOVERY),
 };
 
 NAPI_MODULE_INIT()

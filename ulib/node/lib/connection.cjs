@@ -28,8 +28,8 @@ const { beginTurn } = require('./turns.cjs');
  * @property {(record: Records) => void} onState
  * @property {(error: DmringError | undefined) => void} onClosing
  *
- * @typedef {{ flags: number, scope: number, maxRequests: number, backlog: number,
- *   closeTimeout: number }} Settings
+ * @typedef {{ nativeName: string, flags: number, scope: number, maxRequests: number,
+ *   backlog: number, closeTimeout: number }} Settings
  */
 
 // After the confirmations, leaving can take as long as the daemon is stopped.
@@ -78,8 +78,9 @@ class Connection {
 	 * @param {Logger} logger
 	 * @param {Owner} owner
 	 */
-	constructor(name, { flags, scope, maxRequests, backlog, closeTimeout }, logger, owner) {
-		const handle = native.open(name, flags, scope, maxRequests, backlog,
+	constructor(name, settings, logger, owner) {
+		const { nativeName, flags, scope, maxRequests, backlog, closeTimeout } = settings;
+		const handle = native.open(nativeName, flags, scope, maxRequests, backlog,
 			nativeTimeout(closeTimeout), (batch) => this.#onBatch(batch),
 			(result) => this.#onJobEnd(result));
 		if (handle.errno !== undefined)

@@ -5,9 +5,11 @@
 const {
 	DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
 } = require('./errors.cjs');
+const { inject } = require('./private.cjs');
 const { connect } = require('./ring.cjs');
 
 /** @type {typeof import('../api.cjs')} */
 module.exports = {
 	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
+	inject,
 };

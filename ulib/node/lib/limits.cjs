@@ -5,7 +5,11 @@
 const { clearTimeout, setTimeout } = require('node:timers');
 const { DmringError, ERRNO } = require('./errors.cjs');
 
-/** @import { WaitOptions } from '../api.cjs' */
+/**
+ * @import { WaitOptions } from '../api.cjs'
+ * @typedef {WaitOptions & { fakeTimeout?: number }} Limits The latter is a result of
+ *   nativeTimeout() that the library keeps in real time.
+ */
 
 // The longest timeout of both Node.js and libdmring, about 25 days. A longer one means none.
 const MAX_TIMEOUT = 2 ** 31 - 1;
@@ -16,6 +20,7 @@ const MAX_TIMEOUT = 2 ** 31 - 1;
  * @type {WeakMap<AbortSignal, Set<() => void>>}
  */
 const waitsOf = new WeakMap();
+let mayHaveFakeTimers = false;
 
 /** @this {AbortSignal} */
 function onAbort() {
@@ -60,21 +65,41 @@ function nativeTimeout(timeout) {
 	return timeout > MAX_TIMEOUT ? -1 : Math.max(Math.ceil(timeout), 0);
 }
 
+/** Only a program that uses private rings is a test, and may have replaced the global timers. */
+function followFakeTimers() {
+	mayHaveFakeTimers = true;
+}
+
+/**
+ * Calls `expire` when a test's fake timers pass the timeout. Returns the function that prevents
+ * that, if there are fake timers. Real time must end the wait too, because they may never move.
+ * @type {(expire: () => void, timeout: number) => (() => void) | undefined}
+ */
+function onFakeTimeout(expire, timeout) {
+	if (!mayHaveFakeTimers || timeout < 0 || globalThis.setTimeout === setTimeout)
+		return undefined;
+
+	const clear = globalThis.clearTimeout, timer = globalThis.setTimeout(expire, timeout);
+	return () => clear(timer);
+}
+
 /**
  * Calls `end` at the timeout or the abort. Returns the function that prevents that, if needed.
  * @param {string} what the subject of the error message
- * @param {WaitOptions} options whose signal has not aborted
+ * @param {Limits} options whose signal has not aborted
  * @param {(error: DmringError) => void} end
  */
-function limit(what, { timeout = Infinity, signal }, end) {
+function limit(what, { timeout = Infinity, fakeTimeout = nativeTimeout(timeout), signal }, end) {
 	const unlisten = signal && listen(signal, () => end(abortError(what, signal)));
-	if (timeout > MAX_TIMEOUT)
+	if (timeout > MAX_TIMEOUT && !mayHaveFakeTimers)
 		return unlisten;
 
 	const expire = () => end(new DmringError(ERRNO.ETIMEDOUT, `${what} has timed out`));
-	const timer = setTimeout(expire, nativeTimeout(timeout));
+	const timer = timeout > MAX_TIMEOUT ? undefined : setTimeout(expire, nativeTimeout(timeout));
+	const clearFake = onFakeTimeout(expire, fakeTimeout);
 	return () => {
 		clearTimeout(timer);
+		clearFake?.();
 		unlisten?.();
 	};
 }
@@ -94,4 +119,4 @@ function within(what, options, promise) {
 	}).finally(() => release?.());
 }
 
-module.exports = { throwIfAborted, nativeTimeout, limit, within };
+module.exports = { throwIfAborted, nativeTimeout, followFakeTimers, onFakeTimeout, limit, within };

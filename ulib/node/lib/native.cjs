@@ -33,23 +33,15 @@
  * @property {(h: Handle, cap: bigint, errno: number, why: string, isNested: number)
  *   => Result} refuse
  * @property {(h: Handle, timeout: number) => Result} drain
+ * @property {(name: string, fault: number) => Result} inject
  *
  * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' |
  *   'STATE_ATTACHED' | `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' |
  *   'OUTCOME_UNKNOWN' | 'HANDLER_FAILED' | 'CONFIRMS' | 'LINGER_MS' |
+ *   `FAULT_${'GAP' | 'LOST_MESSAGE' | 'NO_QUORUM' | 'RECOVERY'}` |
  *   `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
  * } Constant
  */
 
-/** @returns {Functions & Record<Constant, number>} */
-function load() {
-	try {
-		return require(`${__dirname}/../dmring.node`);
-	} catch (cause) {
-		const [reason] = String(cause).split('\n');
-		throw new Error(`dmring cannot load its addon (${reason}); install libdmring, allow ` +
-			'this package\'s install script, and run "npm rebuild dmring"', { cause });
-	}
-}
-
-exports.native = load();
+/** @type {Functions & Record<Constant, number>} */
+exports.native = require('./load.cjs').load();

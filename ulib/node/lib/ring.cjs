@@ -12,6 +12,7 @@ const { notify } = require('./context.cjs');
 const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs');
 const { nativeTimeout, throwIfAborted, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
+const { privateName } = require('./private.cjs');
 const { Services, inheritedTimeout } = require('./services.cjs');
 const { callersOf } = require('./stack.cjs');
 const { State } = require('./state.cjs');
@@ -32,8 +33,11 @@ function checkStart(what, options) {
 	throwIfAborted(what, options);
 }
 
-/** @param {api.ConnectOptions} options */
-function settingsOf({
+/**
+ * @param {string} name
+ * @param {api.ConnectOptions} options
+ */
+function settingsOf(name, {
 	noEcho, sendOnly, lossy, confirms, private: isPrivate, maxRequests = 0, backlog = 0,
 	closeTimeout = native.LINGER_MS,
 }) {
@@ -44,7 +48,10 @@ function settingsOf({
 	const flags = (noEcho ? native.NO_ECHO : 0) | (sendOnly ? native.SEND_ONLY : 0) |
 		(lossy ? native.LOSSY : 0) | (confirms ? native.CONFIRMS : 0);
 	const scope = isPrivate ? native.PROCESS : native.KERNEL;
-	return { flags, scope, maxRequests, backlog, closeTimeout: Math.max(closeTimeout, 0) };
+	return {
+		nativeName: isPrivate ? privateName(name, isPrivate) : name,
+		flags, scope, maxRequests, backlog, closeTimeout: Math.max(closeTimeout, 0),
+	};
 }
 
 /** @param {api.CallOptions} options */
@@ -80,7 +87,7 @@ class Ring extends EventEmitter {
 		checkType('logger.error', 'function', logger.error);
 
 		this.name = name;
-		this.#connection = new Connection(name, settingsOf(options), logger, {
+		this.#connection = new Connection(name, settingsOf(name, options), logger, {
 			onRequest: (record) => this.#services.onRequest(record),
 			onState: (record) => this.#state.update(record),
 			onClosing: (error) => {
@@ -230,14 +237,14 @@ class Ring extends EventEmitter {
 			checkData('the data', data);
 			checkStart('the call', options);
 
-			const id = this.#connection.newId();
+			const id = this.#connection.newId(), timeout = callTimeout(options);
 			const result = native.call(this.#connection.handle, id, service, data,
-				formatHeaders(options.headers), callFlags(options), callTimeout(options));
+				formatHeaders(options.headers), callFlags(options), timeout);
 			if (typeof result !== 'number')
 				throw errorFrom(result);
 
 			// The library keeps the timeout.
-			const limits = { signal: options.signal };
+			const limits = { signal: options.signal, fakeTimeout: timeout };
 			return this.#connection.operations.wait(id, 'the call', limits, true);
 		} catch (error) {
 			const isMisuse = !(error instanceof DmringError);

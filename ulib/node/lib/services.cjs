@@ -8,7 +8,7 @@ const { clearTimeout, setTimeout } = require('node:timers');
 const { NO_OPTIONS, checkOptions, formatHeaders, isData, typeError } = require('./arguments.cjs');
 const { notify } = require('./context.cjs');
 const { CallError, DmringError, ERRNO, describe, errorFrom } = require('./errors.cjs');
-const { within } = require('./limits.cjs');
+const { onFakeTimeout, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Payload } = require('./records.cjs');
 
@@ -39,6 +39,8 @@ class Work {
 	#controller;
 	/** @type {NodeJS.Timeout | undefined} */
 	#timer;
+	/** @type {(() => void) | undefined} */
+	#clearFake;
 	#services;
 
 	/**
@@ -70,7 +72,13 @@ class Work {
 		else if (left <= 0)
 			expire();
 		else if (left < Infinity)
-			this.#timer = setTimeout(expire, Math.ceil(left));
+			this.#expireAfter(expire, Math.ceil(left));
+	}
+
+	/** @type {(expire: () => void, timeout: number) => void} */
+	#expireAfter(expire, timeout) {
+		this.#timer = setTimeout(expire, timeout);
+		this.#clearFake = onFakeTimeout(expire, timeout);
 	}
 
 	/** @param {Error} reason */
@@ -87,6 +95,7 @@ class Work {
 
 	#disarm() {
 		clearTimeout(this.#timer);
+		this.#clearFake?.();
 		this.#services.abortable.delete(this);
 	}
 }
