@@ -66,7 +66,6 @@ static int post_gap(const struct snapshot *s)
 
 /* ---- a lost message ---- */
 
-/* This is the sender's next message. */
 static int lose(struct process_member *from)
 {
 	__u64 number = from->tally.accepted + 1;
@@ -83,8 +82,12 @@ static int lose(struct process_member *from)
 	put_members(from->ring, s);
 
 	post_event(notice, &from, !ret);
-	from->lost += !ret;
-	return ret ?: 1;
+	if (ret)
+		return ret;
+
+	from->lost++;
+	count_message(from);
+	return 1;
 }
 
 int dmring_process_lose_message(struct process_member *from)
@@ -106,23 +109,6 @@ int dmring_process_report_loss(struct process_member *m)
 }
 
 /* ---- the quorum ---- */
-
-bool dmring_process_stall(struct process_member *m, struct queue_entry *entry)
-{
-	bool is_stalled;
-
-	if (entry->p->type == DMRING_REC_EVENT || entry->p->type == DMRING_REC_REPLY)
-		return false;
-
-	pthread_mutex_lock(&m->ring->faults_lock);
-	is_stalled = m->is_cut_off;
-	if (is_stalled) {
-		*m->stalled_end = entry;
-		m->stalled_end = &entry->next;
-	}
-	pthread_mutex_unlock(&m->ring->faults_lock);
-	return is_stalled;
-}
 
 void dmring_process_end_stall(struct process_member *m)
 {

@@ -16,6 +16,33 @@ static int process_poll_fd(struct dmring *r)
 	return r->fd;
 }
 
+static int check_losses(struct process_member *m)
+{
+	return m->lost == m->tally.lost ? 0 : dmring_process_report_loss(m);
+}
+
+/* Returns 1 if a test has had the message lost, 0 if not, or -ENOMEM */
+static int lose_message(struct process_member *m)
+{
+	return load_relaxed(&m->ring->loses_message) ? dmring_process_lose_message(m) : 0;
+}
+
+static int process_reserve(struct dmring *r, size_t len, void **buf)
+{
+	return check_losses(process_member(r)) ?: dmring_process_reserve(r, len, buf);
+}
+
+static int process_commit(struct dmring *r, size_t len)
+{
+	int ret = lose_message(process_member(r));
+
+	if (ret <= 0)
+		return ret ?: dmring_process_commit(r, len);
+
+	dmring_process_discard(r);
+	return 0;
+}
+
 static int send_to_all(struct dmring *r, const struct dmring_body *body)
 {
 	void *buf;
@@ -37,7 +64,10 @@ static int process_send(struct dmring *r, const void *topic, size_t topic_len, c
 			size_t len, __u32 headers)
 {
 	const struct dmring_body body = { .data = data, .len = len, .flags = headers };
+	int ret = check_losses(process_member(r)) ?: lose_message(process_member(r));
 
+	if (ret)
+		return ret;
 	if (topic_len)
 		return dmring_process_publish(r, topic, topic_len, &body);
 	return send_to_all(r, &body);
@@ -151,8 +181,8 @@ const struct dmring_ops dmring_process_ops = {
 	.free = dmring_process_free,
 	.poll_fd = process_poll_fd,
 
-	.reserve = dmring_process_reserve,
-	.commit = dmring_process_commit,
+	.reserve = process_reserve,
+	.commit = process_commit,
 	.discard = dmring_process_discard,
 	.send = process_send,
 	.submit = dmring_process_submit,

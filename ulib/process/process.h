@@ -464,26 +464,14 @@ void dmring_process_clear_status(struct process_member *m);
 
 /* faults.c; see also connection.h */
 int dmring_process_inject_locked(struct process_ring *ring, int fault);
-/* Returns false if @entry need not wait for the quorum */
-bool dmring_process_stall(struct process_member *m, struct queue_entry *entry);
 /* Queue the stalled entries. This wakes nobody. */
 void dmring_process_end_stall(struct process_member *m);
+/* Accept a message and lose it, if a test has asked for that. Returns 1 then, else 0 or -ENOMEM. */
 int dmring_process_lose_message(struct process_member *from);
+/* After a loss, returns -ECONNRESET if the sender learns of it in no other way */
 int dmring_process_report_loss(struct process_member *m);
 __u64 dmring_process_stable(struct dmring *r);
 int dmring_process_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
 int dmring_process_timed_out(struct dmring *r, const char *what);
-
-/* Before a message. Returns -ECONNRESET if the sender learns of a loss in no other way. */
-static inline int check_losses_of(struct process_member *m)
-{
-	return m->lost == m->tally.lost ? 0 : dmring_process_report_loss(m);
-}
-
-/* Returns 1 if the sender's next message is to be lost, 0 if not, or -ENOMEM */
-static inline int loses_message(struct process_member *from)
-{
-	return load_relaxed(&from->ring->loses_message) ? dmring_process_lose_message(from) : 0;
-}
 
 #endif /* LIBDMRING_PROCESS_PROCESS_H */

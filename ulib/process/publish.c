@@ -79,17 +79,14 @@ int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len
 	m->blocked.type = 0;
 	if (!p)
 		return no_memory();
-	ret = check_losses_of(m) ?: loses_message(m) ?:
-	      deliver_to_subscribers(m, topic, topic_len, p);
+	ret = deliver_to_subscribers(m, topic, topic_len, p);
 	if (ret == -EAGAIN)
 		record_blocked(&m->blocked, topic, topic_len, body->len);
 	if (ret)
 		dmring_process_put_packet(p);
-	if (ret < 0)
-		return ret;
-
-	count_message(m);
-	return 0;
+	else
+		count_message(m);
+	return ret;
 }
 
 bool dmring_process_can_publish(struct process_member *m)

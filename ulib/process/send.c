@@ -110,6 +110,24 @@ static int take_space_all(struct process_member *from, struct snapshot *s,
 	return -EAGAIN;
 }
 
+/* Returns false if @entry need not wait for the quorum; see faults.c. */
+static __attribute((cold)) bool stall(struct process_member *m, struct queue_entry *entry)
+{
+	bool is_stalled;
+
+	if (entry->p->type == DMRING_REC_EVENT || entry->p->type == DMRING_REC_REPLY)
+		return false;
+
+	pthread_mutex_lock(&m->ring->faults_lock);
+	is_stalled = m->is_cut_off;
+	if (is_stalled) {
+		*m->stalled_end = entry;
+		m->stalled_end = &entry->next;
+	}
+	pthread_mutex_unlock(&m->ring->faults_lock);
+	return is_stalled;
+}
+
 /* The caller has reserved the space. */
 void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry, struct packet *p,
 			    bool own)
@@ -118,7 +136,7 @@ void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry,
 	entry->own = own;
 	entry->next = NULL;
 	cds_wfcq_node_init(&entry->node);
-	if (is_cut_off(m) && dmring_process_stall(m, entry))
+	if (is_cut_off(m) && stall(m, entry))
 		return;
 
 	tsan_release(entry);
@@ -202,10 +220,7 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 {
 	struct process_member *m = process_member(r);
 	struct packet *p;
-	int ret = check_losses_of(m);
 
-	if (ret)
-		return ret;
 	if (len > DMRING_MSG_MAX)
 		return dmring_fail(-EMSGSIZE, "a message of %zu bytes is too large (at most %u)",
 				   len, DMRING_MSG_MAX);
@@ -223,27 +238,18 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 	return 0;
 }
 
-static int deliver_to_all(struct process_member *m)
-{
-	struct snapshot *s = get_members(m->ring);
-	int ret = dmring_process_deliver(m, s, m->building);
-
-	put_members(m->ring, s);
-	return ret;
-}
-
 int dmring_process_commit(struct dmring *r, size_t len)
 {
 	struct process_member *m = process_member(r);
+	struct snapshot *s;
 	int ret;
 
 	m->building->len = len;
-	ret = loses_message(m) ?: deliver_to_all(m);
-	if (ret < 0)
-		return ret;
-
+	s = get_members(m->ring);
+	ret = dmring_process_deliver(m, s, m->building);
+	put_members(m->ring, s);
 	if (ret)
-		dmring_process_discard(r);
+		return ret;
 	m->building = NULL;
 	store_release(&m->unsubmitted, true);
 	count_message(m);
