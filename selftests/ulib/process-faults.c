@@ -7,7 +7,7 @@
 #define PATIENCE_MS	60000	/* only a failing test waits this long */
 
 #define received(r, text)	(!strcmp(arrived(r), text))
-#define says(text)		(strstr(dmring_why(), text) != NULL)
+#define says(text)		strstr(dmring_why(), text)
 
 static struct dmring *enter(bool is_connection, unsigned int flags)
 {
@@ -119,7 +119,8 @@ FAULT_TEST(a_call_times_out_without_a_quorum)
 		dmring_call_end(call);
 	}
 	CHECK(!dmring_detach(client));
-	(void)tx, (void)rx;
+	(void)tx;
+	(void)rx;
 }
 
 static void *recover_when_stalled(void *tx)
