@@ -160,7 +160,9 @@ def test_invented_names_add_no_series(w):
     """More names than a host's table holds, of which the last is too long for an application"""
     def services(gateway):
         text = gateway.get("/metrics", headers=TOKEN).decode()
-        return set(re.findall(r'^dmring_\w*service_.*[{,]service="([^"]*)"', text, re.M))
+        names = set(re.findall(r'^dmring_\w*service_.*[{,]service="([^"]*)"', text, re.M))
+        equal([name for name in names if name.endswith(".php") or name == "@other"], [])
+        return names
 
     ktap.needs_users()
     ringwide = w.hosts[2].gateway(before="setpriv --reuid 4002 --regid 4100 --clear-groups")
@@ -170,8 +172,7 @@ def test_invented_names_add_no_series(w):
     # A program's mistake is still named. It also shows that the survey is recent.
     call(w, 1, "misspelt", 5)
     for gateway in w.one, ringwide:
-        found = until(lambda: "misspelt" in (names := services(gateway)) and names)
-        equal([name for name in found if name.endswith(".php") or name == "@other"], [])
+        until(lambda: "misspelt" in services(gateway), "the name of that call")
 
     rows = json.loads(w.hosts[1].run("ringctl -j top fleet"))["services"]
     equal([r for r in rows if ".php" in r["service"] or not r["service"]], [])

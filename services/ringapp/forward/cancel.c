@@ -18,6 +18,7 @@
 static const struct member_ops ops = {
 	.flags = MEMBER_CALLS | DMRING_FOREIGN_NAMES, .space = SPACE,
 };
+
 static struct member member = { .ops = &ops };
 
 /* Errors are ignored. Without the cancellation, the server ends the request at its deadline. */

@@ -130,9 +130,10 @@ static bool take_headers(struct post *p)
 {
 	const struct message *head = p->req->head;
 	g_autofree char *error = NULL;
+	const struct message_field *f;
 	unsigned int status;
 
-	for (const struct message_field *f = head->fields; f < head->fields + head->count; f++) {
+	for (f = head->fields; f < head->fields + head->count; f++) {
 		g_autofree char *name = g_ascii_strdown(f->name, f->name_len);
 
 		if (is_passed_on(name))
