@@ -187,9 +187,9 @@ func TestACacheFollowsTheClockOfSynctest(t *testing.T) {
 
 		start := time.Now()
 		expectValue(t, cache, 1, 1)
-		time.Sleep(time.Hour - 1)
+		time.Sleep(time.Hour - time.Nanosecond)
 		expectValue(t, cache, 1, 1)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		expectValue(t, cache, 1, 2)
 
 		must(t, cache.Invalidate(t.Context(), 1))

@@ -209,6 +209,76 @@ export type Fault = 'gap' | 'lost-message' | 'no-quorum' | 'recovery';
 export declare function inject(name: string, fault: Fault,
 	options?: { private?: true | 'process' | undefined }): void;
 
+/** A number must be an integer. An array is the same key as a tuple in Python. */
+export type CacheKey = string | number | bigint | boolean | Uint8Array | null | readonly CacheKey[];
+
+/**
+ * Returns the value of a key. Lookups share a load, so it has no caller's signal or deadline. It runs
+ * in the first caller's async context. `signal` aborts when the cache is closed.
+ */
+export type Loader<K, V> = (key: K, options: { signal: AbortSignal }) => V | PromiseLike<V>;
+
+export interface CacheOptions extends Pick<ConnectOptions, 'private' | 'logger'> {
+	/** The most entries. The least recently used one makes room. The default is 10000. */
+	maxSize?: number | undefined;
+	/**
+	 * How long a value is used, from the start of its load. This limits the harm of a writer that
+	 * dies before it has invalidated. The default is 300000, and Infinity is no limit.
+	 */
+	ttl?: number | undefined;
+	/** How long an invalidation waits, unless it has a timeout of its own. The default is 10000. */
+	timeout?: number | undefined;
+	/** How long `close()` and the exit of the process wait for invalidations. The default is 5000. */
+	closeTimeout?: number | undefined;
+}
+
+export interface CacheStats {
+	/** Includes the lookups that have shared a load. */
+	readonly hits: number;
+	readonly misses: number;
+	/** The lookups while the entries could not be trusted */
+	readonly bypasses: number;
+	readonly size: number;
+}
+
+/**
+ * A bounded cache in each process, whose keys any process on any host can invalidate, in any
+ * language. It empties itself where invalidations may be missing. While its host cannot know that it
+ * gets all of them, each lookup calls the loader. An idle cache does not keep the process alive.
+ */
+export declare class Cache<K extends CacheKey, V> implements AsyncDisposable {
+	/**
+	 * It connects to the ring at its first use. The topic carries the invalidations, so all caches of
+	 * the same data have the same one.
+	 */
+	constructor(ring: string, topic: string, loader: Loader<K, V>, options?: CacheOptions);
+	readonly stats: CacheStats;
+
+	/**
+	 * The cached value, or the loader's result. Do not modify the value: callers share it.
+	 *
+	 * Concurrent lookups of a key share one call of the loader, and its error, for the first 5 s of
+	 * that call. An error is not stored, and nor is a value whose key was invalidated during the
+	 * load. `timeout` and `signal` end only this caller's wait.
+	 */
+	get(key: K, options?: WaitOptions): Promise<V>;
+	/**
+	 * Removes the key from all caches with this topic. Commit the change of its value first. No lookup
+	 * that starts after this has resolved gets the old value, in any process on any host.
+	 *
+	 * After a timeout or an abort, this cache has dropped the key, but others may keep it for now.
+	 * The invalidation goes on until `close()`, even if the signal had aborted before the call.
+	 */
+	invalidate(key: K, options?: WaitOptions): Promise<void>;
+	invalidateAll(options?: WaitOptions): Promise<void>;
+	/**
+	 * Leaves the ring, and frees the entries. Lookups then fail with ENOTCONN. It first waits up to
+	 * `closeTimeout` for unconfirmed invalidations. If one remains, it logs that and rejects.
+	 */
+	close(): Promise<void>;
+	[Symbol.asyncDispose](): Promise<void>;
+}
+
 /** Any failure except a wrong argument, which is a TypeError or a RangeError */
 export declare class DmringError extends Error {
 	constructor(errno: number, message: string, options?: { cause?: unknown });

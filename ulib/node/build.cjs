@@ -6,7 +6,7 @@ const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 
-const SOURCES = ['addon/connection.c', 'addon/exports.c', 'addon/values.c'];
+const SOURCES = ['addon/cache.c', 'addon/connection.c', 'addon/exports.c', 'addon/values.c'];
 const ADDON = path.join(__dirname, 'dmring.node');
 // The workers of a cluster may all build at once, and none may load half a file.
 const OUTPUT = `${ADDON}.${require('node:crypto').randomUUID()}`;

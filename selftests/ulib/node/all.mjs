@@ -9,4 +9,5 @@ import './lifetime.mjs';
 import './processes.mjs';
 import './payloads.mjs';
 import './private.mjs';
+import './caches.mjs';
 import './leaks.mjs';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // A TypeScript program for package.sh. tsc also fails if it does not find an expected error.
-import { CallNotExecuted, connect, type Ring } from 'dmring';
+import { Cache, CallNotExecuted, connect, type Ring } from 'dmring';
 
 async function ask(ring: Ring): Promise<string> {
 	try {
@@ -29,3 +29,9 @@ for await (const message of loop) {
 	console.log(message.topic, message.data.toString('hex'));
 	break;
 }
+
+await using lengths = new Cache('test', 'lengths', async (word: string) => word.length, { private: true });
+await lengths.invalidate('word');
+(await lengths.get('word')) satisfies number;
+// @ts-expect-error: the loader takes a string
+await lengths.get(null).catch(() => {});

@@ -96,7 +96,11 @@ napi_value dmring_js_string(napi_env env, const char *text);
 napi_value dmring_js_result(napi_env env, int ret, const char *why);
 napi_value dmring_js_batch(napi_env env, const struct dmring_mux_batch *batch);
 
+/* cache.c */
+void dmring_node_export_cache(napi_env env, napi_value exports);
+
 /* connection.c */
+void dmring_node_call(napi_env env, napi_ref callback, napi_value arg);
 napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
 			    int linger_ms, napi_value on_batch, napi_value on_job_end);
 int dmring_node_set_service(struct connection *c, const char *service, bool is_offered);

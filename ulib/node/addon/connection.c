@@ -25,18 +25,18 @@ static void put_connection(struct connection *c)
 }
 
 /* Without an async context, @callback inherits no AsyncLocalStorage. Its microtasks run too. */
-static void call_js(struct connection *c, napi_ref callback, napi_value arg)
+void dmring_node_call(napi_env env, napi_ref callback, napi_value arg)
 {
 	napi_value function, error;
 
-	if (napi_get_reference_value(c->env, callback, &function) != napi_ok)
+	if (napi_get_reference_value(env, callback, &function) != napi_ok)
 		return;
-	if (napi_make_callback(c->env, NULL, function, function, 1, &arg, NULL) == napi_ok)
+	if (napi_make_callback(env, NULL, function, function, 1, &arg, NULL) == napi_ok)
 		return;
 
 	/* This does nothing in a worker that is being terminated. */
-	if (napi_get_and_clear_last_exception(c->env, &error) == napi_ok)
-		napi_fatal_exception(c->env, error);
+	if (napi_get_and_clear_last_exception(env, &error) == napi_ok)
+		napi_fatal_exception(env, error);
 }
 
 /* ---- reading ---- */
@@ -60,7 +60,7 @@ static bool read_batch(struct connection *c)
 	else
 		arg = dmring_js_batch(c->env, &batch);
 	if (arg)
-		call_js(c, c->on_batch, arg);
+		dmring_node_call(c->env, c->on_batch, arg);
 
 	napi_close_handle_scope(c->env, scope);
 	return ret > 0 && c->is_open;
@@ -286,7 +286,7 @@ static void report_job(struct connection *c, const struct job *job)
 
 	result = dmring_js_result(c->env, job->error, job->why);
 	if (result)
-		call_js(c, c->on_job_end, result);
+		dmring_node_call(c->env, c->on_job_end, result);
 	napi_close_handle_scope(c->env, scope);
 }
 

@@ -358,5 +358,6 @@ NAPI_MODULE_INIT()
 					dmring_js_number(env, constants[i].value));
 
 	napi_define_properties(env, exports, ARRAY_SIZE(functions), functions);
+	dmring_node_export_cache(env, exports);
 	return exports;
 }

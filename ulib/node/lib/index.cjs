@@ -2,6 +2,7 @@
 // The package, for both require() and import. Node.js finds the names in the last statement.
 'use strict';
 
+const { Cache } = require('./cache.cjs');
 const {
 	DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
 } = require('./errors.cjs');
@@ -11,5 +12,5 @@ const { connect } = require('./ring.cjs');
 /** @type {typeof import('../api.cjs')} */
 module.exports = {
 	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
-	inject,
+	inject, Cache,
 };

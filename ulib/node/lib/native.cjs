@@ -43,5 +43,28 @@
  * } Constant
  */
 
-/** @type {Functions & Record<Constant, number>} */
+/**
+ * @typedef {{ errno?: undefined, result: number, slot: number, load: number, wait: number,
+ *   state?: Buffer }} Lookup
+ * @typedef {`CACHE_${'HIT' | 'LOAD' | 'JOIN' | 'BYPASS' | 'WAIT' | 'RELOAD' | 'TIMEOUT_MS'}`
+ * } CacheConstant
+ *
+ * @typedef {object} CacheFunctions <dmring_cache.h> describes them. A closed handle is harmless.
+ * @property {(name: string, topic: string, scope: number, maxEntries: number, ttlNs: number)
+ *   => Handle | Failure} cacheOpen
+ * @property {(h: Handle) => void} cacheClose leaves the ring in the background
+ * @property {(h: Handle, key: Data, flags: number, state: Buffer | undefined)
+ *   => number | Lookup | Failure} cacheLookUp A number is the slot of a hit with nothing pending.
+ * @property {(h: Handle, slot: number, load: number, hasValue: number) => void} cacheFinish
+ * @property {(h: Handle) => number[]} cacheCollect
+ * @property {(h: Handle) => string | undefined} cacheNotice
+ * @property {(h: Handle) => import('../api.cjs').CacheStats} cacheStats
+ * @property {(h: Handle, key: Data) => number | Failure} cacheInvalidate returns its number
+ * @property {(h: Handle, number: number, timeout: number) => Failure | undefined} cacheWait
+ * @property {(h: Handle, onProgress: () => void, keepsAlive: number) => void} cacheWatch calls
+ *   the first onProgress whenever invalidations have ended, until cacheUnwatch()
+ * @property {(h: Handle) => void} cacheUnwatch
+ */
+
+/** @type {Functions & CacheFunctions & Record<CacheConstant, number> & Record<Constant, number>} */
 exports.native = require('./load.cjs').load();

@@ -32,6 +32,12 @@ function inheritedTimeout() {
 	return work && !work.isEnded ? work.deadline - performance.now() : Infinity;
 }
 
+/**
+ * Runs work that other requests share. The program's own contexts stay.
+ * @type {<T>(work: () => T) => T}
+ */
+const withoutDeadline = (work) => currentWork.exit(work);
+
 /** The deadline and the signal of a running handler */
 class Work {
 	isEnded = false;
@@ -298,4 +304,4 @@ function unknownService({ service }) {
 	throw new DmringError(ERRNO.ENOENT, `the service "${service}" has no handler`);
 }
 
-module.exports = { Services, inheritedTimeout };
+module.exports = { Services, inheritedTimeout, withoutDeadline };
