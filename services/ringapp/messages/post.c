@@ -128,8 +128,8 @@ static bool is_passed_on(const char *name)
 /* Rejects the request and returns false if the headers do not fit. */
 static bool take_headers(struct post *p)
 {
-	const struct message *head = p->req->head;
 	g_autofree char *error = NULL;
+	const struct message *head = p->req->head;
 	const struct message_field *f;
 	unsigned int status;
 
