@@ -210,6 +210,7 @@ def tsc(files: list[Path]) -> Iterator[str]:
     importable = [path for path in sources.tree() if sources.language(path) == "javascript"]
     with tempfile.TemporaryDirectory() as copies:
         Path(copies, "node_modules").symlink_to(NODE_MODULES)
+        shutil.copy("package.json", copies)     # the examples import "dmring"
         for path in {*files, *importable}:
             copy = Path(copies, name_for_tsc(path))
             copy.parent.mkdir(parents=True, exist_ok=True)

@@ -19,7 +19,6 @@ const { withoutDeadline } = require('./services.cjs');
  * @import { Failure, Handle, Lookup } from './native.cjs'
  */
 
-const OPTIONS = new Set(['maxSize', 'ttl', 'timeout', 'closeTimeout', 'private', 'logger']);
 const NS_PER_MS = 1e6;
 /** The result of a wait that has ended without a value */
 const AGAIN = Symbol('again');
@@ -88,7 +87,6 @@ class Cache {
 		checkType('the name of the ring', 'string', ring);
 		checkType('the topic', 'string', topic);
 		checkType('the loader', 'function', loader);
-		checkOptions(options, OPTIONS);
 		checkLimits(options);
 
 		const {
@@ -96,6 +94,7 @@ class Cache {
 		} = options;
 		checkType('logger.warn', 'function', logger?.warn);
 		checkType('logger.error', 'function', logger.error);
+		checkType('timeout', 'number', timeout);
 		checkType('closeTimeout', 'number', closeTimeout);
 
 		this.#handle = open(ring, topic, options);
