@@ -22,6 +22,11 @@
 // deadline of the call's context becomes that of the handler's context. Every failed call matches
 // exactly one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
 //
+// # Tables
+//
+// [OpenTable] returns a [Table], a replicated key-value store with transactions, watches and locks.
+// It needs no Conn. [Table.Lead] elects a leader.
+//
 // # Outages
 //
 // A program may start before its ring. After a restart of dmring-host, an eviction or a recreated

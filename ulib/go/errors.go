@@ -14,7 +14,8 @@ var (
 	// ErrNotExecuted means that the request has not run and never will. It is safe to repeat.
 	ErrNotExecuted = errors.New("not executed")
 
-	// ErrOutcomeUnknown means that the request may have run, or may still run.
+	// ErrOutcomeUnknown means that the request may have run, or may still run. For a table, it
+	// means that the write may have taken effect, or may still do so.
 	ErrOutcomeUnknown = errors.New("outcome unknown")
 
 	// ErrHandlerFailed means that the server has rejected the request, or its handler has failed.
@@ -48,7 +49,7 @@ type Error struct {
 	Name    string        // the ring, topic or service; may be empty
 	Errno   syscall.Errno // as in libdmring(3); never 0
 	Text    string        // why it has failed; may be empty
-	Outcome error         // for a call: ErrNotExecuted, ErrOutcomeUnknown or ErrHandlerFailed
+	Outcome error         // the kind of a failed call, or of a table's error, such as ErrConflict
 
 	condition error
 }

@@ -19,8 +19,13 @@ func (c *Conn) log(ctx context.Context, level slog.Level, message string, args .
 // logLaterLocked logs in another goroutine, in the order of the calls. The reader must not wait for
 // a log, which may block, or may even publish its records on this connection.
 func (c *Conn) logLaterLocked(level slog.Level, message string, args ...any) {
-	previous, done := c.lastLog, make(chan struct{})
-	c.lastLog = done
+	inOrder(&c.lastLog, func() { c.log(context.Background(), level, message, args...) })
+}
+
+// inOrder runs f in a new goroutine, once *last is closed. The new *last is closed after f.
+func inOrder(last *chan struct{}, f func()) {
+	previous, done := *last, make(chan struct{})
+	*last = done
 
 	go func() {
 		defer close(done)
@@ -28,6 +33,6 @@ func (c *Conn) logLaterLocked(level slog.Level, message string, args ...any) {
 		if previous != nil {
 			<-previous
 		}
-		c.log(context.Background(), level, message, args...)
+		f()
 	}()
 }

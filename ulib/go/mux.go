@@ -232,10 +232,13 @@ func (m *mux) hasService(service string) bool {
 	return C.dmring_mux_has_service(m.c, chars(append([]byte(service), 0))) != 0
 }
 
-// pollable duplicates the descriptor, because a File closes its own. The runtime polls only a
-// non-blocking one.
 func (m *mux) pollable() (*os.File, error) {
-	fd := C.dmring_mux_fd(m.c)
+	return pollableCopy(C.dmring_mux_fd(m.c))
+}
+
+// pollableCopy duplicates fd, because a File closes its own. The runtime polls only a non-blocking
+// descriptor.
+func pollableCopy(fd C.int) (*os.File, error) {
 	dup, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(fd), syscall.F_DUPFD_CLOEXEC, 0)
 	if errno != 0 {
 		return nil, errno

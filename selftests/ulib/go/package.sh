@@ -60,6 +60,7 @@ plan 4
 must git config --global safe.directory '*'
 must git config --global "url.file://$root.insteadOf" "https://${REPO%.git}"
 must make -s -C "$root/ulib" -o libdmring.so -o libdmring-core.a install PREFIX="$tmp/prefix"
+must make -s -C "$root/services/tables/lib" -o libdmring-table.so -o libdmring-table.a install PREFIX="$tmp/prefix"
 
 new_module from-git
 must [ "$(example go 1 | wc -l)" -le 15 ]

@@ -28,8 +28,9 @@ type Ring struct {
 	// Name is the ring's name. Code that connects by itself also needs [dmring.Private].
 	Name string
 
-	t      testing.TB
-	logger *slog.Logger
+	t         testing.TB
+	logger    *slog.Logger
+	keepTable sync.Once
 }
 
 // NewRing returns a new ring for the test t.

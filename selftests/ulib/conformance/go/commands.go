@@ -35,8 +35,14 @@ func (t *task) perform(cmd *command) (object, error) {
 	ctx, cancel := cmd.withTimeout(t.ctx)
 	defer cancel()
 
+	if cmd.Table != 0 {
+		return t.performOnTable(ctx, cmd)
+	}
+
 	switch cmd.Op {
 	case "ping":
+	case "open_table":
+		return nil, doOpenTable(ctx, cmd)
 	case "connect":
 		return nil, connect(ctx, cmd)
 	case "state":

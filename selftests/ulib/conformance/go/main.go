@@ -47,6 +47,8 @@ type command struct {
 	Errno   syscall.Errno
 	Rethrow bool
 
+	tableFields
+
 	cancelled context.Context // ends at "cancel"
 	cancel    context.CancelFunc
 }
@@ -92,7 +94,10 @@ func errnoOf(err error) (errno syscall.Errno) {
 // kindOf joins the names, so that a case fails if an error is of two kinds.
 func kindOf(err error) (kind string) {
 	for name, target := range map[string]error{"not_executed": dmring.ErrNotExecuted,
-		"unknown": dmring.ErrOutcomeUnknown, "handler": dmring.ErrHandlerFailed} {
+		"unknown": dmring.ErrOutcomeUnknown, "handler": dmring.ErrHandlerFailed,
+		"conflict": dmring.ErrConflict, "unavailable": dmring.ErrUnavailable,
+		"lock_lost": dmring.ErrLockLost, "key_in_use": dmring.ErrKeyInUse,
+		"history_lost": dmring.ErrHistoryLost} {
 		if errors.Is(err, target) {
 			kind += name
 		}
