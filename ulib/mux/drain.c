@@ -83,6 +83,8 @@ static void time_out(struct dmring_mux *m, const char *otherwise)
 
 void dmring_mux_note_drained(struct dmring_mux *m, int result)
 {
+	struct dmring_mux_record drained = { .type = DMRING_MUX_DRAINED };
+
 	if (result == -ETIME) {
 		time_out(m, why_of(result));
 		return;
@@ -92,6 +94,8 @@ void dmring_mux_note_drained(struct dmring_mux *m, int result)
 
 	m->drain.result = result;
 	m->drain.first = dmring_accepted(m->r) + 1;
+	if (m->inbox && result == -ESHUTDOWN)
+		dmring_mux_emit_text(m, drained, "");
 }
 
 static void end_finished(struct dmring_mux *m, bool has_lost)

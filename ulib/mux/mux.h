@@ -10,6 +10,7 @@
  *   subscriptions   which queues get a message
  *   operations      messages, confirmations and calls that are pending
  *   names           the name for the number of a service
+ *   inbox           the queue of the connection's own reader, if the binding has one
  *   places          requests, and how many of their handlers run at once
  *   services        the answers to requests
  *   drain           the drain, and the last record
@@ -25,6 +26,8 @@
 #include <pthread.h>
 #include <urcu/list.h>
 
+#include <dmring_mux_inbox.h>
+
 #include "../clock.h"
 #include "pace.h"
 #include "records.h"
@@ -38,7 +41,7 @@
  * struct output - what the binding sees
  * @records: those for the next dmring_mux_read()
  * @set: the epoll set of dmring_read_fd(), to which @timer is added
- * @timer: a timerfd, or -1
+ * @timer: a timerfd; -1 while there is no descriptor
  * @timer_at: when (ns) it expires; 0 for never
  * @awaits_space: @set also reports that the connection is writable
  * @may_hide_member: @timer or that report may have been ready since @set was last polled in full
@@ -56,11 +59,13 @@ struct output {
 
 /**
  * struct queues - the queues of all subscriptions
- * @all: @count of them
+ * @all: @count of them, and the spare ones, which no other field includes
  * @busy: those that have records, or whose reader is working on some
  * @bytes: the size of all their records
  * @paused_at: when (ns) the need for a pause was last checked
+ * @dropped: dmring_dropped() when the pause began
  * @review_at: when (ns) the lag and the stuck readers are checked again; 0 if there is no need
+ * @has_requests: the inbox may have requests. @has_new_request: the present read has added one
  */
 struct queues {
 	struct cds_list_head all;
@@ -68,7 +73,10 @@ struct queues {
 	struct cds_list_head busy;
 	size_t bytes;
 	__u64 paused_at;
+	__u64 dropped;
 	__u64 review_at;
+	bool has_requests;
+	bool has_new_request;
 };
 
 /**
@@ -138,6 +146,7 @@ struct names {
  * @expired: how many of them have none
  * @waiting_bytes: the size of the other requests. dmring_mux_withdraw() reads it without a lock
  * @expires_at: no request expires before this time (ns); 0 for never
+ * @unknown_callers: own calls in flight that any handler may be waiting for
  * @one_ways: how many one-way requests have got an ID
  */
 struct places {
@@ -149,6 +158,7 @@ struct places {
 	size_t expired;
 	size_t waiting_bytes;
 	__u64 expires_at;
+	size_t unknown_callers;
 	__u64 one_ways;
 };
 
@@ -180,7 +190,8 @@ struct drain {
  * struct dmring_mux - a multiplexer
  * @r: its connection; invariant
  * @generation: that of the process to which all other fields belong; see dmring_forked()
- * @paused: DMRING_PAUSE_*
+ * @paused: DMRING_PAUSE_*. @held is that of dmring_mux_hold(), and the connection has @told
+ * @inbox: NULL unless it is from dmring_mux_open_inbox()
  * @state: that of the last DMRING_MUX_STATE, or -1. @reconnects and @lacks_quorum are its too
  * @end: after DMRING_MUX_END, the error of all operations; @end_why has its message
  * @why: for dmring_mux_why()
@@ -189,6 +200,8 @@ struct dmring_mux {
 	struct dmring *r;
 	__u64 generation;
 	unsigned int paused;
+	unsigned int held;
+	unsigned int told;
 	int state;
 	__u64 reconnects;
 	bool lacks_quorum;
@@ -204,6 +217,7 @@ struct dmring_mux {
 	struct places places;
 	struct services services;
 	struct drain drain;
+	struct mux_inbox *inbox;
 };
 
 /* Does this result of a function with a timeout of 0 mean "not yet"? */

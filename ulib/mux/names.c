@@ -186,6 +186,33 @@ int dmring_mux_has_service(struct dmring_mux *mux, const char *service)
 	return is_known;
 }
 
+static struct name *find_number(struct names *all, __u32 number)
+{
+	struct name **found, *name;
+
+	pthread_mutex_lock(&all->lock);
+	found = tfind(&(__u64){ number }, &all->by_number, compare_ids);
+	name = found ? *found : NULL;
+	pthread_mutex_unlock(&all->lock);
+	return name;
+}
+
+bool dmring_mux_has_number(struct names *all, __u32 number)
+{
+	return find_number(all, number);
+}
+
+void dmring_mux_forget_number(struct names *all, __u32 number)
+{
+	struct name *name;
+
+	pthread_mutex_lock(&all->change_lock);
+	name = find_number(all, number);
+	if (name)
+		forget(all, name);
+	pthread_mutex_unlock(&all->change_lock);
+}
+
 /* A request can arrive before dmring_offer() has returned its number. */
 void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to)
 {

@@ -9,6 +9,9 @@ void dmring_mux_init_names(struct names *all);
 void dmring_mux_free_names(struct names *all);
 /* In a child of fork(), where a thread of the parent may have held the locks */
 void dmring_mux_reset_name_locks(struct names *all);
+/* Has a service of the multiplexer @number? One that is withdrawn loses it to the inbox. */
+bool dmring_mux_has_number(struct names *all, __u32 number);
+void dmring_mux_forget_number(struct names *all, __u32 number);
 /* Copy the offer of the service that has @number to @to. */
 void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to);
 

@@ -6,6 +6,7 @@
 
 #include "../arguments.h"
 #include "../connection/entry.h"
+#include "inbox.h"
 #include "names.h"
 #include "operations.h"
 #include "output.h"
@@ -14,21 +15,23 @@
 #include "services.h"
 #include "subscriptions.h"
 
-#define UNFIT_FLAGS	(DMRING_EVENTS | DMRING_BATCH | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
+#define UNFIT_FLAGS	(DMRING_BATCH | DMRING_NO_RECONNECT)
+#define INBOX_FLAGS	(DMRING_EVENTS | DMRING_INTERRUPT)
 
 /* A member of a private ring holds as much as the default log of a real one. */
 #define PRIVATE_BYTES	(16 << 20)
 #define PRIVATE_LEN	(1024 * 1024)
 
-static int read_opts(struct dmring_opts *o, const struct dmring_opts *from, const char *name)
+static int read_opts(struct dmring_opts *o, const struct dmring_opts *from, const char *name,
+		     __u32 unfit)
 {
 	int ret = dmring_read_opts(o, from, name, CONNECT_FLAGS);
 
 	if (ret)
 		return ret;
-	if (o->flags & UNFIT_FLAGS)
+	if (o->flags & unfit)
 		return dmring_fail(-EINVAL, "a multiplexer does not take the flags %#x",
-				   o->flags & UNFIT_FLAGS);
+				   o->flags & unfit);
 	if (o->services)
 		return dmring_fail(-EINVAL, "opts.services is set; use dmring_mux_offer() instead");
 
@@ -60,6 +63,7 @@ static int destroy(struct dmring_mux *m)
 	struct dmring *r = m->r;
 
 	dmring_mux_free_operations(m);
+	dmring_mux_free_inbox(m);
 	dmring_mux_free_subscriptions(m);
 	dmring_mux_free_services(m);
 	dmring_mux_free_names(&m->names);
@@ -80,11 +84,12 @@ static int give_up(struct dmring_mux *m, int error)
 	return dmring_fail(error, "%s", why);
 }
 
-int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmring_opts *opts)
+static int open_mux(struct dmring_mux **mux, const char *name, const struct dmring_opts *opts,
+		    bool has_inbox)
 {
 	struct dmring_mux *m;
 	struct dmring_opts o;
-	int ret = read_opts(&o, opts, name);
+	int ret = read_opts(&o, opts, name, UNFIT_FLAGS | (has_inbox ? 0 : INBOX_FLAGS));
 
 	*mux = NULL;
 	if (ret)
@@ -96,7 +101,7 @@ int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmri
 	init(m, &o);
 
 	ret = dmring_connect(&m->r, name, &o, 0) ?: dmring_serve_self(m->r) ?:
-	      dmring_mux_open_output(m);
+	      (has_inbox ? dmring_mux_create_inbox(m) : dmring_mux_open_output(m));
 	if (ret)
 		return give_up(m, ret);
 
@@ -104,6 +109,16 @@ int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmri
 	wake_binding(m);
 	*mux = m;
 	return 0;
+}
+
+int dmring_mux_open(struct dmring_mux **mux, const char *name, const struct dmring_opts *opts)
+{
+	return open_mux(mux, name, opts, false);
+}
+
+int dmring_mux_open_inbox(struct dmring_mux **mux, const char *name, const struct dmring_opts *opts)
+{
+	return open_mux(mux, name, opts, true);
 }
 
 static bool is_inherited(const struct dmring_mux *m)
@@ -122,6 +137,7 @@ static void leave_work_to_parent(struct dmring_mux *m)
 	dmring_mux_reset_queues(m);
 
 	m->drain = (struct drain){ };
+	m->held = 0;
 	m->end = 0;
 	m->state = -1;
 }

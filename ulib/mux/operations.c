@@ -179,14 +179,34 @@ int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, si
 	return dmring_mux_result(mux, no_memory());
 }
 
-/* Another subscription may have the same topic. */
+int dmring_mux_change(struct dmring_mux *mux, __u64 id, const void *topic, size_t len,
+		      unsigned int flags, int is_wanted)
+{
+	struct operation op = { .id = id, .line = LINE_CHANGES }, *kept;
+	int ret = admit(mux, &op);
+
+	if (ret)
+		return dmring_mux_result(mux, ret);
+
+	kept = keep(mux, &op);
+	if (!kept)
+		return dmring_mux_result(mux, no_memory());
+
+	ret = is_wanted ? dmring_subscribe_start(mux->r, topic, len, flags, id) :
+			  dmring_unsubscribe_start(mux->r, topic, len, flags, id);
+	if (dmring_mux_result(mux, ret))
+		forget(mux, kept);
+	return ret ?: DMRING_MUX_PENDING;
+}
+
+/* The ring may have agreed already, because another subscription has the same topic. */
 static void finish_change(struct dmring_mux *m, struct operation *op,
 			  const struct dmring_msg *reply)
 {
 	char why[WHY_SIZE];
 
 	dmring_copy_text(why, sizeof(why), reply->data, reply->len);
-	finish(m, op, reply->error == -EEXIST ? 0 : reply->error, why);
+	finish(m, op, reply->error == -EEXIST || reply->error == -ENOENT ? 0 : reply->error, why);
 }
 
 /*
@@ -475,12 +495,15 @@ void dmring_mux_expire(struct dmring_mux *mux, __u64 id)
 
 void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply)
 {
+	struct dmring_mux_record notice = { .type = DMRING_MUX_RESULT, .id = reply->ref };
 	struct operation *op = find_operation(m, reply->ref);
 
 	if (op && op->call)
 		finish_call(m, op, 0, "");
 	else if (op)
 		finish_change(m, op, reply);
+	else if (m->inbox && reply->ref)
+		dmring_mux_emit_text(m, notice, "");
 }
 
 bool dmring_mux_retry_operations(struct dmring_mux *m, __u64 now)

@@ -18,16 +18,22 @@ int dmring_mux_open_output(struct dmring_mux *m)
 {
 	struct epoll_event readable = { .events = EPOLLIN };
 	struct output *o = &m->output;
+	int error;
 
 	o->set = dmring_read_fd(m->r);
 	if (o->set < 0)
 		return o->set;
 
 	o->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-	if (o->timer < 0 || epoll_ctl(o->set, EPOLL_CTL_ADD, o->timer, &readable))
-		return dmring_fail(-errno, "cannot create the connection's timer: %s",
-				   dmring_strerror(errno));
-	return 0;
+	if (o->timer >= 0 && !epoll_ctl(o->set, EPOLL_CTL_ADD, o->timer, &readable))
+		return 0;
+
+	error = errno;
+	if (o->timer >= 0)
+		close(o->timer);
+	o->timer = -1;
+	return dmring_fail(-error, "cannot create the connection's timer: %s",
+			   dmring_strerror(error));
 }
 
 void dmring_mux_close_output(struct dmring_mux *m)
@@ -71,6 +77,8 @@ static void set_timer(struct output *o, __u64 at)
 /* The timer is never postponed, so a series of calls with the same timeout sets it seldom. */
 void dmring_mux_wake_at(struct dmring_mux *m, __u64 at)
 {
+	if (m->output.timer < 0)
+		return;
 	if (at && (!m->output.timer_at || at < m->output.timer_at))
 		set_timer(&m->output, at);
 }
@@ -104,6 +112,8 @@ void dmring_mux_await_space(struct dmring_mux *m, bool awaits_space)
 {
 	struct epoll_event event = { .events = EPOLLIN | (awaits_space ? EPOLLOUT : 0) };
 
+	if (m->output.timer < 0)
+		return;
 	if (awaits_space != m->output.awaits_space)
 		epoll_ctl(m->output.set, EPOLL_CTL_MOD, dmring_fd(m->r), &event);
 	m->output.awaits_space = awaits_space;
@@ -112,13 +122,33 @@ void dmring_mux_await_space(struct dmring_mux *m, bool awaits_space)
 		dmring_mux_wake_at(m, deadline_in(RETRY_MS));
 }
 
+/* Requests in the inbox need the same room as its messages. */
+static void tell_paused(struct dmring_mux *m)
+{
+	unsigned int kinds = m->paused | m->held;
+
+	if (m->paused & DMRING_PAUSE_MESSAGES && m->queues.has_requests)
+		kinds |= DMRING_PAUSE_REQUESTS;
+	if (kinds != m->told)
+		dmring_pause_only(m->r, kinds);
+	m->told = kinds;
+}
+
 void dmring_mux_set_paused(struct dmring_mux *m, unsigned int kind, bool is_paused)
 {
-	unsigned int kinds = is_paused ? m->paused | kind : m->paused & ~kind;
+	m->paused = is_paused ? m->paused | kind : m->paused & ~kind;
+	tell_paused(m);
+}
 
-	if (kinds != m->paused)
-		dmring_pause_only(m->r, kinds);
-	m->paused = kinds;
+void dmring_mux_hold(struct dmring_mux *mux, unsigned int kinds)
+{
+	mux->held = kinds & (DMRING_PAUSE_MESSAGES | DMRING_PAUSE_REQUESTS);
+	tell_paused(mux);
+}
+
+void dmring_mux_wake(struct dmring_mux *mux)
+{
+	wake_binding(mux);
 }
 
 int dmring_mux_result(struct dmring_mux *m, int ret)
@@ -135,5 +165,12 @@ const char *dmring_mux_why(struct dmring_mux *mux)
 
 int dmring_mux_fd(struct dmring_mux *mux)
 {
-	return mux->output.set;
+	int ret;
+
+	if (mux->output.timer >= 0)
+		return mux->output.set;
+
+	ret = dmring_mux_open_output(mux);
+	wake_binding(mux);
+	return dmring_mux_result(mux, ret) ?: mux->output.set;
 }

@@ -24,6 +24,7 @@
  * @offer: as its latest request has found it
  * @requests: how many are unanswered
  * @taken: how many of them have a place
+ * @calling: how many of those wait for own calls, as far as the binding has said so
  * @waiting: those that have not started, oldest first
  * @is_full: what the connection was told
  */
@@ -32,6 +33,7 @@ struct service {
 	struct offered offer;
 	size_t requests;
 	size_t taken;
+	size_t calling;
 	struct cds_list_head waiting;
 	bool is_full;
 };
@@ -40,6 +42,7 @@ struct service {
  * struct request - an unanswered request
  * @node: in the started requests, or in the waiting ones of @service
  * @deadline: in ns; 0 for never
+ * @own_calls: those that its handler waits for
  * @record: its copy while it waits
  */
 struct request {
@@ -48,6 +51,8 @@ struct request {
 	__u64 deadline;
 	struct service *service;
 	bool has_place;
+	bool is_own;
+	unsigned int own_calls;
 	struct records record;
 };
 
@@ -110,6 +115,7 @@ static void leave_place(struct places *all, struct request *r)
 {
 	r->has_place = false;
 	r->service->taken--;
+	r->service->calling -= !!r->own_calls;
 	all->taken--;
 }
 
@@ -174,12 +180,23 @@ static void begin_wait(struct dmring_mux *m, struct request *r, const struct par
 	dmring_connection_set_aside(m->r, r->id);
 }
 
-/* The connection limits its own calls, because only it knows which handlers may wait for them. */
-static bool must_wait(struct service *s, const struct dmring_msg *request)
+/*
+ * The connection limits its own calls, but cannot count the handlers that may be waiting for them.
+ * A binding with an inbox says which ones are, whenever it knows that.
+ */
+static bool has_place_for(const struct dmring_mux *m, const struct request *r)
 {
-	if (request->ref && request->flags & DMRING_REQUEST_SELF)
-		return false;
-	return is_full(s) || !cds_list_empty(&s->waiting);
+	const struct service *s = r->service;
+
+	if (!r->is_own)
+		return !is_full(s);
+	return !m->inbox || m->places.unknown_callers ||
+	       s->taken - s->calling < (s->offer.limit ?: m->places.limit);
+}
+
+static bool must_wait(const struct dmring_mux *m, const struct request *r)
+{
+	return !has_place_for(m, r) || (!r->is_own && !cds_list_empty(&r->service->waiting));
 }
 
 static void admit(struct dmring_mux *m, struct request *r, const struct dmring_msg *request)
@@ -192,7 +209,7 @@ static void admit(struct dmring_mux *m, struct request *r, const struct dmring_m
 		.name = name, .headers = headers, .data = request->data, .sender = request->ident,
 	};
 
-	if (must_wait(r->service, request)) {
+	if (must_wait(m, r)) {
 		begin_wait(m, r, &p);
 		return;
 	}
@@ -213,6 +230,7 @@ void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *requ
 	}
 
 	*r = (struct request){ .id = request->ref, .service = s };
+	r->is_own = request->ref && request->flags & DMRING_REQUEST_SELF;
 	if (r->id)
 		r->deadline = deadline_in(request->left_ms);
 	else if (s->offer.has_ids)
@@ -256,6 +274,33 @@ void dmring_mux_end_request(struct dmring_mux *m, __u64 id)
 	note_progress(m);
 }
 
+int dmring_mux_await_own(struct dmring_mux *mux, __u64 id, int is_waiting)
+{
+	struct places *all = &mux->places;
+	struct request *r;
+
+	if (all->waiting_bytes)
+		wake_binding(mux);
+
+	if (!id) {
+		if (is_waiting ? !all->taken : !all->unknown_callers)
+			return 0;
+		all->unknown_callers += is_waiting ? 1 : -1;
+		return 1;
+	}
+
+	cds_list_for_each_entry(r, &all->started, node) {
+		if (r->id != id || !r->has_place)
+			continue;
+
+		r->service->calling -= !!r->own_calls;
+		r->own_calls += is_waiting ? 1 : -1;
+		r->service->calling += !!r->own_calls;
+		return 1;
+	}
+	return 0;
+}
+
 static bool has_expired(const struct request *r, __u64 now)
 {
 	return r->deadline && r->deadline <= now;
@@ -292,10 +337,13 @@ static void expire_waiting(struct places *all, struct service *s, __u64 now)
 
 static void start_waiting(struct dmring_mux *m, struct service *s)
 {
-	while (!cds_list_empty(&s->waiting) && !is_full(s)) {
-		struct request *r = container_of(s->waiting.next, struct request, node);
+	struct request *r, *next;
+
+	cds_list_for_each_entry_safe(r, next, &s->waiting, node) {
 		struct parts p = parts_of(first_record(&r->record));
 
+		if (!has_place_for(m, r))
+			continue;
 		if (r->deadline)
 			p.head.value = left_ms(r->deadline);
 		dmring_mux_emit(m, &p);

@@ -28,6 +28,7 @@
 #define SAMPLE_NS	500000000ULL
 
 #define SLOW_TEXT	"messages were dropped, because this subscription is too slow"
+#define DROPPED_TEXT	"messages were dropped while nothing read them"
 
 void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id)
 {
@@ -39,9 +40,53 @@ void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id)
 
 static void discard(struct dmring_mux *m, struct queue *q)
 {
-	m->queues.bytes -= records_size(&q->records);
+	if (!q->is_spare)
+		m->queues.bytes -= records_size(&q->records);
 	dmring_records_clear(&q->records, 0);
 	q->count = 0;
+	q->dropped_at = 0;
+}
+
+void dmring_mux_sift(struct dmring_mux *m, struct queue *q, sift_fn *stays, void *arg)
+{
+	struct records *all = &q->records;
+	size_t to = all->head, size;
+
+	for (size_t at = all->head; at < all->tail; at += size) {
+		const struct dmring_mux_record *r = (const void *)(all->data + at);
+
+		size = r->size;
+		if (!stays(m, r, arg)) {
+			q->count--;
+			continue;
+		}
+		memmove(all->data + to, r, size);
+		to += size;
+	}
+
+	if (!q->is_spare)
+		m->queues.bytes -= all->tail - to;
+	all->tail = to;
+}
+
+static bool outlasts_gap(struct dmring_mux *m, const struct dmring_mux_record *r, void *arg)
+{
+	(void)m;
+	(void)arg;
+	return r->type == DMRING_MUX_EVENT || r->type == DMRING_MUX_QUEUED;
+}
+
+/* A gap follows. It does not stand for the other records of an inbox. */
+static void discard_messages(struct dmring_mux *m, struct queue *q)
+{
+	if (q->id != DMRING_MUX_INBOX) {
+		discard(m, q);
+		return;
+	}
+
+	dmring_mux_sift(m, q, outlasts_gap, NULL);
+	q->ends_with_gap = false;
+	q->dropped_at = 0;
 }
 
 void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q)
@@ -49,14 +94,14 @@ void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q)
 	discard(m, q);
 	cds_list_del(&q->busy_node);
 	cds_list_del(&q->node);
-	m->queues.count--;
+	m->queues.count -= !q->is_spare;
 }
 
 static void announce(struct dmring_mux *m, struct queue *q, __u64 now)
 {
 	struct dmring_mux_record ready = { .type = DMRING_MUX_READY, .id = q->id };
 
-	if (cds_list_empty(&q->busy_node)) {
+	if (cds_list_empty(&q->busy_node) && !q->is_spare) {
 		cds_list_add_tail(&q->busy_node, &m->queues.busy);
 		q->moved_at = now;
 		q->record_ns = 0;
@@ -68,6 +113,32 @@ static void announce(struct dmring_mux *m, struct queue *q, __u64 now)
 	q->is_awaited = false;
 }
 
+void dmring_mux_set_spare(struct dmring_mux *m, struct queue *q, bool is_spare)
+{
+	struct queues *all = &m->queues;
+	size_t size = records_size(&q->records);
+
+	if (is_spare == q->is_spare)
+		return;
+
+	q->is_spare = is_spare;
+	all->count += is_spare ? -1 : 1;
+	all->bytes += is_spare ? -size : size;
+	cds_list_del_init(&q->busy_node);
+	if (q->count)
+		announce(m, q, now_ns());
+	dmring_mux_resume_messages(m);
+}
+
+static void drop_oldest(struct queue *q)
+{
+	while (records_size(&q->records) > SHARED_BYTES) {
+		q->dropped_at = first_record(&q->records)->id;
+		q->records.head += first_record(&q->records)->size;
+		q->count--;
+	}
+}
+
 void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct parts *message)
 {
 	size_t size = dmring_records_add(&q->records, message);
@@ -77,7 +148,11 @@ void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct part
 		return;
 	}
 
-	m->queues.bytes += size;
+	if (q->is_spare)
+		drop_oldest(q);
+	else
+		m->queues.bytes += size;
+
 	q->ends_with_gap = message->head.type == DMRING_MUX_GAP;
 	if (!q->count++)
 		announce(m, q, message->head.id);
@@ -102,17 +177,22 @@ static bool has_discarded(unsigned int causes)
 }
 
 /* If the queues kept what the backlog drops, a slow reader would learn of its gap much later. */
-void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
+void dmring_mux_spread_gap(struct dmring_mux *m, const char *why, struct queue *except, __u64 now)
 {
 	bool discards = has_discarded(dmring_gap_causes(m->r));
-	const char *why = why_of(-EOVERFLOW);
 	struct queue *q;
 
 	cds_list_for_each_entry(q, &m->queues.all, node) {
 		if (discards)
-			discard(m, q);
-		add_gap(m, q, why, now);
+			discard_messages(m, q);
+		if (q != except)
+			add_gap(m, q, why, now);
 	}
+}
+
+void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now)
+{
+	dmring_mux_spread_gap(m, why_of(-EOVERFLOW), NULL, now);
 }
 
 static size_t queue_limit(const struct dmring_mux *m)
@@ -159,7 +239,7 @@ static void skip_full_queues(struct dmring_mux *m, __u64 now)
 			review_by(all, q->moved_at + STUCK_NS);
 		} else {
 			q->skipped += q->count - !!q->skipped;	/* without the earlier gap */
-			discard(m, q);
+			discard_messages(m, q);
 			add_gap(m, q, SLOW_TEXT, now);
 		}
 	}
@@ -180,6 +260,8 @@ void dmring_mux_regulate(struct dmring_mux *m, __u64 now)
 		skip_full_queues(m, now);
 	}
 
+	if (m->queues.bytes >= queue_limit(m) && !(m->paused & DMRING_PAUSE_MESSAGES))
+		m->queues.dropped = dmring_dropped(m->r);
 	m->queues.paused_at = now;
 	dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, m->queues.bytes >= queue_limit(m));
 }
@@ -189,6 +271,7 @@ static void rest(struct dmring_mux *m, struct queue *q)
 	dmring_records_clear(&q->records, IDLE_BYTES);
 	cds_list_del_init(&q->busy_node);
 	q->is_awaited = true;
+	m->queues.has_requests &= q->id != DMRING_MUX_INBOX;
 	dmring_mux_resume_messages(m);
 	note_progress(m);
 }
@@ -221,6 +304,28 @@ static void measure_reader(struct queue *q, unsigned int count, __u64 now)
 	q->sampled += count;
 }
 
+/* The gap precedes all records of @q, so it has no place among them. */
+static void report_dropped(struct queue *q, struct dmring_mux_batch *batch)
+{
+	static const struct {
+		struct dmring_mux_record head;
+		char text[sizeof(DROPPED_TEXT)];
+	} gap = {
+		.head = { .size = sizeof(gap), .type = DMRING_MUX_GAP, .error = -EOVERFLOW },
+		.head.len = sizeof(DROPPED_TEXT) - 1, .text = DROPPED_TEXT,
+	};
+
+	*batch = (struct dmring_mux_batch){ &gap, sizeof(gap) };
+	q->dropped_at = 0;
+}
+
+/* A large message may have overfilled the queues, so that small ones make no room for long. */
+static void resume_for_gap(struct dmring_mux *m)
+{
+	if (m->paused & DMRING_PAUSE_MESSAGES && dmring_dropped(m->r) != m->queues.dropped)
+		dmring_mux_set_paused(m, DMRING_PAUSE_MESSAGES, false);
+}
+
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch)
 {
 	__u64 now = now_ns();
@@ -228,6 +333,10 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 
 	q->has_reader = true;
 	q->skipped = 0;
+	if (q->dropped_at) {
+		report_dropped(q, batch);
+		return;
+	}
 	if (!q->count) {
 		rest(m, q);
 		return;
@@ -237,14 +346,17 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 	note_batch(&q->pace, count, now);
 	measure_reader(q, count, now);
 	q->moved_at = now;
-	m->queues.bytes -= batch->size;
+	if (!q->is_spare)
+		m->queues.bytes -= batch->size;
 
 	/*
 	 * A pause costs as much as many messages, so it lasts until a fast reader has taken half of
 	 * them. It also hides gaps, so it ends as soon as a slow reader has made any room.
 	 */
-	if (m->queues.bytes < queue_limit(m) / 2 || now - m->queues.paused_at >= RESUME_NS)
+	if (m->queues.bytes < queue_limit(m) / 2 || now - m->queues.paused_at >= RESUME_NS) {
 		dmring_mux_resume_messages(m);
+		resume_for_gap(m);
+	}
 }
 
 /* The ring's option "lag" and "ringctl member show" also count what waits here. */
@@ -325,16 +437,14 @@ void dmring_mux_describe_queue(const struct queue *q, char *text)
 
 void dmring_mux_count_discarded(struct dmring_mux *m, const struct queue *q, size_t taken)
 {
-	const struct dmring_mux_record *r;
+	const struct dmring_mux_record *r = NULL;
 	size_t count = taken + q->skipped;
 
 	if (!m->drain.until || q->is_spare)
 		return;
 
-	for (size_t at = q->records.head; at < q->records.tail; at += r->size) {
-		r = (const struct dmring_mux_record *)(q->records.data + at);
+	while ((r = next_record(&q->records, r)))
 		count += r->type == DMRING_MUX_MESSAGE;
-	}
 
 	if (!m->drain.discarded)
 		dmring_mux_describe_queue(q, m->drain.discarded_from);

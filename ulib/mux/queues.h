@@ -16,7 +16,10 @@
  * @sampled: the records that it has taken since @sampled_at (ns), for the next such figure
  * @skipped: the records that were dropped here since its reader last took any
  * @topic: for error messages: @topic_len bytes, or NULL for the messages without a topic
- * @is_spare: the program need not read it, so a drain does not count its messages as discarded
+ * @dropped_at: the arrival (ns) of the last record that it has dropped while it was spare; 0 once
+ *              its reader has got the gap
+ * @is_spare: the program need not read it. It drops its oldest records instead of causing a pause,
+ *            and a drain does not count its messages as discarded
  * @has_reader: it has been read
  * @is_awaited: its reader waits for DMRING_MUX_READY
  * @ends_with_gap: no message has followed the last gap
@@ -33,6 +36,7 @@ struct queue {
 	__u64 sampled;
 	__u64 sampled_at;
 	size_t skipped;
+	__u64 dropped_at;
 	const char *topic;
 	size_t topic_len;
 	bool is_spare;
@@ -44,11 +48,18 @@ struct queue {
 /* @q is all zeros. */
 void dmring_mux_add_queue(struct dmring_mux *m, struct queue *q, __u64 id);
 void dmring_mux_remove_queue(struct dmring_mux *m, struct queue *q);
+void dmring_mux_set_spare(struct dmring_mux *m, struct queue *q, bool is_spare);
+
+typedef bool sift_fn(struct dmring_mux *m, const struct dmring_mux_record *r, void *arg);
+/* Remove the records of @q for which @stays returns false. */
+void dmring_mux_sift(struct dmring_mux *m, struct queue *q, sift_fn *stays, void *arg);
 
 /* The ID of @message is the present time. Call dmring_mux_regulate() afterwards. */
 void dmring_mux_enqueue(struct dmring_mux *m, struct queue *q, const struct parts *message);
 /* Pass the gap that dmring_next() has just returned to all queues. */
 void dmring_mux_enqueue_gap(struct dmring_mux *m, __u64 now);
+/* The same for a gap with the message @why. @except, which may be NULL, only loses its messages. */
+void dmring_mux_spread_gap(struct dmring_mux *m, const char *why, struct queue *except, __u64 now);
 void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux_batch *batch);
 
 /* Pause or resume the messages, as the queues need it. Full ones are searched for stuck readers. */

@@ -4,6 +4,7 @@
  */
 #include "../connection/entry.h"
 #include "drain.h"
+#include "inbox.h"
 #include "operations.h"
 #include "output.h"
 #include "places.h"
@@ -70,7 +71,11 @@ static bool take_error(struct dmring_mux *m, int error, __u64 now)
 		return !m->end;
 	}
 
-	if (!is_pending(error))
+	/* The binding has woken a reader that sleeps on the connection. */
+	if (error == -ECANCELED)
+		return true;
+
+	if (!is_pending(error) && error != -EINTR)
 		dmring_mux_end(m, error, why_of(error));
 	return false;
 }
@@ -78,12 +83,14 @@ static bool take_error(struct dmring_mux *m, int error, __u64 now)
 /* What arrives after the connection's drain would keep the readers busy. */
 static void take_record(struct dmring_mux *m, const struct dmring_msg *msg, __u64 now)
 {
-	if (msg->type == DMRING_REC_REQUEST)
-		dmring_mux_take_request(m, msg);
-	else if (msg->type == DMRING_REC_REPLY)
+	if (msg->type == DMRING_REC_REQUEST) {
+		if (!m->inbox || !dmring_mux_queue_request(m, msg, now))
+			dmring_mux_take_request(m, msg);
+	} else if (msg->type == DMRING_REC_REPLY) {
 		dmring_mux_take_reply(m, msg);
-	else if (!m->drain.result)
-		dmring_mux_deliver(m, msg, now);
+	} else if (!m->drain.result) {
+		(m->inbox ? dmring_mux_sort : dmring_mux_deliver)(m, msg, now);
+	}
 }
 
 /*
@@ -106,6 +113,8 @@ static bool read_connection(struct dmring_mux *m, __u64 now)
 		requests += msg->type == DMRING_REC_REQUEST;
 		take_record(m, msg, now);
 		if (records_size(&m->output.records) >= READ_BYTES)
+			break;
+		if (m->inbox && dmring_mux_has_inbox_batch(m))
 			break;
 	}
 
@@ -134,6 +143,7 @@ static bool do_work(struct dmring_mux *m)
 	bool has_more;
 
 	dmring_mux_begin_read(m, now);
+	m->queues.has_new_request = false;
 	has_more = read_connection(m, now);
 	if (m->end)
 		return false;

@@ -41,6 +41,15 @@ static inline const struct dmring_mux_record *first_record(const struct records 
 	return (const struct dmring_mux_record *)(q->data + q->head);
 }
 
+/* Return the record after @r, the first one for NULL, or NULL after the last one. */
+static inline const struct dmring_mux_record *next_record(const struct records *q,
+							  const struct dmring_mux_record *r)
+{
+	size_t at = r ? (const __u8 *)r + r->size - q->data : (ptrdiff_t)q->head;
+
+	return at < q->tail ? (const struct dmring_mux_record *)(q->data + at) : NULL;
+}
+
 /* Append a copy, which may move the other records. Returns its size, or 0 if out of memory. */
 size_t dmring_records_add(struct records *q, const struct parts *p);
 /* Remove all records, and free their memory if that is over @keep bytes. */

@@ -21,14 +21,16 @@ struct key {
 struct filter {
 	struct key key;
 	struct cds_list_head subscriptions;
+	bool has_inbox;		/* a route to the inbox has that key too */
 	char topic[];
 };
 
-/* @queue starts with the ID. @node is in the subscriptions of @filter. */
+/* @queue starts with the ID. @node is in the subscriptions of @filter, unless that is NULL. */
 struct subscription {
 	struct queue queue;
 	struct filter *filter;
 	struct cds_list_head node;
+	char topic[];
 };
 
 static int compare_keys(const void *first, const void *second)
@@ -67,6 +69,7 @@ static struct filter *add_filter(struct subscriptions *all, const struct key *ke
 	if (key->len)
 		memcpy(f->topic, key->topic, key->len);
 	CDS_INIT_LIST_HEAD(&f->subscriptions);
+	f->has_inbox = false;
 	if (!tsearch(f, &all->filters, compare_keys)) {
 		free(f);
 		return NULL;
@@ -79,21 +82,29 @@ static struct filter *add_filter(struct subscriptions *all, const struct key *ke
 	return f;
 }
 
-static void remove_filter(struct subscriptions *all, struct filter *f)
+static void remove_unused_filter(struct subscriptions *all, struct filter *f)
 {
+	if (f->has_inbox || !cds_list_empty(&f->subscriptions))
+		return;
+
 	all->prefixes[f->key.len] -= f->key.is_prefix;
 	tdelete(f, &all->filters, compare_keys);
 	free(f);
 }
 
+static void leave_filter(struct dmring_mux *m, struct subscription *s)
+{
+	if (!s->filter)
+		return;
+
+	cds_list_del(&s->node);
+	remove_unused_filter(&m->subscriptions, s->filter);
+	s->filter = NULL;
+}
+
 static void remove_subscription(struct dmring_mux *m, struct subscription *s)
 {
-	if (s->filter) {
-		cds_list_del(&s->node);
-		if (cds_list_empty(&s->filter->subscriptions))
-			remove_filter(&m->subscriptions, s->filter);
-	}
-
+	leave_filter(m, s);
 	tdelete(s, &m->subscriptions.by_id, compare_ids);
 	dmring_mux_remove_queue(m, &s->queue);
 	free(s);
@@ -104,7 +115,7 @@ int dmring_mux_add_subscription(struct dmring_mux *m, __u64 id, const void *topi
 {
 	struct key key = { topic, topic ? len : 0, topic && flags & DMRING_PREFIX };
 	struct subscriptions *all = &m->subscriptions;
-	struct subscription *s = calloc(1, sizeof(*s));
+	struct subscription *s = calloc(1, sizeof(*s) + key.len);
 
 	if (!s)
 		return -ENOMEM;
@@ -117,10 +128,40 @@ int dmring_mux_add_subscription(struct dmring_mux *m, __u64 id, const void *topi
 		return -ENOMEM;
 	}
 
-	s->queue.topic = topic ? s->filter->topic : NULL;
+	s->queue.topic = topic ? memcpy(s->topic, topic, key.len) : NULL;
 	s->queue.topic_len = key.len;
 	cds_list_add_tail(&s->node, &s->filter->subscriptions);
 	return 0;
+}
+
+int dmring_mux_set_inbox_filter(struct dmring_mux *m, const void *topic, size_t len,
+				unsigned int flags, bool is_wanted)
+{
+	struct key key = { topic, len, flags & DMRING_PREFIX };
+	struct subscriptions *all = &m->subscriptions;
+	struct filter *f = find_filter(all, &key) ?: add_filter(all, &key);
+
+	if (!f)
+		return -ENOMEM;
+
+	f->has_inbox = is_wanted;
+	remove_unused_filter(all, f);
+	return 0;
+}
+
+struct queue *dmring_mux_find_queue(struct dmring_mux *m, __u64 id)
+{
+	struct subscription *s = find_subscription(&m->subscriptions, id);
+
+	return s ? &s->queue : NULL;
+}
+
+void dmring_mux_unroute(struct dmring_mux *mux, __u64 id)
+{
+	struct subscription *s = find_subscription(&mux->subscriptions, id);
+
+	if (s)
+		leave_filter(mux, s);
 }
 
 /* Nobody waits for the reply. If this fails, messages still arrive, and match no filter. */
@@ -144,7 +185,7 @@ void dmring_mux_discard(struct dmring_mux *mux, __u64 id, size_t unhandled)
 	dmring_mux_count_discarded(mux, &s->queue, unhandled);
 
 	/* Then it is the only one of its filter. */
-	if (s->node.next == s->node.prev)
+	if (s->filter && !s->filter->has_inbox && s->node.next == s->node.prev)
 		tell_ring(mux, &s->filter->key);
 	remove_subscription(mux, s);
 
@@ -166,35 +207,50 @@ void dmring_mux_take(struct dmring_mux *mux, __u64 id, struct dmring_mux_batch *
 		dmring_mux_dequeue(mux, &s->queue, batch);
 }
 
-static void deliver_to(struct dmring_mux *m, const struct key *key, const struct parts *message)
+static unsigned int match_key(struct dmring_mux *m, const struct key *key,
+			      const struct parts *message)
 {
 	struct filter *f = find_filter(&m->subscriptions, key);
 	struct subscription *s;
 
 	if (!f)
-		return;
+		return 0;
 
-	cds_list_for_each_entry(s, &f->subscriptions, node)
-		dmring_mux_enqueue(m, &s->queue, message);
+	if (message) {
+		cds_list_for_each_entry(s, &f->subscriptions, node)
+			dmring_mux_enqueue(m, &s->queue, message);
+	}
+	return f->has_inbox ? MATCH_INBOX : MATCH_QUEUE;
+}
+
+unsigned int dmring_mux_match(struct dmring_mux *m, const void *topic, size_t len,
+			      const struct parts *message)
+{
+	unsigned int matches = match_key(m, &(struct key){ topic, len, false }, message);
+
+	for (size_t i = 0; len && i <= len && i < m->subscriptions.prefix_end; i++) {
+		if (m->subscriptions.prefixes[i])
+			matches |= match_key(m, &(struct key){ topic, i, true }, message);
+	}
+	return matches;
+}
+
+bool dmring_mux_is_match(struct dmring_mux *m, __u64 id, const struct dmring_mux_record *message)
+{
+	struct subscription *s = find_subscription(&m->subscriptions, id);
+	const struct key *key = s && s->filter ? &s->filter->key : NULL;
+
+	if (!key || !message->name_len || message->name_len < key->len)
+		return false;
+	return (key->is_prefix || message->name_len == key->len) &&
+	       !memcmp(message + 1, key->topic, key->len);
 }
 
 void dmring_mux_deliver(struct dmring_mux *m, const struct dmring_msg *msg, __u64 now)
 {
-	struct parts p = {
-		.head = { .type = DMRING_MUX_MESSAGE, .id = now, .len = msg->len },
-		.headers = dmring_headers(m->r, msg), .data = msg->data, .sender = msg->ident,
-	};
-	size_t len;
+	struct parts p = parts_of_message(m, msg, now);
 
-	p.name = dmring_topic(msg, &len);
-	p.head.name_len = len;
-	p.head.headers_len = strlen(p.headers);
-
-	deliver_to(m, &(struct key){ p.name, len, false }, &p);
-	for (size_t i = 0; len && i <= len && i < m->subscriptions.prefix_end; i++) {
-		if (m->subscriptions.prefixes[i])
-			deliver_to(m, &(struct key){ p.name, i, true }, &p);
-	}
+	dmring_mux_match(m, p.name, p.head.name_len, &p);
 	dmring_mux_regulate(m, now);
 }
 
@@ -203,4 +259,5 @@ void dmring_mux_free_subscriptions(struct dmring_mux *m)
 	while (!cds_list_empty(&m->queues.all))
 		remove_subscription(m, container_of(m->queues.all.next, struct subscription,
 						    queue.node));
+	tdestroy(m->subscriptions.filters, free);
 }
