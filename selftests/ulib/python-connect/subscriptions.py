@@ -84,9 +84,9 @@ async def test_a_failing_subscription_harms_no_other():
         with fails(errno.EOVERFLOW):
             await held.next()
 
-    equal([logged(text) for text in ('handler of topic "t" has failed', "reads ring",
-                                     "its handler has stopped", "its reader has stopped")],
-          [80, 1, 1, 1])
+        stuck.set()
+        await eventually(lambda: logged('topic "bulk", may miss messages'))
+    equal([logged(text) for text in ('handler of topic "t" has failed', "reads ring")], [80, 1])
 
 
 @in_loop

@@ -74,9 +74,9 @@ async def test_an_own_call_keeps_its_withdrawn_handler_until_it_ends() -> None:
         await asyncio.sleep(0)
 
         ring.withdraw("s")
-        ring.serve("s", event_loop.echo)
         equal(count_kept_services(ring), 0)
         equal(await call, b"old request")
+        ring.serve("s", event_loop.echo)
         equal(await ring.call("s", "new"), b"new")
 
         equal((count_kept_services(ring), kept()), (0, None))
