@@ -20,15 +20,17 @@ PYTHONDIR ?= $(if $(filter /usr,$(PREFIX)),/usr/lib/python3/dist-packages,$(PREF
 INCLUDES = -I. -I$(ULIB)/include -I../../include/uapi -I$(shell \
 	$(PYTHON) -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
+NATIVE	:= $(wildcard native/*.c)
+
 all: dmring/_lib.abi3.so
 
 build/_lib.c: build_lib.py
 	@mkdir -p build
 	$(QUIET_GEN)$(PYTHON) build_lib.py $@ >/dev/null
 
-dmring/_lib.abi3.so: build/_lib.c queue.h ring.h $(wildcard $(ULIB)/include/*.h) \
+dmring/_lib.abi3.so: build/_lib.c queue.h ring.h $(NATIVE) native/native.h $(wildcard $(ULIB)/include/*.h) \
 		$(ULIB)/libdmring.so $(ULIB)/libdmring-table.so
-	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< \
+	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< $(NATIVE) \
 		-L$(ULIB) -ldmring-table -ldmring -lurcu-bp
 
 $(ULIB)/libdmring.so:

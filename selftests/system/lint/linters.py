@@ -30,7 +30,7 @@ CHECKPATCH_IGNORES = {
     # GLib, xxHash, CPython and the benchmarks' peers have names in mixed case.
     "(services/ringapp|services/functions|common/ev|bench/peers)/": "CAMELCASE",
     r"services/tables/lib/(store/tree|keeper/file|keeper/read)\.c": "CAMELCASE",
-    r"ulib/python/ring\.h": "CAMELCASE",
+    "ulib/python/native/": "CAMELCASE,NEW_TYPEDEFS,SPACING,COMPLEX_MACRO",
     # Tests use the types and attributes of the C library, which has none of the kernel's macros.
     # checkpatch also misreads the macros of the kselftest harness, and strings in arrays.
     # GLib and libFuzzer have names in mixed case.

@@ -9,14 +9,16 @@ waits forever. Failures raise OSError with the library's error message; timeouts
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from dmring.call_errors import CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError
+from dmring.base import Sender
+from dmring.call_errors import (ApplicationError, CallError, CallNotExecuted, CallOutcomeUnknown,
+                                HandlerError)
 from dmring.ring import Event, Kind, Message, Request, Ring, Subscription, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch", "connect"]
 __all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
-            "Subscription", "KeyInUse"]
+            "Subscription", "KeyInUse", "ApplicationError", "Sender"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 __all__ += ["Cache", "CacheStats"]
 

@@ -2,6 +2,3 @@ from typing import Any
 
 ffi: Any
 lib: Any
-bind: Any
-receive: Any
-parse_headers: Any

@@ -7,34 +7,31 @@ from __future__ import annotations
 
 import asyncio
 import errno
-import itertools
 from contextlib import nullcontext
+from contextvars import Context
 from functools import partial
 from importlib import import_module
-from time import monotonic
 from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Coroutine, Literal,
                     Optional, Union, overload)
 
 from dmring._lib import lib
-from dmring.aio_changes import Changes
-from dmring.aio_loop import Timer, detached
+from dmring.aio_loop import detached
+from dmring.aio_operations import Operations
 from dmring.aio_positions import FLUSHER, TaskPositions, calling_task, returns_coroutine
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
 from dmring.aio_server import Handler, Request, RequestHandler, Server
 from dmring.aio_subscription import Subscription
-from dmring.aio_writer import Writer
 from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, deadline,
-                         encode_headers)
-from dmring.call_errors import CallNotExecuted, call_error
-from dmring.connection import (DATA, DRAIN_RESULTS, DRAIN_SECONDS, MESSAGES, NULL, PENDING,
-                               POLL_SECONDS, REPLY, REQUEST, REQUESTS, TIMED_OUT, TURN_SECONDS,
-                               message_of, post, reply_of, request_flags)
-from dmring.inbox import Inbox
-from dmring.lag import SAMPLE_SECONDS, LagMeter
+                         encode_headers, now)
+from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal, result_error
+from dmring.connection import (CALLED, DRAIN_SECONDS, ERROR, HEADERS, ID, NAME, NULL, PAYLOAD,
+                               POLL_SECONDS, READY, REPLY, REQUEST, RESULT, TURN_SECONDS, TYPE,
+                               VALUE, request_flags)
 from dmring.linger import is_failure, logged
 from dmring.member import Member
 from dmring.request import inherited_timeout
 from dmring.server import Service
+from dmring.stream import INBOX, Stream
 from dmring.subscription import key_of
 
 __all__ = ["Handler", "Kind", "Lock", "Message", "Request", "Ring", "Subscription", "Table",
@@ -53,17 +50,20 @@ else:
         return sorted({*globals(), *__all__})
 
 LONGEST_WAIT = 3600     # seconds; a timer cannot be infinite
-READ_BATCH = 64         # messages read before yielding to the event loop
+
+
+def _defer(loop: asyncio.AbstractEventLoop, job: Callable[[], None]) -> None:
+    if not loop.is_closed():
+        loop.call_soon_threadsafe(job, context=Context())
 
 
 class Ring(Member):
     """A ring member for asyncio, from connect(). Create, use and close it in one event loop.
     Leaving "async with" drains and closes it.
 
-    Pass messages=False if the program does not read broadcasts. Messages that "async for"
-    has not consumed cause backpressure on the ring, but do not delay the handlers of serve().
-    A server without a listener keeps the last 16 MiB instead, and reports the gap. So does a
-    member without subscriptions, before its first "async for"."""
+    Messages that "async for" has not consumed cause backpressure on the ring, but do not delay the
+    handlers of serve(). A server without a listener keeps the last 16 MiB instead, and reports the
+    gap. So does a member without subscriptions, before its first "async for"."""
 
     def _start(self) -> None:
         connection = self._connection
@@ -74,23 +74,18 @@ class Ring(Member):
                                                  stays_open=True)
 
         self._loop = asyncio.get_running_loop()
-        self._fd = self._connection.check(lib.dmring_read_fd(self._r))
-        self._inbox = self._router.inbox
-        self._lag, self._lag_timer = LagMeter(self._connection), Timer(self._sample_lag)
-        self._writer = Writer(self._connection, self.fileno())
-        self._server = Server(self._connection, self._handled, self._writer)
-        self._handlers = Handlers(self._connection)
-        self._router.run_handler = self._handlers.start
+        self._mux, self._ids, self._inbox = connection.mux, connection.ids, connection.inbox
+        self._operations = Operations(connection, self._subscriptions)
+        self._server = Server(connection, self._handled)
+        self._handlers = Handlers(connection, self._subscriptions)
+        self._subscriptions.defer = partial(_defer, self._loop)
 
-        self._cookies = itertools.count(1)
-        self._calls: dict[int, tuple[Any, asyncio.Future[None]]] = {}   # with their announcements
         self._readers = Readers(self._on_reader_done)
-        self._has_iterated = False
-        self._changes = Changes(self._connection, self._router, self._cookies)
-
+        self._has_iterated = self._is_attended = self._is_read_due = False
         self._yield_at = 0.0
-        self._timer = Timer(self._read)
-        self._is_reading = True
+        self._review()
+
+        self._fd = self._mux.fd()
         detached(self._loop.add_reader, self._fd, self._read)
 
     async def __aenter__(self) -> Ring:
@@ -103,7 +98,9 @@ class Ring(Member):
             await self.drain(0 if is_hopeless else DRAIN_SECONDS)
         except BaseException as error:
             self._abort()
-            if not (isinstance(error, OSError) and is_failure(cause)):
+            # Leaving the block ends the program's reading, so unread messages are no surprise.
+            if not (isinstance(error, OSError)
+                    and (is_failure(cause) or error.errno == errno.ENOMSG)):
                 raise
             LOG.warning('cannot drain ring "%s": %s', self._connection.name, error)
 
@@ -125,8 +122,7 @@ class Ring(Member):
         if connection.closed:
             return
         end = connection.begin_drain(timeout)
-        self._set_timer()
-        if task in self._server.tasks or task in self._handlers.tasks:
+        if self._server.is_handler(task) or task in self._handlers.tasks:
             return
 
         self._readers.drainers.add(task)
@@ -137,7 +133,7 @@ class Ring(Member):
 
         connection.check_end()
         if not connection.closed:
-            await self._writer.write(end, connection.flush, connection.accepted())
+            await self._operations.flush(end, connection.flush, connection.accepted())
 
     async def aclose(self) -> None:
         """Leave the ring without a drain. "async for" ends, calls fail, and handlers are cancelled.
@@ -172,17 +168,12 @@ class Ring(Member):
     def _leave(self) -> None:
         if not self._connection.closed:
             self._stop_reading()
-            self._writer.wake()
-            while self._calls:
-                lib.dmring_call_end(self._calls.popitem()[1][0])
-
-            if self._server.tasks:
+            if self._server.running:
                 LOG.warning('closing ring "%s" cancels %d request handlers; drain() waits for them',
-                            self._connection.name, len(self._server.tasks))
-            for task in self._server.tasks | self._handlers.tasks:
+                            self._connection.name, len(self._server.running))
+            for task in {*self._server.running.values(), *self._handlers.tasks} - {None}:
                 task.cancel()
         self._connection.close()
-        self._changes.end()
 
     def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
                   prefix: bool = False, on_gap: Optional[Callable[[OSError], object]] = None,
@@ -200,12 +191,17 @@ class Ring(Member):
         subscription exists, unless that one has a handler or has been read by itself."""
         subscription = Subscription(self, key_of(topic, prefix), handler, on_gap,
                                     background or handler is not None)
-        self._connection.pause(self._paused_requests())
+        self._review()
         return subscription
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         super().unsubscribe(topic, prefix=prefix)
-        self._connection.pause(self._paused_requests())
+        self._review()
+
+    def offer(self, service: str) -> int:
+        number = super().offer(service)
+        self._review()
+        return number
 
     async def send(self, data: Data, timeout: Optional[float] = None, *,
                    confirm: bool = False, headers: Headers = None) -> None:
@@ -213,26 +209,16 @@ class Ring(Member):
 
         confirm=True also waits until the message can no longer be lost, like flush().
         headers maps names to values, up to 4 KiB together; see Message.headers."""
-        data = as_buffer(data)
-        if not confirm:
-            self._open_position()
-
-        result = TIMED_OUT if confirm or headers or self._changes.last else post(
-            self._connection.pointer or NULL, NULL, 0, data, len(data), 0)
-        if result < 0 or monotonic() > self._yield_at:
-            await self._finish_post(result, NULL, data, timeout, confirm, headers)
+        if (number := self._post(None, data, confirm, headers)) or now() > self._yield_at:
+            await self._finish_post(number, None, data, timeout, confirm, headers)
 
     async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
                       confirm: bool = False, headers: Headers = None) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
-        topic, data = as_buffer(topic), as_buffer(data)
-        if not confirm:
-            self._open_position()
-
-        result = TIMED_OUT if confirm or headers or self._changes.last else post(
-            self._connection.pointer or NULL, topic, len(topic), data, len(data), 0)
-        if result < 0 or monotonic() > self._yield_at:
-            await self._finish_post(result, topic, data, timeout, confirm, headers)
+        if topic is None:
+            raise TypeError("the topic must be bytes or a str; send() needs none")
+        if (number := self._post(topic, data, confirm, headers)) or now() > self._yield_at:
+            await self._finish_post(number, topic, data, timeout, confirm, headers)
 
     @returns_coroutine
     def flush(self, timeout: Optional[float] = None) -> Coroutine[Any, Any, None]:
@@ -249,7 +235,7 @@ class Ring(Member):
 
         FLUSHER.set(caller)
         try:
-            await self._writer.write(deadline(timeout), connection.flush_own, last)
+            await self._operations.flush(deadline(timeout), connection.flush_own, last)
         finally:
             FLUSHER.set(None)
         await self._take_turns()
@@ -284,75 +270,71 @@ class Ring(Member):
 
         reply=True returns the reply as a Message, which has the server's headers."""
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
-        if self._changes.last:
-            end = deadline(timeout)
-            try:
-                await self._changes.wait(end)
-            except TimeoutError as error:
-                raise call_error(CallNotExecuted, *error.args) from None
-            timeout = timeout and end - monotonic()
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
+        operations, connection = self._operations, self._connection
         if one_way:
-            connection = self._connection
+            connection.has_sent_jobs = True
             connection.job_positions.open(connection.job_losses() + 1, asyncio.current_task())
-        elif service in self._services:
-            if self._services[service] and self._server.places:
-                async with self._server.places.released():
-                    return await self._call(service, data, timeout, flags, headers, reply)
-            if not self._services[service] and self._readers.is_caller():
-                flags |= lib.DMRING_REQUEST_OTHERS
-        return await self._call(service, data, timeout, flags, headers, reply)
+        elif service in self._offered and self._readers.is_caller():
+            flags |= lib.DMRING_REQUEST_OTHERS
+        if not operations.is_open:
+            return await operations.call_directly(service, data, timeout, flags, headers, reply)
 
-    async def _call(self, service: str, data: Data, timeout: Optional[float], flags: int,
-                    headers: Headers, as_message: bool) -> Any:
-        cookie, announced = next(self._cookies), self._loop.create_future()
-        call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
-        self._calls[cookie] = call, announced
         try:
-            if self._is_reading:
-                self._set_timer()
-                await announced
-            # After the end of the stream, the library announces nothing.
-            while not self._connection.closed and lib.dmring_call_wait(call, 0):
-                await asyncio.sleep(TURN_SECONDS)
+            number = self._mux.call(next(self._ids), service, data,
+                                    encode_headers(headers) if headers else b"", flags, timeout)
+        except OSError as error:
+            raise call_error(CallNotExecuted, *error.args) from None
 
-            if self._connection.closed:
-                raise self._connection.closed_during_call()
-            if call.error:
-                raise self._connection.error_of(call, reply_of(call))
-            return message_of(call) if as_message else reply_of(call)
-        finally:
-            if self._calls.pop(cookie, None) and not self._connection.closed:
-                lib.dmring_call_end(call)
+        future = operations.waiting[number] = self._loop.create_future()
+        try:
+            if one_way or service not in self._handled.offered:
+                result = await future
+            else:
+                with self._handled.awaiting(service):
+                    result = await future
+        except BaseException:
+            operations.cancel(number)
+            raise
+
+        if result[ERROR]:
+            raise result_error(result[VALUE], -result[ERROR], *result[NAME:PAYLOAD + 1])
+        if reply:
+            return Message(REPLY, result[PAYLOAD], _headers=result[HEADERS])
+        return result[PAYLOAD]
 
     @overload
-    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False) -> None: ...
+    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False,
+              max_requests: Optional[int] = None) -> None: ...
 
     @overload
-    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True]) -> None: ...
+    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True],
+              max_requests: Optional[int] = None) -> None: ...
 
     def serve(self, service: str, handler: Union[Handler, RequestHandler], *,
-              request: bool = False) -> None:
+              request: bool = False, max_requests: Optional[int] = None) -> None:
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
 
         With request=True, it gets a Request instead of the payload. None then leaves the answer to
         the methods of that object. Each request starts with no context variables set.
 
-        An exception is logged. The client gets a HandlerError with its text, and with the errno of
-        an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
-        self._offer(service, Service(service, handler, request))
-        self._connection.serve_self()
-        self._connection.pause(self._paused_requests())
+        max_requests limits the handlers of this service, within the limit of connect().
+
+        The client gets an ApplicationError as it is. Any other exception is logged, and the client
+        gets a HandlerError with its text, and with the errno of a system error or else EIO. A reply
+        that is too large gives it EMSGSIZE."""
+        self._handled.offer(Service(service, handler, request, max_requests))
+        self._review()
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
         """Reply to a request that "async for" has returned, once"""
-        await self._writer.answer(self._connection.reply, request, data, headers)
+        await self._operations.answer(self._connection.reply, request, data, headers)
 
-    async def refuse(self, request: Message, error: int, why: str = "") -> None:
-        """Reject such a request. The client gets the errno, and up to 127 bytes of why."""
-        await self._writer.answer(self._connection.refuse, request, error, why)
+    async def refuse(self, request: Message, error: int | ApplicationError, why: str = "") -> None:
+        """Reject such a request. The client gets the ApplicationError, or the errno and why."""
+        await self._operations.answer(self._connection.refuse, request, refusal(error, why))
 
     def __aiter__(self) -> AsyncIterator[Message]:
         """Iterate over incoming messages until close() or the end of a drain.
@@ -376,186 +358,176 @@ class Ring(Member):
                 readers.servers.discard(task)
         return message
 
-    def _watch(self, inbox: Inbox) -> Any:
-        """Note that the current task reads the inbox, and return the task"""
+    def _watch(self, stream: Stream) -> Any:
+        """Note that the current task reads the stream, and return the task"""
         task = asyncio.current_task(self._loop)
         self._readers.watch(task)
-        if task and inbox is self._inbox:
+        if task and stream is self._inbox:
             self._readers.listener = task
         return task
 
-    def _iterate(self, inbox: Inbox, read: Callable[[], Awaitable[Optional[Message]]]) -> Iterator:
-        iterator = Iterator(inbox, read)
-        self._readers.loops[iterator] = self._watch(inbox)
+    def _iterate(self, stream: Stream,
+                 read: Callable[[], Awaitable[Optional[Message]]]) -> Iterator:
+        iterator = Iterator(stream, read)
+        self._readers.loops[iterator] = self._watch(stream)
         return iterator
 
-    async def _next(self, inbox: Inbox, timeout: Optional[float]) -> Optional[Message]:
-        """Nothing is awaited after a message has left the inbox."""
-        self._has_iterated |= inbox is self._inbox
-        if inbox.items and monotonic() > self._yield_at:
+    async def _next(self, stream: Stream, timeout: Optional[float]) -> Optional[Message]:
+        """Nothing is awaited after a message has left the stream."""
+        if stream is self._inbox and not (self._is_attended and self._has_iterated):
+            self._has_iterated = self._is_attended = True
+            self._mux.attend(INBOX, True)
+        if now() > self._yield_at and stream.fill():
             await self._take_turns()
+        if message := stream.pop():
+            return message
 
         end, may_wait = None if timeout is None else deadline(timeout), True
-        while inbox.items or not self._router.is_over(inbox):
-            if self._connection.paused:
-                self._connection.pause(self._paused_requests())
-
-            if inbox.items:
-                if message := inbox.get():
-                    return message
-            elif may_wait:
-                await wait(inbox, None if end is None else min(end - monotonic(), LONGEST_WAIT))
-                may_wait = end is None or monotonic() < end
-            else:
-                return None
-
-        self._router.report_end(inbox, timeout)
-        return None
+        while not (message := stream.get()) and may_wait:
+            if self._connection.has_ended(stream):
+                self._connection.report_end(stream, timeout)
+                break
+            await wait(stream, None if end is None else min(end - now(), LONGEST_WAIT),
+                       self._hold_for_reader)
+            may_wait = end is None or now() < end
+        return message
 
     async def _take_turns(self) -> None:
         """Let other tasks run, or cancel this one. The ring also sees a slow reader's progress."""
-        if monotonic() > self._yield_at:
+        if now() > self._yield_at:
             await asyncio.sleep(0)
-            self._yield_at = monotonic() + TURN_SECONDS
+            self._yield_at = now() + TURN_SECONDS
 
-    def _open_position(self) -> None:
-        """The current task is about to send."""
-        positions, task = self._connection.positions, asyncio.current_task(self._loop)
-        position = positions.get()
-        if position.open_for is not positions.key or position.owner is not task:
-            positions.open(self._connection.accepted() + 1, task)
+    def _post(self, topic: Optional[Topic], data: Data, confirm: bool, headers: Headers) -> int:
+        """Returns 0 if it is done, the ID of a pending operation, or -1 without a multiplexer"""
+        connection = self._connection
+        if not confirm:
+            positions, task = connection.positions, asyncio.current_task(self._loop)
+            position = positions.get()
+            if position.open_for is not positions.key or position.owner is not task:
+                positions.open(connection.accepted() + 1, task)
+        if not self._operations.is_open:
+            return -1
 
-    async def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
-                           confirm: bool, headers: Headers) -> None:
-        connection, end = self._connection, deadline(timeout)
-        numbers: list[int] = []
-        if result in PENDING:
-            text = encode_headers(headers)
-            await self._changes.wait(end)
-            await self._writer.write(end, connection.post, topic, data, text, numbers)
-        else:
-            connection.check_post(result)
+        try:
+            number: int = self._mux.publish(next(self._ids), topic, data,
+                                            encode_headers(headers) if headers else b"", confirm)
+        except ConnectionResetError:    # this task has learned of its loss
+            connection.positions.settle(connection.accepted())
+            raise
+        return number
 
-        if confirm:
-            await self._writer.write(end, connection.confirm, *numbers)
+    async def _finish_post(self, number: int, topic: Optional[Topic], data: Data,
+                           timeout: Optional[float], confirm: bool, headers: Headers) -> None:
+        connection, operations, end = self._connection, self._operations, deadline(timeout)
+        if number > 0:
+            try:
+                return await operations.wait(number, end)
+            except ConnectionResetError:
+                if not confirm:
+                    connection.positions.settle(connection.accepted())
+                raise
+
+        if number:
+            numbers: list[int] = []
+            name = NULL if topic is None else as_buffer(topic)
+            await operations.repeat(end, connection.post, name, as_buffer(data),
+                                    encode_headers(headers), numbers)
+            if confirm:
+                await operations.repeat(end, connection.confirm, *numbers)
         await self._take_turns()
 
     async def _await_idle(self, end: float) -> None:
-        """If nothing reads the requests of offer(), close() passes them to other servers."""
-        connection, pause = self._connection, TURN_SECONDS
-        while not connection.closed and (self._server.tasks or self._handlers.tasks or self._calls
-                                         or self._readers.has_any()
-                                         or not (connection.end or self._has_offered)):
-            if monotonic() > end:
-                connection.check_end()
-                raise TimeoutError(errno.ETIME, "the drain has timed out: a handler, a call or a "
-                                   "reader is still busy, or messages are unconfirmed")
-            self._connection.pause(self._paused_requests())
+        pause = TURN_SECONDS
+        while not self._connection.closed and not self._is_drained():
+            self._check_drain_time(end)
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
+
+    def _is_drained(self) -> bool:
+        """If nothing reads the requests of offer(), close() passes them to other servers."""
+        connection = self._connection
+        if connection.is_over:
+            connection.check_end()
+            return not self._readers.has_any()
+
+        self._server.sweep()
+        self._review()
+        self._attend_only(self._readers.streams(),
+                          lambda task: not task.done() and task not in self._readers.drainers)
+        return self._has_offered and not (self._readers.has_any() or self._server.running
+                                          or self._handlers.tasks or self._operations.waiting)
+
+    def _review(self) -> None:
+        """Tell the multiplexer what the Ring's own reader is doing"""
+        self._is_attended = self._expects_reader()
+        self._mux.attend(INBOX, self._is_attended)
+        self._hold_for_reader()
 
     def _expects_reader(self) -> bool:
         """Otherwise "async for" may never come, and backpressure would stop the ring for good."""
         readers = self._readers
-        if self._has_offered:
+        if self._has_offered or self._inbox.waiters:
             return True
         if readers.drainers:
-            return readers.has_any(self._inbox)
+            return self._inbox in readers.streams()
         if self._handled.has_served:
-            return self._has_iterated and (bool(readers.listener) or readers.has_any(self._inbox))
-        return self._has_iterated or bool(self._router.plain)
+            return self._has_iterated and (bool(readers.listener)
+                                           or self._inbox in readers.streams())
+        return self._has_iterated or bool(self._subscriptions.plain)
 
     def _on_reader_done(self, task: Any) -> None:
         """Nobody may await the task, and the services and subscriptions go on without it."""
-        if self._connection.closed or not (self._handled.has_served or self._router.has_fed):
+        has_other_work = self._handled.has_served or self._subscriptions.has_queued
+        if self._connection.closed or not has_other_work:
             return
 
-        self._connection.pause(self._paused_requests())
+        self._review()
         if not task.cancelled() and task.exception():
             LOG.error('a task that reads ring "%s" has failed', self._connection.name,
                       exc_info=task.exception())
 
-    def _paused_by_inbox(self) -> int:
-        return self._router.paused_kinds(self._has_offered, self._handled.has_served,
-                                         self._expects_reader)
-
-    def _paused_requests(self) -> int:
-        return REQUESTS if self._server.is_full() else 0
-
-    def _set_timer(self) -> None:
-        """Read again when the library has a deadline, or to see whether handlers have ended"""
-        awaits_feeds = self._connection.paused & MESSAGES and self._router.has_fed
-        is_overloaded = awaits_feeds or self._paused_requests()
-        seconds = POLL_SECONDS if is_overloaded else lib.dmring_until(self._r) / 1000
-        if seconds >= 0 and self._is_reading:
-            self._timer.set(seconds)
-
     def _read(self) -> None:
-        self._connection.pause(self._paused_by_inbox() | self._paused_requests())
-        self._read_batch()
-        if not self._lag_timer.is_set and (self._router.feeds
-                                           or self._inbox.items and self._expects_reader()):
-            self._lag_timer.set(SAMPLE_SECONDS)
-        self._connection.observe()
-        self._set_timer()
+        """The descriptor is readable. A read that is due comes after the handlers have started."""
+        if self._is_read_due:
+            return
+        if self._has_offered:
+            self._hold_for_reader()
 
-    def _sample_lag(self) -> None:
-        inboxes = self._router.read_inboxes(self._expects_reader())
-        if not self._connection.closed and self._lag.sample(inboxes):
-            self._lag_timer.set(SAMPLE_SECONDS)
-
-    def _read_batch(self) -> None:
-        take, tasks = self._connection.take, self._server.tasks
-        most_tasks = len(tasks) + self._server.batch_size()
-        for _ in range(READ_BATCH):
-            result = take(0)
-            if type(result) is int:
-                return self._on_error(result)
-            if result.kind is REPLY:
-                self._announce(result.ref)
-                self._changes.announce(result)
-                continue
-
-            if result.kind is DATA:
-                self._router.put(result)
-            elif result.kind is REQUEST:
-                self._on_request(result)
+        records = self._connection.records
+        has_more = self._mux.read(records)
+        while records:
+            record = records.popleft()
+            kind = record[TYPE]
+            if kind == RESULT:
+                self._operations.finish(record)
+            elif kind == CALLED:
+                self._server.start(record)
+            elif kind == READY:
+                self._on_ready(record[ID])
             else:
-                self._router.put_event(result)
-            if len(tasks) >= most_tasks or self._paused_by_inbox() & ~self._connection.paused:
-                return
+                self._connection.accept(record)
 
-    def _on_request(self, request: Message) -> None:
-        if request.service in self._handled:
-            self._server.start(request)
-        else:
-            self._inbox.put(request)
+        if self._connection.is_over:
+            self._stop_reading()
+        elif has_more:
+            self._is_read_due = True
+            self._loop.call_soon(self._read_again)
 
-    def _on_error(self, result: int) -> None:
-        if result == -errno.EOVERFLOW:
-            self._router.put_gap(self._connection.failure(result))
-        elif result not in PENDING and not self._connection.closed:
-            is_last = (self._connection.end or not self._handled.has_served
-                       or result not in DRAIN_RESULTS)
-            self._connection.note_end(self._connection.failure(result))
-            self._router.wake_all()
-            if is_last:     # otherwise the last handlers may still call each other
-                self._stop_reading()
-            self._changes.end()
+    def _read_again(self) -> None:
+        self._is_read_due = False
+        self._read()
 
-    def _announce(self, cookie: int) -> None:
-        """The call may have been cancelled."""
-        if cookie in self._calls and not self._calls[cookie][1].done():
-            self._calls[cookie][1].set_result(None)
+    def _on_ready(self, number: int) -> None:
+        if stream := self._connection.streams.get(number):
+            if stream.handler is not None and not stream.is_running:
+                self._handlers.start(stream)
+            stream.wake()
 
     def _stop_reading(self) -> None:
-        self._is_reading = False
-        self._loop.remove_reader(self._fd)
-        self._timer.cancel()
-
-        self._router.wake_all()
-        for cookie in self._calls:
-            self._announce(cookie)
+        if self._operations.is_open:
+            self._loop.remove_reader(self._fd)
+            self._operations.end()
 
 
 connect = Ring

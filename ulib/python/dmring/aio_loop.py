@@ -7,43 +7,23 @@ it. Those may belong to a request, so all that outlasts its caller starts with n
 from __future__ import annotations
 
 import asyncio
-import math
+import sys
 from contextvars import Context
-from typing import Any, Callable, TypeVar
+from typing import Any, Callable, Coroutine, TypeVar
 
 T = TypeVar("T")
+_Task: Any = asyncio.Task
 
 
 def detached(schedule: Callable[..., T], *args: Any) -> T:
-    """Call a method of the loop, such as create_task(), in a new and empty context"""
+    """Call a method of the loop, such as add_reader(), in a new and empty context"""
     return Context().run(schedule, *args)
 
 
-class Timer:
-    """A callback that is scheduled at most once at a time"""
-
-    def __init__(self, callback: Callable[[], object]) -> None:
-        self._loop = asyncio.get_running_loop()
-        self._callback = callback
-        self._handle: Any = None
-        self._when = math.inf       # uvloop's handle has no when() if it is due at once
-
-    @property
-    def is_set(self) -> bool:
-        return self._handle is not None
-
-    def set(self, seconds: float) -> None:
-        """Run the callback after that time, unless it is due earlier"""
-        when = self._loop.time() + seconds
-        if when < self._when:
-            self.cancel()
-            self._handle, self._when = detached(self._loop.call_at, when, self._fire), when
-
-    def cancel(self) -> None:
-        if self._handle is not None:
-            self._handle.cancel()
-        self._handle, self._when = None, math.inf
-
-    def _fire(self) -> None:
-        self._handle, self._when = None, math.inf
-        self._callback()
+def start_task(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, None]) -> Any:
+    """Create a task with an empty context. It may take its first step before this returns."""
+    if loop.get_task_factory():     # an older one does not take a context
+        return detached(loop.create_task, work)
+    if sys.version_info >= (3, 12):
+        return _Task(work, loop=loop, context=Context(), eager_start=True)
+    return _Task(work, loop=loop, context=Context())

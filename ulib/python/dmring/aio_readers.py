@@ -4,19 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import types
 import weakref
 from contextvars import Context
 from functools import partial
-from typing import Any, Awaitable, Callable, Optional
+from typing import Any, Awaitable, Callable, Generator, Optional
 
 from dmring.aio_loop import detached
-from dmring.base import LOG, Message
-from dmring.connection import POLL_SECONDS, Connection
-from dmring.inbox import Feed, Inbox
+from dmring.base import LOG, Message, now
+from dmring.connection import POLL_SECONDS, TURN_SECONDS, Connection
+from dmring.stream import Stream
+from dmring.subscription import Subscriptions
 
 
-async def wait(inbox: Inbox, seconds: Optional[float]) -> None:
-    """Sleep until the inbox wakes its readers, or for that long"""
+async def wait(stream: Stream, seconds: Optional[float], before: Callable[[], object]) -> None:
+    """Sleep until the stream wakes its readers, or for that long. before sees the new waiter."""
     def wake() -> None:
         if not woken.done():
             woken.set_result(None)
@@ -24,11 +26,13 @@ async def wait(inbox: Inbox, seconds: Optional[float]) -> None:
     loop = asyncio.get_running_loop()
     woken = loop.create_future()
     timer = None if seconds is None else loop.call_later(seconds, wake)
-    inbox.waiters.append(wake)
+    stream.waiters.append(wake)
     try:
+        before()
         await woken
     finally:
-        inbox.waiters.remove(wake)
+        if wake in stream.waiters:
+            stream.waiters.remove(wake)
         if timer:
             timer.cancel()
 
@@ -38,8 +42,8 @@ class Iterator:
 
     is_active: its task is expected to ask for another message."""
 
-    def __init__(self, inbox: Inbox, read: Callable[[], Awaitable[Optional[Message]]]) -> None:
-        self.inbox, self._read = inbox, read
+    def __init__(self, stream: Stream, read: Callable[[], Awaitable[Optional[Message]]]) -> None:
+        self.stream, self._read = stream, read
         self.is_active = True
 
     def __aiter__(self) -> Iterator:
@@ -83,13 +87,14 @@ class Readers:
             self._watched.add(task)
             task.add_done_callback(self._forget, context=Context())
 
-    def has_any(self, inbox: Optional[Inbox] = None) -> bool:
-        """Will a task that does not wait for the drain read on, from that inbox or from any?"""
-        if inbox is None and self.servers - self.drainers:
-            return True
-        return any(iterator.is_active and inbox in (None, iterator.inbox)
-                   and task and not task.done() and task not in self.drainers
-                   for iterator, task in self.loops.items())
+    def streams(self) -> set[Stream]:
+        """Return those whose loop will go on, in a task that does not wait for the drain"""
+        return {iterator.stream for iterator, task in self.loops.items()
+                if iterator.is_active and task and not task.done() and task not in self.drainers}
+
+    def has_any(self) -> bool:
+        """Will such a task read on?"""
+        return bool(self.servers - self.drainers or self.streams())
 
     def _forget(self, task: Any) -> None:
         self.servers.discard(task)
@@ -98,36 +103,78 @@ class Readers:
         self._on_done(task)
 
 
+@types.coroutine
+def _resume_in(context: Context, steps: Any, waited: Any) -> Generator[Any, Any, None]:
+    """Like "await", for a coroutine that has yielded waited. Each step runs in the context."""
+    while True:
+        try:
+            step, value = steps.send, (yield waited)
+        except BaseException as error:
+            step, value = steps.throw, error
+
+        try:
+            waited = context.run(step, value)
+        except StopIteration:
+            return
+
+
+async def _await(awaitable: Awaitable[object]) -> None:
+    await awaitable
+
+
 class Handlers:
-    """Runs the handlers of subscriptions. Each message gets a task, and so a context of its own."""
+    """Runs the handlers of subscriptions. Each message gets a context of its own.
 
-    def __init__(self, connection: Connection) -> None:
+    A task costs more than most handlers, so it serves the messages of one turn. A handler that
+    waits is the last one of its task, so its cancellation cannot hit the next one."""
+
+    def __init__(self, connection: Connection, subscriptions: Subscriptions) -> None:
         self.tasks: set[Any] = set()
-        self._connection = connection
+        self._connection, self._subscriptions = connection, subscriptions
 
-    def start(self, feed: Feed) -> None:
-        """Pass the first item to its handler, and then the others"""
-        feed.is_running = bool(feed.items) and not self._connection.closed
-        if feed.is_running:
-            task = detached(asyncio.create_task, self._run(feed))
+    def start(self, stream: Stream) -> None:
+        """Pass its items to its handler"""
+        stream.is_running = self._connection.pointer is not None and stream.fill()
+        if stream.is_running:
+            task = detached(asyncio.create_task, self._run(stream))
             self.tasks.add(task)
-            task.add_done_callback(partial(self._go_on, feed), context=Context())
+            task.add_done_callback(partial(self._go_on, stream), context=Context())
 
-    def _go_on(self, feed: Feed, task: asyncio.Task[None]) -> None:
+    def _go_on(self, stream: Stream, task: asyncio.Task[None]) -> None:
         self.tasks.discard(task)
         if task.cancelled():    # a loop that shuts down would not await another task
-            task.get_loop().call_later(POLL_SECONDS, self.start, feed)
+            task.get_loop().call_later(POLL_SECONDS, self.start, stream)
         else:
-            self.start(feed)
+            self.start(stream)
 
-    async def _run(self, feed: Feed) -> None:
+    async def _run(self, stream: Stream) -> None:
         task: Any = asyncio.current_task()
         self.tasks.add(task)    # an eager task runs before start() knows it
-        function, argument = feed.next_call() if feed.items else (None, None)
         try:
-            if function and inspect.isawaitable(result := function(argument)):
-                await result
+            if waiting := self._run_until_wait(stream, task):
+                await _resume_in(*waiting)
         except (Exception, asyncio.CancelledError) as error:
             if task.cancelling() and isinstance(error, asyncio.CancelledError):
                 raise
-            LOG.exception("the handler of %s has failed", feed)
+            LOG.exception("the handler of %s has failed", stream)
+
+    def _run_until_wait(self, stream: Stream, task: Any) -> Optional[tuple[Context, Any, Any]]:
+        """Returns the arguments of _resume_in() if a handler waits"""
+        items, handler, end = stream.items, stream.handler, now() + TURN_SECONDS
+        while items and not task.cancelling():
+            item, context = items.popleft(), Context()
+            steps = context.run(handler if type(item) is Message else self._on_gap(stream), item)
+            if not isinstance(steps, types.CoroutineType):
+                steps = _await(steps) if steps is not None and inspect.isawaitable(steps) else None
+
+            try:
+                if steps:
+                    return context, steps, context.run(steps.send, None)
+            except StopIteration:
+                pass
+            if now() > end:
+                break
+        return None
+
+    def _on_gap(self, stream: Stream) -> Any:
+        return stream.on_gap or partial(self._subscriptions.log_gap, stream)

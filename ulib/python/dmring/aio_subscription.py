@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, AsyncIterator, Generator, Optional
 
 from dmring.base import Message
-from dmring.inbox import Feed, Key
+from dmring.stream import Key, Stream
 from dmring.subscription import SubscriptionBase
 
 if TYPE_CHECKING:
@@ -22,13 +22,13 @@ class Subscription(SubscriptionBase):
     Ring's own reader, and it ends when the program drops this object."""
 
     def __init__(self, ring: Ring, key: Key, handler: Any, on_gap: Any, background: bool) -> None:
-        super().__init__(ring._router, key, handler, on_gap)
+        super().__init__(ring._subscriptions, key, handler, on_gap)
         self._ring = ring
         self._started: Optional[asyncio.Future[None]] = None
         if background:
-            self._started = ring._changes.start(key, on_failure=self._remove)
+            self._started = ring._operations.change(key, on_failure=self._remove)
         else:
-            self._router.start(key, self._route)
+            self._table.start(self._stream)
 
     def __await__(self) -> Generator[Any, None, Subscription]:
         return self.__aenter__().__await__()
@@ -48,14 +48,14 @@ class Subscription(SubscriptionBase):
 
     def __aiter__(self) -> AsyncIterator[Message]:
         """Like that of the Ring, for this subscription's messages and for gaps"""
-        feed = self._feed()
-        return self._ring._iterate(feed, partial(self._next, feed, None))
+        stream = self._readable()
+        return self._ring._iterate(stream, partial(self._next, stream, None))
 
     async def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Like Ring.next(), for this subscription's messages and for gaps"""
-        feed = self._feed()
-        self._ring._watch(feed)
-        return await self._next(feed, timeout)
+        stream = self._readable()
+        stream.reader = self._ring._watch(stream)
+        return await self._next(stream, timeout)
 
     def unsubscribe(self) -> asyncio.Future[None]:
         """End it, unless it has ended. Await the result to wait until the ring knows.
@@ -63,15 +63,22 @@ class Subscription(SubscriptionBase):
         Its handler gets no further message. A reader still gets those that have arrived."""
         return asyncio.shield(self._end())
 
-    async def _next(self, feed: Feed, timeout: Optional[float]) -> Optional[Message]:
-        message = await self._ring._next(feed, timeout)
+    async def _next(self, stream: Stream, timeout: Optional[float]) -> Optional[Message]:
+        message = await self._ring._next(stream, timeout)
         if message is None and self._started and self._started.done():
-            self._started.result()      # its error has ended the feed
+            self._started.result()      # its error has ended the stream
         return message
+
+    def _readable(self) -> Stream:
+        if self._stream.since is not None:
+            super()._readable()
+            self._ring._review()
+        return super()._readable()
 
     def _end(self) -> asyncio.Future[None]:
         self._remove()
-        return self._ring._changes.start(self._key)
+        return self._ring._operations.change(self._key)
 
     def _remove(self) -> None:
-        self._router.remove(self._key, self._route)
+        self._table.remove(self._key, self._stream)
+        self._ring._review()

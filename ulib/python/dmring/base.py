@@ -7,9 +7,10 @@ import errno
 import logging
 import math
 import os
-import time
 from dataclasses import dataclass, field
-from typing import Any, Mapping, NamedTuple, Optional, Union
+from importlib.machinery import ExtensionFileLoader, ModuleSpec
+from importlib.util import module_from_spec
+from typing import Any, Callable, Mapping, NamedTuple, Optional, Union
 
 from dmring import _lib
 from dmring._lib import ffi, lib
@@ -19,6 +20,20 @@ Topic = Data
 Headers = Optional[Mapping[str, str]]
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
 LOG = logging.getLogger("dmring")
+
+
+def _load_native() -> Any:
+    """It is in the file of _lib, because a wheel has its only copy of the C library there."""
+    name = "dmring._native"
+    loader = ExtensionFileLoader(name, _lib.__file__)
+    module = module_from_spec(ModuleSpec(name, loader, origin=_lib.__file__))
+    loader.exec_module(module)
+    return module
+
+
+native = _load_native()
+# The library's clock, in seconds. It agrees with time.monotonic(), which a test may freeze.
+now: Callable[[], float] = native.now
 
 
 class Kind(enum.IntEnum):
@@ -39,6 +54,14 @@ class Event(NamedTuple):
     arg2: int
 
 
+class Sender(NamedTuple):
+    """Who has sent a message or a request, as the kernel says. node is the ID of the host."""
+    pid: int
+    uid: int
+    gid: int
+    node: int
+
+
 @dataclass(frozen=True, slots=True)
 class Message:
     """A copy of a struct dmring_msg. It is immutable, because subscriptions share it.
@@ -46,8 +69,9 @@ class Message:
     ref: in a request, the capability for the reply.
     service: in a request, the number from offer().
     topic: None unless the message was sent with publish().
-    deadline: when the client of a request stops waiting, by time.monotonic(); None for never."""
-    # copy_message() in ring.h has these fields in the same order.
+    deadline: when the client of a request stops waiting, by time.monotonic(); None for never.
+    sender: None unless the ring has the option "identify"."""
+    # native/records.c fills in these fields by their names.
     kind: Kind
     data: bytes
     ref: int = 0
@@ -57,6 +81,7 @@ class Message:
     topic: Optional[bytes] = None
     deadline: Optional[float] = None
     _headers: bytes = field(default=b"", repr=False)
+    sender: Optional[Sender] = None
 
     @property
     def headers(self) -> dict[str, str]:
@@ -70,10 +95,7 @@ class Message:
         return Event(text, e.what, e.reason, e.node, e.arg, e.arg2)
 
 
-def has_expired(request: Message) -> bool:
-    """Has its client stopped waiting?"""
-    end = request.deadline
-    return end is not None and end <= time.monotonic()
+native.bind(Message, Sender, Kind.DATA, Kind.EVENT, Kind.REQUEST)
 
 
 def failure(err: int, text: str = "") -> OSError:
@@ -102,8 +124,8 @@ def time_limit(seconds: Optional[float]) -> int:
 
 
 def deadline(seconds: Optional[float]) -> float:
-    """Convert a timeout to a time of time.monotonic()"""
-    return math.inf if seconds is None else time.monotonic() + seconds
+    """Convert a timeout to a time of now()"""
+    return math.inf if seconds is None else now() + seconds
 
 
 def as_buffer(data: Data) -> Any:
@@ -125,24 +147,11 @@ def encode_headers(headers: Headers) -> bytes:
     if not headers:
         return b""
 
-    text = ffi.new("char[]", lib.DMRING_HEADERS_MAX + 1)
-    for name, value in headers.items():
-        if not isinstance(name, str) or not isinstance(value, str):
-            raise TypeError(f"the name and the value of header {name!r} must be str")
-        if "\0" in name or "\0" in value:
-            raise OSError(errno.EINVAL, f"header {name!r} has a NUL character")
-        check(lib.dmring_header_add(text, len(text), name.encode(errors="surrogateescape"),
-                                    value.encode(errors="surrogateescape")))
-    return bytes(ffi.string(text))
+    text: bytes = native.join_headers(headers)
+    return text
 
 
 def decode_headers(text: bytes) -> dict[str, str]:
     """Convert the library's text of headers"""
-    headers: dict[str, str] = _lib.parse_headers(text)
+    headers: dict[str, str] = native.parse_headers(text)
     return headers
-
-
-def refusal_text(why: str) -> bytes:
-    """Fit an error message to dmring_refuse_why(), which takes one short line"""
-    line = "".join(c if c.isprintable() else " " for c in why).encode()
-    return line[:lib.DMRING_WHY_SIZE - 1].decode(errors="ignore").encode()

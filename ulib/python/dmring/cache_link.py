@@ -62,6 +62,7 @@ class _CacheRing(Ring):
 
     def _start(self) -> None:
         super()._start()
+        self._has_shown_fd = True       # dmring_caught_up() does not see what is read ahead
         self._mark = ffi.new("unsigned long long *")
 
     def caught_up(self, topic: bytes, lookup: Lookup) -> int:

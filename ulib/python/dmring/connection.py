@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The library's connection, as the blocking and the asyncio class use it.
+"""The library's multiplexer and its connection, as the blocking and the asyncio class use them.
+
+The multiplexer does all the reading. Any thread may use it, because native.Mux serializes the
+calls. A thread that may block sends and calls on the connection itself.
 
 A method whose last argument is timeout_ms makes one attempt. It returns a result of the library,
 which is in PENDING if the attempt has to be repeated.
@@ -8,24 +11,26 @@ from __future__ import annotations
 
 import _thread
 import errno
+import itertools
 import threading
-from dataclasses import fields
-from typing import Any, Optional, Protocol
+from collections import deque
+from typing import Any, Optional
 
-from dmring import _lib, linger, private
+from dmring import linger, private
 from dmring._lib import ffi, lib
 from dmring.base import (LOG, Data, Headers, Kind, Message, as_buffer, check, deadline,
-                         encode_headers, encode_name, failure, refusal_text, time_limit)
-from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
-                                call_error)
+                         encode_headers, encode_name, failure, native, time_limit)
+from dmring.call_errors import (CallError, CallNotExecuted, CallOutcomeUnknown, Failure, call_error,
+                                result_error)
+from dmring.fork import notice_fork
 from dmring.positions import Positions
 from dmring.resource import Resource
+from dmring.stream import INBOX, Stream
 
 TIMED_OUT = -errno.ETIMEDOUT
 PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
 LOST = -errno.ECONNRESET
 DRAINED = -errno.ESHUTDOWN
-DRAIN_RESULTS = (DRAINED, -errno.ETIME, -errno.ECONNRESET)
 DRAIN_SECONDS = 30
 TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
@@ -41,21 +46,10 @@ NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
 MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
 post = lib.ring_post
 
-lib.ring_add_functions()
-_KINDS = {kind.value: kind for kind in Kind}
-_lib.bind(Message, tuple(field.name for field in fields(Message)),
-          tuple(map(_KINDS.get, range(max(Kind) + 1))))
-_receive = _lib.receive
-
-
-class Address(Protocol):
-    """What the answer to a request needs of it"""
-
-    @property
-    def kind(self) -> Kind: ...
-
-    @property
-    def ref(self) -> int: ...
+# A record of Mux.read() is a tuple of these. The last two are None except in a request.
+Record = tuple[Any, ...]
+TYPE, ID, ERROR, VALUE, NAME, HEADERS, PAYLOAD, DEADLINE, SENDER = range(9)
+READY, RESULT, CALLED = lib.DMRING_MUX_READY, lib.DMRING_MUX_RESULT, lib.DMRING_MUX_REQUEST
 
 
 def reply_of(call: Any) -> bytes:
@@ -79,45 +73,50 @@ def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
 
 
 class Connection(Resource):
-    """A struct dmring of dmring_connect(). The library rejects the NULL of a closed one."""
+    """pointer is the struct dmring. The library rejects the NULL of a closed one."""
 
     def __init__(self, name: str, flags: int, process: bool, max_requests: int,
                  backlog: int, close_timeout: Optional[float]) -> None:
         opts = ffi.new("struct dmring_opts *", {
             "size": ffi.sizeof("struct dmring_opts"),
-            "flags": flags | lib.DMRING_LAZY | lib.DMRING_INTERRUPT,
+            "flags": flags | lib.DMRING_INTERRUPT,
             "scope": lib.DMRING_PROCESS if process else 0, "max_requests": max_requests,
             "backlog": backlog})
         process = private.redirect(opts)
 
-        def connect() -> Any:
-            handle = ffi.new("struct dmring **")
-            check(lib.dmring_connect(handle, encode_name(name), opts, 0))
-            return handle[0]
+        notice_fork()
+        handle = ffi.new("struct dmring_mux **")
+        check(lib.dmring_mux_open_inbox(handle, encode_name(name), opts))
+        self.mux = native.Mux(int(ffi.cast("uintptr_t", handle[0])), name)
+        self._raw_mux = handle[0]       # valid as long as pointer
 
         self.name = name
         self.is_process = process
         self.max_requests = max_requests
         self.follows_fork = True
-        self.paused = 0     # DMRING_PAUSE_*
-        self._has_sent_jobs = False
-        self.closing = linger.Linger(close_timeout)
+        self.ids = itertools.count(INBOX + 1)       # of queues, operations and cookies
+        self.inbox = Stream(self.mux, INBOX)
+        self.streams = {INBOX: self.inbox}          # all that have a queue, by ID
+        self.has_sent_jobs = False
+        self.closing = linger.Linger(close_timeout, self.mux.close)
         self._start_in_process()
-        super().__init__("ring", connect, self.closing.free, wake=lib.dmring_wake)
+        super().__init__("ring", lambda: lib.dmring_mux_connection(handle[0]), self.closing.free,
+                         wake=lib.dmring_wake)
         linger.senders.add(self)
-        self._address = int(ffi.cast("uintptr_t", self.pointer))
         self.observe()
 
     def _start_in_process(self) -> None:
         # gevent does not replace these locks. A greenlet never waits while it holds one.
         self.reading: threading.RLock = getattr(_thread, "RLock")()
-        self.routing: threading.RLock = getattr(_thread, "RLock")()     # see router.py
+        self.routing: threading.RLock = getattr(_thread, "RLock")()     # streams and their readers
         self.changing: threading.RLock = getattr(_thread, "RLock")()    # subscriptions and services
+        self.records: deque[Record] = deque()   # read from the multiplexer, and not yet passed on
         self.epoch: Optional[int] = None        # ring_epoch() when it was last seen attached
-        self._is_lost = False                   # the log says so
+        self._is_lost = self._lacks_quorum = False      # the log says so
         self.positions, self.job_positions = Positions(), Positions(stays_open=True)
         self.drain_by: Optional[float] = None   # the deadline of a drain that has begun
         self.end: Optional[OSError] = None      # why nothing more can be read
+        self.is_over = False                    # the multiplexer has had its last record
         self._is_end_unraised = False           # only the log has that error
 
     def leave_to_parent(self) -> None:
@@ -125,14 +124,24 @@ class Connection(Resource):
         if self.follows_fork:
             self.lock = threading.RLock()
             self._start_in_process()
+            self.mux.forked()
+            for stream in self.streams.values():
+                stream.leave_to_parent()
         else:
+            self.mux.shut(False)
             super().leave_to_parent()
 
     def close(self) -> None:
         """Fail all further calls. closing.finish() must follow."""
-        if (self._has_sent_jobs or self.accepted()) and not self.closed:
+        if (self.has_sent_jobs or self.accepted()) and not self.closed:
             self.closing.begin(self.pointer)
+        self.mux.shut(True)
         super().close()
+
+        self.records.clear()
+        for stream in list(self.streams.values()):
+            stream.items.clear()
+            stream.wake()
 
     def linger(self, began: float) -> None:
         """The program ends. Its other threads may still use the connection."""
@@ -191,6 +200,18 @@ class Connection(Resource):
             LOG.warning('not connected to ring "%s", and trying again: %s', self.name,
                         failure(-errno.ENOTCONN).strerror)
 
+    def observe_quorum(self) -> None:
+        """For a program that waits, and so may not be reading. It may need a system call."""
+        if self.epoch is not None:
+            self._note_quorum(lib.dmring_quorum_get(self.pointer or NULL, NULL) != -errno.ENOLINK)
+
+    def _note_quorum(self, has_quorum: bool) -> None:
+        lacked, self._lacks_quorum = self._lacks_quorum, not has_quorum
+        if lacked and has_quorum:
+            LOG.warning('this host has a quorum of ring "%s" again', self.name)
+        elif not (lacked or has_quorum):
+            LOG.warning('this host has no quorum of ring "%s"; see "ringctl health"', self.name)
+
     def _note_attached(self, epoch: int) -> None:
         was_lost, self._is_lost = self._is_lost, False
         last, self.epoch = self.epoch, epoch
@@ -210,19 +231,49 @@ class Connection(Resource):
             return False
         raise self.failure(TIMED_OUT if state == lib.DMRING_STATE_CONNECTING else -errno.ENOTCONN)
 
-    def take(self, timeout_ms: int) -> Any:
-        """Return the next Message, or a negative int. Only one thread at a time may do so."""
-        ring = self.pointer     # keeps the handle valid if another thread closes the ring
-        try:
-            return _receive(0 if ring is None else self._address, timeout_ms)
-        finally:
-            del ring
+    # Reading
 
-    def pause(self, kinds: int) -> None:
-        """Pause these DMRING_PAUSE_*. Resuming is always safe, because each read decides again."""
-        if kinds != self.paused:
-            self.paused = kinds
-            lib.dmring_pause_only(self.pointer or NULL, kinds)
+    def accept(self, record: Record) -> None:
+        """Take a record about the connection's state"""
+        if record[TYPE] == lib.DMRING_MUX_STATE:
+            self.observe()
+            if record[VALUE] == lib.DMRING_STATE_ATTACHED:
+                self._note_quorum(not record[ERROR])
+        elif record[TYPE] == lib.DMRING_MUX_DRAINED:
+            self.note_end(OSError(-DRAINED, "the connection is drained"))
+        elif record[TYPE] == lib.DMRING_MUX_END:
+            self.is_over = True
+            self.note_end(failure(record[ERROR] or DRAINED, record[PAYLOAD].decode(errors="replace")
+                                  or "the connection is drained"))
+
+    def has_ended(self, stream: Stream) -> bool:
+        """Will it get no further item?"""
+        return bool(self.end or stream.is_ended or self.closed)
+
+    def report_end(self, stream: Stream, timeout: Optional[float]) -> None:
+        """Raise the cause, if any. With a timeout, a second None would look like that timeout."""
+        if self.inherited:
+            raise self.failure(-errno.ENOTCONN)
+        if stream.is_ended:
+            self.free_queue(stream)
+        self.check_end()
+
+        if stream.has_reported_end and timeout is not None:
+            raise OSError(errno.ESHUTDOWN, "no further message will arrive: the subscription has "
+                          "ended, or the ring is drained or closed")
+        stream.has_reported_end = True
+
+    def free_queue(self, stream: Stream) -> None:
+        """Discard what an ended subscription still has"""
+        self.streams.pop(stream.id, None)
+        self.mux.discard(stream.id, len(stream.items))
+        stream.items.clear()
+
+    def _wake_readers(self) -> None:
+        for stream in list(self.streams.values()):
+            stream.wake()
+
+    # Subscriptions and services
 
     def set_subscribed(self, topic: bytes, is_prefix: bool, is_wanted: bool) -> None:
         """Subscribe or unsubscribe, unless that is the case already"""
@@ -231,11 +282,21 @@ class Connection(Resource):
         if result != (-errno.EEXIST if is_wanted else -errno.ENOENT):
             self.check(result)
 
-    def start_change(self, topic: bytes, is_prefix: bool, is_wanted: bool, cookie: int) -> int:
-        """Like set_subscribed(), without waiting. A reply with the cookie has the result."""
-        start = lib.dmring_subscribe_start if is_wanted else lib.dmring_unsubscribe_start
-        return int(start(self.pointer or NULL, topic, len(topic), is_prefix * lib.DMRING_PREFIX,
-                         cookie))
+    def start_unsubscribing(self, topic: bytes, is_prefix: bool) -> None:
+        """Nobody waits for the result. After a failure, messages still arrive, and get no queue."""
+        lib.dmring_unsubscribe_start(self.pointer or NULL, topic, len(topic),
+                                     is_prefix * lib.DMRING_PREFIX, 0)
+
+    def on_services(self, function: Any, name: str, *args: int) -> int:
+        """Call dmring_mux_offer() or a relative. They may block, so they bypass native.Mux."""
+        ring = self.pointer     # keeps the handle valid if another thread closes the ring
+        try:
+            return self.check(function(self._raw_mux, encode_name(name), *args) if ring else
+                              -errno.EINVAL)
+        finally:
+            del ring
+
+    # Sending
 
     def post(self, topic: Any, data: Any, headers: bytes, numbers: list[int],
              timeout_ms: int) -> int:
@@ -295,7 +356,7 @@ class Connection(Resource):
             self.positions.settle(self.accepted())
         raise error
 
-    def reply(self, request: Address, data: Data, headers: Headers, timeout_ms: int) -> int:
+    def reply(self, request: Message, data: Data, headers: Headers, timeout_ms: int) -> int:
         """Reply to the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0
@@ -304,14 +365,12 @@ class Connection(Resource):
         return int(lib.dmring_reply_with(self.pointer or NULL, request.ref, data, len(data),
                                          timeout_ms, encode_headers(headers) if headers else NULL))
 
-    def refuse(self, request: Address, error: int, why: str, timeout_ms: int) -> int:
+    def refuse(self, request: Message, how: Failure, timeout_ms: int) -> int:
         """Reject the request, unless it is one-way"""
         if request.kind is REQUEST and not request.ref:
             return 0
-        result = lib.dmring_refuse_why(self.pointer or NULL, request.ref, error, refusal_text(why))
-        if result == -errno.EAGAIN:
-            return self.wait(lib.DMRING_WAIT_WRITE, timeout_ms) or -errno.EAGAIN
-        return int(result)
+        return int(lib.dmring_refuse_with(self.pointer or NULL, request.ref, how.error, how.code,
+                                          how.text, timeout_ms, how.headers))
 
     def wait(self, what: int, timeout_ms: int) -> int:
         """Wait for DMRING_WAIT_*"""
@@ -328,49 +387,42 @@ class Connection(Resource):
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
 
-        if flags and flags & lib.DMRING_REQUEST_ONE_WAY:
-            self._has_sent_jobs = True
-
         call = lib.dmring_call_begin_with(self.pointer or NULL, name, data, len(data), cookie,
                                           flags, time_limit(timeout), text)
         if not call:
             raise CallNotExecuted(errno.ENOMEM, "cannot send the request: out of memory")
         return call
 
-    def error_of(self, call: Any, text: bytes = b"") -> CallError:
-        """Convert a failed struct dmring_result to an exception"""
-        kind: type[CallError] = CallNotExecuted
-        if not call.flags & lib.DMRING_REPLY_RING:
-            kind = HandlerError
-        elif call.flags & lib.DMRING_REPLY_UNKNOWN:
-            kind = CallOutcomeUnknown
-        why = (text or ffi.string(call.why)).decode(errors="replace")
-        return call_error(kind, -call.error, why)
+    def result_of(self, call: Any, as_message: bool) -> Any:
+        """Return the reply in a struct dmring_result, or raise its error"""
+        if not call.error:
+            return message_of(call) if as_message else reply_of(call)
+
+        outcome = lib.dmring_outcome(call.error, call.flags)
+        has_text = outcome == lib.DMRING_HANDLER_FAILED and (call.len or ffi.string(call.code))
+        raise result_error(outcome, -call.error, ffi.string(call.code), ffi.string(call.headers),
+                           reply_of(call) if has_text else ffi.string(call.why))
 
     def closed_during_call(self) -> CallError:
         """Return the exception of a call that close() has ended"""
         return call_error(CallOutcomeUnknown, *self.failure(-errno.ENOTCONN).args)
 
-    def serve_self(self) -> None:
-        """A reader then gets the end of a drain twice, and own calls in between."""
-        self.check(lib.dmring_serve_self(self.pointer or NULL))
-
-    def has_request(self, number: int) -> bool:
-        """Does a request need the withdrawn service? That of take() counts until the next one."""
-        return bool(lib.dmring_has_request(self.pointer or NULL, number))
+    # The end
 
     def begin_drain(self, timeout: Optional[float]) -> float:
         """Return the deadline, which is that of the first call"""
         if self.drain_by is None:
             self.drain_by = deadline(timeout)
-            lib.dmring_drain(self.pointer or NULL, time_limit(timeout))
+            self.mux.drain(timeout)
         return self.drain_by
 
     def note_end(self, error: OSError) -> None:
         """The stream has ended. No reader may be there to raise the error, so it is logged."""
-        if self.end:
+        if self.end and self.end.errno != -DRAINED:
             return
+
         self.end, self._is_end_unraised = error, True
+        self._wake_readers()
         if error.errno != -DRAINED:
             LOG.error('no longer reading or serving ring "%s": %s', self.name, error.strerror)
 

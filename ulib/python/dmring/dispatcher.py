@@ -1,66 +1,55 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """The thread that reads a blocking Ring once it has a handler, or a subscription with a reader.
 
-    library --> the thread --+--> the Ring's inbox --> next(), "for"
-                             +--> a Feed ------------> its reader, or its handler in a pool
-                             +--> the handler of a service, in another pool
-
-Under gevent, these threads are greenlets. Connection.routing protects all state.
+It wakes the readers of the multiplexer's queues, and starts the handlers in two pools. Under
+gevent, these threads are greenlets. Connection.routing protects all state.
 """
 from __future__ import annotations
 
 import errno
 import os
 import queue
+import select
 import threading
-import weakref
 from contextlib import suppress
 from contextvars import Context
 from functools import partial
-from time import monotonic
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, Optional
 
 from dmring import green
-from dmring.base import LOG, Message, deadline
-from dmring.connection import (DATA, LOOK_SECONDS, PENDING, POLL_SECONDS, REPLY, REQUEST,
-                               REQUESTS, Connection)
-from dmring.inbox import Feed, Inbox
-from dmring.lag import SAMPLE_SECONDS, LagMeter
-from dmring.router import Router
+from dmring.base import LOG, Message, deadline, milliseconds, now
+from dmring.connection import LOOK_SECONDS, Connection
 from dmring.server import Services
+from dmring.stream import Stream
+from dmring.subscription import Subscriptions
 from dmring.thread_server import Server
 from dmring.threads import start_plain_thread
 from dmring.workers import Workers
 
-FEED_THREADS = 256      # so many handlers of subscriptions can be stuck before they delay others
+HANDLER_THREADS = 256   # so many handlers of subscriptions can be stuck before they delay others
 
 
 class Dispatcher:
-    """Takes what the thread reads, and passes it on. It belongs to the process pid."""
+    """It belongs to the process pid.
 
-    def __init__(self, connection: Connection, router: Router, services: Services,
-                 write: Callable[..., Any], has_offered: Callable[[], bool]) -> None:
+    has_ended: no message will arrive any more, but own calls may follow."""
+
+    def __init__(self, connection: Connection, subscriptions: Subscriptions,
+                 services: Services) -> None:
         self.pid = os.getpid()
-        self._connection, self._router, self._has_offered = connection, router, has_offered
-        self._server = Server(connection, services, write, self._update_pause)
-        self.places = self._server.places
-        self.has_ended = threading.Event()      # the stream, but own calls may follow
-        self._is_reading = True
+        self.server = Server(connection, services)
+        self.has_ended = threading.Event()
+        self._connection, self._subscriptions = connection, subscriptions
         self._thread: Optional[threading.Thread] = None
 
-        self._pool = Workers(FEED_THREADS, start_plain_thread)
-        self._running_feeds = 0
-        self._handlers: weakref.WeakSet[Any] = weakref.WeakSet()    # the threads of both pools
-        router.run_handler = self._start_handler
+        self._pool = Workers(HANDLER_THREADS, start_plain_thread)
+        self._running: dict[Stream, Any] = {}       # as in Server
         self._deferred: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
-        router.defer = self._deferred.put
+        subscriptions.defer = self._deferred.put
 
-        self._reader: Any = None    # the last thread that has read the Ring's own inbox
-        self._is_woken = False      # for the next read of that inbox
-
-    def start(self, read: Callable[[float], object]) -> None:
-        """Start the thread. read waits up to so many seconds, and gives its result to accept()."""
-        self._thread = start_plain_thread(partial(self._run, read))
+    def start(self, read: Callable[[], bool], waiters: Optional[green.Waiters]) -> None:
+        """Start the thread. read passes on some records, and returns whether there are more."""
+        self._thread = start_plain_thread(partial(self._run, read, waiters))
 
     def join(self, seconds: float) -> None:
         """Wait until the thread has ended"""
@@ -69,155 +58,111 @@ class Dispatcher:
 
     def is_handler(self) -> bool:
         """Is the caller a handler?"""
-        return green.current_task() in self._handlers
+        return green.current_task() in [*self.server.running.copy().values(),
+                                        *self._running.copy().values()]
 
     def is_busy(self) -> bool:
         """Is a handler running, or about to?"""
-        return bool(self._server.running or self._running_feeds)
+        return bool(self.server.running or self._running)
 
     # The thread
 
-    def accept(self, result: Union[Message, int]) -> None:
-        """Pass on a result of Connection.take(), with the lock held"""
+    def _run(self, read: Callable[[], bool], waiters: Optional[green.Waiters]) -> None:
         connection = self._connection
-        if not isinstance(result, int):
-            self._accept_message(result)
-        elif result == -errno.ECANCELED:
-            self.wake()
-        elif result == -errno.EOVERFLOW:
-            self._router.put_gap(connection.failure(result))
-        elif result not in PENDING and not connection.closed:
-            self.accept_end(connection.failure(result))
-
-    def accept_end(self, error: OSError) -> None:
-        """End the stream, with the lock held. Own calls can follow the first end."""
-        self._is_reading = not self._connection.end
-        self._connection.note_end(error)
-        self._announce_end()
-
-    def _announce_end(self) -> None:
-        self._router.wake_all()
-        self.has_ended.set()
-
-    def _accept_message(self, message: Message) -> None:
-        if message.kind is DATA:
-            return self._router.put(message)
-        if message.kind is REPLY:   # to the end of an abandoned subscription
-            return None
-        if message.kind is not REQUEST:
-            return self._router.put_event(message)
-
-        with self._connection.changing:     # serve() may be about to register the handler
-            if message.service in self._server.services:
-                self._server.start(message, self._enter)
-            else:
-                self._router.inbox.put(message)
-
-    def _run(self, read: Callable[[float], object]) -> None:
+        ring = connection.pointer       # keeps the descriptor open
         try:
-            self._read_all(read)
+            self._read_all(read, waiters if green.is_active() else None)
         except Exception as error:      # such as a thread that cannot start
-            self._connection.note_end(OSError(errno.EIO, f"{type(error).__name__}: {error}"))
+            if not connection.closed:
+                connection.is_over = True
+                connection.note_end(OSError(errno.EIO, f"{type(error).__name__}: {error}"))
         finally:
-            with self._connection.routing:
-                self._announce_end()
+            self.has_ended.set()
+            del ring
 
-    def _read_all(self, read: Callable[[float], object]) -> None:
-        connection, lag, sample_at = self._connection, LagMeter(self._connection), 0.0
-        while self._is_reading and not connection.closed:
+    def _read_all(self, read: Callable[[], bool], waiters: Optional[green.Waiters]) -> None:
+        connection = self._connection
+        sleep = self._sleeper(waiters)
+
+        while not (connection.is_over or connection.closed or self.pid != os.getpid()):
             while not self._deferred.empty():
                 self._deferred.get()()
 
-            with connection.routing:
-                self._update_pause()
-                if monotonic() > sample_at:
-                    sample_at = deadline(SAMPLE_SECONDS)
-                    lag.sample(self._router.read_inboxes(self._expects_reader()))
+            has_more = read()
+            if connection.end:
+                self.has_ended.set()
+            if not (has_more or connection.is_over):
+                sleep()
+            elif waiters:
+                waiters.take_turns()
 
-            # Readers do not end a pause, because that would cost each message two system calls.
-            read(POLL_SECONDS if connection.paused else LOOK_SECONDS)
+    def _sleeper(self, waiters: Optional[green.Waiters]) -> Callable[[], object]:
+        if waiters:
+            return partial(waiters.wait, green.READ, LOOK_SECONDS)
 
-    def _update_pause(self) -> None:
-        kinds = self._router.paused_kinds(self._has_offered(), self._server.services.has_served,
-                                          self._expects_reader)
-        self._connection.pause(kinds | (REQUESTS if self._server.is_full() else 0))
-
-    def _expects_reader(self) -> bool:
-        """Otherwise the Ring's reader may never come, and backpressure would stop the ring."""
-        if self._has_offered():
-            return True
-        if self._reader is not None:
-            return green.is_alive(self._reader)
-        return bool(self._router.plain) and not self._connection.drain_by
+        poller = select.poll()
+        poller.register(self._connection.mux.fd(), select.POLLIN)
+        return partial(poller.poll, milliseconds(LOOK_SECONDS))
 
     # The handlers of subscriptions
 
-    def _enter(self) -> None:
-        self._handlers.add(green.current_task())
+    def start_handler(self, stream: Stream) -> None:
+        """The stream has items again. The caller holds the lock."""
+        if not stream.is_running:
+            stream.is_running, self._running[stream] = True, None
+            self._pool.post(partial(self._handle_all, stream))
 
-    def _start_handler(self, feed: Feed) -> None:
-        feed.is_running = True
-        self._running_feeds += 1
-        self._pool.submit(partial(self._handle_all, feed))
+    def _handle_all(self, stream: Stream) -> None:
+        connection, handler, items = self._connection, stream.handler, stream.items
+        self._running[stream] = green.current_task()
 
-    def _handle_all(self, feed: Feed) -> None:
-        self._enter()
-        while True:
-            with self._connection.routing:
-                if not feed.items or self._connection.closed:
-                    feed.is_running = False
-                    self._running_feeds -= 1
-                    return
-                function, argument = feed.next_call()
+        while self._refill(stream):
+            with suppress(IndexError):      # unsubscribe() also empties the items
+                while connection.pointer is not None:
+                    item = items.popleft()
+                    try:
+                        if type(item) is Message:
+                            Context().run(handler, item)
+                        elif stream.on_gap:
+                            Context().run(stream.on_gap, item)
+                        else:
+                            self._subscriptions.log_gap(stream, item)
+                    except BaseException:       # also SystemExit, and gevent's Timeout
+                        LOG.exception("the handler of %s has failed", stream)
 
-            try:
-                if function:
-                    Context().run(function, argument)
-            except BaseException:       # also SystemExit, and gevent's Timeout
-                LOG.exception("the handler of %s has failed", feed)
+    def _refill(self, stream: Stream) -> bool:
+        with self._connection.routing:
+            if self._connection.pointer is None or not stream.fill():
+                stream.is_running = False
+                del self._running[stream]
+            return stream.is_running
 
     # Readers
 
-    def wake(self) -> None:
-        """Cancel the current or the next read of the Ring's own inbox"""
-        with self._connection.routing:
-            self._is_woken = True
-            self._router.inbox.wake()
-
-    def next(self, inbox: Inbox, timeout: Optional[float]) -> Optional[Message]:
-        """Return the next item of the inbox, or None"""
-        end = deadline(timeout)
+    def next(self, stream: Stream, timeout: Optional[float], is_woken: Callable[[], bool] = bool,
+             before_wait: Callable[[], object] = bool) -> Optional[Message]:
+        """Return the next item of the stream, or None. Both functions run with the lock held."""
+        connection, end = self._connection, deadline(timeout)
         wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()      # safe in a signal handler
         waiter = partial(wakeups.put, None)
         try:
             while True:
-                with self._connection.routing:
-                    is_done, message = self._try_next(inbox, timeout, waiter)
-                if is_done or monotonic() >= end:
-                    return message
+                with connection.routing:
+                    if waiter not in stream.waiters:
+                        stream.waiters.append(waiter)
+                    if is_woken():
+                        return None
+                    if message := stream.get():
+                        return message
+                    if connection.has_ended(stream):
+                        connection.report_end(stream, timeout)
+                        return None
+                    before_wait()
+
+                if now() >= end:
+                    return None
                 with suppress(queue.Empty):
-                    wakeups.get(timeout=max(0, min(end - monotonic(), LOOK_SECONDS)))
+                    wakeups.get(timeout=max(0, min(end - now(), LOOK_SECONDS)))
         finally:
-            with self._connection.routing:
-                if waiter in inbox.waiters:
-                    inbox.waiters.remove(waiter)
-
-    def _try_next(self, inbox: Inbox, timeout: Optional[float],
-                  waiter: Callable[[], None]) -> tuple[bool, Optional[Message]]:
-        if inbox is self._router.inbox:
-            self._reader = green.current_task()
-            was_woken, self._is_woken = self._is_woken, False
-            if was_woken:
-                return True, None
-
-        while inbox.items:
-            if message := inbox.get():
-                return True, message
-        if self._router.is_over(inbox):
-            self._router.report_end(inbox, timeout)
-            return True, None
-
-        if waiter not in inbox.waiters:
-            inbox.waiters.append(waiter)
-            self._update_pause()
-        return False, None
+            with connection.routing, suppress(ValueError):
+                stream.waiters.remove(waiter)

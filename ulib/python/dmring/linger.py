@@ -5,13 +5,12 @@ from __future__ import annotations
 import atexit
 import errno
 import math
-import time
 import weakref
 from contextlib import contextmanager, nullcontext
-from typing import Any, ContextManager, Iterator, Optional, Protocol
+from typing import Any, Callable, ContextManager, Iterator, Optional, Protocol
 
 from dmring._lib import ffi, lib
-from dmring.base import LOG, check, milliseconds, time_limit
+from dmring.base import LOG, check, milliseconds, now, time_limit
 from dmring.resource import Closing
 
 CLOSE_SECONDS: float = lib.DMRING_LINGER_MS / 1000
@@ -32,9 +31,10 @@ senders: weakref.WeakSet[Sender] = weakref.WeakSet()
 class Linger:
     """The wait of one struct dmring, which outlasts its Connection while calls are in flight.
 
-    seconds: its bound."""
+    seconds: its bound. close: frees the handle, with the result of dmring_detach()."""
 
-    def __init__(self, seconds: Optional[float]) -> None:
+    def __init__(self, seconds: Optional[float], close: Callable[[], int]) -> None:
+        self._close = close
         self.seconds = math.inf if seconds is None else seconds
         self._closed_at: Optional[float] = None
         self._handle: Any = None    # keeps the member attached from begin() to finish()
@@ -56,7 +56,7 @@ class Linger:
 
     def begin(self, ring: Any) -> None:
         """The program closes the connection."""
-        self._closed_at, self._handle = time.monotonic(), ring
+        self._closed_at, self._handle = now(), ring
 
     def pauses(self) -> Iterator[float]:
         """A task or greenlet sleeps for each of these seconds. Then finish() does not block."""
@@ -85,9 +85,9 @@ class Linger:
         try:
             if lib.dmring_linger_poll(ring, 0):
                 with self._unattended():
-                    self.wait(ring, time.monotonic())
+                    self.wait(ring, now())
         finally:
-            if result := lib.dmring_detach(ring):
+            if result := self._close():
                 with self._unattended():
                     check(result)
 
@@ -95,7 +95,7 @@ class Linger:
         return logged() if self._closed_at else _failing_the_program()
 
     def _time_left(self, began: float) -> float:
-        return began + self.seconds - time.monotonic()
+        return began + self.seconds - now()
 
     def _poll(self, ring: Any, began: float, step: float) -> bool:
         left = self._time_left(began)
@@ -147,7 +147,7 @@ def _failing_the_program() -> Iterator[None]:
 
 @atexit.register
 def _linger_at_exit() -> None:
-    began = time.monotonic()
+    began = now()
     for sender in list(senders):
         with _failing_the_program():
             sender.linger(began)

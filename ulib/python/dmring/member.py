@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import errno
-from typing import Any, Iterable, Optional
+from typing import Any, Callable, Collection, Iterable, Optional
 
 from dmring import private
 from dmring._lib import ffi, lib
-from dmring.base import Topic, encode_name
-from dmring.connection import Connection
+from dmring.base import Topic, encode_name, now
+from dmring.connection import MESSAGES, REQUESTS, Connection
 from dmring.linger import CLOSE_SECONDS, Confirming, logged
-from dmring.router import Router
-from dmring.server import Service, Services
-from dmring.subscription import key_of
+from dmring.server import Services, check_limit
+from dmring.stream import INBOX, Stream
+from dmring.subscription import Subscriptions, key_of
+
+GRACE_SECONDS = 1   # after a drain's deadline, for the multiplexer to report it
 
 
 def _flags(messages: bool, echo: bool, events: bool, lossy: bool, lag_limit: bool,
@@ -61,20 +63,18 @@ class Member(Confirming):
         close_timeout: how long close() waits for confirmations; None is no limit."""
         if backlog is not None and backlog < 1:
             raise ValueError("backlog must be a positive number of bytes, or None")
-        if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
-            raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
+        check_limit(max_requests)
 
         flags = _flags(messages, echo, events, lossy, lag_limit, confirms)
         self._connection = Connection(name, flags, process, max_requests or 0, backlog or 0,
                                       close_timeout)
-        self._router = Router(self._connection)
-        self._services: dict[str, bool] = {}        # whether each has a handler
-        self._handled = Services()
+        self._subscriptions = Subscriptions(self._connection)
+        self._handled = Services(self._connection)
+        self._offered: dict[str, int] = {}      # the services without a handler, and their numbers
 
         try:
             for service in [services] if isinstance(services, str) else services:
-                self._offer(service)
-                self._has_offered = True
+                Member.offer(self, service)
             self._start()
         except BaseException:
             self._connection.close()
@@ -104,27 +104,31 @@ class Member(Confirming):
 
     def offer(self, service: str) -> int:
         """Start serving the service. Returns the number that requests carry in Message.service."""
-        number = self._offer(service)
-        self._has_offered = True
-        return number
+        connection, number = self._connection, ffi.new("uint32_t *")
+        with connection.routing:    # the first request must find its way to the inbox
+            connection.check(lib.dmring_offer(self._r, encode_name(service), number))
+            connection.mux.queue_requests(number[0])
+            self._offered[service], self._has_offered = number[0], True
+        return int(number[0])
 
     def withdraw(self, service: str) -> None:
         """Stop serving the service, or raise FileNotFoundError.
 
         Requests that have arrived are still delivered, and need a reply."""
-        with self._connection.changing:
-            self._connection.check(lib.dmring_withdraw(self._r, encode_name(service)))
-            self._handled.withdraw(service, self._connection.has_request)
-        self._services.pop(service, None)
+        if service not in self._offered:
+            return self._handled.withdraw(service)
+
+        self._connection.check(lib.dmring_withdraw(self._r, encode_name(service)))
+        self._offered.pop(service, None)
 
     def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
         """End all subscriptions with the same arguments, or raise FileNotFoundError.
 
         Messages that have arrived stay readable."""
-        router, key = self._router, key_of(topic, prefix)
-        is_known = router.wants(key)
-        router.remove(key)
-        router.apply(key)
+        table, key = self._subscriptions, key_of(topic, prefix)
+        is_known = table.wants(key)
+        table.remove(key)
+        table.apply(key)
         if not is_known:
             raise OSError(errno.ENOENT, "this member has no such subscription")
 
@@ -139,14 +143,28 @@ class Member(Confirming):
         An asyncio Ring reads by itself, so its descriptor does not show messages."""
         return self._connection.check(lib.dmring_fd(self._r))
 
-    def _offer(self, service: str, handled: Optional[Service] = None) -> int:
-        number = ffi.new("uint32_t *")
-        with self._connection.changing:     # the first request must find its handler
-            self._connection.check(lib.dmring_offer(self._r, encode_name(service), number))
-            self._handled.assign(number[0], handled)
+    def _hold_for_reader(self) -> None:
+        """A request that is taken before a reader wants it cannot go to another server."""
+        if not self._has_offered:
+            return
 
-        self._services[service] = handled is not None
-        return int(number[0])
+        connection, kinds = self._connection, 0
+        if not (self._handled.has_served or connection.inbox.waiters):
+            kinds = REQUESTS if self._subscriptions.queued else MESSAGES | REQUESTS
+        connection.mux.hold(kinds)
+
+    def _attend_only(self, looped: Collection[Stream], goes_on: Callable[[Any], bool]) -> None:
+        """A drain waits for a subscription only if its loop, or its last reader, goes on."""
+        for stream in list(self._connection.streams.values()):
+            if stream.handler is None and stream.id != INBOX:
+                is_read = stream in looped or stream.reader and goes_on(stream.reader)
+                self._connection.mux.attend(stream.id, bool(is_read or stream.waiters))
+
+    def _check_drain_time(self, end: float) -> None:
+        """The multiplexer knows best what it waits for, but a reader may outlast it."""
+        if now() > end + (0 if self._connection.is_over else GRACE_SECONDS):
+            self._connection.check_end()
+            raise TimeoutError(errno.ETIME, "the drain has timed out: a reader is still busy")
 
     @property
     def _r(self) -> Any:

@@ -3,26 +3,44 @@
 from __future__ import annotations
 
 import errno
-import math
-import time
+from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import cached_property
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Iterator, Optional
 
-from dmring.base import Data, Headers, Message, decode_headers
-from dmring.call_errors import CallNotExecuted, call_error
-from dmring.connection import REQUEST, Connection
+from dmring._lib import lib
+from dmring.base import Data, Headers, Sender, decode_headers, encode_headers, now
+from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal
+from dmring.connection import DEADLINE, HEADERS, ID, PAYLOAD, SENDER, Record
 
 
 class Debt:
-    """The answer that a server owes. This Address keeps no payload and no Request alive."""
-    __slots__ = "ref", "deadline", "is_open"
-    kind = REQUEST
+    """The answer that a server owes to its multiplexer. It keeps no payload or Request alive."""
+    __slots__ = "mux", "id", "deadline", "is_open"
 
-    def __init__(self, request: Message) -> None:
-        self.ref = request.ref
-        self.deadline = request.deadline or math.inf
+    def __init__(self, mux: Any, record: Record) -> None:
+        self.mux = mux
+        self.id: int = record[ID]
+        self.deadline: Optional[float] = record[DEADLINE]
         self.is_open = True
+
+    @property
+    def is_one_way(self) -> bool:
+        """As dmring_mux_is_one_way()"""
+        return bool(self.id >> 60 == lib.DMRING_MUX_ONE_WAY >> 60)
+
+    def has_expired(self) -> bool:
+        """Has the client stopped waiting?"""
+        return self.deadline is not None and self.deadline <= now()
+
+    def settle(self, answer: Callable[..., None], *args: Any) -> None:
+        """Call a method of the multiplexer. If that fails, the request stays unanswered."""
+        self.is_open = False
+        try:
+            answer(self.id, *args)
+        except (OSError, TypeError, ValueError, BufferError, OverflowError):
+            self.is_open = True
+            raise
 
 
 # A task that a handler starts gets a copy. It may outlast the request, so only an open Debt counts.
@@ -32,14 +50,30 @@ SERVING: ContextVar[Optional[Debt]] = ContextVar("dmring.serving", default=None)
 def inherited_timeout(service: str, timeout: Optional[float]) -> Optional[float]:
     """Limit the timeout of a call to the time that its handler's own client still waits"""
     debt = SERVING.get()
-    if debt is None or not debt.is_open or debt.deadline == math.inf:
+    if debt is None or not debt.is_open or debt.deadline is None:
         return timeout
 
-    left = debt.deadline - time.monotonic()
+    left = debt.deadline - now()
     if left <= 0:
         raise call_error(CallNotExecuted, errno.ETIMEDOUT, f'request to service "{service}" was '
                          "not sent: the deadline of the handler's own request has passed")
     return left if timeout is None else min(timeout, left)
+
+
+@contextmanager
+def awaiting_own_call(mux: Any, is_strict: bool) -> Iterator[None]:
+    """The caller's handler does not count against the limit of its service meanwhile.
+
+    A thread without a handler's context may work for any handler. Its call goes beyond the limit,
+    unless that is_strict because the program has chosen it."""
+    debt = SERVING.get()
+    number = debt.id if debt is not None and debt.is_open and debt.mux is mux else 0
+    is_counted = (number or not is_strict) and mux.await_own(number, True)
+    try:
+        yield
+    finally:
+        if is_counted:
+            mux.await_own(number, False)
 
 
 class RequestBase:
@@ -49,17 +83,17 @@ class RequestBase:
     headers: a dict of the client's headers.
     service: the name of the service.
     deadline: when the client stops waiting, by time.monotonic(); None for never.
-    one_way: the client wants no answer, so reply() and refuse() send nothing."""
+    one_way: the client wants no answer, so reply() and refuse() send nothing.
+    sender: None unless the ring has the option "identify"."""
 
-    def __init__(self, message: Message, service: str, connection: Connection,
-                 write: Callable[..., Any]) -> None:
-        self.data = message.data
+    def __init__(self, record: Record, service: str, debt: Debt) -> None:
+        self.data: bytes = record[PAYLOAD]
         self.service = service
-        self.deadline = message.deadline
-        self.one_way = not message.ref
-        self._headers = message._headers
-        self._debt = Debt(message)
-        self._connection, self._write = connection, write
+        self.deadline = debt.deadline
+        self.one_way = debt.is_one_way
+        self.sender: Optional[Sender] = record[SENDER]
+        self._headers: bytes = record[HEADERS]
+        self._debt = debt
 
     def __repr__(self) -> str:
         return f"Request(service={self.service!r}, data={self.data!r:.200})"
@@ -71,31 +105,31 @@ class RequestBase:
 
     def time_left(self) -> Optional[float]:
         """Return the seconds until the deadline, at least 0; None without a deadline"""
-        return None if self.deadline is None else max(0.0, self.deadline - time.monotonic())
+        return None if self.deadline is None else max(0.0, self.deadline - now())
 
-    def _begin_answer(self) -> None:
-        """If the answer then fails, the caller opens the debt again."""
+    def _reply(self, data: Data, headers: Headers) -> None:
+        if self._wants_answer():
+            self._debt.settle(self._debt.mux.reply, data, encode_headers(headers))
+
+    def _refuse(self, error: int | ApplicationError, why: str) -> None:
+        if self._wants_answer():
+            self._debt.settle(self._debt.mux.fail, *refusal(error, why))
+
+    def _wants_answer(self) -> bool:
+        """A one-way request keeps its place until its handler has ended."""
         if not self._debt.is_open and not self.one_way:
             raise OSError(errno.EALREADY,
                           f'the request to service "{self.service}" is already answered')
-        self._debt.is_open = False
+        return not self.one_way
 
 
 class Request(RequestBase):
     """A request to a blocking Ring. Any thread may answer it, once, also after its handler."""
 
     def reply(self, data: Data = b"", *, headers: Headers = None) -> None:
-        """Send the reply, waiting for buffer space if necessary"""
-        self._answer(self._connection.reply, data, headers)
+        """Send the reply. It waits in the Ring for buffer space if necessary."""
+        self._reply(data, headers)
 
-    def refuse(self, error: int, why: str = "") -> None:
-        """Reject it. The client gets a HandlerError with the errno, and up to 127 bytes of why."""
-        self._answer(self._connection.refuse, error, why)
-
-    def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
-        self._begin_answer()
-        try:
-            self._write(attempt, self._debt, *args)
-        except BaseException:
-            self._debt.is_open = True
-            raise
+    def refuse(self, error: int | ApplicationError, why: str = "") -> None:
+        """Reject it. The client gets the ApplicationError, or a HandlerError with the errno."""
+        self._refuse(error, why)

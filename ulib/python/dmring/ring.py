@@ -4,39 +4,37 @@ from __future__ import annotations
 
 import errno
 import inspect
-import itertools
 import os
-import sys
 import time
 import weakref
-from contextlib import nullcontext
+from contextlib import suppress
 from functools import partial
 from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 
 from dmring import green
 from dmring._lib import lib
 from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buffer, deadline,
-                         encode_headers, failure, milliseconds)
-from dmring.call_errors import CallNotExecuted
-from dmring.connection import (DRAIN_RESULTS, DRAIN_SECONDS, LOOK_SECONDS, NULL, PENDING,
-                               POLL_SECONDS, QUORUM_PAUSE, REPLY, TIMED_OUT, message_of, post,
-                               reply_of, request_flags)
+                         encode_headers, milliseconds, now)
+from dmring.call_errors import ApplicationError, CallNotExecuted, refusal
+from dmring.connection import (CALLED, DRAIN_SECONDS, ID, LOOK_SECONDS, MESSAGES, NULL, PENDING,
+                               POLL_SECONDS, READY, REQUESTS, RESULT, TIMED_OUT, TYPE,
+                               Record, post, request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
 from dmring.member import Member
 from dmring.request import Request, inherited_timeout
 from dmring.server import Service
+from dmring.stream import INBOX, Stream
 from dmring.subscription import key_of
-from dmring.thread_server import Handler, RequestHandler
+from dmring.thread_server import THREADS, Handler, RequestHandler
 from dmring.thread_subscription import Subscription
 from dmring.threads import in_signal_handler
 
 __all__ = ["Data", "Event", "Kind", "Message", "Request", "Ring", "Subscription", "Topic",
            "connect"]
 
-LOOK_MS = milliseconds(LOOK_SECONDS)
-DISPATCHED = 1      # the result of a read if the dispatcher has got what it read
+READ_AHEAD = 256    # the most messages that a fast reader takes from the connection at once
 
 
 def _check_handlers(*handlers: object) -> None:
@@ -56,13 +54,16 @@ class Ring(Member):
     ring. fileno() is then of no use."""
 
     def _start(self) -> None:
-        self._cookies = itertools.count(1)
         self._green: Optional[green.Waiters] = None
         # drain() waits for the threads of the "for" loops, and for those that serve with next().
         self._loops: weakref.WeakKeyDictionary[object, Any] = weakref.WeakKeyDictionary()
         self._servers: weakref.WeakKeyDictionary[Any, None] = weakref.WeakKeyDictionary()
         self._has_awaited_drain = False
         self._dispatcher: Optional[Dispatcher] = None
+        self._reader: Any = None    # the last thread that has read the inbox of the dispatcher
+        self._is_woken = False      # for the next read of the inbox
+        self._has_shown_fd = False
+        self._connection.mux.attend(INBOX, True)
 
     def wait_connected(self, timeout: Optional[float] = None) -> None:
         """Wait until this member is in its ring. A TimeoutError says what is missing."""
@@ -81,8 +82,9 @@ class Ring(Member):
         if positions.get().open_for is not positions.key and not confirm:
             positions.open(connection.accepted() + 1)
 
-        result = TIMED_OUT if confirm or headers else post(
-            connection.pointer or NULL, NULL, 0, data, len(data), 0)
+        result = TIMED_OUT if confirm else post(
+            connection.pointer or NULL, NULL, 0, data, len(data),
+            encode_headers(headers) if headers else NULL)
         if result != connection.epoch:
             self._finish_post(result, NULL, data, timeout, confirm, headers)
 
@@ -97,8 +99,9 @@ class Ring(Member):
         if positions.get().open_for is not positions.key and not confirm:
             positions.open(connection.accepted() + 1)
 
-        result = TIMED_OUT if confirm or headers else post(
-            connection.pointer or NULL, topic, len(topic), data, len(data), 0)
+        result = TIMED_OUT if confirm else post(
+            connection.pointer or NULL, topic, len(topic), data, len(data),
+            encode_headers(headers) if headers else NULL)
         if result != connection.epoch:
             self._finish_post(result, topic, data, timeout, confirm, headers)
 
@@ -134,50 +137,55 @@ class Ring(Member):
         connection = self._connection
         if connection.pointer is None:
             raise connection.failure(-errno.EINVAL)
-        if connection.end and timeout and not self._dispatcher:
-            raise type(connection.end)(*connection.end.args)    # None would look like a timeout
 
         if self._has_offered:
             self._servers[green.current_task()] = None
-        if not self._green and green.MONKEY in sys.modules:
-            self._detect_gevent()
         return self._read(timeout)
 
     def __iter__(self) -> Iterator[Message]:
         """Iterate over incoming messages until wake(), close() or the end of a drain"""
         notice_fork()
-        self._detect_gevent()
-        return self._loop(partial(self._read, None))
+        return self._loop(partial(self._read, None), self._connection.inbox)
 
     def wake(self) -> None:
         """Cancel the current or the next call of next()"""
-        if self._dispatcher and not self._connection.closed:
-            return self._dispatch().wake()
-
+        self._is_woken = True
         self._connection.check(lib.dmring_wake(self._r))
+        self._connection.inbox.wake()
         if self._green:
             self._green.wake(READ)
 
-    @overload
-    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False) -> None: ...
+    def fileno(self) -> int:
+        """Return the file descriptor, for select() or poll(). It never changes."""
+        self._has_shown_fd = True
+        return super().fileno()
 
     @overload
-    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True]) -> None: ...
+    def serve(self, service: str, handler: Handler, *, request: Literal[False] = False,
+              max_requests: Optional[int] = None) -> None: ...
+
+    @overload
+    def serve(self, service: str, handler: RequestHandler, *, request: Literal[True],
+              max_requests: Optional[int] = None) -> None: ...
 
     def serve(self, service: str, handler: Union[Handler, RequestHandler], *,
-              request: bool = False) -> None:
+              request: bool = False, max_requests: Optional[int] = None) -> None:
         """Serve the service with handler, in up to max_requests or else 64 threads.
 
         It returns the reply; None is an empty one. With request=True, it gets a Request instead of
         the payload. None then leaves the answer to the methods of that object. Each request starts
         with no context variables set.
 
-        An exception is logged. The client gets a HandlerError with its text, and with the errno of
-        an OSError or else EIO. A reply that is too large gives it EMSGSIZE."""
+        max_requests limits the handlers of this service, within the limit of connect().
+
+        The client gets an ApplicationError as it is. Any other exception is logged, and the client
+        gets a HandlerError with its text, and with the errno of a system error or else EIO. A reply
+        that is too large gives it EMSGSIZE."""
         _check_handlers(handler)
         self._dispatch()
-        self._connection.serve_self()
-        self._offer(service, Service(service, handler, request))
+        with self._connection.routing:      # the first request must find its handler
+            self._handled.offer(Service(service, handler, request, max_requests), THREADS)
+            self._review()
 
     def serve_forever(self) -> None:
         """Let the handlers run until close(), or until a drain and its handlers have ended"""
@@ -220,32 +228,33 @@ class Ring(Member):
             timeout = inherited_timeout(service, timeout)
 
         if one_way:
+            self._connection.has_sent_jobs = True
             self._connection.job_positions.open(self._connection.job_losses() + 1)
-        elif service in self._services:
+        elif service in self._offered or service in self._handled.offered:
             return self._call_own(flags, service, data, timeout, headers, reply)
         return self._call(flags, service, data, timeout, headers, reply)
 
     def _call_own(self, flags: int, service: str, *args: Any) -> Any:
         """Call a service that this Ring offers too. Another thread must be there to serve it."""
-        dispatcher, has_handler = self._dispatcher, self._services.get(service)
+        dispatcher, has_handler = self._dispatcher, service in self._handled.offered
         is_handled = has_handler and dispatcher and dispatcher.pid == os.getpid()
         if not (is_handled or self._readers() - {green.current_task()}):
             return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
 
-        with dispatcher.places.released() if dispatcher else nullcontext():
-            # The dispatcher would take the call although no reader is free, so others come first.
-            if dispatcher and not has_handler:
-                try:
-                    return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
-                except CallNotExecuted as error:
-                    if error.errno != errno.ESRCH:
-                        raise
+        # The dispatcher would take the call although no reader is free, so others come first.
+        if dispatcher and not has_handler:
+            try:
+                return self._call(flags | lib.DMRING_REQUEST_OTHERS, service, *args)
+            except CallNotExecuted as error:
+                if error.errno != errno.ESRCH:
+                    raise
 
+        with self._handled.awaiting(service):
             return self._call(flags, service, *args)
 
     def _call(self, flags: int, service: str, data: Data, timeout: Optional[float],
               headers: Headers, as_message: bool) -> Any:
-        cookie = next(self._cookies) if green.is_active() else 0
+        cookie = next(self._connection.ids) if green.is_active() else 0
         ring, call = self._r, None      # ring outlasts the call if another thread closes it
         try:
             call = self._connection.begin_call(service, data, timeout, flags, cookie, headers)
@@ -254,9 +263,7 @@ class Ring(Member):
                     raise self._connection.closed_during_call()
 
             self._connection.observe()
-            if call.error:
-                raise self._connection.error_of(call)
-            return message_of(call) if as_message else reply_of(call)
+            return self._connection.result_of(call, as_message)
         finally:
             if call:
                 lib.dmring_call_end(call)
@@ -264,7 +271,8 @@ class Ring(Member):
 
     def _outlasts_close(self, ring: Any, service: str, flags: int) -> bool:
         """A closed Ring serves nothing, so a call that it may have got itself would never end."""
-        if service in self._services and not flags & lib.DMRING_REQUEST_OTHERS:
+        is_own = service in self._offered or service in self._handled.offered
+        if is_own and not flags & lib.DMRING_REQUEST_OTHERS:
             return False
         return bool(lib.dmring_state(ring) == lib.DMRING_STATE_ATTACHED)
 
@@ -273,9 +281,9 @@ class Ring(Member):
         """Reply to a request, once, waiting for buffer space if necessary"""
         self._write(deadline(timeout), self._connection.reply, request, data, headers)
 
-    def refuse(self, request: Message, error: int, why: str = "") -> None:
-        """Reject a request. The client gets the errno, and up to 127 bytes of why."""
-        self._write(deadline(None), self._connection.refuse, request, error, why)
+    def refuse(self, request: Message, error: int | ApplicationError, why: str = "") -> None:
+        """Reject a request. The client gets the ApplicationError, or the errno and why."""
+        self._write(deadline(None), self._connection.refuse, request, refusal(error, why))
 
     def drain(self, timeout: Optional[float] = DRAIN_SECONDS) -> None:
         """Shut down gracefully: take no new requests, finish those that have arrived, and flush.
@@ -322,8 +330,9 @@ class Ring(Member):
             raise
         closing.finish()
 
-    def _loop(self, read: Callable[[], Optional[Message]]) -> Iterator[Message]:
+    def _loop(self, read: Callable[[], Optional[Message]], stream: Stream) -> Iterator[Message]:
         """read must be a new object, which then lives as long as the loop."""
+        setattr(read, "stream", stream)
         self._loops[read] = green.current_task()
         return iter(read, None)
 
@@ -334,38 +343,91 @@ class Ring(Member):
         with connection.routing:
             if self._dispatcher and self._dispatcher.pid == pid:
                 return self._dispatcher
-            if self._dispatcher:
-                self._router.leave_to_parent()
-            self._dispatcher = dispatcher = Dispatcher(connection, self._router, self._handled,
-                                                       self._answer, lambda: self._has_offered)
+            self._dispatcher = dispatcher = Dispatcher(connection, self._subscriptions,
+                                                       self._handled)
+            self._reader = None
+            connection.mux.pace_by_inbox(0)
+            connection.mux.hold(0)
 
-        dispatcher.start(self._read_for_dispatcher)
+            # In a child, the handlers have yet to ask for their queues.
+            for stream in connection.streams.values():
+                if stream.handler is not None:
+                    stream.fill()
+
+        # A reader may be asleep in the ring, and would then keep the dispatcher's wake-ups.
+        lib.dmring_wake(self._r)
+        self._detect_gevent()
+        if self._green:
+            self._green.wake(READ)
+        dispatcher.start(self._read_for_dispatcher, self._green)
         return dispatcher
 
-    def _read_for_dispatcher(self, seconds: float) -> None:
-        if self._green:
-            self._green.take_turns()
-        self._wait(READ, deadline(seconds), self._take)
+    def _read_for_dispatcher(self) -> bool:
+        with self._connection.routing:
+            self._review()
+            return self._read_records()
 
-    def _answer(self, attempt: Callable[..., int], *args: Any) -> None:
-        """The client may still be waiting when the quorum returns."""
-        while (result := self._wait(WRITE, deadline(None), attempt, *args)) == -errno.ENOLINK:
-            time.sleep(QUORUM_PAUSE)
-        self._connection.check(result)
+    def _review(self) -> None:
+        """Tell the multiplexer what the Ring's own reader is doing. The caller holds the lock."""
+        self._connection.mux.attend(INBOX, self._expects_reader())
+        self._hold_for_reader()
+
+    def _expects_reader(self) -> bool:
+        """Otherwise the Ring's reader may never come, and backpressure would stop the ring."""
+        connection = self._connection
+        if self._has_offered or connection.inbox.waiters:
+            return True
+        if connection.drain_by:
+            return self._reader in self._readers()
+        if self._reader is not None:
+            return green.is_alive(self._reader)
+        return bool(self._subscriptions.plain)
+
+    def _read_records(self) -> bool:
+        """Returns whether there may be more. The caller holds the lock."""
+        records = self._connection.records
+        has_more: bool = self._connection.mux.read(records)
+        with suppress(IndexError):      # close() empties them too
+            while records:
+                self._accept(records[0])
+                records.popleft()       # only now, in case of KeyboardInterrupt
+        return has_more
+
+    def _accept(self, record: Record) -> None:
+        kind, dispatcher = record[TYPE], self._dispatcher
+        if kind == READY and (stream := self._connection.streams.get(record[ID])):
+            if dispatcher and stream.handler is not None:
+                dispatcher.start_handler(stream)
+            stream.wake()
+        elif kind == CALLED and dispatcher:
+            dispatcher.server.start(record)
+        elif kind == RESULT and self._green:
+            self._green.wake(record[ID])
+        else:
+            self._connection.accept(record)
+
+    def _take_replies(self) -> bool:
+        """For gevent's hub. Messages and requests stay in the connection until somebody reads."""
+        connection = self._connection
+        with connection.routing:
+            if self._dispatcher and self._dispatcher.pid == os.getpid():
+                return False
+            connection.mux.hold(MESSAGES | REQUESTS)
+            return self._read_records()
 
     def _detect_gevent(self) -> bool:
         if not green.is_active():
             return False
-        self._green = self._green or green.Waiters(self._connection)
+        self._green = self._green or green.Waiters(self._connection, self._take_replies)
         return True
 
     def _wait(self, need: int, end: float, attempt: Callable[..., Any], *args: Any) -> Any:
         """Repeat an attempt of the Connection until the deadline, and return its last result"""
-        yields = self._detect_gevent()
+        yields, look_at = self._detect_gevent(), now() + LOOK_SECONDS / 2
         while True:
-            seconds = min(end - time.monotonic(), LOOK_SECONDS)
+            seconds = min(end - now(), LOOK_SECONDS)
             result = attempt(*args, 0 if yields else milliseconds(seconds))
-            if type(result) is Message or result not in PENDING:    # saves slow comparisons
+            if result not in PENDING:
                 return result
             if seconds <= 0:
                 return TIMED_OUT
@@ -373,6 +435,9 @@ class Ring(Member):
             if yields and self._green:
                 self._green.wait(need, seconds)
             self._connection.observe()
+            if now() > look_at:
+                look_at = deadline(LOOK_SECONDS)
+                self._connection.observe_quorum()
 
     def _write(self, end: float, attempt: Callable[..., int], *args: Any) -> None:
         self._connection.check(self._wait(WRITE, end, attempt, *args))
@@ -391,90 +456,79 @@ class Ring(Member):
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
 
-    def _take(self, timeout_ms: int) -> Any:
-        connection = self._connection
-        reading = connection.reading
+    def _read(self, timeout: Optional[float]) -> Optional[Message]:
+        if self._green:
+            self._green.take_turns()
+        if not self._is_woken and (message := self._connection.inbox.pop()):
+            return message
+
+        end = deadline(timeout)
+        while not self._dispatcher:
+            is_done, message = self._read_in_turn(timeout, min(end - now(), LOOK_SECONDS))
+            if is_done or now() >= end:
+                return message
+        return self._read_beside_dispatcher(timeout and max(end - now(), 0))
+
+    def _read_in_turn(self, timeout: Optional[float], seconds: float) -> tuple[bool, Any]:
+        """Without a dispatcher, one reader at a time reads the multiplexer, and sleeps in the ring.
+
+        Returns whether the read has ended, and its result."""
+        if self._detect_gevent() and self._green:
+            if not (outcome := self._try_read(timeout))[0] and seconds > 0:
+                self._green.wait(READ, seconds)
+            return outcome
+
+        reading, end = self._connection.reading, deadline(seconds)
         is_locked = True    # before the call, because KeyboardInterrupt can follow it at once
         try:
             if not reading.acquire(False):
-                is_locked, began = False, time.monotonic()
-                is_locked = reading.acquire(timeout=timeout_ms / 1000)
-                if not is_locked:
-                    return TIMED_OUT
-                timeout_ms = milliseconds(began + timeout_ms / 1000 - time.monotonic())
+                is_locked = False
+                is_locked = reading.acquire(timeout=max(seconds, 0))
+            if not is_locked:
+                return False, None
 
-            result = self._take_green(timeout_ms) if self._green else connection.take(timeout_ms)
-            return self._sort(result) if self._dispatcher or self._router.unread else result
+            if not (outcome := self._try_read(timeout))[0] and seconds > 0 and not self._dispatcher:
+                self._connection.wait(lib.DMRING_WAIT_READ, milliseconds(end - now()))
+                self._connection.observe()
+            return outcome
         finally:
             if is_locked:
                 reading.release()
 
-    def _take_green(self, timeout_ms: int) -> Any:
-        assert self._green
-        self._green.resume()
-        if self._dispatcher and (error := self._green.take_drain_result()):
-            with self._connection.routing:
-                self._dispatcher.accept_end(error)
-
-        result = self._connection.take(timeout_ms)
-        while type(result) is Message and result.kind is REPLY:
-            self._green.wake(result.ref)
-            result = self._connection.take(0)
-        return result
-
-    def _sort(self, result: Union[Message, int]) -> Union[Message, int]:
-        """A thread that was reading when the dispatcher started gives it the result too."""
-        with self._connection.routing:
+    def _try_read(self, timeout: Optional[float]) -> tuple[bool, Any]:
+        connection, inbox = self._connection, self._connection.inbox
+        message, has_more = None, True
+        with connection.routing:
             if self._dispatcher:
-                self._dispatcher.accept(result)
-                return result if type(result) is int and result in PENDING else DISPATCHED
+                return False, None
 
-            if not isinstance(result, int):
-                self._router.remember_message(result)
-            elif result == -errno.EOVERFLOW:
-                self._router.remember(failure(-errno.EOVERFLOW))
-            return result
+            # select() does not see what is read ahead.
+            connection.mux.pace_by_inbox(1 if self._has_shown_fd else READ_AHEAD)
+            connection.mux.hold(0)
+            while not (self._was_woken() or (message := inbox.get())):
+                if connection.has_ended(inbox):
+                    connection.report_end(inbox, timeout)
+                    return True, None
+                if not has_more:
+                    return False, None
+                has_more = self._read_records()
+            return True, message
 
-    def _take_directly(self, timeout_ms: int) -> Any:
-        return DISPATCHED if self._dispatcher else self._take(timeout_ms)
+    def _was_woken(self) -> bool:
+        if not self._is_woken:
+            return False
+        self._is_woken = False
+        return True
 
-    def _read(self, timeout: Optional[float]) -> Optional[Message]:
-        if self._green:
-            self._green.take_turns()
-        if self._dispatcher:
-            return self._read_inbox(timeout)
+    def _read_beside_dispatcher(self, timeout: Optional[float]) -> Optional[Message]:
+        connection, dispatcher = self._connection, self._dispatch()
+        self._reader = green.current_task()
+        connection.mux.attend(INBOX, True)
 
-        # The usual read needs no deadline, so a single call can wait for its message.
-        result: Message | int = self._take(LOOK_MS if timeout is None and not self._green else 0)
-        if not isinstance(result, int):
-            return result
-
-        end = deadline(timeout)
-        if result in PENDING and timeout != 0:
-            self._connection.observe()
-            result = self._wait(READ, end, self._take_directly)
-        if not isinstance(result, int):
-            return result
-        if result == DISPATCHED:
-            return self._read_inbox(timeout and end - time.monotonic())
-        self._check_empty_read(result)
-        return None
-
-    def _read_inbox(self, timeout: Optional[float]) -> Optional[Message]:
-        message = self._dispatch().next(self._router.inbox, timeout)
-        if message is None and self._connection.end:
+        message = dispatcher.next(connection.inbox, timeout, self._was_woken, self._review)
+        if message is None and connection.end:
             self._servers.pop(green.current_task(), None)
         return message
-
-    def _check_empty_read(self, result: int) -> None:
-        connection = self._connection
-        if result in (TIMED_OUT, -errno.ECANCELED) or connection.closed:
-            connection.observe()
-        elif result in DRAIN_RESULTS:
-            connection.end = connection.failure(result)
-            connection.check_end()
-        else:
-            raise connection.failure(result)
 
     def _readers(self) -> set[Any]:
         """Other threads may change the dictionaries, and keyrefs() is atomic."""
@@ -492,7 +546,7 @@ class Ring(Member):
 
         self._has_awaited_drain = True
         while self._readers() - {caller} and not (connection.end or connection.closed):
-            if time.monotonic() > end:
+            if now() > end:
                 raise TimeoutError(errno.ETIME, "the drain has timed out: a reader is still busy")
             time.sleep(POLL_SECONDS)
 
@@ -510,17 +564,28 @@ class Ring(Member):
             return
 
         self._has_awaited_drain = True
-        while not connection.closed and (not (connection.end or self._has_offered)
-                                         or dispatcher.is_busy() or self._readers() - {caller}):
-            if time.monotonic() > end:
-                connection.check_end()
-                raise TimeoutError(errno.ETIME,
-                                   "the drain has timed out: a handler or a reader is still busy")
+        while not connection.closed and not self._is_drained(dispatcher, caller):
+            self._check_drain_time(end)
             time.sleep(POLL_SECONDS)
 
         connection.check_end()
         if not connection.closed:
             self._write(end, connection.flush, connection.accepted())
+
+    def _is_drained(self, dispatcher: Dispatcher, caller: Any) -> bool:
+        connection, others = self._connection, self._readers() - {caller}
+        if connection.is_over:
+            connection.check_end()
+            return not others
+
+        self._attend_only({stream for loop, stream in self._read_by_loops()
+                           if self._loops.get(loop) in others},
+                          lambda task: task is not caller and green.is_alive(task))
+        return self._has_offered and not others and not dispatcher.is_busy()
+
+    def _read_by_loops(self) -> list[tuple[Any, Stream]]:
+        loops = [loop() for loop in self._loops.keyrefs()]
+        return [(loop, getattr(loop, "stream")) for loop in loops if hasattr(loop, "stream")]
 
     def _await_replies(self, end: float) -> None:
         """Nothing reads. The end of the stream becomes readable when all requests are answered."""
@@ -528,7 +593,7 @@ class Ring(Member):
         while result == -errno.ECANCELED:
             result = self._wait(READ, end, self._connection.wait, lib.DMRING_WAIT_READ)
 
-        if time.monotonic() >= end:
+        if now() >= end:
             raise TimeoutError(errno.ETIME, "the drain has timed out: requests are unanswered")
         self._connection.check(result)
 

@@ -1,22 +1,26 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""What the blocking and the asyncio server have in common: services, and unanswered requests."""
+"""What the blocking and the asyncio server have in common: services, and the ends of handlers."""
 from __future__ import annotations
 
 import errno
 import os
-import time
 import weakref
-from functools import partial
-from itertools import filterfalse
-from typing import Any, Callable, NamedTuple, Optional
+from typing import Any, Callable, ContextManager, NamedTuple, Optional
 
-from dmring.base import LOG
-from dmring.connection import PENDING, POLL_SECONDS, Connection
-from dmring.request import Debt, RequestBase
-from dmring.workers import Workers
+from dmring._lib import lib
+from dmring.base import LOG, encode_name
+from dmring.call_errors import Failure, failure_for, is_expected, refusal
+from dmring.connection import Connection
+from dmring.request import Debt, RequestBase, awaiting_own_call
 
-DROPPED = "the server has dropped the request without an answer"
-_retries = Workers()
+DROPPED = refusal(errno.EIO, "the server has dropped the request without an answer")
+EXPIRED = refusal(errno.ETIMEDOUT, "the request has expired")
+
+
+def check_limit(max_requests: Optional[int]) -> None:
+    """Raise ValueError unless the library takes it"""
+    if max_requests is not None and not 1 <= max_requests <= lib.DMRING_CALLS_MAX:
+        raise ValueError(f"max_requests must be from 1 to {lib.DMRING_CALLS_MAX}, or None")
 
 
 class Service(NamedTuple):
@@ -24,67 +28,101 @@ class Service(NamedTuple):
     name: str
     handler: Callable[[Any], Any]
     wants_request: bool
+    max_requests: Optional[int]
 
 
-class Services(dict[int, Service]):
-    """The services that have a handler, by number. A withdrawn one stays for its unread requests.
+class Services:
+    """The services that have a handler. Connection.changing protects them.
 
-    has_served: there is or was one"""
+    by_name: by the name in a record. A withdrawn one stays for its unread requests.
+    offered: those that are not withdrawn.
+    has_served: there is or was one."""
 
-    def __init__(self) -> None:
-        super().__init__()
+    def __init__(self, connection: Connection) -> None:
+        self.by_name: dict[bytes, Service] = {}
+        self.offered: dict[str, Service] = {}
         self.has_served = False
-        self._withdrawn: set[int] = set()
+        self._connection = connection
 
-    def assign(self, number: int, service: Optional[Service]) -> None:
-        """Note an offer, which may have the number of a withdrawn service"""
-        self._withdrawn.discard(number)
-        if service:
-            self[number] = service
+    def offer(self, service: Service, default_limit: int = 0) -> None:
+        """The caller keeps requests from being read meanwhile."""
+        check_limit(service.max_requests)
+        limit = service.max_requests or (0 if self._connection.max_requests else default_limit)
+        with self._connection.changing:
+            self._connection.on_services(lib.dmring_mux_offer_with, service.name, limit)
+            self.by_name[encode_name(service.name)] = service
+            self.offered[service.name] = service
             self.has_served = True
-        else:
-            self.pop(number, None)
 
-    def withdraw(self, name: str, has_request: Callable[[int], bool]) -> None:
-        """Note a withdrawal, and forget the withdrawn services that no request needs"""
-        self._withdrawn.update(number for number, service in self.items() if service.name == name)
-        for number in list(filterfalse(has_request, self._withdrawn)):
-            self._withdrawn.remove(number)
-            del self[number]
+    def awaiting(self, name: str) -> ContextManager[None]:
+        """Return a context manager for the time of a call to that own service"""
+        service, connection = self.offered.get(name), self._connection
+        return awaiting_own_call(connection.mux,
+                                 bool(connection.max_requests or service and service.max_requests))
+
+    def withdraw(self, name: str) -> None:
+        """Also forget the withdrawn services that no request needs"""
+        connection = self._connection
+        with connection.routing, connection.changing:
+            connection.on_services(lib.dmring_mux_withdraw, name)
+            self.offered.pop(name, None)
+            if connection.records:      # they may include requests
+                return
+
+            for key, service in list(self.by_name.items()):
+                if not (service.name in self.offered
+                        or connection.on_services(lib.dmring_mux_has_service, service.name)):
+                    del self.by_name[key]
 
 
 class ServerBase:
-    """The handlers of a ring, and the requests that they have left for a later answer"""
+    """Answers the requests that their handlers have left unanswered"""
 
     def __init__(self, connection: Connection, services: Services) -> None:
-        self.services = services
-        self._connection = connection
-        self._one_way = 0   # one-way requests that are taken and not finished
+        self._connection, self._mux = connection, connection.mux
+        self._services = services.by_name
+
+    def _on_error(self, service: Service, debt: Debt, error: BaseException) -> None:
+        """The handler has raised the error, or its reply has."""
+        if self._connection.closed:
+            return      # the ring tells the client
+
+        # Nobody else sees the error of a job, or one that follows the answer.
+        if not (is_expected(error) and debt.is_open and not debt.is_one_way):
+            LOG.error('the handler of service "%s" has failed', service.name, exc_info=error)
+        if not debt.is_open:
+            return
+
+        try:
+            debt.settle(self._mux.fail, *self._failure_for(error))
+        except (OSError, TypeError) as invalid:
+            LOG.error('the handler of service "%s" has raised an invalid ApplicationError: %s',
+                      service.name, invalid)
+            self._refuse(debt, refusal(errno.EINVAL, f"{error}; this error is invalid: {invalid}"))
+
+    def _failure_for(self, error: BaseException) -> Failure:
+        return failure_for(error)
+
+    def _refuse(self, debt: Debt, how: Failure) -> None:
+        if debt.is_open:
+            debt.settle(self._mux.refuse, how.error, how.text)
 
     def _leave(self, request: RequestBase) -> None:
-        """The handler has ended. Its client must not wait for a request that nobody has kept."""
-        if request.one_way:
-            request._debt.is_open = False
-        elif request._debt.is_open:
-            finalizer = weakref.finalize(request, self._on_dropped, request._debt, request.service,
+        """The handler has returned. Its client must not wait for a request that nobody has kept."""
+        debt = request._debt
+        if debt.is_open and request.one_way:
+            debt.settle(self._mux.reply, b"", b"")
+        elif debt.is_open:
+            finalizer = weakref.finalize(request, self._on_dropped, debt, request.service,
                                          os.getpid())
             finalizer.atexit = False
 
     def _on_dropped(self, debt: Debt, service: str, pid: int) -> None:
-        """The garbage collector calls this in any thread, so it must not wait."""
-        was_open, debt.is_open = debt.is_open, False
-        if not was_open or self._connection.closed or pid != os.getpid():
-            return
-        if debt.deadline <= time.monotonic():
+        """The garbage collector calls this in any thread."""
+        if not debt.is_open or self._connection.closed or pid != os.getpid():
             return
 
-        LOG.error('a request to service "%s" was dropped without an answer; return the reply, or '
-                  "call reply() or refuse()", service)
-        refuse = partial(self._connection.refuse, debt, errno.EIO, DROPPED, 0)
-        if refuse() in PENDING:
-            _retries.submit(partial(_repeat, refuse))
-
-
-def _repeat(attempt: Callable[[], int]) -> None:
-    while attempt() in PENDING:
-        time.sleep(POLL_SECONDS)
+        if not debt.has_expired():
+            LOG.error('a request to service "%s" was dropped without an answer; return the reply, '
+                      "or call reply() or refuse()", service)
+        self._refuse(debt, DROPPED)

@@ -5,9 +5,11 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, Iterator, Optional
 
+from dmring import green
 from dmring.base import Message
 from dmring.dispatcher import Dispatcher
-from dmring.inbox import Feed, Key
+from dmring.fork import notice_fork
+from dmring.stream import Key, Stream
 from dmring.subscription import SubscriptionBase
 
 if TYPE_CHECKING:
@@ -21,26 +23,33 @@ class Subscription(SubscriptionBase):
     own reader, and it ends when the program drops this object."""
 
     def __init__(self, ring: Ring, key: Key, handler: Any, on_gap: Any) -> None:
-        super().__init__(ring._router, key, handler, on_gap)
+        super().__init__(ring._subscriptions, key, handler, on_gap)
         self._ring = ring
-        self._router.start(key, self._route)
+        self._table.start(self._stream)
 
     def __iter__(self) -> Iterator[Message]:
         """Iterate over its messages until unsubscribe(), close() or the end of a drain"""
-        self._open()
-        return self._ring._loop(partial(self.next))
+        return self._ring._loop(partial(self._next, None), self._open()[1])
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Like Ring.next(), for this subscription's messages and for gaps"""
-        dispatcher, feed = self._open()
-        return dispatcher.next(feed, timeout)
+        self._stream.reader = green.current_task()
+        return self._next(timeout)
+
+    def _next(self, timeout: Optional[float]) -> Optional[Message]:
+        notice_fork()
+        if self._stream.handler is None and (message := self._stream.pop()):
+            return message
+
+        dispatcher, stream = self._open()
+        return dispatcher.next(stream, timeout)
 
     def unsubscribe(self) -> None:
         """End it, unless it has ended.
 
         Its handler gets no further message. A reader still gets those that have arrived."""
-        self._router.remove(self._key, self._route)
-        self._router.apply_unless_closed(self._key)
+        self._table.remove(self._key, self._stream)
+        self._table.apply_unless_closed(self._key)
 
     def __enter__(self) -> Subscription:
         return self
@@ -48,7 +57,5 @@ class Subscription(SubscriptionBase):
     def __exit__(self, *_: object) -> None:
         self.unsubscribe()
 
-    def _open(self) -> tuple[Dispatcher, Feed]:
-        dispatcher = self._ring._dispatch()
-        with self._ring._connection.routing:
-            return dispatcher, self._feed()
+    def _open(self) -> tuple[Dispatcher, Stream]:
+        return self._ring._dispatch(), self._readable()

@@ -11,7 +11,8 @@ import threading
 import weakref
 from concurrent.futures import Future
 from contextvars import Context
-from typing import Any, Callable, TypeVar
+from functools import partial
+from typing import Callable, TypeVar
 
 from dmring.threads import start_thread
 
@@ -40,7 +41,7 @@ class Workers:
         _pools.add(self)
 
     def _reset(self) -> None:
-        self._jobs: queue.SimpleQueue[tuple[Future[Any], Callable[[], Any]]] = queue.SimpleQueue()
+        self._jobs: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
         self._lock = threading.RLock()      # protects the two counts
         self._threads = 0
         self._unfinished = 0
@@ -48,13 +49,17 @@ class Workers:
     def submit(self, job: Callable[[], T]) -> Future[T]:
         """Run the job in a thread of the pool, with no context variables set"""
         future: Future[T] = Future()
+        self.post(partial(settle, future, job))
+        return future
+
+    def post(self, job: Callable[[], object]) -> None:
+        """Like submit(), for a job that has no result and raises nothing"""
         with self._lock:
             self._unfinished += 1
-            self._jobs.put((future, job))
+            self._jobs.put(job)
             if self._threads < min(self._unfinished, self._limit):
                 self._start(self._work)
                 self._threads += 1
-        return future
 
     def run(self, job: Callable[[], T]) -> T:
         """Wait for the job, while signal handlers can run. Only the main thread has them."""
@@ -69,7 +74,7 @@ class Workers:
     def _work(self) -> None:
         while True:
             try:
-                Context().run(settle, *self._jobs.get(timeout=IDLE_SECONDS))
+                Context().run(self._jobs.get(timeout=IDLE_SECONDS))
                 with self._lock:
                     self._unfinished -= 1
             except queue.Empty:

@@ -8,6 +8,7 @@ import errno
 import queue
 import signal
 import threading
+import time
 from functools import partial
 
 import dmring
@@ -69,6 +70,10 @@ def answer(request, task):
 
 
 def on_request(command, request):
+    if command.expire:
+        time.sleep(request.time_left())
+        raise RuntimeError("the deadline has passed")
+
     task = new_task() if command.holds_next() else None
     command.emit_request(request, task)
     if not task:

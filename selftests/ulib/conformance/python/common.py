@@ -68,6 +68,9 @@ class Command:
                 "text": repr(error),
                 "errno": errno.ETIMEDOUT if isinstance(error, TimeoutError) else number,
                 "kind": next((KINDS[kind] for kind in KINDS if isinstance(error, kind)), "")}
+        if isinstance(error, dmring.HandlerError):
+            self.result["error"].update(code=error.code, reason=error.text, headers=error.headers,
+                                        application=isinstance(error, dmring.ApplicationError))
         emit(id=self.id, **self.result)
 
     def connect(self, module):
@@ -123,5 +126,7 @@ class Command:
         """For a return command"""
         if self.rethrow:
             raise last_error
+        if self.code:
+            raise dmring.ApplicationError(self.code, self.fail or "", self.headers)
         if self.fail:
             raise OSError(self.errno, self.fail) if self.errno else RuntimeError(self.fail)

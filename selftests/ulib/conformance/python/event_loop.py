@@ -82,6 +82,10 @@ async def answer(request, task):
 
 
 async def on_request(command, request):
+    if command.expire:
+        await asyncio.sleep(request.time_left())
+        raise RuntimeError("the deadline has passed")
+
     task = new_task() if command.holds_next() else None
     command.emit_request(request, task)
     if not task:

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The reader's end of one queue of the multiplexer."""
+from __future__ import annotations
+
+from collections import deque
+from typing import Any, Callable, Optional
+
+from dmring._lib import lib
+from dmring.base import Message, now
+
+INBOX = int(lib.DMRING_MUX_INBOX)   # the queue of the Ring's own reader
+Key = tuple[bytes, bool]            # of a subscription: its topic, and whether that is a prefix
+
+
+class Stream:
+    """The messages of a subscription, or those of the Ring itself.
+
+    items: what is left of the last batch, which is about a millisecond of work.
+    waiters: each wakes a reader.
+    since: for a plain subscription, its position in the inbox's history; otherwise None.
+    reader: the last task or thread that has called next() of its Subscription.
+    is_running: its handler has a task or a thread."""
+
+    def __init__(self, mux: Any, number: int, key: Key = (b"", False), handler: Any = None,
+                 on_gap: Any = None) -> None:
+        self.id, self.key, self.handler, self.on_gap = number, key, handler, on_gap
+        self.items: deque[Any] = deque()    # each a Message, or the OSError of a gap
+        self.waiters: list[Callable[[], object]] = []
+        self.since: Optional[int] = None
+        self.reader: Any = None
+        self.is_running = self.is_ended = self.has_reported_end = False
+        self._mux = mux
+
+    def __str__(self) -> str:
+        topic, is_prefix = self.key
+        return f'{"prefix" if is_prefix else "topic"} "{topic.decode(errors="backslashreplace")}"'
+
+    def fill(self) -> bool:
+        """Return whether it has items. After False, the multiplexer announces the next one."""
+        return bool(self.items or self._mux.take(self.id, self.items))
+
+    def pop(self) -> Optional[Message]:
+        """Return the next of the items, or None. Raises a gap, and skips expired requests."""
+        try:
+            while type(item := self.items.popleft()) is Message:
+                if item.deadline is None or item.deadline > now():
+                    return item     # type: ignore[no-any-return]
+        except IndexError:
+            return None
+        raise item
+
+    def get(self) -> Optional[Message]:
+        """Like pop(), but None only if the queue is empty too"""
+        while self.fill():
+            if message := self.pop():
+                return message
+        return None
+
+    def wake(self) -> None:
+        """End all waits"""
+        waiters, self.waiters = self.waiters, []
+        for waiter in waiters:
+            waiter()
+
+    def leave_to_parent(self) -> None:
+        """In a child process. The parent reads what has arrived, and the child gets a gap."""
+        self.items.clear()
+        self.waiters, self.is_running = [], False
