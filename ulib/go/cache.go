@@ -77,7 +77,8 @@ type lookup struct {
 //
 // The loader runs in a goroutine of its own, and concurrent lookups of a key share it. Its context
 // has the values of the first caller's context, but ends only at Close. So a loader that can hang
-// needs a timeout of its own. A panic is logged, and becomes the error of the load.
+// needs a timeout of its own. While the cache is bypassed, each load has its caller's context. A
+// panic is logged, and becomes the error of the load.
 func NewCache[K comparable, V any](ring, topic string, loader func(context.Context, K) (V, error),
 	options ...CacheOption) (*Cache[K, V], error) {
 	o := cacheOptions{maxSize: defaultCacheSize, ttl: defaultCacheTTL}

@@ -167,18 +167,17 @@ func (k *cacheCore) outcome(number uint64) *Error {
 	return k.check(C.cache_poll(k.c, C.__u64(number), &k.text[0]))
 }
 
-// pollable duplicates the eventfd, because a File closes its own.
 func (k *cacheCore) pollable() (*os.File, *Error) {
 	fd := C.cache_fd(k.c, &k.text[0])
 	if fd < 0 {
 		return nil, k.check(fd)
 	}
 
-	dup, _, errno := syscall.Syscall(syscall.SYS_FCNTL, uintptr(fd), syscall.F_DUPFD_CLOEXEC, 0)
-	if errno != 0 {
-		return nil, systemError("cannot duplicate the descriptor", errno)
+	file, err := pollableCopy(fd)
+	if err != nil {
+		return nil, systemError("cannot duplicate the descriptor", err)
 	}
-	return os.NewFile(dup, "dmring cache"), nil
+	return file, nil
 }
 
 func (k *cacheCore) stats() CacheStats {
