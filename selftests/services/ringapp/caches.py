@@ -1,15 +1,22 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""run 3 caches [FAULTS [SEED]]: the example caches under cuts, kills, stops and pauses.
+"""run 3 caches [FAULTS [SEED]]: caches under cuts, kills, stops and pauses.
 
-There is a ring of each order. On each ring, each host runs the caches in C and in Python, and one
+There is a ring of each order. On each ring, each host runs caches in several languages, and one
 more cache that writes. As soon as a write has returned, all caches are asked for its key. They are
 also asked for all keys again and again. No answer may be older than a write that had returned.
+
+The caches are the examples, and the workers of selftests/ulib/cache-workers. All take the commands
+"get KEY" and "set KEY VALUE". A worker also has "touch KEY": a lookup in the background, whose
+loader reads the value and then sleeps. Some writes come during such loads.
+
+MUTANT names a libdmring with a planted fault, which the caches then use.
 
 One ring also has the cache for redis-py, which only has a bound in seconds. Each key changes less
 often than that, so a later update cannot hide a missed one.
 """
 
 import itertools
+import os
 import queue
 import random
 import signal
@@ -21,22 +28,33 @@ import time
 import ktap
 import rig
 import testbed
-from ktap import equal, note, until
+from ktap import note, until
 
 FAULTS, SEED = [int(word) for word in sys.argv[1:]] + [18, 1][len(sys.argv) - 1:]
 QUORUM_LEASE = 3.4  # seconds, with the default "dead"
 EXAMPLES = ktap.ROOT / "examples"
+WORKERS = ktap.ROOT / "selftests/ulib/cache-workers"
+NODE = os.environ["NODE"]
 ENV = f"env PYTHONPATH={ktap.ROOT}/ulib/python LD_LIBRARY_PATH={ktap.ROOT}/ulib"
+if "MUTANT" in os.environ:
+    ENV += f" LD_PRELOAD={ktap.ROOT / os.environ['MUTANT']}"
 # The command of each kind, and how old an answer may be if it reads or writes
-KINDS = {"C": ("cache {}", 0), "Python": ("cache.py {}", 0),
-         "redis-py": ("redis/cache.py redis://127.0.0.1", QUORUM_LEASE + 1)}
-# The kinds of cache on each ring, which is named after its order
-RINGS = {"fifo": ["C", "Python", "redis-py"], "total": ["Python", "C"], "safe": ["C", "Python"]}
+KINDS = {"C example": (f"{EXAMPLES}/cache {{}}", 0),
+         "Python example": (f"{EXAMPLES}/cache.py {{}}", 0),
+         "Node.js example": (f"{NODE} {EXAMPLES}/cache.mjs {{}}", 0),
+         "redis-py": (f"{EXAMPLES}/redis/cache.py redis://127.0.0.1", QUORUM_LEASE + 1),
+         "Python": (f"{WORKERS}/worker.py {{}}", 0), "Go": (f"{WORKERS}/worker {{}}", 0),
+         "Node.js": (f"{NODE} {WORKERS}/worker.mjs {{}}", 0)}
+# The kinds of cache on each ring, which is named after its order. Host N writes with the Nth kind.
+RINGS = {"fifo": ["C example", "Go", "redis-py", "Python", "Node.js"],
+         "total": ["Python example", "Node.js example", "Go"],
+         "safe": ["Node.js", "C example", "Python", "Go"]}
 KEYS = {node: [f"h{node}k{n}" for n in range(50)] for node in (1, 2, 3)}
 WRITE_PAUSE, READ_PAUSE = 0.15, 0.5
+RACE_SHARE, RACE_PAUSE = 1 / 3, 0.05    # the writes that come during a load, and after how long
 
 stale = []
-counts = dict.fromkeys(("answers", "updates"), 0)
+counts = dict.fromkeys(("answers", "updates", "races"), 0)
 is_writing = True
 
 
@@ -67,11 +85,12 @@ class Cache:
     def __init__(self, guest, kind, values):
         self.name, self.values = f"{kind} on host {guest.node} of ring {values.ring}", values
         program, self.bound = KINDS[kind]
-        command = guest.command(f"exec {ENV} {EXAMPLES}/{program.format(values.ring)} "
+        self.can_touch = str(WORKERS) in program
+        command = guest.command(f"exec {ENV} {program.format(values.ring)} "
                                 f"{values.directory} <&3 2>>{rig.OUT}/errors")
         self.process = subprocess.Popen(["sh", "-c", 'exec "$@" 3<&0', "sh", *command], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.changed = queue.SimpleQueue()      # the keys to ask for at once
+        self.changed = queue.SimpleQueue()      # what to do at once: a method, and its keys
         self.sweeps, self.sweep_at = 0, 0.0
         self.is_current = False
 
@@ -79,6 +98,9 @@ class Cache:
         """Raises ValueError or BrokenPipeError if the cache was killed."""
         print(before + "\n".join(f"get {key}" for key in keys), file=self.process.stdin, flush=True)
         return [int(self.process.stdout.readline()) for _ in keys]
+
+    def touch(self, keys):
+        print("\n".join(f"touch {key}" for key in keys), file=self.process.stdin, flush=True)
 
     def check(self, keys):
         asked = time.monotonic()
@@ -96,21 +118,36 @@ class Cache:
             self.sweeps, self.sweep_at = self.sweeps + 1, time.monotonic() + READ_PAUSE
 
         try:
-            self.check([self.changed.get(timeout=max(self.sweep_at - time.monotonic(), 0))])
+            method, keys = self.changed.get(timeout=max(self.sweep_at - time.monotonic(), 0))
         except queue.Empty:
-            pass
+            return
+        method(keys)
+
+    def set(self, key):
+        values = self.values
+        values.written[key] += 1
+        self.get([key], f"set {key} {values.written[key]}\n")
+        values.confirmed[key].append((values.written[key], time.monotonic(), self.bound))
+        counts["updates"] += 1
+
+    def start_slow_loads(self, key):
+        self.set(key)
+        for reader in self.values.readers:
+            if reader.can_touch:
+                reader.changed.put((reader.touch, [key]))
+        counts["races"] += 1
+        time.sleep(RACE_PAUSE)
 
     def write(self, keys):
         """The oldest key is next. So a new writer first repeats what a killed one has left."""
         values = self.values
         key = min(keys, key=lambda key: values.confirmed[key][-1][1])
         if is_writing or not values.is_confirmed(key):
-            values.written[key] += 1
-            self.get([key], f"set {key} {values.written[key]}\n")
-            values.confirmed[key].append((values.written[key], time.monotonic(), self.bound))
+            if is_writing and random.random() < RACE_SHARE:
+                self.start_slow_loads(key)
+            self.set(key)
             for reader in values.readers:
-                reader.changed.put(key)
-            counts["updates"] += 1
+                reader.changed.put((reader.check, [key]))
         time.sleep(WRITE_PAUSE)
 
     def repeat(self, step, *args):
@@ -238,7 +275,7 @@ def test_no_lookup_is_stale():
           "the last updates")
     rig.together(CacheGuest.await_sweeps, hosts)
     note(f"{FAULTS} faults, {counts}")
-    equal(stale[:10], [])
+    assert not stale, f"{len(stale)} stale answers: {stale[:10]}"
 
     caches = [cache for host in hosts for cache in host.readers]
     until(lambda: all(cache.is_current for cache in caches), "current values")
