@@ -6,6 +6,8 @@
 #   git URL (the last commit) --.
 #                               +--> npm install --> tsc, and the README's service on host 2
 #   npm pack -------------------'                          ^-- Python calls it from host 1
+#
+# Both the npm of Node.js and npm 12 install it. Then it meets Vitest, esbuild and --permission.
 
 set -u
 . "$(dirname "$0")/../../lib/ktap.sh"
@@ -15,6 +17,13 @@ export npm_config_audit=false npm_config_update_notifier=false
 
 new_project() {
 	mkdir "$tmp/$1" && cd "$tmp/$1" && echo '{}' >package.json
+}
+
+npm12() { node "$modules/npm/bin/npm-cli.js" "$@"; }
+
+# readme_command SOURCE: the README's command for that row of its table
+readme_command() {
+	sed -n "s/^| $1.* | \`npm \(.*\)\` |\$/\1/p" "$root/ulib/node/README.md"
 }
 
 passes_typescript() {
@@ -52,7 +61,23 @@ with dmring.connect("fleet", messages=False) as ring:
             time.sleep(0.1)
 T
 
-plan 3
+cat >"$tmp/hello.cjs" <<'T'
+const { connect } = require('dmring');
+console.log('imported');
+connect('a', { private: true }).then(async (ring) => {
+	await ring.serve('s', () => 'hello');
+	console.log((await ring.call('s')).string());
+	await ring.close();
+}, (error) => console.log(error.code, error.message));
+T
+
+# says TEXT NODE_OPTION...: that program succeeds with this output
+says() {
+	cp "$tmp/hello.cjs" .
+	refused 0 "$1" node "${@:2}" hello.cjs
+}
+
+plan 9
 printf '[safe]\n\tdirectory = *\n' >"$tmp/gitconfig"
 # Nobody may write to the checkout, so this is the part of "make install" that the addon needs.
 must mkdir -p "$tmp"/prefix/{include,lib/pkgconfig}
@@ -63,7 +88,8 @@ sed -E "s#^(prefix|libdir|includedir)=/usr/local#\1=$tmp/prefix#" "$root/ulib/dm
 export PKG_CONFIG_PATH=$tmp/prefix/lib/pkgconfig
 
 must new_project from-git
-succeeds npm install "git+file://$root"
+read -ra from_git < <(readme_command 'a git URL' | sed "s#git+URL#git+file://$root#")
+succeeds npm "${from_git[@]}"
 passes_typescript
 serves_python
 verdict 'from a git URL, the package passes tsc and serves Python on another host'
@@ -81,6 +107,73 @@ archive=$(echo "$tmp"/from-archive/dmring-*.tgz)
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$tmp refused 1 'install .*libdmring-dev' npm install "$archive"
 CC=missing refused 1 'compiler .*build-essential' npm install "$archive"
 succeeds npm install --ignore-scripts "$archive"
-refused 1 'run "npm rebuild dmring"' node -e 'require("dmring")'
-verdict 'a missing library, compiler or addon is explained'
+CC=missing refused 1 'compiler .*build-essential' node -e 'require("dmring")'
+echo broken >node_modules/dmring/dmring.node
+refused 1 'delete .*dmring.node to have it built' node -e 'require("dmring")'
+verdict 'a missing library or compiler, or a broken addon, is explained'
+
+must new_project npm12-git
+refused 0 '^12\.' npm12 --version
+succeeds npm12 "${from_git[@]}"
+says '^hello$'
+verdict 'with npm 12, it installs from a git URL, and needs no approval'
+
+must new_project npm12-archive
+succeeds npm12 install "$archive"
+refused 1 'once without --permission' node --permission --allow-addons '--allow-fs-read=*' -e 'require("dmring")'
+# shellcheck disable=SC2016 # for the inner shell
+succeeds sh -ec 'node -e "require(\"dmring\")" & node -e "require(\"dmring\")"; wait $!'
+CC=missing says '^hello$'
+verdict 'so it does from an archive, and two processes may build it at once'
+
+refused 1 'with --allow-addons and --allow-fs-read=' node --permission '--allow-fs-read=*' hello.cjs
+says '^hello$' --permission --allow-addons "--allow-fs-read=$PWD"
+verdict 'under --permission, the error names the flags, and they suffice'
+
+bundle() { "$modules/.bin/esbuild" --bundle --platform=node --outfile=out/hello.cjs hello.cjs "$@"; }
+succeeds bundle
+refused 1 'was bundled.*--external:dmring' node out/hello.cjs
+succeeds bundle --external:dmring
+refused 0 '^hello$' node out/hello.cjs
+verdict 'after bundling, the error names the remedy, which works'
+
+# Each file waits until the other one serves too.
+for name in a b; do
+	cat >$name.test.mjs <<T
+import { existsSync, writeFileSync } from 'node:fs';
+import { connect } from 'dmring';
+
+test('$name', async () => {
+	const [server, client] = await Promise.all([1, 2].map(() => connect('fleet', { private: true })));
+	const meet = (step) => {
+		writeFileSync(process.env.POOL + step + '$name', '');
+		return vi.waitUntil(() => ['a', 'b'].every((name) => existsSync(process.env.POOL + step + name)), 60_000);
+	};
+	await server.serve('price', () => '$name');
+	await server.serve('slow', () => new Promise(() => {}));
+	await meet('serving');
+	for (let i = 0; i < 10; i++)
+		expect((await client.call('price')).string()).toBe('$name');
+	await meet('called');
+
+	vi.useFakeTimers();
+	const call = client.call('slow', '', { timeout: 3_600_000 }).catch((error) => error.code);
+	await vi.advanceTimersByTimeAsync(3_600_000);
+	expect(await call).toBe('ETIMEDOUT');
+	await Promise.all([server.close(), client.close()]);
+}, 120_000);
+T
+done
+for pool in threads vmThreads; do
+	POOL=$pool NO_COLOR=1 refused 0 'Tests +2 passed' "$modules/.bin/vitest" run --globals --pool=$pool --maxWorkers=2
+done
+verdict 'the files of Vitest have their own private rings, and its fake timers end a call'
+
+must new_project macos
+echo 'Object.defineProperty(process, "platform", { value: "darwin" });' >darwin.cjs
+CC=missing NODE_OPTIONS="--require $PWD/darwin.cjs" succeeds npm install "$archive"
+says '^ENOTSUP .*needs Linux, and this is darwin' --require ./darwin.cjs
+echo 'process.versions.bun = "1.5.0";' >bun.cjs
+says '^ENOTSUP .*Bun .*with Node.js' --require ./bun.cjs
+verdict 'on macOS and in Bun, it installs and imports, and connect() says why it cannot work'
 finish
