@@ -55,12 +55,12 @@ static void post_event(struct unicast *event, struct process_member *const *memb
 static int post_gap(const struct snapshot *s)
 {
 	struct dmring_ev ev = { .what = DMRING_EV_GAP, .reason = DMRING_GAP_MISSED, .arg = 1 };
-	struct unicast *gap = new_event(ev, s->receivers);
+	struct unicast *gap = new_event(ev, s->readers);
 
 	if (!gap)
 		return no_memory();
 
-	post_event(gap, s->m, s->receivers);
+	post_event(gap, s->m, s->readers);
 	return 0;
 }
 

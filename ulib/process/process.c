@@ -69,6 +69,7 @@ static struct snapshot *new_snapshot(size_t members)
 
 	if (s) {
 		s->receivers = 0;
+		s->readers = 0;
 		s->members = 0;
 	}
 	return s;
@@ -134,22 +135,26 @@ static void drop_ring_if_empty(struct process_ring *ring)
 	free(ring);
 }
 
-static bool receives(const struct process_member *m)
+enum reads { READS_ALL, READS_TOPICS, READS_NOTHING };
+
+static enum reads reads_of(const struct process_member *m)
 {
-	return !(m->r.flags & DMRING_SEND_ONLY);
+	if (m->r.flags & DMRING_SEND_ONLY)
+		return READS_NOTHING;
+	return m->r.flags & DMRING_ATTACH_TOPICS_ONLY ? READS_TOPICS : READS_ALL;
 }
 
 static void fill(struct snapshot *s, const struct snapshot *old,
 		 const struct process_member *without, struct process_member *with,
-		 bool receivers)
+		 enum reads reads)
 {
 	size_t i;
 
 	for (i = 0; i < old->members; i++) {
-		if (old->m[i] != without && receives(old->m[i]) == receivers)
+		if (old->m[i] != without && reads_of(old->m[i]) == reads)
 			s->m[s->members++] = old->m[i];
 	}
-	if (with && receives(with) == receivers)
+	if (with && reads_of(with) == reads)
 		s->m[s->members++] = with;
 }
 
@@ -159,9 +164,11 @@ static void replace(struct process_ring *ring, struct snapshot *s,
 {
 	struct snapshot *old = ring->snapshot;
 
-	fill(s, old, without, with, true);
+	fill(s, old, without, with, READS_ALL);
 	s->receivers = s->members;
-	fill(s, old, without, with, false);
+	fill(s, old, without, with, READS_TOPICS);
+	s->readers = s->members;
+	fill(s, old, without, with, READS_NOTHING);
 	tsan_release(s);
 	store_release(&ring->snapshot, s);
 	tsan_release(old);

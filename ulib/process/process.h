@@ -96,6 +96,7 @@ static inline struct unicast *unicast(struct packet *p)
 struct snapshot {
 	struct rcu_head rcu;
 	size_t receivers;	/* these come first in @m */
+	size_t readers;		/* the same with those that read only topics, which follow */
 	size_t members;
 	struct process_member *m[];
 };

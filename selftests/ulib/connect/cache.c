@@ -12,6 +12,7 @@
 #include <linux/seccomp.h>
 
 #include <dmring_cache.h>
+#include <dmring_testing.h>
 
 #include "helpers.h"
 
@@ -272,6 +273,7 @@ TEST(unrelated_messages_do_not_affect_a_cache)
 {
 	start();
 	expect_no_effect(NULL);
+	expect_no_effect(&private_ring);
 }
 
 TEST(a_cache_skips_to_the_end_after_a_gap)
@@ -355,6 +357,25 @@ TEST(an_invalidation_outlasts_its_timeout_and_its_descriptor_reports_the_end)
 	EXPECT_EQ(POLLIN, poll_events(fd, POLLIN, WAIT_MS));
 	EXPECT_EQ(0, dmring_cache_wait(a, number, 0));
 	EXPECT_EQ(LOAD, get(b, "k"));
+}
+
+TEST(a_gap_empties_a_cache_and_a_lost_invalidation_is_repeated)
+{
+	struct dmring_cache *cache;
+	struct dmring *r;
+
+	name_daemon();
+	cache = open_cache(.connection = &private_ring);
+	fill(cache, "k");
+	ASSERT_OK(dmring_inject(ring, DMRING_FAULT_GAP));
+	EXPECT_EQ(LOAD, get(cache, "k"));
+
+	r = connection(.scope = DMRING_PROCESS);
+	ASSERT_OK(dmring_subscribe(r, "t", 1, 0));
+	ASSERT_OK(dmring_inject(ring, DMRING_FAULT_LOST_MESSAGE));
+	invalidate(cache, "k");
+	EXPECT_EQ(-EOVERFLOW, next_within(r, 0));
+	expect_next(r, DMRING_REC_DATA, "k");
 }
 
 TEST(closing_a_cache_ends_its_invalidations)

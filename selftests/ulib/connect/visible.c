@@ -4,8 +4,10 @@
  *
  *	host 1 --> host 2 --> host 3 --> host 1
  */
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <libmnl/libmnl.h>
 
 #include "common/proto/json-parse.h"
 #include "selftests/lib/rig-hosts.h"
@@ -126,6 +128,24 @@ TEST(a_new_member_of_a_connection_starts_with_a_gap)
 	publish_visibly(r, "again", 5);
 }
 
+TEST(a_member_that_wants_only_topics_keeps_no_other_message_in_the_log)
+{
+	static char data[4096];
+	struct dmring *r, *sender;
+
+	add_ring();
+	r = subscribed(attach(DMRING_ATTACH_TOPICS_ONLY));
+	sender = attach(DMRING_SEND_ONLY);
+	for (int i = 0; i < 5000; i++)
+		ASSERT_OK(dmring_send_wait(sender, data, sizeof(data), WAIT_MS));
+	ASSERT_OK(dmring_flush(sender, WAIT_MS));
+
+	EXPECT_EQ(0, caught_up(r, "t"));
+	EXPECT_EQ(0, poll_events(dmring_fd(r), POLLIN, 0));
+	EXPECT_EQ(0, dmring_dropped(r));
+	expect_one_unread(sender, r);
+}
+
 TEST(invalid_arguments_are_rejected)
 {
 	add_ring();
@@ -218,6 +238,29 @@ TEST(a_message_that_waits_for_its_turn_delays_only_its_topic)
 	EXPECT_EQ(-ETIMEDOUT, next_within(readers[2], 0));
 	EXPECT_EQ(0, caught_up(readers[2], "other"));
 	EXPECT_EQ(0, dmring_caught_up(readers[2], "t", 1, &mark));
+}
+
+static void report_missed_messages(void)
+{
+	struct rig_req req;
+
+	rig_req_start(&req, DMRING_CMD_SENDERS_SET, DMRING_A_SENDERS, ring);
+	mnl_attr_put_u32(req.nlh, DMRING_A_SENDERS_MISSED, 1);
+	ASSERT_EQ(0, rig_req_send(&req, NULL));
+}
+
+TEST(a_member_that_wants_only_topics_gets_the_gap_of_an_event)
+{
+	struct dmring *r;
+
+	start(DMRING_ORDER_FIFO, 60000);
+	r = subscribed(attach(DMRING_ATTACH_TOPICS_ONLY));
+	report_missed_messages();
+
+	EXPECT_EQ(POLLIN, poll_events(dmring_fd(r), POLLIN, WAIT_MS));
+	EXPECT_EQ(-EAGAIN, caught_up(r, "t"));
+	EXPECT_EQ(-EOVERFLOW, next_within(r, WAIT_MS));
+	EXPECT_EQ(0, catch_up(r));
 }
 
 /* Returns @field of host @node in the output of "ringctl view prepare". */
