@@ -22,7 +22,7 @@ check: export LD_LIBRARY_PATH = $(TOP)/ulib
 check: python
 endif
 
-cplusplus: cplusplus.o c-header.o wrapper.o $(TOP)/ulib/libdmring.so
+cplusplus: cplusplus.o c-header.o wrapper.o wrapper-cache.o $(TOP)/ulib/libdmring.so
 	$(QUIET_LD)$(CXX) -pthread $(LDFLAGS) -o $@ $(filter %.o,$^) -L$(TOP)/ulib -ldmring \
 		-Wl,-rpath,'$$ORIGIN/$(TOP)/ulib'
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Runs the tests of c-header.cc and wrapper.cc. The harness itself does not compile as C++. */
+/* Runs the tests of c-header.cc and wrapper*.cc. The harness itself does not compile as C++. */
 #include "../lib/kself.h"
 
 #define CXX_TEST(function, name)	\
@@ -22,5 +22,9 @@ CXX_TEST(cxx_headers, headers_are_sent_and_kept)
 CXX_TEST(cxx_call_headers, requests_and_replies_have_headers)
 CXX_TEST(cxx_close, closing_throws_a_loss_and_the_destructor_prints_it)
 CXX_TEST(cxx_errors, errors_are_thrown_with_their_message)
+CXX_TEST(cxx_cache_invalidations, an_invalidation_reaches_another_cache_and_frees_its_value)
+CXX_TEST(cxx_cache_shared_loads, threads_share_a_load_of_a_cache_and_keep_their_timeouts)
+CXX_TEST(cxx_cache_recursion, a_loader_may_use_its_own_cache)
+CXX_TEST(cxx_cache_outage, a_cache_without_a_quorum_is_bypassed_and_warns)
 
 TEST_HARNESS_MAIN
