@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 // Tests of dmring.hpp: handles, messages, topics, requests and errors
+#include <barrier>
 #include <thread>
 #include <type_traits>
 #include <unistd.h>
@@ -262,6 +263,76 @@ extern "C" void cxx_deadlines()
 	dmr::message kept(&request);
 	std::this_thread::sleep_until(kept.deadline() + dmr::milliseconds(3));
 	CHECK(kept.time_left() == dmr::milliseconds(0));
+}
+
+extern "C" void cxx_inherited_deadlines()
+{
+	using std::chrono::hours;
+	dmr::ring client("chain", opts(0)), outer("chain", opts(0)), inner("chain", opts(0));
+	const auto passed_on = [&](dmr::milliseconds timeout) {
+		const dmr::pending_call call = outer.call_begin("inner", "", timeout);
+		dmr::milliseconds left;
+
+		std::thread([&] { left = inner.next().time_left(); }).join();
+		return left;
+	};
+
+	outer.offer("outer");
+	inner.offer("inner");
+	const dmr::pending_call call = client.call_begin("outer", "", hours(4));
+	const dmr::message request = outer.next();
+
+	for (dmr::milliseconds timeout : { dmr::for_ever, dmr::milliseconds(hours(9)) })
+		CHECK(std::chrono::round<hours>(passed_on(timeout)) == hours(4));
+	CHECK(std::chrono::round<hours>(passed_on(hours(2))) == hours(2));
+	{
+		const dmr::handling nothing;
+
+		CHECK(passed_on(dmr::for_ever) == dmr::for_ever);
+	}
+
+	CHECK(passed_on(dmr::for_ever) != dmr::for_ever);
+	outer.reply(request, "");
+	CHECK(passed_on(dmr::for_ever) == dmr::for_ever);
+}
+
+/* Both replicas have their request before either calls, so neither is free for the other. */
+extern "C" void cxx_replicas()
+{
+	dmr::ring client("replicas", opts(0));
+	std::vector<dmr::pending_call> calls;
+	std::vector<std::thread> replicas;
+	std::barrier both(2);
+
+	for (int i = 0; i < 2; i++) {
+		dmr::ring server("replicas", opts(0));
+
+		server.offer("s");
+		replicas.emplace_back([&both, ring = std::move(server)]() mutable {
+			const bool has_request = !!ring.next(dmr::milliseconds(5000));
+
+			both.arrive_and_wait();
+			if (has_request)
+				CHECK(thrown_by([&] { return ring.call("s", ""); }) == ETIMEDOUT);
+			both.arrive_and_wait();
+		});
+	}
+
+	for (int i = 0; i < 2; i++)
+		calls.push_back(client.call_begin("s", "", dmr::milliseconds(500)));
+	for (std::thread &replica : replicas)
+		replica.join();
+}
+
+extern "C" void cxx_lone_server()
+{
+	dmr::ring client("lone", opts(0)), server("lone", opts(0));
+
+	server.offer("s");
+	const dmr::pending_call call = client.call_begin("s", "");
+
+	CHECK(server.next().is_request());
+	CHECK(thrown_by<dmr::not_executed>([&] { return server.call("s", ""); }) == ESRCH);
 }
 
 template <typename Call> static void expect_three_kinds(Call call)

@@ -216,24 +216,29 @@ static __attribute((noinline)) bool is_only_reader(struct connection *c)
 /*
  * If no other server takes an own call, another thread has to read it. The program may have just
  * started that thread, so the call waits a moment for its first read. The thread may also exit.
+ * Returns -EINTR if @w was interrupted, and else 0.
  */
-static __attribute((noinline)) void await_reader(struct connection *c, struct own_call *call,
-						 struct waiter w)
+static __attribute((noinline)) int await_reader(struct connection *c, struct own_call *call,
+						struct waiter w)
 {
 	__u64 deadline = call->queued.head.deadline;
 	int step_ms = deadline ? MIN(left_ms(deadline) / 2 + 1, READER_MS) : READER_MS;
 
 	while (left_ms(deadline)) {
+		int ret;
+
 		w.deadline = deadline_in(step_ms);
-		if (dmring_conn_wait(c, &w) != -ETIMEDOUT)
-			return;
+		ret = dmring_conn_wait(c, &w);
+		if (ret != -ETIMEDOUT)
+			return ret == -EINTR ? ret : 0;
 
 		if (call->loop == LOOP_RETURNED && !has_other_reader(c)) {
 			call->queued.head.flags |= DMRING_REQUEST_OTHERS;
 			dmring_conn_fail_call(c, &call->queued, -ESRCH);
-			return;
+			break;
 		}
 	}
+	return 0;
 }
 
 int dmring_connection_call(struct dmring *r, const struct dmring_in_request *head, const void *data,
@@ -482,6 +487,14 @@ struct dmring_result *dmring_call_begin_with(struct dmring *r, const char *servi
 	return result;
 }
 
+/* A server that waits for ever for a call that only it can read would never serve again. */
+static int await_result(struct connection *c, struct own_call *call, struct waiter *w)
+{
+	if (!w->deadline && call->loop && !c->loopback.is_promised && await_reader(c, call, *w))
+		return -EINTR;
+	return dmring_conn_wait(c, w);
+}
+
 int dmring_call_wait(struct dmring_result *result, int timeout_ms)
 {
 	struct begun_call *b = begun_of(result);
@@ -494,7 +507,7 @@ int dmring_call_wait(struct dmring_result *result, int timeout_ms)
 
 	w = waiter_for(lock_connection(&b->c->r), has_result, NEED_REPLY, timeout_ms);
 	w.call = &b->call;
-	ret = b->call.is_done ? 0 : dmring_conn_wait(b->c, &w);
+	ret = b->call.is_done ? 0 : await_result(b->c, &b->call, &w);
 	if (ret == -ETIME && !b->call.is_done)
 		dmring_conn_fail_call(b->c, &b->call.queued, ret);
 	if (!b->call.is_done)

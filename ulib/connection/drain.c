@@ -15,8 +15,11 @@
 #include "intake.h"
 #include "reported.h"
 #include "serving.h"
+#include "settings.h"
 #include "state.h"
 #include "wake.h"
+
+#define TIMED_OUT	"the drain has timed out: "
 
 static bool is_movable(const struct connection *c, const struct item *request)
 {
@@ -131,20 +134,38 @@ int dmring_conn_drain_result(struct connection *c)
 	return left_ms(load_relaxed(&c->drain_until)) ? 0 : -ETIME;
 }
 
-int dmring_conn_drain_error(struct connection *c)
+static int timed_out(struct connection *c)
 {
 	static const char *const unfinished[] = {
 		[DRAIN_NONE] = "the services are not withdrawn yet",
 		[DRAIN_FETCHING] = "requests are still arriving",
 		[DRAIN_SERVING] = "requests are still unanswered",
 		[DRAIN_READING] = "messages are still unread",
-		[DRAIN_FLUSHING] = "calls are still in flight, or messages are unconfirmed",
+		[DRAIN_FLUSHING] = "messages are unconfirmed",
 	};
+	const char *service = NULL;
 
+	if (dmring_conn_is_serving(c))
+		service = dmring_conn_service_name(c, c->serving.all->service);
+	if (service)
+		return dmring_fail(-ETIME, TIMED_OUT "service \"%s\" has an unanswered request",
+				   service);
+
+	if (c->drain_step == DRAIN_FLUSHING && has_calls(c)) {
+		service = container_of(c->queue.all.next, struct dmring_queued, node)->head.service;
+		return dmring_fail(-ETIME, TIMED_OUT "a call to service \"%s\" has not ended",
+				   service);
+	}
+
+	return dmring_fail(-ETIME, TIMED_OUT "%s%s", unfinished[c->drain_step],
+			   dmring_conn_lacks_quorum(c) ? "; " NO_QUORUM_TEXT : "");
+}
+
+int dmring_conn_drain_error(struct connection *c)
+{
 	if (c->drained == -ETIME) {
 		note_all_reported(c);
-		return dmring_fail(-ETIME, "the drain has timed out: %s",
-				   unfinished[c->drain_step]);
+		return timed_out(c);
 	}
 
 	if (c->drained == -ECONNRESET)

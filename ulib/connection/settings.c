@@ -73,6 +73,22 @@ bool dmring_conn_find_service(struct connection *c, const char *service, __u32 *
 	return true;
 }
 
+static const char *name_in(struct cds_list_head *settings, __u32 number)
+{
+	struct setting *s;
+
+	cds_list_for_each_entry(s, settings, node) {
+		if (s->key.kind == SET_SERVICE && s->has_number && s->number == number)
+			return s->key.name;
+	}
+	return NULL;
+}
+
+const char *dmring_conn_service_name(struct connection *c, __u32 number)
+{
+	return name_in(&c->settings.retired, number) ?: name_in(&c->settings.all, number);
+}
+
 static struct setting *create(struct connection *c, const struct key *key)
 {
 	struct setting *s = calloc(1, sizeof(*s) + key->len + 1);

@@ -27,6 +27,8 @@ int dmring_conn_apply_deferred(struct connection *c, struct dmring *member);
 void dmring_conn_free_settings(struct connection *c);
 /* With either lock: does the program offer @service, or did it until the drain? Sets *@number. */
 bool dmring_conn_find_service(struct connection *c, const char *service, __u32 *number);
+/* With either lock: the name of such a service by its @number, or NULL */
+const char *dmring_conn_service_name(struct connection *c, __u32 number);
 /* With either lock: the program's number for the member's @handle of a service */
 __u32 dmring_conn_service_number(const struct connection *c, __u32 handle);
 /* With either lock: the reverse. An earlier member's service gets a handle that is not in use. */

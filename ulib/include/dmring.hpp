@@ -196,6 +196,9 @@ public:
 		return copy_ ? copy_->headers : none;
 	}
 
+	/* The sender of a message or a request; null unless the ring has "identify" */
+	const dmring_ident *sender() const { return copy_->m.ident; }
+
 	bool is_data() const { return copy_->m.type == DMRING_REC_DATA; }
 	bool is_request() const { return copy_->m.type == DMRING_REC_REQUEST; }
 	bool is_reply() const { return copy_->m.type == DMRING_REC_REPLY; }
@@ -208,7 +211,7 @@ public:
 		return copy_ ? copy_->deadline : clock::time_point::max();
 	}
 
-	/* The time until then, or for_ever. Pass it as the timeout of the handler's own calls */
+	/* The time until then, or for_ever. Calls inherit it; see class handling */
 	milliseconds time_left() const
 	{
 		if (deadline() == clock::time_point::max())
@@ -305,7 +308,50 @@ inline dmring_opts options(unsigned int flags)
 	return opts;
 }
 
+/* The request that a thread works on. @reader has returned it to that thread, or is null */
+struct work {
+	const dmring *reader = nullptr;
+	std::uint64_t cap = 0;
+	message::clock::time_point deadline = message::clock::time_point::max();
+};
+
+inline thread_local work current_work;
+
+/* The timeout of a call, which ends no later than the request that this thread works on */
+inline int call_ms(milliseconds timeout)
+{
+	const int own = to_ms(timeout);
+
+	if (current_work.deadline == message::clock::time_point::max())
+		return own;
+
+	const int left = to_ms(until(current_work.deadline));
+
+	return own < 0 ? left : std::min(own, left);
+}
+
 } // namespace detail
+
+/*
+ * A thread's calls end no later than the request that it works on. That is the one that
+ * ring::next() has returned to it, until the thread answers that request or reads that ring again.
+ *
+ * An object of this class sets another request for its lifetime. A worker thread creates one for
+ * the request that it has got. One without a request lets a call run in any case, such as a refund.
+ */
+class handling {
+public:
+	explicit handling(const message &request = {}) :
+		outer_(std::exchange(detail::current_work,
+				     {nullptr, request ? request->ref : 0, request.deadline()})) {}
+	~handling() { detail::current_work = outer_; }
+
+	handling(const handling &) = delete;
+	handling &operator=(const handling &) = delete;
+
+private:
+	detail::work outer_;
+};
 
 /* A connection. It joins a ring and stays in it; see dmring_connect(). */
 class ring {
@@ -442,6 +488,8 @@ public:
 	 */
 	[[nodiscard]] message next(milliseconds timeout = for_ever)
 	{
+		end_work(get());
+
 		const dmring_msg *m;
 		int ret = dmring_next(get(), &m, to_ms(timeout));
 
@@ -450,6 +498,8 @@ public:
 			check(ret);
 
 		last_ = m ? message(m, dmring_headers(get(), m)) : message();
+		if (m && last_.is_request())
+			detail::current_work = {get(), m->ref, last_.deadline()};
 		return last_;
 	}
 
@@ -487,7 +537,7 @@ public:
 	{
 		dmring_result *call = dmring_call_begin_with(get(), service, data.data(),
 							     data.size(), cookie, flags,
-							     to_ms(timeout), h.c_str());
+							     detail::call_ms(timeout), h.c_str());
 
 		if (!call)
 			throw not_executed(ENOMEM, "cannot begin the call");
@@ -509,7 +559,7 @@ public:
 
 		args.size = sizeof(args);
 		ssize_t n = dmring_call_with(get(), service, data.data(), data.size(), buf, size,
-					     to_ms(timeout), &args);
+					     detail::call_ms(timeout), &args);
 
 		if (n < 0)
 			throw_call_error(args.outcome, static_cast<int>(n), dmring_why());
@@ -524,7 +574,7 @@ public:
 				      milliseconds timeout = for_ever, const headers &h = {})
 	{
 		return done(dmring_call_start_with(get(), service, data.data(), data.size(), cookie,
-						   flags, to_ms(timeout), h.c_str()));
+						   flags, detail::call_ms(timeout), h.c_str()));
 	}
 
 	/* Replies to @request, at any time. The reply to a one-way request is discarded */
@@ -553,15 +603,26 @@ private:
 	struct leave {
 		void operator()(dmring *r) const
 		{
+			end_work(r);
 			if (dmring_detach(r))
 				std::fprintf(stderr, "dmring: %s\n", dmring_why());
 		}
 	};
 
+	static void end_work(const dmring *reader)
+	{
+		if (detail::current_work.reader == reader)
+			detail::current_work = {};
+	}
+
+	/* The start of each answer, which ends this thread's work on @m */
 	static bool awaits_reply(const message &m)
 	{
 		if (!m || !m.is_request())
 			throw error(EINVAL, "cannot reply: the message is not a request");
+
+		if (detail::current_work.cap == m->ref && detail::current_work.deadline == m.deadline())
+			detail::current_work = {};
 		return m->ref;
 	}
 
