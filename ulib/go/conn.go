@@ -17,6 +17,7 @@ type Conn struct {
 	// These do not change after Connect.
 	ring           string
 	logger         *slog.Logger // nil selects the default at the time of each record
+	onState        func(State)  // may be nil
 	closeTimeout   time.Duration
 	mux            *mux
 	poller         *os.File        // a duplicate of the multiplexer's descriptor
@@ -39,7 +40,7 @@ type Conn struct {
 	services      map[string]service // changed only under offering too
 	state         State
 	outage        string        // why the connection is not attached
-	lastLog       chan struct{} // closed when the last record of logLater is written
+	lastLog       chan struct{} // closed after the last record of logLater and call of onState
 	end           *Error        // why the connection has ended, or nil
 	closeError    *Error        // what Close has found to be lost or unconfirmed, or nil
 	isDraining    bool
@@ -125,6 +126,10 @@ func newConn(ring string, m *mux, o *connectOptions) *Conn {
 		services:      map[string]service{},
 	}
 
+	if o.onState != nil {
+		c.onState = *o.onState
+	}
+
 	marked := context.WithValue(context.Background(), handlerKey{}, c)
 	c.handlerContext, c.cancelHandlers = context.WithCancelCause(marked)
 	return c
@@ -163,17 +168,28 @@ func (c *Conn) State() State {
 
 // setStateLocked handles a DMRING_MUX_STATE.
 func (c *Conn) setStateLocked(r *record) {
-	hadOutage := c.outage != ""
-	c.state = State{Connected: r.value == stateAttached, Reconnects: r.id}
-	if !c.state.Connected {
+	before, hadOutage := c.state, c.outage != ""
+	isAttached := r.value == stateAttached
+	state := State{Connected: isAttached, Quorum: isAttached && r.errno == 0, Reconnects: r.id}
+
+	c.state = state
+	if c.onState != nil {
+		defer inOrder(&c.lastLog, func() { c.onState(state) })
+	}
+	if !isAttached {
 		c.outage = string(r.data)
 		c.logLaterLocked(slog.LevelWarn, "dmring: waiting for the ring", "reason", c.outage)
 		return
 	}
 
 	c.outage = ""
-	if hadOutage || r.id > 0 {
+	if hadOutage || r.id != before.Reconnects {
 		c.logLaterLocked(slog.LevelWarn, "dmring: connected", "reconnects", r.id)
+	}
+	if !state.Quorum {
+		c.logLaterLocked(slog.LevelWarn, "dmring: waiting for a quorum", "reason", string(r.data))
+	} else if before.Connected && !before.Quorum {
+		c.logLaterLocked(slog.LevelWarn, "dmring: this host has a quorum again")
 	}
 
 	select {

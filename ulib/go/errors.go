@@ -35,6 +35,10 @@ var (
 	// ErrLost means that messages or one-way requests that were accepted may be lost.
 	ErrLost = errors.New("dmring: messages may be lost")
 
+	// ErrDiscarded means that a drain has left received messages unread, because their subscription
+	// has ended or had no reader. The text has their number and topic.
+	ErrDiscarded = errors.New("dmring: unread messages were discarded")
+
 	// ErrClosed means that the connection or the subscription has ended for good.
 	ErrClosed = errors.New("dmring: closed")
 )
@@ -118,6 +122,8 @@ func conditionOf(e *Error) error {
 		return ErrNoResponders
 	case e.Errno == syscall.ECONNRESET && !isCall:
 		return ErrLost
+	case e.Errno == syscall.ENOMSG && !isCall:
+		return ErrDiscarded
 	case e.Errno == syscall.ENOTCONN && !isCall:
 		return ErrClosed
 	}

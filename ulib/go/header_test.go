@@ -55,7 +55,7 @@ func FuzzRoundTrip(f *testing.F) {
 		m, err := sub.Next(background)
 		must(t, err)
 		if m.Topic != topic || !maps.Equal(m.Header, header) || !bytes.Equal(m.Data, data) {
-			t.Errorf("got %q", m)
+			t.Errorf("got %+v", m)
 		}
 	})
 }

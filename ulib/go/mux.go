@@ -39,9 +39,11 @@ static int mux_close(struct dmring_mux *mux, struct why *why)
 	return keep_why(dmring_mux_close(mux), why);
 }
 
-static int mux_set_offer(struct dmring_mux *mux, const char *service, _Bool on, struct why *why)
+static int mux_set_offer(struct dmring_mux *mux, const char *service, _Bool on, size_t limit,
+			 struct why *why)
 {
-	return keep_why(on ? dmring_mux_offer(mux, service) : dmring_mux_withdraw(mux, service), why);
+	return keep_why(on ? dmring_mux_offer_with(mux, service, limit) :
+			     dmring_mux_withdraw(mux, service), why);
 }
 
 // These take "char *". For "void *", cgo inspects the whole Go object around a payload, which takes
@@ -140,7 +142,24 @@ func (b *batch) next() record {
 		name:    body[:nameEnd:nameEnd],
 		headers: body[nameEnd:headersEnd:headersEnd],
 		data:    body[headersEnd:end:end],
+		sender:  senderIn(body[end:]),
 	}
+}
+
+// senderIn is dmring_mux_sender() for what follows the data of a record, without a call of C.
+func senderIn(rest []byte) *Sender {
+	at := len(rest) - C.sizeof_struct_dmring_ident
+	if at < 0 {
+		return nil
+	}
+
+	ident := (*C.struct_dmring_ident)(unsafe.Pointer(&rest[at]))
+	return &Sender{uint32(ident.pid), uint32(ident.uid), uint32(ident.gid), uint32(ident.node)}
+}
+
+// isOneWay is dmring_mux_is_one_way() for the services of dmring_mux_offer_with().
+func isOneWay(id uint64) bool {
+	return id>>60 == C.DMRING_MUX_ONE_WAY>>60
 }
 
 func chars(b []byte) *C.char {
@@ -217,14 +236,15 @@ func (m *mux) close() *Error {
 }
 
 // setOffer offers or withdraws a service. It may block.
-func (m *mux) setOffer(service string, isOffered bool) *Error {
+func (m *mux) setOffer(service string, isOffered bool, limit int) *Error {
 	name, err := appendString(nil, service)
 	if err != nil {
 		return err
 	}
 
 	var why C.struct_why
-	return errorWithWhy(C.mux_set_offer(m.c, chars(name), C._Bool(isOffered), &why), &why)
+	ret := C.mux_set_offer(m.c, chars(name), C._Bool(isOffered), C.size_t(limit), &why)
+	return errorWithWhy(ret, &why)
 }
 
 // hasService also needs Conn.offering, so that it does not block.
@@ -321,8 +341,8 @@ func (m *mux) subscribe(id uint64, topic string, hasTopic bool, flags uint) (boo
 		C.size_t(len(topic)), C.uint(flags)))
 }
 
-func (m *mux) unsubscribe(id uint64) {
-	C.dmring_mux_unsubscribe(m.c, C.__u64(id))
+func (m *mux) unsubscribe(id uint64, unhandled int) {
+	C.dmring_mux_discard(m.c, C.__u64(id), C.size_t(unhandled))
 }
 
 func (m *mux) publish(id uint64, topic string, hasTopic bool, data []byte,
@@ -368,6 +388,10 @@ func (m *mux) call(id uint64, service string, data []byte, o sendOptions,
 
 func (m *mux) cancel(id uint64) {
 	C.dmring_mux_cancel(m.c, C.__u64(id))
+}
+
+func (m *mux) expire(id uint64) {
+	C.dmring_mux_expire(m.c, C.__u64(id))
 }
 
 func (m *mux) reply(capability uint64, data []byte, h Header) *Error {

@@ -81,7 +81,7 @@ func (c *Conn) wait(ctx context.Context, op operation, hasOwnTimeout bool) resul
 	if hasOwnTimeout {
 		grace = graceAfter(ctx)
 	}
-	timer := time.AfterFunc(grace, func() { c.cancel(op.id) })
+	timer := time.AfterFunc(grace, func() { c.cancel(op.id, ctx.Err()) })
 	defer timer.Stop()
 
 	// Only the result tells whether anything was sent.
@@ -92,11 +92,16 @@ func (c *Conn) wait(ctx context.Context, op operation, hasOwnTimeout bool) resul
 	return res
 }
 
-func (c *Conn) cancel(id uint64) {
+// cancel ends an operation. After a deadline, the library says what that was waiting for.
+func (c *Conn) cancel(id uint64, reason error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.operations[id] != nil {
+	switch {
+	case c.operations[id] == nil:
+	case reason == context.DeadlineExceeded:
+		c.mux.expire(id)
+	default:
 		c.mux.cancel(id)
 	}
 }

@@ -18,6 +18,7 @@ type connectOptions struct {
 	isLazy, isPrivate    bool
 	closeTimeout         time.Duration
 	logger               *slog.Logger
+	onState              *func(State) // a pointer keeps the options comparable
 }
 
 // Lazy makes [Connect] return even if the ring or dmring-host is missing. The connection keeps
@@ -54,8 +55,8 @@ func CloseTimeout(d time.Duration) ConnectOption {
 	return func(o *connectOptions) { o.closeTimeout = d }
 }
 
-// MaxRequests limits the request handlers that run at a time to n, which is at most 1,024. Further
-// requests wait for whichever server is free. By default, the limit grows with the load.
+// MaxRequests is like [MaxConcurrent] for all services of the connection together, so a slow one
+// delays the others. By default, the limit grows with the load.
 func MaxRequests(n int) ConnectOption {
 	return func(o *connectOptions) { o.maxRequests = n }
 }
@@ -76,6 +77,28 @@ func Private() ConnectOption {
 // handles, and for a loss at [Conn.Close]. The default is [slog.Default].
 func Logger(l *slog.Logger) ConnectOption {
 	return func(o *connectOptions) { o.logger = l }
+}
+
+// OnState calls f with the first state, and after each loss or return of the ring or the quorum.
+// The calls are in order, in a goroutine of the package. The log of outages waits for them.
+func OnState(f func(State)) ConnectOption {
+	return func(o *connectOptions) { o.onState = &f }
+}
+
+// A ServeOption is an option of [Conn.Serve].
+type ServeOption func(*serveOptions)
+
+type serveOptions struct {
+	maxConcurrent int
+}
+
+// MaxConcurrent limits the handlers of this service that run at a time to n, which is at most
+// 1,024. Further requests wait for whichever server is free, and the other services go on.
+//
+// A handler no longer counts after its request's deadline. Nor does it hold back a call of this
+// connection that has begun after the handler did, so a service can call itself.
+func MaxConcurrent(n int) ServeOption {
+	return func(o *serveOptions) { o.maxConcurrent = n }
 }
 
 // A SubscribeOption is an option of [Conn.Subscribe] and [Conn.SubscribeBroadcast].

@@ -14,7 +14,8 @@ type Request struct {
 	Service string
 	Header  Header // nil if there are no headers
 	Data    []byte
-	OneWay  bool // the caller wants no reply
+	OneWay  bool    // the caller wants no reply
+	Sender  *Sender // nil unless the ring has the option "identify"
 
 	// ReplyHeader is nil at first. The handler may set it to the headers of its reply.
 	ReplyHeader Header
@@ -39,10 +40,18 @@ type service struct {
 }
 
 // Serve offers a service, whose name is 1 to 31 printable characters, and returns. Its handlers run
-// concurrently; see [MaxRequests]. The context has no effect after Serve has returned.
+// concurrently; see [MaxConcurrent]. The context has no effect after Serve has returned.
 //
 // If the connection already offers the service, the error matches [syscall.EEXIST].
-func (c *Conn) Serve(ctx context.Context, name string, handler Handler) error {
+func (c *Conn) Serve(ctx context.Context, name string, handler Handler,
+	options ...ServeOption) error {
+	var o serveOptions
+	for _, option := range options {
+		option(&o)
+	}
+	if o.maxConcurrent < 0 {
+		return (&Error{Errno: syscall.EINVAL, Text: "MaxConcurrent is negative"}).in("serve", name)
+	}
 	if handler == nil {
 		return (&Error{Errno: syscall.EINVAL, Text: "the handler is nil"}).in("serve", name)
 	}
@@ -51,7 +60,7 @@ func (c *Conn) Serve(ctx context.Context, name string, handler Handler) error {
 		c.offering.Lock()
 		defer c.offering.Unlock()
 
-		err := c.offer(name, handler)
+		err := c.offer(name, handler, o.maxConcurrent)
 		if !deliver(err) && err == nil {
 			// After an error, the connection has ended, and the offer with it.
 			_ = c.withdraw(name)
@@ -73,7 +82,7 @@ func (c *Conn) Withdraw(ctx context.Context, name string) error {
 }
 
 // offer needs c.offering. It sets the handler first, because a request may overtake the result.
-func (c *Conn) offer(name string, handler Handler) *Error {
+func (c *Conn) offer(name string, handler Handler, limit int) *Error {
 	c.mu.Lock()
 	previous := c.services[name]
 	if !previous.isOffered {
@@ -81,7 +90,7 @@ func (c *Conn) offer(name string, handler Handler) *Error {
 	}
 	c.mu.Unlock()
 
-	err := c.setOffer(name, true)
+	err := c.setOffer(name, true, limit)
 	if err != nil {
 		c.setService(name, previous)
 	}
@@ -90,7 +99,7 @@ func (c *Conn) offer(name string, handler Handler) *Error {
 
 // withdraw needs c.offering.
 func (c *Conn) withdraw(name string) *Error {
-	if err := c.setOffer(name, false); err != nil {
+	if err := c.setOffer(name, false, 0); err != nil {
 		return err
 	}
 
@@ -111,7 +120,7 @@ func (c *Conn) forgetWithdrawn() {
 	}
 }
 
-func (c *Conn) setOffer(name string, isOffered bool) (err *Error) {
+func (c *Conn) setOffer(name string, isOffered bool, limit int) (err *Error) {
 	c.mu.Lock()
 	if c.end != nil {
 		err = c.closedErrorLocked()
@@ -119,7 +128,7 @@ func (c *Conn) setOffer(name string, isOffered bool) (err *Error) {
 	c.mu.Unlock()
 
 	if err == nil {
-		block(func() { err = c.mux.setOffer(name, isOffered) })
+		block(func() { err = c.mux.setOffer(name, isOffered, limit) })
 	}
 	return err
 }
@@ -153,7 +162,8 @@ func (c *Conn) startHandlerLocked(r *record) {
 	}
 
 	in := &invocation{
-		request:    Request{Service: s.name, Data: clone(r.data), OneWay: r.id == 0},
+		request: Request{Service: s.name, Data: clone(r.data), OneWay: isOneWay(r.id),
+			Sender: r.sender},
 		ctx:        requestContext{parent: c.handlerContext},
 		handler:    s.handler,
 		capability: r.id,

@@ -19,8 +19,9 @@ const (
 // ended, and all messages are confirmed. Handlers can still publish and call meanwhile.
 //
 // The drain is limited by the deadline of ctx, or else to 30 seconds. After that, it returns
-// [context.DeadlineExceeded]. It returns [ErrLost] if messages may be lost. If ctx is cancelled,
-// Drain returns and the drain goes on. Further calls wait for the same drain.
+// [context.DeadlineExceeded], and names the service, topic or call that has not finished. It
+// returns [ErrLost] if sent messages may be lost, and [ErrDiscarded] if received ones stay unread.
+// If ctx is cancelled, Drain returns and the drain goes on. Further calls wait for the same drain.
 //
 // A handler cannot wait for itself. So in a handler, or with a handler's context, Drain only starts
 // the drain and returns nil. [Conn.Done] and [Conn.Err] tell the rest.

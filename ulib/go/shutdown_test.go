@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -196,20 +197,55 @@ func TestADrainThatTimesOutCancelsTheHandlers(t *testing.T) {
 }
 
 // This is how the goroutines of an errgroup end after a signal.
-func TestADrainDoesNotWaitForACancelledReader(t *testing.T) {
+func TestADrainReportsWhatACancelledReaderHasLeft(t *testing.T) {
 	reader, sender := pair(t)
 	sub, err := reader.Subscribe(background, "t", nil)
 	must(t, err)
-	must(t, errors.Join(sender.Publish(background, "t", nil), sender.Publish(background, "t", nil)))
+	publishAll(t, sender, reader, 200)
 
 	ctx, cancel := context.WithCancel(background)
-	_, err = sub.Next(ctx)
-	must(t, err)
+	for range 21 {
+		_, err = sub.Next(ctx)
+		must(t, err)
+	}
 	cancel()
 	_, err = sub.Next(ctx)
 	matches(t, err, context.Canceled)
 
-	must(t, receive(t, async(func() error { return reader.Drain(background) })))
+	err = receive(t, async(func() error { return reader.Drain(background) }))
+	matches(t, err, dmring.ErrDiscarded)
+	says(t, err, `179 unread messages, first those of topic "t"`)
+}
+
+func TestADrainReportsASubscriptionThatWasNeverRead(t *testing.T) {
+	reader, sender := pair(t)
+	_, err := reader.Subscribe(background, "t", nil)
+	must(t, err)
+	publishAll(t, sender, reader, 3)
+
+	err = reader.Drain(background)
+	matches(t, err, dmring.ErrDiscarded)
+	says(t, err, "3 unread messages")
+}
+
+// publishAll returns when the reader has received count messages of the topic "t".
+func publishAll(t *testing.T, sender, reader *dmring.Conn, count int) {
+	witness, err := reader.Subscribe(background, "t", nil)
+	must(t, err)
+	defer witness.Unsubscribe()
+
+	for range count {
+		must(t, sender.Publish(background, "t", nil))
+		_, err = witness.Next(background)
+		must(t, err)
+	}
+}
+
+func says(t *testing.T, err error, text string) {
+	t.Helper()
+	if !strings.Contains(err.Error(), text) {
+		t.Errorf("%q lacks %q", err, text)
+	}
 }
 
 func TestADrainWaitsForAReaderThatHasReturned(t *testing.T) {
@@ -227,4 +263,6 @@ func TestADrainWaitsForAReaderThatHasReturned(t *testing.T) {
 	ctx, cancel = context.WithTimeout(background, 500*time.Millisecond)
 	defer cancel()
 	matches(t, reader.Drain(ctx), context.DeadlineExceeded)
+	receive(t, reader.Done())
+	says(t, reader.Err(), `the reader of topic "t"`)
 }

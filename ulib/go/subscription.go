@@ -18,6 +18,7 @@ type Message struct {
 	Topic  string // empty for a broadcast
 	Header Header // nil if there are no headers
 	Data   []byte
+	Sender *Sender // nil unless the ring has the option "identify"
 }
 
 // A MessageHandler handles the messages of a subscription, one at a time and in order. An error or
@@ -41,6 +42,10 @@ type Subscription struct {
 
 	isStopped   atomic.Bool // by Unsubscribe or Close
 	isCancelled atomic.Bool // the last call of Next has ended with context.Canceled
+
+	// The reader has yet to get the last unread bytes of taken, which Conn.mu protects.
+	taken  batch
+	unread atomic.Int64
 
 	// Only the reader uses these. With a handler, that is its goroutine.
 	records   batch
@@ -102,13 +107,20 @@ func (s *Subscription) beginLocked(id uint64, hasTopic bool, flags uint) (bool, 
 
 	// A drain waits only for subscriptions that have a reader, and the goroutine may start late.
 	if s.handler != nil {
-		s.records = c.mux.take(id)
+		s.takeLocked()
 	}
 	return isPending, nil
 }
 
-// Unsubscribe ends the subscription, and discards its unread messages. It does not wait for a
-// handler that has its message already, so a handler may call it. Further calls do nothing.
+func (s *Subscription) takeLocked() {
+	s.taken = s.conn.mux.take(s.id)
+	s.records = s.taken
+	s.unread.Store(int64(len(s.taken)))
+}
+
+// Unsubscribe ends the subscription, and discards its unread messages. A running drain reports
+// those. It does not wait for a handler that has its message already, so a handler may call it.
+// Further calls do nothing.
 func (s *Subscription) Unsubscribe() {
 	s.conn.mu.Lock()
 	defer s.conn.mu.Unlock()
@@ -119,8 +131,9 @@ func (s *Subscription) Unsubscribe() {
 func (s *Subscription) unsubscribeLocked() {
 	if c := s.conn; c.subscriptions[s.id] == s {
 		delete(c.subscriptions, s.id)
-		c.mux.unsubscribe(s.id)
 		s.stop()
+		c.mux.unsubscribe(s.id, s.taken[len(s.taken)-int(s.unread.Load()):].countMessages())
+		s.taken = nil
 	}
 }
 
@@ -143,7 +156,9 @@ func (s *Subscription) wake() {
 // [ErrClosed] after the end of the subscription or of its connection.
 //
 // A drain counts a message as handled at the next call of Next. So it waits until the reader gets
-// ErrClosed, unsubscribes, or is cancelled. In the last two cases, unread messages are discarded.
+// ErrClosed, unsubscribes, or is cancelled. In the last two cases, the drain fails if that
+// leaves messages unread. So a loop must not use the context of the signal that starts the drain.
+// A reader that wants no further message must unsubscribe before the drain.
 func (s *Subscription) Next(ctx context.Context) (*Message, error) {
 	m, err := s.nextInTurn(ctx)
 	s.isCancelled.Store(err != nil && err.condition == context.Canceled)
@@ -190,6 +205,7 @@ func (s *Subscription) next(ctx context.Context) (*Message, *Error) {
 	}
 
 	r := s.records.next()
+	s.unread.Store(int64(len(s.records)))
 	if r.kind == recordGap {
 		return nil, &Error{Errno: syscall.EOVERFLOW, Text: string(r.data), condition: ErrGap}
 	}
@@ -199,7 +215,8 @@ func (s *Subscription) next(ctx context.Context) (*Message, *Error) {
 	if len(r.data) < largePayload {
 		r.data = clone(r.data)
 	}
-	return &Message{Topic: s.lastTopic, Header: parseHeader(r.headers), Data: r.data}, nil
+	return &Message{Topic: s.lastTopic, Header: parseHeader(r.headers), Data: r.data,
+		Sender: r.sender}, nil
 }
 
 // refill takes the next records, if there are any. It fails if there will be no more.
@@ -210,7 +227,7 @@ func (s *Subscription) refill() *Error {
 
 	s.records = nil
 	if !s.isStopped.Load() {
-		s.records = c.mux.take(s.id)
+		s.takeLocked()
 	}
 
 	switch {

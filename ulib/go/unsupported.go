@@ -26,6 +26,8 @@ func unsupportedError() *Error {
 
 func openMux(string, *connectOptions) (*mux, *Error) { return nil, unsupportedError() }
 
+func isOneWay(uint64) bool { return false }
+
 func (*batch) next() record { return record{} }
 
 const (
@@ -56,19 +58,20 @@ type muxPosition struct{}
 type mux struct {
 	linger      func(time.Duration) *Error
 	close       func() *Error
-	setOffer    func(string, bool) *Error
+	setOffer    func(string, bool, int) *Error
 	hasService  func(string) bool
 	pollable    func() (*os.File, error)
 	hasQuorum   func() bool
 	read        func() (batch, bool, *Error)
 	take        func(uint64) batch
 	subscribe   func(uint64, string, bool, uint) (bool, *Error)
-	unsubscribe func(uint64)
+	unsubscribe func(uint64, int)
 	publish     func(uint64, string, bool, []byte, sendOptions) (bool, *Error)
 	position    func() muxPosition
 	flush       func(uint64, muxPosition) (bool, *Error)
 	call        func(uint64, string, []byte, sendOptions, time.Time) (bool, *Error)
 	cancel      func(uint64)
+	expire      func(uint64)
 	reply       func(uint64, []byte, Header) *Error
 	refuse      func(uint64, refusal)
 	drain       func(time.Duration)
