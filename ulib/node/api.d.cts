@@ -48,7 +48,10 @@ export interface ConnectOptions extends WaitOptions {
 	 * test file of Jest or Vitest. With 'process', all threads share the ring.
 	 */
 	private?: boolean | 'process' | undefined;
-	/** The most request handlers that run at once. By default, the limit grows with the load. */
+	/**
+	 * The most request handlers that run at once, in all services together. So a slow service delays
+	 * the others; see the option of `serve()`. By default, the limit grows with the load.
+	 */
 	maxRequests?: number | undefined;
 	/** The library's memory for unread messages, in bytes */
 	backlog?: number | undefined;
@@ -72,6 +75,15 @@ export interface SubscribeOptions extends WaitOptions {
 	onGap?: ((gap: GapError) => unknown) | undefined;
 }
 
+export interface ServeOptions extends WaitOptions {
+	/**
+	 * The most handlers of this service that run at once, up to 1024. Further requests wait for
+	 * whichever server is free, and the other services go on. A handler no longer counts after its
+	 * deadline. Nor does it hold back a later call of this ring, so a service can call itself.
+	 */
+	maxRequests?: number | undefined;
+}
+
 export interface CallOptions extends WaitOptions {
 	headers?: Headers | undefined;
 	/** Repeat the request once if its server dies, and after a reconnect. */
@@ -93,7 +105,18 @@ export interface Payload {
 	json<T = unknown>(): T;
 }
 
+/** A process, as the kernel or dmring-host knows it in the initial namespaces of its host */
+export interface Sender {
+	readonly pid: number;
+	readonly uid: number;
+	readonly gid: number;
+	/** The node ID of its host */
+	readonly node: number;
+}
+
 export interface Message extends Payload {
+	/** null unless the ring has the option "identify" */
+	readonly sender: Sender | null;
 	/** The topic, decoded as UTF-8; null if there is none */
 	readonly topic: string | null;
 	readonly rawTopic: Buffer | null;
@@ -102,6 +125,8 @@ export interface Message extends Payload {
 export interface Request extends Payload {
 	readonly service: string;
 	readonly oneWay: boolean;
+	/** null unless the ring has the option "identify" */
+	readonly sender: Sender | null;
 	/** Aborts at the deadline, or when the ring is closed, unless the handler has ended. */
 	readonly signal: AbortSignal;
 	/** The time until the caller stops waiting: 0 after that, or Infinity */
@@ -115,7 +140,7 @@ export type RequestHandler = (request: Request) => Reply | PromiseLike<Reply>;
 export type MessageHandler = (message: Message) => unknown;
 
 export interface Subscription extends AsyncDisposable {
-	/** Ends the subscription at once, and discards its unread messages. */
+	/** Ends the subscription at once, and discards its unread messages. A drain reports those. */
 	unsubscribe(): void;
 }
 
@@ -143,6 +168,10 @@ export interface Mark {
 export interface RingEvents {
 	connect: [];
 	disconnect: [reason: DmringError];
+	/** This host is cut off from the majority. The code is ENOLINK. */
+	noQuorum: [reason: DmringError];
+	/** It has a quorum again. */
+	quorum: [];
 	close: [error: DmringError | undefined];
 }
 
@@ -177,11 +206,14 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	/** Rejects with a CallError. The server sees `timeout` as its deadline. */
 	call(service: string, data?: Data, options?: CallOptions): Promise<Payload>;
 	/** Handlers run concurrently. An exception is logged, and the caller gets a HandlerError. */
-	serve(service: string, handler: RequestHandler, options?: WaitOptions): Promise<Service>;
+	serve(service: string, handler: RequestHandler, options?: ServeOptions): Promise<Service>;
 
 	/**
 	 * Withdraws all services, finishes what has arrived, confirms all messages, and closes. After
-	 * `timeout` (30 s) or `signal`, it closes and rejects. If a handler awaits it, it resolves early.
+	 * `timeout` (30 s) or `signal`, it closes and rejects. The timeout names what is unfinished.
+	 * ENOMSG: a subscription has ended during the drain, and has discarded messages.
+	 *
+	 * If a handler calls it and still runs 100 ms later, it resolves then; `closed` tells the rest.
 	 */
 	drain(options?: WaitOptions): Promise<void>;
 	/**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // Events, the log, drain and close
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gate, test } from './rig.mjs';
 
@@ -69,6 +69,16 @@ test('a handler can await the drain', async (rig) => {
 			const drained = ring.drain();
 			await sleep(20);
 			await drained;
+		},
+		// No chain of promises leads from these drains to their handlers.
+		(ring) => {
+			const events = new EventEmitter();
+			ring.drain().then(() => events.emit('drained'));
+			return once(events, 'drained');
+		},
+		async (ring) => {
+			const drained = ring.drain();
+			await Promise.all([drained, drained.then(() => {})]);
 		},
 	];
 
@@ -141,6 +151,34 @@ test('a loop can await the drain', async (rig) => {
 		texts.push(message.string());
 	}
 	assert.deepEqual(texts, ['a', 'b']);
+});
+
+test('the caller of a loop is not taken for that loop', async (rig) => {
+	const ring = await rig.connect();
+	const [loop, probe] = [await ring.subscribe('t'), await ring.subscribe('t')];
+
+	async function work() {
+		for await (const message of loop) {
+			await sleep(1500);
+			await ring.publish('done', message.data, { confirm: true });
+		}
+	}
+
+	await Promise.all([ring.publish('t'), probe.next()]);
+	probe.unsubscribe();
+	await Promise.all([work(), ring.drain()]);
+});
+
+test('a drain logs how many messages a reader has left', async (rig) => {
+	const ring = await rig.connect();
+	const [reader, probe] = [await ring.subscribe('t'), await ring.subscribe('t')];
+
+	for (const text of 'abc')
+		await Promise.all([ring.publish('t', text), probe.next()]);
+	await reader.next();
+	await ring.drain();
+	assert.match(rig.log.join(), /left 2 unread messages in the iterator of topic "t"/);
+	assert.equal((await reader.next()).value.string(), 'b');
 });
 
 test('disposing waits for the handlers, also in a handler of another ring', async (rig) => {

@@ -68,6 +68,7 @@ struct connection {
 	struct dmring_mux *mux;		/* written only by the jobs that open and close it */
 	struct dmring_opts opts;
 	struct job job;			/* one at a time */
+	size_t offer_limit;		/* for the job that offers; set before it starts */
 	struct last_wait linger;
 	napi_ref on_batch;
 	napi_ref on_job_end;
@@ -103,7 +104,8 @@ void dmring_node_export_cache(napi_env env, napi_value exports);
 void dmring_node_call(napi_env env, napi_ref callback, napi_value arg);
 napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,
 			    int linger_ms, napi_value on_batch, napi_value on_job_end);
-int dmring_node_set_service(struct connection *c, const char *service, bool is_offered);
+int dmring_node_set_service(struct connection *c, const char *service, bool is_offered,
+			    size_t limit);
 int dmring_node_linger(struct connection *c, int timeout_ms);
 void dmring_node_close(struct connection *c, int timeout_ms);
 void dmring_node_abandon(struct connection *c);

@@ -113,7 +113,7 @@ static int run_open(struct connection *c)
 
 static int run_offer(struct connection *c)
 {
-	return dmring_mux_offer(c->mux, c->job.name);
+	return dmring_mux_offer_with(c->mux, c->job.name, c->offer_limit);
 }
 
 static int run_withdraw(struct connection *c)
@@ -188,11 +188,13 @@ static void job_start(struct connection *c, int (*run)(struct connection *c), co
 	uv_async_send(&c->job_ended);
 }
 
-int dmring_node_set_service(struct connection *c, const char *service, bool is_offered)
+int dmring_node_set_service(struct connection *c, const char *service, bool is_offered,
+			    size_t limit)
 {
 	if (c->job.run)
 		return dmring_fail(-EBUSY, "another change of the services has not ended");
 
+	c->offer_limit = limit;
 	job_start(c, is_offered ? run_offer : run_withdraw, service);
 	return 0;
 }

@@ -95,9 +95,10 @@ static napi_value js_set_service(napi_env env, napi_callback_info info)
 	struct connection *c = begin(&args, env, info);
 	const char *service = dmring_arg_string(&args, "the name of the service");
 	bool is_offered = dmring_arg_number(&args);
+	size_t limit = dmring_arg_number(&args);
 
 	if (!args.error)
-		args.error = dmring_node_set_service(c, service, is_offered);
+		args.error = dmring_node_set_service(c, service, is_offered, limit);
 	return end(&args, c, 0);
 }
 
@@ -161,9 +162,10 @@ static napi_value js_unsubscribe(napi_env env, napi_callback_info info)
 	struct args args;
 	struct connection *c = begin(&args, env, info);
 	__u64 id = dmring_arg_number(&args);
+	size_t unhandled = dmring_arg_number(&args);
 
 	if (!args.error)
-		dmring_mux_unsubscribe(c->mux, id);
+		dmring_mux_discard(c->mux, id, unhandled);
 	return end(&args, c, 0);
 }
 
@@ -252,9 +254,10 @@ static napi_value js_cancel(napi_env env, napi_callback_info info)
 	struct args args;
 	struct connection *c = begin(&args, env, info);
 	__u64 id = dmring_arg_number(&args);
+	bool is_timeout = dmring_arg_number(&args);
 
 	if (!args.error)
-		dmring_mux_cancel(c->mux, id);
+		(is_timeout ? dmring_mux_expire : dmring_mux_cancel)(c->mux, id);
 	return end(&args, c, 0);
 }
 

@@ -6,13 +6,12 @@ const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { NO_OPTIONS, checkCount, checkOptions, checkType } = require('./arguments.cjs');
 const { copyOf, isSame, textOf } = require('./cache-keys.cjs');
-const { notify } = require('./context.cjs');
+const { notify, withoutDeadline } = require('./context.cjs');
 const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
 const { Invalidations } = require('./invalidations.cjs');
 const { throwIfAborted, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { privateName } = require('./private.cjs');
-const { withoutDeadline } = require('./services.cjs');
 
 /**
  * @import * as api from '../api.cjs'

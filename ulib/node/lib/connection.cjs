@@ -39,14 +39,9 @@ const GAP_QUIET_MS = 1000;
 class Connection {
 	/** @type {Map<number, Reader>} */
 	readers = new Map();
-	operations = new Operations((id) => native.cancel(this.handle, id));
+	operations = new Operations((id, isTimeout) => native.cancel(this.handle, id, Number(isTimeout)));
 	handlers = new Handlers();
 	isClosing = false;
-	/**
-	 * The functions that have awaited the drain
-	 * @type {Set<string>}
-	 */
-	drainWaiters = new Set();
 
 	/** @type {Handle} */
 	handle;
@@ -126,10 +121,10 @@ class Connection {
 
 	/**
 	 * Offers or withdraws a service. The previous change must have ended.
-	 * @type {(service: string, isOffered: boolean) => Promise<void>}
+	 * @type {(service: string, isOffered: boolean, limit?: number) => Promise<void>}
 	 */
-	async setService(service, isOffered) {
-		let result = native.setService(this.handle, service, Number(isOffered));
+	async setService(service, isOffered, limit = 0) {
+		let result = native.setService(this.handle, service, Number(isOffered), limit);
 
 		if (typeof result === 'number')
 			result = await new Promise((resolve) => this.#jobs.push(resolve));

@@ -2,7 +2,8 @@
 // The async context in which the program's handlers and listeners run
 'use strict';
 
-const { AsyncResource } = require('node:async_hooks');
+const { AsyncLocalStorage, AsyncResource } = require('node:async_hooks');
+const { performance } = require('node:perf_hooks');
 
 /**
  * A context without any store of an AsyncLocalStorage. The program never runs directly in it,
@@ -42,25 +43,37 @@ function notify(callback) {
 	}
 }
 
-/** @typedef {(isFailure: boolean, value: unknown) => void} End */
+/**
+ * @typedef {(isFailure: boolean, value: unknown) => void} End
+ * @typedef {{ owner: Handlers, deadline: number, isEnded: boolean }} Run one call of a handler
+ */
 
-/** Runs the handlers of one ring, and recognises them in a stack trace. */
+/** @type {AsyncLocalStorage<Run>} */
+const currentRun = new AsyncLocalStorage();
+
+/** The time that is left for a call from the current handler, or Infinity */
+function inheritedTimeout() {
+	const run = currentRun.getStore();
+
+	return run && !run.isEnded ? run.deadline - performance.now() : Infinity;
+}
+
+/**
+ * Runs work that several callers share, and that therefore belongs to no handler.
+ * @type {<R>(callback: () => R) => R}
+ */
+function withoutDeadline(callback) {
+	return currentRun.exit(callback);
+}
+
+/** Runs the handlers of one ring. */
 class Handlers {
-	static #count = 0;
-	/** The name of #await in stack traces */
-	#frame = `dmring handler (${++Handlers.#count})`;
+	/** The handler of this ring in whose context the caller runs */
+	get current() {
+		const run = currentRun.getStore();
 
-	#await = Object.defineProperty(async (/** @type {PromiseLike<unknown>} */ result,
-		/** @type {End} */ end) => {
-		let isFailure = false, value;
-		try {
-			value = await result;
-		} catch (error) {
-			isFailure = true;
-			value = error;
-		}
-		end(isFailure, value);
-	}, 'name', { value: this.#frame });
+		return run?.owner === this ? run : undefined;
+	}
 
 	/**
 	 * Calls `end` with the handler's result or exception; at once, unless it returns a promise.
@@ -68,25 +81,40 @@ class Handlers {
 	 * @param {(argument: A) => any} handler
 	 * @param {A} argument
 	 * @param {End} end
+	 * @param {number} deadline for the handler's calls, by performance.now()
 	 */
-	run(handler, argument, end) {
+	run(handler, argument, end, deadline = Infinity) {
+		const run = { owner: this, deadline, isEnded: false };
 		let isFailure = false, value;
 
 		try {
-			value = isolated(handler, argument);
+			value = isolated(() => {
+				currentRun.enterWith(run);
+				return handler(argument);
+			}, undefined);
 			if (typeof value?.then === 'function')
-				return void this.#await(value, end);
+				return void endLater(run, value, end);
 		} catch (error) {
 			isFailure = true;
 			value = error;
 		}
+		run.isEnded = true;
 		end(isFailure, value);
-	}
-
-	/** @param {string[]} functions a result of callersOf() */
-	isAmong(functions) {
-		return functions.some((each) => each.startsWith(this.#frame));
 	}
 }
 
-module.exports = { captureCleanContext, notify, Handlers };
+/** @type {(run: Run, result: PromiseLike<unknown>, end: End) => Promise<void>} */
+async function endLater(run, result, end) {
+	let isFailure = false, value;
+
+	try {
+		value = await result;
+	} catch (error) {
+		isFailure = true;
+		value = error;
+	}
+	run.isEnded = true;
+	end(isFailure, value);
+}
+
+module.exports = { captureCleanContext, notify, inheritedTimeout, withoutDeadline, Handlers };

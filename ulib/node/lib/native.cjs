@@ -15,12 +15,12 @@
  * @property {(h: Handle, timeout: number) => void} close
  * @property {(h: Handle, timeout: number) => Result} linger blocks; close() shares its one result
  * @property {(h: Handle) => void} abandon closes in the background; no callback follows
- * @property {(h: Handle, service: string, isOffered: number) => Result} setService
+ * @property {(h: Handle, service: string, isOffered: number, limit: number) => Result} setService
  * @property {(h: Handle, service: string) => Result} hasService blocks during setService()
  * @property {(h: Handle) => Result} hasQuorum
  * @property {(headers: string, name: string, value: string) => string | Failure} addHeader
  * @property {(h: Handle, id: number, topic: Topic, flags: number) => Result} subscribe
- * @property {(h: Handle, id: number) => Result} unsubscribe
+ * @property {(h: Handle, id: number, unhandled: number) => Result} unsubscribe
  * @property {(h: Handle, id: number) => Buffer | undefined} take
  * @property {(h: Handle, id: number, topic: Topic, data: Data, headers: string, flags: number)
  *   => Result} publish
@@ -28,7 +28,7 @@
  * @property {(h: Handle, id: number, accepted: number, oneWayLosses: number) => Result} flush
  * @property {(h: Handle, id: number, service: string, data: Data, headers: string, flags: number,
  *   timeout: number) => Result} call
- * @property {(h: Handle, id: number) => Result} cancel
+ * @property {(h: Handle, id: number, isTimeout: number) => Result} cancel
  * @property {(h: Handle, cap: bigint, data: Data, headers: string) => Result} reply
  * @property {(h: Handle, cap: bigint, errno: number, why: string, isNested: number)
  *   => Result} refuse

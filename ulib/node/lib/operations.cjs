@@ -31,7 +31,11 @@ const KINDS = {
 /** @type {(operation: Operation, result: Records) => DmringError} */
 function errorOf({ isCall, cancelled }, result) {
 	const Class = isCall ? KINDS[result.value] : DmringError;
-	const isOwn = cancelled && result.errno === -ERRNO.ECANCELED && Class !== HandlerError;
+	const isOwn = cancelled && result.errno === cancelled.errno && Class !== HandlerError;
+
+	// The library knows what the operation was waiting for.
+	if (isOwn && result.errno === -ERRNO.ETIMEDOUT)
+		cancelled.message += `: ${result.message}`;
 
 	return errorFrom(isOwn ? cancelled : result, Class);
 }
@@ -41,7 +45,7 @@ class Operations {
 	#pending = new Map();
 	#cancel;
 
-	/** @param {(id: number) => void} cancel */
+	/** @param {(id: number, isTimeout: boolean) => void} cancel */
 	constructor(cancel) {
 		this.#cancel = cancel;
 	}
@@ -58,7 +62,7 @@ class Operations {
 			this.#pending.set(id, operation);
 			operation.release = limit(what, limits, (error) => {
 				operation.cancelled ??= error;
-				this.#cancel(id);
+				this.#cancel(id, error.code === 'ETIMEDOUT');
 			});
 		});
 	}

@@ -10,6 +10,8 @@ const IS_LITTLE = endianness() === 'LE';
 // The offsets in struct dmring_mux_record
 const SIZE = 0, TYPE = 4, NAME_LEN = 6, ID = 8, ERROR = 16, VALUE = 20, HEADERS_LEN = 24, LEN = 28;
 const NAME = 32;
+// The size of struct dmring_ident, and the top of DMRING_MUX_ONE_WAY
+const SENDER_SIZE = 16, ONE_WAY_BITS = 3;
 // V8 keeps so many bytes in its own heap, which is fast, until native code touches them.
 const ON_HEAP_MAX = 64;
 const [ID_LOW, ID_HIGH] = IS_LITTLE ? [ID, ID + 4] : [ID + 4, ID];
@@ -47,6 +49,22 @@ class Records {
 		return this.#at < this.#bytes.length;
 	}
 
+	/**
+	 * Counts the records from here on that are not of that type.
+	 * @param {number} type
+	 */
+	countExcept(type) {
+		const start = this.#at;
+		let count = 0;
+
+		do
+			count += Number(this.type !== type);
+		while (this.advance());
+
+		this.#at = start;
+		return count;
+	}
+
 	/** @param {number} field */
 	#u32(field) { return this.#view.getUint32(this.#at + field, IS_LITTLE); }
 	/** @param {number} field */
@@ -56,11 +74,23 @@ class Records {
 	get type() { return this.#u16(TYPE); }
 	get id() { return this.#u32(ID_HIGH) * 2 ** 32 + this.#u32(ID_LOW); }
 	get capability() { return this.#view.getBigUint64(this.#at + ID, IS_LITTLE); }
+	get isOneWay() { return this.#u32(ID_HIGH) >>> 28 === ONE_WAY_BITS; }
 	get errno() { return this.#u32(ERROR) | 0; }
 	get value() { return this.#u32(VALUE) | 0; }
 	get name() { return this.#bytes.toString('utf8', this.#at + NAME, this.#nameEnd); }
 	get rawName() { return this.#copy(this.#at + NAME, this.#u16(NAME_LEN)); }
 	get message() { return this.data.toString(); }
+
+	/** Like dmring_mux_sender() */
+	get sender() {
+		const at = this.#u32(SIZE) - SENDER_SIZE;
+		if (at < NAME + this.#u16(NAME_LEN) + this.#u32(HEADERS_LEN) + this.#u32(LEN))
+			return null;
+
+		return {
+			pid: this.#u32(at), uid: this.#u32(at + 4), gid: this.#u32(at + 8), node: this.#u32(at + 12),
+		};
+	}
 
 	get headers() {
 		const length = this.#u32(HEADERS_LEN);
@@ -109,6 +139,7 @@ class Message extends Payload {
 	constructor(record) {
 		super(record);
 		this.topic = record.name || null;
+		this.sender = record.sender;
 		this.#rawTopic = this.topic?.includes('\ufffd') ? record.rawName : null;
 	}
 

@@ -8,15 +8,14 @@ const {
 	NO_OPTIONS, checkCount, checkData, checkOptions, checkTopic, checkType, formatHeaders,
 } = require('./arguments.cjs');
 const { Connection } = require('./connection.cjs');
-const { notify } = require('./context.cjs');
+const { inheritedTimeout, notify } = require('./context.cjs');
 const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs');
 const { nativeTimeout, throwIfAborted, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { privateName } = require('./private.cjs');
-const { Services, inheritedTimeout } = require('./services.cjs');
-const { callersOf } = require('./stack.cjs');
+const { Services } = require('./services.cjs');
 const { State } = require('./state.cjs');
-const { MessageIterator, Queue, Subscription } = require('./subscriptions.cjs');
+const { MessageIterator, Queue, Subscription, releaseCurrentLoops } = require('./subscriptions.cjs');
 const { rejected, resolved } = require('./turns.cjs');
 
 /**
@@ -25,7 +24,8 @@ const { rejected, resolved } = require('./turns.cjs');
  */
 
 const DRAIN_TIMEOUT_MS = 30_000;
-const DRAIN_CHECK_MS = 100;
+// A handler that runs for so long after it has asked for a drain is taken to await it.
+const HANDLER_GRACE_MS = 100;
 
 /** @type {(what: string, options: api.WaitOptions) => void} */
 function checkStart(what, options) {
@@ -215,10 +215,10 @@ class Ring extends EventEmitter {
 		if (onGap !== undefined)
 			checkType('onGap', 'function', onGap);
 
-		const queue = new Queue(this.#connection, this.#connection.newId());
+		const queue = new Queue(this.#connection, this.#connection.newId(), topic);
 		const inEffect = this.#follow(queue.id, 'subscribing', options,
 			native.subscribe(this.#connection.handle, queue.id, topic, prefix ? native.PREFIX : 0));
-		const subscription = handler ? new Subscription(queue, topic, handler, onGap, inEffect) :
+		const subscription = handler ? new Subscription(queue, handler, onGap, inEffect) :
 			new MessageIterator(queue, onGap);
 
 		try {
@@ -257,6 +257,7 @@ class Ring extends EventEmitter {
 		checkType('the name of the service', 'string', service);
 		checkType('the handler', 'function', handler);
 		checkStart('offering the service', options);
+		checkCount('maxRequests', options.maxRequests ?? 0);
 
 		return this.#services.serve(service, handler, options);
 	}
@@ -271,15 +272,13 @@ class Ring extends EventEmitter {
 		this.#startDrain(options);
 		within('the drain', limits, this.closed).catch((error) => connection.close(error, 0));
 
-		// A handler cannot wait for itself. It may begin to await this promise at any time.
-		for (let delay = 0; !connection.isClosing; delay = DRAIN_CHECK_MS) {
-			await Promise.race([this.closed, sleep(delay, undefined, { ref: false })]);
-
-			const waiters = callersOf(Ring.prototype.drain);
-			if (connection.handlers.isAmong(waiters))
+		// The drain waits for handlers and loops, so those must not wait for it.
+		releaseCurrentLoops(connection);
+		const handler = connection.handlers.current;
+		if (handler) {
+			await Promise.race([this.closed, sleep(HANDLER_GRACE_MS, undefined, { ref: false })]);
+			if (!handler.isEnded && !connection.isClosing)
 				return;
-			for (const waiter of waiters)
-				connection.drainWaiters.add(waiter);
 		}
 
 		const error = await this.closed;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// Services, their requests, and the deadline that nested calls inherit
+// Services and their requests
 'use strict';
 
-const { AsyncLocalStorage } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { NO_OPTIONS, checkOptions, formatHeaders, isData, typeError } = require('./arguments.cjs');
@@ -17,26 +16,6 @@ const { Payload } = require('./records.cjs');
  * @import { Connection } from './connection.cjs'
  * @import { Records } from './records.cjs'
  */
-
-/**
- * Before Node.js 24, its first use slows every promise of the process. So only requests that have a
- * deadline use it.
- * @type {AsyncLocalStorage<Work>}
- */
-const currentWork = new AsyncLocalStorage();
-
-/** The time that is left for a call from the current handler, or Infinity */
-function inheritedTimeout() {
-	const work = currentWork.getStore();
-
-	return work && !work.isEnded ? work.deadline - performance.now() : Infinity;
-}
-
-/**
- * Runs work that other requests share. The program's own contexts stay.
- * @type {<T>(work: () => T) => T}
- */
-const withoutDeadline = (work) => currentWork.exit(work);
 
 /** The deadline and the signal of a running handler */
 class Work {
@@ -116,7 +95,8 @@ class Request extends Payload {
 	constructor(record, work) {
 		super(record);
 		this.service = record.name;
-		this.oneWay = record.id === 0;
+		this.oneWay = record.isOneWay;
+		this.sender = record.sender;
 		this.#work = work;
 	}
 
@@ -183,10 +163,10 @@ class Services {
 	/**
 	 * @param {string} name
 	 * @param {api.RequestHandler} handler
-	 * @param {api.WaitOptions} limits
+	 * @param {api.ServeOptions} limits
 	 */
 	async serve(name, handler, limits) {
-		const offered = this.#change(() => this.#offer(name, handler));
+		const offered = this.#change(() => this.#offer(name, handler, limits.maxRequests));
 		const withdraw = () => this.#change(() => this.#withdraw(name, offered));
 
 		try {
@@ -207,15 +187,15 @@ class Services {
 		return result;
 	}
 
-	/** @type {(name: string, handler: api.RequestHandler) => Promise<void>} */
-	async #offer(name, handler) {
+	/** @type {(name: string, handler: api.RequestHandler, limit?: number) => Promise<void>} */
+	async #offer(name, handler, limit) {
 		// Requests can arrive before the result. The library rejects a second offer.
 		const previous = this.#byName.get(name);
 		if (!previous?.isOffered)
 			this.#byName.set(name, { handler, isOffered: true });
 
 		try {
-			await this.connection.setService(name, true);
+			await this.connection.setService(name, true, limit);
 		} catch (error) {
 			if (previous)
 				this.#byName.set(name, previous);
@@ -255,16 +235,14 @@ class Services {
 		const work = new Work(this, record.value);
 		const request = new Request(record, work);
 		const handler = this.#byName.get(request.service)?.handler ?? unknownService;
-		const timed = work.deadline === Infinity ? handler :
-			() => currentWork.run(work, handler, request);
 
-		this.connection.handlers.run(timed, request, (isFailure, value) => {
+		this.connection.handlers.run(handler, request, (isFailure, value) => {
 			work.end();
 			if (isFailure)
 				this.#refuse(capability, request, value);
 			else
 				this.#reply(capability, request, request.oneWay ? undefined : value);
-		});
+		}, work.deadline);
 	}
 
 	/** @type {(capability: bigint, request: Request, reply: unknown) => void} */
@@ -304,4 +282,4 @@ function unknownService({ service }) {
 	throw new DmringError(ERRNO.ENOENT, `the service "${service}" has no handler`);
 }
 
-module.exports = { Services, inheritedTimeout, withoutDeadline };
+module.exports = { Services };

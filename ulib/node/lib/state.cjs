@@ -3,7 +3,7 @@
 'use strict';
 
 const { notify } = require('./context.cjs');
-const { DmringError, ERRNO } = require('./errors.cjs');
+const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
 const { within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 
@@ -18,6 +18,7 @@ class State {
 	isConnected = false;
 	reconnects = 0;
 	#isKnown = false;
+	#lacksQuorum = false;
 	#why = 'the daemon does not answer';
 	/** @type {DmringError | undefined} */
 	#end;
@@ -40,17 +41,31 @@ class State {
 		const isAttached = record.value === native.STATE_ATTACHED;
 
 		// A short outage can begin and end between two records.
-		if (isAttached && this.isConnected)
+		if (isAttached && this.isConnected && record.id !== this.reconnects)
 			this.#setDisconnected('the connection was interrupted');
 
 		this.reconnects = record.id;
-		if (isAttached)
-			this.#setConnected();
-		else
+		if (!isAttached)
 			this.#setDisconnected(record.message);
+		else if (!this.isConnected)
+			this.#setConnected();
+
+		if (isAttached)
+			this.#updateQuorum(record);
 
 		this.#isKnown = true;
 		this.#wake();
+	}
+
+	/** @param {Records} record */
+	#updateQuorum(record) {
+		const reason = record.errno === 0 ? undefined : errorFrom(record);
+		if (this.#lacksQuorum === Boolean(reason))
+			return;
+
+		this.#lacksQuorum = Boolean(reason);
+		this.#connection.warn(reason?.message ?? 'this host has a quorum again');
+		notify(() => reason ? this.#events.emit('noQuorum', reason) : this.#events.emit('quorum'));
 	}
 
 	#setConnected() {

@@ -2,6 +2,7 @@
 // Subscriptions with a handler, and those that are async iterators
 'use strict';
 
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 const { setTimeout } = require('node:timers');
 const { NO_OPTIONS, checkOptions } = require('./arguments.cjs');
@@ -9,7 +10,6 @@ const { GapError, errorFrom } = require('./errors.cjs');
 const { limit, throwIfAborted } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Message, Records } = require('./records.cjs');
-const { callersOf } = require('./stack.cjs');
 const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
 
 /**
@@ -17,6 +17,7 @@ const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
  * @import { Connection } from './connection.cjs'
  * @typedef {api.SubscribeOptions['onGap']} OnGap
  * @typedef {IteratorResult<api.Message, undefined>} Step
+ * @typedef {{ queue: Queue, hasBegun: boolean, mayAwaitDrain: boolean }} Loop a `for await` loop
  */
 
 // How long a drain waits for the next read of an iterator, if there may never be one
@@ -24,22 +25,70 @@ const PATIENCE_MS = 1000;
 /** @type {Step} */
 const DONE = Object.freeze({ done: true, value: undefined });
 
+/**
+ * The loops in whose bodies the current code runs
+ * @type {AsyncLocalStorage<Loop[]>}
+ */
+const currentLoops = new AsyncLocalStorage();
+
+/**
+ * Only the loop reads its first step. next() runs in a context that the loop's caller may share.
+ * @type {(loop: Loop, value: api.Message) => Step}
+ */
+function firstStep(loop, value) {
+	loop.hasBegun = true;
+	return {
+		done: false,
+		get value() {
+			const outer = currentLoops.getStore()?.filter(({ queue }) => !queue.isEnded) ?? [];
+
+			currentLoops.enterWith([...outer.filter(({ queue }) => queue !== loop.queue), loop]);
+			return value;
+		},
+	};
+}
+
+/**
+ * The caller has asked for a drain. The loops around it cannot read if it awaits that.
+ * @param {Connection} connection
+ */
+function releaseCurrentLoops(connection) {
+	for (const loop of currentLoops.getStore() ?? [])
+		loop.mayAwaitDrain ||= loop.queue.connection === connection;
+}
+
 /** The unread records of one subscription */
 class Queue {
 	/** @type {Records[]} */
 	#batches = [];
+	#hasReader = false;
 	isEnded = false;
 
 	/**
 	 * @param {Connection} connection
 	 * @param {number} id
+	 * @param {api.Topic} topic
 	 */
-	constructor(connection, id) {
+	constructor(connection, id, topic) {
 		this.connection = connection;
 		this.id = id;
+		this.label = topic === null ? 'messages without a topic' : `topic "${Buffer.from(topic)}"`;
+	}
+
+	/** The messages that have left the library, and have not been read */
+	get unread() {
+		return this.#batches.reduce((sum, batch) => sum + batch.countExcept(native.MUX_GAP), 0);
+	}
+
+	/** A drain waits only for a queue that has been read. This does that, and loses nothing. */
+	claim() {
+		if (!this.#hasReader)
+			this.#take();
 	}
 
 	#take() {
+		this.#hasReader = true;
+
 		const batch = this.isEnded ? undefined : native.take(this.connection.handle, this.id);
 
 		if (batch)
@@ -64,18 +113,19 @@ class Queue {
 	finish() {
 		while (this.#take())
 			continue;
-		this.#unsubscribe();
+		this.#unsubscribe(0);
 	}
 
 	discard() {
+		this.#unsubscribe(this.unread);
 		this.#batches = [];
-		this.#unsubscribe();
 	}
 
-	#unsubscribe() {
+	/** @param {number} discarded */
+	#unsubscribe(discarded) {
 		this.isEnded = true;
 		if (this.connection.readers.delete(this.id))
-			native.unsubscribe(this.connection.handle, this.id);
+			native.unsubscribe(this.connection.handle, this.id, discarded);
 	}
 }
 
@@ -83,30 +133,26 @@ class Subscription {
 	#queue;
 	#handler;
 	#onGap;
-	#label;
 	/** A handler runs, or the next turn is awaited. */
 	#isBusy = true;
 	#isPumping = false;
 
 	/**
 	 * @param {Queue} queue
-	 * @param {api.Topic} topic
 	 * @param {api.MessageHandler} handler
 	 * @param {OnGap} onGap
 	 * @param {Promise<void>} inEffect
 	 */
-	constructor(queue, topic, handler, onGap, inEffect) {
+	constructor(queue, handler, onGap, inEffect) {
 		this.#queue = queue;
 		this.#handler = handler;
-		this.#label = topic === null ? 'messages without a topic' : `topic "${Buffer.from(topic)}"`;
-		this.#onGap = onGap ?? ((gap) => queue.connection.warnOfGap(this.#label, gap));
+		this.#onGap = onGap ?? ((gap) => queue.connection.warnOfGap(queue.label, gap));
 
 		const discard = () => queue.discard();
 		queue.connection.readers.set(queue.id,
 			{ onReady: () => this.#pump(), onDrain() {}, onEnd: discard, onClose: discard });
 
-		// A drain waits only for a queue that has been read. The new one is still empty.
-		queue.shift();
+		queue.claim();
 		// The program gets this object before the handler runs.
 		inEffect.then(() => waitInLine(this.#resume), discard);
 	}
@@ -128,7 +174,7 @@ class Subscription {
 	/** @type {(isFailure: boolean, error: unknown) => void} */
 	#onHandled = (isFailure, error) => {
 		if (isFailure)
-			this.#queue.connection.error(`a handler of ${this.#label} has failed`, error);
+			this.#queue.connection.error(`a handler of ${this.#queue.label} has failed`, error);
 		this.#resume();
 	};
 
@@ -170,10 +216,7 @@ class MessageIterator {
 	/** @type {Error | undefined} */
 	#finalError;
 	#reads = 0;
-	/**
-	 * The function whose `for await` loop reads this iterator
-	 * @type {string | undefined}
-	 */
+	/** @type {Loop | undefined} */
 	#loop;
 
 	/**
@@ -185,14 +228,17 @@ class MessageIterator {
 		this.#onGap = onGap;
 		queue.connection.readers.set(queue.id, {
 			onReady: () => this.#wake(),
-			onDrain: () => this.#limitDrain(),
+			onDrain: () => {
+				queue.claim();
+				this.#limitDrain();
+			},
 			onEnd: (error) => this.#finish(error),
 			onClose: () => this.unsubscribe(),
 		});
 	}
 
 	[Symbol.asyncIterator]() {
-		[this.#loop] = callersOf(MessageIterator.prototype[Symbol.asyncIterator]);
+		this.#loop = { queue: this.#queue, hasBegun: false, mayAwaitDrain: false };
 		return this;
 	}
 
@@ -202,12 +248,16 @@ class MessageIterator {
 		const end = options.timeout === undefined ? Infinity : performance.now() + options.timeout;
 
 		this.#reads++;
+		if (this.#loop)
+			this.#loop.mayAwaitDrain = false;
 		if (isTurnOver())
 			await nextTurn();
 
 		for (;;) {
 			throwIfAborted('the wait for a message', options);
 			const item = this.#runningOnGap ? undefined : this.#queue.shift();
+			if (item instanceof Message && this.#loop?.hasBegun === false)
+				return firstStep(this.#loop, item);
 			if (item instanceof Message)
 				return { done: false, value: item };
 
@@ -293,7 +343,16 @@ class MessageIterator {
 	get #willRead() {
 		if (this.#waiters.size > 0)
 			return true;
-		return this.#loop !== undefined && !this.#queue.connection.drainWaiters.has(this.#loop);
+		return this.#loop !== undefined && !this.#loop.mayAwaitDrain;
+	}
+
+	/** The drain goes on without the reader, which may never come back for its messages. */
+	#leaveBehind() {
+		this.#finish();
+
+		const { connection, label, unread } = this.#queue;
+		if (unread > 0 && !this.#loop)
+			connection.warn(`the drain has left ${unread} unread messages in the iterator of ${label}`);
 	}
 
 	#limitDrain() {
@@ -303,11 +362,11 @@ class MessageIterator {
 			if (this.#queue.isEnded)
 				return;
 			if (this.#reads === reads && !this.#willRead)
-				this.#finish();
+				this.#leaveBehind();
 			else
 				this.#limitDrain();
 		}, PATIENCE_MS).unref();
 	}
 }
 
-module.exports = { Queue, Subscription, MessageIterator };
+module.exports = { Queue, Subscription, MessageIterator, releaseCurrentLoops };
