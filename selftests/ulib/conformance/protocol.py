@@ -101,6 +101,11 @@ class Connection:
     def __init__(self, driver, fields):
         self.driver, self._fields = driver, fields
 
+    @property
+    def states(self):
+        """The command that has connected with `watch`, and so collects the events"""
+        return self.driver.commands[self._fields["conn"]]
+
     def within(self, report):
         """The same connection, for commands in the task of that report"""
         return Connection(self.driver, {**self._fields, "in": report.task})
@@ -153,11 +158,14 @@ class Driver:
                                         stdout=subprocess.PIPE, stderr=self._stderr)
         threading.Thread(target=self._read, daemon=True).start()
 
-    def needs(self, feature):
+    def has(self, feature):
         lacks = self.wait(lambda: self._hello, "the driver's first line")["lacks"]
-        if feature in lacks:
-            assert self.language.may_lack, f"the driver must not lack {feature}"
-            raise Skip(lacks[feature])
+        assert self.language.may_lack or feature not in lacks, f"the driver must not lack {feature}"
+        return feature not in lacks
+
+    def needs(self, feature):
+        if not self.has(feature):
+            raise Skip(self._hello["lacks"][feature])
 
     def another(self, enter=""):
         """Starts a second process, which ends with the case. `enter` leads to its host."""

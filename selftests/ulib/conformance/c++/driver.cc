@@ -46,7 +46,6 @@ struct connection {
 
 struct task {
 	std::deque<json> commands;
-	dmr::message request;
 	dmr::mark position;
 	dmr::error last_error{EIO, ""};
 };
@@ -68,12 +67,11 @@ static std::shared_ptr<dmr::ring> ring_of(const connection &c)
 	return c.ring;
 }
 
-static std::int64_t new_task(const dmr::message &request, dmr::mark position = {})
+static std::int64_t new_task(dmr::mark position = {})
 {
 	guard held(lock);
 	const std::int64_t number = tasks.size() + 1;
 
-	tasks[number].request = request;
 	tasks[number].position = position;
 	return number;
 }
@@ -107,7 +105,7 @@ static json run_task(std::int64_t number)
 
 void steer(json event)
 {
-	const std::int64_t number = new_task({});
+	const std::int64_t number = new_task();
 
 	event.set("task", number).print();
 	run_task(number);
@@ -121,7 +119,7 @@ static std::int64_t announce(source &s, const dmr::message &m)
 	json event;
 
 	held.unlock();
-	const std::int64_t number = holds ? new_task(m) : 0;
+	const std::int64_t number = holds ? new_task() : 0;
 
 	event.set("event", m.is_request() ? "request" : "message").set("source", s.id);
 	event.set_content(m.text().substr(0, s.head ? s.head : m->len), m.headers());
@@ -129,6 +127,9 @@ static std::int64_t announce(source &s, const dmr::message &m)
 		event.set_bytes("topic", m.topic());
 	if (m.time_left() != dmr::for_ever)
 		event.set("left", m.time_left().count());
+	if (const dmring_ident *from = m.sender())
+		event.set("sender", json().set("pid", from->pid).set("uid", from->uid)
+					  .set("gid", from->gid).set("node", from->node));
 	event.set("task", number).print();
 	return number;
 }
@@ -151,6 +152,8 @@ static void update_locked(connection &c)
 
 static void handle_request(connection &c, source &s, const dmr::message &m)
 {
+	const dmr::handling scope(m);
+
 	try {
 		if (const std::int64_t number = announce(s, m)) {
 			const json end = run_task(number);
@@ -386,18 +389,13 @@ struct op {
 	void call()
 	{
 		const auto ring = ring_of(c);
-		const dmr::milliseconds left = t.request.time_left();
-		dmr::milliseconds timeout = command.timeout();
 		const unsigned int flags = command.flag("idempotent", DMRING_REQUEST_IDEMPOTENT) |
 					   command.flag("one_way", DMRING_REQUEST_ONE_WAY) |
 					   command.flag("each", DMRING_REQUEST_EACH);
 
-		if (left != dmr::for_ever && (timeout == dmr::for_ever || left < timeout))
-			timeout = left;
-
 		const auto pending = std::make_shared<dmr::pending_call>(ring->call_begin(
-			command.text("service").c_str(), command.bytes("data"), timeout, flags, 0,
-			command.headers()));
+			command.text("service").c_str(), command.bytes("data"), command.timeout(), flags,
+			0, command.headers()));
 		guard held(lock);
 
 		calls[command.number("id")] = pending;
@@ -447,7 +445,7 @@ struct op {
 
 	void begin()
 	{
-		const std::int64_t number = new_task({}, ring_of(c)->mark());
+		const std::int64_t number = new_task(ring_of(c)->mark());
 
 		result.set("task", number);
 		std::thread(run_task, number).detach();
@@ -497,6 +495,9 @@ int main()
 	json().set("lacks", json()
 		.set("context", "dmring.hpp runs no handlers, so it has no context to keep apart")
 		.set("log", "dmring.hpp has no log; the program gets each error")
+		.set("places", "dmring.hpp runs no handlers, so the program limits them")
+		.set("queues", "dmring.hpp has one loop, and no queue for each subscription")
+		.set("state events", "the loop gets DMRING_EV_NO_QUORUM, or a gap that says so")
 		.set("close under use", "a dmr::ring must not be destroyed while it is in use")
 		.set("NUL in names", "the name of a service is a C string")).print();
 

@@ -4,7 +4,8 @@ import errno
 
 from cases.calls import time_out_in_handler
 from cases.messages import numbers
-from ktap import equal
+from ktap import equal, until
+from protocol import MIB
 
 HOUR = 3600_000
 
@@ -142,3 +143,100 @@ def test_the_error_of_a_message_handler_is_logged_and_stops_nothing(driver):
     driver.logs("a bad message")
     equal(messages.take(1), [b"1"])
     equal(client.call("s", "x").data, b"x")
+
+
+def test_a_full_service_starves_no_other_one(driver):
+    driver.needs("places")
+    for one_way in False, True:
+        client, server = driver.connect(), driver.connect()
+        mail = server.serve("mail", hold=2, max_requests=2)
+        server.serve("stock")
+        calls = [client.start_call("mail", payload, one_way=one_way) for payload in numbers(40)]
+        held = [mail.next(), mail.next()]
+
+        for payload in numbers(5):
+            equal(client.call("stock", payload).data, payload)
+        equal(list(mail.events), [])
+
+        for request in held:
+            request.end()
+        equal(sorted([request.data for request in held] + mail.take(38)), sorted(numbers(40)))
+        for call in calls:
+            call.result()
+        server.do("drain")
+
+
+def test_a_full_service_leaves_its_requests_to_other_servers(driver):
+    driver.needs("places")
+    client, busy = driver.connect(), driver.connect()
+    busy.serve("idle")
+
+    # A few jobs may be on their way when the service becomes full.
+    for service, one_way, ahead in ("calls", False, 0), ("jobs", True, 10):
+        requests = busy.serve(service, hold=1, max_requests=1)
+        calls = [client.start_call(service, payload, one_way=one_way) for payload in numbers(50)]
+        held = requests.next()
+        for call in calls if one_way else ():
+            call.result()
+
+        late = driver.connect().serve(service)
+        done = [held.data, *late.take(49 - ahead)]
+        equal(list(requests.events), [])
+
+        held.end()
+        until(lambda: len(done) + len(requests.events) + len(late.events) >= 50, "the rest")
+        equal(sorted(done + [request.data for request in (*requests.events, *late.events)]),
+              sorted(numbers(50)))
+
+
+def test_a_private_ring_keeps_the_limit_of_a_service(driver):
+    driver.needs("places")
+    client, server = driver.connect(private=True), driver.connect(private=True)
+    mail = server.serve("mail", hold=5, max_requests=1)
+    server.serve("stock")
+    calls = [client.start_call("mail") for _ in range(5)]
+
+    for _ in calls:
+        request = mail.next()
+        client.call("stock")
+        equal(list(mail.events), [])
+        request.end("sent")
+    equal([call.result().data for call in calls], [b"sent"] * 5)
+
+
+def test_a_full_service_can_call_itself(driver):
+    driver.needs("places")
+    client, server = driver.connect(), driver.connect()
+    requests = server.serve("s", hold=1, max_requests=1)
+    server.serve("idle")
+    call = client.start_call("s")
+
+    request = requests.next()
+    request.end(server.within(request).call("s", "nested").data)
+    equal(call.result().data, b"nested")
+
+
+def test_an_expired_handler_frees_its_place(driver):
+    driver.needs("places")
+    client = driver.connect()
+    for service, of_connection, of_service in ("a", 1, None), ("b", None, 1):
+        server = driver.connect(max_requests=of_connection)
+        requests = server.serve(service, hold=1000, max_requests=of_service)
+        time_out_in_handler(client, service, requests)
+
+        call = client.start_call(service, "next")
+        next(event for event in iter(requests.next, None) if event.data == b"next").end("done")
+        equal(call.result().data, b"done")
+
+
+def test_handlers_need_no_flag_for_messages_without_a_topic(driver):
+    sender, server = driver.connect(send_only=True), driver.connect()
+    messages = server.subscribe("t")
+    server.serve("s")
+
+    # That is more than the log, the backlog and the queues hold.
+    equal(sender.do("publish", count=80, size=MIB - 1024).sent, 80)
+    sender.publish("t", "after")
+    equal(next(event.data for event in iter(messages.next, None) if not event.is_gap), b"after")
+    equal(sender.call("s", "x").data, b"x")
+    server.do("drain")

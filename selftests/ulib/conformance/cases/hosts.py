@@ -14,16 +14,16 @@ from protocol import MIB
 from testbed import NetworkHost, add_bridge, ip
 
 
-def join(host, other):
+def join(host, other, options):
     conf = host.dir / "conf"
     conf.write_text(f"ring news scope network node {host.number} "
-                    f"listen 10.9.0.{host.number}:7000 insecure dead 60s\n"
+                    f"listen 10.9.0.{host.number}:7000 insecure {options}\n"
                     f"peer news node {other.number} addr 10.9.0.{other.number}:7000\n")
     host.ctl(f"up {conf}")
 
 
 @contextlib.contextmanager
-def two_hosts():
+def two_hosts(options="dead 60s"):
     with contextlib.ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         hosts = [NetworkHost(number, directory / str(number)) for number in (1, 2)]
@@ -34,7 +34,7 @@ def two_hosts():
             host.create_namespace(f"10.9.0.{host.number}/24")
             stack.callback(host.delete_namespace)
             host.start_daemon()
-            join(host, other)
+            join(host, other, options)
 
         for host in hosts:
             host.ctl(f"ring wait news timeout {TIMEOUT}")
@@ -75,3 +75,31 @@ def test_closing_fails_on_a_host_that_is_cut_off(driver):
         ip(["link set br0 down"])
         late.publish("t", "only accepted")
         has(late.start_close().fails(errno.ETIMEDOUT).text, "not all hosts have confirmed")
+
+
+def test_a_lost_quorum_is_reported_and_named_by_timeouts(driver):
+    with two_hosts("dead 300") as hosts:
+        process = driver.another(hosts[0].enter())
+        ring = process.connect(send_only=True, watch=True, close_timeout=0)
+        ring.serve("stuck", hold=1000)
+        client = process.connect(confirms=True)
+        until(lambda: ring.do("state").quorum, "the quorum")
+
+        ip(["link set br0 down"])
+        until(lambda: not ring.do("state").quorum, "the loss of the quorum")
+        task = client.within(client.do("begin"))
+        for command in (client.start_call("stuck", timeout=100),
+                        task.start("publish", topic="t", confirm=True, timeout=100),
+                        task.start("flush", timeout=100)):
+            has(command.fails(errno.ETIMEDOUT).text, "no quorum")
+        if not process.has("state events"):
+            return
+
+        process.logs("no quorum")
+        while ring.states.next().quorum:
+            pass
+
+        ip(["link set br0 up"])
+        while not ring.states.next().quorum:
+            pass
+        process.logs("has a quorum")

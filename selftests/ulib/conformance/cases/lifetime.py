@@ -95,12 +95,55 @@ def test_a_drain_finishes_what_has_arrived(driver):
     equal([event.data for event in messages.events], numbers(5)[1:])
 
 
+def timed_out_drain(ring):
+    report = ring.start("drain", timeout=50).fails()
+    assert report.errno in (errno.ETIME, errno.ETIMEDOUT), report
+    return report.text
+
+
 def test_a_drain_times_out_on_a_stuck_handler(driver):
     server = driver.connect()
     requests = server.serve("s", hold=1)
     driver.connect().start_call("s")
     requests.next()
-    assert server.start("drain", timeout=50).fails().errno in (errno.ETIME, errno.ETIMEDOUT)
+    has(timed_out_drain(server), 'service "s"')
+
+
+def test_a_drain_names_the_subscription_that_it_waits_for(driver):
+    driver.needs("queues")
+    ring = driver.connect()
+    ring.subscribe("idle")
+    messages = ring.subscribe("orders", hold=1)
+    ring.publish("orders")
+    messages.next()
+    has(timed_out_drain(ring), 'topic "orders"')
+
+
+def test_a_drain_names_the_call_that_it_waits_for(driver):
+    driver.needs("queues")
+    client, requests = driver.connect(), driver.connect().serve("stuck", hold=1)
+    client.serve("own")
+    client.start_call("stuck")
+    requests.next()
+    has(timed_out_drain(client), 'service "stuck"')
+
+
+def test_a_drain_fails_after_it_has_discarded_messages(driver):
+    driver.needs("queues")
+    ring = driver.connect()
+    ring.serve("s")
+    messages, witness = ring.subscribe("orders", hold=1), ring.subscribe("orders")
+    ring.publish("orders", count=200)
+    held = messages.next()
+    witness.take(200)
+
+    drain = ring.start("drain")
+    until(lambda: not service_state("s")["members"], "the drain to begin")
+    ring.do("unsubscribe", target=messages.id)
+    held.end()
+    text = drain.fails(errno.ENOMSG).text
+    has(text, "199 unread messages")
+    has(text, 'topic "orders"')
 
 
 def test_closing_a_server_fails_its_calls(driver):

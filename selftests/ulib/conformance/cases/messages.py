@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Publishing and subscribing"""
 import errno
+import os
 
 from ktap import equal
 from protocol import MIB
+from rig import ringctl
 
 ALL_BYTES = bytes(range(256))
 
@@ -144,3 +146,23 @@ def test_confirmed_messages_outlast_their_sender(driver):
 
     process.kill()
     equal(source.take(101), [b"confirmed", *numbers(100)])
+
+
+def test_only_a_ring_with_identify_shows_the_sender(driver):
+    other = driver.another()
+    sender = {"pid": other.process.pid, "uid": os.getuid(), "gid": os.getgid(), "node": 0}
+    ringctl("ring add known identify")
+    try:
+        for name in "news", "known":
+            server, client = driver.connect(name), other.connect(name)
+            messages, requests = server.subscribe("t"), server.serve("s")
+            for size in range(9):
+                client.publish("t", b"x" * size)
+                client.call("s", b"x" * size)
+                for event in messages.next(), requests.next():
+                    equal(event.data, b"x" * size)
+                    equal(event.sender, sender if name == "known" else None)
+            server.close()
+            client.close()
+    finally:
+        ringctl("ring del known")

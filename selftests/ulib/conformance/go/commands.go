@@ -57,7 +57,8 @@ func (t *task) perform(cmd *command) (object, error) {
 			s.Unsubscribe()
 		}
 	case "serve":
-		return nil, cmd.conn().Serve(ctx, cmd.Service, (&source{command: cmd}).onRequest)
+		return nil, cmd.conn().Serve(ctx, cmd.Service, (&source{command: cmd}).onRequest,
+			dmring.MaxConcurrent(cmd.MaxRequests))
 	case "call":
 		return call(ctx, cancel, cmd)
 	case "cancel":
@@ -92,6 +93,10 @@ func connect(ctx context.Context, cmd *command) error {
 	if ms := cmd.CloseTimeout; ms != nil {
 		options = append(options, dmring.CloseTimeout(time.Duration(*ms)*time.Millisecond))
 	}
+
+	options = appendIf(options, cmd.Watch, dmring.OnState(func(s dmring.State) {
+		emit(object{"event": "state", "source": cmd.ID, "quorum": s.Quorum})
+	}))
 
 	conn, err := dmring.Connect(ctx, cmd.Ring, options...)
 	objects.Store(cmd.ID, conn)
@@ -217,8 +222,15 @@ func (s *source) onMessage(ctx context.Context, m *dmring.Message) error {
 	}
 
 	_, err := s.handle(ctx, object{"event": "message", "topic": []byte(m.Topic), "data": data,
-		"headers": m.Header})
+		"headers": m.Header, "sender": senderOf(m.Sender)})
 	return err
+}
+
+func senderOf(s *dmring.Sender) object {
+	if s == nil {
+		return nil
+	}
+	return object{"pid": s.PID, "uid": s.UID, "gid": s.GID, "node": s.Node}
 }
 
 func (s *source) onGap(context.Context, error) error {
@@ -227,7 +239,8 @@ func (s *source) onGap(context.Context, error) error {
 }
 
 func (s *source) onRequest(ctx context.Context, r *dmring.Request) ([]byte, error) {
-	event := object{"event": "request", "data": r.Data, "headers": r.Header}
+	event := object{"event": "request", "data": r.Data, "headers": r.Header,
+		"sender": senderOf(r.Sender)}
 	if deadline, ok := ctx.Deadline(); ok {
 		event["left"] = time.Until(deadline).Milliseconds()
 	}

@@ -28,7 +28,7 @@ type command struct {
 	SendOnly             bool `json:"send_only"`
 	MaxRequests          int  `json:"max_requests"`
 	Backlog              int
-	Confirms             bool
+	Confirms, Watch      bool
 	CloseTimeout         *int64 `json:"close_timeout"`
 
 	Topic                 *[]byte

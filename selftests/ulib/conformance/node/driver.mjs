@@ -82,7 +82,10 @@ function handlerFor({ id, hold = 0 }, eventOf) {
 	return (received) => {
 		const task = hold-- > 0 ? new Task() : undefined;
 
-		print({ ...eventOf(received), source: id, context: variable.getStore(), task: task?.number });
+		print({
+			...eventOf(received), source: id, sender: received.sender, context: variable.getStore(),
+			task: task?.number,
+		});
 		return task ? task.run() : received;
 	};
 }
@@ -125,6 +128,9 @@ const OPERATIONS = {
 			confirms: command.confirms, closeTimeout: command.close_timeout,
 			logger: { warn: log, error: log },
 		}));
+
+		for (const [name, quorum] of command.watch ? [['quorum', true], ['noQuorum', false]] : [])
+			objects.get(command.id).on(name, () => print({ event: 'state', source: command.id, quorum }));
 	},
 
 	state(command, ring, result) {
@@ -164,7 +170,8 @@ const OPERATIONS = {
 	async serve(command, ring) {
 		// JSON has null for Infinity.
 		await ring.serve(command.service, handlerFor(command,
-			(request) => ({ event: 'request', ...contentOf(request), left: request.timeLeft() })));
+			(request) => ({ event: 'request', ...contentOf(request), left: request.timeLeft() })),
+		{ maxRequests: command.max_requests });
 	},
 
 	async call(command, ring, result) {

@@ -93,6 +93,14 @@ def do_connect(command):
         ring.close()
         raise
 
+    if command.watch:
+        in_thread(watch_state, command, ring)
+
+
+def watch_state(command, ring):
+    for message in ring:
+        command.emit_state(message)
+
 
 def do_publish(command):
     ring = command.member
@@ -136,7 +144,8 @@ OPS = {
     "publish": do_publish,
     "subscribe": do_subscribe,
     "unsubscribe": do_unsubscribe,
-    "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True),
+    "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True,
+                                      max_requests=c.max_requests),
     "call": do_call,
     "cancel": lambda _: signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1),
     "drain": lambda c: c.member.drain(c.timeout),

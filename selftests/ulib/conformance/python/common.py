@@ -78,7 +78,7 @@ class Command:
         objects[self.id] = module.connect(
             self.ring, messages=not self.send_only, echo=not self.no_echo, lossy=bool(self.lossy),
             max_requests=self.max_requests, backlog=self.backlog, process=bool(self.private),
-            confirms=bool(self.confirms), **bound)
+            confirms=bool(self.confirms), events=bool(self.watch), **bound)
         return objects[self.id]
 
     def note_state(self):
@@ -112,7 +112,8 @@ class Command:
 
     def emit_message(self, message, task=None):
         emit(event="message", source=self.id, topic=message.topic, data=message.data[:self.head],
-             headers=message.headers, context=CONTEXT.get(), task=task)
+             headers=message.headers, context=CONTEXT.get(), task=task,
+             sender=message.sender and message.sender._asdict())
 
     def emit_gap(self, _):
         emit(event="gap", source=self.id)
@@ -120,7 +121,12 @@ class Command:
     def emit_request(self, request, task=None):
         left = request.time_left()
         emit(event="request", source=self.id, data=request.data, headers=request.headers,
-             left=left and left * 1000, context=CONTEXT.get(), task=task)
+             left=left and left * 1000, context=CONTEXT.get(), task=task,
+             sender=request.sender and request.sender._asdict())
+
+    def emit_state(self, message):
+        if message.kind is dmring.Kind.EVENT and "quorum" in (text := message.event().text):
+            emit(event="state", source=self.id, quorum=text != "no quorum")
 
     def raise_failure(self, last_error):
         """For a return command"""

@@ -105,6 +105,14 @@ async def do_connect(command):
         ring.close()
         raise
 
+    if command.watch:
+        in_task(watch_state(command, ring))
+
+
+async def watch_state(command, ring):
+    async for message in ring:
+        command.emit_state(message)
+
 
 async def do_publish(command):
     ring = command.member
@@ -156,7 +164,8 @@ OPS = {
     "publish": do_publish,
     "subscribe": do_subscribe,
     "unsubscribe": do_unsubscribe,
-    "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True),
+    "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True,
+                                      max_requests=c.max_requests),
     "call": do_call,
     "cancel": lambda c: objects[c.target].cancel(),
     "drain": lambda c: c.member.drain(c.timeout),
