@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"dmring.invalid/dmring/internal/bubble"
 )
 
 // A Conn is a connection to a ring. All its methods are safe for concurrent use, also in handlers.
@@ -27,13 +29,14 @@ type Conn struct {
 	ended          chan struct{} // closed when end is set
 	left           chan struct{} // closed when Close has finished
 	closeOnce      sync.Once
+	results        sync.Pool // of channels; a global pool would take one out of its synctest bubble
 
 	// offering serializes the changes of services, and keeps mux open for them. It precedes mu.
 	offering sync.Mutex
 
 	// mu serializes the calls of mux, and protects the fields below. A goroutine that waits for it
 	// holds no thread, as one would that waits for a lock in C. No user code runs under it.
-	mu            sync.Mutex
+	mu            muxLock
 	lastID        uint64
 	operations    map[uint64]chan result
 	subscriptions map[uint64]*Subscription
@@ -128,6 +131,10 @@ func newConn(ring string, m *mux, o *connectOptions) *Conn {
 
 	if o.onState != nil {
 		c.onState = *o.onState
+	}
+	c.results.New = func() any { return make(chan result, 1) }
+	if o.isPrivate {
+		c.mu.bubble = bubble.Current()
 	}
 
 	marked := context.WithValue(context.Background(), handlerKey{}, c)

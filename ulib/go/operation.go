@@ -4,7 +4,6 @@ package dmring
 
 import (
 	"context"
-	"sync"
 	"syscall"
 	"time"
 )
@@ -20,8 +19,6 @@ type result struct {
 	outcome       int // of a call
 	headers, data []byte
 }
-
-var resultChannels = sync.Pool{New: func() any { return make(chan result, 1) }}
 
 // A starter passes an operation to the multiplexer, under Conn.mu.
 type starter func(id uint64) (isPending bool, err *Error)
@@ -43,7 +40,7 @@ func (c *Conn) begin(ctx context.Context, start starter) (operation, *Error) {
 
 	isPending, err := start(op.id)
 	if isPending {
-		op.done = resultChannels.Get().(chan result)
+		op.done = c.results.Get().(chan result)
 		c.operations[op.id] = op.done
 	}
 	return op, err
@@ -69,7 +66,7 @@ func (c *Conn) wait(ctx context.Context, op operation, hasOwnTimeout bool) resul
 	if op.done == nil {
 		return result{}
 	}
-	defer resultChannels.Put(op.done)
+	defer c.results.Put(op.done)
 
 	select {
 	case res := <-op.done:

@@ -23,6 +23,10 @@ func (c *Conn) startReader() *Error {
 
 	// The first record has the state, which a lazy connection must know at once.
 	c.readOnce()
+	if c.mu.bubble != "" {
+		go c.readInBubble()
+		return nil
+	}
 
 	go func() {
 		// Read calls this function after each wake-up, until Close closes the file.
@@ -59,6 +63,7 @@ func (c *Conn) readOnce() bool {
 		return false
 	}
 
+	c.mu.isIdle = len(records) == 0 && !hasMore
 	for len(records) > 0 {
 		r := records.next()
 		c.dispatchLocked(&r)

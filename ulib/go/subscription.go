@@ -82,6 +82,10 @@ func (c *Conn) subscribe(ctx context.Context, topic string, hasTopic bool, handl
 
 	s := &Subscription{conn: c, topic: topic, handler: handler, onGap: o.onGap,
 		ready: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+
+	c.mu.subscribing.Add(1)
+	defer c.mu.subscribing.Add(-1)
+
 	err := c.perform(ctx, func(id uint64) (bool, *Error) {
 		return s.beginLocked(id, hasTopic, o.flags)
 	})

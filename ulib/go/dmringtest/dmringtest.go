@@ -7,6 +7,15 @@
 //		server, client := ring.Connect(), ring.Connect()
 //		...
 //	}
+//
+// [Ring.Inject] causes gaps, lost messages and a lost quorum.
+//
+// # With testing/synctest
+//
+// Create the ring and its connections inside the bubble, and use them only there. The bubble's
+// clock then moves as usual, and synctest.Wait waits for the handlers. A call also ends when its
+// timeout has passed in real time. The clock stands still while a table, a cache or a connection
+// to a real ring is open.
 package dmringtest
 
 import (
@@ -56,7 +65,10 @@ func (r *Ring) Connect(options ...dmring.ConnectOption) *dmring.Conn {
 		r.t.Fatal(err)
 	}
 
-	r.t.Cleanup(func() { conn.Close() })
+	r.t.Cleanup(func() {
+		r.Inject(Recovery) // Close would wait for the quorum
+		conn.Close()
+	})
 	return conn
 }
 
