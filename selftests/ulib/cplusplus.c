@@ -29,5 +29,6 @@ CXX_TEST(cxx_cache_invalidations, an_invalidation_reaches_another_cache_and_free
 CXX_TEST(cxx_cache_shared_loads, threads_share_a_load_of_a_cache_and_keep_their_timeouts)
 CXX_TEST(cxx_cache_recursion, a_loader_may_use_its_own_cache)
 CXX_TEST(cxx_cache_outage, a_cache_without_a_quorum_is_bypassed_and_warns)
+CXX_TEST(cxx_faults, faults_can_be_injected)
 
 TEST_HARNESS_MAIN

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <dmring.hpp>
+#include <dmring_testing.hpp>
 #include "../lib/check.h"
 
 static dmring_opts opts(unsigned int flags, const char *const *services = nullptr)
@@ -455,4 +456,25 @@ extern "C" void cxx_errors()
 		CHECK(e.code() == std::errc::invalid_argument);
 		CHECK(std::string_view(e.what()).find("slash") != std::string_view::npos);
 	}
+}
+
+extern "C" void cxx_faults()
+{
+	CHECK(thrown_by([] { dmr::inject("faults", dmr::fault::gap); }) == ENOENT);
+	dmr::ring r("faults", opts(0));
+	const auto next = [&] { return r.next(dmr::milliseconds(0)); };
+
+	dmr::inject("faults", dmr::fault::gap);
+	CHECK(thrown_by(next) == EOVERFLOW);
+
+	dmr::inject("faults", dmr::fault::lost_message);
+	r.send("lost");
+	CHECK(thrown_by([&] { r.flush(); }) == ECONNRESET && thrown_by(next) == EOVERFLOW);
+
+	dmr::inject("faults", dmr::fault::no_quorum);
+	r.send("late");
+	CHECK(!r.has_quorum() && thrown_by(next) == EOVERFLOW && !next());
+
+	dmr::inject("faults", dmr::fault::recovery);
+	CHECK(r.has_quorum() && next().text() == "late");
 }
