@@ -16,6 +16,8 @@
 #ifndef DMRING_FAILURE_H
 #define DMRING_FAILURE_H
 
+#include <errno.h>
+
 #include <dmring.h>
 
 #define FAILURE_PAYLOAD_MAX \
@@ -27,6 +29,12 @@ struct failure_reply {
 	size_t len;
 	char payload[FAILURE_PAYLOAD_MAX + 1];
 };
+
+/* An application error that has lost its code is the result of the handler's own call. */
+static inline int errno_without_code(int error)
+{
+	return error == DMRING_EAPPLICATION || error == -DMRING_EAPPLICATION ? EREMOTEIO : error;
+}
 
 /* The arguments are those of dmring_refuse_with(). Returns 0, -EINVAL or -EMSGSIZE. */
 int dmring_failure_encode(struct failure_reply *to, int error, const char *code, const char *text,

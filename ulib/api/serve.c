@@ -163,7 +163,7 @@ int dmring_refuse_with(struct dmring *r, __u64 cap, int error, const char *code,
 int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
 {
 	struct failure_reply reply;
-	int ret = dmring_failure_encode(&reply, error, NULL, why, NULL);
+	int ret = dmring_failure_encode(&reply, errno_without_code(error), NULL, why, NULL);
 
 	return ret ?: send_failure(r, cap, &reply);
 }

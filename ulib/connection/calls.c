@@ -150,6 +150,11 @@ static int timed_out(struct connection *c, const struct own_call *call, __u32 fl
 				   "request to service \"%s\" has timed out: " NO_QUORUM_TEXT "%s",
 				   service,
 				   flags & DMRING_REPLY_UNKNOWN ? "; the outcome is unknown" : "");
+	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
+		return dmring_fail(-ETIMEDOUT,
+				   "one-way request to service \"%s\" failed: the ring has not taken it before the deadline%s",
+				   service,
+				   flags & DMRING_REPLY_UNKNOWN ? "; the outcome is unknown" : "");
 	return dmring_call_error(service, &timeout);
 }
 

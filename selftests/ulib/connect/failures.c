@@ -130,7 +130,7 @@ TEST_F(failures, an_invalid_failure_leaves_the_request_open)
 
 	ASSERT_OK(dmring_call_start(self->client, "stock", "job", 3, 7, 0, -1));
 	cap = expect_next(r, DMRING_REC_REQUEST, "job")->ref;
-	EXPECT_EQ(-EINVAL, dmring_refuse(r, cap, DMRING_EAPPLICATION));
+	EXPECT_EQ(-EINVAL, dmring_refuse_with(r, cap, DMRING_EAPPLICATION, NULL, "", 0, NULL));
 	EXPECT_EQ(-EINVAL, dmring_refuse_with(r, cap, DMRING_EAPPLICATION, "a b", "", 0, NULL));
 	EXPECT_EQ(-EINVAL, dmring_refuse_with(r, cap, EIO, NULL, "", 0, "no header"));
 	ASSERT_OK(dmring_refuse_with(r, cap, EIO, "left out", "a\033b", 0, HEADERS));
@@ -140,6 +140,18 @@ TEST_F(failures, an_invalid_failure_leaves_the_request_open)
 	EXPECT_STREQ("", got.code);
 	EXPECT_STREQ("a b", got.text);
 	EXPECT_STREQ(HEADERS, got.headers);
+}
+
+TEST_F(failures, the_result_of_a_nested_call_can_be_passed_on)
+{
+	const struct dmring_msg *m;
+
+	ASSERT_OK(dmring_call_start(self->client, "stock", "job", 3, 7, 0, -1));
+	m = expect_next(self->server, DMRING_REC_REQUEST, "job");
+	ASSERT_OK(dmring_refuse(self->server, m->ref, -DMRING_EAPPLICATION));
+
+	ASSERT_OK(dmring_next(self->client, &m, WAIT_MS));
+	EXPECT_EQ(-EREMOTEIO, m->error);
 }
 
 /* The client does not read meanwhile, so in process scope no timer runs. */

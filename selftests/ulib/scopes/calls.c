@@ -264,7 +264,7 @@ TEST_F(calls, invalid_arguments)
 	EXPECT_EQ(-EINVAL, dmring_refuse(c, 1, 0));
 	EXPECT_EQ(-EINVAL, dmring_refuse(c, 1, 4096));
 	EXPECT_EQ(-EINVAL, dmring_refuse(c, 1, -4096));
-	EXPECT_EQ(-EINVAL, dmring_refuse_why(c, 1, DMRING_EAPPLICATION, "no code"));
+	EXPECT_EQ(-EINVAL, dmring_refuse_with(c, 1, DMRING_EAPPLICATION, NULL, "no code", 0, NULL));
 
 	EXPECT_EQ(0, dmring_reserve(c, 1, &buf));
 	EXPECT_EQ(-EBUSY, ask(c, "q", 1, 0, -1));
