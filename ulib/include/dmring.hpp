@@ -25,6 +25,7 @@
 #include <climits>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -61,6 +62,7 @@ struct error : std::system_error {
 	explicit error(int err) : error(err, dmring_why()) {}
 	error(int err, const char *why) :
 		std::system_error(err < 0 ? -err : err, std::generic_category(), why) {}
+	error(std::error_code code, const std::string &why) : std::system_error(code, why) {}
 };
 
 /* No handler has seen the request, so it is safe to repeat */
@@ -72,21 +74,6 @@ struct not_executed : error {
 struct outcome_unknown : error {
 	using error::error;
 };
-
-/* A handler has run, and the errno is its own */
-struct handler_error : error {
-	using error::error;
-};
-
-/* @outcome: from dmring_outcome() */
-[[noreturn]] inline void throw_call_error(int outcome, int err, const char *why)
-{
-	if (outcome == DMRING_NOT_EXECUTED)
-		throw not_executed(err, why);
-	if (outcome == DMRING_HANDLER_FAILED)
-		throw handler_error(err, why);
-	throw outcome_unknown(err, why);
-}
 
 /* The headers of a message: {{"traceparent", id}, {"tenant", "7"}}. Throws EINVAL or EMSGSIZE */
 class headers {
@@ -155,6 +142,100 @@ public:
 private:
 	std::string text_;
 };
+
+/* The category of an error that has a handler's code. Its value is no errno */
+inline const std::error_category &handler_category()
+{
+	static const struct : std::error_category {
+		const char *name() const noexcept override { return "dmring handler"; }
+		std::string message(int) const override { return "the handler has given a code"; }
+	} category;
+
+	return category;
+}
+
+/* A handler has run, and has failed with its own errno in code(), or with handler_code() */
+class handler_error : public error {
+public:
+	using error::error;
+
+	/* The failure of a call. @why names the service */
+	handler_error(int err, const std::string &why, std::string own_code, std::string own_text,
+		      dmr::headers h) :
+		error({std::abs(err), own_code.empty() ? std::generic_category() : handler_category()},
+		      why),
+		details_(std::make_shared<const details>(details{
+			why, std::move(own_code), std::move(own_text), std::move(h)})) {}
+
+	const char *what() const noexcept override
+	{
+		return details_ ? details_->message.c_str() : error::what();
+	}
+
+	/* Such as "NOT_FOUND", or empty */
+	const std::string &handler_code() const { return get().code; }
+	/* The handler's own text, of up to 4 KiB */
+	const std::string &text() const { return get().text; }
+	const dmr::headers &headers() const { return get().headers; }
+
+private:
+	struct details {
+		std::string message, code, text;
+		dmr::headers headers;
+	};
+
+	const details &get() const
+	{
+		static const details none;
+
+		return details_ ? *details_ : none;
+	}
+
+	std::shared_ptr<const details> details_;	/* so that a copy cannot throw */
+};
+
+/* An expected answer such as "not found". A server passes it to ring::refuse(), and call() throws */
+class application_error : public handler_error {
+public:
+	application_error(const std::string &own_code, const std::string &own_text,
+			  dmr::headers h = {}) :
+		handler_error(DMRING_EAPPLICATION, own_code + ": " + own_text, own_code, own_text,
+			      std::move(h)) {}
+
+	/* The answer to a call */
+	explicit application_error(const handler_error &e) : handler_error(e), is_received_(true) {}
+
+	/* Whether a call has thrown it */
+	bool is_received() const { return is_received_; }
+
+private:
+	bool is_received_ = false;
+};
+
+/* @outcome: from dmring_outcome(). @code, @text and @h are those of a handler's failure */
+[[noreturn]] inline void throw_call_error(int outcome, int err, const char *why,
+					  const char *code = "", const char *text = "",
+					  const char *h = "")
+{
+	if (outcome == DMRING_NOT_EXECUTED)
+		throw not_executed(err, why);
+	if (outcome != DMRING_HANDLER_FAILED)
+		throw outcome_unknown(err, why);
+
+	/* @why has only the start of a long text, after the name of the service. */
+	std::string message = why;
+	const std::size_t name_end = message.find("\" refused the request: ");
+
+	if (*text && name_end != message.npos)
+		message = message.substr(0, message.find(':', name_end)) + ": " + code +
+			  (*code ? ": " : "") + text;
+
+	const handler_error e(err, message, code, text, headers::from_text(h));
+
+	if (std::abs(err) == DMRING_EAPPLICATION)
+		throw application_error(e);
+	throw e;
+}
 
 /*
  * A received message. It owns its data, which its copies share. It may be kept and passed to other
@@ -267,7 +348,8 @@ public:
 
 		if (call_->error)
 			throw_call_error(dmring_outcome(call_->error, call_->flags), call_->error,
-					 call_->why);
+					 call_->why, call_->code,
+					 static_cast<const char *>(call_->data), call_->headers);
 		return {static_cast<const char *>(call_->data), call_->len};
 	}
 
@@ -556,13 +638,16 @@ public:
 					    std::size_t size, milliseconds timeout = for_ever)
 	{
 		dmring_call_args args = {};
+		dmring_failure failure;
 
 		args.size = sizeof(args);
+		args.failure = &failure;
 		ssize_t n = dmring_call_with(get(), service, data.data(), data.size(), buf, size,
 					     detail::call_ms(timeout), &args);
 
 		if (n < 0)
-			throw_call_error(args.outcome, static_cast<int>(n), dmring_why());
+			throw_call_error(args.outcome, static_cast<int>(n), dmring_why(),
+					 failure.code, failure.text, failure.headers);
 		if (static_cast<std::size_t>(n) > size)
 			throw outcome_unknown(EMSGSIZE, "the reply does not fit the buffer");
 		return {buf, static_cast<std::size_t>(n)};
@@ -592,14 +677,61 @@ public:
 		return !awaits_reply(request) || done(dmring_refuse(get(), request->ref, err));
 	}
 
-	/* The same with the text @why for the client: one line, shorter than DMRING_WHY_SIZE */
+	/* The same with the text @why for the client, which is cut to 4 KiB */
 	[[nodiscard]] bool refuse(const message &request, int err, const char *why)
 	{
 		return !awaits_reply(request) ||
 		       done(dmring_refuse_why(get(), request->ref, err, why));
 	}
 
+	/*
+	 * Fails @request with the exception of its handler, and waits for buffer space. Only the
+	 * handler's own application_error is an expected answer. The error of a nested call becomes
+	 * EREMOTEIO, unless it is a timeout.
+	 */
+	void refuse(const message &request, const std::exception &e,
+		    milliseconds timeout = for_ever)
+	{
+		const auto *answer = dynamic_cast<const application_error *>(&e);
+
+		if (!awaits_reply(request))
+			return;
+
+		if (!answer || answer->is_received())
+			return check(dmring_refuse_with(get(), request->ref, errno_for(e), nullptr,
+							e.what(), to_ms(timeout), nullptr));
+
+		int ret = dmring_refuse_with(get(), request->ref, DMRING_EAPPLICATION,
+					     answer->handler_code().c_str(), answer->text().c_str(),
+					     to_ms(timeout), answer->headers().c_str());
+
+		/* The client must not wait in vain because the code is invalid. */
+		if (ret == -EINVAL)
+			refuse(request, error(ret), timeout);
+		else
+			check(ret);
+	}
+
 private:
+	static int errno_for(const std::exception &e)
+	{
+		const auto *system = dynamic_cast<const std::system_error *>(&e);
+
+		if (!system)
+			return EIO;
+		if (dynamic_cast<const not_executed *>(&e) ||
+		    dynamic_cast<const outcome_unknown *>(&e) ||
+		    dynamic_cast<const handler_error *>(&e))
+			return system->code() == std::errc::timed_out ? ETIMEDOUT : EREMOTEIO;
+
+		const std::error_condition condition = system->code().default_error_condition();
+		const bool is_errno = condition.category() == std::generic_category() &&
+				      condition.value() > 0 &&
+				      condition.value() < DMRING_EAPPLICATION;
+
+		return is_errno ? condition.value() : EIO;
+	}
+
 	struct leave {
 		void operator()(dmring *r) const
 		{
