@@ -4,6 +4,7 @@ package dmring
 
 import (
 	"context"
+	"strings"
 	"time"
 )
 
@@ -22,6 +23,7 @@ type Reply struct {
 // is not told of a cancellation. After a deadline, Call waits up to 0.1 s to learn the outcome.
 //
 // Every error matches one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
+// The last one may wrap an [ApplicationError].
 func (c *Conn) Call(ctx context.Context, service string, data []byte,
 	options ...CallOption) (*Reply, error) {
 	var o sendOptions
@@ -43,10 +45,35 @@ func (c *Conn) Call(ctx context.Context, service string, data []byte,
 
 	res := c.wait(ctx, op, true)
 	if res.err != nil {
-		res.err.Outcome = outcomeError(res.outcome)
-		return nil, res.err.in("call", service)
+		return nil, callError(res, service).in("call", service)
 	}
 	return &Reply{Header: parseHeader(res.headers), Data: res.data}, nil
+}
+
+func callError(res result, service string) *Error {
+	e := res.err
+	e.Outcome = outcomeError(res.outcome)
+	if e.Outcome != ErrHandlerFailed {
+		e.Text = causeIn(e.Text, service)
+		return e
+	}
+
+	e.Code, e.Header = res.code, parseHeader(res.headers)
+	if e.Errno == errnoApplication {
+		e.condition = &ApplicationError{Code: e.Code, Text: e.Text, Header: e.Header}
+	}
+	if e.Code != "" {
+		e.Errno = 0
+	}
+	return e
+}
+
+// causeIn removes the service and the outcome from a message of libdmring. An Error adds them.
+func causeIn(message, service string) string {
+	if _, rest, isNamed := strings.Cut(message, `request to service "`+service+`" `); isNamed {
+		message = strings.TrimPrefix("the request "+rest, "the request failed: ")
+	}
+	return strings.Replace(message, "; the outcome is unknown", "", 1)
 }
 
 func outcomeError(outcome int) error {

@@ -20,7 +20,8 @@
 //
 // [Conn.Serve] offers a service, and [Conn.Call] sends a request to one of its servers. The
 // deadline of the call's context becomes that of the handler's context. Every failed call matches
-// exactly one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
+// exactly one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed]. A handler gives
+// an expected answer such as "not found" as an [ApplicationError].
 //
 // # Tables
 //

@@ -47,13 +47,15 @@ var (
 //
 // With [errors.Is], it matches its Errno, its Outcome, and the condition of this package that
 // applies. After a timeout or a cancellation, it matches [context.DeadlineExceeded] or
-// [context.Canceled].
+// [context.Canceled]. It wraps the [ApplicationError] of a handler.
 type Error struct {
 	Op      string        // what has failed, such as "call" or "publish"
 	Name    string        // the ring, topic or service; may be empty
-	Errno   syscall.Errno // as in libdmring(3); never 0
+	Errno   syscall.Errno // as in libdmring(3); 0 only if a handler has given a Code instead
 	Text    string        // why it has failed; may be empty
 	Outcome error         // the kind of a failed call, or of a table's error, such as ErrConflict
+	Code    string        // with ErrHandlerFailed: the code of the handler's error, if it has one
+	Header  Header        // with ErrHandlerFailed: the handler's headers, or nil
 
 	condition error
 }
@@ -64,10 +66,16 @@ func (e *Error) Error() string {
 	if e.Name != "" {
 		s += fmt.Sprintf(" %.255q", e.Name)
 	}
+	if answer, isAnswer := e.condition.(*ApplicationError); isAnswer {
+		return s + ": " + answer.Error()
+	}
+
 	if e.Outcome != nil {
 		s += ": " + e.Outcome.Error()
 	}
-
+	if e.Code != "" {
+		return s + ": " + e.Code + ": " + e.Text
+	}
 	if e.Text == "" {
 		return s + ": " + e.Errno.Error()
 	}
@@ -76,7 +84,11 @@ func (e *Error) Error() string {
 
 // Unwrap returns the errors that e matches.
 func (e *Error) Unwrap() []error {
-	errs := []error{e.Errno}
+	var errs []error
+	if e.Errno != 0 {
+		errs = append(errs, e.Errno)
+	}
+
 	for _, err := range [...]error{e.Outcome, e.condition} {
 		if err != nil {
 			errs = append(errs, err)

@@ -110,6 +110,8 @@ const (
 
 	stateAttached = C.DMRING_STATE_ATTACHED
 
+	errnoApplication = C.DMRING_EAPPLICATION
+
 	outcomeNotExecuted   = C.DMRING_NOT_EXECUTED
 	outcomeUnknown       = C.DMRING_OUTCOME_UNKNOWN
 	outcomeHandlerFailed = C.DMRING_HANDLER_FAILED
@@ -405,16 +407,30 @@ func (m *mux) reply(capability uint64, data []byte, h Header) *Error {
 	return err
 }
 
-func (m *mux) refuse(capability uint64, r refusal) {
-	text := strings.ReplaceAll(strings.ToValidUTF8(r.text, "\uFFFD"), "\x00", " ")
-	why := append([]byte(text), 0)
-
+func (m *mux) refuse(capability uint64, r refusal) *Error {
+	id, errno, text := C.__u64(capability), C.int(r.errno), textChars(r.text)
 	var isNested C.int
 	if r.isNested {
 		isNested = 1
 	}
 
-	C.dmring_mux_refuse(m.c, C.__u64(capability), C.int(r.errno), chars(why), isNested)
+	if r.errno != errnoApplication && len(r.header) == 0 {
+		C.dmring_mux_refuse(m.c, id, errno, text, isNested)
+		return nil
+	}
+
+	headers, err := m.encode(r.header)
+	if err == nil {
+		_, err = m.check(C.dmring_mux_fail(m.c, id, errno, textChars(r.code), text, headers,
+			isNested))
+	}
+	return err
+}
+
+// textChars makes any string a C string in UTF-8.
+func textChars(text string) *C.char {
+	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\x00", " ")
+	return chars(append([]byte(text), 0))
 }
 
 func (m *mux) drain(timeout time.Duration) {

@@ -16,7 +16,8 @@ type operation struct {
 
 type result struct {
 	err           *Error
-	outcome       int // of a call
+	outcome       int    // of a call
+	code          string // of a handler's error
 	headers, data []byte
 }
 
@@ -48,7 +49,8 @@ func (c *Conn) begin(ctx context.Context, start starter) (operation, *Error) {
 
 // finishLocked handles a DMRING_MUX_RESULT.
 func (c *Conn) finishLocked(r *record) {
-	c.operations[r.id] <- result{r.failure(), r.value, clone(r.headers), clone(r.data)}
+	c.operations[r.id] <- result{r.failure(), r.value, string(r.name), clone(r.headers),
+		clone(r.data)}
 	delete(c.operations, r.id)
 }
 

@@ -17,7 +17,7 @@ type Request struct {
 	OneWay  bool    // the caller wants no reply
 	Sender  *Sender // nil unless the ring has the option "identify"
 
-	// ReplyHeader is nil at first. The handler may set it to the headers of its reply.
+	// ReplyHeader is nil at first. The handler may set it to the headers of its reply or error.
 	ReplyHeader Header
 }
 
@@ -27,9 +27,14 @@ type Request struct {
 // The context has the caller's deadline, and no values of other requests. It ends at that deadline,
 // when the handler returns, and when the connection is closed.
 //
-// An error or a panic is logged, and the caller gets [ErrHandlerFailed] with its text. The errno is
-// that of a [syscall.Errno] in the error's chain, or else EIO. If the error is that of a nested
-// call, an errno that could mislead the caller is replaced.
+// For an expected answer such as "not found", return an [ApplicationError]. Any other error or a
+// panic is logged, and the caller gets [ErrHandlerFailed] with up to 4 KiB of its text. The errno is
+// that of a [syscall.Errno] in the error's chain, or else EIO. After an error at the deadline or
+// later, the caller gets its timeout instead.
+//
+// The error of a nested call is a failure of the handler, even if it is an application error. Its
+// errno becomes EREMOTEIO, unless it is a timeout. To forward an ApplicationError, extract it with
+// [errors.AsType], and return that.
 type Handler func(ctx context.Context, request *Request) (reply []byte, err error)
 
 // A service stays in Conn.services after Withdraw while its requests can still arrive.
@@ -157,7 +162,8 @@ type invocation struct {
 func (c *Conn) startHandlerLocked(r *record) {
 	s, exists := c.services[string(r.name)]
 	if !exists {
-		c.mux.refuse(r.id, refusal{errno: syscall.ENOENT, text: "the service has no handler"})
+		// Only a code or headers can be invalid.
+		_ = c.mux.refuse(r.id, refusal{errno: syscall.ENOENT, text: "the service has no handler"})
 		return
 	}
 
@@ -196,6 +202,9 @@ func (c *Conn) invoke(in *invocation) {
 	})
 	if err == nil {
 		err = c.reply(in, reply).in("reply", service)
+		if err != nil {
+			in.request.ReplyHeader = nil // they may be the cause
+		}
 	}
 }
 
@@ -208,44 +217,4 @@ func (c *Conn) reply(in *invocation, data []byte) *Error {
 		return nil
 	}
 	return c.mux.reply(in.capability, data, in.request.ReplyHeader)
-}
-
-// refuse logs first, so that a drain also waits for the record.
-func (c *Conn) refuse(in *invocation, service string, err error) {
-	// The methods of an error are the program's code too. They panic for a nil pointer.
-	var r refusal
-	if failure := runHandler(func() error { r = refusalFor(err); return nil }); failure != nil {
-		r = refusalFor(failure)
-	}
-	c.logFailure(&in.ctx, err, "service", service)
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	if !c.isClosed {
-		c.mux.refuse(in.capability, r)
-	}
-}
-
-// A refusal is what a caller learns of a handler's error.
-type refusal struct {
-	errno    syscall.Errno
-	text     string
-	isNested bool
-}
-
-func refusalFor(err error) refusal {
-	r := refusal{errno: syscall.EIO, text: err.Error()}
-
-	var own *Error
-	switch {
-	case errors.As(err, &own):
-		r.errno, r.isNested = own.Errno, own.Outcome != nil
-	case errors.As(err, &r.errno):
-	case errors.Is(err, context.DeadlineExceeded):
-		r.errno = syscall.ETIMEDOUT
-	case errors.Is(err, context.Canceled):
-		r.errno = syscall.ECANCELED
-	}
-	return r
 }

@@ -48,6 +48,7 @@ const (
 	recordState
 	recordEnd
 	stateAttached
+	errnoApplication
 	outcomeNotExecuted
 	outcomeUnknown
 	outcomeHandlerFailed
@@ -73,6 +74,6 @@ type mux struct {
 	cancel      func(uint64)
 	expire      func(uint64)
 	reply       func(uint64, []byte, Header) *Error
-	refuse      func(uint64, refusal)
+	refuse      func(uint64, refusal) *Error
 	drain       func(time.Duration)
 }
