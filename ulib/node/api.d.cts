@@ -133,7 +133,7 @@ export interface Request extends Payload {
 	timeLeft(): number;
 }
 
-/** Nothing is an empty reply. */
+/** Nothing is an empty reply. An object with further fields is an error; use JSON.stringify(). */
 export type Reply = Data | { data: Data; headers?: Headers | undefined } | null | undefined | void;
 export type RequestHandler = (request: Request) => Reply | PromiseLike<Reply>;
 /** The next message waits for a promise that it returns. */
@@ -205,7 +205,10 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 
 	/** Rejects with a CallError. The server sees `timeout` as its deadline. */
 	call(service: string, data?: Data, options?: CallOptions): Promise<Payload>;
-	/** Handlers run concurrently. An exception is logged, and the caller gets a HandlerError. */
+	/**
+	 * Handlers run concurrently. For an expected answer, throw an ApplicationError. Any other
+	 * exception is logged, and the caller gets a HandlerError.
+	 */
 	serve(service: string, handler: RequestHandler, options?: ServeOptions): Promise<Service>;
 
 	/**
@@ -311,12 +314,12 @@ export declare class Cache<K extends CacheKey, V> implements AsyncDisposable {
 	[Symbol.asyncDispose](): Promise<void>;
 }
 
-/** Any failure except a wrong argument, which is a TypeError or a RangeError */
+/** Any failure except a wrong argument or an unknown option: those are TypeErrors or RangeErrors */
 export declare class DmringError extends Error {
-	constructor(errno: number, message: string, options?: { cause?: unknown });
-	/** The name of the errno, such as "ETIMEDOUT" */
+	constructor(errnoOrCode: number | string, message: string, options?: { cause?: unknown });
+	/** The name of the errno, such as "ETIMEDOUT", or a handler's own code */
 	code: string;
-	/** Negative, as in the system errors of Node.js */
+	/** Negative, as in the system errors of Node.js. It is missing with a handler's own code. */
 	errno: number;
 }
 
@@ -329,5 +332,20 @@ export declare class CallError extends DmringError {}
 export declare class CallNotExecuted extends CallError {}
 /** The request may have run, or may still run. */
 export declare class CallOutcomeUnknown extends CallError {}
-/** The handler has failed. The code is that of its error, or EIO. */
-export declare class HandlerError extends CallError {}
+/**
+ * The handler has failed. The code is that of its error, or EIO. If that was the error of its own
+ * call, the code is EREMOTEIO or ETIMEDOUT. A message of over 4 KiB ends with "... [truncated]".
+ */
+export declare class HandlerError extends CallError {
+	readonly headers: Headers;
+}
+/**
+ * An expected answer such as "not found". A handler throws it, and the caller gets it. It is not
+ * logged, and does not count as a failure of the service. One that a nested call has thrown is an
+ * ordinary failure of the outer handler. To forward it, throw a new one.
+ */
+export declare class ApplicationError extends HandlerError {
+	/** The code has 1 to 63 printable ASCII characters, without spaces and colons. */
+	constructor(code: string, message?: string,
+		options?: { headers?: Headers | undefined; cause?: unknown });
+}

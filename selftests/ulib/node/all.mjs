@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // One process runs all files, in this order.
 import './arguments.mjs';
+import './errors.mjs';
 import './context.mjs';
 import './signals.mjs';
 import './iterators.mjs';

@@ -105,7 +105,7 @@ test('no argument crashes the addon, before or after close', async () => {
 		hasQuorum: [], subscribe: [1, 't', 0], unsubscribe: [1], take: [1], position: [],
 		cancel: [1], linger: [0],
 		publish: [1, 't', 'x', '', 0], flush: [1, 0, 0], call: [1, 's', 'x', '', 0, 0],
-		reply: [0n, 'x', ''], refuse: [0n, 5, 'why', 0], setService: ['s', 1], drain: [0],
+		reply: [0n, 'x', ''], fail: [0n, 5, '', 'why', '', 0], setService: ['s', 1], drain: [0],
 	};
 	let onJobEnd, id = 1;
 	const job = () => new Promise((resolve) => { onJobEnd = resolve; });
@@ -141,7 +141,7 @@ test('whatever a handler throws or returns, its caller gets an answer', async (r
 		[() => Promise.reject(), 'EIO', /undefined/],
 		[() => { throw Object.create(null); }, 'EIO', /no text/],
 		[() => { throw 'a\0b'; }, 'EIO', /a b/],
-		[() => ({ json: 1 }), 'EIO', /TypeError: the reply must be/],
+		[() => ({ json: 1 }), 'ERR_INVALID_ARG_TYPE', /TypeError: the reply must be/],
 		[() => ({ data: '', headers: { a: '\n' } }), 'EINVAL', /header/],
 		[() => ring.call('missing'), 'EREMOTEIO', /nobody serves/],
 	];

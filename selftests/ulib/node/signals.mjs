@@ -55,12 +55,12 @@ test('subscribe() and serve() leave nothing behind after an abort', async (rig) 
 
 test('many waits share one listener, and leave no listener or timer', async (rig) => {
 	const ring = await rig.connect();
-	const options = { signal: new AbortController().signal, timeout: 600_000, confirm: true };
+	const options = { signal: new AbortController().signal, timeout: 600_000 };
 	await ring.serve('echo', (request) => String(request.signal.aborted));
 	const before = timers();
 
 	const all = Array.from({ length: 200 },
-		() => [ring.call('echo', '', options), ring.publish('t', '', options)]).flat();
+		() => [ring.call('echo', '', options), ring.publish('t', '', { ...options, confirm: true })]).flat();
 	assert.equal(getEventListeners(options.signal, 'abort').length, 1);
 
 	await Promise.all(all);

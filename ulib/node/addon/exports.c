@@ -275,18 +275,20 @@ static napi_value js_reply(napi_env env, napi_callback_info info)
 	return end(&args, c, ret);
 }
 
-static napi_value js_refuse(napi_env env, napi_callback_info info)
+static napi_value js_fail(napi_env env, napi_callback_info info)
 {
 	struct args args;
 	struct connection *c = begin(&args, env, info);
 	__u64 cap = dmring_arg_bigint(&args);
 	int error = dmring_arg_number(&args);
-	const char *why = dmring_arg_string(&args, "the error message");
-	int is_nested = dmring_arg_number(&args);
+	const char *code = dmring_arg_string(&args, "the code");
+	const char *text = dmring_arg_string(&args, "the error message");
+	const char *headers = dmring_arg_string(&args, "a header");
+	int is_nested = dmring_arg_number(&args), ret = 0;
 
 	if (!args.error)
-		dmring_mux_refuse(c->mux, cap, error, why, is_nested);
-	return end(&args, c, 0);
+		ret = dmring_mux_fail(c->mux, cap, error, code, text, headers, is_nested);
+	return end(&args, c, ret);
 }
 
 static napi_value js_drain(napi_env env, napi_callback_info info)
@@ -333,7 +335,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "call", .method = js_call },
 	{ .utf8name = "cancel", .method = js_cancel },
 	{ .utf8name = "reply", .method = js_reply },
-	{ .utf8name = "refuse", .method = js_refuse },
+	{ .utf8name = "fail", .method = js_fail },
 	{ .utf8name = "drain", .method = js_drain },
 	{ .utf8name = "inject", .method = js_inject },
 };

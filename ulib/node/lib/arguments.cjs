@@ -2,25 +2,12 @@
 // Checks of the types of arguments. The C library checks their contents.
 'use strict';
 
-const { inspect, types: { isUint8Array } } = require('node:util');
+const { types: { isUint8Array } } = require('node:util');
+const { checkNames, checkType, typeError } = require('./checks.cjs');
 const { errorFrom } = require('./errors.cjs');
 const { native } = require('./native.cjs');
 
 /** @import { Data, Headers, WaitOptions } from '../api.cjs' */
-
-/** @type {(name: string, expected: string, value: unknown) => TypeError} */
-function typeError(name, expected, value) {
-	const shown = inspect(value, { depth: -1, maxStringLength: 40 });
-
-	return Object.assign(new TypeError(`${name} must be ${expected}, but is ${shown}`),
-		{ code: 'ERR_INVALID_ARG_TYPE' });
-}
-
-/** @type {(name: string, type: 'string' | 'number' | 'function', value: unknown) => void} */
-function checkType(name, type, value) {
-	if (typeof value !== type || Number.isNaN(value))
-		throw typeError(name, `a ${type}`, value);
-}
 
 /** @type {(value: unknown) => value is Data} */
 const isData = (value) => typeof value === 'string' || isUint8Array(value);
@@ -45,12 +32,20 @@ function checkCount(name, value) {
 			{ code: 'ERR_OUT_OF_RANGE' });
 }
 
-/** @param {WaitOptions} options */
-function checkOptions(options) {
-	// A signal in the place of the options would be ignored.
-	if (typeof options !== 'object' || options === null || 'aborted' in options)
-		throw typeError('the options', 'an object such as { timeout, signal }', options);
+/**
+ * The options of a function that waits, for checkOptions()
+ * @type {(...names: string[]) => ReadonlySet<string>}
+ */
+const waitOptions = (...names) => new Set(['timeout', 'signal', ...names]);
 
+const WAIT_OPTIONS = waitOptions();
+
+/** @param {WaitOptions} options */
+function checkOptions(options, known = WAIT_OPTIONS) {
+	if (options === NO_OPTIONS)
+		return;
+
+	checkNames('option', options, known);
 	if (options.timeout !== undefined)
 		checkType('timeout', 'number', options.timeout);
 	if (options.signal !== undefined && typeof options.signal?.aborted !== 'boolean')
@@ -80,5 +75,5 @@ const NO_OPTIONS = Object.freeze({});
 
 module.exports = {
 	NO_OPTIONS, typeError, checkType, isData, checkData, checkTopic, checkCount, checkOptions,
-	formatHeaders,
+	checkNames, waitOptions, formatHeaders,
 };

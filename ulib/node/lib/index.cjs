@@ -5,6 +5,7 @@
 const { Cache } = require('./cache.cjs');
 const {
 	DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
+	ApplicationError,
 } = require('./errors.cjs');
 const { inject } = require('./private.cjs');
 const { connect } = require('./ring.cjs');
@@ -12,5 +13,5 @@ const { connect } = require('./ring.cjs');
 /** @type {typeof import('../api.cjs')} */
 module.exports = {
 	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
-	inject, Cache,
+	ApplicationError, inject, Cache,
 };

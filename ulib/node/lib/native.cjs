@@ -30,8 +30,8 @@
  *   timeout: number) => Result} call
  * @property {(h: Handle, id: number, isTimeout: number) => Result} cancel
  * @property {(h: Handle, cap: bigint, data: Data, headers: string) => Result} reply
- * @property {(h: Handle, cap: bigint, errno: number, why: string, isNested: number)
- *   => Result} refuse
+ * @property {(h: Handle, cap: bigint, errno: number, code: string, text: string, headers: string,
+ *   isNested: number) => Result} fail
  * @property {(h: Handle, timeout: number) => Result} drain
  * @property {(name: string, fault: number) => Result} inject
  *

@@ -3,11 +3,12 @@
 'use strict';
 
 const {
-	CallNotExecuted, CallOutcomeUnknown, DmringError, ERRNO, HandlerError, errorFrom,
+	CallNotExecuted, CallOutcomeUnknown, DmringError, ERRNO, errorFrom, handlerErrorFrom,
 } = require('./errors.cjs');
 const { limit } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Payload } = require('./records.cjs');
+const { rejectedInCaller } = require('./turns.cjs');
 
 /**
  * @import { WaitOptions } from '../api.cjs'
@@ -25,13 +26,15 @@ const { Payload } = require('./records.cjs');
 const KINDS = {
 	[native.NOT_EXECUTED]: CallNotExecuted,
 	[native.OUTCOME_UNKNOWN]: CallOutcomeUnknown,
-	[native.HANDLER_FAILED]: HandlerError,
 };
 
 /** @type {(operation: Operation, result: Records) => DmringError} */
 function errorOf({ isCall, cancelled }, result) {
+	if (isCall && result.value === native.HANDLER_FAILED)
+		return handlerErrorFrom(result);
+
 	const Class = isCall ? KINDS[result.value] : DmringError;
-	const isOwn = cancelled && result.errno === cancelled.errno && Class !== HandlerError;
+	const isOwn = cancelled && result.errno === cancelled.errno;
 
 	// The library knows what the operation was waiting for.
 	if (isOwn && result.errno === -ERRNO.ETIMEDOUT)
@@ -76,7 +79,7 @@ class Operations {
 		this.#pending.delete(result.id);
 		operation.release?.();
 		if (result.errno !== 0)
-			operation.reject(errorOf(operation, result));
+			operation.resolve(rejectedInCaller(errorOf(operation, result)));
 		else
 			operation.resolve(operation.isCall ? new Payload(result) : undefined);
 	}

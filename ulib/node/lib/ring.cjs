@@ -6,6 +6,7 @@ const { EventEmitter } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
 const {
 	NO_OPTIONS, checkCount, checkData, checkOptions, checkTopic, checkType, formatHeaders,
+	typeError, waitOptions,
 } = require('./arguments.cjs');
 const { Connection } = require('./connection.cjs');
 const { inheritedTimeout, notify } = require('./context.cjs');
@@ -27,9 +28,16 @@ const DRAIN_TIMEOUT_MS = 30_000;
 // A handler that runs for so long after it has asked for a drain is taken to await it.
 const HANDLER_GRACE_MS = 100;
 
-/** @type {(what: string, options: api.WaitOptions) => void} */
-function checkStart(what, options) {
-	checkOptions(options);
+const CONNECT_OPTIONS = waitOptions('lazy', 'noEcho', 'sendOnly', 'lossy', 'confirms',
+	'closeTimeout', 'private', 'maxRequests', 'backlog', 'logger');
+const PUBLISH_OPTIONS = waitOptions('headers', 'confirm');
+const SUBSCRIBE_OPTIONS = waitOptions('prefix', 'onGap');
+const SERVE_OPTIONS = waitOptions('maxRequests');
+const CALL_OPTIONS = waitOptions('headers', 'idempotent', 'oneWay', 'each', 'inheritDeadline');
+
+/** @type {(what: string, options: api.WaitOptions, known?: ReadonlySet<string>) => void} */
+function checkStart(what, options, known) {
+	checkOptions(options, known);
 	throwIfAborted(what, options);
 }
 
@@ -104,7 +112,7 @@ class Ring extends EventEmitter {
 	/** @type {typeof api.connect} */
 	static async connect(name, options = NO_OPTIONS) {
 		checkType('the name of the ring', 'string', name);
-		checkStart('connecting', options);
+		checkStart('connecting', options, CONNECT_OPTIONS);
 
 		const ring = new Ring(name, options);
 		try {
@@ -141,7 +149,7 @@ class Ring extends EventEmitter {
 		try {
 			checkTopic(topic);
 			checkData('the data', data);
-			checkStart('publishing', options);
+			checkStart('publishing', options, PUBLISH_OPTIONS);
 
 			const id = this.#connection.newId();
 			const result = native.publish(this.#connection.handle, id, topic, data,
@@ -210,7 +218,7 @@ class Ring extends EventEmitter {
 	 */
 	async #subscribe(topic, handler, options = NO_OPTIONS) {
 		checkTopic(topic);
-		checkStart('subscribing', options);
+		checkStart('subscribing', options, SUBSCRIBE_OPTIONS);
 		const { prefix, onGap } = options;
 		if (onGap !== undefined)
 			checkType('onGap', 'function', onGap);
@@ -235,7 +243,7 @@ class Ring extends EventEmitter {
 		try {
 			checkType('the name of the service', 'string', service);
 			checkData('the data', data);
-			checkStart('the call', options);
+			checkStart('the call', options, CALL_OPTIONS);
 
 			const id = this.#connection.newId(), timeout = callTimeout(options);
 			const result = native.call(this.#connection.handle, id, service, data,
@@ -256,7 +264,7 @@ class Ring extends EventEmitter {
 	async serve(service, handler, options = NO_OPTIONS) {
 		checkType('the name of the service', 'string', service);
 		checkType('the handler', 'function', handler);
-		checkStart('offering the service', options);
+		checkStart('offering the service', options, SERVE_OPTIONS);
 		checkCount('maxRequests', options.maxRequests ?? 0);
 
 		return this.#services.serve(service, handler, options);
@@ -299,7 +307,12 @@ class Ring extends EventEmitter {
 			reader.onDrain();
 	}
 
-	async close() {
+	/** @param {unknown} [options] */
+	async close(options) {
+		// As a listener, it gets a signal's name or an event.
+		if (options?.constructor === Object && Object.keys(options).length > 0)
+			throw typeError('the argument of close()', 'missing; see the option closeTimeout', options);
+
 		this.#connection.close(!this.#isDraining ? undefined :
 			new DmringError(ERRNO.ENOTCONN, 'the ring was closed before its drain had finished'));
 		await this.closed;

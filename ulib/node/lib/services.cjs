@@ -4,9 +4,11 @@
 
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
-const { NO_OPTIONS, checkOptions, formatHeaders, isData, typeError } = require('./arguments.cjs');
+const {
+	NO_OPTIONS, checkNames, checkOptions, formatHeaders, isData, typeError,
+} = require('./arguments.cjs');
 const { notify } = require('./context.cjs');
-const { CallError, DmringError, ERRNO, describe, errorFrom } = require('./errors.cjs');
+const { DmringError, ERRNO, describe, errorFrom } = require('./errors.cjs');
 const { onFakeTimeout, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { Payload } = require('./records.cjs');
@@ -126,6 +128,8 @@ class Service {
 	}
 }
 
+const REPLY_FIELDS = new Set(['data', 'headers']);
+
 /**
  * @param {any} reply what a handler has returned
  * @returns {{ data: api.Data, headers?: api.Headers }}
@@ -135,9 +139,12 @@ function checkReply(reply) {
 		return { data: '' };
 	if (isData(reply))
 		return { data: reply };
-	if (isData(reply.data))
-		return reply;
-	throw typeError('the reply', 'a string, a Uint8Array, { data, headers } or nothing', reply);
+	if (!isData(reply.data))
+		throw typeError('the reply', 'a string, a Uint8Array, { data, headers } or nothing', reply);
+
+	if (!(reply instanceof Payload))
+		checkNames('reply field', reply, REPLY_FIELDS);
+	return reply;
 }
 
 /** The services of one connection */
@@ -263,11 +270,22 @@ class Services {
 
 	/** @type {(capability: bigint, request: Request, error: unknown) => void} */
 	#refuse(capability, request, error) {
-		const { errno, message } = describe(error);
+		const { errno, code, message, headers, isAnswer, isNested } = describe(error);
 
-		native.refuse(this.connection.handle, capability, errno, message,
-			Number(error instanceof CallError));
-		this.connection.error(`the handler of service "${request.service}" has failed`, error);
+		try {
+			const result = native.fail(this.connection.handle, capability, errno, code, message,
+				formatHeaders(headers), isNested ? 1 : 0);
+			if (isAnswer && typeof result !== 'number' && !this.connection.isClosing)
+				throw errorFrom({ ...result, cause: error });
+		} catch (invalid) {
+			// Only the code and the headers of an ApplicationError can be invalid.
+			this.#refuse(capability, request, invalid);
+			return;
+		}
+
+		// No caller sees the answer to a one-way request.
+		if (!isAnswer || request.oneWay)
+			this.connection.error(`the handler of service "${request.service}" has failed`, error);
 	}
 
 	onClosing() {

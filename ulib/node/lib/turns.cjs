@@ -77,4 +77,21 @@ function rejected(error) {
 	return resolved().then(() => { throw error; });
 }
 
-module.exports = { beginTurn, isTurnOver, nextTurn, waitInLine, resolved, rejected };
+/**
+ * Resolve an operation's promise with this one, so that the stack of the error names the functions
+ * that await the operation. V8 finds them along the chain of promises, at no cost for a success.
+ * @param {Error} error
+ * @returns {Promise<never>}
+ */
+async function rejectedInCaller(error) {
+	// The chain is complete after the second microtask.
+	await RESOLVED;
+	await RESOLVED;
+
+	Error.captureStackTrace(error);
+	throw error;
+}
+
+module.exports = {
+	beginTurn, isTurnOver, nextTurn, waitInLine, resolved, rejected, rejectedInCaller,
+};
