@@ -31,7 +31,7 @@ struct source {
 	std::set<std::string> topics = {};	/* none for the messages without a topic */
 	std::deque<dmr::message> queue = {};	/* an empty message is a gap */
 	std::size_t bytes = 0;
-	bool is_running = false;
+	bool is_running = false, expires = false;
 };
 
 struct connection {
@@ -47,7 +47,7 @@ struct connection {
 struct task {
 	std::deque<json> commands;
 	dmr::mark position;
-	dmr::error last_error{EIO, ""};
+	std::exception_ptr last_error;
 };
 
 static std::mutex &lock = *new std::mutex;
@@ -95,10 +95,15 @@ static json run_task(std::int64_t number)
 
 		json().set("id", command.number("id")).print();
 		if (command.number("rethrow"))
-			throw t.last_error;
+			std::rethrow_exception(t.last_error);
+		if (command.has("code"))
+			throw dmr::application_error(command.text("code"), command.text("fail"),
+						     command.headers());
+		if (command.has("errno"))
+			throw std::system_error(command.number("errno"), std::system_category(),
+						command.text("fail"));
 		if (command.has("fail"))
-			throw dmr::error(command.has("errno") ? command.number("errno") : EIO,
-					 command.text("fail").c_str());
+			throw std::runtime_error(command.text("fail"));
 		return command;
 	}
 }
@@ -150,27 +155,34 @@ static void update_locked(connection &c)
 	changed.notify_all();
 }
 
+static void answer(connection &c, source &s, const dmr::message &m)
+{
+	if (s.expires) {
+		std::this_thread::sleep_until(m.deadline());
+		throw std::runtime_error("the deadline has passed");
+	}
+
+	if (const std::int64_t number = announce(s, m)) {
+		const json end = run_task(number);
+
+		ring_of(c)->reply(m, end.bytes("data"), dmr::for_ever, end.headers());
+	} else {
+		ring_of(c)->reply(m, m.text(), dmr::for_ever, m.headers());
+	}
+}
+
 static void handle_request(connection &c, source &s, const dmr::message &m)
 {
 	const dmr::handling scope(m);
 
 	try {
-		if (const std::int64_t number = announce(s, m)) {
-			const json end = run_task(number);
-
-			ring_of(c)->reply(m, end.bytes("data"), dmr::for_ever, end.headers());
-		} else {
-			ring_of(c)->reply(m, m.text(), dmr::for_ever, m.headers());
+		try {
+			answer(c, s, m);
+		} catch (const std::exception &e) {
+			ring_of(c)->refuse(m, e);
 		}
 	} catch (const dmr::error &e) {
-		const std::string why = std::string(e.what()).substr(0, DMRING_WHY_SIZE - 1);
-
-		try {
-			while (!ring_of(c)->refuse(m, e.code().value(), why.c_str()))
-				std::this_thread::yield();
-		} catch (const dmr::error &again) {
-			std::cerr << "cannot answer a request: " << again.what() << '\n';
-		}
+		std::cerr << "cannot answer a request: " << e.what() << '\n';
 	}
 
 	guard held(lock);
@@ -383,6 +395,7 @@ struct op {
 		guard held(lock);
 
 		c.services[number] = new_source();
+		c.services[number]->expires = command.number("expire");
 		changed.notify_all();
 	}
 
@@ -472,6 +485,22 @@ static const char *kind_of(const dmr::error &e)
 	return dynamic_cast<const dmr::handler_error *>(&e) ? "handler" : "";
 }
 
+static json describe(const dmr::error &e)
+{
+	const bool has_errno = e.code().category() == std::generic_category();
+	json fields;
+
+	fields.set("text", e.what()).set("errno", has_errno ? e.code().value() : 0);
+	fields.set("kind", kind_of(e));
+	fields.set("application", !!dynamic_cast<const dmr::application_error *>(&e));
+
+	if (const auto *failure = dynamic_cast<const dmr::handler_error *>(&e)) {
+		fields.set_content("", failure->headers());
+		fields.set("code", failure->handler_code()).set("reason", failure->text());
+	}
+	return fields;
+}
+
 static void execute(const json &command, task &t)
 {
 	guard held(lock);
@@ -483,9 +512,8 @@ static void execute(const json &command, task &t)
 		if (!perform_on_table(command, result))
 			std::invoke(ops.at(command.text("op")), op{ command, c, t, result });
 	} catch (const dmr::error &e) {
-		t.last_error = e;
-		result.set("error", json().set("text", e.what()).set("errno", e.code().value())
-					  .set("kind", kind_of(e)));
+		t.last_error = std::current_exception();
+		result.set("error", describe(e));
 	}
 	result.set("id", command.number("id")).print();
 }

@@ -42,6 +42,8 @@ type command struct {
 	Idempotent, Each, Cancellable bool
 	OneWay                        bool `json:"one_way"`
 
+	Expire  bool
+	Code    string
 	Value   string
 	Fail    *string
 	Errno   syscall.Errno
@@ -72,11 +74,23 @@ func emitResult(cmd *command, result object, err error) {
 		result = object{}
 	}
 	if err != nil {
-		result["error"] = object{"text": err.Error(), "errno": errnoOf(err), "kind": kindOf(err)}
+		result["error"] = describe(err)
 	}
 
 	result["id"] = cmd.ID
 	emit(result)
+}
+
+func describe(err error) object {
+	fields := object{"text": err.Error(), "errno": errnoOf(err), "kind": kindOf(err)}
+
+	if e, isAnswer := errors.AsType[*dmring.ApplicationError](err); isAnswer {
+		fields["application"] = true
+		fields["code"], fields["reason"], fields["headers"] = e.Code, e.Text, e.Header
+	} else if e, isOurs := errors.AsType[*dmring.Error](err); isOurs {
+		fields["code"], fields["reason"], fields["headers"] = e.Code, e.Text, e.Header
+	}
+	return fields
 }
 
 func errnoOf(err error) (errno syscall.Errno) {

@@ -75,6 +75,8 @@ func (t *task) run() (*command, error) {
 	switch {
 	case cmd.Rethrow:
 		return cmd, t.lastError
+	case cmd.Code != "":
+		return cmd, &dmring.ApplicationError{Code: cmd.Code, Text: *cmd.Fail, Header: cmd.Headers}
 	case cmd.Fail != nil && cmd.Errno != 0:
 		return cmd, fmt.Errorf("%s: %w", *cmd.Fail, cmd.Errno)
 	case cmd.Fail != nil:
@@ -91,6 +93,11 @@ type source struct {
 
 // handle prints the event of a handler. If that is held, it returns the results of task.run.
 func (s *source) handle(ctx context.Context, event object) (*command, error) {
+	if s.Expire {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+
 	event["source"], event["context"] = s.ID, ctx.Value(variableKey{})
 	if s.handled.Add(1) > int64(s.Hold) {
 		emit(event)

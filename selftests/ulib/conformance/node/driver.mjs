@@ -4,8 +4,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { Buffer } from 'node:buffer';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
-	CallNotExecuted, CallOutcomeUnknown, GapError, HandlerError, connect,
+	ApplicationError, CallNotExecuted, CallOutcomeUnknown, GapError, HandlerError, connect,
 } from '../../../../ulib/node/lib/index.cjs';
 
 const POLL_MS = 20;
@@ -28,7 +29,11 @@ const log = (text, error) => print({ event: 'log', text: `${text} ${error ?? ''}
 function describe(error) {
 	const kind = Object.keys(KINDS).find((name) => error instanceof KINDS[name]);
 
-	return { text: String(error), errno: -error.errno || 0, kind };
+	return {
+		text: error.errno ? String(error) : `${error} (${error.code})`, errno: -error.errno || 0, kind,
+		code: error.errno ? '' : error.code, reason: error.message, headers: error.headers,
+		application: error instanceof ApplicationError,
+	};
 }
 
 class Task {
@@ -71,6 +76,8 @@ class Task {
 
 		if (command.rethrow)
 			throw this.lastError;
+		if (command.code)
+			throw new ApplicationError(command.code, command.fail, { headers: headersOf(command) });
 		if (command.fail)
 			throw Object.assign(new Error(command.fail), command.errno && { errno: -command.errno });
 		return { data: bytes(command.data), headers: headersOf(command) };
@@ -78,7 +85,10 @@ class Task {
 }
 
 /** Returns a handler that prints the event of `eventOf`, and is a task the first `hold` times. */
-function handlerFor({ id, hold = 0 }, eventOf) {
+function handlerFor({ id, hold = 0, expire }, eventOf) {
+	if (expire)
+		return ({ signal }) => sleep(2 ** 30, undefined, { signal });
+
 	return (received) => {
 		const task = hold-- > 0 ? new Task() : undefined;
 
