@@ -85,8 +85,6 @@ const char *dmring_event_str(int what);
 uint64_t dmring_one_way_losses(struct dmring *r);
 uint64_t dmring_accepted(struct dmring *r);
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
-int dmring_confirm_visible(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
-int dmring_caught_up(struct dmring *r, const void *topic, size_t len, unsigned long long *mark);
 int dmring_flush(struct dmring *r, int timeout_ms);
 int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 int dmring_unsubscribe_start(struct dmring *r, const void *topic, size_t len, unsigned int flags,

@@ -9,7 +9,7 @@ from setuptools import Extension, setup
 
 TOP = Path(__file__).resolve().parents[2]
 SOURCES = ("ulib/*.c", "ulib/host/*.c", "ulib/kernel/*.c", "ulib/process/*.c", "ulib/api/*.c",
-           "ulib/connection/*.c", "ulib/mux/*.c", "ulib/python/native/*.c",
+           "ulib/connection/*.c", "ulib/mux/*.c", "ulib/cache/*.c", "ulib/python/native/*.c",
            "services/tables/lib/**/*.c")
 BINDINGS = "build/_lib.c"
 LIBRARIES = ("liburcu-bp", "libmnl", "libxxhash")

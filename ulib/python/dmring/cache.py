@@ -1,28 +1,38 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""A cache in each process, with invalidation across the cluster."""
+"""A cache in each process, with invalidation across the cluster.
+
+The library has the keys and the rules; see dmring_cache_open(3). native/cache.c has the values."""
 from __future__ import annotations
 
-import _thread
 import asyncio
+import datetime
+import errno
 import inspect
 import math
 import threading
 import time
+import uuid
 from concurrent import futures
-from contextlib import contextmanager, suppress
-from typing import (Any, Awaitable, Callable, Generic, Iterator, NamedTuple, Optional, TypeVar,
-                    Union, cast, overload)
+from contextlib import suppress
+from types import BuiltinFunctionType, SimpleNamespace
+from typing import Any, Awaitable, Callable, Generic, NamedTuple, Optional, TypeVar, overload
 
-from dmring.cache_link import PENDING, TRUSTED, Link, Lookup, Outbox, unconfirmed
-from dmring.cache_store import EVERYTHING, Entry, Load, Store, tag_of
+from dmring import private
+from dmring.base import LOG, encode_name, native, now
+from dmring.cache_load import BYPASS, HIT, JOIN, LOAD, WAIT, Load, time_to_wait
+from dmring.cache_outbox import Outbox, wait
 from dmring.fork import notice_fork
 from dmring.linger import Confirming, logged
 from dmring.resource import Renewable
 
 K = TypeVar("K")
 V = TypeVar("V")
-TOPIC_MAX = 255     # bytes
-TURN_PAUSE = 0.0002     # seconds between the attempts of a lookup that gets PENDING
+TOPIC_MAX = 255         # bytes
+ENTRIES_MAX = 1 << 30
+ALL_KEYS = b""
+ORPHAN_SECONDS = 5      # nobody waits for a load so long after its first caller has left
+
+_loading: set[asyncio.Task[None]] = set()   # an event loop keeps only weak references
 
 
 class CacheStats(NamedTuple):
@@ -31,72 +41,6 @@ class CacheStats(NamedTuple):
     misses: int
     bypasses: int
     size: int
-
-
-class _Local:
-    """What one process has of a Cache"""
-
-    def __init__(self, link: Link, store: Store) -> None:
-        self.link = link
-        self.outbox = Outbox(link)
-        # Protects the rest. gevent does not replace this lock, and no loader runs under it.
-        self._lock = getattr(_thread, "RLock")()
-        self._store = store
-        self._hits = self._misses = self._bypasses = 0
-
-    def look_up(self, key: Any, caller: object,
-                lookup: Lookup) -> tuple[Union[Entry, Load, None], bool]:
-        """Return an entry or a load, and whether the caller must run that load.
-
-        After None, the caller must pause and try again."""
-        tag = tag_of(key)
-        self.link.check_open()
-
-        with self._lock:
-            trust = self.link.catch_up(self._store.drop, lookup)
-            if trust is PENDING:
-                return None, False
-            if trust is not TRUSTED:
-                self._bypasses += 1
-                return self._store.begin(tag, key, caller, may_store=False), True
-
-            found = self._store.find(tag, key) or self._store.find_load(tag, key, caller)
-            if found:
-                self._hits += 1
-                return found, False
-
-            self._misses += 1
-            return self._store.begin(tag, key, caller, may_store=True), True
-
-    @contextmanager
-    def loading(self, load: Load) -> Iterator[None]:
-        """The block sets the load's entry."""
-        try:
-            yield
-        except Exception as error:
-            load.error = error
-            raise
-        finally:
-            with self._lock:
-                self._store.end(load)
-            load.done.set_result(None)
-
-    def drop(self, tag: bytes) -> None:
-        """Apply an invalidation of this process"""
-        self.link.check_open()
-        with self._lock:
-            self._store.drop(tag)
-
-    def close(self) -> None:
-        """Leave the ring, and free the entries"""
-        self.link.close()
-        with self._lock:
-            self._store.drop(EVERYTHING)
-
-    def stats(self) -> CacheStats:
-        """Return the counts"""
-        with self._lock:
-            return CacheStats(self._hits, self._misses, self._bypasses, len(self._store))
 
 
 class Cache(Confirming, Renewable, Generic[K, V]):
@@ -141,58 +85,36 @@ class Cache(Confirming, Renewable, Generic[K, V]):
 
         self.timeout = timeout
         self._ring, self._topic, self._loader = ring, topic, loader
-        self._maxsize, self._ttl = maxsize, ttl
+        self._maxsize = int(min(maxsize, ENTRIES_MAX))
+        self._ttl_ns = -1 if ttl is None or ttl >= 2**63 // 10**9 else math.ceil(ttl * 10**9)
         self._is_closed = False
+        self._opened: dict[None, Any] = {}      # has the native cache, from the first use on
+        self._hit: Callable[[K], Any] = _no_hit
         super().__init__()
 
     def get(self, key: K) -> V:
         """Return the cached value, or that of the loader. Do not modify it: callers share it.
 
         Concurrent lookups of a key share one call of the loader, and its exception, for the first
-        5 s of that call. A value is not stored if its key was invalidated during the load."""
-        local, lookup = self._local, Lookup()
-        if local.link.must_connect():
-            local.link.connect()
+        5 s of that call. A value is not stored if its key was invalidated during the load.
 
-        while True:
-            found, must_load = local.look_up(key, threading.get_ident(), lookup)
-            if isinstance(found, Entry):
-                return cast(V, found.value)
-            if found is None:
-                time.sleep(TURN_PAUSE)
-                continue
-
-            if must_load:
-                with local.loading(found):
-                    found.entry = Entry(key, self._load(key), found.expires)
-            else:
-                futures.wait([found.done], found.patience())
-            if entry := _outcome(found):
-                return cast(V, entry.value)
+        A shared call inherits no handler's deadline. A handler that waits for it keeps its own."""
+        entry = self._hit(key)
+        while not entry:
+            entry = self._miss(Load(self._core(), key, threading.get_ident(), entry is False))
+        value: V = entry[1]
+        return value
 
     async def aget(self, key: K) -> V:
-        """Like get(), for asyncio. A loader that is no coroutine function runs in a thread."""
-        local, lookup = self._local, Lookup()
-        if local.link.must_connect():
-            await asyncio.to_thread(local.link.connect)
+        """Like get(), for asyncio. A loader that is no coroutine function runs in a thread.
 
-        while True:
-            found, must_load = local.look_up(key, asyncio.current_task(), lookup)
-            if isinstance(found, Entry):
-                return cast(V, found.value)
-            if found is None:
-                await asyncio.sleep(TURN_PAUSE)
-                continue
-
-            if must_load:
-                with local.loading(found):
-                    found.entry = Entry(key, await self._aload(key), found.expires)
-            else:
-                with suppress(TimeoutError):
-                    async with asyncio.timeout(found.patience()):
-                        await asyncio.wrap_future(found.done)
-            if entry := _outcome(found):
-                return cast(V, entry.value)
+        A shared call has a task of its own, so it goes on if one of its callers is cancelled."""
+        entry = self._hit(key)
+        while not entry:
+            entry = await self._amiss(Load(self._core(), key, asyncio.current_task(),
+                                           entry is False))
+        value: V = entry[1]
+        return value
 
     def invalidate(self, key: K) -> None:
         """Remove the key from all caches with this topic. Commit the change of its value first.
@@ -202,102 +124,224 @@ class Cache(Confirming, Renewable, Generic[K, V]):
 
         After TimeoutError or an interruption, this cache has dropped the key, but others may keep
         it. A thread then goes on sending the invalidation, until close() or the process's end."""
-        self._invalidate(tag_of(key))
+        self._invalidate(key)
 
     def invalidate_all(self) -> None:
         """Like invalidate(), for all keys"""
-        self._invalidate(EVERYTHING)
+        self._invalidate(ALL_KEYS)
 
     async def ainvalidate(self, key: K) -> None:
         """Like invalidate(), for asyncio. The invalidation goes on if the task is cancelled."""
-        await self._ainvalidate(tag_of(key))
+        await self._ainvalidate(key)
 
     async def ainvalidate_all(self) -> None:
         """Like ainvalidate(), for all keys"""
-        await self._ainvalidate(EVERYTHING)
+        await self._ainvalidate(ALL_KEYS)
 
     @property
     def stats(self) -> CacheStats:
         """The counts of this process"""
-        return self._local.stats()
+        core = self._opened.get(None)
+        return CacheStats(*core.stats()) if core else CacheStats(0, 0, 0, 0)
 
     def close(self) -> None:
         """Leave the ring, and free the entries. Later calls raise OSError.
 
         It waits up to 5 s for an invalidation whose caller was interrupted or cancelled, and then
         raises TimeoutError. The end of the program waits too."""
-        self._close(time.monotonic())
+        self._close(now())
 
     def _abort(self) -> None:
         with logged():
             self._close(-math.inf)
 
     def _close(self, began: float) -> None:
+        notice_fork()
         self._is_closed = True
         try:
-            self._local.outbox.linger(began)
+            self._outbox.linger(began)
         finally:
-            self._local.close()
-
-    @property
-    def _local(self) -> _Local:
-        notice_fork()
-        return self._own
+            if core := self._opened.get(None):
+                core.close()
 
     def _start_in_process(self) -> None:
-        self._own = _Local(Link(self._ring, self._topic), Store(self._maxsize, self._ttl))
-        if self._is_closed:
-            self._own.close()
+        self._outbox = Outbox()
 
     def _leave_ring(self) -> None:
-        self._local.close()
-        self._start_in_process()
+        self._hit = _no_hit
+        if core := self._opened.pop(None, None):
+            core.close()
 
-    def _load(self, key: K) -> Any:
+    def _core(self) -> Any:
+        """A module creates its caches before a test makes the rings private."""
+        notice_fork()
+        if self._is_closed:
+            raise OSError(errno.ENOTCONN, f'cache "{self._topic}" on ring "{self._ring}" is closed')
+        if core := self._opened.get(None):
+            return core
+
+        opts = SimpleNamespace(scope=0)
+        private.redirect(opts)
+        core = self._opened.setdefault(None, native.Cache(
+            encode_name(self._ring), self._topic.encode(), self._maxsize, self._ttl_ns, opts.scope,
+            _text_of, _fake_now, _warn))
+
+        self._hit = core.hit
+        if self._is_closed:     # by another thread
+            core.close()
+        return core
+
+    def _miss(self, load: Load) -> Any:
+        """Return an entry, or None for another attempt"""
+        try:
+            result, found, seconds = load.look_up()
+            while result == WAIT:
+                time.sleep(seconds)
+                result, found, seconds = load.look_up()
+
+            if result == LOAD:
+                with load.running():
+                    load.entry = self._load(load.key)
+                return load.entry
+        finally:
+            load.finish()
+
+        if result == JOIN:
+            futures.wait([found.done], time_to_wait(load.key, seconds))
+            return _joined(found)
+        return found if result == HIT else self._load(load.key)
+
+    async def _amiss(self, load: Load) -> Any:
+        task = None
+        try:
+            result, found, seconds = load.look_up()
+            while result == WAIT:
+                await asyncio.sleep(seconds if _has_real_clock() else 0)
+                result, found, seconds = load.look_up()
+
+            if result == LOAD:
+                task = load.owner = asyncio.create_task(self._run(load))
+                task.add_done_callback(load.finish)
+        finally:
+            if not task:
+                load.finish()
+
+        if task:
+            return await _await_own(load, task)
+        if result == JOIN:
+            return await _await_other(found, time_to_wait(load.key, seconds))
+        return await self._aload(load.key) if result == BYPASS else found
+
+    async def _run(self, load: Load) -> None:
+        with suppress(Exception), load.running():       # the load keeps the exception
+            load.entry = await self._aload(load.key)
+
+    def _load(self, key: K) -> tuple[K, Any]:
         value = self._loader(key)
         if inspect.iscoroutine(value):
             value.close()
             raise TypeError('the loader of this cache is asynchronous; use "await cache.aget(key)"')
-        return value
+        return key, value
 
-    async def _aload(self, key: K) -> Any:
+    async def _aload(self, key: K) -> tuple[K, Any]:
         if inspect.iscoroutinefunction(self._loader):
-            return await self._loader(key)
+            return key, await self._loader(key)
 
         value = await asyncio.to_thread(self._loader, key)
-        return await value if inspect.isawaitable(value) else value
+        return key, await value if inspect.isawaitable(value) else value
 
-    def _invalidate(self, tag: bytes) -> None:
-        local = self._local
-        local.drop(tag)
-
+    def _invalidate(self, key: object) -> None:
+        core = self._core()
+        number = core.invalidate(key)
         try:
-            local.link.send([tag], self.timeout)
-        except TimeoutError as error:
-            local.outbox.add(tag)
-            raise unconfirmed(local.link, error.strerror) from None
+            wait(core, number, self.timeout)
+        except TimeoutError:
+            self._outbox.watch(core, number).cancel()
+            raise
         except OSError:
-            raise       # another attempt would fail too
+            raise
         except BaseException:
-            local.outbox.unreported = local.outbox.add(tag)
+            self._outbox.unreported = core, number
+            self._outbox.watch(core, number).cancel()
             raise
 
-    async def _ainvalidate(self, tag: bytes) -> None:
-        local = self._local
-        local.drop(tag)
+    async def _ainvalidate(self, key: object) -> None:
+        core = self._core()
+        outbox, number = self._outbox, core.invalidate(key)
 
-        sent = local.outbox.unreported = local.outbox.add(tag)
-        try:
+        outbox.unreported = core, number
+        with suppress(TimeoutError):
             async with asyncio.timeout(self.timeout):
-                await asyncio.wrap_future(sent)
-        except TimeoutError:
-            if local.outbox.unreported is sent:
-                local.outbox.unreported = None
-            raise unconfirmed(local.link, 'see "ringctl health"') from None
+                return await asyncio.wrap_future(outbox.watch(core, number))
+
+        if outbox.unreported == (core, number):
+            outbox.unreported = None
+        wait(core, number, 0)
 
 
-def _outcome(load: Load) -> Optional[Entry]:
-    """Raise the load's error. None: it was interrupted or is too slow, so try again."""
-    if load.error:
-        raise load.error
-    return load.entry
+def _no_hit(_: object) -> None:
+    """A cache has no entries before its first use."""
+
+
+def _joined(load: Load) -> Any:
+    """Return the entry, or None if the caller has time for another attempt"""
+    entry = load.outcome()
+    if not entry:
+        time_to_wait(load.key, None)
+    return entry
+
+
+async def _await_other(load: Load, seconds: Optional[float]) -> Any:
+    with suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await asyncio.wrap_future(load.done)
+    return _joined(load)
+
+
+async def _await_own(load: Load, task: asyncio.Task[None]) -> Any:
+    """A load that has lost its first caller may hang, so it gets a limit."""
+    _loading.add(task)
+    task.add_done_callback(_loading.discard)
+    try:
+        while not task.done():
+            await asyncio.wait([task], timeout=time_to_wait(load.key, None))
+    finally:
+        if not task.done() and not task.get_loop().is_closed():
+            task.get_loop().call_later(ORPHAN_SECONDS, task.cancel)
+
+    task.result()
+    return load.outcome()
+
+
+def _text_of(key: object) -> bytes:
+    """Return the key as invalidations carry it"""
+    if isinstance(key, str):
+        return key.encode(errors="surrogatepass")
+    if isinstance(key, bytes):
+        return key
+    if isinstance(key, int):
+        return b"%d" % key
+    if isinstance(key, uuid.UUID):
+        return str(key).encode()
+    if isinstance(key, tuple):
+        return b":".join(map(_text_of, key))
+    if key is None:
+        return b"None"
+
+    raise TypeError("a cache key must be a str, bytes, int, UUID, None or a tuple of these, "
+                    f"not {type(key).__name__}")
+
+
+def _has_real_clock() -> bool:
+    return isinstance(time.monotonic, BuiltinFunctionType)
+
+
+def _fake_now() -> int:
+    """Return a test's time (ns). freezegun's time.monotonic() is real for some callers."""
+    if datetime.datetime.__module__ != "datetime":
+        return round(datetime.datetime.now(datetime.UTC).timestamp() * 10**6) * 1000
+    return round(time.monotonic() * 10**9)
+
+
+def _warn(notice: bytes) -> None:
+    LOG.warning("%s", notice.decode(errors="replace"))

@@ -48,13 +48,19 @@ static PyObject *bind_objects(PyObject *module, PyObject *args)
 	return Py_NewRef(Py_None);
 }
 
-static int execute(PyObject *module)
+static int add_type(PyObject *module, const char *name, PyType_Spec *spec)
 {
-	PyObject *type = PyType_FromModuleAndSpec(module, &native_mux_spec, NULL);
-	int ret = PyModule_AddObjectRef(module, "Mux", type);
+	PyObject *type = PyType_FromModuleAndSpec(module, spec, NULL);
+	int ret = PyModule_AddObjectRef(module, name, type);
 
 	Py_XDECREF(type);
 	return ret;
+}
+
+static int execute(PyObject *module)
+{
+	return add_type(module, "Mux", &native_mux_spec) ?:
+	       add_type(module, "Cache", &native_cache_spec);
 }
 
 static int traverse(PyObject *module, visitproc visit, void *arg)

@@ -41,7 +41,7 @@ struct state {
 	Py_ssize_t offsets[FIELDS];
 };
 
-extern PyType_Spec native_mux_spec;
+extern PyType_Spec native_mux_spec, native_cache_spec;
 
 /* By the clock of the library, in seconds */
 double native_now(void);
