@@ -13,14 +13,25 @@ import time
 from pathlib import Path
 
 import dmring
-from dmring.cache_store import Store
+from dmring.cache_load import Load
 
 VALUES = Path(os.environ["VALUES"])
 KEYS = sorted(path.name for path in VALUES.glob("k*"))
 LOAD_SECONDS = 0.1      # the longest time between reading a value and returning it
 
-if os.environ.get("PLANTED_RACE"):      # a load is stored although it overlaps an invalidation
-    Store.drop = lambda self, tag: self._entries.pop(tag, None) if tag else self._entries.clear()
+
+def store_in_any_case(load, *_, finish=Load.finish):
+    """A load is stored although it overlaps an invalidation."""
+    finish(load)
+    if load.entry:
+        again = Load(load._core, load.key, load.owner, reloads=True)
+        again.look_up()
+        again.entry = load.entry
+        finish(again)
+
+
+if os.environ.get("PLANTED_RACE"):
+    Load.finish = store_in_any_case
 
 
 def load(key):

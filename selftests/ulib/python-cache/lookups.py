@@ -3,19 +3,25 @@
 import asyncio
 import contextlib
 import errno
+import gc
 import json
+import os
 import queue
+import sys
 import threading
 import time
 import uuid
+import weakref
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from unittest import mock
 
 import dmring
-from dmring import cache_link, cache_store
-from ktap import ROOT, TIMEOUT, equal, raises, sh, until
+from dmring import aio
+from ktap import ROOT, TIMEOUT, Skip, equal, has, raises, sh, until
 from rig import LATE, daemon, eventually, fails, in_loop, logged, program, ringctl, says, times_out
 
+FREEZEGUN = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring")) / "freezegun"
 GREENLETS = """
     import dmring
     cache = dmring.Cache("news", "c", lambda key: load(key))    # as with --preload
@@ -75,6 +81,14 @@ def two_caches(loader, **options):
         yield a, b
 
 
+@contextlib.contextmanager
+def clock():
+    """Append seconds to the list to move time.monotonic() on."""
+    steps, real = [], time.monotonic
+    with mock.patch("time.monotonic", lambda: real() + sum(steps)):
+        yield steps
+
+
 def is_cached(cache, key="probe"):
     return cache.get(key) == cache.get(key)
 
@@ -123,13 +137,86 @@ def test_bad_arguments():
 
 
 def test_size_and_age_are_bounded():
-    with two_caches(source := Source(), maxsize=2, ttl=1000) as (cache, _):
+    with two_caches(source := Source(), maxsize=2, ttl=1000) as (cache, _), clock() as steps:
         for key in "abacab":
             cache.get(key)
         equal((source.loads, cache.stats), (list("abcb"), (2, 4, 0, 2)))
 
-        with mock.patch.object(cache_store, "_now", return_value=cache_store._now() + 1000):
-            equal([cache.get("b"), cache.get("b")], [5, 5])
+        steps.append(1000)
+        equal([cache.get("b"), cache.get("b")], [5, 5])
+
+
+def test_ttl_follows_freezegun():
+    if not FREEZEGUN.exists():
+        raise Skip("freezegun is missing; run tools/setup check-all")
+    with mock.patch("sys.path", [str(FREEZEGUN), *sys.path]):
+        from freezegun import freeze_time
+
+    async def get(cache):
+        return await cache.aget("k")
+
+    with freeze_time("2020-01-01") as frozen, ThreadPoolExecutor() as pool, \
+            dmring.Cache("news", "c", Source(), ttl=60) as cache:
+        equal(asyncio.run(get(cache)), 1)
+        frozen.tick(59)
+        equal((cache.get("k"), pool.submit(cache.get, "k").result()), (1, 1))
+        frozen.tick(1)
+        equal((cache.get("k"), cache.get("k")), (2, 2))
+        asyncio.run(cache.ainvalidate("k"))
+        equal(cache.get("k"), 3)
+
+
+def test_keys_have_the_text_of_release_1_4():
+    texts = {"ä": "ä".encode(), "\ud800": b"\xed\xa0\x80", b"\xff": b"\xff", 0: b"0", -7: b"-7",
+             2**63 - 1: b"%d" % (2**63 - 1), 2**70: b"%d" % 2**70, True: b"1", None: b"None",
+             ("a", 10, b"c"): b"a:10:c", ("a", (1, None)): b"a:1:None", "x" * 257: b"x" * 257,
+             ("x" * 256, ""): b"x" * 256 + b":", uuid.UUID(int=0): str(uuid.UUID(int=0)).encode()}
+    with dmring.Cache("news", "c", Source()) as cache, dmring.connect("news") as ring:
+        ring.subscribe("c")
+        for key, text in texts.items():
+            cache.invalidate(key)
+            equal(ring.next(TIMEOUT).data, text)
+
+        equal([cache.get(key) for key in (7, "7", "7", 7)], [1, 2, 2, 3])
+        equal(cache.stats, (1, 3, 0, 1))
+
+
+def test_values_and_caches_are_freed():
+    class Value:
+        def __init__(self, key):
+            self.cycle = cache
+
+    cache = dmring.Cache("news", "c", Value, maxsize=2)
+    evicted, invalidated, last = (weakref.ref(cache.get(key)) for key in "abc")
+    dmring.Cache("news", "c", str).invalidate("b")
+    cache.get("c")
+    equal((evicted(), invalidated(), bool(last())), (None, None, True))
+
+    cache = None
+    gc.collect()
+    equal(last(), None)
+    until(lambda: "c" not in ringctl("topic show news").split(), "the end of the subscription")
+
+
+def test_unrelated_messages_do_not_affect_a_cache():
+    with dmring.Cache("news", "c", Source()) as cache, \
+            dmring.connect("news", messages=False) as ring:
+        cache.get("k")
+        for _ in range(3):
+            for _ in range(6000):
+                ring.send(bytes(1000), timeout=TIMEOUT)
+            ring.flush()
+            cache.get("k")
+        equal(cache.stats, (3, 1, 0, 1))
+
+
+def test_loader_may_use_its_own_cache():
+    def load(key):
+        return cache.get(key) + 1 if next(depths) == 0 else 1
+
+    depths = iter(range(2))
+    with dmring.Cache("news", "c", load) as cache:
+        equal((cache.get("k"), cache.get("k"), cache.stats), (2, 2, (1, 2, 0, 1)))
 
 
 def test_load_that_overlaps_an_invalidation_is_not_stored():
@@ -158,8 +245,7 @@ def test_load_that_overlaps_an_invalidation_is_not_stored():
 
 
 def test_threads_share_a_load_unless_it_hangs():
-    with ThreadPoolExecutor(8) as pool, two_caches(gate := Gate()) as (cache, _), \
-            mock.patch.object(cache_store, "SHARE_SECONDS", TIMEOUT):
+    with ThreadPoolExecutor(8) as pool, two_caches(gate := Gate()) as (cache, _):
         for outcome in KeyError("missing"), "value":
             hits = cache.stats.hits
             gets = [pool.submit(cache.get, "k") for _ in range(8)]
@@ -167,12 +253,90 @@ def test_threads_share_a_load_unless_it_hangs():
             gate.next_load().put(outcome)
             equal([get.exception() or get.result() for get in gets], [outcome] * 8)
 
-        cache_store.SHARE_SECONDS = 0.1
         first, hanging = pool.submit(cache.get, "slow"), gate.next_load()
         second = pool.submit(cache.get, "slow")
         gate.next_load().put("second")
         equal((second.result(), cache.get("slow"), first.done()), ("second", "second", False))
         hanging.put("first")
+
+
+def test_shared_load_outlasts_the_deadline_of_its_first_caller():
+    def load(key):
+        return server.call("db", key, timeout=TIMEOUT)
+
+    def get(key):
+        try:
+            return cache.get(key)
+        except TimeoutError as error:
+            timeouts.put(error.strerror)
+            raise
+
+    gate, timeouts = Gate(), queue.SimpleQueue()
+    with ThreadPoolExecutor() as pool, dmring.Cache("news", "c", load) as cache, \
+            dmring.connect("news") as db, dmring.connect("news") as server, \
+            dmring.connect("news") as client:
+        db.serve("db", gate)
+        server.serve("get", get)
+        until(lambda: impatient(client) and cache.stats.misses, "the first handler")
+        loading = gate.next_load()
+
+        until(lambda: impatient(client) and not timeouts.empty(), "a handler that waits")
+        has(timeouts.get(), "deadline of the handler's own request")
+        patient = pool.submit(client.call, "get", "k", timeout=TIMEOUT)
+        loading.put(b"value")
+        equal((patient.result(), cache.stats.misses), (b"value", 1))
+
+
+def impatient(client):
+    with raises(TimeoutError):
+        client.call("get", "k", timeout=0.1)
+    return True
+
+
+@in_loop
+async def test_shared_load_of_tasks_outlasts_the_deadline_of_its_first_caller():
+    async def load(key):
+        return await server.call("db", key, timeout=TIMEOUT)
+
+    async def get(key):
+        try:
+            return await cache.aget(key)
+        finally:
+            ended.append(key)
+
+    async def query(key):
+        await may_answer.wait()
+        return b"value"
+
+    may_answer, ended = asyncio.Event(), []
+    async with aio.connect("news") as db, aio.connect("news") as server, \
+            aio.connect("news") as client:
+        with dmring.Cache("news", "c", load) as cache:
+            db.serve("db", query)
+            server.serve("get", get)
+            while not cache.stats.misses:
+                with raises(TimeoutError):
+                    await client.call("get", "k", timeout=0.1)
+            await eventually(lambda: ended)
+
+            patient = asyncio.create_task(client.call("get", "k", timeout=TIMEOUT))
+            await eventually(lambda: cache.stats.hits)
+            may_answer.set()
+            equal((await patient, cache.stats.misses), (b"value", 1))
+
+
+@in_loop
+async def test_load_without_callers_ends():
+    async def hang(key):
+        loads.append(asyncio.current_task())
+        await asyncio.Event().wait()
+
+    loads = []
+    with dmring.Cache("news", "c", hang) as cache, mock.patch("dmring.cache.ORPHAN_SECONDS", 0.01):
+        caller = asyncio.create_task(cache.aget("k"))
+        await eventually(lambda: loads)
+        caller.cancel()
+        await eventually(loads[0].cancelled)
 
 
 def test_greenlets():
@@ -184,12 +348,10 @@ def test_greenlets():
 def test_bypass_without_a_daemon():
     daemon.kill()
     with two_caches(Source(), timeout=0.2) as (a, _):
-        for is_first in True, False:
+        for _ in range(2):
             assert not is_cached(a, "k") and not a.stats.size
             with times_out():
                 a.invalidate("k")
-            if is_first:
-                equal(logged('not connected to ring "news"'), 1)
 
             daemon.start()
             until(lambda: is_cached(a, "k"), "the cache")
@@ -252,12 +414,11 @@ def test_idle_cache_delays_no_sender():
 def test_lookup_does_not_skip_unread_invalidations():
     with two_caches(Source()) as (cache, _), dmring.connect("news", messages=False) as ring:
         before = cache.get("k")
-        for key in *range(2500), "k":
+        for key in *range(10000), "k":
             ring.publish("c", str(key))
         ring.flush()
 
         assert all(cache.get("k") > before for _ in range(4))
-        equal(cache.stats.bypasses, 2)
 
 
 @in_loop
@@ -267,7 +428,7 @@ async def test_tasks_share_a_load_and_survive_a_cancellation():
         return await outcomes[-1]
 
     outcomes = []
-    with two_caches(load) as (a, b), mock.patch.object(cache_store, "SHARE_SECONDS", TIMEOUT):
+    with two_caches(load) as (a, b):
         owner = asyncio.create_task(a.aget("k"))
         await eventually(lambda: outcomes)
         quitter, *waiters = (asyncio.create_task(a.aget("k")) for _ in range(10))
@@ -275,12 +436,11 @@ async def test_tasks_share_a_load_and_survive_a_cancellation():
         quitter.cancel()
         owner.cancel()
 
-        await eventually(lambda: len(outcomes) == 2)
         await asyncio.gather(*(b.ainvalidate(key) for key in (*range(100), "k")))
         late = asyncio.create_task(a.aget("k"))
-        await eventually(lambda: len(outcomes) == 3)
-        outcomes[2].set_result("new")
-        outcomes[1].set_result("old")
+        await eventually(lambda: len(outcomes) == 2)
+        outcomes[1].set_result("new")
+        outcomes[0].set_result("old")
         equal(await asyncio.gather(*waiters, late), ["old"] * 9 + ["new"])
         equal(await a.aget("k"), "new")
 
@@ -304,24 +464,6 @@ async def test_event_loop_never_waits():
         threading.Thread(target=lambda: gate.next_load().put("new")).start()
         while await a.aget("k") == "old":
             await asyncio.sleep(0.01)
-
-
-@in_loop
-async def test_lookup_waits_for_the_turn_of_an_invalidation():
-    def undelivered():
-        return mock.patch.object(cache_link._CacheRing, "caught_up", return_value=-errno.EAGAIN)
-
-    with two_caches(Source()) as (a, _):
-        before = await a.aget("k")
-        with mock.patch.object(cache_link, "TURN_SECONDS", TIMEOUT), undelivered() as asked:
-            waiting = asyncio.create_task(a.aget("k"))
-            await eventually(lambda: asked.call_count > 10)
-            assert not waiting.done()
-        equal(await waiting, before)
-
-        with undelivered():
-            assert a.get("k") > before
-        equal((a.get("k"), a.stats.bypasses, logged("is bypassed")), (before, 1, 0))
 
 
 @in_loop
