@@ -9,6 +9,7 @@ Run = dict[str, Any]    # one line that dmring-bench has printed
 
 NATIVE_UNITS = {
     "time": "µs for each message",
+    "hit": "µs of CPU time for each hit",
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
     "reads": "mean / 99th percentile, in µs",
@@ -41,6 +42,7 @@ class Table(NamedTuple):
 
 
 STORES = "bench/stores"
+CACHE_HITS = "bench/cache-hits"
 CONNECTED = {"dmring": "connect,connect-call"}
 ATTACHED = {"attached": "dmring,dmring-call"}
 OURS = CONNECTED | ATTACHED | {"batches": "dmring-batch"}
@@ -129,6 +131,8 @@ TABLES = {
         "1:1, one topic": "1:1/64/topics/1", "1:1, no topic": "1:1/64",
         "to two other hosts, one topic": "managed3/1:2/64/topics/1",
     }, {"dmring": "dmring-python", "pyzmq": "pyzmq"}, 150),
+    "cache": Table("hit", {f"{kind} key": kind for kind in ("str", "int", "tuple")},
+                   {name: name for name in ("get", "aget", "cachetools")}, 100, CACHE_HITS),
     **{name: Table("all", LANGUAGE_CASES, columns, 800) for name, columns in LANGUAGES.items()},
     "idle": Table("percent", {
         "2 rings": "managed3/cpu/2", "2 rings with TLS": "encrypted3/cpu/2",
