@@ -314,6 +314,182 @@ export declare class Cache<K extends CacheKey, V> implements AsyncDisposable {
 	[Symbol.asyncDispose](): Promise<void>;
 }
 
+export interface TableOptions extends WaitOptions, Pick<ConnectOptions, 'logger'> {
+	/** If the table is missing, wait for its keepers to create it. */
+	create?: boolean | undefined;
+	/** If it has no keepers, create it in memory. Such a table can lose commits. */
+	memory?: boolean | undefined;
+	/** Reads outside of transactions never wait, and may miss recent commits of other handles. */
+	localReads?: boolean | undefined;
+	/** As for `connect()`. The table is created, and ends with its last handle. */
+	private?: ConnectOptions['private'];
+}
+
+/** The program may keep and change the data. */
+export interface Entry {
+	/** The key, decoded as UTF-8 */
+	readonly key: string;
+	readonly rawKey: Buffer;
+	readonly data: Buffer;
+	/** That of the commit which wrote it; 0 for a transaction's own write */
+	readonly version: number;
+	/** The data, decoded as UTF-8 */
+	string(): string;
+	json<T = unknown>(): T;
+}
+
+export interface EntryOptions {
+	/** Delete the entry after this time, unless it is written again before. */
+	ttl?: number | undefined;
+	/** Delete the entry when this handle is closed, dies or loses its quorum. */
+	lease?: boolean | undefined;
+}
+
+export interface DeleteOptions extends WaitOptions {
+	/** Reject with ConditionFailed unless the entry is so. `undefined` is a TypeError. */
+	ifVersion?: number | 'absent' | 'present';
+}
+
+export interface PutOptions extends DeleteOptions, EntryOptions {}
+
+/** A snapshot plus its own writes. No method waits, and all throw once the function has ended. */
+export interface Transaction {
+	/** That of the snapshot */
+	readonly version: number;
+	get(key: Data): Entry | undefined;
+	list(prefix?: Data): Entry[];
+	ttl(key: Data): number | undefined;
+	put(key: Data, value: Data, options?: EntryOptions): void;
+	delete(key: Data): void;
+}
+
+export interface WatchOptions extends WaitOptions {
+	/** Begin after this version, which any host may have seen. The default is the present one. */
+	since?: number | undefined;
+	/**
+	 * Begin with a "reload", unless the watch can resume at `since`. Another one replaces each
+	 * HistoryLost, and the watch can begin during an outage.
+	 */
+	contents?: boolean | undefined;
+	/** Runs, and is awaited, when an outage stops the changes for now. By default, that is logged. */
+	onStale?: ((reason: Unavailable) => unknown) | undefined;
+}
+
+/** Only a "put" has data. After "reload", forget all keys: a put follows for each that exists. */
+export interface Change extends Entry {
+	readonly type: 'put' | 'delete' | 'reload';
+	/** The next change belongs to the same transaction or reload. */
+	readonly more: boolean;
+}
+
+/** Changes in commit order. Leaving a loop closes it, and so does closing the table. */
+export interface Watch extends AsyncDisposable {
+	/** All changes up to this version have been returned. Pass it as `since` to resume. */
+	readonly version: number;
+	next(options?: WaitOptions): Promise<IteratorResult<Change, undefined>>;
+	return(): Promise<IteratorResult<Change, undefined>>;
+	[Symbol.asyncIterator](): Watch;
+	close(): void;
+}
+
+export interface LockOptions extends WaitOptions {
+	/** The value of the key while the lock is held, such as the name of this process */
+	value?: Data | undefined;
+}
+
+export interface Lock {
+	/** The fencing token. Pass it to the guarded resource, which must reject lower ones. */
+	readonly token: number;
+	/**
+	 * Aborts with a LockLost when the lock is lost, and with the option `signal`. If this host was
+	 * cut off, the next holder starts 0.4 s later at the earliest. A blocked event loop delays it.
+	 */
+	readonly signal: AbortSignal;
+	/** Throws LockLost unless the lock is held at this moment, even if the event loop was blocked. */
+	check(): void;
+	/** Changes the value of the lock's key. The token stays. */
+	update(value: Data, options?: WaitOptions): Promise<void>;
+	/** Guards the writes of a function that runs outside of the lock's context, as handlers do. */
+	run<T>(body: () => T): T;
+}
+
+/**
+ * A replicated key-value store. It survives outages, and keeps the process alive until it is closed.
+ * Keys have 1 to 1024 bytes, and values up to 128 KiB.
+ *
+ * A read sees all commits that were acknowledged before it began, on any host. It rejects with
+ * Unavailable during an outage. A write waits instead, and resolves with the table's new version.
+ * Writes that are pending together may commit in any order.
+ */
+export interface Table extends AsyncDisposable {
+	readonly name: string;
+
+	get(key: Data, options?: WaitOptions): Promise<Entry | undefined>;
+	/** The entries of one snapshot whose keys start with the prefix, in key order */
+	list(prefix?: Data, options?: WaitOptions): Promise<Entry[]>;
+	/** The time until the entry expires; Infinity if it does not, and undefined if it is absent */
+	ttl(key: Data, options?: WaitOptions): Promise<number | undefined>;
+
+	put(key: Data, value: Data, options?: PutOptions): Promise<number>;
+	/** Deleting an absent key succeeds. */
+	delete(key: Data, options?: DeleteOptions): Promise<number>;
+	/** Deletes all these keys at once. An empty prefix needs `everything`. */
+	deletePrefix(prefix: Data, options?: WaitOptions & { everything?: boolean | undefined }):
+		Promise<number>;
+	/** Makes the unknown outcomes of this handle's writes final, so that a read shows them. */
+	sync(options?: WaitOptions): Promise<number>;
+
+	/**
+	 * Calls `body` with a new transaction until that commits, and resolves with its result. Only
+	 * conflicts are repeated. If `body` throws, nothing is written. `timeout` covers all attempts.
+	 */
+	transact<T>(body: (txn: Transaction) => T | PromiseLike<T>, options?: WaitOptions): Promise<T>;
+
+	/**
+	 * Resolves when the watch is in effect. `timeout` limits only that wait, and `signal` also ends
+	 * the loop, with an error. So does HistoryLost, after a long outage or for a very slow reader.
+	 */
+	watch(prefix?: Data, options?: WatchOptions): Promise<Watch>;
+
+	/**
+	 * Takes the lock, runs `body`, and releases the lock. It rejects with LockLost if the lock was
+	 * lost meanwhile. From then on, so do all writes to this table that `body` has started or starts,
+	 * through any handle. `timeout` limits the wait for the lock. With 0, it rejects with
+	 * ConditionFailed if the lock is held. A lock is not reentrant.
+	 */
+	lock<T>(key: Data, body: (lock: Lock) => T | PromiseLike<T>, options?: LockOptions): Promise<T>;
+	/**
+	 * An election: as `lock()`, but after each loss it waits for the lock again, and runs `body`
+	 * again. `body` must end when `lock.signal` aborts.
+	 */
+	lead<T>(key: Data, body: (lock: Lock) => T | PromiseLike<T>,
+		options?: Omit<LockOptions, 'timeout'>): Promise<T>;
+
+	/**
+	 * Ends the handle's watches, transactions, leases and locks. Whatever waits rejects with
+	 * ENOTCONN, or with OutcomeUnknown. The signal of each lock aborts before it is released.
+	 */
+	close(): Promise<void>;
+}
+
+/** Opens the table on a ring of order safe or total. The ring must exist. */
+export declare function openTable(name: string, options?: TableOptions): Promise<Table>;
+
+/** One of the six kinds below */
+export declare class TableError extends DmringError {}
+/** Nothing was changed: `ifVersion` does not hold, or somebody has the lock. */
+export declare class ConditionFailed extends TableError {}
+/** Nothing was changed: the time is up, this host has no quorum, or the keepers are failing. */
+export declare class Unavailable extends TableError {}
+/** The write was sent. It may have taken effect, may do so later, or never; see `sync()`. */
+export declare class OutcomeUnknown extends TableError {}
+/** The lock is no longer held. Stop the work that it guards. */
+export declare class LockLost extends TableError {}
+/** The key of a put is a held lock, or the key of a lock has data. */
+export declare class KeyInUse extends TableError {}
+/** The watch has missed changes, and cannot go on. */
+export declare class HistoryLost extends TableError {}
+
 /** Any failure except a wrong argument or an unknown option: those are TypeErrors or RangeErrors */
 export declare class DmringError extends Error {
 	constructor(errnoOrCode: number | string, message: string, options?: { cause?: unknown });

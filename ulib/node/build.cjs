@@ -7,6 +7,8 @@ const fs = require('node:fs');
 const path = require('node:path');
 
 const SOURCES = ['addon/cache.c', 'addon/connection.c', 'addon/exports.c', 'addon/values.c'];
+// libdmring-table is optional.
+const TABLES = ['-DDMRING_NODE_TABLES', 'addon/table.c', 'addon/table-exports.c'];
 const ADDON = path.join(__dirname, 'dmring.node');
 // The workers of a cluster may all build at once, and none may load half a file.
 const OUTPUT = `${ADDON}.${require('node:crypto').randomUUID()}`;
@@ -58,7 +60,7 @@ function compile(library) {
 	const [compiler, ...options] = words(process.env.CC || 'cc');
 	const done = spawnSync(compiler, [...options, '-std=gnu2x', '-O2', '-Wall', '-pthread', '-fPIC',
 		'-shared', '-fvisibility=hidden', '-Wl,-z,nodelete', ...words(process.env.CFLAGS),
-		...headerFlags(), '-o', OUTPUT, ...SOURCES,
+		...headerFlags(), '-o', OUTPUT, ...SOURCES, ...library.includes('-ldmring-table') ? TABLES : [],
 		...words(process.env.LDFLAGS), ...library], { cwd: __dirname, stdio: 'inherit' });
 
 	if (done.error)

@@ -11,4 +11,5 @@ import './processes.mjs';
 import './payloads.mjs';
 import './private.mjs';
 import './caches.mjs';
+import './tables.mjs';
 import './leaks.mjs';

@@ -100,6 +100,9 @@ napi_value dmring_js_batch(napi_env env, const struct dmring_mux_batch *batch);
 /* cache.c */
 void dmring_node_export_cache(napi_env env, napi_value exports);
 
+/* table-exports.c */
+void dmring_node_export_tables(napi_env env, napi_value exports);
+
 /* connection.c */
 void dmring_node_call(napi_env env, napi_ref callback, napi_value arg);
 napi_value dmring_node_open(napi_env env, const char *name, const struct dmring_opts *opts,

@@ -364,5 +364,8 @@ NAPI_MODULE_INIT()
 
 	napi_define_properties(env, exports, ARRAY_SIZE(functions), functions);
 	dmring_node_export_cache(env, exports);
+#ifdef DMRING_NODE_TABLES
+	dmring_node_export_tables(env, exports);
+#endif
 	return exports;
 }

@@ -9,9 +9,15 @@ const {
 } = require('./errors.cjs');
 const { inject } = require('./private.cjs');
 const { connect } = require('./ring.cjs');
+const {
+	TableError, ConditionFailed, Unavailable, OutcomeUnknown, LockLost, KeyInUse, HistoryLost,
+} = require('./table-errors.cjs');
+const { openTable } = require('./table.cjs');
 
 /** @type {typeof import('../api.cjs')} */
 module.exports = {
 	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
 	ApplicationError, inject, Cache,
+	openTable, TableError, ConditionFailed, Unavailable, OutcomeUnknown, LockLost, KeyInUse,
+	HistoryLost,
 };

@@ -31,6 +31,23 @@ function parseHeaders(text) {
 	return Object.freeze(headers);
 }
 
+/**
+ * A view, or a Buffer of Node's pool, would keep other messages alive, and be unaligned.
+ * @type {(bytes: Buffer, start: number, length: number) => Buffer}
+ */
+function copyOf(bytes, start, length) {
+	const copy = Buffer.allocUnsafeSlow(length);
+
+	if (length > ON_HEAP_MAX) {
+		bytes.copy(copy, 0, start, start + length);
+		return copy;
+	}
+
+	for (let i = 0; i < length; i++)
+		copy[i] = bytes[start + i];
+	return copy;
+}
+
 /** A cursor in a batch of records */
 class Records {
 	#bytes;
@@ -78,7 +95,7 @@ class Records {
 	get errno() { return this.#u32(ERROR) | 0; }
 	get value() { return this.#u32(VALUE) | 0; }
 	get name() { return this.#bytes.toString('utf8', this.#at + NAME, this.#nameEnd); }
-	get rawName() { return this.#copy(this.#at + NAME, this.#u16(NAME_LEN)); }
+	get rawName() { return copyOf(this.#bytes, this.#at + NAME, this.#u16(NAME_LEN)); }
 	get message() { return this.data.toString(); }
 
 	/** Like dmring_mux_sender() */
@@ -100,23 +117,8 @@ class Records {
 		return parseHeaders(this.#bytes.toString('utf8', this.#nameEnd, this.#nameEnd + length));
 	}
 
-	get data() { return this.#copy(this.#nameEnd + this.#u32(HEADERS_LEN), this.#u32(LEN)); }
-
-	/**
-	 * A view, or a Buffer of Node's pool, would keep other messages alive, and be unaligned.
-	 * @type {(start: number, length: number) => Buffer}
-	 */
-	#copy(start, length) {
-		const bytes = this.#bytes, copy = Buffer.allocUnsafeSlow(length);
-
-		if (length > ON_HEAP_MAX) {
-			bytes.copy(copy, 0, start, start + length);
-			return copy;
-		}
-
-		for (let i = 0; i < length; i++)
-			copy[i] = bytes[start + i];
-		return copy;
+	get data() {
+		return copyOf(this.#bytes, this.#nameEnd + this.#u32(HEADERS_LEN), this.#u32(LEN));
 	}
 }
 
@@ -148,6 +150,7 @@ class Message extends Payload {
 	}
 }
 
+exports.copyOf = copyOf;
 exports.Records = Records;
 exports.Payload = Payload;
 exports.Message = Message;

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
 	ApplicationError, CallNotExecuted, CallOutcomeUnknown, GapError, HandlerError, connect,
 } from '../../../../ulib/node/lib/index.cjs';
+import { tableErrorKind, tableOperations } from './tables.mjs';
 
 const POLL_MS = 20;
 const KINDS = { not_executed: CallNotExecuted, unknown: CallOutcomeUnknown, handler: HandlerError };
@@ -27,7 +28,8 @@ const contentOf = ({ data, headers }, head) =>
 const log = (text, error) => print({ event: 'log', text: `${text} ${error ?? ''}` });
 
 function describe(error) {
-	const kind = Object.keys(KINDS).find((name) => error instanceof KINDS[name]);
+	const kind = Object.keys(KINDS).find((name) => error instanceof KINDS[name]) ??
+		tableErrorKind(error);
 
 	return {
 		text: error.errno ? String(error) : `${error} (${error.code})`, errno: -error.errno || 0, kind,
@@ -128,6 +130,8 @@ async function subscribeOne(ring, command, topic, handler) {
 }
 
 const OPERATIONS = {
+	...tableOperations({ Task, objects, print, log, describe }),
+
 	ping() {},
 
 	async connect(command) {
