@@ -72,6 +72,9 @@ int dmring_mux_queue_requests(struct dmring_mux *mux, __u32 number) DMRING_MUST_
  */
 int dmring_mux_await_own(struct dmring_mux *mux, __u64 id, int is_waiting);
 
+/* Return whether the answer to request @id still waits in @mux for space. */
+int dmring_mux_has_answer(struct dmring_mux *mux, __u64 id);
+
 /* Routes decide only which queue gets a message. The binding tells the ring itself, on the
  * connection or with dmring_mux_change(). @topic and @flags are as for dmring_subscribe().
  */

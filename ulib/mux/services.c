@@ -129,6 +129,17 @@ void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char 
 	wake_binding(mux);
 }
 
+int dmring_mux_has_answer(struct dmring_mux *mux, __u64 id)
+{
+	struct answer *a;
+
+	cds_list_for_each_entry(a, &mux->services.answers, node) {
+		if (a->cap == id)
+			return !mux->end;
+	}
+	return false;
+}
+
 bool dmring_mux_retry_answers(struct dmring_mux *m)
 {
 	struct answer *a;

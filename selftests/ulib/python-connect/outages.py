@@ -250,3 +250,26 @@ def test_each_context_learns_of_its_lost_jobs():
             with fails(errno.ECONNRESET):
                 context.run(ring.flush)
             context.run(ring.flush)
+
+
+@in_loop
+async def test_no_number_of_other_flushes_hides_a_loss_from_a_new_task():
+    async def lose():
+        await asyncio.create_task(ring.publish("t", "lost"))    # as wait_for() does in Python 3.11
+        await step.wait()
+        await step.wait()
+        with fails(errno.ECONNRESET):
+            await asyncio.create_task(flush_in_a_helper(ring))
+        await asyncio.create_task(flush_in_a_helper(ring))
+
+    with aio.connect("news", messages=False) as ring:
+        stop_daemon()
+        step, sender = asyncio.Barrier(2), asyncio.create_task(lose())
+        await step.wait()
+        restart(ring)
+
+        outcomes = [(await asyncio.gather(flush_in_a_helper(ring), return_exceptions=True))[0]
+                    for _ in range(20)]
+        equal((type(outcomes[0]), outcomes[-1]), (ConnectionResetError, None))
+        await step.wait()
+        await sender

@@ -7,6 +7,7 @@ import os
 import queue
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from blocking import in_thread
 from dmring import aio
@@ -223,6 +224,34 @@ async def test_an_own_call_times_out_while_its_handler_has_the_place():
     async with connect(aio, max_requests=1) as ring:
         ring.serve("s", handle)
         await ring.call("s")
+
+
+def test_calls_from_a_pool_without_a_context_do_not_deadlock():
+    def handle(is_nested):
+        if not is_nested:
+            are_full.wait()
+            return pool.submit(ring.call, "s", "nested").result()
+        return "done"
+
+    are_full = threading.Barrier(64, timeout=TIMEOUT)
+    with ThreadPoolExecutor(8) as pool, connect() as ring, connect() as client:
+        ring.serve("s", handle)
+        calls = [in_thread(client.call, "s") for _ in range(2 * are_full.parties)]
+        equal({call.result(TIMEOUT) for call in calls}, {b"done"})
+
+
+def test_an_expired_handler_frees_the_place_that_its_pool_needs():
+    def handle(data):
+        if data == b"outer":
+            done.put(pool.submit(ring.call, "s", "nested").result())
+        return data
+
+    done = queue.SimpleQueue()
+    with ThreadPoolExecutor() as pool, connect(max_requests=1) as ring, connect() as client:
+        ring.serve("s", handle)
+        with contextlib.suppress(TimeoutError):     # the reply comes at the deadline
+            client.call("s", "outer", timeout=1)
+        equal((done.get(timeout=TIMEOUT), client.call("s", "next")), (b"nested", b"next"))
 
 
 def test_greenlets_call_their_services_like_threads():

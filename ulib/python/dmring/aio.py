@@ -88,6 +88,9 @@ class Ring(Member):
         self._fd = self._mux.fd()
         detached(self._loop.add_reader, self._fd, self._read)
 
+    def _watch_quorum(self, handler: Callable[[bool], object]) -> None:
+        self._connection.on_quorum = partial(self._handlers.start_in_order, handler, asyncio.Lock())
+
     async def __aenter__(self) -> Ring:
         return self
 
@@ -440,7 +443,7 @@ class Ring(Member):
     async def _await_idle(self, end: float) -> None:
         pause = TURN_SECONDS
         while not self._connection.closed and not self._is_drained():
-            self._check_drain_time(end)
+            self._check_drain_time(end, self._readers.streams())
             await asyncio.sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
@@ -495,7 +498,7 @@ class Ring(Member):
             self._hold_for_reader()
 
         records = self._connection.records
-        has_more = self._mux.read(records)
+        has_more = self._connection.read()
         while records:
             record = records.popleft()
             kind = record[TYPE]

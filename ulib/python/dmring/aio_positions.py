@@ -3,16 +3,18 @@
 
 Nothing says which task waits for which. So if a sender has ended, or another task has flushed for
 it, its loss is reported once to each task that exists then. Each of those may flush in a new task,
-as wait_for() does before Python 3.12, so as many new tasks are told too. Further ones are not, or
-no flush would ever succeed again.
+as wait_for() does before Python 3.12, so the first of its new tasks that flushes is told too.
+Further ones are not, or no flush would ever succeed again.
 """
 from __future__ import annotations
 
 import asyncio
+import gc
 import inspect
 import math
 import sys
-from contextvars import ContextVar
+from contextlib import suppress
+from contextvars import Context, ContextVar
 from typing import Any, Callable, TypeVar
 from weakref import WeakKeyDictionary
 
@@ -21,6 +23,16 @@ from dmring.positions import Position, Positions
 F = TypeVar("F", bound=Callable[..., Any])
 # The task that has called flush(). Another one may run the coroutine.
 FLUSHER: ContextVar[Any] = ContextVar("dmring.flusher", default=None)
+# For each Positions.key, what the first new task of this context that flushes answers for
+_BEQUESTS: ContextVar[dict[object, list[float]]] = ContextVar("dmring.bequests", default={})
+
+
+def _context_of(task: Any) -> Context:
+    if sys.version_info >= (3, 12):
+        context: Context = task.get_context()
+        return context
+    candidates = getattr(task, "_context", None), *gc.get_referents(task)
+    return next((each for each in candidates if isinstance(each, Context)), Context())
 
 
 def calling_task() -> Any:
@@ -53,7 +65,8 @@ class TaskPositions(Positions):
         self._for_all = math.inf
         self._for_task: WeakKeyDictionary[Any, float] = WeakKeyDictionary()
         self._for_heirs: WeakKeyDictionary[Position, int] = WeakKeyDictionary()
-        self._for_new_tasks: list[float] = []
+        self._bequests: WeakKeyDictionary[Any, list[float]] = WeakKeyDictionary()
+        self._for_strangers: list[float] = []   # new tasks whose context has no bequest
 
     def adopt(self, first: int) -> None:
         self._for_all = min(self._for_all, first)
@@ -75,6 +88,7 @@ class TaskPositions(Positions):
 
         if self._first_for_caller() <= last:
             self._for_task[self._caller()] = math.inf
+            self._bequests.pop(self._caller(), []).clear()
 
     def _settle_inherited(self, last: int) -> None:
         """The owner has learned nothing. A loop around wait_for(flush()) must end nevertheless."""
@@ -88,13 +102,25 @@ class TaskPositions(Positions):
         tasks = asyncio.all_tasks()
         for task in tasks:
             self._for_task[task] = min(self._for_task.get(task, math.inf), first)
-        self._for_new_tasks = [first] * len(tasks - {self._caller(), asyncio.current_task()})
+            self._bequeath(task)
+        self._for_strangers = [first] * len(tasks - {self._caller(), asyncio.current_task()})
+
+    def _bequeath(self, task: Any) -> None:
+        """The tasks that it creates from now on get a copy of its context."""
+        def note() -> None:
+            _BEQUESTS.set({**_BEQUESTS.get(), self.key: bequest})
+
+        self._bequests[task] = bequest = [self._for_task[task]]
+        if task is asyncio.current_task():
+            return note()
+        with suppress(RuntimeError):    # it is running too, as the creator of an eager task
+            _context_of(task).run(note)
 
     def _first_for_caller(self) -> float:
         """A new task that has sent flushes for itself."""
-        task = self._caller()
-        if self._for_new_tasks and task not in self._for_task and self._own().owner is not task:
-            self._for_task[task] = self._for_new_tasks.pop()
+        task, owed = self._caller(), _BEQUESTS.get().get(self.key, self._for_strangers)
+        if owed and task not in self._for_task and self._own().owner is not task:
+            self._for_task[task] = owed.pop()
         return self._for_task.get(task, math.inf)
 
     def _first_inherited(self) -> int:

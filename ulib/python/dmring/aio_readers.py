@@ -140,6 +140,21 @@ class Handlers:
             self.tasks.add(task)
             task.add_done_callback(partial(self._go_on, stream), context=Context())
 
+    def start_in_order(self, handler: Callable[[Any], object], turn: asyncio.Lock,
+                       argument: object) -> None:
+        """Call a handler of the Ring's state, after its earlier calls"""
+        async def run() -> None:
+            try:
+                async with turn:
+                    if inspect.isawaitable(result := handler(argument)):
+                        await result
+            except Exception:
+                LOG.exception("on_quorum has failed")
+
+        task = detached(asyncio.create_task, run())
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)
+
     def _go_on(self, stream: Stream, task: asyncio.Task[None]) -> None:
         self.tasks.discard(task)
         if task.cancelled():    # a loop that shuts down would not await another task

@@ -9,7 +9,7 @@ from typing import Any, Awaitable, Callable, Optional
 from dmring.aio_loop import start_task
 from dmring.base import Data, Headers, now
 from dmring.call_errors import ApplicationError, Failure, refusal
-from dmring.connection import NAME, PAYLOAD, Connection, Record
+from dmring.connection import NAME, PAYLOAD, TURN_SECONDS, Connection, Record
 from dmring.request import SERVING, Debt, RequestBase
 from dmring.server import EXPIRED, ServerBase, Service, Services
 
@@ -20,12 +20,18 @@ class Request(RequestBase):
     """A request to an aio.Ring. Any task may answer it, once, also after its handler."""
 
     async def reply(self, data: Data = b"", *, headers: Headers = None) -> None:
-        """Send the reply. It waits in the Ring for buffer space if necessary."""
+        """Send the reply, waiting for buffer space if necessary"""
         self._reply(data, headers)
+        await self._await_sent()
 
     async def refuse(self, error: int | ApplicationError, why: str = "") -> None:
         """Reject it. The client gets the ApplicationError, or a HandlerError with the errno."""
         self._refuse(error, why)
+        await self._await_sent()
+
+    async def _await_sent(self) -> None:
+        while self._is_unsent():
+            await asyncio.sleep(TURN_SECONDS)
 
 
 Handler = Callable[[bytes], Awaitable[Optional[Data]]]

@@ -14,7 +14,7 @@ import errno
 import itertools
 import threading
 from collections import deque
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 from dmring import linger, private
 from dmring._lib import ffi, lib
@@ -94,6 +94,7 @@ class Connection(Resource):
         self.is_process = process
         self.max_requests = max_requests
         self.follows_fork = True
+        self.on_quorum: Callable[[bool], object] = bool     # gets each change
         self.ids = itertools.count(INBOX + 1)       # of queues, operations and cookies
         self.inbox = Stream(self.mux, INBOX)
         self.streams = {INBOX: self.inbox}          # all that have a queue, by ID
@@ -206,11 +207,16 @@ class Connection(Resource):
             self._note_quorum(lib.dmring_quorum_get(self.pointer or NULL, NULL) != -errno.ENOLINK)
 
     def _note_quorum(self, has_quorum: bool) -> None:
-        lacked, self._lacks_quorum = self._lacks_quorum, not has_quorum
-        if lacked and has_quorum:
-            LOG.warning('this host has a quorum of ring "%s" again', self.name)
-        elif not (lacked or has_quorum):
-            LOG.warning('this host has no quorum of ring "%s"; see "ringctl health"', self.name)
+        with self.routing:
+            lacked, self._lacks_quorum = self._lacks_quorum, not has_quorum
+            if lacked != has_quorum:
+                return
+            self.on_quorum(has_quorum)
+
+        if has_quorum:
+            LOG.warning('this host has a quorum again on ring "%s"', self.name)
+        else:
+            LOG.warning('this host has no quorum on ring "%s"; see "ringctl health"', self.name)
 
     def _note_attached(self, epoch: int) -> None:
         was_lost, self._is_lost = self._is_lost, False
@@ -232,6 +238,15 @@ class Connection(Resource):
         raise self.failure(TIMED_OUT if state == lib.DMRING_STATE_CONNECTING else -errno.ENOTCONN)
 
     # Reading
+
+    def read(self) -> bool:
+        """Add to the records, and return whether there may be more. A lack of memory is final."""
+        try:
+            return bool(self.mux.read(self.records))
+        except (OSError, MemoryError):
+            self.is_over = True
+            self.note_end(OSError(errno.ENOMEM, "cannot read: out of memory"))
+            return False
 
     def accept(self, record: Record) -> None:
         """Take a record about the connection's state"""

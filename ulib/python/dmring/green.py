@@ -37,9 +37,9 @@ class Waiters:
     """The greenlets that wait for one connection.
 
     Readers pass on the replies that they come across. While no reader waits, the hub calls
-    take_replies, which returns whether it must be called again."""
+    take_replies(True), which returns whether it must be called again. False ends that mode."""
 
-    def __init__(self, connection: Connection, take_replies: Callable[[], bool]) -> None:
+    def __init__(self, connection: Connection, take_replies: Callable[[bool], bool]) -> None:
         self._connection, self._take_replies = connection, take_replies
         self._gevent = import_module("gevent")
         self._new_event = import_module("gevent.event").Event
@@ -85,6 +85,8 @@ class Waiters:
         reads = len(self._events) > writes and not self._connection.is_over
         self._watch(True, writes)
         self._watch(False, reads)
+        if not reads:
+            self._take_replies(False)
 
     def _watch(self, writes: bool, is_wanted: bool) -> None:
         is_wanted = is_wanted and self._connection.pointer is not None
@@ -104,7 +106,7 @@ class Waiters:
         elif READ in self._events:
             self.wake(READ)
         else:
-            while self._take_replies():
+            while self._take_replies(True):
                 pass
 
         if self._connection.is_over:

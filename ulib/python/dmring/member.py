@@ -40,14 +40,16 @@ class Member(Confirming):
                  echo: bool = True, events: bool = False, process: bool = False,
                  max_requests: Optional[int] = None, lossy: bool = False,
                  backlog: Optional[int] = None, lag_limit: bool = True, confirms: bool = False,
-                 close_timeout: Optional[float] = CLOSE_SECONDS) -> None:
+                 close_timeout: Optional[float] = CLOSE_SECONDS,
+                 on_quorum: Optional[Callable[[bool], object]] = None) -> None:
         """Join a ring, and stay in it through evictions and restarts.
 
         If the ring or its daemon is missing, this logs a warning and returns. Sends and calls
         wait until it is there; so does wait_connected().
 
         services: offer these at once; a str is one name.
-        messages=False: receive only requests, replies and events; never delay senders.
+        messages=False: receive only requests, replies and events; never delay senders. A Ring that
+            has a handler needs no such flag.
         echo=False: do not receive own messages.
         events=True: receive events among the messages. A gap is then an event too.
         process=True: use an in-process ring, which needs no kernel module.
@@ -60,9 +62,13 @@ class Member(Confirming):
         confirms=True: promise to treat no message as sent until confirm=True or flush() has
             confirmed it. A crash of this host then causes no gap elsewhere for this member's sake,
             and only those two report a lost message.
-        close_timeout: how long close() waits for confirmations; None is no limit."""
+        close_timeout: how long close() waits for confirmations; None is no limit.
+        on_quorum: gets False when this host loses its quorum, and True when that is back. It runs
+            as a handler does."""
         if backlog is not None and backlog < 1:
             raise ValueError("backlog must be a positive number of bytes, or None")
+        if on_quorum is not None and not callable(on_quorum):
+            raise TypeError("on_quorum must be a function")
         check_limit(max_requests)
 
         flags = _flags(messages, echo, events, lossy, lag_limit, confirms)
@@ -76,6 +82,8 @@ class Member(Confirming):
             for service in [services] if isinstance(services, str) else services:
                 Member.offer(self, service)
             self._start()
+            if on_quorum is not None:
+                self._watch_quorum(on_quorum)
         except BaseException:
             self._connection.close()
             self._connection.closing.finish()
@@ -84,6 +92,9 @@ class Member(Confirming):
 
     def _start(self) -> None:
         """Initialize the subclass"""
+        raise NotImplementedError
+
+    def _watch_quorum(self, handler: Callable[[bool], object]) -> None:
         raise NotImplementedError
 
     def _abort(self) -> None:
@@ -160,11 +171,12 @@ class Member(Confirming):
                 is_read = stream in looped or stream.reader and goes_on(stream.reader)
                 self._connection.mux.attend(stream.id, bool(is_read or stream.waiters))
 
-    def _check_drain_time(self, end: float) -> None:
+    def _check_drain_time(self, end: float, looped: Collection[Stream]) -> None:
         """The multiplexer knows best what it waits for, but a reader may outlast it."""
         if now() > end + (0 if self._connection.is_over else GRACE_SECONDS):
             self._connection.check_end()
-            raise TimeoutError(errno.ETIME, "the drain has timed out: a reader is still busy")
+            raise TimeoutError(errno.ETIME, "the drain has timed out: the reader of "
+                               f"{next(iter(looped), self._connection.inbox)} has not finished")
 
     @property
     def _r(self) -> Any:

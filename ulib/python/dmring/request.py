@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import time
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import cached_property
@@ -11,7 +12,7 @@ from typing import Any, Callable, Iterator, Optional
 from dmring._lib import lib
 from dmring.base import Data, Headers, Sender, decode_headers, encode_headers, now
 from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal
-from dmring.connection import DEADLINE, HEADERS, ID, PAYLOAD, SENDER, Record
+from dmring.connection import DEADLINE, HEADERS, ID, PAYLOAD, SENDER, TURN_SECONDS, Record
 
 
 class Debt:
@@ -115,6 +116,10 @@ class RequestBase:
         if self._wants_answer():
             self._debt.settle(self._debt.mux.fail, *refusal(error, why))
 
+    def _is_unsent(self) -> bool:
+        """The multiplexer sends it by itself, but closing would discard it."""
+        return bool(self._debt.mux.has_answer(self._debt.id))
+
     def _wants_answer(self) -> bool:
         """A one-way request keeps its place until its handler has ended."""
         if not self._debt.is_open and not self.one_way:
@@ -127,9 +132,15 @@ class Request(RequestBase):
     """A request to a blocking Ring. Any thread may answer it, once, also after its handler."""
 
     def reply(self, data: Data = b"", *, headers: Headers = None) -> None:
-        """Send the reply. It waits in the Ring for buffer space if necessary."""
+        """Send the reply, waiting for buffer space if necessary"""
         self._reply(data, headers)
+        self._await_sent()
 
     def refuse(self, error: int | ApplicationError, why: str = "") -> None:
         """Reject it. The client gets the ApplicationError, or a HandlerError with the errno."""
         self._refuse(error, why)
+        self._await_sent()
+
+    def _await_sent(self) -> None:
+        while self._is_unsent():
+            time.sleep(TURN_SECONDS)

@@ -17,8 +17,8 @@ from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buf
                          encode_headers, milliseconds, now)
 from dmring.call_errors import ApplicationError, CallNotExecuted, refusal
 from dmring.connection import (CALLED, DRAIN_SECONDS, ID, LOOK_SECONDS, MESSAGES, NULL, PENDING,
-                               POLL_SECONDS, READY, REQUESTS, RESULT, TIMED_OUT, TYPE,
-                               Record, post, request_flags)
+                               POLL_SECONDS, READY, REQUESTS, RESULT, TIMED_OUT,
+                               TURN_SECONDS, TYPE, Record, post, request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
@@ -29,7 +29,8 @@ from dmring.stream import INBOX, Stream
 from dmring.subscription import key_of
 from dmring.thread_server import THREADS, Handler, RequestHandler
 from dmring.thread_subscription import Subscription
-from dmring.threads import in_signal_handler
+from dmring.threads import in_signal_handler, start_plain_thread
+from dmring.workers import Workers
 
 __all__ = ["Data", "Event", "Kind", "Message", "Request", "Ring", "Subscription", "Topic",
            "connect"]
@@ -64,6 +65,18 @@ class Ring(Member):
         self._is_woken = False      # for the next read of the inbox
         self._has_shown_fd = False
         self._connection.mux.attend(INBOX, True)
+
+    def _watch_quorum(self, handler: Callable[[bool], object]) -> None:
+        def run(has_quorum: bool) -> None:
+            try:
+                handler(has_quorum)
+            except BaseException:       # also SystemExit, and gevent's Timeout
+                LOG.exception("on_quorum has failed")
+
+        _check_handlers(handler)
+        in_order = Workers(1, start_plain_thread)
+        self._connection.on_quorum = lambda has_quorum: in_order.post(partial(run, has_quorum))
+        self._dispatch()
 
     def wait_connected(self, timeout: Optional[float] = None) -> None:
         """Wait until this member is in its ring. A TimeoutError says what is missing."""
@@ -386,7 +399,7 @@ class Ring(Member):
     def _read_records(self) -> bool:
         """Returns whether there may be more. The caller holds the lock."""
         records = self._connection.records
-        has_more: bool = self._connection.mux.read(records)
+        has_more = self._connection.read()
         with suppress(IndexError):      # close() empties them too
             while records:
                 self._accept(records[0])
@@ -406,14 +419,14 @@ class Ring(Member):
         else:
             self._connection.accept(record)
 
-    def _take_replies(self) -> bool:
+    def _take_replies(self, is_wanted: bool) -> bool:
         """For gevent's hub. Messages and requests stay in the connection until somebody reads."""
         connection = self._connection
         with connection.routing:
             if self._dispatcher and self._dispatcher.pid == os.getpid():
                 return False
-            connection.mux.hold(MESSAGES | REQUESTS)
-            return self._read_records()
+            connection.mux.hold(MESSAGES | REQUESTS if is_wanted else 0)
+            return is_wanted and self._read_records()
 
     def _detect_gevent(self) -> bool:
         if not green.is_active():
@@ -502,8 +515,9 @@ class Ring(Member):
             if self._dispatcher:
                 return False, None
 
-            # select() does not see what is read ahead.
-            connection.mux.pace_by_inbox(1 if self._has_shown_fd else READ_AHEAD)
+            # What is read ahead is hidden from select(), and cannot go to another server.
+            is_exact = self._has_shown_fd or self._has_offered
+            connection.mux.pace_by_inbox(1 if is_exact else READ_AHEAD)
             connection.mux.hold(0)
             while not (self._was_woken() or (message := inbox.get())):
                 if connection.has_ended(inbox):
@@ -547,15 +561,34 @@ class Ring(Member):
         self._has_awaited_drain = True
         while self._readers() - {caller} and not (connection.end or connection.closed):
             if now() > end:
-                raise TimeoutError(errno.ETIME, "the drain has timed out: a reader is still busy")
+                raise TimeoutError(errno.ETIME, "the drain has timed out: a thread that reads the "
+                                   "Ring itself has not finished")
             time.sleep(POLL_SECONDS)
 
         connection.check_end()
         if connection.end or connection.closed:
             return
-        if self._has_offered and not is_closing:
+        if not self._has_offered:
+            self._read_until_drained()
+        elif not is_closing:
             self._await_replies(end)
-        self._write(end, connection.flush, connection.accepted())
+        if not connection.closed:
+            self._write(end, connection.flush, connection.accepted())
+
+    def _read_until_drained(self) -> None:
+        """No reader does it. The multiplexer ends by the deadline, and keeps what is unread."""
+        connection, pause = self._connection, TURN_SECONDS
+        connection.mux.attend(INBOX, False)
+
+        while not (connection.is_over or connection.closed):
+            with connection.routing:
+                connection.mux.pace_by_inbox(0)
+                connection.mux.hold(0)
+                has_more = self._read_records()
+            if not (has_more or connection.is_over):
+                time.sleep(pause)
+                pause = min(2 * pause, POLL_SECONDS)
+        connection.check_end()
 
     def _await_dispatcher(self, dispatcher: Dispatcher, end: float) -> None:
         """If nothing reads the requests of offer(), close() passes them to other servers."""
@@ -565,7 +598,7 @@ class Ring(Member):
 
         self._has_awaited_drain = True
         while not connection.closed and not self._is_drained(dispatcher, caller):
-            self._check_drain_time(end)
+            self._check_drain_time(end, [stream for _, stream in self._read_by_loops()])
             time.sleep(POLL_SECONDS)
 
         connection.check_end()
@@ -589,9 +622,12 @@ class Ring(Member):
 
     def _await_replies(self, end: float) -> None:
         """Nothing reads. The end of the stream becomes readable when all requests are answered."""
-        result = -errno.ECANCELED
-        while result == -errno.ECANCELED:
-            result = self._wait(READ, end, self._connection.wait, lib.DMRING_WAIT_READ)
+        while True:
+            step_ms = 0 if green.is_active() else milliseconds(min(end - now(), LOOK_SECONDS))
+            result = self._connection.wait(lib.DMRING_WAIT_READ, step_ms)
+            if result not in (*PENDING, -errno.ECANCELED) or now() >= end:
+                break
+            time.sleep(0 if step_ms else POLL_SECONDS)
 
         if now() >= end:
             raise TimeoutError(errno.ETIME, "the drain has timed out: requests are unanswered")

@@ -32,6 +32,9 @@ class Stream:
         self._mux = mux
 
     def __str__(self) -> str:
+        if self.id == INBOX:
+            return "the Ring itself"
+
         topic, is_prefix = self.key
         return f'{"prefix" if is_prefix else "topic"} "{topic.decode(errors="backslashreplace")}"'
 

@@ -52,5 +52,5 @@ class Server(ServerBase):
 
     def _serve(self, service: Service, request: Request) -> None:
         if (data := service.handler(request)) is not None:
-            request.reply(data)
+            request._reply(data, None)
         self._leave(request)

@@ -338,6 +338,11 @@ METHOD(refuse, "nnt", IS_SILENT)
 	return done();
 }
 
+METHOD(has_answer, "n", IS_SILENT)
+{
+	return result_of(self, dmring_mux_has_answer(self->mux, a[0].number));
+}
+
 METHOD(await_own, "nn", IS_SILENT)
 {
 	return result_of(self, dmring_mux_await_own(self->mux, a[0].number, a[1].number));
@@ -415,7 +420,8 @@ static PyMethodDef methods[] = {
 	ENTRY(queue_requests), ENTRY(route), ENTRY(unroute), ENTRY(discard), ENTRY(route_inbox),
 	ENTRY(inbox_wants), ENTRY(remember), ENTRY(replay), ENTRY(change), ENTRY(publish),
 	ENTRY(flush), ENTRY(call), ENTRY(cancel), ENTRY(expire), ENTRY(reply), ENTRY(fail),
-	ENTRY(refuse), ENTRY(await_own), ENTRY(drain), ENTRY(forked), ENTRY(shut),
+	ENTRY(refuse), ENTRY(has_answer), ENTRY(await_own), ENTRY(drain), ENTRY(forked),
+	ENTRY(shut),
 	{ "close", mux_close, METH_NOARGS },
 	{ }
 };
