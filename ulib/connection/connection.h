@@ -385,6 +385,7 @@ enum drain_step { DRAIN_NONE, DRAIN_FETCHING, DRAIN_SERVING, DRAIN_READING, DRAI
  * @changes: those of dmring_subscribe_start() that are not applied yet, oldest first
  * @reports: those that wait for space or for a member; see reports.c
  * @drained: the drain's result once dmring_next() has returned it, or 0
+ * @cut_call: the service of a call that the drain's deadline has ended, or empty
  */
 struct connection {
 	struct dmring r;
@@ -437,6 +438,7 @@ struct connection {
 	struct cds_list_head changes;
 	struct report *reports;
 	int drained;
+	char cut_call[DMRING_NAME_SIZE];
 
 	struct senders senders;
 	struct reported reported;

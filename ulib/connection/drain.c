@@ -129,7 +129,7 @@ int dmring_conn_drain_result(struct connection *c)
 
 	if (c->drain_step == DRAIN_SERVING && !has_requests(c))
 		push_end(c);
-	if (is_finished(c))
+	if (is_finished(c) && !*c->cut_call)
 		return dmring_conn_unflushed(c) <= tally_of(c)->doubtful ? -ECONNRESET : -ESHUTDOWN;
 	return left_ms(load_relaxed(&c->drain_until)) ? 0 : -ETIME;
 }
@@ -151,11 +151,12 @@ static int timed_out(struct connection *c)
 		return dmring_fail(-ETIME, TIMED_OUT "service \"%s\" has an unanswered request",
 				   service);
 
-	if (c->drain_step == DRAIN_FLUSHING && has_calls(c)) {
+	service = c->cut_call;
+	if (c->drain_step == DRAIN_FLUSHING && has_calls(c))
 		service = container_of(c->queue.all.next, struct dmring_queued, node)->head.service;
+	if (*service)
 		return dmring_fail(-ETIME, TIMED_OUT "a call to service \"%s\" has not ended",
 				   service);
-	}
 
 	return dmring_fail(-ETIME, TIMED_OUT "%s%s", unfinished[c->drain_step],
 			   dmring_conn_lacks_quorum(c) ? "; " NO_QUORUM_TEXT : "");

@@ -84,6 +84,7 @@ static void start_over(struct connection *c)
 	c->drain_until = 0;
 	c->drain_step = DRAIN_NONE;
 	c->drained = 0;
+	c->cut_call[0] = '\0';
 
 	/* A pre-fork server's parent is often evicted, because it does not read. */
 	if (c->reason != DMRING_REASON_ADMIN)

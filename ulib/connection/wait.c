@@ -239,6 +239,14 @@ static inline bool must_collect(struct connection *c, const struct waiter *w)
 	return needs_ring(w);
 }
 
+/* The caller may notice the deadline before the reader does. The drain has failed nevertheless. */
+static __attribute((cold)) int cut_short(struct connection *c, const struct waiter *w)
+{
+	if (w->call)
+		memcpy(c->cut_call, w->call->queued.head.service, sizeof(c->cut_call));
+	return dmring_fail(-ETIME, "%s", dmring_end_str(ETIME));
+}
+
 static inline int wait_in_list(struct connection *c, struct waiter *w)
 {
 	int ret = 0;
@@ -259,7 +267,7 @@ static inline int wait_in_list(struct connection *c, struct waiter *w)
 		if (w->deadline && w->deadline <= now_ns())
 			return -ETIMEDOUT;
 		if (is_cut_short(c, w))
-			return dmring_fail(-ETIME, "%s", dmring_end_str(ETIME));
+			return cut_short(c, w);
 
 		if (c->needy > !!w->needs.what)
 			wake_those_done(c, w);

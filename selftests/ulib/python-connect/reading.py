@@ -128,7 +128,7 @@ def test_a_drain_without_handlers_waits_for_the_call_of_another_thread():
     with connect("s") as server, dmring.connect("news") as ring:
         in_thread(ring.call, "s")
         request = server.next()
-        with raises(TimeoutError, "call"):
+        with raises(TimeoutError, 'a call to service "s"'):
             ring.drain(0.2)
         server.reply(request, "")
 
