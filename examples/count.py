@@ -56,7 +56,7 @@ async def main(name: str, paths: list[str]) -> None:
     if not paths:
         return await serve(name)
 
-    async with aio.connect(name, messages=False) as ring:
+    async with aio.connect(name) as ring:
         await asyncio.gather(*(words(ring, path) for path in paths))
 
 

@@ -52,7 +52,7 @@ async def main(name: str, verb: str, service: str, following: Optional[str] = No
     provider.add_span_processor(export.SimpleSpanProcessor(exporter))
     trace.set_tracer_provider(provider)
 
-    async with aio.connect(name, messages=False) as ring:
+    async with aio.connect(name) as ring:
         if verb == "call":
             with tracer.start_as_current_span("client", kind=trace.SpanKind.CLIENT):
                 print((await traced_call(ring, service, b"hello")).decode())

@@ -12,7 +12,7 @@ def set_price(item: str, price: int) -> None:
     database[item] = price
     prices.invalidate(item)
 
-    with dmring.connect("fleet", messages=False) as ring:
+    with dmring.connect("fleet") as ring:
         ring.publish("offers", f"{item} costs {price}", confirm=True)
 
 

@@ -18,8 +18,7 @@ def test_new_price_is_announced(dmring_ring: str) -> None:
 
 def test_quote_follows_the_price(dmring_ring: str) -> None:
     async def quotes() -> list[bytes]:
-        async with aio.connect("fleet", messages=False) as server, \
-                aio.connect("fleet", messages=False) as client:
+        async with aio.connect("fleet") as server, aio.connect("fleet") as client:
             shop.serve_quotes(server)
             before = await client.call("quote", "tea", timeout=10)
             await asyncio.to_thread(shop.set_price, "tea", 6)
