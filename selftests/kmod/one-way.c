@@ -294,3 +294,73 @@ TEST_F(jobs, large_request_to_each_fails_if_a_server_cannot_take_it)
 }
 
 TEST_HARNESS_MAIN
+
+/* The first offer of a member has the handle 0. */
+static void limit_first_offer(struct peer *w, uint16_t calls, bool is_full)
+{
+	w->m.user->offer_limits[0] = (struct dmring_offer_limit){ 0, calls, is_full };
+	__atomic_add_fetch(&w->m.user->offer_limits_serial, 1, __ATOMIC_RELEASE);
+	ASSERT_EQ(0, rig_submit(&w->m));
+	sync_with(w, 1);
+}
+
+/* Returns when @w has answered a call to a second service. No other request may precede that. */
+static void use_other_service(struct peer *w)
+{
+	struct peer *client = peer_connected("r", 0);
+	struct record request;
+
+	strcpy(client->service, "other");
+	strcpy(w->service, "other");
+	peer_offer(w, 0);
+	sync_with(w, 1);
+
+	peer_ask(client, JOBS, 10, QUEUED);
+	request = take(w, JOBS);
+	peer_reply(w, &request, 10);
+	ASSERT_EQ(0, peer_next(client).error);
+}
+
+TEST_F(jobs, a_full_offer_keeps_its_jobs_in_the_queue)
+{
+	struct peer *w = server_on(2, 8);
+
+	limit_first_offer(w, 1, true);
+	send_jobs(self->sender, 20, 10, ONE_WAY);
+	use_other_service(w);
+
+	limit_first_offer(w, 1, false);
+	for (int i = 0; i < 20; i++)
+		take(w, i);
+}
+
+TEST_F(jobs, calls_beyond_the_limit_of_an_offer_go_to_a_late_server)
+{
+	struct peer *w = server_on(2, 8), *late;
+
+	limit_first_offer(w, 1, false);
+	for (int i = 0; i < 5; i++)
+		peer_ask(self->sender, i, 10, QUEUED);
+	take(w, 0);
+	use_other_service(w);
+
+	late = server_on(3, 8);
+	for (int i = 1; i < 5; i++) {
+		struct record request = peer_next(late);
+
+		peer_reply(late, &request, 10);
+	}
+	EXPECT_FALSE(peer_has_output(w));
+}
+
+TEST_F(jobs, limits_of_unknown_offers_are_ignored)
+{
+	struct peer *w = server_on(2, 8);
+
+	memset(w->m.user->offer_limits, 0xff, sizeof(w->m.user->offer_limits));
+	__atomic_add_fetch(&w->m.user->offer_limits_serial, 1, __ATOMIC_RELEASE);
+	sync_with(w, 1);
+
+	send_jobs(self->sender, 1, 10, ONE_WAY);
+	take(w, 0);
+}

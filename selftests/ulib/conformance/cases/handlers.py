@@ -2,7 +2,7 @@
 """What the handlers of requests and messages see, and how they run"""
 import errno
 
-from cases.calls import time_out_in_handler
+from cases.calls import service_state, time_out_in_handler
 from cases.messages import numbers
 from ktap import equal, until
 from protocol import MIB
@@ -202,6 +202,31 @@ def test_a_private_ring_keeps_the_limit_of_a_service(driver):
         equal(list(mail.events), [])
         request.end("sent")
     equal([call.result().data for call in calls], [b"sent"] * 5)
+
+
+def test_a_drain_of_a_full_service_loses_nothing(driver):
+    driver.needs("places")
+    client, server = driver.connect(), driver.connect()
+    requests, jobs = (server.serve(name, hold=1, max_requests=1) for name in ("s", "jobs"))
+    server.serve("idle")
+    calls = [client.start_call("s", payload) for payload in numbers(20)]
+    for payload in numbers(20):
+        client.call("jobs", payload, one_way=True)
+    held = [requests.next(), jobs.next()]
+
+    drain = server.start("drain")
+    until(lambda: not service_state("idle")["members"], "the drain to begin")
+    equal((list(requests.events), list(jobs.events)), ([], []))
+    for request in held:
+        request.end(request.data)
+    drain.result()
+    server.close()
+    equal([call.result().data for call in calls], numbers(20))
+
+    # On a slow machine, the drain leaves some jobs to the successor.
+    done = [held[1].data, *(job.data for job in jobs.events)]
+    done += driver.connect().serve("jobs").take(20 - len(done))
+    equal(sorted(done), sorted(numbers(20)))
 
 
 def test_a_full_service_can_call_itself(driver):
