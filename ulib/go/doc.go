@@ -23,6 +23,11 @@
 // exactly one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed]. A handler gives
 // an expected answer such as "not found" as an [ApplicationError].
 //
+// # Caches
+//
+// [NewCache] returns a [Cache], whose keys any process on any host can invalidate. It needs no Conn.
+// Do not build one from a subscription: that can return an old value after a pause.
+//
 // # Tables
 //
 // [OpenTable] returns a [Table], a replicated key-value store with transactions, watches and locks.
