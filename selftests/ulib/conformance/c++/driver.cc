@@ -17,6 +17,7 @@
 #include <set>
 #include <thread>
 
+#include "caches.hh"
 #include "json.hh"
 #include "tables.hh"
 
@@ -509,7 +510,8 @@ static void execute(const json &command, task &t)
 
 	held.unlock();
 	try {
-		if (!perform_on_table(command, result))
+		if (!perform_on_table(command, result) &&
+		    !perform_on_cache(command, result, [&] { return ring_of(c); }))
 			std::invoke(ops.at(command.text("op")), op{ command, c, t, result });
 	} catch (const dmr::error &e) {
 		t.last_error = std::current_exception();
@@ -527,6 +529,7 @@ int main()
 		.set("queues", "dmring.hpp has one loop, and no queue for each subscription")
 		.set("state events", "the loop gets DMRING_EV_NO_QUORUM, or a gap that says so")
 		.set("close under use", "a dmr::ring must not be destroyed while it is in use")
+		.set("cancelled lookups", "a lookup runs the loader in its own thread")
 		.set("NUL in names", "the name of a service is a C string")).print();
 
 	std::ios::sync_with_stdio(false);

@@ -67,6 +67,8 @@ func (t *task) perform(cmd *command) (object, error) {
 		return nil, cmd.conn().Drain(ctx)
 	case "close":
 		return nil, cmd.conn().Close()
+	case "cache", "cache_get", "cache_invalidate", "cache_stats", "cache_close":
+		return performOnCache(ctx, cancel, cmd)
 	case "begin":
 		begun := newTask(t.ctx)
 		begun.position = cmd.conn().Mark()

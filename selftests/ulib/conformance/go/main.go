@@ -51,6 +51,8 @@ type command struct {
 
 	tableFields
 
+	cacheFields
+
 	cancelled context.Context // ends at "cancel"
 	cancel    context.CancelFunc
 }

@@ -9,6 +9,7 @@ import {
 	ApplicationError, CallNotExecuted, CallOutcomeUnknown, GapError, HandlerError, connect,
 } from '../../../../ulib/node/lib/index.cjs';
 import { tableErrorKind, tableOperations } from './tables.mjs';
+import { cacheOperations } from './caches.mjs';
 
 const POLL_MS = 20;
 const KINDS = { not_executed: CallNotExecuted, unknown: CallOutcomeUnknown, handler: HandlerError };
@@ -132,6 +133,7 @@ async function subscribeOne(ring, command, topic, handler) {
 const OPERATIONS = {
 	...tableOperations({ Task, objects, print, log, describe }),
 
+	...cacheOperations(objects, log),
 	ping() {},
 
 	async connect(command) {

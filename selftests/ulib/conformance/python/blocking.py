@@ -11,6 +11,7 @@ import threading
 import time
 from functools import partial
 
+import caches
 import dmring
 from common import CONTEXT, POLL_SECONDS, Command, greet, objects, task_numbers
 from tables import Blocking
@@ -151,6 +152,7 @@ OPS = {
     "drain": lambda c: c.member.drain(c.timeout),
     "close": lambda c: c.member.close(),
     "begin": do_begin,
+    **caches.BLOCKING,
     "set": lambda c: CONTEXT.set(c.value),
     "flush": lambda c: c.member.flush(c.timeout),
     **Blocking(in_thread, new_task, run_task).ops(),

@@ -10,6 +10,7 @@ import inspect
 import os
 from functools import partial
 
+import caches
 from common import CONTEXT, POLL_SECONDS, Command, greet, objects, task_numbers
 from dmring import aio
 from tables import InLoop
@@ -171,6 +172,7 @@ OPS = {
     "drain": lambda c: c.member.drain(c.timeout),
     "close": lambda c: c.member.aclose(),
     "begin": do_begin,
+    **caches.IN_LOOP,
     "set": lambda c: CONTEXT.set(c.value),
     "flush": lambda c: c.member.flush(c.timeout),
     **InLoop(lambda work, *args: in_task(work(*args)), new_task, run_task).ops(),
