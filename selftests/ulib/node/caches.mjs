@@ -48,7 +48,7 @@ test('a cache keeps keys with one text apart, and copies them', async () => {
 
 test('a cache rejects bad arguments', () => {
 	for (const [options, Class] of [[{ maxSize: 0 }, RangeError], [{ ttl: 0 }, RangeError],
-		[{ ttl: '5' }, TypeError], [{ logger: {} }, TypeError]])
+		[{ ttl: '5' }, TypeError], [{ maxsize: 5 }, TypeError], [{ logger: {} }, TypeError]])
 		assert.throws(() => new Cache('news', 't', String, options), Class);
 
 	assert.throws(() => new Cache('news', 't'), TypeError);

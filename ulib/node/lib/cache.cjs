@@ -4,7 +4,7 @@
 
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
-const { NO_OPTIONS, checkCount, checkOptions, checkType } = require('./arguments.cjs');
+const { NO_OPTIONS, checkCount, checkNames, checkOptions, checkType } = require('./arguments.cjs');
 const { copyOf, isSame, textOf } = require('./cache-keys.cjs');
 const { notify, withoutDeadline } = require('./context.cjs');
 const { DmringError, ERRNO, errorFrom } = require('./errors.cjs');
@@ -18,6 +18,7 @@ const { privateName } = require('./private.cjs');
  * @import { Failure, Handle, Lookup } from './native.cjs'
  */
 
+const OPTIONS = new Set(['maxSize', 'ttl', 'timeout', 'closeTimeout', 'private', 'logger']);
 const NS_PER_MS = 1e6;
 /** The result of a wait that has ended without a value */
 const AGAIN = Symbol('again');
@@ -86,6 +87,7 @@ class Cache {
 		checkType('the name of the ring', 'string', ring);
 		checkType('the topic', 'string', topic);
 		checkType('the loader', 'function', loader);
+		checkNames('option', options, OPTIONS);
 		checkLimits(options);
 
 		const {
