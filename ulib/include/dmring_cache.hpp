@@ -201,6 +201,9 @@ private:
 	pointer run_load(std::string_view key, attempt &a)
 	{
 		try {
+			/* Other callers may share this load, so it inherits no deadline. */
+			const handling no_request;
+
 			a.value = std::make_shared<const Value>(load_(key));
 		} catch (...) {
 			const unsigned int pending = finish(a);
