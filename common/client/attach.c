@@ -136,7 +136,11 @@ static int log_refusal(const struct outcome *o)
 {
 	struct json_object *text = o->len ? out_string(o->why, o->len) : NULL;
 
-	if (text)
+	if (o->code && *o->code)
+		log_err("%s %llu: service \"%s\" refused the request: %s%s%s", o->unit, o->number,
+			o->service, o->code, text ? ": " : "",
+			text ? json_object_get_string(text) : "");
+	else if (text)
 		log_err("%s %llu: service \"%s\" refused the request: %s", o->unit, o->number,
 			o->service, json_object_get_string(text));
 	else

@@ -69,6 +69,7 @@ int client_wait_read(struct dmring *r, int ms);
  * @flags: DMRING_REPLY_*
  * @why: the server's error message
  * @len: length of @why, 0 for none
+ * @code: that of the server's error; NULL or empty for none
  */
 struct outcome {
 	const char *unit;
@@ -78,6 +79,7 @@ struct outcome {
 	__u32 flags;
 	const char *why;
 	size_t len;
+	const char *code;
 };
 
 /* Logs a failed request. Returns STATUS_FAILED. */

@@ -228,9 +228,6 @@ void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason)
 {
-	char truncated[DMRING_WHY_SIZE];
-
-	g_strlcpy(truncated, reason, sizeof(truncated));
 	if (cap)
-		log_reply_error(dmring_refuse_why(m->r, cap, error, truncated));
+		log_reply_error(dmring_refuse_why(m->r, cap, error, reason));
 }

@@ -90,7 +90,7 @@ void member_cancel(struct member *m, struct confirmation *c);
 /* The largest request or reply that can reach every host, in bytes. @m must be attached. */
 size_t member_call_max(const struct member *m);
 
-/* Both do nothing if @cap is 0, and log failures. @reason is truncated to DMRING_WHY_SIZE. */
+/* Both do nothing if @cap is 0, and log failures. */
 void member_reply(struct member *m, __u64 cap, const void *data, size_t len);
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason);
 

@@ -64,6 +64,7 @@ static int report_error(struct caller *c, const struct dmring_result *call, __u6
 	const struct outcome o = {
 		.unit = "line", .number = number, .service = c->service,
 		.error = -call->error, .flags = call->flags, .why = call->data, .len = call->len,
+		.code = call->code,
 	};
 	int ring_error = call->flags & DMRING_REPLY_RING ? call->error : 0;
 
@@ -73,6 +74,8 @@ static int report_error(struct caller *c, const struct dmring_result *call, __u6
 		return client_failed(c->r, "calling", ring_error);
 
 	client_log_outcome(&o);
+	if (c->shows_headers && *call->headers)
+		fputs(call->headers, stderr);
 	c->failed = true;
 	return STATUS_OK;
 }

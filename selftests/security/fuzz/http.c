@@ -22,7 +22,7 @@
  * Links: services/ringapp/protocol/service-name.c services/ringapp/relay/[brt]*.c
  * Links: services/ringapp/auth/r*.c services/ringapp/socket/[amst]*.c
  * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/d*.c common/proto/entries.c
- * Links: services/ringapp/sidecar/pool.c ulib/headers.c
+ * Links: services/ringapp/sidecar/pool.c ulib/headers.c ulib/failure.c
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
  * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
@@ -37,6 +37,7 @@
 #include "forward/forward.h"
 #include "httpd/httpd.h"
 #include "messages/messages.h"
+#include "ulib/failure.h"
 #include "options/options.h"
 #include "protocol/ring.h"
 #include "services/ringapp/routes.h"
@@ -299,6 +300,19 @@ int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
 		.ref = cap, .error = -abs(error), .data = why, .len = strlen(why),
 	});
 	return 0;
+}
+
+int dmring_refuse_with(struct dmring *r, __u64 cap, int error, const char *code, const char *text,
+		       int timeout_ms, const char *headers)
+{
+	struct failure_reply f;
+	int err = dmring_failure_encode(&f, error, code, text, headers);
+
+	if (!err)
+		queue("", (struct dmring_msg){
+			.ref = cap, .error = -f.error, .data = f.payload, .len = f.len,
+		});
+	return err;
 }
 
 /* The sidecar accepts each head that the gateway sends. */

@@ -64,6 +64,30 @@ def test_a_page_is_a_member(w):
 
 
 @in_browser
+def test_a_page_throws_and_gets_application_errors(w):
+    page = member(w.one.url)
+    page.run("""
+        const { ApplicationError } = await import("/dmring.js");
+        await ring.offer("inner", text => {
+            throw new ApplicationError("NOT_FOUND", text, { headers: { Tenant: "7" } });
+        });
+        await ring.offer("outer", text => ring.call("inner", text));
+        window.fail = (...args) => ring.call(...args).catch(
+            e => [e.name, e.status, e.code, e.message, e.headers]);""")
+
+    equal(page.run("return fail('inner', ' no item ')"),
+          ["ApplicationError", 404, "NOT_FOUND", " no item ", {"tenant": "7"}])
+    equal(page.run("return fail('inner', '€'.repeat(2000))")[3], "€" * 1360 + "... [truncated]")
+    equal(page.run("return fail('outer', 'no')"),
+          ["RingError", 502, None, 'service "outer": a nested call failed: NOT_FOUND: no', {}])
+
+    for call in "attach('fleet', { tokn: 1 })", "ring.subscribe('t', () => 1, { queue: 'a' })":
+        assert "unknown option" in page.run(f"return {call}.catch(error => error.message)"), call
+    page.close()
+    w.one.sees("inner", 0)
+
+
+@in_browser
 def test_cached_pages_hold_no_connection(w):
     """A browser has six connections for a site, and keeps six pages in its cache."""
     gateway = w.guests[1].gateway()

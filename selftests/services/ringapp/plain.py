@@ -2,6 +2,7 @@
 """A plain server gets each part of an HTTP request, or the client is told why it cannot."""
 
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 
 import rig
 from ktap import equal, has, until
@@ -135,3 +136,41 @@ def test_a_message_keeps_the_context_of_any_tracer(w):
     equal(response.getheader("X-Dmring-Omitted"), "uberctx-large")
     equal(reader.number("status"), 0)
     equal(reader.output(), "".join(f"{n.lower()}: {v}\n" for n, v in context.items()) + "\n1\n")
+
+
+def test_the_error_of_a_handler_reaches_http_and_ringctl(w):
+    """A page is the server, so each error passes the gateway in both directions."""
+    events = w.one.events("/fleet?page")
+    command = command_of(w.one, events)
+    command({"op": "offer", "service": "picky"})
+    w.one.sees("picky")
+    text = "<b>no</b> item\n" + "x" * 4000
+
+    def fail(start, **error):
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(start)
+            request = events.json("request")["request"]
+            command({"op": "refuse", "request": request, **error}, text)
+            return result.result()
+
+    def post():
+        return w.one.ask("POST", "/fleet/picky", status=None)
+
+    for code, status in ("NOT_FOUND", 404), ("OUT_OF_STOCK", 422), ("402", 402), ("503", 422):
+        got = fail(post, application=True, code=code, headers="retry-after: 3\nSet-Cookie: a\n")
+        equal((got.status, got.getheader("X-Dmring-Error"), got.body.decode()),
+              (status, code, text))
+        has(got.getheader("Content-Type"), "text/plain")
+        equal([got.getheader(name) for name in ("Retry-After", "X-Dmring-Header-Set-Cookie",
+                                                "Set-Cookie")], ["3", "a", None])
+
+    got = fail(post, code="ER_DUP_ENTRY")
+    equal((got.status, got.getheader("X-Dmring-Error")), (502, "ER_DUP_ENTRY"))
+    has(got.body.decode(), "x" * 4000)
+    has(fail(post, application=True, code="no code").body.decode(), "invalid code")
+
+    call = "echo | ringctl call fleet service picky headers timeout 100 2>&1 || echo status $?"
+    has(fail(lambda: w.guests[1].run(call), application=True, code="NOT_FOUND", headers="a: 1\n"),
+        "a: 1\n", "NOT_FOUND: <b>no</b> item", "x" * 4000, "status 1")
+    events.close()
+    w.one.sees("picky", 0)

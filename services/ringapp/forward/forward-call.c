@@ -276,6 +276,9 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 	    (how == OUTCOME_DIED && may_repeat(f, reason))) {
 		prepare_first(f);
 		call_retry(&f->call);
+	} else if (f->stage == STAGE_PLAIN && how != OUTCOME_ABSENT &&
+		   !(msg->flags & DMRING_REPLY_RING)) {
+		forward_handler_failed(f, msg, reason);
 	} else {
 		give_up(f, how, reason);
 	}

@@ -39,12 +39,24 @@ enum outcome outcome_of(const struct dmring_msg *msg, bool http)
 	return msg->error == -ETIMEDOUT ? OUTCOME_TIMEOUT : OUTCOME_REJECTED;
 }
 
+static char *message_of_server(const struct dmring_msg *msg)
+{
+	struct dmring_failure failure;
+
+	dmring_failure_parse(&failure, msg->error, msg->data, msg->len);
+	return g_strconcat(failure.code, failure.code[0] ? ": " : "", failure.text, NULL);
+}
+
 char *outcome_message(const struct dmring_msg *msg)
 {
-	if (msg->len)
-		return make_printable(g_utf8_make_valid(msg->data, MIN(msg->len, DMRING_WHY_SIZE)));
-	return g_strdup(msg->flags & DMRING_REPLY_RING ? dmring_end_str(msg->error) :
-							 dmring_strerror(msg->error));
+	g_autofree char *text = NULL;
+	bool is_from_ring = msg->flags & DMRING_REPLY_RING;
+
+	if (!msg->len)
+		return g_strdup((is_from_ring ? dmring_end_str : dmring_strerror)(msg->error));
+
+	text = is_from_ring ? g_strndup(msg->data, msg->len) : message_of_server(msg);
+	return make_printable(g_utf8_make_valid(text, -1));
 }
 
 void outcome_respond(struct request *req, const char *service, enum outcome how, const char *reason)

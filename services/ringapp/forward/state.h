@@ -88,6 +88,9 @@ bool forward_plain_convert(struct forward *f);
 void forward_plain_reject(struct forward *f);
 void forward_plain_free(struct forward *f);
 
+/* forward-error.c: Responds with the failure @msg of a plain server, whose message is @reason. */
+void forward_handler_failed(struct forward *f, const struct dmring_msg *msg, const char *reason);
+
 /* forward-reply.c: the response */
 void forward_take_reply(struct call *c, const struct dmring_msg *msg);
 ssize_t forward_read(struct request *req, char *buf, size_t size);

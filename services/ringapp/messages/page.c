@@ -145,11 +145,20 @@ static int do_reply(struct page *p, struct command *c)
 	return dmring_reply(p->member.r, get_id(c->in.args, "request"), c->in.data, c->in.len);
 }
 
+/* The caller must get an answer even if the page's code or headers are invalid. */
 static int do_refuse(struct page *p, struct command *c)
 {
-	g_autofree char *reason = g_strndup(c->in.data, MIN(c->in.len, DMRING_WHY_SIZE - 1));
+	g_autofree char *text = g_strndup(c->in.data, c->in.len);
+	struct json_object *args = c->in.args;
+	int error = field_flag(args, "application") ? DMRING_EAPPLICATION : EIO;
+	int err = dmring_refuse_with(p->member.r, get_id(args, "request"), error,
+				     field_text(args, "code"), text, 0,
+				     field_text(args, "headers"));
 
-	return dmring_refuse_why(p->member.r, get_id(c->in.args, "request"), EIO, reason);
+	if (err == -EINVAL || err == -EMSGSIZE)
+		return dmring_refuse_why(p->member.r, get_id(args, "request"), err,
+					 "the page has failed with an invalid code or headers");
+	return err == -ETIMEDOUT ? -EAGAIN : err;
 }
 
 /* The command's data is a query string. Waking the stream sends the page an ID to resume from. */

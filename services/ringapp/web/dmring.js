@@ -32,6 +32,9 @@ const BATCH_BYTES = 160;	// for a batch's JSON line, without the message lengths
 const LENGTH_BYTES = 10;	// for the lengths of a message and its topic
 const TOPIC_MAX = 255;
 const SUBSCRIPTIONS_MAX = 4096;	// of the gateway; more could never be restored
+const ERROR_TEXT_BYTES = 4096;
+const CUT_MARK = "... [truncated]";
+const GATEWAY_OPTIONS = ["url", "token", "ticket", "binary"];
 const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
 
 // Reasons to end a stream that are no failures
@@ -51,7 +54,92 @@ export class RingError extends Error {
 		super(message);
 		this.name = "RingError";
 		this.status = status;
+		/** @type {string | undefined} The code of a handler's error, if it has one */
+		this.code = undefined;
+		/** @type {Record<string, string>} Its headers. Received names are in lower case. */
+		this.headers = {};
 	}
+}
+
+/** An expected answer such as "not found". A server throws it, and call() rejects with it. */
+export class ApplicationError extends RingError {
+	/**
+	 * @param {string} code
+	 * @param {string} [message]
+	 * @param {{headers?: Record<string, string>}} [options]
+	 */
+	constructor(code, message = "", options = {}) {
+		super(message, 0);	// only an answer to this page's own call has a status
+		this.name = "ApplicationError";
+		this.code = code;
+		this.headers = { ...checkOptions(options, ["headers"]).headers };
+	}
+}
+
+/**
+ * A misspelt option would otherwise have no effect, and nobody would know.
+ * @template {object} T
+ * @param {T} options
+ * @param {string[]} known
+ */
+function checkOptions(options, known) {
+	const unknown = Object.keys(options).find(name => !known.includes(name));
+
+	if (unknown !== undefined)
+		throw new TypeError(`unknown option "${unknown}"; the known ones are ${known.join(", ")}`);
+	return options;
+}
+
+/** @param {Response} response */
+async function errorOf(response) {
+	const { status, headers } = response, code = headers.get("X-Dmring-Error") ?? undefined;
+	const text = await response.text();
+	const error = code && status < 500 ? new ApplicationError(code, text) :
+		new RingError(text.trim(), status);
+
+	headers.forEach((value, name) => {
+		if (name.startsWith("x-dmring-header-"))
+			error.headers[name.slice("x-dmring-header-".length)] = value;
+	});
+	return Object.assign(error, { status, code });
+}
+
+/**
+ * The arguments and the text of the command "refuse". The error of the server's own call is an
+ * ordinary failure, so that no caller takes it for the answer to its request.
+ * @param {any} error
+ * @returns {[object, string]}
+ */
+function refusalFor(error) {
+	if (error instanceof ApplicationError && !error.status) {
+		const lines = Object.entries(error.headers).map(([name, value]) => `${name}: ${value}`);
+
+		// a newline would add a header, whereas the gateway rejects a carriage return
+		const headers = lines.map(line => `${line.replace(/[\n\0]/g, "\r")}\n`).join("");
+
+		return [{ application: true, code: error.code, headers }, error.message];
+	}
+	if (error instanceof ApplicationError)
+		return [{}, `a nested call failed: ${error.code}: ${error.message}`];
+
+	const hasCode = typeof error?.code === "string" && !(error instanceof RingError);
+
+	return [hasCode ? { code: error.code } : {}, String(error)];
+}
+
+/**
+ * @param {string} text
+ * @param {number} max - bytes
+ */
+function cutText(text, max) {
+	const bytes = encoder.encode(text);
+
+	if (bytes.length <= max)
+		return bytes;
+
+	const { read } = encoder.encodeInto(text, new Uint8Array(Math.max(max - CUT_MARK.length, 0)));
+
+	return encoder.encode(text.slice(0, read) + CUT_MARK);
 }
 
 /**
@@ -356,7 +444,7 @@ class Gateway {
 			response = await this.fetch(path, init, this.tickets.get());
 		}
 		if (!response.ok)
-			throw new RingError((await response.text()).trim(), response.status);
+			throw await errorOf(response);
 		return response;
 	}
 
@@ -704,7 +792,8 @@ class Ring {
 	 * @param {{prefix?: boolean}} [options] - `prefix`: all topics that start with `topic`
 	 * @returns {Promise<() => Promise<void>>} resolves with a function that unsubscribes
 	 */
-	async subscribe(topic, subscriber, { prefix = false } = {}) {
+	async subscribe(topic, subscriber, options = {}) {
+		const { prefix = false } = checkOptions(options, ["prefix"]);
 		const key = Subscriptions.key(topicBytes(topic, prefix ? 0 : 1), prefix);
 		// a message may overtake the response to the command
 		const remove = this._subscriptions.add(key, subscriber);
@@ -770,6 +859,8 @@ class Ring {
 	async status(text, numbers) {
 		if (text === undefined)
 			return (await this._gateway.request("?status")).json();
+
+		checkOptions(numbers ?? {}, ["state", "progress"]);
 		return this._change(async session => {
 			const args = { ...numbers, op: "status", text: String(text) };
 
@@ -974,7 +1065,7 @@ class Ring {
 	 * @param {{request: string, service: string, data: string}} event
 	 */
 	async _serve(session, { request, service, data }) {
-		let op = "reply", reply;
+		let args = { op: "reply" }, reply;
 
 		try {
 			// the request may have overtaken the response to the offer
@@ -989,11 +1080,14 @@ class Ring {
 			if (reply.length > session.max - COMMAND_BYTES)
 				throw new Error(`the page's reply is too large: ${reply.length} bytes`);
 		} catch (error) {
-			op = "refuse";
-			reply = encoder.encode(String(error).slice(0, COMMAND_BYTES));
+			const [details, text] = refusalFor(error);
+			const room = session.max - COMMAND_BYTES - encoder.encode(JSON.stringify(details)).length;
+
+			args = { ...details, op: "refuse" };
+			reply = cutText(text, Math.min(room, ERROR_TEXT_BYTES));
 		}
 		if (request !== "0")
-			await this._gateway.command(session, { op, request }, [reply]);
+			await this._gateway.command(session, { ...args, request }, [reply]);
 	}
 
 	/** @param {StreamEvent} event */
@@ -1086,7 +1180,7 @@ class Ring {
  * @param {Options} [options] - `url` names the gateway if this module was loaded from elsewhere
  */
 export async function attach(name, options = {}) {
-	const ring = new Ring(name, options);
+	const ring = new Ring(name, checkOptions(options, GATEWAY_OPTIONS));
 	const first = ring._next("open", "error");
 
 	ring._run();
@@ -1137,7 +1231,8 @@ class Lock {
 	 * @param {BodyInit} value
 	 * @param {{ttl?: number}} [options] - seconds
 	 */
-	async put(key, value, { ttl } = {}) {
+	async put(key, value, options = {}) {
+		const { ttl } = checkOptions(options, ["ttl"]);
 		const expiry = ttl === undefined ? "" : `&ttl=${ttl}`;
 
 		await this._write("PUT", `/${encodeURIComponent(key)}${expiry}`, value);
@@ -1261,7 +1356,8 @@ class Lock {
  * times in seconds
  */
 export async function withLock(table, key, work, options = {}) {
-	const { ttl = 10, wait = Infinity, holder = "", within } = options;
+	const { ttl = 10, wait = Infinity, holder = "", within } =
+		checkOptions(options, [...GATEWAY_OPTIONS, "ttl", "wait", "holder", "within"]);
 	const lock = new Lock(new Gateway(table, options), key, ttl, within?._guards ?? []);
 
 	await lock._acquire(wait, holder);
