@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <libmnl/libmnl.h>
 
+#include <dmring_cache.h>
+
 #include "common/proto/json-parse.h"
 #include "selftests/lib/rig-hosts.h"
 #include "helpers.h"
@@ -238,6 +240,45 @@ TEST(a_message_that_waits_for_its_turn_delays_only_its_topic)
 	EXPECT_EQ(-ETIMEDOUT, next_within(readers[2], 0));
 	EXPECT_EQ(0, caught_up(readers[2], "other"));
 	EXPECT_EQ(0, dmring_caught_up(readers[2], "t", 1, &mark));
+}
+
+static int look_up(struct dmring_cache *cache, struct dmring_cache_lookup *lookup)
+{
+	int ret = dmring_cache_lookup(cache, "k", 1, lookup);
+
+	if (ret == DMRING_CACHE_LOAD)
+		dmring_cache_finish(cache, lookup->slot, lookup->load, true);
+	return ret;
+}
+
+static int begin_lookup(struct dmring_cache *cache, struct dmring_cache_lookup *lookup)
+{
+	*lookup = (struct dmring_cache_lookup){ };
+	return look_up(cache, lookup);
+}
+
+TEST(a_lookup_waits_for_the_turn_of_an_invalidation_and_is_then_a_bypass)
+{
+	struct dmring_cache_lookup lookup;
+	struct dmring_cache_stats stats;
+	struct dmring_cache *cache;
+	int ret;
+
+	start(DMRING_ORDER_SAFE, 60000);
+	ASSERT_EQ(0, rig_host_enter(2));
+	ASSERT_OK(dmring_cache_open(&cache, ring, "t", 1, NULL));
+	ASSERT_TRUE(rig_within(WAIT_MS, begin_lookup(cache, &lookup) == DMRING_CACHE_HIT));
+
+	ringctl(3, "view prepare r number 2 attempt 1");
+	ASSERT_OK(dmring_publish(senders[1], "t", 1, "k", 1));
+	ASSERT_TRUE(rig_within(WAIT_MS, begin_lookup(cache, &lookup) == DMRING_CACHE_WAIT));
+	ASSERT_TRUE(rig_within(WAIT_MS, (ret = look_up(cache, &lookup)) != DMRING_CACHE_WAIT));
+	EXPECT_EQ(DMRING_CACHE_BYPASS, ret);
+
+	dmring_cache_stats_get(cache, &stats);
+	EXPECT_EQ(1, stats.entries);
+	EXPECT_EQ(0, lookup.pending);
+	dmring_cache_free(cache);
 }
 
 static void report_missed_messages(void)
