@@ -77,6 +77,34 @@ extern "C" void cxx_cache_shared_loads()
 	CHECK(early.get() == 1 && *c.get("k") == 2);
 }
 
+extern "C" void cxx_cache_deadlines()
+{
+	dmring_opts opts = dmr::detail::options(0);
+	dmring_msg raw = {};
+
+	opts.scope = DMRING_PROCESS;
+	raw.data = "";
+	raw.type = DMRING_REC_REQUEST;
+
+	dmr::ring db("deadline", opts), client("deadline", opts);
+	const auto query = [&](auto key) { return client.call("db", key, 60s); };
+	dmr::cache<std::string> c("deadline", "t", query, private_ring());
+	const auto expired_handler = [&] {
+		const dmr::handling request{dmr::message(&raw)};
+
+		return *c.get("k");
+	};
+
+	db.offer("db");
+	auto first = std::async(std::launch::async, expired_handler);
+	const dmr::message request = db.next(20s);
+
+	CHECK(request && request.time_left() > 30s);
+	CHECK(thrown_by(expired_handler) == ETIMEDOUT);
+	db.reply(request, "value");
+	CHECK(first.get() == "value" && expired_handler() == "value");
+}
+
 extern "C" void cxx_cache_recursion()
 {
 	int depth = 0;

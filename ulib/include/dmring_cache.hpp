@@ -67,13 +67,15 @@ public:
 	/*
 	 * Returns the cached value, or that of the loader. Concurrent lookups of a key share one
 	 * call of the loader, and its exception, for the first 5 s of that call. A wait for another
-	 * thread's call throws ETIMEDOUT after @timeout.
+	 * thread's call throws ETIMEDOUT after @timeout, or at the deadline of the request that
+	 * this thread works on. A shared call does not inherit that deadline; see class handling.
 	 */
 	[[nodiscard]] pointer get(std::string_view key, milliseconds timeout = for_ever)
 	{
 		const int limit = to_ms(timeout);
-		const auto end = limit < 0 ? clock::time_point::max() :
-					     clock::now() + milliseconds(limit);
+		const auto end = std::min(limit < 0 ? clock::time_point::max() :
+						      clock::now() + milliseconds(limit),
+					  detail::current_work.deadline);
 
 		for (;;) {
 			attempt a;
