@@ -160,6 +160,8 @@ int dmring_table_open(struct dmring_table **t, const char *name,
                       const struct dmring_table_opts *opts, int timeout_ms);
 int dmring_table_close(struct dmring_table *t);
 int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size);
+ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+                             size_t size, uint64_t *version);
 ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,
                                size_t size, uint64_t *version);
 int dmring_table_catch_up(struct dmring_table *t, const void *key, size_t key_len, int timeout_ms);
@@ -211,8 +213,6 @@ struct queue {
     int fd;
     ...;
 };
-ssize_t table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
-                      size_t size, uint64_t *version);
 int batch_list(struct batch *b, struct dmring_txn *txn, const void *prefix, size_t len);
 struct queue *queue_new(struct dmring_table *table, size_t limit);
 int queue_start(struct queue *q, const void *prefix, size_t len, uint64_t version);

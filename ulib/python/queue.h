@@ -16,7 +16,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-#include <dmring_table.h>
+#include <dmring_table_mux.h>
 
 /* Followed by the key and the value; see RECORD in transaction.py */
 struct record {
@@ -68,15 +68,6 @@ struct queue {
 static void log_to_stderr(const char *text, void *arg)
 {
 	dprintf(STDERR_FILENO, "dmring: %s\n", text);
-}
-
-/* dmring_table_get(), but -EAGAIN instead of a wait. A second call from Python would cost more. */
-static ssize_t table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
-			     size_t size, uint64_t *version)
-{
-	int ret = dmring_table_catch_up(t, key, key_len, 0);
-
-	return ret ?: dmring_table_get_local(t, key, key_len, buf, size, version);
 }
 
 static int batch_add(struct batch *b, const struct dmring_entry *e, uint64_t version, bool more)

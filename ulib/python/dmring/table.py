@@ -93,7 +93,6 @@ class TableBase(Reader, Renewable):
         self.name = name
         self.timeout = timeout
         self._is_local = local_reads or stale_ok
-        self._get = lib.dmring_table_get_local if self._is_local else lib.table_try_get
         self._opts = ffi.new("struct dmring_table_opts *", {
             "size": ffi.sizeof("struct dmring_table_opts"),
             "flags": (create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK |
@@ -122,7 +121,7 @@ class TableBase(Reader, Renewable):
         return int(self._info().losses)
 
     def __getitem__(self, key: Text) -> bytes:
-        return self._value(key, self._get)
+        return self._value(key, lib.dmring_table_try_get)
 
     def _value(self, key: Text, get: Callable[..., int]) -> bytes:
         size = 256
