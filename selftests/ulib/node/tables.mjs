@@ -329,6 +329,7 @@ test('tables: a stopped daemon blocks no pool, no abort and no exit', async (rig
 		...Array.from({ length: 200 }, (_, i) => table.put(`k/${i}`, '', { signal })),
 	]);
 	await stat('/');
+	await table.get('k', { timeout: 1 }).catch((error) => assert.ok(error instanceof Unavailable));
 	program.stdin.write('exit\n');
 	assert.equal(await program.ended, 7);
 
@@ -342,6 +343,23 @@ test('tables: a stopped daemon blocks no pool, no abort and no exit', async (rig
 	rig.daemon.kill('SIGCONT');
 	await table.lock('L', () => table.lock('theirs', () => table.sync()));
 	assert.deepEqual((await table.list('k/')).filter(({ key }) => unsent.includes(key)), []);
+});
+
+test('tables: a write says why it waits, and never lands after its abort', async (rig) => {
+	await using table = await openReal(rig);
+	const controller = new AbortController();
+
+	await rig.killDaemon();
+	await until(() => table.get('k').then(() => false, (error) => error instanceof Unavailable));
+	const put = table.put('k', 'v', { signal: controller.signal });
+	await until(() => rig.log.some((text) => /operations wait for the table: \w/.test(text)));
+
+	controller.abort();
+	await assert.rejects(put, { code: 'ECANCELED', message: /^the write was aborted: \w/ });
+	await rig.startDaemon();
+	await ringctl('ring add config order safe');
+	await table.sync();
+	assert.equal(await table.get('k'), undefined);
 });
 
 test('tables: a program ends by itself after a failed open and after closing', async (rig) => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // A TypeScript program for package.sh. tsc also fails if it does not find an expected error.
-import { Cache, CallNotExecuted, connect, type Ring } from 'dmring';
+import { Cache, CallNotExecuted, connect, openTable, type Ring, type Table } from 'dmring';
 
 async function ask(ring: Ring): Promise<string> {
 	try {
@@ -18,6 +18,16 @@ export async function misuse(ring: Ring) {
 	// @ts-expect-error: a subscription with a handler is no iterator
 	await (await ring.subscribe('t', () => {})).next();
 }
+
+export async function misuseTable(table: Table) {
+	// @ts-expect-error: a missing entry must not remove the condition
+	await table.put('k', 'v', { ifVersion: (await table.get('k'))?.version ?? null });
+	// @ts-expect-error: an election has no timeout
+	await table.lead('L', () => {}, { timeout: 1 });
+}
+
+await using table = await openTable('test', { private: true });
+await table.lock('L', () => table.transact((txn) => txn.put('k', txn.get('k')?.data ?? 'a')));
 
 await using ring = await connect('test', { private: true });
 ring.on('disconnect', (reason) => console.error(reason.code));

@@ -204,6 +204,8 @@ void dmt_job_queue_locked(struct dmt_job *job)
 	job->is_queued = true;
 	lane->queued++;
 	pthread_cond_signal(&lane->has_work);
+	if (mux->is_idle)
+		pthread_cond_signal(&mux->changed);
 
 	if (mux->is_short_of_threads || staff_locked(lane))
 		return;
@@ -211,7 +213,6 @@ void dmt_job_queue_locked(struct dmt_job *job)
 	mux->is_short_of_threads = true;
 	dmt_mux_post_locked(mux, DMRING_TABLE_MUX_LOG, 0, 0,
 			    "cannot start a thread, so operations wait; raise the limit on tasks");
-	pthread_cond_signal(&mux->changed);
 }
 
 int dmt_job_start(struct dmring_table_mux *mux, struct dmt_job *job,

@@ -212,7 +212,6 @@ static bool hand_over(struct dmring_table_hold *h, __u64 token)
 		h->token = token;
 		set_state_locked(h, HOLD_HELD, "");
 		dmt_job_answer_locked(&h->take, token);
-		pthread_cond_signal(&mux->changed);
 	}
 	pthread_mutex_unlock(&mux->lock);
 	return is_wanted;

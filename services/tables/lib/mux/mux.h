@@ -3,7 +3,7 @@
  * The table multiplexer of <dmring_table_mux.h>
  *
  * Each operation is a job, which a worker thread runs with the blocking functions of the handle.
- * One more thread opens the table, checks the held locks, and closes the table.
+ * One more thread opens the table, checks the held locks, logs outages, and closes the table.
  *
  *   records   what the binding reads          jobs    worker threads, and cancellation
  *   guard     the locks of a write
@@ -64,6 +64,7 @@ struct dmt_lane {
  * @handed: the last batch of dmring_table_mux_read()
  * @pending: the struct dmt_job that still owe a result, as a tree for tsearch(3)
  * @running: the list of the jobs that threads run
+ * @is_idle: the main thread sleeps until a job or a lock needs it
  * @is_short_of_threads: a lane has jobs, but its thread could not be started
  * @watches: a tree of the watches, by ID
  * @turns: a tree with the first hold of each key
@@ -92,6 +93,7 @@ struct dmring_table_mux {
 	void *pending;
 	struct cds_list_head running;
 	struct dmt_lane lanes[DMT_LANES];
+	bool is_idle;
 	bool is_short_of_threads;
 	void *watches;
 	void *turns;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The life of a table multiplexer: its main thread, its descriptor, and closing */
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -8,6 +9,8 @@
 
 /* A holder that is cut off has 0.5 s to stop; see DMRING_FENCE_MS. */
 #define CHECK_MS	40
+#define OUTAGE_CHECKS	25	/* an outage is logged after so many checks in a row */
+#define WAIT_TEXT	"operations wait for the table: "
 
 /* ---- closing ---- */
 
@@ -103,20 +106,62 @@ static void answer_open_locked(struct dmring_table_mux *mux, int ret)
 		close_locked(mux, -ENOTCONN);
 }
 
-/* A new lock wakes this thread. The earlier ones are then not due for a check. */
+/* Operations have no timeout, so they would otherwise hang without a word. */
+static void log_outage_locked(struct dmring_table_mux *mux, unsigned int *checks)
+{
+	char why[DMT_WHY_SIZE], text[sizeof(WAIT_TEXT) + DMT_WHY_SIZE];
+
+	dmt_mux_find_obstacle(mux->table, why);
+	*checks = *why ? *checks + 1 : 0;
+	if (*checks != OUTAGE_CHECKS)
+		return;
+
+	snprintf(text, sizeof(text), WAIT_TEXT "%s", why);
+	dmt_mux_post_locked(mux, DMRING_TABLE_MUX_LOG, 0, 0, text);
+}
+
+static bool has_jobs_locked(struct dmring_table_mux *mux)
+{
+	for (const struct dmt_lane *lane = mux->lanes; lane < mux->lanes + DMT_LANES; lane++) {
+		if (lane->queued)
+			return true;
+	}
+	return !cds_list_empty(&mux->running);
+}
+
+/* Returns false once closing has begun. */
+static bool sleep_locked(struct dmring_table_mux *mux, bool is_idle)
+{
+	__u64 next;
+
+	mux->is_idle = is_idle;
+	if (is_idle && !mux->close_error)
+		pthread_cond_wait(&mux->changed, &mux->lock);
+	mux->is_idle = false;
+
+	next = deadline_in(CHECK_MS);
+	while (!mux->close_error && left_ms(next))
+		dmt_cond_wait_ms(&mux->changed, &mux->lock, left_ms(next));
+	return !mux->close_error;
+}
+
 static void supervise_locked(struct dmring_table_mux *mux)
 {
-	while (!mux->close_error) {
-		__u64 next = deadline_in(CHECK_MS);
+	unsigned int outage_checks = 0;
+	bool is_idle = true;
 
-		while (!mux->close_error && left_ms(next))
-			dmt_cond_wait_ms(&mux->changed, &mux->lock, left_ms(next));
+	while (sleep_locked(mux, is_idle)) {
+		bool has_locks = dmt_mux_check_locks_locked(mux);
+		bool has_jobs = has_jobs_locked(mux);
 
 		if (mux->is_short_of_threads)
 			dmt_jobs_staff_locked(mux);
-		if (!dmt_mux_check_locks_locked(mux) && !mux->is_short_of_threads &&
-		    !mux->close_error)
-			pthread_cond_wait(&mux->changed, &mux->lock);
+		if (has_jobs)
+			log_outage_locked(mux, &outage_checks);
+		else
+			outage_checks = 0;
+
+		is_idle = !has_locks && !has_jobs;
 	}
 }
 
