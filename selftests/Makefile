@@ -17,7 +17,7 @@ export GIT_CONFIG_VALUE_0 = $(TOP)
 
 J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
-	$(if $(QUICK),,ulib/go) \
+	$(if $(QUICK),,ulib/go ulib/election) \
 	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
 	$(if $(QUICK),,ulib/conformance ulib/cache-workers system/chaos system/compat system/linearizable) ../examples ../ulib/python
 
