@@ -155,6 +155,41 @@ func TestClosingACacheEndsItsLoads(t *testing.T) {
 	}
 }
 
+func TestACacheWithoutQuorumIsBypassedAndReportsALostInvalidation(t *testing.T) {
+	logger, lines := captureLog()
+	ring := dmringtest.NewRing(t)
+	cache := dmringtest.NewCache(ring, "t", describeKey[int], logger, dmring.CloseTimeout(0))
+	expectValue(t, cache, 1, "1")
+
+	ring.Inject(dmringtest.NoQuorum)
+	expectValue(t, cache, 1, "1")
+	if line := receive(t, lines); !strings.Contains(line, "bypassed") || cache.Stats().Bypasses != 1 {
+		t.Errorf("%+v, and the log has %s", cache.Stats(), line)
+	}
+
+	// An invalidation outlasts its context.
+	cancelled, cancel := context.WithCancel(background)
+	cancel()
+	sub, err := ring.Connect().Subscribe(background, "t", nil)
+	must(t, err)
+	matches(t, cache.Invalidate(cancelled, 2), context.Canceled)
+	ring.Inject(dmringtest.Recovery)
+	m, err := sub.Next(background)
+	for errors.Is(err, dmring.ErrGap) {
+		m, err = sub.Next(background)
+	}
+	if err != nil || string(m.Data) != "2" {
+		t.Fatalf("got %v, %v", m, err)
+	}
+
+	ring.Inject(dmringtest.NoQuorum)
+	matches(t, cache.Invalidate(cancelled, 3), context.Canceled)
+	matches(t, cache.Close(), context.DeadlineExceeded)
+	if line := receive(t, lines); !strings.Contains(line, "an invalidation may be lost") {
+		t.Errorf("the log has %s", line)
+	}
+}
+
 func TestACacheFreesWhatItHasDropped(t *testing.T) {
 	cache := dmringtest.NewCache(dmringtest.NewRing(t), "t", func(context.Context, int) (*[64]int, error) {
 		return new([64]int), nil

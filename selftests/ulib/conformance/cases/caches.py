@@ -143,6 +143,17 @@ def test_lookups_of_a_cache_share_a_load_and_its_error(driver):
     equal([first.result().data, second.result().data, cache.get("a")], [b"value"] * 3)
 
 
+def test_a_cache_lookup_outlasts_a_load_that_hangs(driver):
+    """A load is shared for 5 s, or for the ttl."""
+    cache = Cache(driver, hold=1, max_age=300)
+    first, load = cache.start("get", key="a"), cache.loads.next()
+
+    equal(cache.get("a"), b"a")
+    assert first.is_running()
+    load.end("late")
+    equal(first.result().data, b"late")
+
+
 def test_a_cache_load_has_no_callers_deadline(driver):
     cache, client = Cache(driver, hold=1), driver.connect()
     requests = driver.connect().serve("s", hold=1)
