@@ -122,7 +122,6 @@ def test_a_drain_names_the_subscription_that_it_waits_for(driver):
 def test_a_drain_names_the_call_that_it_waits_for(driver):
     driver.needs("queues")
     client, requests = driver.connect(), driver.connect().serve("stuck", hold=1)
-    client.serve("own")
     client.start_call("stuck")
     requests.next()
     has(timed_out_drain(client), 'service "stuck"')

@@ -147,3 +147,24 @@ def test_a_program_exits_while_the_daemon_is_stopped(driver):
             else:
                 assert ring.start("publish", topic="t", count=8, size=MIB).is_running()
             process.exit(int(driver.language.has_exit_hook and not closes))
+
+
+def test_a_full_service_stays_full_through_an_outage(driver):
+    driver.needs("places")
+    client, server = driver.connect(), driver.connect()
+    mail = server.serve("mail", hold=1, max_requests=1)
+    server.serve("stock")
+    lost = client.start_call("mail", "before")
+    held = mail.next()
+
+    daemon.kill()
+    lost.fails(kind="unknown")
+    daemon.start()
+    await_reconnect(client)
+    await_reconnect(server)
+
+    client.call("mail", "after", one_way=True)
+    equal(client.call("stock", "x").data, b"x")
+    equal(list(mail.events), [])
+    held.end("too late")
+    equal(mail.take(1), [b"after"])
