@@ -191,6 +191,14 @@ def test_readme_rpc():
     equal(printed, [b"HELLO"])
 
 
+def test_readme_errors():
+    printed = []
+    readme = (TOP / "ulib/python/README.md").read_text("utf-8")
+    exec(re.findall(r"### Errors.*?```python\n(.*?)```", readme, re.S)[0],
+         {"print": lambda *words: printed.append(words)})
+    equal(printed, [("NOT_FOUND", "no tea", {"retry-after": "3"})])
+
+
 def test_readme_subscriptions():
     printed = []
     readme = (TOP / "ulib/python/README.md").read_text("utf-8")
