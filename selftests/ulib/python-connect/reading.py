@@ -168,3 +168,15 @@ def test_deadlines_ignore_a_frozen_clock():
             equal(ring.call("outer", timeout=5000), b"5000.0")
             with times_out():
                 raise TimeoutError(ring.next(0.05))
+
+
+@in_loop
+async def test_a_task_that_has_ended_does_not_keep_its_subscription():
+    async def read_once():
+        subscription = await ring.subscribe("dropped")
+        await subscription.next(0)
+        return subscription
+
+    async with aio.connect("news") as ring:
+        await asyncio.create_task(read_once())
+        await eventually(lambda: "dropped" not in ringctl("topic show news"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import weakref
 from functools import partial
 from typing import TYPE_CHECKING, Any, AsyncIterator, Generator, Optional
 
@@ -54,7 +55,8 @@ class Subscription(SubscriptionBase):
     async def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Like Ring.next(), for this subscription's messages and for gaps"""
         stream = self._readable()
-        stream.reader = self._ring._watch(stream)
+        task = self._ring._watch(stream)
+        stream.reader = task and weakref.ref(task)
         return await self._next(stream, timeout)
 
     def unsubscribe(self) -> asyncio.Future[None]:

@@ -168,7 +168,8 @@ class Member(Confirming):
         """A drain waits for a subscription only if its loop, or its last reader, goes on."""
         for stream in list(self._connection.streams.values()):
             if stream.handler is None and stream.id != INBOX:
-                is_read = stream in looped or stream.reader and goes_on(stream.reader)
+                reader = stream.reader and stream.reader()
+                is_read = stream in looped or reader is not None and goes_on(reader)
                 self._connection.mux.attend(stream.id, bool(is_read or stream.waiters))
 
     def _check_drain_time(self, end: float, looped: Collection[Stream]) -> None:

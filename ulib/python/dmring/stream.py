@@ -18,7 +18,7 @@ class Stream:
     items: what is left of the last batch, which is about a millisecond of work.
     waiters: each wakes a reader.
     since: for a plain subscription, its position in the inbox's history; otherwise None.
-    reader: the last task or thread that has called next() of its Subscription.
+    reader: a weak reference to the last task or thread that has called Subscription.next().
     is_running: its handler has a task or a thread."""
 
     def __init__(self, mux: Any, number: int, key: Key = (b"", False), handler: Any = None,

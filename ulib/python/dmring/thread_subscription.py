@@ -2,6 +2,7 @@
 """The subscriptions of a blocking Ring."""
 from __future__ import annotations
 
+import weakref
 from functools import partial
 from typing import TYPE_CHECKING, Any, Iterator, Optional
 
@@ -33,7 +34,7 @@ class Subscription(SubscriptionBase):
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Like Ring.next(), for this subscription's messages and for gaps"""
-        self._stream.reader = green.current_task()
+        self._stream.reader = weakref.ref(green.current_task())
         return self._next(timeout)
 
     def _next(self, timeout: Optional[float]) -> Optional[Message]:
