@@ -6,6 +6,7 @@
 #   git URL --Debian's setuptools and cffi--> wheel --------------> gunicorn
 #                                               '--auditwheel-----> pytest, without a daemon
 #   checkout --an isolated build, with the wheels of tools/setup--> pytest, without a daemon
+#   git URL, and an archive --the newest and the free-threaded Python--> pytest, and many threads
 
 set -u
 . "$(dirname "$0")/../lib/ktap.sh"
@@ -25,10 +26,11 @@ passes_example() {
 }
 
 url="git+file://$root#subdirectory=ulib/python"
-wheels=${DMRING_CACHE:-/var/cache/dmring}/wheels
+cache=${DMRING_CACHE:-/var/cache/dmring}
+wheels=$cache/wheels
 export GIT_CONFIG_GLOBAL=$tmp/gitconfig
 
-plan 4
+plan 7
 printf '[safe]\n\tdirectory = *\n' >"$tmp/gitconfig"
 must /usr/bin/python3 -m venv --system-site-packages "$tmp/venv"
 succeeds pip wheel --no-build-isolation --no-deps -w "$tmp" "$url"
@@ -73,4 +75,45 @@ matches 'the libraries' 'dmring\.libs/liburcu' "$libraries"
 equal 'libraries of the system' '' "$(grep -v " $tmp/repaired-venv/" <<<"$libraries")"
 passes_example
 verdict 'a wheel that auditwheel has repaired is self-contained, and passes that test too'
+
+must git -C "$root" archive --prefix=dmring/ -o "$tmp/dmring.tar.gz" HEAD
+
+has_python() {
+	# shellcheck disable=SC2034 # for verdict
+	[ -e "$cache/$1" ] || ! test_skip="$cache/$1 is missing; install micromamba, and run tools/setup check-all"
+}
+
+# other_python FOLDER SOURCE: install the package with that Python of the cache, which has cffi
+other_python() {
+	must "$cache/$1/bin/python3" -m venv --system-site-packages "$tmp/$1"
+	python=$tmp/$1/bin/python
+	succeeds pip install --find-links "$wheels" setuptools wheel pytest
+	succeeds pip install --no-build-isolation "$2"
+	passes_example
+	refused 0 '^4000 calls' "$python" "$here/python-tools/crowd.py"
+}
+
+if has_python python; then
+	other_python python "$url"
+fi
+verdict 'the newest Python installs it from a git URL'
+
+if has_python python-free; then
+	other_python python-free "file://$tmp/dmring.tar.gz#subdirectory=ulib/python"
+	refused 0 '^False$' "$python" -c 'import sys, dmring.aio; print(sys._is_gil_enabled())'
+fi
+verdict 'free-threaded Python installs it from an archive, and its threads run without the GIL'
+
+# setuptools must see the real system, or it would look for parts of macOS.
+fresh_venv macos
+succeeds pip install --find-links "$wheels" setuptools wheel
+must cd "$tmp/checkout/ulib/python"
+rm -rf build
+CC=missing succeeds "$python" -c 'import runpy, sys, setuptools
+setup, system = setuptools.setup, sys.platform
+setuptools.setup = lambda **options: (setattr(sys, "platform", system), setup(**options))
+sys.platform, sys.argv = "darwin", ["setup.py", "-q", "bdist_wheel"]
+runpy.run_path("setup.py")'
+succeeds pip install --find-links "$wheels" dist/dmring-*-none-any.whl
+verdict 'on macOS, it installs without a compiler'
 finish

@@ -15,6 +15,10 @@ DECLARATIONS = """
 #define DMRING_STATE_ATTACHED ...
 #define DMRING_STATE_CONNECTING ...
 #define DMRING_EVENTS ...
+#define DMRING_FAULT_GAP ...
+#define DMRING_FAULT_LOST_MESSAGE ...
+#define DMRING_FAULT_NO_QUORUM ...
+#define DMRING_FAULT_RECOVERY ...
 #define DMRING_LOSSY ...
 #define DMRING_NO_LAG_LIMIT ...
 #define DMRING_PAUSE_MESSAGES ...
@@ -78,6 +82,7 @@ int dmring_linger(struct dmring *r, int timeout_ms);
 struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
+int dmring_inject(const char *name, int fault);
 const char *dmring_host(void);
 int dmring_host_stopped(const char *host);
 const char *dmring_why(void);
@@ -221,13 +226,10 @@ void queue_wake(struct queue *q);
 void queue_free(struct queue *q);
 
 void free(void *memory);
-int pthread_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void));
-void urcu_bp_before_fork(void);
-void urcu_bp_after_fork_parent(void);
-void urcu_bp_after_fork_child(void);
+int add_fork_hooks(void);
 """
 
 ffi = FFI()
 ffi.cdef(DECLARATIONS + TABLE_DECLARATIONS)
-ffi.set_source("dmring._lib", '#include <urcu/urcu-bp.h>\n#include "queue.h"\n#include "ring.h"')
+ffi.set_source("dmring._lib", '#include <dmring_testing.h>\n#include "queue.h"\n#include "ring.h"')
 ffi.emit_c_code(sys.argv[1])

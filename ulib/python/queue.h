@@ -17,6 +17,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 #include <dmring_table_mux.h>
+#include <urcu/urcu-bp.h>
 
 /* Followed by the key and the value; see RECORD in transaction.py */
 struct record {
@@ -63,6 +64,21 @@ struct queue {
 	struct batch batch;
 	bool inside;
 };
+
+/*
+ * Without liburcu's hooks, a child could wait forever for a reader that was not forked. They are
+ * registered before those of libdmring, so that fork() takes the locks of the connections first.
+ * Each interpreter of the process calls this, and a second set of hooks would deadlock.
+ */
+static int add_fork_hooks(void)
+{
+	static bool is_done;
+
+	if (__atomic_exchange_n(&is_done, true, __ATOMIC_RELAXED))
+		return 0;
+	return pthread_atfork(urcu_bp_before_fork, urcu_bp_after_fork_parent,
+			      urcu_bp_after_fork_child);
+}
 
 /* For dmring_table_opts.log, where the table's thread cannot get the GIL */
 static void log_to_stderr(const char *text, void *arg)

@@ -69,8 +69,9 @@ static void check_quorum(struct dmring_table *t)
 	struct dmring_quorum quorum = { .generation = s->generation };
 	int ret;
 
-	/* The only host of a ring cannot lose its quorum. */
-	if (!t->link.network) {
+	/* The only host of a ring cannot lose its quorum, unless a test injects that. */
+	if (!t->link.network &&
+	    (t->link.scope != DMRING_PROCESS || !dmring_quorum_get(t->link.ring, NULL))) {
 		s->lease_end = ~0ULL;
 		return;
 	}

@@ -28,8 +28,23 @@ const (
 // call it from the test's goroutine.
 func (r *Ring) Inject(fault Fault) {
 	r.t.Helper()
+	r.inject(r.Name, fault)
+}
 
-	if err := inject(r.Name, fault); err != nil {
+// InjectTable is like [Ring.Inject] for the table, which has a ring of its own. After NoQuorum, its
+// locks are lost, and its reads fail a moment later.
+func (r *Ring) InjectTable(fault Fault) {
+	r.t.Helper()
+
+	name := r.TableName()
+	r.inject(name, fault)
+	r.t.Cleanup(func() { r.inject(name, Recovery) })
+}
+
+func (r *Ring) inject(name string, fault Fault) {
+	r.t.Helper()
+
+	if err := inject(name, fault); err != nil {
 		r.t.Fatal(err)
 	}
 	bubble.Current().Wake()

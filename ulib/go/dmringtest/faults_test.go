@@ -133,3 +133,17 @@ func TestWaitWaitsForHandlers(t *testing.T) {
 		}
 	})
 }
+
+func TestATableLosesItsQuorum(t *testing.T) {
+	ctx, ring := t.Context(), dmringtest.NewRing(t)
+	table := ring.OpenTable()
+	lock, err := table.Lock(ctx, "leader", nil)
+	wantError(t, err, nil)
+
+	ring.InjectTable(dmringtest.NoQuorum)
+	<-lock.Context(ctx).Done()
+
+	ring.InjectTable(dmringtest.Recovery)
+	_, err = ring.OpenTable().Lock(ctx, "leader", nil)
+	wantError(t, err, nil)
+}

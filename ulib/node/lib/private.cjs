@@ -2,7 +2,7 @@
 // Private rings: their isolation between tests, and their faults
 'use strict';
 
-const { checkType, typeError } = require('./arguments.cjs');
+const { checkOptions, checkType, typeError } = require('./arguments.cjs');
 const { errorFrom } = require('./errors.cjs');
 const { followFakeTimers } = require('./limits.cjs');
 const { native } = require('./native.cjs');
@@ -11,6 +11,7 @@ const { native } = require('./native.cjs');
 
 const NAME_MAX = 31;
 const SHOWN_MAX = 20;
+const INJECT_OPTIONS = new Set(['private']);
 const FAULTS = new Map([
 	['gap', native.FAULT_GAP], ['lost-message', native.FAULT_LOST_MESSAGE],
 	['no-quorum', native.FAULT_NO_QUORUM], ['recovery', native.FAULT_RECOVERY],
@@ -41,13 +42,14 @@ function privateName(name, scope = true) {
 }
 
 /** @type {typeof api.inject} */
-function inject(name, fault, { private: scope = true } = {}) {
+function inject(name, fault, options = {}) {
+	checkOptions(/** @type {object} */ (options), INJECT_OPTIONS);
 	checkType('the name of the ring', 'string', name);
 	const number = FAULTS.get(fault);
 	if (number === undefined)
 		throw typeError('the fault', `one of ${[...FAULTS.keys()].join(', ')}`, fault);
 
-	const result = native.inject(privateName(name, scope), number);
+	const result = native.inject(privateName(name, options.private), number);
 	if (typeof result !== 'number')
 		throw errorFrom(result);
 }

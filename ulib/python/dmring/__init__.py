@@ -9,16 +9,18 @@ waits forever. Failures raise OSError with the library's error message; timeouts
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from dmring import unsupported  # noqa: F401; it may replace the extension, so it comes first
 from dmring.base import Sender
 from dmring.call_errors import (ApplicationError, CallError, CallNotExecuted, CallOutcomeUnknown,
                                 HandlerError)
+from dmring.private import inject
 from dmring.ring import Event, Kind, Message, Request, Ring, Subscription, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch", "connect"]
 __all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
-            "Subscription", "KeyInUse", "ApplicationError", "Sender"]
+            "Subscription", "KeyInUse", "ApplicationError", "Sender", "inject"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
 __all__ += ["Cache", "CacheStats"]
 

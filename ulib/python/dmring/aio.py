@@ -15,7 +15,7 @@ from typing import (TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Coro
                     Optional, Union, overload)
 
 from dmring._lib import lib
-from dmring.aio_loop import detached
+from dmring.aio_loop import detached, sleep
 from dmring.aio_operations import Operations
 from dmring.aio_positions import FLUSHER, TaskPositions, calling_task, returns_coroutine
 from dmring.aio_readers import Handlers, Iterator, Readers, wait
@@ -114,7 +114,7 @@ class Ring(Member):
         """Wait until this member is in its ring. A TimeoutError says what is missing."""
         end = deadline(timeout)
         while not self._connection.is_ready(end):
-            await asyncio.sleep(POLL_SECONDS)
+            await sleep(POLL_SECONDS)
 
     async def drain(self, timeout: Optional[float] = DRAIN_SECONDS) -> None:
         """Shut down gracefully: take no new requests, finish those that have arrived, and flush.
@@ -162,7 +162,7 @@ class Ring(Member):
         closing = self._connection.closing
         try:
             for pause in closing.pauses():
-                await asyncio.sleep(pause)
+                await sleep(pause)
         except BaseException:
             closing.abort()
             raise
@@ -444,7 +444,7 @@ class Ring(Member):
         pause = TURN_SECONDS
         while not self._connection.closed and not self._is_drained():
             self._check_drain_time(end, self._readers.streams())
-            await asyncio.sleep(pause)
+            await sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
 
     def _is_drained(self) -> bool:

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any, Callable, Optional
 
 from dmring._lib import lib
+from dmring.aio_loop import call_later, sleep
 from dmring.base import Data, Headers, failure, now
 from dmring.connection import (ERROR, ID, PAYLOAD, PENDING, POLL_SECONDS, QUORUM_PAUSE, RESULT,
                                TIMED_OUT, TURN_SECONDS, Connection, Record)
@@ -61,7 +62,7 @@ class Operations:
         if end <= now():
             expire(number)
         elif end < math.inf:
-            timer = self._loop.call_later(end - now(), expire, number)
+            timer = call_later(self._loop, end - now(), expire, number)
 
         try:
             result = await future
@@ -77,7 +78,7 @@ class Operations:
         """Repeat an attempt of the Connection until the deadline, and raise its error"""
         pause = TURN_SECONDS
         while (result := attempt(*args, 0)) in PENDING and now() < end:
-            await asyncio.sleep(pause)
+            await sleep(pause)
             pause = min(2 * pause, POLL_SECONDS)
         self._connection.check(TIMED_OUT if result in PENDING else result)
 
@@ -89,7 +90,7 @@ class Operations:
             except OSError as error:
                 if error.errno != errno.ENOLINK:
                     raise
-            await asyncio.sleep(QUORUM_PAUSE)
+            await sleep(QUORUM_PAUSE)
 
     async def flush(self, end: float, attempt: Callable[..., int], last: int) -> None:
         """Wait until message last is decided. Only attempt knows which losses concern this task."""
@@ -109,7 +110,7 @@ class Operations:
             while lib.dmring_call_wait(call, 0):
                 if connection.closed:
                     raise connection.closed_during_call()
-                await asyncio.sleep(TURN_SECONDS)
+                await sleep(TURN_SECONDS)
             return connection.result_of(call, as_message)
         finally:
             if call:

@@ -10,7 +10,7 @@ from contextvars import Context
 from functools import partial
 from typing import Any, Awaitable, Callable, Generator, Optional
 
-from dmring.aio_loop import detached
+from dmring.aio_loop import call_later, detached
 from dmring.base import LOG, Message, now
 from dmring.connection import POLL_SECONDS, TURN_SECONDS, Connection
 from dmring.stream import Stream
@@ -25,7 +25,7 @@ async def wait(stream: Stream, seconds: Optional[float], before: Callable[[], ob
 
     loop = asyncio.get_running_loop()
     woken = loop.create_future()
-    timer = None if seconds is None else loop.call_later(seconds, wake)
+    timer = None if seconds is None else call_later(loop, seconds, wake)
     stream.waiters.append(wake)
     try:
         before()
@@ -158,7 +158,7 @@ class Handlers:
     def _go_on(self, stream: Stream, task: asyncio.Task[None]) -> None:
         self.tasks.discard(task)
         if task.cancelled():    # a loop that shuts down would not await another task
-            task.get_loop().call_later(POLL_SECONDS, self.start, stream)
+            call_later(task.get_loop(), POLL_SECONDS, self.start, stream)
         else:
             self.start(stream)
 

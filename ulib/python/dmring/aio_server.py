@@ -6,7 +6,7 @@ import asyncio
 import errno
 from typing import Any, Awaitable, Callable, Optional
 
-from dmring.aio_loop import start_task
+from dmring.aio_loop import sleep, start_task
 from dmring.base import Data, Headers, now
 from dmring.call_errors import ApplicationError, Failure, refusal
 from dmring.connection import NAME, PAYLOAD, TURN_SECONDS, Connection, Record
@@ -31,7 +31,7 @@ class Request(RequestBase):
 
     async def _await_sent(self) -> None:
         while self._is_unsent():
-            await asyncio.sleep(TURN_SECONDS)
+            await sleep(TURN_SECONDS)
 
 
 Handler = Callable[[bytes], Awaitable[Optional[Data]]]

@@ -11,6 +11,7 @@ from typing import (Any, AsyncIterator, Awaitable, Callable, Generator, Optional
                     cast)
 
 from dmring._lib import lib
+from dmring.aio_loop import sleep
 from dmring.catch_up import Wait, catch_up, timed_out
 from dmring.errors import ConditionFailed, NoSuchKey, TimedOut
 from dmring.fork import notice_fork
@@ -221,7 +222,7 @@ class Table(TableBase):
         await self._wait(self._transaction_wait())
         pauses = self._pauses()
         while True:
-            await asyncio.sleep(next(pauses))
+            await sleep(next(pauses))
             with closing(Transaction(self._table)) as txn:
                 result = function(txn)
                 if inspect.isawaitable(result):

@@ -12,7 +12,7 @@ from importlib.machinery import ExtensionFileLoader, ModuleSpec
 from importlib.util import module_from_spec
 from typing import Any, Callable, Mapping, NamedTuple, Optional, Union
 
-from dmring import _lib
+from dmring import _lib, unsupported
 from dmring._lib import ffi, lib
 
 Data = Union[str, bytes, bytearray, memoryview]
@@ -31,7 +31,7 @@ def _load_native() -> Any:
     return module
 
 
-native = _load_native()
+native: Any = _load_native() if unsupported.IS_SUPPORTED else _lib
 # The library's clock, in seconds. It agrees with time.monotonic(), which a test may freeze.
 now: Callable[[], float] = native.now
 

@@ -14,10 +14,11 @@ import time
 import uuid
 from concurrent import futures
 from contextlib import suppress
-from types import BuiltinFunctionType, SimpleNamespace
+from types import SimpleNamespace
 from typing import Any, Awaitable, Callable, Generic, NamedTuple, Optional, TypeVar, overload
 
 from dmring import private
+from dmring.aio_loop import sleep
 from dmring.base import LOG, encode_name, native, now
 from dmring.cache_load import BYPASS, HIT, JOIN, LOAD, WAIT, Load, time_to_wait
 from dmring.cache_outbox import Outbox, wait
@@ -216,7 +217,7 @@ class Cache(Confirming, Renewable, Generic[K, V]):
         try:
             result, found, seconds = load.look_up()
             while result == WAIT:
-                await asyncio.sleep(seconds if _has_real_clock() else 0)
+                await sleep(seconds)
                 result, found, seconds = load.look_up()
 
             if result == LOAD:
@@ -330,10 +331,6 @@ def _text_of(key: object) -> bytes:
 
     raise TypeError("a cache key must be a str, bytes, int, UUID, None or a tuple of these, "
                     f"not {type(key).__name__}")
-
-
-def _has_real_clock() -> bool:
-    return isinstance(time.monotonic, BuiltinFunctionType)
 
 
 def _fake_now() -> int:

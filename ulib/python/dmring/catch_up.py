@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import errno
-import time
 from concurrent.futures import Future
 from importlib import import_module
 from typing import Any, Callable, Optional
 
 from dmring._lib import lib
-from dmring.base import time_limit
+from dmring.base import now, time_limit
 from dmring.errors import TimedOut, check
 from dmring.resource import Resource
 from dmring.workers import Workers, settle
@@ -25,13 +24,13 @@ def catch_up(table: Resource, timeout_ms: int, key: bytes = b"") -> int:
 
 def recover(table: Resource, timeout_ms: int) -> int:
     """The Wait of a transaction. Like a write, it outlasts a time in which the handle is stale."""
-    began = time.monotonic()
+    began = now()
     result = catch_up(table, timeout_ms)
     if result != -errno.ESTALE:
         return result
 
     if timeout_ms > 0:
-        timeout_ms = max(1, timeout_ms - time_limit(time.monotonic() - began))
+        timeout_ms = max(1, timeout_ms - time_limit(now() - began))
     return int(lib.dmring_table_sync(table.get(), timeout_ms))
 
 
@@ -50,7 +49,7 @@ class SharedWaits:
     def __init__(self) -> None:
         self._worker = Workers(limit=1)
         self._turn: Any = None      # of the greenlets
-        self._reached_ns = 0        # when the last successful wait began; belongs to the thread
+        self._reached = 0.0        # when the last successful wait began; belongs to the thread
 
     def submit(self, wait: Wait, table: Resource, timeout: Optional[float]) -> Future[None]:
         """Queue the wait. Cancel the future to withdraw it."""
@@ -78,13 +77,13 @@ class SharedWaits:
             future.cancel()
 
     def _job(self, wait: Wait, table: Resource, timeout: Optional[float]) -> Callable[[], None]:
-        arrived_ns = time.monotonic_ns()
+        arrived = now()
 
         def job() -> None:
-            began_ns = time.monotonic_ns()
-            if self._reached_ns <= arrived_ns:
+            began = now()
+            if self._reached <= arrived:
                 check(wait(table, time_limit(timeout)))
-                self._reached_ns = began_ns
+                self._reached = began
 
         return job
 

@@ -8,11 +8,14 @@ import os
 import sys
 from typing import Any, Callable
 
+from dmring.unsupported import IS_SUPPORTED
+
 MADV_WIPEONFORK = 18
 
 # The kernel clears this byte in a child. Reading it needs no system call, unlike getpid().
 _is_noticed = mmap.mmap(-1, 1, mmap.MAP_PRIVATE)
-_is_noticed.madvise(MADV_WIPEONFORK)
+if IS_SUPPORTED:
+    _is_noticed.madvise(MADV_WIPEONFORK)
 _is_noticed[0] = True
 
 _hooks: list[Callable[[], None]] = []

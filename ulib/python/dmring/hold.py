@@ -17,7 +17,7 @@ from typing import Any, Callable, Iterator, NamedTuple, Optional
 from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, LockLost, OutcomeUnknown, Unavailable, check
 from dmring.resource import Resource
-from dmring.base import milliseconds
+from dmring.base import milliseconds, now
 from dmring.transaction import Transaction
 
 LOG = logging.getLogger("dmring")
@@ -71,7 +71,7 @@ class Hold:
         self.acquired.set_running_or_notify_cancel()
         self.released.set_running_or_notify_cancel()
         self.table, self.name, self.key, self._value, self._turns = claim
-        self._deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
+        self._deadline = now() + (float("inf") if timeout is None else timeout)
         self._on_lost = on_lost
         self.token = 0
         self._why: Optional[str] = None
@@ -149,10 +149,10 @@ class Hold:
             self._release()
 
     def _slice(self) -> float:
-        return max(0, min(SLICE_SECONDS, self._deadline - time.monotonic()))
+        return max(0, min(SLICE_SECONDS, self._deadline - now()))
 
     def _gives_up(self) -> bool:
-        return self._unwanted.is_set() or time.monotonic() >= self._deadline
+        return self._unwanted.is_set() or now() >= self._deadline
 
     def _fail(self, future: Future[Any], error: Exception) -> None:
         unsure = bool(self.token) or isinstance(error, OutcomeUnknown)
@@ -166,7 +166,7 @@ class Hold:
             self._turns.leave(self)
 
     def _acquire(self) -> int:
-        left = None if math.isinf(self._deadline) else max(0, self._deadline - time.monotonic())
+        left = None if math.isinf(self._deadline) else max(0, self._deadline - now())
         try:
             token = check(lib.dmring_table_lock_unless(
                 self.table.get(), self.key, len(self.key), self._value, len(self._value),

@@ -1,22 +1,51 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The switch that moves all rings into this process. dmring.testing sets it."""
+"""Private rings: their faults, and the switch with which dmring.testing makes all rings private."""
 from __future__ import annotations
 
 import errno
 import threading
 import weakref
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Literal, Optional
 
+from dmring import unsupported
 from dmring._lib import lib
+from dmring.base import check, encode_name
 
 # A member's queue holds as much as the default log of a real ring.
 QUEUE_BYTES = 16 << 20
 QUEUE_LEN = 1 << 20
 
+Fault = Literal["gap", "lost-message", "no-quorum", "recovery"]
+FAULTS = {"gap": lib.DMRING_FAULT_GAP, "lost-message": lib.DMRING_FAULT_LOST_MESSAGE,
+          "no-quorum": lib.DMRING_FAULT_NO_QUORUM, "recovery": lib.DMRING_FAULT_RECOVERY}
+
 is_on = False
 on_open: Optional[Callable[[Any], None]] = None     # gets each new Ring and aio.Ring
 tables: dict[str, Any] = {}     # a Resource for each table, which replaces its keepers
 threads: weakref.WeakSet[threading.Thread] = weakref.WeakSet()  # have outlived the private rings
+faulty: set[str] = set()        # the rings into which inject() has put a fault
+
+
+def inject(ring: str, fault: Fault) -> None:
+    """Cause a fault in a private ring, which must have a connection. Any thread may call this.
+
+    "gap": each reader gets a gap.
+    "lost-message": the next message reaches nobody. Readers get a gap, and its sender an error.
+    "no-quorum": messages and requests are accepted, but neither delivered nor confirmed.
+    "recovery": the quorum returns, and what has waited is delivered."""
+    if fault not in FAULTS:
+        raise ValueError(f"unknown fault {fault!r}; use one of {', '.join(FAULTS)}")
+    unsupported.check()
+
+    check(lib.dmring_inject(encode_name(ring), FAULTS[fault]))
+    faulty.add(ring)
+
+
+def end_faults() -> None:
+    """A ring of a module or of a fixture with a wider scope outlives its test."""
+    for ring in list(faulty):
+        inject(ring, "recovery")
+    faulty.clear()
 
 
 def check_thread() -> None:
@@ -29,6 +58,7 @@ def check_thread() -> None:
 
 def redirect(opts: Any) -> bool:
     """Change a struct dmring_opts if rings are private. Returns whether its scope is process."""
+    unsupported.check()
     if opts.scope == lib.DMRING_PROCESS:
         return True
     if not is_on:

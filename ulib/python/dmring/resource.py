@@ -143,8 +143,5 @@ def _after_fork() -> None:
         renewable._start_in_process()
 
 
-# Without liburcu's hooks, a child could wait forever for a reader that was not forked. They are
-# registered before those of libdmring, so that fork() takes the locks of the connections first.
-check(-lib.pthread_atfork(*(ffi.addressof(lib, f"urcu_bp_{hook}")
-                            for hook in ("before_fork", "after_fork_parent", "after_fork_child"))))
+check(-lib.add_fork_hooks())
 on_fork(_after_fork)

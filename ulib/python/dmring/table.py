@@ -12,7 +12,7 @@ from contextlib import closing, contextmanager
 from functools import partial
 from typing import Any, Callable, Iterator, Optional, TypeVar
 
-from dmring import green, private
+from dmring import green, private, unsupported
 from dmring._lib import ffi, lib
 from dmring.catch_up import SharedWaits, Wait, catch_up, recover, timed_out
 from dmring.errors import ConditionFailed, TimedOut, check
@@ -21,7 +21,7 @@ from dmring.hold import Claim, Hold, Turns
 from dmring.lock import Lock
 from dmring.resource import Closing, Renewable, Resource
 from dmring.section import guarded, holds_of
-from dmring.base import LOG, milliseconds
+from dmring.base import LOG, milliseconds, native, now
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
 from dmring.workers import Workers
@@ -44,9 +44,10 @@ def _log_loss(text: Any, _: Any) -> None:
 
 
 def _log_function() -> Any:
-    """Without --enable-threads, an idle uWSGI keeps the GIL, which would stall the replica."""
+    """Without --enable-threads, an idle uWSGI keeps the GIL, which would stall the replica.
+    And from the replica's thread, cffi calls only into the main interpreter."""
     uwsgi = find_uwsgi()
-    if uwsgi and not uwsgi.has_threads:
+    if (uwsgi and not uwsgi.has_threads) or not native.is_main_interpreter():
         return ffi.addressof(lib, "log_to_stderr")
     return lib.table_log
 
@@ -55,7 +56,7 @@ def _time_left(end: Optional[float]) -> Optional[float]:
     if end is None:
         return None
 
-    left = end - time.monotonic()
+    left = end - now()
     if left <= 0:
         raise TimedOut(errno.ETIMEDOUT, "timed out behind other calls to the table")
     return left
@@ -89,6 +90,7 @@ class TableBase(Reader, Renewable):
         process=True: use an in-process ring, which needs no kernel module.
         local_reads=True: reads outside of transactions never wait, and may miss recent commits.
         stale_ok=True: the same, and without quorum they return the last contents."""
+        unsupported.check()
         private.check_thread()
         self.name = name
         self.timeout = timeout
@@ -195,7 +197,7 @@ class TableBase(Reader, Renewable):
     def _deadline(self) -> Optional[float]:
         """Each write and each renewal starts with this call, in the program's own thread."""
         private.check_thread()
-        return None if self.timeout is None else time.monotonic() + self.timeout
+        return None if self.timeout is None else now() + self.timeout
 
     def _renew(self, end: Optional[float]) -> None:
         """Open the table again if it belongs to the parent process. One thread does so for all."""
@@ -313,8 +315,8 @@ class TableBase(Reader, Renewable):
 
     def _pauses(self) -> Iterator[float]:
         """The randomized pauses after conflicts. The first is 0."""
-        began, longest = time.monotonic(), 0.0
-        while not longest or self.timeout is None or time.monotonic() - began < self.timeout:
+        began, longest = now(), 0.0
+        while not longest or self.timeout is None or now() - began < self.timeout:
             yield _dice.uniform(0, longest)
             longest = min(2 * longest or 0.001, 0.1)
         raise ConditionFailed(errno.EAGAIN, "the transaction had conflicts until the timeout")

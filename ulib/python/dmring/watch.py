@@ -6,14 +6,13 @@ import errno
 import logging
 import os
 import select
-import time
 from contextlib import contextmanager
 from typing import Any, Iterator, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
 from dmring.errors import HistoryLost, Unavailable, check
 from dmring.resource import Closing, Resource
-from dmring.base import milliseconds
+from dmring.base import milliseconds, now
 from dmring.transaction import Text, encode, new_batch, records
 
 LOG = logging.getLogger("dmring")
@@ -117,10 +116,10 @@ class Watch(WatchBase):
 
         Unavailable: this host has no quorum. A later call goes on where this one failed.
         HistoryLost: the watch has missed changes, and cannot go on."""
-        began = time.monotonic()
+        began = now()
         try:
             while (change := self._take()) is None:
-                left = None if timeout is None else began + timeout - time.monotonic()
+                left = None if timeout is None else began + timeout - now()
                 with self._descriptor() as fd:
                     poll = select.poll()
                     poll.register(fd, select.POLLIN)

@@ -32,6 +32,11 @@ static PyObject *now(PyObject *module, PyObject *unused)
 	return PyFloat_FromDouble(native_now());
 }
 
+static PyObject *is_main_interpreter(PyObject *module, PyObject *unused)
+{
+	return PyBool_FromLong(PyInterpreterState_GetID(PyInterpreterState_Get()) == 0);
+}
+
 static PyObject *bind_objects(PyObject *module, PyObject *args)
 {
 	struct state *s = PyModule_GetState(module);
@@ -83,6 +88,7 @@ static void free_state(void *module)
 static PyMethodDef functions[] = {
 	{ "bind", bind_objects, METH_VARARGS },
 	{ "now", now, METH_NOARGS },
+	{ "is_main_interpreter", is_main_interpreter, METH_NOARGS },
 	{ "join_headers", native_join_headers, METH_O },
 	{ "parse_headers", native_parse_headers, METH_O },
 	{ }

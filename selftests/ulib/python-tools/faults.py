@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Injected faults, in the tests of a user"""
+from ktap import has
+from plugin import run_pytest
+
+FAULTS = """
+import asyncio, errno, time, pytest, dmring
+from dmring import aio
+
+def is_gap(reader):
+    with pytest.raises(OSError) as error:
+        reader.next(timeout=60)
+    return error.value.errno == errno.EOVERFLOW
+
+def test_gap(dmring_ring):
+    with pytest.raises(FileNotFoundError, match="connect first"):
+        dmring.inject("news", "gap")
+    with pytest.raises(ValueError, match="no-quorum"):
+        dmring.inject("news", "fire")
+
+    ring = dmring.connect("news")
+    ring.send("1")
+    dmring.inject("news", "gap")
+    ring.send("2")
+    assert ring.next(60).data == b"1" and is_gap(ring) and ring.next(60).data == b"2"
+
+def test_lost_message(dmring_ring):
+    ring = dmring.connect("news")
+    dmring.inject("news", "lost-message")
+    with pytest.raises(ConnectionResetError):
+        ring.send("lost", confirm=True)
+    ring.send("next", confirm=True)
+    assert is_gap(ring) and ring.next(60).data == b"next"
+
+def test_quorum(dmring_ring, caplog):
+    ring, server = dmring.connect("news"), dmring.connect("news", messages=False)
+    server.serve("echo", lambda data: data)
+    dmring.inject("news", "no-quorum")
+    assert not ring.has_quorum() and is_gap(ring)
+    with pytest.raises(TimeoutError, match="no quorum"):
+        ring.send("late", confirm=True, timeout=0.02)
+    with pytest.raises(TimeoutError, match="no quorum"):
+        ring.call("echo", timeout=0.02)
+    assert "quorum" in caplog.text
+
+    dmring.inject("news", "recovery")
+    assert ring.has_quorum() and ring.next(60).data == b"late"
+    assert ring.call("echo", "x", timeout=60) == b"x"
+
+def test_asyncio(dmring_ring):
+    async def main():
+        async with aio.connect("news") as ring:
+            dmring.inject("news", "no-quorum")
+            sent = asyncio.ensure_future(ring.send("late", confirm=True))
+            with pytest.raises(OSError, match="no quorum"):
+                await ring.next(60)
+            assert not sent.done()
+            dmring.inject("news", "recovery")
+            await sent
+            assert (await ring.next(60)).data == b"late"
+
+    asyncio.run(main())
+
+def test_cache(dmring_ring):
+    cache = dmring.Cache("news", "c", lambda key: object())
+    first = cache.get("k")
+    assert cache.get("k") is first
+    dmring.inject("news", "gap")
+    assert cache.get("k") is not first
+    dmring.inject("news", "no-quorum")
+    assert cache.get("k") is not cache.get("k")
+
+def test_table(dmring_ring):
+    table = dmring.Table("config", timeout=0.2)
+    table.put("k", "1")
+    lock = table.lock("leader")
+    lock.acquire()
+    dmring.inject("config", "no-quorum")
+    assert lock.wait_lost(60)
+    with pytest.raises(dmring.TableError, match="quorum"):
+        for _ in range(6000):       # the table's thread notices it
+            table.get("k")
+            time.sleep(0.01)
+
+    dmring.inject("config", "recovery")
+    table.timeout = 60
+    with pytest.raises(dmring.LockLost):
+        lock.release()
+    with table.lock("leader"):
+        table.put("j", "2")
+    assert (table["k"], table["j"]) == (b"1", b"2")
+
+    dmring.inject("config", "gap")
+    table.put("j", "3")
+    assert (table["k"], table["j"]) == (b"1", b"3")
+
+@pytest.fixture(scope="module")
+def shared():
+    with dmring.connect("shared", messages=False) as ring:
+        yield ring
+
+@pytest.mark.parametrize("fault", ["no-quorum", "lost-message", "gap"])
+def test_a_fault_ends_with_its_test(shared, dmring_ring, fault):
+    shared.send("", confirm=True, timeout=60)
+    dmring.inject("shared", fault)
+"""
+
+
+def test_faults_can_be_injected():
+    has(run_pytest(test_faults=FAULTS), "\n9 passed in")
