@@ -87,7 +87,7 @@ extern "C" void cxx_cache_deadlines()
 	raw.type = DMRING_REC_REQUEST;
 
 	dmr::ring db("deadline", opts), client("deadline", opts);
-	const auto query = [&](auto key) { return client.call("db", key, 60s); };
+	const auto query = [&](auto key) { return client.call("db", key, dmr::milliseconds(60000)); };
 	dmr::cache<std::string> c("deadline", "t", query, private_ring());
 	const auto expired_handler = [&] {
 		const dmr::handling request{dmr::message(&raw)};
@@ -97,9 +97,9 @@ extern "C" void cxx_cache_deadlines()
 
 	db.offer("db");
 	auto first = std::async(std::launch::async, expired_handler);
-	const dmr::message request = db.next(20s);
+	const dmr::message request = db.next(dmr::milliseconds(20000));
 
-	CHECK(request && request.time_left() > 30s);
+	CHECK(request && request.time_left().count() > 30000);
 	CHECK(thrown_by(expired_handler) == ETIMEDOUT);
 	db.reply(request, "value");
 	CHECK(first.get() == "value" && expired_handler() == "value");

@@ -280,11 +280,15 @@ TEST(a_cache_skips_to_the_end_after_a_gap)
 {
 	struct dmring_cache_lookup l = { };
 	struct dmring_cache *cache;
+	struct dmring *r;
 
 	start();
 	cache = open_cache();
 	fill(cache, "k");
-	flood(connection(.flags = DMRING_SEND_ONLY), "t");
+	r = connection(.flags = DMRING_SEND_ONLY);
+	for (int i = 0; i < 400000; i++)
+		ASSERT_OK(dmring_publish_wait(r, "t", 1, "other", 5, WAIT_MS));
+	ASSERT_OK(dmring_flush(r, WAIT_MS));
 
 	/* One call cannot read all that the log still has. */
 	ASSERT_EQ(LOAD, dmring_cache_lookup(cache, "k", 1, &l));
