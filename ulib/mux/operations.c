@@ -156,6 +156,8 @@ static int start_change(struct dmring_mux *m, __u64 id, const void *topic, size_
 
 	if (topic)
 		ret = dmring_subscribe_start(m->r, topic, len, flags, id);
+	else if (flags & ~DMRING_PREFIX)
+		ret = dmring_fail(-EINVAL, "unknown flags %#x", flags);
 	else if (m->r->flags & DMRING_SEND_ONLY)
 		ret = dmring_fail(-EOPNOTSUPP, "a send-only member cannot subscribe");
 	if (ret)
@@ -281,6 +283,8 @@ int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size
 		.data = data, .len = len, .headers = headers, .flags = flags,
 	};
 
+	if (flags & ~DMRING_MUX_CONFIRM)
+		return dmring_mux_result(mux, dmring_fail(-EINVAL, "unknown flags %#x", flags));
 	return dmring_mux_result(mux, admit(mux, &op) ?: begin_send(mux, &op));
 }
 

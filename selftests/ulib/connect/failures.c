@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The code, text and headers of a handler's failure, with both kinds of handle in both scopes */
+#include <dmring_mux.h>
+
 #include "helpers.h"
 
 #define HEADERS	"retry-after: 3\n"
@@ -202,4 +204,28 @@ TEST(a_program_of_the_last_release_has_shorter_arguments)
 
 	add_ring();
 	EXPECT_EQ(-ESRCH, dmring_call_with(connection(), "missing", "", 0, NULL, 0, -1, &args));
+}
+
+TEST(a_job_that_times_out_does_not_speak_of_a_reply)
+{
+	struct dmring *r;
+
+	add_ring();
+	attach_with((struct dmring_opts){ SERVES("stuck") });
+	r = connection();
+	block_input(r, "stuck");
+	expect_result(dmring_call_begin(r, "stuck", "job", 3, 0, DMRING_REQUEST_ONE_WAY, 20),
+		      -ETIMEDOUT, "has not taken it");
+}
+
+TEST(a_multiplexer_rejects_unknown_flags)
+{
+	struct dmring_mux *mux;
+
+	add_ring();
+	ASSERT_OK(dmring_mux_open(&mux, ring, NULL));
+	EXPECT_EQ(-EINVAL, dmring_mux_publish(mux, 1, "t", 1, "", 0, NULL, 0x100));
+	EXPECT_EQ(-EINVAL, dmring_mux_subscribe(mux, 2, NULL, 0, 0x100));
+	EXPECT_EQ(-EINVAL, dmring_mux_subscribe(mux, 3, "t", 1, 0x100));
+	ASSERT_OK(dmring_mux_close(mux));
 }
