@@ -37,12 +37,8 @@ class DmringError extends Error {
 	 */
 	constructor(errno, message, options) {
 		super(message, options);
-		if (typeof errno === 'string') {
-			this.code = errno;
-		} else {
-			this.errno = -Math.abs(errno);
-			this.code = NAMES.get(this.errno) ?? `ERRNO_${-this.errno}`;
-		}
+		this.errno = /** @type {number} */ (typeof errno === 'string' ? undefined : -Math.abs(errno));
+		this.code = typeof errno === 'string' ? errno : NAMES.get(this.errno) ?? `ERRNO_${-this.errno}`;
 	}
 }
 
