@@ -260,6 +260,23 @@ static bool fall_back(struct forward *f)
 	return true;
 }
 
+static void handler_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
+{
+	struct dmring_failure failure;
+
+	dmring_failure_parse(&failure, msg->error, msg->data, msg->len);
+	if (msg->error == -DMRING_EAPPLICATION) {
+		forward_stop(f);
+		forward_error_answer(f->req, &failure);
+		forward_count(f, f->req->status);
+	} else {
+		forward_fail(f, outcome_of(msg, false), reason);
+	}
+
+	forward_error_add_fields(f->req, &failure);
+	ring_headers_report(&f->plain.headers, f->req);
+}
+
 /* Handles a failed first call. Its data is still buffered, so another server can be tried. */
 static void first_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
 {
@@ -278,7 +295,7 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 		call_retry(&f->call);
 	} else if (f->stage == STAGE_PLAIN && how != OUTCOME_ABSENT &&
 		   !(msg->flags & DMRING_REPLY_RING)) {
-		forward_handler_failed(f, msg, reason);
+		handler_failed(f, msg, reason);
 	} else {
 		give_up(f, how, reason);
 	}

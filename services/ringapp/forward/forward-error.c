@@ -33,7 +33,7 @@ static unsigned int status_for(const char *code)
 }
 
 /* Any web page can be a server. Without the prefix, it could set the cookies of this origin. */
-static void add_fields(struct request *req, const struct dmring_failure *failure)
+void forward_error_add_fields(struct request *req, const struct dmring_failure *failure)
 {
 	struct dmring_header h;
 
@@ -53,25 +53,9 @@ static void add_fields(struct request *req, const struct dmring_failure *failure
 }
 
 /* An expected answer is not logged, and the body is exactly the handler's text. */
-static void respond_with_answer(struct forward *f, const struct dmring_failure *failure)
+void forward_error_answer(struct request *req, const struct dmring_failure *failure)
 {
 	g_autofree char *text = g_utf8_make_valid(failure->text, -1);
 
-	forward_stop(f);
-	request_respond(f->req, status_for(failure->code), TYPE_TEXT, text, strlen(text));
-	forward_count(f, f->req->status);
-}
-
-void forward_handler_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
-{
-	struct dmring_failure failure;
-
-	dmring_failure_parse(&failure, msg->error, msg->data, msg->len);
-	if (msg->error == -DMRING_EAPPLICATION)
-		respond_with_answer(f, &failure);
-	else
-		forward_fail(f, outcome_of(msg, false), reason);
-
-	add_fields(f->req, &failure);
-	ring_headers_report(&f->plain.headers, f->req);
+	request_respond(req, status_for(failure->code), TYPE_TEXT, text, strlen(text));
 }

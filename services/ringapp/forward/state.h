@@ -88,8 +88,12 @@ bool forward_plain_convert(struct forward *f);
 void forward_plain_reject(struct forward *f);
 void forward_plain_free(struct forward *f);
 
-/* forward-error.c: Responds with the failure @msg of a plain server, whose message is @reason. */
-void forward_handler_failed(struct forward *f, const struct dmring_msg *msg, const char *reason);
+/* forward-error.c: The response for the error of a plain server's handler */
+
+/* Responds with an application error. */
+void forward_error_answer(struct request *req, const struct dmring_failure *failure);
+/* Adds the code and the headers of any error to the response that was just created. */
+void forward_error_add_fields(struct request *req, const struct dmring_failure *failure);
 
 /* forward-reply.c: the response */
 void forward_take_reply(struct call *c, const struct dmring_msg *msg);
