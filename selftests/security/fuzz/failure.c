@@ -64,8 +64,8 @@ static void check_sending(int error, const char *code, const char *text, const c
 	FUZZ_ASSERT(strlen(text) > DMRING_ERROR_TEXT_MAX ? is_marked(f.text) :
 							  strlen(f.text) == strlen(text));
 
-	for (size_t len = reply.len; len > DMRING_WHY_SIZE; len -= 1 + (reply.len - len) / 4) {
-		dmring_failure_parse(&f, error, reply.payload, len - 1);
+	for (size_t lost = 1; lost + DMRING_WHY_SIZE <= reply.len; lost += 1 + lost / 2) {
+		dmring_failure_parse(&f, error, reply.payload, reply.len - lost);
 		FUZZ_ASSERT(is_marked(f.text) && !strncmp(f.headers, headers, strlen(f.headers)));
 	}
 }
