@@ -282,7 +282,11 @@ static void reload(struct daemon *d)
 
 static void leave(struct daemon *d)
 {
+#ifdef RELEASED
+	coordinator_leave(d->c);
+#else
 	coordinator_set_leaving(d->c, true);
+#endif
 }
 
 static bool waits(const struct daemon *d)
