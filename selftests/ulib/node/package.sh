@@ -82,8 +82,10 @@ printf '[safe]\n\tdirectory = *\n' >"$tmp/gitconfig"
 # Nobody may write to the checkout, so this is the part of "make install" that the addon needs.
 must mkdir -p "$tmp"/prefix/{include,lib/pkgconfig}
 must cp -r "$root"/ulib/include/* "$root/include/uapi/linux" "$tmp/prefix/include"
-must cp -P "$root"/ulib/libdmring.so* "$tmp/prefix/lib"
+must cp -P "$root"/ulib/libdmring.so* "$root"/services/tables/lib/libdmring-table.so* "$tmp/prefix/lib"
 sed -E "s#^(prefix|libdir|includedir)=/usr/local#\1=$tmp/prefix#" "$root/ulib/dmring.pc" \
+	>"$tmp/prefix/dmring.pc"
+sed 's/^tables=/&-Wl,--as-needed -ldmring-table/' "$tmp/prefix/dmring.pc" \
 	>"$tmp/prefix/lib/pkgconfig/dmring.pc"
 export PKG_CONFIG_PATH=$tmp/prefix/lib/pkgconfig
 
@@ -108,6 +110,8 @@ PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$tmp refused 1 'install .*libdmring-dev' np
 CC=missing refused 1 'compiler .*build-essential' npm install "$archive"
 succeeds npm install --ignore-scripts "$archive"
 CC=missing refused 1 'compiler .*build-essential' node -e 'require("dmring")'
+PKG_CONFIG_PATH=$tmp/prefix refused 1 'without tables; install libdmring-table' \
+	node -e 'require("dmring").openTable("t")'
 echo broken >node_modules/dmring/dmring.node
 refused 1 'delete .*dmring.node to have it built' node -e 'require("dmring")'
 verdict 'a missing library or compiler, or a broken addon, is explained'

@@ -261,7 +261,7 @@ function openTable(name, options = NO_OPTIONS) {
 		checkType('logger.error', 'function', logger.error);
 		if (!native.tableOpen)
 			throw new DmringError(ERRNO.ENOTSUP, 'this addon was built without tables; install ' +
-				'libdmring-table, and run "npm rebuild dmring"');
+				'libdmring-table, and install this package again');
 
 		const handle = new Handle(name, settingsOf(name, options), logger);
 		await handle.wait(handle.openId, 'opening the table', options);
