@@ -100,3 +100,11 @@ async def test_a_handler_forwards_an_application_error_by_raising_a_new_one():
         ring.serve("order", order)
         error, = await asyncio.gather(ring.call("order"), return_exceptions=True)
     equal((error.code, logged("has failed")), ("OUT_OF_STOCK", 0))
+
+
+def test_the_message_of_a_blocking_call_names_the_service_and_loses_no_text():
+    with connect() as ring:
+        ring.serve("s", lambda data: {}[data.decode()])
+        equal(error_of(ring.call, "s", "tea").strerror,
+              "service \"s\" refused the request: KeyError: 'tea'")
+        has(error_of(ring.call, "s", "t" * 1000 + "the cause").strerror, "the cause")

@@ -98,8 +98,11 @@ def call_error(kind: type[CallError], *args: Any) -> CallError:
     return error
 
 
-def result_error(outcome: int, number: int, code: bytes, headers: bytes, data: bytes) -> CallError:
-    """Convert the result of a failed call. outcome is from dmring_outcome(); number is an errno."""
+def result_error(outcome: int, number: int, code: bytes, headers: bytes, data: bytes,
+                 why: bytes = b"") -> CallError:
+    """Convert the result of a failed call. outcome is from dmring_outcome(); number is an errno.
+
+    why: the library's message, if it names the service and has the whole text."""
     text = data.decode(errors="replace")
     if outcome == lib.DMRING_NOT_EXECUTED:
         return call_error(CallNotExecuted, number, text)
@@ -112,7 +115,7 @@ def result_error(outcome: int, number: int, code: bytes, headers: bytes, data: b
     elif name:
         error = HandlerError(f"{name}: {_one_line(text)}")
     else:
-        error = call_error(HandlerError, number, _one_line(text))
+        error = call_error(HandlerError, number, _one_line(why.decode(errors="replace") or text))
 
     error.code, error.text, error.headers = name or None, text, decode_headers(headers)
     error._is_received = True

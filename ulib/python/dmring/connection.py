@@ -32,6 +32,7 @@ PENDING = (TIMED_OUT, -errno.EAGAIN, -errno.EINTR)
 LOST = -errno.ECONNRESET
 DRAINED = -errno.ESHUTDOWN
 DRAIN_SECONDS = 30
+CUT_MARK = b"... [truncated]"   # DMRING_CUT_MARK
 TURN_SECONDS = 0.001    # a task or greenlet that never has to wait for the ring yields this often
 POLL_SECONDS = 0.01     # between tests of what the descriptor does not report
 QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
@@ -415,8 +416,10 @@ class Connection(Resource):
 
         outcome = lib.dmring_outcome(call.error, call.flags)
         has_text = outcome == lib.DMRING_HANDLER_FAILED and (call.len or ffi.string(call.code))
+        why = ffi.string(call.why)
         raise result_error(outcome, -call.error, ffi.string(call.code), ffi.string(call.headers),
-                           reply_of(call) if has_text else ffi.string(call.why))
+                           reply_of(call) if has_text else why,
+                           b"" if why.endswith(CUT_MARK) else why)
 
     def closed_during_call(self) -> CallError:
         """Return the exception of a call that close() has ended"""
