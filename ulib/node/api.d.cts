@@ -96,7 +96,10 @@ export interface CallOptions extends WaitOptions {
 	inheritDeadline?: boolean | undefined;
 }
 
-/** A reply, or the content of a message or request. The program may keep and change the data. */
+/**
+ * A reply, or the content of a message or request. The data has an ArrayBuffer of its own, so the
+ * program may keep, change and transfer it.
+ */
 export interface Payload {
 	readonly data: Buffer;
 	readonly headers: Headers;

@@ -14,8 +14,8 @@
 //
 // Create the ring and its connections inside the bubble, and use them only there. The bubble's
 // clock then moves as usual, and synctest.Wait waits for the handlers. A call also ends when its
-// timeout has passed in real time. The clock stands still while a table, a cache or a connection
-// to a real ring is open.
+// timeout has passed in real time. The clock stands still while a table or a connection to a real
+// ring is open.
 package dmringtest
 
 import (
