@@ -11,7 +11,7 @@ from setuptools import Extension, setup
 TOP = Path(__file__).resolve().parents[2]
 SOURCES = ("ulib/*.c", "ulib/*/*.c", "ulib/python/native/*.c", "services/tables/lib/**/*.c")
 BINDINGS = "build/_lib.c"
-LIBRARIES = ("liburcu-bp", "libmnl", "libxxhash")
+LIBRARIES = ("liburcu-bp", "libxxhash")
 # Free-threaded Python lacks the stable ABI of 3.11, so its wheel serves only one version.
 IS_STABLE_ABI = not sysconfig.get_config_var("Py_GIL_DISABLED")
 
@@ -20,7 +20,7 @@ def extension() -> Extension:
     """Generate the bindings, and describe their build"""
     if subprocess.run(f"pkg-config --exists {' '.join(LIBRARIES)}", shell=True).returncode:
         sys.exit("dmring: a C library is missing; on Debian, run: apt-get install gcc python3-dev "
-                 "pkg-config liburcu-dev libmnl-dev libxxhash-dev")
+                 "pkg-config liburcu-dev libxxhash-dev")
 
     Path(BINDINGS).parent.mkdir(exist_ok=True)
     subprocess.run([sys.executable, "build_lib.py", BINDINGS], check=True)
@@ -34,7 +34,7 @@ def extension() -> Extension:
                        ("DMRING_COMMIT", '""')],
         # Another module of the process may load the shared libdmring.
         extra_compile_args=["-std=gnu2x", "-fvisibility=hidden"],
-        libraries=["urcu-bp", "mnl"])
+        libraries=["urcu-bp"])
 
 
 if not (TOP / "ulib/include/dmring.h").exists():

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Tests that tables are an optional layer, and the ways to link them.
 
-    program --if it uses tables--> libdmring-table.so.2 --> libdmring.so.2, libmnl
+    program --if it uses tables--> libdmring-table.so.2 --> libdmring.so.2
     ringctl --exec--> ringctl-table --> SQLite
 
 They use the build tree, a prefix with the table layer, and a prefix with only the core. The
@@ -61,7 +61,7 @@ def link(name: str, flags: str) -> str:
 
 
 def link_statically(name: str, flags: str) -> str:
-    """Only dmring's libraries are static, because Debian has no static libmnl."""
+    """Only dmring's libraries are static."""
     program = link(name, re.sub(r"-ldmring\S*", r"-Wl,-Bstatic \g<0> -Wl,-Bdynamic", flags))
     assert "libdmring" not in sh(f"ldd {program}")
     return program
@@ -105,7 +105,7 @@ def test_pkg_config_links_tables() -> None:
 
 def test_the_archive_has_tables() -> None:
     for lib in (ROOT / "ulib", FULL / "lib"):
-        sh(link_statically("tables", f"{lib}/libdmring.a -lurcu-bp -lmnl"))
+        sh(link_statically("tables", f"{lib}/libdmring.a -lurcu-bp"))
 
 
 def test_python_imports_tables_on_first_use() -> None:

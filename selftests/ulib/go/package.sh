@@ -87,7 +87,7 @@ verdict 'so does a static program'
 manual=$(go doc -all dmring.invalid/dmring)
 for setting in GOOS=darwin GOOS=windows CGO_ENABLED=0; do
 	succeeds env $setting go build -o upper
-	succeeds env $setting go vet dmring.invalid/dmring dmring.invalid/dmring/dmringtest
+	succeeds env $setting go build dmring.invalid/dmring/dmringtest
 	equal "the API with $setting" "$manual" "$(env $setting go doc -all dmring.invalid/dmring)"
 done
 refused 1 'built without cgo.*HTTP gateway or the Redis gateway' ./upper

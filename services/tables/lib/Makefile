@@ -6,7 +6,7 @@
 NAME := dmring-table
 ARCHIVE := libdmring-table.a
 SRCS := $(sort $(wildcard *.c */*.c))
-PACKAGES := liburcu-bp libmnl
+PACKAGES := liburcu-bp
 include ../../../tools/library.mk
 
 ULIB := $(TOP)/ulib

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Netlink queries about a table's ring: its order, its scope, its hosts and its note */
+/*
+ * Netlink queries about a table's ring: its order, its scope, its hosts and its note
+ *
+ * This uses the kernel's macros, because Debian has no libmnl for a static program.
+ */
+#include <sys/param.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
-#include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 #include <linux/genetlink.h>
+#include <linux/rtnetlink.h>
 
 #include "common/text/origin.h"
 #include "link.h"
@@ -14,17 +20,61 @@ union packet {
 	char bytes[8192];
 };
 
+typedef void attr_fn(const struct rtattr *attr, void *arg);
+
 static void begin(union packet *p, __u16 family, __u8 command)
 {
-	struct genlmsghdr *genl;
+	struct genlmsghdr *genl = NLMSG_DATA(&p->head);
 
 	memset(p, 0, sizeof(*p));
-	mnl_nlmsg_put_header(p);
+	p->head.nlmsg_len = NLMSG_LENGTH(GENL_HDRLEN);
 	p->head.nlmsg_type = family;
 	p->head.nlmsg_flags = NLM_F_REQUEST;
-	genl = mnl_nlmsg_put_extra_header(&p->head, sizeof(*genl));
 	genl->cmd = command;
 	genl->version = DMRING_GENL_VERSION;
+}
+
+static struct rtattr *first_attr(union packet *p)
+{
+	return (struct rtattr *)(p->bytes + NLMSG_LENGTH(GENL_HDRLEN));
+}
+
+static void put(union packet *p, __u16 type, const void *data, size_t len)
+{
+	struct rtattr *attr = (struct rtattr *)(p->bytes + p->head.nlmsg_len);
+
+	attr->rta_type = type;
+	attr->rta_len = RTA_LENGTH(len);
+	memcpy(RTA_DATA(attr), data, len);
+	p->head.nlmsg_len += RTA_SPACE(len);
+}
+
+/* Adds an attribute to the nest that is the request's only attribute. */
+static void put_nested(union packet *p, __u16 type, const void *data, size_t len)
+{
+	put(p, type, data, len);
+	first_attr(p)->rta_len += RTA_SPACE(len);
+}
+
+static void visit_attrs(const struct rtattr *attr, int len, attr_fn *fn, void *arg)
+{
+	for (; RTA_OK(attr, len); attr = RTA_NEXT(attr, len))
+		fn(attr, arg);
+}
+
+static bool is_type(const struct rtattr *attr, __u16 type)
+{
+	return (attr->rta_type & NLA_TYPE_MASK) == type;
+}
+
+/* Copies the value if @attr has that type and size. Returns whether it has. */
+static bool take(const struct rtattr *attr, __u16 type, void *value, size_t size)
+{
+	if (!is_type(attr, type) || RTA_PAYLOAD(attr) != size)
+		return false;
+
+	memcpy(value, RTA_DATA(attr), size);
+	return true;
 }
 
 /* Returns the length of the next packet, or -1. The socket ends only if dmring-host does. */
@@ -38,78 +88,98 @@ static ssize_t receive(int nl, union packet *p)
 	return -1;
 }
 
-/* Sends the request @p. The reply overwrites it. */
-static int transact(int nl, union packet *p)
+/* Receives a packet, and counts its messages. Returns 1 if more may follow, 0 or -errno. */
+static int receive_messages(int nl, union packet *p, int *count)
 {
-	ssize_t len = send(nl, p, p->head.nlmsg_len, MSG_NOSIGNAL);
+	ssize_t len = receive(nl, p);
 
-	if (len >= 0)
-		len = receive(nl, p);
-	return len < 0 || mnl_cb_run(p, len, 0, 0, NULL, NULL) < 0 ? -errno : 0;
+	if (len < 0)
+		return -errno;
+
+	for (struct nlmsghdr *m = &p->head; NLMSG_OK(m, len); m = NLMSG_NEXT(m, len)) {
+		if (m->nlmsg_flags & NLM_F_DUMP_INTR)
+			return -EINTR;
+		if (m->nlmsg_type == NLMSG_DONE)
+			return 0;
+		if (m->nlmsg_type == NLMSG_ERROR && m->nlmsg_len < NLMSG_LENGTH(sizeof(int)))
+			return -EBADMSG;
+		if (m->nlmsg_type == NLMSG_ERROR)
+			return *(int *)NLMSG_DATA(m);
+		*count += m->nlmsg_type >= NLMSG_MIN_TYPE;
+	}
+	return 1;
 }
 
-/* The same, and calls @fn for each attribute of the reply. */
-static int ask(int nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+static int send_request(int nl, const union packet *p)
 {
-	int ret = transact(nl, p);
-
-	if (ret)
-		return ret;
-	return mnl_attr_parse(&p->head, GENL_HDRLEN, fn, arg) < 0 ? -EPROTO : 0;
+	return send(nl, p, p->head.nlmsg_len, MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-static int take_family(const struct nlattr *attr, void *family)
+/* Sends the request @p, and calls @fn, unless it is NULL, for each attribute of the reply. */
+static int ask(int nl, union packet *p, attr_fn *fn, void *arg)
 {
-	if (mnl_attr_get_type(attr) == CTRL_ATTR_FAMILY_ID)
-		*(__u16 *)family = mnl_attr_get_u16(attr);
-	return MNL_CB_OK;
+	int count = 0, ret = send_request(nl, p) ?: receive_messages(nl, p, &count);
+
+	if (ret < 0 || !fn)
+		return MIN(ret, 0);
+	if (!count)
+		return -EPROTO;
+
+	visit_attrs(first_attr(p), (int)p->head.nlmsg_len - NLMSG_LENGTH(GENL_HDRLEN), fn, arg);
+	return 0;
 }
 
-static int take_field(const struct nlattr *attr, void *arg)
+static void take_family(const struct rtattr *attr, void *family)
+{
+	take(attr, CTRL_ATTR_FAMILY_ID, family, sizeof(__u16));
+}
+
+static void take_field(const struct rtattr *attr, void *arg)
 {
 	struct dmt_ring_info *info = arg;
+	__u32 word;
+	__u8 byte;
 
-	if (mnl_attr_get_type(attr) == DMRING_A_RING_NODE)
-		info->node = mnl_attr_get_u32(attr);
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_HOSTS)
-		info->hosts = mnl_attr_get_u32(attr);
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_AGE_MS)
-		info->age_ms = mnl_attr_get_u32(attr);
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_SCOPE)
-		info->scope = mnl_attr_get_u8(attr);
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_ORDER)
-		info->order = mnl_attr_get_u8(attr);
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_CONF)
-		info->is_managed = !strncmp(mnl_attr_get_str(attr), ORIGIN_RINGD,
-					    strlen(ORIGIN_RINGD));
-	else if (mnl_attr_get_type(attr) == DMRING_A_RING_NOTE)
-		info->note = mnl_attr_get_u64(attr);
-	info->has_note |= mnl_attr_get_type(attr) == DMRING_A_RING_NOTE;
-	return MNL_CB_OK;
+	if (take(attr, DMRING_A_RING_NODE, &word, sizeof(word)))
+		info->node = word;
+	else if (take(attr, DMRING_A_RING_HOSTS, &word, sizeof(word)))
+		info->hosts = word;
+	else if (take(attr, DMRING_A_RING_AGE_MS, &word, sizeof(word)))
+		info->age_ms = word;
+	else if (take(attr, DMRING_A_RING_SCOPE, &byte, sizeof(byte)))
+		info->scope = byte;
+	else if (take(attr, DMRING_A_RING_ORDER, &byte, sizeof(byte)))
+		info->order = byte;
+	else if (take(attr, DMRING_A_RING_NOTE, &info->note, sizeof(__u64)))
+		info->has_note = true;
+	else if (is_type(attr, DMRING_A_RING_CONF))
+		info->is_managed = RTA_PAYLOAD(attr) >= strlen(ORIGIN_RINGD) &&
+				   !memcmp(RTA_DATA(attr), ORIGIN_RINGD, strlen(ORIGIN_RINGD));
 }
 
-static int take_ring(const struct nlattr *attr, void *info)
+static void take_ring(const struct rtattr *attr, void *info)
 {
-	if (mnl_attr_get_type(attr) != DMRING_A_RING)
-		return MNL_CB_OK;
-	return mnl_attr_parse_nested(attr, take_field, info);
+	if (is_type(attr, DMRING_A_RING))
+		visit_attrs(RTA_DATA(attr), RTA_PAYLOAD(attr), take_field, info);
 }
 
 /* Builds the request @command in @p. The ring's @name goes into @name_attr, nested in @nest. */
 static int begin_for_ring(int nl, union packet *p, __u8 command, __u16 nest,
 			  __u16 name_attr, const char *name)
 {
-	struct nlattr *attr;
 	__u16 family = 0;
 	int ret;
 
+	if (strlen(name) >= sizeof(*p) / 2)
+		return -ENAMETOOLONG;
+
 	begin(p, GENL_ID_CTRL, CTRL_CMD_GETFAMILY);
-	mnl_attr_put_strz(&p->head, CTRL_ATTR_FAMILY_NAME, DMRING_GENL_NAME);
+	put(p, CTRL_ATTR_FAMILY_NAME, DMRING_GENL_NAME, sizeof(DMRING_GENL_NAME));
 	ret = ask(nl, p, take_family, &family);
+
 	begin(p, family, command);
-	attr = mnl_attr_nest_start(&p->head, nest);
-	mnl_attr_put_strz(&p->head, name_attr, name);
-	mnl_attr_nest_end(&p->head, attr);
+	put(p, nest | NLA_F_NESTED, "", 0);
+	put_nested(p, name_attr, name, strlen(name) + 1);
 	return ret;
 }
 
@@ -121,7 +191,6 @@ static int get_ring(int nl, const char *name, void *info)
 			      name) ?: ask(nl, &p, take_ring, info);
 }
 
-/* The nest with the ring's name ends the request, so it can be extended. */
 static int set_note(int nl, const char *name, void *note)
 {
 	union packet p;
@@ -131,17 +200,9 @@ static int set_note(int nl, const char *name, void *note)
 	if (ret)
 		return ret;
 
-	mnl_attr_put_u64(&p.head, DMRING_A_RING_NOTE, *(__u64 *)note);
-	mnl_attr_nest_end(&p.head, mnl_nlmsg_get_payload_offset(&p.head, GENL_HDRLEN));
+	put_nested(&p, DMRING_A_RING_NOTE, note, sizeof(__u64));
 	p.head.nlmsg_flags |= NLM_F_ACK;
-	return transact(nl, &p);
-}
-
-static int count_message(const struct nlmsghdr *head, void *count)
-{
-	(void)head;
-	++*(int *)count;
-	return MNL_CB_OK;
+	return ask(nl, &p, NULL, NULL);
 }
 
 static int count_peers(int nl, const char *name, void *count)
@@ -152,11 +213,12 @@ static int count_peers(int nl, const char *name, void *count)
 
 	if (ret)
 		return ret;
+
 	p.head.nlmsg_flags |= NLM_F_DUMP;
-	ret = send(nl, &p, p.head.nlmsg_len, MSG_NOSIGNAL);
-	while (ret > 0 && (ret = receive(nl, &p)) > 0)
-		ret = mnl_cb_run(&p, ret, 0, 0, count_message, count);
-	return ret < 0 ? -errno : 0;
+	ret = send_request(nl, &p) ?: 1;
+	while (ret > 0)
+		ret = receive_messages(nl, &p, count);
+	return ret;
 }
 
 static int with_socket(int (*fn)(int nl, const char *name, void *arg), const char *name, void *arg)
