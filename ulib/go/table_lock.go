@@ -5,6 +5,7 @@ package dmring
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"syscall"
@@ -93,8 +94,8 @@ func (l *Lock) run(ctx context.Context, f func(context.Context, *Lock) error) er
 	return own
 }
 
-// Lead takes part in an election: it is [Table.WithLock], but starts again whenever the lock is
-// lost. f does the leader's work, and must return when its context ends.
+// Lead takes part in an election: it is [Table.WithLock], but logs each loss of the lock, and
+// starts again. f does the leader's work, and must return when its context ends.
 //
 // If f returns while it still leads, Lead returns its error. Lead also fails when ctx ends or the
 // table is closed, but waits through outages.
@@ -110,6 +111,7 @@ func (t *Table) Lead(ctx context.Context, key string, value []byte,
 		if !errors.Is(l.Unlock(), ErrLockLost) {
 			return err
 		}
+		t.log(ctx, slog.LevelWarn, "this process no longer leads", "key", key, "error", err)
 	}
 }
 

@@ -87,10 +87,12 @@ func (t *Table) logLater(isError bool, message string) {
 		level = slog.LevelError
 	}
 
-	inOrder(&t.lastLog, func() {
-		logger := cmp.Or(t.logger, slog.Default())
-		logger.Log(context.Background(), level, "dmring: "+message, "table", t.name)
-	})
+	inOrder(&t.lastLog, func() { t.log(context.Background(), level, message) })
+}
+
+func (t *Table) log(ctx context.Context, level slog.Level, message string, args ...any) {
+	logger := cmp.Or(t.logger, slog.Default())
+	logger.Log(ctx, level, "dmring: "+message, append([]any{"table", t.name}, args...)...)
 }
 
 // finish finds operations or held locks only if the reader has failed, and records are lost.

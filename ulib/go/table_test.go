@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"iter"
 	"runtime"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -267,7 +268,8 @@ func TestALockIsReleasedHoweverItsWorkEnds(t *testing.T) {
 }
 
 func TestALeaderStandsAgainAfterALoss(t *testing.T) {
-	table, done := newTable(t), errors.New("done")
+	logger, log := captureLog()
+	table, done := dmringtest.NewRing(t).OpenTable(logger), errors.New("done")
 	var tokens []uint64
 
 	err := table.Lead(background, "L", nil, func(ctx context.Context, lock *dmring.Lock) error {
@@ -280,6 +282,9 @@ func TestALeaderStandsAgainAfterALoss(t *testing.T) {
 	})
 	if err != done || len(tokens) != 3 || tokens[0] >= tokens[1] || tokens[1] >= tokens[2] {
 		t.Error("got", err, tokens)
+	}
+	if line := receive(t, log); !strings.Contains(line, "no longer leads") {
+		t.Error("the log has", line)
 	}
 
 	err = table.Lead(background, "L", nil, func(ctx context.Context, _ *dmring.Lock) error {
