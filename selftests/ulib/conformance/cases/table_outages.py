@@ -5,7 +5,7 @@ import errno
 import subprocess
 import tempfile
 
-from ktap import ROOT, equal
+from ktap import ROOT, equal, until
 from rig import daemon, ringctl, spawn
 from table_protocol import changes, open_table
 
@@ -29,7 +29,8 @@ def test_a_stopped_daemon_blocks_no_other_task(driver):
         with daemon.stopped():
             puts = [table.start("put", f"k{number}") for number in range(50)]
             lock = table.start("lock", "L")
-            hasty.start("put", "unknown").fails(kind="unknown")
+            # On a busy machine, the time can pass before the write is sent.
+            until(lambda: hasty.start("put", "x").fails().kind == "unknown", "an unknown outcome")
 
             private.put("k", "v")
             equal(private.get("k"), b"v")
