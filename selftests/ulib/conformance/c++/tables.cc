@@ -285,7 +285,7 @@ struct table_op {
 
 		try {
 			hold();
-		} catch (const dmr::error &) {
+		} catch (const std::exception &) {
 			unlock();
 			throw;
 		}
@@ -327,6 +327,8 @@ bool perform_on_table(const json &command, json &result)
 	} catch (const failure &f) {
 		result.set("error", json().set("text", f.why).set("errno", f.number)
 					  .set("kind", kind_of(f.number)));
+	} catch (const std::exception &e) {
+		result.set("error", json().set("text", e.what()));
 	}
 	return true;
 }

@@ -8,7 +8,7 @@
 /* driver.cc: prints @event with a new task, and runs that task. Throws the task's failure */
 void steer(json event);
 
-/* tables.cc: returns false if @command is not one of tables. Throws only a task's failure */
+/* tables.cc: returns false if @command is not one of tables. */
 bool perform_on_table(const json &command, json &result);
 
 #endif /* CONFORMANCE_TABLES_HH */
