@@ -94,11 +94,11 @@ t_cache() {
 	for h in 1 2 3; do
 		fed_member $h cache$h "$examples/cache" r "$dir"
 	done
-	expect_topic 1 cache.invalidate
 	for key in a b c d e f g h; do
 		send_input cache1 "set $key 1"
 	done
 	ask_all 1 cache1 cache2 cache3
+	expect_topic 1 cache.invalidate
 	# These updates reach host 3 only after the links heal.
 	cut_link 1 3
 	cut_link 2 3
