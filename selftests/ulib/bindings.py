@@ -210,7 +210,7 @@ def test_asyncio_unread() -> None:
     with contextlib.redirect_stderr(io.StringIO()) as log:
         logging.basicConfig(stream=log, force=True)
         asyncio.run(asyncio.wait_for(_unread(), 60))
-    assert log.getvalue().count("messages=False") == 2, log.getvalue()
+    ktap.equal(log.getvalue(), "")
 
 
 def test_asyncio_requests() -> None:
