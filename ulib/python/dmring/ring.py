@@ -328,8 +328,8 @@ class Ring(Member):
 
     def _leave(self) -> None:
         closing = self._connection.closing
-        self._connection.close()
         try:
+            self._connection.close()
             if self._green:
                 self._green.wake(READ)
             elif self._dispatcher and self._dispatcher.pid == os.getpid():
@@ -338,10 +338,10 @@ class Ring(Member):
             if green.is_active():
                 for pause in closing.pauses():
                     time.sleep(pause)
-        except BaseException:
+            closing.finish()
+        except BaseException:       # a signal handler can raise at any point
             closing.abort()
             raise
-        closing.finish()
 
     def _loop(self, read: Callable[[], Optional[Message]], stream: Stream) -> Iterator[Message]:
         """read must be a new object, which then lives as long as the loop."""
