@@ -80,7 +80,8 @@ def table_functions(text: str) -> set[str]:
 
 
 def test_only_their_library_exports_the_table_functions() -> None:
-    declared = table_functions((ROOT / "ulib/include/dmring_table.h").read_text())
+    headers = (ROOT / "ulib/include").glob("dmring_table*.h")
+    declared = table_functions("".join(header.read_text() for header in headers))
     assert "dmring_table_open" in declared
     equal(table_functions(sh(f"nm -D --defined-only {ROOT}/ulib/libdmring-table.so")), declared)
     equal(table_functions(sh(f"nm -D {ROOT}/ulib/libdmring.so")), set())
