@@ -179,6 +179,25 @@ func TestASlowWatchFailsOrReloads(t *testing.T) {
 	}
 }
 
+func TestWatchResumesBeforeItsUnreadContents(t *testing.T) {
+	table := newTable(t)
+	put(t, table, "flag", "on")
+	first, err := table.Watch(background, "", dmring.Contents())
+	must(t, err)
+	first.Close()
+
+	second, err := table.Watch(background, "", dmring.Contents(), dmring.Since(first.Version()))
+	must(t, err)
+	defer second.Close()
+	put(t, table, "later", "")
+
+	change, err := second.Next(background)
+	must(t, err)
+	if change.Kind != dmring.ChangeReload {
+		t.Errorf("the contents were skipped; the first change is %+v", change)
+	}
+}
+
 func TestFollowHasEachValueOfItsKey(t *testing.T) {
 	table := newTable(t)
 	put(t, table, "flag2", "other")

@@ -70,7 +70,11 @@ func (t *Table) Watch(ctx context.Context, prefix string, options ...WatchOption
 		return nil, err.inTable("watch", prefix)
 	}
 
+	// The contents are not reported yet, so another watch could not resume at their version.
 	w.version = version
+	if o.flags&flagContents != 0 {
+		w.version = o.since
+	}
 	t.locked(func() { t.watches[w.id] = w })
 	return w, nil
 }
