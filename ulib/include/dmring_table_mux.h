@@ -14,7 +14,8 @@
  * twice. An operation returns DMRING_TABLE_MUX_PENDING, and then has exactly one RESULT. Two say
  * when they return 0 instead. Otherwise it returns -ENOMEM, or -ENOTCONN once closing has begun;
  * dmring_strerror() explains those. All other errors are results, as in <dmring_table.h>. Nothing
- * has a timeout; use dmring_table_mux_cancel(). Pending writes may commit in any order.
+ * has a timeout; use dmring_table_mux_cancel(). Pending writes may commit in any order. But one
+ * with DMRING_TABLE_MUX_IN_ORDER waits for the earlier such writes that may change its keys.
  *
  * Threads: any threads may call these functions at once, unless a function says otherwise. A child
  * of fork() must not use them. All arguments are copied.
@@ -34,6 +35,7 @@ extern "C" {
 #define DMRING_TABLE_MUX_PREFIX		0x10U	/* del: all keys that start with this one */
 #define DMRING_TABLE_MUX_CONTENTS	0x20U	/* watch: begin with a RELOAD, and never -ERANGE */
 #define DMRING_TABLE_MUX_TRY		0x40U	/* lock: -EAGAIN instead of a wait for its holder */
+#define DMRING_TABLE_MUX_IN_ORDER	0x80U	/* put, del: see above */
 
 /* The records of dmring_table_mux_read() */
 #define DMRING_TABLE_MUX_RESULT	1	/* of operation @id: @version, or @error and its message */
@@ -141,7 +143,7 @@ void dmring_table_mux_cancel(struct dmring_table_mux *mux, __u64 id);
 /* Operation @id: dmring_table_catch_up() for all keys. Concurrent ones share their round trips. */
 int dmring_table_mux_catch_up(struct dmring_table_mux *mux, __u64 id) DMRING_MUST_CHECK;
 
-/* Operation @id: dmring_table_sync() */
+/* Operation @id: dmring_table_sync(), after the earlier writes with DMRING_TABLE_MUX_IN_ORDER */
 int dmring_table_mux_sync(struct dmring_table_mux *mux, __u64 id) DMRING_MUST_CHECK;
 
 /* dmring_table_get(), but -EAGAIN in place of a wait. After that wait, read locally. */

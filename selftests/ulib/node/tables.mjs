@@ -80,6 +80,33 @@ privateTest('a signal that has aborted begins nothing', async (open) => {
 	assert.deepEqual(await table.list(), []);
 });
 
+privateTest('the writes of a key take effect in the order of their calls', async (open) => {
+	const table = await open(), writes = [];
+
+	for (let i = 0; i < 300; i++) {
+		writes.push(table.put('k/a', String(i)));
+		if (i % 7 === 0)
+			writes.push(i % 2 ? table.delete('k/a') : table.deletePrefix('k/'));
+	}
+	await table.sync();
+	assert.deepEqual(texts(await table.list()), ['k/a=299']);
+
+	const versions = await Promise.all(writes);
+	assert.deepEqual(versions, versions.toSorted((a, b) => a - b));
+});
+
+privateTest('the timeout of the table limits no function, lock or watch', async (open) => {
+	const table = await open({ timeout: 2000 });
+	const next = (await table.watch('k')).next();
+	let second;
+
+	await table.lock('L', () => {
+		second = table.lock('L', () => 'second');
+		return table.transact(async (txn) => txn.put('k', await sleep(2100, 'v')));
+	});
+	assert.deepEqual([await second, (await next).value.string()], ['second', 'v']);
+});
+
 privateTest('a transaction ends at its limits, and is unusable afterwards', async (open) => {
 	const table = await open(), controller = new AbortController();
 	let kept;
@@ -270,6 +297,34 @@ privateTest('a leader leads again after a loss, until its signal aborts', async 
 	await assert.rejects(table.lead('L', () => { throw new Error('own'); }), /own/);
 });
 
+privateTest('a leader leads again whatever the loss makes it throw', async (open, log) => {
+	const table = await open(), other = await open();
+	let terms = 0;
+
+	const leading = table.lead('L', async ({ signal }) => {
+		if (++terms === 1)
+			await once(signal, 'abort').then(() => { throw new Error('query cancelled'); });
+		return terms;
+	});
+	await until(() => terms === 1);
+	await other.delete('L');
+
+	assert.equal(await leading, 2);
+	assert.match(log.join(), /no longer leads "L".*query cancelled/);
+});
+
+privateTest('closing during a release loses the lock, and logs no error', async (open) => {
+	const errors = [], logger = { warn: assert.fail, error: (text) => errors.push(text) };
+
+	for (let i = 0; i < 20; i++) {
+		const table = await open({ logger });
+
+		await table.lock('L', () => { process.nextTick(() => table.close()); })
+			.catch((error) => assert.ok(error instanceof LockLost, error));
+	}
+	assert.deepEqual(errors, []);
+});
+
 privateTest('the end of a worker ends its locks, waits and transactions', async (open) => {
 	const table = await open({ private: 'process' });
 
@@ -360,6 +415,23 @@ test('tables: a write says why it waits, and never lands after its abort', async
 	await ringctl('ring add config order safe');
 	await table.sync();
 	assert.equal(await table.get('k'), undefined);
+});
+
+test('tables: the timeout of the table ends what waits through an outage', async (rig) => {
+	await using first = await openReal(rig);
+	await using table = await openTable(first.name, { timeout: 2000, logger: rig.logger });
+
+	await rig.killDaemon();
+	await until(() => table.get('k').then(() => false, (error) => error instanceof Unavailable));
+	const patient = table.put('k', 'patient', { timeout: Infinity });
+
+	await Promise.all([
+		table.put('k', 'v'), table.delete('k'), table.sync(), table.transact(assert.fail),
+	].map((wait) => assert.rejects(wait, { name: 'Unavailable', code: 'ETIMEDOUT' })));
+	await rig.startDaemon();
+	await ringctl('ring add config order safe');
+	await patient;
+	assert.deepEqual(texts(await table.list()), ['k=patient']);
 });
 
 test('tables: a program ends by itself after a failed open and after closing', async (rig) => {

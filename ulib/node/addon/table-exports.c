@@ -9,6 +9,8 @@
 #define ARRAY_SIZE(array)	(sizeof(array) / sizeof(*(array)))
 /* A read stores the value in the caller's buffer, and the version as a double after that. */
 #define SCRATCH_SIZE		(DMRING_TABLE_VALUE_MAX + sizeof(double))
+/* The copy of a larger batch would delay the event loop. */
+#define COPY_MAX		(1024 * 1024)
 
 /* ---- arguments and results ---- */
 
@@ -51,12 +53,23 @@ static napi_value end(struct args *args, __s64 ret)
 	return dmring_args_end(args, dmring_js_number(args->env, ret));
 }
 
-/* A Buffer with the records, or undefined if there are none. It frees them. */
+static void free_records(napi_env env, void *records, void *hint)
+{
+	free(records);
+}
+
+/* A Buffer with the records, or undefined if there are none. It takes them. */
 static napi_value end_with_batch(struct args *args, struct dmring_table_batch batch)
 {
 	struct dmring_mux_batch records = { batch.records, batch.size };
-	napi_value value = dmring_js_batch(args->env, &records);
+	napi_value value;
 
+	if (batch.size > COPY_MAX &&
+	    !napi_create_external_buffer(args->env, batch.size, batch.records, free_records, NULL,
+					 &value))
+		return dmring_args_end(args, value);
+
+	value = dmring_js_batch(args->env, &records);
 	free(batch.records);
 	return dmring_args_end(args, value);
 }
@@ -522,7 +535,7 @@ static const struct {
 	CONSTANT(LEASE), CONSTANT(MUX_PREFIX), CONSTANT(MUX_CONTENTS), CONSTANT(MUX_TRY),
 	CONSTANT(MUX_RESULT), CONSTANT(MUX_READY), CONSTANT(MUX_LOST), CONSTANT(MUX_LOG),
 	CONSTANT(MUX_END), CONSTANT(MUX_PUT), CONSTANT(MUX_DEL), CONSTANT(MUX_RELOAD),
-	CONSTANT(MUX_STALE), CONSTANT(MUX_FAILED),
+	CONSTANT(MUX_STALE), CONSTANT(MUX_FAILED), CONSTANT(MUX_IN_ORDER),
 };
 
 void dmring_node_export_tables(napi_env env, napi_value exports)

@@ -59,8 +59,9 @@ class Handle {
 	 * @param {string} name for messages
 	 * @param {{ name: string, flags: number, scope: number }} settings
 	 * @param {Logger} logger
+	 * @param {number} timeout for the operations that have none of their own
 	 */
-	constructor(name, settings, logger) {
+	constructor(name, settings, logger, timeout) {
 		this.openId = this.newId();
 		const table = native.tableOpen(this.openId, settings.name, settings.flags, settings.scope,
 			(batch) => this.#onBatch(batch));
@@ -69,6 +70,7 @@ class Handle {
 
 		this.name = name;
 		this.table = table;
+		this.timeout = timeout;
 		this.#logger = logger;
 	}
 
@@ -81,13 +83,13 @@ class Handle {
 	 * tells what has become of it.
 	 * @type {(id: number, what: string, limits: WaitOptions) => Promise<number>}
 	 */
-	wait(id, what, limits) {
+	wait(id, what, { timeout = this.timeout, signal }) {
 		return new Promise((resolve) => {
 			/** @type {Operation} */
 			const operation = { resolve, release: undefined, cancelled: undefined };
 
 			this.#pending.set(id, operation);
-			operation.release = limit(what, limits, (error) => {
+			operation.release = limit(what, { timeout, signal }, (error) => {
 				operation.cancelled ??= error;
 				native.tableCancel(this.table, id);
 			});

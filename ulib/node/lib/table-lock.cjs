@@ -4,6 +4,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { NO_OPTIONS, checkData, checkType } = require('./arguments.cjs');
+const { ERRNO } = require('./errors.cjs');
 const { checkStart } = require('./table-arguments.cjs');
 const { LockLost, checked, tableError } = require('./table-errors.cjs');
 const { native } = require('./table-native.cjs');
@@ -60,7 +61,7 @@ class Holder {
 	async acquire({ timeout = Infinity, signal }) {
 		try {
 			this.token = await this.#handle.wait(this.#id, WHAT,
-				{ timeout: timeout > 0 ? timeout : undefined, signal });
+				{ timeout: timeout > 0 ? timeout : Infinity, signal });
 		} catch (error) {
 			this.#handle.listeners.delete(this.#id);
 			throw error;
@@ -108,12 +109,15 @@ class Holder {
 				this.check();
 			checked(result);
 
-			await this.#handle.wait(id, 'the release of the lock', NO_OPTIONS);
+			await this.#handle.wait(id, 'the release of the lock', { timeout: Infinity });
 			released.add(this.#hold);
 		} catch (error) {
-			if (!(error instanceof LockLost))
+			if (error instanceof LockLost)
+				this.onLost(error);
+			else if (this.#handle.isClosing)
+				this.onLost(new LockLost(ERRNO.ENOLCK, 'the lock is lost: the table is closed'));
+			else
 				throw error;
-			this.onLost(error);
 		} finally {
 			this.#handle.listeners.delete(this.#id);
 		}
@@ -167,13 +171,14 @@ function isFromLoss(error) {
 }
 
 /**
- * Runs `body` under the lock. A loss is a result, and any other failure is thrown.
+ * Runs `body` under the lock. A loss is a result, with the `error` that `body` has thrown if that
+ * is not just the loss. Any other failure is thrown.
  * @template T
  * @param {Handle} handle
  * @param {api.Data} key
  * @param {(lock: Lock) => T | PromiseLike<T>} body
  * @param {api.LockOptions} options
- * @returns {Promise<{ loss: DmringError } | { loss?: undefined, result: T }>}
+ * @returns {Promise<{ loss: DmringError, error?: unknown } | { loss?: undefined, result: T }>}
  */
 async function holdOnce(handle, key, body, options) {
 	const holder = new Holder(handle, key, options);
@@ -186,9 +191,9 @@ async function holdOnce(handle, key, body, options) {
 		result = await holder.run(() => body(new Lock(holder, options.signal)));
 	} catch (error) {
 		await holder.release().catch((cause) => handle.error('releasing a lock has failed', cause));
-		if (holder.loss && isFromLoss(error))
-			return { loss: holder.loss };
-		throw error;
+		if (!holder.loss)
+			throw error;
+		return isFromLoss(error) ? { loss: holder.loss } : { loss: holder.loss, error };
 	}
 
 	await holder.release();
@@ -203,11 +208,14 @@ async function lock(handle, key, body, options) {
 	const outcome = await holdOnce(handle, key, body, options);
 
 	if (outcome.loss)
-		throw outcome.loss;
+		throw outcome.error ?? outcome.loss;
 	return outcome.result;
 }
 
-/** @type {typeof lock} */
+/**
+ * The outage that takes the lock also fails the leader's reads, writes and calls, each in its way.
+ * @type {typeof lock}
+ */
 async function lead(handle, key, body, options) {
 	for (;;) {
 		const outcome = await holdOnce(handle, key, body, options);
@@ -217,7 +225,8 @@ async function lead(handle, key, body, options) {
 		checkStart(WHAT, { signal: options.signal });
 		if (!handle.isClosing)
 			handle.warn(`this process no longer leads "${Buffer.from(key)}", and is a candidate ` +
-				`again: ${outcome.loss.message}`);
+				`again: ${outcome.loss.message}` +
+				(outcome.error ? `; its function has failed with ${outcome.error}` : ''));
 	}
 }
 

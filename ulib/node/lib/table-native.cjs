@@ -46,7 +46,7 @@
  *
  * @typedef {'KERNEL' | 'PROCESS' | `TABLE_${'VALUE_MAX' | 'CREATE' | 'MEMORY' | 'LOCAL_READS' |
  *   'LEASE' | `MUX_${'PREFIX' | 'CONTENTS' | 'TRY' | 'RESULT' | 'READY' | 'LOST' | 'LOG' | 'END' |
- *   'PUT' | 'DEL' | 'RELOAD' | 'STALE' | 'FAILED'}`}`} Constant
+ *   'PUT' | 'DEL' | 'RELOAD' | 'STALE' | 'FAILED' | 'IN_ORDER'}`}`} Constant
  */
 
 /** @type {Functions & Record<Constant, number>} */

@@ -82,10 +82,11 @@ class Transaction {
 
 /**
  * Returns the function that tells what is left of the limits, or throws if nothing is.
- * @type {(options: api.WaitOptions) => (conflicts: number) => api.WaitOptions}
+ * The handle's timeout limits each wait and the repetitions, but not the first run of the function.
+ * @type {(handle: Handle, options: api.WaitOptions) => (conflicts: number) => api.WaitOptions}
  */
-function budgetOf({ timeout = Infinity, signal }) {
-	const end = performance.now() + timeout;
+function budgetOf(handle, { timeout, signal }) {
+	const end = performance.now() + (timeout ?? handle.timeout);
 
 	return (conflicts) => {
 		const limits = { timeout: end - performance.now(), signal };
@@ -93,7 +94,7 @@ function budgetOf({ timeout = Infinity, signal }) {
 		checkStart(WHAT, limits);
 		if (conflicts > 0 && limits.timeout <= 0)
 			throw new Unavailable(ERRNO.ETIMEDOUT, `${WHAT} has timed out; conflicts: ${conflicts}`);
-		return limits;
+		return timeout === undefined ? { signal } : limits;
 	};
 }
 
@@ -120,7 +121,7 @@ async function commit(handle, txn, limits) {
  * @returns {Promise<T>}
  */
 async function transact(handle, body, options) {
-	const limitsAfter = budgetOf(options);
+	const limitsAfter = budgetOf(handle, options);
 
 	for (let conflicts = 0; ; conflicts++) {
 		await handle.run(WHAT, limitsAfter(conflicts),

@@ -32,6 +32,7 @@ const LEAD_OPTIONS = new Set(['signal', 'value']);
 
 const READ = 'the read', WRITE = 'the write';
 const ENTRIES_PER_CHECK = 256;
+const DEFAULT_TIMEOUT = 30_000;
 
 /** @type {(name: string, options: api.TableOptions) => ConstructorParameters<typeof Handle>[1]} */
 function settingsOf(name, { create, memory, localReads, private: scope }) {
@@ -157,8 +158,9 @@ class Table {
 			checkData('the value', value);
 			checkStart(WRITE, options, PUT_OPTIONS);
 
+			const version = conditionOf(options), [ttl, flags] = lifeOf(options);
 			return this.#handle.run(WRITE, options, (id) => native.tablePut(this.#handle.table, id,
-				locks.currentGuard(), key, value, conditionOf(options), ...lifeOf(options)));
+				locks.currentGuard(), key, value, version, ttl, flags | native.TABLE_MUX_IN_ORDER));
 		});
 	}
 
@@ -189,8 +191,8 @@ class Table {
 	 *   => number | Promise<number>}
 	 */
 	#delete(key, version, flags, options) {
-		return this.#handle.run(WRITE, options,
-			(id) => native.tableDelete(this.#handle.table, id, locks.currentGuard(), key, version, flags));
+		return this.#handle.run(WRITE, options, (id) => native.tableDelete(this.#handle.table, id,
+			locks.currentGuard(), key, version, flags | native.TABLE_MUX_IN_ORDER));
 	}
 
 	/** @type {api.Table['sync']} */
@@ -256,14 +258,14 @@ function openTable(name, options = NO_OPTIONS) {
 	return fairly(async () => {
 		checkType('the name of the table', 'string', name);
 		checkStart('opening the table', options, OPEN_OPTIONS);
-		const { logger = console } = options;
+		const { logger = console, timeout = DEFAULT_TIMEOUT } = options;
 		checkType('logger.warn', 'function', logger?.warn);
 		checkType('logger.error', 'function', logger.error);
 		if (!native.tableOpen)
 			throw new DmringError(ERRNO.ENOTSUP, 'this addon was built without tables; install ' +
 				'libdmring-table, and install this package again');
 
-		const handle = new Handle(name, settingsOf(name, options), logger);
+		const handle = new Handle(name, settingsOf(name, options), logger, timeout);
 		await handle.wait(handle.openId, 'opening the table', options);
 		return new Table(handle, options);
 	});

@@ -34,25 +34,9 @@ static __s64 run_catch_up(struct dmt_job *job)
 	return dmt_mux_catch_up(job->mux, caa_container_of(job, struct read, job)->number);
 }
 
-static __s64 run_sync(struct dmt_job *job)
-{
-	return dmring_table_sync(job->mux->table, -1);
-}
-
 static void end_locked(struct dmt_job *job)
 {
 	free(caa_container_of(job, struct read, job));
-}
-
-static int start(struct dmring_table_mux *mux, const struct dmt_job_kind *kind, __u64 id)
-{
-	struct read *r = malloc(sizeof(*r));
-
-	if (!r)
-		return dmt_mux_no_memory();
-
-	r->number = dmt_mux_new_read(mux);
-	return dmt_job_start(mux, &r->job, kind, id);
 }
 
 int dmring_table_mux_catch_up(struct dmring_table_mux *mux, __u64 id)
@@ -60,15 +44,11 @@ int dmring_table_mux_catch_up(struct dmring_table_mux *mux, __u64 id)
 	static const struct dmt_job_kind kind = {
 		DMT_LANE_READ, DMT_DETACH, DMT_BEHIND_TEXT, run_catch_up, end_locked,
 	};
+	struct read *r = malloc(sizeof(*r));
 
-	return start(mux, &kind, id);
-}
+	if (!r)
+		return dmt_mux_no_memory();
 
-int dmring_table_mux_sync(struct dmring_table_mux *mux, __u64 id)
-{
-	static const struct dmt_job_kind kind = {
-		DMT_LANE_WRITE, DMT_INTERRUPT, NULL, run_sync, end_locked,
-	};
-
-	return start(mux, &kind, id);
+	r->number = dmt_mux_new_read(mux);
+	return dmt_job_start(mux, &r->job, &kind, id);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Puts, deletions, updates of locks, and the attempts of transactions */
+/* Puts, deletions, syncs, updates of locks, and the attempts of transactions */
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -9,7 +9,7 @@
 #define FIRST_PAUSE_US	1000	/* the longest pause after the second conflict; it then doubles */
 #define MAX_PAUSE_US	100000
 #define MAX_DOUBLINGS	7
-#define GUARD_MS	50	/* between looks at the locks while the handle is stale */
+#define GUARD_MS	50	/* between looks at the locks during a wait */
 #define UPDATE_MS	1000	/* the same for an update, which is then repeated */
 
 /**
@@ -18,6 +18,9 @@
  * @version: the condition
  * @txn: to commit; NULL once that has begun
  * @hold: the lock to update; holds a reference
+ * @is_ordered: it has DMRING_TABLE_MUX_IN_ORDER, which is not in @flags
+ * @awaited: the earlier write that it waits for, or NULL; protected by the multiplexer's lock
+ * @may_begin: is signalled when that has ended
  * @bytes: those of @key and @value
  */
 struct write {
@@ -32,14 +35,92 @@ struct write {
 	unsigned int conflicts;
 	struct dmring_txn *txn;
 	struct dmring_table_hold *hold;
+	bool is_ordered;
+	const struct write *awaited;
+	pthread_cond_t may_begin;
 	char bytes[];
 };
+
+static const struct dmt_job_kind writing;
+
+static struct write *as_write(struct dmt_job *job)
+{
+	return job->kind == &writing ? caa_container_of(job, struct write, job) : NULL;
+}
+
+/* ---- the order of writes ---- */
+
+static bool covers(const struct write *w, struct dmt_bytes key)
+{
+	if (w->flags & DMRING_TABLE_MUX_PREFIX)
+		key.len = MIN(key.len, w->key.len);
+	return !dmt_compare(w->key, key);
+}
+
+/* Jobs begin in their order, and the list of those that run has the latest first. */
+static const struct write *find_earlier_locked(struct write *w)
+{
+	struct cds_list_head *at, *end = &w->job.mux->running;
+
+	for (at = w->job.list.next; at != end; at = at->next) {
+		const struct write *other = as_write(cds_list_entry(at, struct dmt_job, list));
+
+		if (other && other->is_ordered && (covers(w, other->key) || covers(other, w->key)))
+			return other;
+	}
+	return NULL;
+}
+
+static int check_wanted(const struct write *w)
+{
+	char why[DMT_WHY_SIZE];
+
+	if (!dmt_is_interrupted())
+		return dmt_guard_check(&w->guard);
+
+	dmt_mux_find_obstacle(w->job.mux->table, why);
+	return dmring_fail(-ETIMEDOUT, "%s", *why ? why : writing.waits_for);
+}
+
+/* To send them in order would not be enough: write.c repeats a write after some conflicts. */
+static int await_earlier(struct write *w)
+{
+	struct dmring_table_mux *mux = w->job.mux;
+	int ret = 0;
+
+	pthread_mutex_lock(&mux->lock);
+	while (!ret && (w->awaited = find_earlier_locked(w))) {
+		dmt_cond_wait_ms(&w->may_begin, &mux->lock, GUARD_MS);
+		ret = check_wanted(w);
+	}
+	w->awaited = NULL;
+	pthread_mutex_unlock(&mux->lock);
+	return ret;
+}
+
+static void wake_later_locked(const struct write *w)
+{
+	struct dmt_job *job;
+
+	cds_list_for_each_entry(job, &w->job.mux->running, list) {
+		struct write *other = as_write(job);
+
+		if (other && other->awaited == w)
+			pthread_cond_signal(&other->may_begin);
+	}
+}
+
+/* ---- single writes ---- */
 
 static __s64 run_write(struct dmt_job *job)
 {
 	struct write *w = caa_container_of(job, struct write, job);
 	struct dmring_table *t = job->mux->table;
 	__s64 ret;
+
+	ret = w->is_ordered || w->flags & DMRING_TABLE_MUX_PREFIX ? await_earlier(w) : 0;
+	if (ret)
+		return ret;
 
 	ret = dmt_guard_enter(&w->guard, t);
 	if (!ret)
@@ -64,7 +145,11 @@ static void end_locked(struct dmt_job *job)
 {
 	struct write *w = caa_container_of(job, struct write, job);
 
+	if (w->is_ordered)
+		wake_later_locked(w);
+
 	release(w);
+	pthread_cond_destroy(&w->may_begin);
 	free(w);
 }
 
@@ -82,6 +167,10 @@ static int start(struct dmring_table_mux *mux, const struct dmt_job_kind *kind, 
 	}
 
 	*w = *like;
+	w->is_ordered = like->flags & DMRING_TABLE_MUX_IN_ORDER;
+	w->flags &= ~DMRING_TABLE_MUX_IN_ORDER;
+	dmt_cond_init(&w->may_begin);
+
 	bytes = w->bytes;
 	w->key = dmt_copy_bytes(&bytes, like->key);
 	w->value = dmt_copy_bytes(&bytes, like->value);
@@ -131,6 +220,19 @@ int dmring_table_mux_del(struct dmring_table_mux *mux, __u64 id,
 {
 	return start(mux, &writing, id, guard, &(struct write){
 		.call = del, .key = { key, key_len }, .version = version, .flags = flags,
+	});
+}
+
+static __s64 sync_table(struct dmring_table *t, struct write *w __attribute((unused)))
+{
+	return dmring_table_sync(t, -1);
+}
+
+/* The empty prefix makes it wait for all ordered writes. None waits for it. */
+int dmring_table_mux_sync(struct dmring_table_mux *mux, __u64 id)
+{
+	return start(mux, &writing, id, NULL, &(struct write){
+		.call = sync_table, .flags = DMRING_TABLE_MUX_PREFIX,
 	});
 }
 
