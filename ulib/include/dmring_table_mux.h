@@ -156,6 +156,13 @@ ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key
 int dmring_txn_list(struct dmring_txn *txn, const void *prefix, size_t len,
 		    struct dmring_table_batch *batch) DMRING_MUST_CHECK;
 
+/* The next part of that list, for an event loop: about 64 KiB of the entries after key @after,
+ * which is empty at first. An empty batch is the end. It reads only the snapshot, without the
+ * transaction's writes, and adds no condition.
+ */
+int dmring_txn_list_after(struct dmring_txn *txn, const void *prefix, size_t len, const void *after,
+			  size_t after_len, struct dmring_table_batch *batch) DMRING_MUST_CHECK;
+
 /* ---- writing ---- */
 
 /* Operation @id: dmring_table_put_if(), or dmring_table_put_ttl() if @ttl_ms is not 0 */

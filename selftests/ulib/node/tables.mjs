@@ -66,6 +66,29 @@ privateTest('an entry owns its data, and a key is copied at the call', async (op
 	assert.deepEqual([await table.ttl('other'), await table.ttl('absent')], [Infinity, undefined]);
 });
 
+privateTest('a long list has one snapshot, without expired entries and tickets', async (open) => {
+	const table = await open(), other = await open();
+	const keys = Array.from({ length: 20_000 }, (_, i) => `k/${String(i).padStart(5, '0')}`);
+	const listed = async (prefix) => (await table.list(prefix)).map(({ key }) => key);
+
+	await table.transact((txn) => ['j', 'l', ...keys].forEach((key) => txn.put(key, 'v')));
+	await table.put('k/10000x', '', { ttl: 1 });
+	await until(async () => !await table.get('k/10000x'));
+
+	let waiting;
+	await table.lock('m', async () => {
+		const version = await table.transact((txn) => txn.version);
+
+		waiting = other.lock('m', () => {});
+		await until(async () => await table.transact((txn) => txn.version) > version);
+		assert.deepEqual(await listed(''), ['j', ...keys, 'l', 'm']);
+	});
+	await waiting;
+
+	const [before] = await Promise.all([listed('k/'), other.deletePrefix('k/')]);
+	assert.deepEqual(before, before.length > 0 ? keys : []);
+});
+
 privateTest('a signal that has aborted begins nothing', async (open) => {
 	const table = await open(), options = { signal: AbortSignal.abort('why') };
 

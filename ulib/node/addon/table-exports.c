@@ -346,6 +346,19 @@ static napi_value js_txn_list(napi_env env, napi_callback_info info)
 	return ret ? end(&args, ret) : end_with_batch(&args, batch);
 }
 
+static napi_value js_txn_list_after(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct transaction *x = begin_txn(&args, env, info);
+	struct bytes prefix = dmring_arg_bytes(&args);
+	struct bytes after = dmring_arg_bytes(&args);
+	struct dmring_table_batch batch = {};
+	int ret = args.error ?: dmring_txn_list_after(x->txn, prefix.data, prefix.len, after.data,
+						      after.len, &batch);
+
+	return ret ? end(&args, ret) : end_with_batch(&args, batch);
+}
+
 static napi_value js_txn_ttl(napi_env env, napi_callback_info info)
 {
 	struct args args;
@@ -517,6 +530,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "txnVersion", .method = js_txn_version },
 	{ .utf8name = "txnGet", .method = js_txn_get },
 	{ .utf8name = "txnList", .method = js_txn_list },
+	{ .utf8name = "txnListAfter", .method = js_txn_list_after },
 	{ .utf8name = "txnTtl", .method = js_txn_ttl },
 	{ .utf8name = "txnPut", .method = js_txn_put },
 	{ .utf8name = "txnDelete", .method = js_txn_delete },

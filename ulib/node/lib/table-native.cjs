@@ -37,6 +37,7 @@
  * @property {(x: TxnHandle) => Result} txnVersion
  * @property {(x: TxnHandle, key: Data, scratch: Buffer) => Result} txnGet
  * @property {(x: TxnHandle, prefix: Data) => Buffer | undefined | Failure} txnList
+ * @property {(x: TxnHandle, prefix: Data, after: Data) => Buffer | undefined | Failure} txnListAfter
  * @property {(x: TxnHandle, key: Data) => Result} txnTtl
  * @property {(x: TxnHandle, key: Data, value: Data, ttl: number, flags: number) => Result} txnPut
  * @property {(x: TxnHandle, key: Data) => Result} txnDelete

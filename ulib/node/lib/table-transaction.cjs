@@ -10,9 +10,11 @@ const { ConditionFailed, Unavailable, checked, tableError } = require('./table-e
 const { currentGuard } = require('./table-lock.cjs');
 const { native } = require('./table-native.cjs');
 const { entriesOf, entryFrom, scratch } = require('./table-records.cjs');
+const { isTurnOver, nextTurn } = require('./turns.cjs');
 
 /**
  * @import * as api from '../api.cjs'
+ * @import { Failure } from './native.cjs'
  * @import { Handle } from './table-handle.cjs'
  * @import { TxnHandle } from './table-native.cjs'
  */
@@ -20,13 +22,30 @@ const { entriesOf, entryFrom, scratch } = require('./table-records.cjs');
 const WHAT = 'the transaction';
 const PUT_OPTIONS = new Set(['ttl', 'lease']);
 
-/** @type {(txn: TxnHandle, prefix: api.Data) => Buffer | undefined} */
-function listIn(txn, prefix) {
-	const batch = native.txnList(txn, prefix);
-
+/** @type {(batch: Buffer | undefined | Failure) => api.Entry[]} */
+function listOf(batch) {
 	if (batch && 'errno' in batch)
 		throw tableError(batch);
-	return batch;
+	return [...entriesOf(batch)];
+}
+
+/**
+ * Lists a snapshot in parts, between which the event loop runs.
+ * @type {(txn: TxnHandle, prefix: api.Data) => Promise<api.Entry[]>}
+ */
+async function listIn(txn, prefix) {
+	/** @type {api.Entry[]} */
+	const entries = [];
+
+	for (;;) {
+		const part = listOf(native.txnListAfter(txn, prefix, entries.at(-1)?.rawKey ?? ''));
+		if (part.length === 0)
+			return entries;
+
+		entries.push(...part);
+		if (isTurnOver())
+			await nextTurn();
+	}
 }
 
 /** @type {(txn: TxnHandle, key: api.Data) => number | undefined} */
@@ -56,7 +75,7 @@ class Transaction {
 	/** @param {api.Data} prefix */
 	list(prefix = '') {
 		checkData('the prefix', prefix);
-		return [...entriesOf(listIn(this.#txn, prefix))];
+		return listOf(native.txnList(this.#txn, prefix));
 	}
 
 	/** @param {api.Data} key */

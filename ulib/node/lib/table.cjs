@@ -12,7 +12,7 @@ const { tableError } = require('./table-errors.cjs');
 const { Handle } = require('./table-handle.cjs');
 const locks = require('./table-lock.cjs');
 const { native } = require('./table-native.cjs');
-const { entriesOf, entryFrom, scratch } = require('./table-records.cjs');
+const { entryFrom, scratch } = require('./table-records.cjs');
 const { listIn, transact, ttlIn } = require('./table-transaction.cjs');
 const watches = require('./table-watch.cjs');
 const { isTurnOver, nextTurn, rejected } = require('./turns.cjs');
@@ -31,7 +31,6 @@ const LOCK_OPTIONS = waitOptions('value');
 const LEAD_OPTIONS = new Set(['signal', 'value']);
 
 const READ = 'the read', WRITE = 'the write';
-const ENTRIES_PER_CHECK = 256;
 const DEFAULT_TIMEOUT = 30_000;
 
 /** @type {(name: string, options: api.TableOptions) => ConstructorParameters<typeof Handle>[1]} */
@@ -116,7 +115,7 @@ class Table {
 	}
 
 	/**
-	 * @type {<T>(read: (txn: TxnHandle, key: api.Data) => T, key: api.Data,
+	 * @type {<T>(read: (txn: TxnHandle, key: api.Data) => T | Promise<T>, key: api.Data,
 	 *   options: api.WaitOptions) => Promise<T>}
 	 */
 	async #inSnapshot(read, key, options) {
@@ -127,7 +126,7 @@ class Table {
 		if (txn.errno !== undefined)
 			throw tableError(txn);
 		try {
-			return read(txn, own);
+			return await read(txn, own);
 		} finally {
 			native.txnAbort(txn);
 		}
@@ -136,13 +135,7 @@ class Table {
 	/** @type {api.Table['list']} */
 	async list(prefix = '', options = NO_OPTIONS) {
 		checkData('the prefix', prefix);
-		const entries = [];
-
-		for (const entry of entriesOf(await this.#inSnapshot(listIn, prefix, options))) {
-			if (entries.push(entry) % ENTRIES_PER_CHECK === 0 && isTurnOver())
-				await nextTurn();
-		}
-		return entries;
+		return this.#inSnapshot(listIn, prefix, options);
 	}
 
 	/** @type {api.Table['ttl']} */

@@ -6,6 +6,8 @@
 
 #include "mux.h"
 
+#define PART_BYTES	(64 * 1024)
+
 #define ALIGNMENT	8
 
 void dmt_record_add(struct dmt_buf *to, struct dmring_table_record head, struct dmt_bytes key,
@@ -79,4 +81,43 @@ int dmring_txn_list(struct dmring_txn *txn, const void *prefix, size_t len,
 
 	*batch = (struct dmring_table_batch){ list.data, list.len };
 	return ret;
+}
+
+/* A list that ends after PART_BYTES */
+struct part {
+	struct dmt_bytes prefix;
+	__u64 now;
+	struct dmt_buf list;
+};
+
+static int add_to_part(const struct dmt_entry *e, void *arg)
+{
+	struct part *part = arg;
+	struct dmring_entry shown;
+
+	if (part->list.len >= PART_BYTES || !dmt_has_prefix(e, part->prefix))
+		return 1;
+	if (dmt_is_ticket(e) || dmt_is_expired(e, part->now))
+		return 0;
+
+	shown = dmt_entry_show(e, false);
+	return add_entry(&shown, &part->list);
+}
+
+int dmring_txn_list_after(struct dmring_txn *txn, const void *prefix, size_t len, const void *after,
+			  size_t after_len, struct dmring_table_batch *batch)
+{
+	struct part part = { .prefix = { prefix, len }, .now = txn->view.now };
+	const struct dmt_node *root = txn->view.root;
+	int ret = dmt_usable(txn->table) ?: dmt_check_prefix(len);
+
+	if (!ret && after_len)
+		ret = dmt_tree_each_after(root, DMT_BYTES(after, after_len), add_to_part, &part);
+	else if (!ret)
+		ret = dmt_tree_each(root, part.prefix, add_to_part, &part);
+	if (ret < 0)
+		dmt_buf_free(&part.list);
+
+	*batch = (struct dmring_table_batch){ part.list.data, part.list.len };
+	return ret < 0 ? ret : 0;
 }
