@@ -30,6 +30,7 @@ func (c *Conn) Drain(ctx context.Context) error {
 	if c.isInHandler(ctx) {
 		return nil
 	}
+	c.leaveSubscriptions(goroutineID())
 
 	select {
 	case <-c.left:
@@ -84,6 +85,18 @@ func (c *Conn) finishDrain() {
 			return
 		case <-ticker.C:
 			c.endAbandonedSubscriptions()
+		}
+	}
+}
+
+// leaveSubscriptions notes that this goroutine cannot read on, because it waits for the drain.
+func (c *Conn) leaveSubscriptions(reader uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, s := range c.subscriptions {
+		if reader != 0 && s.reader.Load() == reader {
+			s.hasLeft.Store(true)
 		}
 	}
 }

@@ -262,7 +262,8 @@ func TestADrainWaitsForAReaderThatHasReturned(t *testing.T) {
 
 	ctx, cancel = context.WithTimeout(background, 500*time.Millisecond)
 	defer cancel()
-	matches(t, reader.Drain(ctx), context.DeadlineExceeded)
+	matches(t, receive(t, async(func() error { return reader.Drain(ctx) })),
+		context.DeadlineExceeded)
 	receive(t, reader.Done())
 	says(t, reader.Err(), `the reader of topic "t"`)
 }

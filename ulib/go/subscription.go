@@ -6,12 +6,16 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 )
 
 // A payload of this size is most of its batch, so a copy would free little.
 const largePayload = 64 << 10
+
+// So many calls of Next note their goroutine in any case; see noteReader.
+const identifiedReads = 1024
 
 // A Message is a received message. It belongs to its receiver, and stays valid.
 type Message struct {
@@ -40,8 +44,9 @@ type Subscription struct {
 	ready   chan struct{} // has an element if the reader must look again
 	turn    chan struct{} // has an element while a call of Next is the reader
 
-	isStopped   atomic.Bool // by Unsubscribe or Close
-	isCancelled atomic.Bool // the last call of Next has ended with context.Canceled
+	isStopped atomic.Bool   // by Unsubscribe or Close
+	hasLeft   atomic.Bool   // the last caller of Next was cancelled, or waits for the drain
+	reader    atomic.Uint64 // the ID of that goroutine; 0 if it is unknown
 
 	// The reader has yet to get the last unread bytes of taken, which Conn.mu protects.
 	taken  batch
@@ -50,6 +55,7 @@ type Subscription struct {
 	// Only the reader uses these. With a handler, that is its goroutine.
 	records   batch
 	lastTopic string
+	reads     uint64
 }
 
 // Subscribe subscribes to a topic of 1 to 255 bytes; see also [Prefix]. Every message that is
@@ -160,18 +166,18 @@ func (s *Subscription) wake() {
 // [ErrClosed] after the end of the subscription or of its connection.
 //
 // A drain counts a message as handled at the next call of Next. So it waits until the reader gets
-// ErrClosed, unsubscribes, or is cancelled. In the last two cases, the drain fails if that
-// leaves messages unread. So a loop must not use the context of the signal that starts the drain.
-// A reader that wants no further message must unsubscribe before the drain.
+// ErrClosed, unsubscribes, is cancelled, or calls Drain itself. The drain fails if that leaves
+// messages unread. So a loop must not use the context of the signal that starts the drain. A reader
+// in another goroutine that wants no further message must unsubscribe before the drain.
 func (s *Subscription) Next(ctx context.Context) (*Message, error) {
 	m, err := s.nextInTurn(ctx)
-	s.isCancelled.Store(err != nil && err.condition == context.Canceled)
+	s.hasLeft.Store(err != nil && err.condition == context.Canceled)
 	return m, err.in("receive", s.topic)
 }
 
-// isAbandoned reports whether the reader was cancelled, and no other one has followed.
+// isAbandoned reports whether the reader has left, and no other one has followed.
 func (s *Subscription) isAbandoned() bool {
-	return s.isCancelled.Load() && len(s.turn) == 0
+	return s.hasLeft.Load() && len(s.turn) == 0
 }
 
 func (s *Subscription) nextInTurn(ctx context.Context) (*Message, *Error) {
@@ -185,11 +191,35 @@ func (s *Subscription) nextInTurn(ctx context.Context) (*Message, *Error) {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
-		s.isCancelled.Store(false)
+		defer s.noteReader()
+		s.hasLeft.Store(false)
 		return s.next(ctx)
 	case <-ctx.Done():
 		return nil, contextError(ctx)
 	}
+}
+
+// noteReader lets Drain tell whether its caller is the reader. That takes microseconds, so a busy
+// reader does it only at the end of a batch. A drain waits for an unknown reader.
+func (s *Subscription) noteReader() {
+	s.reads++
+	if s.reads <= identifiedReads || len(s.records) == 0 {
+		s.reader.Store(goroutineID())
+	} else if s.reader.Load() != 0 {
+		s.reader.Store(0)
+	}
+}
+
+// goroutineID returns the number in "goroutine 7 [running]:". Go has no other name for its caller.
+func goroutineID() (id uint64) {
+	var text [32]byte
+	for _, digit := range text[len("goroutine "):runtime.Stack(text[:], false)] {
+		if digit < '0' || digit > '9' {
+			break
+		}
+		id = 10*id + uint64(digit-'0')
+	}
+	return id
 }
 
 func (s *Subscription) next(ctx context.Context) (*Message, *Error) {

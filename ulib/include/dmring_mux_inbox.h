@@ -46,8 +46,9 @@ int dmring_mux_open_inbox(struct dmring_mux **mux, const char *name,
 
 /* Say whether a reader is going to take from queue @id. If not, a drain does not wait for it. The
  * inbox then also delays no sender: it keeps the last 16 MiB, after a gap. It starts that way.
+ * A drain counts the @unhandled messages, which the binding has taken, as unread too.
  */
-void dmring_mux_attend(struct dmring_mux *mux, __u64 id, int is_attended);
+void dmring_mux_attend(struct dmring_mux *mux, __u64 id, int is_attended, size_t unhandled);
 
 /* Leave these @kinds of DMRING_PAUSE_* in the connection, besides what the limits leave there. */
 void dmring_mux_hold(struct dmring_mux *mux, unsigned int kinds);

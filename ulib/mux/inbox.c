@@ -52,10 +52,12 @@ void dmring_mux_free_inbox(struct dmring_mux *m)
 	free(m->inbox);
 }
 
-void dmring_mux_attend(struct dmring_mux *mux, __u64 id, int is_attended)
+void dmring_mux_attend(struct dmring_mux *mux, __u64 id, int is_attended, size_t unhandled)
 {
 	struct queue *q = dmring_mux_find_queue(mux, id);
 
+	if (q)
+		q->unhandled = unhandled;
 	if (!q || (q->has_reader == !!is_attended && (id || q->is_spare == !is_attended)))
 		return;
 

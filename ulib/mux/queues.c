@@ -333,6 +333,7 @@ void dmring_mux_dequeue(struct dmring_mux *m, struct queue *q, struct dmring_mux
 
 	q->has_reader = true;
 	q->skipped = 0;
+	q->unhandled = 0;
 	if (q->dropped_at) {
 		report_dropped(q, batch);
 		return;
@@ -456,5 +457,5 @@ void dmring_mux_count_unread(struct dmring_mux *m)
 	struct queue *q;
 
 	cds_list_for_each_entry(q, &m->queues.busy, busy_node)
-		dmring_mux_count_discarded(m, q, 0);
+		dmring_mux_count_discarded(m, q, q->unhandled);
 }

@@ -15,6 +15,7 @@
  * @record_ns: how long its reader needs for a record; 0 if that is unknown, or if it keeps up
  * @sampled: the records that it has taken since @sampled_at (ns), for the next such figure
  * @skipped: the records that were dropped here since its reader last took any
+ * @unhandled: the messages that the binding has taken, and that its reader has left there
  * @topic: for error messages: @topic_len bytes, or NULL for the messages without a topic
  * @dropped_at: the arrival (ns) of the last record that it has dropped while it was spare; 0 once
  *              its reader has got the gap
@@ -36,6 +37,7 @@ struct queue {
 	__u64 sampled;
 	__u64 sampled_at;
 	size_t skipped;
+	size_t unhandled;
 	__u64 dropped_at;
 	const char *topic;
 	size_t topic_len;

@@ -217,7 +217,7 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	/**
 	 * Withdraws all services, finishes what has arrived, confirms all messages, and closes. After
 	 * `timeout` (30 s) or `signal`, it closes and rejects. The timeout names what is unfinished.
-	 * ENOMSG: a subscription has ended during the drain, and has discarded messages.
+	 * ENOMSG: messages are unread, because their subscription has ended or their reader has left.
 	 *
 	 * If a handler calls it and still runs 100 ms later, it resolves then; `closed` tells the rest.
 	 */

@@ -80,7 +80,7 @@ test('a loop gets what has arrived before a drain, and then ends', async (rig) =
 	await ring.publish('t', 'a');
 	await probe.next();
 	probe.unsubscribe();
-	await ring.drain();
+	await assert.rejects(ring.drain(), { code: 'ENOMSG', message: /1 unread message/ });
 	assert.deepEqual([await texts, await textsOf(late)], [['a'], ['a']]);
 });
 

@@ -169,15 +169,15 @@ test('the caller of a loop is not taken for that loop', async (rig) => {
 	await Promise.all([work(), ring.drain()]);
 });
 
-test('a drain logs how many messages a reader has left', async (rig) => {
+test('disposing logs how many messages a reader has left', async (rig) => {
 	const ring = await rig.connect();
 	const [reader, probe] = [await ring.subscribe('t'), await ring.subscribe('t')];
 
 	for (const text of 'abc')
 		await Promise.all([ring.publish('t', text), probe.next()]);
 	await reader.next();
-	await ring.drain();
-	assert.match(rig.log.join(), /left 2 unread messages in the iterator of topic "t"/);
+	await ring[Symbol.asyncDispose]();
+	assert.match(rig.log.join(), /2 unread messages, first those of topic "t"/);
 	assert.equal((await reader.next()).value.string(), 'b');
 });
 

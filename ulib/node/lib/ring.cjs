@@ -323,8 +323,15 @@ class Ring extends EventEmitter {
 			throw error;
 	}
 
-	[Symbol.asyncDispose]() {
-		return this.drain();
+	/** Leaving the block ends the program's reading, so unread messages are no surprise. */
+	async [Symbol.asyncDispose]() {
+		try {
+			await this.drain();
+		} catch (error) {
+			if (!(error instanceof DmringError) || error.code !== 'ENOMSG')
+				throw error;
+			this.#connection.warn(error.message);
+		}
 	}
 }
 

@@ -17,11 +17,14 @@ const { isTurnOver, nextTurn, waitInLine } = require('./turns.cjs');
  * @import { Connection } from './connection.cjs'
  * @typedef {api.SubscribeOptions['onGap']} OnGap
  * @typedef {IteratorResult<api.Message, undefined>} Step
- * @typedef {{ queue: Queue, hasBegun: boolean, mayAwaitDrain: boolean }} Loop a `for await` loop
+ * @typedef {{ queue: Queue, hasBegun: boolean, mayAwaitDrain: boolean }} Loop
+ *   a `for await` loop, or one call of next() outside such a loop
  */
 
-// How long a drain waits for the next read of an iterator, if there may never be one
+// How long a drain waits for a first read, and for a reader that may be awaiting that drain
 const PATIENCE_MS = 1000;
+// A context remembers so many loops. A drain takes earlier ones for those of another task.
+const LOOPS_MAX = 256;
 /** @type {Step} */
 const DONE = Object.freeze({ done: true, value: undefined });
 
@@ -30,6 +33,14 @@ const DONE = Object.freeze({ done: true, value: undefined });
  * @type {AsyncLocalStorage<Loop[]>}
  */
 const currentLoops = new AsyncLocalStorage();
+
+/** @param {Loop} loop */
+function enter(loop) {
+	const outer = currentLoops.getStore()?.filter(({ queue }) =>
+		!queue.isEnded && queue !== loop.queue) ?? [];
+
+	currentLoops.enterWith([...outer.slice(1 - LOOPS_MAX), loop]);
+}
 
 /**
  * Only the loop reads its first step. next() runs in a context that the loop's caller may share.
@@ -40,9 +51,7 @@ function firstStep(loop, value) {
 	return {
 		done: false,
 		get value() {
-			const outer = currentLoops.getStore()?.filter(({ queue }) => !queue.isEnded) ?? [];
-
-			currentLoops.enterWith([...outer.filter(({ queue }) => queue !== loop.queue), loop]);
+			enter(loop);
 			return value;
 		},
 	};
@@ -109,11 +118,11 @@ class Queue {
 		return item;
 	}
 
-	/** Ends the subscription, and keeps what has arrived. */
-	finish() {
+	/** Ends the subscription, and keeps what has arrived. A drain reports that unless it is read. */
+	finish(willBeRead = true) {
 		while (this.#take())
 			continue;
-		this.#unsubscribe(0);
+		this.#unsubscribe(willBeRead ? 0 : this.unread);
 	}
 
 	discard() {
@@ -218,6 +227,11 @@ class MessageIterator {
 	#reads = 0;
 	/** @type {Loop | undefined} */
 	#loop;
+	/**
+	 * The last call of next() without a loop, unless it was aborted
+	 * @type {Loop | undefined}
+	 */
+	#singleRead;
 
 	/**
 	 * @param {Queue} queue
@@ -232,7 +246,8 @@ class MessageIterator {
 				queue.claim();
 				this.#limitDrain();
 			},
-			onEnd: (error) => this.#finish(error),
+			// Messages that another reader has left are no failure of this one.
+			onEnd: (error) => this.#finish(error?.code === 'ENOMSG' ? undefined : error),
 			onClose: () => this.unsubscribe(),
 		});
 	}
@@ -250,10 +265,14 @@ class MessageIterator {
 		this.#reads++;
 		if (this.#loop)
 			this.#loop.mayAwaitDrain = false;
+		else
+			enter(this.#singleRead = { queue: this.#queue, hasBegun: true, mayAwaitDrain: false });
 		if (isTurnOver())
 			await nextTurn();
 
 		for (;;) {
+			if (options.signal?.aborted)
+				this.#singleRead = undefined;
 			throwIfAborted('the wait for a message', options);
 			const item = this.#runningOnGap ? undefined : this.#queue.shift();
 			if (item instanceof Message && this.#loop?.hasBegun === false)
@@ -292,7 +311,8 @@ class MessageIterator {
 			await this.#runningOnGap;
 		} catch (error) {
 			// A loop ends now, and does not call return().
-			this.#loop = undefined;
+			if (this.#loop)
+				this.#loop = this.#singleRead = undefined;
 			throw error;
 		} finally {
 			this.#runningOnGap = undefined;
@@ -316,6 +336,8 @@ class MessageIterator {
 			const end = (error) => {
 				this.#waiters.delete(end);
 				release?.();
+				if (limits.signal?.aborted)
+					this.#singleRead = undefined;
 				if (error)
 					reject(error);
 				else
@@ -339,20 +361,17 @@ class MessageIterator {
 		this.#wake();
 	}
 
-	/** A loop always reads again or unsubscribes, unless it waits for the drain itself. */
+	/** A reader has to read again or unsubscribe, unless it waits for the drain itself. */
 	get #willRead() {
-		if (this.#waiters.size > 0)
-			return true;
-		return this.#loop !== undefined && !this.#loop.mayAwaitDrain;
+		const reader = this.#loop ?? this.#singleRead;
+
+		return this.#waiters.size > 0 || (reader !== undefined && !reader.mayAwaitDrain);
 	}
 
 	/** The drain goes on without the reader, which may never come back for its messages. */
 	#leaveBehind() {
-		this.#finish();
-
-		const { connection, label, unread } = this.#queue;
-		if (unread > 0 && !this.#loop)
-			connection.warn(`the drain has left ${unread} unread messages in the iterator of ${label}`);
+		this.#queue.finish(this.#loop !== undefined);
+		this.#wake();
 	}
 
 	#limitDrain() {

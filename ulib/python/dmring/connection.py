@@ -282,7 +282,7 @@ class Connection(Resource):
     def free_queue(self, stream: Stream) -> None:
         """Discard what an ended subscription still has"""
         self.streams.pop(stream.id, None)
-        self.mux.discard(stream.id, len(stream.items))
+        self.mux.discard(stream.id, stream.count_messages())
         stream.items.clear()
 
     def _wake_readers(self) -> None:

@@ -170,7 +170,10 @@ class Member(Confirming):
             if stream.handler is None and stream.id != INBOX:
                 reader = stream.reader and stream.reader()
                 is_read = stream in looped or reader is not None and goes_on(reader)
-                self._connection.mux.attend(stream.id, bool(is_read or stream.waiters))
+                if is_read or stream.waiters:
+                    self._connection.mux.attend(stream.id, True)
+                else:
+                    self._connection.mux.leave(stream.id, stream.count_messages())
 
     def _check_drain_time(self, end: float, looped: Collection[Stream]) -> None:
         """The multiplexer knows best what it waits for, but a reader may outlast it."""

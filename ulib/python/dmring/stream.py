@@ -59,6 +59,10 @@ class Stream:
                 return message
         return None
 
+    def count_messages(self) -> int:
+        """Return how many of the items are no gaps"""
+        return sum(type(item) is Message for item in self.items.copy())
+
     def wake(self) -> None:
         """End all waits"""
         waiters, self.waiters = self.waiters, []

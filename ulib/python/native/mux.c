@@ -193,7 +193,14 @@ METHOD(fd, "", FAILS)
 
 METHOD(attend, "nn", IS_SILENT)
 {
-	dmring_mux_attend(self->mux, a[0].number, a[1].number);
+	dmring_mux_attend(self->mux, a[0].number, a[1].number, 0);
+	return done();
+}
+
+/* leave(id, unhandled) */
+METHOD(leave, "nn", IS_SILENT)
+{
+	dmring_mux_attend(self->mux, a[0].number, false, a[1].number);
 	return done();
 }
 
@@ -416,7 +423,8 @@ static PyObject *mux_new(PyTypeObject *type, PyObject *args, PyObject *keywords)
 #define ENTRY(name)	{ #name, (PyCFunction)(void (*)(void))mux_##name, METH_FASTCALL }
 
 static PyMethodDef methods[] = {
-	ENTRY(read), ENTRY(take), ENTRY(fd), ENTRY(attend), ENTRY(hold), ENTRY(pace_by_inbox),
+	ENTRY(read), ENTRY(take), ENTRY(fd), ENTRY(attend), ENTRY(leave), ENTRY(hold),
+	ENTRY(pace_by_inbox),
 	ENTRY(queue_requests), ENTRY(route), ENTRY(unroute), ENTRY(discard), ENTRY(route_inbox),
 	ENTRY(inbox_wants), ENTRY(remember), ENTRY(replay), ENTRY(change), ENTRY(publish),
 	ENTRY(flush), ENTRY(call), ENTRY(cancel), ENTRY(expire), ENTRY(reply), ENTRY(fail),

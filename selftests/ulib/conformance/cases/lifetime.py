@@ -145,6 +145,37 @@ def test_a_drain_fails_after_it_has_discarded_messages(driver):
     has(text, 'topic "orders"')
 
 
+def reader_of(driver, count, sent):
+    """Returns a connection, and the same within a task that has read some messages with next"""
+    ring = driver.connect()
+    messages, witness = ring.subscribe("orders", manual=True), ring.subscribe("orders")
+    ring.publish("orders", count=sent)
+    witness.take(sent)
+
+    reader = ring.within(ring.do("begin"))
+    equal([reader.do("next", target=messages.id).data for _ in range(count)], numbers(count))
+    return ring, reader
+
+
+def test_a_drain_waits_for_every_reader_but_its_caller(driver):
+    driver.needs("queues")
+    for count in 1, 5:
+        _, reader = reader_of(driver, count, sent=count)
+        reader.do("drain", timeout=20_000)
+
+    # The binding has taken the third message together with the second.
+    for sent, unread in (3, "1 unread message"), (7, "5 unread messages"):
+        _, reader = reader_of(driver, 2, sent=sent)
+        has(reader.start("drain", timeout=20_000).fails(errno.ENOMSG).text,
+            f'{unread}, first those of topic "orders"')
+
+    # Another task may still be working on its message, however long that takes.
+    ring, _ = reader_of(driver, 1, sent=1)
+    report = ring.start("drain", timeout=1300).fails()
+    assert report.errno in (errno.ETIME, errno.ETIMEDOUT), report
+    has(report.text, 'the reader of topic "orders"')
+
+
 def test_closing_a_server_fails_its_calls(driver):
     server = driver.connect()
     requests = server.serve("s", hold=1)

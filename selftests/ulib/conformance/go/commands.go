@@ -56,6 +56,12 @@ func (t *task) perform(cmd *command) (object, error) {
 		for _, s := range find[[]*dmring.Subscription](&objects, cmd.Target) {
 			s.Unsubscribe()
 		}
+	case "next":
+		m, err := find[[]*dmring.Subscription](&objects, cmd.Target)[0].Next(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return object{"data": m.Data}, nil
 	case "serve":
 		return nil, cmd.conn().Serve(ctx, cmd.Service, (&source{command: cmd}).onRequest,
 			dmring.MaxConcurrent(cmd.MaxRequests))
@@ -185,7 +191,7 @@ func subscribeAll(ctx context.Context, cmd *command) error {
 func (s *source) subscribe(ctx context.Context, suffix string) (sub *dmring.Subscription, err error) {
 	options := appendIf(nil, s.Prefix, dmring.Prefix())
 	var handler dmring.MessageHandler
-	if !s.Poll {
+	if !s.Poll && !s.Manual {
 		handler, options = s.onMessage, append(options, dmring.OnGap(s.onGap))
 	}
 

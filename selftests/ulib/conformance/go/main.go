@@ -35,6 +35,7 @@ type command struct {
 	Data                  []byte
 	Headers               dmring.Header
 	Confirm, Prefix, Poll bool
+	Manual                bool
 	Count, Head           *int
 	Size, Hold            int
 

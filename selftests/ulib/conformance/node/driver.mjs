@@ -122,6 +122,8 @@ async function poll(subscription, handler, onGap) {
 async function subscribeOne(ring, command, topic, handler) {
 	const onGap = () => print({ event: 'gap', source: command.id });
 	const options = { prefix: command.prefix, ...limitsOf(command) };
+	if (command.manual)
+		return ring.subscribe(topic, options);
 	if (!command.poll)
 		return ring.subscribe(topic, handler, { ...options, onGap });
 
@@ -202,6 +204,10 @@ const OPERATIONS = {
 	},
 
 	cancel: ({ target }) => objects.get(target).abort(),
+	async next({ target }, ring, result) {
+		result.data = (await objects.get(target)[0].next()).value.data.toString('base64');
+	},
+
 	drain: (command, ring) => ring.drain(limitsOf(command)),
 	close: (command, ring) => ring.close(),
 	flush: (command, ring, result, task) => task.position.flush(limitsOf(command)),

@@ -114,6 +114,8 @@ def do_subscribe(command):
     ring, prefix = command.member, bool(command.prefix)
     if command.topic is None:
         in_thread(read, command, ring)
+    elif command.manual:
+        objects[command.id] = [ring.subscribe(command.topic, prefix=prefix)]
     elif command.poll:
         objects[command.id] = [ring.subscribe(command.topic, prefix=prefix)]
         in_thread(read, command, *objects[command.id])
@@ -145,6 +147,7 @@ OPS = {
     "publish": do_publish,
     "subscribe": do_subscribe,
     "unsubscribe": do_unsubscribe,
+    "next": lambda c: c.result.update(data=objects[c.target][0].next().data),
     "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True,
                                       max_requests=c.max_requests),
     "call": do_call,

@@ -126,6 +126,8 @@ async def do_subscribe(command):
     ring, prefix = command.member, bool(command.prefix)
     if command.topic is None:
         in_task(read(command, ring))
+    elif command.manual:
+        objects[command.id] = [await ring.subscribe(command.topic, prefix=prefix)]
     elif command.poll:
         objects[command.id] = [await ring.subscribe(command.topic, prefix=prefix, background=True)]
         in_task(read(command, *objects[command.id]))
@@ -140,6 +142,10 @@ async def do_subscribe(command):
 async def do_unsubscribe(command):
     for subscription in objects.pop(command.target):
         await subscription.unsubscribe()
+
+
+async def do_next(command):
+    command.result["data"] = (await objects[command.target][0].next()).data
 
 
 async def do_call(command):
@@ -165,6 +171,7 @@ OPS = {
     "publish": do_publish,
     "subscribe": do_subscribe,
     "unsubscribe": do_unsubscribe,
+    "next": do_next,
     "serve": lambda c: c.member.serve(c.service, partial(on_request, c), request=True,
                                       max_requests=c.max_requests),
     "call": do_call,
