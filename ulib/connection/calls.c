@@ -20,6 +20,7 @@
 #define NEVER_OWN	(DMRING_REQUEST_OTHERS | DMRING_REQUEST_EACH)
 #define UNORDERED	(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE)
 #define READER_MS	250	/* for another thread to begin reading */
+#define DEADLOCK_S	10	/* for a call that replicas may be waiting for */
 
 /**
  * struct begun_call - a call of dmring_call_begin(); its request follows it
@@ -82,6 +83,7 @@ static inline void init_call(struct connection *c, struct own_call *call, enum c
 	call->is_done = false;
 	call->has_parts = false;
 	call->may_have_run = false;
+	call->has_own_deadline = false;
 	call->first_error = 0;
 	call->reply = NULL;
 	call->notice = NULL;
@@ -92,6 +94,31 @@ static inline void init_call(struct connection *c, struct own_call *call, enum c
 		call->loop = LOOP_IN_RING;
 		call->begun_at = now_ns();
 	}
+}
+
+/*
+ * Replicas whose handlers call their own service can all be waiting for each other. Unless the
+ * connection can serve such a call itself, only a deadline ends that.
+ */
+static __attribute((noinline)) void prevent_deadlock(struct connection *c, struct own_call *call)
+{
+	struct dmring_in_request *head = &call->queued.head;
+	__u32 service;
+
+	if (head->deadline || head->flags & DMRING_REQUEST_ONE_WAY)
+		return;
+	if (call->loop && c->loopback.is_promised)
+		return;
+	if (!call->loop && !dmring_loopback_serves(c, head->service, &service))
+		return;
+
+	head->deadline = deadline_in(DEADLOCK_S * 1000);
+	call->has_own_deadline = true;
+}
+
+static inline bool may_have_handlers(const struct connection *c)
+{
+	return c->serving.count || c->serving.has_one_way;
 }
 
 /* @call has entered the queue. The background thread must not rest while it may need a recall. */
@@ -150,6 +177,10 @@ static int timed_out(struct connection *c, const struct own_call *call, __u32 fl
 				   "request to service \"%s\" has timed out: " NO_QUORUM_TEXT "%s",
 				   service,
 				   flags & DMRING_REPLY_UNKNOWN ? "; the outcome is unknown" : "");
+	if (call->has_own_deadline)
+		return dmring_fail(-ETIMEDOUT,
+				   "request to own service \"%s\" had no reply within %d s, so its servers may be waiting for each other; pass a timeout, or see dmring_serve_self(3)",
+				   service, DEADLOCK_S);
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
 		return dmring_fail(-ETIMEDOUT,
 				   "one-way request to service \"%s\" failed: the ring has not taken it before the deadline%s",
@@ -263,6 +294,10 @@ int dmring_connection_call(struct dmring *r, const struct dmring_in_request *hea
 		call.queued.head.flags |= DMRING_REQUEST_OTHERS;
 		call.loop = LOOP_NONE;
 	}
+	if (may_have_handlers(c))
+		prevent_deadlock(c, &call);
+	if (call.has_own_deadline)
+		w.deadline = call.queued.head.deadline;
 
 	ret = send_at_once(c, &call) ? 0 : queue_call(c, &call);
 	if (ret)
@@ -419,6 +454,8 @@ static bool begin(struct begun_call *b, const struct dmring_in_request *head, si
 
 	init_call(c, call, CALL_BEGUN, head, b + 1, len);
 	call->response = &b->response;
+	if (may_have_handlers(c))
+		prevent_deadlock(c, call);
 	if (call->cookie && prepare_notice(c, call))
 		return unlock_with(c, false);
 

@@ -14,6 +14,7 @@
  */
 #include "inbox.h"
 #include "loopback.h"
+#include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
 
@@ -50,12 +51,18 @@ static bool can_serve(const struct connection *c)
 	return c->member && !is_dormant(c) && left_ms(load_relaxed(&c->drain_until));
 }
 
-/* The last server cannot refuse calls while it empties the queue, so nobody may call it back. */
+/*
+ * The last server cannot refuse calls while it empties the queue, so nobody may call it back.
+ * A ring that ignores the limits of services would pass the call to a full replica, beyond recall.
+ */
 bool dmring_loopback_skips_ring(const struct connection *c, const struct own_call *call)
 {
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
 		return false;
-	return c->drain_step == DRAIN_FETCHING && c->loopback.is_promised && can_serve(c);
+	if (!c->loopback.is_promised || !can_serve(c))
+		return false;
+	return c->drain_step == DRAIN_FETCHING ||
+	       (c->limits.full && !dmring_conn_ring_keeps_limits(c));
 }
 
 static bool keep(struct connection *c, struct own_call *call)

@@ -21,6 +21,7 @@ enum loop_state { LOOP_NONE, LOOP_IN_RING, LOOP_RETURNED, LOOP_SERVED };
  * @cookie: the program's
  * @has_parts: some of the reply has arrived
  * @may_have_run: it was sent, and then repeated
+ * @has_own_deadline: the program has given it no deadline, and the connection has added one
  * @first_error: the -errno with which it lost its first server and was repeated, or 0
  * @response: the result, except with CALL_STREAM. With CALL_BEGUN, @reply has its data
  * @reply: the reply so far, or NULL
@@ -36,6 +37,7 @@ struct own_call {
 	bool is_done;
 	bool has_parts;
 	bool may_have_run;
+	bool has_own_deadline;
 	int first_error;
 	struct dmring_response *response;
 	struct item *reply;

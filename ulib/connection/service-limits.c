@@ -29,6 +29,12 @@ unsigned int dmring_conn_places(const struct connection *c, __u32 service)
 	return earlier(c->opts.max_requests, limit ? limit->places : 0);
 }
 
+bool dmring_conn_ring_keeps_limits(const struct connection *c)
+{
+	return c->kernel && c->limits.count <= DMRING_OFFER_LIMITS &&
+	       load_relaxed(&c->kernel->s.kernel->marks) & DMRING_MARK_WATERMARK;
+}
+
 /* A draining server takes the requests that no other one can. */
 void dmring_conn_show_service_limits(struct connection *c)
 {

@@ -9,5 +9,7 @@
 unsigned int dmring_conn_places(const struct connection *c, __u32 service);
 /* Call this after a change of the limits, the member, the services or the drain. */
 void dmring_conn_show_service_limits(struct connection *c);
+/* False in process scope, on a host of release 1.4, and with more limits than the ring takes */
+bool dmring_conn_ring_keeps_limits(const struct connection *c);
 
 #endif /* DMRING_CONNECTION_SERVICE_LIMITS_H */

@@ -224,6 +224,45 @@ TEST(without_the_promise_a_full_pool_waits_for_its_replica)
 	}
 }
 
+static void *call_without_deadline(void *r)
+{
+	CHECK(dmring_call(r, "s", "inner", 5, NULL, 0, -1) >= 0);
+	return NULL;
+}
+
+static void answer_inner(struct dmring *r, bool has_deadline)
+{
+	const struct dmring_msg *m = expect_next(r, DMRING_REC_REQUEST, "inner");
+
+	EXPECT_EQ(has_deadline, m->left_ms >= 0);
+	EXPECT_EQ(true, m->left_ms <= 10000);
+	ASSERT_OK(dmring_reply(r, m->ref, "done", 4));
+}
+
+TEST(a_call_that_could_deadlock_replicas_gets_a_deadline)
+{
+	add_ring();
+	for (__u32 scope = DMRING_KERNEL; scope <= DMRING_PROCESS; scope++) {
+		struct dmring *full = full_replica(scope).r;
+		struct dmring *idle = connection(SERVES("s"), .scope = scope);
+		struct dmring_result *call = dmring_call_begin(full, "s", "inner", 5, 0, 0, -1);
+		pthread_t handler;
+
+		answer_inner(idle, true);
+		expect_result(call, 0, "done");
+
+		ASSERT_EQ(0, pthread_create(&handler, NULL, call_without_deadline, full));
+		answer_inner(idle, true);
+		ASSERT_EQ(0, pthread_join(handler, NULL));
+
+		/* With the promise, the connection can serve the call if the replica is busy. */
+		ASSERT_OK(dmring_serve_self(full));
+		call = dmring_call_begin(full, "s", "inner", 5, 0, 0, -1);
+		answer_inner(idle, false);
+		expect_result(call, 0, "done");
+	}
+}
+
 TEST(parallel_own_calls_keep_the_limit)
 {
 	add_ring();

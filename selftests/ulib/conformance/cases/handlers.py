@@ -241,6 +241,24 @@ def test_a_full_service_can_call_itself(driver):
     equal(call.result().data, b"nested")
 
 
+def test_full_replicas_do_not_wait_for_each_other(driver):
+    """No call has a deadline. A private ring knows no limits of services, like a host of 1.4."""
+    driver.needs("places")
+    for private in False, True:
+        client, held = driver.connect(private=private), []
+        for _ in range(2):
+            server = driver.connect(private=private)
+            server.serve("idle")
+            held.append((server, server.serve("s", hold=1, max_requests=1)))
+
+        calls = [client.start_call("s") for _ in held]
+        held = [(server, requests.next()) for server, requests in held]
+        nested = [server.within(request).start_call("s", "nested") for server, request in held]
+        for (_, request), call in zip(held, nested):
+            request.end(call.result().data)
+        equal([call.result().data for call in calls], [b"nested"] * 2)
+
+
 def test_an_expired_handler_frees_its_place(driver):
     driver.needs("places")
     client = driver.connect()
