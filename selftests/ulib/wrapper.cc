@@ -428,23 +428,28 @@ static dmr::ring ring_with_lost_job()
 	return r;
 }
 
+template <typename Action> static std::string stderr_of(Action action)
+{
+	const int saved = dup(STDERR_FILENO);
+	char log[256] = "";
+	int ends[2];
+
+	CHECK(!pipe(ends) && dup2(ends[1], STDERR_FILENO) >= 0);
+	action();
+	CHECK(dup2(saved, STDERR_FILENO) >= 0 && !close(ends[1]) && !close(saved));
+	CHECK(read(ends[0], log, sizeof(log) - 1) >= 0 && !close(ends[0]));
+	return log;
+}
+
 extern "C" void cxx_close()
 {
 	dmr::ring r = ring_with_lost_job();
-	char log[256] = "";
-	int ends[2];
 
 	CHECK(thrown_by([&] { r.close(); }) == ECONNRESET);
 	CHECK(thrown_by([&] { r.close(); }) == 0);
 	CHECK(thrown_by([&] { r.send("late"); }) == EINVAL);
 
-	const int saved = dup(STDERR_FILENO);
-
-	CHECK(!pipe(ends) && dup2(ends[1], STDERR_FILENO) >= 0);
-	ring_with_lost_job();
-	CHECK(dup2(saved, STDERR_FILENO) >= 0 && !close(ends[1]));
-	CHECK(read(ends[0], log, sizeof(log) - 1) > 0);
-	CHECK(std::string_view(log).find("requests may be lost") != std::string_view::npos);
+	CHECK(stderr_of(ring_with_lost_job).contains("requests may be lost"));
 }
 
 extern "C" void cxx_errors()
@@ -477,4 +482,28 @@ extern "C" void cxx_faults()
 
 	dmr::inject("faults", dmr::fault::recovery);
 	CHECK(r.has_quorum() && next().text() == "late");
+}
+
+extern "C" void cxx_quorum()
+{
+	dmr::ring plain("quorum", opts(0)), watcher("quorum", opts(DMRING_EVENTS));
+	const auto expect_gap = [&] { CHECK(thrown_by([&] { return plain.next(); }) == EOVERFLOW); };
+	const auto expect_event = [&](unsigned int what) {
+		dmr::message m;
+
+		do {
+			m = watcher.next(dmr::milliseconds(5000));
+			CHECK(m && m.is_event());
+		} while (m.event().what != what);
+	};
+
+	dmr::inject("quorum", dmr::fault::gap);
+	CHECK(stderr_of(expect_gap).empty());
+
+	dmr::inject("quorum", dmr::fault::no_quorum);
+	CHECK(stderr_of(expect_gap).contains("dmring: no quorum"));
+	CHECK(stderr_of([&] { expect_event(DMRING_EV_NO_QUORUM); }).contains("dmring: no quorum"));
+
+	dmr::inject("quorum", dmr::fault::recovery);
+	expect_event(DMRING_EV_QUORUM);
 }

@@ -12,7 +12,7 @@
  * message. A failed call throws one of its three subclasses.
  *
  * ring::close() confirms what was sent, and leaves the ring. So does the destructor, but it can
- * report a loss only on stderr.
+ * report a loss only on stderr. ring::next() also prints there when its host has lost the quorum.
  *
  * Threads: one thread at a time may receive, and any number may send and call meanwhile.
  */
@@ -576,10 +576,14 @@ public:
 		int ret = dmring_next(get(), &m, to_ms(timeout));
 
 		is_drained_ = ret == -ESHUTDOWN;
+		if (ret == -EOVERFLOW)
+			throw_gap();
 		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
 
 		last_ = m ? message(m, dmring_headers(get(), m)) : message();
+		if (m && last_.is_event() && last_.event().what == DMRING_EV_NO_QUORUM)
+			log_no_quorum();
 		if (m && last_.is_request())
 			detail::current_work = {get(), m->ref, last_.deadline()};
 		return last_;
@@ -740,6 +744,21 @@ private:
 				std::fprintf(stderr, "dmring: %s\n", dmring_why());
 		}
 	};
+
+	/* A loop that only goes on after a gap would leave no trace of the outage. */
+	static void log_no_quorum()
+	{
+		std::fputs("dmring: no quorum: this host is cut off from most other hosts\n", stderr);
+	}
+
+	[[noreturn]] void throw_gap() const
+	{
+		const error gap(EOVERFLOW);
+
+		if (dmring_quorum_get(get(), nullptr) == -ENOLINK)
+			log_no_quorum();
+		throw gap;
+	}
 
 	static void end_work(const dmring *reader)
 	{

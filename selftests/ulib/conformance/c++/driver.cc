@@ -524,7 +524,7 @@ int main()
 {
 	json().set("lacks", json()
 		.set("context", "dmring.hpp runs no handlers, so it has no context to keep apart")
-		.set("log", "dmring.hpp has no log; the program gets each error")
+		.set("log", "dmring.hpp has no log of handlers; the program gets each error")
 		.set("places", "dmring.hpp runs no handlers, so the program limits them")
 		.set("queues", "dmring.hpp has one loop, and no queue for each subscription")
 		.set("state events", "the loop gets DMRING_EV_NO_QUORUM, or a gap that says so")
