@@ -16,6 +16,7 @@
 #include "ring/member.h"
 
 #define DMRING_STATS_BUCKETS	256U
+#define DMRING_STATS_OFFERED	1024U
 #define DMRING_STATS_PERIOD_NS	(3ULL * NSEC_PER_SEC)
 #define DMRING_STATS_NO_TIME	U64_MAX	/* the clock was not read; later than any period */
 
@@ -68,6 +69,7 @@ struct dmring_stats_table {
 	struct dmring_call_counts *taking;	/* of the request that is being taken */
 	u64 taking_at;			/* ns: see dmring_rpc_batch_time() */
 	struct hlist_head by_name[DMRING_STATS_BUCKETS];
+	u32 offered[DMRING_STATS_OFFERED];	/* hashes of names that have had a server */
 };
 
 struct dmring_service;
@@ -79,6 +81,9 @@ struct dmring_service;
 struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char *name);
 /* The oldest entry whose serial number is at least @serial, or NULL */
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);
+
+/* Some host offers @name. If that ends, a gateway's calls of the name are still counted. */
+void dmring_stats_note_offer(struct dmring_ring *ring, const char *name);
 
 /*
  * A request or report of @m for @name is being taken: set table->taking. @service is the local

@@ -7,7 +7,7 @@
  * nobody serves. All further names share one entry.
  *
  * A gateway calls whatever name a web client invents. Monitoring would keep each of those for ever,
- * so such a member adds only names that are served.
+ * so such a member adds only names that are served, or have been.
  *
  * Locking: ring->lock.
  */
@@ -54,6 +54,23 @@ static bool is_served(struct dmring_ring *ring, const char *name)
 {
 	return dmring_services_find(ring, name) ||
 	       dmring_offers_first(&ring->rpc->exchange.offers, name);
+}
+
+/* A name may displace another one here. That matters only if no call has given it an entry. */
+void dmring_stats_note_offer(struct dmring_ring *ring, const char *name)
+{
+	u32 hash = dmring_name_hash(name);
+
+	lockdep_assert_held(&ring->lock);
+	ring->rpc->stats.offered[hash % DMRING_STATS_OFFERED] = hash;
+}
+
+static bool is_real(struct dmring_ring *ring, const char *name)
+{
+	u32 hash = dmring_name_hash(name);
+
+	return ring->rpc->stats.offered[hash % DMRING_STATS_OFFERED] == hash ||
+	       is_served(ring, name);
 }
 
 static bool is_full(const struct dmring_stats_table *t, bool served)
@@ -155,7 +172,7 @@ bool dmring_stats_select(const struct dmring_member *m, struct dmring_service *s
 		return false;
 
 	t->taking_at = now;
-	if (!s && READ_ONCE(m->slot.user->has_foreign_names) && !is_served(ring, name)) {
+	if (!s && READ_ONCE(m->slot.user->has_foreign_names) && !is_real(ring, name)) {
 		t->taking = &t->unlisted;
 		return true;
 	}

@@ -179,6 +179,16 @@ def test_invented_names_add_no_series(w):
     ringwide.process.stop()
 
 
+def test_a_service_that_is_down_fails_although_only_a_gateway_calls_it(w):
+    with serving(w, "departed", "cat"):
+        pass
+    until(lambda: "departed" not in w.hosts[1].run("ringctl service show fleet"), "its end")
+
+    for _ in range(3):
+        w.one.get("/fleet/departed/", headers=TOKEN, status=503)
+    equal(total([w.one], "errors_total", "departed", kind="no_server"), 3)
+
+
 def test_http_requests_are_no_failed_calls(w):
     """A gateway looks for an HTTP application before it calls a native server."""
     with serving(w, "plain", "cat"), \

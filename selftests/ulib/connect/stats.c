@@ -295,6 +295,22 @@ TEST(a_gateway_adds_only_served_names)
 	expect_stats("", &(struct service_stats){});
 }
 
+TEST(a_gateway_counts_a_service_that_went_down_before_its_first_call)
+{
+	struct service_stats seen = { .calls = 1, .errors[SERVICE_ERROR_NO_SERVER] = 1 };
+	struct dmring *gateway, *server;
+	__u32 number;
+
+	start((struct rig_conf){}, 0);
+	server = attach(DMRING_CALLS);
+	ASSERT_OK(dmring_offer(server, "down", &number));
+	ASSERT_OK(dmring_withdraw(server, "down"));
+
+	gateway = attach(DMRING_CALLS | DMRING_SEND_ONLY | DMRING_FOREIGN_NAMES);
+	ASSERT_EQ(-ESRCH, dmring_call(gateway, "down", "", 0, NULL, 0, WAIT_MS));
+	expect_stats("down", &seen);
+}
+
 static bool has_notice(void)
 {
 	struct json_object *report = run("ctl/ringctl -j health r");
