@@ -17,6 +17,7 @@
 #define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
 #define EXPIRED_MAX	(2 * DMRING_CALLS_MAX)	/* handlers that never return cost memory */
 #define WAITING_BYTES	(16 << 20)
+#define OVERDUE_MS	10000	/* for an own call without a deadline */
 
 /**
  * struct service - a service that has unanswered requests
@@ -42,6 +43,7 @@ struct service {
  * struct request - an unanswered request
  * @node: in the started requests, or in the waiting ones of @service
  * @deadline: in ns; 0 for never
+ * @overdue_at: when (ns) it starts without a free place; 0 for never
  * @own_calls: those that its handler waits for
  * @record: its copy while it waits
  */
@@ -49,6 +51,7 @@ struct request {
 	struct cds_list_head node;
 	__u64 id;
 	__u64 deadline;
+	__u64 overdue_at;
 	struct service *service;
 	bool has_place;
 	bool is_own;
@@ -99,13 +102,14 @@ static void update(struct dmring_mux *m, struct service *s)
 
 static void note_deadline(struct places *all, const struct request *r)
 {
-	all->expires_at = earlier(all->expires_at, r->deadline);
+	all->expires_at = earlier(all->expires_at, r->deadline ?: r->overdue_at);
 }
 
 static void take_place(struct places *all, struct request *r)
 {
 	cds_list_add_tail(&r->node, &all->started);
 	r->has_place = true;
+	r->overdue_at = 0;
 	r->service->taken++;
 	all->taken++;
 	note_deadline(all, r);
@@ -174,6 +178,10 @@ static void begin_wait(struct dmring_mux *m, struct request *r, const struct par
 		return;
 	}
 
+	/* The handlers may be waiting for it although the binding does not know that. */
+	if (r->is_own && !r->deadline)
+		r->overdue_at = deadline_in(OVERDUE_MS);
+
 	cds_list_add_tail(&r->node, &r->service->waiting);
 	store_relaxed(&all->waiting_bytes, all->waiting_bytes + size);
 	note_deadline(all, r);
@@ -190,6 +198,8 @@ static bool has_place_for(const struct dmring_mux *m, const struct request *r)
 
 	if (!r->is_own)
 		return !is_full(s);
+	if (r->overdue_at && r->overdue_at <= now_ns())
+		return true;
 	return !m->inbox || m->places.unknown_callers ||
 	       s->taken - s->calling < (s->offer.limit ?: m->places.limit);
 }

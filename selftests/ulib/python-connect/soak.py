@@ -11,8 +11,10 @@ import subprocess
 import sys
 import tempfile
 from collections import Counter, defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import dmring
 from blocking import in_thread
 from event_loop import connect
 from ktap import ROOT, TIMEOUT, Skip, equal, note, until
@@ -171,3 +173,14 @@ def test_the_opentelemetry_example():
     for server in servers:
         server.terminate()
     equal([process.wait() for process in (client, *servers)], [0] * 4)
+
+
+def test_a_limited_service_survives_own_calls_without_context_and_deadline():
+    def handle(data):
+        return pool.submit(ring.call, "s", "nested").result() if data == b"outer" else data
+
+    for of_connection, of_service in (1, None), (None, 1):
+        with (ThreadPoolExecutor() as pool, dmring.connect("news") as client,
+              dmring.connect("news", max_requests=of_connection) as ring):
+            ring.serve("s", handle, max_requests=of_service)
+            equal(in_thread(client.call, "s", "outer").result(10 + TIMEOUT), b"nested")
