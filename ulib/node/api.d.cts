@@ -13,7 +13,7 @@ export type Topic = string | Uint8Array | null;
 export type Headers = Readonly<Record<string, string>>;
 
 export interface WaitOptions {
-	/** Ends the wait with the code ETIMEDOUT. The default is none. */
+	/** Ends the wait with the code ETIMEDOUT. The default is none, or that of the table. */
 	timeout?: number | undefined;
 	/** Ends the wait with the code ECANCELED, or ETIMEDOUT for `AbortSignal.timeout()`. */
 	signal?: AbortSignal | undefined;
@@ -318,6 +318,8 @@ export declare class Cache<K extends CacheKey, V> implements AsyncDisposable {
 }
 
 export interface TableOptions extends WaitOptions, Pick<ConnectOptions, 'logger'> {
+	/** For opening, and for each read and write that has none; not for locks. The default is 30 s. */
+	timeout?: number | undefined;
 	/** If the table is missing, wait for its keepers to create it. */
 	create?: boolean | undefined;
 	/** If it has no keepers, create it in memory. Such a table can lose commits. */
@@ -422,7 +424,8 @@ export interface Lock {
  *
  * A read sees all commits that were acknowledged before it began, on any host. It rejects with
  * Unavailable during an outage. A write waits instead, and resolves with the table's new version.
- * Writes that are pending together may commit in any order.
+ * The puts and deletions of one key take effect in the order of their calls. Other pending writes
+ * may commit in any order, and a read does not wait for them.
  */
 export interface Table extends AsyncDisposable {
 	readonly name: string;
@@ -439,7 +442,7 @@ export interface Table extends AsyncDisposable {
 	/** Deletes all these keys at once. An empty prefix needs `everything`. */
 	deletePrefix(prefix: Data, options?: WaitOptions & { everything?: boolean | undefined }):
 		Promise<number>;
-	/** Makes the unknown outcomes of this handle's writes final, so that a read shows them. */
+	/** Waits for this handle's earlier puts and deletions, and makes unknown outcomes final. */
 	sync(options?: WaitOptions): Promise<number>;
 
 	/**
@@ -463,7 +466,7 @@ export interface Table extends AsyncDisposable {
 	lock<T>(key: Data, body: (lock: Lock) => T | PromiseLike<T>, options?: LockOptions): Promise<T>;
 	/**
 	 * An election: as `lock()`, but after each loss it waits for the lock again, and runs `body`
-	 * again. `body` must end when `lock.signal` aborts.
+	 * again. `body` must end when `lock.signal` aborts. What it throws after a loss is only logged.
 	 */
 	lead<T>(key: Data, body: (lock: Lock) => T | PromiseLike<T>,
 		options?: Omit<LockOptions, 'timeout'>): Promise<T>;
