@@ -8,9 +8,11 @@
 #include "backlog.h"
 #include "changes.h"
 #include "entry.h"
+#include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
 #include "state.h"
+#include "wait.h"
 #include "wake.h"
 
 /* If the ring is there, a function without a timeout works at once, also right after fork(). */
@@ -349,5 +351,14 @@ void dmring_connection_update_weight(struct dmring *r)
 
 	if (c->member)
 		update_member_weight(c->member);
+	pthread_mutex_unlock(&c->lock);
+}
+
+void dmring_connection_set_service_full(struct dmring *r, __u32 service, bool is_full)
+{
+	struct connection *c = lock_connection(r);
+
+	if (dmring_conn_set_service_full(c, service, is_full))
+		dmring_conn_notify(c);
 	pthread_mutex_unlock(&c->lock);
 }

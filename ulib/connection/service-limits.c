@@ -11,7 +11,6 @@
 #include "entry.h"
 #include "service-limits.h"
 #include "settings.h"
-#include "wait.h"
 
 static struct service_limit *find_limit(const struct connection *c, __u32 service)
 {
@@ -93,18 +92,17 @@ int dmring_connection_limit_service(struct dmring *r, __u32 service, unsigned in
 	return unlock_with(c, 0);
 }
 
-void dmring_connection_set_service_full(struct dmring *r, __u32 service, bool is_full)
+bool dmring_conn_set_service_full(struct connection *c, __u32 service, bool is_full)
 {
-	struct connection *c = lock_connection(r);
 	struct service_limit *limit = find_limit(c, service);
 
-	if (limit && limit->is_full != is_full) {
-		limit->is_full = is_full;
-		c->limits.full += is_full ? 1 : -1;
-		dmring_conn_show_service_limits(c);
-		dmring_conn_notify(c);
-	}
-	pthread_mutex_unlock(&c->lock);
+	if (!limit || limit->is_full == is_full)
+		return false;
+
+	limit->is_full = is_full;
+	c->limits.full += is_full ? 1 : -1;
+	dmring_conn_show_service_limits(c);
+	return true;
 }
 
 void dmring_connection_set_aside(struct dmring *r, __u64 cap)

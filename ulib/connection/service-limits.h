@@ -9,6 +9,8 @@
 unsigned int dmring_conn_places(const struct connection *c, __u32 service);
 /* Call this after a change of the limits, the member, the services or the drain. */
 void dmring_conn_show_service_limits(struct connection *c);
+/* Returns true if that is a change. */
+bool dmring_conn_set_service_full(struct connection *c, __u32 service, bool is_full);
 /* False in process scope, on a host of release 1.4, and with more limits than the ring takes */
 bool dmring_conn_ring_keeps_limits(const struct connection *c);
 
