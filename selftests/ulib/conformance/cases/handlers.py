@@ -6,6 +6,7 @@ from cases.calls import service_state, time_out_in_handler
 from cases.messages import numbers
 from ktap import equal, until
 from protocol import MIB
+from rig import ringctl
 
 HOUR = 3600_000
 
@@ -283,3 +284,17 @@ def test_handlers_need_no_flag_for_messages_without_a_topic(driver):
     equal(next(event.data for event in iter(messages.next, None) if not event.is_gap), b"after")
     equal(sender.call("s", "x").data, b"x")
     server.do("drain")
+
+
+def test_a_mere_server_blocks_no_sender_of_messages_without_a_topic(driver):
+    """This ring skips no reader, so a server that kept the messages would stop the sender."""
+    ringctl("ring add patient slow block")
+    try:
+        sender, server = driver.connect("patient", send_only=True), driver.connect("patient")
+        server.serve("s")
+        equal(sender.do("publish", count=80, size=MIB - 1024).sent, 80)
+        equal(sender.call("s", "x").data, b"x")
+        for ring in sender, server:
+            ring.close()
+    finally:
+        ringctl("ring del patient")
