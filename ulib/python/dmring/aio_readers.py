@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import sys
 import types
 import weakref
 from contextvars import Context
@@ -126,7 +127,8 @@ class Handlers:
     """Runs the handlers of subscriptions. Each message gets a context of its own.
 
     A task costs more than most handlers, so it serves the messages of one turn. A handler that
-    waits is the last one of its task, so its cancellation cannot hit the next one."""
+    waits, or that leaves a reference to the task anywhere, is the last one of its task. So its
+    cancellation cannot hit the next one, and neither can the state that it keeps for its task."""
 
     def __init__(self, connection: Connection, subscriptions: Subscriptions) -> None:
         self.tasks: set[Any] = set()
@@ -176,6 +178,9 @@ class Handlers:
     def _run_until_wait(self, stream: Stream, task: Any) -> Optional[tuple[Context, Any, Any]]:
         """Returns the arguments of _resume_in() if a handler waits"""
         items, handler, end = stream.items, stream.handler, now() + TURN_SECONDS
+        count, count_weak = sys.getrefcount, weakref.getweakrefcount
+        references = count(task) + count_weak(task)
+
         while items and not task.cancelling():
             item, context = items.popleft(), Context()
             steps = context.run(handler if type(item) is Message else self._on_gap(stream), item)
@@ -187,6 +192,12 @@ class Handlers:
                     return context, steps, context.run(steps.send, None)
             except StopIteration:
                 pass
+
+            # The Position of a handler that has sent refers to the task too, but never cancels it.
+            if count(task) + count_weak(task) != references:
+                references += context.run(self._connection.positions.get).owner is task
+                if count(task) + count_weak(task) != references:
+                    break
             if now() > end:
                 break
         return None
