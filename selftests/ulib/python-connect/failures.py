@@ -10,7 +10,7 @@ import dmring
 from blocking import connect, in_thread
 from dmring import ApplicationError, HandlerError, aio
 from ktap import equal, has, raises
-from rig import in_loop, logged
+from rig import fails, in_loop, logged
 
 
 class OutOfStock(ApplicationError):
@@ -108,3 +108,18 @@ def test_the_message_of_a_blocking_call_names_the_service_and_loses_no_text():
         equal(error_of(ring.call, "s", "tea").strerror,
               "service \"s\" refused the request: KeyError: 'tea'")
         has(error_of(ring.call, "s", "t" * 1000 + "the cause").strerror, "the cause")
+
+
+def test_a_handler_forwards_an_errno_by_raising_a_new_error():
+    def order(how):
+        try:
+            ring.call("stock")
+        except HandlerError as error:
+            raise error if how == b"passes" else OSError(error.errno, error.text)
+
+    with connect() as ring:
+        ring.serve("stock", lambda _: open("/no/such/file"))
+        ring.serve("order", order)
+        for how, number in ("passes", errno.EREMOTEIO), ("forwards", errno.ENOENT):
+            with fails(number):
+                ring.call("order", how)

@@ -156,12 +156,15 @@ def _is_system_error(error: OSError) -> bool:
 
 
 def _is_nested(error: OSError) -> bool:
-    """Does it come from a call, perhaps wrapped in another exception with the same errno?"""
+    """Does it come from a call, perhaps wrapped in another exception with the same errno?
+
+    A wrapped HandlerError is the handler's own answer, unless it would look like no server."""
     cause: Optional[BaseException] = error
     seen = set()
     while cause is not None and id(cause) not in seen:
         if isinstance(cause, CallError) and cause._is_received and cause.errno == error.errno:
-            return cause is error or error.errno is not None
+            is_forwarded = isinstance(cause, HandlerError) and error.errno != errno.ESRCH
+            return cause is error or not is_forwarded
         seen.add(id(cause))
         cause = cause.__cause__ or cause.__context__
     return False
