@@ -414,7 +414,8 @@ class Ring(Member):
 
         try:
             number: int = self._mux.publish(next(self._ids), topic, data,
-                                            encode_headers(headers) if headers else b"", confirm)
+                                            encode_headers(headers) if headers else b"",
+                                            1 if confirm else 0)
         except ConnectionResetError:    # this task has learned of its loss
             connection.positions.settle(connection.accepted())
             raise
@@ -497,7 +498,7 @@ class Ring(Member):
         if self._has_offered:
             self._hold_for_reader()
 
-        records = self._connection.records
+        records, start_handler = self._connection.records, self._server.start
         has_more = self._connection.read()
         while records:
             record = records.popleft()
@@ -505,7 +506,7 @@ class Ring(Member):
             if kind == RESULT:
                 self._operations.finish(record)
             elif kind == CALLED:
-                self._server.start(record)
+                start_handler(record)
             elif kind == READY:
                 self._on_ready(record[ID])
             else:

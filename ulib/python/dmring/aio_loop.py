@@ -7,31 +7,20 @@ it. Those may belong to a request, so all that outlasts its caller starts with n
 from __future__ import annotations
 
 import asyncio
-import sys
 import time
 from contextlib import suppress
 from contextvars import Context
 from types import BuiltinFunctionType
-from typing import Any, Callable, Coroutine, TypeVar
+from typing import Any, Callable, TypeVar
 
 from dmring.threads import start_thread
 
 T = TypeVar("T")
-_Task: Any = asyncio.Task
 
 
 def detached(schedule: Callable[..., T], *args: Any) -> T:
     """Call a method of the loop, such as add_reader(), in a new and empty context"""
     return Context().run(schedule, *args)
-
-
-def start_task(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, None]) -> Any:
-    """Create a task with an empty context. It may take its first step before this returns."""
-    if loop.get_task_factory():     # an older one does not take a context
-        return detached(loop.create_task, work)
-    if sys.version_info >= (3, 12):
-        return _Task(work, loop=loop, context=Context(), eager_start=True)
-    return _Task(work, loop=loop, context=Context())
 
 
 def has_real_clock() -> bool:

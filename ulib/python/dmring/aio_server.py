@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import errno
+import sys
+from contextvars import Context
 from typing import Any, Awaitable, Callable, Optional
 
-from dmring.aio_loop import sleep, start_task
+from dmring.aio_loop import detached, sleep
 from dmring.base import Data, Headers, now
 from dmring.call_errors import ApplicationError, Failure, refusal
 from dmring.connection import NAME, PAYLOAD, TURN_SECONDS, Connection, Record
@@ -14,6 +16,8 @@ from dmring.request import SERVING, Debt, RequestBase
 from dmring.server import EXPIRED, ServerBase, Service, Services
 
 CANCELLED = refusal(errno.ECANCELED, "the request handler was cancelled")
+HAS_EAGER_TASKS = sys.version_info >= (3, 12)
+_Task: Any = asyncio.Task
 
 
 class Request(RequestBase):
@@ -49,10 +53,17 @@ class Server(ServerBase):
         self._loop = asyncio.get_running_loop()
 
     def start(self, record: Record) -> None:
-        """Start the handler of the request's service"""
-        debt, running = Debt(self._mux, record), self.running
+        """Start the handler in an empty context. It may take its first step before this returns."""
+        debt, loop, running = Debt(self._mux, record), self._loop, self.running
+        work = self._run(self._services[record[NAME]], record, debt)
         running[debt] = None
-        task = start_task(self._loop, self._run(self._services[record[NAME]], record, debt))
+
+        if loop.get_task_factory():     # an older one does not take a context
+            task = detached(loop.create_task, work)
+        elif HAS_EAGER_TASKS:
+            task = _Task(work, loop=loop, context=Context(), eager_start=True)
+        else:
+            task = _Task(work, loop=loop, context=Context())
         if debt in running:
             running[debt] = task
 
