@@ -14,6 +14,9 @@
 #include "queues.h"
 #include "subscriptions.h"
 
+/* The message that causes a pause has overfilled the queues, and the history must hold it too. */
+#define HISTORY_MARGIN	(2 << 20)
+
 /**
  * struct mux_inbox - the inbox
  * @queue: that of its subscription
@@ -237,7 +240,7 @@ __u64 dmring_mux_remember(struct dmring_mux *mux, int remembers)
 	struct mux_inbox *in = mux->inbox;
 
 	if (remembers && !in->remembers) {
-		in->history = (struct queue){ };
+		in->history = (struct queue){ .margin = HISTORY_MARGIN };
 		dmring_mux_add_queue(mux, &in->history, DMRING_MUX_INBOX);
 		dmring_mux_set_spare(mux, &in->history, true);
 	} else if (!remembers && in->remembers) {
@@ -275,6 +278,8 @@ void dmring_mux_replay(struct dmring_mux *mux, __u64 id, __u64 since)
 			dmring_mux_enqueue(mux, q, &p);
 	}
 
+	/* Its reader has just come, however old the records are. */
+	q->moved_at = now_ns();
 	dmring_mux_sift(mux, mux->inbox->queue, stays_in_inbox, &id);
 	dmring_mux_resume_messages(mux);
 }

@@ -132,7 +132,7 @@ void dmring_mux_set_spare(struct dmring_mux *m, struct queue *q, bool is_spare)
 
 static void drop_oldest(struct queue *q)
 {
-	while (records_size(&q->records) > SHARED_BYTES) {
+	while (records_size(&q->records) > SHARED_BYTES + q->margin) {
 		q->dropped_at = first_record(&q->records)->id;
 		q->records.head += first_record(&q->records)->size;
 		q->count--;
@@ -441,7 +441,7 @@ void dmring_mux_count_discarded(struct dmring_mux *m, const struct queue *q, siz
 	const struct dmring_mux_record *r = NULL;
 	size_t count = taken + q->skipped;
 
-	if (!m->drain.until || q->is_spare)
+	if (!m->drain.until || q->is_spare || q->ended_before_drain)
 		return;
 
 	while ((r = next_record(&q->records, r)))

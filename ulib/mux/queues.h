@@ -19,8 +19,10 @@
  * @topic: for error messages: @topic_len bytes, or NULL for the messages without a topic
  * @dropped_at: the arrival (ns) of the last record that it has dropped while it was spare; 0 once
  *              its reader has got the gap
+ * @margin: the bytes that it keeps beyond the usual limit while it is spare
  * @is_spare: the program need not read it. It drops its oldest records instead of causing a pause,
  *            and a drain does not count its messages as discarded
+ * @ended_before_drain: the program had unsubscribed, so a drain does not count its messages either
  * @has_reader: it has been read
  * @is_awaited: its reader waits for DMRING_MUX_READY
  * @ends_with_gap: no message has followed the last gap
@@ -39,9 +41,11 @@ struct queue {
 	size_t skipped;
 	size_t unhandled;
 	__u64 dropped_at;
+	size_t margin;
 	const char *topic;
 	size_t topic_len;
 	bool is_spare;
+	bool ended_before_drain;
 	bool has_reader;
 	bool is_awaited;
 	bool ends_with_gap;

@@ -160,8 +160,11 @@ void dmring_mux_unroute(struct dmring_mux *mux, __u64 id)
 {
 	struct subscription *s = find_subscription(&mux->subscriptions, id);
 
-	if (s)
-		leave_filter(mux, s);
+	if (!s)
+		return;
+
+	s->queue.ended_before_drain |= !mux->drain.until;
+	leave_filter(mux, s);
 }
 
 /* Nobody waits for the reply. If this fails, messages still arrive, and match no filter. */

@@ -7,6 +7,7 @@ import queue
 import select
 import threading
 import time
+import weakref
 from itertools import islice
 from unittest import mock
 
@@ -180,3 +181,72 @@ async def test_a_task_that_has_ended_does_not_keep_its_subscription():
     async with aio.connect("news") as ring:
         await asyncio.create_task(read_once())
         await eventually(lambda: "dropped" not in ringctl("topic show news"))
+
+
+@in_loop
+async def test_the_cancellation_of_one_message_handler_hits_no_other():
+    async def handle(message):
+        if message.data == b"keeps its task":
+            kept.append(keep(asyncio.current_task()))
+        elif message.data == b"waits":
+            if task := kept.pop()():
+                task.cancel()
+            try:
+                await asyncio.sleep(0)
+            finally:
+                cancellations.append(asyncio.current_task().cancelling())
+
+    kept, cancellations = [], []
+    async with aio.connect("news") as ring:
+        await ring.subscribe("t", handle)
+        for keep in weakref.ref, lambda task: lambda: task:
+            with connect() as sender:       # it blocks the loop, so the messages come in batches
+                for data in ("other", "keeps its task", "waits") * 20:
+                    sender.publish("t", data)
+            await eventually(lambda: len(cancellations) == 20)
+            equal(cancellations, [0] * 20)
+            cancellations.clear()
+
+
+@in_loop
+async def test_confirm_takes_any_truth_value():
+    async with aio.connect("news") as ring:
+        for confirm in None, "yes":
+            await ring.send(str(confirm), confirm=confirm)
+            equal((await ring.next()).data.decode(), str(confirm))
+
+
+@in_loop
+async def test_a_drain_does_not_count_a_subscription_that_had_ended_before():
+    with aio.connect("news") as ring:
+        async with ring.subscribe("orders") as orders:
+            for data in "one", "two", "three":
+                await ring.publish("orders", data)
+            await ring.send("last")
+            equal(((await orders.next()).data, (await ring.next()).data), (b"one", b"last"))
+
+        await ring.drain()
+        equal((await orders.next()).data, b"two")
+
+
+def test_a_drain_does_not_count_a_subscription_that_was_dropped_before():
+    with dmring.connect("news") as ring:
+        orders = ring.subscribe("orders")
+        for data in "one", "two", "three":
+            ring.publish("orders", data)
+        ring.send("last")
+        equal((orders.next().data, ring.next().data), (b"one", b"last"))
+
+        del orders
+        ring.drain()
+
+
+def test_the_late_reader_of_a_subscription_gets_all_that_has_filled_the_queues():
+    handled, count = queue.SimpleQueue(), 17
+    with dmring.connect("news") as ring, connect() as sender:
+        late = ring.subscribe("t")
+        ring.subscribe("t", handled.put)
+        in_thread(lambda: [sender.publish("t", bytes([number]) * MIB) for number in range(count)])
+        for _ in range(count):
+            handled.get(timeout=TIMEOUT)
+        equal([late.next().data[0] for _ in range(count)], list(range(count)))

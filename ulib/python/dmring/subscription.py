@@ -157,6 +157,7 @@ class Subscriptions:
     def _on_dropped(self, stream: Stream) -> None:
         """The garbage collector calls this in any thread, so the ring's reader does the work."""
         if not self.connection.closed:
+            self.connection.mux.unroute(stream.id)      # a drain may begin before that
             self.defer(partial(self._abandon, stream))
 
     def _abandon(self, stream: Stream) -> None:
