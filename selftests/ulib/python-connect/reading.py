@@ -29,7 +29,7 @@ def test_select_sees_every_unread_message():
         fd = ring.fileno()
         send_numbers(sender, 2000)
         for number in range(2000):
-            equal(select.select([fd], [fd], [], TIMEOUT), ([fd], [fd], []) if number else mock.ANY)
+            equal(select.select([fd], [], [], TIMEOUT)[0], [fd])
             equal(int(ring.next().data), number)
 
 
