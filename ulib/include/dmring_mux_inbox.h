@@ -100,7 +100,7 @@ int dmring_mux_inbox_wants(struct dmring_mux *mux, const void *topic, size_t len
 int dmring_mux_change(struct dmring_mux *mux, __u64 id, const void *topic, size_t len,
 		      unsigned int flags, int is_wanted) DMRING_MUST_CHECK;
 
-/* Keep copies of the last 16 MiB that routes have put into the inbox, or free them. Returns the
+/* Keep copies of the last 18 MiB that routes have put into the inbox, or free them. Returns the
  * present position in that history.
  */
 __u64 dmring_mux_remember(struct dmring_mux *mux, int remembers);
