@@ -100,7 +100,7 @@ static void add_service(struct dmring_ring *ring, struct dmring_service *service
 	list_add_tail(&service->node, &rpc->services);
 	hlist_add_head(&service->hash_node, bucket_of(rpc, service->name));
 	rpc->names++;
-	dmring_stats_note_offer(ring, service->name);
+	dmring_stats_note_offer(&rpc->stats, service->name);
 }
 
 /*

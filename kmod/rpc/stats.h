@@ -13,6 +13,7 @@
 #include <linux/dmring_netlink.h>
 #include <linux/time64.h>
 
+#include "core/rpc/offers.h"
 #include "ring/member.h"
 
 #define DMRING_STATS_BUCKETS	256U
@@ -82,8 +83,16 @@ struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char
 /* The oldest entry whose serial number is at least @serial, or NULL */
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);
 
-/* Some host offers @name. If that ends, a gateway's calls of the name are still counted. */
-void dmring_stats_note_offer(struct dmring_ring *ring, const char *name);
+/*
+ * Some host offers @name. If that ends, a gateway's calls of the name are still counted. A name may
+ * displace another one here. That matters only if no call has given it an entry.
+ */
+static inline void dmring_stats_note_offer(struct dmring_stats_table *t, const char *name)
+{
+	u32 hash = dmring_name_hash(name);
+
+	t->offered[hash % DMRING_STATS_OFFERED] = hash;
+}
 
 /*
  * A request or report of @m for @name is being taken: set table->taking. @service is the local

@@ -56,15 +56,6 @@ static bool is_served(struct dmring_ring *ring, const char *name)
 	       dmring_offers_first(&ring->rpc->exchange.offers, name);
 }
 
-/* A name may displace another one here. That matters only if no call has given it an entry. */
-void dmring_stats_note_offer(struct dmring_ring *ring, const char *name)
-{
-	u32 hash = dmring_name_hash(name);
-
-	lockdep_assert_held(&ring->lock);
-	ring->rpc->stats.offered[hash % DMRING_STATS_OFFERED] = hash;
-}
-
 static bool is_real(struct dmring_ring *ring, const char *name)
 {
 	u32 hash = dmring_name_hash(name);

@@ -390,7 +390,7 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 	if (unlikely(p->error))
 		rejection_arrives(ring, p);
 	if (p->kind == DMRING_UNICAST_OFFER)
-		dmring_stats_note_offer(ring, p->name);
+		dmring_stats_note_offer(&ring->rpc->stats, p->name);
 	if (p->kind == DMRING_UNICAST_STATUS)
 		status_arrived(ring, p, &payload);
 	else
