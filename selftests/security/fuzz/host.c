@@ -7,7 +7,7 @@
  * warn, and unloading must leave no descriptor behind.
  *
  * Covers: host/server/c[a-z]*.c host/server/file.c host/server/netlink.c host/server/watch.c
- * Covers: host/shim/genl*.c host/shim/nlattr.c host/shim/file.c
+ * Covers: host/server/life.c host/shim/genl*.c host/shim/nlattr.c host/shim/file.c
  * Links: host/server/trim.c host/shim/[a-z]*.c ulib/host/protocol.c common/netlink/[rs][to]*.c
  * Links: common/netlink/attr.c common/cli/deadline.c common/util/[a-z]*.c
  */
@@ -20,6 +20,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "host/server/connection.h"
+#include "host/server/life.h"
 #include "host/shim/crypto.h"
 #include "host/shim/genl.h"
 #include "host/shim/memory.h"
@@ -274,6 +275,7 @@ static int run_input(void *in)
 	run_clients(in);
 	net_destroy();
 	connections_end_all();
+	life_end();
 	module_unload();
 	worker_stop();
 	return 0;
