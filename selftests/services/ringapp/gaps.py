@@ -31,6 +31,10 @@ while True:
 NO_QUORUM = "messages may be missing because this host has no quorum"
 REJOINED = "messages may be missing because this host was not in the ring"
 OTHERS = "messages may be missing because their host failed or was cut off"
+# Python logs these beside the stream, in no fixed order with its gaps.
+QUORUM_LOG = [line.format(ring) for ring in ("fleet", "split") for line in (
+    'this host has no quorum on ring "{}"; see "ringctl health"',
+    'this host has a quorum again on ring "{}"')]
 
 
 def python(guest, source, ring="fleet"):
@@ -69,13 +73,17 @@ def send(guest, text, words="fleet"):
     guest.run(f"echo {text} | ringctl send {words}")
 
 
+def without_quorum_log(process):
+    return [line for line in process.output().splitlines() if line not in QUORUM_LOG]
+
+
 def stream_of(reader, last):
     """Stops the reader when it has got the last message, and returns its messages and gaps.
     Whether ringctl also reports the state of the ring depends on the timing."""
     reader.prints(last)
     reader.signal("KILL")
     return [line.removeprefix("EOVERFLOW ").removeprefix("ringctl: ")
-            for line in reader.output().splitlines()
+            for line in without_quorum_log(reader)
             if line != "ready" and not line.startswith('ringctl: ring "')]
 
 
@@ -96,6 +104,7 @@ def test_readers_of_a_cut_off_host_are_told(w):
     with cut(w):
         send_both("missed")
         far.prints(NO_QUORUM)
+        far.prints(QUORUM_LOG[0])
         subscriber.prints(NO_QUORUM)
         events.expect("before")
         equal(events.json("view")["quorum"], False)
@@ -165,7 +174,7 @@ def test_senders_and_readers_learn_of_a_loss(w):
         equal(tool.number("status"), 1)
         has(tool.output(), "no quorum")
     equal(sender.number("status"), 0)
-    equal(sender.output().splitlines(), [
+    equal(without_quorum_log(sender), [
         "ready ok", "confirm TimeoutError", "sent", "aio ConnectionResetError ConnectionResetError",
         "flush ConnectionResetError", "flush ok", "send ConnectionResetError", "send ok"])
     equal(stream_of(reader, "again"), ["before", OTHERS, "last", "again"])
