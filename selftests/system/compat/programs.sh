@@ -38,7 +38,8 @@ about[guide]='the programs of the README and the guide print what the pages show
 t_guide() { enter_tree; passes selftests/system/guide; }
 
 about[tutorial]='the commands of the tutorial print what the page shows'
-t_tutorial() { enter_tree; passes selftests/system/tutorial; }
+# It hides /opt, where the later cases may need a compiler.
+t_tutorial() { enter_tree; passes unshare --mount selftests/system/tutorial; }
 
 about[prototypes]='the prototypes and examples of the manual pages compile without warnings'
 t_prototypes() {
