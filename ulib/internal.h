@@ -204,6 +204,12 @@ static inline void why_clear(void)
 	dmring_has_why = false;
 }
 
+/* The message for @error, which this thread has just got */
+static inline const char *why_of(int error)
+{
+	return *dmring_why() ? dmring_why() : dmring_strerror(error);
+}
+
 /* error.c: if not NULL, this thread uses it instead of $DMRING_HOST */
 extern __thread const char *dmring_pinned_host;
 

@@ -55,10 +55,4 @@ static inline int check_key(const struct dmring_cache *cache, const void *key, s
 	return 0;
 }
 
-/* The message of @error, which a function has just returned */
-static inline const char *message_of(int error)
-{
-	return *dmring_why() ? dmring_why() : dmring_strerror(error);
-}
-
 #endif /* DMRING_CACHE_LOCAL_H */

@@ -75,7 +75,7 @@ static int without_lease(struct local *l)
 {
 	int ret = dmring_quorum_get(l->r, NULL);
 
-	return ret ? bypass(l, message_of(ret)) : DMRING_CACHE_BYPASS;
+	return ret ? bypass(l, why_of(ret)) : DMRING_CACHE_BYPASS;
 }
 
 /* A module or daemon of release 1.4 also delivers the messages without a topic. */
@@ -127,7 +127,7 @@ int dmring_trust_catch_up(struct local *l, struct dmring_cache_lookup *lookup)
 		if (!ret)
 			return trust(l);
 		if (ret != -EAGAIN && ret != -ENOLINK)
-			return bypass(l, message_of(ret));
+			return bypass(l, why_of(ret));
 
 		/* A read that returns nothing may still have passed events, so it takes two. */
 		if (empty_reads == 2)
@@ -135,7 +135,7 @@ int dmring_trust_catch_up(struct local *l, struct dmring_cache_lookup *lookup)
 
 		ret = apply_next(l);
 		if (ret && ret != -ETIMEDOUT)
-			return bypass(l, message_of(ret));
+			return bypass(l, why_of(ret));
 		empty_reads = ret ? empty_reads + 1 : 0;
 	}
 	return await_turn(lookup, true);

@@ -33,7 +33,7 @@ static int subscribe(const struct dmring_cache *cache, struct dmring **r, char *
 	if (!ret)
 		return 0;
 
-	snprintf(why, WHY_SIZE, "%s", message_of(ret));
+	snprintf(why, WHY_SIZE, "%s", why_of(ret));
 	if (*r)
 		dmring_detach(*r);
 	*r = NULL;
@@ -44,7 +44,7 @@ static int subscribe(const struct dmring_cache *cache, struct dmring **r, char *
 static bool note_delay(struct local *l, int error)
 {
 	pthread_mutex_lock(&l->lock);
-	snprintf(l->outbox.delay, sizeof(l->outbox.delay), "%s", message_of(error));
+	snprintf(l->outbox.delay, sizeof(l->outbox.delay), "%s", why_of(error));
 	return unlock_local(l, !is_closed(l));
 }
 
@@ -167,7 +167,7 @@ static void send_owed(struct local *l)
 	free(batch.bytes);
 	pthread_mutex_lock(&l->lock);
 
-	end_invalidations(l, last, ret, message_of(ret));
+	end_invalidations(l, last, ret, why_of(ret));
 }
 
 static bool has_work(const struct local *l)

@@ -425,7 +425,7 @@ static void set_result(struct begun_call *b, int error, __u32 flags)
 
 	if (error)
 		snprintf(b->why, sizeof(b->why), "%s",
-			 *dmring_why() ? dmring_why() : dmring_strerror(error));
+			 why_of(error));
 	b->result = (struct dmring_result){
 		.error = error, .flags = flags, .why = b->why, .code = "",
 		.data = reply ? reply->m.data : "", .len = reply ? reply->m.len : 0,

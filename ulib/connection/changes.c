@@ -84,7 +84,7 @@ static int final_result(struct connection *c, int ret)
 static void announce(struct connection *c, struct change *change, int error)
 {
 	if (error) {
-		const char *why = *dmring_why() ? dmring_why() : dmring_strerror(error);
+		const char *why = why_of(error);
 		struct dmring_msg text = { .data = why, .len = strlen(why) };
 
 		/* Without memory for the text, the errno still arrives. */

@@ -261,7 +261,7 @@ static void conclude(struct connection *c, int error)
 {
 	char why[WHY_SIZE];
 
-	snprintf(why, sizeof(why), "%s", *dmring_why() ? dmring_why() : dmring_strerror(error));
+	snprintf(why, sizeof(why), "%s", why_of(error));
 	if (error && c->member)
 		dmring_conn_lose(c);
 

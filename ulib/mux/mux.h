@@ -226,12 +226,6 @@ static inline bool is_pending(int ret)
 	return ret == -EAGAIN || ret == -ETIMEDOUT;
 }
 
-/* The message for @error, which this thread has just got */
-static inline const char *why_of(int error)
-{
-	return *dmring_why() ? dmring_why() : dmring_strerror(error);
-}
-
 /* For tsearch(3), in trees of structures that start with their ID */
 static inline int compare_ids(const void *a, const void *b)
 {
