@@ -85,7 +85,7 @@ int dmring_check_service(const char *service)
 {
 	if (!service || !service[0])
 		return dmring_fail(-EINVAL, "the service name is empty");
-	return dmring_check_text("service name", service, DMRING_NAME_SIZE);
+	return dmring_check_text("service name", service, DMRING_SERVICE_MAX + 1);
 }
 
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
@@ -114,7 +114,7 @@ void dmring_init_request(struct dmring_in_request *q, const char *service, __u64
 	q->cookie = cookie;
 	q->deadline = timeout_ms < 0 ? 0 : now_ns() + timeout_ms * 1000000ULL;
 	q->flags = flags;
-	memcpy(q->service, service, strlen(service));
+	dmring_put_service(q->service, service);
 }
 
 void dmring_response_fail(struct dmring_response *a, const struct dmring_msg *m)

@@ -36,6 +36,23 @@ int dmring_check_request(struct dmring *r, const char *service, size_t len, __u6
 int dmring_check_text(const char *what, const char *text, size_t size);
 int dmring_check_service(const char *service);
 
+/* @name has @len bytes, which is DMRING_NAME_SIZE or more. */
+void dmring_abbreviate(char to[DMRING_NAME_SIZE], const char *name, size_t len);
+
+/* Store the ring's name for the checked @service in @to, which must be filled with zeros. */
+static inline void dmring_put_service(char to[DMRING_NAME_SIZE], const char *service)
+{
+	size_t len = strlen(service);
+
+	if (len < DMRING_NAME_SIZE)
+		memcpy(to, service, len);
+	else
+		dmring_abbreviate(to, service, len);
+}
+
+/* Both names must be checked. A long name is the same as its abbreviation. */
+bool dmring_is_same_service(const char *a, const char *b);
+
 /* Fill in @q from arguments that are checked. */
 void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
 			 unsigned int flags, int timeout_ms);

@@ -7,12 +7,13 @@
 
 static int offer(struct dmring *r, const char *service, bool end, __u32 *handle)
 {
-	int ret = dmring_check_calls(r) ?: dmring_check_service(service);
+	char name[DMRING_NAME_SIZE];
+	int ret = dmring_check_calls(r) ?: dmring_service_name(service, name);
 
 	if (ret)
 		return ret;
-	return is_connection(r) ? dmring_connection_offer(r, service, end, handle) :
-				  r->ops->offer(r, service, end, handle);
+	return is_connection(r) ? dmring_connection_offer(r, name, end, handle) :
+				  r->ops->offer(r, name, end, handle);
 }
 
 int dmring_offer(struct dmring *r, const char *service, __u32 *handle)

@@ -156,13 +156,13 @@ static int copy_arguments(struct connection *c, const char *name, const struct d
 
 static int add_services(struct connection *c, const char *const *services)
 {
+	char name[DMRING_NAME_SIZE];
 	__u32 unused;
 	int ret = 0;
 
 	for (; !ret && services && *services; services++)
-		ret = dmring_check_request(&c->r, *services, 0, 0, 0) ?:
-		      dmring_conn_add_setting(c, NULL, SET_SERVICE, *services, strlen(*services),
-					      &unused);
+		ret = dmring_check_calls(&c->r) ?: dmring_service_name(*services, name) ?:
+		      dmring_conn_add_setting(c, NULL, SET_SERVICE, name, strlen(name), &unused);
 	return ret;
 }
 

@@ -44,7 +44,7 @@ type service struct {
 	isOffered bool
 }
 
-// Serve offers a service, whose name is 1 to 31 printable characters, and returns. Its handlers run
+// Serve offers a service, whose name is 1 to 127 printable bytes, and returns. Its handlers run
 // concurrently; see [MaxConcurrent]. The context has no effect after Serve has returned.
 //
 // If the connection already offers the service, the error matches [syscall.EEXIST].

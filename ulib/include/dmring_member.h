@@ -361,8 +361,17 @@ const char *dmring_topic(const struct dmring_msg *m, size_t *len);
  * - DMRING_EV_UNDELIVERED is the only event.
  */
 
-/* [any] Start serving @service, a name of 1 to 31 printable characters. Requests arrive in the
- * stream as DMRING_REC_REQUEST. *@handle receives the number that they carry in
+/* [any] Store in @out the name under which the ring and its tools know the service @name, padded
+ * with NUL. That is @name itself if it fits, and else its abbreviation. Every function that takes a
+ * service name does this by itself. @out may be @name.
+ *
+ * -EINVAL        @name is empty or has a control character
+ * -ENAMETOOLONG  @name has more than DMRING_SERVICE_MAX bytes
+ */
+int dmring_service_name(const char *name, char out[DMRING_NAME_SIZE]);
+
+/* [any] Start serving @service, a printable name of 1 to DMRING_SERVICE_MAX bytes. Requests arrive
+ * in the stream as DMRING_REC_REQUEST. *@handle receives the number that they carry in
  * dmring_msg.service; @handle may be NULL.
  *
  * -EINVAL, -ENAMETOOLONG  invalid name

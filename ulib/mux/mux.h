@@ -111,7 +111,7 @@ struct operations {
 
 /* A service as the binding has offered it. @limit is 0 for none. */
 struct offered {
-	char name[DMRING_NAME_SIZE];
+	char name[DMRING_SERVICE_MAX + 1];
 	__u32 number;
 	unsigned int limit;
 	bool has_ids;		/* its one-way requests have IDs */

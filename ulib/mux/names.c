@@ -8,6 +8,7 @@
 #include <search.h>
 #include <stdio.h>
 
+#include "../arguments.h"
 #include "../connection/entry.h"
 #include "names.h"
 
@@ -139,7 +140,7 @@ static int withdraw(struct dmring_mux *m, const char *service)
 		return ret;
 
 	cds_list_for_each_entry_safe(name, next, &all->offered, node) {
-		if (!strcmp(name->offer.name, service))
+		if (dmring_is_same_service(name->offer.name, service))
 			cds_list_move(&name->node, &all->withdrawn);
 	}
 	store_relaxed(&all->offers, all->offers - 1);
