@@ -66,28 +66,6 @@ int dmring_check_large(const struct dmring *r, size_t len)
 	return 0;
 }
 
-int dmring_check_text(const char *what, const char *text, size_t size)
-{
-	size_t len = 0;
-
-	while ((unsigned char)text[len] >= ' ' && text[len] != 0x7f)
-		len++;
-	if (!text[len] && len < size)
-		return 0;
-
-	if (strlen(text) >= size)
-		return dmring_fail(-ENAMETOOLONG, "the %s is too long (at most %zu bytes)", what,
-				   size - 1);
-	return dmring_fail(-EINVAL, "the %s contains a control character", what);
-}
-
-int dmring_check_service(const char *service)
-{
-	if (!service || !service[0])
-		return dmring_fail(-EINVAL, "the service name is empty");
-	return dmring_check_text("service name", service, DMRING_SERVICE_MAX + 1);
-}
-
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags)
 {

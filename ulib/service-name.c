@@ -56,6 +56,28 @@ bool dmring_is_same_service(const char *a, const char *b)
 	return !strcmp(first, second);
 }
 
+int dmring_check_text(const char *what, const char *text, size_t size)
+{
+	size_t len = 0;
+
+	while ((unsigned char)text[len] >= ' ' && text[len] != 0x7f)
+		len++;
+	if (!text[len] && len < size)
+		return 0;
+
+	if (strlen(text) >= size)
+		return dmring_fail(-ENAMETOOLONG, "the %s is too long (at most %zu bytes)", what,
+				   size - 1);
+	return dmring_fail(-EINVAL, "the %s contains a control character", what);
+}
+
+int dmring_check_service(const char *service)
+{
+	if (!service || !service[0])
+		return dmring_fail(-EINVAL, "the service name is empty");
+	return dmring_check_text("service name", service, DMRING_SERVICE_MAX + 1);
+}
+
 int dmring_service_name(const char *name, char out[DMRING_NAME_SIZE])
 {
 	char padded[DMRING_NAME_SIZE] = { };

@@ -23,8 +23,9 @@ CPPFLAGS := -D_GNU_SOURCE -DDMRING_COMMIT='"fuzz"' -MMD -MP $(shell pkg-config -
 LDLIBS := -fsanitize=fuzzer -Wl,--as-needed $(shell pkg-config --libs $(PACKAGES)) -lev -lm -pthread
 
 sources = $(sort $(wildcard $(filter %.c,$(shell sed -nE 's/^ \* (Covers|Links)://p' $(HERE)/$1.c))))
-# Most sources can reach the library's error messages.
-objects = $(patsubst %.c,$(OUT)/obj/%.o,$(sort $(call sources,$1) ulib/error.c))
+# Most sources can reach the library's error messages, and its rules for service names.
+LIBRARY := ulib/error.c ulib/service-name.c
+objects = $(patsubst %.c,$(OUT)/obj/%.o,$(sort $(call sources,$1) $(LIBRARY)))
 # A service includes its own headers relative to its folder.
 service = $(if $(filter services/%,$1),-Iservices/$(word 2,$(subst /, ,$1)))
 
