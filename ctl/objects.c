@@ -26,6 +26,7 @@ const struct object objects_all[] = {
 	OBJECT(member, "show or evict local members"),
 	OBJECT(topic, "show the subscriptions"),
 	OBJECT(service, "show or reserve services"),
+	OBJECT(group, "declare or show queue groups"),
 	OBJECT(status, "show what members report"),
 	OBJECT(host, "show, probe or drain hosts"),
 	OBJECT(proxy, "show or elect a host's proxy"),

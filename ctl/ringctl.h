@@ -19,6 +19,7 @@ extern const struct verb proxy_verbs[];
 extern const struct verb view_verbs[];
 extern const struct verb topic_verbs[];
 extern const struct verb service_verbs[];
+extern const struct verb group_verbs[];
 extern const struct verb status_verbs[];
 extern const struct verb monitor_verbs[];
 extern const struct verb top_verbs[];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Snapshots of this host's members, links, subscriptions and services */
+/* Snapshots of this host's members, links, subscriptions, services and queue groups */
 #include <stdint.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 
 #include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
+#include "common/netlink/queue-groups.h"
 #include "common/netlink/socket.h"
 #include "common/netlink/topic.h"
 #include "common/proto/json-parse.h"
@@ -25,6 +26,7 @@ const struct out_field *const host_lists_fields[SURVEY_LISTS] = {
 	[SURVEY_LINKS] = fields_peer,
 	[SURVEY_SUBSCRIPTIONS] = topic_fields,
 	[SURVEY_SERVICES] = fields_service,
+	[SURVEY_GROUPS] = binding_fields,
 };
 
 /* The order is that of lagging_sort(), so that idle caches displace no lossless reader. */
@@ -66,6 +68,7 @@ static const struct source {
 	[SURVEY_LINKS] = { DMRING_CMD_PEER_GET, DMRING_A_PEER, NULL },
 	[SURVEY_SUBSCRIPTIONS] = { DMRING_CMD_TOPIC_GET, DMRING_A_TOPIC, NULL },
 	[SURVEY_SERVICES] = { DMRING_CMD_SERVICE_STATS_GET, DMRING_A_SERVICE, rank_service },
+	[SURVEY_GROUPS] = { DMRING_CMD_QUEUE_GROUP_GET, DMRING_A_QUEUE_GROUP, NULL },
 };
 
 /**
@@ -183,7 +186,9 @@ static int add_list(struct collector *c, enum survey_list list, size_t budget)
 	int err = query(c, sources[list].cmd, NLM_F_DUMP, sources[list].object, add_object, &d);
 
 	end_dump(&d, budget / 4, c->snapshot);
-	return err;
+
+	/* The module of release 1.4 has no queue groups. */
+	return list == SURVEY_GROUPS && err == -EOPNOTSUPP ? 0 : err;
 }
 
 static int add_ring(const struct nlmsghdr *nlh, void *snapshot)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The members, links, subscriptions and services of one host, with a bounded size
+ * The members, links, subscriptions, services and queue groups of one host, with a bounded size
  *
  * A snapshot is a JSON object, which ringd also sends to other hosts:
  *
@@ -27,6 +27,8 @@ extern const char *const host_lists_roles[SURVEY_ROLES];
 
 /* The fields of each list's objects */
 extern const struct out_field *const host_lists_fields[SURVEY_LISTS];
+
+#define HOST_LISTS_RANKED	2	/* lists that can have a "worst" */
 
 /*
  * Returns a new snapshot with the set @lists, as far as the kernel shows it to this process. As

@@ -156,6 +156,7 @@ void conf_free(struct conf *f)
 		free(ring->self.all.of);
 		free(ring->self.why);
 		reservations_free(&ring->reserved);
+		bindings_free(&ring->groups);
 		free(ring->nest);
 		free(ring);
 	}

@@ -14,6 +14,7 @@
 #ifndef COMMON_CONF_CONFIG_H
 #define COMMON_CONF_CONFIG_H
 
+#include "common/netlink/queue-groups.h"
 #include "common/netlink/reservations.h"
 #include "common/util/log.h"
 #include "common/util/sockaddr.h"
@@ -94,6 +95,8 @@ struct conf_host {
  *        stale and gets another host's address, this host is identified again.
  * @reserved: the service names of its "reserve" lines
  * @reserved_line: the first of those lines, or 0
+ * @groups: the bindings of its "group" lines
+ * @group_line: the first of those lines, or 0
  * @self: this host; unused with scope machine. While self.at.len is 0, the ring cannot be created
  *        and self.why has the reason. If only the port is known, the address is 0.0.0.0 or [::].
  *        self.node is 0 if the ring is open and the file does not list this host.
@@ -134,6 +137,8 @@ struct conf_ring {
 	struct conf_host *own_peer;
 	struct reservations reserved;
 	unsigned int reserved_line;
+	struct bindings groups;
+	unsigned int group_line;
 	struct conf_host self;
 	bool found;
 	bool positional;

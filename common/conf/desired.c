@@ -91,6 +91,7 @@ static void put_ring(const struct conf_ring *conf, const char *from, struct ring
 	ring->found = conf->found;
 	ring->hosts = conf_count_hosts(conf);
 	reservations_copy(&ring->reserved[DMRING_RESERVED_BY_FILE], &conf->reserved);
+	bindings_copy(&ring->groups[DMRING_RESERVED_BY_FILE], &conf->groups);
 	ring->sources = 1U << DMRING_RESERVED_BY_FILE;
 }
 

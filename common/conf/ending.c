@@ -3,7 +3,7 @@
  * Detection of a truncated dmring.conf, by comparing its end with that of the file in use
  *
  * A full disk or an interrupted copy leaves the first part of a file, which is usually valid.
- * Applying it would delete rings, hosts, reservations and keepers, and reset options.
+ * Applying it would delete rings, hosts, reservations, groups and keepers, and reset options.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,7 +59,7 @@ void conf_ending_free(struct conf_ending *end)
 	free(end->last_line);
 }
 
-/* A service may have several "reserve" lines. */
+/* A service may have several "reserve" or "group" lines. */
 static unsigned int count_entries(const struct conf_ending *end, const char *name)
 {
 	const struct conf_entry *entry;

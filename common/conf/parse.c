@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Parser of the "ring", "peer", "reserve", "table" and "end" lines of dmring.conf
+ * Parser of the "ring", "peer", "reserve", "group", "table" and "end" lines of dmring.conf
  */
 #include <netdb.h>
 #include <stddef.h>
@@ -410,6 +410,28 @@ static int parse_reserve(const struct parser *c, struct args *w)
 	return reservations_parse_users(w, service, &ring->reserved);
 }
 
+static int parse_group(const struct parser *c, struct args *w)
+{
+	char service[DMRING_NAME_SIZE];
+	struct conf_ring *ring;
+	const char *name;
+
+	if (c->names)
+		return STATUS_OK;
+
+	/* The option "group USERS" may have slipped into a line of its own. */
+	if (w->argc < 2 || (w->argc < 4 && conf_is_ring_option(w->argv[1])))
+		return args_error(w,
+				  "expected \"group RING SERVICE topic TOPIC\" or \"... prefix PREFIX\"; a group of users belongs in the \"ring\" line");
+	if (args_ring(w, &name) || bindings_parse_service(w, service))
+		return STATUS_USAGE;
+
+	ring = conf_get_ring(c->conf, name);
+	ring->group_line = ring->group_line ?: c->line;
+	conf_ending_add(&c->conf->ending, "group", name, service);
+	return bindings_parse(w, service, &ring->groups);
+}
+
 static int parse_table(const struct parser *c, struct args *w)
 {
 	struct conf_table parsed = { .next = c->conf->tables, .wait = -1, .line = c->line };
@@ -442,6 +464,7 @@ static const struct kind {
 	{ "ring", parse_ring },
 	{ "peer", parse_peer },
 	{ "reserve", parse_reserve },
+	{ "group", parse_group },
 	{ "table", parse_table },
 	{ "end", parse_end },
 	{ }
@@ -488,7 +511,7 @@ static int parse_line(const struct parser *c, struct args *w)
 	k = find_kind(word);
 	if (!k)
 		return args_error(w,
-				  "unknown keyword \"%s\"; expected ring, peer, reserve, table or end",
+				  "unknown keyword \"%s\"; expected ring, peer, reserve, group, table or end",
 				  word);
 	return k->parse(c, w);
 }
@@ -556,13 +579,15 @@ static int check_voters(const struct conf *f, const struct conf_ring *ring)
 			   ring->names_quorum ? "quorum majority" : "slow-host exclude");
 }
 
-/* A misspelled ring would leave the name unprotected. */
-static int check_reserved(const struct conf *f, const struct conf_ring *ring)
+/* A misspelled ring would leave a name unprotected, or a queue group without jobs. */
+static int check_exists(const struct conf *f, const struct conf_ring *ring)
 {
-	if (!ring->reserved_line || ring->nest)
+	unsigned int line = ring->reserved_line ?: ring->group_line;
+
+	if (!line || ring->nest)
 		return STATUS_OK;
-	return conf_reject(f->path, ring->reserved_line,
-			   "ring \"%s\" of this reservation is not in the file", ring->name);
+	return conf_reject(f->path, line, "ring \"%s\" of this %s is not in the file", ring->name,
+			   ring->reserved_line ? "reservation" : "queue group");
 }
 
 static int check_table(const struct conf *f, const struct conf_ring *ring)
@@ -604,7 +629,7 @@ int conf_read(const char *path, struct conf *f)
 	}
 
 	for (ring = f->first; ring && !status; ring = ring->next)
-		status = check_self(f, ring) ?: check_reserved(f, ring) ?: check_table(f, ring) ?:
+		status = check_self(f, ring) ?: check_exists(f, ring) ?: check_table(f, ring) ?:
 			 check_control(f, ring) ?: check_scope(f, ring) ?: check_voters(f, ring) ?:
 			 conf_like_link(f, ring) ?: conf_check_local_table(f, ring);
 	return status;

@@ -211,7 +211,7 @@ static bool differs(const struct compare *c, const struct ring_option *o, const 
 }
 
 /*
- * Reservations
+ * Declarations: reservations and queue groups
  */
 
 /* Lists the entries of @a that @b lacks, as steps without a request. */
@@ -237,39 +237,90 @@ static void note_unreserved(struct plan *p, const char *ring, const struct reser
 				     is->entry[i].uid);
 }
 
-/* @have is NULL for a new ring. */
-static void change_reserved(struct compare *c, const struct ring *want, const struct ring *have)
+static void change_reserved(struct compare *c, const struct ring *want, int source,
+			    const struct reservations *is)
 {
-	static const struct reservations none;
-	int source;
+	const struct reservations *to = &want->reserved[source];
 
-	for (source = 0; source < __DMRING_RESERVED_BY_MAX; source++) {
-		const struct reservations *to = &want->reserved[source];
-		const struct reservations *is = have ? &have->reserved[source] : &none;
+	if (reservations_equal(to, is))
+		return;
 
-		if (!(want->sources & BIT(source)) || reservations_equal(to, is))
+	add_step(c->plan, reservations_request(want->name, source, NULL, to),
+		 reservations_request(want->name, source, NULL, is), want->line, NULL);
+	note_unreserved(c->plan, want->name, is, to);
+	describe_reserved(c, want->name, is, to, "no longer reserved");
+	describe_reserved(c, want->name, to, is, "reserved");
+}
+
+static void change_binding(struct compare *c, const struct ring *ring, int source,
+			   const struct binding *b, bool adds)
+{
+	struct nlmsghdr *add = binding_request(DMRING_CMD_QUEUE_GROUP_ADD, ring->name, source, b);
+	struct nlmsghdr *del = binding_request(DMRING_CMD_QUEUE_GROUP_DEL, ring->name, source, b);
+	char text[BINDING_TEXT_SIZE];
+
+	binding_format(text, b);
+	if (!adds)
+		note_removal(c->plan, "group %s %s", ring->name, text);
+	add_step(c->plan, adds ? add : del, adds ? del : add, ring->line, "group %s of ring %s: %s",
+		 text, ring->name, adds ? "added" : "deleted");
+}
+
+/* Additions come first, so that a group misses no message while one line replaces another. */
+static void change_groups(struct compare *c, const struct ring *want, int source,
+			  const struct bindings *is)
+{
+	const struct bindings *to = &want->groups[source];
+	unsigned int i;
+
+	for (i = 0; i < to->count; i++)
+		if (!bindings_contain(is, &to->entry[i]))
+			change_binding(c, want, source, &to->entry[i], true);
+	for (i = 0; i < is->count; i++)
+		if (!bindings_contain(to, &is->entry[i]))
+			change_binding(c, want, source, &is->entry[i], false);
+}
+
+static void change_declared(struct compare *c, const struct ring *want, const struct ring *have)
+{
+	for (int source = 0; source < __DMRING_RESERVED_BY_MAX; source++) {
+		if (!(want->sources & BIT(source)))
 			continue;
-		add_step(c->plan, reservations_request(want->name, source, NULL, to),
-			 reservations_request(want->name, source, NULL, is), want->line, NULL);
-		note_unreserved(c->plan, want->name, is, to);
-		describe_reserved(c, want->name, is, to, "no longer reserved");
-		describe_reserved(c, want->name, to, is, "reserved");
+
+		change_reserved(c, want, source, &have->reserved[source]);
+		change_groups(c, want, source, &have->groups[source]);
 	}
 }
 
-static bool has_reserved(const struct ring *ring)
+static bool has_declared(const struct ring *ring)
 {
-	int source;
-
-	for (source = 0; source < __DMRING_RESERVED_BY_MAX; source++)
-		if (ring->reserved[source].count)
+	for (int source = 0; source < __DMRING_RESERVED_BY_MAX; source++)
+		if (ring->reserved[source].count || ring->groups[source].count)
 			return true;
 	return false;
 }
 
+/* Adds the rollback that declares again what @source has on the deleted ring @have. */
+static void keep_declared(struct plan *p, const struct ring *have, int source)
+{
+	const struct reservations *names = &have->reserved[source];
+	const struct bindings *groups = &have->groups[source];
+
+	if (names->count)
+		add_step(p, NULL, reservations_request(have->name, source, NULL, names), 0, NULL);
+	for (unsigned int i = groups->count; i--;)
+		add_step(p, NULL, binding_request(DMRING_CMD_QUEUE_GROUP_ADD, have->name, source,
+						  &groups->entry[i]), 0, NULL);
+}
+
+void plan_keep_manual(struct plan *p, const struct ring *have)
+{
+	keep_declared(p, have, DMRING_RESERVED_BY_HAND);
+}
+
 /*
- * A ring with reservations is created with mode 0, and gets its mode when they are in place. No
- * user can thus take one of the names first.
+ * A ring with declarations is created with mode 0, and gets its mode when they are in place. No
+ * user can thus take a reserved name first, or publish a message that a queue group misses.
  */
 static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 {
@@ -277,7 +328,7 @@ static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 	struct nlmsghdr *nlh = nl_begin(buf, DMRING_CMD_RING_ADD, 0);
 	struct nlattr *nest = mnl_attr_nest_start(nlh, DMRING_A_RING);
 
-	if (has_reserved(ring)) {
+	if (has_declared(ring)) {
 		mnl_attr_put_u32(nlh, RING(MODE), 0);
 		which &= ~BIT(RING(MODE));
 	}
@@ -287,10 +338,10 @@ static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 	return memcpy(must_alloc(nlh->nlmsg_len), nlh, nlh->nlmsg_len);
 }
 
-/* The request that follows the reservations of a new ring, or NULL */
+/* The request that follows the declarations of a new ring, or NULL */
 static struct nlmsghdr *open_request(const struct compare *c, const struct ring *ring)
 {
-	if (!has_reserved(ring))
+	if (!has_declared(ring))
 		return NULL;
 	return ring_request(DMRING_CMD_RING_SET, ring, c->defaults, BIT(RING(MODE)));
 }
@@ -399,7 +450,7 @@ static void change_ring(struct compare *c, const struct ring *want, const struct
 	}
 	free(text);
 	/* first, because the new mode may admit more users */
-	change_reserved(c, want, have);
+	change_declared(c, want, have);
 	which = differences(c, want, have, OPTION_SET, &text);
 	which |= owner_difference(want, have, which, &text);
 	if (which)
@@ -509,20 +560,14 @@ static bool is_obsolete(const struct compare *c, const struct ring *have)
 /* The rollback runs backwards: it creates the ring first, and then its other parts. */
 static void del_ring(struct compare *c, const struct ring *have)
 {
-	const struct reservations *names;
 	const struct peer *is;
-	int source;
 
 	note_removal(c->plan, "ring %s", have->name);
 	for (is = have->peers; is; is = is->next)
 		add_step(c->plan, NULL, peer_request(DMRING_CMD_PEER_ADD, is, PEER_ATTRS), 0, NULL);
 	add_step(c->plan, NULL, open_request(c, have), 0, NULL);
-	for (source = 0; source < __DMRING_RESERVED_BY_MAX; source++) {
-		names = &have->reserved[source];
-		if (names->count)
-			add_step(c->plan, NULL,
-				 reservations_request(have->name, source, NULL, names), 0, NULL);
-	}
+	for (int source = 0; source < __DMRING_RESERVED_BY_MAX; source++)
+		keep_declared(c->plan, have, source);
 	add_step(c->plan, ring_request(DMRING_CMD_RING_DEL, have, NULL, 0),
 		 create_request(have, without_limit(have, all_options())), 0,
 		 "ring %s: deleted", have->name);
@@ -586,7 +631,7 @@ static void add_ring(struct compare *c, const struct ring *want)
 		     ring_request(DMRING_CMD_RING_DEL, want, NULL, 0), want->line,
 		     "ring %s: added", want->name);
 	s->listen = attr_find(want->nest, RING(LISTEN));
-	change_reserved(c, want, NULL);
+	change_declared(c, want, &(struct ring){ 0 });
 	add_step(c->plan, open_request(c, want), NULL, want->line, NULL);
 }
 

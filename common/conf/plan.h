@@ -56,8 +56,11 @@ int plan_up(struct plan *p, const struct rings *want, const struct rings *have, 
 void plan_down(struct plan *p, const struct rings *named, const struct rings *have,
 	       const char *from);
 
-/* Plans the deletion of one ring. The rollback creates it with its peers and reservations. */
+/* Plans the deletion of one ring. The rollback creates it with all its parts. */
 void plan_delete_ring(struct plan *p, const struct ring *have);
+
+/* Plans only the rollback that restores the reservations and groups that were made by hand. */
+void plan_keep_manual(struct plan *p, const struct ring *have);
 
 void plan_free(struct plan *p);
 

@@ -21,8 +21,8 @@ enum health { HEALTHY, DEGRADED, UNAVAILABLE };
 /**
  * struct subject - what a problem is about
  * @ring: its ring in the report, or NULL for this machine
- * @kind: "ring", "host", "table", "keeper", "agent", "function", "service", "program", "module"
- *        or "file"
+ * @kind: "ring", "host", "table", "keeper", "agent", "function", "service", "group", "program",
+ *        "module" or "file"
  * @name: its name
  */
 struct subject {

@@ -14,6 +14,7 @@
 
 #include "common/util/log.h"
 #include "genl.h"
+#include "queue-groups.h"
 #include "socket.h"
 
 #define EVENTS_SIZE	65536		/* bytes per read */
@@ -95,12 +96,22 @@ static int log_error(const struct nl *nl, int error)
 		       no_ring ? "; each network namespace has its own rings" : "");
 }
 
+static int log_failure(const struct nl *nl, const struct nlmsghdr *request, int error)
+{
+	const struct genlmsghdr *head = mnl_nlmsg_get_payload(request);
+
+	if (error == -EOPNOTSUPP && head->cmd >= DMRING_CMD_QUEUE_GROUP_ADD &&
+	    head->cmd <= DMRING_CMD_QUEUE_GROUP_GET)
+		return log_err(NO_QUEUE_GROUPS);
+	return log_error(nl, error);
+}
+
 int nl_call(struct nl *nl, struct nlmsghdr *nlh, nl_fn fn, void *arg)
 {
 	int error = nl_try(nl, nlh, fn, arg);
 
 	if (error)
-		return log_error(nl, error);
+		return log_failure(nl, nlh, error);
 	if (nl->link.why[0])
 		log_info("%s", nl->link.why);
 	return STATUS_OK;
@@ -168,7 +179,7 @@ int nl_dump(struct nlmsghdr *nlh, nl_fn fn, void (*restart)(void *arg), void *ar
 		error = nl_try(nl, nlh, fn, arg);
 	} while (error == -EINTR && ++tries < DUMP_TRIES);
 	if (error)
-		log_error(nl, error);
+		log_failure(nl, nlh, error);
 	nl_close(nl);
 	return error ? STATUS_FAILED : STATUS_OK;
 }

@@ -24,6 +24,7 @@ static_assert(DMRING_A_VIEW_RING == REQUEST_ATTR_RING);
 static_assert(DMRING_A_SERVICE_RING == REQUEST_ATTR_RING);
 static_assert(DMRING_A_STATUS_RING == REQUEST_ATTR_RING);
 static_assert(DMRING_A_TOPIC_RING == REQUEST_ATTR_RING);
+static_assert(DMRING_A_QUEUE_GROUP_RING == REQUEST_ATTR_RING);
 
 struct nlattr *request_begin(void *buf, __u8 cmd, __u16 flags, __u16 object, const char *ring)
 {

@@ -81,7 +81,7 @@ static struct ring *find_ring_of(const struct rings *r, const struct nlattr *nes
 	return name ? rings_find(r, name) : NULL;
 }
 
-void rings_add_reservation(const struct nlattr *nest, void *r)
+static void add_reservation(const struct nlattr *nest, const struct rings *r)
 {
 	const struct nlattr *source = attr_find(nest, DMRING_A_RESERVATION_SOURCE);
 	const struct nlattr *uid = attr_find(nest, DMRING_A_RESERVATION_UID);
@@ -91,6 +91,25 @@ void rings_add_reservation(const struct nlattr *nest, void *r)
 	if (ring && service && uid && source && mnl_attr_get_u8(source) < __DMRING_RESERVED_BY_MAX)
 		reservations_add(&ring->reserved[mnl_attr_get_u8(source)], service,
 				 mnl_attr_get_u32(uid));
+}
+
+static void add_binding(const struct nlattr *nest, const struct rings *r)
+{
+	const struct nlattr *source = attr_find(nest, DMRING_A_QUEUE_GROUP_SOURCE);
+	struct ring *ring = find_ring_of(r, nest, DMRING_A_QUEUE_GROUP_RING);
+	struct binding b;
+
+	if (ring && source && mnl_attr_get_u8(source) < __DMRING_RESERVED_BY_MAX &&
+	    binding_read(&b, nest))
+		bindings_add(&ring->groups[mnl_attr_get_u8(source)], &b);
+}
+
+void rings_add_declaration(const struct nlattr *nest, void *r)
+{
+	if (mnl_attr_get_type(nest) == DMRING_A_QUEUE_GROUP)
+		add_binding(nest, r);
+	else
+		add_reservation(nest, r);
 }
 
 static void free_peers(struct ring *ring)
@@ -114,8 +133,10 @@ void rings_free(struct rings *r)
 		r->first = ring->next;
 		tdelete(ring, &r->names, compare);
 		free_peers(ring);
-		for (source = 0; source < __DMRING_RESERVED_BY_MAX; source++)
+		for (source = 0; source < __DMRING_RESERVED_BY_MAX; source++) {
 			reservations_free(&ring->reserved[source]);
+			bindings_free(&ring->groups[source]);
+		}
 		free(ring->nest);
 		free(ring->name);
 		free(ring);
@@ -157,6 +178,24 @@ static void add_peer(const struct nlattr *nest, void *rings)
 		rings_add_peer(ring, nest, 0);
 }
 
+/* Release 1.4 has no queue groups. */
+static int read_groups(struct rings *r)
+{
+	char buf[NL_REQUEST_SIZE];
+	struct nl *nl = nl_open();
+	int err;
+
+	if (!nl)
+		return STATUS_FAILED;
+
+	request_get(buf, DMRING_CMD_QUEUE_GROUP_GET, 0, DMRING_A_QUEUE_GROUP, NULL);
+	err = nl_try(nl, (void *)buf, rings_add_declaration, r);
+	nl_close(nl);
+	if (err && err != -EOPNOTSUPP)
+		return log_err("cannot list the queue groups: %s", strerror(-err));
+	return STATUS_OK;
+}
+
 int rings_read(struct rings *r)
 {
 	char buf[NL_REQUEST_SIZE];
@@ -173,7 +212,8 @@ int rings_read(struct rings *r)
 		return status;
 
 	request_get(buf, DMRING_CMD_RESERVATION_GET, 0, DMRING_A_RESERVATION, NULL);
-	return nl_do((void *)buf, rings_add_reservation, r);
+	status = nl_do((void *)buf, rings_add_declaration, r);
+	return status ?: read_groups(r);
 }
 
 /* Callers look up the state's name. A state that only a newer module has counts as broken. */

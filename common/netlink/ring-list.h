@@ -12,6 +12,7 @@
 
 #include "common/util/alloc.h"
 #include "attr.h"
+#include "queue-groups.h"
 #include "reservations.h"
 
 struct nl;
@@ -38,8 +39,9 @@ struct peer {
  * @peers: list of its peers
  * @last: tail pointer of @peers
  * @reserved: its reserved service names, by source
+ * @groups: the bindings of its queue groups, by source
  * @hosts: for a desired ring, the number of hosts that its default log must suit
- * @sources: for a desired ring, one bit for each source that must match @reserved
+ * @sources: for a desired ring, one bit for each source that must match @reserved and @groups
  * @line: line in the configuration file, or 0
  * @managed: ringd manages the ring, so it is neither created nor deleted here
  * @found: the listen address was derived from this host's identity, not set in the file
@@ -51,6 +53,7 @@ struct ring {
 	struct peer *peers;
 	struct peer **last;
 	struct reservations reserved[__DMRING_RESERVED_BY_MAX];
+	struct bindings groups[__DMRING_RESERVED_BY_MAX];
 	unsigned int hosts;
 	unsigned int sources;
 	unsigned int line;
@@ -87,12 +90,12 @@ struct peer *rings_add_peer(struct ring *ring, const struct nlattr *nest, unsign
 /* Returns the peer with this node ID, or NULL. */
 struct peer *rings_find_peer(const struct ring *ring, __u32 node);
 
-/* Adds a DMRING_A_RESERVATION of a dump to its ring, if the struct rings @r has that. */
-void rings_add_reservation(const struct nlattr *nest, void *r);
+/* Adds a DMRING_A_RESERVATION or _QUEUE_GROUP to its ring, if the struct rings @r has that. */
+void rings_add_declaration(const struct nlattr *nest, void *r);
 
 void rings_free(struct rings *r);
 
-/* Reads this network namespace's rings, peers and reservations. Returns an enum exit_status. */
+/* Reads this network namespace's rings with all their parts. Returns an enum exit_status. */
 int rings_read(struct rings *r);
 
 /* Queries the kernel over @nl, or a temporary connection if NULL. Returns an enum exit_status. */

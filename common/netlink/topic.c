@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Topics and subscriptions in the output */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <json-c/json.h>
@@ -35,7 +36,27 @@ char *topic_escape(char to[TOPIC_TEXT_SIZE], const char *topic, size_t len)
 	return to;
 }
 
-static struct json_object *out_topic(const struct out_field *f, const struct nlattr *attr)
+ssize_t topic_unescape(char to[DMRING_TOPIC_MAX], const char *text)
+{
+	unsigned char byte;
+	ssize_t len;
+
+	for (len = 0; *text; len++) {
+		byte = *text++;
+		if (byte == '\\') {
+			if (*text != 'x' || strspn(text + 1, "0123456789abcdefABCDEF") < 2)
+				return -1;
+			byte = strtoul((char []){ text[1], text[2], '\0' }, NULL, 16);
+			text += 3;
+		}
+
+		if (len < DMRING_TOPIC_MAX)
+			to[len] = byte;
+	}
+	return len;
+}
+
+struct json_object *out_topic(const struct out_field *f, const struct nlattr *attr)
 {
 	char text[TOPIC_TEXT_SIZE];
 

@@ -31,6 +31,7 @@ const char *const ringd_survey_lists[SURVEY_LISTS] = {
 	[SURVEY_LINKS] = "links",
 	[SURVEY_SUBSCRIPTIONS] = "subscriptions",
 	[SURVEY_SERVICES] = "services",
+	[SURVEY_GROUPS] = "groups",
 };
 
 /* Allocates an error message in *@why. Returns @error. */

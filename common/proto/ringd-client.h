@@ -40,8 +40,9 @@
  *				"away": unreachable from all hosts. "out": drained or removed.
  *			"until"	for "held": when the host may rejoin
  *			"name"	host name in the configuration file, if it has one
- *	{"do":"survey","ring":NAME,"lists":["members","links","subscriptions","services"]}
- *		Fetches these lists from all hosts; the default is all four. The user needs read
+ *	{"do":"survey","ring":NAME,"lists":["members","links","subscriptions","services",
+ *	 "groups"]}
+ *		Fetches these lists from all hosts; the default is all. The user needs read
  *		permission on the ring. The response takes up to 4 s, and has up to
  *		RINGD_RESPONSE_MAX bytes. Clients share the fetches, so a list can be 0.5 s older
  *		than the request. ringd may close the connection of a client that does not read.
@@ -63,6 +64,7 @@
  *				that host, as this user would get them there. So only an "admin"
  *				gets "lag_ms", and the "stats" of services. A user is the owner
  *				there if the ring has that user ID as its owner on both hosts.
+ *			"groups"	the same for "ringctl -j group show"; empty in release 1.4
  *			"lagging"	with "members": its lagging readers, for every role, even
  *				if that list is cut; see common/client/lagging.h
  *			"totals"	an object: for each list, its length on that host
@@ -130,6 +132,7 @@ enum survey_list {
 	SURVEY_LINKS,
 	SURVEY_SUBSCRIPTIONS,
 	SURVEY_SERVICES,
+	SURVEY_GROUPS,
 	SURVEY_LISTS
 };
 

@@ -28,6 +28,9 @@ void check_managers(struct json_object *report);
 /* The services whose recent calls have mostly failed, and other hosts' readers that get gaps */
 void check_programs(struct json_object *report);
 
+/* The queue groups that some hosts of @survey lack. @survey may be NULL. */
+void check_groups(struct json_object *report, struct json_object *ring, struct json_object *survey);
+
 /* The process ID of this host's member @id of @ring if a signal has stopped it, else 0 */
 pid_t find_stopped_member(const char *ring, __u32 id);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl health": services that mostly fail, and readers of other hosts that miss messages */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "common/health/service-stats.h"
@@ -10,21 +11,32 @@
 /* The survey of each ring waits for a silent host, but a check must be quick during an outage. */
 #define SURVEYS_NS	NS_PER_S
 
+static struct json_object *fetch(struct json_object *ring, unsigned int lists, int *err)
+{
+	struct json_object *survey;
+	char *why;
+
+	*err = ringd_survey(field_text(ring, "name"), lists, &survey, &why);
+	if (!*err)
+		return survey;
+
+	free(why);
+	return NULL;
+}
+
 /* Returns NULL without ringd. */
 static struct json_object *survey_of(struct json_object *ring)
 {
 	struct json_object *survey;
-	char *why;
+	int err;
 
 	/* ringd has told the hosts, so it manages the ring and does not hang. */
 	if (!field(ring, "hosts", json_type_array))
 		return NULL;
 
-	if (ringd_survey(field_text(ring, "name"), 1U << SURVEY_SERVICES, &survey, &why)) {
-		free(why);
-		return NULL;
-	}
-	return survey;
+	/* The ringd of release 1.4 rejects the list of groups. */
+	survey = fetch(ring, 1U << SURVEY_SERVICES | 1U << SURVEY_GROUPS, &err);
+	return err == -EINVAL ? fetch(ring, 1U << SURVEY_SERVICES, &err) : survey;
 }
 
 /* health_check_ring() has reported the readers of this host. */
@@ -69,6 +81,7 @@ void check_programs(struct json_object *report)
 
 		survey = ns_now(CLOCK_MONOTONIC) < until ? survey_of(ring) : NULL;
 		check_other_readers(report, ring, survey);
+		check_groups(report, ring, survey);
 
 		totals = field(survey, "services", json_type_object);
 		if (totals)

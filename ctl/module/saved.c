@@ -14,7 +14,7 @@
 #include "reload.h"
 
 #define RETRY_US	50000
-#define RESERVE_AGAIN	", and repeat each \"ringctl service reserve\" for it"
+#define DECLARE_AGAIN	", and repeat each \"ringctl service reserve\" and \"group add\" for it"
 
 /* ringd also adopts the network rings that "ringctl up" has created. */
 static bool is_managed(const struct ring *ring)
@@ -139,21 +139,27 @@ int saved_delete_rings(const struct saved *s)
 	return delete_rings(&s->rings, "this host");
 }
 
+/* Frees @plan. */
+static int roll_back(struct plan *plan)
+{
+	int status = STATUS_OK;
+
+	for (const struct step *step = plan->last; !status && step; step = step->prev)
+		if (step->undo)
+			status = nl_do(step->undo, NULL, NULL);
+	plan_free(plan);
+	return status;
+}
+
 static int restore_ring(const struct ring *ring)
 {
 	struct plan deletion = { 0 };
-	int status = STATUS_OK;
 
 	if (!try_on_ring(DMRING_CMD_RING_GET, ring))
 		return STATUS_OK;
 
 	plan_delete_ring(&deletion, ring);
-	for (const struct step *step = deletion.last; !status && step; step = step->prev)
-		if (step->undo)
-			status = nl_do(step->undo, NULL, NULL);
-	plan_free(&deletion);
-
-	return status ? log_err("cannot restore ring \"%s\"", ring->name) : STATUS_OK;
+	return roll_back(&deletion) ? log_err("cannot restore ring \"%s\"", ring->name) : STATUS_OK;
 }
 
 int saved_restore(const struct saved *s)
@@ -173,25 +179,19 @@ int saved_restore(const struct saved *s)
 /* No signal ends this wait, because any user could then offer the reserved names. */
 static int restore_managed(const struct ring *ring, __s64 deadline)
 {
-	const struct reservations *names = &ring->reserved[DMRING_RESERVED_BY_HAND];
-	struct nlmsghdr *request;
-	int status;
+	struct plan manual = { 0 };
 
+	plan_keep_manual(&manual, ring);
 	while (try_on_ring(DMRING_CMD_RING_GET, ring)) {
 		if (!stop_ms_left(deadline)) {
 			log_err("ringd has not created ring \"%s\"; see \"ringctl health\"%s",
-				ring->name, names->count ? RESERVE_AGAIN : "");
+				ring->name, manual.first ? DECLARE_AGAIN : "");
+			plan_free(&manual);
 			return STATUS_FAILED;
 		}
 		usleep(RETRY_US);
 	}
-	if (!names->count)
-		return STATUS_OK;
-
-	request = reservations_request(ring->name, DMRING_RESERVED_BY_HAND, NULL, names);
-	status = nl_do(request, NULL, NULL);
-	free(request);
-	return status;
+	return roll_back(&manual);
 }
 
 int saved_restore_managed(const struct saved *s, __s64 deadline)

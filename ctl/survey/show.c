@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The option "all-hosts" of "member show", "peer show", "topic show" and "service show" */
+/* The option "all-hosts" of "member show", "peer show", "topic show" and the like */
 #include <string.h>
 
 #include "common/util/alloc.h"
@@ -69,7 +69,7 @@ static int print_text(struct json_object *survey, enum survey_list list)
 	struct json_object *host;
 	int status;
 
-	out.columns = list == SURVEY_SUBSCRIPTIONS || list == SURVEY_SERVICES;
+	out.columns = list != SURVEY_MEMBERS && list != SURVEY_LINKS;
 	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
 		add_rows(out.list, host, list);
 	if (list == SURVEY_SUBSCRIPTIONS)
@@ -138,7 +138,8 @@ int survey_show(struct args *w, enum survey_list list, void (*print_more)(struct
 	if (args_ring(w, &ring) || args_parse(w, survey_show_options, &all_hosts))
 		return STATUS_USAGE;
 
-	survey = survey_fetch(ring, 1U << list);
+	/* A host of release 1.4 answers only if it knows one of the lists. */
+	survey = survey_fetch(ring, 1U << list | (list == SURVEY_GROUPS) << SURVEY_LINKS);
 	status = print_survey(survey, list, print_more);
 	json_object_put(survey);
 	return status;

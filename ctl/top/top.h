@@ -15,7 +15,7 @@
 #include "survey/survey.h"
 
 #define TOP_INTERVAL	NS_PER_S
-#define TOP_LISTS	(SURVEY_ALL & ~(1U << SURVEY_SUBSCRIPTIONS))
+#define TOP_LISTS	(SURVEY_ALL & ~(1U << SURVEY_SUBSCRIPTIONS | 1U << SURVEY_GROUPS))
 
 /* Rates have one decimal place. */
 static inline void field_set_rate(struct json_object *o, const char *name, double rate)

@@ -28,6 +28,8 @@
  *   linux/dmring.h: DMRING_MARK_WATERMARK, without which each read of a table is a round trip
  *   ulib/kernel/visible.c: may_be_excluded() uses the quorum lease, because they have no other
  *   ctl/module/gate.c: HIDDEN_DEVICE, because its module ignores O_EXCL
+ *   common/netlink/queue-groups.h: NO_QUEUE_GROUPS and its users, common/netlink/ring-list.c:
+ *       read_groups(), and common/client/host-lists.c: add_list(), because they have no groups
  *   common/conf/plan.c: owner_difference() accepts a ring without DMRING_A_RING_DEFAULT_OWNER
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
  *       what is stable from the reports, ringd/kernel/kernel.c joins one group less, and
@@ -46,6 +48,7 @@
  *   ringd/net/transport.c: FLAG_SHARES and FLAG_SURVEYS, without which it sends a host no messages
  *       of followers and no surveys
  *   ctl/key/hosts.c: HAS_OLD_RELEASE, because its datagrams do not name its second key
+ *   ctl/health/programs.c: survey_of(), and ctl/survey/show.c, because it lacks SURVEY_GROUPS
  *   ringd/ring/bootstrap.c: follower_may_run() names the same founders of a control ring as it does
  *   ringd/provision.c, ringd/net/secure.c, conf_ring.like_dev and DMRING_A_RING_LIKE_DEV: a control
  *       ring that it has created keeps its own listener and tunnel until the module is reloaded

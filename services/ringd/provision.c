@@ -51,12 +51,12 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	return MNL_CB_OK;
 }
 
-static int reservation_cb(const struct nlmsghdr *nlh, void *have)
+static int declaration_cb(const struct nlmsghdr *nlh, void *have)
 {
 	const struct nlattr *nest;
 
 	mnl_attr_for_each(nest, nlh, sizeof(struct genlmsghdr))
-		rings_add_reservation(nest, have);
+		rings_add_declaration(nest, have);
 	return MNL_CB_OK;
 }
 
@@ -156,6 +156,18 @@ static void want_function_names(const struct provision *p, const struct conf_rin
 			 p->dir, strerror(-names->err));
 }
 
+/* The ring must run on the module of release 1.4 too, or the host could not finish its upgrade. */
+static void omit_groups(struct provision *p, const struct conf_ring *conf, struct ring *to)
+{
+	if (!conf->groups.count)
+		return;
+
+	log_ring(conf->name, "%s:%u: cannot declare the group: " NO_QUEUE_GROUPS, p->file->path,
+		 conf->group_line);
+	bindings_free(&to->groups[DMRING_RESERVED_BY_FILE]);
+	p->rejected = true;
+}
+
 /*
  * Changes
  */
@@ -207,7 +219,10 @@ int provision_ring(struct provision *p, const struct conf_ring *conf,
 	if (!have.first && note && p->kernel->has_notes)
 		set_attr(wanted.first, RING(NOTE), sizeof(note), &note);
 	kernel_dump(p->kernel, DMRING_CMD_RESERVATION_GET, DMRING_A_RESERVATION, conf->name,
-		    reservation_cb, &have);
+		    declaration_cb, &have);
+	if (kernel_dump(p->kernel, DMRING_CMD_QUEUE_GROUP_GET, DMRING_A_QUEUE_GROUP, conf->name,
+			declaration_cb, &have) == -EOPNOTSUPP)
+		omit_groups(p, conf, wanted.first);
 	want_function_names(p, conf, have.first ? NULL : names, wanted.first);
 
 	/* If an option cannot be changed, the ring stays as it was. */

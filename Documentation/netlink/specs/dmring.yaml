@@ -120,7 +120,7 @@ definitions:
   -
     type: enum
     name: reserved-by
-    doc: Who maintains a reservation. The reservations of all sources apply together.
+    doc: Who maintains a reservation or a queue group. Those of all sources apply together.
     entries: [ hand, file, functions ]
   -
     type: enum
@@ -235,6 +235,10 @@ attribute-sets:
         name: senders
         type: nest
         nested-attributes: senders
+      -
+        name: queue-group
+        type: nest
+        nested-attributes: queue-group
   -
     name: ring
     name-prefix: dmring-a-ring-
@@ -1045,6 +1049,32 @@ attribute-sets:
       -
         name: uid
   -
+    name: queue-group
+    name-prefix: dmring-a-queue-group-
+    enum-name: dmring-attr-queue-group
+    attributes:
+      -
+        name: ring
+        type: string
+      -
+        name: source
+        type: u8
+        enum: reserved-by
+        checks:
+          max: 1
+      -
+        name: service
+        type: string
+      -
+        name: topic
+        type: binary
+        checks:
+          max-len: 255
+      -
+        name: prefix
+        type: flag
+        doc: The topic is a prefix, and may be empty.
+  -
     name: auth
     name-prefix: dmring-a-auth-
     enum-name: dmring-attr-auth
@@ -1555,6 +1585,33 @@ operations:
       do:
         request:
           attributes: [ senders ]
+    -
+      name: queue-group-add
+      doc: >-
+        Bind a service to a topic or a prefix. Each matching message that this host publishes then
+        becomes a job for the service. A source has at most 2048 bindings.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ queue-group ]
+    -
+      name: queue-group-del
+      doc: Remove a binding, or without a topic all that the service has from that source.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ queue-group ]
+    -
+      name: queue-group-get
+      doc: Show the bindings of the queue groups of one ring or of all, on this host.
+      attribute-set: dmring
+      dump:
+        request:
+          attributes: [ queue-group ]
+        reply:
+          attributes: [ queue-group ]
 
 mcast-groups:
   list:

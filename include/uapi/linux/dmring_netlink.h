@@ -65,6 +65,12 @@
  *               entries. Members that serve a name that they may no longer offer are evicted
  *   RESERVATION_GET dump, DMRING_A_RESERVATION { RING } optional; returns DMRING_A_RESERVATION
  *               { RING, SOURCE, NAME, UID }. It may miss or repeat entries of a source that changes
+ *   QUEUE_GROUP_ADD DMRING_A_QUEUE_GROUP { RING, SOURCE, SERVICE, TOPIC, PREFIX }: binds the
+ *               service to the topic or prefix, for the messages that this host accepts from now on
+ *   QUEUE_GROUP_DEL the same: removes that binding, or without TOPIC all that the service has from
+ *               that source. Jobs that were already created stay
+ *   QUEUE_GROUP_GET dump, DMRING_A_QUEUE_GROUP { RING } optional; returns DMRING_A_QUEUE_GROUP. It
+ *               may miss or repeat entries of a source that changes
  *   CONTAINER_ADD DMRING_A_CONTAINER { FD }: lets that network namespace use the caller's rings.
  *               Its reads and events then show those rings, as for a caller without capabilities,
  *               and its changes fail with -EPERM. Control rings stay closed to it
@@ -115,6 +121,10 @@
  *   RESERVATION_SET -EINVAL no SOURCE; an entry without NAME or UID, or with another NAME than the
  *               request's; an invalid name; a user unknown in the user namespace. -ENOSPC more than
  *               DMRING_RESERVATIONS_MAX. -ENOENT NAME without entries, and nothing to remove
+ *   QUEUE_GROUP_ADD, QUEUE_GROUP_DEL -EINVAL no SOURCE; an invalid SERVICE; no TOPIC for ADD or
+ *               with PREFIX; an empty TOPIC without PREFIX. -EEXIST (ADD) the source has that
+ *               binding. -ENOSPC (ADD) more than DMRING_QUEUE_GROUPS_MAX. -ENOENT (DEL) nothing to
+ *               remove. -ENOMEM
  *   CONTAINER_ADD, CONTAINER_DEL -EBADF or -EINVAL FD is no network namespace. -EPERM no
  *               CAP_NET_ADMIN over it. -EINVAL (ADD) it is the caller's. -EBUSY (ADD) it has rings,
  *               containers or another host. -ENOENT (DEL) it was not added. -EOPNOTSUPP dmring-host
@@ -185,6 +195,9 @@ enum dmring_cmd {
 	DMRING_CMD_CONTAINER_DEL,
 	DMRING_CMD_SERVICE_STATS_GET,
 	DMRING_CMD_SENDERS_SET,
+	DMRING_CMD_QUEUE_GROUP_ADD,
+	DMRING_CMD_QUEUE_GROUP_DEL,
+	DMRING_CMD_QUEUE_GROUP_GET,
 
 	__DMRING_CMD_MAX
 };
@@ -206,6 +219,7 @@ enum dmring_attr {
 	DMRING_A_TOPIC,			/* nested, dmring_attr_topic */
 	DMRING_A_CONTAINER,		/* nested, dmring_attr_container */
 	DMRING_A_SENDERS,		/* nested, dmring_attr_senders */
+	DMRING_A_QUEUE_GROUP,		/* nested, dmring_attr_queue_group */
 
 	__DMRING_A_MAX
 };
@@ -548,9 +562,9 @@ enum dmring_attr_topic {
 
 #define DMRING_RESERVATIONS_MAX	1024	/* per ring and source */
 
-/* Who maintains a reservation. The reservations of all sources apply together. */
+/* Who maintains a reservation or a queue group. Those of all sources apply together. */
 enum dmring_reserved_by {
-	DMRING_RESERVED_BY_HAND,	/* ringctl service reserve */
+	DMRING_RESERVED_BY_HAND,	/* ringctl service reserve, ringctl group add */
 	DMRING_RESERVED_BY_FILE,	/* dmring.conf */
 	DMRING_RESERVED_BY_FUNCTIONS,	/* ringd-agent */
 
@@ -575,6 +589,25 @@ enum dmring_attr_reservation {
 };
 
 #define DMRING_A_RESERVATION_MAX (__DMRING_A_RESERVATION_MAX - 1)
+
+#define DMRING_QUEUE_GROUPS_MAX	2048	/* bindings per ring and source */
+
+/*
+ * One binding of a queue group. A message that a member of this host publishes becomes one job for
+ * each service that has a matching binding, however many of its bindings match.
+ */
+enum dmring_attr_queue_group {
+	DMRING_A_QUEUE_GROUP_UNSPEC,
+	DMRING_A_QUEUE_GROUP_RING,	/* string, ring name */
+	DMRING_A_QUEUE_GROUP_SOURCE,	/* u8, dmring_reserved_by: by hand or by the file */
+	DMRING_A_QUEUE_GROUP_SERVICE,	/* string, a service name */
+	DMRING_A_QUEUE_GROUP_TOPIC,	/* binary, up to DMRING_TOPIC_MAX bytes */
+	DMRING_A_QUEUE_GROUP_PREFIX,	/* flag: TOPIC is a prefix, and may be empty */
+
+	__DMRING_A_QUEUE_GROUP_MAX
+};
+
+#define DMRING_A_QUEUE_GROUP_MAX (__DMRING_A_QUEUE_GROUP_MAX - 1)
 
 #define DMRING_KEY_SIZE		32	/* bytes */
 #define DMRING_KEYS_MAX		2

@@ -11,7 +11,7 @@
  * Covers: ctl/init/parse.c
  * Links: common/text/[a-z]*.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
- * Links: ctl/topic.c ctl/msg/topic-text.c ctl/bootstrap.c
+ * Links: ctl/topic.c ctl/msg/topic-text.c ctl/bootstrap.c ctl/group.c
  * Links: ctl/survey/[a-z]*.c common/client/host-lists*.c common/client/lagging.c
  * Links: common/health/service-stats.c common/health/report.c
  * Links: common/conf/[a-z]*.c common/proto/json-parse.c ulib/delegate.c
@@ -47,7 +47,7 @@
 /* The objects of ringctl that only talk to the kernel */
 const struct object objects_all[] = {
 	OBJECT(ring), OBJECT(peer), OBJECT(member), OBJECT(proxy), OBJECT(view), OBJECT(service),
-	OBJECT(status), OBJECT(monitor), OBJECT(topic), { }
+	OBJECT(status), OBJECT(monitor), OBJECT(topic), OBJECT(group), { }
 };
 
 const struct out_field ringd_status_fields[] = { OUT("leader", NULL, 0), { } };
@@ -75,7 +75,7 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 }
 
 const char *const ringd_survey_lists[SURVEY_LISTS] = {
-	"members", "links", "subscriptions", "services",
+	"members", "links", "subscriptions", "services", "groups",
 };
 
 int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **error)
@@ -264,7 +264,7 @@ static void check_ring(const struct rings *all, const struct ring *ring)
 			FUZZ_ASSERT(reservations_contain(r, &r->entry[i]));
 }
 
-/* The replies are three dumps: rings, peers and reservations. */
+/* The replies are four dumps: rings, peers, reservations and queue groups. */
 static int ring_list(void)
 {
 	struct rings all = { 0 };

@@ -11,6 +11,8 @@
  */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <libmnl/libmnl.h>
+#include <linux/genetlink.h>
 
 #include "common/conf/config.h"
 #include "common/netlink/attr.h"
@@ -119,11 +121,32 @@ static void check_reservations(const struct reservations *r)
 		FUZZ_ASSERT(strlen(e->name) < sizeof(e->name) && reservations_contain(r, e));
 }
 
+/* Each binding survives the way to the kernel and back, and its text the way to the parser. */
+static void check_binding(const char *ring, const struct binding *b)
+{
+	struct nlmsghdr *request = binding_request(DMRING_CMD_QUEUE_GROUP_ADD, ring, 0, b);
+	char text[TOPIC_TEXT_SIZE], topic[DMRING_TOPIC_MAX];
+	struct binding again;
+
+	FUZZ_ASSERT(*b->service && (b->topic_len || b->is_prefix));
+	FUZZ_ASSERT(binding_read(&again, mnl_nlmsg_get_payload_offset(request, GENL_HDRLEN)));
+	FUZZ_ASSERT(!memcmp(&again, b, sizeof(*b)));
+	free(request);
+
+	FUZZ_ASSERT(topic_unescape(topic, topic_escape(text, b->topic, b->topic_len)) ==
+		    b->topic_len);
+	FUZZ_ASSERT(!memcmp(topic, b->topic, b->topic_len));
+}
+
 static void check_ring(const struct conf_ring *ring)
 {
 	bool insecure = attr_ring_flags(ring->nest) & DMRING_RING_INSECURE;
 
 	check_reservations(&ring->reserved);
+	FUZZ_ASSERT(ring->groups.count <= BINDINGS_MAX);
+	for (unsigned int i = 0; i < ring->groups.count; i++)
+		check_binding(ring->name, &ring->groups.entry[i]);
+
 	FUZZ_ASSERT(!ring->functions || ring->key || insecure);
 	FUZZ_ASSERT(!ring->key || ring->key[0] == '/');
 	if (!conf_is_network(ring)) {

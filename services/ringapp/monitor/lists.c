@@ -21,7 +21,7 @@ struct json_object *lists_ask_ringd(void)
 	g_autofree char *why = NULL;
 	struct json_object *response;
 
-	if (!ringd_survey(ringapp_opts.ring, SURVEY_ALL, &response, &why))
+	if (!ringd_survey(ringapp_opts.ring, SURVEY_ALL & ~(1U << SURVEY_GROUPS), &response, &why))
 		return response;
 
 	response = json_object_new_object();

@@ -16,8 +16,8 @@
 #define BUDGET_MIN	(32 << 10)
 #define BUDGET_MAX	(256 << 10)
 
-static_assert(SURVEY_LISTS * BUDGET_MAX * 5 / 4 + SURVEY_PART_SIZE <= SURVEY_SNAPSHOT_MAX,
-	      "the largest snapshot can be transferred");
+static_assert(SURVEY_LISTS * BUDGET_MAX + HOST_LISTS_RANKED * BUDGET_MAX / 4 + SURVEY_PART_SIZE <=
+	      SURVEY_SNAPSHOT_MAX, "the largest snapshot can be transferred");
 
 const struct snapshot *snapshots_find_recent(struct snapshots *all, unsigned int lists, u64 now)
 {

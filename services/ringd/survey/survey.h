@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Surveys: the members, links, subscriptions and services of all hosts of a ring
+ * Surveys: the members, links, subscriptions, services and queue groups of all hosts of a ring
  *
  * A *round* fetches a snapshot from each host, for all local clients that wait. Nothing is sent or
  * kept while no client asks. Threads make the snapshots and the responses, so the event loop only
