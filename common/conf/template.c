@@ -81,4 +81,6 @@ void conf_print_template(FILE *to, const struct conf_template *t)
 
 	print_table(to, t);
 	print_functions(to, t);
+	if (t->more)
+		fprintf(to, "\n%s", t->more);
 }

@@ -30,6 +30,7 @@ struct template_host {
  * @count: number of @hosts
  * @node: the node ID of the file's host, if it cannot find itself by its address; else 0
  * @table_dir: the directory of the table's file, or NULL to comment out the table's lines
+ * @more: further lines, or NULL
  */
 struct conf_template {
 	const char *name;
@@ -40,6 +41,7 @@ struct conf_template {
 	unsigned int count;
 	unsigned int node;
 	const char *table_dir;
+	const char *more;
 };
 
 void conf_print_template(FILE *to, const struct conf_template *t);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* "dmring-host cluster": private hosts that form a ring on loopback, and the commands for them */
+#include <ctype.h>
 #include <fnmatch.h>
 #include <poll.h>
 
 #include "cli.h"
 #include "common/conf/template.h"
+#include "common/netlink/queue-groups.h"
 #include "common/util/key-file.h"
 
 #define HOSTS_MAX	DMRING_HOSTS_MAX
@@ -20,6 +22,62 @@ static int parse_number(struct args *w, const char *what, unsigned int *number)
 	if (!*number || *number > HOSTS_MAX)
 		return args_error(w, "expected %s from 1 to %d, not \"%s\"", what, HOSTS_MAX, text);
 	return STATUS_OK;
+}
+
+/* Any other byte could end the word, or be rejected as a wildcard or as invisible. */
+static void print_binding(FILE *to, const struct binding *b)
+{
+	fprintf(to, " %s %s", b->is_prefix ? "prefix" : "topic", b->topic_len ? "" : EMPTY_PREFIX);
+	for (unsigned int i = 0; i < b->topic_len; i++) {
+		unsigned char c = b->topic[i];
+
+		fprintf(to, isalnum(c) || (c && strchr("._-/:", c)) ? "%c" : "\\x%02x", c);
+	}
+}
+
+/* Consumes "SERVICE topic TOPIC...", and prints it as lines of dmring.conf. */
+static int parse_group(struct args *w, FILE *to)
+{
+	char service[DMRING_NAME_SIZE];
+	struct bindings set = { 0 };
+	const char *name = w->argc ? w->argv[0] : "";
+	struct args own = *w;
+	int status;
+
+	/* The group ends before the next flag. A topic may look like one. */
+	for (own.argc = 1; own.argc < w->argc && *w->argv[own.argc] != '-';)
+		own.argc += 2;
+	own.argc = MIN(own.argc, w->argc);
+	w->argc -= own.argc;
+	w->argv += own.argc;
+
+	if (strchr(name, ' ') || *name == '#')
+		return args_error(w, "dmring.conf cannot name the service \"%s\"", name);
+
+	status = bindings_parse_service(&own, service) ?: bindings_parse(&own, service, &set);
+	for (unsigned int i = 0; !status && i < set.count; i++) {
+		fprintf(to, "group %s %s", fleet.name, name);
+		print_binding(to, &set.entry[i]);
+		fputc('\n', to);
+	}
+	bindings_free(&set);
+	return status;
+}
+
+static int parse_groups(struct args *w)
+{
+	static char *lines;
+	int status = STATUS_OK;
+	size_t len;
+	FILE *to = open_memstream(&lines, &len);
+
+	while (to && !status && accept_word(w, "--group"))
+		status = parse_group(w, to);
+	if (!to || fclose(to))
+		return log_err("cannot list the queue groups: %m");
+
+	fleet.more = len ? lines : NULL;
+	return status;
 }
 
 /*
@@ -176,9 +234,10 @@ static void prompt(bool is_terminal)
 
 int command_cluster(struct args *w)
 {
-	int status = parse_number(w, "a number of hosts", &count) ?:
-		     accept_word(w, "--") ? STATUS_OK : args_end(w);
+	int status = parse_number(w, "a number of hosts", &count) ?: parse_groups(w);
 
+	if (!status && !accept_word(w, "--"))
+		status = args_end(w);
 	status = status ?: directory_create(count, host_end) ?: start_hosts();
 	if (!status && w->argc)
 		return run_and_destroy(w->argv);

@@ -42,10 +42,13 @@ static const struct help {
 	     "Options:\n"
 	     "  -c FILE  first create the rings and tables of this configuration file",
 	     "-c tests/dmring.conf -- pytest"),
-	HELP(cluster, "N [-- PROGRAM...]",
+	HELP(cluster, "N [--group ...]... [-- PROGRAM...]",
 	     "Start N private hosts with the ring \"fleet\" and the table \"config\".\n"
-	     "Run PROGRAM on host 1, or print how to select a host in another shell.",
-	     "3 -- ringctl host show fleet"),
+	     "Run PROGRAM on host 1, or print how to select a host in another shell.\n\n"
+	     "Options:\n"
+	     "  --group SERVICE topic TOPIC    declare a queue group on all hosts\n"
+	     "  --group SERVICE prefix PREFIX  the same for the topics that start with PREFIX",
+	     "3 --group billing prefix orders. -- ringctl host show fleet"),
 	HELP(on, "N PROGRAM...", "Run PROGRAM on host N of the selected cluster.",
 	     "2 ringctl recv fleet"),
 	HELP(kill, "N", "Kill host N of the selected cluster, as in a crash.", "3"),
