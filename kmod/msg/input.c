@@ -18,6 +18,7 @@
 #include "flow.h"
 #include "input.h"
 #include "rpc/direct_link.h"
+#include "rpc/groups.h"
 #include "unconfirmed.h"
 
 #define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
@@ -149,6 +150,8 @@ static void finish_message(struct dmring_ring *ring)
 		flags |= apply_sender_flags(ring, fill);
 	dmring_core_add(&ring->core, m->sender, flags, fill->len);
 	count_sent(m, &fill->in, 1);
+	if (unlikely(ring->has_groups) && fill->type == DMRING_REC_TOPIC)
+		dmring_groups_publish(m, fill->pos);
 	dmring_append_commit(ring);
 	confirm_locally(m);
 }
@@ -266,6 +269,21 @@ static bool has_overtaken(const struct dmring_member *m, const struct dmring_inp
 	       (s64)(m->in.reply_at - in->at) > 0;
 }
 
+/* May a message of this type have to wait for a queue group? */
+static bool may_be_delayed(const struct dmring_ring *ring, u16 type)
+{
+	return dmring_groups_are_full(ring) && type == DMRING_REC_TOPIC;
+}
+
+static noinline bool waits_for_group(struct dmring_member *m, const struct dmring_input *in)
+{
+	if (!in->err && may_be_delayed(m->ring, in->type) && dmring_groups_delay(m, in))
+		return true;
+
+	dmring_rpc_unblock(m);
+	return false;
+}
+
 /*
  * Consume one record of @m. Returns 1 if it was moved or begun, 0 if there is none, -EAGAIN if the
  * log is full, -EPROTO for invalid input, or -EBUSY if it is blocked and will be retried.
@@ -289,6 +307,8 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		if (!dmring_is_message(in->type) || m->rpc.has_ordered)
 			return ret;
 	}
+	if (unlikely(ring->has_groups) && waits_for_group(m, in))
+		return -EBUSY;
 	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
 	/* The core would grant it the room that is meant for a topic. */
@@ -312,6 +332,16 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 	return 1;
 }
 
+/* The burst @b is the last one in the log. */
+static noinline void publish_to_groups(struct dmring_member *m, const struct dmring_burst *b)
+{
+	u64 pos = m->ring->log.tail - b->cost;
+	u32 i;
+
+	for (i = 0; i < b->count; pos += b->msg[i++].cost)
+		dmring_groups_publish(m, pos);
+}
+
 /*
  * Consume the next broadcasts of @m together, as one burst, if they have the type of the previous
  * one. It takes at most @quota of them, and only as many as fit in the log. Returns their number.
@@ -331,7 +361,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	 * the direct links to the log. A rejected message has not done that.
 	 */
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
-	    m->rpc.has_ordered || is_write_only(m, type))
+	    m->rpc.has_ordered || is_write_only(m, type) || may_be_delayed(ring, type))
 		return 0;
 	dmring_burst_init(b, type, quota, min_t(u64, batch->left, dmring_core_credit(&ring->core)));
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
@@ -341,6 +371,8 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), all.src.base);
 	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, type), b);
 	count_sent(m, &all, b->count);
+	if (unlikely(ring->has_groups) && type == DMRING_REC_TOPIC)
+		publish_to_groups(m, b);
 	dmring_batch_spend(batch, b->cost);
 	dmring_append_deliver_burst(ring, m);
 	confirm_locally(m);
@@ -372,7 +404,8 @@ static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64
 	if (dmring_input_next(m, tail, in) <= 0)
 		return false;
 	return in->type == DMRING_REC_REQUEST ||
-	       (dmring_is_message(in->type) && !list_empty(&m->rpc.unsent));
+	       (dmring_is_message(in->type) &&
+		(!list_empty(&m->rpc.unsent) || m->rpc.waits_for_table));
 }
 
 int dmring_input_take(struct dmring_member *m, u64 tail, struct dmring_pump_batch *batch)
@@ -406,7 +439,7 @@ static bool make_room(struct dmring_member *m, const struct dmring_large *l,
 
 	if (!m->attached || ring->pump.fill.active || dmring_senders_wait(&ring->pump) ||
 	    dmring_member_in_tail(m) != m->in.head || m->in.big || m->in.replies ||
-	    m->rpc.has_ordered)
+	    m->rpc.has_ordered || may_be_delayed(ring, l->type))
 		return false;
 	/* As in the pump, the kernel's pending events and announcements come first. */
 	if (dmring_append_own_due(ring))

@@ -217,6 +217,10 @@ struct dmring_ring {
 
 	/* Reserved service names by source, or NULL. They are protected like @cfg. */
 	struct dmring_reservations *reserved[__DMRING_RESERVED_BY_MAX];
+	/* The same for queue groups. With @has_groups, there is at least one, and @rpc exists. */
+	struct dmring_queue_groups *groups[__DMRING_RESERVED_BY_MAX];
+	bool has_groups;
+	bool drains_jobs;		/* see dmring_jobs_set_drained(); protected by @lock */
 
 	struct dmring_idset active;	/* members that have input for the pump; atomic */
 	struct dmring_wake wake;

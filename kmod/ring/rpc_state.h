@@ -30,20 +30,13 @@ struct dmring_member_rpc {
 	u64 space_claim;		/* the last pass in which one waited for its space */
 	struct dmring_stored *incoming;	/* the request that it is getting in fragments, or NULL */
 	u32 reply_done;			/* bytes of its next reply that were sent as fragments */
-
-	/* the one-way requests that it may not have seen; see rpc/unseen.c */
-	struct list_head unseen;	/* their copies */
-	u32 unseen_count;		/* how many those are */
-	u32 unseen_bytes;		/* their cost */
-	u64 uncopied_end;		/* the last one without a copy is before this position */
-	u64 one_way_claim;		/* the last pass in which one waited for its limit */
-	struct dmring_call_window seen;	/* that limit, and how many it has seen lately */
+	bool has_unseen_jobs;		/* one of its calls may have ends_when_seen */
 
 	/* the stored requests that it pays for, oldest first; see rpc/fifo.c */
 	struct list_head unsent;	/* ordered ones that wait on this host */
 	struct list_head unpushed;	/* ordered ones that may wait on another host */
 	struct list_head stored;	/* the others */
-	u32 stored_bytes;		/* the cost of all of them, and of @unseen */
+	u64 stored_bytes;		/* the cost of all of them */
 	bool has_ordered;		/* an ordered request may be waiting on any host */
 	bool has_unpushed_call;		/* one that wants a reply may wait on another host */
 	bool head_is_stored;		/* the next input record is the last one of @unsent */

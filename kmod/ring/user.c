@@ -32,7 +32,7 @@ static kuid_t responsible_uid(const struct dmring_ring *ring, const struct cred 
 static bool is_unused(const struct dmring_user *user)
 {
 	/* Pairs with dmring_user_put(): the last member has finished with the entry. */
-	return !atomic_read_acquire(&user->refs) && !user->caller.calls;
+	return !atomic_read_acquire(&user->refs) && !user->caller.calls && !user->caller.jobs;
 }
 
 static struct dmring_user *find_and_prune(struct dmring_ring *ring, kuid_t uid)

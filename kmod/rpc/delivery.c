@@ -29,10 +29,9 @@
 enum verdict {
 	FREE,
 	NO_SHARE,	/* it has too many calls for this service */
-	OFFER_FULL,	/* this service is at its entry of offer_limits */
+	OFFER_FULL,	/* this service is at its own limit */
 	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
 	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
-	ENOUGH_UNSEEN,	/* the same for its one_way_limit */
 	CLOSED,		/* it has set is_full or is_paused */
 	BEHIND,		/* it has a call_limit, and has not read the requests that have expired */
 	CLAIMED,	/* an older request gets its space */
@@ -107,9 +106,34 @@ static __always_inline bool has_space(const struct search *s, const struct dmrin
 	return dmring_out_has_space(offer->member, s->need);
 }
 
+/* A pushed request, and one to each server, cannot wait for another server. */
+static __always_inline bool ignores_pause(const struct dmring_delivery *d)
+{
+	return d->is_pushed || d->is_unlimited || d->flags & DMRING_REQUEST_EACH;
+}
+
+static noinline bool is_offer_full(const struct search *s, const struct dmring_offer *offer)
+{
+	if (ignores_pause(s->d))
+		return false;
+	if (s->d->flags & DMRING_REQUEST_ONE_WAY)
+		return dmring_limits_stop_jobs(offer);
+	return offer->claim >= s->since || dmring_limits_stop_calls(offer);
+}
+
+/* The server holds at least as many requests as its call_limit says. */
+static noinline enum verdict judge_limit(const struct search *s, const struct dmring_offer *offer,
+					 u32 limit)
+{
+	offer->member->rpc.call_limit = limit;
+	if (dmring_limits_stop_member(offer->member))
+		return AT_LIMIT;
+	return is_offer_full(s, offer) ? OFFER_FULL : FREE;
+}
+
 /*
- * May the server take another call for this service? A member holds at most DMRING_CALLS_MAX calls.
- * If it offers several services, each gets only a share, so that one cannot starve the others.
+ * May the server take another request for this service? A member holds at most DMRING_CALLS_MAX. If
+ * it offers several services, each gets only a share, so that one cannot starve the others.
  */
 static __always_inline enum verdict judge_calls(const struct search *s,
 						const struct dmring_offer *offer)
@@ -117,50 +141,30 @@ static __always_inline enum verdict judge_calls(const struct search *s,
 	struct dmring_member *m = offer->member;
 	u32 held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
+	enum verdict verdict;
 
 	if (held >= DMRING_CALLS_MAX)
 		return NO_CALLS;
 	if (!list_is_singular(&m->rpc.offers) &&
 	    !dmring_share_allows(offer->load.calls, DMRING_CALLS_MAX - held))
 		return NO_SHARE;
+	if (s->d->flags & DMRING_REQUEST_ONE_WAY)
+		return FREE;
 	if (m->rpc.call_claim >= s->since)
 		return AT_LIMIT;
-
 	if (!limit || s->d->is_pushed)
 		return FREE;
-	if (held >= limit) {
-		m->rpc.call_limit = limit;
-		return AT_LIMIT;
-	}
+
+	verdict = held >= limit ? judge_limit(s, offer, limit) : FREE;
+	if (verdict != FREE)
+		return verdict;
 	return offer->load.failures && dmring_out_head(m) != m->out.tail ? BEHIND : FREE;
 }
 
-/* A request that cannot wait for another server ignores the limit. */
-static noinline enum verdict judge_one_way(const struct search *s, struct dmring_member *m)
+static __always_inline bool has_own_limit(const struct search *s, const struct dmring_offer *offer)
 {
-	const struct dmring_delivery *d = s->d;
-
-	if (d->is_pushed || d->is_unlimited || d->flags & DMRING_REQUEST_EACH)
-		return FREE;
-	if (dmring_unseen_is_at_limit(m) || m->rpc.one_way_claim >= s->since)
-		return ENOUGH_UNSEEN;
-	return FREE;
-}
-
-/* A pushed request, and one to each server, cannot wait for another server. */
-static __always_inline bool ignores_pause(const struct dmring_delivery *d)
-{
-	return d->is_pushed || d->is_unlimited || d->flags & DMRING_REQUEST_EACH;
-}
-
-static noinline bool is_offer_full(const struct dmring_delivery *d,
-				   const struct dmring_offer *offer)
-{
-	if (ignores_pause(d))
-		return false;
-	if (offer->is_full)
-		return true;
-	return !(d->flags & DMRING_REQUEST_ONE_WAY) && offer->load.calls >= offer->call_limit;
+	return offer->call_limit || s->d->flags & DMRING_REQUEST_ONE_WAY ||
+	       offer->claim >= s->since;
 }
 
 /* While replies to a server's own calls wait for its space, new requests would starve them. */
@@ -170,11 +174,10 @@ static __always_inline enum verdict judge(const struct search *s, const struct d
 	enum verdict verdict;
 
 	/* This comes first, because it claims nothing that the other services need. */
-	if (unlikely(offer->call_limit) && is_offer_full(s->d, offer))
+	if (unlikely(has_own_limit(s, offer)) && is_offer_full(s, offer))
 		return OFFER_FULL;
 
-	verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? judge_one_way(s, m) :
-							 judge_calls(s, offer);
+	verdict = s->d->flags & DMRING_REQUEST_EACH ? FREE : judge_calls(s, offer);
 	if (verdict != FREE)
 		return verdict;
 
@@ -204,34 +207,31 @@ static enum verdict judge_and_ask(const struct search *s, const struct dmring_of
 	return dmring_out_request_kick(offer->member) ? judge(s, offer) : verdict;
 }
 
-static void claim(const struct dmring_delivery *d, struct dmring_member *m, enum verdict verdict)
+static void claim(const struct dmring_delivery *d, struct dmring_offer *offer, enum verdict verdict)
 {
+	struct dmring_member *m = offer->member;
 	u64 pass = m->ring->rpc->queue.pass;
 
-	if (verdict == ENOUGH_UNSEEN) {
-		m->rpc.one_way_claim = pass;
-		if (d->precedes_calls)
-			m->rpc.call_claim = pass;
-	} else if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND) {
+	if (verdict == NO_CALLS || verdict == AT_LIMIT || verdict == BEHIND)
 		m->rpc.call_claim = pass;
-	} else if (verdict != FREE && verdict != NO_SHARE && verdict != OFFER_FULL) {
+	else if (verdict != FREE && verdict != NO_SHARE && verdict != OFFER_FULL)
 		m->rpc.space_claim = pass;
-	}
+	else if (verdict != FREE && d->precedes_calls)
+		offer->claim = pass;
 }
 
 /* Like judge_and_ask(), and note what the request would wait for. */
-static noinline enum verdict judge_and_claim(const struct search *s,
-					     const struct dmring_offer *offer)
+static noinline enum verdict judge_and_claim(const struct search *s, struct dmring_offer *offer)
 {
 	enum verdict verdict = judge_and_ask(s, offer);
 
-	s->best->is_limited |= verdict == AT_LIMIT || verdict == ENOUGH_UNSEEN ||
-			       verdict == CLOSED || verdict == BEHIND || verdict == OFFER_FULL;
+	s->best->is_limited |= verdict == AT_LIMIT || verdict == CLOSED || verdict == BEHIND ||
+			       verdict == OFFER_FULL;
 	s->best->is_busy |= s->best->is_limited || verdict == CLAIMED;
 	s->best->is_busy |= verdict == NO_SPACE && s->d->payload.len > SHORT_MAX;
 
 	if (s->d->claims)
-		claim(s->d, offer->member, verdict);
+		claim(s->d, offer, verdict);
 	return verdict;
 }
 
@@ -297,6 +297,13 @@ static __always_inline void search(struct search *s, struct dmring_service *serv
 	}
 }
 
+/* A draining host must get rid of its jobs without giving its own servers more work. */
+static bool spares_servers(struct dmring_ring *ring, const struct dmring_delivery *d)
+{
+	return unlikely(ring->drains_jobs) && d->flags & DMRING_CALL_JOB &&
+	       dmring_offers_first(&ring->rpc->exchange.offers, d->name);
+}
+
 void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
 			    const struct dmring_delivery *d, struct dmring_pick *pick)
 {
@@ -305,7 +312,7 @@ void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *ser
 
 	lockdep_assert_held(&ring->lock);
 	*pick = (struct dmring_pick){ .rank = DMRING_RANK_NONE, .err = ESRCH };
-	if (!service)
+	if (!service || spares_servers(ring, d))
 		return;
 	if (d->is_pushed)
 		s.since = U64_MAX;
@@ -362,13 +369,13 @@ void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_d
 	dmring_delivery_choose(ring, dmring_services_find(ring, d->name), &own, pick);
 }
 
-bool dmring_delivery_try(struct dmring_ring *ring, const struct dmring_offer *offer,
+bool dmring_delivery_try(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d)
 {
 	const struct search s = { d, .since = ring->rpc->queue.pass, .need = need_of(d) };
 	enum verdict verdict = judge_and_ask(&s, offer);
 
-	claim(d, offer->member, verdict);
+	claim(d, offer, verdict);
 	return verdict == FREE;
 }
 
@@ -437,7 +444,21 @@ static __always_inline void assign(struct dmring_ring *ring, struct dmring_offer
 
 	dmring_exchange_assign(c, &offer->member->rpc.party, out_at);
 	dmring_call_count_in(c, &offer->load, now_for(offer));
-	dmring_services_busy(ring);
+	dmring_rpc_busy_changed(ring);
+}
+
+/* The capability that the server of @offer gets for @c, which may be NULL */
+static __always_inline u64 cap_for(const struct dmring_offer *offer, struct dmring_call *c)
+{
+	if (!c || !(c->flags & DMRING_REQUEST_ONE_WAY))
+		return c ? c->no : 0;
+
+	c->ends_when_seen = !dmring_member_serves(offer->member, DMRING_SERVING_ENDS_JOBS);
+	if (!c->ends_when_seen)
+		return c->no;
+
+	dmring_unseen_watch(offer->member);
+	return 0;
 }
 
 static noinline u64 put_payload(const struct dmring_offer *offer, const struct dmring_delivery *d,
@@ -459,17 +480,12 @@ static bool is_unordered(const struct dmring_delivery *d, const struct dmring_ca
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c)
 {
-	bool may_return = c && dmring_member_reassembles(offer->member) && is_unordered(d, c);
-	u64 cap = c ? c->no : 0;
+	u64 cap = cap_for(offer, c);
+	bool may_return = cap && dmring_member_reassembles(offer->member) && is_unordered(d, c);
 	u64 at = loses_headers(offer, d) ? put_payload(offer, d, cap, may_return) :
 		 put_record(offer->member, d, offer->handle, cap, may_return);
 
 	assign(ring, offer, c, at);
-	if (c || d->flags & DMRING_REQUEST_EACH)
-		return;
-
-	dmring_unseen_copy(offer->member, d, at);
-	dmring_services_busy(ring);
 }
 
 /* Write the next @len bytes of @s to its server. Returns the record's position. */
@@ -493,11 +509,11 @@ static u64 put_fragment(struct dmring_ring *ring, struct dmring_stored *s, u32 l
 void dmring_delivery_begin(struct dmring_ring *ring, struct dmring_offer *offer,
 			   struct dmring_stored *s)
 {
-	struct dmring_call *c = s->flags & DMRING_REQUEST_ONE_WAY ? NULL : s->call;
+	struct dmring_call *c = s->flags & DMRING_REQUEST_EACH ? NULL : s->call;
 
 	lockdep_assert_held(&ring->lock);
 	s->call->fragmented = true;
-	s->no = c ? c->no : 0;
+	s->no = cap_for(offer, c);
 	s->end = s->len - (offer->takes_headers ? 0 : DMRING_CALL_HEADERS_LEN(s->flags));
 	s->handle = offer->handle;
 	s->server = offer->member;
@@ -514,12 +530,11 @@ static void end_incoming(struct dmring_ring *ring, struct dmring_stored *s, u64 
 {
 	struct dmring_member *m = s->server;
 	struct dmring_call *c = s->call;
-	bool one_way = !s->no;
 
-	if (c && one_way)
-		dmring_exchange_end(&ring->rpc->exchange, c, 0, 0);
-	else if (c)
+	if (c)
 		c->out_at = out_at;
+	if (c && c->ends_when_seen)
+		dmring_unseen_watch(m);
 
 	s->server = NULL;
 	m->rpc.incoming = NULL;
@@ -527,12 +542,8 @@ static void end_incoming(struct dmring_ring *ring, struct dmring_stored *s, u64 
 	dmring_rpc_retry(ring);
 
 	/* In case the server never sees the request, a copy stays unless the client has one. */
-	if (c && one_way) {
-		dmring_unseen_keep(m, s, out_at);
-		dmring_services_busy(ring);
-	} else if (!c || !s->owner || s->flags & DMRING_REQUEST_QUEUE) {
+	if (!c || (!s->backlog && (!s->owner || s->flags & DMRING_REQUEST_QUEUE)))
 		dmring_stored_free(ring, s);
-	}
 }
 
 /* @s is for each server, and has not ended. */
@@ -544,8 +555,7 @@ static struct dmring_stored *leave_server(struct dmring_ring *ring, struct dmrin
 	return s;
 }
 
-static noinline struct dmring_stored *continue_incoming(struct dmring_ring *ring,
-							struct dmring_member *m)
+struct dmring_stored *dmring_delivery_continue(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_stored *s = m->rpc.incoming;
 	int i;
@@ -571,79 +581,6 @@ static noinline struct dmring_stored *continue_incoming(struct dmring_ring *ring
 
 	dmring_idset_set(&ring->active, m->id);
 	return NULL;
-}
-
-static void note_pause(struct dmring_ring *ring, struct dmring_member *m)
-{
-	u32 is_paused = READ_ONCE(m->slot.user->is_paused);
-
-	if (is_paused == m->rpc.is_paused)
-		return;
-
-	m->rpc.is_paused = is_paused;
-	dmring_services_limit_changed(ring);
-	dmring_rpc_retry(ring);
-}
-
-static void read_offer_limit(struct dmring_ring *ring, struct dmring_offer *offer)
-{
-	const struct dmring_offer_limit *limits = offer->member->slot.user->offer_limits;
-	int i;
-
-	offer->call_limit = 0;
-	offer->is_full = false;
-	for (i = 0; i < DMRING_OFFER_LIMITS; i++) {
-		u16 calls = READ_ONCE(limits[i].calls);
-
-		if (!calls)
-			break;
-		if (READ_ONCE(limits[i].handle) != offer->handle)
-			continue;
-
-		offer->call_limit = calls;
-		offer->is_full = READ_ONCE(limits[i].is_full);
-		break;
-	}
-	ring->pump.cost += OFFER_COST + i * sizeof(*limits);
-}
-
-/* If the member is changing the entries right now, a further serial follows. */
-static void note_offer_limits(struct dmring_ring *ring, struct dmring_member *m)
-{
-	/* Pairs with the member's store-release. */
-	u32 serial = smp_load_acquire(&m->slot.user->offer_limits_serial);
-	struct dmring_offer *offer;
-
-	if (serial == m->rpc.offer_limits_serial)
-		return;
-
-	m->rpc.offer_limits_serial = serial;
-	list_for_each_entry(offer, &m->rpc.offers, member_node)
-		read_offer_limit(ring, offer);
-
-	dmring_services_limit_changed(ring);
-	dmring_rpc_retry(ring);
-}
-
-struct dmring_stored *dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m)
-{
-	u32 limit = READ_ONCE(m->slot.user->call_limit);
-
-	lockdep_assert_held(&ring->lock);
-	note_pause(ring, m);
-	note_offer_limits(ring, m);
-	if (limit > m->rpc.call_limit)
-		dmring_services_limit_changed(ring);
-	if (limit != m->rpc.call_limit || (m->rpc.is_full && !READ_ONCE(m->slot.user->is_full))) {
-		m->rpc.call_limit = limit;
-		m->rpc.is_full = false;
-		dmring_rpc_retry(ring);
-		dmring_services_busy(ring);
-	}
-
-	if (!list_empty(&m->rpc.unseen))
-		dmring_unseen_turn(ring, m);
-	return m->rpc.incoming ? continue_incoming(ring, m) : NULL;
 }
 
 /*

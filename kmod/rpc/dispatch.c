@@ -13,7 +13,6 @@
 
 /* One check returns requests of at most this cost from a lane, since they must be sent again. */
 #define RETURN_BYTES	(2U << 20)
-#define SUCCESSOR_NS	(60ULL * NSEC_PER_SEC)
 
 static void fail(struct dmring_ring *ring, struct dmring_stored *s, u32 error)
 {
@@ -27,18 +26,21 @@ static void fail(struct dmring_ring *ring, struct dmring_stored *s, u32 error)
 static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_offer *offer,
 		    const struct dmring_delivery *d)
 {
+	if (s->lane->key.stays)
+		s->lane->served_at = ktime_get_ns();
 	dmring_queue_remove(ring, s);
 
 	if (dmring_delivery_has_fragments(offer, d)) {
 		dmring_delivery_begin(ring, offer, s);
-	} else if (s->flags & DMRING_REQUEST_ONE_WAY) {
-		dmring_delivery_put(ring, offer, d, NULL);
-		dmring_exchange_end(&ring->rpc->exchange, s->call, 0, 0);
-	} else {
-		dmring_delivery_put(ring, offer, d, s->call);
-		dmring_stored_free(ring, s);
-		dmring_rpc_retry(ring);
+		return;
 	}
+
+	dmring_delivery_put(ring, offer, d, s->call);
+	if (s->flags & DMRING_CALL_JOB)
+		dmring_stored_unorder(s);
+	else
+		dmring_stored_free(ring, s);
+	dmring_rpc_retry(ring);
 }
 
 /*
@@ -149,30 +151,22 @@ static bool fits_unicasts(const struct dmring_ring *ring, u32 len)
 	return (dmring_is_large(len) ? 1 : len) <= dmring_unicast_max(ring);
 }
 
-/* The sender of @s counts on its delivery, so it waits on that host for the next server. */
-static void await_successor(struct dmring_ring *ring, struct dmring_stored *s)
+/* The job @s waits for the next server on its sender's host, where it must block nothing. */
+static void await_server(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	struct dmring_exchange *x = &ring->rpc->exchange;
 	struct dmring_lane *lane = s->lane;
-	u64 now = ktime_get_ns();
 
 	if (!dmring_call_is_ours(s->call)) {
-		dmring_exchange_return(x, s->call);
+		dmring_exchange_return(&ring->rpc->exchange, s->call);
 		return;
 	}
-
-	/* It must block neither its sender nor new requests, which fail at once. */
-	if (!lane->key.is_left) {
-		s->is_left = true;
-		dmring_queue_again(ring, s);
+	if (lane->is_unserved)
 		return;
-	}
 
-	/* Such requests must not use up the entries for calls. */
-	lane->unserved_since = lane->unserved_since ?: now;
-	if (now - max(lane->unserved_since, s->since) >= SUCCESSOR_NS ||
-	    x->own >= DMRING_EXCHANGE_OWN / 2)
-		fail(ring, s, ESRCH);
+	lane->is_unserved = true;
+	ring->pump.cost += lane->count * DMRING_SCAN_COST;
+	list_for_each_entry(s, &lane->requests, node)
+		dmring_stored_unorder(s);
 }
 
 static void choose(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_delivery *d,
@@ -188,12 +182,7 @@ static void choose(struct dmring_ring *ring, struct dmring_stored *s, struct dmr
 	if (!pick->node && pick->err == ESRCH)
 		dmring_delivery_choose_self(ring, d, pick);
 
-	if (pick->node || pick->err != ESRCH)
-		lane->unserved_since = 0;
 	lane->is_limited |= pick->is_limited;
-
-	/* Without the limit, a server would have had it by now. */
-	s->outlasts |= lane->key.one_way && (lane->is_limited || s->flags & DMRING_REQUEST_RECEIPT);
 }
 
 static bool route_copy(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
@@ -203,6 +192,11 @@ static bool route_copy(struct dmring_ring *ring, struct dmring_stored *s, struct
 	if (node)
 		next_unicast(ring, s, node, o);
 	return node;
+}
+
+static bool outlasts_servers(const struct dmring_stored *s)
+{
+	return dmring_is_job(s->flags) && !(s->flags & DMRING_REQUEST_OPTIONAL);
 }
 
 static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmring_outgoing *o)
@@ -222,11 +216,21 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 		deliver(ring, s, pick.offer, &d);
 	else if (pick.node && pick.err != EAGAIN)
 		fail(ring, s, EMSGSIZE);
-	else if (pick.err == ESRCH && s->outlasts)
-		await_successor(ring, s);
+	else if (pick.err == ESRCH && outlasts_servers(s))
+		await_server(ring, s);
 	else if (pick.err == ESRCH || pick.err == EMSGSIZE)
 		fail(ring, s, pick.err);
 	return false;
+}
+
+/* The job of a queue group must not overtake its message, nor its publisher's earlier ones. */
+static bool precedes_message(struct dmring_ring *ring, struct dmring_stored *s)
+{
+	if (s->follows && dmring_core_delivered(&ring->core, s->follows - 1))
+		s->follows = 0;
+
+	ring->rpc->queue.awaits_message |= !!s->follows;
+	return s->follows;
 }
 
 static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct dmring_outgoing *o)
@@ -234,9 +238,13 @@ static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct 
 	struct dmring_stored *s = dmring_lane_first(lane);
 
 	dmring_queue_sort_in(lane, &ring->rpc->queue.blocked);
+	if (precedes_message(ring, s))
+		return false;
 
 	if (s->deadline && ktime_get_ns() >= s->deadline)
 		fail(ring, s, ETIMEDOUT);
+	else if (ring->drains_jobs && dmring_is_job(s->flags) && !dmring_call_is_ours(s->call))
+		dmring_exchange_return(&ring->rpc->exchange, s->call);
 	else if (lane->key.is_each)
 		dmring_each_step(ring, s);
 	else if (s->is_copy)
@@ -279,8 +287,13 @@ bool dmring_dispatch_step(struct dmring_ring *ring, struct dmring_outgoing *o)
 
 void dmring_dispatch_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
-	struct dmring_stored *s = dmring_delivery_turn(ring, m);
+	struct dmring_stored *s;
 
+	dmring_limits_turn(ring, m);
+	if (m->rpc.has_unseen_jobs)
+		dmring_unseen_end_jobs(m);
+
+	s = m->rpc.incoming ? dmring_delivery_continue(ring, m) : NULL;
 	if (s)
 		dmring_queue_move(ring, s);
 }
@@ -308,14 +321,24 @@ void dmring_dispatch_push(struct dmring_ring *ring, struct dmring_stored *s)
 		fail(ring, s, pick.err);
 }
 
-/* Return the requests that have waited here for long while a server on another host is idle. */
+/* A busy host is never idle, but it is better than servers that may hang. */
+static bool is_better_elsewhere(struct dmring_exchange *x, const struct dmring_lane *lane, u64 now)
+{
+	const struct dmring_stored *s = dmring_lane_first(lane);
+
+	if (lane->served_at + DMRING_QUEUE_CHECK_NS <= now)
+		return dmring_offers_first(&x->offers, s->name);
+	return dmring_exchange_idle_elsewhere(x, s->name, s->len);
+}
+
+/* Return the requests that have waited here for long, if another host may start them sooner. */
 static void share_lane(struct dmring_ring *ring, struct dmring_lane *lane, u64 now)
 {
 	struct dmring_exchange *x = &ring->rpc->exchange;
 	struct dmring_stored *s = dmring_lane_first(lane), *next;
 	u32 left = lane->count, bytes = 0;
 
-	if (!lane->key.stays || !dmring_exchange_idle_elsewhere(x, s->name, s->len))
+	if (!lane->key.stays || !is_better_elsewhere(x, lane, now))
 		return;
 
 	/* The last request takes the lane with it. */

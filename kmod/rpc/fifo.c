@@ -28,14 +28,16 @@ static bool joins_lane(struct dmring_ring *ring, struct dmring_member *m,
 	return s->lane && s->lane == dmring_queue_lane(ring, d, false);
 }
 
-/* Fail the waiting requests of @m that must not block its input, or @all of them. */
+/* Fail the waiting requests that must not block the input of @m. With @all, none does any more. */
 static void give_up(struct dmring_ring *ring, struct dmring_member *m, bool all)
 {
 	struct dmring_exchange *x = &ring->rpc->exchange;
 	struct dmring_stored *s, *next;
 
 	list_for_each_entry_safe(s, next, &m->rpc.unsent, owner_node) {
-		if (s->lane && (all || s->flags & DMRING_REQUEST_RETURN))
+		bool fails = s->flags & DMRING_REQUEST_RETURN || (all && !dmring_is_job(s->flags));
+
+		if (s->lane && fails)
 			dmring_exchange_end(x, s->call, EAGAIN, DMRING_REPLY_RING);
 		else if (all)
 			dmring_stored_unorder(s);
@@ -69,7 +71,7 @@ static bool await_unsent(struct dmring_ring *ring, struct dmring_member *m, u64 
 	return true;
 }
 
-/* On the other host, requests keep their order, except that one-way requests ignore call limits. */
+/* On the other host, requests keep their order, except that jobs ignore the limit of calls. */
 static bool can_overtake(const struct dmring_member *m, const struct dmring_delivery *d)
 {
 	if (!d || d->flags & DMRING_REQUEST_EACH)

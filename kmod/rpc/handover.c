@@ -83,29 +83,46 @@ static const char *cause_of(u32 error)
 		return "no server was free before its deadline";
 	case EMSGSIZE:
 		return "it is too large for the servers";
+	case EOWNERDEAD:
+		return "its server has left without finishing it";
 	case EHOSTDOWN:
 		return "the host of its server is lost";
+	case ECANCELED:
+		return "it was purged, or its sender has left";
 	default:
 		return "the servers or the queue are full";
 	}
 }
 
-void dmring_handover_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
+/* Without any server, a request to each server has missed none. */
+static bool is_expected(u32 flags, u32 error)
 {
+	return flags & DMRING_REQUEST_OPTIONAL || (flags & DMRING_REQUEST_EACH && error == ESRCH);
+}
+
+void dmring_handover_lost(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
+{
+	bool may_have_run = error == EOWNERDEAD || error == EHOSTDOWN;
 	struct dmring_drops *drops = &ring->rpc->drops;
 
-	/* Without any server, a request to each server has missed none. */
 	lockdep_assert_held(&ring->lock);
-	if (flags & DMRING_REQUEST_OPTIONAL || (flags & DMRING_REQUEST_EACH && error == ESRCH))
+	if (is_expected(flags, error))
 		return;
 
 	dmring_drops_recent(drops);
 	drops->count[0]++;
 	drops->total++;
-	dmring_stats_dropped(ring, name);
 
 	/* One cause often drops thousands. */
 	if (!(drops->count[0] & (drops->count[0] - 1)))
-		dmring_ring_log(ring, "dropped a one-way request to \"%s\" (%llu so far): %s",
-				name ?: "?", drops->total, cause_of(error));
+		dmring_ring_log(ring, "%s a one-way request to \"%s\" (%llu so far): %s",
+				may_have_run ? "may have lost" : "dropped", name ?: "?",
+				drops->total, cause_of(error));
+}
+
+void dmring_handover_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
+{
+	if (!is_expected(flags, error))
+		dmring_stats_dropped(ring, name);
+	dmring_handover_lost(ring, name, flags, error);
 }

@@ -7,9 +7,9 @@
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
-#include "queue.h"
+#include "jobs.h"
 
-/* Requests outlive their sender only while the ring pays for less than this. */
+/* Other requests than jobs outlive their sender only while all those cost less than this. */
 #define ORPHAN_BYTES	(32U << 20)
 
 static bool serves(const struct dmring_member *m, const char *name)
@@ -130,12 +130,12 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 	dmring_stored_describe(ring, s, &d);
 	key_of(&d, must_stay(ring, s), dmring_stored_is_held(s), &key);
 	key.is_copy = s->is_copy;
-	key.is_left = s->is_left;
 	s->lane = find_lane(ring, &key) ?: new_lane(ring, &key);
 	if (!s->lane)
 		return false;
 
 	list_add_tail(&s->node, place_for(s->lane, s->serial));
+	s->lane->is_unserved &= !s->is_ordered;
 	s->lane->count++;
 	s->lane->bytes += dmring_stored_cost(s->len);
 	s->since = ktime_get_ns();
@@ -222,9 +222,11 @@ void dmring_queue_release(struct dmring_ring *ring, struct dmring_stored *s)
 /* Nobody waits for the reply to a queued call of a departed member. */
 bool dmring_queue_takes_orphan(const struct dmring_ring *ring, u32 flags)
 {
+	if (flags & DMRING_CALL_JOB)
+		return true;
 	if ((flags & (DMRING_REQUEST_QUEUE | DMRING_REQUEST_ONE_WAY)) == DMRING_REQUEST_QUEUE)
 		return false;
-	return ring->rpc->queue.unowned_bytes < ORPHAN_BYTES;
+	return ring->rpc->queue.orphan_bytes < ORPHAN_BYTES;
 }
 
 static void orphan_all(struct dmring_ring *ring, struct list_head *list)
@@ -233,7 +235,7 @@ static void orphan_all(struct dmring_ring *ring, struct list_head *list)
 	struct dmring_stored *s, *next;
 
 	list_for_each_entry_safe(s, next, list, owner_node) {
-		dmring_stored_give(ring, s, NULL);
+		dmring_stored_disown(ring, s);
 		if (!s->call || s->server || dmring_queue_takes_orphan(ring, s->flags))
 			continue;
 
@@ -250,6 +252,17 @@ void dmring_queue_drained(struct dmring_ring *ring, struct dmring_member *m)
 	orphan_all(ring, &m->rpc.unsent);
 	orphan_all(ring, &m->rpc.unpushed);
 	orphan_all(ring, &m->rpc.stored);
+}
+
+static void free_backlogs(struct dmring_call_queue *q)
+{
+	struct dmring_backlog *backlog;
+	struct hlist_node *next;
+	int i;
+
+	for (i = 0; i < ARRAY_SIZE(q->backlogs); i++)
+		hlist_for_each_entry_safe(backlog, next, &q->backlogs[i], hash_node)
+			kfree(backlog);
 }
 
 void dmring_queue_destroy(struct dmring_ring *ring)
@@ -274,4 +287,5 @@ void dmring_queue_destroy(struct dmring_ring *ring)
 	list_splice_init(&q->ready, &q->blocked);
 	list_for_each_entry_safe(lane, next_lane, &q->blocked, node)
 		kfree(lane);
+	free_backlogs(q);
 }

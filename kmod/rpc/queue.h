@@ -33,7 +33,6 @@ struct dmring_lane_key {
 	bool is_each;			/* they are for each server */
 	bool is_copy;			/* as in struct dmring_stored */
 	bool is_unlimited;		/* likewise */
-	bool is_left;			/* their service has lost a server; they await another */
 	bool is_held;			/* they wait until the sender has read its replies */
 };
 
@@ -46,14 +45,18 @@ struct dmring_lane {
 	u32 count;			/* of @requests */
 	u64 bytes;			/* their cost */
 	bool is_limited;		/* they have waited for a server's limit */
-	u64 unserved_since;		/* ns; 0 while their service has a server */
+	bool is_unserved;		/* their service has no server; none of them is ordered */
+	u64 served_at;			/* ns: when a local server last got one, or 0 */
 };
 
 /* A copy of a request. At most one of @lane, @server and @is_transfer is set. */
 struct dmring_stored {
 	struct list_head node;		/* lane->requests, or queue->sending or ->stalled */
 	struct list_head owner_node;	/* one of the lists in owner->rpc */
-	struct dmring_member *owner;	/* whose limit it counts against; NULL for the ring's */
+	struct list_head backlog_node;	/* backlog->jobs */
+	struct dmring_member *owner;	/* its sender, or NULL */
+	u64 *sum;			/* includes its cost: the owner's, or one of the queue's */
+	struct dmring_backlog *backlog;	/* of an unfinished job of this host; else NULL */
 	struct dmring_account *account;	/* pays for it */
 	struct dmring_call *call;	/* NULL once that has ended */
 	struct dmring_lane *lane;	/* where it waits */
@@ -61,10 +64,10 @@ struct dmring_stored {
 	struct dmring_big *big;		/* the buffer of the payload, if that is not in @data */
 	u64 serial;			/* its place in the queue */
 	u64 deadline;			/* ns, by the host's clock; 0 for none */
+	u64 follows;			/* the number of a record that precedes it, plus 1; or 0 */
 	union {
 		u64 since;		/* with @lane: when it entered that (ns) */
 		u64 no;			/* with @server or @is_transfer: the call's number */
-		u64 out_at;		/* in m->rpc.unseen: position of its last record */
 	};
 	struct dmring_ident ident;	/* the sender */
 	char name[DMRING_NAME_SIZE];
@@ -77,8 +80,6 @@ struct dmring_stored {
 	bool is_ordered;		/* it is in owner->rpc.unsent or ->unpushed */
 	bool is_cancelled;
 	bool is_counted;		/* in its owner's one_way_queued */
-	bool outlasts;			/* one-way: without any server, it waits for the next one */
-	bool is_left;			/* it waits like that, or has done so */
 	bool is_unlimited;		/* one-way: its sender's next record waits for it */
 	bool is_copy;			/* of a request to each server, for the host @each.node */
 	bool has_missed;		/* for each server: one of them cannot take it */
@@ -120,10 +121,13 @@ void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored
 void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s);
 /* What a request of @len bytes counts against the limits (bytes) */
 u32 dmring_stored_cost(u32 len);
-/* Let @owner, or the ring if that is NULL, pay for @s. False: @owner cannot, so the ring does. */
-bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
-			struct dmring_member *owner);
-/* Let the ring pay for all requests of the departed member @m. */
+/* Are @m and its user so far below their limits that a few more requests can be stored? */
+bool dmring_stored_has_room(const struct dmring_member *m);
+/* The most that the ring pays for stored requests (bytes) */
+u64 dmring_stored_ring_limit(const struct dmring_ring *ring);
+/* Separate @s from its owner, whose user goes on paying for it. */
+void dmring_stored_disown(struct dmring_ring *ring, struct dmring_stored *s);
+/* The same for all requests of the departed member @m */
 void dmring_stored_disown_all(struct dmring_member *m);
 /* The owner has just sent the request @s; see fifo.c. */
 void dmring_stored_order(struct dmring_stored *s);
@@ -195,6 +199,15 @@ static inline bool dmring_stored_is_held(const struct dmring_stored *s)
 	return s->owner && s->flags & DMRING_REQUEST_QUEUE && dmring_replies_backed_up(s->owner);
 }
 
+/* A message of a local member was delivered. */
+static inline void dmring_queue_message_delivered(struct dmring_ring *ring)
+{
+	if (unlikely(ring->rpc->queue.awaits_message)) {
+		ring->rpc->queue.awaits_message = false;
+		dmring_rpc_retry_queue(ring);
+	}
+}
+
 /* These two also accept a ring without ring->rpc. */
 static inline bool dmring_queue_has_work(const struct dmring_ring *ring)
 {
@@ -241,7 +254,7 @@ void dmring_each_step(struct dmring_ring *ring, struct dmring_stored *s);
 u32 dmring_each_destination(struct dmring_ring *ring, struct dmring_stored *s);
 
 /*
- * sent.c: copies of the requests that have gone to other hosts
+ * sent.c: copies of the calls that have gone to other hosts
  */
 
 /* Store @d as the request of @c, as far as the limits allow. @mode: DMRING_REQUEST_QUEUE or 0 */
@@ -266,7 +279,7 @@ int dmring_fifo_check(struct dmring_ring *ring, struct dmring_member *m,
 		      const struct dmring_delivery *d, struct dmring_outgoing *o);
 
 /*
- * unseen.c: copies of the requests that a server has not seen yet
+ * unseen.c: the requests that a server has not seen yet
  */
 
 /* The position from which @m has seen nothing; U64_MAX if it does not report that */
@@ -282,19 +295,12 @@ static inline bool dmring_call_is_unseen(const struct dmring_call *c, u64 from)
 
 /* Make sure that @c has a stored request. Returns false if that is impossible. */
 bool dmring_unseen_restore(struct dmring_ring *ring, struct dmring_call *c);
-/* The one-way request @d, or @s, is now at @out_at in the output space of @m. @s is consumed. */
-void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at);
-void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at);
-/* Free the copies of the one-way requests that @m has seen. */
-void dmring_unseen_prune(struct dmring_member *m);
-/* Has @m reached its limit of one-way requests? If so, it is asked to ring when it sees one. */
-bool dmring_unseen_is_at_limit(struct dmring_member *m);
-/* The pump is serving @m: retry the requests that wait for that limit, if it has seen one. */
-void dmring_unseen_turn(struct dmring_ring *ring, struct dmring_member *m);
-/* Is there a copy of a one-way request that @m has not seen? */
-bool dmring_unseen_has_any(const struct dmring_member *m);
-/* Would all one-way requests that @m has not seen be queued again if it left now? */
-bool dmring_unseen_are_copied(const struct dmring_member *m);
+/* @m has got a job with ends_when_seen: ask it to ring when it has seen that. */
+void dmring_unseen_watch(struct dmring_member *m);
+/* End those of its jobs that @m has seen. */
+void dmring_unseen_end_jobs(struct dmring_member *m);
+/* The callback dmring_exchange_ops.is_unstarted */
+bool dmring_unseen_stays_unstarted(const struct dmring_call *c);
 /* @offer is about to be freed, although its member stays. */
 void dmring_unseen_withdrawn(struct dmring_ring *ring, struct dmring_offer *offer);
 

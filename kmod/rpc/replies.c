@@ -514,6 +514,28 @@ static int parse_reply(const struct dmring_input *in, struct dmring_in_reply *re
 	return o->len > DMRING_DIRECT_MAX && !in->big ? -EMSGSIZE : 0;
 }
 
+/* Only the error of a job's reply matters. */
+static noinline int end_job(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_call *c, struct dmring_in_reply *reply,
+			    struct dmring_outgoing *o)
+{
+	o->len = 0;
+	o->headers = 0;
+	if (reply->flags & DMRING_REPLY_MORE)
+		return DMRING_TAKEN;
+	if (reply->error == DMRING_EAPPLICATION)
+		reply->error = 0;
+
+	if (dmring_call_is_ours(c)) {
+		dmring_exchange_end(&ring->rpc->exchange, c, reply->error, 0);
+		return DMRING_TAKEN;
+	}
+
+	if (!dmring_core_reports_failed_jobs(&ring->core))
+		reply->error = 0;
+	return reply_out(ring, m, c, reply, o);
+}
+
 static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
 		      const struct dmring_input *in, struct dmring_outgoing *o)
 {
@@ -537,6 +559,9 @@ static int take_reply(struct dmring_ring *ring, struct dmring_member *m,
 		m->rpc.waits_turn = true;
 		return reply_later(m, U64_MAX);
 	}
+
+	if (c->flags & DMRING_REQUEST_ONE_WAY)
+		return end_job(ring, m, c, &reply, o);
 
 	if (unlikely(o->headers) && !gets_headers(ring, c)) {
 		o->len -= o->headers;

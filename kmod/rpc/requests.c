@@ -11,10 +11,10 @@
  */
 #include <linux/ktime.h>
 
-#include "queue.h"
+#include "jobs.h"
 #include "ring/user.h"
 
-/* A member's share of one lane, as the cost of requests. The second is for ordered calls. */
+/* A member's share of one lane, except for jobs (bytes). The second is for ordered calls. */
 #define QUEUED_BYTES	(8U << 20)
 #define ORDERED_BYTES	(512U << 10)
 
@@ -52,19 +52,28 @@ static bool has_share(const struct dmring_ring *ring, const struct dmring_member
 	return m->attached && m->rpc.party.calls[DMRING_CALL_CLIENT].count < share;
 }
 
+/* A member that has left receives no reply, so its call has no client. */
+static struct dmring_party *client_of(struct dmring_member *m)
+{
+	return m->attached ? &m->rpc.party : NULL;
+}
+
+static u64 cookie_of(const struct dmring_in_request *req)
+{
+	return req->flags & DMRING_REQUEST_RECEIPT ? 0 : req->cookie;
+}
+
 /* Allocate a call entry for @m. Returns NULL if there are too many, or without memory. */
 static struct dmring_call *new_call(struct dmring_ring *ring, struct dmring_member *m,
 				    const struct dmring_in_request *req)
 {
-	u64 cookie = req->flags & DMRING_REQUEST_RECEIPT ? 0 : req->cookie;
 	struct dmring_call *c;
 
 	lockdep_assert_held(&ring->lock);
 	if (!has_share(ring, m))
 		return NULL;
-	/* A member that has left receives no reply, so its call has no client. */
-	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
-				  cookie, req->flags, req->deadline, dmring_call_random(ring));
+	c = dmring_exchange_begin(&ring->rpc->exchange, client_of(m), cookie_of(req), req->flags,
+				  req->deadline, dmring_call_random(ring));
 	if (!c)
 		return NULL;
 
@@ -147,10 +156,18 @@ static bool reserved_zero(const struct dmring_in_request *req)
 
 static noinline void parse_one_way(struct dmring_outgoing *o)
 {
-	if (o->mode == DMRING_REQUEST_RETURN && !(o->req.flags & DMRING_REQUEST_RECEIPT))
+	bool has_receipt = o->req.flags & DMRING_REQUEST_RECEIPT;
+
+	if (o->mode == DMRING_REQUEST_RETURN && !has_receipt)
 		o->req.flags |= DMRING_REQUEST_OPTIONAL;
+	/* Its sender cannot repeat a pipelined job, so that waits at a limit. */
+	if (o->mode & DMRING_REQUEST_QUEUE && !has_receipt)
+		o->mode &= ~DMRING_REQUEST_RETURN;
+
 	if (o->req.flags & DMRING_REQUEST_EACH)
 		o->mode &= NO_REQUEST;
+	else
+		o->req.flags |= DMRING_CALL_JOB;
 }
 
 /* Copy the header of @in to @o, and check it. Returns 0 or -errno. */
@@ -241,26 +258,47 @@ static bool lane_has_room(struct dmring_ring *ring, const struct dmring_member *
 		share = U32_MAX;
 	if (ring->rpc->queue.users >= HELD_LANES && dmring_replies_backed_up(m))
 		return false;
-	if (lane && min_t(u64, lane->bytes, m->rpc.stored_bytes) >= share)
+	if (d->flags & DMRING_CALL_JOB)
+		return true;
+	if (lane && min(lane->bytes, m->rpc.stored_bytes) >= share)
 		return false;
 	return service_has_share(ring, dmring_services_find(ring, d->name), lane);
 }
 
-/* Begin the call of @s, a copy of @o. Returns false, and frees @s, if there is no entry. */
-static bool begin_stored(struct dmring_ring *ring, const struct dmring_outgoing *o,
-			 struct dmring_stored *s)
+/* Store @o, which @d describes, and begin its call. Returns NULL at a limit, or without memory. */
+static struct dmring_stored *store(struct dmring_member *m, const struct dmring_outgoing *o,
+				   const struct dmring_delivery *d, struct dmring_big *big)
 {
-	struct dmring_call *c = new_call(ring, s->owner, &o->req);
+	struct dmring_stored *s = dmring_stored_new(m->ring, m, d, big);
+	struct dmring_call *c;
 
+	if (!s)
+		return NULL;
+
+	if (d->flags & DMRING_CALL_JOB)
+		c = dmring_jobs_begin(s, client_of(m), cookie_of(&o->req));
+	else
+		c = new_call(m->ring, m, &o->req);
 	if (!c) {
-		dmring_stored_free(ring, s);
-		return false;
+		dmring_stored_free(m->ring, s);
+		return NULL;
 	}
 
 	s->flags |= o->mode;
 	dmring_stored_attach(s, c);
-	dmring_stored_order(s);
-	return true;
+	if (d->flags & DMRING_REQUEST_ONE_WAY)
+		dmring_handover_taken(m, &o->req);
+	return s;
+}
+
+/* A job is stored even if it does not enter the queue. */
+static noinline struct dmring_call *accept_job(struct dmring_member *m,
+					       const struct dmring_outgoing *o,
+					       const struct dmring_delivery *d)
+{
+	struct dmring_stored *s = store(m, o, d, NULL);
+
+	return s ? s->call : NULL;
 }
 
 /*
@@ -288,12 +326,11 @@ int dmring_requests_queue(struct dmring_ring *ring, struct dmring_member *m,
 	if (!dmring_handover_fit(ring, m, &o->req))
 		return DMRING_TAKEN_LATER;
 
-	s = lane_has_room(ring, m, &d, o->mode) ? dmring_stored_new(ring, m, &d, big) : NULL;
-	if (!s || !begin_stored(ring, o, s))
+	s = lane_has_room(ring, m, &d, o->mode) ? store(m, o, &d, big) : NULL;
+	if (!s)
 		return no_room(ring, m, o);
 
-	if (d.flags & DMRING_REQUEST_ONE_WAY)
-		dmring_handover_taken(m, &o->req);
+	dmring_stored_order(s);
 	if (!dmring_queue_add(ring, s)) {
 		dmring_exchange_return(&ring->rpc->exchange, s->call);
 		return DMRING_TAKEN;
@@ -364,14 +401,12 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 	if (!pick.offer)
 		return no_server(ring, m, o, &pick);
 
-	if (d->flags & DMRING_REQUEST_ONE_WAY) {
-		dmring_handover_taken(m, &o->req);
-	} else {
-		if (service_has_share(ring, service, NULL))
-			c = new_call(ring, m, &o->req);
-		if (!c)
-			return no_room(ring, m, o);
-	}
+	if (d->flags & DMRING_CALL_JOB)
+		c = accept_job(m, o, d);
+	else if (service_has_share(ring, service, NULL))
+		c = new_call(ring, m, &o->req);
+	if (!c)
+		return no_room(ring, m, o);
 
 	dmring_delivery_put(ring, pick.offer, d, c);
 	return DMRING_TAKEN;
@@ -469,6 +504,15 @@ static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
 		!(o->mode & DMRING_REQUEST_QUEUE) && dmring_replies_wait(ring, m));
 }
 
+/* Without a server, waiting for room would not help. */
+static noinline int refuse_job(struct dmring_ring *ring, struct dmring_member *m,
+			       const struct dmring_outgoing *o, const struct dmring_delivery *d)
+{
+	int err = dmring_delivery_probe(ring, d);
+
+	return err ? dmring_requests_fail(ring, m, &o->req, err) : no_room(ring, m, o);
+}
+
 static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmring_service *service,
 		 struct dmring_outgoing *o)
 {
@@ -482,6 +526,8 @@ static int route(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	if (ret != DMRING_TAKEN)
 		return ret;
 
+	if (d.flags & DMRING_CALL_JOB && !dmring_jobs_have_room(m, &o->req))
+		return refuse_job(ring, m, o, &d);
 	if (!(d.flags & DMRING_REQUEST_EACH))
 		return to_one(ring, m, service, o, &d);
 	if (dmring_is_large(o->len))
@@ -583,11 +629,51 @@ static noinline void use_payload(struct dmring_ring *ring, struct dmring_member 
 	dmring_sent_store(ring, m, c, &d, o->mode & DMRING_REQUEST_QUEUE);
 }
 
+static struct dmring_call *begin_call(struct dmring_ring *ring, struct dmring_member *m,
+				      const struct dmring_outgoing *o)
+{
+	struct dmring_call *c = new_call(ring, m, &o->req);
+	bool is_ordered = !(o->mode & DMRING_REQUEST_QUEUE);
+
+	if (!c)
+		return NULL;
+	if (!o->peer || !m->attached) {
+		use_payload(ring, m, o, c);
+		return c;
+	}
+
+	c->in_channel = true;
+	c->sent_at = o->peer->ch.tail.at;
+	m->rpc.has_ordered |= is_ordered;
+	m->rpc.has_unpushed_call |= is_ordered;
+	return c;
+}
+
+static noinline struct dmring_call *begin_job(struct dmring_member *m,
+					      const struct dmring_outgoing *o)
+{
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_delivery d = delivery_of(m, o, &ident);
+	struct dmring_call *c;
+
+	/* The member's ordered requests must be listed in their order. */
+	if (!(o->mode & DMRING_REQUEST_QUEUE))
+		dmring_sent_save_ordered(m);
+
+	c = accept_job(m, o, &d);
+	if (!c)
+		return NULL;
+
+	c->is_copied = true;
+	dmring_stored_order(c->stored);
+	dmring_stored_sent(c->stored);
+	return c;
+}
+
 int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_outgoing *o)
 {
 	bool one_way = o->req.flags & DMRING_REQUEST_ONE_WAY;
-	bool queues = o->mode & DMRING_REQUEST_QUEUE;
 	struct dmring_call *c;
 
 	if (one_way && !dmring_handover_fit(ring, m, &o->req))
@@ -600,23 +686,12 @@ int dmring_requests_sending(struct dmring_ring *ring, struct dmring_member *m,
 	}
 
 	/* The choice of the host has just checked its quota. */
-	c = new_call(ring, m, &o->req);
+	c = one_way ? begin_job(m, o) : begin_call(ring, m, o);
 	if (!c)
 		return no_room(ring, m, o);
-	if (one_way)
-		dmring_handover_taken(m, &o->req);
-
-	if (o->peer && m->attached) {
-		c->in_channel = true;
-		c->sent_at = o->peer->ch.tail.at;
-		m->rpc.has_ordered |= !queues;
-		m->rpc.has_unpushed_call |= !queues && !one_way;
-	} else {
-		use_payload(ring, m, o, c);
-	}
 
 	c->spared_local = o->spares_local;
-	dmring_call_describe(c, o->len, queues);
+	dmring_call_describe(c, o->len, o->mode & DMRING_REQUEST_QUEUE);
 	dmring_exchange_send(&ring->rpc->exchange, c, &o->p, ktime_get_ns());
 	return DMRING_TAKEN_OUT;
 }

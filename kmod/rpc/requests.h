@@ -21,9 +21,36 @@
 #define DMRING_REQUEST_OPTIONAL	BIT(13)
 /* These flags stay with a request and its call. No server and no other host sees them. */
 #define DMRING_REQUEST_LOCAL	(DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT | \
-				 DMRING_REQUEST_OPTIONAL | DMRING_REQUEST_REPORTED)
+				 DMRING_REQUEST_OPTIONAL | DMRING_REQUEST_REPORTED | \
+				 DMRING_CALL_JOB)
 
 #define DMRING_SCAN_COST	16U	/* cost of checking one call, as bytes copied */
+
+/* Is a request with these flags a job? This holds on any host, unlike DMRING_CALL_JOB. */
+static inline bool dmring_is_job(u32 flags)
+{
+	return (flags & (DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH)) == DMRING_REQUEST_ONE_WAY;
+}
+
+/*
+ * limits.c: the limits of servers
+ */
+
+/* Has @m set @flag, one of DMRING_SERVING_*? */
+static inline bool dmring_member_serves(const struct dmring_member *m, u32 flag)
+{
+	return READ_ONCE(m->slot.user->serving) & flag;
+}
+
+/* The most requests of this service, and the most calls of all services together; 0 for any */
+u32 dmring_limits_of_service(const struct dmring_offer *offer);
+u32 dmring_limits_of_member(const struct dmring_member *m);
+/* Has the service reached its limit of calls or of jobs, or the member its limit of calls? */
+bool dmring_limits_stop_calls(const struct dmring_offer *offer);
+bool dmring_limits_stop_jobs(const struct dmring_offer *offer);
+bool dmring_limits_stop_member(const struct dmring_member *m);
+/* The pump is serving @m: note changes of its limits. */
+void dmring_limits_turn(struct dmring_ring *ring, struct dmring_member *m);
 
 /*
  * services.c: the offers of local members
@@ -45,13 +72,7 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m);
 /* A view was installed: announce all offers again for the hosts that joined. */
 void dmring_services_view(struct dmring_ring *ring);
 
-/*
- * dmring_services_busy() schedules a load check after a local server has received a request.
- * dmring_services_check_load() announces significant changes of load to the other hosts, and
- * returns the time of the next check (ns).
- */
-void dmring_services_busy(struct dmring_ring *ring);
-void dmring_services_limit_changed(struct dmring_ring *ring);
+/* Announce significant changes of load to the other hosts. Returns the next check's time (ns). */
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
 
 /* Get the next service that must be announced, or NULL. Then build its offer, and mark it sent. */
@@ -148,8 +169,8 @@ struct dmring_delivery {
 	const struct dmring_member *sender;	/* is passed over; NULL if remote or gone */
 	u32 flags;			/* DMRING_REQUEST_FLAGS, _LOCAL, and its headers */
 	bool is_pushed;			/* it ignores call limits and claims */
-	bool is_unlimited;		/* one-way: it ignores the limits for such requests */
-	bool precedes_calls;		/* one-way: no later call may overtake it */
+	bool is_unlimited;		/* a job that ignores the limits of its service */
+	bool precedes_calls;		/* a job that no later call of its service may overtake */
 	bool in_pass;			/* it is from the queue: only claims of this pass count */
 	bool claims;			/* it waits, so it claims the servers that are not free */
 	bool is_moved;			/* another host has returned it */
@@ -187,11 +208,11 @@ void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_d
 void dmring_delivery_choose_self(struct dmring_ring *ring, const struct dmring_delivery *d,
 				 struct dmring_pick *pick);
 /* Can the server of @offer take @d now? If not, it is asked to ring, and claimed. */
-bool dmring_delivery_try(struct dmring_ring *ring, const struct dmring_offer *offer,
+bool dmring_delivery_try(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d);
 /* Could any server on any host ever take @d? Returns 0, ESRCH or EMSGSIZE. */
 int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery *d);
-/* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
+/* Deliver to the server of @offer, which has space. @c is NULL for a request to each server. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 const struct dmring_delivery *d, struct dmring_call *c);
 /* Does the server of @offer get @d in fragments? That may depend on whether it takes headers. */
@@ -207,11 +228,11 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
 			 const struct dmring_delivery *d);
 /*
- * Note the limits of @m, and continue its large request. If that is complete now and has further
- * servers to visit, it is returned, and the caller must queue it.
+ * Continue m->rpc.incoming. If that is complete now and has further servers to visit, it is
+ * returned, and the caller must queue it.
  */
-struct dmring_stored *dmring_delivery_turn(struct dmring_ring *ring, struct dmring_member *m);
-/* dispatch.c: the pump is serving @m, so do that. */
+struct dmring_stored *dmring_delivery_continue(struct dmring_ring *ring, struct dmring_member *m);
+/* dispatch.c: the pump is serving @m, so note its limits and its seen jobs, and do that. */
 void dmring_dispatch_turn(struct dmring_ring *ring, struct dmring_member *m);
 
 static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
@@ -219,7 +240,7 @@ static inline bool dmring_delivery_needs_turn(const struct dmring_member *m)
 	return m->rpc.call_limit != READ_ONCE(m->slot.user->call_limit) || m->rpc.is_full ||
 	       m->rpc.is_paused != READ_ONCE(m->slot.user->is_paused) ||
 	       m->rpc.offer_limits_serial != READ_ONCE(m->slot.user->offer_limits_serial) ||
-	       m->rpc.incoming || !list_empty(&m->rpc.unseen);
+	       m->rpc.incoming || m->rpc.has_unseen_jobs;
 }
 
 /* The payload of one fragment for @m (bytes). Two fit, so it reads while the kernel writes. */
@@ -278,7 +299,9 @@ void dmring_handover_taken(struct dmring_member *m, const struct dmring_in_reque
 /* @req has failed in the input of @m, which has been told. */
 void dmring_handover_refused(struct dmring_member *m, const struct dmring_in_request *req,
 			     u32 error);
-/* Count and log a dropped request with these @flags. @name: its service, or NULL if unknown */
+/* Log a request with these @flags that was dropped, or whose outcome is unknown. */
+void dmring_handover_lost(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
+/* The same for one that is no accepted job, and count it for its service. @name may be NULL. */
 void dmring_handover_dropped(struct dmring_ring *ring, const char *name, u32 flags, u32 error);
 
 /*

@@ -14,28 +14,6 @@
  */
 #include "queue.h"
 
-/* The sender's call has ended with the delivery, so the request gets a call without a client. */
-static void requeue_one_way(struct dmring_ring *ring, struct dmring_stored *s)
-{
-	struct dmring_call *c;
-
-	s->flags &= DMRING_REQUEST_FLAGS | DMRING_REQUEST_OPTIONAL | DMRING_CALL_HEADERS_MASK;
-	s->is_unlimited = false;
-	s->outlasts = true;
-	s->is_left = true;
-	c = dmring_exchange_begin(&ring->rpc->exchange, NULL, 0, s->flags, s->deadline,
-				  dmring_call_random(ring));
-	if (!c) {
-		dmring_handover_dropped(ring, s->name, s->flags, EAGAIN);
-		dmring_stored_free(ring, s);
-		return;
-	}
-
-	list_move_tail(&s->owner_node, &s->owner->rpc.stored);
-	dmring_stored_attach(s, c);
-	dmring_queue_again(ring, s);
-}
-
 /* Does anybody still offer the service of @c, whose server has left? */
 static bool is_served(struct dmring_ring *ring, const struct dmring_call *c)
 {
@@ -61,7 +39,7 @@ static bool is_served(struct dmring_ring *ring, const struct dmring_call *c)
  */
 static bool may_move(const struct dmring_member *m, const struct dmring_call *c)
 {
-	if (dmring_member_reassembles(m))
+	if (dmring_member_reassembles(m) || c->flags & DMRING_REQUEST_ONE_WAY)
 		return true;
 	return (m->reason != DMRING_REASON_DETACHED || !c->load) && is_served(m->ring, c);
 }
@@ -90,20 +68,16 @@ static void requeue_incoming(struct dmring_ring *ring, struct dmring_member *m)
 	m->rpc.incoming = NULL;
 	s->server = NULL;
 
-	if (!s->call || s->call->started) {
+	if (!s->call || s->call->started)
 		dmring_stored_free(ring, s);
-	} else if (s->flags & DMRING_REQUEST_EACH) {
+	else if (s->flags & DMRING_REQUEST_EACH)
 		dmring_queue_move(ring, s);
-	} else {
-		s->outlasts = s->flags & DMRING_REQUEST_ONE_WAY;
+	else
 		dmring_queue_again(ring, s);
-	}
 }
 
 void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m)
 {
-	struct dmring_stored *s, *next;
-
 	lockdep_assert_held(&ring->lock);
 	/* Store the state before loading out_seen. Pairs with the server's barrier; see the top. */
 	smp_mb();
@@ -111,16 +85,16 @@ void dmring_reroute_unseen(struct dmring_ring *ring, struct dmring_member *m)
 	if (m->rpc.incoming)
 		requeue_incoming(ring, m);
 	requeue_calls(ring, m);
-
-	dmring_unseen_prune(m);
-	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node)
-		requeue_one_way(ring, s);
+	if (m->rpc.has_unseen_jobs)
+		dmring_unseen_end_jobs(m);
 }
 
 int dmring_reroute_returned(struct dmring_ring *ring, struct dmring_call *c)
 {
 	lockdep_assert_held(&ring->lock);
-	if (c->started || c->fragmented)
+	/* Some host has a copy of each job, but perhaps none of a large call. */
+	if (c->started || c->out_at == U64_MAX ||
+	    (c->fragmented && !(c->flags & DMRING_REQUEST_ONE_WAY)))
 		return -EINVAL;
 
 	if (dmring_unseen_restore(ring, c)) {

@@ -16,6 +16,7 @@
 /* In case a wake-up was missed, all waiters also retry together at this interval (134 ms). */
 #define RETRY_INTERVAL	BIT_ULL(27)
 #define STARVED_NS	(4 * NSEC_PER_MSEC)
+#define LIMIT_DELAY_NS	(5 * NSEC_PER_MSEC)
 #define TRIM_NS		NSEC_PER_SEC
 #define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
 
@@ -79,7 +80,6 @@ static void init(struct dmring_rpc *rpc)
 void dmring_rpc_init_member(struct dmring_member *m)
 {
 	INIT_LIST_HEAD(&m->rpc.offers);
-	INIT_LIST_HEAD(&m->rpc.unseen);
 	INIT_LIST_HEAD(&m->rpc.unsent);
 	INIT_LIST_HEAD(&m->rpc.unpushed);
 	INIT_LIST_HEAD(&m->rpc.stored);
@@ -168,8 +168,10 @@ void dmring_rpc_free(struct dmring_ring *ring)
 	struct dmring_status *status, *tmp;
 	int source;
 
-	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
+	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++) {
 		kvfree(ring->reserved[source]);
+		kvfree(ring->groups[source]);
+	}
 	if (!rpc)
 		return;
 	list_for_each_entry_safe(service, next, &rpc->services, node)
@@ -191,7 +193,8 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 		return 0;
 	return sizeof(*rpc) + rpc->exchange.mem.bytes + stats_bytes(&rpc->stats) +
 	       rpc->names * sizeof(struct dmring_service) +
-	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.unowned_bytes;
+	       rpc->status_count * sizeof(struct dmring_status) + rpc->queue.ring_bytes +
+	       rpc->queue.job_bytes + rpc->queue.orphan_bytes;
 }
 
 /*
@@ -262,6 +265,31 @@ void dmring_rpc_schedule(struct dmring_ring *ring, u64 when)
 		return;
 	ring->rpc->check_at = when;
 	dmring_ring_kick(ring, DMRING_WORK_CALLS);
+}
+
+void dmring_rpc_busy_changed(struct dmring_ring *ring)
+{
+	struct dmring_rpc *rpc = ring->rpc;
+
+	lockdep_assert_held(&ring->lock);
+	if (rpc->busy_at != U64_MAX || !dmring_ring_is_network(ring))
+		return;
+
+	rpc->busy_at = ktime_get_ns() + DMRING_LOAD_INTERVAL_NS;
+	dmring_rpc_schedule(ring, rpc->busy_at);
+}
+
+/* Calls on other hosts depend on the new limit. The delay bounds the rate of announcements. */
+void dmring_rpc_limit_changed(struct dmring_ring *ring)
+{
+	u64 at = ktime_get_ns() + LIMIT_DELAY_NS;
+
+	lockdep_assert_held(&ring->lock);
+	if (ring->rpc->busy_at <= at || !dmring_ring_is_network(ring))
+		return;
+
+	ring->rpc->busy_at = at;
+	dmring_rpc_schedule(ring, at);
 }
 
 /* Make the thread retry waiters no later than @when. */

@@ -20,6 +20,14 @@
 #define DMRING_SERVICE_BUCKETS	512U
 #define DMRING_LANE_BUCKETS	64U
 
+/* The first header of a queue group's job. Its value is the topic. */
+#define DMRING_GROUP_HEADER	"dmring-topic: "
+/* That header makes a job at most so much longer than its message (bytes). */
+#define DMRING_GROUP_HEADER_MAX \
+	ALIGN(sizeof(DMRING_GROUP_HEADER) + 3 * DMRING_TOPIC_MAX, DMRING_ALIGN)
+
+#define DMRING_LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)	/* between checks of busy servers */
+
 /* A service that local members offer. Protected by ring->lock. */
 struct dmring_service {
 	struct list_head node;		/* rpc->services */
@@ -49,7 +57,9 @@ struct dmring_offer {
 	u32 flags;			/* DMRING_OFFER_* */
 	bool takes_headers;		/* a copy, which the member cannot change */
 	bool is_full;			/* from offer_limits, at the member's last turn */
-	u16 call_limit;			/* the same; 0 for none */
+	u16 call_limit;			/* the same, for all its requests; 0 for none */
+	u16 job_limit;			/* the same, for its jobs */
+	u64 claim;			/* the last pass in which an ordered job waited for it */
 	struct dmring_call_load load;	/* the calls that it holds for this service */
 };
 
@@ -91,8 +101,12 @@ struct dmring_call_queue {
 	bool is_due;			/* something has changed since the last pass began */
 	bool has_work;			/* a pass is due or in progress */
 	bool needs_log;			/* a request found no log space */
+	bool awaits_message;		/* a job waits for the delivery of its message */
 	u32 users;			/* lanes and transfers */
-	u32 unowned_bytes;		/* the cost of the stored requests without an owner */
+	u64 ring_bytes;			/* the cost of the requests that the ring pays for */
+	u64 job_bytes;			/* that of the jobs without an owner */
+	u64 orphan_bytes;		/* that of the other requests whose owner has left */
+	u64 groups_full_until;		/* ns: see dmring_groups_are_full(); or 0 */
 	u64 serial;			/* of the newest stored request */
 	u64 pass;			/* number of the last pass that has begun */
 	u64 done;			/* number of the last pass that has ended */
@@ -102,6 +116,8 @@ struct dmring_call_queue {
 	struct list_head sending;	/* transfers that this pass will try */
 	struct list_head stalled;	/* the other transfers */
 	struct hlist_head by_name[DMRING_LANE_BUCKETS];	/* the lanes */
+	struct hlist_head backlogs[DMRING_LANE_BUCKETS];	/* see jobs.h */
+	char topic_header[DMRING_GROUP_HEADER_MAX];	/* a buffer of groups.c */
 };
 
 /* The one-way requests that this host has dropped. Protected by ring->lock. */
@@ -201,6 +217,10 @@ u64 dmring_drops_recent(struct dmring_drops *drops);
 
 /* Number of requests that the local servers are serving */
 u32 dmring_rpc_busy(const struct dmring_service *service);
+
+/* Schedule a check of the servers' load: one has got a request, or has changed its limits. */
+void dmring_rpc_busy_changed(struct dmring_ring *ring);
+void dmring_rpc_limit_changed(struct dmring_ring *ring);
 
 /* Make the thread check deadlines no later than @when (ns). */
 void dmring_rpc_schedule(struct dmring_ring *ring, u64 when);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The copy of a request that has gone to another host, which may return it.
+ * The copy of a call that has gone to another host, which may return it. A job has one anyway.
  *
  * The queue of a direct link still has the request after it is acknowledged, and most calls end
  * before that is overwritten. So such a request is stored only when the need arises.

@@ -245,27 +245,13 @@ static bool is_last(const struct dmring_offer *offer)
 static bool is_needed(const struct dmring_offer *offer)
 {
 	struct dmring_member *m = offer->member;
-	u32 limit = READ_ONCE(m->slot.user->call_limit);
 
 	if (!is_last(offer))
 		return false;
 	if (dmring_queue_count(m->ring, offer->service->name))
 		return true;
-	if (!dmring_ring_is_network(m->ring))
-		return false;
-	if (offer->is_full || (offer->call_limit && offer->load.calls >= offer->call_limit))
-		return true;
-
-	return (limit && m->rpc.party.calls[DMRING_CALL_SERVER].count >= limit) ||
-	       dmring_unseen_is_at_limit(m);
-}
-
-/* With "identify", a request from another host cannot leave this one. */
-static bool has_heir(const struct dmring_offer *offer)
-{
-	if (is_last(offer) || !dmring_unseen_are_copied(offer->member))
-		return false;
-	return offer->service->members > 1 || !offer->member->ring->core.cfg.identify;
+	return dmring_ring_is_network(m->ring) &&
+	       (dmring_limits_stop_jobs(offer) || dmring_limits_stop_member(m));
 }
 
 static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
@@ -282,7 +268,7 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 		err = dmring_why(args->why, -EBUSY, "requests wait for the last server of \"%s\"",
 				 args->service);
 	} else if (offer) {
-		args->handle = has_heir(offer);
+		args->handle = !is_last(offer);
 		end_offer(m->ring, offer);
 		dmring_rpc_retry(m->ring);
 	} else {
@@ -354,38 +340,8 @@ void dmring_services_view(struct dmring_ring *ring)
  * Announcing
  */
 
-#define LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)
-#define LIMIT_DELAY_NS		(5 * NSEC_PER_MSEC)
-
-/* Calls on other hosts depend on the new limit. The delay bounds the rate of announcements. */
-void dmring_services_limit_changed(struct dmring_ring *ring)
-{
-	u64 at = ktime_get_ns() + LIMIT_DELAY_NS;
-
-	lockdep_assert_held(&ring->lock);
-	if (ring->rpc->busy_at <= at || !dmring_ring_is_network(ring))
-		return;
-
-	ring->rpc->busy_at = at;
-	dmring_rpc_schedule(ring, at);
-}
-
-void dmring_services_busy(struct dmring_ring *ring)
-{
-	struct dmring_rpc *rpc = ring->rpc;
-
-	lockdep_assert_held(&ring->lock);
-	if (rpc->busy_at != U64_MAX || !dmring_ring_is_network(ring))
-		return;
-	rpc->busy_at = ktime_get_ns() + LOAD_INTERVAL_NS;
-	dmring_rpc_schedule(ring, rpc->busy_at);
-}
-
 static bool is_idle(struct dmring_member *m)
 {
-	if (m->rpc.seen.capacity && dmring_unseen_has_any(m))
-		return false;
-
 	return !m->rpc.party.calls[DMRING_CALL_SERVER].count && !READ_ONCE(m->slot.user->is_full) &&
 	       !m->rpc.is_paused && dmring_out_head(m) == m->out.tail;
 }
@@ -397,10 +353,11 @@ static void describe_servers(const struct dmring_service *service, struct dmring
 	u32 capacity = 0;
 
 	list_for_each_entry(offer, &service->offers, node) {
-		u32 limit = READ_ONCE(offer->member->slot.user->call_limit);
+		u32 limit = dmring_limits_of_member(offer->member);
+		u32 own = dmring_limits_of_service(offer);
 
-		if (offer->call_limit && (!limit || offer->call_limit < limit))
-			limit = offer->call_limit;
+		if (own && (!limit || own < limit))
+			limit = own;
 		all_limited &= limit > 0;
 		capacity += min_t(u32, limit, DMRING_CALLS_MAX);
 		if (dmring_member_reassembles(offer->member))
@@ -471,7 +428,7 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 		if (is_significant(service, &p))
 			service_changed(ring, service);
 	}
-	rpc->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
+	rpc->busy_at = busy ? now + DMRING_LOAD_INTERVAL_NS : U64_MAX;
 	return rpc->busy_at;
 }
 
@@ -491,6 +448,6 @@ void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *
 	service->capacity_announced = p->no;
 	service->flags_announced = p->flags;
 	if (needs_watching(p))
-		dmring_services_busy(ring);
+		dmring_rpc_busy_changed(ring);
 	put_service(ring, service);
 }

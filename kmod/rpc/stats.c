@@ -108,13 +108,41 @@ void dmring_stats_ended(struct dmring_ring *ring, struct dmring_call *c, u32 err
 	count(counts, DMRING_SUCCEEDED, 1, now - c->begun_at, now);
 }
 
+static u64 *job_counter(struct dmring_call_counts *counts, u32 error, u32 flags)
+{
+	if (!(flags & DMRING_REPLY_RING))
+		return error ? &counts->jobs_failed : &counts->jobs_done;
+	return flags & DMRING_REPLY_UNKNOWN ? &counts->jobs_unknown : &counts->dropped;
+}
+
+void dmring_stats_job_ended(struct dmring_ring *ring, struct dmring_call *c, u32 error, u32 flags)
+{
+	struct dmring_call_counts *counts = c->counts;
+
+	c->counts = NULL;
+	counts->jobs_waiting--;
+	if (flags & DMRING_REPLY_RING && c->flags & DMRING_REQUEST_OPTIONAL)
+		return;
+
+	++*job_counter(counts, error, flags);
+	dmring_stats_age(counts, dmring_rpc_batch_time(ring));
+	counts->recent_calls[0]++;
+	counts->recent_failures[0] += !!error;
+}
+
+/* A job is counted when it ends, whatever its sender does. */
+static bool counts_as_call(const struct dmring_call *c)
+{
+	return c->counts && !(c->flags & DMRING_CALL_JOB);
+}
+
 void dmring_stats_left(struct dmring_member *m)
 {
 	struct dmring_call *c = m->rpc.party.calls[DMRING_CALL_CLIENT].head;
 
 	lockdep_assert_held(&m->ring->lock);
 	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
-		if (!c->counts)
+		if (!counts_as_call(c))
 			continue;
 
 		count(c->counts, DMRING_CANCELLED, 1, 0, m->left_at);
@@ -142,7 +170,7 @@ static bool take_over(struct dmring_member *m, u64 cookie)
 
 	for (; c; c = c->next[DMRING_CALL_CLIENT]) {
 		m->ring->pump.cost += DMRING_SCAN_COST;
-		if (c->cookie == cookie && c->counts) {
+		if (c->cookie == cookie && counts_as_call(c)) {
 			release(c);
 			return true;
 		}
@@ -168,7 +196,7 @@ int dmring_stats_report(struct dmring_member *m, const struct dmring_in_request 
 
 	if (req->flags & DMRING_REQUEST_ONE_WAY) {
 		t->taking->one_way += report.count;
-		t->taking->dropped += report.error ? report.count : 0;
+		*(report.error ? &t->taking->dropped : &t->taking->jobs_done) += report.count;
 		dmring_stats_age(t->taking, t->taking_at);
 		return 0;
 	}

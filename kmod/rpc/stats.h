@@ -35,8 +35,12 @@ enum dmring_outcome {
 
 struct dmring_call_counts {
 	u64 ended[DMRING_OUTCOMES];
-	u64 one_way;
+	u64 one_way;			/* the next five, and the requests to each server */
 	u64 dropped;
+	u64 jobs_done;
+	u64 jobs_failed;
+	u64 jobs_unknown;
+	u64 jobs_waiting;		/* the jobs that point to these counts */
 	u64 pending;			/* the calls that point to these counts */
 	u64 period_end;			/* ns: the end of the last period that had a call */
 	u64 recent_calls[2];		/* in that period, and in the one before */
@@ -125,6 +129,14 @@ static inline void dmring_stats_begun(struct dmring_stats_table *t, struct dmrin
 	c->begun_at = t->taking_at;
 }
 
+/* The same for a job, which may have no client */
+static inline void dmring_stats_job_begun(struct dmring_stats_table *t, struct dmring_call *c)
+{
+	c->counts = t->taking;
+	c->counts->jobs_waiting++;
+	c->begun_at = t->taking_at;
+}
+
 /* That request is a call, and has failed without an entry, or its client has left. */
 void dmring_stats_refused(struct dmring_member *m, u32 request_flags, u32 error);
 /* That record is a report with the payload @body. Returns 0 or -EINVAL. */
@@ -133,6 +145,8 @@ int dmring_stats_report(struct dmring_member *m, const struct dmring_in_request 
 
 /* The client of @c gets its result, with these DMRING_REPLY_* @flags. It counts only once. */
 void dmring_stats_ended(struct dmring_ring *ring, struct dmring_call *c, u32 error, u32 flags);
+/* The same for a job */
+void dmring_stats_job_ended(struct dmring_ring *ring, struct dmring_call *c, u32 error, u32 flags);
 /* @m has left, so it gets no further result. */
 void dmring_stats_left(struct dmring_member *m);
 /* A one-way request was dropped. @name may be NULL. */

@@ -93,8 +93,8 @@ static struct dmring_call_stats *take_idle(struct dmring_ring *ring, bool served
 	for (i = 0; i < CANDIDATES; i++) {
 		s = list_first_entry(entries, struct dmring_call_stats, class_node);
 		list_move_tail(&s->class_node, entries);
-		if (s->counts.pending || now < s->counts.period_end + IDLE_NS ||
-		    is_served(ring, s->name))
+		if (s->counts.pending || s->counts.jobs_waiting ||
+		    now < s->counts.period_end + IDLE_NS || is_served(ring, s->name))
 			continue;
 
 		leave_class(t, s);

@@ -10,8 +10,9 @@
 #include "queue.h"
 
 #define MEMBER_BYTES	(32U << 20)
-#define RING_BYTES	(128U << 20)
+#define RING_MIN_BYTES	(8U << 20)
 #define USER_PERCENT	50		/* of a user's queues; the rest is left for replies */
+#define SPARE_PERCENT	5
 #define HEAD_COST	512U		/* a request without payload, with its call entry */
 #define INLINE_MAX	3072U		/* a longer payload is in pieces */
 
@@ -20,18 +21,26 @@ u32 dmring_stored_cost(u32 len)
 	return HEAD_COST + dmring_pieces_size(len);
 }
 
-static u32 *bytes_of(struct dmring_ring *ring, struct dmring_member *owner)
+/* The cgroup of the ring's creator pays, and is sized for the log. */
+u64 dmring_stored_ring_limit(const struct dmring_ring *ring)
 {
-	return owner ? &owner->rpc.stored_bytes : &ring->rpc->queue.unowned_bytes;
+	return max_t(u64, ring->log.size, RING_MIN_BYTES);
+}
+
+bool dmring_stored_has_room(const struct dmring_member *m)
+{
+	return m->rpc.stored_bytes < MEMBER_BYTES &&
+	       dmring_queues_below(m->account, USER_PERCENT - SPARE_PERCENT);
 }
 
 /* Returns the account that pays, or NULL. MEMBER_BYTES does not limit requests without payload. */
 static struct dmring_account *charge(struct dmring_ring *ring, struct dmring_member *owner, u32 len)
 {
 	struct dmring_account *account = owner ? owner->account : ring->account;
-	u32 bytes = *bytes_of(ring, owner);
 
-	if (owner ? len && bytes >= MEMBER_BYTES : bytes >= RING_BYTES)
+	if (owner && len && owner->rpc.stored_bytes >= MEMBER_BYTES)
+		return NULL;
+	if (!owner && ring->rpc->queue.ring_bytes >= dmring_stored_ring_limit(ring))
 		return NULL;
 
 	if (!dmring_charge_queued(account, dmring_stored_cost(len), USER_PERCENT))
@@ -62,8 +71,9 @@ struct dmring_stored *dmring_stored_alloc(struct dmring_ring *ring, struct dmrin
 		return NULL;
 	}
 
-	*bytes_of(ring, owner) += dmring_stored_cost(len);
 	*s = (struct dmring_stored){ .owner = owner, .account = account, .len = len, .end = len };
+	s->sum = owner ? &owner->rpc.stored_bytes : &ring->rpc->queue.ring_bytes;
+	*s->sum += dmring_stored_cost(len);
 	if (table)
 		memset(s->data, 0, table);
 	if (owner)
@@ -134,7 +144,8 @@ void dmring_stored_describe(struct dmring_ring *ring, const struct dmring_stored
 		.deadline = s->deadline, .is_moved = s->call && s->call->moves,
 		.is_queued = s->flags & DMRING_REQUEST_QUEUE,
 		.is_unlimited = s->is_unlimited && s->is_ordered,
-		.precedes_calls = s->call && !dmring_call_is_ours(s->call) &&
+		.precedes_calls = dmring_is_job(s->flags) && s->call &&
+				  !dmring_call_is_ours(s->call) &&
 				  !dmring_call_peer_says(s->call, DMRING_NO_QUEUES),
 		.payload = { dmring_ring_ident(ring, &s->ident), body_of(s), s->len },
 	};
@@ -167,9 +178,9 @@ void dmring_stored_sent(struct dmring_stored *s)
 	if (!s->is_ordered)
 		return;
 
-	/* Fragments cannot be pushed. A one-way call ends once they are delivered: await that. */
+	/* Fragments cannot be pushed. A copy for each server ends with its delivery: await that. */
 	if (dmring_is_large(s->end)) {
-		if (!one_way)
+		if (!s->is_copy)
 			dmring_stored_unorder(s);
 		return;
 	}
@@ -194,9 +205,9 @@ void dmring_stored_count(struct dmring_stored *s, bool is_queued)
 	WRITE_ONCE(page->one_way_queued, page->one_way_queued + (is_queued ? 1 : -1));
 }
 
-static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
+static void drop_owner(struct dmring_stored *s)
 {
-	*bytes_of(ring, s->owner) -= dmring_stored_cost(s->len);
+	*s->sum -= dmring_stored_cost(s->len);
 	if (!s->owner)
 		return;
 
@@ -210,7 +221,7 @@ static void drop_owner(struct dmring_ring *ring, struct dmring_stored *s)
 
 void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	drop_owner(ring, s);
+	drop_owner(s);
 	if (s->call)
 		s->call->stored = NULL;
 
@@ -228,25 +239,13 @@ void dmring_stored_free(struct dmring_ring *ring, struct dmring_stored *s)
 	kfree(s);
 }
 
-bool dmring_stored_give(struct dmring_ring *ring, struct dmring_stored *s,
-			struct dmring_member *owner)
+void dmring_stored_disown(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	u32 cost = dmring_stored_cost(s->len);
-	struct dmring_account *account;
+	struct dmring_call_queue *q = &ring->rpc->queue;
 
-	drop_owner(ring, s);
-	account = owner ? charge(ring, owner, s->len) : NULL;
-	if (!account) {
-		ring->rpc->queue.unowned_bytes += cost;
-		return !owner;
-	}
-
-	dmring_uncharge_queued(s->account, cost);
-	s->account = account;
-	s->owner = owner;
-	owner->rpc.stored_bytes += cost;
-	list_add_tail(&s->owner_node, &owner->rpc.stored);
-	return true;
+	drop_owner(s);
+	s->sum = s->flags & DMRING_CALL_JOB ? &q->job_bytes : &q->orphan_bytes;
+	*s->sum += dmring_stored_cost(s->len);
 }
 
 void dmring_stored_disown_all(struct dmring_member *m)
@@ -257,5 +256,5 @@ void dmring_stored_disown_all(struct dmring_member *m)
 	list_splice_init(&m->rpc.unsent, &m->rpc.stored);
 	list_splice_init(&m->rpc.unpushed, &m->rpc.stored);
 	list_for_each_entry_safe(s, next, &m->rpc.stored, owner_node)
-		dmring_stored_give(m->ring, s, NULL);
+		dmring_stored_disown(m->ring, s);
 }

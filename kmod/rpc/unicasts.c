@@ -12,10 +12,9 @@
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
-#include "queue.h"
+#include "jobs.h"
 
 #define EXPIRE_BUDGET	512			/* calls ended without releasing the lock */
-#define REMOTE_LANE_BYTES	(64U << 20)	/* one stuck service must leave room for others */
 #define CHECK_INTERVAL_NS	NSEC_PER_MSEC
 
 /*
@@ -142,6 +141,9 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 		return dmring_delivery_each(ring, service, &d) ? EAGAIN : 0;
 	if (ring->rpc->queue.users && dmring_queue_lane(ring, &d, true))
 		return DMRING_SERVE_LATER;
+	/* The next pass returns it. */
+	if (unlikely(ring->drains_jobs) && p->flags & DMRING_REQUEST_ONE_WAY)
+		return DMRING_SERVE_LATER;
 
 	dmring_delivery_choose(ring, service, &d, &pick);
 	if (pick.offer) {
@@ -149,7 +151,7 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 		return 0;
 	}
 
-	if (pick.err == ESRCH && c)
+	if (pick.err == ESRCH)
 		return dmring_exchange_unserved(&ring->rpc->exchange, c, p->name);
 	return pick.err == EAGAIN && should_wait(p, &pick) ? DMRING_SERVE_LATER : pick.err;
 }
@@ -170,8 +172,10 @@ static int queue_remote(struct dmring_ring *ring, struct dmring_call *c,
 	d.flags |= c->stored->flags & DMRING_CALL_HEADERS_MASK;
 	if (p->flags & DMRING_REQUEST_ONE_WAY && dmring_is_large(d.payload.len))
 		d.flags |= c->stored->flags & DMRING_REQUEST_EACH;
+
+	/* One stuck service must leave room for others. */
 	lane = dmring_queue_lane(ring, &d, true);
-	if (lane && lane->bytes >= REMOTE_LANE_BYTES)
+	if (lane && lane->bytes >= dmring_stored_ring_limit(ring) / 2)
 		return -EAGAIN;
 
 	dmring_stored_set_header(ring, c->stored, &d);
@@ -185,7 +189,7 @@ static int store(void *ring, struct dmring_call *c, const struct dmring_unicast 
 	u64 len = is_last ? p->len : p->arg - 1;
 	struct dmring_stored *s;
 
-	if (len > DMRING_MSG_MAX)
+	if (len > DMRING_MSG_MAX + DMRING_GROUP_HEADER_MAX)
 		return -EPROTO;
 
 	s = c->stored ?: dmring_stored_alloc(ring, NULL, len);
@@ -211,9 +215,6 @@ static void push(void *ring, struct dmring_call *c)
 
 static void requeue(void *ring, struct dmring_call *c)
 {
-	/* A queue survives any number of deploys. Each return takes 100 ms, so it cannot spin. */
-	if (c->stored->outlasts)
-		c->moves = 1;
 	dmring_queue_again(ring, c->stored);
 }
 
@@ -225,6 +226,11 @@ static void release_stored(void *ring, struct dmring_call *c)
 static bool reassign(void *ring, struct dmring_call *c)
 {
 	return dmring_reroute_idempotent(ring, c);
+}
+
+static bool is_unstarted(void *ring, const struct dmring_call *c)
+{
+	return dmring_unseen_stays_unstarted(c);
 }
 
 static int reply(void *ring, struct dmring_call *c, u32 error, u32 flags, const void *payload)
@@ -258,13 +264,15 @@ static void missed(void *of, const struct dmring_unicast *p)
 		ring->stats.events_lost++;
 }
 
-static void undelivered(void *ring, const struct dmring_call *c, u32 error)
+static void one_way_ended(void *ring, struct dmring_call *c, u32 error, u32 flags)
 {
-	const char *name = c->stored ? c->stored->name : NULL;
+	const struct dmring_stored *s = c->stored;
 
 	/* A client cancels its request on purpose. */
-	if (error != ECANCELED || !c->stored || !c->stored->is_cancelled)
-		dmring_handover_dropped(ring, name, c->flags, error);
+	if (c->flags & DMRING_CALL_JOB)
+		dmring_jobs_end(ring, c, error, flags);
+	else if (error && (error != ECANCELED || !s || !s->is_cancelled))
+		dmring_handover_dropped(ring, s ? s->name : NULL, c->flags, error);
 }
 
 static void retry(void *ring)
@@ -299,11 +307,12 @@ const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.requeue = requeue,
 	.release = release_stored,
 	.reassign = reassign,
+	.is_unstarted = is_unstarted,
 	.reply = reply,
 	.notify = notify,
 	.wait_for_space = wait_for_space,
 	.missed = missed,
-	.undelivered = undelivered,
+	.one_way_ended = one_way_ended,
 	.retry = retry,
 	.arm_timer = arm_timer,
 	.due = due,
@@ -353,14 +362,8 @@ static noinline void rejection_arrives(struct dmring_ring *ring, const struct dm
 {
 	struct dmring_call *c = dmring_calls_find(&ring->rpc->exchange.calls, p->no);
 
-	if (!c || p->flags != DMRING_REPLY_RING)
-		return;
-	if (c->in_channel)
+	if (c && c->in_channel && p->flags == DMRING_REPLY_RING)
 		dmring_sent_save(ring, c);
-
-	/* EBUSY says that the request has waited for a server there. */
-	if (c->stored && c->flags & DMRING_REQUEST_ONE_WAY && c->node == p->from)
-		c->stored->outlasts |= p->error == EBUSY || c->flags & DMRING_REQUEST_RECEIPT;
 }
 
 /* Only a request or a control can begin a call. */

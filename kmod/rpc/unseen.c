@@ -1,126 +1,85 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Copies of the requests that a server has not seen yet, for reroute.c.
+ * The requests that a server has not seen yet.
  *
- * A call's request is read back from the output space, which the server cannot write. No entry
- * records the position of a one-way request, so a connection pays for a copy until it has seen it.
+ * If the server leaves, they go to another one; see reroute.c. A request without a copy is then
+ * read back from the output space, which the server cannot write.
  *
- * Nothing tells the kernel when a one-way request is finished. So a server's limit applies to those
- * that it has not seen, and the other requests stay in the queue for whichever server is free.
+ * Not every server says when it has finished a job. Such a job ends when the server has seen it.
  *
  * Locking: ring->lock.
  */
-#include <linux/ktime.h>
-
 #include "queue.h"
 
-#define COPIES_BYTES	(4U << 20)	/* a server whose copies cost more gets no further one */
-
 /*
- * One-way requests
+ * Jobs that end when they are seen
  */
 
-void dmring_unseen_prune(struct dmring_member *m)
+/* Returns the first such job that @m has not seen, or NULL. */
+static struct dmring_call *end_seen(struct dmring_member *m)
 {
-	struct dmring_stored *s, *next;
 	u64 from = dmring_unseen_from(m);
+	struct dmring_call *c, *next;
 
-	list_for_each_entry_safe(s, next, &m->rpc.unseen, owner_node) {
-		if (s->out_at >= from)
+	for (c = m->rpc.party.calls[DMRING_CALL_SERVER].head; c; c = next) {
+		next = c->next[DMRING_CALL_SERVER];
+		m->ring->pump.cost += DMRING_SCAN_COST;
+		if (!c->ends_when_seen || c->out_at == U64_MAX)
+			continue;
+		if (c->out_at >= from)
 			break;
 
-		m->rpc.unseen_count--;
-		m->rpc.unseen_bytes -= dmring_stored_cost(s->len);
-		if (m->rpc.seen.capacity)
-			dmring_call_window_replied(&m->rpc.seen, ktime_get_ns());
-		dmring_stored_free(m->ring, s);
+		dmring_call_judge(c, 0, 0, 0);
+		dmring_exchange_end(&m->ring->rpc->exchange, c, 0, 0);
 	}
+	return c;
 }
 
-static bool is_at_limit(struct dmring_member *m)
+/* The pump's next turn of @m asks, and closes the race with a member that is just reading. */
+void dmring_unseen_watch(struct dmring_member *m)
 {
-	dmring_unseen_prune(m);
-	return m->rpc.unseen_bytes >= COPIES_BYTES ||
-	       dmring_call_window_is_full(&m->rpc.seen, m->rpc.unseen_count, ktime_get_ns());
-}
-
-bool dmring_unseen_is_at_limit(struct dmring_member *m)
-{
-	m->rpc.seen.capacity = READ_ONCE(m->slot.user->one_way_limit);
-	if (!m->rpc.seen.capacity || !is_at_limit(m))
-		return false;
-
-	WRITE_ONCE(m->slot.kern->seen_kick, 1);
-	/* Before out_seen is loaded again. Pairs with the server's barrier; see reroute.c. */
-	smp_mb();
-	return is_at_limit(m);
-}
-
-void dmring_unseen_turn(struct dmring_ring *ring, struct dmring_member *m)
-{
-	u32 before = m->rpc.unseen_count;
-
-	dmring_unseen_prune(m);
-	if (m->slot.kern->seen_kick && m->rpc.unseen_count < before) {
-		WRITE_ONCE(m->slot.kern->seen_kick, 0);
-		dmring_rpc_retry(ring);
-	}
-}
-
-bool dmring_unseen_has_any(const struct dmring_member *m)
-{
-	const struct dmring_stored *s;
-
-	return !list_empty(&m->rpc.unseen) &&
-	       list_last_entry(&m->rpc.unseen, typeof(*s), owner_node)->out_at >=
-	       dmring_unseen_from(m);
-}
-
-bool dmring_unseen_are_copied(const struct dmring_member *m)
-{
-	return m->rpc.uncopied_end <= dmring_unseen_from(m);
-}
-
-static bool wants_copy(struct dmring_member *m)
-{
-	if (!dmring_member_reassembles(m))
-		return false;
-
-	dmring_unseen_prune(m);
-	return dmring_unseen_from(m) != U64_MAX && m->rpc.unseen_bytes < COPIES_BYTES;
-}
-
-static void add_copy(struct dmring_member *m, struct dmring_stored *s, u64 out_at)
-{
-	s->out_at = out_at;
-	list_move_tail(&s->owner_node, &m->rpc.unseen);
-	m->rpc.unseen_count++;
-	m->rpc.unseen_bytes += dmring_stored_cost(s->len);
-}
-
-void dmring_unseen_copy(struct dmring_member *m, const struct dmring_delivery *d, u64 out_at)
-{
-	struct dmring_stored *s = wants_copy(m) ? dmring_stored_new(m->ring, m, d, NULL) : NULL;
-
-	if (s)
-		add_copy(m, s, out_at);
-	else
-		m->rpc.uncopied_end = out_at + 1;
-}
-
-void dmring_unseen_keep(struct dmring_member *m, struct dmring_stored *s, u64 out_at)
-{
-	if (wants_copy(m) && dmring_stored_give(m->ring, s, m)) {
-		add_copy(m, s, out_at);
+	if (m->rpc.has_unseen_jobs)
 		return;
-	}
 
-	m->rpc.uncopied_end = out_at + 1;
-	dmring_stored_free(m->ring, s);
+	m->rpc.has_unseen_jobs = true;
+	dmring_idset_set(&m->ring->active, m->id);
+	if (!m->ring->pump.is_running)
+		dmring_ring_kick(m->ring, DMRING_WORK_PUMP);
+}
+
+/* A member that copies its requests rings for seen_kick, and any other one for out_kick. */
+void dmring_unseen_end_jobs(struct dmring_member *m)
+{
+	const struct dmring_call *c = end_seen(m);
+
+	m->rpc.has_unseen_jobs = c;
+	if (!m->attached)
+		return;
+
+	WRITE_ONCE(m->slot.kern->seen_kick, !!c);
+	if (!c)
+		return;
+
+	/* Its barrier precedes the load of out_seen. Pairs with the server's; see reroute.c. */
+	dmring_out_request_kick(m);
+	if (c->out_at < dmring_unseen_from(m))
+		dmring_idset_set(&m->ring->active, m->id);
+}
+
+bool dmring_unseen_stays_unstarted(const struct dmring_call *c)
+{
+	const struct dmring_member *m = container_of(c->server, struct dmring_member, rpc.party);
+
+	if (!m->attached || !dmring_member_serves(m, DMRING_SERVING_SKIPS_LATE))
+		return false;
+
+	/* Read the clock before out_seen. Pairs with the server's barrier; see reroute.c. */
+	smp_mb();
+	return dmring_call_is_unseen(c, dmring_unseen_from(m));
 }
 
 /*
- * Calls
+ * Copies
  */
 
 /* Copy the request of @c out of the output space of its server, who offered it with @offer. */

@@ -15,7 +15,7 @@
  *
  * The table grows and shrinks by chunks of one page, and an entry never moves:
  *
- *	table --> up to 720 groups --> 256 chunks each --> 25 entries each
+ *	table --> up to 880 groups --> 256 chunks each --> 25 entries each
  *
  * The ring lock protects all state.
  */
@@ -28,7 +28,7 @@
 
 #define DMRING_CALLS_CHUNK	25U	/* entries in a chunk */
 #define DMRING_CALLS_GROUP	256U	/* chunks in a group */
-#define DMRING_CALLS_GROUPS	720U
+#define DMRING_CALLS_GROUPS	880U
 #define DMRING_CALLS_TABLE	(DMRING_CALLS_GROUPS * DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
 #define DMRING_CALLS_KEPT	4U	/* chunks that dmring_calls_trim() leaves */
 
@@ -36,6 +36,9 @@
 #define DMRING_NO_MOVABLE	0x0200000000000000ULL	/* it may be returned for an idle host */
 #define DMRING_NO_COPIED	0x0400000000000000ULL	/* its host can send it elsewhere */
 #define DMRING_NO_QUEUES	0x0800000000000000ULL	/* it has DMRING_REQUEST_QUEUE */
+
+/* In the flags of a call: this host has accepted it as a job, and keeps a copy until its end. */
+#define DMRING_CALL_JOB		(1U << 12)
 
 enum dmring_call_state {
 	DMRING_CALL_FREE,
@@ -61,6 +64,7 @@ struct dmring_call_list {
 /* A member's calls; embedded in the member and zero-initialised */
 struct dmring_party {
 	struct dmring_call_list calls[DMRING_CALL_SERVER + 1];	/* as client, as server */
+	u32 jobs;			/* the one-way requests among its calls as server */
 	struct dmring_call_list ended;	/* client calls that have ended but are not yet reported */
 	struct dmring_call_list parts;	/* client calls whose reply parts are buffered */
 };
@@ -85,10 +89,13 @@ struct dmring_party {
  * @caller: the local user who is charged with the call, or NULL
  * @offer: remote server: the entry that counts the call, or NULL
  * @load: local server: the load that includes this call, or NULL
- * @flags: DMRING_REQUEST_*
- * @error: errno of the result, in ENDED and NOTIFY
- * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
+ * @flags: DMRING_REQUEST_* and DMRING_CALL_JOB
+ * @error: errno of the result, in ENDED and NOTIFY; before that, the local server's
  * @state: enum dmring_call_state
+ * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
+ * @repeats: how often this job was offered again after a death
+ * @is_overdue: remote server: @deadline now ends the wait for that host's verdict
+ * @ends_when_seen: local server: it will not end this job itself
  * @extra: a remote call beyond its host's quota; the entry only serves to report the failure
  * @answered: the server replied before it left, and the reply is still to be forwarded
  * @owed: @ahead must be returned as credit to the server's host
@@ -134,8 +141,11 @@ struct dmring_call {
 	u32 node;
 	u16 flags;
 	u16 error;
-	u8 end;
 	u8 state;
+	u8 end : 3;
+	u8 repeats : 2;
+	bool is_overdue : 1;
+	bool ends_when_seen : 1;
 	bool extra : 1;
 	bool answered : 1;
 	bool owed : 1;
@@ -236,9 +246,9 @@ void dmring_calls_unlink(struct dmring_call_list *list, struct dmring_call *c,
 bool dmring_calls_set_deadline(struct dmring_calls *t, struct dmring_call *c, u64 deadline);
 
 /*
- * Return the next expired OPEN call, scanning from position *@at. The caller starts at 0 and ends
- * each returned call. NULL means that the scan is complete and next_deadline is accurate again. The
- * scan skips the groups and chunks in which no deadline has passed.
+ * Return the next expired OPEN call, scanning from position *@at. The caller starts at 0, and ends
+ * each returned call or changes its deadline. NULL means that the scan is complete and
+ * next_deadline is accurate again. The scan skips the groups and chunks without an expired call.
  */
 struct dmring_call *dmring_calls_expired(struct dmring_calls *t, u64 now, u32 *at);
 

@@ -211,11 +211,21 @@ static u64 deadline_of(u64 left, u64 now)
 	return left && left <= ~0ULL - now ? now + left : 0;
 }
 
+/* Such a request has no entry, unless its failure must be reported. */
+static void each_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
+			 const void *load, u64 rnd)
+{
+	u32 err = x->ops->serve(x->ring, p, 0, load, NULL);
+	struct dmring_call *c = err ? remote_call(x, p, rnd) : NULL;
+
+	if (c)
+		dmring_exchange_end(x, c, err, DMRING_REPLY_RING);
+}
+
 static void request_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			    const void *load, u64 now, u64 rnd)
 {
-	u64 deadline = p->dest ? deadline_of(p->arg, now) : 0;
-	bool wants_reply = p->dest && !(p->flags & DMRING_REQUEST_ONE_WAY);
+	u64 deadline = deadline_of(p->arg, now);
 	struct dmring_call *c = find_waiting(x, p);
 	u32 err;
 
@@ -224,25 +234,17 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 		return;
 	}
 
-	c = wants_reply ? remote_call(x, p, rnd) : NULL;
-	if (wants_reply && !c)
+	c = remote_call(x, p, rnd);
+	if (!c)
 		return;
-	if (wants_reply && c->extra)
-		err = EAGAIN;
-	else
-		err = x->ops->serve(x->ring, p, deadline, load, c);
-	if (wants_reply && !err) {
-		dmring_exchange_set_deadline(x, c, deadline);
-		return;
-	}
 
-	/* Report the outcome of a one-way request, and the failure of a request to each server. */
-	if (!wants_reply && (p->dest || err))
-		c = remote_call(x, p, rnd);
-	if (c && err == DMRING_SERVE_LATER)
+	err = c->extra ? EAGAIN : x->ops->serve(x->ring, p, deadline, load, c);
+	if (!err)
+		dmring_exchange_set_deadline(x, c, deadline);
+	else if (err == DMRING_SERVE_LATER)
 		dmring_exchange_store(x, c, p, load, deadline);
-	else if (c)
-		dmring_exchange_end(x, c, err, err ? DMRING_REPLY_RING : 0);
+	else
+		dmring_exchange_end(x, c, err, DMRING_REPLY_RING);
 }
 
 static void control_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
@@ -288,16 +290,14 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
 {
 	struct dmring_call_load *load = &c->offer->load;
 
-	if (c->offer->window.capacity && !p->flags)
-		dmring_call_window_replied(c->flags & DMRING_REQUEST_ONE_WAY ?
-					   &c->offer->one_way_window : &c->offer->window, now);
+	if (!p->flags)
+		dmring_call_window_replied(dmring_call_window_of(c), now);
 
 	if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
 		dmring_load_timed_out(load, now);
 	else if (p->flags == DMRING_REPLY_RING && p->error != ECANCELED)
 		dmring_load_rejected(load, now);
-	else if (!(p->flags & (DMRING_REPLY_RING | DMRING_REPLY_MORE)) &&
-		 !(c->flags & DMRING_REQUEST_ONE_WAY))
+	else if (!(p->flags & (DMRING_REPLY_RING | DMRING_REPLY_MORE)))
 		dmring_load_replied(load, p->error, now);
 }
 
@@ -359,6 +359,13 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast
 		part_arrived(x, c, p, err > 0);
 }
 
+static void set_window(struct dmring_call_window *w, const struct dmring_unicast *offer)
+{
+	w->capacity = offer->no;
+	if (offer->flags & DMRING_SERVERS_IDLE)
+		dmring_call_window_open(w);
+}
+
 static void offer_arrived(struct dmring_exchange *x, const struct dmring_unicast *p)
 {
 	struct dmring_host_offer *h;
@@ -367,9 +374,9 @@ static void offer_arrived(struct dmring_exchange *x, const struct dmring_unicast
 	h = dmring_offers_find(&x->offers, p->from, p->name);
 	if (h) {
 		h->flags = p->flags;
-		h->window.capacity = p->no;
-		h->one_way_window.capacity = p->no;
 		h->refused_until = 0;
+		set_window(&h->window[false], p);
+		set_window(&h->window[true], p);
 	}
 
 	/* A request may be waiting for this service, which has appeared or disappeared. */
@@ -382,7 +389,10 @@ void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unic
 	if (!dmring_exchange_concerns(x, p))
 		return;
 	if (p->kind == DMRING_UNICAST_REQUEST) {
-		request_arrived(x, p, load, now, rnd);
+		if (p->dest)
+			request_arrived(x, p, load, now, rnd);
+		else
+			each_arrived(x, p, load, rnd);
 	} else if (p->kind == DMRING_UNICAST_REPLY && p->no) {
 		if (dmring_unicast_is_control(p))
 			control_arrived(x, p, load, rnd);

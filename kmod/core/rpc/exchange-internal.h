@@ -26,6 +26,12 @@ static inline struct dmring_call_list *dmring_exchange_bucket(struct dmring_exch
 	return &x->waiting[no % DMRING_EXCHANGE_BUCKETS];
 }
 
+/* The window that counts @c, which has c->offer */
+static inline struct dmring_call_window *dmring_call_window_of(const struct dmring_call *c)
+{
+	return &c->offer->window[c->flags & DMRING_REQUEST_ONE_WAY];
+}
+
 /* Let the remote call @c wait with its complete request @p, or reject it. */
 void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
 			   const struct dmring_unicast *p, const void *load, u64 deadline);

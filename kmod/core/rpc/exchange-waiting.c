@@ -7,8 +7,8 @@
  *	control		-- CANCEL or PUSH -->	obey
  *	take_back	<-- ESRCH, EMSGSIZE or EBUSY --
  *
- * A request is sent again only after such a rejection, which says that no server has seen it. So it
- * never runs twice.
+ * Such a rejection says that no server has seen the request, so sending it again is safe. No client
+ * repeats a job, so that is taken back after EAGAIN too.
  */
 #include "exchange-internal.h"
 
@@ -28,16 +28,17 @@ void dmring_exchange_control(const struct dmring_exchange *x, const struct dmrin
 	};
 }
 
-static void note_rejection(struct dmring_host_offer *h, u32 error, u32 len, u64 now)
+static void note_rejection(const struct dmring_call *c, u32 error, u64 now)
 {
+	struct dmring_host_offer *h = c->offer;
+
 	if (error == EBUSY) {
-		memset(h->window.replies, 0, sizeof(h->window.replies));
-		memset(h->one_way_window.replies, 0, sizeof(h->one_way_window.replies));
+		dmring_call_window_close(dmring_call_window_of(c), now);
 		h->flags &= ~DMRING_SERVERS_IDLE;
 		return;
 	}
 
-	h->refused_len = error == EMSGSIZE ? len : 0;
+	h->refused_len = error == EMSGSIZE ? c->sent_len : 0;
 	h->refused_until = now + REFUSED_NS;
 }
 
@@ -45,13 +46,17 @@ bool dmring_exchange_take_back(struct dmring_exchange *x, struct dmring_call *c,
 {
 	if (!c->stored || !c->is_copied || !(c->no & DMRING_NO_COPIED))
 		return false;
+	if (error == EAGAIN && c->flags & DMRING_CALL_JOB)
+		error = EBUSY;
 	if (error != ESRCH && error != EMSGSIZE && error != EBUSY)
 		return false;
 
 	if (c->offer)
-		note_rejection(c->offer, error, c->sent_len, now);
+		note_rejection(c, error, now);
 	dmring_exchange_detach(x, c);
-	c->moves++;
+
+	/* A job survives any number of deploys. The back-off keeps it from spinning. */
+	c->moves = c->flags & DMRING_CALL_JOB ? 1 : c->moves + 1;
 
 	x->ops->requeue(x->ring, c);
 	x->ops->retry(x->ring);
@@ -81,7 +86,9 @@ void dmring_exchange_store(struct dmring_exchange *x, struct dmring_call *c,
 	dmring_exchange_set_deadline(x, c, deadline);
 
 	add_payload(x, c, p, load);
-	if (c->error)
+	if (c->error == EAGAIN)
+		dmring_exchange_return(x, c);
+	else if (c->error)
 		dmring_exchange_end(x, c, c->error, DMRING_REPLY_RING);
 }
 

@@ -74,8 +74,11 @@ static void drop_server(struct dmring_call *c)
 	if (!c->server)
 		return;
 	dmring_calls_unlink(&c->server->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
-	if (c->load)
+	c->server->jobs -= c->flags & DMRING_REQUEST_ONE_WAY;
+	if (c->load) {
 		c->load->calls--;
+		c->load->jobs -= c->flags & DMRING_REQUEST_ONE_WAY;
+	}
 	c->load = NULL;
 	c->server = NULL;
 }
@@ -173,19 +176,31 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 		use->open--;
 	}
 	if (dmring_call_is_ours(c) && c->offer) {
-		c->offer->one_way -= c->flags & DMRING_REQUEST_ONE_WAY;
+		c->offer->load.jobs -= c->flags & DMRING_REQUEST_ONE_WAY;
 		dmring_offers_put(&x->offers, c->offer);
 		c->offer = NULL;
 	}
 	c->node = 0;
 }
 
-static void free_call(struct dmring_exchange *x, struct dmring_call *c)
+static void uncount(struct dmring_exchange *x, const struct dmring_call *c)
 {
-	dmring_exchange_detach(x, c);
+	if (c->flags & DMRING_CALL_JOB) {
+		x->jobs--;
+		if (c->caller)
+			c->caller->jobs--;
+		return;
+	}
+
 	x->own -= dmring_call_is_ours(c);
 	if (c->caller)
 		c->caller->calls--;
+}
+
+static void free_call(struct dmring_exchange *x, struct dmring_call *c)
+{
+	dmring_exchange_detach(x, c);
+	uncount(x, c);
 	dmring_calls_del(&x->calls, c);
 }
 
@@ -242,8 +257,11 @@ static void result_delivered(struct dmring_exchange *x, struct dmring_call *c)
 /* Report the result to a local client, now or when it has space. */
 static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
-	if (error && c->flags & DMRING_REQUEST_ONE_WAY)
-		x->ops->undelivered(x->ring, c, error);
+	if (c->flags & DMRING_REQUEST_ONE_WAY) {
+		x->ops->one_way_ended(x->ring, c, error, flags);
+		/* A sender never learns of its server's error. */
+		error = flags & DMRING_REPLY_RING ? error : 0;
+	}
 
 	drop_request(x, c);
 	dmring_exchange_unpace(x, c);
@@ -272,9 +290,26 @@ static void end_remote(struct dmring_exchange *x, struct dmring_call *c, u32 err
 	x->ops->due(x->ring);
 }
 
+static bool is_repeated(const struct dmring_call *c, u32 error, u32 flags)
+{
+	if (!(c->flags & DMRING_CALL_JOB) || !(c->flags & DMRING_REQUEST_IDEMPOTENT))
+		return false;
+	return flags & DMRING_REPLY_RING && (error == EOWNERDEAD || error == EHOSTDOWN) &&
+	       c->repeats < DMRING_JOB_REPEATS;
+}
+
+static void repeat(struct dmring_exchange *x, struct dmring_call *c)
+{
+	c->repeats++;
+	x->ops->requeue(x->ring, c);
+	x->ops->retry(x->ring);
+}
+
 void dmring_exchange_end(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
-	if (dmring_call_is_ours(c))
+	if (is_repeated(c, error, flags))
+		repeat(x, c);
+	else if (dmring_call_is_ours(c))
 		end_local(x, c, error, flags);
 	else
 		end_remote(x, c, error, flags);
@@ -297,12 +332,14 @@ void dmring_exchange_flush(struct dmring_exchange *x, struct dmring_party *m)
 struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmring_party *m,
 					  u64 cookie, u32 flags, u64 deadline, u64 rnd)
 {
-	struct dmring_call *c;
+	u32 limit = flags & DMRING_CALL_JOB ? DMRING_EXCHANGE_JOBS : DMRING_EXCHANGE_OWN;
+	u32 *count = flags & DMRING_CALL_JOB ? &x->jobs : &x->own;
+	struct dmring_call *c = *count < limit ? dmring_calls_add(&x->calls, rnd) : NULL;
 
-	c = x->own < DMRING_EXCHANGE_OWN ? dmring_calls_add(&x->calls, rnd) : NULL;
 	if (!c)
 		return NULL;
-	x->own++;
+
+	++*count;
 	c->cookie = cookie;
 	c->flags = flags;
 	if (m) {
@@ -365,15 +402,12 @@ static bool can_take(const struct dmring_host_offer *h, struct dmring_choice *ch
 	return true;
 }
 
-/* Calls and one-way requests have a window each, so that a queue of one cannot stop the other. */
 static bool is_window_full(struct dmring_host_offer *h, const struct dmring_choice *choice)
 {
-	if (!choice->one_way)
-		return dmring_call_window_is_full(&h->window, h->load.calls - h->one_way,
-						  choice->now);
+	u32 sent = choice->one_way ? h->load.jobs : h->load.calls - h->load.jobs;
 
 	return !choice->unlimited &&
-	       dmring_call_window_is_full(&h->one_way_window, h->one_way, choice->now);
+	       dmring_call_window_is_full(&h->window[choice->one_way], sent, choice->now);
 }
 
 /* A host whose window is full ranks like a local server without space. */
@@ -428,10 +462,8 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 	if (c->caller)
 		c->caller->sent[use - x->use]++;
 	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);
-	if (c->offer) {
-		dmring_load_add(&c->offer->load, !(c->flags & DMRING_REQUEST_ONE_WAY), now);
-		c->offer->one_way += c->flags & DMRING_REQUEST_ONE_WAY;
-	}
+	if (c->offer)
+		dmring_load_add(&c->offer->load, c->flags & DMRING_REQUEST_ONE_WAY, now);
 	dmring_call_stamp(c, p, now);
 }
 
@@ -442,6 +474,7 @@ void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 o
 	c->out_at = out_at;
 	c->answered = false;
 	c->server = m;
+	m->jobs += c->flags & DMRING_REQUEST_ONE_WAY;
 	dmring_calls_link(&m->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
 }
 
@@ -567,21 +600,43 @@ void dmring_exchange_dropped(struct dmring_party *m)
  * Timeouts
  */
 
+static void time_out(struct dmring_exchange *x, struct dmring_call *c, u64 now, u32 flags)
+{
+	if (c->server && c->load)
+		dmring_load_timed_out(c->load, now);
+	else if (!c->server && c->offer)
+		dmring_load_timed_out(&c->offer->load, now);
+
+	dmring_exchange_end(x, c, ETIMEDOUT, flags);
+}
+
+static bool awaits_verdict(const struct dmring_call *c)
+{
+	return dmring_call_is_ours(c) && c->node && !c->started && !c->is_overdue;
+}
+
+static void expire(struct dmring_exchange *x, struct dmring_call *c, u64 now)
+{
+	if (c->waits) {
+		dmring_exchange_end(x, c, ETIMEDOUT, DMRING_REPLY_RING);
+	} else if (c->server && x->ops->is_unstarted(x->ring, c)) {
+		time_out(x, c, now, DMRING_REPLY_RING);
+	} else if (c->flags & DMRING_CALL_JOB || (c->server && c->flags & DMRING_REQUEST_ONE_WAY)) {
+		/* The job runs, or another host enforces its deadline. */
+		c->deadline = 0;
+	} else if (awaits_verdict(c)) {
+		c->is_overdue = true;
+		dmring_exchange_set_deadline(x, c, now + DMRING_VERDICT_NS);
+	} else {
+		time_out(x, c, now, DMRING_END_UNKNOWN);
+	}
+}
+
 void dmring_exchange_expire(struct dmring_exchange *x, u64 now, u32 budget)
 {
 	struct dmring_call *c;
 	u32 at = 0;
 
-	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at))) {
-		if (c->waits) {
-			dmring_exchange_end(x, c, ETIMEDOUT, DMRING_REPLY_RING);
-			continue;
-		}
-
-		if (c->server && c->load)
-			dmring_load_timed_out(c->load, now);
-		else if (!c->server && c->offer)
-			dmring_load_timed_out(&c->offer->load, now);
-		dmring_exchange_end(x, c, ETIMEDOUT, DMRING_END_UNKNOWN);
-	}
+	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at)))
+		expire(x, c, now);
 }

@@ -25,6 +25,9 @@
  * client's host keeps that copy until the reply begins, and sends the request elsewhere if the
  * server's host returns it.
  *
+ * A job is a one-way request to one server. It is a call whose reply has no payload, and it may
+ * outlive its client. Its deadline applies only until a server has seen it.
+ *
  * The caller manages services, member spaces and sleeping, through the ops. Time (ns) and random
  * numbers are arguments. @load, the payload, is opaque and passed through. The ring lock protects
  * all state.
@@ -39,6 +42,8 @@
 
 /* Calls in flight from local members, to all hosts together */
 #define DMRING_EXCHANGE_OWN	262144U
+/* Unfinished jobs of local members. They can wait for ever, so they do not count as such calls. */
+#define DMRING_EXCHANGE_JOBS	1048576U
 /* Calls in flight from one host to another. Every host accepts this many from every other. */
 #define DMRING_EXCHANGE_QUOTA	32768U
 /* Entries that only report a failure to another host */
@@ -47,6 +52,10 @@
 /* Announcements can be out of date. These limits keep a request from moving for ever. */
 #define DMRING_MOVES_FOR_IDLE	3
 #define DMRING_MOVES_MAX	7
+/* A job may crash each server that runs it, so an idempotent one is repeated only so often. */
+#define DMRING_JOB_REPEATS	3
+/* After a deadline, only the server's host knows whether the call has run. It gets so long. */
+#define DMRING_VERDICT_NS	(20 * DMRING_NS_PER_MS)
 /* Size of the hash table of waiting requests from other hosts */
 #define DMRING_EXCHANGE_BUCKETS	256U
 
@@ -94,12 +103,14 @@ struct dmring_exchange_ops {
 		     const void *load);
 	/* Deliver a waiting request even beyond a server's call limit, or else end it. */
 	void (*push)(void *ring, struct dmring_call *c);
-	/* Another host has returned the request. Let c->stored wait for a server again. */
+	/* Let c->stored wait for a server again: a host has returned it, or it is repeated. */
 	void (*requeue)(void *ring, struct dmring_call *c);
 	/* The call no longer needs c->stored. Set that to NULL. */
 	void (*release)(void *ring, struct dmring_call *c);
 	/* Give a request that its departed server had not read to another one; false on failure. */
 	bool (*reassign)(void *ring, struct dmring_call *c);
+	/* The deadline of @c has passed. Is it certain that its local server will never start it? */
+	bool (*is_unstarted)(void *ring, const struct dmring_call *c);
 	/*
 	 * Deliver a reply to a local client. Returns the @err for dmring_exchange_replied(), or 1
 	 * if the reply is buffered; dmring_exchange_consumed() is then called once it is delivered.
@@ -115,8 +126,11 @@ struct dmring_exchange_ops {
 	 * request has no entry in the call table.
 	 */
 	void (*missed)(void *ring, const struct dmring_unicast *p);
-	/* The one-way request @c of this host has failed, whether or not it has a client. */
-	void (*undelivered)(void *ring, const struct dmring_call *c, u32 error);
+	/*
+	 * The one-way request @c of this host has ended, whether or not it has a client. Without
+	 * DMRING_REPLY_RING in @flags, @error is that of its server.
+	 */
+	void (*one_way_ended)(void *ring, struct dmring_call *c, u32 error, u32 flags);
 	/* Retry waiting requests: a server, a table entry or remote quota may be available. */
 	void (*retry)(void *ring);
 	/* Arm a timer that calls dmring_exchange_expire() at @when. */
@@ -135,8 +149,9 @@ struct dmring_exchange_ops {
  * @ring: argument for the ops (invariant)
  * @node: this host's node ID (invariant)
  * @view: the current view, owned by the caller (the pointer is invariant)
- * @own: calls in flight from local members
- * @own_waiting: how many of those wait on this host
+ * @own: calls in flight from local members, without @jobs
+ * @jobs: their unfinished jobs
+ * @own_waiting: how many of both wait on this host
  * @extra: remote calls beyond their hosts' quotas
  * @use: usage per remote host
  * @view_due: a view is installed, but its record is not yet delivered
@@ -160,6 +175,7 @@ struct dmring_exchange {
 	u32 node;
 	const struct dmring_view *view;
 	u32 own;
+	u32 jobs;
 	u32 own_waiting;
 	u32 extra;
 	struct dmring_host_usage use[DMRING_HOSTS_MAX];
@@ -226,7 +242,10 @@ struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmri
 static inline void dmring_call_charge(struct dmring_call *c, struct dmring_caller *caller)
 {
 	c->caller = caller;
-	caller->calls++;
+	if (c->flags & DMRING_CALL_JOB)
+		caller->jobs++;
+	else
+		caller->calls++;
 }
 
 /*
@@ -299,14 +318,20 @@ static inline void dmring_call_count_in(struct dmring_call *c, struct dmring_cal
 					u64 now)
 {
 	c->load = load;
-	dmring_load_add(load, true, now);
+	dmring_load_add(load, c->flags & DMRING_REQUEST_ONE_WAY, now);
 }
 
-/* The local server of @c has sent a reply. @now matters only with an @error. */
-static inline void dmring_call_judge(const struct dmring_call *c, u32 flags, u32 error, u64 now)
+/*
+ * The local server of @c has sent a reply. @now matters only with an @error. That counts only once,
+ * however often the caller tries to pass the reply on.
+ */
+static inline void dmring_call_judge(struct dmring_call *c, u32 flags, u32 error, u64 now)
 {
-	if (c->load && !(flags & DMRING_REPLY_MORE))
-		dmring_load_replied(c->load, error, now);
+	if (!c->load || flags & DMRING_REPLY_MORE || (error && c->error))
+		return;
+
+	c->error = error;
+	dmring_load_replied(c->load, error, now);
 }
 
 /* Detach the calls of server @m from @load, which is about to be freed. */
@@ -320,7 +345,7 @@ struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
  * -EMSGSIZE.
  */
 int dmring_exchange_replied(struct dmring_exchange *x, struct dmring_call *c, u32 flags, int err);
-/* End the call with this result. */
+/* End the call with this result, unless that makes an idempotent job wait for a server again. */
 void dmring_exchange_end(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags);
 /* Report the results for which @m had no space earlier. */
 void dmring_exchange_flush(struct dmring_exchange *x, struct dmring_party *m);

@@ -27,11 +27,13 @@ static inline u32 dmring_share_left(u32 held, u32 free)
 
 /**
  * struct dmring_caller - the call entries of one user, including those of departed members
- * @calls: entries in the call table
+ * @calls: entries in the call table, without @jobs
+ * @jobs: entries of jobs
  * @sent: calls in flight to each host, indexed like dmring_exchange.use
  */
 struct dmring_caller {
 	u32 calls;
+	u32 jobs;
 	u16 sent[DMRING_HOSTS_MAX];
 };
 

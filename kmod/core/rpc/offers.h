@@ -34,10 +34,9 @@ enum dmring_offer_list {
  * @flags: DMRING_SERVERS_*
  * @refused_len: the host has rejected a request of this length; 0 if it had no server at all
  * @refused_until: until then (ns), or until its next announcement, it gets no such request
- * @window: how many calls it may have from this host
  * @load: the calls of this host to it
- * @one_way_window: like @window, for one-way requests. Delivery counts as their reply
- * @one_way: how many of the calls in @load are one-way requests
+ * @window: how many it may have. Calls have the first, and one-way requests the second, so that a
+ *          queue of one kind cannot stop the other
  */
 struct dmring_host_offer {
 	char name[DMRING_NAME_SIZE];
@@ -50,10 +49,8 @@ struct dmring_host_offer {
 	u32 flags;
 	u32 refused_len;
 	u64 refused_until;
-	struct dmring_call_window window;
 	struct dmring_call_load load;
-	struct dmring_call_window one_way_window;
-	u32 one_way;
+	struct dmring_call_window window[2];
 };
 
 /* The number of names that host @node offers. The entry is free if @count is 0. */

@@ -218,11 +218,25 @@ static void wait_for_space(void *host, struct dmring_party *client)
 	of_party(client)->asked = true;
 }
 
-static void undelivered(void *host, const struct dmring_call *c, u32 error)
+static bool is_unstarted(void *host, const struct dmring_call *c)
 {
+	const struct member *m = of_party(c->server);
+
 	(void)host;
-	(void)c;
-	(void)error;
+	return m->attached && c->out_at >= m->out_head;
+}
+
+static void one_way_ended(void *host, struct dmring_call *c, u32 error, u32 flags)
+{
+	bool has_died = flags & DMRING_REPLY_RING && (error == EOWNERDEAD || error == EHOSTDOWN);
+	struct host *h = host;
+
+	if (!(c->flags & DMRING_CALL_JOB))
+		return;
+	if (!c->stored)
+		sim_fail(h->w, "a job has lost its copy", h->no + 1, "");
+	if (has_died && c->flags & DMRING_REQUEST_IDEMPOTENT && c->repeats < DMRING_JOB_REPEATS)
+		sim_fail(h->w, "an idempotent job is not repeated", h->no + 1, "");
 }
 
 static void missed(void *host, const struct dmring_unicast *p)
@@ -273,7 +287,7 @@ const struct dmring_exchange_ops calls_ops = {
 	.store = queue_store, .push = queue_push, .requeue = queue_again, .release = queue_release,
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space,
-	.undelivered = undelivered,
+	.is_unstarted = is_unstarted, .one_way_ended = one_way_ended,
 	.missed = missed, .retry = retry, .arm_timer = arm_timer, .due = due,
 };
 
@@ -552,16 +566,12 @@ static bool take_each(struct host *h, struct member *m, const struct space_rec *
 static bool deliver_here(struct host *h, struct member *m, const struct space_rec *l,
 			 struct member *server)
 {
-	struct dmring_call *c = NULL;
+	struct dmring_call *c = begin(h, m, l);
 
-	if (!(l->flags & DMRING_REQUEST_ONE_WAY)) {
-		c = begin(h, m, l);
-		if (!c)
-			return waits(h, m, l->deadline);
-	}
+	if (!c)
+		return waits(h, m, l->deadline);
+
 	calls_put_request(h, server, &l->load, l->flags, l->deadline, c, false);
-	if (!c && m->attached)
-		ledger_entry(h->w, l->load.call)->ended = true;
 	return true;
 }
 
@@ -569,7 +579,7 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 {
 	struct dmring_exchange *x = &h->calls.x;
 	/* Ignore the window: a request that waits for it would block the replies behind it. */
-	struct dmring_choice choice = { .now = h->w->now, .one_way = true };
+	struct dmring_choice choice = { .now = h->w->now, .unlimited = true };
 	struct member *server;
 	char name[DMRING_NAME_SIZE];
 	u32 node, err = ESRCH;
@@ -649,6 +659,10 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 	dmring_call_judge(c, l->flags, l->error, h->w->now);
 	if (!is_its_turn(h, m))
 		return waits(h, m, 0);
+	if (dmring_call_is_ours(c) && c->flags & DMRING_REQUEST_ONE_WAY) {
+		dmring_exchange_end(x, c, l->error, 0);
+		return true;
+	}
 	if (dmring_call_is_ours(c))
 		return reply_here(h, m, l, c);
 	dmring_exchange_reply_unicast(x, c, l->error, l->flags, &p);

@@ -4,7 +4,8 @@
  * which members die, and which hosts a view excludes. It does not know the implementation
  * (kmod/core/rpc/exchange.h).
  *
- * Each request ends once. A reply comes from the assigned server, complete and in order. Errors
+ * Each request ends once. A reply comes from the assigned server, complete and in order. A job
+ * succeeds only after its server has finished it, and only an idempotent one runs again. Errors
  * need a cause:
  *
  *	EOWNERDEAD	the server died before it replied, and its earlier parts have arrived
@@ -63,17 +64,25 @@ static void end(struct world *w, struct entry *e)
 	e->ended = true;
 }
 
+/* A lost host may still run such a job, so the ledger cannot tell which server has it. */
+static bool is_repeatable(const struct entry *e)
+{
+	return e->queued && e->flags & DMRING_REQUEST_ONE_WAY &&
+	       e->flags & DMRING_REQUEST_IDEMPOTENT;
+}
+
 void ledger_assigned(struct host *h, const struct load *load, u32 actor, bool moved)
 {
 	struct entry *e = ledger_entry(h->w, load->call);
 
 	if (!moved) {
-		if (e->reached && !(e->flags & DMRING_REQUEST_EACH))
+		if (e->runs++ > (is_repeatable(e) ? DMRING_JOB_REPEATS : 0) &&
+		    !(e->flags & DMRING_REQUEST_EACH))
 			sim_fail(h->w, "a request is executed twice", h->no + 1, "");
 	} else if (!(e->flags & DMRING_REQUEST_IDEMPOTENT) || e->parts) {
 		sim_fail(h->w, "a request is reassigned illegally", h->no + 1, "");
 	}
-	if (e->known && e->end == DMRING_REPLY_RING)
+	if (e->known && e->end == DMRING_REPLY_RING && !is_repeatable(e))
 		sim_fail(h->w, "a request is executed after its rejection", h->no + 1, "");
 	e->reached = true;
 	e->holder = actor;
@@ -133,7 +142,7 @@ static bool may_end(const struct host *h, const struct entry *e, u32 error, u32 
 		break;
 	case 0:
 		*outcome = 0;
-		return e->flags & DMRING_REQUEST_ONE_WAY && e->reached;
+		return e->flags & DMRING_REQUEST_ONE_WAY && e->answered;
 	}
 	*outcome = DMRING_REPLY_RING;
 	if (e->queued && !e->reached)
@@ -141,9 +150,9 @@ static bool may_end(const struct host *h, const struct entry *e, u32 error, u32 
 	return e->refused == error && !e->reached;
 }
 
-static bool expired_in_queue(const struct entry *e, u32 error, u32 flags)
+static bool expired_unstarted(const struct entry *e, u32 error, u32 flags)
 {
-	return e->queued && !e->reached && error == ETIMEDOUT && flags == DMRING_REPLY_RING;
+	return !e->started && error == ETIMEDOUT && flags == DMRING_REPLY_RING;
 }
 
 static void check_result(const struct host *h, const struct entry *e, u32 error, u32 flags)
@@ -154,9 +163,11 @@ static void check_result(const struct host *h, const struct entry *e, u32 error,
 	snprintf(text, sizeof(text), "error %u, flags %x", error, flags);
 	if (e->ended || e->known)
 		sim_fail(h->w, "a request ends twice", h->no + 1, text);
+	else if (error && is_repeatable(e))
+		return;
 	else if (!may_end(h, e, error, &outcome))
 		sim_fail(h->w, "a request fails without cause", h->no + 1, text);
-	else if (outcome != flags && !expired_in_queue(e, error, flags))
+	else if (outcome != flags && !expired_unstarted(e, error, flags))
 		sim_fail(h->w, "wrong reply flags", h->no + 1, text);
 }
 
@@ -181,6 +192,9 @@ void ledger_stale(struct host *h, u64 call, u32 actor)
 {
 	const struct world *w = h->w;
 	const struct entry *e = ledger_entry(h->w, call);
+
+	if (is_repeatable(e))
+		return;
 
 	/* A view delivered since then may have excluded the client's host. */
 	if (e->holder == actor && e->views == h->calls.views && !e->ended && !e->known &&

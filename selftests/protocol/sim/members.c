@@ -77,6 +77,7 @@ static u8 random_flags(struct world *w)
 	static const u8 flags[] = {
 		0, 0, 0, DMRING_REQUEST_IDEMPOTENT, DMRING_REQUEST_IDEMPOTENT,
 		DMRING_REQUEST_ONE_WAY, DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH,
+		DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_IDEMPOTENT,
 	};
 
 	return flags[below(w, sizeof(flags))];
@@ -103,6 +104,11 @@ static void send_request(struct host *h, struct member *m)
 			  h->no + 1, m->actor, call, l->load.service, flags);
 }
 
+static bool is_job(struct world *w, u64 call)
+{
+	return ledger_entry(w, call)->flags & DMRING_REQUEST_ONE_WAY;
+}
+
 /* Send a reply part or the final reply to one of the held requests. */
 static void answer(struct host *h, struct member *m)
 {
@@ -114,7 +120,7 @@ static void answer(struct host *h, struct member *m)
 	l->cap = held->cap;
 	l->load.call = held->call;
 	l->load.part = held->part++;
-	if (!w->quiet && !below(w, 4)) {
+	if (!w->quiet && !is_job(w, held->call) && !below(w, 4)) {
 		l->flags = DMRING_REPLY_MORE;
 		return;
 	}
@@ -187,8 +193,11 @@ static void read_one(struct host *h, struct member *m)
 	m->used -= l->load.units;
 	if (l->type != REC_REQUEST || !l->cap)
 		return;
-	/* A request with a deadline may never be answered. */
-	if (!ledger_entry(h->w, l->load.call)->deadline || below(h->w, 4))
+	ledger_entry(h->w, l->load.call)->started |= !l->deadline || h->w->now < l->deadline;
+
+	/* A call with a deadline may never be answered. */
+	if (!ledger_entry(h->w, l->load.call)->deadline || is_job(h->w, l->load.call) ||
+	    below(h->w, 4))
 		m->held[m->held_count++] = (struct held){ .cap = l->cap, .call = l->load.call };
 }
 
@@ -392,7 +401,7 @@ static bool is_used(const struct dmring_exchange *x)
 	for (i = 0; i < DMRING_HOSTS_MAX; i++)
 		if (x->use[i].sent || x->use[i].open || x->use[i].extra)
 			return true;
-	return x->own || x->own_waiting || x->calls.used || x->calls.notify.count;
+	return x->own || x->jobs || x->own_waiting || x->calls.used || x->calls.notify.count;
 }
 
 bool members_done(const struct host *h)

@@ -4,6 +4,7 @@
  * wait here, on the client's host and then on the server's. They travel in pieces, and are
  * returned, cancelled and pushed at random. They stand for the calls of a connection, which block
  * nothing. So later records may overtake them, but they overtake no record that was not queued.
+ * The one-way requests among them are jobs, whose copy stays until they end.
  */
 #include "sim.h"
 
@@ -32,13 +33,14 @@ static void attach(struct host *h, struct dmring_stored *s, struct dmring_call *
 bool queue_takes(struct host *h, struct member *m, const struct space_rec *l)
 {
 	struct dmring_stored *s = free_entry(h);
+	u32 flags = l->flags | (l->flags & DMRING_REQUEST_ONE_WAY ? DMRING_CALL_JOB : 0);
 	struct dmring_exchange *x = &h->calls.x;
 	struct dmring_call *c;
 
 	if (!s || l->load.call % 3)
 		return false;
 
-	c = dmring_exchange_begin(x, m->attached ? &m->party : NULL, l->load.call, l->flags,
+	c = dmring_exchange_begin(x, m->attached ? &m->party : NULL, l->load.call, flags,
 				  l->deadline, any_number(h->w));
 	attach(h, s, c, &l->load);
 	s->order = m->order;
@@ -88,7 +90,6 @@ void queue_release(void *host, struct dmring_call *c)
 static u32 deliver(struct host *h, struct dmring_call *c)
 {
 	struct load load = c->stored->load;
-	bool one_way = c->flags & DMRING_REQUEST_ONE_WAY;
 	u32 err;
 	struct member *m = calls_choose(h, load.service, 0, load.units, &err);
 
@@ -96,10 +97,9 @@ static u32 deliver(struct host *h, struct dmring_call *c)
 		return err;
 
 	dmring_exchange_set_waiting(&h->calls.x, c, false);
-	queue_release(h, c);
-	calls_put_request(h, m, &load, c->flags, c->deadline, one_way ? NULL : c, false);
-	if (one_way)
-		dmring_exchange_end(&h->calls.x, c, 0, 0);
+	if (!(c->flags & DMRING_CALL_JOB))
+		queue_release(h, c);
+	calls_put_request(h, m, &load, c->flags & DMRING_REQUEST_FLAGS, c->deadline, c, false);
 	return 0;
 }
 
@@ -115,8 +115,8 @@ void queue_push(void *host, struct dmring_call *c)
 static struct dmring_unicast request_of(const struct host *h, const struct dmring_stored *s)
 {
 	return (struct dmring_unicast){
-		.kind = DMRING_UNICAST_REQUEST, .flags = s->call->flags, .from = h->no + 1,
-		.dest = s->call->node, .name = { 'a' + s->load.service },
+		.kind = DMRING_UNICAST_REQUEST, .flags = s->call->flags & DMRING_REQUEST_FLAGS,
+		.from = h->no + 1, .dest = s->call->node, .name = { 'a' + s->load.service },
 	};
 }
 
@@ -192,7 +192,10 @@ static void send_next(struct host *h, struct dmring_stored *s)
 
 static void try_waiting(struct host *h, struct dmring_stored *s)
 {
-	struct dmring_choice choice = { h->w->now, DMRING_RANK_NONE, .len = s->load.units };
+	struct dmring_choice choice = {
+		h->w->now, DMRING_RANK_NONE, .len = s->load.units,
+		.one_way = s->call->flags & DMRING_REQUEST_ONE_WAY,
+	};
 	struct dmring_unicast p = request_of(h, s);
 	struct dmring_exchange *x = &h->calls.x;
 	struct dmring_call *c = s->call;

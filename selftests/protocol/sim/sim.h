@@ -315,6 +315,8 @@ struct entry {
 	bool known;		/* @error and @end are fixed, even if unreported */
 	u32 error, end;
 	bool reached;		/* a server got it, so it may have been executed */
+	bool started;		/* a server has read it before its deadline */
+	u32 runs;		/* how many servers got it, except from a server that had died */
 	bool clogged;		/* the client had no space for a reply */
 	bool queued;		/* it takes the queues of queue.c */
 	u64 number;		/* if so, its position among the records of the client */

@@ -58,9 +58,16 @@ static void wait_for_space(void *of, struct dmring_party *client)
 	ring.wants += client == CLIENT;
 }
 
-static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+static bool is_unstarted(void *of, const struct dmring_call *c)
 {
-	ring.undelivered++;
+	return ring.is_unstarted;
+}
+
+static void one_way_ended(void *of, struct dmring_call *c, u32 error, u32 flags)
+{
+	ring.ended++;
+	ring.ended_error = error;
+	ring.ended_flags = flags;
 }
 
 static void missed(void *of, const struct dmring_unicast *p)
@@ -84,7 +91,7 @@ static void *alloc(void *of, size_t size)
 
 static const struct dmring_exchange_ops ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
-	.undelivered = undelivered,
+	.is_unstarted = is_unstarted, .one_way_ended = one_way_ended,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .requeue = requeue, .release = release,
 	.due = nothing, .alloc = alloc, .free = free,

@@ -23,8 +23,9 @@ extern struct dmring_view view;
 extern struct exchange_ring {
 	struct dmring_party party[3];
 	int serve, reply;
-	bool full, moves, no_memory;
-	u32 served, replies, told, error, end, missed, undelivered, wants, looks;
+	bool full, moves, no_memory, is_unstarted;
+	u32 served, replies, told, error, end, missed, wants, looks;
+	u32 ended, ended_error, ended_flags;	/* one-way requests, and the last one's result */
 	u64 deadline;
 } ring;
 

@@ -36,13 +36,15 @@ static void offer(u32 from)
 	announce(from, 'x', DMRING_SLOTS_MAX);
 }
 
-/* A remote client learns that its request was delivered, or why it failed. */
+/* A remote client learns that its job is done, or why its request has failed. */
 TEST_F(exchange_hosts, results_for_remote_clients)
 {
 	struct dmring_unicast p;
 	struct dmring_call *c;
 
 	arrives(DMRING_UNICAST_REQUEST, FAR, 77, DMRING_REQUEST_ONE_WAY, 0, 0);
+	CHECK(SERVER->jobs == 1 && !dmring_exchange_due(&x, &p));
+	dmring_exchange_end(&x, SERVER->calls[DMRING_CALL_SERVER].head, 0, 0);
 	c = dmring_exchange_due(&x, &p);
 	CHECK(c && p.no == 77 && !p.error && !p.flags && p.dest == FAR && p.from == HERE);
 	dmring_exchange_sent(&x, c, p.flags);
@@ -295,10 +297,10 @@ TEST_F(exchange_hosts, requests_that_expect_no_reply)
 	}
 	CHECK(!x.calls.used && !use->extra && !x.extra);
 	ring.serve = 0;
-	/* A one-way request ends on delivery. */
+	/* A job uses the quota until its server has finished it. */
 	arrives(DMRING_UNICAST_REQUEST, FAR, 7, DMRING_REQUEST_ONE_WAY, 0, 0);
 	CHECK(ring.served == 4 && x.calls.used == 1 && use->open == 1);
-	dmring_exchange_sent(&x, dmring_exchange_due(&x, &p), 0);
+	dmring_exchange_sent(&x, SERVER->calls[DMRING_CALL_SERVER].head, 0);
 	CHECK(!x.calls.used && !use->open);
 }
 

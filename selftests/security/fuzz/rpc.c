@@ -136,9 +136,15 @@ static void wait_for_space(void *unused, struct dmring_party *client)
 }
 
 /* The module looks the member up by this ID. */
-static void undelivered(void *unused, const struct dmring_call *c, u32 error)
+static bool is_unstarted(void *unused, const struct dmring_call *c)
 {
-	FUZZ_ASSERT(error && dmring_call_is_ours(c) && c->flags & DMRING_REQUEST_ONE_WAY);
+	FUZZ_ASSERT(c->server && c->deadline <= ring.now);
+	return c->deadline % 2;
+}
+
+static void one_way_ended(void *unused, struct dmring_call *c, u32 error, u32 flags)
+{
+	FUZZ_ASSERT(dmring_call_is_ours(c) && c->flags & DMRING_REQUEST_ONE_WAY);
 }
 
 static void missed(void *unused, const struct dmring_unicast *p)
@@ -163,7 +169,7 @@ static void *alloc(void *unused, size_t size)
 static const struct dmring_exchange_ops exchange_ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.store = store, .release = release, .push = push, .requeue = requeue,
-	.undelivered = undelivered,
+	.is_unstarted = is_unstarted, .one_way_ended = one_way_ended,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer, .due = nothing, .alloc = alloc, .free = free,
 };
