@@ -214,7 +214,7 @@ struct dmring_ops {
 	int (*state)(struct dmring *r);
 	int (*reason)(struct dmring *r);
 
-	int (*prepare)(struct dmring *r, unsigned int call_limit);
+	int (*prepare)(struct dmring *r);
 	bool (*is_attached)(struct dmring *r, __u64 *checked_at);
 	int (*take)(struct dmring *r, struct record *to);
 	int (*remove)(struct dmring *r, const struct record *taken);

@@ -191,7 +191,8 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 
 #define UNCONFIRMED_TEXT "not all hosts have confirmed the messages; the outcome is unknown"
 #define ONE_WAY_LOST_TEXT \
-	"one-way requests may be lost: no server has taken them, or the connection was lost"
+	"one-way requests may be lost: the ring has dropped them, their server has died, " \
+	"or the connection was lost"
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
 /*

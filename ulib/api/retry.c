@@ -62,21 +62,51 @@ static int queue_copy(struct dmring *r, const struct dmring_in_request *head, co
 	return ret;
 }
 
-int dmring_call_queue(struct dmring *r, const char *service, const void *data, size_t len,
-		      __u64 cookie, unsigned int flags, int timeout_ms)
+static int queue_job(struct dmring *r, const struct dmring_in_request *head,
+		     const struct dmring_body *body)
 {
-	int ret = dmring_check_request(r, service, len, cookie, flags);
+	if (!is_connection(r) || head->flags & (DMRING_REQUEST_EACH | DMRING_REQUEST_RETURN))
+		return dmring_fail(-EINVAL,
+				   "cannot queue this one-way request; use dmring_call_start(), or a connection without further flags");
+
+	return check_unreserved(r) ?: dmring_connection_call_queue(r, head, body->data, body->len);
+}
+
+static inline __attribute((always_inline)) int
+queue_call(struct dmring *r, const char *service, const struct dmring_body *body, __u64 cookie,
+	   unsigned int flags, int timeout_ms)
+{
+	int ret = dmring_check_request(r, service, body->len, cookie, flags);
 	struct dmring_in_request head;
 
 	if (ret)
 		return ret;
-	if (flags & DMRING_REQUEST_ONE_WAY)
-		return dmring_fail(-EINVAL,
-				   "cannot queue a one-way request; use dmring_call_start()");
 
-	dmring_init_request(&head, service, cookie, flags, timeout_ms);
-	return is_connection(r) ? dmring_connection_call_queue(r, &head, data, len) :
-				  queue_copy(r, &head, data, len);
+	dmring_init_request(&head, service, cookie, flags | body->flags, timeout_ms);
+	if (flags & DMRING_REQUEST_ONE_WAY)
+		return queue_job(r, &head, body);
+	return is_connection(r) ? dmring_connection_call_queue(r, &head, body->data, body->len) :
+				  queue_copy(r, &head, body->data, body->len);
+}
+
+int dmring_call_queue(struct dmring *r, const char *service, const void *data, size_t len,
+		      __u64 cookie, unsigned int flags, int timeout_ms)
+{
+	const struct dmring_body body = { .data = data, .len = len };
+
+	return queue_call(r, service, &body, cookie, flags, timeout_ms);
+}
+
+int dmring_call_queue_with(struct dmring *r, const char *service, const void *data, size_t len,
+			   __u64 cookie, unsigned int flags, int timeout_ms, const char *headers)
+{
+	struct dmring_body body;
+	int ret = dmring_body_init(&body, data, len, headers);
+
+	if (!ret)
+		ret = queue_call(r, service, &body, cookie, flags, timeout_ms);
+	dmring_body_free(&body);
+	return ret;
 }
 
 bool dmring_retry_requeue(struct dmring *r, const struct dmring_msg *m)

@@ -31,11 +31,14 @@ int dmring_withdraw(struct dmring *r, const char *service)
 }
 
 /* A server need not know whether its client wants a reply. */
-static __attribute((cold)) int reply_to_nobody(const struct dmring *r)
+static __attribute((cold)) int reply_to_nobody(struct dmring *r, int error)
 {
-	if (is_connection(r))
-		return 0;
-	return dmring_fail(-EINVAL, "cannot reply to a one-way request (capability 0)");
+	if (!is_connection(r))
+		return dmring_fail(-EINVAL, "cannot reply to a one-way request (capability 0)");
+
+	if (error)
+		dmring_connection_fail_job(r, error);
+	return 0;
 }
 
 static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const void *data,
@@ -51,7 +54,7 @@ static int send_reply(struct dmring *r, __u64 cap, int error, __u32 flags, const
 	if (ret)
 		return ret;
 	if (!cap)
-		return reply_to_nobody(r);
+		return reply_to_nobody(r, error);
 	if (is_connection(r))
 		return check_unreserved(r) ?: dmring_connection_reply(r, &p, data, len);
 

@@ -13,6 +13,7 @@
 #include "descriptor.h"
 #include "drain.h"
 #include "inbox.h"
+#include "jobs.h"
 #include "loopback.h"
 #include "prefetch.h"
 #include "read-fd.h"
@@ -29,7 +30,7 @@
 
 #define FIRST_USE_MS	200	/* a call that must not block waits so long after fork() */
 #define FETCH_MS	600	/* other hosts learn of a new limit within 250 ms */
-#define ONE_WAY_MS	15000	/* the last server works so long on queued one-way requests */
+#define ONE_WAY_MS	15000	/* the last server works so long on queued jobs */
 #define STOP_MS		3000	/* dmring_detach() waits so long for a busy dmring-host */
 #define ASK_MS		20	/* between checks whether dmring-host is stopped */
 #define CHANGES_AT_ONCE	64	/* between the thread's other duties */
@@ -72,8 +73,8 @@ bool dmring_conn_is_host_stopped(struct connection *c)
 }
 
 /*
- * The last server takes all queued calls at once. It takes one-way requests only as it gets to
- * them, because the ring can keep those for its successor.
+ * The last server takes all queued calls at once. It takes jobs only as it gets to them,
+ * because the ring can keep those for its successor.
  */
 static void keep_fetching(struct connection *c)
 {
@@ -86,7 +87,7 @@ static void keep_fetching(struct connection *c)
 	c->drain_step = DRAIN_FETCHING;
 	c->serving.has_one_way = false;
 
-	dmring_conn_set_limit(c, DMRING_CALLS_MAX);
+	dmring_conn_show_limit(c);
 	dmring_conn_set_full(c, false);
 	dmring_conn_show_paused(c);
 	dmring_conn_show_service_limits(c);
@@ -107,7 +108,8 @@ static void withdraw_services(struct connection *c)
 	pthread_mutex_unlock(&c->settings_lock);
 	pthread_mutex_lock(&c->lock);
 
-	c->serving.has_heirs = has_heirs;
+	/* After so long, the last server leaves its jobs to a successor. */
+	c->serving.has_heirs = has_heirs || (!is_first && !left_ms(c->background.one_way_until));
 	if (has_none)
 		c->drain_step = DRAIN_SERVING;
 	else
@@ -183,12 +185,18 @@ static struct needs own_needs(struct connection *c)
 	return has_ended(c) ? (struct needs){ } : needs;
 }
 
+/* Nothing announces the results of calls that no thread waits for, or space for what is unsent. */
+static bool has_chores(struct connection *c)
+{
+	return has_calls(c) || c->reports || c->serving.has_unsent_end;
+}
+
 static bool has_other_needs(struct connection *c)
 {
 	struct needs now = own_needs(c), *was = &c->background.waiter.needs;
 	__u64 deadline = c->background.waiter.deadline;
 
-	if (c->prefetch.has_surplus || (!deadline && (has_calls(c) || c->reports)))
+	if (c->prefetch.has_surplus || (!deadline && has_chores(c)))
 		return true;
 	if (c->prefetch.count && earlier(deadline, c->prefetch.expires) != deadline)
 		return true;
@@ -202,12 +210,10 @@ static bool has_work(struct connection *c, const struct waiter *w)
 	return c->background.is_stopping || next_job(c) || has_other_needs(c) || has_alert(c);
 }
 
-/* Nothing announces the replies and timeouts of calls that no thread waits for. */
 static bool may_rest(struct connection *c)
 {
 	return c->background.is_idle && !(c->background.waiter.needs.what & ~NEED_NOTICE) &&
-	       !has_calls(c) && !c->reports && !load_relaxed(&c->drain_until) &&
-	       dmring_conn_has_alarm(c);
+	       !has_chores(c) && !load_relaxed(&c->drain_until) && dmring_conn_has_alarm(c);
 }
 
 static void watch(struct connection *c)
@@ -217,6 +223,8 @@ static void watch(struct connection *c)
 	dmring_loopback_renew_recalls(c);
 	dmring_prefetch_review(c);
 	dmring_report_flush(c);
+	if (c->serving.has_unsent_end)
+		dmring_conn_resend_ends(c);
 
 	/* With dmring-host, the first sleep in the ring has opened the socket that this needs. */
 	if (!is_member_polled(c) && !c->read_fd.is_in_read)

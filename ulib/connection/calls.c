@@ -183,9 +183,9 @@ static int timed_out(struct connection *c, const struct own_call *call, __u32 fl
 				   service, DEADLOCK_S);
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
 		return dmring_fail(-ETIMEDOUT,
-				   "one-way request to service \"%s\" failed: the ring has not taken it before the deadline%s",
-				   service,
-				   flags & DMRING_REPLY_UNKNOWN ? "; the outcome is unknown" : "");
+				   "one-way request to service \"%s\" failed: the ring has not taken it before the deadline; %s",
+				   service, flags & DMRING_REPLY_UNKNOWN ? "the outcome is unknown" :
+				   "the service's queue may be full, or this host drained");
 	return dmring_call_error(service, &timeout);
 }
 
@@ -365,19 +365,23 @@ static int start_stream(struct dmring *r, const struct dmring_in_request *head, 
 	return unlock_with(c, ret);
 }
 
+/* @order is UNORDERED for a pipelined job, and else 0. */
 static int send_one_way(struct dmring *r, const struct dmring_in_request *head, const void *data,
-			size_t len)
+			size_t len, __u32 order)
 {
 	struct connection *c = lock_connection(r);
 	struct dmring_queued request = { .head = *head, .data = data, .len = len };
 	int ret = require_member(c) ?: dmring_conn_expect_losses(c) ?:
-		  put_request(c, &request, c->queue.flags & DMRING_REQUEST_SELF);
+		  put_request(c, &request, c->queue.flags & (DMRING_REQUEST_SELF | order));
 
 	if (ret)
 		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
 
 	c->one_way_sent += !!c->kernel;
-	submit_unless_batching(c);
+	if (order && !(r->flags & DMRING_BATCH))
+		dmring_conn_submit_in_batch(c, true);
+	else
+		submit_unless_batching(c);
 	return unlock_with(c, 0);
 }
 
@@ -385,13 +389,15 @@ int dmring_connection_call_start(struct dmring *r, const struct dmring_in_reques
 				 const void *data, size_t len)
 {
 	if (head->flags & DMRING_REQUEST_ONE_WAY)
-		return send_one_way(r, head, data, len);
+		return send_one_way(r, head, data, len, 0);
 	return start_stream(r, head, data, len, send_in_order);
 }
 
 int dmring_connection_call_queue(struct dmring *r, const struct dmring_in_request *head,
 				 const void *data, size_t len)
 {
+	if (head->flags & DMRING_REQUEST_ONE_WAY)
+		return send_one_way(r, head, data, len, UNORDERED);
 	return start_stream(r, head, data, len, queue_call);
 }
 

@@ -25,6 +25,7 @@
 /* No other thread knows @c any more. */
 static void destroy(struct connection *c)
 {
+	c->serving.holds_job = false;
 	dmring_connection_release(&c->r);
 	dmring_conn_free_changes(c);
 	dmring_conn_free_settings(c);

@@ -26,6 +26,7 @@
  *   drain             the steps of a graceful shutdown
  *   wait              one thread sleeps in the ring, and wakes the others
  *   batch             one doorbell for many calls and replies
+ *   jobs              ending the jobs that the program has finished
  *   prefetch          a higher limit for a fast server
  *   changes           subscribing without blocking
  *   spill             filling the backlog after an alert
@@ -141,6 +142,9 @@ struct serving {
 		__u32 service;
 		bool is_blocked;	/* its reply has failed for lack of DMRING_ROOM_REPLY */
 		bool is_aside;		/* it has had to wait for a place of its service */
+		bool is_job;
+		bool is_finished;	/* a job whose end, with @error, has found no space */
+		__u16 error;
 	} *all;			/* oldest first */
 	unsigned int count;
 	unsigned int capacity;
@@ -148,7 +152,9 @@ struct serving {
 	bool is_inherited;	/* this child of fork() has not read a request yet */
 	bool is_late_reply_blocked;	/* the same as @is_blocked, for expired requests */
 	bool has_one_way;	/* it has read a one-way request since the drain last looked */
-	bool has_heirs;		/* in a drain: other servers will get the unread one-way requests */
+	bool has_heirs;		/* in a drain: other servers can get the unread jobs */
+	bool holds_job;		/* a held item may have a job that is not ended */
+	bool has_unsent_end;	/* one of @all may have @is_finished */
 	unsigned int readers;	/* threads that have read a request: 0, 1, or 2 for several */
 	pthread_t reader;	/* the latest of them */
 };

@@ -5,8 +5,8 @@
  *   DRAIN_NONE       the background thread withdraws the services. The ring then passes the
  *                    requests that are on their way to other servers
  *   DRAIN_FETCHING   only if there is no other server: the member takes the whole queue first
- *   DRAIN_SERVING    the program answers the requests that have arrived. Unread one-way requests
- *                    are left to the other servers, if there are any
+ *   DRAIN_SERVING    the program answers the requests that have arrived. Unread jobs go back to
+ *                    the ring, if there are other servers
  *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
  *   DRAIN_FLUSHING   its own calls end, and its messages are confirmed
  */
@@ -21,51 +21,53 @@
 
 #define TIMED_OUT	"the drain has timed out: "
 
-static bool is_movable(const struct connection *c, const struct item *request)
+static bool is_unread_job(const struct connection *c, const struct item *item)
 {
-	if (request->m.ref || request->is_claimed || request == c->loopback.request)
+	if (item->m.type != DMRING_REC_REQUEST || item->is_claimed || item == c->loopback.request)
 		return false;
-	return !(request->m.flags & DMRING_REQUEST_EACH);
+	return item->m.flags & DMRING_REQUEST_ONE_WAY;
 }
 
-/* Returns false if @list still has a request. */
-static bool leave_last_ones(struct connection *c, struct cds_list_head *list)
+/* A job that is begun now might not be finished in time. Without space, it is begun all the same. */
+static void return_jobs(struct connection *c, struct cds_list_head *list)
 {
-	struct cds_list_head *at, *before;
+	struct item *item, *next;
 
-	for (at = list->prev; at != list; at = before) {
-		struct item *item = container_of(at, struct item, node);
+	cds_list_for_each_entry_safe(item, next, list, node) {
+		struct dmring_in_reply unseen = {
+			.cap = item->m.ref, .flags = DMRING_REPLY_UNSEEN,
+		};
 
-		before = at->prev;
-		if (item->m.type != DMRING_REC_REQUEST)
+		if (!is_unread_job(c, item) || !item->m.ref ||
+		    c->ops->reply(c->member, &unseen, "", 0))
 			continue;
-		if (!is_movable(c, item))
-			return false;
+
 		dmring_conn_discard(c, item);
+		/* After a failure, the next submit notices that the member is lost. */
+		if (c->ops->submit(c->member))
+			store_relaxed(&c->is_unsubmitted, true);
 	}
-	return true;
 }
 
-/*
- * The ring passes on the requests after the last one that the program has read, when the member
- * leaves. A one-way request that is begun now might not be finished in time.
- */
-static void leave_one_way_requests(struct connection *c)
+static bool has_unread_job(struct connection *c, struct cds_list_head *list)
 {
-	if (c->serving.has_heirs && leave_last_ones(c, &c->inbox.items))
-		leave_last_ones(c, &c->inbox.parked);
+	struct item *item;
+
+	cds_list_for_each_entry(item, list, node) {
+		if (is_unread_job(c, item))
+			return true;
+	}
+	return false;
 }
 
 bool dmring_conn_has_one_way_work(struct connection *c)
 {
-	struct item *item;
-
 	dmring_conn_collect(c);
-	cds_list_for_each_entry(item, &c->inbox.items, node)
-		c->serving.has_one_way |= item->m.type == DMRING_REC_REQUEST && !item->m.ref;
-	cds_list_for_each_entry(item, &c->inbox.parked, node)
-		c->serving.has_one_way |= !item->m.ref;
-	return c->serving.has_one_way;
+	for (unsigned int i = 0; i < c->serving.count; i++)
+		c->serving.has_one_way |= c->serving.all[i].is_job;
+
+	return c->serving.has_one_way || has_unread_job(c, &c->inbox.items) ||
+	       has_unread_job(c, &c->inbox.parked);
 }
 
 static bool has_unread_request(struct connection *c, const struct item *except)
@@ -84,7 +86,10 @@ static bool has_requests(struct connection *c)
 	if (!dmring_conn_collect(c) || c->inbox.partial)
 		return true;
 
-	leave_one_way_requests(c);
+	if (c->serving.has_heirs && c->kernel) {
+		return_jobs(c, &c->inbox.parked);
+		return_jobs(c, &c->inbox.items);
+	}
 	return dmring_conn_is_serving(c) || has_unread_request(c, NULL);
 }
 

@@ -20,7 +20,7 @@ static inline bool is_readable(struct connection *c)
 	return dmring_conn_fetch(c) || has_ended(c);
 }
 
-/* Is a one-way request unread, or has one been read since c->serving.has_one_way was cleared? */
+/* Is a job unread or in progress, or was one read since c->serving.has_one_way was cleared? */
 bool dmring_conn_has_one_way_work(struct connection *c);
 
 #endif /* DMRING_CONNECTION_DRAIN_H */

@@ -24,6 +24,14 @@ int dmring_connection_confirm(struct dmring *r, __u64 first, __u64 last, int tim
 int dmring_connection_try_confirm(struct dmring *r, __u64 first, __u64 last);
 __u64 dmring_connection_accepted(struct dmring *r);
 int dmring_connection_timed_out(struct dmring *r, const char *what);
+/* Has the ring taken the first *@mark one-way requests? With 0, that becomes their number. */
+bool dmring_connection_has_taken(struct dmring *r, __u64 *mark);
+
+/* jobs.c */
+/* Give a kept job that has not started back to the ring. False: there is no space for that now. */
+bool dmring_connection_return(struct dmring *r, __u64 cap);
+/* If this thread has just read a job, end it with @error (positive). */
+void dmring_connection_fail_job(struct dmring *r, int error);
 
 /* receive.c */
 /* As dmring_next(), but a failure leaves *@m unchanged */

@@ -14,6 +14,7 @@
  * @m: points into the item
  * @deadline: as in struct record
  * @copied_at: in the backlog, when it has got there (ns)
+ * @job: in a claimed request, the capability of a job that the connection has to end; else 0
  * @is_claimed: it no longer depends on the member. A request then has the program's service number
  * @owner: a pointer to it that is cleared when it leaves the inbox, or NULL
  * @capacity: size of @data, which starts with the topic's header if there is one. The text of
@@ -27,6 +28,7 @@ struct item {
 		__u64 deadline;
 		__u64 copied_at;
 	};
+	__u64 job;
 	bool is_claimed;
 	struct item **owner;
 	size_t capacity;

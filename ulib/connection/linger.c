@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "entry.h"
+#include "jobs.h"
 #include "reported.h"
 #include "send.h"
 #include "serving.h"
@@ -53,6 +54,8 @@ static void stop_reading(struct connection *c)
 static int await_all(struct connection *c, int timeout_ms)
 {
 	int ret;
+
+	finish_held_jobs(c);
 
 	/* This may need a system call. A dead daemon has also lost the queued requests. */
 	if (must_wait(c) || (c->kernel && load_relaxed(&c->kernel->s.kernel->one_way_queued)))

@@ -4,13 +4,14 @@
  *
  * With the limit of serving.c alone, a sequential server sleeps for every other request. So while
  * requests are queued, it takes as many as it answers in WORK_NS. The prefetch ends when the
- * server becomes slow, or when the queue is empty. The background thread then returns the calls
+ * server becomes slow, or when the queue is empty. The background thread then returns those
  * that the program has not read, so that free servers get them.
  */
 #include <sys/param.h>
 
 #include "inbox.h"
 #include "intake.h"
+#include "jobs.h"
 #include "prefetch.h"
 #include "serving.h"
 #include "wait.h"
@@ -71,23 +72,18 @@ void dmring_prefetch_measure(struct connection *c)
 	p->busy_ns = 0;
 }
 
-/* Keep the first *@places calls of @list. A call that cannot be returned is served here. */
+/* Keep the first *@places requests of @list. One that cannot be returned is served here. */
 static void return_calls(struct connection *c, struct cds_list_head *list, unsigned int *places)
 {
-	struct dmring *member = c->member;
 	struct item *item, *next;
 
 	cds_list_for_each_entry_safe(item, next, list, node) {
-		struct dmring_in_reply unseen = {
-			.cap = item->m.ref, .flags = DMRING_REPLY_UNSEEN,
-		};
-
 		if (item->m.type != DMRING_REC_REQUEST || !item->m.ref || item->is_claimed)
 			continue;
 
 		if (*places)
 			--*places;
-		else if (item->place.may_return && !member->ops->reply(member, &unseen, "", 0))
+		else if (item->place.may_return && dmring_conn_return(c, item->m.ref))
 			dmring_conn_discard(c, item);
 	}
 }
@@ -104,7 +100,6 @@ static void return_surplus(struct connection *c)
 	return_calls(c, &c->inbox.parked, &places);
 	return_calls(c, &c->inbox.items, &places);
 
-	store_relaxed(&c->is_unsubmitted, true);
 	dmring_conn_submit(c);
 	dmring_conn_notify(c);
 }

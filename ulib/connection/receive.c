@@ -11,6 +11,7 @@
 #include "entry.h"
 #include "inbox.h"
 #include "intake.h"
+#include "jobs.h"
 #include "loopback.h"
 #include "prefetch.h"
 #include "read-fd.h"
@@ -37,6 +38,7 @@ static inline void release_held(struct connection *c)
 {
 	struct item *item;
 
+	finish_held_jobs(c);
 	while ((item = first_item(&c->held))) {
 		cds_list_del(&item->node);
 		dmring_conn_free_item(c, item);
@@ -92,11 +94,17 @@ static inline int begin_request(struct connection *c, struct item *request)
 {
 	int ret = dmring_conn_begin_serving(c, request);
 
-	if (!ret && request == c->loopback.request)
+	if (ret == -ETIMEDOUT && request->job)
+		dmring_conn_end_job(c, request->job, ETIMEDOUT);
+	if (ret)
+		return ret;
+
+	c->serving.holds_job |= !!request->job;
+	if (request == c->loopback.request)
 		dmring_loopback_start(c);
-	if (!ret && request->m.ref && (c->prefetch.began_at || has_more_work(c)))
+	if ((request->m.ref || request->job) && (c->prefetch.began_at || has_more_work(c)))
 		dmring_prefetch_measure(c);
-	return ret;
+	return 0;
 }
 
 /* Make @item a held one. Returns 0, -EAGAIN if the program is not to see it, or an error. */
@@ -193,7 +201,7 @@ static inline bool reads_only_member(struct connection *c)
 	if (c->paused || load_relaxed(&c->drain_until) || load_relaxed(&c->r.woken))
 		return false;
 	return cds_list_empty(&c->inbox.items) && !has_backlog(c) && !has_calls(c) &&
-	       !c->is_unsubmitted;
+	       !c->is_unsubmitted && !c->serving.holds_job;
 }
 
 static inline bool is_member_empty(const struct connection *c)
@@ -445,8 +453,13 @@ int dmring_connection_wait(struct dmring *r, unsigned int what, size_t n, int ti
 {
 	struct connection *c = lock_connection(r);
 	struct waiter w = waiter_for(c, can_read_or_is_woken, 0, timeout_ms);
-	int ret = what & DMRING_WAIT_READ ? begin_read(c) : 0;
+	int ret = 0;
 
+	/* At the limit, no further job would arrive. */
+	if (what & DMRING_WAIT_READ) {
+		finish_held_jobs(c);
+		ret = begin_read(c);
+	}
 	if (!ret)
 		ret = require_member(c);
 	if (ret && ret != -EAGAIN)

@@ -21,7 +21,6 @@
 
 #define DENIED_MS	10000	/* an error that needs an administrator is final after so long */
 #define SERVERS_MS	5000	/* how much later than its client a server may attach */
-#define ONE_WAY_LIMIT	2	/* unread one-way requests; the ring adds to it for a fast server */
 
 static const struct dmring_backoff retries = {
 	.min_ms = 10, .max_ms = 500, .factor = 2, .step_ms = 10,
@@ -205,7 +204,7 @@ static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags
 }
 
 /* Without the lock */
-static int new_member(struct connection *c, struct dmring **member, unsigned int call_limit)
+static int new_member(struct connection *c, struct dmring **member)
 {
 	struct dmring_opts opts = c->opts;
 	int ret;
@@ -216,17 +215,19 @@ static int new_member(struct connection *c, struct dmring **member, unsigned int
 		return ret;
 
 	dmring_conn_connect_alarm(c, *member);
-	return c->ops->prepare(*member, call_limit);
+	return c->ops->prepare(*member);
 }
 
+/* Without the lock */
 static __u32 prepare_requests(struct connection *c, struct dmring *member)
 {
 	__u32 flags = member->ops->queue_flags;
-	unsigned int limit = c->opts.max_requests ?: ONE_WAY_LIMIT;
 
 	if (c->opts.scope == DMRING_KERNEL) {
 		flags |= DMRING_REQUEST_REPORTED;
-		dmring_member(member)->s.user->one_way_limit = limit;
+		pthread_mutex_lock(&c->lock);
+		dmring_conn_write_limit(c, dmring_member(member));
+		pthread_mutex_unlock(&c->lock);
 	}
 	return flags | DMRING_REQUEST_SELF;
 }
@@ -235,12 +236,11 @@ static __u32 prepare_requests(struct connection *c, struct dmring *member)
 static int build_member(struct connection *c, struct dmring **member, bool restores,
 			__u32 *queue_flags)
 {
-	unsigned int call_limit = c->serving.limit;
 	bool owes_gap = c->owes_gap;
 	int ret;
 
 	pthread_mutex_unlock(&c->lock);
-	ret = new_member(c, member, call_limit);
+	ret = new_member(c, member);
 	if (!ret)
 		*queue_flags = prepare_requests(c, *member);
 

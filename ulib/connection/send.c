@@ -272,7 +272,7 @@ int dmring_conn_await_one_way(struct connection *c, int *timeout_ms)
 			return ret;
 		if (!left_ms(end))
 			return dmring_fail(-ETIMEDOUT,
-					   "the ring has not taken all one-way requests yet; their servers may be full");
+					   "the ring has not taken all one-way requests yet; their service's queue may be full");
 
 		w.deadline = earlier(w.deadline, end);
 		ret = dmring_conn_wait(c, &w);
@@ -282,6 +282,19 @@ int dmring_conn_await_one_way(struct connection *c, int *timeout_ms)
 
 	*timeout_ms = left_ms(end);
 	return 0;
+}
+
+bool dmring_connection_has_taken(struct dmring *r, __u64 *mark)
+{
+	struct connection *c = lock_connection(r);
+
+	check_member(c);
+	dmring_conn_submit(c);
+
+	/* A new member counts from 0, and the earlier one's loss is in one_way_losses. */
+	if (!*mark || *mark > c->one_way_sent)
+		*mark = c->one_way_sent;
+	return unlock_with(c, dmring_conn_has_taken(c, *mark));
 }
 
 uint64_t dmring_one_way_losses(struct dmring *r)

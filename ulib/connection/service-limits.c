@@ -25,7 +25,7 @@ unsigned int dmring_conn_places(const struct connection *c, __u32 service)
 {
 	const struct service_limit *limit = find_limit(c, service);
 
-	return earlier(c->opts.max_requests, limit ? limit->places : 0);
+	return limit ? limit->places : c->opts.max_requests;
 }
 
 bool dmring_conn_ring_keeps_limits(const struct connection *c)
@@ -34,10 +34,9 @@ bool dmring_conn_ring_keeps_limits(const struct connection *c)
 	       load_relaxed(&c->kernel->s.kernel->marks) & DMRING_MARK_WATERMARK;
 }
 
-/* A draining server takes the requests that no other one can. */
 void dmring_conn_show_service_limits(struct connection *c)
 {
-	unsigned int count = c->drain_step == DRAIN_NONE ? c->limits.count : 0;
+	unsigned int count = c->limits.count;
 	struct dmring_user_page *page;
 
 	if (!c->kernel || !c->limits.all)

@@ -4,7 +4,8 @@
  *
  * The member takes a limited number of requests, so that the others stay in the ring for whichever
  * server is free. The default limit is twice what the program has ever had in progress at once.
- * prefetch.c raises it for a fast server.
+ * That grows without end if handlers wait for a common resource. Calls expire, but jobs do not, so
+ * a service takes at most JOBS_MAX of those. prefetch.c raises both limits for a fast server.
  */
 #include <sys/param.h>
 
@@ -12,6 +13,8 @@
 #include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
+
+#define JOBS_MAX	16U
 
 /* A program need not answer a request that has expired. */
 static void forget_expired(struct serving *s)
@@ -42,21 +45,34 @@ static bool make_room(struct serving *s)
 	return true;
 }
 
+void dmring_conn_write_limit(const struct connection *c, struct dmring_member *member)
+{
+	unsigned int jobs = c->opts.max_requests ?: MIN(c->serving.limit, JOBS_MAX);
+	unsigned int calls = MAX(c->serving.limit, c->prefetch.count);
+	__u32 flags = DMRING_SERVING_ENDS_JOBS | DMRING_SERVING_SKIPS_LATE;
+	struct dmring_user_page *page = member->s.user;
+
+	if (c->opts.max_requests)
+		flags |= DMRING_SERVING_LIMITS_EACH;
+
+	/* A draining server takes the calls that no other one can. Jobs wait for a successor. */
+	if (c->drain_step != DRAIN_NONE) {
+		flags |= DMRING_SERVING_ALL_CALLS;
+		calls = DMRING_CALLS_MAX;
+	}
+
+	store_relaxed(&page->serving, flags);
+	store_relaxed(&page->call_limit, calls);
+	store_relaxed(&page->one_way_limit, MAX(jobs, c->prefetch.count));
+}
+
 void dmring_conn_show_limit(struct connection *c)
 {
-	unsigned int limit = MAX(c->serving.limit, c->prefetch.count);
-
 	if (!c->kernel)
 		return;
 
-	store_relaxed(&c->kernel->s.user->call_limit, limit);
+	dmring_conn_write_limit(c, c->kernel);
 	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
-}
-
-void dmring_conn_set_limit(struct connection *c, unsigned int limit)
-{
-	c->serving.limit = limit;
-	dmring_conn_show_limit(c);
 }
 
 static void raise_limit(struct connection *c)
@@ -69,12 +85,19 @@ static void raise_limit(struct connection *c)
 	if (2 * s->count <= s->limit)
 		return;
 
-	dmring_conn_set_limit(c, 2 * s->limit);
+	s->limit *= 2;
+	dmring_conn_show_limit(c);
 }
 
-/* Requests may wait until the program has seen this one. The claim's barrier precedes the load. */
-static __attribute((noinline)) void note_one_way(struct connection *c)
+/*
+ * The program sees no capability, unless it asks for one. A module of release 1.4 gives none, and
+ * may wait until this job is seen. The claim's barrier precedes the load of seen_kick.
+ */
+static __attribute((noinline)) void note_one_way(struct connection *c, struct item *request)
 {
+	request->job = request->m.ref;
+	request->m.ref = 0;
+
 	c->serving.has_one_way = true;
 	if (c->kernel && load_relaxed(&c->kernel->s.kernel->seen_kick))
 		dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
@@ -89,22 +112,41 @@ static inline void note_reader(struct serving *s)
 	s->readers += s->readers < 2;
 }
 
+/* A job that has started has no deadline. */
+static inline void add_served(struct connection *c, const struct item *request)
+{
+	struct serving *s = &c->serving;
+
+	s->all[s->count++] = (struct served){
+		.cap = request->job ?: request->m.ref, .is_job = request->job,
+		.deadline = request->job ? 0 : request->deadline,
+		.last_call = c->queue.serial, .service = request->m.service,
+	};
+	if (2 * s->count > s->limit)
+		raise_limit(c);
+}
+
 int dmring_conn_begin_serving(struct connection *c, struct item *request)
 {
 	bool is_from_ring = request != c->loopback.request;
 	struct serving *s = &c->serving;
 
-	request->m.left_ms = left_ms(request->deadline);
-	if (request->is_claimed)
+	if (request->is_claimed) {
+		request->m.left_ms = left_ms(request->deadline);
 		return request->m.left_ms ? 0 : -ETIMEDOUT;
+	}
 
 	if (s->count == s->capacity && !make_room(s))
 		return dmring_fail(-ENOMEM, "cannot take the request: out of memory");
 	if (is_from_ring && c->kernel && !dmring_claim_request(c->kernel, request->place.end))
 		return -ENOTCONN;
-	if (!request->m.ref)
-		note_one_way(c);
-	if (!request->m.left_ms)
+
+	/* Read the clock after the claim; see DMRING_SERVING_SKIPS_LATE. */
+	request->m.left_ms = left_ms(request->deadline);
+	request->job = 0;
+	if (request->m.flags & DMRING_REQUEST_ONE_WAY)
+		note_one_way(c, request);
+	if (!request->m.left_ms && !request->job)
 		return -ETIMEDOUT;
 
 	note_reader(s);
@@ -112,28 +154,32 @@ int dmring_conn_begin_serving(struct connection *c, struct item *request)
 	request->is_claimed = true;
 	if (is_from_ring)
 		request->m.service = dmring_conn_service_number(c, request->m.service);
-	if (request->m.ref)
-		s->all[s->count++] = (struct served){
-			.cap = request->m.ref, .deadline = request->deadline,
-			.last_call = c->queue.serial, .service = request->m.service,
-		};
-	if (2 * s->count > s->limit)
-		raise_limit(c);
-	return 0;
+	if (request->m.ref || request->job)
+		add_served(c, request);
+	return request->m.left_ms ? 0 : -ETIMEDOUT;
+}
+
+struct served *dmring_conn_find_served(const struct connection *c, __u64 cap)
+{
+	const struct serving *s = &c->serving;
+
+	for (unsigned int i = 0; i < s->count; i++) {
+		if (s->all[i].cap == cap)
+			return &s->all[i];
+	}
+	return NULL;
 }
 
 void dmring_conn_end_serving(struct connection *c, __u64 cap)
 {
+	struct served *at = dmring_conn_find_served(c, cap);
 	struct serving *s = &c->serving;
-	unsigned int i = 0;
 
-	while (i < s->count && s->all[i].cap != cap)
-		i++;
-	if (i == s->count)
+	if (!at)
 		return;
 
-	for (s->count--; i < s->count; i++)
-		s->all[i] = s->all[i + 1];
+	for (s->count--; at < s->all + s->count; at++)
+		at[0] = at[1];
 }
 
 /*
@@ -142,13 +188,9 @@ void dmring_conn_end_serving(struct connection *c, __u64 cap)
  */
 bool dmring_conn_is_too_late(const struct connection *c, __u64 cap)
 {
-	const struct serving *s = &c->serving;
+	const struct served *request = dmring_conn_find_served(c, cap);
 
-	for (unsigned int i = 0; i < s->count; i++) {
-		if (s->all[i].cap == cap)
-			return s->all[i].deadline && s->all[i].deadline <= deadline_in(1);
-	}
-	return true;
+	return !request || (request->deadline && request->deadline <= deadline_in(1));
 }
 
 unsigned int dmring_conn_count_from_ring(const struct connection *c)

@@ -90,7 +90,7 @@ struct dmring;
  * @reserved: must be zero
  * @device: path of the device; NULL selects dmring_host() if there is one, else /dev/dmring
  * @services: NULL-terminated list of services to offer at once, see dmring_offer(); may be NULL
- * @max_requests: connections only: the most unanswered requests that this member takes, up to
+ * @max_requests: connections only: the most unfinished requests of each service, up to
  *                DMRING_CALLS_MAX. Further ones wait for any free server. With 0, the limit starts
  *                at 2, and grows if the program is fast or works on several requests at once
  * @backlog: connections only: the most memory (bytes) for the unread messages of a slow program.

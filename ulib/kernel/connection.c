@@ -11,9 +11,8 @@
 #include "record.h"
 #include "wait.h"
 
-int dmring_member_prepare(struct dmring *member, unsigned int call_limit)
+int dmring_member_prepare(struct dmring *member)
 {
-	dmring_member(member)->s.user->call_limit = call_limit;
 	dmring_member(member)->s.user->reassembles = 1;
 	dmring_member(member)->s.user->takes_headers = 1;
 	dmring_member(member)->s.user->has_backlog_room = 1;

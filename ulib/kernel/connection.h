@@ -5,7 +5,7 @@
 
 #include "../backend.h"
 
-int dmring_member_prepare(struct dmring *member, unsigned int call_limit);
+int dmring_member_prepare(struct dmring *member);
 bool dmring_member_is_attached(struct dmring *member, __u64 *checked_at);
 int dmring_member_take(struct dmring *member, struct record *to);
 int dmring_member_remove(struct dmring *member, const struct record *taken);

@@ -339,11 +339,24 @@ static __attribute((noinline)) int request_by_ioctl(struct dmring_member *k,
 	return send_large(k, DMRING_REC_REQUEST, DMRING_IOC_REQUEST, &arg, len);
 }
 
+/* Is @q a job that counts as accepted once it is in the input space? */
+static bool is_unconfirmed_job(const struct dmring_in_request *q)
+{
+	const __u32 others = DMRING_REQUEST_EACH | DMRING_REQUEST_RECEIPT | DMRING_REQUEST_REPORT;
+
+	if ((q->flags & (DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE)) == DMRING_REQUEST_RETURN)
+		return false;
+	return q->flags & DMRING_REQUEST_ONE_WAY && !(q->flags & others);
+}
+
 int dmring_member_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
 			  size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
-	int ret;
+	int ret = is_drained(k) && is_unconfirmed_job(q) ? await_rejoin(k) : 0;
+
+	if (ret)
+		return ret;
 
 	ret = put_record(k, DMRING_REC_REQUEST, q, sizeof(*q), data, len);
 	if (!ret)

@@ -14,9 +14,8 @@
 #define SPACE_POLL_MS	1
 
 /* Clients poll a full server here, so only the limit of the options applies. */
-int dmring_process_prepare(struct dmring *member, unsigned int call_limit)
+int dmring_process_prepare(struct dmring *member)
 {
-	(void)call_limit;
 	return dmring_process_open_space_fd(process_member(member));
 }
 

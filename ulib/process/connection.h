@@ -6,7 +6,7 @@
 #include "../backend.h"
 #include "../tally.h"
 
-int dmring_process_prepare(struct dmring *member, unsigned int call_limit);
+int dmring_process_prepare(struct dmring *member);
 bool dmring_process_is_attached(struct dmring *member, __u64 *checked_at);
 int dmring_process_take(struct dmring *member, struct record *to);
 int dmring_process_remove(struct dmring *member, const struct record *taken);
