@@ -46,6 +46,7 @@ static const struct dump_kind kinds[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_RESERVATION_GET] = { dmring_reservations_show, dmring_check_visible },
 	[DMRING_CMD_TOPIC_GET] = { dmring_show_topics, dmring_check_visible },
 	[DMRING_CMD_SERVICE_STATS_GET] = { dmring_show_service_stats, dmring_check_readable },
+	[DMRING_CMD_QUEUE_GROUP_GET] = { dmring_queue_groups_show, dmring_check_visible },
 };
 
 /**

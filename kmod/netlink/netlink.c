@@ -85,6 +85,8 @@ TOP_POLICY(status_name_top, STATUS, name_policy);
 TOP_POLICY(topic_name_top, TOPIC, name_policy);
 TOP_POLICY(reservation_top, RESERVATION, dmring_reservations_policy);
 TOP_POLICY(reservation_name_top, RESERVATION, name_policy);
+TOP_POLICY(queue_group_top, QUEUE_GROUP, dmring_queue_group_policy);
+TOP_POLICY(queue_group_name_top, QUEUE_GROUP, name_policy);
 TOP_POLICY(alert_top, EVENT, alert_policy);
 TOP_POLICY(auth_top, AUTH, auth_policy);
 TOP_POLICY(container_top, CONTAINER, container_policy);
@@ -298,6 +300,8 @@ static const do_fn commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_RESERVATION_SET] = dmring_do_reservation_set,
 	[DMRING_CMD_CONTAINER_ADD] = dmring_containers_change,
 	[DMRING_CMD_CONTAINER_DEL] = dmring_containers_change,
+	[DMRING_CMD_QUEUE_GROUP_ADD] = dmring_queue_group_change,
+	[DMRING_CMD_QUEUE_GROUP_DEL] = dmring_queue_group_change,
 };
 
 /*
@@ -360,6 +364,9 @@ static const struct genl_ops dmring_ops[] = {
 	DO(CONTAINER_DEL, container_top),
 	SHOW(SERVICE_STATS_GET, NULL, service_name_top),
 	DO(SENDERS_SET, senders_top),
+	DO(QUEUE_GROUP_ADD, queue_group_top),
+	DO(QUEUE_GROUP_DEL, queue_group_top),
+	SHOW(QUEUE_GROUP_GET, NULL, queue_group_name_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {

@@ -22,6 +22,7 @@ static_assert(DMRING_A_RING_NAME == ATTR_RING && DMRING_A_PEER_RING == ATTR_RING
 	      DMRING_A_MEMBER_RING == ATTR_RING && DMRING_A_VIEW_RING == ATTR_RING &&
 	      DMRING_A_SERVICE_RING == ATTR_RING && DMRING_A_STATUS_RING == ATTR_RING);
 static_assert(DMRING_A_RESERVATION_RING == ATTR_RING && DMRING_A_TOPIC_RING == ATTR_RING);
+static_assert(DMRING_A_QUEUE_GROUP_RING == ATTR_RING);
 static_assert(DMRING_A_PEER_NODE == ATTR_ID && DMRING_A_MEMBER_ID == ATTR_ID);
 static_assert(DMRING_A_MEMBER_MAX >= DMRING_A_PEER_MAX);
 static_assert(DMRING_A_AUTH_RING == ATTR_RING && DMRING_A_MEMBER_MAX >= DMRING_A_AUTH_MAX);
@@ -120,6 +121,14 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring);
 int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
+/* Append entry @i of the list of @source. Returns 0, -EMSGSIZE, or -ENOENT at the list's end. */
+typedef int (*dmring_show_entry_fn)(const struct dmring_show *s, struct dmring_ring *ring,
+				    u8 source, u32 i);
+
+/* Dump the list of each source (enum dmring_reserved_by). After -EMSGSIZE, resume at *@next. */
+int dmring_show_by_source(const struct dmring_show *s, struct dmring_ring *ring, u64 *next,
+			  dmring_show_entry_fn show_entry);
+
 /*
  * services.c and topics.c: replies about services, statuses and topics
  */
@@ -174,6 +183,18 @@ int dmring_reservations_set(struct genl_info *info, struct user_namespace *ns);
 
 /* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
 int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+
+/*
+ * groups.c: the bindings of queue groups
+ */
+
+extern const struct nla_policy dmring_queue_group_policy[DMRING_A_QUEUE_GROUP_MAX + 1];
+
+/* Perform QUEUE_GROUP_ADD or QUEUE_GROUP_DEL. Returns 0, or -errno with a message. */
+int dmring_queue_group_change(struct sk_buff *skb, struct genl_info *info);
+
+/* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
+int dmring_queue_groups_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /*
  * containers.c: the network namespaces that use the requester's rings

@@ -221,25 +221,20 @@ static int put_entry(const struct dmring_show *s, const struct dmring_ring *ring
 	       nla_put_u32(s->skb, ATTR(UID), uid);
 }
 
-/* The dump position *@next is the source times DMRING_RESERVATIONS_MAX, plus the entry's index. */
-int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+static int show_entry(const struct dmring_show *s, struct dmring_ring *ring, u8 source, u32 i)
 {
 	struct dmring_reservation entry;
 	struct dmring_show_nest m;
-	u8 source;
 	int err;
 
-	while ((source = *next / DMRING_RESERVATIONS_MAX) < ARRAY_SIZE(ring->reserved)) {
-		if (!copy_entry(ring, source, *next % DMRING_RESERVATIONS_MAX, &entry)) {
-			*next = (source + 1) * DMRING_RESERVATIONS_MAX;
-			continue;
-		}
-		err = dmring_show_begin(s, DMRING_CMD_RESERVATION_GET, DMRING_A_RESERVATION, &m);
-		if (!err)
-			err = dmring_show_end(s, &m, put_entry(s, ring, source, &entry));
-		if (err)
-			return err;
-		++*next;
-	}
-	return 0;
+	if (!copy_entry(ring, source, i, &entry))
+		return -ENOENT;
+
+	err = dmring_show_begin(s, DMRING_CMD_RESERVATION_GET, DMRING_A_RESERVATION, &m);
+	return err ?: dmring_show_end(s, &m, put_entry(s, ring, source, &entry));
+}
+
+int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+{
+	return dmring_show_by_source(s, ring, next, show_entry);
 }

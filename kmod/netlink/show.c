@@ -716,3 +716,19 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 	kvfree(snap);
 	return err;
 }
+
+/* The dump position has the source in its upper half, and the entry's index in its lower half. */
+int dmring_show_by_source(const struct dmring_show *s, struct dmring_ring *ring, u64 *next,
+			  dmring_show_entry_fn show_entry)
+{
+	while (*next >> 32 < __DMRING_RESERVED_BY_MAX) {
+		int err = show_entry(s, ring, *next >> 32, (u32)*next);
+
+		if (err == -ENOENT)
+			*next |= U32_MAX;
+		else if (err)
+			return err;
+		++*next;
+	}
+	return 0;
+}

@@ -465,6 +465,60 @@ TEST_F(netlink, views)
 	RUN(VIEW_PREPARE, VIEW, wrong, of_machine);
 }
 
+#define G(a)	DMRING_A_QUEUE_GROUP_##a
+#define BILLING	U8(G(SOURCE), DMRING_RESERVED_BY_HAND), STR(G(SERVICE), "billing")
+
+TEST_F(netlink, queue_group)
+{
+	const struct attr ring[] = { { G(RING), strlen(machine) + 1, 0, machine }, END };
+	static const struct nl_case both[] = {
+		{ "no service", -EINVAL, "service name", { U8(G(SOURCE), 0), RAW(G(TOPIC), 1) } },
+		{ "empty service", -EINVAL, "service name", { BILLING, STR(G(SERVICE), "") } },
+		{ "long service", -EINVAL, "service name", { BILLING, STR(G(SERVICE), LONG) } },
+		{ "a tab", -EINVAL, "service name", { BILLING, STR(G(SERVICE), "a\tb") } },
+		{ "no source", -EINVAL, "source", { STR(G(SERVICE), "s"), RAW(G(TOPIC), 1) } },
+		{ "functions", -ERANGE, NULL, { U8(G(SOURCE), DMRING_RESERVED_BY_FUNCTIONS) } },
+		{ "empty topic", -EINVAL, "is empty", { BILLING, RAW(G(TOPIC), 0) } },
+		{ "long topic", -ERANGE, NULL, { BILLING, RAW(G(TOPIC), DMRING_TOPIC_MAX + 1) } },
+		{ "only the flag", -EINVAL, "is missing", { BILLING, RAW(G(PREFIX), 0) } },
+		{ "unknown", -EINVAL, NULL, { BILLING, U8(G(MAX) + 1, 1) } },
+		{ }
+	};
+	static const struct nl_case add[] = {
+		{ "no topic", -EINVAL, "is missing", { BILLING } },
+		{ }
+	};
+	static const struct nl_case del[] = {
+		{ "nothing was added", -ENOENT, "does not exist", { BILLING } },
+		{ }
+	};
+
+	RUN(QUEUE_GROUP_ADD, QUEUE_GROUP, ring, both);
+	RUN(QUEUE_GROUP_ADD, QUEUE_GROUP, ring, add);
+	RUN(QUEUE_GROUP_DEL, QUEUE_GROUP, ring, both);
+	RUN(QUEUE_GROUP_DEL, QUEUE_GROUP, ring, del);
+}
+
+static int add_binding(uint32_t topic)
+{
+	struct rig_req r;
+
+	rig_req_start(&r, DMRING_CMD_QUEUE_GROUP_ADD, DMRING_A_QUEUE_GROUP, machine);
+	mnl_attr_put_u8(r.nlh, G(SOURCE), DMRING_RESERVED_BY_HAND);
+	mnl_attr_put_strz(r.nlh, G(SERVICE), "billing");
+	mnl_attr_put_u32(r.nlh, G(TOPIC), topic);
+	return rig_req_send(&r, NULL);
+}
+
+TEST_F(netlink, queue_groups_are_limited)
+{
+	for (uint32_t i = 0; i < DMRING_QUEUE_GROUPS_MAX; i++)
+		ASSERT_EQ(0, add_binding(i));
+
+	EXPECT_EQ(-EEXIST, add_binding(0));
+	EXPECT_EQ(-ENOSPC, add_binding(DMRING_QUEUE_GROUPS_MAX));
+}
+
 /* A wrong, missing or second object, and unknown commands */
 TEST_F(netlink, top_level)
 {

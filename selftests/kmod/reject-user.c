@@ -230,7 +230,7 @@ static bool is_unprivileged(int cmd)
 	       cmd == DMRING_CMD_SERVICE_GET || cmd == DMRING_CMD_STATUS_GET ||
 	       cmd == DMRING_CMD_RESERVATION_GET || cmd == DMRING_CMD_TOPIC_GET ||
 	       cmd == DMRING_CMD_CONTAINER_GET || cmd == DMRING_CMD_SERVICE_STATS_GET ||
-	       cmd == DMRING_CMD_EVENT_NTF;
+	       cmd == DMRING_CMD_QUEUE_GROUP_GET || cmd == DMRING_CMD_EVENT_NTF;
 }
 
 /* The first command that is not denied, or 0. The permission is checked before the attributes. */

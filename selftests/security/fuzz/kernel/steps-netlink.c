@@ -45,7 +45,7 @@ static void put_address(struct nlmsghdr *nlh, uint16_t type, unsigned int value)
 		mnl_attr_put(nlh, type, sizeof(in), &in);
 }
 
-/* The low byte of @value fills the attribute. The rest shortens it, in units of 4 bytes. */
+/* The low byte of @value fills the attribute. The rest shortens it, in units of 4 bytes or to 0. */
 static void put_binary(struct nlmsghdr *nlh, uint16_t type, const struct attribute *a,
 		       uint64_t value)
 {
@@ -53,7 +53,7 @@ static void put_binary(struct nlmsghdr *nlh, uint16_t type, const struct attribu
 	char bytes[ATTRIBUTE_MAX];
 
 	memset(bytes, value, len);
-	mnl_attr_put(nlh, type, len - (value >> 8) * 4 % (len + 1), bytes);
+	mnl_attr_put(nlh, type, len - MIN((value >> 8) * 4 % (len + 4), len), bytes);
 }
 
 static void put_attribute(struct rig_req *r, uint16_t type, const struct attribute *a,

@@ -11,6 +11,8 @@
 #define REPLIED		"collect member=1 size=100"
 #define RESERVATION	"netlink cmd=RESERVATION_SET @RESERVATION_SOURCE=0 "
 #define RESERVE		RESERVATION "@RESERVATION_ENTRY=0x0201;"	/* "a" for user 1 */
+#define GROUP(verb)	"netlink cmd=QUEUE_GROUP_" #verb " @QUEUE_GROUP_SOURCE=0 " \
+			"@QUEUE_GROUP_SERVICE=0 @QUEUE_GROUP_TOPIC=0x61;"
 #define ECHO		"write size=9; read size=9;"
 #define DRAINED		"read size=9 how=1 error=EAGAIN"
 #define CONTAINER(verb)	"netlink cmd=CONTAINER_" #verb " @CONTAINER_FD=1;"
@@ -117,6 +119,10 @@ const struct sweep_case sweep_cases[] = {
 	{ "reservation set, one name", "ring;" RESERVE,
 	  RESERVATION "@RESERVATION_NAME=1 @RESERVATION_ENTRY=0x0202", OBJECTS(RESERVATION, 2),
 	  NETLINK(1) },
+	{ "queue group add", "ring;" SERVER, GROUP(ADD), OBJECTS(QUEUE_GROUP, 1), NETLINK(1),
+	  CASE_KVMALLOC },
+	{ "queue group del", "ring;" GROUP(ADD), GROUP(DEL), OBJECTS(QUEUE_GROUP, 0), NETLINK(1),
+	  CASE_KVMALLOC },
 	{ "container add", "ring", CONTAINER(ADD), "attach host=1;" CONTAINER(DEL), NETLINK(0) },
 	{ "container del", "ring;" CONTAINER(ADD) "attach host=1", CONTAINER(DEL),
 	  OBJECTS(MEMBER, 0), NETLINK(0) },
@@ -140,6 +146,8 @@ const struct sweep_case sweep_cases[] = {
 	{ "dump statuses", "ring; attach; ioctl call=STATUS", OBJECTS(STATUS, 1), "", NETLINK(0),
 	  CASE_REPEATS },
 	{ "dump reservations", "ring;" RESERVE, OBJECTS(RESERVATION, 1), "", NETLINK(0),
+	  CASE_REPEATS },
+	{ "dump queue groups", "ring;" GROUP(ADD), OBJECTS(QUEUE_GROUP, 1), "", NETLINK(0),
 	  CASE_REPEATS },
 	{ "dump containers", CONTAINER(ADD), OBJECTS(CONTAINER, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump a missing ring", "", "netlink dump=1 cmd=PEER_GET error=ENOENT", "", NETLINK(0),
