@@ -115,7 +115,7 @@ void dmring_headers_sanitize(char *text)
 {
 	const char *end = valid_end(text);
 
-	if (*end || end - text > DMRING_HEADERS_MAX)
+	if (*end || (size_t)(end - text) > DMRING_JOB_HEADERS_MAX)
 		*text = 0;
 }
 

@@ -83,7 +83,7 @@ static void limit_to_grace(struct job *job)
 /* For the next command. setenv() would never free the earlier values. */
 static int export_headers(const char *headers)
 {
-	static char variable[sizeof("DMRING_HEADERS=") + DMRING_HEADERS_MAX];
+	static char variable[sizeof("DMRING_HEADERS=") + DMRING_JOB_HEADERS_MAX];
 
 	snprintf(variable, sizeof(variable), "DMRING_HEADERS=%s", headers);
 	return putenv(variable);

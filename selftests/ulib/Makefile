@@ -11,7 +11,7 @@ UNDER_TEST := ulib/*.c ulib/api/*.c ulib/process/*.c \
 CHECKS := process $(if $(filter thread,$(SANITIZE)),,stream-memory)
 include ../lib/programs.mk
 
-process: process-calls.o process-faults.o process-threads.o process-topics.o why.o
+process: process-calls.o process-faults.o process-groups.o process-threads.o process-topics.o why.o
 
 ifdef SANITIZE
 export DMRING_MESSAGES = 2000

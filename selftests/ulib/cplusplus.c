@@ -31,6 +31,7 @@ CXX_TEST(cxx_cache_deadlines, a_shared_load_inherits_no_deadline_and_a_waiter_ke
 CXX_TEST(cxx_cache_recursion, a_loader_may_use_its_own_cache)
 CXX_TEST(cxx_cache_outage, a_cache_without_a_quorum_is_bypassed_and_warns)
 CXX_TEST(cxx_faults, faults_can_be_injected)
+CXX_TEST(cxx_groups, a_private_ring_has_queue_groups)
 CXX_TEST(cxx_quorum, a_lost_quorum_is_logged_and_is_an_event)
 
 TEST_HARNESS_MAIN

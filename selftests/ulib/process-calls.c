@@ -161,11 +161,11 @@ TEST_F(calls, the_server_leaves)
 	EXPECT_EQ(0, ask(self->c, "ask", 5, one_way | again, -1));
 	self->t = join_server();
 	leave(&self->s);
-	/* unread idempotent requests go to the other server */
+	/* unread jobs and idempotent calls go to the other server */
 	EXPECT_END(self->c, 2, -EOWNERDEAD, DMRING_REPLY_RING);
 	EXPECT_END(self->c, 1, -EOWNERDEAD, DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN);
-	EXPECT_EQ(4, expect_event(self->c, DMRING_EV_UNDELIVERED, EOWNERDEAD).arg);
 	EXPECT_EQ(0, dmring_reply(self->t, next_cap(self->t), NULL, 0));
+	EXPECT_EQ(0, next_cap(self->t));
 	EXPECT_EQ(0, next_cap(self->t));
 	EXPECT_END(self->c, 3, 0, 0);
 	EXPECT_EQ(-EAGAIN, dmring_event(self->c, &ev));
@@ -189,6 +189,7 @@ TEST_F(calls, the_client_leaves)
 TEST_F(calls, no_request_to_self)
 {
 	const unsigned int one_way = DMRING_REQUEST_ONE_WAY, again = DMRING_REQUEST_IDEMPOTENT;
+	struct dmring_msg m;
 	struct dmring_ev ev;
 	int i;
 
@@ -202,11 +203,14 @@ TEST_F(calls, no_request_to_self)
 	leave(&self->t);
 	for (i = 1; i <= 4; i++)
 		EXPECT_END(self->s, i, -EOWNERDEAD, DMRING_REPLY_RING);
-	for (i = 5; i <= 6; i++) {
-		EXPECT_EQ(0, dmring_event(self->s, &ev));
-		EXPECT_EQ(i, ev.arg);
-	}
-	EXPECT_EQ(0, next_cap(self->s));
+	EXPECT_EQ(0, dmring_event(self->s, &ev));
+	EXPECT_EQ(6, ev.arg);
+	EXPECT_EQ(-EAGAIN, dmring_peek(self->s, &m));
+
+	/* the job waits for the next server */
+	self->t = join_server();
+	EXPECT_EQ(0, dmring_peek(self->t, &m));
+	EXPECT_EQ(one_way | again, m.flags);
 }
 
 TEST_F(calls, to_each_reaches_all_or_none)

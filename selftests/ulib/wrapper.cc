@@ -484,6 +484,19 @@ extern "C" void cxx_faults()
 	CHECK(r.has_quorum() && next().text() == "late");
 }
 
+extern "C" void cxx_groups()
+{
+	CHECK(thrown_by([] { dmr::declare_group("groups", "billing", ""); }) == EINVAL);
+	dmr::declare_group("groups", "billing", "orders.", DMRING_PREFIX);
+	dmr::ring r("groups", opts(0));
+
+	r.publish("orders.new", "17");
+	r.offer("billing");
+	const dmr::message job = r.next(dmr::milliseconds(0));
+	CHECK(job.text() == "17" && job.headers().get("dmring-topic") == "orders.new");
+	dmr::clear_groups("groups");
+}
+
 extern "C" void cxx_quorum()
 {
 	dmr::ring plain("quorum", opts(0)), watcher("quorum", opts(DMRING_EVENTS));

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: faults for unit tests, on rings of scope DMRING_PROCESS */
+/* libdmring: faults and queue groups for unit tests, on rings of scope DMRING_PROCESS */
 #ifndef DMRING_TESTING_H
 #define DMRING_TESTING_H
+
+#include <stddef.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -30,6 +32,19 @@ extern "C" {
  * -EINVAL, -ENOMEM
  */
 int dmring_inject(const char *name, int fault);
+
+/* Make each message with @topic that is published on the in-process ring @name a job for @service.
+ * With DMRING_PREFIX in @flags, @topic is a prefix. The ring and its waiting jobs then stay without
+ * members, until dmring_clear_groups(). Any thread may call this, and may repeat a declaration.
+ *
+ * -EINVAL, -ENAMETOOLONG  invalid name, service, topic or flags
+ * -ENOMEM
+ */
+int dmring_declare_group(const char *name, const char *service, const void *topic, size_t len,
+			 unsigned int flags);
+
+/* Remove all queue groups of the in-process ring @name, and discard its waiting jobs. Any thread. */
+void dmring_clear_groups(const char *name);
 
 #ifdef __cplusplus
 }

@@ -247,6 +247,17 @@ export type Fault = 'gap' | 'lost-message' | 'no-quorum' | 'recovery';
 export declare function inject(name: string, fault: Fault,
 	options?: { private?: true | 'process' | undefined }): void;
 
+/**
+ * Gives a private ring a queue group, like a `group` line in dmring.conf. Each message with the topic
+ * becomes one job for the service. The group and its waiting jobs outlast the ring's connections.
+ */
+export declare function declarePrivateGroup(name: string, service: string, topic: Topic,
+	options?: { prefix?: boolean | undefined, private?: true | 'process' | undefined }): void;
+
+/** Removes the queue groups of a private ring, and discards its waiting jobs. */
+export declare function clearPrivateGroups(name: string,
+	options?: { private?: true | 'process' | undefined }): void;
+
 /** A number must be an integer. An array is the same key as a tuple in Python. */
 export type CacheKey = string | number | bigint | boolean | Uint8Array | null | readonly CacheKey[];
 

@@ -50,7 +50,7 @@ struct unicast *dmring_process_new_unicast(__u16 type, const void *data, size_t 
 	u->p.refs = 1;
 	u->p.len = len;
 	u->p.type = type;
-	if (len)
+	if (data && len)
 		memcpy(u->p.data, data, len);
 	return u;
 }
@@ -96,8 +96,17 @@ static struct unicast *new_failure(const struct dmring_in_request *q)
 	return failure;
 }
 
-static struct unicast *new_request(struct process_member *m, const struct dmring_in_request *q,
-				   const void *data, size_t len)
+/* As on a kernel ring, a sender with RETURN alone wants its job back instead. */
+static bool outlasts_server(__u32 flags)
+{
+	if (!(flags & DMRING_REQUEST_ONE_WAY) || flags & DMRING_REQUEST_EACH)
+		return false;
+	return !(flags & DMRING_REQUEST_RETURN) || flags & DMRING_REQUEST_QUEUE;
+}
+
+struct unicast *dmring_process_new_request(struct process_member *m,
+					   const struct dmring_in_request *q, const void *data,
+					   size_t len)
 {
 	struct unicast *u = dmring_process_new_unicast(DMRING_REC_REQUEST, data, len);
 
@@ -112,6 +121,8 @@ static struct unicast *new_request(struct process_member *m, const struct dmring
 	u->from = m->r.id;
 	u->cookie = q->cookie;
 	u->deadline = q->flags & DMRING_REQUEST_RECEIPT ? 0 : q->deadline;
+	if (outlasts_server(q->flags))
+		strcpy(u->job.service, q->service);
 	return u;
 }
 
@@ -312,7 +323,8 @@ int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, 
 	struct process_member *m = process_member(r);
 	bool wants_handover = q->flags & DMRING_REQUEST_RECEIPT;
 	struct unicast *handover = wants_handover ? new_empty_reply() : NULL;
-	struct unicast *u = handover || !wants_handover ? new_request(m, q, data, len) : NULL;
+	struct unicast *u = handover || !wants_handover ?
+			    dmring_process_new_request(m, q, data, len) : NULL;
 	int ret = u ? start_request(m, q, u, handover) :
 		      dmring_fail(-ENOMEM, "cannot send the request: out of memory");
 
@@ -383,8 +395,7 @@ void dmring_process_expire(struct process_member *m)
 	pthread_mutex_unlock(&m->ring->calls_lock);
 }
 
-/* Report a failed one-way request to its sender, if that is still a member */
-static void notify_sender(struct process_ring *ring, struct unicast *request, int error)
+void dmring_process_notify_sender(struct process_ring *ring, struct unicast *request, int error)
 {
 	struct snapshot *s = get_members(ring);
 	size_t i;
@@ -424,22 +435,26 @@ static void reroute(struct process_member *m, struct queue_entry *entry)
 	else if (c)
 		fail_call(c, EOWNERDEAD, 0);
 	else if (!u->ref)
-		notify_sender(m->ring, u, EOWNERDEAD);
+		dmring_process_notify_sender(m->ring, u, EOWNERDEAD);
 	put_unicast(u);	/* the reference that the queue of @m held */
 }
 
-void dmring_process_end_calls(struct process_member *m)
+void dmring_process_end_calls_locked(struct process_member *m, struct cds_list_head *jobs)
 {
 	struct queue_entry *entry;
 	struct call *c, *n;
 
-	pthread_mutex_lock(&m->ring->calls_lock);
 	dmring_process_withdraw_all(m);
 	cds_list_for_each_entry_safe(c, n, &m->pending, of_client)
 		del_call(c);
-	while ((entry = dmring_process_extract(m, DMRING_REC_REQUEST, 0)))
-		reroute(m, entry);
+
+	while ((entry = dmring_process_extract(m, DMRING_REC_REQUEST, 0))) {
+		if (*unicast(entry->p)->job.service)
+			cds_list_add(&unicast(entry->p)->job.of_service, jobs);
+		else
+			reroute(m, entry);
+	}
+
 	cds_list_for_each_entry_safe(c, n, &m->serving, of_server)
 		fail_call(c, EOWNERDEAD, DMRING_REPLY_UNKNOWN);
-	pthread_mutex_unlock(&m->ring->calls_lock);
 }

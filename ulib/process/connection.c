@@ -9,7 +9,7 @@
 #include <poll.h>
 
 #include "../clock.h"
-#include "process.h"
+#include "jobs.h"
 
 #define SPACE_POLL_MS	1
 
@@ -71,6 +71,7 @@ void dmring_process_pause(struct dmring *member, unsigned int kinds, bool is_ser
 
 	dmring_process_set_signal(m);	/* for the requests that are queued already */
 	dmring_process_wake_senders(m->ring);
+	dmring_process_offer_jobs(m->ring);
 }
 
 __u64 dmring_process_room(struct dmring *member, size_t len)

@@ -7,7 +7,7 @@
  */
 #define _LGPL_SOURCE
 #include "../clock.h"
-#include "process.h"
+#include "jobs.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
@@ -71,6 +71,14 @@ static int process_send(struct dmring *r, const void *topic, size_t topic_len, c
 	if (topic_len)
 		return dmring_process_publish(r, topic, topic_len, &body);
 	return send_to_all(r, &body);
+}
+
+static int process_offer(struct dmring *r, const char *service, bool end, __u32 *handle)
+{
+	int ret = dmring_process_offer(r, service, end, handle);
+
+	dmring_process_offer_jobs(process_member(r)->ring);
+	return ret;
 }
 
 static int process_check(struct dmring *r, bool last)
@@ -202,7 +210,7 @@ const struct dmring_ops dmring_process_ops = {
 	.set_buffered = process_set_buffered,
 	.subscribe = dmring_process_subscribe,
 
-	.offer = dmring_process_offer,
+	.offer = process_offer,
 	.request = dmring_process_request,
 	.reply = dmring_process_reply,
 	.set_calling = process_set_calling,

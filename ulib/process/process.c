@@ -41,7 +41,7 @@
 #include <unistd.h>
 #include <dmring_testing.h>
 
-#include "process.h"
+#include "jobs.h"
 
 #define QUEUE_BYTES	0x100000U
 #define QUEUE_LEN	1024U
@@ -88,6 +88,8 @@ static struct process_ring *create_ring(const char *name, __u64 generation)
 	}
 	pthread_mutex_init(&ring->calls_lock, NULL);
 	CDS_INIT_LIST_HEAD(&ring->offers);
+	CDS_INIT_LIST_HEAD(&ring->jobs);
+	CDS_INIT_LIST_HEAD(&ring->bindings);
 	pthread_mutex_init(&ring->status_lock, NULL);
 	CDS_INIT_LIST_HEAD(&ring->statuses);
 	pthread_mutex_init(&ring->topics_lock, NULL);
@@ -125,6 +127,14 @@ static void drop_ring_if_empty(struct process_ring *ring)
 {
 	if (ring->snapshot->members)
 		return;
+
+	/* Queue groups keep the ring, but not its faults. */
+	ring->is_cut_off = false;
+	ring->loses_message = false;
+	if (!cds_list_empty(&ring->bindings))
+		return;
+
+	dmring_process_discard_jobs(ring);
 	cds_list_del(&ring->node);
 	pthread_mutex_destroy(&ring->calls_lock);
 	pthread_mutex_destroy(&ring->status_lock);
@@ -347,7 +357,7 @@ static int inject_locked(const char *name, int fault)
 {
 	struct process_ring *ring = find_ring(name, dmring_fork_generation());
 
-	if (ring)
+	if (ring && ring->snapshot->members)
 		return dmring_process_inject_locked(ring, fault);
 	if (fault == DMRING_FAULT_RECOVERY)
 		return 0;
@@ -370,4 +380,74 @@ int dmring_inject(const char *name, int fault)
 	ret = inject_locked(name, fault);
 	pthread_mutex_unlock(&rings_lock);
 	return ret;
+}
+
+/* ---- queue groups ---- */
+
+static int declare_locked(const char *name, const char *service, const void *topic, size_t len,
+			  bool is_prefix)
+{
+	__u64 generation = dmring_fork_generation();
+	struct process_ring *ring = find_ring(name, generation) ?: create_ring(name, generation);
+	int ret;
+
+	if (!ring)
+		return -ENOMEM;
+
+	pthread_mutex_lock(&ring->topics_lock);
+	ret = dmring_process_bind(ring, service, len ? topic : "", len, is_prefix);
+	pthread_mutex_unlock(&ring->topics_lock);
+	drop_ring_if_empty(ring);
+	return ret;
+}
+
+static int check_group(const char *name, const void *topic, size_t len, unsigned int flags)
+{
+	if (!name || !*name)
+		return dmring_fail(-EINVAL, "cannot declare the group: the ring's name is empty");
+	if (flags & ~DMRING_PREFIX)
+		return dmring_fail(-EINVAL, "unknown flags %#x", flags & ~DMRING_PREFIX);
+	if (len > DMRING_TOPIC_MAX)
+		return dmring_fail(-ENAMETOOLONG, "a topic of %zu bytes is too long (at most %d)",
+				   len, DMRING_TOPIC_MAX);
+	if (len ? !topic : !flags)
+		return dmring_fail(-EINVAL, "cannot declare the group: the topic is empty");
+	return check_name(name);
+}
+
+int dmring_declare_group(const char *name, const char *service, const void *topic, size_t len,
+			 unsigned int flags)
+{
+	char known_as[DMRING_NAME_SIZE];
+	int ret = dmring_service_name(service, known_as) ?: check_group(name, topic, len, flags);
+
+	if (ret)
+		return ret;
+
+	pthread_mutex_lock(&rings_lock);
+	ret = declare_locked(name, known_as, topic, len, flags);
+	pthread_mutex_unlock(&rings_lock);
+	return ret ? dmring_fail(ret, "cannot declare the group: out of memory") : 0;
+}
+
+static void clear_groups_locked(struct process_ring *ring)
+{
+	pthread_mutex_lock(&ring->topics_lock);
+	dmring_process_unbind_all(ring);
+	pthread_mutex_unlock(&ring->topics_lock);
+
+	dmring_process_discard_jobs(ring);
+	dmring_process_wake_senders(ring);
+	drop_ring_if_empty(ring);
+}
+
+void dmring_clear_groups(const char *name)
+{
+	struct process_ring *ring;
+
+	pthread_mutex_lock(&rings_lock);
+	ring = name ? find_ring(name, dmring_fork_generation()) : NULL;
+	if (ring)
+		clear_groups_locked(ring);
+	pthread_mutex_unlock(&rings_lock);
 }

@@ -10,6 +10,8 @@
  *   publish.c        sending messages with a topic
  *   services.c       services, and the choice of a server
  *   call.c           requests and replies
+ *   jobs.c           the jobs that wait for a server
+ *   groups.c         queue groups
  *   status.c         member status
  *   faults.c         injected faults, and confirmations
  */
@@ -59,8 +61,24 @@ struct packet {
 };
 
 /**
+ * struct job - the part of a one-way request that lets it wait for a server; calls_lock
+ * @of_service: in the circular list of its service's waiting jobs, which has no head
+ * @of_ring: only the first of those jobs: in the ring's jobs
+ * @backlog: only the first of those jobs: their bytes
+ * @is_of_group: a queue group has created it, so its sender may serve it
+ * @service: the name; "" if the request fails with its server
+ */
+struct job {
+	struct cds_list_head of_service;
+	struct cds_list_head of_ring;
+	__u64 backlog;
+	bool is_of_group;
+	char service[DMRING_NAME_SIZE];
+};
+
+/**
  * struct unicast - a request, a reply, or an event for one member
- * Invariant once queued, except for @failure.
+ * Invariant while it is queued, except for @failure.
  * @entry: in the receiver's queue; unused with DMRING_REQUEST_EACH
  * @failure: request: the preallocated failure notice for its sender, NULL once sent; calls_lock
  * @ref: as in struct dmring_msg
@@ -71,6 +89,7 @@ struct packet {
  * @is_own: one-way request: its sender is its only server
  * @cookie: request: the sender's cookie
  * @deadline: request: in ns, 0 for none
+ * @job: one-way request: see struct job
  * @p: the packet, followed by its payload
  */
 struct unicast {
@@ -84,6 +103,7 @@ struct unicast {
 	bool is_own;
 	__u64 cookie;
 	__u64 deadline;
+	struct job job;
 	struct packet p;
 };
 
@@ -128,16 +148,19 @@ struct topic_table {
  * @next_id: next member ID; rings_lock
  * @waiting: number of members that wait for space; atomic
  * @generation: fork generation, so that a child does not see its parent's rings; invariant
- * @calls_lock: protects all request state; nests inside rings_lock
+ * @calls_lock: protects all request state; nests inside rings_lock and topics_lock
  * @offers: list of services; calls_lock
  * @by_name: hash table of @offers; calls_lock
  * @offer_count: length of @offers; calls_lock
  * @handles: last service number; calls_lock
  * @caps: last capability; calls_lock
+ * @jobs: the first waiting job of each service; calls_lock
+ * @has_jobs: @jobs is not empty; written under calls_lock
  * @status_lock: protects all statuses; nests inside rings_lock
  * @statuses: members that have a status, sorted by ID; status_lock
  * @topics_lock: protects all subscriptions; nests inside rings_lock
  * @topics: topics_lock
+ * @bindings: of the queue groups; written under rings_lock and topics_lock
  * @name: invariant
  * @is_cut_off: the ring has no quorum; rings_lock
  * @loses_message: the next message is lost; atomic
@@ -155,10 +178,13 @@ struct process_ring {
 	unsigned int offer_count;
 	__u32 handles;
 	__u64 caps;
+	struct cds_list_head jobs;
+	bool has_jobs;
 	pthread_mutex_t status_lock;
 	struct cds_list_head statuses;
 	pthread_mutex_t topics_lock;
 	struct topic_table topics;
+	struct cds_list_head bindings;
 	char name[DMRING_NAME_SIZE];
 	bool is_cut_off;
 	bool loses_message;
@@ -443,8 +469,13 @@ int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 
 bool dmring_process_can_request(struct process_member *m);
 
 /* call.c */
-/* Returns a packet with one reference, or NULL */
+/* These return a packet with one reference, or NULL. Without @data, the caller fills it. */
 struct unicast *dmring_process_new_unicast(__u16 type, const void *data, size_t len);
+struct unicast *dmring_process_new_request(struct process_member *m,
+					   const struct dmring_in_request *q, const void *data,
+					   size_t len);
+/* Report a failed one-way request to its sender, if that is still a member; calls_lock */
+void dmring_process_notify_sender(struct process_ring *ring, struct unicast *request, int error);
 /* Queue a reference for @m and wake it regardless of its threshold. The space is reserved. */
 void dmring_process_post(struct process_member *m, struct queue_entry *entry, struct unicast *u);
 int dmring_process_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
@@ -453,8 +484,8 @@ int dmring_process_reply(struct dmring *r, const struct dmring_in_reply *p, cons
 			 size_t len);
 /* Fail the member's requests whose deadline has passed */
 void dmring_process_expire(struct process_member *m);
-/* On detach: end the requests that the member has sent or is serving */
-void dmring_process_end_calls(struct process_member *m);
+/* On detach: end the member's requests. Its unread jobs are added to @jobs, the last one first. */
+void dmring_process_end_calls_locked(struct process_member *m, struct cds_list_head *jobs);
 
 /* status.c */
 int dmring_process_status(struct dmring *r, __u32 state, __u32 progress, const char *text);

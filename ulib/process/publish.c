@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "process.h"
+#include "jobs.h"
 
 static int no_memory(void)
 {
@@ -44,19 +44,38 @@ static void wake_audience(const struct snapshot *audience)
 		dmring_process_signal(audience->m[i]);
 }
 
-/* The read-side section keeps the subscribers alive, so they are woken outside the lock. */
-static int deliver_to_subscribers(struct process_member *m, const void *topic, size_t topic_len,
-				  struct packet *p)
+/* The subscribers and the queue groups get the message, or none of them does. */
+static int deliver_locked(struct process_member *m, const void *topic, size_t topic_len,
+			  const struct dmring_body *body, struct packet *p)
 {
-	struct snapshot *members = get_members(m->ring), *audience;
+	CDS_LIST_HEAD(jobs);
+	int ret;
+
+	if (!dmring_process_audience_locked(m, topic, topic_len))
+		return no_memory();
+	if (dmring_process_groups_block(m, topic, topic_len))
+		return -EAGAIN;
+
+	if (dmring_process_make_jobs(m, topic, topic_len, body, &jobs))
+		ret = no_memory();
+	else
+		ret = dmring_process_deliver(m, m->audience, p);
+	dmring_process_end_jobs(m, &jobs, !ret);
+	return ret;
+}
+
+/* The read-side section keeps the subscribers alive, so they are woken outside the lock. */
+static int deliver(struct process_member *m, const void *topic, size_t topic_len,
+		   const struct dmring_body *body, struct packet *p)
+{
+	struct snapshot *members = get_members(m->ring);
 	int ret;
 
 	pthread_mutex_lock(&m->ring->topics_lock);
-	audience = dmring_process_audience_locked(m, topic, topic_len);
-	ret = audience ? dmring_process_deliver(m, audience, p) : no_memory();
+	ret = deliver_locked(m, topic, topic_len, body, p);
 	pthread_mutex_unlock(&m->ring->topics_lock);
 	if (!ret)
-		wake_audience(audience);
+		wake_audience(m->audience);
 	put_members(m->ring, members);
 	return ret;
 }
@@ -79,7 +98,7 @@ int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len
 	m->blocked.type = 0;
 	if (!p)
 		return no_memory();
-	ret = deliver_to_subscribers(m, topic, topic_len, p);
+	ret = deliver(m, topic, topic_len, body, p);
 	if (ret == -EAGAIN)
 		record_blocked(&m->blocked, topic, topic_len, body->len);
 	if (ret)
@@ -97,6 +116,7 @@ bool dmring_process_can_publish(struct process_member *m)
 	pthread_mutex_lock(&m->ring->topics_lock);
 	audience = dmring_process_audience_locked(m, m->blocked.topic, m->blocked.topic_len);
 	may = !audience || dmring_process_all_have_space(m, audience, m->blocked.len);
+	may = may && !dmring_process_groups_block(m, m->blocked.topic, m->blocked.topic_len);
 	pthread_mutex_unlock(&m->ring->topics_lock);
 	return may;
 }

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "../clock.h"
-#include "process.h"
+#include "jobs.h"
 
 static bool has_gap(const struct process_member *m)
 {
@@ -43,6 +43,7 @@ static void release_space(struct process_member *m, __u64 load)
 {
 	__atomic_sub_fetch(&m->load, load, __ATOMIC_RELEASE);
 	dmring_process_wake_senders(m->ring);
+	dmring_process_offer_jobs(m->ring);
 }
 
 static void check_deadlines(struct process_member *m)

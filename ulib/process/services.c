@@ -173,6 +173,13 @@ static bool queues_job(const struct process_member *m, __u32 flags)
 	return flags & DMRING_REQUEST_ONE_WAY && load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS;
 }
 
+static struct process_member *take_turn(struct offer *o, struct server *s)
+{
+	cds_list_del(&s->node);
+	cds_list_add_tail(&s->node, &o->servers);
+	return s->m;
+}
+
 static struct process_member *next_server(struct offer *o, const struct unicast *u, bool may_queue)
 {
 	struct server *s;
@@ -187,9 +194,7 @@ static struct process_member *next_server(struct offer *o, const struct unicast 
 			dmring_process_wake_reader(s->m);
 			continue;
 		}
-		cds_list_del(&s->node);
-		cds_list_add_tail(&s->node, &o->servers);
-		return s->m;
+		return take_turn(o, s);
 	}
 	return NULL;
 }
@@ -201,6 +206,22 @@ static struct process_member *next_server(struct offer *o, const struct unicast 
 struct process_member *dmring_process_choose_server(struct offer *o, const struct unicast *u)
 {
 	return next_server(o, u, false) ?: next_server(o, u, true);
+}
+
+/* The same for a job that can wait in the ring. It does not go to a paused server. */
+struct process_member *dmring_process_choose_worker(struct offer *o, const struct unicast *job)
+{
+	struct server *s;
+
+	cds_list_for_each_entry(s, &o->servers, node) {
+		if (s->m->r.id == job->from && !job->job.is_of_group)
+			continue;
+		if (!(load_relaxed(&s->m->paused) & DMRING_PAUSE_REQUESTS) &&
+		    dmring_process_take_space(s->m, cost(job->p.len), queues_of(s->m)))
+			return take_turn(o, s);
+		dmring_process_wake_reader(s->m);
+	}
+	return NULL;
 }
 
 /* Reserve space at every server, or at none; returns whether it succeeded */

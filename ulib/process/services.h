@@ -33,6 +33,7 @@ void dmring_process_withdraw_all(struct process_member *m);
 bool dmring_process_has_other(const struct offer *o, const struct process_member *m);
 bool dmring_process_is_for_self(const struct offer *o, const struct process_member *m, __u32 flags);
 struct process_member *dmring_process_choose_server(struct offer *o, const struct unicast *u);
+struct process_member *dmring_process_choose_worker(struct offer *o, const struct unicast *job);
 bool dmring_process_take_space_all(struct process_member *m, struct offer *o, __u64 bytes);
 
 #endif /* LIBDMRING_PROCESS_SERVICES_H */

@@ -82,6 +82,9 @@ struct dmring_quorum;
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
 int dmring_inject(const char *name, int fault);
+int dmring_declare_group(const char *name, const char *service, const void *topic, size_t len,
+                         unsigned int flags);
+void dmring_clear_groups(const char *name);
 const char *dmring_host(void);
 int dmring_host_stopped(const char *host);
 const char *dmring_why(void);

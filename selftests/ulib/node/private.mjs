@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { CallOutcomeUnknown, GapError, inject } from 'dmring';
+import { CallOutcomeUnknown, GapError, clearPrivateGroups, declarePrivateGroup, inject } from 'dmring';
 import { gate, test, until } from './rig.mjs';
 
 const PRIVATE = { private: true };
@@ -32,6 +32,21 @@ test('long private names stay distinct, and invalid ones are rejected', async (r
 	await assert.rejects((await rig.connect(PRIVATE, second)).call('s'), { code: 'ESRCH' });
 	await assert.rejects(rig.connect(PRIVATE, `${first}x`), { code: 'ENAMETOOLONG' });
 	await assert.rejects(rig.connect(PRIVATE, 'a/b'), { code: 'EINVAL' });
+});
+
+test('a private ring can have queue groups', async (rig) => {
+	assert.throws(() => declarePrivateGroup('news', 'billing', ''), /empty/);
+	declarePrivateGroup('news', 'billing', 'orders.', { prefix: true });
+	declarePrivateGroup('news', 'billing', 'refund');
+	const ring = await rig.connect(PRIVATE);
+	for (const topic of ['orders.new', 'refunds', 'refund'])
+		await ring.publish(topic, '17');
+
+	const jobs = [];
+	await ring.serve('billing', (job) => { jobs.push(`${job.headers['dmring-topic']} ${job.string()}`); });
+	await until(() => jobs.length === 2);
+	assert.deepEqual(jobs, ['orders.new 17', 'refund 17']);
+	clearPrivateGroups('news');
 });
 
 test('a gap and a lost message can be injected', async (rig) => {

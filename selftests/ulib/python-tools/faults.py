@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Injected faults, in the tests of a user"""
+"""Injected faults and queue groups, in the tests of a user"""
 from ktap import has
 from plugin import run_pytest
 
@@ -108,3 +108,28 @@ def test_a_fault_ends_with_its_test(shared, dmring_ring, fault):
 
 def test_faults_can_be_injected():
     has(run_pytest(test_faults=FAULTS), "\n9 passed in")
+
+
+GROUPS = """
+import queue, pytest, dmring
+
+@pytest.mark.parametrize("run", ["first", "second"])
+def test_group(dmring_ring, run):
+    dmring.declare_private_group("shop", "billing", "orders.", prefix=True)
+    dmring.declare_private_group("shop", "billing", b"refund")
+    with dmring.connect("shop") as ring:
+        for topic in "orders.new", "refunds", "refund":
+            ring.publish(topic, run)
+
+    jobs, worker = queue.Queue(), dmring.connect("shop")
+    worker.serve("billing", lambda job: jobs.put((job.headers["dmring-topic"], job.data.decode())),
+                 request=True, max_requests=1)
+    assert [jobs.get(timeout=60) for _ in range(2)] == [("orders.new", run), ("refund", run)]
+
+    worker.close()
+    dmring.connect("shop").publish("refund", "left over")
+"""
+
+
+def test_queue_groups_and_their_jobs_end_with_their_test():
+    has(run_pytest(test_groups=GROUPS), "\n2 passed in")

@@ -8,7 +8,7 @@
 //		...
 //	}
 //
-// [Ring.Inject] causes gaps, lost messages and a lost quorum.
+// [Ring.Inject] causes gaps, lost messages and a lost quorum. [Ring.Group] declares a queue group.
 //
 // # With testing/synctest
 //

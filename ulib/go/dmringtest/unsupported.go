@@ -6,6 +6,10 @@ package dmringtest
 
 import "errors"
 
-func inject(string, Fault) error {
-	return errors.New("dmringtest: private rings need Linux and cgo")
-}
+var errUnsupported = errors.New("dmringtest: private rings need Linux and cgo")
+
+func inject(string, Fault) error { return errUnsupported }
+
+func declareGroup(string, string, string, bool) error { return errUnsupported }
+
+func clearGroups(string) {}

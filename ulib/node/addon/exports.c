@@ -317,6 +317,37 @@ static napi_value js_inject(napi_env env, napi_callback_info info)
 	return dmring_args_end(&args, dmring_js_number(env, 0));
 }
 
+static napi_value js_declare_group(napi_env env, napi_callback_info info)
+{
+	const char *name, *service;
+	struct bytes topic;
+	unsigned int flags;
+	struct args args;
+
+	dmring_args_begin(&args, env, info);
+	name = dmring_arg_string(&args, "the name of the ring");
+	service = dmring_arg_string(&args, "the service");
+	topic = dmring_arg_bytes(&args);
+	flags = dmring_arg_number(&args);
+
+	if (!args.error)
+		args.error = dmring_declare_group(name, service, topic.data, topic.len, flags);
+	return dmring_args_end(&args, dmring_js_number(env, 0));
+}
+
+static napi_value js_clear_groups(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	const char *name;
+
+	dmring_args_begin(&args, env, info);
+	name = dmring_arg_string(&args, "the name of the ring");
+
+	if (!args.error)
+		dmring_clear_groups(name);
+	return dmring_args_end(&args, dmring_js_number(env, 0));
+}
+
 static const napi_property_descriptor functions[] = {
 	{ .utf8name = "open", .method = js_open },
 	{ .utf8name = "close", .method = js_close },
@@ -338,6 +369,8 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "fail", .method = js_fail },
 	{ .utf8name = "drain", .method = js_drain },
 	{ .utf8name = "inject", .method = js_inject },
+	{ .utf8name = "declareGroup", .method = js_declare_group },
+	{ .utf8name = "clearGroups", .method = js_clear_groups },
 };
 
 #define CONSTANT(name)	{ #name, DMRING_##name }

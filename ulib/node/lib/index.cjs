@@ -7,7 +7,7 @@ const {
 	DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
 	ApplicationError,
 } = require('./errors.cjs');
-const { inject } = require('./private.cjs');
+const { inject, declarePrivateGroup, clearPrivateGroups } = require('./private.cjs');
 const { connect } = require('./ring.cjs');
 const {
 	TableError, ConditionFailed, Unavailable, OutcomeUnknown, LockLost, KeyInUse, HistoryLost,
@@ -17,7 +17,7 @@ const { openTable } = require('./table.cjs');
 /** @type {typeof import('../api.cjs')} */
 module.exports = {
 	connect, DmringError, GapError, CallError, CallNotExecuted, CallOutcomeUnknown, HandlerError,
-	ApplicationError, inject, Cache,
+	ApplicationError, inject, declarePrivateGroup, clearPrivateGroups, Cache,
 	openTable, TableError, ConditionFailed, Unavailable, OutcomeUnknown, LockLost, KeyInUse,
 	HistoryLost,
 };

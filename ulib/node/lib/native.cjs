@@ -34,6 +34,8 @@
  *   isNested: number) => Result} fail
  * @property {(h: Handle, timeout: number) => Result} drain
  * @property {(name: string, fault: number) => Result} inject
+ * @property {(name: string, service: string, topic: Topic, flags: number) => Result} declareGroup
+ * @property {(name: string) => Result} clearGroups
  *
  * @typedef {'NO_ECHO' | 'SEND_ONLY' | 'LOSSY' | 'KERNEL' | 'PROCESS' | 'PREFIX' |
  *   'STATE_ATTACHED' | `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' |

@@ -13,7 +13,7 @@ from dmring import unsupported  # noqa: F401; it may replace the extension, so i
 from dmring.base import Sender
 from dmring.call_errors import (ApplicationError, CallError, CallNotExecuted, CallOutcomeUnknown,
                                 HandlerError)
-from dmring.private import inject
+from dmring.private import clear_private_groups, declare_private_group, inject
 from dmring.ring import Event, Kind, Message, Request, Ring, Subscription, connect
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
@@ -22,6 +22,7 @@ __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "
 __all__ += ["CallError", "CallNotExecuted", "CallOutcomeUnknown", "HandlerError", "Request",
             "Subscription", "KeyInUse", "ApplicationError", "Sender", "inject"]
 _TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
+__all__ += ["clear_private_groups", "declare_private_group"]
 __all__ += ["Cache", "CacheStats"]
 
 if TYPE_CHECKING:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Private rings: their faults, and the switch with which dmring.testing makes all rings private."""
+"""Private rings: their faults and groups, and the switch that makes all rings private."""
 from __future__ import annotations
 
 import errno
@@ -9,7 +9,7 @@ from typing import Any, Callable, Literal, Optional
 
 from dmring import unsupported
 from dmring._lib import lib
-from dmring.base import check, encode_name
+from dmring.base import Topic, check, encode_name
 
 # A member's queue holds as much as the default log of a real ring.
 QUEUE_BYTES = 16 << 20
@@ -24,6 +24,7 @@ on_open: Optional[Callable[[Any], None]] = None     # gets each new Ring and aio
 tables: dict[str, Any] = {}     # a Resource for each table, which replaces its keepers
 threads: weakref.WeakSet[threading.Thread] = weakref.WeakSet()  # have outlived the private rings
 faulty: set[str] = set()        # the rings into which inject() has put a fault
+grouped: set[str] = set()       # the rings that have queue groups
 
 
 def inject(ring: str, fault: Fault) -> None:
@@ -39,6 +40,25 @@ def inject(ring: str, fault: Fault) -> None:
 
     check(lib.dmring_inject(encode_name(ring), FAULTS[fault]))
     faulty.add(ring)
+
+
+def declare_private_group(ring: str, service: str, topic: Topic, *, prefix: bool = False) -> None:
+    """Give a private ring a queue group, like a "group" line in dmring.conf. Any thread may call it.
+
+    Each message with the topic becomes one job for the service; with prefix=True, each message
+    whose topic starts with it. The fixture dmring_ring removes the group after the test."""
+    unsupported.check()
+    text = topic.encode() if isinstance(topic, str) else bytes(memoryview(topic))
+
+    check(lib.dmring_declare_group(encode_name(ring), encode_name(service), text, len(text),
+                                   lib.DMRING_PREFIX if prefix else 0))
+    grouped.add(ring)
+
+
+def clear_private_groups() -> None:
+    """Remove the queue groups of all private rings, and discard their waiting jobs"""
+    while grouped:
+        lib.dmring_clear_groups(encode_name(grouped.pop()))
 
 
 def end_faults() -> None:

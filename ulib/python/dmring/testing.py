@@ -231,8 +231,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def dmring_ring(pytestconfig: pytest.Config) -> Iterator[str]:
     """The name of a private ring. During the test, every other name is a private ring too.
 
-    Caches and tables start empty. Connections that the test leaves open are closed, and the
-    faults of dmring.inject() end."""
+    Caches and tables start empty. Connections that the test leaves open are closed. Its queue
+    groups and the faults of dmring.inject() end."""
     rings, isolation = _runs[pytestconfig]
     isolation.prepare_test()    # the test may have called getfixturevalue()
     earlier = weakref.WeakSet(rings.members)
@@ -244,6 +244,7 @@ def dmring_ring(pytestconfig: pytest.Config) -> Iterator[str]:
     for member in list(rings.members - earlier):
         with suppress(ConnectionResetError):    # jobs are dropped with their servers
             member.close()
+    private.clear_private_groups()
 
 
 @pytest.fixture(autouse=True)
