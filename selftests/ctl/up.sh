@@ -91,7 +91,7 @@ LC_ALL=C odd 'ring zw\xf6lf' '"zw.lf".*invalid UTF-8'
 odd '\x1b[1mring one' '"[?].1mring".*invisible.*U\+001B'
 odd "ring one $(seq -s ' ' 70)" 'more than 64 words'
 odd 'ring three slots' '"slots" needs a value'
-odd 'rang three' 'unknown keyword "rang".*ring, peer, reserve, table or end'
+odd 'rang three' 'unknown keyword "rang".*ring, peer, reserve, group, table or end'
 printf 'ring one\nring t\0wo\n' > nul
 refused 1 '^ringctl: nul:2: .*NUL byte' ringctl up -n nul
 printf 'ring one\n# two\rring two\n' > mixed
