@@ -136,7 +136,7 @@ holds() {
 }
 
 # bench.sh is a suite of its own.
-files=({errors,rings,messages,requests,topics,headers,streams}.sh)
+files=({errors,rings,messages,requests,topics,groups,headers,streams}.sh)
 for source in "${files[@]/#/$here/}" "$here/bench.sh" ctl/ringctl.bash; do
 	# shellcheck source=/dev/null
 	. "$source"

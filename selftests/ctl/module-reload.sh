@@ -35,6 +35,7 @@ expect_progress() { eventually 60 has_lines $(($(grep -c confirmed "$tmp/$1") + 
 settings() {
 	on 1 ringctl ring show r | grep -E '^ring |^\s+(log|owner) '
 	on 1 ringctl service reserved
+	on 1 ringctl group show
 	on 1 ringctl container show
 	cat $parameters/user_memory_mib
 }
@@ -45,6 +46,7 @@ t_restores() {
 	start
 	must on 1 ringctl ring add r log 2M slow block mode 0660 owner 0 group 33
 	must on 1 ringctl service reserve r secret user 1000
+	must on 1 ringctl group add r billing prefix orders. topic refund
 	must on 1 ringctl container add netns h2
 	echo 77 >$parameters/user_memory_mib
 	echo 'options dmring userns_max_rings=5' >$options
@@ -238,11 +240,13 @@ t_cluster() {
 	start
 	start_cluster
 	must on 1 ringctl service reserve v secret user 1000
+	must on 1 ringctl group add v billing topic refund
 	refused 1 'cannot stop ringd' ctl 1 module reload
 
 	succeeds reload_host
 	succeeds was_reloaded
 	matches 'the reserved names' secret "$(on 1 ringctl service reserved v)"
+	matches 'the queue groups' billing "$(on 1 ringctl group show v)"
 	for h in 1 2 3; do
 		expect_progress ledger$h
 		kill_member USR1 ledger$h

@@ -192,6 +192,16 @@ t_failover() {
 	succeeds is_clean
 }
 
+about[groups]='a cluster declares queue groups on all hosts, and a restarted host has them again'
+t_groups() {
+	refused 2 'wildcard' "$host" cluster 1 --group billing topic 'orders.*'
+	refused 2 'expected "topic TOPIC"' "$host" cluster 1 --group billing -- true
+	refused 0 '^fleet +billing +file +true +orders\.;fleet +billing +file +false +-a b;fleet +all +file +true *$' \
+		"$host" cluster 3 --group billing prefix orders. topic '-a b' --group all prefix '' -- sh -ec \
+		'dmring-host kill 3; dmring-host start 3; dmring-host on 3 ringctl host ready timeout 60 >/dev/null
+		dmring-host on 3 ringctl group show | sed 1d | paste -sd";"'
+}
+
 about[prompt]='two clusters run at once, and one obeys its prompt'
 t_prompt() {
 	local input other
