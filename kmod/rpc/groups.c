@@ -173,32 +173,14 @@ static bool append_bytes(struct dmring_stored *s, const char *bytes, u32 len)
 	return append(s, (struct dmring_source){ .base = (const u8 *)bytes, .mask = U64_MAX }, len);
 }
 
-/* Write the header for @topic to @line, of DMRING_GROUP_HEADER_MAX bytes. Returns its length. */
-static u32 format_header(char *line, const struct topic *topic)
-{
-	u32 len = sizeof(DMRING_GROUP_HEADER) - 1, i;
-
-	memcpy(line, DMRING_GROUP_HEADER, len);
-	for (i = 0; i < topic->len; i++) {
-		u8 byte = topic->bytes[i];
-
-		if (byte > ' ' && byte < 0x7f && byte != '%')
-			line[len++] = byte;
-		else
-			len += snprintf(line + len, sizeof("%XX"), "%%%02X", byte);
-	}
-
-	line[len++] = '\n';
-	return len;
-}
-
 /* Headers are lines of text that are padded with NUL, so the topic's line can precede them. */
 static struct dmring_stored *store(struct dmring_member *m, const char *service,
 				   const struct message *msg)
 {
 	static const char padding[DMRING_ALIGN];
 	char *line = m->ring->rpc->queue.topic_header;
-	u32 line_len = format_header(line, &msg->topic), added = ALIGN(line_len, DMRING_ALIGN);
+	u32 line_len = dmring_topic_line(line, msg->topic.bytes, msg->topic.len);
+	u32 added = ALIGN(line_len, DMRING_ALIGN);
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_delivery d = {
 		.name = service, .payload.ident = dmring_ring_ident(m->ring, &ident),

@@ -20,11 +20,8 @@
 #define DMRING_SERVICE_BUCKETS	512U
 #define DMRING_LANE_BUCKETS	64U
 
-/* The first header of a queue group's job. Its value is the topic. */
-#define DMRING_GROUP_HEADER	"dmring-topic: "
-/* That header makes a job at most so much longer than its message (bytes). */
-#define DMRING_GROUP_HEADER_MAX \
-	ALIGN(sizeof(DMRING_GROUP_HEADER) + 3 * DMRING_TOPIC_MAX, DMRING_ALIGN)
+/* What the job of a queue group has beyond its message (bytes) */
+#define DMRING_GROUP_HEADER_MAX	ALIGN(DMRING_TOPIC_LINE_MAX, DMRING_ALIGN)
 
 #define DMRING_LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)	/* between checks of busy servers */
 
