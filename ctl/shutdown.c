@@ -50,7 +50,7 @@ static int announce_on(const char *name)
 
 	if (client_attach(&r, name, DMRING_SEND_ONLY | DMRING_CALLS))
 		return STATUS_FAILED;
-	ret = dmring_offer(r, DMRING_SERVICE_SHUTDOWN, NULL);
+	ret = dmring_offer_start(r, DMRING_SERVICE_SHUTDOWN, NULL);
 	return ret ? client_rejected("announcing the shutdown", ret) : STATUS_OK;
 }
 

@@ -119,6 +119,7 @@ struct record {
  * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
  *
  * @offer: offer @service and set *handle, or (with @end) withdraw it
+ * @offers_known: see dmring_offers_known_fn
  * @request: accept a request; the caller still has to call @submit
  * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other
  * @reply: accept a reply; the caller still has to call @submit
@@ -184,6 +185,7 @@ struct dmring_ops {
 	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 
 	int (*offer)(struct dmring *r, const char *service, bool end, __u32 *handle);
+	int (*offers_known)(struct dmring *r, __u64 *mark);
 	int (*request)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		       size_t len);
 	__u32 queue_flags;

@@ -124,6 +124,15 @@ struct dmring_drops {
 	u64 count[2];			/* in that period, and in the one before */
 };
 
+/* The new services that other hosts may not know yet; see announce.c. Protected by ring->lock. */
+struct dmring_announcing {
+	bool is_pending;		/* there are some */
+	bool is_repeat;			/* the round is in its second half */
+	u64 made;			/* counts the new services */
+	u64 covered;			/* @made when the round began */
+	u64 no;				/* the round waits for the record before this one, or 0 */
+};
+
 /* The state of dmring_call_random() */
 struct dmring_call_numbers {
 	siphash_key_t key;		/* is replaced whenever @count is 0 */
@@ -138,6 +147,7 @@ struct dmring_rpc {
 	u64 serial;			/* of the newest service or offer */
 	u32 names;			/* the length of @services */
 	struct list_head dirty_services;	/* changed since their last announcement */
+	struct dmring_announcing announcing;
 	struct list_head waiting;	/* members whose request waits for something else */
 	struct list_head table_waiters;	/* members that wait for a call entry or a quota */
 	struct list_head timed;		/* members that wait for log space, or for the queue */

@@ -170,6 +170,8 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	list_add_tail(&offer->member_node, &m->rpc.offers);
 	show_ident(m);
 	service_changed(m->ring, s);
+	if (s->members == 1)
+		dmring_announce_new(m->ring);
 	dmring_rpc_retry(m->ring);
 	return 0;
 }
@@ -430,6 +432,15 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 	}
 	rpc->busy_at = busy ? now + DMRING_LOAD_INTERVAL_NS : U64_MAX;
 	return rpc->busy_at;
+}
+
+bool dmring_services_repeat_one(struct dmring_ring *ring)
+{
+	struct dmring_service *service = dmring_services_from(ring, 0);
+
+	if (service)
+		service_changed(ring, service);
+	return service;
 }
 
 struct dmring_service *dmring_services_due(struct dmring_ring *ring)

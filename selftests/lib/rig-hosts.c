@@ -14,6 +14,7 @@
 #define PORT_IFINDEX	100
 
 static int namespaces[1 + RIG_HOSTS_MAX];
+static bool uses_wire;
 
 static int keep_namespace(unsigned int entry)
 {
@@ -56,6 +57,38 @@ int rig_bridge_add(const int *netns, unsigned int count, int ifindex)
 	return pclose(ip) ? -EIO : 0;
 }
 
+void rig_hosts_use_wire(void)
+{
+	uses_wire = true;
+}
+
+int rig_hosts_wire(const char *arguments)
+{
+	int err = rig_host_enter(SWITCH);
+	char command[128];
+
+	if (err)
+		return err;
+
+	snprintf(command, sizeof(command), "selftests/harness/wire/wire %s", arguments);
+	return system(command) ? -EIO : 0;
+}
+
+static int add_wire(unsigned int count)
+{
+	FILE *ip = popen("ip -batch -", "w");
+
+	if (!ip)
+		return -errno;
+
+	for (unsigned int node = 1; node <= count; node++) {
+		fprintf(ip, "link add p%u index %u up type veth ", node, PORT_IFINDEX + node);
+		fprintf(ip, "peer name eth0 index %d netns /proc/%d/fd/%d\n", HOST_IFINDEX,
+			getpid(), namespaces[node]);
+	}
+	return pclose(ip) ? -EIO : rig_hosts_wire("start 1");
+}
+
 static int add_switch(unsigned int count)
 {
 	int err;
@@ -67,7 +100,7 @@ static int add_switch(unsigned int count)
 	if (err)
 		return err;
 
-	return rig_bridge_add(namespaces + 1, count, HOST_IFINDEX);
+	return uses_wire ? add_wire(count) : rig_bridge_add(namespaces + 1, count, HOST_IFINDEX);
 }
 
 static int add_address(unsigned int node)

@@ -21,6 +21,14 @@ int rig_hosts_connect(const char *ring, unsigned int count);
 /* Creates @count hosts with @ring, and connects them. It chooses the node IDs and the port. */
 int rig_hosts_start(const char *ring, unsigned int count, struct rig_conf conf);
 
+/*
+ * Makes the next ring's switch harness/wire, with a delay of 1 ms. The test must run at the top of
+ * the tree, and end with rig_hosts_wire("stop").
+ */
+void rig_hosts_use_wire(void);
+/* Enters the switch, and runs wire with @arguments. */
+int rig_hosts_wire(const char *arguments);
+
 /* Creates a bridge in the caller's namespace, and a device eth0 with @ifindex in each of @netns. */
 int rig_bridge_add(const int *netns, unsigned int count, int ifindex);
 

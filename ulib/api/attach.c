@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "../announce.h"
 #include "api.h"
 
 /* Offer all services, or detach again. Detaching can itself fail with -ENOMEM. */
@@ -13,9 +14,12 @@ static int offer_all(struct dmring **r, const char *const *services)
 	int ret = 0, err;
 
 	for (; !ret && services && *services; services++)
-		ret = dmring_offer(*r, *services, NULL);
+		ret = dmring_offer_start(*r, *services, NULL);
+	if (!ret && services)
+		dmring_finish_offers(*r, (*r)->ops->offers_known, 0);
 	if (!ret)
 		return 0;
+
 	snprintf(why, sizeof(why), "%s", dmring_why());
 	err = (*r)->ops->free(*r, false);
 	if (err)

@@ -2,6 +2,7 @@
 /*
  * libdmring: offering services, and replying to their requests
  */
+#include "../announce.h"
 #include "../failure.h"
 #include "api.h"
 
@@ -16,11 +17,31 @@ static int offer(struct dmring *r, const char *service, bool end, __u32 *handle)
 				  r->ops->offer(r, name, end, handle);
 }
 
-int dmring_offer(struct dmring *r, const char *service, __u32 *handle)
+int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle)
 {
 	__u32 unused;
 
 	return offer(r, service, false, handle ? handle : &unused);
+}
+
+static int offers_known(struct dmring *r, __u64 *mark)
+{
+	return is_connection(r) ? dmring_connection_offers_known(r, mark) :
+				  r->ops->offers_known(r, mark);
+}
+
+int dmring_offer_wait(struct dmring *r, int timeout_ms)
+{
+	return dmring_api_enter(r) ?: dmring_await_offers(r, offers_known, deadline_in(timeout_ms));
+}
+
+int dmring_offer(struct dmring *r, const char *service, __u32 *handle)
+{
+	int ret = dmring_offer_start(r, service, handle);
+
+	if (!ret)
+		dmring_finish_offers(r, offers_known, 0);
+	return ret;
 }
 
 int dmring_withdraw(struct dmring *r, const char *service)

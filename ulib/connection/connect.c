@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "../announce.h"
 #include "../arguments.h"
 #include "alarm.h"
 #include "background.h"
@@ -226,6 +227,7 @@ static int await_ring(struct connection *c, int timeout_ms)
 int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts *opts,
 		   int timeout_ms)
 {
+	__u64 deadline = deadline_in(timeout_ms);
 	struct connection *c;
 	struct dmring_opts o;
 	int ret;
@@ -253,6 +255,8 @@ int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts
 	if (ret)
 		return give_up(c, ret);
 
+	if (o.services)
+		dmring_finish_offers(&c->r, dmring_connection_offers_known, deadline);
 	*r = &c->r;
 	return 0;
 }

@@ -97,6 +97,7 @@ void dmring_connection_set_aside(struct dmring *r, __u64 cap);
 int dmring_connection_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark);
 /* -ECONNRESET: an earlier member has sent message @first. */
 int dmring_connection_excluded_until(struct dmring *r, __u64 first, __u64 *until);
+int dmring_connection_offers_known(struct dmring *r, __u64 *mark);
 
 /* connect.c */
 /* Wait until the dispatch thread has finished a drain. Returns its deadline (ns), or 0 for none. */

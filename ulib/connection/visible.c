@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: whether a connection has read all confirmed messages, although its member can change
+ * libdmring: whether a connection has read all confirmed messages, and whether all hosts know its
+ * services, although its member can change
  */
 #include "../kernel/cursor.h"
 #include "backlog.h"
@@ -59,4 +60,18 @@ int dmring_connection_excluded_until(struct dmring *r, __u64 first, __u64 *until
 	struct connection *c = lock_connection(r);
 
 	return unlock_with(c, excluded_until(c, first, until));
+}
+
+int dmring_connection_offers_known(struct dmring *r, __u64 *mark)
+{
+	struct connection *c = lock_connection(r);
+	int ret = -ENOTCONN;
+
+	if (c->member && !c->settings.is_deferring)
+		ret = c->ops->offers_known(c->member, mark);
+	if (ret == -ENOTCONN && !has_ended(c))
+		ret = dmring_fail(-ENOLINK, "the services are offered when the ring is available");
+	else if (ret == -ENOTCONN)
+		ret = dmring_fail(ret, "%s", c->why);
+	return unlock_with(c, ret);
 }

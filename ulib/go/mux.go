@@ -369,6 +369,10 @@ func (m *mux) flush(id uint64, since muxPosition) (bool, *Error) {
 	return m.check(C.dmring_mux_flush(m.c, C.__u64(id), (*C.struct_dmring_mux_mark)(&since)))
 }
 
+func (m *mux) awaitOffers(id uint64) (bool, *Error) {
+	return m.check(C.dmring_mux_offer_wait(m.c, C.__u64(id)))
+}
+
 // call has no deadline if that is zero.
 func (m *mux) call(id uint64, service string, data []byte, o sendOptions,
 	deadline time.Time) (bool, *Error) {

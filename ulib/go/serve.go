@@ -47,6 +47,9 @@ type service struct {
 // Serve offers a service, whose name is 1 to 127 printable bytes, and returns. Its handlers run
 // concurrently; see [MaxConcurrent]. The context has no effect after Serve has returned.
 //
+// Callers on all hosts then find the service. Serve waits a lap of the ring for that, which
+// concurrent calls share. In an outage, it returns without an error after at most 2 s.
+//
 // If the connection already offers the service, the error matches [syscall.EEXIST].
 func (c *Conn) Serve(ctx context.Context, name string, handler Handler,
 	options ...ServeOption) error {
@@ -61,7 +64,7 @@ func (c *Conn) Serve(ctx context.Context, name string, handler Handler,
 		return (&Error{Errno: syscall.EINVAL, Text: "the handler is nil"}).in("serve", name)
 	}
 
-	return interruptible(ctx, func(deliver func(*Error) bool) {
+	err := interruptible(ctx, func(deliver func(*Error) bool) {
 		c.offering.Lock()
 		defer c.offering.Unlock()
 
@@ -70,7 +73,26 @@ func (c *Conn) Serve(ctx context.Context, name string, handler Handler,
 			// After an error, the connection has ended, and the offer with it.
 			_ = c.withdraw(name)
 		}
-	}).in("serve", name)
+	})
+	if err == nil {
+		err = c.awaitOffer(ctx, name)
+	}
+	return err.in("serve", name)
+}
+
+// awaitOffer waits until all hosts know the service. If ctx ends first, it withdraws the service.
+func (c *Conn) awaitOffer(ctx context.Context, name string) *Error {
+	err := c.perform(ctx, func(id uint64) (bool, *Error) { return c.mux.awaitOffers(id) })
+	if err == nil {
+		return nil
+	}
+
+	grace, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+	defer cancel()
+
+	// After an error, the withdrawal goes on, or the connection has ended and the offer with it.
+	_ = c.Withdraw(grace, name)
+	return err
 }
 
 // Withdraw ends the offer of a service. Requests that have arrived are still handled. If ctx ends

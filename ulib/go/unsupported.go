@@ -60,6 +60,7 @@ type mux struct {
 	linger      func(time.Duration) *Error
 	close       func() *Error
 	setOffer    func(string, bool, int) *Error
+	awaitOffers func(uint64) (bool, *Error)
 	hasService  func(string) bool
 	pollable    func() (*os.File, error)
 	hasQuorum   func() bool

@@ -374,6 +374,9 @@ int dmring_service_name(const char *name, char out[DMRING_NAME_SIZE]);
  * in the stream as DMRING_REC_REQUEST. *@handle receives the number that they carry in
  * dmring_msg.service; @handle may be NULL.
  *
+ * It ends with dmring_offer_wait(), so callers on all hosts find the service when it has returned.
+ * A failure of that wait is no error, because the service is offered nevertheless.
+ *
  * -EINVAL, -ENAMETOOLONG  invalid name
  * -EEXIST      this member already offers the service
  * -EACCES      no read permission on the ring, or the name is reserved for another user
@@ -382,6 +385,20 @@ int dmring_service_name(const char *name, char out[DMRING_NAME_SIZE]);
  * -ENOTCONN    detached
  */
 int dmring_offer(struct dmring *r, const char *service, __u32 *handle);
+
+/* [any] dmring_offer() without that wait, for event loops and for many services. */
+int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle);
+
+/* [any] Wait until callers on all hosts find the services that were offered so far. That takes a
+ * lap of the ring, and no time if the ring has no other host. After an error, they find the
+ * services as soon as the ring works again.
+ *
+ * -EAGAIN     @timeout_ms has passed
+ * -ETIMEDOUT  the ring has made no progress for DMRING_OFFER_WAIT_MS
+ * -ENOLINK    the host has no quorum, or a connection has no ring
+ * -ENOTCONN   detached
+ */
+int dmring_offer_wait(struct dmring *r, int timeout_ms);
 
 /* [any] Stop serving @service. Requests that have arrived still need a reply. -ENOENT: this member
  * does not offer the service.

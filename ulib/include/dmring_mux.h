@@ -226,9 +226,9 @@ void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
 /* The same with -ETIMEDOUT, for a timeout of the binding. The result names the cause. */
 void dmring_mux_expire(struct dmring_mux *mux, __u64 id);
 
-/* [blocks] dmring_offer() and dmring_withdraw(). Any threads may call these two, even while another
- * one uses @mux. Requests can arrive before the former returns, and after the latter has returned.
- * dmring_why() has the error message.
+/* [blocks] dmring_offer_start() and dmring_withdraw(). Any threads may call these two, even while
+ * another one uses @mux. Requests can arrive before the former returns, and after the latter has
+ * returned. dmring_why() has the error message.
  */
 int dmring_mux_offer(struct dmring_mux *mux, const char *service) DMRING_MUST_CHECK;
 int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
@@ -241,6 +241,9 @@ int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
  */
 int dmring_mux_offer_with(struct dmring_mux *mux, const char *service,
 			  size_t max_requests) DMRING_MUST_CHECK;
+
+/* Operation @id: dmring_offer_wait(). As in dmring_offer(), a failure of that wait is no error. */
+int dmring_mux_offer_wait(struct dmring_mux *mux, __u64 id) DMRING_MUST_CHECK;
 
 /* Return 1 if @service is offered, or had unread requests at the last withdrawal of any service.
  * After 0, no later dmring_mux_read() has a request for it, so the binding can free its handler.

@@ -169,6 +169,7 @@ const struct dmring_ops dmring_kernel_ops = {
 	.subscribe = dmring_member_subscribe,
 
 	.offer = dmring_member_offer,
+	.offers_known = dmring_member_offers_known,
 	.request = dmring_member_request,
 	.queue_flags = DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE,
 	.reply = dmring_member_reply,

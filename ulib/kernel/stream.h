@@ -255,6 +255,7 @@ int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_s
 /* The operations of visible.c */
 int dmring_member_caught_up(struct dmring *r, const void *topic, size_t len, __u64 *mark);
 __u64 dmring_member_excluded_until(struct dmring *r);
+int dmring_member_offers_known(struct dmring *r, __u64 *mark);
 
 /* confirm.c: whether the ioctl of k->late_send has ended. Its failure counts as a loss. */
 bool dmring_member_settle(struct dmring_member *k) __attribute((cold));

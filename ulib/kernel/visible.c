@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: whether a subscriber of a kernel ring has read all confirmed messages
+ * libdmring: whether a subscriber of a kernel ring has read all confirmed messages, and whether all
+ * hosts know its services
  *
  * A message is confirmed when all hosts of the sender's view have it in their logs. A subscriber
  * can still lack it for three reasons, which are checked in this order:
@@ -96,4 +97,25 @@ __u64 dmring_member_excluded_until(struct dmring *r)
 	if (until <= now - k->s.kernel->boottime_offset)
 		return 0;
 	return until + k->s.kernel->boottime_offset;
+}
+
+/* A module or daemon of release 1.4 counts no offers. A new ring counts from the start. */
+int dmring_member_offers_known(struct dmring *r, __u64 *mark)
+{
+	struct dmring_member *k = dmring_member(r);
+	const struct dmring_group_page *group = k->s.group;
+	/* Pairs with dmring_announce_new() in the kernel. */
+	__u64 made = load_acquire(&group->offers_made);
+	struct dmring_quorum quorum;
+	int ret;
+
+	*mark = earlier(*mark, made);
+	ret = dmring_member_quorum(r, &quorum);
+	if (ret || load_relaxed(&group->offers_known) >= MIN(*mark, made))
+		return ret;
+
+	if (boottime_ns() - k->s.kernel->boottime_offset < load_relaxed(&group->offers_until))
+		return -EAGAIN;
+	return dmring_fail(-ETIMEDOUT,
+			   "other hosts may not know the services: a host or a link does not answer");
 }

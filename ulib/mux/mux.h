@@ -99,6 +99,7 @@ enum line {
 	LINE_CONFIRMS,
 	LINE_UNSENT_CALLS,	/* they follow a subscription */
 	LINE_CALLS,
+	LINE_OFFERS,		/* waits until all hosts know the services */
 	LINES
 };
 

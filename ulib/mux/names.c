@@ -87,7 +87,7 @@ static int add_service(struct dmring_mux *m, const char *service, unsigned int l
 	snprintf(all->offering.name, sizeof(all->offering.name), "%s", service);
 	pthread_mutex_unlock(&all->lock);
 
-	ret = dmring_offer(m->r, service, &number);
+	ret = dmring_offer_start(m->r, service, &number);
 	if (ret)
 		return ret;
 

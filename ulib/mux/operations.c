@@ -7,6 +7,7 @@
 #include <search.h>
 #include <stdio.h>
 
+#include "../announce.h"
 #include "../connection/entry.h"
 #include "operations.h"
 #include "output.h"
@@ -25,6 +26,7 @@
  * @call: the call, once it has begun
  * @is_flush: it has no message. It fails if there are more than @one_way_losses
  * @first: with @last, the numbers of the messages to confirm
+ * @began: in LINE_OFFERS: when it began to wait (ns). @last is then its mark
  * @copy: the memory of @name, @data and @headers
  */
 struct operation {
@@ -46,6 +48,7 @@ struct operation {
 	__u64 one_way_losses;
 	__u64 first;
 	__u64 last;
+	__u64 began;
 	char copy[];
 };
 
@@ -338,6 +341,39 @@ static bool retry_confirms(struct dmring_mux *m)
 }
 
 /*
+ * Offers
+ */
+
+/* A wait that has failed is over too, because the services stay offered. */
+static bool must_await_offers(struct dmring_mux *m, struct operation *op, __u64 now)
+{
+	if (dmring_connection_offers_known(m->r, &op->last) != -EAGAIN)
+		return false;
+
+	dmring_mux_wake_at(m, dmring_next_offer_look(op->began, now));
+	return true;
+}
+
+int dmring_mux_offer_wait(struct dmring_mux *mux, __u64 id)
+{
+	struct operation op = { .id = id, .line = LINE_OFFERS, .began = now_ns() };
+	int ret = admit(mux, &op);
+
+	if (!ret && must_await_offers(mux, &op, op.began))
+		ret = keep(mux, &op) ? DMRING_MUX_PENDING : no_memory();
+	return dmring_mux_result(mux, ret);
+}
+
+/* They end in their order. */
+static void retry_offers(struct dmring_mux *m, __u64 now)
+{
+	struct operation *op;
+
+	while ((op = first_in(m, LINE_OFFERS)) && !must_await_offers(m, op, now))
+		finish(m, op, 0, "");
+}
+
+/*
  * Calls
  */
 
@@ -475,6 +511,8 @@ static int timed_out(struct dmring_mux *m, const struct operation *op)
 		return dmring_connection_timed_out(m->r, UNCONFIRMED_TEXT);
 	if (op->line == LINE_CALLS)
 		return dmring_connection_call_timed_out(op->call);
+	if (op->line == LINE_OFFERS)
+		return dmring_fail(-ETIMEDOUT, "other hosts do not know the services yet");
 	if (op->line == LINE_CHANGES)
 		return dmring_fail(-ETIMEDOUT,
 				   "the subscription is not in effect yet; dmring-host may be stopped");
@@ -515,6 +553,7 @@ bool dmring_mux_retry_operations(struct dmring_mux *m, __u64 now)
 	bool needs_space = retry_messages(m);
 
 	retry_calls(m, now);
+	retry_offers(m, now);
 	return retry_confirms(m) || needs_space;
 }
 

@@ -209,6 +209,9 @@ export interface Ring extends EventEmitter<RingEvents>, AsyncDisposable {
 	/** Rejects with a CallError. The server sees `timeout` as its deadline. */
 	call(service: string, data?: Data, options?: CallOptions): Promise<Payload>;
 	/**
+	 * Resolves when callers on all hosts find the service, whose name has up to 127 bytes. That
+	 * takes a lap of the ring, which concurrent calls share.
+	 *
 	 * Handlers run concurrently. For an expected answer, throw an ApplicationError. Any other
 	 * exception is logged, and the caller gets a HandlerError.
 	 */

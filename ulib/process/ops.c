@@ -135,6 +135,11 @@ static __u64 process_excluded_until(struct dmring *r)
 	return 0;
 }
 
+static int process_offers_known(struct dmring *r, __u64 *mark)
+{
+	return 0;
+}
+
 static int process_resign(struct dmring *r)
 {
 	return dmring_fail(-EOPNOTSUPP, "a ring of scope process has no proxy");
@@ -211,6 +216,7 @@ const struct dmring_ops dmring_process_ops = {
 	.subscribe = dmring_process_subscribe,
 
 	.offer = process_offer,
+	.offers_known = process_offers_known,
 	.request = dmring_process_request,
 	.reply = dmring_process_reply,
 	.set_calling = process_set_calling,

@@ -101,7 +101,8 @@ int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, c
                         size_t len, int timeout_ms, const char *headers);
 int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
 int dmring_wake(struct dmring *r);
-int dmring_offer(struct dmring *r, const char *service, uint32_t *handle);
+int dmring_offer_start(struct dmring *r, const char *service, uint32_t *handle);
+int dmring_offer_wait(struct dmring *r, int timeout_ms);
 int dmring_withdraw(struct dmring *r, const char *service);
 struct dmring_result *dmring_call_begin_with(struct dmring *r, const char *service,
                                              const void *data, size_t len, uint64_t cookie,

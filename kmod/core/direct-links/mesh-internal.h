@@ -29,9 +29,6 @@ static inline bool dmring_mesh_may_link(const struct dmring_mesh *m)
 	       m->core->sizes.final;
 }
 
-/* Does every host have this ring record, and know its position? */
-bool dmring_mesh_is_settled(const struct dmring_mesh *m, u64 no);
-
 /* mesh-links.c: make @link the link of @peer. @dead_ms: the peer's dead timeout. */
 void dmring_mesh_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, void *link, u64 now,
 		    u32 dead_ms);

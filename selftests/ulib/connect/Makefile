@@ -2,10 +2,10 @@
 #
 # Tests of dmring_connect(). "members" runs on both platforms. "restarts" stops and kills a daemon
 # of its own. "peer" is a program for selftests/system/chaos and deploys.sh. "ledger" and "idle" are
-# for reloads of the module. "stats" tests the statistics of services on two hosts, and
-# "visible" the functions for caches on three.
+# for reloads of the module. "stats" tests the statistics of services on two hosts,
+# "visible" the functions for caches on three, and "offers" when other hosts find a new service.
 
-PROGS := members restarts peer ledger idle stats visible
+PROGS := members restarts peer ledger idle stats visible offers
 SANITIZED_PROGS := restarts-thread members-address
 OTHER_FILES := $(SANITIZED_PROGS) embedded.so
 include ../../lib/programs.mk
@@ -14,6 +14,7 @@ members: acks.o batches.o calls.o event-loop.o failures.o forks.o drains.o heade
 	lag.o loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
 restarts: cache.o changes.o linger.o plugins.o prefetch.o races.o timeouts.o helpers.o \
 	| embedded.so
+offers: helpers.o
 stats visible: helpers.o $(TOP)/common/libdmcommon.a
 stats visible: override LDLIBS += -ljson-c
 

@@ -29,7 +29,7 @@ static int offer_logs(struct member *m)
 {
 	g_autofree char *name = g_strdup_printf(LOG_RPC_SERVICE, agent_ctx.holder.node);
 
-	return dmring_offer(m->r, name, NULL);
+	return dmring_offer_start(m->r, name, NULL);
 }
 
 /* Any member and any client of a gateway can read these. Other fields are for "ringctl run". */
@@ -103,7 +103,7 @@ static int on_status_request(struct member *m, const struct dmring_msg *msg)
 
 static int offer_status(struct member *m)
 {
-	return dmring_offer(m->r, SERVICE_OF_FUNCTIONS, NULL);
+	return dmring_offer_start(m->r, SERVICE_OF_FUNCTIONS, NULL);
 }
 
 void serve_start(void)

@@ -52,7 +52,7 @@ static int on_request(struct member *m, const struct dmring_msg *msg)
 /* Only one user at a time can offer a name. The ringapps of other users retry until it is free. */
 static int offer_name(void)
 {
-	int err = dmring_offer(member.r, name, NULL);
+	int err = dmring_offer_start(member.r, name, NULL);
 
 	if (err != -EACCES)
 		return err;

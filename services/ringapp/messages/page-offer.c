@@ -13,6 +13,9 @@
 
 /* All pages together may offer this many names. They count towards the limit of the host. */
 #define NAMES_MAX	16
+/* An offer is answered when all hosts know it. Other offers could prolong that wait for ever. */
+#define LOOK_S		0.002
+#define WAIT_MAX_S	2
 
 struct offer {
 	char service[DMRING_NAME_SIZE];
@@ -21,7 +24,8 @@ struct offer {
 	bool offered;		/* false while only the notice is offered */
 	__u32 handle;
 	struct page_copies waiting;	/* of the "offer" command */
-	struct ev_timer notice;
+	struct ev_timer notice;	/* before the offer, and then between looks */
+	double offered_at;
 };
 
 /* A name that pages of this gateway offer */
@@ -96,7 +100,7 @@ static int set_notice(const struct offer *o, bool wanted)
 	if (!service_may_speak_http(o->service))
 		return 0;
 	service_of_page(name, o->service);
-	return wanted ? dmring_offer(o->all->page->r, name, NULL) :
+	return wanted ? dmring_offer_start(o->all->page->r, name, NULL) :
 			dmring_withdraw(o->all->page->r, name);
 }
 
@@ -111,6 +115,19 @@ static int withdraw(struct offer *o)
 	return err;
 }
 
+static void on_look(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct offer *o = container_of(w, struct offer, notice);
+	struct dmring *r = o->all->page->r;
+
+	if (!r)
+		free_offer(o);
+	else if (dmring_offer_wait(r, 0) == -EAGAIN && now() < o->offered_at + WAIT_MAX_S)
+		timer_set(w, LOOK_S);
+	else
+		answer(o, 0, NULL);
+}
+
 static void on_notice(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct offer *o = container_of(w, struct offer, notice);
@@ -120,10 +137,17 @@ static void on_notice(struct ev_loop *loop, struct ev_timer *w, int events)
 		free_offer(o);
 		return;
 	}
-	err = dmring_offer(o->all->page->r, o->service, &o->handle);
+	err = dmring_offer_start(o->all->page->r, o->service, &o->handle);
+	if (!err) {
+		o->offered = true;
+		o->offered_at = now();
+		ev_set_cb(w, on_look);
+		on_look(loop, w, events);
+		return;
+	}
+
 	answer(o, err, member_strerror(err));
-	o->offered = !err;
-	if (err && withdraw(o))
+	if (withdraw(o))
 		log_err("cannot withdraw a page's notice: %s", dmring_why());
 }
 
@@ -157,7 +181,7 @@ int page_offer_add(struct page_offers *all, const char *service, __u64 cap, cons
 {
 	struct offer *o = find(all, service);
 
-	if (o && o->offered)
+	if (o && o->offered && !ev_is_active(&o->notice))
 		return 0;
 	if (o) {
 		page_copies_add(&o->waiting, all->commands, cap);

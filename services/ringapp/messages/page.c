@@ -289,7 +289,7 @@ static int on_attached(struct member *m)
 		pages = g_hash_table_new(g_int64_hash, g_int64_equal);
 		service_of_process(own_name, random_id());
 	}
-	return dmring_offer(m->r, own_name, NULL);
+	return dmring_offer_start(m->r, own_name, NULL);
 }
 
 static void end_page(void *id, void *page, void *reason)

@@ -209,7 +209,7 @@ static int on_attached(struct member *m)
 {
 	g_autofree char *status = g_strconcat(STATUS, own_service, NULL);
 
-	return dmring_offer(m->r, own_service, NULL) ?:
+	return dmring_offer_start(m->r, own_service, NULL) ?:
 	       dmring_status_set(m->r, STATE, 0, status);
 }
 

@@ -178,6 +178,6 @@ void path_report_blocked(struct member *m)
 		notice.data = m;
 	}
 	if (notice.data == m && m->r)
-		dmring_offer(m->r, SERVICE_NO_BYPASS, NULL);
+		dmring_offer_start(m->r, SERVICE_NO_BYPASS, NULL);
 	timer_set(&notice, NOTICE_S);
 }

@@ -384,7 +384,7 @@ int hub_offer(struct hub *h)
 		return 0;
 	h->id = random_id();
 	service_of_process(name, h->id);
-	err = dmring_offer(h->member->r, name, NULL);
+	err = dmring_offer_start(h->member->r, name, NULL);
 	if (err)
 		h->id = 0;
 	return err;

@@ -36,7 +36,7 @@ static int set_name(struct name *n, bool wanted)
 
 	if (n->offered == wanted || !n->text[0])
 		return 0;
-	err = wanted ? dmring_offer(offer.member.r, n->text, &n->handle) :
+	err = wanted ? dmring_offer_start(offer.member.r, n->text, &n->handle) :
 		       dmring_withdraw(offer.member.r, n->text);
 	if (!err)
 		n->offered = wanted;

@@ -231,6 +231,15 @@ static napi_value js_flush(napi_env env, napi_callback_info info)
 	return end(&args, c, ret);
 }
 
+static napi_value js_offer_wait(napi_env env, napi_callback_info info)
+{
+	struct args args;
+	struct connection *c = begin(&args, env, info);
+	__u64 id = dmring_arg_number(&args);
+
+	return end(&args, c, args.error ? 0 : dmring_mux_offer_wait(c->mux, id));
+}
+
 static napi_value js_call(napi_env env, napi_callback_info info)
 {
 	struct args args;
@@ -362,6 +371,7 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "take", .method = js_take },
 	{ .utf8name = "publish", .method = js_publish },
 	{ .utf8name = "position", .method = js_position },
+	{ .utf8name = "offerWait", .method = js_offer_wait },
 	{ .utf8name = "flush", .method = js_flush },
 	{ .utf8name = "call", .method = js_call },
 	{ .utf8name = "cancel", .method = js_cancel },

@@ -132,6 +132,17 @@ class Connection {
 			throw errorFrom(result);
 	}
 
+	/** Waits until all hosts know the services. The library limits that wait. */
+	async awaitOffers() {
+		const id = this.newId();
+		const result = this.isClosing ? 0 : native.offerWait(this.handle, id);
+
+		if (typeof result !== 'number')
+			throw errorFrom(result);
+		if (result !== 0)
+			await this.operations.wait(id, 'offering the service', {});
+	}
+
 	/**
 	 * @param {DmringError} [error] what has ended the connection
 	 * @param {number} timeout for the confirmation of what was sent

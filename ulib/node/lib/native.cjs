@@ -25,6 +25,7 @@
  * @property {(h: Handle, id: number, topic: Topic, data: Data, headers: string, flags: number)
  *   => Result} publish
  * @property {(h: Handle) => [number, number]} position
+ * @property {(h: Handle, id: number) => Result} offerWait
  * @property {(h: Handle, id: number, accepted: number, oneWayLosses: number) => Result} flush
  * @property {(h: Handle, id: number, service: string, data: Data, headers: string, flags: number,
  *   timeout: number) => Result} call

@@ -177,7 +177,8 @@ class Services {
 		const withdraw = () => this.#change(() => this.#withdraw(name, offered));
 
 		try {
-			await within(`offering the service "${name}"`, limits, offered);
+			await within(`offering the service "${name}"`, limits,
+				offered.then(() => this.connection.awaitOffers()));
 		} catch (error) {
 			// After a timeout, the offer may still succeed.
 			withdraw().catch((cause) => this.connection.error(`cannot withdraw "${name}"`, cause));

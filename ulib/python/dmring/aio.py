@@ -92,6 +92,12 @@ class Ring(Member):
         self._connection.on_quorum = partial(self._handlers.start_in_order, handler, asyncio.Lock())
 
     async def __aenter__(self) -> Ring:
+        if self._offered:
+            try:
+                await self._operations.offers_known()
+            except BaseException:
+                self._abort()
+                raise
         return self
 
     async def __aexit__(self, _: object, cause: object, *__: object) -> None:
@@ -310,15 +316,18 @@ class Ring(Member):
 
     @overload
     def serve(self, service: str, handler: Handler, *, request: Literal[False] = False,
-              max_requests: Optional[int] = None) -> None: ...
+              max_requests: Optional[int] = None) -> Awaitable[None]: ...
 
     @overload
     def serve(self, service: str, handler: RequestHandler, *, request: Literal[True],
-              max_requests: Optional[int] = None) -> None: ...
+              max_requests: Optional[int] = None) -> Awaitable[None]: ...
 
     def serve(self, service: str, handler: Union[Handler, RequestHandler], *,
-              request: bool = False, max_requests: Optional[int] = None) -> None:
+              request: bool = False, max_requests: Optional[int] = None) -> Awaitable[None]:
         """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
+
+        This host's callers find the service at once. Await the result to wait until those of all
+        hosts do. That takes a lap of the ring, which any number of services can share.
 
         With request=True, it gets a Request instead of the payload. None then leaves the answer to
         the methods of that object. Each request starts with no context variables set.
@@ -330,6 +339,7 @@ class Ring(Member):
         that is too large gives it EMSGSIZE."""
         self._handled.offer(Service(service, handler, request, max_requests))
         self._review()
+        return self._operations.offers_known()
 
     async def reply(self, request: Message, data: Data, *, headers: Headers = None) -> None:
         """Reply to a request that "async for" has returned, once"""

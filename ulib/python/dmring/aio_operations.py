@@ -117,6 +117,18 @@ class Operations:
                 lib.dmring_call_end(call)
             del ring
 
+    def offers_known(self) -> asyncio.Future[None]:
+        """Return a future for the wait until all hosts know the services. It never fails."""
+        known: asyncio.Future[None] = self._loop.create_future()
+        number = self.is_open and self._connection.mux.offer_wait(next(self._connection.ids))
+        if not number:
+            known.set_result(None)
+            return known
+
+        self.waiting[number] = self._loop.create_future()
+        self.waiting[number].add_done_callback(lambda _: known.done() or known.set_result(None))
+        return known
+
     def change(self, key: Key,
                on_failure: Optional[Callable[[], object]] = None) -> asyncio.Future[None]:
         """Make the ring agree with the Ring about the key. asyncio logs an unawaited error."""

@@ -117,7 +117,7 @@ class Member(Confirming):
         """Start serving the service. Returns the number that requests carry in Message.service."""
         connection, number = self._connection, ffi.new("uint32_t *")
         with connection.routing:    # the first request must find its way to the inbox
-            connection.check(lib.dmring_offer(self._r, encode_name(service), number))
+            connection.check(lib.dmring_offer_start(self._r, encode_name(service), number))
             connection.mux.queue_requests(number[0])
             self._offered[service], self._has_offered = number[0], True
         return int(number[0])

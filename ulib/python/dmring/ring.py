@@ -36,6 +36,7 @@ __all__ = ["Data", "Event", "Kind", "Message", "Request", "Ring", "Subscription"
            "connect"]
 
 READ_AHEAD = 256    # the most messages that a fast reader takes from the connection at once
+OFFER_SECONDS = 2   # the library's longest wait for offers; a greenlet's polls could outlast it
 
 
 def _check_handlers(*handlers: object) -> None:
@@ -65,6 +66,8 @@ class Ring(Member):
         self._is_woken = False      # for the next read of the inbox
         self._has_shown_fd = False
         self._connection.mux.attend(INBOX, True)
+        if self._offered:
+            self._await_offers()
 
     def _watch_quorum(self, handler: Callable[[bool], object]) -> None:
         def run(has_quorum: bool) -> None:
@@ -189,6 +192,8 @@ class Ring(Member):
         the payload. None then leaves the answer to the methods of that object. Each request starts
         with no context variables set.
 
+        When serve() has returned, callers on all hosts find the service.
+
         max_requests limits the handlers of this service, within the limit of connect().
 
         The client gets an ApplicationError as it is. Any other exception is logged, and the client
@@ -199,6 +204,18 @@ class Ring(Member):
         with self._connection.routing:      # the first request must find its handler
             self._handled.offer(Service(service, handler, request, max_requests), THREADS)
             self._review()
+        self._await_offers()
+
+    def offer(self, service: str) -> int:
+        number = super().offer(service)
+        self._await_offers()
+        return number
+
+    def _await_offers(self) -> None:
+        """Wait until all hosts know the services. If that fails, they are offered nevertheless."""
+        step_ms, end = 0 if green.is_active() else -1, now() + OFFER_SECONDS
+        while lib.dmring_offer_wait(self._r, step_ms) == -errno.EAGAIN and now() < end:
+            time.sleep(TURN_SECONDS)
 
     def serve_forever(self) -> None:
         """Let the handlers run until close(), or until a drain and its handlers have ended"""

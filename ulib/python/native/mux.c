@@ -296,6 +296,12 @@ METHOD(flush, "nn", FAILS)
 	return started(self, a[0].number, dmring_mux_flush(self->mux, a[0].number, &since));
 }
 
+/* offer_wait(id) */
+METHOD(offer_wait, "n", FAILS)
+{
+	return started(self, a[0].number, dmring_mux_offer_wait(self->mux, a[0].number));
+}
+
 /* call(id, service, data, headers, flags, timeout). The service is a str, which ends with a NUL. */
 METHOD(call, "nddtns", FAILS)
 {
@@ -429,7 +435,7 @@ static PyMethodDef methods[] = {
 	ENTRY(inbox_wants), ENTRY(remember), ENTRY(replay), ENTRY(change), ENTRY(publish),
 	ENTRY(flush), ENTRY(call), ENTRY(cancel), ENTRY(expire), ENTRY(reply), ENTRY(fail),
 	ENTRY(refuse), ENTRY(has_answer), ENTRY(await_own), ENTRY(drain), ENTRY(forked),
-	ENTRY(shut),
+	ENTRY(offer_wait), ENTRY(shut),
 	{ "close", mux_close, METH_NOARGS },
 	{ }
 };

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Two hosts, each with a process of the driver
 
-    h1 (10.9.0.1) --- br0 --- h2 (10.9.0.2)
+    h1 (10.9.0.1) --- br0 or wire --- h2 (10.9.0.2)
 """
 import contextlib
 import errno
@@ -9,9 +9,11 @@ import tempfile
 from pathlib import Path
 
 from cases.messages import ALL_BYTES, numbers
-from ktap import TIMEOUT, equal, has, until
+from ktap import ROOT, TIMEOUT, equal, has, sh, until
 from protocol import MIB
 from testbed import NetworkHost, add_bridge, ip
+
+WIRE = ROOT / "selftests/harness/wire/wire"
 
 
 def join(host, other, options):
@@ -23,15 +25,19 @@ def join(host, other, options):
 
 
 @contextlib.contextmanager
-def two_hosts(options="dead 60s"):
+def two_hosts(options="dead 60s", has_wire=False):
     with contextlib.ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         hosts = [NetworkHost(number, directory / str(number)) for number in (1, 2)]
-        add_bridge()
-        stack.callback(ip, ["link del br0"])
+        if has_wire:
+            sh(f"{WIRE} start 1 2> /dev/null")
+            stack.callback(sh, f"{WIRE} stop")
+        else:
+            add_bridge()
+            stack.callback(ip, ["link del br0"])
 
         for host, other in zip(hosts, reversed(hosts)):
-            host.create_namespace(f"10.9.0.{host.number}/24")
+            host.create_namespace(f"10.9.0.{host.number}/24", on_bridge=not has_wire)
             stack.callback(host.delete_namespace)
             host.start_daemon()
             join(host, other, options)
@@ -45,7 +51,6 @@ def test_messages_and_calls_cross_hosts(driver):
     with two_hosts() as hosts:
         client, server = [driver.another(host.enter()).connect() for host in hosts]
         source, requests = server.subscribe("t"), server.serve("s", hold=1)
-        until(lambda: "s" in hosts[0].ctl("service show news").split(), "the remote service")
 
         client.publish("t", count=200)
         client.publish("t", "last", headers={"a": "1"}, confirm=True)
@@ -63,6 +68,20 @@ def test_messages_and_calls_cross_hosts(driver):
         equal(reply.data, payload)
         client.call("s", "job", one_way=True)
         equal(requests.take(2), [payload, b"job"])
+
+
+def test_another_host_finds_a_service_at_once(driver):
+    with two_hosts(has_wire=True) as hosts:
+        client, server = [driver.another(host.enter()).connect() for host in hosts]
+        sh(f"{WIRE} set 1 in delay 20")
+        for name in map(str, range(3)):
+            server.serve(name)
+            equal(client.call(name, "found").data, b"found")
+
+        names = [f"s{number}" for number in range(20)]
+        for command in [server.start("serve", service=name) for name in names]:
+            command.result()
+        equal(client.call(names[-1], "found").data, b"found")
 
 
 def test_closing_fails_on_a_host_that_is_cut_off(driver):
