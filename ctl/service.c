@@ -160,10 +160,11 @@ static int replace_users(const char *ring, const char *service, const struct res
 static int service_reserve(struct args *w)
 {
 	struct reservations users = { 0 };
-	const char *ring, *service;
+	char service[DMRING_NAME_SIZE];
 	int status = STATUS_USAGE;
+	const char *ring;
 
-	if (!args_ring(w, &ring) && !reservations_parse_name(w, &service) &&
+	if (!args_ring(w, &ring) && !reservations_parse_name(w, service) &&
 	    !reservations_parse_users(w, service, &users))
 		status = replace_users(ring, service, &users);
 	reservations_free(&users);
@@ -172,9 +173,10 @@ static int service_reserve(struct args *w)
 
 static int service_release(struct args *w)
 {
-	const char *ring, *service;
+	char service[DMRING_NAME_SIZE];
+	const char *ring;
 
-	if (args_ring(w, &ring) || reservations_parse_name(w, &service) || args_end(w))
+	if (args_ring(w, &ring) || reservations_parse_name(w, service) || args_end(w))
 		return STATUS_USAGE;
 	return replace_users(ring, service, &(struct reservations){ 0 });
 }

@@ -95,6 +95,23 @@ void dmring_init_request(struct dmring_in_request *q, const char *service, __u64
 	dmring_put_service(q->service, service);
 }
 
+int dmring_name_in_full(int err, const char *service)
+{
+	size_t len = service ? strlen(service) : 0;
+	char name[DMRING_NAME_SIZE], why[WHY_SIZE], *at;
+
+	if (len < DMRING_NAME_SIZE)
+		return err;
+
+	dmring_abbreviate(name, service, len);
+	at = strstr(strcpy(why, dmring_why()), name);
+	if (!at || strlen(why) - strlen(name) + len >= sizeof(why))
+		return err;
+
+	*at = '\0';
+	return dmring_fail(err, "%s%s%s", why, service, at + strlen(name));
+}
+
 void dmring_response_fail(struct dmring_response *a, const struct dmring_msg *m)
 {
 	dmring_failure_summary(a->why, sizeof(a->why), m->data, m->len);

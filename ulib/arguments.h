@@ -32,9 +32,25 @@ static inline int dmring_check_payload(struct dmring *r, size_t len)
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags);
 
+/* Return the error of a @text that has failed dmring_check_text(). */
+int dmring_invalid_text(const char *what, const char *text, size_t size) __attribute((cold));
+
 /* @size includes the terminating NUL. */
-int dmring_check_text(const char *what, const char *text, size_t size);
-int dmring_check_service(const char *service);
+static inline int dmring_check_text(const char *what, const char *text, size_t size)
+{
+	size_t len = 0;
+
+	while ((unsigned char)text[len] >= ' ' && text[len] != 0x7f)
+		len++;
+	return !text[len] && len < size ? 0 : dmring_invalid_text(what, text, size);
+}
+
+static inline int dmring_check_service(const char *service)
+{
+	if (!service || !service[0])
+		return dmring_fail(-EINVAL, "the service name is empty");
+	return dmring_check_text("service name", service, DMRING_SERVICE_MAX + 1);
+}
 
 /* @name has @len bytes, which is DMRING_NAME_SIZE or more. */
 void dmring_abbreviate(char to[DMRING_NAME_SIZE], const char *name, size_t len);
@@ -50,8 +66,11 @@ static inline void dmring_put_service(char to[DMRING_NAME_SIZE], const char *ser
 		dmring_abbreviate(to, service, len);
 }
 
-/* Both names must be checked. A long name is the same as its abbreviation. */
-bool dmring_is_same_service(const char *a, const char *b);
+/*
+ * Lower layers know only the abbreviation of @service. Put the full name in its place in this
+ * thread's error message, if it fits. Returns @err. @service need not be valid.
+ */
+int dmring_name_in_full(int err, const char *service) __attribute((cold));
 
 /* Fill in @q from arguments that are checked. */
 void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,

@@ -2,8 +2,8 @@
 /*
  * libdmring: service names, and the abbreviations of long ones
  *
- * Programs on all hosts must agree on the abbreviation, so it can never change. The browser client
- * has the same function, and dmring_service_name(3) is the specification.
+ * Programs on all hosts must agree on the abbreviation, so it can never change.
+ * dmring_service_name(3) is the specification.
  *
  * The hash keeps honest names apart. It protects nothing: anybody may use an abbreviation itself.
  */
@@ -47,35 +47,12 @@ void dmring_abbreviate(char to[DMRING_NAME_SIZE], const char *name, size_t len)
 	memcpy(to + DMRING_NAME_SIZE - 1 - tail, name + len - tail, tail + 1);
 }
 
-bool dmring_is_same_service(const char *a, const char *b)
+int dmring_invalid_text(const char *what, const char *text, size_t size)
 {
-	char first[DMRING_NAME_SIZE] = { }, second[DMRING_NAME_SIZE] = { };
-
-	dmring_put_service(first, a);
-	dmring_put_service(second, b);
-	return !strcmp(first, second);
-}
-
-int dmring_check_text(const char *what, const char *text, size_t size)
-{
-	size_t len = 0;
-
-	while ((unsigned char)text[len] >= ' ' && text[len] != 0x7f)
-		len++;
-	if (!text[len] && len < size)
-		return 0;
-
 	if (strlen(text) >= size)
 		return dmring_fail(-ENAMETOOLONG, "the %s is too long (at most %zu bytes)", what,
 				   size - 1);
 	return dmring_fail(-EINVAL, "the %s contains a control character", what);
-}
-
-int dmring_check_service(const char *service)
-{
-	if (!service || !service[0])
-		return dmring_fail(-EINVAL, "the service name is empty");
-	return dmring_check_text("service name", service, DMRING_SERVICE_MAX + 1);
 }
 
 int dmring_service_name(const char *name, char out[DMRING_NAME_SIZE])

@@ -397,12 +397,13 @@ static int parse_peer(const struct parser *c, struct args *w)
 
 static int parse_reserve(const struct parser *c, struct args *w)
 {
-	const char *name, *service;
+	char service[DMRING_NAME_SIZE];
 	struct conf_ring *ring;
+	const char *name;
 
 	if (c->names)
 		return STATUS_OK;
-	if (args_ring(w, &name) || reservations_parse_name(w, &service))
+	if (args_ring(w, &name) || reservations_parse_name(w, service))
 		return STATUS_USAGE;
 	ring = conf_get_ring(c->conf, name);
 	ring->reserved_line = ring->reserved_line ?: c->line;

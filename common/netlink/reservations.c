@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <dmring_member.h>
 #include <libmnl/libmnl.h>
 
 #include "common/util/alloc.h"
@@ -70,18 +71,23 @@ void reservations_free(struct reservations *r)
  * Parsing
  */
 
-int reservations_parse_name(struct args *w, const char **name)
+/* The abbreviation of a long prefix keeps its head and its "*", which is all that the ring uses. */
+int reservations_parse_name(struct args *w, char name[DMRING_NAME_SIZE])
 {
-	const char *star;
+	const char *text, *star;
 
-	if (args_require(w, name, "the service name is missing"))
+	if (args_require(w, &text, "the service name is missing"))
 		return STATUS_USAGE;
-	star = strchr(*name, '*');
-	if (!**name || strlen(*name) >= DMRING_NAME_SIZE || (star && star[1]) ||
-	    invalid_char_find(*name))
-		return args_invalid(w, *name,
+
+	star = strchr(text, '*');
+	if ((star && star[1]) || invalid_char_find(text) || dmring_service_name(text, name))
+		return args_invalid(w, text,
 				    "invalid service name \"%s\": use 1 to %d bytes, with \"*\" only at the end",
-				    *name, DMRING_NAME_SIZE - 1);
+				    text, DMRING_SERVICE_MAX);
+	/* This prefix is abbreviated, but the name that equals it is not. */
+	if (star && star - text == DMRING_NAME_SIZE - 1)
+		return args_invalid(w, text, "cannot reserve \"%s\": shorten the prefix by one byte",
+				    text);
 	return STATUS_OK;
 }
 

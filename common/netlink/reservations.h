@@ -33,8 +33,8 @@ void reservations_free(struct reservations *r);
 /* The options that follow the service name, for help and completion */
 extern const struct arg_spec reservations_options[];
 
-/* These return an enum exit_status. The first consumes a service name or prefix. */
-int reservations_parse_name(struct args *w, const char **name);
+/* These return an enum exit_status. The first consumes a name or a prefix, and abbreviates it. */
+int reservations_parse_name(struct args *w, char name[DMRING_NAME_SIZE]);
 /* Adds the entries of "user USER [user USER]..." for @name to @r. */
 int reservations_parse_users(struct args *w, const char *name, struct reservations *r);
 

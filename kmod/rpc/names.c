@@ -86,15 +86,64 @@ bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name)
 	return find_match(ring, name, INVALID_UID).rank >= RANK_ALIAS;
 }
 
+static bool is_abbreviation(const char *name)
+{
+	return strlen(name) == DMRING_NAME_SIZE - 1 &&
+	       name[DMRING_SERVICE_HEAD] == DMRING_SERVICE_FILL &&
+	       name[DMRING_SERVICE_HEAD + 1 + DMRING_SERVICE_HASH] == DMRING_SERVICE_FILL;
+}
+
+/* Is @reserved a prefix that begins with the head of the abbreviation @name, and is longer? */
+static bool extends_head(const char *reserved, const char *name)
+{
+	u32 len = strlen(reserved) - 1, head = DMRING_SERVICE_HEAD;
+
+	if (reserved[len] != '*')
+		return false;
+
+	while (head && name[head - 1] == DMRING_SERVICE_FILL)
+		head--;
+	if (len > head && !strncmp(reserved, name, head))
+		return true;
+	return name[0] == '/' && len >= head && !strncmp(reserved, name + 1, head - 1);
+}
+
+/*
+ * An abbreviation hides the middle of its name, so it may stand for a name with any prefix that
+ * extends its head. Does such a prefix not include @uid? A prefix, taken as a name, is its own
+ * most specific match.
+ */
+static bool may_hide_foreign_prefix(const struct dmring_ring *ring, const char *name, kuid_t uid)
+{
+	u32 source, i;
+
+	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++) {
+		const struct dmring_reservations *all = ring->reserved[source];
+
+		for (i = 0; all && i < all->count; i++) {
+			const struct dmring_reservation *entry = &all->entry[i];
+
+			if (!uid_eq(entry->uid, uid) && extends_head(entry->name, name) &&
+			    !find_match(ring, entry->name, uid).includes)
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
  * Is @name reserved for users other than that of @m? With DMRING_OFFER_UNRESERVED in @flags, a
  * reservation for the member's own user forbids the name too.
  */
 static bool is_reserved_for_others(const struct dmring_member *m, const char *name, u32 flags)
 {
-	struct match match = find_match(m->ring, name, m->proc.fsuid);
+	kuid_t uid = flags & DMRING_OFFER_UNRESERVED ? INVALID_UID : m->proc.fsuid;
+	struct match match = find_match(m->ring, name, uid);
 
-	return match.rank != RANK_NONE && (!match.includes || flags & DMRING_OFFER_UNRESERVED);
+	if (match.rank != RANK_NONE && !match.includes)
+		return true;
+	return match.rank != RANK_EXACT && is_abbreviation(name) &&
+	       may_hide_foreign_prefix(m->ring, name, uid);
 }
 
 /*
@@ -156,7 +205,8 @@ static const char *find_obstacle(const struct dmring_member *m,
 	if (!m->proc.may_read)
 		return "serving requests needs read permission on the ring";
 	if (is_reserved_for_others(m, name, args->flags))
-		return "the name is reserved for another user";
+		return is_abbreviation(name) ? "reserved for another user; reserve the full name" :
+					       "the name is reserved for another user";
 	if (!strcmp(name, DMRING_SERVICE_FUNCTIONS) && !m->proc.admin)
 		return "the name is reserved for ringd-agent";
 	if (!strcmp(name, DMRING_SERVICE_SHUTDOWN) && !m->proc.admin)

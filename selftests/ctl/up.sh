@@ -241,6 +241,11 @@ refused 1 'conf ends in the middle of a line.*add a newline' ringctl up conf
 cp before conf
 says "nothing to change" ringctl up conf
 
+sed -i '$i reserve hand shop.orders.v1.OrderService.Create user 33' conf
+succeeds ringctl up conf
+matches "a long name" 'shop.orders~bPezMAUA~ice.Create' "$(ringctl service reserved hand)"
+says "nothing to change" ringctl up conf
+
 echo "ring by-pipe" | ringctl up - > out
 # Rings from stdin stay.
 says "ring other: added" sh -c 'echo ring other | ringctl up -'

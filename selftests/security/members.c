@@ -204,6 +204,54 @@ TEST(most_specific_reservation_applies)
 	EXPECT_EQ(0, dmring_offer(carol, "@0123456789abcdef", NULL));
 }
 
+TEST(long_name_does_not_evade_a_reservation)
+{
+	const char *const names[] = {
+		"shop.orders.v1.OrderService.Create", "/shop.orders.v1.OrderService.Create",
+		"db.a_name_that_has_more_than_31_bytes", "0123456789ä.a_character_is_cut_here",
+	};
+	struct dmring *alice, *bob, *page;
+
+	ring(.mode = 0666);
+	ASSERT_EQ(0, reserve("r", "shop.orders.v1.*", ALICE));
+	ASSERT_EQ(0, reserve("r", "db.*", ALICE));
+	ASSERT_EQ(0, reserve("r", "0123456789ä*", ALICE));
+	alice = member(ALICE, "r");
+	bob = member(BOB, "r");
+	ASSERT_EQ(0, attach_as(&page, ALICE, "r", DMRING_UNRESERVED));
+	for (unsigned int i = 0; i < ARRAY_SIZE(names); i++) {
+		denied(dmring_offer(bob, names[i], NULL), "reserved for another user");
+		denied(dmring_offer(page, names[i], NULL), "reserved for another user");
+		EXPECT_EQ(0, dmring_offer(alice, names[i], NULL));
+	}
+
+	EXPECT_EQ(0, dmring_offer(bob, "shop.orders.v2.Create", NULL));
+	EXPECT_EQ(0, dmring_offer(bob, "shop.stock.v1.StockService.Count.All", NULL));
+	ASSERT_EQ(0, reserve("r", "shop.stock.v1.*", ALICE));
+	EXPECT_EQ(DMRING_REASON_RESERVED, dmring_reason(bob));
+}
+
+TEST(long_name_needs_each_prefix_that_it_may_have)
+{
+	const char *one = "shop.orders.v1.OrderService.Create";
+	const char *two = "shop.orders.v2beta.OrderService.Create";
+	char abbreviation[DMRING_NAME_SIZE];
+	struct dmring *alice, *bob;
+
+	ring(.mode = 0666);
+	ASSERT_EQ(0, reserve("r", "shop.orders.v1.*", ALICE));
+	ASSERT_EQ(0, reserve("r", "shop.orders.v2beta.*", BOB));
+	alice = member(ALICE, "r");
+	bob = member(BOB, "r");
+	denied(dmring_offer(bob, one, NULL), "reserve the full name");
+	denied(dmring_offer(alice, two, NULL), "reserve the full name");
+
+	ASSERT_EQ(0, dmring_service_name(one, abbreviation));
+	ASSERT_EQ(0, reserve("r", abbreviation, ALICE));
+	EXPECT_EQ(0, dmring_offer(alice, one, NULL));
+	EXPECT_EQ(-EACCES, dmring_offer(bob, one, NULL));
+}
+
 TEST(reservation_evicts_a_stranger)
 {
 	struct dmring *alice, *bob, *client;

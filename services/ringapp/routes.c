@@ -122,10 +122,11 @@ static void route_service(struct request *req, const char *service, const char *
 {
 	if (!permit(req, MAY_SEND))
 		return;
-	if (!service || !*service || strlen(service) >= DMRING_NAME_SIZE || !head_is_value(service))
+	if (!service || !*service || strlen(service) > DMRING_SERVICE_MAX ||
+	    !head_is_value(service))
 		request_reject(req, HTTP_BAD_REQUEST,
 			       "invalid service name: use 1 to %d printable bytes without a slash",
-			       DMRING_NAME_SIZE - 1);
+			       DMRING_SERVICE_MAX);
 	else if (lacks_slash(req, service, path))
 		add_slash(req);
 	else

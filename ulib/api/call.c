@@ -215,7 +215,7 @@ ssize_t dmring_call(struct dmring *r, const char *service, const void *data, siz
 	int ret = make_call(r, service, data, len, 0, timeout_ms, &a);
 
 	if (ret)
-		return ret;
+		return dmring_name_in_full(ret, service);
 	return a.error ? dmring_call_error(service, &a) : (ssize_t)a.len;
 }
 
@@ -280,6 +280,6 @@ ssize_t dmring_call_with(struct dmring *r, const char *service, const void *data
 	args->outcome = dmring_outcome(ret ?: a.error, a.flags);
 
 	if (ret)
-		return ret;
+		return dmring_name_in_full(ret, service);
 	return a.error ? dmring_call_error(service, &a) : (ssize_t)a.len;
 }

@@ -13,8 +13,10 @@ static int offer(struct dmring *r, const char *service, bool end, __u32 *handle)
 
 	if (ret)
 		return ret;
-	return is_connection(r) ? dmring_connection_offer(r, name, end, handle) :
-				  r->ops->offer(r, name, end, handle);
+
+	ret = is_connection(r) ? dmring_connection_offer(r, name, end, handle) :
+				 r->ops->offer(r, name, end, handle);
+	return ret ? dmring_name_in_full(ret, service) : 0;
 }
 
 int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle)

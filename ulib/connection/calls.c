@@ -27,6 +27,7 @@
  * @result: what the program has; filled in by the first wait that finds the call done
  * @c: NULL if the call has failed before it was queued
  * @failure: the details of a handler's failure, or NULL
+ * @why: the message of @result. Until then, the full name of a service that may be abbreviated
  */
 struct begun_call {
 	struct dmring_result result;
@@ -430,8 +431,9 @@ static void set_result(struct begun_call *b, int error, __u32 flags)
 	const struct item *reply = b->call.reply;
 
 	if (error)
-		snprintf(b->why, sizeof(b->why), "%s",
-			 why_of(error));
+		snprintf(b->why, sizeof(b->why), "%s", why_of(dmring_name_in_full(error, b->why)));
+	else
+		b->why[0] = '\0';
 	b->result = (struct dmring_result){
 		.error = error, .flags = flags, .why = b->why, .code = "",
 		.data = reply ? reply->m.data : "", .len = reply ? reply->m.len : 0,
@@ -500,6 +502,8 @@ static struct dmring_result *new_call(struct dmring *r, const char *service, con
 	if (len && !error)
 		memcpy(b + 1, data, len);
 	dmring_init_request(&head, error ? "" : service, cookie, flags, timeout_ms);
+	if (head.service[DMRING_NAME_SIZE - 2])
+		strcpy(b->why, service);
 	if (flags & DMRING_REQUEST_ONE_WAY)
 		head.flags |= DMRING_REQUEST_RECEIPT;
 	if (begin(b, &head, len, error))
@@ -570,8 +574,9 @@ int dmring_connection_call_timed_out(struct dmring_result *result)
 {
 	struct begun_call *b = begun_of(result);
 	struct connection *c = lock_connection(&b->c->r);
+	int ret = timed_out(c, &b->call, DMRING_REPLY_RING);
 
-	return unlock_with(c, timed_out(c, &b->call, DMRING_REPLY_RING));
+	return unlock_with(c, result->why ? ret : dmring_name_in_full(ret, b->why));
 }
 
 /* If the input space is full, the ring is not told. The result says that the outcome is unknown. */

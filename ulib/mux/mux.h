@@ -110,12 +110,13 @@ struct operations {
 	__u64 serial;
 };
 
-/* A service as the binding has offered it. @limit is 0 for none. */
+/* A service as the binding has offered it. @name is the ring's. @limit is 0 for none. */
 struct offered {
-	char name[DMRING_SERVICE_MAX + 1];
+	char name[DMRING_NAME_SIZE];
 	__u32 number;
 	unsigned int limit;
 	bool has_ids;		/* its one-way requests have IDs */
+	__u8 full_len;		/* of the binding's name */
 };
 
 /**
@@ -127,6 +128,7 @@ struct offered {
  * @lock: protects @by_number, its entries and @offering. Taken after @change_lock
  * @by_number: all names, in a tree for tsearch(3)
  * @offering: the service of the latest dmring_offer(), which may still be running
+ * @offering_name: the binding's name of that service
  */
 struct names {
 	pthread_mutex_t change_lock;
@@ -137,6 +139,7 @@ struct names {
 	pthread_mutex_t lock;
 	void *by_number;
 	struct offered offering;
+	char offering_name[DMRING_SERVICE_MAX + 1];
 };
 
 /**

@@ -6,9 +6,7 @@
  * the withdrawal of their service, so the name stays until they are read.
  */
 #include <search.h>
-#include <stdio.h>
 
-#include "../arguments.h"
 #include "../connection/entry.h"
 #include "names.h"
 
@@ -17,6 +15,7 @@ struct name {
 	__u64 number;
 	struct cds_list_head node;
 	struct offered offer;
+	char full[DMRING_SERVICE_MAX + 1];
 };
 
 void dmring_mux_reset_name_locks(struct names *all)
@@ -65,8 +64,10 @@ static bool remember(struct names *all, __u32 number)
 
 	pthread_mutex_lock(&all->lock);
 	found = tsearch(name, &all->by_number, compare_ids);
-	if (found)
+	if (found) {
 		(*found)->offer = all->offering;
+		strcpy((*found)->full, all->offering_name);
+	}
 	pthread_mutex_unlock(&all->lock);
 
 	if (found)
@@ -78,13 +79,18 @@ static bool remember(struct names *all, __u32 number)
 
 static int add_service(struct dmring_mux *m, const char *service, unsigned int limit, bool has_ids)
 {
+	struct offered offer = { .limit = limit, .has_ids = has_ids };
+	int ret = dmring_service_name(service, offer.name);
 	struct names *all = &m->names;
 	__u32 number;
-	int ret;
 
+	if (ret)
+		return ret;
+
+	offer.full_len = strlen(service);
 	pthread_mutex_lock(&all->lock);
-	all->offering = (struct offered){ .limit = limit, .has_ids = has_ids };
-	snprintf(all->offering.name, sizeof(all->offering.name), "%s", service);
+	all->offering = offer;
+	strcpy(all->offering_name, service);
 	pthread_mutex_unlock(&all->lock);
 
 	ret = dmring_offer_start(m->r, service, &number);
@@ -132,7 +138,8 @@ static bool may_have_request(struct dmring_mux *m, const struct name *name)
 
 static int withdraw(struct dmring_mux *m, const char *service)
 {
-	int ret = dmring_withdraw(m->r, service);
+	char on_ring[DMRING_NAME_SIZE];
+	int ret = dmring_service_name(service, on_ring) ?: dmring_withdraw(m->r, service);
 	struct names *all = &m->names;
 	struct name *name, *next;
 
@@ -140,7 +147,7 @@ static int withdraw(struct dmring_mux *m, const char *service)
 		return ret;
 
 	cds_list_for_each_entry_safe(name, next, &all->offered, node) {
-		if (dmring_is_same_service(name->offer.name, service))
+		if (!strcmp(name->offer.name, on_ring))
 			cds_list_move(&name->node, &all->withdrawn);
 	}
 	store_relaxed(&all->offers, all->offers - 1);
@@ -170,7 +177,7 @@ static bool has_name(struct cds_list_head *names, const char *service)
 	struct name *name;
 
 	cds_list_for_each_entry(name, names, node) {
-		if (!strcmp(name->offer.name, service))
+		if (!strcmp(name->full, service))
 			return true;
 	}
 	return false;
@@ -224,4 +231,15 @@ void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to)
 	*to = found ? (*found)->offer : all->offering;
 	to->number = number;
 	pthread_mutex_unlock(&all->lock);
+}
+
+const char *dmring_mux_full_name(struct names *all, __u32 number, char to[DMRING_SERVICE_MAX + 1])
+{
+	struct name **found;
+
+	pthread_mutex_lock(&all->lock);
+	found = tfind(&(__u64){ number }, &all->by_number, compare_ids);
+	strcpy(to, found ? (*found)->full : all->offering_name);
+	pthread_mutex_unlock(&all->lock);
+	return to;
 }

@@ -14,5 +14,7 @@ bool dmring_mux_has_number(struct names *all, __u32 number);
 void dmring_mux_forget_number(struct names *all, __u32 number);
 /* Copy the offer of the service that has @number to @to. */
 void dmring_mux_find_offer(struct names *all, __u32 number, struct offered *to);
+/* Copy the binding's name of that service to @to, and return @to. */
+const char *dmring_mux_full_name(struct names *all, __u32 number, char to[DMRING_SERVICE_MAX + 1]);
 
 #endif /* DMRING_MUX_NAMES_H */

@@ -212,13 +212,18 @@ static bool must_wait(const struct dmring_mux *m, const struct request *r)
 static void admit(struct dmring_mux *m, struct request *r, const struct dmring_msg *request)
 {
 	const char *name = r->service->offer.name, *headers = dmring_headers(m->r, request);
+	char full_name[DMRING_SERVICE_MAX + 1];
 	struct parts p = {
 		.head = { .type = DMRING_MUX_REQUEST, .id = r->id, .value = request->left_ms,
-			  .name_len = strlen(name), .headers_len = strlen(headers),
+			  .name_len = r->service->offer.full_len, .headers_len = strlen(headers),
 			  .len = request->len },
 		.name = name, .headers = headers, .data = request->data, .sender = request->ident,
 	};
 
+	if (p.head.name_len >= DMRING_NAME_SIZE) {
+		p.name = dmring_mux_full_name(&m->names, request->service, full_name);
+		p.head.name_len = strlen(full_name);
+	}
 	if (must_wait(m, r)) {
 		begin_wait(m, r, &p);
 		return;

@@ -576,6 +576,9 @@ enum dmring_reserved_by {
  * covers all names that start with "shop" or "/shop", and "*" all that do not start with "@". Of
  * those that cover a name, only the most specific apply: exact names first, then the longest. Only
  * their users may offer the name on this host. CAP_NET_ADMIN does not override that.
+ *
+ * A long NAME is abbreviated like a service name. To offer an abbreviation without an exact
+ * reservation, a user also needs each prefix that is longer than its head and begins with that.
  */
 enum dmring_attr_reservation {
 	DMRING_A_RESERVATION_UNSPEC,

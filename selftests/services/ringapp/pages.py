@@ -47,6 +47,10 @@ def test_a_page_is_a_member(w):
                        ("ring.send('x'.repeat(2e6))", "")):
         assert text in client.run(f"return {call}.then(() => null, error => error.message)"), call
 
+    name = "shop.orders.v1.OrderService.Create"
+    server.run(f"await ring.offer('{name}', text => text + '!')")
+    equal(client.run(f"return ring.call('{name}', 'long')"), "long!")
+
     balancer.cut()
     until(lambda: server.run("return reconnects"))
     server.run("await ring.withdraw('moody')")

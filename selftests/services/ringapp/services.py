@@ -241,6 +241,18 @@ def test_plain_servers(w):
               text="the server left the ring")
 
 
+def test_long_service_names(w):
+    full, short = "shop.orders.v1.OrderService.Create", "shop.orders~bPezMAUA~ice.Create"
+    server = w.guests[1].start(f"ringctl serve fleet service {full} cat")
+    w.one.sees(short)
+
+    for name in full, short:
+        equal(w.one.ask("POST", f"/fleet/{name}/any", "hello").body.strip(), b"hello")
+    w.one.get(f"/fleet/{'x' * 127}", status=503, text=f'service "{"x" * 127}": nobody serves')
+    w.one.get("/metrics", text=f'ringapp_service_requests_total{{service="{short}"')
+    server.stop()
+
+
 def test_services_get_the_trace_context(w):
     trace = {"traceparent": "00-ab", "tracestate": "a=b"}
     server = w.guests[1].start("ringctl serve fleet service env sh -c 'printenv DMRING_HEADERS'")

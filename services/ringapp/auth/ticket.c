@@ -81,7 +81,7 @@ static bool is_for_us(struct json_object *claims)
 static bool is_valid(enum ticket_right right, const struct topic_key *key)
 {
 	if (right == TICKET_CALL)
-		return !key->kind && key->len < DMRING_NAME_SIZE && service_is_plain(key->name);
+		return !key->kind && key->len <= DMRING_SERVICE_MAX && service_is_plain(key->name);
 	return key->len <= DMRING_TOPIC_MAX && (key->len || key->kind);
 }
 

@@ -146,7 +146,7 @@ void forward_fail(struct forward *f, enum outcome how, const char *reason)
 
 	forward_stop(f);
 	if (!f->req->response) {
-		outcome_respond(f->req, f->req->service, how, reason);
+		outcome_respond(f->req, f->req->full_service, how, reason);
 		forward_count(f, f->req->status);
 		return;
 	}

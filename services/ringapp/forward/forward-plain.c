@@ -74,7 +74,7 @@ void forward_plain_reject(struct forward *f)
 	struct request *req = f->req;
 
 	request_reject(req, f->plain.status, "service \"%s\" is not an HTTP application: %s",
-		       req->service, f->plain.error);
+		       req->full_service, f->plain.error);
 	if (f->plain.status == HTTP_METHOD_NOT_ALLOWED)
 		request_add_header(req, "Allow", PLAIN_METHODS);
 }

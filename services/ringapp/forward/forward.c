@@ -208,8 +208,10 @@ void forward_open(struct request *req, const char *service, const char *path)
 	size_t max = err ? 0 : member_call_max(&call_member);
 	__u64 limit = service_may_speak_http(service) ? ringapp_opts.body : max;
 
-	g_strlcpy(req->service, service, sizeof(req->service));
-	if (err && req->on_site)
+	g_strlcpy(req->full_service, service, sizeof(req->full_service));
+	if (dmring_service_name(service, req->service))
+		request_reject(req, HTTP_BAD_REQUEST, "invalid service name: %s", dmring_why());
+	else if (err && req->on_site)
 		outcome_respond(req, service, OUTCOME_UNSENT, call_member.reason);
 	else if (err)
 		request_fail(req, err, call_member.reason);

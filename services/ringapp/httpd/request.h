@@ -67,6 +67,7 @@ struct request {
 	const char *ring;	/* the ring on which the client needs @need; or NULL */
 	enum permission need;
 	char service[DMRING_NAME_SIZE];	/* the service that it is forwarded to; or empty */
+	char full_service[DMRING_SERVICE_MAX + 1];	/* not abbreviated, for error messages */
 
 	const struct request_ops *ops;
 	void *state;		/* the handler's own data */

@@ -18,7 +18,7 @@
 #define WAIT_MAX_S	2
 
 struct offer {
-	char service[DMRING_NAME_SIZE];
+	char service[DMRING_SERVICE_MAX + 1];
 	struct page_offers *all;
 	GList link;		/* in all->list */
 	bool offered;		/* false while only the notice is offered */
@@ -30,7 +30,7 @@ struct offer {
 
 /* A name that pages of this gateway offer */
 struct name {
-	char text[DMRING_NAME_SIZE];
+	char text[DMRING_SERVICE_MAX + 1];
 	unsigned int pages;
 };
 
@@ -187,7 +187,7 @@ int page_offer_add(struct page_offers *all, const char *service, __u64 cap, cons
 		page_copies_add(&o->waiting, all->commands, cap);
 		return -EINPROGRESS;
 	}
-	if (!service_is_plain(service) || strlen(service) >= DMRING_NAME_SIZE)
+	if (!service_is_plain(service) || strlen(service) > DMRING_SERVICE_MAX)
 		return fail(reason, -EINVAL,
 			    "invalid service name: empty, too long, or with \"/\" or a leading \"@\"");
 	if (is_application(service))

@@ -431,7 +431,7 @@ static int check_service(const struct args *w, const char *service, size_t max)
 	if (service_may_speak_http(service) && strlen(service) <= max)
 		return STATUS_OK;
 	return args_error(w, "invalid service name \"%s\": use 1 to %zu bytes, %s", service, max,
-			  "without \"/\" or a leading \"@\"");
+			  "without \"/\" or a leading \"@\"; long names are not for HTTP or TCP");
 }
 
 static int check_forwards(const struct args *w)

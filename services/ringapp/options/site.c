@@ -81,8 +81,8 @@ static int add(struct args *w, GArray *sites, const char *text, const char *equa
 				    given);
 	if (!service_may_speak_http(site.service) || strchr(site.service, '='))
 		return args_invalid(w, text,
-				    "\"site\": invalid service name \"%s\"; repeat the option for each site",
-				    site.service);
+				    "\"site\": invalid service name \"%s\"; use 1 to %d bytes, and repeat the option for each site",
+				    site.service, SERVICE_HTTP_MAX);
 	if (is_given(sites, host))
 		return args_error(w, "\"site\": the host %s is given twice", host);
 	site.host = g_steal_pointer(&host);
