@@ -41,7 +41,7 @@ t_unserved() {
 	for name in $'a\tb' $'a\nb' $'a\x7fb'; do
 		invalid_service 'control character' "$name"
 	done
-	invalid_service 'too long.* 31 ' "$(printf %032d 0)"
+	invalid_service 'too long.* 127 ' "$(printf %0128d 0)"
 	invalid_service empty ''
 	answers 1 'a\nb\n' '' call r service none
 	errors_are last "line 1: .*$unserved" "line 2: .*$unserved"

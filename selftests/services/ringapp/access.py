@@ -18,7 +18,7 @@ def test_bad_framing(w):
         sock = w.one.send(b"POST /fleet/shop/framing HTTP/1.1\r\n" + fields + b"\r\n")
         equal((fields, sock.makefile("rb").read()[:12]), (fields, b"HTTP/1.1 400"))
     equal(w.app.seen["/framing"], 0)
-    for path in ("/fleet/shop%2F", "/fleet//x", "/fleet/%0a", "/fleet/" + "x" * 32):
+    for path in ("/fleet/shop%2F", "/fleet//x", "/fleet/%0a", "/fleet/" + "x" * 128):
         w.one.get(path, status=400, text="invalid service name")
     w.one.ask("DELETE", "/fleet", status=405)
     w.one.get("/fleet", status=406, text="text/event-stream")

@@ -227,9 +227,9 @@ TEST_F(calls, offered_at_attach)
 
 TEST_F(calls, service_names)
 {
-	const char *too_long = "01234567890123456789012345678901";
-	char name[DMRING_NAME_SIZE];
+	char too_long[DMRING_SERVICE_MAX + 2] = { }, name[DMRING_NAME_SIZE];
 
+	memset(too_long, 'x', DMRING_SERVICE_MAX + 1);
 	EXPECT_EQ(0, dmring_offer(self->t, too_long + 1, NULL));
 	EXPECT_EQ(-ENAMETOOLONG, dmring_offer(self->t, too_long, NULL));
 	EXPECT_EQ(-EINVAL, dmring_offer(self->t, NULL, NULL));

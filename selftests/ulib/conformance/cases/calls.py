@@ -47,9 +47,9 @@ def test_input_over_a_limit_is_not_executed(driver):
     requests = server.serve("s")
 
     client.start_call("s", bytes(MIB + 1)).fails(errno.EMSGSIZE, "not_executed")
-    client.start_call("s" * 32).fails(errno.ENAMETOOLONG, "not_executed")
+    client.start_call("s" * 128).fails(errno.ENAMETOOLONG, "not_executed")
     client.start_call("s", headers={"a": "1\nb: 2"}).fails(errno.EINVAL)
-    server.start("serve", service="s" * 32).fails(errno.ENAMETOOLONG)
+    server.start("serve", service="s" * 128).fails(errno.ENAMETOOLONG)
     server.start("serve", service="s").fails(errno.EEXIST)
 
     client.call("s", "valid")
