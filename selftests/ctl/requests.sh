@@ -52,6 +52,38 @@ t_unserved() {
 	reports 1 '"max" of at least 128' serve small service s cat
 }
 
+about[long_names]='a long service name works in each command, and so does its abbreviation'
+t_long_names() {
+	local full=shop.orders.v1.OrderService.Create short='shop.orders~bPezMAUA~ice.Create'
+	new_ring
+	start server serve r service $full cat
+	expect_servers r "$short" 1
+	answers 0 'a\n' 'a\n' call r service $full
+	answers 0 'b\n' 'b\n' call r service "$short"
+	reports 1 "\"${full}d\".*nobody serves" call r service ${full}d <<<c
+
+	start worker recv r service $full.Job count 1 timeout 60
+	expect_servers r 'shop.orders~rUSp0rAl~Create.Job' 1
+	run 0 send r service $full.Job <<<job
+	ended worker
+	printed worker 'job\n'
+}
+
+about[long_reservations]='long names and prefixes can be reserved and released'
+t_long_reservations() {
+	local full=shop.orders.v1.OrderService.Create
+	new_ring
+	run 0 service reserve r $full user 0
+	matches 'the reservation' 'shop.orders~bPezMAUA~ice.Create' "$(ringctl service reserved r)"
+	run 0 service release r 'shop.orders~bPezMAUA~ice.Create'
+
+	reports 2 '1 to 127 bytes' service reserve r "$(printf %0128d 0)" user 0
+	reports 2 'shorten the prefix' service reserve r "${full::31}*" user 0
+	run 0 service reserve r "$full.*" user 0
+	matches 'the prefix' 'shop.orders~.{8}~e.Create.\*' "$(ringctl service reserved r)"
+	run 0 service release r "$full.*"
+}
+
 about[call]='call prints one reply a line; the service is shown while it is offered'
 t_call() {
 	local largest upper=(r service 'to upper')

@@ -56,6 +56,26 @@ def test_input_over_a_limit_is_not_executed(driver):
     equal(requests.take(1), [b"valid"])
 
 
+def test_service_names_have_up_to_127_bytes(driver):
+    create, update = (f"shop.orders.v1.{verb}OrderService.Handle" for verb in ("Create", "Update"))
+    longest = "ä" * 63 + "s"
+    for private in False, True:
+        client, server = driver.connect(private=private), driver.connect(private=private)
+        requests = {name: server.serve(name) for name in (create, update, longest)}
+
+        for name, source in requests.items():
+            equal(client.call(name, "call").data, b"call")
+            equal(server.call(name, "own").data, b"own")
+            client.call(name, "job", one_way=True)
+            equal(source.take(3), [b"call", b"own", b"job"])
+
+        has(server.start("serve", service=create).fails(errno.EEXIST).text, create)
+        has(client.start_call("x" * 127).fails(errno.ESRCH, "not_executed").text, "x" * 127)
+
+        client.serve("shop.orders.v1.OrderService.Create")
+        equal(server.call("shop.orders~bPezMAUA~ice.Create", "pasted").data, b"pasted")
+
+
 def test_a_name_is_not_cut_at_a_nul(driver):
     driver.needs("NUL in names")
     ring = driver.connect()
