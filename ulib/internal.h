@@ -157,6 +157,7 @@ struct dmring {
 	alignas(SIDE_ALIGN) bool open;	/* a reservation is open, or a thread is sending */
 	size_t reserved;	/* size of the reservation */
 	__u64 calls;		/* last cookie of dmring_call() */
+	__u64 reported_drops;	/* of queue groups, by the flush of a member without calls */
 
 	alignas(SIDE_ALIGN) unsigned int held;	/* messages peeked but not released */
 	bool woken;		/* set by dmring_wake(), from any thread */
@@ -191,8 +192,8 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 
 #define UNCONFIRMED_TEXT "not all hosts have confirmed the messages; the outcome is unknown"
 #define ONE_WAY_LOST_TEXT \
-	"one-way requests may be lost: the ring has dropped them, their server has died, " \
-	"or the connection was lost"
+	"one-way requests may be lost: the ring has dropped them, a queue group is full, " \
+	"their server has died, or the connection was lost"
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
 /*

@@ -42,6 +42,23 @@ t_group_job() {
 	eventually 60 output_is $'17 dmring-topic: orders.50%25%20off\ntrace: 7' cat "$tmp/job"
 }
 
+# sent_jobs: how many jobs this host has created for the only service of ring g
+sent_jobs() { ringctl -s service show g | sed -n 's/.* one_way \([0-9]*\) .*/\1/p'; }
+has_sent_jobs() { [ "$(sent_jobs)" -ge "$1" ]; }
+
+about[group_backpressure]='a full group delays its publisher within the limit on lag, and loses nothing'
+t_group_backpressure() {
+	run 0 ring add g lag 600s
+	run 0 group add g billing topic t
+	start publisher send g topic t count 80 size 1000000
+	eventually 60 has_sent_jobs 60
+	succeeds kill -0 "${pid[publisher]}"
+	succeeds test "$(sent_jobs)" -lt 80
+
+	stdout=/dev/null run 0 recv g service billing headers count 80 timeout 120
+	ended publisher
+}
+
 # up_fails PATTERN LINE: that line is rejected after the line "ring g"
 up_fails() { reports 1 "stdin:2: .*$1" up - <<<$'ring g\n'"$2"; }
 up_rejects() { reports 2 "stdin:2: .*$1" up - <<<$'ring g\n'"$2"; }

@@ -159,6 +159,21 @@ TEST(a_full_group_without_members_drops_and_fails_the_flush)
 	end(publisher, worker);
 }
 
+TEST(the_flush_of_an_attached_publisher_fails_once)
+{
+	struct dmring_opts opts = { .size = sizeof(opts), .scope = DMRING_PROCESS };
+	struct dmring *publisher;
+
+	CHECK(!declare("billing", "t", 0) && !dmring_attach(&publisher, RING, &opts));
+	for (int i = 0; i < BACKLOG_BLOCKS + 2; i++)
+		CHECK(!dmring_publish_wait(publisher, "t", 1, block, BLOCK, 0));
+
+	EXPECT_EQ(-ECONNRESET, dmring_flush(publisher, PATIENCE_MS));
+	EXPECT_CONTAINS(dmring_why(), "has lost 2 jobs");
+	CHECK(!dmring_flush(publisher, PATIENCE_MS) && !dmring_detach(publisher));
+	dmring_clear_groups(RING);
+}
+
 static void *publish_more(void *publisher)
 {
 	for (int i = 0; i < BACKLOG_BLOCKS; i++)

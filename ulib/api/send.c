@@ -206,9 +206,26 @@ static int confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
 				  r->ops->confirm(r, first, last, timeout_ms);
 }
 
+/* A connection checks that itself. With calls, the count includes what events have reported. */
+static int report_dropped_jobs(struct dmring *r)
+{
+	__u64 before = r->reported_drops;
+
+	if (is_connection(r) || r->flags & DMRING_CALLS)
+		return 0;
+
+	r->reported_drops = r->ops->undelivered(r);
+	if (r->reported_drops == before)
+		return 0;
+	return dmring_fail(-ECONNRESET,
+			   "the messages were delivered, but a full queue group has lost %llu jobs; see \"ringctl health\"",
+			   r->reported_drops - before);
+}
+
 int dmring_flush(struct dmring *r, int timeout_ms)
 {
-	return dmring_api_enter(r) ?: confirm(r, 0, accepted(r), timeout_ms);
+	return dmring_api_enter(r) ?: confirm(r, 0, accepted(r), timeout_ms) ?:
+	       report_dropped_jobs(r);
 }
 
 int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms)

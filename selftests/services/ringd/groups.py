@@ -18,6 +18,7 @@ import sys
 import tempfile
 import time
 import urllib.parse
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -53,7 +54,7 @@ group fifo present topic flood
 """ + "".join(f"group {ring} {service} {binding}\n" for ring in RINGS for service, binding in (
     ("left", "prefix burst"), ("right", "topic burst"), ("large", r"prefix \xff")))
 
-numbers = itertools.count()
+serials = itertools.count()
 
 
 class Host(NetworkHost):
@@ -98,7 +99,7 @@ class Worker:
     """A member of a group"""
 
     def __init__(self, host: Host, service: str, ring: str = "fifo") -> None:
-        self.host, self.name = host, f"{service}.{next(numbers)}"
+        self.host, self.name = host, f"{service}.{next(serials)}"
         self.process = host.spawn(f"ringctl recv {ring} service {service} json", self.name)
 
         until(lambda: any((row["service"], row["node"]) == (service, host.number) and row["members"]
@@ -222,34 +223,33 @@ def test_health_names_the_hosts_that_lack_a_group() -> None:
         host.reload([])
 
 
-def longest_pause(reader: "subprocess.Popen[str]", count: int) -> float:
-    assert reader.stdout
-    times = [time.monotonic() for _ in itertools.islice(reader.stdout, count)]
-    equal(len(times), count)
-    return max(after - before for before, after in itertools.pairwise(times))
+def numbers_of(output: "subprocess.Popen[str]") -> Iterator[int]:
+    """The numbers at the start of the messages of "ringctl send count N" """
+    assert output.stdout
+    return (int(line[:line.index(" ")]) for line in output.stdout)
 
 
 def test_a_full_group_stalls_nobody_and_reports_its_drops() -> None:
-    count, size = 400, 32768
-    present = Worker(three, "present")
+    count, size = 2400, 32768       # over 64 MiB
     reader = two.spawn(f"ringctl recv fifo topic flood count {count} timeout {ktap.TIMEOUT}")
+    present = three.spawn(f"ringctl recv fifo service present count {count} > /dev/null")
     until(lambda: "flood" in two.ctl("topic show fifo"), "the subscription")
+    until(lambda: "present" in one.ctl("service show fifo"), "the worker")
 
-    (WORK / "flood").write_text("".join(f"{number:0{size}}\n" for number in range(count)))
-    sender = one.spawn(f"ringctl send fifo topic flood < {WORK}/flood", "flood")
-    pause = longest_pause(reader, count)
+    sender = one.spawn(f"ringctl send fifo topic flood count {count} size {size}", "flood")
+    got, times = zip(*((number, time.monotonic()) for number in numbers_of(reader)))
+    pause = max(after - before for before, after in itertools.pairwise(times))
     ktap.note(f"the reader has waited at most {pause:.2f} s")
+    equal(got, tuple(range(count)))
     assert pause < STALL_SECONDS
 
-    equal(sender.wait(ktap.TIMEOUT), 1)
-    has(one.log("flood"), "lost")
-    equal(len(set(finish(count, present))), count)
-
+    equal((sender.wait(ktap.TIMEOUT), present.wait(ktap.TIMEOUT)), (1, 0))
     dropped = one.stats("absent")["dropped"]
-    assert 0 < dropped < count, dropped
-    has(one.ctl("health fifo", None), "DEGRADED", '"absent"')
-    equal(finish(count - dropped, Worker(two, "absent")),
-          [f"flood {number:0{size}}" for number in range(count - dropped)])
+    has(one.log("flood"), f"a full queue group has lost {dropped} jobs")
+    has(one.ctl("health fifo", None), "DEGRADED", "dropped", f": {dropped}")
+
+    late = two.spawn(f"ringctl recv fifo service absent count {count - dropped}")
+    equal(sorted(numbers_of(late)), list(range(count - dropped)))
 
 
 add_bridge()
