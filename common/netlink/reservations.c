@@ -86,8 +86,8 @@ int reservations_parse_name(struct args *w, char name[DMRING_NAME_SIZE])
 				    text, DMRING_SERVICE_MAX);
 	/* This prefix is abbreviated, but the name that equals it is not. */
 	if (star && star - text == DMRING_NAME_SIZE - 1)
-		return args_invalid(w, text, "cannot reserve \"%s\": shorten the prefix by one byte",
-				    text);
+		return args_invalid(w, text,
+				    "cannot reserve \"%s\": shorten the prefix by one byte", text);
 	return STATUS_OK;
 }
 

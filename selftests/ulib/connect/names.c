@@ -5,7 +5,7 @@
 #define FULL	"shop.orders.v1.OrderService.Create"
 #define SHORT	"shop.orders~bPezMAUA~ice.Create"
 #define A16	"aaaaaaaaaaaaaaaa"
-#define A112	A16 A16 A16 A16 A16 A16 A16
+#define A56	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
 /* Programs of all releases must agree on these. Never change them. */
 TEST(abbreviations_are_fixed)
@@ -14,10 +14,11 @@ TEST(abbreviations_are_fixed)
 		{ "a", "a" },
 		{ A16 "aaaaaaaaaaaaaaa", A16 "aaaaaaaaaaaaaaa" },
 		{ A16 A16, "aaaaaaaaaaa~SFCs9mHf~aaaaaaaaaa" },
-		{ A112 "aaaaaaaaaaaaaaa", "aaaaaaaaaaa~MI_wGO7T~aaaaaaaaaa" },
-		{ A112 "aaaaaaaaaaaaaab", "aaaaaaaaaaa~MI_vGO7T~aaaaaaaaab" },
+		{ A56 A56 "aaaaaaaaaaaaaaa", "aaaaaaaaaaa~MI_wGO7T~aaaaaaaaaa" },
+		{ A56 A56 "aaaaaaaaaaaaaab", "aaaaaaaaaaa~MI_vGO7T~aaaaaaaaab" },
 		{ FULL, SHORT },
-		{ "bestellung.über.größe.ändern.prüfen.ä", "bestellung.~o8tUA3Mv~prüfen.ä" },
+		{ "bestellung.über.größe.ändern.prüfen.ä",
+		  "bestellung.~o8tUA3Mv~prüfen.ä" },
 		{ "注文サービス.注文を作成する.第二版",
 		  "注文サ~~~n128bBt4~.第二版" },
 		{ "12345678😀xxxxxxxxxxxxxxxxxxxx😀1234567",
@@ -33,7 +34,7 @@ TEST(abbreviations_are_fixed)
 		EXPECT_STREQ(vectors[i][1], name);
 	}
 
-	EXPECT_EQ(-ENAMETOOLONG, dmring_service_name(A112 A16, name));
+	EXPECT_EQ(-ENAMETOOLONG, dmring_service_name(A56 A56 A16, name));
 	EXPECT_EQ(-EINVAL, dmring_service_name(A16 "\n" A16, name));
 	EXPECT_EQ(-EINVAL, dmring_service_name("", name));
 	EXPECT_EQ(-EINVAL, dmring_service_name(NULL, name));

@@ -78,7 +78,8 @@ static void expect_each_offer_on_all_hosts(enum dmring_order order)
 
 	start(order, 60000);
 	for (unsigned int round = 0; round < ROUNDS && _metadata->passed; round++) {
-		int server = 1 + round % HOSTS, client = 1 + (round + 1 + round / HOSTS % 2) % HOSTS;
+		int server = 1 + round % HOSTS;
+		int client = 1 + (round + 1 + round / HOSTS % 2) % HOSTS;
 
 		/* The host that learns last is the one with the slowest link. */
 		if (round == ROUNDS / 2)

@@ -125,8 +125,12 @@ class Operations:
             known.set_result(None)
             return known
 
+        def finish(_: object) -> None:
+            if not known.cancelled():
+                known.set_result(None)
+
         self.waiting[number] = self._loop.create_future()
-        self.waiting[number].add_done_callback(lambda _: known.done() or known.set_result(None))
+        self.waiting[number].add_done_callback(finish)
         return known
 
     def change(self, key: Key,
