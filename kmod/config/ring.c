@@ -14,7 +14,7 @@
 #include "compat/tls.h"
 #include "config.h"
 #include "lifetime/lifetime.h"
-#include "rpc/queue.h"
+#include "rpc/jobs.h"
 #include "socket/device.h"
 #include "thread/thread.h"
 #include "util/report.h"
@@ -304,6 +304,7 @@ static void ring_delete(struct dmring_ring *ring, u8 reason)
 
 	dmring_ring_lock(ring);
 	ring->dead = true;
+	dmring_jobs_log_loss(ring);
 	list_for_each_entry_safe(m, next, &ring->members.all, node)
 		dmring_member_leave_locked(m, reason);
 	spin_unlock(&ring->lock);

@@ -35,6 +35,7 @@
  *   ringd/core/report.h: kernel_view.tracks_senders, which they lack. ringd/ring/drain.c then reads
  *       what is stable from the reports, ringd/kernel/kernel.c joins one group less, and
  *       ringd/core/votes.c omits DMRING_A_VIEW_ALL_PREPARED
+ *   common/client/host-jobs.c: set_drained() accepts that they do not track jobs
  *   ringd/kernel/kernel.h: has_notes, tables/lib/ring/link.h: has_record, and ring_note.exists,
  *       because they lack DMRING_A_RING_NOTE
  *

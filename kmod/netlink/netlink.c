@@ -60,6 +60,12 @@ static const struct nla_policy senders_policy[] = {
 	[DMRING_A_SENDERS_DRAINED] = NLA_POLICY_MAX(NLA_U8, 1),
 	[DMRING_A_SENDERS_NOTICE] = { .type = NLA_FLAG },
 	[DMRING_A_SENDERS_MISSED] = { .type = NLA_U32 },
+	[DMRING_A_SENDERS_JOBS_DRAINED] = NLA_POLICY_MAX(NLA_U8, 1),
+};
+
+static const struct nla_policy purge_policy[] = {
+	[DMRING_A_SERVICE_RING] = { .type = NLA_NUL_STRING },
+	[DMRING_A_SERVICE_NAME] = { .type = NLA_NUL_STRING, .len = DMRING_NAME_SIZE - 1 },
 };
 
 static const struct nla_policy container_policy[] = {
@@ -81,6 +87,7 @@ TOP_POLICY(member_id_top, MEMBER, id_policy);
 TOP_POLICY(member_name_top, MEMBER, name_policy);
 TOP_POLICY(view_name_top, VIEW, name_policy);
 TOP_POLICY(service_name_top, SERVICE, name_policy);
+TOP_POLICY(purge_top, SERVICE, purge_policy);
 TOP_POLICY(status_name_top, STATUS, name_policy);
 TOP_POLICY(topic_name_top, TOPIC, name_policy);
 TOP_POLICY(reservation_top, RESERVATION, dmring_reservations_policy);
@@ -151,6 +158,26 @@ static int do_ring_get(struct sk_buff *skb, struct genl_info *info)
 	err = reply_send(&s, info, s.skb ? dmring_show_ring(&s, ring) : -ENOMEM);
 	dmring_ring_put(ring);
 	return err;
+}
+
+/* The reply is allocated first, so that the number of dropped jobs can always be reported. */
+static int do_service_purge(struct sk_buff *skb, struct genl_info *info)
+{
+	struct nlattr *tb[DMRING_A_SERVICE_MAX + 1];
+	struct dmring_ring *ring;
+	struct dmring_show s;
+	int err = dmring_read_nest(info, DMRING_A_SERVICE, tb, DMRING_A_SERVICE_MAX);
+
+	if (err)
+		return err;
+	ring = dmring_read_ring(genl_info_net(info), tb[ATTR_RING], info->extack);
+	if (IS_ERR(ring))
+		return PTR_ERR(ring);
+
+	s = reply_new(skb, info, ring, GENLMSG_DEFAULT_SIZE);
+	err = s.skb ? dmring_purge_service(&s, ring, tb, info->extack) : -ENOMEM;
+	dmring_ring_put(ring);
+	return reply_send(&s, info, err);
 }
 
 /*
@@ -290,6 +317,7 @@ static const do_fn commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_PEER_DEL] = dmring_do_on_ring,
 	[DMRING_CMD_MEMBER_EVICT] = dmring_do_on_ring,
 	[DMRING_CMD_PROXY_ELECT] = dmring_do_on_ring,
+	[DMRING_CMD_SERVICE_PURGE] = do_service_purge,
 	[DMRING_CMD_VIEW_GET] = do_view_get,
 	[DMRING_CMD_VIEW_PREPARE] = do_view_prepare,
 	[DMRING_CMD_VIEW_FILL] = do_view_fill,
@@ -354,6 +382,7 @@ static const struct genl_ops dmring_ops[] = {
 	DO(ALERT, alert_top),
 	DO(AUTH_SET, auth_top),
 	SHOW(SERVICE_GET, NULL, service_name_top),
+	DO(SERVICE_PURGE, purge_top),
 	SHOW(STATUS_GET, NULL, status_name_top),
 	DO(RESERVATION_SET, reservation_top),
 	SHOW(RESERVATION_GET, NULL, reservation_name_top),

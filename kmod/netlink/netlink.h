@@ -155,6 +155,14 @@ int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb,
 		       struct netlink_ext_ack *extack);
 
 /*
+ * purge.c: dropping the jobs of a service
+ */
+
+/* Perform SERVICE_PURGE, and append its reply. @tb has passed the policy. Returns 0 or -errno. */
+int dmring_purge_service(const struct dmring_show *s, struct dmring_ring *ring, struct nlattr **tb,
+			 struct netlink_ext_ack *extack);
+
+/*
  * view.c: view-change requests of a coordinator, and their replies
  */
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * SENDERS_SET: a coordinator stops this host's senders, or reports that senders have lost messages
+ * SENDERS_SET: a drain stops this host's jobs or senders, or a coordinator reports lost messages
  *
  * Locking: takes ring->lock.
  */
 #include "msg/unconfirmed.h"
 #include "netlink.h"
+#include "rpc/jobs.h"
 #include "util/report.h"
 
 static int report_missed(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
@@ -19,17 +20,25 @@ static int report_missed(struct dmring_ring *ring, u32 node, struct netlink_ext_
 	return -EAGAIN;
 }
 
+static bool is_about_messages(struct nlattr **tb)
+{
+	return tb[DMRING_A_SENDERS_DRAINED] || tb[DMRING_A_SENDERS_NOTICE] ||
+	       tb[DMRING_A_SENDERS_MISSED];
+}
+
 int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
 {
 	int err = 0;
 
-	if (!dmring_ring_is_network(ring)) {
+	if (!dmring_ring_is_network(ring) && is_about_messages(tb)) {
 		dmring_extack(extack, "ring \"%s\" has scope machine: it has no other hosts",
 			      ring->cfg.name);
 		return -EOPNOTSUPP;
 	}
 
 	dmring_ring_lock(ring);
+	if (tb[DMRING_A_SENDERS_JOBS_DRAINED])
+		dmring_jobs_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_JOBS_DRAINED]));
 	if (tb[DMRING_A_SENDERS_DRAINED])
 		dmring_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_DRAINED]));
 	if (tb[DMRING_A_SENDERS_NOTICE]) {

@@ -27,8 +27,20 @@ struct service_snapshot {
 	bool is_listed;			/* false: omit it from the dump */
 	bool has_counts;
 	u32 queued;
+	u32 jobs_held;
+	u64 recent_unknown;
 	struct dmring_call_counts counts;
 };
+
+static u32 count_jobs(const struct dmring_service *service)
+{
+	const struct dmring_offer *offer;
+	u32 jobs = 0;
+
+	list_for_each_entry(offer, &service->offers, node)
+		jobs += offer->load.jobs;
+	return jobs;
+}
 
 /* @service is NULL if this host has none of that name. */
 static void copy_here(struct dmring_ring *ring, const char *name,
@@ -38,6 +50,7 @@ static void copy_here(struct dmring_ring *ring, const char *name,
 	snap->node = ring->cfg.node;
 	snap->members = service ? service->members : 0;
 	snap->busy = service ? dmring_rpc_busy(service) : 0;
+	snap->jobs_held = service ? count_jobs(service) : 0;
 	snap->queued = dmring_queue_count(ring, name);
 }
 
@@ -68,6 +81,7 @@ static bool copy_called(struct dmring_ring *ring, u64 *at, struct service_snapsh
 	snap->counts = s->counts;
 	snap->is_listed = s->name[0] || s->counts.period_end || s->counts.one_way;
 	snap->has_counts = true;
+	snap->recent_unknown = dmring_drops_recent(&snap->counts.lost_jobs);
 	dmring_stats_age(&snap->counts, ktime_get_ns());
 	return true;
 }
@@ -142,12 +156,24 @@ static int put_latency(struct sk_buff *skb, const struct dmring_call_counts *c)
 	return put_count(skb, DMRING_A_CALLS_LATENCY_SUM_NS, c->latency_sum);
 }
 
+static int put_jobs(struct sk_buff *skb, const struct service_snapshot *snap)
+{
+	const struct dmring_call_counts *c = &snap->counts;
+
+	return put_count(skb, DMRING_A_CALLS_JOBS_DONE, c->jobs_done) ||
+	       put_count(skb, DMRING_A_CALLS_JOBS_FAILED, c->jobs_failed) ||
+	       put_count(skb, DMRING_A_CALLS_JOBS_UNKNOWN, c->jobs_unknown) ||
+	       put_count(skb, DMRING_A_CALLS_JOBS_WAITING, c->jobs_waiting) ||
+	       put_count(skb, DMRING_A_CALLS_JOBS_UNKNOWN_RECENT, snap->recent_unknown) ||
+	       put_count(skb, DMRING_A_CALLS_JOBS_HELD, snap->jobs_held);
+}
+
 static int put_calls(struct sk_buff *skb, const struct service_snapshot *snap)
 {
 	struct nlattr *nest = nla_nest_start(skb, DMRING_A_SERVICE_CALLS);
 	const struct dmring_call_counts *c = &snap->counts;
 
-	if (!nest || put_outcomes(skb, c) || put_latency(skb, c) ||
+	if (!nest || put_outcomes(skb, c) || put_latency(skb, c) || put_jobs(skb, snap) ||
 	    put_count(skb, DMRING_A_CALLS_ONE_WAY, c->one_way) ||
 	    put_count(skb, DMRING_A_CALLS_DROPPED, c->dropped) ||
 	    put_count(skb, DMRING_A_CALLS_PENDING, c->pending) ||

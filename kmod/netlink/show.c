@@ -195,6 +195,10 @@ static void copy_why(struct dmring_ring *ring, struct ring_snapshot *snap)
 		strscpy(snap->why, ring->links.why, sizeof(snap->why));
 	else
 		snap->held_by = dmring_flow_describe(ring, snap->why);
+
+	if (ring->drains_jobs && !snap->why[0])
+		strscpy(snap->why, "this host is being drained, and accepts no new jobs",
+			sizeof(snap->why));
 }
 
 static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *snap)

@@ -12,6 +12,7 @@
 #include "config/config.h"
 #include "msg/unconfirmed.h"
 #include "netlink.h"
+#include "rpc/jobs.h"
 #include "util/report.h"
 
 #define VIEW(name)	DMRING_A_VIEW_##name
@@ -50,6 +51,7 @@ const struct nla_policy dmring_view_policy[VIEW(MAX) + 1] = {
 	[VIEW(CUT)] = NLA_POLICY_NESTED(cut_policy),
 	[VIEW(PHASE) ... VIEW(INSTALL_WAIT)] = DMRING_POLICY_READ_ONLY,
 	[VIEW(ALL_PREPARED)] = { .type = NLA_FLAG },
+	[VIEW(JOBS_DRAINED) ... VIEW(JOBS_HELD)] = DMRING_POLICY_READ_ONLY,
 };
 
 /*
@@ -297,6 +299,19 @@ static int put_senders(const struct dmring_show *s, const struct dmring_ring *ri
 	return 0;
 }
 
+static int put_jobs(const struct dmring_show *s, const struct dmring_ring *ring)
+{
+	if (!s->admin)
+		return 0;
+
+	if ((ring->drains_jobs && nla_put_flag(s->skb, VIEW(JOBS_DRAINED))) ||
+	    (dmring_jobs_are_recent(ring) && nla_put_flag(s->skb, VIEW(JOBS_RECENT))) ||
+	    nla_put_u32(s->skb, VIEW(JOBS_OWN), dmring_jobs_own(ring)) ||
+	    nla_put_u32(s->skb, VIEW(JOBS_HELD), dmring_jobs_held(ring)))
+		return -EMSGSIZE;
+	return 0;
+}
+
 static int put_install_wait(const struct dmring_show *s, const struct dmring_ring *ring)
 {
 	u64 now = ktime_get_boottime_ns(), at = ring->links.install_at;
@@ -319,7 +334,7 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 		dmring_ring_lock(ring);
 		err = put_view(s, &ring->core) ?: put_change(s, &ring->core) ?:
 		      put_pending_input(s, ring) ?: put_senders(s, ring) ?:
-		      put_install_wait(s, ring);
+		      put_jobs(s, ring) ?: put_install_wait(s, ring);
 		dmring_ring_unlock(ring);
 	}
 	return dmring_show_end(s, &m, err);

@@ -26,7 +26,7 @@ enum dmring_work {
 	DMRING_WORK_STATE,		/* netlink listeners may have to learn of a new proxy */
 	DMRING_WORK_ELECTION,		/* a ballot or an election timeout has changed */
 	DMRING_WORK_CALLS,		/* a request has an earlier deadline than the thread knew */
-	DMRING_WORK_UNCONFIRMED,	/* the coordinator must learn of an unconfirmed sender */
+	DMRING_WORK_UNCONFIRMED,	/* the coordinator must learn of a sender or a job */
 	DMRING_WORK_DIRECT,		/* a direct link must be opened or served */
 };
 

@@ -74,6 +74,13 @@ u64 dmring_drops_recent(struct dmring_drops *drops)
 	return drops->count[0] + drops->count[1];
 }
 
+void dmring_drops_add(struct dmring_drops *drops)
+{
+	dmring_drops_recent(drops);
+	drops->count[0]++;
+	drops->total++;
+}
+
 static const char *cause_of(u32 error)
 {
 	switch (error) {
@@ -109,9 +116,7 @@ void dmring_handover_lost(struct dmring_ring *ring, const char *name, u32 flags,
 	if (is_expected(flags, error))
 		return;
 
-	dmring_drops_recent(drops);
-	drops->count[0]++;
-	drops->total++;
+	dmring_drops_add(drops);
 
 	/* One cause often drops thousands. */
 	if (!(drops->count[0] & (drops->count[0] - 1)))

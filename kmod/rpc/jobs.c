@@ -91,6 +91,16 @@ bool dmring_jobs_have_room(const struct dmring_member *m, const struct dmring_in
 	return !dmring_jobs_are_full(m, backlog);
 }
 
+/* The coordinator records that a failure of this host would lose jobs. It polls for their end. */
+static void note_first_job(struct dmring_ring *ring)
+{
+	u64 now = dmring_rpc_batch_time(ring);
+
+	if (now >= ring->rpc->jobs_recent_until && dmring_ring_is_network(ring))
+		dmring_ring_kick(ring, DMRING_WORK_UNCONFIRMED);
+	ring->rpc->jobs_recent_until = now + NSEC_PER_SEC;
+}
+
 struct dmring_call *dmring_jobs_begin(struct dmring_stored *s, struct dmring_party *client,
 				      u64 cookie)
 {
@@ -117,6 +127,9 @@ struct dmring_call *dmring_jobs_begin(struct dmring_stored *s, struct dmring_par
 	dmring_call_charge(c, &m->user->caller);
 	dmring_stats_job_begun(&rpc->stats, c);
 	dmring_stored_count(s, !(s->flags & DMRING_REQUEST_OPTIONAL));
+
+	if (rpc->exchange.jobs == 1)
+		note_first_job(m->ring);
 	return c;
 }
 
@@ -144,6 +157,25 @@ u32 dmring_jobs_own(const struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
 	return ring->rpc ? ring->rpc->exchange.jobs : 0;
+}
+
+bool dmring_jobs_are_recent(const struct dmring_ring *ring)
+{
+	lockdep_assert_held(&ring->lock);
+	return ring->rpc && ktime_get_ns() < ring->rpc->jobs_recent_until;
+}
+
+void dmring_jobs_log_loss(struct dmring_ring *ring)
+{
+	const struct dmring_call_stats *s;
+
+	if (!dmring_jobs_own(ring))
+		return;
+
+	list_for_each_entry(s, &ring->rpc->stats.all, node)
+		if (s->counts.jobs_waiting)
+			dmring_ring_log(ring, "the ring ends, and loses %llu unfinished jobs of \"%s\"",
+					s->counts.jobs_waiting, s->name[0] ? s->name : "?");
 }
 
 u32 dmring_jobs_held(const struct dmring_ring *ring)

@@ -45,6 +45,10 @@ void dmring_jobs_end(struct dmring_ring *ring, struct dmring_call *c, u32 error,
 
 /* The number of unfinished jobs that this host has accepted */
 u32 dmring_jobs_own(const struct dmring_ring *ring);
+/* Has that number left 0 in the last second? If not, the coordinator gets an event when it does. */
+bool dmring_jobs_are_recent(const struct dmring_ring *ring);
+/* The ring is being deleted: log the services that have such jobs. */
+void dmring_jobs_log_loss(struct dmring_ring *ring);
 /* The number of jobs, of any host, that this host's servers have */
 u32 dmring_jobs_held(const struct dmring_ring *ring);
 /*

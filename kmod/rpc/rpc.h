@@ -117,13 +117,6 @@ struct dmring_call_queue {
 	char topic_header[DMRING_GROUP_HEADER_MAX];	/* a buffer of groups.c */
 };
 
-/* The one-way requests that this host has dropped. Protected by ring->lock. */
-struct dmring_drops {
-	u64 total;
-	u64 period;			/* the number of the present period */
-	u64 count[2];			/* in that period, and in the one before */
-};
-
 /* The new services that other hosts may not know yet; see announce.c. Protected by ring->lock. */
 struct dmring_announcing {
 	bool is_pending;		/* there are some */
@@ -169,6 +162,7 @@ struct dmring_rpc {
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_drops drops;
+	u64 jobs_recent_until;		/* ns: see dmring_jobs_are_recent() */
 	struct dmring_call_numbers numbers;
 	struct dmring_stats_table stats;
 	struct dmring_call_queue queue;
@@ -219,7 +213,8 @@ static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
 	return ring->rpc->stats.taking_at;
 }
 
-/* How many were dropped in the last 275 to 550 s */
+/* Count one request, or return how many were counted in the last 275 to 550 s. */
+void dmring_drops_add(struct dmring_drops *drops);
 u64 dmring_drops_recent(struct dmring_drops *drops);
 
 /* Number of requests that the local servers are serving */

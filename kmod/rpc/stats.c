@@ -125,6 +125,9 @@ void dmring_stats_job_ended(struct dmring_ring *ring, struct dmring_call *c, u32
 		return;
 
 	++*job_counter(counts, error, flags);
+	if (flags & DMRING_REPLY_RING && flags & DMRING_REPLY_UNKNOWN)
+		dmring_drops_add(&counts->lost_jobs);
+
 	dmring_stats_age(counts, dmring_rpc_batch_time(ring));
 	counts->recent_calls[0]++;
 	counts->recent_failures[0] += !!error;

@@ -33,6 +33,13 @@ enum dmring_outcome {
 	DMRING_OUTCOMES
 };
 
+/* Counts one-way requests that were dropped or lost; see dmring_drops_recent() */
+struct dmring_drops {
+	u64 total;
+	u64 period;			/* the number of the present period */
+	u64 count[2];			/* in that period, and in the one before */
+};
+
 struct dmring_call_counts {
 	u64 ended[DMRING_OUTCOMES];
 	u64 one_way;			/* the next five, and the requests to each server */
@@ -41,6 +48,7 @@ struct dmring_call_counts {
 	u64 jobs_failed;
 	u64 jobs_unknown;
 	u64 jobs_waiting;		/* the jobs that point to these counts */
+	struct dmring_drops lost_jobs;	/* the recent @jobs_unknown */
 	u64 pending;			/* the calls that point to these counts */
 	u64 period_end;			/* ns: the end of the last period that had a call */
 	u64 recent_calls[2];		/* in that period, and in the one before */

@@ -866,7 +866,7 @@ attribute-sets:
       -
         name: name
         type: string
-        doc: Name of the service. This and the following attributes appear only in replies.
+        doc: Name of the service. The following attributes appear only in replies.
       -
         name: node
         type: u32
@@ -884,6 +884,10 @@ attribute-sets:
         type: nest
         nested-attributes: calls
         doc: Only from service-stats-get, and only for this host.
+      -
+        name: purged
+        type: u32
+        doc: Jobs that service-purge has dropped.
   -
     name: calls
     name-prefix: dmring-a-calls-
@@ -940,7 +944,7 @@ attribute-sets:
       -
         name: recent-calls
         type: u64
-        doc: Calls that have ended in the last 3 to 6 s.
+        doc: Calls and jobs that have ended in the last 3 to 6 s.
       -
         name: recent-failures
         type: u64
@@ -957,6 +961,30 @@ attribute-sets:
       -
         name: pad
         type: pad
+      -
+        name: jobs-done
+        type: u64
+        doc: Jobs that a worker has finished. A job is a one-way request to one server.
+      -
+        name: jobs-failed
+        type: u64
+        doc: Jobs that a worker has refused.
+      -
+        name: jobs-unknown
+        type: u64
+        doc: Jobs that may have run, but whose worker is lost.
+      -
+        name: jobs-waiting
+        type: u64
+        doc: Jobs that have been accepted and have not ended.
+      -
+        name: jobs-unknown-recent
+        type: u64
+        doc: The unknown jobs of the last 275 to 550 s.
+      -
+        name: jobs-held
+        type: u64
+        doc: Jobs of any host that this host's workers have.
   -
     name: senders
     name-prefix: dmring-a-senders-
@@ -979,6 +1007,12 @@ attribute-sets:
         name: missed
         type: u32
         doc: Node ID of a host that failed so, and cannot tell. The readers of this host get a gap.
+      -
+        name: jobs-drained
+        type: u8
+        doc: With 1, new jobs wait, and those of other hosts are returned. Also for scope machine.
+        checks:
+          max: 1
   -
     name: container
     name-prefix: dmring-a-container-
@@ -1304,6 +1338,22 @@ attribute-sets:
         doc: >-
           For view-install. Every host that could have a read lease has prepared this view, so the
           install waits for none.
+      -
+        name: jobs-drained
+        type: flag
+        doc: This host accepts no new jobs. This and the following are only in replies to administrators.
+      -
+        name: jobs-recent
+        type: flag
+        doc: This host has had a job in the last second, so its next one may cause no event.
+      -
+        name: jobs-own
+        type: u32
+        doc: Unfinished jobs that this host has accepted.
+      -
+        name: jobs-held
+        type: u32
+        doc: Jobs of any host that its workers have.
   -
     name: view-host
     name-prefix: dmring-a-view-host-
@@ -1579,7 +1629,7 @@ operations:
           attributes: [ service ]
     -
       name: senders-set
-      doc: Stop this host's senders for a drain, or report that messages may be lost.
+      doc: Stop this host's jobs or senders for a drain, or report that messages may be lost.
       attribute-set: dmring
       flags: [ admin-perm ]
       do:
@@ -1612,6 +1662,16 @@ operations:
           attributes: [ queue-group ]
         reply:
           attributes: [ queue-group ]
+    -
+      name: service-purge
+      doc: Drop the jobs of a service that this host has accepted and still queues.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ service ]
+        reply:
+          attributes: [ service ]
 
 mcast-groups:
   list:

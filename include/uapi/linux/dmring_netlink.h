@@ -52,9 +52,13 @@
  *   VIEW_FILL   DMRING_A_VIEW { RING, NUMBER, ATTEMPT, PREV, SEQUENCER, QUORUM, ORDERED, BASE,
  *               HOST { NODE, INCARNATION, STAYS }, CUT { NODE, SEQ, REASON } }
  *   VIEW_INSTALL DMRING_A_VIEW { RING, NUMBER, ATTEMPT }
- *   SENDERS_SET DMRING_A_SENDERS { RING, DRAINED, NOTICE, MISSED }, each optional but RING. NOTICE
- *               gives the readers of all hosts a gap, and MISSED those of this host. -EOPNOTSUPP
- *               for scope machine. -EAGAIN (MISSED) too many events are queued: retry
+ *   SENDERS_SET DMRING_A_SENDERS { RING, DRAINED, NOTICE, MISSED, JOBS_DRAINED }, each optional but
+ *               RING. NOTICE gives the readers of all hosts a gap, and MISSED those of this host.
+ *               -EOPNOTSUPP for scope machine, except with JOBS_DRAINED alone. -EAGAIN (MISSED) too
+ *               many events are queued: retry
+ *   SERVICE_PURGE DMRING_A_SERVICE { RING, NAME }: drops the jobs of that service that this host
+ *               has accepted and still queues; returns DMRING_A_SERVICE { PURGED }. -EINVAL NAME is
+ *               missing or invalid
  *   ALERT       DMRING_A_EVENT { RING, WHY }: publishes a text shorter than DMRING_WHY_SIZE
  *               bytes as an event of this host; -EINVAL if it is missing or too long
  *   AUTH_SET    DMRING_A_AUTH { RING, KEYS, REQUIRED }: replaces the keys that authenticate links.
@@ -198,6 +202,7 @@ enum dmring_cmd {
 	DMRING_CMD_QUEUE_GROUP_ADD,
 	DMRING_CMD_QUEUE_GROUP_DEL,
 	DMRING_CMD_QUEUE_GROUP_GET,
+	DMRING_CMD_SERVICE_PURGE,
 
 	__DMRING_CMD_MAX
 };
@@ -490,12 +495,13 @@ enum dmring_attr_member {
 enum dmring_attr_service {
 	DMRING_A_SERVICE_UNSPEC,
 	DMRING_A_SERVICE_RING,		/* string, ring name; in a request: a filter */
+	DMRING_A_SERVICE_NAME,		/* string; in a request: only for SERVICE_PURGE */
 	/* replies only */
-	DMRING_A_SERVICE_NAME,		/* string */
 	DMRING_A_SERVICE_NODE,		/* u32, host; 0 on a ring of scope machine */
 	DMRING_A_SERVICE_MEMBERS,	/* u32, number of servers on that host */
 	DMRING_A_SERVICE_BUSY,		/* u32, requests being served, as last announced */
 	DMRING_A_SERVICE_CALLS,		/* nested, dmring_attr_calls; see SERVICE_STATS_GET */
+	DMRING_A_SERVICE_PURGED,	/* u32, jobs that SERVICE_PURGE has dropped */
 
 	__DMRING_A_SERVICE_MAX
 };
@@ -521,11 +527,18 @@ enum dmring_attr_calls {
 	DMRING_A_CALLS_DROPPED,		/* u64, those that reached no server */
 	DMRING_A_CALLS_PENDING,		/* u64, calls that have begun and not ended */
 	DMRING_A_CALLS_BACKLOG,		/* u64, requests of any host in this host's queue */
-	DMRING_A_CALLS_RECENT_CALLS,	/* u64, calls that have ended in the last 3 to 6 s */
+	DMRING_A_CALLS_RECENT_CALLS,	/* u64, calls and jobs that ended in the last 3 to 6 s */
 	DMRING_A_CALLS_RECENT_FAILURES,	/* u64, those that have not succeeded */
 	DMRING_A_CALLS_LATENCY_SUM_NS,	/* u64, the sum of the times in the buckets */
 	DMRING_A_CALLS_LATENCY,		/* u64, for each bucket: calls that a server answered */
 	DMRING_A_CALLS_PAD,
+	/* Jobs are the one-way requests without DMRING_REQUEST_EACH. Release 1.4 lacks these. */
+	DMRING_A_CALLS_JOBS_DONE,	/* u64, jobs that a worker has finished */
+	DMRING_A_CALLS_JOBS_FAILED,	/* u64, jobs that a worker has refused */
+	DMRING_A_CALLS_JOBS_UNKNOWN,	/* u64, jobs that may have run, but whose worker is lost */
+	DMRING_A_CALLS_JOBS_WAITING,	/* u64, jobs that have been accepted and have not ended */
+	DMRING_A_CALLS_JOBS_UNKNOWN_RECENT,	/* u64, the unknown jobs of the last 275 to 550 s */
+	DMRING_A_CALLS_JOBS_HELD,	/* u64, jobs of any host that this host's workers have */
 
 	__DMRING_A_CALLS_MAX
 };
@@ -666,6 +679,11 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_INSTALL_WAIT,	/* u32, ms for which read leases delay the install */
 	/* VIEW_INSTALL only */
 	DMRING_A_VIEW_ALL_PREPARED,	/* flag: no host has a read lease; see protocol.rst */
+	/* replies only, and only for administrators */
+	DMRING_A_VIEW_JOBS_DRAINED,	/* flag: this host accepts no new jobs */
+	DMRING_A_VIEW_JOBS_RECENT,	/* flag: its next job may cause no DMRING_NTF_UNCONFIRMED */
+	DMRING_A_VIEW_JOBS_OWN,		/* u32, unfinished jobs that it has accepted */
+	DMRING_A_VIEW_JOBS_HELD,	/* u32, jobs of any host that its workers have */
 
 	__DMRING_A_VIEW_MAX
 };
@@ -692,6 +710,7 @@ enum dmring_attr_senders {
 	DMRING_A_SENDERS_DRAINED,	/* u8, 1 or 0: set or clear DMRING_GROUP_DRAINED */
 	DMRING_A_SENDERS_NOTICE,	/* flag: this host failed while it was UNCONFIRMED */
 	DMRING_A_SENDERS_MISSED,	/* u32, node id of a host that did so, and cannot tell */
+	DMRING_A_SENDERS_JOBS_DRAINED,	/* u8, 1: new jobs wait, and those of other hosts return */
 
 	__DMRING_A_SENDERS_MAX
 };
@@ -731,7 +750,7 @@ enum dmring_ntf {
 	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT; for administrators */
 	DMRING_NTF_NO_QUORUM,		/* this host's quorum lease has ended */
 	DMRING_NTF_QUORUM,		/* it has a lease again */
-	DMRING_NTF_UNCONFIRMED,		/* DMRING_A_VIEW_UNCONFIRMED may have become 1 */
+	DMRING_NTF_UNCONFIRMED,		/* DMRING_A_VIEW_UNCONFIRMED or _JOBS_OWN may have left 0 */
 };
 
 enum dmring_attr_event {
