@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl service: listing the services that members offer, and reserving their names
+ * ringctl service: listing the services that members offer, reserving names, and purging jobs
  */
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <dmring.h>
 #include <libmnl/libmnl.h>
 
 #include "common/cli/verb.h"
 #include "common/health/service-stats.h"
+#include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/host.h"
 #include "common/netlink/reservations.h"
@@ -43,6 +45,8 @@ static void print_stats(struct json_object *service, const struct service_stats 
 	for (i = 0; i < SERVICE_ERRORS; i++)
 		printf(" %s %llu", service_error_names[i], stats->errors[i]);
 	printf("\n    one_way %llu dropped %llu\n", stats->one_way, stats->dropped);
+	printf("    jobs_done %llu jobs_failed %llu jobs_unknown %llu jobs_waiting %llu\n",
+	       stats->jobs_done, stats->jobs_failed, stats->jobs_unknown, stats->jobs_waiting);
 	print_latency(stats);
 }
 
@@ -187,11 +191,51 @@ static int service_reserved(struct args *w)
 			     fields_reservation);
 }
 
+static int parse_service(struct args *w, char service[DMRING_NAME_SIZE])
+{
+	const char *name;
+
+	if (args_require(w, &name, "the service name is missing"))
+		return STATUS_USAGE;
+	if (dmring_service_name(name, service))
+		return args_invalid(w, name, "invalid service name \"%s\": use 1 to %d bytes", name,
+				    DMRING_SERVICE_MAX);
+	return STATUS_OK;
+}
+
+static void note_purged(const struct nlattr *service, void *count)
+{
+	*(__u32 *)count = attr_find_u32(service, DMRING_A_SERVICE_PURGED);
+}
+
+static int service_purge(struct args *w)
+{
+	char buf[NL_REQUEST_SIZE], service[DMRING_NAME_SIZE];
+	struct nlattr *nest;
+	const char *ring;
+	__u32 count = 0;
+
+	if (args_ring(w, &ring) || parse_service(w, service) || args_end(w))
+		return STATUS_USAGE;
+
+	nest = request_begin(buf, DMRING_CMD_SERVICE_PURGE, 0, DMRING_A_SERVICE, ring);
+	mnl_attr_put_strz((void *)buf, DMRING_A_SERVICE_NAME, service);
+	mnl_attr_nest_end((void *)buf, nest);
+	if (nl_do((void *)buf, note_purged, &count))
+		return STATUS_FAILED;
+
+	printf(cli_flags.json ? "{\"purged\":%u}\n" : "purged %u\n", count);
+	return output_commit();
+}
+
 const struct verb service_verbs[] = {
 	VERB("show", "[NAME]", service_show, .options = survey_show_options,
 	     .help = "Show the services that members offer on each host.\n"
-		     "With -s, also show the statistics of the calls that this host has made.",
+		     "With -s, also show the statistics of this host's calls and jobs.",
 	     .example = "ringctl service show fleet"),
+	VERB("purge", "NAME SERVICE", service_purge,
+	     .help = "Drop the jobs of a retired service that wait on this host.",
+	     .example = "ringctl service purge fleet mail"),
 	VERB("reserve", "NAME SERVICE", service_reserve, .options = reservations_options,
 	     .help = "Let only the given users offer SERVICE on this host.",
 	     .example = "ringctl service reserve fleet shop user www-data"),

@@ -52,9 +52,12 @@ static __u64 count_of(const struct nlattr *calls, __u16 type)
 static __u64 rank_service(const struct nlattr *service)
 {
 	const struct nlattr *calls = attr_find(service, DMRING_A_SERVICE_CALLS);
+	__u64 failures = count_of(calls, DMRING_A_CALLS_RECENT_FAILURES) ?:
+			 count_of(calls, DMRING_A_CALLS_JOBS_UNKNOWN_RECENT);
 
-	return (count_of(calls, DMRING_A_CALLS_RECENT_FAILURES) << 33) +
-	       count_of(calls, DMRING_A_CALLS_RECENT_CALLS) +
+	return (failures << 33) + count_of(calls, DMRING_A_CALLS_RECENT_CALLS) +
+	       count_of(calls, DMRING_A_CALLS_JOBS_WAITING) +
+	       count_of(calls, DMRING_A_CALLS_JOBS_HELD) +
 	       count_of(calls, DMRING_A_CALLS_PENDING) + count_of(calls, DMRING_A_CALLS_BACKLOG);
 }
 

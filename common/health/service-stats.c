@@ -4,6 +4,7 @@
  */
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/netlink/format.h"
 #include "health.h"
@@ -26,7 +27,8 @@ static const struct {
 } scalars[] = {
 	SCALAR(calls), SCALAR(succeeded), SCALAR(timeouts), SCALAR(one_way), SCALAR(dropped),
 	SCALAR(pending), SCALAR(backlog), SCALAR(recent_calls), SCALAR(recent_failures),
-	SCALAR(latency_sum_ns),
+	SCALAR(latency_sum_ns), SCALAR(jobs_done), SCALAR(jobs_failed), SCALAR(jobs_unknown),
+	SCALAR(jobs_waiting), SCALAR(jobs_unknown_recent), SCALAR(jobs_held),
 };
 
 #define SCALARS		(sizeof(scalars) / sizeof(*scalars))
@@ -167,9 +169,49 @@ bool service_stats_subtract(struct service_stats *stats, const struct service_st
 	return true;
 }
 
+void service_stats_copy_gauges(struct service_stats *to, const struct service_stats *from)
+{
+	size_t i;
+
+	for (i = COUNTERS; i < NUMBERS; i++)
+		((__u64 *)to)[i] = ((const __u64 *)from)[i];
+}
+
+static __u64 ended_jobs(const struct service_stats *stats)
+{
+	return stats->jobs_done + stats->jobs_failed + stats->jobs_unknown;
+}
+
+__u64 service_stats_ended(const struct service_stats *stats)
+{
+	return stats->calls + ended_jobs(stats);
+}
+
 __u64 service_stats_failures(const struct service_stats *stats)
 {
-	return stats->calls - stats->succeeded;
+	return service_stats_ended(stats) - stats->succeeded - stats->jobs_done;
+}
+
+/* Workers may end many jobs in an interval in which none is accepted. */
+__u64 service_stats_requests(const struct service_stats *stats)
+{
+	return stats->calls + MAX(stats->one_way, ended_jobs(stats) + stats->dropped);
+}
+
+/* A queued job is in both figures. */
+__u64 service_stats_backlog(const struct service_stats *stats)
+{
+	return MAX(stats->backlog, stats->jobs_waiting);
+}
+
+/* A job fails in its handler, or has an unknown outcome, like a call. */
+__u64 service_stats_errors(const struct service_stats *stats, enum service_error kind)
+{
+	if (kind == SERVICE_ERROR_HANDLER)
+		return stats->errors[kind] + stats->jobs_failed;
+	if (kind == SERVICE_ERROR_UNKNOWN)
+		return stats->errors[kind] + stats->jobs_unknown;
+	return stats->errors[kind];
 }
 
 __u64 service_stats_answered(const struct service_stats *stats)
@@ -221,7 +263,7 @@ bool service_stats_mostly_fails(const struct service_stats *stats)
 bool service_stats_is_failing(const struct service_stats *growth)
 {
 	struct service_stats interval = {
-		.recent_calls = growth->calls + growth->one_way,
+		.recent_calls = service_stats_requests(growth),
 		.recent_failures = service_stats_failures(growth) + growth->dropped,
 	};
 
@@ -230,12 +272,13 @@ bool service_stats_is_failing(const struct service_stats *growth)
 
 bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms)
 {
-	return before->pending && age_ms >= STALLED_MS;
+	return (before->pending || before->jobs_waiting) && age_ms >= STALLED_MS;
 }
 
 bool service_stats_is_stuck(const struct service_stats *growth, bool has_waited)
 {
-	return has_waited && growth->pending && !growth->calls;
+	return has_waited && (growth->pending || growth->jobs_waiting) &&
+	       !service_stats_ended(growth);
 }
 
 bool service_stats_is_slow(const struct service_stats *growth, bool has_waited)
@@ -248,9 +291,12 @@ bool service_stats_is_slow(const struct service_stats *growth, bool has_waited)
 static void add_notice(struct json_object *report, const char *ring, const char *name,
 		       const struct service_stats *stats)
 {
+	const char *what = stats->calls ? "calls and jobs" : "jobs";
+
 	report_notice(report, ring,
-		      "service \"%s\" mostly fails: %llu of %llu calls in the last few seconds; see \"ringctl top %s\"",
-		      name, stats->recent_failures, stats->recent_calls, ring);
+		      "service \"%s\" mostly fails: %llu of %llu %s in the last few seconds; see \"ringctl top %s\"",
+		      name, stats->recent_failures, stats->recent_calls,
+		      ended_jobs(stats) ? what : "calls", ring);
 }
 
 void service_stats_report(struct json_object *report, const char *ring, struct json_object *totals)

@@ -15,6 +15,8 @@
  *		     "errors": { "handler": 4, "no_server": 3, "rejected": 0, "unknown": 0,
  *				 "cancelled": 1 },
  *		     "timeouts": 2, "one_way": 7, "dropped": 0, "pending": 3, "backlog": 1,
+ *		     "jobs_done": 4, "jobs_failed": 1, "jobs_unknown": 0, "jobs_waiting": 2,
+ *		     "jobs_unknown_recent": 0, "jobs_held": 1,
  *		     "recent_calls": 20, "recent_failures": 1,
  *		     "latency_sum_ns": 1234567, "latency": [ 0, 12, 80, 2, ... ] } }
  *
@@ -60,12 +62,18 @@ extern const char *const service_error_names[SERVICE_ERRORS];
  * @timeouts: those whose deadline has passed
  * @one_way: one-way requests, which are no @calls
  * @dropped: those of @one_way that reached no server
+ * @jobs_done: jobs that a worker has finished. A job is a one-way request to one server
+ * @jobs_failed: jobs that a worker has refused
+ * @jobs_unknown: jobs that may have run, but whose worker is lost
  * @latency_sum_ns: the sum of the times in @latency
  * @latency: the calls that a server has answered, even with an error, by their time. Each is in
  *           one bucket; see service_stats_bound_us().
  * @pending: calls that have begun and not ended. This and the following are gauges.
  * @backlog: requests that wait for a free server, in the queue of the caller's or the server's host
- * @recent_calls: the @calls of the last 3 to 6 s
+ * @jobs_waiting: jobs that have been accepted and have not ended, including the running ones
+ * @jobs_unknown_recent: the @jobs_unknown of the last 5 to 10 minutes
+ * @jobs_held: the jobs of any host that this host's workers have
+ * @recent_calls: the calls and jobs that have ended in the last 3 to 6 s
  * @recent_failures: those of them that have not succeeded
  */
 struct service_stats {
@@ -75,11 +83,17 @@ struct service_stats {
 	__u64 timeouts;
 	__u64 one_way;
 	__u64 dropped;
+	__u64 jobs_done;
+	__u64 jobs_failed;
+	__u64 jobs_unknown;
 	__u64 latency_sum_ns;
 	__u64 latency[SERVICE_BUCKETS];
 
 	__u64 pending;
 	__u64 backlog;
+	__u64 jobs_waiting;
+	__u64 jobs_unknown_recent;
+	__u64 jobs_held;
 	__u64 recent_calls;
 	__u64 recent_failures;
 };
@@ -118,8 +132,23 @@ void service_stats_total(struct json_object *totals, struct json_object *service
  */
 bool service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
 
-/* The calls that have not succeeded. Cancelled ones count, because many timeouts work that way. */
+/* Gives *@to the gauges of @from. */
+void service_stats_copy_gauges(struct service_stats *to, const struct service_stats *from);
+
+/* The calls and jobs that have ended, except for dropped jobs */
+__u64 service_stats_ended(const struct service_stats *stats);
+
+/* Those that have not succeeded. Cancelled calls count, because many timeouts work that way. */
 __u64 service_stats_failures(const struct service_stats *stats);
+
+/* The ended calls and the one-way requests. Of those, it takes the accepted or the ended ones. */
+__u64 service_stats_requests(const struct service_stats *stats);
+
+/* The requests that are known to wait: in a queue, or as jobs behind a worker */
+__u64 service_stats_backlog(const struct service_stats *stats);
+
+/* The calls and jobs that have ended with this @kind of error */
+__u64 service_stats_errors(const struct service_stats *stats, enum service_error kind);
 
 /* The calls in @latency */
 __u64 service_stats_answered(const struct service_stats *stats);
@@ -133,15 +162,15 @@ __u64 service_stats_percentile_us(const struct service_stats *stats, double perc
 /* Have more than half of the recent calls failed, and at least three? One sample is enough. */
 bool service_stats_mostly_fails(const struct service_stats *stats);
 
-/* Were calls pending in the sample @before, and is that sample about a second old or more? */
+/* Were calls or jobs unfinished in the sample @before, and is it about a second old or more? */
 bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms);
 
 /*
  * These judge a @growth from service_stats_subtract(), or a sum of such. @has_waited is true if
  * service_stats_has_waited() is for any host.
  *
- * failing: most calls of the interval have failed, or most of the recent ones
- * stuck: calls have waited, and none has ended
+ * failing: most calls and jobs of the interval have failed, or most of the recent ones
+ * stuck: calls or jobs have waited, and none has ended
  * slow: it is stuck, its median is at least 100 ms, or its 99th percentile is at least 1 s
  */
 bool service_stats_is_failing(const struct service_stats *growth);

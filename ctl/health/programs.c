@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* "ringctl health": services that mostly fail, and readers of other hosts that miss messages */
+/* "ringctl health": services in trouble, and readers of other hosts that miss messages */
 #include <errno.h>
 #include <stdlib.h>
 
+#include "common/health/jobs.h"
 #include "common/health/service-stats.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/nanoseconds.h"
@@ -57,13 +58,21 @@ static void check_other_readers(struct json_object *report, struct json_object *
 	}
 }
 
-static void check_own_calls(struct json_object *report, const char *ring)
+/* Without a @survey, only this host's calls and jobs are known. */
+static void check_services(struct json_object *report, struct json_object *ring,
+			   struct json_object *survey)
 {
-	struct json_object *services = service_stats_dump(request_dump, ring);
-	struct json_object *totals = json_object_new_object();
+	struct json_object *totals = json_object_get(field(survey, "services", json_type_object));
+	const char *name = field_text(ring, "name");
+	struct json_object *services = service_stats_dump(request_dump, name);
 
-	service_stats_total(totals, services);
-	service_stats_report(report, ring, totals);
+	if (!totals) {
+		totals = json_object_new_object();
+		service_stats_total(totals, services);
+	}
+
+	service_stats_report(report, name, totals);
+	jobs_report(report, ring, totals, services, survey);
 	json_object_put(totals);
 	json_object_put(services);
 }
@@ -71,7 +80,7 @@ static void check_own_calls(struct json_object *report, const char *ring)
 void check_programs(struct json_object *report)
 {
 	long long until = ns_now(CLOCK_MONOTONIC) + SURVEYS_NS;
-	struct json_object *ring, *survey, *totals;
+	struct json_object *ring, *survey;
 
 	report_for_each(ring, report, "rings") {
 		const char *name = field_text(ring, "name");
@@ -83,11 +92,8 @@ void check_programs(struct json_object *report)
 		check_other_readers(report, ring, survey);
 		check_groups(report, ring, survey);
 
-		totals = field(survey, "services", json_type_object);
-		if (totals)
-			service_stats_report(report, name, totals);
-		else if (!field_flag(ring, "unreadable"))
-			check_own_calls(report, name);
+		if (survey || !field_flag(ring, "unreadable"))
+			check_services(report, ring, survey);
 		json_object_put(survey);
 	}
 }

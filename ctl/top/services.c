@@ -20,7 +20,7 @@ static const char *const condition_names[CONDITIONS] = {
  * @servers: members that offer it
  * @has_rates: at least one host has an earlier sample
  * @has_waited: see service_stats_has_waited()
- * @call_rate: calls that have ended and one-way requests, per second
+ * @call_rate: service_stats_requests() per second
  * @failure_rate: those that have failed or were dropped
  * @stats: the growth of the counters, and the gauges
  */
@@ -84,7 +84,7 @@ static void add_counters(const char *key, struct json_object *host, struct json_
 
 		service_stats_subtract(&stats, &before);
 		service_stats_add(&s->stats, &stats);
-		s->call_rate += (stats.calls + stats.one_way) / seconds;
+		s->call_rate += service_stats_requests(&stats) / seconds;
 		s->failure_rate += (service_stats_failures(&stats) + stats.dropped) / seconds;
 	}
 }
@@ -108,7 +108,9 @@ static enum condition condition_of(const struct service *s)
 		return SLOW;
 	if (service_stats_failures(&s->stats) || s->stats.dropped)
 		return SOME_FAIL;
-	return s->stats.calls || s->stats.pending || s->stats.one_way ? OK : IDLE;
+	if (service_stats_requests(&s->stats) || s->stats.pending || s->stats.jobs_waiting)
+		return OK;
+	return IDLE;
 }
 
 /* The most frequent kind of failure, or NULL */
@@ -118,9 +120,9 @@ static const char *main_failure(const struct service_stats *stats)
 	__u64 most = stats->timeouts;
 
 	for (int i = 0; i < SERVICE_ERRORS; i++) {
-		if (stats->errors[i] <= most)
+		if (service_stats_errors(stats, i) <= most)
 			continue;
-		most = stats->errors[i];
+		most = service_stats_errors(stats, i);
 		name = service_error_names[i];
 	}
 	return !name && stats->dropped ? "dropped" : name;
@@ -135,7 +137,8 @@ static struct json_object *row_of(const struct service *s)
 	field_set_text(row, "state", condition_names[condition_of(s)]);
 	field_set_number(row, "servers", s->servers);
 	field_set_number(row, "pending", s->stats.pending);
-	field_set_number(row, "backlog", s->stats.backlog);
+	field_set_number(row, "backlog", service_stats_backlog(&s->stats));
+	field_set_number(row, "jobs_waiting", s->stats.jobs_waiting);
 	if (failure)
 		field_set_text(row, "error", failure);
 

@@ -256,6 +256,8 @@ def test_service_queue(w):
         w.hosts[2].run("seq 500 | ringctl send fleet service stuck")
         until(lambda: 0 < calls(w.one, "stuck").get("backlog", 0) < 500)
         equal(total([w.two], "one_way_total", "stuck"), 500)
+        equal(total([w.two], "jobs_waiting", "stuck"), 500)
+        until(lambda: calls(w.one, "stuck").get("jobs_waiting") == 500)
 
 
 def test_lists_of_a_host_without_ringapp(w):

@@ -124,7 +124,7 @@ static void add_service(GHashTable *sums, const char *name, const struct service
 
 	sum = get_entry(sums, subject, sizeof(*sum));
 	if (ms) {
-		sum->rate += (stats.calls + stats.one_way) * 1e3 / ms;
+		sum->rate += service_stats_requests(&stats) * 1e3 / ms;
 		sum->is_measured = true;
 		sum->has_waited |= before && service_stats_has_waited(before, ms);
 	}
@@ -161,7 +161,8 @@ static void add_host(GHashTable *sums, struct baseline *b, struct json_object *h
 static void add_failures(struct json_object *o, const struct service_stats *stats)
 {
 	struct service_stats judged = {
-		.recent_calls = stats->calls, .recent_failures = service_stats_failures(stats),
+		.recent_calls = service_stats_ended(stats),
+		.recent_failures = service_stats_failures(stats),
 	};
 
 	if (!service_stats_mostly_fails(&judged) && service_stats_mostly_fails(stats))
@@ -180,10 +181,11 @@ static struct json_object *describe(const struct recent *r)
 	add_failures(o, stats);
 	field_set_number(o, "pending", stats->pending);
 	field_set_number(o, "backlog", stats->backlog);
+	field_set_number(o, "jobs_waiting", stats->jobs_waiting);
 	field_set_flag(o, "slow", service_stats_is_slow(stats, r->has_waited));
 
 	for (int i = 0; i < SERVICE_ERRORS; i++)
-		field_set_number(errors, service_error_names[i], stats->errors[i]);
+		field_set_number(errors, service_error_names[i], service_stats_errors(stats, i));
 	json_object_object_add(o, "errors", errors);
 	field_set_number(o, "timeouts", stats->timeouts);
 

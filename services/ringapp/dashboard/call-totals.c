@@ -24,8 +24,7 @@ static struct json_object *next_total(const char *name, struct json_object *sum,
 	growth = latest;
 	if (is_comparable && service_stats_subtract(&growth, &before))
 		service_stats_add(&total, &growth);
-	total.pending = latest.pending;
-	total.backlog = latest.backlog;
+	service_stats_copy_gauges(&total, &latest);
 
 	field_set_text(result, "service", name);
 	json_object_object_add(result, "stats", service_stats_json(&total));

@@ -253,6 +253,7 @@ static const char *state_of(const struct service *s, struct json_object *report)
 {
 	bool fails = is_failing(traffic_recent(s->name)) || field_flag(s->now.calls, "failing");
 	bool needed = s->now.lost || s->now.has_site || fails ||
+		      field_number(s->now.calls, "jobs_waiting") ||
 		      report_has_problem(report, "function", s->name);
 	bool has_down_program = field_number(s->now.manager, "state") == OFFER_DOWN;
 
@@ -344,7 +345,8 @@ static bool is_kept(const struct service *s, unsigned int *absent)
 {
 	if (s->now.servers || s->now.lost || s->now.has_site || s->now.manager || s->now.looping)
 		return true;
-	if (field_flag(s->now.calls, "failing") || field_number(s->now.calls, "backlog"))
+	if (field_flag(s->now.calls, "failing") || field_number(s->now.calls, "backlog") ||
+	    field_number(s->now.calls, "jobs_waiting"))
 		return true;
 	if (s->http && is_failing(traffic_recent(s->name)))
 		return true;

@@ -380,14 +380,15 @@ function callErrors({ calls, state }) {
  * @param {Row} service
  */
 function callColumns(service) {
-	const { rate, p50_us, p99_us, backlog, slow } = service.calls ?? { rate: 0, backlog: 0 };
+	const { rate, p50_us, p99_us, backlog = 0, jobs_waiting = 0, slow } = service.calls ?? { rate: 0 };
+	const queue = Math.max(backlog, jobs_waiting);
 
 	return {
 		"calls/s": rate === undefined ? null : compact.format(rate),
 		"errors": service.calls && callErrors(service),
 		"p50": marked(slow ? "warn" : "", duration(p50_us)),
 		"p99": marked(slow ? "warn" : "", duration(p99_us)),
-		"queue": marked(backlog ? "warn" : "", compact.format(backlog)),
+		"queue": marked(queue ? "warn" : "", compact.format(queue)),
 	};
 }
 
