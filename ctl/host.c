@@ -73,7 +73,7 @@ const struct verb host_verbs[] = {
 		     "sure that the host is shut down, or the result is a split brain.",
 	     .example = "ringctl host remove fleet node 3"),
 	VERB("drain", "NAME", host_drain, .options = host_drain_options,
-	     .help = "Move a host's functions away, and take the host off the ring.",
+	     .help = "Move a host's functions away, finish its jobs, and take it off the ring.",
 	     .example = "ringctl host drain fleet timeout 2min"),
 	VERB("live", "", probes_live,
 	     .help = "Exit with 0 if this host's programs respond: a liveness probe.",

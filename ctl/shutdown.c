@@ -3,7 +3,7 @@
  * ringctl shutdown: the steps that the systemd units run when the machine shuts down
  *
  *	announce  |------------------------------------------------------------|
- *	          functions |-------|  agents and keepers stop  rings |------|  ringd stops
+ *	          functions |-------|  agents and keepers stop  jobs |--|  rings |--|  ringd stops
  *
  * With dynamic quorum, a host that leaves a ring no longer votes. If all hosts left, the ring could
  * restart only with the last one. With quorum majority, most of them could not leave. So a host
@@ -23,12 +23,13 @@
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/nanoseconds.h"
 #include "common/util/signals.h"
 #include "ringctl.h"
 
 #define POLL_MS		250
 #define LISTEN_NS	5000000000LL	/* hosts that are shut down together do not start at once */
-#define TIMEOUT_NS	20000000000LL	/* default of "rings" */
+#define TIMEOUT_NS	20000000000LL	/* default of "jobs" and "rings" */
 #define STAYS		"this host does not leave its rings"
 
 /**
@@ -74,6 +75,21 @@ static int announce(struct args *w)
 static int move_functions(struct args *w)
 {
 	return run_exec("shutdown", "functions", w);
+}
+
+static int finish_jobs(struct args *w)
+{
+	__s64 timeout = TIMEOUT_NS;
+
+	if (args_parse(w, shutdown_options, &timeout))
+		return STATUS_USAGE;
+
+	/* The stop of the host waits for this command. */
+	log_queue_start();
+	stop_catch();
+	if (host_jobs_finish(deadline_set(stop_deadline(timeout))))
+		return log_err("this host stops without its jobs, which may be lost");
+	return STATUS_OK;
 }
 
 static void note_service(const struct nlattr *nest, void *arg)
@@ -146,10 +162,13 @@ static int check_heard(const struct shutdown_ring *ring)
 	return STATUS_OK;
 }
 
+/* The shutdown goes on in any case, so jobs get only half of the time. */
 static int leave(const struct shutdown_ring *ring, __s64 deadline)
 {
 	struct host_drain d = {
 		.ring = ring->name, .node = ring->node, .deadline = deadline, .found_ringd = true,
+		.force = true,
+		.jobs_deadline = stop_deadline(stop_ms_left(deadline) * NS_PER_MS / 2),
 	};
 
 	if (host_drain_leave(&d))
@@ -205,6 +224,9 @@ const struct verb shutdown_verbs[] = {
 	VERB("functions", "", move_functions, .options = shutdown_options,
 	     .help = "Move this host's instances of functions to other hosts.",
 	     .example = "ringctl shutdown functions timeout 2min"),
+	VERB("jobs", "", finish_jobs, .options = shutdown_options,
+	     .help = "Accept no further jobs on any ring, and wait for the unfinished ones.",
+	     .example = "ringctl shutdown jobs timeout 1min"),
 	VERB("rings", "", leave_rings, .options = shutdown_options,
 	     .help = "Leave all rings, unless another host is shutting down too.",
 	     .example = "ringctl shutdown rings timeout 30s"),

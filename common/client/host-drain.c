@@ -5,6 +5,8 @@
 #include <sys/param.h>
 
 #include "common/cli/deadline.h"
+#include "common/health/health.h"
+#include "common/health/jobs.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
@@ -13,12 +15,15 @@
 
 #define POLL_MS		200
 #define NOTICE_DELAY_NS	2000000000LL	/* then the reasons for the delay are logged, once */
+#define JOBS_TIMEOUT_NS	120000000000LL	/* without the option "timeout" */
 
 const struct arg_spec host_drain_options[] = {
 	ARG("node", args_set_u32, offsetof(struct host_drain, node), .value = "ID",
 	    .help = "the host to drain (default: this host)"),
 	ARG("timeout", args_set_seconds, offsetof(struct host_drain, timeout),
-	    .help = "stop waiting after this time"),
+	    .help = "stop waiting after this time (default: 2min for jobs, else none)"),
+	ARG("force", args_set_true, offsetof(struct host_drain, force),
+	    .help = "do not wait for the host's jobs, which may then be lost"),
 	{ }
 };
 
@@ -91,9 +96,108 @@ static void log_delay_reasons(struct json_object *response)
 	json_object_put(reasons);
 }
 
-static int stopped_waiting(const char *reason, const char *ring, __u32 node)
+/*
+ * Jobs
+ */
+
+static bool awaits_jobs(struct json_object *response, __u32 node)
 {
-	return log_err("%s waiting for host %u to leave ring \"%s\"; %s", reason, node, ring,
+	return field_flag(report_find_node(response, "hosts", node), "awaits_jobs");
+}
+
+/* Returns false if the host has no jobs on @ring, or does not tell. */
+static bool describe_jobs(const char *ring, __u32 node, char text[JOBS_TEXT_SIZE])
+{
+	struct json_object *survey, *host;
+	bool has_jobs;
+	char *error;
+
+	if (ringd_survey(ring, 1U << SURVEY_SERVICES, &survey, &error)) {
+		log_err("cannot list the jobs on ring \"%s\": %s", ring, error);
+		free(error);
+		return false;
+	}
+
+	host = report_find_node(survey, "hosts", node);
+	has_jobs = jobs_describe(field(host, "services", json_type_array), text);
+	json_object_put(survey);
+	return has_jobs;
+}
+
+/* The jobs of any ring that is being drained delay all of them. */
+static void log_jobs(const struct host_drain *d, const char *what)
+{
+	struct json_object *like;
+	char text[JOBS_TEXT_SIZE];
+	const char *ring = d->ring;
+
+	for (size_t i = 0; ring; i++) {
+		if (describe_jobs(ring, d->node, text))
+			log_info("%s of host %u on ring \"%s\": %s", what, d->node, ring, text);
+
+		like = field_item(d->accepted, "likes", i);
+		ring = json_object_get_string(like);
+	}
+}
+
+static int give_order(struct host_drain *d, const char *order)
+{
+	struct json_object *response = request(d, order, d->ring, d->node);
+
+	json_object_put(response);
+	return response ? STATUS_OK : STATUS_FAILED;
+}
+
+/* A drain that went on in the background would make all new jobs of the host wait for ever. */
+static int cancel(struct host_drain *d, const char *reason)
+{
+	log_jobs(d, "unfinished jobs");
+	if (give_order(d, "stay"))
+		return STATUS_FAILED;
+
+	return log_err("%s waiting for the jobs of host %u, which stays in service; " JOBS_REMEDY,
+		       reason, d->node);
+}
+
+static int give_up_jobs(struct host_drain *d)
+{
+	if (!d->force)
+		return cancel(d, "timed out");
+
+	log_jobs(d, "abandoning the jobs");
+	d->is_forced = true;
+	return give_order(d, "force");
+}
+
+/*
+ * Leaving
+ */
+
+/* *@notice: when to log the reasons for the delay, or 0. Returns false if the host has left. */
+static bool is_delayed(struct host_drain *d, struct json_object *response, __s64 *notice)
+{
+	bool in_view = is_in_view(response, d);
+
+	d->has_jobs = awaits_jobs(response, d->node);
+	if (!in_view && !d->has_jobs)
+		return false;
+	if (!*notice || stop_ms_left(*notice))
+		return true;
+
+	if (d->has_jobs)
+		log_jobs(d, "waiting for the jobs");
+	else
+		log_delay_reasons(response);
+	*notice = 0;
+	return true;
+}
+
+static int stop_waiting(struct host_drain *d, const char *reason, const char *ring)
+{
+	if (d->has_jobs && !d->is_forced)
+		return cancel(d, reason);
+
+	return log_err("%s waiting for host %u to leave ring \"%s\"; %s", reason, d->node, ring,
 		       "the drain continues in the background");
 }
 
@@ -101,21 +205,21 @@ static int wait_until_left(const char *ring, struct host_drain *d)
 {
 	__s64 notice = stop_deadline(NOTICE_DELAY_NS);
 	struct json_object *response;
-	bool in_view;
+	bool delayed;
 
 	while ((response = request(d, "show", ring, 0))) {
-		in_view = is_in_view(response, d);
-		if (in_view && notice && !stop_ms_left(notice)) {
-			log_delay_reasons(response);
-			notice = 0;
-		}
+		delayed = is_delayed(d, response, &notice);
 		json_object_put(response);
-		if (!in_view)
+		if (!delayed)
 			return STATUS_OK;
+
+		if (d->has_jobs && !d->is_forced && !stop_ms_left(d->jobs_deadline) &&
+		    give_up_jobs(d))
+			return STATUS_FAILED;
 		if (!stop_ms_left(d->deadline))
-			return stopped_waiting("timed out", ring, d->node);
+			return stop_waiting(d, "timed out", ring);
 		if (stop_poll(-1, 0, POLL_MS))
-			return stopped_waiting("interrupted while", ring, d->node);
+			return stop_waiting(d, "interrupted while", ring);
 	}
 	return STATUS_FAILED;
 }
@@ -139,13 +243,17 @@ static int check_member(const char *ring, struct host_drain *d, bool *member)
 
 int host_drain_leave(struct host_drain *d)
 {
-	struct json_object *response = request(d, "drain", d->ring, d->node), *like;
-	int status = response ? wait_until_left(d->ring, d) : STATUS_FAILED;
-	size_t i;
+	struct json_object *like;
+	int status;
 
-	for (i = 0; !status && (like = field_item(response, "likes", i)); i++)
+	d->accepted = request(d, "drain", d->ring, d->node);
+	status = d->accepted ? wait_until_left(d->ring, d) : STATUS_FAILED;
+
+	for (size_t i = 0; !status && (like = field_item(d->accepted, "likes", i)); i++)
 		status = wait_until_left(json_object_get_string(like) ?: "", d);
-	json_object_put(response);
+
+	json_object_put(d->accepted);
+	d->accepted = NULL;
 	return status;
 }
 
@@ -162,5 +270,9 @@ int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain
 	if (check_member(control_name(d.ring, control), &d, &functions) ||
 	    (functions && move_instances(&d)))
 		return STATUS_FAILED;
+
+	d.jobs_deadline = d.timeout < 0 ? stop_deadline(JOBS_TIMEOUT_NS) : d.deadline;
+	if (d.force)
+		d.jobs_deadline = stop_deadline(0);
 	return host_drain_leave(&d) ?: functions ? wait_until_left(control, &d) : STATUS_OK;
 }

@@ -12,7 +12,7 @@
 
 const struct arg_spec shutdown_options[] = {
 	ARG("timeout", args_set_seconds, 0,
-	    .help = "give up after this time (default 60s for functions, 20s for rings)"),
+	    .help = "give up after this time (default 60s for functions, otherwise 20s)"),
 	{ }
 };
 

@@ -18,7 +18,12 @@ struct json_object;
  * @node: node ID of the host; 0 for this host, until ringd has reported its ID
  * @timeout: in nanoseconds; negative for none
  * @deadline: stop_deadline() of @timeout
+ * @force: at @jobs_deadline, the host leaves without its jobs; otherwise the drain is cancelled
+ * @jobs_deadline: when to stop waiting for jobs
  * @found_ringd: a request has reached ringd
+ * @accepted: ringd's response to the order, while host_drain_leave() runs
+ * @has_jobs: the host has last said that it waits for jobs
+ * @is_forced: it has been told not to
  */
 struct host_drain {
 	struct args args;
@@ -26,7 +31,12 @@ struct host_drain {
 	__u32 node;
 	__s64 timeout;
 	__s64 deadline;
+	bool force;
+	__s64 jobs_deadline;
 	bool found_ringd;
+	struct json_object *accepted;
+	bool has_jobs;
+	bool is_forced;
 };
 
 extern const struct arg_spec host_drain_options[];
@@ -43,6 +53,17 @@ int host_drain_leave(struct host_drain *d);
 
 /* Counts the hosts in the view of ringd's response to "show": only @node, or all if it is 0. */
 unsigned int host_drain_count_in_view(struct json_object *response, __u32 node);
+
+/* host-jobs.c: The jobs on all rings of this host. Both functions return an enum exit_status. */
+
+/*
+ * Makes new jobs wait, and waits for the present ones. At @deadline or after a signal, it logs
+ * those that remain, and fails. In any case, new jobs wait until host_jobs_resume().
+ */
+int host_jobs_finish(__s64 deadline);
+int host_jobs_resume(void);
+
+#define JOBS_REMEDY	"start a worker, drop them with \"ringctl service purge\", or add \"force\""
 
 /* What the steps of "ringctl shutdown" share: the rings to leave, and the option "timeout" */
 

@@ -39,6 +39,7 @@
  *				"joins": will be in the next view. "held": flap-damped.
  *				"away": unreachable from all hosts. "out": drained or removed.
  *			"until"	for "held": when the host may rejoin
+ *			"awaits_jobs"	present if it is being drained, and jobs delay that
  *			"name"	host name in the configuration file, if it has one
  *	{"do":"survey","ring":NAME,"lists":["members","links","subscriptions","services",
  *	 "groups"]}
@@ -82,9 +83,13 @@
  *	{"do":"drain","ring":NAME,"node":ID}
  *		Starts a view change that excludes the host until its ringd restarts. The default
  *		for "node" is this host. The response, {}, does not wait for the view change.
+ *	{"do":"force","ring":NAME,"node":ID}
+ *		The same, but the host does not wait for its jobs.
+ *	{"do":"stay","ring":NAME,"node":ID}
+ *		Withdraws those orders. Another host gets this reliably only while it awaits jobs.
  *	{"do":"remove","ring":NAME,"node":ID}
  *		Permanently removes a host that is away, so that no quorum counts it. Response: {}.
- *		"drain" and "remove" also apply to the control ring and to the rings that are like
+ *		These four commands also apply to the control ring and to the rings that are like
  *		this one. The response has the names of the latter in the list "likes", if any.
  *	{"do":"rings","ring":""}
  *		"rings"		the rings of the configuration file; every user may ask:

@@ -2,9 +2,9 @@
 /*
  * "ringctl module reload": an upgrade of the kernel module without a reboot
  *
- *	check -> drain -> stop the daemons -> delete the rings -> replace the module
- *	           |             |                   |                    |
- *	           '-------------+-- on a failure ---+--------------------+--> restore the host
+ *	check -> finish the jobs -> drain -> stop the daemons -> delete the rings -> replace
+ *	                              |             |                   |               |
+ *	                              '-------------+-- on a failure ---+---------------+--> restore
  *
  * All checks come before the first change. After it, neither an error nor a signal skips the
  * restoration.
@@ -26,10 +26,14 @@
 #define TIMEOUT_NS	120000000000LL
 #define OR_FORCE	"; add \"force\" to reload anyway"
 
-/* @timeout: for each of the drain, the unloading and the return (ns). @options: kernel_check() */
+/*
+ * @timeout: for each of the jobs, the drain, the unloading and the return (ns)
+ * @abandons_jobs: waiting for them has failed. @options: see kernel_check()
+ */
 struct reload {
 	__s64 timeout;
 	bool force;
+	bool abandons_jobs;
 	struct daemons daemons;
 	struct saved saved;
 	struct shutdown_ring *joined;
@@ -38,9 +42,9 @@ struct reload {
 
 static const struct arg_spec reload_options[] = {
 	ARG("timeout", args_set_seconds, offsetof(struct reload, timeout),
-	    .help = "for each of drain, unloading and return (default 2min)"),
+	    .help = "for each of jobs, drain, unloading and return (default 2min)"),
 	ARG("force", args_set_true, offsetof(struct reload, force),
-	    .help = "go on if a ring cannot be left cleanly or restored"),
+	    .help = "go on if jobs remain, or a ring cannot be left or restored"),
 	ARG("stop", args_set_text, offsetof(struct reload, daemons.stop), .value = "COMMAND",
 	    .help = "without systemd: a shell command that stops ringd"),
 	ARG("start", args_set_text, offsetof(struct reload, daemons.start), .value = "COMMAND",
@@ -91,15 +95,15 @@ static bool is_base(const struct ring *ring)
 }
 
 /* It takes another process, because "host drain" executes ringctl-run if there are functions. */
-static int drain_ring(char *name, __s64 deadline)
+static int drain_ring(char *name, __s64 deadline, bool force)
 {
 	char path[PATH_MAX], timeout[VALUE_SIZE];
 	char *self = spawn_find_program("ringctl", path);
 
 	log_info("leaving ring \"%s\"", name);
 	snprintf(timeout, sizeof(timeout), "%dms", stop_ms_left(deadline));
-	return system_run((char *[]){ self, "host", "drain", name, "timeout", timeout, NULL },
-			  false);
+	return system_run((char *[]){ self, "host", "drain", name, "timeout", timeout,
+				      force ? "force" : NULL, NULL }, false);
 }
 
 /* A host that the majority needs would wait in vain. */
@@ -112,9 +116,25 @@ static int drain(const struct reload *r)
 	for (const struct ring *ring = r->saved.rings.first; ring; ring = ring->next) {
 		joined = shutdown_find_ring(r->joined, ring->name);
 		if (joined && !joined->is_needed && is_base(ring) && !stop_requested())
-			status |= drain_ring(ring->name, deadline);
+			status |= drain_ring(ring->name, deadline, r->abandons_jobs);
 	}
 	return status;
+}
+
+/* A handler may use any ring, so this precedes the first drain. Some rings are never drained. */
+static int finish_jobs(struct reload *r)
+{
+	if (!host_jobs_finish(stop_deadline(r->timeout)))
+		return STATUS_OK;
+
+	if (r->force && !stop_requested()) {
+		log_info("reloading without these jobs, which are lost");
+		r->abandons_jobs = true;
+		return STATUS_OK;
+	}
+
+	host_jobs_resume();
+	return log_err("this host has unfinished jobs, and stays in service; " JOBS_REMEDY);
 }
 
 /* The daemons also stop after a failed drain, because only their restart cancels that drain. */
@@ -155,6 +175,7 @@ static int restore(const struct reload *r)
 	int status = saved_restore(&r->saved);
 	__s64 deadline;
 
+	status |= host_jobs_resume();
 	status |= daemons_start(&r->daemons);
 	deadline = stop_deadline(r->timeout);
 	status |= saved_restore_managed(&r->saved, deadline);
@@ -172,6 +193,8 @@ static int reload_locked(struct reload *r)
 
 	if (!status)
 		status = daemons_renew_gateways(&r->daemons);
+	if (!status)
+		status = finish_jobs(r);
 	if (status)
 		return status;
 

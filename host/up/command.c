@@ -127,6 +127,10 @@ static int run_parts(const struct options *o, int notify)
 			.first_argv = COMMAND("ringctl", "table", "up", conf, "strict"),
 			.stop_signal = SIGTERM, .stop_timeout = 15, .reloads = true,
 		},
+		[PART_JOBS] = {
+			"\"ringctl shutdown jobs\"",
+			.before_stop = COMMAND("ringctl", "shutdown", "jobs"), .stop_timeout = 25,
+		},
 		[PART_FUNCTIONS] = {
 			"ringd-functions", COMMAND("ringd-functions", "-c", conf, "-d", dir),
 			.before_stop = COMMAND("ringctl", "shutdown", "functions"),

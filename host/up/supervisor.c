@@ -231,7 +231,9 @@ static void await_exit(struct supervisor *s, const struct part *p, const pid_t *
 
 static void stop(struct supervisor *s, struct part *p)
 {
-	if (p->ready && p->before_stop) {
+	bool is_running = p->argv ? p->ready : s->parts[PART_DAEMON].ready;
+
+	if (is_running && p->before_stop) {
 		s->helper = spawn(p->before_stop, true);
 		await_exit(s, p, &s->helper);
 	}

@@ -12,14 +12,16 @@
 #include "cli/cli.h"
 
 /* In the order of their start. They stop in the reverse order. */
-enum part_id { PART_DAEMON, PART_RINGD, PART_KEEPERS, PART_FUNCTIONS, PART_GATEWAY, PARTS };
+enum part_id {
+	PART_DAEMON, PART_RINGD, PART_KEEPERS, PART_JOBS, PART_FUNCTIONS, PART_GATEWAY, PARTS
+};
 
 #define GATEWAY_PREFIX	3	/* "ringapp --master SOCKET" precedes the user's words */
 
 /**
  * struct part - a supervised program
  * @name: for messages
- * @argv: its command; argv[0] is the name of a dmring program
+ * @argv: its command; argv[0] is the name of a dmring program. NULL if it has only @before_stop
  * @first_argv: replaces @argv until the program has been ready once; or NULL
  * @before_stop: a command that must end before the program gets @stop_signal; or NULL
  * @stop_signal: asks it to exit

@@ -72,6 +72,30 @@ t_restores() {
 	expect_output events later
 }
 
+about[jobs]='the reload waits for jobs, and fails at its timeout unless it is forced'
+t_jobs() {
+	start
+	must on 1 ringctl ring add r log 1M
+	member 1 worker ringctl serve r parallel 1 service mail \
+		sh -c "until [ -e $tmp/open ]; do sleep 0.1; done; cat >>$tmp/done; echo >>$tmp/done"
+	eventually 60 output_has mail on 1 ringctl service show r
+	must on 1 sh -c 'seq 5 | ringctl send r service mail'
+
+	refused 1 'service "mail": 5 waiting' ctl 1 module reload timeout 1
+	succeeds fails was_reloaded
+	must on 1 sh -c 'echo 6 | ringctl send r service mail'
+
+	touch "$tmp/open"
+	succeeds ctl 1 module reload
+	succeeds was_reloaded
+	equal 'the finished jobs' 6 "$(grep -c . "$tmp/done")"
+
+	rm "$tmp/open"
+	eventually 60 output_has mail on 1 ringctl service show r
+	must on 1 sh -c 'echo 7 | ringctl send r service mail'
+	refused 0 'reloading without these jobs' ctl 1 module reload timeout 10 force
+}
+
 # Like the systemd unit, it has a monitor process without CAP_NET_ADMIN.
 about[gateway]='a gateway with a table releases the module, and returns'
 t_gateway() {

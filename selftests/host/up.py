@@ -327,6 +327,24 @@ def test_ready_depends_on_this_host():
     has(one.ctl("host ready", 1), "drained")
 
 
+def test_stop_finishes_the_jobs_of_a_local_ring():
+    """Their handler writes to a table, so the keeper must stop later."""
+    host, = ready(Up(1, LOCAL).start())
+    script = "read job; until [ -e open ]; do sleep 0.05; done; ringctl table put config $job done"
+    host.spawn(f"ringctl serve fleet parallel 1 service mail sh -c '{script}'", "worker")
+    until(lambda: "mail" in host.ctl("service show fleet"), "the worker")
+    sh(f"seq 5 | {host.enter()} ringctl send fleet service mail")
+
+    host.process.terminate()
+    until(lambda: 'service "mail": 5 waiting' in host.log(), "the stop to wait")
+    Path("open").touch()
+    equal(host.process.wait(ktap.TIMEOUT), 0)
+    host.kill_children()
+
+    ready(host.start())
+    equal([host.ctl(f"table get config {job}").strip() for job in range(1, 6)], ["done"] * 5)
+
+
 def test_stop_is_no_failure():
     one, two, three = voters(gateway=False)
     for number in range(3):

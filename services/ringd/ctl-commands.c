@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Commands of the control socket: show, survey, bootstrap, drain, remove and reload */
+/* Commands of the control socket: show, survey, bootstrap, the orders, remove and reload */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +13,7 @@
 #include "ring/ring.h"
 
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"
+#define JOBS_WAIT_REASON	"waiting for the end of this host's jobs"
 #define NO_KEY	"the ring has no key; add \"key FILE\" to dmring.conf"
 #define NEEDED \
 	"host %u cannot leave: the other hosts that are in the ring are no majority"
@@ -105,6 +106,8 @@ static struct json_object *host_of(const struct managed_ring *mr, u16 i)
 		json_object_object_add(host, "until", time_of(k->damped_until));
 	if (!strcmp(state, "out") && i != mr->c->self && !diagnose_is_expected(mr, i))
 		json_object_object_add(host, "removed", json_object_new_boolean(true));
+	if (i == mr->c->self ? drain_awaits_jobs(mr) : k->r.awaits_jobs && !k->missing_since)
+		field_set_flag(host, "awaits_jobs", true);
 	if (*name)
 		json_object_object_add(host, "name", json_object_new_string(name));
 	return host;
@@ -125,17 +128,6 @@ static void add_problem(const struct problem *p, void *list)
 	json_object_array_add(list, problem);
 }
 
-static bool is_needed(const struct coordinator *c)
-{
-	const struct dmring_view *view = &c->votes.k.view;
-	unsigned int others = 0;
-
-	for (u16 i = 0; i < view->count; i++)
-		others += view->node[i] != c->known[c->self].node &&
-			  voters_has(&c->votes.disk.voters, view->node[i]);
-	return c->votes.disk.voters.count && 2 * others <= c->votes.disk.voters.count;
-}
-
 static void add_diagnosis(struct json_object *response, const struct managed_ring *mr)
 {
 	const struct persistent_state *disk = &mr->c->votes.disk;
@@ -148,8 +140,9 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 	if (stall_describe(mr, &stall))
 		add_problem(&stall, problems);
 	diagnose_ring(mr, add_problem, problems);
+	lost_jobs_diagnose(mr, add_problem, problems);
 	json_object_object_add(response, "quorum", json_object_new_string(quorum));
-	json_object_object_add(response, "needed", json_object_new_boolean(is_needed(mr->c)));
+	json_object_object_add(response, "needed", json_object_new_boolean(drain_is_needed(mr->c)));
 	json_object_object_add(response, "problems", problems);
 
 	json_object_object_add(response, "has_data", json_object_new_boolean(mr->has_data));
@@ -168,7 +161,9 @@ static struct json_object *waits_of(const struct managed_ring *mr)
 
 	if (c->plan.wait_reason[0])
 		json_object_array_add(waits, json_object_new_string(c->plan.wait_reason));
-	if (drain_waits(&mr->drain, c))
+	if (drain_awaits_jobs(mr))
+		json_object_array_add(waits, json_object_new_string(JOBS_WAIT_REASON));
+	else if (drain_waits(&mr->drain, c))
 		json_object_array_add(waits, json_object_new_string(DRAIN_WAIT_REASON));
 	for (i = 0; i < c->count; i++) {
 		snprintf(text, sizeof(text), NEEDED, c->known[i].node);
@@ -273,11 +268,26 @@ static struct json_object *bootstrap(struct managed_ring *mr, u32 node)
 	return response;
 }
 
-static struct json_object *drain(struct managed_ring *mr, u32 node)
+static struct json_object *give_order(struct managed_ring *mr, u32 node, enum host_order order)
 {
-	if (ring_drain(mr, node))
+	if (ring_order(mr, node, order))
 		return error_response(NOT_RESPONDING, node);
 	return json_object_new_object();
+}
+
+static struct json_object *drain(struct managed_ring *mr, u32 node)
+{
+	return give_order(mr, node, ORDER_LEAVE);
+}
+
+static struct json_object *force(struct managed_ring *mr, u32 node)
+{
+	return give_order(mr, node, ORDER_FORCE);
+}
+
+static struct json_object *stay(struct managed_ring *mr, u32 node)
+{
+	return give_order(mr, node, ORDER_STAY);
 }
 
 /* Would @f reject the removal of the host at index @i only because it lags behind its base? */
@@ -395,6 +405,8 @@ static const struct command {
 	{ "show", false, show },
 	{ "bootstrap", true, bootstrap },
 	{ "drain", true, drain },
+	{ "force", true, force },
+	{ "stay", true, stay },
 	{ "remove", true, remove_host },
 	{ "survey", false, NULL },
 	{ "rings", false, NULL },

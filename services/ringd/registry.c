@@ -149,8 +149,10 @@ static void try_create(struct registry *reg, struct conf_ring *conf)
 	/* If the running ring cannot take a restored line, the removal makes room for a new one. */
 	if (!e->rejected)
 		set_removed(e, false);
-	if (e->managed && e->is_drained)
-		ring_drain(e->managed, 0);
+	if (e->managed && e->is_drained) {
+		ring_order(e->managed, 0, ORDER_LEAVE);
+		e->is_drained = false;
+	}
 
 	table_record_ring_changed(e);
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);

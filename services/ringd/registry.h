@@ -51,7 +51,7 @@ struct table_record {
  * @created: the kernel has the ring as configured
  * @wanted: the ring is in the configuration file
  * @is_removed: it has been missing from the file, and no later line has been applied to it
- * @is_drained: an operator has drained an earlier @managed, which holds for later ones too
+ * @is_drained: an operator has drained an earlier @managed, which holds for the next one too
  * @is_control: it is the control ring of another ring
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
@@ -321,7 +321,7 @@ int config_reader_finish(struct config_reader *r, struct config *config);
  * @state_why: see @state_err
  * @state: this host's state, unless @state_err is set
  * @hosts: the addresses in the state file
- * @was_confirmed: see state_has_marker()
+ * @markers: see struct markers
  * @names: the saved names of its functions
  */
 struct ring_files {
@@ -331,7 +331,7 @@ struct ring_files {
 	char state_why[ERRMSG_SIZE];
 	struct persistent_state state;
 	struct hosts hosts;
-	bool was_confirmed;
+	struct markers markers;
 	struct saved_names names;
 };
 

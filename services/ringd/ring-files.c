@@ -50,7 +50,7 @@ static void read_files(struct reader *r)
 		return;
 
 	f->state_err = state_load(&r->dir, r->ring, &f->state, &f->hosts, f->state_why);
-	f->was_confirmed = state_has_marker(&r->dir, r->ring);
+	f->markers = state_read_markers(&r->dir, r->ring);
 	if (r->has_functions)
 		f->names.err = reserved_file_load(r->dir.path, r->ring, &f->names.reserved);
 }

@@ -119,7 +119,7 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 		return false;
 
 	e->managed->c->cfg.note = e->record.value;
-	losses_start(e->managed, e->files->was_confirmed);
+	losses_start(e->managed, &e->files->markers);
 	return true;
 }
 
@@ -128,8 +128,9 @@ static int end_writes(struct state_dir *dir, const char *ring, char *errbuf)
 {
 	char ignored[ERRMSG_SIZE];
 
-	if (state_end_mark(dir, ring, ignored) == -EINPROGRESS)
-		return -EINPROGRESS;
+	for (enum marker marker = 0; marker < MARKERS; marker++)
+		if (state_end_mark(dir, ring, marker, ignored) == -EINPROGRESS)
+			return -EINPROGRESS;
 	return state_end_store(dir, ring, errbuf);
 }
 
@@ -166,7 +167,7 @@ static int get_files(struct registry *reg, struct registry_entry *e, const struc
 		return 0;
 
 	ring_files_drop(&e->files);
-	state_mark(&reg->daemon->dir, e->name, true);
+	state_mark(&reg->daemon->dir, e->name, MARKER_CONFIRMED, true);
 	return ring_create_state(reg->daemon, conf, errbuf);
 }
 

@@ -228,6 +228,7 @@ static void start(void)
 
 	get_view(NULL, &k);
 	ps.view = k.view;
+	shared.draining = NULL;
 	ring = (struct managed_ring){ .name = "v", .daemon = &shared, .secure = &secure };
 	ring.c = malloc(coordinator_size(ROSTER));
 	FUZZ_ASSERT(!coordinator_init(ring.c, ROSTER, &cfg, &ops, NULL, &ps, 1));
@@ -266,7 +267,7 @@ static void connect_user(uid_t uid, unsigned int n)
 
 static bool has_changed(void)
 {
-	return ring.drain.since || ring.hosts.of[0].must_leave || ring.c->known[2].removed ||
+	return ring.drain.since || ring.hosts.of[0].order || ring.c->known[2].removed ||
 	       ctl_socket.reload_requested;
 }
 

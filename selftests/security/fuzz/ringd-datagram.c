@@ -133,7 +133,7 @@ int __wrap_state_begin_store(struct state_dir *dir, const char *name,
 	return 0;
 }
 
-void __wrap_state_mark(struct state_dir *dir, const char *name, bool exists)
+void __wrap_state_mark(struct state_dir *dir, const char *name, enum marker marker, bool exists)
 {
 }
 
@@ -184,6 +184,8 @@ int __wrap_kernel_view_read(struct kernel *k, const char *name, struct kernel_vi
 int __wrap_kernel_senders_set(struct kernel *k, const char *name, const struct kernel_senders *s)
 {
 	view.drained = s->drained;
+	if (s->sets_jobs)
+		view.jobs_drained = s->jobs_drained;
 	return 0;
 }
 
@@ -318,6 +320,7 @@ static void start(u8 flags)
 		reassembly.of[i].session = 0;
 	secure.stale = false;
 	secure.keys.of[0].has_secret = flags & RING_KEY;
+	daemon.draining = NULL;
 	ring = (struct managed_ring){
 		.name = "v", .daemon = &daemon, .secure = &secure, .open = flags & RING_OPEN,
 		.auth_stale = true,

@@ -133,4 +133,97 @@ TEST_F(drain, stops_the_senders_until_the_host_is_in_a_running_view)
 	EXPECT_FALSE(drain_stops_senders(&cancelled, self->c, false));
 }
 
+/*
+ * Jobs, on two rings that are drained together
+ */
+
+#define SECONDS(n)	((n) * 1000 * DMRING_NS_PER_MS)
+
+FIXTURE(jobs) {
+	struct daemon daemon;
+	struct managed_ring ring[2];
+};
+
+FIXTURE_SETUP(jobs)
+{
+	const struct coordinator_cfg cfg = { .dead = 150 * DMRING_NS_PER_MS };
+
+	for (struct managed_ring *mr = self->ring; mr < self->ring + 2; mr++) {
+		mr->daemon = &self->daemon;
+		mr->c = malloc(coordinator_size(HOSTS));
+		ASSERT_EQ(0, coordinator_init(mr->c, HOSTS, &cfg, &ops, NULL, &state, 1));
+		coordinator_run(mr->c, 1);
+
+		mr->drain.is_ordered = true;
+		drain_follow(mr);
+	}
+}
+
+FIXTURE_TEARDOWN(jobs)
+{
+	free(self->ring[0].c);
+	free(self->ring[1].c);
+}
+
+/* Returns whether the senders must stop after the kernel has reported these jobs. */
+static bool stops_with(struct managed_ring *mr, u32 own, u32 held, u64 now)
+{
+	const struct kernel_view k = {
+		.tracks_senders = true, .jobs_drained = true, .jobs_own = own, .jobs_held = held,
+	};
+
+	drain_note_jobs(mr, &k, now);
+	return drain_stops_senders(&mr->drain, mr->c, false);
+}
+
+TEST_F(jobs, of_any_ring_keep_the_senders_running)
+{
+	struct managed_ring *idle = &self->ring[0], *busy = &self->ring[1];
+
+	EXPECT_FALSE(stops_with(idle, 0, 0, 1));
+	EXPECT_FALSE(stops_with(busy, 3, 0, 1));
+	EXPECT_FALSE(stops_with(busy, 0, 1, SECONDS(60)));
+	EXPECT_FALSE(stops_with(idle, 0, 0, SECONDS(60)));
+	EXPECT_TRUE(drain_awaits_jobs(idle));
+
+	EXPECT_TRUE(stops_with(busy, 0, 0, SECONDS(61)));
+	EXPECT_TRUE(drain_stops_senders(&idle->drain, idle->c, false));
+	EXPECT_FALSE(drain_awaits_jobs(idle));
+}
+
+TEST_F(jobs, of_a_stuck_queue_group_stop_the_senders_ever_more_rarely)
+{
+	struct managed_ring *idle = &self->ring[0], *group = &self->ring[1];
+
+	stops_with(idle, 0, 0, 1);
+	EXPECT_FALSE(stops_with(group, 3, 0, 1));
+	EXPECT_FALSE(stops_with(group, 4, 1, 1));
+	EXPECT_TRUE(stops_with(group, 5, 0, SECONDS(1)));
+	EXPECT_TRUE(stops_with(group, 5, 0, SECONDS(5)));
+
+	EXPECT_FALSE(stops_with(group, 5, 0, SECONDS(6)));
+	EXPECT_FALSE(stops_with(idle, 0, 0, SECONDS(6)));
+	EXPECT_FALSE(stops_with(group, 6, 0, SECONDS(15)));
+	EXPECT_TRUE(stops_with(group, 7, 0, SECONDS(16)));
+
+	EXPECT_FALSE(stops_with(group, 7, 0, SECONDS(21)));
+	EXPECT_FALSE(stops_with(group, 8, 0, SECONDS(40)));
+	EXPECT_TRUE(stops_with(group, 9, 0, SECONDS(41)));
+}
+
+TEST_F(jobs, of_a_forced_or_cancelled_drain_delay_no_other_ring)
+{
+	struct managed_ring *idle = &self->ring[0], *busy = &self->ring[1];
+
+	stops_with(idle, 0, 0, 1);
+	stops_with(busy, 3, 1, 1);
+	drain_force(busy);
+	EXPECT_FALSE(drain_awaits_jobs(idle));
+
+	busy->drain.is_ordered = false;
+	drain_follow(busy);
+	EXPECT_FALSE(drain_stops_jobs(&busy->drain));
+	EXPECT_TRUE(stops_with(idle, 0, 0, 2));
+}
+
 TEST_HARNESS_MAIN

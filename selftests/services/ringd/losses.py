@@ -9,73 +9,28 @@ $FAULTS and $UPGRADES set the number of rounds. $SEED chooses the faults.
 """
 
 import contextlib
-import json
 import os
 import random
 import shutil
-import signal
 import sys
-import tempfile
 import time
 from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(TOP / "selftests/lib"))
-os.environ.update(PATH=f"{TOP}/ctl:{os.environ['PATH']}", PYTHONPATH=str(TOP / "ulib/python"),
-                  LD_LIBRARY_PATH=str(TOP / "ulib"))
+import three_hosts  # noqa: E402
 
+# isort: split
 import ktap  # noqa: E402
-from ktap import ON_DAEMON, equal, has, until  # noqa: E402
-from testbed import NetworkHost, add_bridge, send_signal  # noqa: E402
+from ktap import equal, has, until  # noqa: E402
+from testbed import add_bridge  # noqa: E402
 
-DEAD_MS = 2000 if ON_DAEMON else 10000
 MEMBER = Path(__file__).with_name("losses-member.py")
-WORK = Path(tempfile.gettempdir()) / f"losses.{os.getpid()}"
-PEERS = "".join(f"peer v node {node} addr 10.9.0.{node}\n" for node in (1, 2, 3))
 
 
-class Host(NetworkHost):
-    def __init__(self, number):
-        super().__init__(number, WORK / str(number))
-        self.marker = self.run_dir / "v.confirmed"
-        self.ringd = None
-        self.boot()
-
-    def boot(self):
-        self.create_namespace(f"10.9.0.{self.number}/24")
-        self.start_daemon()
-        self.start_ringd()
-
-    def start_ringd(self):
-        command = f"{TOP}/services/ringd/ringd -c {WORK}/conf -d {self.run_dir}"
-        self.ringd = self.spawn(command, "journal")
-
-    def stop_ringd(self):
-        self.ringd.terminate()
-        equal(self.ringd.wait(ktap.TIMEOUT), 0)
-
-    def crash(self):
-        self.delete_namespace()
-        self.kill_children()
-
-    def replace_kernel(self):
-        """What an upgrade does to the ring, while the programs keep running"""
-        if not ON_DAEMON:
-            self.ctl("ring del v")
-            return
-
-        programs = {child.pid for child in self.children}
-        send_signal(set(self.pids()) - programs, signal.SIGTERM)
-        until(lambda: set(self.pids()) <= programs, "the daemon to end")
-        self.start_daemon()
-
-    def view(self):
-        shown = json.loads(self.ctl("-j ring show v", None) or "[{}]")[0]
-        return shown.get("hosts") if shown.get("state") == "closed" else None
-
-    def lines(self, name):
-        return self.log(name).split("\n")[:-1]
+class Host(three_hosts.Host):
+    @property
+    def marker(self):
+        return self.run_dir / "v.confirmed"
 
     def run(self, name, role):
         """Start a member, and wait for its first line."""
@@ -84,27 +39,18 @@ class Host(NetworkHost):
         assert "Traceback" not in self.log(name), self.log(name)
         return process
 
-    def send(self, text):
-        ktap.sh(f"echo {text} | {self.enter()} ringctl send v")
-
 
 class Cluster:
-    def __init__(self, options):
-        WORK.mkdir()
-        (WORK / "conf").write_text(f"ring v insecure dead {DEAD_MS} {options}\n{PEERS}")
-        self.hosts = [Host(number) for number in (1, 2, 3)]
-        self.readers, self.third = self.hosts[:2], self.hosts[2]
-
-    def start_readers(self):
-        self.await_all()
+    def __init__(self, hosts):
+        self.hosts, self.readers, self.third = hosts, hosts[:2], hosts[2]
         for host in self.readers:
             host.run("read", "read")
 
     def await_all(self):
-        until(lambda: all(host.view() == 3 for host in self.hosts), "a ring of three hosts")
+        three_hosts.await_view(self.hosts)
 
     def await_exclusion(self):
-        until(lambda: all(host.view() == 2 for host in self.readers), "a ring of two hosts")
+        three_hosts.await_view(self.readers)
 
     def await_progress(self, name):
         """The readers get a message that the third host has yet to send."""
@@ -123,19 +69,8 @@ class Cluster:
 
 @contextlib.contextmanager
 def cluster(options=""):
-    made = Cluster(options)
-    try:
-        made.start_readers()
-        yield made
-    except BaseException:
-        for host in made.hosts:
-            ktap.note(f"host {host.number}:\n{host.log()}")
-        raise
-    finally:
-        for host in made.hosts:
-            if Path(f"/run/netns/h{host.number}").exists():
-                host.crash()
-        shutil.rmtree(WORK)
+    with three_hosts.running(Host, options) as hosts:
+        yield Cluster(hosts)
 
 
 def silent_losses(accepted, got):

@@ -100,6 +100,7 @@ int coordinator_remove(struct coordinator *c, u32 node)
 /* The fields of a report whose changes other hosts must learn promptly */
 struct digest {
 	bool closed, complete, leaves, holds_back, is_unconfirmed, leads, is_writing, may_rest;
+	bool has_jobs, awaits_jobs, has_lost_jobs;
 	u8 phase;
 	u32 view, attempt, accepted, accepted_attempt, down[2];
 	u64 wants, note;
@@ -116,6 +117,9 @@ static struct digest digest_of(const struct report *r)
 	g.leaves = r->leaves;
 	g.holds_back = r->holds_back;
 	g.is_unconfirmed = r->is_unconfirmed;
+	g.has_jobs = r->has_jobs;
+	g.awaits_jobs = r->awaits_jobs;
+	g.has_lost_jobs = r->has_lost_jobs;
 	g.leads = r->leads;
 	g.is_writing = r->is_writing;
 	g.may_rest = r->may_rest;
@@ -188,6 +192,9 @@ static void update_report(struct coordinator *c)
 	r->leads = c->step != REQ_NONE;
 	r->leaves = c->leaves;
 	r->is_unconfirmed = c->is_unconfirmed;
+	r->has_jobs = c->has_jobs;
+	r->awaits_jobs = c->awaits_jobs;
+	r->has_lost_jobs = c->now < c->lost_jobs_until;
 	r->may_rest = c->may_rest;
 	if (c->votes.k.closed)
 		c->closed_at = c->now;

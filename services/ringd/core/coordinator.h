@@ -283,6 +283,10 @@ struct plan {
  * @is_unconfirmed: readers need a gap if this host fails; the caller sets it
  * @missed: the latest host that has failed in that state, and will not say so itself. The caller
  *	clears it when it has told this host's readers
+ * @has_jobs: jobs may be lost if this host fails; the caller sets it, and the next two
+ * @awaits_jobs: this host is being drained, and waits for jobs
+ * @lost_jobs_until: until when its reports say that it has lost jobs
+ * @ended_with_jobs: the latest host that has failed with jobs, and will not say so itself
  * @doubts_self: this host hears most other hosts badly, so the fault is probably its own
  * @needed_at: since when a view change has been needed, else 0
  * @step: enum change_step that this host has requested as leader
@@ -335,6 +339,13 @@ struct coordinator {
 		u32 node;
 		u64 inc;
 	} missed;
+	bool has_jobs;
+	bool awaits_jobs;
+	u64 lost_jobs_until;
+	struct {
+		u32 node;
+		u64 until;
+	} ended_with_jobs;
 	bool doubts_self;
 	u64 needed_at;
 	u8 step;
@@ -538,8 +549,13 @@ bool roster_needs(const struct coordinator *c, u16 i);
 /* Forgets the host at index @i, which must not be needed. If it returns, it is a new host. */
 void roster_forget(struct coordinator *c, u16 i);
 
-/* Host @k will not return with its disk, so it cannot report lost messages. */
+/* Host @k will not return with its disk, so it cannot report lost messages and jobs. */
 void roster_note_end(struct coordinator *c, struct known_host *k);
+
+#define LOST_JOBS_TIME	(600000 * DMRING_NS_PER_MS)	/* for so long, a loss is reported */
+
+/* Has the host at index @i recently restarted with jobs, or gone missing with them? */
+bool roster_may_have_lost_jobs(const struct coordinator *c, u16 i, u64 now);
 
 /*
  * failure-detector.c: Failure detection and flap damping. Hosts are given by roster index.

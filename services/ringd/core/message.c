@@ -222,6 +222,9 @@ static void report(struct codec *w, struct report *r)
 		r->complete = false;
 		r->capacity = 0;
 		r->holds_back = false;
+		r->has_jobs = false;
+		r->awaits_jobs = false;
+		r->has_lost_jobs = false;
 		return;
 	}
 	settings(w, &r->settings);
@@ -230,6 +233,9 @@ static void report(struct codec *w, struct report *r)
 	NUMBER(w, r->capacity, 2);
 	flag(w, &r->holds_back);
 	NUMBER(w, r->note, 8);
+	flag(w, &r->has_jobs);
+	flag(w, &r->awaits_jobs);
+	flag(w, &r->has_lost_jobs);
 }
 
 /* The steps on the wire. A later flag tells the vote from the fill. */

@@ -23,10 +23,14 @@
  * @have: messages received from each host of @view
  * @blocked: accepted messages wait for space in the log, so @have does not count them
  * @departed: @have does not count all messages of a departed member yet
- * @tracks_senders: the next three fields are valid; not with the module or daemon of release 1.4
+ * @tracks_senders: the fields up to @jobs_held are valid; not with the kernel of release 1.4
  * @drained: this host accepts no messages
  * @unconfirmed: its failure could lose a message whose sender does not confirm it
  * @stable: how many of its messages in @view all hosts are known to have
+ * @jobs_drained: this host accepts no new jobs
+ * @jobs_recent: it has accepted a job in the last second, so the next one may cause no event
+ * @jobs_own: the unfinished jobs that it has accepted
+ * @jobs_held: the jobs, of any host, that its workers have
  * @ordered: position up to which the total order is known, 0 without total order
  * @phase: enum dmring_phase; the fields up to @record apply outside DMRING_PHASE_RUN
  * @gave_up: this host has given up its place in @view
@@ -53,6 +57,10 @@ struct kernel_view {
 	bool drained;
 	bool unconfirmed;
 	u64 stable;
+	bool jobs_drained;
+	bool jobs_recent;
+	u32 jobs_own;
+	u32 jobs_held;
 	u64 ordered;
 	u8 phase;
 	bool gave_up;
@@ -128,7 +136,8 @@ struct settings {
  * @live: the kernel is in @view; otherwise @view comes from the state file
  * @leaves: the host must not be in the next view
  * @holds_back: its kernel has recently rejected a record, so it should stay out of the next view
- * @is_unconfirmed: see struct coordinator
+ * @is_unconfirmed: see struct coordinator, also for @has_jobs and @awaits_jobs
+ * @has_lost_jobs: it has recently restarted while it had jobs
  * @closed: see struct kernel_view, which also describes the fields not listed here
  * @leader: node ID of the host that requested @attempt
  * @promised: highest attempt promised for the view after @view, from the state file
@@ -161,6 +170,9 @@ struct report {
 	bool leaves;
 	bool holds_back;
 	bool is_unconfirmed;
+	bool has_jobs;
+	bool awaits_jobs;
+	bool has_lost_jobs;
 	bool closed;
 	bool gave_up;
 	bool complete;
@@ -349,6 +361,8 @@ enum message_kind {
 	MESSAGE_LEAVE = 200,	/* the receiver must leave the ring, see ring/leave.c */
 	MESSAGE_IS_LISTED = 201,	/* does the receiver's file list the sender again? */
 	MESSAGE_LISTED = 202,	/* the answer, if it does */
+	MESSAGE_FORCE = 203,	/* the receiver must leave without its jobs */
+	MESSAGE_STAY = 204,	/* the order to leave is withdrawn */
 };
 
 /**

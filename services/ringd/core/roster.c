@@ -73,8 +73,32 @@ bool roster_needs(const struct coordinator *c, u16 i)
 	       is_voter(k->node, &c->votes.disk.view, &c->votes.disk.accepted);
 }
 
+/* A host that returns with its jobs has lost none. One that stays in the view only lacks ringd. */
+bool roster_may_have_lost_jobs(const struct coordinator *c, u16 i, u64 now)
+{
+	const struct known_host *k = &c->known[i];
+
+	if (i == c->self)
+		return now < c->lost_jobs_until;
+	if (!k->missing_since)
+		return k->r.has_lost_jobs;
+	if (now >= k->missing_since + LOST_JOBS_TIME)
+		return false;
+
+	return k->r.has_lost_jobs ||
+	       (k->r.has_jobs && !(c->votes.k.closed && votes_has(&c->votes, k->node)));
+}
+
 void roster_note_end(struct coordinator *c, struct known_host *k)
 {
+	u64 until = (k->missing_since ?: c->now) + LOST_JOBS_TIME;
+
+	if (k->r.has_jobs && until > c->ended_with_jobs.until) {
+		c->ended_with_jobs.node = k->node;
+		c->ended_with_jobs.until = until;
+	}
+	k->r.has_jobs = false;
+
 	if (!k->r.is_unconfirmed)
 		return;
 

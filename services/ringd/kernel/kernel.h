@@ -146,11 +146,15 @@ int kernel_view_install(struct kernel *k, const char *ring, u32 number, u32 atte
 /**
  * struct kernel_senders - what a coordinator tells the kernel about senders
  * @drained: this host accepts no messages
+ * @sets_jobs: @jobs_drained is valid
+ * @jobs_drained: this host accepts no new jobs
  * @notice: this host has failed with unconfirmed messages, so all readers get a gap
  * @missed: node ID of another host that has done so and cannot tell, or 0
  */
 struct kernel_senders {
 	bool drained;
+	bool sets_jobs;
+	bool jobs_drained;
 	bool notice;
 	u32 missed;
 };

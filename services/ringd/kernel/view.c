@@ -186,6 +186,18 @@ static void parse_senders(const struct nlattr *attr, struct kernel_view *v)
 	case VIEW(STABLE):
 		v->stable = mnl_attr_get_u64(attr);
 		break;
+	case VIEW(JOBS_DRAINED):
+		v->jobs_drained = true;
+		break;
+	case VIEW(JOBS_RECENT):
+		v->jobs_recent = true;
+		break;
+	case VIEW(JOBS_OWN):
+		v->jobs_own = mnl_attr_get_u32(attr);
+		break;
+	case VIEW(JOBS_HELD):
+		v->jobs_held = mnl_attr_get_u32(attr);
+		break;
 	}
 }
 
@@ -332,6 +344,8 @@ int kernel_senders_set(struct kernel *k, const char *ring, const struct kernel_s
 	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_SENDERS_SET, DMRING_A_SENDERS, ring);
 
 	mnl_attr_put_u8((void *)buf, DMRING_A_SENDERS_DRAINED, s->drained);
+	if (s->sets_jobs)
+		mnl_attr_put_u8((void *)buf, DMRING_A_SENDERS_JOBS_DRAINED, s->jobs_drained);
 	if (s->notice)
 		mnl_attr_put((void *)buf, DMRING_A_SENDERS_NOTICE, 0, NULL);
 	if (s->missed)

@@ -11,6 +11,13 @@ struct conf_ring;
 #define HOST_NAME_SIZE	64
 #define HOST_FAULT_SIZE	160
 
+enum host_order {
+	ORDER_NONE,
+	ORDER_LEAVE,	/* drain */
+	ORDER_FORCE,	/* the same, without waiting for jobs */
+	ORDER_STAY,	/* withdraws those */
+};
+
 /**
  * struct host - another host
  * @name: its name in the configuration file, or ""
@@ -28,7 +35,8 @@ struct conf_ring;
  * @key: the key that the tunnel was configured for
  * @reported: the last session from which a report arrived
  * @table_sent: @contact.restarts when it was last sent the table of hosts
- * @must_leave: an operator has drained it, and it does not report that yet
+ * @order: an operator's order that its reports do not confirm yet
+ * @ordered_at: when that was given (ns)
  * @omits_self: its configuration file does not list this host
  * @queried_at: when it was last asked whether that still holds (ns)
  * @key_logged: its unknown key has been logged
@@ -57,7 +65,8 @@ struct host {
 	unsigned int key;
 	u64 reported;
 	unsigned long table_sent;
-	bool must_leave;
+	enum host_order order;
+	u64 ordered_at;
 	bool omits_self;
 	u64 queried_at;
 	bool key_logged;

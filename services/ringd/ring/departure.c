@@ -11,6 +11,7 @@
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define HEAD_START	(3 * SECOND)	/* of unlisted hosts that stop at the same time */
 #define BLOCKED_TIMEOUT	(5 * SECOND)	/* another voter may be about to return */
+#define LAST_JOBS_TIME	(3 * SECOND)	/* for those that queue groups have made meanwhile */
 #define TIMEOUT		(20 * SECOND)
 
 /*
@@ -60,7 +61,7 @@ static bool has_ended(struct managed_ring *mr, u64 elapsed)
 {
 	const char *obstacle = find_obstacle(mr->c);
 
-	if (is_outside(mr)) {
+	if (is_outside(mr) && !drain_has_jobs(&mr->drain)) {
 		log_ring(mr->name, "this host has left the ring");
 		return true;
 	}
@@ -70,15 +71,36 @@ static bool has_ended(struct managed_ring *mr, u64 elapsed)
 	if (elapsed < TIMEOUT && elapsed - mr->departure.unblocked < BLOCKED_TIMEOUT)
 		return false;
 
+	drain_force(mr);
 	log_ring(mr->name, "this host stops without leaving the ring: %s", obstacle ?: "timed out");
 	return true;
 }
 
+/* If new jobs are stopped without a drain, "ringctl shutdown jobs" has already waited. */
+static u64 jobs_timeout(struct managed_ring *mr)
+{
+	struct kernel_view k;
+
+	if (!mr->losses.has_stopped_jobs && !kernel_view_read(&mr->daemon->kernel, mr->name, &k) &&
+	    k.jobs_drained)
+		return LAST_JOBS_TIME;
+	return DRAIN_JOBS_TIMEOUT;
+}
+
 bool departure_step(struct managed_ring *mr, u64 elapsed)
 {
+	struct managed_ring *base = mr->base ?: mr;
+
+	if (!mr->departure.jobs_timeout)
+		mr->departure.jobs_timeout = jobs_timeout(mr);
+
 	/* Followers are drained with their base. */
-	if (!mr->base && !mr->drain.is_ordered && !awaits_unlisted(mr, elapsed))
-		ring_drain(mr, 0);
+	if (!base->drain.is_ordered && !awaits_unlisted(base, elapsed))
+		ring_order(base, 0, ORDER_LEAVE);
+
+	mr->drain.is_final = true;
+	if (elapsed >= mr->departure.jobs_timeout)
+		drain_force(mr);
 
 	if (!mr->departure.ended)
 		mr->departure.ended = has_ended(mr, elapsed);

@@ -203,6 +203,17 @@ static bool check_drained(const struct subject *h, struct problem *p)
 	return true;
 }
 
+static bool check_jobs(const struct subject *h, struct problem *p)
+{
+	if (!h->k->r.awaits_jobs || h->k->missing_since)
+		return false;
+
+	CAUSE(p, "%s is being drained, and waits for jobs", h->label);
+	HINT(p, "\"ringctl host drain %s\" there names them; \"systemctl restart ringd\" ends the drain",
+	     (h->mr->base ?: h->mr)->name);
+	return true;
+}
+
 static bool check_follower(const struct subject *h, struct problem *p)
 {
 	const struct managed_ring *base = h->mr->base;
@@ -548,8 +559,9 @@ bool diagnose_host(const struct managed_ring *mr, u32 node, struct problem *p)
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_release, check_compatible, check_drained,
-		check_follower, check_silent, check_impaired, check_disk, check_deaf, check_links,
-		check_capacity, check_held_back, check_outside, check_voters, check_settings,
+		check_jobs, check_follower, check_silent, check_impaired, check_disk, check_deaf,
+		check_links, check_capacity, check_held_back, check_outside, check_voters,
+		check_settings,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .host = find_host(mr, node) };
 	size_t i = roster_index(mr->c, node);

@@ -25,6 +25,16 @@ static bool has_reason(const struct managed_ring *mr)
 	return mr->base ? has_reason(mr->base) : drain_find_omitter(mr);
 }
 
+void drain_unlink(struct managed_ring *mr)
+{
+	struct managed_ring **at = &mr->daemon->draining;
+
+	while (*at && *at != mr)
+		at = &(*at)->drain.next;
+	if (*at)
+		*at = mr->drain.next;
+}
+
 void drain_follow(struct managed_ring *mr)
 {
 	if (has_reason(mr) == !!mr->drain.since)
@@ -32,12 +42,22 @@ void drain_follow(struct managed_ring *mr)
 
 	if (mr->drain.since) {
 		log_ring(mr->name, "this host is no longer drained");
+		drain_unlink(mr);
 		mr->drain = (struct drain){ 0 };
+		mr->c->awaits_jobs = false;
 		coordinator_set_leaving(mr->c, false);
 	} else {
 		mr->drain.since = loop_now();
+		mr->drain.spares_senders = true;
+		mr->drain.next = mr->daemon->draining;
+		mr->daemon->draining = mr;
 	}
 	mr->due = 0;
+	mr->losses.due = 0;
+
+	/* No ring may stop its senders before the jobs of the others are known. */
+	for (struct managed_ring *f = mr->followers; f; f = f->next_follower)
+		drain_follow(f);
 }
 
 bool drain_waits(const struct drain *d, const struct coordinator *c)
@@ -50,11 +70,22 @@ bool drain_is_held(const struct coordinator *c, u16 i)
 	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
 }
 
+bool drain_is_needed(const struct coordinator *c)
+{
+	const struct dmring_view *view = &c->votes.k.view;
+	unsigned int others = 0;
+
+	for (u16 i = 0; i < view->count; i++)
+		others += view->node[i] != c->known[c->self].node &&
+			  voters_has(&c->votes.disk.voters, view->node[i]);
+	return c->votes.disk.voters.count && 2 * others <= c->votes.disk.voters.count;
+}
+
 bool drain_stops_senders(const struct drain *d, const struct coordinator *c, bool are_stopped)
 {
 	const struct kernel_view *k = &c->votes.k;
 
-	if (d->since && !drain_is_held(c, c->self))
+	if (d->since && !d->spares_senders && !d->is_needed && !drain_is_held(c, c->self))
 		return true;
 
 	/* A host that has left would lose its new messages when it rejoins. */

@@ -22,6 +22,7 @@ int errors_report(struct managed_ring *mr, enum error_kind kind, int err, const 
 		[ERROR_TRANSPORT] = { "cannot reach the other hosts: ", "" },
 		[ERROR_LOSSES] = { "cannot track lost messages in the kernel: ", "; retrying" },
 		[ERROR_MARKER] = { "", "; retrying" },
+		[ERROR_JOBS_MARKER] = { "", "; a loss of jobs may not be reported" },
 		[ERROR_NOTE] = { "cannot update the record of its table: ", "; retrying" },
 	};
 

@@ -2,12 +2,12 @@
 /*
  * Leaving a ring: the requests between hosts, and the end of a leave
  *
- * An operator's order holds until ringd restarts. A host whose file omits another host also asks
- * that host to leave, but only until the file lists it again. It may forget the omitted host
- * meanwhile, so the omitted host keeps asking.
+ * An operator's order holds until ringd restarts, or until the order is withdrawn. A host whose
+ * file omits another host also asks that host to leave, but only until the file lists it again. It
+ * may forget the omitted host meanwhile, so the omitted host keeps asking.
  *
- * Each message has the version (1), the kind (1) and the sender's node ID (4). An order is a
- * MESSAGE_LEAVE without the node ID.
+ * Each message has the version (1), the kind (1) and the sender's node ID (4). An order has no
+ * node ID.
  */
 #include "core/coordinator.h"
 #include "core/report.h"
@@ -16,7 +16,12 @@
 #define NODE_AT		2
 #define MESSAGE_SIZE	6
 #define QUERY_INTERVAL	(200 * DMRING_NS_PER_MS)
+#define STAY_TIMEOUT	(2000 * DMRING_NS_PER_MS)	/* the drain may have another reason */
 #define LEAVE_TIMEOUT	(10000 * DMRING_NS_PER_MS)	/* then leave without a new view */
+
+static const u8 kind_of_order[] = {
+	[ORDER_LEAVE] = MESSAGE_LEAVE, [ORDER_FORCE] = MESSAGE_FORCE, [ORDER_STAY] = MESSAGE_STAY,
+};
 
 static bool is_leaving(const struct managed_ring *mr, u32 node)
 {
@@ -48,16 +53,31 @@ static bool is_request_open(const struct managed_ring *mr, u32 node)
 	return ring_hears(mr, node) && !is_leaving(mr, node);
 }
 
+static bool is_order_open(const struct managed_ring *mr, const struct host *host)
+{
+	u32 node = host->contact.node;
+	bool awaits_jobs;
+
+	if (!is_request_open(mr, node))
+		return false;
+
+	awaits_jobs = mr->c->known[roster_index(mr->c, node)].r.awaits_jobs;
+	if (host->order == ORDER_STAY)
+		return awaits_jobs && loop_now() < host->ordered_at + STAY_TIMEOUT;
+	return host->order == ORDER_FORCE || !awaits_jobs;
+}
+
 /* The first order goes out in any case. The host may be leaving for a reason that can end. */
 static void repeat_order(struct managed_ring *mr, struct host *host)
 {
-	static const u8 order[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
+	const u8 order[] = { MESSAGE_VERSION, kind_of_order[host->order] };
 
-	if (!host->must_leave)
+	if (!host->order)
 		return;
 
 	share_send(mr, host->contact.node, order, sizeof(order));
-	host->must_leave = is_request_open(mr, host->contact.node);
+	if (!is_order_open(mr, host))
+		host->order = ORDER_NONE;
 }
 
 static void repeat_omission(struct managed_ring *mr, const struct host *host)
@@ -91,7 +111,14 @@ void leave_send_requests(struct managed_ring *mr)
 bool leave_is_message(const u8 *buf, size_t len)
 {
 	return len >= NODE_AT && buf[0] == MESSAGE_VERSION &&
-	       (buf[1] == MESSAGE_LEAVE || buf[1] == MESSAGE_IS_LISTED || buf[1] == MESSAGE_LISTED);
+	       buf[1] >= MESSAGE_LEAVE && buf[1] <= MESSAGE_STAY;
+}
+
+static void receive_order(struct managed_ring *mr, u8 kind)
+{
+	for (enum host_order order = ORDER_LEAVE; order <= ORDER_STAY; order++)
+		if (kind == kind_of_order[order])
+			ring_order(mr, 0, order);
 }
 
 void leave_receive(struct managed_ring *mr, const u8 *buf, size_t len)
@@ -99,10 +126,10 @@ void leave_receive(struct managed_ring *mr, const u8 *buf, size_t len)
 	struct managed_ring *base = mr->base ?: mr;
 	struct host *from = NULL;
 
-	if (len >= MESSAGE_SIZE)
+	if (len < MESSAGE_SIZE)
+		receive_order(mr, buf[1]);
+	else if (buf[1] <= MESSAGE_LISTED)
 		from = hosts_find(&base->hosts, get_unaligned_le32(buf + NODE_AT));
-	else if (buf[1] == MESSAGE_LEAVE)
-		ring_drain(mr, 0);
 	if (!from)
 		return;
 
@@ -114,19 +141,30 @@ void leave_receive(struct managed_ring *mr, const u8 *buf, size_t len)
 	}
 }
 
-int ring_drain(struct managed_ring *mr, u32 node)
+static void obey(struct managed_ring *mr, enum host_order order)
+{
+	if (order == ORDER_STAY && mr->drain.is_final)
+		return;
+
+	mr->drain.is_ordered = order != ORDER_STAY;
+	drain_follow(mr);
+	if (order == ORDER_FORCE)
+		drain_force(mr);
+}
+
+int ring_order(struct managed_ring *mr, u32 node, enum host_order order)
 {
 	struct host *host = hosts_find(&mr->hosts, node);
 
 	if (!node || node == mr->c->known[mr->c->self].node) {
-		mr->drain.is_ordered = true;
-		drain_follow(mr);
+		obey(mr, order);
 		return 0;
 	}
 	if (!host || !ring_hears(mr, node))
 		return -EHOSTDOWN;
 
-	host->must_leave = true;
+	host->order = order;
+	host->ordered_at = loop_now();
 	mr->due = 0;
 	return 0;
 }
@@ -155,8 +193,19 @@ bool ring_has_left(const struct managed_ring *mr)
 	return c->votes.k.view.count == 1 || ring_all_leaving(mr);
 }
 
+void leave_limit_removal(struct managed_ring *mr)
+{
+	if (mr->drain.is_removed && loop_now() > mr->drain.since + DRAIN_JOBS_TIMEOUT)
+		drain_force(mr);
+}
+
+/* The time for the new view begins after the jobs. */
 bool leave_has_ended(const struct managed_ring *mr)
 {
-	return mr->drain.since &&
-	       (ring_has_left(mr) || loop_now() > mr->drain.since + LEAVE_TIMEOUT);
+	const struct drain *d = &mr->drain;
+	u64 since = d->is_forced ? d->since + DRAIN_JOBS_TIMEOUT : d->jobs.changed_at;
+
+	if (!d->since || drain_has_jobs(d) || drain_awaits_jobs(mr))
+		return false;
+	return ring_has_left(mr) || loop_now() > max(d->since, since) + LEAVE_TIMEOUT;
 }

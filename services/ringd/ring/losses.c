@@ -17,7 +17,7 @@
 static int check_write(struct managed_ring *mr)
 {
 	char errbuf[ERRMSG_SIZE] = "";
-	int err = state_end_mark(&mr->daemon->dir, mr->name, errbuf);
+	int err = state_end_mark(&mr->daemon->dir, mr->name, MARKER_CONFIRMED, errbuf);
 
 	if (!err || err == -EINPROGRESS)
 		return err;
@@ -29,7 +29,7 @@ static int check_write(struct managed_ring *mr)
 
 static void store(struct managed_ring *mr, bool is_unconfirmed)
 {
-	state_mark(&mr->daemon->dir, mr->name, !is_unconfirmed);
+	state_mark(&mr->daemon->dir, mr->name, MARKER_CONFIRMED, !is_unconfirmed);
 	mr->losses.is_stored = true;
 	mr->c->is_unconfirmed = is_unconfirmed;
 	if (!is_unconfirmed)
@@ -83,7 +83,13 @@ static int tell_kernel(struct managed_ring *mr, const struct kernel_view *k)
 	};
 	int err;
 
-	if (!k->tracks_senders || (s.drained == k->drained && !s.notice && !s.missed))
+	s.jobs_drained = s.drained || drain_stops_jobs(&mr->drain);
+	s.sets_jobs = s.jobs_drained != k->jobs_drained &&
+		      (s.jobs_drained || mr->losses.has_stopped_jobs);
+	mr->losses.has_stopped_jobs = s.jobs_drained || s.sets_jobs;
+
+	if (!k->tracks_senders ||
+	    (s.drained == k->drained && !s.sets_jobs && !s.notice && !s.missed))
 		return 0;
 
 	err = kernel_senders_set(&mr->daemon->kernel, mr->name, &s);
@@ -91,6 +97,7 @@ static int tell_kernel(struct managed_ring *mr, const struct kernel_view *k)
 		return err;
 
 	mr->losses.owes_notice = false;
+	mr->losses.has_stopped_jobs = s.jobs_drained;
 	if (s.missed)
 		mr->c->missed.node = 0;
 	return 1;
@@ -109,14 +116,23 @@ static int update(struct managed_ring *mr)
 		return ret;
 
 	mr->losses.is_drained = k.drained;
+	mr->losses.has_recent_jobs = k.jobs_recent;
 	update_marker(mr, &k);
+	lost_jobs_update(mr, &k);
+
+	drain_note_jobs(mr, &k, loop_now());
+	mr->c->awaits_jobs = drain_awaits_jobs(mr);
 	return 0;
 }
 
-void losses_start(struct managed_ring *mr, bool was_confirmed)
+void losses_start(struct managed_ring *mr, const struct markers *markers)
 {
 	mr->losses.is_started = true;
-	mr->losses.owes_notice = mr->c->votes.k.fresh && !was_confirmed;
+	mr->losses.owes_notice = mr->c->votes.k.fresh && !markers->was_confirmed;
+
+	/* A restart of ringd cancels a drain. */
+	mr->losses.has_stopped_jobs = true;
+	lost_jobs_start(mr, markers);
 	losses_run(mr);
 }
 
@@ -133,15 +149,20 @@ void losses_run(struct managed_ring *mr)
 	if (err != -ENOENT)
 		errors_report_kernel(mr, ERROR_LOSSES, err);
 
-	/* The kernel sends no event when the last unconfirmed message has become stable. */
-	is_settled = !err && l->is_stored && !mr->c->is_unconfirmed;
+	/*
+	 * The kernel sends no event when the last unconfirmed message has become stable, or for the
+	 * end of the last job.
+	 */
+	is_settled = !err && l->is_stored && !mr->c->is_unconfirmed && l->are_jobs_stored &&
+		     !mr->c->has_jobs && !l->has_recent_jobs;
 	l->due = is_settled ? NEVER : loop_now() + CLEAR_INTERVAL;
 }
 
 void losses_check_write(struct managed_ring *mr)
 {
 	check_write(mr);
-	if (!mr->losses.is_stored)
+	lost_jobs_check_write(mr);
+	if (!mr->losses.is_stored || !mr->losses.are_jobs_stored)
 		mr->losses.due = min(mr->losses.due, loop_now() + CLEAR_INTERVAL);
 }
 

@@ -13,14 +13,44 @@
 #include "state/state.h"
 #include "survey/survey.h"
 
-/* Draining: a host stops its senders, and leaves when the other hosts have their messages */
+/* Draining: a host finishes its jobs, stops its senders, and leaves when nothing can be lost */
 
 struct managed_ring;
 
+/* For so long, a drain that cannot fail waits for jobs: that of a stop, or of a removed ring. */
+#define DRAIN_JOBS_TIMEOUT	(15000 * DMRING_NS_PER_MS)
+
+/**
+ * struct drain_jobs - the jobs of a ring that is being drained. Times are in ns.
+ * @is_known: @own and @held were read after new jobs had been stopped
+ * @has_grown: @own has risen nevertheless, so it may never reach 0 while senders run
+ * @own: see kernel_view.jobs_own
+ * @held: see kernel_view.jobs_held
+ * @changed_at: when these last changed, or the senders were stopped
+ * @retry_at: until then, the senders are stopped only if there is no job at all
+ * @pause: the last such time
+ */
+struct drain_jobs {
+	bool is_known;
+	bool has_grown;
+	u32 own;
+	u32 held;
+	u64 changed_at;
+	u64 retry_at;
+	u64 pause;
+};
+
 /**
  * struct drain - reasons and progress of a drain; initially all zeros
- * @is_ordered: an operator or a signal has asked this host to leave, which is final
+ * @is_ordered: an operator or a signal has asked this host to leave
  * @is_removed: the ring is being removed from this host
+ * @is_final: ringd is about to exit
+ * @is_forced: the drain does not wait for jobs
+ * @is_loss_logged: the log has the jobs that it leaves behind
+ * @is_needed: the majority has turned out to need this host, which so works as usual
+ * @spares_senders: the senders still run, because jobs may need them
+ * @jobs: see struct drain_jobs
+ * @next: in daemon.draining
  * @since: when the drain began (ns), else 0
  * @polled_at: when drain_is_done() was last called (ns)
  * @sending: for how long members have been able to send during the drain (ns)
@@ -31,6 +61,13 @@ struct managed_ring;
 struct drain {
 	bool is_ordered;
 	bool is_removed;
+	bool is_final;
+	bool is_forced;
+	bool is_loss_logged;
+	bool is_needed;
+	bool spares_senders;
+	struct drain_jobs jobs;
+	struct managed_ring *next;
 	u64 since;
 	u64 polled_at;
 	u64 sending;
@@ -45,6 +82,9 @@ struct drain {
  */
 void drain_follow(struct managed_ring *mr);
 
+/* Call before @mr is freed. */
+void drain_unlink(struct managed_ring *mr);
+
 /* The node ID of a host whose file omits this host, or 0 */
 u32 drain_find_omitter(const struct managed_ring *mr);
 
@@ -54,19 +94,44 @@ bool drain_waits(const struct drain *d, const struct coordinator *c);
 /* Must the kernel accept no messages now? @are_stopped: it accepts none at present */
 bool drain_stops_senders(const struct drain *d, const struct coordinator *c, bool are_stopped);
 
-/* May the host leave now? Call while drain_waits(), after @c has polled the kernel. */
+/* Do the other hosts have this host's messages? Call after @c has polled the kernel. */
 bool drain_is_done(struct drain *d, const struct coordinator *c);
 
 /* Must known host @i stay although it is leaving, because the other hosts are no majority? */
 bool drain_is_held(const struct coordinator *c, u16 i);
 
+/* Are the other hosts of the view no majority? */
+bool drain_is_needed(const struct coordinator *c);
+
+/* drain-jobs.c */
+
+/* Takes the jobs from @k, and the next step of all drains. @now is in ns. */
+void drain_note_jobs(struct managed_ring *mr, const struct kernel_view *k, u64 now);
+
+/* Must the kernel accept no new jobs now? */
+bool drain_stops_jobs(const struct drain *d);
+
+/* Does this drain have to wait for jobs of its own ring? */
+bool drain_has_jobs(const struct drain *d);
+
+/* The same for the jobs of any ring that is being drained, until the departure is announced */
+bool drain_awaits_jobs(const struct managed_ring *mr);
+
+/* Lets a running drain end without its jobs. */
+void drain_force(struct managed_ring *mr);
+
+/* May the host leave now? Call while drain_waits(), after the coordinator has polled the kernel. */
+bool drain_may_leave(struct managed_ring *mr);
+
 /**
  * struct departure - progress of departure_step(); initially all zeros
  * @unblocked: when a view without this host was last possible (ns since the departure began)
+ * @jobs_timeout: when the drain is forced (likewise), or 0 before the first step
  * @ended: this host has left, or has stopped waiting
  */
 struct departure {
 	u64 unblocked;
+	u64 jobs_timeout;
 	bool ended;
 };
 
@@ -78,6 +143,9 @@ struct departure {
  * @is_stored: the marker agrees with the coordinator's is_unconfirmed, or is being changed so
  * @owes_notice: this host has failed without its marker, and the kernel has yet to learn that
  * @is_drained: the kernel accepts no messages
+ * @has_stopped_jobs: the kernel's stop of new jobs is ringd's to end, and not that of a ringctl
+ * @has_recent_jobs: see kernel_view.jobs_recent
+ * @are_jobs_stored: like @is_stored, for the marker of jobs and the coordinator's has_jobs
  */
 struct losses {
 	u64 due;
@@ -86,6 +154,9 @@ struct losses {
 	bool is_stored;
 	bool owes_notice;
 	bool is_drained;
+	bool has_stopped_jobs;
+	bool has_recent_jobs;
+	bool are_jobs_stored;
 };
 
 /* View-change status and logging */
@@ -132,12 +203,14 @@ void status_update(struct ring_status *s, const struct coordinator *c, const cha
  * @dir: the state directory
  * @loop: the event loop, see util/loop.h
  * @survey: see survey.h
+ * @draining: list of the rings that are being drained
  */
 struct daemon {
 	struct kernel kernel;
 	struct state_dir dir;
 	int loop;
 	struct survey survey;
+	struct managed_ring *draining;
 };
 
 enum error_kind {
@@ -153,6 +226,7 @@ enum error_kind {
 	ERROR_NEIGHBOUR,
 	ERROR_LOSSES,
 	ERROR_MARKER,
+	ERROR_JOBS_MARKER,
 	ERROR_NOTE,
 	ERROR_KINDS
 };

@@ -524,9 +524,10 @@ static u64 coordinate(struct managed_ring *mr)
 		return coordinator_run(mr->c, loop_now());
 	coordinator_kernel_changed(mr->c);
 	due = coordinator_run(mr->c, loop_now());
-	if (!drain_is_done(&mr->drain, mr->c))
+	if (!drain_may_leave(mr))
 		return min(due, loop_now() + DRAIN_INTERVAL);
 	coordinator_set_leaving(mr->c, true);
+	mr->c->awaits_jobs = false;
 	return 0;
 }
 
@@ -549,6 +550,7 @@ void ring_run(struct managed_ring *mr)
 	sync_addresses(mr);
 	leave_send_requests(mr);
 	drain_follow(mr);
+	leave_limit_removal(mr);
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
 	settings_refresh(mr);

@@ -49,10 +49,13 @@ int errors_report_kernel(struct managed_ring *mr, enum error_kind kind, int err)
  */
 
 /*
- * Makes host @node, or this host for 0, leave the ring until its ringd is restarted.
- * Returns 0, or -EHOSTDOWN if the host is not responding.
+ * Gives an order to host @node, or to this host for 0. It holds until the next one, or until that
+ * ringd is restarted. Returns 0, or -EHOSTDOWN if the host is not responding.
  */
-int ring_drain(struct managed_ring *mr, u32 node);
+int ring_order(struct managed_ring *mr, u32 node, enum host_order order);
+
+/* A ring that is being removed waits for its jobs only for DRAIN_JOBS_TIMEOUT. */
+void leave_limit_removal(struct managed_ring *mr);
 
 /* Repeats the orders, asks unlisted hosts to leave, and asks whether this host is listed again. */
 void leave_send_requests(struct managed_ring *mr);
@@ -81,8 +84,8 @@ bool departure_step(struct managed_ring *mr, u64 elapsed);
  * losses.c: Gaps for the messages that a host loses, and the kernel's part of a drain
  */
 
-/* Call after ring_start(). @was_confirmed: the result of state_has_marker() */
-void losses_start(struct managed_ring *mr, bool was_confirmed);
+/* Call after ring_start(). */
+void losses_start(struct managed_ring *mr, const struct markers *markers);
 
 /* Brings the kernel and the marker up to date. Call it again at @mr->losses.due. */
 void losses_run(struct managed_ring *mr);
@@ -151,6 +154,18 @@ bool diagnose_is_expected(const struct managed_ring *mr, u16 i);
 /* A host that cannot vote sends no reports. It tells the other hosts why, once a second. */
 void diagnose_send_fault(struct managed_ring *mr);
 void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len);
+
+/*
+ * lost-jobs.c: The jobs that a host loses. losses.c calls the first three functions.
+ */
+
+void lost_jobs_start(struct managed_ring *mr, const struct markers *markers);
+void lost_jobs_check_write(struct managed_ring *mr);
+void lost_jobs_update(struct managed_ring *mr, const struct kernel_view *k);
+
+/* Calls @fn for each host that may have lost jobs recently. The problems are those of the ring. */
+void lost_jobs_diagnose(const struct managed_ring *mr,
+			void (*fn)(const struct problem *p, void *arg), void *arg);
 
 /*
  * stall-report.c: What is told about a view change that makes no progress; stall.h finds the cause

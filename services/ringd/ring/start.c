@@ -346,6 +346,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 void ring_stop(struct managed_ring *mr)
 {
 	losses_stop(mr);
+	drain_unlink(mr);
 	share_detach(mr);
 	discovery_stop(&mr->discovery);
 	prober_close(&mr->prober);

@@ -23,7 +23,6 @@
 #define SUM		16	/* bytes of BLAKE2b */
 #define HEAD_MAX	160
 #define NAME_SIZE	(DMRING_NAME_SIZE + 16)
-#define MARKER		"%s.confirmed"
 #define REMEDY		"delete the file, and this host joins the ring as a new host"
 
 int state_open(struct state_dir *dir, const char *path, char *errbuf)
@@ -171,27 +170,49 @@ void state_delete(const struct state_dir *dir, const char *ring)
 }
 
 /*
- * The marker. Its absence is the safe case, so a full disk or a lost write costs at most a gap.
+ * The markers. Without MARKER_CONFIRMED, a full disk or a lost write costs at most a gap.
+ * Release 1.4 leaves neither, and an upgrade from it must not report lost jobs.
  */
 
-bool state_has_marker(const struct state_dir *dir, const char *ring)
+static const char *const suffixes[] = {
+	[MARKER_CONFIRMED] = "confirmed", [MARKER_JOBS] = "jobs", [MARKER_LOST] = "lost",
+};
+
+static bool find_marker(const struct state_dir *dir, const char *ring, enum marker marker,
+			struct stat *st)
 {
 	char file[NAME_SIZE];
 
-	snprintf(file, sizeof(file), MARKER, ring);
-	return !faccessat(dir->fd, file, F_OK, 0);
+	snprintf(file, sizeof(file), "%s.%s", ring, suffixes[marker]);
+	return !fstatat(dir->fd, file, st, 0);
 }
 
-int state_set_marker(const struct state_dir *dir, const char *ring, bool exists, char *errbuf)
+struct markers state_read_markers(const struct state_dir *dir, const char *ring)
+{
+	struct markers m;
+	struct stat st;
+
+	m.was_confirmed = find_marker(dir, ring, MARKER_CONFIRMED, &st);
+	m.had_jobs = find_marker(dir, ring, MARKER_JOBS, &st);
+	m.lost_at = find_marker(dir, ring, MARKER_LOST, &st) ? st.st_mtime : 0;
+	return m;
+}
+
+int state_set_marker(const struct state_dir *dir, const char *ring, enum marker marker, bool exists,
+		     char *errbuf)
 {
 	char file[NAME_SIZE];
 	int failed;
 
-	snprintf(file, sizeof(file), MARKER, ring);
+	snprintf(file, sizeof(file), "%s.%s", ring, suffixes[marker]);
 	if (exists)
-		failed = mknodat(dir->fd, file, S_IFREG | 0600, 0) && errno != EEXIST;
+		failed = mknodat(dir->fd, file, S_IFREG | 0600, 0) &&
+			 (errno != EEXIST || utimensat(dir->fd, file, NULL, AT_SYMLINK_NOFOLLOW));
 	else
-		failed = (unlinkat(dir->fd, file, 0) && errno != ENOENT) || fsync(dir->fd);
+		failed = unlinkat(dir->fd, file, 0) && errno != ENOENT;
+
+	if (!failed && exists == (marker != MARKER_CONFIRMED))
+		failed = fsync(dir->fd);
 
 	if (!failed)
 		return 0;

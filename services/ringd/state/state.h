@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The persistent state of a ring on this host: DIR/RING.state, and the marker DIR/RING.confirmed
+ * The persistent state of a ring on this host: DIR/RING.state, and its markers
  *
  * Documentation/internals/ringd.rst describes the format. Every later ringd must read it.
  */
 #ifndef RINGD_STATE_STATE_H
 #define RINGD_STATE_STATE_H
+
+#include <time.h>
 
 #include "core/votes.h"
 #include "net/hosts.h"
@@ -41,11 +43,31 @@ int state_load(const struct state_dir *dir, const char *ring, struct persistent_
 int state_store(const struct state_dir *dir, const char *ring, const struct persistent_state *ps,
 		const struct hosts *h, char *errbuf);
 
-/* Does the marker exist? It says that a failure of this host loses no message unnoticed. */
-bool state_has_marker(const struct state_dir *dir, const char *ring);
+/* Empty files that say what a failure of this host means */
+enum marker {
+	MARKER_CONFIRMED,	/* RING.confirmed: no message is lost unnoticed */
+	MARKER_JOBS,		/* RING.jobs: unfinished jobs may be lost */
+	MARKER_LOST,		/* RING.lost: that has happened, at the time of the file */
+	MARKERS
+};
 
-/* Creates or deletes the marker. Only a deletion is durable at once. Returns as state_store(). */
-int state_set_marker(const struct state_dir *dir, const char *ring, bool exists, char *errbuf);
+/**
+ * struct markers - those of one ring, as it starts
+ * @was_confirmed: MARKER_CONFIRMED exists
+ * @had_jobs: MARKER_JOBS exists
+ * @lost_at: when MARKER_LOST was last set (s since 1970), or 0
+ */
+struct markers {
+	bool was_confirmed;
+	bool had_jobs;
+	time_t lost_at;
+};
+
+struct markers state_read_markers(const struct state_dir *dir, const char *ring);
+
+/* Only the step towards a possible loss is durable at once. Returns as state_store(). */
+int state_set_marker(const struct state_dir *dir, const char *ring, enum marker marker, bool exists,
+		     char *errbuf);
 
 /* Deletes the state file. The host then joins as a new host. */
 void state_delete(const struct state_dir *dir, const char *ring);
@@ -71,10 +93,10 @@ int state_end_store(struct state_dir *dir, const char *ring, char *errbuf);
 void state_forget(struct state_dir *dir, const char *ring);
 
 /* Starts state_set_marker() after its earlier calls. It does not count as the ring's write. */
-void state_mark(struct state_dir *dir, const char *ring, bool exists);
+void state_mark(struct state_dir *dir, const char *ring, enum marker marker, bool exists);
 
 /* Like state_end_store(), for the last state_mark() */
-int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf);
+int state_end_mark(struct state_dir *dir, const char *ring, enum marker marker, char *errbuf);
 
 /* The same pair for record_file_store() */
 void state_save_record(struct state_dir *dir, const char *ring, u64 record);

@@ -18,7 +18,8 @@
 #include "common/util/thread.h"
 #include "state.h"
 
-enum file { FILE_STATE, FILE_MARKER, FILE_RECORD };
+/* Each marker is a file of its own: FILE_MARKER + enum marker. */
+enum file { FILE_STATE, FILE_RECORD, FILE_MARKER };
 
 /**
  * struct state_write - one write or deletion of a ring's state file, marker or record
@@ -61,12 +62,12 @@ static int delete(struct state_write *w)
 
 static int create_marker(struct state_write *w)
 {
-	return state_set_marker(w->dir, w->ring, true, w->errbuf);
+	return state_set_marker(w->dir, w->ring, w->file - FILE_MARKER, true, w->errbuf);
 }
 
 static int delete_marker(struct state_write *w)
 {
-	return state_set_marker(w->dir, w->ring, false, w->errbuf);
+	return state_set_marker(w->dir, w->ring, w->file - FILE_MARKER, false, w->errbuf);
 }
 
 static int store_record(struct state_write *w)
@@ -166,9 +167,9 @@ int state_end_store(struct state_dir *dir, const char *ring, char *errbuf)
 	return take_result(find(dir, ring, FILE_STATE), errbuf);
 }
 
-int state_end_mark(struct state_dir *dir, const char *ring, char *errbuf)
+int state_end_mark(struct state_dir *dir, const char *ring, enum marker marker, char *errbuf)
 {
-	return take_result(find(dir, ring, FILE_MARKER), errbuf);
+	return take_result(find(dir, ring, FILE_MARKER + marker), errbuf);
 }
 
 /* Start @perform after the file's current write, whose place it takes. */
@@ -202,9 +203,9 @@ void state_forget(struct state_dir *dir, const char *ring)
 	follow(dir, ring, FILE_STATE, delete, 0);
 }
 
-void state_mark(struct state_dir *dir, const char *ring, bool exists)
+void state_mark(struct state_dir *dir, const char *ring, enum marker marker, bool exists)
 {
-	follow(dir, ring, FILE_MARKER, exists ? create_marker : delete_marker, 0);
+	follow(dir, ring, FILE_MARKER + marker, exists ? create_marker : delete_marker, 0);
 }
 
 void state_save_record(struct state_dir *dir, const char *ring, u64 record)
