@@ -73,6 +73,7 @@ static void read_offer_limit(struct dmring_ring *ring, struct dmring_offer *offe
 	bool only_jobs = dmring_member_serves(offer->member, DMRING_SERVING_ALL_CALLS);
 	int i;
 
+	offer->call_limit = 0;
 	offer->job_limit = 0;
 	offer->is_full = false;
 	for (i = 0; i < DMRING_OFFER_LIMITS; i++) {
@@ -83,12 +84,12 @@ static void read_offer_limit(struct dmring_ring *ring, struct dmring_offer *offe
 		if (READ_ONCE(limits[i].handle) != offer->handle)
 			continue;
 
-		offer->job_limit = calls;
+		offer->call_limit = only_jobs ? 0 : calls & ~DMRING_LIMIT_DEFAULT_JOBS;
+		offer->job_limit = calls & DMRING_LIMIT_DEFAULT_JOBS ? 0 : calls;
 		offer->is_full = !only_jobs && READ_ONCE(limits[i].is_full);
 		break;
 	}
 
-	offer->call_limit = only_jobs ? 0 : offer->job_limit;
 	ring->pump.cost += OFFER_COST + i * sizeof(*limits);
 }
 

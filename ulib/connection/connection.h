@@ -163,7 +163,7 @@ struct serving {
 struct limits {
 	struct service_limit {
 		__u32 service;
-		unsigned int places;
+		unsigned int places;	/* with DMRING_LIMIT_DEFAULT_JOBS */
 		bool is_full;
 	} *all;			/* NULL if there has never been one */
 	unsigned int count;

@@ -86,7 +86,7 @@ int dmring_connection_in_office(struct dmring *r);
 void dmring_connection_update_weight(struct dmring *r);
 
 /* service-limits.c; @service is a number of dmring_offer() */
-/* Let the ring pass at most @places calls at a time, or any number if that is 0. 0 or -ENOMEM. */
+/* Set the dmring_offer_limit.calls of @service to @places, or remove it with 0. 0 or -ENOMEM. */
 int dmring_connection_limit_service(struct dmring *r, __u32 service, unsigned int places);
 /* While a service with a limit is full, its requests go to other servers, or wait in the ring. */
 void dmring_connection_set_service_full(struct dmring *r, __u32 service, bool is_full);

@@ -25,7 +25,7 @@ unsigned int dmring_conn_places(const struct connection *c, __u32 service)
 {
 	const struct service_limit *limit = find_limit(c, service);
 
-	return limit ? limit->places : c->opts.max_requests;
+	return limit ? limit->places & ~DMRING_LIMIT_DEFAULT_JOBS : c->opts.max_requests;
 }
 
 bool dmring_conn_ring_keeps_limits(const struct connection *c)
