@@ -311,6 +311,20 @@ uint64_t dmring_one_way_losses(struct dmring *r)
 	return count;
 }
 
+int dmring_one_way_wait(struct dmring *r, int timeout_ms)
+{
+	int ret = check_connection(r, __func__);
+	struct connection *c;
+
+	if (ret)
+		return ret;
+
+	c = lock_connection(r);
+	check_member(c);
+	dmring_conn_submit(c);
+	return unlock_with(c, dmring_conn_await_one_way(c, &timeout_ms));
+}
+
 int dmring_one_way_check(struct dmring *r, uint64_t losses)
 {
 	int ret = check_connection(r, __func__);

@@ -32,6 +32,9 @@ extern "C" {
 /* dmring_mux_publish() */
 #define DMRING_MUX_CONFIRM	1U	/* the result waits until the message cannot be lost */
 
+/* dmring_mux_call(), beside DMRING_REQUEST_IDEMPOTENT */
+#define DMRING_MUX_PIPELINED	0x100U	/* a job that does not wait until the ring has taken it */
+
 /* The records of dmring_mux_take() */
 #define DMRING_MUX_MESSAGE	1	/* the name is its topic, or empty */
 #define DMRING_MUX_GAP		2	/* messages may be missing here; the data says why */
@@ -48,7 +51,8 @@ extern "C" {
  * A request for the service with that name. @id is its capability, which may use all 64 bits, or 0
  * if it is one-way; see also dmring_mux_offer_with(). @value is the time until its deadline in ms,
  * or negative if it has none. Start its handler at once, and answer it exactly once, even if it is
- * one-way or has expired.
+ * one-way or has expired. The answer ends a job: as failed after an error, unless that is
+ * DMRING_EAPPLICATION. An answer to the ID 0 ends the oldest request that has this ID.
  */
 #define DMRING_MUX_REQUEST	5
 /*
@@ -126,16 +130,16 @@ struct dmring_mux_mark {
 
 /* [blocks] dmring_connect() with DMRING_LAZY. It tries once, and DMRING_MUX_STATE tells the rest.
  * The caller owns *@mux until dmring_mux_close(). @opts may be NULL, and must have no services and
- * none of DMRING_EVENTS, DMRING_BATCH and DMRING_NO_RECONNECT. Its max_requests also limits the
- * running handlers of one-way requests. The handler of an expired request no longer counts. A ring
- * in process scope is private to the process, and by default takes messages of every size.
- * dmring_why() has the error message.
+ * none of DMRING_EVENTS, DMRING_BATCH and DMRING_NO_RECONNECT. Its max_requests is the default
+ * of dmring_mux_offer_with(). A ring in process scope is private to the process, and by default
+ * takes messages of every size. dmring_why() has the error message.
  */
 int dmring_mux_open(struct dmring_mux **mux, const char *name,
 		    const struct dmring_opts *opts) DMRING_MUST_CHECK;
 
 /* [blocks] dmring_detach(), with its results, but it does not wait for a drain. Pending operations
  * end without a result. Stop polling first. For another bound, call dmring_linger() before it.
+ * Jobs that have not started go back to the ring. The outcome of unanswered ones is unknown.
  */
 int dmring_mux_close(struct dmring_mux *mux);
 
@@ -207,13 +211,18 @@ int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size
 void dmring_mux_mark(struct dmring_mux *mux, struct dmring_mux_mark *mark);
 
 /* Operation @id: wait until the messages from @since to this call are confirmed, whichever task has
- * sent them. -ECONNRESET: one of them may be lost, or a one-way request has been lost since then.
- * Unlike with dmring_flush(), no other task can take that error away.
+ * sent them, and until the ring has taken the pipelined jobs. -ECONNRESET: one of the messages may
+ * be lost, or a one-way request has been lost or refused since then. Unlike with dmring_flush(), no
+ * other task can take that error away.
  */
 int dmring_mux_flush(struct dmring_mux *mux, __u64 id,
 		     const struct dmring_mux_mark *since) DMRING_MUST_CHECK;
 
-/* Operation @id: dmring_call_begin_with(). It never returns 0. If it fails, nothing was sent. */
+/* Operation @id: dmring_call_begin_with(). If it fails, nothing was sent.
+ *
+ * It returns 0 only with DMRING_MUX_PIPELINED. Such a job waits only for space, in the order of the
+ * calls, and @timeout_ms limits that wait. dmring_mux_flush() and closing report its failure.
+ */
 int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const void *data,
 		    size_t len, const char *headers, unsigned int flags,
 		    int timeout_ms) DMRING_MUST_CHECK;
@@ -223,7 +232,9 @@ int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const
  */
 void dmring_mux_cancel(struct dmring_mux *mux, __u64 id);
 
-/* The same with -ETIMEDOUT, for a timeout of the binding. The result names the cause. */
+/* The same with -ETIMEDOUT, for a timeout of the binding. The result names the cause. A call whose
+ * own deadline has come waits up to 20 ms longer, until the ring has said whether it has run.
+ */
 void dmring_mux_expire(struct dmring_mux *mux, __u64 id);
 
 /* [blocks] dmring_offer_start() and dmring_withdraw(). Any threads may call these two, even while
@@ -233,9 +244,10 @@ void dmring_mux_expire(struct dmring_mux *mux, __u64 id);
 int dmring_mux_offer(struct dmring_mux *mux, const char *service) DMRING_MUST_CHECK;
 int dmring_mux_withdraw(struct dmring_mux *mux, const char *service);
 
-/* [blocks] dmring_mux_offer(), with at most @max_requests running handlers of @service, or 0 for no
- * limit of its own. Further requests go to other servers or wait, and the other services go on.
- * Own calls are limited as in dmring_serve_self(). -ERANGE: over DMRING_CALLS_MAX.
+/* [blocks] dmring_mux_offer(), with at most @max_requests running handlers of @service. 0 selects
+ * the connection's max_requests; without that, only jobs are limited, to 16. Further requests go to
+ * other servers or wait, and the other services go on. The handler of an expired call no longer
+ * counts. Own calls are limited as in dmring_serve_self(). -ERANGE: over DMRING_CALLS_MAX.
  *
  * Each one-way request of @service has an ID to answer with; see dmring_mux_is_one_way().
  */
@@ -272,8 +284,8 @@ void dmring_mux_refuse(struct dmring_mux *mux, __u64 cap, int error, const char 
 		       int is_nested);
 
 /* dmring_drain(). DMRING_MUX_END follows when all requests are answered, all operations have ended,
- * the subscriptions that have a reader are empty, and all messages are confirmed. Only the first
- * call counts. The errors of that record are:
+ * the subscriptions that have a reader are empty, and all messages are confirmed. Jobs that have
+ * not started go back to the ring. Only the first call counts. The errors of that record are:
  *
  * -ETIME       @timeout_ms has passed. The data names the service, topic or call that is not done
  * -ECONNRESET  sent messages may be lost

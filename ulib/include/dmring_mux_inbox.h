@@ -21,15 +21,20 @@ extern "C" {
 
 /* A record of the inbox, with DMRING_EVENTS. The data is a struct dmring_ev, which may be a gap. */
 #define DMRING_MUX_EVENT	16
-/* A record of the inbox. The name is a struct dmring_mux_queued. Answer on the connection. */
+/* A record of the inbox. The name is a struct dmring_mux_queued. Answer on the connection,
+ * except for a job.
+ */
 #define DMRING_MUX_QUEUED	17
 /* A record of dmring_mux_read(): a drain has fetched the last message. Handlers may still run. */
 #define DMRING_MUX_DRAINED	18
 
-/* A request in the inbox. @deadline_ns is by CLOCK_MONOTONIC, or 0. See also struct dmring_msg. */
+/* A request in the inbox. @deadline_ns is by CLOCK_MONOTONIC, or 0. @job is the ID of a job for
+ * dmring_mux_start_job(), or 0. See also struct dmring_msg.
+ */
 struct dmring_mux_queued {
 	__u64 ref;
 	__u64 deadline_ns;
+	__u64 job;
 	__u32 service;
 	__u32 flags;
 };
@@ -58,6 +63,11 @@ void dmring_mux_hold(struct dmring_mux *mux, unsigned int kinds);
  */
 void dmring_mux_pace_by_inbox(struct dmring_mux *mux, unsigned int max);
 
+/* Run at most @max_calls handlers of each service that has no limit, for a binding that needs a
+ * thread for each. Its jobs keep their default limit. Call this before the first offer.
+ */
+void dmring_mux_limit_calls(struct dmring_mux *mux, unsigned int max_calls);
+
 /* Make the descriptor readable. */
 void dmring_mux_wake(struct dmring_mux *mux);
 
@@ -65,6 +75,16 @@ void dmring_mux_wake(struct dmring_mux *mux);
  * dmring_mux_offer() gets the same number. Call it before the next read.
  */
 int dmring_mux_queue_requests(struct dmring_mux *mux, __u32 number) DMRING_MUST_CHECK;
+
+/* The reader is about to get the inbox's job @id. Returns 0 if it must skip the job, which a drain
+ * has given back to the ring. After 1, end the job with dmring_mux_reply() or dmring_mux_fail().
+ */
+int dmring_mux_start_job(struct dmring_mux *mux, __u64 id) DMRING_MUST_CHECK;
+
+/* Return whether the ring has taken the pipelined jobs up to *@mark. A *@mark of 0 is first set to
+ * the present. This is for a flush on the connection.
+ */
+int dmring_mux_has_taken(struct dmring_mux *mux, __u64 *mark);
 
 /* Say that the handler of request @id begins to wait for a call to an own service, or has ended
  * that. Call it for the end only if it has returned 1 for the beginning. Own calls then keep the

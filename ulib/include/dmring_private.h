@@ -39,6 +39,9 @@ int dmring_buffered_set(struct dmring *r, uint32_t count, uint64_t age_ms);
  */
 uint64_t dmring_one_way_losses(struct dmring *r);
 
+/* [send] Wait until the ring has taken the one-way requests so far. Returns 0 or -ETIMEDOUT. */
+int dmring_one_way_wait(struct dmring *r, int timeout_ms);
+
 /* [any] Return 0 if that number is still @losses, or else -ECONNRESET. Pass this error to the
  * program, because closing does not report it again.
  */

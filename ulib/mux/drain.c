@@ -2,13 +2,14 @@
 /*
  * libdmring: the drain and the end of a multiplexer
  *
- * The connection does not know of the handlers of messages and one-way requests. They may still
- * send and call after its result.
+ * The connection does not know of the handlers of messages, and of one-way requests that the ring
+ * does not track. They may still send and call after its result.
  */
 #include <stdio.h>
 
 #include "../connection/entry.h"
 #include "drain.h"
+#include "inbox.h"
 #include "operations.h"
 #include "output.h"
 #include "places.h"
@@ -36,6 +37,10 @@ void dmring_mux_drain(struct dmring_mux *mux, int timeout_ms)
 	dmring_drain(mux->r, timeout_ms);
 	mux->drain.until = deadline_in(timeout_ms < 0 ? INT_MAX : timeout_ms);
 	wake_binding(mux);
+
+	/* The connection decides about later jobs: the last server works on them. */
+	dmring_mux_return_waiting(mux);
+	dmring_mux_return_inbox_jobs(mux);
 }
 
 static const char *plural(size_t count)
@@ -67,10 +72,16 @@ static bool describe_work(struct dmring_mux *m, char *why)
 	}
 
 	service = dmring_mux_called_service(m);
-	if (service)
+	if (service) {
 		snprintf(why, WHY_SIZE, TIMED_OUT "a call to service \"%s\" has not ended",
 			 service);
-	return service;
+		return true;
+	}
+
+	if (dmring_connection_has_taken(m->r, &(__u64){ 0 }))
+		return false;
+	snprintf(why, WHY_SIZE, TIMED_OUT UNTAKEN_TEXT);
+	return true;
 }
 
 /* @otherwise is the message unless the program is the cause. */
@@ -125,8 +136,11 @@ bool dmring_mux_finish_drain(struct dmring_mux *m, __u64 now)
 {
 	bool is_busy = !cds_list_empty(&m->places.services) || has_operations(m) ||
 		       dmring_mux_busy_reader(m);
-	int ret = is_busy ? -EAGAIN :
-		  dmring_confirm(m->r, m->drain.first, dmring_accepted(m->r), 0);
+	int ret = -EAGAIN;
+
+	is_busy = is_busy || !dmring_mux_await_taken(m, &(__u64){ 0 }, 0);
+	if (!is_busy)
+		ret = dmring_confirm(m->r, m->drain.first, dmring_accepted(m->r), 0);
 
 	if (!is_pending(ret)) {
 		end_finished(m, ret || m->drain.result == -ECONNRESET);

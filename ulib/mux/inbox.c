@@ -8,6 +8,7 @@
 #include <search.h>
 #include <stdio.h>
 
+#include "../connection/entry.h"
 #include "inbox.h"
 #include "names.h"
 #include "output.h"
@@ -22,6 +23,7 @@
  * @queue: that of its subscription
  * @history: a spare queue while @remembers. A position in it is a time of arrival
  * @services: the numbers of those whose requests it gets, in a tree for tsearch(3)
+ * @jobs: those of its jobs that have not ended, oldest first
  * @read_ahead: that of dmring_mux_pace_by_inbox()
  * @has_ended_route: a route to it has ended
  */
@@ -30,13 +32,24 @@ struct mux_inbox {
 	struct queue history;
 	bool remembers;
 	void *services;
+	struct cds_list_head jobs;
 	unsigned int read_ahead;
 	bool has_ended_route;
+};
+
+/* @cap is the result of dmring_keep_job(). */
+struct job {
+	struct cds_list_head node;
+	__u64 id;
+	__u64 cap;
+	bool has_started;
 };
 
 int dmring_mux_create_inbox(struct dmring_mux *m)
 {
 	m->inbox = calloc(1, sizeof(*m->inbox));
+	if (m->inbox)
+		CDS_INIT_LIST_HEAD(&m->inbox->jobs);
 	if (!m->inbox || dmring_mux_add_subscription(m, DMRING_MUX_INBOX, NULL, 0, 0))
 		return dmring_fail(-ENOMEM, "cannot connect: out of memory");
 
@@ -51,6 +64,7 @@ void dmring_mux_free_inbox(struct dmring_mux *m)
 		return;
 
 	dmring_mux_remember(m, false);
+	dmring_mux_forget_inbox_jobs(m);
 	tdestroy(m->inbox->services, free);
 	free(m->inbox);
 }
@@ -87,8 +101,95 @@ bool dmring_mux_has_inbox_batch(const struct dmring_mux *m)
 }
 
 /*
+ * Jobs
+ */
+
+/* Keep the job that was just read. Returns its ID, or 0 if out of memory. */
+static __u64 keep_job(struct dmring_mux *m)
+{
+	struct job *job = malloc(sizeof(*job));
+
+	if (!job) {
+		m->output.has_lost = true;
+		return 0;
+	}
+
+	*job = (struct job){ .id = new_one_way_id(m), .cap = dmring_keep_job(m->r) };
+	cds_list_add_tail(&job->node, &m->inbox->jobs);
+	return job->id;
+}
+
+static struct job *find_job(struct dmring_mux *m, __u64 id)
+{
+	struct job *job;
+
+	if (!m->inbox || !dmring_mux_is_one_way(id))
+		return NULL;
+
+	cds_list_for_each_entry(job, &m->inbox->jobs, node) {
+		if (job->id >= id)
+			return job->id == id ? job : NULL;
+	}
+	return NULL;
+}
+
+static void forget_job(struct job *job)
+{
+	cds_list_del(&job->node);
+	free(job);
+}
+
+int dmring_mux_start_job(struct dmring_mux *mux, __u64 id)
+{
+	struct job *job = find_job(mux, id);
+
+	if (job)
+		job->has_started = true;
+	return !!job;
+}
+
+__u64 dmring_mux_inbox_job(struct dmring_mux *m, __u64 id)
+{
+	struct job *job = find_job(m, id);
+
+	return job ? job->cap : 0;
+}
+
+void dmring_mux_end_inbox_job(struct dmring_mux *m, __u64 id)
+{
+	struct job *job = find_job(m, id);
+
+	if (job)
+		forget_job(job);
+}
+
+void dmring_mux_return_inbox_jobs(struct dmring_mux *m)
+{
+	struct job *job, *next;
+
+	if (!m->inbox)
+		return;
+
+	cds_list_for_each_entry_safe(job, next, &m->inbox->jobs, node) {
+		if (!job->has_started && job->cap && dmring_connection_return(m->r, job->cap))
+			forget_job(job);
+	}
+}
+
+void dmring_mux_forget_inbox_jobs(struct dmring_mux *m)
+{
+	while (m->inbox && !cds_list_empty(&m->inbox->jobs))
+		forget_job(container_of(m->inbox->jobs.next, struct job, node));
+}
+
+/*
  * Requests
  */
+
+bool dmring_mux_inbox_serves(const struct dmring_mux *m)
+{
+	return m->inbox && m->inbox->services;
+}
 
 int dmring_mux_queue_requests(struct dmring_mux *mux, __u32 number)
 {
@@ -119,6 +220,7 @@ bool dmring_mux_queue_request(struct dmring_mux *m, const struct dmring_msg *req
 	    dmring_mux_has_number(&m->names, request->service))
 		return false;
 
+	about.job = is_job(request) ? keep_job(m) : 0;
 	about.deadline_ns = deadline_in(request->left_ms);
 	p = parts_of_message(m, request, now);
 	p.head.type = DMRING_MUX_QUEUED;

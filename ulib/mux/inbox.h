@@ -9,6 +9,15 @@
 int dmring_mux_create_inbox(struct dmring_mux *m);
 void dmring_mux_free_inbox(struct dmring_mux *m);
 
+/* Has the inbox ever had a service? */
+bool dmring_mux_inbox_serves(const struct dmring_mux *m);
+/* Return the capability of the inbox's job @id, or 0. The other function forgets that job. */
+__u64 dmring_mux_inbox_job(struct dmring_mux *m, __u64 id);
+void dmring_mux_end_inbox_job(struct dmring_mux *m, __u64 id);
+/* Give the jobs that have not started back to the ring, as far as it takes them. */
+void dmring_mux_return_inbox_jobs(struct dmring_mux *m);
+void dmring_mux_forget_inbox_jobs(struct dmring_mux *m);
+
 /* These need an inbox. The first passes on a message or an event, also to the subscriptions. */
 void dmring_mux_sort(struct dmring_mux *m, const struct dmring_msg *msg, __u64 now);
 /* Returns false if @request is for a handler. */

@@ -8,7 +8,7 @@
  *   output          the records of dmring_mux_read(), and what the descriptor shows
  *   queues          the records of subscriptions, and their backpressure
  *   subscriptions   which queues get a message
- *   operations      messages, confirmations and calls that are pending
+ *   operations      messages, confirmations, calls and pipelined jobs that are pending
  *   names           the name for the number of a service
  *   inbox           the queue of the connection's own reader, if the binding has one
  *   places          requests, and how many of their handlers run at once
@@ -97,17 +97,25 @@ enum line {
 	LINE_CHANGES,		/* subscriptions that are not in effect yet */
 	LINE_MESSAGES,		/* unsent messages, and flushes that follow them */
 	LINE_CONFIRMS,
+	LINE_JOBS,		/* unsent pipelined jobs */
+	LINE_TAKEN,		/* flushes that wait until the ring has taken those */
 	LINE_UNSENT_CALLS,	/* they follow a subscription */
 	LINE_CALLS,
 	LINE_OFFERS,		/* waits until all hosts know the services */
 	LINES
 };
 
-/* @by_id is a tree for tsearch(3). @serial is that of the newest operation. */
+/**
+ * struct operations - the pending operations
+ * @by_id: a tree for tsearch(3)
+ * @serial: that of the newest operation
+ * @jobs_expire_at: no pipelined job times out before this time (ns); 0 for never
+ */
 struct operations {
 	void *by_id;
 	struct cds_list_head lines[LINES];
 	__u64 serial;
+	__u64 jobs_expire_at;
 };
 
 /* A service as the binding has offered it. @name is the ring's. @limit is 0 for none. */
@@ -115,6 +123,7 @@ struct offered {
 	char name[DMRING_NAME_SIZE];
 	__u32 number;
 	unsigned int limit;
+	bool has_default_jobs;	/* @limit is not the program's, so it allows no further jobs */
 	bool has_ids;		/* its one-way requests have IDs */
 	__u8 full_len;		/* of the binding's name */
 };
@@ -146,24 +155,21 @@ struct names {
  * struct places - the requests whose answers are not sent
  * @services: those that have such requests. @full of them have no free place
  * @started: the requests that the binding has got, oldest first
- * @taken: how many of them have a place. At @limit, the requests are paused
+ * @taken: how many of them have a place
  * @expired: how many of them have none
  * @waiting_bytes: the size of the other requests. dmring_mux_withdraw() reads it without a lock
- * @expires_at: no request expires before this time (ns); 0 for never
+ * @expires_at: no request expires or is overdue before this time (ns); 0 for never
  * @unknown_callers: own calls in flight that any handler may be waiting for
- * @one_ways: how many one-way requests have got an ID
  */
 struct places {
 	struct cds_list_head services;
 	size_t full;
 	struct cds_list_head started;
 	size_t taken;
-	size_t limit;
 	size_t expired;
 	size_t waiting_bytes;
 	__u64 expires_at;
 	size_t unknown_callers;
-	__u64 one_ways;
 };
 
 /**
@@ -195,6 +201,9 @@ struct drain {
  * @r: its connection; invariant
  * @generation: that of the process to which all other fields belong; see dmring_forked()
  * @paused: DMRING_PAUSE_*. @held is that of dmring_mux_hold(), and the connection has @told
+ * @max_requests: the limit of a service that has none of its own, or 0; invariant
+ * @max_calls: that of dmring_mux_limit_calls(), or 0. It is set before the first offer
+ * @one_ways: how many one-way requests have got an ID
  * @inbox: NULL unless it is from dmring_mux_open_inbox()
  * @state: that of the last DMRING_MUX_STATE, or -1. @reconnects and @lacks_quorum are its too
  * @end: after DMRING_MUX_END, the error of all operations; @end_why has its message
@@ -203,6 +212,9 @@ struct drain {
 struct dmring_mux {
 	struct dmring *r;
 	__u64 generation;
+	unsigned int max_requests;
+	unsigned int max_calls;
+	__u64 one_ways;
 	unsigned int paused;
 	unsigned int held;
 	unsigned int told;
@@ -228,6 +240,16 @@ struct dmring_mux {
 static inline bool is_pending(int ret)
 {
 	return ret == -EAGAIN || ret == -ETIMEDOUT;
+}
+
+static inline bool is_job(const struct dmring_msg *request)
+{
+	return !request->ref && !(request->flags & DMRING_REQUEST_EACH);
+}
+
+static inline __u64 new_one_way_id(struct dmring_mux *m)
+{
+	return DMRING_MUX_ONE_WAY | ++m->one_ways;
 }
 
 /* For tsearch(3), in trees of structures that start with their ID */

@@ -79,7 +79,8 @@ static bool remember(struct names *all, __u32 number)
 
 static int add_service(struct dmring_mux *m, const char *service, unsigned int limit, bool has_ids)
 {
-	struct offered offer = { .limit = limit, .has_ids = has_ids };
+	unsigned int places = limit ?: m->max_calls;
+	struct offered offer = { .limit = places, .has_default_jobs = !limit, .has_ids = has_ids };
 	int ret = dmring_service_name(service, offer.name);
 	struct names *all = &m->names;
 	__u32 number;
@@ -97,7 +98,9 @@ static int add_service(struct dmring_mux *m, const char *service, unsigned int l
 	if (ret)
 		return ret;
 
-	if (!dmring_connection_limit_service(m->r, number, limit) && remember(all, number)) {
+	if (places && !limit)
+		places |= DMRING_LIMIT_DEFAULT_JOBS;
+	if (!dmring_connection_limit_service(m->r, number, places) && remember(all, number)) {
 		store_relaxed(&all->offers, all->offers + 1);
 		return 0;
 	}
@@ -112,9 +115,14 @@ static int offer(struct dmring_mux *m, const char *service, unsigned int limit, 
 	int ret;
 
 	pthread_mutex_lock(&m->names.change_lock);
-	ret = add_service(m, service, limit, has_ids);
+	ret = add_service(m, service, limit ?: m->max_requests, has_ids);
 	pthread_mutex_unlock(&m->names.change_lock);
 	return ret;
+}
+
+void dmring_mux_limit_calls(struct dmring_mux *mux, unsigned int max_calls)
+{
+	mux->max_calls = MIN(max_calls, DMRING_CALLS_MAX);
 }
 
 int dmring_mux_offer(struct dmring_mux *mux, const char *service)

@@ -47,13 +47,14 @@ static int read_opts(struct dmring_opts *o, const struct dmring_opts *from, cons
 static void init(struct dmring_mux *m, const struct dmring_opts *o)
 {
 	m->state = -1;
+	m->max_requests = o->max_requests;
 	m->output.timer = -1;
 	CDS_INIT_LIST_HEAD(&m->queues.all);
 	CDS_INIT_LIST_HEAD(&m->queues.busy);
 	for (int line = 0; line < LINES; line++)
 		CDS_INIT_LIST_HEAD(&m->operations.lines[line]);
 	dmring_mux_init_names(&m->names);
-	dmring_mux_init_places(m, o->max_requests);
+	dmring_mux_init_places(m);
 	CDS_INIT_LIST_HEAD(&m->services.answers);
 }
 
@@ -134,6 +135,7 @@ static void leave_work_to_parent(struct dmring_mux *m)
 	dmring_mux_free_operations(m);
 	dmring_mux_free_services(m);
 	dmring_mux_free_places(m);
+	dmring_mux_forget_inbox_jobs(m);
 	dmring_mux_reset_queues(m);
 
 	m->drain = (struct drain){ };
@@ -166,6 +168,11 @@ int dmring_mux_close(struct dmring_mux *mux)
 
 	if (is_inherited(mux))
 		leave_work_to_parent(mux);
+
+	/* The ring takes each job that is left after this for one that may have run. */
+	dmring_mux_retry_answers(mux);
+	dmring_mux_return_waiting(mux);
+	dmring_mux_return_inbox_jobs(mux);
 
 	/* The connection has reported this loss, but only to the multiplexer. */
 	has_lost = !mux->end && mux->drain.result == -ECONNRESET;

@@ -9,11 +9,19 @@
 
 #include "../announce.h"
 #include "../connection/entry.h"
+#include "../timers.h"
 #include "operations.h"
 #include "output.h"
 #include "subscriptions.h"
 
 #define AFTER_CHANGE_TEXT	"timed out waiting for earlier subscriptions"
+#define UNSENT_JOB_TEXT		"the job was not sent in time; a queue may be full"
+
+/* The ring wakes nobody when it has taken a job. */
+#define TAKEN_MIN_NS	1000000ULL
+#define TAKEN_MAX_NS	20000000ULL
+
+#define SAME_DEADLINE_MS	2	/* both the binding's timer and the call round theirs */
 
 /**
  * struct operation - an operation
@@ -22,11 +30,12 @@
  * @serial: its place among all operations
  * @name: the topic of @name_len bytes or NULL, or the service with its NUL
  * @flags: those of its function
- * @deadline: of a call (ns); 0 for never
+ * @deadline: of a call, or of the wait of a job (ns); 0 for never
  * @call: the call, once it has begun
  * @is_flush: it has no message. It fails if there are more than @one_way_losses
  * @first: with @last, the numbers of the messages to confirm
- * @began: in LINE_OFFERS: when it began to wait (ns). @last is then its mark
+ * @began: when it began to wait in LINE_OFFERS or LINE_TAKEN (ns)
+ * @mark: what it waits for there
  * @copy: the memory of @name, @data and @headers
  */
 struct operation {
@@ -49,6 +58,7 @@ struct operation {
 	__u64 first;
 	__u64 last;
 	__u64 began;
+	__u64 mark;
 	char copy[];
 };
 
@@ -135,7 +145,7 @@ static void finish(struct dmring_mux *m, struct operation *op, int error, const 
 {
 	struct dmring_mux_record head = { .type = DMRING_MUX_RESULT, .id = op->id, .error = error };
 
-	if (op->line == LINE_UNSENT_CALLS)
+	if (op->line == LINE_UNSENT_CALLS || op->line == LINE_JOBS)
 		head.value = DMRING_NOT_EXECUTED;
 	dmring_mux_emit_text(m, head, error ? why : "");
 	forget(m, op);
@@ -236,9 +246,34 @@ static int try_send(struct dmring_mux *m, struct operation *op)
 static int try_confirm(struct dmring_mux *m, const struct operation *op)
 {
 	bool is_empty = op->first > op->last;
-	int ret = is_empty ? 0 : dmring_connection_try_confirm(m->r, op->first, op->last);
 
-	return ret || !op->is_flush ? ret : dmring_one_way_check(m->r, op->one_way_losses);
+	return is_empty ? 0 : dmring_connection_try_confirm(m->r, op->first, op->last);
+}
+
+bool dmring_mux_await_taken(struct dmring_mux *m, __u64 *mark, __u64 since)
+{
+	__u64 now;
+
+	if (dmring_connection_has_taken(m->r, mark))
+		return true;
+
+	now = now_ns();
+	dmring_mux_wake_at(m, now + MIN(MAX(now - since, TAKEN_MIN_NS), TAKEN_MAX_NS));
+	return false;
+}
+
+/* The last step of a flush. It has its own line, so that waiting jobs delay no confirmation. */
+static int try_flush_jobs(struct dmring_mux *m, struct operation *op)
+{
+	struct operation *job = first_in(m, LINE_JOBS);
+
+	if (job && job->serial < op->serial)
+		return -EAGAIN;
+
+	op->began = op->began ?: now_ns();
+	if (!dmring_mux_await_taken(m, &op->mark, op->began))
+		return -EAGAIN;
+	return dmring_one_way_check(m->r, op->one_way_losses);
 }
 
 /* The connection rejects such a message, so it need not wait for its turn. */
@@ -271,11 +306,16 @@ static int begin_send(struct dmring_mux *m, struct operation *op)
 		return ret;
 
 	*op = (struct operation){
-		.id = op->id, .line = LINE_CONFIRMS, .first = op->first, .last = op->last,
-		.is_flush = op->is_flush, .one_way_losses = op->one_way_losses,
+		.id = op->id, .line = LINE_CONFIRMS, .serial = op->serial, .first = op->first,
+		.last = op->last, .is_flush = op->is_flush, .one_way_losses = op->one_way_losses,
 	};
 	ret = try_confirm(m, op);
-	return is_pending(ret) ? await_send(m, op, true) : ret;
+	if (ret || !op->is_flush)
+		return is_pending(ret) ? await_send(m, op, true) : ret;
+
+	op->line = LINE_TAKEN;
+	ret = try_flush_jobs(m, op);
+	return is_pending(ret) ? await_send(m, op, false) : ret;
 }
 
 int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size_t topic_len,
@@ -289,6 +329,11 @@ int dmring_mux_publish(struct dmring_mux *mux, __u64 id, const void *topic, size
 	if (flags & ~DMRING_MUX_CONFIRM)
 		return dmring_mux_result(mux, dmring_fail(-EINVAL, "unknown flags %#x", flags));
 	return dmring_mux_result(mux, admit(mux, &op) ?: begin_send(mux, &op));
+}
+
+int dmring_mux_has_taken(struct dmring_mux *mux, __u64 *mark)
+{
+	return dmring_connection_has_taken(mux->r, mark);
 }
 
 void dmring_mux_mark(struct dmring_mux *mux, struct dmring_mux_mark *mark)
@@ -335,6 +380,81 @@ static bool retry_confirms(struct dmring_mux *m)
 
 		if (is_pending(ret))
 			return true;
+		if (ret || !op->is_flush)
+			finish(m, op, ret, why_of(ret));
+		else
+			move_to(m, op, LINE_TAKEN);
+	}
+	return false;
+}
+
+static void retry_flushes(struct dmring_mux *m)
+{
+	struct operation *op, *next;
+
+	cds_list_for_each_entry_safe(op, next, &m->operations.lines[LINE_TAKEN], node) {
+		int ret = try_flush_jobs(m, op);
+
+		if (!is_pending(ret))
+			finish(m, op, ret, why_of(ret));
+	}
+}
+
+/*
+ * Pipelined jobs
+ */
+
+static int try_job(struct dmring_mux *m, const struct operation *op)
+{
+	return dmring_call_queue_with(m->r, op->name, op->data, op->len, 0, op->flags, -1,
+				      op->headers);
+}
+
+static int begin_job(struct dmring_mux *m, struct operation *op, int timeout_ms)
+{
+	bool waits = (first_in(m, LINE_JOBS) || follows_change(m, op)) && op->len <= DMRING_MSG_MAX;
+	struct operations *all = &m->operations;
+	int ret = waits ? -EAGAIN : try_job(m, op);
+
+	if (!is_pending(ret))
+		return ret;
+
+	op->deadline = deadline_in(timeout_ms);
+	all->jobs_expire_at = earlier(all->jobs_expire_at, op->deadline);
+	dmring_mux_wake_at(m, op->deadline);
+	return await_send(m, op, !waits);
+}
+
+static void expire_jobs(struct dmring_mux *m, __u64 now)
+{
+	struct operations *all = &m->operations;
+	struct operation *op, *next;
+
+	all->jobs_expire_at = 0;
+	cds_list_for_each_entry_safe(op, next, &all->lines[LINE_JOBS], node) {
+		if (op->deadline && op->deadline <= now)
+			finish(m, op, -ETIMEDOUT,
+			       why_of(dmring_connection_timed_out(m->r, UNSENT_JOB_TEXT)));
+		else
+			all->jobs_expire_at = earlier(all->jobs_expire_at, op->deadline);
+	}
+}
+
+/* Returns true if a job needs space. */
+static bool retry_jobs(struct dmring_mux *m, __u64 now)
+{
+	struct operations *all = &m->operations;
+	struct operation *op;
+
+	if (all->jobs_expire_at && all->jobs_expire_at <= now)
+		expire_jobs(m, now);
+	dmring_mux_wake_at(m, all->jobs_expire_at);
+
+	while ((op = first_in(m, LINE_JOBS)) && !follows_change(m, op)) {
+		int ret = try_job(m, op);
+
+		if (is_pending(ret))
+			return true;
 		finish(m, op, ret, why_of(ret));
 	}
 	return false;
@@ -347,7 +467,7 @@ static bool retry_confirms(struct dmring_mux *m)
 /* A wait that has failed is over too, because the services stay offered. */
 static bool must_await_offers(struct dmring_mux *m, struct operation *op, __u64 now)
 {
-	if (dmring_connection_offers_known(m->r, &op->last) != -EAGAIN)
+	if (dmring_connection_offers_known(m->r, &op->mark) != -EAGAIN)
 		return false;
 
 	dmring_mux_wake_at(m, dmring_next_offer_look(op->began, now));
@@ -396,7 +516,7 @@ static int start_call(struct dmring_mux *m, const struct operation *args)
 		     args->len <= DMRING_MSG_MAX;
 	struct operation bare = {
 		.id = args->id, .line = LINE_UNSENT_CALLS, .name = args->name,
-		.name_len = args->name_len,
+		.name_len = args->name_len, .deadline = args->deadline,
 	};
 	struct operation *op = keep(m, waits ? args : &bare);
 	int ret;
@@ -420,9 +540,16 @@ int dmring_mux_call(struct dmring_mux *mux, __u64 id, const char *service, const
 	struct operation op = {
 		.id = id, .line = LINE_UNSENT_CALLS, .name = service,
 		.name_len = strlen(service) + 1, .data = data, .len = len, .headers = headers,
-		.flags = flags, .deadline = deadline_in(timeout_ms),
+		.flags = flags,
 	};
 
+	if (flags & DMRING_MUX_PIPELINED) {
+		op.line = LINE_JOBS;
+		op.flags = (flags & ~DMRING_MUX_PIPELINED) | DMRING_REQUEST_ONE_WAY;
+		return dmring_mux_result(mux, admit(mux, &op) ?: begin_job(mux, &op, timeout_ms));
+	}
+
+	op.deadline = deadline_in(timeout_ms);
 	return dmring_mux_result(mux, admit(mux, &op) ?: start_call(mux, &op));
 }
 
@@ -442,7 +569,8 @@ static void retry_calls(struct dmring_mux *m, __u64 now)
 
 const char *dmring_mux_called_service(struct dmring_mux *m)
 {
-	struct operation *op = first_in(m, LINE_CALLS) ?: first_in(m, LINE_UNSENT_CALLS);
+	struct operation *op = first_in(m, LINE_CALLS) ?: first_in(m, LINE_UNSENT_CALLS) ?:
+			       first_in(m, LINE_JOBS);
 
 	return op ? op->name : NULL;
 }
@@ -518,6 +646,10 @@ static int timed_out(struct dmring_mux *m, const struct operation *op)
 				   "the subscription is not in effect yet; dmring-host may be stopped");
 	if (op->line == LINE_UNSENT_CALLS || follows_change(m, op))
 		return dmring_fail(-ETIMEDOUT, AFTER_CHANGE_TEXT);
+	if (op->line == LINE_JOBS)
+		return dmring_connection_timed_out(m->r, UNSENT_JOB_TEXT);
+	if (op->line == LINE_TAKEN)
+		return dmring_connection_timed_out(m->r, UNTAKEN_TEXT);
 	if (op->is_flush)
 		return dmring_connection_timed_out(m->r, "earlier messages are not sent yet");
 	return dmring_connection_timed_out(m->r, "the message was not sent in time");
@@ -529,6 +661,10 @@ void dmring_mux_expire(struct dmring_mux *mux, __u64 id)
 	char why[WHY_SIZE];
 
 	if (!op)
+		return;
+
+	/* The call is about to end by itself, with the ring's verdict on whether it has run. */
+	if (op->call && op->deadline && op->deadline <= deadline_in(SAME_DEADLINE_MS))
 		return;
 
 	snprintf(why, sizeof(why), "%s", why_of(timed_out(mux, op)));
@@ -554,7 +690,10 @@ bool dmring_mux_retry_operations(struct dmring_mux *m, __u64 now)
 
 	retry_calls(m, now);
 	retry_offers(m, now);
-	return retry_confirms(m) || needs_space;
+	needs_space |= retry_jobs(m, now);
+	needs_space |= retry_confirms(m);
+	retry_flushes(m);
+	return needs_space;
 }
 
 void dmring_mux_end_operations(struct dmring_mux *m)

@@ -5,6 +5,8 @@
 
 #include "mux.h"
 
+#define UNTAKEN_TEXT	"the ring has not taken all pipelined jobs; a queue may be full"
+
 static inline bool has_operations(const struct dmring_mux *m)
 {
 	return m->operations.by_id;
@@ -12,6 +14,8 @@ static inline bool has_operations(const struct dmring_mux *m)
 
 /* Return the service of the oldest call that has not ended, or NULL. */
 const char *dmring_mux_called_service(struct dmring_mux *m);
+/* dmring_connection_has_taken(). After false, the timer is set for a wait that began at @since. */
+bool dmring_mux_await_taken(struct dmring_mux *m, __u64 *mark, __u64 since);
 /* Take a DMRING_REC_REPLY of the connection. */
 void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply);
 /* Repeat what is waiting. Returns true if something needs space or a confirmation. */

@@ -2,22 +2,26 @@
 /*
  * libdmring: the places that limit how many handlers of a multiplexer run at once
  *
- * A handler has a place of the connection, and one of its service. It keeps them until it answers,
- * or until its request expires: it may be waiting for a request that needs those places.
+ * A handler has a place of its service. It keeps that until it answers, or until its request
+ * expires: it may be waiting for a request that needs the place.
  *
- * The ring does not count one-way requests. So it is told while all places are taken, and further
- * requests go to other servers, or wait in the ring. Those that were on their way wait here.
+ * The ring keeps the same limits, but does not see own calls and requests to each server. So it is
+ * told while a service is full. Requests that were on their way wait here, and so do those of a
+ * ring that keeps no limits. A job that waits for long goes back to the ring, if that can take it.
  */
 #include "../connection/entry.h"
 #include "../timers.h"
+#include "inbox.h"
 #include "names.h"
 #include "output.h"
 #include "places.h"
 
-#define DEFAULT_LIMIT	(2 * DMRING_CALLS_MAX)
+#define PLACES_MAX	(2 * DMRING_CALLS_MAX)	/* of all services together */
+#define DEFAULT_JOBS	16
 #define EXPIRED_MAX	(2 * DMRING_CALLS_MAX)	/* handlers that never return cost memory */
 #define WAITING_BYTES	(16 << 20)
 #define OVERDUE_MS	10000	/* for an own call without a deadline */
+#define RETURN_MS	100	/* for a job */
 
 /**
  * struct service - a service that has unanswered requests
@@ -25,8 +29,10 @@
  * @offer: as its latest request has found it
  * @requests: how many are unanswered
  * @taken: how many of them have a place
- * @calling: how many of those wait for own calls, as far as the binding has said so
+ * @jobs: how many of those are jobs
+ * @calling: how many of @taken wait for own calls, as far as the binding has said so
  * @waiting: those that have not started, oldest first
+ * @stranded: how many of those are jobs that the ring cannot take back
  * @is_full: what the connection was told
  */
 struct service {
@@ -34,36 +40,40 @@ struct service {
 	struct offered offer;
 	size_t requests;
 	size_t taken;
+	size_t jobs;
 	size_t calling;
 	struct cds_list_head waiting;
+	size_t stranded;
 	bool is_full;
 };
 
 /**
  * struct request - an unanswered request
  * @node: in the started requests, or in the waiting ones of @service
+ * @job: the result of dmring_keep_job()
  * @deadline: in ns; 0 for never
- * @overdue_at: when (ns) it starts without a free place; 0 for never
+ * @overdue_at: when (ns) an own call starts without a free place, or a job goes back; 0 for never
  * @own_calls: those that its handler waits for
  * @record: its copy while it waits
  */
 struct request {
 	struct cds_list_head node;
 	__u64 id;
+	__u64 job;
 	__u64 deadline;
 	__u64 overdue_at;
 	struct service *service;
 	bool has_place;
+	bool is_job;
 	bool is_own;
 	unsigned int own_calls;
 	struct records record;
 };
 
-void dmring_mux_init_places(struct dmring_mux *m, size_t max_requests)
+void dmring_mux_init_places(struct dmring_mux *m)
 {
 	CDS_INIT_LIST_HEAD(&m->places.services);
 	CDS_INIT_LIST_HEAD(&m->places.started);
-	m->places.limit = max_requests ?: DEFAULT_LIMIT;
 }
 
 static bool is_full(const struct service *s)
@@ -71,23 +81,30 @@ static bool is_full(const struct service *s)
 	return s->offer.limit && s->taken >= s->offer.limit;
 }
 
+/* Jobs alone leave room for calls, unless further ones would pile up here. */
+static bool wants_no_more(const struct service *s)
+{
+	return is_full(s) || s->stranded;
+}
+
 /* In a drain, the ring no longer keeps the limits of services. */
 static bool must_pause(struct dmring_mux *m)
 {
 	const struct places *all = &m->places;
 
-	if (all->taken >= all->limit || all->expired >= EXPIRED_MAX)
+	if (all->taken >= PLACES_MAX || all->expired >= EXPIRED_MAX)
 		return true;
 	if (!all->full)
 		return false;
-	return all->full >= load_relaxed(&m->names.offers) || m->drain.until ||
-	       all->waiting_bytes >= WAITING_BYTES;
+	if (m->drain.until || all->waiting_bytes >= WAITING_BYTES)
+		return true;
+	return all->full >= load_relaxed(&m->names.offers) && !dmring_mux_inbox_serves(m);
 }
 
 /* Tell the connection of a change in @s, and free @s if it is idle. */
 static void update(struct dmring_mux *m, struct service *s)
 {
-	if (s->is_full != is_full(s)) {
+	if (s->is_full != wants_no_more(s)) {
 		s->is_full = !s->is_full;
 		m->places.full += s->is_full ? 1 : -1;
 		dmring_connection_set_service_full(m->r, s->offer.number, s->is_full);
@@ -111,6 +128,7 @@ static void take_place(struct places *all, struct request *r)
 	r->has_place = true;
 	r->overdue_at = 0;
 	r->service->taken++;
+	r->service->jobs += r->is_job;
 	all->taken++;
 	note_deadline(all, r);
 }
@@ -119,6 +137,7 @@ static void leave_place(struct places *all, struct request *r)
 {
 	r->has_place = false;
 	r->service->taken--;
+	r->service->jobs -= r->is_job;
 	r->service->calling -= !!r->own_calls;
 	all->taken--;
 }
@@ -126,6 +145,7 @@ static void leave_place(struct places *all, struct request *r)
 static void end_wait(struct places *all, struct request *r)
 {
 	cds_list_del(&r->node);
+	r->service->stranded -= r->is_job && !r->job;
 	store_relaxed(&all->waiting_bytes, all->waiting_bytes - records_size(&r->record));
 	dmring_records_clear(&r->record, 0);
 }
@@ -181,11 +201,14 @@ static void begin_wait(struct dmring_mux *m, struct request *r, const struct par
 	/* The handlers may be waiting for it although the binding does not know that. */
 	if (r->is_own && !r->deadline)
 		r->overdue_at = deadline_in(OVERDUE_MS);
+	if (r->job)
+		r->overdue_at = deadline_in(RETURN_MS);
 
 	cds_list_add_tail(&r->node, &r->service->waiting);
+	r->service->stranded += r->is_job && !r->job;
 	store_relaxed(&all->waiting_bytes, all->waiting_bytes + size);
 	note_deadline(all, r);
-	dmring_connection_set_aside(m->r, r->id);
+	dmring_connection_set_aside(m->r, r->job ?: r->id);
 }
 
 /*
@@ -196,17 +219,31 @@ static bool has_place_for(const struct dmring_mux *m, const struct request *r)
 {
 	const struct service *s = r->service;
 
+	if (r->is_job && s->offer.has_default_jobs && s->jobs >= DEFAULT_JOBS)
+		return false;
 	if (!r->is_own)
 		return !is_full(s);
 	if (r->overdue_at && r->overdue_at <= now_ns())
 		return true;
 	return !m->inbox || m->places.unknown_callers ||
-	       s->taken - s->calling < (s->offer.limit ?: m->places.limit);
+	       s->taken - s->calling < (s->offer.limit ?: PLACES_MAX);
 }
 
+/* A free place is for the oldest request that can use it. */
 static bool must_wait(const struct dmring_mux *m, const struct request *r)
 {
-	return !has_place_for(m, r) || (!r->is_own && !cds_list_empty(&r->service->waiting));
+	const struct request *older;
+
+	if (!has_place_for(m, r))
+		return true;
+	if (r->is_own)
+		return false;
+
+	cds_list_for_each_entry(older, &r->service->waiting, node) {
+		if (has_place_for(m, older))
+			return true;
+	}
+	return false;
 }
 
 static void admit(struct dmring_mux *m, struct request *r, const struct dmring_msg *request)
@@ -244,12 +281,13 @@ void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *requ
 		return;
 	}
 
-	*r = (struct request){ .id = request->ref, .service = s };
+	*r = (struct request){ .id = request->ref, .service = s, .is_job = is_job(request) };
+	r->job = r->is_job ? dmring_keep_job(m->r) : 0;
 	r->is_own = request->ref && request->flags & DMRING_REQUEST_SELF;
 	if (r->id)
 		r->deadline = deadline_in(request->left_ms);
 	else if (s->offer.has_ids)
-		r->id = DMRING_MUX_ONE_WAY | ++m->places.one_ways;
+		r->id = new_one_way_id(m);
 
 	s->requests++;
 	admit(m, r, request);
@@ -276,16 +314,30 @@ static void end_started(struct dmring_mux *m, struct request *r)
 	update(m, s);
 }
 
-void dmring_mux_end_request(struct dmring_mux *m, __u64 id)
+static struct request *find_started(struct dmring_mux *m, __u64 id)
 {
 	struct request *r;
 
 	cds_list_for_each_entry(r, &m->places.started, node) {
-		if (r->id == id) {
-			end_started(m, r);
-			break;
-		}
+		if (r->id == id)
+			return r;
 	}
+	return NULL;
+}
+
+__u64 dmring_mux_running_job(struct dmring_mux *m, __u64 id)
+{
+	struct request *r = find_started(m, id);
+
+	return r ? r->job : 0;
+}
+
+void dmring_mux_end_request(struct dmring_mux *m, __u64 id)
+{
+	struct request *r = find_started(m, id);
+
+	if (r)
+		end_started(m, r);
 	note_progress(m);
 }
 
@@ -304,16 +356,14 @@ int dmring_mux_await_own(struct dmring_mux *mux, __u64 id, int is_waiting)
 		return 1;
 	}
 
-	cds_list_for_each_entry(r, &all->started, node) {
-		if (r->id != id || !r->has_place)
-			continue;
+	r = find_started(mux, id);
+	if (!r || !r->has_place)
+		return 0;
 
-		r->service->calling -= !!r->own_calls;
-		r->own_calls += is_waiting ? 1 : -1;
-		r->service->calling += !!r->own_calls;
-		return 1;
-	}
-	return 0;
+	r->service->calling -= !!r->own_calls;
+	r->own_calls += is_waiting ? 1 : -1;
+	r->service->calling += !!r->own_calls;
+	return 1;
 }
 
 static bool has_expired(const struct request *r, __u64 now)
@@ -335,13 +385,38 @@ static void expire_started(struct places *all, __u64 now)
 	}
 }
 
-/* Their callers have got the timeout from the ring. */
-static void expire_waiting(struct places *all, struct service *s, __u64 now)
+/* Returns true if the ring has the job again. It may lack the space for that. */
+static bool give_back(struct dmring_mux *m, struct request *r)
 {
+	r->overdue_at = deadline_in(RETURN_MS);
+	return dmring_connection_return(m->r, r->job);
+}
+
+void dmring_mux_return_waiting(struct dmring_mux *m)
+{
+	struct service *s, *next_service;
+	struct request *r, *next;
+
+	cds_list_for_each_entry_safe(s, next_service, &m->places.services, node) {
+		cds_list_for_each_entry_safe(r, next, &s->waiting, node) {
+			if (!r->job || !give_back(m, r))
+				continue;
+
+			end_wait(&m->places, r);
+			free_request(r);
+		}
+		update(m, s);
+	}
+}
+
+/* The callers of expired ones have got the timeout from the ring. */
+static void expire_waiting(struct dmring_mux *m, struct service *s, __u64 now)
+{
+	struct places *all = &m->places;
 	struct request *r, *next;
 
 	cds_list_for_each_entry_safe(r, next, &s->waiting, node) {
-		if (has_expired(r, now)) {
+		if (has_expired(r, now) || (r->job && r->overdue_at <= now && give_back(m, r))) {
 			end_wait(all, r);
 			free_request(r);
 		} else {
@@ -382,13 +457,13 @@ void dmring_mux_review_places(struct dmring_mux *m, __u64 now)
 	if (is_due || all->waiting_bytes || all->full) {
 		cds_list_for_each_entry_safe(s, next, &all->services, node) {
 			if (is_due)
-				expire_waiting(all, s, now);
+				expire_waiting(m, s, now);
 			start_waiting(m, s);
 			update(m, s);
 		}
 	}
 
-	if (all->full || all->taken >= all->limit)
+	if (all->full || all->waiting_bytes || all->taken >= PLACES_MAX)
 		dmring_mux_wake_at(m, all->expires_at);
 }
 
@@ -423,7 +498,7 @@ size_t dmring_mux_free_places(struct dmring_mux *m)
 		free(s);
 	}
 
-	*all = (struct places){ .limit = all->limit, .one_ways = all->one_ways };
-	dmring_mux_init_places(m, all->limit);
+	*all = (struct places){ };
+	dmring_mux_init_places(m);
 	return one_ways;
 }

@@ -2,6 +2,7 @@
 /*
  * libdmring: the answers to the requests that the handlers of a multiplexer work on
  */
+#include "inbox.h"
 #include "output.h"
 #include "places.h"
 #include "services.h"
@@ -38,18 +39,24 @@ void dmring_mux_free_services(struct dmring_mux *m)
 		free_answer(first_answer(s));
 }
 
-/* Returns 0 also if nobody waits for the answer any more. */
+/* Returns 0 also if nobody waits for the answer any more. A job's sender gets no reply. */
 static int try_answer(struct dmring_mux *m, const struct answer *a)
 {
+	bool is_one_way = dmring_mux_is_one_way(a->cap);
+	__u64 cap = a->cap;
 	int ret;
 
-	if (dmring_mux_is_one_way(a->cap))
+	if (is_one_way)
+		cap = dmring_mux_inbox_job(m, a->cap) ?: dmring_mux_running_job(m, a->cap);
+	if (!cap)
 		return 0;
 
 	if (a->error)
-		ret = dmring_refuse_with(m->r, a->cap, a->error, a->code, a->data, 0, a->headers);
+		ret = dmring_refuse_with(m->r, cap, a->error, a->code, a->data, 0, a->headers);
+	else if (is_one_way)
+		ret = dmring_reply_with(m->r, cap, "", 0, 0, NULL);
 	else
-		ret = dmring_reply_with(m->r, a->cap, a->data, a->len, 0, a->headers);
+		ret = dmring_reply_with(m->r, cap, a->data, a->len, 0, a->headers);
 	return ret == -ESTALE || ret == -ENOTCONN ? 0 : ret;
 }
 
@@ -77,6 +84,12 @@ static int keep_answer(struct dmring_mux *m, const struct answer *from)
 	return 0;
 }
 
+static void end_request(struct dmring_mux *m, __u64 id)
+{
+	dmring_mux_end_inbox_job(m, id);
+	dmring_mux_end_request(m, id);
+}
+
 static int answer(struct dmring_mux *m, const struct answer *a)
 {
 	int ret = try_answer(m, a);
@@ -84,7 +97,7 @@ static int answer(struct dmring_mux *m, const struct answer *a)
 	if (must_repeat(ret))
 		return keep_answer(m, a);
 	if (!ret)
-		dmring_mux_end_request(m, a->cap);
+		end_request(m, a->cap);
 	return ret;
 }
 
@@ -157,7 +170,7 @@ bool dmring_mux_retry_answers(struct dmring_mux *m)
 		if (ret)
 			dmring_mux_refuse(m, cap, ret, why_of(ret), false);
 		else
-			dmring_mux_end_request(m, cap);
+			end_request(m, cap);
 	}
 	return false;
 }

@@ -633,15 +633,19 @@ static void reply(struct dmring_mux *mux, const struct dmring_mux_record *reques
 	ASSERT_OK(dmring_mux_reply(mux, request->id, "ok", 2, NULL));
 }
 
-/* The first two jobs arrive together, so the second one waits in the multiplexer. */
+/*
+ * The ring counts no request to each server, and a private one counts nothing. Both requests arrive
+ * together, so the job waits in the multiplexer.
+ */
 static struct dmring_mux_record *fill_mail(struct dmring_mux *mux, struct dmring *peer)
 {
+	unsigned int each = DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH;
 	struct dmring_mux_record *first;
 	struct dmring_result *call;
 
 	ASSERT_OK(dmring_mux_offer_with(mux, "mail", 1));
 	ASSERT_OK(dmring_mux_offer_with(mux, "stock", 0));
-	send_job(peer, "mail", "1");
+	expect_result(dmring_call_begin(peer, "mail", "1", 1, 0, each, WAIT_MS), 0, "");
 	send_job(peer, "mail", "2");
 	first = expect_request(mux, "1");
 
@@ -653,25 +657,82 @@ static struct dmring_mux_record *fill_mail(struct dmring_mux *mux, struct dmring
 
 TEST_F(mux, a_job_that_waits_for_a_place_outlasts_the_withdrawal)
 {
-	struct dmring_mux_record *first = fill_mail(self->mux, self->peer);
+	struct dmring_mux *mux = open_mux((struct dmring_opts){ .scope = DMRING_PROCESS });
+	struct dmring_mux_record *first = fill_mail(mux, connection(.scope = DMRING_PROCESS));
 
 	EXPECT_TRUE(first->id && dmring_mux_is_one_way(first->id));
-	ASSERT_OK(dmring_mux_withdraw(self->mux, "mail"));
-	EXPECT_EQ(1, dmring_mux_has_service(self->mux, "mail"));
+	ASSERT_OK(dmring_mux_withdraw(mux, "mail"));
+	EXPECT_EQ(1, dmring_mux_has_service(mux, "mail"));
 
-	reply(self->mux, first);
-	reply(self->mux, expect_request(self->mux, "2"));
-	ASSERT_OK(dmring_mux_withdraw(self->mux, "stock"));
-	EXPECT_EQ(0, dmring_mux_has_service(self->mux, "mail"));
+	reply(mux, first);
+	reply(mux, expect_request(mux, "2"));
+	ASSERT_OK(dmring_mux_withdraw(mux, "stock"));
+	EXPECT_EQ(0, dmring_mux_has_service(mux, "mail"));
+	dmring_mux_close(mux);
 }
 
-TEST_F(mux, closing_reports_a_job_that_waits_for_a_place)
+TEST_F(mux, closing_reports_a_job_that_a_private_ring_cannot_take_back)
+{
+	struct dmring_mux *mux = open_mux((struct dmring_opts){ .scope = DMRING_PROCESS });
+
+	fill_mail(mux, connection(.scope = DMRING_PROCESS));
+	EXPECT_EQ(-ECONNRESET, dmring_mux_close(mux));
+	EXPECT_NE(NULL, strstr(dmring_why(), "one-way requests that waited for a handler (1)"));
+}
+
+TEST_F(mux, closing_returns_a_job_that_waits_for_a_place)
 {
 	struct dmring_mux *mux = open_mux((struct dmring_opts){ });
 
 	fill_mail(mux, self->peer);
-	EXPECT_EQ(-ECONNRESET, dmring_mux_close(mux));
-	EXPECT_NE(NULL, strstr(dmring_why(), "one-way requests that waited for a handler (1)"));
+	ASSERT_OK(dmring_mux_close(mux));
+	expect_next(connection(SERVES("mail")), DMRING_REC_REQUEST, "2");
+}
+
+TEST_F(mux, a_drain_returns_a_job_that_waits_for_a_place)
+{
+	struct dmring_mux_record *first = fill_mail(self->mux, self->peer);
+	struct dmring *other = connection(SERVES("mail"));
+
+	dmring_mux_drain(self->mux, WAIT_MS);
+	reply(self->mux, first);
+	expect_end(self->mux, 0, "");
+	EXPECT_EQ(NULL, find(DMRING_MUX_REQUEST, 0));
+	expect_next(other, DMRING_REC_REQUEST, "2");
+}
+
+TEST_F(mux, a_job_that_waits_for_long_goes_to_another_server)
+{
+	__u64 end = deadline_in(WAIT_MS);
+	const struct dmring_msg *job;
+	struct dmring *other;
+
+	fill_mail(self->mux, self->peer);
+	other = connection(SERVES("mail"));
+	while (dmring_next(other, &job, 10)) {
+		ASSERT_GT(left_ms(end), 0);
+		if (poll_events(dmring_mux_fd(self->mux), POLLIN, 0))
+			read_all(self->mux);
+	}
+	EXPECT_STREQ("2", strndupa(job->data, job->len));
+}
+
+/* On a loaded machine, the verdict can come too late. */
+TEST_F(mux, the_timer_of_a_binding_leaves_the_verdict_to_the_ring)
+{
+	struct dmring *full = connection(SERVES("s"), .max_requests = 1);
+	int outcome = 0;
+
+	call(self->mux, 1, "s", 0);
+	expect_next(full, DMRING_REC_REQUEST, "");
+
+	for (int id = 2; id < 100 && outcome != DMRING_NOT_EXECUTED; id++) {
+		ASSERT_EQ(DMRING_MUX_PENDING,
+			  dmring_mux_call(self->mux, id, "s", "", 0, NULL, 0, 2));
+		dmring_mux_expire(self->mux, id);
+		outcome = expect_end_of(self->mux, id, -ETIMEDOUT)->value;
+	}
+	EXPECT_EQ(DMRING_NOT_EXECUTED, outcome);
 }
 
 TEST_F(mux, the_limit_of_a_service_outlasts_a_reconnect)
