@@ -20,7 +20,8 @@ type Reply struct {
 // The deadline of ctx travels with the request, so a handler that passes its own context to a call
 // passes on the time that is left. For a call that must run in any case, such as a refund, use
 // [context.WithoutCancel]. When ctx ends, a request that still waits never runs. A running handler
-// is not told of a cancellation. After a deadline, Call waits up to 0.1 s to learn the outcome.
+// is not told of a cancellation. After a deadline, Call waits about 20 ms for the ring to say
+// whether the request has run.
 //
 // Every error matches one of [ErrNotExecuted], [ErrOutcomeUnknown] and [ErrHandlerFailed].
 // The last one may wrap an [ApplicationError].

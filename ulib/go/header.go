@@ -4,6 +4,7 @@ package dmring
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 	"syscall"
 )
@@ -34,6 +35,15 @@ func parseHeader(lines []byte) Header {
 		}
 	}
 	return h
+}
+
+// topic decodes the header of a queue group's job. Only a sender's own one can be malformed.
+func (h Header) topic() string {
+	text := h["dmring-topic"]
+	if topic, err := url.PathUnescape(text); err == nil {
+		return topic
+	}
+	return text
 }
 
 // headerError omits the value, which may be a secret.

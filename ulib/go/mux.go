@@ -100,6 +100,7 @@ const (
 	flagIdempotent = C.DMRING_REQUEST_IDEMPOTENT
 	flagOneWay     = C.DMRING_REQUEST_ONE_WAY
 	flagEach       = C.DMRING_REQUEST_EACH
+	flagPipelined  = C.DMRING_MUX_PIPELINED
 
 	recordGap     = C.DMRING_MUX_GAP
 	recordReady   = C.DMRING_MUX_READY

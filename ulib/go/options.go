@@ -55,8 +55,8 @@ func CloseTimeout(d time.Duration) ConnectOption {
 	return func(o *connectOptions) { o.closeTimeout = d }
 }
 
-// MaxRequests is like [MaxConcurrent] for all services of the connection together, so a slow one
-// delays the others. By default, the limit grows with the load.
+// MaxRequests is the default of [MaxConcurrent] for each service of the connection. Without either,
+// a service runs at most 16 jobs at a time, and the limit for its calls grows with the load.
 func MaxRequests(n int) ConnectOption {
 	return func(o *connectOptions) { o.maxRequests = n }
 }
@@ -135,7 +135,7 @@ type PublishOption interface {
 	applyToPublish(sendOptions) sendOptions
 }
 
-// A CallOption is [Idempotent], [OneWay], [Each] or a [Header].
+// A CallOption is [Idempotent], [OneWay], [Pipelined], [Each] or a [Header].
 type CallOption interface {
 	applyToCall(sendOptions) sendOptions
 }
@@ -173,13 +173,19 @@ func (o sendOptions) with(h Header) sendOptions {
 func Confirm() PublishOption { return publishFlags(flagConfirm) }
 
 // Idempotent allows a call to be repeated once if its server or that host dies. The call also
-// survives a reconnect.
+// survives a reconnect. A job is offered again up to three times.
 func Idempotent() CallOption { return callFlags(flagIdempotent) }
 
 // OneWay sends a job: the call returns an empty reply as soon as the ring has taken the request.
 // The request then waits for a free server, even after this program has exited. [Conn.Flush]
-// reports a lost one.
+// reports a job that is lost, or whose server has died in its handler. A handler's error only shows
+// in the service's statistics.
 func OneWay() CallOption { return callFlags(flagOneWay) }
+
+// Pipelined is like [OneWay], but the call waits only for buffer space, as [Conn.Publish] does.
+// [Conn.Flush], [Conn.Drain] and [Conn.Close] wait until the ring has taken the job. They return
+// [ErrLost] if it was refused, for example because its service has no server.
+func Pipelined() CallOption { return callFlags(flagPipelined) }
 
 // Each sends a one-way request to every other server of the service. It implies [OneWay].
 func Each() CallOption { return callFlags(flagOneWay | flagEach) }

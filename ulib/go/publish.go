@@ -56,10 +56,11 @@ func (c *Conn) Mark() Mark {
 }
 
 // Flush waits until no failure can lose the messages that any goroutine has sent since that Mark.
-// For many messages, that is much faster than [Confirm].
+// For many messages, that is much faster than [Confirm]. It also waits until the ring has taken the
+// jobs of [Pipelined].
 //
-// It returns [ErrLost] if one of them may be lost, or if a one-way request was lost since then.
-// Every Flush whose range covers a loss reports it.
+// It returns [ErrLost] if one of them may be lost, or if a one-way request was lost or refused
+// since then. Every Flush whose range covers a loss reports it.
 func (c *Conn) Flush(ctx context.Context, since Mark) error {
 	return c.perform(ctx, func(id uint64) (bool, *Error) {
 		if since.conn != nil && since.conn != c {

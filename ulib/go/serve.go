@@ -15,6 +15,7 @@ type Request struct {
 	Header  Header // nil if there are no headers
 	Data    []byte
 	OneWay  bool    // the caller wants no reply
+	Topic   string  // of the message behind a queue group's job; otherwise empty
 	Sender  *Sender // nil unless the ring has the option "identify"
 
 	// ReplyHeader is nil at first. The handler may set it to the headers of its reply or error.
@@ -31,6 +32,9 @@ type Request struct {
 // panic is logged, and the caller gets [ErrHandlerFailed] with up to 4 KiB of its text. The errno is
 // that of a [syscall.Errno] in the error's chain, or else EIO. After an error at the deadline or
 // later, the caller gets its timeout instead.
+//
+// A job ends when its handler returns. It counts as failed after a panic, or after an error that
+// is no ApplicationError. Its outcome is unknown if the connection is closed before that.
 //
 // The error of a nested call is a failure of the handler, even if it is an application error. Its
 // errno becomes EREMOTEIO, unless it is a timeout. To forward an ApplicationError, extract it with
@@ -208,6 +212,9 @@ var errGoexit = errors.New("the handler has called runtime.Goexit")
 func (c *Conn) invoke(in *invocation) {
 	service := in.request.Service
 	in.request.Header = parseHeader(in.headers)
+	if in.request.OneWay {
+		in.request.Topic = in.request.Header.topic()
+	}
 
 	err := errGoexit
 	defer func() {
@@ -237,6 +244,9 @@ func (c *Conn) reply(in *invocation, data []byte) *Error {
 	// The ring has told the caller that the outcome is unknown.
 	if c.isClosed {
 		return nil
+	}
+	if in.request.OneWay {
+		return c.mux.reply(in.capability, nil, nil)
 	}
 	return c.mux.reply(in.capability, data, in.request.ReplyHeader)
 }

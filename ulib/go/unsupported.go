@@ -41,6 +41,7 @@ const (
 	flagIdempotent
 	flagOneWay
 	flagEach
+	flagPipelined
 	recordGap
 	recordReady
 	recordResult

@@ -20,12 +20,15 @@
 #define DMRING_HPP
 
 #include <algorithm>
+#include <atomic>
+#include <cctype>
 #include <cerrno>
 #include <chrono>
 #include <climits>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <exception>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -260,9 +263,12 @@ public:
 		return {static_cast<const char *>(copy_->m.data), copy_->m.len};
 	}
 
-	/* Empty if the message has no topic */
+	/* That of a message, or of the message behind a queue group's job; otherwise empty */
 	std::string_view topic() const
 	{
+		if (is_request())
+			return copy_->job_topic;
+
 		std::size_t len;
 		const char *name = dmring_topic(&copy_->m, &len);
 
@@ -301,12 +307,19 @@ public:
 	}
 
 private:
+	friend class ring;
+
 	struct copy {
 		dmring_msg m;
 		dmring_ident ident;
 		std::vector<char> bytes;	/* dmring_topic() needs what precedes the data */
 		dmr::headers headers;
 		clock::time_point deadline = clock::time_point::max();
+		std::string job_topic;
+
+		/* Of a job: the thread that has read it, until the next read; or its capability */
+		mutable std::atomic<const void *> reader{nullptr};
+		mutable std::atomic<std::uint64_t> kept{0};
 
 		copy(const dmring_msg &from, const char *text) :
 			m(from), ident(from.ident ? *from.ident : dmring_ident{}),
@@ -323,8 +336,28 @@ private:
 
 			if (from.type == DMRING_REC_REQUEST && from.left_ms >= 0)
 				deadline = clock::now() + milliseconds(from.left_ms);
+			if (from.type == DMRING_REC_REQUEST && !from.ref)
+				job_topic = unescape(headers.get("dmring-topic").value_or(""));
 		}
 	};
+
+	static std::string unescape(const std::string &text)
+	{
+		const auto is_hex = [&](std::size_t at) {
+			return std::isxdigit(static_cast<unsigned char>(text[at]));
+		};
+		std::string bytes;
+
+		for (std::size_t i = 0; i < text.size(); i++) {
+			if (text[i] == '%' && is_hex(i + 1) && is_hex(i + 2)) {
+				bytes += static_cast<char>(std::stoi(text.substr(i + 1, 2), nullptr, 16));
+				i += 2;
+			} else {
+				bytes += text[i];
+			}
+		}
+		return bytes;
+	}
 
 	std::shared_ptr<const copy> copy_;
 };
@@ -389,6 +422,18 @@ inline dmring_opts options(unsigned int flags)
 	opts.flags = flags;
 	return opts;
 }
+
+/* A timeout for dmring.h that several waits share */
+class countdown {
+public:
+	explicit countdown(int ms) : ms_(ms), end_(message::clock::now() + milliseconds(ms)) {}
+
+	int left_ms() const { return ms_ < 0 ? -1 : to_ms(until(end_)); }
+
+private:
+	int ms_;
+	message::clock::time_point end_;
+};
 
 /* The request that a thread works on. @reader has returned it to that thread, or is null */
 struct work {
@@ -536,8 +581,11 @@ public:
 	/* Like flush(), for messages and one-way requests since then. No task can hide their loss */
 	void flush_since(dmr::mark since, milliseconds timeout = for_ever)
 	{
-		check(dmring_confirm(get(), since.accepted + 1, dmring_accepted(get()),
-				     to_ms(timeout)));
+		const std::uint64_t last = dmring_accepted(get());
+		const detail::countdown time(to_ms(timeout));
+
+		check(dmring_one_way_wait(get(), time.left_ms()));
+		check(dmring_confirm(get(), since.accepted + 1, last, time.left_ms()));
 		check(dmring_one_way_check(get(), since.one_way_losses));
 	}
 
@@ -567,10 +615,13 @@ public:
 	/*
 	 * Returns the next message of any type; an empty one after a timeout, wake(), a finished
 	 * drain() or an interrupting signal. Throws EOVERFLOW at a gap; reading may then go on.
+	 * The job that the previous call has returned ends as done, unless it is refused or kept.
 	 */
 	[[nodiscard]] message next(milliseconds timeout = for_ever)
 	{
 		end_work(get());
+		if (last_)
+			last_.copy_->reader.store(nullptr, std::memory_order_relaxed);
 
 		const dmring_msg *m;
 		int ret = dmring_next(get(), &m, to_ms(timeout));
@@ -584,9 +635,23 @@ public:
 		last_ = m ? message(m, dmring_headers(get(), m)) : message();
 		if (m && last_.is_event() && last_.event().what == DMRING_EV_NO_QUORUM)
 			log_no_quorum();
-		if (m && last_.is_request())
+		if (m && last_.is_request()) {
 			detail::current_work = {get(), m->ref, last_.deadline()};
+			last_.copy_->reader.store(&detail::current_work, std::memory_order_relaxed);
+		}
 		return last_;
+	}
+
+	/*
+	 * Keeps the job that next() has just returned to this thread unfinished, for a worker thread.
+	 * reply() then ends it as done, and refuse() as failed. Any other request needs nothing.
+	 */
+	void keep(const message &request)
+	{
+		if (!request || !request.is_request() || !is_current(request))
+			throw error(EINVAL, "cannot keep the message: it is not the request just read");
+		if (!request->ref && !request.copy_->kept)
+			request.copy_->kept = dmring_keep_job(get());
 	}
 
 	void wake() { check(dmring_wake(get())); }
@@ -666,26 +731,68 @@ public:
 						   flags, detail::call_ms(timeout), h.c_str()));
 	}
 
+	/*
+	 * Sends a pipelined job, and waits only for buffer space. @flags: 0 or
+	 * DMRING_REQUEST_IDEMPOTENT. A flush and close() wait until the ring has taken the job, and
+	 * throw ECONNRESET if it was refused. This function throws only not_executed.
+	 */
+	void send_job(const char *service, std::string_view data, milliseconds timeout = for_ever,
+		      unsigned int flags = 0, const headers &h = {})
+	{
+		if (try_send_job(service, data, flags, h))
+			return;
+
+		const detail::countdown time(detail::call_ms(timeout));
+
+		do {
+			const int left = time.left_ms();
+			const int ret = dmring_wait(get(), DMRING_WAIT_WRITE, data.size(), left);
+
+			if (ret < 0 && ret != -EINTR && ret != -ETIMEDOUT)
+				throw not_executed(ret);
+			if (!left)
+				throw not_executed(ETIMEDOUT,
+						   "the job was not sent in time; a queue may be full");
+		} while (!try_send_job(service, data, flags, h));
+	}
+
+	/* Returns false if the send buffer is full */
+	[[nodiscard]] bool try_send_job(const char *service, std::string_view data,
+					unsigned int flags = 0, const headers &h = {})
+	{
+		const int ret = dmring_call_queue_with(get(), service, data.data(), data.size(), 0,
+						       flags | DMRING_REQUEST_ONE_WAY, -1, h.c_str());
+
+		if (ret && ret != -EAGAIN)
+			throw not_executed(ret);
+		return !ret;
+	}
+
 	/* Replies to @request, at any time. The reply to a one-way request is discarded */
 	void reply(const message &request, std::string_view data, milliseconds timeout = for_ever,
 		   const headers &h = {})
 	{
-		if (awaits_reply(request))
-			check(dmring_reply_with(get(), request->ref, data.data(), data.size(),
+		const std::uint64_t cap = begin_answer(request).value_or(0);
+
+		if (cap)
+			check(dmring_reply_with(get(), cap, data.data(), request->ref ? data.size() : 0,
 						to_ms(timeout), h.c_str()));
 	}
 
-	/* Rejects @request with errno @err. Returns false if the send buffer is full */
+	/* Rejects @request, or fails a job, with errno @err. Returns false if the send buffer is full */
 	[[nodiscard]] bool refuse(const message &request, int err)
 	{
-		return !awaits_reply(request) || done(dmring_refuse(get(), request->ref, err));
+		const auto cap = begin_answer(request);
+
+		return !cap || done(dmring_refuse(get(), *cap, err));
 	}
 
 	/* The same with the text @why for the client, which is cut to 4 KiB */
 	[[nodiscard]] bool refuse(const message &request, int err, const char *why)
 	{
-		return !awaits_reply(request) ||
-		       done(dmring_refuse_why(get(), request->ref, err, why));
+		const auto cap = begin_answer(request);
+
+		return !cap || done(dmring_refuse_why(get(), *cap, err, why));
 	}
 
 	/*
@@ -697,15 +804,16 @@ public:
 		    milliseconds timeout = for_ever)
 	{
 		const auto *answer = dynamic_cast<const application_error *>(&e);
+		const auto cap = begin_answer(request);
 
-		if (!awaits_reply(request))
+		if (!cap)
 			return;
 
 		if (!answer || answer->is_received())
-			return check(dmring_refuse_with(get(), request->ref, errno_for(e), nullptr,
-							e.what(), to_ms(timeout), nullptr));
+			return check(dmring_refuse_with(get(), *cap, errno_for(e), nullptr, e.what(),
+							to_ms(timeout), nullptr));
 
-		int ret = dmring_refuse_with(get(), request->ref, DMRING_EAPPLICATION,
+		int ret = dmring_refuse_with(get(), *cap, DMRING_EAPPLICATION,
 					     answer->handler_code().c_str(), answer->text().c_str(),
 					     to_ms(timeout), answer->headers().c_str());
 
@@ -739,6 +847,10 @@ private:
 	struct leave {
 		void operator()(dmring *r) const
 		{
+			/* An exception has interrupted the job just read, so that is not done. */
+			if (std::uncaught_exceptions() && detail::current_work.reader == r)
+				static_cast<void>(dmring_keep_job(r));
+
 			end_work(r);
 			if (dmring_detach(r))
 				std::fprintf(stderr, "dmring: %s\n", dmring_why());
@@ -766,15 +878,26 @@ private:
 			detail::current_work = {};
 	}
 
-	/* The start of each answer, which ends this thread's work on @m */
-	static bool awaits_reply(const message &m)
+	static bool is_current(const message &m)
+	{
+		return m.copy_->reader.load(std::memory_order_relaxed) == &detail::current_work;
+	}
+
+	/*
+	 * The start of each answer, which ends this thread's work on @m. Returns its capability, which
+	 * is 0 for the job just read, or nothing for a job that has ended.
+	 */
+	static std::optional<std::uint64_t> begin_answer(const message &m)
 	{
 		if (!m || !m.is_request())
 			throw error(EINVAL, "cannot reply: the message is not a request");
 
 		if (detail::current_work.cap == m->ref && detail::current_work.deadline == m.deadline())
 			detail::current_work = {};
-		return m->ref;
+
+		if (const std::uint64_t cap = m->ref ? m->ref : m.copy_->kept.load())
+			return cap;
+		return is_current(m) ? std::optional<std::uint64_t>(0) : std::nullopt;
 	}
 
 	static void check(int ret)

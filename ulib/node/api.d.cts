@@ -49,8 +49,8 @@ export interface ConnectOptions extends WaitOptions {
 	 */
 	private?: boolean | 'process' | undefined;
 	/**
-	 * The most request handlers that run at once, in all services together. So a slow service delays
-	 * the others; see the option of `serve()`. By default, the limit grows with the load.
+	 * The default of this option of `serve()`, for each service. Without either, a service runs at
+	 * most 16 jobs at once, and the limit for its calls grows with the load.
 	 */
 	maxRequests?: number | undefined;
 	/** The library's memory for unread messages, in bytes */
@@ -86,10 +86,18 @@ export interface ServeOptions extends WaitOptions {
 
 export interface CallOptions extends WaitOptions {
 	headers?: Headers | undefined;
-	/** Repeat the request once if its server dies, and after a reconnect. */
+	/**
+	 * Repeat the request if its server dies: a job up to three times, and a call once.
+	 * A call also survives a reconnect.
+	 */
 	idempotent?: boolean | undefined;
 	/** Want no reply. The result is empty, and comes when the ring has taken the request. */
 	oneWay?: boolean | undefined;
+	/**
+	 * Like `oneWay`, but wait only for buffer space, as `publish()` does. A flush, a drain and
+	 * `close()` wait until the ring has taken the job, and reject with ECONNRESET if it was refused.
+	 */
+	pipelined?: boolean | undefined;
 	/** Send a one-way request to every other server of the service. */
 	each?: boolean | undefined;
 	/** With false, a call from a handler may outlast the deadline of the handler's request. */
@@ -128,6 +136,9 @@ export interface Message extends Payload {
 export interface Request extends Payload {
 	readonly service: string;
 	readonly oneWay: boolean;
+	/** The topic of the message behind a queue group's job, decoded as UTF-8; otherwise null */
+	readonly topic: string | null;
+	readonly rawTopic: Buffer | null;
 	/** null unless the ring has the option "identify" */
 	readonly sender: Sender | null;
 	/** Aborts at the deadline, or when the ring is closed, unless the handler has ended. */
@@ -163,7 +174,7 @@ export interface Service extends AsyncDisposable {
 export interface Mark {
 	/**
 	 * Waits until all messages since this position are confirmed, whoever has sent them.
-	 * ECONNRESET: one of them, or a one-way request, may be lost.
+	 * ECONNRESET: one of them, or a one-way request, may be lost. It also waits for pipelined jobs.
 	 */
 	flush(options?: WaitOptions): Promise<void>;
 }

@@ -48,4 +48,13 @@ static int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, 
 	return ret ?: (int64_t)dmring_reconnects(r);
 }
 
+/* The same for a pipelined job */
+static int64_t ring_post_job(struct dmring *r, const char *service, const char *data, size_t len,
+			     unsigned int flags, const char *headers)
+{
+	int ret = dmring_call_queue_with(r, service, data, len, 0, flags, -1, headers);
+
+	return ret ?: (int64_t)dmring_reconnects(r);
+}
+
 #endif /* DMRING_PYTHON_RING_H */

@@ -42,7 +42,7 @@
  *   'STATE_ATTACHED' | `REQUEST_${'ONE_WAY' | 'EACH' | 'IDEMPOTENT'}` | 'NOT_EXECUTED' |
  *   'OUTCOME_UNKNOWN' | 'HANDLER_FAILED' | 'CONFIRMS' | 'LINGER_MS' |
  *   `FAULT_${'GAP' | 'LOST_MESSAGE' | 'NO_QUORUM' | 'RECOVERY'}` |
- *   `MUX_${'CONFIRM' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
+ *   `MUX_${'CONFIRM' | 'PIPELINED' | 'GAP' | 'READY' | 'RESULT' | 'REQUEST' | 'STATE' | 'END'}`
  * } Constant
  */
 

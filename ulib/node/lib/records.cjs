@@ -123,7 +123,7 @@ class Records {
 }
 
 class Payload {
-	/** @param {Records} record */
+	/** @param {Pick<Records, 'data' | 'headers'>} record */
 	constructor(record) {
 		this.data = record.data;
 		this.headers = record.headers;
@@ -150,6 +150,8 @@ class Message extends Payload {
 	}
 }
 
+/** All pipelined jobs share it. */
+exports.EMPTY_REPLY = Object.freeze(new Payload({ data: Buffer.alloc(0), headers: NO_HEADERS }));
 exports.copyOf = copyOf;
 exports.Records = Records;
 exports.Payload = Payload;

@@ -14,10 +14,11 @@ const { CallNotExecuted, DmringError, ERRNO, errorFrom } = require('./errors.cjs
 const { nativeTimeout, throwIfAborted, within } = require('./limits.cjs');
 const { native } = require('./native.cjs');
 const { privateName } = require('./private.cjs');
+const { EMPTY_REPLY } = require('./records.cjs');
 const { Services } = require('./services.cjs');
 const { State } = require('./state.cjs');
 const { MessageIterator, Queue, Subscription, releaseCurrentLoops } = require('./subscriptions.cjs');
-const { rejected, resolved } = require('./turns.cjs');
+const { isTurnOver, nextTurn, rejected, resolved } = require('./turns.cjs');
 
 /**
  * @import * as api from '../api.cjs'
@@ -28,12 +29,15 @@ const DRAIN_TIMEOUT_MS = 30_000;
 // A handler that runs for so long after it has asked for a drain is taken to await it.
 const HANDLER_GRACE_MS = 100;
 
+const SENT = Promise.resolve(EMPTY_REPLY);
+
 const CONNECT_OPTIONS = waitOptions('lazy', 'noEcho', 'sendOnly', 'lossy', 'confirms',
 	'closeTimeout', 'private', 'maxRequests', 'backlog', 'logger');
 const PUBLISH_OPTIONS = waitOptions('headers', 'confirm');
 const SUBSCRIBE_OPTIONS = waitOptions('prefix', 'onGap');
 const SERVE_OPTIONS = waitOptions('maxRequests');
-const CALL_OPTIONS = waitOptions('headers', 'idempotent', 'oneWay', 'each', 'inheritDeadline');
+const CALL_OPTIONS = waitOptions('headers', 'idempotent', 'oneWay', 'pipelined', 'each',
+	'inheritDeadline');
 
 /** @type {(what: string, options: api.WaitOptions, known?: ReadonlySet<string>) => void} */
 function checkStart(what, options, known) {
@@ -63,9 +67,9 @@ function settingsOf(name, {
 }
 
 /** @param {api.CallOptions} options */
-function callFlags({ idempotent, oneWay, each }) {
+function callFlags({ idempotent, oneWay, pipelined, each }) {
 	return (idempotent ? native.REQUEST_IDEMPOTENT : 0) | (each ? native.REQUEST_EACH : 0) |
-		(oneWay || each ? native.REQUEST_ONE_WAY : 0);
+		(oneWay || each ? native.REQUEST_ONE_WAY : 0) | (pipelined ? native.MUX_PIPELINED : 0);
 }
 
 /** @param {api.CallOptions} options */
@@ -250,6 +254,8 @@ class Ring extends EventEmitter {
 				formatHeaders(options.headers), callFlags(options), timeout);
 			if (typeof result !== 'number')
 				throw errorFrom(result);
+			if (result === 0)
+				return isTurnOver() ? nextTurn().then(() => EMPTY_REPLY) : SENT;
 
 			// The library keeps the timeout.
 			const limits = { signal: options.signal, fakeTimeout: timeout };

@@ -87,6 +87,14 @@ class Work {
 	}
 }
 
+/** @param {string} text */
+function decodeTopic(text) {
+	const bytes = Buffer.from(text).toString('latin1')
+		.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+
+	return Buffer.from(bytes, 'latin1');
+}
+
 class Request extends Payload {
 	#work;
 
@@ -102,6 +110,14 @@ class Request extends Payload {
 		this.#work = work;
 	}
 
+	/** @type {Buffer | null} */
+	get rawTopic() {
+		const text = this.oneWay ? this.headers['dmring-topic'] : undefined;
+
+		return text ? decodeTopic(text) : null;
+	}
+
+	get topic() { return this.rawTopic?.toString() ?? null; }
 	get signal() { return this.#work.signal; }
 	timeLeft() { return Math.max(this.#work.deadline - performance.now(), 0); }
 }

@@ -25,8 +25,8 @@ from dmring.base import (LOG, Data, Headers, Kind, Message, Topic, as_buffer, de
                          encode_headers, now)
 from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal, result_error
 from dmring.connection import (CALLED, DRAIN_SECONDS, ERROR, HEADERS, ID, NAME, NULL, PAYLOAD,
-                               POLL_SECONDS, READY, REPLY, REQUEST, RESULT, TURN_SECONDS, TYPE,
-                               VALUE, request_flags)
+                               PIPELINED, POLL_SECONDS, READY, REPLY, REQUEST, RESULT, TURN_SECONDS,
+                               TYPE, VALUE, request_flags)
 from dmring.linger import is_failure, logged
 from dmring.member import Member
 from dmring.request import inherited_timeout
@@ -101,6 +101,8 @@ class Ring(Member):
         return self
 
     async def __aexit__(self, _: object, cause: object, *__: object) -> None:
+        self._fail_job(cause)
+
         # The exception may come from a timeout, which a hopeless drain would delay.
         is_hopeless = cause is not None and self._connection.is_daemon_stopped()
         try:
@@ -142,7 +144,7 @@ class Ring(Member):
 
         connection.check_end()
         if not connection.closed:
-            await self._operations.flush(end, connection.flush, connection.accepted())
+            await self._operations.flush(end, connection.flush, connection.mark())
 
     async def aclose(self) -> None:
         """Leave the ring without a drain. "async for" ends, calls fail, and handlers are cancelled.
@@ -239,12 +241,12 @@ class Ring(Member):
         return self._flush(timeout, calling_task())
 
     async def _flush(self, timeout: Optional[float], caller: Any) -> None:
-        connection, last = self._connection, self._connection.accepted()
+        connection, mark = self._connection, self._connection.mark()
         await asyncio.sleep(0)      # a task that has just ended leaves its messages in a callback
 
         FLUSHER.set(caller)
         try:
-            await self._operations.flush(deadline(timeout), connection.flush_own, last)
+            await self._operations.flush(deadline(timeout), connection.flush_own, mark)
         finally:
             FLUSHER.set(None)
         await self._take_turns()
@@ -252,7 +254,7 @@ class Ring(Member):
     @overload
     async def call(self, service: str, data: Data = ..., timeout: Optional[float] = ...,
                    idempotent: bool = ..., *, inherit_deadline: bool = ..., one_way: bool = ...,
-                   each: bool = ..., headers: Headers = ...,
+                   pipelined: bool = ..., each: bool = ..., headers: Headers = ...,
                    reply: Literal[False] = ...) -> bytes: ...
 
     @overload
@@ -262,8 +264,8 @@ class Ring(Member):
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
                    idempotent: bool = False, *, inherit_deadline: bool = True,
-                   one_way: bool = False, each: bool = False, headers: Headers = None,
-                   reply: bool = False) -> Any:
+                   one_way: bool = False, pipelined: bool = False, each: bool = False,
+                   headers: Headers = None, reply: bool = False) -> Any:
         """Send a request to one server of the service, and return the reply (RPC).
 
         While all servers are full, the request waits and blocks nothing else. If the call is
@@ -277,15 +279,18 @@ class Ring(Member):
         only until then. The request waits for a free server, also after this program has ended.
         With each=True too, it goes to every other server of the service.
 
+        pipelined=True is like one_way=True, but waits only for buffer space. flush() and closing
+        wait until the ring has taken the job, and raise ConnectionResetError if it was refused.
+
         reply=True returns the reply as a Message, which has the server's headers."""
+        one_way = one_way or pipelined
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
         operations, connection = self._operations, self._connection
         if one_way:
-            connection.has_sent_jobs = True
-            connection.job_positions.open(connection.job_losses() + 1, asyncio.current_task())
+            connection.note_job(asyncio.current_task(self._loop))
         elif service in self._offered and self._readers.is_caller():
             flags |= lib.DMRING_REQUEST_OTHERS
         if not operations.is_open:
@@ -293,9 +298,15 @@ class Ring(Member):
 
         try:
             number = self._mux.call(next(self._ids), service, data,
-                                    encode_headers(headers) if headers else b"", flags, timeout)
+                                    encode_headers(headers) if headers else b"",
+                                    flags | PIPELINED if pipelined else flags, timeout)
         except OSError as error:
             raise call_error(CallNotExecuted, *error.args) from None
+
+        if not number:
+            if now() > self._yield_at:
+                await self._take_turns()
+            return b""
 
         future = operations.waiting[number] = self._loop.create_future()
         try:
@@ -332,7 +343,8 @@ class Ring(Member):
         With request=True, it gets a Request instead of the payload. None then leaves the answer to
         the methods of that object. Each request starts with no context variables set.
 
-        max_requests limits the handlers of this service, within the limit of connect().
+        max_requests limits the handlers of this service, and replaces the limit of connect().
+        Without either, at most 16 jobs run at once.
 
         The client gets an ApplicationError as it is. Any other exception is logged, and the client
         gets a HandlerError with its text, and with the errno of a system error or else EIO. A reply
@@ -461,6 +473,8 @@ class Ring(Member):
     def _is_drained(self) -> bool:
         """If nothing reads the requests of offer(), close() passes them to other servers."""
         connection = self._connection
+        if not self._readers.has_any():
+            self._inbox.end_job()
         if connection.is_over:
             connection.check_end()
             return not self._readers.has_any()

@@ -17,7 +17,7 @@ from dmring._lib import lib
 from dmring.aio_loop import call_later, sleep
 from dmring.base import Data, Headers, failure, now
 from dmring.connection import (ERROR, ID, PAYLOAD, PENDING, POLL_SECONDS, QUORUM_PAUSE, RESULT,
-                               TIMED_OUT, TURN_SECONDS, Connection, Record)
+                               TIMED_OUT, TURN_SECONDS, Connection, Mark, Record)
 from dmring.stream import Key
 from dmring.subscription import Subscriptions
 
@@ -92,17 +92,17 @@ class Operations:
                     raise
             await sleep(QUORUM_PAUSE)
 
-    async def flush(self, end: float, attempt: Callable[..., int], last: int) -> None:
-        """Wait until message last is decided. Only attempt knows which losses concern this task."""
-        if last and self.is_open:
+    async def flush(self, end: float, attempt: Callable[..., int], mark: Mark) -> None:
+        """Wait until the mark is decided. Only attempt knows which losses concern this task."""
+        if mark.last and self.is_open:
             with suppress(OSError):
-                if number := self._connection.mux.flush(next(self._connection.ids), last):
+                if number := self._connection.mux.flush(next(self._connection.ids), mark.last):
                     await self.wait(number, end)
-        await self.repeat(end, attempt, last)
+        await self.repeat(end, attempt, mark)
 
     async def call_directly(self, service: str, data: Data, timeout: Optional[float], flags: int,
                             headers: Headers, as_message: bool) -> Any:
-        """Make a call without the multiplexer"""
+        """Make a call without the multiplexer. Even a pipelined job waits for the ring then."""
         connection = self._connection
         ring, call = connection.pointer, None       # ring outlasts the call
         try:

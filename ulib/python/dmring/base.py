@@ -7,6 +7,7 @@ import errno
 import logging
 import math
 import os
+import re
 from dataclasses import dataclass, field
 from importlib.machinery import ExtensionFileLoader, ModuleSpec
 from importlib.util import module_from_spec
@@ -19,6 +20,7 @@ Data = Union[str, bytes, bytearray, memoryview]
 Topic = Data
 Headers = Optional[Mapping[str, str]]
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
+TOPIC_HEADER = b"dmring-topic: "
 LOG = logging.getLogger("dmring")
 
 
@@ -68,7 +70,7 @@ class Message:
 
     ref: in a request, the capability for the reply.
     service: in a request, the number from offer().
-    topic: None unless the message was sent with publish().
+    topic: None unless the message was sent with publish(), or is a queue group's job.
     deadline: when the client of a request stops waiting, by time.monotonic(); None for never.
     sender: None unless the ring has the option "identify"."""
     # native/records.c fills in these fields by their names.
@@ -82,6 +84,7 @@ class Message:
     deadline: Optional[float] = None
     _headers: bytes = field(default=b"", repr=False)
     sender: Optional[Sender] = None
+    _job: int = field(default=0, repr=False, compare=False)
 
     @property
     def headers(self) -> dict[str, str]:
@@ -155,3 +158,12 @@ def decode_headers(text: bytes) -> dict[str, str]:
     """Convert the library's text of headers"""
     headers: dict[str, str] = native.parse_headers(text)
     return headers
+
+
+def topic_in(headers: bytes) -> Optional[bytes]:
+    """Return the topic of a queue group's job, or None. The ring puts that header first."""
+    if not headers.startswith(TOPIC_HEADER):
+        return None
+
+    text = headers[len(TOPIC_HEADER):headers.index(b"\n")]
+    return re.sub(rb"%([0-9A-Fa-f]{2})", lambda match: bytes([int(match[1], 16)]), text)

@@ -14,7 +14,7 @@ import errno
 import itertools
 import threading
 from collections import deque
-from typing import Any, Callable, Optional
+from typing import Any, Callable, NamedTuple, Optional
 
 from dmring import linger, private
 from dmring._lib import ffi, lib
@@ -45,12 +45,20 @@ LOOK_SECONDS = 0.5
 # These save lookups for each message.
 NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
 MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
-post = lib.ring_post
+IDEMPOTENT, ONE_WAY = int(lib.DMRING_REQUEST_IDEMPOTENT), int(lib.DMRING_REQUEST_ONE_WAY)
+EACH, PIPELINED = int(lib.DMRING_REQUEST_EACH), int(lib.DMRING_MUX_PIPELINED)
+post, post_job = lib.ring_post, lib.ring_post_job
 
 # A record of Mux.read() is a tuple of these. The last two are None except in a request.
 Record = tuple[Any, ...]
 TYPE, ID, ERROR, VALUE, NAME, HEADERS, PAYLOAD, DEADLINE, SENDER = range(9)
 READY, RESULT, CALLED = lib.DMRING_MUX_READY, lib.DMRING_MUX_RESULT, lib.DMRING_MUX_REQUEST
+
+
+class Mark(NamedTuple):
+    """last: the number of the last message. jobs: the result of Mux.untaken()."""
+    last: int
+    jobs: int
 
 
 def reply_of(call: Any) -> bytes:
@@ -68,9 +76,7 @@ def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
     """Convert the options of call() to DMRING_REQUEST_*"""
     if each and not one_way:
         raise ValueError("each=True needs one_way=True, because a call has only one reply")
-    return int((lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0)
-               | (lib.DMRING_REQUEST_ONE_WAY if one_way else 0)
-               | (lib.DMRING_REQUEST_EACH if each else 0))
+    return (IDEMPOTENT if idempotent else 0) | (ONE_WAY if one_way else 0) | (EACH if each else 0)
 
 
 class Connection(Resource):
@@ -137,6 +143,7 @@ class Connection(Resource):
         """Fail all further calls. closing.finish() must follow."""
         if (self.has_sent_jobs or self.accepted()) and not self.closed:
             self.closing.begin(self.pointer)
+        self.inbox.end_job()
         self.mux.shut(True)
         super().close()
 
@@ -155,7 +162,7 @@ class Connection(Resource):
         """Does this error of a drain mean that sent messages may be lost?"""
         last = self.accepted()
         if error.errno in (errno.ETIME, errno.ETIMEDOUT):
-            return bool(last and self.confirm(last, last, 0))
+            return bool(self.mux.untaken(0) or last and self.confirm(last, last, 0))
         return error.errno == -LOST
 
     def check_drain(self) -> None:
@@ -335,14 +342,28 @@ class Connection(Resource):
         """Wait until these messages cannot be lost"""
         return int(lib.dmring_confirm(self.pointer or NULL, first, last, timeout_ms))
 
-    def flush(self, last: int, timeout_ms: int) -> int:
-        """Flush at least up to message last. Others may keep sending between the attempts."""
-        result: int = lib.dmring_flush(self.pointer or NULL, timeout_ms)
-        return self.confirm(max(last, 1), last, 0) if result == TIMED_OUT else result
+    def post_job(self, service: bytes, data: Any, flags: int, headers: Any, timeout_ms: int) -> int:
+        """Send a pipelined job"""
+        result: int = post_job(self.pointer or NULL, service, data, len(data), flags, headers)
+        if result == -errno.EAGAIN and timeout_ms:
+            lib.dmring_wait(self.pointer or NULL, lib.DMRING_WAIT_WRITE, len(data), timeout_ms)
+        return min(result, 0)
 
-    def flush_own(self, last: int, timeout_ms: int) -> int:
+    def mark(self) -> Mark:
+        """Return what a flush has to wait for"""
+        return Mark(self.accepted(), self.mux.untaken(0))
+
+    def flush(self, mark: Mark, timeout_ms: int) -> int:
+        """Flush at least up to the mark. Others may keep sending between the attempts."""
+        result: int = lib.dmring_flush(self.pointer or NULL, timeout_ms)
+        if result != TIMED_OUT or mark.jobs and self.mux.untaken(mark.jobs):
+            return result
+        return self.confirm(max(mark.last, 1), mark.last, 0)
+
+    def flush_own(self, mark: Mark, timeout_ms: int) -> int:
         """Like flush(), and report a loss of the caller's messages even if another caller has"""
-        result = (self.flush(last, timeout_ms)
+        last = mark.last
+        result = (self.flush(mark, timeout_ms)
                   or self.confirm(self.positions.first_unflushed(last), last, 0))
         if result not in (0, LOST):
             return result
@@ -357,6 +378,14 @@ class Connection(Resource):
         if error:
             raise error
         return 0
+
+    def note_job(self, task: Any = None) -> None:
+        """The caller is about to send a one-way request, and its flushes answer for that."""
+        positions = self.job_positions
+        position = positions.get()
+        if position.open_for is not positions.key or position.owner is not task:
+            self.has_sent_jobs = True
+            positions.open(self.job_losses() + 1, task)
 
     def job_losses(self) -> int:
         """Return a number that rises whenever one-way requests may be lost"""
@@ -373,7 +402,7 @@ class Connection(Resource):
         raise error
 
     def reply(self, request: Message, data: Data, headers: Headers, timeout_ms: int) -> int:
-        """Reply to the request, unless it is one-way"""
+        """Reply to the request, unless it is one-way. A job ends when its reader goes on."""
         if request.kind is REQUEST and not request.ref:
             return 0
 
@@ -382,7 +411,9 @@ class Connection(Resource):
                                          timeout_ms, encode_headers(headers) if headers else NULL))
 
     def refuse(self, request: Message, how: Failure, timeout_ms: int) -> int:
-        """Reject the request, unless it is one-way"""
+        """Reject the request, or fail the job"""
+        if request._job:
+            self.mux.fail(request._job, *how)
         if request.kind is REQUEST and not request.ref:
             return 0
         return int(lib.dmring_refuse_with(self.pointer or NULL, request.ref, how.error, how.code,

@@ -9,7 +9,7 @@ from dmring import private
 from dmring._lib import ffi, lib
 from dmring.base import Topic, encode_name, now
 from dmring.connection import MESSAGES, REQUESTS, Connection
-from dmring.linger import CLOSE_SECONDS, Confirming, logged
+from dmring.linger import CLOSE_SECONDS, Confirming, is_failure, logged
 from dmring.server import Services, check_limit
 from dmring.stream import INBOX, Stream
 from dmring.subscription import Subscriptions, key_of
@@ -53,8 +53,9 @@ class Member(Confirming):
         echo=False: do not receive own messages.
         events=True: receive events among the messages. A gap is then an event too.
         process=True: use an in-process ring, which needs no kernel module.
-        max_requests: the most requests in progress; further ones wait for any free server.
-            By default, it follows how many the program works on at once.
+        max_requests: the most requests in progress in each service; further ones wait for any
+            free server. By default, it is 16 for jobs, and for calls it follows how many the
+            program works on at once.
         lossy=True: get a gap instead of slowing any sender.
         lag_limit=False: the ring's option "lag" does not apply; this member may slow all senders.
         backlog: the most memory in bytes for unread messages, before they slow the senders.
@@ -96,6 +97,15 @@ class Member(Confirming):
 
     def _watch_quorum(self, handler: Callable[[bool], object]) -> None:
         raise NotImplementedError
+
+    def __exit__(self, kind: object = None, error: object = None, *rest: object) -> None:
+        self._fail_job(error)
+        super().__exit__(kind, error, *rest)
+
+    def _fail_job(self, error: object) -> None:
+        """An exception that leaves the block has interrupted the reader's job."""
+        if is_failure(error):
+            self._connection.inbox.end_job(error)
 
     def _abort(self) -> None:
         self._connection.closing.seconds = 0

@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import Any, Callable, Iterator, Optional
 
 from dmring._lib import lib
-from dmring.base import Data, Headers, Sender, decode_headers, encode_headers, now
+from dmring.base import Data, Headers, Sender, decode_headers, encode_headers, now, topic_in
 from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal
 from dmring.connection import DEADLINE, HEADERS, ID, PAYLOAD, SENDER, TURN_SECONDS, Record
 
@@ -84,7 +84,8 @@ class RequestBase:
     headers: a dict of the client's headers.
     service: the name of the service.
     deadline: when the client stops waiting, by time.monotonic(); None for never.
-    one_way: the client wants no answer, so reply() and refuse() send nothing.
+    one_way: the client wants no answer. A job ends with its handler, or fails with refuse().
+    topic: that of the message behind a queue group's job; otherwise None.
     sender: None unless the ring has the option "identify"."""
 
     def __init__(self, record: Record, service: str, debt: Debt) -> None:
@@ -104,28 +105,33 @@ class RequestBase:
         """They are decoded only for a handler that wants them."""
         return decode_headers(self._headers)
 
+    @property
+    def topic(self) -> Optional[bytes]:
+        """It is decoded only for a handler that wants it."""
+        return topic_in(self._headers) if self.one_way else None
+
     def time_left(self) -> Optional[float]:
         """Return the seconds until the deadline, at least 0; None without a deadline"""
         return None if self.deadline is None else max(0.0, self.deadline - now())
 
     def _reply(self, data: Data, headers: Headers) -> None:
-        if self._wants_answer():
+        if self._is_open() and not self.one_way:
             self._debt.settle(self._debt.mux.reply, data, encode_headers(headers))
 
     def _refuse(self, error: int | ApplicationError, why: str) -> None:
-        if self._wants_answer():
+        if self._is_open():
             self._debt.settle(self._debt.mux.fail, *refusal(error, why))
 
     def _is_unsent(self) -> bool:
         """The multiplexer sends it by itself, but closing would discard it."""
         return bool(self._debt.mux.has_answer(self._debt.id))
 
-    def _wants_answer(self) -> bool:
-        """A one-way request keeps its place until its handler has ended."""
+    def _is_open(self) -> bool:
+        """A one-way request has ended with its handler, and a later answer is no mistake."""
         if not self._debt.is_open and not self.one_way:
             raise OSError(errno.EALREADY,
                           f'the request to service "{self.service}" is already answered')
-        return not self.one_way
+        return self._debt.is_open
 
 
 class Request(RequestBase):

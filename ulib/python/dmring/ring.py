@@ -14,11 +14,11 @@ from typing import Any, Callable, Iterator, Literal, Optional, Union, overload
 from dmring import green
 from dmring._lib import lib
 from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buffer, deadline,
-                         encode_headers, milliseconds, now)
-from dmring.call_errors import ApplicationError, CallNotExecuted, refusal
+                         encode_headers, encode_name, milliseconds, now)
+from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal
 from dmring.connection import (CALLED, DRAIN_SECONDS, ID, LOOK_SECONDS, MESSAGES, NULL, PENDING,
                                POLL_SECONDS, READY, REQUESTS, RESULT, TIMED_OUT,
-                               TURN_SECONDS, TYPE, Record, post, request_flags)
+                               TURN_SECONDS, TYPE, Record, post, post_job, request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
@@ -66,6 +66,7 @@ class Ring(Member):
         self._is_woken = False      # for the next read of the inbox
         self._has_shown_fd = False
         self._connection.mux.attend(INBOX, True)
+        self._connection.mux.limit_calls(THREADS)
         if self._offered:
             self._await_offers()
 
@@ -126,7 +127,7 @@ class Ring(Member):
 
         After TimeoutError or ConnectionResetError, their outcome is unknown. Each thread or
         greenlet that has sent learns of a loss once, here or by its next send."""
-        self._write(deadline(timeout), self._connection.flush_own, self._connection.accepted())
+        self._write(deadline(timeout), self._connection.flush_own, self._connection.mark())
 
     def subscribe(self, topic: Topic, handler: Optional[Callable[[Message], object]] = None, *,
                   prefix: bool = False,
@@ -194,7 +195,8 @@ class Ring(Member):
 
         When serve() has returned, callers on all hosts find the service.
 
-        max_requests limits the handlers of this service, within the limit of connect().
+        max_requests limits the handlers of this service, and replaces the limit of connect().
+        Without either, at most 16 jobs run at once.
 
         The client gets an ApplicationError as it is. Any other exception is logged, and the client
         gets a HandlerError with its text, and with the errno of a system error or else EIO. A reply
@@ -202,7 +204,7 @@ class Ring(Member):
         _check_handlers(handler)
         self._dispatch()
         with self._connection.routing:      # the first request must find its handler
-            self._handled.offer(Service(service, handler, request, max_requests), THREADS)
+            self._handled.offer(Service(service, handler, request, max_requests))
             self._review()
         self._await_offers()
 
@@ -230,7 +232,8 @@ class Ring(Member):
     @overload
     def call(self, service: str, data: Data = ..., timeout: Optional[float] = ..., *,
              idempotent: bool = ..., inherit_deadline: bool = ..., one_way: bool = ...,
-             each: bool = ..., headers: Headers = ..., reply: Literal[False] = ...) -> bytes: ...
+             pipelined: bool = ..., each: bool = ..., headers: Headers = ...,
+             reply: Literal[False] = ...) -> bytes: ...
 
     @overload
     def call(self, service: str, data: Data = ..., timeout: Optional[float] = ..., *,
@@ -239,7 +242,8 @@ class Ring(Member):
 
     def call(self, service: str, data: Data = b"", timeout: Optional[float] = None, *,
              idempotent: bool = False, inherit_deadline: bool = True, one_way: bool = False,
-             each: bool = False, headers: Headers = None, reply: bool = False) -> Any:
+             pipelined: bool = False, each: bool = False, headers: Headers = None,
+             reply: bool = False) -> Any:
         """Send a request and return the reply (RPC).
 
         An idempotent request is repeated if its server dies or the connection is lost.
@@ -252,17 +256,38 @@ class Ring(Member):
         only until then. The request waits for a free server, also after this program has ended.
         With each=True too, it goes to every other server of the service.
 
+        pipelined=True is like one_way=True, but waits only for buffer space. flush() and closing
+        wait until the ring has taken the job, and raise ConnectionResetError if it was refused.
+
         reply=True returns the reply as a Message, which has the server's headers."""
+        one_way = one_way or pipelined
         flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 
         if one_way:
-            self._connection.has_sent_jobs = True
-            self._connection.job_positions.open(self._connection.job_losses() + 1)
+            self._connection.note_job()
+            if pipelined:
+                return self._post_job(flags, service, data, timeout, headers)
         elif service in self._offered or service in self._handled.offered:
             return self._call_own(flags, service, data, timeout, headers, reply)
         return self._call(flags, service, data, timeout, headers, reply)
+
+    def _post_job(self, flags: int, service: str, data: Data, timeout: Optional[float],
+                  headers: Headers) -> bytes:
+        connection = self._connection
+        try:
+            name, data = encode_name(service), as_buffer(data)
+            text = encode_headers(headers) if headers else NULL
+            result = post_job(connection.pointer or NULL, name, data, len(data), flags, text)
+            if result in PENDING:
+                self._write(deadline(timeout), connection.post_job, name, data, flags, text)
+            elif result != connection.epoch:
+                connection.check(result)
+                connection.observe()
+        except OSError as error:
+            raise call_error(CallNotExecuted, *error.args) from None
+        return b""
 
     def _call_own(self, flags: int, service: str, *args: Any) -> Any:
         """Call a service that this Ring offers too. Another thread must be there to serve it."""
@@ -582,6 +607,7 @@ class Ring(Member):
                                    "Ring itself has not finished")
             time.sleep(POLL_SECONDS)
 
+        connection.inbox.end_job()
         connection.check_end()
         if connection.end or connection.closed:
             return
@@ -590,7 +616,7 @@ class Ring(Member):
         elif not is_closing:
             self._await_replies(end)
         if not connection.closed:
-            self._write(end, connection.flush, connection.accepted())
+            self._write(end, connection.flush, connection.mark())
 
     def _read_until_drained(self) -> None:
         """No reader does it. The multiplexer ends by the deadline, and keeps what is unread."""
@@ -620,10 +646,12 @@ class Ring(Member):
 
         connection.check_end()
         if not connection.closed:
-            self._write(end, connection.flush, connection.accepted())
+            self._write(end, connection.flush, connection.mark())
 
     def _is_drained(self, dispatcher: Dispatcher, caller: Any) -> bool:
         connection, others = self._connection, self._readers() - {caller}
+        if not others:
+            connection.inbox.end_job()
         if connection.is_over:
             connection.check_end()
             return not others

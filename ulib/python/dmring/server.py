@@ -44,12 +44,12 @@ class Services:
         self.has_served = False
         self._connection = connection
 
-    def offer(self, service: Service, default_limit: int = 0) -> None:
+    def offer(self, service: Service) -> None:
         """The caller keeps requests from being read meanwhile."""
         check_limit(service.max_requests)
-        limit = service.max_requests or (0 if self._connection.max_requests else default_limit)
         with self._connection.changing:
-            self._connection.on_services(lib.dmring_mux_offer_with, service.name, limit)
+            self._connection.on_services(lib.dmring_mux_offer_with, service.name,
+                                         service.max_requests or 0)
             self.by_name[encode_name(service.name)] = service
             self.offered[service.name] = service
             self.has_served = True

@@ -2,11 +2,13 @@
 """The reader's end of one queue of the multiplexer."""
 from __future__ import annotations
 
+import errno
 from collections import deque
+from dataclasses import replace
 from typing import Any, Callable, Optional
 
 from dmring._lib import lib
-from dmring.base import Message, now
+from dmring.base import Message, now, topic_in
 
 INBOX = int(lib.DMRING_MUX_INBOX)   # the queue of the Ring's own reader
 Key = tuple[bytes, bool]            # of a subscription: its topic, and whether that is a prefix
@@ -19,6 +21,7 @@ class Stream:
     waiters: each wakes a reader.
     since: for a plain subscription, its position in the inbox's history; otherwise None.
     reader: a weak reference to the last task or thread that has called Subscription.next().
+    job: the ID of the job that its reader works on, or 0.
     is_running: its handler has a task or a thread."""
 
     def __init__(self, mux: Any, number: int, key: Key = (b"", False), handler: Any = None,
@@ -28,6 +31,7 @@ class Stream:
         self.waiters: list[Callable[[], object]] = []
         self.since: Optional[int] = None
         self.reader: Any = None
+        self.job = 0
         self.is_running = self.is_ended = self.has_reported_end = False
         self._mux = mux
 
@@ -44,16 +48,40 @@ class Stream:
 
     def pop(self) -> Optional[Message]:
         """Return the next of the items, or None. Raises a gap, and skips expired requests."""
+        if self.job:
+            self.end_job()
+
         try:
             while type(item := self.items.popleft()) is Message:
-                if item.deadline is None or item.deadline > now():
+                if item._job:
+                    if self._mux.start_job(item._job):
+                        return self._begin_job(item)
+                elif item.deadline is None or item.deadline > now():
                     return item     # type: ignore[no-any-return]
         except IndexError:
             return None
         raise item
 
+    def _begin_job(self, job: Message) -> Message:
+        """Another reader may have begun one meanwhile."""
+        earlier, self.job = self.job, job._job
+        if earlier:
+            self._mux.end_job(earlier)
+
+        topic = topic_in(job._headers)
+        return job if topic is None else replace(job, topic=topic)
+
+    def end_job(self, error: object = None) -> None:
+        """The reader has finished its job, if any, or has failed with that exception."""
+        job, self.job = self.job, 0
+        if job and error:
+            self._mux.refuse(job, errno.EIO, f"the reader has raised {type(error).__name__}")
+        elif job:
+            self._mux.end_job(job)
+
     def get(self) -> Optional[Message]:
         """Like pop(), but None only if the queue is empty too"""
+        self.end_job()
         while self.fill():
             if message := self.pop():
                 return message
@@ -72,4 +100,4 @@ class Stream:
     def leave_to_parent(self) -> None:
         """In a child process. The parent reads what has arrived, and the child gets a gap."""
         self.items.clear()
-        self.waiters, self.is_running = [], False
+        self.waiters, self.is_running, self.job = [], False, 0

@@ -16,7 +16,7 @@ from dmring.workers import Workers
 
 Handler = Callable[[bytes], Optional[Data]]
 RequestHandler = Callable[[Request], Optional[Data]]
-THREADS = 64    # unless max_requests says otherwise
+THREADS = 64    # for each service, unless max_requests says otherwise
 
 
 class Server(ServerBase):

@@ -216,6 +216,12 @@ METHOD(pace_by_inbox, "n", IS_SILENT)
 	return done();
 }
 
+METHOD(limit_calls, "n", IS_SILENT)
+{
+	dmring_mux_limit_calls(self->mux, a[0].number);
+	return done();
+}
+
 METHOD(queue_requests, "n", FAILS)
 {
 	return result_of(self, dmring_mux_queue_requests(self->mux, a[0].number));
@@ -315,6 +321,14 @@ METHOD(call, "nddtns", FAILS)
 				       a[3].text, a[4].number, milliseconds(a[5].seconds)));
 }
 
+/* untaken(mark) returns 0 if the ring has taken the jobs up to there, or else the mark. 0 is now. */
+METHOD(untaken, "n", IS_SILENT)
+{
+	__u64 mark = a[0].number;
+
+	return PyLong_FromUnsignedLongLong(dmring_mux_has_taken(self->mux, &mark) ? 0 : mark);
+}
+
 METHOD(cancel, "n", IS_SILENT)
 {
 	dmring_mux_cancel(self->mux, a[0].number);
@@ -330,6 +344,16 @@ METHOD(expire, "n", IS_SILENT)
 /*
  * Answers
  */
+
+METHOD(start_job, "n", IS_SILENT)
+{
+	return result_of(self, dmring_mux_start_job(self->mux, a[0].number));
+}
+
+METHOD(end_job, "n", IS_SILENT)
+{
+	return result_of(self, dmring_mux_reply(self->mux, a[0].number, "", 0, NULL));
+}
 
 /* reply(id, data, headers) */
 METHOD(reply, "ntt", FAILS)
@@ -430,12 +454,12 @@ static PyObject *mux_new(PyTypeObject *type, PyObject *args, PyObject *keywords)
 
 static PyMethodDef methods[] = {
 	ENTRY(read), ENTRY(take), ENTRY(fd), ENTRY(attend), ENTRY(leave), ENTRY(hold),
-	ENTRY(pace_by_inbox),
+	ENTRY(pace_by_inbox), ENTRY(limit_calls),
 	ENTRY(queue_requests), ENTRY(route), ENTRY(unroute), ENTRY(discard), ENTRY(route_inbox),
 	ENTRY(inbox_wants), ENTRY(remember), ENTRY(replay), ENTRY(change), ENTRY(publish),
 	ENTRY(flush), ENTRY(call), ENTRY(cancel), ENTRY(expire), ENTRY(reply), ENTRY(fail),
 	ENTRY(refuse), ENTRY(has_answer), ENTRY(await_own), ENTRY(drain), ENTRY(forked),
-	ENTRY(offer_wait), ENTRY(shut),
+	ENTRY(offer_wait), ENTRY(untaken), ENTRY(start_job), ENTRY(end_job), ENTRY(shut),
 	{ "close", mux_close, METH_NOARGS },
 	{ }
 };

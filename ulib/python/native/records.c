@@ -14,7 +14,7 @@ typedef PyObject *convert_fn(const struct state *s, const struct dmring_mux_reco
 
 static const char *const field_names[FIELDS] = {
 	"kind", "data", "ref", "service", "flags", "error", "topic", "deadline", "_headers",
-	"sender",
+	"sender", "_job",
 };
 
 int native_find_fields(struct state *s)
@@ -111,7 +111,7 @@ static PyObject *new_item(const struct state *s, const struct dmring_mux_record 
 		PyLong_FromLong(0),
 		has_topic ? PyBytes_FromStringAndSize(name_of(r), r->name_len) : NONE,
 		request.deadline_ns ? PyFloat_FromDouble(request.deadline_ns / 1e9) : NONE,
-		new_headers(r), new_sender(s, r),
+		new_headers(r), new_sender(s, r), PyLong_FromUnsignedLongLong(request.job),
 	});
 }
 
