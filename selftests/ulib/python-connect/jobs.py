@@ -2,13 +2,14 @@
 """One-way requests, and calls to a ring's own services"""
 import asyncio
 import errno
+import json
 import queue
 import threading
 
 import dmring
 from blocking import in_thread
 from dmring import CallNotExecuted, aio
-from ktap import TIMEOUT, equal, has, raises
+from ktap import TIMEOUT, equal, has, raises, until
 from rig import MIB, eventually, fails, in_loop, ringctl
 
 JOBS = [b"%d" % number for number in range(30)]
@@ -16,6 +17,18 @@ JOBS = [b"%d" % number for number in range(30)]
 
 def connect(module=dmring, **options):
     return module.connect("news", messages=False, **options)
+
+
+def has_counts(*counts):
+    """done, failed, unknown and waiting"""
+    stats = json.loads(ringctl("-j -s service show news"))[0]["stats"]
+    return counts == tuple(stats[f"jobs_{key}"] for key in ("done", "failed", "unknown", "waiting"))
+
+
+def send(count):
+    with connect() as sender:
+        for job in JOBS[:count]:
+            sender.call("s", job, pipelined=True)
 
 
 def test_a_busy_thread_leaves_the_queue_to_a_late_worker():
@@ -27,9 +40,7 @@ def test_a_busy_thread_leaves_the_queue_to_a_late_worker():
         done = [first.get(timeout=TIMEOUT)]
 
         other.serve("s", late.put)
-        done += [late.get(timeout=TIMEOUT) for _ in JOBS[3:]]
-        busy.close()
-        done += [late.get(timeout=TIMEOUT) for _ in range(2)]
+        done += [late.get(timeout=TIMEOUT) for _ in JOBS[1:]]
         go_on.set()
     equal(sorted(done), sorted(JOBS))
 
@@ -52,10 +63,71 @@ async def test_a_busy_task_leaves_the_queue_to_a_late_worker():
         await eventually(lambda: first)
 
         other.serve("s", note)
-        await eventually(lambda: len(late) >= len(JOBS) - 3)
+        await eventually(lambda: len(late) >= len(JOBS) - 1)
         go_on.set()
         await eventually(lambda: len(first + late) >= len(JOBS))
     equal(sorted(first + late), sorted(JOBS))
+
+
+def test_a_job_ends_when_its_reader_reads_on_drains_or_closes():
+    with connect(services="s") as worker:
+        send(6)
+        equal(worker.next(TIMEOUT).data, b"0")
+        until(lambda: has_counts(0, 0, 0, 6), "six waiting jobs")
+
+        worker.refuse(worker.next(TIMEOUT), errno.EIO)
+        equal(worker.next(TIMEOUT).data, b"2")
+        until(lambda: has_counts(1, 1, 0, 4), "a done job and a failed one")
+
+    with raises(RuntimeError, "a bug"), connect(services="s") as worker:
+        equal(worker.next(TIMEOUT).data, b"3")
+        raise RuntimeError("a bug")
+
+    with connect(services="s") as worker:
+        until(lambda: has_counts(2, 2, 0, 2), "the ends of both blocks")
+        equal([worker.next(TIMEOUT).data, worker.next(TIMEOUT).data], [b"4", b"5"])
+        in_thread(worker.drain)
+        equal(list(worker), [])
+    with connect(services="s"):
+        until(lambda: has_counts(4, 2, 0, 0), "the last job")
+
+
+@in_loop
+async def test_jobs_that_wait_for_a_reader_go_back_to_the_ring():
+    """With a handler, the multiplexer reads on while the Ring's own reader works."""
+    async def barrier(_):
+        pass
+
+    for first, ending in (0, "drain"), (1, "aclose"):
+        worker = connect(aio, services="s")
+        worker.serve("barrier", barrier)
+        if not first:
+            send(5)
+        equal((await worker.next(TIMEOUT)).data, JOBS[first])
+        async with connect(aio) as client:
+            await client.call("barrier")
+
+        await getattr(worker, ending)()
+        await worker.aclose()
+
+    with connect(services="s") as worker:
+        until(lambda: has_counts(2, 0, 0, 3), "the jobs that were not read")
+        equal(sorted(worker.next(TIMEOUT).data for _ in range(3)), JOBS[2:5])
+
+
+def test_a_handler_can_refuse_a_job():
+    with connect() as worker:
+        worker.serve("s", lambda job: job.refuse(errno.EIO), request=True)
+        send(1)
+        until(lambda: has_counts(0, 1, 0, 0), "a failed job")
+
+
+def test_a_reader_gets_the_topic_of_a_queue_group():
+    ringctl("group add news s prefix orders.")
+    with connect(services="s") as ring:
+        ring.publish("orders.100% ä", "x")
+        job = ring.next(TIMEOUT)
+        equal((job.kind, job.topic, job.data), (dmring.Kind.REQUEST, "orders.100% ä".encode(), b"x"))
 
 
 def test_one_way_errors_and_health():

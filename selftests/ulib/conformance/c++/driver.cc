@@ -32,6 +32,7 @@ struct source {
 	std::set<std::string> topics = {};	/* none for the messages without a topic */
 	std::deque<dmr::message> queue = {};	/* an empty message is a gap */
 	std::size_t bytes = 0;
+	std::int64_t skip = 0;
 	bool is_running = false, expires = false;
 };
 
@@ -39,7 +40,7 @@ struct connection {
 	std::shared_ptr<dmr::ring> ring;	/* null after close */
 	std::thread reader;
 	std::map<std::int64_t, std::shared_ptr<source>> subscriptions, services;
-	std::size_t max_requests = 0, handlers = 0, jobs = 0;
+	std::size_t handlers = 0;
 	dmr::milliseconds close_timeout{DMRING_LINGER_MS};
 	bool has_ended = false;
 	std::exception_ptr drain_error;
@@ -121,7 +122,7 @@ void steer(json event)
 static std::int64_t announce(source &s, const dmr::message &m)
 {
 	guard held(lock);
-	const bool holds = s.hold-- > 0;
+	const bool holds = s.skip-- <= 0 && s.hold-- > 0;
 	json event;
 
 	held.unlock();
@@ -129,8 +130,7 @@ static std::int64_t announce(source &s, const dmr::message &m)
 
 	event.set("event", m.is_request() ? "request" : "message").set("source", s.id);
 	event.set_content(m.text().substr(0, s.head ? s.head : m->len), m.headers());
-	if (m.is_data())
-		event.set_bytes("topic", m.topic());
+	event.set_bytes("topic", m.topic());
 	if (m.time_left() != dmr::for_ever)
 		event.set("left", m.time_left().count());
 	if (const dmring_ident *from = m.sender())
@@ -140,13 +140,11 @@ static std::int64_t announce(source &s, const dmr::message &m)
 	return number;
 }
 
-/* The ring limits the calls in progress. One-way requests and queues need a pause. */
+/* The ring limits the requests in progress. Queues need a pause. */
 static void update_locked(connection &c)
 {
 	unsigned int kinds = 0;
 
-	if (c.max_requests && c.jobs >= c.max_requests)
-		kinds |= DMRING_PAUSE_REQUESTS;
 	for (const auto &each : c.subscriptions)
 		if (each.second->bytes > QUEUE_BYTES)
 			kinds |= DMRING_PAUSE_MESSAGES;
@@ -189,7 +187,6 @@ static void handle_request(connection &c, source &s, const dmr::message &m)
 	guard held(lock);
 
 	c.handlers--;
-	c.jobs -= !m->ref;
 	update_locked(c);
 }
 
@@ -248,7 +245,6 @@ static void start_request(connection &c, const dmr::message &m, guard &held)
 {
 	changed.wait(held, [&] { return c.services.count(m->service); });
 	c.handlers++;
-	c.jobs += !m->ref;
 	std::thread(handle_request, std::ref(c), std::ref(*c.services[m->service]), m).detach();
 }
 
@@ -262,6 +258,8 @@ static void read_all(connection &c, dmr::ring &ring)
 		try {
 			/* wake() needs the daemon, which may be stopped. */
 			m = ring.next(dmr::milliseconds(500));
+			if (m && m.is_request())
+				ring.keep(m);
 		} catch (const dmr::error &e) {
 			is_gap = e.code().value() == EOVERFLOW;
 			error = is_gap ? nullptr : std::current_exception();
@@ -306,7 +304,7 @@ struct op {
 			     command.flag("lossy", DMRING_LOSSY) |
 			     command.flag("confirms", DMRING_CONFIRMS);
 		opts.scope = command.flag("private", DMRING_PROCESS);
-		opts.max_requests = c.max_requests = command.number("max_requests");
+		opts.max_requests = command.number("max_requests");
 		opts.backlog = command.number("backlog");
 		if (command.has("close_timeout"))
 			c.close_timeout = dmr::milliseconds(command.number("close_timeout"));
@@ -396,6 +394,7 @@ struct op {
 		guard held(lock);
 
 		c.services[number] = new_source();
+		c.services[number]->skip = command.number("skip");
 		c.services[number]->expires = command.number("expire");
 		changed.notify_all();
 	}
@@ -406,6 +405,10 @@ struct op {
 		const unsigned int flags = command.flag("idempotent", DMRING_REQUEST_IDEMPOTENT) |
 					   command.flag("one_way", DMRING_REQUEST_ONE_WAY) |
 					   command.flag("each", DMRING_REQUEST_EACH);
+
+		if (command.number("pipelined"))
+			return ring->send_job(command.text("service").c_str(), command.bytes("data"),
+					      command.timeout(), flags, command.headers());
 
 		const auto pending = std::make_shared<dmr::pending_call>(ring->call_begin(
 			command.text("service").c_str(), command.bytes("data"), command.timeout(), flags,
@@ -525,7 +528,7 @@ int main()
 	json().set("lacks", json()
 		.set("context", "dmring.hpp runs no handlers, so it has no context to keep apart")
 		.set("log", "dmring.hpp has no log of handlers; the program gets each error")
-		.set("places", "dmring.hpp runs no handlers, so the program limits them")
+		.set("places", "dmring.hpp runs no handlers, so it has only the limit of the connection")
 		.set("queues", "dmring.hpp has one loop, and no queue for each subscription")
 		.set("state events", "the loop gets DMRING_EV_NO_QUORUM, or a gap that says so")
 		.set("close under use", "a dmr::ring must not be destroyed while it is in use")

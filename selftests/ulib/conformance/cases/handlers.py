@@ -172,8 +172,7 @@ def test_a_full_service_leaves_its_requests_to_other_servers(driver):
     client, busy = driver.connect(), driver.connect()
     busy.serve("idle")
 
-    # A few jobs may be on their way when the service becomes full.
-    for service, one_way, ahead in ("calls", False, 0), ("jobs", True, 10):
+    for service, one_way in ("calls", False), ("jobs", True):
         requests = busy.serve(service, hold=1, max_requests=1)
         calls = [client.start_call(service, payload, one_way=one_way) for payload in numbers(50)]
         held = requests.next()
@@ -181,13 +180,11 @@ def test_a_full_service_leaves_its_requests_to_other_servers(driver):
             call.result()
 
         late = driver.connect().serve(service)
-        done = [held.data, *late.take(49 - ahead)]
+        done = [held.data, *late.take(49)]
         equal(list(requests.events), [])
 
         held.end()
-        until(lambda: len(done) + len(requests.events) + len(late.events) >= 50, "the rest")
-        equal(sorted(done + [request.data for request in (*requests.events, *late.events)]),
-              sorted(numbers(50)))
+        equal(sorted(done), sorted(numbers(50)))
 
 
 def test_a_private_ring_keeps_the_limit_of_a_service(driver):

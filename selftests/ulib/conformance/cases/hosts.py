@@ -84,6 +84,22 @@ def test_another_host_finds_a_service_at_once(driver):
         equal(client.call(names[-1], "found").data, b"found")
 
 
+def test_a_call_that_waits_for_a_full_remote_server_is_not_executed(driver):
+    with two_hosts() as hosts:
+        client, server = [driver.another(host.enter()).connect(max_requests=1) for host in hosts]
+        requests = server.serve("s", hold=1)
+        client.start_call("s")
+        requests.next()
+
+        # On a loaded machine, the other host's verdict can come too late.
+        def kinds():
+            calls = [client.start_call("s", timeout=50) for _ in range(8)]
+            return {call.fails(errno.ETIMEDOUT).kind for call in calls}
+
+        until(lambda: kinds() == {"not_executed"}, "calls that are known not to have run")
+        equal(list(requests.events), [])
+
+
 def test_closing_fails_on_a_host_that_is_cut_off(driver):
     with two_hosts() as hosts:
         process = driver.another(hosts[0].enter())

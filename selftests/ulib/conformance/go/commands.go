@@ -149,6 +149,7 @@ func call(ctx context.Context, cancel context.CancelFunc, cmd *command) (object,
 	options := []dmring.CallOption{cmd.Headers}
 	options = appendIf(options, cmd.Idempotent, dmring.Idempotent())
 	options = appendIf(options, cmd.OneWay, dmring.OneWay())
+	options = appendIf(options, cmd.Pipelined, dmring.Pipelined())
 	options = appendIf(options, cmd.Each, dmring.Each())
 
 	reply, err := cmd.conn().Call(ctx, cmd.Service, cmd.Data, options...)
@@ -248,7 +249,7 @@ func (s *source) onGap(context.Context, error) error {
 
 func (s *source) onRequest(ctx context.Context, r *dmring.Request) ([]byte, error) {
 	event := object{"event": "request", "data": r.Data, "headers": r.Header,
-		"sender": senderOf(r.Sender)}
+		"sender": senderOf(r.Sender), "topic": []byte(r.Topic)}
 	if deadline, ok := ctx.Deadline(); ok {
 		event["left"] = time.Until(deadline).Milliseconds()
 	}

@@ -37,11 +37,12 @@ type command struct {
 	Confirm, Prefix, Poll bool
 	Manual                bool
 	Count, Head           *int
-	Size, Hold            int
+	Size, Hold, Skip      int
 
 	Service                       string
 	Idempotent, Each, Cancellable bool
 	OneWay                        bool `json:"one_way"`
+	Pipelined                     bool
 
 	Expire  bool
 	Code    string

@@ -99,7 +99,7 @@ func (s *source) handle(ctx context.Context, event object) (*command, error) {
 	}
 
 	event["source"], event["context"] = s.ID, ctx.Value(variableKey{})
-	if s.handled.Add(1) > int64(s.Hold) {
+	if n := s.handled.Add(1) - int64(s.Skip); n <= 0 || n > int64(s.Hold) {
 		emit(event)
 		return nil, nil
 	}

@@ -88,16 +88,16 @@ class Task {
 }
 
 /** Returns a handler that prints the event of `eventOf`, and is a task the first `hold` times. */
-function handlerFor({ id, hold = 0, expire }, eventOf) {
+function handlerFor({ id, hold = 0, skip = 0, expire }, eventOf) {
 	if (expire)
 		return ({ signal }) => sleep(2 ** 30, undefined, { signal });
 
 	return (received) => {
-		const task = hold-- > 0 ? new Task() : undefined;
+		const task = skip-- <= 0 && hold-- > 0 ? new Task() : undefined;
 
 		print({
 			...eventOf(received), source: id, sender: received.sender, context: variable.getStore(),
-			task: task?.number,
+			topic: received.rawTopic?.toString('base64'), task: task?.number,
 		});
 		return task ? task.run() : received;
 	};
@@ -171,10 +171,8 @@ const OPERATIONS = {
 		const topic = topicOf(command);
 		const topics = !command.count ? [topic] : Array.from({ length: command.count },
 			(_, i) => Buffer.concat([topic, Buffer.from(String(i))]));
-		const handler = handlerFor(command, (message) => ({
-			event: 'message', topic: message.rawTopic?.toString('base64'),
-			...contentOf(message, command.head),
-		}));
+		const handler = handlerFor(command,
+			(message) => ({ event: 'message', ...contentOf(message, command.head) }));
 
 		objects.set(command.id,
 			await Promise.all(topics.map((each) => subscribeOne(ring, command, each, handler))));
@@ -200,6 +198,7 @@ const OPERATIONS = {
 		Object.assign(result, contentOf(await ring.call(command.service, bytes(command.data), {
 			...limitsOf(command), headers: headersOf(command), signal: controller?.signal,
 			idempotent: command.idempotent, oneWay: command.one_way, each: command.each,
+			pipelined: command.pipelined,
 		})));
 	},
 

@@ -98,17 +98,18 @@ class Command:
 
     def call_options(self):
         return {"idempotent": bool(self.idempotent), "one_way": bool(self.one_way),
-                "each": bool(self.each), "headers": self.headers, "reply": not self.one_way}
+                "each": bool(self.each), "pipelined": bool(self.pipelined), "headers": self.headers,
+                "reply": not (self.one_way or self.pipelined)}
 
     def note_reply(self, reply):
-        if not self.one_way:
+        if not (self.one_way or self.pipelined):
             self.result.update(data=reply.data, headers=reply.headers)
 
     def topics(self):
         return [self.topic + b"%d" % i for i in range(self.count)] if self.count else [self.topic]
 
     def holds_next(self):
-        return next(self._events) < (self.hold or 0)
+        return 0 <= next(self._events) - (self.skip or 0) < (self.hold or 0)
 
     def emit_message(self, message, task=None):
         emit(event="message", source=self.id, topic=message.topic, data=message.data[:self.head],
@@ -121,7 +122,7 @@ class Command:
     def emit_request(self, request, task=None):
         left = request.time_left()
         emit(event="request", source=self.id, data=request.data, headers=request.headers,
-             left=left and left * 1000, context=CONTEXT.get(), task=task,
+             left=left and left * 1000, context=CONTEXT.get(), task=task, topic=request.topic,
              sender=request.sender and request.sender._asdict())
 
     def emit_state(self, message):
