@@ -93,13 +93,14 @@ static void mask_log(__u8 *log)
 	printf(" read %llu %llu marks %x\n", user->log_head, user->out_head, kernel->marks);
 }
 
-/* The leases follow the clock, whoever sends. */
+/* The leases and the wait for offers follow the clock, whoever sends. */
 static void mask_times(struct dmring_group_page *group)
 {
 	group->confirmed = 0;
 	group->current_until = 0;
 	group->read_until = 0;
 	group->excluded_until = 0;
+	group->offers_until = 0;
 }
 
 static void dump_areas(const char *path)

@@ -249,7 +249,9 @@ def test_long_service_names(w):
     for name in full, short:
         equal(w.one.ask("POST", f"/fleet/{name}/any", "hello").body.strip(), b"hello")
     w.one.get(f"/fleet/{'x' * 127}", status=503, text=f'service "{"x" * 127}": nobody serves')
-    w.one.get("/metrics", text=f'ringapp_service_requests_total{{service="{short}"')
+    counted = [line.split()[-1] for line in w.one.get("/metrics").decode().splitlines()
+               if line.startswith("ringapp_service_requests_total") and short in line]
+    equal(counted, ["2"])
     server.stop()
 
 
