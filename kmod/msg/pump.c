@@ -320,7 +320,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 		next = take_and_charge(ring, batch);
 	ring->pump.is_running = false;
 	if (unlikely(dmring_announce_is_pending(ring)))
-		dmring_announce_check(ring);
+		dmring_services_check_known(ring);
 	WRITE_ONCE(ring->pump.full, batch->full || dmring_senders_wait(&ring->pump));
 	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);

@@ -37,24 +37,32 @@ void dmring_announce_new(struct dmring_ring *ring)
 	smp_store_release(&ring->log.group->offers_made, ++a->made);
 }
 
-static void end_round(struct dmring_ring *ring)
+bool dmring_announce_end_round(struct dmring_ring *ring)
 {
 	struct dmring_announcing *a = &ring->rpc->announcing;
 
+	lockdep_assert_held(&ring->lock);
+	if (!a->no || !dmring_mesh_is_settled(ring->mesh, a->no))
+		return false;
+
 	a->no = 0;
-	a->is_repeat = !a->is_repeat && ring->core.retain.order.awaits_stable &&
-		       dmring_services_repeat_one(ring);
+	a->is_repeat = !a->is_repeat && ring->core.retain.order.awaits_stable;
 	if (a->is_repeat)
-		return;
+		return true;
 
 	show_limit(ring);
 	a->is_pending = a->covered != a->made;
 	WRITE_ONCE(ring->log.group->offers_known, a->covered);
+	return false;
 }
 
-static void begin_round(struct dmring_ring *ring)
+void dmring_announce_begin_round(struct dmring_ring *ring)
 {
 	struct dmring_announcing *a = &ring->rpc->announcing;
+
+	lockdep_assert_held(&ring->lock);
+	if (!a->is_pending || a->no)
+		return;
 
 	if (!a->is_repeat)
 		a->covered = a->made;
@@ -65,15 +73,4 @@ static void begin_round(struct dmring_ring *ring)
 	/* No ack follows if the hosts have the record already. */
 	if (dmring_mesh_is_settled(ring->mesh, a->no))
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
-}
-
-void dmring_announce_check(struct dmring_ring *ring)
-{
-	struct dmring_announcing *a = &ring->rpc->announcing;
-
-	lockdep_assert_held(&ring->lock);
-	if (a->no && dmring_mesh_is_settled(ring->mesh, a->no))
-		end_round(ring);
-	if (a->is_pending && !a->no && !dmring_services_due(ring))
-		begin_round(ring);
 }

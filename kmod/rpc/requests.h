@@ -81,8 +81,8 @@ void dmring_services_describe(struct dmring_ring *ring, const struct dmring_serv
 			      struct dmring_unicast *p);
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service,
 			       const struct dmring_unicast *p);
-/* Announce any service again. Returns false if there is none. */
-bool dmring_services_repeat_one(struct dmring_ring *ring);
+/* Note which new services all hosts know by now. */
+void dmring_services_check_known(struct dmring_ring *ring);
 
 /*
  * announce.c: when all hosts know a new service
@@ -91,13 +91,16 @@ bool dmring_services_repeat_one(struct dmring_ring *ring);
 /* A service has got its first server on this host, and its announcement is due. */
 void dmring_announce_new(struct dmring_ring *ring);
 
-/* While this is true, the pump must run after each ack, and end with dmring_announce_check(). */
+/* While this is true, the pump must run after each ack, and call dmring_services_check_known(). */
 static inline bool dmring_announce_is_pending(const struct dmring_ring *ring)
 {
 	return ring->mesh && ring->rpc->announcing.is_pending;
 }
 
-void dmring_announce_check(struct dmring_ring *ring);
+/* End the round if it is over. Returns true if any announcement must be repeated first. */
+bool dmring_announce_end_round(struct dmring_ring *ring);
+/* No announcement is due. Begin a round if one is needed. */
+void dmring_announce_begin_round(struct dmring_ring *ring);
 
 /*
  * status.c: the statuses of local and remote members

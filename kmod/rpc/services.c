@@ -434,13 +434,14 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 	return rpc->busy_at;
 }
 
-bool dmring_services_repeat_one(struct dmring_ring *ring)
+void dmring_services_check_known(struct dmring_ring *ring)
 {
-	struct dmring_service *service = dmring_services_from(ring, 0);
+	struct dmring_service *any = dmring_services_from(ring, 0);
 
-	if (service)
-		service_changed(ring, service);
-	return service;
+	if (dmring_announce_end_round(ring) && any)
+		service_changed(ring, any);
+	if (!dmring_services_due(ring))
+		dmring_announce_begin_round(ring);
 }
 
 struct dmring_service *dmring_services_due(struct dmring_ring *ring)
