@@ -75,7 +75,7 @@ TEST_F(host, the_staging_area_is_replaced_and_never_overread)
 	EXPECT_EQ(-ENOMEM, dmring_send(reader, text, big.len));
 	EXPECT_CONTAINS(dmring_why(), "too many open files");
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &files));
-	EXPECT_EQ(0, dmring_send(reader, text, big.len));
+	EXPECT_EQ(0, dmring_send_wait(reader, text, big.len, RIG_WAIT_MS));
 }
 
 /* These run until they are killed. Each counts its rounds, to show that it was at work. */
