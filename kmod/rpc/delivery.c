@@ -28,7 +28,7 @@
 
 enum verdict {
 	FREE,
-	NO_SHARE,	/* it has too many calls for this service */
+	NO_SHARE,	/* it has too many calls for this service, or too many jobs */
 	OFFER_FULL,	/* this service is at its own limit */
 	NO_CALLS,	/* it has DMRING_CALLS_MAX calls */
 	AT_LIMIT,	/* it has its call_limit, or an older request gets its next call */
@@ -132,24 +132,42 @@ static noinline enum verdict judge_limit(const struct search *s, const struct dm
 }
 
 /*
- * May the server take another request for this service? A member holds at most DMRING_CALLS_MAX. If
- * it offers several services, each gets only a share, so that one cannot starve the others.
+ * A member holds at most DMRING_CALLS_MAX calls, and as many jobs. It has @held of one kind. If it
+ * offers several services, each gets only a share, so that one cannot starve the others.
  */
+static __always_inline bool has_share(const struct dmring_offer *offer, u32 own, u32 held)
+{
+	return list_is_singular(&offer->member->rpc.offers) ||
+	       dmring_share_allows(own, DMRING_CALLS_MAX - held);
+}
+
+static noinline enum verdict judge_one_way(const struct search *s, const struct dmring_offer *offer)
+{
+	u32 held = offer->member->rpc.party.jobs;
+
+	if (s->d->flags & DMRING_REQUEST_EACH)
+		return FREE;
+	if (is_offer_full(s, offer))
+		return OFFER_FULL;
+	return held < DMRING_CALLS_MAX && has_share(offer, offer->load.jobs, held) ? FREE : NO_SHARE;
+}
+
 static __always_inline enum verdict judge_calls(const struct search *s,
 						const struct dmring_offer *offer)
 {
 	struct dmring_member *m = offer->member;
-	u32 held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
+	u32 held = m->rpc.party.calls[DMRING_CALL_SERVER].count, calls = held - m->rpc.party.jobs;
 	u32 limit = READ_ONCE(m->slot.user->call_limit);
 	enum verdict verdict;
 
-	if (held >= DMRING_CALLS_MAX)
+	/* This comes first, because it claims nothing that the other services need. */
+	if (unlikely(offer->call_limit || offer->claim >= s->since) && is_offer_full(s, offer))
+		return OFFER_FULL;
+
+	if (calls >= DMRING_CALLS_MAX)
 		return NO_CALLS;
-	if (!list_is_singular(&m->rpc.offers) &&
-	    !dmring_share_allows(offer->load.calls, DMRING_CALLS_MAX - held))
+	if (!has_share(offer, offer->load.calls - offer->load.jobs, calls))
 		return NO_SHARE;
-	if (s->d->flags & DMRING_REQUEST_ONE_WAY)
-		return FREE;
 	if (m->rpc.call_claim >= s->since)
 		return AT_LIMIT;
 	if (!limit || s->d->is_pushed)
@@ -161,23 +179,14 @@ static __always_inline enum verdict judge_calls(const struct search *s,
 	return offer->load.failures && dmring_out_head(m) != m->out.tail ? BEHIND : FREE;
 }
 
-static __always_inline bool has_own_limit(const struct search *s, const struct dmring_offer *offer)
-{
-	return offer->call_limit || s->d->flags & DMRING_REQUEST_ONE_WAY ||
-	       offer->claim >= s->since;
-}
-
 /* While replies to a server's own calls wait for its space, new requests would starve them. */
 static __always_inline enum verdict judge(const struct search *s, const struct dmring_offer *offer)
 {
 	struct dmring_member *m = offer->member;
 	enum verdict verdict;
 
-	/* This comes first, because it claims nothing that the other services need. */
-	if (unlikely(has_own_limit(s, offer)) && is_offer_full(s, offer))
-		return OFFER_FULL;
-
-	verdict = s->d->flags & DMRING_REQUEST_EACH ? FREE : judge_calls(s, offer);
+	verdict = s->d->flags & DMRING_REQUEST_ONE_WAY ? judge_one_way(s, offer) :
+							 judge_calls(s, offer);
 	if (verdict != FREE)
 		return verdict;
 
