@@ -24,20 +24,6 @@
 #include "../clock.h"
 #include "services.h"
 
-/**
- * struct call - a request in flight; calls_lock
- * @of_client: node in the client's pending list
- * @of_server: node in the server's serving list
- * @request: holds a reference; its ref is the capability
- */
-struct call {
-	struct cds_list_head of_client;
-	struct cds_list_head of_server;
-	struct process_member *client;
-	struct process_member *server;
-	struct unicast *request;
-};
-
 /* ---- unicasts ---- */
 
 struct unicast *dmring_process_new_unicast(__u16 type, const void *data, size_t len)

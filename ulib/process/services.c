@@ -155,10 +155,21 @@ bool dmring_process_has_other(const struct offer *o, const struct process_member
 	return false;
 }
 
-static bool takes_calls(const struct process_member *m)
+static unsigned int calls_of(const struct process_member *m, const struct offer *o)
 {
-	return m->serving_count < m->max_requests &&
-	       !(load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS);
+	unsigned int count = 0;
+	struct call *c;
+
+	cds_list_for_each_entry(c, &m->serving, of_server)
+		count += c->request->service == o->handle;
+	return count;
+}
+
+static bool takes_calls(const struct process_member *m, const struct offer *o)
+{
+	if (m->serving_count >= DMRING_CALLS_MAX || load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS)
+		return false;
+	return m->serving_count < m->max_requests || calls_of(m, o) < m->max_requests;
 }
 
 /* Paused messages fill the queue, and must not keep the requests out. */
@@ -185,7 +196,7 @@ static struct process_member *next_server(struct offer *o, const struct unicast 
 	struct server *s;
 
 	cds_list_for_each_entry(s, &o->servers, node) {
-		bool is_willing = takes_calls(s->m) || (may_queue && queues_job(s->m, u->flags));
+		bool is_willing = takes_calls(s->m, o) || (may_queue && queues_job(s->m, u->flags));
 
 		if (s->m->r.id == u->from && !u->is_own)
 			continue;
@@ -265,7 +276,7 @@ static bool would_accept(struct process_member *m, struct offer *o)
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m == m)
 			continue;
-		if ((each || takes_calls(s->m) || queues_job(s->m, q->flags)) &&
+		if ((each || takes_calls(s->m, o) || queues_job(s->m, q->flags)) &&
 		    fits(s->m, load_relaxed(&s->m->load), cost(q->len), queues_of(s->m))) {
 			if (!each)
 				return true;

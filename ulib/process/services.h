@@ -5,6 +5,20 @@
 
 #include "process.h"
 
+/**
+ * struct call - a request in flight; calls_lock
+ * @of_client: node in the client's pending list
+ * @of_server: node in the server's serving list
+ * @request: holds a reference; its ref is the capability
+ */
+struct call {
+	struct cds_list_head of_client;
+	struct cds_list_head of_server;
+	struct process_member *client;
+	struct process_member *server;
+	struct unicast *request;
+};
+
 /* A member in an offer's list of servers */
 struct server {
 	struct cds_list_head node;
