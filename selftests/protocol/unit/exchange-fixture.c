@@ -157,6 +157,12 @@ void replies(u32 from, u64 no, u8 flags, u16 error)
 	arrives(DMRING_UNICAST_REPLY, from, no, flags, error, 0);
 }
 
+void time_out(u64 at)
+{
+	dmring_exchange_expire(&x, at, ~0U);
+	dmring_exchange_expire(&x, at + DMRING_VERDICT_NS, ~0U);
+}
+
 void check_empty(void)
 {
 	u32 i;

@@ -42,6 +42,9 @@ void arrives(u8 kind, u32 from, u64 no, u8 flags, u16 error, u64 arg);
 void request_of(u32 from, u64 no);
 void replies(u32 from, u64 no, u8 flags, u16 error);
 
+/* Let the deadline @at pass, and then the wait for the verdicts of other hosts. */
+void time_out(u64 at);
+
 /* Check that no call remains. */
 void check_empty(void);
 

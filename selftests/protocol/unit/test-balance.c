@@ -68,8 +68,9 @@ static u32 run_with_hung_host(u32 seconds)
 		lost += c->node == FAR;
 		now += SECOND / 100;
 		if (c->node == FAR)
-			dmring_exchange_expire(&x, now, ~0U);
-		answer(c, 0, 0);
+			answer(c, DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN, ETIMEDOUT);
+		else
+			answer(c, 0, 0);
 	}
 	return lost;
 }
@@ -108,6 +109,58 @@ TEST_F(balance, the_last_host_is_never_excluded)
 	CHECK(!call_against(DMRING_RANK_FULL, 0));
 }
 
+TEST_F(balance, a_silent_host_is_avoided_after_the_wait_for_its_verdict)
+{
+	struct dmring_call *c = call(SECOND);
+
+	now += SECOND;
+	dmring_exchange_expire(&x, now, ~0U);
+	CHECK(c->node == FAR && !ring.told);
+
+	now += DMRING_VERDICT_NS;
+	dmring_exchange_expire(&x, now, ~0U);
+	CHECK(ring.told == 1 && ring.end == (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN));
+	CHECK(call(0)->node == FAR + 1 && call(0)->node == FAR + 1 && call(0)->node == FAR + 1);
+}
+
+TEST_F(balance, the_verdict_says_that_a_call_has_not_run)
+{
+	struct dmring_call *c = call(SECOND);
+
+	now += SECOND;
+	dmring_exchange_expire(&x, now, ~0U);
+	answer(c, DMRING_REPLY_RING, ETIMEDOUT);
+	CHECK(ring.told == 1 && ring.error == ETIMEDOUT && ring.end == DMRING_REPLY_RING);
+	check_empty();
+}
+
+/* Makes a call each ms for 10 s. FAR answers with @error. Returns its number of calls. */
+static u32 run_with_error(u16 error)
+{
+	u32 i, far = 0;
+
+	for (i = 0; i < 10000; i++) {
+		struct dmring_call *c = call(0);
+
+		far += c->node == FAR;
+		answer(c, 0, c->node == FAR ? error : 0);
+		now += DMRING_NS_PER_MS;
+	}
+	return far;
+}
+
+/* 8 failures, 10 probes in the first second, and then one in each */
+TEST_F(balance, a_failing_host_is_avoided_until_it_succeeds)
+{
+	CHECK(run_with_error(EIO) == 26);
+	CHECK(run_with_error(0) > 4400);
+}
+
+TEST_F(balance, application_errors_are_no_failures)
+{
+	CHECK(run_with_error(DMRING_EAPPLICATION) == 5000);
+}
+
 TEST_F(balance, a_host_that_rejects_does_not_attract_the_calls)
 {
 	struct dmring_call *c = call(0);
@@ -124,6 +177,17 @@ TEST_F(balance, a_host_that_rejects_does_not_attract_the_calls)
 	CHECK(call(0)->node == FAR + 1);
 }
 
+TEST_F(balance, a_reply_that_has_to_wait_counts_once)
+{
+	struct dmring_call_load load = { 0 };
+	struct dmring_call *c = held(0);
+
+	dmring_call_count_in(c, &load, now);
+	dmring_call_judge(c, 0, EIO, now);
+	dmring_call_judge(c, 0, EIO, now);
+	CHECK(load.errors == 1);
+}
+
 TEST_F(balance, a_local_server_is_avoided_until_it_replies)
 {
 	struct dmring_call *late = begin(0, now), *other = held(0);
@@ -137,8 +201,8 @@ TEST_F(balance, a_local_server_is_avoided_until_it_replies)
 	dmring_call_judge(other, DMRING_REPLY_MORE, 0, now);
 	dmring_call_judge(other, 0, ECANCELED, now);
 	CHECK(dmring_load_rank(&load, 1, now) == DMRING_RANK_AVOIDED + 1);
-	dmring_call_judge(other, 0, EINVAL, now);
+	dmring_load_replied(&load, EINVAL, now);
 	CHECK(dmring_load_rank(&load, 1, now) == 1);
-	dmring_call_judge(other, 0, ETIMEDOUT, now);
+	dmring_load_replied(&load, ETIMEDOUT, now);
 	CHECK(dmring_load_rank(&load, 1, now) == DMRING_RANK_AVOIDED + 1);
 }

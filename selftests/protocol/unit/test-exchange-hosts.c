@@ -8,8 +8,9 @@ FIXTURE_WITH(exchange_hosts, reset)
 #define QUOTA	DMRING_EXCHANGE_QUOTA
 #define EXTRA	(DMRING_EXCHANGE_EXTRA / OTHERS)
 
-_Static_assert(DMRING_EXCHANGE_OWN + DMRING_HOSTS_MAX * QUOTA + DMRING_EXCHANGE_EXTRA <
-	       DMRING_CALLS_TABLE, "the table holds the calls of all hosts");
+_Static_assert(DMRING_EXCHANGE_OWN + DMRING_EXCHANGE_JOBS + DMRING_HOSTS_MAX * QUOTA +
+	       DMRING_EXCHANGE_EXTRA < DMRING_CALLS_TABLE,
+	       "the table holds the calls of all hosts");
 
 static void installs(u32 a, bool stays_a, u32 b, bool stays_b, bool lossy)
 {
@@ -93,7 +94,7 @@ TEST_F(exchange_hosts, timeout_before_the_request_arrives)
 	view.count = OTHERS + 1;
 	for (i = 0; i < QUOTA; i++)
 		no[i] = remote_call(0, 100)->no;
-	dmring_exchange_expire(&x, 100, ~0U);
+	time_out(100);
 	CHECK(ring.told == QUOTA && x.failed == QUOTA && ring.error == ETIMEDOUT);
 	CHECK(!CLIENT->calls[DMRING_CALL_CLIENT].count && !dmring_exchange_may_send(&x, FAR));
 	/*
@@ -115,7 +116,7 @@ TEST_F(exchange_hosts, timeout_before_the_request_arrives)
 	ring.full = true;
 	for (i = 0; i < 3; i++)
 		no[i] = remote_call(0, 100)->no;
-	dmring_exchange_expire(&x, 100, ~0U);
+	time_out(100);
 	replies(FAR, no[0], 0, 0);
 	CHECK(CLIENT->ended.count == 3 && dmring_exchange_use(&x, FAR)->sent == 2 && x.stale == 4);
 	dmring_exchange_left(&x, CLIENT);

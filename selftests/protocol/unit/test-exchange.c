@@ -217,9 +217,9 @@ TEST_F(exchange, no_space_for_a_result)
 
 	ring.full = true;
 	no = remote_call(0, 500)->no;
-	dmring_exchange_expire(&x, 500, 9);
+	time_out(500);
 	CHECK(ring.wants == 1 && CLIENT->ended.count == 1 && x.failed == 1);
-	dmring_exchange_expire(&x, 900, 9);
+	time_out(900);
 	dmring_exchange_flush(&x, CLIENT);
 	CHECK(ring.wants == 2 && x.calls.used == 1 && x.failed == 1);
 	ring.full = false;
