@@ -149,7 +149,9 @@ static noinline enum verdict judge_one_way(const struct search *s, const struct 
 		return FREE;
 	if (is_offer_full(s, offer))
 		return OFFER_FULL;
-	return held < DMRING_CALLS_MAX && has_share(offer, offer->load.jobs, held) ? FREE : NO_SHARE;
+	if (held >= DMRING_CALLS_MAX || !has_share(offer, offer->load.jobs, held))
+		return NO_SHARE;
+	return FREE;
 }
 
 static __always_inline enum verdict judge_calls(const struct search *s,

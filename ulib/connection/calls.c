@@ -185,7 +185,8 @@ static int timed_out(struct connection *c, const struct own_call *call, __u32 fl
 	if (call->queued.head.flags & DMRING_REQUEST_ONE_WAY)
 		return dmring_fail(-ETIMEDOUT,
 				   "one-way request to service \"%s\" failed: the ring has not taken it before the deadline; %s",
-				   service, flags & DMRING_REPLY_UNKNOWN ? "the outcome is unknown" :
+				   service,
+				   flags & DMRING_REPLY_UNKNOWN ? "the outcome is unknown" :
 				   "the service's queue may be full, or this host drained");
 	return dmring_call_error(service, &timeout);
 }

@@ -28,7 +28,7 @@ static bool is_unread_job(const struct connection *c, const struct item *item)
 	return item->m.flags & DMRING_REQUEST_ONE_WAY;
 }
 
-/* A job that is begun now might not be finished in time. Without space, it is begun all the same. */
+/* A job that is begun now might not finish in time. Without space, it is begun all the same. */
 static void return_jobs(struct connection *c, struct cds_list_head *list)
 {
 	struct item *item, *next;

@@ -167,7 +167,8 @@ static unsigned int calls_of(const struct process_member *m, const struct offer 
 
 static bool takes_calls(const struct process_member *m, const struct offer *o)
 {
-	if (m->serving_count >= DMRING_CALLS_MAX || load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS)
+	if (m->serving_count >= DMRING_CALLS_MAX ||
+	    load_relaxed(&m->paused) & DMRING_PAUSE_REQUESTS)
 		return false;
 	return m->serving_count < m->max_requests || calls_of(m, o) < m->max_requests;
 }

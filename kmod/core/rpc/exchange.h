@@ -109,7 +109,7 @@ struct dmring_exchange_ops {
 	void (*release)(void *ring, struct dmring_call *c);
 	/* Give a request that its departed server had not read to another one; false on failure. */
 	bool (*reassign)(void *ring, struct dmring_call *c);
-	/* The deadline of @c has passed. Is it certain that its local server will never start it? */
+	/* The deadline of @c has passed. Is it certain that its server will never start it? */
 	bool (*is_unstarted)(void *ring, const struct dmring_call *c);
 	/*
 	 * Deliver a reply to a local client. Returns the @err for dmring_exchange_replied(), or 1

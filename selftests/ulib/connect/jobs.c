@@ -261,6 +261,7 @@ TEST(an_idempotent_job_is_offered_again_three_times)
 
 TEST(a_worker_without_a_limit_takes_16_jobs_and_still_answers_calls)
 {
+	const struct dmring_msg *m;
 	struct dmring_result *call;
 	struct dmring *r, *worker;
 	__u64 done = 0;
@@ -276,7 +277,8 @@ TEST(a_worker_without_a_limit_takes_16_jobs_and_still_answers_calls)
 	}
 
 	call = begin(r, "s", "call");
-	ASSERT_OK(dmring_reply(worker, expect_next(worker, DMRING_REC_REQUEST, "call")->ref, "", 0));
+	m = expect_next(worker, DMRING_REC_REQUEST, "call");
+	ASSERT_OK(dmring_reply(worker, m->ref, "", 0));
 	expect_result(call, 0, "");
 	work(connection(SERVES("s")), JOBS - 16, &done);
 }
@@ -359,7 +361,7 @@ static int fill_and_leave(void)
 
 	for (; !error; count++) {
 		struct dmring_result *call = dmring_call_begin(r, "s", large, sizeof(large), 0,
-							       ONE_WAY | DMRING_REQUEST_OTHERS, 200);
+							       ONE_WAY, 200);
 
 		ASSERT_OK(dmring_call_wait(call, WAIT_MS));
 		error = call->error;
