@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Jobs that need an operator: unfinished ones, lost ones, and those without a worker */
+#include <stdarg.h>
+
 #include "health.h"
 #include "jobs.h"
 #include "service-stats.h"
@@ -8,21 +10,29 @@
 #define PROBLEMS_MAX	10	/* of each kind, for one ring */
 #define HOSTS_SIZE	256
 
-#define APPEND(text, size, ...)	snprintf((text) + strlen(text), (size) - strlen(text), __VA_ARGS__)
+__printf(3, 4) static void append(char *text, size_t size, const char *fmt, ...)
+{
+	size_t len = strlen(text);
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text + len, size - len, fmt, args);
+	va_end(args);
+}
 
 static void describe_service(char *text, const char *name, __u64 waiting, __u64 held)
 {
 	if (*text)
-		APPEND(text, JOBS_TEXT_SIZE, "; ");
+		append(text, JOBS_TEXT_SIZE, "; ");
 	if (*name)
-		APPEND(text, JOBS_TEXT_SIZE, "service \"%s\": ", name);
+		append(text, JOBS_TEXT_SIZE, "service \"%s\": ", name);
 	else
-		APPEND(text, JOBS_TEXT_SIZE, "further services: ");
+		append(text, JOBS_TEXT_SIZE, "further services: ");
 
 	if (waiting)
-		APPEND(text, JOBS_TEXT_SIZE, "%llu waiting%s", waiting, held ? ", " : "");
+		append(text, JOBS_TEXT_SIZE, "%llu waiting%s", waiting, held ? ", " : "");
 	if (held)
-		APPEND(text, JOBS_TEXT_SIZE, "%llu running", held);
+		append(text, JOBS_TEXT_SIZE, "%llu running", held);
 }
 
 bool jobs_describe(struct json_object *services, char text[JOBS_TEXT_SIZE])
@@ -42,9 +52,9 @@ bool jobs_describe(struct json_object *services, char text[JOBS_TEXT_SIZE])
 	}
 
 	if (names > NAMES_MAX)
-		APPEND(text, JOBS_TEXT_SIZE, "; and %u more services", names - NAMES_MAX);
+		append(text, JOBS_TEXT_SIZE, "; and %u more services", names - NAMES_MAX);
 	if (!names)
-		APPEND(text, JOBS_TEXT_SIZE, "see \"ringctl -s service show\"");
+		append(text, JOBS_TEXT_SIZE, "see \"ringctl -s service show\"");
 	return names;
 }
 
@@ -84,7 +94,7 @@ static const char *name_hosts(struct json_object *ring, struct json_object *surv
 	*text = '\0';
 	report_for_each(host, survey, "hosts")
 		if (has_waiting_jobs(host, name))
-			APPEND(text, HOSTS_SIZE, "%s%s", *text ? ", " : "",
+			append(text, HOSTS_SIZE, "%s%s", *text ? ", " : "",
 			       name_of_host(ring, field_number(host, "node"), label));
 	return *text ? text : "their senders' hosts";
 }

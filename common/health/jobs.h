@@ -20,7 +20,7 @@ bool jobs_describe(struct json_object *services, char text[JOBS_TEXT_SIZE]);
 /*
  * Adds problems for the jobs with an unknown outcome, and for those that wait without a server.
  * @ring is an entry of @report. @totals is from service_stats_total(). @services has this host's
- * list of all servers. @survey names the hosts of the jobs; it is NULL if @totals has only this one.
+ * list of all servers. @survey names the hosts of the jobs; with NULL, all are on this one.
  */
 void jobs_report(struct json_object *report, struct json_object *ring, struct json_object *totals,
 		 struct json_object *services, struct json_object *survey);

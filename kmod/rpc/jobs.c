@@ -174,7 +174,7 @@ void dmring_jobs_log_loss(struct dmring_ring *ring)
 
 	list_for_each_entry(s, &ring->rpc->stats.all, node)
 		if (s->counts.jobs_waiting)
-			dmring_ring_log(ring, "the ring ends, and loses %llu unfinished jobs of \"%s\"",
+			dmring_ring_log(ring, "deleted with %llu unfinished jobs of \"%s\"",
 					s->counts.jobs_waiting, s->name[0] ? s->name : "?");
 }
 

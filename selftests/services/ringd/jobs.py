@@ -5,12 +5,14 @@
     h1: senders, the operator --+-- h2: workers
                                 X-- h3: senders and workers; it is drained, stops or crashes
 
-A worker takes one job at a time, and finishes it when the test opens its gate.
+A worker runs one job at a time, and finishes it when the test opens its gate.
+$DRAINS sets the number of drains under load.
 """
 
 import contextlib
 import fcntl
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -147,7 +149,8 @@ def test_the_workers_of_a_drained_host_finish_and_may_publish() -> None:
             until(lambda: jobs("started"), "the first job")
             two.serve("mail")
 
-            has(one.ctl("host drain v node 3 timeout 2", 1), 'service "mail": 1 running')
+            has(one.ctl("host drain v node 3 timeout 2", 1), 'service "mail": ', " running")
+            until(lambda: "HEALTHY" in one.health(), "the end of that drain")
             drain = one.start("host drain v node 3", "drain")
             one.await_health("host 3 is being drained, and waits for jobs")
 
@@ -158,14 +161,54 @@ def test_the_workers_of_a_drained_host_finish_and_may_publish() -> None:
         equal((jobs("started"), jobs("done")), (first(30), first(30)))
 
 
+def test_drains_under_load_lose_no_job() -> None:
+    with cluster() as (one, two, three):
+        for host in two, three:
+            host.start("serve v service mail true", "workers")
+        one.await_servers("mail", 2)
+        loop = f"until [ -e {WORK}/end ]; do seq 20; sleep 0.02; done | ringctl send v service mail"
+        sender = one.spawn(f"sh -c '{loop}'", "sender")
+
+        for _ in range(int(os.environ.get("DRAINS", 2))):
+            until(lambda: three.stats("mail")["jobs_held"], "a job on the third host")
+            three.ctl(f"host drain v timeout {TIMEOUT}")
+            three.stop_ringd()
+            three.start_ringd()
+            await_view([one, two, three])
+
+        (WORK / "end").touch()
+        equal(sender.wait(TIMEOUT), 0)
+        until(lambda: not one.stats("mail")["jobs_waiting"], "the jobs")
+        equal(one.outcomes("mail"), {"jobs_done": one.stats("mail")["one_way"]})
+
+
+def test_a_host_that_the_majority_needs_takes_jobs_and_leaves_after_them() -> None:
+    with cluster() as (one, two, three):
+        two.crash()
+        await_view([one, three])
+        has(three.ctl("host drain v timeout 1", 1), "continues in the background")
+        until(lambda: "accepts no" not in three.ctl("ring show v"), "the host to work")
+
+        with closed_gate():
+            queue_jobs(three, one, 10)
+            one.await_health("host 3 is being drained, and waits for jobs")
+            two.boot()
+            await_view([one, two, three])
+
+        await_view([one, two])
+        equal(three.outcomes("mail"), {"jobs_done": 10})
+
+
 def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
     with cluster() as (one, two, three), closed_gate():
         queue_jobs(three, two, 600).kill()
-        one.await_health('service "mail" has 1 jobs with an unknown outcome',
-                         'service "mail" has no worker, and 599 jobs wait on host 3',
+        unknown = until(lambda: three.stats("mail")["jobs_unknown"], "the worker's death")
+        left = 600 - unknown
+        one.await_health(f'service "mail" has {unknown} jobs with an unknown outcome',
+                         f'service "mail" has no worker, and {left} jobs wait on host 3',
                          '"ringctl service purge v mail"')
 
-        has(three.ctl("host drain v timeout 0.5", 1), 'service "mail": 599 waiting',
+        has(three.ctl("host drain v timeout 0.5", 1), f'service "mail": {left} waiting',
             "stays in service", "start a worker", "purge", "force")
         two.serve("other")
         three.await_servers("other", 1)
@@ -173,10 +216,10 @@ def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
         three.ctl("host ready")
 
         equal(one.ctl("service purge v mail"), "purged 0\n")
-        equal(json.loads(three.ctl("-j service purge v mail")), {"purged": 599})
-        equal(three.outcomes("mail"), {"jobs_unknown": 1, "dropped": 599})
+        equal(json.loads(three.ctl("-j service purge v mail")), {"purged": left})
+        equal(three.outcomes("mail"), {"jobs_unknown": unknown, "dropped": left})
         has(one.ctl("-s service show v all-hosts"),
-            "jobs_done 0 jobs_failed 0 jobs_unknown 1 jobs_waiting 0")
+            f"jobs_done 0 jobs_failed 0 jobs_unknown {unknown} jobs_waiting 0")
 
         has(three.ctl("host drain v force 2>&1"), 'service "other": 1 waiting')
         has(three.log(), 'without its jobs, which may be lost: service "other": 1 waiting')

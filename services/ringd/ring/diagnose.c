@@ -209,7 +209,7 @@ static bool check_jobs(const struct subject *h, struct problem *p)
 		return false;
 
 	CAUSE(p, "%s is being drained, and waits for jobs", h->label);
-	HINT(p, "\"ringctl host drain %s\" there names them; \"systemctl restart ringd\" ends the drain",
+	HINT(p, "\"ringctl host drain %s\" there names them; a restart of ringd ends the drain",
 	     (h->mr->base ?: h->mr)->name);
 	return true;
 }

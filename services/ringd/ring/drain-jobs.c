@@ -19,9 +19,6 @@
 #define FIRST_PAUSE	(10 * SECOND)	/* then they may send again; it doubles each time */
 #define PAUSE_MAX	(300 * SECOND)
 
-#define for_each_draining(o, mr) \
-	for (struct managed_ring *o = (mr)->daemon->draining; o; o = o->drain.next)
-
 bool drain_has_jobs(const struct drain *d)
 {
 	return d->since && !d->is_forced && (!d->jobs.is_known || d->jobs.own || d->jobs.held);
@@ -37,7 +34,7 @@ bool drain_awaits_jobs(const struct managed_ring *mr)
 	if (!mr->drain.since || mr->drain.is_forced || mr->c->leaves)
 		return false;
 
-	for_each_draining(o, mr)
+	for (struct managed_ring *o = mr->daemon->draining; o; o = o->drain.next)
 		if (holds_back(&o->drain))
 			return true;
 	return drain_has_jobs(&mr->drain);
@@ -105,11 +102,11 @@ static bool is_quiet(const struct drain *d, u64 now)
 
 static void stop_senders_if_quiet(struct managed_ring *mr, u64 now)
 {
-	for_each_draining(o, mr)
+	for (struct managed_ring *o = mr->daemon->draining; o; o = o->drain.next)
 		if (!is_quiet(&o->drain, now))
 			return;
 
-	for_each_draining(o, mr) {
+	for (struct managed_ring *o = mr->daemon->draining; o; o = o->drain.next) {
 		if (!o->drain.spares_senders)
 			continue;
 
@@ -128,7 +125,7 @@ static void resume_senders(struct managed_ring *mr, u64 now)
 	j->retry_at = now + j->pause;
 	j->has_grown = false;
 
-	for_each_draining(o, mr) {
+	for (struct managed_ring *o = mr->daemon->draining; o; o = o->drain.next) {
 		if (o->c->leaves || o->drain.is_forced)
 			continue;
 

@@ -202,6 +202,7 @@ int state_set_marker(const struct state_dir *dir, const char *ring, enum marker 
 		     char *errbuf)
 {
 	char file[NAME_SIZE];
+	bool means_loss = marker != MARKER_CONFIRMED;
 	int failed;
 
 	snprintf(file, sizeof(file), "%s.%s", ring, suffixes[marker]);
@@ -211,7 +212,7 @@ int state_set_marker(const struct state_dir *dir, const char *ring, enum marker 
 	else
 		failed = unlinkat(dir->fd, file, 0) && errno != ENOENT;
 
-	if (!failed && exists == (marker != MARKER_CONFIRMED))
+	if (!failed && exists == means_loss)
 		failed = fsync(dir->fd);
 
 	if (!failed)
