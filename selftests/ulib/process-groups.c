@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <dmring_testing.h>
 
+#include "../../ulib/connection/entry.h"
 #include "../lib/topics.h"
 
 #define RING		"groups"
@@ -98,6 +99,26 @@ TEST(jobs_outlast_the_publisher_and_a_leaving_worker)
 	CHECK(!publish(publisher, "t", "4"));
 	worker = enter("billing");
 	EXPECT_STREQ("t:2 t:3 t:4", jobs_of(worker));
+	end(publisher, worker);
+}
+
+TEST(a_job_that_a_worker_returns_is_offered_again)
+{
+	struct dmring *publisher = enter(NULL), *worker = enter("billing");
+	const struct dmring_msg *m;
+	uint64_t second;
+
+	CHECK(!declare("billing", "t", 0));
+	for (char text[] = "1"; *text <= '4'; text[0]++)
+		CHECK(!publish(publisher, "t", text));
+
+	CHECK(!dmring_next(worker, &m, 0) && !dmring_next(worker, &m, 0));
+	second = dmring_keep_job(worker);
+	CHECK(second && dmring_connection_return(worker, second));
+	CHECK(!dmring_detach(worker));
+
+	worker = enter("billing");
+	EXPECT_STREQ("t:3 t:4 t:2", jobs_of(worker));
 	end(publisher, worker);
 }
 

@@ -97,6 +97,8 @@ static __attribute((noinline)) void note_one_way(struct connection *c, struct it
 {
 	request->job = request->m.ref;
 	request->m.ref = 0;
+	if (request->job && !c->kernel && c->member)
+		dmring_process_start_job(c->member, request->job);
 
 	c->serving.has_one_way = true;
 	if (c->kernel && load_relaxed(&c->kernel->s.kernel->seen_kick))

@@ -20,6 +20,9 @@ int dmring_process_sleep(struct dmring *member, const struct sleep *s);
 __u64 dmring_process_undelivered(struct dmring *member);
 void dmring_process_kick(struct dmring *member);
 
+/* jobs.c: the program has read the job with this capability, so it does not return by itself. */
+void dmring_process_start_job(struct dmring *member, __u64 cap);
+
 /* faults.c */
 struct dmring_tally *dmring_process_tally(struct dmring *member);
 /* The number of the member's messages that a test has lost */

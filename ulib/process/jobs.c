@@ -6,6 +6,9 @@
  * list, so that keeping a job needs no memory. The first job of each service stands for that
  * service, and has the others in its own list.
  *
+ * A connection reads ahead of its program. So it gets a group's job with a capability, as on a
+ * kernel ring, and the ring keeps the job until the reply.
+ *
  * Threads: any, under the ring's calls_lock.
  */
 #define _LGPL_SOURCE
@@ -79,6 +82,17 @@ static struct unicast *remove_first(struct unicast *first)
 	return next;
 }
 
+static void give(struct process_member *to, struct unicast *job)
+{
+	if (job->job.is_of_group && to->r.flags & IN_CONNECTION) {
+		job->ref = ++to->ring->caps;
+		__atomic_add_fetch(&job->p.refs, 1, __ATOMIC_RELAXED);
+		cds_list_add_tail(&job->job.of_worker, &to->jobs);
+		store_relaxed(&to->job_count, to->job_count + 1);
+	}
+	dmring_process_post(to, &job->entry, job);
+}
+
 /* Returns whether any job has left the backlog that begins with @job. */
 static bool offer_backlog(struct process_ring *ring, struct unicast *job)
 {
@@ -96,7 +110,7 @@ static bool offer_backlog(struct process_ring *ring, struct unicast *job)
 		next = remove_first(job);
 		if (to) {
 			job->service = o->handle;
-			dmring_process_post(to, &job->entry, job);
+			give(to, job);
 		} else {
 			dmring_process_notify_sender(ring, job, ETIMEDOUT);
 		}
@@ -125,6 +139,91 @@ void dmring_process_offer_waiting_jobs(struct process_ring *ring)
 	pthread_mutex_unlock(&ring->calls_lock);
 }
 
+/* ---- the jobs that a connection has ---- */
+
+static struct unicast *find_held(struct process_member *m, __u64 cap)
+{
+	struct unicast *job;
+
+	cds_list_for_each_entry(job, &m->jobs, job.of_worker) {
+		if (job->ref == cap)
+			return job;
+	}
+	return NULL;
+}
+
+static void end_held(struct process_member *m, struct unicast *job)
+{
+	cds_list_del(&job->job.of_worker);
+	store_relaxed(&m->job_count, m->job_count - 1);
+	dmring_process_put_packet(&job->p);
+}
+
+/* A copy waits, because the member may not have released @job yet. False: out of memory */
+static bool keep_copy(struct process_ring *ring, struct unicast *job)
+{
+	struct unicast *copy = dmring_process_new_unicast(job->p.type, job->p.data, job->p.len);
+
+	if (!copy)
+		return false;
+
+	copy->flags = job->flags;
+	copy->from = job->from;
+	copy->job = job->job;
+	copy->job.has_started = false;
+	copy->failure = job->failure;
+	job->failure = NULL;
+	dmring_process_keep_job_locked(ring, copy, true);
+	return true;
+}
+
+void dmring_process_start_job(struct dmring *member, __u64 cap)
+{
+	struct process_member *m = process_member(member);
+	struct unicast *job;
+
+	pthread_mutex_lock(&m->ring->calls_lock);
+	job = find_held(m, cap);
+	if (job)
+		job->job.has_started = true;
+	pthread_mutex_unlock(&m->ring->calls_lock);
+}
+
+int dmring_process_end_job(struct process_member *m, const struct dmring_in_reply *reply)
+{
+	struct unicast *job;
+	int ret = 0;
+
+	if (!load_relaxed(&m->job_count))
+		return -ESTALE;
+
+	pthread_mutex_lock(&m->ring->calls_lock);
+	job = find_held(m, reply->cap);
+	if (!job)
+		ret = -ESTALE;
+	else if (reply->flags & DMRING_REPLY_UNSEEN && !keep_copy(m->ring, job))
+		ret = -EAGAIN;
+
+	if (!ret) {
+		end_held(m, job);
+		dmring_process_offer_jobs_locked(m->ring);
+	}
+	pthread_mutex_unlock(&m->ring->calls_lock);
+	return ret;
+}
+
+/* The newest job goes back first, so that the oldest one becomes the head. */
+static void take_back_held(struct process_member *m)
+{
+	while (m->job_count) {
+		struct unicast *job = container_of(m->jobs.prev, struct unicast, job.of_worker);
+
+		if (!job->job.has_started && !keep_copy(m->ring, job))
+			dmring_process_notify_sender(m->ring, job, ENOMEM);
+		end_held(m, job);
+	}
+}
+
 void dmring_process_end_calls(struct process_member *m)
 {
 	struct unicast *job, *next;
@@ -132,8 +231,13 @@ void dmring_process_end_calls(struct process_member *m)
 
 	pthread_mutex_lock(&m->ring->calls_lock);
 	dmring_process_end_calls_locked(m, &unread);
-	cds_list_for_each_entry_safe(job, next, &unread, job.of_service)
+	cds_list_for_each_entry_safe(job, next, &unread, job.of_service) {
+		if (job->ref)
+			end_held(m, job);
+		job->ref = 0;
 		dmring_process_keep_job_locked(m->ring, job, true);
+	}
+	take_back_held(m);
 
 	dmring_process_offer_jobs_locked(m->ring);
 	pthread_mutex_unlock(&m->ring->calls_lock);

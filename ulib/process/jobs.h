@@ -26,7 +26,10 @@ static inline void dmring_process_offer_jobs(struct process_ring *ring)
 		dmring_process_offer_waiting_jobs(ring);
 }
 
-/* On detach: end the requests of @m, and keep the jobs that it has not read. Takes calls_lock. */
+/* End or return a job of @m. Returns 0, -EAGAIN, or -ESTALE for no such job. Takes calls_lock. */
+int dmring_process_end_job(struct process_member *m, const struct dmring_in_reply *reply);
+
+/* On detach: end the requests of @m, and keep the jobs that it has not begun. Takes calls_lock. */
 void dmring_process_end_calls(struct process_member *m);
 
 /* Takes calls_lock. Nobody is told. */

@@ -81,6 +81,14 @@ static int process_offer(struct dmring *r, const char *service, bool end, __u32 
 	return ret;
 }
 
+static int process_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
+			 size_t len)
+{
+	int ret = dmring_process_end_job(process_member(r), p);
+
+	return ret == -ESTALE ? dmring_process_reply(r, p, data, len) : ret;
+}
+
 static int process_check(struct dmring *r, bool last)
 {
 	return 0;
@@ -218,7 +226,7 @@ const struct dmring_ops dmring_process_ops = {
 	.offer = process_offer,
 	.offers_known = process_offers_known,
 	.request = dmring_process_request,
-	.reply = dmring_process_reply,
+	.reply = process_reply,
 	.set_calling = process_set_calling,
 	.shared = process_shared,
 	.wait_reply = dmring_process_wait_reply,

@@ -304,6 +304,7 @@ static int init_member(struct process_member *m, const struct dmring_opts *o)
 	m->stalled_end = &m->stalled;
 	CDS_INIT_LIST_HEAD(&m->pending);
 	CDS_INIT_LIST_HEAD(&m->serving);
+	CDS_INIT_LIST_HEAD(&m->jobs);
 	CDS_INIT_LIST_HEAD(&m->with_status);
 	CDS_INIT_LIST_HEAD(&m->subscriptions);
 	__cds_wfcq_init(&m->head, &m->tail);

@@ -63,16 +63,20 @@ struct packet {
 /**
  * struct job - the part of a one-way request that lets it wait for a server; calls_lock
  * @of_service: in the circular list of its service's waiting jobs, which has no head
+ * @of_worker: in the jobs of the connection that has it, if its ref is not 0
  * @of_ring: only the first of those jobs: in the ring's jobs
  * @backlog: only the first of those jobs: their bytes
  * @is_of_group: a queue group has created it, so its sender may serve it
+ * @has_started: that connection's program has read it
  * @service: the name; "" if the request fails with its server
  */
 struct job {
 	struct cds_list_head of_service;
+	struct cds_list_head of_worker;
 	struct cds_list_head of_ring;
 	__u64 backlog;
 	bool is_of_group;
+	bool has_started;
 	char service[DMRING_NAME_SIZE];
 };
 
@@ -257,6 +261,8 @@ struct blocked_send {
  * @pending: own requests in flight, oldest first
  * @serving: requests that this member has to answer, oldest first
  * @serving_count: length of @serving
+ * @jobs: the jobs of queue groups that this member has to end, oldest first, with a reference
+ * @job_count: length of @jobs; read without the lock
  * @next_deadline: lower bound (ns) of the deadlines in @pending, 0 for none; read without the lock
  *
  * Protected by the ring's status_lock:
@@ -317,6 +323,8 @@ struct process_member {
 	alignas(SIDE_ALIGN) struct cds_list_head pending;
 	struct cds_list_head serving;
 	unsigned int serving_count;
+	struct cds_list_head jobs;
+	unsigned int job_count;
 	__u64 next_deadline;
 
 	struct cds_list_head with_status;

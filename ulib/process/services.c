@@ -229,6 +229,7 @@ struct process_member *dmring_process_choose_worker(struct offer *o, const struc
 		if (s->m->r.id == job->from && !job->job.is_of_group)
 			continue;
 		if (!(load_relaxed(&s->m->paused) & DMRING_PAUSE_REQUESTS) &&
+		    s->m->job_count < DMRING_CALLS_MAX &&
 		    dmring_process_take_space(s->m, cost(job->p.len), queues_of(s->m)))
 			return take_turn(o, s);
 		dmring_process_wake_reader(s->m);

@@ -128,8 +128,24 @@ def test_group(dmring_ring, run):
 
     worker.close()
     dmring.connect("shop").publish("refund", "left over")
+
+def test_closing_leaves_the_unstarted_jobs(dmring_ring):
+    dmring.declare_private_group("shop", "billing", "t")
+    jobs, ring, first = queue.Queue(), dmring.connect("shop"), dmring.connect("shop")
+    for number in range(50):
+        ring.publish("t", str(number))
+
+    def close_in_the_first_job(data):
+        jobs.put(int(data))
+        first.close()
+
+    first.serve("billing", close_in_the_first_job, max_requests=1)
+    got = [jobs.get(timeout=60)]
+    dmring.connect("shop").serve("billing", lambda data: jobs.put(int(data)))
+    got += [jobs.get(timeout=20) for _ in range(49)]
+    assert sorted(got) == list(range(50))
 """
 
 
 def test_queue_groups_and_their_jobs_end_with_their_test():
-    has(run_pytest(test_groups=GROUPS), "\n2 passed in")
+    has(run_pytest(test_groups=GROUPS), "\n3 passed in")
