@@ -92,7 +92,8 @@ static int finish_add(struct change *c, u32 had)
 		return -EEXIST;
 	}
 	if (had == DMRING_QUEUE_GROUPS_MAX) {
-		dmring_extack(c->extack, "queue groups cannot have more than %u topics and prefixes",
+		dmring_extack(c->extack,
+			      "queue groups cannot have more than %u topics and prefixes",
 			      DMRING_QUEUE_GROUPS_MAX);
 		return -ENOSPC;
 	}

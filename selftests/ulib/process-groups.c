@@ -210,7 +210,8 @@ TEST(a_slow_member_delays_the_publisher_and_loses_nothing)
 	int count = 0;
 
 	CHECK(!declare("billing", "t", 0));
-	while (count < 2 * BACKLOG_BLOCKS && !dmring_publish_wait(publisher, "t", 1, block, BLOCK, 0))
+	while (count < 2 * BACKLOG_BLOCKS &&
+	       !dmring_publish_wait(publisher, "t", 1, block, BLOCK, 0))
 		count++;
 	CHECK(count > BACKLOG_BLOCKS && count < 2 * BACKLOG_BLOCKS);
 

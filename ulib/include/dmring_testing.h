@@ -43,7 +43,7 @@ int dmring_inject(const char *name, int fault);
 int dmring_declare_group(const char *name, const char *service, const void *topic, size_t len,
 			 unsigned int flags);
 
-/* Remove all queue groups of the in-process ring @name, and discard its waiting jobs. Any thread. */
+/* Remove all queue groups of the in-process ring @name, and its waiting jobs. Any thread. */
 void dmring_clear_groups(const char *name);
 
 #ifdef __cplusplus

@@ -60,7 +60,7 @@ void dmring_process_keep_job_locked(struct process_ring *ring, struct unicast *j
 		cds_list_add_tail(&job->job.of_ring, &ring->jobs);
 	}
 
-	/* A server that frees space from now on sees this; pairs with dmring_process_offer_jobs(). */
+	/* A server that frees space later sees this; pairs with dmring_process_offer_jobs(). */
 	store_relaxed(&ring->has_jobs, true);
 	full_fence();
 }
@@ -226,8 +226,8 @@ static void take_back_held(struct process_member *m)
 
 void dmring_process_end_calls(struct process_member *m)
 {
-	struct unicast *job, *next;
 	CDS_LIST_HEAD(unread);
+	struct unicast *job, *next;
 
 	pthread_mutex_lock(&m->ring->calls_lock);
 	dmring_process_end_calls_locked(m, &unread);

@@ -83,12 +83,10 @@ class Host(NetworkHost):
         self.ringd.send_signal(signal.SIGHUP)
         until(lambda: self.topics("new") == topics, "the reload")
 
-    def send(self, ring: str, topic: bytes, lines: list[str], *more: str, status: int = 0) -> str:
-        done = subprocess.run([*self.enter().split(), "ringctl", "send", ring, "topic", topic, *more],
-                              input="".join(f"{line}\n" for line in lines), capture_output=True,
-                              text=True, timeout=ktap.TIMEOUT)
-        assert done.returncode == status, f"{done.returncode}: {done.stderr}"
-        return done.stderr
+    def send(self, ring: str, topic: bytes, lines: list[str], *more: str) -> None:
+        subprocess.run([*self.enter().split(), "ringctl", "send", ring, "topic", topic, *more],
+                       input="".join(f"{line}\n" for line in lines), text=True, check=True,
+                       timeout=ktap.TIMEOUT)
 
     def stats(self, service: str) -> Any:
         return next(row["stats"] for row in json.loads(self.ctl("-s -j service show fifo"))
@@ -149,7 +147,7 @@ def test_a_burst_reaches_two_groups_and_a_subscriber_in_each_order() -> None:
     lines = [f"{number:05}" for number in range(BURST)]
 
     for ring in RINGS:
-        groups = [[Worker(two, name, ring), Worker(three, name, ring)] for name in ("left", "right")]
+        groups = [[Worker(host, name, ring) for host in hosts[1:]] for name in ("left", "right")]
         reader = three.spawn(f"ringctl recv {ring} topic burst count {BURST}", f"burst.{ring}")
         until(lambda: "burst" in three.ctl(f"topic show {ring}"), "the subscription")
 

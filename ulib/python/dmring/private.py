@@ -43,7 +43,7 @@ def inject(ring: str, fault: Fault) -> None:
 
 
 def declare_private_group(ring: str, service: str, topic: Topic, *, prefix: bool = False) -> None:
-    """Give a private ring a queue group, like a "group" line in dmring.conf. Any thread may call it.
+    """Give a private ring a queue group, like a "group" line in dmring.conf.
 
     Each message with the topic becomes one job for the service; with prefix=True, each message
     whose topic starts with it. The fixture dmring_ring removes the group after the test."""
