@@ -136,9 +136,11 @@ def test_closing_leaves_the_unstarted_jobs(dmring_ring):
         ring.publish("t", str(number))
 
     def close_in_the_first_job(data):
-        jobs.put(int(data))
+        ring.call("ping", timeout=60)       # the worker has now read the other jobs
         first.close()
+        jobs.put(int(data))
 
+    first.serve("ping", lambda data: data)
     first.serve("billing", close_in_the_first_job, max_requests=1)
     got = [jobs.get(timeout=60)]
     dmring.connect("shop").serve("billing", lambda data: jobs.put(int(data)))
