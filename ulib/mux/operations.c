@@ -4,18 +4,17 @@
  *
  * Each one is first tried with the caller's arguments. Only one that has to wait is copied.
  */
-#include <search.h>
 #include <stdio.h>
 
 #include "../announce.h"
 #include "../connection/entry.h"
 #include "../timers.h"
+#include "lines.h"
 #include "operations.h"
 #include "output.h"
 #include "subscriptions.h"
 
 #define AFTER_CHANGE_TEXT	"timed out waiting for earlier subscriptions"
-#define UNSENT_JOB_TEXT		"the job was not sent in time; a queue may be full"
 
 /* The ring wakes nobody when it has taken a job. */
 #define TAKEN_MIN_NS	1000000ULL
@@ -23,132 +22,9 @@
 
 #define SAME_DEADLINE_MS	2	/* both the binding's timer and the call round theirs */
 
-/**
- * struct operation - an operation
- * @id: the binding's; also the cookie for the connection
- * @line: where it waits, as @node
- * @serial: its place among all operations
- * @name: the topic of @name_len bytes or NULL, or the service with its NUL
- * @flags: those of its function
- * @deadline: of a call, or of the wait of a job (ns); 0 for never
- * @call: the call, once it has begun
- * @is_flush: it has no message. It fails if there are more than @one_way_losses
- * @first: with @last, the numbers of the messages to confirm
- * @began: when it began to wait in LINE_OFFERS or LINE_TAKEN (ns)
- * @mark: what it waits for there
- * @copy: the memory of @name, @data and @headers
- */
-struct operation {
-	__u64 id;
-	enum line line;
-	struct cds_list_head node;
-	__u64 serial;
-
-	const void *name;
-	size_t name_len;
-	const void *data;
-	size_t len;
-	const char *headers;
-	unsigned int flags;
-
-	__u64 deadline;
-	struct dmring_result *call;
-	bool is_flush;
-	__u64 one_way_losses;
-	__u64 first;
-	__u64 last;
-	__u64 began;
-	__u64 mark;
-	char copy[];
-};
-
-static struct operation *first_in(struct dmring_mux *m, enum line line)
-{
-	struct cds_list_head *list = &m->operations.lines[line];
-
-	return cds_list_empty(list) ? NULL : container_of(list->next, struct operation, node);
-}
-
-static struct operation *find_operation(struct dmring_mux *m, __u64 id)
-{
-	struct operation **found = tfind(&id, &m->operations.by_id, compare_ids);
-
-	return found ? *found : NULL;
-}
-
-static void move_to(struct dmring_mux *m, struct operation *op, enum line line)
-{
-	op->line = line;
-	cds_list_del(&op->node);
-	cds_list_add_tail(&op->node, &m->operations.lines[line]);
-}
-
-/* What a program does after subscribing may cause messages, which must not be missed. */
-static bool follows_change(struct dmring_mux *m, const struct operation *op)
-{
-	struct operation *change = first_in(m, LINE_CHANGES);
-
-	return change && change->serial < op->serial;
-}
-
 static int no_memory(void)
 {
 	return dmring_fail(-ENOMEM, "cannot begin the operation: out of memory");
-}
-
-static const void *copy_part(char **to, const void *from, size_t len)
-{
-	char *copy = *to;
-
-	if (!from)
-		return NULL;
-
-	*to = mempcpy(copy, from, len);
-	return copy;
-}
-
-/* Put a copy of @from into its line. Returns NULL if out of memory. */
-static struct operation *keep(struct dmring_mux *m, const struct operation *from)
-{
-	size_t headers_size = from->headers ? strlen(from->headers) + 1 : 0;
-	struct operation *op = malloc(sizeof(*op) + from->name_len + from->len + headers_size);
-	char *to;
-
-	if (!op)
-		return NULL;
-
-	*op = *from;
-	to = op->copy;
-	op->name = copy_part(&to, from->name, from->name_len);
-	op->data = copy_part(&to, from->data, from->len);
-	op->headers = copy_part(&to, from->headers, headers_size);
-	if (!tsearch(op, &m->operations.by_id, compare_ids)) {
-		free(op);
-		return NULL;
-	}
-
-	cds_list_add_tail(&op->node, &m->operations.lines[op->line]);
-	return op;
-}
-
-static void forget(struct dmring_mux *m, struct operation *op)
-{
-	if (op->call)
-		dmring_call_end(op->call);
-	tdelete(op, &m->operations.by_id, compare_ids);
-	cds_list_del(&op->node);
-	free(op);
-}
-
-/* Not for a call that has begun */
-static void finish(struct dmring_mux *m, struct operation *op, int error, const char *why)
-{
-	struct dmring_mux_record head = { .type = DMRING_MUX_RESULT, .id = op->id, .error = error };
-
-	if (op->line == LINE_UNSENT_CALLS || op->line == LINE_JOBS)
-		head.value = DMRING_NOT_EXECUTED;
-	dmring_mux_emit_text(m, head, error ? why : "");
-	forget(m, op);
 }
 
 /* The start of each operation. Returns 0 or -errno. */
@@ -187,7 +63,7 @@ int dmring_mux_subscribe(struct dmring_mux *mux, __u64 id, const void *topic, si
 
 	if (ret || !topic)
 		return dmring_mux_result(mux, ret);
-	if (keep(mux, &op))
+	if (dmring_mux_keep(mux, &op))
 		return DMRING_MUX_PENDING;
 
 	dmring_mux_unsubscribe(mux, id);
@@ -203,14 +79,14 @@ int dmring_mux_change(struct dmring_mux *mux, __u64 id, const void *topic, size_
 	if (ret)
 		return dmring_mux_result(mux, ret);
 
-	kept = keep(mux, &op);
+	kept = dmring_mux_keep(mux, &op);
 	if (!kept)
 		return dmring_mux_result(mux, no_memory());
 
 	ret = is_wanted ? dmring_subscribe_start(mux->r, topic, len, flags, id) :
 			  dmring_unsubscribe_start(mux->r, topic, len, flags, id);
 	if (dmring_mux_result(mux, ret))
-		forget(mux, kept);
+		dmring_mux_forget(mux, kept);
 	return ret ?: DMRING_MUX_PENDING;
 }
 
@@ -218,10 +94,11 @@ int dmring_mux_change(struct dmring_mux *mux, __u64 id, const void *topic, size_
 static void finish_change(struct dmring_mux *m, struct operation *op,
 			  const struct dmring_msg *reply)
 {
+	bool has_agreed = reply->error == -EEXIST || reply->error == -ENOENT;
 	char why[WHY_SIZE];
 
 	dmring_copy_text(why, sizeof(why), reply->data, reply->len);
-	finish(m, op, reply->error == -EEXIST || reply->error == -ENOENT ? 0 : reply->error, why);
+	dmring_mux_finish(m, op, has_agreed ? 0 : reply->error, why);
 }
 
 /*
@@ -284,7 +161,7 @@ static bool is_too_large(struct dmring_mux *m, const struct operation *op)
 
 static int await_send(struct dmring_mux *m, const struct operation *op, bool needs_space)
 {
-	if (!keep(m, op))
+	if (!dmring_mux_keep(m, op))
 		return no_memory();
 
 	if (needs_space)
@@ -363,7 +240,7 @@ static bool retry_messages(struct dmring_mux *m)
 		if (is_pending(ret))
 			return true;
 		if (ret || !(op->flags & DMRING_MUX_CONFIRM))
-			finish(m, op, ret, why_of(ret));
+			dmring_mux_finish(m, op, ret, why_of(ret));
 		else
 			move_to(m, op, LINE_CONFIRMS);
 	}
@@ -381,7 +258,7 @@ static bool retry_confirms(struct dmring_mux *m)
 		if (is_pending(ret))
 			return true;
 		if (ret || !op->is_flush)
-			finish(m, op, ret, why_of(ret));
+			dmring_mux_finish(m, op, ret, why_of(ret));
 		else
 			move_to(m, op, LINE_TAKEN);
 	}
@@ -396,7 +273,7 @@ static void retry_flushes(struct dmring_mux *m)
 		int ret = try_flush_jobs(m, op);
 
 		if (!is_pending(ret))
-			finish(m, op, ret, why_of(ret));
+			dmring_mux_finish(m, op, ret, why_of(ret));
 	}
 }
 
@@ -425,6 +302,12 @@ static int begin_job(struct dmring_mux *m, struct operation *op, int timeout_ms)
 	return await_send(m, op, !waits);
 }
 
+static int job_timed_out(struct dmring_mux *m)
+{
+	return dmring_connection_timed_out(m->r,
+					   "the job was not sent in time; a queue may be full");
+}
+
 static void expire_jobs(struct dmring_mux *m, __u64 now)
 {
 	struct operations *all = &m->operations;
@@ -433,8 +316,7 @@ static void expire_jobs(struct dmring_mux *m, __u64 now)
 	all->jobs_expire_at = 0;
 	cds_list_for_each_entry_safe(op, next, &all->lines[LINE_JOBS], node) {
 		if (op->deadline && op->deadline <= now)
-			finish(m, op, -ETIMEDOUT,
-			       why_of(dmring_connection_timed_out(m->r, UNSENT_JOB_TEXT)));
+			dmring_mux_finish(m, op, -ETIMEDOUT, why_of(job_timed_out(m)));
 		else
 			all->jobs_expire_at = earlier(all->jobs_expire_at, op->deadline);
 	}
@@ -455,7 +337,7 @@ static bool retry_jobs(struct dmring_mux *m, __u64 now)
 
 		if (is_pending(ret))
 			return true;
-		finish(m, op, ret, why_of(ret));
+		dmring_mux_finish(m, op, ret, why_of(ret));
 	}
 	return false;
 }
@@ -480,7 +362,7 @@ int dmring_mux_offer_wait(struct dmring_mux *mux, __u64 id)
 	int ret = admit(mux, &op);
 
 	if (!ret && must_await_offers(mux, &op, op.began))
-		ret = keep(mux, &op) ? DMRING_MUX_PENDING : no_memory();
+		ret = dmring_mux_keep(mux, &op) ? DMRING_MUX_PENDING : no_memory();
 	return dmring_mux_result(mux, ret);
 }
 
@@ -490,7 +372,7 @@ static void retry_offers(struct dmring_mux *m, __u64 now)
 	struct operation *op;
 
 	while ((op = first_in(m, LINE_OFFERS)) && !must_await_offers(m, op, now))
-		finish(m, op, 0, "");
+		dmring_mux_finish(m, op, 0, "");
 }
 
 /*
@@ -518,7 +400,7 @@ static int start_call(struct dmring_mux *m, const struct operation *args)
 		.id = args->id, .line = LINE_UNSENT_CALLS, .name = args->name,
 		.name_len = args->name_len, .deadline = args->deadline,
 	};
-	struct operation *op = keep(m, waits ? args : &bare);
+	struct operation *op = dmring_mux_keep(m, waits ? args : &bare);
 	int ret;
 
 	if (!op)
@@ -530,7 +412,7 @@ static int start_call(struct dmring_mux *m, const struct operation *args)
 
 	ret = begin_call(m, op, args);
 	if (ret)
-		forget(m, op);
+		dmring_mux_forget(m, op);
 	return ret ?: DMRING_MUX_PENDING;
 }
 
@@ -559,11 +441,11 @@ static void retry_calls(struct dmring_mux *m, __u64 now)
 
 	cds_list_for_each_entry_safe(op, next, &m->operations.lines[LINE_UNSENT_CALLS], node) {
 		if (op->deadline && op->deadline <= now)
-			finish(m, op, -ETIMEDOUT, AFTER_CHANGE_TEXT);
+			dmring_mux_finish(m, op, -ETIMEDOUT, AFTER_CHANGE_TEXT);
 		else if (follows_change(m, op))
 			dmring_mux_wake_at(m, op->deadline);
 		else if (begin_call(m, op, op))
-			finish(m, op, -ENOMEM, dmring_why());
+			dmring_mux_finish(m, op, -ENOMEM, dmring_why());
 	}
 }
 
@@ -599,7 +481,7 @@ static void finish_call(struct dmring_mux *m, struct operation *op, int error, c
 	p.data = is_cut ? why : call->error && !call->len && !*call->code ? call->why : call->data;
 	p.head.len = p.data == call->data ? call->len : strlen(p.data);
 	dmring_mux_emit(m, &p);
-	forget(m, op);
+	dmring_mux_forget(m, op);
 }
 
 /*
@@ -611,7 +493,7 @@ static void abort_operation(struct dmring_mux *m, struct operation *op, int erro
 	if (op->call)
 		finish_call(m, op, error, why);
 	else
-		finish(m, op, error, why);
+		dmring_mux_finish(m, op, error, why);
 }
 
 static void give_up(struct dmring_mux *m, struct operation *op, int error, const char *why)
@@ -626,7 +508,7 @@ static void give_up(struct dmring_mux *m, struct operation *op, int error, const
 
 void dmring_mux_cancel(struct dmring_mux *mux, __u64 id)
 {
-	struct operation *op = find_operation(mux, id);
+	struct operation *op = dmring_mux_find(mux, id);
 
 	if (op)
 		give_up(mux, op, -ECANCELED, "the operation was cancelled");
@@ -647,7 +529,7 @@ static int timed_out(struct dmring_mux *m, const struct operation *op)
 	if (op->line == LINE_UNSENT_CALLS || follows_change(m, op))
 		return dmring_fail(-ETIMEDOUT, AFTER_CHANGE_TEXT);
 	if (op->line == LINE_JOBS)
-		return dmring_connection_timed_out(m->r, UNSENT_JOB_TEXT);
+		return job_timed_out(m);
 	if (op->line == LINE_TAKEN)
 		return dmring_connection_timed_out(m->r, UNTAKEN_TEXT);
 	if (op->is_flush)
@@ -657,7 +539,7 @@ static int timed_out(struct dmring_mux *m, const struct operation *op)
 
 void dmring_mux_expire(struct dmring_mux *mux, __u64 id)
 {
-	struct operation *op = find_operation(mux, id);
+	struct operation *op = dmring_mux_find(mux, id);
 	char why[WHY_SIZE];
 
 	if (!op)
@@ -674,7 +556,7 @@ void dmring_mux_expire(struct dmring_mux *mux, __u64 id)
 void dmring_mux_take_reply(struct dmring_mux *m, const struct dmring_msg *reply)
 {
 	struct dmring_mux_record notice = { .type = DMRING_MUX_RESULT, .id = reply->ref };
-	struct operation *op = find_operation(m, reply->ref);
+	struct operation *op = dmring_mux_find(m, reply->ref);
 
 	if (op && op->call)
 		finish_call(m, op, 0, "");
@@ -710,6 +592,6 @@ void dmring_mux_free_operations(struct dmring_mux *m)
 {
 	for (int line = 0; line < LINES; line++) {
 		while (first_in(m, line))
-			forget(m, first_in(m, line));
+			dmring_mux_forget(m, first_in(m, line));
 	}
 }
