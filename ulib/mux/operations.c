@@ -291,8 +291,12 @@ static int begin_job(struct dmring_mux *m, struct operation *op, int timeout_ms)
 {
 	bool waits = (first_in(m, LINE_JOBS) || follows_change(m, op)) && op->len <= DMRING_MSG_MAX;
 	struct operations *all = &m->operations;
-	int ret = waits ? -EAGAIN : try_job(m, op);
+	int ret;
 
+	if (op->flags & DMRING_REQUEST_EACH)
+		return dmring_fail(-EINVAL, "cannot pipeline a request to each server");
+
+	ret = waits ? -EAGAIN : try_job(m, op);
 	if (!is_pending(ret))
 		return ret;
 

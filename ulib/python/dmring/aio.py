@@ -284,7 +284,8 @@ class Ring(Member):
 
         reply=True returns the reply as a Message, which has the server's headers."""
         one_way = one_way or pipelined
-        flags = request_flags(idempotent, one_way, each) if idempotent or one_way or each else 0
+        flags = (request_flags(idempotent, one_way, each, pipelined)
+                 if idempotent or one_way or each else 0)
         if inherit_deadline:
             timeout = inherited_timeout(service, timeout)
 

@@ -72,8 +72,10 @@ def message_of(call: Any) -> Message:
     return Message(REPLY, reply_of(call), _headers=ffi.string(call.headers))
 
 
-def request_flags(idempotent: bool, one_way: bool, each: bool) -> int:
+def request_flags(idempotent: bool, one_way: bool, each: bool, pipelined: bool) -> int:
     """Convert the options of call() to DMRING_REQUEST_*"""
+    if each and pipelined:
+        raise ValueError("cannot pipeline a request to each server")
     if each and not one_way:
         raise ValueError("each=True needs one_way=True, because a call has only one reply")
     return (IDEMPOTENT if idempotent else 0) | (ONE_WAY if one_way else 0) | (EACH if each else 0)

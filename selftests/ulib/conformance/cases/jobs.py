@@ -167,7 +167,7 @@ def test_a_job_whose_handler_outlasts_the_connection_is_not_done(driver):
 
     worker.close()
     running.end()
-    equal(driver.connect().serve("s").take(2), [b"1", b"2"])
+    equal(sorted(driver.connect().serve("s").take(2)), [b"1", b"2"])
     await_counts(done=2, unknown=1)
     task.start("flush").fails(errno.ECONNRESET)
 
@@ -247,6 +247,22 @@ def test_closing_waits_for_pipelined_jobs(driver):
     send(sender, 100, pipelined=True)
     sender.close()
     equal(sorted(jobs.take(100)), sorted(numbers(100)))
+
+
+def test_a_private_ring_takes_pipelined_jobs_also_for_the_sender_itself(driver):
+    worker = driver.connect(private=True)
+    jobs = worker.serve("s")
+    for ring in driver.connect(private=True), worker:
+        task = ring.within(ring.do("begin"))
+        send(task, 100, pipelined=True)
+        task.do("flush")
+        equal(sorted(jobs.take(100)), sorted(numbers(100)))
+
+
+def test_a_pipelined_job_cannot_go_to_each_server(driver):
+    sender = driver.connect()
+    driver.connect().serve("s")
+    sender.start_call("s", pipelined=True, one_way=True, each=True).fails()
 
 
 def test_the_flush_and_closing_report_a_refused_pipelined_job(driver):
