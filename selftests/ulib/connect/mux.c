@@ -695,10 +695,11 @@ TEST_F(mux, a_drain_returns_a_job_that_waits_for_a_place)
 	struct dmring *other = connection(SERVES("mail"));
 
 	dmring_mux_drain(self->mux, WAIT_MS);
+	expect_next(other, DMRING_REC_REQUEST, "2");
+
 	reply(self->mux, first);
 	expect_end(self->mux, 0, "");
 	EXPECT_EQ(NULL, find(DMRING_MUX_REQUEST, 0));
-	expect_next(other, DMRING_REC_REQUEST, "2");
 }
 
 TEST_F(mux, a_job_that_waits_for_long_goes_to_another_server)

@@ -21,7 +21,8 @@ def connect(module=dmring, **options):
 
 def has_counts(*counts):
     """done, failed, unknown and waiting"""
-    stats = json.loads(ringctl("-j -s service show news"))[0]["stats"]
+    rows = json.loads(ringctl("-j -s service show news"))
+    stats = next(row["stats"] for row in rows if row["service"] == "s")
     return counts == tuple(stats[f"jobs_{key}"] for key in ("done", "failed", "unknown", "waiting"))
 
 
