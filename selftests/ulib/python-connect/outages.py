@@ -182,6 +182,7 @@ def test_a_flush_reports_the_jobs_that_were_lost_in_the_queue():
         for _ in range(5):
             served.call("s", "served", one_way=True)
         equal([server.next(TIMEOUT).data for _ in range(5)], [b"served"] * 5)
+        equal(server.next(0), None)     # this ends the last job
         for _ in range(5):
             queued.call("stuck", "queued", one_way=True)
         queued.flush()

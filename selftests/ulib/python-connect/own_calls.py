@@ -85,6 +85,7 @@ async def test_tasks_of_two_full_replicas_call_their_services():
 
 
 def test_the_last_jobs_of_threads_call_a_drained_service():
+    """Only a request that the ring does not track can outlast the stream."""
     def outer(data):
         if data == JOBS[-1]:
             equal(list(ring), [])   # the stream has ended
@@ -98,7 +99,7 @@ def test_the_last_jobs_of_threads_call_a_drained_service():
             ring.serve("inner", bytes)
             ring.serve("note", done.append)
             for job in JOBS:
-                client.call("outer", job, one_way=True)
+                client.call("outer", job, one_way=True, each=not process)
 
             drain = in_thread(ring.drain)
             until(lambda: ring._connection.drain_by, "the drain")
@@ -125,7 +126,7 @@ async def test_the_last_jobs_of_tasks_call_a_drained_service():
                 ring.serve(name, handler)
             with connect(process=process) as client:
                 for job in JOBS:
-                    client.call("outer", job, one_way=True)
+                    client.call("outer", job, one_way=True, each=not process)
             is_draining.set()
         equal(sorted(done), JOBS)
 
@@ -178,8 +179,11 @@ def test_threads_recurse_beyond_the_limit():
 
 
 def test_a_job_does_not_take_the_place_of_a_waiting_handler():
-    def outer(_):
-        client.call("job", one_way=True)
+    def outer(data):
+        if data == b"job":
+            return steps.put("job")
+
+        client.call("outer", "job", one_way=True)
         time.sleep(10 * WORK)
         ring.call("inner")
         steps.put("outer")
@@ -188,7 +192,6 @@ def test_a_job_does_not_take_the_place_of_a_waiting_handler():
     with connect(max_requests=1) as ring, connect() as client:
         ring.serve("outer", outer)
         ring.serve("inner", lambda _: time.sleep(WORK))
-        ring.serve("job", lambda _: steps.put("job"))
         client.call("outer")
         equal([steps.get(timeout=TIMEOUT) for _ in range(2)], ["outer", "job"])
 
