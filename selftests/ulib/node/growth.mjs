@@ -41,7 +41,7 @@ const WORKLOADS = {
 				const name = `name-${count++}`;
 
 				await (await ring.serve(name, () => name)).withdraw();
-				await assert.rejects(ring.serve(name.padEnd(40, '-'), () => name));
+				await assert.rejects(ring.serve(name.padEnd(128, '-'), () => name));
 				(await ring.subscribe(name, () => name)).unsubscribe();
 			}
 		};
