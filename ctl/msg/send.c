@@ -14,7 +14,7 @@
 #include "common/util/signals.h"
 #include "msg.h"
 
-#define DOORBELL	64	/* generated messages per dmring_submit() */
+#define DOORBELL	64	/* messages per dmring_submit(), or per look for events */
 #define NOT_GIVEN	UINT64_MAX
 
 /* A failure of the last request may need a trip around the ring and the detection of a dead host */
@@ -141,24 +141,49 @@ static int read_events(struct sender *s)
 	return ret == -EAGAIN ? 0 : ret;
 }
 
+static int try_request(const struct sender *s, const void *data, size_t len, __u64 number)
+{
+	unsigned int flags = DMRING_REQUEST_ONE_WAY;
+
+	if (s->each)
+		return dmring_call_start_with(s->r, s->service, data, len, number,
+					      flags | DMRING_REQUEST_EACH, -1, s->headers);
+	return dmring_call_queue_with(s->r, s->service, data, len, number, flags, -1, s->headers);
+}
+
 static int request(struct sender *s, const void *data, size_t len, __u64 number)
 {
-	unsigned int flags = DMRING_REQUEST_ONE_WAY | (s->each ? DMRING_REQUEST_EACH : 0);
 	int ret, err = 0;
 
 	do {
-		ret = dmring_call_start_with(s->r, s->service, data, len, number, flags, -1,
-					     s->headers);
+		ret = try_request(s, data, len, number);
 		/* The next library call would overwrite dmring_why(). */
 		if (ret && ret != -EAGAIN)
 			return ret;
 		if (ret)
 			err = client_wait_space(s->r, sizeof(struct dmring_in_request) + len +
 						      header_space(s->headers));
-		if (!err)
+		if (!err && (ret || !(number % DOORBELL)))
 			err = read_events(s);
 	} while (ret == -EAGAIN && !err);
 	return err ? err : ret;
+}
+
+/* Waits until the ring has taken all requests. The events name those that it has refused. */
+static int await_acceptance(struct sender *s)
+{
+	int ret;
+
+	while ((ret = dmring_flush(s->r, CLIENT_SLICE_MS)) == -ETIMEDOUT || ret == -EINTR) {
+		if (stop_requested())
+			return -EINTR;
+		stall_notice_check(true);
+
+		ret = read_events(s);
+		if (ret)
+			return ret;
+	}
+	return ret == -ECONNRESET ? 0 : ret;
 }
 
 /* Waits until no failure has arrived for GRACE_NS. Success is not acknowledged. */
@@ -211,8 +236,6 @@ static int drain(struct sender *s)
 			break;
 		if (ret == -ETIMEDOUT)
 			stall_notice_check(true);
-		if (s->service && ret == -ETIMEDOUT)
-			ret = read_events(s);
 	}
 	return ret;
 }
@@ -319,31 +342,54 @@ static int send_count(struct sender *s)
 }
 
 /* Flushes the accepted messages, even if a later one could not be sent. */
-static int finish(struct sender *s, int status)
+static int finish_messages(struct sender *s, int status)
 {
 	int ret = drain(s);
 
-	if (!ret && s->service)
-		ret = await_failures(s);
 	if (!status && ret)
 		status = send_failed(s, ret);
 	if (!status && dmring_rejected(s->r))
 		status = log_err("the ring rejected %llu messages", (__u64)dmring_rejected(s->r));
 	if (!status)
 		status = confirm(s);
-	return !status && (s->undelivered || s->has_lost) ? STATUS_FAILED : status;
+	return !status && s->has_lost ? STATUS_FAILED : status;
+}
+
+static int finish_requests(struct sender *s, int status)
+{
+	int ret = await_acceptance(s) ?: await_failures(s);
+
+	if (status)
+		return status;
+	if (ret)
+		return send_failed(s, ret);
+	if (s->undelivered)
+		return STATUS_FAILED;
+	if (dmring_rejected(s->r))
+		return log_err("the ring rejected %llu requests", (__u64)dmring_rejected(s->r));
+
+	/* A failure may have come after the last look for events. */
+	return dmring_one_way_check(s->r, 0) ? client_rejected("sending", -ECONNRESET) : STATUS_OK;
+}
+
+/* Only a connection can pipeline jobs. */
+static int join(struct sender *s, const char *name)
+{
+	if (s->service)
+		return client_connect(&s->r, name,
+				      DMRING_SEND_ONLY | DMRING_EVENTS | DMRING_NO_RECONNECT, 0, -1);
+	return client_attach(&s->r, name, DMRING_SEND_ONLY | (s->topic ? DMRING_BATCH : 0));
 }
 
 static int send_ring(struct sender *s, const char *name)
 {
-	__u32 flags = s->service ? DMRING_CALLS | DMRING_EVENTS : s->topic ? DMRING_BATCH : 0;
 	int status;
 
 	stop_catch();
-	if (client_attach(&s->r, name, DMRING_SEND_ONLY | flags))
+	if (join(s, name))
 		return STATUS_FAILED;
 	status = s->count == NOT_GIVEN ? send_stdin(s) : send_count(s);
-	status = finish(s, status);
+	status = s->service ? finish_requests(s, status) : finish_messages(s, status);
 	dmring_detach(s->r);
 	return status;
 }

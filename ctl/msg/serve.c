@@ -91,6 +91,7 @@ static int export_headers(const char *headers)
 
 static int start_job(struct server *s, const struct dmring_msg *m)
 {
+	__u64 cap = m->ref ?: dmring_keep_job(s->r);
 	struct job *job, **link = &s->jobs;
 
 	if (export_headers(dmring_headers(s->r, m)))
@@ -101,7 +102,8 @@ static int start_job(struct server *s, const struct dmring_msg *m)
 		return -ENOMEM;
 
 	job->number = ++s->started;
-	job->cap = m->ref;
+	job->cap = cap;
+	job->is_one_way = !m->ref;
 	job->deadline = stop_deadline(m->left_ms < 0 ? -1 : m->left_ms * NS_PER_MS);
 	job->timeout_error = ETIMEDOUT;
 	if (s->is_draining)
@@ -136,20 +138,33 @@ static int read_requests(struct server *s)
 	return ret == -EAGAIN || ret == -ESHUTDOWN ? 0 : ret;
 }
 
-/* The sender of a one-way request learns nothing, so this may be the only trace of the job. */
+/* The sender of a one-way request learns nothing, and its host only counts the failure. */
 static void report_failure(struct server *s, const struct job *job, const char *why)
 {
 	s->failed++;
 	log_err("job %llu of service \"%s\" failed: %s (%s of %zu bytes for \"%s\")", job->number,
-		s->service, why, job->cap ? "call" : "one-way request", job->len, s->argv[0]);
+		s->service, why, job->is_one_way ? "one-way request" : "call", job->len,
+		s->argv[0]);
 }
 
 /* ---- replies ---- */
 
+static int end_one_way(struct server *s, const struct job *job)
+{
+	if (!job->cap || !job_done(job))
+		return 0;
+	if (job->error)
+		return dmring_refuse(s->r, job->cap, job->error);
+	return dmring_reply(s->r, job->cap, NULL, 0);
+}
+
 static int send_reply(struct server *s, const struct job *job)
 {
+	if (job->is_one_way)
+		return end_one_way(s, job);
+
 	/* The ring reports a passed deadline itself, and adds that the outcome is unknown. */
-	if (!job->cap || job->killed == ETIMEDOUT)
+	if (job->killed == ETIMEDOUT)
 		return 0;
 	if (!job_done(job))
 		return dmring_reply_part(s->r, job->cap, job->reply, job->got);
@@ -180,12 +195,14 @@ static int send_output(struct server *s, struct job *job)
 }
 
 /* Kills the job after its deadline. Returns 1 if the job is finished. */
-static int expire(struct job *job)
+static int expire(const struct server *s, struct job *job)
 {
 	if (stop_ms_left(job->deadline))
 		return 0;
 	job_kill(job, job->timeout_error);
-	return job->exited;
+
+	/* Only its answer or this server's exit ends a one-way request that has started. */
+	return job->exited && (!job->is_one_way || s->is_draining);
 }
 
 /* Returns 1 if the job is finished, 0 or a negative errno. */
@@ -199,7 +216,7 @@ static int step(struct server *s, struct job *job, const struct pollfd *at)
 		job_read(job);
 
 	ret = send_output(s, job);
-	if (ret < 0 || (!ret && !expire(job)))
+	if (ret < 0 || (!ret && !expire(s, job)))
 		return ret;
 
 	if (job->error)
@@ -247,7 +264,7 @@ static int job_timeout_ms(const struct server *s, const struct job *job, int ms)
 
 	if (is_due(job) && !s->blocked)
 		return 0;
-	return job->killed || left > ms ? ms : left;
+	return job->killed || (job->exited && !left) || left > ms ? ms : left;
 }
 
 static void wait_all(struct server *s)

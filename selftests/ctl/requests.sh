@@ -159,6 +159,113 @@ t_failed_jobs() {
 	stop_failed 'job 1 .*killed because it timed out'
 }
 
+# jobs_are DONE FAILED UNKNOWN WAITING
+jobs_are() {
+	eventually 60 output_has "jobs_done $1 jobs_failed $2 jobs_unknown $3 jobs_waiting $4\$" \
+		ringctl -s service show r
+}
+
+about[job_ends]='serve ends a job when its command has ended, and in the same way'
+t_job_ends() {
+	local command='read -r n; echo $$ >"$0.$n"; seq 20000; [ "$n" != long ] || exec sleep 1000; exit "$n"'
+	new_ring
+	parallel=1 serve jobs sh -c "$command" "$tmp/pid"
+	answers 0 '0\n3\nlong\n0\n' '' send r service jobs
+	eventually 60 [ -s "$tmp/pid.long" ]
+	jobs_are 1 1 0 2
+	kill -KILL "$(<"$tmp/pid.long")"
+	jobs_are 2 2 0 0
+
+	rm "$tmp/pid.long"
+	answers 0 'long\n0\n' '' send r service jobs
+	eventually 60 [ -s "$tmp/pid.long" ]
+	kill_member KILL server
+	jobs_are 2 2 1 1
+	kill -KILL "$(<"$tmp/pid.long")"
+}
+
+about[recv_jobs]='recv takes only the jobs that it prints'
+t_recv_jobs() {
+	local turn
+	new_ring
+	serve_gated
+	run 0 send r service gate < <(seq 100)
+	jobs_are 0 0 0 100
+
+	for turn in {1..10}; do
+		stdout=$tmp/turn$turn run 0 recv r service gate count 1 timeout 60
+	done
+	jobs_are 10 0 0 90
+	into_closed_pipe recv r service gate
+	jobs_are 10 0 0 90
+	stdout=/dev/full run 1 recv r service gate
+	jobs_are 10 1 0 89
+
+	run 0 recv r service gate count 87 timeout 60
+	equal 'the printed jobs' "$(seq 3 12; seq 14 100)" "$(cat "$tmp"/turn{1..10} "$tmp/last.out")"
+	: >"$tmp/gate.open"
+	jobs_are 99 1 0 0
+	stops server
+}
+
+# into_closed_pipe ARGUMENT…: the reader of ringctl's output has exited before its start
+into_closed_pipe() {
+	local pipe
+	exec {pipe}> >(:)
+	wait $!
+	timeout $((60 * slower)) ringctl "$@" >&$pipe || bad "ringctl $*: status $?"
+	exec {pipe}>&-
+}
+
+about[recv_blocked]='a job is not done while recv cannot write its line, and fails if the reader exits'
+t_recv_blocked() {
+	local reader
+	new_ring
+	mkfifo "$tmp/pipe"
+	stdout=$tmp/pipe start worker recv r service work
+	exec {reader}<"$tmp/pipe"
+	expect_servers r work 1
+
+	# The pipe has space for one line, and for a part of the second.
+	run 0 send r service work count 5 size 40000
+	succeeds read -r -N 40002 -t $((60 * slower)) -u $reader _
+	jobs_are 2 0 0 3
+	eventually 60 pipe_has_more_than 40001 <&$reader
+	exec {reader}<&-
+	exits 1 worker
+	jobs_are 2 1 0 2
+}
+
+pipe_has_more_than() {
+	python3 -IS -c 'import fcntl, sys, termios
+sys.exit(int.from_bytes(fcntl.ioctl(0, termios.FIONREAD, bytes(4)), sys.byteorder) <= int(sys.argv[1]))' "$1"
+}
+
+about[send_limit]='send waits at the limit of the queue, and fails if a job is lost meanwhile'
+t_send_limit() {
+	new_ring
+	serve_gated
+	start sender send r service gate count 200 size 60000
+	expect_output sender 'ring "r" is .*full'
+	run 0 recv r service gate count 198 timeout 60
+	exits 0 sender
+	equal 'the jobs' "$(seq 2 199)" "$(cut -d ' ' -f 1 "$tmp/last.out")"
+
+	mkfifo "$tmp/lines"
+	stdin=$tmp/lines start sender send r service gate
+	{
+		: >"$tmp/gate.open"
+		jobs_are 200 0 0 0
+		rm "$tmp"/gate{,.open}
+		echo lost
+		eventually 60 [ -s "$tmp/gate" ]
+		kill_member KILL server
+		expect_output sender 'line 1: .*"gate".*may have been executed'
+	} >"$tmp/lines"
+	exits 1 sender
+	: >"$tmp/gate.open"
+}
+
 about[parallel]='serve runs as many commands at a time as "parallel" says'
 t_parallel() {
 	# Each command blocks until the test has inspected the state, then runs a little longer.
