@@ -340,11 +340,11 @@ t_drain() {
 	ended call{1,2} server
 	equal 'the replies' 'done done' "$(cat "$tmp"/call{1,2}.out | xargs)"
 
-	# One-way requests have no deadline. The running command and the waiting ones finish.
+	# The last server keeps its offer while it works on the waiting jobs.
 	serve_gated
 	run 0 send r service gate count 3 size 1
 	eventually 60 [ -s "$tmp/gate" ]
-	start_drain
+	kill_member TERM server
 	equal 'commands at the start of the drain' + "$(<"$tmp/gate")"
 	: >"$tmp/gate.open"
 	ended server
