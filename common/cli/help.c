@@ -185,5 +185,5 @@ void help_overview(const struct object *objects)
 	print_summaries(objects);
 	flags_help();
 
-	puts("\n\"ringctl help OBJECT [VERB]\" gives options and examples. See also ringctl(8).");
+	puts("\"ringctl help OBJECT [VERB]\" gives options and examples. See also ringctl(8).");
 }
