@@ -465,6 +465,25 @@ TEST_F(netlink, views)
 	RUN(VIEW_PREPARE, VIEW, wrong, of_machine);
 }
 
+#define SERVICE_NAME(name)	STR(DMRING_A_SERVICE_NAME, name)
+
+TEST_F(netlink, service_purge)
+{
+	const struct attr ring[] = {
+		{ DMRING_A_SERVICE_RING, strlen(machine) + 1, 0, machine }, END
+	};
+	static const struct nl_case cases[] = {
+		{ "no service", -EINVAL, "service name is missing", { } },
+		{ "empty service", -EINVAL, "service name", { SERVICE_NAME("") } },
+		{ "a tab", -EINVAL, "service name", { SERVICE_NAME("a\tb") } },
+		{ "long service", -EINVAL, NULL, { SERVICE_NAME(LONG) } },
+		{ "unknown", -EINVAL, NULL, { SERVICE_NAME("s"), U32(DMRING_A_SERVICE_NODE, 1) } },
+		{ }
+	};
+
+	RUN(SERVICE_PURGE, SERVICE, ring, cases);
+}
+
 #define G(a)	DMRING_A_QUEUE_GROUP_##a
 #define BILLING	U8(G(SOURCE), DMRING_RESERVED_BY_HAND), STR(G(SERVICE), "billing")
 

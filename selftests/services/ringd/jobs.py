@@ -163,10 +163,10 @@ def test_the_workers_of_a_drained_host_finish_and_may_publish() -> None:
 
 def test_drains_under_load_lose_no_job() -> None:
     with cluster() as (one, two, three):
-        for host in two, three:
-            host.start("serve v service mail true", "workers")
+        two.start("serve v service mail true", "workers")
+        three.start("serve v service mail sleep 0.5", "workers")
         one.await_servers("mail", 2)
-        loop = f"until [ -e {WORK}/end ]; do seq 20; sleep 0.02; done | ringctl send v service mail"
+        loop = f"until [ -e {WORK}/end ]; do seq 3; sleep 0.05; done | ringctl send v service mail"
         sender = one.spawn(f"sh -c '{loop}'", "sender")
 
         for _ in range(int(os.environ.get("DRAINS", 2))):
@@ -180,6 +180,7 @@ def test_drains_under_load_lose_no_job() -> None:
         equal(sender.wait(TIMEOUT), 0)
         until(lambda: not one.stats("mail")["jobs_waiting"], "the jobs")
         equal(one.outcomes("mail"), {"jobs_done": one.stats("mail")["one_way"]})
+        ktap.note(str(one.outcomes("mail")))
 
 
 def test_a_host_that_the_majority_needs_takes_jobs_and_leaves_after_them() -> None:
