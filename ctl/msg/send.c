@@ -375,9 +375,10 @@ static int finish_requests(struct sender *s, int status)
 /* Only a connection can pipeline jobs. */
 static int join(struct sender *s, const char *name)
 {
+	const __u32 for_requests = DMRING_SEND_ONLY | DMRING_EVENTS | DMRING_NO_RECONNECT;
+
 	if (s->service)
-		return client_connect(&s->r, name,
-				      DMRING_SEND_ONLY | DMRING_EVENTS | DMRING_NO_RECONNECT, 0, -1);
+		return client_connect(&s->r, name, for_requests, 0, -1);
 	return client_attach(&s->r, name, DMRING_SEND_ONLY | (s->topic ? DMRING_BATCH : 0));
 }
 
