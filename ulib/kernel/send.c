@@ -339,10 +339,13 @@ static __attribute((noinline)) int request_by_ioctl(struct dmring_member *k,
 	return send_large(k, DMRING_REC_REQUEST, DMRING_IOC_REQUEST, &arg, len);
 }
 
-/* Is @q a job that counts as accepted once it is in the input space? */
-static bool is_unconfirmed_job(const struct dmring_in_request *q)
+/*
+ * Is @q a job that waits for room? A drained host may end at any time. It would lose a job in the
+ * input space, and one whose receipt is due would have an unknown outcome.
+ */
+static bool is_waiting_job(const struct dmring_in_request *q)
 {
-	const __u32 others = DMRING_REQUEST_EACH | DMRING_REQUEST_RECEIPT | DMRING_REQUEST_REPORT;
+	const __u32 others = DMRING_REQUEST_EACH | DMRING_REQUEST_REPORT;
 
 	if ((q->flags & (DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE)) == DMRING_REQUEST_RETURN)
 		return false;
@@ -353,7 +356,7 @@ int dmring_member_request(struct dmring *r, const struct dmring_in_request *q, c
 			  size_t len)
 {
 	struct dmring_member *k = dmring_member(r);
-	int ret = is_drained(k) && is_unconfirmed_job(q) ? await_rejoin(k) : 0;
+	int ret = is_drained(k) && is_waiting_job(q) ? await_rejoin(k) : 0;
 
 	if (ret)
 		return ret;
