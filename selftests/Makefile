@@ -19,7 +19,7 @@ J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/fuzz/kernel net/fixtures net/workload \
 	$(if $(QUICK),,ulib/go ulib/election) \
 	harness/wire $(addprefix services/,common table ringapp functions $(if $(QUICK),,ringd)) \
-	$(if $(QUICK),,ulib/conformance ulib/cache-workers system/chaos system/compat system/linearizable) ../examples ../ulib/python
+	$(if $(QUICK),,ulib/conformance ulib/cache-workers system/chaos system/compat system/jobs system/linearizable) ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
