@@ -419,12 +419,13 @@ extern "C" void cxx_call_headers()
 	CHECK(client.next().headers().get("a") == "2");
 }
 
+/* A job for one server would wait for the next one. */
 static dmr::ring ring_with_lost_job()
 {
 	dmr::ring r("close", opts(0)), server("close", opts(0));
 
 	server.offer("s");
-	CHECK(r.call_start("s", "job", 1, DMRING_REQUEST_ONE_WAY));
+	CHECK(r.call_start("s", "job", 1, DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH));
 	return r;
 }
 
