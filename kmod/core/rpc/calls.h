@@ -38,7 +38,7 @@
 #define DMRING_NO_QUEUES	0x0800000000000000ULL	/* it has DMRING_REQUEST_QUEUE */
 
 /* In the flags of a call: this host has accepted it as a job, and keeps a copy until its end. */
-#define DMRING_CALL_JOB		(1U << 12)
+#define DMRING_CALL_JOB		0x1000U
 
 enum dmring_call_state {
 	DMRING_CALL_FREE,
