@@ -10,6 +10,7 @@ Run = dict[str, Any]    # one line that dmring-bench has printed
 NATIVE_UNITS = {
     "time": "µs for each message",
     "hit": "µs of CPU time for each hit",
+    "work": "µs of CPU time for each",
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
     "reads": "mean / 99th percentile, in µs",
@@ -134,6 +135,11 @@ TABLES = {
     "cache": Table("hit", {f"{kind} key": kind for kind in ("str", "int", "tuple")},
                    {name: name for name in ("get", "aget", "cachetools")}, 100, CACHE_HITS),
     **{name: Table("all", LANGUAGE_CASES, columns, 800) for name, columns in LANGUAGES.items()},
+    "jobs": Table("work", on("managed3", {
+        "pipelined job": "jobs/64", "queue group": "group/64", "64 concurrent calls": "rt:64/64",
+    }), {"C": "connect-job,connect-call", "nats.c": "nats,nats-call,nats-asap",
+         "Python": "asyncio", "nats-py": "asyncio-nats", "Go": "go", "nats.go": "go-nats",
+         "Node.js": "node", "nats.js": "node-nats"}, 400, runs=3),
     "idle": Table("percent", {
         "2 rings": "managed3/cpu/2", "2 rings with TLS": "encrypted3/cpu/2",
         "50 rings": "managed3/cpu/50", "200 blocking subscribers": "subscribers/blocking",
@@ -195,6 +201,8 @@ def cost(run: Run, unit: str) -> float:
     if "single" in run["case"]:
         # TCP acknowledges every second message, so a median would show only one kind.
         return float(mean(run["delays"]))
+    if unit == "work":
+        return float(run["cpu_ns"] / run["messages"])
     # Some alternatives wait for timers, and the clock counts that idle time too.
     waits = unit == "instructions" and run["cpu_ns"] < 0.8 * run["ns"]
     return float(run["cpu_ns" if waits else "ns"] / run["messages"])

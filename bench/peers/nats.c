@@ -47,10 +47,14 @@ static natsStatus dial(const struct bench_case *c)
 	return status;
 }
 
-static int subscribe(const char *subject)
+/* @group may be NULL. */
+static int subscribe(const char *subject, const char *group)
 {
-	return result(natsConnection_SubscribeSync(&sub, connection, subject) ?:
-		      natsSubscription_SetPendingLimits(sub, -1, -1) ?:
+	natsStatus status = group ?
+		natsConnection_QueueSubscribeSync(&sub, connection, subject, group) :
+		natsConnection_SubscribeSync(&sub, connection, subject);
+
+	return result(status ?: natsSubscription_SetPendingLimits(sub, -1, -1) ?:
 		      natsConnection_Flush(connection), "subscribe");
 }
 
@@ -60,7 +64,8 @@ static int client_open(struct bench_end *e)
 
 	if (err || !peer_receives(e))
 		return err;
-	return subscribe(e->c->topics ? BENCH_PREFIX ">" : peer_topic_in(e));
+	return subscribe(e->c->topics ? BENCH_PREFIX ">" : peer_topic_in(e),
+			 e->c->shape == BENCH_GROUP ? "g" : NULL);
 }
 
 static void client_close(struct bench_end *e)
@@ -90,7 +95,7 @@ static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 
 const struct bench_transport bench_nats = {
 	.name = "nats",
-	.shapes = BENCH_MESSAGES,
+	.shapes = BENCH_MESSAGES | _BITUL(BENCH_GROUP),
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_TOPICS | BENCH_CROWDS,
 	.servers = "nats-server",
 	.open = client_open,
@@ -103,7 +108,8 @@ static int call_open(struct bench_end *e)
 {
 	if (e->who != BENCH_SENDER)
 		return client_open(e);
-	return result(dial(e->c) ?: natsInbox_Create(&inbox), "connect") ?: subscribe(inbox);
+	return result(dial(e->c) ?: natsInbox_Create(&inbox), "connect") ?:
+	       subscribe(inbox, NULL);
 }
 
 static int call_send(struct bench_end *e, const void *data, size_t len)

@@ -30,6 +30,7 @@
 #define BENCH_SECOND		1000000000LL	/* ns */
 #define BENCH_KEY_LEN		16
 #define BENCH_DMRING_SERVERS	"@(dmring-host|dmring/*|ringd)"
+#define BENCH_GROUP_TOPIC	"work"	/* bench/guest binds it to the service "bench" */
 #define BENCH_PORT		7300	/* of end 0 */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
@@ -40,11 +41,14 @@ enum bench_shape {
 	BENCH_SINGLE,		/* one message at a time to all other hosts, with long pauses */
 	BENCH_PACED,		/* to all receivers at a fixed rate, however fast they are */
 	BENCH_COMMITS,		/* no receivers; a send returns when a store has it on disk */
+	BENCH_JOBS,		/* a stream of pipelined jobs to one worker */
+	BENCH_GROUP,		/* a stream to a topic whose queue group has one worker */
 };
 
 #define BENCH_ONE_WAY	(_BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE) | _BITUL(BENCH_PACED))
 #define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | BENCH_ONE_WAY)
 #define BENCH_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
+#define BENCH_WORK	(_BITUL(BENCH_JOBS) | _BITUL(BENCH_GROUP))
 
 struct bench_transport;
 
@@ -168,9 +172,9 @@ struct bench_transport {
 #define BENCH_PEER	__attribute((weak))
 
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
-	bench_connect, bench_connect_call, bench_epoll, bench_epoll_call,
+	bench_connect, bench_connect_call, bench_connect_job, bench_epoll, bench_epoll_call,
 	bench_dmring_python, bench_pyzmq, bench_table,
-	bench_go, bench_go_nats, bench_node, bench_node_nats,
+	bench_go, bench_go_nats, bench_node, bench_node_nats, bench_asyncio, bench_asyncio_nats,
 	bench_dmring_call, bench_dmring_attach, bench_seqpacket, bench_tcp;
 extern const struct bench_transport BENCH_PEER bench_cyclone, bench_iceoryx, bench_nats,
 	bench_nats_asap, bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq,
@@ -193,7 +197,7 @@ int bench_tcp_connect(const struct bench_case *c, int nr, int port);
  *	receiver 2      receiver 1      receiver 0
  *
  * So 1:2 is a broadcast to the other hosts, and 2:1 comes from the other hosts. A round trip
- * goes from host 1 to host 2, in a ring of any size.
+ * or a job goes from host 1 to host 2, in a ring of any size.
  */
 
 /* The addresses of real hosts, or NULL for the network namespaces that bench/guest creates */
@@ -207,6 +211,11 @@ static inline int bench_ends(const struct bench_case *c)
 static inline bool bench_has_replies(const struct bench_case *c)
 {
 	return _BITUL(c->shape) & BENCH_CALLS;
+}
+
+static inline bool bench_has_worker(const struct bench_case *c)
+{
+	return _BITUL(c->shape) & BENCH_WORK;
 }
 
 static inline bool bench_is_remote(const struct bench_case *c)

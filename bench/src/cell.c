@@ -51,8 +51,20 @@ static bool parse_round_trip(struct bench_case *c, const char **at)
 	return c->batch && skip(at, "/");
 }
 
+static bool parse_work(struct bench_case *c, enum bench_shape shape)
+{
+	c->shape = shape;
+	c->senders = 1;
+	c->receivers = 1;
+	return c->hosts > 1;
+}
+
 static bool parse_shape(struct bench_case *c, const char **at)
 {
+	if (skip(at, "jobs/"))
+		return parse_work(c, BENCH_JOBS);
+	if (skip(at, "group/"))
+		return parse_work(c, BENCH_GROUP);
 	if (skip(at, "rt"))
 		return parse_round_trip(c, at);
 	if (skip(at, "single/")) {

@@ -4,6 +4,7 @@
  *
  *   connect        dmring_publish_wait() or dmring_send_wait(), and a blocking dmring_next()
  *   connect-call   dmring_call(), or dmring_call_queue() for many requests in flight
+ *   connect-job    dmring_call_queue() for pipelined jobs, or dmring_publish_wait() to a group
  *   epoll, epoll-call
  *                  The same in an event loop, which reads until nothing is left.
  */
@@ -19,6 +20,7 @@
 
 #define SERVICE		"bench"
 #define RETRY_US	1000
+#define JOB_HEADS	128	/* maximum header bytes of a request */
 
 /* A process has only one end. */
 static struct dmring *ring;
@@ -215,3 +217,42 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 
 const struct bench_transport bench_connect_call = CALLS("connect-call");
 const struct bench_transport bench_epoll_call = CALLS("epoll-call");
+
+/*
+ * Jobs
+ */
+
+static int queue_job(const void *data, size_t len)
+{
+	int err;
+
+	do {
+		err = dmring_call_queue(ring, SERVICE, data, len, 0, DMRING_REQUEST_ONE_WAY, -1);
+		if (err != -EAGAIN)
+			break;
+		err = dmring_wait(ring, DMRING_WAIT_WRITE, JOB_HEADS + len, -1);
+	} while (!err);
+	return result(err, "job");
+}
+
+static int job_send(struct bench_end *e, const void *data, size_t len)
+{
+	static const char topic[] = BENCH_GROUP_TOPIC;
+
+	if (e->c->shape == BENCH_JOBS)
+		return queue_job(data, len);
+	return result(dmring_publish_wait(ring, topic, sizeof(topic) - 1, data, len, -1), topic);
+}
+
+const struct bench_transport bench_connect_job = {
+	.name = "connect-job",
+	.shapes = BENCH_WORK,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_BUFFERS,
+	.servers = BENCH_DMRING_SERVERS,
+	.open = connection_open,
+	.connect = call_connect,
+	.close = connection_close,
+	.send = job_send,
+	.flush = message_confirm,
+	.recv = message_recv,
+};

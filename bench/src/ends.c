@@ -20,7 +20,9 @@ static int unshifted_host(const struct bench_case *c, int nr)
 {
 	if (nr >= c->receivers)
 		return 1 + (nr - c->receivers) % c->hosts;
-	return bench_has_replies(c) && c->hosts > 1 ? 2 : c->hosts - nr % c->hosts;
+	if (bench_has_replies(c) || bench_has_worker(c))
+		return c->hosts > 1 ? 2 : 1;
+	return c->hosts - nr % c->hosts;
 }
 
 int bench_host(const struct bench_case *c, int nr)

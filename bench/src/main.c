@@ -24,13 +24,14 @@
 	"  -e NR       be this end on a real host\n"
 
 static const struct bench_transport *const transports[] = {
-	&bench_connect, &bench_connect_call, &bench_epoll, &bench_epoll_call,
+	&bench_connect, &bench_connect_call, &bench_connect_job, &bench_epoll, &bench_epoll_call,
 	&bench_dmring, &bench_dmring_batch, &bench_dmring_call,
 	&bench_dmring_attach, &bench_dmring_python, &bench_table,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
 	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call, &bench_nats_asap,
 	&bench_cyclone, &bench_zenoh, &bench_pyzmq,
 	&bench_go, &bench_go_nats, &bench_node, &bench_node_nats,
+	&bench_asyncio, &bench_asyncio_nats,
 };
 
 static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;

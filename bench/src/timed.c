@@ -300,6 +300,7 @@ static int party_init(struct party *p, struct bench_end *e, struct run *r)
 		.samples = &r->timing.samples,
 		.size = c->size,
 		.echoes = !sends && bench_has_replies(c),
+		.is_unordered = bench_has_worker(c),
 	} };
 
 	if (bench_load_init(&p->load, sends ? e->nr - c->receivers : 0))

@@ -131,13 +131,36 @@ int bench_take(void *load, const void *data, size_t len)
 	return 0;
 }
 
+/* It is not linear, so a loss and a duplicate do not cancel out in a sum. */
+static __u64 hash(__u64 tag)
+{
+	tag *= 0x9e3779b97f4a7c15;
+	return tag ^ tag >> 32;
+}
+
+static int take_unordered(void *load, const void *data, size_t len)
+{
+	struct bench_load *l = load;
+	__u64 tag;
+
+	if (len != l->size)
+		return reject(l, "a message has the wrong size,", len);
+
+	tag = word_at(data);
+	l->surplus += hash(tag) - hash(l->due[0]++);
+	if (!--l->missing && l->surplus)
+		return reject(l, "messages were lost or repeated before number", tag);
+	return intact(l, data, tag) ? 0 : reject(l, "the contents are corrupt in message", tag);
+}
+
 int bench_receive(struct bench_load *l, __u64 count)
 {
+	bench_sink sink = l->is_unordered ? take_unordered : bench_take;
 	int err = 0;
 
 	l->missing = count;
 	while (!err && l->missing)
-		err = l->recv(l->end, l->missing, bench_take, l);
+		err = l->recv(l->end, l->missing, sink, l);
 	return err || !l->echoes ? err : flush(l);
 }
 

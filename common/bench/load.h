@@ -42,7 +42,7 @@ struct bench_samples {
 };
 
 /**
- * struct bench_load - a sender or receiver; set the members up to @echoes, and zero the rest
+ * struct bench_load - a sender or receiver; set the members up to @stop, and zero the rest
  * @end: the first argument of the next three
  * @send: sends one message, and waits for space
  * @flush: ends a batch; may be NULL
@@ -50,11 +50,13 @@ struct bench_samples {
  * @samples: gets the latencies of received messages
  * @size: of each message, at least BENCH_SIZE_MIN (bytes)
  * @echoes: sends each received message back
+ * @is_unordered: the messages of its only sender may arrive in any order within a round
  * @stop: a signal handler may set it, to make the loops send no more messages
  * @data: the message to send, or to compare with
  * @tag: of the next message to send
  * @due: the next tag from each sender
  * @missing: messages still to receive
+ * @surplus: with @is_unordered, the hashes of the received tags, minus those of the due ones
  * @stride: one in so many messages carries its send time
  * @untimed: messages until the next of those
  * @sampled: latencies noted since bench_load_begin()
@@ -68,11 +70,13 @@ struct bench_load {
 	struct bench_samples *samples;
 	size_t size;
 	bool echoes;
+	bool is_unordered;
 	atomic_bool stop;
 	__u8 *data;
 	__u64 tag;
 	__u64 due[BENCH_SENDERS_MAX];
 	__u64 missing;
+	__u64 surplus;
 	__u64 stride;
 	__u64 untimed;
 	unsigned int sampled;

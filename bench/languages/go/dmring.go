@@ -34,6 +34,19 @@ func (s dmringSystem) subscribe(topic string, handle func(data []byte)) error {
 	return err
 }
 
+func (s dmringSystem) queue(service string, data []byte) error {
+	_, err := s.conn.Call(context.Background(), service, data, dmring.Pipelined())
+	return err
+}
+
+func (s dmringSystem) work(handle func(data []byte)) error {
+	return s.conn.Serve(context.Background(), workService,
+		func(_ context.Context, job *dmring.Request) ([]byte, error) {
+			handle(job.Data)
+			return nil, nil
+		})
+}
+
 func (s dmringSystem) call(service string, data []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()

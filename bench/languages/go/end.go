@@ -33,6 +33,9 @@ const (
 type end struct {
 	number, receivers, size, inFlight, rate, warmUp int64
 
+	work  string // "jobs", "group" or "none"
+	tally tally
+
 	system system
 	seq    uint64       // of the next message; a receiver's handler owns it
 	delays []int64      // of this round; a receiver's handler owns them
@@ -58,7 +61,9 @@ func (e *end) open() {
 	}
 
 	e.rounds = make(chan []int64, 1)
-	if e.inFlight == 0 {
+	if e.hasWorker() {
+		must(e.system.work(e.doJob))
+	} else if e.inFlight == 0 {
 		zeros := make([]byte, e.size-atRest)
 		must(e.system.subscribe(topic, func(data []byte) { e.receive(data, zeros) }))
 	}
@@ -93,6 +98,8 @@ func (e *end) round(count, inFlight, rate int64) []int64 {
 	switch {
 	case e.isSender() && inFlight > 0:
 		return e.call(count, inFlight)
+	case e.isSender() && e.hasWorker():
+		e.sendJobs(count)
 	case e.isSender():
 		e.publish(count, rate)
 	case inFlight == 0:

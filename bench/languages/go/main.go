@@ -25,6 +25,10 @@ type system interface {
 	// flush ends a stream.
 	flush() error
 	subscribe(topic string, handle func(data []byte)) error
+	// queue sends a pipelined job.
+	queue(service string, data []byte) error
+	// work serves the jobs, and those of the queue group.
+	work(handle func(data []byte)) error
 	call(service string, data []byte) ([]byte, error)
 	// echo serves requests by returning them.
 	echo(service string) error
@@ -53,7 +57,7 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("go-end: ")
 	_, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &name, &address,
-		&e.number, &e.receivers, &e.size, &e.inFlight, &e.rate, &e.warmUp)
+		&e.number, &e.receivers, &e.size, &e.inFlight, &e.rate, &e.warmUp, &e.work)
 	if err != nil || systems[name] == nil {
 		log.Fatal("invalid arguments; run this program through bench/compare")
 	}

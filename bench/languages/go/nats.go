@@ -6,7 +6,11 @@
 
 package main
 
-import "github.com/nats-io/nats.go"
+import (
+	"errors"
+
+	"github.com/nats-io/nats.go"
+)
 
 type natsSystem struct{ conn *nats.Conn }
 
@@ -33,6 +37,19 @@ func (s natsSystem) subscribe(topic string, handle func(data []byte)) error {
 	}
 
 	// With the default limits, a subscriber that is behind drops messages.
+	return subscription.SetPendingLimits(-1, -1)
+}
+
+func (s natsSystem) queue(string, []byte) error {
+	return errors.ErrUnsupported
+}
+
+func (s natsSystem) work(handle func(data []byte)) error {
+	subscription, err := s.conn.QueueSubscribe(workTopic, workService,
+		func(m *nats.Msg) { handle(m.Data) })
+	if err != nil {
+		return err
+	}
 	return subscription.SetPendingLimits(-1, -1)
 }
 

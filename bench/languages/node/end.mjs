@@ -5,18 +5,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 /**
  * A connection to dmring or to NATS. `publish` returns a promise if its caller has to wait.
- * `flush` ends a stream. `echo` serves requests by returning them.
+ * `flush` ends a stream. `echo` serves requests by returning them. `queue` is `publish` for a
+ * pipelined job. `work` serves the jobs, and those of the queue group.
  *
  * @typedef {object} System
  * @property {(topic: string, data: Uint8Array) => Promise<unknown> | undefined} publish
  * @property {() => Promise<unknown> | undefined} flush
  * @property {(topic: string, handle: (data: Uint8Array) => void) => Promise<unknown>} subscribe
+ * @property {(service: string, data: Uint8Array) => Promise<unknown> | undefined} queue
+ * @property {(handle: (data: Uint8Array) => void) => Promise<unknown>} work
  * @property {(service: string, data: Uint8Array) => Promise<{data: Uint8Array}>} call
  * @property {(service: string) => Promise<unknown>} echo
  * @property {() => Promise<unknown>} close
  */
 
 export const CALL_TIMEOUT_MS = 10_000;
+export const WORK_SERVICE = "bench";
+export const WORK_TOPIC = "work"; // BENCH_GROUP_TOPIC
 const TOPIC = "bench.0";
 const MAX_DELAYS = 2048; // BENCH_DELAYS_MAX
 const WARM_UP_IN_FLIGHT = 64;
@@ -25,6 +30,7 @@ const PROBE_PAUSE_MS = 10;
 
 // The offsets in a message, whose other bytes are 0
 const AT_LAST = 0; // 1 in the last message of a round
+const AT_TOTAL = 0; // in a job instead: the jobs of all rounds, including this one
 const AT_TIMED = 1; // 1 if the message has its send time
 const AT_SEQ = 4; // the messages before this one in all rounds
 const AT_SENT = 8; // in ns
@@ -37,21 +43,30 @@ function stride(count) {
 }
 
 /** A Buffer or DataView for each message would add to the cost of both systems.
- * @param {Uint8Array} data */
-function seqOf(data) {
-	return data[AT_SEQ] | data[AT_SEQ + 1] << 8 | data[AT_SEQ + 2] << 16 | data[AT_SEQ + 3] << 24;
+ * @param {Uint8Array} data @param {number} at */
+function numberAt(data, at) {
+	return data[at] | data[at + 1] << 8 | data[at + 2] << 16 | data[at + 3] << 24;
+}
+
+/** Both clients catch the exceptions of a handler.
+ * @param {string} why */
+function fail(why) {
+	console.error(`node-end: ${why}`);
+	process.exit(1);
 }
 
 export class End {
 	#seq = 0;
+	#sum = 0; // of the numbers of the jobs, which run in any order
 	/** @type {bigint[]} */
 	#delays = [];
 	/** @type {(delays: bigint[]) => void} */
 	#endRound = () => {};
 	#arrival = this.#nextArrival();
 
-	/** @param {System} system @param {number[]} numbers the arguments after the address */
-	constructor(system, [number, receivers, size, inFlight, rate, warmUp]) {
+	/** @param {System} system @param {number[]} numbers the arguments after the address
+	 * @param {string | undefined} work "jobs", "group" or "none" */
+	constructor(system, [number, receivers, size, inFlight, rate, warmUp], work) {
 		this.system = system;
 		this.number = number;
 		this.receivers = receivers;
@@ -59,6 +74,7 @@ export class End {
 		this.inFlight = inFlight;
 		this.rate = rate;
 		this.warmUp = warmUp;
+		this.work = work;
 		this.isSender = number === receivers;
 	}
 
@@ -66,7 +82,9 @@ export class End {
 		if (this.isSender)
 			return;
 
-		if (!this.inFlight)
+		if (this.work !== "none")
+			await this.system.work(data => this.#doJob(data));
+		else if (!this.inFlight)
 			await this.system.subscribe(TOPIC, data => this.#receive(data));
 		await this.system.echo(`echo${this.number}`);
 	}
@@ -83,7 +101,7 @@ export class End {
 		if (inFlight)
 			return this.isSender ? this.#call(count, inFlight) : [];
 		if (this.isSender) {
-			await this.#publish(count, rate);
+			await (this.work === "none" ? this.#publish(count, rate) : this.#sendJobs(count));
 			return [];
 		}
 
@@ -134,17 +152,42 @@ export class End {
 		await this.system.flush();
 	}
 
+	/** @param {number} count */
+	async #sendJobs(count) {
+		const total = this.#seq + count, isGroup = this.work === "group";
+
+		while (this.#seq < total) {
+			const data = Buffer.allocUnsafe(this.size).fill(0);
+			data.writeInt32LE(total, AT_TOTAL);
+			data.writeInt32LE(this.#seq++, AT_SEQ);
+
+			const space = isGroup ? this.system.publish(WORK_TOPIC, data) :
+				this.system.queue(WORK_SERVICE, data);
+			if (space)
+				await space;
+		}
+		await this.system.flush();
+	}
+
+	/** @param {Uint8Array} data */
+	#doJob(data) {
+		this.#sum += numberAt(data, AT_SEQ);
+		if (++this.#seq < numberAt(data, AT_TOTAL))
+			return;
+
+		if (this.#sum !== this.#seq * (this.#seq - 1) / 2)
+			fail(`one of the first ${this.#seq} jobs is lost or repeated`);
+		this.#endRound([]);
+	}
+
 	/** @param {Uint8Array} data @param {number} seq */
 	#check(data, seq) {
 		let rest = 0;
 		for (let at = AT_REST; at < data.length; at++)
 			rest |= data[at];
 
-		if (data.length !== this.size || seqOf(data) !== seq || rest) {
-			// Both clients catch the exceptions of a handler.
-			console.error(`node-end: message ${seq} is lost, out of order or corrupt`);
-			process.exit(1);
-		}
+		if (data.length !== this.size || numberAt(data, AT_SEQ) !== seq || rest)
+			fail(`message ${seq} is lost, out of order or corrupt`);
 	}
 
 	/** @param {Uint8Array} data */

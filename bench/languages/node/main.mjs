@@ -11,9 +11,9 @@ const DONE = Buffer.alloc(1);
 // bench/src/cpu.c finds the process by this name.
 process.title = "node-end";
 
-const [name, address, ...numbers] = process.argv.slice(2);
+const [name, address, ...numbers] = process.argv.slice(2, -1);
 const backEnd = await (name === "nats" ? import("./nats.mjs") : import("./dmring.mjs"));
-const end = new End(await backEnd.open(address), numbers.map(Number));
+const end = new End(await backEnd.open(address), numbers.map(Number), process.argv.at(-1));
 
 /** Returns what follows the confirmation.
  * @param {number} step @returns {Promise<bigint[]>} */

@@ -2,7 +2,7 @@
 // The back end for nats.js. It is loaded through $NODE_PATH, so the linters need no download.
 
 import { createRequire } from "node:module";
-import { CALL_TIMEOUT_MS } from "./end.mjs";
+import { CALL_TIMEOUT_MS, WORK_SERVICE, WORK_TOPIC } from "./end.mjs";
 
 /** @typedef {{data: Uint8Array, respond: (data: Uint8Array) => boolean}} Message */
 
@@ -18,8 +18,9 @@ export async function open(url) {
 	let published = 0;
 
 	/** A callback is cheaper than the iterator.
-	 * @param {string} subject @param {(message: Message) => unknown} handle */
-	function listen(subject, handle) {
+	 * @param {string} subject @param {(message: Message) => unknown} handle
+	 * @param {string} [queue] */
+	function listen(subject, handle, queue) {
 		/** @param {Error | null} error @param {Message} message */
 		function callback(error, message) {
 			if (error)
@@ -27,7 +28,7 @@ export async function open(url) {
 			handle(message);
 		}
 
-		nats.subscribe(subject, { callback });
+		nats.subscribe(subject, { callback, queue });
 		return nats.flush();
 	}
 
@@ -38,6 +39,8 @@ export async function open(url) {
 		},
 		flush: () => nats.flush(),
 		subscribe: (topic, handle) => listen(topic, message => handle(message.data)),
+		queue() { throw new Error("NATS has no jobs"); },
+		work: handle => listen(WORK_TOPIC, message => handle(message.data), WORK_SERVICE),
 		call: (service, data) => nats.request(service, data, options),
 		echo: service => listen(service, message => message.respond(message.data)),
 		close: () => nats.close(),
