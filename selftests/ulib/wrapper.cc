@@ -152,6 +152,7 @@ static void answer_later(dmr::ring server)
 	server.reply(one_way, "discarded");
 	CHECK(server.refuse(one_way, EIO));
 	CHECK(!server.next(dmr::milliseconds(0)));
+	CHECK(thrown_by([&] { server.keep(one_way); }) == EINVAL);
 
 	CHECK(first.time_left() > std::chrono::minutes(50));
 	CHECK(first.time_left() <= std::chrono::hours(1));

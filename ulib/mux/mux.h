@@ -8,7 +8,7 @@
  *   output          the records of dmring_mux_read(), and what the descriptor shows
  *   queues          the records of subscriptions, and their backpressure
  *   subscriptions   which queues get a message
- *   lines           the copies of pending operations
+ *   lines           where pending operations wait
  *   operations      messages, confirmations, calls and pipelined jobs that are pending
  *   names           the name for the number of a service
  *   inbox           the queue of the connection's own reader, if the binding has one

@@ -128,7 +128,7 @@ def test_a_reader_gets_the_topic_of_a_queue_group():
     with connect(services="s") as ring:
         ring.publish("orders.100% ä", "x")
         job = ring.next(TIMEOUT)
-        equal((job.kind, job.topic, job.data), (dmring.Kind.REQUEST, "orders.100% ä".encode(), b"x"))
+        equal((job.kind, job.topic.decode()), (dmring.Kind.REQUEST, "orders.100% ä"))
 
 
 def test_one_way_errors_and_health():

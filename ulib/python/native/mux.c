@@ -321,7 +321,7 @@ METHOD(call, "nddtns", FAILS)
 				       a[3].text, a[4].number, milliseconds(a[5].seconds)));
 }
 
-/* untaken(mark) returns 0 if the ring has taken the jobs up to there, or else the mark. 0 is now. */
+/* untaken(mark) returns 0 if the ring has taken those jobs, or else the mark. 0 is now. */
 METHOD(untaken, "n", IS_SILENT)
 {
 	__u64 mark = a[0].number;

@@ -23,7 +23,8 @@ def send(sender, count, service="s", **options):
 def await_counts(done=0, failed=0, unknown=0, waiting=0):
     wanted = {"jobs_done": done, "jobs_failed": failed, "jobs_unknown": unknown,
               "jobs_waiting": waiting}
-    until(lambda: wanted.items() <= service_state("s").get("stats", {}).items(), str(wanted), protocol.timeout)
+    until(lambda: wanted.items() <= service_state("s").get("stats", {}).items(), str(wanted),
+          protocol.timeout)
 
 
 def test_an_ordinary_server_takes_a_one_way_request(driver):
