@@ -55,7 +55,7 @@ t_group_backpressure() {
 	succeeds kill -0 "${pid[publisher]}"
 	succeeds test "$(sent_jobs)" -lt 80
 
-	stdout=/dev/null run 0 recv g service billing headers count 80 timeout 120
+	stdout=/dev/null run 0 recv g service billing count 80 timeout 120
 	ended publisher
 }
 

@@ -162,17 +162,17 @@ static void keep_or_drop(struct process_member *from, struct unicast *job)
 void dmring_process_end_jobs(struct process_member *from, struct cds_list_head *jobs,
 			     bool is_accepted)
 {
-	struct unicast *job, *next;
+	struct job *job, *next;
 
 	if (cds_list_empty(jobs))
 		return;
 
 	pthread_mutex_lock(&from->ring->calls_lock);
-	cds_list_for_each_entry_safe(job, next, jobs, job.of_service) {
+	cds_list_for_each_entry_safe(job, next, jobs, of_service) {
 		if (is_accepted)
-			keep_or_drop(from, job);
+			keep_or_drop(from, request_of(job));
 		else
-			dmring_process_put_packet(&job->p);
+			dmring_process_put_packet(&request_of(job)->p);
 	}
 
 	dmring_process_offer_jobs_locked(from->ring);

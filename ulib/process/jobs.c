@@ -23,11 +23,11 @@
 
 static struct unicast *first_job(struct process_ring *ring, const char *service)
 {
-	struct unicast *first;
+	struct job *first;
 
-	cds_list_for_each_entry(first, &ring->jobs, job.of_ring) {
-		if (!strcmp(first->job.service, service))
-			return first;
+	cds_list_for_each_entry(first, &ring->jobs, of_ring) {
+		if (!strcmp(first->service, service))
+			return request_of(first);
 	}
 	return NULL;
 }
@@ -121,11 +121,11 @@ static bool offer_backlog(struct process_ring *ring, struct unicast *job)
 
 void dmring_process_offer_jobs_locked(struct process_ring *ring)
 {
-	struct unicast *first, *next;
+	struct job *first, *next;
 	bool has_moved = false;
 
-	cds_list_for_each_entry_safe(first, next, &ring->jobs, job.of_ring)
-		has_moved |= offer_backlog(ring, first);
+	cds_list_for_each_entry_safe(first, next, &ring->jobs, of_ring)
+		has_moved |= offer_backlog(ring, request_of(first));
 
 	store_relaxed(&ring->has_jobs, !cds_list_empty(&ring->jobs));
 	if (has_moved)
@@ -143,11 +143,11 @@ void dmring_process_offer_waiting_jobs(struct process_ring *ring)
 
 static struct unicast *find_held(struct process_member *m, __u64 cap)
 {
-	struct unicast *job;
+	struct job *job;
 
-	cds_list_for_each_entry(job, &m->jobs, job.of_worker) {
-		if (job->ref == cap)
-			return job;
+	cds_list_for_each_entry(job, &m->jobs, of_worker) {
+		if (request_of(job)->ref == cap)
+			return request_of(job);
 	}
 	return NULL;
 }
@@ -227,11 +227,13 @@ static void take_back_held(struct process_member *m)
 void dmring_process_end_calls(struct process_member *m)
 {
 	CDS_LIST_HEAD(unread);
-	struct unicast *job, *next;
+	struct job *at, *next;
 
 	pthread_mutex_lock(&m->ring->calls_lock);
 	dmring_process_end_calls_locked(m, &unread);
-	cds_list_for_each_entry_safe(job, next, &unread, job.of_service) {
+	cds_list_for_each_entry_safe(at, next, &unread, of_service) {
+		struct unicast *job = request_of(at);
+
 		if (job->ref)
 			end_held(m, job);
 		job->ref = 0;

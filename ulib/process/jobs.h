@@ -5,6 +5,12 @@
 
 #include "process.h"
 
+/* Loops go over struct job, because a list's head lacks the alignment of a struct unicast. */
+static inline struct unicast *request_of(struct job *job)
+{
+	return container_of(job, struct unicast, job);
+}
+
 /*
  * jobs.c. The functions with _locked need calls_lock.
  */
