@@ -191,6 +191,20 @@ TEST_F(jobs, of_any_ring_keep_the_senders_running)
 	EXPECT_FALSE(drain_awaits_jobs(idle));
 }
 
+TEST_F(jobs, of_a_ring_that_is_drained_later_resume_the_senders)
+{
+	struct managed_ring *early = &self->ring[0], *late = &self->ring[1];
+
+	late->drain.is_ordered = false;
+	drain_follow(late);
+	EXPECT_TRUE(stops_with(early, 0, 0, 1));
+
+	late->drain.is_ordered = true;
+	drain_follow(late);
+	EXPECT_FALSE(stops_with(late, 0, 1, 2));
+	EXPECT_FALSE(stops_with(early, 0, 0, 2));
+}
+
 TEST_F(jobs, of_a_stuck_queue_group_stop_the_senders_ever_more_rarely)
 {
 	struct managed_ring *idle = &self->ring[0], *group = &self->ring[1];

@@ -15,6 +15,7 @@
 #include "managed-ring.h"
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
+#define SETTLE_TIME	(SECOND / 20)	/* for the kernel to withdraw this host's services */
 #define STILL_TIMEOUT	(5 * SECOND)	/* for so long, senders wait for jobs that do not end */
 #define FIRST_PAUSE	(10 * SECOND)	/* then they may send again; it doubles each time */
 #define PAUSE_MAX	(300 * SECOND)
@@ -124,16 +125,7 @@ static void resume_senders(struct managed_ring *mr, u64 now)
 	j->pause = j->pause ? min(2 * j->pause, PAUSE_MAX) : FIRST_PAUSE;
 	j->retry_at = now + j->pause;
 	j->has_grown = false;
-
-	for (struct managed_ring *o = mr->daemon->draining; o; o = o->drain.next) {
-		if (o->c->leaves || o->drain.is_forced)
-			continue;
-
-		o->drain.spares_senders = true;
-		o->drain.sending = 0;
-		o->drain.polled_at = 0;
-		o->due = 0;
-	}
+	drain_spare_senders(mr->daemon);
 }
 
 void drain_note_jobs(struct managed_ring *mr, const struct kernel_view *k, u64 now)
@@ -159,6 +151,12 @@ bool drain_may_leave(struct managed_ring *mr)
 
 	if (d->spares_senders || d->is_needed || (k->tracks_senders && !mr->losses.is_drained))
 		return false;
+
+	/* The other hosts must have that withdrawal too, so that no request is on its way here. */
+	if (k->tracks_senders && mr->c->now < d->jobs.changed_at + SETTLE_TIME) {
+		d->more = true;
+		return false;
+	}
 	if (!drain_is_done(d, mr->c))
 		return false;
 

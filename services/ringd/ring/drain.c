@@ -25,6 +25,19 @@ static bool has_reason(const struct managed_ring *mr)
 	return mr->base ? has_reason(mr->base) : drain_find_omitter(mr);
 }
 
+void drain_spare_senders(struct daemon *daemon)
+{
+	for (struct managed_ring *o = daemon->draining; o; o = o->drain.next) {
+		if (o->c->leaves || o->drain.is_forced)
+			continue;
+
+		o->drain.spares_senders = true;
+		o->drain.sending = 0;
+		o->drain.polled_at = 0;
+		o->due = 0;
+	}
+}
+
 void drain_unlink(struct managed_ring *mr)
 {
 	struct managed_ring **at = &mr->daemon->draining;
@@ -48,9 +61,9 @@ void drain_follow(struct managed_ring *mr)
 		coordinator_set_leaving(mr->c, false);
 	} else {
 		mr->drain.since = loop_now();
-		mr->drain.spares_senders = true;
 		mr->drain.next = mr->daemon->draining;
 		mr->daemon->draining = mr;
+		drain_spare_senders(mr->daemon);
 	}
 	mr->due = 0;
 	mr->losses.due = 0;

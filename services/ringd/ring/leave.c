@@ -67,12 +67,20 @@ static bool is_order_open(const struct managed_ring *mr, const struct host *host
 	return host->order == ORDER_FORCE || !awaits_jobs;
 }
 
+/* The jobs of the base ring may need a follower, which so must not be drained first. */
+static bool awaits_base(const struct managed_ring *mr, const struct host *host)
+{
+	const struct host *via = mr->base ? hosts_find(&mr->base->hosts, host->contact.node) : NULL;
+
+	return host->order == ORDER_LEAVE && via && via->order == ORDER_LEAVE;
+}
+
 /* The first order goes out in any case. The host may be leaving for a reason that can end. */
 static void repeat_order(struct managed_ring *mr, struct host *host)
 {
 	const u8 order[] = { MESSAGE_VERSION, kind_of_order[host->order] };
 
-	if (!host->order)
+	if (!host->order || awaits_base(mr, host))
 		return;
 
 	share_send(mr, host->contact.node, order, sizeof(order));

@@ -15,6 +15,7 @@
 
 /* Draining: a host finishes its jobs, stops its senders, and leaves when nothing can be lost */
 
+struct daemon;
 struct managed_ring;
 
 /* For so long, a drain that cannot fail waits for jobs: that of a stop, or of a removed ring. */
@@ -81,6 +82,9 @@ struct drain {
  * drain, a drain of the base ring, or another host whose file omits it.
  */
 void drain_follow(struct managed_ring *mr);
+
+/* Lets the senders run on all rings that are being drained, until their jobs are quiet. */
+void drain_spare_senders(struct daemon *daemon);
 
 /* Call before @mr is freed. */
 void drain_unlink(struct managed_ring *mr);
