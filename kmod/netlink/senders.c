@@ -7,6 +7,7 @@
 #include "msg/unconfirmed.h"
 #include "netlink.h"
 #include "rpc/jobs.h"
+#include "rpc/requests.h"
 #include "util/report.h"
 
 static int report_missed(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
@@ -26,6 +27,20 @@ static bool is_about_messages(struct nlattr **tb)
 	       tb[DMRING_A_SENDERS_MISSED];
 }
 
+/* With both stops, this host announces no servers; see dmring_services_describe(). */
+static void set_stops(struct dmring_ring *ring, struct nlattr **tb)
+{
+	bool was_leaving = ring->drains_jobs && ring->unconfirmed.is_drained;
+
+	if (tb[DMRING_A_SENDERS_JOBS_DRAINED])
+		dmring_jobs_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_JOBS_DRAINED]));
+	if (tb[DMRING_A_SENDERS_DRAINED])
+		dmring_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_DRAINED]));
+
+	if (ring->rpc && was_leaving != (ring->drains_jobs && ring->unconfirmed.is_drained))
+		dmring_services_view(ring);
+}
+
 int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
 {
 	int err = 0;
@@ -37,10 +52,7 @@ int dmring_senders_set(struct dmring_ring *ring, struct nlattr **tb, struct netl
 	}
 
 	dmring_ring_lock(ring);
-	if (tb[DMRING_A_SENDERS_JOBS_DRAINED])
-		dmring_jobs_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_JOBS_DRAINED]));
-	if (tb[DMRING_A_SENDERS_DRAINED])
-		dmring_set_drained(ring, nla_get_u8(tb[DMRING_A_SENDERS_DRAINED]));
+	set_stops(ring, tb);
 	if (tb[DMRING_A_SENDERS_NOTICE]) {
 		dmring_core_owe_notice(&ring->core);
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);

@@ -385,12 +385,15 @@ void dmring_services_describe(struct dmring_ring *ring, const struct dmring_serv
 			      struct dmring_unicast *p)
 {
 	lockdep_assert_held(&ring->lock);
-	*p = (struct dmring_unicast){
-		.kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node, .member = service->members,
-		.arg = dmring_rpc_busy(service),
-	};
+	*p = (struct dmring_unicast){ .kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node };
 	memcpy(p->name, service->name, sizeof(p->name));
 
+	/* A request that is on its way when this host leaves would have an unknown outcome. */
+	if (ring->drains_jobs && ring->unconfirmed.is_drained)
+		return;
+
+	p->member = service->members;
+	p->arg = dmring_rpc_busy(service);
 	describe_servers(service, p);
 	if (are_all_paused(service))
 		p->flags |= DMRING_SERVERS_PAUSED;

@@ -230,11 +230,14 @@ def test_a_drain_ends_although_a_queue_group_keeps_making_jobs() -> None:
     with cluster("group v billing topic orders\n") as (one, two, three):
         with closed_gate():
             two.serve("billing")
+            three.serve("idle")
+            one.await_servers("idle", 1)
             loop = "while sleep 0.05; do echo 1; done | ringctl send v topic orders"
             three.spawn(f"sh -c '{loop}'", "orders")
             until(lambda: jobs("started") and three.stats("billing")["jobs_waiting"] > 3, "jobs")
             drain = three.start("host drain v", "drain")
             until(lambda: "accepts no messages" in three.ctl("ring show v"), "the senders to stop")
+            one.await_servers("idle", 0)
 
         equal(drain.wait(TIMEOUT), 0)
         equal(three.outcomes("billing"), {"jobs_done": len(jobs("done"))})
