@@ -73,7 +73,9 @@ static void work(const char *service, int ms, const char *mode)
 		if (m->type == DMRING_REC_REQUEST)
 			handle(m, ms, &mode);
 	}
+
 	signal(SIGTERM, SIG_IGN);
+	check(dmring_detach(ring));
 }
 
 static const char *word_for(int error, bool is_refused, const char *why)
@@ -129,11 +131,17 @@ static const char *send_one(const char *name, const char *kind, const char *job)
 	return word_for(ret, false, dmring_why());
 }
 
+static void report(const char *success, int ret)
+{
+	if (ret != -ECONNRESET)
+		check(ret);
+	puts(ret ? "lost" : success);
+}
+
 static void send_lines(const char *name, const char *kind)
 {
 	char *line = NULL;
 	size_t size = 0;
-	int ret;
 
 	puts("ready");
 	while (getline(&line, &size, stdin) > 0) {
@@ -142,10 +150,8 @@ static void send_lines(const char *name, const char *kind)
 	}
 	free(line);
 
-	ret = dmring_flush(ring, -1);
-	if (ret != -ECONNRESET)
-		check(ret);
-	puts(ret ? "lost" : "flushed");
+	report("flushed", dmring_flush(ring, -1));
+	report("closed", dmring_detach(ring));
 }
 
 int main(int argc, char **argv)
@@ -159,7 +165,5 @@ int main(int argc, char **argv)
 		send_lines(argv[2], argv[3]);
 	else
 		errx(2, "usage: peer work SERVICE MS MODE | peer send NAME KIND");
-
-	check(dmring_detach(ring));
 	return 0;
 }

@@ -65,6 +65,18 @@ async function sendOne(kind, job) {
 	return "sent";
 }
 
+/** @param {string} success @param {Promise<void>} step */
+async function report(success, step) {
+	try {
+		await step;
+		say(success);
+	} catch (error) {
+		if (!(error instanceof dmring.DmringError) || error.code !== "ECONNRESET")
+			throw error;
+		say("lost");
+	}
+}
+
 /** @param {string} kind */
 async function send(kind) {
 	const mark = ring.mark();
@@ -73,15 +85,8 @@ async function send(kind) {
 	for await (const line of createInterface({ input: process.stdin }))
 		say(await sendOne(kind, line), line.split(" ", 1)[0]);
 
-	try {
-		await mark.flush();
-		say("flushed");
-	} catch (error) {
-		if (!(error instanceof dmring.DmringError) || error.code !== "ECONNRESET")
-			throw error;
-		say("lost");
-	}
-	await ring.close();
+	await report("flushed", mark.flush());
+	await report("closed", ring.close());
 }
 
 await (ROLE === "work" ? work(Number(REST[0]), REST[1]) : send(REST[0]));

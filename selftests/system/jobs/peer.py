@@ -59,12 +59,13 @@ def send(ring: dmring.Ring, name: str, kind: str) -> None:
     for line in sys.stdin:
         say(send_one(ring, name, kind, line.rstrip()), line[:line.index(" ")])
 
-    try:
-        ring.flush()
-    except ConnectionResetError:
-        say("lost")
-    else:
-        say("flushed")
+    for step, success in (ring.flush, "flushed"), (ring.close, "closed"):
+        try:
+            step()
+        except ConnectionResetError:
+            say("lost")
+        else:
+            say(success)
 
 
 with dmring.connect("fleet") as connection:

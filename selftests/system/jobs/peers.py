@@ -10,7 +10,8 @@ worker hang in this and in all later requests, until the file $GATE exists.
         SIGTERM drains the worker.
     peer send NAME KIND
         Sends each line of stdin as a "plain", "idempotent" or "pipelined" job, or does a "publish".
-        Prints "sent ID", "refused ID" or "doubt ID". After its flush, prints "flushed" or "lost".
+        Prints "sent ID", "refused ID" or "doubt ID". At the end, prints "flushed" or "lost", and
+        then "closed" or "lost".
 
 Both first print "ready".
 """
@@ -120,13 +121,13 @@ class Sender(Client):
         self.kind = kind
 
     def finish(self) -> None:
-        """Each send and the flush must succeed."""
+        """Each send, the flush and closing must succeed."""
         self.close()
         self.await_exit()
 
         sent = self.ids("sent")
         assert sent == self.given, f"{self}: {len(sent)} of {len(self.given)}: {self.errors()}"
-        assert self.said("flushed"), f"{self} has reported a loss"
+        assert not self.said("lost"), f"{self} has reported a loss"
 
 
 class Caller(Client):

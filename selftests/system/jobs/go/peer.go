@@ -106,6 +106,15 @@ func sendOne(ctx context.Context, conn *dmring.Conn, name, kind string, job []by
 	return "doubt"
 }
 
+func report(success string, err error) {
+	if errors.Is(err, dmring.ErrLost) {
+		fmt.Println("lost")
+		return
+	}
+	must(err)
+	fmt.Println(success)
+}
+
 func send(ctx context.Context, conn *dmring.Conn, name, kind string) {
 	mark, lines := conn.Mark(), bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, lineMax)
@@ -117,13 +126,8 @@ func send(ctx context.Context, conn *dmring.Conn, name, kind string) {
 	}
 	must(lines.Err())
 
-	if err := conn.Flush(ctx, mark); errors.Is(err, dmring.ErrLost) {
-		fmt.Println("lost")
-	} else {
-		must(err)
-		fmt.Println("flushed")
-	}
-	must(conn.Close())
+	report("flushed", conn.Flush(ctx, mark))
+	report("closed", conn.Close())
 }
 
 func main() {
