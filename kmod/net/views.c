@@ -181,8 +181,10 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	 * Raise the generation before appending the view event. A member that has read the event
 	 * must see the new generation.
 	 */
-	if (ring->core.change.joins)
+	if (ring->core.change.joins) {
 		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
+		ring->joined_at = ktime_get_ns();
+	}
 	if (ring->rpc) {
 		dmring_exchange_new_view(&ring->rpc->exchange, &ring->core.change.record,
 					 lost);

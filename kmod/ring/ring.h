@@ -221,6 +221,7 @@ struct dmring_ring {
 	struct dmring_queue_groups *groups[__DMRING_RESERVED_BY_MAX];
 	bool has_groups;
 	bool drains_jobs;		/* see dmring_jobs_set_drained(); protected by @lock */
+	u64 joined_at;			/* this host's last join (ns), or 0; protected by @lock */
 
 	struct dmring_idset active;	/* members that have input for the pump; atomic */
 	struct dmring_wake wake;

@@ -24,6 +24,9 @@
  */
 #define HELD_LANES	1024
 
+/* After this host has joined the ring, jobs wait so long for a server. */
+#define SERVERS_NS	(2 * NSEC_PER_SEC)
+
 #define MODES		(DMRING_REQUEST_RETURN | DMRING_REQUEST_QUEUE | NO_REQUEST)
 #define NO_REQUEST	(DMRING_REQUEST_CANCEL | DMRING_REQUEST_REPORT)
 #define KNOWN_FLAGS	(DMRING_REQUEST_FLAGS | DMRING_REQUEST_SELF | DMRING_REQUEST_RECEIPT | \
@@ -104,6 +107,29 @@ static int not_its_turn(struct dmring_member *m, u64 until)
 	return request_later(m, until);
 }
 
+/*
+ * Until when may the request wait (ns)? Returns 0 if it must fail now. After its client has left, a
+ * request waits for at most the slow-reader timeout.
+ */
+static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
+		      const struct dmring_in_request *req)
+{
+	u64 until = req->deadline ?: U64_MAX;
+
+	if (m->attached)
+		return until;
+	until = min(until, m->left_at + dmring_slow_ns(ring));
+	return ktime_get_ns() < until ? until : 0;
+}
+
+/* A host that is joining has yet to get the others' offers, and its own workers back. */
+static bool expects_servers(const struct dmring_ring *ring)
+{
+	if (!ring->joined_at)
+		return ring->cfg.flags & DMRING_RING_COORDINATED;
+	return ktime_get_ns() < ring->joined_at + SERVERS_NS;
+}
+
 int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req, u32 error)
 {
@@ -111,6 +137,13 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	bool as_event = one_way && !(req->flags & DMRING_REQUEST_RECEIPT);
 
 	lockdep_assert_held(&ring->lock);
+	if (error == ESRCH && dmring_is_job(req->flags) && expects_servers(ring)) {
+		u64 until = wait_limit(ring, m, req);
+
+		if (until)
+			return request_later(m, until);
+	}
+
 	if (m->attached &&
 	    !dmring_replies_end(m, req->cookie, as_event, error, DMRING_REPLY_RING)) {
 		dmring_replies_want_space(ring, m);
@@ -125,21 +158,6 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	if (one_way || error != ESRCH || !(req->flags & DMRING_REQUEST_SELF))
 		ring->rpc->exchange.failed++;
 	return DMRING_TAKEN;
-}
-
-/*
- * Until when may the request wait (ns)? Returns 0 if it must fail now. After its client has left, a
- * request waits for at most the slow-reader timeout.
- */
-static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
-		      const struct dmring_in_request *req)
-{
-	u64 until = req->deadline ?: U64_MAX;
-
-	if (m->attached)
-		return until;
-	until = min(until, m->left_at + dmring_slow_ns(ring));
-	return ktime_get_ns() < until ? until : 0;
 }
 
 /* Are the further flags of @req the length of headers that fit into its @len bytes? */
