@@ -90,7 +90,9 @@ class Chaos:
         await_ring()
 
     def drain(self) -> None:
-        self.random.choice(hosts).upgrade()
+        host = self.random.choice(hosts)
+        host.drain()
+        host.restart()
 
     def torment(self, seconds: int) -> None:
         """Each kind of fault comes at least once."""
@@ -132,7 +134,7 @@ class Chaos:
         # Only its flush says that the ring has accepted a pipelined job.
         certain = logged((sender for sender in senders
                           if sender.kind != "pipelined" or sender.said("flushed")), "sent")
-        possible = len(given) - len(logged(senders, "refused"))
+        refused = len(logged(senders, "refused"))
 
         count = host.counters(SERVICE)
         accepted, unfinished = count["one_way"], sum(count[name] for name in OUTCOMES[2:])
@@ -142,7 +144,8 @@ class Chaos:
 
         promises = {
             "each accepted job has one outcome": accepted == sum(count[name] for name in OUTCOMES),
-            "the senders know what was accepted": len(certain) <= accepted <= possible,
+            "the senders know what was accepted": len(certain) <= accepted <= len(given),
+            "refused jobs count as dropped": refused <= count["dropped"],
             "only accepted jobs run": started <= accepted,
             "done jobs have ended": count["jobs_done"] <= ended,
             "failed jobs have failed": count["jobs_failed"] <= failed,

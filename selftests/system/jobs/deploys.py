@@ -4,7 +4,7 @@
 import itertools
 import time
 
-from hosts import await_jobs, hosts
+from hosts import Host, await_jobs, hosts
 from ktap import ON_DAEMON, TIMEOUT, equal, has, note, until
 from peers import JOB_KINDS, LANGUAGES, Sender, Worker, await_ready, check_once
 
@@ -59,6 +59,14 @@ def feed(senders: list[Sender], count: int) -> None:
           pause=0.002)
 
 
+def upgrade(host: Host, senders: list[Sender], count: int) -> None:
+    """Half of the requests meet the drain. The others come later, and wait for the restart."""
+    feed(senders, count // 2)
+    host.drain()
+    feed(senders, count - count // 2)
+    host.restart()
+
+
 def deploys(jobs: int) -> None:
     """A deploy follows each 500 jobs, and the drain and restart of a host each 1,000."""
     fleet, rounds = Fleet("mail", len(LANGUAGES), JOB_MS), jobs // ROUND
@@ -81,8 +89,7 @@ def deploys(jobs: int) -> None:
                              JOB_KINDS[drain // len(LANGUAGES) % len(JOB_KINDS)]))
         exited[-1].feed(["ok"] * (ROUND // 2))
         exited[-1].finish()
-        feed(senders, ROUND // 4)
-        host.upgrade()
+        upgrade(host, senders, ROUND // 4)
 
     for sender in senders:
         sender.finish()
@@ -106,8 +113,7 @@ def groups(events: int) -> None:
         for fleet in fleets:
             fleet.stop_oldest()
 
-        feed(senders, next(shares))
-        host.upgrade()
+        upgrade(host, senders, next(shares))
 
     for sender in senders:
         sender.finish()

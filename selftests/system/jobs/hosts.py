@@ -79,11 +79,12 @@ class Host(NetworkHost):
         until(lambda: set(self.pids()) <= programs, "the daemon to end")
         self.start_daemon()
 
-    def upgrade(self) -> None:
-        """The drain and the restart of upgrading.rst. The programs keep running."""
+    def drain(self) -> None:
         self.ctl(f"host drain fleet timeout {TIMEOUT}")
-        self.earlier = self.totals()
 
+    def restart(self) -> None:
+        """The step of upgrading.rst that follows the drain. The programs keep running."""
+        self.earlier = self.totals()
         self.ringd.terminate()
         equal(self.ringd.wait(TIMEOUT), 0)
         self.replace_kernel()
