@@ -272,7 +272,7 @@ static bool has_overtaken(const struct dmring_member *m, const struct dmring_inp
 /* May a message of this type have to wait for a queue group? */
 static bool may_be_delayed(const struct dmring_ring *ring, u16 type)
 {
-	return dmring_groups_are_full(ring) && type == DMRING_REC_TOPIC;
+	return dmring_groups_are_slow(ring) && type == DMRING_REC_TOPIC;
 }
 
 static noinline bool waits_for_group(struct dmring_member *m, const struct dmring_input *in)

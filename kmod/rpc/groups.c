@@ -2,8 +2,9 @@
 /*
  * Turning messages into the jobs of queue groups; see groups.h.
  *
- * A full group is treated like a slow reader. It delays its publishers while its oldest job is
- * younger than the ring's limit on lag, and then loses the new jobs.
+ * A slow group is treated like a slow reader. From DMRING_JOBS_SENDER_BYTES on, it delays its
+ * publishers while its oldest job is younger than the ring's limit on lag. An older queue grows up
+ * to the user's limit, and then loses the new jobs.
  *
  * Locking: ring->lock. A publisher can change its input, so jobs are copied from the log.
  */
@@ -12,7 +13,7 @@
 #include "groups.h"
 #include "jobs.h"
 
-#define FULL_NS		NSEC_PER_SEC	/* how long dmring_groups_are_full() outlasts its cause */
+#define SLOW_NS		NSEC_PER_SEC	/* how long dmring_groups_are_slow() outlasts its cause */
 #define GROUP_COST	8U		/* cost of checking one group, as bytes copied */
 
 struct topic {
@@ -28,13 +29,33 @@ struct message {
 	u32 headers;
 };
 
+static void set_head(struct dmring_queue_group *group)
+{
+	u8 *head = (u8 *)group->head, *mask = (u8 *)group->head_mask;
+	u32 len = min_t(u32, group->topic_len, sizeof(group->head) - 1);
+
+	memset(head, 0, sizeof(group->head));
+	memset(mask, 0, sizeof(group->head_mask));
+	memcpy(head + 1, group->topic, len);
+	memset(mask + 1, 0xff, len);
+	if (group->is_prefix)
+		return;
+
+	head[0] = group->topic_len;
+	mask[0] = 0xff;
+}
+
 int dmring_groups_replace(struct dmring_ring *ring, u8 source, struct dmring_queue_groups **groups,
 			  char *why)
 {
-	int err = *groups && (*groups)->count ? dmring_unicasts_enable(ring, why) : 0;
+	u32 count = *groups ? (*groups)->count : 0;
+	int err = count ? dmring_unicasts_enable(ring, why) : 0;
 
 	if (err)
 		return err;
+
+	while (count--)
+		set_head(&(*groups)->entry[count]);
 
 	dmring_ring_lock(ring);
 	swap(ring->groups[source], *groups);
@@ -71,6 +92,21 @@ static bool matches(const struct dmring_queue_group *group, const struct topic *
 	if (group->is_prefix ? group->topic_len > topic->len : group->topic_len != topic->len)
 		return false;
 	return !memcmp(group->topic, topic->bytes, group->topic_len);
+}
+
+/* Most messages match no group, and the start of their topic header shows that. */
+static bool may_match(const struct dmring_queue_groups *all, const u64 *head)
+{
+	const struct dmring_queue_group *group;
+
+	if (!all)
+		return false;
+
+	for (group = all->entry; group < all->entry + all->count; group++)
+		if ((head[0] & group->head_mask[0]) == group->head[0] &&
+		    (head[1] & group->head_mask[1]) == group->head[1])
+			return true;
+	return false;
 }
 
 /* A position among the groups of all sources; initially zeros */
@@ -110,47 +146,49 @@ static bool is_first_match(struct dmring_ring *ring, const struct dmring_queue_g
 }
 
 /*
- * Full groups
+ * Slow groups
  */
 
-/*
- * Returns 0 if the user of @m has room for a job of @service. Otherwise it returns the time until
- * which a publisher waits (ns), which may have passed.
- */
-static u64 full_until(struct dmring_member *m, const char *service, u64 now)
+/* Until when (ns) does @backlog, or NULL, delay the publisher @m? That time may have passed. */
+static u64 delay_until(struct dmring_member *m, const struct dmring_backlog *backlog, u64 now)
 {
-	const struct dmring_backlog *backlog = dmring_jobs_backlog(m, service);
 	struct dmring_ring *ring = m->ring;
 	const struct dmring_stored *oldest;
+	u64 until;
 
-	if (!dmring_jobs_are_full(m, backlog))
+	if (!backlog)
+		return 0;
+	if (backlog->bytes < DMRING_JOBS_SENDER_BYTES && !dmring_jobs_are_full(m, backlog))
 		return 0;
 
-	ring->rpc->queue.groups_full_until = now + FULL_NS;
-	if (!backlog)
-		return now;
-
 	oldest = list_first_entry(&backlog->jobs, struct dmring_stored, backlog_node);
-	return oldest->call->begun_at +
-	       (ring->cfg.lag_ms * (u64)NSEC_PER_MSEC ?: dmring_slow_ns(ring));
+	until = oldest->call->begun_at +
+		(ring->cfg.lag_ms * (u64)NSEC_PER_MSEC ?: dmring_slow_ns(ring));
+	if (until > now)
+		ring->rpc->queue.groups_slow_until = now + SLOW_NS;
+	return until;
 }
 
 bool dmring_groups_delay(struct dmring_member *m, const struct dmring_input *in)
 {
 	struct dmring_call_queue *q = &m->ring->rpc->queue;
 	const struct dmring_queue_group *group;
+	const struct dmring_backlog *backlog;
 	struct dmring_source src = in->src;
 	u64 now = ktime_get_ns(), until = 0;
 	struct cursor at = { };
 	struct topic topic;
 
 	lockdep_assert_held(&m->ring->lock);
-	if (now >= q->groups_full_until)
-		q->groups_full_until = 0;
+	if (now >= q->groups_slow_until)
+		q->groups_slow_until = 0;
 
-	if (take_topic(&src, in->len, &topic))
-		while ((group = next_match(m->ring, &at, &topic)))
-			until = max(until, full_until(m, group->service, now));
+	if (take_topic(&src, in->len, &topic)) {
+		while ((group = next_match(m->ring, &at, &topic))) {
+			backlog = dmring_jobs_backlog(m, group->service);
+			until = max(until, delay_until(m, backlog, now));
+		}
+	}
 
 	if (until > now)
 		dmring_rpc_wait(m, until);
@@ -224,15 +262,17 @@ static bool add_job(struct dmring_member *m, const char *service, const struct m
 
 static void publish_to(struct dmring_member *m, const char *service, const struct message *msg)
 {
+	const struct dmring_backlog *backlog = dmring_jobs_backlog(m, service);
 	struct dmring_ring *ring = m->ring;
-	u64 now = dmring_rpc_batch_time(ring), until = full_until(m, service, now);
+	u64 now = dmring_rpc_batch_time(ring);
+	bool has_room = delay_until(m, backlog, now) > now || !dmring_jobs_are_full(m, backlog);
 
 	/* The group may never have had a member, and @m may be a gateway. */
 	dmring_stats_note_offer(&ring->rpc->stats, service);
 	dmring_stats_select(m, dmring_services_find(ring, service), service, now);
 	ring->rpc->stats.taking->one_way++;
 
-	if ((!until || until > now) && add_job(m, service, msg))
+	if (has_room && add_job(m, service, msg))
 		return;
 
 	dmring_handover_dropped(ring, service, 0, EAGAIN);
@@ -256,14 +296,13 @@ static bool read_message(const struct dmring_log *log, u64 pos, struct message *
 	return true;
 }
 
-void dmring_groups_publish(struct dmring_member *m, u64 pos)
+static noinline void publish_to_all(struct dmring_member *m, u64 pos)
 {
 	struct dmring_ring *ring = m->ring;
 	const struct dmring_queue_group *group;
 	struct cursor at = { };
 	struct message msg;
 
-	lockdep_assert_held(&ring->lock);
 	if (!read_message(&ring->log, pos, &msg))
 		return;
 
@@ -272,4 +311,24 @@ void dmring_groups_publish(struct dmring_member *m, u64 pos)
 		if (is_first_match(ring, group, &msg.topic))
 			publish_to(m, group->service, &msg);
 	ring->rpc->payer = NULL;
+}
+
+void dmring_groups_publish(struct dmring_member *m, u64 pos)
+{
+	struct dmring_ring *ring = m->ring;
+	u64 at = pos + sizeof(struct dmring_rec);
+	u32 source;
+
+	lockdep_assert_held(&ring->lock);
+	if (ring->cfg.flags & DMRING_RING_IDENTIFY)
+		at += sizeof(struct dmring_ident);
+
+	/* A topic header is aligned, so its first DMRING_ALIGN bytes do not wrap. */
+	at &= ring->log.size - 1;
+	for (source = 0; source < ARRAY_SIZE(ring->groups); source++) {
+		if (may_match(ring->groups[source], (const u64 *)(ring->log.data + at))) {
+			publish_to_all(m, pos);
+			return;
+		}
+	}
 }

@@ -17,6 +17,9 @@ struct dmring_queue_group {
 	u8 topic[DMRING_TOPIC_MAX];
 	u8 topic_len;
 	bool is_prefix;
+	/* The start of a matching topic header; set by dmring_groups_replace() */
+	u64 head[2];
+	u64 head_mask[2];
 };
 
 /* The groups of one source. They are replaced as a whole, and never changed. */
@@ -33,12 +36,12 @@ int dmring_groups_replace(struct dmring_ring *ring, u8 source, struct dmring_que
 			  char *why);
 
 /*
- * Was a group full a moment ago? Messages with a topic must then pass dmring_groups_delay() one by
- * one. Otherwise a group may exceed its limit by the messages of one burst.
+ * Had a group to delay its publishers a moment ago? Messages with a topic must then pass
+ * dmring_groups_delay() one by one. Otherwise a group may exceed its limit by one burst.
  */
-static inline bool dmring_groups_are_full(const struct dmring_ring *ring)
+static inline bool dmring_groups_are_slow(const struct dmring_ring *ring)
 {
-	return unlikely(ring->has_groups) && ring->rpc->queue.groups_full_until;
+	return unlikely(ring->has_groups) && ring->rpc->queue.groups_slow_until;
 }
 
 /* Must the message @in of @m, which has a topic, wait for a group? If so, @m is on a wait list. */

@@ -9,10 +9,6 @@
 #include "jobs.h"
 #include "ring/user.h"
 
-/* The limits for one service, as the cost of the unfinished jobs */
-#define SENDER_BYTES	(8U << 20)
-#define USER_BYTES	(64U << 20)
-
 /*
  * Backlogs
  */
@@ -69,7 +65,7 @@ static bool has_entry(const struct dmring_member *m)
 
 bool dmring_jobs_are_full(const struct dmring_member *m, const struct dmring_backlog *backlog)
 {
-	return (backlog && backlog->bytes >= USER_BYTES) || !has_entry(m) ||
+	return (backlog && backlog->bytes >= DMRING_JOBS_USER_BYTES) || !has_entry(m) ||
 	       !dmring_stored_has_room(m);
 }
 
@@ -79,14 +75,14 @@ bool dmring_jobs_have_room(const struct dmring_member *m, const struct dmring_in
 
 	/* A sender that has left can no longer be slowed down, nor be told of a failure. */
 	if (!m->attached)
-		return !backlog || backlog->bytes < 2 * USER_BYTES;
+		return !backlog || backlog->bytes < 2 * DMRING_JOBS_USER_BYTES;
 
 	/* The drain waits for the jobs of a worker, which may need to send further ones. */
 	if (m->ring->drains_jobs && req->flags & DMRING_REQUEST_RECEIPT && !m->rpc.party.jobs)
 		return false;
 
 	/* A sender's jobs are not counted for each service, so the smaller sum is the bound. */
-	if (backlog && min(backlog->bytes, m->rpc.stored_bytes) >= SENDER_BYTES)
+	if (backlog && min(backlog->bytes, m->rpc.stored_bytes) >= DMRING_JOBS_SENDER_BYTES)
 		return false;
 	return !dmring_jobs_are_full(m, backlog);
 }

@@ -15,6 +15,10 @@
 
 #include "queue.h"
 
+/* The limits for one service, as the cost of the unfinished jobs */
+#define DMRING_JOBS_SENDER_BYTES	(8U << 20)
+#define DMRING_JOBS_USER_BYTES		(64U << 20)
+
 /* The unfinished jobs of one user for one service. It exists while there are any. */
 struct dmring_backlog {
 	struct hlist_node hash_node;	/* queue->backlogs */

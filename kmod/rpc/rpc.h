@@ -103,7 +103,7 @@ struct dmring_call_queue {
 	u64 ring_bytes;			/* the cost of the requests that the ring pays for */
 	u64 job_bytes;			/* that of the jobs without an owner */
 	u64 orphan_bytes;		/* that of the other requests whose owner has left */
-	u64 groups_full_until;		/* ns: see dmring_groups_are_full(); or 0 */
+	u64 groups_slow_until;		/* ns: see dmring_groups_are_slow(); or 0 */
 	u64 serial;			/* of the newest stored request */
 	u64 pass;			/* number of the last pass that has begun */
 	u64 done;			/* number of the last pass that has ended */

@@ -227,6 +227,26 @@ def numbers_of(output: "subprocess.Popen[str]") -> Iterator[int]:
     return (int(line[:line.index(" ")]) for line in output.stdout)
 
 
+def test_a_young_queue_holds_its_publisher_back() -> None:
+    count, size = 1000, 32768
+    one.ctl("ring add patient lag 10m")
+    one.ctl("group add patient billing topic order")
+
+    def waiting() -> int:
+        shown = json.loads(one.ctl("-j -s service show patient"))
+        return sum(int(entry.get("calls", {}).get("jobs_waiting", 0)) for entry in shown)
+
+    sender = one.spawn(f"ringctl send patient topic order count {count} size {size}")
+    until(lambda: waiting() >= 200, "a queue of 8 MiB")
+    one.ctl("send patient topic other count 1 size 16")
+    assert waiting() < 300
+
+    worker = one.spawn(f"ringctl recv patient service billing count {count}")
+    equal(list(numbers_of(worker)), list(range(count)))
+    equal(sender.wait(ktap.TIMEOUT), 0)
+    one.ctl("ring del patient")
+
+
 def test_a_full_group_stalls_nobody_and_reports_its_drops() -> None:
     count, size = 2400, 32768       # over 64 MiB
     reader = two.spawn(f"ringctl recv fifo topic flood count {count} timeout {ktap.TIMEOUT}")
