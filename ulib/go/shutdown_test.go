@@ -217,6 +217,49 @@ func TestADrainReportsWhatACancelledReaderHasLeft(t *testing.T) {
 	says(t, err, `179 unread messages, first those of topic "t"`)
 }
 
+// A fast reader's batches grow, and two neighbouring messages cannot both end one.
+func TestADrainDoesNotWaitForABusyReaderThatCallsIt(t *testing.T) {
+	const sent = 3000
+
+	for _, read := range []int{2000, 2001} {
+		reader, sender := pair(t)
+		sub, err := reader.Subscribe(background, "t", nil)
+		must(t, err)
+		publishAll(t, sender, reader, sent)
+
+		err = receive(t, async(func() error {
+			for range read {
+				if _, err := sub.Next(background); err != nil {
+					return err
+				}
+			}
+			return reader.Drain(background)
+		}))
+		matches(t, err, dmring.ErrDiscarded)
+		says(t, err, fmt.Sprint(sent-read, " unread messages"))
+	}
+}
+
+func TestADrainWaitsForTheSuccessorOfABusyReader(t *testing.T) {
+	reader, sender := pair(t)
+	sub, err := reader.Subscribe(background, "t", nil)
+	must(t, err)
+	publishAll(t, sender, reader, 3000)
+
+	for range 2000 {
+		_, err = sub.Next(background)
+		must(t, err)
+	}
+	must(t, receive(t, async(func() error {
+		_, err := sub.Next(background)
+		return err
+	})))
+
+	ctx, cancel := context.WithTimeout(background, 500*time.Millisecond)
+	defer cancel()
+	matches(t, reader.Drain(ctx), context.DeadlineExceeded)
+}
+
 func TestADrainReportsASubscriptionThatWasNeverRead(t *testing.T) {
 	reader, sender := pair(t)
 	_, err := reader.Subscribe(background, "t", nil)

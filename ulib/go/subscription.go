@@ -9,12 +9,13 @@ import (
 	"runtime"
 	"sync/atomic"
 	"syscall"
+	"unsafe"
 )
 
 // A payload of this size is most of its batch, so a copy would free little.
 const largePayload = 64 << 10
 
-// So many calls of Next note their goroutine in any case; see noteReader.
+// So many calls of Next ask for their goroutine's ID in any case; see noteReader.
 const identifiedReads = 1024
 
 // A Message is a received message. It belongs to its receiver, and stays valid.
@@ -46,7 +47,7 @@ type Subscription struct {
 
 	isStopped atomic.Bool   // by Unsubscribe or Close
 	hasLeft   atomic.Bool   // the last caller of Next was cancelled, or waits for the drain
-	reader    atomic.Uint64 // the ID of that goroutine; 0 if it is unknown
+	reader    atomic.Uint64 // the ID of that goroutine; 0 before the first call
 
 	// The reader has yet to get the last unread bytes of taken, which Conn.mu protects.
 	taken  batch
@@ -56,6 +57,7 @@ type Subscription struct {
 	records   batch
 	lastTopic string
 	reads     uint64
+	readers   map[uintptr]uint64 // the IDs of this batch's goroutines, by an address in their stacks
 }
 
 // Subscribe subscribes to a topic of 1 to 255 bytes; see also [Prefix]. Every message that is
@@ -87,7 +89,7 @@ func (c *Conn) subscribe(ctx context.Context, topic string, hasTopic bool, handl
 	}
 
 	s := &Subscription{conn: c, topic: topic, handler: handler, onGap: o.onGap,
-		ready: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+		ready: make(chan struct{}, 1), turn: make(chan struct{}, 1), readers: map[uintptr]uint64{}}
 
 	c.mu.subscribing.Add(1)
 	defer c.mu.subscribing.Add(-1)
@@ -199,15 +201,23 @@ func (s *Subscription) nextInTurn(ctx context.Context) (*Message, *Error) {
 	}
 }
 
-// noteReader lets Drain tell whether its caller is the reader. That takes microseconds, so a busy
-// reader does it only at the end of a batch. A drain waits for an unknown reader.
+// noteReader lets Drain tell whether its caller is the reader. Asking for an ID takes microseconds,
+// so a busy reader is recognized by its stack. A later goroutine can get the same memory, so each
+// batch ends with a new question.
 func (s *Subscription) noteReader() {
 	s.reads++
 	if s.reads <= identifiedReads || len(s.records) == 0 {
-		s.reader.Store(goroutineID())
-	} else if s.reader.Load() != 0 {
-		s.reader.Store(0)
+		clear(s.readers)
 	}
+
+	var local byte
+	stack := uintptr(unsafe.Pointer(&local))
+	id, isKnown := s.readers[stack]
+	if !isKnown {
+		id = goroutineID()
+		s.readers[stack] = id
+	}
+	s.reader.Store(id)
 }
 
 // goroutineID returns the number in "goroutine 7 [running]:". Go has no other name for its caller.
