@@ -49,6 +49,21 @@ test('enterWith() at the top of a program reaches no handler', async (rig) => {
 	assert.equal(await program.line(), 'undefined top');
 });
 
+test('without async context frames, enterWith() reaches no later handler', async (rig) => {
+	const program = rig.program(`
+		const storage = new (require('node:async_hooks').AsyncLocalStorage)();
+		const ring = await connect('news');
+		await ring.serve('store', () => {
+			const found = String(storage.getStore());
+			storage.enterWith('earlier');
+			return found;
+		});
+		await ring.call('store');
+		console.log((await ring.call('store')).string());`, ['--no-async-context-frame']);
+
+	assert.equal(await program.line(), 'undefined');
+});
+
 test('without deadlines, no promise pays for an AsyncLocalStorage', async (rig) => {
 	const program = rig.program(`
 		const ring = await connect('news');

@@ -36,3 +36,13 @@ test('so has each request and reply', async (rig) => {
 		checkOwn(requests.get(size), size);
 	}
 });
+
+test('neighbours with similar topics keep their own', async (rig) => {
+	const ring = await rig.connect({ private: true });
+	const loop = await ring.subscribe('', { prefix: true });
+	const topics = Array(50).fill(['ab', 'ab', 'a', 'ab', 'ac', 'bc', 'bcd']).flat();
+
+	await Promise.all(topics.map((topic) => ring.publish(topic)));
+	for (const topic of topics)
+		assert.equal((await loop.next()).value.topic, topic);
+});

@@ -84,8 +84,8 @@ class Rig {
 	}
 
 	/** Starts such a script. line() and errorLine() return its next line of output. */
-	program(source) {
-		const child = this.#spawn(process.execPath, [this.script(source)], 'pipe');
+	program(source, options = []) {
+		const child = this.#spawn(process.execPath, [...options, this.script(source)], 'pipe');
 		const reader = (input) => {
 			const lines = createInterface({ input })[Symbol.asyncIterator]();
 			return async () => (await lines.next()).value;

@@ -6,28 +6,41 @@ const { AsyncLocalStorage, AsyncResource } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 
 /**
- * A context without any store of an AsyncLocalStorage. The program never runs directly in it,
- * because enterWith() would change it for good.
+ * A context without any store of an AsyncLocalStorage
  * @type {AsyncResource}
  */
 let clean;
+
+/** Without async context frames, a store of enterWith() outlasts the scope in its resource. */
+function resourcesKeepStores() {
+	const storage = new AsyncLocalStorage(), resource = new AsyncResource('dmring');
+
+	resource.runInAsyncScope(() => storage.enterWith(true));
+	const isKept = resource.runInAsyncScope(() => storage.getStore() === true);
+	storage.disable();
+	return isKept;
+}
+
+const NEEDS_OWN_RESOURCE = resourcesKeepStores();
 
 /** Call this from a callback of the addon, which has no context. */
 function captureCleanContext() {
 	clean ??= new AsyncResource('dmring');
 }
 
-/** @type {<A, R>(callback: (argument: A) => R, argument: A) => R} */
-function inNewResource(callback, argument) {
-	return new AsyncResource('dmring').runInAsyncScope(callback, undefined, argument);
+/** @type {<A extends unknown[], R>(callback: (...args: A) => R, ...args: A) => R} */
+function inNewResource(callback, ...args) {
+	return new AsyncResource('dmring').runInAsyncScope(callback, undefined, ...args);
 }
 
 /**
  * Runs a callback in a clean context of its own.
- * @type {<A, R>(callback: (argument: A) => R, argument: A) => R}
+ * @type {<A extends unknown[], R>(callback: (...args: A) => R, ...args: A) => R}
  */
-function isolated(callback, argument) {
-	return clean.runInAsyncScope(() => inNewResource(callback, argument));
+function isolated(callback, ...args) {
+	if (NEEDS_OWN_RESOURCE)
+		return clean.runInAsyncScope(() => inNewResource(callback, ...args));
+	return clean.runInAsyncScope(callback, undefined, ...args);
 }
 
 /**
@@ -37,7 +50,7 @@ function isolated(callback, argument) {
 function notify(callback) {
 	try {
 		// A connection can be closed before the addon's first callback.
-		(clean ? isolated : inNewResource)(callback, undefined);
+		(clean ? isolated : inNewResource)(callback);
 	} catch (error) {
 		process.nextTick(() => { throw error; });
 	}
@@ -66,6 +79,12 @@ function withoutDeadline(callback) {
 	return currentRun.exit(callback);
 }
 
+/** @type {(run: Run, handler: (argument: any) => any, argument: unknown) => any} */
+function callIn(run, handler, argument) {
+	currentRun.enterWith(run);
+	return handler(argument);
+}
+
 /** Runs the handlers of one ring. */
 class Handlers {
 	/** The handler of this ring in whose context the caller runs */
@@ -88,10 +107,7 @@ class Handlers {
 		let isFailure = false, value;
 
 		try {
-			value = isolated(() => {
-				currentRun.enterWith(run);
-				return handler(argument);
-			}, undefined);
+			value = isolated(callIn, run, handler, argument);
 			if (typeof value?.then === 'function')
 				return void endLater(run, value, end);
 		} catch (error) {

@@ -53,6 +53,10 @@ class Records {
 	#bytes;
 	#view;
 	#at = 0;
+	/** The last name that was decoded, and where its bytes are */
+	#name = '';
+	#nameAt = 0;
+	#nameLength = 0;
 
 	/** @param {Buffer} bytes */
 	constructor(bytes) {
@@ -94,9 +98,24 @@ class Records {
 	get isOneWay() { return this.#u32(ID_HIGH) >>> 28 === ONE_WAY_BITS; }
 	get errno() { return this.#u32(ERROR) | 0; }
 	get value() { return this.#u32(VALUE) | 0; }
-	get name() { return this.#bytes.toString('utf8', this.#at + NAME, this.#nameEnd); }
 	get rawName() { return copyOf(this.#bytes, this.#at + NAME, this.#u16(NAME_LEN)); }
 	get message() { return this.data.toString(); }
+
+	/** Neighbours often have the same name, and decoding it costs more than copying a payload. */
+	get name() {
+		const bytes = this.#bytes, at = this.#at + NAME, length = this.#u16(NAME_LEN);
+		let same = 0;
+
+		while (same < length && bytes[at + same] === bytes[this.#nameAt + same])
+			same++;
+		if (same === length && length === this.#nameLength)
+			return this.#name;
+
+		this.#nameAt = at;
+		this.#nameLength = length;
+		this.#name = bytes.toString('utf8', at, at + length);
+		return this.#name;
+	}
 
 	/** Like dmring_mux_sender() */
 	get sender() {
