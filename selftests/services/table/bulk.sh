@@ -84,6 +84,8 @@ t_replace() {
 
 	refused 1 'would delete keys.*: 1' table import "$tmp/part" replace
 	refused 1 'would delete keys.*: 1' table import "$tmp/filtered" replace
+	refused 1 'would delete keys.*: 1' table import "$tmp/part" replace prefix ''
+	refused 1 'would delete keys.*: 3' imports '{}' replace prefix '' force
 	refused 1 'no entry with that prefix' table import "$tmp/part" prefix oth replace
 	refused 2 'cannot be combined' table import "$tmp/part" prefix flags/ replace all
 	refused 2 'needs "replace"' table import "$tmp/part" all

@@ -20,7 +20,7 @@ t_prefix() {
 	refused 2 'prefix is empty' table del prefix ''
 	succeeds table del prefix a/
 	expect_table del '{"b":"3"}'
-	refused 0 'keys deleted.*: 1$' table import "$tmp/part" replace prefix ''
+	refused 0 'keys deleted.*: 1$' table import "$tmp/part" replace prefix '' all
 	succeeds table del prefix '' all
 	expect_table all '{}'
 }

@@ -151,13 +151,21 @@ static void keep_prefix(const struct table_cmd *c, struct entries *list)
 	list->count = kept;
 }
 
-/* A document does not show whether it was filtered, so only the command line gives the scope. */
+/*
+ * A document does not show whether it was filtered, so only the command line gives the scope. An
+ * empty prefix gives none, because it may be an unset variable of a script.
+ */
+static bool has_scope(const struct table_cmd *c)
+{
+	return *c->prefix || c->all;
+}
+
 static int check_deletions(const struct table_cmd *c, const struct load *l)
 {
-	if (!c->has_prefix && !c->all) {
+	if (!has_scope(c)) {
 		log_err("table %s is unchanged: \"replace\" would delete keys that %s does not have: %zu",
 			c->name, text_name(c->file), l->others);
-		return log_err("add \"prefix TEXT\" for one prefix, or \"all\" for all keys");
+		return log_err("name a \"prefix\" that is not empty, or add \"all\" for all keys");
 	}
 
 	if (!l->entries.count && !c->force) {
@@ -179,7 +187,7 @@ static int plan_replacement(struct table_cmd *c, struct load *l)
 		return check_deletions(c, l);
 
 	/* A command that may delete nothing must also spare the keys that are created meanwhile. */
-	c->replace = (c->has_prefix || c->all) && (l->entries.count || c->force);
+	c->replace = has_scope(c) && (l->entries.count || c->force);
 	return STATUS_OK;
 }
 

@@ -27,14 +27,6 @@ static int set_timeout(struct args *w, const struct arg_spec *d, void *to)
 	return args_set_seconds(w, d, to);
 }
 
-static int set_prefix(struct args *w, const struct arg_spec *d, void *to)
-{
-	struct table_cmd *c = to;
-
-	c->has_prefix = true;
-	return args_set_text(w, d, to);
-}
-
 static int set_ttl(struct args *w, const struct arg_spec *d, void *to)
 {
 	const struct table_cmd *c = to;
@@ -63,7 +55,7 @@ static int set_command(struct args *w, const struct arg_spec *d, void *to)
 			    .help = "the time limit of each wait")
 #define CODES		ARG("exitcodes", args_bit, 0, \
 			    .help = "no effect; failures always have the statuses 80 to 85")
-#define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT", \
+#define PREFIX		ARG("prefix", args_set_text, AT(prefix), .value = "TEXT", \
 			    .help = "only the keys that start with TEXT")
 #define LOCAL_READS	ARG("local-reads", args_set_true, AT(local_reads), \
 			    .help = "ask for no read lease, which delays the exclusion of a host")

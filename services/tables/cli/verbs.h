@@ -32,7 +32,6 @@ enum table_status {
  * @file: argument of import, export, backup, restore and keep
  * @origin: option of restore: the table that @file is of; NULL for @name
  * @prefix: selects keys; "" for all
- * @has_prefix: the command has that option
  * @timeout: per wait, in ns. For "keep": the wait for other keepers, negative for no limit.
  * @patient: the command has the option "timeout", so it waits for a missing ring or table
  * @version: condition of a write
@@ -56,7 +55,6 @@ struct table_cmd {
 	const char *file;
 	const char *origin;
 	const char *prefix;
-	bool has_prefix;
 	__s64 timeout;
 	bool patient;
 	__u64 version;
