@@ -295,8 +295,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
  * fail with -ENOLCK. A section belongs to one thread, and covers all handles of the table.
  *
  * dmring_table_lock() begins a section for the calling thread. It ends with the unlock, or with the
- * handle. For a lost lock, it also ends when the thread gets -ENOLCK from
- * dmring_table_lock_until(), or calls dmring_table_lock() again; dmring_table_lock(3) has details.
+ * handle. For a lost lock, it also ends when the thread gets that lock again. No error ends it.
  *
  * A variable DMRING_LOCK_<token>=<table>/<key> in the environment guards all writes of the handles
  * that are opened with it. "ringctl table lock" sets that for its command.

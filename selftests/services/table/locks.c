@@ -229,32 +229,60 @@ TEST(nested_locks_all_guard_and_the_inner_one_can_be_released)
 	leave(t, NULL);
 }
 
-TEST(a_program_that_knows_of_its_loss_can_write_again)
+TEST(other_locks_do_not_end_the_section_of_a_lost_one)
+{
+	struct dmring_table_opts o = {
+		.size = sizeof(o), .flags = CREATE, .scope = DMRING_PROCESS,
+	};
+	struct dmring_table *t = join(CREATE), *other;
+
+	CHECK(!dmring_table_open(&other, "other", &o, LONG));
+	CHECK(elsewhere(do_lock, t, "busy", 0) > 0);
+	take(t, "outer");
+	break_lock(t, "outer");
+
+	for (int pass = 0; pass < 2; pass++) {
+		int64_t inner = take(t, "inner");
+
+		CHECK(refuses_writes(t));
+		CHECK(dmring_table_del_if(t, S("inner"), inner, LONG) > 0);
+	}
+
+	CHECK(dmring_table_lock(t, S("busy"), S(""), 0) == -EAGAIN && refuses_writes(t));
+	take(other, "outer");
+	CHECK(refuses_writes(t) && holds(t, "busy= "));
+	leave(t, other);
+}
+
+TEST(the_news_of_a_loss_does_not_end_its_section)
 {
 	struct dmring_table *t = join(CREATE);
-	int64_t token = take(t, "asks");
+	int64_t token = take(t, "L");
 
-	break_lock(t, "asks");
-	CHECK(refuses_writes(t) && dmring_table_lock_until(t, S("asks"), token) == -ENOLCK);
-	put(t, "n", "1");
+	break_lock(t, "L");
+	CHECK(elsewhere(do_ask, t, "L", token) == -ENOLCK && refuses_writes(t));
+	CHECK(dmring_table_lock_until(t, S("L"), token) == -ENOLCK && refuses_writes(t));
 
-	token = take(t, "monitored");
-	break_lock(t, "monitored");
-	CHECK(elsewhere(do_ask, t, "monitored", token) == -ENOLCK && try_put(t, "n") == -ENOLCK);
+	CHECK(elsewhere(do_lock, t, "L", 0) > 0);
+	CHECK(dmring_table_lock(t, S("L"), S(""), 0) == -EAGAIN && refuses_writes(t));
+	leave(t, NULL);
+}
+
+/* An election: the leader works until it loses the lock, and waits for it without an unlock. */
+TEST(a_thread_that_gets_its_lock_again_can_write)
+{
+	struct dmring_table *t = join(CREATE);
+	int64_t token;
+
+	for (int term = 0; term < 3; term++) {
+		token = take(t, "leader");
+		put(t, "n", "1");
+		break_lock(t, "leader");
+		CHECK(dmring_table_lock_until(t, S("leader"), token) == -ENOLCK);
+	}
+
+	CHECK(elsewhere(do_del, t, "leader", token) == -EAGAIN);
 	put(t, "n", "2");
-
-	take(t, "job/1");
-	break_lock(t, "job/1");
-	CHECK(try_put(t, "n") == -ENOLCK);
-	take(t, "job/2");
-	put(t, "n", "3");
-
-	break_lock(t, "job/2");
-	token = take(t, "job/2");
-	put(t, "n", "4");
-
-	CHECK(elsewhere(do_del, t, "job/2", token) > 0);
-	put(t, "n", "5");
 	leave(t, NULL);
 }
 

@@ -277,12 +277,11 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
 		return ret;
 	snprintf(c.ticket, sizeof(c.ticket), DMT_TICKET_PREFIX "%016llx%016llx",
 		 dmt_lock_hash(c.key), dmt_random());
-	ret = contend(&c);
 
-	dmt_sections_move_on(t, c.key);
+	ret = contend(&c);
 	if (ret < 0)
 		return withdraw(&c, ret);
-	if (dmt_section_begin(t, c.key, ret, true))
+	if (dmt_section_lock(t, c.key, ret))
 		return dmring_fail(-EINPROGRESS, DMT_UNKNOWN_TEXT "out of memory");
 	return ret;
 }
@@ -317,8 +316,6 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 	__s64 ret = dmt_usable(t) ?: dmt_check_key(key_len) ?:
 		    check_owner(t, DMT_BYTES(key, key_len), token, &quorum);
 
-	if (ret == -ENOLCK)
-		dmt_section_report_loss(t, DMT_BYTES(key, key_len), token);
 	return ret < 0 ? ret : (__s64)(quorum.confirmed_ns + quorum.lease_ms * 1000000LL);
 }
 

@@ -5,9 +5,8 @@
  * A section ties a thread to a lock. It applies to all handles of the lock's table, so the process
  * has one list of sections. There are three kinds:
  *
- * - dmring_table_lock() begins an automatic one. It ends with the unlock. A program need not unlock
- *   a lost lock, so it also ends once the program has shown that it knows of the loss. A failed
- *   write alone does not show that: the program might just try again.
+ * - dmring_table_lock() begins an automatic one. It ends with the unlock, or when the thread gets
+ *   the same lock again. No error ends it, because the program might just repeat its write.
  * - dmring_table_lock_enter() begins one that lasts until dmring_table_lock_leave().
  * - A handle inherits the locks in the environment, for all threads and for its whole life.
  */
@@ -22,8 +21,6 @@
  * struct section - protected by the lock of struct sections
  * @table: the handle through which the section began; closing it ends the section
  * @thread: the value of this_thread, or ALL_THREADS for an inherited lock
- * @has_refused: a write of the thread has failed because the lock is lost
- * @is_reported: dmring_table_lock_until() has told another thread of the loss
  */
 struct section {
 	struct cds_hlist_node node;
@@ -31,8 +28,6 @@ struct section {
 	__u64 thread;
 	__u64 token;
 	bool is_automatic;
-	bool has_refused;
-	bool is_reported;
 	size_t len;
 	char key[];
 };
@@ -111,7 +106,7 @@ static int begin(const struct section *like, struct dmt_bytes key)
 	return 0;
 }
 
-int dmt_section_begin(struct dmring_table *t, struct dmt_bytes key, __u64 token, bool is_automatic)
+static int begin_own(struct dmring_table *t, struct dmt_bytes key, __u64 token, bool is_automatic)
 {
 	static __u64 threads;
 
@@ -133,7 +128,7 @@ int dmring_table_lock_enter(struct dmring_table *t, const void *key, size_t key_
 	if (!token || token > DMT_VERSION_MAX)
 		return dmring_fail(-EINVAL, "%llu is not a lock's token", (__u64)token);
 
-	return dmt_section_begin(t, DMT_BYTES(key, key_len), token, false);
+	return begin_own(t, DMT_BYTES(key, key_len), token, false);
 }
 
 /* @variable is the text "TOKEN=TABLE/KEY". */
@@ -239,7 +234,7 @@ static __s64 version_in(struct dmring_table *t, const struct section *s, bool is
 	return held.version;
 }
 
-static int check_locked(struct section *s, struct dmring_table *t, bool is_current,
+static int check_locked(const struct section *s, struct dmring_table *t, bool is_current,
 			struct dmt_buf *conditions)
 {
 	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = key_of(s) };
@@ -247,12 +242,8 @@ static int check_locked(struct section *s, struct dmring_table *t, bool is_curre
 
 	if (ret >= 0)
 		ret = version_in(t, s, is_current);
-	if (ret < 0) {
-		s->has_refused = true;
-		if (s->is_reported)
-			end_locked(s);
+	if (ret < 0)
 		return ret;
-	}
 
 	op.number = ret;
 	if (conditions)
@@ -293,7 +284,7 @@ static bool is_named(const struct section *s, const struct lock_name *name)
 }
 
 /* Ends the sections that @has_ended selects, or the newest. Returns the last one's token, or 0. */
-static __u64 end_if(bool (*has_ended)(struct section *s, const struct lock_name *name),
+static __u64 end_if(bool (*has_ended)(const struct section *s, const struct lock_name *name),
 		    struct lock_name name, bool only_newest)
 {
 	struct sections *all = lock_list();
@@ -317,7 +308,7 @@ static __u64 end_if(bool (*has_ended)(struct section *s, const struct lock_name 
 	return token;
 }
 
-static bool is_left(struct section *s, const struct lock_name *name)
+static bool is_left(const struct section *s, const struct lock_name *name)
 {
 	return is_own(s) && is_named(s, name);
 }
@@ -330,7 +321,7 @@ void dmring_table_lock_leave(struct dmring_table *t, const void *key, size_t key
 }
 
 /* Without the token, a deletion by another thread breaks the lock instead of releasing it. */
-static bool is_unlocked(struct section *s, const struct lock_name *name)
+static bool is_unlocked(const struct section *s, const struct lock_name *name)
 {
 	if (name->token == DMRING_TABLE_ANY)
 		return s->is_automatic && is_own(s) && is_for(s, name->table, name->key);
@@ -346,37 +337,22 @@ __u64 dmt_section_unlock(struct dmring_table *t, struct dmt_bytes key, __u64 ver
 	return end_if(is_unlocked, (struct lock_name){ t, key, version }, true);
 }
 
-/* A thread that is not told itself may be about to write, so that write must still fail. */
-static bool note_report(struct section *s, const struct lock_name *name)
+static bool is_superseded(const struct section *s, const struct lock_name *name)
 {
-	if (!s->is_automatic || !is_named(s, name))
-		return false;
-
-	s->is_reported = true;
-	return is_own(s) || s->has_refused;
+	return s->is_automatic && is_own(s) && is_for(s, name->table, name->key) &&
+	       s->token != name->token;
 }
 
-void dmt_section_report_loss(struct dmring_table *t, struct dmt_bytes key, __u64 token)
+int dmt_section_lock(struct dmring_table *t, struct dmt_bytes key, __u64 token)
 {
-	end_if(note_report, (struct lock_name){ t, key, token }, false);
+	int ret = begin_own(t, key, token, true);
+
+	if (!ret)
+		end_if(is_superseded, (struct lock_name){ t, key, token }, false);
+	return ret;
 }
 
-static bool is_given_up(struct section *s, const struct lock_name *name)
-{
-	if (!s->is_automatic || !is_own(s))
-		return false;
-
-	if (s->has_refused)
-		return true;
-	return is_for(s, name->table, name->key) && !dmt_own_version(s->table, name->key, s->token);
-}
-
-void dmt_sections_move_on(struct dmring_table *t, struct dmt_bytes key)
-{
-	end_if(is_given_up, (struct lock_name){ t, key, DMRING_TABLE_ANY }, false);
-}
-
-static bool is_closed(struct section *s, const struct lock_name *name)
+static bool is_closed(const struct section *s, const struct lock_name *name)
 {
 	return s->table == name->table;
 }

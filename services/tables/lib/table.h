@@ -325,7 +325,7 @@ __u64 dmt_own_version(struct dmring_table *t, struct dmt_bytes key, __u64 token)
 int dmt_confirm_session(struct dmring_table *t, struct dmring_quorum *quorum, __u64 *session);
 
 /* section.c: these two return 0, or -errno with an error message. */
-int dmt_section_begin(struct dmring_table *t, struct dmt_bytes key, __u64 token, bool is_automatic);
+int dmt_section_lock(struct dmring_table *t, struct dmt_bytes key, __u64 token);
 int dmt_sections_inherit(struct dmring_table *t);
 /*
  * Returns -ENOLCK if a lock that guards this thread's writes through @t is lost. Otherwise appends
@@ -334,10 +334,6 @@ int dmt_sections_inherit(struct dmring_table *t);
 int dmt_sections_check(struct dmring_table *t, bool is_current, struct dmt_buf *conditions);
 /* If deleting @key on condition @version is an unlock, ends the section and returns its token. */
 __u64 dmt_section_unlock(struct dmring_table *t, struct dmt_bytes key, __u64 version);
-/* Call this when dmring_table_lock_until() tells the program of a loss. */
-void dmt_section_report_loss(struct dmring_table *t, struct dmt_bytes key, __u64 token);
-/* Call this when the thread has tried to lock @key: it has given up the losses that it knows. */
-void dmt_sections_move_on(struct dmring_table *t, struct dmt_bytes key);
 void dmt_sections_free(struct dmring_table *t);
 
 /* write.c: dmt_submit() under the rules of locks. Every write of a program goes through this. */
