@@ -14,6 +14,11 @@
 
 /* Readers get the writer's descriptor. The seals keep them from writing or resizing the arena. */
 #define SEALS		(F_SEAL_FUTURE_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
+#define FAULT_BYTES	0x10000U	/* what the kernel maps for one fault of a reader */
+
+#ifndef MADV_POPULATE_WRITE
+#define MADV_POPULATE_WRITE	23	/* glibc 2.34 lacks it */
+#endif
 
 static struct dmt_arena *map(size_t size, int protection, int fd)
 {
@@ -66,6 +71,21 @@ struct dmt_arena *dmt_arena_map(int fd)
 		a = map(st.st_size, PROT_READ, fd);
 	close(fd);
 	return a;
+}
+
+/*
+ * On a page fault, the kernel also maps the neighbouring pages, but only those that exist. Without
+ * this, each client would take a fault for each page at the end of the arena.
+ */
+size_t dmt_arena_populate(struct dmt_arena *a, size_t used)
+{
+	size_t from = used - used % FAULT_BYTES;
+	size_t len = MIN(3 * FAULT_BYTES, a->size - from);
+
+	/* If this fails, as before Linux 5.14, the pages are allocated by their first use. */
+	if (a->fd >= 0)
+		madvise((__u8 *)a->header + from, len, MADV_POPULATE_WRITE);
+	return from + FAULT_BYTES;
 }
 
 struct dmt_arena *dmt_arena_get(struct dmt_arena *a)

@@ -235,6 +235,8 @@ static inline unsigned int dmt_futex_of(__u64 session)
 struct dmt_arena *dmt_arena_create(__u64 size, bool shared);
 /* Maps another process's arena read-only, with one reference, or returns NULL. Closes @fd. */
 struct dmt_arena *dmt_arena_map(int fd);
+/* Only for the writer: allocates some pages after @used bytes. Call it again at the result. */
+size_t dmt_arena_populate(struct dmt_arena *a, size_t used);
 /* Take and drop a reference, in any thread. Both accept NULL. */
 struct dmt_arena *dmt_arena_get(struct dmt_arena *a);
 void dmt_arena_put(struct dmt_arena *a);

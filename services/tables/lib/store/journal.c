@@ -134,5 +134,8 @@ int dmt_journal_append(struct dmt_journal *j, const struct dmt_revision *like)
 	j->changes.len = 0;
 	if (j->changes.size > DMRING_MSG_MAX)
 		dmt_buf_free(&j->changes);
+
+	if (dmt_journal_used(j) >= j->populate_at)
+		j->populate_at = dmt_arena_populate(j->arena, dmt_journal_used(j));
 	return 0;
 }

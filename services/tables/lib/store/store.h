@@ -17,6 +17,7 @@
  * @changes: the changes of the open revision, which is the one that will be appended next
  * @bytes: the memory that the entries take, including those changes
  * @origin: the origin that the open revision will point to
+ * @populate_at: see dmt_arena_populate()
  */
 struct dmt_journal {
 	struct dmt_arena *arena;
@@ -24,6 +25,7 @@ struct dmt_journal {
 	struct dmt_buf changes;
 	__u64 bytes;
 	const struct dmring_table_origin *origin;
+	size_t populate_at;
 };
 
 static inline const struct dmt_node *dmt_journal_root(const struct dmt_journal *j)
