@@ -52,7 +52,7 @@ $(OUT)/%/fuzzer: $(OUT)/obj/$(HERE)/%.o $$(call objects,$$*)
 
 $(OUT)/obj/selftests/%.o: CPPFLAGS += $(addprefix -I,$(wildcard services/*))
 # liburcu misaligns its own readers, and its inline functions access them.
-$(OUT)/obj/services/tables/lib/read.o: CFLAGS += -fno-sanitize=alignment
+$(addprefix $(OUT)/obj/services/tables/lib/,read.o catch-up.o): CFLAGS += -fno-sanitize=alignment
 $(OUT)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(call service,$*) $(CPPFLAGS) -c -o $@ $<

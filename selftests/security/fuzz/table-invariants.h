@@ -5,6 +5,7 @@
 
 #include <sys/param.h>
 
+#include "services/tables/lib/store/lookup.h"
 #include "table-input.h"
 
 /* The seed of the hash must not differ between runs. */

@@ -7,6 +7,7 @@
  *   ...      --'
  */
 #include "tables.h"
+#include "store/lookup.h"
 
 #define THREADS		8
 

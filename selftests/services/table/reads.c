@@ -99,6 +99,24 @@ TEST(local_reads_never_wait)
 	leave(a, b);
 }
 
+/* The gaps are shorter and longer than the time for which a thread keeps its bound. */
+TEST(the_bound_of_the_time_is_never_early)
+{
+	dmt_clock_init();
+
+	for (__u64 gap_ns = 1; gap_ns < 10 * DMT_REUSE_NS; gap_ns += gap_ns / 8 + 1) {
+		__u64 end = boottime_ns() + gap_ns, before, bound;
+
+		do {
+			before = boottime_ns();
+			bound = dmt_time_bound();
+			CHECK(bound >= before && bound <= boottime_ns() + DMT_REUSE_NS);
+		} while (before < end);
+
+		usleep(gap_ns / 1000);
+	}
+}
+
 static bool has_shown_old_stall;
 
 typeof(dmt_replica_deliver) __real_dmt_replica_deliver;

@@ -29,7 +29,7 @@ CHECKPATCH_IGNORES = {
         "NEW_TYPEDEFS,MEMORY_BARRIER,MACRO_ARG_REUSE,MACRO_ARG_PRECEDENCE,COMPLEX_MACRO,CAMELCASE",
     # GLib, xxHash, CPython and the benchmarks' peers have names in mixed case.
     "(services/ringapp|services/functions|common/ev|bench/peers)/": "CAMELCASE",
-    r"services/tables/lib/(store/tree|keeper/file|keeper/read)\.c": "CAMELCASE",
+    r"services/tables/lib/(store/lookup\.h|keeper/(file|read)\.c)": "CAMELCASE",
     "ulib/python/native/": "CAMELCASE,NEW_TYPEDEFS,SPACING,COMPLEX_MACRO",
     # Tests use the types and attributes of the C library, which has none of the kernel's macros.
     # checkpatch also misreads the macros of the kselftest harness, and strings in arrays.

@@ -12,6 +12,7 @@
 
 #include "base/rcu.h"
 #include "fresh.h"
+#include "store/lookup.h"
 
 #define PATIENCE_MS	50	/* a read waits this long for the writer, and then syncs */
 #define SLICE_MS	1	/* nobody wakes a read for a new arena or a new view */
@@ -107,6 +108,7 @@ static int sync_for_read(struct dmring_table *t, __u64 deadline)
 	return dmring_fail(ret, "cannot read the table's latest commits: %s", why);
 }
 
+__attribute((noinline))
 static int catch_up(struct dmring_table *t, struct dmt_bytes key, int timeout_ms)
 {
 	struct dmt_target to;
@@ -148,8 +150,25 @@ int dmt_before_read(struct dmring_table *t, struct dmt_bytes key)
 	return reads_locally(t) ? 0 : catch_up(t, key, t->opts.read_timeout_ms);
 }
 
-static inline ssize_t get(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
-			  bool may_wait, uint64_t *version)
+/* Returns -EAGAIN unless the local check succeeds. */
+static ssize_t get_if_fresh(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+			    uint64_t *version)
+{
+	const struct dmt_arena *arena;
+	ssize_t ret = -EAGAIN;
+	struct dmt_target to;
+
+	dmt_read_lock();
+	arena = dmt_aim(t, &to) ? load_acquire(&t->readable) : NULL;
+	if (arena && dmt_has_reached(arena, &to, key))
+		ret = dmt_copy_out(dmt_unless_expired(arena, dmt_index_find(arena->header, key)),
+				   buf, size, version);
+	dmt_read_unlock();
+	return ret;
+}
+
+static ssize_t get(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
+		   bool may_wait, uint64_t *version)
 {
 	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key.len);
 
@@ -158,7 +177,7 @@ static inline ssize_t get(struct dmring_table *t, struct dmt_bytes key, void *bu
 	if (reads_locally(t))
 		return dmt_get_local(t, key, buf, size, version);
 
-	ret = dmt_get_if_fresh(t, key, buf, size, version);
+	ret = get_if_fresh(t, key, buf, size, version);
 	if (ret != -EAGAIN)
 		return ret;
 
@@ -166,12 +185,15 @@ static inline ssize_t get(struct dmring_table *t, struct dmt_bytes key, void *bu
 	return ret ?: dmt_get_local(t, key, buf, size, version);
 }
 
+/* A clean read is so short that each call within it would count. */
+__attribute((flatten))
 ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
 			 size_t size, uint64_t *version)
 {
 	return get(t, DMT_BYTES(key, key_len), buf, size, true, version);
 }
 
+__attribute((flatten))
 ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
 			     size_t size, uint64_t *version)
 {

@@ -58,7 +58,7 @@ bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_targ
 /* The page of a ring that has ended no longer changes, and a lone host's lease never expires. */
 void dmt_check_attached(struct dmring_table *t)
 {
-	__u64 now = boottime_ns();
+	__u64 now = dmt_time_bound();
 
 	if (now >= load_relaxed(&t->attached_until) && dmt_link_is_attached(&t->link))
 		store_relaxed(&t->attached_until, now + ATTACHED_MS * 1000000ULL);

@@ -13,6 +13,7 @@
 #ifndef DMT_FRESH_H
 #define DMT_FRESH_H
 
+#include "base/clock.h"
 #include "table.h"
 
 /**
@@ -45,7 +46,7 @@ void dmt_check_attached(struct dmring_table *t);
 static inline bool dmt_aim(const struct dmring_table *t, struct dmt_target *to)
 {
 	const struct dmring_group_page *group = load_acquire(&t->link.group);
-	__u64 now = boottime_ns();
+	__u64 now = dmt_time_bound();
 
 	to->session = load_acquire(&t->live);
 	if (!group || !to->session || now >= load_relaxed(&t->attached_until))

@@ -7,7 +7,8 @@
 #include <sys/param.h>
 
 #include "base/rcu.h"
-#include "fresh.h"
+#include "store/lookup.h"
+#include "table.h"
 
 __thread const struct dmring_table *dmt_in_callback;
 
@@ -97,17 +98,6 @@ static inline const struct dmt_entry *look_up(const struct dmt_arena *arena,
 	return dmt_unless_expired(arena, e);
 }
 
-static inline ssize_t copy_out(const struct dmt_entry *e, void *buf, size_t size, uint64_t *version)
-{
-	if (version)
-		*version = e ? e->version : DMRING_TABLE_ABSENT;
-	if (!e)
-		return -ENOENT;
-	if (size)
-		memcpy(buf, dmt_value(e).data, MIN(e->len, size));
-	return e->len;
-}
-
 ssize_t dmt_get_local(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
 		      uint64_t *version)
 {
@@ -118,24 +108,9 @@ ssize_t dmt_get_local(struct dmring_table *t, struct dmt_bytes key, void *buf, s
 	dmt_read_lock();
 	arena = load_acquire(&t->readable);
 	rev = callback_revision(t);
-	ret = arena ? copy_out(look_up(arena, rev, key), buf, size, version) : 0;
+	ret = arena ? dmt_copy_out(look_up(arena, rev, key), buf, size, version) : 0;
 	dmt_read_unlock();
 	return arena ? ret : dmt_unreadable(t);
-}
-
-ssize_t dmt_get_if_fresh(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
-			 uint64_t *version)
-{
-	const struct dmt_arena *arena;
-	ssize_t ret = -EAGAIN;
-	struct dmt_target to;
-
-	dmt_read_lock();
-	arena = dmt_aim(t, &to) ? load_acquire(&t->readable) : NULL;
-	if (arena && dmt_has_reached(arena, &to, key))
-		ret = copy_out(look_up(arena, NULL, key), buf, size, version);
-	dmt_read_unlock();
-	return ret;
 }
 
 ssize_t dmring_table_get_local(struct dmring_table *t, const void *key, size_t key_len, void *buf,

@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
 #include "table.h"
 
 #define KEEPER_FLAGS	(DMRING_TABLE_NOSYNC | DMRING_TABLE_DAMAGED)
@@ -184,6 +185,8 @@ int dmring_table_open(struct dmring_table **t, const char *name,
 	ret = read_opts(&o, opts);
 	if (ret)
 		return ret;
+
+	dmt_clock_init();
 	new = create(&o);
 	if (!new)
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");

@@ -264,9 +264,6 @@ int dmt_unreadable_locked(const struct dmring_table *t);
 /* Like dmring_table_get_local(), without checks of the arguments */
 ssize_t dmt_get_local(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
 		      uint64_t *version);
-/* The same, but fails with -EAGAIN unless the local check succeeds. Not for a watch callback. */
-ssize_t dmt_get_if_fresh(struct dmring_table *t, struct dmt_bytes key, void *buf, size_t size,
-			 uint64_t *version);
 /* Like dmring_table_each(), but never waits. */
 int dmt_each_local(struct dmring_table *t, struct dmt_bytes prefix, dmring_entry_fn *fn, void *arg);
 /* Takes a reference to the snapshot that this thread reads now. If it fails, *@snap is empty. */

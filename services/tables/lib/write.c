@@ -10,6 +10,7 @@
  * appends ordinary operations to the message. Their conditions fail if that copy was outdated. The
  * copy is current after such a conflict, so the handle looks again.
  */
+#include "store/lookup.h"
 #include "table.h"
 
 #define EXTRA_BYTES_MAX	8000

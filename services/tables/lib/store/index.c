@@ -10,34 +10,11 @@
  * A new index is filled in slices, because the writer is evicted if it leaves the ring unread.
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
-#include "store.h"
+#include "lookup.h"
 
 #define FILL_SLICE	4096	/* entries */
 #define APPLY_MAX	65536	/* changes; after a larger revision, a new index is filled */
 #define SLOTS_MIN	64
-
-/* Returns the entry with @key, or NULL. *@at is the slot at which the search has ended. */
-static inline const struct dmt_entry *probe(const struct dmt_index *index, struct dmt_bytes key,
-					    __u32 hash, size_t *at)
-{
-	for (*at = hash & index->mask;; *at = (*at + 1) & index->mask) {
-		const struct dmt_entry *e = dmt_load(&index->slot[*at]);
-
-		if (!e || (e->hash == hash && e->key_len == key.len &&
-			   !memcmp(e->data, key.data, key.len)))
-			return e;
-	}
-}
-
-const struct dmt_entry *dmt_index_find(const struct dmt_header *h, struct dmt_bytes key)
-{
-	const struct dmt_index *index = dmt_load(&h->index);
-	size_t at;
-
-	if (index)
-		return probe(index, key, dmt_hash(h, key), &at);
-	return dmt_tree_find(dmt_root(dmt_load(&h->published)), key);
-}
 
 static size_t slots_for(__u32 entries)
 {
@@ -86,7 +63,7 @@ static int fill_one(const struct dmt_entry *e, void *arg)
 	struct dmt_index *index = arg;
 	size_t at;
 
-	if (probe(index, dmt_key(e), e->hash, &at))
+	if (dmt_index_probe(index, dmt_key(e), e->hash, &at))
 		return 0;
 	add_absent(index, e);
 	dmt_set(&index->filled, e);
@@ -108,7 +85,7 @@ static void apply_change(struct dmt_index *index, const struct dmt_header *h,
 	const struct dmt_entry *e = dmt_get(&change->entry);
 	size_t at;
 
-	if (probe(index, dmt_key(e), e->hash, &at)) {
+	if (dmt_index_probe(index, dmt_key(e), e->hash, &at)) {
 		index->count -= change->deleted;
 		dmt_store(&index->slot[at], change->deleted ? (void *)h->tombstone : (void *)e);
 	} else if (!change->deleted) {

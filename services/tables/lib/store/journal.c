@@ -2,7 +2,7 @@
 /* The journal, which collects changes to the table and appends them to an arena as one revision */
 #include <stdlib.h>
 
-#include "store.h"
+#include "lookup.h"
 
 struct change {
 	const struct dmt_entry *entry;

@@ -122,9 +122,6 @@ struct dmt_index {
 	struct dmt_ptr slot[];
 };
 
-/* Returns the published entry with @key, or NULL. Unlike the rest, any thread may call this. */
-const struct dmt_entry *dmt_index_find(const struct dmt_header *h, struct dmt_bytes key);
-
 /* An index for @entries needs this many bytes. dmt_index_init() expects them to be zeroed. */
 size_t dmt_index_size(__u32 entries);
 struct dmt_index *dmt_index_init(void *memory, __u32 entries);

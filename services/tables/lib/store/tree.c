@@ -8,16 +8,8 @@
  * keys.
  */
 #include <endian.h>
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "tree.h"
-
-/* Use a secret instead of a seed: an attacker can choose keys that collide for almost all seeds. */
-__u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key)
-{
-	return XXH3_64bits_withSecret(key.data, key.len, h->secret, sizeof(h->secret));
-}
 
 void dmt_entry_fill(struct dmt_entry *e, struct dmt_bytes key, struct dmt_bytes value)
 {

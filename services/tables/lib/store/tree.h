@@ -120,8 +120,6 @@ static inline bool dmt_view_hides(struct dmt_view v)
 
 typedef int dmt_entry_fn(const struct dmt_entry *e, void *arg);
 
-__u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key);
-
 /* Sets the key and the value of @e, which must point to dmt_entry_size() zeroed bytes. */
 void dmt_entry_fill(struct dmt_entry *e, struct dmt_bytes key, struct dmt_bytes value);
 struct dmring_entry dmt_entry_show(const struct dmt_entry *e, bool deleted);
