@@ -193,8 +193,9 @@ int64_t dmring_table_wait(struct dmring_table *t, uint64_t version, int timeout_
 /* ---- transactions ---- */
 
 /* Begin an optimistic transaction; it takes no locks. It reads a snapshot of the table plus its own
- * writes. Taking the snapshot is a read of all keys. The caller owns *@txn until
- * dmring_table_commit() or dmring_table_abort().
+ * writes. The snapshot has all earlier commits. This call may wait for them as a read does, or else
+ * the first call that depends on them; after its error, all reads and the commit fail. The caller
+ * owns *@txn until dmring_table_commit() or dmring_table_abort().
  */
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn) DMRING_MUST_CHECK;
 

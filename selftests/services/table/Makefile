@@ -13,7 +13,7 @@ include ../../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
 
 expiry: override LDFLAGS += -Wl,--wrap=dmt_expire,--wrap=dmt_client_connect
-reads: override LDFLAGS += -Wl,--wrap=dmt_replica_deliver
+reads: override LDFLAGS += -Wl,--wrap=dmt_replica_deliver,--wrap=dmt_store_publish
 parts: override LDFLAGS += -Wl,--wrap=dmt_link_queue,--wrap=dmt_write_join
 
 all: hardware.so

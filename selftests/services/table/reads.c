@@ -148,6 +148,82 @@ TEST(the_end_of_a_stall_is_published_before_the_next_message)
 	leave(a, b);
 }
 
+/* The replica with this arena applies commits, and publishes none after @held_at; both atomic. */
+static const struct dmt_arena *held_arena;
+static __u64 held_at;
+
+typeof(dmt_store_publish) __real_dmt_store_publish;
+
+void __wrap_dmt_store_publish(struct dmt_store *s, __u64 position)
+{
+	if (s->journal.arena == load_acquire(&held_arena))
+		position = MIN(position, load_relaxed(&held_at));
+	__real_dmt_store_publish(s, position);
+}
+
+/* @b then has "j=old k=old", and has applied the commit of "k=new", whose version is returned. */
+static __u64 hold_back_commit(struct dmring_table *a, struct dmring_table *b)
+{
+	__u64 version;
+
+	put(a, "j", "old");
+	put(a, "k", "old");
+	CHECK(dmring_table_sync(b, LONG) > 0);
+	store_relaxed(&held_at, dmt_published(b->arena)->position);
+	store_release(&held_arena, b->arena);
+
+	version = put(a, "k", "new");
+	EVENTUALLY(load_acquire(&b->arena->header->progress.covered) > held_at);
+	return version;
+}
+
+static bool txn_has(struct dmring_txn *txn, const char *key, const char *wanted)
+{
+	struct dmring_entry e;
+
+	return !dmring_txn_get(txn, S(key), &e) && !strcmp(e.value, wanted);
+}
+
+TEST(a_transaction_waits_only_for_the_commits_that_it_could_miss)
+{
+	struct dmring_table *a = join(CREATE), *b = join_impatiently(0);
+	__u64 version = hold_back_commit(a, b);
+	struct dmring_txn *txn = begin(b), *listing = begin(b), *asking = begin(b);
+	struct dmring_entry e;
+	char text[100] = "";
+
+	CHECK(txn_has(txn, "j", "old") && !dmring_txn_put(txn, S("j"), S("late"), 0));
+	CHECK(dmring_txn_get(txn, S("k"), &e) == -ETIMEDOUT);
+	CHECK(dmring_txn_each(listing, NULL, 0, print, text) == -ETIMEDOUT && !*text);
+	CHECK(dmring_txn_version(asking) == version);
+
+	store_release(&held_arena, NULL);
+	CHECK(dmring_txn_get(asking, S("k"), &e) == -ETIMEDOUT);
+	CHECK(dmring_table_commit(txn, LONG) == -ETIMEDOUT && holds(b, "j=old k=new "));
+	dmring_table_abort(listing);
+	dmring_table_abort(asking);
+	leave(a, b);
+}
+
+TEST(a_snapshot_that_has_waited_has_the_earlier_commits_and_no_later_one)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+	__u64 version = hold_back_commit(a, b);
+	struct dmring_txn *txn = begin(b), *compared = begin(b);
+	char text[100] = "";
+
+	CHECK(txn_has(txn, "j", "old"));
+	store_release(&held_arena, NULL);
+	put(b, "j", "later");
+
+	CHECK(txn_has(txn, "k", "new") && txn_has(txn, "j", "old"));
+	CHECK(dmring_txn_version(txn) == version);
+	CHECK(!dmring_txn_diff(NULL, compared, print, text) && !strcmp(text, "j=old k=new "));
+	dmring_table_abort(txn);
+	dmring_table_abort(compared);
+	leave(a, b);
+}
+
 static void read_in_callback(struct dmring_table *t, const struct dmring_table_event *ev, void *ok)
 {
 	if (ev->what == DMRING_TABLE_EV_PUT)

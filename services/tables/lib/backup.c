@@ -4,7 +4,7 @@
 
 int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
 {
-	int ret = dmt_usable(txn ? txn->table : NULL);
+	int ret = dmt_usable(txn ? txn->table : NULL) ?: dmt_settle(txn, DMT_EMPTY);
 
 	if (ret)
 		return ret;

@@ -145,9 +145,43 @@ static bool reads_locally(const struct dmring_table *t)
 	       (load_relaxed(&t->calling) && dmt_in_callback == t);
 }
 
-int dmt_before_read(struct dmring_table *t, struct dmt_bytes key)
+static int before_listing(struct dmring_table *t)
 {
-	return reads_locally(t) ? 0 : catch_up(t, key, t->opts.read_timeout_ms);
+	return reads_locally(t) ? 0 : catch_up(t, DMT_EMPTY, t->opts.read_timeout_ms);
+}
+
+/* Call under RCU. Returns true if the arena is fresh, or lacks at most what is up to *@horizon. */
+static bool may_begin(struct dmring_table *t, __u64 *horizon)
+{
+	const struct dmt_arena *arena;
+	struct dmt_target to;
+
+	arena = dmt_aim(t, &to) ? load_acquire(&t->readable) : NULL;
+	if (!arena || arena->is_1_4)
+		return false;
+
+	return dmt_has_reached(arena, &to, DMT_EMPTY) ||
+	       (dmt_find_horizon(arena->header, &to, horizon) && dmt_is_same_view(&to));
+}
+
+int dmt_before_begin(struct dmring_table *t, __u64 *horizon)
+{
+	__u64 found = 0;
+	bool is_ready;
+
+	*horizon = 0;
+	if (reads_locally(t))
+		return 0;
+
+	dmt_check_attached(t);
+	dmt_read_lock();
+	is_ready = may_begin(t, &found);
+	dmt_read_unlock();
+	if (!is_ready)
+		return catch_up(t, DMT_EMPTY, t->opts.read_timeout_ms);
+
+	*horizon = found;
+	return 0;
 }
 
 /* Returns -EAGAIN unless the local check succeeds. */
@@ -203,7 +237,7 @@ ssize_t dmring_table_try_get(struct dmring_table *t, const void *key, size_t key
 int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,
 		      dmring_entry_fn *fn, void *arg)
 {
-	int ret = dmt_usable(t) ?: dmt_check_prefix(prefix_len) ?: dmt_before_read(t, DMT_EMPTY);
+	int ret = dmt_usable(t) ?: dmt_check_prefix(prefix_len) ?: before_listing(t);
 
 	return ret ?: dmt_each_local(t, DMT_BYTES(prefix, prefix_len), fn, arg);
 }

@@ -20,9 +20,8 @@ static bool changes_key(const struct dmt_revision *rev, struct dmt_bytes key)
 }
 
 /* Compare keys and not values: another host may show the state between a put and its deletion. */
-static bool may_change(const struct dmt_header *h, struct dmt_bytes key, __u64 position)
+bool dmt_may_change(const struct dmt_revision *rev, struct dmt_bytes key, __u64 position)
 {
-	const struct dmt_revision *rev = dmt_load(&h->published);
 	__u32 left = CHANGES_MAX;
 
 	while (rev->position < position) {
@@ -39,8 +38,7 @@ static bool may_change(const struct dmt_header *h, struct dmt_bytes key, __u64 p
  * departure, however, other keepers may count, and so the writer must have seen every event. A view
  * resets the watermark, but the reports from before it still count towards a majority.
  */
-bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_target *to,
-			       struct dmt_bytes key)
+bool dmt_find_horizon(const struct dmt_header *h, const struct dmt_target *to, __u64 *horizon)
 {
 	__u64 covered;
 
@@ -52,7 +50,17 @@ bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_targ
 	if (!covered || covered < to->watermark)
 		return false;
 
-	return !may_change(h, key, MAX(to->watermark, load_acquire(&h->progress.reported)));
+	*horizon = MAX(to->watermark, load_acquire(&h->progress.reported));
+	return true;
+}
+
+bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_target *to,
+			       struct dmt_bytes key)
+{
+	__u64 horizon;
+
+	return dmt_find_horizon(h, to, &horizon) &&
+	       !dmt_may_change(dmt_load(&h->published), key, horizon);
 }
 
 /* The page of a ring that has ended no longer changes, and a lone host's lease never expires. */

@@ -31,7 +31,11 @@ struct dmt_target {
 	__u64 session;
 };
 
-/* fresh.c: has the arena's writer published all changes of @key that any host may show? */
+/* fresh.c: may a revision after @rev, up to @position, change @key? An empty key stands for all. */
+bool dmt_may_change(const struct dmt_revision *rev, struct dmt_bytes key, __u64 position);
+/* Finds a position beyond which no commit is visible. Fails unless the writer has applied it. */
+bool dmt_find_horizon(const struct dmt_header *h, const struct dmt_target *to, __u64 *horizon);
+/* Has the arena's writer published all changes of @key that any host may show? */
 bool dmt_has_reached_watermark(const struct dmt_header *h, const struct dmt_target *to,
 			       struct dmt_bytes key);
 /* Extends t->attached_until if the handle is still on its ring. This may make a system call. */

@@ -20,7 +20,7 @@
  *   7 session    the choice of an arena      follow                    passing on revisions
  *     catch-up   linearizable reads        held, section, write      the rules of locks
  *     parts      large transactions
- *   8 rejoin     attaching again
+ *   8 rejoin     attaching again             settle                    a transaction's wait
  *   9 thread     the event loop              txn                       transactions
  *  10 table      open and close              lock, backup, keepers     built on transactions
  *  11 mux/       the interface for bindings, in which nothing blocks
@@ -174,6 +174,8 @@ struct dmring_table {
  * struct dmring_txn - a transaction; belongs to the thread that uses it
  * @snap: the snapshot that it reads; empty in a transaction that only writes one key
  * @view: @snap without the entries that had expired when it was taken
+ * @horizon: @snap may lack acknowledged commits up to this position, or 0; see settle.c
+ * @read_error: why @snap could not be settled, or 0
  * @session: the handle's session when @snap was taken
  * @msg: the message so far: a header, and the conditions
  * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
@@ -187,6 +189,8 @@ struct dmring_txn {
 	struct dmring_table *table;
 	struct dmt_snapshot snap;
 	struct dmt_view view;
+	__u64 horizon;
+	int read_error;
 	__u64 session;
 	struct dmt_buf msg;
 	void *writes;
@@ -371,8 +375,14 @@ void dmt_flush_commits(struct dmring_table *t);
  */
 int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
 
-/* catch-up.c: does what the handle's options require before a read of @key, or of all keys. */
-int dmt_before_read(struct dmring_table *t, struct dmt_bytes key);
+/* catch-up.c: waits, if necessary, until a transaction can begin with *@horizon; see settle.c. */
+int dmt_before_begin(struct dmring_table *t, __u64 *horizon);
+
+/*
+ * settle.c: call this before using the snapshot for @key; an empty key stands for all. It may wait.
+ * Returns 0, or the error of a read, with which all further reads and the commit fail too.
+ */
+int dmt_settle(const struct dmring_txn *txn, struct dmt_bytes key);
 
 /* watch.c, with watch_lock held: report the newly published changes, or the handle's state. */
 void dmt_watches_follow(struct dmring_table *t);

@@ -83,10 +83,14 @@ int dmring_table_begin_local(struct dmring_table *t, struct dmring_txn **txn)
 
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
 {
-	int ret = dmt_usable(t) ?: dmt_before_read(t, DMT_EMPTY);
+	__u64 horizon = 0;
+	int ret;
 
 	*txn = NULL;
-	return ret ?: dmring_table_begin_local(t, txn);
+	ret = dmt_usable(t) ?: dmt_before_begin(t, &horizon) ?: dmring_table_begin_local(t, txn);
+	if (!ret)
+		(*txn)->horizon = horizon;
+	return ret;
 }
 
 void dmring_table_abort(struct dmring_txn *txn)
@@ -98,13 +102,16 @@ void dmring_table_abort(struct dmring_txn *txn)
 
 /* ---- reading ---- */
 
+/* After an error, these two describe the horizon, and the transaction's other calls fail. */
 uint64_t dmring_txn_version(const struct dmring_txn *txn)
 {
+	dmt_settle(txn, DMT_EMPTY);
 	return txn->snap.rev->version;
 }
 
 const struct dmring_table_origin *dmring_txn_origin(const struct dmring_txn *txn)
 {
+	dmt_settle(txn, DMT_EMPTY);
 	return dmt_origin(txn->snap.rev);
 }
 
@@ -112,8 +119,11 @@ int dmring_txn_diff(const struct dmring_txn *from, const struct dmring_txn *to,
 		    dmring_entry_fn *fn, void *arg)
 {
 	const struct dmt_view empty = { 0 };
+	int ret = usable(to) ?: dmt_settle(to, DMT_EMPTY);
 
-	return usable(to) ?: dmt_view_diff(from ? from->view : empty, to->view, fn, arg);
+	if (!ret && from)
+		ret = dmt_settle(from, DMT_EMPTY);
+	return ret ?: dmt_view_diff(from ? from->view : empty, to->view, fn, arg);
 }
 
 static int compare_writes(const void *a, const void *b)
@@ -134,6 +144,11 @@ static int find(struct dmring_txn *txn, struct dmt_bytes key, const struct dmt_e
 		*e = &(*write)->entry;
 		return (*write)->op.code == DMT_OP_DEL ? -ENOENT : 0;
 	}
+
+	ret = dmt_settle(txn, key);
+	if (ret)
+		return ret;
+
 	*e = dmt_view_find(txn->view, key);
 	op.number = *e ? (*e)->version : DMRING_TABLE_ABSENT;
 	dmt_write_op(&txn->msg, &op);
@@ -222,7 +237,7 @@ int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_le
 		    dmring_entry_fn *fn, void *arg)
 {
 	struct merge m = { .prefix = { prefix, prefix_len }, .fn = fn, .arg = arg };
-	int ret = usable(txn) ?: dmt_check_prefix(prefix_len);
+	int ret = usable(txn) ?: dmt_check_prefix(prefix_len) ?: dmt_settle(txn, DMT_EMPTY);
 
 	if (ret)
 		return ret;
@@ -354,7 +369,7 @@ static int set_replaced(struct dmring_txn *txn, struct dmt_bytes prefix)
 
 int dmring_txn_replace(struct dmring_txn *txn, const void *prefix, size_t prefix_len)
 {
-	int ret = usable(txn) ?: dmt_check_prefix(prefix_len);
+	int ret = usable(txn) ?: dmt_check_prefix(prefix_len) ?: dmt_settle(txn, DMT_EMPTY);
 
 	if (!ret)
 		ret = set_replaced(txn, DMT_BYTES(prefix, prefix_len));

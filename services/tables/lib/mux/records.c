@@ -107,9 +107,9 @@ static int add_to_part(const struct dmt_entry *e, void *arg)
 int dmring_txn_list_after(struct dmring_txn *txn, const void *prefix, size_t len, const void *after,
 			  size_t after_len, struct dmring_table_batch *batch)
 {
+	int ret = dmt_usable(txn->table) ?: dmt_check_prefix(len) ?: dmt_settle(txn, DMT_EMPTY);
 	struct part part = { .prefix = { prefix, len }, .now = txn->view.now };
 	const struct dmt_node *root = txn->view.root;
-	int ret = dmt_usable(txn->table) ?: dmt_check_prefix(len);
 
 	if (!ret && after_len)
 		ret = dmt_tree_each_after(root, DMT_BYTES(after, after_len), add_to_part, &part);
