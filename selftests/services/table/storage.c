@@ -251,6 +251,8 @@ TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
 	CHECK(dmring_table_watch(client, S("k"), record, text) > 0);
 	leave(keeper, NULL);
 	EVENTUALLY(dmring_table_lock_until(client, S("lock"), token) == -ENOLCK);
+	CHECK(dmring_table_put(client, S("k"), S("never"), SHORT) == -ENOLCK);
+	dmring_table_lock_leave(client, S("lock"), token);
 	CHECK(dmring_table_put(client, S("k"), S("never"), SHORT) == -ETIMEDOUT);
 	keeper = keep();
 	CHECK(dmring_table_lock(client, S("lock"), S(""), LONG) > token);
