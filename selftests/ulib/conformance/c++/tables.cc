@@ -89,7 +89,6 @@ void on_change(dmring_table *, const dmring_table_event *ev, void *source)
 	event.set("source", static_cast<object *>(source)->id).print();
 }
 
-/* Another thread must ask, because the answer would end the section of the holder's thread. */
 void report_loss(std::stop_token stop, const object &lock)
 {
 	while (dmring_table_lock_until(lock.table, SIZED(lock.key), lock.token) > 0) {
@@ -260,12 +259,10 @@ struct table_op {
 		json().set("event", "end").set("source", on.id).print();
 	}
 
-	/* The section outlasts the report of a loss, as a block does in the other languages. */
 	void hold()
 	{
 		const std::jthread monitor(report_loss, std::cref(self));
 
-		check(dmring_table_lock_enter(self.table, SIZED(key), self.token));
 		steer(json().set("event", "locked").set("source", self.id).set("token", self.token));
 	}
 
