@@ -234,7 +234,7 @@ def test_a_young_queue_holds_its_publisher_back() -> None:
 
     def waiting() -> int:
         shown = json.loads(one.ctl("-j -s service show patient"))
-        return sum(int(entry.get("calls", {}).get("jobs_waiting", 0)) for entry in shown)
+        return sum(int(entry.get("stats", {}).get("jobs_waiting", 0)) for entry in shown)
 
     sender = one.spawn(f"ringctl send patient topic order count {count} size {size}")
     until(lambda: waiting() >= 200, "a queue of 8 MiB")
