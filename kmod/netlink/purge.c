@@ -51,6 +51,9 @@ static u32 purge(struct dmring_ring *ring, const char *name)
 		total += count;
 		cond_resched();
 	}
+
+	if (total)
+		dmring_ring_log(ring, "purged %u jobs of \"%s\"", total, name);
 	return total;
 }
 

@@ -95,7 +95,7 @@ static const char *cause_of(u32 error)
 	case EHOSTDOWN:
 		return "the host of its server is lost";
 	case ECANCELED:
-		return "it was purged, or its sender has left";
+		return "its sender has left";
 	default:
 		return "the servers or the queue are full";
 	}
@@ -110,7 +110,7 @@ static bool is_expected(u32 flags, u32 error)
 void dmring_handover_lost(struct dmring_ring *ring, const char *name, u32 flags, u32 error)
 {
 	bool may_have_run = error == EOWNERDEAD || error == EHOSTDOWN;
-	struct dmring_drops *drops = &ring->rpc->drops;
+	struct dmring_drops *drops = may_have_run ? &ring->rpc->deaths : &ring->rpc->drops;
 
 	lockdep_assert_held(&ring->lock);
 	if (is_expected(flags, error))

@@ -216,7 +216,10 @@ u32 dmring_jobs_purge(struct dmring_ring *ring, const char *name, u32 budget)
 	if (!ring->rpc)
 		return 0;
 
-	for (count = 0; count < budget && (s = find_queued(ring, name)); count++)
+	for (count = 0; count < budget && (s = find_queued(ring, name)); count++) {
+		/* A purge is deliberate, so it raises no alarm. */
+		s->is_cancelled = true;
 		dmring_exchange_end(&ring->rpc->exchange, s->call, ECANCELED, DMRING_REPLY_RING);
+	}
 	return count;
 }

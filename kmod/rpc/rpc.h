@@ -162,6 +162,7 @@ struct dmring_rpc {
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_drops drops;
+	struct dmring_drops deaths;	/* the same for those whose outcome is unknown */
 	u64 jobs_recent_until;		/* ns: see dmring_jobs_are_recent() */
 	struct dmring_call_numbers numbers;
 	struct dmring_stats_table stats;

@@ -219,6 +219,7 @@ def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
         equal(one.ctl("service purge v mail"), "purged 0\n")
         equal(json.loads(three.ctl("-j service purge v mail")), {"purged": left})
         equal(three.outcomes("mail"), {"jobs_unknown": unknown, "dropped": left})
+        assert "were dropped" not in three.ctl("health v", None)
         has(one.ctl("-s service show v all-hosts"),
             f"jobs_done 0 jobs_failed 0 jobs_unknown {unknown} jobs_waiting 0")
 
