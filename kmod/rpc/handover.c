@@ -8,11 +8,7 @@
  *
  * Locking: ring->lock.
  */
-#include <linux/ktime.h>
-
 #include "requests.h"
-
-#define PERIOD_SHIFT	38	/* a period of 275 s */
 
 /*
  * For the sender
@@ -61,25 +57,6 @@ void dmring_handover_refused(struct dmring_member *m, const struct dmring_in_req
 /*
  * For the operator
  */
-
-u64 dmring_drops_recent(struct dmring_drops *drops)
-{
-	u64 period = ktime_get_ns() >> PERIOD_SHIFT;
-
-	if (period != drops->period) {
-		drops->count[1] = period == drops->period + 1 ? drops->count[0] : 0;
-		drops->count[0] = 0;
-		drops->period = period;
-	}
-	return drops->count[0] + drops->count[1];
-}
-
-void dmring_drops_add(struct dmring_drops *drops)
-{
-	dmring_drops_recent(drops);
-	drops->count[0]++;
-	drops->total++;
-}
 
 static const char *cause_of(u32 error)
 {

@@ -214,10 +214,6 @@ static inline u64 dmring_rpc_batch_time(struct dmring_ring *ring)
 	return ring->rpc->stats.taking_at;
 }
 
-/* Count one request, or return how many were counted in the last 275 to 550 s. */
-void dmring_drops_add(struct dmring_drops *drops);
-u64 dmring_drops_recent(struct dmring_drops *drops);
-
 /* Number of requests that the local servers are serving */
 u32 dmring_rpc_busy(const struct dmring_service *service);
 

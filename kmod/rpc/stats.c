@@ -9,6 +9,27 @@
 
 #include "requests.h"
 
+#define DROPS_PERIOD_SHIFT	38	/* a period of 275 s */
+
+u64 dmring_drops_recent(struct dmring_drops *drops)
+{
+	u64 period = ktime_get_ns() >> DROPS_PERIOD_SHIFT;
+
+	if (period != drops->period) {
+		drops->count[1] = period == drops->period + 1 ? drops->count[0] : 0;
+		drops->count[0] = 0;
+		drops->period = period;
+	}
+	return drops->count[0] + drops->count[1];
+}
+
+void dmring_drops_add(struct dmring_drops *drops)
+{
+	dmring_drops_recent(drops);
+	drops->count[0]++;
+	drops->total++;
+}
+
 static enum dmring_outcome outcome_of(u32 error, u32 flags)
 {
 	if (!(flags & DMRING_REPLY_RING))

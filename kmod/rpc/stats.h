@@ -40,6 +40,10 @@ struct dmring_drops {
 	u64 count[2];			/* in that period, and in the one before */
 };
 
+/* Count one request, or return how many were counted in the last 275 to 550 s. */
+void dmring_drops_add(struct dmring_drops *drops);
+u64 dmring_drops_recent(struct dmring_drops *drops);
+
 struct dmring_call_counts {
 	u64 ended[DMRING_OUTCOMES];
 	u64 one_way;			/* the next five, and the requests to each server */
