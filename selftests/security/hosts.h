@@ -20,6 +20,16 @@ FIXTURE_SETUP(hosts)
 
 FIXTURE_WITHOUT_TEARDOWN(hosts)
 
+/* A job ends when its server reads on. */
+static bool finish_jobs(struct dmring *server)
+{
+	struct dmring_msg m;
+
+	while (!dmring_peek(server, &m))
+		;
+	return !dmring_release(server) && !open_calls("r");
+}
+
 /* Waits until this host knows of @service, which @server offers on the other host. */
 static void await_service(struct dmring *server, const char *service)
 {
@@ -30,10 +40,7 @@ static void await_service(struct dmring *server, const char *service)
 							   DMRING_REQUEST_ONE_WAY, -1) &&
 				       !peek_wait(server, &m, 100)));
 	leave(&r);
-	ASSERT_TRUE(rig_within(WAIT_MS, !open_calls("r")));
-	while (!dmring_peek(server, &m))
-		;
-	ASSERT_EQ(0, dmring_release(server));
+	ASSERT_TRUE(rig_within(WAIT_MS, finish_jobs(server)));
 }
 
 #endif /* SELFTESTS_SECURITY_HOSTS_H */
