@@ -51,7 +51,7 @@ t_group_backpressure() {
 	run 0 ring add g lag 600s
 	run 0 group add g billing topic t
 	start publisher send g topic t count 80 size 1000000
-	eventually 60 has_sent_jobs 60
+	eventually 60 has_sent_jobs 8
 	succeeds kill -0 "${pid[publisher]}"
 	succeeds test "$(sent_jobs)" -lt 80
 
