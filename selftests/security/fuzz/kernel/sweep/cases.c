@@ -123,6 +123,8 @@ const struct sweep_case sweep_cases[] = {
 	  CASE_KVMALLOC },
 	{ "queue group del", "ring;" GROUP(ADD), GROUP(DEL), OBJECTS(QUEUE_GROUP, 0), NETLINK(1),
 	  CASE_KVMALLOC },
+	{ "service purge", "ring;" SERVER, "netlink cmd=SERVICE_PURGE @SERVICE_NAME=0 count=1", "",
+	  NETLINK(1) },
 	{ "container add", "ring", CONTAINER(ADD), "attach host=1;" CONTAINER(DEL), NETLINK(0) },
 	{ "container del", "ring;" CONTAINER(ADD) "attach host=1", CONTAINER(DEL),
 	  OBJECTS(MEMBER, 0), NETLINK(0) },
