@@ -256,7 +256,9 @@ void member_detach(struct member *m)
 	m->r = NULL;
 }
 
-int dmring_offer(struct dmring *r, const char *service, __u32 *handle)
+int dmring_offer_wait(struct dmring *r, int timeout_ms) { return 0; }
+
+int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle)
 {
 	struct offer *o = find_offer(NULL);
 
@@ -626,7 +628,7 @@ GArray *peers_read(const struct member *m)
 
 static int offer_app(struct member *m)
 {
-	return dmring_offer(m->r, "app/", NULL);
+	return dmring_offer_start(m->r, "app/", NULL);
 }
 
 static int serve(struct member *m, const struct dmring_msg *msg)

@@ -163,7 +163,7 @@ bool member_read(struct member *m) { return false; }
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason) { }
 void member_wait_writable(struct member *m) { m->writable.active = true; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
-int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 0; }
+int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle) { return 0; }
 uint32_t dmring_max_msg(struct dmring *r) { return 1000; }
 uint32_t dmring_max_payload(struct dmring *r, size_t topic_len) { return 1000 - topic_len; }
 uint64_t dmring_accepted(struct dmring *r) { return mock.accepted; }

@@ -48,7 +48,7 @@ int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len)
 
 int dmring_call_start(struct dmring *r, const char *service, const void *data, size_t len,
 		      __u64 cookie, unsigned int flags, int timeout_ms) { return 0; }
-int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 0; }
+int dmring_offer_start(struct dmring *r, const char *service, __u32 *handle) { return 0; }
 int dmring_withdraw(struct dmring *r, const char *service) { return 0; }
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason) { }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
