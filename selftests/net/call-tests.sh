@@ -82,6 +82,11 @@ who_serves() {	# HOST RING SERVICE
 	echo "${of[*]}"
 }
 
+# is_purged HOST RING SERVICE: jobs outlast their senders and servers
+is_purged() {
+	on "$1" ringctl service purge "$2" "$3" >/dev/null && [ "$(of_ring "$1" "$2" calls_open)" = 0 ]
+}
+
 # nothing_open RING [HOSTS]: waits until no call is open on these hosts, by default on hosts 1 to 3
 nothing_open() {
 	local h
@@ -214,11 +219,14 @@ t_far() {
 
 about[mix]='all members see broadcasts, requests and calls from three senders in one order'
 t_mix() {
-	local options=(-r "$seed")
+	local options=(-r "$seed") h
 	[ "$order" = fifo ] || options+=(-S)
 	calls_start slow block
 	refused 1 'lost 0 doubled 0 reordered 1 ' "$workload" mix -c 300 --plant reordered "${options[@]}" r mix
 	known r mix ''
+	for h in 1 2 3; do
+		eventually 20 is_purged "$h" r mix
+	done
 	succeeds "$workload" mix -c "$mixed" "${options[@]}" r mix
 	nothing_open r
 }
