@@ -90,7 +90,7 @@ t_jobs() {
 	succeeds was_reloaded
 	equal 'the finished jobs' 6 "$(grep -c . "$tmp/done")"
 
-	rm "$tmp/open"
+	member 1 successor ringctl serve r service mail sleep 600
 	eventually 60 output_has mail on 1 ringctl service show r
 	must on 1 sh -c 'echo 7 | ringctl send r service mail'
 	refused 0 'reloading without these jobs' ctl 1 module reload timeout 10 force

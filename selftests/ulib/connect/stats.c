@@ -152,6 +152,7 @@ TEST(each_outcome_is_counted_once)
 		expect_result(ask(r, "work", DMRING_REQUEST_ONE_WAY, WAIT_MS), 0, "");
 		take(server);
 		work.one_way += 2;
+		work.jobs_done += 2;
 
 		ASSERT_OK(dmring_call_start(r, "missing", "", 0, 0, DMRING_REQUEST_ONE_WAY, -1));
 		expect_result(ask(r, "missing", DMRING_REQUEST_ONE_WAY, WAIT_MS), -ESRCH, "");
