@@ -161,8 +161,9 @@ static u64 delay_until(struct dmring_member *m, const struct dmring_backlog *bac
 	if (backlog->bytes < DMRING_JOBS_SENDER_BYTES && !dmring_jobs_are_full(m, backlog))
 		return 0;
 
+	/* A job that newer ones have overtaken does not show how far the group is behind. */
 	oldest = list_first_entry(&backlog->jobs, struct dmring_stored, backlog_node);
-	until = oldest->call->begun_at +
+	until = max(oldest->call->begun_at, backlog->served_to) +
 		(ring->cfg.lag_ms * (u64)NSEC_PER_MSEC ?: dmring_slow_ns(ring));
 	if (until > now)
 		ring->rpc->queue.groups_slow_until = now + SLOW_NS;
@@ -225,9 +226,13 @@ static struct dmring_stored *store(struct dmring_member *m, const char *service,
 		.flags = DMRING_REQUEST_ONE_WAY | DMRING_CALL_JOB | DMRING_REQUEST_QUEUE |
 			 DMRING_CALL_HEADERS_FLAGS(added + msg->headers),
 	};
-	struct dmring_stored *s = dmring_stored_alloc(m->ring, m, msg->len + added);
 	struct dmring_source headers = msg->payload;
+	struct dmring_stored *s;
 
+	if (added + msg->headers > DMRING_CALL_HEADERS_LEN(DMRING_CALL_HEADERS_MASK))
+		return NULL;
+
+	s = dmring_stored_alloc(m->ring, m, msg->len + added);
 	if (!s)
 		return NULL;
 

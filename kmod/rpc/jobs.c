@@ -138,6 +138,9 @@ void dmring_jobs_end(struct dmring_ring *ring, struct dmring_call *c, u32 error,
 	if (flags & DMRING_REPLY_RING && !s->is_cancelled)
 		dmring_handover_lost(ring, s->name, s->flags, error);
 
+	if (!(flags & DMRING_REPLY_RING))
+		s->backlog->served_to = max(s->backlog->served_to, c->begun_at);
+
 	dmring_stored_count(s, false);
 	s->backlog->bytes -= dmring_stored_cost(s->len);
 	list_del(&s->backlog_node);

@@ -26,6 +26,7 @@ struct dmring_backlog {
 	const struct dmring_user *user;
 	char name[DMRING_NAME_SIZE];
 	u64 bytes;			/* their cost */
+	u64 served_to;			/* the start (ns) of the newest job that a server has finished */
 };
 
 /* The backlog of the user of @m for the service @name, or NULL */
@@ -57,8 +58,7 @@ void dmring_jobs_log_loss(struct dmring_ring *ring);
 u32 dmring_jobs_held(const struct dmring_ring *ring);
 /*
  * Begin or end the drain of this host's jobs. Meanwhile, a job with DMRING_REQUEST_RECEIPT is
- * refused unless its sender is working on a job. Local servers get only this host's own jobs, and
- * only if no other host offers their service.
+ * refused unless its sender is working on a job. Other hosts' jobs are returned to them.
  */
 void dmring_jobs_set_drained(struct dmring_ring *ring, bool is_drained);
 /* Drop at most @budget of this host's queued jobs for the service @name. Returns their number. */

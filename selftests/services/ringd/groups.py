@@ -247,6 +247,30 @@ def test_a_young_queue_holds_its_publisher_back() -> None:
     one.ctl("ring del patient")
 
 
+def test_a_hung_member_makes_the_others_lose_nothing() -> None:
+    count, size = 2400, 32768       # over 64 MiB
+    one.ctl("ring add hung lag 3s")
+    one.ctl("group add hung billing topic order")
+
+    hangs = WORK / "hangs"
+    script = f"sleep 4; touch {hangs}; while [ -e {hangs} ]; do sleep 0.2; done"
+    one.spawn(f"ringctl serve hung parallel 1 service billing sh -c '{script}'", "hung")
+    one.ctl("send hung topic order count 1 size 16")
+    until(hangs.exists, "a job that is older than the lag")
+
+    # The hung member takes one more job. Reading the counters makes this one the slower side.
+    worker = one.spawn(f"ringctl recv hung service billing count {count - 1} timeout 120")
+    sender = one.spawn(f"ringctl send hung topic order count {count} size {size}")
+    for number in numbers_of(worker):
+        if number % 50 == 0:
+            rows = json.loads(one.ctl("-j -s service show hung"))
+            equal([row["stats"]["dropped"] for row in rows if row.get("stats")], [0])
+
+    equal((sender.wait(ktap.TIMEOUT), worker.wait(ktap.TIMEOUT)), (0, 0))
+    hangs.unlink()
+    one.ctl("ring del hung")
+
+
 def test_a_full_group_stalls_nobody_and_reports_its_drops() -> None:
     count, size = 2400, 32768       # over 64 MiB
     reader = two.spawn(f"ringctl recv fifo topic flood count {count} timeout {ktap.TIMEOUT}")
