@@ -308,13 +308,6 @@ static __always_inline void search(struct search *s, struct dmring_service *serv
 	}
 }
 
-/* A draining host must get rid of its jobs without giving its own servers more work. */
-static bool spares_servers(struct dmring_ring *ring, const struct dmring_delivery *d)
-{
-	return unlikely(ring->drains_jobs) && d->flags & DMRING_CALL_JOB &&
-	       dmring_offers_first(&ring->rpc->exchange.offers, d->name);
-}
-
 void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
 			    const struct dmring_delivery *d, struct dmring_pick *pick)
 {
@@ -323,7 +316,7 @@ void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *ser
 
 	lockdep_assert_held(&ring->lock);
 	*pick = (struct dmring_pick){ .rank = DMRING_RANK_NONE, .err = ESRCH };
-	if (!service || spares_servers(ring, d))
+	if (!service)
 		return;
 	if (d->is_pushed)
 		s.since = U64_MAX;

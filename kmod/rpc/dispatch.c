@@ -233,6 +233,12 @@ static bool precedes_message(struct dmring_ring *ring, struct dmring_stored *s)
 	return s->follows;
 }
 
+/* A host of release 1.4 drops a job that has been returned too often. */
+static bool is_returnable_job(const struct dmring_stored *s)
+{
+	return dmring_is_job(s->flags) && dmring_call_peer_says(s->call, DMRING_NO_MOVABLE);
+}
+
 static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct dmring_outgoing *o)
 {
 	struct dmring_stored *s = dmring_lane_first(lane);
@@ -243,7 +249,7 @@ static bool try_lane(struct dmring_ring *ring, struct dmring_lane *lane, struct 
 
 	if (s->deadline && ktime_get_ns() >= s->deadline)
 		fail(ring, s, ETIMEDOUT);
-	else if (ring->drains_jobs && dmring_is_job(s->flags) && !dmring_call_is_ours(s->call))
+	else if (unlikely(ring->drains_jobs) && is_returnable_job(s))
 		dmring_exchange_return(&ring->rpc->exchange, s->call);
 	else if (lane->key.is_each)
 		dmring_each_step(ring, s);
