@@ -116,8 +116,8 @@ static void report_unknown(struct json_object *report, const struct subject *s, 
 {
 	report_problem(report, s, DEGRADED,
 		       "check their work, and the logs of the workers; idempotent jobs are repeated",
-		       "service \"%s\" has %llu jobs with an unknown outcome in the last 10 minutes: their worker has ended or was cut off",
-		       s->name, count);
+		       "service \"%s\" has %llu job%s with an unknown outcome in the last 10 minutes: a worker has ended or was cut off",
+		       s->name, count, count == 1 ? "" : "s");
 }
 
 void jobs_report(struct json_object *report, struct json_object *ring, struct json_object *totals,

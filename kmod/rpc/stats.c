@@ -7,6 +7,7 @@
 #include <linux/ktime.h>
 #include <linux/math64.h>
 
+#include "queue.h"
 #include "requests.h"
 
 #define DROPS_PERIOD_SHIFT	38	/* a period of 275 s */
@@ -148,6 +149,10 @@ void dmring_stats_job_ended(struct dmring_ring *ring, struct dmring_call *c, u32
 	++*job_counter(counts, error, flags);
 	if (flags & DMRING_REPLY_RING && flags & DMRING_REPLY_UNKNOWN)
 		dmring_drops_add(&counts->lost_jobs);
+
+	/* A purge says nothing about the service's health. */
+	if (c->stored->is_cancelled)
+		return;
 
 	dmring_stats_age(counts, dmring_rpc_batch_time(ring));
 	counts->recent_calls[0]++;

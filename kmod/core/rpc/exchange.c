@@ -258,6 +258,10 @@ static void result_delivered(struct dmring_exchange *x, struct dmring_call *c)
 static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
 	if (c->flags & DMRING_REQUEST_ONE_WAY) {
+		/* An earlier server may have run a repeated job. */
+		if (c->repeats && flags & DMRING_REPLY_RING)
+			flags |= DMRING_REPLY_UNKNOWN;
+
 		x->ops->one_way_ended(x->ring, c, error, flags);
 		/* A sender never learns of its server's error. */
 		error = flags & DMRING_REPLY_RING ? error : 0;

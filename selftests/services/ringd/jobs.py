@@ -126,6 +126,22 @@ def test_a_drain_finishes_the_jobs_of_a_sender_that_has_exited() -> None:
             until(lambda: "HEALTHY" in host.health(), "health")
 
 
+def test_hosts_that_drain_at_once_finish_their_jobs() -> None:
+    with cluster() as (one, two, three):
+        with closed_gate():
+            for host in two, three:
+                host.serve("mail")
+            for host in two, three:
+                host.await_servers("mail", 2)
+                host.send_jobs("mail", 40)
+            for host in two, three:
+                host.start("host drain v timeout 3600", "drain")
+                one.await_health(f"host {host.number} is being drained, and waits for jobs")
+
+        until(lambda: len(jobs("done")) == 80, "the jobs")
+        equal(jobs("done"), sorted(2 * first(40)))
+
+
 def test_a_stop_of_ringd_finishes_the_jobs() -> None:
     with cluster() as (one, two, three):
         with closed_gate():
@@ -205,7 +221,7 @@ def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
         queue_jobs(three, two, 600).kill()
         unknown = until(lambda: three.stats("mail")["jobs_unknown"], "the worker's death")
         left = 600 - unknown
-        one.await_health(f'service "mail" has {unknown} jobs with an unknown outcome',
+        one.await_health(f'service "mail" has {unknown} job', "with an unknown outcome",
                          f'service "mail" has no worker, and {left} jobs wait on host 3',
                          '"ringctl service purge v mail"')
 
@@ -220,6 +236,7 @@ def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
         equal(json.loads(three.ctl("-j service purge v mail")), {"purged": left})
         equal(three.outcomes("mail"), {"jobs_unknown": unknown, "dropped": left})
         assert "were dropped" not in three.ctl("health v", None)
+        assert "mostly fails" not in three.ctl("health v", None)
         has(one.ctl("-s service show v all-hosts"),
             f"jobs_done 0 jobs_failed 0 jobs_unknown {unknown} jobs_waiting 0")
 
