@@ -175,6 +175,29 @@ TEST(each_outcome_is_counted_once)
 	expect_stats("missing", &missing);
 }
 
+static bool purges_a_job(void)
+{
+	struct json_object *result = run("ctl/ringctl -j service purge r work");
+
+	return json_object_get_int(json_object_object_get(result, "purged"));
+}
+
+TEST(a_purged_job_that_a_server_has_had_is_unknown)
+{
+	const struct service_stats work = { .one_way = 1, .jobs_unknown = 1 };
+	unsigned int flags = DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_IDEMPOTENT;
+
+	start((struct rig_conf){}, 100);
+	expect_result(ask(clients[1], "work", flags, -1), 0, "");
+	take(server);
+	ASSERT_NE(0, dmring_keep_job(server));
+	dmring_detach(server);
+
+	ASSERT_EQ(0, rig_host_enter(1));
+	ASSERT_TRUE(rig_within(WAIT_MS, purges_a_job()));
+	expect_stats("work", &work);
+}
+
 TEST(waiting_calls_are_the_queue_and_their_wait_is_latency)
 {
 	struct service_stats seen = { .pending = 6, .backlog = 5 }, counted;
