@@ -8,7 +8,7 @@
  *	take_back	<-- ESRCH, EMSGSIZE or EBUSY --
  *
  * Such a rejection says that no server has seen the request, so sending it again is safe. No client
- * repeats a job, so that is taken back after EAGAIN too.
+ * repeats a job, so that is queued again after EAGAIN too.
  */
 #include "exchange-internal.h"
 
