@@ -60,7 +60,7 @@ class Header:
             (struct, member)
             for struct, body in re.findall(r"(?ms)^(struct dmring_\w+) \{(.*?)^\}", code)
             for member in re.findall(r"(\w+)(?:\[.*\])*(?:\)\(.*\))?;", body)
-            if not member.startswith("reserved")}
+            if not member.startswith(("reserved", "pad"))}
 
     def numbers(self) -> set[str]:
         """Expressions for the ABI. The last number of a list, and a mask of all flags, may grow."""
