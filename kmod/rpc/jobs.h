@@ -26,7 +26,7 @@ struct dmring_backlog {
 	const struct dmring_user *user;
 	char name[DMRING_NAME_SIZE];
 	u64 bytes;			/* their cost */
-	u64 served_to;			/* the start (ns) of the newest job that a server has finished */
+	u64 served_to;			/* when its newest finished job was accepted (ns) */
 };
 
 /* The backlog of the user of @m for the service @name, or NULL */
