@@ -35,9 +35,11 @@ WORK = Path(tempfile.gettempdir()) / f"groups.{os.getpid()}"
 RINGS = "fifo", "total", "safe"
 BURST = 5000 if ON_DAEMON else 500
 STALL_SECONDS = 4 if ON_DAEMON else ktap.TIMEOUT
+# An emulated guest can delay a working reader by more than a second, which would cause a gap.
+LAG = os.environ.get("LAG", "1s" if ON_DAEMON else "10s")
 
 CONF = f"""
-ring fifo insecure quorum majority dead 20s lag {os.environ.get("LAG", "1s")} mode 0666
+ring fifo insecure quorum majority dead 20s lag {LAG} mode 0666
 peer fifo node 1 addr 10.9.0.1
 peer fifo node 2 addr 10.9.0.2
 peer fifo node 3 addr 10.9.0.3
