@@ -230,6 +230,9 @@ def test_a_full_server_calls_its_own_service(driver):
         equal(server.within(request).call("s", "nested").data, b"nested")
         request.end()
         call.result()
+
+        # A job is lost if its server closes too early. This call waits for the job's end.
+        equal(driver.connect().call("s", "next").data, b"next")
         server.close()
 
 
