@@ -165,7 +165,7 @@ static int wait_closed(const struct wait *wait, struct nl *events, struct nl *nl
 			return STATUS_OK;
 		if (!stop_ms_left(wait->deadline))
 			return log_err("timed out waiting for ring \"%s\", which is %s%s%s",
-				       wait->name, names_state[now.state],
+				       wait->name, text_word(WORDS_RING, names_state[now.state]),
 				       now.why[0] ? ": " : "", now.why);
 		stall_notice_check(false);
 		if (wait_event(events, wait->deadline))

@@ -38,8 +38,9 @@ static void print_stats(struct json_object *service, const struct service_stats 
 
 	printf("\nring %s %s%s\n", field_text(service, "ring"),
 	       *name ? "service " : "all further services", name);
-	printf("    calls %llu succeeded %llu timeouts %llu pending %llu backlog %llu\n",
-	       stats->calls, stats->succeeded, stats->timeouts, stats->pending, stats->backlog);
+	printf("    calls %llu succeeded %llu timeouts %llu pending %llu %s %llu\n",
+	       stats->calls, stats->succeeded, stats->timeouts, stats->pending,
+	       text_word(WORDS_SERVICE, "backlog"), stats->backlog);
 
 	printf("    errors");
 	for (i = 0; i < SERVICE_ERRORS; i++)

@@ -69,7 +69,8 @@ void stall_notice_check(bool sending)
 	if (deadline_notice_stopped_host() || rings_get_state(NULL, ring, &now))
 		return;
 	if (now.why[0])
-		log_info("ring \"%s\" is %s: %s", ring, names_state[now.state], now.why);
+		log_info("ring \"%s\" is %s: %s", ring,
+			 text_word(WORDS_RING, names_state[now.state]), now.why);
 	else if (sending)
 		log_info("ring \"%s\" is full: %s", ring, cause);
 }

@@ -219,7 +219,8 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 			      "requests to some hosts go round the ring, because their direct links fail; the kernel log has the cause");
 	if (!is_up && report_health(s.ring) != UNAVAILABLE)
 		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
-			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",
+			       "the ring is %s%s%s",
+			       text_word(WORDS_RING, field_text(shown, "state")), *why ? ": " : "",
 			       why);
 	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
 		report_stall(report, &s, shown);

@@ -97,7 +97,7 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("name", out_str, RING(NAME), .text = "ring"),
 	OPTIONS(OPTION_LINE_NETWORK),
 	OUT("auth", out_enum, RING(AUTH), .names = names_auth),
-	OUT_PUBLIC("state", out_enum, RING(STATE), .names = names_state),
+	OUT_PUBLIC("state", out_enum, RING(STATE), .names = names_state, .words = WORDS_RING),
 	OUT_PUBLIC("members", out_uint, RING(MEMBERS), .flags = OUT_LINE),
 	OUT_PUBLIC("hosts", out_uint, RING(HOSTS)),
 	OUT_PUBLIC("view", out_uint, RING(VIEW)),
@@ -115,14 +115,14 @@ const struct out_field fields_ring[] = {
 	OUT_PUBLIC("rejection_ms", optional_uint, RING(REJECTION_MS)),
 	OUT_PUBLIC("rejection_why", out_str, RING(REJECTION_WHY)),
 	OUT_PUBLIC("held_by", optional_uint, RING(HELD_BY), .flags = OUT_LINE),
-	OUT_PUBLIC("why", out_str, RING(WHY), .flags = OUT_LINE),
+	OUT_PUBLIC("why", out_str, RING(WHY), .flags = OUT_LINE, .words = WORDS_REASON),
 	{ }
 };
 
 static const struct out_field link_figures[] = {
 	OUT_PUBLIC("rtt_us", out_nullable, PEER(RTT)),
 	OUT_PUBLIC("retransmits", out_nullable, PEER(RETRANSMITS)),
-	OUT_PUBLIC("backlog", out_nullable, PEER(BACKLOG)),
+	OUT_PUBLIC("backlog", out_nullable, PEER(BACKLOG), .words = WORDS_LINK),
 	{ }
 };
 
@@ -143,7 +143,7 @@ const struct out_field fields_peer[] = {
 	OUT("have", out_nullable, PEER(HAVE), .flags = OUT_STATS),
 	OUT("stable", out_nullable, PEER(STABLE), .flags = OUT_STATS),
 	OUT("carried", out_nullable, PEER(CARRIED), .flags = OUT_STATS),
-	OUT_PUBLIC("why", out_str, PEER(WHY), .flags = OUT_LINE),
+	OUT_PUBLIC("why", out_str, PEER(WHY), .flags = OUT_LINE, .words = WORDS_REASON),
 	{ }
 };
 
@@ -157,7 +157,8 @@ const struct out_field fields_member[] = {
 	OUT_PUBLIC("willing", out_bool, MEMBER(WILLING)),
 	OUT_PUBLIC("services", out_str, MEMBER(SERVICE), .flags = OUT_EACH),
 	OUT_PUBLIC("more_services", optional_uint, MEMBER(MORE_SERVICES)),
-	OUT_PUBLIC("backlog", out_nullable, MEMBER(BACKLOG), .flags = OUT_ADMIN),
+	OUT_PUBLIC("backlog", out_nullable, MEMBER(BACKLOG), .flags = OUT_ADMIN,
+		   .words = WORDS_MEMBER),
 	OUT_PUBLIC("no_echo", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_NO_ECHO),
 	OUT_PUBLIC("send_only", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_SEND_ONLY),
 	OUT_PUBLIC("poll", out_bit, MEMBER(FLAGS), .bit = DMRING_ATTACH_POLL),
@@ -173,7 +174,7 @@ const struct out_field fields_member[] = {
 	OUT_PUBLIC("dropped", out_nullable, MEMBER(DROPPED), .flags = OUT_STATS | OUT_ADMIN),
 	OUT("rejected", out_nullable, MEMBER(REJECTED), .flags = OUT_STATS),
 	OUT("calls", out_nullable, MEMBER(CALLS), .flags = OUT_STATS),
-	OUT("held", out_nullable, MEMBER(HELD), .flags = OUT_STATS),
+	OUT("held", out_nullable, MEMBER(HELD), .flags = OUT_STATS, .words = WORDS_MEMBER),
 	OUT_PUBLIC("mem", out_uint, MEMBER(MEM), .flags = OUT_STATS),
 	{ }
 };
@@ -324,7 +325,8 @@ static struct json_object *time_now(const struct out_field *f, const struct nlat
 const struct out_field fields_event[] = {
 	OUT_PUBLIC("time", time_now, 0, .flags = OUT_BARE),
 	OUT_PUBLIC("ring", out_str, EVENT(RING)),
-	OUT_PUBLIC("event", out_enum, EVENT(WHAT), .flags = OUT_BARE, .names = names_ntf),
+	OUT_PUBLIC("event", out_enum, EVENT(WHAT), .flags = OUT_BARE, .names = names_ntf,
+		   .words = WORDS_RING),
 	OUT_PUBLIC("member", optional_uint, EVENT(MEMBER)),
 	OUT_PUBLIC("pid", optional_uint, EVENT(PID)),
 	OUT_PUBLIC("reason", out_enum, EVENT(REASON), .names = names_reason),
@@ -333,6 +335,6 @@ const struct out_field fields_event[] = {
 	OUT_PUBLIC("duration_ms", optional_uint, EVENT(DURATION_MS)),
 	OUT_PUBLIC("node", optional_uint, EVENT(NODE)),
 	OUT_PUBLIC("view", optional_uint, EVENT(VIEW)),
-	OUT_PUBLIC("why", out_str, EVENT(WHY)),
+	OUT_PUBLIC("why", out_str, EVENT(WHY), .words = WORDS_REASON),
 	{ }
 };

@@ -295,12 +295,20 @@ static bool is_omitted(const struct out_field *f, struct json_object *value)
 	return false;
 }
 
+/* Free text, such as a reason, is never a keyword. */
+static const char *value_text(const struct out_field *f, struct json_object *value)
+{
+	const char *text = json_object_get_string(value);
+
+	return f->get == out_str ? text : text_word(f->words, text);
+}
+
 static void print_value(const struct out_field *f, struct json_object *value, const char *gap)
 {
-	const char *name = f->text ? f->text : f->name;
+	const char *name = f->text ? f->text : text_word(f->words, f->name);
 
 	if (f->flags & OUT_BARE)
-		printf("%s%s", gap, json_object_get_string(value));
+		printf("%s%s", gap, value_text(f, value));
 	else
 		printf("%s%s", gap, name);
 	if (json_object_is_type(value, json_type_object))
@@ -308,7 +316,7 @@ static void print_value(const struct out_field *f, struct json_object *value, co
 	else if (json_object_is_type(value, json_type_array))
 		print_list(f, value);
 	else if (!json_object_is_type(value, json_type_boolean) && !(f->flags & OUT_BARE))
-		printf(" %s", json_object_get_string(value));
+		printf(" %s", value_text(f, value));
 }
 
 static void print_fields(const struct out_field *f, struct json_object *object, const char *gap)
@@ -374,7 +382,7 @@ static const char *cell(const struct out_field *f, struct json_object *object)
 		return f->name;
 	if (!json_object_object_get_ex(object, f->name, &value) || !value)
 		return "-";
-	return json_object_get_string(value);
+	return value_text(f, value);
 }
 
 /* Length in characters instead of bytes */

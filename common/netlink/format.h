@@ -13,6 +13,8 @@
 
 #include <linux/types.h>
 
+#include "common/util/words.h"
+
 struct json_object;
 struct nlattr;
 
@@ -36,6 +38,7 @@ struct nlattr;
  * @names: NULL-terminated values of an enumeration
  * @sub: fields of the nest
  * @text: name in text output, if it differs from @name
+ * @words: selects the words that replace @name or a keyword as its value in text output
  * @get_sub: with OUT_FLAT, replaces @sub by a table that is built at run time
  * @is_public: may be served to HTTP clients; see out_keep_public()
  */
@@ -48,6 +51,7 @@ struct out_field {
 	const char *const *names;
 	const struct out_field *sub;
 	const char *text;
+	enum words words;
 	const struct out_field *(*get_sub)(const struct out_field *f);
 	bool is_public;
 };

@@ -84,7 +84,7 @@ const struct out_field ringd_status_host_fields[] = {
 	{ .name = "ring" },
 	{ .name = "node" },
 	{ .name = "addr" },
-	{ .name = "state" },
+	{ .name = "state", .words = WORDS_HOST },
 	{ .name = "until" },
 	{ }
 };

@@ -34,7 +34,7 @@ static void print_hosts(struct json_object *ring)
 			continue;
 		printf("%s %s", comma, name_of_host(ring, field_number(host, "node"), name));
 		if (!report_host_is_in(host))
-			printf(" (%s)", field_text(host, "state"));
+			printf(" (%s)", text_word(WORDS_HOST, field_text(host, "state")));
 		comma = ",";
 	}
 	putchar('\n');

@@ -119,7 +119,7 @@ static const char *cell_text(char text[CELL_SIZE], struct json_object *row, cons
 		return amount_text(text, n, c->unit == BYTES ? "B" : "");
 	if (c->unit == MICROSECONDS || c->unit == MILLISECONDS)
 		return time_text(text, c->unit == MILLISECONDS ? 1000 * n : n);
-	return json_object_get_string(value);
+	return text_word(WORDS_HOST, json_object_get_string(value));
 }
 
 /*
@@ -127,10 +127,10 @@ static const char *cell_text(char text[CELL_SIZE], struct json_object *row, cons
  */
 
 static const struct column host_columns[] = {
-	{ "HOST", 5, "node", INTEGER }, { "STATE", -6, "state", WORD },
+	{ "HOST", 5, "node", INTEGER }, { "STATE", -9, "state", WORD },
 	{ "MEMBERS", 7, "members", INTEGER }, { "SENT/S", 7, "sent_per_s", AMOUNT },
 	{ "LAG", 6, "max_lag_ms", MILLISECONDS }, { "RTT", 6, "rtt_us", MICROSECONDS },
-	{ "BACKLOG", 7, "backlog", BYTES }, { }
+	{ "QUEUE", 7, "backlog", BYTES }, { }
 };
 
 static const struct column topic_columns[] = {
@@ -142,13 +142,13 @@ static const struct column service_columns[] = {
 	{ "STATE", -7, "state", WORD }, { "SERVERS", 7, "servers", INTEGER },
 	{ "CALLS/S", 7, "calls_per_s", AMOUNT }, { "ERRORS/S", 8, "errors_per_s", AMOUNT },
 	{ "P50", 6, "p50_us", MICROSECONDS }, { "P99", 6, "p99_us", MICROSECONDS },
-	{ "BACKLOG", 7, "backlog", AMOUNT }, { }
+	{ "QUEUE", 7, "backlog", AMOUNT }, { }
 };
 
 static const struct column reader_columns[] = {
 	{ "HOST", 5, "node", INTEGER }, { "MEMBER", 6, "id", INTEGER },
 	{ "PID", 7, "pid", INTEGER }, { "LAG", 6, "lag_ms", MILLISECONDS },
-	{ "BACKLOG", 7, "backlog", AMOUNT }, { "GAPS", 5, "gaps", AMOUNT }, { }
+	{ "UNREAD", 7, "backlog", AMOUNT }, { "GAPS", 5, "gaps", AMOUNT }, { }
 };
 
 static void name_host(FILE *to, struct json_object *row)

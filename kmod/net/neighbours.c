@@ -144,10 +144,11 @@ static void act_state(struct dmring_neighbours *nb, bool closed)
 	update_why_locked(nb);
 	dmring_ring_unlock(ring);
 	if (closed) {
-		dmring_ring_log(ring, "closed, %u hosts (all links are up)", ring->core.view.count);
+		dmring_ring_log(ring, "connected, %u hosts (all links are up)",
+				ring->core.view.count);
 		notify(nb, DMRING_EV_CLOSED, 0, DMRING_NTF_CLOSED, NULL);
 	} else {
-		dmring_ring_log(ring, "broken: %s", ring->links.why);
+		dmring_ring_log(ring, "interrupted: %s", ring->links.why);
 		notify(nb, DMRING_EV_BROKEN, 0, DMRING_NTF_BROKEN, ring->links.why);
 	}
 }

@@ -146,7 +146,7 @@ t_notices() {
 	run 0 peer add f node 2 addr 127.0.0.1:5201
 	holds 'a[0]["state"] == "forming" and len(a[0]["why"]) > 10' ring show f
 	holds '"why" not in a[0]' ring show r
-	refused 0 '^ *why .' ringctl ring show f
+	refused 0 '^ *reason .' ringctl ring show f
 	echo x >"$tmp/line"
 	for command in 'ring wait f' 'send f' 'recv f' 'call f service x' 'serve f service y cat'; do
 		stdin=$tmp/line start waiter $command
@@ -185,11 +185,11 @@ t_read_ahead() {
 
 	# The pipe itself takes 64 lines.
 	run 0 send r < <(seq -f %01023.0f 1000)
-	expect_reader 'backlog 9.. buffered 9.. lag_ms [1-9][0-9]{2}'
+	expect_reader 'unread 9.. buffered 9.. lag_ms [1-9][0-9]{2}'
 	head -c $((500 * 1024)) <&"$pipe" >/dev/null
-	expect_reader 'backlog 4.. buffered 4.. '
+	expect_reader 'unread 4.. buffered 4.. '
 	head -c $((500 * 1024)) <&"$pipe" >/dev/null
-	expect_reader 'backlog 0 buffered 0 lag_ms 0 '
+	expect_reader 'unread 0 buffered 0 lag_ms 0 '
 
 	exec {pipe}<&-
 	ended reader

@@ -45,13 +45,13 @@ t_silence() {
 	unplug 2
 	expect_output monitor3 'host-away node 2' 60
 	took=$(($(ms_now) - start))
-	expect_output monitor1 'host-away node 2 why no heartbeat .* 10000 ms' 60
+	expect_output monitor1 'host-away node 2 reason no heartbeat .* 10000 ms' 60
 	note "detected after $took ms"
 	# The bounds are wide, because a busy machine without KVM may stall a guest for seconds.
 	# The benchmarks measure the exact detection time.
 	((took >= 6000 && took <= 26000 * slower)) ||
 		bad "host 2 was away after $took ms, dead is 10000"
-	expect_output monitor1 'silent broken' 20
+	expect_output monitor1 'silent interrupted' 20
 	heard 1 'host-away node 4' && bad 'host 4 was also reported as away'
 	plug 2
 	succeeds ring_closed silent 4
@@ -123,8 +123,8 @@ t_death() {
 	expect_peer 2 dies 3 why 'host 3 was restarted'
 	expect_peer 3 dies 2 why 'restarted'
 	expect_peer 1 dies 3 why 'restarted'
-	expect_output monitor1 'host-refused node 3 why .*restarted' 20
-	expect_output monitor2 'host-refused node 3 why .*restarted' 20
+	expect_output monitor1 'host-refused node 3 reason .*restarted' 20
+	expect_output monitor2 'host-refused node 3 reason .*restarted' 20
 	equal 'state of host 1' broken "$(of_ring 1 dies state)"
 	fresh_start dies
 }

@@ -192,7 +192,7 @@ t_differences() {
 	watch 1 here
 	differs 'is on ring ..there' there 3
 	differs 'different .*identify' here 3 identify
-	expect_output monitor1 'host-refused node 2 why .*identify' 20
+	expect_output monitor1 'host-refused node 2 reason .*identify' 20
 	# A stale host with node ID 1 runs at the address of host 2.
 	on 2 ringctl ring add here scope network node 1 listen 10.9.0.2:7000 insecure
 	on 2 ringctl peer add here node 2 addr 10.9.0.1:7000
@@ -230,10 +230,10 @@ t_why() {
 	done
 	watch 1 $ring
 	ip -n h4 link set eth0 down
-	expect_output monitor1 "broken why .*host 4" 20
+	expect_output monitor1 "interrupted reason .*host 4" 20
 	# The kernel log escapes non-ASCII characters.
-	eventually 20 output_has 'ring .*wieca: closed, 4 hosts' module_log
-	eventually 20 output_has 'ring .*wieca: broken: .*host 4' module_log
+	eventually 20 output_has 'ring .*wieca: connected, 4 hosts' module_log
+	eventually 20 output_has 'ring .*wieca: interrupted: .*host 4' module_log
 }
 
 about[addresses]='a ring waits for its address, and hosts can change addresses'

@@ -41,7 +41,7 @@ t_rtt() {
 	done
 
 	equal 'not a neighbour' '' "$(of_peer 1 m 3 rtt_us)$(of_peer 1 m 3 retransmits)"
-	matches 'the text' 'rtt_us [0-9]+ retransmits [0-9]+ backlog [0-9]+' "$(on 1 ringctl peer show m)"
+	matches 'the text' 'rtt_us [0-9]+ retransmits [0-9]+ send_queue [0-9]+' "$(on 1 ringctl peer show m)"
 }
 
 about[totals]='retransmissions and carried bytes are counted, and continue across a reconnect'

@@ -46,8 +46,8 @@ conf 2 keyed dead 20000 functions
 ringd_start 1
 expect_shown v 'auth required' 1
 ringd_start 2
-expect_shown v 'state closed' 1 2
-expect_shown v.run 'state closed' 1 2
+expect_shown v 'state connected' 1 2
+expect_shown v.run 'state connected' 1 2
 expect_shown v 'auth required' 1 2
 lacks 'the ring on both hosts' exposed "$(shown 1 v) $(shown 2 v)"
 verdict 'key: a ring with a key requires authentication, without waiting for the other hosts'
@@ -56,7 +56,7 @@ verdict 'key: a ring with a key requires authentication, without waiting for the
 refused=$(of_ring 2 v refused)
 equal 'with the key' 'reset: sent key: admitted' "$(pose 2 v reset key)"
 equal 'rejected connections' "$refused" "$(of_ring 2 v refused)"
-expect_shown v 'state closed' 1 2
+expect_shown v 'state connected' 1 2
 verdict 'reset: a connection that ends before it is accepted is not blamed on the key'
 
 stays_out 2 v
@@ -69,7 +69,7 @@ verdict 'control-ring: a privileged port does not admit a process to the control
 
 equal 'with the key' 'key: admitted replay: EKEYREJECTED relay: EKEYREJECTED' \
 	"$(pose 1 v key replay relay)"
-expect_shown v 'state closed' 1 2
+expect_shown v 'state connected' 1 2
 verdict 'replay: a recorded handshake fails, and so does one that was made for another connection'
 
 # A host without clients and servers closes direct links at once.
@@ -88,7 +88,7 @@ ringd_start 1
 expect_shown v 'auth required' 1
 rm -r "$tmp/state2"
 ringd_start 2
-expect_shown v 'state closed' 1 2
+expect_shown v 'state connected' 1 2
 stays_out 1 v
 verdict 'restart: a host requires authentication after a reboot, and after the loss of its disk'
 

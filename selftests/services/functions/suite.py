@@ -292,7 +292,7 @@ def test_lasting_failure_raises_alert():
     (two.dir / "bin/rare").symlink_to("/bin/sleep")
     one.run("restart rare")
     one.wait("rare")
-    three.wait_for_log("alert why rare: cleared", "monitor")
+    three.wait_for_log("alert reason rare: cleared", "monitor")
     one.wait_for_log("fleet rare cleared", "alerts")
     monitor.terminate()
     remove("rare", "stranger")

@@ -73,7 +73,7 @@ def test_services(w):
     shop.signal("STOP")
     two.run("ringctl ring del board")
     page = Page(gateway.url)
-    says(page, "#health", "Unavailable", "the ring is broken", "1 of 2 hosts up")
+    says(page, "#health", "Unavailable", "the ring is interrupted", "1 of 2 hosts up")
     says(page, "#hosts", "vm2\tunreachable")
     says(page, "#events", "A link to vm2 went down", "The ring is interrupted")
     says(page, "#services", "shop\tmissing\tvm2 (lost)")

@@ -109,7 +109,7 @@ t_rekey() {
 	key_step 'added a second key' "$old" "$new"
 	key_step 'switched to the new key' "$new" "$old"
 	key_step 'removed the second key' "$new"
-	note "the ring was interrupted $(cat "$tmp"/monitor? | grep -c broken) times"
+	note "the ring was interrupted $(cat "$tmp"/monitor? | grep -c interrupted) times"
 	fast
 	all_of 1 2 3
 	for h in 1 2 3; do
@@ -386,7 +386,7 @@ t_stable() {
 
 # ms_to_view: the time on host 1 from the first broken link to the next view
 ms_to_view() {
-	awk '/ broken/ && !at { at = $1 } / view / && at { printf "%d", ($1 - at) * 1000; exit }' \
+	awk '/ interrupted/ && !at { at = $1 } / view / && at { printf "%d", ($1 - at) * 1000; exit }' \
 		"$tmp/monitor1"
 }
 
@@ -406,7 +406,7 @@ t_unsent() {
 	matches 'received messages' " received $accepted " "$(result recv1)"
 }
 
-about[flaps]='a flapping host is damped, and ringctl shows it as held'
+about[flaps]='a flapping host is damped, and ringctl shows that'
 t_flaps() {
 	local round
 	ringd_form 3 dead 1000
@@ -416,11 +416,11 @@ t_flaps() {
 		unplug 3
 		expect_ring '1 2'
 		plug 3
-		eventually 30 output_has '3:(in|held)' states 1
+		eventually 30 output_has '3:(in|held-back)' states 1
 		[[ $output = *held ]] && break
 		expect_ring '1 2 3'
 	done
-	equal "states in round $round" '1:in 2:in 3:held' "$output"
+	equal "states in round $round" '1:in 2:in 3:held-back' "$output"
 	note "a view without it $(ms_to_view) ms after the ring broke"
 	expect_ring '1 2 3'
 }

@@ -304,7 +304,7 @@ t_ports() {
 		member $h ringd$h "$ringd" -R -c "$tmp/conf" -d "$tmp/state$h"
 	done
 	expect_ring '1 2'
-	expect_shown v.run 'state closed' 1
+	expect_shown v.run 'state connected' 1
 }
 
 about[outdated]='health names a missing ring, a stopped ringd, and a ringd whose file was replaced'

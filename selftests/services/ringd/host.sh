@@ -29,10 +29,10 @@ hosts='{"ring":"fleet","node":1,"leader":1,"since":1700000000,"why":"host 2 is s
 hosts=${hosts//$'\n'/}
 mock_start show "$hosts"
 equal "as a table" "\
-ring   node  addr           state  until
-fleet  1     host-a:7700    in     -
-fleet  2     10.0.0.2:7700  held   2023-11-14 22:15:00
-fleet  3     e?[1mvil       away   -" "$(ringctl host show fleet)"
+ring   node  addr           state      until
+fleet  1     host-a:7700    in         -
+fleet  2     10.0.0.2:7700  held-back  2023-11-14 22:15:00
+fleet  3     e?[1mvil       away       -" "$(ringctl host show fleet)"
 equal "requests" '{"do":"show","ring":"fleet"}' "$(requests)"
 equal "as JSON" '[{"ring":"fleet","node":1,"addr":"host-a:7700","state":"in"},{"ring":"fleet","node":2,"addr":"10.0.0.2:7700","state":"held","until":1700000100},{"ring":"fleet","node":3,"addr":"e?[1mvil","state":"away"}]' \
 	"$(ringctl -j host show fleet)"

@@ -20,7 +20,7 @@ ports() { on 1 ss -Htn state established dst 10.9.0.2:7700 | awk '{ sub(/.*:/, "
 expect_followers() {	# HOST…
 	local r
 	for r in $followers; do
-		expect_shown "$r" "state closed .* members [0-9]+ hosts $# " "$@"
+		expect_shown "$r" "state connected .* members [0-9]+ hosts $# " "$@"
 	done
 }
 
