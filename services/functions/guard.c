@@ -53,7 +53,7 @@ static void set_realtime(void)
 }
 
 /*
- * Set-up of the manager process, before exec
+ * Set-up of the sidecar process, before exec
  */
 
 static void write_zero(const char *path)
@@ -274,6 +274,6 @@ int main(int argc, char **argv)
 	if (!manager)
 		exec_manager(argv);
 	if (manager < 0)
-		fail("cannot start the manager process: %m");
+		fail("cannot start the sidecar process: %m");
 	return supervise(manager, holder, signals, timer);
 }

@@ -70,7 +70,7 @@ static void find_cause(struct process *p, int status)
 	else if (WIFSIGNALED(status))
 		set_cause(p, "ringd-guard was killed by signal %d", WTERMSIG(status));
 	else
-		set_cause(p, "the manager (ringapp) exited with status %d", WEXITSTATUS(status));
+		set_cause(p, "the sidecar (ringapp) exited with status %d", WEXITSTATUS(status));
 	if (p->launch.cgroup && cgroup_was_oom_killed(p->launch.cgroup))
 		g_strlcat(p->cause, " (out of memory)", sizeof(p->cause));
 }

@@ -95,7 +95,7 @@ static const char *check(struct opening *o, char **reason)
 	if (connections > ringapp_opts.connections)
 		return "the limit \"connections\" is reached";
 	if (!o->user.at->is_open && !rights_need_no_token(&o->user, fd))
-		return "only the manager's user may connect; add \"open\" for all users";
+		return "only the sidecar's user may connect; add \"open\" for all users";
 	if (rights_check(&o->user, fd, ringapp_opts.ring, MAY_SEND, reason))
 		return *reason;
 	return load_enter(&o->share, o->service, true) ?: call_prepare_relay();
