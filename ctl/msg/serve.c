@@ -27,7 +27,7 @@
 
 #define NS_PER_MS	1000000LL
 #define GRACE_NS	(30000 * NS_PER_MS)	/* in a drain, for a command without a deadline */
-#define PATIENCE_NS	(10000 * NS_PER_MS)	/* for dmring-host to return, or to end a drain */
+#define DRAIN_END_NS	(10000 * NS_PER_MS)	/* for the ring, after a drain's last command */
 #define RETRY_MS	250	/* for whatever no descriptor reports */
 
 /* Indexes in the poll set. From AT_JOBS on, each job has two entries: @in and @out. */
@@ -48,7 +48,7 @@ enum { AT_STOP, AT_RING = STOP_FDS, AT_CHILD, AT_JOBS };
  * @is_draining: a stop signal has arrived
  * @is_drained: no further command starts
  * @is_away: the connection has lost its ring
- * @give_up_at: when the wait for dmring-host ends, or 0 if there is no such wait
+ * @give_up_at: when a drain stops waiting for the ring, or 0 if there is no such wait
  * @at: the poll set
  */
 struct server {
@@ -270,7 +270,8 @@ static int job_timeout_ms(const struct server *s, const struct job *job, int ms)
 static void wait_all(struct server *s)
 {
 	short events = (may_start(s) ? POLLIN : 0) | (s->blocked == -EAGAIN ? POLLOUT : 0);
-	int ms = s->blocked == -ENOLINK || s->give_up_at || !may_start(s) ? RETRY_MS : INT_MAX;
+	bool retries = s->blocked == -ENOLINK || s->is_away || s->give_up_at || !may_start(s);
+	int ms = retries ? RETRY_MS : INT_MAX;
 	unsigned int n = AT_JOBS;
 	const struct job *job;
 
@@ -337,20 +338,20 @@ static int follow_state(struct server *s)
 	return 0;
 }
 
-static int limit_wait(struct server *s)
+static int limit_drain(struct server *s)
 {
-	if (!s->is_away && (!s->is_draining || s->jobs)) {
+	if (!s->is_draining || s->jobs) {
 		s->give_up_at = 0;
 		return 0;
 	}
 
 	/* The ring delivers the replies, and passes on unread requests, also after this exit. */
-	if (s->is_draining && !s->jobs && !s->is_drained && dmring_host_stopped(dmring_host())) {
+	if (!s->is_drained && dmring_host_stopped(dmring_host())) {
 		log_err("cannot finish the drain: " HOST_STOPPED);
 		return -EINTR;
 	}
 
-	s->give_up_at = s->give_up_at ?: stop_deadline(PATIENCE_NS);
+	s->give_up_at = s->give_up_at ?: stop_deadline(DRAIN_END_NS);
 	if (stop_ms_left(s->give_up_at))
 		return 0;
 	return s->is_away ? -ENOTCONN : -EINTR;
@@ -378,7 +379,7 @@ static int serve(struct server *s)
 		if (!ret)
 			ret = follow_state(s);
 		if (!ret)
-			ret = limit_wait(s);
+			ret = limit_drain(s);
 	}
 	return ret;
 }

@@ -132,10 +132,11 @@ t_libraries() {
 	succeeds ctl send r topic chat.lobby <<<'bob: hi'
 	expect_output c++ '^bob: hi$'
 	kill_member KILL host1
-	report_end upper recv monitor
+	report_end recv monitor
+	expect_output upper "$ENDED"
 	expect_output asyncio "$ENDED|$NOT_RUNNING"
 	expect_output python "$ENDED|$NOT_RUNNING"
-	exits 1 upper asyncio python
+	exits 1 asyncio python
 	expect_output status "$ENDED|$NOT_RUNNING"
 	refused 1 "$NOT_RUNNING" as_user hello r
 	refused 1 "$NOT_RUNNING" ctl recv r
@@ -146,11 +147,12 @@ t_libraries() {
 	expect_output c 'was detached'
 	expect_output c++ 'was detached'
 	succeeds ctl send r <<<again
+	expect_output upper 'serving "upper" again'
 	expect_output c '^again$'
 	expect_output c++ '^again$'
 }
 
-about[serve]='ringctl serve outlives restarts of the daemon, and can be stopped without one'
+about[serve]='ringctl serve outlives a long and a short absence of the daemon, and can be stopped without one'
 t_serve() {
 	local signal
 	host_start 1
@@ -160,6 +162,8 @@ t_serve() {
 	for signal in KILL TERM; do
 		kill_member $signal host1
 		eventually 60 has_exited "${pid[host1]}"
+		# The length of the outage is the input: a server must not give up meanwhile.
+		[ $signal = TERM ] || nap 11
 		host_start 1
 		succeeds ctl ring add r
 		eventually 60 output_has upper ctl service show r
