@@ -56,10 +56,11 @@ class History:
         histories.append(self)
 
     def follow(self):
-        """Counts the successes in the new lines."""
+        """Counts the successes in the new lines. The file is read at once: an iteration would
+        yield a line that is being written in two pieces."""
         with open(self.path, encoding="ascii") as file:
             file.seek(self.offset)
-            lines = [line for line in file if line.endswith("\n")]
+            lines = [line for line in file.read().splitlines(True) if line.endswith("\n")]
         self.offset += sum(map(len, lines))
 
         for line in lines:
