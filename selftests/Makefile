@@ -121,10 +121,12 @@ check-arm64:
 	cd $(TOP); tools/setup arm64
 	selftests/system/arm64
 
-# release-parts lists the parts. The next targets prepare some of them.
-check-release:
+# The next targets prepare some parts of these tables.
+check-release: TABLE := release-parts
+soak: TABLE := soak-parts
+check-release soak:
 	cd $(TOP); tools/setup native
-	set -f; exec selftests/check-release $(PARTS)
+	set -f; RELEASE_PARTS=selftests/$(TABLE) exec selftests/check-release $(PARTS)
 
 for-release:
 	$(call prepare,check-all,programs)
@@ -182,7 +184,7 @@ vm:
 # The long stress test, the fuzzers for MINUTES each, and at full size what "check-all" runs short
 KILLS ?= 100000
 MINUTES ?= 5
-soak:
+soak-kills:
 	$(call prepare,check,programs)
 	$(loaded) -- selftests/net/storm.sh $(KILLS) $(SEED)
 	$(loaded) -- env DMRING_SCRIBBLE_MS=$$(($(MINUTES) * 60000)) selftests/kmod/fuzz-mmap
@@ -300,15 +302,18 @@ clean:
 
 help:
 	@cat <<'T'
-
 	To test the module that this machine has loaded:
 	  make -C selftests run_tests    also "install", with INSTALL_PATH=
 
-	These targets install the packages that they need, which takes root once:
+	The other targets install the packages that they need, which takes root once.
+
+	Demos:
 	  make demo            a file through a ring of three dmring-hosts; one dies and returns (INPUT=FILE)
 	  make demo-kernel     the same on the module, in three guests
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
+
+	Checks:
 	  make check           every component: the upper layers on dmring-host, the module in one guest
 	  make check-ci        the linters and the further suites that CI runs after "make check"
 	  make check-all       all tests on both platforms, and under ASan and TSan
@@ -320,18 +325,23 @@ help:
 	  make check-compat    a rolling upgrade from the last release, and its programs with today's code
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
-	  make check-release   all of these checks, the simulators and chaos; resumes where it stopped (PARTS=)
+	  make check-release   certifies one commit, in 2.5 hours; resumes where it stopped (PARTS=)
+
+	Long runs:
+	  make soak            all checks that are too long for a release; resumes where it stopped (PARTS=)
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
 	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEED=, SEEDS=), a tenth of tables
 	  make chaos           five hosts, faults and an operator: 20 seeds of 5 minutes (SEED=, RUNS=, MINUTES=)
-	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
+	  make soak-kills      100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-loss       each of five and of three hosts loses 2, 10 and 30 % of its packets for 90 s
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
 	  make soak-functions  20 power cuts with clocks days apart (RUNS=); 1,000 instances on 32 hosts
 	  make soak-tables     20 power cuts of three guests that lose unsynced writes (RUNS=, SEED=)
+
+	Benchmarks:
 	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
 	  make bench-http      ringapp against two hops of nginx, natively
 	  make bench-redis     the Redis gateway against a Redis server, natively
@@ -342,5 +352,5 @@ help:
 	daemon-address daemon-thread check-fresh check-release kmod-kcsan check-kcsan check-arm64 \
 	for-debug for-kcsan for-release for-arm64 for-install \
 	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-aimed sim-mixed sim-impaired sim-tables \
-	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
+	check-debug demo demo-kernel demo-web vm chaos soak soak-kills soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-http bench-redis bench-tables clean help

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The record of check-release: a folder with the logs and the file "results".
+"""The record of check-release: for each commit, a folder with the logs and the file "results".
 
 That file only grows. Each line is a result in JSON, and the latest result of a part counts.
-SAVED has the same format and is in git, so that a run can continue on another machine.
 """
 
 import fcntl
@@ -16,14 +15,11 @@ from pathlib import Path
 
 from .settings import die
 
-SAVED = Path("selftests/release-results")
-
 
 @dataclass(frozen=True)
 class Result:
     part: str
     verdict: str = "pending"  # or "passed", "failed" or "skipped"
-    commit: str = ""
     seconds: int = 0
     log: str = ""             # a file in the record's folder
     time: str = ""            # when it was recorded, in UTC
@@ -39,27 +35,16 @@ def read(path: Path) -> list[Result]:
     return results
 
 
-def as_line(result: Result) -> str:
-    return json.dumps(asdict(result)) + "\n"
-
-
 class Record:
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.path = folder / "results"
+    def __init__(self, records: Path, commit: str) -> None:
+        self.commit = commit
+        self.folder = records / commit
+        self.path = self.folder / "results"
         self.history: dict[str, list[Result]] = defaultdict(list)
 
     def load(self) -> None:
-        """Of a result that is in both files, only the local copy has a log."""
-        merged = {(result.time, result.part): result for result in read(SAVED) + read(self.path)}
-        for _, result in sorted(merged.items()):
+        for result in read(self.path):
             self.history[result.part].append(result)
-
-    def save(self, parts: list[str]) -> None:
-        """Writes SAVED. Earlier failures at the commit of a part's last result are kept too."""
-        results = [replace(result, log="") for part in sorted(parts)
-                   for result in self.earlier_failures(part) + self.history[part][-1:]]
-        SAVED.write_text("".join(map(as_line, results)), "utf-8")
 
     def lock(self) -> None:
         """Required for add(). The lock ends with this process."""
@@ -78,7 +63,7 @@ class Record:
     def add(self, *results: Result) -> None:
         now = datetime.now(timezone.utc).isoformat(timespec="microseconds")
         for result in (replace(result, time=now) for result in results):
-            self.file.write(as_line(result))
+            self.file.write(json.dumps(asdict(result)) + "\n")
             self.history[result.part].append(result)
 
         self.file.flush()
@@ -87,19 +72,17 @@ class Record:
     def last(self, part: str) -> Result:
         return (self.history[part] or [Result(part)])[-1]
 
-    def earlier_failures(self, part: str) -> list[Result]:
-        """At the commit of the last result. They reveal a part that passes only sometimes."""
-        commit = self.last(part).commit
-        return [result for result in self.history[part][:-1]
-                if result.verdict == "failed" and result.commit == commit]
+    def earlier_failures(self, part: str) -> int:
+        """They reveal a part that passes only sometimes."""
+        return sum(result.verdict == "failed" for result in self.history[part][:-1])
 
     def describe(self, part: str, estimate: int) -> str:
         result = self.last(part)
         seconds = f"~{estimate}" if result.verdict == "pending" else result.seconds
-        line = f"{part:32} {result.verdict:8} {result.commit:10} {seconds:>5} s"
+        line = f"{part:32} {result.verdict:8} {seconds:>5} s"
 
-        if failures := len(self.earlier_failures(part)):
-            line += f"  (earlier failures at this commit: {failures})"
+        if failures := self.earlier_failures(part):
+            line += f"  (earlier failures: {failures})"
         if result.verdict in ("failed", "skipped") and result.log:
             line += f"  {self.folder / result.log}"
         return line

@@ -108,7 +108,6 @@ def reported(process: Process) -> dict[str, tuple[str, int]]:
 class Run:
     def __init__(self, record: Record) -> None:
         self.record = record
-        self.commit = head()
         self.preparations: dict[str, Process] = {}
         self.unrecorded: list[Part] = []  # of the current batch
 
@@ -137,8 +136,8 @@ class Run:
         return process
 
     def add(self, part: Part, verdict: str, seconds: int, process: Process) -> None:
-        require_unchanged(self.commit)
-        self.record.add(Result(part.name, verdict, self.commit, seconds, process.log.name))
+        require_unchanged(self.record.commit)
+        self.record.add(Result(part.name, verdict, seconds, process.log.name))
         self.unrecorded.remove(part)
         print(self.record.describe(part.name, part.seconds), flush=True)
 
@@ -163,7 +162,7 @@ class Run:
     def run_batch(self, batch: list[Part]) -> None:
         first = batch[0]
         self.unrecorded = list(batch)
-        require_unchanged(self.commit)
+        require_unchanged(self.record.commit)
         if process := self.failed_preparation(first.group):
             for part in batch:
                 self.add(part, "failed", 0, process)

@@ -95,24 +95,24 @@ t_resume() {
 	rm "$tmp/b.fail"
 	runs 0 b
 	runs 0 ''
-	shows "^p/b +passed +$(current) +[0-9]+ s +.earlier failures at this commit: 1"
+	shows "^p/b +passed +[0-9]+ s +.earlier failures: 1"
 }
 
-about[commits]='a pass keeps its commit, until its part is named or the user starts over'
+about[commits]='a pass counts only for its commit, and until the user starts over'
 t_commits() {
-	local first
 	repository "$plain"
 	runs 0 'a b c'
-	first=$(current)
 
 	commit
-	runs 0 ''
+	runs 1 '' --list
 	runs 0 'b c' 'p/[bc]'
 	runs 0 '' p/b
-	shows "^p/a +passed +$first "
-	shows "^p/b +passed +$(current) "
-	shows "^# 1 passed at $first, which is not HEAD"
+	shows '^p/a +pending '
+	shows '^p/b +passed '
+	shows "^# the results of commit $(current)$"
 
+	git checkout -q HEAD^
+	runs 0 ''
 	runs 0 c --start-over p/c
 	runs 0 'a b c' --start-over
 	refused 2 'no part matches "p/d"' $check p/a p/d
@@ -151,7 +151,7 @@ t_interruption() {
 	succeeds has_exited "$(<"$tmp/pid")"
 
 	rm "$tmp"/{b.do,a.fail}
-	printf '{"part": "p/c", "verdict": "passed", "co' >>.check-release/results
+	printf '{"part": "p/c", "verdict": "passed", "co' >>".check-release/$(current)/results"
 	runs 0 'b c a'
 	runs 0 ''
 }
@@ -217,29 +217,7 @@ t_place() {
 	shows '^p/a +pending'
 }
 
-about[saved]='another machine continues from the saved results, and the latest result counts'
-t_saved() {
-	repository "$plain"
-	touch "$tmp"/{b,c}.fail
-	runs 1 'a b c'
-	rm "$tmp/b.fail"
-	runs 1 'b c'
-	runs 0 '' --save
-	commit
-
-	rm "$tmp/c.fail"
-	RELEASE_RECORD=$tmp/other runs 0 c
-	RELEASE_RECORD=$tmp/other shows '^p/b +passed .*earlier failures at this commit: 1'
-	touch "$tmp/a.fail"
-	RELEASE_RECORD=$tmp/other runs 1 a p/a
-	RELEASE_RECORD=$tmp/other runs 0 '' --save
-
-	shows '^p/a +failed .* s$'
-	shows "^p/c +passed +$(current) "
-	refused 2 'name none' $check --save p/a
-}
-
-about[tables]='errors in the table are reported, and the real table has none'
+about[tables]='errors in the table are reported, and the real tables have none'
 t_tables() {
 	local listed
 	repository "$plain" "$plain"
@@ -248,7 +226,10 @@ t_tables() {
 	refused 2 'omits the suite gone' $check --list
 
 	listed=$(RELEASE_RECORD=$tmp/record "$root/$check" --list)
-	matches 'the real table' '^all/unit +(pending|passed|failed) ' "$listed"
+	matches 'the parts of a release' '^debug/basic +pending ' "$listed"
+
+	listed=$(RELEASE_RECORD=$tmp/record RELEASE_PARTS=selftests/soak-parts "$root/$check" --list)
+	matches 'the parts of a soak' '^all/unit +pending ' "$listed"
 	matches 'the number of parts' '^[0-9]{3}$' "$(grep -cE '^[^# ]+/' <<<"$listed")"
 }
 
