@@ -65,13 +65,21 @@ class Page:
     def text(self, selector="body"):
         return self.run(f"return document.querySelector('{selector}').innerText")
 
-    def screenshot(self, path, width=1200, height=1000, scheme="light"):
-        chromium = self.front()
-        chromium.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+    def resize(self, width, height):
+        self.front().execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
             "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
+
+    def screenshot(self, path, width=1200, height=1000, scheme="light"):
+        self.resize(width, height)
+        chromium = self.front()
         chromium.execute_cdp_cmd("Emulation.setEmulatedMedia", {
             "features": [{"name": "prefers-color-scheme", "value": scheme}]})
         assert chromium.save_screenshot(str(path))
+
+    def capture(self, name, *view):
+        """Saves a screenshot if SCREENSHOTS names a directory."""
+        if directory := os.environ.get("SCREENSHOTS"):
+            self.screenshot(f"{directory}/{name}.png", *view)
 
     def close(self):
         self.front().close()

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import access
 import browser
+import chat
 import dashboard
 import ktap
 import locks
@@ -54,7 +55,7 @@ def test_graceful_shutdown(w):
 
 
 modules = [messages, topics, parameters, services, plain, syntax, sites, relays, access, manager,
-           locks, tables, pages, retries, tickets, metrics, dashboard, stopping]
+           locks, tables, pages, retries, tickets, metrics, dashboard, chat, stopping]
 ktap.skip_all_without_users()
 tests = {name: test for name, test in ktap.select(*modules).items() if browser.is_wanted(test)}
 sys.exit(ktap.run(tests | ktap.find(), set_up()))

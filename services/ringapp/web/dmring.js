@@ -34,6 +34,8 @@ const TOPIC_MAX = 255;
 const SUBSCRIPTIONS_MAX = 4096;	// of the gateway; more could never be restored
 const ERROR_TEXT_BYTES = 4096;
 const CUT_MARK = "... [truncated]";
+const NO_ANSWER = `the gateway has not answered for ${COMMAND_TIMEOUT_MS / 1000} s`;
+const CONNECTION_LIMIT = "a browser has only six connections to a site, so close some tabs if many are open";
 const GATEWAY_OPTIONS = ["url", "token", "ticket", "binary"];
 const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
 
@@ -465,7 +467,10 @@ class Gateway {
 
 				return await response.text();
 			} catch (error) {
-				if (signal.aborted || (error instanceof RingError && (error.status < 500 || failures)))
+				if (signal.aborted)
+					throw new DOMException(failures ? `${NO_ANSWER}; check the network` :
+						`${NO_ANSWER}; ${CONNECTION_LIMIT}`, "TimeoutError");
+				if (error instanceof RingError && (error.status < 500 || failures))
 					throw error;
 				await backOff(failures);
 			}
