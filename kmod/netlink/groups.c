@@ -50,15 +50,11 @@ static const char *read_topic(struct change *c, struct nlattr **tb)
 
 static int read_request(struct change *c, struct nlattr **tb)
 {
-	char *service = c->binding.service;
 	const char *fault = "the source of the queue group is missing";
+	int err = dmring_read_service(tb[ATTR(SERVICE)], c->binding.service, c->extack);
 
-	if (!tb[ATTR(SERVICE)] || nla_strscpy(service, tb[ATTR(SERVICE)], DMRING_NAME_SIZE) <= 0 ||
-	    !dmring_service_name_ok(service)) {
-		dmring_extack(c->extack, "invalid service name: use 1 to %d printable bytes",
-			      DMRING_NAME_SIZE - 1);
-		return -EINVAL;
-	}
+	if (err)
+		return err;
 
 	if (tb[ATTR(SOURCE)]) {
 		c->source = nla_get_u8(tb[ATTR(SOURCE)]);

@@ -38,6 +38,9 @@ int dmring_read_nest(const struct genl_info *info, u16 object, struct nlattr **t
 /* Validate a ring name; *@to points into the message. Returns 0, -EINVAL or -ENAMETOOLONG. */
 int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_ext_ack *extack);
 
+/* Copy a service name into DMRING_NAME_SIZE bytes, padded with zeros. Returns 0 or -EINVAL. */
+int dmring_read_service(const struct nlattr *attr, char *name, struct netlink_ext_ack *extack);
+
 /* The ring named by @attr, with a reference, or an ERR_PTR */
 struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
 				     struct netlink_ext_ack *extack);

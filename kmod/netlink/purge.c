@@ -4,29 +4,10 @@
  *
  * Locking: takes ring->lock, for one batch at a time.
  */
-#include "core/unicast.h"
 #include "netlink.h"
 #include "rpc/jobs.h"
-#include "util/report.h"
 
 #define BATCH	256U
-
-static int read_service(const struct nlattr *attr, char *name, struct netlink_ext_ack *extack)
-{
-	if (!attr) {
-		dmring_extack(extack, "the service name is missing");
-		return -EINVAL;
-	}
-
-	/* The policy has limited the length. */
-	memset(name, 0, DMRING_NAME_SIZE);
-	memcpy(name, nla_data(attr), strlen(nla_data(attr)));
-	if (dmring_service_name_ok(name))
-		return 0;
-
-	dmring_extack(extack, "the service name is empty or not printable");
-	return -EINVAL;
-}
 
 static u32 purge_batch(struct dmring_ring *ring, const char *name, u32 budget)
 {
@@ -62,7 +43,7 @@ int dmring_purge_service(const struct dmring_show *s, struct dmring_ring *ring, 
 {
 	char name[DMRING_NAME_SIZE];
 	struct dmring_show_nest m;
-	int err = read_service(tb[DMRING_A_SERVICE_NAME], name, extack);
+	int err = dmring_read_service(tb[DMRING_A_SERVICE_NAME], name, extack);
 
 	if (!err)
 		err = dmring_show_begin(s, DMRING_CMD_SERVICE_PURGE, DMRING_A_SERVICE, &m);

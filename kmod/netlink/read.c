@@ -14,6 +14,7 @@
 #include "compat/compat.h"
 #include "config/config.h"
 #include "core/text.h"
+#include "core/unicast.h"
 #include "lifetime/lifetime.h"
 #include "netlink.h"
 #include "util/report.h"
@@ -37,6 +38,20 @@ int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_
 	if (err)
 		dmring_extack(extack, "%s", why);
 	return err;
+}
+
+int dmring_read_service(const struct nlattr *attr, char *name, struct netlink_ext_ack *extack)
+{
+	if (!attr) {
+		dmring_extack(extack, "the service name is missing");
+		return -EINVAL;
+	}
+	if (nla_strscpy(name, attr, DMRING_NAME_SIZE) > 0 && dmring_service_name_ok(name))
+		return 0;
+
+	dmring_extack(extack, "invalid service name: use 1 to %d printable bytes",
+		      DMRING_NAME_SIZE - 1);
+	return -EINVAL;
 }
 
 static struct dmring_ring *read_ring(struct net *net, const struct nlattr *attr,

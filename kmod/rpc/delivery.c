@@ -12,7 +12,6 @@
 
 /* A request to all servers may copy at most this many bytes in total. */
 #define EACH_BYTES	(2U << 20)
-#define OFFER_COST	64U			/* cost of checking one offer, as bytes copied */
 #define CANDIDATES	16U			/* servers whose loads are compared at most */
 #define TURN_FRAGMENTS	2			/* written in one turn of their server */
 
@@ -325,7 +324,7 @@ void dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *ser
 	s.asks = !pick->offer && pick->err == EAGAIN;
 	if (s.asks)
 		search(&s, service);
-	ring->pump.cost += s.probes * OFFER_COST;
+	ring->pump.cost += s.probes * DMRING_OFFER_COST;
 }
 
 void dmring_delivery_choose_host(struct dmring_ring *ring, const struct dmring_delivery *d,
@@ -406,7 +405,7 @@ int dmring_delivery_probe(struct dmring_ring *ring, const struct dmring_delivery
 		return err;
 
 	list_for_each_entry(offer, &service->offers, node) {
-		ring->pump.cost += OFFER_COST;
+		ring->pump.cost += DMRING_OFFER_COST;
 		if (offer->member == d->sender && !(d->flags & DMRING_REQUEST_SELF))
 			continue;
 		if (can_ever_take(&s, offer))
@@ -611,7 +610,7 @@ int dmring_delivery_check_each(struct dmring_ring *ring, struct dmring_service *
 	if (!service)
 		return 0;
 
-	ring->pump.cost += service->members * OFFER_COST;
+	ring->pump.cost += service->members * DMRING_OFFER_COST;
 	list_for_each_entry(offer, &service->offers, node) {
 		if (offer->member == d->sender || !can_ever_take(&s, offer))
 			continue;
@@ -644,6 +643,6 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 		else
 			missed++;
 	}
-	ring->pump.cost += missed * OFFER_COST;
+	ring->pump.cost += missed * DMRING_OFFER_COST;
 	return missed;
 }

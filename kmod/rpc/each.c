@@ -10,8 +10,6 @@
  */
 #include "queue.h"
 
-#define OFFER_COST	64U		/* cost of checking one offer, as bytes copied */
-
 int dmring_each_check(struct dmring_ring *ring, const struct dmring_service *service,
 		      const struct dmring_delivery *d)
 {
@@ -28,7 +26,7 @@ int dmring_each_check(struct dmring_ring *ring, const struct dmring_service *ser
 	if (!service)
 		return 0;
 
-	ring->pump.cost += service->members * OFFER_COST;
+	ring->pump.cost += service->members * DMRING_OFFER_COST;
 	list_for_each_entry(offer, &service->offers, node)
 		if (offer->member != d->sender && !dmring_member_reassembles(offer->member))
 			return -EMSGSIZE;
@@ -110,7 +108,7 @@ static struct dmring_offer *next_offer(struct dmring_ring *ring, struct dmring_s
 		return NULL;
 
 	s->each.last = s->each.last ?: ring->rpc->serial;
-	ring->pump.cost += service->members * OFFER_COST;
+	ring->pump.cost += service->members * DMRING_OFFER_COST;
 	list_for_each_entry(offer, &service->offers, node) {
 		if (offer->member == s->owner || offer->serial <= s->each.visited ||
 		    offer->serial > s->each.last)

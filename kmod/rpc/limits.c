@@ -6,8 +6,6 @@
  */
 #include "requests.h"
 
-#define OFFER_COST	64U		/* cost of checking one offer, as bytes copied */
-
 /*
  * Applying them
  */
@@ -90,7 +88,7 @@ static void read_offer_limit(struct dmring_ring *ring, struct dmring_offer *offe
 		break;
 	}
 
-	ring->pump.cost += OFFER_COST + i * sizeof(*limits);
+	ring->pump.cost += DMRING_OFFER_COST + i * sizeof(*limits);
 }
 
 /* If the member is changing the entries right now, a further serial follows. */

@@ -25,6 +25,7 @@
 				 DMRING_CALL_JOB)
 
 #define DMRING_SCAN_COST	16U	/* cost of checking one call, as bytes copied */
+#define DMRING_OFFER_COST	64U	/* the same for one offer */
 
 /* Is a request with these flags a job? This holds on any host, unlike DMRING_CALL_JOB. */
 static inline bool dmring_is_job(u32 flags)
