@@ -244,7 +244,7 @@ t_late() {
 
 # documented START: prints the first command of $page that begins with START
 documented() {
-	grep -oP "^(    )?\\K\\Q$1\\E[^#]*" "$root/$page" | head -n 1 | grep . || echo false
+	grep -oP "^ *\\K\\Q$1\\E[^#]*" "$root/$page" | head -n 1 | grep . || echo false
 }
 
 # typed START: runs that command in the shell of open_shell, after the assignments in $variables
@@ -260,45 +260,32 @@ open_shell() {
 # repeated SENDER RECEIVER: a receiver gets only what is sent after it has attached
 repeated() { typed "$1" && grep -qx hello "$tmp/$2"; }
 
-about[readme]="the README's first message reaches two other hosts, and its local ring works"
+about[readme]="the README's trial cluster starts, and its local ring works"
 t_readme() {
-	local path n page=README.md
+	local path page=README.md
 	# shellcheck disable=SC2046 # a list of words
 	open_shell $(documented 'host/dmring-host cluster')
-	for n in 2 3; do
-		spawn receiver$n typed "dmring-host on $n"
-		eventually 60 output_has 'comm ringctl' on $n member show fleet
-	done
-
-	succeeds typed 'echo hello | ringctl send fleet'
-	for n in 2 3; do
-		expect_output receiver$n "^host $n: hello\$"
-	done
 
 	succeeds typed 'ringctl ring add hello'
 	spawn receiver typed 'ringctl recv hello'
 	eventually 60 repeated 'echo hello | ringctl send hello' receiver
 }
 
-about[recommended]="the README's \"ringctl init\" writes the lines that the guide shows"
+about[recommended]="the guide's \"ringctl init\" writes the lines that the page shows"
 t_recommended() {
-	local command page=README.md
+	local command page=Documentation/user/clusters.rst
 	command=$(documented 'ringctl init')
 	succeeds env PATH="$root/ctl:$PATH" sh -c "${command/\/etc/$tmp} encrypt wireguard"
 
 	equal 'the lines of clusters.rst' "$(sed -En "s|$tmp|/etc|; /^[^#]/p" "$tmp/dmring.conf")" \
-		"$(sed -En 's/^    ((ring|peer) fleet )/\1/p' "$root/Documentation/user/clusters.rst")"
+		"$(sed -En 's/^    ((ring|peer) fleet )/\1/p' "$root/$page")"
 }
 
-about[guide]="the guide's quick starts and its HTTP lock work under run"
+about[guide]="the guide's quick starts and its HTTP lock work on the trial cluster"
 t_guide() {
-	local path variables page=Documentation/user/host.rst
-	open_shell "$host" run sh
-	succeeds typed 'ringctl ring add fleet'
-	succeeds typed 'ringctl ring add config'
-	spawn keeper typed 'ringctl table keep'
-	eventually 60 output_has 'keepers 1' typed 'ringctl table show'
-	spawn gateway typed 'ringapp fleet'
+	local path variables page=Documentation/user/trial.rst
+	# shellcheck disable=SC2046 # a list of words
+	open_shell $(documented 'host/dmring-host cluster')
 
 	page=Documentation/user/requests.rst
 	spawn service typed 'ringctl serve'
@@ -310,6 +297,7 @@ t_guide() {
 	refused 0 '^hello$' typed 'ringctl table get'
 
 	page=Documentation/user/http.rst
+	spawn gateway typed 'ringapp fleet table'
 	eventually 60 output_has 'HELLO$' typed 'curl -d hello http://127.0.0.1:7780/fleet/upper'
 	spawn listener there "$ringctl" recv fleet
 	eventually 60 repeated 'curl -d hello' listener
@@ -317,6 +305,8 @@ t_guide() {
 	refused 0 '"token": ?[0-9]+' typed 'curl -X POST "$table/backup&lock'
 
 	page=Documentation/user/redis.rst
+	spawn redis typed 'ringapp fleet redis'
+	eventually 60 output_has PONG redis-cli ping
 	spawn subscriber typed 'redis-cli subscribe'
 	eventually 60 repeated 'redis-cli publish' subscriber
 }

@@ -31,7 +31,7 @@ equal 'the exempt units' 'dbus.service dmring-host.service ringd-functions.servi
 verdict 'needrestart leaves the rings and the functions running'
 
 unit=$(<host/dmring-host.service.in)
-mounted=$(sed -n 's|.*docker run .*-v /run/\([^:]*\):[^ ]*:ro .*|\1|p' Documentation/user/host.rst)
+mounted=$(sed -n 's|.*docker run .*-v /run/\([^:]*\):[^ ]*:ro .*|\1|p' Documentation/user/containers.rst)
 matches 'the command' "^ExecStart=.* --app-socket /run/$mounted/socket " "$unit"
 matches 'the directories' "^RuntimeDirectory=.* $mounted$" "$unit"
 matches 'their lifetime' '^RuntimeDirectoryPreserve=yes$' "$unit"

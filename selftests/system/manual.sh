@@ -24,6 +24,9 @@ code_blocks() {
 		END { if (inside) printf "%c", 0 }'
 }
 
+# console_session BLOCK: the text of a console block of code_blocks, with the prompt of run_session
+console_session() { sed '1d; s/^\$ /# /' <<<"$1"; }
+
 # run_session TEXT: calls "step PROMPT COMMAND EXPECTED" for each line "PROMPT# COMMAND". EXPECTED is
 # the text below that line, up to the next command or empty line.
 run_session() {

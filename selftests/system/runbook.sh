@@ -55,10 +55,11 @@ prepare() {
 	export PATH=$bin:$PWD/examples:$PWD/services/ringd:$PATH
 }
 
-# conf N: runs the runbook's "ringctl init" for N hosts. Only a guest is sure to have WireGuard.
+# conf N: runs the guide's "ringctl init" for N hosts. Only a guest is sure to have WireGuard.
 conf() {
 	local command
-	command=$(sed -n "/^   ringctl init /s/host-1 host-2 host-3/$(seq -s ' ' -f host-%g "$1")/p" "$page")
+	command=$(sed -n "/^    ringctl init /s/host-1 host-2 host-3/$(seq -s ' ' -f host-%g "$1")/p" \
+		Documentation/user/clusters.rst)
 	rm -f /etc/dmring.{conf,key}
 
 	$command encrypt wireguard >/dev/null && sed -i '/^ring fleet /s/$/ insecure/' /etc/dmring.conf

@@ -109,6 +109,7 @@ copy_configuration() {
 }
 
 form_cluster() {
+	open_page Documentation/user/clusters.rst
 	take 'ringctl init' && runs "$line" 1
 	copy_configuration
 	quoted 'include' && each runs "sed -i '/policy drop/a $line' /etc/nftables.conf"
@@ -116,7 +117,7 @@ form_cluster() {
 	take 'systemctl enable --now ringd' && each runs "$line"
 	take 'ringctl ring wait' && each soon_prints '' "$line"
 	take 'ringctl health' && each soon_prints '3 of 3 hosts: host-1, host-2, host-3' "$line"
-	passed 'README: clusters'
+	passed 'guide: clusters'
 }
 
 call_service() {

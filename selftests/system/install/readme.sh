@@ -3,7 +3,7 @@
 #
 # The lines of the indented code blocks of the README, or of a guide page's section "Quick start",
 # in order. The test takes each one exactly once, so it fails if a page gains, loses or reorders a
-# command. The README's fenced blocks need no installation; host/commands.sh runs them.
+# command. The README's fenced blocks need no installation; system/guide runs them.
 
 # shellcheck source=selftests/system/manual.sh
 . "${BASH_SOURCE[0]%/*}/../manual.sh"
