@@ -5,7 +5,7 @@
 
 PACKAGES := libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench
-CLEAN := dmring-compare store-bench store-bench-released build out languages/go-end
+CLEAN := dmring-compare store-bench store-bench-released build out languages/go-end peers/cxx.[do]
 include ../tools/rules.mk
 
 override CFLAGS += -std=gnu2x -Wno-unused-parameter
@@ -28,13 +28,22 @@ store-bench store-bench-released: $(filter store/%,$(OBJS))
 # Zenoh is optional, because Debian does not have it.
 ZENOH := $(wildcard $(or $(DMRING_CACHE),/var/cache/dmring)/zenoh)
 ZENOH_LIBS := -L$(ZENOH)/lib -Wl,-rpath,$(ZENOH)/lib -lzenohc
-PEERS := $(filter-out $(if $(ZENOH),,peers/zenoh.o),$(filter peers/%,$(OBJS))) build/idl/sample.o
+PEERS := $(filter-out $(if $(ZENOH),,peers/zenoh.o),$(filter peers/%,$(OBJS))) build/idl/sample.o \
+	peers/cxx.o store/etcd.o store/grpc.o
 
 # Symbols are bound once, and not in each of thousands of processes.
 dmring-compare: $(filter src/%,$(OBJS)) $(PEERS) $(LIBCOMMON) $(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
-		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lddsc \
+		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl -lcrypto -lddsc -lnghttp2 -lstdc++ \
 		$(if $(ZENOH),$(ZENOH_LIBS))
+
+CXXFLAGS ?= -O2 -g
+# With -I., <compare> would be the script of that name.
+peers/cxx.o: override CPPFLAGS := $(filter-out -I.,$(CPPFLAGS))
+peers/cxx.o: peers/cxx.cpp
+	$(QUIET_CC)$(COMPILE.cc) -std=gnu++23 -Wall -o $@ $<
+
+-include peers/cxx.d
 
 build/idl/sample.c: peers/sample.idl
 	mkdir -p $(@D) && cd $(@D) && idlc $(abspath $<)

@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The tables of Documentation/user/benchmarks.rst, and what each of their cells measures"""
-from pathlib import Path
+"""The tables of bench/compare, and what each of their cells measures"""
 from statistics import mean
 from typing import Any, NamedTuple
 
-PAGE = Path(__file__).resolve().parents[1] / "Documentation/user/benchmarks.rst"
 Run = dict[str, Any]    # one line that dmring-bench has printed
 
 NATIVE_UNITS = {
     "time": "µs for each message",
-    "hit": "µs of CPU time for each hit",
     "work": "µs of CPU time for each",
     "rate": "thousands a second",
     "latency": "median latency / 99th percentile / CPU time for each message, in µs",
@@ -43,7 +40,6 @@ class Table(NamedTuple):
 
 
 STORES = "bench/stores"
-CACHE_HITS = "bench/cache-hits"
 CONNECTED = {"dmring": "connect,connect-call"}
 ATTACHED = {"attached": "dmring,dmring-call"}
 OURS = CONNECTED | ATTACHED | {"batches": "dmring-batch"}
@@ -128,18 +124,7 @@ TABLES = {
         "to the other two, 64 bytes": "1:2/64", "to the other two, 64 KiB": "1:2/64K",
         "to all three, 64 bytes": "1:3/64", "to all three, 64 KiB": "1:3/64K", "request": "rt/64",
     }), CONNECTED | ATTACHED | {"NATS": PEERS["NATS"]}, 100),
-    "python": Table("cpu", {
-        "1:1, one topic": "1:1/64/topics/1", "1:1, no topic": "1:1/64",
-        "to two other hosts, one topic": "managed3/1:2/64/topics/1",
-    }, {"dmring": "dmring-python", "pyzmq": "pyzmq"}, 150),
-    "cache": Table("hit", {f"{kind} key": kind for kind in ("str", "int", "tuple")},
-                   {name: name for name in ("get", "aget", "cachetools")}, 100, CACHE_HITS),
     **{name: Table("all", LANGUAGE_CASES, columns, 800) for name, columns in LANGUAGES.items()},
-    "jobs": Table("work", on("managed3", {
-        "pipelined job": "jobs/64", "queue group": "group/64", "64 concurrent calls": "rt:64/64",
-    }), {"C": "connect-job,connect-call", "nats.c": "nats,nats-call,nats-asap",
-         "Python": "asyncio", "nats-py": "asyncio-nats", "Go": "go", "nats.go": "go-nats",
-         "Node.js": "node", "nats.js": "node-nats"}, 400, runs=3),
     "idle": Table("percent", {
         "2 rings": "managed3/cpu/2", "2 rings with TLS": "encrypted3/cpu/2",
         "50 rings": "managed3/cpu/50", "200 blocking subscribers": "subscribers/blocking",
@@ -194,6 +179,10 @@ GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_
 # These need no server on the real hosts.
 REAL = Table("time", on("hosts3", STREAMS | REQUESTS),
              OURS | {"bare TCP": "tcp", "ZeroMQ": PEERS["ZeroMQ"]}, 500)
+
+
+def cpu_us(run: Run) -> float:
+    return float(run["cpu_ns"] / run["messages"] / 1000)
 
 
 def cost(run: Run, unit: str) -> float:

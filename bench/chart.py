@@ -10,7 +10,7 @@ from html import escape
 from math import log2
 from typing import NamedTuple
 
-from cases import PAGE
+from page import PAGE
 
 FILE = PAGE.with_name("benchmarks.svg")
 OWN_COLUMNS = ("case", "dmring", "event loop", "attached")

@@ -284,9 +284,9 @@ bench:
 	$(call prepare,bench)
 	bench/compare $(if $(HOSTS),-H $(HOSTS) real,all-native all-module)
 
-bench-http:
-	$(call prepare,bench)
-	bench/http
+bench-width:
+	$(call prepare,bench,userspace)
+	bench/width
 
 bench-redis:
 	$(call prepare,bench)
@@ -343,7 +343,7 @@ help:
 
 	Benchmarks:
 	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
-	  make bench-http      ringapp against two hops of nginx, natively
+	  make bench-width     every feature through every interface beside its fastest peer, natively; 8 minutes
 	  make bench-redis     the Redis gateway against a Redis server, natively
 	  make bench-tables    table reads and commits beside etcd, natively; then their instructions, by table size
 	T
@@ -353,4 +353,4 @@ help:
 	for-debug for-kcsan for-release for-arm64 for-install \
 	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-aimed sim-mixed sim-impaired sim-tables \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-kills soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
-	fuzz coverage bench bench-http bench-redis bench-tables clean help
+	fuzz coverage bench bench-width bench-redis bench-tables clean help

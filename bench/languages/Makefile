@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The ends of the tables "go" and "node". They need "tools/setup bench".
+# The ends in Go and Node.js. They need "tools/setup bench".
 
 GO := GOMODCACHE=$(or $(DMRING_CACHE),/var/cache/dmring)/bench-go GOPROXY=off ../../tools/go -C go
 

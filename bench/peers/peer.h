@@ -10,9 +10,11 @@
 #include <sys/param.h>
 
 #include "../src/bench.h"
+#include "../src/headers.h"
 #include "../src/topics.h"
 
 #define PEER_DIR	"/run/bench"
+#define PEER_GATEWAYS	"@(ringapp|" BENCH_DMRING_SERVERS ")"
 #define PEER_QUEUE_BYTES	(8 << 20)
 
 static inline bool peer_sends(const struct bench_end *e)

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Redis, publish and subscribe: pipelined, with replies switched off, and over a Unix socket
- * on the server's own host.
+ * on the server's own host. A confirmation is the reply to PUBLISH.
+ *
+ *   gateway     the same clients, each at the Redis gateway of its own host
+ *   redis-get   GET, as a cache for a language that has no standard one
  */
 #include <hiredis/hiredis.h>
 #include <openssl/ssl.h>
@@ -9,6 +12,7 @@
 #include "peer.h"
 
 #define PORT		6379	/* the next one has TLS */
+#define GATEWAY_PORT	6390	/* see start_gateway() */
 #define PIPELINE_BYTES	(64 << 10)
 
 /* Debian 12's hiredis has no TLS. With @tls, it only formats and parses. */
@@ -27,8 +31,12 @@ static bool dial(const struct bench_end *e, struct client *to)
 {
 	bool is_local = bench_host(e->c, e->nr) == 1;
 
-	to->c = is_local && !bench_is_remote(e->c) ? redisConnectUnix(PEER_DIR "/redis") :
-		redisConnect(peer_broker(e->c), PORT + e->c->encrypted);
+	if (e->c->t == &bench_redis_gateway)
+		to->c = redisConnect("127.0.0.1", GATEWAY_PORT);
+	else if (is_local && !bench_is_remote(e->c))
+		to->c = redisConnectUnix(PEER_DIR "/redis");
+	else
+		to->c = redisConnect(peer_broker(e->c), PORT + e->c->encrypted);
 	if (!to->c || to->c->err)
 		return false;
 	/* otherwise the buffer is freed and reallocated for each large message */
@@ -84,7 +92,11 @@ static int subscribe(struct bench_end *e)
 
 static int redis_open(struct bench_end *e)
 {
-	if (peer_sends(e) && (!dial(e, &pub) || redisAppendCommand(pub.c, "CLIENT REPLY OFF")))
+	bool is_mute = peer_sends(e) && e->c->shape != BENCH_CONFIRMED;
+
+	if (peer_sends(e) && !dial(e, &pub))
+		return fail(&pub);
+	if (is_mute && redisAppendCommand(pub.c, "CLIENT REPLY OFF"))
 		return fail(&pub);
 	return peer_receives(e) ? subscribe(e) : 0;
 }
@@ -112,6 +124,20 @@ static int redis_send(struct bench_end *e, const void *data, size_t len)
 	return unsent >= PIPELINE_BYTES || e->c->shape == BENCH_ROUNDTRIP ? redis_flush(e) : 0;
 }
 
+static int redis_confirm(struct bench_end *e)
+{
+	redisReply *reply;
+	int type;
+
+	unsent = 0;
+	if (redisGetReply(pub.c, (void **)&reply))
+		return fail(&pub);
+
+	type = reply->type;
+	freeReplyObject(reply);
+	return type == REDIS_REPLY_INTEGER ? 0 : bench_fail(0, "Redis: PUBLISH has failed");
+}
+
 static int redis_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
 	redisReply *reply = read_reply();
@@ -127,14 +153,49 @@ static int redis_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 	return err;
 }
 
-const struct bench_transport bench_redis = {
-	.name = "redis",
-	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_BUFFERS,
+#define PUBSUB(title, more, processes) {					\
+	.name = title,								\
+	.shapes = BENCH_MESSAGES | _BITUL(BENCH_CONFIRMED),			\
+	.traits = BENCH_NETWORK | BENCH_BUFFERS | BENCH_ONE_TOPIC | (more),	\
+	.servers = processes,							\
+	.open = redis_open,							\
+	.close = redis_close,							\
+	.send = redis_send,							\
+	.flush = redis_flush,							\
+	.confirm = redis_confirm,						\
+	.recv = redis_recv,							\
+}
+
+const struct bench_transport bench_redis =
+	PUBSUB("redis", BENCH_ENCRYPTS | BENCH_BROKER, "redis-server");
+const struct bench_transport bench_redis_gateway = PUBSUB("gateway", 0, PEER_GATEWAYS);
+
+static int get_open(struct bench_end *e)
+{
+	redisReply *reply = NULL;
+
+	if (dial(e, &pub))
+		reply = redisCommand(pub.c, "SET %s %b", bench_key(e), bench_value(e->c),
+				     e->c->size);
+	freeReplyObject(reply);
+	return reply ? 0 : fail(&pub);
+}
+
+static int get(struct bench_end *e, const void *data, size_t len)
+{
+	redisReply *reply = redisCommand(pub.c, "GET %s", bench_key(e));
+	int err = reply ? bench_check_value(e->c, reply->str, reply->len) : fail(&pub);
+
+	freeReplyObject(reply);
+	return err;
+}
+
+const struct bench_transport bench_redis_get = {
+	.name = "redis-get",
+	.shapes = _BITUL(BENCH_HITS),
+	.traits = BENCH_NETWORK,
 	.servers = "redis-server",
-	.open = redis_open,
+	.open = get_open,
 	.close = redis_close,
-	.send = redis_send,
-	.flush = redis_flush,
-	.recv = redis_recv,
+	.send = get,
 };

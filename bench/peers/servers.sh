@@ -80,6 +80,62 @@ start_nats_cluster() {
 	done
 }
 
+listens() {	# HOST PORT
+	[ -n "$(ip netns exec "bench-$1" ss -Hltn "sport = $2")" ]
+}
+
+# start_ringapps PORT ARGUMENT…: a gateway on each host
+start_ringapps() {
+	local i
+	for i in $(seq "$hosts"); do
+		serve "$i" "ringapp-$1-$i" services/ringapp/ringapp "${@:2}"
+	done
+	for i in $(seq "$hosts"); do
+		eventually listens "$i" "$1" || { cat "$dir/ringapp-$1-$i.log" >&2; return 1; }
+	done
+}
+
+# The next three take the name of a ring, which must exist.
+start_gateway() {
+	start_ringapps 6390 "$1" open redis 127.0.0.1:6390
+}
+
+start_http() {
+	serve 2 sidecar services/ringapp/ringapp "$1" offer app at http://127.0.0.1:8000
+	start_ringapps 7780 "$1" listen 127.0.0.1:7780
+}
+
+# The gateways have an idle ring, because they would read all messages of the table's.
+start_table_http() {
+	local i
+	for i in $(seq "$hosts"); do
+		ctl/ringctl -n "bench-$i" ring add gateway || return
+	done
+	start_ringapps 7780 gateway table "$1"
+}
+
+# start_proxy HOST UPSTREAM: like ringapp, it is one process, keeps connections, and needs no files
+start_proxy() {
+	cat >"$dir/nginx-$1.conf" <<-EOT
+		daemon off; master_process off; user root; pid $dir/nginx-$1.pid; error_log stderr;
+		events { worker_connections 4096; }
+		http {
+			$(printf "%s_temp_path $dir/nginx-$1.temp; " client_body proxy fastcgi uwsgi scgi)
+			access_log off; keepalive_requests 100000000;
+			client_max_body_size 0; client_body_buffer_size 1m; proxy_buffers 16 64k;
+			upstream next { server $2; keepalive 1024; keepalive_requests 100000000; }
+			proxy_http_version 1.1; proxy_set_header Connection '';
+			server { listen 8080; location / { proxy_pass http://next; } }
+		}
+	EOT
+	serve "$1" "nginx-$1" nginx -c "$dir/nginx-$1.conf"
+	eventually listens "$1" 8080 || { cat "$dir/nginx-$1.log" >&2; return 1; }
+}
+
+start_nginx() {
+	start_proxy 2 127.0.0.1:8001 && start_proxy 1 10.9.1.2:8080
+}
+
 # Zenoh's segments stay out of the machine's /dev/shm.
 start_zenoh() {
 	mount -t tmpfs shm /dev/shm
@@ -132,8 +188,16 @@ start_peers() {
 	mkdir -p $dir && ulimit -n 16384 || return
 	# a Unix socket rejects messages larger than its buffer
 	[[ $* != *seqpacket* ]] || sysctl -q net.core.wmem_default=$((2 << 20)) || return
-	for peer in iceoryx redis nats tipc zenoh etcd; do
+	for peer in iceoryx redis nats tipc zenoh etcd nginx; do
 		[[ $* != *[=,]$peer* ]] || "start_$peer" || return
 	done
 	[[ $* != *-nats* ]] || start_nats_cluster
+}
+
+# start_gateways RING ARGUMENT…: the same for ringapp
+start_gateways() {
+	local gateway
+	for gateway in gateway http table-http; do
+		[[ ${*:2} != *[=,]$gateway* ]] || "start_${gateway/-/_}" "$1" || return
+	done
 }

@@ -28,9 +28,12 @@
 #define BENCH_ENDS_MAX		4096
 #define BENCH_HOSTS_MAX		32
 #define BENCH_SECOND		1000000000LL	/* ns */
+#define BENCH_KEY		"entry/%010u"
 #define BENCH_KEY_LEN		16
-#define BENCH_DMRING_SERVERS	"@(dmring-host|dmring/*|ringd)"
-#define BENCH_GROUP_TOPIC	"work"	/* bench/guest binds it to the service "bench" */
+#define BENCH_CACHE_KEYS	1000
+#define BENCH_SERVICE		"bench"
+#define BENCH_DMRING_SERVERS	"@(dmring-host|dmring/*|ringd|ringctl-table)"
+#define BENCH_GROUP_TOPIC	"work"	/* bench/guest binds it to BENCH_SERVICE */
 #define BENCH_PORT		7300	/* of end 0 */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
@@ -43,12 +46,18 @@ enum bench_shape {
 	BENCH_COMMITS,		/* no receivers; a send returns when a store has it on disk */
 	BENCH_JOBS,		/* a stream of pipelined jobs to one worker */
 	BENCH_GROUP,		/* a stream to a topic whose queue group has one worker */
+	BENCH_CONFIRMED,	/* a stream whose sender waits for confirm() after each message */
+	BENCH_CONNECTS,		/* no receivers; a send connects, subscribes and closes */
+	BENCH_GETS,		/* no receivers; a send reads a key of a store, and checks it */
+	BENCH_HITS,		/* the same with a cache that has the key */
+	BENCH_SHAPES
 };
 
 #define BENCH_ONE_WAY	(_BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE) | _BITUL(BENCH_PACED))
 #define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | BENCH_ONE_WAY)
 #define BENCH_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
 #define BENCH_WORK	(_BITUL(BENCH_JOBS) | _BITUL(BENCH_GROUP))
+#define BENCH_STORE	(_BITUL(BENCH_COMMITS) | _BITUL(BENCH_GETS))
 
 struct bench_transport;
 
@@ -65,12 +74,14 @@ struct bench_transport;
  * @size: message size (bytes)
  * @batch: messages between two flushes, or requests in flight
  * @topics: number of topics, or 0 for messages without one; see topics.h
+ * @headers: each message or request has three headers; see headers.h
  * @rate: with BENCH_PACED, messages per second of each sender
  * @poisson: with BENCH_PACED, the pauses are random and not equal
  * @lone: each message is sent after the previous one has arrived everywhere, and after a pause
  * @confirmed: with @lone, the sender also waits for the transport's confirm()
  * @silence: with @lone, the pause before the first measured message (seconds)
  * @shift: all ends are so many hosts further on
+ * @on_demand: after each run, make another for each byte on stdin
  */
 struct bench_case {
 	const char *name;
@@ -84,12 +95,14 @@ struct bench_case {
 	size_t size;
 	unsigned int batch;
 	unsigned int topics;
+	bool headers;
 	unsigned int rate;
 	bool poisson;
 	bool lone;
 	bool confirmed;
 	unsigned int silence;
 	int shift;
+	bool on_demand;
 };
 
 /**
@@ -122,6 +135,9 @@ enum bench_trait {
 	BENCH_QUEUES = 256,	/* a client's send never waits for it to read the replies */
 	BENCH_CROWDS = 512,	/* like BENCH_MANY_RECEIVERS, for a transport without a log */
 	BENCH_EVEN = 1024,	/* paces messages only with equal pauses */
+	BENCH_HEADERS = 2048,
+	BENCH_ANSWERS = 4096,	/* a server's recv() takes requests in any order, and answers them */
+	BENCH_BROKER = 8192,	/* its confirm() says nothing about the receivers' hosts */
 };
 
 /**
@@ -131,8 +147,8 @@ enum bench_trait {
  * @traits: flags from enum bench_trait
  * @most: largest message, 0 for no limit (bytes)
  * @servers: the process names of its daemons or brokers, as a pattern for FNM_EXTMATCH; may be NULL
- * @exec: executes another program as the end, in place of all functions below; may be NULL
- * @collect: with @exec, reads the latencies that the program writes after each round; may be NULL
+ * @program: runs as the end, in place of all functions below; see languages.c. May be NULL
+ * @address: the peer that @program connects to, or NULL for the ring
  * @prepare: called before the processes are created; may be NULL
  * @cleanup: called after the processes have exited; may be NULL
  * @open: called in each process; all are open before the first message. May be NULL
@@ -142,7 +158,7 @@ enum bench_trait {
  *        @flush. In a round trip and after requests, @recv is called next
  * @publish: replaces @send in a case with topics; may be NULL
  * @flush: end a batch; NULL if @send needs no flush
- * @confirm: wait until all hosts have the last message; may be NULL
+ * @confirm: wait until all hosts, or the broker, have the last message; may be NULL
  * @recv: wait for a message, then pass up to @max available messages to the sink. Also flushes
  *        what this end has sent
  *
@@ -154,8 +170,8 @@ struct bench_transport {
 	unsigned int traits;
 	size_t most;
 	const char *servers;
-	void (*exec)(const struct bench_end *e);
-	int (*collect)(int fd, struct bench_samples *samples);
+	const char *program;
+	const char *address;
 	int (*prepare)(const struct bench_case *c, void **shared);
 	void (*cleanup)(const struct bench_case *c, void *shared);
 	int (*open)(struct bench_end *e);
@@ -173,18 +189,36 @@ struct bench_transport {
 
 extern const struct bench_transport bench_dmring, bench_dmring_batch,
 	bench_connect, bench_connect_call, bench_connect_job, bench_epoll, bench_epoll_call,
-	bench_dmring_python, bench_pyzmq, bench_table,
-	bench_go, bench_go_nats, bench_node, bench_node_nats, bench_asyncio, bench_asyncio_nats,
+	bench_reconnect, bench_table, bench_cache,
 	bench_dmring_call, bench_dmring_attach, bench_seqpacket, bench_tcp;
 extern const struct bench_transport BENCH_PEER bench_cyclone, bench_iceoryx, bench_nats,
 	bench_nats_asap, bench_nats_call, bench_redis, bench_tipc_call, bench_zenoh, bench_zeromq,
-	bench_zeromq_call;
+	bench_zeromq_call, bench_cxx, bench_etcd, bench_http, bench_http_events,
+	bench_nats_connect, bench_nginx, bench_redis_gateway, bench_redis_get, bench_table_http;
+
+/* languages.c: the transports that have a program, up to one without a name */
+extern const struct bench_transport bench_languages[];
+
+/* Executes the transport's program. Returns only on failure, with errno set. */
+void bench_exec_program(const struct bench_end *e);
+
+/* Reads the latencies that the program writes after each round. Returns 0 or -errno. */
+int bench_collect(int fd, struct bench_samples *samples);
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)
 	__printf(2, 3);
 
 __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
+
+/* stores.c: the key of an end, which is valid until the next call */
+const char *bench_key(const struct bench_end *e);
+/* The value that a case of gets or hits stores first; it has the case's size. */
+const char *bench_value(const struct bench_case *c);
+/* Returns 0 if @value is bench_value(), or else -EBADMSG. */
+int bench_check_value(const struct bench_case *c, const void *value, size_t len);
+/* The keys of a cache, in turn. Stores the key's number in *@nr. */
+const char *bench_next_cache_key(unsigned int *nr);
 
 /* tcp.c: connect to @port on the host of end @nr. Returns a socket, or -errno. */
 int bench_tcp_connect(const struct bench_case *c, int nr, int port);
@@ -235,7 +269,7 @@ typedef int (*bench_role)(struct bench_end *e, void *arg);
 int bench_processes(const struct bench_case *c, bench_role role, void *arg);
 
 /*
- * Start the end as another program: with ssh on its real host, or with the transport's exec().
+ * Start the end as another program: with ssh on its real host, or as the transport's program.
  * Returns a socket to its stdin and stdout, or -errno.
  */
 int bench_start_remote(const struct bench_end *e);
@@ -272,8 +306,11 @@ struct bench_timing {
 	struct bench_samples samples;
 };
 
-/* One run of about @ns. Returns 0 or -errno. */
-int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing);
+/* Gets the outcome of a run, in the first sender. Returns 1 for a further run, 0, or -errno. */
+typedef int (*bench_report)(const struct bench_case *c, struct bench_timing *timing);
+
+/* Runs of about @ns each, by the same processes. Returns 0 or -errno. */
+int bench_timed(const struct bench_case *c, __u64 ns, bench_report report);
 /* Be the end @nr that bench_start_remote() has started. Returns 0 or -errno. */
 int bench_serve_remote(const struct bench_case *c, int nr);
 

@@ -15,7 +15,7 @@
 
 #include "bench.h"
 
-#define SERVICE		"bench"
+#define SERVICE		BENCH_SERVICE
 #define HEADS		128	/* maximum header bytes of a request or reply */
 #define SPACE_MIN	65536U
 #define RETRY_US	1000

@@ -10,6 +10,7 @@
 #include <dmring.h>
 
 #include "bench.h"
+#include "headers.h"
 #include "topics.h"
 
 #define BATCH		64
@@ -59,8 +60,21 @@ static bool parse_work(struct bench_case *c, enum bench_shape shape)
 	return c->hosts > 1;
 }
 
+static bool parse_solo(struct bench_case *c, enum bench_shape shape)
+{
+	c->shape = shape;
+	c->senders = 1;
+	return c->hosts > 1;
+}
+
 static bool parse_shape(struct bench_case *c, const char **at)
 {
+	if (skip(at, "connect/"))
+		return parse_solo(c, BENCH_CONNECTS);
+	if (skip(at, "get/"))
+		return parse_solo(c, BENCH_GETS);
+	if (skip(at, "hit/"))
+		return parse_solo(c, BENCH_HITS);
 	if (skip(at, "jobs/"))
 		return parse_work(c, BENCH_JOBS);
 	if (skip(at, "group/"))
@@ -113,6 +127,11 @@ static bool parse_rate(struct bench_case *c, const char **at)
 	if (c->shape != BENCH_STREAM)
 		return true;
 
+	if (skip(at, "/each-confirmed")) {
+		c->shape = BENCH_CONFIRMED;
+		return true;
+	}
+
 	c->poisson = skip(at, "/poisson/");
 	if (!c->poisson && !skip(at, "/even/"))
 		return true;
@@ -120,6 +139,12 @@ static bool parse_rate(struct bench_case *c, const char **at)
 	c->shape = BENCH_PACED;
 	c->rate = number(at, RATE_MAX);
 	return c->rate;
+}
+
+static bool parse_headers(struct bench_case *c, const char **at)
+{
+	c->headers = skip(at, "/headers");
+	return !c->headers || (c->receivers && !bench_headers_init());
 }
 
 static bool parse_hosts(struct bench_case *c, const char **at)
@@ -187,8 +212,9 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 	} };
 	if (!parse_ring(&cell->c, &at) || !parse_shape(&cell->c, &at) ||
 	    !parse_size(&cell->c, &at) || !parse_topics(&cell->c, &at) ||
-	    !parse_rate(&cell->c, &at) || !parse_hosts(&cell->c, &at) ||
-	    !parse_lone(&cell->c, &at) || !parse_bystanders(cell, &at) || *at ||
+	    !parse_rate(&cell->c, &at) || !parse_headers(&cell->c, &at) ||
+	    !parse_hosts(&cell->c, &at) || !parse_lone(&cell->c, &at) ||
+	    !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
 		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);
 	if (bench_is_remote(&cell->c) && !bench_real_hosts[cell->c.hosts - 1])
@@ -202,15 +228,16 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	const struct bench_transport *t = c->t;
 	bool crowd = cell->bystanders || c->receivers > BENCH_RECEIVERS_MAX;
 	bool one_machine = c->shape == BENCH_SINGLE || c->shape == BENCH_PACED || c->lone ||
-			   t->exec;
+			   t->program;
 	unsigned int topic_traits = BENCH_TOPICS | (c->topics == 1 ? BENCH_ONE_TOPIC : 0);
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
 	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
 	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
 	       (!c->topics || t->traits & topic_traits) &&
+	       (!c->headers || t->traits & BENCH_HEADERS) &&
 	       (!c->poisson || !(t->traits & BENCH_EVEN)) &&
-	       (!c->confirmed || t->confirm) &&
+	       (!c->confirmed || (t->confirm && !(t->traits & BENCH_BROKER))) &&
 	       (!one_machine || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & (BENCH_MANY_RECEIVERS | BENCH_CROWDS)) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
@@ -225,7 +252,7 @@ static int attach_bystander(const struct bench_cell *cell, struct dmring **r)
 	return err ? bench_fail(-err, "bystander: %s", dmring_why()) : 0;
 }
 
-static int run_among_bystanders(const struct bench_cell *cell, __u64 ns, struct bench_timing *t)
+static int run_among_bystanders(const struct bench_cell *cell, __u64 ns, bench_report report)
 {
 	static struct dmring *member[BENCH_ENDS_MAX];
 	int n, err = 0;
@@ -234,7 +261,7 @@ static int run_among_bystanders(const struct bench_cell *cell, __u64 ns, struct 
 		err = attach_bystander(cell, &member[n]);
 	if (n)
 		sleep(GRACE_SECONDS);
-	err = err ?: bench_timed(&cell->c, ns, t);
+	err = err ?: bench_timed(&cell->c, ns, report);
 	while (n--) {
 		if (!member[n])
 			continue;
@@ -263,7 +290,7 @@ static void print_delays(struct bench_samples *s)
 	printf(", \"p50_ns\": %.0f, \"p99_ns\": %.0f", p.p50, p.p99);
 }
 
-static void print_run(const struct bench_case *c, struct bench_timing *t)
+static int print_run(const struct bench_case *c, struct bench_timing *t)
 {
 	printf("{\"case\": \"%s\", \"transport\": \"%s\", \"messages\": %llu, ", c->name,
 	       c->t->name, t->messages);
@@ -274,17 +301,19 @@ static void print_run(const struct bench_case *c, struct bench_timing *t)
 	       t->counted[BENCH_SWITCHES]);
 	print_delays(&t->samples);
 	puts("}");
+	return fflush(stdout) ? bench_fail(errno, "cannot write the output") : 0;
+}
+
+static int print_run_and_wait(const struct bench_case *c, struct bench_timing *t)
+{
+	return print_run(c, t) ?: getchar() != EOF;
 }
 
 int bench_cell_run(const struct bench_cell *cell, __u64 ns)
 {
 	__u64 least = cell->c.shape == BENCH_SINGLE ? SINGLE_NS :
 						      cell->c.receivers * NS_PER_RECEIVER;
-	struct bench_timing timing;
-	int err = run_among_bystanders(cell, MAX(ns, least), &timing);
 
-	if (err)
-		return err;
-	print_run(&cell->c, &timing);
-	return fflush(stdout) ? bench_fail(errno, "cannot write the output") : 0;
+	return run_among_bystanders(cell, MAX(ns, least),
+				    cell->c.on_demand ? print_run_and_wait : print_run);
 }

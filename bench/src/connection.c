@@ -7,6 +7,9 @@
  *   connect-job    dmring_call_queue() for pipelined jobs, or dmring_publish_wait() to a group
  *   epoll, epoll-call
  *                  The same in an event loop, which reads until nothing is left.
+ *   reconnect      dmring_connect(), dmring_subscribe() and dmring_detach()
+ *
+ * A case with headers uses the functions that end in _with.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,11 +19,13 @@
 #include <dmring.h>
 
 #include "bench.h"
+#include "headers.h"
 #include "topics.h"
 
-#define SERVICE		"bench"
+#define SERVICE		BENCH_SERVICE
 #define RETRY_US	1000
-#define JOB_HEADS	128	/* maximum header bytes of a request */
+#define JOB_HEADS	256	/* maximum header bytes of a request */
+#define TRAITS		(BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_HEADERS)
 
 /* A process has only one end. */
 static struct dmring *ring;
@@ -88,20 +93,37 @@ static inline int next(const struct dmring_msg **m)
 	return result(err == -ETIMEDOUT ? await_event(m) : err, "receive");
 }
 
+static int check_headers(const struct dmring_msg *m)
+{
+	return bench_check_header_text(m->data, dmring_headers(ring, m));
+}
+
 /*
  * Messages
  */
 
+static inline int publish(const struct bench_case *c, const char *topic, size_t topic_len,
+			  const void *data, size_t len)
+{
+	const char *headers = bench_header_text(c, data);
+
+	if (headers)
+		return dmring_publish_with(ring, topic, topic_len, data, len, -1, headers);
+	if (topic_len)
+		return dmring_publish_wait(ring, topic, topic_len, data, len, -1);
+	return dmring_send_wait(ring, data, len, -1);
+}
+
 static int message_send(struct bench_end *e, const void *data, size_t len)
 {
-	return result(dmring_send_wait(ring, data, len, -1), "send");
+	return result(publish(e->c, NULL, 0, data, len), "send");
 }
 
 static int message_publish(struct bench_end *e, const void *data, size_t len)
 {
 	const char *topic = bench_topic(e->c, data);
 
-	return result(dmring_publish_wait(ring, topic, BENCH_TOPIC_LEN, data, len, -1), "publish");
+	return result(publish(e->c, topic, BENCH_TOPIC_LEN, data, len), "publish");
 }
 
 static int message_confirm(struct bench_end *e)
@@ -118,6 +140,8 @@ static int message_recv(struct bench_end *e, __u64 max, bench_sink sink, void *a
 		err = next(&m);
 		if (!err && e->c->topics)
 			err = bench_check_ring_topic(e->c, m);
+		if (!err && e->c->headers)
+			err = check_headers(m);
 		if (!err)
 			err = sink(arg, m->data, m->len);
 	}
@@ -126,8 +150,8 @@ static int message_recv(struct bench_end *e, __u64 max, bench_sink sink, void *a
 
 #define MESSAGES(title) {								\
 	.name = title,									\
-	.shapes = BENCH_ONE_WAY,							\
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS | BENCH_TOPICS,	\
+	.shapes = BENCH_ONE_WAY | _BITUL(BENCH_CONFIRMED),				\
+	.traits = TRAITS | BENCH_MANY_RECEIVERS | BENCH_TOPICS,				\
 	.servers = BENCH_DMRING_SERVERS,						\
 	.open = connection_open,							\
 	.close = connection_close,							\
@@ -174,14 +198,36 @@ static int call_connect(struct bench_end *e)
 	return result(reply_len, "request");
 }
 
+static inline int queue(const struct bench_case *c, const void *data, size_t len, __u64 cookie,
+			unsigned int flags)
+{
+	const char *headers = bench_header_text(c, data);
+
+	if (headers)
+		return dmring_call_queue_with(ring, SERVICE, data, len, cookie, flags, -1, headers);
+	return dmring_call_queue(ring, SERVICE, data, len, cookie, flags, -1);
+}
+
+static ssize_t call_with_headers(const struct bench_case *c, const void *data, size_t len)
+{
+	struct dmring_call_args args = {
+		.size = sizeof(args), .headers = bench_header_text(c, data),
+	};
+
+	return dmring_call_with(ring, SERVICE, data, len, reply, c->size, -1, &args);
+}
+
 static int call_send(struct bench_end *e, const void *data, size_t len)
 {
 	if (e->who != BENCH_SENDER)
 		return result(dmring_reply_wait(ring, cap, data, len, -1), "reply");
 	if (!calls_and_waits(e))
-		return result(dmring_call_queue(ring, SERVICE, data, len, ++asked, 0, -1), "call");
+		return result(queue(e->c, data, len, ++asked, 0), "call");
 
-	reply_len = dmring_call(ring, SERVICE, data, len, reply, e->c->size, -1);
+	if (e->c->headers)
+		reply_len = call_with_headers(e->c, data, len);
+	else
+		reply_len = dmring_call(ring, SERVICE, data, len, reply, e->c->size, -1);
 	return result(reply_len, "call");
 }
 
@@ -199,6 +245,9 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 	if (m->error)
 		return bench_fail(-m->error, "request failed");
 
+	if (e->c->headers && e->who != BENCH_SENDER && check_headers(m))
+		return -EBADMSG;
+
 	cap = m->ref;
 	return sink(arg, m->data, m->len);
 }
@@ -206,7 +255,7 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 #define CALLS(title) {							\
 	.name = title,							\
 	.shapes = BENCH_CALLS,						\
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_QUEUES,	\
+	.traits = TRAITS | BENCH_QUEUES,				\
 	.servers = BENCH_DMRING_SERVERS,				\
 	.open = connection_open,					\
 	.connect = call_connect,					\
@@ -222,12 +271,12 @@ const struct bench_transport bench_epoll_call = CALLS("epoll-call");
  * Jobs
  */
 
-static int queue_job(const void *data, size_t len)
+static int queue_job(const struct bench_case *c, const void *data, size_t len)
 {
 	int err;
 
 	do {
-		err = dmring_call_queue(ring, SERVICE, data, len, 0, DMRING_REQUEST_ONE_WAY, -1);
+		err = queue(c, data, len, 0, DMRING_REQUEST_ONE_WAY);
 		if (err != -EAGAIN)
 			break;
 		err = dmring_wait(ring, DMRING_WAIT_WRITE, JOB_HEADS + len, -1);
@@ -240,14 +289,14 @@ static int job_send(struct bench_end *e, const void *data, size_t len)
 	static const char topic[] = BENCH_GROUP_TOPIC;
 
 	if (e->c->shape == BENCH_JOBS)
-		return queue_job(data, len);
-	return result(dmring_publish_wait(ring, topic, sizeof(topic) - 1, data, len, -1), topic);
+		return queue_job(e->c, data, len);
+	return result(publish(e->c, topic, sizeof(topic) - 1, data, len), topic);
 }
 
 const struct bench_transport bench_connect_job = {
 	.name = "connect-job",
 	.shapes = BENCH_WORK,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_BUFFERS,
+	.traits = TRAITS | BENCH_BUFFERS,
 	.servers = BENCH_DMRING_SERVERS,
 	.open = connection_open,
 	.connect = call_connect,
@@ -255,4 +304,25 @@ const struct bench_transport bench_connect_job = {
 	.send = job_send,
 	.flush = message_confirm,
 	.recv = message_recv,
+};
+
+/*
+ * Connecting
+ */
+
+static int reconnect(struct bench_end *e, const void *data, size_t len)
+{
+	int err = dmring_connect(&ring, e->c->ring, NULL, 0);
+
+	if (!err)
+		err = dmring_subscribe(ring, BENCH_PREFIX, BENCH_PREFIX_LEN, 0);
+	return result(err ?: dmring_detach(ring), e->c->ring);
+}
+
+const struct bench_transport bench_reconnect = {
+	.name = "reconnect",
+	.shapes = _BITUL(BENCH_CONNECTS),
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
+	.servers = BENCH_DMRING_SERVERS,
+	.send = reconnect,
 };

@@ -86,8 +86,8 @@ static void exec_ssh(const struct bench_end *e)
 
 int bench_start_remote(const struct bench_end *e)
 {
-	void (*exec)(const struct bench_end *e) = e->c->t->exec ?: exec_ssh;
-	const char *name = e->c->t->exec ? e->c->t->name : "ssh";
+	void (*exec)(const struct bench_end *e) = e->c->t->program ? bench_exec_program : exec_ssh;
+	const char *name = e->c->t->program ?: "ssh";
 	int pair[2];
 	pid_t pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) ? -1 : fork();
 

@@ -1,31 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Transports whose ends are the Go, Node.js and asyncio programs of bench/languages
+ * Transports whose ends are the programs of bench/languages
  *
- *	PROGRAM dmring|nats RING|URL NUMBER RECEIVERS SIZE IN_FLIGHT RATE WARM_UP WORK
+ *	PROGRAM SYSTEM RING|URL NUMBER RECEIVERS SIZE IN_FLIGHT RATE WARM_UP WORK [NAME STEM]...
  *
  * The end whose NUMBER equals RECEIVERS is the sender. It makes calls if IN_FLIGHT is not 0, and
- * otherwise publishes, at full speed if RATE is 0. WORK is "jobs" or "group" for these cases, in
- * which the receiver is a worker, and otherwise "none". Python has only those cases and calls.
+ * otherwise publishes, at full speed if RATE is 0. WORK is the word that work() has for any other
+ * shape, or "none". Each NAME and STEM is a header; see headers.h.
  *
  * The steps of timed.c arrive on stdin, and a byte on stdout confirms each. After a round, the
  * number of latencies and their values in ns follow. All numbers are 64 bits, little-endian.
- * In STEP_CONNECT, the ends warm up their runtimes with WARM_UP messages or concurrent calls.
+ * In STEP_CONNECT, Go and Node.js warm up with WARM_UP operations; calls are then concurrent.
  */
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "bench.h"
+#include "headers.h"
 
 #define NATS_URL	"nats://127.0.0.1:4224"	/* see start_nats_cluster() */
-#define WARM_UP_CALLS	20000
-#define WARM_UP_STREAM	200000	/* fills a ring's log once */
-
-#define STREAMS		(_BITUL(BENCH_STREAM) | _BITUL(BENCH_PACED))
-#define TRAITS		(BENCH_NETWORK | BENCH_ONE_SENDER | BENCH_ONE_TOPIC | BENCH_EVEN)
+#define ZEROMQ_URL	"tcp://10.9.1.1:7299"	/* the sender binds it */
+#define REDIS_HOST	"10.9.1.1"
+#define WARM_UP_BYTES	(16 << 20)
 
 static unsigned int in_flight(const struct bench_case *c)
 {
@@ -36,29 +35,46 @@ static unsigned int in_flight(const struct bench_case *c)
 
 static const char *work(const struct bench_case *c)
 {
-	if (!bench_has_worker(c))
-		return "none";
-	return c->shape == BENCH_JOBS ? "jobs" : "group";
+	static const char *const words[BENCH_SHAPES] = {
+		[BENCH_JOBS] = "jobs", [BENCH_GROUP] = "group", [BENCH_CONFIRMED] = "confirmed",
+		[BENCH_CONNECTS] = "connect", [BENCH_GETS] = "get", [BENCH_COMMITS] = "put",
+		[BENCH_HITS] = "hit",
+	};
+
+	return words[c->shape] ?: "none";
 }
 
-static int warm_up(const struct bench_case *c)
+/* The rounds of timed.c warm up too, but a compiler at run time needs more than short ones do. */
+static size_t warm_up(const struct bench_case *c)
 {
-	return bench_has_replies(c) || bench_has_worker(c) ? WARM_UP_CALLS : WARM_UP_STREAM;
+	static const size_t counts[BENCH_SHAPES] = {
+		[BENCH_PACED] = 200000, [BENCH_STREAM] = 20000, [BENCH_JOBS] = 10000,
+		[BENCH_GROUP] = 10000, [BENCH_ROUNDTRIP] = 3000, [BENCH_REQUESTS] = 3000,
+		[BENCH_CONFIRMED] = 500, [BENCH_GETS] = 3000, [BENCH_HITS] = 20000,
+	};
+
+	return MIN(counts[c->shape] ?: 1, WARM_UP_BYTES / c->size);
 }
 
-/* A transport's name is that of its language, with "-nats" for NATS. */
-static void exec_end(const struct bench_end *e)
+void bench_exec_program(const struct bench_end *e)
 {
 	const struct bench_case *c = e->c;
-	int len = strcspn(c->t->name, "-");
-	bool is_nats = c->t->name[len];
-	char command[256];
+	char *command;
+	size_t len;
+	FILE *f = open_memstream(&command, &len);
+	int i;
 
-	snprintf(command, sizeof(command),
-		 "LD_LIBRARY_PATH=ulib exec bench/languages/%.*s-end %s %s %d %d %zu %u %u %d %s",
-		 len, c->t->name, is_nats ? "nats" : "dmring", is_nats ? NATS_URL : c->ring,
-		 e->nr, c->receivers, c->size, in_flight(c), c->rate, warm_up(c), work(c));
-	execl("/bin/sh", "sh", "-c", command, NULL);
+	if (!f)
+		return;
+
+	fprintf(f, "LD_LIBRARY_PATH=ulib exec bench/languages/%s %s %d %d %zu %u %u %zu %s",
+		c->t->program, c->t->address ?: c->ring, e->nr, c->receivers, c->size,
+		in_flight(c), c->rate, warm_up(c), work(c));
+	for (i = 0; c->headers && i < BENCH_HEADER_COUNT; i++)
+		fprintf(f, " '%s' '%s'", bench_headers[i].name, bench_headers[i].stem);
+
+	if (!fclose(f))
+		execl("/bin/sh", "sh", "-c", command, NULL);
 }
 
 static bool read_all(int fd, void *data, size_t len)
@@ -76,7 +92,7 @@ static void raise_to(__s64 *shared, __s64 value)
 }
 
 /* All receivers report the same messages, and the last arrival counts. */
-static int collect(int fd, struct bench_samples *samples)
+int bench_collect(int fd, struct bench_samples *samples)
 {
 	__s64 delay[BENCH_DELAYS_MAX];
 	__u64 count, i;
@@ -92,23 +108,48 @@ static int collect(int fd, struct bench_samples *samples)
 	return 0;
 }
 
-#define LANGUAGE(transport, processes, more) {			\
-	.name = transport,					\
-	.shapes = BENCH_CALLS | _BITUL(BENCH_GROUP) | (more),	\
-	.traits = TRAITS,					\
-	.servers = "@(" processes ")",				\
-	.exec = exec_end,					\
-	.collect = collect,					\
+#define END(transport, command, peer, processes, cases, more) {			\
+	.name = transport,							\
+	.shapes = cases,							\
+	.traits = BENCH_NETWORK | BENCH_ONE_SENDER | BENCH_ONE_TOPIC | BENCH_EVEN | (more),	\
+	.servers = "@(" processes ")",						\
+	.program = command,							\
+	.address = peer,							\
 }
 
 #define OURS	"|" BENCH_DMRING_SERVERS
+#define STREAM	_BITUL(BENCH_STREAM)
+#define PACED	_BITUL(BENCH_PACED)
+#define CALL	_BITUL(BENCH_ROUNDTRIP)
 #define JOBS	_BITUL(BENCH_JOBS)
+#define HITS	_BITUL(BENCH_HITS)
+/* What NATS has too, and all that a package of ours has */
+#define COMMON	(STREAM | BENCH_CALLS | _BITUL(BENCH_GROUP) | _BITUL(BENCH_CONFIRMED) |	\
+		 _BITUL(BENCH_CONNECTS))
+#define ALL	(COMMON | JOBS | BENCH_STORE | HITS)
 
-const struct bench_transport bench_go = LANGUAGE("go", "go-end" OURS, STREAMS | JOBS);
-const struct bench_transport bench_go_nats = LANGUAGE("go-nats", "go-end|nats-server", STREAMS);
-const struct bench_transport bench_node = LANGUAGE("node", "node-end" OURS, STREAMS | JOBS);
-const struct bench_transport bench_node_nats =
-	LANGUAGE("node-nats", "node-end|nats-server", STREAMS);
-const struct bench_transport bench_asyncio = LANGUAGE("asyncio", "asyncio-end" OURS, JOBS);
-const struct bench_transport bench_asyncio_nats =
-	LANGUAGE("asyncio-nats", "asyncio-end|nats-server", 0);
+#define DMRING(transport, end, system, cases) \
+	END(transport, end " " system, NULL, end OURS, cases, BENCH_HEADERS)
+#define NATS(transport, end, cases) \
+	END(transport, end " nats", NATS_URL, end "|nats-server", cases, BENCH_HEADERS)
+/* The Python program only feeds a tool and checks its output, so its CPU time does not count. */
+#define TOOL(transport, processes, cases) \
+	END(transport, "python-end " transport, NULL, processes, cases, BENCH_HEADERS)
+
+const struct bench_transport bench_languages[] = {
+	DMRING("go", "go-end", "dmring", ALL | PACED),
+	NATS("go-nats", "go-end", COMMON | PACED),
+	DMRING("node", "node-end", "dmring", ALL | PACED),
+	NATS("node-nats", "node-end", COMMON | PACED),
+	DMRING("python", "python-end", "blocking", ALL),
+	DMRING("python-handler", "python-end", "handler", STREAM),
+	DMRING("asyncio", "python-end", "asyncio", ALL),
+	NATS("asyncio-nats", "python-end", COMMON),
+	END("pyzmq", "python-end pyzmq", ZEROMQ_URL, "python-end", STREAM | CALL, 0),
+	END("cachetools", "python-end cachetools", NULL, "python-end", HITS, 0),
+	TOOL("ringctl", "ringctl" OURS, STREAM | CALL | JOBS),
+	TOOL("recv", "ringctl", STREAM),
+	TOOL("recv-json", "ringctl", STREAM),
+	END("redis-cli", "python-end redis-cli", REDIS_HOST, "redis-*", STREAM | CALL, 0),
+	{ },
+};

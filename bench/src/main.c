@@ -19,6 +19,7 @@
 #define USAGE		"usage: %s [OPTION]... CASE=TRANSPORT[,TRANSPORT]...\n"			\
 	"  -n N        passes (default 1)\n"							\
 	"  -l MS       length of a run (default 200)\n"					\
+	"  -i          keep the processes, and make a further run for each byte on stdin\n"	\
 	"  -s ID       count system calls and context switches; ID of raw_syscalls/sys_enter\n"	\
 	"  -H ADDRESS  IPv4 address of the next real host, which ssh can log in to\n"		\
 	"  -e NR       be this end on a real host\n"
@@ -26,28 +27,43 @@
 static const struct bench_transport *const transports[] = {
 	&bench_connect, &bench_connect_call, &bench_connect_job, &bench_epoll, &bench_epoll_call,
 	&bench_dmring, &bench_dmring_batch, &bench_dmring_call,
-	&bench_dmring_attach, &bench_dmring_python, &bench_table,
+	&bench_dmring_attach, &bench_reconnect, &bench_table, &bench_cache, &bench_cxx,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
 	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call, &bench_nats_asap,
-	&bench_cyclone, &bench_zenoh, &bench_pyzmq,
-	&bench_go, &bench_go_nats, &bench_node, &bench_node_nats,
-	&bench_asyncio, &bench_asyncio_nats,
+	&bench_cyclone, &bench_zenoh, &bench_nats_connect, &bench_etcd,
+	&bench_redis_gateway, &bench_redis_get,
+	&bench_http, &bench_http_events, &bench_table_http, &bench_nginx,
 };
 
 static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;
+static bool on_demand;
 static struct bench_cell cells[CELLS_MAX];
 static int n_cells, n_hosts;
 
+static const struct bench_transport *find_transport(const char *name)
+{
+	const struct bench_transport *t;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(transports); i++)
+		if (transports[i] && !strcmp(transports[i]->name, name))
+			return transports[i];
+
+	for (t = bench_languages; t->name; t++)
+		if (!strcmp(t->name, name))
+			return t;
+	return NULL;
+}
+
 static int add_cell(struct bench_cell *cell, const char *transport)
 {
-	size_t i = 0;
-
-	while (!transports[i] || strcmp(transports[i]->name, transport))
-		if (++i == ARRAY_SIZE(transports))
-			return bench_fail(0, "unknown transport '%s'", transport);
+	cell->c.t = find_transport(transport);
+	if (!cell->c.t)
+		return bench_fail(0, "unknown transport '%s'", transport);
 	if (n_cells == CELLS_MAX)
 		return bench_fail(0, "too many cases");
-	cell->c.t = transports[i];
+
+	cell->c.on_demand = on_demand;
 	if (bench_cell_possible(cell))
 		cells[n_cells++] = *cell;
 	return 0;
@@ -105,6 +121,10 @@ static bool parse_option(int letter)
 	struct in_addr address;
 	char *end;
 
+	if (letter == 'i') {
+		on_demand = true;
+		return true;
+	}
 	if (letter == 'H' && n_hosts < BENCH_HOSTS_MAX) {
 		bench_real_hosts[n_hosts++] = optarg;
 		return inet_pton(AF_INET, optarg, &address);
@@ -120,7 +140,7 @@ int main(int argc, char **argv)
 	int letter;
 
 	do {
-		letter = getopt(argc, argv, "n:l:s:H:e:");
+		letter = getopt(argc, argv, "n:l:is:H:e:");
 	} while (letter != -1 && parse_option(letter));
 	if (letter != -1 || optind == argc) {
 		fprintf(stderr, USAGE, argv[0]);

@@ -4,6 +4,8 @@
  * run rounds of increasing length, which warm up and determine the number of messages. Only the
  * last round is measured. A round ends when all messages have arrived, so buffering hides no cost.
  *
+ * The same processes can then make further runs, each of which is one round.
+ *
  * common/bench/load.h has the messages and the loops of a round.
  *
  * With real hosts, each process here only times the steps of an end that runs on another machine.
@@ -25,6 +27,7 @@
 
 #define TIMEOUT_SECONDS	60	/* seconds of delay until a round counts as hung */
 #define GROWTH		8	/* maximum factor between two rounds */
+#define STRETCH_MAX	4	/* see shortfall() */
 #define COUNT_MIN	6	/* messages in the measured round */
 #define STREAM_COUNT_MIN 256
 #define STREAM_BYTES_MIN (2 << 20)
@@ -39,8 +42,10 @@
 struct run {
 	pthread_barrier_t barrier;
 	__u64 wanted_ns;
+	bench_report report;
 	__u64 count;			/* messages per sender in this round; 0 ends the run */
 	bool full_length;		/* this round is to be measured */
+	bool is_warm;			/* a run has been reported */
 	__s64 counted[BENCH_COUNTERS];	/* before this round */
 	struct bench_timing timing;
 	__u64 begin[BENCH_ENDS_MAX];	/* written by each end */
@@ -96,6 +101,8 @@ static int send_round(struct party *p, __u64 count)
 		return send_singles(p, count);
 	if (bench_has_replies(c))
 		return bench_send_requests(&p->load, count, in_flight(c));
+	if (c->shape == BENCH_CONFIRMED)
+		return bench_send_stream(&p->load, count, 1);
 
 	if (c->shape == BENCH_PACED) {
 		srand48(p->e->nr);
@@ -135,10 +142,25 @@ static __u64 least_count(const struct bench_case *c)
 
 	if (c->shape == BENCH_REQUESTS)
 		return COUNT_MIN * c->batch;
-	return c->shape == BENCH_STREAM ? MAX(stream, COUNT_MIN) : COUNT_MIN;
+	if (c->shape == BENCH_STREAM || bench_has_worker(c))
+		return MAX(stream, COUNT_MIN);
+	return COUNT_MIN;
 }
 
-/* A transport's collect() raises the old values. */
+/*
+ * How many times longer a run is than the last round. On a busy machine, a run by the wall clock
+ * would have so few messages that its start and its end would dominate the CPU time.
+ */
+static double shortfall(const struct run *r, const struct bench_case *c)
+{
+	__u64 ns = r->timing.ns, cpu_ns = r->timing.counted[BENCH_BUSY_NS];
+
+	if (c->on_demand && c->shape != BENCH_PACED)
+		ns = MAX(MIN(ns, cpu_ns), ns / STRETCH_MAX);
+	return (double)r->wanted_ns / ns;
+}
+
+/* bench_collect() raises the old values. */
 static void forget_samples(struct run *r)
 {
 	struct bench_samples *s = &r->timing.samples;
@@ -149,10 +171,10 @@ static void forget_samples(struct run *r)
 
 static void plan_next(struct run *r, const struct bench_case *c)
 {
-	double factor = (double)r->wanted_ns / r->timing.ns;
+	double factor = shortfall(r, c);
 	__u64 least = least_count(c), lap = LOG_BYTES / c->size / c->senders;
 
-	if (r->full_length && factor < 1.5) {
+	if (r->is_warm || (r->full_length && factor < 1.5)) {
 		r->count = 0;
 		return;
 	}
@@ -200,13 +222,34 @@ static void plan_next_lone(struct run *r)
 	r->count = t->samples.count < LONE_COUNT;
 }
 
-static int end_round(struct run *r, const struct bench_case *c)
+static int read_counters(const struct bench_case *c, __s64 now[BENCH_COUNTERS])
 {
-	__s64 now[BENCH_COUNTERS] = { };
-	int i, err = bench_read_counters(now);
+	int err = bench_read_counters(now);
 
 	if (!err && (c->shape == BENCH_PACED || getenv("DMRING_HOST")))
 		err = bench_read_cpu_time(c->t, &now[BENCH_BUSY_NS]);
+	return err;
+}
+
+/* The report may wait for long, so a further run counts from its end. */
+static int end_run(struct run *r, const struct bench_case *c)
+{
+	double factor = MIN(shortfall(r, c), GROWTH);
+	int ret = r->report(c, &r->timing);
+
+	if (ret <= 0)
+		return ret;
+
+	forget_samples(r);
+	r->is_warm = true;
+	r->count = c->lone ? 1 : MAX(r->timing.messages / c->senders * factor, least_count(c));
+	return read_counters(c, r->counted);
+}
+
+static int end_round(struct run *r, const struct bench_case *c)
+{
+	__s64 now[BENCH_COUNTERS] = { };
+	int i, err = read_counters(c, now);
 
 	r->timing.messages = r->count * c->senders;
 	note_interval(r, c);
@@ -221,7 +264,7 @@ static int end_round(struct run *r, const struct bench_case *c)
 		plan_next_lone(r);
 	else
 		plan_next(r, c);
-	return err;
+	return err || r->count ? err : end_run(r, c);
 }
 
 /* The steps of an end. A positive number is a round of so many messages. */
@@ -234,8 +277,8 @@ static int ask_remote(struct party *p, __s64 step)
 
 	if (write(p->remote, &step, sizeof(step)) < 0 || read(p->remote, &done, 1) != 1)
 		return bench_fail(0, "the process on %s failed", bench_address(p->e->c, p->e->nr));
-	if (step > 0 && t->collect)
-		return t->collect(p->remote, &p->r->timing.samples);
+	if (step > 0 && t->program)
+		return bench_collect(p->remote, &p->r->timing.samples);
 
 	/* Otherwise its exit would overlap the next run. */
 	if (step == STEP_CLOSE) {
@@ -290,17 +333,17 @@ static int do_round(struct party *p)
 static int party_init(struct party *p, struct bench_end *e, struct run *r)
 {
 	const struct bench_case *c = e->c;
-	bool sends = e->who == BENCH_SENDER;
+	bool sends = e->who == BENCH_SENDER, answers = c->t->traits & BENCH_ANSWERS;
 
 	*p = (struct party){ .r = r, .e = e, .load = {
 		.end = e,
 		.send = c->topics && c->t->publish ? c->t->publish : c->t->send,
-		.flush = c->t->flush,
+		.flush = c->shape == BENCH_CONFIRMED ? c->t->confirm : c->t->flush,
 		.recv = c->t->recv,
 		.samples = &r->timing.samples,
 		.size = c->size,
-		.echoes = !sends && bench_has_replies(c),
-		.is_unordered = bench_has_worker(c),
+		.echoes = !sends && bench_has_replies(c) && !answers,
+		.is_unordered = bench_has_worker(c) || answers,
 	} };
 
 	if (bench_load_init(&p->load, sends ? e->nr - c->receivers : 0))
@@ -314,7 +357,7 @@ static int take_part(struct bench_end *e, void *run)
 	struct party p;
 	int err = party_init(&p, e, run);
 
-	p.remote = bench_is_remote(e->c) || e->c->t->exec ? bench_start_remote(e) : 0;
+	p.remote = bench_is_remote(e->c) || e->c->t->program ? bench_start_remote(e) : 0;
 	err = err ?: MIN(p.remote, 0) ?: do_step(&p, STEP_OPEN);
 	if (err)
 		return err;
@@ -341,7 +384,7 @@ int bench_serve_remote(const struct bench_case *c, int nr)
 }
 
 /* The barrier is never destroyed, because that would wait for killed processes. */
-int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing)
+int bench_timed(const struct bench_case *c, __u64 ns, bench_report report)
 {
 	struct run *r = mmap(NULL, sizeof(*r), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
 			     -1, 0);
@@ -354,9 +397,9 @@ int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timin
 	pthread_barrierattr_setpshared(&shared, PTHREAD_PROCESS_SHARED);
 	pthread_barrier_init(&r->barrier, &shared, bench_ends(c));
 	r->wanted_ns = ns;
+	r->report = report;
 	r->count = 1;
 	err = bench_processes(c, take_part, r);
-	*timing = r->timing;
 	munmap(r, sizeof(*r));
 	return err;
 }

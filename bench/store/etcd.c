@@ -14,6 +14,8 @@
 #define NUMBER(field)	((field) << 3)
 #define BYTES(field)	((field) << 3 | 2)
 
+static struct message request, reply;
+
 static void add_varint(struct message *m, __u64 number)
 {
 	for (; number >= MORE; number >>= 7)
@@ -65,25 +67,40 @@ static __u64 find(const __u8 **at, size_t len, __u64 wanted)
 	return 0;
 }
 
-static void etcd_open(const char *address)
+void etcd_open(const char *address)
 {
 	grpc_open(address, PORT);
 }
 
-/* Returns RangeResponse.kvs[0].mod_revision. */
-static __u64 read_revision(const char *key)
+/* Returns RangeResponse.kvs[0], and stores its length. */
+static const __u8 *read_entry(const char *key, size_t *len)
 {
-	struct message request = { 0 }, reply;
 	const __u8 *at = reply.data;
-	size_t len;
 
+	request.len = 0;
 	add_bytes(&request, 1, key, KEY_LEN);
 	grpc_call("/etcdserverpb.KV/Range", &request, &reply);
 
-	len = find(&at, reply.len, BYTES(2));
-	if (!len)
+	*len = find(&at, reply.len, BYTES(2));
+	if (!*len)
 		errx(1, "etcd lacks the key %s", key);
+	return at;
+}
+
+static __u64 read_revision(const char *key)
+{
+	size_t len;
+	const __u8 *at = read_entry(key, &len);
+
 	return find(&at, len, NUMBER(3));
+}
+
+const void *etcd_read(const char *key, size_t *len)
+{
+	const __u8 *at = read_entry(key, len);
+
+	*len = find(&at, *len, BYTES(5));
+	return at;
 }
 
 static void etcd_get(const char *key)
@@ -91,37 +108,43 @@ static void etcd_get(const char *key)
 	read_revision(key);
 }
 
-static struct message put_request(const char *key, const void *value)
+static void make_put(struct message *put, const char *key, const void *value, size_t len)
 {
-	struct message put = { 0 };
+	put->len = 0;
+	add_bytes(put, 1, key, KEY_LEN);
+	add_bytes(put, 2, value, len);
+}
 
-	add_bytes(&put, 1, key, KEY_LEN);
-	add_bytes(&put, 2, value, VALUE_LEN);
-	return put;
+void etcd_write(const char *key, const void *value, size_t len)
+{
+	make_put(&request, key, value, len);
+	grpc_call("/etcdserverpb.KV/Put", &request, &reply);
 }
 
 static void etcd_put(const char *key, const void *value)
 {
-	struct message request = put_request(key, value), reply;
-
-	grpc_call("/etcdserverpb.KV/Put", &request, &reply);
+	etcd_write(key, value, VALUE_LEN);
 }
 
 /* A TxnRequest with one Compare and one RequestOp. Returns TxnResponse.succeeded. */
 static bool etcd_update(const char *key, const void *value)
 {
-	struct message put = put_request(key, value), compare = { 0 }, op = { 0 }, txn = { 0 };
-	struct message reply;
+	static struct message put, compare, op;
 	const __u8 *at = reply.data;
 
+	compare.len = 0;
 	add_number(&compare, 2, COMPARE_MOD);
 	add_bytes(&compare, 3, key, KEY_LEN);
 	add_number(&compare, 6, read_revision(key));
+
+	make_put(&put, key, value, VALUE_LEN);
+	op.len = 0;
 	add_bytes(&op, 2, put.data, put.len);
 
-	add_bytes(&txn, 1, compare.data, compare.len);
-	add_bytes(&txn, 2, op.data, op.len);
-	grpc_call("/etcdserverpb.KV/Txn", &txn, &reply);
+	request.len = 0;
+	add_bytes(&request, 1, compare.data, compare.len);
+	add_bytes(&request, 2, op.data, op.len);
+	grpc_call("/etcdserverpb.KV/Txn", &request, &reply);
 	return find(&at, reply.len, NUMBER(2));
 }
 

@@ -98,7 +98,7 @@ static int submit(const char *path, const struct message *request)
 		header(":path", path), header("content-type", "application/grpc"),
 		header("te", "trailers"),
 	};
-	const __u8 head[GRPC_HEAD] = { 0, 0, 0, request->len >> 8, request->len };
+	const __u8 head[GRPC_HEAD] = { 0, 0, request->len >> 16, request->len >> 8, request->len };
 
 	succeeded = false;
 	received.len = 0;
@@ -114,10 +114,11 @@ static int submit(const char *path, const struct message *request)
 /* All pending frames go out in one write. */
 static void write_frames(void)
 {
-	struct message out = { 0 };
+	static struct message out;
 	const __u8 *frame;
 	size_t len;
 
+	out.len = 0;
 	while ((len = must(nghttp2_session_mem_send(session, &frame))))
 		append(&out, frame, len);
 
@@ -127,7 +128,7 @@ static void write_frames(void)
 
 static void read_frames(void)
 {
-	__u8 in[4096];
+	static __u8 in[sizeof(struct message)];
 	ssize_t len = recv(server, in, sizeof(in), 0);
 
 	if (len <= 0)

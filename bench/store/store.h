@@ -28,11 +28,19 @@ struct store {
 
 extern const struct store store_table, store_table_local, store_etcd;
 
+/* etcd.c, also for dmring-compare. A value that was read is valid until the next read. */
+void etcd_open(const char *address);
+const void *etcd_read(const char *key, size_t *len);
+void etcd_write(const char *key, const void *value, size_t len);
+
 /* grpc.c: a connection to port @port of an IPv4 address, with one call at a time */
 
+#define ETCD_VALUE_MAX	(128 << 10)
+
+/* It is too large to be cleared or copied for each call. */
 struct message {
 	size_t len;
-	unsigned char data[512];
+	unsigned char data[ETCD_VALUE_MAX + 1024];
 };
 
 void grpc_open(const char *address, int port);

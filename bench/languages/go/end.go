@@ -33,8 +33,13 @@ const (
 type end struct {
 	number, receivers, size, inFlight, rate, warmUp int64
 
-	work  string // "jobs", "group" or "none"
+	work  string // see bench/src/languages.c
 	tally tally
+	solo  solo // without receivers
+
+	address string
+	dial    func(address string) (system, error)
+	zeros   []byte // the rest of each message
 
 	system system
 	seq    uint64       // of the next message; a receiver's handler owns it
@@ -56,18 +61,34 @@ func (e *end) isSender() bool {
 }
 
 func (e *end) open() {
+	if e.receivers == 0 {
+		e.solo = e.openSolo()
+		return
+	}
+
+	var err error
+	e.system, err = e.dial(e.address)
+	must(err)
 	if e.isSender() {
 		return
 	}
 
+	e.zeros = make([]byte, e.size-atRest)
 	e.rounds = make(chan []int64, 1)
 	if e.hasWorker() {
 		must(e.system.work(e.doJob))
 	} else if e.inFlight == 0 {
-		zeros := make([]byte, e.size-atRest)
-		must(e.system.subscribe(topic, func(data []byte) { e.receive(data, zeros) }))
+		must(e.system.subscribe(topic, e.receive))
 	}
 	must(e.system.echo(service(e.number)))
+}
+
+func (e *end) close() {
+	if e.receivers == 0 {
+		e.solo.close()
+	} else {
+		e.system.close()
+	}
 }
 
 // probe waits until this host knows the receiver's service, and so its earlier subscription.
@@ -96,6 +117,10 @@ func (e *end) connect() {
 // round returns the latencies that this end has measured, in ns.
 func (e *end) round(count, inFlight, rate int64) []int64 {
 	switch {
+	case e.receivers == 0:
+		for i := range count {
+			e.solo.do(i)
+		}
 	case e.isSender() && inFlight > 0:
 		return e.call(count, inFlight)
 	case e.isSender() && e.hasWorker():
@@ -110,6 +135,10 @@ func (e *end) round(count, inFlight, rate int64) []int64 {
 
 func (e *end) publish(count, rate int64) {
 	data, began, every := make([]byte, e.size), time.Now(), stride(count)
+	publish := e.system.publish
+	if e.work == "confirmed" {
+		publish = e.system.publishConfirmed
+	}
 
 	for i := int64(0); i < count; i++ {
 		var sent int64
@@ -125,14 +154,17 @@ func (e *end) publish(count, rate int64) {
 		binary.LittleEndian.PutUint64(data[atSent:], uint64(sent))
 		binary.LittleEndian.PutUint64(data[atSeq:], e.seq)
 		e.seq++
-		must(e.system.publish(topic, data))
+		must(publish(topic, data))
 	}
 	must(e.system.flush())
 }
 
-func (e *end) receive(data, zeros []byte) {
-	if int64(len(data)) != e.size || binary.LittleEndian.Uint64(data[atSeq:]) != e.seq ||
-		!bytes.Equal(data[atRest:], zeros) {
+func (e *end) isIntact(data []byte) bool {
+	return int64(len(data)) == e.size && bytes.Equal(data[atRest:], e.zeros)
+}
+
+func (e *end) receive(data []byte) {
+	if !e.isIntact(data) || binary.LittleEndian.Uint64(data[atSeq:]) != e.seq {
 		log.Fatalf("message %d is lost, out of order or corrupt", e.seq)
 	}
 	e.seq++

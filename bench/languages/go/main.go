@@ -19,9 +19,14 @@ const (
 	stepConnect = -2
 )
 
+const fixedArgs = 10 // before the headers, including the program's name
+
 // A system is a connection to dmring or to NATS.
 type system interface {
+	// Each method sends or checks the headers that belong to a message; see headers.go.
 	publish(topic string, data []byte) error
+	// publishConfirmed waits for the confirmation of the message.
+	publishConfirmed(topic string, data []byte) error
 	// flush ends a stream.
 	flush() error
 	subscribe(topic string, handle func(data []byte)) error
@@ -51,18 +56,18 @@ func write(values ...any) {
 }
 
 func main() {
-	var name, address string
+	var name string
 	var e end
 
 	log.SetFlags(0)
 	log.SetPrefix("go-end: ")
-	_, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &name, &address,
+	_, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &name, &e.address,
 		&e.number, &e.receivers, &e.size, &e.inFlight, &e.rate, &e.warmUp, &e.work)
 	if err != nil || systems[name] == nil {
 		log.Fatal("invalid arguments; run this program through bench/compare")
 	}
-	e.system, err = systems[name](address)
-	must(err)
+	e.dial = systems[name]
+	setHeaders(os.Args[fixedArgs:])
 
 	for {
 		var step int64
@@ -76,7 +81,7 @@ func main() {
 			e.connect()
 			write(true)
 		case stepClose:
-			e.system.close()
+			e.close()
 			write(true)
 			return
 		default:

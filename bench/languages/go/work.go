@@ -21,7 +21,7 @@ type tally struct {
 }
 
 func (e *end) hasWorker() bool {
-	return e.work != "none"
+	return e.work == "jobs" || e.work == "group"
 }
 
 func (e *end) sendJobs(count int64) {
@@ -40,6 +40,10 @@ func (e *end) sendJobs(count int64) {
 }
 
 func (e *end) doJob(data []byte) {
+	if !e.isIntact(data) {
+		log.Fatal("a job is corrupt")
+	}
+
 	t := &e.tally
 	t.Lock()
 	defer t.Unlock()

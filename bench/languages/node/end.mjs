@@ -2,14 +2,17 @@
 // The loops of a sender or receiver, which are the same for both systems
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { AT_SEQ, fail } from "./headers.mjs";
 
 /**
  * A connection to dmring or to NATS. `publish` returns a promise if its caller has to wait.
  * `flush` ends a stream. `echo` serves requests by returning them. `queue` is `publish` for a
- * pipelined job. `work` serves the jobs, and those of the queue group.
+ * pipelined job. `work` serves the jobs, and those of the queue group. Each function sends or
+ * checks the headers that belong to a message.
  *
  * @typedef {object} System
  * @property {(topic: string, data: Uint8Array) => Promise<unknown> | undefined} publish
+ * @property {(topic: string, data: Uint8Array) => Promise<unknown> | undefined} publishConfirmed
  * @property {() => Promise<unknown> | undefined} flush
  * @property {(topic: string, handle: (data: Uint8Array) => void) => Promise<unknown>} subscribe
  * @property {(service: string, data: Uint8Array) => Promise<unknown> | undefined} queue
@@ -32,9 +35,9 @@ const PROBE_PAUSE_MS = 10;
 const AT_LAST = 0; // 1 in the last message of a round
 const AT_TOTAL = 0; // in a job instead: the jobs of all rounds, including this one
 const AT_TIMED = 1; // 1 if the message has its send time
-const AT_SEQ = 4; // the messages before this one in all rounds
 const AT_SENT = 8; // in ns
 const AT_REST = 16;
+const LOOP_MAX = 256; // bytes; a longer message is cheaper to compare in C
 
 /** It is odd, so that every position in a batch is sampled.
  * @param {number} count */
@@ -48,13 +51,6 @@ function numberAt(data, at) {
 	return data[at] | data[at + 1] << 8 | data[at + 2] << 16 | data[at + 3] << 24;
 }
 
-/** Both clients catch the exceptions of a handler.
- * @param {string} why */
-function fail(why) {
-	console.error(`node-end: ${why}`);
-	process.exit(1);
-}
-
 export class End {
 	#seq = 0;
 	#sum = 0; // of the numbers of the jobs, which run in any order
@@ -65,7 +61,7 @@ export class End {
 	#arrival = this.#nextArrival();
 
 	/** @param {System} system @param {number[]} numbers the arguments after the address
-	 * @param {string | undefined} work "jobs", "group" or "none" */
+	 * @param {string} work see bench/src/languages.c */
 	constructor(system, [number, receivers, size, inFlight, rate, warmUp], work) {
 		this.system = system;
 		this.number = number;
@@ -75,6 +71,8 @@ export class End {
 		this.rate = rate;
 		this.warmUp = warmUp;
 		this.work = work;
+		this.hasWorker = work === "jobs" || work === "group";
+		this.zeros = Buffer.alloc(size);
 		this.isSender = number === receivers;
 	}
 
@@ -82,7 +80,7 @@ export class End {
 		if (this.isSender)
 			return;
 
-		if (this.work !== "none")
+		if (this.hasWorker)
 			await this.system.work(data => this.#doJob(data));
 		else if (!this.inFlight)
 			await this.system.subscribe(TOPIC, data => this.#receive(data));
@@ -95,13 +93,17 @@ export class End {
 		await this.round(this.warmUp, this.inFlight && WARM_UP_IN_FLIGHT, 0);
 	}
 
+	close() {
+		return this.system.close();
+	}
+
 	/** Returns the latencies that this end has measured, in ns.
 	 * @param {number} count @returns {Promise<bigint[]>} */
 	async round(count, inFlight = this.inFlight, rate = this.rate) {
 		if (inFlight)
 			return this.isSender ? this.#call(count, inFlight) : [];
 		if (this.isSender) {
-			await (this.work === "none" ? this.#publish(count, rate) : this.#sendJobs(count));
+			await (this.hasWorker ? this.#sendJobs(count) : this.#publish(count, rate));
 			return [];
 		}
 
@@ -130,6 +132,7 @@ export class End {
 	/** @param {number} count @param {number} rate */
 	async #publish(count, rate) {
 		const began = performance.now(), every = stride(count);
+		const publish = this.work === "confirmed" ? this.system.publishConfirmed : this.system.publish;
 
 		for (let i = 0; i < count; i++) {
 			const pause = rate && began + 1000 * (i + 1) / rate - performance.now();
@@ -145,7 +148,7 @@ export class End {
 				data.writeBigInt64LE(process.hrtime.bigint(), AT_SENT);
 			}
 
-			const space = this.system.publish(TOPIC, data);
+			const space = publish(TOPIC, data);
 			if (space)
 				await space;
 		}
@@ -171,6 +174,7 @@ export class End {
 
 	/** @param {Uint8Array} data */
 	#doJob(data) {
+		this.#check(data, numberAt(data, AT_SEQ));
 		this.#sum += numberAt(data, AT_SEQ);
 		if (++this.#seq < numberAt(data, AT_TOTAL))
 			return;
@@ -183,8 +187,12 @@ export class End {
 	/** @param {Uint8Array} data @param {number} seq */
 	#check(data, seq) {
 		let rest = 0;
-		for (let at = AT_REST; at < data.length; at++)
-			rest |= data[at];
+		if (data.length > LOOP_MAX) {
+			rest = this.zeros.compare(data, AT_REST, data.length, AT_REST);
+		} else {
+			for (let at = AT_REST; at < data.length; at++)
+				rest |= data[at];
+		}
 
 		if (data.length !== this.size || numberAt(data, AT_SEQ) !== seq || rest)
 			fail(`message ${seq} is lost, out of order or corrupt`);

@@ -3,6 +3,7 @@
 // bench/src/languages.c describes its arguments and its steps.
 
 import { End } from "./end.mjs";
+import { openSolo } from "./solo.mjs";
 
 // The steps of bench/src/timed.c. A positive number is a round of so many messages.
 const STEP_CLOSE = 0, STEP_OPEN = -1, STEP_CONNECT = -2;
@@ -11,9 +12,12 @@ const DONE = Buffer.alloc(1);
 // bench/src/cpu.c finds the process by this name.
 process.title = "node-end";
 
-const [name, address, ...numbers] = process.argv.slice(2, -1);
+const [name, address] = process.argv.slice(2), work = process.argv[10];
+const numbers = process.argv.slice(4, 10).map(Number), [, receivers] = numbers;
 const backEnd = await (name === "nats" ? import("./nats.mjs") : import("./dmring.mjs"));
-const end = new End(await backEnd.open(address), numbers.map(Number), process.argv.at(-1));
+const dial = () => backEnd.open(address);
+const end = receivers ? new End(await dial(), numbers, work) :
+	await openSolo(dial, address, numbers, work);
 
 /** Returns what follows the confirmation.
  * @param {number} step @returns {Promise<bigint[]>} */
@@ -28,7 +32,7 @@ async function take(step) {
 	else if (step === STEP_CONNECT)
 		await end.connect();
 	else if (step === STEP_CLOSE)
-		await end.system.close();
+		await end.close();
 	return [];
 }
 

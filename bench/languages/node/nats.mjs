@@ -3,15 +3,29 @@
 
 import { createRequire } from "node:module";
 import { CALL_TIMEOUT_MS, WORK_SERVICE, WORK_TOPIC } from "./end.mjs";
+import { checked, headerSets, setOf } from "./headers.mjs";
 
-/** @typedef {{data: Uint8Array, respond: (data: Uint8Array) => boolean}} Message */
+/** @typedef {{data: Uint8Array, headers?: {get: (name: string) => string},
+ *             respond: (data: Uint8Array) => boolean}} Message */
+
+const { connect, headers } = createRequire(import.meta.url)("@nats-io/transport-node");
 
 // publish() never waits. Without flushes, a whole stream would pile up in the sender's memory.
 const FLUSH_EVERY = 10_000;
 
+const publishOptions = headerSets.map(set => {
+	const own = headers();
+	for (const [name, value] of Object.entries(set))
+		own.set(name, value);
+	return { headers: own };
+});
+const callOptions = publishOptions.map(options => ({ ...options, timeout: CALL_TIMEOUT_MS }));
+
+/** @param {Message} message @param {string} name */
+const getHeader = (message, name) => message.headers?.get(name);
+
 /** @param {string} url @returns {Promise<import("./end.mjs").System>} */
 export async function open(url) {
-	const { connect } = createRequire(import.meta.url)("@nats-io/transport-node");
 	// An asynchronous trace costs an Error object for each request.
 	const nats = await connect({ servers: url, reconnect: false, noAsyncTraces: true });
 	const options = { timeout: CALL_TIMEOUT_MS };
@@ -34,15 +48,20 @@ export async function open(url) {
 
 	return {
 		publish(topic, data) {
-			nats.publish(topic, data);
+			nats.publish(topic, data, setOf(publishOptions, data));
 			return ++published % FLUSH_EVERY ? undefined : nats.flush();
 		},
+		publishConfirmed(topic, data) {
+			nats.publish(topic, data, setOf(publishOptions, data));
+			return nats.flush();
+		},
 		flush: () => nats.flush(),
-		subscribe: (topic, handle) => listen(topic, message => handle(message.data)),
+		subscribe: (topic, handle) => listen(topic, message => handle(checked(message, getHeader))),
 		queue() { throw new Error("NATS has no jobs"); },
-		work: handle => listen(WORK_TOPIC, message => handle(message.data), WORK_SERVICE),
-		call: (service, data) => nats.request(service, data, options),
-		echo: service => listen(service, message => message.respond(message.data)),
+		work: handle =>
+			listen(WORK_TOPIC, message => handle(checked(message, getHeader)), WORK_SERVICE),
+		call: (service, data) => nats.request(service, data, setOf(callOptions, data) ?? options),
+		echo: service => listen(service, message => message.respond(checked(message, getHeader))),
 		close: () => nats.close(),
 	};
 }
