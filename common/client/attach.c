@@ -71,14 +71,21 @@ int client_connect_once(struct dmring **r, const char *name, const struct dmring
 	return dmring_connect(r, name, opts, left < 0 ? STOPPED_MS : MIN(left, STOPPED_MS));
 }
 
+int client_connect_without_fd(struct dmring **r, const char *name, __u32 flags,
+			      size_t max_requests, __s64 deadline)
+{
+	struct dmring_opts opts = opts_for(flags | DMRING_CALLS);
+
+	opts.max_requests = max_requests;
+	return join_until(client_connect_once, r, name, &opts, deadline);
+}
+
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline)
 {
-	struct dmring_opts opts = opts_for(flags | DMRING_CALLS);
 	int fd;
 
-	opts.max_requests = max_requests;
-	if (join_until(client_connect_once, r, name, &opts, deadline))
+	if (client_connect_without_fd(r, name, flags, max_requests, deadline))
 		return STATUS_FAILED;
 
 	fd = dmring_fd(*r);

@@ -42,6 +42,10 @@ static inline int client_attach(struct dmring **r, const char *name, __u32 flags
 int client_connect(struct dmring **r, const char *name, __u32 flags, size_t max_requests,
 		   __s64 deadline);
 
+/* The same, without dmring_fd(). Its thread would read each reply, and then wake the caller. */
+int client_connect_without_fd(struct dmring **r, const char *name, __u32 flags,
+			      size_t max_requests, __s64 deadline);
+
 /* dmring_attach() within the deadline of the command. Returns 0 or -errno. */
 int client_attach_once(struct dmring **r, const char *name, const struct dmring_opts *opts);
 

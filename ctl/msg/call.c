@@ -15,6 +15,7 @@
 #include "msg.h"
 
 #define TIMEOUT_NS	10000000000LL	/* default */
+#define IDLE_MS		250
 
 /**
  * struct caller - options and state of "call"
@@ -132,17 +133,18 @@ static int call_idle(void *arg)
 
 static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 {
-	struct lines l = {
-		.what = "calling", .line = call_line, .idle = call_idle, .is_quiet = true,
+	const struct lines l = {
+		.what = "calling", .line = call_line, .idle = call_idle, .fd = -1,
+		.idle_ms = IDLE_MS, .is_quiet = true,
 	};
 	int status;
 
 	stop_catch();
 	stop_with_reader();
 	deadline_set(stop_deadline(c->timeout));
-	if (client_connect(&c->r, name, DMRING_SEND_ONLY | DMRING_NO_RECONNECT, 0, attach_by))
+	if (client_connect_without_fd(&c->r, name, DMRING_SEND_ONLY | DMRING_NO_RECONNECT, 0,
+				      attach_by))
 		return STATUS_FAILED;
-	l.fd = dmring_fd(c->r);
 	status = lines_read(&l, c);
 	dmring_detach(c->r);
 	return !status && c->failed ? STATUS_FAILED : status;

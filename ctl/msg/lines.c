@@ -62,15 +62,17 @@ static int wait_input(struct reader *rd)
 	int status = STATUS_OK;
 
 	while (!status && !rd->eof && !at[STOP_FDS].revents) {
-		int ms = rd->l->is_quiet ? INT_MAX : stall_notice_ms(INT_MAX);
+		int ms = rd->l->idle_ms ?: INT_MAX;
 
+		if (!rd->l->is_quiet)
+			ms = stall_notice_ms(ms);
 		if (stop_poll_all(at, STOP_FDS + 2, ms) == -EINTR)
 			return log_err("%s was interrupted by a signal and is incomplete",
 				       rd->l->what);
 		rd->eof = stop_reader_gone() && !at[STOP_FDS].revents;
 		if (!rd->l->is_quiet)
 			stall_notice_check(false);
-		if (at[STOP_FDS + 1].revents)
+		if (at[STOP_FDS + 1].revents || (rd->l->idle_ms && !at[STOP_FDS].revents))
 			status = rd->l->idle(rd->arg);
 	}
 	return status;
