@@ -188,4 +188,29 @@ t_functions() {
 	expect_log 1 'v.run: deleted the ring'
 }
 
+about[partial_like]='the log and "ringctl health" name the hosts that lack a ring with "like"'
+t_partial_like() {
+	local hint='a ring with "like v" needs its line on all hosts .* its own "peer" lines and port'
+	must hosts_start 3
+	write_conf 3
+	echo 'ring minority like v' >>"$tmp/conf1"
+	echo 'ring majority like v' | tee -a "$tmp/conf1" >>"$tmp/conf2"
+	start 1 2 3
+
+	expect_shown majority 'state connected' 1 2
+	expect_log 2 "majority: host 3 runs ring \"v\", but not ring \"majority\"; $hint"
+	expect_health 2 '^degraded: majority: host 3 runs ring "v", but not ring "majority"'
+	matches 'the hint' "$hint" "$output"
+
+	expect_log 1 "minority: host 2 runs ring \"v\", but not ring \"minority\"; $hint"
+	expect_health 1 '^unavailable: minority: .*; the ring is missing on 2 of the 3 hosts of ring "v"'
+	lacks 'the hints' 'host remove' "$output"
+	equal 'lines in the log' 1 "$(grep -c 'but not ring' "$tmp/ringd2")"
+
+	cp "$tmp/conf1" "$tmp/conf2"
+	cp "$tmp/conf1" "$tmp/conf3"
+	reload 2 3
+	expect_health 1 '^HEALTHY'
+}
+
 run_cases "$@"

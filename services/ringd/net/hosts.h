@@ -41,6 +41,7 @@ enum host_order {
  * @queried_at: when it was last asked whether that still holds (ns)
  * @key_logged: its unknown key has been logged
  * @probe_logged: the enum probe_result that was last logged for it
+ * @lack_log_at: when to log that it runs only the base ring (ns), or 0 if it runs this one too
  * @bad_key_at: when its last datagram with an unknown key arrived (ns), else 0
  * @outdated_at: when its last datagram of an unsupported release arrived (ns), else 0
  * @log_outdated_at: rate limit: that is not logged again before this time
@@ -71,6 +72,7 @@ struct host {
 	u64 queried_at;
 	bool key_logged;
 	u8 probe_logged;
+	u64 lack_log_at;
 	u64 bad_key_at;
 	u64 outdated_at;
 	u64 log_outdated_at;

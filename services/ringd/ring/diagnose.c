@@ -11,6 +11,11 @@
 #define FAULT_HEADER	6	/* MESSAGE_FAULT: version (1), kind (1), node ID (4), text */
 #define CANNOT_VOTE	"%s cannot vote: %s"
 #define RESTORE_PEER	"restore its \"peer\" line on host %u, and reload ringd there"
+#define LACK_TIME	(3 * SECOND)	/* a starting host is heard on its base ring first */
+#define LACK_LOGGED	(~0ULL)
+#define LIKE_HINT \
+	"a ring with \"like %s\" needs its line on all hosts of that ring; add it, and run " \
+	"\"systemctl reload ringd\"; a ring for fewer hosts needs its own \"peer\" lines and port"
 #define SEE_PORTS	"; \"ringctl ports\" lists what must be open"
 
 /* The host that is being examined. @host is NULL for this host, and if its address is unknown. */
@@ -214,14 +219,25 @@ static bool check_jobs(const struct subject *h, struct problem *p)
 	return true;
 }
 
+/* Host @node runs the base ring, but not this follower. */
+static bool lacks_follower(const struct managed_ring *mr, u32 node)
+{
+	return mr->base && find_host(mr, node) && !ring_hears(mr, node) &&
+	       ring_hears(mr->base, node);
+}
+
 static bool check_follower(const struct subject *h, struct problem *p)
 {
-	const struct managed_ring *base = h->mr->base;
+	const struct managed_ring *mr = h->mr;
 
-	if (!base || !h->host || ring_hears(h->mr, h->k->node) || !ring_hears(base, h->k->node))
+	if (!lacks_follower(mr, h->k->node))
 		return false;
-	CAUSE(p, "%s runs ring \"%s\", but not ring \"%s\"", h->label, base->name, h->mr->name);
-	HINT(p, "install the same dmring.conf there, and run \"systemctl reload ringd\"");
+
+	CAUSE(p, "%s runs ring \"%s\", but not ring \"%s\"", h->label, mr->base->name, mr->name);
+	if (mr->is_control)
+		HINT(p, "install the same dmring.conf there, and run \"systemctl reload ringd\"");
+	else
+		HINT(p, LIKE_HINT, mr->base->name);
 	return true;
 }
 
@@ -585,9 +601,43 @@ bool diagnose_is_expected(const struct managed_ring *mr, u16 i)
 	return (host && host->listed) || (!mr->c->known[i].removed && roster_needs(mr->c, i));
 }
 
+void diagnose_log_lacking(struct managed_ring *mr)
+{
+	struct problem p;
+	struct host *host;
+
+	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++) {
+		if (!lacks_follower(mr, host->contact.node)) {
+			host->lack_log_at = 0;
+		} else if (!host->lack_log_at) {
+			host->lack_log_at = loop_now() + LACK_TIME;
+		} else if (loop_now() >= host->lack_log_at) {
+			host->lack_log_at = LACK_LOGGED;
+			if (diagnose_host(mr, host->contact.node, &p))
+				log_ring(mr->name, "%s; %s", p.cause, p.hint);
+		}
+	}
+}
+
 /*
  * The ring
  */
+
+static u16 count_lacking(const struct managed_ring *mr)
+{
+	u16 i, count = 0;
+
+	for (i = 0; i < mr->c->count; i++)
+		count += lacks_follower(mr, mr->c->known[i].node);
+	return count;
+}
+
+static void describe_lack(const struct managed_ring *mr, struct problem *p)
+{
+	CAUSE(p, "%s; the ring is missing on %u of the %u hosts of ring \"%s\"",
+	      mr->c->plan.wait_reason, count_lacking(mr), mr->base->c->count, mr->base->name);
+	HINT(p, LIKE_HINT, mr->base->name);
+}
 
 const char *diagnose_interruption(const struct coordinator *c)
 {
@@ -617,6 +667,8 @@ static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 		HINT(p, BOOTSTRAP_HINT, mr->base->name);
 	else if (founding_needs_order(c))
 		HINT(p, BOOTSTRAP_HINT, mr->name);
+	else if (waits && !mr->is_control && count_lacking(mr))
+		describe_lack(mr, p);
 	else if (c->plan.action == PLAN_WAIT && is_any_silent(c))
 		HINT(p, "start the missing hosts; for a lost one, see \"ringctl host remove\"");
 	else

@@ -566,6 +566,7 @@ void ring_run(struct managed_ring *mr)
 	errors_report_kernel(mr, ERROR_AUTH, link_auth_sync(mr));
 	diagnose_send_fault(mr);
 	diagnose_log_links(mr);
+	diagnose_log_lacking(mr);
 	mr->due = min(mr->due, prober_due(&mr->prober));
 	mr->due = min(mr->due, mr->losses.due);
 	if (mr->secure->settle_at)

@@ -143,6 +143,9 @@ const char *diagnose_label(char text[HOST_NAME_SIZE], const struct managed_ring 
 /* Logs each lasting failure of this host's probes once. */
 void diagnose_log_links(struct managed_ring *mr);
 
+/* Logs the hosts that run the base ring, but not this follower. */
+void diagnose_log_lacking(struct managed_ring *mr);
+
 /* Logs when a host becomes impaired, and when it has recovered. */
 void diagnose_log_impairments(struct managed_ring *mr);
 
