@@ -2,6 +2,7 @@
 """Sizes, slow clients, and a ring that is full, absent or skips the gateway"""
 
 import json
+import random
 import re
 import socket
 
@@ -117,6 +118,24 @@ def test_slow_subscriber_delays_nobody(w):
         pass
     server.process.prints('its output exceeds "redis-buffer"', 2)
     assert server.process.memory() < 32 << 10, server.process.memory()
+    server.process.stop()
+
+
+def test_large_messages_keep_their_order(w):
+    """Sizes around the gateway's blocks. One socket takes each message at once, the other parts."""
+    server = local(w, "bulky", "log 16M slow block", "redis-buffer 64M")
+    late, prompt, publisher = server.subscriber("c"), server.subscriber("c"), server.connect()
+    sizes = [65400, 65536, 7, 131000, 131072, 1000000, 0, 262144, 70000] * 6
+    messages = [random.Random(n).randbytes(size) for n, size in enumerate(sizes)]
+
+    publisher.write(b"".join(encode("PUBLISH", "c", message) for message in messages[:27]))
+    equal([publisher.read() for _ in messages[:27]], [2] * 27)
+    assert [prompt.read()[2] for _ in messages[:27]] == messages[:27]
+    for message in messages[27:]:
+        equal(publisher.call("PUBLISH", "c", message), 2)
+        assert prompt.read()[2] == message
+
+    assert [late.read()[2] for _ in messages] == messages
     server.process.stop()
 
 

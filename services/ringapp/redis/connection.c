@@ -10,7 +10,8 @@
 #include "common/util/linger.h"
 #include "client.h"
 
-#define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */
+#define BLOCK		(64 << 10)	/* bytes to collect before sending */
+#define READ_SIZE	(2 * BLOCK)
 #define TOTAL_BUFFERS	32	/* all connections together may hold so many "redis-buffer"s */
 #define LINGER_S	2		/* time for the peer to close, after the last output */
 #define SPARES		64
@@ -232,11 +233,31 @@ void connection_send(struct connection *c)
 		send_output(c);
 }
 
+/* Sends what the socket takes, unless other output comes first. send_output() reports errors. */
+static size_t send_directly(struct connection *c, const char *data, size_t len)
+{
+	ssize_t n;
+
+	if (c->out || c->barrier != NO_BARRIER)
+		return 0;
+
+	n = send(c->fd, data, len, MSG_NOSIGNAL);
+	c->start += MAX(n, 0);
+	return MAX(n, 0);
+}
+
 void connection_write(struct connection *c, const char *data, size_t len)
 {
+	size_t sent;
+
 	if (!connection_has_room(c, ringapp_opts.redis_buffer - len))
 		return;
-	g_string_append_len(connection_output(c), data, len);
+
+	sent = len >= BLOCK ? send_directly(c, data, len) : 0;
+	if (sent == len)
+		return;
+
+	g_string_append_len(connection_output(c), data + sent, len - sent);
 	connection_send(c);
 }
 
@@ -292,19 +313,36 @@ static void on_eof(struct connection *c)
 	mark_dirty(c);
 }
 
+/* Reads into the unused end of @c->in, and copies only what exceeds it. Returns as recv() does. */
+static ssize_t receive(struct connection *c)
+{
+	static char block[READ_SIZE];
+	size_t room = c->in ? c->in->allocated_len - c->in->len - 1 : 0;
+	struct iovec parts[] = {
+		{ c->in ? c->in->str + c->in->len : NULL, room }, { block, sizeof(block) },
+	};
+	ssize_t n = recvmsg(c->fd, &(struct msghdr){ .msg_iov = parts, .msg_iovlen = 2 }, 0);
+
+	if (n <= 0 || c->state != CONNECTION_OPEN)
+		return n;
+
+	room = MIN(room, (size_t)n);
+	c->in = c->in ? g_string_set_size(c->in, c->in->len + room) : g_string_sized_new(n);
+	g_string_append_len(c->in, block, n - room);
+	return n;
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_idle *w, int events)
 {
 	struct connection *c = container_of(w, struct connection, turn);
-	static char block[BLOCK];
 	ssize_t n;
 	int err;
 
 	limit_linger(true);
-	n = recv(c->fd, block, sizeof(block), 0);
+	n = receive(c);
 	err = errno;
 	limit_linger(false);
 	if (n > 0 && c->state == CONNECTION_OPEN) {
-		c->in = g_string_append_len(c->in ?: g_string_sized_new(n), block, n);
 		c->ops->input(c);
 	} else if (!n) {
 		on_eof(c);

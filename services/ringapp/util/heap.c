@@ -6,7 +6,8 @@
 #include "common/util/nanoseconds.h"
 #include "util.h"
 
-#define SPARE_BYTES	(1024 << 10)
+#define MAPPED_BYTES	(4 << 20)	/* more than any buffer for one message */
+#define SPARE_BYTES	(2 * MAPPED_BYTES)
 #define SLICE_STEP	16	/* bytes between GLib's size classes */
 #define SLICE_MAX	96	/* its nodes, strings and tables are no larger */
 #define SLICES		512	/* more than a thread keeps for itself */
@@ -37,7 +38,8 @@ void heap_start_trimming(void)
 {
 	static struct ev_timer timer;
 
-	/* Without spare heap, malloc would return a bulk transfer's buffers after each burst. */
+	/* Otherwise malloc would return each large buffer at once, and fault the next one in. */
+	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
 	mallopt(M_TRIM_THRESHOLD, SPARE_BYTES);
 
 	ev_set_cb(&timer, on_timer);
