@@ -105,15 +105,6 @@ static size_t printable_len(const char *at, size_t left)
 	return (__u8)*at < 0x20 || *at == 0x7f ? 0 : utf8_char_len(at, left);
 }
 
-bool out_is_text(const char *bytes, size_t len)
-{
-	size_t n = 1;
-
-	for (; len && n; bytes += n, len -= n)
-		n = *bytes && strchr("\t\r\n", *bytes) ? 1 : printable_len(bytes, len);
-	return n;
-}
-
 struct json_object *out_string(const char *text, size_t len)
 {
 	struct json_object *string = NULL;

@@ -89,9 +89,6 @@ struct json_object *out_str(const struct out_field *f, const struct nlattr *attr
 struct json_object *out_addr(const struct out_field *f, const struct nlattr *attr);
 struct json_object *out_nest(const struct out_field *f, const struct nlattr *attr);
 
-/* True for valid UTF-8 without control characters other than tabs and line ends */
-bool out_is_text(const char *bytes, size_t len);
-
 /* Creates a printable string: control characters and invalid UTF-8 become '?'. */
 struct json_object *out_string(const char *text, size_t len);
 

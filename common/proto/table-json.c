@@ -11,13 +11,15 @@
 
 #include <sodium/utils.h>
 
-#include "common/netlink/format.h"
 #include "common/util/alloc.h"
+#include "common/util/base64.h"
 #include "common/util/files.h"
+#include "json-bytes.h"
 #include "json-parse.h"
 #include "table-json.h"
 
 #define BASE64		1	/* libsodium's variant with '+', '/' and padding */
+#define PART_SIZE	4096	/* bytes of a text that are escaped at once */
 #define SPACES		" \t\r\n"
 #define VALUE		"value"
 #define EXPIRES		"expires"
@@ -75,14 +77,40 @@ __s64 table_entry_ttl(const struct dmring_entry *e)
 
 static struct json_object *encode(const char *before, const void *bytes, size_t len)
 {
-	size_t size = sodium_base64_encoded_len(len, BASE64);
-	char *text = must_alloc(strlen(before) + size);
+	char *text = must_alloc(strlen(before) + BASE64_SIZE(len));
 	struct json_object *object;
 
-	sodium_bin2base64(stpcpy(text, before), size, bytes, len, BASE64);
+	base64_encode(stpcpy(text, before), bytes, len);
 	object = must(json_object_new_string(text));
 	free(text);
 	return object;
+}
+
+static int print_text(struct json_object *string, struct printbuf *to, int level, int flags)
+{
+	const char *text = json_object_get_string(string);
+	size_t left = json_object_get_string_len(string), len;
+	char part[2 * PART_SIZE];
+
+	(void)level;
+	(void)flags;
+	if (printbuf_strappend(to, "\"") < 0)
+		return -1;
+
+	for (; left; text += len, left -= len) {
+		len = MIN(left, PART_SIZE);
+		if (printbuf_memappend(to, part, json_bytes_escape(part, text, len) - part) < 0)
+			return -1;
+	}
+	return printbuf_strappend(to, "\"");
+}
+
+static struct json_object *new_text(const char *text, size_t len)
+{
+	struct json_object *string = must(json_object_new_string_len(text, len));
+
+	json_object_set_serializer(string, print_text, NULL, NULL);
+	return string;
 }
 
 static bool begins_with(const char *bytes, size_t len, const char *prefix)
@@ -92,8 +120,9 @@ static bool begins_with(const char *bytes, size_t len, const char *prefix)
 
 struct json_object *table_json_key(const struct dmring_entry *e)
 {
-	if (out_is_text(e->key, e->key_len) && !begins_with(e->key, e->key_len, TABLE_BINARY_KEY))
-		return must(json_object_new_string_len(e->key, e->key_len));
+	if (json_bytes_are_text(e->key, e->key_len) &&
+	    !begins_with(e->key, e->key_len, TABLE_BINARY_KEY))
+		return new_text(e->key, e->key_len);
 	return encode(TABLE_BINARY_KEY, e->key, e->key_len);
 }
 
@@ -101,10 +130,10 @@ struct json_object *table_json_value(const struct dmring_entry *e)
 {
 	struct json_object *object;
 
-	if (out_is_text(e->value, e->len))
-		return must(json_object_new_string_len(e->value, e->len));
+	if (json_bytes_are_text(e->value, e->len))
+		return new_text(e->value, e->len);
 	object = must(json_object_new_object());
-	json_object_object_add(object, TABLE_BINARY, encode("", e->value, e->len));
+	json_object_object_add(object, JSON_BINARY, encode("", e->value, e->len));
 	return object;
 }
 
@@ -213,7 +242,7 @@ static struct json_object *string_of(struct json_object *value)
 	if (json_object_is_type(value, json_type_string))
 		return value;
 	if (json_object_is_type(value, json_type_object) && json_object_object_length(value) == 1)
-		return field(value, TABLE_BINARY, json_type_string);
+		return field(value, JSON_BINARY, json_type_string);
 	return NULL;
 }
 

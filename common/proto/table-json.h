@@ -43,8 +43,7 @@ void entries_free(struct entries *list);
  * entry
  */
 
-#define TABLE_BINARY		"base64"
-#define TABLE_BINARY_KEY	TABLE_BINARY ":"
+#define TABLE_BINARY_KEY	"base64:"
 
 /* A document has no leases, so the field for an owner holds the expiry: Unix time in ms, or 0. */
 #define ENTRY_EXPIRES(e)	((e)->owner)

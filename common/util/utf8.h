@@ -3,11 +3,15 @@
 #ifndef COMMON_UTIL_UTF8_H
 #define COMMON_UTIL_UTF8_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 
 /* The length of the character at @text, which has @left > 0 bytes; 0 if it is not valid UTF-8 */
 size_t utf8_char_len(const char *text, size_t left);
+
+/* Is all of @text valid UTF-8? NUL is a valid character. */
+bool utf8_is_valid(const char *text, size_t len);
 
 /*
  * The length of the control character at @text, which has @left > 0 bytes; 0 if there is none.

@@ -5,62 +5,59 @@
 #include <string.h>
 
 #include <dmring.h>
-#include <json-c/json.h>
 
-#include "common/proto/table-json.h"
-#include "common/util/alloc.h"
+#include "common/proto/json-bytes.h"
 #include "msg.h"
 
-/* Bytes have the same form as the values of a table. */
-static struct json_object *bytes_json(const void *bytes, size_t len)
+static inline void add_syntax(struct spool *s, const char *text)
 {
-	return table_json_value(&(struct dmring_entry){ .value = bytes, .len = len });
+	spool_add(s, text, strlen(text));
 }
 
-/* A list, because a name may occur twice. */
-static struct json_object *headers_json(const char *headers)
+static void add_bytes(struct spool *s, const void *bytes, size_t len)
 {
-	struct json_object *list = json_object_new_array(), *header;
+	char *to = spool_reserve(s, JSON_BYTES_SIZE(len));
+
+	s->len += json_bytes_write(to, bytes, len) - to;
+}
+
+/* They form a list, because a name may occur twice. */
+static void add_headers(struct spool *s, const char *headers)
+{
 	struct dmring_header h;
 
-	while ((headers = dmring_header_next(headers, &h))) {
-		header = json_object_new_object();
-		json_object_object_add(header, "name", bytes_json(h.name, h.name_len));
-		json_object_object_add(header, "value", bytes_json(h.value, h.len));
-		json_object_array_add(list, header);
+	for (bool is_first = true; (headers = dmring_header_next(headers, &h)); is_first = false) {
+		add_syntax(s, is_first ? "{\"name\":" : ",{\"name\":");
+		add_bytes(s, h.name, h.name_len);
+		add_syntax(s, ",\"value\":");
+		add_bytes(s, h.value, h.len);
+		add_syntax(s, "}");
 	}
-	return list;
-}
-
-static size_t add_and_free(struct spool *s, struct json_object *object)
-{
-	int how = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE;
-	size_t len;
-	const char *text = json_object_to_json_string_length(object, how, &len);
-
-	if (!text)
-		exit(log_err("cannot convert a message to JSON: out of memory"));
-
-	spool_add(s, text, len);
-	json_object_put(object);
-	return len;
 }
 
 size_t recv_json_message(struct spool *s, const char *topic, const char *headers, const void *data,
 			 size_t len)
 {
-	struct json_object *message = json_object_new_object();
+	size_t before = s->len;
 
-	json_object_object_add(message, "topic", topic ? json_object_new_string(topic) : NULL);
-	json_object_object_add(message, "headers", headers_json(headers));
-	json_object_object_add(message, "data", bytes_json(data, len));
-	return add_and_free(s, message);
+	add_syntax(s, "{\"topic\":");
+	if (topic)
+		add_bytes(s, topic, strlen(topic));
+	else
+		add_syntax(s, "null");
+
+	add_syntax(s, ",\"headers\":[");
+	add_headers(s, headers);
+
+	add_syntax(s, "],\"data\":");
+	add_bytes(s, data, len);
+	add_syntax(s, "}");
+	return s->len - before;
 }
 
 void recv_json_gap(struct spool *s, const char *why)
 {
-	struct json_object *gap = json_object_new_object();
-
-	json_object_object_add(gap, "gap", json_object_new_string(why));
-	add_and_free(s, gap);
+	add_syntax(s, "{\"gap\":");
+	add_bytes(s, why, strlen(why));
+	add_syntax(s, "}");
 }

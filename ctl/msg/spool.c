@@ -26,14 +26,18 @@
 #define STOP_NS		NS_PER_S	/* the backlog may delay an exit for so long */
 #define PATIENCE_NS	(5 * NS_PER_S)	/* the reader may have a buffer of its own */
 
-void spool_add(struct spool *s, const void *data, size_t len)
+char *spool_reserve(struct spool *s, size_t len)
 {
 	if (s->start >= s->len || s->start + s->len + len > SPOOL_SIZE) {
 		memmove(s->data, s->data + s->start, s->len);
 		s->start = 0;
 	}
+	return s->data + s->start + s->len;
+}
 
-	memcpy(s->data + s->start + s->len, data, len);
+void spool_add(struct spool *s, const void *data, size_t len)
+{
+	memcpy(spool_reserve(s, len), data, len);
 	s->len += len;
 }
 

@@ -24,6 +24,7 @@
  * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/d*.c common/proto/entries.c
  * Links: services/ringapp/sidecar/pool.c ulib/headers.c ulib/failure.c
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
+ * Links: common/proto/json-bytes.c
  * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <fcntl.h>

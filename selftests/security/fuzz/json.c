@@ -3,12 +3,17 @@
  * Fuzz target: JSON text, and the JSON documents of tables
  *
  * The input is a letter, and the text. "i" imports a table, "e" exports a key and a value that are
- * separated by "=", and a digit parses a value with these JSON_ALLOW_* flags.
+ * separated by "=", "b" writes the text as a user's bytes, and a digit parses a value with these
+ * JSON_ALLOW_* flags.
  *
  * Covers: common/proto/json-parse.c common/proto/table-json.c common/util/utf8.c
+ * Covers: common/proto/json-bytes.c common/util/base64.c
  * Links: common/proto/entries.c common/netlink/format.c common/cli/verb.c common/cli/args.c
  * Links: common/util/[a-z]*.c common/text/[a-z]*.c
  */
+#include <glib.h>
+
+#include "common/proto/json-bytes.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/table-json.h"
 #include "common/util/utf8.h"
@@ -25,13 +30,47 @@ const char *__wrap_text_name(const char *path)
 	return "input";
 }
 
-static bool is_utf8(const char *text, size_t left)
+/* GLib's check rejects NUL, so it gets the parts between those. */
+static bool is_utf8(const char *text, size_t len)
 {
-	size_t len = 1;
+	const char *end = text + len;
 
-	for (; left && len; text += len, left -= len)
-		len = utf8_char_len(text, left);
-	return len;
+	while (!g_utf8_validate_len(text, end - text, &text))
+		if (*text++)
+			return false;
+	return true;
+}
+
+/* Returns what json-c and GLib make of these bytes. */
+static struct json_object *expected_form(const char *bytes, size_t len)
+{
+	g_autofree char *coded = g_base64_encode((const guchar *)bytes, len);
+	bool is_text = is_utf8(bytes, len);
+	struct json_object *object;
+
+	for (size_t i = 0; i < len; i++)
+		is_text &= !g_ascii_iscntrl(bytes[i]) || memchr("\t\r\n", bytes[i], 3);
+	if (is_text)
+		return json_object_new_string_len(bytes, len);
+
+	object = json_object_new_object();
+	json_object_object_add(object, "base64", json_object_new_string(coded));
+	return object;
+}
+
+static void write_bytes(const char *bytes, size_t len)
+{
+	struct json_object *form = expected_form(bytes, len);
+	const char *expected = json_object_to_json_string_ext(form, JSON_C_TO_STRING_NOSLASHESCAPE);
+	char *exact = fuzz_copy(bytes, len), *text = malloc(JSON_BYTES_SIZE(len));
+	size_t written = json_bytes_write(text, exact, len) - text;
+
+	FUZZ_ASSERT(utf8_is_valid(exact, len) == is_utf8(bytes, len));
+	FUZZ_ASSERT(written == strlen(expected) && !memcmp(text, expected, written));
+
+	json_object_put(form);
+	free(text);
+	free(exact);
 }
 
 /* Printing and parsing an accepted value changes nothing. Its strings are valid unless allowed. */
@@ -106,6 +145,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (selector == 'e')
 		export_entry(text, len, &list);
+	else if (selector == 'b')
+		write_bytes(text, len);
 	else if (selector != 'i')
 		parse_value(text, len, selector % 4);
 	else if (!table_json_read(text, &list))

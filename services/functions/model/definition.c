@@ -89,7 +89,7 @@ static int parse_address(struct args *w, const struct arg_spec *opt, void *to)
 
 static int append(struct args *w, const struct arg_spec *opt, void *to, const char *text)
 {
-	if (!g_utf8_validate(text, -1, NULL))
+	if (!utf8_is_valid(text, strlen(text)))
 		return args_invalid(w, text, "\"%s\" is not valid UTF-8", text);
 	json_object_array_add(G_STRUCT_MEMBER(struct json_object *, to, opt->at),
 			      json_object_new_string(text));

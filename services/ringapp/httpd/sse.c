@@ -14,7 +14,7 @@ static struct ev_timer comment;
 
 bool sse_is_text(const char *data, size_t len)
 {
-	return g_utf8_validate_len(data, len, NULL) && !memchr(data, '\r', len);
+	return is_utf8_text(data, len) && !memchr(data, '\r', len);
 }
 
 static void add_field(GString *to, const char *name, const char *value, ssize_t len)

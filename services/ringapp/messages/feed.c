@@ -141,7 +141,7 @@ static int add_message(const struct dmring_msg *msg)
 	counters_add_message(msg->len);
 	if (sse_is_text(msg->data, msg->len))
 		return add(count(msg), NULL, msg->data, msg->len);
-	coded = g_base64_encode(msg->data, msg->len);
+	coded = base64_new(msg->data, msg->len);
 	return add(count(msg), "binary", coded, strlen(coded));
 }
 

@@ -80,7 +80,7 @@ static int on_request(struct member *m, const struct dmring_msg *msg)
 	}
 	if (msg->ref && !ev_is_active(&p->reply_timer))
 		timer_set(&p->reply_timer, ringapp_opts.timeout);
-	coded = g_base64_encode(msg->data, msg->len);
+	coded = base64_new(msg->data, msg->len);
 	event = json_object_new_object();
 	set_id(event, "request", msg->ref);
 	field_set_text(event, "service", service);

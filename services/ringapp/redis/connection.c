@@ -342,13 +342,12 @@ static void on_turn(struct ev_loop *loop, struct ev_idle *w, int events)
 	n = receive(c);
 	err = errno;
 	limit_linger(false);
-	if (n > 0 && c->state == CONNECTION_OPEN) {
+	if (n > 0 && c->state == CONNECTION_OPEN)
 		c->ops->input(c);
-	} else if (!n) {
+	else if (!n)
 		on_eof(c);
-	} else if (n < 0 && err != EAGAIN && err != EINTR) {
+	else if (n < 0 && err != EAGAIN && err != EINTR)
 		connection_drop(c, NULL);
-	}
 }
 
 /*

@@ -188,7 +188,7 @@ static int run_entry(struct transaction *t, struct dmring_txn *txn)
 
 static void answer_entry(struct job *j)
 {
-	bool is_text = g_utf8_validate_len(j->value->str, j->value->len, NULL);
+	bool is_text = is_utf8_text(j->value->str, j->value->len);
 	char number[NUMBER_SIZE];
 
 	if (j->t.result) {

@@ -2,6 +2,7 @@
 /* Execution of a JSON list of operations. Keys and values are encoded as in a table export. */
 #include <sodium.h>
 
+#include "common/proto/json-bytes.h"
 #include "common/proto/json-parse.h"
 #include "table.h"
 
@@ -42,7 +43,7 @@ static GString *bytes_of(struct json_object *string, const char *coded)
 static GString *value_of(struct json_object *o)
 {
 	return bytes_of(field(o, "value", json_type_string), NULL) ?:
-	       bytes_of(field(field(o, "value", json_type_object), TABLE_BINARY, json_type_string),
+	       bytes_of(field(field(o, "value", json_type_object), JSON_BINARY, json_type_string),
 			"");
 }
 

@@ -7,6 +7,7 @@
 #include <dmring.h>
 
 #include "common/ev/base.h"
+#include "common/util/base64.h"
 
 /* journal.c: The state that the worker processes of one master show to each other */
 
@@ -97,6 +98,21 @@ struct worker_pool {
 
 /* Queues @work from the main thread. Returns false if the pool cannot start even one thread. */
 bool work_start(struct worker_pool *pool, struct work *work);
+
+/* Is @data UTF-8 without a NUL? */
+static inline bool is_utf8_text(const char *data, size_t len)
+{
+	return utf8_is_valid(data, len) && !memchr(data, '\0', len);
+}
+
+/* Returns @data in base64, for g_free(). */
+static inline char *base64_new(const void *data, size_t len)
+{
+	char *text = g_malloc(BASE64_SIZE(len));
+
+	base64_encode(text, data, len);
+	return text;
+}
 
 /* heap.c: from now on, the event loop returns freed memory to the system every few seconds. */
 void heap_start_trimming(void);

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Users' bytes in JSON: a string if they are text, and otherwise {"base64": "..."} */
+#ifndef COMMON_PROTO_JSON_BYTES_H
+#define COMMON_PROTO_JSON_BYTES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define JSON_BINARY	"base64"
+
+/* The space that json_bytes_write() needs for @len bytes */
+#define JSON_BYTES_SIZE(len)	(2 * (len) + sizeof("{\"" JSON_BINARY "\":\"====\"}"))
+
+/* True for valid UTF-8 without control characters other than tabs and line ends */
+bool json_bytes_are_text(const char *bytes, size_t len);
+
+/*
+ * Writes the inside of a string for @text, which is any part of such a text. That takes at most
+ * 2 * @len bytes. Both functions return the end of their output, and add no NUL.
+ */
+char *json_bytes_escape(char *to, const char *text, size_t len);
+
+/* Writes the string or the object. */
+char *json_bytes_write(char *to, const void *bytes, size_t len);
+
+#endif /* COMMON_PROTO_JSON_BYTES_H */
