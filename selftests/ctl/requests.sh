@@ -375,14 +375,22 @@ t_queue() {
 
 about[serve_deleted]='serve and call fail when their ring is deleted, also while a command runs'
 t_serve_deleted() {
+	local silent
 	new_ring
 	serve_gated
 	hold_calls call
+	mkfifo "$tmp/silent"
+	exec {silent}<>"$tmp/silent"
+	stdin=$tmp/silent start idle call r service s
+	expect_members r 3
+
 	run 0 ring del r
 	exits 1 server
-	exits 1 call
+	exits 1 call idle
+	exec {silent}>&-
 	errors_are server 'ring was deleted' 'job 1 .*ended before the job' '1 of 1 jobs'
 	errors_are call 'ring was deleted'
+	errors_are idle 'ring was deleted'
 }
 
 # start_workers OPTION…: two receivers of the service "work"
