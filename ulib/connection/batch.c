@@ -6,9 +6,12 @@
  * call itself. So a program that sends them in quick succession rings only when it has read
  * everything. If it turns to other work instead, the module's timer rings (DMRING_ENTER_LATER).
  *
- * The doorbells of dmring-host are asynchronous, so they are shared without this.
+ * The doorbells of dmring-host are asynchronous, so they are shared without this. But a daemon that
+ * wakes for each job's end also sends a packet for each, and no caller waits for these. So a server
+ * that prefetches rings for many ends at once. If it stalls, the end of its prefetch rings.
  */
 #include "batch.h"
+#include "entry.h"
 
 #define QUICK_NS	(DMRING_LATER_NS / 5)
 #define RUN_MIN		4U
@@ -61,4 +64,19 @@ void dmring_conn_submit_in_batch(struct connection *c, bool has_work)
 	/* The receiver may run during the doorbell, which says nothing about this program. */
 	dmring_conn_submit(c);
 	c->batch.sent_at = now_ns();
+}
+
+void dmring_conn_submit_job_end(struct connection *c)
+{
+	bool has_work = has_unread_private(c) || !cds_list_empty(&c->inbox.parked);
+	bool may_wait = has_work && !has_timer(c->kernel) && c->prefetch.count > JOBS_MAX;
+
+	/* The other half of the prefetch keeps the server busy until the next jobs arrive. */
+	if (may_wait && ++c->batch.job_ends < c->prefetch.count / 2) {
+		store_relaxed(&c->batch.is_deferred, true);
+		return;
+	}
+
+	c->batch.job_ends = 0;
+	submit_unless_batching(c);
 }

@@ -92,7 +92,7 @@ struct waiter {
 /**
  * struct inbox - the records that the program has yet to read
  * @items: in their order. Unread broadcasts between them are still in the member
- * @parked: paused requests that were first in @items
+ * @parked: requests that were first in @items, and have to wait; see intake.c
  * @bytes: the memory of both
  * @replies: number of replies in @items
  * @partial: the request whose last fragment is missing, or NULL
@@ -154,6 +154,7 @@ struct serving {
 	bool has_one_way;	/* it has read a one-way request since the drain last looked */
 	bool has_heirs;		/* in a drain: other servers can get the unread jobs */
 	bool holds_job;		/* a held item may have a job that is not ended */
+	bool lacks_place;	/* see dmring_connection_set_jobs_full() */
 	bool has_unsent_end;	/* one of @all may have @is_finished */
 	unsigned int readers;	/* threads that have read a request: 0, 1, or 2 for several */
 	pthread_t reader;	/* the latest of them */
@@ -193,12 +194,14 @@ struct prefetch {
  * @sent_at: when (ns) the last one was sent that might have begun a batch
  * @had_work: the program had further records to read at the last one
  * @run: so many have followed each other quickly
- * @is_deferred: the module's timer may be all that will ring the doorbell. Read without the lock
+ * @job_ends: so many ends of jobs have not rung the doorbell
+ * @is_deferred: a timer may be all that will ring the doorbell. Read without the lock
  */
 struct batch {
 	__u64 sent_at;
 	bool had_work;
 	unsigned int run;
+	unsigned int job_ends;
 	bool is_deferred;
 };
 

@@ -28,10 +28,20 @@ int dmring_connection_timed_out(struct dmring *r, const char *what);
 bool dmring_connection_has_taken(struct dmring *r, __u64 *mark);
 
 /* jobs.c */
+#define JOBS_MAX	16U	/* by default, so many of each service run at once */
 /* Give a kept job that has not started back to the ring. False: there is no space for that now. */
 bool dmring_connection_return(struct dmring *r, __u64 cap);
 /* If this thread has just read a job, end it with @error (positive). */
 void dmring_connection_fail_job(struct dmring *r, int error);
+
+/* prefetch.c */
+/*
+ * A job that ran beside others has ended at @now. It has taken @spent_ns of the time in which any
+ * was running, and the oldest one has been running for @longest_ns.
+ */
+void dmring_connection_time_job(struct dmring *r, __u64 now, __u64 spent_ns, __u64 longest_ns);
+/* Say whether a service has no place for a further job. True: prefetched requests can be read. */
+bool dmring_connection_set_jobs_full(struct dmring *r, bool is_full);
 
 /* receive.c */
 /* As dmring_next(), but a failure leaves *@m unchanged */

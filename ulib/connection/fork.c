@@ -66,6 +66,7 @@ static void leave_member_to_parent(struct connection *c, struct dmring *member)
 	c->reported_losses = c->one_way_losses;
 	c->serving.count = 0;
 	c->serving.holds_job = false;
+	c->serving.lacks_place = false;
 	c->serving.readers = 0;
 	c->serving.is_inherited = true;
 	c->limits.full = 0;

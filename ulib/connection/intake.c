@@ -206,13 +206,15 @@ static struct item *first_of_earlier_member(struct connection *c)
 
 static struct item *first_private(struct connection *c)
 {
-	struct item *item;
+	struct item *item, *next;
 
 	if (withheld(c) == PAUSE_ALL || !is_ready(c))
 		return first_reply(c);
 
-	cds_list_for_each_entry(item, &c->inbox.items, node) {
-		if (item->m.type == DMRING_REC_REQUEST || item->m.type == DMRING_REC_REPLY)
+	cds_list_for_each_entry_safe(item, next, &c->inbox.items, node) {
+		if (lacks_place_for(c, item))
+			cds_list_move(&item->node, c->inbox.parked.prev);
+		else if (item->m.type == DMRING_REC_REQUEST || item->m.type == DMRING_REC_REPLY)
 			return item;
 	}
 	return NULL;
@@ -235,6 +237,11 @@ static inline bool is_own_call_first(struct connection *c)
 	return c->loopback.count && fetch_own_call(c) && withheld(c);
 }
 
+static inline bool must_park(const struct connection *c, const struct item *item)
+{
+	return (c->paused && item->m.type == DMRING_REC_REQUEST) || lacks_place_for(c, item);
+}
+
 struct item *dmring_conn_fetch(struct connection *c)
 {
 	if (withholds_messages(c))
@@ -249,7 +256,7 @@ struct item *dmring_conn_fetch(struct connection *c)
 
 		first = first_item(&c->inbox.items);
 		if (first && is_next(c, first)) {
-			if (!c->paused || first->m.type != DMRING_REC_REQUEST)
+			if (!must_park(c, first))
 				return first;
 			cds_list_move(&first->node, c->inbox.parked.prev);
 			continue;

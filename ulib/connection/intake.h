@@ -3,6 +3,7 @@
 #ifndef DMRING_CONNECTION_INTAKE_H
 #define DMRING_CONNECTION_INTAKE_H
 
+#include "entry.h"
 #include "inbox.h"
 #include "serving.h"
 
@@ -23,6 +24,18 @@ static inline bool withholds_messages(const struct connection *c)
 	return withheld(c) & DMRING_PAUSE_MESSAGES;
 }
 
+/* Do the prefetched requests wait until a job of the multiplexer has ended? */
+static inline bool awaits_place(const struct connection *c)
+{
+	return c->serving.lacks_place && (c->prefetch.count > JOBS_MAX || c->prefetch.has_surplus);
+}
+
+/* Reading a request claims all earlier ones, so none from the ring may overtake a parked one. */
+static inline bool lacks_place_for(const struct connection *c, const struct item *item)
+{
+	return item->m.type == DMRING_REC_REQUEST && awaits_place(c) && item != c->loopback.request;
+}
+
 /* Has the program got everything before @first, the inbox's first item? */
 static inline bool is_next(const struct connection *c, const struct item *first)
 {
@@ -41,7 +54,7 @@ static inline struct item *fetch_again(struct connection *c)
 {
 	struct item *first = first_item(&c->inbox.items);
 
-	if (first && is_next(c, first) && is_ready(c) && !withheld(c))
+	if (first && is_next(c, first) && is_ready(c) && !withheld(c) && !awaits_place(c))
 		return first;
 	return dmring_conn_fetch(c);
 }

@@ -11,7 +11,7 @@
 #include "serving.h"
 #include "wake.h"
 
-/* Returns false if the member has no space. The ring has ended the jobs of a lost member. */
+/* The caller rings. False: there is no space. The ring has ended the jobs of a lost member. */
 static bool put_end(struct connection *c, __u64 cap, __u32 error, __u32 flags)
 {
 	struct dmring_in_reply end = { .cap = cap, .error = error, .flags = flags };
@@ -21,7 +21,6 @@ static bool put_end(struct connection *c, __u64 cap, __u32 error, __u32 flags)
 		return false;
 
 	dmring_conn_end_serving(c, cap);
-	store_relaxed(&c->is_unsubmitted, true);
 	return true;
 }
 
@@ -30,7 +29,7 @@ void dmring_conn_end_job(struct connection *c, __u64 cap, int error)
 	struct served *job;
 
 	if (put_end(c, cap, error, 0)) {
-		submit_unless_batching(c);
+		dmring_conn_submit_job_end(c);
 		return;
 	}
 
@@ -67,11 +66,14 @@ void dmring_conn_resend_ends(struct connection *c)
 		if (s->all[i].is_finished && !put_end(c, s->all[i].cap, s->all[i].error, 0))
 			s->has_unsent_end = true;
 	}
+
+	store_relaxed(&c->is_unsubmitted, true);
 	dmring_conn_submit(c);
 }
 
 bool dmring_conn_return(struct connection *c, __u64 cap)
 {
+	store_relaxed(&c->is_unsubmitted, true);
 	return put_end(c, cap, 0, DMRING_REPLY_UNSEEN);
 }
 

@@ -187,6 +187,13 @@ static __attribute((cold)) int failed_reply(struct connection *c, __u64 cap, int
 	return dmring_conn_failed_send(c, ret, len);
 }
 
+static bool is_served_job(const struct connection *c, __u64 cap)
+{
+	const struct served *request = dmring_conn_find_served(c, cap);
+
+	return request && request->is_job;
+}
+
 int dmring_connection_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 			    size_t len)
 {
@@ -196,7 +203,11 @@ int dmring_connection_reply(struct dmring *r, const struct dmring_in_reply *p, c
 	if (ret && ret != -ESTALE)
 		return unlock_with(c, failed_reply(c, p->cap, ret, len));
 
-	submit_unless_batching(c);
+	if (c->prefetch.count && is_served_job(c, p->cap))
+		dmring_conn_submit_job_end(c);
+	else
+		submit_unless_batching(c);
+
 	if (!(p->flags & DMRING_REPLY_MORE))
 		dmring_conn_end_serving(c, p->cap);
 	else

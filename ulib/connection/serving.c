@@ -9,12 +9,11 @@
  */
 #include <sys/param.h>
 
+#include "entry.h"
 #include "inbox.h"
 #include "service-limits.h"
 #include "serving.h"
 #include "settings.h"
-
-#define JOBS_MAX	16U
 
 /* A program need not answer a request that has expired. */
 static void forget_expired(struct serving *s)

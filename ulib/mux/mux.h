@@ -155,6 +155,8 @@ struct names {
 /**
  * struct places - the requests whose answers are not sent
  * @services: those that have such requests. @full of them have no free place
+ * @full_of_jobs: so many of them run as many jobs as they may by default
+ * @timed_at: when (ns) the last job ended whose time the connection has got
  * @started: the requests that the binding has got, oldest first
  * @taken: how many of them have a place
  * @expired: how many of them have none
@@ -165,6 +167,8 @@ struct names {
 struct places {
 	struct cds_list_head services;
 	size_t full;
+	size_t full_of_jobs;
+	__u64 timed_at;
 	struct cds_list_head started;
 	size_t taken;
 	size_t expired;

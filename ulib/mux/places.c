@@ -17,7 +17,6 @@
 #include "places.h"
 
 #define PLACES_MAX	(2 * DMRING_CALLS_MAX)	/* of all services together */
-#define DEFAULT_JOBS	16
 #define EXPIRED_MAX	(2 * DMRING_CALLS_MAX)	/* handlers that never return cost memory */
 #define WAITING_BYTES	(16 << 20)
 #define OVERDUE_MS	10000	/* for an own call without a deadline */
@@ -34,6 +33,7 @@
  * @waiting: those that have not started, oldest first
  * @stranded: how many of those are jobs that the ring cannot take back
  * @is_full: what the connection was told
+ * @has_all_jobs: it is counted in the places' @full_of_jobs
  */
 struct service {
 	struct cds_list_head node;
@@ -45,12 +45,14 @@ struct service {
 	struct cds_list_head waiting;
 	size_t stranded;
 	bool is_full;
+	bool has_all_jobs;
 };
 
 /**
  * struct request - an unanswered request
  * @node: in the started requests, or in the waiting ones of @service
  * @job: the result of dmring_keep_job()
+ * @started_at: when (ns) a job has got its place
  * @deadline: in ns; 0 for never
  * @overdue_at: when (ns) an own call starts without a free place, or a job goes back; 0 for never
  * @own_calls: those that its handler waits for
@@ -60,6 +62,7 @@ struct request {
 	struct cds_list_head node;
 	__u64 id;
 	__u64 job;
+	__u64 started_at;
 	__u64 deadline;
 	__u64 overdue_at;
 	struct service *service;
@@ -79,6 +82,11 @@ void dmring_mux_init_places(struct dmring_mux *m)
 static bool is_full(const struct service *s)
 {
 	return s->offer.limit && s->taken >= s->offer.limit;
+}
+
+static bool has_all_jobs(const struct service *s)
+{
+	return s->offer.has_default_jobs && s->jobs >= JOBS_MAX;
 }
 
 /* Jobs alone leave room for calls, unless further ones would pile up here. */
@@ -101,6 +109,17 @@ static bool must_pause(struct dmring_mux *m)
 	return all->full >= load_relaxed(&m->names.offers) && !dmring_mux_inbox_serves(m);
 }
 
+static void update_job_places(struct dmring_mux *m, struct service *s)
+{
+	if (s->has_all_jobs == has_all_jobs(s))
+		return;
+
+	s->has_all_jobs = !s->has_all_jobs;
+	m->places.full_of_jobs += s->has_all_jobs ? 1 : -1;
+	if (dmring_connection_set_jobs_full(m->r, m->places.full_of_jobs))
+		wake_binding(m);
+}
+
 /* Tell the connection of a change in @s, and free @s if it is idle. */
 static void update(struct dmring_mux *m, struct service *s)
 {
@@ -109,6 +128,7 @@ static void update(struct dmring_mux *m, struct service *s)
 		m->places.full += s->is_full ? 1 : -1;
 		dmring_connection_set_service_full(m->r, s->offer.number, s->is_full);
 	}
+	update_job_places(m, s);
 	dmring_mux_set_paused(m, DMRING_PAUSE_REQUESTS, must_pause(m));
 
 	if (s->requests)
@@ -126,6 +146,7 @@ static void take_place(struct places *all, struct request *r)
 {
 	cds_list_add_tail(&r->node, &all->started);
 	r->has_place = true;
+	r->started_at = r->is_job ? now_ns() : 0;
 	r->overdue_at = 0;
 	r->service->taken++;
 	r->service->jobs += r->is_job;
@@ -219,7 +240,7 @@ static bool has_place_for(const struct dmring_mux *m, const struct request *r)
 {
 	const struct service *s = r->service;
 
-	if (r->is_job && s->offer.has_default_jobs && s->jobs >= DEFAULT_JOBS)
+	if (r->is_job && has_all_jobs(s))
 		return false;
 	if (!r->is_own)
 		return !is_full(s);
@@ -298,9 +319,31 @@ void dmring_mux_take_request(struct dmring_mux *m, const struct dmring_msg *requ
  * Freeing places
  */
 
+/* A started job is ending. The reader of an inbox would get the same prefetch, however slow. */
+static void time_job(struct dmring_mux *m)
+{
+	struct places *all = &m->places;
+	struct request *oldest;
+	__u64 now = now_ns();
+
+	cds_list_for_each_entry(oldest, &all->started, node) {
+		if (oldest->is_job)
+			break;
+	}
+
+	if (!dmring_mux_inbox_serves(m))
+		dmring_connection_time_job(m->r, now, now - MAX(all->timed_at, oldest->started_at),
+					   now - oldest->started_at);
+	all->timed_at = now;
+}
+
 static void end_started(struct dmring_mux *m, struct request *r)
 {
 	struct service *s = r->service;
+
+	/* A job that runs alone is no sign of a queue. */
+	if (r->is_job && s->offer.has_default_jobs && s->jobs > 1)
+		time_job(m);
 
 	if (r->has_place)
 		leave_place(&m->places, r);

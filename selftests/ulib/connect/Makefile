@@ -13,8 +13,8 @@ include ../../lib/programs.mk
 members: acks.o batches.o calls.o event-loop.o failures.o forks.o drains.o headers.o jobs.o \
 	lag.o loopback.o mux.o outcomes.o replies.o streaming.o helpers.o
 members: names.o
-restarts: cache.o changes.o linger.o plugins.o prefetch.o races.o timeouts.o helpers.o \
-	| embedded.so
+restarts: cache.o changes.o linger.o mux-prefetch.o plugins.o prefetch.o races.o timeouts.o \
+	helpers.o | embedded.so
 offers: helpers.o
 stats visible: helpers.o $(TOP)/common/libdmcommon.a
 stats visible: override LDLIBS += -ljson-c
