@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import errno
 import pickle
+import threading
 import time
 from asyncio import create_task, gather, to_thread
 from contextvars import ContextVar
@@ -12,7 +13,7 @@ import dmring
 from dmring import CallNotExecuted, CallOutcomeUnknown, HandlerError, aio
 from dmring.workers import Workers
 from event_loop import Gate, connect, echo
-from ktap import equal, has
+from ktap import TIMEOUT, equal, has
 from rig import MIB, daemon, eventually, fails, in_loop, in_uvloop, is_served, logged
 
 user = ContextVar("user", default="nobody")
@@ -41,6 +42,13 @@ def test_each_job_of_a_pool_has_a_clean_context():
 
     workers = Workers()
     equal({workers.run(job) for _ in range(200)}, {"nobody"})
+
+
+def test_a_job_of_a_pool_that_blocks_delays_no_other():
+    workers, meeting = Workers(), threading.Barrier(32)
+    for _ in range(20):     # after the first round, all threads exist and must be woken
+        jobs = [workers.submit(lambda: meeting.wait(TIMEOUT)) for _ in range(32)]
+        equal(sorted(job.result(TIMEOUT) for job in jobs), list(range(32)))
 
 
 @in_uvloop

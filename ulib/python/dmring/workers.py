@@ -9,10 +9,11 @@ import os
 import queue
 import threading
 import weakref
+from collections import deque
 from concurrent.futures import Future
 from contextvars import Context
 from functools import partial
-from typing import Callable, TypeVar
+from typing import Callable, Optional, TypeVar
 
 from dmring.threads import start_thread
 
@@ -32,7 +33,10 @@ def settle(future: Future[T], job: Callable[[], T]) -> None:
 
 
 class Workers:
-    """A pool that grows on demand, and shrinks to nothing when it is idle"""
+    """A pool that grows on demand, and shrinks to nothing when it is idle.
+
+    Waking a thread costs more than most jobs. So only one thread is woken at a time, and that one
+    wakes the next if it leaves jobs behind. A job that blocks thus delays no other one."""
 
     def __init__(self, limit: int = WORKERS_MAX,
                  start: Callable[[Callable[[], None]], object] = start_thread) -> None:
@@ -41,8 +45,10 @@ class Workers:
         _pools.add(self)
 
     def _reset(self) -> None:
-        self._jobs: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
-        self._lock = threading.RLock()      # protects the two counts
+        self._wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._lock = threading.RLock()      # protects the rest
+        self._jobs: deque[Callable[[], object]] = deque()
+        self._is_waking = False     # no thread has acted on the last wake-up yet
         self._threads = 0
         self._unfinished = 0
 
@@ -56,7 +62,8 @@ class Workers:
         """Like submit(), for a job that has no result and raises nothing"""
         with self._lock:
             self._unfinished += 1
-            self._jobs.put(job)
+            self._jobs.append(job)
+            self._wake_one()
             if self._threads < min(self._unfinished, self._limit):
                 self._start(self._work)
                 self._threads += 1
@@ -71,17 +78,46 @@ class Workers:
         finally:
             future.cancel()
 
-    def _work(self) -> None:
+    def _wake_one(self) -> None:
+        """The caller holds the lock. The flag comes last, in case of KeyboardInterrupt."""
+        if not self._is_waking:
+            self._wakeups.put(None)
+            self._is_waking = True
+
+    def _take(self) -> Optional[Callable[[], object]]:
+        """The caller holds the lock."""
+        job = self._jobs.popleft() if self._jobs else None
+        if self._jobs:
+            self._wake_one()
+        return job
+
+    def _await_job(self) -> Optional[Callable[[], object]]:
+        """None ends the thread."""
         while True:
             try:
-                Context().run(self._jobs.get(timeout=IDLE_SECONDS))
-                with self._lock:
-                    self._unfinished -= 1
+                self._wakeups.get(timeout=IDLE_SECONDS)
             except queue.Empty:
                 with self._lock:
-                    if self._jobs.empty():
+                    if not self._jobs:
                         self._threads -= 1
-                        return
+                    return self._take()
+
+            with self._lock:
+                self._is_waking = False
+                if self._jobs:
+                    return self._take()
+
+    def _work(self) -> None:
+        job = self._await_job()
+        while job is not None:
+            Context().run(job)
+            del job     # it must not keep its arguments alive while the thread is idle
+
+            with self._lock:
+                self._unfinished -= 1
+                job = self._take()
+            if job is None:
+                job = self._await_job()
 
 
 def _after_fork() -> None:
