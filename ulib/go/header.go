@@ -3,6 +3,7 @@
 package dmring
 
 import (
+	"bytes"
 	"fmt"
 	"net/url"
 	"strings"
@@ -24,7 +25,7 @@ func parseHeader(lines []byte) Header {
 		return nil
 	}
 
-	h := Header{}
+	h := make(Header, bytes.Count(lines, []byte{'\n'}))
 	for rest := string(lines); rest != ""; {
 		var line string
 		line, rest, _ = strings.Cut(rest, "\n")

@@ -9,6 +9,7 @@ package dmring
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <dmring_mux.h>
 
 // A goroutine can move to another thread between two calls, so these copy dmring_why() at once.
@@ -44,6 +45,26 @@ static int mux_set_offer(struct dmring_mux *mux, const char *service, _Bool on, 
 {
 	return keep_why(on ? dmring_mux_offer_with(mux, service, limit) :
 			     dmring_mux_withdraw(mux, service), why);
+}
+
+struct joined {
+	int ret;
+	size_t at; // the offset of the name whose header has failed
+};
+
+// Make the text of the headers whose names and values are the strings in the len bytes of fields.
+static struct joined join_headers(char *text, const char *fields, size_t len)
+{
+	text[0] = '\0';
+	for (const char *name = fields; name < fields + len;) {
+		const char *value = name + strlen(name) + 1;
+		int ret = dmring_header_add(text, DMRING_HEADERS_MAX + 1, name, value);
+
+		if (ret)
+			return (struct joined){ ret, name - fields };
+		name = value + strlen(value) + 1;
+	}
+	return (struct joined){ 0 };
 }
 
 // These take "char *". For "void *", cgo inspects the whole Go object around a payload, which takes
@@ -313,30 +334,24 @@ func (m *mux) encode(h Header) (*C.char, *Error) {
 		return nil, nil
 	}
 
-	m.headers[0] = 0
+	fields := m.strings[:0]
 	for name, value := range h {
-		if errno := m.addHeader(name, value); errno != 0 {
-			return nil, headerError(name, errno, C.DMRING_HEADERS_MAX)
+		var err *Error
+		if fields, err = appendString(fields, name); err == nil {
+			fields, err = appendString(fields, value)
+		}
+		if err != nil {
+			return nil, headerError(name, err.Errno, C.DMRING_HEADERS_MAX)
 		}
 	}
-	return chars(m.headers[:]), nil
-}
 
-func (m *mux) addHeader(name, value string) syscall.Errno {
-	buf, err := appendString(m.strings[:0], name)
-	if err == nil {
-		buf, err = appendString(buf, value)
+	text := chars(m.headers[:])
+	if joined := C.join_headers(text, chars(fields), C.size_t(len(fields))); joined.ret != 0 {
+		name := C.GoString(chars(fields[joined.at:]))
+		return nil, headerError(name, syscall.Errno(-joined.ret), C.DMRING_HEADERS_MAX)
 	}
-	if err != nil {
-		return err.Errno
-	}
-
-	ret := C.dmring_header_add(chars(m.headers[:]), C.size_t(len(m.headers)), chars(buf),
-		chars(buf[len(name)+1:]))
-	if ret == 0 {
-		m.strings = buf
-	}
-	return syscall.Errno(-ret)
+	m.strings = fields
+	return text, nil
 }
 
 func (m *mux) subscribe(id uint64, topic string, hasTopic bool, flags uint) (bool, *Error) {

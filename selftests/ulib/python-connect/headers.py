@@ -4,6 +4,7 @@ import asyncio
 import errno
 import pickle
 import queue
+from types import MappingProxyType
 
 import dmring
 from blocking import in_thread
@@ -29,6 +30,12 @@ def test_messages_have_headers():
           [(b"1", None, TRACE), (b"2", b"t", LONGEST), (b"3", b"t", {}), (b"4", None, {})])
     equal(got[3], dmring.Message(dmring.Kind.DATA, b"4"))
     equal(pickle.loads(pickle.dumps(got[0])).headers, TRACE)
+
+
+def test_headers_may_be_any_mapping():
+    with dmring.connect("news") as ring:
+        ring.send("", headers=MappingProxyType(TRACE))
+        equal(ring.next(TIMEOUT).headers, TRACE)
 
 
 def test_each_subscription_has_its_own_copy_of_the_headers():

@@ -29,6 +29,7 @@ struct args {
 	void *copies[MAX_ARGS];	/* strings that did not fit in @space */
 	size_t used;
 	char space[1024];
+	char headers[DMRING_HEADERS_MAX + 1];
 };
 
 struct bytes {
@@ -92,6 +93,7 @@ __s64 dmring_arg_number(struct args *args);
 __u64 dmring_arg_bigint(struct args *args);
 struct bytes dmring_arg_bytes(struct args *args);
 const char *dmring_arg_string(struct args *args, const char *what);
+const char *dmring_arg_headers(struct args *args);
 napi_value dmring_js_number(napi_env env, double number);
 napi_value dmring_js_string(napi_env env, const char *text);
 napi_value dmring_js_result(napi_env env, int ret, const char *why);

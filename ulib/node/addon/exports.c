@@ -125,24 +125,6 @@ static napi_value js_has_quorum(napi_env env, napi_callback_info info)
 	return end(&args, c, has_quorum);
 }
 
-static napi_value js_add_header(napi_env env, napi_callback_info info)
-{
-	char text[DMRING_HEADERS_MAX + 1];
-	const char *headers, *name, *value;
-	struct args args;
-
-	dmring_args_begin(&args, env, info);
-	headers = dmring_arg_string(&args, "a header");
-	name = dmring_arg_string(&args, "the name of a header");
-	value = dmring_arg_string(&args, "the value of a header");
-	if (args.error)
-		return dmring_args_end(&args, NULL);
-
-	snprintf(text, sizeof(text), "%s", headers);
-	args.error = dmring_header_add(text, sizeof(text), name, value);
-	return dmring_args_end(&args, dmring_js_string(env, text));
-}
-
 static napi_value js_subscribe(napi_env env, napi_callback_info info)
 {
 	struct args args;
@@ -190,7 +172,7 @@ static napi_value js_publish(napi_env env, napi_callback_info info)
 	__u64 id = dmring_arg_number(&args);
 	struct bytes topic = dmring_arg_bytes(&args);
 	struct bytes data = dmring_arg_bytes(&args);
-	const char *headers = dmring_arg_string(&args, "a header");
+	const char *headers = dmring_arg_headers(&args);
 	unsigned int flags = dmring_arg_number(&args);
 	int ret = 0;
 
@@ -247,7 +229,7 @@ static napi_value js_call(napi_env env, napi_callback_info info)
 	__u64 id = dmring_arg_number(&args);
 	const char *service = dmring_arg_string(&args, "the name of the service");
 	struct bytes data = dmring_arg_bytes(&args);
-	const char *headers = dmring_arg_string(&args, "a header");
+	const char *headers = dmring_arg_headers(&args);
 	unsigned int flags = dmring_arg_number(&args);
 	int timeout_ms = dmring_arg_number(&args);
 	int ret = 0;
@@ -276,7 +258,7 @@ static napi_value js_reply(napi_env env, napi_callback_info info)
 	struct connection *c = begin(&args, env, info);
 	__u64 cap = dmring_arg_bigint(&args);
 	struct bytes data = dmring_arg_bytes(&args);
-	const char *headers = dmring_arg_string(&args, "a header");
+	const char *headers = dmring_arg_headers(&args);
 	int ret = 0;
 
 	if (!args.error)
@@ -292,7 +274,7 @@ static napi_value js_fail(napi_env env, napi_callback_info info)
 	int error = dmring_arg_number(&args);
 	const char *code = dmring_arg_string(&args, "the code");
 	const char *text = dmring_arg_string(&args, "the error message");
-	const char *headers = dmring_arg_string(&args, "a header");
+	const char *headers = dmring_arg_headers(&args);
 	int is_nested = dmring_arg_number(&args), ret = 0;
 
 	if (!args.error)
@@ -365,7 +347,6 @@ static const napi_property_descriptor functions[] = {
 	{ .utf8name = "setService", .method = js_set_service },
 	{ .utf8name = "hasService", .method = js_has_service },
 	{ .utf8name = "hasQuorum", .method = js_has_quorum },
-	{ .utf8name = "addHeader", .method = js_add_header },
 	{ .utf8name = "subscribe", .method = js_subscribe },
 	{ .utf8name = "unsubscribe", .method = js_unsubscribe },
 	{ .utf8name = "take", .method = js_take },

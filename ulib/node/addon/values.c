@@ -126,6 +126,22 @@ const char *dmring_arg_string(struct args *args, const char *what)
 	return text.data;
 }
 
+/* The library's text for a result of formatHeaders(). It is valid until dmring_args_end(). */
+const char *dmring_arg_headers(struct args *args)
+{
+	struct bytes fields = copy_string(args, dmring_arg(args));
+	size_t at = 0;
+
+	args->headers[0] = '\0';
+	while (!args->error && at < fields.len) {
+		const char *name = fields.data + at, *value = name + strlen(name) + 1;
+
+		args->error = dmring_header_add(args->headers, sizeof(args->headers), name, value);
+		at = value + strlen(value) + 1 - fields.data;
+	}
+	return args->headers;
+}
+
 /* The functions below return NULL, which is undefined, only while the environment ends. */
 
 napi_value dmring_js_number(napi_env env, double number)

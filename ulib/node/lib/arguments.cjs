@@ -4,8 +4,7 @@
 
 const { types: { isUint8Array } } = require('node:util');
 const { checkNames, checkType, typeError } = require('./checks.cjs');
-const { errorFrom } = require('./errors.cjs');
-const { native } = require('./native.cjs');
+const { DmringError, ERRNO } = require('./errors.cjs');
 
 /** @import { Data, Headers, WaitOptions } from '../api.cjs' */
 
@@ -52,7 +51,10 @@ function checkOptions(options, known = WAIT_OPTIONS) {
 		throw typeError('signal', 'an AbortSignal', options.signal);
 }
 
-/** @param {Headers | undefined} headers */
+/**
+ * Returns the names and values for the addon, each with a NUL.
+ * @param {Headers | undefined} headers
+ */
 function formatHeaders(headers) {
 	if (headers === undefined)
 		return '';
@@ -60,15 +62,17 @@ function formatHeaders(headers) {
 	if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers)
 		throw typeError('headers', 'a plain object', headers);
 
-	let text = '';
-	for (const [name, value] of Object.entries(headers)) {
-		checkType(`the header "${name}"`, 'string', value);
-		const longer = native.addHeader(text, name, value);
-		if (typeof longer !== 'string')
-			throw errorFrom(longer);
-		text = longer;
+	let fields = '';
+	for (const name of Object.keys(headers)) {
+		const value = headers[name];
+
+		if (typeof value !== 'string')
+			throw typeError(`the header "${name}"`, 'a string', value);
+		if (name.includes('\0') || value.includes('\0'))
+			throw new DmringError(ERRNO.EINVAL, 'a header contains a NUL character');
+		fields += name + '\0' + value + '\0';
 	}
-	return text;
+	return fields;
 }
 
 const NO_OPTIONS = Object.freeze({});

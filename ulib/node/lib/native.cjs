@@ -9,6 +9,7 @@
  * @typedef {{ errno?: undefined }} Handle
  *
  * @typedef {object} Functions open(), setService() and close() each end with a call of onJobEnd.
+ *   All `headers` are a result of formatHeaders().
  * @property {(name: string, flags: number, scope: number, maxRequests: number, backlog: number,
  *   closeTimeout: number, onBatch: (batch: Buffer | Failure) => void,
  *   onJobEnd: (result: Result) => void) => Handle | Failure} open
@@ -18,7 +19,6 @@
  * @property {(h: Handle, service: string, isOffered: number, limit: number) => Result} setService
  * @property {(h: Handle, service: string) => Result} hasService blocks during setService()
  * @property {(h: Handle) => Result} hasQuorum
- * @property {(headers: string, name: string, value: string) => string | Failure} addHeader
  * @property {(h: Handle, id: number, topic: Topic, flags: number) => Result} subscribe
  * @property {(h: Handle, id: number, unhandled: number) => Result} unsubscribe
  * @property {(h: Handle, id: number) => Buffer | undefined} take

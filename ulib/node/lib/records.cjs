@@ -19,14 +19,14 @@ const [ID_LOW, ID_HIGH] = IS_LITTLE ? [ID, ID + 4] : [ID + 4, ID];
 /** @type {api.Headers} */
 const NO_HEADERS = Object.freeze(Object.create(null));
 
-/** @param {string} text */
+/** @param {string} text which the library has checked */
 function parseHeaders(text) {
-	// Without a prototype, no name is special.
-	const headers = Object.create(null);
+	// Without a prototype, no name is special. Object.create(null) would be a slow hash table.
+	const headers = Object.setPrototypeOf({}, null);
 
-	for (const line of text.split('\n').slice(0, -1)) {
-		const colon = line.indexOf(':');
-		headers[line.slice(0, colon)] ??= line.slice(colon + 2);
+	for (let at = 0, end; (end = text.indexOf('\n', at)) >= 0; at = end + 1) {
+		const colon = text.indexOf(':', at);
+		headers[text.slice(at, colon)] ??= text.slice(colon + 2, end);
 	}
 	return Object.freeze(headers);
 }

@@ -36,6 +36,9 @@ def _load_native() -> Any:
 native: Any = _load_native() if unsupported.IS_SUPPORTED else _lib
 # The library's clock, in seconds. It agrees with time.monotonic(), which a test may freeze.
 now: Callable[[], float] = native.now
+# These convert to and from the library's text. The first raises OSError with EINVAL or EMSGSIZE.
+encode_headers: Callable[[Headers], bytes] = native.join_headers
+decode_headers: Callable[[bytes], dict[str, str]] = native.parse_headers
 
 
 class Kind(enum.IntEnum):
@@ -143,21 +146,6 @@ def encode_name(name: str) -> bytes:
     if "\0" in name:
         raise OSError(errno.EINVAL, f"the name {name!r} has a NUL character")
     return name.encode()
-
-
-def encode_headers(headers: Headers) -> bytes:
-    """Convert headers to the library's text. Raises OSError with EINVAL or EMSGSIZE."""
-    if not headers:
-        return b""
-
-    text: bytes = native.join_headers(headers)
-    return text
-
-
-def decode_headers(text: bytes) -> dict[str, str]:
-    """Convert the library's text of headers"""
-    headers: dict[str, str] = native.parse_headers(text)
-    return headers
 
 
 def topic_in(headers: bytes) -> Optional[bytes]:

@@ -10,14 +10,6 @@
 
 #include <dmring_cache.h>
 
-#ifdef Py_GIL_DISABLED
-#define BEGIN_LOCKED(self)	Py_BEGIN_CRITICAL_SECTION(self)
-#define END_LOCKED()		Py_END_CRITICAL_SECTION()
-#else
-#define BEGIN_LOCKED(self)	{
-#define END_LOCKED()		}
-#endif
-
 #define COLLECT_MAX	64
 
 /* The first three are arguments of the constructor, as cache.py describes them. */
@@ -151,12 +143,12 @@ static void collect(struct cache *self)
 	size_t count;
 
 	do {
-		BEGIN_LOCKED(self);
+		Py_BEGIN_CRITICAL_SECTION(self);
 		count = dmring_cache_collect(self->handle, slots, COLLECT_MAX);
 		for (size_t i = 0; i < count; i++)
 			values[i] = slots[i] < PyList_Size(self->refs[SLOTS]) ?
 				    exchange(self, slots[i], Py_None) : NULL;
-		END_LOCKED();
+		Py_END_CRITICAL_SECTION();
 
 		for (size_t i = 0; i < count; i++)
 			Py_XDECREF(values[i]);
@@ -198,7 +190,7 @@ static PyObject *ask(struct cache *self, const struct text *key, struct dmring_c
 {
 	PyObject *found;
 
-	BEGIN_LOCKED(self);
+	Py_BEGIN_CRITICAL_SECTION(self);
 	*result = dmring_cache_lookup(self->handle, key->data, key->len, lookup);
 	if (*result < 0)
 		found = native_raise(*result, dmring_why());
@@ -208,7 +200,7 @@ static PyObject *ask(struct cache *self, const struct text *key, struct dmring_c
 		found = begin_load(self, lookup, load);
 	else
 		found = Py_NewRef(Py_None);
-	END_LOCKED();
+	Py_END_CRITICAL_SECTION();
 	return found;
 }
 
@@ -291,14 +283,14 @@ static PyObject *finish(PyObject *object, PyObject *args)
 		return NULL;
 
 	/* If the loader has forked, another load may have the slot. */
-	BEGIN_LOCKED(self);
+	Py_BEGIN_CRITICAL_SECTION(self);
 	if (lookup->load && lookup->slot < PyList_Size(self->refs[SLOTS]) &&
 	    PyList_GetItem(self->refs[SLOTS], lookup->slot) == load) {
 		old = exchange(self, lookup->slot, entry);
 		pending = dmring_cache_finish(self->handle, lookup->slot, lookup->load,
 					      PyTuple_CheckExact(entry));
 	}
-	END_LOCKED();
+	Py_END_CRITICAL_SECTION();
 
 	Py_XDECREF(old);
 	return do_pending(self, pending) ? Py_NewRef(Py_None) : NULL;

@@ -4,53 +4,100 @@
  */
 #include "native.h"
 
+/*
+ * Return @string in UTF-8, or NULL with an exception. Only one with surrogates needs a copy, which
+ * the caller finds in *@copy.
+ */
+static const char *utf8_of(PyObject *string, Py_ssize_t *len, PyObject **copy)
+{
+	char *text = (char *)PyUnicode_AsUTF8AndSize(string, len);
+
+	if (text || !PyErr_ExceptionMatches(PyExc_UnicodeEncodeError))
+		return text;
+
+	PyErr_Clear();
+	*copy = PyUnicode_AsEncodedString(string, NULL, "surrogateescape");
+	return *copy && !PyBytes_AsStringAndSize(*copy, &text, len) ? text : NULL;
+}
+
 /* Returns -1 with an exception. @text has DMRING_HEADERS_MAX + 1 bytes. */
 static int add_line(char *text, PyObject *name, PyObject *value)
 {
-	PyObject *n = PyUnicode_AsEncodedString(name, NULL, "surrogateescape");
-	PyObject *v = n ? PyUnicode_AsEncodedString(value, NULL, "surrogateescape") : NULL;
+	PyObject *name_copy = NULL, *value_copy = NULL;
+	Py_ssize_t name_len, value_len;
+	const char *n = utf8_of(name, &name_len, &name_copy);
+	const char *v = n ? utf8_of(value, &value_len, &value_copy) : NULL;
 	int ret = v ? 0 : -ENOMEM;
 
-	if (v && (strlen(PyBytes_AsString(n)) != (size_t)PyBytes_Size(n) ||
-		  strlen(PyBytes_AsString(v)) != (size_t)PyBytes_Size(v)))
-		ret = dmring_fail(-EINVAL, "header \"%.64s\" has a NUL character",
-				  PyBytes_AsString(n));
+	if (v && (memchr(n, 0, name_len) || memchr(v, 0, value_len)))
+		ret = dmring_fail(-EINVAL, "header \"%.64s\" has a NUL character", n);
 	if (!ret)
-		ret = dmring_header_add(text, DMRING_HEADERS_MAX + 1, PyBytes_AsString(n),
-					PyBytes_AsString(v));
+		ret = dmring_header_add(text, DMRING_HEADERS_MAX + 1, n, v);
 	if (ret && v)
 		native_raise(ret, dmring_why());
 
-	Py_XDECREF(n);
-	Py_XDECREF(v);
+	Py_XDECREF(name_copy);
+	Py_XDECREF(value_copy);
 	return ret ? -1 : 0;
 }
 
-static int add_item(char *text, PyObject *item)
+/* An exception can start the garbage collector, whose finalizers may change the dict. */
+static int add_item(char *text, PyObject *name, PyObject *value)
 {
-	PyObject *name = PyTuple_GetItem(item, 0), *value = name ? PyTuple_GetItem(item, 1) : NULL;
+	int ret = -1;
 
-	if (!value)
-		return -1;
+	Py_INCREF(name);
+	Py_INCREF(value);
 	if (PyUnicode_Check(name) && PyUnicode_Check(value))
-		return add_line(text, name, value);
+		ret = add_line(text, name, value);
+	else
+		PyErr_Format(PyExc_TypeError, "the name and the value of header %R must be str",
+			     name);
 
-	PyErr_Format(PyExc_TypeError, "the name and the value of header %R must be str", name);
-	return -1;
+	Py_DECREF(name);
+	Py_DECREF(value);
+	return ret;
 }
 
-/* join_headers(mapping) returns bytes. */
-PyObject *native_join_headers(PyObject *module, PyObject *headers)
+static int add_dict(char *text, PyObject *dict)
 {
-	PyObject *items = PyMapping_Items(headers);
-	char text[DMRING_HEADERS_MAX + 1];
+	PyObject *name, *value;
+	Py_ssize_t at = 0;
+	int ret = 0;
+
+	Py_BEGIN_CRITICAL_SECTION(dict);
+	while (!ret && PyDict_Next(dict, &at, &name, &value))
+		ret = add_item(text, name, value);
+	Py_END_CRITICAL_SECTION();
+	return ret;
+}
+
+/* Its items() may repeat a name. */
+static int add_mapping(char *text, PyObject *mapping)
+{
+	PyObject *items = PyMapping_Items(mapping);
 	int ret = items ? 0 : -1;
 
-	text[0] = '\0';
-	for (Py_ssize_t i = 0; !ret && i < PyList_Size(items); i++)
-		ret = add_item(text, PyList_GetItem(items, i));
+	for (Py_ssize_t i = 0; !ret && i < PyList_Size(items); i++) {
+		PyObject *item = PyList_GetItem(items, i), *name = PyTuple_GetItem(item, 0);
+		PyObject *value = name ? PyTuple_GetItem(item, 1) : NULL;
+
+		ret = value ? add_item(text, name, value) : -1;
+	}
 
 	Py_XDECREF(items);
+	return ret;
+}
+
+/* join_headers(mapping or None) returns bytes. */
+PyObject *native_join_headers(PyObject *module, PyObject *headers)
+{
+	char text[DMRING_HEADERS_MAX + 1];
+	int ret = PyObject_IsTrue(headers);
+
+	text[0] = '\0';
+	if (ret > 0)
+		ret = (PyDict_CheckExact(headers) ? add_dict : add_mapping)(text, headers);
 	return ret ? NULL : PyBytes_FromString(text);
 }
 

@@ -10,13 +10,6 @@
 
 #include <math.h>
 
-#ifndef Py_GIL_DISABLED
-#undef Py_BEGIN_CRITICAL_SECTION
-#undef Py_END_CRITICAL_SECTION
-#define Py_BEGIN_CRITICAL_SECTION(object)	{
-#define Py_END_CRITICAL_SECTION()		}
-#endif
-
 /* @mux is NULL after shut(), and @owned after close(). @state lives as long as the type. */
 struct mux {
 	PyObject_HEAD

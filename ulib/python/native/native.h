@@ -23,6 +23,13 @@
 #include <string.h>
 #include <dmring_mux_inbox.h>
 
+#ifndef Py_GIL_DISABLED
+#undef Py_BEGIN_CRITICAL_SECTION
+#undef Py_END_CRITICAL_SECTION
+#define Py_BEGIN_CRITICAL_SECTION(object)	{
+#define Py_END_CRITICAL_SECTION()		}
+#endif
+
 #pragma GCC visibility push(hidden)
 
 enum field {
