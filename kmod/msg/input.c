@@ -344,7 +344,8 @@ static noinline void publish_to_groups(struct dmring_member *m, const struct dmr
 
 /*
  * Consume the next broadcasts of @m together, as one burst, if they have the type of the previous
- * one. It takes at most @quota of them, and only as many as fit in the log. Returns their number.
+ * one. If that had headers, they may have some too. It takes at most @quota of them, and only as
+ * many as fit in the log. Returns their number.
  */
 static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 			       int quota, struct dmring_pump_batch *batch)
@@ -364,6 +365,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	    m->rpc.has_ordered || is_write_only(m, type) || may_be_delayed(ring, type))
 		return 0;
 	dmring_burst_init(b, type, quota, min_t(u64, batch->left, dmring_core_credit(&ring->core)));
+	b->has_headers = ring->pump.fill.in.flags & DMRING_HEADERS_MASK;
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
 	dmring_input_burst(m, tail, b, &all);
 	if (!b->count)

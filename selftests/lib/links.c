@@ -218,17 +218,20 @@ static u32 put_burst(struct links *l, u64 no, u32 count, u8 *buf)
 	static u8 single[DMRING_WIRE_DATA_MAX + DMRING_WIRE_BURST_MAX];
 	bool named = l->core->cfg.identify;
 	u32 i, head = named ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA;
-	struct dmring_data d;
+	struct dmring_data d = {};
 	u8 *p = buf + head;
 
 	for (i = 0; i < count; i++) {
 		u32 len = l->ops->record(l, no + i, single) - head;
 
-		p = dmring_wire_pack(p, len);
+		dmring_wire_get_data(single, head, &d, NULL);
+		if (dmring_core_may_have_headers(l->core, no))
+			p = dmring_wire_pack_headers(p, len, d.flags);
+		else
+			p = dmring_wire_pack(p, len);
 		memcpy(p, single + head, len);
 		p += len;
 	}
-	dmring_wire_get_data(single, head, &d, NULL);
 	dmring_core_put_burst(l->core, no, p - buf - head, named ? &d.ident : NULL, buf);
 	return p - buf;
 }

@@ -49,7 +49,7 @@ void mock_log_free(struct mock_log *log)
 	free(log->bytes);
 }
 
-static struct mock_record *record_of(const struct mock_log *log, u64 no)
+struct mock_record *mock_log_record(const struct mock_log *log, u64 no)
 {
 	return &log->record[no & log->core->retain.mask];
 }
@@ -59,9 +59,9 @@ bool mock_log_store(struct mock_log *log, u64 no, const u8 *payload, u32 len)
 	u32 size = log->core->cfg.log;
 
 	circle_put(log->bytes, size, log->tail + sizeof(struct dmring_rec), payload, len);
-	*record_of(log, no) = (struct mock_record){ .pos = log->tail, .len = len };
+	*mock_log_record(log, no) = (struct mock_record){ .pos = log->tail, .len = len };
 	log->tail += dmring_cost(len, 0);
-	return log->tail - record_of(log, dmring_core_first(log->core))->pos <= size;
+	return log->tail - mock_log_record(log, dmring_core_first(log->core))->pos <= size;
 }
 
 bool mock_log_store_burst(struct mock_log *log, const struct dmring_burst *b, const u8 *buf)
@@ -69,14 +69,17 @@ bool mock_log_store_burst(struct mock_log *log, const struct dmring_burst *b, co
 	u64 no = dmring_core_next_no(log->core) - b->count;
 	bool fits = true;
 
-	for (u32 i = 0; i < b->count; i++)
+	for (u32 i = 0; i < b->count; i++) {
 		fits &= mock_log_store(log, no + i, buf + b->msg[i].at, b->msg[i].len);
+		if (b->has_headers)
+			mock_log_record(log, no + i)->headers = b->headers[i];
+	}
 	return fits;
 }
 
 u32 mock_log_read(const struct mock_log *log, u64 no, void *to, u32 size)
 {
-	const struct mock_record *rec = record_of(log, no);
+	const struct mock_record *rec = mock_log_record(log, no);
 	u32 len = min(size, rec->len);
 
 	circle_get(log->bytes, log->core->cfg.log, rec->pos + sizeof(struct dmring_rec), to, len);
@@ -88,10 +91,12 @@ u32 mock_log_frame(const struct mock_log *log, u64 no, u8 *buf)
 	struct dmring_core *c = log->core;
 	u16 origin = dmring_retain_entry(&c->retain, no)->origin;
 	struct dmring_ident id = { .pid = 1, .node = c->view.node[origin] };
-	u32 len = record_of(log, no)->len;
+	const struct mock_record *rec = mock_log_record(log, no);
+	u32 len = rec->len - DMRING_HEADERS_LEN(rec->headers);
 	u32 head = dmring_core_data(c, no, len, c->cfg.identify ? &id : NULL, buf);
 
-	return head + mock_log_read(log, no, buf + head, dmring_core_body(c, no, len));
+	dmring_wire_add_headers(buf, rec->headers);
+	return head + mock_log_read(log, no, buf + head, dmring_core_body(c, no, rec->len));
 }
 
 void mock_log_index(struct mock_log *log, u64 pos, u64 no)

@@ -10,7 +10,8 @@
 
 struct mock_record {
 	u64 pos;
-	u32 len;		/* of the payload */
+	u32 len;		/* of the payload, with the headers */
+	u16 headers;		/* DMRING_HEADERS_FLAGS(); mock_log_store() sets it to 0 */
 };
 
 struct mock_log {
@@ -32,6 +33,7 @@ int mock_log_init(struct mock_log *log, struct dmring_core *core, const struct d
 		  u16 hosts, u64 now, char *why);
 void mock_log_free(struct mock_log *log);
 
+struct mock_record *mock_log_record(const struct mock_log *log, u64 no);
 /* Store what the core has just added. Both return false if that overwrites a kept record. */
 bool mock_log_store(struct mock_log *log, u64 no, const u8 *payload, u32 len);
 bool mock_log_store_burst(struct mock_log *log, const struct dmring_burst *b, const u8 *buf);

@@ -97,10 +97,11 @@ TEST_F(topics, invalid_ioctls)
 
 TEST_F(topics, invalid_headers_are_rejected)
 {
-	static const struct { uint8_t topic_len, len; } bad[] = {
-		{ 1, 0 }, { 0, 16 }, { 1, 15 }, { 16, 31 }, { 255, 255 },
+	static const struct { uint8_t topic_len, len; uint16_t flags; } bad[] = {
+		{ 1, 0, 0 }, { 0, 16, 0 }, { 1, 15, 0 }, { 16, 31, 0 }, { 255, 255, 0 },
+		{ 1, 31, DMRING_HEADERS_FLAGS(16) }, { 1, 32, DMRING_HEADERS_FLAGS(48) },
+		{ 1, 32, DMRING_HEADERS_FLAGS(16) | DMRING_REC_IDENT },
 	};
-	const struct dmring_in_rec valid = { .len = 16, .type = DMRING_REC_TOPIC };
 	struct rig_member m = {};
 	uint8_t data[256] = " t";
 	struct dmring_ev ev;
@@ -108,7 +109,13 @@ TEST_F(topics, invalid_headers_are_rejected)
 	ASSERT_EQ(0, subscribe(self->sub, "", DMRING_PREFIX));
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
-		struct dmring_in_rec rec = { .len = bad[i].len, .type = DMRING_REC_TOPIC };
+		struct dmring_in_rec rec = {
+			.len = bad[i].len, .type = DMRING_REC_TOPIC, .flags = bad[i].flags,
+		};
+		struct dmring_in_rec valid = {
+			.len = rec.flags ? 32 : 16, .type = DMRING_REC_TOPIC,
+			.flags = rec.flags ? DMRING_HEADERS_FLAGS(16) : 0,
+		};
 
 		/* After a valid message, the next one is first tried as part of a burst. */
 		data[0] = 1;
@@ -119,7 +126,7 @@ TEST_F(topics, invalid_headers_are_rejected)
 		ASSERT_TRUE(rig_within(WAIT_MS, !rig_private_event(&m, &ev)));
 		EXPECT_TRUE(ev.what == DMRING_EV_REJECTED && ev.reason == EINVAL);
 	}
-	EXPECT_STREQ("t: t: t: t: t:", arrived(self->sub));
+	EXPECT_STREQ("t: t: t: t: t: t: t: t:", arrived(self->sub));
 }
 
 /* Names of one length differ at the start, in the middle or at the end. The last is no topic. */

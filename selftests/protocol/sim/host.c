@@ -66,6 +66,16 @@ static u16 flags_of(const struct tag *tag)
 	return tag->unicast ? DMRING_ENTRY_UNICAST : 0;
 }
 
+/* In some schedules, runs of messages have headers of varying length. */
+static u16 headers_of(const struct world *w, const struct tag *tag)
+{
+	bool is_message = tag->unicast == UNICAST_NONE || tag->unicast == UNICAST_TOPIC;
+
+	if (w->o.seed % 7 != 6 || w->o.shipped || !is_message || !(tag->id & 32))
+		return 0;
+	return DMRING_HEADERS_FLAGS(tag->id % 4 * DMRING_ALIGN);
+}
+
 /* Record a delivery. Members read in this order. */
 static void delivered(struct host *h, u64 no, u64 pos)
 {
@@ -77,6 +87,9 @@ static void delivered(struct host *h, u64 no, u64 pos)
 	mock_log_read(&h->log, no, &tag, sizeof(tag));
 	if ((e->flags & DMRING_ENTRY_UNINDEXED) != flags_of(&tag))
 		sim_fail(h->w, "the record's type has changed", h->no + 1, "");
+	if (e->origin != DMRING_ORIGIN_EVENT &&
+	    mock_log_record(&h->log, no)->headers != headers_of(h->w, &tag))
+		sim_fail(h->w, "the length of the headers has changed", h->no + 1, "");
 	if (tag.unicast == UNICAST_TOPIC)
 		topics_delivered(h, no, &tag);
 	/* Unicasts have no index position, but are delivered in order. */
@@ -102,11 +115,17 @@ void host_deliver(struct host *h)
 		delivered(h, no, dmring_core_index_pos(&h->core));
 }
 
-void host_log_put(struct host *h, u64 no, const u8 *data, u32 len)
+static void log_put_with(struct host *h, u64 no, const u8 *data, u32 len, u16 headers)
 {
 	if (!mock_log_store(&h->log, no, data, len))
 		sim_fail(h->w, "the log overflows", h->no + 1, "");
+	mock_log_record(&h->log, no)->headers = headers;
 	host_deliver(h);
+}
+
+void host_log_put(struct host *h, u64 no, const u8 *data, u32 len)
+{
+	log_put_with(h, no, data, len, 0);
 }
 
 /* Store the burst @b, which the core has just added. Its payloads are in @buf. */
@@ -301,7 +320,8 @@ void host_store(struct host *h, struct dmring_rx *rx, const u8 *body)
 	memcpy(&tag, data, sizeof(tag));
 	if (tag.unicast == UNICAST_CALLS)
 		unicast_received(h, rx, data);
-	host_log_put(h, dmring_core_deliver(&h->core, rx), data, rx->data.len);
+	log_put_with(h, dmring_core_deliver(&h->core, rx), data, rx->data.len,
+		     rx->data.flags & DMRING_HEADERS_MASK);
 }
 
 static void record_received(struct links *l, struct end *e)
@@ -472,15 +492,18 @@ static void compose(struct host *h, struct tag *tag, u32 sender, u64 seq, u8 *da
 u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
 {
 	u32 sender = next_sender(h->w);
+	u16 headers;
 	u64 no;
 
 	compose(h, tag, sender, dmring_core_own_seq(&h->core) + 1, data, len);
-	no = dmring_core_add(&h->core, sender, flags_of(tag), len);
+	headers = headers_of(h->w, tag);
+	no = dmring_core_add(&h->core, sender, flags_of(tag) | (headers ? DMRING_ENTRY_HEADERS : 0),
+			     len);
 	if (sender != SIM_CONFIRMS && h->w->gaps.sent[tag->id].is_message)
 		dmring_core_note_unconfirmed(&h->core);
 	if (sender == SIM_CONFIRMS || tag->id % 8 == 0)
 		dmring_core_await(&h->core, no + 1);
-	host_log_put(h, no, data, len);
+	log_put_with(h, no, data, len, headers);
 	host_wake(h, h->w->now);
 	return no;
 }
@@ -499,6 +522,8 @@ static void send_burst(struct host *h, const struct tag *first)
 
 		compose(h, &tag, 0, dmring_core_own_seq(&h->core) + b.count,
 			data + b.msg[b.count - 1].at, b.msg[b.count - 1].len);
+		b.headers[b.count - 1] = headers_of(h->w, &tag);
+		b.has_headers |= b.headers[b.count - 1] != 0;
 	}
 	dmring_core_add_burst(&h->core, 0, 0, &b);
 	if (b.count)

@@ -336,14 +336,99 @@ static void make_stream_with_headers(u16 type)
 	}
 }
 
-TEST(messages_with_headers_form_no_burst)
+TEST(frames_with_headers_are_predicted_if_the_headers_fit)
+{
+	static const u16 lengths[] = { 32, 16, 0, 48 };
+
+	for (u32 i = 0; i < ARRAY_SIZE(lengths); i++) {
+		u16 flags = DMRING_HEADERS_FLAGS(lengths[i]);
+		bool fits = lengths[i] <= 40;
+
+		make_stream_with_headers(DMRING_REC_DATA);
+		put_unaligned_le16(flags, stream + starts[1] + 38);
+		join();
+		CHECK(receive_single(0) && rx.data.len == 40);
+		CHECK(DMRING_HEADERS_LEN(rx.data.flags) == 32);
+
+		CHECK(receive_burst(1, starts[2]) == starts[1 + fits]);
+		CHECK(!fits || (burst.has_headers && burst.headers[0] == flags));
+		CHECK(!fits || c.retain.table[1].flags == DMRING_ENTRY_HEADERS);
+	}
+}
+
+TEST(a_plain_frame_predicts_none_with_headers)
 {
 	make_stream_with_headers(DMRING_REC_DATA);
+	put_unaligned_le16(0, stream + 38);
 	join();
-	CHECK(receive_single(0) && rx.data.len == 40 && DMRING_HEADERS_LEN(rx.data.flags) == 32);
-	CHECK(receive_burst(1, starts[2]) == starts[1]);
-	CHECK(receive_single(starts[1]) && c.retain.table[1].flags == DMRING_ENTRY_HEADERS);
-	CHECK(!dmring_core_packable(&c, 0));
+	CHECK(receive_single(0) && receive_burst(1, starts[2]) == starts[1]);
+}
+
+/* A frame of three messages of 40 bytes. The second one has @flags. */
+static void pack_headers(u64 seq, u16 frame_flags, u16 flags)
+{
+	struct dmring_data d = {
+		.node = 1, .view = 1, .inc = 101, .seq = seq, .type = DMRING_REC_DATA,
+		.burst = true, .len = 3 * (DMRING_WIRE_LENS + 40), .flags = frame_flags,
+	};
+	u8 *p = stream + dmring_wire_put_data(stream, &d);
+
+	p = dmring_wire_pack_headers(p, 40, DMRING_HEADERS_FLAGS(32)) + 40;
+	p = dmring_wire_pack_headers(p, 40, 0);
+	put_unaligned_le16(flags, p - 2);
+	dmring_wire_pack_headers(p + 40, 40, 0);
+}
+
+static void join_with_version(u16 version)
+{
+	join();
+	c.sizes.version = version;
+}
+
+TEST(burst_has_the_length_of_each_messages_headers)
+{
+	join_with_version(10);
+	pack_headers(1, DMRING_WIRE_EACH_HEADERS, DMRING_HEADERS_FLAGS(16));
+	CHECK(!unpack() && burst.has_headers && burst.count == 3 && burst.bytes == 120);
+	CHECK(burst.msg[1].at == 48 && DMRING_HEADERS_LEN(burst.headers[0]) == 32);
+	CHECK(DMRING_HEADERS_LEN(burst.headers[1]) == 16 && !burst.headers[2]);
+	CHECK(dmring_core_packable(&c, 0) == 3 && dmring_core_may_have_headers(&c, 0));
+
+	dmring_core_put_burst(&c, 0, 132, NULL, stream);
+	CHECK(get_unaligned_le16(stream + 38) == DMRING_WIRE_EACH_HEADERS);
+}
+
+TEST(burst_with_invalid_headers_is_rejected)
+{
+	join_with_version(10);
+	pack_headers(1, DMRING_WIRE_EACH_HEADERS, DMRING_HEADERS_FLAGS(48));
+	CHECK(is_rejected("message 2 of a burst has invalid flags"));
+
+	join_with_version(10);
+	pack_headers(1, DMRING_WIRE_EACH_HEADERS, DMRING_REC_WATERMARK);
+	CHECK(is_rejected("message 2 of a burst has invalid flags"));
+
+	join_with_version(10);
+	pack_headers(1, DMRING_HEADERS_FLAGS(16), 0);
+	CHECK(is_rejected("type or flags"));
+}
+
+TEST(burst_has_no_headers_beside_a_host_of_version_9)
+{
+	join_with_version(9);
+	CHECK(!dmring_core_packable(&c, add_own(70, DMRING_ENTRY_HEADERS, 32)));
+	pack_headers(1, DMRING_WIRE_EACH_HEADERS, 0);
+	CHECK(is_rejected("unexpected burst with headers"));
+}
+
+/* A plain burst would make the headers part of the payload. */
+TEST(burst_of_plain_messages_ends_before_headers)
+{
+	join_with_version(10);
+	add_own(10, 0, 32);
+	add_own(70, DMRING_ENTRY_HEADERS, 32);
+	CHECK(dmring_core_packable(&c, 0) == 10);
+	CHECK(dmring_core_packable(&c, 10) == DMRING_BURST_MAX);
 }
 
 TEST(headers_need_a_message_that_holds_them)

@@ -152,6 +152,7 @@ static void store_burst(struct host *h, const struct dmring_burst *b)
 	bool delivered = dmring_core_index_burst(&h->core, b);
 
 	for (u32 i = 0; i < b->count; i++) {
+		FUZZ_ASSERT(!b->has_headers || dmring_headers_fit(b->headers[i], b->msg[i].len));
 		store(h, first + i, NULL, b->msg[i].len);
 		record_of(h, first + i)->delivered = delivered;
 	}
