@@ -5,46 +5,32 @@
  * In a record, that text follows the payload, and is padded with NUL to a multiple of DMRING_ALIGN.
  * Any thread may call these functions.
  */
+#include <assert.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
+#include <urcu/compiler.h>
 
+#include "header-spans.h"
 #include "headers.h"
 #include "internal.h"
 
 #define SEPARATOR	": "
 #define SEPARATOR_LEN	(sizeof(SEPARATOR) - 1)
 
-static size_t name_span(const char *text)
-{
-	size_t len = 0;
-
-	while ((__u8)text[len] > ' ' && (__u8)text[len] < 0x7f && text[len] != ':')
-		len++;
-	return len;
-}
-
-static size_t value_span(const char *text)
-{
-	size_t len = 0;
-
-	while (((__u8)text[len] >= ' ' && text[len] != 0x7f) || text[len] == '\t')
-		len++;
-	return len;
-}
-
 const char *dmring_header_next(const char *headers, struct dmring_header *h)
 {
-	size_t len = headers ? name_span(headers) : 0;
+	const char *end = headers ? name_end(headers) : NULL;
 
-	if (!len || strncmp(headers + len, SEPARATOR, SEPARATOR_LEN))
+	if (end == headers || end[0] != SEPARATOR[0] || end[1] != SEPARATOR[1])
 		return NULL;
 
 	h->name = headers;
-	h->name_len = len;
-	h->value = headers + len + SEPARATOR_LEN;
-	h->len = value_span(h->value);
-	return h->value[h->len] == '\n' ? h->value + h->len + 1 : NULL;
+	h->name_len = end - headers;
+	h->value = end + SEPARATOR_LEN;
+
+	end = value_end(h->value);
+	h->len = end - h->value;
+	return *end == '\n' ? end + 1 : NULL;
 }
 
 const char *dmring_header_get(const char *headers, const char *name, size_t *len)
@@ -68,35 +54,32 @@ static int too_long(size_t len, size_t max)
 	return dmring_fail(-EMSGSIZE, "headers of %zu bytes are too long (at most %zu)", len, max);
 }
 
-static int check_header(const char *name, const char *value)
+int dmring_header_add(char *headers, size_t size, const char *name, const char *value)
 {
-	if (!name || !*name || name[name_span(name)])
+	size_t name_len = name ? name_end(name) - name : 0;
+	size_t value_len = value ? value_end(value) - value : 0;
+	size_t used = strnlen(headers, size);
+	size_t len = used + name_len + SEPARATOR_LEN + value_len + 1;
+	char *to = headers + used;
+
+	why_clear();
+	if (!name_len || name[name_len])
 		return dmring_fail(-EINVAL,
 				   "invalid header name: use printable ASCII without spaces and colons");
-	if (!value || value[value_span(value)])
+	if (!value || value[value_len])
 		return dmring_fail(-EINVAL,
 				   "the value of header \"%s\" is NULL or has a control character",
 				   name);
-	return 0;
-}
-
-int dmring_header_add(char *headers, size_t size, const char *name, const char *value)
-{
-	size_t used = strnlen(headers, size), len;
-	int ret;
-
-	why_clear();
-	ret = check_header(name, value);
-	if (ret)
-		return ret;
 
 	if (size > DMRING_HEADERS_MAX)
 		size = DMRING_HEADERS_MAX + 1;
-	len = used + strlen(name) + SEPARATOR_LEN + strlen(value) + 1;
 	if (len >= size)
 		return too_long(len, size ? size - 1 : 0);
 
-	snprintf(headers + used, size - used, "%s" SEPARATOR "%s\n", name, value);
+	to = mempcpy(to, name, name_len);
+	to = mempcpy(to, SEPARATOR, SEPARATOR_LEN);
+	to = mempcpy(to, value, value_len);
+	memcpy(to, "\n", sizeof("\n"));
 	return 0;
 }
 
@@ -111,50 +94,84 @@ static const char *valid_end(const char *headers)
 	return headers;
 }
 
-void dmring_headers_sanitize(char *text)
+/* The same for a text with HEADERS_SLACK. Most lines are printable ASCII, a shorter test. */
+static __always_inline const char *valid_end_fast(const char *line)
 {
-	const char *end = valid_end(text);
+	while (*line) {
+		const char *end = span_end(line, true, name_bytes);
 
+		if (end == line || memcmp(end, SEPARATOR, SEPARATOR_LEN))
+			return line;
+
+		end = span_end(end + SEPARATOR_LEN, true, printable_bytes);
+		if (caa_unlikely(*end != '\n'))
+			return valid_end(line);
+		line = end + 1;
+	}
+	return line;
+}
+
+/* The valid part of @text ends at @end. */
+static inline void empty_if_invalid(char *text, const char *end)
+{
 	if (*end || (size_t)(end - text) > DMRING_JOB_HEADERS_MAX)
 		*text = 0;
 }
 
-static int check_headers(const char *headers, size_t text_len)
+void dmring_headers_sanitize(char *text)
 {
-	if (headers && headers[text_len])
-		return dmring_fail(-EINVAL,
-				   "invalid header at byte %zu: expected \"NAME: VALUE\" and a newline; use dmring_header_add()",
-				   text_len);
-	return text_len > DMRING_HEADERS_MAX ? too_long(text_len, DMRING_HEADERS_MAX) : 0;
+	empty_if_invalid(text, valid_end(text));
+}
+
+void dmring_headers_sanitize_fast(char *text)
+{
+	empty_if_invalid(text, valid_end_fast(text));
+}
+
+static int invalid_at(size_t offset)
+{
+	return dmring_fail(-EINVAL,
+			   "invalid header at byte %zu: expected \"NAME: VALUE\" and a newline; use dmring_header_add()",
+			   offset);
 }
 
 int dmring_check_headers(const char *headers)
 {
-	return headers ? check_headers(headers, valid_end(headers) - headers) : 0;
+	size_t len = headers ? valid_end(headers) - headers : 0;
+
+	if (headers && headers[len])
+		return invalid_at(len);
+	return len > DMRING_HEADERS_MAX ? too_long(len, DMRING_HEADERS_MAX) : 0;
 }
 
-int dmring_body_init(struct dmring_body *b, const void *data, size_t len, const char *headers)
+int dmring_body_add_headers(struct dmring_body *b, struct dmring_body_space *space,
+			    const char *headers)
 {
-	size_t text_len = headers ? valid_end(headers) - headers : 0;
+	size_t text_len = strlen(headers), size = b->len + text_len + HEADERS_SLACK;
 	size_t padded = (text_len + DMRING_ALIGN - 1) / DMRING_ALIGN * DMRING_ALIGN;
-	int ret = check_headers(headers, text_len);
+	char *to = space->bytes, *text;
+	const char *end;
 
-	*b = (struct dmring_body){ .data = data, .len = len };
-	if (ret)
-		return ret;
 	/* The caller rejects a payload that is too large by itself. */
-	if (!text_len || len > DMRING_MSG_MAX)
-		return 0;
+	if (text_len > DMRING_HEADERS_MAX || b->len > DMRING_MSG_MAX)
+		return dmring_check_headers(headers);
 
-	b->copy = malloc(len + padded);
-	if (!b->copy)
-		return dmring_fail(-ENOMEM, "cannot add the headers: out of memory");
+	if (size > sizeof(space->bytes)) {
+		b->copy = malloc(size);
+		if (!b->copy)
+			return dmring_fail(-ENOMEM, "cannot add the headers: out of memory");
+		to = b->copy;
+	}
 
-	if (len)
-		memcpy(b->copy, data, len);
-	memcpy(b->copy + len, headers, text_len);
-	memset(b->copy + len + text_len, 0, padded - text_len);
-	b->data = b->copy;
+	text = b->len ? mempcpy(to, b->data, b->len) : to;
+	static_assert(HEADERS_SLACK >= DMRING_ALIGN, "the slack is also the padding");
+	memset(mempcpy(text, headers, text_len), 0, HEADERS_SLACK);
+
+	end = valid_end_fast(text);
+	if (*end)
+		return invalid_at(end - text);
+
+	b->data = to;
 	b->len += padded;
 	b->flags = HEADERS_FLAGS(padded);
 	return 0;

@@ -62,8 +62,9 @@ int dmring_call_start(struct dmring *r, const char *service, const void *data, s
 int dmring_call_start_with(struct dmring *r, const char *service, const void *data, size_t len,
 			   __u64 cookie, unsigned int flags, int timeout_ms, const char *headers)
 {
+	struct dmring_body_space space;
 	struct dmring_body body;
-	int ret = dmring_body_init(&body, data, len, headers);
+	int ret = dmring_body_init(&body, &space, data, len, headers);
 
 	if (!ret)
 		ret = start_call(r, service, &body, cookie, flags, timeout_ms);
@@ -246,8 +247,9 @@ static int check_args(const struct dmring_call_args *args)
 static int call_with_headers(struct dmring *r, const char *service, const void *data, size_t len,
 			     const char *headers, int timeout_ms, struct dmring_response *a)
 {
+	struct dmring_body_space space;
 	struct dmring_body body;
-	int ret = dmring_body_init(&body, data, len, headers);
+	int ret = dmring_body_init(&body, &space, data, len, headers);
 
 	if (!ret)
 		ret = make_call(r, service, body.data, body.len, body.flags, timeout_ms, a);

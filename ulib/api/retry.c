@@ -100,8 +100,9 @@ int dmring_call_queue(struct dmring *r, const char *service, const void *data, s
 int dmring_call_queue_with(struct dmring *r, const char *service, const void *data, size_t len,
 			   __u64 cookie, unsigned int flags, int timeout_ms, const char *headers)
 {
+	struct dmring_body_space space;
 	struct dmring_body body;
-	int ret = dmring_body_init(&body, data, len, headers);
+	int ret = dmring_body_init(&body, &space, data, len, headers);
 
 	if (!ret)
 		ret = queue_call(r, service, &body, cookie, flags, timeout_ms);

@@ -179,14 +179,16 @@ int dmring_publish_with(struct dmring *r, const void *topic, size_t topic_len, c
 			size_t len, int timeout_ms, const char *headers)
 {
 	int ret = check_topic(r, topic, topic_len, !topic);
+	struct dmring_body_space space;
 	struct dmring_body body;
 
-	if (!ret)
-		ret = dmring_body_init(&body, data, len, headers);
 	if (ret)
 		return ret;
 
-	ret = send_or_wait(r, topic, topic_len, body.data, body.len, body.flags, timeout_ms);
+	ret = dmring_body_init(&body, &space, data, len, headers);
+	if (!ret)
+		ret = send_or_wait(r, topic, topic_len, body.data, body.len, body.flags,
+				   timeout_ms);
 	dmring_body_free(&body);
 	return ret;
 }

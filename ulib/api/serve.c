@@ -130,8 +130,9 @@ int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len,
 int dmring_reply_with(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms,
 		      const char *headers)
 {
+	struct dmring_body_space space;
 	struct dmring_body body;
-	int ret = dmring_body_init(&body, data, len, headers);
+	int ret = dmring_body_init(&body, &space, data, len, headers);
 
 	if (!ret)
 		ret = reply_or_wait(r, cap, body.flags, body.data, body.len, timeout_ms);

@@ -528,8 +528,9 @@ struct dmring_result *dmring_call_begin_with(struct dmring *r, const char *servi
 					     const char *headers)
 {
 	struct dmring_result *result;
+	struct dmring_body_space space;
 	struct dmring_body body;
-	int error = dmring_body_init(&body, data, len, headers);
+	int error = dmring_body_init(&body, &space, data, len, headers);
 
 	if (!error)
 		error = check_begin(r, service, body.len, flags);

@@ -98,6 +98,7 @@ struct waiter {
  * @partial: the request whose last fragment is missing, or NULL
  * @spare: a small unused item, or NULL
  * @is_full: the member takes no requests
+ * @has_seen_headers: a message had headers, so the fast path expects more
  */
 struct inbox {
 	struct cds_list_head items;
@@ -107,6 +108,7 @@ struct inbox {
 	struct item *partial;
 	struct item *spare;
 	bool is_full;
+	bool has_seen_headers;
 };
 
 /**

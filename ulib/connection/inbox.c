@@ -18,7 +18,7 @@ static struct item *new_item(struct inbox *inbox, size_t len)
 		return item;
 	}
 
-	item = malloc(sizeof(*item) + capacity + 1);
+	item = malloc(sizeof(*item) + capacity + HEADERS_SLACK);
 	if (item)
 		item->capacity = capacity;
 	return item;
@@ -46,7 +46,7 @@ static __attribute((noinline)) void separate_headers(struct dmring_msg *m)
 		return;
 
 	m->len -= len;
-	dmring_headers_sanitize((char *)m->data + m->len);
+	dmring_headers_sanitize_fast((char *)m->data + m->len);
 }
 
 static inline void end_piece(struct dmring_msg *m)
@@ -64,7 +64,7 @@ static bool append(struct item **to, const struct dmring_msg *m)
 	__u32 headers = (item->m.flags & HEADERS_MASK) + (m->flags & HEADERS_MASK);
 
 	if (len > item->capacity) {
-		item = realloc(item, sizeof(*item) + len + len / 2 + 1);
+		item = realloc(item, sizeof(*item) + len + len / 2 + HEADERS_SLACK);
 		if (!item)
 			return false;
 		item->capacity = len + len / 2;
@@ -103,6 +103,9 @@ bool dmring_conn_copy(struct connection *c, struct item **to, const struct dmrin
 	item->place.after = 0;
 	item->is_claimed = false;
 	item->owner = NULL;
+
+	if (m->flags & HEADERS_MASK && m->type == DMRING_REC_DATA)
+		c->inbox.has_seen_headers = true;
 
 	memcpy(item->data, (const __u8 *)m->data - head, head + m->len);
 	end_piece(&item->m);

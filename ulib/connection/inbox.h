@@ -18,7 +18,7 @@
  * @is_claimed: it no longer depends on the member. A request then has the program's service number
  * @owner: a pointer to it that is cleared when it leaves the inbox, or NULL
  * @capacity: size of @data, which starts with the topic's header if there is one. The text of
- *            the headers follows the payload, and one further byte holds its NUL
+ *            the headers follows the payload, and HEADERS_SLACK further bytes hold its NUL
  */
 struct item {
 	struct cds_list_head node;

@@ -2,6 +2,8 @@
 /*
  * libdmring: handing the records of a connection to the program
  */
+#include <urcu/compiler.h>
+
 #include "../kernel/copy.h"
 #include "../thread.h"
 #include "background.h"
@@ -303,14 +305,31 @@ static inline int read_item(struct connection *c, struct waiter *w, enum dmring_
 	return ret;
 }
 
-/* The fast path of a stream: copy the member's next message over @item. */
-static __always_inline bool copy_message(struct connection *c, struct item *item)
+static __always_inline bool copy_over(struct connection *c, struct item *item, bool with_headers)
 {
-	if (!dmring_stream_copy(c->kernel, &c->r.msg, item->data, item->capacity))
+	if (!dmring_stream_copy(c->kernel, &c->r.msg, item->data, item->capacity, with_headers))
 		return false;
 
 	c->backlog.reads++;
 	return true;
+}
+
+/* Not inlined, so that a stream without headers does not pay for them */
+static __attribute((noinline)) bool copy_with_headers(struct connection *c, struct item *item)
+{
+	if (!copy_over(c, item, true))
+		return false;
+
+	dmring_headers_sanitize_fast((char *)c->r.msg.data + c->r.msg.len);
+	return true;
+}
+
+/* The fast path of a stream: copy the member's next message over @item. */
+static __always_inline bool copy_message(struct connection *c, struct item *item)
+{
+	if (caa_unlikely(c->inbox.has_seen_headers))
+		return copy_with_headers(c, item);
+	return copy_over(c, item, false);
 }
 
 /*

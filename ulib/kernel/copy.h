@@ -11,16 +11,41 @@
 #include "cursor.h"
 #include "record.h"
 
-/* Copy the @len bytes of the record at @from. The first @head of them precede the payload. */
-static inline bool copy_payload(struct dmring_msg *m, const __u8 *from, size_t head, size_t len,
-				__u8 *buf, size_t size)
+/* Can the fast path copy @rec? */
+static __always_inline bool is_copyable(const struct dmring_member *k, const struct dmring_rec *rec,
+					bool with_headers)
 {
+	if (!with_headers)
+		return !rec->flags;
+	return !(rec->flags & ~DMRING_HEADERS_MASK) && has_whole_headers(k, rec);
+}
+
+/* GCC takes the path of topics for a cold one, and would clear @m with a slow "rep stos". */
+static __always_inline void describe_copy(struct dmring_msg *m, __u64 pos, __u32 topic_len,
+					  bool is_own)
+{
+	m->own = is_own;
+	m->pos = pos;
+	m->ident = NULL;
+	m->ref = 0;
+	m->service = topic_len;
+	m->flags = 0;
+	m->error = 0;
+	m->left_ms = 0;
+}
+
+/* Copy the record @rec at @from. Its first @head bytes precede the payload. */
+static __always_inline bool copy_payload(struct dmring_msg *m, const __u8 *from, size_t head,
+					 const struct dmring_rec *rec, __u8 *buf, size_t size)
+{
+	size_t len = (size_t)rec->len + DMRING_HEADERS_LEN(rec->flags);
+
 	if (len > size)
 		return false;
 
 	m->type = DMRING_REC_DATA;
 	m->data = buf + head;
-	m->len = len - head;
+	m->len = rec->len - head;
 	buf[len] = 0;
 	memcpy(buf, from + sizeof(struct dmring_rec), len);
 	return true;
@@ -38,7 +63,7 @@ static __always_inline void release_to(struct dmring_member *k, __u64 pos, __u64
 }
 
 static __always_inline bool copy_topic(struct dmring_member *k, struct dmring_msg *m, __u8 *buf,
-				       size_t size)
+				       size_t size, bool with_headers)
 {
 	unsigned int bits = 0;
 	__u64 at = next_wanted(k, k->cur.topic, &bits);
@@ -47,18 +72,16 @@ static __always_inline bool copy_topic(struct dmring_member *k, struct dmring_ms
 	const __u8 *from = at < k->topic_tail ? record_at(k, load_relaxed(&e->pos), &rec) : NULL;
 	size_t topic_len;
 
-	if (!from || rec.flags || (__u32)load_relaxed(&e->after) != (__u32)k->cur.log)
+	if (!from || !is_copyable(k, &rec, with_headers) ||
+	    (__u32)load_relaxed(&e->after) != (__u32)k->cur.log)
 		return false;
 
 	topic_len = load_relaxed(from + sizeof(rec));
 	if (!topic_len || DMRING_TOPIC_HEAD(topic_len) > rec.len)
 		return false;
 
-	memset(m, 0, sizeof(*m));
-	m->pos = k->cur.log;
-	m->service = topic_len;
-	m->own = !!(bits & DMRING_WANTED_OWN);
-	if (!copy_payload(m, from, DMRING_TOPIC_HEAD(topic_len), rec.len, buf, size))
+	describe_copy(m, k->cur.log, topic_len, bits & DMRING_WANTED_OWN);
+	if (!copy_payload(m, from, DMRING_TOPIC_HEAD(topic_len), &rec, buf, size))
 		return false;
 	if (check_topic_base(k, k->cur.topic) || !dmring_attached(k) ||
 	    load_relaxed(&k->s.kernel->topic_dropped) != k->topic_dropped)
@@ -71,20 +94,19 @@ static __always_inline bool copy_topic(struct dmring_member *k, struct dmring_ms
 }
 
 static __always_inline bool copy_log(struct dmring_member *k, struct dmring_msg *m, __u8 *buf,
-				     size_t size)
+				     size_t size, bool with_headers)
 {
 	__u64 at = k->cur.log, base;
 	struct dmring_rec rec;
 	const __u8 *from = at < k->tail ? log_record(k, at, &rec) : NULL;
 
-	if (!from || rec.flags || rec.type != DMRING_REC_DATA)
+	if (!from || !is_copyable(k, &rec, with_headers) || rec.type != DMRING_REC_DATA)
 		return false;
 	if (k->r.flags & (DMRING_NO_ECHO | DMRING_OWN) && dmring_stream_at_own(k))
 		return false;
 
-	memset(m, 0, sizeof(*m));
-	m->pos = at;
-	if (!copy_payload(m, from, 0, rec.len, buf, size) || check_base(k, at, &base))
+	describe_copy(m, at, 0, false);
+	if (!copy_payload(m, from, 0, &rec, buf, size) || check_base(k, at, &base))
 		return false;
 
 	k->cur.log = at + 1;
@@ -97,15 +119,17 @@ static __always_inline bool copy_log(struct dmring_member *k, struct dmring_msg 
  * If the next record is a plain message, copy it and its topic to @buf, describe the copy in @m,
  * and release it. @buf has @size bytes, and one more for a NUL. No record may be held. After false,
  * @m and @buf are undefined, and dmring_stream_next() finds out what is next.
+ *
+ * With the constant @with_headers, the message may have headers. They follow the payload unchecked.
  */
 static __always_inline bool dmring_stream_copy(struct dmring_member *k, struct dmring_msg *m,
-					       __u8 *buf, size_t size)
+					       __u8 *buf, size_t size, bool with_headers)
 {
 	if (k->gap || load_relaxed(&k->s.kernel->out_tail) != k->cur.out)
 		return false;
 	if (k->cur.topic < k->topic_tail)
-		return copy_topic(k, m, buf, size);
-	return !skips_index(k) && copy_log(k, m, buf, size);
+		return copy_topic(k, m, buf, size, with_headers);
+	return !skips_index(k) && copy_log(k, m, buf, size, with_headers);
 }
 
 #endif /* DMRING_KERNEL_COPY_H */

@@ -51,14 +51,19 @@ static inline void describe(const __u8 *at, const struct dmring_rec *rec,
 	m->pos = pos;
 }
 
+/* An overwritten record must not lead beyond the mapping. */
+static inline bool has_whole_headers(const struct dmring_member *k, const struct dmring_rec *rec)
+{
+	return record_size(rec) + DMRING_HEADERS_LEN(rec->flags) <= k->s.a.log_size;
+}
+
 /* Add the headers of the message @rec to @m, if the member of a connection has read it. */
 static inline void describe_headers(const struct dmring_member *k, const struct dmring_rec *rec,
 				    struct dmring_msg *m)
 {
 	if (!(rec->flags & DMRING_HEADERS_MASK) || !(k->r.flags & IN_CONNECTION))
 		return;
-	/* An overwritten record must not lead beyond the mapping. */
-	if (record_size(rec) + DMRING_HEADERS_LEN(rec->flags) > k->s.a.log_size)
+	if (!has_whole_headers(k, rec))
 		return;
 
 	m->len += DMRING_HEADERS_LEN(rec->flags);

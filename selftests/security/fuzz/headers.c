@@ -28,6 +28,25 @@ static void add_copy(char *headers, const struct dmring_header *h)
 	free(value);
 }
 
+/* The grammar, one byte at a time */
+static bool is_valid_text(const unsigned char *text)
+{
+	while (*text) {
+		const unsigned char *name = text;
+
+		while (*text > ' ' && *text < 0x7f && *text != ':')
+			text++;
+		if (text == name || *text++ != ':' || *text++ != ' ')
+			return false;
+
+		while ((*text >= ' ' && *text != 0x7f) || *text == '\t')
+			text++;
+		if (*text++ != '\n')
+			return false;
+	}
+	return true;
+}
+
 /* Adding the headers of a valid text, one by one, gives the same text. */
 static void check_round_trip(const char *text)
 {
@@ -42,10 +61,11 @@ static void check_round_trip(const char *text)
 /* A sender accepts exactly the texts that a receiver keeps. */
 static void check_sending(const char *text, bool is_valid)
 {
+	struct dmring_body_space space;
 	struct dmring_body b;
 	size_t padded;
 
-	FUZZ_ASSERT((dmring_body_init(&b, "data", 4, text) == 0) == is_valid);
+	FUZZ_ASSERT((dmring_body_init(&b, &space, "data", 4, text) == 0) == is_valid);
 	padded = HEADERS_LEN(b.flags);
 	FUZZ_ASSERT(b.len == 4 + padded && !(b.flags & ~HEADERS_MASK));
 
@@ -55,6 +75,16 @@ static void check_sending(const char *text, bool is_valid)
 		FUZZ_ASSERT(!strncmp((const char *)b.data + 4, text, padded));
 	}
 	dmring_body_free(&b);
+}
+
+/* Both checks agree, and the faster one stays within its slack. */
+static void check_with_slack(const char *text, const char *received)
+{
+	char *copy = malloc(strlen(text) + HEADERS_SLACK);
+
+	dmring_headers_sanitize_fast(strcpy(copy, text));
+	FUZZ_ASSERT(!strcmp(copy, received));
+	free(copy);
 }
 
 /* No name or value can add a second header, or overflow the buffer. */
@@ -84,10 +114,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	received = strdup(text);
 	dmring_headers_sanitize(received);
 	FUZZ_ASSERT(!*received || !strcmp(received, text));
+	check_with_slack(text, received);
 	check_round_trip(received);
 	check_sending(text, !strcmp(received, text));
 
 	len = strlen(text);
+	if (len <= DMRING_HEADERS_MAX)
+		FUZZ_ASSERT(!strcmp(received, text) == is_valid_text((unsigned char *)text));
 	for (size_t room = size + 1; len < size && room <= size + 4; room++)
 		check_adding(text, text + len + 1, room);
 

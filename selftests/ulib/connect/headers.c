@@ -61,13 +61,24 @@ static void expect_messages(struct dmring *sender, struct dmring *r, struct dmri
 	}
 }
 
-/* Messages with headers interrupt the bursts of the others. */
+static const char *mixed_headers(size_t i)
+{
+	static const char *const texts[] = { TRACE, "a: 1\n", "", TRACE "b: \xc3\xa4\t\n" EMPTY };
+
+	return i % 200 < 80 ? "" : texts[i % 7 % ARRAY_SIZE(texts)];
+}
+
+/* A burst has messages with different headers, and with none. Each round submits one batch. */
 static void expect_mixed_stream(struct dmring *sender, struct dmring *r)
 {
-	for (size_t i = 0; i < 300; i++)
-		post(sender, i / 50 % 2 ? "t" : NULL, i, i % 7 < 2 ? TRACE : NULL);
-	for (size_t i = 0; i < 300; i++)
-		expect_record(r, DMRING_REC_DATA, i, i % 7 < 2 ? TRACE : "");
+	for (size_t round = 0; round < 4; round++) {
+		for (size_t i = 0; i < 300; i++)
+			post(sender, (i / 150 + round) % 2 ? "t" : NULL, i % 100, mixed_headers(i));
+		ASSERT_OK(dmring_submit(sender));
+
+		for (size_t i = 0; i < 300; i++)
+			expect_record(r, DMRING_REC_DATA, i % 100, mixed_headers(i));
+	}
 }
 
 static void start_hosts(struct rig_conf conf)
@@ -98,6 +109,43 @@ TEST(headers_are_added_and_found)
 	EXPECT_EQ(NULL, dmring_header_next(NULL, &h));
 }
 
+static bool is_allowed(unsigned int byte, bool in_name)
+{
+	if (in_name)
+		return byte > ' ' && byte < 0x7f && byte != ':';
+	return (byte >= ' ' && byte != 0x7f) || byte == '\t';
+}
+
+/* The text has a name and a value of 20 bytes each. Byte @at of them becomes @byte. */
+static void expect_checked(struct dmring *r, char *text, size_t at, unsigned int byte)
+{
+	bool is_valid = is_allowed(byte, at < 20);
+	struct dmring_header h;
+	const char *rest;
+
+	sprintf(text, "%020d: %020d\n", 0, 0);
+	text[at < 20 ? at : at + 2] = byte;
+
+	rest = dmring_header_next(text, &h);
+	ASSERT_EQ(is_valid, rest && !*rest);
+	ASSERT_EQ(is_valid ? 0 : -EINVAL, dmring_publish_with(r, "t", 1, "", 0, WAIT_MS, text));
+}
+
+/* The checks take 16 bytes at a time. */
+TEST(each_byte_is_checked_at_each_alignment)
+{
+	struct dmring *r;
+	char buffer[64];
+
+	snprintf(ring, sizeof(ring), "headers");
+	r = connection(.scope = DMRING_PROCESS);
+
+	for (size_t start = 0; start < 16; start++)
+		for (size_t at = 0; at < 40; at++)
+			for (unsigned int byte = 1; byte < 256; byte++)
+				expect_checked(r, buffer + start, at, byte);
+}
+
 TEST(only_connections_get_the_headers_of_messages)
 {
 	fill_buffers();
@@ -110,6 +158,7 @@ TEST(only_connections_get_the_headers_of_messages)
 
 		ASSERT_OK(dmring_attach(&plain, ring, &opts));
 		expect_messages(sender, r, plain);
+		ASSERT_OK(dmring_detach(plain));
 		expect_mixed_stream(sender, r);
 	}
 }
@@ -126,7 +175,9 @@ static void expect_messages_between_hosts(struct rig_conf conf)
 	ASSERT_EQ(0, rig_host_enter(3));
 	r = connection();
 	expect_messages(sender, r, attach(0));
-	expect_mixed_stream(sender, r);
+
+	ASSERT_EQ(0, rig_host_enter(1));
+	expect_mixed_stream(attach(DMRING_SEND_ONLY | DMRING_BATCH), r);
 }
 
 TEST(headers_of_messages_reach_other_hosts)
