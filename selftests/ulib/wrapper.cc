@@ -227,6 +227,33 @@ extern "C" void cxx_owned_messages()
 	CHECK(is_numbered(first, "0") && is_numbered(copied, "1") && is_numbered(moved, "2"));
 }
 
+/* A message that nobody keeps lends its memory to a later one, and nothing else. */
+extern "C" void cxx_reused_messages()
+{
+	static const char *const services[] = {"s", nullptr};
+	dmr::ring ring("reused", opts(0, services)), client("reused", opts(0));
+	dmr::message m;
+
+	ring.subscribe("topic");
+	for (std::size_t i = 0; i < 60; i++) {
+		const std::string text(i % 5 * 200, 'a' + i % 26);
+
+		if (i % 3 == 0)
+			client.publish("topic", text, dmr::for_ever, {{"a", "1"}});
+		else if (i % 3 == 1)
+			client.send(text);
+		else
+			CHECK(client.call_start("s", text, i, 0, dmr::milliseconds(600000)));
+
+		m = ring.next();
+		CHECK(m.text() == text && m.topic() == (i % 3 == 0 ? "topic" : ""));
+		CHECK(m.headers().empty() == (i % 3 != 0));
+		CHECK((m.time_left() == dmr::for_ever) == (i % 3 != 2));
+		if (m.is_request())
+			ring.reply(m, "");
+	}
+}
+
 /* Only a kernel ring can identify senders, so this message is made by hand. */
 extern "C" void cxx_owned_sender()
 {

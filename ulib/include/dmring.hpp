@@ -296,10 +296,17 @@ public:
 		if (ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR && !is_drained_)
 			check(ret);
 
-		last_ = m ? message(m, dmring_headers(get(), m)) : message();
-		if (m && last_.is_event() && last_.event().what == DMRING_EV_NO_QUORUM)
+		if (!m)
+			return {};
+
+		/* A program that assigns each message to one variable still has the previous one. */
+		if (!last_.is_sole_owner())
+			std::swap(last_.copy_, spare_.copy_);
+		last_.assign(*m, dmring_headers(get(), m));
+
+		if (last_.is_event() && last_.event().what == DMRING_EV_NO_QUORUM)
 			log_no_quorum();
-		if (m && last_.is_request()) {
+		if (last_.is_request()) {
 			detail::current_work = {get(), m->ref, last_.deadline()};
 			last_.copy_->reader.store(&detail::current_work, std::memory_order_relaxed);
 		}
@@ -580,6 +587,7 @@ private:
 	std::unique_ptr<dmring, leave> r_;
 	bool is_drained_ = false;
 	message last_;	/* keeps next().text() valid until the next call */
+	message spare_;	/* an earlier one, whose memory next() may reuse */
 };
 
 /* The constructor of ring, under the name that it has in the other languages */

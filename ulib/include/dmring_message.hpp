@@ -5,12 +5,13 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cctype>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <climits>
 #include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -125,6 +126,8 @@ public:
 	const char *c_str() const { return text_.c_str(); }
 
 private:
+	friend class message;
+
 	std::string text_;
 };
 
@@ -233,8 +236,31 @@ public:
 	message() = default;
 
 	/* Copies @m, and the text of dmring_headers(). Without @m, the message is empty */
-	explicit message(const dmring_msg *m, const char *headers = "") :
-		copy_(m ? std::make_shared<const copy>(*m, headers) : nullptr) {}
+	explicit message(const dmring_msg *m, const char *headers = "") : message()
+	{
+		if (m)
+			assign(*m, headers);
+	}
+
+	message(const message &other) noexcept : copy_(other.copy_)
+	{
+		if (copy_)
+			copy_->owners.fetch_add(1, std::memory_order_relaxed);
+	}
+
+	message(message &&other) noexcept : copy_(std::exchange(other.copy_, nullptr)) {}
+
+	message &operator=(message other) noexcept
+	{
+		std::swap(copy_, other.copy_);
+		return *this;
+	}
+
+	~message()
+	{
+		if (copy_ && copy_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1)
+			destroy(copy_);
+	}
 
 	explicit operator bool() const { return copy_ != nullptr; }
 	/* All fields of struct dmring_msg */
@@ -292,56 +318,98 @@ private:
 	friend class ring;
 
 	struct copy {
+		/* Unlike shared_ptr::use_count(), this orders a reuse after the other owners' reads */
+		std::atomic<std::size_t> owners{1};
+
 		dmring_msg m;
 		dmring_ident ident;
-		std::vector<char> bytes;	/* dmring_topic() needs what precedes the data */
+		std::unique_ptr<char[]> bytes;	/* dmring_topic() needs what precedes the data */
+		std::size_t capacity = 0;
 		dmr::headers headers;
-		clock::time_point deadline = clock::time_point::max();
+		clock::time_point deadline;
 		std::string job_topic;
 
 		/* Of a job: the thread that has read it, until the next read; or its capability */
-		mutable std::atomic<const void *> reader{nullptr};
-		mutable std::atomic<std::uint64_t> kept{0};
+		std::atomic<const void *> reader{nullptr};
+		std::atomic<std::uint64_t> kept{0};
 
-		copy(const dmring_msg &from, const char *text) :
-			m(from), ident(from.ident ? *from.ident : dmring_ident{}),
-			headers(dmr::headers::from_text(text))
+		void set_data(const dmring_msg &from)
 		{
-			const char *data = static_cast<const char *>(from.data);
 			std::size_t topic_len;
-			std::size_t head = dmring_topic(&from, &topic_len) ?
-					   DMRING_TOPIC_HEAD(topic_len) : 0;
+			const std::size_t head = dmring_topic(&from, &topic_len) ?
+						 DMRING_TOPIC_HEAD(topic_len) : 0;
+			const std::size_t size = head + from.len;
+			const std::size_t room = std::max<std::size_t>(size, 128);
 
-			bytes.assign(data - head, data + from.len);
-			m.data = bytes.empty() ? "" : bytes.data() + head;
-			m.ident = from.ident ? &ident : nullptr;
+			/* The program may keep this message, so it must not hold much unused memory. */
+			if (room > capacity || 2 * room < capacity) {
+				bytes.reset(new char[room]);
+				capacity = room;
+			}
 
-			if (from.type == DMRING_REC_REQUEST && from.left_ms >= 0)
-				deadline = clock::now() + milliseconds(from.left_ms);
-			if (from.type == DMRING_REC_REQUEST && !from.ref)
-				job_topic = unescape(headers.get("dmring-topic").value_or(""));
+			if (size)
+				std::memcpy(bytes.get(), static_cast<const char *>(from.data) - head, size);
+			m = from;
+			m.data = bytes.get() + head;
+			if (from.ident)
+				m.ident = &(ident = *from.ident);
+		}
+
+		void set_request()
+		{
+			std::size_t len = 0;
+			const char *name = m.ref ? nullptr :
+					   dmring_header_get(headers.c_str(), DMRING_TOPIC_HEADER, &len);
+
+			unescape({name, len}, job_topic);
+			kept.store(0, std::memory_order_relaxed);
+			if (m.left_ms >= 0)
+				deadline = clock::now() + milliseconds(m.left_ms);
 		}
 	};
 
-	static std::string unescape(const std::string &text)
-	{
-		const auto is_hex = [&](std::size_t at) {
-			return std::isxdigit(static_cast<unsigned char>(text[at]));
-		};
-		std::string bytes;
+	/* Not inlined, because GCC would then warn of a use after free in the other owners */
+	[[gnu::noinline]] static void destroy(copy *unused) { delete unused; }
 
-		for (std::size_t i = 0; i < text.size(); i++) {
-			if (text[i] == '%' && is_hex(i + 1) && is_hex(i + 2)) {
-				bytes += static_cast<char>(std::stoi(text.substr(i + 1, 2), nullptr, 16));
-				i += 2;
-			} else {
-				bytes += text[i];
-			}
-		}
-		return bytes;
+	bool is_sole_owner() const
+	{
+		return copy_ && copy_->owners.load(std::memory_order_acquire) == 1;
 	}
 
-	std::shared_ptr<const copy> copy_;
+	/* Becomes a copy of @from. It reuses its memory if no other message shares that */
+	void assign(const dmring_msg &from, const char *text)
+	{
+		if (!is_sole_owner()) {
+			*this = message();
+			copy_ = new copy;
+		}
+
+		copy_->set_data(from);
+		if (*text)
+			copy_->headers.text_ = text;
+		else
+			copy_->headers.text_.clear();
+
+		copy_->deadline = clock::time_point::max();
+		if (from.type == DMRING_REC_REQUEST)
+			copy_->set_request();
+	}
+
+	static void unescape(std::string_view text, std::string &bytes)
+	{
+		bytes.clear();
+		while (!text.empty()) {
+			const char *digits = text.data() + 1;
+			unsigned char byte = 0;
+			const bool is_escape = text.size() >= 3 && text[0] == '%' &&
+					       std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+
+			bytes += is_escape ? static_cast<char>(byte) : text[0];
+			text.remove_prefix(is_escape ? 3 : 1);
+		}
+	}
+
+	copy *copy_ = nullptr;
 };
 
 } // namespace dmr
