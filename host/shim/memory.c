@@ -4,6 +4,7 @@
 #include "text.h"
 
 #define CACHE_LINE	64
+#define ALIGNED_FROM	4096	/* bytes */
 
 /* It stands directly before the memory. */
 struct allocation {
@@ -11,10 +12,13 @@ struct allocation {
 	size_t bytes;
 } __aligned(16);
 
-/* The alignment, which is also the space for the header. Only large objects need cache lines. */
+/*
+ * The alignment, which is also the space for the header. Only a ring needs cache lines. Aligning
+ * small objects, such as a stored request, would bypass the fast path of malloc().
+ */
 static size_t alignment_for(size_t bytes)
 {
-	return bytes >= CACHE_LINE ? CACHE_LINE : sizeof(struct allocation);
+	return bytes >= ALIGNED_FROM ? CACHE_LINE : sizeof(struct allocation);
 }
 
 struct mem_cgroup *set_active_memcg(struct mem_cgroup *account)
