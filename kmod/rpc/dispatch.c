@@ -27,7 +27,7 @@ static void deliver(struct dmring_ring *ring, struct dmring_stored *s, struct dm
 		    const struct dmring_delivery *d)
 {
 	if (s->lane->key.stays)
-		s->lane->served_at = ktime_get_ns();
+		s->lane->served_at = dmring_rpc_batch_time(ring);
 	dmring_queue_remove(ring, s);
 
 	if (dmring_delivery_has_fragments(offer, d)) {
@@ -73,12 +73,12 @@ static void next_unicast(struct dmring_ring *ring, struct dmring_stored *s, u32 
 }
 
 static void begin_transfer(struct dmring_ring *ring, struct dmring_stored *s,
-			   struct dmring_outgoing *o)
+			   struct dmring_outgoing *o, u64 now)
 {
 	dmring_queue_remove(ring, s);
 	s->call->is_copied = !s->is_copy;
 	dmring_call_describe(s->call, s->end, s->flags & DMRING_REQUEST_QUEUE);
-	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, ktime_get_ns());
+	dmring_exchange_send(&ring->rpc->exchange, s->call, &o->p, now);
 
 	s->no = s->call->no;
 	s->is_transfer = true;
@@ -95,6 +95,7 @@ static void drop_transfer(struct dmring_ring *ring, struct dmring_stored *s)
 void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
 	struct dmring_stored *s = o->stored;
+	u64 now = ktime_get_ns();
 
 	lockdep_assert_held(&ring->lock);
 	if (!s->call) {
@@ -103,7 +104,7 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 	}
 
 	if (s->lane)
-		begin_transfer(ring, s, o);
+		begin_transfer(ring, s, o, now);
 	s->done += o->len;
 
 	if (s->done < s->end) {
@@ -114,7 +115,7 @@ void dmring_dispatch_sending(struct dmring_ring *ring, struct dmring_outgoing *o
 		return;
 	}
 
-	dmring_call_stamp(s->call, &o->p, ktime_get_ns());
+	dmring_call_stamp(s->call, &o->p, now);
 	dmring_queue_remove(ring, s);
 	if (s->is_ordered)
 		dmring_sent_save_ordered(s->owner);
@@ -226,11 +227,11 @@ static bool route(struct dmring_ring *ring, struct dmring_stored *s, struct dmri
 /* The job of a queue group must not overtake its message, nor its publisher's earlier ones. */
 static bool precedes_message(struct dmring_ring *ring, struct dmring_stored *s)
 {
-	if (s->follows && dmring_core_delivered(&ring->core, s->follows - 1))
-		s->follows = 0;
+	if (!s->follows || dmring_core_delivered(&ring->core, s->follows - 1))
+		return false;
 
-	ring->rpc->queue.awaits_message |= !!s->follows;
-	return s->follows;
+	ring->rpc->queue.awaits_message = true;
+	return true;
 }
 
 /* A host of release 1.4 drops a job that has been returned too often. */

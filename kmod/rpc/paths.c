@@ -31,21 +31,38 @@ static bool leaves_room(const struct dmring_mesh_peer *peer, u32 len)
 	       dmring_channel_has_space(&peer->ch, len + DMRING_CHANNEL_FRAME_MAX);
 }
 
+/* If @m is NULL, the sender is the kernel. The jobs of all queue groups count as one sender's. */
+static struct dmring_sender *order_of(struct dmring_ring *ring, struct dmring_member *m,
+				      const struct dmring_outgoing *o)
+{
+	if (m)
+		return &m->rpc.order;
+	return o->stored && o->stored->follows ? &ring->rpc->queue.groups_order : &ring->mesh->own;
+}
+
+/*
+ * Must @s, which has no sender, take the ring? The job of a queue group must follow its message. A
+ * sender that has left has moved its earlier records to the ring.
+ */
+static bool needs_ring(const struct dmring_ring *ring, const struct dmring_stored *s)
+{
+	return !s->follows || !dmring_mesh_is_settled(ring->mesh, s->follows);
+}
+
 enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_member *m,
-				    const struct dmring_outgoing *o,
-				    struct dmring_mesh_peer **peer)
+				    struct dmring_outgoing *o, struct dmring_mesh_peer **peer)
 {
 	enum dmring_path path;
 
 	lockdep_assert_held(&ring->lock);
-	/* The sender has left. Its departure has moved its earlier records to the ring. */
-	if (!m && o->stored)
+	o->order = order_of(ring, m, o);
+	if (!m && o->stored && needs_ring(ring, o->stored))
 		return DMRING_PATH_RING;
 	if (m && !follow_offer(ring, m))
 		return DMRING_PATH_RING;
 	if (m)
 		m->rpc.order.message = max(m->rpc.order.message, m->send.last_no);
-	path = dmring_mesh_route(ring->mesh, dmring_path_sender(ring, m), &o->p, o->len, peer);
+	path = dmring_mesh_route(ring->mesh, o->order, &o->p, o->len, peer);
 	if (path == DMRING_PATH_DIRECT && o->stored && !leaves_room(*peer, o->len))
 		return DMRING_PATH_WAIT;
 	if (path != DMRING_PATH_WAIT || o->stored)
@@ -65,8 +82,8 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 	return path;
 }
 
-void dmring_path_direct(struct dmring_ring *ring, struct dmring_member *m,
-			const struct dmring_outgoing *o, const struct dmring_ident *ident)
+void dmring_path_direct(struct dmring_ring *ring, const struct dmring_outgoing *o,
+			const struct dmring_ident *ident)
 {
 	struct dmring_mesh_peer *peer = o->peer;
 	u64 at, end = peer->ch.tail.at + DMRING_CHANNEL_HEAD_MAX + o->len;
@@ -75,7 +92,7 @@ void dmring_path_direct(struct dmring_ring *ring, struct dmring_member *m,
 	if (unlikely(end - peer->needed_from > peer->ch.size))
 		dmring_sent_save_before(ring, peer, end - peer->ch.size);
 
-	at = dmring_mesh_append(ring->mesh, dmring_path_sender(ring, m), peer, &o->p,
-				dmring_ring_ident(ring, ident), o->len);
+	at = dmring_mesh_append(ring->mesh, o->order, peer, &o->p, dmring_ring_ident(ring, ident),
+				o->len);
 	dmring_space_copy(peer->ch.queue, peer->ch.size, at, &o->body, 0, o->len);
 }

@@ -138,7 +138,7 @@ bool dmring_queue_add(struct dmring_ring *ring, struct dmring_stored *s)
 	s->lane->is_unserved &= !s->is_ordered;
 	s->lane->count++;
 	s->lane->bytes += dmring_stored_cost(s->len);
-	s->since = ktime_get_ns();
+	s->since = dmring_rpc_batch_time(ring);
 	s->done = 0;
 	dmring_exchange_set_waiting(&ring->rpc->exchange, s->call, true);
 	if (key.one_way && !(s->flags & DMRING_REQUEST_OPTIONAL))

@@ -64,7 +64,7 @@ struct dmring_stored {
 	struct dmring_big *big;		/* the buffer of the payload, if that is not in @data */
 	u64 serial;			/* its place in the queue */
 	u64 deadline;			/* ns, by the host's clock; 0 for none */
-	u64 follows;			/* the number of a record that precedes it, plus 1; or 0 */
+	u64 follows;			/* a group's job: its message's number, plus 1; else 0 */
 	union {
 		u64 since;		/* with @lane: when it entered that (ns) */
 		u64 no;			/* with @server or @is_transfer: the call's number */

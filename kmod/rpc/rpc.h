@@ -86,6 +86,7 @@ struct dmring_outgoing {
 	u32 mode;			/* of a request: DMRING_REQUEST_RETURN and _QUEUE */
 	struct dmring_big *big;		/* of a request: the buffer of @body, or NULL */
 	struct dmring_mesh_peer *peer;	/* whose direct link it takes, or NULL for the ring */
+	struct dmring_sender *order;	/* what it must not overtake */
 	struct dmring_stored *stored;	/* the request, if this comes from the queue; else NULL */
 	struct dmring_in_request req;	/* of a request */
 	struct dmring_call *call;	/* of a reply */
@@ -104,6 +105,7 @@ struct dmring_call_queue {
 	u64 job_bytes;			/* that of the jobs without an owner */
 	u64 orphan_bytes;		/* that of the other requests whose owner has left */
 	u64 groups_slow_until;		/* ns: see dmring_groups_are_slow(); or 0 */
+	struct dmring_sender groups_order;	/* what the next job of a group must not overtake */
 	u64 serial;			/* of the newest stored request */
 	u64 pass;			/* number of the last pass that has begun */
 	u64 done;			/* number of the last pass that has ended */
