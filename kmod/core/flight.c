@@ -4,17 +4,12 @@
 
 #define LIMIT_MIN	(128U << 10)
 #define DRAINED_MIN	(32U << 10)
-#define GROWTH_MAX	4U		/* factor for one probe */
 #define POSITIONS_PER_LOAD	(DMRING_FLIGHT_POSITIONS / 2)
 
 /* A fast stream is limited by CPUs, which work in batches. So it may queue for longer. */
 #define SLACK_MIN_MS	5U
 #define SLACK_MAX_MS	20U
 #define SLACK_STEP	(48U << 10)	/* of the limit, for each ms */
-
-/* Busy hosts delay single probes too, so only a lasting excess lowers the limit. */
-#define EXCESS_PROBES	3U
-#define EXCESS_TIME	(200 * DMRING_NS_PER_MS)
 
 #define PERIOD_LAPS	16U		/* about 3 s */
 #define PERIOD_PROBES	16U		/* the minimum, because each drain idles the links */
@@ -31,7 +26,7 @@ void dmring_flight_init(struct dmring_flight *f, const struct dmring_retain *r)
 
 	memset(f, 0, sizeof(*f));
 	f->outage_limit = outage_limit;
-	f->limit = LIMIT_MIN;
+	dmring_limit_init(&f->limit, LIMIT_MIN, DMRING_LOG_MAX);
 	f->stable_cost = r->origin[r->self].have_cost;
 	f->free_until = r->order.alone ? ~0ULL : 0;
 }
@@ -92,7 +87,9 @@ static bool is_draining(const struct dmring_flight *f)
 /* A host forwards only whole messages, so each link needs one of its own. */
 static u32 limit_for(const struct dmring_flight *f, u32 cost, u16 hosts)
 {
-	return is_draining(f) ? max(f->limit / 8, DRAINED_MIN) : max(f->limit, hosts * cost);
+	u32 limit = f->limit.bytes;
+
+	return is_draining(f) ? max(limit / 8, DRAINED_MIN) : max(limit, hosts * cost);
 }
 
 enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f,
@@ -100,7 +97,7 @@ enum dmring_flight_verdict dmring_flight_admit_in_outage(struct dmring_flight *f
 {
 	const struct dmring_origin *own = &r->origin[r->self];
 
-	f->probe.seq = 0;
+	f->limit.probe.end = 0;
 	if (measure_load(f, own) >= f->outage_limit)
 		return DMRING_FLIGHT_WAIT;
 
@@ -113,7 +110,7 @@ static enum dmring_flight_verdict hold_back(struct dmring_flight *f, const struc
 					    u32 cost, u64 now)
 {
 	f->waits_since = f->waits_since ?: now;
-	f->probe.was_limited = true;
+	f->limit.probe.was_limited = true;
 	if (now < f->waits_since + OUTAGE)
 		return DMRING_FLIGHT_WAIT;
 
@@ -132,8 +129,8 @@ enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
 	if (load >= limit)
 		return hold_back(f, r, cost, now);
 
-	if (!f->probe.seq && load + cost >= full)
-		f->probe = (struct dmring_flight_probe){ own->have_seq + 1, now, load + cost };
+	if (!f->limit.probe.end && load + cost >= full)
+		f->limit.probe = (struct dmring_probe){ own->have_seq + 1, now, load + cost };
 
 	add_pos(f, own->have_seq + 1, own->have_cost + cost);
 	f->free_until = min(own->have_cost + cost + full / 8, f->stable_cost + limit - 1);
@@ -144,55 +141,23 @@ enum dmring_flight_verdict dmring_flight_admit(struct dmring_flight *f,
  * Adjusting the limit
  */
 
-/* The amount that would take the time @target, if @amount takes the time @took */
-static u32 scale(u32 amount, u64 target, u64 took)
-{
-	u64 scaled = div_u64(amount * (min(target, GROWTH_MAX * took) >> 10), (took >> 10) + 1);
-
-	return min_t(u64, max_t(u64, scaled, LIMIT_MIN), DMRING_LOG_MAX);
-}
-
-static void note_excess(struct dmring_flight *f, u32 suggested, u64 now)
-{
-	struct dmring_flight_excess *e = &f->excess;
-
-	if (!e->count)
-		*e = (struct dmring_flight_excess){ .since = now };
-	e->count++;
-	e->best = max(e->best, suggested);
-	if (e->count < EXCESS_PROBES || now < e->since + EXCESS_TIME)
-		return;
-
-	f->limit = min(f->limit, e->best);
-	e->count = 0;
-}
-
 /* The limit takes about the time @target, which gives the rate of the links. */
 static void set_outage_limit(struct dmring_flight *f, u64 target)
 {
-	u64 amount = div_u64((u64)f->limit * (RECOVERY >> 10), target >> 10);
+	u64 amount = div_u64((u64)f->limit.bytes * (RECOVERY >> 10), target >> 10);
 
-	f->outage_limit = min_t(u64, max_t(u64, amount, f->limit), DMRING_LOG_MAX);
+	f->outage_limit = min_t(u64, max_t(u64, amount, f->limit.bytes), DMRING_LOG_MAX);
 }
 
 static void steer(struct dmring_flight *f, u64 took, u64 now)
 {
-	u32 slack_ms = min(max(f->limit / SLACK_STEP, SLACK_MIN_MS), SLACK_MAX_MS);
+	u32 slack_ms = min(max(f->limit.bytes / SLACK_STEP, SLACK_MIN_MS), SLACK_MAX_MS);
 	u64 target = min(f->base[0], f->base[1] ?: ~0ULL) * 3 / 2 + slack_ms * DMRING_NS_PER_MS;
 
-	if (f->probe.was_limited)
+	if (f->limit.probe.was_limited)
 		set_outage_limit(f, target);
-	if (is_draining(f))
-		return;
-
-	if (took > target) {
-		note_excess(f, scale(f->probe.load, target, took), now);
-		return;
-	}
-
-	f->excess.count = 0;
-	if (f->probe.was_limited)
-		f->limit = scale(max(f->limit, f->probe.load), target, took);
+	if (!is_draining(f))
+		dmring_limit_steer(&f->limit, target, took, now);
 }
 
 static void begin_period(struct dmring_flight *f, u32 period)
@@ -205,12 +170,12 @@ static void begin_period(struct dmring_flight *f, u32 period)
 
 void dmring_flight_adjust(struct dmring_flight *f, u16 lap, u16 speedup, u64 now)
 {
-	u64 took = min_t(u64, now - min(now, f->probe.sent_at), 60 * OUTAGE) + 1;
+	u64 took = dmring_limit_elapsed(&f->limit, now);
 
 	f->base[0] = min(took * speedup, f->base[0] ?: ~0ULL);
 	steer(f, took, now);
 
-	f->probe.seq = 0;
+	f->limit.probe.end = 0;
 	f->probes++;
 	if (f->probes >= PERIOD_PROBES && lap / PERIOD_LAPS != f->period)
 		begin_period(f, lap / PERIOD_LAPS);

@@ -4,7 +4,7 @@
  *
  * A window holds megabytes. A stream that filled it would queue on the slowest link, in front of
  * the messages of all hosts. So a host sends only as much as keeps the links full. It times one
- * message in each round trip, the probe, and steers that time towards a target:
+ * message in each round trip, the probe, and steers that time towards a target (limit.h):
  *
  *	target = 1.5 * base + slack of 5 to 20 ms
  *
@@ -16,6 +16,7 @@
 #ifndef _DMRING_CORE_FLIGHT_H
 #define _DMRING_CORE_FLIGHT_H
 
+#include "limit.h"
 #include "retain.h"
 
 #define DMRING_FLIGHT_POSITIONS	32U
@@ -27,35 +28,9 @@ struct dmring_flight_pos {
 };
 
 /**
- * struct dmring_flight_probe - the message that is being timed
- * @seq: its sequence number, or 0 if there is no probe
- * @sent_at: when it entered the log
- * @load: what was in flight with it
- * @was_limited: the limit has held a message back since
- */
-struct dmring_flight_probe {
-	u64 seq;
-	u64 sent_at;
-	u32 load;
-	bool was_limited;
-};
-
-/**
- * struct dmring_flight_excess - consecutive probes that have missed the target
- * @count: their number
- * @since: when the first one returned
- * @best: the highest limit that any of them has suggested
- */
-struct dmring_flight_excess {
-	u32 count;
-	u64 since;
-	u32 best;
-};
-
-/**
  * struct dmring_flight - the limit of one host in one view
  * @free_until: up to this total cost, messages need no call of dmring_flight_admit()
- * @limit: a message waits while so much is in flight
+ * @limit: a message waits while so much is in flight. Its probe ends at a sequence number
  * @outage_limit: replaces @limit while a link is down. It outlasts the view
  * @stable_cost: total cost of the stable messages, as far as @pos shows
  * @pos: a queue of positions that are not stable yet, from @pos_head to @pos_tail
@@ -66,15 +41,13 @@ struct dmring_flight_excess {
  */
 struct dmring_flight {
 	u64 free_until;
-	u32 limit;
+	struct dmring_limit limit;
 	u32 outage_limit;
 	u64 stable_cost;
 	struct dmring_flight_pos pos[DMRING_FLIGHT_POSITIONS];
 	u32 pos_head;
 	u32 pos_tail;
 
-	struct dmring_flight_probe probe;
-	struct dmring_flight_excess excess;
 	u64 base[2];
 	u32 period;
 	u32 probes;

@@ -13,6 +13,7 @@
  *   core/core.h: dmring_core_has_watermarks(), because they reject DMRING_REC_WATERMARK
  *   core/core.h: dmring_core_reports_failed_jobs(), because they count such a job as dropped
  *   core/core-internal.h: dmring_core_packs_headers(), because they reject headers in a burst
+ *   core/core.h: dmring_core_replies_may_borrow(), because they buffer less for a slow client
  *   DMRING_WIRE_HELLO_VERSION, below, and core/wire.c: NEWEST_SHIFT, the place of the real version
  *   core/core-lease.c: dmring_core_lap_heard() rejects read leases as they do, in the simulator
  *   core/core-receive.c: version_ok() accepts a BEAT without a version during a fill

@@ -8,12 +8,15 @@
  */
 #include <linux/ktime.h>
 #include <linux/slab.h>
+#include <net/tcp.h>
 
 #include "core/text.h"
 #include "neighbours.h"
 #include "ring/direct.h"
 #include "rpc/queue.h"
 #include "rpc/requests.h"
+
+#define MEASURE_INTERVAL_NS	(250 * NSEC_PER_MSEC)
 
 /*
  * Is @link still wanted? It is if the core uses it for its peer, or if it was accepted and its peer
@@ -81,11 +84,26 @@ static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *li
 	dmring_direct_close(nb, link, err);
 }
 
+/* TCP sees the round trip without the time that a record waits in the socket. */
+static void measure(struct dmring_direct_link *link, u64 now)
+{
+	struct tcp_info info;
+
+	if (now < link->measure_at)
+		return;
+	link->measure_at = now + MEASURE_INTERVAL_NS;
+
+	tcp_get_info(link->conn->sock->sk, &info);
+	dmring_ring_lock(link->ring);
+	dmring_mesh_set_round_trip(link->hs.peer, (u64)info.tcpi_min_rtt * NSEC_PER_USEC);
+	dmring_ring_unlock(link->ring);
+}
+
 /*
  * Receive and send on a link that the thread has marked busy. Returns 0 and clears that flag, or
  * returns an error and leaves the link busy, for the caller to close.
  */
-static int transfer(struct dmring_direct_link *link)
+static int transfer(struct dmring_direct_link *link, u64 now)
 {
 	int err = 0;
 
@@ -94,6 +112,7 @@ static int transfer(struct dmring_direct_link *link)
 	if (err)
 		return err;
 
+	measure(link, now);
 	dmring_direct_receive(link);
 	dmring_ring_lock(link->ring);
 	if (!link->err)
@@ -118,7 +137,7 @@ static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *
 	else if (!link->up)
 		err = dmring_direct_greet(nb, link);
 	if (!err && link->up)
-		err = transfer(link);
+		err = transfer(link, nb->now);
 	if (err)
 		end_link(nb, link, err);
 }
@@ -129,7 +148,7 @@ static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *
 
 static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 {
-	u8 *queue = dmring_direct_alloc(ring, ring->mesh->queue_size);
+	u8 *queue = dmring_direct_alloc_queue(ring, ring->mesh->queue_size);
 
 	if (!queue)
 		return -ENOMEM;
@@ -139,10 +158,39 @@ static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 	return 0;
 }
 
+/* Returns the queue that is now unused: the old one, or @queue if it is no longer suitable. */
+static u8 *move_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer, u8 *queue, u32 size)
+{
+	const struct dmring_channel *ch = &peer->ch;
+
+	lockdep_assert_held(&ring->lock);
+	if (size != peer->window.queue_size || !dmring_channel_may_move(ch, size))
+		return queue;
+
+	dmring_sent_save_before(ring, peer, ch->tail.at - min_t(u64, ch->tail.at, size));
+	return dmring_mesh_move_queue(ring->mesh, peer, queue);
+}
+
+/* Only the thread changes the size of a queue, so it reads that without the lock. */
+static void resize_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer, u32 size)
+{
+	u32 old_size = peer->ch.size;
+	u8 *unused, *queue = dmring_direct_alloc_queue(ring, size);
+
+	dmring_ring_lock(ring);
+	unused = queue ? move_queue(ring, peer, queue, size) : NULL;
+	if (!queue)
+		dmring_mesh_keep_queue(ring->mesh, peer);
+	dmring_ring_unlock(ring);
+
+	dmring_direct_free_queue(ring, unused, unused == queue ? size : old_size);
+}
+
 /* Perform the next action for @peer. Returns false if there is none. */
 static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 {
 	struct dmring_ring *ring = nb->ring;
+	u32 size = peer->ch.size, wanted_size;
 	enum dmring_mesh_act act;
 	u8 *unused = NULL;
 	bool had_failed;
@@ -151,16 +199,19 @@ static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 	dmring_ring_lock(ring);
 	had_failed = peer->failed;
 	act = dmring_mesh_tick(ring->mesh, peer, nb->now, nb->act.why);
+	wanted_size = peer->window.queue_size;
 	if (act == DMRING_MESH_FREE) {
 		dmring_sent_save_before(ring, peer, U64_MAX);
 		unused = dmring_mesh_set_queue(ring->mesh, peer, NULL);
 	}
 	dmring_ring_unlock(ring);
-	dmring_direct_free(ring, unused, ring->mesh->queue_size);
+	dmring_direct_free_queue(ring, unused, size);
 	if (act == DMRING_MESH_TIMED_OUT)
 		report(nb, peer, had_failed, -ETIMEDOUT, nb->act.why);
 	else if (act == DMRING_MESH_ALLOC)
 		err = alloc_queue(ring, peer);
+	else if (act == DMRING_MESH_RESIZE)
+		resize_queue(ring, peer, wanted_size);
 	else if (act == DMRING_MESH_CONNECT)
 		err = dmring_direct_connect(nb, peer);
 	if (err)

@@ -20,5 +20,8 @@ void dmring_direct_free_mesh(struct dmring_ring *ring, struct dmring_mesh *mesh)
  */
 void *dmring_direct_alloc(struct dmring_ring *ring, size_t bytes);
 void dmring_direct_free(struct dmring_ring *ring, void *buffer, size_t bytes);
+/* The same for the queue of a channel */
+u8 *dmring_direct_alloc_queue(struct dmring_ring *ring, u32 size);
+void dmring_direct_free_queue(struct dmring_ring *ring, u8 *queue, u32 size);
 
 #endif /* _DMRING_RING_DIRECT_H */

@@ -5,6 +5,8 @@
  *
  * Locking: ring->lock.
  */
+#include <linux/ktime.h>
+
 #include "direct_link.h"
 #include "queue.h"
 
@@ -64,7 +66,9 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 		m->rpc.order.message = max(m->rpc.order.message, m->send.last_no);
 	path = dmring_mesh_route(ring->mesh, o->order, &o->p, o->len, peer);
 	if (path == DMRING_PATH_DIRECT && o->stored && !leaves_room(*peer, o->len))
-		return DMRING_PATH_WAIT;
+		path = DMRING_PATH_WAIT;
+	if (path == DMRING_PATH_WAIT)
+		dmring_mesh_held_back(*peer, ktime_get_ns());
 	if (path != DMRING_PATH_WAIT || o->stored)
 		return path;
 	/*

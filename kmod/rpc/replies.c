@@ -364,11 +364,19 @@ static bool waits_for_client(struct dmring_ring *ring, struct dmring_member *ser
 static bool waits_for_credit(struct dmring_ring *ring, struct dmring_member *server,
 			     const struct dmring_call *c, u32 len, u64 *until)
 {
+	struct dmring_mesh_peer *peer = NULL;
 	u64 now;
 
-	if (dmring_exchange_may_part(c, len))
+	if (dmring_core_replies_may_borrow(&ring->core))
+		peer = dmring_mesh_peer(ring->mesh, c->node);
+	if (dmring_exchange_may_part(&ring->rpc->exchange, c, len,
+				     peer ? dmring_mesh_growth(ring->mesh, peer) : 0))
 		return false;
+
 	now = ktime_get_ns();
+	if (peer)
+		dmring_mesh_held_back(peer, now);
+
 	server->rpc.reply_since = server->rpc.reply_since ?: now;
 	*until = server->rpc.reply_since + dmring_slow_ns(ring);
 	return now < *until && server->attached;

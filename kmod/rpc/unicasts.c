@@ -29,7 +29,7 @@ static void reply_sending(struct dmring_ring *ring, const struct dmring_outgoing
 	}
 
 	if (o->p.flags & DMRING_REPLY_MORE && !dmring_call_is_ours(o->call))
-		dmring_exchange_part_sent(o->call, o->len);
+		dmring_exchange_part_sent(&ring->rpc->exchange, o->call, o->len);
 	dmring_exchange_sent(&ring->rpc->exchange, o->call, o->p.flags);
 }
 

@@ -203,9 +203,9 @@ s64 dmring_account_limit(void)
 	return mib ? mib << 20 : (s64)(totalram_pages() / MEMORY_DIVISOR) << PAGE_SHIFT;
 }
 
-int dmring_charge(struct dmring_account *account, size_t bytes)
+static int charge_below(struct dmring_account *account, size_t bytes, s64 user_limit)
 {
-	s64 limit = account->is_exempt ? S64_MAX : dmring_account_limit();
+	s64 limit = account->is_exempt ? S64_MAX : user_limit;
 	s64 held = atomic64_read(&account->bytes);
 
 	do {
@@ -213,6 +213,16 @@ int dmring_charge(struct dmring_account *account, size_t bytes)
 			return -ENOBUFS;
 	} while (!atomic64_try_cmpxchg(&account->bytes, &held, held + bytes));
 	return 0;
+}
+
+int dmring_charge(struct dmring_account *account, size_t bytes)
+{
+	return charge_below(account, bytes, dmring_account_limit());
+}
+
+int dmring_charge_spare(struct dmring_account *account, size_t bytes)
+{
+	return charge_below(account, bytes, dmring_account_limit() / 2);
 }
 
 void dmring_uncharge(struct dmring_account *account, size_t bytes)

@@ -29,6 +29,8 @@ s64 dmring_account_limit(void);
 
 /* Returns 0, or -ENOBUFS if @bytes would exceed the limit. */
 int dmring_charge(struct dmring_account *account, size_t bytes);
+/* The same for memory that only adds speed. It must leave half of the limit free. */
+int dmring_charge_spare(struct dmring_account *account, size_t bytes);
 void dmring_uncharge(struct dmring_account *account, size_t bytes);
 
 /*

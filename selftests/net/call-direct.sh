@@ -57,6 +57,37 @@ t_resets() {
 	nothing_open v '1 3'
 }
 
+# The server's host uses $small bytes with the smallest queue, which has 256 KiB.
+uses_less_than() { (($(of_ring 3 v mem_ring) < small + ($1 << 10))); }	# KIB beyond that
+long_replies() { part 1 long long -k 140 -c "$1" v long; }	# COUNT of 8 MiB
+grows() { long_replies 1 && ended long && ! uses_less_than 768; }
+shrinks_in_use() { calls_work 1 && uses_less_than 256; }
+
+about[grows]='the window follows a long link, outlasts resets and slow clients, and returns its memory'
+t_grows() {
+	local small sent link_delay=25
+	direct_start dead 10000 slow evict 60000
+	hosts_known=1 server 3 parts serve v long -k 140
+	calls_work 1
+	small=$(of_ring 3 v mem_ring)
+	until_true 60 grows || bad 'the window does not grow'
+
+	# The client's host must buffer all that the grown window has sent.
+	calls_succeed 1 v long 1 -U 30000 -O 0 -k 140
+
+	sent=$(of_ring 3 v direct_sent)
+	long_replies 3
+	expect_at_least 3 v direct_sent $((sent + 50))
+	reset_link 1 3
+	ended long
+
+	until_true 60 grows || bad 'the window does not grow again'
+	until_true 60 shrinks_in_use || bad 'small calls keep the large queue'
+	until_true 60 grows || bad 'the window does not grow after it has shrunk'
+	until_true 60 uses_less_than 0 || bad 'the idle link keeps a queue'
+	nothing_open v '1 3'
+}
+
 names_fallback() {
 	calls_work 1
 	[[ $(on 1 ringctl health v) = *'notice: v: requests to some hosts go round the ring'* ]]

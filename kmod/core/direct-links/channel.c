@@ -31,6 +31,14 @@ static void queue_read(const struct dmring_channel *ch, u64 pos, u8 *to, u32 len
 		memcpy(to + n, ch->queue, len - n);
 }
 
+void dmring_channel_copy(const struct dmring_channel *ch, u64 from, u8 *queue, u32 size)
+{
+	u32 at = from & (size - 1), len = ch->tail.at - from, n = min(len, size - at);
+
+	queue_read(ch, from, queue + at, n);
+	queue_read(ch, from + n, queue, len - n);
+}
+
 static u32 queued_len(const struct dmring_channel *ch, u64 pos)
 {
 	u8 len[4];
@@ -185,6 +193,7 @@ void dmring_channel_gather(struct dmring_channel *ch, u64 ordered,
 	ch->sending = true;
 	ch->pinned = ch->gathered;
 	ch->gathered = ch->tail.at;
+	ch->peak = max(ch->peak, dmring_channel_load(ch));
 }
 
 /*
@@ -200,12 +209,9 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 		return 0;
 	if (ahead > 1)
 		return dmring_eproto(why, "record %u follows record %u", f->seq, ch->have);
-	/*
-	 * Acknowledge at once after a quarter of the queue size. The peer blocks only when more
-	 * than half of its queue is in use, so this comes early enough.
-	 */
+	/* The peer blocks only when more than half of its window is in use, so this is in time. */
 	ch->owed += f->len;
-	ch->ack_due |= ch->owed >= ch->size / 4;
+	ch->ack_due |= ch->owed >= ch->ack_after;
 	ch->have += ahead == 1;
 	return ahead == 1;
 }

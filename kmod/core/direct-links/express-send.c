@@ -384,7 +384,7 @@ void dmring_express_poll(struct dmring_mesh *m, u64 now)
 	await_if_isolated(m, now);
 	charge(e, r, now);
 	/* A stream is timing the ring. Its copies would only compete for this host's link. */
-	if (m->core->flight.probe.seq)
+	if (m->core->flight.limit.probe.end)
 		e->has_budget = false;
 	if (e->has_budget && fans_out(r))
 		check_congestion(m, now);

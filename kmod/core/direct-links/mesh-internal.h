@@ -44,6 +44,17 @@ static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 }
 
 /*
+ * mesh-window.c
+ */
+
+/* Forget what is known of the link's bandwidth. */
+void dmring_mesh_reset_window(const struct dmring_mesh *m, struct dmring_mesh_peer *peer);
+/* Set the channel's window from the limit and the size of its queue. */
+void dmring_mesh_apply_window(const struct dmring_mesh *m, struct dmring_mesh_peer *peer);
+/* Run the timers of a channel that has a queue. Returns true if that should be replaced. */
+bool dmring_mesh_tick_window(const struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now);
+
+/*
  * Express copies
  */
 

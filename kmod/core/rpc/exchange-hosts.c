@@ -75,15 +75,29 @@ static u32 cost_of(u32 len)
 	return DMRING_EXCHANGE_PART + len;
 }
 
-bool dmring_exchange_may_part(const struct dmring_call *c, u32 len)
+/*
+ * A reply leaves half of what the others have borrowed. So the sum stays below twice the @growth,
+ * and a client that does not read never takes all of it.
+ */
+bool dmring_exchange_may_part(struct dmring_exchange *x, const struct dmring_call *c, u32 len,
+			      u32 growth)
 {
-	return c->unpaced || !c->ahead || c->ahead + cost_of(len) <= DMRING_EXCHANGE_AHEAD;
+	u32 wanted = dmring_exchange_borrowed(c->ahead + cost_of(len));
+	u64 others;
+
+	if (!c->ahead || !wanted)
+		return true;
+
+	others = dmring_exchange_use(x, c->node)->lent - dmring_exchange_borrowed(c->ahead);
+	return 2ULL * wanted + others <= 2ULL * growth;
 }
 
-void dmring_exchange_part_sent(struct dmring_call *c, u32 len)
+void dmring_exchange_part_sent(struct dmring_exchange *x, struct dmring_call *c, u32 len)
 {
 	/* The caller may send a part without credit after a long wait, so limit the count. */
-	c->ahead = min(c->ahead + cost_of(len), DMRING_EXCHANGE_AHEAD);
+	u32 ahead = min(c->ahead + cost_of(len), DMRING_EXCHANGE_LENT_MAX);
+
+	dmring_exchange_set_ahead(x, c, c->unpaced ? 0 : ahead);
 }
 
 /*
@@ -98,7 +112,7 @@ static bool is_credit(const struct dmring_unicast *p)
 static void credit_arrived(struct dmring_exchange *x, struct dmring_call *c, u64 bytes)
 {
 	c->unpaced = c->unpaced || bytes == DMRING_EXCHANGE_UNPACED;
-	c->ahead -= min_t(u64, c->ahead, bytes);
+	dmring_exchange_set_ahead(x, c, c->ahead - min_t(u64, c->ahead, bytes));
 	x->ops->retry(x->ring);
 }
 

@@ -19,7 +19,15 @@ void dmring_exchange_queue_credit(struct dmring_exchange *x, struct dmring_call 
 void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call *c);
 /* No client waits for the remaining reply parts: turn off flow control on the server's host. */
 void dmring_exchange_unpace(struct dmring_exchange *x, struct dmring_call *c);
+/* Set c->ahead of a remote client's call, and account what it borrows. */
+void dmring_exchange_set_ahead(struct dmring_exchange *x, struct dmring_call *c, u32 ahead);
 void dmring_exchange_set_deadline(struct dmring_exchange *x, struct dmring_call *c, u64 deadline);
+
+/* What a reply borrows if it is @ahead bytes ahead */
+static inline u32 dmring_exchange_borrowed(u32 ahead)
+{
+	return ahead - min(ahead, DMRING_EXCHANGE_AHEAD);
+}
 
 static inline struct dmring_call_list *dmring_exchange_bucket(struct dmring_exchange *x, u64 no)
 {

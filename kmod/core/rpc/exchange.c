@@ -142,6 +142,15 @@ void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call
 	dmring_calls_unlink(&x->calls.owed, c, DMRING_CALL_SERVER);
 }
 
+void dmring_exchange_set_ahead(struct dmring_exchange *x, struct dmring_call *c, u32 ahead)
+{
+	u64 before = dmring_exchange_borrowed(c->ahead), after = dmring_exchange_borrowed(ahead);
+
+	c->ahead = ahead;
+	if (after != before)
+		dmring_exchange_use(x, c->node)->lent += after - before;
+}
+
 void dmring_exchange_unpace(struct dmring_exchange *x, struct dmring_call *c)
 {
 	if (!dmring_call_is_ours(c) || !c->node || !c->ahead ||
@@ -163,6 +172,8 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 		return;
 	use = dmring_exchange_use(x, c->node);
 	dmring_exchange_cancel_credit(x, c);
+	if (c->ahead && !dmring_call_is_ours(c))
+		dmring_exchange_set_ahead(x, c, 0);
 	if (use && dmring_call_is_ours(c)) {
 		use->sent--;
 		if (c->in_channel)

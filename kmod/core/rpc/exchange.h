@@ -19,7 +19,8 @@
  * Replies that arrive after the end are counted as stale.
  *
  * A reply may have any number of parts. The client's host must buffer unread parts, so the server's
- * host sends at most DMRING_EXCHANGE_AHEAD bytes beyond those reported as consumed.
+ * host sends DMRING_EXCHANGE_AHEAD bytes beyond those reported as consumed. On a long link, a
+ * reply borrows more. All replies to one host borrow at most DMRING_EXCHANGE_LENT_MAX together.
  *
  * A request that finds no free server waits, on either host. The caller stores it meanwhile. The
  * client's host keeps that copy until the reply begins, and sends the request elsewhere if the
@@ -61,8 +62,10 @@
 
 /* Accounted overhead of a reply part: roughly the memory needed to buffer it */
 #define DMRING_EXCHANGE_PART	256U
-/* Window for the parts of one reply that are in flight or unconsumed (bytes) */
+/* Smallest window for the parts of one reply that are in flight or unconsumed (bytes) */
 #define DMRING_EXCHANGE_AHEAD	(2 * (DMRING_EXCHANGE_PART + DMRING_DIRECT_MAX))
+/* What the replies from one host to another may exceed that by, together (bytes) */
+#define DMRING_EXCHANGE_LENT_MAX	(16U << 20)
 /* This credit turns off flow control for a reply. It is sent when no client waits for the parts. */
 #define DMRING_EXCHANGE_UNPACED	(~0U)
 
@@ -73,6 +76,7 @@
  * @open: calls from that host
  * @extra: calls from that host that exceed its quota and will be rejected
  * @statuses: status entries of its members; maintained by the caller
+ * @lent: bytes by which the replies to that host exceed DMRING_EXCHANGE_AHEAD
  * @in_channel: the calls to that host with that flag, linked through their server side
  */
 struct dmring_host_usage {
@@ -81,6 +85,7 @@ struct dmring_host_usage {
 	u32 open;
 	u32 extra;
 	u32 statuses;
+	u64 lent;
 	struct dmring_call_list in_channel;
 };
 
@@ -416,10 +421,12 @@ void dmring_exchange_reply_unicast(const struct dmring_exchange *x, const struct
 				   u32 error, u32 flags, struct dmring_unicast *p);
 /*
  * dmring_exchange_may_part() returns true if flow control allows a reply part of @len bytes now.
- * Call dmring_exchange_part_sent() for each part that is sent.
+ * The reply may borrow up to @growth bytes, which is at most half of DMRING_EXCHANGE_LENT_MAX. Call
+ * dmring_exchange_part_sent() for each part that is sent.
  */
-bool dmring_exchange_may_part(const struct dmring_call *c, u32 len);
-void dmring_exchange_part_sent(struct dmring_call *c, u32 len);
+bool dmring_exchange_may_part(struct dmring_exchange *x, const struct dmring_call *c, u32 len,
+			      u32 growth);
+void dmring_exchange_part_sent(struct dmring_exchange *x, struct dmring_call *c, u32 len);
 /*
  * Return the next call whose result or credit must be sent to another host, and build that unicast
  * in @p. Returns NULL if nothing is pending.

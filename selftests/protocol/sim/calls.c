@@ -351,6 +351,8 @@ bool calls_find_way(struct host *h, struct member *m, const struct dmring_unicas
 	path = dmring_mesh_route(mesh, way->sender, p, sizeof(struct load), &way->peer);
 	if (path == DMRING_PATH_DIRECT)
 		return true;
+	if (path == DMRING_PATH_WAIT)
+		dmring_mesh_held_back(way->peer, h->w->now);
 	way->peer = NULL;
 	if (path == DMRING_PATH_RING || !m)
 		return ring_is_ready(h, way->sender, p->dest, UNICAST_LEN);

@@ -51,6 +51,8 @@ void direct_free(struct host *h)
 		free(h->direct.link[i].in);
 		free(h->direct.link[i].copies);
 	}
+	for (i = 0; i < SIM_HOSTS; i++)
+		free(h->direct.queue[i]);
 }
 
 void direct_cut(struct host *h)
@@ -149,6 +151,8 @@ static int take_record(struct host *h, struct direct_link *l, u32 len, char *why
 	struct dmring_channel_frame f;
 	int ret = dmring_mesh_decode(m, l->hs.peer, l->in, len, &f, why);
 
+	if (dmring_mesh_probe_is_back(l->hs.peer))
+		dmring_mesh_adjust(m, l->hs.peer, h->w->now);
 	if (ret || f.type == DMRING_CHANNEL_ACK)
 		return ret;
 	host_deliver(h);
@@ -179,6 +183,13 @@ static int take_copies(struct host *h, struct direct_link *l, u32 len, char *why
 	return ret;
 }
 
+/* Any round trip is safe, and a long one lets the window grow. Release 1.4 has a fixed window. */
+static void report_round_trip(const struct host *h, struct dmring_mesh_peer *peer)
+{
+	if (h->core.cfg.newest > DMRING_WIRE_OLDEST)
+		dmring_mesh_set_round_trip(peer, (1 + h->w->o.seed / 32 % 64) * MS);
+}
+
 static int take_greeting(struct host *h, struct direct_link *l, u32 len, char *why)
 {
 	int ret = dmring_mesh_handshake(&h->direct.mesh, &l->hs, h->w->now, l->in, len, why);
@@ -187,6 +198,8 @@ static int take_greeting(struct host *h, struct direct_link *l, u32 len, char *w
 	l->up = ret > 0;
 	if (ret > 0 && h->core.auth.keys && l->hs.auth.step != DMRING_AUTH_DONE)
 		sim_fail(h->w, "a direct link is not authenticated", h->no + 1, "");
+	if (ret > 0)
+		report_round_trip(h, l->hs.peer);
 	if (ret > 0)
 		sim_trace(h->w, "host %u: direct link with host %u is up", h->no + 1,
 			  l->hs.peer->node);
@@ -305,6 +318,26 @@ static void serve(struct host *h, struct direct_link *l)
 		fail(h, l, err, why);
 }
 
+/* The old queue is overwritten, so that a later use of it damages a frame. */
+static void replace_queue(struct host *h, struct dmring_mesh_peer *peer, bool moves)
+{
+	struct dmring_mesh *m = &h->direct.mesh;
+	u32 old_size = peer->ch.size, size = moves ? peer->window.queue_size : m->queue_size;
+	u8 **kept = &h->direct.queue[peer->node - 1], *queue = malloc(size);
+
+	if (moves) {
+		peer->needed_from = peer->ch.tail.at;
+		explicit_bzero(dmring_mesh_move_queue(m, peer, queue), old_size);
+		h->w->grown += size > old_size;
+		h->w->shrunk += size < old_size;
+	} else {
+		dmring_mesh_set_queue(m, peer, queue);
+	}
+
+	free(*kept);
+	*kept = queue;
+}
+
 static void tick(struct host *h, struct dmring_mesh_peer *peer)
 {
 	struct dmring_mesh *m = &h->direct.mesh;
@@ -317,7 +350,11 @@ static void tick(struct host *h, struct dmring_mesh_peer *peer)
 		if (act == DMRING_MESH_ALLOC && !w->quiet && !below(w, 32))
 			err = -ENOMEM;
 		else if (act == DMRING_MESH_ALLOC)
-			dmring_mesh_set_queue(m, peer, h->direct.queue[peer->node - 1]);
+			replace_queue(h, peer, false);
+		else if (act == DMRING_MESH_RESIZE && !w->quiet && !below(w, 8))
+			dmring_mesh_keep_queue(m, peer);
+		else if (act == DMRING_MESH_RESIZE)
+			replace_queue(h, peer, true);
 		else if (act == DMRING_MESH_FREE)
 			dmring_mesh_set_queue(m, peer, NULL);
 		if (err)

@@ -347,6 +347,7 @@ int main(int argc, char **argv)
 	printf("# requests: %llu ended with a reply, %llu without\n", w->replies, w->ends);
 	printf("# channels: %llu records arrived on a direct link, %llu were relayed\n", w->direct,
 	       w->relayed);
+	printf("# queues of channels: %llu have grown, %llu have shrunk\n", w->grown, w->shrunk);
 	printf("# %llu records arrived first as an express copy\n", w->copies);
 	printf("# subscribers read %llu messages\n", w->topic_reads);
 	printf("# readers lacked %llu messages, and were told of %llu gaps\n", w->gaps.missed,

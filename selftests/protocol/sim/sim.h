@@ -62,7 +62,7 @@
 #define SIM_HELD	64		/* the same, including those that have ended */
 
 #define SIM_DIRECT	(SIM_HOSTS + 20)	/* direct connections of a host */
-#define SIM_QUEUE	4096U		/* bytes of a channel's queue */
+#define SIM_QUEUE	4096U		/* bytes of a channel's smallest queue */
 #define SIM_CONFIRMS	1		/* the tag of a sender with DMRING_CONFIRMS */
 #define MS		DMRING_NS_PER_MS
 #define SIM_START	(1000 * MS)	/* the clock at the start of a schedule */
@@ -498,7 +498,7 @@ struct direct {
 	struct dmring_mesh mesh;
 	struct direct_link link[SIM_DIRECT];
 	u32 links;		/* entries from this one on are unused */
-	u8 queue[SIM_HOSTS][SIM_QUEUE];
+	u8 *queue[SIM_HOSTS];	/* for each peer; they outlast a crash, until they are replaced */
 };
 
 void direct_boot(struct host *h);
@@ -917,6 +917,7 @@ struct world {
 	struct ledger *ledger;
 	u64 replies, ends;
 	u64 direct, relayed;	/* records of channels, by the carrier that delivered them */
+	u64 grown, shrunk;	/* queues of channels that were replaced */
 	u64 copies;		/* records that arrived first as an express copy */
 	u64 topic_reads;
 	struct host *host;

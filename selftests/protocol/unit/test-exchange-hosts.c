@@ -132,6 +132,11 @@ TEST_F(exchange_hosts, timeout_before_the_request_arrives)
 #define PART	60000U			/* bytes; the window holds two parts */
 #define FAR_NO	(1ULL << 62 | 77)
 
+static bool may_part(const struct dmring_call *c, u32 len)
+{
+	return dmring_exchange_may_part(&x, c, len, 0);
+}
+
 TEST_F(exchange_hosts, reply_parts_wait_for_credit)
 {
 	const u64 paced = 5;
@@ -144,31 +149,73 @@ TEST_F(exchange_hosts, reply_parts_wait_for_credit)
 	dmring_exchange_reply_unicast(&x, c, 0, DMRING_REPLY_MORE, &p);
 	CHECK(p.no == paced && p.arg == c->no);
 	for (i = 0; i < 2; i++) {
-		CHECK(dmring_exchange_may_part(c, PART));
-		dmring_exchange_part_sent(c, PART);
+		CHECK(may_part(c, PART));
+		dmring_exchange_part_sent(&x, c, PART);
 	}
-	CHECK(!dmring_exchange_may_part(c, PART) && dmring_exchange_may_part(c, 100));
+	CHECK(!may_part(c, PART) && may_part(c, 100));
 	/* Credit from another host is ignored. Excess credit frees just the whole window. */
 	arrives(DMRING_UNICAST_REPLY, FAR + 1, c->no, DMRING_REPLY_MORE, 0, PART);
-	CHECK(!dmring_exchange_may_part(c, PART));
+	CHECK(!may_part(c, PART));
 	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0,
 		PART + DMRING_EXCHANGE_PART);
-	CHECK(dmring_exchange_may_part(c, PART) && c->ahead == PART + DMRING_EXCHANGE_PART);
+	CHECK(may_part(c, PART) && c->ahead == PART + DMRING_EXCHANGE_PART);
 	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, 3 * PART);
 	CHECK(!c->ahead);
 	/* A part larger than the window is sent alone. */
-	CHECK(dmring_exchange_may_part(c, 2 * DMRING_EXCHANGE_AHEAD));
-	dmring_exchange_part_sent(c, 2 * DMRING_EXCHANGE_AHEAD);
-	CHECK(!dmring_exchange_may_part(c, 0));
+	CHECK(may_part(c, 2 * DMRING_EXCHANGE_AHEAD));
+	dmring_exchange_part_sent(&x, c, 2 * DMRING_EXCHANGE_AHEAD);
+	CHECK(!may_part(c, 0));
 	/* The client's host turns flow control off. */
 	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, DMRING_EXCHANGE_UNPACED);
 	for (i = 0; i < 10; i++) {
-		CHECK(dmring_exchange_may_part(c, PART));
-		dmring_exchange_part_sent(c, PART);
+		CHECK(may_part(c, PART));
+		dmring_exchange_part_sent(&x, c, PART);
 	}
 	dmring_exchange_sent(&x, c, 0);
 	arrives(DMRING_UNICAST_REPLY, FAR, paced, DMRING_REPLY_MORE, 0, PART);
 	CHECK(!x.stale);
+	check_empty();
+}
+
+/* Send parts until the window is full. Returns how many. */
+static u32 fill_window(struct dmring_call *c, u32 growth)
+{
+	u32 count = 0;
+
+	for (; count < 1000 && dmring_exchange_may_part(&x, c, PART, growth); count++)
+		dmring_exchange_part_sent(&x, c, PART);
+	return count;
+}
+
+static struct dmring_call *newest_call_of(u32 node, u64 no)
+{
+	request_of(node, no);
+	return SERVER->calls[DMRING_CALL_SERVER].head->prev[DMRING_CALL_SERVER];
+}
+
+TEST_F(exchange_hosts, replies_to_one_host_share_what_they_borrow)
+{
+	const u32 cost = PART + DMRING_EXCHANGE_PART, growth = 16 * cost;
+	struct dmring_call *c[8];
+	u32 i, parts[8], borrowed = 0;
+
+	for (i = 0; i < ARRAY_SIZE(c); i++) {
+		c[i] = newest_call_of(FAR, 1 + i);
+		parts[i] = fill_window(c[i], growth);
+		borrowed += parts[i] - 2;
+	}
+	CHECK(parts[0] == 2 + 16 && parts[1] == 2 + 8 && parts[7] == 2 && borrowed <= 2 * 16);
+
+	/* Credit, the end of flow control and the end of a call each return the loan. */
+	arrives(DMRING_UNICAST_REPLY, FAR, c[0]->no, DMRING_REPLY_MORE, 0, parts[0] * cost);
+	arrives(DMRING_UNICAST_REPLY, FAR, c[1]->no, DMRING_REPLY_MORE, 0, DMRING_EXCHANGE_UNPACED);
+	CHECK(fill_window(c[1], growth) == 1000);
+	for (i = 2; i < ARRAY_SIZE(c); i++)
+		dmring_exchange_sent(&x, c[i], 0);
+	CHECK(!dmring_exchange_use(&x, FAR)->lent && fill_window(c[0], growth) == 2 + 16);
+
+	dmring_exchange_sent(&x, c[0], 0);
+	dmring_exchange_sent(&x, c[1], 0);
 	check_empty();
 }
 

@@ -55,7 +55,7 @@ static void acknowledge(void)
 	while (own->stable_seq < own->have_seq && p.stable_at[own->stable_seq % QUEUE_MAX] <= p.now)
 		own->stable_seq++;
 
-	if (p.f.probe.seq && p.f.probe.seq <= own->stable_seq)
+	if (p.f.limit.probe.end && p.f.limit.probe.end <= own->stable_seq)
 		dmring_flight_adjust(&p.f, p.now / (200 * MSEC), p.speedup ?: 1, p.now);
 }
 

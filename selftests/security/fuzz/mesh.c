@@ -98,6 +98,8 @@ static void receive(const u8 *buf)
 	if (ret > 0)
 		ret = dmring_mesh_decode(&mesh, peer, buf, ret, &f, why) ?:
 		      dmring_mesh_receive(&mesh, peer, &f, why);
+	if (dmring_mesh_probe_is_back(peer))
+		dmring_mesh_adjust(&mesh, peer, now);
 	FUZZ_ASSERT(peer->ch.have == had + (ret > 0));
 	FUZZ_ASSERT(ret <= 0 || (f.p.from == PEER && f.p.no && f.head + f.p.len == f.len));
 	if (ret < 0)
@@ -168,8 +170,13 @@ static void op_send(struct fuzz_input *in)
 	struct dmring_ident ident = { .node = 1 };
 	struct dmring_mesh_peer *to;
 	u32 len = fuzz_byte(in);
+	enum dmring_path path = dmring_mesh_route(&mesh, &sender, &p, len, &to);
 
-	if (dmring_mesh_route(&mesh, &sender, &p, len, &to) == DMRING_PATH_DIRECT)
+	if (path == DMRING_PATH_WAIT) {
+		dmring_mesh_set_round_trip(to, (1 + len) * DMRING_NS_PER_MS);
+		dmring_mesh_held_back(to, now);
+	}
+	if (path == DMRING_PATH_DIRECT)
 		dmring_mesh_append(&mesh, &sender, to, &p, core.cfg.identify ? &ident : NULL, len);
 }
 
@@ -185,6 +192,10 @@ static void op_time(struct fuzz_input *in)
 		if (act == DMRING_MESH_ALLOC || act == DMRING_MESH_FREE)
 			free(dmring_mesh_set_queue(&mesh, peer,
 						   act == DMRING_MESH_FREE ? NULL : malloc(QUEUE)));
+		if (act == DMRING_MESH_RESIZE) {
+			peer->needed_from = peer->ch.tail.at;
+			free(dmring_mesh_move_queue(&mesh, peer, malloc(peer->window.queue_size)));
+		}
 		if (act != DMRING_MESH_CONNECT)
 			continue;
 		hs = (struct dmring_handshake){ .link = &hs, .peer = peer };
@@ -200,7 +211,7 @@ static void op_gather(struct fuzz_input *in)
 	if (!dmring_mesh_next_output(&mesh))
 		return;
 	dmring_mesh_gather(&mesh, peer, &out);
-	FUZZ_ASSERT(out.len[0] + out.len[1] <= QUEUE);
+	FUZZ_ASSERT(out.len[0] + out.len[1] <= peer->ch.size);
 	dmring_mesh_sent(&mesh, peer);
 }
 
@@ -253,7 +264,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 		if (run)
 			run(&in);
-		FUZZ_ASSERT(mesh.peers <= 1 && ch->tail.at - ch->acked.at <= QUEUE);
+		FUZZ_ASSERT(mesh.peers <= 1 && ch->tail.at - ch->acked.at <= ch->size);
+		FUZZ_ASSERT(ch->window <= ch->size && ch->size <= DMRING_MESH_GROWTH * QUEUE);
 		FUZZ_ASSERT(ch->acked.at <= ch->relayed.at && ch->relayed.at <= ch->tail.at);
 		FUZZ_ASSERT(ch->acked.at <= ch->gathered && ch->gathered <= ch->tail.at);
 	}

@@ -431,12 +431,12 @@ static void reply_to_host(struct dmring_call *c, u32 flags, u32 len)
 {
 	struct dmring_unicast p;
 
-	if (flags && !dmring_exchange_may_part(c, len))
+	if (flags && !dmring_exchange_may_part(&x, c, len, DMRING_EXCHANGE_AHEAD))
 		return;
 	dmring_exchange_reply_unicast(&x, c, 0, flags, &p);
 	check_outgoing(&p);
 	if (flags)
-		dmring_exchange_part_sent(c, len);
+		dmring_exchange_part_sent(&x, c, len);
 	dmring_exchange_sent(&x, c, flags);
 }
 
