@@ -91,6 +91,8 @@ HEALTHY = "1:3/64/poisson/100/from/2"   # to hosts 4, 5 and 1
 LOSS = combine({"fifo": "managed5", "total": "managedtotal5"},
                {"no loss": HEALTHY, "5 % loss": f"{HEALTHY}/lossy/3"})
 
+ROUND_TRIPS = {f"round trip of {2 * ms} ms": f"delay/{ms}" for ms in (1, 10, 25)}
+
 TABLES = {
     "topics": Table("cpu", combine(PATHS, TOPICS), BROKERLESS | NATS, 100),
     "paced-hosts": Table("latency", on(PACED_HOSTS, RATES), BROKERLESS | NATS),
@@ -117,6 +119,14 @@ TABLES = {
     "window": Table("bandwidth", {
         f"{hosts} hosts": f"managed{hosts}/1:{hosts - 1}/16K/from/2" for hosts in (8, 16)
     }, ATTACHED, 4000, delay=LINK_MS),
+    "large-calls": Table("all", on("managed2/rt/1M", ROUND_TRIPS),
+                         {"dmring": "connect-call", "bare TCP": "tcp", "NATS": "nats-call"}, 600,
+                         delay="1"),
+    "many-calls": Table("all", on("managed2/rt:64/16K", ROUND_TRIPS),
+                        {"dmring": "connect-call", "NATS": "nats-call"}, 600, delay="1"),
+    "calls-beside": Table("latency", {"64 bytes": "managed2/rt/64"},
+                          {"dmring": "connect-call", "NATS": "nats-call"}, 1000, "bench/beside",
+                          delay="0.5"),
     "streams": Table("rate", combine(PATHS, SIZES), BROKERLESS, 100),
     "native": Table("time", MAIN | {"three hosts, broadcast of 64 KiB": "hosts3/1:2/64K"},
                     CONNECTED | ATTACHED | PEERS, 100),
@@ -173,6 +183,7 @@ TABLES = {
 }
 GROUPS = {"all-native": [name for name in TABLES if TABLES[name].unit in NATIVE_UNITS],
           "languages": list(LANGUAGES),
+          "long-calls": ["large-calls", "many-calls", "calls-beside"],
           "tables": ["reads", "commits"],
           "long-links": [name for name in TABLES if TABLES[name].delay == LINK_MS],
           "all-module": [name for name in TABLES if TABLES[name].unit not in NATIVE_UNITS]}

@@ -39,14 +39,19 @@ static inline int peer_other(const struct bench_end *e, int i)
 }
 
 /* Brokers need a topic even if the case has none. One letter costs them the least. */
+static inline const char *peer_topic_of(const struct bench_case *c)
+{
+	return c->apart ? "a" : "s";
+}
+
 static inline const char *peer_topic_out(const struct bench_end *e)
 {
-	return e->who == BENCH_SENDER ? "s" : "r";
+	return e->who == BENCH_SENDER ? peer_topic_of(e->c) : "r";
 }
 
 static inline const char *peer_topic_in(const struct bench_end *e)
 {
-	return e->who == BENCH_SENDER ? "r" : "s";
+	return e->who == BENCH_SENDER ? "r" : peer_topic_of(e->c);
 }
 
 /* Queue depth in messages, limited to @most */

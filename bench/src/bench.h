@@ -79,6 +79,7 @@ struct bench_transport;
  * @poisson: with BENCH_PACED, the pauses are random and not equal
  * @lone: each message is sent after the previous one has arrived everywhere, and after a pause
  * @confirmed: with @lone, the sender also waits for the transport's confirm()
+ * @apart: the calls use a service of their own, so another case can run beside them
  * @silence: with @lone, the pause before the first measured message (seconds)
  * @shift: all ends are so many hosts further on
  * @on_demand: after each run, make another for each byte on stdin
@@ -100,6 +101,7 @@ struct bench_case {
 	bool poisson;
 	bool lone;
 	bool confirmed;
+	bool apart;
 	unsigned int silence;
 	int shift;
 	bool on_demand;

@@ -17,6 +17,7 @@
 #define IN_FLIGHT_MAX	1024
 #define RATE_MAX	10000000
 #define SILENCE_MAX	3600	/* seconds */
+#define DELAY_MAX	1000	/* ms */
 #define GRACE_SECONDS	2	/* until the ring stops waiting for idle members */
 /* Many receivers need a longer run, or the barriers would dominate the result. */
 #define NS_PER_RECEIVER	150000ULL
@@ -152,7 +153,9 @@ static bool parse_hosts(struct bench_case *c, const char **at)
 	if (skip(at, "/from/"))
 		c->shift = number(at, c->hosts) - 1;
 
-	/* bench/guest causes the loss. */
+	/* bench/guest causes the delay and the loss. */
+	if (skip(at, "/delay/") && !number(at, DELAY_MAX))
+		return false;
 	if (skip(at, "/lossy/") && !number(at, c->hosts))
 		return false;
 	return c->shift >= 0;
@@ -171,6 +174,12 @@ static bool parse_lone(struct bench_case *c, const char **at)
 
 	c->silence = number(at, SILENCE_MAX);
 	return c->silence;
+}
+
+static bool parse_apart(struct bench_case *c, const char **at)
+{
+	c->apart = skip(at, "/apart");
+	return !c->apart || bench_has_replies(c);
 }
 
 static bool parse_bystanders(struct bench_cell *cell, const char **at)
@@ -214,6 +223,7 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 	    !parse_size(&cell->c, &at) || !parse_topics(&cell->c, &at) ||
 	    !parse_rate(&cell->c, &at) || !parse_headers(&cell->c, &at) ||
 	    !parse_hosts(&cell->c, &at) || !parse_lone(&cell->c, &at) ||
+	    !parse_apart(&cell->c, &at) ||
 	    !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
 		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);

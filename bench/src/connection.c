@@ -22,13 +22,13 @@
 #include "headers.h"
 #include "topics.h"
 
-#define SERVICE		BENCH_SERVICE
 #define RETRY_US	1000
 #define JOB_HEADS	256	/* maximum header bytes of a request */
 #define TRAITS		(BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_HEADERS)
 
 /* A process has only one end. */
 static struct dmring *ring;
+static const char *service;
 static int epoll_fd = -1;
 static __u64 cap;		/* of the request being served */
 static __u64 asked;
@@ -175,7 +175,7 @@ static bool calls_and_waits(const struct bench_end *e)
 
 static int start_server(void)
 {
-	int err = result(dmring_offer(ring, SERVICE, NULL), "offer");
+	int err = result(dmring_offer(ring, service, NULL), "offer");
 	const struct dmring_msg *m;
 
 	if (!err)
@@ -186,6 +186,7 @@ static int start_server(void)
 /* The client repeats an empty request until the offer has reached its host. */
 static int call_connect(struct bench_end *e)
 {
+	service = e->c->apart ? "apart" : BENCH_SERVICE;
 	if (e->who != BENCH_SENDER)
 		return start_server();
 
@@ -193,7 +194,7 @@ static int call_connect(struct bench_end *e)
 	if (!reply)
 		return bench_fail(ENOMEM, "buffer");
 
-	while ((reply_len = dmring_call(ring, SERVICE, "", 0, reply, 0, -1)) == -ESRCH)
+	while ((reply_len = dmring_call(ring, service, "", 0, reply, 0, -1)) == -ESRCH)
 		usleep(RETRY_US);
 	return result(reply_len, "request");
 }
@@ -204,8 +205,8 @@ static inline int queue(const struct bench_case *c, const void *data, size_t len
 	const char *headers = bench_header_text(c, data);
 
 	if (headers)
-		return dmring_call_queue_with(ring, SERVICE, data, len, cookie, flags, -1, headers);
-	return dmring_call_queue(ring, SERVICE, data, len, cookie, flags, -1);
+		return dmring_call_queue_with(ring, service, data, len, cookie, flags, -1, headers);
+	return dmring_call_queue(ring, service, data, len, cookie, flags, -1);
 }
 
 static ssize_t call_with_headers(const struct bench_case *c, const void *data, size_t len)
@@ -214,7 +215,7 @@ static ssize_t call_with_headers(const struct bench_case *c, const void *data, s
 		.size = sizeof(args), .headers = bench_header_text(c, data),
 	};
 
-	return dmring_call_with(ring, SERVICE, data, len, reply, c->size, -1, &args);
+	return dmring_call_with(ring, service, data, len, reply, c->size, -1, &args);
 }
 
 static int call_send(struct bench_end *e, const void *data, size_t len)
@@ -227,7 +228,7 @@ static int call_send(struct bench_end *e, const void *data, size_t len)
 	if (e->c->headers)
 		reply_len = call_with_headers(e->c, data, len);
 	else
-		reply_len = dmring_call(ring, SERVICE, data, len, reply, e->c->size, -1);
+		reply_len = dmring_call(ring, service, data, len, reply, e->c->size, -1);
 	return result(reply_len, "call");
 }
 
