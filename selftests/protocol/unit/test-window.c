@@ -205,8 +205,11 @@ TEST(window_returns_the_memory_that_it_does_not_use)
 	run(ENDLESS, 500);
 	CHECK(p.peer->ch.size > SMALLEST);
 
-	for (u64 end = p.now + DMRING_MESH_IDLE_NS * 5 / 2; p.now < end; p.now += 990 * MS)
+	for (u64 end = p.now + DMRING_MESH_IDLE_NS * 5 / 2; p.now < end; p.now += 990 * MS) {
 		run(1, 25);
+		/* The peer's tick sends the deferred ACK. */
+		dmring_channel_ack(&p.peer->ch, p.far.have, why);
+	}
 	CHECK(p.peer->ch.queue && p.peer->ch.size == SMALLEST && p.peer->ch.window == SMALLEST);
 }
 
