@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "common/health/services.h"
 #include "common/proto/json-parse.h"
 #include "host-lists.h"
 #include "lagging.h"
@@ -16,26 +17,6 @@ static const __u16 hidden_flags[SURVEY_ROLES] = {
 	[SURVEY_READER] = OUT_ADMIN | OUT_OWNER,
 	[SURVEY_OWNER] = OUT_ADMIN,
 };
-
-/* Another host's strings must not control a terminal. */
-static void clean_strings(struct json_object *value)
-{
-	struct json_object *clean;
-	struct json_object_iter it;
-
-	if (json_object_is_type(value, json_type_object)) {
-		json_object_object_foreachC(value, it)
-			clean_strings(it.val);
-	} else if (json_object_is_type(value, json_type_array)) {
-		for (size_t i = 0; i < json_object_array_length(value); i++)
-			clean_strings(json_object_array_get_idx(value, i));
-	} else if (json_object_is_type(value, json_type_string)) {
-		clean = out_string(json_object_get_string(value),
-				   json_object_get_string_len(value));
-		json_object_set_string(value, json_object_get_string(clean) ?: "");
-		json_object_put(clean);
-	}
-}
 
 static bool may_see(const struct out_field *f, enum survey_role role)
 {
@@ -148,6 +129,22 @@ static void add_list(struct json_object *host, struct json_object *snapshot, enu
 	field_set_number(json_object_object_get(host, "totals"), name, total);
 }
 
+/* A host of release 1.4 cuts the whole list instead, and then adds the worst services. */
+static void note_omitted_stats(struct json_object *host, struct json_object *snapshot)
+{
+	struct json_object *worst = field(snapshot, "worst", json_type_object), *service;
+	struct service_stats mildest = {};
+
+	report_for_each(service, worst, "services")
+		service_stats_read(service, &mildest);
+
+	if (field_flag(snapshot, "stats_cut") || survey_has(host, "cut", SURVEY_SERVICES))
+		field_set_flag(host, "stats_cut", true);
+	if (field_flag(snapshot, "troubles_cut") ||
+	    (field_item(worst, "services", HOST_LISTS_WORST - 1) && calls_need_attention(&mildest)))
+		field_set_flag(host, "troubles_cut", true);
+}
+
 static void add_lagging(struct json_object *host, struct json_object *snapshot,
 			enum survey_role role)
 {
@@ -161,16 +158,6 @@ static void add_lagging(struct json_object *host, struct json_object *snapshot,
 	json_object_object_add(host, "lagging", list);
 }
 
-bool host_lists_names(struct json_object *host, const char *set, enum survey_list list)
-{
-	struct json_object *name;
-
-	for (size_t i = 0; (name = field_item(host, set, i)); i++)
-		if (!strcmp(json_object_get_string(name), ringd_survey_lists[list]))
-			return true;
-	return false;
-}
-
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error)
 {
 	field_set_flag(host, "answered", false);
@@ -181,7 +168,8 @@ void host_lists_set_unanswered(struct json_object *host, const char *why, const 
 void host_lists_filter(struct json_object *host, struct json_object *snapshot, unsigned int lists,
 		       enum survey_role role, uid_t uid)
 {
-	clean_strings(snapshot);
+	/* Another host's strings must not control a terminal. */
+	out_clean_strings(snapshot);
 	if (!field(snapshot, "owner", json_type_int)) {
 		const char *error = field_text(snapshot, "error");
 
@@ -206,4 +194,6 @@ void host_lists_filter(struct json_object *host, struct json_object *snapshot, u
 	for (int i = 0; i < SURVEY_LISTS; i++)
 		if (lists & 1U << i)
 			add_list(host, snapshot, i, role);
+	if (lists & 1U << SURVEY_SERVICES)
+		note_omitted_stats(host, snapshot);
 }

@@ -6,6 +6,7 @@
 #include <linux/dmring_netlink.h>
 #include <linux/genetlink.h>
 
+#include "common/health/service-stats.h"
 #include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/queue-groups.h"
@@ -16,7 +17,7 @@
 #include "host-lists.h"
 #include "lagging.h"
 
-#define WORST_MAX	128	/* objects */
+#define WORST_MAX	HOST_LISTS_WORST
 #define DUMP_TRIES	5
 
 const char *const host_lists_roles[SURVEY_ROLES] = { "reader", "owner", "admin" };
@@ -29,36 +30,17 @@ const struct out_field *const host_lists_fields[SURVEY_LISTS] = {
 	[SURVEY_GROUPS] = binding_fields,
 };
 
-/* The order is that of lagging_sort(), so that idle caches displace no lossless reader. */
+/* The order is that of lagging_sort(), and idle caches displace no lagging reader. */
 static __u64 rank_member(const struct nlattr *member)
 {
 	const struct nlattr *lossy = attr_find(member, DMRING_A_MEMBER_LOSSY);
 	__u64 lag_ms = attr_find_u32(member, DMRING_A_MEMBER_LAG_MS);
 
+	if (attr_find(member, DMRING_A_MEMBER_LOSSY_BY_CHOICE))
+		return 0;
 	if (lag_ms < LAGGING_MS || (lossy && mnl_attr_get_u8(lossy)))
 		return lag_ms;
 	return lag_ms + UINT32_MAX;
-}
-
-static __u64 count_of(const struct nlattr *calls, __u16 type)
-{
-	const struct nlattr *attr = attr_find(calls, type);
-	__u64 count = attr ? mnl_attr_get_u64(attr) : 0;
-
-	return count < INT32_MAX ? count : INT32_MAX;
-}
-
-/* Failures count first, and then the load. */
-static __u64 rank_service(const struct nlattr *service)
-{
-	const struct nlattr *calls = attr_find(service, DMRING_A_SERVICE_CALLS);
-	__u64 failures = count_of(calls, DMRING_A_CALLS_RECENT_FAILURES) ?:
-			 count_of(calls, DMRING_A_CALLS_JOBS_UNKNOWN_RECENT);
-
-	return (failures << 33) + count_of(calls, DMRING_A_CALLS_RECENT_CALLS) +
-	       count_of(calls, DMRING_A_CALLS_JOBS_WAITING) +
-	       count_of(calls, DMRING_A_CALLS_JOBS_HELD) +
-	       count_of(calls, DMRING_A_CALLS_PENDING) + count_of(calls, DMRING_A_CALLS_BACKLOG);
 }
 
 /* @rank: how much an object matters if its list is cut; 0 for not at all */
@@ -70,7 +52,7 @@ static const struct source {
 	[SURVEY_MEMBERS] = { DMRING_CMD_MEMBER_GET, DMRING_A_MEMBER, rank_member },
 	[SURVEY_LINKS] = { DMRING_CMD_PEER_GET, DMRING_A_PEER, NULL },
 	[SURVEY_SUBSCRIPTIONS] = { DMRING_CMD_TOPIC_GET, DMRING_A_TOPIC, NULL },
-	[SURVEY_SERVICES] = { DMRING_CMD_SERVICE_STATS_GET, DMRING_A_SERVICE, rank_service },
+	[SURVEY_SERVICES] = { DMRING_CMD_SERVICE_STATS_GET, DMRING_A_SERVICE, NULL },
 	[SURVEY_GROUPS] = { DMRING_CMD_QUEUE_GROUP_GET, DMRING_A_QUEUE_GROUP, NULL },
 };
 
@@ -194,6 +176,46 @@ static int add_list(struct collector *c, enum survey_list list, size_t budget)
 	return list == SURVEY_GROUPS && err == -EOPNOTSUPP ? 0 : err;
 }
 
+/**
+ * struct own_services - the services that this host offers or calls
+ * @node: its node ID
+ * @rows: see host_lists_fit_services()
+ */
+struct own_services {
+	__u32 node;
+	struct json_object *rows;
+};
+
+/* The other hosts report their own offers. */
+static int add_service(const struct nlmsghdr *nlh, void *arg)
+{
+	const struct nlattr *nest = mnl_nlmsg_get_payload_offset(nlh, sizeof(struct genlmsghdr));
+	struct own_services *own = arg;
+	struct service_stats stats;
+	struct json_object *row;
+
+	if (attr_find_u32(nest, DMRING_A_SERVICE_NODE) != own->node)
+		return MNL_CB_OK;
+
+	row = out_object(fields_service, nest);
+	if (service_stats_read(row, &stats))
+		json_object_object_add(row, "stats", service_stats_json(&stats));
+	json_object_array_add(own->rows, row);
+	return MNL_CB_OK;
+}
+
+static int add_services(struct collector *c, size_t budget)
+{
+	const struct source *s = &sources[SURVEY_SERVICES];
+	struct own_services own = { field_number(c->snapshot, "node"), json_object_new_array() };
+	int err = query(c, s->cmd, NLM_F_DUMP, s->object, add_service, &own);
+
+	if (!err)
+		host_lists_fit_services(c->snapshot, own.rows, budget + budget / 4);
+	json_object_put(own.rows);
+	return err;
+}
+
 static int add_ring(const struct nlmsghdr *nlh, void *snapshot)
 {
 	const struct nlattr *ring = mnl_nlmsg_get_payload_offset(nlh, sizeof(struct genlmsghdr));
@@ -210,18 +232,24 @@ static int add_ring(const struct nlmsghdr *nlh, void *snapshot)
 	return MNL_CB_OK;
 }
 
+/* Call netlink_close() even after a failure. */
+static int open_link(struct collector *c)
+{
+	return netlink_open_dmring(&c->link) ?:
+	       netlink_find_family(&c->link, DMRING_GENL_NAME, NULL, &c->family);
+}
+
 static int add_all(struct collector *c, unsigned int lists, size_t budget)
 {
-	int err = netlink_open_dmring(&c->link);
+	int err = open_link(c);
 
-	if (!err)
-		err = netlink_find_family(&c->link, DMRING_GENL_NAME, NULL, &c->family);
 	if (!err)
 		err = query(c, DMRING_CMD_RING_GET, 0, DMRING_A_RING, add_ring, c->snapshot);
 
 	for (int i = 0; !err && i < SURVEY_LISTS; i++)
 		if (lists & 1U << i)
-			err = add_list(c, i, budget);
+			err = i == SURVEY_SERVICES ? add_services(c, budget) :
+						     add_list(c, i, budget);
 
 	field_set_number(c->snapshot, "time_ms", ns_now(CLOCK_MONOTONIC) / NS_PER_MS);
 	netlink_close(&c->link);
@@ -245,4 +273,29 @@ struct json_object *host_lists_collect(const char *ring, unsigned int lists, siz
 	c.snapshot = json_object_new_object();
 	field_set_text(c.snapshot, "error", c.link.why[0] ? c.link.why : strerror(-err));
 	return c.snapshot;
+}
+
+static int add_offer(const struct nlmsghdr *nlh, void *out)
+{
+	out_add(mnl_nlmsg_get_payload_offset(nlh, sizeof(struct genlmsghdr)), out);
+	return MNL_CB_OK;
+}
+
+struct json_object *host_lists_offers(const char *ring)
+{
+	struct out out = { .fields = fields_service };
+	struct collector c = { .ring = ring };
+	int err, tries = 0;
+
+	do {
+		out_restart(&out);
+		err = open_link(&c) ?: query(&c, DMRING_CMD_SERVICE_GET, NLM_F_DUMP,
+					     DMRING_A_SERVICE, add_offer, &out);
+		netlink_close(&c.link);
+	} while (err == -EINTR && ++tries < DUMP_TRIES);
+	if (!err)
+		return out.list;
+
+	json_object_put(out.list);
+	return NULL;
 }

@@ -7,9 +7,10 @@
  *	"error"		why the ring cannot be listed; such a snapshot has nothing else
  *	"node"		this host's node ID; 0 unless the ring has network scope
  *	"owner"		user ID of the ring's owner
- *	"time_ms", "max_lag_ms", "over_lag", "totals", and the lists
+ *	"time_ms", "max_lag_ms", "over_lag", "totals", "stats_cut", "troubles_cut", and the lists
  *			see "survey" in ringd-client.h
- *	"worst"		an object: for each list that is cut, the worst of the omitted objects
+ *	"worst"		an object: if the list of members is cut, the worst of the omitted ones.
+ *			Release 1.4 also has that for services
  *
  * These functions log nothing, and may run in any thread.
  */
@@ -28,13 +29,28 @@ extern const char *const host_lists_roles[SURVEY_ROLES];
 /* The fields of each list's objects */
 extern const struct out_field *const host_lists_fields[SURVEY_LISTS];
 
-#define HOST_LISTS_RANKED	2	/* lists that can have a "worst" */
+#define HOST_LISTS_RANKED	2	/* lists with an extra quarter of the budget */
+#define HOST_LISTS_WORST	128	/* objects in a list of "worst" */
 
 /*
  * Returns a new snapshot with the set @lists, as far as the kernel shows it to this process. As
- * text, each list has at most @budget bytes, and a quarter of that in "worst". Blocks.
+ * text, each list has at most @budget bytes. Members and services get another quarter. Blocks.
  */
 struct json_object *host_lists_collect(const char *ring, unsigned int lists, size_t budget);
+
+/* Returns the array of "ringctl -j service show @ring", or NULL after a failure. Blocks. */
+struct json_object *host_lists_offers(const char *ring);
+
+/*
+ * host-lists-services.c: The services of a snapshot
+ */
+
+/*
+ * Sets the services of @snapshot, and their total. @rows is an array of this host's objects in the
+ * kernel's list, each with "stats" from service_stats_json(). It is changed. The text of the result
+ * has at most @room bytes.
+ */
+void host_lists_fit_services(struct json_object *snapshot, struct json_object *rows, size_t room);
 
 /*
  * host-lists-filter.c: The part of a snapshot that a user may see
@@ -49,9 +65,6 @@ void host_lists_filter(struct json_object *host, struct json_object *snapshot, u
 
 /* Sorts by ring, name and node. The nameless entry for all further services is last. */
 void host_lists_sort_services(struct json_object *services);
-
-/* Is @list in the @set "cut" or "hidden" of @host? */
-bool host_lists_names(struct json_object *host, const char *set, enum survey_list list);
 
 /* Marks @host as one that has not answered. */
 void host_lists_set_unanswered(struct json_object *host, const char *why, const char *error);

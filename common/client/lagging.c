@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The lagging readers of a ring, as far as a user may see them */
-#include <string.h>
-
 #include "common/proto/json-parse.h"
 #include "lagging.h"
 
 static const char *const public_fields[] = { "id", "pid", "comm", "lossy", "no_echo", NULL };
 static const char *const admin_fields[] = { "lag_ms", "backlog", "gaps", NULL };
 
+/* A cache reads only when it is used, and delays nobody meanwhile. */
 static bool is_lagging(struct json_object *member)
 {
-	if (field_flag(member, "lossy") && !strcmp(field_text(member, "comm"), LAGGING_TOP_COMM))
-		return false;
-	return field_number(member, "lag_ms") >= LAGGING_MS;
+	return field_number(member, "lag_ms") >= LAGGING_MS &&
+	       !field_flag(member, "lossy_by_choice");
 }
 
 static __u64 round_down_lag(__u64 lag_ms)
@@ -63,7 +61,7 @@ static int compare_field(struct json_object *a, struct json_object *b, const cha
 	return (left > right) - (left < right);
 }
 
-/* A lossy reader delays no sender, and an idle cache may lag for hours. */
+/* A reader that the limit on lag has made lossy delays no sender. */
 static int compare_readers(const void *left, const void *right)
 {
 	struct json_object *const *a = left, *const *b = right;

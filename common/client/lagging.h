@@ -3,7 +3,8 @@
  * The lagging readers of a ring, as far as a user may see them
  *
  * A lagging reader is an object with "node", and with the member's "id", "pid", "comm", "lossy",
- * "no_echo" and "lag_ms". For an administrator, it also has "backlog" and "gaps".
+ * "no_echo" and "lag_ms". For an administrator, it also has "backlog" and "gaps". A member that
+ * has chosen to be lossy is never one.
  *
  * Others must not learn a message's sender. So they get no counters, and a lag that is rounded down
  * to 250 ms times a power of two. They get no member with "no_echo": its own messages are the only
@@ -19,9 +20,6 @@
 struct json_object;
 
 #define LAGGING_MS	250	/* a shorter lag may be the scheduler's */
-
-/* The process name of "ringctl top", which is no lagging reader even if it is stopped */
-#define LAGGING_TOP_COMM	"ringctl-top"
 
 /*
  * Appends the lagging readers among @members, of the host @node, to the array @list. @members is

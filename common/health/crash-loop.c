@@ -2,18 +2,20 @@
 /* Crash loops of managed programs, as the statuses of their managers show them */
 #include "health.h"
 
-#define RESTARTING	": restarting: "
 #define NEXT_START	"; next start"
 
 bool health_is_crash_loop(struct json_object *status, struct crash_loop *loop)
 {
-	const char *text = field_text(status, "text"), *reason = strstr(text, RESTARTING), *end;
+	const char *reason, *end;
 
 	memset(loop, 0, sizeof(*loop));
-	if (!reason || field_number(status, "state") != MANAGER_RESTARTING)
+	if (field_number(status, "state") != OFFER_RESTARTING)
 		return false;
-	snprintf(loop->name, sizeof(loop->name), "%.*s", (int)(reason - text), text);
-	reason += strlen(RESTARTING);
+
+	reason = offer_state_read(OFFER_RESTARTING, field_text(status, "text"), loop->name);
+	if (!reason)
+		return false;
+
 	end = strstr(reason, NEXT_START) ?: strchr(reason, '\0');
 	snprintf(loop->reason, sizeof(loop->reason), "%.*s", (int)(end - reason), reason);
 	loop->node = field_number(status, "node");

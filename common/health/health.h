@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The report of "ringctl health", and the rules that fill it */
+/*
+ * The verdict on a ring: its report, and the rules that fill it
+ *
+ * "ringctl health", "ringctl top", ringapp's dashboard and the metrics judge only with the rules of
+ * this folder. Those programs collect the facts, and print the results.
+ */
 #ifndef COMMON_HEALTH_HEALTH_H
 #define COMMON_HEALTH_HEALTH_H
 
@@ -8,6 +13,7 @@
 #include "common/netlink/genl.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
+#include "common/proto/offer-state.h"
 #include "common/util/log.h"
 
 /*
@@ -15,8 +21,8 @@
  * add to it, and all output formats are printed from it.
  */
 
-/* Also the exit status */
-enum health { HEALTHY, DEGRADED, UNAVAILABLE };
+/* Also the exit status. HEALTH_UNKNOWN: no problem was found, but a check has failed. */
+enum health { HEALTHY, DEGRADED, UNAVAILABLE, HEALTH_UNKNOWN };
 
 /**
  * struct subject - what a problem is about
@@ -49,16 +55,21 @@ struct json_object *report_problem(struct json_object *report, const struct subj
 
 bool report_has_problem(struct json_object *report, const char *kind, const char *name);
 
-/* Lowers the health of a ring, which may be NULL, to @health. */
+/* Lowers the health of a ring, which may be NULL, to @health. A problem outranks HEALTH_UNKNOWN. */
 void report_lower(struct json_object *o, enum health health);
 
 /* Adds a notice about @ring: it works, but is slower or less safe than it should be. */
 __printf(3, 4)
 void report_notice(struct json_object *report, const char *ring, const char *fmt, ...);
 
-#define UNCHECKED_HOSTS	"hosts"
+/* Notes a check of @ring that has failed. Neither the ring nor the report is then healthy. */
+__printf(3, 4)
+void report_unknown(struct json_object *report, struct json_object *ring, const char *fmt, ...);
 
-/* Notes that @what could not be checked: UNCHECKED_HOSTS without ringd, the rest without root. */
+#define UNCHECKED_HOSTS		"hosts"
+#define UNCHECKED_OTHER_CALLS	"calls of other hosts"
+
+/* Notes that this user can never check @what: the two above need ringd, and the rest needs root. */
 void report_unchecked(struct json_object *report, const char *what);
 
 /* Is this element of a ring's "hosts" in the view? */
@@ -110,17 +121,14 @@ static inline bool name_is_control(const char *ring)
 }
 
 /*
- * The rules that "ringctl health" and ringapp's dashboard share. They make no queries: the caller
- * has the facts. Each adds its findings to @report, in which @ring is an entry.
+ * The rules make no queries: the caller has the facts. Each adds its findings to @report, in which
+ * @ring is an entry. services.h has those for services.
  */
 
 #define SEE_RINGD	"see \"systemctl status ringd\" and \"journalctl -u ringd\""
 #define SEE_AGENT	"see \"systemctl status ringd-functions\""
 
 #define CRASH_LOOP_RESTARTS	3
-
-/* The state of a manager that waits to start its program again; see ringapp(1) */
-#define MANAGER_RESTARTING	4
 
 /* Like ringd_request() for "show". -EINPROGRESS: the response has not arrived yet. */
 typedef int (*health_ringd_fn)(const char *ring, struct json_object **response, char **why);
@@ -135,6 +143,18 @@ void health_warn_bootstrap(struct json_object *report, struct json_object *ring)
 /* Reports a change of the configuration that ringd could not apply. @status is from ringd. */
 void health_check_rejection(struct json_object *report, struct json_object *ring,
 			    struct json_object *status);
+
+/*
+ * Reports what ringd's @survey lacks, the readers of other hosts that miss messages, and the queue
+ * groups that differ. @is_owner: the report's reader may see the lag of other hosts.
+ */
+void health_check_survey(struct json_object *report, struct json_object *ring,
+			 struct json_object *survey, bool is_owner);
+void health_check_groups(struct json_object *report, struct json_object *ring,
+			 struct json_object *survey);
+
+/* Does @survey lack the answer of a host that is in the view? */
+bool health_survey_is_partial(struct json_object *survey);
 
 /* Each host that is in @control needs an agent. @status is as in "ringctl-run -j health". */
 void health_check_agents(struct json_object *report, struct json_object *ring,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Jobs that need an operator. @services is an array as from service_stats_dump(), of one host.
+ * Descriptions of unfinished jobs. @services is an array as from service_stats_dump(), of one host.
  */
 #ifndef COMMON_HEALTH_JOBS_H
 #define COMMON_HEALTH_JOBS_H
@@ -18,11 +18,10 @@ struct json_object;
 bool jobs_describe(struct json_object *services, char text[JOBS_TEXT_SIZE]);
 
 /*
- * Adds problems for the jobs with an unknown outcome, and for those that wait without a server.
- * @ring is an entry of @report. @totals is from service_stats_total(). @services has this host's
- * list of all servers. @survey names the hosts of the jobs; with NULL, all are on this one.
+ * Names the hosts on which jobs of the service @name wait. @ring is an entry of a report. Only an
+ * administrator's @survey has the figures of each host; it may be NULL.
  */
-void jobs_report(struct json_object *report, struct json_object *ring, struct json_object *totals,
-		 struct json_object *services, struct json_object *survey);
+const char *jobs_name_hosts(struct json_object *ring, struct json_object *survey, const char *name,
+			    char text[JOBS_TEXT_SIZE]);
 
 #endif /* COMMON_HEALTH_JOBS_H */

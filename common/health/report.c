@@ -5,7 +5,7 @@
 #include "common/netlink/format.h"
 #include "health.h"
 
-static const char *const health_names[] = { "healthy", "degraded", "unavailable" };
+static const char *const health_names[] = { "healthy", "degraded", "unavailable", "unknown" };
 
 struct json_object *report_add_list(struct json_object *o, const char *name)
 {
@@ -30,7 +30,7 @@ void report_set_text(struct json_object *o, const char *name, const char *text)
 
 enum health report_health(struct json_object *o)
 {
-	enum health health = UNAVAILABLE;
+	enum health health = HEALTH_UNKNOWN;
 
 	while (health && strcmp(field_text(o, "health"), health_names[health]))
 		health--;
@@ -39,7 +39,9 @@ enum health report_health(struct json_object *o)
 
 void report_lower(struct json_object *o, enum health health)
 {
-	if (o && health >= report_health(o))
+	static const int ranks[] = { [HEALTH_UNKNOWN] = 1, [DEGRADED] = 2, [UNAVAILABLE] = 3 };
+
+	if (o && ranks[health] >= ranks[report_health(o)])
 		field_set_text(o, "health", health_names[health]);
 }
 
@@ -51,6 +53,7 @@ struct json_object *report_new(void)
 	report_add_list(report, "rings");
 	report_add_list(report, "problems");
 	report_add_list(report, "notices");
+	report_add_list(report, "unknown");
 	report_add_list(report, "unchecked");
 	return report;
 }
@@ -125,17 +128,36 @@ bool report_has_problem(struct json_object *report, const char *kind, const char
 	return p;
 }
 
+__printf(3, 0)
+static void add_text(struct json_object *list, const char *ring, const char *fmt, va_list args)
+{
+	struct json_object *item = report_append(list);
+	char text[ERRMSG_SIZE];
+
+	vsnprintf(text, sizeof(text), fmt, args);
+	field_set_text(item, "ring", ring);
+	report_set_text(item, "text", text);
+}
+
 void report_notice(struct json_object *report, const char *ring, const char *fmt, ...)
 {
-	struct json_object *notice = report_append(field(report, "notices", json_type_array));
-	char text[ERRMSG_SIZE];
 	va_list args;
 
 	va_start(args, fmt);
-	vsnprintf(text, sizeof(text), fmt, args);
+	add_text(field(report, "notices", json_type_array), ring, fmt, args);
 	va_end(args);
-	field_set_text(notice, "ring", ring);
-	report_set_text(notice, "text", text);
+}
+
+void report_unknown(struct json_object *report, struct json_object *ring, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	add_text(field(report, "unknown", json_type_array), field_text(ring, "name"), fmt, args);
+	va_end(args);
+
+	report_lower(ring, HEALTH_UNKNOWN);
+	report_lower(report, HEALTH_UNKNOWN);
 }
 
 void report_unchecked(struct json_object *report, const char *what)

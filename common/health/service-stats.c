@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The statistics of services: reading, adding and judging them
+ * The statistics of services: reading and adding them
  */
 #include <stddef.h>
 #include <string.h>
@@ -10,15 +10,10 @@
 #include "health.h"
 #include "service-stats.h"
 
-#define LEAST_FAILURES	3
-#define NOTICES_MAX	10
-#define SLOW_MEDIAN_US	100000
-#define SLOW_P99_US	1000000
-#define STALLED_MS	900	/* two samples that are a second apart, with some jitter */
-
-/* struct service_stats is a sequence of numbers: the counters, and then the gauges. */
+/* struct service_stats is a sequence of numbers: the counters, the gauges and the ages. */
 #define NUMBERS		(sizeof(struct service_stats) / sizeof(__u64))
 #define COUNTERS	(offsetof(struct service_stats, pending) / sizeof(__u64))
+#define SUMMABLE	(offsetof(struct service_stats, idle_ms) / sizeof(__u64))
 #define SCALAR(name)	{ #name, offsetof(struct service_stats, name) / sizeof(__u64) }
 
 static const struct {
@@ -28,7 +23,8 @@ static const struct {
 	SCALAR(calls), SCALAR(succeeded), SCALAR(timeouts), SCALAR(one_way), SCALAR(dropped),
 	SCALAR(pending), SCALAR(backlog), SCALAR(recent_calls), SCALAR(recent_failures),
 	SCALAR(latency_sum_ns), SCALAR(jobs_done), SCALAR(jobs_failed), SCALAR(jobs_unknown),
-	SCALAR(jobs_waiting), SCALAR(jobs_unknown_recent), SCALAR(jobs_held),
+	SCALAR(jobs_waiting), SCALAR(jobs_unknown_recent), SCALAR(jobs_held), SCALAR(idle_ms),
+	SCALAR(succeeded_ms),
 };
 
 #define SCALARS		(sizeof(scalars) / sizeof(*scalars))
@@ -56,22 +52,34 @@ struct json_object *service_stats_dump(request_dump_fn dump, const char *ring)
 	return NULL;
 }
 
+static void read_numbers(struct json_object *o, const char *name, __u64 *numbers, size_t count)
+{
+	struct json_object *list = field(o, name, json_type_array);
+
+	for (size_t i = 0; list && i < count; i++)
+		numbers[i] = json_object_get_uint64(json_object_array_get_idx(list, i));
+}
+
 bool service_stats_read(struct json_object *service, struct service_stats *stats)
 {
 	struct json_object *o = field(service, "stats", json_type_object);
 	struct json_object *errors = field(o, "errors", json_type_object);
 	size_t i;
 
+	*stats = (struct service_stats){};
+	if (!o || !json_object_object_length(o))
+		return o;
+
 	for (i = 0; i < SCALARS; i++)
 		((__u64 *)stats)[scalars[i].at] = field_number(o, scalars[i].name);
 	for (i = 0; i < SERVICE_ERRORS; i++)
 		stats->errors[i] = field_number(errors, service_error_names[i]);
-	for (i = 0; i < SERVICE_BUCKETS; i++)
-		stats->latency[i] = json_object_get_uint64(field_item(o, "latency", i));
-	return o;
+	read_numbers(o, "latency", stats->latency, SERVICE_BUCKETS);
+	read_numbers(o, "failed_ms", stats->failed_ms, DMRING_FAILURES_KEPT);
+	return true;
 }
 
-/* The recent counts have no kinds of errors, so any attempt may be among them. */
+/* The recent counts and the ages have no kinds of errors, so any attempt may be among them. */
 static void drop_attempts(struct service_stats *stats)
 {
 	__u64 attempts = stats->errors[SERVICE_ERROR_NO_SERVER];
@@ -81,6 +89,8 @@ static void drop_attempts(struct service_stats *stats)
 	stats->errors[SERVICE_ERROR_NO_SERVER] = 0;
 	stats->recent_calls -= recent;
 	stats->recent_failures -= recent;
+	if (attempts)
+		memset(stats->failed_ms, 0, sizeof(stats->failed_ms));
 }
 
 bool service_stats_read_net(struct json_object *service, struct service_stats *stats)
@@ -93,35 +103,100 @@ bool service_stats_read_net(struct json_object *service, struct service_stats *s
 	return has_stats;
 }
 
+static void add_numbers(struct json_object *o, const char *name, const __u64 *numbers, size_t count)
+{
+	struct json_object *list = report_add_list(o, name);
+
+	for (size_t i = 0; i < count; i++)
+		json_object_array_add(list, json_object_new_uint64(numbers[i]));
+}
+
+/* The length of @numbers without the zeros at its end */
+static size_t used_of(const __u64 *numbers, size_t count)
+{
+	while (count && !numbers[count - 1])
+		count--;
+	return count;
+}
+
+static void add_errors(struct json_object *o, const struct service_stats *stats, bool with_zeros)
+{
+	struct json_object *errors = json_object_new_object();
+
+	for (size_t i = 0; i < SERVICE_ERRORS; i++)
+		if (with_zeros || stats->errors[i])
+			field_set_number(errors, service_error_names[i], stats->errors[i]);
+	json_object_object_add(o, "errors", errors);
+}
+
+static void fill(struct json_object *o, const struct service_stats *stats, bool with_zeros)
+{
+	size_t buckets = with_zeros ? SERVICE_BUCKETS : used_of(stats->latency, SERVICE_BUCKETS);
+	size_t failures = used_of(stats->failed_ms, DMRING_FAILURES_KEPT);
+	const __u64 *numbers = (const __u64 *)stats;
+
+	for (size_t i = 0; i < SCALARS; i++)
+		if (with_zeros || numbers[scalars[i].at])
+			field_set_number(o, scalars[i].name, numbers[scalars[i].at]);
+
+	if (with_zeros || used_of(stats->errors, SERVICE_ERRORS))
+		add_errors(o, stats, with_zeros);
+	if (buckets)
+		add_numbers(o, "latency", stats->latency, buckets);
+	if (with_zeros || failures)
+		add_numbers(o, "failed_ms", stats->failed_ms, failures);
+}
+
 struct json_object *service_stats_json(const struct service_stats *stats)
 {
-	struct json_object *o = json_object_new_object(), *errors = json_object_new_object();
-	struct json_object *latency;
-	size_t i;
+	struct json_object *o = json_object_new_object();
 
-	for (i = 0; i < SCALARS; i++)
-		field_set_number(o, scalars[i].name, ((const __u64 *)stats)[scalars[i].at]);
-
-	json_object_object_add(o, "errors", errors);
-	for (i = 0; i < SERVICE_ERRORS; i++)
-		field_set_number(errors, service_error_names[i], stats->errors[i]);
-
-	latency = report_add_list(o, "latency");
-	for (i = 0; i < SERVICE_BUCKETS; i++)
-		json_object_array_add(latency, json_object_new_uint64(stats->latency[i]));
+	fill(o, stats, false);
 	return o;
+}
+
+void service_stats_complete(struct json_object *service)
+{
+	struct service_stats stats;
+
+	if (service_stats_read(service, &stats))
+		fill(field(service, "stats", json_type_object), &stats, true);
 }
 
 /*
  * Arithmetic
  */
 
+static __u64 latest_of(__u64 a, __u64 b)
+{
+	return a && b ? MIN(a, b) : a ?: b;
+}
+
+/* Keeps the failures of both lists that a single host would have kept. */
+static void merge_failures(__u64 *to, const __u64 *more)
+{
+	__u64 merged[DMRING_FAILURES_KEPT] = {}, from = 1;
+
+	for (int i = 0; i < DMRING_FAILURES_KEPT; i++) {
+		for (int j = 0; j < DMRING_FAILURES_KEPT; j++) {
+			merged[i] = latest_of(merged[i], to[j] >= from ? to[j] : 0);
+			merged[i] = latest_of(merged[i], more[j] >= from ? more[j] : 0);
+		}
+		if (!merged[i])
+			break;
+		from = merged[i] + DMRING_FAILURE_GAP_MS;
+	}
+	memcpy(to, merged, sizeof(merged));
+}
+
 void service_stats_add(struct service_stats *sum, const struct service_stats *more)
 {
-	size_t i;
-
-	for (i = 0; i < NUMBERS; i++)
+	for (size_t i = 0; i < SUMMABLE; i++)
 		((__u64 *)sum)[i] += ((const __u64 *)more)[i];
+
+	sum->idle_ms = latest_of(sum->idle_ms, more->idle_ms);
+	sum->succeeded_ms = latest_of(sum->succeeded_ms, more->succeeded_ms);
+	merge_failures(sum->failed_ms, more->failed_ms);
 }
 
 static void add_to_total(struct json_object *totals, const char *name,
@@ -248,71 +323,4 @@ __u64 service_stats_percentile_us(const struct service_stats *stats, double perc
 		low = high;
 	}
 	return low;
-}
-
-/*
- * Health
- */
-
-bool service_stats_mostly_fails(const struct service_stats *stats)
-{
-	return stats->recent_failures >= LEAST_FAILURES &&
-	       stats->recent_failures > stats->recent_calls / 2;
-}
-
-bool service_stats_is_failing(const struct service_stats *growth)
-{
-	struct service_stats interval = {
-		.recent_calls = service_stats_requests(growth),
-		.recent_failures = service_stats_failures(growth) + growth->dropped,
-	};
-
-	return service_stats_mostly_fails(&interval) || service_stats_mostly_fails(growth);
-}
-
-bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms)
-{
-	return (before->pending || before->jobs_waiting) && age_ms >= STALLED_MS;
-}
-
-bool service_stats_is_stuck(const struct service_stats *growth, bool has_waited)
-{
-	return has_waited && (growth->pending || growth->jobs_waiting) &&
-	       !service_stats_ended(growth);
-}
-
-bool service_stats_is_slow(const struct service_stats *growth, bool has_waited)
-{
-	return service_stats_is_stuck(growth, has_waited) ||
-	       service_stats_percentile_us(growth, 50) >= SLOW_MEDIAN_US ||
-	       service_stats_percentile_us(growth, 99) >= SLOW_P99_US;
-}
-
-static void add_notice(struct json_object *report, const char *ring, const char *name,
-		       const struct service_stats *stats)
-{
-	const char *what = stats->calls ? "calls and jobs" : "jobs";
-
-	report_notice(report, ring,
-		      "service \"%s\" mostly fails: %llu of %llu %s in the last few seconds; see \"ringctl top %s\"",
-		      name, stats->recent_failures, stats->recent_calls,
-		      ended_jobs(stats) ? what : "calls", ring);
-}
-
-void service_stats_report(struct json_object *report, const char *ring, struct json_object *totals)
-{
-	struct service_stats stats;
-	unsigned int count = 0;
-
-	json_object_object_foreach(totals, name, total) {
-		service_stats_read_net(total, &stats);
-		if (!*name || !service_stats_mostly_fails(&stats))
-			continue;
-
-		if (++count <= NOTICES_MAX)
-			add_notice(report, ring, name, &stats);
-	}
-
-	if (count > NOTICES_MAX)
-		report_notice(report, ring, "%u more services mostly fail", count - NOTICES_MAX);
 }

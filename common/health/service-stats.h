@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The statistics of services: reading, adding and judging them
+ * The statistics of services: reading and adding them
  *
  * Each host counts the calls of its own members, by service name. So the sum over all hosts is what
  * the callers saw, even for a service that nobody serves.
@@ -18,7 +18,8 @@
  *		     "jobs_done": 4, "jobs_failed": 1, "jobs_unknown": 0, "jobs_waiting": 2,
  *		     "jobs_unknown_recent": 0, "jobs_held": 1,
  *		     "recent_calls": 20, "recent_failures": 1,
- *		     "latency_sum_ns": 1234567, "latency": [ 0, 12, 80, 2, ... ] } }
+ *		     "latency_sum_ns": 1234567, "latency": [ 0, 12, 80, 2, ... ],
+ *		     "idle_ms": 900, "succeeded_ms": 12, "failed_ms": [ 700, 2100 ] } }
  *
  * The counters start again at 0 if the ring is created again, or if the host has replaced an idle
  * name that nobody serves.
@@ -75,6 +76,10 @@ extern const char *const service_error_names[SERVICE_ERRORS];
  * @jobs_held: the jobs of any host that this host's workers have
  * @recent_calls: the calls and jobs that have ended in the last 3 to 6 s
  * @recent_failures: those of them that have not succeeded
+ * @idle_ms: the time since a request has ended. This and the following are ages, which are 0 for
+ *           "never", and from a host of release 1.4.
+ * @succeeded_ms: the time since a call or a job has succeeded
+ * @failed_ms: the ages of the last failures that are DMRING_FAILURE_GAP_MS apart, the latest first
  */
 struct service_stats {
 	__u64 calls;
@@ -96,6 +101,10 @@ struct service_stats {
 	__u64 jobs_held;
 	__u64 recent_calls;
 	__u64 recent_failures;
+
+	__u64 idle_ms;
+	__u64 succeeded_ms;
+	__u64 failed_ms[DMRING_FAILURES_KEPT];
 };
 
 /*
@@ -114,9 +123,13 @@ bool service_stats_read(struct json_object *service, struct service_stats *stats
  */
 bool service_stats_read_net(struct json_object *service, struct service_stats *stats);
 
-/* Creates the value of "stats". */
+/* Creates the value of "stats", without the figures that are 0. */
 struct json_object *service_stats_json(const struct service_stats *stats);
 
+/* Adds those figures to the "stats" of @service, if it has any. */
+void service_stats_complete(struct json_object *service);
+
+/* Adds the counters and the gauges, and keeps the lowest ages. */
 void service_stats_add(struct service_stats *sum, const struct service_stats *more);
 
 /*
@@ -132,7 +145,7 @@ void service_stats_total(struct json_object *totals, struct json_object *service
  */
 bool service_stats_subtract(struct service_stats *stats, const struct service_stats *before);
 
-/* Gives *@to the gauges of @from. */
+/* Gives *@to the gauges and the ages of @from. */
 void service_stats_copy_gauges(struct service_stats *to, const struct service_stats *from);
 
 /* The calls and jobs that have ended, except for dropped jobs */
@@ -158,26 +171,5 @@ __u64 service_stats_bound_us(unsigned int bucket);
 
 /* Estimates a percentile (0 to 100) of the latency, within a factor of two. 0 without any calls. */
 __u64 service_stats_percentile_us(const struct service_stats *stats, double percent);
-
-/* Have more than half of the recent calls failed, and at least three? One sample is enough. */
-bool service_stats_mostly_fails(const struct service_stats *stats);
-
-/* Were calls or jobs unfinished in the sample @before, and is it about a second old or more? */
-bool service_stats_has_waited(const struct service_stats *before, __u64 age_ms);
-
-/*
- * These judge a @growth from service_stats_subtract(), or a sum of such. @has_waited is true if
- * service_stats_has_waited() is for any host.
- *
- * failing: most calls and jobs of the interval have failed, or most of the recent ones
- * stuck: calls or jobs have waited, and none has ended
- * slow: it is stuck, its median is at least 100 ms, or its 99th percentile is at least 1 s
- */
-bool service_stats_is_failing(const struct service_stats *growth);
-bool service_stats_is_stuck(const struct service_stats *growth, bool has_waited);
-bool service_stats_is_slow(const struct service_stats *growth, bool has_waited);
-
-/* Adds a notice about @ring for the services in @totals that mostly fail. */
-void service_stats_report(struct json_object *report, const char *ring, struct json_object *totals);
 
 #endif /* COMMON_HEALTH_SERVICE_STATS_H */

@@ -176,6 +176,7 @@ const struct out_field fields_member[] = {
 	OUT("calls", out_nullable, MEMBER(CALLS), .flags = OUT_STATS),
 	OUT("held", out_nullable, MEMBER(HELD), .flags = OUT_STATS, .words = WORDS_MEMBER),
 	OUT_PUBLIC("mem", out_uint, MEMBER(MEM), .flags = OUT_STATS),
+	OUT_PUBLIC("lossy_by_choice", out_flag, MEMBER(LOSSY_BY_CHOICE), .flags = OUT_STATS),
 	{ }
 };
 
@@ -270,6 +271,9 @@ static const struct out_field call_fields[] = {
 	CALLS("recent_failures", RECENT_FAILURES),
 	CALLS("latency_sum_ns", LATENCY_SUM_NS),
 	CALLS("latency", LATENCY, .flags = OUT_EACH),
+	CALLS("idle_ms", IDLE_MS),
+	CALLS("succeeded_ms", SUCCEEDED_MS),
+	CALLS("failed_ms", FAILED_MS, .flags = OUT_EACH),
 	{ }
 };
 

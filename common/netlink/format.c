@@ -109,21 +109,35 @@ struct json_object *out_string(const char *text, size_t len)
 {
 	struct json_object *string = NULL;
 	char *clean = malloc(len + 1);
-	size_t i = 0, n;
 
 	if (!clean)
 		return NULL;
-	memcpy(clean, text, len);
-	while (i < len) {
-		n = printable_len(clean + i, len - i);
-		if (!n)
-			clean[i] = '?';
-		i += n ? n : 1;
-	}
+
+	for (size_t i = 0; i < len; i++)
+		clean[i] = text[i] ?: '?';
 	clean[len] = '\0';
 	string = json_object_new_string(make_printable(clean));
 	free(clean);
 	return string;
+}
+
+void out_clean_strings(struct json_object *value)
+{
+	struct json_object *clean;
+	struct json_object_iter it;
+
+	if (json_object_is_type(value, json_type_object)) {
+		json_object_object_foreachC(value, it)
+			out_clean_strings(it.val);
+	} else if (json_object_is_type(value, json_type_array)) {
+		for (size_t i = 0; i < json_object_array_length(value); i++)
+			out_clean_strings(json_object_array_get_idx(value, i));
+	} else if (json_object_is_type(value, json_type_string)) {
+		clean = out_string(json_object_get_string(value),
+				   json_object_get_string_len(value));
+		json_object_set_string(value, json_object_get_string(clean) ?: "");
+		json_object_put(clean);
+	}
 }
 
 struct json_object *out_str(const struct out_field *f, const struct nlattr *attr)

@@ -92,6 +92,9 @@ struct json_object *out_nest(const struct out_field *f, const struct nlattr *att
 /* Creates a printable string: control characters and invalid UTF-8 become '?'. */
 struct json_object *out_string(const char *text, size_t len);
 
+/* Applies out_string() to each string in @value, which another host or user has made. */
+void out_clean_strings(struct json_object *value);
+
 /* Converts @nest, which may be NULL, to a JSON object. */
 struct json_object *out_object(const struct out_field *fields, const struct nlattr *nest);
 

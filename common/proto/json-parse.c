@@ -126,7 +126,7 @@ static bool scan_punctuation(struct json_input *in, struct shape *s)
 		s->depth--;
 	} else if (is_at(in, ":")) {
 		s->all_members++;
-		if (++s->members[s->depth] > MEMBERS_MAX)
+		if (++s->members[s->depth] > MEMBERS_MAX && !(in->flags & JSON_ALLOW_LARGE))
 			return fail(in, "an object has too many members");
 	}
 	in->at++;

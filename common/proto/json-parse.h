@@ -13,6 +13,7 @@
 #define JSON_ALLOW_BYTES	0x2	/* strings keep invalid UTF-8, as in file names */
 #define JSON_ALLOW_DUPLICATES	0x4	/* of members with the same name, the last one counts */
 #define JSON_CHECK_RANGE	0x8	/* rejects NaN, Infinity, and integers beyond 64 bits */
+#define JSON_ALLOW_LARGE	0x10	/* objects of any size, in text from a trusted program */
 
 /**
  * struct json_input - text to parse

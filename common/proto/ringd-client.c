@@ -170,9 +170,10 @@ static ssize_t read_response(int fd, char **text, size_t max)
 	return len;
 }
 
+/* A survey has an object with a member for each service. */
 static int parse(const char *text, size_t len, struct json_object **response)
 {
-	*response = json_parse(text, len, JSON_ALLOW_BYTES, NULL);
+	*response = json_parse(text, len, JSON_ALLOW_BYTES | JSON_ALLOW_LARGE, NULL);
 	if (json_object_is_type(*response, json_type_object))
 		return 0;
 	json_object_put(*response);
@@ -259,6 +260,18 @@ int ringd_survey(const char *ring, unsigned int lists, struct json_object **resp
 	error = exchange(request, RINGD_TIMEOUT_MS, response, why);
 	json_object_put(request);
 	return error;
+}
+
+int ringd_survey_any(const char *ring, unsigned int lists, struct json_object **response,
+		     char **why)
+{
+	int error = ringd_survey(ring, lists, response, why);
+
+	if (error != -EINVAL)
+		return error;
+
+	free(*why);
+	return ringd_survey(ring, lists & ~(1U << SURVEY_GROUPS), response, why);
 }
 
 int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,

@@ -65,13 +65,17 @@
  *				that host, as this user would get them there. So only an "admin"
  *				gets "lag_ms", and the "stats" of services. A user is the owner
  *				there if the ring has that user ID as its owner on both hosts.
+ *				"services" lacks the offers of other hosts, and its "stats" lack
+ *				the figures that are 0
  *			"groups"	the same for "ringctl -j group show"; empty in release 1.4
  *			"lagging"	with "members": its lagging readers, for every role, even
  *				if that list is cut; see common/client/lagging.h
  *			"totals"	an object: for each list, its length on that host
  *			"cut"	the names of the lists that are incomplete because of their size.
- *				For an "admin", such a list keeps the first lagging readers,
- *				and the services with the most failed calls.
+ *				For an "admin", such a list keeps the first lagging readers.
+ *			"stats_cut"	present if the "stats" of some services did not fit. Those
+ *				with failures, and then the busiest, are kept
+ *			"troubles_cut"	present if even some with failures or jobs did not fit
  *			"hidden"	the names of the lists that the user may not see; these
  *				are empty
  *		"services"	for every role: service_stats_total() over the hosts that have
@@ -119,10 +123,10 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/netlink/format.h"
-
-struct json_object;
+#include "json-parse.h"
 
 #define RINGD_RUN_DIR		"/run/dmring"
 #define RINGD_STATE_DIR		"/var/lib/dmring"
@@ -163,6 +167,21 @@ int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
  * does not manage the ring.
  */
 int ringd_survey(const char *ring, unsigned int lists, struct json_object **response, char **why);
+
+/* The same, but without the groups if ringd has release 1.4 */
+int ringd_survey_any(const char *ring, unsigned int lists, struct json_object **response,
+		     char **why);
+
+/* Is @list in the @set "cut" or "hidden" of @host, an element of a survey's "hosts"? */
+static inline bool survey_has(struct json_object *host, const char *set, enum survey_list list)
+{
+	struct json_object *name;
+
+	for (size_t i = 0; (name = field_item(host, set, i)); i++)
+		if (!strcmp(json_object_get_string(name), ringd_survey_lists[list]))
+			return true;
+	return false;
+}
 
 /* Whether an error of ringd_request() means that no ringd is running */
 static inline bool ringd_is_missing(int error)

@@ -40,13 +40,20 @@ static inline size_t utf8_control_len(const char *text, size_t left)
 	       (c >= 0x2066 && c <= 0x2069) ? 3 : 0;
 }
 
-/* Replaces control characters with '?' in place, so that untrusted text is safe to print. */
+/*
+ * Replaces each byte of a control character or of invalid UTF-8 with '?', in place. Untrusted text
+ * is then safe to print, and valid in JSON and in Prometheus's labels.
+ */
 static inline char *make_printable(char *text)
 {
 	char *end = text + strlen(text);
+	size_t len;
 
-	for (char *at = text; at < end; at++)
-		memset(at, '?', utf8_control_len(at, end - at));
+	for (char *at = text; at < end; at += len ?: 1) {
+		len = utf8_control_len(at, end - at) ? 0 : utf8_char_len(at, end - at);
+		if (!len)
+			*at = '?';
+	}
 	return text;
 }
 

@@ -59,12 +59,10 @@ static bool check_all(struct json_object *report, const struct conf *conf, const
 	if (deadline_host_timed_out())
 		return false;
 
-	check_managers(report);
-	if (!wants_metrics)
-		check_programs(report);
 	check_tables(report, conf);
 	check_bootstrap(report);
 	check_functions(report);
+	check_programs(report);
 	check_binaries(report);
 	return !deadline_host_timed_out();
 }
@@ -152,8 +150,8 @@ static int health(struct args *w)
 const struct verb health_verbs[] = {
 	VERB(NULL, "[NAME] [--metrics]", health,
 	     .help = "Check all rings or the ring NAME, and print each problem with its cause.\n"
-		     "The exit status is 0 (healthy), 1 (degraded) or 2 (unavailable). With\n"
-		     "--metrics, print the Prometheus text format and exit with 0.",
+		     "The exit status is 0 (healthy), 1 (degraded), 2 (unavailable) or 3\n"
+		     "(unknown). With --metrics, print the Prometheus text format and exit with 0.",
 	     .example = "ringctl health fleet"),
 	{ }
 };

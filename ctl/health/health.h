@@ -22,14 +22,8 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 /* Has a ring got another view since check_rings()? Also true if the rings cannot be read. */
 bool views_have_changed(struct json_object *report);
 
-/* The programs that a ringapp keeps restarting, and its blocked bypasses */
-void check_managers(struct json_object *report);
-
-/* The services whose recent calls have mostly failed, and other hosts' readers that get gaps */
+/* The services, the managed programs, and what only a survey shows. Call after the functions. */
 void check_programs(struct json_object *report);
-
-/* The queue groups that some hosts of @survey lack. @survey may be NULL. */
-void check_groups(struct json_object *report, struct json_object *ring, struct json_object *survey);
 
 /* The process ID of this host's member @id of @ring if a signal has stopped it, else 0 */
 pid_t find_stopped_member(const char *ring, __u32 id);

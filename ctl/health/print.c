@@ -2,8 +2,10 @@
 /* The output formats of "ringctl health", other than JSON */
 #include <stdarg.h>
 
+#include "common/util/prometheus.h"
 #include "health.h"
 
+#define HEALTH_HELP	"0 healthy, 1 degraded, 2 unavailable, 3 unknown"
 #define HOSTS_LISTED	8	/* a larger ring lists only the hosts that are not "in" */
 
 static size_t length(struct json_object *o, const char *list)
@@ -107,13 +109,15 @@ static void print_problem(struct json_object *p)
 
 static void print_unchecked(const char *what)
 {
+	bool needs_ringd = !strcmp(what, UNCHECKED_HOSTS) || !strcmp(what, UNCHECKED_OTHER_CALLS);
+
 	printf("not checked, needs %s: %s\n",
-	       strcmp(what, UNCHECKED_HOSTS) ? "root" : "ringd's socket (DMRING_RUN_DIR)", what);
+	       needs_ringd ? "ringd's socket (DMRING_RUN_DIR)" : "root", what);
 }
 
 void print_text(struct json_object *report)
 {
-	static const char *const summaries[] = { "HEALTHY", "DEGRADED", "UNAVAILABLE" };
+	static const char *const summaries[] = { "HEALTHY", "DEGRADED", "UNAVAILABLE", "UNKNOWN" };
 	size_t rings = length(report, "rings"), problems = length(report, "problems");
 	struct json_object *item;
 
@@ -127,6 +131,8 @@ void print_text(struct json_object *report)
 		print_ring(item);
 	report_for_each(item, report, "problems")
 		print_problem(item);
+	report_for_each(item, report, "unknown")
+		printf("unknown: %s: %s\n", field_text(item, "ring"), field_text(item, "text"));
 	report_for_each(item, report, "notices")
 		printf("notice: %s: %s\n", field_text(item, "ring"), field_text(item, "text"));
 	report_for_each(item, report, "unchecked")
@@ -140,24 +146,11 @@ void print_text(struct json_object *report)
 /* The variable arguments are pairs of label name and value, followed by NULL. */
 static void sample(const char *metric, __u64 value, ...)
 {
-	const char *name, *text, *before = "{";
 	va_list labels;
 
-	fputs(metric, stdout);
 	va_start(labels, value);
-	for (; (name = va_arg(labels, const char *)); before = ",") {
-		printf("%s%s=\"", before, name);
-		for (text = va_arg(labels, const char *); *text; text++)
-			printf(strchr("\"\\", *text) ? "\\%c" : "%c", *text);
-		putchar('"');
-	}
+	prometheus_sample(stdout, metric, value, NULL, labels);
 	va_end(labels);
-	printf("%s %llu\n", *before == ',' ? "}" : "", value);
-}
-
-static void describe(const char *metric, const char *help)
-{
-	printf("# HELP %s %s\n# TYPE %s gauge\n", metric, help, metric);
 }
 
 static void sample_health(const char *metric, struct json_object *ring, const char *name)
@@ -243,7 +236,7 @@ static const struct metric {
 	const char *help;
 	void (*print)(const char *metric, struct json_object *ring, const char *name);
 } metrics[] = {
-	{ "dmring_ring_health", "0 healthy, 1 degraded, 2 unavailable", sample_health },
+	{ "dmring_ring_health", HEALTH_HELP, sample_health },
 	{ "dmring_host_in_view", "1 if the host is in the ring", sample_hosts },
 	{ "dmring_table_replicas", "Replicas that have the table", sample_replicas },
 	{ "dmring_table_writable", "1 if commits can become durable", sample_writable },
@@ -273,14 +266,15 @@ void print_metrics(struct json_object *report)
 	const struct metric *m;
 	struct json_object *o;
 
-	describe("dmring_health", "0 healthy, 1 degraded, 2 unavailable");
+	prometheus_describe(stdout, "dmring_health", HEALTH_HELP);
 	sample("dmring_health", report_health(report), NULL);
 	for (m = metrics; m->name; m++) {
-		describe(m->name, m->help);
+		prometheus_describe(stdout, m->name, m->help);
 		report_for_each(o, report, "rings")
 			m->print(m->name, o, field_text(o, "name"));
 	}
-	describe("dmring_problem", "1 degraded, 2 unavailable; ringctl health has the cause");
+	prometheus_describe(stdout, "dmring_problem",
+			    "1 degraded, 2 unavailable; ringctl health has the cause");
 	report_for_each(o, report, "problems")
 		if (is_worst(report, o))
 			sample("dmring_problem", report_health(o), "ring", field_text(o, "ring"),

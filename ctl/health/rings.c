@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* "ringctl health": rings, hosts, links and managed programs */
+/* "ringctl health": rings, hosts and links */
 #include <stdlib.h>
 #include <string.h>
 #include <linux/netlink.h>
@@ -197,63 +197,6 @@ bool views_have_changed(struct json_object *report)
 
 	json_object_put(out.list);
 	return changed;
-}
-
-static void check_status(struct json_object *report, struct json_object *ring,
-			 struct json_object *status)
-{
-	struct crash_loop loop;
-
-	if (health_is_crash_loop(status, &loop))
-		health_add_crash_loop(report, ring, &loop);
-}
-
-static void check_service(struct json_object *report, struct json_object *ring,
-			  struct json_object *service)
-{
-	char host[NAME_OF_HOST_SIZE];
-
-	if (!strcmp(field_text(service, "service"), SERVICE_NO_BYPASS))
-		report_notice(report, field_text(ring, "name"),
-			      "ringapp on %s sends bulk data over the ring, which is slow; let its firewall pass what \"ringctl ports\" prints",
-			      name_of_host(ring, field_number(service, "node"), host));
-}
-
-/* Calls @check for each object that the netlink command @cmd lists for @ring. */
-static void check_each(struct json_object *report, struct json_object *ring, __u8 cmd, __u16 nest,
-		       const struct out_field *fields, typeof(check_status) *check)
-{
-	struct out out = { .fields = fields };
-	struct json_object *object;
-	char buf[NL_REQUEST_SIZE];
-	size_t i;
-
-	request_get(buf, cmd, NLM_F_DUMP, nest, field_text(ring, "name"));
-	if (nl_dump((void *)buf, out_add, out_restart, &out))
-		report_unchecked(report, "managed programs");
-	else
-		for (i = 0; (object = json_object_array_get_idx(out.list, i)); i++)
-			check(report, ring, object);
-	json_object_put(out.list);
-}
-
-void check_managers(struct json_object *report)
-{
-	struct json_object *ring;
-
-	report_for_each(ring, report, "rings") {
-		if (!*field_text(ring, "state") || name_is_control(field_text(ring, "name")))
-			continue;
-		if (field_flag(ring, "unreadable")) {
-			report_unchecked(report, "managed programs");
-			continue;
-		}
-
-		check_each(report, ring, DMRING_CMD_STATUS_GET, DMRING_A_STATUS, fields_status,
-			   check_status);
-		check_each(report, ring, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, fields_service,
-			   check_service);
-	}
 }
 
 void check_bootstrap(struct json_object *report)

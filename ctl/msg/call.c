@@ -4,6 +4,7 @@
  */
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <dmring.h>
 
@@ -76,7 +77,7 @@ static int report_error(struct caller *c, const struct dmring_result *call, __u6
 
 	client_log_outcome(&o);
 	if (c->shows_headers && *call->headers)
-		fputs(call->headers, stderr);
+		fputs(headers_make_printable(strdupa(call->headers)), stderr);
 	c->failed = true;
 	return STATUS_OK;
 }
@@ -92,7 +93,7 @@ static int finish(struct caller *c, struct dmring_result *call, __u64 number)
 
 	stall_notice_reset();
 	if (c->shows_headers)
-		printf("%s\n", call->headers);
+		puts(headers_make_printable(strdupa(call->headers)));
 	return print(c, call);
 }
 

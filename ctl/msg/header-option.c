@@ -9,6 +9,7 @@
 
 #include "common/cli/args.h"
 #include "common/util/log.h"
+#include "common/util/utf8.h"
 #include "msg.h"
 
 int header_take(struct args *w, const struct arg_spec *d, void *to)
@@ -37,4 +38,19 @@ int header_take(struct args *w, const struct arg_spec *d, void *to)
 size_t header_space(const char *headers)
 {
 	return (strlen(headers) + DMRING_ALIGN - 1) / DMRING_ALIGN * DMRING_ALIGN;
+}
+
+char *headers_make_printable(char *headers)
+{
+	size_t len;
+
+	for (char *at = headers; *at; at += len + !!at[len]) {
+		char separator;
+
+		len = strcspn(at, "\t\n");
+		separator = at[len];
+		at[len] = '\0';
+		make_printable(at)[len] = separator;
+	}
+	return headers;
 }

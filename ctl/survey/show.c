@@ -2,6 +2,7 @@
 /* The option "all-hosts" of "member show", "peer show", "topic show" and the like */
 #include <string.h>
 
+#include "common/health/service-stats.h"
 #include "common/util/alloc.h"
 #include "common/util/stdout.h"
 #include "survey.h"
@@ -34,7 +35,7 @@ static struct out_field *fields_with_host(enum survey_list list)
 	return fields;
 }
 
-/* Each host also lists the offers of all other hosts, and the names that it has called. */
+/* A host also lists the names that it has called, and in release 1.4 the offers of other hosts. */
 static bool is_own_offer(struct json_object *host, struct json_object *service)
 {
 	return field_number(service, "members") &&
@@ -90,15 +91,18 @@ static int report_host(struct json_object *host, enum survey_list list)
 
 	if (!field_flag(host, "answered"))
 		return log_err("cannot show host %llu: %s", node, field_text(host, "error"));
-	if (host_lists_names(host, "hidden", list))
+	if (survey_has(host, "hidden", list))
 		return log_err("cannot show the %s of host %llu: this needs the ring's owner",
 			       name, node);
 
-	if (host_lists_names(host, "cut", list))
+	if (survey_has(host, "cut", list))
 		return log_err("the list of host %llu is cut: %zu of %llu %s; %s", node,
 			       json_object_array_length(field(host, name, json_type_array)),
 			       field_number(field(host, "totals", json_type_object), name), name,
 			       "run the command there for all");
+	if (cli_flags.stats && field_flag(host, "stats_cut"))
+		return log_err("the statistics of host %llu are cut; run the command there for all",
+			       node);
 	return STATUS_OK;
 }
 
@@ -115,16 +119,34 @@ static int report_omissions(struct json_object *survey, enum survey_list list)
 	return status;
 }
 
+/* A survey omits the figures that are 0. */
+static void complete_stats(struct json_object *survey)
+{
+	struct json_object *sums = field(survey, "services", json_type_object), *host, *service;
+	struct json_object_iter sum;
+
+	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
+		for (size_t j = 0; (service = field_item(host, "services", j)); j++)
+			service_stats_complete(service);
+
+	if (!sums)
+		return;
+	json_object_object_foreachC(sums, sum)
+		service_stats_complete(sum.val);
+}
+
 static int print_survey(struct json_object *survey, enum survey_list list,
 			void (*print_more)(struct json_object *))
 {
 	if (*field_text(survey, "error"))
 		return log_err("%s", field_text(survey, "error"));
 
-	if (cli_flags.json)
+	if (cli_flags.json) {
+		complete_stats(survey);
 		out_json(survey);
-	else if (!print_text(survey, list) && print_more)
+	} else if (!print_text(survey, list) && print_more) {
 		print_more(survey);
+	}
 	return output_commit() ?: report_omissions(survey, list);
 }
 

@@ -7,6 +7,7 @@
 #include "top.h"
 
 #define NOTE_SIZE	512
+#define KEY_SIZE	48
 
 static void copy_field(struct json_object *to, struct json_object *from, const char *name)
 {
@@ -24,12 +25,57 @@ static struct json_object *outgoing_link(struct json_object *host)
 	return NULL;
 }
 
-static struct json_object *host_row(struct json_object *host, const struct history *h)
+/* IDs are reused. */
+static const char *member_key(char key[KEY_SIZE], struct json_object *member)
+{
+	snprintf(key, KEY_SIZE, "%llu/%llu", field_number(member, "id"),
+		 field_number(member, "pid"));
+	return key;
+}
+
+/* The messages that the current members of @host have sent since its entry @before */
+static __u64 sent_since(struct json_object *host, struct json_object *before)
+{
+	struct json_object *counts = json_object_new_object(), *member;
+	__u64 sent = 0, then;
+	char key[KEY_SIZE];
+
+	report_for_each(member, before, "members")
+		field_set_number(counts, member_key(key, member), field_number(member, "sent"));
+
+	report_for_each(member, host, "members") {
+		then = field_number(counts, member_key(key, member));
+		if (field_number(member, "sent") > then)
+			sent += field_number(member, "sent") - then;
+	}
+
+	json_object_put(counts);
+	return sent;
+}
+
+static bool has_all_members(struct json_object *host)
+{
+	return field_flag(host, "answered") && !survey_has(host, "cut", SURVEY_MEMBERS);
+}
+
+/* Messages per second, or a negative number if they are unknown */
+static double send_rate(struct json_object *host, struct json_object *previous)
+{
+	struct json_object *before = report_find_node(previous, "hosts", field_number(host, "node"));
+	__u64 now = field_number(host, "time_ms"), then = field_number(before, "time_ms");
+
+	if (strcmp(field_text(previous, "role"), "admin") || !has_all_members(host) ||
+	    !has_all_members(before) || now <= then)
+		return -1;
+	return sent_since(host, before) * 1e3 / (now - then);
+}
+
+static struct json_object *host_row(struct json_object *host, struct json_object *previous)
 {
 	static const char *const copied[] = { "node", "name", "addr", "state", "answered", "why",
 					      "error", "max_lag_ms", NULL };
 	struct json_object *row = json_object_new_object(), *link = outgoing_link(host);
-	double rate = history_send_rate(h, host);
+	double rate = send_rate(host, previous);
 
 	for (const char *const *name = copied; *name; name++)
 		copy_field(row, host, *name);
@@ -68,17 +114,22 @@ __printf(2, 3) static void add_note(struct json_object *notes, const char *fmt, 
 	json_object_array_add(notes, out_string(text, strlen(text)));
 }
 
-static void note_cut(struct json_object *notes, struct json_object *survey, enum survey_list list)
+static void note_cuts(struct json_object *notes, struct json_object *survey)
 {
+	unsigned int members = 0, stats = 0;
 	struct json_object *host;
-	unsigned int count = 0;
 
-	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
-		count += host_lists_names(host, "cut", list);
+	report_for_each(host, survey, "hosts") {
+		members += survey_has(host, "cut", SURVEY_MEMBERS);
+		stats += field_flag(host, "stats_cut");
+	}
 
-	if (count)
-		add_note(notes, "The list of %s is cut on %u host%s; the worst ones are kept.",
-			 ringd_survey_lists[list], count, count == 1 ? "" : "s");
+	if (members)
+		add_note(notes, "The list of members is cut on %u host%s; the worst ones are kept.",
+			 members, members == 1 ? "" : "s");
+	if (stats)
+		add_note(notes, "The statistics are cut on %u host%s; the worst services are kept.",
+			 stats, stats == 1 ? "" : "s");
 }
 
 static struct json_object *notes_of(struct json_object *survey)
@@ -90,18 +141,21 @@ static struct json_object *notes_of(struct json_object *survey)
 	if (*field_text(survey, "alone"))
 		add_note(notes, "Only this host is shown: %s", field_text(survey, "alone"));
 
-	note_cut(notes, survey, SURVEY_MEMBERS);
-	note_cut(notes, survey, SURVEY_SERVICES);
+	if (!*field_text(survey, "error") && !field(survey, "offers", json_type_array))
+		add_note(notes, "Cannot list the servers.");
+
+	note_cuts(notes, survey);
 	return notes;
 }
 
-void hosts_report(struct json_object *report, struct json_object *survey, const struct history *h)
+void hosts_report(struct json_object *report, struct json_object *survey,
+		  struct json_object *previous)
 {
 	struct json_object *hosts = json_object_new_array(), *host;
 	bool is_admin = !strcmp(field_text(survey, "role"), "admin");
 
 	for (size_t i = 0; (host = field_item(survey, "hosts", i)); i++)
-		json_object_array_add(hosts, host_row(host, h));
+		json_object_array_add(hosts, host_row(host, previous));
 	json_object_array_sort(hosts, compare_hosts);
 
 	copy_field(report, survey, "node");

@@ -9,6 +9,15 @@
 static int ready_fd;
 static struct json_object *newest;	/* the thread sets it, and poller_take() clears it */
 
+struct json_object *poller_fetch(const char *ring)
+{
+	struct json_object *survey = survey_fetch(ring, TOP_LISTS);
+
+	if (!*field_text(survey, "error"))
+		json_object_object_add(survey, "offers", host_lists_offers(ring));
+	return survey;
+}
+
 static void *run(void *ring)
 {
 	__s64 took = 0, start;
@@ -24,7 +33,7 @@ static void *run(void *ring)
 
 		start = ns_now(CLOCK_MONOTONIC);
 		/* Pairs with the acquire in poller_take(). */
-		__atomic_store_n(&newest, survey_fetch(ring, TOP_LISTS), __ATOMIC_RELEASE);
+		__atomic_store_n(&newest, poller_fetch(ring), __ATOMIC_RELEASE);
 		eventfd_write(ready_fd, 1);
 		took = ns_now(CLOCK_MONOTONIC) - start;
 	}

@@ -6,7 +6,6 @@
 
 #include <sodium.h>
 
-#include "common/client/lagging.h"
 #include "common/client/attach.h"
 #include "common/util/stdout.h"
 #include "top.h"
@@ -17,26 +16,28 @@
  * struct top - the state of the main thread
  * @ring: name of the ring
  * @report: see top.h
- * @history: the last surveys
- * @surveyed_at: when the last one arrived (ns)
+ * @history: the calls in the last surveys
+ * @survey: the last one, or NULL
+ * @surveyed_at: when it arrived (ns)
  */
 struct top {
 	const char *ring;
 	struct json_object *report;
-	struct history history;
+	struct call_history history;
+	struct json_object *survey;
 	__s64 surveyed_at;
 };
 
-/* Frees @survey. */
+/* Takes ownership of @survey. */
 static void add_survey(struct top *t, struct json_object *survey)
 {
-	hosts_report(t->report, survey, &t->history);
+	hosts_report(t->report, survey, t->survey);
 	services_report(t->report, survey, &t->history);
 	json_object_object_del(t->report, "stale_s");
 
-	history_add(&t->history, survey);
+	json_object_put(t->survey);
+	t->survey = survey;
 	t->surveyed_at = ns_now(CLOCK_MONOTONIC);
-	json_object_put(survey);
 }
 
 static int print_once(struct top *t)
@@ -44,7 +45,7 @@ static int print_once(struct top *t)
 	struct json_object *survey;
 
 	usleep(TOP_INTERVAL / 1000);
-	survey = survey_fetch(t->ring, TOP_LISTS);
+	survey = poller_fetch(t->ring);
 	topics_report(t->report);
 	topics_pause(true);
 	add_survey(t, survey);
@@ -133,17 +134,18 @@ static int top_run(struct args *w)
 		return STATUS_USAGE;
 	if (sodium_init() < 0)
 		return log_err("cannot initialise libsodium");
-	prctl(PR_SET_NAME, LAGGING_TOP_COMM);
+	prctl(PR_SET_NAME, "ringctl-top");
 
 	t.report = json_object_new_object();
 	json_object_object_add(t.report, "ring", out_string(t.ring, strlen(t.ring)));
-	survey = survey_fetch(t.ring, TOP_LISTS);
+	survey = poller_fetch(t.ring);
 	status = begin_counting(&t, survey);
 	add_survey(&t, survey);
 	if (!status)
 		status = terminal_is_usable() && !cli_flags.json ? show_live(&t) : print_once(&t);
 
-	history_free(&t.history);
+	call_history_free(&t.history);
+	json_object_put(t.survey);
 	json_object_put(t.report);
 	return status;
 }

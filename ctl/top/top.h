@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 
+#include "common/health/services.h"
 #include "common/util/nanoseconds.h"
 #include "survey/survey.h"
 
@@ -58,6 +59,9 @@ void topics_report(struct json_object *report);
  * poller.c: The thread that fetches a survey in each interval. There is one such thread.
  */
 
+/* Returns a new survey. Its list "offers" has the servers of all hosts, as this host knows them. */
+struct json_object *poller_fetch(const char *ring);
+
 /* Returns a descriptor that is readable when there is a new survey, or a negative errno. */
 int poller_start(const char *ring);
 
@@ -65,47 +69,14 @@ int poller_start(const char *ring);
 struct json_object *poller_take(void);
 
 /*
- * history.c: The counters of earlier surveys, from which the rates follow
- */
-
-#define HISTORY_LENGTH	3	/* surveys */
-
-/* A JSON object for each survey, oldest first; initially all zeros */
-struct history {
-	struct json_object *of[HISTORY_LENGTH];
-	unsigned int count;
-};
-
-/*
- * Calls @fn for each part of @survey that has counters of services: each host, or their sum if the
- * user sees only that. @key identifies the part across surveys. @services is an array.
- */
-void history_each_source(struct json_object *survey,
-			 void (*fn)(const char *key, struct json_object *host,
-				    struct json_object *services, void *arg), void *arg);
-
-void history_add(struct history *h, struct json_object *survey);
-void history_free(struct history *h);
-
-/* The oldest entry of the source @key before @host, or NULL. Sets *@seconds to its age. */
-struct json_object *history_find(const struct history *h, const char *key, struct json_object *host,
-				 double *seconds);
-
-/* Sets *@stats to the counters of @service in @entry. Returns false if they are unknown. */
-struct service_stats;
-bool history_service(struct json_object *entry, const char *service, struct service_stats *stats);
-
-/* The messages that the members of @host have sent per second, or a negative number */
-double history_send_rate(const struct history *h, struct json_object *host);
-
-/*
  * hosts.c and services.c: The report's parts that come from a survey
  */
 
-/* Sets the hosts, the lagging readers and the notes. */
-void hosts_report(struct json_object *report, struct json_object *survey, const struct history *h);
+/* Sets the hosts, the lagging readers and the notes. @previous is the last survey, or NULL. */
+void hosts_report(struct json_object *report, struct json_object *survey,
+		  struct json_object *previous);
 void services_report(struct json_object *report, struct json_object *survey,
-		     const struct history *h);
+		     struct call_history *history);
 
 /*
  * text.c: The report as text

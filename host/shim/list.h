@@ -84,6 +84,8 @@ static inline void list_splice_init(struct list_head *from, struct list_head *to
 #define list_for_each_entry(at, head, member)						\
 	for (at = list_first_entry(head, typeof(*at), member); &at->member != (head);	\
 	     at = list_next_entry(at, member))
+#define list_for_each_entry_from(at, head, member)					\
+	for (; &at->member != (head); at = list_next_entry(at, member))
 #define list_for_each_entry_safe(at, later, head, member)				\
 	for (at = list_first_entry(head, typeof(*at), member);				\
 	     &at->member != (head) && (later = list_next_entry(at, member), true); at = later)

@@ -6,6 +6,7 @@
  * Locking: ring->lock, for one object at a time.
  */
 #include <linux/ktime.h>
+#include <linux/math64.h>
 #include <net/genetlink.h>
 #include <net/sock.h>
 
@@ -29,6 +30,8 @@ struct service_snapshot {
 	u32 queued;
 	u32 jobs_held;
 	u64 recent_unknown;
+	u64 now;			/* ns */
+	u64 active_at;			/* ns: the start of the last period with a call, or 0 */
 	struct dmring_call_counts counts;
 };
 
@@ -82,7 +85,11 @@ static bool copy_called(struct dmring_ring *ring, u64 *at, struct service_snapsh
 	snap->is_listed = s->name[0] || s->counts.period_end || s->counts.one_way;
 	snap->has_counts = true;
 	snap->recent_unknown = dmring_drops_recent(&snap->counts.lost_jobs);
-	dmring_stats_age(&snap->counts, ktime_get_ns());
+
+	snap->now = ktime_get_ns();
+	if (s->counts.period_end)
+		snap->active_at = s->counts.period_end - DMRING_STATS_PERIOD_NS;
+	dmring_stats_age(&snap->counts, snap->now);
 	return true;
 }
 
@@ -168,12 +175,32 @@ static int put_jobs(struct sk_buff *skb, const struct service_snapshot *snap)
 	       put_count(skb, DMRING_A_CALLS_JOBS_HELD, snap->jobs_held);
 }
 
+/* @at is 0 if the event has never happened. */
+static int put_age(struct sk_buff *skb, u16 attr, u64 at, u64 now)
+{
+	return at ? put_count(skb, attr, div_u64(now - min(at, now), NSEC_PER_MSEC) + 1) : 0;
+}
+
+static int put_ages(struct sk_buff *skb, const struct service_snapshot *snap)
+{
+	const struct dmring_call_counts *c = &snap->counts;
+	int i;
+
+	for (i = 0; i < DMRING_FAILURES_KEPT; i++)
+		if (put_age(skb, DMRING_A_CALLS_FAILED_MS, c->failed_at[i], snap->now))
+			return -EMSGSIZE;
+
+	return put_age(skb, DMRING_A_CALLS_IDLE_MS, snap->active_at, snap->now) ?:
+	       put_age(skb, DMRING_A_CALLS_SUCCEEDED_MS, c->succeeded_at, snap->now);
+}
+
 static int put_calls(struct sk_buff *skb, const struct service_snapshot *snap)
 {
 	struct nlattr *nest = nla_nest_start(skb, DMRING_A_SERVICE_CALLS);
 	const struct dmring_call_counts *c = &snap->counts;
 
 	if (!nest || put_outcomes(skb, c) || put_latency(skb, c) || put_jobs(skb, snap) ||
+	    put_ages(skb, snap) ||
 	    put_count(skb, DMRING_A_CALLS_ONE_WAY, c->one_way) ||
 	    put_count(skb, DMRING_A_CALLS_DROPPED, c->dropped) ||
 	    put_count(skb, DMRING_A_CALLS_PENDING, c->pending) ||

@@ -563,6 +563,7 @@ struct member_snapshot {
 	u32 buffered;
 	u32 lag_ms;
 	bool is_lossy;
+	bool is_lossy_by_choice;
 	char comm[16];
 	char offer[DMRING_OFFERS_MAX][DMRING_NAME_SIZE];
 };
@@ -573,6 +574,7 @@ static void copy_reader(struct dmring_member *m, struct member_snapshot *snap)
 	snap->gaps = m->reader.gaps;
 	snap->lag_ms = dmring_lag_review(m, ktime_get_ns());
 	snap->is_lossy = dmring_lag_is_lossy(m);
+	snap->is_lossy_by_choice = READ_ONCE(m->slot.user->loss) == DMRING_LOSS_ALWAYS;
 
 	snap->buffered = READ_ONCE(m->slot.user->backlog);
 	snap->unread = snap->buffered;
@@ -689,6 +691,7 @@ static int put_member(const struct dmring_show *s, const struct dmring_ring *rin
 	       nla_put_u32(skb, DMRING_A_MEMBER_UID, snap->uid) ||
 	       nla_put_u32(skb, DMRING_A_MEMBER_FLAGS, snap->flags) ||
 	       nla_put_u8(skb, DMRING_A_MEMBER_LOSSY, snap->is_lossy) ||
+	       (snap->is_lossy_by_choice && nla_put_flag(skb, DMRING_A_MEMBER_LOSSY_BY_CHOICE)) ||
 	       put_candidacy(s, snap) ||
 	       put_calls(s, snap) ||
 	       (s->admin && put_counters(skb, snap)) ||

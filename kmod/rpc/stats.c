@@ -52,15 +52,36 @@ static u32 bucket_of(u64 ns)
 	return min_t(u32, fls64(units), DMRING_LATENCY_BUCKETS - 1);
 }
 
+/* The gap makes the kept times show how often a service is tried, even if it is tried in bursts. */
+static void note_failure(struct dmring_call_counts *counts, u32 n, u64 now)
+{
+	u64 *at = counts->failed_at;
+
+	counts->recent_failures[0] += n;
+	if (now < at[0] + DMRING_FAILURE_GAP_MS * NSEC_PER_MSEC)
+		return;
+
+	memmove(at + 1, at, (DMRING_FAILURES_KEPT - 1) * sizeof(*at));
+	at[0] = now;
+}
+
+static __always_inline void count_recent(struct dmring_call_counts *counts, bool has_failed, u32 n,
+					 u64 now)
+{
+	dmring_stats_age(counts, now);
+	counts->recent_calls[0] += n;
+	if (has_failed)
+		note_failure(counts, n, now);
+	else
+		counts->succeeded_at = now;
+}
+
 /* Count @n calls that have ended at @now. @latency (ns) matters only if a server has answered. */
 static __always_inline void count(struct dmring_call_counts *counts, enum dmring_outcome outcome,
 				  u32 n, u64 latency, u64 now)
 {
-	dmring_stats_age(counts, now);
+	count_recent(counts, outcome != DMRING_SUCCEEDED, n, now);
 	counts->ended[outcome] += n;
-	counts->recent_calls[0] += n;
-	if (outcome != DMRING_SUCCEEDED)
-		counts->recent_failures[0] += n;
 
 	if (outcome == DMRING_SUCCEEDED || outcome == DMRING_HANDLER_ERROR) {
 		counts->latency[bucket_of(latency)] += n;
@@ -154,9 +175,7 @@ void dmring_stats_job_ended(struct dmring_ring *ring, struct dmring_call *c, u32
 	if (c->stored->is_cancelled)
 		return;
 
-	dmring_stats_age(counts, dmring_rpc_batch_time(ring));
-	counts->recent_calls[0]++;
-	counts->recent_failures[0] += !!error;
+	count_recent(counts, error, 1, dmring_rpc_batch_time(ring));
 }
 
 /* A job is counted when it ends, whatever its sender does. */

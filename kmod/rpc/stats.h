@@ -57,6 +57,8 @@ struct dmring_call_counts {
 	u64 period_end;			/* ns: the end of the last period that had a call */
 	u64 recent_calls[2];		/* in that period, and in the one before */
 	u64 recent_failures[2];
+	u64 succeeded_at;		/* ns: the last success of a call or a job, or 0 */
+	u64 failed_at[DMRING_FAILURES_KEPT];	/* the same for failures, the latest first */
 	u64 latency_sum;		/* ns */
 	u64 latency[DMRING_LATENCY_BUCKETS];
 };
@@ -80,6 +82,7 @@ struct dmring_stats_class {
 struct dmring_stats_table {
 	struct list_head all;		/* oldest first */
 	u64 serial;			/* of the newest entry */
+	struct dmring_call_stats *dumped;	/* where a dump is likely to continue, or NULL */
 	struct dmring_stats_class class[2];
 	struct dmring_call_stats other;	/* for the names without an entry; first in @all */
 	struct dmring_call_counts unlisted;	/* for has_foreign_names; nobody reads it */

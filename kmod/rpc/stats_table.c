@@ -36,12 +36,19 @@ struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char
 
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial)
 {
-	struct dmring_call_stats *s;
+	struct dmring_stats_table *t = &ring->rpc->stats;
+	struct dmring_call_stats *s = t->dumped;
 
 	lockdep_assert_held(&ring->lock);
-	list_for_each_entry(s, &ring->rpc->stats.all, node)
-		if (s->serial >= serial)
+	if (!s || s->serial > serial)
+		s = &t->other;
+
+	list_for_each_entry_from(s, &t->all, node) {
+		if (s->serial >= serial) {
+			t->dumped = s;
 			return s;
+		}
+	}
 	return NULL;
 }
 

@@ -207,6 +207,7 @@ def test_every_host_notices_a_reader_with_gaps():
     for host, where in (1, "host 3"), (2, "host 3"), (3, "this host"):
         text = f"readers on {where} that are over the limit on lag and miss messages: 1"
         until(lambda: notices(host) == ("healthy", [text]), f"the notice on host {host}")
+    until(lambda: [(r["node"], r["lossy"]) for r in top()["readers"]] == [(3, True)], "top")
 
     os.killpg(slow.pid, signal.SIGTERM)
     until(lambda: notices(1) == ("healthy", []), "the end of the notice")
@@ -214,20 +215,16 @@ def test_every_host_notices_a_reader_with_gaps():
 
 def test_idle_cache_hides_no_reader():
     """Like caches between lookups, the first readers are lossy and have the most lag."""
-    def readers():
-        return [(r["pid"], r["lossy"]) for r in top()["readers"]]
-
-    caches = program(2, "allow_many_members()\n"
-                        "for _ in range(1200): subscribe(attach(LOSSY), b'keys')\n"
-                        "publish(attach(SEND_ONLY), b'keys')\nsignal.pause()")
-    until(lambda: len(readers()) > 500, "the lag of the caches", pause=1)
+    program(2, "allow_many_members()\n"
+               "for _ in range(1200): subscribe(attach(LOSSY), b'keys')\n"
+               "publish(attach(SEND_ONLY), b'keys')\nsignal.pause()")
+    until(lambda: sum(m["lag_ms"] > 250 for m in members(2)) == 1200, "the lag of the caches",
+          pause=1)
     reader = stopped_reader(2, "news")
 
-    # ringd may answer with a snapshot that is 250 ms old.
-    until(lambda: any(m["pid"] == reader.pid and m["lag_ms"] > 1500 for m in members(2)), "a lag")
-    found = until(lambda: len(found := readers()) > 500 and found, "an answer of host 2")
-    equal(found[:2], [(reader.pid, False), (caches.pid, True)])
-    assert len(found) < 1200, "the list of members is not cut"
+    report = until(lambda: (report := top())["readers"] and report, "a lagging reader")
+    equal([(r["pid"], r["lossy"]) for r in report["readers"]], [(reader.pid, False)])
+    has(str(report["notes"]), "The list of members is cut")
 
 
 def test_services_are_sorted():
@@ -273,7 +270,7 @@ def test_cancelled_calls_fail():
 
     until(lambda: [s for s in top()["services"] if (s["service"], s["state"], s.get("error")) ==
                    ("hung", "failing", "cancelled")], "a failing service")
-    until(lambda: 'service "hung" mostly fails' in sh("ringctl health fleet", None), "the notice")
+    until(lambda: 'service "hung" failed' in sh("ringctl health fleet", None), "the problem")
 
 
 def test_bidirectional_controls_are_not_printed():

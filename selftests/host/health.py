@@ -19,6 +19,7 @@ from collections.abc import Iterator
 from up import LOCAL, RING, TABLE, Up, equal, fresh_directory, has, ktap, ready, sh, until, voters
 
 ALONE = f"{RING} node 1 listen 127.0.0.1:7001\n{TABLE}"
+MISSING = 'service "nobody" is missing: clients call it'
 # The test harness may have mounted the programs below /run.
 PRIVATE_RUN = ("mount -n --mkdir -t tmpfs none run; "
                "mount -n --mkdir --rbind /run/checkout run/checkout; mount -n --rbind run /run")
@@ -124,17 +125,17 @@ def test_failing_calls_of_another_host() -> None:
     one, two, _ = voters(gateway=False)
     until(lambda: one.ctl("health", None).startswith("HEALTHY"), "a healthy ring")
 
-    def has_notice() -> bool:
+    def has_problem() -> bool:
         has(sh(f"echo job | {two.enter()} ringctl call fleet service nobody", 1), "nobody")
-        return 'service "nobody" mostly fails' in health(one.enter(), 0)
+        return MISSING in one.ctl("health", None)
 
-    until(has_notice, "the notice")
-    until(lambda: "mostly fails" not in health(one.enter(), 0), "the end of the notice")
+    until(has_problem, "the problem")
+    until(lambda: one.ctl("health", None).startswith("HEALTHY"), "the end of the problem")
 
 
 @contextlib.contextmanager
-def ringd_relay(host: Up, delay: float) -> Iterator[list[str]]:
-    """Relays ./ringd.sock to the host's ringd, and delays each survey. Lists the surveyed rings."""
+def ringd_relay(host: Up, delay: float, error: str = "") -> Iterator[list[str]]:
+    """Relays ./ringd.sock to the host's ringd, and delays or fails each survey. Lists their rings."""
     surveyed = []
 
     class Relay(socketserver.StreamRequestHandler):
@@ -144,6 +145,9 @@ def ringd_relay(host: Up, delay: float) -> Iterator[list[str]]:
             if request["do"] == "survey":
                 surveyed.append(request["ring"])
                 time.sleep(delay)
+                if error:
+                    self.wfile.write(json.dumps({"error": error}).encode() + b"\n")
+                    return
 
             with socket.socket(socket.AF_UNIX) as ringd:
                 ringd.connect(f"{host.dir}/ringd.sock")
@@ -160,6 +164,7 @@ def ringd_relay(host: Up, delay: float) -> Iterator[list[str]]:
 
 
 def test_surveys_end_after_a_second() -> None:
+    """That limit applies only once the verdict is not healthy anyway."""
     conf = f"{RING} node 1 listen 127.0.0.1:7001\nring jobs like fleet\nring news like fleet\n"
     host, = ready(Up(1, conf).start())
 
@@ -168,19 +173,30 @@ def test_surveys_end_after_a_second() -> None:
             return sh(f"{host.enter()} DMRING_RUN_DIR=. ringctl health {options}", None), surveyed
 
     first, _, last = until(lambda: len(rings := check(0)[1]) == 3 and rings, "three surveys")
+    until(lambda: check(0)[0].startswith("HEALTHY"), "health")
+    metrics, surveyed = check(0.6, "--metrics")
+    has(metrics, "\ndmring_health 0\n")
+    equal(len(surveyed), 3)
 
     def has_own_calls() -> bool:
-        for _ in range(3):
-            has(sh(f"echo job | {host.enter()} ringctl call {last} service nobody", 1), "nobody")
+        for ring in (first, last) * 3:
+            has(sh(f"echo job | {host.enter()} ringctl call {ring} service nobody", 1), "nobody")
         report, surveyed = check(1)
-        assert surveyed in ([first], []), surveyed
-        return bool(surveyed) and 'service "nobody" mostly fails' in report
+        return surveyed == [first] and f"{last}: {MISSING}" in report and \
+            f"unknown: {last}: no time was left" in report
 
-    until(has_own_calls, "the notice for a ring without a survey")
+    until(has_own_calls, "the problem of a ring without a survey")
 
-    metrics, surveyed = check(0, "--metrics")
-    has(metrics, "\ndmring_health ")
-    equal(surveyed, [])
+
+def test_failed_surveys_make_the_health_unknown() -> None:
+    host, = ready(Up(1, f"{RING} node 1 listen 127.0.0.1:7001\n").start())
+    enter = f"{host.enter()} DMRING_RUN_DIR=."
+    until(lambda: host.ctl("health", None).startswith("HEALTHY"), "health")
+
+    with ringd_relay(host, 0, "out of memory"):
+        has(health(enter, 3), "UNKNOWN: 1 ring, 0 problems", "ring fleet: unknown",
+            "unknown: fleet: cannot check the calls of other hosts: out of memory")
+        has(health(enter, 0, "--metrics"), "\ndmring_health 3\n")
 
 
 sys.exit(ktap.run(ktap.select(), around=fresh_directory))

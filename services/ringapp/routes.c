@@ -61,20 +61,16 @@ static bool has_only_flag(struct request *req, const char *flag)
 /* The kernel shows the status to any user, but a gateway shows it only if it may attach. */
 static void respond_status(struct request *req)
 {
-	struct json_object *all = NULL;
 	int err;
 
 	if (!has_only_flag(req, "status"))
 		return;
 
 	err = member_attach(&call_member, ringapp_opts.ring);
-	if (err != -EACCES)
-		all = status_snapshot(permission_hidden_fields(req));
-	if (all)
-		request_json(req, HTTP_OK, all);
+	if (err == -EACCES)
+		request_fail(req, err, call_member.reason);
 	else
-		request_fail(req, err ?: -ENOENT,
-			     err ? call_member.reason : "the ring was deleted");
+		snapshot_respond(req);
 }
 
 static void route_ring(struct request *req)

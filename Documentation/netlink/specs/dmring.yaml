@@ -855,6 +855,10 @@ attribute-sets:
         name: more-services
         type: u32
         doc: The number of its services whose names did not fit. Absent if it is 0.
+      -
+        name: lossy-by-choice
+        type: flag
+        doc: It has asked to be lossy.
   -
     name: service
     name-prefix: dmring-a-service-
@@ -985,6 +989,19 @@ attribute-sets:
         name: jobs-held
         type: u64
         doc: Jobs of any host that this host's workers have.
+      -
+        name: idle-ms
+        type: u64
+        doc: The time since a request has ended, up to 3 s too high. Absent if none has.
+      -
+        name: succeeded-ms
+        type: u64
+        doc: The time since a call or a job has succeeded. Absent if none has.
+      -
+        name: failed-ms
+        type: u64
+        multi-attr: true
+        doc: The ages of the last three failures that are at least 1 s apart, the latest first.
   -
     name: senders
     name-prefix: dmring-a-senders-

@@ -486,6 +486,7 @@ enum dmring_attr_member {
 	DMRING_A_MEMBER_GAPS,		/* u64, times that it was skipped */
 	DMRING_A_MEMBER_LOSSY,		/* u8, by its own choice or by the limit on lag */
 	DMRING_A_MEMBER_MORE_SERVICES,	/* u32, number of names that did not fit; absent if 0 */
+	DMRING_A_MEMBER_LOSSY_BY_CHOICE,	/* flag; release 1.4 lacks it */
 
 	__DMRING_A_MEMBER_MAX
 };
@@ -511,6 +512,10 @@ enum dmring_attr_service {
 /* Bucket i has the times below FIRST_US << i that fit no earlier one. The last has no bound. */
 #define DMRING_LATENCY_BUCKETS	24
 #define DMRING_LATENCY_FIRST_US	8
+
+/* The kernel keeps the times of the last failures. One that follows within the gap is not kept. */
+#define DMRING_FAILURES_KEPT	3
+#define DMRING_FAILURE_GAP_MS	1000
 
 /* The calls of this host's members to one service; replies only */
 enum dmring_attr_calls {
@@ -539,6 +544,10 @@ enum dmring_attr_calls {
 	DMRING_A_CALLS_JOBS_WAITING,	/* u64, jobs that have been accepted and have not ended */
 	DMRING_A_CALLS_JOBS_UNKNOWN_RECENT,	/* u64, the unknown jobs of the last 275 to 550 s */
 	DMRING_A_CALLS_JOBS_HELD,	/* u64, jobs of any host that this host's workers have */
+	/* Ages in ms, at least 1. Each is absent if that has never happened, and in release 1.4. */
+	DMRING_A_CALLS_IDLE_MS,		/* u64, since a request has ended; up to 3 s too high */
+	DMRING_A_CALLS_SUCCEEDED_MS,	/* u64, since a call or a job has succeeded */
+	DMRING_A_CALLS_FAILED_MS,	/* u64, for each kept failure, the latest first */
 
 	__DMRING_A_CALLS_MAX
 };

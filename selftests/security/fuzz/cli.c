@@ -13,7 +13,7 @@
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c ctl/bootstrap.c ctl/group.c
  * Links: ctl/survey/[a-z]*.c common/client/host-lists*.c common/client/lagging.c
- * Links: common/health/service-stats.c common/health/report.c
+ * Links: common/health/service-stats.c common/health/report.c common/health/calls.c
  * Links: common/conf/[a-z]*.c common/proto/json-parse.c ulib/delegate.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c
  */

@@ -585,7 +585,6 @@ static void respond_empty(struct request *req, unsigned int status)
 	request_respond(req, status, TYPE_TEXT, "", 0);
 }
 
-struct json_object *status_snapshot(unsigned int hidden) { return json_object_new_int(guarded(0)); }
 char **status_service_names(void) { return g_strsplit("ext", ",", guarded(0)); }
 bool status_has_application(const char *service) { return !strcmp(service, "app"); }
 bool path_find(struct path *p, __u64 process) { return false; }
@@ -602,6 +601,7 @@ void traffic_record_truncated(const char *service, unsigned int status) { }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
+void snapshot_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
 void probes_respond(struct request *req) { respond_empty(req, HTTP_OK); }
 void listen_close(struct listener *l) { abort(); }
 static void show_errors(const char *detail) { }

@@ -12,13 +12,13 @@
  *
  * Covers: services/ringapp/options/options.c services/ringapp/monitor/[cmrs]*.c
  * Covers: services/ringapp/monitor/program.c services/ringapp/status/status.c
- * Covers: services/ringapp/protocol/offer-state.c services/ringapp/auth/[ps]*.c
+ * Covers: services/ringapp/auth/[ps]*.c
  * Covers: services/ringapp/socket/claim.c services/ringapp/dashboard/[irv]*.c
  * Covers: common/health/crash-loop.c
  * Links: services/ringapp/options/[ps]*.c services/ringapp/util/random.c
  * Links: services/ringapp/status/[ct]*.c services/ringapp/status/served.c
- * Links: services/ringapp/protocol/service-name.c
- * Links: common/health/[cfrt]*.c common/proto/json-parse.c common/proto/ringd-status.c
+ * Links: services/ringapp/protocol/service-name.c services/ringapp/dashboard/display.c
+ * Links: common/health/[a-z]*.c common/proto/json-parse.c common/proto/ringd-status.c
  * Links: common/proto/ringd-client.c common/ev/json-util.c common/cli/[a-z]*.c
  * Links: ulib/delegate.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
@@ -286,6 +286,7 @@ static void op_snapshot(void)
 {
 	unsigned int hidden = (number() & 3) * OUT_OWNER;
 	struct json_object *all = status_snapshot(hidden), *o;
+	char subject[DMRING_NAME_SIZE];
 
 	check_public(all);
 	for (size_t i = 0; (o = field_item(all, "rings", i)); i++) {
@@ -296,7 +297,7 @@ static void op_snapshot(void)
 	for (size_t i = 0; (o = field_item(all, "members", i)); i++)
 		FUZZ_ASSERT(!(hidden & OUT_ADMIN) || !field(o, "backlog", json_type_int));
 	for (size_t i = 0; (o = field_item(all, "services", i)); i++)
-		FUZZ_ASSERT(service_is_plain(field_text(o, "service")));
+		FUZZ_ASSERT(service_subject(field_text(o, "service"), subject));
 	json_object_put(all);
 }
 
@@ -316,12 +317,13 @@ static void op_verdict(void)
 		.functions = json_object_object_get(in, "functions"),
 		.names = json_object_object_get(in, "names"),
 		.calls = field(in, "calls", json_type_object),
+		.survey = field(in, "survey", json_type_object),
 	};
 
 	world.now += seconds;
 	health = verdict_of(all, &facts);
 	FUZZ_ASSERT(!strcmp(field_text(health, "health"), "healthy") ==
-		    !field_item(health, "problems", 0));
+		    (!field_item(health, "problems", 0) && !field_item(health, "unknown", 0)));
 	check_public(field(health, "problems", json_type_array));
 	check_public(field(health, "hosts", json_type_array));
 	for (size_t i = 0; (o = field_item(health, "services", i)); i++)

@@ -14,6 +14,7 @@
  * Covers: services/ringd/survey/transfer.c services/ringd/survey/response.c
  * Covers: common/client/host-lists-filter.c common/client/lagging.c
  * Links: services/ringd/survey/[rsw]*.c services/ringd/util/loop.c common/client/host-lists.c
+ * Links: common/client/host-lists-services.c
  * Links: common/health/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c
  * Links: common/cli/[a-z]*.c common/proto/[a-z]*.c
  */
@@ -138,7 +139,7 @@ static void check_response(enum survey_role role)
 	FUZZ_ASSERT(text && memchr(text->data, '\n', text->len) == text->data + text->len - 1);
 	FUZZ_ASSERT(!memchr(text->data, '\033', text->len));
 
-	response = json_parse(text->data, text->len, JSON_ALLOW_BYTES, NULL);
+	response = json_parse(text->data, text->len, JSON_ALLOW_BYTES | JSON_ALLOW_LARGE, NULL);
 	FUZZ_ASSERT(field(field_item(response, "hosts", 0), "answered", json_type_boolean));
 	if (role != SURVEY_ADMIN)
 		check_hidden(field_item(response, "hosts", 0), role);

@@ -374,17 +374,19 @@ def test_unprivileged_gateway_has_ringwide_metrics(w):
 
 
 def test_only_a_look_asks_other_hosts(w):
-    """ringd would answer a survey of the first gateway before the later one of the second."""
+    """A rate needs two surveys. ringd would answer one of the first gateway before a later one."""
     gateway = w.hosts[1].gateway("fleet token /run/token")
     gateway.get("/metrics", headers=TOKEN)
     gateway.get("/?ready")
 
-    later = w.hosts[1].gateway("fleet token /run/token")
-    until(lambda: host(status(later), 5).get("answered"))
-    later.process.stop()
+    with serving(w, "counted", "cat"):
+        equal(call(w, 2, "counted", 1), 1)
+        later = w.hosts[1].gateway("fleet token /run/token")
+        until(lambda: "rate" in calls(later, "counted"))
+        later.process.stop()
 
-    equal(status(gateway)["cluster"], None)
-    until(lambda: host(status(gateway), 5).get("answered"))
+        assert "rate" not in calls(gateway, "counted")
+        until(lambda: "rate" in calls(gateway, "counted"))
     gateway.process.stop()
 
 
@@ -490,5 +492,6 @@ def test_page_keeps_names_as_text(w):
     page.close()
 
 
-tests = {name: test for name, test in ktap.select().items() if browser.is_wanted(test)}
-sys.exit(ktap.run(tests, set_up()))
+if __name__ == "__main__":
+    tests = {name: test for name, test in ktap.select().items() if browser.is_wanted(test)}
+    sys.exit(ktap.run(tests, set_up()))

@@ -236,7 +236,7 @@ def test_jobs_without_a_worker_fail_the_drain_until_they_are_purged() -> None:
         equal(json.loads(three.ctl("-j service purge v mail")), {"purged": left})
         equal(three.outcomes("mail"), {"jobs_unknown": unknown, "dropped": left})
         assert "were dropped" not in three.ctl("health v", None)
-        assert "mostly fails" not in three.ctl("health v", None)
+        assert 'service "mail" failed' not in three.ctl("health v", None)
         has(one.ctl("-s service show v all-hosts"),
             f"jobs_done 0 jobs_failed 0 jobs_unknown {unknown} jobs_waiting 0")
 
@@ -313,7 +313,7 @@ def test_top_shows_failing_and_stuck_jobs() -> None:
         until(is_failing, "a failing service")
         until(lambda: one.top("mail")["state"] == "stuck", "a stuck service")
         equal(one.top("mail")["backlog"], 1)
-        one.await_health('service "broken" mostly fails', "jobs in the last few seconds")
+        one.await_health('service "broken" failed', "in the last few seconds")
 
 
 add_bridge()

@@ -335,14 +335,14 @@ TEST(a_gateway_counts_a_service_that_went_down_before_its_first_call)
 	expect_stats("down", &seen);
 }
 
-static bool has_notice(void)
+static bool has_problem(void)
 {
-	struct json_object *report = run("ctl/ringctl -j health r");
+	struct json_object *report = run("ctl/ringctl -j health r || [ $? = 1 ]");
 
-	return strstr(json_object_get_string(report), "service \\\"work\\\" mostly fails");
+	return strstr(json_object_get_string(report), "service \\\"work\\\" failed");
 }
 
-/* run() checks the exit status. The lifetime totals point the other way in both steps. */
+/* The lifetime totals point the other way in both steps. */
 TEST(health_judges_the_recent_calls)
 {
 	struct service_stats seen = {};
@@ -350,9 +350,9 @@ TEST(health_judges_the_recent_calls)
 	start((struct rig_conf){}, 0);
 	for (int i = 0; i < 200; i++)
 		serve_one(&seen, clients[1], 0);
-	EXPECT_FALSE(has_notice());
+	EXPECT_FALSE(has_problem());
 
-	for (int i = 0; !has_notice(); i++) {
+	for (int i = 0; !has_problem(); i++) {
 		ASSERT_LT(i, 100);
 		serve_one(&seen, clients[1], -EIO);
 		usleep(100000);
@@ -360,7 +360,8 @@ TEST(health_judges_the_recent_calls)
 
 	for (int i = 0; i < 500; i++)
 		serve_one(&seen, clients[1], -EIO);
-	EXPECT_TRUE(rig_within(WAIT_MS, !has_notice()));
+	serve_one(&seen, clients[1], 0);
+	EXPECT_TRUE(rig_within(WAIT_MS, !has_problem()));
 }
 
 static bool nobody_sees_calls(void)

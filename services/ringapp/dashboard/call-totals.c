@@ -6,7 +6,6 @@
  * and count all remaining calls again. So these counters add only the growth between two sums that
  * can be compared.
  */
-#include "common/health/service-stats.h"
 #include "dashboard.h"
 
 /* Both have the form of service_stats_total(), and the same names. */
@@ -36,12 +35,14 @@ struct json_object *call_totals_update(struct json_object *survey)
 	struct json_object *sums = field(survey, "services", json_type_object), *next;
 	struct json_object_iter sum;
 	bool is_comparable;
-	static char *nodes;
+	static __u64 hosts;
 
 	if (!sums)
 		return NULL;
 
-	is_comparable = !call_rates_hosts_changed(survey, &nodes) || !totals;
+	is_comparable = !totals || hosts == call_history_hosts_id(survey);
+	hosts = call_history_hosts_id(survey);
+
 	next = json_object_new_object();
 	json_object_object_foreachC(sums, sum)
 		json_object_object_add(next, sum.key, next_total(sum.key, sum.val, is_comparable));

@@ -8,7 +8,6 @@
  */
 #include "common/client/host-lists.h"
 #include "common/client/lagging.h"
-#include "common/health/service-stats.h"
 #include "monitor/monitor.h"
 #include "status/status.h"
 #include "util/util.h"
@@ -41,6 +40,7 @@ static void add_own_host(struct json_object *survey)
 	struct json_object *host = report_append(report_add_list(survey, "hosts"));
 	struct json_object *services = service_stats_dump(monitor_dump, ringapp_opts.ring);
 
+	field_set_flag(survey, "is_local", true);
 	field_set_number(host, "node", query.node);
 	field_set_flag(host, "answered", services);
 	field_set_number(host, "time_ms", g_get_monotonic_time() / 1000);
@@ -77,6 +77,7 @@ static void on_outdated(struct ev_loop *loop, struct ev_timer *w, int events)
 
 static void on_survey(struct work *work)
 {
+	static struct call_history history;
 	static struct ev_timer outdated;
 
 	forget_survey();
@@ -84,7 +85,7 @@ static void on_survey(struct work *work)
 	timer_set(&outdated, OUTDATED_S);
 
 	last.survey = query.result;
-	last.calls = call_rates_update(last.survey);
+	last.calls = call_history_update(&history, last.survey);
 	last.totals = call_totals_update(last.survey);
 	last.time = now();
 	query.busy = false;
@@ -101,9 +102,14 @@ static void start_query(struct ev_loop *loop, struct ev_timer *w, int events)
 		end_wait();
 }
 
+static bool is_asking(void)
+{
+	return query.busy || ev_is_active(&query.delay) || ev_is_pending(&query.delay);
+}
+
 void cluster_refresh(struct json_object *ring)
 {
-	if (query.busy || ev_is_active(&query.delay) || ev_is_pending(&query.delay))
+	if (is_asking())
 		return;
 
 	query.node = field_number(ring, "node");
@@ -114,6 +120,16 @@ void cluster_refresh(struct json_object *ring)
 bool cluster_is_fresh(void)
 {
 	return last.survey && now() < last.time + FRESH_S;
+}
+
+bool cluster_is_pending(void)
+{
+	return !last.survey && is_asking();
+}
+
+struct json_object *cluster_survey(void)
+{
+	return last.survey;
 }
 
 void cluster_await(struct json_object *ring, void (*done)(void))
@@ -211,7 +227,7 @@ static void copy_list(struct json_object *to, struct json_object *host, const ch
  */
 static bool is_owner_of(struct json_object *host, unsigned int hidden)
 {
-	if (hidden & OUT_OWNER || host_lists_names(host, "hidden", SURVEY_SUBSCRIPTIONS))
+	if (hidden & OUT_OWNER || survey_has(host, "hidden", SURVEY_SUBSCRIPTIONS))
 		return false;
 
 	return !(hidden & OUT_ADMIN) || strcmp(field_text(last.survey, "role"), "admin") ||

@@ -4,7 +4,7 @@
 #define RINGAPP_DASHBOARD_DASHBOARD_H
 
 #include "common/ev/member.h"
-#include "common/health/health.h"
+#include "common/health/services.h"
 #include "httpd/request.h"
 
 /* Does the array @list of @o have the string @text? */
@@ -31,6 +31,10 @@ void assets_respond(struct request *req, unsigned int status);
 
 void metrics_respond(struct request *req);
 
+/* snapshot.c: GET /RING/?status */
+
+void snapshot_respond(struct request *req);
+
 /* probes.c: GET /?live and GET /?ready */
 
 void probes_respond(struct request *req);
@@ -48,6 +52,12 @@ void cluster_refresh(struct json_object *ring);
 /* Is the last answer so recent that a scrape need not wait for another? */
 bool cluster_is_fresh(void);
 
+/* Is a query running, and no recent answer at hand? */
+bool cluster_is_pending(void);
+
+/* A borrowed reference to the last answer, which may have only an "error"; or NULL */
+struct json_object *cluster_survey(void);
+
 /* Asks ringd at once. Calls @done once, after its answer or a failure. It replaces any other. */
 void cluster_await(struct json_object *ring, void (*done)(void));
 
@@ -57,25 +67,11 @@ struct json_object *cluster_describe(struct json_object *all, unsigned int hidde
 /* May the client see the calls of a single host? common/health/service-stats.h has the rule. */
 bool cluster_shows_host_calls(struct json_object *ring, unsigned int hidden);
 
-/* A borrowed reference to the last result of call_rates_update(), or NULL if none may be seen */
+/* A borrowed reference to the last result of call_history_update(), or NULL if it is hidden */
 struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden);
 
 /* The same for call_totals_update() */
 struct json_object *cluster_totals(struct json_object *ring, unsigned int hidden);
-
-/* call-rates.c: The recent calls of each service */
-
-/*
- * Takes ringd's next @survey. Returns a new object with a member for each service name, whose value
- * is the "calls" of ringapp-http(7).
- */
-struct json_object *call_rates_update(struct json_object *survey);
-
-/* Returns the service that calls to @name are for, for g_free(), or NULL for an internal name. */
-char *call_rates_subject(const char *name, bool *is_http);
-
-/* Have other hosts answered than at the last call with @previous? That starts as NULL. */
-bool call_rates_hosts_changed(struct json_object *survey, char **previous);
 
 /* call-totals.c: Counters of each service's calls in the whole ring */
 
@@ -89,6 +85,9 @@ struct json_object *call_totals_update(struct json_object *survey);
 
 /* Adds "health" to each later status snapshot. No timer runs while @host_member is detached. */
 void survey_start(struct member *host_member);
+
+/* Does a running query have no earlier answer to stand in for it? */
+bool survey_is_pending(void);
 
 /*
  * The object "health" in the response to "?status". It holds the verdict on the ring, its hosts and
@@ -105,6 +104,8 @@ void survey_start(struct member *host_member);
  * @is_watched: a client asks, not the gateway's own timer
  * @names: the names that hosts have reported, by node ID
  * @calls: the result of cluster_calls()
+ * @survey: the result of cluster_survey(); NULL if the client may not see it
+ * @hidden: what the client may not see; see status_snapshot()
  */
 struct facts {
 	struct json_object *ringd;
@@ -113,15 +114,25 @@ struct facts {
 	bool is_watched;
 	struct json_object *names;
 	struct json_object *calls;
+	struct json_object *survey;
+	unsigned int hidden;
 };
 
 /* Returns the object "health" for the snapshot @all. ringapp-http(7) describes the result. */
 struct json_object *verdict_of(struct json_object *all, const struct facts *facts);
 
+/* display.c: The words and colours in which the dashboard shows the verdict */
+
+/* Adds "label", "tone", "tally" and the like to @health, and "manager" to the statuses of @all. */
+void display_add(struct json_object *health, struct json_object *all, const struct facts *facts);
+
 /* table-health.c: What "ringctl health" says about the tables that the gateway serves */
 
 /* Asks again in the background, unless it has done so recently. */
 void table_health_refresh(void);
+
+/* Is a query running, and no recent answer at hand? */
+bool table_health_is_pending(void);
 
 /* Adds the last known problems to @report, or marks tables as not checked. */
 void table_health_add(struct json_object *report, struct json_object *ring);
@@ -134,10 +145,10 @@ void table_health_add(struct json_object *report, struct json_object *ring);
 #define HOST_UNREACHABLE	"unreachable"
 
 /*
- * Remembers the services of the snapshot @all. Adds the list "services" and their problems to
- * @report, which has the list "hosts" and the entry @ring. @calls is as in struct facts.
+ * Remembers the services of the snapshot @all. Adds the list "services" and their problems to the
+ * report of @check, which has the list "hosts". @calls is as in struct facts.
  */
-void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all,
+void inventory_check(struct service_check *check, struct json_object *all,
 		     struct json_object *calls);
 
 /* restarts.c: The recent restarts of managed programs */

@@ -3,13 +3,11 @@
  * The services that the ring has or recently had, and their states
  *
  * The kernel forgets the services of a dead host. This list keeps them while the host is dead, and
- * for some time after it has returned. A service that ends on a live host may have been stopped on
- * purpose, so that is a problem only if a site or a client still needs the service.
+ * for some time after it has returned. common/health/services.c judges them.
  *
  * A snapshot is the kernel's current status of the ring. A site is a host name that leads to a
  * service. A manager is the ringapp that runs a service's program.
  */
-#include "protocol/ring.h"
 #include "status/status.h"
 #include "dashboard.h"
 
@@ -18,8 +16,6 @@
 /* One absence may come from a host that fails during a snapshot. */
 #define ABSENCES_CONFIRMED	2
 #define ABSENT_MAX	1024	/* limit of ended services; web pages can offer endless names */
-#define FAILING_ERRORS	3	/* a failing service has so many errors in the last minute */
-#define FAILING_PERCENT	5
 
 /**
  * struct placement - a service on one host
@@ -137,58 +133,59 @@ static gboolean reset(void *name, void *service, void *unused)
 	return false;
 }
 
-static void take_offer(struct json_object *offer)
+static void take_offer(const char *name, struct json_object *offer)
 {
-	g_autofree char *name = g_strdup(field_text(offer, "service"));
-	bool http = g_str_has_suffix(name, "/");
+	struct service *s = get_service(name);
+	struct json_object_iter host;
 	struct placement *p;
 
-	if (http)
-		name[strlen(name) - 1] = '\0';
-	if (!service_is_plain(name))
-		return;
-	get_service(name)->http |= http;
-	if (http)
-		return;
-	p = get_place(get_service(name), field_number(offer, "node"));
-	*p = (struct placement){
-		.node = p->node, .servers = field_number(offer, "members"), .seen = now(),
-	};
+	/* The name may have passed from an application to another kind of server. */
+	s->http = field_flag(offer, "http");
+	json_object_object_foreachC(field(offer, "hosts", json_type_object), host) {
+		p = get_place(s, g_ascii_strtoull(host.key, NULL, 10));
+		*p = (struct placement){
+			.node = p->node, .servers = json_object_get_uint64(host.val), .seen = now(),
+		};
+	}
 }
 
 static void take_status(struct json_object *report, struct json_object *ring,
 			struct json_object *status)
 {
-	g_autofree char *name = offer_state_subject(field_number(status, "state"),
-						    field_text(status, "text"));
-	__u64 state = field_number(status, "state");
+	char name[DMRING_STATUS_SIZE];
 	struct crash_loop loop;
 
-	if (!name || is_down(report, field_number(status, "node")))
+	if (!offer_state_read(field_number(status, "state"), field_text(status, "text"), name) ||
+	    is_down(report, field_number(status, "node")))
 		return;
+
 	if (restarts_are_looping(status, name, &loop)) {
 		health_add_crash_loop(report, ring, &loop);
 		get_service(name)->now.looping = true;
 	}
-	if (state != OFFER_SERVING && state != OFFER_STOPPING)
+	if (service_manager_waits(status))
 		get_service(name)->now.manager = status;
 }
 
 /* A name that is only called gets an entry too, while its calls fail or wait. */
-static void take_calls(struct json_object *calls)
+static void take_calls(struct json_object *calls, struct json_object *offered)
 {
-	json_object_object_foreach(calls, name, recent)
-		get_service(name)->now.calls = recent;
+	struct json_object_iter it;
+
+	json_object_object_foreachC(calls, it)
+		if (*it.key && !service_is_notice(offered, it.key))
+			get_service(it.key)->now.calls = it.val;
 }
 
 static void take_snapshot(struct json_object *report, struct json_object *ring,
-			  struct json_object *all)
+			  struct json_object *all, struct json_object *offered)
 {
+	struct json_object_iter offer;
 	struct json_object *o;
 
 	g_tree_foreach(services, reset, NULL);
-	report_for_each(o, all, "services")
-		take_offer(o);
+	json_object_object_foreachC(offered, offer)
+		take_offer(offer.key, offer.val);
 	report_for_each(o, all, "status")
 		take_status(report, ring, o);
 	restarts_forget_others();
@@ -240,73 +237,24 @@ static void drop_replaced_places(struct service *s)
 }
 
 /*
- * Judging a service
+ * Describing a service
  */
 
-static bool is_failing(struct traffic_sum recent)
+static struct service_facts facts_of(const struct service *s)
 {
-	return recent.errors >= FAILING_ERRORS &&
-	       recent.errors * 100 >= recent.requests * FAILING_PERCENT;
-}
-
-static const char *state_of(const struct service *s, struct json_object *report)
-{
-	bool fails = is_failing(traffic_recent(s->name)) || field_flag(s->now.calls, "failing");
-	bool needed = s->now.lost || s->now.has_site || fails ||
-		      field_number(s->now.calls, "jobs_waiting") ||
-		      report_has_problem(report, "function", s->name);
-	bool has_down_program = field_number(s->now.manager, "state") == OFFER_DOWN;
-
-	if (s->now.looping)
-		return "crash loop";
-	if (!s->now.servers && s->now.manager)
-		return has_down_program ? "down" : "starting";
-	if (!s->now.servers)
-		return needed ? "missing" : "gone";
-	if (fails)
-		return "failing";
-	return s->now.lost || has_down_program ? "reduced" : "serving";
-}
-
-static void report_absence(struct json_object *report, const struct subject *about,
-			   const struct service *s)
-{
-	char host[NAME_OF_HOST_SIZE];
-
-	if (s->now.manager)
-		report_problem(report, about, DEGRADED, "see the log of its ringapp on that host",
-			       "service \"%s\" has no server; %s reports \"%s\"", s->name,
-			       name_of_host(about->ring, field_number(s->now.manager, "node"),
-					    host), field_text(s->now.manager, "text"));
-	else if (s->now.lost)
-		report_problem(report, about, DEGRADED, "start it there again, or on another host",
-			       "service \"%s\" is missing: it was lost with %s", s->name,
-			       name_of_host(about->ring, s->now.lost->node, host));
-	else if (!report_has_problem(report, "function", s->name))
-		report_problem(report, about, DEGRADED, "start it on any host",
-			       "service \"%s\" is missing: %s, but no member offers it", s->name,
-			       s->now.has_site ? "a site leads to it" : "clients call it");
-}
-
-/* Reports a service's problem as DEGRADED, never as UNAVAILABLE, because the ring itself works. */
-static void report_state(struct json_object *report, struct json_object *ring,
-			 const struct service *s, const char *state)
-{
-	const struct subject about = { ring, "service", s->name };
 	struct traffic_sum recent = traffic_recent(s->name);
 
-	if (!strcmp(state, "missing") || !strcmp(state, "down"))
-		report_absence(report, &about, s);
-	else if (!strcmp(state, "failing") && !is_failing(recent))
-		report_problem(report, &about, DEGRADED, "see the logs of its servers",
-			       "service \"%s\" failed %llu of %llu calls in the last seconds",
-			       s->name, field_number(s->now.calls, "failures"),
-			       field_number(s->now.calls, "calls"));
-	else if (!strcmp(state, "failing"))
-		report_problem(report, &about, DEGRADED,
-			       "see the logs of this gateway and of the application",
-			       "service \"%s\" failed %llu of %llu requests in the last minute",
-			       s->name, recent.errors, recent.requests);
+	return (struct service_facts){
+		.name = s->name,
+		.servers = s->now.servers,
+		.calls = s->now.calls,
+		.manager = s->now.manager,
+		.is_looping = s->now.looping,
+		.lost_with = s->now.lost ? s->now.lost->node : 0,
+		.has_site = s->now.has_site,
+		.requests = recent.requests,
+		.errors = recent.errors,
+	};
 }
 
 static struct json_object *list_nodes(const struct service *s, bool lost)
@@ -320,66 +268,78 @@ static struct json_object *list_nodes(const struct service *s, bool lost)
 	return list;
 }
 
-static struct json_object *describe(const struct service *s, const char *state)
+static struct json_object *describe(const struct service *s, const struct service_facts *facts,
+				    enum service_state state)
 {
-	struct traffic_sum recent = traffic_recent(s->name);
 	struct json_object *row = json_object_new_object();
 
 	report_set_text(row, "service", s->name);
-	field_set_text(row, "state", state);
+	field_set_text(row, "state", service_state_names[state]);
 	field_set_flag(row, "http", s->http);
 	field_set_number(row, "servers", s->now.servers);
 	json_object_object_add(row, "hosts", list_nodes(s, false));
 	json_object_object_add(row, "lost", list_nodes(s, true));
 	if (s->now.manager)
 		field_set_number(row, "waiting", field_number(s->now.manager, "node"));
-	field_set_number(row, "requests", recent.requests);
-	field_set_number(row, "errors", recent.errors);
+	field_set_number(row, "requests", facts->requests);
+	field_set_number(row, "errors", facts->errors);
 	if (s->now.calls)
 		json_object_object_add(row, "calls", json_object_get(s->now.calls));
 	return row;
 }
 
 /* Does @s stay listed? *@absent counts the ended services that are not HTTP applications. */
-static bool is_kept(const struct service *s, unsigned int *absent)
+static bool is_kept(const struct service *s, const struct service_facts *facts,
+		    unsigned int *absent)
 {
 	if (s->now.servers || s->now.lost || s->now.has_site || s->now.manager || s->now.looping)
 		return true;
 	if (field_flag(s->now.calls, "failing") || field_number(s->now.calls, "backlog") ||
-	    field_number(s->now.calls, "jobs_waiting"))
+	    field_number(s->now.calls, "jobs_waiting") ||
+	    field_number(s->now.calls, "jobs_unknown_recent"))
 		return true;
-	if (s->http && is_failing(traffic_recent(s->name)))
+	if (s->http && service_requests_fail(facts))
 		return true;
 	return s->places->len && (s->http || ++*absent <= ABSENT_MAX);
 }
 
-void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all,
+/* Adds a row for each service to @rows, and the names of the others to @expired. */
+static void check_all(struct service_check *check, struct json_object *offered,
+		      struct json_object *rows, GPtrArray *expired)
+{
+	unsigned int absent = 0;
+
+	for (GTreeNode *node = g_tree_node_first(services); node; node = g_tree_node_next(node)) {
+		struct service *s = g_tree_node_value(node);
+		struct service_facts facts;
+
+		age_places(s, check->report, check->ring);
+		drop_replaced_places(s);
+		facts = facts_of(s);
+
+		if (service_is_notice(offered, s->name) || !is_kept(s, &facts, &absent))
+			g_ptr_array_add(expired, s->name);
+		else
+			json_object_array_add(rows,
+					      describe(s, &facts, service_check_one(check, &facts)));
+	}
+}
+
+void inventory_check(struct service_check *check, struct json_object *all,
 		     struct json_object *calls)
 {
+	struct json_object *offered = services_offered(field(all, "services", json_type_array));
 	g_autoptr(GPtrArray) expired = g_ptr_array_new();
-	struct json_object *rows = json_object_new_array();
-	unsigned int absent = 0, i;
-	const char *state;
-	struct service *s;
-	GTreeNode *node;
 
 	services = services ?: string_tree_new(free_service);
-	take_snapshot(report, ring, all);
+	take_snapshot(check->report, check->ring, all, offered);
 	if (calls)
-		take_calls(calls);
-	for (node = g_tree_node_first(services); node; node = g_tree_node_next(node)) {
-		s = g_tree_node_value(node);
-		age_places(s, report, ring);
-		drop_replaced_places(s);
-		if (!is_kept(s, &absent)) {
-			g_ptr_array_add(expired, s->name);
-			continue;
-		}
-		state = state_of(s, report);
-		report_state(report, ring, s, state);
-		json_object_array_add(rows, describe(s, state));
-	}
-	for (i = 0; i < expired->len; i++)
+		take_calls(calls, offered);
+
+	check_all(check, offered, report_add_list(check->report, "services"), expired);
+	service_check_end(check, calls);
+
+	for (unsigned int i = 0; i < expired->len; i++)
 		g_tree_remove(services, expired->pdata[i]);
-	json_object_object_add(report, "services", rows);
+	json_object_put(offered);
 }

@@ -2,7 +2,7 @@
 /* GET /metrics, in the Prometheus text format */
 #include <unistd.h>
 
-#include "common/health/service-stats.h"
+#include "common/util/prometheus.h"
 #include "httpd/httpd.h"
 #include "messages/messages.h"
 #include "monitor/monitor.h"
@@ -13,6 +13,7 @@
 #define SERVICE_REQUESTS	"ringapp_service_requests_total"
 #define SERVICE_LATENCY		"ringapp_service_latency_seconds"
 #define RINGWIDE		"dmring_ringwide_service_"
+#define OTHER			"@other"
 #define NAME_SIZE		64
 
 /*
@@ -103,64 +104,33 @@ static const struct call_family of_whole_ring = {
 
 /* The series of one name in the kernel's statistics */
 struct called {
-	char *service;
+	char service[DMRING_NAME_SIZE];
 	const char *protocol;
 	struct service_stats stats;
 };
 
-static void describe(GString *to, const char *name, const char *help)
-{
-	const char *type = g_str_has_suffix(name, "_total") ? "counter" : "gauge";
-
-	if (g_str_has_suffix(name, "_wait_seconds") || g_str_has_suffix(name, "_latency_seconds"))
-		type = "histogram";
-	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
-}
-
 /*
- * Escapes only quotes and backslashes, because ring and service names have no control characters.
+ * The variable arguments are pairs of label name and value, followed by NULL. Gateways that share a
+ * port add the label "pid", so that their counters do not form one series.
  */
-static void label(GString *to, const char *name, const char *value)
+static void sample(FILE *to, const char *name, double value, ...)
 {
-	g_string_append_printf(to, "%s=\"", name);
-	for (; *value; value++) {
-		if (*value == '"' || *value == '\\')
-			g_string_append_c(to, '\\');
-		g_string_append_c(to, *value);
-	}
-	g_string_append_c(to, '"');
-}
-
-/* Gateways that share a port add the label "pid", so that their counters do not form one series. */
-static void label_process(GString *to, const char *metric)
-{
-	static pid_t pid;
-
-	pid = pid ?: getpid();
-	if (g_str_has_prefix(metric, "ringapp_") || g_str_has_prefix(metric, RINGWIDE))
-		g_string_append_printf(to, ",pid=\"%d\"", pid);
-}
-
-/* The variable arguments are pairs of label name and value, followed by NULL. */
-static void sample(GString *to, const char *name, double value, ...)
-{
+	bool is_own = g_str_has_prefix(name, "ringapp_") || g_str_has_prefix(name, RINGWIDE);
+	static char pid[sizeof("-2147483648")];
+	const char *const common[] = { "ring", ringapp_opts.ring, is_own ? "pid" : NULL, pid, NULL };
 	va_list labels;
 
-	g_string_append_printf(to, "%s{", name);
-	label(to, "ring", ringapp_opts.ring);
-	label_process(to, name);
+	if (!*pid)
+		snprintf(pid, sizeof(pid), "%d", getpid());
+
 	va_start(labels, value);
-	while ((name = va_arg(labels, const char *))) {
-		g_string_append_c(to, ',');
-		label(to, name, va_arg(labels, const char *));
-	}
+	prometheus_sample(to, name, value, common, labels);
 	va_end(labels);
-	g_string_append_printf(to, "} %.16g\n", value);
 }
 
-static void single(GString *to, const char *name, double value, const char *help)
+static void single(FILE *to, const char *name, double value, const char *help)
 {
-	describe(to, name, help);
+	prometheus_describe(to, name, help);
 	sample(to, name, value, NULL);
 }
 
@@ -169,7 +139,7 @@ static const char *node_of(struct json_object *o)
 	return json_object_get_string(field(o, "node", json_type_int));
 }
 
-static void add_link(GString *to, struct json_object *host, const char *direction)
+static void add_link(FILE *to, struct json_object *host, const char *direction)
 {
 	const char *state = field_text(host, direction);
 
@@ -178,51 +148,58 @@ static void add_link(GString *to, struct json_object *host, const char *directio
 		       "direction", direction, NULL);
 }
 
-static void add_link_metric(GString *to, const struct link_metric *m, struct json_object *all)
+static void add_link_metric(FILE *to, const struct link_metric *m, struct json_object *all)
 {
 	struct json_object *host;
 
-	describe(to, m->name, m->help);
+	prometheus_describe(to, m->name, m->help);
 	report_for_each(host, all, "hosts")
 		if (field(host, m->member, json_type_int))
 			sample(to, m->name, field_number(host, m->member) / m->per_unit, "node",
 			       node_of(host), NULL);
 }
 
-static void add_host_problems(GString *to, struct json_object *health)
+static void add_host_problems(FILE *to, struct json_object *health)
 {
 	struct json_object *host;
 
-	describe(to, "dmring_host_problem", "Whether ringd reports a problem of a host");
+	prometheus_describe(to, "dmring_host_problem", "Whether ringd reports a problem of a host");
 	report_for_each(host, health, "hosts")
 		sample(to, "dmring_host_problem", field_flag(host, "problem"), "node",
 		       node_of(host), NULL);
 }
 
-static void add_lists(GString *to, struct json_object *hosts, struct json_object *services)
+static void add_links(FILE *to, struct json_object *all)
 {
-	struct json_object *o;
-	size_t i;
+	struct json_object *host;
 
-	describe(to, "dmring_link_up", "Whether a link to or from a neighbour is up");
-	for (i = 0; (o = json_object_array_get_idx(hosts, i)); i++) {
-		add_link(to, o, "in");
-		add_link(to, o, "out");
+	prometheus_describe(to, "dmring_link_up", "Whether a link to or from a neighbour is up");
+	report_for_each(host, all, "hosts") {
+		add_link(to, host, "in");
+		add_link(to, host, "out");
 	}
-	describe(to, "dmring_servers", "Members that offer a service");
-	for (i = 0; (o = json_object_array_get_idx(services, i)); i++)
-		sample(to, "dmring_servers", field_number(o, "members"), "node", node_of(o),
-		       "service", field_text(o, "service"), NULL);
 }
 
-static void add_lag(GString *to, struct json_object *stats)
+/* @offered is the result of services_offered(), here and below. */
+static void add_servers(FILE *to, struct json_object *offered)
+{
+	struct json_object_iter service, host;
+
+	prometheus_describe(to, "dmring_servers", "Members that offer a service");
+	json_object_object_foreachC(offered, service)
+		json_object_object_foreachC(field(service.val, "hosts", json_type_object), host)
+			sample(to, "dmring_servers", json_object_get_double(host.val), "node",
+			       host.key, "service", service.key, NULL);
+}
+
+static void add_lag(FILE *to, struct json_object *stats)
 {
 	if (field(stats, "max_lag_ms", json_type_int))
 		single(to, "dmring_max_lag_seconds", field_number(stats, "max_lag_ms") / 1e3,
 		       "Age of the oldest message that a reader has yet to read");
 }
 
-static void add_ring(GString *to, struct json_object *all)
+static void add_ring(FILE *to, struct json_object *all, struct json_object *offered)
 {
 	struct json_object *ring = NULL, *value;
 	const char *state;
@@ -239,42 +216,51 @@ static void add_ring(GString *to, struct json_object *all)
 		if (!json_pointer_get(ring, of_ring[i].pointer, &value) && value)
 			single(to, of_ring[i].name, json_object_get_double(value), of_ring[i].help);
 	add_lag(to, field(ring, "stats", json_type_object));
-	add_lists(to, field(all, "hosts", json_type_array),
-		  field(all, "services", json_type_array));
+	add_links(to, all);
+	add_servers(to, offered);
 
 	for (i = 0; i < G_N_ELEMENTS(of_link); i++)
 		add_link_metric(to, &of_link[i], all);
 	add_host_problems(to, field(all, "health", json_type_object));
 }
 
-static void clear_called(void *called)
+/* Names that nobody serves, or has called recently, must not stay in the metrics for ever. */
+static bool is_current(const struct called *c, struct json_object *offered)
 {
-	g_free(((struct called *)called)->service);
+	return field(offered, c->service, json_type_object) ||
+	       (!service_is_notice(offered, c->service) && calls_are_recent(&c->stats));
 }
 
-static void read_calls(GArray *list, struct json_object *totals)
+static void read_calls(GArray *list, struct json_object *totals, struct json_object *offered)
 {
 	struct called c;
-	bool is_http;
 
 	json_object_object_foreach(totals, name, total) {
+		if (!service_subject(name, c.service))
+			continue;
+
 		service_stats_read_net(total, &c.stats);
-		is_http = false;
-		c.service = *name ? call_rates_subject(name, &is_http) : g_strdup("@other");
-		c.protocol = is_http ? "http" : "native";
-		if (c.service)
-			g_array_append_val(list, c);
+		c.protocol = strcmp(name, c.service) ? "http" : "native";
+		if (!is_current(&c, offered))
+			continue;
+
+		/* A user may have chosen the name of the further services. */
+		if (!*name && field(totals, OTHER, json_type_object))
+			continue;
+		if (!*name)
+			strcpy(c.service, OTHER);
+		g_array_append_val(list, c);
 	}
 }
 
 /* Adds a sample with the labels of @c, and with one further label unless @key is NULL. */
-static void sample_of(GString *to, const char *name, const struct called *c, double value,
+static void sample_of(FILE *to, const char *name, const struct called *c, double value,
 		      const char *key, const char *text)
 {
 	sample(to, name, value, "service", c->service, "protocol", c->protocol, key, text, NULL);
 }
 
-static void add_call_latency(GString *to, const char *name, const struct called *c)
+static void add_call_latency(FILE *to, const char *name, const struct called *c)
 {
 	g_autofree char *bucket = g_strconcat(name, "_bucket", NULL);
 	g_autofree char *sum = g_strconcat(name, "_sum", NULL);
@@ -294,16 +280,16 @@ static void add_call_latency(GString *to, const char *name, const struct called 
 }
 
 /* Also sets @name to the metric's full name. */
-static void describe_calls(GString *to, char name[NAME_SIZE], const struct call_family *family,
+static void describe_calls(FILE *to, char name[NAME_SIZE], const struct call_family *family,
 			   const char *suffix, const char *help)
 {
 	g_autofree char *text = g_strdup_printf("%s (%s)", help, family->help);
 
 	g_snprintf(name, NAME_SIZE, "%s%s", family->prefix, suffix);
-	describe(to, name, text);
+	prometheus_describe(to, name, text);
 }
 
-static void add_call_series(GString *to, const struct call_family *family,
+static void add_call_series(FILE *to, const struct call_family *family,
 			    const struct called *list, size_t count)
 {
 	const struct call_metric *m;
@@ -323,13 +309,18 @@ static void add_call_series(GString *to, const struct call_family *family,
 			sample_of(to, name, &list[i], list[i].stats.errors[kind], "kind",
 				  service_error_names[kind]);
 
+	describe_calls(to, name, family, "failing", "Whether the calls are judged as failing");
+	for (i = 0; i < count; i++)
+		sample_of(to, name, &list[i], calls_are_failing(&list[i].stats), NULL, NULL);
+
 	describe_calls(to, name, family, "latency_seconds", "Time from a call to its reply");
 	for (i = 0; i < count; i++)
 		add_call_latency(to, name, &list[i]);
 }
 
 /* @totals is the result of service_stats_total(), or NULL. */
-static void add_totals(GString *to, const struct call_family *family, struct json_object *totals)
+static void add_totals(FILE *to, const struct call_family *family, struct json_object *totals,
+		       struct json_object *offered)
 {
 	g_autoptr(GArray) list = g_array_new(false, false, sizeof(struct called));
 	char name[NAME_SIZE];
@@ -339,8 +330,7 @@ static void add_totals(GString *to, const struct call_family *family, struct jso
 	if (!totals)
 		return;
 
-	g_array_set_clear_func(list, clear_called);
-	read_calls(list, totals);
+	read_calls(list, totals, offered);
 	add_call_series(to, family, (const struct called *)list->data, list->len);
 }
 
@@ -350,7 +340,8 @@ static bool wants_ringwide(struct json_object *ring, unsigned int hidden)
 	return ring && !(hidden & STATUS_HIDE_CLUSTER) && !cluster_shows_host_calls(ring, hidden);
 }
 
-static void add_calls(GString *to, struct json_object *ring, unsigned int hidden)
+static void add_calls(FILE *to, struct json_object *ring, struct json_object *offered,
+		      unsigned int hidden)
 {
 	struct json_object *services = NULL, *totals = json_object_new_object();
 
@@ -359,27 +350,27 @@ static void add_calls(GString *to, struct json_object *ring, unsigned int hidden
 
 	/* Names that differ only in unprintable bytes have the same text, and become one series. */
 	service_stats_total(totals, services);
-	add_totals(to, &of_host, services ? totals : NULL);
+	add_totals(to, &of_host, services ? totals : NULL, offered);
 	json_object_put(totals);
 	json_object_put(services);
 
 	if (wants_ringwide(ring, hidden))
-		add_totals(to, &of_whole_ring, cluster_totals(ring, hidden));
+		add_totals(to, &of_whole_ring, cluster_totals(ring, hidden), offered);
 }
 
-static void add_requests(GString *to)
+static void add_requests(FILE *to)
 {
 	char text[G_ASCII_DTOSTR_BUF_SIZE];
 	int i;
 
-	describe(to, "ringapp_requests_total", "HTTP requests by status code");
+	prometheus_describe(to, "ringapp_requests_total", "HTTP requests by status code");
 	for (i = 0; i < HTTP_STATUS_END; i++) {
 		if (!counters_all.responses[i])
 			continue;
 		g_snprintf(text, sizeof(text), "%d", i);
 		sample(to, "ringapp_requests_total", counters_all.responses[i], "code", text, NULL);
 	}
-	describe(to, "ringapp_wait_seconds", "Time from a service request to its response");
+	prometheus_describe(to, "ringapp_wait_seconds", "Time from a service request to its response");
 	for (i = 0; i < WAIT_BUCKETS; i++)
 		sample(to, "ringapp_wait_seconds_bucket", counters_all.waits[i], "le",
 		       g_ascii_formatd(text, sizeof(text), "%g", counters_wait_bounds[i]), NULL);
@@ -390,7 +381,7 @@ static void add_requests(GString *to)
 	single(to, "ringapp_broken_total", counters_all.broken, "Truncated responses");
 }
 
-static void add_statuses(GString *to, const char *name, const struct traffic *t)
+static void add_statuses(FILE *to, const char *name, const struct traffic *t)
 {
 	char code[sizeof("4294967295")];
 	int i;
@@ -407,7 +398,7 @@ static void add_statuses(GString *to, const char *name, const struct traffic *t)
 	}
 }
 
-static void add_latencies(GString *to, const struct traffic *t)
+static void add_latencies(FILE *to, const struct traffic *t)
 {
 	char text[G_ASCII_DTOSTR_BUF_SIZE];
 	__u64 count = 0;
@@ -423,19 +414,31 @@ static void add_latencies(GString *to, const struct traffic *t)
 	sample(to, SERVICE_LATENCY "_count", t->count, "service", t->service, NULL);
 }
 
-static void add_services(GString *to)
+/* The next service that has a server or a recent request; see traffic_next() */
+static const struct traffic *next_current(const struct traffic *t, struct json_object *offered)
 {
-	const struct traffic *t;
+	do
+		t = traffic_next(t);
+	while (t && !traffic_is_recent(t) && !field(offered, t->service, json_type_object) &&
+	       strcmp(t->service, TRAFFIC_UNKNOWN));
+	return t;
+}
 
-	describe(to, SERVICE_REQUESTS, "Requests by service and status code");
-	for (t = traffic_next(NULL); t; t = traffic_next(t))
+static void add_services(FILE *to, struct json_object *offered)
+{
+	const struct traffic *t = NULL;
+
+	prometheus_describe(to, SERVICE_REQUESTS, "Requests by service and status code");
+	while ((t = next_current(t, offered)))
 		add_statuses(to, SERVICE_REQUESTS, t);
-	describe(to, SERVICE_LATENCY, "Time from a request to the start of its response");
-	for (t = traffic_next(NULL); t; t = traffic_next(t))
+
+	prometheus_describe(to, SERVICE_LATENCY,
+			    "Time from a request to the start of its response");
+	while ((t = next_current(t, offered)))
 		add_latencies(to, t);
 }
 
-static void add_messages(GString *to)
+static void add_messages(FILE *to)
 {
 	single(to, "ringapp_messages_total", counters_all.messages, "Messages read");
 	single(to, "ringapp_bytes_total", counters_all.bytes, "Payload bytes read");
@@ -456,18 +459,36 @@ static struct json_object *snapshot_for(unsigned int hidden)
 	return status_snapshot((is_checked ? hidden : 0) | STATUS_HIDE_CLUSTER);
 }
 
+static void print_all(FILE *to, struct json_object *all, unsigned int hidden)
+{
+	struct json_object *offered = services_offered(field(all, "services", json_type_array));
+
+	add_ring(to, all, offered);
+	add_calls(to, field_item(all, "rings", 0), offered, hidden);
+	add_requests(to);
+	if (!(hidden & STATUS_HIDE_NAMES))
+		add_services(to, offered);
+	add_messages(to);
+	json_object_put(offered);
+}
+
 static void respond(struct request *req, struct json_object *all, unsigned int hidden)
 {
-	GString *text = g_string_new(NULL);
+	g_autofree char *text = NULL;
+	bool is_complete = false;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
 
-	add_ring(text, all);
-	add_calls(text, field_item(all, "rings", 0), hidden);
-	add_requests(text);
-	if (!(hidden & STATUS_HIDE_NAMES))
-		add_services(text);
-	add_messages(text);
-	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
-	g_string_free(text, true);
+	if (to) {
+		print_all(to, all, hidden);
+		is_complete = !ferror(to);
+		is_complete &= !fclose(to);
+	}
+
+	if (!is_complete)
+		request_fail(req, -ENOMEM, "cannot print the metrics: out of memory");
+	else
+		request_respond(req, HTTP_OK, TYPE_METRICS, text, len);
 }
 
 /* The scrapes that wait for ringd's survey */

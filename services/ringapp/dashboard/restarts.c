@@ -6,13 +6,10 @@
  * status shows a crash loop only between two runs. This file compares successive statuses, so that
  * the loop also shows while the program runs.
  */
-#include "protocol/ring.h"
 #include "dashboard.h"
 
 #define SERIES_S	60	/* restarts that are further apart do not form a series */
 #define RECOVERED_S	15	/* a program that has served for this long has left its loop */
-
-_Static_assert(OFFER_RESTARTING == MANAGER_RESTARTING, "ringctl reads the same statuses");
 
 struct manager {
 	char key[sizeof("4294967295/4294967295")];	/* "NODE/MEMBER" */

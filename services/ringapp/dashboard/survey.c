@@ -3,9 +3,9 @@
  * The background queries behind "health" in "?status"
  *
  * A snapshot is the kernel's status of the ring. Its health also depends on answers from ringd,
- * from the agents that run functions, and from other hosts. No client waits for these: a snapshot
- * is judged by the previous answers, and starts the next queries. Without clients a timer takes
- * snapshots, because the services of a host must be known before that host dies.
+ * from the agents that run functions, and from other hosts. A snapshot is judged by the previous
+ * answers, and starts the next queries. Without clients a timer takes snapshots, because
+ * the services of a host must be known before that host dies.
  */
 #include <stdlib.h>
 
@@ -35,6 +35,7 @@ static struct {
 
 static struct call functions_call, name_call;
 static bool functions_busy;
+static bool functions_known;	/* a recent call has ended, even if it has failed */
 static __u32 name_busy;		/* the host that is being asked, or 0 */
 static GHashTable *answered;	/* the hosts that have answered the query for their name */
 
@@ -95,8 +96,10 @@ static void on_functions(struct call *c, const struct dmring_msg *msg)
 {
 	call_stop(c);
 	functions_busy = false;
+	functions_known = true;
 	json_object_put(facts.functions);
 	facts.functions = parse_reply(msg);
+	out_clean_strings(facts.functions);
 }
 
 static void ask_functions(struct json_object *all)
@@ -163,13 +166,16 @@ static void add_cluster(struct json_object *all, unsigned int hidden)
 {
 	struct json_object *ring = field_item(all, "rings", 0);
 
+	facts.hidden = hidden;
 	facts.calls = NULL;
+	facts.survey = NULL;
 	if (hidden & STATUS_HIDE_CLUSTER)
 		return;
 
 	cluster_refresh(ring);
 	json_object_object_add(all, "cluster", cluster_describe(all, hidden));
 	facts.calls = cluster_calls(ring, hidden);
+	facts.survey = cluster_survey();
 }
 
 static void review(struct json_object *all, unsigned int hidden)
@@ -179,6 +185,7 @@ static void review(struct json_object *all, unsigned int hidden)
 	if (now() > started + OUTDATED_S) {
 		forget_ringd();
 		g_clear_pointer(&facts.functions, json_object_put);
+		functions_known = false;
 	}
 	set_name(field_number(ring, "node"), g_get_host_name());
 	add_cluster(all, hidden);
@@ -189,6 +196,13 @@ static void review(struct json_object *all, unsigned int hidden)
 	ask_ringd(ring);
 	ask_functions(all);
 	ask_name(all);
+}
+
+bool survey_is_pending(void)
+{
+	return (ringd.busy && !facts.ringd && !facts.ringd_error) ||
+	       (functions_busy && !functions_known) || cluster_is_pending() ||
+	       table_health_is_pending();
 }
 
 static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)

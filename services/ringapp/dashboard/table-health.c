@@ -78,16 +78,30 @@ static void check_own_replicas(struct json_object *report, struct json_object *r
 {
 	char **table;
 
-	report_unchecked(report, "tables");
 	check_replica(report, ring, ringapp_opts.ring);
 	for (table = ringapp_opts.tables; table && *table; table++)
 		check_replica(report, ring, *table);
 }
 
+static struct json_object *recent_report(void)
+{
+	return now() < query.reported + OUTDATED_S ? query.report : NULL;
+}
+
+bool table_health_is_pending(void)
+{
+	return query.text && !recent_report();
+}
+
 void table_health_add(struct json_object *report, struct json_object *ring)
 {
-	struct json_object *known = now() < query.reported + OUTDATED_S ? query.report : NULL, *p;
+	struct json_object *known = recent_report(), *p;
 	struct subject s = { .ring = ring };
+
+	if (table_health_is_pending())
+		report_unknown(report, ring, "the check of the tables has not ended yet");
+	else if (!known || list_has_text(known, "unchecked", "keepers"))
+		report_unchecked(report, "tables");
 
 	if (!known || list_has_text(known, "unchecked", "keepers"))
 		check_own_replicas(report, ring);

@@ -2,11 +2,12 @@
 /*
  * The verdict on the ring, its hosts and its services
  *
- * The rules are those of "ringctl health". They use only what ringd tells every local user, and
+ * The rules are those of common/health. They use only what ringd tells every local user, and
  * what the agents, which run the ring's functions, tell every member. The calls of services come
  * only as far as the client may see them. So the verdict reveals nothing privileged.
  */
 #include "common/text/table-status.h"
+#include "status/status.h"
 #include "dashboard.h"
 
 #define AGENTS_EXPECTED_S	600
@@ -189,7 +190,9 @@ static void check_functions(struct json_object *report, struct json_object *ring
 					 field_number(service, "node"));
 	if (report_health(ring) != UNAVAILABLE)
 		health_check_agents(report, ring, ring, status);
-	if (!facts->functions || field_number(facts->functions, "omitted")) {
+	if (!facts->functions) {
+		report_unknown(report, ring, "cannot check the functions: no agent has answered");
+	} else if (field_number(facts->functions, "omitted")) {
 		report_unchecked(report, "functions");
 	} else {
 		json_object_object_add(status, "functions", count_instances(facts->functions));
@@ -212,13 +215,42 @@ static bool has_tables(struct json_object *all)
 	return ringapp_opts.tables;
 }
 
+/* Without ringd, the calls of this host are all that there is to check. */
+static void check_survey(struct json_object *report, struct json_object *ring, bool has_ringd)
+{
+	const char *error = field_text(facts->survey, "error");
+
+	if (!facts->survey && !(facts->hidden & STATUS_HIDE_CLUSTER))
+		report_unknown(report, ring, "the check of the calls has not ended yet");
+	else if (*error && has_ringd && !field_flag(facts->survey, "denied"))
+		report_unknown(report, ring, "cannot check the calls of other hosts: %s", error);
+	else if (!facts->calls)
+		report_unchecked(report, "calls");
+
+	if (!*error)
+		health_check_survey(report, ring, facts->survey, !(facts->hidden & OUT_OWNER));
+}
+
+static void check_services(struct json_object *report, struct json_object *ring,
+			   struct json_object *all)
+{
+	struct service_check check = { .report = report, .ring = ring };
+
+	/* The survey says on which host a job was sent. */
+	if (!(facts->hidden & OUT_ADMIN))
+		check.survey = facts->survey;
+	inventory_check(&check, all, facts->calls);
+}
+
 struct json_object *verdict_of(struct json_object *all, const struct facts *known)
 {
 	struct json_object *report = report_new(), *ring;
+	bool has_ringd;
 
 	facts = known;
 	ring = health_check_ring(report, field_item(all, "rings", 0), recall_ringd);
-	if (!field(ring, "hosts", json_type_array))
+	has_ringd = field(ring, "hosts", json_type_array);
+	if (!has_ringd)
 		add_kernel_hosts(ring, all);
 	list_hosts(report, ring, all);
 	if (expects_agents(all))
@@ -227,9 +259,10 @@ struct json_object *verdict_of(struct json_object *all, const struct facts *know
 		table_health_refresh();
 		table_health_add(report, ring);
 	}
-	if (!facts->calls)
-		report_unchecked(report, "calls");
-	inventory_check(report, ring, all, facts->calls);
+	check_survey(report, ring, has_ringd);
+	check_services(report, ring, all);
+
 	json_object_object_del(report, "rings");
+	display_add(report, all, facts);
 	return report;
 }

@@ -133,11 +133,17 @@ static int do_withdraw(struct page *p, struct command *c)
 	return page_offer_withdraw(&p->offers, field_text(c->in.args, "service"));
 }
 
+/* Sidecars and monitors act on a sidecar's status, so a page must not publish one. */
 static int do_status(struct page *p, struct command *c)
 {
-	return dmring_status_set(p->member.r, field_number(c->in.args, "state"),
-				 field_number(c->in.args, "progress"),
-				 field_text(c->in.args, "text"));
+	const char *text = field_text(c->in.args, "text");
+	__u32 state = field_number(c->in.args, "state");
+	char subject[DMRING_STATUS_SIZE];
+
+	if (offer_state_read(state, text, subject))
+		return fail(c, -EINVAL,
+			    "this text and state are reserved for a sidecar's report; change either");
+	return dmring_status_set(p->member.r, state, field_number(c->in.args, "progress"), text);
 }
 
 static int do_reply(struct page *p, struct command *c)

@@ -127,7 +127,7 @@ static struct json_object *read_json(int fd)
 		g_string_append_len(text, block, n);
 	close(fd);
 
-	return json_parse(text->str, text->len, JSON_ALLOW_BYTES, NULL);
+	return json_parse(text->str, text->len, JSON_ALLOW_BYTES | JSON_ALLOW_LARGE, NULL);
 }
 
 struct json_object *monitor_survey(void)

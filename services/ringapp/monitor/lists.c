@@ -20,12 +20,14 @@ struct json_object *lists_ask_ringd(void)
 {
 	g_autofree char *why = NULL;
 	struct json_object *response;
+	int err = ringd_survey_any(ringapp_opts.ring, SURVEY_ALL, &response, &why);
 
-	if (!ringd_survey(ringapp_opts.ring, SURVEY_ALL & ~(1U << SURVEY_GROUPS), &response, &why))
+	if (!err)
 		return response;
 
 	response = json_object_new_object();
 	field_set_text(response, "error", why);
+	field_set_flag(response, "denied", err == -EACCES);
 	return response;
 }
 

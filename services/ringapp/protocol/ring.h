@@ -11,6 +11,7 @@
 
 #include "common/ev/base.h"
 #include "common/proto/functions.h"
+#include "common/proto/offer-state.h"
 
 /* service-name.c: Rules for service names, and ringapp's internal names */
 
@@ -19,7 +20,7 @@
 
 #define STICKY_PREFIX	"dmring-instance-"
 
-/* May a user choose this name? A "/" or a leading "@" marks one of ringapp's internal names. */
+/* May a page or a sidecar offer this name? ringapp's internal names have a "/" or a leading "@". */
 bool service_is_plain(const char *service);
 
 /* Is @service a name that a user may choose, and short enough for an HTTP application? */
@@ -43,25 +44,6 @@ char *service_sticky_cookie(const char *service);
 /* Writes "@" and @id in hexadecimal. This name addresses one ringapp process. */
 void service_of_process(char to[DMRING_NAME_SIZE], __u64 id);
 bool service_is_process(const char *service);
-
-/* offer-state.c: The status "SERVICE: STATE[: DETAIL]", which a manager publishes */
-
-/* The "state" in the manager's member status. ringapp-sidecar(7) documents the numbers. */
-enum offer_state {
-	OFFER_STARTING = 1,
-	OFFER_SERVING,
-	OFFER_DOWN,
-	OFFER_RESTARTING,
-	OFFER_STOPPING,
-};
-
-extern const char *const offer_state_names[];
-
-/* Is this the status of a manager of @service? */
-bool offer_state_describes(const char *service, unsigned int state, const char *text);
-
-/* Returns the service or command in a manager's status, for g_free(); NULL for other statuses. */
-char *offer_state_subject(unsigned int state, const char *text);
 
 /*
  * part.c: Wire format of HTTP over the ring

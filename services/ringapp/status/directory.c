@@ -74,14 +74,15 @@ bool directory_allows_any_origin(const char *service)
 static void add_replaced(const struct nlattr *nest, void *names)
 {
 	__u32 state = attr_find_u32(nest, DMRING_A_STATUS_STATE);
-	char *name;
+	char subject[DMRING_STATUS_SIZE], *name;
 
 	if (state != OFFER_STOPPING && state != OFFER_STARTING)
 		return;
+	if (!offer_state_read(state, attr_find_str(nest, DMRING_A_STATUS_TEXT) ?: "", subject))
+		return;
 
-	name = offer_state_subject(state, attr_find_str(nest, DMRING_A_STATUS_TEXT) ?: "");
-	if (name)
-		g_tree_replace(names, name, name);
+	name = g_strdup(subject);
+	g_tree_replace(names, name, name);
 }
 
 bool directory_is_being_replaced(const char *service)

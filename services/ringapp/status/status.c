@@ -5,6 +5,7 @@
 #include <dmring.h>
 #include <libmnl/libmnl.h>
 
+#include "common/health/services.h"
 #include "monitor/monitor.h"
 #include "protocol/ring.h"
 #include "status.h"
@@ -23,7 +24,16 @@ static status_review_fn review;
 static GTree *accesses;
 static double accesses_expire;
 
-/* Keeps an event for snapshots, except the frequent member events. NULL means lost events. */
+/* Members come and go all the time, and a host without any has no proxy. */
+static bool is_routine(struct json_object *event)
+{
+	const char *what = field_text(event, "event");
+
+	return g_str_has_prefix(what, "member-") ||
+	       (!strcmp(what, "proxy") && !field_number(event, "member"));
+}
+
+/* Keeps an event for snapshots, unless it is routine. NULL means lost events. */
 static void record_event(const struct nlattr *nest, void *arg)
 {
 	struct json_object *event = out_object(fields_event, nest);
@@ -33,8 +43,7 @@ static void record_event(const struct nlattr *nest, void *arg)
 		accesses_expire = 0;
 	if (!nest) {
 		field_set_text(event, "event", "events-lost");
-	} else if (strcmp(field_text(event, "ring"), ringapp_opts.ring) ||
-		   g_str_has_prefix(field_text(event, "event"), "member-")) {
+	} else if (strcmp(field_text(event, "ring"), ringapp_opts.ring) || is_routine(event)) {
 		json_object_put(event);
 		return;
 	}
@@ -122,15 +131,18 @@ static struct json_object *only_ours(struct json_object *list, const char *key)
 	return list;
 }
 
-/* Removes the internal service names. */
-static struct json_object *only_plain(struct json_object *list)
+/* Returns a new list without the internal service names, and frees @list. */
+static struct json_object *only_users(struct json_object *list)
 {
-	size_t i = json_object_array_length(list);
+	struct json_object *offered = services_offered(list), *kept = json_object_new_array(), *o;
 
-	while (i--)
-		if (!service_is_plain(field_text(json_object_array_get_idx(list, i), "service")))
-			json_object_array_del_idx(list, i, 1);
-	return list;
+	for (size_t i = 0; (o = json_object_array_get_idx(list, i)); i++)
+		if (field(offered, field_text(o, "service"), json_type_object))
+			json_object_array_add(kept, json_object_get(o));
+
+	json_object_put(offered);
+	json_object_put(list);
+	return kept;
 }
 
 static bool is_in_view(struct json_object *view, __u64 node)
@@ -285,6 +297,9 @@ static void hide_names(struct json_object *all)
 	empty_list(health, "services");
 	empty_list(health, "problems");
 	empty_list(health, "notices");
+	empty_list(health, "unknown");
+	if (health)
+		json_object_object_del(health, "functions");
 }
 
 struct json_object *status_snapshot(unsigned int hidden)
@@ -310,7 +325,7 @@ struct json_object *status_snapshot(unsigned int hidden)
 	json_object_object_add(all, "gateway", gateway());
 	if (review)
 		review(all, hidden);
-	only_plain(services);
+	json_object_object_add(all, "services", only_users(json_object_get(services)));
 	if (hidden & STATUS_HIDE_NAMES)
 		hide_names(all);
 	return all;
@@ -360,14 +375,15 @@ static int by_service(const void *a, const void *b)
 
 char **status_service_names(void)
 {
-	struct json_object *list = only_plain(DUMP(SERVICE, fields_service, ringapp_opts.ring));
+	struct json_object *list = DUMP(SERVICE, fields_service, ringapp_opts.ring);
 	struct json_object *service;
 	char **names = g_new0(char *, json_object_array_length(list) + 1);
 	size_t i, n = 0;
 
 	json_object_array_sort(list, by_service);
 	for (i = 0; (service = json_object_array_get_idx(list, i)); i++)
-		if (!n || strcmp(names[n - 1], field_text(service, "service")))
+		if (service_is_plain(field_text(service, "service")) &&
+		    (!n || strcmp(names[n - 1], field_text(service, "service"))))
 			names[n++] = g_strdup(field_text(service, "service"));
 	json_object_put(list);
 	return names;

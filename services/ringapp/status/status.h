@@ -141,6 +141,7 @@ struct traffic_sum {
  * @buckets: requests by latency, not cumulative; see traffic_bounds[]
  * @count: all requests
  * @seconds: the sum of their latencies
+ * @last: the time of the last one; see now()
  * @slice: the number of the time slice with the last request
  * @slices: recent requests, by that number modulo TRAFFIC_SLICES
  */
@@ -154,6 +155,7 @@ struct traffic {
 	__u64 buckets[TRAFFIC_BUCKETS];
 	__u64 count;
 	double seconds;
+	double last;
 	__u64 slice;
 	struct traffic_sum slices[TRAFFIC_SLICES];
 };
@@ -172,6 +174,9 @@ void traffic_record_truncated(const char *service, unsigned int status);
 
 /* Iterates in the order of names. Start with NULL; the result is NULL at the end. */
 const struct traffic *traffic_next(const struct traffic *previous);
+
+/* Was the last request within SERVICE_RECENT_MS? */
+bool traffic_is_recent(const struct traffic *t);
 
 /* Returns the number of requests and errors of @service in the last minute. */
 struct traffic_sum traffic_recent(const char *service);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The requests that this gateway has forwarded to each service */
+#include "common/health/services.h"
+#include "common/util/utf8.h"
 #include "protocol/ring.h"
 #include "status.h"
 
@@ -13,9 +15,18 @@ const double traffic_bounds[TRAFFIC_BUCKETS] = {
 
 static GTree *services;
 
+/* Names that differ only in unprintable bytes have the same text, and so the same counters. */
+static char *key_of(const char *service, char key[DMRING_NAME_SIZE])
+{
+	g_strlcpy(key, service, DMRING_NAME_SIZE);
+	return make_printable(key);
+}
+
 static struct traffic *find(const char *service)
 {
-	return services ? g_tree_lookup(services, service) : NULL;
+	char key[DMRING_NAME_SIZE];
+
+	return services ? g_tree_lookup(services, key_of(service, key)) : NULL;
 }
 
 const struct traffic *traffic_next(const struct traffic *previous)
@@ -59,8 +70,7 @@ static struct traffic *add(const char *service)
 	struct traffic *t = g_new0(struct traffic, 1);
 
 	services = services ?: string_tree_new(g_free);
-	g_strlcpy(t->service, service, sizeof(t->service));
-	g_tree_insert(services, t->service, t);
+	g_tree_insert(services, key_of(service, t->service), t);
 	return t;
 }
 
@@ -122,6 +132,7 @@ void traffic_record(const char *service, unsigned int status, double seconds)
 	if (!service_is_plain(service))
 		return;
 	t = find(service) ?: admit(service);
+	t->last = now();
 	count_status(t, status);
 	count_latency(t, seconds);
 	count_recent(t, 1, status >= FIRST_ERROR);
@@ -133,6 +144,11 @@ void traffic_record_truncated(const char *service, unsigned int status)
 
 	if (t)
 		count_recent(t, 0, status < FIRST_ERROR);
+}
+
+bool traffic_is_recent(const struct traffic *t)
+{
+	return now() < t->last + SERVICE_RECENT_MS / 1e3;
 }
 
 struct traffic_sum traffic_recent(const char *service)

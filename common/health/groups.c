@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* "ringctl health": queue groups that some hosts lack. Such a host silently creates no jobs. */
+/* Queue groups that some hosts lack. Such a host silently creates no jobs. */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/client/host-lists.h"
 #include "common/netlink/queue-groups.h"
+#include "common/proto/ringd-client.h"
 #include "health.h"
 
 #define PROBLEMS_MAX	10
@@ -42,7 +42,7 @@ static void add_binding(struct json_object *all, struct json_object *host, struc
 
 static bool is_complete(struct json_object *host)
 {
-	return field_flag(host, "answered") && !host_lists_names(host, "cut", SURVEY_GROUPS);
+	return field_flag(host, "answered") && !survey_has(host, "cut", SURVEY_GROUPS);
 }
 
 /* Writes the names of the hosts that lack @binding to @to, and returns their number. */
@@ -90,12 +90,13 @@ static void report_differences(struct json_object *report, struct json_object *r
 			      count - PROBLEMS_MAX, field_text(ring, "name"));
 }
 
-void check_groups(struct json_object *report, struct json_object *ring, struct json_object *survey)
+void health_check_groups(struct json_object *report, struct json_object *ring,
+			 struct json_object *survey)
 {
 	struct json_object *all = json_object_new_object(), *host, *row;
 
 	report_for_each(host, survey, "hosts") {
-		if (host_lists_names(host, "cut", SURVEY_GROUPS))
+		if (survey_has(host, "cut", SURVEY_GROUPS))
 			report_notice(report, field_text(ring, "name"),
 				      "host %llu has too many queue groups for a complete comparison",
 				      field_number(host, "node"));
