@@ -29,7 +29,10 @@ struct candidate {
 	size_t paid;
 };
 
-#define COMPARE(a, b)	(((a) > (b)) - ((a) < (b)))
+static int compare(__u64 a, __u64 b)
+{
+	return (a > b) - (a < b);
+}
 
 static size_t size_of(struct json_object *value)
 {
@@ -59,7 +62,7 @@ static int compare_candidates(const void *left, const void *right)
 	const struct candidate *a = left, *b = right;
 
 	return b->is_failing - a->is_failing ?: b->is_trouble - a->is_trouble ?:
-	       COMPARE(b->load, a->load) ?: COMPARE(a->idle_ms, b->idle_ms);
+	       compare(b->load, a->load) ?: compare(a->idle_ms, b->idle_ms);
 }
 
 /* Raises the bytes that @c has got to @size, if they fit into *@room. */

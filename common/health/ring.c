@@ -137,7 +137,8 @@ static void ask_ringd(struct json_object *report, const struct subject *s, bool 
 	if (err == -EACCES)
 		report_unchecked(report, "control rings");
 	else if (needs_ringd && err == -EINPROGRESS)
-		report_unknown(report, s->ring, "cannot check the hosts: ringd has not answered yet");
+		report_unknown(report, s->ring,
+			       "cannot check the hosts: ringd has not answered yet");
 	else if (needs_ringd && ringd_is_out_of_reach(err))
 		report_unchecked(report, UNCHECKED_HOSTS);
 	else if (needs_ringd)

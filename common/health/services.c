@@ -109,12 +109,14 @@ static void report_absence(const struct service_check *c, const struct subject *
 	if (lacks_worker(c, s))
 		report_waiting_jobs(c, about, s);
 	else if (s->manager)
-		report_problem(c->report, about, DEGRADED, "see the log of its ringapp on that host",
+		report_problem(c->report, about, DEGRADED,
+			       "see the log of its ringapp on that host",
 			       "service \"%s\" has no server; %s reports \"%s\"", s->name,
 			       name_of_host(c->ring, field_number(s->manager, "node"), host),
 			       field_text(s->manager, "text"));
 	else if (s->lost_with)
-		report_problem(c->report, about, DEGRADED, "start it there again, or on another host",
+		report_problem(c->report, about, DEGRADED,
+			       "start it there again, or on another host",
 			       "service \"%s\" is missing: it was lost with %s", s->name,
 			       name_of_host(c->ring, s->lost_with, host));
 	else

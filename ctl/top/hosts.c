@@ -61,7 +61,8 @@ static bool has_all_members(struct json_object *host)
 /* Messages per second, or a negative number if they are unknown */
 static double send_rate(struct json_object *host, struct json_object *previous)
 {
-	struct json_object *before = report_find_node(previous, "hosts", field_number(host, "node"));
+	__u64 node = field_number(host, "node");
+	struct json_object *before = report_find_node(previous, "hosts", node);
 	__u64 now = field_number(host, "time_ms"), then = field_number(before, "time_ms");
 
 	if (strcmp(field_text(previous, "role"), "admin") || !has_all_members(host) ||

@@ -62,8 +62,8 @@ void services_report(struct json_object *report, struct json_object *survey,
 
 	/* A host remembers the names that it has called, long after their last call. */
 	json_object_object_foreachC(calls, it)
-		if (!field(offered, it.key, json_type_object) && calls_state(it.val) != CALLS_IDLE &&
-		    !service_is_notice(offered, it.key))
+		if (!field(offered, it.key, json_type_object) &&
+		    calls_state(it.val) != CALLS_IDLE && !service_is_notice(offered, it.key))
 			add_row(rows, it.key, 0, it.val, has_rates);
 
 	json_object_array_sort(rows, compare_rows);

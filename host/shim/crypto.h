@@ -18,6 +18,7 @@ void get_random_bytes(void *to, size_t len);
 u32 get_random_u32(void);
 
 /* Hosts compare the results of these two, so they must equal the kernel's. */
+u64 siphash(const void *data, size_t len, const siphash_key_t *key);
 u64 siphash_1u32(u32 value, const siphash_key_t *key);
 void blake2s(const u8 *key, size_t key_len, const u8 *in, size_t in_len, u8 *out, size_t out_len);
 

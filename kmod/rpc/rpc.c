@@ -6,6 +6,7 @@
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
+#include <linux/random.h>
 #include <linux/slab.h>
 
 #include "ring/direct.h"
@@ -37,6 +38,7 @@ static void init_stats(struct dmring_stats_table *t)
 	INIT_LIST_HEAD(&t->class[false].entries);
 	INIT_LIST_HEAD(&t->class[true].entries);
 	list_add(&t->other.node, &t->all);
+	get_random_bytes(&t->key, sizeof(t->key));
 	t->taking = &t->other.counts;
 	t->taking_at = DMRING_STATS_NO_TIME;
 }

@@ -11,6 +11,7 @@
 #define _DMRING_RPC_STATS_H
 
 #include <linux/dmring_netlink.h>
+#include <linux/siphash.h>
 #include <linux/time64.h>
 
 #include "core/rpc/offers.h"
@@ -89,7 +90,8 @@ struct dmring_stats_table {
 	struct dmring_call_counts *taking;	/* of the request that is being taken */
 	u64 taking_at;			/* ns: see dmring_rpc_batch_time() */
 	struct hlist_head by_name[DMRING_STATS_BUCKETS];
-	u32 offered[DMRING_STATS_OFFERED];	/* hashes of names that have had a server */
+	siphash_key_t key;		/* of the fingerprints (invariant) */
+	u64 offered[DMRING_STATS_OFFERED];	/* fingerprints of names that have had a server */
 };
 
 struct dmring_service;
@@ -102,15 +104,21 @@ struct dmring_call_stats *dmring_stats_find(struct dmring_ring *ring, const char
 /* The oldest entry whose serial number is at least @serial, or NULL */
 struct dmring_call_stats *dmring_stats_from(struct dmring_ring *ring, u64 serial);
 
+/* A web client chooses @name, and must not find one that passes for a name that was offered. */
+static inline u64 dmring_stats_fingerprint(const struct dmring_stats_table *t, const char *name)
+{
+	return siphash(name, DMRING_NAME_SIZE, &t->key);
+}
+
 /*
  * Some host offers @name. If that ends, a gateway's calls of the name are still counted. A name may
  * displace another one here. That matters only if no call has given it an entry.
  */
 static inline void dmring_stats_note_offer(struct dmring_stats_table *t, const char *name)
 {
-	u32 hash = dmring_name_hash(name);
+	u64 hash = dmring_stats_fingerprint(t, name);
 
-	t->offered[hash % DMRING_STATS_OFFERED] = hash;
+	t->offered[(u32)hash % DMRING_STATS_OFFERED] = hash;
 }
 
 /*

@@ -65,9 +65,9 @@ static bool is_served(struct dmring_ring *ring, const char *name)
 
 static bool is_real(struct dmring_ring *ring, const char *name)
 {
-	u32 hash = dmring_name_hash(name);
+	u64 hash = dmring_stats_fingerprint(&ring->rpc->stats, name);
 
-	return ring->rpc->stats.offered[hash % DMRING_STATS_OFFERED] == hash ||
+	return ring->rpc->stats.offered[(u32)hash % DMRING_STATS_OFFERED] == hash ||
 	       is_served(ring, name);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The words and colours in which the dashboard shows the verdict. The page itself judges nothing. */
+/* The words and colours in which the dashboard shows the verdict. The page judges nothing. */
 #include "dashboard.h"
 
 /* The worst comes first. */
@@ -160,9 +160,9 @@ static void show_functions(struct json_object *health, struct json_object *reply
 
 void display_add(struct json_object *health, struct json_object *all, const struct facts *facts)
 {
+	g_autoptr(GString) tally = g_string_new(NULL);
 	struct json_object *cluster = field(all, "cluster", json_type_object), *status;
 	struct json_object *lagging = field(cluster, "lagging", json_type_array);
-	g_autoptr(GString) tally = g_string_new(NULL);
 
 	field_set_text(health, "tone", tone_names[tone_of(field_text(health, "health"))]);
 	report_add_list(health, "warnings");

@@ -317,19 +317,19 @@ static void check_all(struct service_check *check, struct json_object *offered,
 		drop_replaced_places(s);
 		facts = facts_of(s);
 
-		if (service_is_notice(offered, s->name) || !is_kept(s, &facts, &absent))
+		if (service_is_notice(offered, s->name) || !is_kept(s, &facts, &absent)) {
 			g_ptr_array_add(expired, s->name);
-		else
-			json_object_array_add(rows,
-					      describe(s, &facts, service_check_one(check, &facts)));
+			continue;
+		}
+		json_object_array_add(rows, describe(s, &facts, service_check_one(check, &facts)));
 	}
 }
 
 void inventory_check(struct service_check *check, struct json_object *all,
 		     struct json_object *calls)
 {
-	struct json_object *offered = services_offered(field(all, "services", json_type_array));
 	g_autoptr(GPtrArray) expired = g_ptr_array_new();
+	struct json_object *offered = services_offered(field(all, "services", json_type_array));
 
 	services = services ?: string_tree_new(free_service);
 	take_snapshot(check->report, check->ring, all, offered);

@@ -117,7 +117,9 @@ static void sample(FILE *to, const char *name, double value, ...)
 {
 	bool is_own = g_str_has_prefix(name, "ringapp_") || g_str_has_prefix(name, RINGWIDE);
 	static char pid[sizeof("-2147483648")];
-	const char *const common[] = { "ring", ringapp_opts.ring, is_own ? "pid" : NULL, pid, NULL };
+	const char *const common[] = {
+		"ring", ringapp_opts.ring, is_own ? "pid" : NULL, pid, NULL
+	};
 	va_list labels;
 
 	if (!*pid)
@@ -370,7 +372,8 @@ static void add_requests(FILE *to)
 		g_snprintf(text, sizeof(text), "%d", i);
 		sample(to, "ringapp_requests_total", counters_all.responses[i], "code", text, NULL);
 	}
-	prometheus_describe(to, "ringapp_wait_seconds", "Time from a service request to its response");
+	prometheus_describe(to, "ringapp_wait_seconds",
+			    "Time from a service request to its response");
 	for (i = 0; i < WAIT_BUCKETS; i++)
 		sample(to, "ringapp_wait_seconds_bucket", counters_all.waits[i], "le",
 		       g_ascii_formatd(text, sizeof(text), "%g", counters_wait_bounds[i]), NULL);
