@@ -99,12 +99,6 @@ struct json_object *out_enum(const struct out_field *f, const struct nlattr *att
 	return json_object_new_string("unknown");
 }
 
-/* Length of the UTF-8 sequence at @at, or 0 if it is invalid or a control character */
-static size_t printable_len(const char *at, size_t left)
-{
-	return (__u8)*at < 0x20 || *at == 0x7f ? 0 : utf8_char_len(at, left);
-}
-
 struct json_object *out_string(const char *text, size_t len)
 {
 	struct json_object *string = NULL;

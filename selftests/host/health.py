@@ -135,7 +135,7 @@ def test_failing_calls_of_another_host() -> None:
 
 @contextlib.contextmanager
 def ringd_relay(host: Up, delay: float, error: str = "") -> Iterator[list[str]]:
-    """Relays ./ringd.sock to the host's ringd, and delays or fails each survey. Lists their rings."""
+    """Relays ./ringd.sock to the host's ringd, delaying or failing surveys. Lists their rings."""
     surveyed = []
 
     class Relay(socketserver.StreamRequestHandler):

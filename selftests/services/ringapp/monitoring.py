@@ -34,7 +34,8 @@ BIDI_CONTROLS = set("\u061c\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2066\u206
 PIECES = [text.encode() for text in (
     '"', "\\", "\\n", "'", "<script>", "</td>", "&amp;", "{", "}", ",", "#", " ", "%s", "%n", "/",
     "@", ": ", "\u009b", "\u0085", "\u2028", "\u202e", "\u2066", "\ufeff", "é", "\U0001f600")]
-PIECES += [b"\xff", b"\x9b", b"\xc3", b"\xe2\x80", b"\xc0\xaf", b"\xed\xa0\x80", b"\xf4\x90\x80\x80"]
+PIECES += [b"\xff", b"\x9b", b"\xc3", b"\xe2\x80", b"\xc0\xaf", b"\xed\xa0\x80",
+           b"\xf4\x90\x80\x80"]
 ASCII_CONTROLS = [b"\x1b[2J", b"\n", b"\r", b"\x07", b"\x7f", b"\0"]
 
 
