@@ -130,8 +130,6 @@ int ring_fail_at_exit(void);
 int64_t ring_epoch(struct dmring *r);
 int64_t ring_post_job(struct dmring *r, const char *service, const char *data, size_t len,
                       unsigned int flags, const char *headers);
-int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
-                  size_t len, const char *headers);
 """
 
 TABLE_DECLARATIONS = """

@@ -39,16 +39,7 @@ static int64_t ring_epoch(struct dmring *r)
 	return dmring_reason(r) ? -1 : (int64_t)dmring_reconnects(r);
 }
 
-/* Publish without waiting, or send if @topic is NULL. Returns -errno, or ring_epoch(). */
-static int64_t ring_post(struct dmring *r, const char *topic, size_t topic_len, const char *data,
-			 size_t len, const char *headers)
-{
-	int ret = dmring_publish_with(r, topic, topic_len, data, len, 0, headers);
-
-	return ret ?: (int64_t)dmring_reconnects(r);
-}
-
-/* The same for a pipelined job */
+/* Send a pipelined job without waiting. Returns -errno, or ring_epoch(). */
 static int64_t ring_post_job(struct dmring *r, const char *service, const char *data, size_t len,
 			     unsigned int flags, const char *headers)
 {

@@ -47,7 +47,7 @@ NULL, DATA, REQUEST, REPLY = ffi.NULL, Kind.DATA, Kind.REQUEST, Kind.REPLY
 MESSAGES, REQUESTS = int(lib.DMRING_PAUSE_MESSAGES), int(lib.DMRING_PAUSE_REQUESTS)
 IDEMPOTENT, ONE_WAY = int(lib.DMRING_REQUEST_IDEMPOTENT), int(lib.DMRING_REQUEST_ONE_WAY)
 EACH, PIPELINED = int(lib.DMRING_REQUEST_EACH), int(lib.DMRING_MUX_PIPELINED)
-post, post_job = lib.ring_post, lib.ring_post_job
+post_job = lib.ring_post_job
 
 # A record of Mux.read() is a tuple of these. The last two are None except in a request.
 Record = tuple[Any, ...]

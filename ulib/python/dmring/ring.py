@@ -18,7 +18,7 @@ from dmring.base import (LOG, Data, Event, Headers, Kind, Message, Topic, as_buf
 from dmring.call_errors import ApplicationError, CallNotExecuted, call_error, refusal
 from dmring.connection import (CALLED, DRAIN_SECONDS, ID, LOOK_SECONDS, MESSAGES, NULL, PENDING,
                                POLL_SECONDS, READY, REQUESTS, RESULT, TIMED_OUT,
-                               TURN_SECONDS, TYPE, Record, post, post_job, request_flags)
+                               TURN_SECONDS, TYPE, Record, post_job, request_flags)
 from dmring.dispatcher import Dispatcher
 from dmring.fork import notice_fork
 from dmring.green import READ, WRITE
@@ -94,31 +94,29 @@ class Ring(Member):
 
         confirm=True also waits until the message can no longer be lost, like flush().
         headers maps names to values, up to 4 KiB together; see Message.headers."""
-        connection, data = self._connection, as_buffer(data)
+        connection = self._connection
         positions = connection.positions
         if positions.get().open_for is not positions.key and not confirm:
             positions.open(connection.accepted() + 1)
 
-        result = TIMED_OUT if confirm else post(
-            connection.pointer or NULL, NULL, 0, data, len(data),
-            encode_headers(headers) if headers else NULL)
+        result = TIMED_OUT if confirm else connection.mux.post(
+            None, data, encode_headers(headers) if headers else None)
         if result != connection.epoch:
-            self._finish_post(result, NULL, data, timeout, confirm, headers)
+            self._finish_post(result, None, data, timeout, confirm, headers)
 
     def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
                 confirm: bool = False, headers: Headers = None) -> None:
         """Like send(), but only the subscribers of the topic receive the message"""
-        connection = self._connection
-        if type(topic) is not bytes or type(data) is not bytes:     # saves two calls
-            topic, data = as_buffer(topic), as_buffer(data)
+        if topic is None:
+            raise TypeError("the topic must be bytes or a str; send() needs none")
 
+        connection = self._connection
         positions = connection.positions
         if positions.get().open_for is not positions.key and not confirm:
             positions.open(connection.accepted() + 1)
 
-        result = TIMED_OUT if confirm else post(
-            connection.pointer or NULL, topic, len(topic), data, len(data),
-            encode_headers(headers) if headers else NULL)
+        result = TIMED_OUT if confirm else connection.mux.post(
+            topic, data, encode_headers(headers) if headers else None)
         if result != connection.epoch:
             self._finish_post(result, topic, data, timeout, confirm, headers)
 
@@ -499,8 +497,8 @@ class Ring(Member):
         self._connection.check(self._wait(WRITE, end, attempt, *args))
         self._connection.observe()
 
-    def _finish_post(self, result: int, topic: Any, data: Any, timeout: Optional[float],
-                     confirm: bool, headers: Headers) -> None:
+    def _finish_post(self, result: int, topic: Optional[Topic], data: Data,
+                     timeout: Optional[float], confirm: bool, headers: Headers) -> None:
         if result not in PENDING:
             self._connection.check_post(result)
             self._connection.observe()
@@ -508,7 +506,9 @@ class Ring(Member):
 
         end = deadline(timeout)
         numbers: list[int] = []
-        self._write(end, self._connection.post, topic, data, encode_headers(headers), numbers)
+        name = NULL if topic is None else as_buffer(topic)
+        self._write(end, self._connection.post, name, as_buffer(data), encode_headers(headers),
+                    numbers)
         if confirm:
             self._write(end, self._connection.confirm, *numbers)
 

@@ -285,6 +285,18 @@ METHOD(publish, "ntdtn", FAILS)
 					  a[2].len, a[3].text, flags));
 }
 
+/*
+ * post(topic, data, headers) publishes on the connection, and is no operation. It does not wait,
+ * and returns -errno, or else dmring_reconnects().
+ */
+METHOD(post, "tdt", FAILS)
+{
+	struct dmring *r = dmring_mux_connection(self->mux);
+	int ret = dmring_publish_with(r, a[0].text, a[0].len, a[1].text, a[1].len, 0, a[2].text);
+
+	return PyLong_FromLongLong(ret ?: (long long)dmring_reconnects(r));
+}
+
 /* flush(id, the number of the first message) */
 METHOD(flush, "nn", FAILS)
 {
@@ -447,7 +459,7 @@ static PyObject *mux_new(PyTypeObject *type, PyObject *args, PyObject *keywords)
 
 static PyMethodDef methods[] = {
 	ENTRY(read), ENTRY(take), ENTRY(fd), ENTRY(attend), ENTRY(leave), ENTRY(hold),
-	ENTRY(pace_by_inbox), ENTRY(limit_calls),
+	ENTRY(pace_by_inbox), ENTRY(limit_calls), ENTRY(post),
 	ENTRY(queue_requests), ENTRY(route), ENTRY(unroute), ENTRY(discard), ENTRY(route_inbox),
 	ENTRY(inbox_wants), ENTRY(remember), ENTRY(replay), ENTRY(change), ENTRY(publish),
 	ENTRY(flush), ENTRY(call), ENTRY(cancel), ENTRY(expire), ENTRY(reply), ENTRY(fail),
