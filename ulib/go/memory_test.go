@@ -3,6 +3,7 @@
 package dmring_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"runtime"
@@ -53,6 +54,29 @@ func TestAMessageDoesNotHoldItsNeighbours(t *testing.T) {
 		}
 		return small
 	})
+}
+
+func TestLaterBatchesDoNotOverwriteAMessage(t *testing.T) {
+	sender, receiver := pair(t)
+	sub, err := receiver.Subscribe(background, "t", nil)
+	must(t, err)
+
+	var sent [][]byte
+	for i := range 40 {
+		sent = append(sent, bytes.Repeat([]byte{byte(i)}, []int{70_000, 30_000}[i%2]))
+		must(t, sender.Publish(background, "t", sent[i], dmring.Header{"n": fmt.Sprint(i)}))
+	}
+
+	kept := make([]*dmring.Message, len(sent))
+	for i := range kept {
+		kept[i], err = sub.Next(background)
+		must(t, err)
+	}
+	for i, m := range kept {
+		if !bytes.Equal(m.Data, sent[i]) || m.Header["n"] != fmt.Sprint(i) {
+			t.Errorf("message %d has changed", i)
+		}
+	}
 }
 
 func TestARequestDoesNotHoldItsNeighbours(t *testing.T) {

@@ -323,9 +323,10 @@ func (m *mux) read() (b batch, hasMore bool, err *Error) {
 	return m.lastBatch(), hasMore, nil
 }
 
+// take returns a batch that is valid only until Conn.mu is released.
 func (m *mux) take(id uint64) batch {
 	C.dmring_mux_take(m.c, C.__u64(id), &m.batch)
-	return clone(m.lastBatch())
+	return m.lastBatch()
 }
 
 // encode returns h as a string of headers, which is valid until the next call.

@@ -55,6 +55,7 @@ type Subscription struct {
 
 	// Only the reader uses these. With a handler, that is its goroutine.
 	records   batch
+	isShared  bool // a Message points into the memory of taken
 	lastTopic string
 	reads     uint64
 	readers   map[uintptr]uint64 // the IDs of this batch's goroutines, by an address in their stacks
@@ -125,7 +126,13 @@ func (s *Subscription) beginLocked(id uint64, hasTopic bool, flags uint) (bool, 
 }
 
 func (s *Subscription) takeLocked() {
-	s.taken = s.conn.mux.take(s.id)
+	records := s.conn.mux.take(s.id)
+
+	// Only a busy reader keeps its memory for the next batch.
+	if len(records) == 0 || s.isShared {
+		s.taken, s.isShared = nil, false
+	}
+	s.taken = append(s.taken[:0], records...)
 	s.records = s.taken
 	s.unread.Store(int64(len(s.taken)))
 }
@@ -258,6 +265,8 @@ func (s *Subscription) next(ctx context.Context) (*Message, *Error) {
 	}
 	if len(r.data) < largePayload {
 		r.data = clone(r.data)
+	} else {
+		s.isShared = true
 	}
 	return &Message{Topic: s.lastTopic, Header: parseHeader(r.headers), Data: r.data,
 		Sender: r.sender}, nil

@@ -19,14 +19,23 @@ const [ID_LOW, ID_HIGH] = IS_LITTLE ? [ID, ID + 4] : [ID + 4, ID];
 /** @type {api.Headers} */
 const NO_HEADERS = Object.freeze(Object.create(null));
 
+/**
+ * The header names of earlier messages, by position. V8 must look up a new string to use it as a key.
+ * @type {string[]}
+ */
+const knownNames = [];
+
 /** @param {string} text which the library has checked */
 function parseHeaders(text) {
 	// Without a prototype, no name is special. Object.create(null) would be a slow hash table.
 	const headers = Object.setPrototypeOf({}, null);
 
-	for (let at = 0, end; (end = text.indexOf('\n', at)) >= 0; at = end + 1) {
-		const colon = text.indexOf(':', at);
-		headers[text.slice(at, colon)] ??= text.slice(colon + 2, end);
+	for (let i = 0, at = 0, end; (end = text.indexOf('\n', at)) >= 0; i++, at = end + 1) {
+		const colon = text.indexOf(':', at), name = text.slice(at, colon);
+
+		if (knownNames[i] !== name)
+			knownNames[i] = name;
+		headers[knownNames[i]] ??= text.slice(colon + 2, end);
 	}
 	return Object.freeze(headers);
 }
