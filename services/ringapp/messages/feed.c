@@ -142,7 +142,7 @@ static int add_message(const struct dmring_msg *msg)
 	if (sse_is_text(msg->data, msg->len))
 		return add(count(msg), NULL, msg->data, msg->len);
 	coded = base64_new(msg->data, msg->len);
-	return add(count(msg), "binary", coded, strlen(coded));
+	return add(count(msg), "binary", coded, BASE64_SIZE(msg->len) - 1);
 }
 
 static int add_view(bool has_quorum)
