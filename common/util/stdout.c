@@ -10,6 +10,9 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "log.h"
@@ -17,6 +20,7 @@
 #include "signals.h"
 
 #define GRACE_MS	2000	/* for a slow reader, after a signal */
+#define FILE_ROOM	(1024 << 10)
 
 static int write_errno;	/* errno of the first write that failed */
 static bool logged;	/* that error has been logged */
@@ -36,7 +40,7 @@ static int reopen_closed_fds(void)
 	return STATUS_OK;
 }
 
-/* Waits until PIPE_BUF bytes can be written without blocking. Otherwise sets errno. */
+/* Waits until PIPE_BUF bytes can be written without blocking. A signal may prevent that. */
 static bool wait_writable(void)
 {
 	struct pollfd at[STOP_FDS + 1] = { 0 };
@@ -45,34 +49,53 @@ static bool wait_writable(void)
 	*out = (struct pollfd){ .fd = STDOUT_FILENO, .events = POLLOUT };
 	if (stop_poll_all(at, STOP_FDS + 1, INT_MAX) && !out->revents)
 		poll(out, 1, GRACE_MS);
-	errno = EINTR;
 	return out->revents;
 }
 
-static ssize_t write_some(const char *data, size_t size)
+/* How many bytes stdout takes without blocking, once it is writable */
+static size_t find_room(void)
 {
+	struct stat file;
+	int unread, size;
+
+	if (!fstat(STDOUT_FILENO, &file) && S_ISREG(file.st_mode))
+		return FILE_ROOM;
+
+	/* Unread bytes may occupy any number of a pipe's pages. */
+	size = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
+	if (size < 0 || ioctl(STDOUT_FILENO, FIONREAD, &unread) || unread)
+		return PIPE_BUF;
+	return size;
+}
+
+size_t output_write_ready(const char *data, size_t size)
+{
+	size_t room = size > PIPE_BUF ? find_room() : size;
 	ssize_t n;
 
-	if (!wait_writable())
-		return -1;
-	n = write(STDOUT_FILENO, data, size < PIPE_BUF ? size : PIPE_BUF);
-	return n < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : n;
+	if (write_errno)
+		return size;
+
+	n = write(STDOUT_FILENO, data, MIN(size, room));
+	if (n >= 0 || errno == EAGAIN || errno == EINTR)
+		return MAX(n, 0);
+
+	write_errno = errno;
+	return size;
 }
 
 static ssize_t write_all(void *unused, const char *data, size_t size)
 {
 	size_t done = 0;
-	ssize_t n;
 
 	(void)unused;
 	while (!write_errno && done < size) {
-		n = write_some(data + done, size - done);
-		if (n < 0)
-			write_errno = errno;
+		if (wait_writable())
+			done += output_write_ready(data + done, size - done);
 		else
-			done += n;
+			write_errno = EINTR;
 	}
-	return done;
+	return write_errno ? 0 : done;
 }
 
 int output_open(void)

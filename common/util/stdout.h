@@ -10,11 +10,18 @@
 #define COMMON_UTIL_STDOUT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #define OUTPUT_READER_GONE	"the reader of stdout has exited; let it read the whole output"
 
 /* Call first. Returns an enum exit_status. */
 int output_open(void);
+
+/*
+ * Writes what stdout takes without blocking, after poll() has found it writable. This bypasses the
+ * stream, which must be empty. Returns the bytes that are written or, after an error, discarded.
+ */
+size_t output_write_ready(const char *data, size_t size);
 
 /* Call last, with the command's status. Returns the program's exit status. */
 int output_close(int status);

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/util/log.h"
@@ -41,14 +40,17 @@ void spool_add(struct spool *s, const void *data, size_t len)
 	s->len += len;
 }
 
-static void write_out(struct spool *s, size_t len)
+static void remove_written(struct spool *s, size_t len)
 {
-	fwrite(s->data + s->start, 1, len, stdout);
 	s->start += len;
 	s->len -= len;
 	s->written += len;
-	fflush(stdout);
 	unprinted_remove(&s->unprinted, s->written);
+}
+
+static void write_ready(struct spool *s)
+{
+	remove_written(s, output_write_ready(s->data + s->start, s->len));
 }
 
 /* The command is stopped. Write for a moment, and then only to the end of a line. */
@@ -57,15 +59,18 @@ static void write_last(struct spool *s)
 	struct pollfd out = { STDOUT_FILENO, POLLOUT, 0 };
 	__s64 end = stop_deadline(STOP_NS);
 	const char *from, *newline;
+	size_t len;
 
 	while (s->len && stop_ms_left(end) && poll(&out, 1, stop_ms_left(end)) > 0)
-		write_out(s, MIN(s->len, PIPE_BUF));
+		write_ready(s);
 
 	from = s->data + s->start;
 	newline = memchr(from, '\n', s->len);
-	write_out(s, newline ? (size_t)(newline + 1 - from) : s->len);
+	len = newline ? (size_t)(newline + 1 - from) : s->len;
+	fwrite(from, 1, len, stdout);
+	remove_written(s, len);
 
-	if (s->len && !ferror(stdout) && !stop_reader_gone()) {
+	if (!output_flush() && s->len && !stop_reader_gone()) {
 		log_err("%zu bytes of received messages were not printed", s->len);
 		s->is_cut = true;
 	}
@@ -90,7 +95,7 @@ static bool write_some(struct spool *s, int ring_fd, int ms)
 	if (s->is_stopped)
 		write_last(s);
 	else if (at[STOP_FDS].revents)
-		write_out(s, MIN(s->len, PIPE_BUF));
+		write_ready(s);
 
 	return at[STOP_FDS].revents && !at[STOP_FDS + 1].revents;
 }
