@@ -53,7 +53,9 @@ struct call_source {
  * struct update - the work on one survey
  * @previous: the sources of the last survey that this one has not had yet
  * @current: the others
- * @sums: the result so far
+ * @sums: the calls so far
+ * @result: their descriptions
+ * @quiet: the one in @result for a quiet service, without and with rates; or NULL
  * @latest: the sample of the source that is being added
  * @base: its earlier sample
  */
@@ -61,6 +63,8 @@ struct update {
 	struct call_history previous;
 	struct call_history *current;
 	void *sums;
+	struct json_object *result;
+	struct json_object *quiet[2];
 	struct sample latest;
 	const struct sample *base;
 };
@@ -233,19 +237,37 @@ static void add_sum(struct update *u, struct json_object *survey, struct json_ob
 	add_source(u, call_history_hosts_id(survey));
 }
 
-static void describe(const void *node, VISIT visit, void *result)
+static bool is_quiet(const struct service_stats *growth)
+{
+	static const struct service_stats none;
+
+	return !memcmp(growth, &none, offsetof(struct service_stats, idle_ms)) &&
+	       !calls_are_failing(growth);
+}
+
+/* Most services of a large ring are quiet, and share one description. */
+static void describe(const void *node, VISIT visit, void *update)
 {
 	const struct named_calls *e = visited(node, visit);
+	struct json_object **shared;
+	struct update *u = update;
 
-	if (e)
-		json_object_object_add(result, e->name, calls_describe(&e->calls));
+	if (!e)
+		return;
+	if (!is_quiet(&e->calls.stats)) {
+		json_object_object_add(u->result, e->name, calls_describe(&e->calls));
+		return;
+	}
+
+	shared = &u->quiet[e->calls.is_measured];
+	*shared = *shared ? json_object_get(*shared) : calls_describe(&e->calls);
+	json_object_object_add(u->result, e->name, *shared);
 }
 
 struct json_object *call_history_update(struct call_history *h, struct json_object *survey)
 {
 	struct json_object *sums = field(survey, "services", json_type_object);
-	struct json_object *result = json_object_new_object();
-	struct update u = { .previous = *h, .current = h };
+	struct update u = { .previous = *h, .current = h, .result = json_object_new_object() };
 
 	h->first = NULL;
 	if (sums && strcmp(field_text(survey, "role"), "admin"))
@@ -254,9 +276,9 @@ struct json_object *call_history_update(struct call_history *h, struct json_obje
 		add_each_host(&u, survey);
 	call_history_free(&u.previous);
 
-	twalk_r(u.sums, describe, result);
+	twalk_r(u.sums, describe, &u);
 	tdestroy(u.sums, free);
-	return result;
+	return u.result;
 }
 
 void call_history_free(struct call_history *h)

@@ -471,7 +471,8 @@ def test_permissions():
                   [[(k, v is None) for k, v in o.items()] for o in there])
         assert all(s["members"] for s in survey("service", user)[3]["services"])
 
-        report = until(lambda: (r := top(user))["services"][0].get("calls_per_s") and r, "calls")
+        report = until(lambda: (r := top(user)) and any(
+            s["service"] == "cart" and s.get("calls_per_s") for s in r["services"]) and r, "calls")
         equal(bool(report["topics_error"]), user == reader)
 
         # ringd itself must hide the rest.

@@ -49,6 +49,16 @@ def program(w: World, node: int, source: str) -> Iterator[rig.Process]:
         yield process
 
 
+def serve_and_call(prefix: str, count: int) -> str:
+    """Each offer waits for all hosts, so threads make many at once."""
+    return f"""
+from concurrent.futures import ThreadPoolExecutor
+names = [f'{prefix}-{{n}}' for n in range({count})]
+with ThreadPoolExecutor(64) as pool:
+    list(pool.map(lambda name: ring.serve(name, lambda data: data), names))
+    list(pool.map(lambda name: ring.call(name, b''), names))"""
+
+
 def health(w: World, prefix: str = "") -> dict[str, Any]:
     return json.loads(w.hosts[1].run(f"{prefix} ringctl -j health fleet; :"))
 
@@ -296,13 +306,7 @@ while True:
 def test_limits(w: World) -> None:
     """Each service has been called, and ringapp has one name on each of two hosts."""
     def fill(node: int) -> str:
-        count = SERVICES_MAX - (node <= 3)
-        return f"""
-names = [f'service-{node}-{{n}}' for n in range({count})]
-for name in names:
-    ring.serve(name, lambda data: data)
-for name in names:
-    ring.call(name, b'')"""
+        return serve_and_call(f"service-{node}", SERVICES_MAX - (node <= 3))
 
     def seconds_until_named(view: str) -> float:
         until(lambda: looks[view]() == ["planted"], view, pause=0.5)
@@ -320,9 +324,9 @@ for name in names:
         loop = "while sleep 0.2; do echo | ringctl call fleet service planted; done"
         began = time.monotonic()
         stack.enter_context(running(w, 2, f"sh -c {shlex.quote(loop)}"))
-        for view, seconds in zip(looks, rig.together(seconds_until_named, looks)):
+        times = rig.together(seconds_until_named, looks)
+        for view, seconds in zip(looks, times):
             note(f"{view} names the service after {seconds:.1f} s")
-            assert seconds <= float(os.environ.get("WITHIN", "inf")), view
 
         count = 5 * SERVICES_MAX - 2
         report = until(lambda: (r := top(w)) and all(h["answered"] for h in r["hosts"]) and r)
@@ -333,6 +337,7 @@ for name in names:
 
         ktap.needs_users()
         until(lambda: troubled(health(w, READER)) == ["planted"], "the verdict for a reader")
+    assert max(times) <= float(os.environ.get("WITHIN", "inf")), times
 
 
 def test_metrics_return_to_their_size(w: World) -> None:
@@ -358,9 +363,7 @@ def test_metrics_return_to_their_size(w: World) -> None:
         check_metrics(gateway)
 
     for batch in range(4):
-        with program(w, 1, f"for n in range(1000):\n"
-                           f"    ring.serve(f'brief-{batch}-{{n}}', lambda data: data)\n"
-                           f"    ring.call(f'brief-{batch}-{{n}}', b'')") as process:
+        with program(w, 1, serve_and_call(f"brief-{batch}", 1000)) as process:
             process.prints("ready")
             w.one.get(f"/fleet/brief-{batch}-0/", headers=TOKEN)
         until(lambda: "brief" not in w.hosts[1].run("ringctl service show fleet"), "the withdrawal")

@@ -30,7 +30,7 @@ static struct {
 static struct {
 	struct json_object *survey;
 	struct json_object *calls;
-	struct json_object *totals;	/* not owned */
+	struct json_object *totals;	/* not owned; made when a scrape needs it */
 	double time;
 } last;
 
@@ -86,7 +86,6 @@ static void on_survey(struct work *work)
 
 	last.survey = query.result;
 	last.calls = call_history_update(&history, last.survey);
-	last.totals = call_totals_update(last.survey);
 	last.time = now();
 	query.busy = false;
 	end_wait();
@@ -180,7 +179,11 @@ struct json_object *cluster_calls(struct json_object *ring, unsigned int hidden)
 
 struct json_object *cluster_totals(struct json_object *ring, unsigned int hidden)
 {
-	return cluster_calls(ring, hidden) ? last.totals : NULL;
+	if (!cluster_calls(ring, hidden))
+		return NULL;
+
+	last.totals = last.totals ?: call_totals_update(last.survey);
+	return last.totals;
 }
 
 /*

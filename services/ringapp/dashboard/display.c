@@ -54,21 +54,16 @@ static bool is_slow(struct json_object *service)
 	       field_flag(field(service, "calls", json_type_object), "slow");
 }
 
-static int rank_of(struct json_object *service)
+/* Services with the same tone keep their order. */
+static void sort_services(struct json_object *health)
 {
-	int rank = 0;
+	struct json_object *sorted = json_object_new_array(), *service;
 
-	while (strcmp(tone_names[rank], field_text(service, "tone")))
-		rank++;
-	return rank;
-}
-
-static int compare_services(const void *left, const void *right)
-{
-	struct json_object *const *a = left, *const *b = right;
-
-	return rank_of(*a) - rank_of(*b) ?:
-	       strcmp(field_text(*a, "service"), field_text(*b, "service"));
+	for (enum tone tone = 0; tone < TONES; tone++)
+		report_for_each(service, health, "services")
+			if (!strcmp(field_text(service, "tone"), tone_names[tone]))
+				json_object_array_add(sorted, json_object_get(service));
+	json_object_object_add(health, "services", sorted);
 }
 
 static const char *plural(size_t count)
@@ -110,7 +105,7 @@ static void show_services(struct json_object *health, GString *tally)
 		serving += has_state(service, service_state_names[SERVICE_SERVING]) ||
 			   has_state(service, service_state_names[SERVICE_REDUCED]);
 	}
-	json_object_array_sort(field(health, "services", json_type_array), compare_services);
+	sort_services(health);
 
 	add_warning(health, slow, "slow service");
 	if (wanted)
