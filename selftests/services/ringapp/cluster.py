@@ -35,6 +35,11 @@ PROMTOOL = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"), "prometheus
 TOKEN = {"X-Dmring-Token": "secret"}
 HOSTILE = '<img>"\\}&amp;'
 ONE_IN_FOUR = "sh -c 'read n; [ $((n % 4)) = 0 ]'"
+IDLE_CACHE = """import dmring, signal
+prices = dmring.Cache("fleet", "prices", lambda item: "3")
+prices.get("tea")
+print("loaded", flush=True)
+signal.pause()"""
 
 
 def start_ringd(guest):
@@ -407,10 +412,9 @@ def test_silent_host(w):
 
 
 def capture(page, name):
-    if directory := os.environ.get("SCREENSHOTS"):
-        page.run("document.documentElement.style.overflow = 'hidden'")
-        page.screenshot(Path(directory, f"{name}-phone.png"), 380, 1500, "dark")
-        page.screenshot(Path(directory, f"{name}.png"), 1200, 1032)
+    page.run("document.documentElement.style.overflow = 'hidden'")
+    page.capture(f"{name}-phone", 380, 1500, "dark")
+    page.capture(name, 1200, 1032)
 
 
 @contextlib.contextmanager
@@ -424,6 +428,25 @@ def open_page(w):
     page = Page(f"{w.one.url}/?token=secret")
     says(page, "#sources", "calls from all hosts")
     return page
+
+
+@in_browser
+def test_page_is_calm_at_first(w):
+    """A new gateway has not run any check yet."""
+    gateway = w.hosts[1].gateway("fleet token /run/token")
+    page = Page(f"{gateway.url}/dmring.js")
+    page.front().execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": """
+        window.seen = "";
+        new MutationObserver(() => { seen += document.getElementById("health")?.innerText; })
+            .observe(document, { subtree: true, childList: true, attributes: true })"""})
+    page.follow("/?token=secret")
+    says(page, "#sources", "calls from all hosts")
+
+    has(page.run("return seen"), "5 of 5 hosts up")
+    assert "Not checked" not in page.run("return seen"), page.run("return seen")
+    assert "proxy" not in page.text("#events").replace("is now this host's proxy", "")
+    page.close()
+    gateway.process.stop()
 
 
 @in_browser
@@ -468,12 +491,59 @@ def test_page_shows_each_trouble(w):
 
 
 @in_browser
-def test_page_marks_a_lossy_reader(w):
+def test_page_lists_a_stuck_reader_but_no_idle_cache(w):
+    """The cache's messages are the older ones, so it would be listed before the reader."""
+    page = open_page(w)
+    python = f"env PYTHONPATH={ktap.ROOT}/ulib/python LD_LIBRARY_PATH={ktap.ROOT}/ulib python3"
+
+    with running(w, 3, f"{python} -c {shlex.quote(IDLE_CACHE)}") as cache:
+        cache.prints("loaded")
+        w.hosts[4].run("for t in prices other; do echo tea | ringctl send fleet topic $t; done")
+
+        w.hosts[5].run("ringctl ring set fleet lag 500")
+        with subscribed(w, "bulk") as reader:
+            reader.signal("STOP")
+            w.hosts[4].run("seq -f %060000g 300 | ringctl send fleet topic bulk")
+            says(page, "#lagging", f"host 5\tringctl (misses messages)\t{reader.pid}")
+            assert "python" not in page.text("#lagging"), page.text("#lagging")
+            says(page, "#warnings", "1 lagging reader")
+            capture(page, "stuck-reader")
+        w.hosts[5].run("ringctl ring set fleet lag 0")
+
+        until(lambda: page.run("return readers.hidden"), "no lagging reader")
+        assert "lagging" not in page.text("#health"), page.text("#health")
+    page.close()
+
+
+@in_browser
+def test_page_shows_a_service_with_a_slash(w):
     page = open_page(w)
 
-    with subscribed(w, "keys", "lossy") as reader:
-        make_lag(w, reader, "keys")
-        says(page, "#lagging", f"host 5\tringctl (lossy)\t{reader.pid}")
+    with serving(w, "orders/create", "false"), calling(w, 4, "orders/create"):
+        says(page, "#services", "orders/create\tfailing")
+        says(page, "#health", "Degraded", 'service "orders/create" failed')
+        equal(page.run("return document.links.length"), 0)
+    page.close()
+
+
+@in_browser
+def test_page_shows_rare_failures_steadily(w):
+    """The pause between the calls is the input: it exceeds the window of the rates."""
+    page = open_page(w)
+
+    with serving(w, "rare", "false"):
+        equal(call(w, 4, "rare", 3), 0)
+        says(page, "#services", "rare\tfailing")
+        page.run("""window.seen = new Set();
+            setInterval(() => seen.add(byName().cells[1].textContent), 100);
+            const byName = () => [...document.querySelector("#services").rows].find(
+                row => row.cells[0].textContent === "rare")""")
+
+        for pause in (2, 3, 5):
+            time.sleep(pause)
+            equal(call(w, 4, "rare", 1), 0)
+        equal(page.run("return [...seen]"), ["failing"])
+        says(page, "#health", "Degraded", 'service "rare" failed')
     page.close()
 
 

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The dashboard. It polls "?status" every second. Text from members is only used in text nodes. */
+/*
+ * The dashboard. It polls "?status" every second, and displays the gateway's verdict. It only judges
+ * whether that verdict is too old. Text from members is only used in text nodes.
+ */
 
 /** @typedef {Record<string, any>} Row - an object of "?status" */
 
 const PERIOD_MS = 1000;
+const STALE_MS = 4000;
 const TIMEOUT_MS = 10000;
 const ROWS_MAX = 200;
-const LOOP_RESTARTS = 3;
 const RADIUS = 96;
 const OUTSIDE_X = 190;
-/** The states in a manager's status, by their numbers */
-const MANAGER_STATES = ["", "starting", "serving", "down", "restarting", "stopping"];
-/** The colours of the states of the ring, hosts, services and instances. Others are a warning. */
-const TONES = {
-	good: ["healthy", "up", "serving", "running"],
-	bad: ["unavailable", "dead", "unreachable", "missing", "crash loop", "failing", "down", "failed",
-		"restarting", "pending"],
-	dim: ["absent", "stopped", "gone"],
-};
+/** The columns with users' text, which may break anywhere to leave space for the figures */
+const TEXT_COLUMNS = new Set(["service", "services", "host", "hosts", "from", "to", "member", "program",
+	"function", "name", "text", "detail", "event"]);
 
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 /** @type {Map<number, Row>} The hosts in ringd's survey, by node ID */
@@ -50,14 +47,9 @@ function elementFactory(namespace) {
 const html = elementFactory("http://www.w3.org/1999/xhtml");
 const svg = elementFactory("http://www.w3.org/2000/svg");
 
-/** @param {string} state */
-function tone(state) {
-	return Object.entries(TONES).find(([, states]) => states.includes(state))?.[0] ?? "warn";
-}
-
-/** @param {string} state */
-function badge(state) {
-	return html("span", { class: `badge ${tone(state)}` }, state);
+/** @param {Row} judged - with the gateway's word and colour for its state */
+function badge({ label, tone }) {
+	return html("span", { class: `badge ${tone}` }, label);
 }
 
 /**
@@ -147,8 +139,9 @@ function showTable(id, rows, omitted = 0) {
 	const more = Math.max(rows.length - ROWS_MAX, 0) + omitted;
 	const names = Object.keys(rows[0] || {});
 	/** @type {(tag: string, cells: unknown[]) => Element} */
-	const line = (tag, cells) => html("tr", {}, ...cells.map(cell =>
-		html(tag, {}, cell instanceof Element ? cell : String(cell ?? "–"))));
+	const line = (tag, cells) => html("tr", {}, ...cells.map((cell, i) =>
+		html(tag, tag === "td" && TEXT_COLUMNS.has(names[i]) ? { class: "text" } : {},
+			cell instanceof Element ? cell : String(cell ?? "–"))));
 	const table = html("table", { id }, line("th", rows.length ? names : ["none"]),
 		...rows.slice(0, ROWS_MAX).map(row => line("td", Object.values(row))));
 
@@ -162,17 +155,21 @@ function place(turn) {
 	return `${RADIUS * Math.sin(2 * Math.PI * turn)} ${-RADIUS * Math.cos(2 * Math.PI * turn)}`;
 }
 
+/** @param {string | undefined} state */
+function linkTone(state) {
+	return state === "up" ? "good" : state ? "bad" : "dim";
+}
+
 /**
  * @param {Row} from
  * @param {Row} to
  */
 function drawLink(from, to) {
 	const span = (to.turn - from.turn + 1) % 1;
-	const kind = from.link === "up" ? "good" : from.link ? "bad" : "dim";
 	const arc = `M${place(from.turn)} A${RADIUS} ${RADIUS} 0 ${Number(span > 0.5)} 1 ${place(to.turn)}`;
 	const transform = `rotate(${360 * (from.turn + span / 2)}) translate(0 ${-RADIUS})`;
 
-	return svg("g", { class: kind }, svg("path", { class: "link", d: arc }),
+	return svg("g", { class: linkTone(from.link) }, svg("path", { class: "link", d: arc }),
 		svg("path", { class: "arrow", d: "M-5 -5 L6 0 L-5 5z", transform }));
 }
 
@@ -182,13 +179,13 @@ function drawLink(from, to) {
  * @param {number} r
  */
 function drawHost(host, at, r) {
-	const note = r < 30 || host.state === "up" ? "" : host.state;
+	const note = r < 30 || host.label === "up" ? "" : host.label;
 	const short = r < 30 ? `${host.node}` : shortName(host);
 	/** @type {(text: string, most: number) => number} */
 	const fit = (text, most) => Math.min(most, 2.7 * r / text.length);
 
-	return svg("g", { class: `${tone(host.state)} ${host.self ? "self" : ""}`, transform: `translate(${at})` },
-		svg("title", {}, `${host.name}: ${host.state}`), svg("circle", { r }),
+	return svg("g", { class: `${host.tone} ${host.self ? "self" : ""}`, transform: `translate(${at})` },
+		svg("title", {}, `${host.name}: ${host.label}`), svg("circle", { r }),
 		svg("text", { "y": note ? -r / 5 : 0, "font-size": fit(short, 18) }, short),
 		svg("text", { "class": "note", "y": r / 4, "font-size": fit(note, 13) }, note));
 }
@@ -242,27 +239,12 @@ function showLinks(ring, hosts) {
 		const link = peers?.find(peer => peer.node === to.node);
 
 		return {
-			"from": from.name, "to": to.name, "state": state ? badge(state) : null,
+			"from": from.name, "to": to.name, "state": state ? badge({ label: state, tone: linkTone(state) }) : null,
 			"round trip": link?.rtt_us ? `${(link.rtt_us / 1000).toFixed(2)} ms` : null,
 			"retransmissions": link?.retransmits,
 			"send queue": link?.backlog && `${Math.ceil(link.backlog / 1024)} KiB`,
 		};
 	}));
-}
-
-/**
- * A host can have a problem although it is in the view, such as a slow link or a silent ringd.
- * @param {Row} host
- * @returns {Row}
- */
-function withProblem(host) {
-	const { answered } = surveyed.get(host.node) ?? {};
-
-	if (host.state !== "up")
-		return host;
-	if (answered === false)
-		return { ...host, state: "no answer" };
-	return host.problem ? { ...host, state: "degraded" } : host;
 }
 
 /**
@@ -274,12 +256,12 @@ function showHosts(ring, peers, services) {
 	const hosts = [...known.values()].sort((a, b) => a.node - b.node).map(host =>
 		({ ...peers.find(peer => peer.node === host.node), ...host }));
 
-	drawRing(ring, hosts.map(withProblem));
+	drawRing(ring, hosts);
 	showLinks(ring, hosts.filter(host => host.in_view));
 	showTable("hosts", hosts.map(host => ({
 		ID: host.node,
 		host: html("span", {}, host.name, html("span", { class: "dim" }, host.self ? " (this host)" : "")),
-		state: badge(withProblem(host).state),
+		state: badge(host),
 		services: services.filter(service => service.hosts.includes(host.node)).length,
 		members: host.self ? ring.members : host.state === "up" ? figuresOf(host).members : null,
 	})));
@@ -330,18 +312,22 @@ function showLists(ring, members) {
 function showLagging(readers) {
 	byId("readers").hidden = !readers.length;
 	showTable("lagging", readers.map(m => ({
-		host: hostName(m.node), program: m.lossy ? `${m.comm} (lossy)` : m.comm, pid: m.pid, member: m.id,
+		host: hostName(m.node), program: m.lossy ? `${m.comm} (misses messages)` : m.comm, pid: m.pid, member: m.id,
 		lag: marked("warn", duration(1000 * m.lag_ms)), gaps: m.gaps,
 	})));
 }
 
 /**
- * A site with a wildcard has no name to link to.
+ * Only a web application has a link: a request to any other service would run it. A site with a
+ * wildcard has no name to link to.
  * @param {string} ring
  * @param {Row[]} sites
- * @param {string} service
+ * @param {Row} service
  */
-function serviceLink(ring, sites, service) {
+function serviceName(ring, sites, { service, http }) {
+	if (!http)
+		return service;
+
 	const site = sites.find(s => s.service === service && !s.host.includes("*"));
 	const href = site ? `//${site.host}${location.port && ":"}${location.port}/` :
 		`./${encodeURIComponent(ring)}/${encodeURIComponent(service)}/`;
@@ -352,11 +338,11 @@ function serviceLink(ring, sites, service) {
 /**
  * @param {number} errors
  * @param {number} all
- * @param {string} state - of the service
+ * @param {string} tone - of the service
  */
-function errorRate(errors, all, state) {
+function errorRate(errors, all, tone) {
 	const rate = 100 * errors / all;
-	const kind = !errors ? "dim" : tone(state) === "bad" ? "bad" : "warn";
+	const kind = !errors ? "dim" : tone === "bad" ? "bad" : "warn";
 
 	return all ? html("span", { class: kind }, `${errors && rate < 1 ? "<1" : Math.round(rate)}%`) : null;
 }
@@ -365,14 +351,12 @@ function errorRate(errors, all, state) {
  * The share of failed calls, and their most frequent kind
  * @param {Row} service
  */
-function callErrors({ calls, state }) {
-	const share = errorRate(calls.failures, calls.calls, state);
-	const kinds = Object.entries({ ...calls.errors, timeout: calls.timeouts });
-	const [[kind, most]] = kinds.sort((a, b) => Number(b[1]) - Number(a[1]));
+function callErrors({ calls, tone }) {
+	const share = errorRate(calls.failures, calls.calls, tone);
 
-	if (!share || !most)
+	if (!share || !calls.error)
 		return share;
-	return html("span", {}, share, html("span", { class: "dim kind" }, ` ${kind.replace("_", " ")}`));
+	return html("span", {}, share, html("span", { class: "dim kind" }, ` ${calls.error.replace("_", " ")}`));
 }
 
 /**
@@ -390,11 +374,6 @@ function callColumns(service) {
 		"p99": marked(slow ? "warn" : "", duration(p99_us)),
 		"queue": marked(queue ? "warn" : "", compact.format(queue)),
 	};
-}
-
-/** @param {Row} service */
-function serviceState({ state, calls }) {
-	return state === "serving" && calls?.slow ? "slow" : state;
 }
 
 /** Says whose calls the table of services has. */
@@ -423,26 +402,22 @@ function serviceHosts({ hosts, lost, waiting }) {
  */
 function showServices(ring, { services, unchecked }, sites) {
 	const hasCalls = !unchecked.includes("calls");
-	/** @type {(service: Row) => number} */
-	const rank = service => ["bad", "warn", "good", "dim"].indexOf(tone(serviceState(service)));
 
 	byId("main").classList.toggle("with-calls", hasCalls);
 	byId("sources").textContent = (hasCalls ? `with the calls from ${callers()} in the last seconds, and ` : "with ") +
 		"this gateway's HTTP requests of the last minute";
-	showTable("services", [...services].sort((a, b) => rank(a) - rank(b)).map(s => ({
-		service: serviceLink(ring, sites, s.service), state: badge(serviceState(s)), hosts: serviceHosts(s),
+	showTable("services", services.slice(0, ROWS_MAX).map((/** @type {Row} */ s) => ({
+		service: serviceName(ring, sites, s), state: badge(s), hosts: serviceHosts(s),
 		...hasCalls && callColumns(s),
-		"HTTP requests": compact.format(s.requests), "HTTP errors": errorRate(s.errors, s.requests, s.state),
-	})));
+		"HTTP requests": compact.format(s.requests), "HTTP errors": errorRate(s.errors, s.requests, s.tone),
+	})), Math.max(services.length - ROWS_MAX, 0));
 }
 
 /** @param {Row} status */
-function statusRow({ node, member, state, progress, text }) {
-	const word = MANAGER_STATES[state], managed = word && text.includes(`: ${word}`);
-
+function statusRow({ node, member, state, progress, text, manager }) {
 	return {
-		member: `${hostName(node)}/${member}`, state: managed ? badge(word) : state,
-		progress: managed ? count(progress, "restart") : progress, text,
+		member: `${hostName(node)}/${member}`, state: manager ? badge(manager) : state,
+		progress: manager ? count(manager.restarts, "restart") : progress, text,
 	};
 }
 
@@ -466,11 +441,11 @@ const SENTENCES = {
 	"peer-add": ({ node }) => `The address of host ${node} was added`,
 	"peer-del": ({ node }) => `The address of host ${node} was removed`,
 	"peer-set": ({ node }) => `The address of host ${node} was changed`,
-	"proxy": ({ member }) => member ? `Member ${member} is now this host's proxy` : "This host has no proxy",
+	"proxy": ({ member }) => `Member ${member} is now this host's proxy`,
 	"host-away": ({ node }) => `A link to host ${node} went down`,
 	"host-back": ({ node }) => `A link to host ${node} came up`,
 	"host-refused": ({ node }) => `A link to host ${node} was rejected`,
-	"closed": () => "All links of the ring are up",
+	"closed": () => "The ring is connected: all links are up",
 	"broken": () => "The ring is interrupted",
 	"view": ({ view }) => `The set of hosts has changed, and is now view ${view}`,
 	"alert": () => "A function reports",
@@ -494,8 +469,8 @@ function eventRows(events) {
 
 /** @param {Row} problem */
 function problemItem({ kind, name, cause, hint }) {
-	const state = kind === "host" && [...known.values()].find(host => host.name === name)?.state;
-	const lead = state && tone(state) === "bad" ? `${name} is ${state}: ` : "";
+	const host = kind === "host" && [...known.values()].find(each => each.name === name);
+	const lead = host && host.tone === "bad" ? `${name} is ${host.label}: ` : "";
 	const text = ["host", "ring"].includes(kind) ? withNames(cause) : cause;
 
 	return html("li", {}, html("b", {}, lead || text), lead && text,
@@ -503,58 +478,56 @@ function problemItem({ kind, name, cause, hint }) {
 }
 
 /**
- * @param {string} verdict
- * @param {string} tally
- * @param {Row[]} problems
- * @param {string[]} unchecked
+ * @param {string} kind - a colour
+ * @param {Row[]} remarks
  */
-function showVerdict(verdict, tally, problems = [], unchecked = []) {
-	const word = verdict[0].toUpperCase() + verdict.slice(1);
+function remarkItems(kind, remarks) {
+	return remarks.map(({ text }) => html("li", { class: kind }, text));
+}
+
+/** @param {Row} health */
+function showVerdict({ health, tone, tally, warnings = [], problems = [], unknown = [], notices = [], unchecked = [] }) {
+	const word = health[0].toUpperCase() + health.slice(1);
 
 	document.title = `${word} – ${byId("name").textContent}`;
-	Object.assign(byId("health"), { className: tone(verdict), hidden: false });
+	Object.assign(byId("health"), { className: tone, hidden: false });
 	// a screen reader announces each change
 	if (byId("verdict").textContent !== word)
 		byId("verdict").textContent = word;
 	byId("tally").textContent = tally;
-	update(byId("problems"), html("ul", { id: "problems" }, ...problems.map(problemItem)));
+
+	update(byId("warnings"), html("span", { id: "warnings" },
+		...warnings.map((/** @type {string} */ label) => badge({ label, tone: "warn" }))));
+	update(byId("problems"), html("ul", { id: "problems" }, ...problems.map(problemItem),
+		...remarkItems("warn", unknown), ...remarkItems("dim", notices)));
 	Object.assign(byId("unchecked"), {
 		textContent: `Not checked here: ${unchecked.join(", ")}. Run "ringctl health" as root.`,
 		hidden: !unchecked.length,
 	});
 }
 
-/**
- * What deserves a look, but does not change the verdict
- * @param {Row} health
- * @param {Row[]} lagging
- */
-function warnings({ hosts, services }, lagging) {
-	/** @type {[Row[], string][]} */
-	const lists = [
-		[services.filter((/** @type {Row} */ s) => serviceState(s) === "slow"), "slow service"],
-		[lagging, "lagging reader"],
-		[hosts.filter((/** @type {Row} */ host) => withProblem(host).state === "no answer"), "silent host"],
-	];
-
-	return lists.filter(([list]) => list.length).map(([list, noun]) => count(list.length, noun));
+/** @param {string} why */
+function showStale(why) {
+	showVerdict({ health: "unknown", tone: "warn", tally: `Cannot read the status: ${why}` });
+	byId("main").classList.add("stale");
 }
 
-/** @param {string[]} texts */
-function showWarnings(texts) {
-	update(byId("warnings"), html("span", { id: "warnings" }, ...texts.map(badge)));
-}
+/** @param {Row | undefined} functions */
+function showFunctions(functions) {
+	byId("functions").hidden = !functions;
+	if (!functions)
+		return;
 
-/** @param {Row} health */
-function showHealth({ health, hosts, services, problems, unchecked }) {
-	/** @type {(list: Row[], noun: string, states: string[]) => string} */
-	const share = (list, noun, states) =>
-		`${list.filter(o => states.includes(o.state)).length} of ${count(list.length, noun)} ${states[0]}`;
-	const wanted = services.filter((/** @type {Row} */ service) => service.state !== "gone");
+	const { supervisor, omitted, alerts, instances } = functions;
 
-	showVerdict(health, [share(hosts, "host", ["up"]),
-		wanted.length ? share(wanted, "service", ["serving", "reduced"]) : "no services"].join(" · "),
-	problems, unchecked);
+	byId("supervisor").textContent = supervisor ? `supervised by ${hostName(supervisor)}` : "no supervisor";
+	byId("alerts").replaceChildren(...alerts.map((/** @type {Row} */ alert) =>
+		html("p", { class: "bad" }, `${alert.function}: ${alert.text}`)));
+	showTable("instances", instances.map((/** @type {Row} */ i) => ({
+		function: i.function, instance: i.instance, host: i.host && hostName(i.host), state: badge(i),
+		since: i.since && new Date(i.since * 1000).toLocaleString("sv"),
+		restarts: i.restarts, detail: i.detail,
+	})), omitted);
 }
 
 /** @param {Row} all */
@@ -563,15 +536,12 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health, 
 	known = new Map(health.hosts.map((/** @type {Row} */ host) => [host.node, host]));
 	byId("name").textContent = ring.name;
 	byId("summary").textContent = `scope ${ring.scope} · order ${ring.order} · view ${ring.view}`;
-	showHealth(health);
+	showVerdict(health);
 	showServices(ring.name, health, gateway.sites ?? []);
 	showHosts(ring, hosts, health.services);
 	showGaps(cluster);
-
-	const lagging = cluster?.lagging ?? [];
-
-	showLagging(lagging);
-	showWarnings(warnings(health, lagging));
+	showLagging(cluster?.lagging ?? []);
+	showFunctions(health.functions);
 	byId("plots").replaceChildren(...Object.entries(gateway.rates ?? {}).map(plot));
 	showTable("status", status.map(statusRow));
 	showTable("events", eventRows(events));
@@ -580,14 +550,19 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health, 
 	byId("main").classList.remove("stale");
 }
 
-/** @param {string} path */
+class Unauthorized extends Error {}
+
+/**
+ * The token travels as a cookie, which the links to services need too.
+ * @param {string} path
+ */
 async function get(path) {
-	const headers = { "X-Dmring-Token": sessionStorage.getItem("token") || "" };
 	const response = await fetch(path, {
-		headers: { "X-Requested-With": "dmring", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MS),
+		headers: { "X-Requested-With": "dmring" }, signal: AbortSignal.timeout(TIMEOUT_MS),
 	});
 
-	byId("login").hidden = response.status !== 401;
+	if (response.status === 401)
+		throw new Unauthorized("the gateway needs its token");
 	if (!response.ok)
 		throw new Error(await response.text());
 	return response.json();
@@ -609,71 +584,70 @@ async function queryHosts({ rings: [ring], hosts }) {
 	}
 }
 
-/**
- * An instance that keeps failing also runs for moments. Its function has an alert then.
- * @param {Row} instance
- * @param {Row[]} alerts
- */
-function instanceState({ function: name, state, restarts }, alerts) {
-	if (state === "running" && alerts.some(alert => alert.function === name))
-		return html("span", { class: "badge warn" }, state);
-	return badge(state === "failed" && restarts >= LOOP_RESTARTS ? "crash loop" : state);
-}
-
-/** @param {{supervisor: number, omitted: number, alerts: Row[], instances: Row[]}} answer */
-function showFunctions({ supervisor, omitted, alerts, instances }) {
-	byId("supervisor").textContent = supervisor ? `supervised by ${hostName(supervisor)}` : "no supervisor";
-	byId("alerts").replaceChildren(...alerts.map(alert =>
-		html("p", { class: "bad" }, `${alert.function}: ${alert.text}`)));
-	showTable("instances", instances.map(i => ({
-		function: i.function, instance: i.instance, host: i.host && hostName(i.host), state: instanceState(i, alerts),
-		since: i.since && new Date(i.since * 1000).toLocaleString("sv"),
-		restarts: i.restarts, detail: i.detail,
-	})), omitted);
-}
-
-/** @param {Row} all */
-async function queryFunctions({ rings: [ring], functions }) {
-	if (functions)
-		await get(`./${encodeURIComponent(ring.name)}/${functions}`).then(showFunctions,
-			error => { byId("supervisor").textContent = `not up to date: ${error.message}`; });
-	byId("functions").hidden = !functions;
-}
-
 /** @type {Promise<void> | null} */
 let querying = null;
+let staleTimer = 0;
 
 async function refresh() {
 	try {
 		const all = await get("./?status");
 
+		clearTimeout(staleTimer);
+		staleTimer = setTimeout(showStale, STALE_MS, "the gateway does not answer");
 		show(all);
-		querying = querying ||
-			queryFunctions(all).then(() => queryHosts(all)).then(() => { querying = null; });
+		byId("login").hidden = true;
+		byId("rejection").textContent = "";
+		querying ??= queryHosts(all).then(() => { querying = null; });
 	} catch (error) {
-		showVerdict("unknown", `Cannot read the status: ${/** @type {Error} */ (error).message}`);
-		showWarnings([]);
-		byId("main").classList.add("stale");
+		clearTimeout(staleTimer);
+		showStale(/** @type {Error} */ (error).message);
+		if (error instanceof Unauthorized)
+			byId("login").hidden = false;
 	}
-	// a hidden tab gets no animation frames, so it stops polling
-	setTimeout(() => requestAnimationFrame(refresh), PERIOD_MS);
 }
 
-function takeToken() {
-	const given = location.search.match(/[?&]token=([^&]+)/);
+/** A hidden tab polls too, because its title shows the verdict. */
+async function poll() {
+	await refresh();
+	setTimeout(poll, PERIOD_MS);
+}
 
-	if (given) {
-		sessionStorage.setItem("token", decodeURIComponent(given[1]));
-		history.replaceState(null, "", location.pathname);
+/**
+ * The gateway answers the right token with the cookie.
+ * @param {string} token
+ */
+async function logIn(token) {
+	const rejection = byId("rejection");
+
+	rejection.textContent = "";
+	try {
+		await get(`./?status&${new URLSearchParams({ token: token.trim() })}`);
+	} catch (error) {
+		rejection.textContent = error instanceof Unauthorized ? "That token is wrong." :
+			`Cannot check the token: ${/** @type {Error} */ (error).message}`;
+		return;
 	}
+
+	await refresh();
+	if (!byId("login").hidden)
+		rejection.textContent = "That token is right, but the status is still missing. Allow this site's cookies.";
+}
+
+async function start() {
+	const token = new URLSearchParams(location.search).get("token");
+
 	byId("login").addEventListener("submit", event => {
-		const token = /** @type {HTMLInputElement} */ (byId("token")).value.trim();
-
 		event.preventDefault();
-		// only a token in the URL sets the cookie, which the links to services need
-		location.replace(`?token=${encodeURIComponent(token)}`);
+		logIn(/** @type {HTMLInputElement} */ (byId("token")).value);
 	});
+	// no timer runs in a frozen page, as in the back/forward cache
+	document.addEventListener("freeze", () => showStale("the browser has paused this page"));
+
+	if (token !== null) {
+		history.replaceState(null, "", location.pathname);
+		await logIn(token);
+	}
+	poll();
 }
 
-takeToken();
-refresh();
+start();
