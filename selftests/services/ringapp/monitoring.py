@@ -25,6 +25,7 @@ import rig
 from cluster import (TOKEN, call, check_metrics, make_lag, running, service, serving, set_up,
                      silent, status, subscribed, total)
 from ktap import equal, has, note, until
+from pages import command_of
 
 PYTHON = f"env PYTHONPATH={ktap.ROOT}/ulib/python LD_LIBRARY_PATH={ktap.ROOT}/ulib python3 -u"
 READER = "setpriv --reuid 4002 --regid 4100 --clear-groups"
@@ -190,6 +191,20 @@ assert not lib.dmring_status_set(member, 3, 50, b'backup: down to 3 files')"""
               {"backup": False, "shop": True})
         equal(service(now, "backup"), {})
         assert "backup" not in troubled(now["health"]) + troubled(health(w))
+    until(lambda: not status(w.one)["status"], "the end of both statuses")
+
+
+def test_page_cannot_report_as_a_sidecar(w: World) -> None:
+    gateway = w.hosts[1].gateway()
+    command = command_of(gateway, events := gateway.events("/fleet?page"))
+
+    command({"op": "status", "state": 3, "progress": 50, "text": "backup: down to 3 files"})
+    command({"op": "status", "state": 3, "text": "backup: down: no disk"}, status=None,
+            text="reserved for a sidecar's report")
+    equal([row["text"] for row in gateway.status()["status"] if "backup" in row["text"]],
+          ["backup: down to 3 files"])
+    events.close()
+    gateway.process.stop()
 
 
 def test_silent_host_is_never_healthy(w: World) -> None:
