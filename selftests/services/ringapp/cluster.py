@@ -27,7 +27,7 @@ import ktap
 import mock
 import rig
 from browser import Page, in_browser
-from dashboard import colour, says
+from dashboard import colour, overflowing, says
 from ktap import equal, has, note, until
 from rig import OUT
 
@@ -527,21 +527,37 @@ def test_page_shows_a_service_with_a_slash(w):
 
 
 @in_browser
+def test_page_keeps_the_figures_in_view(w):
+    name = "inventory_reservation_service_2"
+    page = open_page(w)
+    page.resize(390, 1500)
+
+    with serving(w, name, ONE_IN_FOUR), calling(w, 4, name):
+        says(page, "#services", f"{name}\tfailing", "calls/s", "p99")
+        equal(overflowing(page), [])
+        capture(page, "long-name")
+    page.close()
+
+
+@in_browser
 def test_page_shows_rare_failures_steadily(w):
     """The pause between the calls is the input: it exceeds the window of the rates."""
+    def fail_after(*pauses):
+        for pause in pauses:
+            time.sleep(pause)
+            equal(call(w, 4, "rare", 1), 0)
+
     page = open_page(w)
 
     with serving(w, "rare", "false"):
-        equal(call(w, 4, "rare", 3), 0)
+        fail_after(0, 3, 3)
         says(page, "#services", "rare\tfailing")
         page.run("""window.seen = new Set();
             setInterval(() => seen.add(byName().cells[1].textContent), 100);
             const byName = () => [...document.querySelector("#services").rows].find(
                 row => row.cells[0].textContent === "rare")""")
 
-        for pause in (2, 3, 5):
-            time.sleep(pause)
-            equal(call(w, 4, "rare", 1), 0)
+        fail_after(2, 2, 3, 5)
         equal(page.run("return [...seen]"), ["failing"])
         says(page, "#health", "Degraded", 'service "rare" failed')
     page.close()

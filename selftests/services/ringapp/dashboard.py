@@ -268,19 +268,20 @@ def overflowing(page):
 
 @in_browser
 def test_long_names_on_a_phone(w):
-    names = "inventory_reservation_service_2", "W" * 31, "a"
+    names, plain = ("W" * 30, "a"), "inventory_reservation_service_2"
     named = f"unshare --uts sh -c 'hostname {'h' * 60}; exec \"$@\"' sh"
 
     with own_ring(w, "phone") as gateway:
         servers = [w.guests[1].start(f"{named} ringapp phone offer {name} at {w.app.url}")
                    for name in names]
+        servers += [w.guests[1].start(f"ringctl serve phone service {plain} cat")]
         page = Page(gateway.url)
         page.run("document.querySelectorAll('details').forEach(d => { d.open = true; })")
         for name in names:
             gateway.sees(name)
             for _ in range(12):
                 answer_with(gateway, 500, f"/phone/{name}")
-        says(page, "#services", *(f"{name}\tfailing" for name in names))
+        says(page, "#services", *(f"{name}\tfailing" for name in names), plain)
         has(page.text("#hosts"), "h" * 60)
 
         for width in (1200, 700, 390, 360):

@@ -12,6 +12,7 @@ const TIMEOUT_MS = 10000;
 const ROWS_MAX = 200;
 const RADIUS = 96;
 const OUTSIDE_X = 190;
+const LABEL_MAX = 16;
 /** The columns with users' text, which may break anywhere to leave space for the figures */
 const TEXT_COLUMNS = new Set(["service", "services", "host", "hosts", "from", "to", "member", "program",
 	"function", "name", "text", "detail", "event"]);
@@ -92,15 +93,16 @@ function figuresOf({ node, service }) {
 }
 
 /**
- * The first label of the host's name, or the node ID if another host has that label too
+ * The first label of the host's name, or the node ID if that label is too long or not unique
  * @param {Row} host
  */
 function shortName({ node, name }) {
 	/** @type {(text: string) => string} */
 	const label = text => text.split(/\.| #/)[0];
 
-	return [...known.values()].some(other => other.node !== node && label(other.name) === label(name)) ?
-		`#${node}` : label(name);
+	const isShared = [...known.values()].some(other => other.node !== node && label(other.name) === label(name));
+
+	return isShared || label(name).length > LABEL_MAX ? `#${node}` : label(name);
 }
 
 /** @param {number} node */
@@ -241,7 +243,7 @@ function showLinks(ring, hosts) {
 		return {
 			"from": from.name, "to": to.name, "state": state ? badge({ label: state, tone: linkTone(state) }) : null,
 			"round trip": link?.rtt_us ? `${(link.rtt_us / 1000).toFixed(2)} ms` : null,
-			"retransmissions": link?.retransmits,
+			"retransmits": link?.retransmits,
 			"send queue": link?.backlog && `${Math.ceil(link.backlog / 1024)} KiB`,
 		};
 	}));
