@@ -86,6 +86,16 @@ struct member *calls_choose(struct host *h, u32 service, u32 not, u32 units, u32
 	return best;
 }
 
+/* A request may move to a member that has forged a reply to it, which would then be valid. */
+static void disarm_forgeries(struct member *m, u64 cap)
+{
+	struct space_rec *l;
+
+	for (l = m->in; l < m->in + m->in_count; l++)
+		if (l->forged && l->cap == cap)
+			l->cap = ~cap;
+}
+
 void calls_put_request(struct host *h, struct member *m, const struct load *load, u32 flags,
 		       u64 deadline, struct dmring_call *c, bool moved)
 {
@@ -96,6 +106,7 @@ void calls_put_request(struct host *h, struct member *m, const struct load *load
 	u64 at = put_out(h, m, &l);
 
 	if (c) {
+		disarm_forgeries(m, c->no);
 		dmring_exchange_assign(c, &m->party, at);
 		dmring_call_count_in(c, &m->load[load->service], h->w->now);
 	}

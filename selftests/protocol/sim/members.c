@@ -142,6 +142,10 @@ static void forge(struct host *h, struct member *m)
 
 	if (!held->cap)
 		return;
+	/* The other member has died, and its job has moved to this one. */
+	if (held != &m->spent && ledger_entry(h->w, held->call)->holder == m->actor)
+		return;
+
 	l = next_record(h, m, REC_REPLY);
 	l->forged = true;
 	l->cap = held->cap;
