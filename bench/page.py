@@ -1,5 +1,9 @@
+#!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Formats tables, and writes them into the pages that show them"""
+"""Formats tables, and writes them into the pages that show them.
+
+As a command, "page.py [NAME]" formats and publishes the table on stdin, with "|" between its cells.
+"""
 import re
 import sys
 from collections.abc import Sequence
@@ -18,7 +22,7 @@ def figure(value: float, digits: int = 3) -> str:
 
 def rst_table(lines: Sequence[Sequence[str]]) -> str:
     """The first line has the titles. The result is also readable on a terminal."""
-    columns = []
+    columns: list[list[str]] = []
     for title, *cells in zip(*lines):
         rule = "=" * max(map(len, (title, *cells)))
         align = str.rjust if columns else str.ljust
@@ -46,3 +50,10 @@ def publish(name: str, text: str) -> None:
             path.write_text(f"{page[:old.start(1)]}\n{text}\n{page[old.end(1):]}", "utf-8")
             return
     sys.exit(f"cannot publish the table '{name}': no page has '{name} begins' and '{name} ends'")
+
+
+if __name__ == "__main__":
+    table = rst_table([line.split("|") for line in sys.stdin.read().splitlines()])
+    print(table, end="")
+    for table_name in sys.argv[1:]:
+        publish(table_name, table)

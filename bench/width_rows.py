@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rows of bench/width: each feature through each interface, and its peers"""
 from collections.abc import Iterator, Sequence
+from fnmatch import fnmatch
 from typing import NamedTuple
 
 
@@ -50,6 +51,8 @@ FEATURES = {
 # These also get a size near the limit of all systems.
 HUGE, HUGE_FEATURES = "1000000", ("json", "pipelined", "publish")
 SMALL = "64"
+# These rows get their limit instead of a larger size.
+LARGEST = {"ringctl/jobs": "60K", "*/get": "128K", "*/put": "128K"}
 
 # The names of the peers. Only the first kind has headers.
 WITH_HEADERS = {"nats": "NATS", "nats-call": "NATS", "go-nats": "NATS", "node-nats": "NATS",
@@ -106,13 +109,22 @@ def new_row(name: str, feature: Feature, transports: str, size: str, suffix: str
                ours if ours in GATEWAYS else feature.cluster)
 
 
+def bytes_of(size: str) -> int:
+    return int(size.rstrip("KM")) << {"K": 10, "M": 20}.get(size[-1], 0)
+
+
+def possible(name: str, sizes: Sequence[str]) -> list[str]:
+    limits = [limit for pattern, limit in LARGEST.items() if fnmatch(name, pattern)]
+    return list(dict.fromkeys(min([size, *limits], key=bytes_of) for size in sizes))
+
+
 def all_rows(sizes: Sequence[str], huge: Sequence[str]) -> Iterator[Row]:
     for interface, features in INTERFACES.items():
         for name, transports in features.items():
             feature = FEATURES[name]
             own_sizes = [*sizes, *(huge if name in HUGE_FEATURES else ())]
-            own_sizes = own_sizes if feature.has_sizes else [SMALL]
+            own_sizes = possible(f"{interface}/{name}", own_sizes)
 
-            for size in own_sizes:
+            for size in own_sizes if feature.has_sizes else [SMALL]:
                 for suffix in ("", "/headers")[:1 + feature.has_headers]:
                     yield new_row(f"{interface}/{name}", feature, transports, size, suffix)

@@ -287,6 +287,7 @@ bench:
 bench-width:
 	$(call prepare,bench,userspace)
 	bench/width
+	bench/instructions
 
 bench-redis:
 	$(call prepare,bench)

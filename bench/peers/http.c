@@ -146,7 +146,8 @@ static int request(const struct bench_case *c, const char *method, const char *p
 	char start[512], *at = start;
 	int i;
 
-	at += sprintf(at, "%s /%s%s%s HTTP/1.1\r\nHost: 127.0.0.1\r\n", method, c->ring, path, name);
+	at += sprintf(at, "%s /%s%s%s HTTP/1.1\r\nHost: 127.0.0.1\r\n", method, c->ring, path,
+		      name);
 	for (i = 0; c->headers && len && i < BENCH_HEADER_COUNT; i++)
 		at += sprintf(at, "%s: %s\r\n", bench_headers[i].name,
 			      bench_header_sets[bench_header_set_nr(data)].value[i]);

@@ -82,6 +82,7 @@ struct bench_transport;
  * @apart: the calls use a service of their own, so another case can run beside them
  * @silence: with @lone, the pause before the first measured message (seconds)
  * @shift: all ends are so many hosts further on
+ * @count: the messages of each sender in a run that has no warm-up, or 0
  * @on_demand: after each run, make another for each byte on stdin
  */
 struct bench_case {
@@ -104,6 +105,7 @@ struct bench_case {
 	bool apart;
 	unsigned int silence;
 	int shift;
+	unsigned int count;
 	bool on_demand;
 };
 
@@ -138,7 +140,7 @@ enum bench_trait {
 	BENCH_CROWDS = 512,	/* like BENCH_MANY_RECEIVERS, for a transport without a log */
 	BENCH_EVEN = 1024,	/* paces messages only with equal pauses */
 	BENCH_HEADERS = 2048,
-	BENCH_ANSWERS = 4096,	/* a server's recv() takes requests in any order, and answers them */
+	BENCH_ANSWERS = 4096,	/* its server's recv() answers the requests, in any order */
 	BENCH_BROKER = 8192,	/* its confirm() says nothing about the receivers' hosts */
 };
 

@@ -128,28 +128,28 @@ int bench_collect(int fd, struct bench_samples *samples)
 		 _BITUL(BENCH_CONNECTS))
 #define ALL	(COMMON | JOBS | BENCH_STORE | HITS)
 
-#define DMRING(transport, end, system, cases) \
-	END(transport, end " " system, NULL, end OURS, cases, BENCH_HEADERS)
-#define NATS(transport, end, cases) \
-	END(transport, end " nats", NATS_URL, end "|nats-server", cases, BENCH_HEADERS)
+#define DMRING(transport, command, processes, cases) \
+	END(transport, command, NULL, processes OURS, cases, BENCH_HEADERS)
+#define NATS(transport, command, processes, cases) \
+	END(transport, command, NATS_URL, processes "|nats-server", cases, BENCH_HEADERS)
 /* The Python program only feeds a tool and checks its output, so its CPU time does not count. */
-#define TOOL(transport, processes, cases) \
-	END(transport, "python-end " transport, NULL, processes, cases, BENCH_HEADERS)
+#define TOOL(transport, command, processes, cases) \
+	END(transport, command, NULL, processes, cases, BENCH_HEADERS)
 
 const struct bench_transport bench_languages[] = {
-	DMRING("go", "go-end", "dmring", ALL | PACED),
-	NATS("go-nats", "go-end", COMMON | PACED),
-	DMRING("node", "node-end", "dmring", ALL | PACED),
-	NATS("node-nats", "node-end", COMMON | PACED),
-	DMRING("python", "python-end", "blocking", ALL),
-	DMRING("python-handler", "python-end", "handler", STREAM),
-	DMRING("asyncio", "python-end", "asyncio", ALL),
-	NATS("asyncio-nats", "python-end", COMMON),
+	DMRING("go", "go-end dmring", "go-end", ALL | PACED),
+	NATS("go-nats", "go-end nats", "go-end", COMMON | PACED),
+	DMRING("node", "node-end dmring", "node-end", ALL | PACED),
+	NATS("node-nats", "node-end nats", "node-end", COMMON | PACED),
+	DMRING("python", "python-end blocking", "python-end", ALL),
+	DMRING("python-handler", "python-end handler", "python-end", STREAM),
+	DMRING("asyncio", "python-end asyncio", "python-end", ALL),
+	NATS("asyncio-nats", "python-end nats", "python-end", COMMON),
 	END("pyzmq", "python-end pyzmq", ZEROMQ_URL, "python-end", STREAM | CALL, 0),
 	END("cachetools", "python-end cachetools", NULL, "python-end", HITS, 0),
-	TOOL("ringctl", "ringctl" OURS, STREAM | CALL | JOBS),
-	TOOL("recv", "ringctl", STREAM),
-	TOOL("recv-json", "ringctl", STREAM),
+	TOOL("ringctl", "python-end ringctl", "ringctl" OURS, STREAM | CALL | JOBS),
+	TOOL("recv", "python-end recv", "ringctl", STREAM),
+	TOOL("recv-json", "python-end recv-json", "ringctl", STREAM),
 	END("redis-cli", "python-end redis-cli", REDIS_HOST, "redis-*", STREAM | CALL, 0),
 	{ },
 };

@@ -19,6 +19,7 @@
 #define USAGE		"usage: %s [OPTION]... CASE=TRANSPORT[,TRANSPORT]...\n"			\
 	"  -n N        passes (default 1)\n"							\
 	"  -l MS       length of a run (default 200)\n"					\
+	"  -c N        a run has N messages of each sender instead, and no warm-up\n"		\
 	"  -i          keep the processes, and make a further run for each byte on stdin\n"	\
 	"  -s ID       count system calls and context switches; ID of raw_syscalls/sys_enter\n"	\
 	"  -H ADDRESS  IPv4 address of the next real host, which ssh can log in to\n"		\
@@ -35,7 +36,7 @@ static const struct bench_transport *const transports[] = {
 	&bench_http, &bench_http_events, &bench_table_http, &bench_nginx,
 };
 
-static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;
+static int passes = 1, run_ms = 200, count, tracepoint, remote_end = -1;
 static bool on_demand;
 static struct bench_cell cells[CELLS_MAX];
 static int n_cells, n_hosts;
@@ -63,6 +64,7 @@ static int add_cell(struct bench_cell *cell, const char *transport)
 	if (n_cells == CELLS_MAX)
 		return bench_fail(0, "too many cases");
 
+	cell->c.count = count;
 	cell->c.on_demand = on_demand;
 	if (bench_cell_possible(cell))
 		cells[n_cells++] = *cell;
@@ -117,6 +119,7 @@ static bool parse_option(int letter)
 {
 	static int *const numbers[] = {
 		['n'] = &passes, ['l'] = &run_ms, ['s'] = &tracepoint, ['e'] = &remote_end,
+		['c'] = &count,
 	};
 	struct in_addr address;
 	char *end;
@@ -140,7 +143,7 @@ int main(int argc, char **argv)
 	int letter;
 
 	do {
-		letter = getopt(argc, argv, "n:l:is:H:e:");
+		letter = getopt(argc, argv, "n:l:c:is:H:e:");
 	} while (letter != -1 && parse_option(letter));
 	if (letter != -1 || optind == argc) {
 		fprintf(stderr, USAGE, argv[0]);

@@ -258,7 +258,9 @@ static int end_round(struct run *r, const struct bench_case *c)
 		r->counted[i] = now[i];
 	}
 
-	if (c->shape == BENCH_PACED)
+	if (c->count)
+		r->count = 0;
+	else if (c->shape == BENCH_PACED)
 		plan_next_paced(r, c);
 	else if (c->lone)
 		plan_next_lone(r);
@@ -326,6 +328,9 @@ static int do_round(struct party *p)
 	r->end[nr] = bench_now();
 	if (err)
 		return err;
+
+	/* The next run may be due much later. An end that hangs has its own alarm. */
+	alarm(0);
 	pthread_barrier_wait(&r->barrier);
 	return nr == p->e->c->receivers ? end_round(r, p->e->c) : 0;
 }
@@ -398,7 +403,7 @@ int bench_timed(const struct bench_case *c, __u64 ns, bench_report report)
 	pthread_barrier_init(&r->barrier, &shared, bench_ends(c));
 	r->wanted_ns = ns;
 	r->report = report;
-	r->count = 1;
+	r->count = c->count ?: 1;
 	err = bench_processes(c, take_part, r);
 	munmap(r, sizeof(*r));
 	return err;

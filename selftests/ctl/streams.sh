@@ -213,6 +213,16 @@ t_bench_deadlock() {
 	matches 'the result' '"messages": [1-9]' "$(bench/dmring-bench -l 10 rt:64/8K=seqpacket)"
 }
 
+about[bench_turns]='dmring-bench sends and checks headers, and makes further runs on demand'
+t_bench_turns() {
+	local case runs
+	run 0 ring add bench
+	for case in 1:1/64/topics/1/headers=connect rt/64/headers=connect-call; do
+		runs=$(printf '\n\n' | bench/dmring-bench -i -l 5 $case) || bad "$case has failed"
+		equal "the runs of $case" 3 "$(grep -c '"messages": [1-9]' <<<"$runs")"
+	done
+}
+
 about[bench]='dmring-bench runs the ends of a case on other hosts, and reports a failure there'
 t_bench() {
 	local bench=(env "PATH=$tmp/ssh:$PATH" bench/dmring-bench -l 10 -H 127.0.0.1 -H 127.0.0.2)

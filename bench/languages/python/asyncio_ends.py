@@ -99,7 +99,7 @@ class InLoop(End):
     def __init__(self) -> None:
         super().__init__()
         self.run = asyncio.Runner().run
-        self.system = Nats() if SYSTEM == "nats" else Dmring()
+        self.system: Dmring | Nats = Nats() if SYSTEM == "nats" else Dmring()
 
     def wait(self, read: Callable[[], bytes]) -> bytes:
         return self.run(asyncio.to_thread(read))
