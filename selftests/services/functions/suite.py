@@ -23,8 +23,9 @@ hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1500 quorum dynam
 
 
 def problems(host):
-    """The causes in "ringctl health", by subject"""
-    return {p["name"]: p["cause"] for p in json.loads(host.ctl("-j health", None))["problems"]}
+    """The causes in "ringctl health", by subject. A function outranks its service."""
+    found = json.loads(host.ctl("-j health", None))["problems"]
+    return {p["name"]: p["cause"] for p in sorted(found, key=lambda p: p["kind"] == "function")}
 
 
 def remove(*functions):

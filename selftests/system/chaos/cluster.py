@@ -318,7 +318,8 @@ class SupervisedHost(testbed.NetworkHost):
         while has_load.is_set():
             begin, done = now(), self.ctl("health")
             verdicts.append((self.number, begin, done.returncode == 0, now()))
-            problems = re.findall("(?m)^(?:HEALTHY|degraded|unavailable).*", done.stdout)[:1]
+            problems = re.findall("(?m)^(?:HEALTHY|degraded|unavailable|unknown).*",
+                                  done.stdout)[:1]
             if problems != last:
                 event(f"    {self} health: {''.join(problems) or 'no answer'}")
             last = problems

@@ -67,13 +67,16 @@ static void check_replica(struct json_object *report, struct json_object *ring, 
 {
 	const char *problem = replica_write_problem(name);
 
-	if (problem)
+	if (problem && !report_has_problem(report, "table", name))
 		report_problem(report, &(struct subject){ ring, "table", name }, UNAVAILABLE,
 			       "run \"ringctl health\"", "writes to table \"%s\" fail: %s", name,
 			       problem);
 }
 
-/* A gateway that root has started can open a table only through its monitor, and ringctl cannot. */
+/*
+ * The last report may be seconds old. Besides, a gateway that root has started can open a table
+ * only through its monitor, and ringctl cannot.
+ */
 static void check_own_replicas(struct json_object *report, struct json_object *ring)
 {
 	char **table;
@@ -103,8 +106,6 @@ void table_health_add(struct json_object *report, struct json_object *ring)
 	else if (!known || list_has_text(known, "unchecked", "keepers"))
 		report_unchecked(report, "tables");
 
-	if (!known || list_has_text(known, "unchecked", "keepers"))
-		check_own_replicas(report, ring);
 	report_for_each(p, known, "problems") {
 		s.kind = field_text(p, "kind");
 		s.name = field_text(p, "name");
@@ -113,4 +114,5 @@ void table_health_add(struct json_object *report, struct json_object *ring)
 			report_problem(report, &s, report_health(p), field_text(p, "hint"), "%s",
 				       field_text(p, "cause"));
 	}
+	check_own_replicas(report, ring);
 }
