@@ -33,15 +33,22 @@ const char *dmring_header_next(const char *headers, struct dmring_header *h)
 	return *end == '\n' ? end + 1 : NULL;
 }
 
+static bool has_name(const char *line, size_t line_len, const char *name, size_t name_len)
+{
+	return line_len >= name_len + SEPARATOR_LEN &&
+	       !memcmp(line + name_len, SEPARATOR, SEPARATOR_LEN) && !memcmp(line, name, name_len);
+}
+
+/* The text was checked when it was built or received, so this only looks for the ends of lines. */
 const char *dmring_header_get(const char *headers, const char *name, size_t *len)
 {
-	size_t name_len = strlen(name);
-	struct dmring_header h;
+	size_t name_len = name_end(name) - name;
+	const char *line = name_len && !name[name_len] ? headers : NULL, *end;
 
-	while ((headers = dmring_header_next(headers, &h))) {
-		if (h.name_len == name_len && !memcmp(h.name, name, name_len)) {
-			*len = h.len;
-			return h.value;
+	for (; line && (end = strchr(line, '\n')); line = end + 1) {
+		if (has_name(line, end - line, name, name_len)) {
+			*len = end - line - name_len - SEPARATOR_LEN;
+			return end - *len;
 		}
 	}
 

@@ -105,6 +105,9 @@ TEST(headers_are_added_and_found)
 	EXPECT_TRUE(dmring_header_get(text, "ab", &len) == text + 4 && len == 4);
 	EXPECT_TRUE(dmring_header_get(text, "a", &len) && !len);
 	EXPECT_EQ(NULL, dmring_header_get(text, "A", &len));
+	EXPECT_EQ(NULL, dmring_header_get("a: b: c\n", "a: b", &len));
+	EXPECT_EQ(NULL, dmring_header_get("a: b: c\n", "b", &len));
+	EXPECT_EQ(NULL, dmring_header_get(NULL, "a", &len));
 	EXPECT_STREQ(EMPTY "ab: 2\n", dmring_header_next(text, &h));
 	EXPECT_EQ(NULL, dmring_header_next(NULL, &h));
 }
