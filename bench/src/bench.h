@@ -75,6 +75,7 @@ struct bench_transport;
  * @batch: messages between two flushes, or requests in flight
  * @topics: number of topics, or 0 for messages without one; see topics.h
  * @headers: each message or request has three headers; see headers.h
+ * @whole_headers: a receiver in C compares them as one text, and looks up none by its name
  * @rate: with BENCH_PACED, messages per second of each sender
  * @poisson: with BENCH_PACED, the pauses are random and not equal
  * @lone: each message is sent after the previous one has arrived everywhere, and after a pause
@@ -98,6 +99,7 @@ struct bench_case {
 	unsigned int batch;
 	unsigned int topics;
 	bool headers;
+	bool whole_headers;
 	unsigned int rate;
 	bool poisson;
 	bool lone;

@@ -145,6 +145,7 @@ static bool parse_rate(struct bench_case *c, const char **at)
 static bool parse_headers(struct bench_case *c, const char **at)
 {
 	c->headers = skip(at, "/headers");
+	c->whole_headers = c->headers && skip(at, "/whole");
 	return !c->headers || (c->receivers && !bench_headers_init());
 }
 

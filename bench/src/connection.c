@@ -93,9 +93,9 @@ static inline int next(const struct dmring_msg **m)
 	return result(err == -ETIMEDOUT ? await_event(m) : err, "receive");
 }
 
-static int check_headers(const struct dmring_msg *m)
+static int check_headers(const struct bench_case *c, const struct dmring_msg *m)
 {
-	return bench_check_header_text(m->data, dmring_headers(ring, m));
+	return bench_check_header_text(c, m->data, dmring_headers(ring, m));
 }
 
 /*
@@ -141,7 +141,7 @@ static int message_recv(struct bench_end *e, __u64 max, bench_sink sink, void *a
 		if (!err && e->c->topics)
 			err = bench_check_ring_topic(e->c, m);
 		if (!err && e->c->headers)
-			err = check_headers(m);
+			err = check_headers(e->c, m);
 		if (!err)
 			err = sink(arg, m->data, m->len);
 	}
@@ -246,7 +246,7 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 	if (m->error)
 		return bench_fail(-m->error, "request failed");
 
-	if (e->c->headers && e->who != BENCH_SENDER && check_headers(m))
+	if (e->c->headers && e->who != BENCH_SENDER && check_headers(e->c, m))
 		return -EBADMSG;
 
 	cap = m->ref;

@@ -50,11 +50,14 @@ int bench_check_header(const void *data, int index, const char *value, size_t le
 	return 0;
 }
 
-int bench_check_header_text(const void *data, const char *text)
+int bench_check_header_text(const struct bench_case *c, const void *data, const char *text)
 {
 	const char *value;
 	int i, err = 0;
 	size_t len;
+
+	if (c->whole_headers && !strcmp(text, bench_header_text(c, data)))
+		return 0;
 
 	for (i = 0; !err && i < BENCH_HEADER_COUNT; i++) {
 		value = dmring_header_get(text, bench_headers[i].name, &len);

@@ -50,6 +50,6 @@ static inline const char *bench_header_text(const struct bench_case *c, const vo
 
 /* Both return 0 if they get what belongs to the message @data, or else -EBADMSG. */
 int bench_check_header(const void *data, int index, const char *value, size_t len);
-int bench_check_header_text(const void *data, const char *text);
+int bench_check_header_text(const struct bench_case *c, const void *data, const char *text);
 
 #endif /* BENCH_HEADERS_H */
