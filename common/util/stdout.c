@@ -52,6 +52,17 @@ static bool wait_writable(void)
 	return out->revents;
 }
 
+/*
+ * The most that @unread bytes occupy in a pipe. write(2) fills any two adjacent pages with more
+ * than one page of data, but the reader may have emptied most of the first one.
+ */
+static long pipe_space_of(long unread)
+{
+	long page = sysconf(_SC_PAGESIZE);
+
+	return unread ? 2 * (unread / page + 1) * page : 0;
+}
+
 /* How many bytes stdout takes without blocking, once it is writable */
 static size_t find_room(void)
 {
@@ -61,11 +72,10 @@ static size_t find_room(void)
 	if (!fstat(STDOUT_FILENO, &file) && S_ISREG(file.st_mode))
 		return FILE_ROOM;
 
-	/* Unread bytes may occupy any number of a pipe's pages. */
 	size = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
-	if (size < 0 || ioctl(STDOUT_FILENO, FIONREAD, &unread) || unread)
+	if (size < 0 || ioctl(STDOUT_FILENO, FIONREAD, &unread))
 		return PIPE_BUF;
-	return size;
+	return MAX(size - pipe_space_of(unread), PIPE_BUF);
 }
 
 size_t output_write_ready(const char *data, size_t size)
