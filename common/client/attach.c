@@ -16,15 +16,18 @@
 #include "common/util/stdout.h"
 #include "attach.h"
 
+#define CALLS_IN_SIZE	(64U << 10)	/* input space: holds the largest request or reply */
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
 #define STOPPED_MS	5000		/* the longest attempt to connect to a stopped daemon */
 
 static struct dmring_opts opts_for(__u32 flags)
 {
+	size_t in_size = flags & DMRING_CALLS ? CALLS_IN_SIZE : CLIENT_IN_SIZE;
+
 	return (struct dmring_opts){
 		.size = sizeof(struct dmring_opts),
 		.flags = flags,
-		.in_size = flags & DMRING_SEND_ONLY ? CLIENT_IN_SIZE : 0,
+		.in_size = flags & DMRING_SEND_ONLY ? in_size : 0,
 		.out_size = flags & DMRING_CALLS ? OUT_SIZE : 0,
 	};
 }

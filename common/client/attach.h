@@ -14,7 +14,7 @@
 struct dmring;
 struct dmring_opts;
 
-#define CLIENT_IN_SIZE	(64U << 10)	/* a sender's input space; holds the largest reply */
+#define CLIENT_IN_SIZE	(256U << 10)	/* input space for messages; larger ones need a wait each */
 #define CLIENT_SLICE_MS	250	/* longest wait in the kernel between checks for signals */
 
 /* Whether an error of dmring_attach() means that the ring or the module is not there */
