@@ -135,9 +135,9 @@ holds() {
 	output_holds last "$1"
 }
 
-# bench.sh and json.sh are suites of their own.
+# bench.sh, json.sh and prefetch.sh are suites of their own.
 files=({errors,rings,messages,requests,topics,groups,headers,streams}.sh)
-for source in "${files[@]/#/$here/}" "$here"/{bench,json}.sh ctl/ringctl.bash; do
+for source in "${files[@]/#/$here/}" "$here"/{bench,json,prefetch}.sh ctl/ringctl.bash; do
 	# shellcheck source=/dev/null
 	. "$source"
 done
