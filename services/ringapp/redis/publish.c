@@ -10,7 +10,7 @@
 #include "status/status.h"
 #include "redis.h"
 
-#define BATCH_MAX	(32 << 10)	/* so many bytes of messages are submitted together */
+#define BATCH_MAX	(256 << 10)	/* so many bytes of messages are submitted together */
 #define RECORD_COST	48	/* bytes that a message needs besides its channel and data */
 
 /* The script of Laravel's RedisBroadcaster, without its white space */
@@ -48,7 +48,7 @@ static void on_lost(struct member *m, const char *reason)
 }
 
 static const struct member_ops sender_ops = {
-	.flags = DMRING_SEND_ONLY | DMRING_BATCH | DMRING_CONFIRMS, .space = 128 << 10,
+	.flags = DMRING_SEND_ONLY | DMRING_BATCH | DMRING_CONFIRMS, .space = 1 << 20,
 	.writable = resume, .lost = on_lost,
 };
 
