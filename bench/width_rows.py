@@ -52,7 +52,7 @@ FEATURES = {
 HUGE, HUGE_FEATURES = "1000000", ("json", "pipelined", "publish")
 SMALL = "64"
 # These rows get their limit instead of a larger size.
-LARGEST = {"ringctl/jobs": "60K", "*/get": "128K", "*/put": "128K"}
+LARGEST = {"ringctl/jobs": "56K", "*/get": "128K", "*/put": "128K"}
 
 # The names of the peers. Only the first kind has headers.
 WITH_HEADERS = {"nats": "NATS", "nats-call": "NATS", "go-nats": "NATS", "node-nats": "NATS",

@@ -74,14 +74,6 @@ class Recv(Tool):
         await_listed(*SOURCE)
 
 
-class RecvJson(Recv):
-    def round(self, count: int) -> None:
-        for expected, line in zip(self.take(count), self.stdout):
-            message = json.loads(line)
-            headers = {header["name"]: header["value"] for header in message["headers"]}
-            check(message["data"].encode(), headers, expected)
-
-
 class Client(Tool):
     def connect(self) -> None:
         await_listed("service", ECHO if IN_FLIGHT else SERVICE)
@@ -118,6 +110,13 @@ def lines(form: bytes) -> list[bytes]:
     return [form % data for data in PAYLOADS]
 
 
+def json_line(data: bytes) -> bytes:
+    """Parsing each line would make this reader slower than that of plain output."""
+    headers = [{"name": name, "value": value} for name, value in HEADERS.items()]
+    message = {"topic": TOPIC, "headers": headers, "data": data.decode()}
+    return json.dumps(message, separators=(",", ":")).encode() + b"\n"
+
+
 def redis_end() -> End:
     none = [b""] * DISTINCT
     if IN_FLIGHT:
@@ -145,7 +144,7 @@ def ringctl_end() -> End:
 
     recv = ["ctl/ringctl", "recv", ADDRESS, *SOURCE]
     if SYSTEM == "recv-json":
-        return RecvJson([*recv, "json"], none, none)
+        return Recv([*recv, "json"], none, list(map(json_line, PAYLOADS)))
     if not STEMS:
         return Recv(recv, none, plain)
 
