@@ -211,6 +211,7 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 		return dmring_eproto(why, "record %u follows record %u", f->seq, ch->have);
 	/* The peer blocks only when more than half of its window is in use, so this is in time. */
 	ch->owed += f->len;
+	ch->received += f->len;
 	ch->ack_due |= ch->owed >= ch->ack_after;
 	ch->have += ahead == 1;
 	return ahead == 1;

@@ -266,6 +266,31 @@ TEST(mesh_stalled_direct_link_is_replaced_by_the_ring_and_retried)
 	CHECK(tick(&a, dmring_mesh_deadline(&a.mesh, NOW + dead)) == DMRING_MESH_CONNECT);
 }
 
+/* Host 3 sends @len bytes, and no acknowledgment. Returns the next action of host 2 at @now. */
+static enum dmring_mesh_act tick_after_record(u32 len, u64 now)
+{
+	struct dmring_unicast p = request_of(&b);
+
+	append(&b, &p, len);
+	CHECK(carry(&b, &a) == 1);
+	return tick(&a, now);
+}
+
+TEST(mesh_direct_link_is_not_stalled_while_large_records_precede_the_acknowledgment)
+{
+	u64 dead;
+
+	link_up();
+	dead = c.cfg.dead_ms * MS;
+	dmring_mesh_set_queue(&b.mesh, b.peer, b.queue);
+	append_request(0);
+	CHECK(!tick(&a, NOW));
+
+	CHECK(!tick_after_record(QUEUE / 5, NOW + dead));
+	CHECK(!tick_after_record(QUEUE / 5, NOW + 2 * dead));
+	CHECK(tick_after_record(0, NOW + 3 * dead) == DMRING_MESH_TIMED_OUT);
+}
+
 /* A link that came up at @now stalls. Returns how long it takes until the next attempt. */
 static u64 pause_after_stall(u64 *now)
 {
