@@ -78,7 +78,7 @@ static char *escape_each(char *to, const char *text, size_t len)
 	return to;
 }
 
-char *json_bytes_escape(char *to, const char *text, size_t len)
+static char *escape_text(char *to, const char *text, size_t len)
 {
 	for (; len >= BLOCK; text += BLOCK, len -= BLOCK)
 		to = block_needs_escapes(text) ? escape_each(to, text, BLOCK) :
@@ -91,7 +91,7 @@ char *json_bytes_write(char *to, const void *bytes, size_t len)
 	bool is_text = json_bytes_are_text(bytes, len);
 
 	to = stpcpy(to, is_text ? "\"" : "{\"" JSON_BINARY "\":\"");
-	to = is_text ? json_bytes_escape(to, bytes, len) : base64_encode(to, bytes, len);
+	to = is_text ? escape_text(to, bytes, len) : base64_encode(to, bytes, len);
 	*to++ = '"';
 	if (!is_text)
 		*to++ = '}';

@@ -14,13 +14,7 @@
 /* True for valid UTF-8 without control characters other than tabs and line ends */
 bool json_bytes_are_text(const char *bytes, size_t len);
 
-/*
- * Writes the inside of a string for @text, which is any part of such a text. That takes at most
- * 2 * @len bytes. Both functions return the end of their output, and add no NUL.
- */
-char *json_bytes_escape(char *to, const char *text, size_t len);
-
-/* Writes the string or the object. */
+/* Writes the string or the object. Returns the end of the output, and adds no NUL. */
 char *json_bytes_write(char *to, const void *bytes, size_t len);
 
 #endif /* COMMON_PROTO_JSON_BYTES_H */

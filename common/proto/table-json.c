@@ -19,7 +19,6 @@
 #include "table-json.h"
 
 #define BASE64		1	/* libsodium's variant with '+', '/' and padding */
-#define PART_SIZE	4096	/* bytes of a text that are escaped at once */
 #define SPACES		" \t\r\n"
 #define VALUE		"value"
 #define EXPIRES		"expires"
@@ -86,33 +85,6 @@ static struct json_object *encode(const char *before, const void *bytes, size_t 
 	return object;
 }
 
-static int print_text(struct json_object *string, struct printbuf *to, int level, int flags)
-{
-	const char *text = json_object_get_string(string);
-	size_t left = json_object_get_string_len(string), len;
-	char part[2 * PART_SIZE];
-
-	(void)level;
-	(void)flags;
-	if (printbuf_strappend(to, "\"") < 0)
-		return -1;
-
-	for (; left; text += len, left -= len) {
-		len = MIN(left, PART_SIZE);
-		if (printbuf_memappend(to, part, json_bytes_escape(part, text, len) - part) < 0)
-			return -1;
-	}
-	return printbuf_strappend(to, "\"");
-}
-
-static struct json_object *new_text(const char *text, size_t len)
-{
-	struct json_object *string = must(json_object_new_string_len(text, len));
-
-	json_object_set_serializer(string, print_text, NULL, NULL);
-	return string;
-}
-
 static bool begins_with(const char *bytes, size_t len, const char *prefix)
 {
 	return len >= strlen(prefix) && !memcmp(bytes, prefix, strlen(prefix));
@@ -122,7 +94,7 @@ struct json_object *table_json_key(const struct dmring_entry *e)
 {
 	if (json_bytes_are_text(e->key, e->key_len) &&
 	    !begins_with(e->key, e->key_len, TABLE_BINARY_KEY))
-		return new_text(e->key, e->key_len);
+		return must(json_object_new_string_len(e->key, e->key_len));
 	return encode(TABLE_BINARY_KEY, e->key, e->key_len);
 }
 
@@ -131,7 +103,7 @@ struct json_object *table_json_value(const struct dmring_entry *e)
 	struct json_object *object;
 
 	if (json_bytes_are_text(e->value, e->len))
-		return new_text(e->value, e->len);
+		return must(json_object_new_string_len(e->value, e->len));
 	object = must(json_object_new_object());
 	json_object_object_add(object, JSON_BINARY, encode("", e->value, e->len));
 	return object;
