@@ -417,7 +417,7 @@ t_flaps() {
 		expect_ring '1 2'
 		plug 3
 		eventually 30 output_has '3:(in|held-back)' states 1
-		[[ $output = *held ]] && break
+		[[ $output = *held-back ]] && break
 		expect_ring '1 2 3'
 	done
 	equal "states in round $round" '1:in 2:in 3:held-back' "$output"
