@@ -253,7 +253,7 @@ class SupervisedHost(testbed.NetworkHost):
             yield "client", (f"env PAUSE_US=150000 client data run {serial} /dev/null "
                              f">{HISTORY}/txn.{serial}")
             yield "member", (f"{PYTHON} {ROOT}/selftests/system/chaos/member.py "
-                             f"{self.number} {serial} "
+                             f"{self.number} {serial} {HOSTS} "
                              f">{HISTORY}/member.{serial}")
             for lock in LOCKS:
                 yield lock, f"client locks hold {lock} >{HISTORY}/lock.{lock}.{serial}"

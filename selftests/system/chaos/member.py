@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""member.py HOST ID: broadcasts, serves and probes with default options, and prints its history
+"""member.py HOST ID HOSTS: broadcasts, serves and probes with default options; prints its history
 
     confirmed ID FIRST LAST   these messages of this sender can no longer be lost
     skipped ID FIRST LAST     this reader did not get those, and was told of no gap
@@ -20,7 +20,7 @@ from functools import partial
 
 import dmring
 
-HOST, ID = sys.argv[1:]
+HOST, ID, HOSTS = sys.argv[1:]
 BATCH = 10
 numbers = itertools.count()
 
@@ -92,6 +92,6 @@ def repeat(work):
             work()
 
 
-requests = [partial(request, other) for other in "12345" if other != HOST]
+requests = [partial(request, other) for other in range(1, int(HOSTS) + 1) if other != int(HOST)]
 for job in (broadcast, read, commit, *requests):
     threading.Thread(target=repeat, args=[job]).start()
