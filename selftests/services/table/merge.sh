@@ -10,8 +10,19 @@ has_hosts() {	# HOST COUNT
 		[ "$(grep -oE '"node":[0-9]+' <<<"$output" | wc -l)" = "$2" ]
 }
 
+# A keeper of the functions outlives its ringd, and could write its file again during the next case.
+kill_keepers() {
+	local h process
+	for h in 1 2 3; do
+		for process in $(ip netns pids "h$h"); do
+			grep -qs dmring-host "/proc/$process/comm" || kill -KILL "$process" 2>/dev/null
+		done
+	done
+}
+
 two_rings() {	# RING-OPTION…
 	must hosts_start 3
+	defer kill_keepers
 	isolate 3
 	echo "ring v scope network order $order insecure announce bootstrap auto dead $((3000 * slower)) $*" >"$tmp/conf"
 	ringd_start 1 2 3
