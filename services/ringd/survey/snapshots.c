@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/proto/json-parse.h"
+#include "common/util/heap.h"
 #include "internal.h"
 
 #define KEEP_TIME	(2000 * DMRING_NS_PER_MS)
@@ -110,6 +111,7 @@ static void start_collector(struct survey *s, struct survey_ring *r, u64 now)
 /* Returns when the next snapshot expires. */
 static u64 expire(struct snapshots *all, u64 now)
 {
+	bool had_snapshot = all->of[0].text;
 	u64 due = NEVER;
 
 	for (struct snapshot *s = all->of; s < all->of + SNAPSHOTS; s++) {
@@ -120,6 +122,10 @@ static u64 expire(struct snapshots *all, u64 now)
 		if (s->text)
 			due = s->at + KEEP_TIME;
 	}
+
+	/* The surveys have ended. One live block would keep all that the collector has freed. */
+	if (had_snapshot && !all->of[0].text)
+		heap_trim();
 	return due;
 }
 
