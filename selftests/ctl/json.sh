@@ -9,12 +9,12 @@ t_json_bytes() {
 		import base64, json, random, sys
 		rng = random.Random(1)
 		text = [c.encode() for c in 'a"\\/\t\r\x80\u07ff\u0800\ud7ff\ue000\U00010000\U0010ffff']
-		flaws = [b"\0", b"\x1f", b"\x7f", b"\x80", b"\xc1\xbf", b"\xe0\x9f\xbf", b"\xed\xa0\x80",
-		         b"\xf0\x8f\xbf\xbf", b"\xf4\x90\x80\x80", b"\xf0\x90\x80", b"\xff"]
+		bad_bytes = [b"\0", b"\x1f", b"\x7f", b"\x80", b"\xc1\xbf", b"\xe0\x9f\xbf", b"\xed\xa0\x80",
+		             b"\xf0\x8f\xbf\xbf", b"\xf4\x90\x80\x80", b"\xf0\x90\x80", b"\xff"]
 		with open(f"{sys.argv[1]}/lines", "wb") as lines, open(f"{sys.argv[1]}/wanted", "wb") as wanted:
 		    for n in range(2000):
 		        parts = rng.choices([b"x" * rng.randrange(70), *text], k=n % 100)
-		        parts.insert(rng.randint(0, len(parts)), rng.choice(flaws) if n % 3 else b"")
+		        parts.insert(rng.randint(0, len(parts)), rng.choice(bad_bytes) if n % 3 else b"")
 		        line = b"".join(parts)
 		        data = {"base64": base64.b64encode(line).decode()} if n % 3 else line.decode()
 		        lines.write(line + b"\n")

@@ -227,7 +227,7 @@ extern "C" void cxx_owned_messages()
 	CHECK(is_numbered(first, "0") && is_numbered(copied, "1") && is_numbered(moved, "2"));
 }
 
-/* A message that nobody keeps lends its memory to a later one, and nothing else. */
+/* A later message reuses the memory of one that nobody keeps, and nothing else. */
 extern "C" void cxx_reused_messages()
 {
 	static const char *const services[] = {"s", nullptr};
