@@ -35,7 +35,12 @@ passes() {
 }
 
 about[guide]='the programs of the README and the guide print what the pages show'
-t_guide() { enter_tree; passes selftests/system/guide; }
+t_guide() {
+	enter_tree
+	# The changelog names this change of a word in text output.
+	must sed -i '/ HOST  MEMBER /s/BACKLOG/ UNREAD/; /^   host .* id /s/backlog/unread/' Documentation/user/slow-readers.rst
+	passes selftests/system/guide
+}
 
 about[tutorial]='the commands of the tutorial print what the page shows'
 # It hides /opt, where the later cases may need a compiler.
