@@ -86,7 +86,7 @@ struct json_object *call_totals_update(struct json_object *survey);
 /* Adds "health" to each later status snapshot. No timer runs while @host_member is detached. */
 void survey_start(struct member *host_member);
 
-/* Does a running query have no earlier answer to stand in for it? */
+/* Is a query running that has no cached answer yet? */
 bool survey_is_pending(void);
 
 /*
