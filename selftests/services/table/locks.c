@@ -184,6 +184,33 @@ TEST(a_handle_that_has_not_seen_a_lock_does_not_overwrite_it)
 	leave(b, a);
 }
 
+/* Commits @others new keys, and the key of a lock that the handle has not seen. */
+static void put_many_over_lock(int others)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+	struct dmring_txn *txn = begin(b);
+	char key[16];
+
+	while (others--)
+		dmring_txn_put(txn, key, sprintf(key, "K%d", others), S(""), 0);
+	dmring_txn_put(txn, S("L"), S("late"), 0);
+
+	lag(b, a);
+	CHECK(elsewhere(do_lock, a, "L", 0) > 0);
+	CHECK(dmring_table_commit(txn, LONG) == -EBUSY && holds(a, "L= pause=other "));
+	leave(b, a);
+}
+
+TEST(a_transaction_does_not_overwrite_an_unseen_lock)
+{
+	put_many_over_lock(1);
+}
+
+TEST(a_large_transaction_does_not_overwrite_an_unseen_lock)
+{
+	put_many_over_lock(5000);
+}
+
 static void miss_unlock(struct dmring_table *t, struct dmring_table *holder)
 {
 	int64_t token = take(holder, "L");

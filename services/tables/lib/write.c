@@ -104,19 +104,26 @@ static bool is_pipelined(const struct plan *p)
 }
 
 /*
- * A single put has taken no snapshot, so the key may be a lock that the handle has not seen yet.
- * A condition finds that out without a round trip of its own.
+ * A new key may be a lock that the handle has not seen yet. A condition finds that out without a
+ * round trip of its own. Returns false, and adds none, if the conditions would be too long.
  */
-static void expect_no_new_lock(struct plan *p)
+static bool expect_no_new_locks(struct plan *p)
 {
 	struct dmt_reader ops = dmt_ops_of(p->request->msg);
+	size_t start = p->extra.len;
 	struct dmt_op op;
 
-	if (!dmt_read_op(&ops, &op) || ops.left || !dmt_op_is_put(&op) || look_up(p, op.key))
-		return;
+	while (p->extra.len <= EXTRA_BYTES_MAX && dmt_read_op(&ops, &op)) {
+		if (dmt_op_is_put(&op) && !look_up(p, op.key))
+			dmt_write_op(&p->extra, &(struct dmt_op){
+				.code = DMT_OP_EXPECT, .key = op.key,
+				.number = DMRING_TABLE_ABSENT });
+	}
+	if (!ops.left)
+		return true;
 
-	dmt_write_op(&p->extra, &(struct dmt_op){
-		.code = DMT_OP_EXPECT, .key = op.key, .number = DMRING_TABLE_ABSENT });
+	p->extra.len = start;
+	return false;
 }
 
 static int plan_writes(struct plan *p)
@@ -125,8 +132,8 @@ static int plan_writes(struct plan *p)
 	struct dmt_op op;
 	int ret = 0;
 
-	if (!p->is_current && !is_pipelined(p))
-		expect_no_new_lock(p);
+	if (!p->is_current && !is_pipelined(p) && !expect_no_new_locks(p))
+		return -EAGAIN;
 	if (!p->view.root || (!p->view.root->leased && p->view.root->soonest == DMT_NEVER))
 		return 0;
 
@@ -135,7 +142,7 @@ static int plan_writes(struct plan *p)
 	return ret;
 }
 
-/* Fills p->extra, which must be empty. Returns 0, -ENOLCK or -EBUSY. */
+/* Fills p->extra, which must be empty. -ENOLCK, -EBUSY, or -EAGAIN if it needs a current copy. */
 static int make_plan(struct plan *p)
 {
 	struct dmt_snapshot snap;
@@ -243,9 +250,19 @@ static int confirm_rejection(struct plan *p)
 	return -EAGAIN;
 }
 
+static int catch_up_and_plan(struct plan *p)
+{
+	p->extra.len = 0;
+	p->is_current = true;
+	return dmring_table_catch_up(p->table, NULL, 0, left_ms(p->deadline) ?: 1) ?: make_plan(p);
+}
+
 static __s64 follow_rules(struct plan *p)
 {
 	__s64 ret = make_plan(p);
+
+	if (ret == -EAGAIN)
+		ret = catch_up_and_plan(p);
 
 	for (;;) {
 		if (ret == -EBUSY)
