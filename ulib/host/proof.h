@@ -15,6 +15,7 @@
 
 /* glibc's header ends with a flexible array, so no member may follow it. */
 union dmring_proof {
+	char bytes[CMSG_SPACE(sizeof(struct ucred))];	/* with the padding */
 	struct {
 		char head_space[CMSG_LEN(0)];
 		struct ucred sender;
@@ -25,10 +26,7 @@ union dmring_proof {
 /* Like send() with MSG_NOSIGNAL. A process that cannot give the proof sends only the packet. */
 static inline ssize_t dmring_send_with_proof(int fd, const void *packet, size_t len)
 {
-	union dmring_proof proof = { .head = {
-		.cmsg_len = CMSG_LEN(sizeof(proof.sender)),
-		.cmsg_level = SOL_SOCKET, .cmsg_type = SCM_CREDENTIALS,
-	} };
+	union dmring_proof proof = { .bytes = { } };
 	const struct msghdr msg = {
 		.msg_iov = &(struct iovec){ (void *)packet, len }, .msg_iovlen = 1,
 		.msg_control = &proof, .msg_controllen = sizeof(proof),
@@ -40,6 +38,9 @@ static inline ssize_t dmring_send_with_proof(int fd, const void *packet, size_t 
 	if (geteuid() || getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &server, &size) || !server.pid)
 		return send(fd, packet, len, MSG_NOSIGNAL);
 
+	proof.head.cmsg_len = CMSG_LEN(sizeof(proof.sender));
+	proof.head.cmsg_level = SOL_SOCKET;
+	proof.head.cmsg_type = SCM_CREDENTIALS;
 	proof.sender = (struct ucred){ .pid = server.pid, .uid = 0, .gid = getegid() };
 	sent = sendmsg(fd, &msg, MSG_NOSIGNAL);
 	return sent >= 0 || errno == EAGAIN ? sent : send(fd, packet, len, MSG_NOSIGNAL);
