@@ -224,21 +224,25 @@ int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *
 	return note_read(sock->sk, result ?: -sock->sk->sk_err, len);
 }
 
-/* What @actor does not consume stays in the socket. The caller has the socket's lock. */
+/*
+ * What @actor does not consume stays in the socket, and has been copied in vain. So it is offered
+ * no more than desc->count. The caller has the socket's lock.
+ */
 static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor)
 {
 	u8 data[READ_SIZE];
 	struct sk_buff skb = { .data = data };
-	int len, used;
+	int wanted, len, used;
 
 	do {
+		wanted = clamp_t(size_t, desc->count, 1, sizeof(data));
 		discard_consumed(sk);
-		len = syscall_result(recv(sk->source.fd, data, sizeof(data), MSG_PEEK));
+		len = syscall_result(recv(sk->source.fd, data, wanted, MSG_PEEK));
 		used = len > 0 ? actor(desc, &skb, 0, len) : 0;
 		sk->consumed = used;
-	} while (used == sizeof(data));
+	} while (used == wanted && desc->count);
 	if (len < 0 || used == len)
-		note_read(sk, len, sizeof(data));
+		note_read(sk, len, wanted);
 	return 0;
 }
 

@@ -57,7 +57,7 @@ struct kernel_msghdr {
 #define msg_data_left(msg)	iov_iter_count(&(msg)->msg_iter)
 
 typedef struct {
-	size_t written, count;
+	size_t count;
 	union { void *data; } arg;
 } read_descriptor_t;
 
