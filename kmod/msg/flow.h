@@ -15,6 +15,8 @@
 /* One batch: the work that the pump does between locking and unlocking the ring */
 struct dmring_pump_batch {
 	u32 left;		/* bytes it may still copy */
+	u32 direct;		/* bytes that it has queued for direct links */
+	bool continues;		/* the next batch sends those together with its own */
 	bool kick;		/* the ring's thread has acks to send */
 	bool streamed;		/* it served a member that sends a stream and reads nothing */
 	bool urgent;		/* it served another member, so wake-ups must not be deferred */

@@ -38,6 +38,7 @@
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
 #define COLLECT_BATCHES	6		/* enough for 32 KiB of the shortest records */
 #define THREAD_BATCHES	16
+#define SEND_BATCHES	4		/* batches of large unicasts that share one socket call */
 
 enum step {
 	STEP_IDLE,	/* nothing more to move */
@@ -405,6 +406,16 @@ static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
 		dmring_direct_send_all(ring);
 }
 
+/*
+ * May the output of @batch for the direct links wait for the batch that follows at once? Each
+ * socket call ends with a short packet, so large unicasts are cheaper in few calls.
+ */
+static bool continues_direct(struct dmring_ring *ring, const struct dmring_pump_batch *batch)
+{
+	return batch->direct >= DMRING_BATCH_BYTES / 2 &&
+	       ++ring->pump.direct_batches % SEND_BATCHES;
+}
+
 /* This count grows whenever a record is appended or freed. */
 static u64 log_changes(const struct dmring_ring *ring)
 {
@@ -444,7 +455,7 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 		if (begins || batch->kick || (linked && !ring->links.try_send(ring, NULL)))
 			dmring_ring_kick(ring, DMRING_WORK_SEND);
 	}
-	if (direct)
+	if (direct && !batch->continues)
 		send_direct(ring, who);
 	put_done(batch);
 	dmring_ring_free_spent(spent);
@@ -459,6 +470,7 @@ static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmri
 
 	begin_batch(ring, &batch);
 	step = run_batch(ring, &batch);
+	batch.continues = step == STEP_MORE && continues_direct(ring, &batch);
 	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE && !ring->members.watched)
 		/* Pairs with the reader, which loads this (acquire) before index_tail. */
 		smp_store_release(&ring->log.group->uncollected, 0);

@@ -111,6 +111,7 @@ struct dmring_fill {
 /* ring->pump: see msg/pump.c. Protected by ring->lock. */
 struct dmring_pump {
 	u32 next_slot;			/* where the round robin over the members continues */
+	u8 direct_batches;		/* counts the batches of large unicasts */
 	bool is_running;		/* the holder of the lock is the pump */
 	bool leaver_was_last;		/* the last member served was one that has left */
 	bool full;			/* a record waits for log space; also read locklessly */
