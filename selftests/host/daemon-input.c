@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The large input space of a busy sender, and the trimming of large areas */
+/* The larger spaces of the daemon's members, and the trimming of large areas */
+#include "ulib/connection/connection.h"
 #include "ulib/kernel/stream.h"
 #include "daemon.h"
 
@@ -53,6 +54,24 @@ TEST_F(host, no_input_space_grows_on_a_ring_that_drops)
 	r = attach(0);
 	exchange_blocks(r);
 	EXPECT_FALSE(has_large_space(r));
+}
+
+static __u32 connected_output_size(__u32 wanted)
+{
+	const struct dmring_opts opts = { .size = sizeof(opts), .out_size = wanted };
+	struct dmring *r;
+	__u32 size;
+
+	ASSERT_EQ(0, dmring_connect(&r, "r", &opts, WAIT_MS));
+	size = connection_of(r)->kernel->s.a.out_size;
+	ASSERT_EQ(0, dmring_detach(r));
+	return size;
+}
+
+TEST_F(host, a_connection_has_a_larger_output_space_unless_it_sets_the_size)
+{
+	EXPECT_EQ(256 << 10, connected_output_size(0));
+	EXPECT_EQ(64 << 10, connected_output_size(64 << 10));
 }
 
 static char megabyte[1000000];

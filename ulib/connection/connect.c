@@ -23,6 +23,12 @@
 #define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
 #define ONE_TRY_MS	5000	/* how long a single attempt waits for a busy dmring-host */
 
+/*
+ * A large request or reply passes through the output space in parts. With dmring-host, each refill
+ * costs two process switches, and pages that were never written take no memory.
+ */
+#define DAEMON_OUT_SIZE	(256U << 10)
+
 /* No other thread knows @c any more. */
 static void destroy(struct connection *c)
 {
@@ -99,6 +105,11 @@ __u64 dmring_connection_finish_drain(struct dmring *r)
 	return w.deadline;
 }
 
+static bool uses_daemon(const struct dmring_opts *opts)
+{
+	return dmring_host() && !opts->device && opts->scope != DMRING_PROCESS;
+}
+
 static void init(struct connection *c, const struct dmring_opts *opts)
 {
 	memset(c, 0, sizeof(*c));
@@ -106,6 +117,8 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 	c->r.flags = opts->flags | DMRING_CALLS | IS_CONNECTION;
 	c->ops = backend_for(opts);
 	c->opts = *opts;
+	if (!opts->out_size && uses_daemon(opts))
+		c->opts.out_size = DAEMON_OUT_SIZE;
 	c->state = CONN_CONNECTING;
 	c->descriptor.ours = -1;
 	c->read_fd = (struct read_fd){ .set = -1, .member_fd = -1 };
@@ -131,11 +144,6 @@ static void init(struct connection *c, const struct dmring_opts *opts)
 static int no_memory(void)
 {
 	return dmring_fail(-ENOMEM, "cannot connect: out of memory");
-}
-
-static bool uses_daemon(const struct dmring_opts *opts)
-{
-	return dmring_host() && !opts->device && opts->scope != DMRING_PROCESS;
 }
 
 static int copy_arguments(struct connection *c, const char *name, const struct dmring_opts *opts)

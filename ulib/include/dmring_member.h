@@ -84,8 +84,9 @@ struct dmring;
  *           32 KiB, or 64 KiB with DMRING_CALLS. With dmring-host, that default grows to 1 MiB for
  *           a busy sender. Ignored in process scope
  * @out_size: size of the output space, which holds unread requests and replies. A power of two; 0
- *            selects 4 KiB, or 64 KiB with DMRING_CALLS. In process scope: the limit of the
- *            member's receive queue in bytes, any number; 0 selects 1 MiB
+ *            selects 4 KiB, or 64 KiB with DMRING_CALLS, or 256 KiB for a connection to
+ *            dmring-host. In process scope: the limit of the member's receive queue in bytes, any
+ *            number; 0 selects 1 MiB
  * @queue_len: process scope only: the limit of the receive queue in messages; 0 selects 1024
  * @reserved: must be zero
  * @device: path of the device; NULL selects dmring_host() if there is one, else /dev/dmring
