@@ -24,11 +24,13 @@ RUN_DIR = "env DMRING_RUN_DIR=/run/dmring"
 
 
 def start_ringd(guest):
-    guest.run("""set -e; mkdir -p /run/bin /run/dmring /run/state
+    """Functions need a configuration file that only root can replace."""
+    guest.run(f"""set -e; mkdir -p /run/bin /run/dmring /run/state
+        install -m 644 {OUT}/conf /run/fleet.conf
         cp ctl/ringctl services/ringd/ringd services/ringapp/ringapp /run/bin
         cp services/tables/cli/ringctl-table /run/bin
-        cp services/functions/ringctl-run services/functions/ringd-[ag]* /run/bin""")
-    return guest.start(f"{RUN_DIR} /run/bin/ringd -c {OUT}/conf -d /run/state")
+        cd services/functions; cp ringctl-run ringd-functions ringd-agent ringd-guard /run/bin""")
+    return guest.start(f"{RUN_DIR} /run/bin/ringd -c /run/fleet.conf -d /run/state")
 
 
 def ringctl(w, words):
