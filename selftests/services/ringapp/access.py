@@ -24,6 +24,14 @@ def test_bad_framing(w):
     w.one.get("/fleet", status=406, text="text/event-stream")
 
 
+def test_credentials_in_url(w):
+    sidecar = w.guests[1].start("ringapp fleet offer guarded at " +
+                                w.app.url.replace("://", "://ann:pw%3F%3E@"))
+    w.one.sees("guarded")
+    w.one.get("/fleet/guarded/", text='["Authorization", "Basic YW5uOnB3Pz4="]')
+    sidecar.stop()
+
+
 def test_token_and_origins(w):
     path = w.guests[0].secret("# ours\r\n s3cret+/=\r\n", "utf-16")
     gateway = w.guests[0].gateway(f"fleet token {path} origin https://friend.example/")

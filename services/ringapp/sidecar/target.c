@@ -2,6 +2,8 @@
 /* The application's address: the option "at" */
 #include <netdb.h>
 
+#include <sodium.h>
+
 #include "options/options.h"
 #include "sidecar.h"
 
@@ -84,9 +86,12 @@ static char *basic_credentials(const char *userinfo)
 {
 	g_autofree char *plain = NULL;
 	g_autofree char *coded = NULL;
+	size_t size;
 
 	plain = g_strconcat(userinfo, strchr(userinfo, ':') ? "" : ":", NULL);
-	coded = g_base64_encode((unsigned char *)plain, strlen(plain));
+	size = sodium_base64_encoded_len(strlen(plain), sodium_base64_VARIANT_ORIGINAL);
+	coded = sodium_bin2base64(g_malloc(size), size, (void *)plain, strlen(plain),
+				  sodium_base64_VARIANT_ORIGINAL);
 	return g_strconcat("Basic ", coded, NULL);
 }
 
